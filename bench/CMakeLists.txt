@@ -10,5 +10,14 @@ foreach(name IN ITEMS core_bench floor lockbench lockcheck net_bench storage_ben
   endif()
 endforeach()
 
+# What lockbench --nemesis has servers start with.
+add_library(disk_faults MODULE disk_faults/disk_faults.cc)
+target_include_directories(disk_faults PRIVATE ${PROJECT_SOURCE_DIR})
+set_target_properties(disk_faults PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+if(NOT QUORATE_TESTS)
+  set_target_properties(disk_faults PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()
+add_dependencies(lockbench disk_faults)
+
 # What `./dev bench` needs.
 add_custom_target(quorate_bench DEPENDS floor lockbench lockd)

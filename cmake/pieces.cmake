@@ -1,4 +1,4 @@
-# quorate_in_pieces(<target>): with QUORATE_UNITY, compiles the target's files up to 12 at a time,
+# quorate_in_pieces(<target>): with QUORATE_UNITY, compiles the target's files up to 24 at a time,
 # so that a build from nothing reads each header a few times instead of hundreds.
 #
 # Files of one piece see what the others define for themselves. So a file goes into the first piece
@@ -28,15 +28,22 @@ function(quorate_in_pieces target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 endfunction()
 
-# Sets `defined`, the names whose definitions begin a line of <source>, but for members
-# (Type::Name); `used`, every name in it; and `is_alone`, if it goes with no other.
+# Sets `defined`, the names that <source> defines for itself alone: in its unnamed namespace, or as static
+# or with `using` outside; `used`, every name in it; and `is_alone`, if it goes with no other.
 function(quorate_read_names source)
-  file(STRINGS ${source} lines REGEX "^[A-Za-z]")
+  file(STRINGS ${source} lines REGEX "^([A-Za-z]|}  // namespace$)")
   set(defined "")
   set(is_alone FALSE)
+  set(is_unnamed FALSE)
   foreach(line IN LISTS lines)
-    if(line MATCHES "^using paxos::Result")
+    if(line STREQUAL "namespace {")
+      set(is_unnamed TRUE)
+    elseif(line STREQUAL "}  // namespace")
+      set(is_unnamed FALSE)
+    elseif(line MATCHES "^using paxos::Result")
       set(is_alone TRUE)  # others mean lockservice::Result
+    elseif(line MATCHES "^using namespace" OR NOT (is_unnamed OR line MATCHES "^(using|static) "))
+      continue()
     elseif(line MATCHES "^(struct|class|enum|enum class|using) ([A-Za-z0-9_]+)( |$)" OR
            line MATCHES "^([^(=]*[ *&])([A-Za-z0-9_]+)( =|{|\\(|\\[)")
       list(APPEND defined ${CMAKE_MATCH_2})
@@ -55,7 +62,7 @@ endfunction()
 function(quorate_find_room piece)
   list(LENGTH files_${piece} size)
   set(has_room TRUE)
-  if(size GREATER_EQUAL 12)
+  if(size GREATER_EQUAL 24)
     set(has_room FALSE)
   endif()
   foreach(name IN LISTS defined)

@@ -11,6 +11,9 @@
 //     | KeepAlive{session}      ->  gathered into one Renew           answered after it is applied
 //     | Read{Query}             ->  quorum read (R1)
 //
+// The group of a request's frame is what its client understands (kClientLevel), that of a response
+// how it is encoded. Released clients and servers send 0 and look at neither.
+//
 // A server that does not lead answers NotLeader with a hint; the client goes there and asks again
 // with the same (session, seq) (rule X1).
 #pragma once
@@ -68,6 +71,11 @@ struct StatusRequest {
   friend bool operator==(const StatusRequest&, const StatusRequest&) = default;
 };
 
+// 1: StatusResult has its last two fields.
+inline constexpr std::uint32_t kClientLevel = 1;
+// The version in which a value is described to whoever understands `level`.
+constexpr unsigned VersionFor(std::uint32_t level) { return paxos::kFormatVersion + level; }
+
 // The largest honest request: an acquire with the longest name and note, and room for the numbers,
 // those of a session's window of waiting calls among them.
 inline constexpr std::uint32_t kRequestBytesMax = kNameBytesMax + kNoteBytesMax + 32 * 1024;
@@ -107,6 +115,8 @@ struct StatusResult {
   paxos::LogTime log_time{};
   std::uint64_t sessions = 0;
   std::uint64_t connections = 0;
+  std::uint64_t log_bytes_max = 0;  // 0: not said
+  paxos::Slot snapshot{};           // the state behind it is saved; 0: none is
   friend bool operator==(const StatusResult&, const StatusResult&) = default;
 };
 
@@ -143,13 +153,15 @@ void serialize(Archive& ar, ReadResult& r, unsigned /*version*/) {
       paxos::Named("log_time", r.log_time);
 }
 template <class Archive>
-void serialize(Archive& ar, StatusResult& r, unsigned /*version*/) {
+void serialize(Archive& ar, StatusResult& r, unsigned version) {
   ar& paxos::Named("node", r.node) & paxos::Named("name", r.name) & paxos::Named("role", r.role) &
       paxos::Named("leader", r.leader) & paxos::Named("leader_address", r.leader_address) &
       paxos::Named("promised", r.promised) & paxos::Named("chosen_prefix", r.chosen_prefix) &
       paxos::Named("applied", r.applied) & paxos::Named("durable", r.durable) &
       paxos::Named("log_bytes", r.log_bytes) & paxos::Named("log_time", r.log_time) &
       paxos::Named("sessions", r.sessions) & paxos::Named("connections", r.connections);
+  if (version >= VersionFor(1))
+    ar& paxos::Named("log_bytes_max", r.log_bytes_max) & paxos::Named("snapshot", r.snapshot);
 }
 template <class Archive>
 void serialize(Archive& ar, Response& r, unsigned /*version*/) {

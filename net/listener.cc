@@ -27,7 +27,7 @@ void SayOverloaded(int fd, const Hello& by) {
   std::string bytes;
   const HelloRefused refusal{
       .code = ErrorCode::kOverloaded, .text = "too many connections", .by = by};
-  AppendFrame(FrameType::kHelloRefused, 0, refusal, &bytes);
+  AppendFrame(FrameType::kHelloRefused, ToGroup(by.levels), refusal, &bytes);
   static_cast<void>(::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT));
   ::close(fd);
 }

@@ -67,6 +67,12 @@ GenesisDigest NodeLoop::Genesis() const {
   return GenesisOf(options.alpha, options.membership);
 }
 
+Levels NodeLoop::Understood() const { return node_.replica().options().levels; }
+
+Levels NodeLoop::Required() const { return node_.replica().upgrade().required(); }
+
+void NodeLoop::OnPeerLevels(NodeId peer, const Levels& levels) { node_.OnPeerLevels(peer, levels); }
+
 PersistSeq NodeLoop::Durable() const { return node_.durable(); }
 
 PersistSeq NodeLoop::Remembered(NodeId peer) const {

@@ -50,6 +50,9 @@ class NodeLoop : public TurnHandler, public PeerEvents {
   void OnLinkUp(NodeId peer) override;
   void OnLinkDown(NodeId peer) override;
   [[nodiscard]] GenesisDigest Genesis() const override;
+  [[nodiscard]] Levels Understood() const override;
+  [[nodiscard]] Levels Required() const override;
+  void OnPeerLevels(NodeId peer, const Levels& levels) override;
   [[nodiscard]] PersistSeq Durable() const override;
   [[nodiscard]] PersistSeq Remembered(NodeId peer) const override;
   void OnHelloRefused(NodeId peer, const Status& why) override;

@@ -7,8 +7,12 @@
 #include <system_error>
 #include <utility>
 
+#include "net/clock.h"
+
 namespace paxos::net {
 namespace {
+
+constexpr Duration kLookingMax = std::chrono::milliseconds{1};
 
 int OpenEpoll() {
   const int fd = ::epoll_create1(EPOLL_CLOEXEC);
@@ -76,16 +80,23 @@ void Poller::Collect(Wait wait) {
   }
 }
 
-std::size_t Poller::Dispatch() {
-  const std::size_t calls = std::min(ready_.size(), events_.size());
-  for (std::size_t i = 0; i < calls; ++i) {
-    called_ = std::move(ready_.front());
-    ready_.pop_front();
-    called_for_ = std::exchange(called_->events, 0);
-    if (!called_->is_forgotten) called_->function(ReadinessOf(called_for_));
+void Poller::Dispatch() {
+  const Instant begin = Now();
+  for (std::size_t left = events_.size(); left > 0 && !ready_.empty();) {
+    const std::size_t calls = std::min(ready_.size(), left);
+    for (std::size_t i = 0; i < calls; ++i) CallNext();
+    left -= calls;
+    if (HasMore() || Now() - begin > kLookingMax) break;
+    Collect(Wait::kNot);
   }
   called_.reset();
-  return calls;
+}
+
+void Poller::CallNext() {
+  called_ = std::move(ready_.front());
+  ready_.pop_front();
+  called_for_ = std::exchange(called_->events, 0);
+  if (!called_->is_forgotten) called_->function(ReadinessOf(called_for_));
 }
 
 void Poller::Clear() {

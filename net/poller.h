@@ -49,8 +49,10 @@ class Poller {
 
   // Finds out who is ready.
   void Collect(Wait wait);
-  // Calls each of them once; returns how many there were.
-  std::size_t Dispatch();
+  // Calls each of them once. Then it looks again until nobody is ready, since a few turns with much
+  // in each cost less than many: they share disk batches and messages to peers. It looks for a
+  // millisecond at most, and not while somebody wants to be called in the next turn.
+  void Dispatch();
 
   // Somebody is to be called already: the next turn begins at once.
   [[nodiscard]] bool HasMore() const { return !ready_.empty(); }
@@ -68,6 +70,7 @@ class Poller {
   };
 
   void Enlist(Watched& watched, std::uint32_t events);
+  void CallNext();
 
   const int epoll_;
   std::map<int, std::shared_ptr<Watched>> watched_;

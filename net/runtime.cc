@@ -64,7 +64,6 @@ struct Runtime::State {
 
   void RunTurn();
   void Sleep();
-  void ServeSockets();
   void EndTurn();
   void TellOfSuspend(const KernelClocks& clocks);
   void TellIfSlow();
@@ -94,7 +93,6 @@ struct Runtime::State {
   Instant armed_for = kNever;
   std::unique_ptr<Signals> signals;
   Inbox inbox{poller};
-  bool was_busy = false;  // the last turn had more than one call
   std::once_flag guest_made;
   std::unique_ptr<AsioGuest> made_guest;
   std::atomic<AsioGuest*> guest = nullptr;  // null until somebody brings Asio objects
@@ -109,27 +107,13 @@ void Runtime::State::RunTurn() {
   const Instant begin = TimeOf(clocks);
   watch.Begin(begin, armed_for);
   TellOfSuspend(clocks);
-  ServeSockets();
+  poller.Dispatch();
   RunDueTimers(begin);
   const KernelClocks later = ReadKernelClocks();
   watch.EndPart(TurnPart::kCallbacks, TimeOf(later));
   TellOfSuspend(later);
   inbox.Run(options.turn_events_max);
   EndTurn();
-}
-
-// Under load, a few turns with much in each cost less than many: they share disk batches and
-// messages to peers. So a turn looks for more until nothing is ready, if it or the one before had
-// more than one call. One client at a time pays for no such look. Whoever always has more ends the
-// looking, and is called again in the next turn.
-void Runtime::State::ServeSockets() {
-  std::size_t served = poller.Dispatch();
-  for (std::size_t last = served; last > 0 && served < options.turn_events_max; served += last) {
-    if ((served <= 1 && !was_busy) || poller.HasMore()) break;
-    poller.Collect(Poller::Wait::kNot);
-    last = poller.Dispatch();
-  }
-  was_busy = served > 1;
 }
 
 // Until something is ready. Whoever posts or stops after the first line wakes the loop.

@@ -89,7 +89,8 @@ Hello TcpTransport::Ours() const {
           .node = options_.self,
           .genesis = events_->Genesis(),
           .start_nonce = options_.start_nonce,
-          .durable = events_->Durable()};
+          .durable = events_->Durable(),
+          .levels = events_->Understood()};
 }
 
 PersistSeq TcpTransport::Durable() const { return events_->Durable(); }
@@ -112,6 +113,7 @@ Status TcpTransport::Check(const Hello& theirs, std::optional<NodeId> dialed) co
                              .self = options_.self,
                              .node = dialed,
                              .genesis = events_->Genesis(),
+                             .levels = events_->Required(),
                              .members = std::move(members)});
 }
 
@@ -133,7 +135,8 @@ void TcpTransport::OnConnection(std::unique_ptr<Connection> connection, const He
 // It answered a hello that it has accepted; now it hears that we accept its own.
 void TcpTransport::OnDialed(NodeId id, std::unique_ptr<Connection> connection,
                             const Hello& theirs) {
-  connection->Send(FrameType::kHello, 0, Ours());
+  const Hello ours = Ours();
+  connection->Send(FrameType::kHello, ToGroup(ours.levels), ours);
   Link(id, std::move(connection));
   OnConfirmed(id, theirs);
 }
@@ -143,6 +146,7 @@ void TcpTransport::OnConfirmed(NodeId id, const Hello& theirs) {
   peer.known.Note(theirs);
   peer.refusal = Status::Ok();
   peer.troubles.Forget();
+  events_->OnPeerLevels(id, theirs.levels);
   if (!std::exchange(peer.is_up, true)) events_->OnLinkUp(id);
 }
 

@@ -38,6 +38,11 @@ class PeerEvents {
   virtual void OnLinkDown(NodeId peer) = 0;
   // What this node goes by, as its peers must: goes into every hello (0: not compared).
   [[nodiscard]] virtual GenesisDigest Genesis() const = 0;
+  // What this node's program understands, and what its peers' must [U1].
+  [[nodiscard]] virtual Levels Understood() const { return {}; }
+  [[nodiscard]] virtual Levels Required() const { return {}; }
+  // What the program of `peer` understands: told before OnLinkUp.
+  virtual void OnPeerLevels(NodeId /*peer*/, const Levels& /*levels*/) {}
   // What this node's disk holds now: goes into every hello.
   [[nodiscard]] virtual PersistSeq Durable() const = 0;
   // The most that `peer`'s disk was ever heard to hold (Replica::RememberedDurable, N1): a hello

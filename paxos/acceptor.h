@@ -6,6 +6,7 @@
 // durable (D1), which the caller's gate sees to.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <variant>
@@ -44,6 +45,9 @@ class Acceptor {
 
   // The prefix moved up: what lies below is chosen and need not be reported any more.
   void DropChosen(Slot prefix);
+
+  // [F1] Slots up to here are no longer stored.
+  void OnForgotten(Slot forgotten) { forgotten_ = std::max(forgotten_, forgotten); }
 
   friend bool operator==(const Acceptor&, const Acceptor&) = default;
   template <class Archive>

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "paxos/back_off.h"
 #include "paxos/message.h"
 #include "paxos/time.h"
 
@@ -20,13 +21,11 @@ class CatchUp {
     at_ = at;
   }
 
-  // The request to send now, if any: one is outstanding at a time. It is repeated after `interval`,
-  // and then after twice as long each time: on a slow link the copies of an answer that is under
-  // way would be all that it carries.
+  // The request to send now, if any: one is outstanding at a time, and repeated as BackOff says.
   std::optional<FetchChosen> NextFetch(Instant now, Slot prefix, Duration interval) {
     if (target_ <= prefix) return std::nullopt;
     const bool is_repeated = asked_from_ == prefix.next();
-    if (is_repeated && now - asked_ < Wait(interval)) return std::nullopt;
+    if (is_repeated && now - asked_ < BackOff(interval, tries_)) return std::nullopt;
     tries_ = is_repeated ? tries_ + 1 : 1;
     asked_ = now;
     asked_from_ = prefix.next();
@@ -46,7 +45,7 @@ class CatchUp {
   [[nodiscard]] bool IsBehind(Slot prefix) const { return target_ > prefix; }
   // When to try again, if the answer does not come.
   [[nodiscard]] Instant next_retry(Slot prefix, Duration interval) const {
-    return IsBehind(prefix) ? asked_ + Wait(interval) : kNever;
+    return IsBehind(prefix) ? asked_ + BackOff(interval, tries_) : kNever;
   }
 
   friend bool operator==(const CatchUp&, const CatchUp&) = default;
@@ -58,13 +57,6 @@ class CatchUp {
 
  private:
   static constexpr std::size_t kTriesAtTheSource = 2;
-  static constexpr std::size_t kDoublingsMax = 2;
-
-  // For the answer to the last request.
-  [[nodiscard]] Duration Wait(Duration interval) const {
-    const std::size_t repeats = tries_ > 0 ? tries_ - 1 : 0;
-    return interval * (std::int64_t{1} << std::min(repeats, kDoublingsMax));
-  }
 
   Slot target_;
   NodeId at_;

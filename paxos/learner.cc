@@ -1,22 +1,16 @@
 #include "paxos/learner.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "paxos/check.h"
 
 namespace paxos {
 
-EntryStanding LogPosition::Pass(const Entry& entry) {
-  if (entry.first_ballot < last_first_ballot) return EntryStanding::kVoid;  // [V1]
-  last_first_ballot = entry.first_ballot;
-  log_time = std::max(log_time, entry.log_time);  // [T1] the running maximum
-  last_index = last_index + entry.commands.size();
-  return EntryStanding::kInForce;
-}
-
 Learner::Learner(const ReplicaOptions& options, const DurableState& durable)
     : prefix_(durable.chosen_prefix),
-      delivered_(durable.forgotten),
+      delivered_(std::max(durable.snapshot.mark, durable.forgotten)),
+      position_(durable.snapshot.position),
       tail_first_(durable.chosen_prefix.next()),
       log_bytes_(durable.log_bytes),
       fetch_bytes_max_(options.fetch_bytes_max),
@@ -57,7 +51,18 @@ Delivery Learner::Deliver(Slot slot, const SharedEntry& entry) {
   delivered_ = slot;
   const CommandIndex first = position_.last_index.next();
   const EntryStanding standing = position_.Pass(*entry);
-  return Delivery{slot, first, position_.log_time, standing, entry};
+  return Delivery{slot, first, position_.log_time, standing, entry, position_.levels};
+}
+
+void Learner::Install(const SnapshotInfo& snapshot) {
+  const bool is_news = snapshot.mark > prefix_ && deliveries_.empty() && above_prefix_.empty();
+  PAXOS_CHECK("F1", is_news, snapshot, prefix_);
+  prefix_ = delivered_ = snapshot.mark;
+  position_ = snapshot.position;
+  tail_.clear();
+  tail_first_ = prefix_.next();
+  tail_bytes_ = 0;
+  log_bytes_ = 0;
 }
 
 void Learner::KeepInTail(const SharedEntry& entry) {

@@ -8,29 +8,12 @@
 #include <optional>
 #include <vector>
 
+#include "paxos/log_position.h"
 #include "paxos/options.h"
 #include "paxos/output.h"
 #include "paxos/types.h"
 
 namespace paxos {
-
-// What an entry's standing depends on: everything delivered before it. A value, so that a new
-// leader can look ahead over what it recovered without delivering it.
-struct LogPosition {
-  Ballot last_first_ballot{};  // the highest first ballot so far
-  LogTime log_time{};          // the highest stamp of an entry in force
-  CommandIndex last_index{};
-
-  // Moves over `entry` and says whether it is in force. [V1] [T1]
-  EntryStanding Pass(const Entry& entry);
-
-  friend bool operator==(const LogPosition&, const LogPosition&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, LogPosition& p, unsigned /*version*/) {
-    ar& Named("last_first", p.last_first_ballot) & Named("log_time", p.log_time) &
-        Named("last_index", p.last_index);
-  }
-};
 
 class Learner {
  public:
@@ -58,6 +41,12 @@ class Learner {
   // What became deliverable since the last call.
   std::vector<Delivery> TakeDeliveries();
 
+  // [F1] What was chosen up to the snapshot's mark is not told: its state stands for it. Only while
+  // nothing waits to be delivered, and the prefix lies below the mark.
+  void Install(const SnapshotInfo& snapshot);
+  // Entries of so many bytes are no longer stored.
+  void OnForgotten(std::uint64_t bytes) { log_bytes_ -= bytes; }
+
   // Chosen slots first..last from memory, bounded by fetch_bytes_max; empty if `first` is no longer
   // (or not yet) there.
   [[nodiscard]] std::vector<ChosenEntry> Tail(Slot first, Slot last) const;
@@ -65,7 +54,7 @@ class Learner {
     return slot >= tail_first_ && slot <= prefix_ && !tail_.empty();
   }
 
-  // Encoded bytes of all entries up to the prefix.
+  // Encoded bytes of the entries up to the prefix that are stored.
   [[nodiscard]] std::uint64_t log_bytes() const { return log_bytes_; }
 
   friend bool operator==(const Learner&, const Learner&) = default;

@@ -10,6 +10,9 @@ constexpr Slot kSlotMax{std::uint64_t{1} << 62};
 bool IsBallot(const Ballot& b) { return b.round >= 1 && b.round <= kRoundMax; }
 bool IsSlot(Slot slot) { return slot >= Slot{1} && slot <= kSlotMax; }
 bool IsOwn(NodeId from, const Ballot& b) { return IsBallot(b) && b.node == from; }
+bool IsSnapshot(const SnapshotInfo& s) {
+  return IsSlot(s.mark) && s.position.levels.core >= kSnapshotLevel;
+}
 
 struct WellFormed {
   NodeId from{};
@@ -51,6 +54,15 @@ struct WellFormed {
   }
   bool operator()(const AskReadIndex& /*m*/) const { return true; }
   bool operator()(const ReadIndex& m) const { return !m.slot || *m.slot <= kSlotMax; }
+  bool operator()(const ReplyCheck& m) const { return m.index > CommandIndex{}; }
+  bool operator()(const SnapshotOffer& m) const { return IsSnapshot(m.snapshot); }
+  bool operator()(const FetchSnapshot& m) const {
+    return IsSnapshot(m.snapshot) && m.offset <= m.snapshot.bytes;
+  }
+  bool operator()(const SnapshotPart& m) const {
+    return IsSnapshot(m.snapshot) && m.offset <= m.snapshot.bytes &&
+           m.bytes.size() <= m.snapshot.bytes - m.offset;
+  }
 };
 
 }  // namespace

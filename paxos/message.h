@@ -7,6 +7,8 @@
 //   learning  FetchChosen -> ChosenRange    values of chosen slots, bounded
 //   election  PreVote -> PreVoteReply       liveness only, changes no promise
 //   reading   AskReadIndex -> ReadIndex     a follower's linearizable read
+//   replies   ReplyCheck                    does this node's state differ from the others'?
+//   snapshots FetchSnapshot -> SnapshotPart in place of forgotten slots, part by part (rule F1)
 //
 // The chosen mark ("every slot up to here is chosen") rides on Accept and Heartbeat.
 #pragma once
@@ -17,6 +19,7 @@
 #include <variant>
 #include <vector>
 
+#include "paxos/snapshot.h"
 #include "paxos/types.h"
 
 namespace paxos {
@@ -129,9 +132,43 @@ struct ReadIndex {
   friend bool operator==(const ReadIndex&, const ReadIndex&) = default;
 };
 
-using Message =
-    std::variant<PreVote, PreVoteReply, Prepare, Promise, Accept, Accepted, Preempted, Heartbeat,
-                 HeartbeatAck, FetchChosen, ChosenRange, AskReadIndex, ReadIndex>;
+// The answer to who asks for slots that are forgotten, or for a snapshot that is gone: this one
+// stands for them.
+struct SnapshotOffer {
+  static constexpr const char* kName = "SnapshotOffer";
+  SnapshotInfo snapshot{};
+  friend bool operator==(const SnapshotOffer&, const SnapshotOffer&) = default;
+};
+
+// Send me its state from byte `offset` on, as much as fits one message.
+struct FetchSnapshot {
+  static constexpr const char* kName = "FetchSnapshot";
+  SnapshotInfo snapshot{};
+  std::uint64_t offset = 0;
+  friend bool operator==(const FetchSnapshot&, const FetchSnapshot&) = default;
+};
+
+struct SnapshotPart {
+  static constexpr const char* kName = "SnapshotPart";
+  SnapshotInfo snapshot{};
+  std::uint64_t offset = 0;
+  std::string bytes{};
+  friend bool operator==(const SnapshotPart&, const SnapshotPart&) = default;
+};
+
+// Everything that the sender's state machine has replied up to this command, in one number
+// (reply_digest.h).
+struct ReplyCheck {
+  static constexpr const char* kName = "ReplyCheck";
+  CommandIndex index{};
+  std::uint32_t replies = 0;
+  friend bool operator==(const ReplyCheck&, const ReplyCheck&) = default;
+};
+
+// The last four only where the log is at kSnapshotLevel: programs below it do not know them.
+using Message = std::variant<PreVote, PreVoteReply, Prepare, Promise, Accept, Accepted, Preempted,
+                             Heartbeat, HeartbeatAck, FetchChosen, ChosenRange, AskReadIndex,
+                             ReadIndex, SnapshotOffer, FetchSnapshot, SnapshotPart, ReplyCheck>;
 
 // A message on its way. `durable` is what the sender's disk holds as it leaves: receivers remember
 // the maximum, so that a disk that comes back with less is known for what it is (N1).
@@ -201,6 +238,22 @@ void serialize(Archive& ar, AskReadIndex& m, unsigned /*version*/) {
 template <class Archive>
 void serialize(Archive& ar, ReadIndex& m, unsigned /*version*/) {
   ar& Named("read", m.read) & Named("slot", m.slot);
+}
+template <class Archive>
+void serialize(Archive& ar, SnapshotOffer& m, unsigned /*version*/) {
+  ar& Named("snapshot", m.snapshot);
+}
+template <class Archive>
+void serialize(Archive& ar, FetchSnapshot& m, unsigned /*version*/) {
+  ar& Named("snapshot", m.snapshot) & Named("offset", m.offset);
+}
+template <class Archive>
+void serialize(Archive& ar, SnapshotPart& m, unsigned /*version*/) {
+  ar& Named("snapshot", m.snapshot) & Named("offset", m.offset) & Named("bytes", m.bytes);
+}
+template <class Archive>
+void serialize(Archive& ar, ReplyCheck& m, unsigned /*version*/) {
+  ar& Named("index", m.index) & Named("replies", m.replies);
 }
 template <class Archive>
 void serialize(Archive& ar, Envelope& e, unsigned /*version*/) {

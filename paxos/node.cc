@@ -1,5 +1,6 @@
 #include "paxos/node.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "paxos/check.h"
@@ -20,16 +21,24 @@ Node::Node(const ReplicaOptions& options, Storage& storage, Transport& transport
       events_(events) {}
 
 Status Node::Start(Instant now, const std::function<void(Slot at, Slot of)>& replay_progress) {
-  const ReplicaOptions options = this->options();
+  ReplicaOptions options = this->options();
+  // [F1] It could install no snapshot: nobody in its cluster may forget anything.
+  if (!storage_.KeepsSnapshots()) options.levels.core = std::min(options.levels.core, 1U);
   if (Status valid = options.Validate(); !valid.ok()) return valid;
   if (Status same = storage_.Adopt(options.genesis()); !same.ok()) return same;  // [M1]
   Result<DurableState> durable = storage_.Recover();
   if (!durable.has_value()) return durable.error().Annotate("recover");
   now_ = now;
   durable_ = durable->persisted;
-  applied_ = durable->forgotten;
   replica_.emplace(options, *durable, now);
   given_.reset();
+  if (Status understood = CheckLevels(); !understood.ok()) return understood;
+  applied_ = replica_->learner().delivered();
+  if (durable->snapshot.mark != Slot{}) {
+    const Status restored = SnapshotLoader::Restore(durable->snapshot, machine_, storage_);
+    if (!restored.ok()) return restored;
+    GoOnBehind(durable->snapshot);
+  }
   return Replay(replay_progress);
 }
 
@@ -41,12 +50,25 @@ Status Node::Replay(const std::function<void(Slot at, Slot of)>& progress) {
     if (!chosen.has_value()) return chosen.error().Annotate("replay");
     if (chosen->empty() || chosen->front().slot != next)
       return {ErrorCode::kDamaged, "replay: slot " + std::to_string(next.value()) + " is missing"};
-    for (const ChosenEntry& entry : *chosen) ApplyDelivery(replica_->Replay(entry));
+    for (const ChosenEntry& entry : *chosen) {
+      const Delivery delivery = replica_->Replay(entry);
+      if (Status understood = CheckLevels(); !understood.ok()) return understood;
+      ApplyDelivery(delivery);
+    }
     replies_.clear();
     if (progress) progress(replica_->learner().delivered(), prefix);
   }
   is_started_ = true;
   return Status::Ok();
+}
+
+// [U1] What it does not understand it would apply as something else.
+Status Node::CheckLevels() const {
+  const Levels& needed = replica_->upgrade().required();
+  if (options().levels.Cover(needed)) return Status::Ok();
+  return {ErrorCode::kForeign, "the log is at level " + ShortText(needed) +
+                                   ", and this program understands " + ShortText(options().levels) +
+                                   ": start a newer version"};
 }
 
 // ---- inputs ---------------------------------------------------------------------------------
@@ -69,6 +91,10 @@ void Node::Propose(Instant now, ProposalId id, Command command, Urgency urgency)
 void Node::Read(Instant now, ReadId id) {
   now_ = now;
   if (TakesInput()) replica_->Read(now, id);
+}
+
+void Node::OnPeerLevels(NodeId peer, const Levels& levels) {
+  if (TakesInput()) replica_->OnPeerLevels(peer, levels);
 }
 
 void Node::OnLinkUp(Instant now, NodeId peer) {
@@ -119,20 +145,29 @@ void Node::Drain(Instant now) {
     DeliverToSelf();
     Output output = replica_->TakeOutput();
     is_quiet = output.empty();
+    if (!Restore(output)) break;  // before the disk is told to go on with that state
     Persist(output);
     Send(output);
     Serve(output);
     if (ReportRole()) is_quiet = false;  // before the outcomes that follow from it
     Apply(output);
+    Save(output);
     Report(output);
+    StopIfAstray(output);
     if (!to_self_.empty()) is_quiet = false;
+    if (is_quiet && TakeInSaved()) is_quiet = false;
   }
+  if (lost_) events_.OnSnapshotLost(*std::exchange(lost_, std::nullopt));
   ReportFailure();
 }
 
 void Node::Persist(Output& output) {
   PAXOS_CHECK("D2", !failed(), *failure_);
   if (!output.persist.empty()) storage_.Write(std::move(output.persist), output.persist_seq);
+  const SnapshotWork& snapshots = output.snapshots;
+  if (snapshots.name) storage_.NameSnapshot(*snapshots.name, snapshots.name_seq);
+  for (const SnapshotPart& part : snapshots.store)
+    storage_.ReceiveSnapshot(part.snapshot, part.offset, part.bytes);
 }
 
 void Node::Send(Output& output) {
@@ -160,7 +195,9 @@ bool Node::IsGivenUp(const Outgoing& outgoing) const {
   return preparing == nullptr || preparing->ballot != prepare->ballot;
 }
 
+// [U1] Asked as it leaves: the peer may have come back with another program since it was said.
 void Node::Depart(Outgoing outgoing) {
+  if (!replica_->upgrade().MayTalkTo(outgoing.to)) return;
   Envelope envelope{options().self, outgoing.to, durable_, std::move(outgoing.message)};
   if (outgoing.to == options().self)
     to_self_.push_back(std::move(envelope));
@@ -180,6 +217,7 @@ void Node::Serve(const Output& output) {
     if (!chosen.has_value() || chosen->empty()) continue;    // its mark is on the way; asked again
     Depart(Outgoing{wish.to, {}, ChosenRange{std::move(*chosen)}});
   }
+  for (const ServeSnapshot& wish : output.snapshots.serve) Serve(wish);
 }
 
 void Node::Apply(const Output& output) {
@@ -190,10 +228,14 @@ void Node::Apply(const Output& output) {
 void Node::ApplyDelivery(const Delivery& delivery) {
   applied_ = delivery.slot;
   if (delivery.standing == EntryStanding::kVoid) return;  // [V1]
+  if (RaiseOf(*delivery.entry)) return;                   // [U1]
   std::uint64_t nth = 0;
   for (const Command& command : delivery.entry->commands) {
-    const ApplyContext context{delivery.first_index + nth++, delivery.log_time};
+    const ApplyContext context{delivery.first_index + nth++, delivery.log_time, delivery.levels};
     Applied applied = machine_.Apply(context, command);
+    reply_digest_.Add(applied);
+    if (is_started_ && replica_->reply_checks().IsCompared(context.index))
+      replica_->OnReplies(ReplyCheck{context.index, reply_digest_.value()});
     events_.OnApplied(context, applied);
     replies_.push_back(Reply{context.index, std::move(applied.reply)});
   }
@@ -216,6 +258,17 @@ void Node::ReportOne(const Done& done) {
   PAXOS_CHECK("C2", is_of_this_turn, done, first);
   const Reply& reply = replies_[chosen->index - first];
   events_.OnProposal(done, reply.text);
+}
+
+void Node::StopIfAstray(const Output& output) {
+  if (!output.is_astray_since || failed()) return;
+  const Status why(ErrorCode::kDamaged,
+                   "this node's state is wrong: up to command " +
+                       ShortText(*output.is_astray_since) +
+                       " it has replied something else than a majority of the nodes. Replace its "
+                       "disk, and report it: a bug or broken memory is the cause");
+  storage_.Condemn(why);
+  Fail(why);
 }
 
 bool Node::ReportRole() {

@@ -16,7 +16,9 @@
 #include "paxos/node_status.h"
 #include "paxos/options.h"
 #include "paxos/replica.h"
+#include "paxos/reply_digest.h"
 #include "paxos/result.h"
+#include "paxos/snapshot_loader.h"
 #include "paxos/state_machine.h"
 #include "paxos/storage.h"
 #include "paxos/transport.h"
@@ -30,6 +32,12 @@ class NodeEvents {
   virtual ~NodeEvents() = default;
   // A command was applied: in log order, on every node, and again during a replay.
   virtual void OnApplied(const ApplyContext& /*context*/, const Applied& /*applied*/) {}
+  // The state machine was given a snapshot, and goes on behind it: at a start, or when its peers
+  // had forgotten the commands that it lacked. Those are never told by OnApplied [F1].
+  virtual void OnRestored(const SnapshotInfo& /*snapshot*/) {}
+  // The state could not be saved, or what came from a peer was of no use. The log grows until it
+  // can be cut; the node tries again by itself [F1].
+  virtual void OnSnapshotLost(const Status& /*why*/) {}
   // The outcome of Propose. `reply` is what Apply returned for it, if it was chosen and has one.
   virtual void OnProposal(const Done& outcome, const std::optional<std::string>& reply) = 0;
   // The outcome of Read: the state machine now reflects everything the read must see.
@@ -64,8 +72,19 @@ class Node final : public StorageEvents {
   void Read(Instant now, ReadId id);
   void OnLinkUp(Instant now, NodeId peer);
   void OnLinkDown(Instant now, NodeId peer);
+  // What a peer's program understands, as it connects [U1].
+  void OnPeerLevels(NodeId peer, const Levels& levels);
   void OnDurable(PersistSeq seq) override;
   void OnWriteFailed(const Status& why) override;
+  void OnSnapshotSaved(const SnapshotInfo& snapshot) override;
+  void OnSnapshotReceived(const SnapshotInfo& snapshot, std::uint64_t bytes) override;
+  void OnSnapshotLost(Slot mark, const Status& why) override;
+  void OnWorkDone() override {}  // Drain looks
+  // For backups: the state is saved soon, if the log is at kSnapshotLevel. compaction().newest() of
+  // the replica then says which snapshot this is, and ReadSnapshot reads that one, as Storage does.
+  void AskForSnapshot();
+  [[nodiscard]] Result<std::string> ReadSnapshot(Instant now, const SnapshotInfo& snapshot,
+                                                 std::uint64_t offset, std::size_t bytes_max);
   // For tests and operators: see Replica.
   void Campaign(Instant now);
   void Resign(Instant now);
@@ -98,8 +117,17 @@ class Node final : public StorageEvents {
   void Serve(const Output& output);
   void Apply(const Output& output);
   void Report(const Output& output);
+  // ---- snapshots (node_snapshots.cc)
+  void Serve(const ServeSnapshot& wish);
+  bool Restore(const Output& output);  // false: the node has failed at it
+  void Save(const Output& output);
+  void GoOnBehind(const SnapshotInfo& snapshot);
+  bool TakeInSaved();  // whether there was one
+  bool TakeInLoaded();
+  void StopIfAstray(const Output& output);
 
   Status Replay(const std::function<void(Slot at, Slot of)>& progress);
+  [[nodiscard]] Status CheckLevels() const;
   void ApplyDelivery(const Delivery& delivery);
   void ReportOne(const Done& done);
   void Depart(Outgoing outgoing);
@@ -133,9 +161,14 @@ class Node final : public StorageEvents {
   std::deque<Outgoing> gated_;    // waiting for durable_ to reach their `after`, which never falls
   std::deque<Envelope> to_self_;  // sent by this node to itself
   Slot applied_;                  // the state machine reflects everything up to here
+  ReplyDigest reply_digest_;      // over all that it replied up to there
   std::vector<Reply> replies_;
   std::optional<Status> failure_;
   bool is_failure_reported_ = false;
+  std::deque<SnapshotInfo> saved_;          // snapshots that the replica is to be told of
+  std::optional<Status> lost_;              // why there is none that the owner is to be told of
+  SnapshotLoader loader_;                   // of one that came from a peer
+  bool is_loaded_told_ = false;             // to the replica, which says what becomes of it
   std::optional<Ballot> reported_leading_;  // the ballot OnRole was told of; none = not leading
 };
 

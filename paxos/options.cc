@@ -34,6 +34,9 @@ Status ValidateBounds(const ReplicaOptions& o) {
   if (o.pending_commands_max < 1) return Bad("pending_commands_max must be above 0");
   if (o.reads_max < 1) return Bad("reads_max must be above 0");
   if (o.fetch_bytes_max < 1) return Bad("fetch_bytes_max must be above 0");
+  if (o.commands_per_reply_check < 1) return Bad("commands_per_reply_check must be above 0");
+  if (o.snapshot_log_bytes < 1) return Bad("snapshot_log_bytes must be above 0");
+  if (o.snapshot_part_bytes < 1) return Bad("snapshot_part_bytes must be above 0");
   return Status::Ok();
 }
 
@@ -44,6 +47,7 @@ Genesis ReplicaOptions::genesis() const { return {alpha, membership}; }
 Status ReplicaOptions::Validate() const {
   if (self == NodeId{}) return Bad("self must name a node (not 0)");
   if (life == 0) return Bad("life must be drawn at random at each start (not 0)");
+  if (levels.core < 1 || levels.machine < 1) return Bad("levels begin at 1");
   if (Status common = genesis().Validate(self); !common.ok()) return common;
   if (Status times = ValidateTimes(*this); !times.ok()) return times;
   return ValidateBounds(*this);

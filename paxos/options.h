@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "paxos/levels.h"
 #include "paxos/quorum.h"
 #include "paxos/result.h"
 #include "paxos/time.h"
@@ -20,6 +21,12 @@ struct ReplicaOptions {
   // Lists `self`. Like alpha it is fixed when the cluster is made (M1): a disk refuses a node that
   // is started with others than before.
   Membership membership{};
+
+  // What this program understands [U1]; the log is at a level only once all nodes are. Set `core`
+  // to kCoreLevel if Snapshot and Restore of your state machine do what they say: the log is cut
+  // then, and does not grow for ever [F1]. When commands of your state machine get a new meaning,
+  // raise `machine`, and heed ApplyContext::levels.
+  Levels levels{.core = 1, .machine = 1};
 
   // Seeds the election's random time-outs. Two nodes of a cluster should differ.
   std::uint64_t seed = 0;
@@ -84,8 +91,25 @@ struct ReplicaOptions {
   // Chosen entries kept in memory to bring followers up to date without reading the disk.
   std::size_t tail_bytes_max = 4 * 1024 * 1024;
 
+  // [F1] The state is saved once the entries since the last snapshot take more than this, and more
+  // than that snapshot; at an eighth of `log_bytes_max` in any case. Less means faster starts and
+  // more writing.
+  std::uint64_t snapshot_log_bytes = std::uint64_t{64} << 20;
+
+  // Of the entries that a snapshot covers, so much is kept for peers that are a little behind. Who
+  // is further behind gets the snapshot.
+  std::uint64_t covered_log_bytes = std::uint64_t{16} << 20;
+
+  // State in one SnapshotPart.
+  std::size_t snapshot_part_bytes = 512 * 1024;
+
+  // Nodes compare what they have replied whenever so many commands were applied. The same on every
+  // node of a cluster.
+  std::uint64_t commands_per_reply_check = 4096;
+
   // Entries in the log; above this, commands are refused (kOverloaded), but for a sixteenth more
-  // that is kept for what gives back and for duties (Urgency).
+  // that is kept for what gives back and for duties (Urgency). Only a log that cannot be shortened
+  // gets there: some node's program, or its storage, knows no snapshots.
   std::uint64_t log_bytes_max = std::uint64_t{16} << 30;
 
   // The members and alpha: what all nodes of a cluster must have in common (M1).

@@ -17,6 +17,16 @@ std::optional<Orphans::Proposed> Orphans::Take(Slot slot) {
   return std::move(orphan.mapped().proposed);
 }
 
+std::vector<ProposalId> Orphans::TakeUpTo(Slot last) {
+  std::vector<ProposalId> taken;
+  const auto end = by_slot_.upper_bound(last);
+  for (auto it = by_slot_.begin(); it != end; it = by_slot_.erase(it)) {
+    const std::vector<ProposalId>& callers = it->second.proposed.callers;
+    taken.insert(taken.end(), callers.begin(), callers.end());
+  }
+  return taken;
+}
+
 std::vector<ProposalId> Orphans::GiveUp(Instant now) {
   std::vector<ProposalId> given_up;
   next_give_up_ = kNever;

@@ -32,6 +32,9 @@ class Orphans {
   // What to tell the callers of `slot` about, as it is delivered; once.
   std::optional<Proposed> Take(Slot slot);
 
+  // The callers of all slots up to `last`, which will not be delivered; once each.
+  std::vector<ProposalId> TakeUpTo(Slot last);
+
   // The callers whose time is over; once each.
   std::vector<ProposalId> GiveUp(Instant now);
   // When to call GiveUp; kNever if nothing waits. May be too early for slots that were delivered.

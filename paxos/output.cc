@@ -2,12 +2,7 @@
 
 namespace paxos {
 
-bool IsKnown(EntryStanding standing) { return standing <= EntryStanding::kVoid; }
 bool IsKnown(Refusal refusal) { return refusal <= Refusal::kTooLarge; }
-
-std::string ShortText(EntryStanding standing) {
-  return standing == EntryStanding::kVoid ? "void" : "in force";
-}
 
 std::string ShortText(Refusal refusal) {
   switch (refusal) {

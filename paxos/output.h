@@ -6,8 +6,11 @@
 #include <variant>
 #include <vector>
 
+#include "paxos/levels.h"
+#include "paxos/log_position.h"
 #include "paxos/message.h"
 #include "paxos/record.h"
+#include "paxos/snapshot.h"
 #include "paxos/types.h"
 
 namespace paxos {
@@ -21,11 +24,6 @@ struct Outgoing {
   friend bool operator==(const Outgoing&, const Outgoing&) = default;
 };
 
-// Void entries (V1) are delivered too, so that observers see them; they have no effect.
-enum class EntryStanding : std::uint8_t { kInForce, kVoid };
-bool IsKnown(EntryStanding standing);
-std::string ShortText(EntryStanding standing);
-
 // The next slot of the log, in order. `first_index` numbers its first command; `log_time` is the
 // log's time once it is applied.
 struct Delivery {
@@ -34,6 +32,7 @@ struct Delivery {
   LogTime log_time{};
   EntryStanding standing = EntryStanding::kInForce;
   SharedEntry entry{};
+  Levels levels{};  // in force for its commands [U1]
   friend bool operator==(const Delivery&, const Delivery&) = default;
 };
 
@@ -45,10 +44,34 @@ struct ServeChosen {
   friend bool operator==(const ServeChosen&, const ServeChosen&) = default;
 };
 
+// A peer pulls the newest snapshot, which is on disk.
+struct ServeSnapshot {
+  NodeId to{};
+  FetchSnapshot part{};
+  friend bool operator==(const ServeSnapshot&, const ServeSnapshot&) = default;
+};
+
+// What is to be done about snapshots [F1], most of the time nothing.
+struct SnapshotWork {
+  std::optional<SnapshotNaming> name{};  // after `persist`, as a batch of its own:
+  PersistSeq name_seq{};                 // its number
+  std::vector<SnapshotPart> store{};     // for the disk, from a peer
+  std::vector<ServeSnapshot> serve{};
+  // The state machine begins anew with this one, before `apply`.
+  std::optional<SnapshotInfo> restore{};
+  // After `apply`: the state is to be saved as this one. What the state decides is open.
+  std::optional<SnapshotInfo> take{};
+  friend bool operator==(const SnapshotWork&, const SnapshotWork&) = default;
+
+  [[nodiscard]] bool empty() const {
+    return !name && store.empty() && serve.empty() && !restore && !take;
+  }
+};
+
 enum class Refusal : std::uint8_t {
   kNotLeader,   // ask the hinted node
   kOverloaded,  // a queue, the window or the log is full: try later
-  kTooLarge,    // this command can never fit a batch
+  kTooLarge,    // this command can never fit a batch, or begins as only replicas' own do
 };
 bool IsKnown(Refusal refusal);
 std::string ShortText(Refusal refusal);
@@ -113,10 +136,15 @@ struct Output {
   std::vector<ServeChosen> serve{};
   std::vector<Delivery> apply{};
   std::vector<Done> done{};  // after `apply`
+  SnapshotWork snapshots{};
+  // Up to this command at the latest, the state machine has replied something else than those of a
+  // majority: the node must take no part any more.
+  std::optional<CommandIndex> is_astray_since{};
   friend bool operator==(const Output&, const Output&) = default;
 
   [[nodiscard]] bool empty() const {
-    return persist.empty() && send.empty() && serve.empty() && apply.empty() && done.empty();
+    return persist.empty() && send.empty() && serve.empty() && apply.empty() && done.empty() &&
+           snapshots.empty() && !is_astray_since;
   }
 };
 
@@ -132,6 +160,15 @@ void serialize(Archive& ar, Delivery& d, unsigned /*version*/) {
 template <class Archive>
 void serialize(Archive& ar, ServeChosen& s, unsigned /*version*/) {
   ar& Named("to", s.to) & Named("first", s.first) & Named("last", s.last);
+}
+template <class Archive>
+void serialize(Archive& ar, ServeSnapshot& s, unsigned /*version*/) {
+  ar& Named("to", s.to) & Named("part", s.part);
+}
+template <class Archive>
+void serialize(Archive& ar, SnapshotWork& w, unsigned /*version*/) {
+  ar& Named("name", w.name) & Named("name_seq", w.name_seq) & Named("store", w.store) &
+      Named("serve", w.serve) & Named("restore", w.restore) & Named("take", w.take);
 }
 template <class Archive>
 void serialize(Archive& ar, ProposalChosen& d, unsigned /*version*/) {
@@ -160,7 +197,8 @@ void serialize(Archive& ar, ReadRefused& d, unsigned /*version*/) {
 template <class Archive>
 void serialize(Archive& ar, Output& o, unsigned /*version*/) {
   ar& Named("persist", o.persist) & Named("seq", o.persist_seq) & Named("send", o.send) &
-      Named("serve", o.serve) & Named("apply", o.apply) & Named("done", o.done);
+      Named("serve", o.serve) & Named("apply", o.apply) & Named("done", o.done) &
+      Named("snapshots", o.snapshots) & Named("is_astray_since", o.is_astray_since);
 }
 
 }  // namespace paxos

@@ -13,15 +13,23 @@ OwnDisk::OwnDisk(const ReplicaOptions& options, const DurableState& durable)
       vote_batch_(durable.persisted) {}
 
 PersistSeq OwnDisk::Write(Instant now, const std::vector<Record>& batch) {
-  if (!batch.empty()) {
-    ++issued_;
-    unfinished_.push_back(Batch{issued_, 0});
-    for (const Record& record : batch) unfinished_.back().bytes += RecordBytes(record);
-    unfinished_bytes_ += unfinished_.back().bytes;
-    if (busy_since_ == kNever) busy_since_ = now;
-  }
+  std::size_t bytes = 0;
+  for (const Record& record : batch) bytes += RecordBytes(record);
+  if (!batch.empty()) Issue(now, bytes);
   if (vote_batch_ == kThisTurn) vote_batch_ = issued_;
   return issued_;
+}
+
+PersistSeq OwnDisk::WriteNaming(Instant now) {
+  Issue(now, sizeof(SnapshotNaming));
+  return issued_;
+}
+
+void OwnDisk::Issue(Instant now, std::size_t bytes) {
+  ++issued_;
+  unfinished_.push_back(Batch{issued_, bytes});
+  unfinished_bytes_ += bytes;
+  if (busy_since_ == kNever) busy_since_ = now;
 }
 
 bool OwnDisk::OnDurable(Instant now, PersistSeq seq) {

@@ -29,6 +29,8 @@ class OwnDisk {
   // batch, whether of this turn or an earlier one: once it is durable, so is all that this turn
   // states.
   PersistSeq Write(Instant now, const std::vector<Record>& batch);
+  // The same for a SnapshotNaming, which is a batch of its own.
+  PersistSeq WriteNaming(Instant now);
 
   // Batches up to `seq` are durable. True if the newest vote has become durable by this.
   bool OnDurable(Instant now, PersistSeq seq);
@@ -63,6 +65,8 @@ class OwnDisk {
       ar& Named("seq", b.seq) & Named("bytes", b.bytes);
     }
   };
+
+  void Issue(Instant now, std::size_t bytes);
 
   Duration stall_max_;
   std::uint64_t batches_max_;

@@ -72,6 +72,14 @@ std::optional<NodeId> Proposer::WhoKnowsBeyond(Slot prefix) const {
   return std::nullopt;
 }
 
+NodeId Proposer::WhoKnowsMost() const {
+  const auto& known = std::get<Preparing>(role_).known_chosen;
+  const auto most = std::max_element(known.begin(), known.end(), [](const auto& a, const auto& b) {
+    return a.second.prefix < b.second.prefix;
+  });
+  return most == known.end() ? NodeId{} : most->first;
+}
+
 // Fills the slots that phase 1 found something at or below: with the entry found, or with a no-op
 // where a quorum showed none [P1]. A no-op's ballot voids the leftovers behind it [V1], and its
 // stamp does not move time.
@@ -137,6 +145,13 @@ void Proposer::BeginIfIdle(Instant now, Slot prefix) {
   const bool has_begun = lead->next_slot > lead->last_recovered.next();
   if (has_begun || !HasRoom(*lead, prefix)) return;
   Open(now, SharedEntry(Entry{lead->ballot, StampAt(now), {}}), {});
+}
+
+bool Proposer::ProposeAlone(Instant now, Slot prefix, Command command) {
+  const Leading* lead = leading();
+  if (lead == nullptr || !lead->recovered.empty() || !HasRoom(*lead, prefix)) return false;
+  Open(now, SharedEntry(Entry{lead->ballot, StampAt(now), {std::move(command)}}), {});
+  return true;
 }
 
 std::size_t Proposer::NextBatchBytes() const {

@@ -111,6 +111,9 @@ class Proposer {
   // have forgotten some.
   [[nodiscard]] std::optional<NodeId> WhoKnowsBeyond(Slot prefix) const;
 
+  // Who of them knows most.
+  [[nodiscard]] NodeId WhoKnowsMost() const;
+
   // Preparing -> Leading, once `prefix` covers PrefixToLearn. `log_time` is the log's there.
   void Lead(const Membership& members, Slot prefix, LogTime log_time);
 
@@ -128,6 +131,9 @@ class Proposer {
   // A leader to whom nobody has given a command proposes a no-op, since its clock starts with its
   // first entry; without one, nothing would ever expire in an idle log. [T1]
   void BeginIfIdle(Instant now, Slot prefix);
+
+  // Proposes `command` in a slot of its own; nobody waits for it. False: no slot is free now.
+  bool ProposeAlone(Instant now, Slot prefix, Command command);
 
   // Phase 2b: the entry, at the moment a quorum has accepted it in this ballot [C1].
   std::optional<ChosenEntry> OnAccepted(const Membership& members, NodeId from,

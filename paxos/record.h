@@ -4,6 +4,7 @@
 #include <variant>
 #include <vector>
 
+#include "paxos/snapshot.h"
 #include "paxos/types.h"
 
 namespace paxos {
@@ -90,6 +91,7 @@ struct DurableState {
   std::vector<AcceptedEntry> accepted{};  // above chosen_prefix, ascending, gaps allowed
   PersistSeq persisted{};                 // the seq of the last batch that is stored
   std::uint64_t log_bytes = 0;            // EncodedSizeBound of all stored entries, chosen or not
+  SnapshotInfo snapshot{};                // with which the replay begins [F1]
   friend bool operator==(const DurableState&, const DurableState&) = default;
 };
 
@@ -98,7 +100,7 @@ void serialize(Archive& ar, DurableState& s, unsigned /*version*/) {
   ar& Named("promised", s.promised) & Named("ballot_used", s.ballot_used) &
       Named("prefix", s.chosen_prefix) & Named("forgotten", s.forgotten) &
       Named("accepted", s.accepted) & Named("persisted", s.persisted) &
-      Named("log_bytes", s.log_bytes);
+      Named("log_bytes", s.log_bytes) & Named("snapshot", s.snapshot);
 }
 
 }  // namespace paxos

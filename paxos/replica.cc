@@ -20,13 +20,17 @@ Replica::Replica(const ReplicaOptions& options, const DurableState& durable, Ins
       own_disk_(options, durable),
       marked_(durable.chosen_prefix),
       heartbeats_(options),
+      upgrade_(options, durable),
+      compaction_(options, durable, learner_.log_bytes()),
+      reply_checks_(options),
       now_(now) {}
 
 // ---- inputs ---------------------------------------------------------------------------------
 
 void Replica::Receive(Instant now, const Envelope& envelope) {
   Advance(now);
-  if (!members().Lists(envelope.from)) return;  // [N1]
+  if (!members().Lists(envelope.from)) return;     // [N1]
+  if (!upgrade_.MayTalkTo(envelope.from)) return;  // [U1]
   if (!IsWellFormed(envelope.from, envelope.message)) return;
   PersistSeq& heard = heard_durable_[envelope.from];
   heard = std::max(heard, envelope.durable);
@@ -41,6 +45,7 @@ void Replica::OnTime(Instant now) {
   if (IsLeading() && now_ >= heartbeats_.next()) {
     Beat();
     proposer_.BeginIfIdle(now_, learner_.prefix());
+    RaiseIfAllUnderstand();
     proposer_.Retransmit(members(), now_);
   }
   if (!IsLeading() && now_ >= NextElection()) AskForVotes();
@@ -48,6 +53,7 @@ void Replica::OnTime(Instant now) {
 
 void Replica::Propose(Instant now, ProposalId id, Command command, Urgency urgency) {
   Advance(now);
+  if (IsReserved(command)) return RefuseProposal(id, Refusal::kTooLarge);
   if (!IsLeading()) return RefuseProposal(id, Refusal::kNotLeader);
   const std::uint64_t reserve = urgency == Urgency::kUser ? 0 : options_.log_bytes_max / 16;
   const std::uint64_t bytes = learner_.log_bytes() + proposer_.bytes_held() + command.size();
@@ -84,6 +90,8 @@ void Replica::OnLinkUp(Instant now, NodeId peer) {
 
 void Replica::OnLinkDown(Instant now, NodeId peer) {
   Advance(now);
+  upgrade_.OnPeerGone(peer);
+  if (pull_.at() == peer) pull_ = SnapshotPull{};  // another may have one; what came so far is kept
   if (!IsLeading()) election_.OnLinkDown(now_, peer);
 }
 
@@ -101,6 +109,21 @@ void Replica::Campaign(Instant now) {
 void Replica::Resign(Instant now) {
   Advance(now);
   if (!proposer_.IsIdle()) StepDown();
+}
+
+// ---- what the state machine replies -------------------------------------------------------------
+
+// Programs below the level do not know the message [U1].
+void Replica::OnReplies(const ReplyCheck& own) {
+  if (learner_.position().levels.core < kSnapshotLevel) return;
+  for (const NodeId voter : members().voters())
+    if (voter != options_.self) Send(voter, own);
+  On(options_.self, own);
+}
+
+void Replica::On(NodeId from, const ReplyCheck& message) {
+  reply_checks_.OnCheck(from, message);
+  if (!output_.is_astray_since) output_.is_astray_since = reply_checks_.WhereAstray(members());
 }
 
 // ---- what is given up with time -----------------------------------------------------------------
@@ -152,8 +175,11 @@ void Replica::NumberBatch() {
   if (!output_.persist.empty()) PersistMark();
   const PersistSeq newest = own_disk_.Write(now_, output_.persist);
   if (!output_.persist.empty()) output_.persist_seq = newest;
+  SnapshotWork& snapshots = output_.snapshots;
+  if (snapshots.name) snapshots.name_seq = own_disk_.WriteNaming(now_);
+  const PersistSeq last = snapshots.name ? snapshots.name_seq : newest;
   for (Outgoing& outgoing : output_.send)
-    if (outgoing.after == OwnDisk::kThisTurn) outgoing.after = newest;
+    if (outgoing.after == OwnDisk::kThisTurn) outgoing.after = last;
 }
 
 Output Replica::TakeOutput() {
@@ -161,6 +187,7 @@ Output Replica::TakeOutput() {
   SendAccepts();
   if (IsLeading() && reads_.WantsRound(members())) SendHeartbeat({});
   FetchIfBehind();
+  TakeSnapshotIfDue();
   NumberBatch();
   return std::exchange(output_, {});
 }
@@ -169,6 +196,7 @@ Instant Replica::next_wakeup() const {
   Instant next = IsLeading() ? heartbeats_.next() : NextElection();
   next = std::min(next, NextGiveUp());
   if (own_disk_.IsFarBehind()) return next;  // nothing is fetched before OnDurable
+  if (pull_.IsActive()) return std::min(next, pull_.next_retry(options_.retransmit_interval));
   return std::min(next, catch_up_.next_retry(learner_.prefix(), options_.retransmit_interval));
 }
 

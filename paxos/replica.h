@@ -14,6 +14,7 @@
 
 #include "paxos/acceptor.h"
 #include "paxos/catch_up.h"
+#include "paxos/compaction.h"
 #include "paxos/election.h"
 #include "paxos/follower_reads.h"
 #include "paxos/heartbeats.h"
@@ -27,6 +28,9 @@
 #include "paxos/proposer.h"
 #include "paxos/reads.h"
 #include "paxos/record.h"
+#include "paxos/reply_checks.h"
+#include "paxos/snapshot_pull.h"
+#include "paxos/upgrade.h"
 
 namespace paxos {
 
@@ -36,7 +40,11 @@ class Replica {
   Replica(const ReplicaOptions& options, const DurableState& durable, Instant now);
 
   // The stored chosen entry of slot delivered() + 1.
-  Delivery Replay(const ChosenEntry& chosen) { return learner_.Replay(chosen); }
+  Delivery Replay(const ChosenEntry& chosen) {
+    upgrade_.Note(*chosen.entry);
+    compaction_.OnReplayed(EncodedSizeBound(*chosen.entry));
+    return learner_.Replay(chosen);
+  }
 
   // ---- inputs. `now` never falls (a lower one is read as the last).
   void Receive(Instant now, const Envelope& envelope);
@@ -47,6 +55,20 @@ class Replica {
   void OnDurable(Instant now, PersistSeq seq);
   void OnLinkUp(Instant now, NodeId peer);
   void OnLinkDown(Instant now, NodeId peer);
+  // What the program of a peer understands that is connecting. Not told: the first levels. [U1]
+  void OnPeerLevels(NodeId peer, const Levels& levels) { upgrade_.OnPeer(peer, levels); }
+  // What the storage tells of snapshots [F1]. OnSnapshotSaved only right after TakeOutput gave
+  // nothing: where the state jumps, nothing of before may wait to be applied.
+  void OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot);
+  void OnSnapshotReceived(Instant now, const SnapshotInfo& snapshot, std::uint64_t bytes);
+  void OnSnapshotLost(Instant now, Slot mark);
+  // Somebody reads the newest snapshot: the next one waits a little.
+  void OnSnapshotRead(Instant now) { compaction_.OnPulled(now); }
+  // Saves the state soon, whether it is time or not.
+  void AskForSnapshot() { compaction_.Ask(); }
+  // The state machine has replied so much up to there (reply_digest.h). For the commands at which
+  // reply_checks() compares; not in a replay.
+  void OnReplies(const ReplyCheck& own);
   // Campaigns at once, without asking around; gives up leading or preparing.
   void Campaign(Instant now);
   void Resign(Instant now);
@@ -68,6 +90,9 @@ class Replica {
   [[nodiscard]] const Proposer& proposer() const { return proposer_; }
   [[nodiscard]] const Learner& learner() const { return learner_; }
   [[nodiscard]] const Election& election() const { return election_; }
+  [[nodiscard]] const Upgrade& upgrade() const { return upgrade_; }
+  [[nodiscard]] const Compaction& compaction() const { return compaction_; }
+  [[nodiscard]] const ReplyChecks& reply_checks() const { return reply_checks_; }
   [[nodiscard]] const ReplicaOptions& options() const { return options_; }
 
   friend bool operator==(const Replica&, const Replica&) = default;
@@ -79,8 +104,9 @@ class Replica {
         Named("catch_up", r.catch_up_) & Named("undecided", r.orphans_) &
         Named("follower_reads", r.follower_reads_) & Named("heard_durable", r.heard_durable_) &
         Named("highest_seen", r.highest_seen_) & Named("own_disk", r.own_disk_) &
-        Named("marked", r.marked_) & Named("heartbeats", r.heartbeats_) & Named("now", r.now_) &
-        Named("output", r.output_);
+        Named("marked", r.marked_) & Named("heartbeats", r.heartbeats_) &
+        Named("upgrade", r.upgrade_) & Named("compaction", r.compaction_) & Named("pull", r.pull_) &
+        Named("reply_checks", r.reply_checks_) & Named("now", r.now_) & Named("output", r.output_);
   }
 
  private:
@@ -109,6 +135,10 @@ class Replica {
   void On(NodeId from, const ChosenRange& message);
   void On(NodeId from, const AskReadIndex& message);
   void On(NodeId from, const ReadIndex& message);
+  void On(NodeId from, const SnapshotOffer& message);
+  void On(NodeId from, const FetchSnapshot& message);
+  void On(NodeId from, const SnapshotPart& message);
+  void On(NodeId from, const ReplyCheck& message);
 
   // ---- who leads (replica_election.cc)
   void AskForVotes();
@@ -136,6 +166,13 @@ class Replica {
   void Settle(const Delivery& delivery, const std::vector<ProposalId>& callers);
   void SettleOrphans(const Delivery& delivery);
   void FetchIfBehind();
+  void RaiseIfAllUnderstand();
+
+  // ---- snapshots (replica_snapshots.cc)
+  void TakeSnapshotIfDue();
+  void Install(const SnapshotInfo& snapshot);
+  void OfferSnapshot(NodeId to);
+  void PullSnapshot();
 
   // ---- reads (replica_reads.cc)
   void AnswerReads();
@@ -168,6 +205,10 @@ class Replica {
   OwnDisk own_disk_;
   Slot marked_;  // the newest ChosenMark handed out
   Heartbeats heartbeats_;
+  Upgrade upgrade_;
+  Compaction compaction_;
+  SnapshotPull pull_;
+  ReplyChecks reply_checks_;
   Instant now_;
   Output output_;
 };

@@ -12,10 +12,13 @@ namespace paxos {
 void Replica::AskForVotes() {
   if (!members().Lists(options_.self)) return election_.Rearm(now_);
   if (!proposer_.IsIdle()) {
+    // [F1] Nobody could tell what is forgotten: it needs a snapshot, and others can lead meanwhile.
+    if (proposer_.HasPromiseQuorum(members()))
+      catch_up_.Want(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
     StepDown();
     election_.OnCampaignTimedOut();
   }
-  if (!MayVote()) return election_.Rearm(now_);
+  if (!MayVote() || pull_.IsActive()) return election_.Rearm(now_);
   const Ballot wanted = proposer_.NextBallot(highest_seen_);
   election_.StartPreVote(now_, wanted);
   SendToVoters(PreVote{wanted});
@@ -62,6 +65,8 @@ void Replica::On(NodeId from, const Prepare& message) {
 void Replica::On(NodeId from, const Promise& message) {
   const Slot farthest = message.chosen_prefix + std::uint64_t{2} * options_.alpha;
   if (!message.accepted.empty() && message.accepted.back().slot > farthest) return;  // [P3]
+  const auto is_understood = [&](const auto& told) { return upgrade_.Understands(*told.entry); };
+  if (!std::all_of(message.accepted.begin(), message.accepted.end(), is_understood)) return;
   proposer_.OnPromise(members(), from, message);
   LeadIfReady();
 }
@@ -77,6 +82,7 @@ void Replica::LeadIfReady() {
   PAXOS_CHECK("C2", learner_.delivered() == learner_.prefix(), learner_.delivered());
   proposer_.Lead(members(), learner_.prefix(), learner_.position().log_time);
   election_.OnLeading(members(), now_);
+  pull_ = SnapshotPull{};
   catch_up_ = CatchUp{};  // what it lacks it proposes again; a late answer would depose it (C1)
   Beat();
 }

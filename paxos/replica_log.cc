@@ -13,7 +13,9 @@ namespace paxos {
 // The others may be a quorum without this disk: what they choose meanwhile must not pile up here.
 void Replica::On(NodeId from, const Accept& message) {
   if (own_disk_.IsFarBehind() || IgnoresBallot(message.ballot)) return;
+  if (!upgrade_.Understands(*message.entry)) return;
   Acceptor::Answer answer = acceptor_.OnAccept(message, learner_.prefix());
+  if (std::holds_alternative<Accepted>(answer.reply)) upgrade_.Note(*message.entry);
   const bool is_refused = acceptor_.HasPromisedAbove(message.ballot);
   if (message.slot <= learner_.prefix()) PersistMark();
   Answer(from, std::move(answer));
@@ -66,12 +68,23 @@ bool Replica::IgnoresBallot(const Ballot& ballot) const {
 void Replica::SendAccepts() {
   for (Proposer::Sending& sending : proposer_.TakeSendings()) {
     const Ballot ballot = proposer_.leading()->ballot;
+    upgrade_.Note(*sending.entry);
     const Accept accept{ballot, sending.slot, learner_.prefix(), std::move(sending.entry)};
     if (sending.to == NodeId{})
       SendToVoters(accept);
     else
       Send(sending.to, accept);
   }
+}
+
+// [U1] In a slot of its own, since a state machine is not given it.
+void Replica::RaiseIfAllUnderstand() {
+  const Leading* leading = proposer_.leading();
+  if (leading == nullptr) return;
+  const Ballot ballot = leading->ballot;
+  const auto to = upgrade_.Next(members(), learner_.position().levels, ballot);
+  if (to && proposer_.ProposeAlone(now_, learner_.prefix(), RaiseCommand(*to)))
+    upgrade_.OnRaised(*to, ballot);
 }
 
 // ---- learning -------------------------------------------------------------------------------
@@ -88,6 +101,7 @@ void Replica::OnMark(const Ballot& ballot, Slot mark, NodeId leader) {
 }
 
 void Replica::Learn(Slot slot, const SharedEntry& entry) {
+  upgrade_.Note(*entry);
   for (const ChosenEntry& grown : learner_.OnChosen(slot, entry)) {
     const AcceptedEntry* accepted = acceptor_.Find(grown.slot);
     const bool is_stored = accepted != nullptr && accepted->entry == grown.entry;
@@ -101,6 +115,7 @@ void Replica::Learn(Slot slot, const SharedEntry& entry) {
     if (callers != finished.end() && callers->slot == delivery.slot)
       Settle(delivery, (callers++)->callers);
     SettleOrphans(delivery);
+    compaction_.OnDelivered(delivery.slot, EncodedSizeBound(*delivery.entry));
     output_.apply.push_back(std::move(delivery));
   }
   SettleFollowerReads();
@@ -134,6 +149,7 @@ void Replica::On(NodeId from, const FetchChosen& message) {
   const Slot last = std::min(message.last, learner_.prefix());
   if (learner_.HasInTail(message.first))
     return Send(from, ChosenRange{learner_.Tail(message.first, last)});
+  if (message.first <= compaction_.forgotten()) return OfferSnapshot(from);  // [F1]
   PersistMark();  // the disk tells nothing above its mark; an idle cluster has no batch to bring it
   output_.serve.push_back(ServeChosen{from, message.first, last});
 }
@@ -142,6 +158,7 @@ void Replica::On(NodeId /*from*/, const ChosenRange& message) {
   const Slot before = learner_.prefix();
   for (const ChosenEntry& chosen : message.entries) {
     if (chosen.slot != learner_.prefix().next()) continue;
+    if (!upgrade_.Understands(*chosen.entry)) break;
     if (IsLeading()) StepDown();  // [C1] another ballot chose above where this one began
     Learn(chosen.slot, chosen.entry);
   }
@@ -151,6 +168,7 @@ void Replica::On(NodeId /*from*/, const ChosenRange& message) {
 }
 
 void Replica::FetchIfBehind() {
+  if (pull_.IsActive()) return PullSnapshot();
   if (!catch_up_.IsBehind(learner_.prefix()) || catch_up_.at() == options_.self) return;
   if (own_disk_.IsFarBehind()) return;
   const auto fetch = catch_up_.NextFetch(now_, learner_.prefix(), options_.retransmit_interval);

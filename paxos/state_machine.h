@@ -1,11 +1,15 @@
 // The interface of a replicated state machine. A program that embeds the library implements it.
 #pragma once
 
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "paxos/frozen_state.h"
+#include "paxos/levels.h"
 #include "paxos/result.h"
 #include "paxos/session/id.h"
 #include "paxos/types.h"
@@ -16,6 +20,9 @@ namespace paxos {
 struct ApplyContext {
   CommandIndex index{};
   LogTime log_time{};
+  // In force here, and so the same on every node [U1]. Replies must not depend on what a program
+  // understands beyond them.
+  Levels levels{};
 };
 
 // A final reply to the request (session, seq), which may be another than the one just applied: the
@@ -45,6 +52,11 @@ void serialize(Archive& ar, Applied& a, unsigned /*version*/) {
   ar& Named("reply", a.reply) & Named("session_replies", a.session_replies);
 }
 
+class StateMachine;
+
+// How a state is frozen, if not by StateMachine::Freeze.
+using Freezer = std::function<std::unique_ptr<FrozenState>(const StateMachine& machine)>;
+
 // Deterministic: the same commands in the same order give the same replies and the same snapshot
 // on every node. No clock, no I/O, no chance, no address, no iteration over unordered containers.
 class StateMachine {
@@ -54,6 +66,18 @@ class StateMachine {
   // The whole state as bytes, equal on equal states.
   [[nodiscard]] virtual std::string Snapshot() const = 0;
   virtual Status Restore(std::string_view snapshot) = 0;
+
+  // The same state as Snapshot() gives, to be written down while commands go on. Override it if
+  // Snapshot() takes longer than a heartbeat: the node does nothing else until this returns.
+  [[nodiscard]] virtual std::unique_ptr<FrozenState> Freeze() const {
+    return FrozenCopy(Snapshot());
+  }
+
+  // The same for Restore: an empty machine like this one, to be restored on another thread. Then
+  // the two change places, which must be quick. Without one, Restore is called on this machine.
+  [[nodiscard]] virtual std::unique_ptr<StateMachine> MakeEmpty() const { return nullptr; }
+  // `other` came from MakeEmpty.
+  virtual void Swap(StateMachine& /*other*/) {}
 };
 
 }  // namespace paxos

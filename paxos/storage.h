@@ -6,14 +6,22 @@
 //  - Batches become durable in the order of their seq, without gaps. The seq is stored with them.
 //  - What is durable survives a loss of power. This takes fsync or better, also for directories.
 //  - The first failure is final: nothing after it is ever reported as durable (rule D2).
+//
+// A storage may also keep snapshots, so that the log need not grow for ever [F1]. One that does not
+// is asked for nothing more, and its whole cluster keeps all of the log.
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <memory>
+#include <string>
 #include <vector>
 
+#include "paxos/frozen_state.h"
 #include "paxos/genesis.h"
 #include "paxos/record.h"
 #include "paxos/result.h"
+#include "paxos/snapshot.h"
 
 namespace paxos {
 
@@ -23,8 +31,21 @@ class StorageEvents {
   virtual ~StorageEvents() = default;
   // Every batch up to `seq` is durable. Cumulative; may be late, may skip numbers.
   virtual void OnDurable(PersistSeq seq) = 0;
-  // A write or sync failed. Terminal: no further call of either kind follows.
+  // A write or sync failed. Terminal: no further call of any kind follows.
   virtual void OnWriteFailed(const Status& why) = 0;
+
+  // ---- snapshots [F1]
+  // This one is complete, durable, and can be read: the state that was being saved, or what came
+  // from a peer.
+  virtual void OnSnapshotSaved(const SnapshotInfo& /*snapshot*/) {}
+  // So many bytes of a snapshot that comes from a peer are there, fewer than it has. The next part
+  // may follow.
+  virtual void OnSnapshotReceived(const SnapshotInfo& /*snapshot*/, std::uint64_t /*bytes*/) {}
+  // The state behind `mark` was not saved, or what was received of that snapshot is of no use. The
+  // disk works: there was too little room for it, or its bytes were not what its checksum says.
+  virtual void OnSnapshotLost(Slot /*mark*/, const Status& /*why*/) {}
+  // What DoInBackground was given is done.
+  virtual void OnWorkDone() {}
 };
 
 class Storage {
@@ -44,13 +65,47 @@ class Storage {
   // Chosen slots from `first` on, at most up to `last` and about `bytes_max` of entries (at least
   // one slot). Only what a durable ChosenMark covers may be read: above it a slot can still hold an
   // entry that was accepted and never chosen, while the chosen one is on its way to the disk.
-  // Fails if `first` is forgotten, unknown or unreadable.
+  // Fails if `first` is forgotten, unknown (both kNotFound) or unreadable.
   virtual Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last,
                                                       std::size_t bytes_max) = 0;
 
   // Takes over an atomic batch. Returns at once; the outcome comes through StorageEvents.
   // `seq` grows by one with each call.
   virtual void Write(std::vector<Record> batch, PersistSeq seq) = 0;
+
+  // ---- snapshots [F1]. Each function returns at once; StorageEvents says what came of it.
+  // Whether the functions below do anything.
+  [[nodiscard]] virtual bool KeepsSnapshots() const { return false; }
+
+  // Writes `state` as this snapshot, whose size and checksum are open. One at a time.
+  virtual void SaveSnapshot(const SnapshotInfo& /*snapshot*/,
+                            std::unique_ptr<FrozenState> /*state*/) {}
+
+  // Takes a part of a snapshot that a peer sends, which begins at byte `offset` of the state. Parts
+  // come in order, one at a time. An empty one at 0 comes first: OnSnapshotReceived then says how
+  // much is there already, from an earlier life of the process. One snapshot at a time.
+  virtual void ReceiveSnapshot(const SnapshotInfo& /*snapshot*/, std::uint64_t /*offset*/,
+                               std::string /*part*/) {}
+
+  // A batch of its own, atomic and numbered like Write's. What stands in the log up to `forgotten`
+  // is gone from then on, and so are older snapshots. If the snapshot's mark is beyond the
+  // chosen prefix, the mark becomes that prefix, and what was accepted up to there is gone too.
+  virtual void NameSnapshot(const SnapshotNaming& /*naming*/, PersistSeq /*seq*/) {}
+
+  // The state of a snapshot that OnSnapshotSaved told of, from byte `offset` on, at most
+  // `bytes_max` of it. kNotFound: it is gone, since another one was named. From any thread.
+  virtual Result<std::string> ReadSnapshot(const SnapshotInfo& /*snapshot*/,
+                                           std::uint64_t /*offset*/, std::size_t /*bytes_max*/) {
+    return Status(ErrorCode::kNotFound, "this storage keeps no snapshots");
+  }
+
+  // Does work that takes long, on a thread of its own if there is one; OnWorkDone follows, unless
+  // it is done before this returns. A storage that ends may drop it.
+  virtual void DoInBackground(std::function<void()> work) { work(); }
+
+  // The node's state is wrong, and so may be its snapshots: Recover must answer kDamaged from now
+  // on, also after a restart, and name `why`. Returns once that is durable.
+  virtual void Condemn(const Status& /*why*/) {}
 };
 
 }  // namespace paxos

@@ -30,6 +30,7 @@ class LedgerProgram final : public Program, private NodeEvents {
   void OnApplied(const ApplyContext& context, const Applied& applied) override {
     observer_.OnApplied(context, applied);
   }
+  void OnRestored(const SnapshotInfo& snapshot) override { observer_.OnRestored(snapshot); }
   void OnProposal(const Done& outcome, const std::optional<std::string>& /*reply*/) override {
     workload_.OnProposal(outcome);
   }
@@ -56,6 +57,7 @@ Applied LedgerMachine::Apply(const ApplyContext& context, std::string_view comma
   hash.Add(digest_);
   hash.Add(command);
   hash.Add(static_cast<std::uint64_t>(context.log_time.time_since_epoch().count()));
+  hash.Add(context.levels.machine);
   digest_ = hash.value();
   last_ = context.index;
   return Applied{std::to_string(digest_), {}};

@@ -45,6 +45,7 @@ class LedgerWorkload final : public Workload {
   explicit LedgerWorkload(const LedgerOptions& options) : options_(options) {}
 
   std::unique_ptr<Program> Start(const Seams& seams) override;
+  [[nodiscard]] bool KeepsSnapshots() const override { return true; }
   void Begin(Cluster& cluster) override;
   void OnHeal() override { is_healed_ = true; }
   [[nodiscard]] std::string WhyNotSettled() const override;

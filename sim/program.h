@@ -67,6 +67,9 @@ class Workload {
  public:
   virtual ~Workload() = default;
   virtual std::unique_ptr<Program> Start(const Seams& seams) = 0;
+  // Whether its state machine can be saved and restored, and its programs tell Seams::observer when
+  // that happens (NodeEvents::OnRestored). Then logs are cut, and nodes that lag get snapshots.
+  [[nodiscard]] virtual bool KeepsSnapshots() const { return false; }
   // What the greeting comes to, as the node understands it: kDamaged says that its disk is not the
   // one it was, kUnavailable that the hello was older than what the peer had heard meanwhile.
   [[nodiscard]] virtual Status Greet(const Greeting& greeting) const;

@@ -12,6 +12,7 @@
 #include "storage/files/directory_lock.h"
 #include "storage/files/disk_space.h"
 #include "storage/log/leveldb_log.h"
+#include "storage/verdict.h"
 
 namespace paxos::storage {
 namespace {
@@ -199,10 +200,19 @@ Status OpenLog(const Wanted& wanted, LevelDbStorage::Parts* parts) {
 
 Status OpenParts(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   if (Status s = OpenIdentity(wanted, parts); !s.ok()) return s;
+  if (Status s = CheckVerdict(parts->directory); !s.ok()) return s;
   auto anchor = AnchorFile::Open(*parts->files, AnchorPath(parts->directory));
   if (!anchor) return LostIfNotFound(anchor.error());
   parts->anchor = *std::move(anchor);
+  // A snapshot may take no room that the next start needs.
+  const DiskSpace space(*parts->files, parts->directory, wanted.options);
+  parts->snapshots = std::make_unique<SnapshotStore>(*parts->files, parts->directory,
+                                                     [space] { return space.CheckStart(); });
+  using Room = SnapshotStore::Room;
+  const Room room = space.CheckStart().ok() ? Room::kEnough : Room::kShort;
+  static_cast<void>(parts->snapshots->RemoveUnfinished(room));  // at worst, too little room is left
   if (Status s = OpenLog(wanted, parts); !s.ok()) return s;
+  if (Status s = parts->snapshots->Check(parts->log->base().naming.snapshot); !s.ok()) return s;
   return CheckAnchor(parts->anchor->newest(), parts->identity, *parts->log);
 }
 

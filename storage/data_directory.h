@@ -4,6 +4,8 @@
 //     identity      whose disk this is; written last, so it also says that the rest is complete
 //     members       which members and alpha it is for, in words (adoption.h)
 //     anchor        how far the log had come a second ago
+//     snapshots/    states that stand for the beginning of the log (snapshots/snapshot_store.h)
+//     condemned     only if the node's state was found to be wrong (verdict.h)
 //     db/           LevelDB: CURRENT, MANIFEST-*, *.log, *.ldb, LOCK, and LOG for people
 //
 // Only InitDirectory makes one. A start never does: a node with an empty log in place of a lost one

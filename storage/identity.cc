@@ -9,7 +9,7 @@ namespace paxos::storage {
 namespace {
 
 constexpr std::string_view kTitle = "quorate data directory, format ";
-constexpr std::string_view kFormat = "1";
+constexpr std::uint32_t kNewestFormat = 2;
 
 std::string Hexadecimal(std::uint32_t number) {
   std::string digits;
@@ -36,9 +36,9 @@ std::uint64_t ToNumber(std::string_view digits) {
 }
 
 std::string WithoutChecksum(const Identity& identity) {
-  return std::string(kTitle).append(kFormat) + "\ncluster " + ShortText(identity.cluster) +
-         "\nnode " + ShortText(identity.node) + "\nname " + identity.name + "\ngenesis " +
-         ShortText(identity.genesis) + "\n";
+  return std::string(kTitle) + std::to_string(identity.format) + "\ncluster " +
+         ShortText(identity.cluster) + "\nnode " + ShortText(identity.node) + "\nname " +
+         identity.name + "\ngenesis " + ShortText(identity.genesis) + "\n";
 }
 
 std::string ChecksumLine(std::string_view lines) {
@@ -68,9 +68,11 @@ Result<Identity> ParseIdentity(std::string_view text) {
   std::string_view rest = text;
   const auto format = TakeLine(kTitle, &rest);
   if (!format) return format.error();
-  if (*format != kFormat) {
-    return Status(ErrorCode::kForeign, "format " + std::string(*format) + ", this program knows " +
-                                           std::string(kFormat));
+  const std::uint64_t number = ToNumber(*format);
+  if (number == 0 || number > kNewestFormat) {
+    return Status(ErrorCode::kForeign, "format " + std::string(*format) +
+                                           ", this program knows 1 to " +
+                                           std::to_string(kNewestFormat));
   }
   const auto cluster = TakeLine("cluster ", &rest);
   if (!cluster) return cluster.error();
@@ -81,7 +83,8 @@ Result<Identity> ParseIdentity(std::string_view text) {
   const auto genesis = TakeLine("genesis ", &rest);
   if (!genesis) return genesis.error();
   const Identity identity{ClusterId{ToNumber(*cluster)}, NodeId{ToNumber(*node)},
-                          std::string(*name), GenesisDigest{ToNumber(*genesis)}};
+                          std::string(*name), GenesisDigest{ToNumber(*genesis)},
+                          static_cast<std::uint32_t>(number)};
   if (ToFileText(identity) != text) return Status(ErrorCode::kDamaged, "not as it is written");
   return identity;
 }

@@ -7,9 +7,11 @@
 //   genesis 7012345678
 //   checksum 5ad3c0e1
 //
-// The checksum is the CRC-32C, in hexadecimal, of the lines above it.
+// The checksum is the CRC-32C, in hexadecimal, of the lines above it. Format 2 differs in the
+// number alone: programs that know no other than 1 refuse the directory.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -24,6 +26,8 @@ struct Identity {
   NodeId node{};
   std::string name{};       // for people: what the cluster file calls the node; one line
   GenesisDigest genesis{};  // of the members and the window that it was made for; 0: not known
+  // 2 once the log has an entry that raises it [U1].
+  std::uint32_t format = 1;
   friend bool operator==(const Identity&, const Identity&) = default;
 };
 

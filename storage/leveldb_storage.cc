@@ -1,10 +1,13 @@
 #include "storage/leveldb_storage.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/levels.h"
 #include "storage/adoption.h"
+#include "storage/verdict.h"
 
 namespace paxos::storage {
 namespace {
@@ -28,7 +31,20 @@ std::uint64_t BytesOf(const std::vector<NumberedBatch>& group) {
   return bytes;
 }
 
-DurableState ToDurableState(const LogSummary& summary, std::vector<AcceptedEntry> accepted) {
+bool HasRaise(const std::vector<NumberedBatch>& group) {
+  const auto is_raise = [](const Record& record) {
+    const auto* accepted = std::get_if<AcceptedRecord>(&record);
+    const auto* learned = std::get_if<LearnedRecord>(&record);
+    return (accepted != nullptr && RaiseOf(*accepted->entry)) ||
+           (learned != nullptr && RaiseOf(*learned->entry));
+  };
+  return std::any_of(group.begin(), group.end(), [&](const NumberedBatch& batch) {
+    return batch.naming || std::any_of(batch.records.begin(), batch.records.end(), is_raise);
+  });
+}
+
+DurableState ToDurableState(const LogSummary& summary, const SnapshotNaming& naming,
+                            std::vector<AcceptedEntry> accepted) {
   DurableState state;
   state.promised = summary.promised;
   state.ballot_used = summary.ballot_used;
@@ -36,6 +52,8 @@ DurableState ToDurableState(const LogSummary& summary, std::vector<AcceptedEntry
   state.accepted = std::move(accepted);
   state.persisted = summary.persisted;
   state.log_bytes = summary.log_bytes;
+  state.forgotten = naming.forgotten;
+  state.snapshot = naming.snapshot;
   return state;
 }
 
@@ -45,15 +63,27 @@ LevelDbStorage::LevelDbStorage(Parts parts, const StorageOptions& options, Post 
     : parts_(std::move(parts)),
       options_(options),
       space_(*parts_.files, parts_.directory, options),
-      recovered_(ToDurableState(parts_.log->summary(), parts_.log->TakeAccepted())),
+      recovered_(ToDurableState(parts_.log->summary(), parts_.log->base().naming,
+                                parts_.log->TakeAccepted())),
       handed_over_(recovered_->persisted),
+      is_marked_(parts_.identity.format > 1),
       announcer_(std::move(post)),
       persister_({.commit = [this](const auto& group) { return Commit(group); },
                   .tidy = [this] { return Tidy(); },
                   .fail = [this](Status why) { announcer_.Failed(std::move(why)); }},
-                 options.anchor_interval) {}
+                 options.anchor_interval) {
+  worker_.Do([this, snapshot = recovered_->snapshot] {
+    static_cast<void>(parts_.snapshots->RemoveGarbage(snapshot));
+    static_cast<void>(parts_.log->RemoveForgotten());
+  });
+}
 
-LevelDbStorage::~LevelDbStorage() { announcer_.Silence(); }
+LevelDbStorage::~LevelDbStorage() {
+  announcer_.Silence();
+  parts_.snapshots->Stop();
+  parts_.log->StopRemoving();
+  worker_.Stop();
+}
 
 void LevelDbStorage::Start(StorageEvents& events) { announcer_.Listen(events); }
 
@@ -75,19 +105,83 @@ Result<std::vector<ChosenEntry>> LevelDbStorage::ReadChosen(Slot first, Slot las
 }
 
 void LevelDbStorage::Write(std::vector<Record> batch, PersistSeq seq) {
+  HandOver({seq, std::move(batch), {}});
+}
+
+void LevelDbStorage::HandOver(NumberedBatch batch) {
   PAXOS_CHECK("STORAGE", announcer_.listening());
-  PAXOS_CHECK("D1", seq == handed_over_.next(), seq, handed_over_);
-  handed_over_ = seq;
-  persister_.Add({seq, std::move(batch)});
+  PAXOS_CHECK("D1", batch.seq == handed_over_.next(), batch.seq, handed_over_);
+  handed_over_ = batch.seq;
+  persister_.Add(std::move(batch));
+}
+
+// ---- snapshots ----------------------------------------------------------------------------------
+
+void LevelDbStorage::SaveSnapshot(const SnapshotInfo& snapshot,
+                                  std::unique_ptr<FrozenState> state) {
+  worker_.Do([this, snapshot, state = std::shared_ptr<FrozenState>(std::move(state))] {
+    const Result<SnapshotInfo> saved = parts_.snapshots->Save(snapshot, *state);
+    announcer_.Tell([mark = snapshot.mark, saved](StorageEvents& events) {
+      if (saved)
+        events.OnSnapshotSaved(*saved);
+      else
+        events.OnSnapshotLost(mark, saved.error());
+    });
+  });
+}
+
+void LevelDbStorage::ReceiveSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                     std::string part) {
+  worker_.Do([this, snapshot, offset, part = std::move(part)] {
+    const Result<std::uint64_t> bytes = parts_.snapshots->Receive(snapshot, offset, part);
+    announcer_.Tell([snapshot, bytes](StorageEvents& events) {
+      if (!bytes)
+        events.OnSnapshotLost(snapshot.mark, bytes.error());
+      else if (*bytes < snapshot.bytes)
+        events.OnSnapshotReceived(snapshot, *bytes);
+      else
+        events.OnSnapshotSaved(snapshot);
+    });
+  });
+}
+
+void LevelDbStorage::NameSnapshot(const SnapshotNaming& naming, PersistSeq seq) {
+  HandOver({seq, {}, naming});
+}
+
+Result<std::string> LevelDbStorage::ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                                 std::size_t bytes_max) {
+  return parts_.snapshots->Read(snapshot, offset, bytes_max);
+}
+
+void LevelDbStorage::DoInBackground(std::function<void()> work) {
+  worker_.Do([this, work = std::move(work)] {
+    work();
+    announcer_.Tell([](StorageEvents& events) { events.OnWorkDone(); });
+  });
+}
+
+// If it cannot be written, the next start does not know; the others will tell it again.
+void LevelDbStorage::Condemn(const Status& why) {
+  static_cast<void>(WriteVerdict(*parts_.files, parts_.directory, why));
+}
+
+// What cannot be removed now is garbage for the next start. If the disk has failed, the next write
+// says so.
+void LevelDbStorage::RemoveCovered(const SnapshotInfo& snapshot) {
+  static_cast<void>(parts_.snapshots->RemoveOlderThan(snapshot));
+  static_cast<void>(parts_.log->RemoveForgotten());
 }
 
 // ---- the persister's thread ---------------------------------------------------------------------
 
 // What has gathered behind a slow disk can be larger than what is kept free: it goes in parts, and
-// space is looked at between them.
+// space is looked at between them. So does a group with a snapshot's name, which comes alone.
 Status LevelDbStorage::Commit(const std::vector<NumberedBatch>& group) {
   const std::uint64_t bytes = BytesOf(group);
-  if (group.size() > 1 && bytes > PartBytes(options_)) {
+  const bool has_naming = std::any_of(group.begin(), group.end(),
+                                      [](const NumberedBatch& batch) { return batch.naming; });
+  if (group.size() > 1 && (has_naming || bytes > PartBytes(options_))) {
     const auto middle = group.begin() + static_cast<std::ptrdiff_t>(group.size() / 2);
     const Status first = Commit({group.begin(), middle});
     return first.ok() ? Commit({middle, group.end()}) : first;
@@ -95,6 +189,8 @@ Status LevelDbStorage::Commit(const std::vector<NumberedBatch>& group) {
   const Status status = WriteGroup(group, bytes);
   if (!status.ok()) return space_.Explain(status.Annotate(Name(group)));
   announcer_.Durable(group.back().seq);
+  if (has_naming)
+    worker_.Do([this, named = group.front().naming->snapshot] { RemoveCovered(named); });
   return status;
 }
 
@@ -104,7 +200,19 @@ Status LevelDbStorage::WriteGroup(const std::vector<NumberedBatch>& group, std::
     space_checked_at_ = written;
     if (Status room = space_.CheckWriting(); !room.ok()) return room;
   }
+  if (Status marked = MarkIfRaised(group); !marked.ok()) return marked;
   return parts_.log->Commit(group);
+}
+
+// [U1] Before anything can depend on the entry: a program of before levels would apply what follows
+// it as something else.
+Status LevelDbStorage::MarkIfRaised(const std::vector<NumberedBatch>& group) {
+  if (is_marked_ || !HasRaise(group)) return Status::Ok();
+  Identity identity = parts_.identity;
+  identity.format = 2;
+  const Status marked = WriteIdentity(*parts_.files, parts_.directory, identity);
+  is_marked_ = marked.ok();
+  return marked.Annotate("mark the directory as format 2");
 }
 
 // Others may fill the disk while this node writes little, so space is looked at here, too.

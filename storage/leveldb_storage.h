@@ -16,7 +16,9 @@
 #include "storage/log/leveldb_log.h"
 #include "storage/log/persister.h"
 #include "storage/post.h"
+#include "storage/snapshots/snapshot_store.h"
 #include "storage/storage_options.h"
+#include "storage/worker.h"
 
 namespace paxos::storage {
 
@@ -36,6 +38,7 @@ class LevelDbStorage final : public Storage {
     std::unique_ptr<AnchorFile> anchor{};
     std::unique_ptr<DurableEnv> env{};
     std::unique_ptr<LevelDbLog> log{};
+    std::unique_ptr<SnapshotStore> snapshots{};
   };
 
   LevelDbStorage(Parts parts, const StorageOptions& options, Post post);
@@ -50,15 +53,30 @@ class LevelDbStorage final : public Storage {
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last,
                                               std::size_t bytes_max) override;
   void Write(std::vector<Record> batch, PersistSeq seq) override;
+  [[nodiscard]] bool KeepsSnapshots() const override { return true; }
+  void SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenState> state) override;
+  void ReceiveSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                       std::string part) override;
+  void NameSnapshot(const SnapshotNaming& naming, PersistSeq seq) override;
+  Result<std::string> ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                   std::size_t bytes_max) override;
+  void DoInBackground(std::function<void()> work) override;
+  void Condemn(const Status& why) override;
 
+  // As it was opened, with the members that it has adopted.
   const Identity& identity() const { return parts_.identity; }
   // Syncs of files and directories so far; for measuring.
   std::uint64_t syncs() const { return parts_.env->syncs(); }
 
  private:
+  void HandOver(NumberedBatch batch);
+  // The worker's thread: removes what the snapshot stands for.
+  void RemoveCovered(const SnapshotInfo& snapshot);
+
   // The persister's thread.
   Status Commit(const std::vector<NumberedBatch>& group);
   Status WriteGroup(const std::vector<NumberedBatch>& group, std::uint64_t bytes);
+  Status MarkIfRaised(const std::vector<NumberedBatch>& group);
   Status Tidy();
   Status RememberInAnchor();
 
@@ -68,8 +86,10 @@ class LevelDbStorage final : public Storage {
   std::optional<DurableState> recovered_;
   PersistSeq handed_over_;
   std::uint64_t space_checked_at_ = 0;  // bytes written
+  bool is_marked_;                      // as format 2
   Announcer announcer_;
-  Persister persister_;  // last: its thread uses the rest
+  Worker worker_;        // for snapshots: its thread uses the above,
+  Persister persister_;  // and this one's all of it
 };
 
 }  // namespace paxos::storage

@@ -1,6 +1,7 @@
 #include "storage/memory_storage.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "paxos/check.h"
 
@@ -46,6 +47,8 @@ DurableState MemoryDisk::Recover() const {
   state.chosen_prefix = chosen_prefix_;
   state.persisted = persisted_;
   state.log_bytes = log_bytes_;
+  state.forgotten = forgotten_;
+  state.snapshot = named_;
   for (auto at = slots_.upper_bound(chosen_prefix_); at != slots_.end(); ++at) {
     state.accepted.push_back(at->second);
   }
@@ -55,9 +58,10 @@ DurableState MemoryDisk::Recover() const {
 Result<std::vector<ChosenEntry>> MemoryDisk::ReadChosen(Slot first, Slot last,
                                                         std::size_t bytes_max) const {
   const Slot end = std::min(last, chosen_prefix_);
-  if (first == Slot{} || first > end) {
-    return Status(ErrorCode::kNotFound,
-                  "slot " + ShortText(first) + "; the disk has 1.." + ShortText(chosen_prefix_));
+  if (first <= forgotten_ || first > end) {
+    return Status(ErrorCode::kNotFound, "slot " + ShortText(first) + "; the disk has " +
+                                            ShortText(forgotten_.next()) + ".." +
+                                            ShortText(chosen_prefix_));
   }
   std::vector<ChosenEntry> chosen;
   std::size_t bytes = 0;
@@ -67,6 +71,18 @@ Result<std::vector<ChosenEntry>> MemoryDisk::ReadChosen(Slot first, Slot last,
     chosen.push_back({at->first, at->second.entry});
   }
   return chosen;
+}
+
+void MemoryDisk::Name(const SnapshotNaming& naming, PersistSeq seq) {
+  PAXOS_CHECK("D1", seq == persisted_.next(), seq, persisted_);
+  persisted_ = seq;
+  named_ = naming.snapshot;
+  forgotten_ = naming.forgotten;
+  chosen_prefix_ = std::max(chosen_prefix_, named_.mark);
+  snapshots_.RemoveOlderThan(named_);
+  for (auto at = slots_.begin(); at != slots_.end() && at->first <= forgotten_;
+       at = slots_.erase(at))
+    log_bytes_ -= EncodedSizeBound(*at->second.entry);
 }
 
 // ---- the storage --------------------------------------------------------------------------------
@@ -85,14 +101,25 @@ Result<std::vector<ChosenEntry>> MemoryStorage::ReadChosen(Slot first, Slot last
 }
 
 void MemoryStorage::Write(std::vector<Record> batch, PersistSeq seq) {
+  Add(Batch{seq, std::move(batch), {}});
+}
+
+void MemoryStorage::NameSnapshot(const SnapshotNaming& naming, PersistSeq seq) {
+  Add(Batch{seq, {}, naming});
+}
+
+void MemoryStorage::Add(Batch batch) {
   PAXOS_CHECK("STORAGE", events_ != nullptr);
-  PAXOS_CHECK("D1", seq == handed_over_.next(), seq, handed_over_);
-  handed_over_ = seq;
+  PAXOS_CHECK("D1", batch.seq == handed_over_.next(), batch.seq, handed_over_);
+  handed_over_ = batch.seq;
   if (has_failed_) return;
-  waiting_.emplace_back(seq, std::move(batch));
-  if (waiting_.size() > 1) return;
-  post_([self = std::weak_ptr<MemoryStorage*>(self_)] {
-    if (const auto storage = self.lock()) (*storage)->WriteOut();
+  waiting_.push_back(std::move(batch));
+  if (waiting_.size() == 1) Later([this] { WriteOut(); });
+}
+
+void MemoryStorage::Later(std::function<void()> function) {
+  post_([self = std::weak_ptr<MemoryStorage*>(self_), function = std::move(function)] {
+    if (const auto storage = self.lock()) function();
   });
 }
 
@@ -103,8 +130,42 @@ void MemoryStorage::WriteOut() {
   }
   // Taken out first: the listener may write again.
   const auto written = std::exchange(waiting_, {});
-  for (const auto& [seq, batch] : written) disk_->Apply(batch, seq);
-  events_->OnDurable(written.back().first);
+  for (const Batch& batch : written) {
+    if (batch.naming)
+      disk_->Name(*batch.naming, batch.seq);
+    else
+      disk_->Apply(batch.records, batch.seq);
+  }
+  events_->OnDurable(written.back().seq);
+}
+
+// ---- snapshots ----------------------------------------------------------------------------------
+
+void MemoryStorage::SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenState> state) {
+  Later([this, snapshot, state = std::shared_ptr<FrozenState>(std::move(state))] {
+    if (has_failed_ || !disk_->failure().ok()) return;
+    Result<std::string> bytes = ReadAll(*state);
+    if (!bytes) return events_->OnSnapshotLost(snapshot.mark, bytes.error());
+    const SnapshotInfo saved = Describe(snapshot, *bytes);
+    disk_->snapshots().Save(saved, *std::move(bytes));
+    events_->OnSnapshotSaved(saved);
+  });
+}
+
+void MemoryStorage::ReceiveSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                    std::string part) {
+  Later([this, snapshot, offset, part = std::move(part)] {
+    if (has_failed_ || !disk_->failure().ok()) return;
+    const Result<std::uint64_t> bytes = disk_->snapshots().Receive(snapshot, offset, part);
+    if (!bytes) return events_->OnSnapshotLost(snapshot.mark, bytes.error());
+    if (*bytes < snapshot.bytes) return events_->OnSnapshotReceived(snapshot, *bytes);
+    events_->OnSnapshotSaved(snapshot);
+  });
+}
+
+Result<std::string> MemoryStorage::ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                                std::size_t bytes_max) {
+  return disk_->snapshots().Read(snapshot, offset, bytes_max);
 }
 
 }  // namespace paxos::storage

@@ -3,12 +3,16 @@
 // the same MemoryDisk.
 #pragma once
 
+#include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "paxos/snapshots_in_memory.h"
 #include "paxos/storage.h"
 #include "storage/post.h"
 
@@ -28,6 +32,10 @@ class MemoryDisk {
   DurableState Recover() const;
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last, std::size_t bytes_max) const;
 
+  // ---- snapshots
+  SnapshotsInMemory& snapshots() { return snapshots_; }
+  void Name(const SnapshotNaming& naming, PersistSeq seq);
+
  private:
   void Store(Slot slot, const Ballot& ballot, const SharedEntry& entry);
 
@@ -37,6 +45,9 @@ class MemoryDisk {
   PersistSeq persisted_;
   std::uint64_t log_bytes_ = 0;
   std::map<Slot, AcceptedEntry> slots_;
+  SnapshotsInMemory snapshots_;
+  SnapshotInfo named_;
+  Slot forgotten_;
   std::optional<Genesis> genesis_;
   Status failure_;
 };
@@ -55,15 +66,32 @@ class MemoryStorage final : public Storage {
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last,
                                               std::size_t bytes_max) override;
   void Write(std::vector<Record> batch, PersistSeq seq) override;
+  [[nodiscard]] bool KeepsSnapshots() const override { return true; }
+  void SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenState> state) override;
+  void ReceiveSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                       std::string part) override;
+  void NameSnapshot(const SnapshotNaming& naming, PersistSeq seq) override;
+  Result<std::string> ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                   std::size_t bytes_max) override;
 
  private:
+  // One or the other.
+  struct Batch {
+    PersistSeq seq{};
+    std::vector<Record> records{};
+    std::optional<SnapshotNaming> naming{};
+  };
+
+  void Add(Batch batch);
+  // Runs `function` later, unless the storage is gone by then.
+  void Later(std::function<void()> function);
   void WriteOut();
 
   std::shared_ptr<MemoryDisk> disk_;
   Post post_;
   StorageEvents* events_ = nullptr;
   PersistSeq handed_over_;
-  std::vector<std::pair<PersistSeq, std::vector<Record>>> waiting_;
+  std::vector<Batch> waiting_;
   bool has_failed_ = false;
   // Posted functions hold it weakly: gone with the storage.
   std::shared_ptr<MemoryStorage*> self_;

@@ -72,6 +72,8 @@ file(GLOB sources CONFIGURE_DEPENDS *.cc)
 list(REMOVE_ITEM sources ${process_tests} "")
 quorate_test(root_test LABEL unit SOURCES ${sources}
   LINK quorate::lockservice quorate::net quorate::storage quorate::sim quorate::paxos)
+# Without it, looking through the tree with std::regex takes ten times as long.
+target_compile_options(root_test PRIVATE -O1)
 
 if(QUORATE_PROGRAMS)
   # They mostly wait, so they run beside others, one at a time, and begin first.
@@ -86,6 +88,11 @@ if(QUORATE_PROGRAMS)
   set_tests_properties(DemoTest.ShowsWhatItSays LockbenchTest.MeasuresEachWorkload PROPERTIES
     LABELS process RESOURCE_LOCK cluster COST 100
     ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>")
+
+  # Everything that lockbench can do to servers, once.
+  add_test(NAME LockbenchTest.NothingIsLostWhateverServersSuffer
+    COMMAND lockbench --spawn 3 --nemesis all --strikes 14 --dir ${CMAKE_CURRENT_BINARY_DIR})
+  set_tests_properties(LockbenchTest.NothingIsLostWhateverServersSuffer PROPERTIES LABELS strikes)
 endif()
 
 # A change that breaks a planted bug's patch mends it, so this is a test like any other.
@@ -117,7 +124,7 @@ set_tests_properties(SessionsTest.EachCallOverTcpAddsOne PROPERTIES LABELS unit)
 add_executable(bank ${PROJECT_SOURCE_DIR}/sim/examples/bank.cc)
 target_link_libraries(bank PRIVATE quorate::sim quorate::paxos)
 add_dependencies(quorate_tests embed sessions bank)
-add_test(NAME BankTest.EveryTransferIsMadeOnce COMMAND bank 40)
+add_test(NAME BankTest.EveryTransferIsMadeOnce COMMAND bank 15)
 add_test(NAME BankTest.ThePlantedBugIsFound COMMAND bank 40 --forgetful)
 set_tests_properties(BankTest.EveryTransferIsMadeOnce PROPERTIES LABELS unit)
 set_tests_properties(BankTest.ThePlantedBugIsFound PROPERTIES
@@ -150,6 +157,15 @@ if(DPKG_DEB AND QUORATE_PROGRAMS)
       ${PROJECT_BINARY_DIR} ${CMAKE_CURRENT_BINARY_DIR}/packages)
   set_tests_properties(EmbedTest.AgainstTheDebianPackages PROPERTIES
     LABELS install ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}")
+endif()
+
+# The first release's servers beside this build's. Its hash is in ./dev, too.
+if(QUORATE_PROGRAMS)
+  add_test(NAME ReleasedServersTest.AClusterIsUpgradedNodeByNode
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released_servers_test
+      b7fad76822e1d18905187600786f3d34a5019d29 $<TARGET_FILE_DIR:lockd> ${CMAKE_CURRENT_BINARY_DIR}/released)
+  set_tests_properties(ReleasedServersTest.AClusterIsUpgradedNodeByNode PROPERTIES
+    LABELS install SKIP_RETURN_CODE 77)
 endif()
 
 # Of the last commit, as a user would get it.

@@ -47,7 +47,8 @@ bool LoadClient::IsReady() const {
 void LoadClient::Run() {
   const Instant now = Now();
   is_running_ = true;
-  if (!operation_begin_ && rest_until_ == paxos::kNever) BeginOperation(now);
+  due_ = now + options_.first_after;
+  if (!operation_begin_ && rest_until_ == paxos::kNever) BeginNext(now);
   CarryOut(now);
 }
 
@@ -145,12 +146,21 @@ void LoadClient::BeginOperation(Instant now) {
     return;
   }
   operation_begin_ = now;
+  if (options_.interval > paxos::Duration{0}) {
+    operation_begin_ = due_;
+    due_ += options_.interval;
+  }
   script_->Begin(now, client_);
+}
+
+void LoadClient::BeginNext(Instant now) {
+  if (options_.interval > paxos::Duration{0} && now < due_) return Rest(due_);
+  BeginOperation(now);
 }
 
 void LoadClient::EndOperation(Instant now) {
   operation_begin_.reset();
-  if (is_running_) BeginOperation(now);
+  if (is_running_) BeginNext(now);
 }
 
 void LoadClient::Rest(Instant until) { rest_until_ = until; }
@@ -160,7 +170,7 @@ void LoadClient::OnRested(Instant now) {
   if (operation_begin_) {
     script_->OnRested(now, client_);
   } else if (is_running_) {
-    BeginOperation(now);
+    BeginNext(now);
   }
 }
 

@@ -1,5 +1,5 @@
-// One closed-loop client: the shipped lockservice::Client, a session, and a script whose operations
-// follow one another without a pause.
+// One client: the shipped lockservice::Client, a session, and a script whose operations follow one
+// another without a pause, or at a fixed rate.
 #pragma once
 
 #include <chrono>
@@ -45,6 +45,10 @@ class LoadClient final : public ConnectionUser {
     lockservice::ClientOptions client{};
     std::chrono::milliseconds ttl{10'000};
     LoadObserver* observer = nullptr;  // or none
+    // From the beginning of one operation to that of the next; 0: no pause. One that has to wait
+    // for the one before counts from when it was due, or nobody would see how long a stall lasted.
+    paxos::Duration interval{0};
+    paxos::Duration first_after{0};  // Run, so that clients take turns
   };
 
   // All must outlive it.
@@ -82,6 +86,7 @@ class LoadClient final : public ConnectionUser {
   void OnCompletion(paxos::Instant now, const lockservice::Completion& completion);
   void OnNext(paxos::Instant now, const Next& next, const lockservice::CallResult& result);
   void BeginOperation(paxos::Instant now);
+  void BeginNext(paxos::Instant now);
   void EndOperation(paxos::Instant now);
   void Rest(paxos::Instant until);
   void OnRested(paxos::Instant now);
@@ -96,6 +101,7 @@ class LoadClient final : public ConnectionUser {
   bool is_running_ = false;
   std::optional<paxos::Instant> operation_begin_{};  // none: no operation is under way
   paxos::Instant rest_until_ = paxos::kNever;
+  paxos::Instant due_{};  // the next operation, if there is an interval
 };
 
 }  // namespace bench

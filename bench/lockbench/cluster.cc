@@ -18,6 +18,8 @@
 #include <system_error>
 #include <utility>
 
+#include "storage/data_directory.h"
+
 namespace bench {
 
 using paxos::ErrorCode;
@@ -30,6 +32,9 @@ namespace {
 // its port taken by somebody's connection.
 constexpr std::uint16_t kFirstPort = 15000;
 constexpr std::uint16_t kLastPort = 32000;
+
+// Makes servers save their state whenever the log has grown by 512 KiB.
+constexpr const char* kLogMaxWithFaults = "4MiB";
 
 bool IsFree(std::uint16_t port) {
   const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -69,19 +74,21 @@ std::string EndOfFile(const std::string& path) {
 
 }  // namespace
 
-Cluster::Cluster(std::string lockd, std::string directory)
-    : lockd_(std::move(lockd)), directory_(std::move(directory)) {}
+Cluster::Cluster(const ClusterOptions& options, std::string directory)
+    : lockd_(options.lockd), with_faults_(options.with_faults), directory_(std::move(directory)) {}
 
 Result<Cluster> Cluster::Start(const ClusterOptions& options) {
   auto directory = MakeDirectory(options.parent_directory);
   if (!directory) return directory.error();
-  Cluster cluster(options.lockd, *std::move(directory));
-  const auto addresses = FreeAddresses(2 * std::size_t{options.nodes});
-  if (addresses.size() < 2 * std::size_t{options.nodes})
+  Cluster cluster(options, *std::move(directory));
+  const auto addresses = FreeAddresses(3 * std::size_t{options.nodes});
+  if (addresses.size() < 3 * std::size_t{options.nodes})
     return Status(ErrorCode::kIo, "no free ports on 127.0.0.1");
-  for (std::uint32_t i = 0; i < options.nodes; ++i) {
+  for (std::size_t i = 0; i < options.nodes; ++i) {
+    const std::string& reached_at = addresses[3 * i];
+    const std::string& listens_at = options.with_faults ? addresses[3 * i + 1] : reached_at;
     cluster.nodes_.push_back(
-        {"n" + std::to_string(i + 1), addresses[2 * i], addresses[2 * i + 1], {}});
+        {"n" + std::to_string(i + 1), reached_at, listens_at, addresses[3 * i + 2], {}});
   }
   Status status = cluster.Create();
   for (std::size_t node = 0; status.ok() && node < cluster.size(); ++node)
@@ -131,11 +138,44 @@ void Cluster::Kill(std::size_t node) {
 
 Status Cluster::Restart(std::size_t node) {
   const std::string& name = nodes_[node].name;
-  Result<Process> process = Process::Start(
-      {lockd_, "run", "--cluster", File("cluster.json"), "--dir", File(name)}, File(name + ".log"));
+  std::vector<std::string> command{lockd_,  "run",     "--cluster", File("cluster.json"),
+                                   "--dir", File(name)};
+  if (with_faults_) {
+    SetDisk(node, DiskState::kFine);
+    const std::vector<std::string> environment{
+        "/usr/bin/env", std::string(kDiskStateVariable) + "=" + File(name + ".disk"),
+        "LD_PRELOAD=" + std::filesystem::path(lockd_).parent_path().string() +
+            "/libdisk_faults.so"};
+    command.insert(command.begin(), environment.begin(), environment.end());
+    command.insert(command.end(),
+                   {"--listen-peer", nodes_[node].peer_port, "--log-max", kLogMaxWithFaults});
+  }
+  Result<Process> process = Process::Start(command, File(name + ".log"));
   if (!process) return process.error();
   nodes_[node].process = *std::move(process);
   return Status::Ok();
+}
+
+void Cluster::SetDisk(std::size_t node, DiskState state) const {
+  const std::string path = File(nodes_[node].name + ".disk");
+  // Servers have mapped the file, so it is written and never made anew.
+  std::fstream file(path, std::ios::in | std::ios::out);
+  if (!file.is_open()) file.open(path, std::ios::out);
+  file.put(static_cast<char>(state));
+}
+
+Result<std::vector<PeerProxy::Server>> Cluster::peers() const {
+  std::vector<PeerProxy::Server> servers;
+  for (const Node& node : nodes_) {
+    const auto identity = paxos::storage::ReadIdentity(File(node.name));
+    const auto reached_at = paxos::net::ParseAddress(node.peer_address);
+    const auto listens_at = paxos::net::ParseAddress(node.peer_port);
+    if (!identity) return identity.error();
+    if (!reached_at) return reached_at.error();
+    if (!listens_at) return listens_at.error();
+    servers.push_back({identity->node, *reached_at, *listens_at});
+  }
+  return servers;
 }
 
 Status Cluster::StopAll() {
@@ -180,6 +220,31 @@ std::vector<double> Cluster::resident_megabytes() const {
   std::vector<double> megabytes;
   for (const Node& node : nodes_) megabytes.push_back(ResidentMegabytes(node.process.pid()));
   return megabytes;
+}
+
+// Files come and go meanwhile.
+std::vector<double> Cluster::directory_megabytes() const {
+  std::vector<double> sizes;
+  for (const std::string& directory : data_directories()) {
+    std::uintmax_t bytes = 0;
+    std::error_code error;
+    for (std::filesystem::recursive_directory_iterator at(directory, error), end;
+         !error && at != end; at.increment(error)) {
+      std::error_code gone;
+      const std::uintmax_t size = at->is_regular_file(gone) ? at->file_size(gone) : 0;
+      if (!gone) bytes += size;
+    }
+    sizes.push_back(static_cast<double>(bytes) / 1048576);
+  }
+  return sizes;
+}
+
+bool Cluster::is_saving() const {
+  const std::vector<std::string> directories = data_directories();
+  return std::any_of(directories.begin(), directories.end(), [](const std::string& directory) {
+    std::error_code ignored;
+    return std::filesystem::exists(directory + "/snapshots/saving", ignored);
+  });
 }
 
 bool IsInMemory(const std::string& directory) {

@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "bench/disk_faults/disk_faults.h"
+#include "bench/lockbench/peer_proxy.h"
 #include "bench/lockbench/process.h"
 #include "paxos/result.h"
 
@@ -15,6 +17,9 @@ struct ClusterOptions {
   std::string lockd{};             // the program
   std::string parent_directory{};  // where the temporary one is made
   std::uint32_t nodes = 3;
+  // For a run that strikes more than processes: SetDisk works, and servers reach each other at
+  // addresses where a PeerProxy must listen (peers). They also save their state every few seconds.
+  bool with_faults = false;
 };
 
 class Cluster {
@@ -36,29 +41,40 @@ class Cluster {
   void Signal(std::size_t node, int signal) const { nodes_[node].process.Signal(signal); }
   // SIGKILL, and waits for the end.
   void Kill(std::size_t node);
+  // Whether it ended by itself; ExitCodeOf then says how, once.
+  [[nodiscard]] bool HasEnded(std::size_t node) const { return nodes_[node].process.has_ended(); }
+  int ExitCodeOf(std::size_t node) { return nodes_[node].process.Wait(); }
+  [[nodiscard]] bool IsRunning(std::size_t node) const { return nodes_[node].process.is_running(); }
   paxos::Status Restart(std::size_t node);
   // SIGTERM to all; kInternal if one ends in another way than by its own will.
   paxos::Status StopAll();
+  void SetDisk(std::size_t node, DiskState state) const;
+  [[nodiscard]] paxos::Result<std::vector<PeerProxy::Server>> peers() const;
   // What went wrong, if nodes have ended that should run: the end of each one's log.
   [[nodiscard]] std::string Logs() const;
 
   [[nodiscard]] double cpu_seconds() const;
   [[nodiscard]] std::vector<double> resident_megabytes() const;
+  [[nodiscard]] std::vector<double> directory_megabytes() const;
+  // A server writes a snapshot.
+  [[nodiscard]] bool is_saving() const;
 
  private:
   struct Node {
     std::string name{};
-    std::string peer_address{};
+    std::string peer_address{};  // where others reach it
+    std::string peer_port{};     // where it listens for them
     std::string client_address{};
     Process process{};
   };
 
-  Cluster(std::string lockd, std::string directory);
+  Cluster(const ClusterOptions& options, std::string directory);
   paxos::Status Create();
   paxos::Status RunToEnd(const std::vector<std::string>& arguments) const;
   [[nodiscard]] std::string File(const std::string& name) const { return directory_ + "/" + name; }
 
   std::string lockd_;
+  bool with_faults_;
   std::string directory_;
   std::vector<Node> nodes_;
   bool is_kept_ = false;

@@ -31,8 +31,9 @@ std::optional<Answer> AnswerTo(const lockservice::RequestBody& request,
 
 }  // namespace
 
-void HistoryRecorder::OnStrike(Instant at) {
+void HistoryRecorder::OnStrike(Instant at, bool clients_move) {
   struck_at_ = at;
+  clients_move_ = clients_move;
   next_grant_.reset();
 }
 
@@ -124,7 +125,8 @@ void HistoryRecorder::BeginBeliefs(const LoadClient& client, Instant now, Believ
     const Belief belief{
         client.number(), *client.client().session(), key.name, holding.token, now, {}};
     const bool is_new = believer.beliefs.emplace(key, belief).second;
-    const bool is_next_grant = is_new && struck_at_ && client.connected_at() > *struck_at_;
+    const bool is_next_grant =
+        is_new && struck_at_ && (!clients_move_ || client.connected_at() > *struck_at_);
     if (is_next_grant && !next_grant_) next_grant_ = now;
   }
 }

@@ -19,8 +19,10 @@ class HistoryRecorder final : public LoadObserver {
     Write(paxos::sim::HistoryHead{});
   }
 
-  // From now on the next grant over a new connection is waited for.
-  void OnStrike(paxos::Instant at);
+  // From now on the next grant is waited for: over a connection made after `at`, if clients must
+  // move to another server.
+  void OnStrike(paxos::Instant at, bool clients_move);
+  [[nodiscard]] paxos::Instant struck_at() const { return *struck_at_; }
   [[nodiscard]] std::optional<paxos::Instant> next_grant() const { return next_grant_; }
 
   void Write(const HistoryLine& line);
@@ -49,6 +51,7 @@ class HistoryRecorder final : public LoadObserver {
   std::map<RequestKey, paxos::sim::Deal> deals_;             // that are not completed
   std::map<UserNumber, Believer> believers_;
   std::optional<paxos::Instant> struck_at_;
+  bool clients_move_ = false;
   std::optional<paxos::Instant> next_grant_;
 };
 

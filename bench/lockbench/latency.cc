@@ -36,6 +36,13 @@ void LatencyHistogram::Add(paxos::Duration latency) {
   max_ = std::max(max_, latency);
 }
 
+void LatencyHistogram::Add(const LatencyHistogram& other) {
+  if (buckets_.size() < other.buckets_.size()) buckets_.resize(other.buckets_.size());
+  for (std::size_t i = 0; i < other.buckets_.size(); ++i) buckets_[i] += other.buckets_[i];
+  count_ += other.count_;
+  max_ = std::max(max_, other.max_);
+}
+
 paxos::Duration LatencyHistogram::Percentile(double share) const {
   const auto wanted = static_cast<std::uint64_t>(std::ceil(share * static_cast<double>(count_)));
   std::uint64_t seen = 0;

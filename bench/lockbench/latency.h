@@ -13,6 +13,7 @@ namespace bench {
 class LatencyHistogram {
  public:
   void Add(paxos::Duration latency);
+  void Add(const LatencyHistogram& other);
 
   [[nodiscard]] std::uint64_t count() const { return count_; }
   [[nodiscard]] paxos::Duration max() const { return max_; }

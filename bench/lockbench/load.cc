@@ -19,8 +19,12 @@ Load::Load(paxos::net::Runtime& runtime, const LoadOptions& options, const MakeS
   LoadClient::Options client{
       .number = 0, .client = {}, .ttl = options.ttl, .observer = options.observer};
   client.client.endpoints = options.endpoints;
+  if (options.rate > 0)
+    client.interval = std::chrono::duration_cast<Duration>(
+        std::chrono::duration<double>(options.clients / options.rate));
   for (UserNumber number = 0; number < options.clients; ++number) {
     client.number = number;
+    client.first_after = client.interval * number / options.clients;
     client.client.seed = paxos::Mix(options.seed, number);
     clients_.push_back(
         std::make_unique<LoadClient>(client, make_script(number), connections_, *this));

@@ -21,6 +21,7 @@ struct LoadOptions {
   std::uint32_t conns = 16;  // at most; clients share them
   std::chrono::milliseconds ttl{10'000};
   std::uint64_t seed = 0;            // of the first client; the others' differ from it
+  double rate = 0;                   // operations per second, of all clients; 0: as fast as it goes
   LoadObserver* observer = nullptr;  // or none
 };
 

@@ -4,6 +4,7 @@
 //   lockbench --spawn 3                                all workloads on a cluster of its own
 //   lockbench --endpoints A,B,C --workload lock --c 64
 //   lockbench --spawn 3 --nemesis kill-leader          kills the leader 20 times, checks everything
+//   lockbench --spawn 3 --nemesis all                  the same with all that it can do to servers
 //
 // Exit codes: 0; 64 usage; 69 the cluster does not serve; 70 lockcheck found a violation; 71 the
 // servers could not be started.
@@ -12,6 +13,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iostream>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -44,6 +46,9 @@ struct Flags {
   std::uint32_t conns = 16;
   double warm_up = 2;
   double seconds = 10;
+  double every = 0;
+  double rate = 0;
+  std::uint64_t held = 0;
   std::int64_t ttl_ms = 10'000;
   std::uint64_t seed = 0;
   std::uint32_t round = 0;
@@ -77,7 +82,24 @@ int RunWorkloads(paxos::net::Runtime& runtime, const Flags& flags, const Cluster
   load.conns = flags.conns;
   load.ttl = milliseconds{flags.ttl_ms};
   load.seed = flags.seed;
-  MeasurementOptions options{{}, flags.warm_up, flags.seconds, flags.round, cluster, IsInterrupted};
+  std::optional<HeldLocks> held;
+  if (flags.held > 0) {
+    std::cerr << "lockbench: taking " << flags.held << " locks\n";
+    held.emplace(runtime, load, flags.held);
+    if (const auto taken = held->Take(IsInterrupted); !taken.ok())
+      return Fail(kUnreachable, taken.message());
+  }
+  load.rate = flags.rate;
+  MeasurementOptions options;
+  options.warm_up_s = flags.warm_up;
+  options.measured_s = flags.seconds;
+  options.round = flags.round;
+  options.cluster = cluster;
+  options.is_interrupted = IsInterrupted;
+  options.window_s = flags.every;
+  options.on_window = [](const LoadResult& window) {
+    std::cout << ToJsonLine(window) << std::endl;
+  };
   std::ofstream histogram;
   if (!flags.histogram.empty()) histogram.open(flags.histogram);
   for (const std::string& workload : flags.workloads) {
@@ -101,8 +123,7 @@ int RunWorkloads(paxos::net::Runtime& runtime, const Flags& flags, const Cluster
 
 int RunStrikes(paxos::net::Runtime& runtime, const Flags& flags, Cluster& cluster) {
   NemesisOptions options;
-  options.kind =
-      flags.nemesis == "kill-leader" ? StrikeKind::kKillLeader : StrikeKind::kPauseLeader;
+  options.kinds = StrikesNamed(flags.nemesis);
   options.strikes = flags.strikes;
   options.conns = flags.conns;
   options.ttl = milliseconds{flags.ttl_ms};
@@ -138,14 +159,21 @@ void Define(CLI::App& app, Flags& flags) {
       ->check(CLI::Range(1, 1024));
   app.add_option("--warm", flags.warm_up, "warm-up seconds");
   app.add_option("--secs", flags.seconds, "measured seconds");
+  app.add_option("--every", flags.every, "also a result for every so many seconds");
+  app.add_option(
+      "--rate", flags.rate,
+      "operations per second of all clients together, at fixed times; latencies count from "
+      "those (0: each client begins the next when one is done)");
+  app.add_option("--held", flags.held, "locks with notes that are held meanwhile")
+      ->check(CLI::Range(std::uint64_t{0}, std::uint64_t{1'000'000}));
   app.add_option("--ttl-ms", flags.ttl_ms, "of the sessions");
   app.add_option("--seed", flags.seed, "of everything drawn at random");
   app.add_option("--round", flags.round, "a number for the results");
   app.add_option("--dir", flags.directory, "where --spawn keeps its data; must be on a real disk")
       ->check(CLI::ExistingDirectory);
   app.add_option("--histogram", flags.histogram, "write all latencies to this file");
-  app.add_option("--nemesis", flags.nemesis, "kill-leader or pause-leader, instead of workloads")
-      ->check(CLI::IsMember({"kill-leader", "pause-leader"}))
+  app.add_option("--nemesis", flags.nemesis, "strike the servers so, instead of workloads")
+      ->check(CLI::IsMember(StrikeNames()))
       ->needs(spawn)
       ->excludes(endpoints);
   app.add_option("--strikes", flags.strikes, "how often");
@@ -157,7 +185,9 @@ int RunOnOwnCluster(paxos::net::Runtime& runtime, const Flags& flags) {
   if (IsInMemory(flags.directory))
     std::cerr << "lockbench: " << flags.directory << " is in memory: syncs cost nothing there, and"
               << " the figures mean nothing; use --dir\n";
-  auto cluster = Cluster::Start({OwnDirectory() + "/lockd", flags.directory, flags.spawn});
+  const bool with_faults = StrikesLinksOrDisks(StrikesNamed(flags.nemesis));
+  auto cluster =
+      Cluster::Start({OwnDirectory() + "/lockd", flags.directory, flags.spawn, with_faults});
   if (!cluster) return Fail(kSystem, cluster.error().message());
   if (flags.keep) {
     cluster->KeepDirectory();
@@ -179,6 +209,9 @@ int Main(int argc, char** argv) {
   }
   if (flags.spawn == 0 && flags.endpoints.empty())
     return Fail(kUsage, "--spawn or --endpoints is needed; --help says more");
+  if (!flags.nemesis.empty() && flags.spawn < 3)
+    return Fail(kUsage,
+                "--nemesis needs --spawn 3 or more: with fewer, one server's end stops all");
   for (const std::string& endpoint : flags.endpoints)
     if (const auto address = paxos::net::ParseAddress(endpoint); !address)
       return Fail(kUsage, address.error().message());

@@ -1,6 +1,9 @@
 #include "bench/lockbench/measurement.h"
 
+#include <algorithm>
+#include <chrono>
 #include <memory>
+#include <utility>
 
 #include "bench/lockbench/process.h"
 #include "bench/lockbench/script.h"
@@ -22,6 +25,23 @@ std::unique_ptr<Script> MakeScript(const std::string& workload, UserNumber numbe
   return MakeReadScript(own_lock);
 }
 
+paxos::Duration FromSeconds(double time) {
+  return std::chrono::duration_cast<paxos::Duration>(std::chrono::duration<double>(time));
+}
+double Seconds(paxos::Duration time) { return std::chrono::duration<double>(time).count(); }
+
+// A session may hold 10,000.
+constexpr std::uint64_t kHeldPerClient = 4000;
+
+LoadOptions HoldersOf(LoadOptions load, std::uint64_t count) {
+  load.clients = static_cast<std::uint32_t>(std::max<std::uint64_t>(64, count / kHeldPerClient));
+  load.ttl = std::chrono::hours{1};
+  load.seed = ~load.seed;  // equal clients would open equal sessions
+  load.rate = 0;
+  load.observer = nullptr;
+  return load;
+}
+
 class Measurement {
  public:
   Measurement(paxos::net::Runtime& runtime, const LoadOptions& load,
@@ -34,7 +54,8 @@ class Measurement {
     if (!load_.OpenSessions(seconds{30})) return NotServed("no sessions within 30 s");
     load_.Run();
     RunFor(options_.warm_up_s);
-    LoadResult result = MeasureNow();
+    LoadResult result =
+        options_.window_s > 0 ? MeasureInWindows() : MeasureNow(options_.measured_s);
     load_.FinishOperations(seconds{5});
     load_.CloseSessions(seconds{5});
     if (result.figures.latency.count() == 0) return NotServed("no operation was answered");
@@ -42,17 +63,32 @@ class Measurement {
   }
 
  private:
-  void RunFor(double time) {
-    runtime_.RunUntil(options_.is_interrupted, std::chrono::duration_cast<paxos::Duration>(
-                                                   std::chrono::duration<double>(time)));
+  void RunFor(double time) { runtime_.RunUntil(options_.is_interrupted, FromSeconds(time)); }
+
+  // The whole is the sum of the windows.
+  LoadResult MeasureInWindows() {
+    LoadResult all = MeasureNow(options_.window_s);
+    options_.on_window(all);
+    while (Seconds(all.wall) < options_.measured_s && !options_.is_interrupted()) {
+      const LoadResult next = MeasureNow(options_.window_s);
+      options_.on_window(next);
+      all.Add(next);
+    }
+    return all;
   }
 
-  LoadResult MeasureNow() {
+  LoadResult MeasureNow(double seconds) {
     const double own_before = OwnCpuSeconds();
     const double servers_before = options_.cluster ? options_.cluster->cpu_seconds() : 0;
     const paxos::Instant begin = Now();
     load_.StartMeasuring();
-    RunFor(options_.measured_s);
+    bool was_saving = false;
+    constexpr double kLookEvery = 0.05;
+    for (const paxos::Instant end = begin + FromSeconds(seconds);
+         Now() < end && !options_.is_interrupted();) {
+      RunFor(std::min(kLookEvery, Seconds(end - Now())));
+      was_saving = was_saving || (options_.cluster != nullptr && options_.cluster->is_saving());
+    }
     load_.StopMeasuring();
     LoadResult result;
     result.workload = options_.workload;
@@ -62,7 +98,8 @@ class Measurement {
     result.client_cpu_s = OwnCpuSeconds() - own_before;
     if (options_.cluster != nullptr)
       result.servers = {options_.cluster->cpu_seconds() - servers_before,
-                        options_.cluster->resident_megabytes()};
+                        options_.cluster->resident_megabytes(),
+                        options_.cluster->directory_megabytes(), was_saving};
     result.figures = load_.figures();
     return result;
   }
@@ -78,6 +115,42 @@ class Measurement {
 };
 
 }  // namespace
+
+HeldLocks::HeldLocks(paxos::net::Runtime& runtime, LoadOptions load, std::uint64_t count)
+    : runtime_(runtime),
+      count_(count),
+      load_(runtime, HoldersOf(std::move(load), count), [](UserNumber number) {
+        return MakeHoldScript("held/" + std::to_string(number) + "/");
+      }) {}
+
+Status HeldLocks::Take(const std::function<bool()>& is_interrupted) {
+  if (!load_.OpenSessions(seconds{30}))
+    return {paxos::ErrorCode::kUnavailable, "no sessions within 30 s: " + load_.last_trouble()};
+  load_.StartMeasuring();
+  load_.Run();
+  const auto is_done = [&] {
+    return load_.figures().latency.count() >= count_ || is_interrupted();
+  };
+  if (!runtime_.RunUntil(is_done, std::chrono::minutes{30}) || !load_.FinishOperations(seconds{30}))
+    return {paxos::ErrorCode::kUnavailable, "locks are not granted: " + load_.last_trouble()};
+  return Status::Ok();
+}
+
+void LoadResult::Add(const LoadResult& next) {
+  wall += next.wall;
+  client_cpu_s += next.client_cpu_s;
+  if (servers && next.servers) {
+    servers->cpu_s += next.servers->cpu_s;
+    servers->resident_mb = next.servers->resident_mb;
+    servers->directory_mb = next.servers->directory_mb;
+    servers->was_saving = servers->was_saving || next.servers->was_saving;
+  }
+  figures.latency.Add(next.figures.latency);
+  for (std::size_t i = 0; i < figures.operations.size(); ++i)
+    figures.operations[i] += next.figures.operations[i];
+  figures.errors += next.figures.errors;
+  if (!next.figures.last_error.empty()) figures.last_error = next.figures.last_error;
+}
 
 Result<LoadResult> Measure(paxos::net::Runtime& runtime, const LoadOptions& load,
                            const MeasurementOptions& options) {

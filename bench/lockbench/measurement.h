@@ -15,19 +15,12 @@
 
 namespace bench {
 
-struct MeasurementOptions {
-  std::string workload{};  // commit, lock, contend or read
-  double warm_up_s = 2;
-  double measured_s = 10;
-  std::uint32_t round = 0;           // for the result line
-  const Cluster* cluster = nullptr;  // null: the servers are not ours to look at
-  std::function<bool()> is_interrupted = [] { return false; };
-};
-
 // What the servers used while it was measured.
 struct ServerUse {
   double cpu_s = 0;
-  std::vector<double> resident_mb{};  // by server, at the end
+  std::vector<double> resident_mb{};   // by server, at the end
+  std::vector<double> directory_mb{};  // the same
+  bool was_saving = false;             // a server wrote a snapshot meanwhile
 };
 
 struct LoadResult {
@@ -38,6 +31,34 @@ struct LoadResult {
   double client_cpu_s = 0;
   std::optional<ServerUse> servers{};  // none if they are not ours to look at
   LoadFigures figures{};
+
+  // What came after it, too.
+  void Add(const LoadResult& next);
+};
+
+struct MeasurementOptions {
+  std::string workload{};  // commit, lock, contend or read
+  double warm_up_s = 2;
+  double measured_s = 10;
+  std::uint32_t round = 0;           // for the result line
+  const Cluster* cluster = nullptr;  // null: the servers are not ours to look at
+  std::function<bool()> is_interrupted = [] { return false; };
+  // Also a result for every so many seconds within; 0: none.
+  double window_s = 0;
+  std::function<void(const LoadResult&)> on_window{};
+};
+
+// Locks that are held while other things are measured, so that the servers have state.
+class HeldLocks {
+ public:
+  HeldLocks(paxos::net::Runtime& runtime, LoadOptions load, std::uint64_t count);
+  // Takes them all; kUnavailable: it did not come to that.
+  paxos::Status Take(const std::function<bool()>& is_interrupted);
+
+ private:
+  paxos::net::Runtime& runtime_;
+  std::uint64_t count_;
+  Load load_;
 };
 
 // kUnavailable: the cluster did not serve; the message says how, with the ends of its logs.

@@ -35,6 +35,12 @@ constexpr std::uint64_t kWorkUsMax = 5000;
 constexpr std::uint64_t kCalmMsMin = 300;
 constexpr std::uint64_t kCalmMsMax = 900;
 
+// How long a strike goes on after others have taken over.
+constexpr std::uint64_t kStrikeMsMax = 500;
+
+// While most of the servers are up and connected.
+constexpr Duration kAnswerTimeMax = seconds{20};
+
 // Takes one of a few locks that others want too, in all the ways there are, works, gives it back.
 class RivalScript final : public Script {
  public:
@@ -102,6 +108,7 @@ class Nemesis {
         random_(options.seed),
         history_(options.history),
         watch_(runtime, cluster.endpoints(), random_.Next()),
+        striker_(runtime, cluster, watch_),
         load_(runtime, RivalsOf(cluster, options, history_), [&](UserNumber /*number*/) {
           return std::make_unique<RivalScript>(options.locks, random_.Next());
         }) {}
@@ -111,8 +118,11 @@ class Nemesis {
 
  private:
   Status Strike(NemesisReport& report);
-  void Hit(std::size_t leader);
-  Status Mend(std::size_t node);
+  Status StrikeOne(const StrikeKind& kind, std::size_t victim, NemesisReport& report);
+  Status StrikeAllAtOnce(const StrikeKind& kind, NemesisReport& report);
+  Status WaitForTheNextGrant(const std::string& node, const StrikeKind& kind,
+                             NemesisReport& report);
+  StrikeKind DrawKind();
   Status CalmDown();
   void RunFor(Duration time) { runtime_.RunUntil(options_.is_interrupted, time); }
 
@@ -122,11 +132,15 @@ class Nemesis {
   paxos::Random random_;
   HistoryRecorder history_;
   ClusterWatch watch_;
+  Striker striker_;
+  std::vector<StrikeKind> kinds_{};  // not drawn yet in this round
   Load load_;
   lockservice::LineWriter told_{STDERR_FILENO, "lockbench"};  // the load must not wait for readers
 };
 
 Status Nemesis::Run(NemesisReport& report) {
+  if (StrikesLinksOrDisks(options_.kinds))
+    if (Status status = striker_.OpenProxy(); !status.ok()) return status;
   if (!load_.OpenSessions(seconds{30}))
     return {ErrorCode::kTimeout, "no sessions: " + load_.last_trouble()};
   load_.Run();
@@ -140,38 +154,71 @@ Status Nemesis::Run(NemesisReport& report) {
   return CalmDown();
 }
 
+StrikeKind Nemesis::DrawKind() {
+  if (kinds_.empty()) kinds_ = options_.kinds;
+  const auto drawn = kinds_.begin() + static_cast<std::ptrdiff_t>(random_.Below(kinds_.size()));
+  const StrikeKind kind = *drawn;
+  kinds_.erase(drawn);
+  return kind;
+}
+
 Status Nemesis::Strike(NemesisReport& report) {
-  const auto leader = watch_.WaitForLeader(seconds{20});
+  const StrikeKind kind = DrawKind();
+  if (kind.victims == Victims::kAll && kind.blow != Blow::kRestart)
+    return StrikeAllAtOnce(kind, report);
+  if (kind.victims == Victims::kAll) {  // as one upgrades a cluster
+    for (std::size_t node = 0; node < cluster_.size(); ++node)
+      if (Status status = StrikeOne(kind, node, report); !status.ok()) return status;
+    return Status::Ok();
+  }
+  const auto leader = watch_.WaitForLeader(kAnswerTimeMax);
   if (!leader) return {ErrorCode::kTimeout, "nobody leads"};
-  bench::Strike strike{"n" + std::to_string(*leader + 1), Name(options_.kind), Now(), {}};
-  history_.OnStrike(strike.at);
-  Hit(*leader);
-  if (!runtime_.RunUntil([&] { return history_.next_grant().has_value(); }, seconds{20}))
-    return {ErrorCode::kTimeout, "no grant within 20 s of a strike"};
-  strike.next_grant = *history_.next_grant();
+  const std::size_t other = 1 + random_.Below(cluster_.size() - 1);
+  const std::size_t follower = (*leader + other) % cluster_.size();
+  return StrikeOne(kind, kind.victims == Victims::kLeader ? *leader : follower, report);
+}
+
+// The others serve meanwhile.
+Status Nemesis::StrikeOne(const StrikeKind& kind, std::size_t victim, NemesisReport& report) {
+  const auto leader = watch_.WaitForLeader(kAnswerTimeMax);
+  const bool clients_move = leader == victim && kind.blow != Blow::kSlowDisk;
+  history_.OnStrike(Now(), clients_move);
+  if (Status status = striker_.Hit(kind.blow, victim); !status.ok()) return status;
+  if (Status status = WaitForTheNextGrant("n" + std::to_string(victim + 1), kind, report);
+      !status.ok())
+    return status;
+  RunFor(milliseconds{random_.Below(kStrikeMsMax)});
+  if (Status status = striker_.Mend(kind.blow, victim); !status.ok()) return status;
+  return striker_.WaitUntilServing(victim);
+}
+
+// Nobody serves until the strike is over. Some last longer than the clients' sessions.
+Status Nemesis::StrikeAllAtOnce(const StrikeKind& kind, NemesisReport& report) {
+  for (std::size_t node = 0; node < cluster_.size(); ++node)
+    if (Status status = striker_.Hit(kind.blow, node); !status.ok()) return status;
+  const bool outlasts_sessions = random_.Below(4) == 0;
+  RunFor(outlasts_sessions ? options_.ttl * 5 / 4 : milliseconds{random_.Below(kStrikeMsMax)});
+  history_.OnStrike(Now(), false);
+  for (std::size_t node = 0; node < cluster_.size(); ++node)
+    if (Status status = striker_.Mend(kind.blow, node); !status.ok()) return status;
+  if (Status status = WaitForTheNextGrant("all", kind, report); !status.ok()) return status;
+  for (std::size_t node = 0; node < cluster_.size(); ++node)
+    if (Status status = striker_.WaitUntilServing(node); !status.ok()) return status;
+  return Status::Ok();
+}
+
+Status Nemesis::WaitForTheNextGrant(const std::string& node, const StrikeKind& kind,
+                                    NemesisReport& report) {
+  if (!runtime_.RunUntil([&] { return history_.next_grant().has_value(); }, kAnswerTimeMax))
+    return {ErrorCode::kTimeout, "no grant within 20 s of a strike: " + std::string(kind.name) +
+                                     " " + node + "\n" + cluster_.Logs()};
+  const bench::Strike strike{node, std::string(kind.name), history_.struck_at(),
+                             *history_.next_grant()};
   report.next_grant.push_back(strike.next_grant - strike.at);
   history_.Write(strike);
   told_.Write(strike.how + " " + strike.node + ": next grant after " +
               std::to_string((strike.next_grant - strike.at) / milliseconds{1}) + " ms");
-  return Mend(*leader);
-}
-
-void Nemesis::Hit(std::size_t leader) {
-  if (options_.kind == StrikeKind::kKillLeader) {
-    cluster_.Kill(leader);
-  } else {
-    cluster_.Signal(leader, SIGSTOP);
-  }
-}
-
-Status Nemesis::Mend(std::size_t node) {
-  if (options_.kind == StrikeKind::kKillLeader) {
-    if (Status status = cluster_.Restart(node); !status.ok()) return status;
-  } else {
-    cluster_.Signal(node, SIGCONT);
-  }
-  if (watch_.WaitUntilCaughtUp(node, seconds{60})) return Status::Ok();
-  return {ErrorCode::kTimeout, "a struck node does not catch up\n" + cluster_.Logs()};
+  return Status::Ok();
 }
 
 Status Nemesis::CalmDown() {
@@ -201,16 +248,6 @@ Status Judge(const Cluster& cluster, const NemesisOptions& options, NemesisRepor
 }
 
 }  // namespace
-
-const char* Name(StrikeKind kind) {
-  switch (kind) {
-    case StrikeKind::kKillLeader:
-      return "kill-leader";
-    case StrikeKind::kPauseLeader:
-      return "pause-leader";
-  }
-  return "?";
-}
 
 paxos::Result<NemesisReport> RunNemesis(paxos::net::Runtime& runtime, Cluster& cluster,
                                         const NemesisOptions& options) {

@@ -1,4 +1,4 @@
-// Strikes the leader again and again while clients hand locks round, writes down what they lived
+// Strikes the servers again and again while clients hand locks round, writes down what they lived
 // through, and has lockcheck judge it.
 #pragma once
 
@@ -8,19 +8,15 @@
 #include <vector>
 
 #include "bench/lockbench/cluster.h"
+#include "bench/lockbench/strikes.h"
 #include "net/runtime.h"
 #include "paxos/result.h"
 #include "paxos/time.h"
 
 namespace bench {
 
-enum class StrikeKind : std::uint8_t {
-  kKillLeader,   // SIGKILL, and a restart once another leads
-  kPauseLeader,  // SIGSTOP, and SIGCONT once another leads
-};
-
 struct NemesisOptions {
-  StrikeKind kind = StrikeKind::kKillLeader;
+  std::vector<StrikeKind> kinds{};  // each once, then each again, in another order
   std::uint32_t strikes = 20;
   std::uint32_t clients = 16;
   std::uint32_t conns = 16;
@@ -33,13 +29,12 @@ struct NemesisOptions {
 };
 
 struct NemesisReport {
-  std::vector<paxos::Duration> next_grant{};  // from each strike; as long as it was waited for
+  // From each strike, or from its end if it left no majority.
+  std::vector<paxos::Duration> next_grant{};
   std::uint64_t operations = 0;
   std::string verdict{};  // lockcheck's words
   bool is_sound = false;  // lockcheck found nothing
 };
-
-const char* Name(StrikeKind kind);
 
 // Ends with the cluster stopped. A Status: the run itself failed, nothing is known of the history.
 paxos::Result<NemesisReport> RunNemesis(paxos::net::Runtime& runtime, Cluster& cluster,

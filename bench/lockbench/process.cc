@@ -70,6 +70,13 @@ void Process::Signal(int signal) const {
   if (is_running()) ::kill(pid_, signal);
 }
 
+bool Process::has_ended() const {
+  siginfo_t info{};
+  const int options = WEXITED | WNOHANG | WNOWAIT;
+  return is_running() && ::waitid(P_PID, static_cast<id_t>(pid_), &info, options) == 0 &&
+         info.si_pid == pid_;
+}
+
 int Process::Wait() {
   int status = 0;
   while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {

@@ -22,6 +22,8 @@ class Process {
   Process& operator=(Process&& other) noexcept;
 
   void Signal(int signal) const;
+  // Whether it has ended by itself; Wait then says how, at once.
+  [[nodiscard]] bool has_ended() const;
   // Until it has ended; its exit code, or 128 + the signal that ended it.
   int Wait();
   [[nodiscard]] bool is_running() const { return pid_ != 0; }

@@ -18,8 +18,10 @@ std::string LatencyKeys(const LatencyHistogram& latency) {
 }
 
 std::string ServerKeys(const ServerUse& use, double operations) {
-  return fmt::format(R"("server_cpu_s":{:.2f},"server_cpu_s_per_10k":{:.4f},"rss_mb":[{:.1f}],)",
-                     use.cpu_s, 1e4 * use.cpu_s / operations, fmt::join(use.resident_mb, ","));
+  return fmt::format(R"("server_cpu_s":{:.2f},"server_cpu_s_per_10k":{:.4f},"rss_mb":[{:.1f}],)"
+                     R"("dir_mb":[{:.1f}],"saving":{},)",
+                     use.cpu_s, 1e4 * use.cpu_s / operations, fmt::join(use.resident_mb, ","),
+                     fmt::join(use.directory_mb, ","), use.was_saving);
 }
 
 }  // namespace
@@ -27,6 +29,7 @@ std::string ServerKeys(const ServerUse& use, double operations) {
 std::string ToJsonLine(const LoadResult& result) {
   const LoadFigures& figures = result.figures;
   const auto operations = static_cast<double>(figures.latency.count());
+  const double at_least_one = std::max(operations, 1.0);
   const auto [least, most] =
       std::minmax_element(figures.operations.begin(), figures.operations.end());
   return fmt::format(
@@ -35,11 +38,13 @@ std::string ToJsonLine(const LoadResult& result) {
       R"({}"client_cpu_s":{:.2f},"wall_s":{:.2f},"round":{}}})",
       result.workload, figures.operations.size(), result.conns, Seconds(result.wall),
       figures.latency.count(), operations / Seconds(result.wall), LatencyKeys(figures.latency),
-      figures.errors, *least, *most, result.servers ? ServerKeys(*result.servers, operations) : "",
-      result.client_cpu_s, Seconds(result.wall), result.round);
+      figures.errors, *least, *most,
+      result.servers ? ServerKeys(*result.servers, at_least_one) : "", result.client_cpu_s,
+      Seconds(result.wall), result.round);
 }
 
 std::string ToJsonLine(const NemesisReport& report, const NemesisOptions& options) {
+  const std::string_view name = options.kinds.size() > 1 ? "all" : options.kinds.front().name;
   std::vector<double> waits;
   for (const paxos::Duration wait : report.next_grant) waits.push_back(Seconds(wait));
   std::vector<double> sorted = waits;
@@ -50,8 +55,8 @@ std::string ToJsonLine(const NemesisReport& report, const NemesisOptions& option
       R"({{"system":"quorate","workload":"{}","c":{},"strikes":{},"ops":{},)"
       R"("next_grant_s":[{:.3f}],"next_grant_median_s":{:.3f},"next_grant_max_s":{:.3f},)"
       R"("sound":{}}})",
-      Name(options.kind), options.clients, waits.size(), report.operations, fmt::join(waits, ","),
-      median, worst, report.is_sound);
+      name, options.clients, waits.size(), report.operations, fmt::join(waits, ","), median, worst,
+      report.is_sound);
 }
 
 }  // namespace bench

@@ -64,6 +64,24 @@ class LockScript final : public Script {
   std::string lock_;
 };
 
+class HoldScript final : public Script {
+ public:
+  explicit HoldScript(std::string prefix) : prefix_(std::move(prefix)) {}
+
+  void Begin(Instant now, Client& client) override {
+    lockservice::AcquireOptions acquire = AcquireOf(prefix_ + std::to_string(++taken_));
+    acquire.note = "held by lockbench, so that the servers have some state";
+    client.Acquire(now, std::move(acquire));
+  }
+  Next OnCompletion(Instant /*now*/, Client& /*client*/, const Completion& completion) override {
+    return Is<Granted>(completion) ? kDone : kFailed;
+  }
+
+ private:
+  std::string prefix_;
+  std::uint64_t taken_ = 0;
+};
+
 // The first operation, which takes the lock, falls into the warm-up.
 class ReadScript final : public Script {
  public:
@@ -97,6 +115,10 @@ std::unique_ptr<Script> MakeCommitScript() { return std::make_unique<CommitScrip
 
 std::unique_ptr<Script> MakeLockScript(const std::string& lock) {
   return std::make_unique<LockScript>(lock);
+}
+
+std::unique_ptr<Script> MakeHoldScript(const std::string& prefix) {
+  return std::make_unique<HoldScript>(prefix);
 }
 
 std::unique_ptr<Script> MakeReadScript(const std::string& lock) {

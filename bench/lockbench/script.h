@@ -38,6 +38,8 @@ class Script {
 std::unique_ptr<Script> MakeCommitScript();
 // Acquires `lock`, waiting if need be, and releases it.
 std::unique_ptr<Script> MakeLockScript(const std::string& lock);
+// Acquires one lock after the other, with a note, and keeps them all.
+std::unique_ptr<Script> MakeHoldScript(const std::string& prefix);
 // A quorum read that checks the token of `lock`, which the client takes once and keeps.
 std::unique_ptr<Script> MakeReadScript(const std::string& lock);
 

@@ -49,17 +49,20 @@ std::size_t JudgeBeliefs(const History& history) {
   return Report(CheckBeliefs(history.beliefs));
 }
 
-std::size_t JudgeLogs(const History& history, const std::vector<ReplicaLog>& replicas) {
-  LogReplay replay;
+std::size_t JudgeLogs(const History& history, const std::vector<ReplicaLog>& replicas,
+                      const LogReplay& replay) {
   const ReplicaLog& longest = Longest(replicas);
-  for (paxos::Slot slot{1}; slot <= longest.prefix(); ++slot)
-    replay.Apply(slot, **longest.Find(slot));
   std::cout << "lockcheck: " << replicas.size() << " replicas, " << longest.prefix().value()
             << " slots, " << replay.commands() << " commands: the same everywhere?\n";
   std::size_t count = Report(CheckAgreement(replicas)) + Report(replay.violations());
   std::cout << "lockcheck: " << history.answers.size()
             << " acknowledged commands: on every replica, with the reply that was given?\n";
-  return count + Report(CheckAnswers(history.answers, replay, replicas));
+  std::size_t untold = 0;
+  count += Report(CheckAnswers(history.answers, replay, replicas, &untold));
+  if (untold > 0)
+    std::cout << "lockcheck: " << untold << " of them cannot be judged: their sessions ended before"
+              << " the oldest snapshot\n";
+  return count;
 }
 
 void DescribeStrikes(const History& history) {
@@ -84,7 +87,10 @@ int Judge(const std::string& path, const std::vector<std::string>& directories) 
     if (!replica) return FailToRead(directory, replica.error());
     replicas.push_back(*std::move(replica));
   }
-  const std::size_t violations = JudgeBeliefs(*history) + JudgeLogs(*history, replicas);
+  LogReplay replay;
+  if (paxos::Status status = Replay(replicas, replay); !status.ok())
+    return FailToRead("the servers' logs", status);
+  const std::size_t violations = JudgeBeliefs(*history) + JudgeLogs(*history, replicas, replay);
   DescribeStrikes(*history);
   std::cout << "lockcheck: " << violations << " violations\n";
   return violations == 0 ? 0 : kViolation;

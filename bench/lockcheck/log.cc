@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "paxos/codec/archive.h"
+#include "paxos/levels.h"
 
 namespace bench {
 
@@ -13,6 +14,7 @@ using paxos::Entry;
 using paxos::SessionId;
 using paxos::SessionResult;
 using paxos::Slot;
+using paxos::Status;
 
 namespace {
 
@@ -35,12 +37,30 @@ std::optional<SessionResult> FinalReply(const std::string& bytes) {
 
 // ---- replay ---------------------------------------------------------------------------------
 
-LogReplay::LogReplay() : locks_({}), sessions_({}, locks_) {}
+LogReplay::LogReplay()
+    : locks_before_({}), sessions_before_({}, locks_before_), locks_({}), sessions_({}, locks_) {}
+
+Status LogReplay::BeginWith(const ReplicaLog& replica) {
+  if (Status status = sessions_before_.Restore(replica.state); !status.ok())
+    return status.Annotate(replica.name);
+  const paxos::LogPosition& position = replica.snapshot.position;
+  last_first_ballot_ = position.last_first_ballot;
+  log_time_ = position.log_time;
+  index_ = index_before_ = position.last_index;
+  return sessions_.Restore(replica.state);
+}
+
+void LogReplay::Compare(const ReplicaLog& replica) {
+  if (sessions_.Snapshot() == replica.state) return;
+  violations_.push_back("[F1] the snapshot of " + replica.name + " behind slot " +
+                        ShortText(replica.snapshot.mark) + " is not the state that the log gives");
+}
 
 void LogReplay::Apply(Slot slot, const Entry& entry) {
   if (entry.first_ballot < last_first_ballot_) return;  // [V1]
   last_first_ballot_ = entry.first_ballot;
   log_time_ = std::max(log_time_, entry.log_time);  // [T1]
+  if (paxos::RaiseOf(entry)) return;                // [U1]
   for (const Command& command : entry.commands) Apply(slot, command);
 }
 
@@ -80,6 +100,13 @@ const Outcome* LogReplay::Find(SessionId session, std::uint64_t seq) const {
   return found == outcomes_.end() ? nullptr : &found->second;
 }
 
+LogReplay::Before LogReplay::FindBefore(SessionId session, std::uint64_t seq) const {
+  if (sessions_before_.IsAlive(session))
+    return sessions_before_.IsUnseen(session, seq) ? Before::kUnseen : Before::kSeen;
+  // A session is named by the index of the command that opened it.
+  return session.value() > index_before_.value() ? Before::kUnseen : Before::kSessionEnded;
+}
+
 // ---- replicas -------------------------------------------------------------------------------
 
 const ReplicaLog& Longest(const std::vector<ReplicaLog>& replicas) {
@@ -94,7 +121,8 @@ Violations CheckAgreement(const std::vector<ReplicaLog>& replicas) {
   Violations violations;
   const ReplicaLog& longest = Longest(replicas);
   for (const ReplicaLog& replica : replicas) {
-    for (Slot slot{1}; slot <= replica.prefix(); ++slot) {
+    const Slot both_have = std::max(replica.forgotten, longest.forgotten);
+    for (Slot slot = both_have.next(); slot <= replica.prefix(); ++slot) {
       if (*replica.Find(slot) == *longest.Find(slot)) continue;
       violations.push_back("[C1] " + replica.name + " and " + longest.name +
                            " differ in chosen slot " + ShortText(slot));
@@ -104,13 +132,44 @@ Violations CheckAgreement(const std::vector<ReplicaLog>& replicas) {
   return violations;
 }
 
+Status Replay(const std::vector<ReplicaLog>& replicas, LogReplay& replay) {
+  const auto has_less_behind_it = [](const ReplicaLog& a, const ReplicaLog& b) {
+    return a.snapshot.mark < b.snapshot.mark;
+  };
+  const ReplicaLog& first = *std::min_element(replicas.begin(), replicas.end(), has_less_behind_it);
+  const ReplicaLog& longest = Longest(replicas);
+  const auto compare_snapshots_of = [&](Slot slot) {
+    for (const ReplicaLog& replica : replicas)
+      if (replica.snapshot.mark == slot && slot != Slot{}) replay.Compare(replica);
+  };
+  if (first.snapshot.mark != Slot{})
+    if (Status status = replay.BeginWith(first); !status.ok()) return status;
+  compare_snapshots_of(first.snapshot.mark);
+  for (Slot slot = first.snapshot.mark.next(); slot <= longest.prefix(); ++slot) {
+    const paxos::SharedEntry* entry =
+        slot <= first.prefix() ? first.Find(slot) : longest.Find(slot);
+    if (entry == nullptr)
+      return {paxos::ErrorCode::kNotFound, "no server has slot " + ShortText(slot) + " any more"};
+    replay.Apply(slot, **entry);
+    compare_snapshots_of(slot);
+  }
+  return Status::Ok();
+}
+
 // ---- answers --------------------------------------------------------------------------------
 
 namespace {
 
+// Or its snapshot covers it, which was compared with the log.
 bool Has(const ReplicaLog& replica, Slot slot, const ReplicaLog& longest) {
+  if (slot <= replica.snapshot.mark || slot <= longest.forgotten) return slot <= replica.prefix();
   const paxos::SharedEntry* own = replica.Find(slot);
   return own != nullptr && *own == *longest.Find(slot);
+}
+
+std::string Contradiction(const Answer& answer, const Outcome& outcome) {
+  return NameOf(answer.session, answer.seq) + ", " + answer.request + ", was told " + answer.reply +
+         ", but the log says " + outcome.request + ": " + outcome.reply;
 }
 
 void CheckAnswer(const Answer& answer, const Outcome* outcome,
@@ -121,11 +180,8 @@ void CheckAnswer(const Answer& answer, const Outcome* outcome,
                          answer.reply + ", but no replica has it");
     return;
   }
-  if (outcome->request != answer.request || outcome->reply != answer.reply) {
-    violations.push_back(name + ", " + answer.request + ", was told " + answer.reply +
-                         ", but the log says " + outcome->request + ": " + outcome->reply);
-    return;
-  }
+  if (outcome->request != answer.request || outcome->reply != answer.reply)
+    return violations.push_back(Contradiction(answer, *outcome));
   const ReplicaLog& longest = Longest(replicas);
   for (const ReplicaLog& replica : replicas) {
     if (Has(replica, outcome->executed_at, longest) && Has(replica, outcome->answered_at, longest))
@@ -138,10 +194,22 @@ void CheckAnswer(const Answer& answer, const Outcome* outcome,
 }  // namespace
 
 Violations CheckAnswers(const std::vector<Answer>& answers, const LogReplay& replay,
-                        const std::vector<ReplicaLog>& replicas) {
+                        const std::vector<ReplicaLog>& replicas, std::size_t* untold) {
   Violations violations;
-  for (const Answer& answer : answers)
-    CheckAnswer(answer, replay.Find(answer.session, answer.seq), replicas, violations);
+  *untold = 0;
+  for (const Answer& answer : answers) {
+    const Outcome* outcome = replay.Find(answer.session, answer.seq);
+    const auto before = replay.FindBefore(answer.session, answer.seq);
+    if (before == LogReplay::Before::kSeen) {
+      const bool differs =
+          outcome != nullptr && !outcome->reply.empty() && outcome->reply != answer.reply;
+      if (differs) violations.push_back(Contradiction(answer, *outcome));
+    } else if (before == LogReplay::Before::kSessionEnded) {
+      ++*untold;
+    } else {
+      CheckAnswer(answer, outcome, replicas, violations);
+    }
+  }
   return violations;
 }
 

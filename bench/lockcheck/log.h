@@ -1,5 +1,9 @@
 // The replicated log against what clients were told: replays the log through the shipped state
 // machines, but by its own reading of the log's rules (V1, T1, X1).
+//
+// Servers cut their logs. Then the replay begins with the oldest snapshot that a server has, and
+// must come to the state of each later one. Of answers from before, only that they are not lost can
+// be said, and only while the session lives.
 #pragma once
 
 #include <cstdint>
@@ -27,10 +31,17 @@ struct Outcome {
 class LogReplay {
  public:
   LogReplay();
-  // Slots in order, from 1.
+  // Goes on from a snapshot, before the first Apply. kDamaged: its state cannot be read.
+  paxos::Status BeginWith(const ReplicaLog& replica);
+  // Slots in order, from the one behind the snapshot, or from 1.
   void Apply(paxos::Slot slot, const paxos::Entry& entry);
+  // The state behind the last slot against that of a replica's snapshot, which is of the same slot.
+  void Compare(const ReplicaLog& replica);
 
   [[nodiscard]] const Outcome* Find(paxos::SessionId session, std::uint64_t seq) const;
+  // What the snapshot at the beginning knows of a call.
+  enum class Before : std::uint8_t { kUnseen, kSeen, kSessionEnded };
+  [[nodiscard]] Before FindBefore(paxos::SessionId session, std::uint64_t seq) const;
   [[nodiscard]] std::uint64_t commands() const { return index_.value(); }
   [[nodiscard]] const Violations& violations() const { return violations_; }
 
@@ -40,6 +51,10 @@ class LogReplay {
   void Apply(paxos::Slot slot, const paxos::Command& command);
   void OnReply(paxos::Slot slot, const CallKey& key, const std::string& reply);
 
+  // As they were at the beginning, and as they are.
+  lockservice::LockTable locks_before_;
+  paxos::SessionTable sessions_before_;
+  paxos::CommandIndex index_before_{};
   lockservice::LockTable locks_;
   paxos::SessionTable sessions_;
   paxos::Ballot last_first_ballot_{};
@@ -53,10 +68,14 @@ class LogReplay {
 // says what is chosen.
 Violations CheckAgreement(const std::vector<ReplicaLog>& replicas);
 
+// Replays all that the replicas have between them.
+paxos::Status Replay(const std::vector<ReplicaLog>& replicas, LogReplay& replay);
+
 // Each answer is what the log says, and every replica's disk has the command that it answers and
-// the one that answered it.
+// the one that answered it. `untold`: so many answers are of sessions that ended before the replay
+// begins.
 Violations CheckAnswers(const std::vector<Answer>& answers, const LogReplay& replay,
-                        const std::vector<ReplicaLog>& replicas);
+                        const std::vector<ReplicaLog>& replicas, std::size_t* untold);
 
 const ReplicaLog& Longest(const std::vector<ReplicaLog>& replicas);
 

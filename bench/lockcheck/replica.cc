@@ -33,8 +33,8 @@ Status ReadChosen(paxos::Storage& storage, Slot prefix, ReplicaLog& log) {
 }  // namespace
 
 const SharedEntry* ReplicaLog::Find(Slot slot) const {
-  if (slot == Slot{}) return nullptr;
-  if (slot <= prefix()) return &chosen[slot.value() - 1];
+  if (slot <= forgotten) return nullptr;
+  if (slot <= prefix()) return &chosen[slot.value() - forgotten.value() - 1];
   const auto found = accepted.find(slot);
   return found == accepted.end() ? nullptr : &found->second;
 }
@@ -50,6 +50,13 @@ Result<ReplicaLog> ReadReplica(const std::string& directory) {
   if (!durable) return durable.error().Annotate(directory);
   ReplicaLog log;
   log.name = identity->name;
+  log.forgotten = durable->forgotten;
+  log.snapshot = durable->snapshot;
+  if (log.snapshot.mark != Slot{}) {
+    auto state = (*storage)->ReadSnapshot(log.snapshot, 0, log.snapshot.bytes);
+    if (!state) return state.error().Annotate(directory);
+    log.state = *std::move(state);
+  }
   for (const paxos::AcceptedEntry& accepted : durable->accepted)
     log.accepted.emplace(accepted.slot, accepted.entry);
   if (Status status = ReadChosen(**storage, durable->chosen_prefix, log); !status.ok())

@@ -73,7 +73,7 @@ void ClientLoop::CarryOut(ClientOutput output) {
   if (output.connect) StartDial(*output.connect);
   if (connection_ != nullptr) {
     for (const Request& request : output.send)
-      connection_->Send(FrameType::kClientRequest, 0, request);
+      connection_->Send(FrameType::kClientRequest, kClientLevel, request);
   }
   for (const StateChange& change : output.states) events_.OnStateChange(change);
   for (const Completion& completion : output.done) events_.OnCompletion(completion);
@@ -113,7 +113,7 @@ void ClientLoop::OnDialFailed(paxos::net::DialFailure /*how*/, const Status& why
 Status ClientLoop::OnFrame(Connection& /*connection*/, const Frame& frame) {
   if (frame.type != FrameType::kClientResponse)
     return {ErrorCode::kDamaged, "a frame that is no response"};
-  const auto response = paxos::Decode<Response>(frame.payload);
+  const auto response = paxos::Decode<Response>(frame.payload, VersionFor(frame.group));
   if (!response.has_value()) return response.error().Annotate("response");
   client_.OnResponse(Now(), link_.link, *response);
   return Status::Ok();

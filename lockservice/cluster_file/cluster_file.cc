@@ -29,6 +29,7 @@ using paxos::net::Address;
 namespace {
 
 constexpr std::uint64_t kFormat = 1;
+constexpr std::uint64_t kFormatWithEpoch = 2;
 constexpr std::uint64_t kIdLimit = std::uint64_t{1} << 53;
 constexpr std::size_t kNameBytesMaxOfNode = 64;
 constexpr std::uint32_t kAlphaMax = 4096;
@@ -84,6 +85,11 @@ class ObjectReader {
     if (address.has_value()) return *address;
     Fail(field, address.error().message());
     return {};
+  }
+
+  [[nodiscard]] bool Has(std::string_view field) const {
+    return object_ != nullptr &&
+           object_->if_contains(json::string_view(field.data(), field.size())) != nullptr;
   }
 
   const json::array* Array(std::string_view field) {
@@ -235,14 +241,22 @@ Status Validate(const ClusterFile& file) {
 Result<ClusterFile> ParseClusterFile(std::string_view text) {
   const Result<json::value> value = ParseJson(ToUtf8(text));
   if (!value.has_value()) return Invalid("the file", "is not JSON: " + value.error().message());
-  ObjectReader reader(*value, "", {"format", "cluster", "alpha", "nodes"});
+  ObjectReader reader(*value, "", {"format", "cluster", "alpha", "epoch", "nodes"});
   const std::uint64_t format = reader.Number("format");
-  if (reader.status().ok() && format != kFormat)
-    return Invalid("format", "is " + std::to_string(format) + ", this program knows 1");
+  if (reader.status().ok() && format != kFormat && format != kFormatWithEpoch)
+    return Invalid("format", "is " + std::to_string(format) + ", this program knows 1 and 2");
+  if (format == kFormat && reader.Has("epoch"))
+    return Invalid("epoch", "is not a field of this file");
   ClusterFile file;
   file.cluster = paxos::ClusterId(reader.Number("cluster"));
   const std::uint64_t alpha = reader.Number("alpha");
   file.alpha = alpha > kAlphaMax ? 0 : static_cast<std::uint32_t>(alpha);
+  if (format == kFormatWithEpoch) {
+    const std::uint64_t epoch = reader.Number("epoch");
+    if (reader.status().ok() && (epoch == 0 || epoch > kEpochMax))
+      return Invalid("epoch", "must be from 1 to " + std::to_string(kEpochMax));
+    file.epoch = static_cast<std::uint32_t>(epoch);
+  }
   const json::array* nodes = reader.Array("nodes");
   if (nodes == nullptr) return reader.status();
   for (std::size_t i = 0; i < nodes->size(); ++i) {
@@ -256,9 +270,12 @@ Result<ClusterFile> ParseClusterFile(std::string_view text) {
 
 // Laid out by hand: this file is for people to read and compare.
 std::string ToJson(const ClusterFile& file) {
-  std::string out = "{\n  \"format\": " + std::to_string(kFormat) +
+  const bool has_epoch = file.epoch != 0;
+  std::string out = "{\n  \"format\": " + std::to_string(has_epoch ? kFormatWithEpoch : kFormat) +
                     ",\n  \"cluster\": " + std::to_string(file.cluster.value()) +
-                    ",\n  \"alpha\": " + std::to_string(file.alpha) + ",\n  \"nodes\": [";
+                    ",\n  \"alpha\": " + std::to_string(file.alpha) +
+                    (has_epoch ? ",\n  \"epoch\": " + std::to_string(file.epoch) : "") +
+                    ",\n  \"nodes\": [";
   for (std::size_t i = 0; i < file.nodes.size(); ++i) {
     const ClusterNode& node = file.nodes[i];
     out += i == 0 ? "\n" : ",\n";

@@ -11,6 +11,8 @@
 //     ]
 //   }
 //
+// That of a cluster which was restored from a backup has format 2, and `"epoch": 3` behind alpha.
+//
 // Ids stay below 2^53, so that every JSON reader keeps them. A field that is missing, unknown or
 // makes no sense is an error that names it.
 //
@@ -32,6 +34,14 @@
 
 namespace lockservice {
 
+// Commands and tokens of an epoch are numbered from epoch * 2^48 on, and stay below 2^53.
+inline constexpr std::uint32_t kEpochMax = 31;
+constexpr std::uint64_t FirstOfEpoch(std::uint32_t epoch) { return std::uint64_t{epoch} << 48; }
+// Of a command's index, or of a token.
+constexpr std::uint32_t EpochOf(std::uint64_t number) {
+  return static_cast<std::uint32_t>(number >> 48);
+}
+
 struct ClusterNode {
   std::string name{};  // for people: 1..64 letters, digits, '-', '_' or '.'
   paxos::NodeId id{};
@@ -44,6 +54,9 @@ struct ClusterFile {
   paxos::ClusterId cluster{};
   std::uint32_t alpha = paxos::ReplicaOptions{}.alpha;  // rule M1
   std::vector<ClusterNode> nodes{};
+  // Tells this cluster's commands and tokens from those of the clusters that it goes on from (S24);
+  // 0: it was not restored.
+  std::uint32_t epoch = 0;
   friend bool operator==(const ClusterFile&, const ClusterFile&) = default;
 
   [[nodiscard]] const ClusterNode* FindById(paxos::NodeId id) const;

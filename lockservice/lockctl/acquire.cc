@@ -16,7 +16,7 @@ using paxos::net::Now;
 
 namespace {
 
-constexpr CommandHelp kHelp = {
+constexpr CommandHelp kAcquireHelp = {
     .name = "acquire",
     .summary = "Take a lock for a script, until it is released",
     .usage = "[OPTION...] NAME",
@@ -87,7 +87,7 @@ int AcquireLock(const Settings& settings, const AcquireFlags& flags) {
 }  // namespace
 
 Command AcquireCommand() {
-  Command command(kHelp);
+  Command command(kAcquireHelp);
   const auto flags = std::make_shared<AcquireFlags>();
   flags->ttl = std::chrono::seconds{60};
   AddLockWords(command, *flags);

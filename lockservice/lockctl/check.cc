@@ -9,7 +9,7 @@
 namespace lockservice {
 namespace {
 
-constexpr CommandHelp kHelp = {
+constexpr CommandHelp kCheckHelp = {
     .name = "check",
     .summary = "Whether a fencing token is the present holder's",
     .usage = "NAME TOKEN",
@@ -58,7 +58,7 @@ Command CheckCommand() {
     std::string name{};
     std::uint64_t token = 0;
   };
-  Command command(kHelp);
+  Command command(kCheckHelp);
   const auto flags = std::make_shared<Flags>();
   command.AddOperand("NAME", "The lock", LockNameInto(flags->name));
   // 0, which is no token, is UNKNOWN like others that nobody was granted.

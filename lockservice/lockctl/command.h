@@ -71,7 +71,9 @@ class Command {
   [[nodiscard]] Options& options() { return options_; }
   // After its operands comes a program to start, with words of its own: into `program`.
   void TakesProgram(std::vector<std::string>& program) { program_ = &program; }
-  void NeedsNoServer() { needs_server_ = false; }
+  void NeedsNoServer() { servers_ = Servers::kNone; }
+  // It says so itself if it finds no endpoints in its settings.
+  void MayNeedServer() { servers_ = Servers::kPerhaps; }
   // Returns the exit code, having said why.
   void Does(std::function<int(const Settings&)> action) { action_ = std::move(action); }
 
@@ -81,7 +83,8 @@ class Command {
   [[nodiscard]] const std::vector<Operand>& operands() const { return operands_; }
   [[nodiscard]] const Options& options() const { return options_; }
   [[nodiscard]] std::vector<std::string>* program() const { return program_; }
-  [[nodiscard]] bool needs_server() const { return needs_server_; }
+  enum class Servers { kNeeded, kPerhaps, kNone };
+  [[nodiscard]] Servers servers() const { return servers_; }
   [[nodiscard]] int Perform(const Settings& settings) const { return action_(settings); }
 
  private:
@@ -89,7 +92,7 @@ class Command {
   std::vector<Operand> operands_;
   Options options_;
   std::vector<std::string>* program_ = nullptr;
-  bool needs_server_ = true;
+  Servers servers_ = Servers::kNeeded;
   std::function<int(const Settings&)> action_;
 };
 
@@ -103,6 +106,7 @@ Command QueueCommand();
 Command ReleaseCommand();
 Command RenewCommand();
 Command RunCommand();
+Command SnapshotCommand();
 Command StatusCommand();
 
 }  // namespace lockservice

@@ -9,7 +9,7 @@
 namespace lockservice {
 namespace {
 
-constexpr CommandHelp kHelp = {
+constexpr CommandHelp kGetHelp = {
     .name = "get",
     .summary = "Who holds a lock",
     .usage = "NAME",
@@ -42,7 +42,7 @@ int ShowLock(const Settings& settings, const std::string& name) {
 }  // namespace
 
 Command GetCommand() {
-  Command command(kHelp);
+  Command command(kGetHelp);
   const auto name = std::make_shared<std::string>();
   command.AddOperand("NAME", "The lock", LockNameInto(*name));
   command.Does([name](const Settings& settings) { return ShowLock(settings, *name); });

@@ -6,7 +6,7 @@
 namespace lockservice {
 namespace {
 
-constexpr CommandHelp kHelp = {
+constexpr CommandHelp kGuardHelp = {
     .name = "guard",
     .summary = "Run a command unless a later holder has been here",
     .usage = "[OPTION...] FILE TOKEN -- CMD...",
@@ -28,7 +28,7 @@ Command GuardCommand() {
     GuardFlags guard{};
     bool no_wait = false;
   };
-  Command command(kHelp);
+  Command command(kGuardHelp);
   const auto flags = std::make_shared<Flags>();
   command.AddOperand("FILE", "Keeps the highest token seen; made if missing",
                      FileInto(flags->guard.file));

@@ -93,8 +93,9 @@ Status SetEndpoints(Common& common) {
 // ---- from words to deeds --------------------------------------------------------------------
 
 std::list<Command> AllCommands() {
-  return {RunCommand(),  AcquireCommand(), RenewCommand(), ReleaseCommand(), GetCommand(),
-          ListCommand(), QueueCommand(),   CheckCommand(), StatusCommand(),  GuardCommand()};
+  return {RunCommand(),    AcquireCommand(), RenewCommand(),   ReleaseCommand(),
+          GetCommand(),    ListCommand(),    QueueCommand(),   CheckCommand(),
+          StatusCommand(), GuardCommand(),   SnapshotCommand()};
 }
 
 int Print(const std::string& text) {
@@ -106,7 +107,11 @@ Status ReadRest(const Line& line, Common& common) {
   if (line.command() == nullptr)
     return {paxos::ErrorCode::kInvalidArgument, "which command? lockctl --help lists them"};
   if (Status status = line.ReadOperands(); !status.ok()) return status;
-  return line.command()->needs_server() ? SetEndpoints(common) : Status::Ok();
+  using Servers = Command::Servers;
+  const Servers servers = line.command()->servers();
+  const bool is_said = !common.endpoints.empty() || std::getenv("LOCK_ENDPOINTS") != nullptr;
+  const bool is_needed = servers == Servers::kNeeded || (servers == Servers::kPerhaps && is_said);
+  return is_needed ? SetEndpoints(common) : Status::Ok();
 }
 
 int Main(int argc, char** argv) {

@@ -9,7 +9,7 @@
 namespace lockservice {
 namespace {
 
-constexpr CommandHelp kHelp = {
+constexpr CommandHelp kLsHelp = {
     .name = "ls",
     .summary = "The locks that are held",
     .usage = "[PREFIX]",
@@ -53,7 +53,7 @@ int ListAllLocks(const Settings& settings, const std::string& prefix) {
 }  // namespace
 
 Command ListCommand() {
-  Command command(kHelp);
+  Command command(kLsHelp);
   const auto prefix = std::make_shared<std::string>();
   command.AddOptionalOperand("PREFIX", "Only those whose names begin so", TextInto(*prefix));
   command.Does([prefix](const Settings& settings) { return ListAllLocks(settings, *prefix); });

@@ -10,7 +10,7 @@
 namespace lockservice {
 namespace {
 
-constexpr CommandHelp kHelp = {
+constexpr CommandHelp kQueueHelp = {
     .name = "queue",
     .summary = "Who holds a lock and who waits for it",
     .usage = "NAME",
@@ -63,7 +63,7 @@ int ShowQueue(const Settings& settings, const std::string& name) {
 }  // namespace
 
 Command QueueCommand() {
-  Command command(kHelp);
+  Command command(kQueueHelp);
   const auto name = std::make_shared<std::string>();
   command.AddOperand("NAME", "The lock", LockNameInto(*name));
   command.Does([name](const Settings& settings) { return ShowQueue(settings, *name); });

@@ -11,7 +11,7 @@
 namespace lockservice {
 namespace {
 
-constexpr CommandHelp kHelp = {
+constexpr CommandHelp kReleaseHelp = {
     .name = "release",
     .summary = "Give an acquired lock back",
     .usage = "[--session N] [--token N] NAME",
@@ -92,7 +92,7 @@ int ReleaseLock(const Settings& settings, const ReleaseFlags& flags) {
 }  // namespace
 
 Command ReleaseCommand() {
-  Command command(kHelp);
+  Command command(kReleaseHelp);
   const auto flags = std::make_shared<ReleaseFlags>();
   command.AddOperand("NAME", "The lock", LockNameInto(flags->name));
   command.options().AddIdentifier("--session", "LOCK_SESSION", "The session that acquire printed",

@@ -9,7 +9,7 @@
 namespace lockservice {
 namespace {
 
-constexpr CommandHelp kHelp = {
+constexpr CommandHelp kRenewHelp = {
     .name = "renew",
     .summary = "Begin the TTL of an acquired lock anew",
     .usage = "[--session N]",
@@ -42,7 +42,7 @@ int Renew(const Settings& settings, std::uint64_t session) {
 }  // namespace
 
 Command RenewCommand() {
-  Command command(kHelp);
+  Command command(kRenewHelp);
   const auto session = std::make_shared<std::uint64_t>();
   command.options().AddIdentifier("--session", "LOCK_SESSION", "The session that acquire printed",
                                   NumberInto(*session));

@@ -8,7 +8,7 @@
 namespace lockservice {
 namespace {
 
-constexpr CommandHelp kHelp = {
+constexpr CommandHelp kRunHelp = {
     .name = "run",
     .summary = "Run a command under a lock",
     .usage = "[OPTION...] NAME -- CMD...",
@@ -48,7 +48,7 @@ Command RunCommand() {
     RunFlags run{};
     std::optional<std::chrono::milliseconds> kill_grace{};
   };
-  Command command(kHelp);
+  Command command(kRunHelp);
   const auto flags = std::make_shared<Flags>();
   AddLockWords(command, flags->run.acquire);
   command.TakesProgram(flags->run.command);

@@ -6,6 +6,7 @@
 #include "lockservice/lockctl/cluster.h"
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
+#include "lockservice/server/log_share.h"
 
 namespace lockservice {
 
@@ -13,13 +14,16 @@ namespace json = boost::json;
 
 namespace {
 
-constexpr CommandHelp kHelp = {
+constexpr CommandHelp kStatusHelp = {
     .name = "status",
     .summary = "What each server says of itself",
     .usage = "",
     .text =
         R"(Asks each of the servers by itself. It succeeds if one of them leads or knows who does, so that a
-server can be checked with its own address alone.)",
+server can be checked with its own address alone.
+CHOSEN is how far the server knows the log, and APPLIED the number of the last command that it has
+carried out. After a restore, these numbers begin high. LOG is the log's size, and its share of
+--log-max.)",
     .examples = R"(lockctl status
 lockctl --endpoints 127.0.0.1:7201 status >/dev/null || echo "this server is not well")",
     .exit_codes =
@@ -54,7 +58,7 @@ class Probe final : private ClientEvents {
             s->leader_address.empty() ? "none" : Printable(s->leader_address),
             ShortText(s->chosen_prefix),
             ShortText(s->applied),
-            std::to_string(s->log_bytes / 1024) + " KiB",
+            LogOf(*s),
             std::to_string(s->sessions),
             std::to_string(s->connections)};
   }
@@ -75,10 +79,21 @@ class Probe final : private ClientEvents {
     object["log_bytes"] = s->log_bytes;
     object["sessions"] = s->sessions;
     object["connections"] = s->connections;
+    if (s->log_bytes_max > 0) {  // a server before snapshots does not say
+      object["log_bytes_max"] = s->log_bytes_max;
+      object["snapshot"] = s->snapshot.value();
+    }
     return object;
   }
 
  private:
+  // "340 KiB (2 %)": of what it may take.
+  [[nodiscard]] static std::string LogOf(const StatusResult& s) {
+    const std::string size = std::to_string(s.log_bytes / 1024) + " KiB";
+    if (s.log_bytes_max == 0) return size;
+    return size + " (" + std::to_string(PercentOf(s.log_bytes, s.log_bytes_max)) + " %)";
+  }
+
   [[nodiscard]] std::string Trouble() const {
     return loop_.last_trouble().empty() ? "it does not answer" : loop_.last_trouble();
   }
@@ -125,7 +140,7 @@ int ShowStatus(const Settings& settings) {
 }  // namespace
 
 Command StatusCommand() {
-  Command command(kHelp);
+  Command command(kStatusHelp);
   command.Does(ShowStatus);
   return command;
 }

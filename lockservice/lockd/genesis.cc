@@ -3,6 +3,7 @@
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/cluster_file/cluster_file_genesis.h"
 #include "lockservice/lockd/lockd.h"
+#include "lockservice/lockd/new_disk.h"
 #include "lockservice/program.h"
 #include "net/runtime.h"
 #include "storage/data_directory.h"
@@ -40,6 +41,7 @@ ExitCode Genesis(const GenesisFlags& flags) {
   ClusterFile file;
   file.cluster = paxos::ClusterId(DrawId());
   if (flags.alpha != 0) file.alpha = flags.alpha;
+  file.epoch = flags.epoch;
   for (const std::string& text : flags.nodes) {
     Result<ClusterNode> node = ParseNodeFlag(text);
     if (!node.has_value()) {
@@ -64,18 +66,17 @@ ExitCode Genesis(const GenesisFlags& flags) {
 }
 
 ExitCode Init(const InitFlags& flags) {
-  const Result<ClusterFile> file = ReadClusterFile(flags.cluster_file);
-  if (!file.has_value()) return Complain(file.error());
-  const ClusterNode* node = file->FindByName(flags.name);
-  if (node == nullptr) {
+  const Result<NewDisk> disk = PlanDisk(flags.cluster_file, flags.name);
+  if (!disk.has_value()) return Complain(disk.error());
+  if (disk->file.epoch != 0) {
     return Complain({ErrorCode::kInvalidArgument,
-                     "cluster file " + flags.cluster_file + " has no node named " + flags.name});
+                     flags.cluster_file + " is that of a cluster in place of a lost one: make its "
+                                          "directories with `lockd restore`"});
   }
-  const paxos::storage::Identity identity{file->cluster, node->id, node->name, file->genesis()};
-  const Status made = paxos::storage::InitDirectory(
-      flags.directory, identity, {file->alpha, file->membership()}, paxos::GroupId{});
+  const Status made = paxos::storage::InitDirectory(flags.directory, disk->identity, disk->genesis,
+                                                    paxos::GroupId{});
   if (!made.ok()) return Complain(made);
-  std::printf("%s is the disk of %s\n", flags.directory.c_str(), ShortText(identity).c_str());
+  std::printf("%s is the disk of %s\n", flags.directory.c_str(), ShortText(disk->identity).c_str());
   return ExitCode::kOk;
 }
 

@@ -2,7 +2,11 @@
 #include "lockservice/lockd/lockd.h"
 
 #include <CLI/CLI.hpp>
+#include <cstdint>
+#include <map>
+#include <string>
 
+#include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/program.h"
 
 namespace lockservice {
@@ -40,6 +44,11 @@ CLI::App* AddGenesis(CLI::App& app, GenesisFlags& flags) {
       ->take_all()
       ->delimiter('\0');
   genesis->add_option("--alpha", flags.alpha, "Slots in flight at most (default 64)");
+  genesis
+      ->add_option("--epoch", flags.epoch,
+                   "For a cluster that `lockd restore` makes from a backup: a number from 1 to 31, "
+                   "higher than that of every cluster before it")
+      ->check(CLI::Range(std::uint32_t{1}, kEpochMax));
   return genesis;
 }
 
@@ -51,6 +60,46 @@ CLI::App* AddInit(CLI::App& app, InitFlags& flags) {
   init->add_option("--dir", flags.directory, "Directory to make; must not exist, or be empty")
       ->required();
   return init;
+}
+
+CLI::App* AddRestore(CLI::App& app, RestoreFlags& flags) {
+  CLI::App* restore = app.add_subcommand(
+      "restore",
+      "Like init, for each node of a new cluster that takes the place of one that is lost. Tokens "
+      "continue above all earlier ones; locks and sessions end with the old cluster");
+  restore->footer(R"(
+A new cluster in place of a lost one, whose servers must never start again:
+  lockd genesis --epoch 1 --out cluster.json --node n1=127.0.0.1:7101,127.0.0.1:7201
+  lockd restore --cluster cluster.json --name n1 --dir data-n1 --from BACKUP --stopped-for 25h
+
+Exit codes: those of lockd (lockd --help); 75 if it is too early.
+)");
+  const CLI::AsNumberWithUnit duration(
+      std::map<std::string, std::uint64_t>{
+          {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}},
+      CLI::AsNumberWithUnit::UNIT_REQUIRED);
+  restore->add_option("--cluster", flags.cluster_file, "Cluster file, made with `genesis --epoch`")
+      ->required();
+  restore->add_option("--name", flags.name, "Which node of it")->required();
+  restore->add_option("--dir", flags.directory, "Directory to make; must not exist, or be empty")
+      ->required();
+  restore->add_option(
+      "--from", flags.backup,
+      "A backup of `lockctl snapshot save`, if there is one: it is compared with the "
+      "epoch and the longest TTL");
+  restore
+      ->add_option("--stopped-for", flags.stopped_for_ms,
+                   "How long ago the last server of the old cluster stopped, such as 10m")
+      ->required()
+      ->transform(duration);
+  restore
+      ->add_option(
+          "--longest-ttl", flags.longest_ttl_ms,
+          "The longest TTL of its sessions. Until it has passed since the stop, clients may "
+          "believe that they hold locks, and nothing is restored")
+      ->transform(duration)
+      ->default_str("24h");
+  return restore;
 }
 
 CLI::App* AddRun(CLI::App& app, ServeFlags& flags) {
@@ -71,9 +120,10 @@ CLI::App* AddRun(CLI::App& app, ServeFlags& flags) {
   run->add_option("--log-level", flags.log_level, "trace, debug, info, warn or error")
       ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error"}))
       ->capture_default_str();
-  run->add_option("--log-max", flags.log_bytes_max,
-                  "How large the log may become, such as 16GiB (it is not compacted yet): then new "
-                  "commands are refused")
+  run->add_option(
+         "--log-max", flags.log_bytes_max,
+         "How large the log may become, such as 16GiB. It is cut long before, unless a node has "
+         "never run this version or no snapshot can be written: then new locks are refused")
       ->transform(CLI::AsSizeValue(false))
       ->default_str("16GiB");
   run->add_option("--ready-fd", flags.ready_fd,
@@ -89,9 +139,11 @@ int Main(int argc, char** argv) {
   app.require_subcommand(1);
   GenesisFlags genesis_flags;
   InitFlags init_flags;
+  RestoreFlags restore_flags;
   ServeFlags run_flags;
   const CLI::App* genesis = AddGenesis(app, genesis_flags);
   const CLI::App* init = AddInit(app, init_flags);
+  const CLI::App* restore = AddRestore(app, restore_flags);
   AddRun(app, run_flags);
   try {
     app.parse(argc, argv);
@@ -100,6 +152,7 @@ int Main(int argc, char** argv) {
   }
   if (genesis->parsed()) return static_cast<int>(Genesis(genesis_flags));
   if (init->parsed()) return static_cast<int>(Init(init_flags));
+  if (restore->parsed()) return static_cast<int>(Restore(restore_flags));
   return static_cast<int>(Run(run_flags));
 }
 

@@ -14,6 +14,7 @@ struct GenesisFlags {
   std::string out{};
   std::vector<std::string> nodes{};  // "n1=127.0.0.1:7101,127.0.0.1:7201"
   std::uint32_t alpha = 0;           // 0: the default
+  std::uint32_t epoch = 0;           // of a cluster that is to be restored from a backup
 };
 // Draws the ids of a new cluster and writes its cluster file.
 ExitCode Genesis(const GenesisFlags& flags);
@@ -25,6 +26,17 @@ struct InitFlags {
 };
 // Makes a directory the disk of one of the cluster's nodes.
 ExitCode Init(const InitFlags& flags);
+
+struct RestoreFlags {
+  std::string cluster_file{};
+  std::string name{};
+  std::string directory{};
+  std::string backup{};  // empty: there is none
+  std::uint64_t stopped_for_ms = 0;
+  std::uint64_t longest_ttl_ms = 24 * 60 * 60 * 1000;
+};
+// The same for a cluster that takes the place of one that is lost (S24).
+ExitCode Restore(const RestoreFlags& flags);
 
 struct ServeFlags {
   std::string cluster_file{};

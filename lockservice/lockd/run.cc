@@ -8,10 +8,12 @@
 #include <utility>
 
 #include "lockservice/cluster_file/cluster_file.h"
+#include "lockservice/lockd/forked_state.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/log.h"
 #include "lockservice/lockd/report.h"
 #include "lockservice/program.h"
+#include "lockservice/server/log_share.h"
 #include "lockservice/server/server_io.h"
 #include "net/clock_watch.h"
 #include "net/runtime.h"
@@ -91,6 +93,7 @@ ServerOptions OptionsOf(const Plan& plan, std::uint64_t log_bytes_max) {
   options.replica.self = plan.self.id;
   options.replica.membership = plan.file.membership();
   options.replica.alpha = plan.file.alpha;
+  options.replica.levels.core = paxos::kCoreLevel;
   options.replica.seed = paxos::net::DrawFromSystem();
   options.replica.life = paxos::net::DrawFromSystem();
   for (const ClusterNode& node : plan.file.nodes)
@@ -122,12 +125,19 @@ class Lockd final : private paxos::NodeEvents {
               ServerLoopOptions{plan.file.cluster, plan.listen_client, plan.clients_max}),
         report_(runtime, server_, plan.file, log_bytes_max) {
     disk.Start(server_.node());
+    server_.FreezeBy(ForkState);
     report_.Follow(loop_);
     loop_.WhenCastOut([this](const Status& why) { End(ExitCodeOf(why), why); });
   }
 
   Status Recover() {
-    return loop_.Recover([this](paxos::Slot at, paxos::Slot of) { LogReplay(at, of); });
+    const Status recovered =
+        loop_.Recover([this](paxos::Slot at, paxos::Slot of) { LogReplay(at, of); });
+    const bool is_begun = server_.node().replica().compaction().newest().mark != paxos::Slot{};
+    if (!recovered.ok() || plan_.file.epoch == 0 || is_begun) return recovered;
+    return {ErrorCode::kDamaged,
+            "the directory lacks the state that its cluster goes on from: `lockd restore` was not "
+            "finished. Remove the directory, and restore it again"};
   }
   Status OpenPorts() { return loop_.OpenPorts(); }
 
@@ -143,6 +153,13 @@ class Lockd final : private paxos::NodeEvents {
   void OnProposal(const paxos::Done& /*outcome*/,
                   const std::optional<std::string>& /*reply*/) override {}
   void OnFailed(const Status& why) override { End(ExitCodeOf(why), why); }
+  void OnRestored(const paxos::SnapshotInfo& snapshot) override {
+    spdlog::info("went on with the snapshot of slot {}, {}", snapshot.mark.value(),
+                 SizeText(snapshot.bytes));
+  }
+  void OnSnapshotLost(const Status& why) override {
+    spdlog::warn("no snapshot, and so the log grows until the next try: {}", why.ToString());
+  }
 
   void LogReplay(paxos::Slot at, paxos::Slot of) {
     const Instant now = paxos::net::Now();

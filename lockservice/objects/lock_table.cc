@@ -12,6 +12,8 @@ using paxos::BinaryWriter;
 using paxos::CallOutcome;
 using paxos::LateReply;
 
+constexpr std::uint8_t kSnapshotVersion = 1;
+
 CallOutcome Reply(const OperationReply& reply) { return CallOutcome{paxos::Encode(reply), {}}; }
 
 Waiter WaiterOf(const paxos::CallContext& context, OwnerId owner, std::string note) {
@@ -217,6 +219,7 @@ std::size_t LockTable::WeightOf(paxos::SessionId session) const {
 std::string LockTable::Snapshot() const {
   std::string bytes;
   BinaryWriter writer(&bytes);
+  writer.Write(kSnapshotVersion);
   writer.Write(last_token_);
   writer.Write(locks_);
   return bytes;
@@ -225,7 +228,11 @@ std::string LockTable::Snapshot() const {
 paxos::Status LockTable::Restore(std::string_view snapshot) {
   Token last_token;
   Locks locks;
+  std::uint8_t version = 0;
   BinaryReader reader(snapshot);
+  reader.Read(version);
+  if (reader.ok() && version != kSnapshotVersion)
+    return {paxos::ErrorCode::kForeign, "restore locks: version " + std::to_string(version)};
   reader.Read(last_token);
   reader.Read(locks);
   reader.ExpectEnd();
@@ -237,6 +244,25 @@ paxos::Status LockTable::Restore(std::string_view snapshot) {
   locks_ = std::move(locks);
   RebuildIndexes();
   return paxos::Status::Ok();
+}
+
+std::unique_ptr<paxos::SessionStateMachine> LockTable::MakeEmpty() const {
+  return std::make_unique<LockTable>(options_);
+}
+
+void LockTable::Swap(paxos::SessionStateMachine& other) {
+  auto& table = dynamic_cast<LockTable&>(other);
+  std::swap(last_token_, table.last_token_);
+  locks_.swap(table.locks_);
+  waits_.swap(table.waits_);
+  holds_.swap(table.holds_);
+  std::swap(note_bytes_, table.note_bytes_);
+  std::swap(waiters_, table.waiters_);
+}
+
+void LockTable::GoOnFrom(Token last) {
+  PAXOS_CHECK("S24", locks_.empty() && last >= last_token_, last, last_token_);
+  last_token_ = last;
 }
 
 // What no sequence of commands leads to; null if there is nothing of the kind.

@@ -18,6 +18,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -56,6 +57,11 @@ class LockTable final : public paxos::SessionStateMachine {
   [[nodiscard]] std::size_t WeightOf(paxos::SessionId session) const override;
   [[nodiscard]] std::string Snapshot() const override;
   paxos::Status Restore(std::string_view snapshot) override;
+  [[nodiscard]] std::unique_ptr<paxos::SessionStateMachine> MakeEmpty() const override;
+  void Swap(paxos::SessionStateMachine& other) override;
+
+  // An empty table grants tokens above `last` (S24).
+  void GoOnFrom(Token last);
 
   // Reads the state as it is now. What sessions there are is the session table's to fill in:
   // SessionView::alive and Totals::sessions.

@@ -8,14 +8,13 @@ namespace {
 constexpr std::uint64_t kFirstPercent = 80;
 constexpr std::uint64_t kStep = 5;
 
-// Rounded down.
+}  // namespace
+
 std::uint64_t PercentOf(std::uint64_t bytes, std::uint64_t max) {
   constexpr std::uint64_t kLarge = std::uint64_t{1} << 50;
   if (bytes >= max) return 100;
   return max < kLarge ? bytes * 100 / max : bytes / (max / 100);
 }
-
-}  // namespace
 
 std::string SizeText(std::uint64_t bytes) {
   if (bytes < 1024) return std::to_string(bytes) + " bytes";
@@ -29,13 +28,16 @@ std::string SizeText(std::uint64_t bytes) {
 
 std::optional<std::string> LogShareWatch::Notice(std::uint64_t bytes) {
   const std::uint64_t percent = PercentOf(bytes, bytes_max_) / kStep * kStep;
+  if (percent < kFirstPercent) told_percent_ = 0;
   if (percent < kFirstPercent || percent <= told_percent_) return std::nullopt;
   told_percent_ = percent;
   const std::string share = std::to_string(percent) + " % full (" + SizeText(bytes) + " of " +
                             SizeText(bytes_max_) + "): ";
   return "the log is " + share +
-         "once it is full, no more locks are granted; start every server anew with a larger "
-         "--log-max, one after the other";
+         "it is not cut while a node has never run this version or no snapshot can be written. "
+         "Once "
+         "it is full, no more locks are granted: mend that, or start every server anew with a "
+         "larger --log-max, one after the other";
 }
 
 }  // namespace lockservice

@@ -1,4 +1,5 @@
-// How full the log is, in words. It is not compacted yet, so that only an operator can make room.
+// How full the log is, in words. Snapshots keep it short; where none can be taken, only an operator
+// can make room.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +10,8 @@ namespace lockservice {
 
 // "512 bytes", "4 KiB", "13.6 GiB".
 std::string SizeText(std::uint64_t bytes);
+// Rounded down.
+std::uint64_t PercentOf(std::uint64_t bytes, std::uint64_t max);
 
 class LogShareWatch {
  public:

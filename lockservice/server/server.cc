@@ -72,9 +72,12 @@ std::vector<AddressedResponse> Server::TakeResponses() {
 }
 
 // As Response is described: its id, then its body.
-void OutgoingResponse::AppendTo(std::string* out) const {
+void OutgoingResponse::AppendTo(std::string* out, std::uint32_t level) const {
   paxos::EncodeTo(id, out);
-  if (const auto* own = std::get_if<ResponseBody>(&body)) return paxos::EncodeTo(*own, out);
+  if (const auto* own = std::get_if<ResponseBody>(&body)) {
+    paxos::BinaryWriter(out, VersionFor(level)).Write(*own);
+    return;
+  }
   paxos::AppendAnswer(std::get<paxos::ServerAnswer>(body), out);
 }
 
@@ -169,6 +172,8 @@ StatusResult Server::DescribeNode() const {
   status.log_time = log_time();
   status.sessions = sessions().size();
   status.connections = connections_;
+  status.log_bytes_max = options_.replica.log_bytes_max;
+  status.snapshot = replica.compaction().newest().mark;
   return status;
 }
 

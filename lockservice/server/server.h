@@ -19,11 +19,13 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
 #include "lockservice/objects/lock_table.h"
 #include "lockservice/protocol.h"
+#include "lockservice/server/backups.h"
 #include "lockservice/server/requests.h"
 #include "paxos/session/server.h"
 
@@ -60,8 +62,8 @@ struct OutgoingResponse {
   RequestId id{};
   std::variant<ResponseBody, paxos::ServerAnswer> body{};
 
-  // The bytes of the Response.
-  void AppendTo(std::string* out) const;
+  // The bytes of the Response, for a client that understands `level`.
+  void AppendTo(std::string* out, std::uint32_t level = 0) const;
 };
 
 class Server final : private paxos::SessionServerEvents {
@@ -78,7 +80,10 @@ class Server final : private paxos::SessionServerEvents {
 
   // ---- inputs
   void OnRequest(paxos::Instant now, ConnectionId from, Request request);
-  void OnDisconnect(ConnectionId connection) { calls_.OnDisconnect(connection); }
+  void OnDisconnect(ConnectionId connection) {
+    calls_.OnDisconnect(connection);
+    backups_.OnDisconnect(connection);
+  }
   void OnTime(paxos::Instant now) { calls_.OnTime(now); }
   // Receive, OnDurable, OnWriteFailed, OnLinkUp and OnLinkDown are the node's.
   [[nodiscard]] paxos::Node& node() { return calls_.node(); }
@@ -89,6 +94,12 @@ class Server final : private paxos::SessionServerEvents {
   // The same, for who wants to read them.
   [[nodiscard]] std::vector<AddressedResponse> TakeResponses();
   [[nodiscard]] paxos::Instant next_wakeup() const { return calls_.next_wakeup(); }
+
+  // For whoever makes a backup; its requests and answers have frames of their own.
+  [[nodiscard]] Backups& backups() { return backups_; }
+
+  // How the state is frozen for a snapshot; before Start.
+  void FreezeBy(paxos::Freezer freezer) { calls_.FreezeBy(std::move(freezer)); }
 
   // ---- what it is like
   [[nodiscard]] const paxos::Node& node() const { return calls_.node(); }
@@ -124,6 +135,7 @@ class Server final : private paxos::SessionServerEvents {
   const ServerOptions options_;
   LockTable locks_;
   paxos::SessionServer calls_;
+  Backups backups_{calls_};
   paxos::Instant now_{};
   std::size_t connections_ = 0;
   std::vector<OutgoingResponse> responses_;

@@ -1,5 +1,6 @@
 #include "lockservice/server/server_io.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "paxos/codec/archive.h"
@@ -20,6 +21,7 @@ namespace {
 FrameLimits RequestLimits() {
   FrameLimits limits;
   limits.cap.fill(0);
+  limits.SetCap(FrameType::kBackupRequest, 1024);
   return limits.SetCap(FrameType::kClientRequest, kRequestBytesMax);
 }
 
@@ -39,13 +41,17 @@ class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
     const bool is_read = body != nullptr && std::holds_alternative<ReadResult>(*body);
     if (is_read && connection_->queued_bytes() > loop_.options_.answer_bytes_max / 2)
       return Send({id_, response.id, ResponseBody(RetryReason::kOverloaded)});
-    connection_->Send(FrameType::kClientResponse, 0,
-                      [&](std::string* out) { response.AppendTo(out); });
+    connection_->Send(FrameType::kClientResponse, level_,
+                      [&](std::string* out) { response.AppendTo(out, level_); });
   }
 
+  void Send(const BackupPart& part) { connection_->Send(FrameType::kBackupPart, 0, part); }
+
   Status OnFrame(Connection& /*connection*/, const Frame& frame) override {
+    if (frame.type == FrameType::kBackupRequest) return loop_.OnBackup(id_, frame.payload);
     if (frame.type != FrameType::kClientRequest)
       return {ErrorCode::kDamaged, "a frame that is no request"};
+    level_ = std::min(frame.group, kClientLevel);
     return loop_.OnRequest(id_, frame.payload);
   }
   void OnClosed(Connection& connection, const Status& why) override {
@@ -56,6 +62,7 @@ class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
   ServerLoop& loop_;
   ConnectionId id_;
   std::unique_ptr<Connection> connection_;
+  std::uint32_t level_ = 0;  // that the client understands
 };
 
 ServerLoop::ServerLoop(paxos::net::Runtime& runtime, paxos::net::TcpTransport& transport,
@@ -109,6 +116,10 @@ paxos::Instant ServerLoop::OnTurn(paxos::Instant now) {
 }
 
 void ServerLoop::SendResponses() {
+  for (const auto& [to, part] : server_.backups().TakeAnswers(paxos::net::Now())) {
+    const auto port = ports_.find(to);
+    if (port != ports_.end()) port->second->Send(part);
+  }
   for (const OutgoingResponse& response : server_.TakeOutgoing()) {
     const auto port = ports_.find(response.to);
     if (port != ports_.end()) port->second->Send(response);
@@ -131,6 +142,13 @@ Status ServerLoop::OnRequest(ConnectionId from, std::string_view payload) {
   auto request = paxos::Decode<Request>(payload);
   if (!request.has_value()) return request.error().Annotate("request");
   server_.OnRequest(paxos::net::Now(), from, *std::move(request));
+  return Status::Ok();
+}
+
+Status ServerLoop::OnBackup(ConnectionId from, std::string_view payload) {
+  const auto request = paxos::Decode<BackupRequest>(payload);
+  if (!request.has_value()) return request.error().Annotate("backup request");
+  server_.backups().OnRequest(paxos::net::Now(), from, *request);
   return Status::Ok();
 }
 

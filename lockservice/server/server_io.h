@@ -65,6 +65,7 @@ class ServerLoop final : public paxos::net::NodeLoop, private paxos::net::Listen
                     const paxos::net::Hello& theirs) override;
   void OnGreetingFailed(const std::string& remote, const paxos::Status& why) override;
   paxos::Status OnRequest(ConnectionId from, std::string_view payload);
+  paxos::Status OnBackup(ConnectionId from, std::string_view payload);
   void OnClosed(ConnectionId connection, const std::string& remote, const paxos::Status& why);
   void SendResponses();
   void CutOff(const std::string& remote, const paxos::Status& why);

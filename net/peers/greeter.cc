@@ -5,9 +5,6 @@
 namespace paxos::net {
 namespace {
 
-// Hellos belong to the connection, not to one of the groups that share it.
-constexpr std::uint32_t kNoGroup = 0;
-
 // Of a refusal's text, so that the frame stays within kHelloBytesMax.
 constexpr std::size_t kTextBytesMax = 512;
 
@@ -21,16 +18,21 @@ Greeter::Greeter(std::unique_ptr<Connection> connection, Side side, const Greeti
                  GreeterEvents& events)
     : connection_(std::move(connection)), side_(side), greeting_(greeting), events_(events) {
   connection_->SetHandler(*this);
-  if (side_ == Side::kDialer) connection_->Send(FrameType::kHello, kNoGroup, greeting_.ours());
+  if (side_ == Side::kDialer) SayHello();
+}
+
+void Greeter::SayHello() {
+  const Hello ours = greeting_.ours();
+  connection_->Send(FrameType::kHello, ToGroup(ours.levels), ours);
 }
 
 Status Greeter::OnFrame(Connection& /*connection*/, const Frame& frame) {
   if (frame.type == FrameType::kHello) {
-    const Result<Hello> hello = Decode<Hello>(frame.payload);
+    const Result<Hello> hello = ReadHello(frame);
     return hello.has_value() ? OnHello(*hello) : Malformed("hello", hello.error());
   }
   if (frame.type == FrameType::kHelloRefused && side_ == Side::kDialer) {
-    const Result<HelloRefused> refused = Decode<HelloRefused>(frame.payload);
+    const Result<HelloRefused> refused = ReadRefusal(frame);
     return refused.has_value() ? OnRefused(*refused) : Malformed("refusal", refused.error());
   }
   return {ErrorCode::kDamaged, "a frame other than hello came first"};
@@ -43,9 +45,7 @@ Status Greeter::OnHello(const Hello& hello) {
     Refuse(judged);
     return Status::Ok();
   }
-  if (side_ == Side::kListener) {
-    connection_->Send(FrameType::kHello, kNoGroup, greeting_.ours());
-  }
+  if (side_ == Side::kListener) SayHello();
   connection_->Admit(greeting_.limits);
   events_.OnGreeted(*this, hello);
   return Status::Ok();
@@ -67,7 +67,7 @@ void Greeter::Refuse(const Status& why) {
   HelloRefused refusal{
       .code = why.code(), .text = why.message().substr(0, kTextBytesMax), .by = greeting_.ours()};
   if (greeting_.remembered && theirs_) refusal.remembered = greeting_.remembered(theirs_->node);
-  connection_->Send(FrameType::kHelloRefused, kNoGroup, refusal);
+  connection_->Send(FrameType::kHelloRefused, ToGroup(refusal.by.levels), refusal);
   connection_->CloseAfterFlush(why);
   events_.OnGreetingFailed(*this, GreetingFailure::kWeRefused, why);
 }

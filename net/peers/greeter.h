@@ -41,6 +41,7 @@ class Greeter final : public ConnectionHandler {
   void OnClosed(Connection& connection, const Status& why) override;
 
  private:
+  void SayHello();
   Status OnHello(const Hello& hello);
   Status OnRefused(const HelloRefused& refused);
   void Refuse(const Status& why);

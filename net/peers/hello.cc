@@ -11,6 +11,8 @@ std::string NodeText(NodeId node) { return "node " + Text(node.value()); }
 
 Status Foreign(std::string text) { return {ErrorCode::kForeign, std::move(text)}; }
 
+Levels FromGroup(std::uint32_t group) { return {(group >> 16) + 1, (group & 0xffff) + 1}; }
+
 Status CheckRole(const Hello& hello, const HelloExpectations& expected) {
   if (hello.role == Role::kPeer && hello.node == NodeId{}) {
     return {ErrorCode::kDamaged, "a peer without a node id"};
@@ -63,10 +65,34 @@ Status CheckNode(const Hello& hello, const HelloExpectations& expected) {
     return {ErrorCode::kNotFound,
             NodeText(hello.node) + " answers where " + NodeText(*expected.node) + " was expected"};
   }
+  if (!hello.levels.Cover(expected.levels)) {
+    // Not foreign: nodes end when most peers are, and this one will be upgraded.
+    return {ErrorCode::kNotPermitted, NodeText(hello.node) +
+                                          " runs a version that is too old: it understands level " +
+                                          ShortText(hello.levels) + ", and the log is at " +
+                                          ShortText(expected.levels) + "; upgrade it"};
+  }
   return CheckMember(hello, known->second);
 }
 
 }  // namespace
+
+std::uint32_t ToGroup(const Levels& levels) {
+  constexpr std::uint32_t kMost = 0xffff;
+  return std::min(levels.core - 1, kMost) << 16 | std::min(levels.machine - 1, kMost);
+}
+
+Result<Hello> ReadHello(const Frame& frame) {
+  Result<Hello> hello = Decode<Hello>(frame.payload);
+  if (hello) hello->levels = FromGroup(frame.group);
+  return hello;
+}
+
+Result<HelloRefused> ReadRefusal(const Frame& frame) {
+  Result<HelloRefused> refused = Decode<HelloRefused>(frame.payload);
+  if (refused) refused->by.levels = FromGroup(frame.group);
+  return refused;
+}
 
 bool IsKnown(Role role) { return role == Role::kPeer || role == Role::kClient; }
 

@@ -19,7 +19,9 @@
 #include <set>
 #include <string>
 
+#include "paxos/codec/frame.h"
 #include "paxos/genesis.h"
+#include "paxos/levels.h"
 #include "paxos/result.h"
 #include "paxos/types.h"
 
@@ -41,13 +43,21 @@ struct Hello {
   GenesisDigest genesis{};        // of a peer's members and window; 0: not said
   std::uint64_t start_nonce = 0;  // drawn at the start of the process
   PersistSeq durable{};           // what a peer's disk holds now
+  // What a peer's program understands [U1]. It stands in the group of the frame (ToGroup), and not
+  // among the fields: earlier releases refuse a longer hello, and look at no hello's group.
+  Levels levels{};
   friend bool operator==(const Hello&, const Hello&) = default;
 };
+
+// 0 for the first levels, as all earlier releases say; 2.1 is 00010000 in hexadecimal.
+std::uint32_t ToGroup(const Levels& levels);
+// The hello of a frame of that type.
+Result<Hello> ReadHello(const Frame& frame);
 
 // The answer to a hello that cannot be accepted. For the refused node, kForeign: wrong cluster,
 // version or node; kDamaged: its disk lost what it had promised (N1); kConflict: another process
 // runs as that node; kNotFound: it is not the node that was dialed; kNotPermitted: this port is not
-// for its role; kOverloaded: no room now.
+// for its role, or its version is too old (U1); kOverloaded: no room now.
 struct HelloRefused {
   static constexpr const char* kName = "HelloRefused";
   ErrorCode code = ErrorCode::kForeign;
@@ -56,6 +66,9 @@ struct HelloRefused {
   PersistSeq remembered{};  // kDamaged: what the refused node's disk was seen to hold
   friend bool operator==(const HelloRefused&, const HelloRefused&) = default;
 };
+
+// The refusal of a frame of that type, whose group has the levels of `by`.
+Result<HelloRefused> ReadRefusal(const Frame& frame);
 
 // A hello is a few dozen bytes, a refusal a sentence.
 inline constexpr std::uint32_t kHelloBytesMax = 1024;
@@ -80,6 +93,7 @@ struct HelloExpectations {
   NodeId self{};                       // refused as a remote: we would talk to ourselves
   std::optional<NodeId> node{};        // the one that was dialed
   GenesisDigest genesis{};             // 0: any
+  Levels levels{};                     // that a peer must understand [U1]
   // The peers there are; nothing: any.
   std::optional<std::map<NodeId, KnownNode>> members{};
 };

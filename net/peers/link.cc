@@ -46,7 +46,7 @@ Status PeerLink::OnPeerMessage(const Frame& frame) {
 }
 
 Status PeerLink::OnHello(const Frame& frame) {
-  const Result<Hello> hello = Decode<Hello>(frame.payload);
+  const Result<Hello> hello = ReadHello(frame);
   if (!hello.has_value()) return hello.error().Annotate("hello");
   if (hello->node != peer_) return {ErrorCode::kForeign, "a hello in another node's name"};
   events_.OnConfirmed(peer_, *hello);
@@ -54,7 +54,7 @@ Status PeerLink::OnHello(const Frame& frame) {
 }
 
 Status PeerLink::OnHelloRefused(const Frame& frame) {
-  const Result<HelloRefused> refused = Decode<HelloRefused>(frame.payload);
+  const Result<HelloRefused> refused = ReadRefusal(frame);
   if (!refused.has_value()) return refused.error().Annotate("refusal");
   const Status why = JudgeRefusal(*refused, events_.Durable());
   if (!why.ok()) events_.OnRefusedBy(peer_, why);

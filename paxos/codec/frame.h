@@ -29,10 +29,12 @@ enum class FrameType : std::uint8_t {
   kClientRequest = 3,
   kClientResponse = 4,
   kHelloRefused = 5,
+  kBackupRequest = 6,
+  kBackupPart = 7,
 };
 
 constexpr bool IsKnown(FrameType type) {
-  return FrameType::kHello <= type && type <= FrameType::kHelloRefused;
+  return FrameType::kHello <= type && type <= FrameType::kBackupPart;
 }
 
 inline constexpr std::size_t kFrameHeaderBytes = 20;

@@ -175,6 +175,17 @@ void SessionServer::OnApplied(const ApplyContext& context, const Applied& applie
   }
 }
 
+// Nobody waits here for what was skipped: a node that does not lead has told everybody so.
+void SessionServer::OnRestored(const SnapshotInfo& snapshot) {
+  applied_ = snapshot.position.last_index;
+  log_time_ = snapshot.position.log_time;
+  if (observer_ != nullptr) observer_->OnRestored(snapshot);
+}
+
+void SessionServer::OnSnapshotLost(const Status& why) {
+  if (observer_ != nullptr) observer_->OnSnapshotLost(why);
+}
+
 void SessionServer::OnProposal(const Done& outcome, const std::optional<std::string>& reply) {
   if (observer_ != nullptr) observer_->OnProposal(outcome, reply);
   if (keeper_.OnProposal(now_, outcome, reply)) return;

@@ -102,6 +102,9 @@ class SessionServer final : private NodeEvents {
   void Drain(Instant now);
   [[nodiscard]] Instant next_wakeup() const;
 
+  // How the state is frozen for a snapshot; before Start. If nobody says, it is copied.
+  void FreezeBy(Freezer freezer) { sessions_.FreezeBy(std::move(freezer)); }
+
   // ---- what it is like
   [[nodiscard]] const Node& node() const { return node_; }
   [[nodiscard]] const SessionTable& sessions() const { return sessions_; }
@@ -120,6 +123,8 @@ class SessionServer final : private NodeEvents {
 
   // ---- NodeEvents
   void OnApplied(const ApplyContext& context, const Applied& applied) override;
+  void OnRestored(const SnapshotInfo& snapshot) override;
+  void OnSnapshotLost(const Status& why) override;
   void OnProposal(const Done& outcome, const std::optional<std::string>& reply) override;
   void OnRead(const Done& outcome) override;
   void OnRole() override;

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -62,6 +63,10 @@ class SessionStateMachine {
   [[nodiscard]] virtual std::string Snapshot() const = 0;
   // On failure nothing changes.
   virtual Status Restore(std::string_view snapshot) = 0;
+
+  // For states that take long to restore: see StateMachine.
+  [[nodiscard]] virtual std::unique_ptr<SessionStateMachine> MakeEmpty() const { return nullptr; }
+  virtual void Swap(SessionStateMachine& /*other*/) {}
 };
 
 }  // namespace paxos

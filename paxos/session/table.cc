@@ -7,6 +7,8 @@
 namespace paxos {
 namespace {
 
+constexpr std::uint8_t kSnapshotVersion = 1;
+
 Applied Reply(const SessionResult& result) { return Applied{EncodeResult(result), {}}; }
 
 }  // namespace
@@ -263,6 +265,11 @@ std::optional<std::chrono::milliseconds> SessionTable::shortest_ttl() const {
   return ttls_.begin()->first;
 }
 
+std::optional<std::chrono::milliseconds> SessionTable::longest_ttl() const {
+  if (ttls_.empty()) return std::nullopt;
+  return ttls_.rbegin()->first;
+}
+
 std::optional<LogTime> SessionTable::deadline(SessionId session) const {
   const auto found = sessions_.find(session);
   if (found == sessions_.end()) return std::nullopt;
@@ -279,18 +286,49 @@ bool SessionTable::IsUnseen(SessionId session, std::uint64_t seq) const {
 
 // ---- snapshots ------------------------------------------------------------------------------
 
+std::unique_ptr<FrozenState> SessionTable::Freeze() const {
+  return freezer_ ? freezer_(*this) : StateMachine::Freeze();
+}
+
+std::unique_ptr<StateMachine> SessionTable::MakeEmpty() const {
+  std::unique_ptr<SessionStateMachine> inner = inner_.MakeEmpty();
+  if (inner == nullptr) return nullptr;
+  auto table = std::make_unique<SessionTable>(options_, *inner);
+  table->owned_ = std::move(inner);
+  return table;
+}
+
+void SessionTable::Swap(StateMachine& other) {
+  auto& table = dynamic_cast<SessionTable&>(other);
+  std::swap(log_time_, table.log_time_);
+  sessions_.swap(table.sessions_);
+  by_nonce_.swap(table.by_nonce_);
+  by_deadline_.swap(table.by_deadline_);
+  ttls_.swap(table.ttls_);
+  std::swap(reply_bytes_, table.reply_bytes_);
+  inner_.Swap(table.inner_);
+}
+
 std::string SessionTable::Snapshot() const {
   std::string bytes;
   BinaryWriter writer(&bytes);
+  writer.Write(kSnapshotVersion);
+  writer.Write(log_time_);
   writer.Write(sessions_);
   writer.Write(inner_.Snapshot());
   return bytes;
 }
 
 Status SessionTable::Restore(std::string_view snapshot) {
+  std::uint8_t version = 0;
+  LogTime log_time{};
   Sessions sessions;
   std::string inner;
   BinaryReader reader(snapshot);
+  reader.Read(version);
+  if (reader.ok() && version != kSnapshotVersion)
+    return Status(ErrorCode::kForeign, "restore sessions: version " + std::to_string(version));
+  reader.Read(log_time);
   reader.Read(sessions);
   reader.Read(inner);
   reader.ExpectEnd();
@@ -301,6 +339,7 @@ Status SessionTable::Restore(std::string_view snapshot) {
     return Status(ErrorCode::kDamaged, "restore sessions: two of one nonce");
   }
   if (Status restored = inner_.Restore(inner); !restored.ok()) return restored;
+  log_time_ = log_time;
   sessions_ = std::move(sessions);
   RebuildIndexes();
   return Status::Ok();

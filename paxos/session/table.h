@@ -94,6 +94,12 @@ class SessionTable final : public StateMachine {
   [[nodiscard]] std::string Snapshot() const override;
   // On failure nothing changes.
   Status Restore(std::string_view snapshot) override;
+  [[nodiscard]] std::unique_ptr<FrozenState> Freeze() const override;
+  // In place of a copy, which takes long if there is much state.
+  void FreezeBy(Freezer freezer) { freezer_ = std::move(freezer); }
+
+  [[nodiscard]] std::unique_ptr<StateMachine> MakeEmpty() const override;
+  void Swap(StateMachine& other) override;
 
   // For the leader, which proposes a Tick when its log time has passed it.
   [[nodiscard]] std::optional<LogTime> earliest_deadline() const;
@@ -101,6 +107,7 @@ class SessionTable final : public StateMachine {
   [[nodiscard]] LogTime log_time() const { return log_time_; }
   // The shortest TTL of the sessions that live (for the renewal period).
   [[nodiscard]] std::optional<std::chrono::milliseconds> shortest_ttl() const;
+  [[nodiscard]] std::optional<std::chrono::milliseconds> longest_ttl() const;
   // When the log's time ends it unless it is renewed; none if it does not live.
   [[nodiscard]] std::optional<LogTime> deadline(SessionId session) const;
   [[nodiscard]] bool IsAlive(SessionId session) const;
@@ -158,6 +165,8 @@ class SessionTable final : public StateMachine {
   void RebuildIndexes();
 
   SessionTableOptions options_;
+  Freezer freezer_;
+  std::unique_ptr<SessionStateMachine> owned_;  // by a table that MakeEmpty made
   SessionStateMachine& inner_;
   LogTime log_time_{};
   Sessions sessions_;

@@ -129,6 +129,7 @@ class BankProgram final : public sim::Program, private NodeEvents {
   [[nodiscard]] std::string Snapshot() const override { return bank_.Snapshot(); }
 
  private:
+  void OnRestored(const SnapshotInfo& snapshot) override { observer_.OnRestored(snapshot); }
   void OnApplied(const ApplyContext& context, const Applied& applied) override {
     observer_.OnApplied(context, applied);
   }
@@ -154,6 +155,7 @@ class BankWorkload final : public sim::Workload, public Teller {
   std::unique_ptr<sim::Program> Start(const sim::Seams& seams) override {
     return std::make_unique<BankProgram>(seams, memory_, *this);
   }
+  [[nodiscard]] bool KeepsSnapshots() const override { return true; }
   void Begin(sim::Cluster& cluster) override {
     cluster_ = &cluster;
     CallSoon();

@@ -125,15 +125,18 @@ bool Searcher::IsWithinBounds(const ClusterState& cluster, Act act) const {
   std::uint32_t campaigns = 0;
   std::uint32_t crashes = 0;
   std::uint32_t beaten = 0;
+  std::uint32_t saves = 0;
   for (std::size_t i = 0; i < nodes(); ++i) {
     const NodeFacts& facts = FactsOf(cluster, i);
     campaigns += facts.campaigns;
     crashes += facts.crashes;
     beaten += facts.beaten;
+    saves += facts.saves;
   }
   if (act == Act::kCampaign) return campaigns < options_.bounds.ballots;
   if (act == Act::kCrash) return crashes < options_.bounds.crashes;
   if (act == Act::kBeat) return beaten < options_.bounds.beats;
+  if (act == Act::kSave) return saves < options_.bounds.snapshots;
   return true;
 }
 

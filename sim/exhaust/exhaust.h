@@ -9,6 +9,8 @@
 //   sync      the oldest batch that waits for the disk becomes durable, and the node hears of it
 //   crash     a node restarts from what is durable; the rest is lost
 //   beat      time passes at a leader: it sends a heartbeat, and again what was not answered
+//   save      a node saves its state, and forgets the log that it covers [F1]. The file is there at
+//             once; the batch that makes it count waits for the disk like any other
 // Between two steps a node finishes its turn (Node::Drain). Time stands still but for beats.
 //
 // With instant disks, whatever a step writes is durable, and heard of, before the next one: there
@@ -49,6 +51,7 @@ struct ExhaustBounds {
   std::uint32_t window = 0;  // alpha; 0: room for all slots
   ExhaustDisks disks = ExhaustDisks::kOfAnySpeed;
   ExhaustTraffic traffic = ExhaustTraffic::kDecisive;
+  std::uint32_t snapshots = 0;  // saved states; if there are some, the log begins at that level
 
   [[nodiscard]] std::uint32_t alpha() const { return std::max(window == 0 ? slots : window, 1U); }
 };
@@ -77,8 +80,10 @@ enum class Sometimes : std::uint8_t {
   kReplayed,            // a restart replays chosen entries
   kElectedAfterCrash,   // a candidate leads after a crash anywhere
   kElectedAfterItsOwn,  // a node that crashed leads
+  kInstalled,           // a peer's snapshot takes the place of a node's log
+  kRestored,            // a restart begins with a snapshot
 };
-inline constexpr std::size_t kSometimes = 15;
+inline constexpr std::size_t kSometimes = 17;
 std::string ShortText(Sometimes what);
 bool IsPossible(Sometimes what, const ExhaustBounds& bounds);
 

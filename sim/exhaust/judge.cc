@@ -88,7 +88,7 @@ void JudgeMark(NodeId self, const Process& process) {
   const std::vector<ChosenEntry>& learned = process.past.learned;
   PAXOS_CHECK("INV-7", image.chosen_prefix().value() <= learned.size(), self,
               image.chosen_prefix());
-  for (Slot slot{1}; slot <= image.chosen_prefix(); ++slot) {
+  for (Slot slot = image.forgotten().next(); slot <= image.chosen_prefix(); ++slot) {
     const DiskImage::Stored* stored = image.Find(slot);
     PAXOS_CHECK("INV-7", stored != nullptr, self, slot);
     const SharedEntry& entry = learned[slot.value() - 1].entry;

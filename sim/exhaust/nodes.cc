@@ -32,8 +32,8 @@ bool IsJudgedAlike(const Past& a, const Past& b) {
          a.applied == b.applied && a.applied_at == b.applied_at;
 }
 
-constexpr std::array<Act, 5> kOwnActs = {Act::kCampaign, Act::kPropose, Act::kSync, Act::kCrash,
-                                         Act::kBeat};
+constexpr std::array kOwnActs = {Act::kCampaign, Act::kPropose, Act::kSync,
+                                 Act::kCrash,    Act::kBeat,    Act::kSave};
 
 }  // namespace
 
@@ -134,6 +134,7 @@ NodeFacts ExhaustNodes::FactsOf(NodeId node, const Process& process) const {
   facts.campaigns = process.past.campaigns;
   facts.crashes = process.past.crashes;
   facts.beaten = process.past.beaten;
+  facts.saves = process.past.saves;
   facts.leads = process.node->replica().IsLeading();
   facts.is_idle = process.node->replica().proposer().IsIdle();
   return facts;

@@ -34,6 +34,7 @@ struct NodeFacts {
   std::uint32_t campaigns = 0;
   std::uint32_t crashes = 0;
   std::uint32_t beaten = 0;
+  std::uint32_t saves = 0;
   bool leads = false;
   bool is_idle = false;  // as a proposer
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "paxos/node.h"
+#include "paxos/snapshots_in_memory.h"
 #include "sim/exhaust/wire.h"
 #include "sim/world/disk_image.h"
 
@@ -29,6 +30,7 @@ struct Past {
   std::uint32_t campaigns = 0;
   std::uint32_t crashes = 0;
   std::uint32_t beaten = 0;
+  std::uint32_t saves = 0;
 
   // Null if nothing was ever accepted there.
   [[nodiscard]] const AcceptedEntry* FindAccepted(Slot slot, const Ballot& ballot) const;
@@ -41,7 +43,7 @@ void serialize(Archive& ar, Past& p, unsigned /*version*/) {
       Named("applied", p.applied) & Named("applied_at", p.applied_at) &
       Named("promised", p.promised) & Named("round_now", p.round_now) &
       Named("round_before", p.round_before) & Named("campaigns", p.campaigns) &
-      Named("crashes", p.crashes) & Named("beaten", p.beaten);
+      Named("crashes", p.crashes) & Named("beaten", p.beaten) & Named("saves", p.saves);
 }
 
 // A disk under control: a batch waits until the search says that it is durable.
@@ -49,14 +51,16 @@ struct ExhaustDisk {
   struct Batch {
     std::vector<Record> records{};
     PersistSeq seq{};
+    std::optional<SnapshotNaming> naming{};  // in place of records
     template <class Archive>
     friend void serialize(Archive& ar, Batch& b, unsigned /*version*/) {
-      ar& Named("records", b.records) & Named("seq", b.seq);
+      ar& Named("records", b.records) & Named("seq", b.seq) & Named("naming", b.naming);
     }
   };
   DiskImage image{};
   std::optional<DiskImage> before{};  // without its last batch, if that may be forgotten
   std::deque<Batch> waiting{};
+  SnapshotsInMemory snapshots{};  // follows from the rest at the end of a step
 };
 
 struct Process {

@@ -36,6 +36,10 @@ std::string ShortText(Sometimes what) {
       return "a candidate leads after a crash";
     case Sometimes::kElectedAfterItsOwn:
       return "a node that crashed leads";
+    case Sometimes::kInstalled:
+      return "a peer's snapshot takes the place of a node's log";
+    case Sometimes::kRestored:
+      return "a restart begins with a snapshot";
   }
   return "?";
 }
@@ -70,6 +74,12 @@ bool IsPossible(Sometimes what, const ExhaustBounds& bounds) {
     case Sometimes::kElectedAfterCrash:
     case Sometimes::kElectedAfterItsOwn:
       return bounds.crashes > 0;
+    // Whoever lacks a slot must hear of it, and whoever has it must not have it in memory.
+    case Sometimes::kInstalled:
+      return bounds.snapshots > 0 && bounds.slots > 0 && bounds.nodes > 2 && bounds.beats > 0 &&
+             bounds.crashes > 0;
+    case Sometimes::kRestored:
+      return bounds.snapshots > 0 && bounds.slots > 0 && bounds.crashes > 0;
   }
   return false;
 }

@@ -41,11 +41,14 @@ ExhaustStage::ExhaustStage(const ExhaustBounds& bounds, Doctored doctored, NodeI
   options_.life = self.value();
   options_.introductions_max = Duration{};  // no disk forgets here
   options_.alpha = bounds.alpha();
+  options_.covered_log_bytes = 0;  // nothing is kept for the sake of peers
+  if (bounds.snapshots > 0) options_.levels.core = kSnapshotLevel;
 }
 
 Process ExhaustStage::First() {
   Process process;
   on_ = &process;
+  if (bounds_.snapshots > 0) BeginAtSnapshotLevel();
   Start();
   return process;
 }
@@ -55,9 +58,14 @@ void ExhaustStage::Start() {
   Transport& wire = *this;
   StateMachine& machine = *this;
   NodeEvents& owner = *this;
+  is_starting_ = true;
   on_->node = std::make_unique<Node>(options_, disk, wire, machine, owner);
   const Status started = on_->node->Start(on_->now);
   PAXOS_CHECK("INV-24", started.ok(), options_.self, started.ToString());
+  is_starting_ = false;
+  if (bounds_.snapshots == 0) return;
+  for (const NodeId peer : options_.membership.voters())
+    if (peer != options_.self) on_->node->OnPeerLevels(peer, options_.levels);
 }
 
 // ---- steps ----------------------------------------------------------------------------------
@@ -77,6 +85,11 @@ bool ExhaustStage::Allows(const Process& process, Act act) const {
     // may be: the first ones.
     case Act::kCampaign:
       return options_.self.value() <= bounds_.ballots;
+    case Act::kSave: {
+      const Replica& replica = process.node->replica();
+      return bounds_.snapshots > 0 &&
+             replica.learner().delivered() > replica.compaction().newest().mark;
+    }
     case Act::kCrash:
     case Act::kDeliver:
       return true;
@@ -114,6 +127,9 @@ void ExhaustStage::Do(const ExhaustStep& step) {
       ++on_->past.beaten;
       on_->now += kBeat;
       return on_->node->OnTime(on_->now);
+    case Act::kSave:
+      ++on_->past.saves;
+      return on_->node->AskForSnapshot();
   }
 }
 
@@ -121,6 +137,7 @@ void ExhaustStage::Finish(const ExhaustStep& step) {
   for (;;) {
     on_->node->Drain(on_->now);
     Learn(step);
+    if (HearOfFiles()) continue;
     if (bounds_.disks != ExhaustDisks::kInstant || on_->disk.waiting.empty()) return;
     if (story_ != nullptr) *story_ += "> sync " + NameOf(options_.self) + " 1\n";
     Sync();
@@ -144,7 +161,12 @@ void ExhaustStage::Sync() {
   disk.waiting.pop_front();
   JudgeStore(options_.self, *on_, batch.records);
   if (doctored_ == Doctored::kForgetfulDisk) disk.before = disk.image;
-  disk.image.Apply(batch.records, batch.seq);
+  if (batch.naming) {
+    disk.image.Apply(*batch.naming, batch.seq);
+    KeepOnlyTheNamedSnapshot();
+  } else {
+    disk.image.Apply(batch.records, batch.seq);
+  }
   for (const Record& record : batch.records) {
     const auto* accepted = std::get_if<AcceptedRecord>(&record);
     if (accepted == nullptr) continue;
@@ -162,6 +184,7 @@ void ExhaustStage::Crash() {
   Say([&] { return " is down; batches lost: " + std::to_string(disk.waiting.size()); });
   if (!disk.waiting.empty()) marks_.Add(Sometimes::kWriteLost);
   disk.waiting.clear();
+  KeepOnlyTheNamedSnapshot();
   if (disk.before) disk.image = *std::exchange(disk.before, std::nullopt);
   ++past.crashes;
   past.round_before = std::max(past.round_before, std::exchange(past.round_now, 0));
@@ -192,7 +215,7 @@ Result<std::vector<ChosenEntry>> ExhaustStage::ReadChosen(Slot first, Slot last,
 void ExhaustStage::Write(std::vector<Record> batch, PersistSeq seq) {
   for (const Record& record : batch)
     Say([&] { return " writes #" + std::to_string(seq.value()) + " " + ToText(record); });
-  on_->disk.waiting.push_back({std::move(batch), seq});
+  on_->disk.waiting.push_back({std::move(batch), seq, {}});
 }
 
 // ---- the wire -------------------------------------------------------------------------------

@@ -3,6 +3,9 @@
 // node can break alone are checked here, at the moment.
 #pragma once
 
+#include <deque>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -47,16 +50,26 @@ class ExhaustStage final : private Storage,
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last,
                                               std::size_t bytes_max) override;
   void Write(std::vector<Record> batch, PersistSeq seq) override;
+  // ---- its snapshots (stage_snapshots.cc)
+  [[nodiscard]] bool KeepsSnapshots() const override { return bounds_.snapshots > 0; }
+  void SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenState> state) override;
+  void ReceiveSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                       std::string part) override;
+  void NameSnapshot(const SnapshotNaming& naming, PersistSeq seq) override;
+  Result<std::string> ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                   std::size_t bytes_max) override;
   // ---- Transport
   void Send(Envelope envelope) override;
   // ---- StateMachine
   Applied Apply(const ApplyContext& context, std::string_view command) override;
-  [[nodiscard]] std::string Snapshot() const override { return ""; }
-  Status Restore(std::string_view /*snapshot*/) override { return Status::Ok(); }
+  // The past up to here, so that a node that restores it can be judged like the others.
+  [[nodiscard]] std::string Snapshot() const override;
+  Status Restore(std::string_view snapshot) override;
   // ---- NodeEvents
   void OnProposal(const Done& outcome, const std::optional<std::string>& reply) override;
   void OnRole() override;
   void OnFailed(const Status& why) override;
+  void OnSnapshotLost(const Status& why) override { OnFailed(why); }
 
   void Start();
   void Do(const ExhaustStep& step);
@@ -66,9 +79,15 @@ class ExhaustStage final : private Storage,
   void Propose();
   void Sync();
   void Crash();
+  // A log at this level, and peers that understand it.
+  void BeginAtSnapshotLevel();
+  void KeepOnlyTheNamedSnapshot();
+  // What the disk said of files during the turn; false: nothing.
+  bool HearOfFiles();
   void PutOnTheWire(const Envelope& envelope);
   // What the node knows to be chosen after the step.
   void Learn(const ExhaustStep& step);
+  void NoteLearned() const;
   void LookAtRole(const std::optional<Ballot>& led_before, bool was_idle);
   // Most steps have no listener: the line is made only for one.
   template <class Line>
@@ -82,6 +101,8 @@ class ExhaustStage final : private Storage,
   ExhaustWire& wire_;
   Process* on_ = nullptr;  // the process that acts
   StepMarks marks_;        // of the step
+  bool is_starting_ = false;
+  std::deque<std::function<void(Node&)>> files_;  // what is to be said of them
   std::string* story_ = nullptr;
 };
 

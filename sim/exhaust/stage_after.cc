@@ -8,10 +8,9 @@ constexpr NodeId kStranger{9};
 
 }  // namespace
 
-void ExhaustStage::Learn(const ExhaustStep& step) {
+void ExhaustStage::NoteLearned() const {
   const Learner& learner = on_->node->replica().learner();
   std::vector<ChosenEntry>& learned = on_->past.learned;
-  const std::size_t known = learned.size();
   for (Slot slot{1}; slot <= learner.prefix(); ++slot) {
     if (!learner.HasInTail(slot)) continue;  // replayed
     const ChosenEntry chosen = learner.Tail(slot, slot).front();
@@ -19,6 +18,12 @@ void ExhaustStage::Learn(const ExhaustStep& step) {
     const ChosenEntry& before = learned[slot.value() - 1];
     PAXOS_CHECK("INV-7", before == chosen, options_.self, before, chosen);
   }
+}
+
+void ExhaustStage::Learn(const ExhaustStep& step) {
+  const std::vector<ChosenEntry>& learned = on_->past.learned;
+  const std::size_t known = learned.size();
+  NoteLearned();
   if (learned.size() == known || step.act != Act::kDeliver) return;
   const Message& message = wire_.Find(step.message).message;
   if (std::holds_alternative<ChosenRange>(message)) marks_.Add(Sometimes::kFetched);

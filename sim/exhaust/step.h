@@ -9,7 +9,7 @@
 
 namespace paxos::sim {
 
-enum class Act : std::uint8_t { kDeliver, kCampaign, kPropose, kSync, kCrash, kBeat };
+enum class Act : std::uint8_t { kDeliver, kCampaign, kPropose, kSync, kCrash, kBeat, kSave };
 
 struct ExhaustStep {
   static_assert(kExhaustNodesMax <= 7, "three bits of Pack");

@@ -45,6 +45,8 @@ std::string LineOf(const ExhaustWire& wire, const Process& process,
       return "crash " + node + "\n> restart " + node;
     case Act::kBeat:
       return "tick " + node + " 100ms";
+    case Act::kSave:
+      return "save " + node;
     case Act::kDeliver:
       break;
   }

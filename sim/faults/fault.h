@@ -51,8 +51,10 @@ enum class FaultClass : std::uint8_t {
   kStrangers,      // nodes outside the membership that vote, ask and tell
   kBabble,         // peers that say what no replica would
   kSlew,           // time daemons that steer the kernel's clocks, far beyond what is assumed
+  kUpgrade,        // processes that come back as another version of the program
+  kSnapshots,      // the log is cut so often that whoever lags behind needs snapshots
 };
-inline constexpr std::size_t kFaultClasses = 36;
+inline constexpr std::size_t kFaultClasses = 38;
 bool IsKnown(FaultClass fault);
 std::string ShortText(FaultClass fault);
 

@@ -5,14 +5,16 @@
 
 namespace paxos::sim {
 
-// Clocks may be as bad there as anywhere.
+// Clocks may be as bad there as anywhere, and snapshots as frequent.
 inline bool IsHarmless(FaultClass fault) {
-  return fault == FaultClass::kDrift || fault == FaultClass::kCoarse;
+  return fault == FaultClass::kDrift || fault == FaultClass::kCoarse ||
+         fault == FaultClass::kSnapshots;
 }
 
 inline bool IsQuiet(FaultClasses classes) {
   classes.Remove(FaultClass::kDrift);
   classes.Remove(FaultClass::kCoarse);
+  classes.Remove(FaultClass::kSnapshots);
   return classes == FaultClasses{};
 }
 

@@ -39,6 +39,16 @@ struct Tongue {
   }
   Message operator()(const ChosenRange& /*m*/) const { return FetchChosen{Slot{1}, Slot{1}}; }
   Message operator()(const ReadIndex& m) const { return AskReadIndex{m.read}; }
+  Message operator()(const ReplyCheck& m) const { return ReplyCheck{m.index, m.replies + 1}; }
+  Message operator()(const SnapshotOffer& m) const { return FetchSnapshot{m.snapshot, 0}; }
+  Message operator()(const FetchSnapshot& m) const {
+    return SnapshotPart{m.snapshot, m.offset, "invented"};
+  }
+  Message operator()(const SnapshotPart& m) const {
+    SnapshotInfo later = m.snapshot;
+    ++later.mark;
+    return SnapshotOffer{later};
+  }
 
   [[nodiscard]] Ballot Above(const Ballot& ballot) const { return {ballot.round + 1, stranger}; }
 };

@@ -18,7 +18,8 @@ enum class Part : std::uint64_t {
   kTurns,
   kNoise,
   kSockets,
-  kAtlas
+  kAtlas,
+  kSnapshots
 };
 
 Random Draws(std::uint64_t seed, Part part) {
@@ -100,6 +101,15 @@ void DrawTinyKnobs(Random& random, ReplicaOptions& options) {
   options.disk_bytes_max = LogUniform(random, 16 * 1024, 1024 * 1024);
 }
 
+// Every few slots to every few hundred. What nodes keep in memory would help whoever lags.
+void DrawSnapshots(Random random, ReplicaOptions& options) {
+  options.snapshot_log_bytes = LogUniform(random, 300, 60'000);
+  options.covered_log_bytes = LogUniform(random, 1, 2 * options.snapshot_log_bytes);
+  options.snapshot_part_bytes = LogUniform(random, 2'000, 200'000);
+  options.tail_bytes_max = std::min(options.tail_bytes_max, LogUniform(random, 1, 60'000));
+  options.commands_per_reply_check = LogUniform(random, 1, 256);
+}
+
 NetworkOptions DrawNetwork(Random random, const FaultClasses& classes) {
   NetworkOptions options;
   const bool is_streams = random.Chance(1, 2);
@@ -170,6 +180,8 @@ Swarm DrawSwarm(std::uint64_t seed, const SwarmOptions& options) {
   if (swarm.nodes == 1) tiny.disk_batches_max = swarm.replica.disk_batches_max;
   if (swarm.nodes == 1) tiny.disk_bytes_max = swarm.replica.disk_bytes_max;
   if (swarm.classes.Has(FaultClass::kTinyKnobs)) swarm.replica = tiny;
+  if (swarm.classes.Has(FaultClass::kSnapshots))
+    DrawSnapshots(Draws(seed, Part::kSnapshots), swarm.replica);
 
   swarm.network = DrawNetwork(Draws(seed, Part::kNetwork), swarm.classes);
   // Time for each peer in reach to connect, and once more if its first hello was too old.

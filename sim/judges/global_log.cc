@@ -30,6 +30,7 @@ void GlobalLog::Grow() {
   while (const Choices::Chosen* chosen = choices_.Find(prefix_.next())) {
     ++prefix_;
     Append(prefix_, *chosen);
+    positions_.push_back(LogPosition{last_first_ballot_, log_time_, last_index(), levels_});
   }
 }
 
@@ -43,8 +44,12 @@ void GlobalLog::Append(Slot slot, const Choices::Chosen& chosen) {
   CheckPace(chosen);
   last_first_ballot_ = entry.first_ballot;
   log_time_ = std::max(log_time_, entry.log_time);
+  if (const auto to = RaiseOf(entry)) {  // [U1] no state machine is given it
+    levels_ = Higher(levels_, *to);
+    return;
+  }
   for (std::size_t position = 0; position < entry.commands.size(); ++position) {
-    commands_.push_back(Numbered{slot, log_time_, chosen.entry, position});
+    commands_.push_back(Numbered{slot, log_time_, chosen.entry, position, levels_});
     if (listener_) listener_(last_index(), commands_.back());
   }
 }
@@ -77,6 +82,11 @@ void GlobalLog::CheckPace(const Choices::Chosen& chosen) {
   PAXOS_CHECK("INV-18", gained <= shown, chosen.entry, log_time_, gained, passed);
 }
 
+const LogPosition& GlobalLog::PositionAt(Slot slot) const {
+  PAXOS_CHECK("INV-26", Slot{} < slot && slot <= prefix_, slot, prefix_);
+  return positions_[slot.value() - 1];
+}
+
 const GlobalLog::Numbered& GlobalLog::Find(CommandIndex index) const {
   PAXOS_CHECK("GLOBAL-LOG", CommandIndex{} < index && index <= last_index(), index);
   return commands_[index.value() - 1];
@@ -90,6 +100,13 @@ bool GlobalLog::FollowsVoid(CommandIndex index) const {
 
 void GlobalLog::OnStart(NodeId node) { applied_[node.value() - 1] = CommandIndex{}; }
 
+void GlobalLog::OnRestored(NodeId node, const SnapshotInfo& snapshot) {
+  CommandIndex& last = applied_[node.value() - 1];
+  const CommandIndex restored = snapshot.position.last_index;
+  PAXOS_CHECK("INV-10", last <= restored && restored <= most_applied_, node, snapshot, last);
+  last = restored;
+}
+
 void GlobalLog::OnApply(NodeId node, const ApplyContext& context, const Applied& applied) {
   CommandIndex& last = applied_[node.value() - 1];
   PAXOS_CHECK("INV-10", context.index == last.next(), node, context.index, last);
@@ -98,6 +115,8 @@ void GlobalLog::OnApply(NodeId node, const ApplyContext& context, const Applied&
   const Numbered& expected = Find(context.index);
   PAXOS_CHECK(tag, context.log_time == expected.log_time, node, context.index, context.log_time,
               expected.log_time);
+  PAXOS_CHECK("U1", context.levels == expected.levels, node, context.index, context.levels,
+              expected.levels);
   last = context.index;
   const std::uint64_t digest = HashOf(Encode(applied));
   if (context.index > most_applied_) {

@@ -31,6 +31,7 @@ class GlobalLog {
     LogTime log_time{};
     SharedEntry entry{};
     std::size_t position = 0;  // within the entry
+    Levels levels{};           // in force there
     [[nodiscard]] const Command& command() const { return entry->commands[position]; }
   };
   // Told of each command as it becomes part of G, in order.
@@ -41,6 +42,8 @@ class GlobalLog {
   // More slots may be chosen.
   void Grow();
   void OnStart(NodeId node);
+  // The node goes on behind the snapshot.
+  void OnRestored(NodeId node, const SnapshotInfo& snapshot);
   void OnApply(NodeId node, const ApplyContext& context, const Applied& applied);
 
   // Every slot up to here is chosen.
@@ -49,6 +52,8 @@ class GlobalLog {
   [[nodiscard]] LogTime log_time() const { return log_time_; }
   // The highest ballot that any of its entries was first proposed in.
   [[nodiscard]] const Ballot& first_ballot() const { return last_first_ballot_; }
+  // Where the log stands behind a chosen slot.
+  [[nodiscard]] const LogPosition& PositionAt(Slot slot) const;
   // index from 1 to last_index().
   [[nodiscard]] const Numbered& Find(CommandIndex index) const;
   // The highest index that any node has applied, and that one node has in this life.
@@ -78,6 +83,8 @@ class GlobalLog {
   Slot prefix_;
   Ballot last_first_ballot_;
   LogTime log_time_{};
+  Levels levels_{};
+  std::vector<LogPosition> positions_;  // behind slot 1 first
   std::vector<Numbered> commands_;      // index 1 first
   std::vector<std::uint64_t> digests_;  // of what the first node to apply it replied
   std::vector<CommandIndex> voids_;     // the last command before each void entry

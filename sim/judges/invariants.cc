@@ -1,5 +1,7 @@
 #include "sim/judges/invariants.h"
 
+#include <algorithm>
+
 #include "paxos/check.h"
 
 namespace paxos::sim {
@@ -130,6 +132,16 @@ void Invariants::OnStored(NodeId node, const std::vector<Record>& batch, Persist
     has_accepted = true;
   }
   if (has_accepted) log_.Grow();
+}
+
+// Marks go on behind the snapshot's.
+void Invariants::OnNaming(NodeId node, const SnapshotNaming& naming) {
+  Slot& marked = written_[node.value() - 1].marked;
+  marked = std::max(marked, naming.snapshot.mark);
+}
+
+void Invariants::OnRestored(NodeId node, const SnapshotInfo& snapshot) {
+  log_.OnRestored(node, snapshot);
 }
 
 void Invariants::OnApply(NodeId node, const ApplyContext& context, const Applied& applied) {

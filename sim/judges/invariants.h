@@ -35,6 +35,8 @@ class Invariants final : public Observer {
   void OnLead(NodeId node, const Ballot& ballot) override;
   void OnWrite(NodeId node, const std::vector<Record>& batch, PersistSeq seq) override;
   void OnStored(NodeId node, const std::vector<Record>& batch, PersistSeq seq) override;
+  void OnNaming(NodeId node, const SnapshotNaming& naming) override;
+  void OnRestored(NodeId node, const SnapshotInfo& snapshot) override;
   void OnApply(NodeId node, const ApplyContext& context, const Applied& applied) override;
 
   [[nodiscard]] const Choices& choices() const { return choices_; }

@@ -1,4 +1,4 @@
-// Who hits the coverage marks of consensus: four spectators, one per group of the table. They ask
+// Who hits the coverage marks of consensus: five spectators, one per group of the table. They ask
 // the nodes' own state for what an event meets there, and remember only what nobody else does.
 #pragma once
 
@@ -171,6 +171,20 @@ class TrafficMarks final : public PaxosMarkGroup {
   std::vector<Seen> seen_;
 };
 
+class SnapshotMarks final : public PaxosMarkGroup {
+ public:
+  using PaxosMarkGroup::PaxosMarkGroup;
+  void OnBegin(const Cluster& cluster) override;
+  void OnEvent(const EventView& event) override;
+  void OnStart(NodeId node, const DiskImage& image) override;
+  void OnSend(const Envelope& envelope) override;
+  void OnNaming(NodeId node, const SnapshotNaming& naming) override;
+
+ private:
+  // What each node has asked for last, in this life of its process.
+  std::vector<std::optional<FetchSnapshot>> asked_;  // [node - 1]
+};
+
 // All of them.
 class PaxosMarks {
  public:
@@ -179,7 +193,7 @@ class PaxosMarks {
   PaxosMarks& operator=(const PaxosMarks&) = delete;
 
   [[nodiscard]] std::vector<Spectator*> spectators() {
-    return {&elections_, &votes_, &deaths_, &traffic_};
+    return {&elections_, &votes_, &deaths_, &traffic_, &snapshots_};
   }
   [[nodiscard]] const MarkSet& hits() const { return hits_; }
 
@@ -189,6 +203,7 @@ class PaxosMarks {
   VoteMarks votes_{hits_};
   DeathMarks deaths_{hits_};
   TrafficMarks traffic_{hits_};
+  SnapshotMarks snapshots_{hits_};
 };
 
 }  // namespace paxos::sim

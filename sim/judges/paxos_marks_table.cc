@@ -120,6 +120,19 @@ constexpr auto kTable = std::to_array<NamedMark<PaxosMark>>({
      {"ack-of-earlier-round", "a heartbeat's ack arrives after a later round was begun"}},
     {M::kAckOfEarlierBallot,
      {"ack-of-earlier-ballot", "an ack arrives for an earlier ballot of the leader's own"}},
+
+    {M::kStartsWithSnapshot, {"starts-with-snapshot", "a node's log begins behind a snapshot"}},
+    {M::kSnapshotInstalled,
+     {"snapshot-installed", "a peer's snapshot takes the place of the log (F1)"}},
+    {M::kSnapshotResumed,
+     {"snapshot-resumed", "a node goes on with what it had received before it died"}},
+    {M::kSnapshotChanged,
+     {"snapshot-changed", "a node is offered another snapshot than the one it is receiving"}},
+    {M::kSnapshotPartLate,
+     {"snapshot-part-late", "a part of a snapshot arrives that the node has or does not want"}},
+    {M::kSnapshotForCandidate,
+     {"snapshot-for-candidate", "a snapshot is offered to a node in phase 1"}},
+    {M::kSnapshotLost, {"snapshot-lost", "a disk is too full for a snapshot"}},
 });
 static_assert(IsInOrder(kTable));
 

@@ -1,4 +1,4 @@
-// The coverage marks of consensus: what there is to hit, in four groups by who hits them.
+// The coverage marks of consensus: what there is to hit, in five groups by who hits them.
 #pragma once
 
 #include <cstdint>
@@ -93,6 +93,14 @@ enum class PaxosMark : std::uint8_t {
   kFollowerReadWaits,
   kAckOfEarlierRound,
   kAckOfEarlierBallot,
+  // ---- snapshots
+  kStartsWithSnapshot,
+  kSnapshotInstalled,
+  kSnapshotResumed,
+  kSnapshotChanged,
+  kSnapshotPartLate,
+  kSnapshotForCandidate,
+  kSnapshotLost,
 };
 
 // In the order of the enum.

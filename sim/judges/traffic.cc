@@ -24,7 +24,7 @@ Traffic::Talk& Traffic::TalkOf(NodeId node, NodeId peer) {
 // What an earlier life was asked is lost.
 void Traffic::OnStart(NodeId node, const DiskImage& /*image*/) {
   Process& process = processes_[node.value() - 1];
-  process = Process{std::vector<Talk>(nodes_), {}, {}};
+  process = Process{std::vector<Talk>(nodes_), {}, {}, {}, {}};
 }
 
 void Traffic::OnConnected(NodeId node, NodeId peer) { ++TalkOf(node, peer).connections; }
@@ -42,6 +42,7 @@ void Traffic::OnArrive(const Envelope& envelope) {
   if (std::holds_alternative<Heartbeat>(envelope.message)) ++asked[kHeartbeat];
   if (std::holds_alternative<FetchChosen>(envelope.message)) ++asked[kFetch];
   if (std::holds_alternative<AskReadIndex>(envelope.message)) ++asked[kRead];
+  if (std::holds_alternative<FetchSnapshot>(envelope.message)) ++asked[kPull];
 }
 
 void Traffic::OnSend(const Envelope& envelope) {
@@ -63,6 +64,20 @@ void Traffic::Say(const Envelope& envelope, const Preempted& /*preempted*/) {
   for (const Question each : {kPrepare, kAccept, kHeartbeat})
     left += talk.asked[each] - talk.answered[each];
   PAXOS_CHECK("INV-23", ++talk.refused <= left, envelope, left);
+}
+
+// To whoever asked for slots, or for another snapshot.
+void Traffic::Say(const Envelope& envelope, const SnapshotOffer& /*offer*/) {
+  Talk& talk = TalkOf(envelope.from, envelope.to);
+  const std::uint64_t asked = talk.asked[kFetch] + talk.asked[kPull];
+  const std::uint64_t answered = talk.answered[kFetch] + talk.answered[kPull];
+  PAXOS_CHECK("INV-23", ++talk.offered + answered <= asked, envelope, asked);
+}
+
+void Traffic::Say(const Envelope& envelope, const SnapshotPart& part) {
+  Answer(envelope, kPull);
+  PAXOS_CHECK("INV-23", part.bytes.size() <= options_.snapshot_part_bytes, envelope.from,
+              part.bytes.size());
 }
 
 void Traffic::Say(const Envelope& envelope, const Promise& promise) {
@@ -130,6 +145,13 @@ void Traffic::Say(const Envelope& envelope, const Heartbeat& heartbeat) {
   if (!is_timed) return;
   const bool may_say = MaySay(envelope.from, 0, options_.heartbeat_interval, talk.beats);
   PAXOS_CHECK("INV-23", may_say, envelope, talk.beats.said);
+}
+
+void Traffic::Say(const Envelope& envelope, const FetchSnapshot& fetch) {
+  Process& process = processes_[envelope.from.value() - 1];
+  if (std::exchange(process.pulled, fetch) != fetch) process.pulls = Pace{};
+  const bool may_say = MaySay(envelope.from, 0, options_.retransmit_interval, process.pulls);
+  PAXOS_CHECK("INV-23", may_say, envelope, process.pulls.said);
 }
 
 void Traffic::Say(const Envelope& envelope, const FetchChosen& fetch) {

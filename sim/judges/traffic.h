@@ -5,7 +5,7 @@
 //  - a question is asked once: a Prepare never again, an Accept once per wait for its answer (by
 //    the sender's own clock) and per new connection, a fetch and a timed heartbeat once per wait;
 //  - its size is bounded: 2 alpha slots in a Promise, one batch in a slot, `fetch_bytes_max` in a
-//    ChosenRange.
+//    ChosenRange, `snapshot_part_bytes` in a SnapshotPart.
 #pragma once
 
 #include <array>
@@ -37,6 +37,7 @@ class Traffic final : public Observer {
     kAccept,
     kHeartbeat,
     kFetch,
+    kPull,
     kRead,
     kQuestions
   };
@@ -51,6 +52,7 @@ class Traffic final : public Observer {
     std::array<std::uint64_t, kQuestions> asked{};  // by the peer
     std::array<std::uint64_t, kQuestions> answered{};
     std::uint64_t refused = 0;  // Prepares, Accepts and Heartbeats, by a Preempted
+    std::uint64_t offered = 0;  // snapshots, in place of what was asked for
     std::uint64_t connections = 0;
     Ballot prepared{};
     Ballot ballot{};  // in which the process leads: what follows is of it
@@ -62,6 +64,8 @@ class Traffic final : public Observer {
     std::vector<Talk> talks{};  // [peer - 1]
     Slot fetched{};
     Pace fetches{};  // from there on
+    FetchSnapshot pulled{};
+    Pace pulls{};  // of the same part
   };
 
   [[nodiscard]] bool IsMember(NodeId node) const { return node.value() <= nodes_; }
@@ -81,11 +85,15 @@ class Traffic final : public Observer {
   void Say(const Envelope& envelope, const Promise& promise);
   void Say(const Envelope& envelope, const ChosenRange& range);
   void Say(const Envelope& envelope, const Preempted& preempted);
+  void Say(const Envelope& envelope, const SnapshotOffer& offer);
+  void Say(const Envelope& envelope, const FetchSnapshot& fetch);
+  void Say(const Envelope& envelope, const SnapshotPart& part);
   void Say(const Envelope& envelope, const PreVoteReply&) { Answer(envelope, kPreVote); }
   void Say(const Envelope& envelope, const Accepted&) { Answer(envelope, kAccept); }
   void Say(const Envelope& envelope, const HeartbeatAck&) { Answer(envelope, kHeartbeat); }
   void Say(const Envelope& envelope, const ReadIndex&) { Answer(envelope, kRead); }
   void Say(const Envelope& /*envelope*/, const PreVote&) {}
+  void Say(const Envelope& /*envelope*/, const ReplyCheck&) {}
   void Say(const Envelope& /*envelope*/, const AskReadIndex&) {}
 
   std::size_t nodes_;

@@ -57,7 +57,7 @@ std::uint64_t LockModel::FingerprintOf(const State& state) const {
 
 void LockModel::Take(const State& state, std::size_t operation, States& next) const {
   const LockOperation& taken = operations_[operation];
-  if (state.ended[taken.session]) return;
+  if (state.ended[taken.session] != 0) return;
   switch (taken.kind) {
     case LockOperation::Kind::kDeal:
       return TakeDeal(state, operation, next);
@@ -150,7 +150,7 @@ void LockModel::EndSession(State state, const LockOperation& end, States& next) 
   const bool holds = state.count > 0 && state.session == end.session;
   if (!holds && end.interval.is_open()) return;
   if (holds && state.unsure_count > 0 && !state.is_noticed) return;
-  state.ended[end.session] = true;
+  state.ended[end.session] = 1;
   if (holds) state.count = state.unsure_count = 0;
   HandOn(std::move(state), next);
 }

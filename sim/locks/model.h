@@ -59,7 +59,7 @@ class LockModel {
     std::uint64_t last_token = 0;
     std::size_t next_grant = 0;  // among `grants_`
     std::vector<std::size_t> queue{};
-    std::vector<bool> ended{};  // by session
+    std::vector<char> ended{};  // by session; copied often, and a vector<bool> is slow at that
     friend bool operator==(const State&, const State&) = default;
   };
   [[nodiscard]] State Initial() const;

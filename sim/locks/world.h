@@ -37,6 +37,7 @@ class LockWorld final : public Workload {
   explicit LockWorld(const Swarm& swarm);
 
   std::unique_ptr<Program> Start(const Seams& seams) override;
+  [[nodiscard]] bool KeepsSnapshots() const override { return true; }
   void Begin(Cluster& cluster) override;
   void OnClientFault(std::uint64_t choice, Duration lasts) override;
   void OnClientsCut(std::uint64_t choice, Duration lasts) override;

@@ -28,12 +28,21 @@ std::vector<Planned> PerChange() {
           {{.nodes = 2, .ballots = 1, .slots = 2, .crashes = 1, .beats = 1}},
           {{.nodes = 3, .ballots = 1, .slots = 2, .crashes = 0, .window = 1, .disks = kInstant}},
           {{.nodes = 3, .ballots = 2, .slots = 1, .crashes = 1, .disks = kInstant}},
+          {{.nodes = 3, .ballots = 1, .slots = 1, .crashes = 1, .beats = 1, .snapshots = 1}},
           {{.nodes = 3, .ballots = 1, .slots = 2, .crashes = 1}},
           {{.nodes = 3, .ballots = 2, .slots = 1, .crashes = 1}},
           {{.nodes = 3, .ballots = 2, .slots = 1, .crashes = 0, .beats = 1, .disks = kInstant},
            kMillion},
           {{.nodes = 3, .ballots = 3, .slots = 1, .crashes = 0, .disks = kInstant}, kMillion},
           {{.nodes = 3, .ballots = 2, .slots = 2, .crashes = 0, .beats = 1, .disks = kInstant},
+           3 * kMillion},
+          {{.nodes = 3,
+            .ballots = 1,
+            .slots = 2,
+            .crashes = 1,
+            .beats = 1,
+            .disks = kInstant,
+            .snapshots = 1},
            3 * kMillion},
           {{.nodes = 3, .ballots = 2, .slots = 2, .crashes = 0}}};
 }
@@ -60,9 +69,10 @@ std::vector<Planned> SearchesOf(const ExhaustCommand& command) {
 }
 
 std::string BoundsText(const ExhaustBounds& b) {
-  return fmt::format("{} nodes, {} ballots, {} slots, {} crashes, {} beats, alpha {}{}", b.nodes,
-                     b.ballots, b.slots, b.crashes, b.beats, b.alpha(),
-                     b.disks == ExhaustDisks::kInstant ? ", instant disks" : "");
+  return fmt::format(
+      "{} nodes, {} ballots, {} slots, {} crashes, {} beats, {} snapshots, alpha {}{}", b.nodes,
+      b.ballots, b.slots, b.crashes, b.beats, b.snapshots, b.alpha(),
+      b.disks == ExhaustDisks::kInstant ? ", instant disks" : "");
 }
 
 std::uint64_t PerSecond(std::uint64_t count, milliseconds time) {

@@ -48,7 +48,7 @@ int RunExhaust(const CLI::App& exhaust, Arguments& arguments) {
   const bool is_given = exhaust.count("--nodes") + exhaust.count("--ballots") +
                             exhaust.count("--slots") + exhaust.count("--crashes") +
                             exhaust.count("--beats") + exhaust.count("--window") +
-                            exhaust.count("--instant-disks") >
+                            exhaust.count("--snapshots") + exhaust.count("--instant-disks") >
                         0;
   if (arguments.is_long) arguments.exhaust.set = ExhaustSet::kLong;
   if (is_given) arguments.exhaust.set = ExhaustSet::kGiven;
@@ -66,6 +66,7 @@ void AddExhaust(CLI::App& app, Arguments& arguments, Actions& actions) {
   exhaust.add_option("--slots", bounds.slots, "the last one proposed for");
   exhaust.add_option("--crashes", bounds.crashes, "of all nodes");
   exhaust.add_option("--beats", bounds.beats, "heartbeats of all leaders")->check(CLI::Range(0, 2));
+  exhaust.add_option("--snapshots", bounds.snapshots, "saved states, of all nodes");
   exhaust.add_option("--window", bounds.window, "alpha; 0: room for all slots");
   for (CLI::Option* option : exhaust.get_options()) option->capture_default_str();
   exhaust.add_flag("--instant-disks", arguments.has_instant_disks,

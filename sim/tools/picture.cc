@@ -96,6 +96,7 @@ void Picture::OnEvent(const EventView& event) {
       return;
     case EventKind::kWake:
     case EventKind::kDurable:
+    case EventKind::kSnapshot:
     case EventKind::kStart:
       return;
     case EventKind::kSocket:

@@ -37,6 +37,7 @@ enum class Subject : std::uint8_t {
   kStrangers,    // around a node
   kBabble,       // that a node hears
   kShare,        // which workload a seed runs
+  kProgram,      // which version of the program a process runs
 };
 
 class Chance {

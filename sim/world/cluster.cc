@@ -32,10 +32,11 @@ Cluster::Cluster(const Swarm& swarm, Workload& workload, Trace& trace)
       probes_(queue_, chance_, swarm_.replica.election_timeout_max, invariants_.log(), *this),
       proposals_(queue_, chance_, swarm_.replica.election_timeout_max, invariants_.log(), workload,
                  *this),
+      compaction_(swarm_.nodes, invariants_.log()),
       traffic_(swarm_.nodes, swarm_.replica, *this),
       bounds_(swarm_.nodes, swarm_.replica),
       quiet_(swarm_, queue_),
-      observers_{&invariants_, &traffic_, &bounds_, &quiet_} {
+      observers_{&invariants_, &compaction_, &traffic_, &bounds_, &quiet_} {
   if (swarm_.strikes) strikes_.Restrict(*swarm_.strikes);
   const HostWorld world{queue_,   chance_, swarm_,    trace_, network_,
                         sockets_, *this,   workload_, *this};
@@ -128,6 +129,17 @@ void Cluster::OnStored(NodeId node, const std::vector<Record>& batch, PersistSeq
   for (Observer* each : observers_) each->OnStored(node, batch, seq);
   RollBackAtVote(node, batch);
 }
+void Cluster::OnSnapshotTaken(NodeId node, const SnapshotInfo& snapshot, const std::string& state) {
+  for (Observer* each : observers_) each->OnSnapshotTaken(node, snapshot, state);
+  digests_.Compare(node, snapshot.position.last_index, state);
+}
+void Cluster::OnNaming(NodeId node, const SnapshotNaming& naming) {
+  for (Observer* each : observers_) each->OnNaming(node, naming);
+}
+void Cluster::OnRestored(NodeId node, const SnapshotInfo& snapshot) {
+  for (Observer* each : observers_) each->OnRestored(node, snapshot);
+  digests_.Compare(node, snapshot.position.last_index, host(node).program()->Snapshot());
+}
 void Cluster::OnApply(NodeId node, const ApplyContext& context, const Applied& applied) {
   ++totals_.applied;
   for (Observer* each : observers_) each->OnApply(node, context, applied);
@@ -190,6 +202,11 @@ void Cluster::Heal() {
   proposals_.Stop();
   network_.Calm();
   sockets_.Calm();
+  // What was damaged may have been forgotten since, with all that a snapshot covers.
+  std::erase_if(unfit_, [this](NodeId node) {
+    const Disk& disk = host(node).disk();
+    return disk.IsSound() && !disk.IsRolledBack();
+  });
   survivors_ = PickSurvivors();
   PickStraggler();
   for (Host& each : hosts_) {

@@ -11,6 +11,7 @@
 
 #include "sim/faults/partitions.h"
 #include "sim/judges/bounds.h"
+#include "sim/judges/compaction.h"
 #include "sim/judges/invariants.h"
 #include "sim/judges/proposal_probes.h"
 #include "sim/judges/read_probes.h"
@@ -86,7 +87,9 @@ class Cluster final : private NetworkEvents,
  private:
   // ---- NetworkEvents, ServerSockets
   void OnMessage(const Envelope& envelope) override { host(envelope.to).OnMessage(envelope); }
-  void OnLinkUp(NodeId node, NodeId peer) override { host(node).OnLinkUp(peer); }
+  void OnLinkUp(NodeId node, NodeId peer) override {
+    host(node).OnLinkUp(peer, host(peer).levels());
+  }
   void OnLinkDown(NodeId node, NodeId peer) override { host(node).OnLinkDown(peer); }
   [[nodiscard]] Introduction Introduce(NodeId node) const override;
   [[nodiscard]] bool MayConnect(const Introduction& a, const Introduction& b) override;
@@ -113,6 +116,10 @@ class Cluster final : private NetworkEvents,
   void OnTurnEnd(NodeId id, const Node& node) override;
   void OnWrite(NodeId node, const std::vector<Record>& batch, PersistSeq seq) override;
   void OnStored(NodeId node, const std::vector<Record>& batch, PersistSeq seq) override;
+  void OnSnapshotTaken(NodeId node, const SnapshotInfo& snapshot,
+                       const std::string& state) override;
+  void OnNaming(NodeId node, const SnapshotNaming& naming) override;
+  void OnRestored(NodeId node, const SnapshotInfo& snapshot) override;
   void OnApply(NodeId node, const ApplyContext& context, const Applied& applied) override;
   void OnOutcome(NodeId node, const Done& outcome) override;
   void OnRead(NodeId node, const Done& outcome) override;
@@ -168,6 +175,7 @@ class Cluster final : private NetworkEvents,
   std::deque<Host> hosts_;
   ReadProbes probes_;
   ProposalProbes proposals_;
+  CompactionJudge compaction_;
   Traffic traffic_;
   Bounds bounds_;
   QuietWorld quiet_;

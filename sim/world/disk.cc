@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "paxos/check.h"
+
 namespace paxos::sim {
 
 Disk::Disk(EventQueue& queue, Random random, const DiskOptions& options, DiskWatcher& watcher,
@@ -10,6 +12,7 @@ Disk::Disk(EventQueue& queue, Random random, const DiskOptions& options, DiskWat
     : queue_(queue),
       random_(random),
       reports_(Mix(random_.Next(), 1)),
+      files_(Mix(reports_.Next(), 2)),
       options_(options),
       watcher_(watcher),
       events_(events) {}
@@ -20,7 +23,8 @@ Disk::Disk(EventQueue& queue, Random random, const DiskOptions& options, DiskWat
 Result<DurableState> Disk::Recover() {
   if (is_lost_) return Status(ErrorCode::kNotFound, "open: no such directory");
   const auto above = damaged_.upper_bound(image_.chosen_prefix());
-  if (is_head_damaged_ || above != damaged_.end())
+  const bool is_unread_damaged = !damaged_.empty() && *damaged_.begin() <= image_.snapshot().mark;
+  if (is_head_damaged_ || above != damaged_.end() || is_unread_damaged)
     return Status(ErrorCode::kDamaged, "a record does not match its checksum");
   return image_.ToDurableState();
 }
@@ -48,11 +52,83 @@ Result<std::vector<ChosenEntry>> Disk::ReadChosen(Slot first, Slot last, std::si
 
 void Disk::Write(std::vector<Record> batch, PersistSeq seq) {
   watcher_.OnWrite(batch, seq);
+  Add(Batch{std::move(batch), seq, {}});
+}
+
+void Disk::Add(Batch batch) {
   if (has_failed_) return;
-  waiting_.push_back(Batch{std::move(batch), seq});
+  waiting_.push_back(std::move(batch));
   if (queue_.now() < full_until_) return FailSoon("write: No space left on device");
   if (FailsNow()) return FailSoon("write: Input/output error");
   if (!is_syncing_) StartSync();
+}
+
+// ---- snapshots ------------------------------------------------------------------------------
+
+void Disk::DoSoon(std::function<void()> act) {
+  work_.push_back(std::move(act));
+  if (work_.size() == 1) WorkAt(queue_.now() + WorkTime());
+}
+
+// Longer than a sync, since it is a whole file.
+Duration Disk::WorkTime() {
+  return options_.sync_min + Exponential(files_.Next(), 4 * options_.sync_mean);
+}
+
+void Disk::WorkAt(Time when) {
+  queue_.At(when, [this, number = ++worked_] {
+    if (number == worked_) Work();
+  });
+}
+
+void Disk::Work() {
+  if (queue_.now() < stalled_until_) return WorkAt(stalled_until_);
+  const std::function<void()> act = std::move(work_.front());
+  work_.pop_front();
+  if (!work_.empty()) WorkAt(queue_.now() + WorkTime());
+  if (!has_failed_) act();
+}
+
+// The state is written when the disk gets to it, as a real one does: what is applied until then
+// must not be in it.
+void Disk::SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenState> state) {
+  DoSoon([this, snapshot, state = std::shared_ptr<FrozenState>(std::move(state))] {
+    const Result<std::string> bytes = ReadAll(*state);
+    PAXOS_CHECK("INV-26", bytes.has_value(), snapshot);
+    const SnapshotInfo saved = Describe(snapshot, *bytes);
+    watcher_.OnSnapshotTaken(saved, *bytes);
+    if (queue_.now() < full_until_)
+      return events_.OnSnapshotLost(saved.mark, {ErrorCode::kIo, "write: No space left on device"});
+    snapshots_.Save(saved, *bytes);
+    events_.OnSnapshotSaved(saved);
+  });
+}
+
+void Disk::ReceiveSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset, std::string part) {
+  DoSoon([this, snapshot, offset, part = std::move(part)] {
+    const Result<std::uint64_t> bytes = snapshots_.Receive(snapshot, offset, part);
+    if (!bytes) return events_.OnSnapshotLost(snapshot.mark, bytes.error());
+    if (*bytes < snapshot.bytes) return events_.OnSnapshotReceived(snapshot, *bytes);
+    events_.OnSnapshotSaved(snapshot);
+  });
+}
+
+void Disk::NameSnapshot(const SnapshotNaming& naming, PersistSeq seq) {
+  PAXOS_CHECK("INV-26", snapshots_.Find(naming.snapshot) != nullptr, naming);
+  watcher_.OnNaming(naming);
+  Add(Batch{{}, seq, naming});
+}
+
+Result<std::string> Disk::ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                       std::size_t bytes_max) {
+  return snapshots_.Read(snapshot, offset, bytes_max);
+}
+
+void Disk::DoInBackground(std::function<void()> work) {
+  DoSoon([this, work = std::move(work)] {
+    work();
+    events_.OnWorkDone();
+  });
 }
 
 // ---- syncs ----------------------------------------------------------------------------------
@@ -117,8 +193,14 @@ void Disk::Report(PersistSeq seq) {
 void Disk::Store(std::size_t batches) {
   for (; batches > 0; --batches) {
     const Batch& batch = waiting_.front();
-    watcher_.OnStored(batch.records, batch.seq);
-    image_.Apply(batch.records, batch.seq);
+    if (batch.naming) {
+      image_.Apply(*batch.naming, batch.seq);
+      snapshots_.RemoveOlderThan(batch.naming->snapshot);
+      damaged_.erase(damaged_.begin(), damaged_.upper_bound(image_.forgotten()));
+    } else {
+      watcher_.OnStored(batch.records, batch.seq);
+      image_.Apply(batch.records, batch.seq);
+    }
     waiting_.pop_front();
   }
 }
@@ -130,6 +212,9 @@ void Disk::Crash() {
   ++sync_;
   Store(random_.Between(0, waiting_.size()));
   waiting_.clear();
+  snapshots_.LoseSome(files_);
+  work_.clear();
+  ++worked_;
   is_syncing_ = has_failed_ = false;
   calls_to_failure_ = 0;
 }
@@ -150,6 +235,7 @@ void Disk::Damage(std::uint64_t draw) {
 void Disk::RestoreCopy() {
   is_rolled_back_ = is_rolled_back_ || copy_.persisted() < image_.persisted();
   image_ = copy_;
+  snapshots_ = copied_snapshots_;
 }
 
 void Disk::Calm() {
@@ -158,6 +244,7 @@ void Disk::Calm() {
   calls_to_failure_ = 0;
   stalled_until_ = full_until_ = Time{};
   if (is_syncing_ && !has_failed_) FinishSyncAt(queue_.now() + options_.sync_mean, syncing_);
+  if (!work_.empty()) WorkAt(queue_.now() + options_.sync_mean);
 }
 
 }  // namespace paxos::sim

@@ -12,11 +12,17 @@
 // sound and is not.
 #pragma once
 
+#include <cstdint>
 #include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "paxos/random.h"
+#include "paxos/snapshots_in_memory.h"
 #include "paxos/storage.h"
 #include "sim/world/chance.h"
 #include "sim/world/disk_image.h"
@@ -40,6 +46,9 @@ class DiskWatcher {
   virtual void OnWrite(const std::vector<Record>& batch, PersistSeq seq) = 0;
   // The batch is about to become part of the image, whatever happens next.
   virtual void OnStored(const std::vector<Record>& batch, PersistSeq seq) = 0;
+  // `state` is saved as this snapshot; the process names one.
+  virtual void OnSnapshotTaken(const SnapshotInfo& /*snapshot*/, const std::string& /*state*/) {}
+  virtual void OnNaming(const SnapshotNaming& /*naming*/) {}
 };
 
 class Disk final : public Storage {
@@ -52,6 +61,14 @@ class Disk final : public Storage {
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last,
                                               std::size_t bytes_max) override;
   void Write(std::vector<Record> batch, PersistSeq seq) override;
+  [[nodiscard]] bool KeepsSnapshots() const override { return true; }
+  void SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenState> state) override;
+  void ReceiveSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                       std::string part) override;
+  void NameSnapshot(const SnapshotNaming& naming, PersistSeq seq) override;
+  Result<std::string> ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                   std::size_t bytes_max) override;
+  void DoInBackground(std::function<void()> work) override;
 
   // The process died, or lost its power.
   void Crash();
@@ -67,7 +84,10 @@ class Disk final : public Storage {
   // The directory is gone.
   void Lose() { is_lost_ = true; }
   // Somebody copies the directory, and later puts the copy in its place (while no process runs).
-  void Copy() { copy_ = image_; }
+  void Copy() {
+    copy_ = image_;
+    copied_snapshots_ = snapshots_;
+  }
   void RestoreCopy();
   [[nodiscard]] const DiskImage& copy() const { return copy_; }
 
@@ -86,8 +106,15 @@ class Disk final : public Storage {
   struct Batch {
     std::vector<Record> records{};
     PersistSeq seq{};
+    std::optional<SnapshotNaming> naming{};  // in place of records
   };
 
+  void Add(Batch batch);
+  // Does what the process asked for besides batches, one after the other.
+  void DoSoon(std::function<void()> act);
+  void WorkAt(Time when);
+  void Work();
+  [[nodiscard]] Duration WorkTime();
   void StartSync();
   void FinishSyncAt(Time when, std::size_t batches);
   void FinishSync();
@@ -100,17 +127,22 @@ class Disk final : public Storage {
   EventQueue& queue_;
   Random random_;
   Random reports_;
+  Random files_;
   DiskOptions options_;
   DiskWatcher& watcher_;
   StorageEvents& events_;
   DiskImage image_;
   DiskImage copy_;
+  SnapshotsInMemory snapshots_;
+  SnapshotsInMemory copied_snapshots_;
   std::set<Slot> damaged_;
   bool is_head_damaged_ = false;
   bool is_lost_ = false;
   bool is_rolled_back_ = false;
   std::deque<Batch> waiting_;
   std::uint64_t life_ = 0;  // of the process; what an earlier one asked for is not reported
+  std::deque<std::function<void()>> work_;
+  std::uint64_t worked_ = 0;  // the number of the piece that is next; older ones are void
   bool is_syncing_ = false;
   std::size_t syncing_ = 0;             // batches that the sync under way takes
   std::uint64_t sync_ = 0;              // its number

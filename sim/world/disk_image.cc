@@ -14,6 +14,19 @@ void DiskImage::Apply(const std::vector<Record>& batch, PersistSeq seq) {
   persisted_ = seq;
 }
 
+void DiskImage::Apply(const SnapshotNaming& naming, PersistSeq seq) {
+  PAXOS_CHECK("DISK", seq == persisted_.next(), seq, persisted_);
+  persisted_ = seq;
+  snapshot_ = naming.snapshot;
+  chosen_prefix_ = std::max(chosen_prefix_, snapshot_.mark);
+  for (; forgotten_ < naming.forgotten; ++forgotten_) {
+    const std::size_t next = forgotten_.value();
+    if (next >= slots_.size() || !slots_[next].is_there) continue;
+    log_bytes_ -= EncodedSizeBound(*slots_[next].entry);
+    slots_[next] = Stored{};
+  }
+}
+
 void DiskImage::Apply(const PromisedRecord& record) { promised_ = record.ballot; }
 void DiskImage::Apply(const BallotUsedRecord& record) { ballot_used_ = record.ballot; }
 
@@ -48,6 +61,8 @@ DurableState DiskImage::ToDurableState() const {
   state.chosen_prefix = chosen_prefix_;
   state.persisted = persisted_;
   state.log_bytes = log_bytes_;
+  state.forgotten = forgotten_;
+  state.snapshot = snapshot_;
   for (Slot slot = chosen_prefix_.next(); slot <= last_slot(); ++slot) {
     const Stored* stored = Find(slot);
     if (stored != nullptr && stored->ballot != Ballot{}) {

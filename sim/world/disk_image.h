@@ -21,11 +21,15 @@ class DiskImage {
 
   // Batches come in the order of their seq.
   void Apply(const std::vector<Record>& batch, PersistSeq seq);
+  void Apply(const SnapshotNaming& naming, PersistSeq seq);
 
   [[nodiscard]] const Ballot& promised() const { return promised_; }
   [[nodiscard]] const Ballot& ballot_used() const { return ballot_used_; }
   [[nodiscard]] Slot chosen_prefix() const { return chosen_prefix_; }
   [[nodiscard]] PersistSeq persisted() const { return persisted_; }
+  // With which a start begins; mark 0: none.
+  [[nodiscard]] const SnapshotInfo& snapshot() const { return snapshot_; }
+  [[nodiscard]] Slot forgotten() const { return forgotten_; }
   [[nodiscard]] Slot last_slot() const { return Slot{slots_.size()}; }
 
   // Null if nothing is stored for the slot.
@@ -45,6 +49,8 @@ class DiskImage {
   Ballot ballot_used_;
   Slot chosen_prefix_;
   PersistSeq persisted_;
+  SnapshotInfo snapshot_;
+  Slot forgotten_;
   std::uint64_t log_bytes_ = 0;
   std::vector<Stored> slots_;  // slot 1 first
 };

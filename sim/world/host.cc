@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "sim/faults/program_versions.h"
+#include "sim/judges/upgrades.h"
 
 namespace paxos::sim {
 namespace {
@@ -29,20 +31,11 @@ Host::Host(const HostWorld& world, NodeId id)
       mischief_(world.chance, world.swarm.classes, id, world.swarm.nodes),
       strangers_(world.chance, world.swarm.classes, id, world.swarm.nodes),
       babble_(world.chance, world.swarm.classes, id),
-      options_(OptionsOf(world, id)) {}
+      options_(OptionsOf(world, id)) {
+  options_.levels = Newest();  // peers may look before it starts
+}
 
 Host::~Host() = default;
-
-template <class Body>
-void Host::Note(EventKind kind, const Body& body) {
-  world_.trace.Add(world_.queue.now(), kind, id_, body);
-}
-
-Instant Host::Clock() const { return clock_.Read(world_.queue.now()); }
-Instant Host::TellTime() {
-  last_told_ = Told{Clock(), world_.queue.now()};
-  return last_told_.local;
-}
 
 bool Host::IsLeading() const { return program_ && program_->node().replica().IsLeading(); }
 
@@ -57,12 +50,15 @@ void Host::Start() {
   told_before_ = last_told_;  // what the process before was told was another time
   options_.seed = world_.chance.KeyOf(Subject::kElection, id_.value(), lives_);
   options_.life = Mix(options_.seed, lives_);
+  ChooseProgram();
   world_.observer.OnStart(id_, disk_.image());
   program_ = world_.workload.Start(
       Seams{options_, disk_, *this, *this, [this](SocketId to, std::string bytes) {
               world_.sockets.SendToClient(to, std::move(bytes));
             }});
-  if (const Status fit = OpenAndGreet(); !fit.ok()) return Abstain(fit);
+  const Status fit = OpenAndGreet();
+  if (fit.code() == ErrorCode::kForeign) return StartNewest();
+  if (!fit.ok()) return Abstain(fit);
   world_.network.OnStarted(id_);
   EndTurn();
 }
@@ -71,9 +67,34 @@ void Host::Start() {
 // What a stream's peers remember is told when it connects (CastOut).
 Status Host::OpenAndGreet() {
   const Status opened = program_->Start(TellTime());
-  PAXOS_CHECK("INV-24", opened.ok() == disk_.IsSound(), id_, opened);
+  const bool is_understood =
+      !HasUpgrades(world_.swarm) || options_.levels.Cover(LevelsOn(disk_.image()));
+  PAXOS_CHECK("U1", !opened.ok() || is_understood, id_, options_.levels);
+  PAXOS_CHECK("INV-24", opened.ok() == (disk_.IsSound() && is_understood), id_, opened);
   if (!opened.ok()) return opened;
   return world_.greeter.Greet(id_, lives_, program_->node().durable());
+}
+
+// In the end all run the newest.
+void Host::ChooseProgram() {
+  const bool is_newest = !HasUpgrades(world_.swarm) || is_calm_ || needs_newest_;
+  options_.levels = Newest();
+  if (!is_newest) options_.levels = Lower(options_.levels, DrawProgram(world_.chance, id_, lives_));
+}
+
+// A workload without snapshots has only programs that keep the whole log.
+Levels Host::Newest() const {
+  const std::uint32_t core = world_.workload.KeepsSnapshots() ? kNewestProgram.core : 1;
+  return {.core = core, .machine = HasUpgrades(world_.swarm) ? kNewestProgram.machine : 1};
+}
+
+// The directory is too new for the program that was chosen.
+void Host::StartNewest() {
+  Note(EventKind::kStop, Number{});
+  Stop();
+  LetGoOfAll();
+  needs_newest_ = true;
+  world_.queue.After(Duration{1}, [this] { Start(); });
 }
 
 // [INV-25] With an exit code that says why: damaged data (65) or no directory (66).
@@ -150,35 +171,6 @@ void Host::Resume() {
   EndTurnSoon();
 }
 
-void Host::Suspend() {
-  Pause();
-  if (is_paused_ && !clock_.IsSuspended()) clock_.Suspend(world_.queue.now());
-}
-
-void Host::WakeUp(Duration error) {
-  if (!clock_.IsSuspended()) return;
-  clock_.Resume(world_.queue.now(), error);
-  ArmTimerAnew();
-  if (IsLeading()) program_->node().Resign(TellTime());  // [T1] as NodeLoop does
-  Resume();
-}
-
-void Host::ChangeClock(const ClockChange& change) {
-  Note(EventKind::kClock, Number{static_cast<std::uint64_t>(change.rate)});
-  clock_.Change(world_.queue.now(), change);
-  ArmTimerAnew();
-}
-
-void Host::CorrectClock() {
-  ChangeClock(ClockChange{world_.swarm.clocks[id_.value() - 1].rate, Duration{}});
-}
-
-void Host::SteerClock(sim::Clock::PartsPerMillion rate) {
-  Note(EventKind::kClock, Text{"steered by " + std::to_string(rate) + " ppm"});
-  clock_.Steer(world_.queue.now(), rate);
-  ArmTimerAnew();
-}
-
 void Host::Calm() {
   is_calm_ = true;
   WakeUp(Duration{});
@@ -189,6 +181,7 @@ void Host::Calm() {
   babble_.Calm();
   disk_.Calm();
   Resume();
+  if (options_.levels != Newest()) Crash(Death::kSocketsClosed);
 }
 
 // ---- inputs and turns -----------------------------------------------------------------------
@@ -231,27 +224,6 @@ void Host::StopIfFailed() {
   world_.queue.After(repair_, [this] { Start(); });
 }
 
-// A timer that is set already is not set again for later: it looks when it fires.
-void Host::ArmTimer() {
-  const Instant wanted = program_->next_wakeup();
-  if (wanted == kNever) return;
-  Time when = clock_.WhenTimerFires(world_.queue.now(), wanted);
-  if (when >= armed_) return;
-  armed_ = when;
-  if (!is_calm_) when += DurationBetween(turns_, Duration{0}, world_.swarm.timer_late_max);
-  world_.queue.At(when, [this, number = ++timer_] { OnTimer(number); });
-}
-
-void Host::ArmTimerAnew() {
-  DisarmTimer();
-  if (program_ != nullptr) ArmTimer();
-}
-
-void Host::DisarmTimer() {
-  armed_ = kEndOfTime;
-  ++timer_;
-}
-
 void Host::OnTimer(std::uint64_t number) {
   if (number != timer_ || program_ == nullptr) return;
   armed_ = kEndOfTime;
@@ -272,6 +244,8 @@ void Host::OnMessage(const Envelope& envelope) {
 }
 
 void Host::Receive(Program& program, const Envelope& envelope) {
+  PAXOS_CHECK("U1", options_.levels.Cover(LevelsIn(envelope.message)), id_, options_.levels,
+              envelope);
   PersistSeq& heard = heard_durable_[envelope.from];
   heard = std::max(heard, envelope.durable);
   program.node().Receive(TellTime(), envelope);
@@ -287,10 +261,13 @@ void Host::OnForged(const Envelope& envelope) {
   Input([this, envelope](Program& program) { program.node().Receive(TellTime(), envelope); });
 }
 
-void Host::OnLinkUp(NodeId peer) {
+void Host::OnLinkUp(NodeId peer, const Levels& levels) {
   Note(EventKind::kLinkUp, Number{peer.value()});
   world_.observer.OnConnected(id_, peer);
-  Input([this, peer](Program& program) { program.node().OnLinkUp(TellTime(), peer); });
+  Input([this, peer, levels](Program& program) {
+    program.node().OnPeerLevels(peer, levels);
+    program.node().OnLinkUp(TellTime(), peer);
+  });
 }
 
 void Host::OnLinkDown(NodeId peer) {
@@ -327,7 +304,7 @@ void Host::Do(std::function<void(Program&, Instant)> act) {
   Input([this, act = std::move(act)](Program& program) { act(program, TellTime()); });
 }
 
-// ---- from the disk and the node -------------------------------------------------------------
+// ---- from the disk --------------------------------------------------------------------------
 
 void Host::OnDurable(PersistSeq seq) {
   Note(EventKind::kDurable, Number{seq.value()});
@@ -342,59 +319,25 @@ void Host::OnWriteFailed(const Status& why) {
   });
 }
 
-// [D2] A node that was told of its disk's failure writes and says nothing more.
-void Host::OnWrite(const std::vector<Record>& batch, PersistSeq seq) {
-  PAXOS_CHECK("INV-24", !knows_of_failure_, id_, seq);
-  world_.observer.OnWrite(id_, batch, seq);
-}
-void Host::OnStored(const std::vector<Record>& batch, PersistSeq seq) {
-  world_.observer.OnStored(id_, batch, seq);
+void Host::OnSnapshotSaved(const SnapshotInfo& snapshot) {
+  Note(EventKind::kSnapshot, Text{ToText(snapshot)});
+  Input([snapshot](Program& program) { program.node().OnSnapshotSaved(snapshot); });
 }
 
-void Host::Send(Envelope envelope) {
-  PAXOS_CHECK("INV-24", !knows_of_failure_, envelope);
-  world_.observer.OnSend(envelope);
-  if (const auto delay = mischief_.EchoAfter(envelope)) {
-    Envelope echo = envelope;
-    echo.to = id_;
-    ArriveAfter(*delay, std::move(echo), &Host::OnMessage);
-  }
-  if (auto lie = strangers_.Answer(envelope))
-    ArriveAfter(lie->delay, std::move(lie->envelope), &Host::OnForged);
-  if (auto nonsense = babble_.Answer(envelope))
-    ArriveAfter(Duration{1}, *std::move(nonsense), &Host::OnForged);
-  if (auto altered = mischief_.Alter(world_.queue.now(), std::move(envelope)))
-    world_.network.Send(*std::move(altered));
+void Host::OnSnapshotReceived(const SnapshotInfo& snapshot, std::uint64_t bytes) {
+  Note(EventKind::kSnapshot, Number{bytes});
+  Input(
+      [snapshot, bytes](Program& program) { program.node().OnSnapshotReceived(snapshot, bytes); });
 }
 
-// What does not come over the network does not outlive the process.
-void Host::ArriveAfter(Duration delay, Envelope envelope, Arrival arrive) {
-  world_.queue.After(delay, [this, envelope = std::move(envelope), arrive, life = lives_] {
-    if (life == lives_ && program_ != nullptr) (this->*arrive)(envelope);
-  });
+void Host::OnSnapshotLost(Slot mark, const Status& why) {
+  Note(EventKind::kSnapshot, Text{"lost"});
+  Input([mark, why](Program& program) { program.node().OnSnapshotLost(mark, why); });
 }
 
-void Host::OnApplied(const ApplyContext& context, const Applied& applied) {
-  world_.observer.OnApply(id_, context, applied);
-}
-
-void Host::OnProposal(const Done& outcome, const std::optional<std::string>& /*reply*/) {
-  world_.observer.OnOutcome(id_, outcome);
-}
-
-void Host::OnRead(const Done& outcome) { world_.observer.OnRead(id_, outcome); }
-
-void Host::OnRole() {
-  const Leading* leading = program_->node().replica().proposer().leading();
-  if (leading == nullptr) return world_.observer.OnStepDown(id_);
-  world_.observer.OnLead(id_, leading->ballot);
-}
-
-// [INV-25] The disk failed (74), or holds what cannot be read (65).
-void Host::OnFailed(const Status& why) {
-  const bool is_damage = why.code() == ErrorCode::kDamaged && !disk_.IsSound();
-  PAXOS_CHECK("INV-25", why.code() == ErrorCode::kIo || is_damage, id_, why);
-  world_.workload.OnEnd(id_, why);
+void Host::OnWorkDone() {
+  Note(EventKind::kSnapshot, Text{"work done"});
+  Input([](Program& program) { program.node().OnWorkDone(); });
 }
 
 }  // namespace paxos::sim

@@ -83,7 +83,7 @@ class Host final : private StorageEvents,
   void OnMessage(const Envelope& envelope);
   // That no node has sent.
   void OnForged(const Envelope& envelope);
-  void OnLinkUp(NodeId peer);
+  void OnLinkUp(NodeId peer, const Levels& levels = {});
   void OnLinkDown(NodeId peer);
   void OnBytes(SocketId socket, std::string_view bytes);
   void OnClosed(SocketId socket);
@@ -109,6 +109,8 @@ class Host final : private StorageEvents,
   // What the node was told last before this turn.
   [[nodiscard]] Told told_before() const { return told_before_; }
   [[nodiscard]] std::uint64_t lives() const { return lives_; }
+  // What the program that runs understands [U1].
+  [[nodiscard]] const Levels& levels() const { return options_.levels; }
   // What this life of the process heard `peer` say about its disk, in so many words (N1).
   [[nodiscard]] PersistSeq HeardDurable(NodeId peer) const;
 
@@ -118,16 +120,26 @@ class Host final : private StorageEvents,
   void OnWriteFailed(const Status& why) override;
   void OnWrite(const std::vector<Record>& batch, PersistSeq seq) override;
   void OnStored(const std::vector<Record>& batch, PersistSeq seq) override;
+  void OnSnapshotTaken(const SnapshotInfo& snapshot, const std::string& state) override;
+  void OnNaming(const SnapshotNaming& naming) override;
+  void OnSnapshotSaved(const SnapshotInfo& snapshot) override;
+  void OnSnapshotReceived(const SnapshotInfo& snapshot, std::uint64_t bytes) override;
+  void OnSnapshotLost(Slot mark, const Status& why) override;
+  using NodeEvents::OnSnapshotLost;  // the node's own event has the same name
+  void OnWorkDone() override;
   // ---- from the node
   void Send(Envelope envelope) override;
   void OnApplied(const ApplyContext& context, const Applied& applied) override;
+  void OnRestored(const SnapshotInfo& snapshot) override;
   void OnProposal(const Done& outcome, const std::optional<std::string>& reply) override;
   void OnRead(const Done& outcome) override;
   void OnRole() override;
   void OnFailed(const Status& why) override;
 
   template <class Body>
-  void Note(EventKind kind, const Body& body);
+  void Note(EventKind kind, const Body& body) {
+    world_.trace.Add(world_.queue.now(), kind, id_, body);
+  }
   // Hands `input` the program, now or at the end of a pause, and ends the turn.
   template <class Act>
   void Input(Act input);
@@ -135,6 +147,9 @@ class Host final : private StorageEvents,
   void EndTurn();
   void StopIfFailed();
   [[nodiscard]] Status OpenAndGreet();
+  void ChooseProgram();
+  [[nodiscard]] Levels Newest() const;
+  void StartNewest();
   void Abstain(const Status& why);
   using Arrival = void (Host::*)(const Envelope&);
   void ArriveAfter(Duration delay, Envelope envelope, Arrival arrive);
@@ -171,6 +186,7 @@ class Host final : private StorageEvents,
   bool has_abstained_ = false;
   bool knows_of_failure_ = false;  // of its disk, in this life
   bool is_calm_ = false;
+  bool needs_newest_ = false;  // program: an older one was refused by the disk
   std::vector<std::function<void(Program&)>> held_;  // inputs that came during a pause
   bool turn_ends_soon_ = false;
   Time armed_ = kEndOfTime;  // when the timer fires

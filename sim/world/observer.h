@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "paxos/message.h"
@@ -34,6 +35,13 @@ class Observer {
   virtual void OnWrite(NodeId /*node*/, const std::vector<Record>& /*batch*/, PersistSeq /*seq*/) {}
   virtual void OnStored(NodeId /*node*/, const std::vector<Record>& /*batch*/, PersistSeq /*seq*/) {
   }
+  // Its disk saves `state` as this snapshot.
+  virtual void OnSnapshotTaken(NodeId /*node*/, const SnapshotInfo& /*snapshot*/,
+                               const std::string& /*state*/) {}
+  // It names a snapshot, with which its next start would begin.
+  virtual void OnNaming(NodeId /*node*/, const SnapshotNaming& /*naming*/) {}
+  // Its state machine has begun anew with a snapshot.
+  virtual void OnRestored(NodeId /*node*/, const SnapshotInfo& /*snapshot*/) {}
   // A command was applied.
   virtual void OnApply(NodeId /*node*/, const ApplyContext& /*context*/,
                        const Applied& /*applied*/) {}

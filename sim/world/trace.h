@@ -29,13 +29,14 @@ enum class EventKind : std::uint8_t {
   kWriteFailed,
   kCampaign,
   kResign,
-  kFault,   // a decision of the timeline is carried out
-  kHeal,    // faults are over
-  kSocket,  // a client's connection opens, carries bytes or closes
-  kClient,  // a client does something
-  kStore,   // a guarded write arrives
-  kClock,   // a clock changes
-  kForged,  // a message arrives that no node has sent
+  kFault,     // a decision of the timeline is carried out
+  kHeal,      // faults are over
+  kSocket,    // a client's connection opens, carries bytes or closes
+  kClient,    // a client does something
+  kStore,     // a guarded write arrives
+  kClock,     // a clock changes
+  kForged,    // a message arrives that no node has sent
+  kSnapshot,  // the disk tells of one
 };
 bool IsKnown(EventKind kind);
 std::string ShortText(EventKind kind);

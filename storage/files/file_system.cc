@@ -148,6 +148,20 @@ Result<std::string_view> FileReader::Read(std::size_t count) {
   return std::string_view(buffer_).substr(0, done);
 }
 
+Result<std::string_view> FileReader::ReadAt(std::uint64_t offset, std::size_t count) {
+  buffer_.resize(count);
+  std::size_t done = 0;
+  while (done < count) {
+    const ::ssize_t more =
+        ::pread(fd_, buffer_.data() + done, count - done, static_cast<::off_t>(offset + done));
+    if (more < 0 && errno == EINTR) continue;
+    if (more < 0) return SystemFailure("read", path_, errno);
+    if (more == 0) break;
+    done += static_cast<std::size_t>(more);
+  }
+  return std::string_view(buffer_).substr(0, done);
+}
+
 Result<std::string> ReadFile(const std::string& path) {
   Result<FileReader> file = FileReader::Open(path);
   if (!file) return file.error();

@@ -64,6 +64,8 @@ class FileReader {
 
   // The next `count` bytes; fewer at the end of the file only.
   Result<std::string_view> Read(std::size_t count);
+  // The same from byte `offset` on; where Read goes on does not change.
+  Result<std::string_view> ReadAt(std::uint64_t offset, std::size_t count);
 
  private:
   FileReader(int fd, std::string path) : fd_(fd), path_(std::move(path)) {}

@@ -3,6 +3,7 @@
 #include <mutex>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace paxos::storage {
 
@@ -13,32 +14,41 @@ struct Announcer::State {
   // Whether Tell has to be posted for what is new; not if it is on its way already.
   bool MustPost() { return !is_silent && !std::exchange(is_posted, true); }
 
-  std::mutex mutex;  // guards the four
+  std::mutex mutex;  // guards the five
   PersistSeq durable;
   std::optional<Status> failure;  // taken when told
+  std::vector<std::function<void(StorageEvents&)>> news;
   bool is_posted = false;
   bool is_silent = false;
 
   // The owner's thread only.
   StorageEvents* events = nullptr;
   PersistSeq told;
+  bool is_over = false;  // the failure was told
 };
 
 void Announcer::State::Tell() {
   PersistSeq newest;
   std::optional<Status> why;
+  std::vector<std::function<void(StorageEvents&)>> new_ones;
   {
     const std::lock_guard lock(mutex);
     is_posted = false;
     newest = durable;
     why = std::exchange(failure, std::nullopt);
+    new_ones = std::exchange(news, {});
   }
   if (events != nullptr && newest > told) {
     told = newest;
     events->OnDurable(newest);
   }
-  // Asked again: the listener may have silenced the announcer.
-  if (events != nullptr && why) events->OnWriteFailed(*why);
+  // Asked each time: the listener may have silenced the announcer.
+  for (const auto& each : new_ones)
+    if (events != nullptr && !is_over) each(*events);
+  if (events != nullptr && why) {
+    is_over = true;
+    events->OnWriteFailed(*why);
+  }
 }
 
 Announcer::Announcer(Post post) : state_(std::make_shared<State>()), post_(std::move(post)) {}
@@ -68,6 +78,15 @@ void Announcer::Failed(Status why) {
   {
     const std::lock_guard lock(state_->mutex);
     state_->failure = std::move(why);
+    if (!state_->MustPost()) return;
+  }
+  PostTelling();
+}
+
+void Announcer::Tell(std::function<void(StorageEvents&)> news) {
+  {
+    const std::lock_guard lock(state_->mutex);
+    state_->news.push_back(std::move(news));
     if (!state_->MustPost()) return;
   }
   PostTelling();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include "paxos/storage.h"
@@ -29,6 +30,8 @@ class Announcer {
   // From any one thread. `seq` does not fall; Failed is the last call of all.
   void Durable(PersistSeq seq);
   void Failed(Status why);
+  // From any thread, before the end: told in order, as long as nothing has failed.
+  void Tell(std::function<void(StorageEvents&)> news);
 
  private:
   struct State;

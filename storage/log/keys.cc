@@ -5,6 +5,7 @@ namespace {
 
 constexpr std::uint8_t kSlotKind = 1;
 constexpr std::uint8_t kMetaKind = 2;
+constexpr std::uint8_t kBaseKind = 3;
 constexpr std::size_t kSlotOffset = 5;
 
 void PutBigEndian(std::uint64_t value, char* bytes, std::size_t count) {
@@ -28,6 +29,8 @@ Key::Key(GroupId group, std::uint8_t kind, Slot slot) {
 Key Key::OfSlot(GroupId group, Slot slot) { return {group, kSlotKind, slot}; }
 
 Key Key::OfMeta(GroupId group) { return {group, kMetaKind, Slot{0}}; }
+
+Key Key::OfBase(GroupId group) { return {group, kBaseKind, Slot{0}}; }
 
 std::optional<Slot> SlotOf(std::string_view key, GroupId group) {
   if (key.size() != Key::kBytes) return std::nullopt;

@@ -6,9 +6,10 @@
 //   | group | kind | slot        |      kind 1: a slot's value.  kind 2: the meta record, slot 0.
 //   +-------+------+-------------+
 //
-// Group 1, slot 300 is 00000001 01 000000000000012c. The meta record sorts behind the slots, since
-// it is in every table file that LevelDB writes: so the key ranges of two such files share their
-// upper end, where the next compaction happens anyway, and not their whole lengths.
+// Kind 3 is the base of a log that was cut, slot 0. Group 1, slot 300 is 00000001 01
+// 000000000000012c. The meta record sorts behind the slots, since it is in every table file that
+// LevelDB writes: so the key ranges of two such files share their upper end, where the next
+// compaction happens anyway, and not their whole lengths.
 #pragma once
 
 #include <array>
@@ -26,6 +27,7 @@ class Key {
 
   static Key OfSlot(GroupId group, Slot slot);
   static Key OfMeta(GroupId group);
+  static Key OfBase(GroupId group);
 
   std::string_view view() const { return {bytes_.data(), bytes_.size()}; }
 

@@ -69,13 +69,23 @@ LevelDbLog::LevelDbLog(std::unique_ptr<leveldb::DB> db, GroupId group, Recovered
       state_(std::move(recovered.state)),
       seal_(recovered.seal),
       accepted_(std::move(recovered.accepted)),
-      readable_(state_.summary().chosen_prefix.value()) {}
+      readable_(state_.summary().chosen_prefix.value()),
+      forgotten_(state_.base().naming.forgotten.value()) {}
 
 // ---- writing ------------------------------------------------------------------------------------
 
 Status LevelDbLog::Commit(const std::vector<NumberedBatch>& group) {
   writes_.Clear();
+  if (group.front().naming) {
+    PAXOS_CHECK("F1", group.size() == 1, group.size());
+    if (Status added = AddNaming(group.front()); !added.ok()) return added;
+    return Write();
+  }
   for (const NumberedBatch& batch : group) Add(batch);
+  return Write();
+}
+
+Status LevelDbLog::Write() {
   const Key meta = Key::OfMeta(group_);
   seal_ = SealTo(meta.view(), state_.summary(), &sealed_);
   writes_.Put(SliceOf(meta.view()), sealed_);
@@ -83,7 +93,77 @@ Status LevelDbLog::Commit(const std::vector<NumberedBatch>& group) {
   if (leveldb::Status s = db_->Write(Synced(), &writes_); !s.ok()) {
     return {ErrorCode::kIo, s.ToString()};
   }
+  forgotten_.store(base().naming.forgotten.value(), std::memory_order_release);
   readable_.store(state_.summary().chosen_prefix.value(), std::memory_order_release);
+  return Status::Ok();
+}
+
+// [F1] In one step: the snapshot counts, the log begins behind what is forgotten, and the sums too.
+Status LevelDbLog::AddNaming(const NumberedBatch& batch) {
+  const SnapshotNaming& naming = *batch.naming;
+  if (naming.snapshot.mark > state_.summary().chosen_prefix) {
+    state_.Install(naming);
+  } else {
+    LogState::Milestone at = state_.MilestoneUpTo(naming.forgotten);
+    const std::unique_ptr<leveldb::Iterator> stored(db_->NewIterator(CarefulReads()));
+    if (at.slot < naming.forgotten)
+      stored->Seek(SliceOf(Key::OfSlot(group_, at.slot.next()).view()));
+    for (; at.slot < naming.forgotten; stored->Next()) {
+      const Slot slot = at.slot.next();
+      const Result<AcceptedEntry> entry = ReadSlot(*stored, slot);
+      if (!entry) return entry.error().Annotate("forget slot " + ShortText(slot));
+      const Result<Seal> seal =
+          CheckSeal(Key::OfSlot(group_, slot).view(), ViewOf(stored->value()));
+      LogState::ExtendTo(slot, {*seal, EncodedSizeBound(*entry->entry)}, &at);
+    }
+    state_.Cut(naming, at);
+  }
+  state_.EndBatch(batch.seq);
+  const Key key = Key::OfBase(group_);
+  SealTo(key.view(), base(), &sealed_);
+  writes_.Put(SliceOf(key.view()), sealed_);
+  return Status::Ok();
+}
+
+// In parts, so that it can end between them. Each write is synced, as every record of the log is:
+// the end of a log file could not be told from damage otherwise (log_end.h).
+Status LevelDbLog::RemoveForgotten() {
+  constexpr std::uint64_t kSlotsPerPart = 256 * 1024;
+  const Slot last{forgotten_.load(std::memory_order_acquire)};
+  while (removed_ < last && !is_stopping_) {
+    const std::unique_ptr<leveldb::Iterator> at(db_->NewIterator(CarefulReads()));
+    at->Seek(SliceOf(Key::OfSlot(group_, removed_.next()).view()));
+    if (!at->status().ok()) return FromLevelDb(at->status());
+    const std::optional<Slot> first =
+        at->Valid() ? SlotOf(ViewOf(at->key()), group_) : std::nullopt;
+    if (!first || *first > last) {
+      removed_ = last;
+      break;
+    }
+    if (Status s = RemoveUpTo(std::min(last, *first + kSlotsPerPart)); !s.ok()) return s;
+  }
+  return Status::Ok();
+}
+
+Status LevelDbLog::RemoveUpTo(Slot last) {
+  constexpr std::size_t kSlotsPerWrite = 4096;
+  const Key begin = Key::OfSlot(group_, removed_.next());
+  const Key end = Key::OfSlot(group_, last);
+  const leveldb::Slice first_key = SliceOf(begin.view());
+  const leveldb::Slice last_key = SliceOf(end.view());
+  const std::unique_ptr<leveldb::Iterator> at(db_->NewIterator(CarefulReads()));
+  at->Seek(first_key);
+  while (at->Valid() && at->key().compare(last_key) <= 0) {
+    leveldb::WriteBatch removals;
+    for (std::size_t i = 0; i < kSlotsPerWrite && at->Valid(); ++i, at->Next()) {
+      if (at->key().compare(last_key) > 0) break;
+      removals.Delete(at->key());
+    }
+    if (leveldb::Status s = db_->Write(Synced(), &removals); !s.ok()) return FromLevelDb(s);
+  }
+  if (!at->status().ok()) return FromLevelDb(at->status());
+  removed_ = last;
+  if (!is_stopping_) db_->CompactRange(&first_key, &last_key);
   return Status::Ok();
 }
 
@@ -137,9 +217,13 @@ std::uint64_t LevelDbLog::table_bytes() const {
 Result<std::vector<ChosenEntry>> LevelDbLog::ReadChosen(Slot first, Slot last,
                                                         std::size_t bytes_max) const {
   const Slot end = std::min(last, Slot{readable_.load(std::memory_order_acquire)});
-  if (first == Slot{} || first > end) {
-    return Status(ErrorCode::kNotFound,
-                  "slot " + ShortText(first) + "; the disk has 1.." + ShortText(end));
+  const auto is_forgotten = [this](Slot slot) {
+    return slot.value() <= forgotten_.load(std::memory_order_acquire);
+  };
+  if (is_forgotten(first) || first > end) {
+    const Slot begin{forgotten_.load(std::memory_order_acquire) + 1};
+    return Status(ErrorCode::kNotFound, "slot " + ShortText(first) + "; the disk has " +
+                                            ShortText(begin) + ".." + ShortText(end));
   }
   const std::unique_ptr<leveldb::Iterator> at(db_->NewIterator(CarefulReads()));
   std::vector<ChosenEntry> chosen;
@@ -147,6 +231,8 @@ Result<std::vector<ChosenEntry>> LevelDbLog::ReadChosen(Slot first, Slot last,
   at->Seek(SliceOf(Key::OfSlot(group_, first).view()));
   for (Slot slot = first; slot <= end; ++slot, at->Next()) {
     Result<AcceptedEntry> stored = ReadSlot(*at, slot);
+    if (!stored && is_forgotten(slot))  // while it was read
+      return Status(ErrorCode::kNotFound, "slot " + ShortText(slot) + " is forgotten");
     if (!stored) return stored.error().Annotate("read slot " + ShortText(slot));
     bytes += EncodedSizeBound(*stored->entry);
     if (bytes > bytes_max && !chosen.empty()) break;

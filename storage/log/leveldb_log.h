@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,6 +23,7 @@ namespace paxos::storage {
 struct NumberedBatch {
   PersistSeq seq{};
   std::vector<Record> records{};
+  std::optional<SnapshotNaming> naming{};  // in place of records
 };
 
 // The log of one group in a LevelDB database. Nothing here is ever repaired or created on the way:
@@ -44,13 +46,22 @@ class LevelDbLog {
   // What Open found above the chosen prefix; to be taken once.
   std::vector<AcceptedEntry> TakeAccepted() { return std::move(accepted_); }
 
+  // With which snapshot the log goes on.
+  const LogBase& base() const { return state_.base(); }
+
   // Makes the batches durable, all or none of them. A failure is final: the caller stops (D2).
+  // A batch that names a snapshot comes alone: it looks at what is stored.
   Status Commit(const std::vector<NumberedBatch>& group);
 
   // Bytes handed to Commit, as they are stored.
   std::uint64_t bytes_written() const { return bytes_written_; }
 
   // ---- any thread
+
+  // Removes the entries that are forgotten [F1]. One thread at a time.
+  Status RemoveForgotten();
+  // It ends soon; the next start goes on with it.
+  void StopRemoving() { is_stopping_ = true; }
 
   // Of the table files that make up the database.
   std::uint64_t table_bytes() const;
@@ -63,6 +74,9 @@ class LevelDbLog {
 
   void Add(const NumberedBatch& batch);
   void Add(const Record& record);
+  Status AddNaming(const NumberedBatch& batch);
+  Status Write();
+  Status RemoveUpTo(Slot last);
   void StoreEntry(Slot slot, const Ballot& ballot, const SharedEntry& entry);
   Result<AcceptedEntry> ReadSlot(const leveldb::Iterator& at, Slot slot) const;
 
@@ -71,7 +85,10 @@ class LevelDbLog {
   LogState state_;
   Seal seal_;
   std::vector<AcceptedEntry> accepted_;
-  std::atomic<std::uint64_t> readable_;  // the chosen prefix that is durable
+  std::atomic<std::uint64_t> readable_;   // the chosen prefix that is durable
+  std::atomic<std::uint64_t> forgotten_;  // slots up to here are gone, or will be
+  std::atomic<bool> is_stopping_ = false;
+  Slot removed_;  // up to here they are: RemoveForgotten's own
   std::uint64_t bytes_written_ = 0;
 
   // Used again by each Commit.

@@ -19,9 +19,14 @@ std::string Name(Slot slot) { return "slot " + std::to_string(slot.value()); }
 // Takes the stored slots in their order and sums them up again.
 class Recount {
  public:
-  explicit Recount(const LogSummary& expected) : expected_(expected) {}
+  Recount(const LogSummary& expected, const LogBase& base)
+      : expected_(expected), forgotten_(base.naming.forgotten) {
+    found_.chosen_prefix = forgotten_;
+    found_.chain = base.chain;
+  }
 
   Status Take(Slot slot, std::string_view key, std::string_view value) {
+    if (slot <= forgotten_) return Status::Ok();  // [F1] garbage that was not removed yet
     const Result<Seal> seal = CheckSeal(key, value);
     if (!seal) return seal.error().Annotate(Name(slot));
     if (slot > expected_.chosen_prefix) return TakeAccepted(slot, key, value, *seal);
@@ -69,6 +74,7 @@ class Recount {
   }
 
   const LogSummary& expected_;
+  const Slot forgotten_;
   LogSummary found_;
   std::map<Slot, LogState::StoredSlot> above_;
   std::vector<AcceptedEntry> accepted_;
@@ -90,6 +96,18 @@ Status CountSlots(leveldb::DB& db, GroupId group, Recount* recount) {
   return FromLevelDb(at->status());
 }
 
+// None if the log was never cut.
+Result<LogBase> ReadBase(leveldb::DB& db, GroupId group) {
+  const Key key = Key::OfBase(group);
+  std::string value;
+  const leveldb::Status read = db.Get(CarefulReads(), SliceOf(key.view()), &value);
+  if (read.IsNotFound()) return LogBase{};
+  if (!read.ok()) return FromLevelDb(read).Annotate("read the log's base");
+  const Result<LogBase> base = Unseal<LogBase>(key.view(), value);
+  if (!base) return base.error().Annotate("the log's base");
+  return base;
+}
+
 }  // namespace
 
 Result<RecoveredLog> RecoverLog(leveldb::DB& db, GroupId group) {
@@ -103,10 +121,17 @@ Result<RecoveredLog> RecoverLog(leveldb::DB& db, GroupId group) {
   const Result<LogSummary> summary = Unseal<LogSummary>(key.view(), value);
   if (!summary) return summary.error().Annotate("the meta record");
 
-  Recount recount(*summary);
+  const Result<LogBase> base = ReadBase(db, group);
+  if (!base) return base.error();
+  if (base->naming.snapshot.mark > summary->chosen_prefix)
+    return Damaged("the log ends before slot " + ShortText(base->naming.snapshot.mark) +
+                   ", of which it has a snapshot");
+
+  Recount recount(*summary, *base);
   if (Status s = CountSlots(db, group, &recount); !s.ok()) return s;
   if (Status s = recount.Compare(); !s.ok()) return s;
-  return RecoveredLog{LogState(*summary, recount.TakeAbove()), *seal, recount.TakeAccepted()};
+  return RecoveredLog{LogState(*summary, recount.TakeAbove(), *base), *seal,
+                      recount.TakeAccepted()};
 }
 
 }  // namespace paxos::storage

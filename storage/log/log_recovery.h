@@ -11,7 +11,7 @@
 namespace paxos::storage {
 
 struct RecoveredLog {
-  LogState state{};
+  LogState state{};                       // with the base that the log has
   Seal seal = 0;                          // of the meta record
   std::vector<AcceptedEntry> accepted{};  // above the prefix, ascending
 };

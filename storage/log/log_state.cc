@@ -17,8 +17,19 @@ Seal ExtendChain(Seal chain, Seal next_slot) {
   return Crc32c({bytes.data(), bytes.size()}, chain);
 }
 
-LogState::LogState(const LogSummary& summary, std::map<Slot, StoredSlot> above)
-    : summary_(summary), above_(std::move(above)) {}
+namespace {
+
+// How far apart milestones are: reading what lies between two must take no time.
+constexpr std::uint64_t kSlotsApart = 1024;
+constexpr std::uint64_t kBytesApart = 1024 * 1024;
+
+}  // namespace
+
+LogState::LogState(const LogSummary& summary, std::map<Slot, StoredSlot> above, const LogBase& base)
+    : summary_(summary), base_(base), chosen_bytes_(summary.log_bytes), above_(std::move(above)) {
+  for (const auto& [slot, stored] : above_) chosen_bytes_ -= stored.bytes;
+  milestones_ = {{base.naming.forgotten, base.chain, 0}, Chosen()};
+}
 
 void LogState::Promise(const Ballot& ballot) {
   PAXOS_CHECK("A1", ballot >= summary_.promised, ballot, summary_.promised);
@@ -53,8 +64,56 @@ void LogState::MarkChosen(Slot prefix) {
     summary_.above_sum -= stored->second.seal;
     --summary_.above_count;
     summary_.chosen_prefix = next;
+    chosen_bytes_ += stored->second.bytes;
     above_.erase(stored);
+    const bool is_far = milestones_.empty() || next - milestones_.back().slot >= kSlotsApart ||
+                        chosen_bytes_ - milestones_.back().bytes >= kBytesApart;
+    if (is_far) milestones_.push_back(Chosen());
   }
+}
+
+// ---- snapshots ----------------------------------------------------------------------------------
+
+LogState::Milestone LogState::MilestoneUpTo(Slot slot) const {
+  Milestone last{base_.naming.forgotten, base_.chain, forgotten_bytes_};
+  for (const Milestone& each : milestones_) {
+    if (each.slot > slot) break;
+    if (each.slot > last.slot) last = each;
+  }
+  return last;
+}
+
+void LogState::ExtendTo(Slot slot, const StoredSlot& stored, Milestone* milestone) {
+  PAXOS_CHECK("F1", slot == milestone->slot.next(), slot, milestone->slot);
+  *milestone = {slot, ExtendChain(milestone->chain, stored.seal), milestone->bytes + stored.bytes};
+}
+
+void LogState::Cut(const SnapshotNaming& naming, const Milestone& at) {
+  const Slot before = base_.naming.forgotten;
+  const bool is_covered = before <= at.slot && at.slot <= naming.snapshot.mark &&
+                          naming.snapshot.mark <= summary_.chosen_prefix;
+  PAXOS_CHECK("F1", at.slot == naming.forgotten && is_covered, naming, before);
+  summary_.log_bytes -= at.bytes - forgotten_bytes_;
+  forgotten_bytes_ = at.bytes;
+  base_ = {naming, at.chain};
+  while (!milestones_.empty() && milestones_.front().slot <= at.slot) milestones_.pop_front();
+}
+
+void LogState::Install(const SnapshotNaming& naming) {
+  const Slot mark = naming.snapshot.mark;
+  PAXOS_CHECK("F1", mark > summary_.chosen_prefix && naming.forgotten == mark, naming);
+  above_.erase(above_.begin(), above_.upper_bound(mark));
+  summary_.chosen_prefix = mark;
+  summary_.chain = 0;
+  summary_.above_count = above_.size();
+  summary_.above_sum = summary_.log_bytes = 0;
+  for (const auto& [slot, stored] : above_) {
+    summary_.above_sum += stored.seal;
+    summary_.log_bytes += stored.bytes;
+  }
+  base_ = {naming, 0};
+  chosen_bytes_ = forgotten_bytes_ = 0;
+  milestones_ = {Chosen()};
 }
 
 void LogState::EndBatch(PersistSeq seq) {

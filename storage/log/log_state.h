@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 
 #include "paxos/codec/archive.h"
+#include "paxos/snapshot.h"
 #include "paxos/types.h"
 #include "storage/seal.h"
 
@@ -39,6 +41,20 @@ void serialize(Archive& ar, LogSummary& s, unsigned /*version*/) {
       Named("above_sum", s.above_sum) & Named("log_bytes", s.log_bytes);
 }
 
+// Where a log begins that was cut: behind `naming.forgotten`, with the state of the snapshot [F1].
+// Stored under a key of its own, and only in logs that have a snapshot.
+struct LogBase {
+  static constexpr const char* kName = "LogBase";
+  SnapshotNaming naming{};
+  Seal chain = 0;  // chain(naming.forgotten)
+  friend bool operator==(const LogBase&, const LogBase&) = default;
+};
+
+template <class Archive>
+void serialize(Archive& ar, LogBase& b, unsigned /*version*/) {
+  ar& Named("naming", b.naming) & Named("chain", b.chain);
+}
+
 Seal ExtendChain(Seal chain, Seal next_slot);
 
 // Keeps a summary in step with the records that are written.
@@ -50,11 +66,28 @@ class LogState {
     std::uint64_t bytes = 0;  // EncodedSizeBound of the entry
   };
 
+  // What the chosen slots add up to, up to one of them.
+  struct Milestone {
+    Slot slot{};
+    Seal chain = 0;
+    std::uint64_t bytes = 0;  // of entries, counted from some slot on
+  };
+
   LogState() = default;
   // As a summary and the slots above its prefix say that it is.
-  LogState(const LogSummary& summary, std::map<Slot, StoredSlot> above);
+  LogState(const LogSummary& summary, std::map<Slot, StoredSlot> above, const LogBase& base = {});
 
   const LogSummary& summary() const { return summary_; }
+  const LogBase& base() const { return base_; }
+
+  // ---- a snapshot is named [F1]
+  // The last milestone up to `slot`, which is chosen and not forgotten; ExtendTo goes on from it.
+  Milestone MilestoneUpTo(Slot slot) const;
+  static void ExtendTo(Slot slot, const StoredSlot& stored, Milestone* milestone);
+  // The log begins behind `at` from now on.
+  void Cut(const SnapshotNaming& naming, const Milestone& at);
+  // The snapshot takes the place of everything up to its mark, which is above the prefix.
+  void Install(const SnapshotNaming& naming);
 
   // The records of one batch, then EndBatch. Marks come last: they cover the batch's own slots.
   void Promise(const Ballot& ballot);
@@ -67,8 +100,15 @@ class LogState {
   void EndBatch(PersistSeq seq);
 
  private:
+  // Of all chosen slots, counted as milestones do.
+  Milestone Chosen() const { return {summary_.chosen_prefix, summary_.chain, chosen_bytes_}; }
+
   LogSummary summary_;
-  std::map<Slot, StoredSlot> above_;  // above the prefix; at most 2 alpha (P3)
+  LogBase base_;
+  std::uint64_t chosen_bytes_ = 0;
+  std::uint64_t forgotten_bytes_ = 0;  // of those, what is forgotten
+  std::deque<Milestone> milestones_;   // ascending
+  std::map<Slot, StoredSlot> above_;   // above the prefix; at most 2 alpha (P3)
 };
 
 }  // namespace paxos::storage

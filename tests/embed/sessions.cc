@@ -289,6 +289,7 @@ Servers StartServers(net::Runtime& runtime, const std::filesystem::path& parent)
     SessionServerOptions options;
     options.replica = {.self = self,
                        .membership = membership,
+                       .levels = {.core = kCoreLevel},
                        .seed = net::DrawFromSystem(),
                        .life = net::DrawFromSystem() | 1U};
     net::TcpTransportOptions tcp{.self = self, .cluster = kCluster, .listen = {"127.0.0.1", 0}};

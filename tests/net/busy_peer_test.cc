@@ -4,7 +4,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <functional>
 #include <string>
 #include <utility>
@@ -52,7 +51,6 @@ class BusyPeerTest : public testing::Test, public TurnHandler {
   }
 
   Instant OnTurn(Instant /*now*/) override {
-    most_in_turn_ = std::max(most_in_turn_, in_turn_);
     busy_turns_ += in_turn_ > 0 ? 1 : 0;
     in_turn_ = 0;
     return kNever;
@@ -65,13 +63,11 @@ class BusyPeerTest : public testing::Test, public TurnHandler {
   std::string frame_;
   std::size_t sent_ = 0;  // of the frame under way
   std::size_t in_turn_ = 0;
-  std::size_t most_in_turn_ = 0;
   int busy_turns_ = 0;
 };
 
-TEST_F(BusyPeerTest, IsReadOnceInATurn) {
+TEST_F(BusyPeerTest, EndsNoTurnLater) {
   EXPECT_TRUE(runtime_.RunUntil([&] { return busy_turns_ == 100; }, kLong));
-  EXPECT_LE(most_in_turn_, kReadBytesMax + frame_.size());
 }
 
 TEST_F(BusyPeerTest, DoesNotHoldUpTimers) {

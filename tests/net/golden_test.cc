@@ -97,6 +97,19 @@ TEST(GoldenTest, Reading) {
   ExpectMessagePinned(ReadIndex{kRead, Slot(22)});
 }
 
+TEST(GoldenTest, Snapshots) {
+  const SnapshotInfo snapshot{
+      .mark = Slot(300),
+      .position = {kBallot, LogTime(std::chrono::seconds{5}), CommandIndex(400), {2, 1}},
+      .replies = 0xfeed,
+      .bytes = 1000,
+      .checksum = 0xc0ffee};
+  ExpectMessagePinned(SnapshotOffer{snapshot});
+  ExpectMessagePinned(FetchSnapshot{snapshot, 512});
+  ExpectMessagePinned(SnapshotPart{snapshot, 512, "state"});
+  ExpectMessagePinned(ReplyCheck{CommandIndex(4096), 0xfeed});
+}
+
 // A message that is added without a file here would fail this.
 TEST(GoldenTest, CoversEveryMessage) {
   std::set<std::string> missing;

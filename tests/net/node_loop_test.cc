@@ -50,10 +50,11 @@ class Journal : public StateMachine {
 };
 
 struct Member : NodeEvents {
-  Member(Runtime& runtime, std::uint64_t id, std::uint64_t start_nonce = 0)
+  Member(Runtime& runtime, std::uint64_t id, std::uint64_t start_nonce = 0,
+         const Levels& levels = {})
       : storage(runtime),
         transport(runtime, TransportOptions(id, start_nonce)),
-        node(NodeOptions(id), storage, transport, journal, *this),
+        node(NodeOptions(id, levels), storage, transport, journal, *this),
         loop(runtime, transport, node) {
     *storage.events = &node;
     loop.WhenLogging([this](const std::string& line) { log.push_back(line); });
@@ -71,8 +72,9 @@ struct Member : NodeEvents {
     return options;
   }
 
-  static ReplicaOptions NodeOptions(std::uint64_t id) {
+  static ReplicaOptions NodeOptions(std::uint64_t id, const Levels& levels) {
     ReplicaOptions options;
+    options.levels = levels;
     options.self = NodeId(id);
     options.membership = Membership({NodeId(1), NodeId(2), NodeId(3)});
     options.seed = id;
@@ -96,9 +98,11 @@ struct Member : NodeEvents {
 
 class NodeLoopTest : public testing::Test {
  protected:
-  void SetUp() override {
+  void SetUp() override { StartMembers({}, {}); }
+
+  void StartMembers(const Levels& first, const Levels& others) {
     for (const std::uint64_t id : {1U, 2U, 3U}) {
-      members_.push_back(std::make_unique<Member>(runtime_, id));
+      members_.push_back(std::make_unique<Member>(runtime_, id, 0, id == 1 ? first : others));
       ASSERT_TRUE(members_.back()->loop.Start().ok());
     }
     for (auto& a : members_) {
@@ -122,6 +126,44 @@ class NodeLoopTest : public testing::Test {
   Runtime runtime_;
   std::vector<std::unique_ptr<Member>> members_;
 };
+
+// [U1] What peers' programs understand comes over the network.
+class UpgradedNodeLoopTest : public NodeLoopTest {
+ protected:
+  void SetUp() override {}
+
+  // That every log is at.
+  bool RunUntilAllAreAt(const Levels& levels) {
+    return Run([&] {
+      return std::ranges::all_of(members_, [&](const auto& member) {
+        return member->node.replica().learner().position().levels == levels;
+      });
+    });
+  }
+};
+
+TEST_F(UpgradedNodeLoopTest, TheLogIsRaisedToWhatAllUnderstand) {
+  StartMembers({.core = 1, .machine = 2}, {.core = 1, .machine = 3});
+  EXPECT_TRUE(RunUntilAllAreAt({.core = 1, .machine = 2}));
+  for (const auto& member : members_) EXPECT_TRUE(member->journal.commands.empty());
+}
+
+TEST_F(UpgradedNodeLoopTest, AnOldProgramThatComesBackIsRefused) {
+  StartMembers({.core = 1, .machine = 2}, {.core = 1, .machine = 2});
+  ASSERT_TRUE(RunUntilAllAreAt({.core = 1, .machine = 2}));
+  members_.erase(members_.begin());
+  members_.push_back(std::make_unique<Member>(runtime_, 1, 4711));
+  Member& old = *members_.back();
+  ASSERT_TRUE(old.loop.Start().ok());
+  for (auto& member : members_) {
+    Introduce(*member, old);
+    Introduce(old, *member);
+  }
+  const auto says_why = [](const std::string& line) {
+    return line.find("runs a version that is too old") != std::string::npos;
+  };
+  EXPECT_TRUE(Run([&] { return std::ranges::any_of(old.log, says_why); }));
+}
 
 TEST_F(NodeLoopTest, ACommandReachesEveryReplica) {
   ASSERT_TRUE(Run([&] { return Leader() != nullptr; }));

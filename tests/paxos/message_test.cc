@@ -16,6 +16,7 @@ using namespace values;
 
 constexpr std::uint64_t kHuge = ~std::uint64_t{0};
 const SharedEntry v = E(B(1, 1), {"v"});
+const SnapshotInfo kSnapshot{S(9), {B(1, 1), LogTime{}, CommandIndex{9}, {2, 1}}, 7, 105, 8};
 
 // One of each, as n1 (leader of 2.1) or a voter of n1's would say it.
 std::vector<Message> Samples() {
@@ -31,7 +32,11 @@ std::vector<Message> Samples() {
           FetchChosen{S(1), S(9)},
           ChosenRange{{{S(1), v}, {S(2), v}}},
           AskReadIndex{{5, ReadId{1}}},
-          ReadIndex{{5, ReadId{1}}, S(4)}};
+          ReadIndex{{5, ReadId{1}}, S(4)},
+          SnapshotOffer{kSnapshot},
+          FetchSnapshot{kSnapshot, 100},
+          SnapshotPart{kSnapshot, 100, "state"},
+          ReplyCheck{CommandIndex{4096}, 12}};
 }
 
 TEST(MessageTest, WhatReplicasSayIsWellFormed) {

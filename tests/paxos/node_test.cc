@@ -27,6 +27,7 @@ class World : public Storage, public Transport, public StateMachine, public Node
     return foreign;
   }
   Result<DurableState> Recover() override { return recovered; }
+  [[nodiscard]] bool KeepsSnapshots() const override { return true; }
 
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last, std::size_t) override {
     calls.push_back("read slots " + ToText(first) + ".." + ToText(last));
@@ -470,6 +471,47 @@ TEST_F(NodeTest, ANodeThatReplaysSaysHowFarItIs) {
   EXPECT_EQ(during.role, NodeRole::kStarting);
   EXPECT_EQ(during.chosen, S(2));
   EXPECT_EQ(node_->status().role, NodeRole::kFollower);
+}
+
+// [U1] Said to a program that understood it, and ready when an older one has taken its place.
+TEST_F(NodeTest, WhatAnOlderProgramWouldMistakeDoesNotLeave) {
+  options_.levels = {2, 1};
+  ASSERT_TRUE(Start().ok());
+  node_->OnPeerLevels(n2, {2, 1});
+  Receive(n2, Accept{B(1, 2), S(1), {}, E(B(1, 2), {RaiseCommand({2, 1})})});
+  node_->Drain(now_);
+  node_->OnLinkDown(now_, n2);
+  node_->OnPeerLevels(n2, {1, 1});
+  node_->OnLinkUp(now_, n2);
+  SyncAll();
+  EXPECT_TRUE(world_.sent.empty());
+  node_->OnPeerLevels(n2, {2, 1});
+  Receive(n2, Accept{B(1, 2), S(1), {}, E(B(1, 2), {RaiseCommand({2, 1})})});
+  SyncAll();
+  EXPECT_EQ(world_.sent.size(), 1U);
+}
+
+// [U1] Nor does the state machine see a command of a log that has left the program behind.
+TEST_F(NodeTest, AProgramThatIsTooOldForTheLogDoesNotStart) {
+  DurableState durable;
+  durable.chosen_prefix = S(2);
+  durable.promised = B(1, 2);
+  durable.log_bytes = 1000;
+  world_.recovered = durable;
+  world_.stored = {{S(1), E(B(1, 2), {RaiseCommand({2, 1})})}, {S(2), v}};
+  world_.calls.clear();
+  EXPECT_EQ(Start().code(), ErrorCode::kForeign);
+  EXPECT_EQ(world_.calls, Calls{"read slots 1..2"});
+  options_.levels = {2, 1};
+  EXPECT_TRUE(Start().ok());
+}
+
+// [U1] It would shut out all others, and this disk.
+TEST_F(NodeTest, ARaiseBeyondWhatTheProgramUnderstandsIsIgnored) {
+  Receive(n2, Accept{B(1, 2), S(1), {}, E(B(1, 2), {RaiseCommand({9, 1})})});
+  Receive(n2, ChosenRange{{{S(1), E(B(1, 2), {RaiseCommand({9, 1})})}}});
+  SyncAll();
+  EXPECT_TRUE(world_.written.empty());
 }
 
 }  // namespace

@@ -966,6 +966,35 @@ TEST_F(ReplicaTest, ARefusedAskerTriesAboveTheRefusal) {
   EXPECT_EQ(SentTo<PreVote>(n1, Tick(options_.election_timeout_max)).at(0).ballot, B(8, 3));
 }
 
+// [N1] What it writes would make up for what a disk that was rolled back has lost.
+TEST_F(ReplicaTest, SavesNoSnapshotBeforeItsPeersHaveSeenIt) {
+  options_.levels.core = kSnapshotLevel;
+  options_.introductions_max = 1s;
+  DurableState durable;
+  durable.snapshot.position.levels = options_.levels;
+  durable.chosen_prefix = S(1);
+  durable.log_bytes = 100;
+  Restart(durable);
+  replica_.Replay({S(1), v});
+  replica_.AskForSnapshot();
+  EXPECT_FALSE(Tick(0s).snapshots.take);
+  EXPECT_TRUE(Tick(1s).snapshots.take);
+}
+
+TEST_F(ReplicaTest, ASnapshotWhoseSenderIsGoneIsSoughtElsewhere) {
+  options_.levels.core = kSnapshotLevel;
+  Restart();
+  const SnapshotInfo snapshot{S(5), {B(1, 1), {}, CommandIndex{5}, options_.levels}, 0, 100, 0};
+  HearLeader(S(9));
+  EXPECT_FALSE(Receive(n2, SnapshotOffer{snapshot}).snapshots.store.empty());
+  replica_.OnSnapshotReceived(now_, snapshot, 0);
+  EXPECT_EQ(SentTo<FetchSnapshot>(n2, Take()).size(), 1U);
+  replica_.OnLinkDown(now_, n2);
+  Output output = Take();
+  if (output.send.empty()) output = Tick(options_.retransmit_interval);
+  EXPECT_EQ(SentTo<FetchChosen>(n1, output).size(), 1U);
+}
+
 TEST_F(ReplicaTest, FetchesNothingWhileItsDiskIsFarBehind) {
   options_.disk_batches_max = 1;
   Restart();

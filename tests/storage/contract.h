@@ -63,8 +63,8 @@ struct Content {
 template <class Disk>
 Content ReadAll(Disk& disk, const DurableState& state) {
   Content content{state, {}};
-  while (content.chosen.size() < state.chosen_prefix.value()) {
-    const Slot next{content.chosen.size() + 1};
+  while (state.forgotten.value() + content.chosen.size() < state.chosen_prefix.value()) {
+    const Slot next{state.forgotten.value() + content.chosen.size() + 1};
     const auto part = disk.ReadChosen(next, state.chosen_prefix, 64 * 1024);
     if (!part) {
       ADD_FAILURE() << part.error().ToString();

@@ -26,11 +26,26 @@ class EventLog final : public StorageEvents {
     failures.push_back(why);
   }
 
+  void OnSnapshotSaved(const SnapshotInfo& snapshot) override {
+    EXPECT_EQ(std::this_thread::get_id(), owner_) << "reported on another thread";
+    saved.push_back(snapshot);
+  }
+  void OnSnapshotReceived(const SnapshotInfo& /*snapshot*/, std::uint64_t bytes) override {
+    received.push_back(bytes);
+  }
+  void OnSnapshotLost(Slot mark, const Status& why) override {
+    EXPECT_FALSE(why.ok());
+    lost.push_back(mark);
+  }
+
   PersistSeq durable() const { return reports.empty() ? PersistSeq{} : reports.back(); }
   bool failed() const { return !failures.empty(); }
 
   std::vector<PersistSeq> reports{};
   std::vector<Status> failures{};
+  std::vector<SnapshotInfo> saved{};
+  std::vector<std::uint64_t> received{};  // how much was there
+  std::vector<Slot> lost{};
 
  private:
   std::thread::id owner_ = std::this_thread::get_id();

@@ -155,6 +155,22 @@ TEST_F(LevelDbStorageTest, StopsWhenOthersFillTheDisk) {
   EXPECT_TRUE(loop_.RunUntil([&] { return events_.failed(); }));
 }
 
+// [U1] The first release knows no other format than 1.
+TEST_F(LevelDbStorageTest, WhatRaisesTheLogMakesItsDirectoryFormat2) {
+  const SharedEntry raise(Entry{{1, NodeId{1}}, {}, {RaiseCommand({2, 1})}});
+  {
+    const auto storage = Open(QuickFileSystem::Get());
+    storage->Write(AcceptSlots(1, 1), PersistSeq{1});
+    WaitFor(PersistSeq{1});
+    EXPECT_EQ(ReadIdentity(directory_)->format, 1U);
+    storage->Write({AcceptedRecord{Slot{2}, {1, NodeId{1}}, raise}}, PersistSeq{2});
+    WaitFor(PersistSeq{2});
+    EXPECT_EQ(ReadIdentity(directory_)->format, 2U);
+  }
+  const auto storage = Open(QuickFileSystem::Get());
+  EXPECT_EQ(storage->Recover()->accepted.back().entry, raise);
+}
+
 TEST_F(LevelDbStorageTest, TheEndWritesWhatWasHandedOverAndAnchorsIt) {
   {
     const auto storage = Open(QuickFileSystem::Get());

@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <future>
 #include <iterator>
 #include <map>
 #include <memory>
@@ -29,7 +30,16 @@ class TimedEvents final : public StorageEvents {
     durable_after_[files_.count()] = seq;
   }
   void OnWriteFailed(const Status& why) override { ADD_FAILURE() << why.ToString(); }
+  void OnSnapshotSaved(const SnapshotInfo& snapshot) override { saved_ = snapshot; }
+  void OnSnapshotReceived(const SnapshotInfo& /*snapshot*/, std::uint64_t bytes) override {
+    received_ = bytes;
+  }
+  void OnSnapshotLost(Slot /*mark*/, const Status& why) override {
+    ADD_FAILURE() << why.ToString();
+  }
 
+  const SnapshotInfo& saved() const { return saved_; }
+  std::uint64_t received() const { return received_; }
   PersistSeq durable() const { return durable_; }
   // What had been reported when `calls` calls had been made.
   PersistSeq DurableAfter(std::size_t calls) const {
@@ -39,6 +49,8 @@ class TimedEvents final : public StorageEvents {
 
  private:
   RecordingFileSystem& files_;
+  SnapshotInfo saved_;
+  std::uint64_t received_ = 0;
   PersistSeq durable_;
   std::map<std::size_t, PersistSeq> durable_after_;
 };
@@ -66,11 +78,23 @@ class PowerLossTest : public testing::Test {
     }
   }
 
+  // What the disk must hold after each batch.
+  void FillExpected() {
+    MemoryDisk disk;
+    expected_.push_back(ReadAll(disk, disk.Recover()));
+    for (std::size_t n = 1; n <= batches_.size(); ++n) {
+      const auto naming = namings_.find(PersistSeq{n});
+      if (naming == namings_.end())
+        disk.Apply(batches_[n - 1], PersistSeq{n});
+      else
+        disk.Name(naming->second, PersistSeq{n});
+      expected_.push_back(ReadAll(disk, disk.Recover()));
+    }
+  }
+
   // Cuts the power after each call of the run and opens what may be left.
   void LosePowerEverywhere() {
-    for (std::size_t n = 0; n <= batches_.size(); ++n) {
-      expected_.push_back(ExpectedAfter(batches_, PersistSeq{n}));
-    }
+    FillExpected();
     const std::vector<RecordedCall> calls = files_.TakeCalls();
     SimulatedDisk disk;
     for (std::size_t k = 0; k < calls.size(); ++k) {
@@ -97,7 +121,28 @@ class PowerLossTest : public testing::Test {
     const auto state = (*storage)->Recover();
     ASSERT_GE(state->persisted, reported) << moment;
     ASSERT_EQ(ReadAll(**storage, *state), expected_.at(state->persisted.value())) << moment;
+    if (!namings_.empty()) CheckSnapshots(**storage, state->snapshot, copy, moment);
     furthest_ = std::max(furthest_, state->persisted);
+  }
+
+  // The one that the log goes on with is whole, and nothing else is left but what may still come
+  // from a peer.
+  void CheckSnapshots(LevelDbStorage& storage, const SnapshotInfo& named, const std::string& copy,
+                      const std::string& moment) {
+    if (named.mark != Slot{}) {
+      const auto state = storage.ReadSnapshot(named, 0, named.bytes);
+      ASSERT_TRUE(state.has_value()) << moment << ": " << state.error().ToString();
+      ASSERT_EQ(*state, states_.at(named.mark)) << moment;
+    }
+    std::promise<void> is_tidy;  // the rest is removed in the background
+    storage.Start(events_);
+    storage.DoInBackground([&] { is_tidy.set_value(); });
+    is_tidy.get_future().wait();
+    std::error_code none_yet;
+    for (const auto& file : std::filesystem::directory_iterator(copy + "/snapshots", none_yet)) {
+      const std::string name = file.path().filename().string();
+      ASSERT_TRUE(name == ShortText(named.mark) || name == "receiving") << moment << ": " << name;
+    }
   }
 
   static inline std::uint64_t disks_opened_ = 0;
@@ -109,7 +154,9 @@ class PowerLossTest : public testing::Test {
   OwnerLoop loop_;
   std::size_t calls_of_init_ = 0;
   std::vector<Batch> batches_;
-  std::vector<Content> expected_;  // after n batches
+  std::map<PersistSeq, SnapshotNaming> namings_;  // in place of the batch of that number
+  std::map<Slot, std::string> states_;            // of the snapshots
+  std::vector<Content> expected_;                 // after n batches
   PersistSeq furthest_;
 };
 
@@ -142,6 +189,76 @@ TEST_F(PowerLossTest, LosesNothingReportedWithoutZeroedLogFiles) {
   Live(20, 100, options);
   LosePowerEverywhere();
 }
+
+// ---- snapshots [F1] -------------------------------------------------------------------------
+
+// Saves its state, forgets what that covers, and gets a peer's in parts.
+class SnapshotPowerLossTest : public PowerLossTest {
+ protected:
+  void SetUp() override {
+    PowerLossTest::SetUp();
+    auto storage = OpenNode(directory_, loop_.post(), files_);
+    ASSERT_TRUE(storage.has_value()) << storage.error().ToString();
+    storage_ = *std::move(storage);
+    storage_->Start(events_);
+  }
+
+  void WriteSlots(std::uint64_t first, std::uint64_t last) {
+    for (std::uint64_t slot = first; slot <= last; ++slot) {
+      batches_.push_back({LearnedRecord{Slot{slot}, EntryOf("command " + std::to_string(slot))},
+                          ChosenMarkRecord{Slot{slot}}});
+      storage_->Write(batches_.back(), PersistSeq{batches_.size()});
+    }
+  }
+
+  SnapshotInfo Expect(std::uint64_t mark, const std::string& state) {
+    states_[Slot{mark}] = state;
+    return Describe(SnapshotInfo{Slot{mark}}, state);
+  }
+
+  void Save(std::uint64_t mark, const std::string& state, std::uint64_t forgotten) {
+    const SnapshotInfo snapshot = Expect(mark, state);
+    storage_->SaveSnapshot(SnapshotInfo{Slot{mark}}, FrozenCopy(state));
+    ASSERT_TRUE(loop_.RunUntil([&] { return events_.saved() == snapshot; }));
+    Name(snapshot, forgotten);
+  }
+
+  void Receive(std::uint64_t mark, const std::string& state, std::size_t part_bytes) {
+    const SnapshotInfo snapshot = Expect(mark, state);
+    for (std::size_t at = 0; at < state.size(); at += part_bytes) {
+      storage_->ReceiveSnapshot(snapshot, at, state.substr(at, part_bytes));
+      ASSERT_TRUE(loop_.RunUntil(
+          [&] { return events_.saved() == snapshot || events_.received() == at + part_bytes; }));
+    }
+    ASSERT_EQ(events_.saved(), snapshot);
+    Name(snapshot, mark);
+  }
+
+  void Name(const SnapshotInfo& snapshot, std::uint64_t forgotten) {
+    batches_.push_back({});
+    const PersistSeq seq{batches_.size()};
+    namings_[seq] = {snapshot, Slot{forgotten}};
+    storage_->NameSnapshot(namings_[seq], seq);
+    ASSERT_TRUE(loop_.RunUntil([&] { return events_.durable() == seq; }));
+  }
+
+  std::unique_ptr<LevelDbStorage> storage_;
+};
+
+TEST_F(SnapshotPowerLossTest, NoStepOfSavingOrInstallingLosesAnything) {
+  WriteSlots(1, 10);
+  Save(6, std::string(70'000, 'a'), 4);
+  WriteSlots(11, 20);
+  Save(18, "a smaller one", 18);
+  WriteSlots(21, 22);
+  Receive(40, std::string(50'000, 'b'), 20'000);
+  WriteSlots(41, 45);
+  ASSERT_TRUE(loop_.RunUntil([&] { return events_.durable() == PersistSeq{batches_.size()}; }));
+  storage_.reset();
+  LosePowerEverywhere();
+}
+
+// ---- drawn lives ----------------------------------------------------------------------------
 
 // A life that a seed draws: batches and entries of any size, files that fill early, restarts. There
 // are a few of them here; QUORATE_POWER_LOSS_LIVES=1000 makes as many.

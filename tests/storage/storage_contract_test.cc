@@ -1,6 +1,6 @@
 #include "storage/memory_storage.h"
-#include "tests/storage/contract.h"
 #include "tests/storage/leveldb_disk.h"
+#include "tests/storage/snapshot_contract.h"
 
 namespace paxos::storage {
 namespace {
@@ -24,6 +24,8 @@ class MemoryDiskUnderTest {
 
 INSTANTIATE_TYPED_TEST_SUITE_P(Memory, StorageContract, MemoryDiskUnderTest);
 INSTANTIATE_TYPED_TEST_SUITE_P(LevelDb, StorageContract, LevelDbDisk);
+INSTANTIATE_TYPED_TEST_SUITE_P(Memory, SnapshotContract, MemoryDiskUnderTest);
+INSTANTIATE_TYPED_TEST_SUITE_P(LevelDb, SnapshotContract, LevelDbDisk);
 
 }  // namespace
 }  // namespace paxos::storage

@@ -46,17 +46,17 @@ ReplicaLog Replica(const std::string& name) {
 
 std::vector<ReplicaLog> ThreeReplicas() { return {Replica("n1"), Replica("n2"), Replica("n3")}; }
 
-void Replay(const ReplicaLog& log, LogReplay& replay) {
-  for (Slot slot{1}; slot <= log.prefix(); ++slot) replay.Apply(slot, **log.Find(slot));
-}
-
 Answer AcquireAnswer() { return {kSession, 1, RequestText(kAcquire), "Granted{token=1 count=1}"}; }
 Answer ReleaseAnswer() { return {kSession, 2, RequestText(kRelease), "Released{count=0}"}; }
 
 Violations Check(const std::vector<Answer>& answers, const std::vector<ReplicaLog>& replicas) {
   LogReplay replay;
-  Replay(Longest(replicas), replay);
-  return CheckAnswers(answers, replay, replicas);
+  EXPECT_TRUE(Replay(replicas, replay).ok());
+  std::size_t untold = 0;
+  Violations violations = CheckAnswers(answers, replay, replicas, &untold);
+  violations.insert(violations.end(), replay.violations().begin(), replay.violations().end());
+  EXPECT_EQ(untold, 0U);
+  return violations;
 }
 
 TEST(LockcheckLogTest, FindsEveryAnswerOnEveryReplica) {
@@ -116,9 +116,63 @@ TEST(LockcheckLogTest, AcceptsACommandThatIsInTheLogTwice) {
   std::vector<ReplicaLog> replicas = ThreeReplicas();
   for (ReplicaLog& replica : replicas) replica.chosen.push_back(EntryOf(Call(1, kAcquire)));
   EXPECT_EQ(Check({AcquireAnswer(), ReleaseAnswer()}, replicas), Violations{});
+}
+
+// ---- logs that were cut [F1]
+
+// The first `slots` are cut off, and the state behind them is there instead.
+void Cut(ReplicaLog& replica, std::uint64_t slots) {
+  lockservice::LockTable locks({});
+  paxos::SessionTable sessions({}, locks);
+  for (Slot slot{1}; slot <= Slot{slots}; ++slot) {
+    const Entry& entry = **replica.Find(slot);
+    replica.snapshot.position.Pass(entry);
+    sessions.Apply({replica.snapshot.position.last_index, {}}, entry.commands.front());
+  }
+  replica.snapshot.mark = Slot{slots};
+  replica.state = sessions.Snapshot();
+  replica.chosen.erase(replica.chosen.begin(),
+                       replica.chosen.begin() + static_cast<std::ptrdiff_t>(slots));
+  replica.forgotten = Slot{slots};
+}
+
+std::vector<ReplicaLog> CutReplicas(std::uint64_t a, std::uint64_t b, std::uint64_t c) {
+  std::vector<ReplicaLog> replicas = ThreeReplicas();
+  Cut(replicas[0], a);
+  Cut(replicas[1], b);
+  Cut(replicas[2], c);
+  return replicas;
+}
+
+TEST(LockcheckLogTest, GoesOnFromTheOldestSnapshot) {
+  EXPECT_EQ(CheckAgreement(CutReplicas(2, 1, 3)), Violations{});
+  EXPECT_EQ(Check({AcquireAnswer(), ReleaseAnswer()}, CutReplicas(2, 1, 3)), Violations{});
+  EXPECT_EQ(Check({AcquireAnswer(), ReleaseAnswer()}, CutReplicas(2, 2, 2)), Violations{});
+}
+
+TEST(LockcheckLogTest, RejectsASnapshotThatIsNotWhatTheLogGives) {
+  std::vector<ReplicaLog> replicas = CutReplicas(1, 1, 2);
+  replicas[2].state = replicas[0].state;
+  EXPECT_EQ(Check({}, replicas).size(), 1U);
+}
+
+TEST(LockcheckLogTest, RejectsAnAnswerThatTheSnapshotKnowsNothingOf) {
+  Answer lost = ReleaseAnswer();
+  lost.seq = 3;
+  EXPECT_EQ(Check({lost}, CutReplicas(3, 3, 3)).size(), 1U);
+}
+
+TEST(LockcheckLogTest, SaysHowManyAnswersTheSnapshotIsTooLateFor) {
+  std::vector<ReplicaLog> replicas = ThreeReplicas();
+  for (ReplicaLog& replica : replicas) {
+    replica.chosen.push_back(EntryOf(paxos::EncodeCommand(paxos::CloseSession{kSession})));
+    Cut(replica, 4);
+  }
   LogReplay replay;
-  Replay(replicas[0], replay);
-  EXPECT_EQ(replay.violations(), Violations{});
+  ASSERT_TRUE(Replay(replicas, replay).ok());
+  std::size_t untold = 0;
+  EXPECT_EQ(CheckAnswers({AcquireAnswer()}, replay, replicas, &untold), Violations{});
+  EXPECT_EQ(untold, 1U);
 }
 
 TEST(LockcheckLogTest, RejectsReplicasThatDifferInAChosenSlot) {

@@ -44,6 +44,17 @@ TEST(ClusterFileTest, ReadsWhatItWrote) {
   EXPECT_EQ(*file, ThreeNodes());
 }
 
+// S24
+TEST(ClusterFileTest, ARestoredClusterHasAnEpoch) {
+  ClusterFile restored = ThreeNodes();
+  restored.epoch = 2;
+  const std::string json = ToJson(restored);
+  EXPECT_NE(json.find("\"format\": 2,"), std::string::npos) << json;
+  const auto file = ParseClusterFile(json);
+  ASSERT_TRUE(file.has_value()) << file.error().ToString();
+  EXPECT_EQ(*file, restored);
+}
+
 TEST(ClusterFileTest, FindsNodesAndKnowsTheMembership) {
   const ClusterFile file = ThreeNodes();
   EXPECT_EQ(file.FindByName("n2")->id, NodeId(102));
@@ -54,7 +65,11 @@ TEST(ClusterFileTest, FindsNodesAndKnowsTheMembership) {
 }
 
 TEST(ClusterFileTest, NamesTheFieldThatIsWrong) {
-  EXPECT_EQ(ErrorOf(With("\"format\": 1", "\"format\": 2")), "format: is 2, this program knows 1");
+  EXPECT_EQ(ErrorOf(With("\"format\": 1", "\"format\": 3")),
+            "format: is 3, this program knows 1 and 2");
+  EXPECT_EQ(ErrorOf(With("\"format\": 1", "\"format\": 2")), "epoch: is missing");
+  EXPECT_EQ(ErrorOf(With("\"alpha\"", "\"epoch\": 1, \"alpha\"")),
+            "epoch: is not a field of this file");
   EXPECT_EQ(ErrorOf(With("\"alpha\"", "\"alfa\"")), "alfa: is not a field of this file");
   EXPECT_EQ(ErrorOf(With("\"alpha\": 64,", "")), "alpha: is missing");
   EXPECT_EQ(ErrorOf(With("\"alpha\": 64", "\"alpha\": 0")), "alpha: must be from 1 to 4096");

@@ -153,8 +153,10 @@ class SmallLogTest : public ClusterTest {
   std::size_t NodeCount() const override { return 1; }
 };
 
+// A file stands where the snapshots should be: the log cannot be cut.
 TEST_F(SmallLogTest, AFullLogIsWarnedOfAndThenTheReasonOfARefusal) {
   KillNode(0);
+  WriteAll(std::filesystem::path(node_dir(0)) / "snapshots", "in the way");
   StartNode(0, "--log-max 64KiB");
   ASSERT_TRUE(AwaitReady(0));
   const std::string note(4000, 'x');
@@ -164,6 +166,19 @@ TEST_F(SmallLogTest, AFullLogIsWarnedOfAndThenTheReasonOfARefusal) {
   EXPECT_NE(ended.err.find("the log is full (64 KiB): "), std::string::npos) << ended.err;
   EXPECT_EQ(ended.exit_code, 75);
   EXPECT_NE(node(0).Err().find("% full ("), std::string::npos) << node(0).Err();
+  EXPECT_NE(node(0).Err().find("no snapshot, and so the log grows"), std::string::npos);
+}
+
+TEST_F(SmallLogTest, ALogThatIsCutNeverGetsFull) {
+  KillNode(0);
+  StartNode(0, "--log-max 64KiB");
+  ASSERT_TRUE(AwaitReady(0));
+  const std::string note(4000, 'x');
+  for (int i = 0; i < 60; ++i)
+    ASSERT_EQ(Ctl({"run", "--note", note, "door", "--", "true"}).exit_code, 0) << i;
+  const boost::json::value status = CtlJson({"status"}).at(0);
+  EXPECT_GT(status.at("snapshot").to_number<std::uint64_t>(), 0U);
+  EXPECT_LT(status.at("log_bytes").to_number<std::uint64_t>(), 64U * 1024);
 }
 
 }  // namespace

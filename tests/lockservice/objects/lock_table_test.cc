@@ -270,7 +270,7 @@ TEST(LockTableTest, RefusesASnapshotThatNoLogLeadsTo) {
   log.Take(a, "y");
   LockTable table{LockTableOptions{}};
   std::string snapshot = log.locks().Snapshot();
-  snapshot[0] = '\x01';  // last token 1, but lock "y" is held under 2
+  snapshot[1] = '\x01';  // behind the version: last token 1, but lock "y" is held under 2
   EXPECT_EQ(table.Restore(snapshot).message(), "restore locks: a token never granted");
 }
 

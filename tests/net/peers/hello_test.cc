@@ -45,6 +45,33 @@ TEST(HelloTest, RefusesAnotherProtocolVersion) {
             "foreign: protocol version 2, this is version 1");
 }
 
+// [U1] Earlier releases send 0 as the group of a hello, and refuse a longer one.
+TEST(HelloTest, LevelsStandInTheFrameAndNotInTheHello) {
+  EXPECT_EQ(ToGroup({}), 0U);
+  Hello hello = PeerHello();
+  const std::string released = Encode(hello);
+  hello.levels = {.core = 2, .machine = 3};
+  EXPECT_EQ(Encode(hello), released);
+  const Frame frame{.type = FrameType::kHello, .group = ToGroup(hello.levels), .payload = released};
+  EXPECT_EQ(*ReadHello(frame), hello);
+
+  const HelloRefused refused{.code = ErrorCode::kDamaged, .by = hello};
+  const std::string said = Encode(refused);
+  EXPECT_EQ(
+      *ReadRefusal(
+          {.type = FrameType::kHelloRefused, .group = ToGroup(hello.levels), .payload = said}),
+      refused);
+}
+
+TEST(HelloTest, RefusesAVersionThatTheLogHasLeftBehind) {
+  HelloExpectations expected = Expectations();
+  expected.levels = {.core = 2, .machine = 1};
+  EXPECT_EQ(
+      CheckHello(PeerHello(), expected).ToString(),
+      "not permitted: node 2 runs a version that is too old: it understands level 1.1, and the log "
+      "is at 2.1; upgrade it");
+}
+
 TEST(HelloTest, RefusesAnotherCluster) {
   Hello hello = PeerHello();
   hello.cluster = ClusterId(78);

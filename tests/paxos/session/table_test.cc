@@ -446,11 +446,13 @@ TEST_F(SessionTableTest, S26_OneTickEndsNoMoreThanItCanHandOn) {
   EXPECT_EQ(tick(), "Ended{ended=[3 4]}");
 }
 
-TEST_F(SessionTableTest, KnowsTheShortestTtl) {
+TEST_F(SessionTableTest, KnowsTheShortestAndTheLongestTtl) {
   EXPECT_EQ(table_.shortest_ttl(), std::nullopt);
+  EXPECT_EQ(table_.longest_ttl(), std::nullopt);
   Open(3s);
   const SessionId shorter = Open(2s);
   EXPECT_EQ(table_.shortest_ttl(), 2000ms);
+  EXPECT_EQ(table_.longest_ttl(), 3000ms);
   Ask(CloseSession{shorter});
   EXPECT_EQ(table_.shortest_ttl(), 3000ms);
 }

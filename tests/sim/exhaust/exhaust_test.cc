@@ -56,6 +56,16 @@ TEST(ExhaustTest, AWindowOfOneSlot) {
                .disks = ExhaustDisks::kInstant});
 }
 
+TEST(ExhaustTest, OneOfThreeInstallsASnapshot) {
+  ExpectSound({.nodes = 3,
+               .ballots = 1,
+               .slots = 1,
+               .crashes = 1,
+               .beats = 1,
+               .disks = ExhaustDisks::kInstant,
+               .snapshots = 1});
+}
+
 TEST(ExhaustTest, FiveNodesOfWhichFourAreAlike) {
   const ExhaustReport report = SearchAll({.nodes = 5, .ballots = 1, .slots = 1, .crashes = 0});
   EXPECT_TRUE(report.is_complete);

@@ -65,7 +65,7 @@ MarkSet MarksOfShortRuns(const FaultClasses& allowed) {
   options.nodes = 3;
   options.noise_min = options.noise_max = seconds{20};
   MarkSet all;
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     LedgerWorkload workload({});
     PaxosMarks marks;
     Simulate(DrawSwarm(seed, options), workload, marks.spectators());

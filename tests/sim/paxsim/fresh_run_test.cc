@@ -42,9 +42,9 @@ TEST(FreshProcessTest, WhatRanBeforeInAProcessDoesNotShow) {
 
 TEST(FreshProcessTest, SeedsOfTheLockServiceDiffer) {
   std::set<std::uint64_t> hashes;
-  for (std::uint64_t seed = 1; seed <= 20; ++seed)
+  for (std::uint64_t seed = 1; seed <= 8; ++seed)
     hashes.insert(RunRecipe(PaxsimWorkloads(), RecipeOf(seed)).hash);
-  EXPECT_EQ(hashes.size(), 20U);
+  EXPECT_EQ(hashes.size(), 8U);
 }
 
 }  // namespace

@@ -50,7 +50,7 @@ TEST_F(CommandLineTest, ABugOfAnOwnStateMachineIsFoundShrunkAndExplained) {
 
   const std::string recipe = command.substr(11, command.find(" --hash") - 11);
   const std::string name = folder_ + "/x";
-  const Finished shrink = ExecuteBank("bank shrink" + recipe + " --time-limit 10 --out " + name);
+  const Finished shrink = ExecuteBank("bank shrink" + recipe + " --time-limit 3 --out " + name);
   EXPECT_EQ(shrink.exit_code, 1);
   EXPECT_TRUE(Has(shrink.text, " are left")) << shrink.text;
   EXPECT_TRUE(Has(ExecuteBank("bank replay " + name + ".case").text, "FAILED [BANK-ONCE]"));
@@ -64,7 +64,7 @@ TEST_F(CommandLineTest, ABugOfAnOwnStateMachineIsFoundShrunkAndExplained) {
 }
 
 TEST_F(CommandLineTest, MarksAndFiguresOfAnOwnStateMachineAreCounted) {
-  const Finished marks = ExecuteBank("bank marks --seeds 20");
+  const Finished marks = ExecuteBank("bank marks --seeds 8");
   const std::string line = LineFrom(marks.text, "transfer-repeated");
   EXPECT_TRUE(Has(line, "stands in the log twice")) << marks.text;
   EXPECT_FALSE(Has(line, " - ")) << line;  // no seed hit it

@@ -1,0 +1,89 @@
+// Preloaded into servers (LD_PRELOAD): stands in for the calls by which they write, sync, and ask
+// for free space, and makes them fail or wait when lockbench says so (disk_faults.h).
+//
+// A preloaded library needs no second build of the servers, so what is struck is what people run.
+#include "bench/disk_faults/disk_faults.h"
+
+#include <dlfcn.h>
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <ctime>
+
+namespace bench {
+namespace {
+
+// Null: nobody strikes this process.
+const volatile char* MapState() {
+  const char* path = std::getenv(kDiskStateVariable);
+  const int file = path == nullptr ? -1 : ::open(path, O_RDONLY | O_CLOEXEC);
+  if (file < 0) return nullptr;
+  void* mapped = ::mmap(nullptr, 1, PROT_READ, MAP_SHARED, file, 0);
+  ::close(file);
+  return mapped == MAP_FAILED ? nullptr : static_cast<const volatile char*>(mapped);
+}
+
+DiskState State() {
+  static const volatile char* const state = MapState();
+  return state == nullptr ? DiskState::kFine : static_cast<DiskState>(*state);
+}
+
+template <class Function>
+Function* Real(const char* name) {
+  return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
+}
+
+int FailWith(int error) {
+  errno = error;
+  return -1;
+}
+
+bool Grows(int file, ::off_t end) {
+  struct ::stat info {};
+  return ::fstat(file, &info) == 0 && S_ISREG(info.st_mode) && end > info.st_size;
+}
+
+int SyncBy(int (*sync)(int), int file) {
+  if (State() == DiskState::kFailing) return FailWith(EIO);
+  if (State() == DiskState::kSlow) {
+    const ::timespec longer{0, kSlowSyncMs * 1'000'000L};
+    ::nanosleep(&longer, nullptr);
+  }
+  return sync(file);
+}
+
+}  // namespace
+}  // namespace bench
+
+extern "C" {
+
+int fdatasync(int file) {
+  static const auto real = bench::Real<int(int)>("fdatasync");
+  return bench::SyncBy(real, file);
+}
+
+int fsync(int file) {
+  static const auto real = bench::Real<int(int)>("fsync");
+  return bench::SyncBy(real, file);
+}
+
+::ssize_t pwrite(int file, const void* bytes, std::size_t size, ::off_t offset) {
+  static const auto real = bench::Real<::ssize_t(int, const void*, std::size_t, ::off_t)>("pwrite");
+  const bool fails = bench::State() == bench::DiskState::kFull &&
+                     bench::Grows(file, offset + static_cast<::off_t>(size));
+  return fails ? bench::FailWith(ENOSPC) : real(file, bytes, size, offset);
+}
+
+int statvfs(const char* path, struct ::statvfs* space) noexcept {
+  static const auto real = bench::Real<int(const char*, struct ::statvfs*)>("statvfs");
+  const int result = real(path, space);
+  if (result == 0 && bench::State() == bench::DiskState::kFull) space->f_bavail = 0;
+  return result;
+}
+
+}  // extern "C"

@@ -1,0 +1,134 @@
+#include "bench/lockbench/strikes.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <csignal>
+#include <utility>
+
+namespace bench {
+
+using paxos::ErrorCode;
+using paxos::Status;
+
+namespace {
+
+// Exit codes of lockd.
+constexpr int kStopped = 0;
+constexpr int kDiskFailed = 74;
+
+constexpr std::array kStrikes{
+    StrikeKind{"kill-leader", Blow::kKill, Victims::kLeader},
+    StrikeKind{"pause-leader", Blow::kPause, Victims::kLeader},
+    StrikeKind{"kill-follower", Blow::kKill, Victims::kFollower},
+    StrikeKind{"pause-follower", Blow::kPause, Victims::kFollower},
+    StrikeKind{"kill-all", Blow::kKill, Victims::kAll},
+    StrikeKind{"pause-all", Blow::kPause, Victims::kAll},
+    StrikeKind{"restart-all", Blow::kRestart, Victims::kAll},
+    StrikeKind{"cut-leader", Blow::kCut, Victims::kLeader},
+    StrikeKind{"mute-leader", Blow::kMute, Victims::kLeader},
+    StrikeKind{"deafen-leader", Blow::kDeafen, Victims::kLeader},
+    StrikeKind{"cut-follower", Blow::kCut, Victims::kFollower},
+    StrikeKind{"fill-disk", Blow::kFillDisk, Victims::kLeader},
+    StrikeKind{"fail-disk", Blow::kFailDisk, Victims::kLeader},
+    StrikeKind{"slow-disk", Blow::kSlowDisk, Victims::kLeader},
+};
+
+}  // namespace
+
+std::vector<StrikeKind> StrikesNamed(std::string_view name) {
+  std::vector<StrikeKind> kinds;
+  for (const StrikeKind& kind : kStrikes)
+    if (name == "all" || name == kind.name) kinds.push_back(kind);
+  return kinds;
+}
+
+std::vector<std::string> StrikeNames() {
+  std::vector<std::string> names{"all"};
+  for (const StrikeKind& kind : kStrikes) names.emplace_back(kind.name);
+  return names;
+}
+
+bool StrikesLinksOrDisks(const std::vector<StrikeKind>& kinds) {
+  return std::any_of(kinds.begin(), kinds.end(),
+                     [](const StrikeKind& kind) { return kind.blow > Blow::kRestart; });
+}
+
+// ---- blows ----------------------------------------------------------------------------------
+
+Status Striker::OpenProxy() {
+  auto peers = cluster_.peers();
+  if (!peers) return peers.error();
+  peers_ = *std::move(peers);
+  auto proxy = PeerProxy::Open(runtime_, peers_);
+  if (!proxy) return proxy.error();
+  proxy_.emplace(*std::move(proxy));
+  return Status::Ok();
+}
+
+Status Striker::Hit(Blow blow, std::size_t victim) {
+  switch (blow) {
+    case Blow::kKill:
+      cluster_.Kill(victim);
+      return Status::Ok();
+    case Blow::kPause:
+      cluster_.Signal(victim, SIGSTOP);
+      return Status::Ok();
+    case Blow::kRestart:
+      cluster_.Signal(victim, SIGTERM);
+      return WaitForItsEnd(victim, kStopped);
+    case Blow::kCut:
+      CutOff(victim, false, false);
+      return Status::Ok();
+    case Blow::kMute:
+      CutOff(victim, true, false);
+      return Status::Ok();
+    case Blow::kDeafen:
+      CutOff(victim, false, true);
+      return Status::Ok();
+    case Blow::kFillDisk:
+      cluster_.SetDisk(victim, DiskState::kFull);
+      return WaitForItsEnd(victim, kDiskFailed);
+    case Blow::kFailDisk:
+      cluster_.SetDisk(victim, DiskState::kFailing);
+      return WaitForItsEnd(victim, kDiskFailed);
+    case Blow::kSlowDisk:
+      cluster_.SetDisk(victim, DiskState::kSlow);
+      return Status::Ok();
+  }
+  return Status::Ok();
+}
+
+Status Striker::Mend(Blow blow, std::size_t victim) {
+  if (blow == Blow::kPause) cluster_.Signal(victim, SIGCONT);
+  if (blow == Blow::kSlowDisk) cluster_.SetDisk(victim, DiskState::kFine);
+  if (blow == Blow::kCut || blow == Blow::kMute || blow == Blow::kDeafen) proxy_->Mend();
+  if (!cluster_.IsRunning(victim))
+    if (Status status = cluster_.Restart(victim); !status.ok()) return status;
+  return Status::Ok();
+}
+
+Status Striker::WaitUntilServing(std::size_t victim) {
+  if (watch_.WaitUntilCaughtUp(victim, std::chrono::seconds{60})) return Status::Ok();
+  return {ErrorCode::kTimeout, "a struck node does not catch up\n" + cluster_.Logs()};
+}
+
+void Striker::CutOff(std::size_t victim, bool hears, bool is_heard) {
+  for (const PeerProxy::Server& other : peers_) {
+    if (other.id == peers_[victim].id) continue;
+    if (!hears) proxy_->Cut(other.id, peers_[victim].id);
+    if (!is_heard) proxy_->Cut(peers_[victim].id, other.id);
+  }
+}
+
+Status Striker::WaitForItsEnd(std::size_t victim, int exit_code) {
+  const auto has_ended = [&] { return cluster_.HasEnded(victim); };
+  if (!runtime_.RunUntil(has_ended, std::chrono::seconds{20}))
+    return {ErrorCode::kTimeout, "a server does not end\n" + cluster_.Logs()};
+  const int code = cluster_.ExitCodeOf(victim);
+  if (code == exit_code) return Status::Ok();
+  return {ErrorCode::kInternal, "a server ended with exit code " + std::to_string(code) + ", and " +
+                                    std::to_string(exit_code) + " was due\n" + cluster_.Logs()};
+}
+
+}  // namespace bench

@@ -1,0 +1,175 @@
+#include "lockservice/lockctl/backup/download.h"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "lockservice/backup.h"
+#include "lockservice/lockctl/lockctl.h"
+#include "lockservice/protocol.h"
+#include "net/address.h"
+#include "net/peers/dial.h"
+#include "storage/files/file_system.h"
+#include "storage/snapshots/snapshot_file.h"
+
+namespace lockservice {
+
+using paxos::ErrorCode;
+using paxos::Frame;
+using paxos::FrameType;
+using paxos::SnapshotInfo;
+using paxos::Status;
+using paxos::net::Connection;
+using paxos::net::Hello;
+using paxos::storage::SnapshotWriter;
+
+namespace {
+
+// A server with much state needs long to write it down.
+constexpr paxos::Duration kSavingMax = std::chrono::minutes{10};
+constexpr paxos::Duration kSilence = std::chrono::seconds{2};
+constexpr std::chrono::milliseconds kPause{200};  // before the servers are asked once more
+
+paxos::net::Greeting GreetingOfAClient() {
+  paxos::net::HelloExpectations expected;
+  expected.role = paxos::net::Role::kPeer;
+  paxos::FrameLimits limits;
+  limits.cap.fill(0);
+  limits.SetCap(FrameType::kBackupPart, paxos::kFramePayloadBytesMax);
+  limits.SetCap(FrameType::kClientResponse, paxos::kFramePayloadBytesMax);
+  return {[] { return Hello{}; },
+          [expected](const Hello& theirs) { return CheckHello(theirs, expected); }, limits};
+}
+
+// One question at a time to one server.
+class Inquiry final : private paxos::net::DialEvents, private paxos::net::ConnectionHandler {
+ public:
+  Inquiry(const paxos::net::Address& address, paxos::Duration patience) : patience_(patience) {
+    paxos::net::DialEvents& self = *this;
+    dial_.emplace(runtime_, address, paxos::net::DialOptions{}, GreetingOfAClient(), self);
+    Await([this] { return connection_ != nullptr; }, patience);
+  }
+
+  paxos::Result<BackupPart> Ask(const BackupRequest& request) {
+    if (!failure_.ok()) return failure_;
+    answer_.reset();
+    connection_->Send(FrameType::kBackupRequest, 0, request);
+    const auto is_answered = [this] { return answer_.has_value() || !failure_.ok(); };
+    if (!runtime_.RunUntil(is_answered, std::min(patience_, kSilence)) &&
+        request == BackupRequest{})
+      Say("waiting: the server writes its state down");
+    Await(is_answered, request == BackupRequest{} ? kSavingMax : patience_);
+    if (!failure_.ok()) return failure_;
+    if (!answer_->refusal.empty()) return Status(ErrorCode::kUnavailable, answer_->refusal);
+    return *answer_;
+  }
+
+ private:
+  void Await(const std::function<bool()>& is_there, paxos::Duration at_most) {
+    const auto is_over = [&] { return is_there() || !failure_.ok(); };
+    if (!runtime_.RunUntil(is_over, at_most))
+      failure_ = {ErrorCode::kUnavailable, "it does not answer"};
+  }
+
+  void OnConnected(std::unique_ptr<Connection> connection, const Hello& /*theirs*/) override {
+    connection_ = std::move(connection);
+    connection_->SetHandler(*this);
+  }
+  void OnDialFailed(paxos::net::DialFailure /*how*/, const Status& why) override { failure_ = why; }
+
+  // An ordinary response: the server cannot say what was acknowledged, since nobody leads.
+  Status OnFrame(Connection& /*connection*/, const Frame& frame) override {
+    if (frame.type != FrameType::kBackupPart) {
+      failure_ = {ErrorCode::kUnavailable, "it knows no leader now"};
+      return Status::Ok();
+    }
+    paxos::Result<BackupPart> part = paxos::Decode<BackupPart>(frame.payload);
+    if (!part.has_value()) return part.error();
+    answer_ = *std::move(part);
+    return Status::Ok();
+  }
+  void OnClosed(Connection& /*connection*/, const Status& why) override {
+    failure_ = why.Annotate("it closed the connection (a version before snapshots?)");
+  }
+
+  paxos::net::Runtime runtime_;
+  const paxos::Duration patience_;
+  std::optional<paxos::net::Dial> dial_;
+  std::unique_ptr<Connection> connection_;
+  std::optional<BackupPart> answer_;
+  Status failure_{};
+};
+
+paxos::Result<SnapshotInfo> Download(
+    Inquiry& inquiry, SnapshotWriter& file,
+    const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
+  const paxos::Result<BackupPart> first = inquiry.Ask(BackupRequest{});
+  if (!first.has_value()) return first.error();
+  const SnapshotInfo& snapshot = first->snapshot;
+  while (file.bytes() < snapshot.bytes) {
+    const paxos::Result<BackupPart> part = inquiry.Ask({snapshot, file.bytes()});
+    if (!part.has_value()) return part.error();
+    const bool is_next = part->snapshot == snapshot && part->offset == file.bytes();
+    if (!is_next || part->bytes.empty())
+      return Status(ErrorCode::kForeign, "it sent something else than was asked for");
+    if (Status s = file.Append(part->bytes); !s.ok()) return s;
+    progress(file.bytes(), snapshot.bytes);
+  }
+  if (file.bytes() != snapshot.bytes || file.checksum() != snapshot.checksum)
+    return Status(ErrorCode::kDamaged, "what it sent has a wrong checksum");
+  if (Status s = file.WriteHeader(snapshot); !s.ok()) return s;
+  if (Status s = file.Finish(); !s.ok()) return s;
+  return snapshot;
+}
+
+// From the first server that gives it.
+paxos::Result<SnapshotInfo> DownloadFromAny(
+    const std::vector<std::string>& endpoints, const std::string& path, paxos::Duration patience,
+    const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
+  std::string troubles;
+  for (const std::string& endpoint : endpoints) {
+    const auto address = paxos::net::ParseAddress(endpoint);
+    if (!address.has_value()) return address.error();
+    auto file = SnapshotWriter::Create(paxos::storage::FileSystem::Posix(), path);
+    if (!file.has_value()) return file.error();
+    Inquiry inquiry(*address, patience);
+    paxos::Result<SnapshotInfo> snapshot = Download(inquiry, **file, progress);
+    if (snapshot.has_value() || snapshot.error().code() == ErrorCode::kIo) return snapshot;
+    const std::string& why = snapshot.error().message();
+    troubles +=
+        (troubles.empty() ? "" : "; ") + (why.starts_with(endpoint) ? "" : endpoint + ": ") + why;
+  }
+  return Status(ErrorCode::kUnavailable, troubles);
+}
+
+Status PutInPlace(paxos::storage::FileSystem& files, const std::string& from,
+                  const std::string& to) {
+  if (Status s = files.Rename(from, to); !s.ok()) return s;
+  return files.SyncDirectory(paxos::storage::DirectoryOf(to));
+}
+
+}  // namespace
+
+paxos::Result<SnapshotInfo> DownloadState(
+    const std::vector<std::string>& endpoints, const std::string& path, paxos::Duration patience,
+    const std::function<void(std::uint64_t at, std::uint64_t of)>& progress) {
+  paxos::storage::FileSystem& files = paxos::storage::FileSystem::Posix();
+  const std::string unfinished = path + ".part";
+  const auto end = std::chrono::steady_clock::now() + patience;
+  auto snapshot = DownloadFromAny(endpoints, unfinished, patience, progress);
+  while (!snapshot.has_value() && snapshot.error().code() == ErrorCode::kUnavailable &&
+         std::chrono::steady_clock::now() < end) {  // nobody may lead for a moment
+    std::this_thread::sleep_for(kPause);
+    snapshot = DownloadFromAny(endpoints, unfinished, patience, progress);
+  }
+  const Status placed =
+      snapshot.has_value() ? PutInPlace(files, unfinished, path) : snapshot.error();
+  if (placed.ok()) return snapshot;
+  static_cast<void>(files.Remove(unfinished));
+  return placed;
+}
+
+}  // namespace lockservice

@@ -1,0 +1,148 @@
+// snapshot: backups of the whole service, and what is in one.
+#include <unistd.h>
+
+#include <chrono>
+#include <cstdio>
+#include <filesystem>
+#include <memory>
+#include <system_error>
+
+#include "lockservice/cluster_file/cluster_file.h"
+#include "lockservice/lockctl/backup/download.h"
+#include "lockservice/lockctl/command.h"
+#include "lockservice/lockctl/format.h"
+#include "lockservice/saved_state.h"
+#include "lockservice/server/log_share.h"
+#include "storage/snapshots/snapshot_file.h"
+
+namespace lockservice {
+namespace {
+
+namespace json = boost::json;
+using paxos::ErrorCode;
+using paxos::SnapshotInfo;
+using paxos::Status;
+
+constexpr CommandHelp kSnapshotHelp = {
+    .name = "snapshot",
+    .summary = "Back up the state of the servers, or look into a backup",
+    .usage = "save|show FILE",
+    .text =
+        R"(save copies the state of a running cluster into FILE. It includes everything that was acknowledged
+before. One server saves its state for this, and serves on meanwhile. `lockd restore` makes a new
+cluster from FILE. If FILE is an older backup, it is replaced once the new one is whole.
+show says what is in FILE, and whether it is whole. It needs no server.)",
+    .examples = R"(lockctl snapshot save /backup/locks-$(date +%F)
+lockctl snapshot show /backup/locks-2026-12-24)",
+    .exit_codes =
+        R"(0 done; 64 usage, or FILE is there and is no backup; 65 FILE is damaged, or no backup; 66 no such
+file or directory; 69 no server gave its state; 74 the disk failed; 76 FILE is of a later version;
+77 no permission)",
+};
+
+// People see how far a long copy is; a log file need not.
+class Progress {
+ public:
+  void operator()(std::uint64_t at, std::uint64_t of) {
+    const auto now = std::chrono::steady_clock::now();
+    if (at == of || now < next_) return;
+    next_ = now + std::chrono::seconds{1};
+    Say(SizeText(at) + " of " + SizeText(of));
+  }
+
+ private:
+  std::chrono::steady_clock::time_point next_ =
+      std::chrono::steady_clock::now() + std::chrono::seconds{2};
+};
+
+// An older backup may be replaced, so that a job can always write to the same name.
+Status CheckMayWrite(const std::string& path) {
+  std::error_code error;
+  const auto kind = std::filesystem::symlink_status(path, error).type();
+  if (kind == std::filesystem::file_type::not_found) return Status::Ok();
+  if (kind != std::filesystem::file_type::regular)
+    return {ErrorCode::kInvalidArgument, path + " is there, and is not an ordinary file"};
+  if (std::filesystem::file_size(path, error) == 0) return Status::Ok();
+  const auto there = paxos::storage::SnapshotReader::Open(path);
+  if (there.has_value()) return Status::Ok();
+  return {ErrorCode::kInvalidArgument,
+          path + " is there, and is no backup: remove it first, or take another name"};
+}
+
+int Save(const Settings& settings, const std::string& path) {
+  if (settings.endpoints.empty())
+    return Fail(ExitCode::kUsage,
+                "snapshot: which servers? Say --endpoints HOST:PORT,... or set LOCK_ENDPOINTS");
+  if (Status may = CheckMayWrite(path); !may.ok()) return Fail(ExitCode::kUsage, may.message());
+  Progress progress;
+  const auto saved =
+      DownloadState(settings.endpoints, path, settings.patience,
+                    [&progress](std::uint64_t at, std::uint64_t of) { progress(at, of); });
+  if (!saved.has_value() && saved.error().code() == ErrorCode::kUnavailable)
+    return Fail(ExitCode::kUnreachable, "no server gave its state: " + saved.error().message());
+  if (!saved.has_value())
+    return Fail(ExitCodeOf(saved.error()), "nothing is saved: " + saved.error().message());
+  if (settings.format == OutputFormat::kJson)
+    PrintJson(json::object{
+        {"file", path}, {"applied", saved->position.last_index.value()}, {"bytes", saved->bytes}});
+  else
+    std::printf("%s: the state behind command %s, %s\n", path.c_str(),
+                ShortText(saved->position.last_index).c_str(), SizeText(saved->bytes).c_str());
+  return 0;
+}
+
+int Show(const Settings& settings, const std::string& path) {
+  const auto saved = ReadBackup(path);
+  if (!saved.has_value()) return Fail(ExitCodeOf(saved.error()), saved.error().message());
+  const SnapshotInfo& snapshot = saved->snapshot;
+  const Totals& totals = saved->totals;
+  const std::uint32_t epoch = EpochOf(snapshot.position.last_index.value());
+  if (settings.format == OutputFormat::kJson) {
+    json::object object = {{"file", path}, {"bytes", snapshot.bytes}, {"epoch", epoch}};
+    AddId(object, "applied", snapshot.position.last_index.value());
+    AddId(object, "last_token", totals.last_token.value());
+    object["sessions"] = totals.sessions;
+    object["longest_ttl_ms"] = saved->longest_ttl.count();
+    object["locks_held"] = totals.locks_held;
+    object["waiting"] = totals.waiting;
+    PrintJson(object);
+    return 0;
+  }
+  std::printf(
+      "a state of %s, whole, of a cluster of epoch %s, behind command %s\n"
+      "locks held: %s; waiting: %s; newest token: %s\n"
+      "sessions: %s; their longest TTL: %s\n",
+      SizeText(snapshot.bytes).c_str(), std::to_string(epoch).c_str(),
+      ShortText(snapshot.position.last_index).c_str(), std::to_string(totals.locks_held).c_str(),
+      std::to_string(totals.waiting).c_str(), ShortText(totals.last_token).c_str(),
+      std::to_string(totals.sessions).c_str(), HumanDuration(saved->longest_ttl).c_str());
+  return 0;
+}
+
+Reader ActionInto(std::string& action) {
+  return [&action](const std::string& word) {
+    action = word;
+    if (word == "save" || word == "show") return Status::Ok();
+    return Status(ErrorCode::kInvalidArgument, "\"" + word + "\" is neither save nor show");
+  };
+}
+
+}  // namespace
+
+Command SnapshotCommand() {
+  struct Words {
+    std::string action{};
+    std::string file{};
+  };
+  Command command(kSnapshotHelp);
+  const auto words = std::make_shared<Words>();
+  command.AddOperand("ACTION", "save or show", ActionInto(words->action));
+  command.AddOperand("FILE", "The backup", FileInto(words->file));
+  command.MayNeedServer();
+  command.Does([words](const Settings& settings) {
+    return words->action == "save" ? Save(settings, words->file) : Show(settings, words->file);
+  });
+  return command;
+}
+
+}  // namespace lockservice

@@ -1,0 +1,145 @@
+// restore: the disk of a node whose cluster goes on from a backup (S24).
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <functional>
+#include <string>
+#include <utility>
+
+#include "lockservice/cluster_file/cluster_file.h"
+#include "lockservice/lockd/lockd.h"
+#include "lockservice/lockd/new_disk.h"
+#include "lockservice/saved_state.h"
+#include "net/runtime.h"
+#include "paxos/session/table.h"
+#include "storage/data_directory.h"
+
+namespace lockservice {
+
+using paxos::ErrorCode;
+using paxos::Result;
+using paxos::SnapshotInfo;
+using paxos::Status;
+using std::chrono::milliseconds;
+
+namespace {
+
+std::string InWords(std::chrono::seconds time) {
+  if (time < std::chrono::minutes{2}) return std::to_string(time.count()) + " s";
+  return std::to_string(std::chrono::ceil<std::chrono::minutes>(time).count()) + " min";
+}
+
+// A client of the old cluster may believe that it holds a lock until its session would have ended.
+Status CheckNobodyBelieves(const RestoreFlags& flags) {
+  const paxos::Duration safe =
+      paxos::SessionTableOptions{}.drift.Lengthen(milliseconds{flags.longest_ttl_ms});
+  const paxos::Duration stopped{milliseconds{flags.stopped_for_ms}};
+  if (stopped >= safe) return Status::Ok();
+  return {ErrorCode::kUnavailable,
+          "clients of the old cluster may still believe that they hold locks, for " +
+              InWords(std::chrono::ceil<std::chrono::seconds>(safe - stopped)) +
+              " more: wait so long, and say with --stopped-for how long ago the last of its "
+              "servers stopped. If no session had a TTL of more than, say, 30 s, --longest-ttl 30s "
+              "shortens this"};
+}
+
+// What it says of the old cluster must agree with what the new one is told.
+Status CheckBackup(const RestoreFlags& flags, std::uint32_t new_epoch) {
+  const Result<SavedState> backup = ReadBackup(flags.backup);
+  if (!backup.has_value()) return backup.error();
+  if (backup->longest_ttl > milliseconds{flags.longest_ttl_ms}) {
+    return {ErrorCode::kInvalidArgument,
+            "the backup has a session with a TTL of " +
+                InWords(std::chrono::ceil<std::chrono::seconds>(backup->longest_ttl)) +
+                ": --longest-ttl must be at least that"};
+  }
+  const std::uint32_t epoch = EpochOf(
+      std::max(backup->snapshot.position.last_index.value(), backup->totals.last_token.value()));
+  if (epoch < new_epoch) return Status::Ok();
+  return {ErrorCode::kInvalidArgument,
+          "the backup is of epoch " + std::to_string(epoch) +
+              ": the new cluster needs a higher one than every cluster before it"};
+}
+
+// The log begins behind slot 1, for which this state stands. Nothing in it depends on the backup:
+// the nodes of a cluster must begin alike, even if somebody restores each from another one.
+SnapshotInfo FirstSnapshot(std::uint32_t epoch) {
+  SnapshotInfo first{paxos::Slot{1}};
+  first.position.last_index = paxos::CommandIndex{FirstOfEpoch(epoch)};
+  first.position.levels.core = paxos::kSnapshotLevel;
+  return first;
+}
+
+// Puts it into a new directory, as if a peer had sent it.
+class Installer final : private paxos::StorageEvents {
+ public:
+  explicit Installer(paxos::net::Runtime& runtime) : runtime_(runtime) {}
+
+  Status Install(paxos::storage::LevelDbStorage& disk, const SnapshotInfo& snapshot,
+                 const std::string& state) {
+    disk.Start(*this);
+    disk.ReceiveSnapshot(snapshot, 0, state);
+    Await([this] { return is_saved_; });
+    if (!failure_.ok()) return failure_;
+    disk.NameSnapshot({snapshot, snapshot.mark}, paxos::PersistSeq{1});
+    Await([this] { return is_durable_; });
+    return failure_;
+  }
+
+ private:
+  void Await(const std::function<bool()>& is_done) {
+    runtime_.RunUntil([&] { return is_done() || !failure_.ok(); }, std::chrono::hours{24});
+  }
+
+  void OnDurable(paxos::PersistSeq /*seq*/) override { is_durable_ = true; }
+  void OnWriteFailed(const Status& why) override { failure_ = why; }
+  void OnSnapshotSaved(const SnapshotInfo& /*snapshot*/) override { is_saved_ = true; }
+  void OnSnapshotLost(paxos::Slot /*mark*/, const Status& why) override { failure_ = why; }
+
+  paxos::net::Runtime& runtime_;
+  bool is_saved_ = false;
+  bool is_durable_ = false;
+  Status failure_{};
+};
+
+Status MakeDirectory(const std::string& directory, const NewDisk& plan) {
+  const std::uint32_t epoch = plan.file.epoch;
+  const std::string state = StateFrom(Token{FirstOfEpoch(epoch)});
+  const SnapshotInfo first = Describe(FirstSnapshot(epoch), state);
+  const paxos::storage::Identity& identity = plan.identity;
+  Status made = paxos::storage::InitDirectory(directory, identity, plan.genesis, paxos::GroupId{});
+  if (!made.ok()) return made;
+  paxos::net::Runtime runtime;
+  auto disk = paxos::storage::OpenStorage(
+      directory, identity.cluster, identity.node, plan.genesis, paxos::GroupId{}, {},
+      [&runtime](std::function<void()> function) { runtime.Post(std::move(function)); });
+  if (!disk.has_value()) return disk.error();
+  return Installer(runtime).Install(**disk, first, state).Annotate(directory);
+}
+
+}  // namespace
+
+ExitCode Restore(const RestoreFlags& flags) {
+  const Result<NewDisk> plan = PlanDisk(flags.cluster_file, flags.name);
+  if (!plan.has_value()) return Complain(plan.error());
+  const std::uint32_t epoch = plan->file.epoch;
+  if (epoch == 0) {
+    return Complain(
+        {ErrorCode::kInvalidArgument,
+         "cluster file " + flags.cluster_file +
+             " is not for a restored cluster: make one with `lockd genesis --epoch N`"});
+  }
+  if (!flags.backup.empty()) {
+    if (Status unfit = CheckBackup(flags, epoch); !unfit.ok()) return Complain(unfit);
+  }
+  if (Status late = CheckNobodyBelieves(flags); !late.ok()) return Complain(late);
+  if (Status made = MakeDirectory(flags.directory, *plan); !made.ok()) return Complain(made);
+  std::printf(
+      "%s is the disk of %s, in a cluster of epoch %s: tokens continue above all earlier ones, and "
+      "no "
+      "lock is held\n",
+      flags.directory.c_str(), flags.name.c_str(), std::to_string(epoch).c_str());
+  return ExitCode::kOk;
+}
+
+}  // namespace lockservice

@@ -1,0 +1,66 @@
+#include "lockservice/server/backups.h"
+
+#include <chrono>
+#include <utility>
+
+namespace lockservice {
+
+using paxos::ConnectionId;
+using paxos::Instant;
+
+namespace {
+
+constexpr std::size_t kPartBytes = 512 * 1024;
+constexpr paxos::Duration kUpgradeTime = std::chrono::seconds{5};
+
+}  // namespace
+
+void Backups::OnRequest(Instant now, ConnectionId from, const BackupRequest& request) {
+  now_ = now;
+  if (request.snapshot.mark == paxos::Slot{}) {
+    // [R1] What was acknowledged before now is to be in it.
+    return calls_.Read(now, paxos::Asker{from, paxos::RequestId{}},
+                       [this](const paxos::Asker& to) { Await(to.connection); });
+  }
+  paxos::Result<std::string> bytes =
+      calls_.node().ReadSnapshot(now, request.snapshot, request.offset, kPartBytes);
+  if (!bytes.has_value()) return Refuse(from, bytes.error().message());
+  answers_.emplace_back(from, BackupPart{request.snapshot, request.offset, *std::move(bytes), {}});
+}
+
+void Backups::Await(ConnectionId from) {
+  waiting_.push_back({from, calls_.applied(), now_});
+  calls_.node().AskForSnapshot();
+}
+
+void Backups::Refuse(ConnectionId to, std::string why) {
+  answers_.emplace_back(to, BackupPart{{}, 0, {}, std::move(why)});
+}
+
+void Backups::OnDisconnect(ConnectionId connection) {
+  std::erase_if(waiting_, [&](const Waiting& each) { return each.from == connection; });
+}
+
+// A cluster that has just been upgraded raises its log within a few heartbeats.
+Backups::Answers Backups::TakeAnswers(Instant now) {
+  now_ = now;
+  if (waiting_.empty()) return std::exchange(answers_, {});
+  const paxos::Replica& replica = calls_.node().replica();
+  const paxos::SnapshotInfo& newest = replica.compaction().newest();
+  const bool is_possible = replica.learner().position().levels.core >= paxos::kSnapshotLevel;
+  std::erase_if(waiting_, [&](const Waiting& each) {
+    if (newest.mark != paxos::Slot{} && each.index <= newest.position.last_index) {
+      answers_.emplace_back(each.from, BackupPart{newest, 0, {}, {}});
+      return true;
+    }
+    if (is_possible || now - each.since < kUpgradeTime) return false;
+    Refuse(each.from,
+           "not all servers of the cluster have run a version that keeps snapshots: upgrade them "
+           "first");
+    return true;
+  });
+  if (!waiting_.empty()) calls_.node().AskForSnapshot();  // the last one was lost, or too old
+  return std::exchange(answers_, {});
+}
+
+}  // namespace lockservice

@@ -1,0 +1,33 @@
+#include "paxos/frozen_state.h"
+
+#include <utility>
+
+namespace paxos {
+namespace {
+
+class Copy final : public FrozenState {
+ public:
+  explicit Copy(std::string state) : state_(std::move(state)) {}
+  Status WriteTo(const Sink& sink) override { return sink(state_); }
+
+ private:
+  const std::string state_;
+};
+
+}  // namespace
+
+std::unique_ptr<FrozenState> FrozenCopy(std::string state) {
+  return std::make_unique<Copy>(std::move(state));
+}
+
+Result<std::string> ReadAll(FrozenState& state) {
+  std::string bytes;
+  const Status read = state.WriteTo([&bytes](std::string_view piece) {
+    bytes += piece;
+    return Status::Ok();
+  });
+  if (!read.ok()) return read;
+  return bytes;
+}
+
+}  // namespace paxos

@@ -1,0 +1,29 @@
+// The state of a state machine as it was at one moment, while the machine goes on.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "paxos/result.h"
+
+namespace paxos {
+
+class FrozenState {
+ public:
+  // Takes the next piece; a failure ends the writing.
+  using Sink = std::function<Status(std::string_view piece)>;
+
+  virtual ~FrozenState() = default;
+  // The bytes that StateMachine::Snapshot() would have given, in order. Once, on any thread.
+  virtual Status WriteTo(const Sink& sink) = 0;
+};
+
+// A copy of the whole state.
+std::unique_ptr<FrozenState> FrozenCopy(std::string state);
+
+// All of its bytes at once, or why they cannot be had.
+Result<std::string> ReadAll(FrozenState& state);
+
+}  // namespace paxos

@@ -1,0 +1,29 @@
+#include "paxos/levels.h"
+
+#include <string_view>
+
+namespace paxos {
+namespace {
+
+// Drawn at random, so that no other command begins in this way.
+constexpr std::string_view kReserved{
+    "\x00\x9d\xc1\x5e\x77\xf2\x0b\xa6\x38\xe4\x91\x2f\xd8\x43\x6a\xbc", 16};
+
+}  // namespace
+
+std::string ShortText(const Levels& levels) {
+  return std::to_string(levels.core) + "." + std::to_string(levels.machine);
+}
+
+Command RaiseCommand(const Levels& to) { return Command(kReserved) + Encode(to); }
+
+bool IsReserved(const Command& command) { return command.starts_with(kReserved); }
+
+std::optional<Levels> RaiseOf(const Entry& entry) {
+  if (entry.commands.size() != 1 || !IsReserved(entry.commands.front())) return std::nullopt;
+  const auto levels =
+      Decode<Levels>(std::string_view(entry.commands.front()).substr(kReserved.size()));
+  return levels ? std::optional(*levels) : std::nullopt;
+}
+
+}  // namespace paxos

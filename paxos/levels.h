@@ -1,0 +1,58 @@
+// Rule U1: a cluster is upgraded node by node, so old and new programs work on one log for a while.
+// A *level* says what a program understands, and the log has one in force: programs say, store and
+// reply nothing newer than that. When the programs of all members understand more, the leader
+// proposes an entry that raises the log to it.
+//
+// From the moment that a node has such an entry, it neither talks nor listens to peers whose
+// programs are older. They would apply newer commands as errors, and could then lead.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "paxos/types.h"
+
+namespace paxos {
+
+// Two levels, since this library and the state machine on it grow independently.
+struct Levels {
+  std::uint32_t core = 1;     // of what replicas say and store; kCoreLevel is this version's
+  std::uint32_t machine = 1;  // of what the state machine's commands mean
+
+  [[nodiscard]] bool Cover(const Levels& other) const {
+    return core >= other.core && machine >= other.machine;
+  }
+  friend bool operator==(const Levels&, const Levels&) = default;
+};
+
+template <class Archive>
+void serialize(Archive& ar, Levels& l, unsigned /*version*/) {
+  ar& Named("core", l.core) & Named("machine", l.machine);
+}
+
+// 2: nodes forget what snapshots cover, and send these instead [F1].
+inline constexpr std::uint32_t kSnapshotLevel = 2;
+inline constexpr std::uint32_t kCoreLevel = kSnapshotLevel;
+
+// "2.1": core 2, machine 1.
+std::string ShortText(const Levels& levels);
+
+// What both understand, and what whoever needs both must understand.
+inline Levels Lower(const Levels& a, const Levels& b) {
+  return {std::min(a.core, b.core), std::min(a.machine, b.machine)};
+}
+inline Levels Higher(const Levels& a, const Levels& b) {
+  return {std::max(a.core, b.core), std::max(a.machine, b.machine)};
+}
+
+// The one command of an entry that raises the log. Replicas take it in, and no state machine is
+// given it; it has no index.
+Command RaiseCommand(const Levels& to);
+// What `entry` raises the log to, if it is such an entry.
+std::optional<Levels> RaiseOf(const Entry& entry);
+// Begins as a RaiseCommand does: no caller may propose it.
+bool IsReserved(const Command& command);
+
+}  // namespace paxos

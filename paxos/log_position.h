@@ -1,0 +1,35 @@
+// Where the log stands behind a slot: all that the standing of the next entry depends on.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "paxos/levels.h"
+#include "paxos/types.h"
+
+namespace paxos {
+
+// Void entries (V1) are delivered too, so that observers see them; they have no effect.
+enum class EntryStanding : std::uint8_t { kInForce, kVoid };
+bool IsKnown(EntryStanding standing);
+std::string ShortText(EntryStanding standing);
+
+// A value, so that a new leader can look ahead over what it recovered without delivering it.
+struct LogPosition {
+  Ballot last_first_ballot{};  // the highest first ballot so far
+  LogTime log_time{};          // the highest stamp of an entry in force
+  CommandIndex last_index{};
+  Levels levels{};  // in force [U1]
+
+  // Moves over `entry` and says whether it is in force. [V1] [T1]
+  EntryStanding Pass(const Entry& entry);
+
+  friend bool operator==(const LogPosition&, const LogPosition&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, LogPosition& p, unsigned /*version*/) {
+    ar& Named("last_first", p.last_first_ballot) & Named("log_time", p.log_time) &
+        Named("last_index", p.last_index) & Named("levels", p.levels);
+  }
+};
+
+}  // namespace paxos

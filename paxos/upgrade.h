@@ -1,0 +1,64 @@
+// What a replica knows of its peers' programs: which levels they understand, which ones a peer must
+// understand to be talked to, and when the log can be raised [U1].
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "paxos/levels.h"
+#include "paxos/options.h"
+#include "paxos/record.h"
+
+namespace paxos {
+
+class Upgrade {
+ public:
+  Upgrade(const ReplicaOptions& options, const DurableState& durable);
+
+  // `peer` has connected, and its program understands `levels`; or it is gone, and another program
+  // may come back.
+  void OnPeer(NodeId peer, const Levels& levels) { peers_[peer] = levels; }
+  void OnPeerGone(NodeId peer) { peers_.erase(peer); }
+
+  // This node has `entry`, or is about to propose it. It stays careful even if another entry is
+  // chosen in that slot.
+  void Note(const Entry& entry);
+
+  // No correct peer sends anything else [U1].
+  [[nodiscard]] bool Understands(const Entry& entry) const {
+    return own_.Cover(RaiseOf(entry).value_or(Levels{}));
+  }
+
+  // The log is known to be at these levels.
+  void Require(const Levels& levels) { required_ = Higher(required_, levels); }
+
+  // Whether `peer` may be told what this node knows, and is listened to.
+  [[nodiscard]] bool MayTalkTo(NodeId peer) const;
+  // What a program must understand for that.
+  [[nodiscard]] const Levels& required() const { return required_; }
+
+  // What the leader in `ballot` is to raise the log to: none unless all `members` are connected and
+  // understand more than what is in force, or if it has done so.
+  [[nodiscard]] std::optional<Levels> Next(const Membership& members, const Levels& in_force,
+                                           const Ballot& ballot) const;
+  void OnRaised(const Levels& to, const Ballot& ballot);
+
+  friend bool operator==(const Upgrade&, const Upgrade&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Upgrade& u, unsigned /*version*/) {
+    ar& Named("peers", u.peers_) & Named("required", u.required_) & Named("raised", u.raised_) &
+        Named("raised_in", u.raised_in_);
+  }
+
+ private:
+  [[nodiscard]] Levels LevelsOf(NodeId node) const;
+
+  NodeId self_;
+  Levels own_;
+  std::map<NodeId, Levels> peers_;  // those that are connected
+  Levels required_{};
+  Levels raised_{};     // what was proposed last,
+  Ballot raised_in_{};  // and in which ballot
+};
+
+}  // namespace paxos

@@ -1,0 +1,27 @@
+// Which version of the program a process runs, in a cluster that is upgraded node by node [U1].
+#pragma once
+
+#include "paxos/levels.h"
+#include "sim/faults/swarm.h"
+
+namespace paxos::sim {
+
+// What the newest understands: more than the first release, in both ways.
+inline constexpr Levels kNewestProgram{.core = 2, .machine = 2};
+
+// Only streams end with the process at the other end: a datagram may reach an older program than
+// the one that it was sent to.
+inline bool HasUpgrades(const Swarm& swarm) {
+  return swarm.classes.Has(FaultClass::kUpgrade) && swarm.network.style == LinkStyle::kStreams;
+}
+
+// Nodes begin with old programs, and mostly come back with newer ones. Sometimes an operator goes
+// back to an older one.
+inline Levels DrawProgram(const Chance& chance, NodeId node, std::uint64_t life) {
+  Random random = chance.Of(Subject::kProgram, node.value(), life);
+  const std::uint64_t quarters = life == 1 ? 1 : 3;
+  const auto pick = [&](std::uint32_t newest) { return random.Chance(quarters, 4) ? newest : 1; };
+  return {.core = pick(kNewestProgram.core), .machine = pick(kNewestProgram.machine)};
+}
+
+}  // namespace paxos::sim

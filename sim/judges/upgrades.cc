@@ -1,0 +1,38 @@
+#include "sim/judges/upgrades.h"
+
+namespace paxos::sim {
+namespace {
+
+Levels LevelsOf(const SharedEntry& entry) { return RaiseOf(*entry).value_or(Levels{}); }
+
+}  // namespace
+
+Levels LevelsIn(const Message& message) {
+  Levels needed;
+  if (const auto* accept = std::get_if<Accept>(&message)) needed = LevelsOf(accept->entry);
+  if (const auto* promise = std::get_if<Promise>(&message)) {
+    for (const AcceptedEntry& told : promise->accepted)
+      needed = Higher(needed, LevelsOf(told.entry));
+  }
+  if (const auto* range = std::get_if<ChosenRange>(&message)) {
+    for (const ChosenEntry& told : range->entries) needed = Higher(needed, LevelsOf(told.entry));
+  }
+  std::visit(
+      [&needed](const auto& each) {
+        if constexpr (requires { each.snapshot; })
+          needed = Higher(needed, each.snapshot.position.levels);
+      },
+      message);
+  return needed;
+}
+
+Levels LevelsOn(const DiskImage& image) {
+  Levels needed = image.snapshot().position.levels;
+  for (Slot slot{1}; slot <= image.last_slot(); ++slot) {
+    if (const DiskImage::Stored* stored = image.Find(slot))
+      needed = Higher(needed, LevelsOf(stored->entry));
+  }
+  return needed;
+}
+
+}  // namespace paxos::sim

@@ -1,0 +1,73 @@
+// A snapshot as a file:
+//
+//   0                    4096
+//   +--------------------+----------+-----------+----------+-----------+----
+//   | which snapshot     | crc      | 64 KiB of | crc      | the next  | ...
+//   |                    |          | the state |          | 64 KiB    |
+//   +--------------------+----------+-----------+----------+-----------+----
+//
+// First comes the length of what follows (u16, little endian), a sealed SnapshotInfo (seal.h, its
+// name is "snapshot") and zeros. Each block of the state has its CRC-32C in front (u32, little
+// endian); the last block may be shorter. Equal states have equal files.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "paxos/result.h"
+#include "paxos/snapshot.h"
+#include "storage/files/file_system.h"
+
+namespace paxos::storage {
+
+class SnapshotWriter {
+ public:
+  // A new file in place of what has the name.
+  static Result<std::unique_ptr<SnapshotWriter>> Create(FileSystem& files, const std::string& path);
+  // Goes on with a file of this snapshot that was not finished: behind its last sound block.
+  // kNotFound: there is none.
+  static Result<std::unique_ptr<SnapshotWriter>> Resume(FileSystem& files, const std::string& path,
+                                                        const SnapshotInfo& snapshot);
+
+  // Says which snapshot it is; needed for Resume.
+  Status WriteHeader(const SnapshotInfo& snapshot);
+  // The next bytes of the state.
+  Status Append(std::string_view bytes);
+  // Writes what is left, and syncs.
+  Status Finish();
+
+  // Of what was appended.
+  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
+  [[nodiscard]] std::uint32_t checksum() const { return checksum_; }
+
+ private:
+  explicit SnapshotWriter(std::unique_ptr<File> file) : file_(std::move(file)) {}
+  Status WriteBlock();
+
+  std::unique_ptr<File> file_;
+  std::string block_;           // that is not written yet
+  std::uint64_t blocks_ = 0;    // written
+  std::uint64_t unsynced_ = 0;  // bytes
+  std::uint64_t bytes_ = 0;
+  std::uint32_t checksum_ = 0;
+};
+
+class SnapshotReader {
+ public:
+  static Result<SnapshotReader> Open(const std::string& path);
+
+  [[nodiscard]] const SnapshotInfo& snapshot() const { return snapshot_; }
+  // The state from byte `offset` on, at most `bytes_max`. kDamaged: a block is missing or wrong.
+  Result<std::string> Read(std::uint64_t offset, std::size_t bytes_max);
+
+ private:
+  SnapshotReader(FileReader file, const SnapshotInfo& snapshot)
+      : file_(std::move(file)), snapshot_(snapshot) {}
+
+  FileReader file_;
+  SnapshotInfo snapshot_;
+};
+
+}  // namespace paxos::storage

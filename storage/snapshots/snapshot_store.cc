@@ -1,0 +1,172 @@
+#include "storage/snapshots/snapshot_store.h"
+
+#include <algorithm>
+#include <charconv>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+namespace paxos::storage {
+namespace {
+
+constexpr const char* kSaving = "saving";
+constexpr const char* kReceiving = "receiving";
+
+// Between two questions whether the file may grow.
+constexpr std::size_t kPieceBytes = 1024 * 1024;
+
+}  // namespace
+
+Status SnapshotStore::Check(const SnapshotInfo& named) const {
+  if (named.mark == Slot{}) return Status::Ok();
+  const Result<SnapshotReader> file = SnapshotReader::Open(PathOf(named));
+  if (!file && file.error().code() == ErrorCode::kNotFound)
+    return {ErrorCode::kDamaged, "a snapshot is missing: " + file.error().message()};
+  if (!file) return file.error();
+  if (file->snapshot() == named) return Status::Ok();
+  return {ErrorCode::kDamaged, PathOf(named) + " is another snapshot than the log goes on with"};
+}
+
+Status SnapshotStore::MakeDirectory() {
+  if (is_directory_synced_) return Status::Ok();
+  const Result<bool> is_there = Exists(directory_);
+  if (!is_there) return is_there.error();
+  if (!*is_there) {
+    if (Status made = files_.CreateDirectory(directory_); !made.ok()) return made;
+  }
+  // Also if it was there: a crash may have come before its sync.
+  const Status synced = files_.SyncDirectory(DirectoryOf(directory_));
+  is_directory_synced_ = synced.ok();
+  return synced;
+}
+
+Status SnapshotStore::RemoveUnfinished(Room room) {
+  return RemoveIf([room](const std::string& name) {
+    return name == kSaving || (name == kReceiving && room == Room::kShort);
+  });
+}
+
+Status SnapshotStore::MayGrow() const {
+  if (is_stopping_) return {ErrorCode::kUnavailable, "the storage ends"};
+  return may_grow_();
+}
+
+Status SnapshotStore::Complete(const std::string& name, const SnapshotInfo& snapshot) {
+  if (Status s = files_.Rename(PathOf(name), PathOf(snapshot)); !s.ok()) return s;
+  return files_.SyncDirectory(directory_);
+}
+
+// ---- this node's own ----------------------------------------------------------------------------
+
+Result<SnapshotInfo> SnapshotStore::Save(const SnapshotInfo& snapshot, FrozenState& state) {
+  if (Status made = MakeDirectory(); !made.ok()) return made;
+  auto writer = SnapshotWriter::Create(files_, PathOf(kSaving));
+  if (!writer) return writer.error();
+  const Status written = state.WriteTo([&](std::string_view piece) {
+    while (!piece.empty()) {
+      if (Status may = MayGrow(); !may.ok()) return may;
+      if (Status s = (*writer)->Append(piece.substr(0, kPieceBytes)); !s.ok()) return s;
+      piece.remove_prefix(std::min(piece.size(), kPieceBytes));
+    }
+    return Status::Ok();
+  });
+  if (!written.ok()) {
+    static_cast<void>(files_.Remove(PathOf(kSaving)));  // or the next start does
+    return written;
+  }
+  SnapshotInfo saved = snapshot;
+  saved.bytes = (*writer)->bytes();
+  saved.checksum = (*writer)->checksum();
+  if (Status s = (*writer)->WriteHeader(saved); !s.ok()) return s;
+  if (Status s = (*writer)->Finish(); !s.ok()) return s;
+  if (Status s = Complete(kSaving, saved); !s.ok()) return s;
+  return saved;
+}
+
+// ---- a peer's -----------------------------------------------------------------------------------
+
+Status SnapshotStore::BeginReceiving(const SnapshotInfo& snapshot) {
+  if (Status made = MakeDirectory(); !made.ok()) return made;
+  receiving_.reset();
+  auto writer = SnapshotWriter::Resume(files_, PathOf(kReceiving), snapshot);
+  if (!writer) {
+    writer = SnapshotWriter::Create(files_, PathOf(kReceiving));
+    if (!writer) return writer.error();
+    if (Status s = (*writer)->WriteHeader(snapshot); !s.ok()) return s;
+  }
+  receiving_ = *std::move(writer);
+  received_ = snapshot;
+  return Status::Ok();
+}
+
+// After a failure nobody knows what the file holds: it begins anew.
+Result<std::uint64_t> SnapshotStore::Receive(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                             std::string_view part) {
+  Result<std::uint64_t> bytes = Append(snapshot, offset, part);
+  if (bytes) return bytes;
+  receiving_.reset();
+  static_cast<void>(files_.Remove(PathOf(kReceiving)));
+  return bytes;
+}
+
+Result<std::uint64_t> SnapshotStore::Append(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                            std::string_view part) {
+  if (!receiving_ || received_ != snapshot) {
+    if (Status begun = BeginReceiving(snapshot); !begun.ok()) return begun;
+  }
+  if (Status may = MayGrow(); !may.ok()) return may;
+  if (offset == receiving_->bytes()) {
+    if (Status s = receiving_->Append(part); !s.ok()) return s;
+  }
+  const std::uint64_t bytes = receiving_->bytes();
+  if (bytes < snapshot.bytes) return bytes;
+  const std::unique_ptr<SnapshotWriter> complete = std::exchange(receiving_, nullptr);
+  if (bytes > snapshot.bytes || complete->checksum() != snapshot.checksum)
+    return Status(ErrorCode::kDamaged, "what was received of the snapshot of slot " +
+                                           ShortText(snapshot.mark) + " has a wrong checksum");
+  if (Status s = complete->Finish(); !s.ok()) return s;
+  if (Status s = Complete(kReceiving, snapshot); !s.ok()) return s;
+  return bytes;
+}
+
+// ---- all of them --------------------------------------------------------------------------------
+
+Status SnapshotStore::RemoveGarbage(const SnapshotInfo& named) {
+  return RemoveIf([&named](const std::string& name) {
+    return name != ShortText(named.mark) && name != kReceiving;
+  });
+}
+
+// A peer's may be complete and not named yet: its mark is higher.
+Status SnapshotStore::RemoveOlderThan(const SnapshotInfo& named) {
+  return RemoveIf([&named](const std::string& name) {
+    std::uint64_t mark = 0;
+    const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), mark);
+    return error == std::errc() && *end == '\0' && Slot{mark} < named.mark;
+  });
+}
+
+Status SnapshotStore::RemoveIf(const std::function<bool(const std::string& name)>& is_useless) {
+  const Result<bool> is_there = Exists(directory_);
+  if (!is_there || !*is_there) return is_there ? Status::Ok() : is_there.error();
+  const Result<std::vector<std::string>> names = ListDirectory(directory_);
+  if (!names) return names.error();
+  for (const std::string& name : *names) {
+    if (!is_useless(name)) continue;
+    if (Status removed = files_.Remove(PathOf(name)); !removed.ok()) return removed;
+  }
+  return Status::Ok();
+}
+
+Result<std::string> SnapshotStore::Read(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                        std::size_t bytes_max) const {
+  Result<SnapshotReader> file = SnapshotReader::Open(PathOf(snapshot));
+  if (!file) return file.error();
+  if (file->snapshot() != snapshot || offset > snapshot.bytes)
+    return Status(ErrorCode::kNotFound, "the snapshot of slot " + ShortText(snapshot.mark));
+  Result<std::string> state = file->Read(offset, bytes_max);
+  if (!state) return state.error().Annotate(PathOf(snapshot));
+  return state;
+}
+
+}  // namespace paxos::storage

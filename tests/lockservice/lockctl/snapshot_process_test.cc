@@ -1,0 +1,91 @@
+// Backups, and a new cluster made from one (S24).
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <string>
+
+#include "tests/lockservice/process_cluster.h"
+
+namespace process {
+namespace {
+
+class BackupTest : public ClusterTest {
+ protected:
+  std::string file() const { return dir() / "backup"; }
+
+  boost::json::value Show() {
+    const Ended shown = RunToEnd(LOCKCTL_PATH, {"-o", "json", "snapshot", "show", file()});
+    EXPECT_EQ(shown.exit_code, 0) << shown.err;
+    return boost::json::parse(shown.out);
+  }
+};
+
+TEST_F(BackupTest, ABackupHasAllThatWasAcknowledged) {
+  const auto held = Acquire("door", "10m");
+  ASSERT_TRUE(held.has_value());
+  const Ended saved = Ctl({"snapshot", "save", file()});
+  ASSERT_EQ(saved.exit_code, 0) << saved.err;
+  const boost::json::value state = Show();
+  EXPECT_EQ(state.at("locks_held").to_number<std::uint64_t>(), 1U);
+  EXPECT_EQ(state.at("last_token").to_number<std::uint64_t>(), held->token);
+}
+
+TEST_F(BackupTest, WhatIsNoBackupIsRefused) {
+  EXPECT_EQ(RunToEnd(LOCKCTL_PATH, {"snapshot", "show", file()}).exit_code, 66);
+  WriteAll(file(), "something else");
+  EXPECT_EQ(RunToEnd(LOCKCTL_PATH, {"snapshot", "show", file()}).exit_code, 65);
+}
+
+TEST_F(BackupTest, ABackupReplacesAnOlderOneAndNothingElse) {
+  EXPECT_EQ(RunToEnd(LOCKCTL_PATH, {"snapshot", "save", file()}).exit_code, 64);  // no endpoints
+  WriteAll(file(), "something else");
+  EXPECT_EQ(Ctl({"snapshot", "save", file()}).exit_code, 64);
+  EXPECT_EQ(ReadAll(file()), "something else");
+  EXPECT_EQ(Ctl({"snapshot", "save", dir()}).exit_code, 64);
+  EXPECT_EQ(Ctl({"snapshot", "save", dir() / "no" / "backup"}).exit_code, 66);
+  std::filesystem::remove(file());
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(Ctl({"snapshot", "save", file()}).exit_code, 0);
+  for (std::size_t i = 0; i < NodeCount(); ++i) KillNode(i);
+  EXPECT_EQ(Ctl({"snapshot", "save", file()}).exit_code, 69);
+  EXPECT_EQ(RunToEnd(LOCKCTL_PATH, {"snapshot", "show", file()}).exit_code, 0);
+}
+
+// S04 over clusters: a guard that has seen the old ones' tokens goes on working.
+TEST_F(BackupTest, ANewClusterGoesOnWithHigherTokens) {
+  const auto held = Acquire("door", "10m");
+  ASSERT_TRUE(held.has_value());
+  ASSERT_EQ(Ctl({"snapshot", "save", file()}).exit_code, 0);
+  for (std::size_t i = 0; i < NodeCount(); ++i) KillNode(i);
+
+  const std::string cluster = dir() / "restored.json";
+  const std::string data = dir() / "restored";
+  const auto ports = FreePorts(2);
+  const std::string client = "127.0.0.1:" + std::to_string(ports[1]);
+  ASSERT_EQ(Lockd({"genesis", "--epoch", "1", "--out", cluster, "--node",
+                   "n1=127.0.0.1:" + std::to_string(ports[0]) + "," + client})
+                .exit_code,
+            0);
+  EXPECT_EQ(Lockd({"init", "--cluster", cluster, "--name", "n1", "--dir", data}).exit_code, 78);
+  const auto restore = [&](const std::string& longest_ttl, const std::string& stopped_for) {
+    return Lockd({"restore", "--cluster", cluster, "--name", "n1", "--dir", data, "--from", file(),
+                  "--longest-ttl", longest_ttl, "--stopped-for", stopped_for});
+  };
+  EXPECT_EQ(restore("30s", "1h").exit_code, 78);  // the backup knows better
+  const Ended too_soon = restore("10m", "1m");
+  EXPECT_EQ(too_soon.exit_code, 75) << too_soon.err;
+  const Ended restored = restore("10m", "11m");
+  ASSERT_EQ(restored.exit_code, 0) << restored.err;
+
+  const auto server = Start(LOCKD_PATH, {"run", "--cluster", cluster, "--dir", data});
+  ASSERT_TRUE(server->AwaitOut("ready node=")) << server->Err();
+  const Ended acquired =
+      RunToEnd(LOCKCTL_PATH, {"--endpoints", client, "-o", "json", "acquire", "-w", "60", "door"});
+  ASSERT_EQ(acquired.exit_code, 0) << acquired.err;
+  const boost::json::value lock = boost::json::parse(acquired.out);
+  EXPECT_GT(lock.at("token").to_number<std::uint64_t>(), held->token);
+}
+
+}  // namespace
+}  // namespace process

@@ -1,0 +1,71 @@
+// A directory of format 2 opens whole and goes on. The server of commit 4e60431 wrote it, the only
+// one of its cluster: a lock that its snapshot has, thirty that came and went, and one behind the
+// snapshot.
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <string>
+
+#include "tests/lockservice/process_cluster.h"
+
+namespace process {
+namespace {
+
+class ReleasedTest : public ProcessTest {
+ protected:
+  ReleasedTest() {
+    std::filesystem::copy(std::string(QUORATE_SOURCE_DIR) + "/tests/storage/released/format2",
+                          dir() / "cluster", std::filesystem::copy_options::recursive);
+    // git keeps no permissions, and a copy of a read-only tree could not be written.
+    for (const auto& file : std::filesystem::recursive_directory_iterator(dir() / "cluster"))
+      std::filesystem::permissions(file, std::filesystem::perms::owner_all);
+  }
+
+  // On ports that are free; returns where clients reach it.
+  std::string StartServer() {
+    const std::string cluster = dir() / "cluster";
+    server_ =
+        Start(LOCKD_PATH, {"run", "--cluster", cluster + "/cluster.json", "--dir", cluster + "/n1",
+                           "--listen-peer", "127.0.0.1:0", "--listen-client", "127.0.0.1:0"});
+    EXPECT_TRUE(server_->AwaitOut("client=")) << server_->Err();
+    const std::string ready = server_->Out();
+    const std::string client = ready.substr(ready.find("client=") + 7);
+    return client.substr(0, client.find_first_of(" \n"));
+  }
+  void StopServer() {
+    server_->Signal(SIGTERM);
+    EXPECT_EQ(server_->ExitCode(), 0);
+  }
+  std::string Ctl(const std::string& endpoint, std::vector<std::string> arguments) {
+    const Ended ended =
+        RunToEnd(LOCKCTL_PATH, std::move(arguments), {{"LOCK_ENDPOINTS", endpoint}});
+    EXPECT_EQ(ended.exit_code, 0) << ended.err;
+    return ended.out;
+  }
+  [[nodiscard]] Process& server() { return *server_; }
+
+ private:
+  std::unique_ptr<Process> server_;
+};
+
+TEST_F(ReleasedTest, Format2OpensWholeAndGoesOn) {
+  for (int start = 0; start < 2; ++start) {
+    const std::string endpoint = StartServer();
+    EXPECT_TRUE(server().AwaitErr("went on with the snapshot of slot 86")) << server().Err();
+    const auto export_lock =
+        boost::json::parse(Ctl(endpoint, {"-o", "json", "get", "jobs/export"}));
+    EXPECT_EQ(export_lock.at("holder").at("token"), 1);
+    EXPECT_EQ(export_lock.at("holder").at("note"), "nightly export");
+    const auto report_lock =
+        boost::json::parse(Ctl(endpoint, {"-o", "json", "get", "jobs/report"}));
+    EXPECT_EQ(report_lock.at("holder").at("token"), 32);
+    EXPECT_EQ(report_lock.at("holder").at("note"), "after the snapshot");
+    const auto next = boost::json::parse(
+        Ctl(endpoint, {"-o", "json", "acquire", "--ttl", "1h", "next/" + std::to_string(start)}));
+    EXPECT_EQ(next.at("token"), 33 + start);
+    StopServer();
+  }
+}
+
+}  // namespace
+}  // namespace process

@@ -1,0 +1,56 @@
+#include "paxos/reply_checks.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/paxos/values.h"
+
+namespace paxos {
+namespace {
+
+using namespace values;
+
+const Membership kThree({n1, n2, n3});
+
+ReplyChecks ChecksOf(NodeId self) {
+  ReplicaOptions options;
+  options.self = self;
+  options.commands_per_reply_check = 10;
+  return ReplyChecks(options);
+}
+
+CommandIndex I(std::uint64_t index) { return CommandIndex{index}; }
+
+TEST(ReplyChecks, ComparesNowAndThen) {
+  EXPECT_TRUE(ChecksOf(n1).IsCompared(I(20)));
+  EXPECT_FALSE(ChecksOf(n1).IsCompared(I(21)));
+}
+
+TEST(ReplyChecks, AMajorityThatAgreesIsRight) {
+  ReplyChecks checks = ChecksOf(n1);
+  checks.OnCheck(n1, {I(10), 7});
+  checks.OnCheck(n2, {I(10), 8});
+  EXPECT_EQ(checks.WhereAstray(kThree), std::nullopt);
+  checks.OnCheck(n3, {I(10), 8});
+  EXPECT_EQ(checks.WhereAstray(kThree), I(10));
+}
+
+TEST(ReplyChecks, AnotherNodesErrorIsNotOurs) {
+  ReplyChecks checks = ChecksOf(n1);
+  checks.OnCheck(n1, {I(10), 7});
+  checks.OnCheck(n2, {I(10), 8});
+  checks.OnCheck(n3, {I(10), 7});
+  EXPECT_EQ(checks.WhereAstray(kThree), std::nullopt);
+}
+
+TEST(ReplyChecks, ANodeThatLagsIsComparedLater) {
+  ReplyChecks checks = ChecksOf(n1);
+  for (const NodeId peer : {n2, n3})
+    for (std::uint64_t index = 10; index <= 50; index += 10) checks.OnCheck(peer, {I(index), 7});
+  EXPECT_EQ(checks.WhereAstray(kThree), std::nullopt);
+  checks.OnCheck(n1, {I(10), 7});
+  checks.OnCheck(n1, {I(20), 9});
+  EXPECT_EQ(checks.WhereAstray(kThree), I(20));
+}
+
+}  // namespace
+}  // namespace paxos
