@@ -41,6 +41,10 @@ std::uint64_t Compaction::Interval() const {
   return std::min(std::max(log_bytes_min_, newest_.bytes), log_bytes_max_ / 4);
 }
 
+std::uint64_t Compaction::Patience() const {
+  return std::min(std::max(4 * log_bytes_min_, 2 * Interval()), log_bytes_max_ / 2);
+}
+
 void Compaction::OnDelivered(Slot slot, std::size_t bytes) {
   since_mark_ += bytes;
   delivered_bytes_ += bytes;
@@ -50,11 +54,20 @@ void Compaction::OnDelivered(Slot slot, std::size_t bytes) {
 }
 
 bool Compaction::IsDue(Instant now) const {
-  if (taken_) return false;
-  if (is_asked_for_ && since_mark_ > 0) return true;
-  if (since_mark_ < due_at_ || now < next_try_) return false;
-  const bool has_patience = now < pulled_until_ && since_mark_ / 2 < due_at_;
-  return !has_patience;
+  if (taken_ || IsPausing(now)) return false;
+  if (is_asked_for_ && since_mark_ > 0 && now >= pulled_until_) return true;
+  if (since_mark_ < due_at_) return false;
+  return now >= log_needed_until_ || since_mark_ >= Patience();
+}
+
+// The peer asks for nothing while it restores the snapshot, and needs the log afterwards.
+void Compaction::OnPulled(Instant now) {
+  pulled_until_ = now + pull_pause_max_;
+  log_needed_until_ = pulled_until_ + TimeToHandle(newest_);
+}
+
+void Compaction::OnFetched(Instant now) {
+  log_needed_until_ = std::max(log_needed_until_, now + pull_pause_max_);
 }
 
 void Compaction::OnLost(Instant now) {

@@ -27,12 +27,19 @@ class Compaction {
   void OnReplayed(std::size_t bytes) { since_mark_ += bytes; }
   void OnDelivered(Slot slot, std::size_t bytes);
 
-  // Whether the state should be saved now. Nodes take turns, so that a quorum is undisturbed; and a
-  // peer that pulls the newest snapshot gets some time to do so.
+  // Whether the state should be saved now. Nodes take turns, so that a quorum is undisturbed. The
+  // next snapshot replaces the newest one and the log behind it, so it waits for whoever reads
+  // them.
   [[nodiscard]] bool IsDue(Instant now) const;
-  void OnPulled(Instant now) { pulled_until_ = now + pull_pause_max_; }
-  // Somebody wants one as soon as there is anything new.
-  void Ask() { is_asked_for_ = true; }
+  // A part of the newest snapshot was read.
+  void OnPulled(Instant now);
+  // A peer fetched entries that only the disk still has.
+  void OnFetched(Instant now);
+  // Somebody wants a snapshot as soon as there is anything new. One that is being saved counts as
+  // the answer: whoever needs a later one asks again after it.
+  void Ask() { is_asked_for_ = !taken_; }
+  // The last one could not be saved, and it is too early for the next try.
+  [[nodiscard]] bool IsPausing(Instant now) const { return now < next_try_; }
 
   // The state behind `mark`, the slot delivered last, is being saved.
   void OnTaken(Slot mark) {
@@ -55,8 +62,8 @@ class Compaction {
         Named("delivered_bytes", c.delivered_bytes_) &
         Named("forgotten_bytes", c.forgotten_bytes_) & Named("since_mark", c.since_mark_) &
         Named("due_at", c.due_at_) & Named("taken", c.taken_) & Named("milestones", c.milestones_) &
-        Named("pulled_until", c.pulled_until_) & Named("next_try", c.next_try_) &
-        Named("is_asked_for", c.is_asked_for_);
+        Named("pulled_until", c.pulled_until_) & Named("log_needed_until", c.log_needed_until_) &
+        Named("next_try", c.next_try_) & Named("is_asked_for", c.is_asked_for_);
   }
 
  private:
@@ -84,6 +91,8 @@ class Compaction {
 
   // How much log is worth a snapshot.
   [[nodiscard]] std::uint64_t Interval() const;
+  // How much log may gather while a snapshot waits for readers.
+  [[nodiscard]] std::uint64_t Patience() const;
 
   std::uint64_t log_bytes_min_;
   std::uint64_t log_bytes_max_;
@@ -99,6 +108,7 @@ class Compaction {
   std::optional<Taken> taken_;         // the state that is being saved
   std::deque<Milestone> milestones_;   // behind forgotten_
   Instant pulled_until_{};
+  Instant log_needed_until_{};
   Instant next_try_{};
   bool is_asked_for_ = false;
 };

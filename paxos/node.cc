@@ -145,6 +145,8 @@ void Node::Drain(Instant now) {
     DeliverToSelf();
     Output output = replica_->TakeOutput();
     is_quiet = output.empty();
+    StopIfAstray(output);
+    if (failed()) break;
     if (!Restore(output)) break;  // before the disk is told to go on with that state
     Persist(output);
     Send(output);
@@ -153,11 +155,10 @@ void Node::Drain(Instant now) {
     Apply(output);
     Save(output);
     Report(output);
-    StopIfAstray(output);
     if (!to_self_.empty()) is_quiet = false;
     if (is_quiet && TakeInSaved()) is_quiet = false;
   }
-  if (lost_) events_.OnSnapshotLost(*std::exchange(lost_, std::nullopt));
+  if (std::exchange(is_loss_new_, false)) events_.OnSnapshotLost(snapshot_failure_);
   ReportFailure();
 }
 
@@ -265,8 +266,8 @@ void Node::StopIfAstray(const Output& output) {
   const Status why(ErrorCode::kDamaged,
                    "this node's state is wrong: up to command " +
                        ShortText(*output.is_astray_since) +
-                       " it has replied something else than a majority of the nodes. Replace its "
-                       "disk, and report it: a bug or broken memory is the cause");
+                       " it has replied something else than a majority of the nodes. Keep its "
+                       "directory, and report it: a bug or broken memory is the cause");
   storage_.Condemn(why);
   Fail(why);
 }

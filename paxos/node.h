@@ -85,6 +85,8 @@ class Node final : public StorageEvents {
   void AskForSnapshot();
   [[nodiscard]] Result<std::string> ReadSnapshot(Instant now, const SnapshotInfo& snapshot,
                                                  std::uint64_t offset, std::size_t bytes_max);
+  // Why a snapshot was lost last; ok if none ever was.
+  [[nodiscard]] const Status& snapshot_failure() const { return snapshot_failure_; }
   // For tests and operators: see Replica.
   void Campaign(Instant now);
   void Resign(Instant now);
@@ -165,8 +167,9 @@ class Node final : public StorageEvents {
   std::vector<Reply> replies_;
   std::optional<Status> failure_;
   bool is_failure_reported_ = false;
-  std::deque<SnapshotInfo> saved_;          // snapshots that the replica is to be told of
-  std::optional<Status> lost_;              // why there is none that the owner is to be told of
+  std::deque<SnapshotInfo> saved_;  // snapshots that the replica is to be told of
+  Status snapshot_failure_;
+  bool is_loss_new_ = false;                // the owner is to be told of it
   SnapshotLoader loader_;                   // of one that came from a peer
   bool is_loaded_told_ = false;             // to the replica, which says what becomes of it
   std::optional<Ballot> reported_leading_;  // the ballot OnRole was told of; none = not leading

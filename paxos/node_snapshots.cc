@@ -17,7 +17,8 @@ void Node::OnSnapshotReceived(const SnapshotInfo& snapshot, std::uint64_t bytes)
 void Node::OnSnapshotLost(Slot mark, const Status& why) {
   if (!TakesInput()) return;
   replica_->OnSnapshotLost(now_, mark);
-  lost_ = why;
+  snapshot_failure_ = why;
+  is_loss_new_ = true;
 }
 
 // Only at the end of a turn, when nothing is left to apply.

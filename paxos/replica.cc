@@ -91,7 +91,7 @@ void Replica::OnLinkUp(Instant now, NodeId peer) {
 void Replica::OnLinkDown(Instant now, NodeId peer) {
   Advance(now);
   upgrade_.OnPeerGone(peer);
-  if (pull_.at() == peer) pull_ = SnapshotPull{};  // another may have one; what came so far is kept
+  pull_.OnLinkDown(peer);
   if (!IsLeading()) election_.OnLinkDown(now_, peer);
 }
 

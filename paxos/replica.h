@@ -106,7 +106,8 @@ class Replica {
         Named("highest_seen", r.highest_seen_) & Named("own_disk", r.own_disk_) &
         Named("marked", r.marked_) & Named("heartbeats", r.heartbeats_) &
         Named("upgrade", r.upgrade_) & Named("compaction", r.compaction_) & Named("pull", r.pull_) &
-        Named("reply_checks", r.reply_checks_) & Named("now", r.now_) & Named("output", r.output_);
+        Named("next_pull", r.next_pull_) & Named("reply_checks", r.reply_checks_) &
+        Named("now", r.now_) & Named("output", r.output_);
   }
 
  private:
@@ -208,6 +209,7 @@ class Replica {
   Upgrade upgrade_;
   Compaction compaction_;
   SnapshotPull pull_;
+  Instant next_pull_{};  // after one that failed
   ReplyChecks reply_checks_;
   Instant now_;
   Output output_;

@@ -13,10 +13,12 @@ void Replica::AskForVotes() {
   if (!members().Lists(options_.self)) return election_.Rearm(now_);
   if (!proposer_.IsIdle()) {
     // [F1] Nobody could tell what is forgotten: it needs a snapshot, and others can lead meanwhile.
-    if (proposer_.HasPromiseQuorum(members()))
-      catch_up_.Want(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
+    const bool lags = proposer_.HasPromiseQuorum(members());
+    const bool needs_snapshot = lags && !proposer_.WhoKnowsBeyond(learner_.prefix());
+    if (lags) catch_up_.Want(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
     StepDown();
     election_.OnCampaignTimedOut();
+    if (needs_snapshot) return election_.Rearm(now_);
   }
   if (!MayVote() || pull_.IsActive()) return election_.Rearm(now_);
   const Ballot wanted = proposer_.NextBallot(highest_seen_);

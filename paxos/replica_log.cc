@@ -152,6 +152,7 @@ void Replica::On(NodeId from, const FetchChosen& message) {
   if (message.first <= compaction_.forgotten()) return OfferSnapshot(from);  // [F1]
   PersistMark();  // the disk tells nothing above its mark; an idle cluster has no batch to bring it
   output_.serve.push_back(ServeChosen{from, message.first, last});
+  compaction_.OnFetched(now_);
 }
 
 void Replica::On(NodeId /*from*/, const ChosenRange& message) {

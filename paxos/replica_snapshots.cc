@@ -34,7 +34,9 @@ void Replica::OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot) {
 void Replica::OnSnapshotLost(Instant now, Slot mark) {
   Advance(now);
   if (compaction_.IsTaking(mark)) compaction_.OnLost(now_);
-  if (pull_.wanted().mark == mark) pull_ = SnapshotPull{};
+  if (pull_.wanted().mark != mark) return;
+  next_pull_ = now_ + TimeToHandle(pull_.wanted());  // a full disk would keep the sender busy
+  pull_ = SnapshotPull{};
 }
 
 // ---- a peer's -------------------------------------------------------------------------------
@@ -45,7 +47,7 @@ void Replica::OfferSnapshot(NodeId to) {
 
 void Replica::On(NodeId from, const SnapshotOffer& message) {
   const SnapshotInfo& offered = message.snapshot;
-  if (IsLeading() || offered.mark <= learner_.prefix()) return;
+  if (IsLeading() || offered.mark <= learner_.prefix() || now_ < next_pull_) return;
   if (!options_.levels.Cover(offered.position.levels)) return;  // [U1]
   if (pull_.OnOffer(offered, from)) output_.snapshots.store.push_back(SnapshotPart{offered, 0, {}});
 }

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "paxos/log_position.h"
+#include "paxos/time.h"
 #include "paxos/types.h"
 
 namespace paxos {
@@ -34,6 +35,10 @@ struct SnapshotNaming {
   Slot forgotten{};
   friend bool operator==(const SnapshotNaming&, const SnapshotNaming&) = default;
 };
+
+// A generous guess at how long it takes to transfer or to restore it: a second for 8 MiB, and an
+// hour at most. Only pauses depend on it.
+Duration TimeToHandle(const SnapshotInfo& snapshot);
 
 // `snapshot` with the size and checksum of `state`.
 SnapshotInfo Describe(SnapshotInfo snapshot, std::string_view state);

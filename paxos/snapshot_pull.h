@@ -33,7 +33,14 @@ class SnapshotPull {
   void OnStored(const SnapshotInfo& snapshot, std::uint64_t bytes) {
     if (snapshot != wanted_ || stored_ == bytes) return;
     stored_ = bytes;
+    is_worth_waiting_ = bytes >= kBytesWorthWaiting;
     tries_ = 0;
+  }
+
+  // Other peers have other snapshots, so turning to them means to begin anew. If much has come
+  // already, the sender gets the remaining tries to come back.
+  void OnLinkDown(NodeId peer) {
+    if (peer == at_ && !is_worth_waiting_) *this = SnapshotPull{};
   }
 
   // Whether the disk is to have this part.
@@ -64,18 +71,21 @@ class SnapshotPull {
   template <class Archive>
   friend void serialize(Archive& ar, SnapshotPull& p, unsigned /*version*/) {
     ar& Named("wanted", p.wanted_) & Named("at", p.at_) & Named("stored", p.stored_) &
-        Named("asked", p.asked_) & Named("tries", p.tries_);
+        Named("asked", p.asked_) & Named("tries", p.tries_) &
+        Named("is_worth_waiting", p.is_worth_waiting_);
   }
 
  private:
   static constexpr std::uint32_t kPatience = 3;
   static constexpr std::uint32_t kTriesMax = 8;
+  static constexpr std::uint64_t kBytesWorthWaiting = std::uint64_t{4} << 20;
 
   SnapshotInfo wanted_{};
   NodeId at_{};
   std::optional<std::uint64_t> stored_{};  // none: the disk is busy with it
   Instant asked_{};
   std::uint32_t tries_ = 0;  // to get the next part
+  bool is_worth_waiting_ = false;
 };
 
 }  // namespace paxos

@@ -204,10 +204,9 @@ Status OpenParts(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   auto anchor = AnchorFile::Open(*parts->files, AnchorPath(parts->directory));
   if (!anchor) return LostIfNotFound(anchor.error());
   parts->anchor = *std::move(anchor);
-  // A snapshot may take no room that the next start needs.
   const DiskSpace space(*parts->files, parts->directory, wanted.options);
   parts->snapshots = std::make_unique<SnapshotStore>(*parts->files, parts->directory,
-                                                     [space] { return space.CheckStart(); });
+                                                     [space] { return space.CheckSnapshot(); });
   using Room = SnapshotStore::Room;
   const Room room = space.CheckStart().ok() ? Room::kEnough : Room::kShort;
   static_cast<void>(parts->snapshots->RemoveUnfinished(room));  // at worst, too little room is left

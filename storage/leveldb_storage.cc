@@ -72,9 +72,10 @@ LevelDbStorage::LevelDbStorage(Parts parts, const StorageOptions& options, Post 
                   .tidy = [this] { return Tidy(); },
                   .fail = [this](Status why) { announcer_.Failed(std::move(why)); }},
                  options.anchor_interval) {
+  parts_.env->HideFailedLogSyncs();
   worker_.Do([this, snapshot = recovered_->snapshot] {
     static_cast<void>(parts_.snapshots->RemoveGarbage(snapshot));
-    static_cast<void>(parts_.log->RemoveForgotten());
+    RemoveForgotten();
   });
 }
 
@@ -170,7 +171,14 @@ void LevelDbStorage::Condemn(const Status& why) {
 // says so.
 void LevelDbStorage::RemoveCovered(const SnapshotInfo& snapshot) {
   static_cast<void>(parts_.snapshots->RemoveOlderThan(snapshot));
-  static_cast<void>(parts_.log->RemoveForgotten());
+  RemoveForgotten();
+}
+
+// Part by part, so that snapshots do not wait behind the first cut of a long log.
+void LevelDbStorage::RemoveForgotten() {
+  const Result<LevelDbLog::Removal> removal = parts_.log->RemoveSomeForgotten();
+  if (removal && *removal == LevelDbLog::Removal::kMoreLeft)
+    worker_.Do([this] { RemoveForgotten(); });
 }
 
 // ---- the persister's thread ---------------------------------------------------------------------
@@ -201,7 +209,9 @@ Status LevelDbStorage::WriteGroup(const std::vector<NumberedBatch>& group, std::
     if (Status room = space_.CheckWriting(); !room.ok()) return room;
   }
   if (Status marked = MarkIfRaised(group); !marked.ok()) return marked;
-  return parts_.log->Commit(group);
+  if (Status committed = parts_.log->Commit(group); !committed.ok()) return committed;
+  const Status synced = parts_.env->failure();  // [D2] LevelDB is not told of a failed sync
+  return synced.ok() ? synced : Status(ErrorCode::kIo, "IO error: " + synced.message());
 }
 
 // [U1] Before anything can depend on the entry: a program of before levels would apply what follows

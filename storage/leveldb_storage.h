@@ -72,6 +72,7 @@ class LevelDbStorage final : public Storage {
   void HandOver(NumberedBatch batch);
   // The worker's thread: removes what the snapshot stands for.
   void RemoveCovered(const SnapshotInfo& snapshot);
+  void RemoveForgotten();
 
   // The persister's thread.
   Status Commit(const std::vector<NumberedBatch>& group);

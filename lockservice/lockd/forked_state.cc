@@ -46,14 +46,23 @@ void BeFirstToGo() {
   close(file);
 }
 
-// It has one thread, no file but the pipe, and ends with the process that it is a copy of.
-[[noreturn]] void WriteDown(const paxos::StateMachine& machine, int pipe, pid_t parent) {
+// close_range needs Linux 5.9, and some containers forbid it.
+void CloseAllBut(int kept) {
+  const auto out = static_cast<unsigned>(kept);
+  if (out > 3) close_range(3, out - 1, 0);
+  if (close_range(out + 1, ~0U, 0) == 0) return;
+  const int end = getdtablesize();
+  for (int fd = 3; fd < end; ++fd)
+    if (fd != kept) close(fd);
+}
+
+// It has one thread, no file but the pipe, and ends with the process that it is a copy of. No
+// exception may leave: the destructors of the server would run in the copy.
+[[noreturn]] void WriteDown(const paxos::StateMachine& machine, int pipe, pid_t parent) noexcept {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != parent) _exit(1);
   for (const int signal : {SIGTERM, SIGINT, SIGHUP}) std::signal(signal, SIG_IGN);
-  const auto out = static_cast<unsigned>(pipe);
-  if (out > 3) close_range(3, out - 1, 0);
-  close_range(out + 1, ~0U, 0);
+  CloseAllBut(pipe);
   static_cast<void>(nice(kNiceness));
   BeFirstToGo();
   const std::string state = machine.Snapshot();

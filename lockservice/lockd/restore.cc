@@ -135,9 +135,8 @@ ExitCode Restore(const RestoreFlags& flags) {
   if (Status late = CheckNobodyBelieves(flags); !late.ok()) return Complain(late);
   if (Status made = MakeDirectory(flags.directory, *plan); !made.ok()) return Complain(made);
   std::printf(
-      "%s is the disk of %s, in a cluster of epoch %s: tokens continue above all earlier ones, and "
-      "no "
-      "lock is held\n",
+      "%s is the disk of %s, in a cluster of epoch %s: tokens continue above those of all lower "
+      "epochs, and no lock is held\n",
       flags.directory.c_str(), flags.name.c_str(), std::to_string(epoch).c_str());
   return ExitCode::kOk;
 }

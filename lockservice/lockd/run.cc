@@ -131,10 +131,10 @@ class Lockd final : private paxos::NodeEvents {
   }
 
   Status Recover() {
-    const Status recovered =
-        loop_.Recover([this](paxos::Slot at, paxos::Slot of) { LogReplay(at, of); });
+    Status recovered = loop_.Recover([this](paxos::Slot at, paxos::Slot of) { LogReplay(at, of); });
+    if (!recovered.ok()) return recovered;
     const bool is_begun = server_.node().replica().compaction().newest().mark != paxos::Slot{};
-    if (!recovered.ok() || plan_.file.epoch == 0 || is_begun) return recovered;
+    if (plan_.file.epoch == 0 || is_begun) return recovered;
     return {ErrorCode::kDamaged,
             "the directory lacks the state that its cluster goes on from: `lockd restore` was not "
             "finished. Remove the directory, and restore it again"};
@@ -231,13 +231,15 @@ void OnSignal(paxos::net::Runtime& runtime, int signal) {
   runtime.Stop();
 }
 
-ExitCode Serve(const ServeFlags& flags, const Plan& plan) {
+ExitCode RunNode(const ServeFlags& flags, const Plan& plan) {
   paxos::net::Runtime runtime;
+  spdlog::info("checking the log in {}", flags.directory);
   auto disk = paxos::storage::OpenStorage(
       flags.directory, plan.file.cluster, plan.self.id, {plan.file.alpha, plan.file.membership()},
       paxos::GroupId{}, {},
       [&runtime](std::function<void()> function) { runtime.Post(std::move(function)); });
   if (!disk.has_value()) return CannotStart(ExitCodeOf(disk.error()), disk.error());
+  spdlog::info("restoring the state");
   Lockd lockd(runtime, plan, flags.log_bytes_max, **disk);
   if (Status recovered = lockd.Recover(); !recovered.ok())
     return CannotStart(ExitCodeOf(recovered), recovered);
@@ -271,7 +273,7 @@ ExitCode Run(const ServeFlags& flags) {
   if (!plan.has_value()) return Complain(plan.error());
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);  // a file beyond `ulimit -f` is a write that fails: exit code 74
-  std::signal(SIGHUP, SIG_IGN);   // until Serve catches it
+  std::signal(SIGHUP, SIG_IGN);   // until RunNode catches it
   StartLog(plan->self.name, flags.log_level);
   plan->clients_max = ClientsMax(RaiseFileLimit());
   if (plan->clients_max == 0)
@@ -279,7 +281,7 @@ ExitCode Run(const ServeFlags& flags) {
         ExitCode::kConfig,
         {ErrorCode::kInvalidArgument,
          "ulimit -n: at least " + std::to_string(kFilesOfItsOwn + 1) + " open files are needed"});
-  return Serve(flags, *plan);
+  return RunNode(flags, *plan);
 }
 
 }  // namespace lockservice

@@ -1,5 +1,6 @@
 #include "lockservice/objects/lock_table.h"
 
+#include <algorithm>
 #include <set>
 
 #include "paxos/check.h"
@@ -11,8 +12,6 @@ using paxos::BinaryReader;
 using paxos::BinaryWriter;
 using paxos::CallOutcome;
 using paxos::LateReply;
-
-constexpr std::uint8_t kSnapshotVersion = 1;
 
 CallOutcome Reply(const OperationReply& reply) { return CallOutcome{paxos::Encode(reply), {}}; }
 
@@ -167,6 +166,7 @@ void LockTable::RemoveHold(Locks::iterator lock) {
   const Holder& holder = lock->second.holder;
   note_bytes_ -= holder.note.size();
   const auto holds = holds_.find(holder.session);
+  PAXOS_CHECK("S07", holds != holds_.end(), holder.session);
   holds->second.erase(lock->first);
   if (holds->second.empty()) holds_.erase(holds);
 }
@@ -219,7 +219,6 @@ std::size_t LockTable::WeightOf(paxos::SessionId session) const {
 std::string LockTable::Snapshot() const {
   std::string bytes;
   BinaryWriter writer(&bytes);
-  writer.Write(kSnapshotVersion);
   writer.Write(last_token_);
   writer.Write(locks_);
   return bytes;
@@ -228,11 +227,7 @@ std::string LockTable::Snapshot() const {
 paxos::Status LockTable::Restore(std::string_view snapshot) {
   Token last_token;
   Locks locks;
-  std::uint8_t version = 0;
   BinaryReader reader(snapshot);
-  reader.Read(version);
-  if (reader.ok() && version != kSnapshotVersion)
-    return {paxos::ErrorCode::kForeign, "restore locks: version " + std::to_string(version)};
   reader.Read(last_token);
   reader.Read(locks);
   reader.ExpectEnd();
@@ -267,18 +262,21 @@ void LockTable::GoOnFrom(Token last) {
 
 // What no sequence of commands leads to; null if there is nothing of the kind.
 const char* LockTable::FlawOf(const Locks& locks, Token last_token) {
-  std::set<Token> tokens;
+  std::vector<Token> tokens;
   std::set<std::pair<paxos::SessionId, std::uint64_t>> waits;
   for (const auto& [name, lock] : locks) {
     const Holder& holder = lock.holder;
     if (!IsName(name)) return "a name that is none";
     if (holder.count == 0) return "a holder without an acquire";
     if (holder.token == Token{} || holder.token > last_token) return "a token never granted";
-    if (!tokens.insert(holder.token).second) return "a token granted twice";
+    tokens.push_back(holder.token);
     for (const auto& [position, waiter] : lock.queue) {
       if (!waits.insert({waiter.session, waiter.seq}).second) return "a call that waits twice";
     }
   }
+  std::sort(tokens.begin(), tokens.end());
+  if (std::adjacent_find(tokens.begin(), tokens.end()) != tokens.end())
+    return "a token granted twice";
   return nullptr;
 }
 

@@ -11,6 +11,9 @@ using paxos::Instant;
 namespace {
 
 constexpr std::size_t kPartBytes = 512 * 1024;
+// Parts are read on the node's thread, and a client that follows the protocol wants one at a time.
+constexpr std::size_t kBackupsMax = 16;
+constexpr const char* kTooMany = "too many backups are being made at once: try again later";
 constexpr paxos::Duration kUpgradeTime = std::chrono::seconds{5};
 
 }  // namespace
@@ -22,6 +25,7 @@ void Backups::OnRequest(Instant now, ConnectionId from, const BackupRequest& req
     return calls_.Read(now, paxos::Asker{from, paxos::RequestId{}},
                        [this](const paxos::Asker& to) { Await(to.connection); });
   }
+  if (answers_.size() >= kBackupsMax) return Refuse(from, kTooMany);
   paxos::Result<std::string> bytes =
       calls_.node().ReadSnapshot(now, request.snapshot, request.offset, kPartBytes);
   if (!bytes.has_value()) return Refuse(from, bytes.error().message());
@@ -29,6 +33,7 @@ void Backups::OnRequest(Instant now, ConnectionId from, const BackupRequest& req
 }
 
 void Backups::Await(ConnectionId from) {
+  if (waiting_.size() >= kBackupsMax) return Refuse(from, kTooMany);
   waiting_.push_back({from, calls_.applied(), now_});
   calls_.node().AskForSnapshot();
 }
@@ -50,7 +55,13 @@ Backups::Answers Backups::TakeAnswers(Instant now) {
   const bool is_possible = replica.learner().position().levels.core >= paxos::kSnapshotLevel;
   std::erase_if(waiting_, [&](const Waiting& each) {
     if (newest.mark != paxos::Slot{} && each.index <= newest.position.last_index) {
+      // The read tells the node to keep this snapshot, although others wait for a later one.
+      static_cast<void>(calls_.node().ReadSnapshot(now, newest, 0, 0));
       answers_.emplace_back(each.from, BackupPart{newest, 0, {}, {}});
+      return true;
+    }
+    if (replica.compaction().IsPausing(now)) {
+      Refuse(each.from, "it cannot save its state: " + calls_.node().snapshot_failure().message());
       return true;
     }
     if (is_possible || now - each.since < kUpgradeTime) return false;
@@ -59,7 +70,7 @@ Backups::Answers Backups::TakeAnswers(Instant now) {
            "first");
     return true;
   });
-  if (!waiting_.empty()) calls_.node().AskForSnapshot();  // the last one was lost, or too old
+  if (!waiting_.empty()) calls_.node().AskForSnapshot();  // the last one was too old
   return std::exchange(answers_, {});
 }
 

@@ -20,6 +20,7 @@ struct CallContext {
   LogTime log_time{};
   SessionId session{};
   std::uint64_t seq = 0;
+  Levels levels{};  // as in ApplyContext [U1]
 };
 
 // The final answer to a call that was left waiting.

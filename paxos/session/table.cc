@@ -7,6 +7,9 @@
 namespace paxos {
 namespace {
 
+// Snapshots of earlier releases have neither version nor time, and programs may have kept some.
+// They begin with a count, and no count is written as these two bytes.
+constexpr std::string_view kVersionFollows{"\x80\x00", 2};
 constexpr std::uint8_t kSnapshotVersion = 1;
 
 Applied Reply(const SessionResult& result) { return Applied{EncodeResult(result), {}}; }
@@ -68,7 +71,8 @@ Applied SessionTable::On(const ApplyContext& context, const SessionCall& call) {
   Renew(session, context.log_time);
   session.calls.emplace(call.seq, std::nullopt);
   CallOutcome outcome = inner_.Apply(
-      CallContext{context.index, context.log_time, call.session, call.seq}, call.payload);
+      CallContext{context.index, context.log_time, call.session, call.seq, context.levels},
+      call.payload);
   Applied applied;
   if (outcome.reply.has_value()) {
     applied.reply = EncodeResult(CallAnswered{*std::move(outcome.reply)});
@@ -88,7 +92,8 @@ Applied SessionTable::On(const ApplyContext& context, const CancelCall& cancel) 
     return *std::move(seen);
   }
   Renew(session, context.log_time);
-  const CallContext call{context.index, context.log_time, cancel.session, cancel.seq};
+  const CallContext call{context.index, context.log_time, cancel.session, cancel.seq,
+                         context.levels};
   Applied applied;
   applied.reply = EncodeResult(CallCancelled{CancelTarget(call, session, cancel.target, applied)});
   Keep(session, cancel.seq, *applied.reply);
@@ -310,7 +315,7 @@ void SessionTable::Swap(StateMachine& other) {
 }
 
 std::string SessionTable::Snapshot() const {
-  std::string bytes;
+  std::string bytes(kVersionFollows);
   BinaryWriter writer(&bytes);
   writer.Write(kSnapshotVersion);
   writer.Write(log_time_);
@@ -320,15 +325,18 @@ std::string SessionTable::Snapshot() const {
 }
 
 Status SessionTable::Restore(std::string_view snapshot) {
-  std::uint8_t version = 0;
-  LogTime log_time{};
+  LogTime log_time = log_time_;
   Sessions sessions;
   std::string inner;
-  BinaryReader reader(snapshot);
-  reader.Read(version);
-  if (reader.ok() && version != kSnapshotVersion)
-    return Status(ErrorCode::kForeign, "restore sessions: version " + std::to_string(version));
-  reader.Read(log_time);
+  const bool has_version = snapshot.starts_with(kVersionFollows);
+  BinaryReader reader(snapshot.substr(has_version ? kVersionFollows.size() : 0));
+  if (has_version) {
+    std::uint8_t version = 0;
+    reader.Read(version);
+    if (reader.ok() && version != kSnapshotVersion)
+      return Status(ErrorCode::kForeign, "restore sessions: version " + std::to_string(version));
+    reader.Read(log_time);
+  }
   reader.Read(sessions);
   reader.Read(inner);
   reader.ExpectEnd();

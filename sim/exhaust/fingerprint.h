@@ -151,11 +151,11 @@ class Fingerprinter {
   // is remembered of the peers' disks; how much of the log is kept for peers, since here none is;
   // and which ballot comes next, if none does.
   [[nodiscard]] bool IsLeftOut(std::string_view name) const {
-    constexpr std::array<std::string_view, 15> kLeftOut = {
-        "election",      "vote_batch",      "reads",          "beats",
-        "heard_durable", "disk_busy_since", "unfinished",     "unfinished_bytes",
-        "orphans",       "resent",          "tries",          "due_at",
-        "milestones",    "delivered_bytes", "forgotten_bytes"};
+    constexpr std::array<std::string_view, 16> kLeftOut = {
+        "election",      "vote_batch",      "reads",           "beats",
+        "heard_durable", "disk_busy_since", "unfinished",      "unfinished_bytes",
+        "orphans",       "resent",          "tries",           "due_at",
+        "milestones",    "delivered_bytes", "forgotten_bytes", "log_needed_until"};
     if (name == "highest_seen") return from_.campaigns == Campaigns::kOver;
     return std::find(kLeftOut.begin(), kLeftOut.end(), name) != kLeftOut.end();
   }

@@ -97,6 +97,14 @@ Status DiskSpace::CheckOpened(std::uint64_t table_bytes) const {
 
 Status DiskSpace::CheckWriting() const { return CheckFreeSpace(files_, directory_, reserve_); }
 
+Status DiskSpace::CheckSnapshot() const {
+  if (reserve_ == 0) return Status::Ok();
+  const Result<std::uint64_t> to_start = NeededToStart();
+  if (!to_start) return to_start.error();
+  const std::uint64_t margin = std::min<std::uint64_t>(*to_start - reserve_, 3 * buffer_);
+  return CheckFreeSpace(files_, directory_, reserve_ + margin);
+}
+
 Status DiskSpace::Explain(const Status& failure) const {
   if (failure.ok()) return failure;
   const Result<std::uint64_t> needed = NeededToStart();

@@ -47,6 +47,10 @@ class DiskSpace {
   // kIo: less is free than the reserve.
   Status CheckWriting() const;
 
+  // kIo: a snapshot that grew further would bring the log close to the reserve. It asks for less
+  // than a start does, since only a snapshot can free a disk that is so full.
+  [[nodiscard]] Status CheckSnapshot() const;
+
   // `failure`; and if the disk is too full to start again, how much must be free for that.
   Status Explain(const Status& failure) const;
 

@@ -44,6 +44,26 @@ class CutFile final : public leveldb::SequentialFile {
   std::uint64_t left_;
 };
 
+// See DurableEnv::HideFailedLogSyncs. The next Append fails in any case.
+class LogFile final : public leveldb::WritableFile {
+ public:
+  LogFile(std::unique_ptr<File> file, const FileGrowth& growth, DurableFiles& all,
+          const std::atomic<bool>& hides_failed_syncs)
+      : file_(std::move(file), growth, all), hides_failed_syncs_(hides_failed_syncs) {}
+
+  leveldb::Status Append(const leveldb::Slice& data) override { return file_.Append(data); }
+  leveldb::Status Flush() override { return file_.Flush(); }
+  leveldb::Status Close() override { return file_.Close(); }
+  leveldb::Status Sync() override {
+    const leveldb::Status status = file_.Sync();
+    return hides_failed_syncs_ ? leveldb::Status::OK() : status;
+  }
+
+ private:
+  DurableFile file_;
+  const std::atomic<bool>& hides_failed_syncs_;
+};
+
 class TableFile final : public leveldb::RandomAccessFile {
  public:
   TableFile(std::string path, int fd) : path_(std::move(path)), fd_(fd) {}
@@ -104,8 +124,10 @@ leveldb::Status DurableEnv::NewWritableFile(const std::string& path,
     const Status synced = written_.Watch(SyncDirectoryOf(path));
     if (!synced.ok()) return ToLevelDb(synced);
   }
-  const FileGrowth growth = IsLog(path) ? log_growth_ : FileGrowth{};
-  *result = new DurableFile(*std::move(file), growth, written_);
+  if (IsLog(path))
+    *result = new LogFile(*std::move(file), log_growth_, written_, hides_failed_syncs_);
+  else
+    *result = new DurableFile(*std::move(file), FileGrowth{}, written_);
   return leveldb::Status::OK();
 }
 

@@ -19,8 +19,7 @@ namespace paxos::storage {
 //  - log files are filled with zeros ahead of the data, so that a sync is one write (FileGrowth);
 //  - a log or MANIFEST is read up to its true end (log_end.h), or not at all;
 //  - tables are read by system calls, not mapped: a sector that cannot be read is an error that
-//  says
-//    so, and not the end of the process by SIGBUS;
+//    says so, and not the end of the process by SIGBUS;
 //  - after the first failure nothing is written, renamed or removed any more (DurableFiles).
 class DurableEnv final : public leveldb::EnvWrapper {
  public:
@@ -30,6 +29,13 @@ class DurableEnv final : public leveldb::EnvWrapper {
   // From now on no file is begun with less than this free on the disk, which is a failure like any
   // other. From any thread.
   void KeepFree(std::uint64_t bytes) { kept_free_.store(bytes, std::memory_order_relaxed); }
+
+  // From now on LevelDB takes a failed sync of its log for a success, so whoever writes must ask
+  // failure() after each write. LevelDB 1.23 follows a null pointer if it hears of one while
+  // CompactRange merges tables.
+  void HideFailedLogSyncs() { hides_failed_syncs_ = true; }
+  // The first failure of any file; from any thread.
+  [[nodiscard]] Status failure() const { return written_.failure(); }
 
   // Syncs of files and directories that were asked for; from any thread.
   std::uint64_t syncs() const { return written_.syncs(); }
@@ -57,6 +63,7 @@ class DurableEnv final : public leveldb::EnvWrapper {
   FileGrowth log_growth_;
   DurableFiles written_;
   std::atomic<std::uint64_t> kept_free_{0};
+  std::atomic<bool> hides_failed_syncs_{false};
 };
 
 }  // namespace paxos::storage

@@ -125,26 +125,36 @@ Status LevelDbLog::AddNaming(const NumberedBatch& batch) {
   return Status::Ok();
 }
 
-// In parts, so that it can end between them. Each write is synced, as every record of the log is:
-// the end of a log file could not be told from damage otherwise (log_end.h).
-Status LevelDbLog::RemoveForgotten() {
-  constexpr std::uint64_t kSlotsPerPart = 256 * 1024;
+// No iterator may be open during the merge: it would keep the old tables on the disk.
+Result<LevelDbLog::Removal> LevelDbLog::RemoveSomeForgotten() {
+  constexpr std::uint64_t kSlotsPerPart = std::uint64_t{256} * 1024;
   const Slot last{forgotten_.load(std::memory_order_acquire)};
-  while (removed_ < last && !is_stopping_) {
-    const std::unique_ptr<leveldb::Iterator> at(db_->NewIterator(CarefulReads()));
-    at->Seek(SliceOf(Key::OfSlot(group_, removed_.next()).view()));
-    if (!at->status().ok()) return FromLevelDb(at->status());
-    const std::optional<Slot> first =
-        at->Valid() ? SlotOf(ViewOf(at->key()), group_) : std::nullopt;
-    if (!first || *first > last) {
-      removed_ = last;
-      break;
-    }
-    if (Status s = RemoveUpTo(std::min(last, *first + kSlotsPerPart)); !s.ok()) return s;
+  if (removed_ >= last || is_stopping_) return Removal::kDone;
+  const Result<std::optional<Slot>> first = FirstStoredBehind(removed_);
+  if (!first) return first.error();
+  if (!*first || **first > last) {
+    removed_ = last;
+    return Removal::kDone;
   }
-  return Status::Ok();
+  if (Status s = RemoveUpTo(std::min(last, **first + kSlotsPerPart)); !s.ok()) return s;
+  // From the first key on, for what an earlier process has removed and not merged.
+  const Key begin = Key::OfSlot(group_, Slot{});
+  const Key end = Key::OfSlot(group_, removed_);
+  const leveldb::Slice first_key = SliceOf(begin.view());
+  const leveldb::Slice last_key = SliceOf(end.view());
+  if (!is_stopping_) db_->CompactRange(&first_key, &last_key);
+  return removed_ < last ? Removal::kMoreLeft : Removal::kDone;
 }
 
+Result<std::optional<Slot>> LevelDbLog::FirstStoredBehind(Slot slot) const {
+  const std::unique_ptr<leveldb::Iterator> at(db_->NewIterator(CarefulReads()));
+  at->Seek(SliceOf(Key::OfSlot(group_, slot.next()).view()));
+  if (!at->status().ok()) return FromLevelDb(at->status());
+  return at->Valid() ? SlotOf(ViewOf(at->key()), group_) : std::nullopt;
+}
+
+// Each write is synced, as every record of the log is: the end of a log file could not be told from
+// damage otherwise (log_end.h).
 Status LevelDbLog::RemoveUpTo(Slot last) {
   constexpr std::size_t kSlotsPerWrite = 4096;
   const Key begin = Key::OfSlot(group_, removed_.next());
@@ -163,7 +173,6 @@ Status LevelDbLog::RemoveUpTo(Slot last) {
   }
   if (!at->status().ok()) return FromLevelDb(at->status());
   removed_ = last;
-  if (!is_stopping_) db_->CompactRange(&first_key, &last_key);
   return Status::Ok();
 }
 

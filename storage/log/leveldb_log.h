@@ -58,8 +58,9 @@ class LevelDbLog {
 
   // ---- any thread
 
-  // Removes the entries that are forgotten [F1]. One thread at a time.
-  Status RemoveForgotten();
+  // Removes the next part of the entries that are forgotten [F1]. One thread at a time.
+  enum class Removal : std::uint8_t { kDone, kMoreLeft };
+  Result<Removal> RemoveSomeForgotten();
   // It ends soon; the next start goes on with it.
   void StopRemoving() { is_stopping_ = true; }
 
@@ -76,6 +77,7 @@ class LevelDbLog {
   void Add(const Record& record);
   Status AddNaming(const NumberedBatch& batch);
   Status Write();
+  [[nodiscard]] Result<std::optional<Slot>> FirstStoredBehind(Slot slot) const;
   Status RemoveUpTo(Slot last);
   void StoreEntry(Slot slot, const Ballot& ballot, const SharedEntry& entry);
   Result<AcceptedEntry> ReadSlot(const leveldb::Iterator& at, Slot slot) const;
@@ -88,7 +90,7 @@ class LevelDbLog {
   std::atomic<std::uint64_t> readable_;   // the chosen prefix that is durable
   std::atomic<std::uint64_t> forgotten_;  // slots up to here are gone, or will be
   std::atomic<bool> is_stopping_ = false;
-  Slot removed_;  // up to here they are: RemoveForgotten's own
+  Slot removed_;  // up to here they are: RemoveSomeForgotten's own
   std::uint64_t bytes_written_ = 0;
 
   // Used again by each Commit.

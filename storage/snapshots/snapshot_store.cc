@@ -59,6 +59,12 @@ Status SnapshotStore::Complete(const std::string& name, const SnapshotInfo& snap
 // ---- this node's own ----------------------------------------------------------------------------
 
 Result<SnapshotInfo> SnapshotStore::Save(const SnapshotInfo& snapshot, FrozenState& state) {
+  Result<SnapshotInfo> saved = Write(snapshot, state);
+  if (!saved) static_cast<void>(files_.Remove(PathOf(kSaving)));  // or the next start does
+  return saved;
+}
+
+Result<SnapshotInfo> SnapshotStore::Write(const SnapshotInfo& snapshot, FrozenState& state) {
   if (Status made = MakeDirectory(); !made.ok()) return made;
   auto writer = SnapshotWriter::Create(files_, PathOf(kSaving));
   if (!writer) return writer.error();
@@ -70,10 +76,7 @@ Result<SnapshotInfo> SnapshotStore::Save(const SnapshotInfo& snapshot, FrozenSta
     }
     return Status::Ok();
   });
-  if (!written.ok()) {
-    static_cast<void>(files_.Remove(PathOf(kSaving)));  // or the next start does
-    return written;
-  }
+  if (!written.ok()) return written;
   SnapshotInfo saved = snapshot;
   saved.bytes = (*writer)->bytes();
   saved.checksum = (*writer)->checksum();
@@ -132,18 +135,26 @@ Result<std::uint64_t> SnapshotStore::Append(const SnapshotInfo& snapshot, std::u
 // ---- all of them --------------------------------------------------------------------------------
 
 Status SnapshotStore::RemoveGarbage(const SnapshotInfo& named) {
-  return RemoveIf([&named](const std::string& name) {
-    return name != ShortText(named.mark) && name != kReceiving;
+  return RemoveIf([&](const std::string& name) {
+    return name == kReceiving ? !IsReceivingBeyond(named) : name != ShortText(named.mark);
   });
 }
 
 // A peer's may be complete and not named yet: its mark is higher.
 Status SnapshotStore::RemoveOlderThan(const SnapshotInfo& named) {
-  return RemoveIf([&named](const std::string& name) {
+  if (received_.mark <= named.mark) receiving_.reset();
+  return RemoveIf([&](const std::string& name) {
+    if (name == kReceiving) return !IsReceivingBeyond(named);
     std::uint64_t mark = 0;
     const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), mark);
     return error == std::errc() && *end == '\0' && Slot{mark} < named.mark;
   });
+}
+
+bool SnapshotStore::IsReceivingBeyond(const SnapshotInfo& named) const {
+  if (receiving_) return received_.mark > named.mark;
+  const Result<SnapshotReader> file = SnapshotReader::Open(PathOf(kReceiving));
+  return file && file->snapshot().mark > named.mark;
 }
 
 Status SnapshotStore::RemoveIf(const std::function<bool(const std::string& name)>& is_useless) {

@@ -50,7 +50,7 @@ class SnapshotStore {
   // it is complete and durable. kDamaged: they are not what its checksum says.
   Result<std::uint64_t> Receive(const SnapshotInfo& snapshot, std::uint64_t offset,
                                 std::string_view part);
-  // At a start, before anything else: removes all but this one and what was being received.
+  // At a start, before anything else: removes all but this one and a later one in the making.
   Status RemoveGarbage(const SnapshotInfo& named);
   // Removes those that this one makes useless.
   Status RemoveOlderThan(const SnapshotInfo& named);
@@ -70,6 +70,8 @@ class SnapshotStore {
   [[nodiscard]] Status MayGrow() const;
   Result<std::uint64_t> Append(const SnapshotInfo& snapshot, std::uint64_t offset,
                                std::string_view part);
+  Result<SnapshotInfo> Write(const SnapshotInfo& snapshot, FrozenState& state);
+  [[nodiscard]] bool IsReceivingBeyond(const SnapshotInfo& named) const;
   Status MakeDirectory();
   Status RemoveIf(const std::function<bool(const std::string& name)>& is_useless);
   Status BeginReceiving(const SnapshotInfo& snapshot);

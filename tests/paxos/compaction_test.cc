@@ -82,8 +82,47 @@ TEST(Compaction, APeerThatPullsTheSnapshotGetsTime) {
   compaction.OnPulled(now);
   EXPECT_FALSE(compaction.IsDue(now));
   EXPECT_TRUE(compaction.IsDue(now + std::chrono::seconds{10}));
-  Deliver(compaction, 11, 20);
+  Deliver(compaction, 11, 39);
+  EXPECT_FALSE(compaction.IsDue(now));
+  Deliver(compaction, 40, 40);
   EXPECT_TRUE(compaction.IsDue(now));
+}
+
+TEST(Compaction, APeerGetsTimeToRestoreALargeSnapshotAndToFetchTheLogBehindIt) {
+  constexpr std::uint64_t kLarge = std::uint64_t{80} << 20;
+  const auto at = [](int seconds) { return Instant{std::chrono::seconds{seconds}}; };
+  Compaction compaction = Fresh();
+  compaction.OnInstalled(SnapshotOf(1, kLarge));
+  compaction.OnDelivered(Slot{2}, kLarge);
+  compaction.OnPulled(at(0));
+  EXPECT_FALSE(compaction.IsDue(at(11)));
+  EXPECT_TRUE(compaction.IsDue(at(12)));
+  compaction.OnFetched(at(11));
+  EXPECT_FALSE(compaction.IsDue(at(12)));
+}
+
+TEST(Compaction, AskingWhileOneIsSavedBringsNoSecondOne) {
+  Compaction compaction = Fresh();
+  Deliver(compaction, 1, 1);
+  compaction.OnTaken(Slot{1});
+  compaction.Ask();
+  Deliver(compaction, 2, 2);
+  compaction.OnSaved(SnapshotOf(1));
+  EXPECT_FALSE(compaction.IsDue(Instant{}));
+  compaction.Ask();
+  EXPECT_TRUE(compaction.IsDue(Instant{}));
+}
+
+TEST(Compaction, AskingWaitsForReadersAndForThePauseAfterALoss) {
+  Compaction compaction = Fresh();
+  Deliver(compaction, 1, 1);
+  compaction.Ask();
+  compaction.OnPulled(Instant{});
+  EXPECT_FALSE(compaction.IsDue(Instant{}));
+  const Instant later{std::chrono::seconds{5}};
+  EXPECT_TRUE(compaction.IsDue(later));
+  compaction.OnLost(later);
+  EXPECT_FALSE(compaction.IsDue(later));
 }
 
 TEST(Compaction, TheNodesOfAClusterTakeTurns) {

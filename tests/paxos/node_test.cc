@@ -514,5 +514,23 @@ TEST_F(NodeTest, ARaiseBeyondWhatTheProgramUnderstandsIsIgnored) {
   EXPECT_TRUE(world_.written.empty());
 }
 
+TEST_F(NodeTest, ANodeThatRepliedOtherwiseThanAMajoritySaysNothingMore) {
+  options_.levels = {kSnapshotLevel, 1};
+  options_.commands_per_reply_check = 1;
+  ASSERT_TRUE(Start().ok());
+  for (const NodeId peer : {n2, n3}) node_->OnPeerLevels(peer, options_.levels);
+  Receive(n2, ChosenRange{{{S(1), E(B(1, 2), {RaiseCommand(options_.levels)})},
+                           {S(2), E(B(1, 2), {"x"})}}});
+  SyncAll();
+  const auto own = std::get<ReplyCheck>(world_.sent.back().message);
+  world_.sent.clear();
+  for (const NodeId peer : {n2, n3})
+    node_->Receive(now_, Envelope{peer, n1, {}, ReplyCheck{own.index, own.replies + 1}});
+  Receive(n2, Heartbeat{B(1, 2), 1, S(2), {}});
+  node_->Drain(now_);
+  EXPECT_TRUE(node_->failed());
+  EXPECT_TRUE(world_.sent.empty());
+}
+
 }  // namespace
 }  // namespace paxos

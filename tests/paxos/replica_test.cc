@@ -995,6 +995,17 @@ TEST_F(ReplicaTest, ASnapshotWhoseSenderIsGoneIsSoughtElsewhere) {
   EXPECT_EQ(SentTo<FetchChosen>(n1, output).size(), 1U);
 }
 
+TEST_F(ReplicaTest, PausesAfterALargeSnapshotCouldNotBeStored) {
+  options_.levels.core = kSnapshotLevel;
+  Restart();
+  const SnapshotInfo large{S(5), {B(1, 1), {}, CommandIndex{5}, options_.levels}, 0, 80 << 20, 0};
+  Receive(n2, SnapshotOffer{large});
+  replica_.OnSnapshotLost(now_, large.mark);
+  EXPECT_TRUE(Receive(n2, SnapshotOffer{large}).snapshots.store.empty());
+  Tick(10s);
+  EXPECT_FALSE(Receive(n2, SnapshotOffer{large}).snapshots.store.empty());
+}
+
 TEST_F(ReplicaTest, FetchesNothingWhileItsDiskIsFarBehind) {
   options_.disk_batches_max = 1;
   Restart();

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "paxos/reply_digest.h"
 #include "tests/paxos/values.h"
 
 namespace paxos {
@@ -50,6 +51,16 @@ TEST(ReplyChecks, ANodeThatLagsIsComparedLater) {
   checks.OnCheck(n1, {I(10), 7});
   checks.OnCheck(n1, {I(20), 9});
   EXPECT_EQ(checks.WhereAstray(kThree), I(20));
+}
+
+TEST(ReplyDigest, TellsToWhomALateReplyWent) {
+  const auto digest_of = [](SessionId session, std::uint64_t seq) {
+    ReplyDigest digest;
+    digest.Add(Applied{"released", {{session, seq, "granted"}}});
+    return digest.value();
+  };
+  EXPECT_NE(digest_of(SessionId{1}, 1), digest_of(SessionId{2}, 1));
+  EXPECT_NE(digest_of(SessionId{1}, 1), digest_of(SessionId{1}, 2));
 }
 
 }  // namespace

@@ -74,5 +74,16 @@ TEST(SnapshotPull, EndsWhenNobodyAnswers) {
   EXPECT_EQ(pull.next_retry(kInterval), kNever);
 }
 
+TEST(SnapshotPull, GoesOnAfterABreakIfMuchHasCome) {
+  constexpr std::uint64_t kMuch = std::uint64_t{50} << 20;
+  SnapshotInfo wanted = SnapshotOf(7);
+  wanted.bytes = 2 * kMuch;
+  SnapshotPull pull;
+  pull.OnOffer(wanted, kPeer);
+  pull.OnStored(wanted, kMuch);
+  pull.OnLinkDown(kPeer);
+  EXPECT_EQ(pull.NextFetch(At(0), kInterval), (FetchSnapshot{wanted, kMuch}));
+}
+
 }  // namespace
 }  // namespace paxos

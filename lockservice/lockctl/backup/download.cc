@@ -30,7 +30,7 @@ namespace {
 
 // A server with much state needs long to write it down.
 constexpr paxos::Duration kSavingMax = std::chrono::minutes{10};
-constexpr paxos::Duration kSilence = std::chrono::seconds{2};
+constexpr paxos::Duration kQuietWait = std::chrono::seconds{2};
 constexpr std::chrono::milliseconds kPause{200};  // before the servers are asked once more
 
 paxos::net::Greeting GreetingOfAClient() {
@@ -58,7 +58,7 @@ class Inquiry final : private paxos::net::DialEvents, private paxos::net::Connec
     answer_.reset();
     connection_->Send(FrameType::kBackupRequest, 0, request);
     const auto is_answered = [this] { return answer_.has_value() || !failure_.ok(); };
-    if (!runtime_.RunUntil(is_answered, std::min(patience_, kSilence)) &&
+    if (!runtime_.RunUntil(is_answered, std::min(patience_, kQuietWait)) &&
         request == BackupRequest{})
       Say("waiting: the server writes its state down");
     Await(is_answered, request == BackupRequest{} ? kSavingMax : patience_);
@@ -157,7 +157,8 @@ paxos::Result<SnapshotInfo> DownloadState(
     const std::vector<std::string>& endpoints, const std::string& path, paxos::Duration patience,
     const std::function<void(std::uint64_t at, std::uint64_t of)>& progress) {
   paxos::storage::FileSystem& files = paxos::storage::FileSystem::Posix();
-  const std::string unfinished = path + ".part";
+  // Two backups to the same file must not write into each other.
+  const std::string unfinished = path + ".part" + std::to_string(paxos::net::DrawFromSystem());
   const auto end = std::chrono::steady_clock::now() + patience;
   auto snapshot = DownloadFromAny(endpoints, unfinished, patience, progress);
   while (!snapshot.has_value() && snapshot.error().code() == ErrorCode::kUnavailable &&

@@ -1,4 +1,4 @@
-// A directory of format 2 opens whole and goes on. The server of commit 4e60431 wrote it, the only
+// A directory of format 2 opens whole and goes on. The server that wrote it was the only
 // one of its cluster: a lock that its snapshot has, thirty that came and went, and one behind the
 // snapshot.
 #include <gtest/gtest.h>

@@ -39,10 +39,14 @@ class SnapshotTest : public ClusterTest {
 TEST_F(SnapshotTest, AServerThatWasAwayGetsTheStateInPlaceOfTheLog) {
   const auto held = Acquire("held", "10m");
   ASSERT_TRUE(held.has_value());
+  ASSERT_TRUE(Eventually([&] {  // nothing is cut until all are known to understand snapshots
+    return ReadAll(std::filesystem::path(node_dir(2)) / "identity").find("format 2") !=
+           std::string::npos;
+  }));
   KillNode(2);
   Work(40);
   for (const std::size_t i : {0, 1}) {
-    EXPECT_GT(SnapshotOf(i), 0U);
+    EXPECT_TRUE(Eventually([&] { return SnapshotOf(i) > 0; }));
     Restart(i);  // and remembers no entries that it could send
     EXPECT_TRUE(node(i).AwaitErr("went on with the snapshot of slot")) << node(i).Err();
   }
@@ -57,14 +61,16 @@ TEST_F(SnapshotTest, AServerThatWasAwayGetsTheStateInPlaceOfTheLog) {
 
 TEST_F(SnapshotTest, ADirectoryStaysSmall) {
   Work(150);
+  EXPECT_TRUE(Eventually([&] {
+    return CtlJson({"status"}).at(0).at("log_bytes").to_number<std::uint64_t>() < (256U << 10);
+  }));
+  KillNode(0);  // or files come and go meanwhile
   std::uint64_t bytes = 0;
   for (const auto& file : std::filesystem::recursive_directory_iterator(node_dir(0)))
     if (file.is_regular_file() && file.path().parent_path().filename() == "snapshots")
       bytes += file.file_size();
   EXPECT_GT(bytes, 0U);
   EXPECT_LT(bytes, 100U * 1024);
-  const auto status = CtlJson({"status"}).at(0);
-  EXPECT_LT(status.at("log_bytes").to_number<std::uint64_t>(), 256U * 1024);
 }
 
 }  // namespace

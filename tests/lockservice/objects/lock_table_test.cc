@@ -7,7 +7,7 @@
 
 #include "tests/lockservice/objects/lock_log.h"
 
-namespace lockservice {
+namespace lockservice::objects_lock_table_test {
 namespace {
 
 using paxos::SessionId;
@@ -270,7 +270,7 @@ TEST(LockTableTest, RefusesASnapshotThatNoLogLeadsTo) {
   log.Take(a, "y");
   LockTable table{LockTableOptions{}};
   std::string snapshot = log.locks().Snapshot();
-  snapshot[1] = '\x01';  // behind the version: last token 1, but lock "y" is held under 2
+  snapshot[0] = '\x01';  // last token 1, but lock "y" is held under 2
   EXPECT_EQ(table.Restore(snapshot).message(), "restore locks: a token never granted");
 }
 
@@ -299,4 +299,4 @@ TEST(LockTableTest, ARestoredTableCountsTheNotesOfWaiters) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::objects_lock_table_test

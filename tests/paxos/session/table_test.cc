@@ -8,7 +8,7 @@
 
 #include "tests/paxos/parking.h"
 
-namespace paxos {
+namespace paxos::session_table_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -446,6 +446,14 @@ TEST_F(SessionTableTest, S26_OneTickEndsNoMoreThanItCanHandOn) {
   EXPECT_EQ(tick(), "Ended{ended=[3 4]}");
 }
 
+TEST_F(SessionTableTest, RestoresWhatEarlierReleasesWrote) {
+  const SessionId session = Open(3s);
+  const std::string released = table_.Snapshot().substr(3 + Encode(table_.log_time()).size());
+  Ask(CloseSession{session});
+  EXPECT_TRUE(table_.Restore(released).ok());
+  EXPECT_TRUE(table_.IsAlive(session));
+}
+
 TEST_F(SessionTableTest, KnowsTheShortestAndTheLongestTtl) {
   EXPECT_EQ(table_.shortest_ttl(), std::nullopt);
   EXPECT_EQ(table_.longest_ttl(), std::nullopt);
@@ -577,4 +585,4 @@ TEST_F(SessionTableTest, AnEndedSessionsReplyBytesAreFreeAgain) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::session_table_test
