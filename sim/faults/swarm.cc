@@ -105,7 +105,7 @@ void DrawTinyKnobs(Random& random, ReplicaOptions& options) {
 void DrawSnapshots(Random random, ReplicaOptions& options) {
   options.snapshot_log_bytes = LogUniform(random, 300, 60'000);
   options.covered_log_bytes = LogUniform(random, 1, 2 * options.snapshot_log_bytes);
-  options.snapshot_part_bytes = LogUniform(random, 2'000, 200'000);
+  options.snapshot_part_bytes = LogUniform(random, 500, 50'000);
   options.tail_bytes_max = std::min(options.tail_bytes_max, LogUniform(random, 1, 60'000));
   options.commands_per_reply_check = LogUniform(random, 1, 256);
 }
@@ -160,6 +160,7 @@ DiskOptions DrawDisk(Random random, const FaultClasses& classes) {
     options.report_max = report_max;
   }
   if (classes.Has(FaultClass::kLateReports)) options.late_report_max = late_report_max;
+  options.snapshots_fail = classes.Has(FaultClass::kSnapshots) && random.Chance(1, 2);
   return options;
 }
 

@@ -1,11 +1,13 @@
 #include "sim/judges/compaction.h"
 
 #include "paxos/check.h"
+#include "paxos/node.h"
 
 namespace paxos::sim {
 
 void CompactionJudge::OnStart(NodeId node, const DiskImage& image) {
   named_[node.value() - 1] = SnapshotNaming{image.snapshot(), image.forgotten()};
+  have_named_.erase(node);
 }
 
 void CompactionJudge::OnSnapshotTaken(NodeId node, const SnapshotInfo& snapshot,
@@ -29,6 +31,18 @@ void CompactionJudge::OnNaming(NodeId node, const SnapshotNaming& naming) {
   PAXOS_CHECK("INV-26", naming.forgotten >= before.forgotten, node, naming, before);
   PAXOS_CHECK("INV-26", naming.forgotten <= naming.snapshot.mark, node, naming);
   before = naming;
+  have_named_.insert(node);
+}
+
+// A node that has cut its log knows where the log stands, and how much of it is left.
+void CompactionJudge::OnTurnEnd(NodeId id, const Node& node) {
+  if (have_named_.erase(id) == 0 || node.failed()) return;
+  const Learner& learner = node.replica().learner();
+  const LogPosition& position = log_.PositionAt(learner.prefix());
+  PAXOS_CHECK("INV-26", learner.position() == position, id, learner.position(), position);
+  const Slot forgotten = named_[id.value() - 1].forgotten;
+  const std::uint64_t kept = log_.BytesUpTo(learner.prefix()) - log_.BytesUpTo(forgotten);
+  PAXOS_CHECK("INV-26", learner.log_bytes() == kept, id, learner.log_bytes(), kept);
 }
 
 void CompactionJudge::OnRestored(NodeId node, const SnapshotInfo& snapshot) {

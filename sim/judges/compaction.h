@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <vector>
 
 #include "sim/judges/global_log.h"
@@ -21,6 +22,7 @@ class CompactionJudge final : public Observer {
                        const std::string& state) override;
   void OnNaming(NodeId node, const SnapshotNaming& naming) override;
   void OnRestored(NodeId node, const SnapshotInfo& snapshot) override;
+  void OnTurnEnd(NodeId id, const Node& node) override;
 
  private:
   // Somebody took it, and it stands where the log does.
@@ -29,6 +31,7 @@ class CompactionJudge final : public Observer {
   const GlobalLog& log_;
   std::map<Slot, SnapshotInfo> taken_;
   std::vector<SnapshotNaming> named_;  // the newest of each node: [node - 1]
+  std::set<NodeId> have_named_;        // in this turn
 };
 
 }  // namespace paxos::sim

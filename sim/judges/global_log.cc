@@ -36,6 +36,7 @@ void GlobalLog::Grow() {
 
 void GlobalLog::Append(Slot slot, const Choices::Chosen& chosen) {
   const Entry& entry = *chosen.entry;
+  bytes_.push_back(bytes_.back() + EncodedSizeBound(entry));
   if (entry.first_ballot < last_first_ballot_) {
     voids_.push_back(last_index());
     return;

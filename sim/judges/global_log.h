@@ -54,6 +54,8 @@ class GlobalLog {
   [[nodiscard]] const Ballot& first_ballot() const { return last_first_ballot_; }
   // Where the log stands behind a chosen slot.
   [[nodiscard]] const LogPosition& PositionAt(Slot slot) const;
+  // Of the chosen entries up to a slot.
+  [[nodiscard]] std::uint64_t BytesUpTo(Slot slot) const { return bytes_.at(slot.value()); }
   // index from 1 to last_index().
   [[nodiscard]] const Numbered& Find(CommandIndex index) const;
   // The highest index that any node has applied, and that one node has in this life.
@@ -84,10 +86,11 @@ class GlobalLog {
   Ballot last_first_ballot_;
   LogTime log_time_{};
   Levels levels_{};
-  std::vector<LogPosition> positions_;  // behind slot 1 first
-  std::vector<Numbered> commands_;      // index 1 first
-  std::vector<std::uint64_t> digests_;  // of what the first node to apply it replied
-  std::vector<CommandIndex> voids_;     // the last command before each void entry
+  std::vector<LogPosition> positions_;   // behind slot 1 first
+  std::vector<std::uint64_t> bytes_{0};  // up to slot 0 first
+  std::vector<Numbered> commands_;       // index 1 first
+  std::vector<std::uint64_t> digests_;   // of what the first node to apply it replied
+  std::vector<CommandIndex> voids_;      // the last command before each void entry
 
   std::vector<Leadership> leaderships_;  // in the order taken
   // The highest stamp of the ballot, and when its leader's clock showed it was made; at first the

@@ -89,6 +89,10 @@ void Disk::Work() {
   if (!has_failed_) act();
 }
 
+bool Disk::SnapshotFails(std::uint64_t one_in) {
+  return options_.snapshots_fail && files_.Chance(1, one_in);
+}
+
 // The state is written when the disk gets to it, as a real one does: what is applied until then
 // must not be in it.
 void Disk::SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenState> state) {
@@ -97,7 +101,7 @@ void Disk::SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenStat
     PAXOS_CHECK("INV-26", bytes.has_value(), snapshot);
     const SnapshotInfo saved = Describe(snapshot, *bytes);
     watcher_.OnSnapshotTaken(saved, *bytes);
-    if (queue_.now() < full_until_)
+    if (queue_.now() < full_until_ || SnapshotFails(100))
       return events_.OnSnapshotLost(saved.mark, {ErrorCode::kIo, "write: No space left on device"});
     snapshots_.Save(saved, *bytes);
     events_.OnSnapshotSaved(saved);
@@ -105,7 +109,11 @@ void Disk::SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenStat
 }
 
 void Disk::ReceiveSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset, std::string part) {
+  if (!part.empty() && SnapshotFails(16)) ++part.back();
   DoSoon([this, snapshot, offset, part = std::move(part)] {
+    if (queue_.now() < full_until_)
+      return events_.OnSnapshotLost(snapshot.mark,
+                                    {ErrorCode::kIo, "write: No space left on device"});
     const Result<std::uint64_t> bytes = snapshots_.Receive(snapshot, offset, part);
     if (!bytes) return events_.OnSnapshotLost(snapshot.mark, bytes.error());
     if (*bytes < snapshot.bytes) return events_.OnSnapshotReceived(snapshot, *bytes);
@@ -121,12 +129,15 @@ void Disk::NameSnapshot(const SnapshotNaming& naming, PersistSeq seq) {
 
 Result<std::string> Disk::ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
                                        std::size_t bytes_max) {
+  if (is_snapshot_unreadable_) return Status(ErrorCode::kIo, "read: Input/output error");
   return snapshots_.Read(snapshot, offset, bytes_max);
 }
 
 void Disk::DoInBackground(std::function<void()> work) {
   DoSoon([this, work = std::move(work)] {
+    is_snapshot_unreadable_ = SnapshotFails(8);
     work();
+    is_snapshot_unreadable_ = false;
     events_.OnWorkDone();
   });
 }
@@ -239,6 +250,7 @@ void Disk::RestoreCopy() {
 }
 
 void Disk::Calm() {
+  options_.snapshots_fail = false;
   options_.report_max = options_.late_report_max = Duration{};
   options_.sync_mean = std::min(options_.sync_mean, DiskOptions{}.sync_mean);
   calls_to_failure_ = 0;

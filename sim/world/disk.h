@@ -37,6 +37,9 @@ struct DiskOptions {
   Duration report_max{};
   // One report in eight takes up to this long; those of later syncs overtake it.
   Duration late_report_max{};
+  // Now and then a snapshot cannot be saved, a part of one is damaged, or a read in the background
+  // fails. The log is not affected.
+  bool snapshots_fail = false;
 };
 
 // Sees what happens to the disk itself, before the process does.
@@ -115,6 +118,7 @@ class Disk final : public Storage {
   void WorkAt(Time when);
   void Work();
   [[nodiscard]] Duration WorkTime();
+  [[nodiscard]] bool SnapshotFails(std::uint64_t one_in);
   void StartSync();
   void FinishSyncAt(Time when, std::size_t batches);
   void FinishSync();
@@ -136,6 +140,7 @@ class Disk final : public Storage {
   SnapshotsInMemory snapshots_;
   SnapshotsInMemory copied_snapshots_;
   std::set<Slot> damaged_;
+  bool is_snapshot_unreadable_ = false;
   bool is_head_damaged_ = false;
   bool is_lost_ = false;
   bool is_rolled_back_ = false;
