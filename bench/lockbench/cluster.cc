@@ -1,9 +1,6 @@
 #include "bench/lockbench/cluster.h"
 
-#include <arpa/inet.h>
 #include <linux/magic.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -18,6 +15,7 @@
 #include <system_error>
 #include <utility>
 
+#include "bench/lockbench/free_ports.h"
 #include "storage/data_directory.h"
 
 namespace bench {
@@ -28,33 +26,12 @@ using paxos::Status;
 
 namespace {
 
-// Below the range that the kernel picks outgoing ports from: a node that is restarted must not find
-// its port taken by somebody's connection.
-constexpr std::uint16_t kFirstPort = 15000;
-constexpr std::uint16_t kLastPort = 32000;
-
 // Makes servers save their state whenever the log has grown by 512 KiB.
 constexpr const char* kLogMaxWithFaults = "4MiB";
 
-bool IsFree(std::uint16_t port) {
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  address.sin_port = htons(port);
-  const bool is_free = ::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
-  ::close(fd);
-  return is_free;
-}
-
-// Runs side by side begin their search at different places.
 std::vector<std::string> FreeAddresses(std::size_t count) {
   std::vector<std::string> addresses;
-  const int span = kLastPort - kFirstPort;
-  for (int i = 0; i < span && addresses.size() < count; ++i) {
-    const auto port = static_cast<std::uint16_t>(kFirstPort + (::getpid() * 16 + i) % span);
-    if (IsFree(port)) addresses.push_back("127.0.0.1:" + std::to_string(port));
-  }
+  for (const int port : FreePorts(count)) addresses.push_back("127.0.0.1:" + std::to_string(port));
   return addresses;
 }
 

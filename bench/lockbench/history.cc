@@ -125,9 +125,11 @@ void HistoryRecorder::BeginBeliefs(const LoadClient& client, Instant now, Believ
     const Belief belief{
         client.number(), *client.client().session(), key.name, holding.token, now, {}};
     const bool is_new = believer.beliefs.emplace(key, belief).second;
-    const bool is_next_grant =
-        is_new && struck_at_ && (!clients_move_ || client.connected_at() > *struck_at_);
-    if (is_next_grant && !next_grant_) next_grant_ = now;
+    if (!is_new || !struck_at_ || next_grant_) continue;
+    // A grant that comes this late was not on its way: the victim had lost its clients before.
+    constexpr std::chrono::seconds kUnderWayMax{5};
+    const bool has_moved = client.connected_at() > *struck_at_ || now > *struck_at_ + kUnderWayMax;
+    if (!clients_move_ || has_moved) next_grant_ = now;
   }
 }
 

@@ -27,6 +27,7 @@
 #include <utility>
 #include <vector>
 
+#include "bench/lockbench/free_ports.h"
 #include "test_paths.h"
 
 namespace process {
@@ -155,27 +156,7 @@ struct Ended {
   std::string err{};
 };
 
-// Ports that nobody used a moment ago. All are bound at once, so they differ. They are below those
-// that the kernel gives to whoever asks for any, such as tests that run beside.
-inline std::vector<int> FreePorts(std::size_t count) {
-  std::vector<int> sockets;
-  std::vector<int> ports;
-  constexpr int kFirst = 15'000;
-  constexpr int kPorts = 17'000;
-  static int last = getpid() * 97;
-  while (ports.size() < count) {
-    const int port = kFirst + ++last % kPorts;
-    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    address.sin_port = htons(static_cast<std::uint16_t>(port));
-    sockets.push_back(fd);
-    if (bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0) ports.push_back(port);
-  }
-  for (int fd : sockets) close(fd);
-  return ports;
-}
+using bench::FreePorts;
 
 // A test with a directory of its own, in which it runs lockd and lockctl.
 class ProcessTest : public ::testing::Test {
