@@ -8,6 +8,7 @@ option(QUORATE_INSTALL "Install what is built" ${PROJECT_IS_TOP_LEVEL})
 option(QUORATE_WERROR "Treat warnings as errors" OFF)
 # Many files in one compilation: a full build is quicker, one after a small change not.
 option(QUORATE_UNITY "Compile in few pieces" ON)
+set(QUORATE_APART "" CACHE STRING "Files that change often and so stay out of the pieces: whole paths")
 # Where the optimizer takes longer than it saves: command lines are read once, tests run once.
 set(QUORATE_TEST_OPTIONS "" CACHE STRING "Compiler options for the files of tests and programs")
 
@@ -97,6 +98,15 @@ function(quorate_program name)
   target_compile_options(${name} PRIVATE ${QUORATE_TEST_OPTIONS})
   target_link_libraries(${name} PRIVATE ${arg_LINK})
   quorate_in_pieces(${name})
+endfunction()
+
+# quorate_link_first(<program> <library>...): of an inline function, the linker keeps the first copy that it
+# sees. If that is the unoptimized one of a program's own file, simulations take half as long again.
+function(quorate_link_first program)
+  if(QUORATE_TEST_OPTIONS)
+    list(TRANSFORM ARGN REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE files)
+    target_link_options(${program} PRIVATE LINKER:--whole-archive ${files} LINKER:--no-whole-archive)
+  endif()
 endfunction()
 
 # What `./dev demo` needs.

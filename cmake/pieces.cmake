@@ -1,8 +1,9 @@
-# quorate_in_pieces(<target>): with QUORATE_UNITY, compiles the target's files up to 24 at a time,
+# quorate_in_pieces(<target>): with QUORATE_UNITY, compiles the target's files up to 48 at a time,
 # so that a build from nothing reads each header a few times instead of hundreds.
 #
 # Files of one piece see what the others define for themselves. So a file goes into the first piece
-# where no other uses a name that it defines, nor defines one that it uses.
+# where no other uses a name that it defines, nor defines one that it uses. A test file has a
+# namespace of its own, whose name ends in _test, so that it fits into any piece.
 function(quorate_in_pieces target)
   if(NOT QUORATE_UNITY)
     return()
@@ -10,11 +11,11 @@ function(quorate_in_pieces target)
   get_target_property(sources ${target} SOURCES)
   list(FILTER sources INCLUDE REGEX "\\.cc$")
   foreach(source IN LISTS sources)
-    quorate_read_names(${source})
-    if(is_alone)
+    if(source IN_LIST QUORATE_APART)
       continue()
     endif()
-    set(piece 1)
+    quorate_read_names(${source})
+    set(piece ${first_piece})
     quorate_find_room(${piece})
     while(NOT has_room)
       math(EXPR piece "${piece} + 1")
@@ -29,20 +30,22 @@ function(quorate_in_pieces target)
 endfunction()
 
 # Sets `defined`, the names that <source> defines for itself alone: in its unnamed namespace, or as static
-# or with `using` outside; `used`, every name in it; and `is_alone`, if it goes with no other.
+# or with `using` outside; `used`, every name in it; and `first_piece`, the first one that it may go into.
 function(quorate_read_names source)
   file(STRINGS ${source} lines REGEX "^([A-Za-z]|}  // namespace$)")
   set(defined "")
-  set(is_alone FALSE)
+  set(first_piece 1)
   set(is_unnamed FALSE)
   foreach(line IN LISTS lines)
-    if(line STREQUAL "namespace {")
+    if(line MATCHES "^namespace .*_test {$")
+      break()
+    elseif(line STREQUAL "namespace {")
       set(is_unnamed TRUE)
     elseif(line STREQUAL "}  // namespace")
       set(is_unnamed FALSE)
     elseif(line MATCHES "^using paxos::Result")
-      set(is_alone TRUE)  # others mean lockservice::Result
-    elseif(line MATCHES "^using namespace" OR NOT (is_unnamed OR line MATCHES "^(using|static) "))
+      set(first_piece 100)  # files of lower pieces mean lockservice::Result
+    elseif(line MATCHES "^(using )?namespace" OR NOT (is_unnamed OR line MATCHES "^(using|static) "))
       continue()
     elseif(line MATCHES "^(struct|class|enum|enum class|using) ([A-Za-z0-9_]+)( |$)" OR
            line MATCHES "^([^(=]*[ *&])([A-Za-z0-9_]+)( =|{|\\(|\\[)")
@@ -55,14 +58,14 @@ function(quorate_read_names source)
   list(REMOVE_DUPLICATES used)
   set(defined ${defined} PARENT_SCOPE)
   set(used ${used} PARENT_SCOPE)
-  set(is_alone ${is_alone} PARENT_SCOPE)
+  set(first_piece ${first_piece} PARENT_SCOPE)
 endfunction()
 
 # Sets `has_room`: may the file whose names were read last go into this piece?
 function(quorate_find_room piece)
   list(LENGTH files_${piece} size)
   set(has_room TRUE)
-  if(size GREATER_EQUAL 24)
+  if(size GREATER_EQUAL 48)
     set(has_room FALSE)
   endif()
   foreach(name IN LISTS defined)

@@ -24,14 +24,14 @@ add_custom_target(quorate_tests)
 # quorate_test(<binary> LABEL <label> SOURCES <file>... LINK <target>...): one gtest binary, each
 # of its tests known to ctest.
 function(quorate_test binary)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "LABEL" "SOURCES;LINK;PROPERTIES")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "LABEL" "SOURCES;LINK")
   add_executable(${binary} ${arg_SOURCES})
   target_include_directories(${binary} PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}/generated)
   target_link_libraries(${binary} PRIVATE ${arg_LINK} GTest::gtest_main)
   quorate_in_pieces(${binary})
   add_dependencies(quorate_tests ${binary})
   gtest_discover_tests(${binary} DISCOVERY_MODE PRE_TEST
-    PROPERTIES LABELS ${arg_LABEL} ${arg_PROPERTIES})
+    PROPERTIES LABELS ${arg_LABEL})
 endfunction()
 
 # Tests that start real lockd processes; they need the programs.
@@ -55,6 +55,9 @@ target_link_libraries(paxos_test PRIVATE quorate_scenario)
 target_link_libraries(net_test PRIVATE quorate::storage)
 target_link_libraries(lockservice_test PRIVATE quorate_lock_sim)
 target_link_libraries(sim_test PRIVATE quorate_paxsim quorate_scenario)
+quorate_link_first(paxos_test quorate_paxos)
+quorate_link_first(storage_test quorate_paxos quorate_storage)
+quorate_link_first(sim_test quorate_paxos quorate_sim quorate_lock_sim)
 add_dependencies(sim_test paxsim bank)
 target_sources(lockservice_test PRIVATE storage/power_loss.cc)
 
@@ -76,8 +79,8 @@ quorate_test(root_test LABEL unit SOURCES ${sources}
 target_compile_options(root_test PRIVATE -O1)
 
 if(QUORATE_PROGRAMS)
-  # They mostly wait, so they run beside others, one at a time, and begin first.
-  quorate_test(process_test LABEL process PROPERTIES RESOURCE_LOCK cluster COST 100
+  # They mostly wait, so ./dev runs more of them at once than there are cores.
+  quorate_test(process_test LABEL process
     SOURCES ${process_tests} LINK quorate::lockservice)
   add_dependencies(process_test lockd lockctl lockbench lockcheck paxsim)
 
@@ -86,7 +89,7 @@ if(QUORATE_PROGRAMS)
   add_test(NAME LockbenchTest.MeasuresEachWorkload
     COMMAND lockbench --spawn 3 --c 2 --warm 0 --secs 1 --dir ${CMAKE_CURRENT_BINARY_DIR})
   set_tests_properties(DemoTest.ShowsWhatItSays LockbenchTest.MeasuresEachWorkload PROPERTIES
-    LABELS process RESOURCE_LOCK cluster COST 100
+    LABELS process
     ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>")
 
   # Everything that lockbench can do to servers, once.
@@ -123,6 +126,7 @@ set_tests_properties(SessionsTest.EachCallOverTcpAddsOne PROPERTIES LABELS unit)
 # The simulator with a state machine of one's own: sound, and with its planted bug.
 add_executable(bank ${PROJECT_SOURCE_DIR}/sim/examples/bank.cc)
 target_link_libraries(bank PRIVATE quorate::sim quorate::paxos)
+quorate_link_first(bank quorate_paxos quorate_sim)
 add_dependencies(quorate_tests embed sessions bank)
 add_test(NAME BankTest.EveryTransferIsMadeOnce COMMAND bank 15)
 add_test(NAME BankTest.ThePlantedBugIsFound COMMAND bank 40 --forgetful)

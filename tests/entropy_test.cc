@@ -9,7 +9,7 @@
 
 #include "test_paths.h"
 
-namespace entropy {
+namespace entropy::entropy_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -79,4 +79,4 @@ TEST(EntropyLintTest, TheTreeHasNoLeak) {
 }
 
 }  // namespace
-}  // namespace entropy
+}  // namespace entropy::entropy_test

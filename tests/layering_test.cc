@@ -8,7 +8,7 @@
 
 #include "test_paths.h"
 
-namespace layering {
+namespace layering::layering_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -187,4 +187,4 @@ TEST(LayeringTest, EveryFileOfTheTreeKeepsTheRules) {
 }
 
 }  // namespace
-}  // namespace layering
+}  // namespace layering::layering_test

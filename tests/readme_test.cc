@@ -12,7 +12,7 @@
 
 namespace {
 
-std::string Read(const std::string& path) {
+std::string ReadDocument(const std::string& path) {
   std::ifstream file(std::string(QUORATE_SOURCE_DIR) + "/" + path);
   return {std::istreambuf_iterator<char>(file), {}};
 }
@@ -25,8 +25,9 @@ std::string Between(const std::string& text, const std::string& begin, const std
 }
 
 TEST(ReadmeTest, ShowsTheEmbeddingProgramThatIsCompiled) {
-  const std::string shown = Between(Read("README.md"), "```cpp\n", "```");
-  const std::string compiled = Between(Read("tests/embed/embed.cc"), "// [readme\n", "// readme]");
+  const std::string shown = Between(ReadDocument("README.md"), "```cpp\n", "```");
+  const std::string compiled =
+      Between(ReadDocument("tests/embed/embed.cc"), "// [readme\n", "// readme]");
   ASSERT_FALSE(shown.empty());
   EXPECT_EQ(shown, compiled);
 }
@@ -38,8 +39,8 @@ TEST(ReadmeTest, EachRuleIsCheckedWhereverItRuns) {
   for (const char* folder : {"paxos", "storage"})
     for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder))
       if (entry.is_regular_file() && entry.path().extension() != ".md")
-        code += Read(std::filesystem::relative(entry, root).string());
-  const std::string readme = Read("README.md");
+        code += ReadDocument(std::filesystem::relative(entry, root).string());
+  const std::string readme = ReadDocument("README.md");
   const std::regex row("\\| ([A-Z][0-9]) \\|");
   std::set<std::string> tags;
   for (std::sregex_iterator it(readme.begin(), readme.end(), row), end; it != end; ++it)

@@ -15,7 +15,7 @@ namespace {
 
 const std::filesystem::path kRoot(QUORATE_SOURCE_DIR);
 
-std::string Read(const std::filesystem::path& path) {
+std::string ReadStory(const std::filesystem::path& path) {
   std::ifstream file(kRoot / path);
   return {std::istreambuf_iterator<char>(file), {}};
 }
@@ -49,12 +49,12 @@ bool Defines(const std::string& source, const std::string& test) {
 }
 
 TEST(ScenarioTableTest, NamesTranscriptsAndTestsThatExist) {
-  for (const std::string& cell : ShownBy(Read("tests/scenarios/README.md"))) {
+  for (const std::string& cell : ShownBy(ReadStory("tests/scenarios/README.md"))) {
     std::string source;
     for (const std::string& name : Names(cell)) {
       const bool is_transcript = name.ends_with(".txt");
       if (is_transcript || name.ends_with(".cc")) {
-        source = Read(is_transcript ? "tests/scenarios/" + name : name);
+        source = ReadStory(is_transcript ? "tests/scenarios/" + name : name);
         EXPECT_FALSE(source.empty()) << "there is no " << name;
       } else {
         EXPECT_TRUE(Defines(source, name)) << "no test " << name << " in: " << cell;
@@ -64,7 +64,7 @@ TEST(ScenarioTableTest, NamesTranscriptsAndTestsThatExist) {
 }
 
 TEST(ScenarioTableTest, ShowsEachSituationSomewhere) {
-  const std::vector<std::string> cells = ShownBy(Read("tests/scenarios/README.md"));
+  const std::vector<std::string> cells = ShownBy(ReadStory("tests/scenarios/README.md"));
   EXPECT_GE(cells.size(), 40U);
   for (const std::string& cell : cells) EXPECT_FALSE(Names(cell).empty()) << cell;
 }

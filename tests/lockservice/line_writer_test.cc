@@ -8,7 +8,7 @@
 #include <sstream>
 #include <string>
 
-namespace lockservice {
+namespace lockservice::line_writer_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -126,4 +126,4 @@ TEST_F(LineWriterTest, LeavesTheFlagsAloneAndTakesThemAsTheyAre) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::line_writer_test

@@ -11,7 +11,7 @@
 
 #include "paxos/check.h"
 
-namespace lockservice {
+namespace lockservice::program_test {
 namespace {
 
 constexpr int kBug = 70;
@@ -65,4 +65,4 @@ TEST_F(ProgramDeathTest, WhatTheSystemRefusesIsToldOrNot) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::program_test

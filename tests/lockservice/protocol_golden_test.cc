@@ -7,7 +7,7 @@
 #include "lockservice/protocol.h"
 #include "tests/net/golden.h"
 
-namespace lockservice {
+namespace lockservice::protocol_golden_test {
 namespace {
 
 using paxos::FrameType;
@@ -137,4 +137,4 @@ TEST(ProtocolGoldenTest, ReadAnswers) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::protocol_golden_test

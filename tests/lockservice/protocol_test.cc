@@ -8,7 +8,7 @@
 
 #include "paxos/codec/archive.h"
 
-namespace lockservice {
+namespace lockservice::protocol_test {
 namespace {
 
 using paxos::SessionId;
@@ -74,4 +74,4 @@ TEST(ProtocolTest, AnUnknownRetryReasonIsDamaged) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::protocol_test

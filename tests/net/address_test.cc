@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace paxos::net {
+namespace paxos::net::address_test {
 namespace {
 
 TEST(AddressTest, ReadsHostsOfAllKinds) {
@@ -50,4 +50,4 @@ TEST(AddressTest, FindsTheAddressesOfAName) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::address_test

@@ -10,7 +10,7 @@
 
 #include "tests/net/loopback.h"
 
-namespace paxos::net {
+namespace paxos::net::busy_peer_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -97,4 +97,4 @@ TEST_F(BusyPeerTest, IsReadWhileATimerIsAlwaysDue) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::busy_peer_test

@@ -12,7 +12,7 @@
 #include "tests/net/loopback.h"
 #include "tests/net/time_namespace.h"
 
-namespace paxos::net {
+namespace paxos::net::clock_test {
 namespace {
 
 using std::chrono::hours;
@@ -174,4 +174,4 @@ TEST(ClockTest, ASuspendIsToldBeforeWhatArrivedMeanwhile) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::clock_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace paxos::net {
+namespace paxos::net::clock_watch_test {
 namespace {
 
 using std::chrono::hours;
@@ -41,4 +41,4 @@ TEST(ClockWatchTest, ASuspendIsNoDifference) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::clock_watch_test

@@ -9,7 +9,7 @@
 #include "net/peers/hello.h"
 #include "tests/net/loopback.h"
 
-namespace paxos::net {
+namespace paxos::net::connection_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -307,4 +307,4 @@ TEST_F(ConnectionTest, HasAllTheTimeInTheWorldOnceAdmitted) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::connection_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace paxos::net {
+namespace paxos::net::envelope_encoder_test {
 namespace {
 
 Envelope AcceptTo(std::uint64_t to, const SharedEntry& entry, std::uint64_t slot = 9) {
@@ -47,4 +47,4 @@ TEST(EnvelopeEncoderTest, EncodesOtherMessagesAsTheyAre) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::envelope_encoder_test

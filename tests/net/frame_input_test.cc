@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace paxos::net {
+namespace paxos::net::frame_input_test {
 namespace {
 
 class Sink : public FrameSink {
@@ -93,4 +93,4 @@ TEST(FrameInputTest, NewLimitsHoldFromTheNextFrameOn) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::frame_input_test

@@ -10,7 +10,7 @@
 #include "paxos/message.h"
 #include "test_paths.h"
 
-namespace paxos::net {
+namespace paxos::net::golden_test {
 namespace {
 
 constexpr NodeId kFrom{0xa1};
@@ -125,4 +125,4 @@ TEST(GoldenTest, CoversEveryMessage) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::golden_test

@@ -10,7 +10,7 @@
 
 #include "tests/net/loopback.h"
 
-namespace paxos::net {
+namespace paxos::net::node_loop_test {
 namespace {
 
 // Durable as soon as the loop comes round; nothing to recover. Keeps the contract for one life.
@@ -228,4 +228,4 @@ TEST_F(NodeLoopTest, StopsWhenItsDiskIsNotTheOneThatPeersKnow) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::node_loop_test

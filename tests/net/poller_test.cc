@@ -10,7 +10,7 @@
 
 #include "tests/net/loopback.h"
 
-namespace paxos::net {
+namespace paxos::net::poller_test {
 namespace {
 
 constexpr auto kBoth = Poller::Interest::kReadingAndWriting;
@@ -140,4 +140,4 @@ TEST(PollerTest, LosesNoCallOverAnException) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::poller_test

@@ -19,7 +19,7 @@
 #include "net/poller.h"
 #include "tests/net/loopback.h"
 
-namespace paxos::net {
+namespace paxos::net::runtime_test {
 namespace {
 
 using std::chrono::hours;
@@ -260,4 +260,4 @@ TEST(RuntimeTest, DropsWhatIsPendingWhenDestroyed) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::runtime_test

@@ -5,7 +5,7 @@
 #include <thread>
 #include <vector>
 
-namespace paxos::net {
+namespace paxos::net::shared_correction_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -41,4 +41,4 @@ TEST(SharedCorrectionTest, ThreadsThatReadAtOnceFollowAsOneWould) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::shared_correction_test

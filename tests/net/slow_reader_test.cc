@@ -9,7 +9,7 @@
 
 #include "tests/net/loopback.h"
 
-namespace paxos::net {
+namespace paxos::net::slow_reader_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -92,4 +92,4 @@ TEST(IdleReadTest, AWakeUpWithNothingToReadIsNotTheLast) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::slow_reader_test

@@ -12,7 +12,7 @@
 #include "net/listener.h"
 #include "tests/net/loopback.h"
 
-namespace paxos::net {
+namespace paxos::net::socket_test {
 namespace {
 
 class Nobody : public ListenerEvents {
@@ -81,4 +81,4 @@ TEST(SocketTest, TellsWhatTheOtherSideHasNotTaken) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::socket_test

@@ -32,7 +32,7 @@ extern "C" int epoll_wait(int epoll, epoll_event* events, int events_max, int ti
       ::syscall(SYS_epoll_pwait, epoll, events, events_max, timeout_ms, nullptr, kMaskBytes));
 }
 
-namespace paxos::net {
+namespace paxos::net::system_calls_test {
 namespace {
 
 constexpr FrameType kType = FrameType::kClientRequest;
@@ -61,4 +61,4 @@ TEST(SystemCallsTest, AReaderThatFindsMoreAtOnceDoesNotSleep) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::system_calls_test

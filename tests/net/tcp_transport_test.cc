@@ -12,7 +12,7 @@
 #include "net/peers/dial.h"
 #include "tests/net/loopback.h"
 
-namespace paxos::net {
+namespace paxos::net::tcp_transport_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -445,4 +445,4 @@ TEST_F(RoguePeerTest, IsRefusedAsAStranger) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::tcp_transport_test

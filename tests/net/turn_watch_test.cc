@@ -5,7 +5,7 @@
 #include "net/runtime.h"
 #include "tests/net/loopback.h"
 
-namespace paxos::net {
+namespace paxos::net::turn_watch_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -89,4 +89,4 @@ TEST(SlowTurnTest, WhoeverIsToldMaySetATimer) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::turn_watch_test

@@ -6,7 +6,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::acceptor_test {
 namespace {
 
 using namespace values;
@@ -188,4 +188,4 @@ TEST(AcceptorTest, AVoteForAChosenSlotRaisesThePromiseToo) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::acceptor_test

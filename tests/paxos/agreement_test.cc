@@ -20,7 +20,7 @@
 #include "paxos/replica.h"
 #include "tests/paxos/scenario_disk.h"
 
-namespace paxos {
+namespace paxos::agreement_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -321,4 +321,4 @@ TEST_F(AgreementTest, HoldsUnderHarshSchedules3) { EXPECT_GT(RunSeeds(200), 1000
 TEST_F(AgreementTest, HoldsUnderHarshSchedules4) { EXPECT_GT(RunSeeds(300), 1000U); }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::agreement_test

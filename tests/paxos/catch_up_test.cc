@@ -6,7 +6,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::catch_up_test {
 namespace {
 
 using namespace values;
@@ -113,4 +113,4 @@ TEST_F(CatchUpTest, ProgressLeadsBackToTheSource) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::catch_up_test

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace paxos {
+namespace paxos::check_test {
 namespace {
 
 void ThrowFailure(const CheckFailure& failure) { throw std::runtime_error(failure.ToString()); }
@@ -73,4 +73,4 @@ TEST(CheckDeathTest, AbortsEvenIfTheHandlerReturns) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::check_test

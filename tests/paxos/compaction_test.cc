@@ -4,7 +4,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::compaction_test {
 namespace {
 
 // Alone in its cluster, so that its turn comes at once.
@@ -177,4 +177,4 @@ TEST(Compaction, AnInstalledSnapshotLeavesNothingOfTheLog) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::compaction_test

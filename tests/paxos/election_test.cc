@@ -6,7 +6,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::election_test {
 namespace {
 
 using namespace values;
@@ -223,4 +223,4 @@ TEST_F(ElectionTest, WhoMissesItsLeaderNamesItNoMore) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::election_test

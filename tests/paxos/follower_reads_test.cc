@@ -6,7 +6,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::follower_reads_test {
 namespace {
 
 using namespace values;
@@ -93,4 +93,4 @@ TEST_F(FollowerReadsTest, AnIdThatIsUsedAgainIsOneReadAndWaitsForANewAnswer) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::follower_reads_test

@@ -6,7 +6,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::genesis_test {
 namespace {
 
 using namespace values;
@@ -43,4 +43,4 @@ TEST(GenesisTest, NeverChanges) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::genesis_test

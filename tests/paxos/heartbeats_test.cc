@@ -4,7 +4,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::heartbeats_test {
 namespace {
 
 using namespace values;
@@ -54,4 +54,4 @@ TEST_F(HeartbeatsTest, NothingOfALeadershipIsLeftAfterItsEnd) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::heartbeats_test

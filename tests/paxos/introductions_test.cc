@@ -5,7 +5,7 @@
 #include "paxos/replica.h"
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::introductions_test {
 namespace {
 
 using namespace values;
@@ -63,4 +63,4 @@ TEST(IntroductionsTest, N1_ANodeThatHasNotMetAllSaysNothing) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::introductions_test

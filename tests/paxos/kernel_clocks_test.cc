@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace paxos {
+namespace paxos::kernel_clocks_test {
 namespace {
 
 using std::chrono::hours;
@@ -63,4 +63,4 @@ TEST(KernelClocksTest, WhatIsOverIsOverOnBootTimeToo) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::kernel_clocks_test

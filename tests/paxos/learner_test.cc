@@ -7,7 +7,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::learner_test {
 namespace {
 
 using namespace values;
@@ -208,4 +208,4 @@ TEST_F(TailTest, CountsWhatARestartFoundAboveThePrefixOnceItIsChosen) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::learner_test

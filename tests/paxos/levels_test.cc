@@ -4,7 +4,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::levels_test {
 namespace {
 
 using namespace values;
@@ -27,4 +27,4 @@ TEST(LevelsTest, ARaiseIsAnEntryOfItsOwn) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::levels_test

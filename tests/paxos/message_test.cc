@@ -9,7 +9,7 @@
 #include "paxos/codec/archive.h"
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::message_test {
 namespace {
 
 using namespace values;
@@ -137,4 +137,4 @@ TEST(MessageTest, AnswersAreKnownWords) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::message_test

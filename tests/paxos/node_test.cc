@@ -11,7 +11,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::node_test {
 namespace {
 
 using namespace values;
@@ -533,4 +533,4 @@ TEST_F(NodeTest, ANodeThatRepliedOtherwiseThanAMajoritySaysNothingMore) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::node_test

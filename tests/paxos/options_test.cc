@@ -6,7 +6,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::options_test {
 namespace {
 
 using namespace values;
@@ -101,4 +101,4 @@ TEST(OptionsTest, EveryBoundLetsSomethingThrough) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::options_test

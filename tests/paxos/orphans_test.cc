@@ -7,7 +7,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::orphans_test {
 namespace {
 
 using namespace values;
@@ -51,4 +51,4 @@ TEST(OrphansTest, EachIsGivenUpInItsTime) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::orphans_test

@@ -7,7 +7,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::own_disk_test {
 namespace {
 
 using namespace values;
@@ -133,4 +133,4 @@ TEST_F(OwnDiskDeathTest, NothingIsDurableThatWasNeverWritten) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::own_disk_test

@@ -18,7 +18,7 @@
 #include "tests/paxos/scenario_world.h"
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::paper_test {
 namespace {
 
 using namespace values;
@@ -409,4 +409,4 @@ TEST_F(PaxosMadeSimple, S3_ALeaderProposesUpToAlphaCommandsAheadOfWhatIsChosen) 
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::paper_test

@@ -8,7 +8,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::proposer_test {
 namespace {
 
 using namespace values;
@@ -471,4 +471,4 @@ TEST_F(ProposerTest, AnIdleProposerCountsNoVotes) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::proposer_test

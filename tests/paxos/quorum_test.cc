@@ -8,7 +8,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::quorum_test {
 namespace {
 
 using namespace values;
@@ -119,4 +119,4 @@ TEST(VotesTest, CountsUpToTheLargestMembership) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::quorum_test

@@ -8,7 +8,7 @@
 
 #include "paxos/codec/archive.h"
 
-namespace paxos {
+namespace paxos::random_test {
 namespace {
 
 constexpr std::uint64_t kMax = std::numeric_limits<std::uint64_t>::max();
@@ -95,4 +95,4 @@ TEST(RandomDeathTest, RefusesToDrawFromNothing) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::random_test

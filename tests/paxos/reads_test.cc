@@ -6,7 +6,7 @@
 
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::reads_test {
 namespace {
 
 using namespace values;
@@ -173,4 +173,4 @@ TEST_F(ReadsTest, WantsNoRoundWhileOneIsOutThoughAnEarlierOneIsConfirmed) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::reads_test

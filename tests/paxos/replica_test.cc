@@ -11,7 +11,7 @@
 #include "tests/paxos/scenario_disk.h"
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::replica_test {
 namespace {
 
 using namespace values;
@@ -1014,4 +1014,4 @@ TEST_F(ReplicaTest, FetchesNothingWhileItsDiskIsFarBehind) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::replica_test

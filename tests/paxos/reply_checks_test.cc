@@ -5,7 +5,7 @@
 #include "paxos/reply_digest.h"
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::reply_checks_test {
 namespace {
 
 using namespace values;
@@ -64,4 +64,4 @@ TEST(ReplyDigest, TellsToWhomALateReplyWent) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::reply_checks_test

@@ -7,7 +7,7 @@
 #include <string>
 #include <type_traits>
 
-namespace paxos {
+namespace paxos::result_test {
 namespace {
 
 Status NoSpace() { return {ErrorCode::kIo, "No space left"}; }
@@ -86,4 +86,4 @@ TEST(ResultDeathTest, AskingForWhatIsNotThereIsABug) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::result_test

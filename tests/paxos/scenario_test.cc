@@ -18,7 +18,7 @@
 #include "paxos/check.h"
 #include "test_paths.h"
 
-namespace paxos::scenario {
+namespace paxos::scenario::scenario_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -91,4 +91,4 @@ TEST(PlayTest, SaysWhatCannotBeDone) {
 }
 
 }  // namespace
-}  // namespace paxos::scenario
+}  // namespace paxos::scenario::scenario_test

@@ -4,7 +4,7 @@
 
 #include "paxos/random.h"
 
-namespace paxos {
+namespace paxos::slow_correction_test {
 namespace {
 
 using std::chrono::hours;
@@ -134,4 +134,4 @@ TEST(SlowCorrectionTest, APauseBetweenTheClocksNeverMakesTimeLeapAhead) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::slow_correction_test

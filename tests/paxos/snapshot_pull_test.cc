@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace paxos {
+namespace paxos::snapshot_pull_test {
 namespace {
 
 constexpr Duration kInterval = std::chrono::milliseconds{100};
@@ -86,4 +86,4 @@ TEST(SnapshotPull, GoesOnAfterABreakIfMuchHasCome) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::snapshot_pull_test

@@ -7,7 +7,7 @@
 
 #include "paxos/codec/archive.h"
 
-namespace paxos {
+namespace paxos::strong_id_test {
 namespace {
 
 using Page = StrongId<struct PageTag>;
@@ -57,4 +57,4 @@ TEST(StrongIdTest, RefusesBytesBeyondItsRange) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::strong_id_test

@@ -8,7 +8,7 @@
 #include "paxos/replica.h"
 #include "tests/paxos/values.h"
 
-namespace paxos {
+namespace paxos::upgrade_test {
 namespace {
 
 using namespace values;
@@ -126,4 +126,4 @@ TEST_F(RaisingTest, NoCallerCanProposeIt) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::upgrade_test

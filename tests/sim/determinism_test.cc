@@ -5,7 +5,7 @@
 #include "sim/ledger.h"
 #include "sim/simulation.h"
 
-namespace paxos::sim {
+namespace paxos::sim::determinism_test {
 namespace {
 
 RunReport RunShortly(std::uint64_t seed) {
@@ -61,4 +61,4 @@ TEST(DeterminismTest, AForbiddenFaultClassLeavesTheOthersWhereTheyWere) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::determinism_test

@@ -6,7 +6,7 @@
 #include "sim/ledger.h"
 #include "sim/simulation.h"
 
-namespace paxos::sim {
+namespace paxos::sim::liveness_test {
 namespace {
 
 SwarmOptions Only(const FaultClasses& classes, std::size_t nodes) {
@@ -65,4 +65,4 @@ TEST(LivenessTest, ASingleNodeLeadsItself) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::liveness_test

@@ -5,7 +5,7 @@
 #include "sim/ledger.h"
 #include "sim/simulation.h"
 
-namespace paxos::sim {
+namespace paxos::sim::safety_test {
 namespace {
 
 SwarmOptions ShortRuns() {
@@ -47,4 +47,4 @@ TEST_P(SafetyTest, HoldsWithTheElectionsOfTheCore) {
 INSTANTIATE_TEST_SUITE_P(Seeds, SafetyTest, testing::Range<std::uint64_t>(1, 41));
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::safety_test

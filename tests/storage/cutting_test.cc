@@ -13,7 +13,7 @@
 #include "tests/storage/contract.h"
 #include "tests/storage/leveldb_disk.h"
 
-namespace paxos::storage {
+namespace paxos::storage::cutting_test {
 namespace {
 
 constexpr std::uint64_t kMiB = std::uint64_t{1} << 20;
@@ -147,4 +147,4 @@ TEST_F(CuttingTest, AHalfReceivedSnapshotGoesOnceTheLogHasPassedIt) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::cutting_test

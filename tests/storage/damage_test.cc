@@ -11,7 +11,7 @@
 #include "tests/storage/contract.h"
 #include "tests/storage/leveldb_disk.h"
 
-namespace paxos::storage {
+namespace paxos::storage::damage_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -251,4 +251,4 @@ TEST_F(DamageTest, EitherPlaceOfTheAnchorWillDo) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::damage_test

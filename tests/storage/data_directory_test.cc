@@ -16,7 +16,7 @@
 #include "tests/storage/leveldb_disk.h"
 #include "tests/storage/owner_loop.h"
 
-namespace paxos::storage {
+namespace paxos::storage::data_directory_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -200,4 +200,4 @@ TEST(InitDirectoryTest, ANewDirectorysNameIsDurable) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::data_directory_test

@@ -10,7 +10,7 @@
 #include "tests/storage/failing_file_system.h"
 #include "tests/storage/leveldb_disk.h"
 
-namespace paxos::storage {
+namespace paxos::storage::failing_disk_test {
 namespace {
 
 class FailingDiskTest : public testing::TestWithParam<Fault> {
@@ -112,4 +112,4 @@ TEST(FailingInitTest, AFailedInitialisationIsToldWhicheverCallFails) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::failing_disk_test

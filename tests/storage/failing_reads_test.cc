@@ -15,7 +15,7 @@
 #include "tests/storage/contract.h"
 #include "tests/storage/leveldb_disk.h"
 
-namespace paxos::storage {
+namespace paxos::storage::failing_reads_test {
 namespace {
 
 constexpr std::uint64_t kSlots = 150;
@@ -134,4 +134,4 @@ TEST_F(FailingReadsTest, AFullTableOfOpenFilesIsNoDamage) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::failing_reads_test

@@ -11,7 +11,7 @@
 #include "storage/log/log_state.h"
 #include "storage/seal.h"
 
-namespace paxos::storage {
+namespace paxos::storage::format_test {
 namespace {
 
 std::string Hex(std::string_view bytes) {
@@ -137,4 +137,4 @@ TEST(IdentityTest, RefusesAnyFlippedBit) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::format_test

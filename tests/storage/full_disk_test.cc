@@ -17,7 +17,7 @@
 #include "tests/storage/small_disk.h"
 #include "tests/storage/wrapped_file_system.h"
 
-namespace paxos::storage {
+namespace paxos::storage::full_disk_test {
 namespace {
 
 constexpr std::uint64_t kMiB = std::uint64_t{1} << 20;
@@ -238,4 +238,4 @@ TEST_F(FullDiskTest, WhenOthersFillItToTheLastByteNothingIsLost) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::full_disk_test

@@ -11,7 +11,7 @@
 #include "tests/storage/contract.h"
 #include "tests/storage/leveldb_disk.h"
 
-namespace paxos::storage {
+namespace paxos::storage::leveldb_storage_test {
 namespace {
 
 // Holds back the syncs of log files, as a slow disk does, until it is let go.
@@ -244,4 +244,4 @@ TEST_F(LevelDbStorageTest, ATornAnchorLeavesTheOneBefore) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::leveldb_storage_test

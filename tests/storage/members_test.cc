@@ -12,7 +12,7 @@
 #include "tests/storage/contract.h"
 #include "tests/storage/leveldb_disk.h"
 
-namespace paxos::storage {
+namespace paxos::storage::members_test {
 namespace {
 
 Membership MembersUpTo(std::uint64_t last) {
@@ -162,4 +162,4 @@ TEST_F(MembersTest, AdoptionIsDurableOrNotDone) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::members_test

@@ -18,7 +18,7 @@
 #include "tests/storage/contract.h"
 #include "tests/storage/leveldb_disk.h"
 
-namespace paxos::storage {
+namespace paxos::storage::power_loss_test {
 namespace {
 
 // Reports with the number of calls that had been made when they came.
@@ -307,4 +307,4 @@ TEST_F(PowerLossTest, AnInterruptedInitialisationIsNoDisk) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::power_loss_test

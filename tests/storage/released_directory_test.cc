@@ -11,7 +11,7 @@
 #include "tests/storage/leveldb_disk.h"
 #include "tests/storage/owner_loop.h"
 
-namespace paxos::storage {
+namespace paxos::storage::released_directory_test {
 namespace {
 
 Genesis MembersUpTo(std::uint64_t last) {
@@ -80,4 +80,4 @@ TEST_P(ReleasedDirectoryTest, KeepsToItsMembersFromNowOn) {
 INSTANTIATE_TEST_SUITE_P(Nodes, ReleasedDirectoryTest, testing::Values("n1", "n2"));
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::released_directory_test

@@ -2,7 +2,7 @@
 #include "tests/storage/leveldb_disk.h"
 #include "tests/storage/snapshot_contract.h"
 
-namespace paxos::storage {
+namespace paxos::storage::storage_contract_test {
 namespace {
 
 class MemoryDiskUnderTest {
@@ -28,4 +28,4 @@ INSTANTIATE_TYPED_TEST_SUITE_P(Memory, SnapshotContract, MemoryDiskUnderTest);
 INSTANTIATE_TYPED_TEST_SUITE_P(LevelDb, SnapshotContract, LevelDbDisk);
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::storage_contract_test

@@ -4,7 +4,7 @@
 
 #include <sstream>
 
-namespace bench {
+namespace bench::lockbench_latency_test {
 namespace {
 
 using paxos::Duration;
@@ -51,4 +51,4 @@ TEST(LatencyHistogramTest, WritesEachBucketThatIsNotEmpty) {
 }
 
 }  // namespace
-}  // namespace bench
+}  // namespace bench::lockbench_latency_test

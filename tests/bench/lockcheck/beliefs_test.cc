@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace bench {
+namespace bench::lockcheck_beliefs_test {
 namespace {
 
 using lockservice::Token;
@@ -57,4 +57,4 @@ TEST(LockcheckBeliefsTest, RejectsABeliefThatEndsBeforeItBegins) {
 }
 
 }  // namespace
-}  // namespace bench
+}  // namespace bench::lockcheck_beliefs_test

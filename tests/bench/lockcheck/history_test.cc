@@ -6,7 +6,7 @@
 
 #include "paxos/codec/json_writer.h"
 
-namespace bench {
+namespace bench::lockcheck_history_test {
 namespace {
 
 using lockservice::Token;
@@ -50,4 +50,4 @@ TEST(LockcheckHistoryTest, NamesTheLineThatIsDamaged) {
 }
 
 }  // namespace
-}  // namespace bench
+}  // namespace bench::lockcheck_history_test

@@ -4,7 +4,7 @@
 
 #include "paxos/codec/archive.h"
 
-namespace bench {
+namespace bench::lockcheck_log_test {
 namespace {
 
 using lockservice::Acquire;
@@ -183,4 +183,4 @@ TEST(LockcheckLogTest, RejectsReplicasThatDifferInAChosenSlot) {
 }
 
 }  // namespace
-}  // namespace bench
+}  // namespace bench::lockcheck_log_test

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace lockservice {
+namespace lockservice::client_calls_test {
 namespace {
 
 using paxos::SessionId;
@@ -36,4 +36,4 @@ TEST(CallTest, IsKeptInATableByItsStage) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::client_calls_test

@@ -16,7 +16,7 @@
 #include "lockservice/client/session_io.h"
 #include "tests/lockservice/server/own_server.h"
 
-namespace lockservice {
+namespace lockservice::client_client_io_test {
 namespace {
 
 using paxos::Duration;
@@ -151,4 +151,4 @@ TEST(ClientLoopTest, AServerThatEndsEachConnectionIsAskedAtAGrowingPace) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::client_client_io_test

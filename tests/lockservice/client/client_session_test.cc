@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-namespace lockservice {
+namespace lockservice::client_client_session_test {
 namespace {
 
 class ClientSessionTest : public testing::Test {
@@ -38,4 +38,4 @@ TEST_F(ClientSessionTest, S10_OnlyInASessionOpenedHereIsASurplusReleaseKnown) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::client_client_session_test

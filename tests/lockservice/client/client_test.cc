@@ -5,7 +5,7 @@
 
 #include "tests/lockservice/client/client_fixture.h"
 
-namespace lockservice {
+namespace lockservice::client_client_test {
 namespace {
 
 using paxos::SessionError;
@@ -302,4 +302,4 @@ TEST_F(ClientTest, AReleaseWithoutAnswerGoesOnAfterItsDeadline) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::client_client_test

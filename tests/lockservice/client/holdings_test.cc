@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace lockservice {
+namespace lockservice::client_holdings_test {
 namespace {
 
 class HoldingsTest : public testing::Test {
@@ -31,4 +31,4 @@ TEST_F(HoldingsTest, S04_ALateGrantOfALowerTokenChangesNothing) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::client_holdings_test

@@ -12,7 +12,7 @@
 #include "lockservice/client/session_io.h"
 #include "tests/lockservice/server/own_server.h"
 
-namespace lockservice {
+namespace lockservice::client_session_lock_test {
 namespace {
 
 using paxos::ErrorCode;
@@ -192,4 +192,4 @@ TEST_F(SessionLockTest, ASessionLeavesSignalsToTheProgram) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::client_session_lock_test

@@ -7,7 +7,7 @@
 #include "lockservice/client/client.h"
 #include "tests/lockservice/server/server_fixture.h"
 
-namespace lockservice {
+namespace lockservice::client_slow_server_test {
 namespace {
 
 using paxos::Duration;
@@ -85,4 +85,4 @@ TEST_F(SlowServerTest, AnswersEveryCallAllTheSame) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::client_slow_server_test

@@ -2,7 +2,7 @@
 // secretly held".
 #include "tests/lockservice/client/client_fixture.h"
 
-namespace lockservice {
+namespace lockservice::client_timed_wait_test {
 namespace {
 
 using paxos::SessionError;
@@ -154,4 +154,4 @@ TEST_F(ClientTimedWaitTest, S14_AnEndedSessionEndsTheWait) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::client_timed_wait_test

@@ -8,7 +8,7 @@
 
 #include "lockservice/cluster_file/cluster_file.h"
 
-namespace lockservice {
+namespace lockservice::cluster_file_cluster_file_as_saved_test {
 namespace {
 
 using paxos::NodeId;
@@ -99,4 +99,4 @@ TEST_F(ClusterFileErrorTest, AFieldThatIsMissingHasThePlaceOfWhatLacksIt) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::cluster_file_cluster_file_as_saved_test

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace lockservice {
+namespace lockservice::cluster_file_cluster_file_genesis_test {
 namespace {
 
 using paxos::net::Address;
@@ -102,4 +102,4 @@ TEST(NewClusterTest, AnAddressThatIsOneToListenOnIsWarnedOf) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::cluster_file_cluster_file_genesis_test

@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <string>
 
-namespace lockservice {
+namespace lockservice::cluster_file_cluster_file_test {
 namespace {
 
 using paxos::ErrorCode;
@@ -130,4 +130,4 @@ TEST_F(ClusterFileOnDiskTest, AMissingFileIsSaidToBeMissing) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::cluster_file_cluster_file_test

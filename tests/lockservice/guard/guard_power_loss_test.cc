@@ -13,7 +13,7 @@
 #include "tests/storage/power_loss.h"
 #include "tests/storage/temp_directory.h"
 
-namespace lockservice {
+namespace lockservice::guard_guard_power_loss_test {
 namespace {
 
 using paxos::storage::Call;
@@ -102,4 +102,4 @@ TEST_F(GuardPowerLossTest, S05_AFailedOrTornWriteLeavesTheOldOrTheNewMark) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::guard_guard_power_loss_test

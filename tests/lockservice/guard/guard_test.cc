@@ -13,7 +13,7 @@
 #include <system_error>
 #include <thread>
 
-namespace lockservice {
+namespace lockservice::guard_guard_test {
 namespace {
 
 using paxos::ErrorCode;
@@ -169,4 +169,4 @@ TEST_F(GuardTest, WhoWaitedForTheOldFileIsRefusedByTheNewMark) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::guard_guard_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace lockservice {
+namespace lockservice::lockctl_ending_test {
 namespace {
 
 using paxos::Instant;
@@ -48,4 +48,4 @@ TEST(EndingTest, ASuspendBeginsNoEnding) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::lockctl_ending_test

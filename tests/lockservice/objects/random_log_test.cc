@@ -15,7 +15,7 @@
 #include "sim/locks/reads_spec.h"
 #include "tests/lockservice/objects/lock_log.h"
 
-namespace lockservice {
+namespace lockservice::objects_random_log_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -190,4 +190,4 @@ TEST(RandomLogTest, AgreesWithTheSpecification) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::objects_random_log_test

@@ -11,7 +11,7 @@
 #include "paxos/random.h"
 #include "tests/lockservice/objects/lock_log.h"
 
-namespace lockservice {
+namespace lockservice::objects_recipes_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -160,4 +160,4 @@ TEST(Recipes, AnyNameCanBeLockedWithoutCreatingIt) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::objects_recipes_test

@@ -8,7 +8,7 @@
 
 #include "tests/lockservice/objects/lock_log.h"
 
-namespace lockservice {
+namespace lockservice::objects_spec_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -401,4 +401,4 @@ TEST(LockSpec, S26_DeadRackDelaysNobody) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::objects_spec_test

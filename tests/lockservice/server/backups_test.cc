@@ -7,7 +7,7 @@
 
 #include "tests/lockservice/server/server_fixture.h"
 
-namespace lockservice {
+namespace lockservice::server_backups_test {
 namespace {
 
 class Unwritable final : public paxos::FrozenState {
@@ -64,4 +64,4 @@ TEST_F(BackupsTest, OneTurnReadsFewParts) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::server_backups_test

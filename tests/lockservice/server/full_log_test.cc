@@ -4,7 +4,7 @@
 #include "lockservice/client/client.h"
 #include "tests/lockservice/server/server_fixture.h"
 
-namespace lockservice {
+namespace lockservice::server_full_log_test {
 namespace {
 
 using paxos::SessionId;
@@ -71,4 +71,4 @@ TEST(ClientOfAFullLogTest, SaysWhyNoSessionIsOpened) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::server_full_log_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace lockservice {
+namespace lockservice::server_log_share_test {
 namespace {
 
 constexpr std::uint64_t kGiB = std::uint64_t{1} << 30;
@@ -31,4 +31,4 @@ TEST(LogShareTest, ALimitNearTheLargestNumberIsNoProblem) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::server_log_share_test

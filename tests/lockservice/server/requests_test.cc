@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-namespace lockservice {
+namespace lockservice::server_requests_test {
 namespace {
 
 TEST(LockRequestTableTest, KeepsWhatWasAskedUntilItIsAnswered) {
@@ -20,4 +20,4 @@ TEST(LockRequestTableTest, KeepsWhatWasAskedUntilItIsAnswered) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::server_requests_test

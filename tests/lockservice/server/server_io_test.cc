@@ -6,7 +6,7 @@
 #include "lockservice/client/client_io.h"
 #include "tests/lockservice/server/own_server.h"
 
-namespace lockservice {
+namespace lockservice::server_server_io_test {
 namespace {
 
 using paxos::net::Now;
@@ -81,4 +81,4 @@ TEST(ServerLoopTest, OwesNothingToAClientThatHasGone) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::server_server_io_test

@@ -2,7 +2,7 @@
 
 #include "tests/lockservice/server/server_fixture.h"
 
-namespace lockservice {
+namespace lockservice::server_server_test {
 namespace {
 
 using paxos::SessionError;
@@ -235,4 +235,4 @@ TEST(ServerOptionsTest, ANodeMustBeAmongTheNodes) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::server_server_test

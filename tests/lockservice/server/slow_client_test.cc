@@ -15,7 +15,7 @@
 #include "net/peers/hello.h"
 #include "tests/lockservice/server/own_server.h"
 
-namespace lockservice {
+namespace lockservice::server_slow_client_test {
 namespace {
 
 using paxos::Frame;
@@ -91,4 +91,4 @@ TEST(SlowClientTest, IsToldToComeBackAndGetsAnAnswerToEachQuestion) {
 }
 
 }  // namespace
-}  // namespace lockservice
+}  // namespace lockservice::server_slow_client_test

@@ -13,7 +13,7 @@
 #include "net/peers/dial.h"
 #include "tests/net/loopback.h"
 
-namespace paxos::net {
+namespace paxos::net::peers_greeting_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -349,4 +349,4 @@ TEST_F(GreetingTest, SurvivesRunningOutOfFileDescriptors) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::peers_greeting_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace paxos::net {
+namespace paxos::net::peers_hello_test {
 namespace {
 
 constexpr NodeId kSelf{1};
@@ -203,4 +203,4 @@ TEST(JudgeRefusalTest, AHelloThatWasOvertakenIsNoDamage) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::peers_hello_test

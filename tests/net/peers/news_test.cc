@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace paxos::net {
+namespace paxos::net::peers_news_test {
 namespace {
 
 using std::chrono::seconds;
@@ -44,4 +44,4 @@ TEST(NewsTest, AHostIsTheSameWithEachOfItsPorts) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::peers_news_test

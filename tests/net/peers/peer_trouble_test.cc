@@ -12,7 +12,7 @@
 #include "net/tcp_transport.h"
 #include "tests/net/loopback.h"
 
-namespace paxos::net {
+namespace paxos::net::peers_peer_trouble_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -140,4 +140,4 @@ TEST_F(PeerTroubleTest, AHelloThatIsRefusedIsToldWithWhereItCameFrom) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::peers_peer_trouble_test

@@ -14,7 +14,7 @@
 #include "net/tcp_transport.h"
 #include "tests/net/loopback.h"
 
-namespace paxos::net {
+namespace paxos::net::peers_redial_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -170,4 +170,4 @@ TEST_F(RedialTest, SoIsOneThatClosesWithoutAWord) {
 }
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::peers_redial_test

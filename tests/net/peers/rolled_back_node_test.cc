@@ -14,7 +14,7 @@
 #include "tests/net/loopback.h"
 #include "tests/storage/temp_directory.h"
 
-namespace paxos::net {
+namespace paxos::net::peers_rolled_back_node_test {
 namespace {
 
 constexpr ClusterId kCluster{77};
@@ -167,4 +167,4 @@ TEST_P(RolledBackNodeTest, IsRefusedBeforeAWordOfItCounts) {
 INSTANTIATE_TEST_SUITE_P(DialsOrIsDialed, RolledBackNodeTest, testing::Values(1, 3));
 
 }  // namespace
-}  // namespace paxos::net
+}  // namespace paxos::net::peers_rolled_back_node_test

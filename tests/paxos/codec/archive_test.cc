@@ -7,7 +7,7 @@
 
 #include "tests/paxos/codec/archive_sample.h"
 
-namespace paxos {
+namespace paxos::codec_archive_test {
 namespace {
 
 using namespace sample;
@@ -174,4 +174,4 @@ TEST(ArchiveDeathTest, RefusesToWriteWhatCannotBeReadBack) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::codec_archive_test

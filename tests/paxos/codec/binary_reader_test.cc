@@ -9,7 +9,7 @@
 #include "tests/paxos/codec/archive_sample.h"
 
 // Bytes that no writer of ours wrote.
-namespace paxos {
+namespace paxos::codec_binary_reader_test {
 namespace {
 
 using namespace sample;
@@ -195,4 +195,4 @@ TEST(BinaryReaderTest, TellsWhatRemains) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::codec_binary_reader_test

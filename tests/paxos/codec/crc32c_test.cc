@@ -6,7 +6,7 @@
 
 #include "paxos/random.h"
 
-namespace paxos {
+namespace paxos::codec_crc32c_test {
 namespace {
 
 using crc32c_internal::ByInstruction;
@@ -73,4 +73,4 @@ TEST(Crc32cTest, NoticesEveryFlippedBit) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::codec_crc32c_test

@@ -7,7 +7,7 @@
 
 #include "paxos/random.h"
 
-namespace paxos {
+namespace paxos::codec_frame_test {
 namespace {
 
 constexpr std::size_t kVersionAt = 4;
@@ -162,4 +162,4 @@ TEST(FrameReaderTest, SurvivesGarbage) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::codec_frame_test

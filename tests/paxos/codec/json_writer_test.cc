@@ -6,7 +6,7 @@
 
 #include "tests/paxos/codec/archive_sample.h"
 
-namespace paxos {
+namespace paxos::codec_json_writer_test {
 namespace {
 
 using namespace sample;
@@ -52,4 +52,4 @@ TEST(JsonWriterTest, EscapesEachHighByteOfStringsThatAreNotUtf8) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::codec_json_writer_test

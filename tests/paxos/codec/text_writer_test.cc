@@ -7,7 +7,7 @@
 
 #include "tests/paxos/codec/archive_sample.h"
 
-namespace paxos {
+namespace paxos::codec_text_writer_test {
 namespace {
 
 using namespace sample;
@@ -49,4 +49,4 @@ TEST(TextWriterTest, ShowsDescribedValuesOnStreams) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::codec_text_writer_test

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <set>
 
-namespace paxos {
+namespace paxos::session_client_link_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -163,4 +163,4 @@ TEST_F(ClientLinkTest, AfterProgressHintsAreFollowedAgain) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::session_client_link_test

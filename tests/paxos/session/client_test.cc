@@ -4,7 +4,7 @@
 
 #include "tests/paxos/session/client_fixture.h"
 
-namespace paxos {
+namespace paxos::session_client_test {
 namespace {
 
 class SessionClientTest : public SessionClientFixture {};
@@ -893,4 +893,4 @@ TEST_F(SessionClientTest, APayloadThatNoServerReadsIsRefusedAtOnce) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::session_client_test

@@ -4,7 +4,7 @@
 
 #include <chrono>
 
-namespace paxos {
+namespace paxos::session_client_validity_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -45,4 +45,4 @@ TEST_F(ClientValidityTest, S15_NoProofOfLifeBringsALostSessionBack) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::session_client_validity_test

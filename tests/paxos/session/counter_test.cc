@@ -17,7 +17,7 @@
 #include "paxos/session/client.h"
 #include "paxos/session/server.h"
 
-namespace paxos {
+namespace paxos::session_counter_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -224,4 +224,4 @@ TEST_F(CounterTest, ACallWhoseLeaderDiesBeforeItAnswersAddsOneAllTheSame) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::session_counter_test

@@ -11,7 +11,7 @@
 #include "paxos/options.h"
 #include "tests/paxos/parking.h"
 
-namespace paxos {
+namespace paxos::session_keeper_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -312,4 +312,4 @@ TEST_F(SessionKeeperTest, LeavesOthersProposalsAlone) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::session_keeper_test

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace paxos {
+namespace paxos::session_request_table_test {
 namespace {
 
 PendingRequest CallOf(std::uint64_t connection, std::uint64_t seq) {
@@ -40,4 +40,4 @@ TEST_F(RequestTableTest, WhatWaitedUnderADeposedLeaderTakesNoRoom) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::session_request_table_test

@@ -14,7 +14,7 @@
 #include "paxos/codec/archive.h"
 #include "tests/paxos/parking.h"
 
-namespace paxos {
+namespace paxos::session_server_test {
 namespace {
 
 using namespace std::chrono_literals;
@@ -460,4 +460,4 @@ TEST_F(CrampedSessionServerTest, AWaitMovesToNoConnectionThatIsFull) {
 }
 
 }  // namespace
-}  // namespace paxos
+}  // namespace paxos::session_server_test

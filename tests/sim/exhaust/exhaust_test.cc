@@ -4,7 +4,7 @@
 
 #include "sim/judges/fingerprint_table.h"
 
-namespace paxos::sim {
+namespace paxos::sim::exhaust_exhaust_test {
 namespace {
 
 ExhaustReport SearchAll(const ExhaustBounds& bounds, Doctored doctored = Doctored::kNothing) {
@@ -163,4 +163,4 @@ TEST(FingerprintTableTest, KeepsEachOnceWhileItGrows) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::exhaust_exhaust_test

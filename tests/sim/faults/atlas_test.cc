@@ -7,7 +7,7 @@
 #include "sim/locks/world.h"
 #include "sim/simulation.h"
 
-namespace paxos::sim {
+namespace paxos::sim::faults_atlas_test {
 namespace {
 
 // Three nodes without any other fault, and one of these.
@@ -82,4 +82,4 @@ TEST(LockGreetingTest, ADiskThatForgotIsToldSoAndOneThatDidNotIsNot) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::faults_atlas_test

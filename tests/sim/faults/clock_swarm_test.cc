@@ -8,7 +8,7 @@
 #include "sim/locks/world.h"
 #include "sim/simulation.h"
 
-namespace paxos::sim {
+namespace paxos::sim::faults_clock_swarm_test {
 namespace {
 
 constexpr ClockDrift kOnePercent{1, 100};
@@ -128,4 +128,4 @@ TEST(ClockSwarmTest, ClocksWithinTheDriftBreakNothing) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::faults_clock_swarm_test

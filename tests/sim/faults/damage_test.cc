@@ -4,7 +4,7 @@
 
 #include "paxos/message.h"
 
-namespace paxos::sim {
+namespace paxos::sim::faults_damage_test {
 namespace {
 
 Envelope SomeEnvelope(std::size_t bytes) {
@@ -33,4 +33,4 @@ TEST(DamageTest, IsFoundByTheFrameReaderWhereverItIs) {
 TEST(DamageTest, AWholeFrameIsNotRefused) { EXPECT_FALSE(IsRefused(FrameOf(SomeEnvelope(10)))); }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::faults_damage_test

@@ -4,7 +4,7 @@
 
 #include <set>
 
-namespace paxos::sim {
+namespace paxos::sim::faults_mischief_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -79,4 +79,4 @@ TEST(MischiefTest, EndsWhenItIsCalm) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::faults_mischief_test

@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-namespace paxos::sim {
+namespace paxos::sim::faults_partitions_test {
 namespace {
 
 constexpr std::size_t kNodes = 5;
@@ -103,4 +103,4 @@ TEST_F(PartitionsTest, AClogHoldsBackAndLosesNothing) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::faults_partitions_test

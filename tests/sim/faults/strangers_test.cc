@@ -8,7 +8,7 @@
 #include "sim/ledger.h"
 #include "sim/simulation.h"
 
-namespace paxos::sim {
+namespace paxos::sim::faults_strangers_test {
 namespace {
 
 constexpr NodeId kSelf{2};
@@ -81,4 +81,4 @@ TEST(StrangersTest, ChangeNothingThatIsChosen) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::faults_strangers_test

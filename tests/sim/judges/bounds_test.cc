@@ -8,7 +8,7 @@
 #include <string_view>
 #include <variant>
 
-namespace paxos::sim {
+namespace paxos::sim::judges_bounds_test {
 namespace {
 
 struct Inner {
@@ -55,4 +55,4 @@ TEST(BoundsTest, EveryLimitIsOfAFieldThatThereIs) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::judges_bounds_test

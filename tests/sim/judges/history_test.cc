@@ -9,7 +9,7 @@
 #include "sim/paxsim/history.h"
 #include "sim/simulation.h"
 
-namespace paxos::sim {
+namespace paxos::sim::judges_history_test {
 namespace {
 
 Time At(int second) { return Time{seconds{second}}; }
@@ -252,4 +252,4 @@ TEST_P(SimulatedHistoryTest, IsAcceptedAsItIsAndRejectedDoctored) {
 INSTANTIATE_TEST_SUITE_P(Seeds, SimulatedHistoryTest, testing::Range<std::uint64_t>(1, 41));
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::judges_history_test

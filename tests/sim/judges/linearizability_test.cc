@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace paxos::sim {
+namespace paxos::sim::judges_linearizability_test {
 namespace {
 
 // A register that begins at 0.
@@ -102,4 +102,4 @@ TEST(LinearizabilityTest, LooksAtEachStateOnce) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::judges_linearizability_test

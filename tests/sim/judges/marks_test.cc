@@ -12,7 +12,7 @@
 #include "sim/tools/marks.h"
 #include "test_paths.h"
 
-namespace paxos::sim {
+namespace paxos::sim::judges_marks_test {
 namespace {
 
 MarkSet SetOf(const std::vector<std::size_t>& marks) {
@@ -162,4 +162,4 @@ TEST(CorpusTest, SaysWhichMarksAreMissing) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::judges_marks_test

@@ -4,7 +4,7 @@
 
 #include "sim/judges/violation.h"
 
-namespace paxos::sim {
+namespace paxos::sim::judges_traffic_test {
 namespace {
 
 constexpr NodeId kOne{1};
@@ -98,4 +98,4 @@ TEST_F(TrafficTest, APromiseReportsTwoWindowsAtMost) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::judges_traffic_test

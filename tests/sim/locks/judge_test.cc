@@ -4,7 +4,7 @@
 
 #include "sim/judges/violation.h"
 
-namespace paxos::sim {
+namespace paxos::sim::locks_judge_test {
 namespace {
 
 // A judge to whom no command is known, and a client that heard of one; what is it told next?
@@ -31,4 +31,4 @@ TEST(LockJudgeTest, RefusesAnAnswerByACommandThatIsNotChosen) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::locks_judge_test

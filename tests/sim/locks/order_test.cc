@@ -10,7 +10,7 @@
 
 #include "tests/sim/judges/history_maker.h"
 
-namespace paxos::sim {
+namespace paxos::sim::locks_order_test {
 namespace {
 
 // ---- by hand ----------------------------------------------------------------------------------
@@ -251,4 +251,4 @@ TEST(SpoiledHistoriesTest, AreRejected) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::locks_order_test

@@ -10,7 +10,7 @@
 #include "sim/tools/run.h"
 #include "test_paths.h"
 
-namespace paxos::sim {
+namespace paxos::sim::paxsim_fresh_run_test {
 namespace {
 
 Recipe RecipeOf(std::uint64_t seed) {
@@ -48,4 +48,4 @@ TEST(FreshProcessTest, SeedsOfTheLockServiceDiffer) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::paxsim_fresh_run_test

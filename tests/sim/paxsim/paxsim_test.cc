@@ -10,7 +10,7 @@
 #include "test_paths.h"
 #include "tests/sim/execute.h"
 
-namespace paxos::sim {
+namespace paxos::sim::paxsim_paxsim_test {
 namespace {
 
 // `command` as a failure prints it: it begins with "paxsim".
@@ -80,4 +80,4 @@ TEST_F(PaxsimTest, BadInputIsRefusedWithItsExitCode) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::paxsim_paxsim_test

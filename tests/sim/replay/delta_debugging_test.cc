@@ -7,7 +7,7 @@
 #include <set>
 #include <vector>
 
-namespace paxos::sim {
+namespace paxos::sim::replay_delta_debugging_test {
 namespace {
 
 // The numbers 0 to 99, some of which are needed.
@@ -55,4 +55,4 @@ TEST(ReduceTest, EndsWhenItIsLate) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::replay_delta_debugging_test

@@ -7,7 +7,7 @@
 #include "sim/ledger.h"
 #include "sim/simulation.h"
 
-namespace paxos::sim {
+namespace paxos::sim::replay_recording_test {
 namespace {
 
 Recording RecordShortly(std::uint64_t seed) {
@@ -49,4 +49,4 @@ TEST(RecordingTest, RefusesWhatIsNoRecording) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::replay_recording_test

@@ -8,7 +8,7 @@
 #include "sim/tools/run.h"
 #include "tests/paxos/scenario.h"
 
-namespace paxos::sim {
+namespace paxos::sim::replay_retelling_test {
 namespace {
 
 // A run in which three nodes crash, and lead in turn.
@@ -60,4 +60,4 @@ TEST(RetellingTest, NothingBreaksWhereNothingIsWrong) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::replay_retelling_test

@@ -10,7 +10,7 @@
 #include "test_paths.h"
 #include "tests/sim/execute.h"
 
-namespace paxos::sim {
+namespace paxos::sim::tools_command_line_test {
 namespace {
 
 bool Has(const std::string& text, const std::string& part) {
@@ -96,4 +96,4 @@ TEST_F(CommandLineTest, AHistoryThatNobodyWritesIsSaidToBeEmpty) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::tools_command_line_test

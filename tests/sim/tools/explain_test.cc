@@ -12,7 +12,7 @@
 #include "sim/paxsim/workloads.h"
 #include "sim/tools/picture.h"
 
-namespace paxos::sim {
+namespace paxos::sim::tools_explain_test {
 namespace {
 
 namespace json = boost::json;
@@ -111,4 +111,4 @@ TEST(WordsTest, SayWhatACommandDoes) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::tools_explain_test

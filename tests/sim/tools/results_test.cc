@@ -10,7 +10,7 @@
 #include "sim/paxsim/workloads.h"
 #include "sim/tools/progress.h"
 
-namespace paxos::sim {
+namespace paxos::sim::tools_results_test {
 namespace {
 
 SeedResult ResultOf(std::uint64_t seed, const std::string& tag = "") {
@@ -141,4 +141,4 @@ TEST(ProgressTest, SaysWhereARunIs) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::tools_results_test

@@ -12,7 +12,7 @@
 #include "sim/tools/case.h"
 #include "test_paths.h"
 
-namespace paxos::sim {
+namespace paxos::sim::tools_shrink_test {
 namespace {
 
 Fault FaultAt(int second, FaultClass what) {
@@ -169,4 +169,4 @@ TEST(CaseTest, NoCaseOfTheTreeFails) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::tools_shrink_test

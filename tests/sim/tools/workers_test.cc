@@ -5,7 +5,7 @@
 #include <csignal>
 #include <set>
 
-namespace paxos::sim {
+namespace paxos::sim::tools_workers_test {
 namespace {
 
 TEST(WorkersTest, AProcessThatDiesCostsItsSeedAlone) {
@@ -28,4 +28,4 @@ TEST(WorkersTest, AProcessThatDiesCostsItsSeedAlone) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::tools_workers_test

@@ -13,7 +13,7 @@
 #include "sim/tools/run.h"
 #include "sim/tools/workers.h"
 
-namespace paxos::sim {
+namespace paxos::sim::tools_workloads_test {
 namespace {
 
 Recipe Both(std::uint64_t seed) { return Recipe{.workload = kBothWorkloads, .seed = seed}; }
@@ -116,4 +116,4 @@ TEST(WorkloadsTest, AWorkloadThatCountsOtherThingsThanItsKindNamesIsRefused) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::tools_workloads_test

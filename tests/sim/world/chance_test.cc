@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace paxos::sim {
+namespace paxos::sim::world_chance_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -63,4 +63,4 @@ TEST(ChanceTest, LogUniformLikesEachOctaveAsMuch) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::world_chance_test

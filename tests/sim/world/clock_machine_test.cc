@@ -4,7 +4,7 @@
 
 #include "paxos/random.h"
 
-namespace paxos::sim {
+namespace paxos::sim::world_clock_machine_test {
 namespace {
 
 using std::chrono::microseconds;
@@ -129,4 +129,4 @@ TEST(MachineClockTest, ATimerThatIsSetInSuspendIsSetAgainAtTheResume) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::world_clock_machine_test

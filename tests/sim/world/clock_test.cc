@@ -4,7 +4,7 @@
 
 #include "paxos/random.h"
 
-namespace paxos::sim {
+namespace paxos::sim::world_clock_test {
 namespace {
 
 using std::chrono::hours;
@@ -88,4 +88,4 @@ TEST(ClockTest, StandsADayWithoutOverflow) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::world_clock_test

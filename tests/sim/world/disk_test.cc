@@ -4,7 +4,7 @@
 
 #include <set>
 
-namespace paxos::sim {
+namespace paxos::sim::world_disk_test {
 namespace {
 
 using std::chrono::milliseconds;
@@ -228,4 +228,4 @@ TEST_P(DiskCrashTest, KeepsWhatIsSyncedAndAPrefixOfTheRest) {
 INSTANTIATE_TEST_SUITE_P(Seeds, DiskCrashTest, testing::Range<std::uint64_t>(1, 20));
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::world_disk_test

@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace paxos::sim {
+namespace paxos::sim::world_event_queue_test {
 namespace {
 
 using std::chrono::seconds;
@@ -70,4 +70,4 @@ TEST(EventQueueTest, RunsActionsThatAddActions) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::world_event_queue_test

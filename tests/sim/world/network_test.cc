@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace paxos::sim {
+namespace paxos::sim::world_network_test {
 namespace {
 
 // Three nodes that note what reaches them.
@@ -250,4 +250,4 @@ TEST_F(NetworkTest, AFullQueueDrops) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::world_network_test

@@ -6,7 +6,7 @@
 #include "sim/judges/violation.h"
 #include "sim/locks/quiet_world.h"
 
-namespace paxos::sim {
+namespace paxos::sim::world_quiet_world_test {
 namespace {
 
 constexpr NodeId kOne{1};
@@ -87,4 +87,4 @@ TEST_F(QuietWorldTest, ATenthOfTheSeedsIsQuiet) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::world_quiet_world_test

@@ -4,7 +4,7 @@
 
 #include <string>
 
-namespace paxos::sim {
+namespace paxos::sim::world_sockets_test {
 namespace {
 
 class SocketsTest : public testing::Test, public ClientSockets, public ServerSockets {
@@ -126,4 +126,4 @@ TEST_F(SocketsTest, AMessageThatChangesOnItsWayBreaksTheConnection) {
 }
 
 }  // namespace
-}  // namespace paxos::sim
+}  // namespace paxos::sim::world_sockets_test

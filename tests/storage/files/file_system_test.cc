@@ -6,7 +6,7 @@
 
 #include "tests/storage/temp_directory.h"
 
-namespace paxos::storage {
+namespace paxos::storage::files_file_system_test {
 namespace {
 
 TEST(FileSystemTest, WritesWhereItIsToldTo) {
@@ -54,4 +54,4 @@ TEST(FileSystemTest, KnowsTheDirectoryOfAPath) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::files_file_system_test

@@ -7,7 +7,7 @@
 #include "tests/storage/event_log.h"
 #include "tests/storage/owner_loop.h"
 
-namespace paxos::storage {
+namespace paxos::storage::log_announcer_test {
 namespace {
 
 class AnnouncerTest : public testing::Test {
@@ -58,4 +58,4 @@ TEST_F(AnnouncerTest, TellsNothingOnceDestroyed) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::log_announcer_test

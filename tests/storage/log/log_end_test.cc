@@ -13,7 +13,7 @@
 #include "tests/storage/temp_directory.h"
 #include "tests/storage/wrapped_file_system.h"
 
-namespace paxos::storage {
+namespace paxos::storage::log_log_end_test {
 namespace {
 
 enum Type : char { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
@@ -171,4 +171,4 @@ TEST_F(LogEndTest, IsBehindARecordThatBeginsWithAnEmptyPiece) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::log_log_end_test

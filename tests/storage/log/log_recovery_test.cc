@@ -13,7 +13,7 @@
 #include "tests/storage/contract.h"
 #include "tests/storage/leveldb_disk.h"
 
-namespace paxos::storage {
+namespace paxos::storage::log_log_recovery_test {
 namespace {
 
 class LogRecoveryTest : public testing::Test {
@@ -123,4 +123,4 @@ TEST_F(LogRecoveryTest, NoticesALostMetaRecord) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::log_log_recovery_test

@@ -6,7 +6,7 @@
 #include <functional>
 #include <future>
 
-namespace paxos::storage {
+namespace paxos::storage::log_persister_test {
 namespace {
 
 using std::chrono::hours;
@@ -55,4 +55,4 @@ TEST(PersisterTest, TidiesUpWhileBatchesNeverCease) {
 }
 
 }  // namespace
-}  // namespace paxos::storage
+}  // namespace paxos::storage::log_persister_test
