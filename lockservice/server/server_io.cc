@@ -111,12 +111,13 @@ paxos::Instant ServerLoop::OnTurn(paxos::Instant now) {
   if (server_.next_wakeup() <= now) server_.OnTime(now);
   server_.set_connections(ports_.size());
   server_.Drain(now);
-  SendResponses();
+  SendResponses(now);
+  asked_at_.reset();
   return server_.next_wakeup();
 }
 
-void ServerLoop::SendResponses() {
-  for (const auto& [to, part] : server_.backups().TakeAnswers(paxos::net::Now())) {
+void ServerLoop::SendResponses(paxos::Instant now) {
+  for (const auto& [to, part] : server_.backups().TakeAnswers(now)) {
     const auto port = ports_.find(to);
     if (port != ports_.end()) port->second->Send(part);
   }
@@ -141,7 +142,11 @@ void ServerLoop::OnGreetingFailed(const std::string& remote, const Status& why) 
 Status ServerLoop::OnRequest(ConnectionId from, std::string_view payload) {
   auto request = paxos::Decode<Request>(payload);
   if (!request.has_value()) return request.error().Annotate("request");
-  server_.OnRequest(paxos::net::Now(), from, *std::move(request));
+  // The reads of a turn share one reading of the clocks, which would be 4 % of the cost of each. It
+  // only decides when a read is given up.
+  if (!asked_at_ || !std::holds_alternative<ReadRequest>(request->body))
+    asked_at_ = paxos::net::Now();
+  server_.OnRequest(*asked_at_, from, *std::move(request));
   return Status::Ok();
 }
 

@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "lockservice/server/server.h"
@@ -67,7 +68,7 @@ class ServerLoop final : public paxos::net::NodeLoop, private paxos::net::Listen
   paxos::Status OnRequest(ConnectionId from, std::string_view payload);
   paxos::Status OnBackup(ConnectionId from, std::string_view payload);
   void OnClosed(ConnectionId connection, const std::string& remote, const paxos::Status& why);
-  void SendResponses();
+  void SendResponses(paxos::Instant now);
   void CutOff(const std::string& remote, const paxos::Status& why);
 
   paxos::net::Runtime& runtime_;
@@ -78,6 +79,7 @@ class ServerLoop final : public paxos::net::NodeLoop, private paxos::net::Listen
   std::unique_ptr<paxos::net::Listener> listener_;
   ConnectionId last_connection_{};
   std::map<ConnectionId, std::unique_ptr<ClientPort>> ports_;
+  std::optional<paxos::Instant> asked_at_;  // by a client, in this turn
   bool is_serving_ = false;
 };
 
