@@ -96,8 +96,8 @@ TEST_F(WaitsTest, AJobIsToldThatItWouldWaitForItself) {
 
 // As under su(1), sudo(8) and script(1).
 TEST_F(WaitsTest, SoIsAJobInASessionOfItsOwn) {
-  const Ended ended = Ctl(
-      {"run", "a", "--", "setsid", "-w", "sh", "-c", LOCKCTL_PATH " run -E 9 a -- true; exit $?"});
+  const Ended ended = Ctl({"run", "a", "--", "setsid", "-w", "sh", "-c",
+                           std::string(LOCKCTL_PATH) + " run -E 9 a -- true; exit $?"});
   EXPECT_EQ(ended.exit_code, 9);
   EXPECT_NE(ended.err.find("it would wait for itself"), std::string::npos) << ended.err;
 }

@@ -62,7 +62,8 @@ TEST_F(SuspendedMachinesTest, ACommandCanCompareItsValidityWithCLOCK_BOOTTIME) {
   double uptime = 0;
   out >> valid_until >> uptime;
   EXPECT_GT(valid_until / 1000, uptime) << run.out;
-  EXPECT_LT(valid_until / 1000, uptime + 3600 * 7 / 8) << "an eighth is for who steers that clock";
+  EXPECT_LT(valid_until / 1000, uptime + 3600.0 * 7 / 8)
+      << "an eighth is for who steers that clock";
 }
 
 class RebootedMachinesTest : public ClockNamespaceTest {
