@@ -150,7 +150,10 @@ void Proposer::BeginIfIdle(Instant now, Slot prefix) {
 bool Proposer::ProposeAlone(Instant now, Slot prefix, Command command) {
   const Leading* lead = leading();
   if (lead == nullptr || !lead->recovered.empty() || !HasRoom(*lead, prefix)) return false;
-  Open(now, SharedEntry(Entry{lead->ballot, StampAt(now), {std::move(command)}}), {});
+  Entry entry{lead->ballot, StampAt(now), {std::move(command)}};
+  const bool fits = lead->window_bytes + EncodedSizeBound(entry) <= window_bytes_max_;
+  if (!fits && !lead->window.empty()) return false;
+  Open(now, SharedEntry(std::move(entry)), {});
   return true;
 }
 

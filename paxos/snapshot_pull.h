@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 
 #include "paxos/back_off.h"
 #include "paxos/message.h"
@@ -29,9 +30,11 @@ class SnapshotPull {
     return true;
   }
 
-  // The disk has the first `bytes` of it. A slow one may say so several times.
+  // The disk has the first `bytes` of it. A slow one may say so several times, also while it
+  // stores the next part: asking for that part again would double all that follow.
   void OnStored(const SnapshotInfo& snapshot, std::uint64_t bytes) {
-    if (snapshot != wanted_ || stored_ == bytes) return;
+    if (snapshot != wanted_ || stored_ == bytes || storing_from_ == bytes) return;
+    storing_from_.reset();
     stored_ = bytes;
     is_worth_waiting_ = bytes >= kBytesWorthWaiting;
     tries_ = 0;
@@ -46,7 +49,7 @@ class SnapshotPull {
   // Whether the disk is to have this part.
   bool Takes(const SnapshotPart& part) {
     const bool is_next = part.snapshot == wanted_ && part.offset == stored_ && !part.bytes.empty();
-    if (is_next) stored_.reset();
+    if (is_next) storing_from_ = std::exchange(stored_, std::nullopt);
     return is_next;
   }
 
@@ -71,8 +74,8 @@ class SnapshotPull {
   template <class Archive>
   friend void serialize(Archive& ar, SnapshotPull& p, unsigned /*version*/) {
     ar& Named("wanted", p.wanted_) & Named("at", p.at_) & Named("stored", p.stored_) &
-        Named("asked", p.asked_) & Named("tries", p.tries_) &
-        Named("is_worth_waiting", p.is_worth_waiting_);
+        Named("storing_from", p.storing_from_) & Named("asked", p.asked_) &
+        Named("tries", p.tries_) & Named("is_worth_waiting", p.is_worth_waiting_);
   }
 
  private:
@@ -83,6 +86,7 @@ class SnapshotPull {
   SnapshotInfo wanted_{};
   NodeId at_{};
   std::optional<std::uint64_t> stored_{};  // none: the disk is busy with it
+  std::optional<std::uint64_t> storing_from_{};
   Instant asked_{};
   std::uint32_t tries_ = 0;  // to get the next part
   bool is_worth_waiting_ = false;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/faults/program_versions.h"
 #include "sim/faults/quiet_faults.h"
 #include "sim/faults/timeline.h"
 
@@ -185,6 +186,7 @@ Swarm DrawSwarm(std::uint64_t seed, const SwarmOptions& options) {
     DrawSnapshots(Draws(seed, Part::kSnapshots), swarm.replica);
 
   swarm.network = DrawNetwork(Draws(seed, Part::kNetwork), swarm.classes);
+  swarm.network.programs_differ = HasUpgrades(swarm);
   // Time for each peer in reach to connect, and once more if its first hello was too old.
   swarm.replica.introductions_max = 2 * swarm.network.reconnect_max + milliseconds{100};
   swarm.sockets = DrawSockets(Draws(seed, Part::kSockets), swarm.classes);

@@ -41,6 +41,9 @@ struct NetworkOptions {
   // How long a reconnection takes: log-uniform.
   Duration reconnect_min = milliseconds{1};
   Duration reconnect_max = milliseconds{500};
+  // A replayed message may reach an older program than it was sent to, which no stream allows. So
+  // only what every program understands is replayed [U1].
+  bool programs_differ = false;
 };
 
 // Of a process, as it dials or is dialed.

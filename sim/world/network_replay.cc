@@ -1,12 +1,21 @@
 // What arrives once more, long after it was sent: messages of any kind, whoever has restarted
 // since, and answers, while the same is asked again.
+#include "sim/judges/upgrades.h"
 #include "sim/world/network.h"
 
 namespace paxos::sim {
+namespace {
+
+bool MayReplay(const NetworkOptions& options, const Envelope& envelope) {
+  return !options.programs_differ || Levels{}.Cover(LevelsIn(envelope.message));
+}
+
+}  // namespace
 
 // Each message takes a place in four; what it finds there is forgotten. So some are recent and
 // some old.
 void Network::Remember(Direction& direction, const Envelope& envelope) {
+  if (!MayReplay(options_, envelope)) return;
   if (options_.replay_memory == 0) return;
   const std::uint64_t draw =
       Mix(chance_.KeyOf(Subject::kReplay, envelope.from.value(), envelope.to.value()),
@@ -66,7 +75,7 @@ bool IsAnswer(const Message& message) {
 
 // Whether or not it arrived: a copy may be on its way for long.
 void Network::KeepAnswer(Direction& direction, const Envelope& envelope) {
-  if (!IsAnswer(envelope.message)) return;
+  if (!IsAnswer(envelope.message) || !MayReplay(options_, envelope)) return;
   std::deque<Envelope>& kept = direction.answers[envelope.message.index()];
   kept.push_back(envelope);
   if (kept.size() > options_.answers_kept) kept.pop_front();

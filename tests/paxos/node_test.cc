@@ -532,5 +532,34 @@ TEST_F(NodeTest, ANodeThatRepliedOtherwiseThanAMajoritySaysNothingMore) {
   EXPECT_TRUE(world_.sent.empty());
 }
 
+// Loads a snapshot in the background, when the test lets it.
+class SlowlyLoading final : public World {
+ public:
+  Result<std::string> ReadSnapshot(const SnapshotInfo&, std::uint64_t, std::size_t) override {
+    return std::string();
+  }
+  void DoInBackground(std::function<void()> work) override { waiting = std::move(work); }
+  std::unique_ptr<StateMachine> MakeEmpty() const override { return std::make_unique<World>(); }
+  void Swap(StateMachine&) override { ++swaps; }
+
+  std::function<void()> waiting;
+  int swaps = 0;
+};
+
+// [F1]
+TEST_F(NodeTest, ASnapshotThatTheLogOvertookWhileItWasLoadedIsDropped) {
+  SlowlyLoading world;
+  Node node(options_, world, world, world, world);
+  ASSERT_TRUE(node.Start(now_).ok());
+  node.OnSnapshotSaved(SnapshotInfo{S(1)});
+  node.Drain(now_);
+  node.Receive(now_, Envelope{n2, n1, {}, ChosenRange{{{S(1), v}, {S(2), w}}}});
+  node.Drain(now_);
+  world.waiting();
+  node.Drain(now_);
+  EXPECT_EQ(world.swaps, 0);
+  EXPECT_EQ(node.status().applied, S(2));
+}
+
 }  // namespace
 }  // namespace paxos::node_test

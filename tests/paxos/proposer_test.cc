@@ -240,6 +240,18 @@ TEST_F(ProposerTest, ProposesNothingBeyondPrefixPlusAlpha) {
   EXPECT_EQ(Open(S(1)), (Opened{{S(3), v}}));
 }
 
+TEST_F(ProposerTest, ACommandInASlotOfItsOwnWaitsForTheWindowToo) {
+  options_.batch_bytes_max = 300;
+  options_.window_bytes_max = 300;
+  proposer_ = Proposer(options_, {});
+  Lead();
+  Propose(1, std::string(220, 'x'));
+  EXPECT_EQ(Open().size(), 1U);
+  EXPECT_FALSE(proposer_.ProposeAlone(now_, S(0), "raise"));
+  proposer_.Finish(S(1));
+  EXPECT_TRUE(proposer_.ProposeAlone(now_, S(1), "raise"));
+}
+
 TEST_F(ProposerTest, TheWindowIsBoundedInBytesButLetsOneEntryThrough) {
   options_.batch_bytes_max = 300;
   options_.window_bytes_max = 300;

@@ -995,6 +995,17 @@ TEST_F(ReplicaTest, ASnapshotWhoseSenderIsGoneIsSoughtElsewhere) {
   EXPECT_EQ(SentTo<FetchChosen>(n1, output).size(), 1U);
 }
 
+// [F1] The snapshot may contain it.
+TEST_F(ReplicaTest, AProposalThatASnapshotSkipsEndsAsUnknown) {
+  Lead();
+  replica_.Propose(now_, ProposalId{1}, "x");
+  Take();
+  replica_.Resign(now_);
+  Take();
+  replica_.OnSnapshotSaved(now_, SnapshotInfo{S(5)});
+  EXPECT_EQ(Take().done, std::vector<Done>{OutcomeUnknown{ProposalId{1}}});
+}
+
 TEST_F(ReplicaTest, PausesAfterALargeSnapshotCouldNotBeStored) {
   options_.levels.core = kSnapshotLevel;
   Restart();

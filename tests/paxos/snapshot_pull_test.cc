@@ -85,5 +85,14 @@ TEST(SnapshotPull, GoesOnAfterABreakIfMuchHasCome) {
   EXPECT_EQ(pull.NextFetch(At(0), kInterval), (FetchSnapshot{wanted, kMuch}));
 }
 
+TEST(SnapshotPull, ALateWordOfTheDiskDoesNotFetchAPartTwice) {
+  SnapshotPull pull;
+  pull.OnOffer(SnapshotOf(7), kPeer);
+  pull.OnStored(SnapshotOf(7), 40);
+  EXPECT_TRUE(pull.Takes(SnapshotPart{SnapshotOf(7), 40, "new"}));
+  pull.OnStored(SnapshotOf(7), 40);
+  EXPECT_EQ(pull.NextFetch(At(0), kInterval), std::nullopt);
+}
+
 }  // namespace
 }  // namespace paxos::snapshot_pull_test
