@@ -92,6 +92,8 @@ if(QUORATE_PROGRAMS)
     LABELS process
     ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>")
 
+  set_tests_properties(LockbenchTest.MeasuresEachWorkload PROPERTIES RUN_SERIAL ON)  # it takes all cores
+
   # Everything that lockbench can do to servers, once.
   add_test(NAME LockbenchTest.NothingIsLostWhateverServersSuffer
     COMMAND lockbench --spawn 3 --nemesis all --strikes 14 --dir ${CMAKE_CURRENT_BINARY_DIR})

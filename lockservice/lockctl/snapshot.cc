@@ -29,8 +29,9 @@ constexpr CommandHelp kSnapshotHelp = {
     .usage = "save|show FILE",
     .text =
         R"(save copies the state of a running cluster into FILE. It includes everything that was acknowledged
-before. One server saves its state for this, and serves on meanwhile. `lockd restore` makes a new
-cluster from FILE. If FILE is an older backup, it is replaced once the new one is whole.
+before. One server saves its state for this, and serves on meanwhile. If FILE is an older backup,
+it is replaced once the new one is whole. `lockd restore` checks with FILE that a new cluster's
+tokens go on above the old ones; locks and sessions are not brought back.
 show says what is in FILE, and whether it is whole. It needs no server.)",
     .examples = R"(lockctl snapshot save /backup/locks-$(date +%F)
 lockctl snapshot show /backup/locks-2026-12-24)",
@@ -57,6 +58,8 @@ class Progress {
 
 // An older backup may be replaced, so that a job can always write to the same name.
 Status CheckMayWrite(const std::string& path) {
+  if (path == "-")
+    return {ErrorCode::kInvalidArgument, "a backup cannot go to stdout: name a file"};
   std::error_code error;
   const auto kind = std::filesystem::symlink_status(path, error).type();
   if (kind == std::filesystem::file_type::not_found) return Status::Ok();
@@ -86,12 +89,14 @@ int Save(const Settings& settings, const std::string& path) {
     PrintJson(json::object{
         {"file", path}, {"applied", saved->position.last_index.value()}, {"bytes", saved->bytes}});
   else
-    std::printf("%s: the state behind command %s, %s\n", path.c_str(),
+    std::printf("%s: saved after command %s, %s of state\n", path.c_str(),
                 ShortText(saved->position.last_index).c_str(), SizeText(saved->bytes).c_str());
   return 0;
 }
 
 int Show(const Settings& settings, const std::string& path) {
+  if (std::error_code ignored; std::filesystem::is_directory(path, ignored))
+    return Fail(ExitCode::kUsage, path + " is a directory: name the file of a backup");
   const auto saved = ReadBackup(path);
   if (!saved.has_value()) return Fail(ExitCodeOf(saved.error()), saved.error().message());
   const SnapshotInfo& snapshot = saved->snapshot;
@@ -109,7 +114,7 @@ int Show(const Settings& settings, const std::string& path) {
     return 0;
   }
   std::printf(
-      "a state of %s, whole, of a cluster of epoch %s, behind command %s\n"
+      "a state of %s, whole, of a cluster of epoch %s, after command %s\n"
       "locks held: %s; waiting: %s; newest token: %s\n"
       "sessions: %s; their longest TTL: %s\n",
       SizeText(snapshot.bytes).c_str(), std::to_string(epoch).c_str(),
@@ -123,6 +128,8 @@ Reader ActionInto(std::string& action) {
   return [&action](const std::string& word) {
     action = word;
     if (word == "save" || word == "show") return Status::Ok();
+    if (word == "restore")
+      return Status(ErrorCode::kInvalidArgument, "servers do that: see `lockd restore --help`");
     return Status(ErrorCode::kInvalidArgument, "\"" + word + "\" is neither save nor show");
   };
 }

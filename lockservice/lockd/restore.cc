@@ -39,7 +39,7 @@ Status CheckNobodyBelieves(const RestoreFlags& flags) {
           "clients of the old cluster may still believe that they hold locks, for " +
               InWords(std::chrono::ceil<std::chrono::seconds>(safe - stopped)) +
               " more: wait so long, and say with --stopped-for how long ago the last of its "
-              "servers stopped. If no session had a TTL of more than, say, 30 s, --longest-ttl 30s "
+              "servers stopped. If you know the longest TTL that any session had, --longest-ttl "
               "shortens this"};
 }
 

@@ -90,8 +90,11 @@ Members StartMembers(net::Runtime& runtime, const std::filesystem::path& parent)
     for (const NodeId peer : membership.voters())
       if (peer != self) tcp.peers[peer] = {"127.0.0.1", 1};  // not known yet
     std::random_device chance;
-    const ReplicaOptions replica{
-        .self = self, .membership = membership, .seed = chance(), .life = chance() | 1U};
+    const ReplicaOptions replica{.self = self,
+                                 .membership = membership,
+                                 .levels = {.core = kCoreLevel},
+                                 .seed = chance(),
+                                 .life = chance() | 1U};
     members.push_back(std::make_unique<Member>(runtime, replica, tcp, MakeDisk(parent, replica)));
   }
   for (const auto& from : members)

@@ -1,6 +1,12 @@
 #include "lockservice/lockctl/backup/download.h"
 
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -145,6 +151,40 @@ paxos::Result<SnapshotInfo> DownloadFromAny(
   return Status(ErrorCode::kUnavailable, troubles);
 }
 
+// Two backups to the same name take turns, or they would write into each other. With a file for
+// each, those of interrupted backups would pile up.
+class FileClaim {
+ public:
+  FileClaim() = default;
+  FileClaim(const FileClaim&) = delete;
+  FileClaim& operator=(const FileClaim&) = delete;
+  ~FileClaim() { Close(); }
+
+  Status Take(const std::string& path) {
+    do {
+      Close();
+      fd_ = open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+      if (fd_ < 0) return paxos::storage::SystemFailure("create", path, errno);
+      if (flock(fd_, LOCK_EX | LOCK_NB) == 0) continue;
+      if (errno == EWOULDBLOCK) Say("waiting: another backup writes " + path);
+      if (flock(fd_, LOCK_EX) != 0) return paxos::storage::SystemFailure("lock", path, errno);
+    } while (!IsAt(path));  // the other one has renamed or removed it
+    return Status::Ok();
+  }
+
+ private:
+  [[nodiscard]] bool IsAt(const std::string& path) const {
+    struct stat held {};
+    struct stat named {};
+    return fstat(fd_, &held) == 0 && stat(path.c_str(), &named) == 0 && held.st_ino == named.st_ino;
+  }
+  void Close() {
+    if (fd_ >= 0) close(std::exchange(fd_, -1));
+  }
+
+  int fd_ = -1;
+};
+
 Status PutInPlace(paxos::storage::FileSystem& files, const std::string& from,
                   const std::string& to) {
   if (Status s = files.Rename(from, to); !s.ok()) return s;
@@ -157,8 +197,9 @@ paxos::Result<SnapshotInfo> DownloadState(
     const std::vector<std::string>& endpoints, const std::string& path, paxos::Duration patience,
     const std::function<void(std::uint64_t at, std::uint64_t of)>& progress) {
   paxos::storage::FileSystem& files = paxos::storage::FileSystem::Posix();
-  // Two backups to the same file must not write into each other.
-  const std::string unfinished = path + ".part" + std::to_string(paxos::net::DrawFromSystem());
+  const std::string unfinished = path + ".part";
+  FileClaim claim;
+  if (Status taken = claim.Take(unfinished); !taken.ok()) return taken;
   const auto end = std::chrono::steady_clock::now() + patience;
   auto snapshot = DownloadFromAny(endpoints, unfinished, patience, progress);
   while (!snapshot.has_value() && snapshot.error().code() == ErrorCode::kUnavailable &&

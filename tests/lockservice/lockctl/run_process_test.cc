@@ -54,6 +54,15 @@ TEST_F(RunTest, AJobInASessionOfItsOwnIsTheCommandsWhileItDescendsFromIt) {
   EXPECT_FALSE(IsAlive(job[0]));
 }
 
+TEST_F(RunTest, AJobUnderSuEndsWhenItsLockIsLost) {
+  if (geteuid() != 0) GTEST_SKIP() << "su would ask for a password";
+  const auto run = StartRun("su -s /bin/sh nobody -c \"$0\"; true", "3s");
+  const std::vector<pid_t> job = AwaitPids(*run, 1);
+  node(0).Signal(SIGSTOP);
+  EXPECT_EQ(run->ExitCode(), 75);
+  EXPECT_FALSE(IsAlive(job[0]));
+}
+
 TEST_F(RunTest, AJobThatIsAskedToEndStaysTheCommandsWhenWhoStartedItEndsFirst) {
   const std::string go = dir() / "go";
   const std::string job = "trap 'until [ -e " + go +

@@ -1,5 +1,7 @@
 // Backups, and a new cluster made from one (S24).
+#include <fcntl.h>
 #include <gtest/gtest.h>
+#include <sys/file.h>
 
 #include <cstdint>
 #include <filesystem>
@@ -32,7 +34,23 @@ TEST_F(BackupTest, ABackupHasAllThatWasAcknowledged) {
   EXPECT_EQ(state.at("last_token").to_number<std::uint64_t>(), held->token);
 }
 
+TEST_F(BackupTest, TwoBackupsToOneNameTakeTurns) {
+  const std::string unfinished = file() + ".part";
+  WriteAll(unfinished, "of the first");
+  const int first = open(unfinished.c_str(), O_WRONLY | O_CLOEXEC);
+  ASSERT_EQ(flock(first, LOCK_EX), 0);
+  const auto second = StartCtl({"snapshot", "save", file()});
+  EXPECT_TRUE(second->AwaitErr("waiting: another backup"));
+  std::filesystem::rename(unfinished, dir() / "first");
+  close(first);
+  EXPECT_EQ(second->ExitCode(), 0);
+  EXPECT_EQ(ReadAll(dir() / "first"), "of the first");
+  EXPECT_EQ(Show().at("locks_held"), 0);
+}
+
 TEST_F(BackupTest, WhatIsNoBackupIsRefused) {
+  EXPECT_EQ(Ctl({"snapshot", "save", "-"}).exit_code, 64);
+  EXPECT_EQ(Ctl({"snapshot", "show", dir()}).exit_code, 64);
   EXPECT_EQ(RunToEnd(LOCKCTL_PATH, {"snapshot", "show", file()}).exit_code, 66);
   WriteAll(file(), "something else");
   EXPECT_EQ(RunToEnd(LOCKCTL_PATH, {"snapshot", "show", file()}).exit_code, 65);

@@ -102,6 +102,16 @@ TEST_F(UnreadLogTest, ACommandWhoseLockIsLostEndsAlthoughNobodyReadsWhy) {
 
 class OperatorTest : public ClusterTest {};
 
+TEST_F(OperatorTest, AServerThatStoodStillSaysForHowLongAndWhy) {
+  ASSERT_TRUE(Acquire("door", "1m").has_value());  // its loop runs
+  node(0).Signal(SIGSTOP);
+  const auto long_enough = Clock::now() + seconds{2};
+  EXPECT_TRUE(Eventually([&] { return Clock::now() > long_enough; }));
+  node(0).Signal(SIGCONT);
+  EXPECT_TRUE(node(0).AwaitErr("nobody was answered for")) << node(0).Err();
+  EXPECT_TRUE(node(0).AwaitErr("of it went into"));
+}
+
 TEST_F(OperatorTest, SighupDoesNotEndAServer) {
   node(0).Signal(SIGHUP);
   EXPECT_TRUE(node(0).AwaitErr("SIGHUP: serving on"));
