@@ -169,7 +169,10 @@ void Replica::On(NodeId /*from*/, const ChosenRange& message) {
 }
 
 void Replica::FetchIfBehind() {
-  if (pull_.IsActive()) return PullSnapshot();
+  if (pull_.IsActive()) {
+    PullSnapshot();
+    if (!pull_.IsStalled() || catch_up_.at() == pull_.at()) return;
+  }
   if (!catch_up_.IsBehind(learner_.prefix()) || catch_up_.at() == options_.self) return;
   if (own_disk_.IsFarBehind()) return;
   const auto fetch = catch_up_.NextFetch(now_, learner_.prefix(), options_.retransmit_interval);

@@ -17,6 +17,10 @@ class SnapshotPull {
   [[nodiscard]] bool IsActive() const { return wanted_.mark != Slot{}; }
   [[nodiscard]] const SnapshotInfo& wanted() const { return wanted_; }
   [[nodiscard]] NodeId at() const { return at_; }
+  // The sender has not answered for long, and little would be lost by turning to another.
+  [[nodiscard]] bool IsStalled() const {
+    return stored_ && tries_ > kPatience && !is_worth_waiting_;
+  }
 
   // `from` has this one. True: it is pulled from now on, and the disk must say how much of it is
   // there. One that makes progress is not given up for another, unless its sender has lost it.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "paxos/check.h"
+#include "paxos/node.h"
 
 namespace paxos::sim {
 
@@ -42,6 +43,15 @@ void Invariants::OnSend(const Envelope& envelope) {
     PAXOS_CHECK("INV-23", accept->slot <= accept->chosen_prefix + alpha_, envelope.from, *accept);
     choices_.OnProposed(StampedBy(envelope.from), accept->slot, accept->ballot, accept->entry);
   }
+}
+
+// A leader without links whose disk is far behind neither sends nor writes what it proposes. The
+// entry is noted here, or its stamp would seem to be of the turn in which it shows.
+void Invariants::OnTurnEnd(NodeId id, const Node& node) {
+  const Leading* leading = node.replica().proposer().leading();
+  if (leading == nullptr) return;
+  for (const auto& [slot, flight] : leading->window)
+    choices_.OnProposed(StampedBy(id), slot, leading->ballot, flight.entry);
 }
 
 void Invariants::OnLead(NodeId node, const Ballot& ballot) {

@@ -32,6 +32,7 @@ class Invariants final : public Observer {
 
   void OnStart(NodeId node, const DiskImage& image) override;
   void OnSend(const Envelope& envelope) override;
+  void OnTurnEnd(NodeId id, const Node& node) override;
   void OnLead(NodeId node, const Ballot& ballot) override;
   void OnWrite(NodeId node, const std::vector<Record>& batch, PersistSeq seq) override;
   void OnStored(NodeId node, const std::vector<Record>& batch, PersistSeq seq) override;

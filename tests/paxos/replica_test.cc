@@ -1006,6 +1006,18 @@ TEST_F(ReplicaTest, AProposalThatASnapshotSkipsEndsAsUnknown) {
   EXPECT_EQ(Take().done, std::vector<Done>{OutcomeUnknown{ProposalId{1}}});
 }
 
+TEST_F(ReplicaTest, ASnapshotWhoseSenderIsSilentIsSoughtElsewhere) {
+  options_.levels.core = kSnapshotLevel;
+  Restart();
+  const SnapshotInfo snapshot{S(5), {B(1, 1), {}, CommandIndex{5}, options_.levels}, 0, 100, 0};
+  HearLeader(S(9));
+  Receive(n2, SnapshotOffer{snapshot});
+  replica_.OnSnapshotReceived(now_, snapshot, 0);
+  const Duration wait = 4 * options_.retransmit_interval;
+  for (int i = 0; i < 3; ++i) EXPECT_TRUE(SentTo<FetchChosen>(n1, Tick(wait)).empty());
+  EXPECT_EQ(SentTo<FetchChosen>(n1, Tick(wait)).size(), 1U);
+}
+
 TEST_F(ReplicaTest, PausesAfterALargeSnapshotCouldNotBeStored) {
   options_.levels.core = kSnapshotLevel;
   Restart();
