@@ -84,6 +84,7 @@ void Cluster::RollBack(Host& victim) {
   if (is_healed_ || !is_known || !has_clock || !MayLose(victim.id())) return;
   unfit_.insert(victim.id());
   if (victim.IsUp()) ++totals_.crashes;
+  rolled_back_at_vote_.erase(victim.id());  // a vote stored in the crash would replace the copy
   victim.Crash(Death::kSilent);
   victim.disk().RestoreCopy();
   victim.Start();
