@@ -118,6 +118,15 @@ class CommandLine {
     fuzz.add_option("--failures", fuzz_.failures_max, "stop after so many violations")
         ->capture_default_str();
     AddRecipe(fuzz);
+    fuzz.add_option("--with", with_, "run only seeds that draw all of these fault classes")
+        ->check(CLI::Validator(CheckFaultName, "FAULT"));
+    fuzz.callback([this] {
+      for (const std::string& name : with_) {
+        if (std::count(without_.begin(), without_.end(), name) > 0)
+          throw CLI::ValidationError("--with and --without both name " + name);
+        fuzz_.required.push_back(*FaultNamed(name));
+      }
+    });
     actions_[&fuzz] = [this] {
       fuzz_.recipe = recipe_;
       if (time_limit_ > 0) fuzz_.time_limit = std::chrono::seconds{time_limit_};
@@ -186,6 +195,7 @@ class CommandLine {
   Actions actions_;
   // The flags.
   Recipe recipe_;
+  std::vector<std::string> with_;
   std::vector<std::string> without_;
   RunOutputs outputs_;
   std::string file_;

@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "sim/faults/swarm.h"
 #include "sim/tools/marks.h"
 #include "sim/tools/progress.h"
 #include "sim/tools/results.h"
@@ -23,12 +24,19 @@ std::set<std::uint64_t> SeedsOf(const Corpus& corpus) {
   return seeds;
 }
 
+bool DrawsWhatIsRequired(const FuzzOptions& options, std::uint64_t seed) {
+  return std::all_of(options.required.begin(), options.required.end(), [seed](FaultClass fault) {
+    return DrawSwarm(seed, SwarmOptions{}).classes.Has(fault);
+  });
+}
+
 // The corpus, then as many seeds as wanted, from the first on, that the results do not have yet.
 std::vector<std::uint64_t> Plan(const FuzzOptions& options, const std::set<std::uint64_t>& corpus,
                                 const EarlierResults& earlier) {
   std::vector<std::uint64_t> plan(corpus.begin(), corpus.end());
   const std::size_t seeds = plan.size() + options.seeds;
   for (std::uint64_t seed = options.first; plan.size() < seeds; ++seed) {
+    if (!DrawsWhatIsRequired(options, seed)) continue;
     if (earlier.seeds.count(seed) == 0 && corpus.count(seed) == 0) plan.push_back(seed);
   }
   return plan;
@@ -80,7 +88,7 @@ class Fuzzer {
                  std::any_of(kind.figures.begin(), kind.figures.end(),
                              [](const Figure& figure) { return figure.median_min > 0; });
         });
-    return has_floor && options_.recipe.nodes == whole.nodes &&
+    return has_floor && options_.required.empty() && options_.recipe.nodes == whole.nodes &&
            options_.recipe.allowed == whole.allowed;
   }
 

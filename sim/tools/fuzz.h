@@ -23,6 +23,8 @@ struct FuzzOptions {
   std::string results{};            // a file to append one line of JSON per seed to; empty: none
   bool resumes = false;             // leaves out the seeds that the file has already
   std::string corpus{};             // a file of seeds to run first; empty: none
+  // Seeds that do not draw all of these are passed over. The recipe must allow them.
+  std::vector<FaultClass> required{};
 };
 
 enum class FuzzVerdict : std::uint8_t { kNothingFound, kFailures, kDamagedFile, kCannotWrite };

@@ -70,7 +70,15 @@ TEST_F(PaxsimTest, MarksAreListedAndGetACorpus) {
   EXPECT_EQ(ExecutePaxsim("paxsim fuzz --seeds 1 --corpus " + corpus).exit_code, 0);
 }
 
+TEST_F(PaxsimTest, FuzzWithAFaultClassRunsAsManySeedsAsWantedAndEachHasIt) {
+  const std::string results = folder_ + "/results";
+  ASSERT_EQ(ExecutePaxsim("paxsim fuzz --seeds 3 --with rollback --out " + results).exit_code, 0);
+  EXPECT_EQ(Execute("grep -c seed " + results).text, "3\n");
+  EXPECT_EQ(Execute("grep -c rollback " + results).text, "3\n");
+}
+
 TEST_F(PaxsimTest, BadInputIsRefusedWithItsExitCode) {
+  EXPECT_EQ(ExecutePaxsim("paxsim fuzz --with crash --without crash").exit_code, 64);
   EXPECT_EQ(ExecutePaxsim("paxsim replay --seed 3 --without earthquake").exit_code, 64);
   EXPECT_EQ(ExecutePaxsim("paxsim replay --seed 3 " + folder_).exit_code, 64);
   const std::string damaged = folder_ + "/damaged";
