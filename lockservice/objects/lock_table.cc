@@ -46,8 +46,9 @@ CallOutcome LockTable::Apply(const paxos::CallContext& context, std::string_view
 CallOutcome LockTable::On(const paxos::CallContext& context, Acquire acquire) {
   if (!IsName(acquire.name)) return Reply(LockError::kBadName);  // S25
   if (acquire.note.size() > kNoteBytesMax) return Reply(LockError::kNoteTooLong);
-  const auto lock = locks_.find(acquire.name);
-  if (lock == locks_.end()) return Reply(GrantFree(context, std::move(acquire)));
+  const auto lock = locks_.lower_bound(acquire.name);
+  const bool is_free = lock == locks_.end() || lock->first != acquire.name;
+  if (is_free) return Reply(GrantFree(context, lock, std::move(acquire)));
   Holder& holder = lock->second.holder;
   if (IsHeldBy(holder, context.session, acquire.owner)) return Reply(Reenter(holder));
   // A lock with a queue is held, so a try cannot pass those who wait (S06).
@@ -57,11 +58,13 @@ CallOutcome LockTable::On(const paxos::CallContext& context, Acquire acquire) {
   return Enqueue(context, lock, std::move(acquire));
 }
 
-OperationReply LockTable::GrantFree(const paxos::CallContext& context, Acquire acquire) {
+// `next` is the first lock with a greater name.
+OperationReply LockTable::GrantFree(const paxos::CallContext& context, Locks::iterator next,
+                                    Acquire acquire) {
   if (locks_.size() >= options_.locks_max || !HasRoomFor(context.session, acquire)) {
     return LockError::kTooManyLocks;
   }
-  const auto lock = locks_.emplace(std::move(acquire.name), Lock{}).first;
+  const auto lock = locks_.emplace_hint(next, std::move(acquire.name), Lock{});
   return Grant(lock, context.log_time, WaiterOf(context, acquire.owner, std::move(acquire.note)));
 }
 
@@ -97,10 +100,9 @@ bool LockTable::HasRoomFor(paxos::SessionId session, const Acquire& acquire) con
 Granted LockTable::Grant(Locks::iterator lock, paxos::LogTime log_time, Waiter waiter) {
   ++last_token_;
   PAXOS_CHECK("S04", last_token_.value() % kTokensPerEpoch != 0, last_token_);
-  note_bytes_ += waiter.note.size();
   lock->second.holder =
       Holder{waiter.session, waiter.owner, last_token_, 1, log_time, std::move(waiter.note)};
-  holds_[waiter.session].emplace(lock->first, lock);
+  AddHold(lock);
   return Granted{last_token_, 1};
 }
 
@@ -149,7 +151,8 @@ void LockTable::HandOn(Locks::iterator lock, paxos::LogTime log_time,
 
 // The new holder's other waits for the lock: an owner never waits for a lock that it holds.
 void LockTable::ReenterWaits(Locks::iterator lock, std::vector<LateReply>& late) {
-  auto& [holder, queue] = lock->second;
+  Holder& holder = lock->second.holder;
+  const auto& queue = lock->second.queue;
   const auto waits = waits_.find(holder.session);
   if (waits == waits_.end()) return;
   std::vector<std::uint64_t> again;
@@ -162,13 +165,37 @@ void LockTable::ReenterWaits(Locks::iterator lock, std::vector<LateReply>& late)
   }
 }
 
+// ---- holds ----------------------------------------------------------------------------------
+
+void LockTable::AddHold(Locks::iterator lock) {
+  const Holder& holder = lock->second.holder;
+  note_bytes_ += holder.note.size();
+  Holds& holds = holds_[holder.session];
+  lock->second.nth_hold = holds.size();
+  holds.push_back(lock);
+}
+
 void LockTable::RemoveHold(Locks::iterator lock) {
   const Holder& holder = lock->second.holder;
   note_bytes_ -= holder.note.size();
   const auto holds = holds_.find(holder.session);
   PAXOS_CHECK("S07", holds != holds_.end(), holder.session);
-  holds->second.erase(lock->first);
-  if (holds->second.empty()) holds_.erase(holds);
+  Holds& list = holds->second;
+  const std::size_t nth = lock->second.nth_hold;
+  list.at(nth) = list.back();
+  list[nth]->second.nth_hold = nth;
+  list.pop_back();
+  if (list.size() < list.capacity() / 4) list.shrink_to_fit();
+  if (list.empty()) holds_.erase(holds);
+}
+
+// The order of holds_ must not show: it is another one after a restore.
+LockTable::Holds LockTable::HoldsByName(paxos::SessionId session) const {
+  const auto holds = holds_.find(session);
+  if (holds == holds_.end()) return {};
+  Holds sorted = holds->second;
+  std::sort(sorted.begin(), sorted.end(), [](auto a, auto b) { return a->first < b->first; });
+  return sorted;
 }
 
 // ---- waits and sessions ---------------------------------------------------------------------
@@ -200,9 +227,7 @@ std::vector<LateReply> LockTable::OnSessionsEnd(const paxos::ApplyContext& conte
   }
   std::vector<LateReply> late;
   for (const paxos::SessionId session : ended) {
-    for (auto holds = holds_.find(session); holds != holds_.end(); holds = holds_.find(session)) {
-      HandOn(holds->second.begin()->second, context.log_time, late);
-    }
+    for (const auto lock : HoldsByName(session)) HandOn(lock, context.log_time, late);
   }
   return late;
 }
@@ -263,6 +288,7 @@ void LockTable::GoOnFrom(Token last) {
 // What no sequence of commands leads to; null if there is nothing of the kind.
 const char* LockTable::FlawOf(const Locks& locks, Token last_token) {
   std::vector<Token> tokens;
+  tokens.reserve(locks.size());
   std::set<std::pair<paxos::SessionId, std::uint64_t>> waits;
   for (const auto& [name, lock] : locks) {
     const Holder& holder = lock.holder;
@@ -286,10 +312,8 @@ void LockTable::RebuildIndexes() {
   note_bytes_ = 0;
   waiters_ = 0;
   for (auto lock = locks_.begin(); lock != locks_.end(); ++lock) {
-    const auto& [holder, queue] = lock->second;
-    holds_[holder.session].emplace(lock->first, lock);
-    note_bytes_ += holder.note.size();
-    for (const auto& [position, waiter] : queue) {
+    AddHold(lock);
+    for (const auto& [position, waiter] : lock->second.queue) {
       waits_[waiter.session].emplace(waiter.seq, Place{lock, position});
       note_bytes_ += waiter.note.size();
       ++waiters_;

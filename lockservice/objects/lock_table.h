@@ -75,6 +75,7 @@ class LockTable final : public paxos::SessionStateMachine {
   struct Lock {
     Holder holder{};
     std::map<paxos::CommandIndex, Waiter> queue{};  // in log order (S06)
+    std::size_t nth_hold = 0;                       // derived: where holds_ lists it
 
     template <class Archive>
     friend void serialize(Archive& ar, Lock& l, unsigned /*version*/) {
@@ -90,11 +91,13 @@ class LockTable final : public paxos::SessionStateMachine {
   };
   using WaitsOf = std::map<std::uint64_t, Place>;  // by seq
   using Waits = std::map<paxos::SessionId, WaitsOf>;
-  using Names = std::map<std::string_view, Locks::iterator>;  // the keys are the locks'
+  // In no order: that would cost every grant a second search by name.
+  using Holds = std::vector<Locks::iterator>;
 
   // ---- acquire
   paxos::CallOutcome On(const paxos::CallContext& context, Acquire acquire);
-  OperationReply GrantFree(const paxos::CallContext& context, Acquire acquire);
+  OperationReply GrantFree(const paxos::CallContext& context, Locks::iterator next,
+                           Acquire acquire);
   paxos::CallOutcome Enqueue(const paxos::CallContext& context, Locks::iterator lock,
                              Acquire acquire);
   [[nodiscard]] bool HasRoomFor(paxos::SessionId session, const Acquire& acquire) const;
@@ -107,7 +110,11 @@ class LockTable final : public paxos::SessionStateMachine {
   paxos::CallOutcome On(const paxos::CallContext& context, const Touch& touch);
   void HandOn(Locks::iterator lock, paxos::LogTime log_time, std::vector<paxos::LateReply>& late);
   void ReenterWaits(Locks::iterator lock, std::vector<paxos::LateReply>& late);
+
+  // ---- holds
+  void AddHold(Locks::iterator lock);
   void RemoveHold(Locks::iterator lock);
+  [[nodiscard]] Holds HoldsByName(paxos::SessionId session) const;
 
   // ---- waits
   Waiter TakeWait(paxos::SessionId session, std::uint64_t seq);
@@ -130,7 +137,7 @@ class LockTable final : public paxos::SessionStateMachine {
   Locks locks_;
   // ---- derived from locks_
   Waits waits_;
-  std::map<paxos::SessionId, Names> holds_;
+  std::map<paxos::SessionId, Holds> holds_;
   std::size_t note_bytes_ = 0;
   std::size_t waiters_ = 0;
 };

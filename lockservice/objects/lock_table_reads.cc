@@ -78,10 +78,8 @@ QueryReply LockTable::On(const GetQueue& get) const {
 
 QueryReply LockTable::On(const GetSession& get) const {
   SessionView view;
-  const auto holds = holds_.find(get.session);
-  if (holds == holds_.end()) return view;
   BoundedList<LockView> bounded(view.holds);
-  for (const auto& [name, lock] : holds->second) {
+  for (const auto lock : HoldsByName(get.session)) {
     view.more = !bounded.Add(ViewOf(lock));
     if (view.more) break;
   }

@@ -327,7 +327,7 @@ std::string SessionTable::Snapshot() const {
 Status SessionTable::Restore(std::string_view snapshot) {
   LogTime log_time = log_time_;
   Sessions sessions;
-  std::string inner;
+  std::uint64_t inner_bytes = 0;  // they are the rest, and too many to copy
   const bool has_version = snapshot.starts_with(kVersionFollows);
   BinaryReader reader(snapshot.substr(has_version ? kVersionFollows.size() : 0));
   if (has_version) {
@@ -338,9 +338,11 @@ Status SessionTable::Restore(std::string_view snapshot) {
     reader.Read(log_time);
   }
   reader.Read(sessions);
-  reader.Read(inner);
-  reader.ExpectEnd();
+  reader.Read(inner_bytes);
   if (!reader.ok()) return reader.status().Annotate("restore sessions");
+  if (inner_bytes != reader.remaining())
+    return Status(ErrorCode::kDamaged, "restore sessions: the inner state has the wrong length");
+  const std::string_view inner = snapshot.substr(snapshot.size() - inner_bytes);
   std::set<Nonce> nonces;
   for (const auto& [id, session] : sessions) {
     if (nonces.insert(session.nonce).second) continue;

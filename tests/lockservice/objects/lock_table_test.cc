@@ -246,6 +246,17 @@ TEST(LockTableTest, KnowsWhatASessionHoldsAndTheTotals) {
   EXPECT_EQ(log.Ask<Totals>(GetTotals{}), (Totals{0, 2, 2, Token(2)}));
 }
 
+TEST(LockTableTest, KnowsWhatASessionHoldsAfterReleasesInAnyOrder) {
+  LockLog log;
+  const SessionId a = log.Open();
+  for (const char* name : {"e", "d", "c", "b", "a"}) log.Take(a, name);
+  log.Free(a, "e", 1);
+  log.Free(a, "a", 5);
+  log.Free(a, "c", 3);
+  EXPECT_EQ(NamesOf(log.Ask<SessionView>(GetSession{a}).holds),
+            (std::vector<std::string>{"b", "d"}));
+}
+
 // ---- snapshots ----------------------------------------------------------------------------------
 
 TEST(LockTableTest, DamagedSnapshotChangesNothing) {
