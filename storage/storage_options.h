@@ -3,8 +3,14 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+
+#include "paxos/types.h"
 
 namespace paxos::storage {
+
+// The log has been checked up to slot `at`, and its chosen slots end with `of`.
+using CheckProgress = std::function<void(Slot at, Slot of)>;
 
 struct StorageOptions {
   // Below so many free bytes on the disk, writing fails for good: this much is kept for the next
@@ -22,6 +28,10 @@ struct StorageOptions {
 
   // How far the anchor may lag behind the log: what a lost log file can hide from this node alone.
   std::chrono::milliseconds anchor_interval{1000};
+
+  // Is told of each chosen slot that OpenStorage checks, and is not used afterwards. Null: nobody
+  // wants to know. It is a pointer so that options can be constexpr.
+  const CheckProgress* check_progress = nullptr;
 };
 
 }  // namespace paxos::storage

@@ -1,6 +1,6 @@
 // How a command of lockctl describes itself: its help, the words that it takes, and what it does.
 // Each command is one file, named after it. line.h reads a command line for them;
-// values.h says what the words mean.
+// lockservice/arguments.h says what the words mean.
 #pragma once
 
 #include <functional>
@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "lockservice/arguments.h"
 #include "lockservice/lockctl/lockctl.h"
-#include "lockservice/lockctl/values.h"
 
 namespace lockservice {
 

@@ -2,10 +2,13 @@
 #include "lockservice/lockd/lockd.h"
 
 #include <CLI/CLI.hpp>
+#include <cctype>
+#include <chrono>
 #include <cstdint>
-#include <map>
+#include <iostream>
 #include <string>
 
+#include "lockservice/arguments.h"
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/program.h"
 
@@ -32,6 +35,33 @@ port cannot be had; 74 the disk failed; 75 the directory is in use; 76 directory
 cluster or format, or made for other members; 77 no permission; 78 the configuration makes no
 sense.)";
 
+// CLI11 would read "010" as 8.
+std::string WithoutLeadingZeros(std::string word) {
+  const std::size_t at = word.find_first_not_of(" \t+");
+  if (at == std::string::npos) return word;
+  while (word[at] == '0' && std::isdigit(static_cast<unsigned char>(word[at + 1])) != 0)
+    word.erase(at, 1);
+  return word;
+}
+
+// As lockctl reads durations, but with a unit: a mistake here can give a lock two holders.
+std::string InMilliseconds(const std::string& word) {
+  if (word.find_first_of("smhd") == std::string::npos)
+    throw CLI::ValidationError("say a duration with its unit, such as 90s, 10m or 1h30m");
+  const auto duration = ParseDuration(word);
+  if (!duration.has_value()) throw CLI::ValidationError(duration.error().message());
+  return std::to_string(duration->count());
+}
+
+std::string WhyNoTtl(const std::string& ms) {
+  const bool is_too_short = std::chrono::milliseconds{std::stoll(ms)} < std::chrono::seconds{1};
+  return is_too_short ? "no session has a TTL below 1s" : "";
+}
+
+std::string WhyNoFile(const std::string& word) {
+  return word.empty() ? "is empty; is a variable unset?" : "";
+}
+
 CLI::App* AddGenesis(CLI::App& app, GenesisFlags& flags) {
   CLI::App* genesis = app.add_subcommand(
       "genesis", "Draw the ids of a new cluster and write its cluster file, once");
@@ -43,11 +73,13 @@ CLI::App* AddGenesis(CLI::App& app, GenesisFlags& flags) {
       ->required()
       ->take_all()
       ->delimiter('\0');
-  genesis->add_option("--alpha", flags.alpha, "Slots in flight at most (default 64)");
+  genesis->add_option("--alpha", flags.alpha, "Slots in flight at most (default 64)")
+      ->transform(WithoutLeadingZeros);
   genesis
       ->add_option("--epoch", flags.epoch,
                    "For a cluster that `lockd restore` makes from a backup: a number from 1 to 31, "
                    "higher than that of every cluster before it")
+      ->transform(WithoutLeadingZeros)
       ->check(CLI::Range(std::uint32_t{1}, kEpochMax));
   return genesis;
 }
@@ -74,30 +106,28 @@ A new cluster in place of a lost one, whose servers must never start again:
 
 Exit codes: those of lockd (lockd --help); 75 if it is too early.
 )");
-  const CLI::AsNumberWithUnit duration(
-      std::map<std::string, std::uint64_t>{
-          {"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}},
-      CLI::AsNumberWithUnit::UNIT_REQUIRED);
   restore->add_option("--cluster", flags.cluster_file, "Cluster file, made with `genesis --epoch`")
       ->required();
   restore->add_option("--name", flags.name, "Which node of it")->required();
   restore->add_option("--dir", flags.directory, "Directory to make; must not exist, or be empty")
       ->required();
-  restore->add_option(
-      "--from", flags.backup,
-      "A backup of `lockctl snapshot save`, if there is one: it is compared with the "
-      "epoch and the longest TTL");
+  restore
+      ->add_option("--from", flags.backup,
+                   "A backup of `lockctl snapshot save`, if there is one: it is compared with the "
+                   "epoch and the longest TTL")
+      ->check(WhyNoFile);
   restore
       ->add_option("--stopped-for", flags.stopped_for_ms,
                    "How long ago the last server of the old cluster stopped, such as 10m")
       ->required()
-      ->transform(duration);
+      ->transform(InMilliseconds);
   restore
       ->add_option(
           "--longest-ttl", flags.longest_ttl_ms,
           "The longest TTL of its sessions. Until it has passed since the stop, clients may "
           "believe that they hold locks, and nothing is restored")
-      ->transform(duration)
+      ->transform(InMilliseconds)
+      ->check(WhyNoTtl)
       ->default_str("24h");
   return restore;
 }
@@ -125,11 +155,25 @@ CLI::App* AddRun(CLI::App& app, ServeFlags& flags) {
          "How large the log may become, such as 16GiB. It is cut long before, unless a node has "
          "never run this version or no snapshot can be written: then new locks are refused")
       ->transform(CLI::AsSizeValue(false))
+      ->transform(WithoutLeadingZeros)  // the last one is applied first
       ->default_str("16GiB");
   run->add_option("--ready-fd", flags.ready_fd,
                   "File descriptor for the one line that says where it serves")
+      ->transform(WithoutLeadingZeros)
       ->capture_default_str();
   return run;
+}
+
+// Prints the help, the version, or what is wrong with the command line.
+ExitCode Explain(const CLI::App& app, const CLI::ParseError& error) {
+  if (error.get_exit_code() != 0 && app.get_subcommands().empty() && app.remaining_size() > 0) {
+    ErrorLines().Write("lockd: " + app.remaining().front() +
+                       " is no subcommand; there are genesis, init, restore and run");
+    return ExitCode::kUsage;
+  }
+  if (app.exit(error) != 0) return ExitCode::kUsage;
+  if (std::cout.flush()) return ExitCode::kOk;
+  return Complain({paxos::ErrorCode::kIo, "the output could not be written"});
 }
 
 int Main(int argc, char** argv) {
@@ -148,7 +192,7 @@ int Main(int argc, char** argv) {
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : static_cast<int>(ExitCode::kUsage);
+    return static_cast<int>(Explain(app, error));
   }
   if (genesis->parsed()) return static_cast<int>(Genesis(genesis_flags));
   if (init->parsed()) return static_cast<int>(Init(init_flags));

@@ -112,6 +112,17 @@ paxos::net::TcpTransportOptions TransportOf(const Plan& plan) {
   return options;
 }
 
+// Logs how far a pass over the log has come: once a second, and at its end.
+auto ProgressLines(const char* verb) {
+  constexpr std::chrono::seconds kEvery{1};
+  return [=, next = paxos::net::Now() + kEvery](paxos::Slot at, paxos::Slot of) mutable {
+    const Instant now = paxos::net::Now();
+    if (at != of && now < next) return;
+    next = now + kEvery;
+    spdlog::info("{} the log up to slot {} of {}", verb, at.value(), of.value());
+  };
+}
+
 // A node of the cluster, from its disk to its ports.
 class Lockd final : private paxos::NodeEvents {
  public:
@@ -131,7 +142,7 @@ class Lockd final : private paxos::NodeEvents {
   }
 
   Status Recover() {
-    Status recovered = loop_.Recover([this](paxos::Slot at, paxos::Slot of) { LogReplay(at, of); });
+    Status recovered = loop_.Recover(ProgressLines("replayed"));
     if (!recovered.ok()) return recovered;
     const bool is_begun = server_.node().replica().compaction().newest().mark != paxos::Slot{};
     if (plan_.file.epoch == 0 || is_begun) return recovered;
@@ -161,13 +172,6 @@ class Lockd final : private paxos::NodeEvents {
     spdlog::warn("no snapshot, and so the log grows until the next try: {}", why.ToString());
   }
 
-  void LogReplay(paxos::Slot at, paxos::Slot of) {
-    const Instant now = paxos::net::Now();
-    if (at != of && now < next_replay_line_) return;
-    next_replay_line_ = now + std::chrono::seconds{1};
-    spdlog::info("replayed the log up to slot {} of {}", at.value(), of.value());
-  }
-
   void End(ExitCode code, const Status& why) {
     spdlog::error("{}", why.ToString());
     exit_code_ = code;
@@ -183,7 +187,6 @@ class Lockd final : private paxos::NodeEvents {
   paxos::net::ClockWarnings clock_warnings_{
       runtime_, [](const std::string& warning) { spdlog::warn("{}", warning); }};
   ExitCode exit_code_ = ExitCode::kOk;
-  Instant next_replay_line_{};
 };
 
 ExitCode CannotStart(ExitCode code, const Status& why) {
@@ -234,9 +237,10 @@ void OnSignal(paxos::net::Runtime& runtime, int signal) {
 ExitCode RunNode(const ServeFlags& flags, const Plan& plan) {
   paxos::net::Runtime runtime;
   spdlog::info("checking the log in {}", flags.directory);
+  const paxos::storage::CheckProgress progress = ProgressLines("checked");
   auto disk = paxos::storage::OpenStorage(
       flags.directory, plan.file.cluster, plan.self.id, {plan.file.alpha, plan.file.membership()},
-      paxos::GroupId{}, {},
+      paxos::GroupId{}, {.check_progress = &progress},
       [&runtime](std::function<void()> function) { runtime.Post(std::move(function)); });
   if (!disk.has_value()) return CannotStart(ExitCodeOf(disk.error()), disk.error());
   spdlog::info("restoring the state");

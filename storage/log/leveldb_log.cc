@@ -58,7 +58,7 @@ Result<std::unique_ptr<LevelDbLog>> LevelDbLog::Open(const std::string& director
                                                      const StorageOptions& options) {
   auto db = OpenDatabase(DatabaseOptions(env, options.write_buffer_bytes), directory);
   if (!db) return db.error();
-  Result<RecoveredLog> recovered = RecoverLog(**db, group);
+  Result<RecoveredLog> recovered = RecoverLog(**db, group, options.check_progress);
   if (!recovered) return recovered.error();
   return std::unique_ptr<LevelDbLog>(new LevelDbLog(*std::move(db), group, *std::move(recovered)));
 }

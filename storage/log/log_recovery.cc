@@ -19,8 +19,8 @@ std::string Name(Slot slot) { return "slot " + std::to_string(slot.value()); }
 // Takes the stored slots in their order and sums them up again.
 class Recount {
  public:
-  Recount(const LogSummary& expected, const LogBase& base)
-      : expected_(expected), forgotten_(base.naming.forgotten) {
+  Recount(const LogSummary& expected, const LogBase& base, const CheckProgress* progress)
+      : expected_(expected), forgotten_(base.naming.forgotten), progress_(progress) {
     found_.chosen_prefix = forgotten_;
     found_.chain = base.chain;
   }
@@ -33,6 +33,7 @@ class Recount {
     if (slot != found_.chosen_prefix.next()) return Missing();
     found_.chosen_prefix = slot;
     found_.chain = ExtendChain(found_.chain, *seal);
+    if (progress_ != nullptr) (*progress_)(slot, expected_.chosen_prefix);
     return Status::Ok();
   }
 
@@ -75,6 +76,7 @@ class Recount {
 
   const LogSummary& expected_;
   const Slot forgotten_;
+  const CheckProgress* const progress_;
   LogSummary found_;
   std::map<Slot, LogState::StoredSlot> above_;
   std::vector<AcceptedEntry> accepted_;
@@ -110,7 +112,7 @@ Result<LogBase> ReadBase(leveldb::DB& db, GroupId group) {
 
 }  // namespace
 
-Result<RecoveredLog> RecoverLog(leveldb::DB& db, GroupId group) {
+Result<RecoveredLog> RecoverLog(leveldb::DB& db, GroupId group, const CheckProgress* progress) {
   const Key key = Key::OfMeta(group);
   std::string value;
   const leveldb::Status read = db.Get(CarefulReads(), SliceOf(key.view()), &value);
@@ -127,7 +129,7 @@ Result<RecoveredLog> RecoverLog(leveldb::DB& db, GroupId group) {
     return Damaged("the log ends before slot " + ShortText(base->naming.snapshot.mark) +
                    ", of which it has a snapshot");
 
-  Recount recount(*summary, *base);
+  Recount recount(*summary, *base, progress);
   if (Status s = CountSlots(db, group, &recount); !s.ok()) return s;
   if (Status s = recount.Compare(); !s.ok()) return s;
   return RecoveredLog{LogState(*summary, recount.TakeAbove(), *base), *seal,

@@ -7,6 +7,7 @@
 #include "paxos/record.h"
 #include "paxos/result.h"
 #include "storage/log/log_state.h"
+#include "storage/storage_options.h"
 
 namespace paxos::storage {
 
@@ -19,6 +20,7 @@ struct RecoveredLog {
 // Reads the whole log of a group and checks that it is exactly what was written: the meta record is
 // there, every slot up to the prefix too, each value is sealed under its own key, the sums agree,
 // and no accepted ballot is above the promise. kDamaged names the first thing that is wrong.
-Result<RecoveredLog> RecoverLog(leveldb::DB& db, GroupId group);
+Result<RecoveredLog> RecoverLog(leveldb::DB& db, GroupId group,
+                                const CheckProgress* progress = nullptr);
 
 }  // namespace paxos::storage

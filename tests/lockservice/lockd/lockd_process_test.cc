@@ -49,6 +49,9 @@ TEST_F(LockdCommandLineTest, SaysItsVersion) {
 
 TEST_F(LockdCommandLineTest, UsageErrors) {
   EXPECT_TRUE(Fails(Lockd({}), 64, "subcommand"));
+  EXPECT_TRUE(Fails(Lockd({"nonsense"}), 64, "nonsense is no subcommand"));
+  EXPECT_TRUE(Fails(RunToEnd("/bin/sh", {"-c", "\"$0\" --version >/dev/full", LOCKD_PATH}), 74,
+                    "could not be written"));
   EXPECT_TRUE(
       Fails(Lockd({"run", "--cluster", "x", "--dir", "y", "--nonsense"}), 64, "--nonsense"));
   EXPECT_TRUE(Fails(Lockd({"run", "--cluster", "x"}), 64, "--dir"));

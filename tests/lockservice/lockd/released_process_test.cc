@@ -52,6 +52,8 @@ TEST_F(ReleasedTest, Format2OpensWholeAndGoesOn) {
   for (int start = 0; start < 2; ++start) {
     const std::string endpoint = StartServer();
     EXPECT_TRUE(server().AwaitErr("went on with the snapshot of slot 86")) << server().Err();
+    for (const char* progress : {"checked the log up to slot", "replayed the log up to slot"})
+      EXPECT_TRUE(server().AwaitErr(progress)) << server().Err();
     const auto export_lock =
         boost::json::parse(Ctl(endpoint, {"-o", "json", "get", "jobs/export"}));
     EXPECT_EQ(export_lock.at("holder").at("token"), 1);

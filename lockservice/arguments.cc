@@ -1,4 +1,4 @@
-#include "lockservice/lockctl/values.h"
+#include "lockservice/arguments.h"
 
 #include <algorithm>
 #include <array>
@@ -27,7 +27,7 @@ std::string Quoted(std::string_view text) { return '"' + std::string(text) + '"'
 std::string_view WithoutBlanksBefore(std::string_view text) {
   return text.substr(std::min(text.find_first_not_of(kBlanks), text.size()));
 }
-std::string_view Trimmed(std::string_view text) {
+std::string_view WithoutBlanks(std::string_view text) {
   text = WithoutBlanksBefore(text);
   return text.substr(0, text.find_last_not_of(kBlanks) + 1);
 }
@@ -72,7 +72,7 @@ Result<milliseconds> ParseDuration(std::string_view text) {
   constexpr double kLongest = 1e12;  // ms: 30 years
   const Status bad =
       Bad(Quoted(text) + " is no duration; say 30 or 30s for seconds, or 500ms, 5m, 2h, 1h30m, 1d");
-  std::string_view rest = Trimmed(text);
+  std::string_view rest = WithoutBlanks(text);
   if (rest.starts_with('+')) rest.remove_prefix(1);
   if (rest.empty()) return bad;
   double sum = 0;
@@ -90,7 +90,7 @@ Result<milliseconds> ParseDuration(std::string_view text) {
 // ---- numbers --------------------------------------------------------------------------------
 
 Result<std::uint64_t> ParseNumber(std::string_view text, std::uint64_t max) {
-  std::string_view digits = Trimmed(text);
+  std::string_view digits = WithoutBlanks(text);
   if (digits.empty()) return Bad("is empty; is a variable unset?");
   if (digits.starts_with('+')) digits.remove_prefix(1);
   const bool is_hexadecimal = digits.starts_with("0x") || digits.starts_with("0X");
