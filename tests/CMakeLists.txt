@@ -94,9 +94,15 @@ if(QUORATE_PROGRAMS)
 
   set_tests_properties(LockbenchTest.MeasuresEachWorkload PROPERTIES RUN_SERIAL ON)  # it takes all cores
 
+  add_test(NAME LockbenchTest.ReportsPartsOfARunAtAFixedRateWithHeldLocks
+    COMMAND lockbench --spawn 1 --workload commit --c 2 --warm 0 --secs 1 --rate 50 --every 0.5 --held 100
+      --dir ${CMAKE_CURRENT_BINARY_DIR})
+  set_tests_properties(LockbenchTest.ReportsPartsOfARunAtAFixedRateWithHeldLocks PROPERTIES
+    LABELS process PASS_REGULAR_EXPRESSION "taking 100 locks.*ops_per_s.*ops_per_s.:[0-9]?[0-9][.]")
+
   # Everything that lockbench can do to servers, once.
   add_test(NAME LockbenchTest.NothingIsLostWhateverServersSuffer
-    COMMAND lockbench --spawn 3 --nemesis all --strikes 14 --dir ${CMAKE_CURRENT_BINARY_DIR})
+    COMMAND lockbench --spawn 3 --nemesis all --strikes 15 --dir ${CMAKE_CURRENT_BINARY_DIR})
   set_tests_properties(LockbenchTest.NothingIsLostWhateverServersSuffer PROPERTIES LABELS strikes)
 endif()
 

@@ -11,9 +11,13 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cerrno>
+#include <csignal>
 #include <cstdlib>
 #include <ctime>
+#include <filesystem>
+#include <string>
 
 namespace bench {
 namespace {
@@ -48,13 +52,34 @@ bool Grows(int file, ::off_t end) {
   return ::fstat(file, &info) == 0 && S_ISREG(info.st_mode) && end > info.st_size;
 }
 
+std::string PathOf(const char* path) { return path; }
+std::string PathOf(int file) {
+  std::error_code ignored;
+  return std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(file), ignored);
+}
+
+void Step(const char* last) {
+  static std::atomic<int> steps = 0;
+  if (std::to_string(++steps) == last) ::kill(::getpid(), SIGKILL);
+}
+
+// Makes the call; see kKillStepVariable.
+auto BetweenSteps(auto call, auto file, auto... rest) {
+  static const char* const last = std::getenv(kKillStepVariable);
+  const bool counts = last != nullptr && PathOf(file).find("/snapshots") != std::string::npos;
+  if (counts) Step(last);
+  const auto result = call(file, rest...);
+  if (counts) Step(last);
+  return result;
+}
+
 int SyncBy(int (*sync)(int), int file) {
   if (State() == DiskState::kFailing) return FailWith(EIO);
   if (State() == DiskState::kSlow) {
     const ::timespec longer{0, kSlowSyncMs * 1'000'000L};
     ::nanosleep(&longer, nullptr);
   }
-  return sync(file);
+  return BetweenSteps(sync, file);
 }
 
 }  // namespace
@@ -76,7 +101,17 @@ int fsync(int file) {
   static const auto real = bench::Real<::ssize_t(int, const void*, std::size_t, ::off_t)>("pwrite");
   const bool fails = bench::State() == bench::DiskState::kFull &&
                      bench::Grows(file, offset + static_cast<::off_t>(size));
-  return fails ? bench::FailWith(ENOSPC) : real(file, bytes, size, offset);
+  return fails ? bench::FailWith(ENOSPC) : bench::BetweenSteps(real, file, bytes, size, offset);
+}
+
+int rename(const char* from, const char* to) noexcept {
+  static const auto real = bench::Real<int(const char*, const char*)>("rename");
+  return bench::BetweenSteps(real, from, to);
+}
+
+int unlink(const char* path) noexcept {
+  static const auto real = bench::Real<int(const char*)>("unlink");
+  return bench::BetweenSteps(real, path);
 }
 
 int statvfs(const char* path, struct ::statvfs* space) noexcept {

@@ -18,4 +18,8 @@ inline constexpr std::uint32_t kSlowSyncMs = 200;
 // The environment variable that names the file.
 inline constexpr const char* kDiskStateVariable = "LOCKBENCH_DISK_STATE";
 
+// If this one is a number N, the server gets SIGKILL at step N. The moments before and after each
+// write, sync, renaming and removal in a folder `snapshots` are steps.
+inline constexpr const char* kKillStepVariable = "LOCKBENCH_KILL_STEP";
+
 }  // namespace bench

@@ -58,7 +58,16 @@ void LoadClient::Close() {
   CarryOut(now);
 }
 
+void LoadClient::Continue() {
+  is_stopped_ = false;
+  const lockservice::LinkId link = link_;
+  for (const auto& input : std::exchange(arrived_, {}))
+    if (link_ == link) input();
+  OnTime();
+}
+
 void LoadClient::OnTime() {
+  if (is_stopped_) return;
   const Instant now = Now();
   client_.OnTime(now);
   if (now >= rest_until_) OnRested(now);
@@ -68,6 +77,7 @@ void LoadClient::OnTime() {
 // ---- from the network -----------------------------------------------------------------------
 
 void LoadClient::OnConnected() {
+  if (is_stopped_) return arrived_.push_back([this] { OnConnected(); });
   const Instant now = Now();
   connected_at_ = now;
   client_.OnConnected(now, link_);
@@ -75,12 +85,14 @@ void LoadClient::OnConnected() {
 }
 
 void LoadClient::OnDisconnected() {
+  if (is_stopped_) return arrived_.push_back([this] { OnDisconnected(); });
   const Instant now = Now();
   client_.OnDisconnected(now, link_);
   CarryOut(now);
 }
 
 void LoadClient::OnResponse(const lockservice::Response& response) {
+  if (is_stopped_) return arrived_.push_back([this, response] { OnResponse(response); });
   const Instant now = Now();
   if (options_.observer != nullptr) options_.observer->OnResponse(*this, response);
   client_.OnResponse(now, link_, response);

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "bench/lockbench/connections.h"
 #include "bench/lockbench/script.h"
@@ -66,9 +68,16 @@ class LoadClient final : public ConnectionUser {
   // Closes the session, once idle.
   void Close();
   void OnTime();
+  // What SIGSTOP and SIGCONT do to a process, for one of the clients that share this one: in
+  // between it sends nothing, and what arrives for it waits.
+  void Stop() { is_stopped_ = true; }
+  void Continue();
 
   [[nodiscard]] bool IsReady() const;
   [[nodiscard]] bool IsBetweenOperations() const { return !operation_begin_; }
+  [[nodiscard]] bool IsWorkingUnderALock() const {
+    return rest_until_ != paxos::kNever && !client_.holdings().empty();
+  }
   // No call is pending, the client's own included.
   [[nodiscard]] bool IsIdle() const { return !operation_begin_ && client_.pending() == 0; }
   [[nodiscard]] UserNumber number() const { return options_.number; }
@@ -99,6 +108,8 @@ class LoadClient final : public ConnectionUser {
   lockservice::LinkId link_{};
   paxos::Instant connected_at_{};
   bool is_running_ = false;
+  bool is_stopped_ = false;
+  std::vector<std::function<void()>> arrived_{};     // while it was stopped
   std::optional<paxos::Instant> operation_begin_{};  // none: no operation is under way
   paxos::Instant rest_until_ = paxos::kNever;
   paxos::Instant due_{};  // the next operation, if there is an interval

@@ -69,7 +69,8 @@ Result<Cluster> Cluster::Start(const ClusterOptions& options) {
   }
   Status status = cluster.Create();
   for (std::size_t node = 0; status.ok() && node < cluster.size(); ++node)
-    status = cluster.Restart(node);
+    status =
+        cluster.Launch(node, options.first_lockd.empty() ? options.lockd : options.first_lockd);
   if (!status.ok()) return status;
   return cluster;
 }
@@ -113,9 +114,9 @@ void Cluster::Kill(std::size_t node) {
   nodes_[node].process.Wait();
 }
 
-Status Cluster::Restart(std::size_t node) {
+Status Cluster::Launch(std::size_t node, const std::string& lockd) {
   const std::string& name = nodes_[node].name;
-  std::vector<std::string> command{lockd_,  "run",     "--cluster", File("cluster.json"),
+  std::vector<std::string> command{lockd,   "run",     "--cluster", File("cluster.json"),
                                    "--dir", File(name)};
   if (with_faults_) {
     SetDisk(node, DiskState::kFine);

@@ -20,6 +20,7 @@ struct ClusterOptions {
   // For a run that strikes more than processes: SetDisk works, and servers reach each other at
   // addresses where a PeerProxy must listen (peers). They also save their state every few seconds.
   bool with_faults = false;
+  std::string first_lockd{};  // what each server runs until its first Restart; empty: `lockd`
 };
 
 class Cluster {
@@ -45,7 +46,7 @@ class Cluster {
   [[nodiscard]] bool HasEnded(std::size_t node) const { return nodes_[node].process.has_ended(); }
   int ExitCodeOf(std::size_t node) { return nodes_[node].process.Wait(); }
   [[nodiscard]] bool IsRunning(std::size_t node) const { return nodes_[node].process.is_running(); }
-  paxos::Status Restart(std::size_t node);
+  paxos::Status Restart(std::size_t node) { return Launch(node, lockd_); }
   // SIGTERM to all; kInternal if one ends in another way than by its own will.
   paxos::Status StopAll();
   void SetDisk(std::size_t node, DiskState state) const;
@@ -70,6 +71,7 @@ class Cluster {
 
   Cluster(const ClusterOptions& options, std::string directory);
   paxos::Status Create();
+  paxos::Status Launch(std::size_t node, const std::string& lockd);
   paxos::Status RunToEnd(const std::vector<std::string>& arguments) const;
   [[nodiscard]] std::string File(const std::string& name) const { return directory_ + "/" + name; }
 

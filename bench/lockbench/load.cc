@@ -72,6 +72,12 @@ bool Load::RunUntilAll(bool (LoadClient::*is_so)() const, Duration at_most) {
   return runtime_.RunUntil(all_are, at_most);
 }
 
+LoadClient* Load::FindHolder() {
+  for (const auto& client : clients_)
+    if (client->IsWorkingUnderALock()) return client.get();
+  return nullptr;
+}
+
 const std::string& Load::last_trouble() const {
   return figures_.last_error.empty() ? connections_.last_trouble() : figures_.last_error;
 }

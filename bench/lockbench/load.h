@@ -50,6 +50,9 @@ class Load final : public LoadEvents, public paxos::net::TurnHandler {
   bool FinishOperations(paxos::Duration at_most);
   bool CloseSessions(paxos::Duration at_most);
 
+  // A client that works under a lock at this moment, or null.
+  [[nodiscard]] LoadClient* FindHolder();
+
   [[nodiscard]] const LoadFigures& figures() const { return figures_; }
   [[nodiscard]] std::uint32_t conns() const { return conns_; }
   // The last thing that went wrong, for error messages.

@@ -56,6 +56,7 @@ struct Flags {
   std::string histogram{};
   std::string nemesis{};
   std::uint32_t strikes = 20;
+  std::string upgrade_from{};
   std::string history{};
   bool keep = false;
 };
@@ -125,6 +126,7 @@ int RunStrikes(paxos::net::Runtime& runtime, const Flags& flags, Cluster& cluste
   NemesisOptions options;
   options.kinds = StrikesNamed(flags.nemesis);
   options.strikes = flags.strikes;
+  options.begins_with_upgrade = !flags.upgrade_from.empty();
   options.conns = flags.conns;
   options.ttl = milliseconds{flags.ttl_ms};
   options.seed = flags.seed;
@@ -177,6 +179,10 @@ void Define(CLI::App& app, Flags& flags) {
       ->needs(spawn)
       ->excludes(endpoints);
   app.add_option("--strikes", flags.strikes, "how often");
+  app.add_option("--upgrade-from", flags.upgrade_from,
+                 "an older lockd to begin with; the first strike replaces it, server by server")
+      ->check(CLI::ExistingFile)
+      ->needs("--nemesis");
   app.add_option("--history", flags.history, "where to keep the history of strikes");
   app.add_flag("--keep", flags.keep, "leave the servers' logs and data behind")->needs(spawn);
 }
@@ -186,8 +192,8 @@ int RunOnOwnCluster(paxos::net::Runtime& runtime, const Flags& flags) {
     std::cerr << "lockbench: " << flags.directory << " is in memory: syncs cost nothing there, and"
               << " the figures mean nothing; use --dir\n";
   const bool with_faults = StrikesLinksOrDisks(StrikesNamed(flags.nemesis));
-  auto cluster =
-      Cluster::Start({OwnDirectory() + "/lockd", flags.directory, flags.spawn, with_faults});
+  auto cluster = Cluster::Start(
+      {OwnDirectory() + "/lockd", flags.directory, flags.spawn, with_faults, flags.upgrade_from});
   if (!cluster) return Fail(kSystem, cluster.error().message());
   if (flags.keep) {
     cluster->KeepDirectory();

@@ -41,6 +41,8 @@ constexpr std::uint64_t kStrikeMsMax = 500;
 // While most of the servers are up and connected.
 constexpr Duration kAnswerTimeMax = seconds{20};
 
+constexpr StrikeKind kUpgrade{"upgrade-all", Blow::kRestart, Victims::kAll};
+
 // Takes one of a few locks that others want too, in all the ways there are, works, gives it back.
 class RivalScript final : public Script {
  public:
@@ -117,7 +119,8 @@ class Nemesis {
   Status Run(NemesisReport& report);
 
  private:
-  Status Strike(NemesisReport& report);
+  Status Strike(const StrikeKind& kind, NemesisReport& report);
+  Status PauseAHolder(const StrikeKind& kind, NemesisReport& report);
   Status StrikeOne(const StrikeKind& kind, std::size_t victim, NemesisReport& report);
   Status StrikeAllAtOnce(const StrikeKind& kind, NemesisReport& report);
   Status WaitForTheNextGrant(const std::string& node, const StrikeKind& kind,
@@ -134,6 +137,7 @@ class Nemesis {
   ClusterWatch watch_;
   Striker striker_;
   std::vector<StrikeKind> kinds_{};  // not drawn yet in this round
+  std::uint32_t holders_paused_ = 0;
   Load load_;
   lockservice::LineWriter told_{STDERR_FILENO, "lockbench"};  // the load must not wait for readers
 };
@@ -148,7 +152,8 @@ Status Nemesis::Run(NemesisReport& report) {
   for (std::uint32_t strike = 0; strike < options_.strikes; ++strike) {
     RunFor(milliseconds{random_.Between(kCalmMsMin, kCalmMsMax)});
     if (options_.is_interrupted()) return {ErrorCode::kUnavailable, "interrupted"};
-    if (Status status = Strike(report); !status.ok()) return status;
+    const StrikeKind kind = strike == 0 && options_.begins_with_upgrade ? kUpgrade : DrawKind();
+    if (Status status = Strike(kind, report); !status.ok()) return status;
   }
   report.operations = load_.figures().latency.count();
   return CalmDown();
@@ -162,8 +167,8 @@ StrikeKind Nemesis::DrawKind() {
   return kind;
 }
 
-Status Nemesis::Strike(NemesisReport& report) {
-  const StrikeKind kind = DrawKind();
+Status Nemesis::Strike(const StrikeKind& kind, NemesisReport& report) {
+  if (kind.victims == Victims::kHolder) return PauseAHolder(kind, report);
   if (kind.victims == Victims::kAll && kind.blow != Blow::kRestart)
     return StrikeAllAtOnce(kind, report);
   if (kind.victims == Victims::kAll) {  // as one upgrades a cluster
@@ -205,6 +210,20 @@ Status Nemesis::StrikeAllAtOnce(const StrikeKind& kind, NemesisReport& report) {
   for (std::size_t node = 0; node < cluster_.size(); ++node)
     if (Status status = striker_.WaitUntilServing(node); !status.ok()) return status;
   return Status::Ok();
+}
+
+// Every other pause, the first one included, lasts until its lock has passed to the others.
+Status Nemesis::PauseAHolder(const StrikeKind& kind, NemesisReport& report) {
+  runtime_.RunUntil([&] { return load_.FindHolder() != nullptr; }, kAnswerTimeMax);
+  LoadClient* const holder = load_.FindHolder();
+  if (holder == nullptr) return {ErrorCode::kTimeout, "nobody holds a lock"};
+  holder->Stop();
+  const bool outlasts_session = holders_paused_++ % 2 == 0;
+  const int percent = outlasts_session ? 125 : static_cast<int>(random_.Between(1, 100));
+  RunFor(options_.ttl * percent / 100);
+  history_.OnStrike(Now(), false);
+  holder->Continue();
+  return WaitForTheNextGrant("c" + std::to_string(holder->number()), kind, report);
 }
 
 Status Nemesis::WaitForTheNextGrant(const std::string& node, const StrikeKind& kind,

@@ -18,6 +18,7 @@ namespace bench {
 struct NemesisOptions {
   std::vector<StrikeKind> kinds{};  // each once, then each again, in another order
   std::uint32_t strikes = 20;
+  bool begins_with_upgrade = false;  // the servers were started with an older program
   std::uint32_t clients = 16;
   std::uint32_t conns = 16;
   std::uint32_t locks = 4;  // that the clients compete for

@@ -24,6 +24,7 @@ constexpr std::array kStrikes{
     StrikeKind{"pause-follower", Blow::kPause, Victims::kFollower},
     StrikeKind{"kill-all", Blow::kKill, Victims::kAll},
     StrikeKind{"pause-all", Blow::kPause, Victims::kAll},
+    StrikeKind{"pause-holder", Blow::kPause, Victims::kHolder},
     StrikeKind{"restart-all", Blow::kRestart, Victims::kAll},
     StrikeKind{"cut-leader", Blow::kCut, Victims::kLeader},
     StrikeKind{"mute-leader", Blow::kMute, Victims::kLeader},

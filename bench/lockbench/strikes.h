@@ -28,7 +28,7 @@ enum class Blow : std::uint8_t {
   kSlowDisk,  // each sync takes 200 ms longer
 };
 
-enum class Victims : std::uint8_t { kLeader, kFollower, kAll };
+enum class Victims : std::uint8_t { kLeader, kFollower, kAll, kHolder };
 
 struct StrikeKind {
   std::string_view name{};

@@ -4,7 +4,9 @@
 
 #include <string>
 
+#include "lockservice/backup.h"
 #include "lockservice/protocol.h"
+#include "tests/lockservice/objects/lock_log.h"
 #include "tests/net/golden.h"
 
 namespace lockservice::protocol_golden_test {
@@ -134,6 +136,37 @@ TEST(ProtocolGoldenTest, ReadAnswers) {
   ExpectReadPinned("Session", SessionView{.alive = true, .holds = {SampleLock()}, .more = false});
   ExpectReadPinned("Totals",
                    Totals{.sessions = 2, .locks_held = 1, .waiting = 3, .last_token = kToken});
+}
+
+TEST(ProtocolGoldenTest, StatusForClientsOfLevel1) {
+  std::string bytes;
+  paxos::BinaryWriter(&bytes, VersionFor(1))
+      .Write(StatusResult{.name = "n1", .log_bytes_max = 300, .snapshot = paxos::Slot(20)});
+  golden::ExpectBytesPinned("lockservice", "Status.level1", "log_bytes_max=300 snapshot=20", bytes);
+}
+
+TEST(ProtocolGoldenTest, Backups) {
+  const paxos::LogPosition position{paxos::Ballot{5, paxos::NodeId(1)},
+                                    paxos::LogTime(milliseconds(1500)),
+                                    paxos::CommandIndex(99),
+                                    {2, 1}};
+  const paxos::SnapshotInfo snapshot{paxos::Slot(20), position, 0x11, 300, 0x22};
+  golden::ExpectPinned("lockservice", "Backup.Request", FrameType::kBackupRequest,
+                       BackupRequest{snapshot, 7});
+  golden::ExpectPinned("lockservice", "Backup.Part", FrameType::kBackupPart,
+                       BackupPart{snapshot, 7, "state", "why not"});
+}
+
+// Peers send each other parts of it, so every machine and compiler must write the same.
+TEST(ProtocolGoldenTest, TheStateInASnapshot) {
+  LockLog log;
+  const SessionId holder = log.Open();
+  for (const char* name : {"\xff", "y", "x", "x"}) log.Take(holder, name);
+  log.Pass(milliseconds(1500));
+  log.Call(log.Open(), Acquire{"x", kOwner, AcquireMode::kWait, "why"});
+  golden::ExpectBytesPinned("lockservice", "Snapshot",
+                            "two sessions, four replies, three locks, a waiter",
+                            log.sessions().Snapshot());
 }
 
 }  // namespace

@@ -50,18 +50,24 @@ inline std::string WithoutComments(const std::string& text) {
   return out;
 }
 
-// `part` is a folder of tests/. The value's frame must be the file's, and must read back as it was.
+// `part` is a folder of tests/.
+inline void ExpectBytesPinned(const std::string& part, const std::string& name,
+                              const std::string& comment, const std::string& bytes) {
+  const std::string path =
+      std::string(QUORATE_SOURCE_DIR) + "/tests/" + part + "/golden/" + name + ".hex";
+  if (std::getenv("QUORATE_WRITE_GOLDEN") != nullptr) {
+    std::ofstream(path) << "# " << comment << '\n' << Hex(bytes);
+  }
+  EXPECT_EQ(Hex(bytes), WithoutComments(FileText(path))) << path;
+}
+
+// The value's frame must be the file's, and must read back as it was.
 template <class T>
 void ExpectPinned(const std::string& part, const std::string& name, paxos::FrameType type,
                   const T& value) {
   std::string frame;
   paxos::AppendFrame(type, 0, value, &frame);
-  const std::string path =
-      std::string(QUORATE_SOURCE_DIR) + "/tests/" + part + "/golden/" + name + ".hex";
-  if (std::getenv("QUORATE_WRITE_GOLDEN") != nullptr) {
-    std::ofstream(path) << "# " << paxos::ToText(value) << '\n' << Hex(frame);
-  }
-  EXPECT_EQ(Hex(frame), WithoutComments(FileText(path))) << path;
+  ExpectBytesPinned(part, name, paxos::ToText(value), frame);
 
   std::size_t consumed = 0;
   const auto read = paxos::FrameReader().Next(frame, &consumed);

@@ -27,7 +27,8 @@ class World : public Storage, public Transport, public StateMachine, public Node
     return foreign;
   }
   Result<DurableState> Recover() override { return recovered; }
-  [[nodiscard]] bool KeepsSnapshots() const override { return true; }
+  [[nodiscard]] bool KeepsSnapshots() const override { return keeps_snapshots; }
+  void Condemn(const Status& why) override { verdict = why.message(); }
 
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last, std::size_t) override {
     calls.push_back("read slots " + ToText(first) + ".." + ToText(last));
@@ -68,6 +69,8 @@ class World : public Storage, public Transport, public StateMachine, public Node
   void OnRole() override { calls.push_back("role"); }
   void OnFailed(const Status& why) override { calls.push_back("failed: " + why.message()); }
 
+  bool keeps_snapshots = true;
+  std::string verdict;
   std::vector<Genesis> adopted;
   Status foreign;  // ok = the disk has the same members
   Result<DurableState> recovered = DurableState{};
@@ -530,6 +533,15 @@ TEST_F(NodeTest, ANodeThatRepliedOtherwiseThanAMajoritySaysNothingMore) {
   node_->Drain(now_);
   EXPECT_TRUE(node_->failed());
   EXPECT_TRUE(world_.sent.empty());
+  EXPECT_NE(world_.verdict.find("up to command " + ToText(own.index)), std::string::npos);
+}
+
+// [F1] Peers go by that level, and so keep their whole logs.
+TEST_F(NodeTest, ANodeWhoseStorageKeepsNoSnapshotsStaysAtTheFirstLevel) {
+  options_.levels = {kSnapshotLevel, 1};
+  world_.keeps_snapshots = false;
+  ASSERT_TRUE(Start().ok());
+  EXPECT_EQ(node_->replica().options().levels.core, 1U);
 }
 
 // Loads a snapshot in the background, when the test lets it.

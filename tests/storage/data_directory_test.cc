@@ -48,6 +48,19 @@ TEST_F(DataDirectoryTest, OpensWhatWasInitialised) {
   EXPECT_EQ(*ReadIdentity(directory_), kIdentity);
 }
 
+TEST_F(DataDirectoryTest, ACondemnedOneDoesNotOpenAgainAndSaysWhy) {
+  ASSERT_TRUE(Init().ok());
+  {
+    const auto storage =
+        OpenStorage(directory_, kIdentity.cluster, kIdentity.node, kGroup, {}, loop_.post());
+    ASSERT_TRUE(storage.has_value()) << storage.error().ToString();
+    (*storage)->Condemn({ErrorCode::kDamaged, "wrong up to command 7"});
+  }
+  const Status opened = Open();
+  EXPECT_EQ(opened.code(), ErrorCode::kDamaged);
+  EXPECT_NE(opened.message().find("wrong up to command 7"), std::string::npos);
+}
+
 TEST_F(DataDirectoryTest, IsForItsOwnerAlone) {
   ASSERT_TRUE(Init().ok());
   struct ::stat status = {};

@@ -10,6 +10,9 @@
 #include "storage/log/keys.h"
 #include "storage/log/log_state.h"
 #include "storage/seal.h"
+#include "storage/snapshots/snapshot_file.h"
+#include "test_paths.h"
+#include "tests/storage/temp_directory.h"
 
 namespace paxos::storage::format_test {
 namespace {
@@ -134,6 +137,19 @@ TEST(IdentityTest, RefusesAnyFlippedBit) {
     damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << (bit % 8)));
     EXPECT_FALSE(ParseIdentity(damaged)) << bit;
   }
+}
+
+TEST(FormatTest, ASnapshotFileIsWrittenAsThatOfFormat2Was) {
+  const std::string fixture =
+      std::string(QUORATE_SOURCE_DIR) + "/tests/storage/released/format2/n1/snapshots/86";
+  auto reader = SnapshotReader::Open(fixture);
+  ASSERT_TRUE(reader.has_value()) << reader.error().ToString();
+  const TempDirectory temp;
+  const auto writer = *SnapshotWriter::Create(FileSystem::Posix(), temp / "copy");
+  ASSERT_TRUE(writer->WriteHeader(reader->snapshot()).ok());
+  ASSERT_TRUE(writer->Append(*reader->Read(0, reader->snapshot().bytes)).ok());
+  ASSERT_TRUE(writer->Finish().ok());
+  EXPECT_EQ(*ReadFile(temp / "copy"), *ReadFile(fixture));
 }
 
 }  // namespace
