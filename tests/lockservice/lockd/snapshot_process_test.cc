@@ -134,9 +134,9 @@ class SnapshotKillTest : public SnapshotTest {
         KillNode(kVictim);
       ASSERT_EQ(node(kVictim).ExitCode(), 128 + SIGKILL) << node(kVictim).Err();
       ASSERT_NO_FATAL_FAILURE(ExpectItToRecover());
-      if (is_through && deaths_ >= kStepsMin / 2 && step >= kStepsMin) return;
-      ASSERT_LT(step, 10 * kStepsMin);
+      if (is_through && step >= kStepsMin) break;
     }
+    EXPECT_GE(deaths_, kStepsMin / 2) << "the preloaded library kills nobody";
   }
 
   // Its peers would refuse it if it lacked anything that it has acknowledged [N1].
@@ -145,7 +145,9 @@ class SnapshotKillTest : public SnapshotTest {
     ASSERT_TRUE(AwaitReady(kVictim)) << node(kVictim).Err();
     ASSERT_TRUE(Eventually([&] {
       const auto all = CtlJson({"status"});
-      return all.at(kVictim).at("applied") == all.at(0).at("applied") && OnlySnapshot(kVictim) > 0;
+      const auto* own = all.at(kVictim).as_object().if_contains("applied");
+      const auto* other = all.at(0).as_object().if_contains("applied");
+      return own != nullptr && other != nullptr && *own == *other && OnlySnapshot(kVictim) > 0;
     })) << node(kVictim).Err();
   }
 
