@@ -22,9 +22,8 @@ std::optional<Ballot> BallotOfLeader(Cluster& cluster) {
 }
 
 // [INV-22] A leader that lasts within `healing_max`; all that lag behind, and the workload's
-// answers, within `settle_max` more. Then nobody has a reason to depose it.
-void AwaitSettlement(Cluster& cluster, const Swarm& swarm, Workload& workload,
-                     Duration settle_max) {
+// answers, within its SettleTime more. Then nobody has a reason to depose it.
+void AwaitSettlement(Cluster& cluster, const Swarm& swarm, Workload& workload) {
   const Time must_be_led_by = cluster.now() + swarm.healing_max;
   const Duration step = swarm.healing_max / 20;
   std::optional<Ballot> led;
@@ -39,7 +38,7 @@ void AwaitSettlement(Cluster& cluster, const Swarm& swarm, Workload& workload,
     why = is_led ? cluster.WhyNotSettled() : "no leader lasts";
     if (why.empty() && !std::exchange(has_worked, true)) workload.OnConsensus();
     if (why.empty()) why = workload.WhyNotSettled();
-    const bool has_time = cluster.now() < must_be_led_by + settle_max;
+    const bool has_time = cluster.now() < must_be_led_by + workload.SettleTime();
     PAXOS_CHECK("INV-22", why.empty() || has_time, Verbatim{why});
   }
   RunUntil(cluster, cluster.now() + 3 * step);
@@ -48,7 +47,7 @@ void AwaitSettlement(Cluster& cluster, const Swarm& swarm, Workload& workload,
 
 // [INV-22] A node that comes back catches up with a cluster that may have nothing to do.
 void AwaitReturn(Cluster& cluster, const Swarm& swarm, Workload& workload) {
-  if (cluster.Return()) AwaitSettlement(cluster, swarm, workload, workload.SettleTime());
+  if (cluster.Return()) AwaitSettlement(cluster, swarm, workload);
 }
 
 // Too many disks are unfit. Whoever has one finds out and abstains, and the others cannot lead.
@@ -78,7 +77,7 @@ RunReport Simulate(const Swarm& swarm, Workload& workload,
     if (cluster.IsBeyondRepair()) {
       AwaitStandstill(cluster, swarm);
     } else {
-      AwaitSettlement(cluster, swarm, workload, workload.SettleTime());
+      AwaitSettlement(cluster, swarm, workload);
       AwaitReturn(cluster, swarm, workload);
       workload.Conclude();
       cluster.Conclude();

@@ -241,6 +241,8 @@ void LockClient::OnResponse(SocketId socket, const lockservice::Response& respon
   const auto request = sent_.find(response.id);
   if (request != sent_.end()) JudgeAnswer(request->second, response.id, response.body);
   judge_->OnAnswer(Now(), response);
+  const auto* retry = std::get_if<RetryReason>(&response.body);
+  if (retry != nullptr && *retry == RetryReason::kWaitsUnwatched) has_polled_ = true;
   if (std::holds_alternative<lockservice::Waiting>(response.body))
     user_.OnQueued(lockservice::CallId{response.id.value()});
   Do([&](lockservice::Client& client, Instant now) {

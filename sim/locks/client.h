@@ -79,6 +79,8 @@ class LockClient final : public Believer, private ClientSockets {
   [[nodiscard]] ClientJudge& judge() { return *judge_; }
 
   [[nodiscard]] Instant Now() const { return clock_.Read(world_.queue.now()); }
+  // A server has had no room to watch one of its waits, so it had to ask again and again.
+  [[nodiscard]] bool has_polled() const { return has_polled_; }
   [[nodiscard]] ClientId id() const { return id_; }
   // Only while IsUp.
   [[nodiscard]] const lockservice::Client& client() const { return *client_; }
@@ -129,6 +131,7 @@ class LockClient final : public Believer, private ClientSockets {
   bool is_paused_ = false;
   std::uint64_t pauses_ = 0;
   bool is_settling_ = false;
+  bool has_polled_ = false;
   std::vector<std::function<void()>> held_;  // what came during a pause
 
   std::map<SocketId, lockservice::LinkId> links_;

@@ -222,11 +222,14 @@ void LockWorld::OnHeal() {
 }
 
 // [INV-17] A session that nobody keeps alive is gone by then: TTL (1 + rho) of the log's time, on a
-// clock that may be slow, and a Tick.
+// clock that may be slow, and a Tick. A client that polls learns of its grant late, and so holds up
+// all who wait behind it.
 Duration LockWorld::SettleTime() const {
   const auto& sessions = options_.server.sessions;
   const Duration ttl = std::max<Duration>(options_.user.ttl_max, sessions.ttl_min);
-  return ttl + ttl / 20 + seconds{5};
+  const auto pollers = std::count_if(seats_.begin(), seats_.end(),
+                                     [](const Seat& seat) { return seat.client.has_polled(); });
+  return ttl + ttl / 20 + seconds{5} + pollers * options_.client.wait_check_interval;
 }
 
 std::string LockWorld::WhyNotSettled() const {
