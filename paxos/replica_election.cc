@@ -20,7 +20,10 @@ void Replica::AskForVotes() {
     election_.OnCampaignTimedOut();
     if (needs_snapshot) return election_.Rearm(now_);
   }
-  if (!MayVote() || pull_.IsActive()) return election_.Rearm(now_);
+  // A pull that waits for its sender must not hold it back: that may be the leader who is gone.
+  const bool stores_a_part =
+      pull_.IsActive() && pull_.next_retry(options_.retransmit_interval) == kNever;
+  if (!MayVote() || stores_a_part) return election_.Rearm(now_);
   const Ballot wanted = proposer_.NextBallot(highest_seen_);
   election_.StartPreVote(now_, wanted);
   SendToVoters(PreVote{wanted});

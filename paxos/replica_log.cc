@@ -171,7 +171,8 @@ void Replica::On(NodeId /*from*/, const ChosenRange& message) {
 void Replica::FetchIfBehind() {
   if (pull_.IsActive()) {
     PullSnapshot();
-    if (!pull_.IsStalled() || catch_up_.at() == pull_.at()) return;
+    const bool looks_elsewhere = pull_.IsStalled() || proposer_.preparing() != nullptr;
+    if (!looks_elsewhere || catch_up_.at() == pull_.at()) return;
   }
   if (!catch_up_.IsBehind(learner_.prefix()) || catch_up_.at() == options_.self) return;
   if (own_disk_.IsFarBehind()) return;

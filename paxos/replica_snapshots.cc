@@ -65,6 +65,8 @@ void Replica::On(NodeId /*from*/, const SnapshotPart& message) {
 void Replica::OnSnapshotReceived(Instant now, const SnapshotInfo& snapshot, std::uint64_t bytes) {
   Advance(now);
   pull_.OnStored(snapshot, bytes);
+  // The sender is there and knows more, so it is the better candidate.
+  if (snapshot == pull_.wanted() && proposer_.IsIdle()) election_.Rearm(now_);
 }
 
 void Replica::PullSnapshot() {

@@ -13,10 +13,11 @@ std::optional<CommandIndex> ReplyChecks::WhereAstray(const Membership& members) 
   for (const auto& [index, replies] : checks_) {
     const auto own = replies.find(self_);
     if (own == replies.end()) continue;
-    std::map<std::uint32_t, Votes> votes;
-    for (const auto& [node, each] : replies) votes[each].Add(members, node);
-    for (const auto& [each, nodes] : votes)
-      if (each != own->second && nodes.IsQuorum(members)) return index;
+    std::map<std::uint32_t, Votes> against;
+    for (const auto& [node, each] : replies)
+      if (each != own->second) against[each].Add(members, node);
+    for (const auto& [each, nodes] : against)
+      if (nodes.IsQuorum(members)) return index;
   }
   return std::nullopt;
 }

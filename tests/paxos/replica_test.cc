@@ -1018,6 +1018,21 @@ TEST_F(ReplicaTest, ASnapshotWhoseSenderIsSilentIsSoughtElsewhere) {
   EXPECT_EQ(SentTo<FetchChosen>(n1, Tick(wait)).size(), 1U);
 }
 
+// Or nobody would lead after the end of a leader from which all others were pulling.
+TEST_F(ReplicaTest, CampaignsDuringAPullOnlyIfNoPartComes) {
+  options_.levels.core = kSnapshotLevel;
+  Restart();
+  const SnapshotInfo large{S(5), {B(1, 1), {}, CommandIndex{5}, options_.levels}, 0, 80 << 20, 0};
+  HearLeader(S(9));
+  Receive(n1, SnapshotOffer{large});
+  EXPECT_TRUE(SentTo<PreVote>(n2, Tick(options_.election_timeout_max)).empty());  // its disk works
+  for (std::uint64_t mib = 0; mib < 10; ++mib) {
+    replica_.OnSnapshotReceived(now_, large, mib << 20);
+    EXPECT_TRUE(SentTo<PreVote>(n2, Tick(options_.election_timeout_min / 2)).empty());
+  }
+  EXPECT_EQ(SentTo<PreVote>(n2, Tick(options_.election_timeout_max)).size(), 1U);
+}
+
 TEST_F(ReplicaTest, PausesAfterALargeSnapshotCouldNotBeStored) {
   options_.levels.core = kSnapshotLevel;
   Restart();
