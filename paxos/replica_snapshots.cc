@@ -1,5 +1,6 @@
 // Snapshots in place of a log that would grow for ever (F1): saving the state and forgetting what
 // it covers; giving a snapshot to a peer, and installing a peer's.
+#include <algorithm>
 #include <utility>
 
 #include "paxos/check.h"
@@ -35,7 +36,8 @@ void Replica::OnSnapshotLost(Instant now, Slot mark) {
   Advance(now);
   if (compaction_.IsTaking(mark)) compaction_.OnLost(now_);
   if (pull_.wanted().mark != mark) return;
-  next_pull_ = now_ + TimeToHandle(pull_.wanted());  // a full disk would keep the sender busy
+  // Without a pause, a full disk would keep the sender busy.
+  next_pull_ = now_ + std::max(TimeToHandle(pull_.wanted()), 2 * options_.retransmit_interval);
   pull_ = SnapshotPull{};
 }
 

@@ -1044,6 +1044,18 @@ TEST_F(ReplicaTest, PausesAfterALargeSnapshotCouldNotBeStored) {
   EXPECT_FALSE(Receive(n2, SnapshotOffer{large}).snapshots.store.empty());
 }
 
+TEST_F(ReplicaTest, PausesAfterASmallSnapshotCouldNotBeStored) {
+  options_.levels.core = kSnapshotLevel;
+  Restart();
+  const SnapshotInfo small{S(5), {B(1, 1), {}, CommandIndex{5}, options_.levels}, 0, 10, 0};
+  Receive(n2, SnapshotOffer{small});
+  replica_.OnSnapshotLost(now_, small.mark);
+  Tick(options_.retransmit_interval);
+  EXPECT_TRUE(Receive(n2, SnapshotOffer{small}).snapshots.store.empty());
+  Tick(options_.retransmit_interval);
+  EXPECT_FALSE(Receive(n2, SnapshotOffer{small}).snapshots.store.empty());
+}
+
 TEST_F(ReplicaTest, FetchesNothingWhileItsDiskIsFarBehind) {
   options_.disk_batches_max = 1;
   Restart();
