@@ -241,6 +241,8 @@ void Network::HalfOpen(NodeId node, NodeId peer) {
   if (!stream.is_up) return;
   stream.is_up = false;
   ++stream.life;
+  for (Direction* direction : {&DirectionOf(node, peer), &DirectionOf(peer, node)})
+    totals_.lost += std::exchange(direction->stuck, {}).size();  // no later connection carries it
   Random random = Draw(node, peer);
   queue_.After(LogUniform(random, options_.give_up_min, options_.give_up_max),
                [this, node, peer, life = stream.life] {

@@ -176,6 +176,22 @@ TEST_F(NetworkTest, PeersHearOfADeathThatClosedItsSockets) {
   EXPECT_EQ(links_, (std::vector<std::string>{"down13", "down23"}));
 }
 
+TEST_F(NetworkTest, WhatIsStuckInAStreamEndsWithASilentDeath) {
+  NetworkOptions options;
+  options.style = LinkStyle::kStreams;
+  Build(options);
+  StartAll();
+  network_->Clog(NodeId{1}, NodeId{2});
+  Send(1, 2, 1);
+  network_->OnDied(NodeId{2}, Death::kSilent);
+  network_->OnStarted(NodeId{2});
+  RunFor(seconds{20});
+  Send(1, 2, 2);
+  network_->Unclog(NodeId{1}, NodeId{2});
+  RunFor(seconds{1});
+  EXPECT_EQ(rounds_, (std::vector<std::uint64_t>{2}));
+}
+
 TEST_F(NetworkTest, AClogHoldsEverythingBackUntilItIsOver) {
   for (const LinkStyle style : {LinkStyle::kDatagrams, LinkStyle::kStreams}) {
     rounds_.clear();
