@@ -1,5 +1,6 @@
 #include "sim/simulation.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -21,6 +22,14 @@ std::optional<Ballot> BallotOfLeader(Cluster& cluster) {
   return leader->program()->node().replica().proposer().leading()->ballot;
 }
 
+// A node whose disk may have fewer batches under way than the leader has slots in flight drops the
+// rest of a burst of Accepts. So it gets a full window only over several retransmissions.
+Duration TimeForDroppedAccepts(const ReplicaOptions& options) {
+  const auto repeats = static_cast<std::int64_t>((options.alpha - 1) / options.disk_batches_max);
+  const Duration wait_max = std::max(options.retransmit_interval, 4 * options.election_timeout_max);
+  return repeats * (wait_max + options.heartbeat_interval);
+}
+
 // [INV-22] A leader that lasts within `healing_max`; all that lag behind, and the workload's
 // answers, within its SettleTime more. Then nobody has a reason to depose it.
 void AwaitSettlement(Cluster& cluster, const Swarm& swarm, Workload& workload) {
@@ -38,7 +47,8 @@ void AwaitSettlement(Cluster& cluster, const Swarm& swarm, Workload& workload) {
     why = is_led ? cluster.WhyNotSettled() : "no leader lasts";
     if (why.empty() && !std::exchange(has_worked, true)) workload.OnConsensus();
     if (why.empty()) why = workload.WhyNotSettled();
-    const bool has_time = cluster.now() < must_be_led_by + workload.SettleTime();
+    const Duration allowed = workload.SettleTime() + TimeForDroppedAccepts(swarm.replica);
+    const bool has_time = cluster.now() < must_be_led_by + allowed;
     PAXOS_CHECK("INV-22", why.empty() || has_time, Verbatim{why});
   }
   RunUntil(cluster, cluster.now() + 3 * step);
