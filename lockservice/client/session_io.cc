@@ -67,7 +67,7 @@ paxos::Result<std::unique_ptr<Session>> Session::Open(SessionOptions options) {
     const auto address = paxos::net::ParseAddress(endpoint);
     if (!address.has_value()) return address.error().Annotate("endpoints");
   }
-  const auto thread = std::make_shared<SessionThread>(std::move(options));
+  const auto thread = SessionThread::Make(std::move(options));
   const CallResult opened = thread->Call([&](Client& client, Instant now) {
     return client.Open(now, thread->options().ttl, thread->options().patience);
   });
@@ -118,6 +118,8 @@ Status Session::Ensure(std::chrono::milliseconds min_remaining) {
   return std::holds_alternative<Ensured>(result) ? Status::Ok() : WhyNot(result);
 }
 
+bool Session::IsInherited() const { return thread_->IsInherited(); }
+
 paxos::Duration Session::remaining() const {
   const paxos::KernelClocks clocks = paxos::net::ReadKernelClocks();
   const Instant now = TimeOf(clocks);
@@ -154,8 +156,16 @@ bool Lock::valid() const {
   return thread_ != nullptr && TimeOf(clocks) < thread_->valid_until(clocks);
 }
 
+std::stop_token Lock::stop_token() const {
+  if (thread_ == nullptr || !thread_->IsInherited()) return stop_token_;
+  std::stop_source stopped;
+  stopped.request_stop();
+  return stopped.get_token();
+}
+
 Status Lock::Release() {
   if (thread_ == nullptr) return {ErrorCode::kInvalidArgument, name_ + ": not held by this handle"};
+  if (thread_->IsInherited()) stop_token_ = stop_token();  // it stays stopped
   if (thread_->IsCurrent()) {
     Abandon();
     return {ErrorCode::kUnavailable,

@@ -9,6 +9,11 @@
 // A Session has a thread and a connection of its own, and all its locks share them. So a process
 // needs only one. The Session keeps itself alive, and its locks with it.
 //
+// After fork(2), a session and its locks stay with the parent. In the child, its calls fail with
+// kUnavailable, its locks are not valid, and destroying them releases nothing. The child may open a
+// session of its own. A stop token that was copied before the fork never fires in the child. A
+// program that calls daemon(3) opens its session afterwards.
+//
 // The code of an error says what to do:
 //   kConflict, kTimeout   somebody else holds the lock; the message says who
 //   kUnavailable          the session has ended, and its locks are gone: open another session
@@ -69,7 +74,7 @@ class Lock {
   [[nodiscard]] bool valid() const;
   // Asked to stop when validity ends, for good: even if the session is confirmed again, the
   // critical section that was told to stop has stopped.
-  [[nodiscard]] std::stop_token stop_token() const { return stop_token_; }
+  [[nodiscard]] std::stop_token stop_token() const;
 
   // Gives it back and waits for the answer. Not released for certain: it is tried on, and ends with
   // the session at the latest. A callback of stop_token() may give it back as well, but does not
@@ -107,6 +112,8 @@ class Session {
   paxos::Status Ensure(std::chrono::milliseconds min_remaining);
 
   [[nodiscard]] paxos::SessionId id() const { return id_; }
+  // Whether this process is a forked child of the one that opened the session.
+  [[nodiscard]] bool IsInherited() const;
   // For so long its locks are surely valid from now on; 0 if they are not.
   [[nodiscard]] paxos::Duration remaining() const;
   // Locks of it are valid until then. Compare it with paxos::net::Now(). CLOCK_BOOTTIME shows the

@@ -1,5 +1,7 @@
 #include "lockservice/client/session_thread_io.h"
 
+#include <pthread.h>
+
 #include <csignal>
 #include <memory>
 #include <utility>
@@ -16,6 +18,18 @@ namespace {
 // Whose loop the calling thread runs.
 thread_local const SessionThread* running = nullptr;
 
+// One more in a child than in its parent. getpid(2) would cost Lock::valid a system call.
+std::atomic<std::uint64_t> forks = 0;
+
+std::uint64_t CountForks() {
+  static pthread_once_t once = PTHREAD_ONCE_INIT;
+  pthread_once(&once, [] {
+    const int error = pthread_atfork(nullptr, nullptr, [] { ++forks; });
+    PAXOS_CHECK("CLIENT", error == 0, error);
+  });
+  return forks;
+}
+
 SessionOptions Seeded(SessionOptions options) {
   if (options.client.seed == 0) options.client.seed = paxos::net::DrawFromSystem();
   return options;
@@ -25,15 +39,24 @@ SessionOptions Seeded(SessionOptions options) {
 
 SessionThread::SessionThread(SessionOptions options)
     : options_(Seeded(std::move(options))),
+      forks_(CountForks()),
       valid_until_(Instant::min().time_since_epoch().count()),
       loop_(runtime_, options_.client, *this),
       thread_([this] { Run(); }) {}
+
+std::shared_ptr<SessionThread> SessionThread::Make(SessionOptions options) {
+  return {new SessionThread(std::move(options)), [](SessionThread* thread) {
+            if (!thread->IsInherited()) delete thread;
+          }};
+}
 
 SessionThread::~SessionThread() { PAXOS_CHECK("CLIENT", !thread_.joinable()); }
 
 // The promise is kept before the turn ends, and completions come at its end.
 CallResult SessionThread::Call(std::function<CallId(Client&, Instant)> begin,
                                const std::stop_token& cancel) {
+  if (IsInherited())
+    return CallError{CallFailure::kNoSession, "the session belongs to the parent process"};
   if (IsCurrent())
     return CallError{CallFailure::kRefused, "a callback of the session cannot wait for it"};
   const auto promise = std::make_shared<Promise>();
@@ -62,11 +85,14 @@ void SessionThread::Run() {
 
 bool SessionThread::IsCurrent() const { return running == this; }
 
+bool SessionThread::IsInherited() const { return forks != forks_; }
+
 void SessionThread::Begin(std::function<CallId(Client&, Instant)> begin) {
   Post([this, begin = std::move(begin)] { begin(loop_.client(), Now()); });
 }
 
 void SessionThread::Stop() {
+  if (IsInherited()) return;
   {
     const std::lock_guard lock(mutex_);
     if (std::exchange(is_stopped_, true)) return;
@@ -83,6 +109,7 @@ void SessionThread::Stop() {
 
 // In the order that never joins an old validity to a new time in suspend.
 Instant SessionThread::valid_until(const paxos::KernelClocks& clocks) const {
+  if (IsInherited()) return Instant::min();
   const paxos::Duration in_suspend{in_suspend_.load()};
   const Instant until{paxos::Duration{valid_until_.load()}};
   const bool is_doubtful = until != Instant::min() && HasBeenSuspended(clocks, in_suspend);
@@ -98,6 +125,7 @@ std::stop_token SessionThread::stop_token() {
 
 // Under the lock, so that nothing is posted to a loop that will not run again.
 bool SessionThread::Post(std::function<void()> function) {
+  if (IsInherited()) return false;  // a thread that the child lacks may hold the mutex
   const std::lock_guard lock(mutex_);
   if (!is_stopped_) runtime_.Post(std::move(function));
   return !is_stopped_;

@@ -6,6 +6,7 @@
 #include <functional>
 #include <future>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <stop_token>
@@ -19,6 +20,8 @@ namespace lockservice {
 class SessionThread final : private ClientEvents {
  public:
   explicit SessionThread(SessionOptions options);
+  // One that a forked child never destroys, since that would take the parent's connection down.
+  static std::shared_ptr<SessionThread> Make(SessionOptions options);
   // Stop must have been called.
   ~SessionThread() override;
 
@@ -33,6 +36,9 @@ class SessionThread final : private ClientEvents {
 
   // Whether the caller is a callback of the session.
   [[nodiscard]] bool IsCurrent() const;
+  // Whether the caller is a forked child of the process that has the thread. To a child, the
+  // session is as if it were closed.
+  [[nodiscard]] bool IsInherited() const;
   [[nodiscard]] const SessionOptions& options() const { return options_; }
   [[nodiscard]] OwnerId NextOwner() { return OwnerId(++last_owner_); }
   // On the clock of paxos::net::Now(), of which `clocks` is a reading. If the machine was suspended
@@ -54,6 +60,7 @@ class SessionThread final : private ClientEvents {
   bool Post(std::function<void()> function);
 
   const SessionOptions options_;
+  const std::uint64_t forks_;  // between the start of the program and the process that made this
   std::atomic<std::uint64_t> last_owner_ = kCommandLineOwner.value();
   std::atomic<std::int64_t> valid_until_;
   std::atomic<std::int64_t> in_suspend_ = 0;  // what it counts with; written after it

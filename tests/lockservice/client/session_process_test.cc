@@ -3,6 +3,7 @@
 #include <mutex>
 #include <thread>
 
+#include "lockservice/client/mutex_io.h"
 #include "lockservice/client/session_io.h"
 #include "net/runtime.h"
 #include "tests/lockservice/process_cluster.h"
@@ -50,6 +51,63 @@ TEST_F(SessionTest, ALockEndsWithItsHandle) {
   const auto session = Open(Options());
   { const auto lock = session->Acquire("door"); }
   EXPECT_TRUE(Eventually([&] { return !HolderToken("door"); }));
+}
+
+// Whether `work` returns without a failed expectation in a forked child.
+template <class Work>
+bool PassesInAChild(Work work) {
+  const pid_t child = fork();
+  if (child == 0) {
+    alarm(60);
+    work();
+    _exit(::testing::Test::HasFailure() ? 1 : 0);
+  }
+  int status = -1;
+  return child > 0 && waitpid(child, &status, 0) == child && status == 0;
+}
+
+TEST_F(SessionTest, AForkedChildDoesNotHoldItsParentsLock) {
+  const auto session = Open(Options());
+  auto lock = session->Acquire("door");
+  ASSERT_TRUE(lock.has_value());
+  EXPECT_TRUE(PassesInAChild([&] {
+    EXPECT_FALSE(lock->valid());
+    EXPECT_TRUE(lock->stop_token().stop_requested());
+    EXPECT_EQ(session->remaining(), paxos::Duration{});
+    EXPECT_EQ(session->Acquire("other").error().code(), ErrorCode::kUnavailable);
+    EXPECT_EQ(lock->Release().code(), ErrorCode::kUnavailable);
+    EXPECT_TRUE(lock->stop_token().stop_requested());
+  }));
+  EXPECT_TRUE(lock->Release().ok());
+}
+
+TEST_F(SessionTest, AForkedChildUnlocksAMutexThatAnotherThreadWasAsking) {
+  const auto session = Open(Options());
+  lockservice::DistributedMutex mutex(*session, "door");
+  const std::scoped_lock held(mutex);
+  const std::jthread asks([&](const std::stop_token& stop) {
+    while (!stop.stop_requested()) static_cast<void>(mutex.valid());
+  });
+  const auto unlock = [&] {
+    EXPECT_FALSE(mutex.valid());
+    mutex.unlock();
+  };
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(PassesInAChild(unlock));
+  EXPECT_EQ(HolderToken("door"), mutex.token().value());
+}
+
+TEST_F(SessionTest, AForkedChildDestroysWhatItInheritedAndOpensItsOwnSession) {
+  auto session = Open(Options());
+  std::optional lock = session->Acquire("door");
+  ASSERT_TRUE(lock->has_value());
+  EXPECT_TRUE(PassesInAChild([&] {
+    lock.reset();
+    session = Open(Options());
+    EXPECT_EQ(session->Acquire("door", {.timeout = seconds{0}}).error().code(),
+              ErrorCode::kConflict);
+    EXPECT_TRUE(session->Acquire("other")->valid());
+  }));
+  EXPECT_TRUE((*lock)->Release().ok());
 }
 
 // What lockctl does in a session bars the calls of whoever made some there before.
