@@ -9,4 +9,16 @@ if(QUORATE_PROGRAMS)
     install(TARGETS ${program} COMPONENT lockd)
     add_dependencies(quorate_programs ${program})
   endforeach()
+
+  # lockctl writes these itself, so a build for another machine has neither.
+  if(NOT CMAKE_CROSSCOMPILING)
+    add_custom_command(TARGET lockctl POST_BUILD
+      COMMAND lockctl manual > lockctl.1
+      COMMAND lockctl completion > lockctl.bash
+      BYPRODUCTS lockctl.1 lockctl.bash)
+    install(FILES ${CMAKE_CURRENT_BINARY_DIR}/lockctl.1
+      DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT lockd)
+    install(FILES ${CMAKE_CURRENT_BINARY_DIR}/lockctl.bash RENAME lockctl
+      DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/bash-completion/completions COMPONENT lockd)
+  endif()
 endif()

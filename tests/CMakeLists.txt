@@ -100,6 +100,11 @@ if(QUORATE_PROGRAMS)
   set_tests_properties(LockbenchTest.ReportsPartsOfARunAtAFixedRateWithHeldLocks PROPERTIES
     LABELS process PASS_REGULAR_EXPRESSION "taking 100 locks.*ops_per_s.*ops_per_s.:[0-9]?[0-9][.]")
 
+  # The long checks install groff.
+  add_test(NAME LockctlHelpTest.ManualAndCompletionAgreeWithTheHelp
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/lockctl/help_test $<TARGET_FILE:lockctl>)
+  set_tests_properties(LockctlHelpTest.ManualAndCompletionAgreeWithTheHelp PROPERTIES LABELS install)
+
   # Everything that lockbench can do to servers, once.
   add_test(NAME LockbenchTest.NothingIsLostWhateverServersSuffer
     COMMAND lockbench --spawn 3 --nemesis all --strikes 15 --dir ${CMAKE_CURRENT_BINARY_DIR})
@@ -118,6 +123,10 @@ set_tests_properties(ProgressTest.SaysWhatIsLeft PROPERTIES LABELS unit)
 # The long checks install the linters.
 add_test(NAME LintTest.FindsWhatIsWrongOnNewLines COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint_test)
 set_tests_properties(LintTest.FindsWhatIsWrongOnNewLines PROPERTIES LABELS install)
+
+# And the databases.
+add_test(NAME SqlGuardTest.S05_RefusesStaleTokens COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/guard/sql_test)
+set_tests_properties(SqlGuardTest.S05_RefusesStaleTokens PROPERTIES LABELS install)
 
 # README's embedding program, in the tree and, as a project of its own, against an installation.
 add_executable(embed embed/embed.cc)

@@ -10,7 +10,7 @@
 #include <cstring>
 
 #include "lockservice/lockctl/command.h"
-#include "lockservice/lockctl/help.h"
+#include "lockservice/lockctl/help/help.h"
 #include "lockservice/lockctl/line.h"
 #include "lockservice/lockctl/signals.h"
 #include "lockservice/lockctl/text.h"
@@ -117,7 +117,9 @@ Status ReadRest(const Line& line, Common& common) {
 int Main(int argc, char** argv) {
   Common common;
   const Options options = CommonOptions(common);
-  const std::list<Command> commands = AllCommands();
+  std::list<Command> commands = AllCommands();
+  commands.push_back(ManualCommand(options, commands));
+  commands.push_back(CompletionCommand(options, commands));
   Line line(options, commands);
   const Status split = line.Split(argc, argv);
   const Status read = line.ReadOptions();

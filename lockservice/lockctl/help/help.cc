@@ -1,4 +1,4 @@
-#include "lockservice/lockctl/help.h"
+#include "lockservice/lockctl/help/help.h"
 
 #include <algorithm>
 #include <string_view>
@@ -26,8 +26,6 @@ Exit codes: 0; 1 the lock is not free (-E), or a token not the newest; 64 usage;
 77 no permission; run and guard: CMD's own, 128 + signal.
 )help";
 
-using Rows = std::vector<std::pair<std::string, std::string>>;
-
 // `text` in lines that begin at column `indent` and end before kWidth.
 std::string Wrapped(std::string_view text, std::size_t indent) {
   std::string out;
@@ -39,7 +37,7 @@ std::string Wrapped(std::string_view text, std::size_t indent) {
   return out + std::string(text);
 }
 
-std::string Table(const std::string& title, const Rows& rows) {
+std::string Table(const std::string& title, const HelpRows& rows) {
   if (rows.empty()) return "";
   std::size_t width = 0;
   for (const auto& [left, right] : rows) width = std::max(width, left.size());
@@ -51,8 +49,16 @@ std::string Table(const std::string& title, const Rows& rows) {
   return out;
 }
 
-Rows RowsOf(const Options& options) {
-  Rows rows;
+std::string Indented(const char* title, std::string_view lines) {
+  std::string out = "\n" + std::string(title) + ":\n  ";
+  for (char c : lines) out += c == '\n' ? "\n  " : std::string(1, c);
+  return out + '\n';
+}
+
+}  // namespace
+
+HelpRows RowsOf(const Options& options) {
+  HelpRows rows;
   for (const Option& option : options.all()) {
     if (option.help.empty()) continue;
     const std::string variable =
@@ -63,16 +69,10 @@ Rows RowsOf(const Options& options) {
   return rows;
 }
 
-std::string Indented(const char* title, std::string_view lines) {
-  std::string out = "\n" + std::string(title) + ":\n  ";
-  for (char c : lines) out += c == '\n' ? "\n  " : std::string(1, c);
-  return out + '\n';
-}
-
-}  // namespace
+std::string ClosingHelp() { return kExamples; }
 
 std::string HelpOfAll(const Options& common, const std::list<Command>& commands) {
-  Rows rows;
+  HelpRows rows;
   for (const Command& command : commands)
     rows.emplace_back(command.help().name, command.help().summary);
   return "lockctl: Quorate's lock service on the command line\n"
@@ -82,7 +82,7 @@ std::string HelpOfAll(const Options& common, const std::list<Command>& commands)
 
 std::string HelpOf(const Command& command) {
   const CommandHelp& help = command.help();
-  Rows operands;
+  HelpRows operands;
   for (const Operand& operand : command.operands())
     operands.emplace_back(operand.name, operand.help);
   return "Usage: " + command.Usage() + "\n\n" + help.text + '\n' + Table("Operands", operands) +
