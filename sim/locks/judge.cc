@@ -43,6 +43,14 @@ struct OutcomeText {
   }
 };
 
+// A follower that lagged has dropped Accepts. Even after it has caught up, nothing behind them is
+// applied until the leader repeats them, which it does ever more rarely. INV-22 bounds that time.
+bool AwaitsRetransmission(const Node& node) {
+  const Leading* leading = node.replica().proposer().leading();
+  return leading != nullptr && std::any_of(leading->window.begin(), leading->window.end(),
+                                           [](const auto& slot) { return slot.second.resent > 0; });
+}
+
 }  // namespace
 
 void LockJudge::Attach(GlobalLog& log, const EventQueue& queue) {
@@ -76,7 +84,8 @@ void LockJudge::OnStepDown(NodeId node) {
 }
 
 // [T1] Log time stands still until an entry of the leader's own is chosen.
-void LockJudge::OnTurnEnd(NodeId /*id*/, const Node& /*node*/) {
+void LockJudge::OnTurnEnd(NodeId /*id*/, const Node& node) {
+  if (works_since_ && AwaitsRetransmission(node)) works_since_ = queue_->now();
   if (is_led_ && !runs_since_ && log_->first_ballot() == led_) runs_since_ = queue_->now();
 }
 
