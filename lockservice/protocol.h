@@ -65,14 +65,18 @@ struct ReadRequest {
   Query query{};
   friend bool operator==(const ReadRequest&, const ReadRequest&) = default;
 };
+// S23: answered at once by any server, from the state that it has, with a StaleResult.
+struct StaleReadRequest : ReadRequest {
+  static constexpr const char* kName = "StaleRead";
+};
 // About this server alone; answered by any node, leading or not.
 struct StatusRequest {
   static constexpr const char* kName = "Status";
   friend bool operator==(const StatusRequest&, const StatusRequest&) = default;
 };
 
-// 1: StatusResult has its last two fields.
-inline constexpr std::uint32_t kClientLevel = 1;
+// 1: StatusResult has its last two fields. 2: what came with kObjectsLevel, and stale reads.
+inline constexpr std::uint32_t kClientLevel = 2;
 // The version in which a value is described to whoever understands `level`.
 constexpr unsigned VersionFor(std::uint32_t level) { return paxos::kFormatVersion + level; }
 
@@ -81,7 +85,7 @@ constexpr unsigned VersionFor(std::uint32_t level) { return paxos::kFormatVersio
 inline constexpr std::uint32_t kRequestBytesMax = kNameBytesMax + kNoteBytesMax + 32 * 1024;
 
 using RequestBody = std::variant<OpenRequest, CallRequest, CancelRequest, KeepAliveRequest,
-                                 CloseRequest, ReadRequest, StatusRequest>;
+                                 CloseRequest, ReadRequest, StatusRequest, StaleReadRequest>;
 struct Request {
   static constexpr const char* kName = "Request";
   RequestId id{};
@@ -91,6 +95,9 @@ struct Request {
 
 // How a refusal begins that an operator can end, by making room in the log.
 inline constexpr std::string_view kLogIsFull = "the log is full";
+// And one that ends when every server runs a version that knows the request [U1].
+inline constexpr std::string_view kNotUpgraded =
+    "not all servers are upgraded yet: this works once all of them have run this version together";
 
 struct ReadResult {
   static constexpr const char* kName = "ReadResult";
@@ -99,6 +106,12 @@ struct ReadResult {
   // For "since when": the leader's estimate of the log's time, elsewhere the last one applied.
   paxos::LogTime log_time{};
   friend bool operator==(const ReadResult&, const ReadResult&) = default;
+};
+struct StaleResult : ReadResult {
+  static constexpr const char* kName = "StaleResult";
+  // The state has everything that was acknowledged longer ago. None: the server cannot tell.
+  std::optional<paxos::Duration> age{};
+  friend bool operator==(const StaleResult&, const StaleResult&) = default;
 };
 struct StatusResult {
   static constexpr const char* kName = "StatusResult";
@@ -120,8 +133,8 @@ struct StatusResult {
   friend bool operator==(const StatusResult&, const StatusResult&) = default;
 };
 
-using ResponseBody =
-    std::variant<CommandResult, Waiting, NotLeader, RetryReason, Refused, ReadResult, StatusResult>;
+using ResponseBody = std::variant<CommandResult, Waiting, NotLeader, RetryReason, Refused,
+                                  ReadResult, StatusResult, StaleResult>;
 struct Response {
   static constexpr const char* kName = "Response";
   RequestId id{};
@@ -151,6 +164,11 @@ template <class Archive>
 void serialize(Archive& ar, ReadResult& r, unsigned /*version*/) {
   ar& paxos::Named("reply", r.reply) & paxos::Named("index", r.index) &
       paxos::Named("log_time", r.log_time);
+}
+template <class Archive>
+void serialize(Archive& ar, StaleResult& r, unsigned version) {
+  serialize(ar, static_cast<ReadResult&>(r), version);
+  ar& paxos::Named("age", r.age);
 }
 template <class Archive>
 void serialize(Archive& ar, StatusResult& r, unsigned version) {

@@ -21,7 +21,7 @@ if(NOT TARGET quorate::lockservice)
   return()
 endif()
 
-file(GLOB lock_sources CONFIGURE_DEPENDS locks/*.cc)
+file(GLOB_RECURSE lock_sources CONFIGURE_DEPENDS locks/*.cc)
 add_library(quorate_lock_sim STATIC EXCLUDE_FROM_ALL ${lock_sources})
 target_link_libraries(quorate_lock_sim PUBLIC quorate::sim quorate::lockservice)
 quorate_in_pieces(quorate_lock_sim)

@@ -70,6 +70,8 @@ class Workload {
   // Whether its state machine can be saved and restored, and its programs tell Seams::observer when
   // that happens (NodeEvents::OnRestored). Then logs are cut, and nodes that lag get snapshots.
   [[nodiscard]] virtual bool KeepsSnapshots() const { return false; }
+  // What its newest program understands [U1].
+  [[nodiscard]] virtual std::uint32_t MachineLevel() const { return 1; }
   // What the greeting comes to, as the node understands it: kDamaged says that its disk is not the
   // one it was, kUnavailable that the hello was older than what the peer had heard meanwhile.
   [[nodiscard]] virtual Status Greet(const Greeting& greeting) const;

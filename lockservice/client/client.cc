@@ -30,7 +30,7 @@ struct InOwnWords {
   }
   RequestBody operator()(paxos::Question& question) const {
     if (question.payload.empty()) return StatusRequest{};
-    return ReadRequest{*paxos::Decode<Query>(question.payload)};
+    return *paxos::Decode<RequestBody>(question.payload);
   }
   template <class Body>
   RequestBody operator()(Body& body) const {
@@ -45,6 +45,9 @@ CallError Unreadable() {
 // An answer to a read stays where it is: Client::Hear gets it.
 struct ForSessions {
   paxos::SessionAnswer operator()(const ReadResult& /*read*/) const {
+    return paxos::QuestionAnswered{};
+  }
+  paxos::SessionAnswer operator()(const StaleResult& /*read*/) const {
     return paxos::QuestionAnswered{};
   }
   paxos::SessionAnswer operator()(const StatusResult& /*status*/) const {
@@ -118,9 +121,36 @@ CallId Client::Touch(Instant now, std::optional<Duration> timeout) {
 }
 
 CallId Client::Read(Instant now, Query query, std::optional<Duration> timeout) {
-  const CallId id = calls_.Ask(now, paxos::Encode(query), timeout);
+  const CallId id =
+      calls_.Ask(now, paxos::Encode(RequestBody(ReadRequest{std::move(query)})), timeout);
   Advance(now);
   return id;
+}
+
+CallId Client::Call(Instant now, Operation operation, std::optional<Duration> timeout) {
+  if (const auto* acquire = std::get_if<lockservice::Acquire>(&operation))
+    return Acquire(now, {acquire->name, acquire->owner, acquire->mode, acquire->note, timeout});
+  if (const auto* release = std::get_if<lockservice::Release>(&operation))
+    return Release(now, {release->name, release->owner, release->token, timeout});
+  const paxos::Status valid = ValidateOperation(operation);
+  const auto when_late =
+      std::holds_alternative<Take>(operation) ? WhenLate::kWithdraw : WhenLate::kGoOn;
+  const CallId id = valid.ok() ? Submit(now, operation, when_late, timeout)
+                               : calls_.Fail(CallFailure::kRefused, valid.message());
+  Advance(now);
+  return id;
+}
+
+CallId Client::ReadStale(Instant now, Query query, std::optional<Duration> timeout) {
+  const CallId id =
+      calls_.Ask(now, paxos::Encode(RequestBody(StaleReadRequest{{std::move(query)}})), timeout);
+  Advance(now);
+  return id;
+}
+
+void Client::StopReading(Instant now, CallId read) {
+  calls_.StopAsking(read);
+  Advance(now);
 }
 
 CallId Client::Status(Instant now, std::optional<Duration> timeout) {
@@ -206,9 +236,9 @@ void Client::Hear(const ResponseBody* answer) {
     } else if (std::holds_alternative<paxos::QuestionAnswered>(call.end)) {
       OnRead(call, *answer);
     } else if (const auto* error = std::get_if<CallError>(&call.end)) {
-      const bool is_log_full = error->message.starts_with(kLogIsFull);
-      Complete(call,
-               CallError{is_log_full ? CallFailure::kOverloaded : error->why, error->message});
+      const bool will_pass =
+          error->message.starts_with(kLogIsFull) || error->message == kNotUpgraded;
+      Complete(call, CallError{will_pass ? CallFailure::kOverloaded : error->why, error->message});
     } else if (const auto* opened = std::get_if<paxos::SessionOpened>(&call.end)) {
       holdings_.Begin(Holdings::Session::kOpenedHere);
       Complete(call, *opened);
@@ -225,6 +255,10 @@ void Client::OnReply(const paxos::EndedCall& call, const std::string& payload) {
   const auto reply = paxos::Decode<OperationReply>(payload);
   if (!reply.has_value()) return Complete(call, Unreadable());
   const Operation asked = *paxos::Decode<Operation>(call.asked);
+  // [U1] It was valid, so the log's level is too low for it.
+  if (NeedsObjectsLevel(asked) && *reply == OperationReply(LockError::kBadOperation))
+    return Complete(call, CallError{CallFailure::kOverloaded, std::string(kNotUpgraded)});
+  if (call.audience == paxos::Audience::kNobody) GiveBackTaken(asked, *reply);
   const auto* granted = std::get_if<Granted>(&*reply);
   const auto* acquire = std::get_if<lockservice::Acquire>(&asked);
   const auto* release = std::get_if<lockservice::Release>(&asked);
@@ -242,6 +276,18 @@ void Client::OnGranted(const paxos::EndedCall& call, const lockservice::Acquire&
       paxos::Encode(Operation(lockservice::Release{acquire.name, acquire.owner, token})));
 }
 
+// [S14] A durable lock that was taken over is left behind again, and not freed.
+void Client::GiveBackTaken(const Operation& asked, const OperationReply& reply) {
+  const auto* take = std::get_if<Take>(&asked);
+  const auto* taken = std::get_if<Taken>(&reply);
+  const auto* transact = std::get_if<Transact>(&asked);
+  const auto* committed = std::get_if<Committed>(&reply);
+  if (transact != nullptr && transact->take) take = &*transact->take;
+  if (committed != nullptr && committed->taken) taken = &*committed->taken;
+  if (take == nullptr || taken == nullptr) return;
+  calls_.CallUnheard(paxos::Encode(Operation(Give{take->claims, take->owner, taken->token, true})));
+}
+
 void Client::OnReleased(const lockservice::Release& release, const OperationReply& reply) {
   const auto* released = std::get_if<Released>(&reply);
   const bool some_is_left = released != nullptr && released->count > 0;
@@ -252,6 +298,8 @@ void Client::OnRead(const paxos::EndedCall& call, const ResponseBody& answer) {
   const bool asked_status = call.asked.empty();
   if (const auto* read = std::get_if<ReadResult>(&answer); read != nullptr && !asked_status)
     return Complete(call, *read);
+  if (const auto* stale = std::get_if<StaleResult>(&answer); stale != nullptr && !asked_status)
+    return Complete(call, *stale);
   if (const auto* status = std::get_if<StatusResult>(&answer); status != nullptr && asked_status)
     return Complete(call, *status);
   Complete(call, Unreadable());

@@ -65,9 +65,9 @@ using paxos::IsKnown;
 using paxos::Name;
 using paxos::ShortText;
 
-using CallResult =
-    std::variant<CallError, paxos::SessionOpened, paxos::SessionClosed, Granted, Busy, Released,
-                 Touched, LockError, ReadResult, StatusResult, Ensured>;
+using CallResult = std::variant<CallError, paxos::SessionOpened, paxos::SessionClosed, Granted,
+                                Busy, Released, Touched, LockError, ReadResult, StatusResult,
+                                Ensured, Taken, Denied, Committed, StaleResult>;
 
 struct Completion {
   CallId call{};
@@ -110,6 +110,20 @@ class Client {
   CallId Touch(paxos::Instant now, std::optional<paxos::Duration> timeout = std::nullopt);
   CallId Read(paxos::Instant now, Query query,
               std::optional<paxos::Duration> timeout = std::nullopt);
+  // Any operation of objects/operation.h. At its `timeout` or by Cancel, a Take is withdrawn as an
+  // acquire is (S14); the others complete as kUnreachable and go on. What a call turns out to have
+  // taken after it has completed with an error is given back. While a server is too old for the
+  // operation, it completes as kOverloaded with the message kNotUpgraded.
+  //
+  // Holds() knows only of Acquire. A Take is surely held from Taken until its Give is called,
+  // whenever the session is safe.
+  CallId Call(paxos::Instant now, Operation operation,
+              std::optional<paxos::Duration> timeout = std::nullopt);
+  // S23: from whichever server is connected, also without a quorum. Completes with a StaleResult.
+  CallId ReadStale(paxos::Instant now, Query query,
+                   std::optional<paxos::Duration> timeout = std::nullopt);
+  // The read completes as kCancelled: for a ReadEvents that waits.
+  void StopReading(paxos::Instant now, CallId read);
   CallId Status(paxos::Instant now, std::optional<paxos::Duration> timeout = std::nullopt);
   // S16: completes once that much validity is left; renews if needed. Without a `timeout` it also
   // ends, as kOverloaded, when three answers one after the other came too late to leave so much.
@@ -154,6 +168,7 @@ class Client {
                 std::optional<paxos::Duration> timeout);
   void OnReply(const paxos::EndedCall& call, const std::string& payload);
   void OnGranted(const paxos::EndedCall& call, const lockservice::Acquire& acquire, Token token);
+  void GiveBackTaken(const Operation& asked, const OperationReply& reply);
   void OnReleased(const lockservice::Release& release, const OperationReply& reply);
   void OnRead(const paxos::EndedCall& call, const ResponseBody& answer);
   void Complete(const paxos::EndedCall& call, CallResult result);

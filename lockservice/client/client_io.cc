@@ -71,12 +71,14 @@ void ClientLoop::CarryOut(ClientOutput output) {
     connection_.reset();
   }
   if (output.connect) StartDial(*output.connect);
-  if (connection_ != nullptr) {
-    for (const Request& request : output.send)
-      connection_->Send(FrameType::kClientRequest, kClientLevel, request);
-  }
+  if (connection_ != nullptr) Send(gate_.Admit(std::move(output.send)));
   for (const StateChange& change : output.states) events_.OnStateChange(change);
   for (const Completion& completion : output.done) events_.OnCompletion(completion);
+}
+
+void ClientLoop::Send(const std::vector<Request>& requests) {
+  for (const Request& request : requests)
+    connection_->Send(FrameType::kClientRequest, kClientLevel, request);
 }
 
 // The address may be what a server named as the leader's, so it need not make sense.
@@ -102,6 +104,7 @@ void ClientLoop::StartDial(const Connect& connect) {
 void ClientLoop::OnConnected(std::unique_ptr<Connection> connection, const Hello& /*theirs*/) {
   dial_.reset();
   connection_ = std::move(connection);
+  gate_ = {};
   connection_->SetHandler(*this);
   client_.OnConnected(Now(), link_.link);
 }
@@ -116,6 +119,9 @@ Status ClientLoop::OnFrame(Connection& /*connection*/, const Frame& frame) {
   const auto response = paxos::Decode<Response>(frame.payload, VersionFor(frame.group));
   if (!response.has_value()) return response.error().Annotate("response");
   client_.OnResponse(Now(), link_.link, *response);
+  const LevelGate::Opened opened = gate_.OnResponse(*response, frame.group);
+  Send(opened.send);
+  for (const Response& answer : opened.answers) client_.OnResponse(Now(), link_.link, answer);
   return Status::Ok();
 }
 

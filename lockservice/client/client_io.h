@@ -11,6 +11,7 @@
 #include <string>
 
 #include "lockservice/client/client.h"
+#include "lockservice/client/level_gate.h"
 #include "net/connection.h"
 #include "net/peers/dial.h"
 #include "net/runtime.h"
@@ -48,6 +49,7 @@ class ClientLoop final : private paxos::net::TurnHandler,
   void CarryOutAll();
   void OnResume(paxos::Instant now) override { client_.OnResume(now); }
   void CarryOut(ClientOutput output);
+  void Send(const std::vector<Request>& requests);
   void StartDial(const Connect& connect);
   void OnConnected(std::unique_ptr<paxos::net::Connection> connection,
                    const paxos::net::Hello& theirs) override;
@@ -63,6 +65,7 @@ class ClientLoop final : private paxos::net::TurnHandler,
   Connect link_{};  // the newest attempt
   std::unique_ptr<paxos::net::Dial> dial_;
   std::unique_ptr<paxos::net::Connection> connection_;
+  LevelGate gate_;  // of that connection
   std::string last_trouble_;
 };
 

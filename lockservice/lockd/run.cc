@@ -93,7 +93,8 @@ ServerOptions OptionsOf(const Plan& plan, std::uint64_t log_bytes_max) {
   options.replica.self = plan.self.id;
   options.replica.membership = plan.file.membership();
   options.replica.alpha = plan.file.alpha;
-  options.replica.levels.core = paxos::kCoreLevel;
+  options.replica.levels = {paxos::kCoreLevel, kObjectsLevel};
+  options.age_check_interval = std::chrono::seconds{1};
   options.replica.seed = paxos::net::DrawFromSystem();
   options.replica.life = paxos::net::DrawFromSystem();
   for (const ClusterNode& node : plan.file.nodes)

@@ -1,170 +1,40 @@
 // What a client can ask the lock table to do, and what it may answer. These are the payloads of
-// session calls (paxos/session/table.h); each is described once here and is the same on the wire,
-// in the log and in the simulator. Reads: lockservice/objects/query.h.
+// session calls (paxos/session/table.h); each is described once, and is the same on the wire, in
+// the log and in the simulator. Reads: lockservice/objects/query.h.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
-#include <optional>
-#include <string>
 #include <variant>
 
-#include "paxos/codec/archive.h"
-#include "paxos/session/id.h"
-#include "paxos/time.h"
+#include "lockservice/objects/exclusive.h"
+#include "lockservice/objects/lock.h"
+#include "lockservice/objects/transaction.h"
 
 namespace lockservice {
 
-// Fencing token (S04): restore epoch in the upper 16 bits, then a grant counter. Strictly grows
-// over all grants of the cluster, never reused. 0 is no token.
-using Token = paxos::StrongId<struct TokenTag>;
-inline constexpr std::uint64_t kTokensPerEpoch = std::uint64_t{1} << 48;
+// The machine level [U1] from which on there is more than exclusive.h. Below it, the other
+// operations get LockError::kBadOperation, and no events are kept.
+inline constexpr std::uint32_t kObjectsLevel = 2;
 
-// Distinguishes handles of one session (S10); never a thread id.
-using OwnerId = paxos::StrongId<struct OwnerTag>;
-// All of lockctl's processes of one session are one handle. Programs have others.
-inline constexpr OwnerId kCommandLineOwner{1};
+using Operation = std::variant<Acquire, Release, Touch, Take, Give, Confirm, Break, Transact>;
 
-inline constexpr std::size_t kNameBytesMax = 512;        // S25
-inline constexpr std::size_t kNoteBytesMax = 64 * 1024;  // S25
-inline constexpr std::size_t kBusyNoteBytesMax = 1024;   // of the holder's note in a refusal
-inline constexpr std::uint32_t kReentryMax = 65535;      // S10
+// Each of the last three derives from an earlier one, so a visitor of those takes them too.
+using OperationReply =
+    std::variant<LockError, Granted, Busy, Released, Touched, Taken, Denied, Committed>;
 
-// ---- commands -------------------------------------------------------------------------------
-
-// kTry: granted now or refused with who holds it. kWait: queues until granted, cancelled or the
-// session ends; a timed wait is a kWait that the client cancels at its deadline (S14).
-enum class Queueing : std::uint8_t { kTry = 1, kWait = 2 };
-constexpr bool IsKnown(Queueing queueing) {
-  return queueing == Queueing::kTry || queueing == Queueing::kWait;
+inline bool NeedsObjectsLevel(const Operation& operation) {
+  return !std::holds_alternative<Acquire>(operation) &&
+         !std::holds_alternative<Release>(operation) && !std::holds_alternative<Touch>(operation);
 }
-const char* Name(Queueing queueing);
-inline std::string ShortText(Queueing queueing) { return Name(queueing); }
-// Its released name, as is that of the fields `mode`. It says nothing of whom a holder excludes.
-using AcquireMode = Queueing;
 
-struct Acquire {
-  static constexpr const char* kName = "Acquire";
-  std::string name{};
-  OwnerId owner{};
-  Queueing mode = Queueing::kWait;
-  std::string note{};  // who and why, readable by all
-  friend bool operator==(const Acquire&, const Acquire&) = default;
-};
-
-// Gives back one acquire of the grant that `token` names. What is wrong is said in this order:
-// kBadName, kNotHeld, kNotOwner, kStaleToken (S09).
-struct Release {
-  static constexpr const char* kName = "Release";
-  std::string name{};
-  OwnerId owner{};
-  Token token{};
-  friend bool operator==(const Release&, const Release&) = default;
-};
-
-// No effect on any lock; chosen like any command. For benchmarks and to prove a session alive.
-struct Touch {
-  static constexpr const char* kName = "Touch";
-  friend bool operator==(const Touch&, const Touch&) = default;
-};
-
-using Operation = std::variant<Acquire, Release, Touch>;
-
-// ---- replies --------------------------------------------------------------------------------
-
-struct Granted {
-  static constexpr const char* kName = "Granted";
-  Token token{};
-  std::uint32_t count = 1;  // re-entry depth
-  friend bool operator==(const Granted&, const Granted&) = default;
-};
-
-// Who holds a lock, since when, and why.
-struct Holder {
-  static constexpr const char* kName = "Holder";
-  paxos::SessionId session{};
-  OwnerId owner{};
-  Token token{};
-  std::uint32_t count = 1;
-  paxos::LogTime since{};
-  std::string note{};  // of the acquire that was granted; a re-entry's is dropped
-  friend bool operator==(const Holder&, const Holder&) = default;
-};
-
-// A try that found the lock held or queued for. The note is cut to kBusyNoteBytesMax: the reply is
-// kept until the client has it.
-struct Busy {
-  static constexpr const char* kName = "Busy";
-  std::optional<Holder> holder{};
-  std::uint64_t waiting = 0;  // how many are queued
-  friend bool operator==(const Busy&, const Busy&) = default;
-};
-
-struct Released {
-  static constexpr const char* kName = "Released";
-  std::uint32_t count = 0;  // acquires still to be released
-  friend bool operator==(const Released&, const Released&) = default;
-};
-
-struct Touched {
-  static constexpr const char* kName = "Touched";
-  friend bool operator==(const Touched&, const Touched&) = default;
-};
-
-// Refusals change no state (S09).
-enum class LockError : std::uint8_t {
-  kNotOwner = 1,    // held by another owner: never acquired, or lost and granted on
-  kStaleToken = 2,  // right owner, but not the token of its grant
-  kNotHeld = 3,     // nobody holds it
-  kBadName = 4,     // empty or longer than kNameBytesMax
-  kNoteTooLong = 5,
-  kTooManyReentries = 6,
-  kTooManyLocks = 7,    // a bound of the table: locks, locks of a session, or notes; try later
-  kTooManyWaiters = 8,  // a bound of the lock's queue or of the session's waits; try later
-  kBadOperation = 9,    // does not decode
-};
-constexpr bool IsKnown(LockError error) {
-  return error >= LockError::kNotOwner && error <= LockError::kBadOperation;
+// Of those that need kObjectsLevel; the others have a LockError for what is wrong with them.
+inline paxos::Status ValidateOperation(const Operation& operation) {
+  if (const auto* take = std::get_if<Take>(&operation)) return Validate(*take);
+  if (const auto* give = std::get_if<Give>(&operation)) return Validate(*give);
+  if (const auto* confirm = std::get_if<Confirm>(&operation)) return Validate(*confirm);
+  if (const auto* breaking = std::get_if<Break>(&operation)) return Validate(*breaking);
+  if (const auto* transact = std::get_if<Transact>(&operation)) return Validate(*transact);
+  return paxos::Status::Ok();
 }
-const char* Name(LockError error);
-inline std::string ShortText(LockError error) { return Name(error); }
-
-using OperationReply = std::variant<LockError, Granted, Busy, Released, Touched>;
-
-// ---- descriptions ---------------------------------------------------------------------------
-
-template <class Archive>
-void serialize(Archive& ar, Acquire& a, unsigned /*version*/) {
-  ar& paxos::Named("name", a.name) & paxos::Named("owner", a.owner) & paxos::Named("mode", a.mode) &
-      paxos::Named("note", a.note);
-}
-template <class Archive>
-void serialize(Archive& ar, Release& r, unsigned /*version*/) {
-  ar& paxos::Named("name", r.name) & paxos::Named("owner", r.owner) &
-      paxos::Named("token", r.token);
-}
-template <class Archive>
-void serialize(Archive& /*ar*/, Touch& /*t*/, unsigned /*version*/) {}
-
-template <class Archive>
-void serialize(Archive& ar, Granted& g, unsigned /*version*/) {
-  ar& paxos::Named("token", g.token) & paxos::Named("count", g.count);
-}
-template <class Archive>
-void serialize(Archive& ar, Holder& h, unsigned /*version*/) {
-  ar& paxos::Named("session", h.session) & paxos::Named("owner", h.owner) &
-      paxos::Named("token", h.token) & paxos::Named("count", h.count) &
-      paxos::Named("since", h.since) & paxos::Named("note", h.note);
-}
-template <class Archive>
-void serialize(Archive& ar, Busy& b, unsigned /*version*/) {
-  ar& paxos::Named("holder", b.holder) & paxos::Named("waiting", b.waiting);
-}
-template <class Archive>
-void serialize(Archive& ar, Released& r, unsigned /*version*/) {
-  ar& paxos::Named("count", r.count);
-}
-template <class Archive>
-void serialize(Archive& /*ar*/, Touched& /*t*/, unsigned /*version*/) {}
 
 }  // namespace lockservice

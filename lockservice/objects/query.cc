@@ -22,12 +22,34 @@ std::size_t SizeBound(const LockView& view) {
 
 std::size_t SizeBound(const Waiter& waiter) { return kNumberBytesMax + waiter.note.size(); }
 
+std::size_t SizeBound(const HoldView& hold) {
+  return 2 * kNumberBytesMax + hold.holder.note.size() + hold.terms.durable_owner.size() +
+         sizeof(std::uint32_t) * hold.places.size();
+}
+
+std::size_t SizeBound(const WaitView& wait) { return kNumberBytesMax + wait.note.size(); }
+
+std::size_t SizeBound(const CycleLink& link) { return kNumberBytesMax + link.name.size(); }
+
+std::size_t SizeBound(const ValueView& value) {
+  return kNumberBytesMax + value.name.size() + value.bytes.size();
+}
+
+std::size_t SizeBound(const Event& event) {
+  return kNumberBytesMax + event.name.size() + event.data.size();
+}
+
 std::size_t SizeBound(const QueryReply& reply) {
   if (const auto* view = std::get_if<LockView>(&reply)) return SizeBound(*view);
   if (const auto* views = std::get_if<LockViews>(&reply)) return SizeOfAll(views->locks);
   if (const auto* queue = std::get_if<QueueView>(&reply))
     return SizeOfAll(queue->waiters) + (queue->holder ? queue->holder->note.size() : 0);
   if (const auto* session = std::get_if<SessionView>(&reply)) return SizeOfAll(session->holds);
+  if (const auto* lock = std::get_if<LockDetail>(&reply))
+    return SizeOfAll(lock->holds) + SizeOfAll(lock->waiters) + SizeOfAll(lock->cycle);
+  if (const auto* value = std::get_if<ValueView>(&reply)) return SizeBound(*value);
+  if (const auto* views = std::get_if<ValueViews>(&reply)) return SizeOfAll(views->values);
+  if (const auto* page = std::get_if<EventPage>(&reply)) return SizeOfAll(page->events);
   return kNumberBytesMax;
 }
 

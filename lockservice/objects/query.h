@@ -2,6 +2,7 @@
 // state as it is after some command; which one, the server decides (linearizable: rule R1).
 //
 // Answers are bounded: those that list things stop at kAnswerBytesMax and say that there is more.
+// Of several holders, the answers in this file show the oldest (S31); DescribeLock shows all.
 #pragma once
 
 #include <cstddef>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "lockservice/objects/operation.h"
+#include "lockservice/objects/watch.h"
 #include "paxos/codec/archive.h"
 #include "paxos/session/id.h"
 #include "paxos/time.h"
@@ -59,7 +61,8 @@ struct GetTotals {
   friend bool operator==(const GetTotals&, const GetTotals&) = default;
 };
 
-using Query = std::variant<Check, GetLock, ListLocks, GetQueue, GetSession, GetTotals>;
+using Query = std::variant<Check, GetLock, ListLocks, GetQueue, GetSession, GetTotals, DescribeLock,
+                           GetValue, ListValues, ReadEvents>;
 
 // ---- answers --------------------------------------------------------------------------------
 
@@ -68,9 +71,9 @@ using Query = std::variant<Check, GetLock, ListLocks, GetQueue, GetSession, GetT
 // that are over: whether an old token was ever this lock's it does not know, and a guard need not.
 enum class TokenStanding : std::uint8_t {
   kValid = 1,    // this very grant holds the lock now
-  kStale = 2,    // a later grant holds it
+  kStale = 2,    // others hold it, and the lock's newest grant is not below the token
   kNotHeld = 3,  // nobody holds it: the grant, if there was one, is over
-  kUnknown = 4,  // no grant of this lock has it: 0, above the newest, or above the holder's
+  kUnknown = 4,  // no grant of this lock has it: 0, above the newest, or above the lock's
 };
 constexpr bool IsKnown(TokenStanding standing) {
   return standing >= TokenStanding::kValid && standing <= TokenStanding::kUnknown;
@@ -123,11 +126,17 @@ struct Totals {
   friend bool operator==(const Totals&, const Totals&) = default;
 };
 
-using QueryReply = std::variant<TokenStanding, LockView, LockViews, QueueView, SessionView, Totals>;
+using QueryReply = std::variant<TokenStanding, LockView, LockViews, QueueView, SessionView, Totals,
+                                LockDetail, ValueView, ValueViews, EventPage>;
 
 // At least what it takes as bytes, and not much more.
 std::size_t SizeBound(const LockView& view);
 std::size_t SizeBound(const Waiter& waiter);
+std::size_t SizeBound(const HoldView& hold);
+std::size_t SizeBound(const WaitView& wait);
+std::size_t SizeBound(const CycleLink& link);
+std::size_t SizeBound(const ValueView& value);
+std::size_t SizeBound(const Event& event);
 std::size_t SizeBound(const QueryReply& reply);
 
 // ---- descriptions ---------------------------------------------------------------------------

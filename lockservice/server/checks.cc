@@ -28,6 +28,10 @@ Verdict CheckSeq(std::uint64_t seq) {
   return seq == 0 ? Verdict(Refused{"sequence numbers begin at 1"}) : std::nullopt;
 }
 
+Verdict VerdictOf(const paxos::Status& valid) {
+  return valid.ok() ? std::nullopt : Verdict(Refused{valid.message()});
+}
+
 // One opinion for each thing that can be asked.
 struct Judge {
   Verdict operator()(const Acquire& acquire) const {
@@ -38,6 +42,11 @@ struct Judge {
   }
   Verdict operator()(const Release& release) const { return CheckName(release.name); }
   Verdict operator()(const Touch& /*touch*/) const { return std::nullopt; }
+  Verdict operator()(const Take& take) const { return VerdictOf(Validate(take)); }
+  Verdict operator()(const Give& give) const { return VerdictOf(Validate(give)); }
+  Verdict operator()(const Confirm& confirm) const { return VerdictOf(Validate(confirm)); }
+  Verdict operator()(const Break& breaking) const { return VerdictOf(Validate(breaking)); }
+  Verdict operator()(const Transact& transact) const { return VerdictOf(Validate(transact)); }
 
   Verdict operator()(const Check& check) const { return CheckName(check.name); }
   Verdict operator()(const GetLock& get) const { return CheckName(get.name); }
@@ -48,6 +57,15 @@ struct Judge {
   Verdict operator()(const GetQueue& get) const { return CheckName(get.name); }
   Verdict operator()(const GetSession& /*get*/) const { return std::nullopt; }
   Verdict operator()(const GetTotals& /*get*/) const { return std::nullopt; }
+  Verdict operator()(const DescribeLock& describe) const { return CheckName(describe.name); }
+  Verdict operator()(const GetValue& get) const { return VerdictOf(ValidateName(get.name)); }
+  Verdict operator()(const ListValues& list) const {
+    return (*this)(ListLocks{list.prefix, list.after});
+  }
+  Verdict operator()(const ReadEvents& read) const {
+    return read.is_prefix ? CheckPrefix("the prefix", read.name)
+                          : VerdictOf(ValidateName(read.name));
+  }
 
   Verdict operator()(const OpenRequest& open) const {
     if (open.ttl.count() > 0) return std::nullopt;

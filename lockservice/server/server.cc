@@ -1,5 +1,6 @@
 #include "lockservice/server/server.h"
 
+#include <algorithm>
 #include <type_traits>
 #include <utility>
 
@@ -19,9 +20,12 @@ constexpr bool BeginsAsSessionAnswer(std::index_sequence<kIndex...> /*those of S
 static_assert(
     BeginsAsSessionAnswer(std::make_index_sequence<std::variant_size_v<paxos::ServerAnswer>>()));
 
-// Many reads are confirmed at once, and a question of thirty bytes may have an answer of half a
-// MiB. What one connection is answered in a turn stays below what its socket may leave waiting.
-constexpr std::size_t kReadBytesPerTurnMax = 4 * kAnswerBytesMax;
+// A full log takes no such operation.
+bool AddsSomething(const Operation& operation) {
+  if (const auto* transact = std::get_if<Transact>(&operation))
+    return transact->take || !transact->writes.empty() || transact->gives.empty();
+  return std::holds_alternative<Acquire>(operation) || std::holds_alternative<Take>(operation);
+}
 
 paxos::SessionServerOptions SessionOptionsOf(const ServerOptions& options) {
   std::map<paxos::NodeId, std::string> addresses;
@@ -54,6 +58,17 @@ Server::Server(const ServerOptions& options, paxos::Storage& storage, paxos::Tra
 paxos::Status Server::Start(
     Instant now, const std::function<void(paxos::Slot at, paxos::Slot of)>& replay_progress) {
   return calls_.Start(now, replay_progress);
+}
+
+void Server::Drain(Instant now) {
+  now_ = now;
+  CheckAge();
+  calls_.Drain(now);
+  for (const auto& due : watchers_.TakeDue(now, locks_.events())) AnswerRead(due.asker, due.read);
+}
+
+Instant Server::next_wakeup() const {
+  return std::min({calls_.next_wakeup(), watchers_.next_wakeup(), next_age_check_});
 }
 
 std::vector<OutgoingResponse> Server::TakeOutgoing() {
@@ -97,8 +112,8 @@ void Server::On(const Asker& asker, OpenRequest open) {
 }
 
 void Server::On(const Asker& asker, CallRequest call) {
-  const bool is_acquire = std::holds_alternative<Acquire>(call.operation);
-  const bool is_release = std::holds_alternative<Release>(call.operation);
+  const bool is_acquire = AddsSomething(call.operation);
+  const bool is_release = !is_acquire && !std::holds_alternative<Touch>(call.operation);
   paxos::SessionCall command{call.session, call.seq, call.answered_below,
                              paxos::Encode(call.operation), std::move(call.unanswered)};
   if (is_acquire && !HasRoomFor(command))
@@ -116,41 +131,21 @@ void Server::On(const Asker& asker, KeepAliveRequest keep_alive) {
 
 void Server::On(const Asker& asker, CloseRequest close) { calls_.Submit(now_, asker, close); }
 
-void Server::On(const Asker& asker, ReadRequest read) {
-  calls_.Read(now_, asker,
-              [this, query = std::move(read.query)](const Asker& to) { AnswerRead(to, query); });
-}
-
 void Server::On(const Asker& asker, StatusRequest /*status*/) { Reply(asker, DescribeNode()); }
 
 // ---- answers --------------------------------------------------------------------------------
 
 void Server::OnAnswer(const Asker& asker, paxos::ServerAnswer answer) {
+  if (asker.connection == kOwnConnection) return;
   responses_.push_back({asker.connection, asker.request, std::move(answer)});
 }
 
-void Server::AnswerRead(const Asker& asker, const Query& query) {
-  std::size_t& bytes = read_bytes_[asker.connection];
-  if (bytes >= kReadBytesPerTurnMax) return Reply(asker, RetryReason::kOverloaded);
-  QueryReply answer = Answer(query);
-  bytes += SizeBound(answer);
-  const paxos::LogTime log_time = calls_.LeaderLogTime().value_or(calls_.log_time());
-  Reply(asker, ReadResult{std::move(answer), calls_.applied(), log_time});
-}
-
 void Server::Reply(const Asker& asker, ResponseBody body) {
+  if (asker.connection == kOwnConnection) return;
   responses_.push_back({asker.connection, asker.request, std::move(body)});
 }
 
 // ---- what it is like ------------------------------------------------------------------------
-
-QueryReply Server::Answer(const Query& query) const {
-  QueryReply reply = locks_.Answer(query);
-  if (auto* view = std::get_if<SessionView>(&reply))
-    view->alive = sessions().IsAlive(std::get<GetSession>(query).session);
-  if (auto* totals = std::get_if<Totals>(&reply)) totals->sessions = sessions().size();
-  return reply;
-}
 
 StatusResult Server::DescribeNode() const {
   const paxos::Replica& replica = node().replica();

@@ -27,6 +27,7 @@
 #include "lockservice/protocol.h"
 #include "lockservice/server/backups.h"
 #include "lockservice/server/requests.h"
+#include "lockservice/server/watchers.h"
 #include "paxos/session/server.h"
 
 namespace lockservice {
@@ -45,6 +46,9 @@ struct ServerOptions {
   LockTableOptions locks{};
   std::map<paxos::NodeId, ServerIdentity> nodes{};  // every node of the cluster
   RequestTableOptions requests{};
+  // S23: so often the server makes a linearizable read of its own, to know the age of its state.
+  // None: it learns the age only from the reads of clients.
+  std::optional<paxos::Duration> age_check_interval{};
 
   [[nodiscard]] paxos::Status Validate() const;
 };
@@ -83,17 +87,18 @@ class Server final : private paxos::SessionServerEvents {
   void OnDisconnect(ConnectionId connection) {
     calls_.OnDisconnect(connection);
     backups_.OnDisconnect(connection);
+    watchers_.OnDisconnect(connection);
   }
   void OnTime(paxos::Instant now) { calls_.OnTime(now); }
   // Receive, OnDurable, OnWriteFailed, OnLinkUp and OnLinkDown are the node's.
   [[nodiscard]] paxos::Node& node() { return calls_.node(); }
 
   // ---- the end of a turn
-  void Drain(paxos::Instant now) { calls_.Drain(now); }
+  void Drain(paxos::Instant now);
   [[nodiscard]] std::vector<OutgoingResponse> TakeOutgoing();
   // The same, for who wants to read them.
   [[nodiscard]] std::vector<AddressedResponse> TakeResponses();
-  [[nodiscard]] paxos::Instant next_wakeup() const { return calls_.next_wakeup(); }
+  [[nodiscard]] paxos::Instant next_wakeup() const;
 
   // For whoever makes a backup; its requests and answers have frames of their own.
   [[nodiscard]] Backups& backups() { return backups_; }
@@ -113,6 +118,9 @@ class Server final : private paxos::SessionServerEvents {
   void set_connections(std::size_t connections) { connections_ = connections; }
 
  private:
+  // Asks the reads of CheckAge, and is sent nothing.
+  static constexpr ConnectionId kOwnConnection{~std::uint64_t{0}};
+
   // ---- one per request type
   void On(const Asker& asker, OpenRequest open);
   void On(const Asker& asker, CallRequest call);
@@ -120,6 +128,7 @@ class Server final : private paxos::SessionServerEvents {
   void On(const Asker& asker, KeepAliveRequest keep_alive);
   void On(const Asker& asker, CloseRequest close);
   void On(const Asker& asker, ReadRequest read);
+  void On(const Asker& asker, StaleReadRequest read);
   void On(const Asker& asker, StatusRequest status);
   // Whether the log takes this command of a user; a server that does not lead cannot tell.
   [[nodiscard]] bool HasRoomFor(const paxos::SessionCommand& command) const;
@@ -128,6 +137,10 @@ class Server final : private paxos::SessionServerEvents {
   // ---- answers
   void OnAnswer(const Asker& asker, paxos::ServerAnswer answer) override;
   void AnswerRead(const Asker& asker, const Query& query);
+  void AnswerWatch(const Asker& asker, ReadEvents read);
+  // None: the asker has read too much in this turn, and is told so.
+  std::optional<ReadResult> ResultFor(const Asker& asker, const Query& query);
+  void CheckAge();
   void Reply(const Asker& asker, ResponseBody body);
   [[nodiscard]] QueryReply Answer(const Query& query) const;
   [[nodiscard]] StatusResult DescribeNode() const;
@@ -136,7 +149,10 @@ class Server final : private paxos::SessionServerEvents {
   LockTable locks_;
   paxos::SessionServer calls_;
   Backups backups_{calls_};
+  Watchers watchers_{options_.requests};
   paxos::Instant now_{};
+  std::optional<paxos::Instant> current_at_;  // the state has all that was acknowledged before
+  paxos::Instant next_age_check_ = options_.age_check_interval ? paxos::Instant{} : paxos::kNever;
   std::size_t connections_ = 0;
   std::vector<OutgoingResponse> responses_;
   std::map<ConnectionId, std::size_t> read_bytes_;  // in responses_, of answers to reads

@@ -38,7 +38,8 @@ class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
   // Whoever asks for more than it reads is told to come back, before it is cut off.
   void Send(const OutgoingResponse& response) {
     const auto* body = std::get_if<ResponseBody>(&response.body);
-    const bool is_read = body != nullptr && std::holds_alternative<ReadResult>(*body);
+    const bool is_read = body != nullptr && (std::holds_alternative<ReadResult>(*body) ||
+                                             std::holds_alternative<StaleResult>(*body));
     if (is_read && connection_->queued_bytes() > loop_.options_.answer_bytes_max / 2)
       return Send({id_, response.id, ResponseBody(RetryReason::kOverloaded)});
     connection_->Send(FrameType::kClientResponse, level_,

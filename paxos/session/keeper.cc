@@ -82,9 +82,18 @@ Duration SessionKeeper::RenewPeriod(const SessionTable& table) const {
   return std::min<Duration>(options_.renew_period_max, *ttl / 10);
 }
 
+// While the machine has a timer, the log's time is stored as it is for sessions.
+std::optional<LogTime> SessionKeeper::TickDue(const SessionTable& table) const {
+  const std::optional<LogTime> for_sessions = TickDueForSessions(table);
+  const std::optional<LogTime> inner = table.inner_tick_due();
+  if (!inner.has_value()) return for_sessions;
+  return std::min<LogTime>(
+      {*inner, table.log_time() + std::chrono::seconds{1}, for_sessions.value_or(*inner)});
+}
+
 // Strictly past the earliest deadline, or when the log has stood still for a tenth of the shortest
 // TTL; a Renew on its way will move it. None: there are no sessions.
-std::optional<LogTime> SessionKeeper::TickDue(const SessionTable& table) const {
+std::optional<LogTime> SessionKeeper::TickDueForSessions(const SessionTable& table) const {
   const std::optional<LogTime> deadline = table.earliest_deadline();
   if (!deadline.has_value()) return std::nullopt;
   const LogTime end = *deadline + Duration{1};

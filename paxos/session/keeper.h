@@ -112,6 +112,7 @@ class SessionKeeper {
   [[nodiscard]] bool MayBeginRound() const;
   [[nodiscard]] Duration RenewPeriod(const SessionTable& table) const;
   [[nodiscard]] std::optional<LogTime> TickDue(const SessionTable& table) const;
+  [[nodiscard]] std::optional<LogTime> TickDueForSessions(const SessionTable& table) const;
   RenewSessions NextRenew(ProposalId id);
   void AnswerRenewed(const Gathered& asked, const SessionsRenewed& renewed, CommandIndex index);
   void AnswerRetry(const Gathered& asked);

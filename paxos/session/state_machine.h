@@ -57,6 +57,24 @@ class SessionStateMachine {
   virtual std::vector<LateReply> OnSessionsEnd(const ApplyContext& context,
                                                const std::vector<SessionId>& ended) = 0;
 
+  // The same for sessions that were not renewed in time, for a machine that tells the two apart.
+  virtual std::vector<LateReply> OnSessionsExpire(const ApplyContext& context,
+                                                  const std::vector<SessionId>& ended) {
+    return OnSessionsEnd(context, ended);
+  }
+
+  // Before every command of the log, also one that is only for the session table.
+  virtual void BeforeCommand(const ApplyContext& /*context*/) {}
+
+  // For timers of the machine's own: the leader proposes a Tick when log time reaches NextTickDue.
+  // OnTick is called for every Tick, due or not, after the sessions that it ends.
+  [[nodiscard]] virtual std::optional<LogTime> NextTickDue() const { return std::nullopt; }
+  virtual std::vector<LateReply> OnTick(const ApplyContext& /*context*/) { return {}; }
+
+  // A revoked session is renewed no more, and its calls and keep-alives get kExpired. It ends when
+  // it is closed or at its deadline, and must stay revoked until then.
+  [[nodiscard]] virtual bool IsRevoked(SessionId /*session*/) const { return false; }
+
   // How much OnSessionsEnd has to do for this session, in things of it to hand on. A Tick ends no
   // more than what it can do between two heartbeats.
   [[nodiscard]] virtual std::size_t WeightOf(SessionId /*session*/) const { return 1; }

@@ -36,6 +36,7 @@ SessionTable::SessionTable(const SessionTableOptions& options, SessionStateMachi
 }
 
 Applied SessionTable::Apply(const ApplyContext& context, std::string_view command) {
+  inner_.BeforeCommand(context);
   log_time_ = context.log_time;
   const Result<SessionCommand> decoded = Decode<SessionCommand>(command);
   if (!decoded) return Reply(SessionError::kBadCommand);
@@ -61,6 +62,7 @@ Applied SessionTable::On(const ApplyContext& context, const OpenSession& open) {
 }
 
 Applied SessionTable::On(const ApplyContext& context, const SessionCall& call) {
+  if (inner_.IsRevoked(call.session)) return Reply(SessionError::kExpired);
   const auto found = sessions_.find(call.session);
   if (found == sessions_.end()) return Reply(SessionError::kExpired);
   Session& session = found->second;
@@ -84,6 +86,7 @@ Applied SessionTable::On(const ApplyContext& context, const SessionCall& call) {
 
 Applied SessionTable::On(const ApplyContext& context, const CancelCall& cancel) {
   if (cancel.target >= cancel.seq) return Reply(SessionError::kBadCommand);
+  if (inner_.IsRevoked(cancel.session)) return Reply(SessionError::kExpired);
   const auto found = sessions_.find(cancel.session);
   if (found == sessions_.end()) return Reply(SessionError::kExpired);
   Session& session = found->second;
@@ -103,6 +106,7 @@ Applied SessionTable::On(const ApplyContext& context, const CancelCall& cancel) 
 Applied SessionTable::On(const ApplyContext& context, const RenewSessions& renew) {
   SessionsRenewed renewed;
   for (const SessionId id : renew.sessions) {
+    if (inner_.IsRevoked(id)) continue;
     const auto session = sessions_.find(id);
     if (session == sessions_.end()) continue;
     Renew(session->second, context.log_time);
@@ -114,7 +118,8 @@ Applied SessionTable::On(const ApplyContext& context, const RenewSessions& renew
 Applied SessionTable::On(const ApplyContext& context, const CloseSession& close) {
   if (!IsAlive(close.session)) return Reply(SessionError::kExpired);
   Applied applied = Reply(SessionClosed{});
-  End(context, {close.session}, applied);
+  Remove({close.session}, applied);
+  AnswerLate(inner_.OnSessionsEnd(context, {close.session}), applied);
   return applied;
 }
 
@@ -129,7 +134,9 @@ Applied SessionTable::On(const ApplyContext& context, const Tick& /*tick*/) {
     weight += inner_.WeightOf(id);
   }
   Applied applied = Reply(SessionsEnded{due});
-  End(context, due, applied);
+  Remove(due, applied);
+  if (!due.empty()) AnswerLate(inner_.OnSessionsExpire(context, due), applied);
+  AnswerLate(inner_.OnTick(context), applied);
   return applied;
 }
 
@@ -230,9 +237,7 @@ void SessionTable::AnswerLate(std::vector<LateReply> late, Applied& applied) {
 
 // S07: first their waiting calls are answered and all of them are gone, then what they leave is
 // handed on.
-void SessionTable::End(const ApplyContext& context, const std::vector<SessionId>& ended,
-                       Applied& applied) {
-  if (ended.empty()) return;
+void SessionTable::Remove(const std::vector<SessionId>& ended, Applied& applied) {
   const std::string expired = EncodeResult(SessionError::kExpired);
   for (const SessionId id : ended) {
     const auto session = sessions_.find(id);
@@ -243,7 +248,6 @@ void SessionTable::End(const ApplyContext& context, const std::vector<SessionId>
     reply_bytes_ -= session->second.reply_bytes;
     sessions_.erase(session);
   }
-  AnswerLate(inner_.OnSessionsEnd(context, ended), applied);
 }
 
 void SessionTable::AddToIndexes(SessionId id, Session& session) {

@@ -103,6 +103,7 @@ class SessionTable final : public StateMachine {
 
   // For the leader, which proposes a Tick when its log time has passed it.
   [[nodiscard]] std::optional<LogTime> earliest_deadline() const;
+  [[nodiscard]] std::optional<LogTime> inner_tick_due() const { return inner_.NextTickDue(); }
   // The log's time at the last command, whatever it was.
   [[nodiscard]] LogTime log_time() const { return log_time_; }
   // The shortest TTL of the sessions that live (for the renewal period).
@@ -159,7 +160,7 @@ class SessionTable final : public StateMachine {
 
   // ---- many sessions
   void AnswerLate(std::vector<LateReply> late, Applied& applied);
-  void End(const ApplyContext& context, const std::vector<SessionId>& ended, Applied& applied);
+  void Remove(const std::vector<SessionId>& ended, Applied& applied);
   void AddToIndexes(SessionId id, Session& session);
   void RemoveFromIndexes(const Session& session);
   void RebuildIndexes();

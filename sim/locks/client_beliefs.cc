@@ -93,14 +93,14 @@ void ClientJudge::OnAnswer(Instant now, const lockservice::Response& response) {
   if (!std::holds_alternative<lockservice::NotLeader>(response.body)) is_answered_ = true;
   if (open_.count(response.id) == 0) return;
   const Sent& sent = sent_.at(response.id);
-  const bool is_acquire = AcquireIn(sent.body) != nullptr;
+  const bool is_call = std::holds_alternative<lockservice::CallRequest>(sent.body);
   const bool is_keep_alive = std::holds_alternative<lockservice::KeepAliveRequest>(sent.body);
   if (const auto* result = std::get_if<CommandResult>(&response.body))
     return On(response.id, sent, *result);
   const auto* retry = std::get_if<RetryReason>(&response.body);
   const bool waits = std::holds_alternative<lockservice::Waiting>(response.body) ||
                      (retry != nullptr && *retry == RetryReason::kWaitsUnwatched);
-  if (waits && is_acquire) Prove(sent.first);
+  if (waits && is_call) Prove(sent.first);
   if (retry != nullptr && is_keep_alive) asked_ = std::max(asked_, now + options_.backoff_min);
   const bool is_final = std::holds_alternative<lockservice::Refused>(response.body) ||
                         (retry != nullptr && is_keep_alive);
@@ -166,7 +166,7 @@ void ClientJudge::OnState(Instant now, const lockservice::StateChange& change) {
   PAXOS_CHECK("S15", change.to == StateAt(now), change, StateAt(now), now, valid_until_);
   told_ = change.to;
   if (change.to == SessionState::kLost)
-    PAXOS_CHECK("INV-17", !judge_.spec().IsAlive(change.session), change);
+    PAXOS_CHECK("INV-17", !judge_.spec().MayGoOn(change.session), change);
   const bool passed = change.from == SessionState::kSafe && change.to == SessionState::kJeopardy;
   const bool is_in_time = was_away_ || now <= valid_until_ + kToldWithin;
   if (passed) PAXOS_CHECK("S15", is_in_time, change, now, valid_until_);

@@ -5,6 +5,7 @@
 
 #include "paxos/check.h"
 #include "sim/locks/client_judge.h"
+#include "sim/locks/objects/operations.h"
 
 namespace paxos::sim {
 
@@ -200,6 +201,8 @@ void ClientJudge::CheckFailure(Instant now, const Pending& pending, const Sent* 
       return PAXOS_CHECK("S10", !is_own_word || !pending.ended_a_hold, error, pending.asked.token);
     }
     case CallFailure::kOverloaded:
+      if (call && error.message == lockservice::kNotUpgraded)
+        return CheckReply(sent, lockservice::LockError::kBadOperation);
       if (call) judge_.OnDisclaimed(*call);
       if (sent == nullptr && pending.ended_a_hold && IsOpen())
         Hold(pending.asked.lock, pending.asked.token);
@@ -236,11 +239,12 @@ void ClientJudge::CheckAwaited() const {
 // Nothing is under way: the log and the client agree on what is held, or somebody holds a lock
 // without knowing.
 void ClientJudge::CheckAgainstLog(const lockservice::Client& client) const {
-  if (client.pending() > 0 || is_adopted_ || !judge_.spec().IsAlive(*session_)) return;
+  if (client.pending() > 0 || is_adopted_ || !judge_.spec().MayGoOn(*session_)) return;
   std::map<lockservice::HoldingKey, lockservice::Holding> logged;
-  for (const auto& [name, lock] : judge_.spec().locks().locks()) {
-    const lockservice::Holder& holder = lock.holder;
-    if (holder.session == *session_) logged[{name, holder.owner}] = {holder.token, holder.count};
+  for (const LockSpec::Hold& hold : judge_.spec().locks().holds()) {
+    const lockservice::Holder& holder = hold.holder;
+    if (holder.session == *session_ && holder.owner < kFirstTakeOwner)
+      logged[{hold.claim.name, holder.owner}] = {holder.token, holder.count};
   }
   PAXOS_CHECK("S14", logged == held_, *session_, logged.size(), held_.size());
 }

@@ -65,7 +65,8 @@ void LockJudge::Attach(GlobalLog& log, const EventQueue& queue) {
 
 void LockJudge::OnCommand(CommandIndex index, const GlobalLog::Numbered& command) {
   current_ = index;
-  const SessionSpec::Outcome outcome = spec_.Apply(index, command.log_time, command.command());
+  const SessionSpec::Outcome outcome =
+      spec_.Apply({index, command.log_time, command.levels}, command.command());
   for (LockSpectator* each : spectators_) each->OnCommand(index, command, outcome);
   expected_.push_back(Sorted(AppliedOf(outcome)));
 }
@@ -104,9 +105,13 @@ void LockJudge::OnApply(NodeId node, const ApplyContext& context, const Applied&
 }
 
 void LockJudge::OnGranted(const std::string& name, const lockservice::Holder& holder) {
-  ++totals_.grants;
-  PAXOS_CHECK("INV-13", holder.token == Token{grants_.size() + 1}, name, holder, grants_.size());
-  grants_.emplace_back(current_, Grant{name, holder.session, holder.owner});
+  const bool is_further_name =
+      holder.token == Token{grants_.size()} && grants_.back().first == current_;
+  if (!is_further_name) {
+    ++totals_.grants;
+    PAXOS_CHECK("INV-13", holder.token == Token{grants_.size() + 1}, name, holder, grants_.size());
+    grants_.emplace_back(current_, Grant{name, holder.session, holder.owner});
+  }
   changes_[name].push_back(Change{current_, holder});
   for (LockSpectator* each : spectators_) each->OnGranted(name, holder);
 }
@@ -115,10 +120,15 @@ void LockJudge::OnGranted(const std::string& name, const lockservice::Holder& ho
 void LockJudge::OnGrantOver(const std::string& name, const lockservice::Holder& holder) {
   changes_[name].push_back(Change{current_, std::nullopt});
   for (LockSpectator* each : spectators_) each->OnGrantOver(name, holder);
+  if (spec_.locks().WasBrokenAtOnce(holder.token)) return;
   for (const Believer* each : believers_) {
     const bool believes = each->Believes(holder.session, name, holder.owner, holder.token);
     if (MustHold(!believes)) PAXOS_CHECK("INV-15", !believes, name, holder, current_);
   }
+}
+
+void LockJudge::OnChange(const lockservice::Event& event) {
+  for (LockSpectator* each : spectators_) each->OnChange(event);
 }
 
 void LockJudge::OnOpened(SessionId session, std::chrono::milliseconds ttl) {
@@ -211,6 +221,10 @@ void LockJudge::OnAnswered(const lockservice::RequestBody& request, Time receive
   for (LockSpectator* each : spectators_) each->OnAnswer(request, answer);
   if (const auto* read = std::get_if<lockservice::ReadResult>(&answer))
     CheckWhole(std::get<lockservice::ReadRequest>(request).query, *read);
+  if (const auto* stale = std::get_if<lockservice::StaleResult>(&answer)) {
+    CheckWhole(std::get<lockservice::StaleReadRequest>(request).query, *stale);
+    CheckAge(*stale, received);
+  }
   const auto renewal = RenewalOf(request);
   const auto* call = renewal ? std::get_if<LockSpec::Call>(&*renewal) : nullptr;
   if (call != nullptr && std::holds_alternative<lockservice::Waiting>(answer))
@@ -239,7 +253,7 @@ void LockJudge::OnAnsweredBy(CommandIndex asked, const lockservice::RequestBody&
 
 void LockJudge::OnResult(const LockSpec::Call& call, const lockservice::Result& result) {
   if (const auto* error = std::get_if<SessionError>(&result.result)) {
-    const bool is_dead = !spec_.IsAlive(call.session);
+    const bool is_dead = !spec_.MayGoOn(call.session);
     if (*error == SessionError::kExpired) PAXOS_CHECK("INV-17", is_dead, call.session, call.seq);
     if (*error != SessionError::kCancelled) return;
   }
@@ -258,8 +272,10 @@ void LockJudge::OnDisclaimed(const LockSpec::Call& call) {
 
 void LockJudge::CheckBelief(SessionId session, const std::string& name, lockservice::OwnerId owner,
                             Token token) {
-  const LockSpec::Lock* lock = spec_.locks().Find(name);
-  const lockservice::Holder holder = lock == nullptr ? lockservice::Holder{} : lock->holder;
+  if (spec_.locks().WasBrokenAtOnce(token)) return;
+  const LockSpec::Hold* hold = spec_.locks().Find(name, token);
+  const lockservice::Holder holder =
+      hold == nullptr || !hold->owner() ? lockservice::Holder{} : hold->holder;
   const bool is_held = holder.session == session && holder.owner == owner && holder.token == token;
   if (MustHold(is_held)) PAXOS_CHECK("INV-15", is_held, name, session, owner, token, holder);
 }

@@ -25,7 +25,7 @@
 
 #include "lockservice/protocol.h"
 #include "sim/judges/global_log.h"
-#include "sim/locks/session_spec.h"
+#include "sim/locks/spec/sessions.h"
 #include "sim/locks/spectator.h"
 #include "sim/world/event_queue.h"
 #include "sim/world/observer.h"
@@ -80,7 +80,7 @@ class LockJudge final : public Observer, private SessionListener {
   void OnReadResult(CommandIndex asked, const lockservice::Query& query,
                     const lockservice::ReadResult& result);
   // A client learned of a command's index: whatever is asked from now on must see it.
-  void OnAcknowledged(CommandIndex index) { acknowledged_ = std::max(acknowledged_, index); }
+  void OnAcknowledged(CommandIndex index);
   [[nodiscard]] CommandIndex acknowledged() const { return acknowledged_; }
   // A client tells its user that the call was not done and will not be.
   void OnDisclaimed(const LockSpec::Call& call);
@@ -129,6 +129,7 @@ class LockJudge final : public Observer, private SessionListener {
   // ---- SessionListener
   void OnGranted(const std::string& name, const lockservice::Holder& holder) override;
   void OnGrantOver(const std::string& name, const lockservice::Holder& holder) override;
+  void OnChange(const lockservice::Event& event) override;
   void OnOpened(SessionId session, std::chrono::milliseconds ttl) override;
   void OnProlonged(SessionId session) override { sessions_.at(session).prolonged = queue_->now(); }
   void OnEnded(SessionId session, SessionEnd how) override;
@@ -153,8 +154,10 @@ class LockJudge final : public Observer, private SessionListener {
   void Check(CommandIndex index, const lockservice::GetSession& get,
              const lockservice::SessionView& view) const;
   void CheckWhole(const lockservice::Query& query, const lockservice::ReadResult& result) const;
+  void CheckPage(const lockservice::ReadEvents& read, const lockservice::ReadResult& result) const;
+  void CheckAge(const lockservice::StaleResult& result, Time received);
 
-  // Who held a lock from a command on; none: nobody.
+  // Who held an exclusive lock from a command on; none: nobody.
   struct Change {
     CommandIndex from{};
     std::optional<lockservice::Holder> holder{};
@@ -187,6 +190,7 @@ class LockJudge final : public Observer, private SessionListener {
   std::map<std::string, std::vector<Change>> changes_;
   std::vector<std::pair<CommandIndex, Grant>> grants_;  // token 1 first
   CommandIndex acknowledged_{};
+  std::vector<std::pair<CommandIndex, Time>> acknowledgements_;
   Ballot led_{};                       // by the latest leader
   bool is_led_ = false;                // still
   std::optional<Time> runs_since_{};   // log time, while it leads

@@ -3,7 +3,8 @@
 
 #include "paxos/check.h"
 #include "sim/locks/judge.h"
-#include "sim/locks/reads_spec.h"
+#include "sim/locks/objects/operations.h"
+#include "sim/locks/spec/reads.h"
 
 namespace paxos::sim {
 
@@ -15,9 +16,11 @@ void LockJudge::OnReadResult(CommandIndex asked, const lockservice::Query& query
   ++totals_.reads;
   PAXOS_CHECK("INV-20", result.index >= asked, query, result, asked);
   PAXOS_CHECK("INV-20", result.index <= current_, query, result, current_);
-  if (const auto* check = std::get_if<lockservice::Check>(&query))
+  if (const auto* check = std::get_if<lockservice::Check>(&query);
+      check != nullptr && !IsObjectName(check->name))
     Check(result.index, *check, std::get<TokenStanding>(result.reply));
-  if (const auto* get = std::get_if<lockservice::GetLock>(&query))
+  if (const auto* get = std::get_if<lockservice::GetLock>(&query);
+      get != nullptr && !IsObjectName(get->name))
     Check(result.index, *get, std::get<lockservice::LockView>(result.reply));
   if (const auto* get = std::get_if<lockservice::GetSession>(&query))
     Check(result.index, *get, std::get<lockservice::SessionView>(result.reply));
@@ -67,9 +70,50 @@ void LockJudge::Check(CommandIndex index, const lockservice::GetSession& get,
 // a frame are cut; no simulated state is that large.
 void LockJudge::CheckWhole(const lockservice::Query& query,
                            const lockservice::ReadResult& result) const {
+  if (const auto* read = std::get_if<lockservice::ReadEvents>(&query)) {
+    CheckPage(*read, result);
+    if (read->wait.count() > 0) return;  // it may have kept up with what is forgotten by now
+  }
   if (result.index != current_) return;
   const lockservice::QueryReply expected = AnswerBy(spec_, query);
   PAXOS_CHECK("INV-20", result.reply == expected, result.index, query, result.reply, expected);
+}
+
+// [INV-19] From whichever server, at whichever index: pages that follow each other have every event
+// once and in order, or say that some are forgotten.
+void LockJudge::CheckPage(const lockservice::ReadEvents& read,
+                          const lockservice::ReadResult& result) const {
+  const auto& page = std::get<lockservice::EventPage>(result.reply);
+  const LockSpec& locks = spec_.locks();
+  const auto newest = std::max(read.after, lockservice::EndOf(result.index));
+  PAXOS_CHECK("INV-19", read.after <= page.through && page.through <= newest, read, result);
+  std::vector<lockservice::Event> owed = EventsFor(locks, read, page.through);
+  if (page.compacted) {
+    PAXOS_CHECK("INV-19", read.after < locks.forgotten() && page.events.size() <= owed.size(), read,
+                result);
+    owed.erase(owed.begin(), owed.end() - std::ssize(page.events));
+  } else if (page.through != read.after) {
+    PAXOS_CHECK("INV-19", locks.events_begin() && *locks.events_begin() <= read.after, read,
+                result);
+  }
+  PAXOS_CHECK("INV-19", page.events == owed, read, result, owed);
+}
+
+void LockJudge::OnAcknowledged(CommandIndex index) {
+  if (index <= acknowledged_) return;
+  acknowledged_ = index;
+  acknowledgements_.emplace_back(index, queue_->now());
+}
+
+// [S23] The server's clock may be slow, and may lose up to a second in each suspend.
+void LockJudge::CheckAge(const lockservice::StaleResult& result, Time received) {
+  const auto missed =
+      std::partition_point(acknowledgements_.begin(), acknowledgements_.end(),
+                           [&](const auto& each) { return each.first <= result.index; });
+  if (!result.age || missed == acknowledgements_.end()) return;
+  const Duration age = received - missed->second;
+  const bool is_honest = age <= *result.age + *result.age / 8 + seconds{3};
+  if (MustHold(is_honest)) PAXOS_CHECK("S23", is_honest, result.index, *result.age, age);
 }
 
 }  // namespace paxos::sim

@@ -34,6 +34,7 @@ void LockMarks::OnCommand(CommandIndex index, const GlobalLog::Numbered& command
   HitIf(news_.grants >= 3, LockMark::kManyGrantsAtOnce);
   const auto decoded = Decode<SessionCommand>(command.command());
   std::visit([&](const auto& each) { On(each, outcome); }, *decoded);
+  OnObjects(*decoded, outcome);
   news_ = News{};
 }
 
@@ -86,8 +87,10 @@ void LockMarks::OnOperation(const lockservice::OperationReply& reply) {
     HitIf(busy->waiting > 0, LockMark::kTryRefusedByQueue);
     HitIf(busy->waiting >= 5, LockMark::kLongQueue);
   }
+  if (const auto* denied = std::get_if<lockservice::Denied>(&reply)) OnDenied(*denied);
   const auto* error = std::get_if<lockservice::LockError>(&reply);
   if (error == nullptr) return;
+  HitIf(*error == lockservice::LockError::kBadOperation, LockMark::kNotUpgraded);
   HitIf(*error == lockservice::LockError::kNotOwner, LockMark::kNotOwner);
   HitIf(*error == lockservice::LockError::kStaleToken, LockMark::kStaleToken);
   HitIf(*error == lockservice::LockError::kNotHeld, LockMark::kNotHeld);
@@ -142,6 +145,35 @@ void LockMarks::OnExpiries(const Outcome& outcome) {
   }
 }
 
+// ---- other kinds of locks -------------------------------------------------------------------
+
+void LockMarks::OnDenied(const lockservice::Denied& denied) {
+  hits_.Hit(static_cast<std::size_t>(LockMark::kDeniedBusy) + static_cast<std::size_t>(denied.why));
+  HitIf(denied.cycle.size() >= 3, LockMark::kLongCycle);
+}
+
+void LockMarks::OnObjects(const SessionCommand& command, const Outcome& outcome) {
+  for (const SessionSpec::Late& late : outcome.late) {
+    const auto reply = OperationOf(late.reply);
+    HitIf(reply && std::holds_alternative<lockservice::Denied>(*reply), LockMark::kDeniedLate);
+    const auto* taken = reply ? std::get_if<lockservice::Taken>(&*reply) : nullptr;
+    if (taken == nullptr) continue;
+    const auto own = OperationOf(outcome.reply);
+    HitIf(own && std::holds_alternative<lockservice::Committed>(*own), LockMark::kCommitServes);
+    HitIf(std::holds_alternative<CancelCall>(command), LockMark::kServedByCancel);
+    HitIf(std::holds_alternative<Tick>(command) && news_.ended.empty(), LockMark::kServedByTimer);
+    HitIf(!taken->places.empty(), LockMark::kPermitsHandedOn);
+    HitIf(taken->taken_over, LockMark::kHeirWaited);
+  }
+}
+
+void LockMarks::OnChange(const lockservice::Event& event) {
+  HitIf(event.mode == lockservice::Mode::kIntentExclusive, LockMark::kIntention);
+  HitIf(event.change == lockservice::Change::kTakenOver, LockMark::kTakenOver);
+  HitIf(event.change == lockservice::Change::kRemoved, LockMark::kRemoved);
+  HitIf(event.data == "max-hold", LockMark::kMaxHold);
+}
+
 // ---- grants and sessions --------------------------------------------------------------------
 
 void LockMarks::OnGranted(const std::string& /*name*/, const lockservice::Holder& /*holder*/) {
@@ -157,8 +189,17 @@ void LockMarks::OnSessionEnded(SessionId session, SessionEnd how) { news_.ended[
 
 // ---- servers and clients --------------------------------------------------------------------
 
-void LockMarks::OnAnswer(const lockservice::RequestBody& /*request*/,
+void LockMarks::OnAnswer(const lockservice::RequestBody& request,
                          const lockservice::ResponseBody& answer) {
+  HitIf(std::holds_alternative<lockservice::ReadRequest>(request) &&
+            std::holds_alternative<lockservice::Waiting>(answer),
+        LockMark::kWatchWaits);
+  if (const auto* stale = std::get_if<lockservice::StaleResult>(&answer))
+    HitIf(stale->index < index_, LockMark::kStaleRead);
+  if (const auto* read = std::get_if<lockservice::ReadResult>(&answer)) {
+    const auto* page = std::get_if<lockservice::EventPage>(&read->reply);
+    HitIf(page != nullptr && page->compacted, LockMark::kCompacted);
+  }
   if (const auto* elsewhere = std::get_if<lockservice::NotLeader>(&answer)) {
     HitIf(elsewhere->leader.has_value(), LockMark::kRedirected);
     HitIf(!elsewhere->leader.has_value(), LockMark::kLeaderUnknown);

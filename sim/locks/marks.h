@@ -19,6 +19,7 @@ class LockMarks final : public LockSpectator {
                  const SessionSpec::Outcome& outcome) override;
   void OnGranted(const std::string& name, const lockservice::Holder& holder) override;
   void OnGrantOver(const std::string& name, const lockservice::Holder& holder) override;
+  void OnChange(const lockservice::Event& event) override;
   void OnSessionEnded(SessionId session, SessionEnd how) override;
   void OnAnswer(const lockservice::RequestBody& request,
                 const lockservice::ResponseBody& answer) override;
@@ -51,6 +52,8 @@ class LockMarks final : public LockSpectator {
   // True if it is the first time.
   bool Meet(const LockSpec::Call& call, const Outcome& outcome, LockMark repeated);
   void OnOperation(const lockservice::OperationReply& reply);
+  void OnObjects(const SessionCommand& command, const Outcome& outcome);
+  void OnDenied(const lockservice::Denied& denied);
   void OnError(const LockSpec::Call& call, SessionError error);
   void OnExpiries(const Outcome& outcome);
 

@@ -56,6 +56,33 @@ enum class LockMark : std::uint8_t {
   kSafeAgain,
   kLostInJeopardy,
   kFenced,
+  // ---- one for each Denial, in its order
+  kDeniedBusy,
+  kLimitDiffers,
+  kUpgradeConflict,
+  kDeadlock,
+  kHeldOtherwise,
+  kVersionDiffers,
+  kNotHolder,
+  kWriteLocked,
+  kNotANumber,
+  kValuesFull,
+  // ---- other kinds of locks, values and watches
+  kDeniedLate,
+  kLongCycle,
+  kServedByCancel,
+  kServedByTimer,
+  kPermitsHandedOn,
+  kIntention,
+  kTakenOver,
+  kHeirWaited,
+  kRemoved,
+  kMaxHold,
+  kCommitServes,
+  kWatchWaits,
+  kCompacted,
+  kStaleRead,
+  kNotUpgraded,
 };
 
 // In the order of the enum.

@@ -5,6 +5,7 @@
 
 #include "paxos/check.h"
 #include "sim/faults/damage.h"
+#include "sim/locks/spec/reads.h"
 
 namespace paxos::sim {
 
@@ -60,6 +61,7 @@ void LockProgram::OnClosed(SocketId socket) {
   const auto is_of_it = [socket](const auto& each) { return each.second.first == socket; };
   std::erase_if(waits_, is_of_it);
   std::erase_if(askers_, is_of_it);
+  std::erase_if(watches_, [socket](const auto& each) { return each.first.first == socket; });
 }
 
 // [INV-23] No more is answered than was asked, but to whom has gone within this turn.
@@ -85,6 +87,10 @@ void LockProgram::Drain(Instant now) {
 
 // Told anything else, it waits here no more.
 void LockProgram::NoteWait(const Key& asker, const lockservice::AddressedResponse& answer) {
+  watches_.erase(asker);
+  const auto* read = std::get_if<lockservice::ReadRequest>(&received_.at(asker).body);
+  if (read != nullptr && std::holds_alternative<lockservice::Waiting>(answer.response.body))
+    watches_[asker] = std::get<lockservice::ReadEvents>(read->query);
   const auto* call = std::get_if<lockservice::CallRequest>(&received_.at(asker).body);
   if (call == nullptr) return;
   const LockSpec::Call id{call->session, call->seq};
@@ -105,6 +111,11 @@ void LockProgram::CheckNobodyWaitsInVain() const {
     const LockJudge::Final* final = judge_.FindFinal(call);
     const bool is_over = final != nullptr && final->index <= server_.applied();
     PAXOS_CHECK("S08", !is_over, call.session, call.seq, asker.first, asker.second);
+  }
+  for (const auto& [asker, watch] : watches_) {
+    const auto owed =
+        EventsFor(judge_.spec().locks(), watch, lockservice::EndOf(server_.applied()));
+    PAXOS_CHECK("INV-19", owed.empty(), watch, owed);
   }
   const std::size_t requests_max = options_.requests.requests_max;
   const std::size_t waits_max = requests_max - std::max<std::size_t>(1, requests_max / 4);

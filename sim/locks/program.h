@@ -52,7 +52,8 @@ class LockProgram final : public Program {
   std::set<SocketId> closed_;             // since the last turn
   std::map<LockSpec::Call, Key> askers_;  // whose the answer is
   std::map<LockSpec::Call, Key> waits_;   // of these, who was told that the call waits here
-  CommandIndex checked_{};                // nobody waited in vain when so much was applied
+  std::map<Key, lockservice::ReadEvents> watches_;  // that wait here
+  CommandIndex checked_{};  // nobody waited in vain when so much was applied
   lockservice::ServerOptions options_;
   lockservice::Server server_;
 };

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <map>
+#include <set>
 
 #include "sim/locks/spectator.h"
 #include "sim/world/quiet_world.h"
@@ -20,6 +21,7 @@ class SafeSessions final : public LockSpectator {
 
   void OnCommand(CommandIndex index, const GlobalLog::Numbered& command,
                  const SessionSpec::Outcome& outcome) override;
+  void OnChange(const lockservice::Event& event) override;
   void OnState(ClientId client, const lockservice::StateChange& change) override;
 
  private:
@@ -30,6 +32,7 @@ class SafeSessions final : public LockSpectator {
   Duration ttl_min_;
   const QuietWorld* world_ = nullptr;
   std::map<SessionId, std::chrono::milliseconds> ttls_;
+  std::set<SessionId> broken_;  // S19
 };
 
 }  // namespace paxos::sim

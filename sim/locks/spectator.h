@@ -8,7 +8,7 @@
 #include "lockservice/client/client.h"
 #include "lockservice/protocol.h"
 #include "sim/judges/global_log.h"
-#include "sim/locks/session_spec.h"
+#include "sim/locks/spec/sessions.h"
 #include "sim/world/sockets.h"
 
 namespace paxos::sim {
@@ -22,6 +22,7 @@ class LockSpectator {
                          const SessionSpec::Outcome& /*outcome*/) {}
   virtual void OnGranted(const std::string& /*name*/, const lockservice::Holder& /*holder*/) {}
   virtual void OnGrantOver(const std::string& /*name*/, const lockservice::Holder& /*holder*/) {}
+  virtual void OnChange(const lockservice::Event& /*event*/) {}
   virtual void OnSessionEnded(SessionId /*session*/, SessionEnd /*how*/) {}
   // A server answers.
   virtual void OnAnswer(const lockservice::RequestBody& /*request*/,

@@ -74,6 +74,26 @@ void DrawOddities(Random more, const Swarm& swarm, LockSwarm& world) {
         LogUniform(more, world.server.sessions.ttl_min, 2 * world.user.ttl_max));
 }
 
+// In two seeds of three, some clients use every kind of lock, and make more than half of the calls.
+// Few events are kept, so that watchers fall behind them and snapshots stay small.
+void DrawObjects(Random random, const Swarm& swarm, LockSwarm& world) {
+  lockservice::LockTableOptions& table = world.server.locks;
+  table.events_max = LogUniform(random, 2, 200);
+  table.event_bytes_max = LogUniform(random, 256, 8192);
+  if (random.Chance(1, 3)) return;
+  world.object_users = random.Between(3, 6);
+  world.clients = std::max<std::size_t>(2, world.clients / 2);
+  world.object_user = world.user;
+  world.object_user.think_mean = milliseconds{90} * static_cast<int>(world.object_users);
+  world.user.think_mean = milliseconds{140} * static_cast<int>(world.clients);
+  world.clients += world.object_users;
+  if (!swarm.classes.Has(FaultClass::kTinyKnobs)) return;
+  table.serves_per_command_max = LogUniform(random, 1, 8);
+  table.values_max = LogUniform(random, 1, 8);
+  table.values_per_session_max = LogUniform(random, 1, 4);
+  table.value_bytes_max = LogUniform(random, 16, 128);
+}
+
 }  // namespace
 
 LockSwarm DrawLockSwarm(const Swarm& swarm) {
@@ -82,6 +102,7 @@ LockSwarm DrawLockSwarm(const Swarm& swarm) {
   DrawLoad(chance.Of(Subject::kWorkload, 1), swarm, world);
   DrawTimes(chance.Of(Subject::kWorkload, 2), swarm, world);
   DrawOddities(chance.Of(Subject::kWorkload, 4), swarm, world);
+  DrawObjects(chance.Of(Subject::kWorkload, 5), swarm, world);
   Random tiny = chance.Of(Subject::kWorkload, 3);
   if (swarm.classes.Has(FaultClass::kTinyKnobs)) DrawTinyTables(tiny, world);
   for (std::uint64_t i = 1; i <= swarm.nodes; ++i) {

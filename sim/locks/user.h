@@ -26,7 +26,20 @@ struct LockUserOptions {
   Duration store_max = seconds{5};
 };
 
-class LockUser final : public LockUserEvents {
+// What the world asks of a user.
+class ClientUser : public LockUserEvents {
+ public:
+  // Before the client starts.
+  virtual void Attach(LockClient& client) = 0;
+  // Gives up what it holds, closes its session, and begins nothing new.
+  virtual void WindDown() = 0;
+  // Empty once that is so; or " waits for a call" and the like.
+  [[nodiscard]] virtual std::string WhyNotDone() const = 0;
+  [[nodiscard]] virtual std::uint64_t calls() const = 0;
+  [[nodiscard]] virtual bool IsWaiting() const = 0;
+};
+
+class LockUser final : public ClientUser {
  public:
   LockUser(EventQueue& queue, Trace& trace, FencedStore& store, HistoryWriter& writer,
            Random random, const LockUserOptions& options)
@@ -37,14 +50,12 @@ class LockUser final : public LockUserEvents {
         random_(random),
         options_(options) {}
 
-  // Before the client starts.
-  void Attach(LockClient& client) { client_ = &client; }
-  // Releases what it holds, closes its session once every call is completed, begins nothing new.
-  void WindDown();
-  // Empty once that is so; or " waits for a call" and the like.
-  [[nodiscard]] std::string WhyNotDone() const;
-  [[nodiscard]] std::uint64_t calls() const { return calls_; }
-  [[nodiscard]] bool IsWaiting() const { return !pending_.empty(); }
+  void Attach(LockClient& client) override { client_ = &client; }
+  // Closes its session only once every call is completed.
+  void WindDown() override;
+  [[nodiscard]] std::string WhyNotDone() const override;
+  [[nodiscard]] std::uint64_t calls() const override { return calls_; }
+  [[nodiscard]] bool IsWaiting() const override { return !pending_.empty(); }
 
   // ---- LockUserEvents
   void OnStarted() override;

@@ -22,6 +22,8 @@ std::optional<lockservice::Granted> GrantIn(const std::optional<std::string>& re
   if (answered == nullptr) return std::nullopt;
   const auto operation = Decode<lockservice::OperationReply>(answered->payload);
   if (!operation.has_value()) return std::nullopt;
+  if (const auto* taken = std::get_if<lockservice::Taken>(&*operation))
+    return lockservice::Granted{taken->token, taken->count};
   const auto* granted = std::get_if<lockservice::Granted>(&*operation);
   return granted == nullptr ? std::nullopt : std::optional(*granted);
 }

@@ -7,8 +7,9 @@
 #include "paxos/check.h"
 #include "sim/judges/violation.h"
 #include "sim/locks/greeting.h"
-#include "sim/locks/limits.h"
 #include "sim/locks/marks_table.h"
+#include "sim/locks/objects/user.h"
+#include "sim/locks/spec/limits.h"
 #include "sim/locks/transcript.h"
 #include "sim/locks/words.h"
 
@@ -17,7 +18,7 @@ namespace {
 
 LockJudgeOptions JudgeOptionsOf(const Swarm& swarm, const LockSwarm& world) {
   const lockservice::ServerOptions& server = world.server;
-  LockJudgeOptions options{LimitsOf(server.sessions), LimitsOf(server.locks)};
+  LockJudgeOptions options{LimitsOf(server.sessions), server.locks};
   // All may be due at once, and a Tick ends only so many.
   const auto ticks = static_cast<int>(1 + world.clients / server.sessions.ends_per_tick_max);
   options.tick_max = ticks * (server.keeper.tick_interval + world.command_time) +
@@ -63,14 +64,24 @@ lockservice::ClientOptions OptionsOf(const Cluster& cluster, ClientId id,
 }  // namespace
 
 LockWorld::Seat::Seat(LockWorld& world, ClientId id)
-    : writer(world.cluster_->queue(), world.history_, id),
-      user(world.cluster_->queue(), world.cluster_->trace(), world.store_, writer,
-           world.cluster_->chance().Of(Subject::kClient, id.value()), world.options_.user),
+    : writer(world.cluster_->queue(), world.UsesObjects(id) ? world.unjudged_ : world.history_, id),
+      user(world.MakeUser(id, writer)),
       client({world.cluster_->queue(), world.cluster_->trace(), world.cluster_->sockets(),
               world.judge_},
              id, ClockOf(*world.cluster_, id),
-             OptionsOf(*world.cluster_, id, world.options_.client), writer, user) {
-  user.Attach(client);
+             OptionsOf(*world.cluster_, id, world.options_.client), writer, *user) {
+  user->Attach(client);
+}
+
+std::unique_ptr<ClientUser> LockWorld::MakeUser(ClientId id, HistoryWriter& writer) {
+  const Random random = cluster_->chance().Of(Subject::kClient, id.value());
+  if (!UsesObjects(id))
+    return std::make_unique<LockUser>(cluster_->queue(), cluster_->trace(), store_, writer, random,
+                                      options_.user);
+  auto user = std::make_unique<ObjectUser>(cluster_->queue(), judge_, random, options_.object_user,
+                                           cluster_->swarm().seed);
+  judge_.AddBeliever(*user);
+  return user;
 }
 
 std::unique_ptr<Program> LockWorld::Start(const Seams& seams) {
@@ -96,7 +107,7 @@ void LockWorld::Begin(Cluster& cluster) {
 
 void LockWorld::MeasureIdleness(std::uint64_t calls_before) {
   const bool is_anyone_waiting = std::any_of(
-      seats_.begin(), seats_.end(), [](const Seat& seat) { return seat.user.IsWaiting(); });
+      seats_.begin(), seats_.end(), [](const Seat& seat) { return seat.user->IsWaiting(); });
   if (calls() == calls_before && !is_anyone_waiting) idle_ += seconds{1};
   cluster_->queue().After(seconds{1}, [this, now = calls()] { MeasureIdleness(now); });
 }
@@ -217,7 +228,7 @@ void LockWorld::OnHeal() {
     seat.client.CorrectClock();
     seat.client.SteerClock(0);
     seat.client.Resume();
-    seat.user.WindDown();
+    seat.user->WindDown();
   }
 }
 
@@ -229,16 +240,21 @@ Duration LockWorld::SettleTime() const {
   const Duration ttl = std::max<Duration>(options_.user.ttl_max, sessions.ttl_min);
   const auto pollers = std::count_if(seats_.begin(), seats_.end(),
                                      [](const Seat& seat) { return seat.client.has_polled(); });
-  return ttl + ttl / 20 + seconds{5} + pollers * options_.client.wait_check_interval;
+  // A dead client can be granted a lock, which lingers behind its session.
+  const Duration terms = options_.object_users > 0 ? 2 * kTermMax : Duration{};
+  return ttl + ttl / 20 + terms + seconds{5} + pollers * options_.client.wait_check_interval;
 }
 
 std::string LockWorld::WhyNotSettled() const {
   for (const Seat& seat : seats_) {
-    const std::string why = seat.client.IsUp() ? seat.user.WhyNotDone() : "";
+    const std::string why = seat.client.IsUp() ? seat.user->WhyNotDone() : "";
     if (!why.empty()) return "client " + std::to_string(seat.client.id().value()) + why;
   }
   const std::size_t sessions = judge_.spec().size();
   if (sessions > 0) return std::to_string(sessions) + " sessions that nobody keeps alive";
+  for (const LockSpec::Hold& hold : judge_.spec().locks().holds()) {
+    if (LockSpec::DueOf(hold)) return hold.claim.name + " waits for a Tick";
+  }
   for (std::uint64_t node = 1; node <= cluster_->size(); ++node) {
     const Program* program = cluster_->host(NodeId{node}).program();
     if (program != nullptr && program->owed() > 0)
@@ -250,7 +266,9 @@ std::string LockWorld::WhyNotSettled() const {
 
 void LockWorld::Conclude() {
   // [S08] Nobody waits, nobody holds: whoever could release has done so.
-  PAXOS_CHECK("INV-22", judge_.spec().locks().locks().empty());
+  PAXOS_CHECK("INV-22", judge_.spec().locks().waits().empty());
+  for (const LockSpec::Hold& hold : judge_.spec().locks().holds())
+    PAXOS_CHECK("INV-22", hold.state == lockservice::HoldState::kLeft, hold.claim);
   for (Seat& seat : seats_) seat.writer.OnDied();
   JudgeTheHistory();
 }
@@ -272,7 +290,7 @@ void LockWorld::JudgeTheHistory() {
 
 std::uint64_t LockWorld::calls() const {
   std::uint64_t calls = 0;
-  for (const Seat& seat : seats_) calls += seat.user.calls();
+  for (const Seat& seat : seats_) calls += seat.user->calls();
   return calls;
 }
 

@@ -27,7 +27,9 @@ struct LockSwarm {
   lockservice::ServerOptions server{};  // replica and nodes are filled in by node
   lockservice::ClientOptions client{};
   LockUserOptions user{};
+  LockUserOptions object_user{};
   std::size_t clients = 4;
+  std::size_t object_users = 0;  // the last of the clients
   Duration command_time{};  // about what one takes: to the leader, to a quorum's disks and back
 };
 LockSwarm DrawLockSwarm(const Swarm& swarm);
@@ -38,6 +40,7 @@ class LockWorld final : public Workload {
 
   std::unique_ptr<Program> Start(const Seams& seams) override;
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
+  [[nodiscard]] std::uint32_t MachineLevel() const override { return lockservice::kObjectsLevel; }
   void Begin(Cluster& cluster) override;
   void OnClientFault(std::uint64_t choice, Duration lasts) override;
   void OnClientsCut(std::uint64_t choice, Duration lasts) override;
@@ -68,9 +71,13 @@ class LockWorld final : public Workload {
   struct Seat {
     Seat(LockWorld& world, ClientId id);
     HistoryWriter writer;
-    LockUser user;
+    std::unique_ptr<ClientUser> user;
     LockClient client;
   };
+  [[nodiscard]] bool UsesObjects(ClientId id) const {
+    return id.value() + options_.object_users > options_.clients;
+  }
+  std::unique_ptr<ClientUser> MakeUser(ClientId id, HistoryWriter& writer);
   // Counts the last second as idle if it was.
   void MeasureIdleness(std::uint64_t calls_before);
   void JudgeTheHistory();
@@ -83,6 +90,7 @@ class LockWorld final : public Workload {
   SnapshotProbe snapshots_{options_.server};
   FencedStore store_;
   History history_;
+  History unjudged_;  // of the users of objects
   OrderVerdict order_;
   Cluster* cluster_ = nullptr;
   std::deque<Seat> seats_;

@@ -85,7 +85,8 @@ void Host::ChooseProgram() {
 // A workload without snapshots has only programs that keep the whole log.
 Levels Host::Newest() const {
   const std::uint32_t core = world_.workload.KeepsSnapshots() ? kNewestProgram.core : 1;
-  return {.core = core, .machine = HasUpgrades(world_.swarm) ? kNewestProgram.machine : 1};
+  const std::uint32_t least = HasUpgrades(world_.swarm) ? kNewestProgram.machine : 1;
+  return {.core = core, .machine = std::max(least, world_.workload.MachineLevel())};
 }
 
 // The directory is too new for the program that was chosen.

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "paxos/random.h"
-#include "sim/locks/limits.h"
-#include "sim/locks/reads_spec.h"
+#include "sim/locks/spec/limits.h"
+#include "sim/locks/spec/reads.h"
 #include "tests/lockservice/objects/lock_log.h"
 
 namespace lockservice::objects_random_log_test {
@@ -62,7 +62,7 @@ void ExpectSameState(const Tables& tables, const SessionSpec& spec) {
     ASSERT_EQ(tables.sessions.deadline(id), spec.DeadlineOf(session));
   ASSERT_EQ(tables.locks.last_token(), spec.locks().last_token());
   std::vector<Query> queries{ListLocks{"", "", 0}};
-  for (const auto& [name, lock] : spec.locks().locks()) queries.emplace_back(GetQueue{name});
+  for (const auto& hold : spec.locks().holds()) queries.emplace_back(GetQueue{hold.claim.name});
   for (const Query& query : queries)
     ASSERT_EQ(tables.locks.Answer(query), AnswerBy(spec, query)) << paxos::ToText(query);
 }
@@ -120,9 +120,9 @@ class RandomCommands {
     if (random_.Chance(1, 2)) {
       return Acquire{name, owner, random_.Chance(3, 4) ? Queueing::kWait : Queueing::kTry, ""};
     }
-    for (const auto& [held, lock] : spec.locks().locks()) {
+    for (const auto& lock : spec.locks().holds()) {
       if (lock.holder.session != session || random_.Chance(1, 4)) continue;
-      return Release{held, lock.holder.owner,
+      return Release{lock.claim.name, lock.holder.owner,
                      Token(lock.holder.token.value() - (random_.Chance(1, 8) ? 1 : 0))};
     }
     return Release{name, owner, Token(random_.Below(spec.locks().last_token().value() + 2))};
@@ -141,7 +141,7 @@ TEST(RandomLogTest, AgreesWithTheSpecification) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     RandomCommands commands(seed);
-    SessionSpec spec(LimitsOf(Tables::SessionOptions()), LimitsOf(Tables::LockOptions()), nobody);
+    SessionSpec spec(LimitsOf(Tables::SessionOptions()), Tables::LockOptions(), nobody);
     auto tables = std::make_unique<Tables>();
     paxos::LogTime log_time{};
     for (std::uint64_t index = 1; index <= 2000; ++index) {
@@ -149,7 +149,7 @@ TEST(RandomLogTest, AgreesWithTheSpecification) {
       const SessionCommand command = commands.Next(spec);
       const std::string bytes = paxos::EncodeCommand(command);
       const paxos::CommandIndex at(index);
-      const paxos::Applied expected = AppliedOf(spec.Apply(at, log_time, bytes));
+      const paxos::Applied expected = AppliedOf(spec.Apply({at, log_time}, bytes));
       const paxos::Applied applied = tables->sessions.Apply({at, log_time}, bytes);
       ASSERT_TRUE(applied == expected) << "command " << index << " " << paxos::ToText(command)
                                        << ": " << Text(applied) << ", not " << Text(expected);

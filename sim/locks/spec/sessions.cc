@@ -1,4 +1,4 @@
-#include "sim/locks/session_spec.h"
+#include "sim/locks/spec/sessions.h"
 
 #include <algorithm>
 #include <utility>
@@ -24,12 +24,15 @@ Applied AppliedOf(const SessionSpec::Outcome& outcome) {
   return applied;
 }
 
-SessionSpec::Outcome SessionSpec::Apply(CommandIndex index, LogTime now, std::string_view command) {
-  index_ = index;
-  now_ = now;
+SessionSpec::Outcome SessionSpec::Apply(const ApplyContext& context, std::string_view command) {
+  index_ = context.index;
+  now_ = context.log_time;
+  locks_.Begin(context);
   const Result<SessionCommand> decoded = Decode<SessionCommand>(command);
-  PAXOS_CHECK("SPEC", decoded.has_value(), index, command);
-  return std::visit([this](const auto& each) { return On(each); }, *decoded);
+  PAXOS_CHECK("SPEC", decoded.has_value(), index_, command);
+  Outcome outcome = std::visit([this](const auto& each) { return On(each); }, *decoded);
+  FinishLate(outcome);
+  return outcome;
 }
 
 // TTL (1 + rho), rounded up, after the last renewal.
@@ -56,7 +59,7 @@ SessionSpec::Outcome SessionSpec::On(const OpenSession& open) {
 
 SessionSpec::Outcome SessionSpec::On(const SessionCall& call) {
   const auto found = sessions_.find(call.session);
-  if (found == sessions_.end()) return {SessionError::kExpired, {}};
+  if (!MayGoOn(call.session)) return {SessionError::kExpired, {}};
   if (auto known = Known(found->second, call, limits_.calls_per_session_max)) return *known;
   const LockSpec::Call id{call.session, call.seq};
   Prolong(call.session);
@@ -64,20 +67,18 @@ SessionSpec::Outcome SessionSpec::On(const SessionCall& call) {
   listener_.OnExecuted(id, call.payload);
   const auto operation = Decode<lockservice::Operation>(call.payload);
   PAXOS_CHECK("SPEC", operation.has_value(), call);
-  std::vector<LockSpec::Answer> late;
   Outcome outcome;
-  if (const auto reply = locks_.Apply(now_, id, *operation, late)) {
+  if (const auto reply = locks_.Apply(id, *operation)) {
     outcome.reply = ResultOf(*reply);
     Finish(id, *outcome.reply);
   }
-  FinishLate(late, outcome);
   return outcome;
 }
 
 SessionSpec::Outcome SessionSpec::On(const CancelCall& cancel) {
   if (cancel.target >= cancel.seq) return {SessionError::kBadCommand, {}};
   const auto found = sessions_.find(cancel.session);
-  if (found == sessions_.end()) return {SessionError::kExpired, {}};
+  if (!MayGoOn(cancel.session)) return {SessionError::kExpired, {}};
   if (auto known = Known(found->second, cancel, 2 * limits_.calls_per_session_max)) return *known;
   Prolong(cancel.session);
   const LockSpec::Call id{cancel.session, cancel.seq};
@@ -100,7 +101,7 @@ SessionResult SessionSpec::CancelTarget(const CancelCall& cancel, Session& sessi
     return SessionError::kCancelled;
   }
   if (call->second.has_value()) return *call->second;
-  locks_.Withdraw(target);
+  locks_.Cancel(target);
   Finish(target, SessionError::kCancelled);
   outcome.late.push_back(Late{target, SessionError::kCancelled});
   return SessionError::kCancelled;
@@ -109,8 +110,7 @@ SessionResult SessionSpec::CancelTarget(const CancelCall& cancel, Session& sessi
 SessionSpec::Outcome SessionSpec::On(const RenewSessions& renew) {
   SessionsRenewed renewed;
   for (const SessionId id : renew.sessions) {
-    const auto session = sessions_.find(id);
-    if (session == sessions_.end()) continue;
+    if (!MayGoOn(id)) continue;
     Prolong(id);
     renewed.alive.push_back(id);
   }
@@ -140,6 +140,7 @@ SessionSpec::Outcome SessionSpec::On(const Tick& /*tick*/) {
   }
   Outcome outcome{SessionsEnded{ended}, {}};
   End(ended, SessionEnd::kExpired, outcome);
+  locks_.Tick();
   return outcome;
 }
 
@@ -193,8 +194,8 @@ void SessionSpec::Finish(const LockSpec::Call& call, const SessionResult& reply)
   listener_.OnFinal(call, reply);
 }
 
-void SessionSpec::FinishLate(const std::vector<LockSpec::Answer>& answers, Outcome& outcome) {
-  for (const LockSpec::Answer& answer : answers) {
+void SessionSpec::FinishLate(Outcome& outcome) {
+  for (const LockSpec::Answer& answer : locks_.TakeLate()) {
     Finish(answer.call, ResultOf(answer.reply));
     outcome.late.push_back(Late{answer.call, ResultOf(answer.reply)});
   }
@@ -209,9 +210,8 @@ void SessionSpec::End(const std::vector<SessionId>& ended, SessionEnd how, Outco
     sessions_.erase(id);
     listener_.OnEnded(id, how);
   }
-  std::vector<LockSpec::Answer> late;
-  locks_.End(now_, ended, late);
-  FinishLate(late, outcome);
+  locks_.End(ended, how == SessionEnd::kExpired ? lockservice::Change::kExpired
+                                                : lockservice::Change::kReleased);
 }
 
 }  // namespace paxos::sim

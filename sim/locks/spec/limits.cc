@@ -1,4 +1,4 @@
-#include "sim/locks/limits.h"
+#include "sim/locks/spec/limits.h"
 
 namespace paxos::sim {
 
@@ -12,15 +12,6 @@ SessionLimits LimitsOf(const SessionTableOptions& options) {
                        options.weight_per_tick_max,
                        options.reply_bytes_per_session_max,
                        options.reply_bytes_max};
-}
-
-LockLimits LimitsOf(const lockservice::LockTableOptions& options) {
-  return LockLimits{options.locks_max,
-                    options.locks_per_session_max,
-                    options.waiters_per_lock_max,
-                    options.waits_per_session_max,
-                    options.waiters_max,
-                    options.note_bytes_max};
 }
 
 }  // namespace paxos::sim

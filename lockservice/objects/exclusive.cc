@@ -1,4 +1,4 @@
-#include "lockservice/objects/operation.h"
+#include "lockservice/objects/exclusive.h"
 
 namespace lockservice {
 

@@ -1,7 +1,7 @@
 // What sessions mean (rule X1, S01-S03, S07, S08), written a second time: plain searches over a
-// map of sessions, around the locks of spec.h. Together they are the one plain specification of the
-// lock service: the simulator's judge runs it over G, and tests/lockservice/objects/random_log_test
-// over logs that no sensible client would cause.
+// map of sessions, around the locks of locks.h. Together they are the one plain specification of
+// the lock service: the simulator's judge runs it over G, and
+// tests/lockservice/objects/random_log_test over logs that no sensible client would cause.
 #pragma once
 
 #include <chrono>
@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "paxos/session/command.h"
-#include "sim/locks/spec.h"
+#include "sim/locks/spec/locks.h"
 
 namespace paxos::sim {
 
@@ -57,7 +57,7 @@ class SessionSpec {
     std::optional<SessionResult> reply{};
     std::vector<Late> late{};
   };
-  Outcome Apply(CommandIndex index, LogTime now, std::string_view command);
+  Outcome Apply(const ApplyContext& context, std::string_view command);
 
   struct Session {
     Nonce nonce{};
@@ -73,6 +73,10 @@ class SessionSpec {
 
   [[nodiscard]] const LockSpec& locks() const { return locks_; }
   [[nodiscard]] bool IsAlive(SessionId session) const { return sessions_.count(session) != 0; }
+  // Otherwise its client is told that it has expired (S19).
+  [[nodiscard]] bool MayGoOn(SessionId session) const {
+    return IsAlive(session) && !locks_.IsRevoked(session);
+  }
   [[nodiscard]] std::size_t size() const { return sessions_.size(); }
 
  private:
@@ -91,7 +95,7 @@ class SessionSpec {
                     const std::vector<std::uint64_t>& unanswered);
   [[nodiscard]] bool HasBytes(const Session& session, std::uint64_t seq) const;
   void Finish(const LockSpec::Call& call, const SessionResult& reply);
-  void FinishLate(const std::vector<LockSpec::Answer>& answers, Outcome& outcome);
+  void FinishLate(Outcome& outcome);
   void End(const std::vector<SessionId>& ended, SessionEnd how, Outcome& outcome);
 
   SessionLimits limits_;

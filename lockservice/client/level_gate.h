@@ -1,0 +1,33 @@
+// Keeps requests from a server that is too old to decode them [U1]. It would close the connection,
+// and the client would ask the next server for ever. One gate serves one connection.
+//
+// Every response shows its server's level. Until that is known to be high enough, a newer request
+// and all behind it are held, and the server is asked for its status. If it is too old, the gate
+// answers in its place: with kNotUpgraded if it leads, else with NotLeader.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "lockservice/protocol.h"
+
+namespace lockservice {
+
+class LevelGate {
+ public:
+  // Of `requests`, those to be sent now.
+  [[nodiscard]] std::vector<Request> Admit(std::vector<Request> requests);
+
+  struct Opened {
+    std::vector<Request> send{};
+    std::vector<Response> answers{};  // for the client, as if the server had sent them
+  };
+  // For every response. The client ignores the one that the gate has asked for.
+  [[nodiscard]] Opened OnResponse(const Response& response, std::uint32_t level);
+
+ private:
+  bool is_new_enough_ = false;
+  std::vector<Request> held_;
+};
+
+}  // namespace lockservice

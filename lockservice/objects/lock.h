@@ -1,0 +1,285 @@
+// Locks of every kind, as clients ask for them: with modes or permits, several names at once, bound
+// to a session or durable. README.md in this folder says what they promise, and locks/ grants them.
+//
+// An owner is (session, owner id). What one grant gives it on one name is a *hold*. A hold keeps
+// its token and its mode until it is given back, and an owner's holds never exclude each other.
+// So to upgrade, take X while you hold S; to downgrade, take S and give X back.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "lockservice/objects/exclusive.h"
+#include "lockservice/objects/mode.h"
+#include "paxos/result.h"
+#include "paxos/types.h"
+
+namespace lockservice {
+
+inline constexpr std::size_t kClaimsMax = 64;        // names of one request, ancestors included
+inline constexpr std::uint32_t kPermitsMax = 1024;   // of one claim
+inline constexpr std::uint32_t kPlacesMax = 65'536;  // of one lock
+inline constexpr std::chrono::seconds kLockDelayMax{60};
+inline constexpr std::chrono::days kHoldTimeMax{366};  // of min_hold and max_hold
+
+// One name of a request.
+struct Claim {
+  std::string name{};
+  Mode mode = Mode::kExclusive;
+  std::uint32_t permits = 0;  // with Mode::kPermits: so many
+  std::uint32_t limit = 0;    // of so many
+  bool tree = false;          // S28: "db/t/row" also claims "db" and "db/t", as IS or IX
+  friend bool operator==(const Claim&, const Claim&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Claim& c, unsigned /*version*/) {
+    ar& paxos::Named("name", c.name) & paxos::Named("mode", c.mode) &
+        paxos::Named("permits", c.permits) & paxos::Named("limit", c.limit) &
+        paxos::Named("tree", c.tree);
+  }
+};
+
+// How long a hold lasts. Times are log time, and 0 means none.
+struct Terms {
+  std::string durable_owner{};             // S18; empty: the hold ends with its session
+  std::chrono::milliseconds lock_delay{};  // S12: excludes so long after its session has expired
+  std::chrono::milliseconds min_hold{};    // S20: excludes at least so long after the grant
+  std::chrono::milliseconds max_hold{};    // S19: is broken so long after the grant
+  friend bool operator==(const Terms&, const Terms&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Terms& t, unsigned /*version*/) {
+    ar& paxos::Named("durable_owner", t.durable_owner) & paxos::Named("lock_delay", t.lock_delay) &
+        paxos::Named("min_hold", t.min_hold) & paxos::Named("max_hold", t.max_hold);
+  }
+};
+
+// ---- operations. Each may also get a LockError, which changes nothing.
+
+// All of the names under one token, or none (S22). Gets Taken or Denied.
+//
+// If one grant of the owner covers them all, this is a re-entry: it has that grant's token, note
+// and terms. If the durable owner has left a grant with these names and modes behind, it takes that
+// over.
+struct Take {
+  static constexpr const char* kName = "Take";
+  std::vector<Claim> claims{};
+  OwnerId owner{};
+  Queueing queueing = Queueing::kWait;
+  std::string note{};
+  Terms terms{};
+  friend bool operator==(const Take&, const Take&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Take& t, unsigned /*version*/) {
+    ar& paxos::Named("claims", t.claims) & paxos::Named("owner", t.owner) &
+        paxos::Named("queueing", t.queueing) & paxos::Named("note", t.note) &
+        paxos::Named("terms", t.terms);
+  }
+};
+
+// Gives back one Take of these claims. Gets Released, with the count of the first name, or the
+// errors of Release. If the token is not held in the claim's mode, that is kStaleToken.
+struct Give {
+  static constexpr const char* kName = "Give";
+  std::vector<Claim> claims{};
+  OwnerId owner{};
+  Token token{};
+  bool keep_durable = false;  // a confirmed hold stays, as it does when its session ends
+  friend bool operator==(const Give&, const Give&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Give& g, unsigned /*version*/) {
+    ar& paxos::Named("claims", g.claims) & paxos::Named("owner", g.owner) &
+        paxos::Named("token", g.token) & paxos::Named("keep_durable", g.keep_durable);
+  }
+};
+
+// S18: the client has heard of its grant, which is durable from here on. Gets Touched, or the
+// errors of Give. It does nothing to a grant without a durable owner.
+struct Confirm {
+  static constexpr const char* kName = "Confirm";
+  std::vector<Claim> claims{};
+  OwnerId owner{};
+  Token token{};
+  friend bool operator==(const Confirm&, const Confirm&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Confirm& c, unsigned /*version*/) {
+    ar& paxos::Named("claims", c.claims) & paxos::Named("owner", c.owner) &
+        paxos::Named("token", c.token);
+  }
+};
+
+// S19: the holders' sessions are renewed no more, and their holds end with them. Holds without a
+// session end at once. Gets Released, which counts the holds that are still to end, or kNotHeld.
+struct Break {
+  static constexpr const char* kName = "Break";
+  std::string name{};
+  std::string reason{};  // at most kBusyNoteBytesMax
+  Token token{};         // only this grant; 0: all
+  bool at_once = false;  // does not wait for the sessions, so two may believe that they hold it
+  friend bool operator==(const Break&, const Break&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Break& b, unsigned /*version*/) {
+    ar& paxos::Named("name", b.name) & paxos::Named("reason", b.reason) &
+        paxos::Named("token", b.token) & paxos::Named("at_once", b.at_once);
+  }
+};
+
+// ---- replies
+
+// `count` is that of the first name, in the order of their bytes.
+struct Taken : Granted {
+  static constexpr const char* kName = "Taken";
+  std::map<std::string, std::vector<std::uint32_t>> places{};  // 0..limit-1, of claims of permits
+  bool taken_over = false;  // the durable owner had left it behind; it needs no Confirm
+  friend bool operator==(const Taken&, const Taken&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Taken& t, unsigned /*version*/) {
+    ar& paxos::Named("token", t.token) & paxos::Named("count", t.count) &
+        paxos::Named("places", t.places) & paxos::Named("taken_over", t.taken_over);
+  }
+};
+
+enum class Denial : std::uint8_t {
+  kBusy,             // a try would have to wait
+  kLimitDiffers,     // the lock's holders and waiters have another limit
+  kUpgradeConflict,  // another holder waits to upgrade (S11)
+  kDeadlock,         // the wait would close a cycle (S21)
+  kHeldOtherwise,    // the owner has a hold there; permits and durable holds can only be re-entered
+  // ---- only of transactions
+  kVersionDiffers,
+  kNotHolder,    // a token that is checked or given back is not held
+  kWriteLocked,  // another owner holds the value's name in X
+  kNotANumber,   // an Add finds something else, or its sum does not fit 64 bits
+  kFull,         // no room for more values
+};
+constexpr bool IsKnown(Denial denial) { return denial <= Denial::kFull; }
+const char* Name(Denial denial);
+inline std::string ShortText(Denial denial) { return Name(denial); }
+
+// This owner waits for `name`, where the next one of the cycle is in its way.
+struct CycleLink {
+  paxos::SessionId session{};
+  OwnerId owner{};
+  std::string name{};
+  friend bool operator==(const CycleLink&, const CycleLink&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, CycleLink& c, unsigned /*version*/) {
+    ar& paxos::Named("session", c.session) & paxos::Named("owner", c.owner) &
+        paxos::Named("name", c.name);
+  }
+};
+
+// Nothing was changed. `holder`, the oldest one, and `waiting` are those of the lock `name`.
+struct Denied : Busy {
+  static constexpr const char* kName = "Denied";
+  Denial why = Denial::kBusy;
+  std::string name{};
+  std::uint32_t limit = 0;         // of the lock's permits; 0: it has none
+  paxos::CommandIndex version{};   // with kVersionDiffers: the value's; 0: there is none
+  std::vector<CycleLink> cycle{};  // with kDeadlock; it begins with the caller
+  friend bool operator==(const Denied&, const Denied&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Denied& d, unsigned /*version*/) {
+    ar& paxos::Named("why", d.why) & paxos::Named("name", d.name) &
+        paxos::Named("holder", d.holder) & paxos::Named("waiting", d.waiting) &
+        paxos::Named("limit", d.limit) & paxos::Named("version", d.version) &
+        paxos::Named("cycle", d.cycle);
+  }
+};
+
+// ---- reading
+
+enum class HoldState : std::uint8_t {
+  kReserved,   // for a request that waits for a later name; it has no token yet
+  kHeld,       // ends with its session
+  kConfirmed,  // durable, and in use by its session
+  kLeft,       // durable, and without a session: its durable owner may take it over
+  kBroken,     // ends with its session, which is renewed no more
+  kLingering,  // over, but its lock-delay or min-hold goes on excluding
+};
+constexpr bool IsKnown(HoldState state) { return state <= HoldState::kLingering; }
+const char* Name(HoldState state);
+inline std::string ShortText(HoldState state) { return Name(state); }
+
+struct HoldView {
+  Holder holder{};
+  Mode mode = Mode::kExclusive;
+  HoldState state = HoldState::kHeld;
+  std::vector<std::uint32_t> places{};
+  Terms terms{};
+  paxos::LogTime until{};  // with kLingering
+  friend bool operator==(const HoldView&, const HoldView&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, HoldView& h, unsigned /*version*/) {
+    ar& paxos::Named("holder", h.holder) & paxos::Named("mode", h.mode) &
+        paxos::Named("state", h.state) & paxos::Named("places", h.places) &
+        paxos::Named("terms", h.terms) & paxos::Named("until", h.until);
+  }
+};
+
+struct WaitView {
+  paxos::SessionId session{};
+  OwnerId owner{};
+  Mode mode = Mode::kExclusive;
+  std::uint32_t permits = 0;
+  bool upgrades = false;
+  paxos::LogTime since{};
+  std::string note{};
+  friend bool operator==(const WaitView&, const WaitView&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, WaitView& w, unsigned /*version*/) {
+    ar& paxos::Named("session", w.session) & paxos::Named("owner", w.owner) &
+        paxos::Named("mode", w.mode) & paxos::Named("permits", w.permits) &
+        paxos::Named("upgrades", w.upgrades) & paxos::Named("since", w.since) &
+        paxos::Named("note", w.note);
+  }
+};
+
+// Answered by a LockDetail.
+struct DescribeLock {
+  static constexpr const char* kName = "Describe";
+  std::string name{};
+  friend bool operator==(const DescribeLock&, const DescribeLock&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, DescribeLock& d, unsigned /*version*/) {
+    ar& paxos::Named("name", d.name);
+  }
+};
+
+struct LockDetail {
+  static constexpr const char* kName = "LockDetail";
+  std::vector<HoldView> holds{};    // in the order in which they came, as many as fit an answer
+  std::vector<WaitView> waiters{};  // first in line first, likewise
+  std::uint64_t holding = 0;        // all holds, listed or not
+  std::uint64_t waiting = 0;
+  std::uint32_t limit = 0;
+  std::vector<CycleLink> cycle{};  // through one of the first waiters; an Acquire can close one
+  friend bool operator==(const LockDetail&, const LockDetail&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, LockDetail& l, unsigned /*version*/) {
+    ar& paxos::Named("holds", l.holds) & paxos::Named("waiters", l.waiters) &
+        paxos::Named("holding", l.holding) & paxos::Named("waiting", l.waiting) &
+        paxos::Named("limit", l.limit) & paxos::Named("cycle", l.cycle);
+  }
+};
+
+// ---- what makes sense. Errors are kInvalidArgument, and say what is wrong.
+
+inline bool IsName(std::string_view name) { return !name.empty() && name.size() <= kNameBytesMax; }
+paxos::Status ValidateName(std::string_view name);
+paxos::Status ValidateSize(const char* what, std::string_view bytes, std::size_t most);
+
+// The claims as the servers take them: with the ancestors of `tree` claims, sorted by name, and
+// each name once, in the mode that covers all of its claims.
+paxos::Result<std::vector<Claim>> Flatten(std::vector<Claim> claims);
+
+paxos::Status Validate(const Take& take);
+paxos::Status Validate(const Give& give);
+paxos::Status Validate(const Confirm& confirm);
+paxos::Status Validate(const Break& breaking);
+
+}  // namespace lockservice

@@ -1,0 +1,88 @@
+// What stands at a lock: holds, and the requests that wait for them.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "lockservice/objects/lock.h"
+
+namespace lockservice {
+
+struct LockOwner {
+  paxos::SessionId session{};
+  OwnerId id{};
+  friend auto operator<=>(const LockOwner&, const LockOwner&) = default;
+};
+
+// What a plain hold has none of, and so takes no memory for.
+struct HoldExtras {
+  Terms terms{};
+  std::vector<std::uint32_t> places{};
+  std::uint32_t limit = 0;
+  paxos::LogTime until{};  // with kLingering
+  std::uint64_t seq = 0;   // with kReserved: of its request
+  friend bool operator==(const HoldExtras&, const HoldExtras&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, HoldExtras& h, unsigned /*version*/) {
+    ar& paxos::Named("terms", h.terms) & paxos::Named("places", h.places) &
+        paxos::Named("limit", h.limit) & paxos::Named("until", h.until) &
+        paxos::Named("seq", h.seq);
+  }
+};
+inline const HoldExtras kNoExtras{};
+
+struct LockHold {
+  Holder holder{};
+  Mode mode = Mode::kExclusive;
+  HoldState state = HoldState::kHeld;
+  std::uint32_t nth = 0;               // derived: where the list of its session has it
+  std::unique_ptr<HoldExtras> more{};  // null: kNoExtras
+
+  [[nodiscard]] const HoldExtras& extras() const { return more ? *more : kNoExtras; }
+  void set_extras(HoldExtras extras) {
+    more = extras == kNoExtras ? nullptr : std::make_unique<HoldExtras>(std::move(extras));
+  }
+  [[nodiscard]] const Terms& terms() const { return extras().terms; }
+  [[nodiscard]] LockOwner owner() const { return {holder.session, holder.owner}; }
+  // Its token is valid.
+  [[nodiscard]] bool IsGranted() const {
+    return state != HoldState::kReserved && state != HoldState::kLingering;
+  }
+  // Otherwise it is nobody's own, and excludes its former owner too.
+  [[nodiscard]] bool HasSession() const {
+    return state != HoldState::kLeft && state != HoldState::kLingering;
+  }
+  [[nodiscard]] bool IsOwnedBy(const LockOwner& who) const {
+    return HasSession() && owner() == who;
+  }
+};
+
+// An Acquire or a Take on its way from name to name.
+struct LockRequest {
+  paxos::SessionId session{};
+  std::uint64_t seq = 0;
+  Take take{};                  // its claims are flattened
+  bool is_acquire = false;      // S31: it gets the replies of exclusive.h
+  paxos::CommandIndex index{};  // of its command
+  paxos::LogTime since{};
+  std::uint32_t at = 0;        // the claims before this one are reserved
+  std::uint64_t position = 0;  // in the queue of that one
+
+  [[nodiscard]] LockOwner owner() const { return {session, take.owner}; }
+  [[nodiscard]] const Claim& claim() const { return take.claims[at]; }
+  [[nodiscard]] const std::string& durable_owner() const { return take.terms.durable_owner; }
+  template <class Archive>
+  friend void serialize(Archive& ar, LockRequest& l, unsigned /*version*/) {
+    ar& paxos::Named("session", l.session) & paxos::Named("seq", l.seq) &
+        paxos::Named("take", l.take) & paxos::Named("is_acquire", l.is_acquire) &
+        paxos::Named("index", l.index) & paxos::Named("since", l.since) & paxos::Named("at", l.at) &
+        paxos::Named("position", l.position);
+  }
+};
+
+// The position of a holder that waits to upgrade: before all others.
+inline constexpr std::uint64_t kUpgraderPosition = 0;
+
+}  // namespace lockservice

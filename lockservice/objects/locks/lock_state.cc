@@ -1,0 +1,143 @@
+#include "lockservice/objects/locks/lock_state.h"
+
+#include <algorithm>
+
+#include "paxos/check.h"
+
+namespace lockservice {
+
+LockState::OwnKey LockState::KeyOf(const LockHold& hold) {
+  return {hold.owner(), ~hold.holder.token.value(), hold.mode, hold.extras().seq};
+}
+
+void LockState::MakeCrowd() {
+  if (crowd_) return;
+  crowd_ = std::make_unique<Crowd>();
+  if (!holds_.empty()) IndexInCrowd(holds_.begin());
+}
+
+// ---- holds ----------------------------------------------------------------------------------
+
+LockState::HoldAt LockState::Add(LockHold hold) {
+  if (!holds_.empty() || hold.mode == Mode::kPermits) MakeCrowd();
+  return holds_.insert(holds_.end(), std::move(hold));
+}
+
+void LockState::Index(HoldAt hold) {
+  if (hold->IsGranted()) ++granted_;
+  newest_ = std::max(newest_, hold->holder.token);
+  if (crowd_) IndexInCrowd(hold);
+}
+
+void LockState::IndexInCrowd(HoldAt hold) {
+  if (hold->HasSession()) crowd_->by_owner.emplace(KeyOf(*hold), hold);
+  if (hold->IsGranted()) crowd_->by_token.emplace(std::pair(hold->holder.token, hold->mode), hold);
+  ++crowd_->in_mode[static_cast<std::size_t>(hold->mode)];
+  CountLimit(hold->extras().limit);
+  for (const std::uint32_t place : hold->extras().places) {
+    if (place >= crowd_->on_place.size()) crowd_->on_place.resize(place + 1);
+    if (crowd_->on_place[place]++ == 0) ++crowd_->places_taken;
+  }
+}
+
+void LockState::Unindex(HoldAt hold) {
+  if (hold->IsGranted()) --granted_;
+  if (!crowd_) return;
+  if (hold->HasSession()) crowd_->by_owner.erase(KeyOf(*hold));
+  if (hold->IsGranted()) crowd_->by_token.erase({hold->holder.token, hold->mode});
+  --crowd_->in_mode[static_cast<std::size_t>(hold->mode)];
+  UncountLimit(hold->extras().limit);
+  for (const std::uint32_t place : hold->extras().places) {
+    if (--crowd_->on_place[place] == 0) --crowd_->places_taken;
+  }
+}
+
+// ---- waiters --------------------------------------------------------------------------------
+
+void LockState::Enqueue(const LockRequest& request) {
+  MakeCrowd();
+  const bool is_new = crowd_->queue.emplace(request.position, &request).second;
+  PAXOS_CHECK("S06", is_new, request.position);
+  CountLimit(request.claim().limit);
+}
+
+void LockState::Dequeue(const LockRequest& request) {
+  crowd_->queue.erase(request.position);
+  UncountLimit(request.claim().limit);
+}
+
+void LockState::CountLimit(std::uint32_t limit) {
+  if (limit != 0 && crowd_->with_limit++ == 0) crowd_->limit = limit;
+}
+
+void LockState::UncountLimit(std::uint32_t limit) {
+  if (limit != 0 && --crowd_->with_limit == 0) crowd_->limit = 0;
+}
+
+// ---- questions ------------------------------------------------------------------------------
+
+const LockState::Queue& LockState::queue() const {
+  static const Queue kNobody;
+  return crowd_ ? crowd_->queue : kNobody;
+}
+
+std::uint32_t LockState::CountIn(Mode mode) const {
+  if (crowd_) return crowd_->in_mode[static_cast<std::size_t>(mode)];
+  return !holds_.empty() && holds_.front().mode == mode ? 1 : 0;
+}
+
+bool LockState::Fits(const LockOwner& owner, const Claim& claim) const {
+  if (claim.mode == Mode::kPermits && crowd_ && crowd_->places_taken + claim.permits > claim.limit)
+    return false;
+  std::size_t in_the_way = 0;
+  for (const Mode mode : kModes) in_the_way += AreCompatible(mode, claim.mode) ? 0 : CountIn(mode);
+  const auto is_the_last = [&](const LockHold& own) {
+    return !AreCompatible(own.mode, claim.mode) && --in_the_way == 0;
+  };
+  return in_the_way == 0 || FindOwn(owner, is_the_last).has_value();
+}
+
+bool LockState::FirstWaiterFits() const {
+  if (queue().empty()) return false;
+  const LockRequest& first = *queue().begin()->second;
+  return Fits(first.owner(), first.claim());
+}
+
+std::vector<std::uint32_t> LockState::FreePlaces(std::uint32_t count) const {
+  std::vector<std::uint32_t> places;
+  for (std::uint32_t place = 0; places.size() < count; ++place) {
+    const bool is_taken = crowd_ && place < crowd_->on_place.size() && crowd_->on_place[place] > 0;
+    if (!is_taken) places.push_back(place);
+  }
+  return places;
+}
+
+std::optional<LockState::HoldAt> LockState::FindGranted(Token token, Mode mode) const {
+  if (!IsHeld()) return std::nullopt;
+  if (!crowd_) {
+    const auto only = holds_.begin();
+    return only->holder.token == token && only->mode == mode ? std::optional(only) : std::nullopt;
+  }
+  const auto found = crowd_->by_token.find({token, mode});
+  return found == crowd_->by_token.end() ? std::nullopt : std::optional(found->second);
+}
+
+std::optional<LockState::HoldAt> LockState::FindReserved(const LockOwner& owner, Mode mode,
+                                                         std::uint64_t seq) const {
+  const OwnKey key{owner, ~std::uint64_t{0}, mode, seq};
+  if (!crowd_) return FindOwn(owner, [&](const LockHold& hold) { return KeyOf(hold) == key; });
+  const auto found = crowd_->by_owner.find(key);
+  return found == crowd_->by_owner.end() ? std::nullopt : std::optional(found->second);
+}
+
+bool LockState::IsHeldWith(Token token) const {
+  return std::any_of(kModes.begin(), kModes.end(),
+                     [&](Mode mode) { return FindGranted(token, mode).has_value(); });
+}
+
+std::optional<Holder> LockState::OldestHolder() const {
+  if (!IsHeld()) return std::nullopt;
+  return crowd_ ? crowd_->by_token.begin()->second->holder : holds_.front().holder;
+}
+
+}  // namespace lockservice

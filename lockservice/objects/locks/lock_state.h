@@ -1,0 +1,105 @@
+// One lock: its holds and its queue, and what can be asked about them in O(log n). It decides
+// nothing. Most locks have one hold and no waiter, so the indexes are made only when there is more.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "lockservice/objects/locks/hold.h"
+
+namespace lockservice {
+
+class LockState {
+ public:
+  using Holds = std::list<LockHold>;  // in the order in which they came
+  using HoldAt = Holds::const_iterator;
+  using Queue = std::map<std::uint64_t, const LockRequest*>;  // by position
+
+  // ---- holds. A hold is added or changed first and then indexed; it is unindexed first and then
+  // changed or erased. Only its count and `nth` may change while it is indexed.
+  HoldAt Add(LockHold hold);
+  LockHold& Edit(HoldAt hold) { return *holds_.erase(hold, hold); }  // erases nothing
+  void Erase(HoldAt hold) { holds_.erase(hold); }
+  void Index(HoldAt hold);
+  void Unindex(HoldAt hold);
+
+  // ---- waiters, at their positions. A request must stay as it is while it waits.
+  void Enqueue(const LockRequest& request);
+  void Dequeue(const LockRequest& request);
+
+  [[nodiscard]] const Holds& holds() const { return holds_; }
+  [[nodiscard]] const Queue& queue() const;
+  // N of those who hold or wait for permits; 0 if nobody does.
+  [[nodiscard]] std::uint32_t limit() const { return crowd_ ? crowd_->limit : 0; }
+  [[nodiscard]] bool IsHeld() const { return granted_ > 0; }
+
+  // Compatible with all holds but the owner's own, and there are enough permits.
+  [[nodiscard]] bool Fits(const LockOwner& owner, const Claim& claim) const;
+  [[nodiscard]] bool FirstWaiterFits() const;
+  // The lowest ones.
+  [[nodiscard]] std::vector<std::uint32_t> FreePlaces(std::uint32_t count) const;
+  [[nodiscard]] std::optional<HoldAt> FindGranted(Token token, Mode mode) const;
+  [[nodiscard]] bool IsHeldWith(Token token) const;
+  // Of the granted hold with the lowest token.
+  [[nodiscard]] std::optional<Holder> OldestHolder() const;
+  // Holds of any state.
+  [[nodiscard]] std::uint32_t CountIn(Mode mode) const;
+
+  // The first hold or reservation of `owner`, from its newest token down, that `is_it` accepts.
+  template <class Predicate>
+  std::optional<HoldAt> FindOwn(const LockOwner& owner, Predicate is_it) const {
+    if (!crowd_) {
+      const auto only = holds_.begin();
+      const bool is_own = only != holds_.end() && only->IsOwnedBy(owner);
+      return is_own && is_it(*only) ? std::optional(only) : std::nullopt;
+    }
+    auto at = crowd_->by_owner.lower_bound({owner, 0, Mode{}, 0});
+    for (; at != crowd_->by_owner.end() && std::get<LockOwner>(at->first) == owner; ++at) {
+      if (is_it(*at->second)) return at->second;
+    }
+    return std::nullopt;
+  }
+  [[nodiscard]] std::optional<HoldAt> AnyOwn(const LockOwner& owner) const {
+    return FindOwn(owner, [](const LockHold& /*hold*/) { return true; });
+  }
+  [[nodiscard]] std::optional<HoldAt> FindReserved(const LockOwner& owner, Mode mode,
+                                                   std::uint64_t seq) const;
+
+  // Of its newest grant, which may be over.
+  [[nodiscard]] Token newest() const { return newest_; }
+  void set_newest(Token token) { newest_ = token; }
+
+ private:
+  // The owner, the complement of the token, the mode, and the seq of a reservation.
+  using OwnKey = std::tuple<LockOwner, std::uint64_t, Mode, std::uint64_t>;
+  static OwnKey KeyOf(const LockHold& hold);
+
+  struct Crowd {
+    Queue queue;
+    std::map<OwnKey, HoldAt> by_owner;                  // those that have a session
+    std::map<std::pair<Token, Mode>, HoldAt> by_token;  // those that are granted
+    std::array<std::uint32_t, kModes.size()> in_mode{};
+    std::vector<std::uint32_t> on_place;  // how many holds; those of one owner share their places
+    std::uint32_t places_taken = 0;
+    std::uint32_t limit = 0;
+    std::uint32_t with_limit = 0;  // holds and waiters
+  };
+  void MakeCrowd();
+  void IndexInCrowd(HoldAt hold);
+  void CountLimit(std::uint32_t limit);
+  void UncountLimit(std::uint32_t limit);
+
+  Holds holds_;
+  Token newest_{};
+  std::uint32_t granted_ = 0;
+  std::unique_ptr<Crowd> crowd_;  // null: no waiter, no permits, and at most one hold
+};
+
+}  // namespace lockservice

@@ -1,0 +1,108 @@
+// The queries about locks. They change nothing.
+#include "lockservice/objects/bounded_list.h"
+#include "lockservice/objects/locks/lock_set.h"
+
+namespace lockservice {
+namespace {
+
+constexpr std::size_t kCycleSearchesMax = 8;  // for one DescribeLock
+
+LockView ViewOf(const std::string& name, const LockState& lock) {
+  return {name, lock.OldestHolder(), lock.queue().size()};
+}
+
+}  // namespace
+
+const LockState& LockSet::Look(const std::string& name) const {
+  static const LockState kFree;
+  const auto lock = locks_.find(name);
+  return lock == locks_.end() ? kFree : lock->second;
+}
+
+Denied LockSet::Deny(Denial why, const std::string& name) const {
+  const LockState& lock = Look(name);
+  Denied denied{{lock.OldestHolder(), lock.queue().size()}, why, name, lock.limit()};
+  if (denied.holder && denied.holder->note.size() > kBusyNoteBytesMax)
+    denied.holder->note.resize(kBusyNoteBytesMax);
+  return denied;
+}
+
+// See TokenStanding.
+TokenStanding LockSet::Answer(const Check& check) const {
+  if (check.token == Token{} || check.token > last_token_) return TokenStanding::kUnknown;
+  const LockState& lock = Look(check.name);
+  if (!lock.IsHeld()) return TokenStanding::kNotHeld;
+  if (check.token > lock.newest()) return TokenStanding::kUnknown;
+  return lock.IsHeldWith(check.token) ? TokenStanding::kValid : TokenStanding::kStale;
+}
+
+LockView LockSet::Answer(const GetLock& get) const { return ViewOf(get.name, Look(get.name)); }
+
+// [S31] Clients count on a holder in each view of a list.
+LockViews LockSet::Answer(const ListLocks& list) const {
+  LockViews views;
+  BoundedList<LockView> bounded(views.locks, list.limit);
+  for (auto at = FirstListed(locks_, list); at != locks_.end() && !views.more; ++at) {
+    const auto& [name, lock] = *at;
+    if (!name.starts_with(list.prefix)) break;
+    views.more = lock.IsHeld() && !bounded.Add(ViewOf(name, lock));
+  }
+  return views;
+}
+
+QueueView LockSet::Answer(const GetQueue& get) const {
+  const LockState& lock = Look(get.name);
+  QueueView view{.holder = lock.OldestHolder(), .waiting = lock.queue().size()};
+  BoundedList<Waiter> bounded(view.waiters);
+  for (const auto& [position, each] : lock.queue()) {
+    if (!bounded.Add({each->session, each->seq, each->take.owner, each->since, each->take.note}))
+      break;
+  }
+  return view;
+}
+
+SessionView LockSet::Answer(const GetSession& get) const {
+  SessionView view;
+  BoundedList<LockView> bounded(view.holds);
+  for (const auto& [lock, hold] : HoldsByName(get.session)) {
+    view.more =
+        hold->IsGranted() && !bounded.Add({lock->first, hold->holder, lock->second.queue().size()});
+    if (view.more) break;
+  }
+  return view;
+}
+
+Totals LockSet::Answer(const GetTotals& /*get*/) const {
+  return {0, locks_held_, waiters_, last_token_};
+}
+
+LockDetail LockSet::Answer(const DescribeLock& describe) const {
+  const LockState& lock = Look(describe.name);
+  LockDetail detail{
+      .holding = lock.holds().size(), .waiting = lock.queue().size(), .limit = lock.limit()};
+  BoundedList<HoldView> holds(detail.holds, 0, kAnswerBytesMax / 4);
+  for (const LockHold& hold : lock.holds()) {
+    const HoldExtras& extras = hold.extras();
+    if (!holds.Add({hold.holder, hold.mode, hold.state, extras.places, extras.terms, extras.until}))
+      break;
+  }
+  BoundedList<WaitView> waiters(detail.waiters, 0, kAnswerBytesMax / 4);
+  for (const auto& [position, each] : lock.queue()) {
+    if (detail.cycle.empty() && detail.waiters.size() < kCycleSearchesMax)
+      detail.cycle = FindCycle(*each);
+    if (!waiters.Add({each->session, each->take.owner, each->claim().mode, each->claim().permits,
+                      position == kUpgraderPosition, each->since, each->take.note}))
+      break;
+  }
+  return detail;
+}
+
+std::vector<LockView> LockSet::Held() const {
+  std::vector<LockView> held;
+  for (const auto& [name, lock] : locks_) {
+    if (lock.IsHeld()) held.push_back(ViewOf(name, lock));
+  }
+  return held;
+}
+
+}  // namespace lockservice

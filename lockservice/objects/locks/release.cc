@@ -1,0 +1,111 @@
+// How holds end: by a release (S09), with their session (S07), by a break or a max-hold (S19), and
+// how they go on excluding afterwards (S12, S20).
+#include <algorithm>
+
+#include "lockservice/objects/locks/lock_set.h"
+
+namespace lockservice {
+
+std::variant<LockError, std::vector<LockSet::HoldRef>> LockSet::FindHolds(
+    const LockOwner& owner, const std::vector<Claim>& claims, Token token) {
+  std::vector<HoldRef> found;
+  for (const Claim& claim : claims) {
+    const auto lock = locks_.find(claim.name);
+    if (lock == locks_.end() || !lock->second.IsHeld()) return LockError::kNotHeld;
+    if (!lock->second.FindOwn(owner, [](const LockHold& own) { return own.IsGranted(); }))
+      return LockError::kNotOwner;
+    const auto hold = lock->second.FindGranted(token, claim.mode);
+    if (!hold || !(*hold)->IsOwnedBy(owner)) return LockError::kStaleToken;
+    found.push_back({lock, *hold});
+  }
+  return found;
+}
+
+OperationReply LockSet::Apply(paxos::SessionId session, const Give& give) {
+  const auto found = FindHolds({session, give.owner}, give.claims, give.token);
+  if (const auto* error = std::get_if<LockError>(&found)) return *error;
+  const auto& holds = std::get<std::vector<HoldRef>>(found);
+  const Released released{holds.front().hold->holder.count - 1};
+  for (const HoldRef ref : holds) {
+    if (ref.hold->holder.count > 1) {
+      --ref.Edit().holder.count;
+    } else if (give.keep_durable && ref.hold->state == HoldState::kConfirmed) {
+      Leave(ref);
+    } else {
+      End(ref, Change::kReleased);
+    }
+  }
+  return released;
+}
+
+void LockSet::EndSession(paxos::SessionId session, Change how) {
+  revoked_.erase(session);
+  for (const HoldRef ref : HoldsByName(session)) {
+    if (ref.hold->state == HoldState::kConfirmed) {
+      Leave(ref);
+    } else {
+      End(ref, how);
+    }
+  }
+}
+
+void LockSet::End(HoldRef ref, Change how) {
+  Record(ref, how);
+  const Terms& terms = ref.hold->terms();
+  paxos::LogTime until = now_.log_time;
+  if (how == Change::kExpired) until += terms.lock_delay;  // [S12]
+  if (ref.hold->state != HoldState::kBroken && terms.min_hold.count() > 0)
+    until = std::max<paxos::LogTime>(until, ref.hold->holder.since + terms.min_hold);  // [S20]
+  if (until == now_.log_time) return Remove(ref);
+  ref.Edit().more->until = until;
+  SetState(ref, HoldState::kLingering);
+}
+
+void LockSet::Clear(HoldRef ref) {
+  Record(ref, ref.hold->state == HoldState::kLingering ? Change::kCleared : Change::kRemoved);
+  Remove(ref);
+}
+
+// ---- breaks and timers ----------------------------------------------------------------------
+
+OperationReply LockSet::Apply(const Break& breaking) {
+  const auto lock = locks_.find(breaking.name);
+  if (lock == locks_.end()) return LockError::kNotHeld;
+  std::vector<HoldRef> holds;
+  for (auto hold = lock->second.holds().begin(); hold != lock->second.holds().end(); ++hold) {
+    const bool is_meant = breaking.token == Token{} || breaking.token == hold->holder.token;
+    if (is_meant && hold->state != HoldState::kReserved) holds.push_back({lock, hold});
+  }
+  if (holds.empty()) return LockError::kNotHeld;
+  Released released;
+  for (const HoldRef ref : holds) released.count += BreakHold(ref, breaking) ? 0U : 1U;
+  return released;
+}
+
+// [S19] Its client believes in the hold until its session would have ended. False: it stays so
+// long.
+bool LockSet::BreakHold(HoldRef ref, const Break& breaking) {
+  Record(ref, Change::kBroken, breaking.reason);
+  if (ref.hold->HasSession()) revoked_.insert(ref.hold->holder.session);
+  if (ref.hold->HasSession() && !breaking.at_once) {
+    SetState(ref, HoldState::kBroken);
+    return false;
+  }
+  Clear(ref);
+  return true;
+}
+
+void LockSet::FireTimers() {
+  for (std::size_t fired = 0; fired < options_.serves_per_command_max && !timers_.empty();
+       ++fired) {
+    const auto [timer, ref] = *timers_.begin();
+    if (std::get<paxos::LogTime>(timer) > now_.log_time) return;
+    if (ref.hold->state == HoldState::kLingering) {
+      Clear(ref);
+    } else {
+      BreakHold(ref, Break{.reason = "max-hold"});
+    }
+  }
+}
+
+}  // namespace lockservice

@@ -1,0 +1,180 @@
+// Locks as bytes, and back. ../README.md draws both layouts. What is loaded is checked for what no
+// sequence of commands leads to.
+#include <algorithm>
+#include <utility>
+
+#include "lockservice/objects/locks/lock_set.h"
+#include "paxos/check.h"
+
+namespace lockservice {
+namespace {
+
+template <class T>
+T ReadA(paxos::BinaryReader& reader) {
+  T value{};
+  reader.Read(value);
+  return value;
+}
+
+// Reads a count, and calls `load` so often, or until something is wrong.
+template <class Load>
+const char* LoadEach(paxos::BinaryReader& reader, Load load) {
+  for (auto count = ReadA<std::uint64_t>(reader); count > 0 && reader.ok(); --count) {
+    if (const char* flaw = load()) return flaw;
+  }
+  return nullptr;
+}
+
+bool CouldBeGranted(const std::string& name, const LockHold& hold) {
+  if (!hold.more) return hold.mode != Mode::kPermits;
+  const auto& places = hold.extras().places;
+  const Claim claim{name, hold.mode, static_cast<std::uint32_t>(places.size()),
+                    hold.extras().limit};
+  return Validate(Take{.claims = {claim}, .terms = hold.terms()}).ok() &&
+         hold.holder.since < paxos::LogTime::max() - kHoldTimeMax &&
+         std::all_of(places.begin(), places.end(), [&](auto place) { return place < claim.limit; });
+}
+
+}  // namespace
+
+void LockSet::Save(paxos::BinaryWriter& writer) const {
+  writer.Write(last_token_);
+  writer.Write(revoked_);
+  writer.Write(locks_.size());
+  for (const auto& [name, lock] : locks_) {
+    writer.Write(name);
+    writer.Write(lock.newest());
+    writer.Write(lock.holds().size());
+    for (const LockHold& hold : lock.holds()) {
+      writer.Write(hold.holder);
+      writer.Write(hold.mode);
+      writer.Write(hold.state);
+      writer.Write(hold.more != nullptr);
+      if (hold.more) writer.Write(*hold.more);
+    }
+    writer.Write(lock.queue().size());
+    for (const auto& [position, request] : lock.queue()) writer.Write(*request);
+  }
+}
+
+const char* LockSet::Load(paxos::BinaryReader& reader) {
+  reader.Read(last_token_);
+  reader.Read(revoked_);
+  return LoadEach(reader, [&] { return LoadLock(reader); });
+}
+
+const char* LockSet::LoadLock(paxos::BinaryReader& reader) {
+  auto name = ReadA<std::string>(reader);
+  if (!IsNextName(name)) return "a name that is none, or out of order";
+  const auto lock = locks_.try_emplace(locks_.end(), std::move(name));
+  lock->second.set_newest(ReadA<Token>(reader));
+  const char* flaw = LoadEach(reader, [&] {
+    LockHold hold{ReadA<Holder>(reader), ReadA<Mode>(reader), ReadA<HoldState>(reader)};
+    if (ReadA<bool>(reader)) hold.set_extras(ReadA<HoldExtras>(reader));
+    return LoadHold(lock, std::move(hold));
+  });
+  if (flaw != nullptr) return flaw;
+  flaw = LoadEach(reader, [&] { return LoadWaiter(lock, ReadA<LockRequest>(reader)); });
+  if (lock->second.FirstWaiterFits()) dirty_.insert(lock->first);
+  return flaw;
+}
+
+bool LockSet::IsNextName(const std::string& name) const {
+  return IsName(name) && (locks_.empty() || locks_.rbegin()->first < name);
+}
+
+const char* LockSet::LoadHold(LockAt lock, LockHold hold) {
+  const Token token = hold.holder.token;
+  if (hold.holder.count == 0) return "a holder without an acquire";
+  if ((token == Token{}) != (hold.state == HoldState::kReserved) || token > last_token_)
+    return "a token never granted";
+  if (hold.IsGranted() && lock->second.FindGranted(token, hold.mode))
+    return "a token granted twice";
+  if (!CouldBeGranted(lock->first, hold)) return "a hold that no request leads to";
+  Add(lock, std::move(hold));
+  return nullptr;
+}
+
+// What it has reserved has smaller names, and so is there already.
+const char* LockSet::LoadWaiter(LockAt lock, LockRequest request) {
+  const std::vector<Claim>& claims = request.take.claims;
+  if (!Validate(request.take).ok() || *Flatten(claims) != claims || request.at >= claims.size() ||
+      request.claim().name != lock->first)
+    return "a request that makes no sense";
+  if (WaitsOfSession(request.session).contains(request.seq)) return "a call that waits twice";
+  if (lock->second.queue().contains(request.position)) return "two waiters in one place";
+  for (std::size_t i = 0; i < request.at; ++i) {
+    if (!Look(claims[i].name).FindReserved(request.owner(), claims[i].mode, request.seq))
+      return "a request without its reservations";
+  }
+  Enqueue(lock, std::move(request));
+  return nullptr;
+}
+
+// ---- below kObjectsLevel: each lock has one holder, and each request is an Acquire -----------
+
+void LockSet::SaveExclusive(paxos::BinaryWriter& writer) const {
+  writer.Write(last_token_);
+  writer.Write(locks_.size());
+  for (const auto& [name, lock] : locks_) {
+    PAXOS_CHECK("U1", lock.holds().size() == 1, name);
+    writer.Write(name);
+    writer.Write(lock.holds().front().holder);
+    writer.Write(lock.queue().size());
+    for (const auto& [position, each] : lock.queue()) {
+      writer.Write(position);
+      writer.Write(
+          Waiter{each->session, each->seq, each->take.owner, each->since, each->take.note});
+    }
+  }
+}
+
+const char* LockSet::LoadExclusive(paxos::BinaryReader& reader) {
+  reader.Read(last_token_);
+  if (const char* flaw = LoadEach(reader, [&] { return LoadExclusiveLock(reader); })) return flaw;
+  std::vector<Token> tokens;
+  for (const auto& [name, lock] : locks_) tokens.push_back(lock.newest());
+  std::sort(tokens.begin(), tokens.end());
+  const bool repeat = std::adjacent_find(tokens.begin(), tokens.end()) != tokens.end();
+  return repeat ? "a token granted twice" : nullptr;
+}
+
+const char* LockSet::LoadExclusiveLock(paxos::BinaryReader& reader) {
+  const auto name = ReadA<std::string>(reader);
+  if (!IsNextName(name)) return "a name that is none, or out of order";
+  const auto lock = locks_.try_emplace(locks_.end(), name);
+  if (const char* flaw = LoadHold(lock, {ReadA<Holder>(reader)})) return flaw;
+  return LoadEach(reader, [&] {
+    const auto index = ReadA<paxos::CommandIndex>(reader);
+    auto waiter = ReadA<Waiter>(reader);
+    return LoadWaiter(
+        lock,
+        {.session = waiter.session,
+         .seq = waiter.seq,
+         .take = {.claims = {Claim{name}}, .owner = waiter.owner, .note = std::move(waiter.note)},
+         .is_acquire = true,
+         .index = index,
+         .since = waiter.since,
+         .position = index.value()});
+  });
+}
+
+// ---- a restored cluster (S24) ---------------------------------------------------------------
+
+void LockSet::GoOnFrom(Token last) {
+  PAXOS_CHECK("S24", locks_.empty() && last >= last_token_, last, last_token_);
+  last_token_ = last;
+}
+
+void LockSet::CopyDurable(const LockSet& from) {
+  for (const auto& [name, lock] : from.locks_) {
+    for (const LockHold& hold : lock.holds()) {
+      if (hold.state != HoldState::kConfirmed && hold.state != HoldState::kLeft) continue;
+      LockHold left{hold.holder, hold.mode, HoldState::kLeft};
+      left.set_extras(hold.extras());
+      Add(locks_.try_emplace(locks_.end(), name), std::move(left));
+    }
+  }
+}
+
+}  // namespace lockservice

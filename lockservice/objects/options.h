@@ -1,0 +1,31 @@
+// The bounds of the lock table.
+#pragma once
+
+#include <cstddef>
+
+namespace lockservice {
+
+// The same on every node of a cluster: they decide what commands do.
+struct LockTableOptions {
+  std::size_t locks_max = 1'000'000;           // holds of all locks; more: kTooManyLocks
+  std::size_t locks_per_session_max = 10'000;  // ends in one command; more: kTooManyLocks
+  std::size_t waiters_per_lock_max = 100'000;  // more: kTooManyWaiters
+  std::size_t waits_per_session_max = 1024;    // more: kTooManyWaiters
+  std::size_t waiters_max = 1'000'000;         // of all locks; more: kTooManyWaiters
+  // Of all holders and waiters, with their durable owners and places; more: kTooManyLocks.
+  std::size_t note_bytes_max = 256 * 1024 * 1024;
+
+  // Waiters that one command serves, and timers that it fires. Ticks do the rest.
+  std::size_t serves_per_command_max = 2000;
+
+  // Beyond these three: Denial::kFull.
+  std::size_t values_max = 1'000'000;
+  std::size_t values_per_session_max = 10'000;
+  std::size_t value_bytes_max = 256 * 1024 * 1024;  // of all values, with their names
+
+  // Beyond these two, the oldest events are forgotten (S13).
+  std::size_t events_max = 1'000'000;
+  std::size_t event_bytes_max = 64 * 1024 * 1024;  // as they are encoded
+};
+
+}  // namespace lockservice

@@ -1,0 +1,117 @@
+// Values: bytes under a name, with a version that never repeats (S27). Transactions write them
+// (transaction.h). A value and a lock may have the same name, and the lock then protects the value.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "paxos/codec/archive.h"
+#include "paxos/session/id.h"
+#include "paxos/types.h"
+
+namespace lockservice {
+
+// The index of the command that wrote the value. 0: there is no value.
+using Version = paxos::CommandIndex;
+
+inline constexpr std::size_t kValueBytesMax = 64 * 1024;
+
+struct PutValue {
+  static constexpr const char* kName = "Put";
+  std::string name{};
+  std::string bytes{};
+  bool ends_with_session = false;
+  friend bool operator==(const PutValue&, const PutValue&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, PutValue& p, unsigned /*version*/) {
+    ar& paxos::Named("name", p.name) & paxos::Named("bytes", p.bytes) &
+        paxos::Named("ends_with_session", p.ends_with_session);
+  }
+};
+
+// Does nothing if there is no such value.
+struct DeleteValue {
+  static constexpr const char* kName = "Delete";
+  std::string name{};
+  friend bool operator==(const DeleteValue&, const DeleteValue&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, DeleteValue& d, unsigned /*version*/) {
+    ar& paxos::Named("name", d.name);
+  }
+};
+
+// The value is a decimal number of 64 bits with a sign; a missing one counts as 0. If it ends with
+// a session, it still does afterwards.
+struct AddToValue {
+  static constexpr const char* kName = "Add";
+  std::string name{};
+  std::int64_t amount = 1;
+  friend bool operator==(const AddToValue&, const AddToValue&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, AddToValue& a, unsigned /*version*/) {
+    ar& paxos::Named("name", a.name) & paxos::Named("amount", a.amount);
+  }
+};
+
+using ValueWrite = std::variant<PutValue, DeleteValue, AddToValue>;
+
+inline const std::string& NameOf(const ValueWrite& write) {
+  return std::visit([](const auto& each) -> const std::string& { return each.name; }, write);
+}
+
+// ---- reading
+
+// Answered by a ValueView, with version 0 if there is no such value.
+struct GetValue {
+  static constexpr const char* kName = "GetValue";
+  std::string name{};
+  friend bool operator==(const GetValue&, const GetValue&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, GetValue& g, unsigned /*version*/) {
+    ar& paxos::Named("name", g.name);
+  }
+};
+
+// As ListLocks. Answered by ValueViews.
+struct ListValues {
+  static constexpr const char* kName = "ListValues";
+  std::string prefix{};
+  std::string after{};
+  std::uint32_t limit = 1000;
+  friend bool operator==(const ListValues&, const ListValues&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, ListValues& l, unsigned /*version*/) {
+    ar& paxos::Named("prefix", l.prefix) & paxos::Named("after", l.after) &
+        paxos::Named("limit", l.limit);
+  }
+};
+
+struct ValueView {
+  static constexpr const char* kName = "Value";
+  std::string name{};
+  std::string bytes{};
+  Version version{};
+  paxos::SessionId session{};  // with which it ends; 0: none
+  friend bool operator==(const ValueView&, const ValueView&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, ValueView& v, unsigned /*version*/) {
+    ar& paxos::Named("name", v.name) & paxos::Named("bytes", v.bytes) &
+        paxos::Named("version", v.version) & paxos::Named("session", v.session);
+  }
+};
+
+struct ValueViews {
+  static constexpr const char* kName = "Values";
+  std::vector<ValueView> values{};
+  bool more = false;  // ask again with `after` = the last name
+  friend bool operator==(const ValueViews&, const ValueViews&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, ValueViews& v, unsigned /*version*/) {
+    ar& paxos::Named("values", v.values) & paxos::Named("more", v.more);
+  }
+};
+
+}  // namespace lockservice

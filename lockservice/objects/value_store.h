@@ -1,0 +1,71 @@
+// The values of the lock table (S27). It knows nothing of locks.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "lockservice/objects/event_log.h"
+#include "lockservice/objects/value.h"
+#include "paxos/state_machine.h"
+
+namespace lockservice {
+
+class ValueStore {
+ public:
+  // `now` is the command that is being applied. All must outlive the store.
+  ValueStore(const LockTableOptions& options, const paxos::ApplyContext& now, EventLog& events)
+      : options_(options), now_(now), events_(events) {}
+
+  // None: the value is no number, or the sum does not fit.
+  [[nodiscard]] std::optional<std::int64_t> SumOf(const AddToValue& add) const;
+  // Whether the bounds hold after all of them. Here and in Write, each Add must have a sum.
+  [[nodiscard]] bool HasRoomFor(paxos::SessionId writer,
+                                const std::vector<ValueWrite>& writes) const;
+  void Write(paxos::SessionId writer, const ValueWrite& write);
+  // Deletes the values that end with it, in order of their names.
+  void EndSession(paxos::SessionId session);
+
+  [[nodiscard]] std::size_t size() const { return values_.size(); }
+  [[nodiscard]] std::size_t CountOf(paxos::SessionId session) const;
+  [[nodiscard]] Version VersionOf(const std::string& name) const;
+  [[nodiscard]] ValueView Answer(const GetValue& get) const;
+  [[nodiscard]] ValueViews Answer(const ListValues& list) const;
+
+  void Save(paxos::BinaryWriter& writer) const { writer.Write(values_); }
+  // These two fill an empty store.
+  void Load(paxos::BinaryReader& reader);
+  void CopyDurable(const ValueStore& from);
+
+ private:
+  struct Stored {
+    std::string bytes{};
+    Version version{};
+    paxos::SessionId session{};
+    template <class Archive>
+    friend void serialize(Archive& ar, Stored& s, unsigned /*version*/) {
+      ar& paxos::Named("bytes", s.bytes) & paxos::Named("version", s.version) &
+          paxos::Named("session", s.session);
+    }
+  };
+
+  [[nodiscard]] const Stored* Find(const std::string& name) const;
+  // What the name has after the write; none: nothing.
+  [[nodiscard]] std::optional<Stored> After(paxos::SessionId writer, const ValueWrite& write) const;
+  void Index(const std::string& name, const Stored& value);
+  // False: there was no such value.
+  bool Erase(const std::string& name);
+
+  const LockTableOptions& options_;
+  const paxos::ApplyContext& now_;
+  EventLog& events_;
+  std::map<std::string, Stored> values_;
+  // ---- derived from values_
+  std::map<paxos::SessionId, std::set<std::string>> of_session_;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace lockservice

@@ -1,0 +1,118 @@
+// Watches and history (S13). The servers keep the newest changes of locks and values as events. A
+// watch reads them page by page, each time from where the last page ended, and a server holds the
+// answer back while there is nothing new. So a watch may go on at any server, and a slow reader
+// costs the servers no memory.
+//
+//   state = read(ListValues{"jobs/"});                 after = EndOf(state.index)
+//   page = read(ReadEvents{"jobs/", true, after, ..});   after = page.through, and again
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <limits>
+#include <string>
+#include <vector>
+
+#include "lockservice/objects/exclusive.h"
+#include "lockservice/objects/mode.h"
+#include "paxos/types.h"
+
+namespace lockservice {
+
+// The `number`th event, from 0, of the command `index`.
+struct EventPosition {
+  paxos::CommandIndex index{};
+  std::uint32_t number = 0;
+  friend auto operator<=>(const EventPosition&, const EventPosition&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, EventPosition& e, unsigned /*version*/) {
+    ar& paxos::Named("index", e.index) & paxos::Named("number", e.number);
+  }
+};
+
+// Behind all events of the command.
+constexpr EventPosition EndOf(paxos::CommandIndex index) {
+  return {index, std::numeric_limits<std::uint32_t>::max()};
+}
+
+// A hold begins with kGranted, and ends with one of the four kinds that follow it.
+enum class Change : std::uint8_t {
+  kGranted,    // `data` is the note, cut to kBusyNoteBytesMax
+  kReleased,   // or its session was closed
+  kExpired,    // its session has expired
+  kTakenOver,  // by its durable owner, whose kGranted follows
+  kRemoved,    // by a break that did not have to wait for a session
+  kBroken,     // `data` is the reason
+  kLeft,       // a durable hold goes on without a session; `data` is its durable owner
+  kCleared,    // its lock-delay or min-hold is over
+  kPut,        // `data` is the value, and the index is its version
+  kDeleted,
+};
+constexpr bool IsKnown(Change change) { return change <= Change::kDeleted; }
+constexpr bool IsOfValue(Change change) { return change >= Change::kPut; }
+constexpr bool EndsHold(Change change) {
+  return change >= Change::kReleased && change <= Change::kRemoved;
+}
+const char* Name(Change change);
+inline std::string ShortText(Change change) { return Name(change); }
+
+struct Event {
+  static constexpr const char* kName = "Event";
+  EventPosition position{};
+  std::string name{};
+  Change change = Change::kGranted;
+  paxos::LogTime time{};
+  paxos::SessionId session{};  // the holder's, or the writer's
+  std::string data{};
+  // ---- of locks
+  Token token{};
+  Mode mode = Mode::kExclusive;
+  std::chrono::milliseconds held{};  // since the grant
+  friend bool operator==(const Event&, const Event&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Event& e, unsigned /*version*/) {
+    ar& paxos::Named("position", e.position) & paxos::Named("name", e.name) &
+        paxos::Named("change", e.change) & paxos::Named("time", e.time) &
+        paxos::Named("session", e.session) & paxos::Named("data", e.data) &
+        paxos::Named("token", e.token) & paxos::Named("mode", e.mode) &
+        paxos::Named("held", e.held);
+  }
+};
+
+inline constexpr std::chrono::milliseconds kWatchWaitMax{5000};
+
+// The events of a name, or of all names with that prefix. Answered by an EventPage.
+struct ReadEvents {
+  static constexpr const char* kName = "Events";
+  std::string name{};
+  bool is_prefix = false;
+  EventPosition after{};
+  // While there is no event, the answer may wait so long, and at most kWatchWaitMax.
+  std::chrono::milliseconds wait{};
+  std::uint32_t limit = 0;  // 0: as many as one answer takes
+  friend bool operator==(const ReadEvents&, const ReadEvents&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, ReadEvents& r, unsigned /*version*/) {
+    ar& paxos::Named("name", r.name) & paxos::Named("is_prefix", r.is_prefix) &
+        paxos::Named("after", r.after) & paxos::Named("wait", r.wait) &
+        paxos::Named("limit", r.limit);
+  }
+};
+
+struct EventPage {
+  static constexpr const char* kName = "EventPage";
+  std::vector<Event> events{};
+  EventPosition through{};  // the next page begins after it
+  bool more = false;        // the page, which may be empty, ends before the newest event
+  // Events behind `after` are forgotten, and the page begins with the oldest one that is kept. A
+  // watcher reads the state again.
+  bool compacted = false;
+  friend bool operator==(const EventPage&, const EventPage&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, EventPage& e, unsigned /*version*/) {
+    ar& paxos::Named("events", e.events) & paxos::Named("through", e.through) &
+        paxos::Named("more", e.more) & paxos::Named("compacted", e.compacted);
+  }
+};
+
+}  // namespace lockservice

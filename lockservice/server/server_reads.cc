@@ -1,0 +1,80 @@
+// How a server answers reads: linearizable ones [R1], stale ones (S23), and watches (S13).
+#include <algorithm>
+#include <utility>
+
+#include "lockservice/server/server.h"
+
+namespace lockservice {
+namespace {
+
+// Many reads are confirmed at once, and a question of thirty bytes may have an answer of half a
+// MiB. What one connection is answered in a turn stays below what its socket may leave waiting.
+constexpr std::size_t kReadBytesPerTurnMax = 4 * kAnswerBytesMax;
+
+}  // namespace
+
+void Server::On(const Asker& asker, ReadRequest read) {
+  calls_.Read(now_, asker, [this, asked = now_, query = std::move(read.query)](const Asker& to) {
+    current_at_ = std::max(asked, current_at_.value_or(asked));
+    if (const auto* events = std::get_if<ReadEvents>(&query)) return AnswerWatch(to, *events);
+    AnswerRead(to, query);
+  });
+}
+
+void Server::On(const Asker& asker, StaleReadRequest read) {
+  if (node().failed()) return Reply(asker, NotLeader{});
+  std::optional<ReadResult> result = ResultFor(asker, read.query);
+  if (!result) return;
+  StaleResult stale{*std::move(result)};
+  if (current_at_) stale.age = now_ - std::min(now_, *current_at_);
+  Reply(asker, std::move(stale));
+}
+
+void Server::CheckAge() {
+  if (now_ < next_age_check_) return;
+  next_age_check_ = now_ + *options_.age_check_interval;
+  On(Asker{kOwnConnection}, ReadRequest{GetTotals{}});
+}
+
+void Server::AnswerRead(const Asker& asker, const Query& query) {
+  if (std::optional<ReadResult> result = ResultFor(asker, query)) Reply(asker, *std::move(result));
+}
+
+// Each page begins as a linearizable read, so a watcher does not stay with a server that is cut
+// off.
+void Server::AnswerWatch(const Asker& asker, ReadEvents read) {
+  if (node().replica().learner().position().levels.machine < kObjectsLevel)
+    return Reply(asker, Refused{std::string(kNotUpgraded)});
+  std::optional<ReadResult> result = ResultFor(asker, read);
+  if (!result) return;
+  const auto& page = std::get<EventPage>(result->reply);
+  if (!page.events.empty() || page.more || page.compacted || read.wait.count() <= 0)
+    return Reply(asker, *std::move(result));
+  read.after = page.through;
+  const paxos::Instant until = now_ + std::min(read.wait, kWatchWaitMax);
+  if (!watchers_.Add({asker, std::move(read), until}, locks_.events()))
+    return Reply(asker, RetryReason::kOverloaded);
+  Reply(asker, Waiting{});
+}
+
+std::optional<ReadResult> Server::ResultFor(const Asker& asker, const Query& query) {
+  std::size_t& bytes = read_bytes_[asker.connection];
+  if (bytes >= kReadBytesPerTurnMax) {
+    Reply(asker, RetryReason::kOverloaded);
+    return std::nullopt;
+  }
+  QueryReply answer = Answer(query);
+  bytes += SizeBound(answer);
+  const paxos::LogTime log_time = calls_.LeaderLogTime().value_or(calls_.log_time());
+  return ReadResult{std::move(answer), calls_.applied(), log_time};
+}
+
+QueryReply Server::Answer(const Query& query) const {
+  QueryReply reply = locks_.Answer(query);
+  if (auto* view = std::get_if<SessionView>(&reply))
+    view->alive = sessions().IsAlive(std::get<GetSession>(query).session);
+  if (auto* totals = std::get_if<Totals>(&reply)) totals->sessions = sessions().size();
+  return reply;
+}
+
+}  // namespace lockservice

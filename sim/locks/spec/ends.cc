@@ -1,0 +1,139 @@
+// LockSpec: how holds end.
+#include <algorithm>
+#include <tuple>
+
+#include "sim/locks/spec/locks.h"
+
+namespace paxos::sim {
+
+// S09
+std::optional<lockservice::LockError> LockSpec::WhyNotHeld(SessionId session,
+                                                           const lockservice::Give& give) const {
+  const Owner owner{session, give.owner};
+  for (const Claim& claim : AllClaimsOf(give.claims)) {
+    const Hold* hold = Find(claim.name, give.token, claim.mode);
+    if (hold != nullptr && hold->owner() == owner) continue;
+    for (const Hold* own : OwnOn(claim.name, owner)) {
+      if (own->IsGranted()) return LockError::kStaleToken;
+    }
+    return OldestOn(claim.name) ? LockError::kNotOwner : LockError::kNotHeld;
+  }
+  return std::nullopt;
+}
+
+LockSpec::Reply LockSpec::Do(SessionId session, const lockservice::Give& give) {
+  if (const auto error = WhyNotHeld(session, give)) return *error;
+  std::optional<lockservice::Released> first;
+  for (const Claim& claim : AllClaimsOf(give.claims)) {
+    const Hold* hold = Find(claim.name, give.token, claim.mode);
+    if (!first) first = {hold->holder.count - 1};
+    if (hold->holder.count > 1) {
+      --Edit(hold).holder.count;
+    } else {
+      Finish(hold, give.keep_durable && hold->state == HoldState::kConfirmed ? Change::kLeft
+                                                                             : Change::kReleased);
+    }
+  }
+  return *first;
+}
+
+// S18
+LockSpec::Reply LockSpec::Do(SessionId session, const lockservice::Confirm& confirm) {
+  if (const auto error = WhyNotHeld(session, {confirm.claims, confirm.owner, confirm.token}))
+    return *error;
+  for (const Claim& claim : AllClaimsOf(confirm.claims)) {
+    const Hold* hold = Find(claim.name, confirm.token, claim.mode);
+    if (!hold->terms.durable_owner.empty()) Edit(hold).state = HoldState::kConfirmed;
+  }
+  return lockservice::Touched{};
+}
+
+void LockSpec::Finish(const Hold* hold, Change how) {
+  const Hold was = *hold;
+  Record(was, how, how == Change::kLeft ? was.terms.durable_owner : "");
+  LogTime until{};
+  if (how == Change::kExpired) until = now_.log_time + was.terms.lock_delay;  // S12
+  if ((how == Change::kExpired || how == Change::kReleased) && was.state != HoldState::kBroken)
+    until = std::max<LogTime>(until, was.holder.since + was.terms.min_hold);  // S20
+  if (how == Change::kLeft) {
+    Edit(hold).state = HoldState::kLeft;
+    left_by_.insert(was.terms.durable_owner);
+  } else if (until > now_.log_time) {
+    Edit(hold).state = HoldState::kLingering;
+    Edit(hold).until = until;
+  } else {
+    holds_.remove_if([hold](const Hold& each) { return &each == hold; });
+  }
+  if (was.owner() && (how == Change::kLeft || Find(was.claim.name, was.holder.token) == nullptr))
+    listener_.OnGrantOver(was.claim.name, was.holder);
+}
+
+// S07: none of them stands in a queue any more when the first lock is handed on.
+void LockSpec::End(const std::vector<SessionId>& ended, Change how) {
+  for (const SessionId session : ended) {
+    waits_.remove_if([&](const Wait& wait) { return wait.call.session == session; });
+    holds_.remove_if([&](const Hold& hold) { return hold.reserved_for.session == session; });
+  }
+  for (const SessionId session : ended) {
+    for (const auto& [name, value] : Values(values_)) {
+      if (value.session != session) continue;
+      values_.erase(name);
+      Record({.name = name, .change = Change::kDeleted, .session = session});
+    }
+    for (const Hold* hold : HoldsOf(session))
+      Finish(hold, hold->state == HoldState::kConfirmed ? Change::kLeft : how);
+    Serve();
+  }
+}
+
+// S19
+LockSpec::Reply LockSpec::Do(const lockservice::Break& breaking) {
+  auto holds = HoldsOn(breaking.name);
+  std::erase_if(holds, [&](const Hold* hold) {
+    return hold->holder.token == Token{} ||
+           (breaking.token != Token{} && breaking.token != hold->holder.token);
+  });
+  lockservice::Released released;
+  for (const Hold* hold : holds) {
+    if (hold->owner() && !breaking.at_once) ++released.count;
+    BreakOne(hold, breaking);
+  }
+  return holds.empty() ? Reply(LockError::kNotHeld) : released;
+}
+
+void LockSpec::BreakOne(const Hold* hold, const lockservice::Break& breaking) {
+  Record(*hold, Change::kBroken, breaking.reason);
+  if (!hold->owner()) return Finish(hold, hold->IsGranted() ? Change::kRemoved : Change::kCleared);
+  revoked_.insert(hold->holder.session);
+  Edit(hold).state = HoldState::kBroken;
+  if (!breaking.at_once) return;
+  seized_.insert(hold->holder.token);
+  Finish(hold, Change::kRemoved);
+}
+
+std::optional<LogTime> LockSpec::DueOf(const Hold& hold) {
+  if (hold.state == HoldState::kLingering) return hold.until;
+  if (hold.terms.max_hold.count() == 0 || !hold.IsGranted() || hold.state == HoldState::kBroken)
+    return std::nullopt;
+  return hold.holder.since + hold.terms.max_hold;
+}
+
+void LockSpec::Tick() {
+  std::map<std::tuple<LogTime, std::string, Token, Mode>, const Hold*> due;
+  for (const Hold& hold : holds_) {
+    const std::optional<LogTime> time = DueOf(hold);
+    if (time && *time <= now_.log_time)
+      due[{*time, hold.claim.name, hold.holder.token, hold.mode}] = &hold;
+  }
+  while (due.size() > limits_.serves_per_command_max) due.erase(std::prev(due.end()));
+  for (const auto& [order, hold] : due) {
+    if (hold->IsGranted()) {
+      BreakOne(hold, {.reason = "max-hold"});
+    } else {
+      Finish(hold, Change::kCleared);
+    }
+  }
+  Serve();
+}
+
+}  // namespace paxos::sim

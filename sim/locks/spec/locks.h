@@ -1,0 +1,195 @@
+// What locks, values and events mean (lockservice/objects/README.md), written a second time and
+// differently: one list of all holds and one of all waits, searched from front to back. Nothing is
+// indexed or counted, and no lock is remembered as one to be served. The judge runs it over G
+// beside the real tables; where the two differ, one of them is wrong.
+//
+// locks.cc grants, ends.cc ends holds, looks.cc searches the lists, and values.cc has values,
+// transactions and events.
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "lockservice/objects/operation.h"
+#include "lockservice/objects/options.h"
+#include "lockservice/objects/watch.h"
+#include "paxos/state_machine.h"
+
+namespace paxos::sim {
+
+using LockLimits = lockservice::LockTableOptions;
+
+// Told when a grant begins on a name, and when its session has no more of it there.
+class GrantListener {
+ public:
+  virtual ~GrantListener() = default;
+  virtual void OnGranted(const std::string& /*name*/, const lockservice::Holder& /*holder*/) {}
+  virtual void OnGrantOver(const std::string& /*name*/, const lockservice::Holder& /*holder*/) {}
+  virtual void OnChange(const lockservice::Event& /*event*/) {}
+};
+
+bool GoTogether(lockservice::Mode a, lockservice::Mode b);
+// `strong` excludes all that `weak` does.
+bool IsAtLeast(lockservice::Mode strong, lockservice::Mode weak);
+// With the ancestors (S28), sorted, each name once.
+std::vector<lockservice::Claim> AllClaimsOf(const std::vector<lockservice::Claim>& claims);
+
+class LockSpec {
+ public:
+  LockSpec(const LockLimits& limits, GrantListener& listener)
+      : limits_(limits), listener_(listener) {}
+
+  using Change = lockservice::Change;
+  using Claim = lockservice::Claim;
+  using Denial = lockservice::Denial;
+  using HoldState = lockservice::HoldState;
+  using LockError = lockservice::LockError;
+  using Mode = lockservice::Mode;
+  using Token = lockservice::Token;
+  using Reply = lockservice::OperationReply;
+  struct Call {
+    SessionId session{};
+    std::uint64_t seq = 0;
+    friend auto operator<=>(const Call&, const Call&) = default;
+  };
+  // A call that waited is answered.
+  struct Answer {
+    Call call{};
+    Reply reply{};
+  };
+
+  // ---- one command: Begin, one of the four, TakeLate
+  void Begin(const ApplyContext& context);
+  // None: the call waits. A newer operation must be well-formed, as servers see to.
+  std::optional<Reply> Apply(const Call& call, const lockservice::Operation& operation);
+  void Cancel(const Call& call);
+  // These sessions end together.
+  void End(const std::vector<SessionId>& ended, Change how);
+  void Tick();
+  std::vector<Answer> TakeLate() { return std::exchange(late_, {}); }
+
+  using Owner = std::pair<SessionId, lockservice::OwnerId>;
+  struct Hold : lockservice::HoldView {
+    Claim claim{};
+    Call reserved_for{};
+    [[nodiscard]] bool IsGranted() const;
+    // None: it is left behind, or lingers.
+    [[nodiscard]] std::optional<Owner> owner() const;
+  };
+  struct Wait {
+    Call call{};
+    lockservice::Take take{};
+    bool is_acquire = false;
+    ApplyContext came{};
+    std::size_t at = 0;
+    bool upgrades = false;
+    [[nodiscard]] Owner owner() const { return {call.session, take.owner}; }
+    [[nodiscard]] const Claim& claim() const { return take.claims[at]; }
+  };
+
+  // ---- what it is like
+  [[nodiscard]] const std::list<Hold>& holds() const { return holds_; }
+  [[nodiscard]] const std::list<Wait>& waits() const { return waits_; }
+  [[nodiscard]] std::vector<const Hold*> HoldsOn(const std::string& name) const;
+  // By name, token and mode.
+  [[nodiscard]] std::vector<const Hold*> HoldsOf(SessionId session) const;
+  [[nodiscard]] std::vector<const Wait*> QueueOf(const std::string& name) const;
+  [[nodiscard]] std::optional<lockservice::Holder> OldestOn(const std::string& name) const;
+  [[nodiscard]] const Hold* Find(const std::string& name, Token token,
+                                 std::optional<Mode> mode = {}) const;
+  [[nodiscard]] std::uint32_t LimitOf(const std::string& name) const;
+  [[nodiscard]] std::vector<lockservice::CycleLink> CycleThrough(const Wait& start) const;
+  [[nodiscard]] Token last_token() const { return last_token_; }
+  [[nodiscard]] Token NewestOn(const std::string& name) const { return newest_.at(name); }
+  // What it takes to end a session: its holds, waits and values.
+  [[nodiscard]] std::size_t WeightOf(SessionId session) const;
+  // Also after it has ended.
+  [[nodiscard]] bool IsRevoked(SessionId session) const { return revoked_.contains(session); }
+  // Its client may believe in what was taken from it (S19).
+  [[nodiscard]] bool WasBrokenAtOnce(Token token) const { return seized_.contains(token); }
+  // When the hold needs a Tick.
+  [[nodiscard]] static std::optional<LogTime> DueOf(const Hold& hold);
+  // Null: every waiter has a reason to wait.
+  [[nodiscard]] const Wait* NextToServe() const;
+
+  using Values = std::map<std::string, lockservice::ValueView>;
+  [[nodiscard]] const Values& values() const { return values_; }
+  // All that there ever were behind events_begin, which is none below the level that has events.
+  [[nodiscard]] const std::vector<lockservice::Event>& events() const { return events_; }
+  [[nodiscard]] std::optional<lockservice::EventPosition> events_begin() const {
+    return events_begin_;
+  }
+  // Servers keep only those behind it.
+  [[nodiscard]] lockservice::EventPosition forgotten() const;
+  [[nodiscard]] CommandIndex index() const { return now_.index; }
+
+ private:
+  // ---- locks.cc and looks.cc
+  [[nodiscard]] Wait WaitFor(const Call& call, lockservice::Take take) const;
+  std::optional<Reply> Ask(const Wait& wait);
+  [[nodiscard]] std::optional<Reply> WhyNot(const Wait& wait) const;
+  [[nodiscard]] std::vector<const Hold*> OwnOn(const std::string& name, const Owner& owner) const;
+  [[nodiscard]] bool Fits(const Wait& wait, const Claim& claim) const;
+  // None: it passes. kBusy: it has to wait.
+  [[nodiscard]] std::optional<Denial> Obstacle(const Wait& wait, const Claim& claim) const;
+  // One hold for each claim, or none at all.
+  [[nodiscard]] std::vector<const Hold*> ToReenter(const Wait& wait) const;
+  [[nodiscard]] std::vector<const Hold*> ToTakeOver(const Wait& wait) const;
+  Reply Reenter(const Wait& wait);
+  Reply TakeOver(const Wait& wait);
+  std::optional<Reply> Step(Wait wait);
+  void Reserve(Wait& wait);
+  lockservice::Taken Grant(const Wait& wait, const std::vector<const Hold*>& holds);
+  void CheckExclusion(const Hold& hold) const;
+  void Withdraw(Call call);
+  void Serve();
+  void Tell(const Wait& wait, const std::optional<Reply>& reply);
+  void ResumeOwn(const std::string& name, const Owner& owner);
+  [[nodiscard]] std::vector<const Wait*> WaitsOf(const Owner& owner) const;
+  [[nodiscard]] lockservice::Denied Deny(Denial why, const std::string& name) const;
+  [[nodiscard]] bool HasBytesFor(const Wait& wait) const;
+  static Hold& Edit(const Hold* hold) { return const_cast<Hold&>(*hold); }
+
+  // ---- ends.cc
+  [[nodiscard]] std::optional<LockError> WhyNotHeld(SessionId session,
+                                                    const lockservice::Give& give) const;
+  Reply Do(SessionId session, const lockservice::Give& give);
+  Reply Do(SessionId session, const lockservice::Confirm& confirm);
+  Reply Do(const lockservice::Break& breaking);
+  void Finish(const Hold* hold, Change how);
+  void BreakOne(const Hold* hold, const lockservice::Break& breaking);
+
+  // ---- values.cc
+  Reply Do(const Call& call, const lockservice::Transact& transact);
+  [[nodiscard]] std::optional<Reply> Failure(const lockservice::Condition& check) const;
+  std::optional<Reply> WriteInto(Values& after, SessionId session,
+                                 const lockservice::Transact& transact) const;
+  void Record(const Hold& hold, Change change, const std::string& data = "");
+  void Record(lockservice::Event event);
+
+  LockLimits limits_;
+  GrantListener& listener_;
+  ApplyContext now_{};
+  std::list<Hold> holds_;  // in the order in which they came
+  std::list<Wait> waits_;  // likewise, but upgraders first
+  Token last_token_{};
+  std::map<std::string, Token> newest_;
+  std::set<SessionId> revoked_;
+  std::set<Token> seized_;
+  Values values_;
+  std::optional<lockservice::EventPosition> events_begin_;
+  std::vector<lockservice::Event> events_;
+  std::size_t events_forgotten_ = 0;
+  std::size_t event_bytes_ = 0;
+  // ---- of this command
+  std::size_t served_ = 0;
+  std::set<std::string> left_by_;
+  std::vector<Answer> late_;
+};
+
+}  // namespace paxos::sim

@@ -1,0 +1,139 @@
+#include "sim/locks/spec/reads.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+
+namespace paxos::sim {
+
+using lockservice::LockView;
+using lockservice::Token;
+using lockservice::TokenStanding;
+
+TokenStanding StandingOf(Token token, Token newest,
+                         const std::optional<lockservice::Holder>& holder) {
+  if (token == Token{} || token > newest) return TokenStanding::kUnknown;
+  if (!holder) return TokenStanding::kNotHeld;
+  if (token == holder->token) return TokenStanding::kValid;
+  return token < holder->token ? TokenStanding::kStale : TokenStanding::kUnknown;
+}
+
+std::vector<lockservice::Event> EventsFor(const LockSpec& locks,
+                                          const lockservice::ReadEvents& read,
+                                          lockservice::EventPosition through) {
+  std::vector<lockservice::Event> events;
+  auto at = std::partition_point(locks.events().begin(), locks.events().end(),
+                                 [&](const auto& event) { return event.position <= read.after; });
+  for (; at != locks.events().end() && at->position <= through; ++at) {
+    if (at->name == read.name || (read.is_prefix && at->name.starts_with(read.name)))
+      events.push_back(*at);
+  }
+  return events;
+}
+
+namespace {
+
+struct Answers {
+  const SessionSpec& spec;
+  const LockSpec& locks = spec.locks();
+
+  [[nodiscard]] LockView View(const std::string& name) const {
+    return {name, locks.OldestOn(name), locks.QueueOf(name).size()};
+  }
+  [[nodiscard]] std::set<std::string> HeldNames() const {
+    std::set<std::string> names;
+    for (const LockSpec::Hold& hold : locks.holds()) {
+      if (hold.IsGranted()) names.insert(hold.claim.name);
+    }
+    return names;
+  }
+
+  lockservice::QueryReply operator()(const lockservice::Check& check) const {
+    if (locks.Find(check.name, check.token) != nullptr) return TokenStanding::kValid;
+    if (check.token == Token{} || !locks.OldestOn(check.name))
+      return StandingOf(check.token, locks.last_token(), std::nullopt);
+    return check.token <= locks.NewestOn(check.name) ? TokenStanding::kStale
+                                                     : TokenStanding::kUnknown;
+  }
+  lockservice::QueryReply operator()(const lockservice::GetLock& get) const {
+    return View(get.name);
+  }
+  lockservice::QueryReply operator()(const lockservice::ListLocks& list) const {
+    lockservice::LockViews views;
+    for (const std::string& name : HeldNames()) {
+      if (!name.starts_with(list.prefix) || name <= list.after) continue;
+      views.more = list.limit != 0 && views.locks.size() == list.limit;
+      if (views.more) break;
+      views.locks.push_back(View(name));
+    }
+    return views;
+  }
+  lockservice::QueryReply operator()(const lockservice::GetQueue& get) const {
+    lockservice::QueueView view{locks.OldestOn(get.name)};
+    for (const LockSpec::Wait* wait : locks.QueueOf(get.name))
+      view.waiters.push_back({wait->call.session, wait->call.seq, wait->take.owner,
+                              wait->came.log_time, wait->take.note});
+    view.waiting = view.waiters.size();
+    return view;
+  }
+  lockservice::QueryReply operator()(const lockservice::GetSession& get) const {
+    lockservice::SessionView view;
+    view.alive = spec.IsAlive(get.session);
+    for (const LockSpec::Hold* hold : locks.HoldsOf(get.session)) {
+      if (hold->IsGranted()) view.holds.emplace_back(View(hold->claim.name)).holder = hold->holder;
+    }
+    return view;
+  }
+  lockservice::QueryReply operator()(const lockservice::GetTotals& /*get*/) const {
+    return lockservice::Totals{spec.size(), HeldNames().size(), locks.waits().size(),
+                               locks.last_token()};
+  }
+  lockservice::QueryReply operator()(const lockservice::DescribeLock& describe) const {
+    lockservice::LockDetail detail{.limit = locks.LimitOf(describe.name)};
+    for (const LockSpec::Hold* hold : locks.HoldsOn(describe.name)) detail.holds.push_back(*hold);
+    for (const LockSpec::Wait* wait : locks.QueueOf(describe.name)) {
+      detail.waiters.push_back({wait->call.session, wait->take.owner, wait->claim().mode,
+                                wait->claim().permits, wait->upgrades, wait->came.log_time,
+                                wait->take.note});
+      if (++detail.waiting <= 8 && detail.cycle.empty()) detail.cycle = locks.CycleThrough(*wait);
+    }
+    detail.holding = detail.holds.size();
+    return detail;
+  }
+  lockservice::QueryReply operator()(const lockservice::GetValue& get) const {
+    return locks.values().contains(get.name) ? locks.values().at(get.name)
+                                             : lockservice::ValueView{get.name};
+  }
+  lockservice::QueryReply operator()(const lockservice::ListValues& list) const {
+    lockservice::ValueViews views;
+    for (const auto& [name, value] : locks.values()) {
+      if (name.starts_with(list.prefix) && name > list.after) views.values.push_back(value);
+    }
+    views.more = list.limit != 0 && views.values.size() > list.limit;
+    if (views.more) views.values.resize(list.limit);
+    return views;
+  }
+  // A page that is full ends with the event before the first one that has no room.
+  lockservice::QueryReply operator()(lockservice::ReadEvents read) const {
+    lockservice::EventPage page{.through = read.after, .compacted = read.after < locks.forgotten()};
+    if (!locks.events_begin()) return page;
+    read.after = std::max(read.after, locks.forgotten());
+    page.through = std::max(read.after, lockservice::EndOf(locks.index()));
+    page.events = EventsFor(locks, read, page.through);
+    page.more = read.limit != 0 && page.events.size() > read.limit;
+    if (!page.more) return page;
+    page.through =
+        std::prev(std::find(locks.events().begin(), locks.events().end(), page.events[read.limit]))
+            ->position;
+    page.events.resize(read.limit);
+    return page;
+  }
+};
+
+}  // namespace
+
+lockservice::QueryReply AnswerBy(const SessionSpec& spec, const lockservice::Query& query) {
+  return std::visit(Answers{spec}, query);
+}
+
+}  // namespace paxos::sim
