@@ -21,6 +21,7 @@
 #include <stop_token>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "lockservice/client/session_io.h"
 
@@ -46,22 +47,15 @@ class DistributedMutex {
   // A try returns false if the mutex was not granted in time. All four throw MutexError for other
   // failures, such as a session that has ended; the mutex is then not held. If no server answers,
   // a try may outlast its time by the session's patience or its TTL (S14).
-  void lock();
-  [[nodiscard]] bool try_lock() { return TryFor(std::chrono::milliseconds{0}); }
+  void lock() { Wait(Mode::kExclusive); }
+  [[nodiscard]] bool try_lock() { return TryFor(Mode::kExclusive, Seconds{0}); }
   template <class Rep, class Period>
   [[nodiscard]] bool try_lock_for(const std::chrono::duration<Rep, Period>& time) {
-    const Seconds bounded = std::clamp<Seconds>(time, Seconds{0}, kWaitMax);
-    return TryFor(std::chrono::ceil<std::chrono::milliseconds>(bounded));
+    return TryFor(Mode::kExclusive, time);
   }
   template <class Clock, class Duration>
   [[nodiscard]] bool try_lock_until(const std::chrono::time_point<Clock, Duration>& end) {
-    const auto left = [&] {
-      return Seconds(end.time_since_epoch()) - Seconds(Clock::now().time_since_epoch());
-    };
-    while (!try_lock_for(left())) {
-      if (left() <= Seconds{0}) return false;
-    }
-    return true;
+    return TryUntil(Mode::kExclusive, end);
   }
 
   // From any thread, also after the lock was lost. Waits for the servers as Lock::Release does.
@@ -72,20 +66,53 @@ class DistributedMutex {
   [[nodiscard]] bool valid() const;
   [[nodiscard]] std::stop_token stop_token() const;
 
- private:
+ protected:
   // Holds every duration, max() included, without an overflow.
   using Seconds = std::chrono::duration<long double>;
-  static constexpr Seconds kWaitMax = std::chrono::years{10};
 
-  bool TryFor(std::chrono::milliseconds time);
-  paxos::Status Acquire(std::optional<std::chrono::milliseconds> timeout);
+  void Wait(Mode mode);
+  bool TryFor(Mode mode, Seconds time);
+  template <class Clock, class Duration>
+  bool TryUntil(Mode mode, const std::chrono::time_point<Clock, Duration>& end) {
+    const auto left = [&] {
+      return Seconds(end.time_since_epoch()) - Seconds(Clock::now().time_since_epoch());
+    };
+    while (!TryFor(mode, left())) {
+      if (left() <= Seconds{0}) return false;
+    }
+    return true;
+  }
+
+ private:
+  paxos::Status Acquire(Mode mode, std::optional<std::chrono::milliseconds> timeout);
 
   Session& session_;
   const std::string name_;
   const std::string note_;
   // Guards held_. A forked child leaves it alone, since it may have inherited it locked.
   mutable std::mutex mutex_;
-  std::optional<Lock> held_;
+  // One for each holder. The last is released first, so the first lasts as long as any holder.
+  std::vector<Lock> held_;
+};
+
+// It is SharedTimedLockable too, for std::shared_lock. A reader does not pass a writer that waits
+// (S11). Readers that hold this object together all see the token and the stop token of the first,
+// whose lock is kept until the last of them unlocks.
+class DistributedSharedMutex : public DistributedMutex {
+ public:
+  using DistributedMutex::DistributedMutex;
+
+  void lock_shared() { Wait(Mode::kShared); }
+  [[nodiscard]] bool try_lock_shared() { return TryFor(Mode::kShared, Seconds{0}); }
+  template <class Rep, class Period>
+  [[nodiscard]] bool try_lock_shared_for(const std::chrono::duration<Rep, Period>& time) {
+    return TryFor(Mode::kShared, time);
+  }
+  template <class Clock, class Duration>
+  [[nodiscard]] bool try_lock_shared_until(const std::chrono::time_point<Clock, Duration>& end) {
+    return TryUntil(Mode::kShared, end);
+  }
+  void unlock_shared() noexcept { unlock(); }
 };
 
 }  // namespace lockservice

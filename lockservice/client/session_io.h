@@ -18,7 +18,7 @@
 //   kConflict, kTimeout   somebody else holds the lock; the message says who
 //   kUnavailable          the session has ended, and its locks are gone: open another session
 //   kOverloaded           nothing was done: try again later
-//   kNotFound             no server answers
+//   kNotFound             no server answers; a write may still take effect, once
 //   kInvalidArgument      do not try again
 #pragma once
 
@@ -32,88 +32,39 @@
 #include <utility>
 
 #include "lockservice/client/client.h"
+#include "lockservice/client/lock_io.h"
+#include "lockservice/client/observer_io.h"
 #include "paxos/result.h"
 
 namespace lockservice {
 
-struct SessionOptions {
-  ClientOptions client{};  // a seed of 0: drawn
-
-  // The session ends so long after the process was last heard; its locks with it. The servers may
-  // raise it.
-  std::chrono::milliseconds ttl{10'000};
-
-  // How long to try to reach a server, for what needs only an answer.
-  std::chrono::milliseconds patience{10'000};
-
-  // S15, on the session's thread within 50 ms; must not block, nor call the session.
-  std::function<void(const StateChange&)> when_state_changes{};
-};
-
-struct LockOptions {
-  std::string note{};  // who and why, readable by all
-  // Give up after this long; 0: at once if it is not free; none: never.
-  std::optional<std::chrono::milliseconds> timeout{};
-  // Withdraws the wait.
-  std::stop_token cancel{};
-};
-
-class SessionThread;
-
-// A lock that is held, until it is released or destroyed. Move-only; one thread at a time.
-class Lock {
- public:
-  Lock(Lock&&) noexcept = default;
-  Lock& operator=(Lock&& other) noexcept;
-  ~Lock();
-
-  [[nodiscard]] const std::string& name() const { return name_; }
-  // For whatever the lock protects: it refuses lower tokens than it has seen (guard.h).
-  [[nodiscard]] Token token() const { return token_; }
-  // Surely held now. A few nanoseconds; ask before each step that must be exclusive.
-  [[nodiscard]] bool valid() const;
-  // Asked to stop when validity ends, for good: even if the session is confirmed again, the
-  // critical section that was told to stop has stopped.
-  [[nodiscard]] std::stop_token stop_token() const;
-
-  // Gives it back and waits for the answer. Not released for certain: it is tried on, and ends with
-  // the session at the latest. A callback of stop_token() may give it back as well, but does not
-  // learn the answer: kUnavailable.
-  paxos::Status Release();
-
- private:
-  friend class Session;
-  Lock(std::shared_ptr<SessionThread> thread, std::string name, OwnerId owner, Token token,
-       std::stop_token stop_token);
-  void Abandon();
-
-  std::shared_ptr<SessionThread> thread_;  // null: released, or moved from
-  std::string name_;
-  OwnerId owner_;
-  Token token_;
-  std::stop_token stop_token_;
-};
-
-class Session {
+// It reads as an Observer does.
+class Session : public Observer {
  public:
   // Blocks until the session is open.
   static paxos::Result<std::unique_ptr<Session>> Open(SessionOptions options);
   // Closes it: its locks are free at once if a server can be reached, else with its TTL.
-  ~Session();
+  ~Session() override;
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
   // Waits in line. Each call is a holder of its own (S10): two locks of one name exclude each
   // other.
   paxos::Result<Lock> Acquire(const std::string& name, const LockOptions& options = {});
-  // A linearizable look at the locks.
-  paxos::Result<QueryReply> Read(Query query);
+  // The same, for a program that tells denials apart.
+  Deniable<Lock> Take(const std::string& name, const LockOptions& options = {});
+  // S19. Returns how many holds are still to end with their sessions. kInvalidArgument: not held.
+  paxos::Result<std::uint32_t> Break(lockservice::Break breaking);
+  // Any operation, as Client::Call; ReplyAs (denial.h) reads the result. Without a timeout, an
+  // operation that queues waits for ever, and the others for the session's patience. With a timeout
+  // of 0 it does not queue. The caller gives back what it takes.
+  CallResult Call(Operation operation, const WaitOptions& wait = {});
+  // For Call: an owner that nothing else in this session has.
+  [[nodiscard]] OwnerId NewOwner();
   // Returns once that much validity is left (S16).
   paxos::Status Ensure(std::chrono::milliseconds min_remaining);
 
   [[nodiscard]] paxos::SessionId id() const { return id_; }
-  // Whether this process is a forked child of the one that opened the session.
-  [[nodiscard]] bool IsInherited() const;
   // For so long its locks are surely valid from now on; 0 if they are not.
   [[nodiscard]] paxos::Duration remaining() const;
   // Locks of it are valid until then. Compare it with paxos::net::Now(). CLOCK_BOOTTIME shows the
@@ -122,10 +73,10 @@ class Session {
   [[nodiscard]] paxos::Instant valid_until() const;
 
  private:
+  friend class Transaction;
   Session(std::shared_ptr<SessionThread> thread, paxos::SessionId id)
-      : thread_(std::move(thread)), id_(id) {}
+      : Observer(std::move(thread)), id_(id) {}
 
-  std::shared_ptr<SessionThread> thread_;
   paxos::SessionId id_;
 };
 

@@ -2,10 +2,12 @@
 
 #include <pthread.h>
 
+#include <algorithm>
 #include <csignal>
 #include <memory>
 #include <utility>
 
+#include "lockservice/client/deadline_io.h"
 #include "paxos/check.h"
 
 namespace lockservice {
@@ -35,7 +37,30 @@ SessionOptions Seeded(SessionOptions options) {
   return options;
 }
 
+constexpr std::chrono::milliseconds kUpgradePauseMin{10};
+constexpr std::chrono::milliseconds kUpgradePauseMax{500};
+
+// False: it was cancelled.
+bool PauseFor(paxos::Duration time, const std::stop_token& cancel) {
+  std::promise<void> cancelled;
+  const std::future<void> heard = cancelled.get_future();
+  const std::stop_callback tell(cancel, [&] { cancelled.set_value(); });
+  return heard.wait_for(time) == std::future_status::timeout;
+}
+
+Queueing* QueueingOf(Operation& operation) {
+  if (auto* acquire = std::get_if<Acquire>(&operation)) return &acquire->mode;
+  auto* take = std::get_if<Take>(&operation);
+  return take == nullptr ? nullptr : &take->queueing;
+}
+
 }  // namespace
+
+std::stop_token StoppedToken() {
+  std::stop_source stopped;
+  stopped.request_stop();
+  return stopped.get_token();
+}
 
 SessionThread::SessionThread(SessionOptions options)
     : options_(Seeded(std::move(options))),
@@ -68,8 +93,29 @@ CallResult SessionThread::Call(std::function<CallId(Client&, Instant)> begin,
   });
   if (!is_posted) return CallError{CallFailure::kNoSession, "the session is closed"};
   const std::stop_callback withdraw(
-      cancel, [this, id] { Post([this, id] { loop_.client().Cancel(Now(), *id); }); });
+      cancel, [this, id] { Post([this, id] { loop_.client().Cancel(Now(), *id); loop_.client().StopReading(Now(), *id); }); });
   return result.get();
+}
+
+CallResult SessionThread::CallOnceUpgraded(const std::function<CallId(Client&, Instant)>& begin, const std::stop_token& cancel) {
+  const WaitDeadline patience({options_.patience});
+  for (auto pause = kUpgradePauseMin;; pause = std::min(2 * pause, kUpgradePauseMax)) {
+    CallResult result = Call(begin, cancel);
+    const auto* error = std::get_if<CallError>(&result);
+    if (error == nullptr || error->message != kNotUpgraded || patience.HasPassed()) return result;
+    if (!PauseFor(std::min(pause, patience.left()), cancel)) return CallError{CallFailure::kCancelled, "withdrawn"};
+  }
+}
+
+CallResult SessionThread::Perform(Operation operation, const WaitOptions& wait) {
+  Queueing* queueing = QueueingOf(operation);
+  const bool tries = wait.timeout && wait.timeout->count() == 0;
+  if (tries && queueing != nullptr) *queueing = Queueing::kTry;
+  // What does not queue is answered at once, by whoever answers at all.
+  std::optional<paxos::Duration> timeout;
+  if (queueing == nullptr || *queueing == Queueing::kTry) timeout = options_.patience;
+  if (wait.timeout && !tries) timeout = BoundedWait(*wait.timeout);
+  return CallOnceUpgraded([&](Client& client, Instant now) { return client.Call(now, operation, timeout); }, wait.cancel);
 }
 
 // Signals are for the program's own threads, whichever of them waits for one; faults are whose they

@@ -17,6 +17,9 @@
 
 namespace lockservice {
 
+// A token that has been asked to stop.
+std::stop_token StoppedToken();
+
 class SessionThread final : private ClientEvents {
  public:
   explicit SessionThread(SessionOptions options);
@@ -31,6 +34,10 @@ class SessionThread final : private ClientEvents {
                   const std::stop_token& cancel = {});
   // The same without waiting; nobody hears of the completion.
   void Begin(std::function<CallId(Client&, paxos::Instant)> begin);
+  // As Call, and again while the answer is kNotUpgraded, for as long as the session's patience.
+  CallResult CallOnceUpgraded(const std::function<CallId(Client&, paxos::Instant)>& begin, const std::stop_token& cancel = {});
+  // See Session::Call.
+  CallResult Perform(Operation operation, const WaitOptions& wait = {});
   // The last call: waits for the thread's end. What is pending completes as kNoSession.
   void Stop();
 

@@ -1,0 +1,100 @@
+#include "lockservice/client/denial.h"
+
+namespace lockservice {
+
+using paxos::ErrorCode;
+using paxos::Status;
+
+namespace {
+
+std::string WhoHolds(const Busy& busy) {
+  std::string who = busy.waiting > 0 ? "somebody waits for it"
+      : "kept for a lock-delay, a min-hold or a request for several names";
+  if (busy.holder) {
+    who = "held by session " + ShortText(busy.holder->session) + " with token " +
+          ShortText(busy.holder->token);
+    if (!busy.holder->note.empty()) who += " (" + busy.holder->note + ")";
+  }
+  return who + "; " + std::to_string(busy.waiting) + " waiting";
+}
+
+std::string WhoWaitsForWhom(const std::vector<CycleLink>& cycle) {
+  std::string text;
+  for (const CycleLink& link : cycle) {
+    text += "session " + ShortText(link.session) + " (owner " + ShortText(link.owner) + ")" +
+            (text.empty() ? "" : ", which") + " waits for " + link.name + " behind ";
+  }
+  return text + "the first";
+}
+
+std::string WhyDenied(const Denied& denied) {
+  switch (denied.why) {
+    case Denial::kBusy:
+      if (denied.limit == 0) return WhoHolds(denied);
+      return "too few of its " + std::to_string(denied.limit) + " permits are free; " + WhoHolds(denied);
+    case Denial::kLimitDiffers:
+      return "its holders and waiters use a limit of " + std::to_string(denied.limit) + "; ask with the same limit";
+    case Denial::kUpgradeConflict:
+      return "another holder waits to upgrade; release the lock, and acquire it again";
+    case Denial::kDeadlock:
+      return "deadlock: " + WhoWaitsForWhom(denied.cycle) + "; release your locks, and try again";
+    case Denial::kHeldOtherwise:
+      return "this owner holds it in another way; permits and durable locks cannot be changed, so release it first";
+    case Denial::kVersionDiffers:
+      if (denied.version == Version{}) return "there is no such value";
+      return "the value has version " + ShortText(denied.version) + "; read it again";
+    case Denial::kNotHolder:
+      return "that token does not hold the lock" + (denied.holder ? "; " + WhoHolds(denied) : "");
+    case Denial::kWriteLocked:
+      return "only the holder of its lock may write it; " + WhoHolds(denied);
+    case Denial::kNotANumber:
+      return "the value is not a decimal number, or the sum does not fit 64 bits";
+    case Denial::kFull:
+      return "the servers have no room for more values; delete some";
+  }
+  return Name(denied.why);
+}
+
+ErrorCode CodeOfDenial(Denial why) {
+  if (why == Denial::kFull) return ErrorCode::kOverloaded;
+  const bool is_mistake = why == Denial::kLimitDiffers || why == Denial::kHeldOtherwise || why == Denial::kNotANumber;
+  return is_mistake ? ErrorCode::kInvalidArgument : ErrorCode::kConflict;
+}
+
+Status ToStatus(const CallError& error) {
+  switch (error.why) {
+    case CallFailure::kTimedOut:
+      return {ErrorCode::kTimeout, error.message};
+    case CallFailure::kCancelled:
+      return {ErrorCode::kConflict, "the wait was withdrawn"};
+    case CallFailure::kSessionLost:
+    case CallFailure::kNoSession:
+      return {ErrorCode::kUnavailable, error.message + "; open another session"};
+    case CallFailure::kUnreachable:
+      return {ErrorCode::kNotFound, "no leader answers: " + error.message};
+    case CallFailure::kOverloaded:
+      return {ErrorCode::kOverloaded, error.message};
+    case CallFailure::kRefused:
+      return {ErrorCode::kInvalidArgument, error.message};
+  }
+  return {ErrorCode::kInternal, error.message};
+}
+
+Status ToStatus(LockError error) {
+  const bool is_bound = error == LockError::kTooManyLocks || error == LockError::kTooManyWaiters;
+  return {is_bound ? ErrorCode::kOverloaded : ErrorCode::kInvalidArgument, Name(error)};
+}
+
+}  // namespace
+
+std::string Explain(const Denied& denied) { return denied.name + ": " + WhyDenied(denied); }
+
+Status FailureOf(const CallResult& result) {
+  if (const auto* error = std::get_if<CallError>(&result)) return ToStatus(*error);
+  if (const auto* busy = std::get_if<Busy>(&result)) return {ErrorCode::kConflict, WhoHolds(*busy)};
+  if (const auto* denied = std::get_if<Denied>(&result)) return {CodeOfDenial(denied->why), Explain(*denied)};
+  if (const auto* refused = std::get_if<LockError>(&result)) return ToStatus(*refused);
+  return {ErrorCode::kInternal, "an answer of another kind"};
+}
+
+}  // namespace lockservice

@@ -1,0 +1,60 @@
+// Reads and watches without a session, so it adds nothing to the log. An Observer has a thread and
+// a connection of its own. Calls block, and may come from any thread. session_io.h says what errors
+// mean, and what a fork does.
+//
+//   auto observer = Observer::Open({.client = {.endpoints = {"10.0.0.1:7201"}}});
+//   auto value = (*observer)->ReadAs<ValueView>(GetValue{"config"});
+#pragma once
+
+#include <memory>
+#include <stop_token>
+#include <utility>
+#include <variant>
+
+#include "lockservice/client/denial.h"
+#include "lockservice/client/options_io.h"
+
+namespace lockservice {
+
+class SessionThread;
+
+template <class Reply>
+struct Indexed : Reply {
+  paxos::CommandIndex index{};  // of the state that was read; a watch goes on from EndOf(index)
+};
+
+class Observer {
+ public:
+  // Uses `client` and `patience`. It connects at the first read.
+  static paxos::Result<std::unique_ptr<Observer>> Open(SessionOptions options);
+  virtual ~Observer();
+  Observer(const Observer&) = delete;
+  Observer& operator=(const Observer&) = delete;
+
+  // A linearizable look at locks, values or events.
+  paxos::Result<QueryReply> Read(Query query);
+  // The same with the index and the time of the state.
+  paxos::Result<ReadResult> ReadIndexed(Query query, const std::stop_token& cancel = {});
+  // The same as the kind of reply that the query gets (objects/query.h).
+  template <class Reply>
+  paxos::Result<Indexed<Reply>> ReadAs(Query query, const std::stop_token& cancel = {}) {
+    paxos::Result<ReadResult> read = ReadIndexed(std::move(query), cancel);
+    if (!read.has_value()) return read.error();
+    auto* reply = std::get_if<Reply>(&read->reply);
+    if (reply == nullptr) return FailureOf(*std::move(read));
+    return Indexed<Reply>{std::move(*reply), read->index};
+  }
+  // S23: from whichever server is connected, also without a quorum. It says its index and its age.
+  paxos::Result<StaleResult> ReadStale(Query query);
+
+  // Whether this process is a forked child of the one that opened it.
+  [[nodiscard]] bool IsInherited() const;
+
+ protected:
+  static paxos::Status ValidateOptions(const SessionOptions& options);
+  explicit Observer(std::shared_ptr<SessionThread> thread) : thread_(std::move(thread)) {}
+
+  const std::shared_ptr<SessionThread> thread_;
+};
+
+}  // namespace lockservice

@@ -1,0 +1,58 @@
+#include "lockservice/client/recipes/election_io.h"
+
+#include "lockservice/client/deadline_io.h"
+
+namespace lockservice {
+namespace {
+
+std::optional<Elected> ElectedIn(const LockView& lock) {
+  if (!lock.holder) return std::nullopt;
+  return Elected{lock.holder->note.substr(0, kBusyNoteBytesMax), lock.holder->token, lock.holder->session};
+}
+
+}  // namespace
+
+paxos::Result<std::optional<Elected>> LeaderWatch::Next(const WaitOptions& wait) {
+  for (const WaitDeadline deadline(wait); untold_.empty();) {
+    const paxos::Result<WatchUpdate> update = watch_.Next(deadline.Rest());
+    if (!update.has_value()) return update.error();
+    Hear(*update);
+    if (untold_.empty() && deadline.HasPassed()) return WaitTimedOut();
+  }
+  std::optional<Elected> next = std::move(untold_.front());
+  untold_.pop_front();
+  return next;
+}
+
+// One command ends a leader's hold and grants the next one. That is one change of the leader.
+void LeaderWatch::Hear(const WatchUpdate& update) {
+  if (update.state) Note(update.state->locks.empty() ? std::nullopt : ElectedIn(update.state->locks.front()));
+  paxos::CommandIndex vacated;
+  for (const Event& event : update.events) {
+    if (EndsHold(event.change) && event.token == noted_) {
+      Note(std::nullopt);
+      vacated = event.position.index;
+    } else if (event.change == Change::kGranted && event.mode == Mode::kExclusive) {
+      if (std::exchange(vacated, {}) == event.position.index) untold_.pop_back();
+      Note(Elected{event.data, event.token, event.session});
+    }
+  }
+}
+
+void LeaderWatch::Note(const std::optional<Elected>& leader) {
+  const Token generation = leader ? leader->generation : Token{};
+  if (std::exchange(noted_, generation) != generation) untold_.push_back(leader);
+}
+
+paxos::Result<Lock> Election::Campaign(std::string note, const WaitOptions& wait) {
+  if (auto valid = ValidateSize("the note", note, kBusyNoteBytesMax); !valid.ok()) return valid;
+  return session_.Acquire(name_, {std::move(note), wait.timeout, wait.cancel});
+}
+
+paxos::Result<std::optional<Elected>> Election::Leader() {
+  const auto lock = session_.ReadAs<LockView>(GetLock{name_});
+  if (!lock.has_value()) return lock.error();
+  return ElectedIn(*lock);
+}
+
+}  // namespace lockservice
