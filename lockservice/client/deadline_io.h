@@ -21,7 +21,8 @@ inline paxos::Status WaitTimedOut() { return {paxos::ErrorCode::kTimeout, "the w
 class WaitDeadline {
  public:
   explicit WaitDeadline(const WaitOptions& wait)
-      : end_(Clock::now() + BoundedWait(wait.timeout.value_or(kLongestWait))), cancel_(wait.cancel) {}
+      : end_(Clock::now() + BoundedWait(wait.timeout.value_or(kLongestWait))),
+        cancel_(wait.cancel) {}
 
   [[nodiscard]] std::chrono::milliseconds left() const {
     return BoundedWait(std::chrono::ceil<std::chrono::milliseconds>(end_ - Clock::now()));

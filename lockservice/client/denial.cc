@@ -8,8 +8,9 @@ using paxos::Status;
 namespace {
 
 std::string WhoHolds(const Busy& busy) {
-  std::string who = busy.waiting > 0 ? "somebody waits for it"
-      : "kept for a lock-delay, a min-hold or a request for several names";
+  std::string who = busy.waiting > 0
+                        ? "somebody waits for it"
+                        : "kept for a lock-delay, a min-hold or a request for several names";
   if (busy.holder) {
     who = "held by session " + ShortText(busy.holder->session) + " with token " +
           ShortText(busy.holder->token);
@@ -31,15 +32,18 @@ std::string WhyDenied(const Denied& denied) {
   switch (denied.why) {
     case Denial::kBusy:
       if (denied.limit == 0) return WhoHolds(denied);
-      return "too few of its " + std::to_string(denied.limit) + " permits are free; " + WhoHolds(denied);
+      return "too few of its " + std::to_string(denied.limit) + " permits are free; " +
+             WhoHolds(denied);
     case Denial::kLimitDiffers:
-      return "its holders and waiters use a limit of " + std::to_string(denied.limit) + "; ask with the same limit";
+      return "its holders and waiters use a limit of " + std::to_string(denied.limit) +
+             "; ask with the same limit";
     case Denial::kUpgradeConflict:
       return "another holder waits to upgrade; release the lock, and acquire it again";
     case Denial::kDeadlock:
       return "deadlock: " + WhoWaitsForWhom(denied.cycle) + "; release your locks, and try again";
     case Denial::kHeldOtherwise:
-      return "this owner holds it in another way; permits and durable locks cannot be changed, so release it first";
+      return "this owner holds it in another way; permits and durable locks cannot be changed, so "
+             "release it first";
     case Denial::kVersionDiffers:
       if (denied.version == Version{}) return "there is no such value";
       return "the value has version " + ShortText(denied.version) + "; read it again";
@@ -57,7 +61,8 @@ std::string WhyDenied(const Denied& denied) {
 
 ErrorCode CodeOfDenial(Denial why) {
   if (why == Denial::kFull) return ErrorCode::kOverloaded;
-  const bool is_mistake = why == Denial::kLimitDiffers || why == Denial::kHeldOtherwise || why == Denial::kNotANumber;
+  const bool is_mistake =
+      why == Denial::kLimitDiffers || why == Denial::kHeldOtherwise || why == Denial::kNotANumber;
   return is_mistake ? ErrorCode::kInvalidArgument : ErrorCode::kConflict;
 }
 
@@ -92,7 +97,8 @@ std::string Explain(const Denied& denied) { return denied.name + ": " + WhyDenie
 Status FailureOf(const CallResult& result) {
   if (const auto* error = std::get_if<CallError>(&result)) return ToStatus(*error);
   if (const auto* busy = std::get_if<Busy>(&result)) return {ErrorCode::kConflict, WhoHolds(*busy)};
-  if (const auto* denied = std::get_if<Denied>(&result)) return {CodeOfDenial(denied->why), Explain(*denied)};
+  if (const auto* denied = std::get_if<Denied>(&result))
+    return {CodeOfDenial(denied->why), Explain(*denied)};
   if (const auto* refused = std::get_if<LockError>(&result)) return ToStatus(*refused);
   return {ErrorCode::kInternal, "an answer of another kind"};
 }

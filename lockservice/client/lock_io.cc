@@ -39,16 +39,20 @@ Take Lock::TakeFor(const std::string& name, const LockOptions& options, OwnerId 
 
 Deniable<Lock> Lock::Obtain(const std::shared_ptr<SessionThread>& thread, Take take,
                             const WaitOptions& wait, Wording wording) {
-  Deniable<Taken> taken = ReplyAs<Taken>(wording == Wording::kPlain ? AcquirePlainly(*thread, take, wait) : thread->Perform(take, wait));
+  Deniable<Taken> taken =
+      ReplyAs<Taken>(wording == Wording::kPlain ? AcquirePlainly(*thread, take, wait)
+                                                : thread->Perform(take, wait));
   if (taken.denied()) return {taken.error(), taken.denied()};
   if (!taken.has_value()) return taken.error().Annotate(take.claims.front().name);
   return Accept(thread, std::move(take), std::move(*taken), wording);
 }
 
-Deniable<Lock> Lock::Accept(const std::shared_ptr<SessionThread>& thread, Take take, Taken taken, Wording wording) {
+Deniable<Lock> Lock::Accept(const std::shared_ptr<SessionThread>& thread, Take take, Taken taken,
+                            Wording wording) {
   Lock lock(thread, std::move(take), std::move(taken), wording);
   if (lock.take_.terms.durable_owner.empty() || lock.taken_over()) return lock;
-  const CallResult result = thread->Perform(Confirm{lock.take_.claims, lock.take_.owner, lock.token()});  // [S18]
+  const CallResult result =
+      thread->Perform(Confirm{lock.take_.claims, lock.take_.owner, lock.token()});  // [S18]
   if (std::holds_alternative<Touched>(result)) return lock;
   // The Confirm may still take effect, and the destructor would then leave the lock behind.
   lock.GiveUnheard(lock.AsGive());
@@ -152,7 +156,8 @@ Status Lock::Release() {
             name_ + ": given back, but a callback cannot wait for the answer"};
   }
   const CallResult result = std::exchange(thread_, nullptr)->Perform(Worded(AsGive()));
-  return std::holds_alternative<Released>(result) ? Status::Ok() : FailureOf(result).Annotate(name_);
+  return std::holds_alternative<Released>(result) ? Status::Ok()
+                                                  : FailureOf(result).Annotate(name_);
 }
 
 Operation Lock::Worded(Give give) const {

@@ -6,7 +6,8 @@
 namespace lockservice {
 
 void DistributedMutex::Wait(Mode mode) {
-  if (const paxos::Status status = Acquire(mode, std::nullopt); !status.ok()) throw MutexError(status);
+  if (const paxos::Status status = Acquire(mode, std::nullopt); !status.ok())
+    throw MutexError(status);
 }
 
 bool DistributedMutex::TryFor(Mode mode, Seconds time) {
@@ -19,8 +20,10 @@ bool DistributedMutex::TryFor(Mode mode, Seconds time) {
 }
 
 // Each call is an owner of its own, so the servers keep this object's threads apart too (S10).
-paxos::Status DistributedMutex::Acquire(Mode mode, std::optional<std::chrono::milliseconds> timeout) {
-  paxos::Result<Lock> granted = session_.Acquire(name_, {.note = note_, .timeout = timeout, .mode = mode});
+paxos::Status DistributedMutex::Acquire(Mode mode,
+                                        std::optional<std::chrono::milliseconds> timeout) {
+  paxos::Result<Lock> granted =
+      session_.Acquire(name_, {.note = note_, .timeout = timeout, .mode = mode});
   if (!granted.has_value()) return granted.error();
   const std::lock_guard guard(mutex_);
   // A break at once (S19) passes the lock on while its holder is still inside.

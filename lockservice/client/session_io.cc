@@ -22,7 +22,7 @@ paxos::Result<std::unique_ptr<Session>> Session::Open(SessionOptions options) {
   thread->Stop();
   const std::string trouble = thread->last_trouble();
   return FailureOf(opened).Annotate("open a session" +
-                                 (trouble.empty() ? "" : " (last: " + trouble + ")"));
+                                    (trouble.empty() ? "" : " (last: " + trouble + ")"));
 }
 
 Session::~Session() {
@@ -37,7 +37,8 @@ paxos::Result<Lock> Session::Acquire(const std::string& name, const LockOptions&
 
 Deniable<Lock> Session::Take(const std::string& name, const LockOptions& options) {
   lockservice::Take take = Lock::TakeFor(name, options, NewOwner());
-  const bool is_plain = options.also.empty() && take.claims.front() == Claim{name} && take.terms == Terms{};
+  const bool is_plain =
+      options.also.empty() && take.claims.front() == Claim{name} && take.terms == Terms{};
   return Lock::Obtain(thread_, std::move(take), {options.timeout, options.cancel},
                       is_plain ? Lock::Wording::kPlain : Lock::Wording::kTake);
 }

@@ -92,18 +92,24 @@ CallResult SessionThread::Call(std::function<CallId(Client&, Instant)> begin,
     promises_.emplace(*id, promise);
   });
   if (!is_posted) return CallError{CallFailure::kNoSession, "the session is closed"};
-  const std::stop_callback withdraw(
-      cancel, [this, id] { Post([this, id] { loop_.client().Cancel(Now(), *id); loop_.client().StopReading(Now(), *id); }); });
+  const std::stop_callback withdraw(cancel, [this, id] {
+    Post([this, id] {
+      loop_.client().Cancel(Now(), *id);
+      loop_.client().StopReading(Now(), *id);
+    });
+  });
   return result.get();
 }
 
-CallResult SessionThread::CallOnceUpgraded(const std::function<CallId(Client&, Instant)>& begin, const std::stop_token& cancel) {
+CallResult SessionThread::CallOnceUpgraded(const std::function<CallId(Client&, Instant)>& begin,
+                                           const std::stop_token& cancel) {
   const WaitDeadline patience({options_.patience});
   for (auto pause = kUpgradePauseMin;; pause = std::min(2 * pause, kUpgradePauseMax)) {
     CallResult result = Call(begin, cancel);
     const auto* error = std::get_if<CallError>(&result);
     if (error == nullptr || error->message != kNotUpgraded || patience.HasPassed()) return result;
-    if (!PauseFor(std::min(pause, patience.left()), cancel)) return CallError{CallFailure::kCancelled, "withdrawn"};
+    if (!PauseFor(std::min(pause, patience.left()), cancel))
+      return CallError{CallFailure::kCancelled, "withdrawn"};
   }
 }
 
@@ -115,7 +121,9 @@ CallResult SessionThread::Perform(Operation operation, const WaitOptions& wait) 
   std::optional<paxos::Duration> timeout;
   if (queueing == nullptr || *queueing == Queueing::kTry) timeout = options_.patience;
   if (wait.timeout && !tries) timeout = BoundedWait(*wait.timeout);
-  return CallOnceUpgraded([&](Client& client, Instant now) { return client.Call(now, operation, timeout); }, wait.cancel);
+  return CallOnceUpgraded(
+      [&](Client& client, Instant now) { return client.Call(now, operation, timeout); },
+      wait.cancel);
 }
 
 // Signals are for the program's own threads, whichever of them waits for one; faults are whose they

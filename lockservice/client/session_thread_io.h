@@ -35,7 +35,8 @@ class SessionThread final : private ClientEvents {
   // The same without waiting; nobody hears of the completion.
   void Begin(std::function<CallId(Client&, paxos::Instant)> begin);
   // As Call, and again while the answer is kNotUpgraded, for as long as the session's patience.
-  CallResult CallOnceUpgraded(const std::function<CallId(Client&, paxos::Instant)>& begin, const std::stop_token& cancel = {});
+  CallResult CallOnceUpgraded(const std::function<CallId(Client&, paxos::Instant)>& begin,
+                              const std::stop_token& cancel = {});
   // See Session::Call.
   CallResult Perform(Operation operation, const WaitOptions& wait = {});
   // The last call: waits for the thread's end. What is pending completes as kNoSession.

@@ -20,16 +20,21 @@ constexpr std::size_t kPartyBytesBesideName = 60;
 constexpr std::size_t kRoundBytesMax = 40'000;
 
 // Those that wait for so many parties, the oldest first. The oldest of all says how many are right.
-paxos::Result<std::vector<ValueView>> WaitingParties(Session& session, const std::string& prefix, std::uint32_t parties) {
+paxos::Result<std::vector<ValueView>> WaitingParties(Session& session, const std::string& prefix,
+                                                     std::uint32_t parties) {
   auto all = ReadAllValues(session, prefix);
   if (!all.has_value()) return all;
   std::erase_if(*all, [&](const ValueView& party) {
     return party.bytes == "0" || party.name.find('/', prefix.size()) != std::string::npos;
   });
-  std::sort(all->begin(), all->end(), [](const auto& a, const auto& b) { return a.version < b.version; });
-  const auto differs = [&](const ValueView& party) { return party.bytes != std::to_string(parties); };
+  std::sort(all->begin(), all->end(),
+            [](const auto& a, const auto& b) { return a.version < b.version; });
+  const auto differs = [&](const ValueView& party) {
+    return party.bytes != std::to_string(parties);
+  };
   if (!all->empty() && differs(all->front()))
-    return Status(ErrorCode::kInvalidArgument, "others wait for " + all->front().bytes + " parties; ask with the same number");
+    return Status(ErrorCode::kInvalidArgument,
+                  "others wait for " + all->front().bytes + " parties; ask with the same number");
   std::erase_if(*all, differs);
   return all;
 }
@@ -48,7 +53,8 @@ void FollowRound(Version round, const WatchUpdate& update, std::set<std::string>
 }
 
 Status PartyIsGone() {
-  return {ErrorCode::kUnavailable, "the party's value has ended with its session, or was deleted; open another session"};
+  return {ErrorCode::kUnavailable,
+          "the party's value has ended with its session, or was deleted; open another session"};
 }
 
 }  // namespace
@@ -78,11 +84,14 @@ paxos::Result<Version> DoubleBarrier::Enter(const WaitOptions& wait) {
 }
 
 Status DoubleBarrier::ValidateEntry() const {
-  if (has_value_ && round_ != Version{}) return {ErrorCode::kInvalidArgument, "leave before you enter again"};
+  if (has_value_ && round_ != Version{})
+    return {ErrorCode::kInvalidArgument, "leave before you enter again"};
   if (name_.empty()) return ValidateName(name_);
-  const std::size_t most = std::min<std::size_t>(kPartiesMax, kRoundBytesMax / (name_.size() + kPartyBytesBesideName));
+  const std::size_t most =
+      std::min<std::size_t>(kPartiesMax, kRoundBytesMax / (name_.size() + kPartyBytesBesideName));
   if (parties_ == 0 || parties_ > most)
-    return {ErrorCode::kInvalidArgument, "a barrier with a name of this length has 1 to " + std::to_string(most) + " parties"};
+    return {ErrorCode::kInvalidArgument,
+            "a barrier with a name of this length has 1 to " + std::to_string(most) + " parties"};
   return ValidateSize("the name", name_, kNameBytesMax - kPartyBytesBesideName);
 }
 
@@ -91,7 +100,8 @@ paxos::Result<Version> DoubleBarrier::Arrive(const WaitOptions& wait) {
   const auto arrival = Value(session_, own_, ValueLifetime::kSession).Set(std::to_string(parties_));
   has_value_ = has_value_ || arrival.has_value() || arrival.error().code() == ErrorCode::kNotFound;
   if (!arrival.has_value()) return arrival.error();
-  if (const Status opened = OpenIfComplete(*arrival); !opened.ok()) return Withdraw(*arrival, opened);
+  if (const Status opened = OpenIfComplete(*arrival); !opened.ok())
+    return Withdraw(*arrival, opened);
   const paxos::Result<Version> round = AwaitRound(*arrival, deadline.Rest());
   return round.has_value() ? round : Withdraw(*arrival, round.error());
 }
@@ -105,7 +115,8 @@ Status DoubleBarrier::OpenIfComplete(Version arrival) {
     waiting->resize(parties_);
     // A Put would take the value from its party's session, and an Add does not.
     Transaction opening(session_);
-    for (const ValueView& party : *waiting) opening.IfVersion(party.name, party.version).Add(party.name, -std::int64_t{parties_});
+    for (const ValueView& party : *waiting)
+      opening.IfVersion(party.name, party.version).Add(party.name, -std::int64_t{parties_});
     const auto done = opening.Commit();
     if (!done.has_value() && !done.IsDenied(Denial::kVersionDiffers)) return done.error();
   }

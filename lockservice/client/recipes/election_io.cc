@@ -7,7 +7,8 @@ namespace {
 
 std::optional<Elected> ElectedIn(const LockView& lock) {
   if (!lock.holder) return std::nullopt;
-  return Elected{lock.holder->note.substr(0, kBusyNoteBytesMax), lock.holder->token, lock.holder->session};
+  return Elected{lock.holder->note.substr(0, kBusyNoteBytesMax), lock.holder->token,
+                 lock.holder->session};
 }
 
 }  // namespace
@@ -26,7 +27,8 @@ paxos::Result<std::optional<Elected>> LeaderWatch::Next(const WaitOptions& wait)
 
 // One command ends a leader's hold and grants the next one. That is one change of the leader.
 void LeaderWatch::Hear(const WatchUpdate& update) {
-  if (update.state) Note(update.state->locks.empty() ? std::nullopt : ElectedIn(update.state->locks.front()));
+  if (update.state)
+    Note(update.state->locks.empty() ? std::nullopt : ElectedIn(update.state->locks.front()));
   paxos::CommandIndex vacated;
   for (const Event& event : update.events) {
     if (EndsHold(event.change) && event.token == noted_) {

@@ -19,13 +19,15 @@ paxos::Result<std::int64_t> StepsMade(const std::string& name, const std::string
   const char* end = bytes.data() + bytes.size();
   const auto [stop, error] = std::from_chars(bytes.data(), end, made);
   if (error == std::errc{} && stop == end) return made;
-  return paxos::Status(paxos::ErrorCode::kInvalidArgument, name + ": the value is not a number; give the latch another name");
+  return paxos::Status(paxos::ErrorCode::kInvalidArgument,
+                       name + ": the value is not a number; give the latch another name");
 }
 
 // Each content that the value had. So a reset hides no opening from those who wait.
 std::vector<std::string> ContentsIn(const WatchUpdate& update) {
   std::vector<std::string> contents;
-  if (update.state) contents.push_back(update.state->values.empty() ? "0" : update.state->values.front().bytes);
+  if (update.state)
+    contents.push_back(update.state->values.empty() ? "0" : update.state->values.front().bytes);
   for (const Event& event : update.events) {
     if (event.change == Change::kPut) contents.push_back(event.data);
   }

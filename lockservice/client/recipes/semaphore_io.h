@@ -22,7 +22,8 @@ class Semaphore {
 
   // Waits in line for all of them at once. Denial::kLimitDiffers: others use another limit.
   Deniable<Lock> Acquire(std::uint32_t permits = 1, const WaitOptions& wait = {}) {
-    return session_.Take(name_, {note_, wait.timeout, wait.cancel, Mode::kPermits, permits, limit_});
+    return session_.Take(name_,
+                         {note_, wait.timeout, wait.cancel, Mode::kPermits, permits, limit_});
   }
 
  private:

@@ -5,7 +5,8 @@
 
 namespace lockservice {
 
-Transaction::Transaction(Session& session) : session_(session), parts_{.owner = session.NewOwner()} {}
+Transaction::Transaction(Session& session)
+    : session_(session), parts_{.owner = session.NewOwner()} {}
 
 Deniable<Token> Transaction::Acquire(const std::string& name, const LockOptions& options) {
   Deniable<Lock> lock = Lock::Obtain(session_.thread_, Lock::TakeFor(name, options, parts_.owner),
@@ -33,7 +34,9 @@ Transaction& Transaction::IfVersion(std::string name, Version version) {
   return *this;
 }
 
-Transaction& Transaction::IfAbsent(std::string name) { return IfVersion(std::move(name), Version{}); }
+Transaction& Transaction::IfAbsent(std::string name) {
+  return IfVersion(std::move(name), Version{});
+}
 
 Transaction& Transaction::IfHeld(std::string name, Token token) {
   parts_.checks.emplace_back(HeldWith{std::move(name), token});
@@ -104,7 +107,8 @@ Deniable<Committed> Transaction::Send(Transact transact) {
     for (Lock& lock : held_) lock.Forget();
     for (Lock* lock : to_release_) lock->Forget();
     held_.clear();
-  } else if (done.error().code() == paxos::ErrorCode::kNotFound || done.error().code() == paxos::ErrorCode::kUnavailable) {
+  } else if (done.error().code() == paxos::ErrorCode::kNotFound ||
+             done.error().code() == paxos::ErrorCode::kUnavailable) {
     for (Lock* lock : to_release_) lock->Abandon();
     held_.clear();
   }
@@ -114,7 +118,8 @@ Deniable<Committed> Transaction::Send(Transact transact) {
 Deniable<TransactionResult> Transaction::ResultOf(std::optional<Take> take, Committed committed) {
   TransactionResult result{committed.version, std::move(committed.sums)};
   if (!take || !committed.taken) return result;
-  Deniable<Lock> lock = Lock::Accept(session_.thread_, std::move(*take), std::move(*committed.taken), Lock::Wording::kTake);
+  Deniable<Lock> lock = Lock::Accept(session_.thread_, std::move(*take),
+                                     std::move(*committed.taken), Lock::Wording::kTake);
   if (!lock.has_value()) return lock.error().Annotate("committed, but its lock is not held");
   result.lock = std::move(*lock);
   return result;

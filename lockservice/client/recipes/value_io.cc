@@ -13,7 +13,9 @@ Deniable<Version> VersionWritten(const Deniable<Done>& done) {
 
 }  // namespace
 
-paxos::Result<Indexed<ValueView>> Value::Get() { return session_.ReadAs<ValueView>(GetValue{name_}); }
+paxos::Result<Indexed<ValueView>> Value::Get() {
+  return session_.ReadAs<ValueView>(GetValue{name_});
+}
 
 Deniable<Version> Value::Set(std::string bytes, std::optional<Version> if_version) {
   const bool ends_with_session = lifetime_ == ValueLifetime::kSession;
@@ -38,17 +40,20 @@ Deniable<Committed> Value::Write(ValueWrite write, std::optional<Version> if_ver
   return ReplyAs<Committed>(session_.Call(std::move(transact)));
 }
 
-// Under the lock, a value changes only by ending with its session. Only that makes a try fail there.
+// Under the lock, a value changes only by ending with its session. Only that makes a try fail
+// there.
 Deniable<Version> Value::Update(const Edit& edit, const WaitOptions& wait) {
   const WaitDeadline deadline(wait);
   for (int tries = 0;; ++tries) {
     Transaction transaction(session_);
     if (tries >= kOptimisticTries) {
-      const auto held = transaction.Acquire(name_, {"updates the value", deadline.left(), wait.cancel});
+      const auto held =
+          transaction.Acquire(name_, {"updates the value", deadline.left(), wait.cancel});
       if (!held.has_value()) return {held.error(), held.denied()};
     }
     Deniable<Version> done = EditIn(transaction, edit);
-    if (!done.IsDenied(Denial::kVersionDiffers) && !done.IsDenied(Denial::kWriteLocked)) return done;
+    if (!done.IsDenied(Denial::kVersionDiffers) && !done.IsDenied(Denial::kWriteLocked))
+      return done;
   }
 }
 

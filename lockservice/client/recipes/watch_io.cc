@@ -9,8 +9,10 @@ namespace {
 
 // Appends the `listed` of each page to `all`. Returns the index of the first page.
 template <class List, class Page, class View>
-paxos::Result<paxos::CommandIndex> ReadPages(Observer& observer, List list, std::vector<View> Page::*listed,
-                                             std::vector<View>& all, const std::stop_token& cancel) {
+paxos::Result<paxos::CommandIndex> ReadPages(Observer& observer, List list,
+                                             std::vector<View> Page::*listed,
+                                             std::vector<View>& all,
+                                             const std::stop_token& cancel) {
   for (paxos::CommandIndex first;; list.after = all.back().name) {
     paxos::Result<Indexed<Page>> page = observer.ReadAs<Page>(list, cancel);
     if (!page.has_value()) return page.error();
@@ -20,7 +22,8 @@ paxos::Result<paxos::CommandIndex> ReadPages(Observer& observer, List list, std:
   }
 }
 
-paxos::Result<WatchedState> StateOfPrefix(Observer& observer, const std::string& prefix, const std::stop_token& cancel) {
+paxos::Result<WatchedState> StateOfPrefix(Observer& observer, const std::string& prefix,
+                                          const std::stop_token& cancel) {
   std::vector<LockView> locks;
   const auto index = ReadPages(observer, ListLocks{prefix}, &LockViews::locks, locks, cancel);
   if (!index.has_value()) return index.error();
@@ -29,7 +32,8 @@ paxos::Result<WatchedState> StateOfPrefix(Observer& observer, const std::string&
   return WatchedState{*index, std::move(locks), std::move(*values)};
 }
 
-paxos::Result<WatchedState> StateOfName(Observer& observer, const std::string& name, const std::stop_token& cancel) {
+paxos::Result<WatchedState> StateOfName(Observer& observer, const std::string& name,
+                                        const std::stop_token& cancel) {
   const auto lock = observer.ReadAs<LockView>(GetLock{name}, cancel);
   if (!lock.has_value()) return lock.error();
   const auto value = observer.ReadAs<ValueView>(GetValue{name}, cancel);
@@ -47,14 +51,14 @@ paxos::Result<WatchUpdate> Watch::Next(const WaitOptions& wait) {
   if (!is_of_all && !IsName(options_.name)) return ValidateName(options_.name);
   if (!options_.after) return StartOver(wait.cancel);
   for (const WaitDeadline deadline(wait); !wait.cancel.stop_requested();) {
-    const ReadEvents read{options_.name, options_.is_prefix, *options_.after, std::min(deadline.left(), kWatchWaitMax)};
+    const ReadEvents read{options_.name, options_.is_prefix, *options_.after,
+                          std::min(deadline.left(), kWatchWaitMax)};
     auto page = observer_.ReadAs<EventPage>(read, wait.cancel);
     if (!page.has_value()) return page.error();
     if (page->compacted) return StartOver(wait.cancel);
     options_.after = page->through;
     if (!page->events.empty()) return WatchUpdate{.events = std::move(page->events)};
-    if (!page->more && deadline.HasPassed())
-      return WaitTimedOut();
+    if (!page->more && deadline.HasPassed()) return WaitTimedOut();
   }
   return FailureOf(CallError{CallFailure::kCancelled});
 }

@@ -1,0 +1,36 @@
+#include "lockservice/client/denial.h"
+
+#include <gtest/gtest.h>
+
+namespace lockservice::client_denial_test {
+namespace {
+
+using paxos::SessionId;
+
+TEST(DenialTest, NamesTheHolderTheLimitAndTheVersion) {
+  const Busy busy{Holder{.session = SessionId(4), .token = Token(7), .note = "backup"}, 2};
+  EXPECT_EQ(Explain({busy, Denial::kBusy, "a"}),
+            "a: held by session 4 with token 7 (backup); 2 waiting");
+  EXPECT_EQ(Explain({busy, Denial::kLimitDiffers, "a", 5}),
+            "a: its holders and waiters use a limit of 5; ask with the same limit");
+  EXPECT_EQ(Explain({{}, Denial::kVersionDiffers, "a", 0, Version(9)}),
+            "a: the value has version 9; read it again");
+  EXPECT_EQ(Explain({{}, Denial::kVersionDiffers, "a"}), "a: there is no such value");
+}
+
+TEST(DenialTest, S21_NamesTheWholeCycle) {
+  Denied denied{{}, Denial::kDeadlock, "a"};
+  denied.cycle = {{SessionId(4), OwnerId(2), "a"}, {SessionId(5), OwnerId(3), "b"}};
+  EXPECT_EQ(Explain(denied),
+            "a: deadlock: session 4 (owner 2) waits for a behind session 5 (owner 3), which waits "
+            "for b behind the first; release your locks, and try again");
+}
+
+TEST(DenialTest, TheCodeSaysWhetherToTryAgain) {
+  EXPECT_EQ(FailureOf(Denied{{}, Denial::kDeadlock}).code(), paxos::ErrorCode::kConflict);
+  EXPECT_EQ(FailureOf(Denied{{}, Denial::kFull}).code(), paxos::ErrorCode::kOverloaded);
+  EXPECT_EQ(FailureOf(Denied{{}, Denial::kNotANumber}).code(), paxos::ErrorCode::kInvalidArgument);
+}
+
+}  // namespace
+}  // namespace lockservice::client_denial_test

@@ -1,0 +1,83 @@
+// Barriers and latches.
+#include <map>
+#include <mutex>
+
+#include "lockservice/client/recipes/barrier_io.h"
+#include "lockservice/client/recipes/latch_io.h"
+#include "lockservice/client/recipes/watch_io.h"
+#include "tests/lockservice/client/sessions_fixture.h"
+
+namespace lockservice::client_barrier_test {
+namespace {
+
+using paxos::ErrorCode;
+using ClientBarrierTest = SessionsFixture;
+
+bool AwaitParties(Session& session, std::size_t count) {
+  return process::Eventually([&] { return ReadAllValues(session, "b/")->size() == count; });
+}
+
+TEST_F(ClientBarrierTest, S29_EachRoundHasExactlyItsPartiesWhileOthersTimeOut) {
+  std::mutex mutex;
+  std::map<Version, int> rounds;
+  InParallel(7, [&](int i) {
+    for (Barrier barrier(i % 2 == 0 ? *ann : *bob, "b", 3);;) {
+      const auto round = barrier.Wait({std::chrono::milliseconds{i * i}});
+      ASSERT_TRUE(round || round.error().code() == ErrorCode::kTimeout);
+      const std::scoped_lock held(mutex);
+      if (round) ++rounds[*round];
+      if (rounds.size() >= 20) return;
+    }
+  });
+  for (const auto& [round, parties] : rounds) EXPECT_EQ(parties, 3);
+  EXPECT_TRUE(AwaitParties(*ann, 0));
+}
+
+TEST_F(ClientBarrierTest, S07_APartyThatDiedOrTimedOutDoesNotCount) {
+  DieIn([](Session& session) {
+    const std::jthread party([&] { static_cast<void>(Barrier(session, "b", 2).Wait()); });
+    if (AwaitParties(session, 1)) raise(SIGKILL);
+  });
+  EXPECT_TRUE(AwaitParties(*ann, 0));
+  Barrier barrier(*ann, "b", 2);
+  EXPECT_EQ(barrier.Wait({kBriefly}).error().code(), ErrorCode::kTimeout);
+  EXPECT_EQ(barrier.Wait({kNoWait}).error().code(), ErrorCode::kTimeout);
+  InParallel(2, [&](int) { EXPECT_TRUE(barrier.Wait()); });
+}
+
+TEST_F(ClientBarrierTest, S25_AWrongNumberOfPartiesIsRefused) {
+  const std::jthread waits([&](const std::stop_token& stop) {
+    EXPECT_EQ(Barrier(*ann, "b", 3).Wait({.cancel = stop}).error().code(), ErrorCode::kConflict);
+  });
+  EXPECT_TRUE(AwaitParties(*ann, 1));
+  for (const std::uint32_t parties : {0U, 2U, kPartiesMax + 1})
+    EXPECT_EQ(Barrier(*bob, "b", parties).Wait().error().code(), ErrorCode::kInvalidArgument);
+}
+
+TEST_F(ClientBarrierTest, S13_ADoubleBarrierIsLeftTogetherThoughTheNextRoundHasBegun) {
+  DoubleBarrier slow(*ann, "b", 2);
+  DoubleBarrier fast(*bob, "b", 2);
+  InParallel(2, [&](int i) { EXPECT_TRUE((i == 0 ? slow : fast).Enter()); });
+  EXPECT_EQ(slow.Leave({kBriefly}).code(), ErrorCode::kTimeout);
+  EXPECT_TRUE(fast.Leave().ok());
+  const std::jthread again([&] { EXPECT_TRUE(fast.Enter() && fast.Leave().ok()); });
+  EXPECT_TRUE(AwaitParties(*ann, 1));
+  EXPECT_TRUE(slow.Leave().ok());
+  EXPECT_TRUE(slow.Enter() && AwaitParties(*ann, 1) && slow.Leave().ok());
+}
+
+TEST_F(ClientBarrierTest, S13_ALatchOpensAtZeroAndStaysOpenUntilItIsReset) {
+  Latch latch(*ann, "l", 3);
+  std::jthread waits([&] { EXPECT_TRUE(latch.Wait().ok()); });
+  EXPECT_EQ(*Latch(*Open(), "l", 3).CountDown(), 2U);
+  EXPECT_EQ(latch.Wait({kBriefly}).code(), ErrorCode::kTimeout);
+  EXPECT_EQ(*latch.Remaining(), 2U);
+  EXPECT_EQ(*latch.CountDown(2), 0U);
+  waits.join();
+  EXPECT_TRUE(latch.Wait({kNoWait}).ok());
+  EXPECT_TRUE(latch.Reset().ok());
+  EXPECT_EQ(*latch.Remaining(), 3U);
+}
+
+}  // namespace
+}  // namespace lockservice::client_barrier_test
