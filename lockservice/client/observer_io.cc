@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lockservice/client/deadline_io.h"
 #include "lockservice/client/session_thread_io.h"
 #include "net/address.h"
 
@@ -34,8 +35,11 @@ paxos::Result<QueryReply> Observer::Read(Query query) {
 
 paxos::Result<ReadResult> Observer::ReadIndexed(Query query, const std::stop_token& cancel) {
   std::chrono::milliseconds timeout = thread_->options().patience;
-  if (const auto* events = std::get_if<ReadEvents>(&query))
-    timeout += std::clamp(events->wait, std::chrono::milliseconds{0}, kWatchWaitMax);
+  if (auto* events = std::get_if<ReadEvents>(&query)) {
+    // After a failover the next server waits anew, and that must fit into the patience.
+    events->wait = BoundedWait(std::min({events->wait, kWatchWaitMax, timeout / 2}));
+    timeout += events->wait;
+  }
   return ReplyAs<ReadResult>(thread_->CallOnceUpgraded(
       [&](Client& client, Instant now) { return client.Read(now, query, timeout); }, cancel));
 }
