@@ -46,6 +46,7 @@ Status LogReplay::BeginWith(const ReplicaLog& replica) {
   const paxos::LogPosition& position = replica.snapshot.position;
   last_first_ballot_ = position.last_first_ballot;
   log_time_ = position.log_time;
+  levels_ = position.levels;
   index_ = index_before_ = position.last_index;
   return sessions_.Restore(replica.state);
 }
@@ -60,7 +61,10 @@ void LogReplay::Apply(Slot slot, const Entry& entry) {
   if (entry.first_ballot < last_first_ballot_) return;  // [V1]
   last_first_ballot_ = entry.first_ballot;
   log_time_ = std::max(log_time_, entry.log_time);  // [T1]
-  if (paxos::RaiseOf(entry)) return;                // [U1]
+  if (const auto to = paxos::RaiseOf(entry)) {
+    levels_ = paxos::Higher(levels_, *to);  // [U1]
+    return;
+  }
   for (const Command& command : entry.commands) Apply(slot, command);
 }
 
@@ -73,7 +77,7 @@ void LogReplay::Apply(Slot slot, const Command& command) {
     if (const auto* cancel = std::get_if<paxos::CancelCall>(&*decoded))
       call.emplace(CallKey{cancel->session, cancel->seq}, CancelText(cancel->target));
   }
-  const Applied applied = sessions_.Apply({++index_, log_time_}, command);
+  const Applied applied = sessions_.Apply({++index_, log_time_, levels_}, command);
   const bool is_executed = call && (!applied.reply || FinalReply(*applied.reply));
   if (is_executed) outcomes_.emplace(call->first, Outcome{call->second, {}, slot, {}});
   if (is_executed && applied.reply) OnReply(slot, call->first, *applied.reply);

@@ -1,5 +1,5 @@
 // The replicated log against what clients were told: replays the log through the shipped state
-// machines, but by its own reading of the log's rules (V1, T1, X1).
+// machines, but by its own reading of the log's rules (V1, T1, U1, X1).
 //
 // Servers cut their logs. Then the replay begins with the oldest snapshot that a server has, and
 // must come to the state of each later one. Of answers from before, only that they are not lost can
@@ -59,6 +59,7 @@ class LogReplay {
   paxos::SessionTable sessions_;
   paxos::Ballot last_first_ballot_{};
   paxos::LogTime log_time_{};
+  paxos::Levels levels_{};
   paxos::CommandIndex index_{};
   std::map<CallKey, Outcome> outcomes_;
   Violations violations_;

@@ -150,6 +150,29 @@ TEST(LockcheckLogTest, GoesOnFromTheOldestSnapshot) {
   EXPECT_EQ(Check({AcquireAnswer(), ReleaseAnswer()}, CutReplicas(2, 2, 2)), Violations{});
 }
 
+const lockservice::Take kTake{.claims = {{.name = "a"}}, .owner = OwnerId{1}};
+constexpr paxos::Levels kRaised{.machine = lockservice::kObjectsLevel};
+
+TEST(LockcheckLogTest, ReplaysEachCommandAtTheLevelInForce) {
+  const ReplicaLog replica{"n1",
+                           {EntryOf(Open()), EntryOf(Call(1, kTake)),
+                            EntryOf(paxos::RaiseCommand(kRaised)), EntryOf(Call(2, kTake))},
+                           {}};
+  LogReplay replay;
+  ASSERT_TRUE(Replay({replica}, replay).ok());
+  EXPECT_FALSE(replay.Find(kSession, 1)->reply.starts_with("Taken"));
+  EXPECT_TRUE(replay.Find(kSession, 2)->reply.starts_with("Taken"));
+}
+
+TEST(LockcheckLogTest, GoesOnAtTheLevelOfTheSnapshot) {
+  ReplicaLog replica{"n1", {EntryOf(Open()), EntryOf(Call(1, kTake))}, {}};
+  Cut(replica, 1);
+  replica.snapshot.position.levels = kRaised;
+  LogReplay replay;
+  ASSERT_TRUE(Replay({replica}, replay).ok());
+  EXPECT_TRUE(replay.Find(kSession, 1)->reply.starts_with("Taken"));
+}
+
 TEST(LockcheckLogTest, RejectsASnapshotThatIsNotWhatTheLogGives) {
   std::vector<ReplicaLog> replicas = CutReplicas(1, 1, 2);
   replicas[2].state = replicas[0].state;
