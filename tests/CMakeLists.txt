@@ -100,6 +100,20 @@ if(QUORATE_PROGRAMS)
   set_tests_properties(LockbenchTest.ReportsPartsOfARunAtAFixedRateWithHeldLocks PROPERTIES
     LABELS process PASS_REGULAR_EXPRESSION "taking 100 locks.*ops_per_s.*ops_per_s.:[0-9]?[0-9][.]")
 
+  # lockbench_test(<name> <what it prints> <flag>...)
+  function(lockbench_test name expected)
+    add_test(NAME LockbenchTest.${name} COMMAND lockbench ${ARGN} --dir ${CMAKE_CURRENT_BINARY_DIR})
+    set_tests_properties(LockbenchTest.${name} PROPERTIES LABELS process PASS_REGULAR_EXPRESSION "${expected}")
+  endfunction()
+  set(stops_a_holder --spawn 3 --nemesis pause-holder --strikes 1 --ttl-ms 1500 --updates 10)
+  lockbench_test(S05_AGuardRefusesTheWriteOfAStoppedHolder "refused.:[1-9].*lost.:0,.sound.:true" ${stops_a_holder})
+  lockbench_test(S05_AStoppedHolderLosesUpdatesWithoutAGuard "lost.:[1-9].*sound.:true" ${stops_a_holder} --unfenced)
+  lockbench_test(MeasuresSharedLocksSemaphoresAndWatches "workload.:.watch"
+    --spawn 1 --workload shared,semaphore,watch --c 4 --warm 0 --secs 1)
+  lockbench_test(KeepsManySessionsAlive "alive.:50," --spawn 1 --mass sessions --count 50 --ttl-ms 3000 --secs 0.1)
+  lockbench_test(LetsManySessionsExpireAtOnce "expiry_s" --spawn 1 --mass expiry --count 50 --ttl-ms 2000 --rate 100)
+  lockbench_test(WeighsManyLocks "bytes_per_lock" --spawn 1 --mass locks --count 100)
+
   # The long checks install groff.
   add_test(NAME LockctlHelpTest.ManualAndCompletionAgreeWithTheHelp
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/lockctl/help_test $<TARGET_FILE:lockctl>)

@@ -143,6 +143,9 @@ void LoadClient::OnNext(Instant now, const Next& next, const CallResult& result)
     case Next::Kind::kDone:
       events_.OnOperation(*this, *operation_begin_, now);
       return EndOperation(now);
+    case Next::Kind::kHeard:
+      for (const Instant caused : next.events) events_.OnOperation(*this, caused, now);
+      return EndOperation(now);
     case Next::Kind::kFailed:
       events_.OnFailure(*this, result);
       operation_begin_.reset();

@@ -55,6 +55,9 @@ class Cluster {
   [[nodiscard]] std::string Logs() const;
 
   [[nodiscard]] double cpu_seconds() const;
+  [[nodiscard]] double cpu_seconds(std::size_t node) const {
+    return CpuSeconds(nodes_[node].process.pid());
+  }
   [[nodiscard]] std::vector<double> resident_megabytes() const;
   [[nodiscard]] std::vector<double> directory_megabytes() const;
   // A server writes a snapshot.

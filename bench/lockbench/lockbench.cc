@@ -5,9 +5,11 @@
 //   lockbench --endpoints A,B,C --workload lock --c 64
 //   lockbench --spawn 3 --nemesis kill-leader          kills the leader 20 times, checks everything
 //   lockbench --spawn 3 --nemesis all                  the same with all that it can do to servers
+//   lockbench --spawn 3 --nemesis all --updates 100000 and counts the lost updates of a store
+//   lockbench --spawn 3 --mass sessions                what 100,000 sessions cost
 //
-// Exit codes: 0; 64 usage; 69 the cluster does not serve; 70 lockcheck found a violation; 71 the
-// servers could not be started.
+// Exit codes: 0; 64 usage; 69 the cluster does not serve; 70 lockcheck found a violation, or a
+// fenced update is lost; 71 the servers could not be started.
 #include <CLI/CLI.hpp>
 #include <csignal>
 #include <filesystem>
@@ -19,9 +21,11 @@
 
 #include "bench/lockbench/cluster.h"
 #include "bench/lockbench/load.h"
+#include "bench/lockbench/mass/mass.h"
 #include "bench/lockbench/measurement.h"
 #include "bench/lockbench/nemesis.h"
 #include "bench/lockbench/result.h"
+#include "lockservice/program.h"
 #include "net/address.h"
 #include "net/runtime.h"
 
@@ -59,6 +63,11 @@ struct Flags {
   std::string upgrade_from{};
   std::string history{};
   bool keep = false;
+  std::uint64_t updates = 0;
+  bool unfenced = false;
+  std::uint32_t updater = 0;
+  std::string mass{};
+  std::uint32_t count = 100'000;
 };
 
 int g_interrupted_by = 0;  // a signal; set by the loop, not by a signal handler
@@ -120,6 +129,22 @@ int RunWorkloads(paxos::net::Runtime& runtime, const Flags& flags, const Cluster
   return 0;
 }
 
+int RunMass(paxos::net::Runtime& runtime, const Flags& flags, const Cluster& cluster) {
+  const LoadOptions load{.endpoints = cluster.endpoints(),
+                         .conns = flags.conns,
+                         .ttl = milliseconds{flags.ttl_ms},
+                         .seed = flags.seed,
+                         .rate = flags.rate};
+  const auto measured =
+      std::chrono::ceil<milliseconds>(std::chrono::duration<double>(flags.seconds));
+  const auto line =
+      MeasureMass(runtime, cluster, {flags.mass, flags.count, load, measured, IsInterrupted});
+  if (IsInterrupted()) return Fail(128 + g_interrupted_by, "interrupted");
+  if (!line) return Fail(kUnreachable, line.error().message());
+  std::cout << *line << std::endl;
+  return 0;
+}
+
 // ---- strikes --------------------------------------------------------------------------------
 
 int RunStrikes(paxos::net::Runtime& runtime, const Flags& flags, Cluster& cluster) {
@@ -133,14 +158,24 @@ int RunStrikes(paxos::net::Runtime& runtime, const Flags& flags, Cluster& cluste
   options.history = flags.history.empty() ? cluster.directory() + "/history" : flags.history;
   options.lockcheck = OwnDirectory() + "/lockcheck";
   options.is_interrupted = IsInterrupted;
+  options.updates = flags.updates;
+  options.is_fenced = !flags.unfenced;
   const auto report = RunNemesis(runtime, cluster, options);
   if (IsInterrupted()) return Fail(128 + g_interrupted_by, "interrupted");
   if (!report) return Fail(kUnreachable, report.error().message());
   std::cerr << report->verdict;
   std::cout << ToJsonLine(*report, options) << std::endl;
-  if (report->is_sound) return 0;
+  if (report->is_sound && (flags.unfenced || report->updates.lost == 0)) return 0;
   cluster.KeepDirectory();
+  if (report->is_sound) return Fail(kViolation, "updates are lost; see " + cluster.directory());
   return Fail(kViolation, "lockcheck found a violation; see " + cluster.directory());
+}
+
+int RunAsUpdater(const Flags& flags) {
+  const paxos::Status status =
+      RunUpdater({flags.endpoints, flags.directory, milliseconds{flags.ttl_ms}, !flags.unfenced},
+                 flags.updater);
+  return status.ok() ? 0 : Fail(kSystem, status.message());
 }
 
 // ---- flags ----------------------------------------------------------------------------------
@@ -151,14 +186,15 @@ void Define(CLI::App& app, Flags& flags) {
   auto* endpoints = app.add_option("--endpoints", flags.endpoints, "use a cluster that runs")
                         ->delimiter(',')
                         ->excludes(spawn);
-  app.add_option("--workload", flags.workloads, "commit, lock, contend, read")
+  app.add_option("--workload", flags.workloads,
+                 "commit, lock, contend, read, shared, semaphore, watch")
       ->delimiter(',')
-      ->check(CLI::IsMember({"commit", "lock", "contend", "read"}));
+      ->check(CLI::IsMember({"commit", "lock", "contend", "read", "shared", "semaphore", "watch"}));
   app.add_option("--c", flags.clients, "closed-loop clients; contend has 8")
       ->delimiter(',')
       ->check(CLI::Range(1, 100'000));
   app.add_option("--conns", flags.conns, "most connections, shared by the clients")
-      ->check(CLI::Range(1, 1024));
+      ->check(CLI::Range(1, 4096));
   app.add_option("--warm", flags.warm_up, "warm-up seconds");
   app.add_option("--secs", flags.seconds, "measured seconds");
   app.add_option("--every", flags.every, "also a result for every so many seconds");
@@ -187,6 +223,23 @@ void Define(CLI::App& app, Flags& flags) {
   app.add_flag("--keep", flags.keep, "leave the servers' logs and data behind")->needs(spawn);
 }
 
+void DefineUpdatesAndMass(CLI::App& app, Flags& flags) {
+  app.add_option("--updates", flags.updates,
+                 "strike on until processes have updated a store so often under locks")
+      ->needs("--nemesis");
+  app.add_flag("--unfenced", flags.unfenced, "with --updates: without guards, which loses updates");
+  app.add_option("--updater", flags.updater, "be one of the processes of --updates")
+      ->needs("--endpoints")
+      ->group("");
+  app.add_option("--mass", flags.mass, "measure what very many cost, instead of workloads")
+      ->check(CLI::IsMember({"sessions", "expiry", "locks"}))
+      ->needs("--spawn")
+      ->excludes("--nemesis");
+  app.add_option("--count", flags.count, "how many")
+      ->check(CLI::Range(1, 1'000'000))
+      ->needs("--mass");
+}
+
 int RunOnOwnCluster(paxos::net::Runtime& runtime, const Flags& flags) {
   if (IsInMemory(flags.directory))
     std::cerr << "lockbench: " << flags.directory << " is in memory: syncs cost nothing there, and"
@@ -199,6 +252,7 @@ int RunOnOwnCluster(paxos::net::Runtime& runtime, const Flags& flags) {
     cluster->KeepDirectory();
     std::cerr << "lockbench: files are in " << cluster->directory() << '\n';
   }
+  if (!flags.mass.empty()) return RunMass(runtime, flags, *cluster);
   return flags.nemesis.empty() ? RunWorkloads(runtime, flags, &*cluster)
                                : RunStrikes(runtime, flags, *cluster);
 }
@@ -208,6 +262,7 @@ int Main(int argc, char** argv) {
   CLI::App app{"Load on a real cluster; one JSON line per result."};
   app.option_defaults()->always_capture_default();
   Define(app, flags);
+  DefineUpdatesAndMass(app, flags);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
@@ -221,6 +276,8 @@ int Main(int argc, char** argv) {
   for (const std::string& endpoint : flags.endpoints)
     if (const auto address = paxos::net::ParseAddress(endpoint); !address)
       return Fail(kUsage, address.error().message());
+  if (app.count("--updater") > 0) return RunAsUpdater(flags);
+  lockservice::RaiseFileLimit();
   paxos::net::Runtime runtime;
   runtime.OnSignals({SIGINT, SIGTERM}, [&](int signal) {
     g_interrupted_by = signal;

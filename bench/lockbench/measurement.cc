@@ -7,6 +7,7 @@
 
 #include "bench/lockbench/process.h"
 #include "bench/lockbench/script.h"
+#include "paxos/random.h"
 
 namespace bench {
 
@@ -17,11 +18,18 @@ using std::chrono::seconds;
 
 namespace {
 
+constexpr const char* kWatched = "bench/watched";
+
 std::unique_ptr<Script> MakeScript(const std::string& workload, UserNumber number) {
   const std::string own_lock = "bench/" + std::to_string(number);
   if (workload == "commit") return MakeCommitScript();
   if (workload == "lock") return MakeLockScript(own_lock);
   if (workload == "contend") return MakeLockScript("bench/contended");
+  if (workload == "shared") return MakeClaimScript({"bench/shared", lockservice::Mode::kShared});
+  if (workload == "semaphore")
+    return MakeClaimScript(
+        {.name = "bench/semaphore", .mode = lockservice::Mode::kPermits, .permits = 1, .limit = 3});
+  if (workload == "watch") return MakeWatchScript(kWatched);
   return MakeReadScript(own_lock);
 }
 
@@ -48,16 +56,22 @@ class Measurement {
               const MeasurementOptions& options)
       : runtime_(runtime), options_(options), load_(runtime, load, [&](UserNumber number) {
           return MakeScript(options.workload, number);
-        }) {}
+        }) {
+    if (options.workload != "watch") return;
+    const LoadOptions one{.endpoints = load.endpoints, .seed = paxos::Mix(load.seed, load.clients)};
+    writer_.emplace(runtime, one, [](UserNumber /*number*/) { return MakeStampScript(kWatched); });
+  }
 
   Result<LoadResult> Run() {
     if (!load_.OpenSessions(seconds{30})) return NotServed("no sessions within 30 s");
     load_.Run();
+    if (writer_) writer_->Run();
     RunFor(options_.warm_up_s);
     LoadResult result =
         options_.window_s > 0 ? MeasureInWindows() : MeasureNow(options_.measured_s);
     load_.FinishOperations(seconds{5});
     load_.CloseSessions(seconds{5});
+    if (writer_ && writer_->FinishOperations(seconds{5})) writer_->CloseSessions(seconds{5});
     if (result.figures.latency.count() == 0) return NotServed("no operation was answered");
     return result;
   }
@@ -112,6 +126,7 @@ class Measurement {
   paxos::net::Runtime& runtime_;
   const MeasurementOptions& options_;
   Load load_;
+  std::optional<Load> writer_;  // of what watchers hear
 };
 
 }  // namespace

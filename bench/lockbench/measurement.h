@@ -37,7 +37,7 @@ struct LoadResult {
 };
 
 struct MeasurementOptions {
-  std::string workload{};  // commit, lock, contend or read
+  std::string workload{};  // commit, lock, contend, read, shared, semaphore or watch
   double warm_up_s = 2;
   double measured_s = 10;
   std::uint32_t round = 0;           // for the result line

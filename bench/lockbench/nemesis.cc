@@ -2,10 +2,12 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <fstream>
 #include <iterator>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "bench/lockbench/history.h"
@@ -119,6 +121,10 @@ class Nemesis {
   Status Run(NemesisReport& report);
 
  private:
+  Status StartClients();
+  [[nodiscard]] bool LacksUpdates() const {
+    return updaters_ && updaters_->tally().written < options_.updates;
+  }
   Status Strike(const StrikeKind& kind, NemesisReport& report);
   Status PauseAHolder(const StrikeKind& kind, NemesisReport& report);
   Status StrikeOne(const StrikeKind& kind, std::size_t victim, NemesisReport& report);
@@ -139,24 +145,38 @@ class Nemesis {
   std::vector<StrikeKind> kinds_{};  // not drawn yet in this round
   std::uint32_t holders_paused_ = 0;
   Load load_;
+  std::optional<Updaters> updaters_;
   lockservice::LineWriter told_{STDERR_FILENO, "lockbench"};  // the load must not wait for readers
 };
 
 Status Nemesis::Run(NemesisReport& report) {
   if (StrikesLinksOrDisks(options_.kinds))
     if (Status status = striker_.OpenProxy(); !status.ok()) return status;
-  if (!load_.OpenSessions(seconds{30}))
-    return {ErrorCode::kTimeout, "no sessions: " + load_.last_trouble()};
-  load_.Run();
-  load_.StartMeasuring();
-  for (std::uint32_t strike = 0; strike < options_.strikes; ++strike) {
+  if (Status status = StartClients(); !status.ok()) return status;
+  for (std::uint32_t strike = 0; strike < options_.strikes || LacksUpdates(); ++strike) {
     RunFor(milliseconds{random_.Between(kCalmMsMin, kCalmMsMax)});
     if (options_.is_interrupted()) return {ErrorCode::kUnavailable, "interrupted"};
     const StrikeKind kind = strike == 0 && options_.begins_with_upgrade ? kUpgrade : DrawKind();
     if (Status status = Strike(kind, report); !status.ok()) return status;
+    if (updaters_)
+      if (Status status = updaters_->WaitForAnUpdate(); !status.ok()) return status;
   }
   report.operations = load_.figures().latency.count();
+  if (updaters_) {
+    if (Status status = updaters_->Finish(); !status.ok()) return status;
+    report.updates = updaters_->tally();
+  }
   return CalmDown();
+}
+
+Status Nemesis::StartClients() {
+  if (!load_.OpenSessions(seconds{30}))
+    return {ErrorCode::kTimeout, "no sessions: " + load_.last_trouble()};
+  load_.Run();
+  load_.StartMeasuring();
+  if (options_.updates == 0) return Status::Ok();
+  return updaters_.emplace(runtime_).Start(
+      {cluster_.endpoints(), cluster_.directory(), options_.ttl, options_.is_fenced});
 }
 
 StrikeKind Nemesis::DrawKind() {
@@ -212,7 +232,8 @@ Status Nemesis::StrikeAllAtOnce(const StrikeKind& kind, NemesisReport& report) {
   return Status::Ok();
 }
 
-// Every other pause, the first one included, lasts until its lock has passed to the others.
+// Every other pause, the first one included, lasts until its lock has passed to the others. With
+// updaters, each one does.
 Status Nemesis::PauseAHolder(const StrikeKind& kind, NemesisReport& report) {
   runtime_.RunUntil([&] { return load_.FindHolder() != nullptr; }, kAnswerTimeMax);
   LoadClient* const holder = load_.FindHolder();
@@ -220,7 +241,10 @@ Status Nemesis::PauseAHolder(const StrikeKind& kind, NemesisReport& report) {
   holder->Stop();
   const bool outlasts_session = holders_paused_++ % 2 == 0;
   const int percent = outlasts_session ? 125 : static_cast<int>(random_.Between(1, 100));
-  RunFor(options_.ttl * percent / 100);
+  const Instant end = Now() + options_.ttl * percent / 100;
+  if (updaters_)
+    if (Status status = updaters_->OvertakeAHolder(); !status.ok()) return status;
+  RunFor(std::max(end - Now(), Duration{0}));
   history_.OnStrike(Now(), false);
   holder->Continue();
   return WaitForTheNextGrant("c" + std::to_string(holder->number()), kind, report);

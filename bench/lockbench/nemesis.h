@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "bench/lockbench/cluster.h"
+#include "bench/lockbench/fencing/updaters.h"
 #include "bench/lockbench/strikes.h"
 #include "net/runtime.h"
 #include "paxos/result.h"
@@ -27,6 +28,8 @@ struct NemesisOptions {
   std::string history{};    // the file to write
   std::string lockcheck{};  // the program that judges it
   std::function<bool()> is_interrupted = [] { return false; };
+  std::uint64_t updates = 0;  // strikes go on until updaters have made so many; 0: no updaters
+  bool is_fenced = true;
 };
 
 struct NemesisReport {
@@ -35,6 +38,7 @@ struct NemesisReport {
   std::uint64_t operations = 0;
   std::string verdict{};  // lockcheck's words
   bool is_sound = false;  // lockcheck found nothing
+  UpdateTally updates{};
 };
 
 // Ends with the cluster stopped. A Status: the run itself failed, nothing is known of the history.

@@ -24,6 +24,12 @@ std::string ServerKeys(const ServerUse& use, double operations) {
                      fmt::join(use.directory_mb, ","), use.was_saving);
 }
 
+std::string UpdateKeys(const UpdateTally& tally, const NemesisOptions& options) {
+  if (options.updates == 0) return "";
+  return fmt::format(R"("fenced":{},"updates":{},"overtaken":{},"refused":{},"lost":{},)",
+                     options.is_fenced, tally.written, tally.overtaken, tally.refused, tally.lost);
+}
+
 }  // namespace
 
 std::string ToJsonLine(const LoadResult& result) {
@@ -54,9 +60,9 @@ std::string ToJsonLine(const NemesisReport& report, const NemesisOptions& option
   return fmt::format(
       R"({{"system":"quorate","workload":"{}","c":{},"strikes":{},"ops":{},)"
       R"("next_grant_s":[{:.3f}],"next_grant_median_s":{:.3f},"next_grant_max_s":{:.3f},)"
-      R"("sound":{}}})",
+      R"({}"sound":{}}})",
       name, options.clients, waits.size(), report.operations, fmt::join(waits, ","), median, worst,
-      report.is_sound);
+      UpdateKeys(report.updates, options), report.is_sound);
 }
 
 }  // namespace bench

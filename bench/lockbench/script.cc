@@ -1,7 +1,10 @@
 #include "bench/lockbench/script.h"
 
+#include <cstdlib>
+#include <optional>
 #include <utility>
 #include <variant>
+#include <vector>
 
 namespace bench {
 
@@ -109,6 +112,71 @@ class ReadScript final : public Script {
   Token token_{};
 };
 
+class ClaimScript final : public Script {
+ public:
+  explicit ClaimScript(const lockservice::Claim& claim) : claims_{claim} {}
+
+  void Begin(Instant now, Client& client) override {
+    client.Call(now, lockservice::Take{claims_, kOwner});
+  }
+  Next OnCompletion(Instant now, Client& client, const Completion& completion) override {
+    if (Is<lockservice::Released>(completion)) return kDone;
+    const auto* taken = std::get_if<lockservice::Taken>(&completion.result);
+    if (taken == nullptr) return kFailed;
+    client.Call(now, lockservice::Give{claims_, kOwner, taken->token});
+    return kGoOn;
+  }
+
+ private:
+  std::vector<lockservice::Claim> claims_;
+};
+
+class StampScript final : public Script {
+ public:
+  explicit StampScript(std::string value) : value_(std::move(value)) {}
+
+  void Begin(Instant now, Client& client) override {
+    const lockservice::PutValue put{value_, std::to_string(now.time_since_epoch().count())};
+    client.Call(now, lockservice::Transact{.owner = kOwner, .writes = {put}});
+  }
+  Next OnCompletion(Instant /*now*/, Client& /*client*/, const Completion& completion) override {
+    return Is<lockservice::Committed>(completion) ? kDone : kFailed;
+  }
+
+ private:
+  std::string value_;
+};
+
+// The first operation finds out where the watch begins.
+class WatchScript final : public Script {
+ public:
+  explicit WatchScript(std::string value) : value_(std::move(value)) {}
+
+  void Begin(Instant now, Client& client) override {
+    if (after_) {
+      client.Read(now, lockservice::ReadEvents{value_, false, *after_, lockservice::kWatchWaitMax});
+    } else {
+      client.Read(now, lockservice::GetValue{value_});
+    }
+  }
+  Next OnCompletion(Instant /*now*/, Client& /*client*/, const Completion& completion) override {
+    const auto* read = std::get_if<lockservice::ReadResult>(&completion.result);
+    if (read == nullptr) return kFailed;
+    const auto* page = std::get_if<lockservice::EventPage>(&read->reply);
+    after_ = page != nullptr ? page->through : lockservice::EndOf(read->index);
+    if (page == nullptr) return {Next::Kind::kHeard};
+    stamps_.clear();
+    for (const lockservice::Event& event : page->events)
+      stamps_.emplace_back(paxos::Duration{std::strtoll(event.data.c_str(), nullptr, 10)});
+    return page->compacted ? kFailed : Next{.kind = Next::Kind::kHeard, .events = stamps_};
+  }
+
+ private:
+  std::string value_;
+  std::optional<lockservice::EventPosition> after_;
+  std::vector<Instant> stamps_;
+};
+
 }  // namespace
 
 std::unique_ptr<Script> MakeCommitScript() { return std::make_unique<CommitScript>(); }
@@ -123,6 +191,18 @@ std::unique_ptr<Script> MakeHoldScript(const std::string& prefix) {
 
 std::unique_ptr<Script> MakeReadScript(const std::string& lock) {
   return std::make_unique<ReadScript>(lock);
+}
+
+std::unique_ptr<Script> MakeClaimScript(const lockservice::Claim& claim) {
+  return std::make_unique<ClaimScript>(claim);
+}
+
+std::unique_ptr<Script> MakeStampScript(const std::string& value) {
+  return std::make_unique<StampScript>(value);
+}
+
+std::unique_ptr<Script> MakeWatchScript(const std::string& value) {
+  return std::make_unique<WatchScript>(value);
 }
 
 }  // namespace bench

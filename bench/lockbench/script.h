@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 
 #include "lockservice/client/client.h"
@@ -18,9 +19,11 @@ struct Next {
     kRest,    // OnRested is to be called after `rest`
     kDone,    // the operation succeeded
     kFailed,  // it did not
+    kHeard,   // it brought `events`, each of which counts as an operation
   };
   Kind kind = Kind::kGoOn;
   paxos::Duration rest{0};
+  std::span<const paxos::Instant> events{};  // when each was caused
 };
 
 class Script {
@@ -42,5 +45,11 @@ std::unique_ptr<Script> MakeLockScript(const std::string& lock);
 std::unique_ptr<Script> MakeHoldScript(const std::string& prefix);
 // A quorum read that checks the token of `lock`, which the client takes once and keeps.
 std::unique_ptr<Script> MakeReadScript(const std::string& lock);
+// Takes the claim, waiting if need be, and gives it back.
+std::unique_ptr<Script> MakeClaimScript(const lockservice::Claim& claim);
+// Puts the time into `value`.
+std::unique_ptr<Script> MakeStampScript(const std::string& value);
+// Hears of each time that is put into `value`.
+std::unique_ptr<Script> MakeWatchScript(const std::string& value);
 
 }  // namespace bench

@@ -32,6 +32,11 @@ class ClusterWatch {
   // All have applied the same.
   bool WaitUntilEqual(paxos::Duration at_most);
 
+  // What the server said last.
+  [[nodiscard]] const lockservice::StatusResult& status(std::size_t node) const {
+    return sightings_[node].status;
+  }
+
  private:
   [[nodiscard]] std::optional<std::size_t> LeaderSeenSince(paxos::Instant since) const;
 
