@@ -22,7 +22,15 @@ Result<SavedState> Read(paxos::storage::SnapshotReader& file) {
   SavedState saved{file.snapshot(), std::get<Totals>(locks.Answer(GetTotals{})),
                    sessions.longest_ttl().value_or(std::chrono::milliseconds{})};
   saved.totals.sessions = sessions.size();
+  const auto durable = std::make_shared<LockTable>(LockTableOptions{});
+  durable->GoOnFrom(locks.last_token());
+  durable->CopyDurable(locks, saved.snapshot.position.last_index);
+  saved.durable = durable;
   return saved;
+}
+
+std::uint64_t LocksIn(const LockTable& table) {
+  return std::get<Totals>(table.Answer(GetTotals{})).locks_held;
 }
 
 }  // namespace
@@ -41,6 +49,27 @@ std::string StateFrom(Token last_token) {
   LockTable locks(LockTableOptions{});
   locks.GoOnFrom(last_token);
   return paxos::SessionTable(paxos::SessionTableOptions{}, locks).Snapshot();
+}
+
+std::string StateFrom(Token last_token, paxos::CommandIndex last, const SavedState& backup) {
+  LockTable locks(LockTableOptions{});
+  locks.GoOnFrom(last_token);
+  locks.CopyDurable(*backup.durable, last);
+  return paxos::SessionTable(paxos::SessionTableOptions{}, locks).Snapshot();
+}
+
+// Below 2^53, for every JSON reader.
+std::uint64_t SavedState::id() const {
+  if (durable->value_count() == 0 && LocksIn(*durable) == 0) return 0;
+  return (snapshot.mark.value() % 1'000'000 + 1) << 32 | snapshot.checksum;
+}
+
+std::string SavedState::DurableInWords() const {
+  const auto counted = [](std::uint64_t count, const std::string& thing) {
+    return std::to_string(count) + " " + thing + (count == 1 ? "" : "s");
+  };
+  return counted(LocksIn(*durable), "durable lock") + " and " +
+         counted(durable->value_count(), "value");
 }
 
 }  // namespace lockservice

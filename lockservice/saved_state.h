@@ -2,9 +2,10 @@
 #pragma once
 
 #include <chrono>
+#include <memory>
 #include <string>
 
-#include "lockservice/objects/query.h"
+#include "lockservice/objects/lock_table.h"
 #include "paxos/result.h"
 #include "paxos/snapshot.h"
 
@@ -14,14 +15,23 @@ struct SavedState {
   paxos::SnapshotInfo snapshot{};
   Totals totals{};
   std::chrono::milliseconds longest_ttl{};  // of its sessions; 0 if it has none
+  // What outlasts sessions, and so goes on in a restored cluster. Never null.
+  std::shared_ptr<const LockTable> durable = std::make_shared<LockTable>(LockTableOptions{});
+
+  // For ClusterFile::backup; 0 if nothing is durable.
+  [[nodiscard]] std::uint64_t id() const;
+  // "2 durable locks and 5 values"
+  [[nodiscard]] std::string DurableInWords() const;
 };
 
 // Reads a backup whole. Errors name the file. kNotFound; kDamaged: it is not whole, or no backup;
 // kForeign: a later version wrote it.
 paxos::Result<SavedState> ReadBackup(const std::string& path);
 
-// The state with which a restored cluster begins. Locks are bound to sessions, and sessions ended
+// The state with which a restored cluster begins. Sessions and their locks ended
 // with the old cluster; what goes on are the tokens, so that a guard refuses those of before.
 std::string StateFrom(Token last_token);
+// The same with what is durable in `backup`, for a log that goes on behind `last` at kObjectsLevel.
+std::string StateFrom(Token last_token, paxos::CommandIndex last, const SavedState& backup);
 
 }  // namespace lockservice

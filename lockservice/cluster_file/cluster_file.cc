@@ -241,12 +241,14 @@ Status Validate(const ClusterFile& file) {
 Result<ClusterFile> ParseClusterFile(std::string_view text) {
   const Result<json::value> value = ParseJson(ToUtf8(text));
   if (!value.has_value()) return Invalid("the file", "is not JSON: " + value.error().message());
-  ObjectReader reader(*value, "", {"format", "cluster", "alpha", "epoch", "nodes"});
+  ObjectReader reader(*value, "", {"format", "cluster", "alpha", "epoch", "backup", "nodes"});
   const std::uint64_t format = reader.Number("format");
   if (reader.status().ok() && format != kFormat && format != kFormatWithEpoch)
     return Invalid("format", "is " + std::to_string(format) + ", this program knows 1 and 2");
-  if (format == kFormat && reader.Has("epoch"))
-    return Invalid("epoch", "is not a field of this file");
+  for (const char* field : {"epoch", "backup"}) {
+    if (format == kFormat && reader.Has(field))
+      return Invalid(field, "is not a field of this file");
+  }
   ClusterFile file;
   file.cluster = paxos::ClusterId(reader.Number("cluster"));
   const std::uint64_t alpha = reader.Number("alpha");
@@ -256,6 +258,7 @@ Result<ClusterFile> ParseClusterFile(std::string_view text) {
     if (reader.status().ok() && (epoch == 0 || epoch > kEpochMax))
       return Invalid("epoch", "must be from 1 to " + std::to_string(kEpochMax));
     file.epoch = static_cast<std::uint32_t>(epoch);
+    if (reader.Has("backup")) file.backup = reader.Number("backup");
   }
   const json::array* nodes = reader.Array("nodes");
   if (nodes == nullptr) return reader.status();
@@ -275,6 +278,7 @@ std::string ToJson(const ClusterFile& file) {
                     ",\n  \"cluster\": " + std::to_string(file.cluster.value()) +
                     ",\n  \"alpha\": " + std::to_string(file.alpha) +
                     (has_epoch ? ",\n  \"epoch\": " + std::to_string(file.epoch) : "") +
+                    (file.backup != 0 ? ",\n  \"backup\": " + std::to_string(file.backup) : "") +
                     ",\n  \"nodes\": [";
   for (std::size_t i = 0; i < file.nodes.size(); ++i) {
     const ClusterNode& node = file.nodes[i];

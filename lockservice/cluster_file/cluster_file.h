@@ -12,6 +12,8 @@
 //   }
 //
 // That of a cluster which was restored from a backup has format 2, and `"epoch": 3` behind alpha.
+// If it keeps values or durable locks from there, `"backup": 4711` follows; older programs refuse
+// it.
 //
 // Ids stay below 2^53, so that every JSON reader keeps them. A field that is missing, unknown or
 // makes no sense is an error that names it.
@@ -57,6 +59,8 @@ struct ClusterFile {
   // Tells this cluster's commands and tokens from those of the clusters that it goes on from (S24);
   // 0: it was not restored.
   std::uint32_t epoch = 0;
+  // Names the backup whose values and durable locks all nodes begin with; 0: they begin empty.
+  std::uint64_t backup = 0;
   friend bool operator==(const ClusterFile&, const ClusterFile&) = default;
 
   [[nodiscard]] const ClusterNode* FindById(paxos::NodeId id) const;

@@ -5,6 +5,7 @@
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/program.h"
+#include "lockservice/saved_state.h"
 #include "net/runtime.h"
 #include "storage/data_directory.h"
 
@@ -42,6 +43,11 @@ ExitCode Genesis(const GenesisFlags& flags) {
   file.cluster = paxos::ClusterId(DrawId());
   if (flags.alpha != 0) file.alpha = flags.alpha;
   file.epoch = flags.epoch;
+  if (!flags.backup.empty()) {
+    const Result<SavedState> backup = ReadBackup(flags.backup);
+    if (!backup.has_value()) return Complain(backup.error());
+    file.backup = backup->id();
+  }
   for (const std::string& text : flags.nodes) {
     Result<ClusterNode> node = ParseNodeFlag(text);
     if (!node.has_value()) {

@@ -81,6 +81,12 @@ CLI::App* AddGenesis(CLI::App& app, GenesisFlags& flags) {
                    "higher than that of every cluster before it")
       ->transform(WithoutLeadingZeros)
       ->check(CLI::Range(std::uint32_t{1}, kEpochMax));
+  genesis
+      ->add_option(
+          "--from", flags.backup,
+          "With --epoch: the backup whose values and durable locks the cluster begins with")
+      ->check(WhyNoFile)
+      ->needs("--epoch");
   return genesis;
 }
 
@@ -98,10 +104,11 @@ CLI::App* AddRestore(CLI::App& app, RestoreFlags& flags) {
   CLI::App* restore = app.add_subcommand(
       "restore",
       "Like init, for each node of a new cluster that takes the place of one that is lost. Tokens "
-      "continue above all earlier ones; locks and sessions end with the old cluster");
+      "continue above all earlier ones. Sessions and their locks end with the old cluster; values "
+      "and durable locks come from the backup");
   restore->footer(R"(
 A new cluster in place of a lost one, whose servers must never start again:
-  lockd genesis --epoch 1 --out cluster.json --node n1=127.0.0.1:7101,127.0.0.1:7201
+  lockd genesis --epoch 1 --from BACKUP --out cluster.json --node n1=127.0.0.1:7101,127.0.0.1:7201
   lockd restore --cluster cluster.json --name n1 --dir data-n1 --from BACKUP --stopped-for 25h
 
 Exit codes: those of lockd (lockd --help); 75 if it is too early.
@@ -113,7 +120,8 @@ Exit codes: those of lockd (lockd --help); 75 if it is too early.
       ->required();
   restore
       ->add_option("--from", flags.backup,
-                   "A backup of `lockctl snapshot save`, if there is one: it is compared with the "
+                   "A backup of `lockctl snapshot save`, if there is one: the same as for "
+                   "`genesis`. It is compared with the "
                    "epoch and the longest TTL")
       ->check(WhyNoFile);
   restore

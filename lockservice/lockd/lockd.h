@@ -15,6 +15,7 @@ struct GenesisFlags {
   std::vector<std::string> nodes{};  // "n1=127.0.0.1:7101,127.0.0.1:7201"
   std::uint32_t alpha = 0;           // 0: the default
   std::uint32_t epoch = 0;           // of a cluster that is to be restored from a backup
+  std::string backup{};              // that one, if there is one
 };
 // Draws the ids of a new cluster and writes its cluster file.
 ExitCode Genesis(const GenesisFlags& flags);

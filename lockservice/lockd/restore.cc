@@ -44,29 +44,41 @@ Status CheckNobodyBelieves(const RestoreFlags& flags) {
 }
 
 // What it says of the old cluster must agree with what the new one is told.
-Status CheckBackup(const RestoreFlags& flags, std::uint32_t new_epoch) {
-  const Result<SavedState> backup = ReadBackup(flags.backup);
-  if (!backup.has_value()) return backup.error();
-  if (backup->longest_ttl > milliseconds{flags.longest_ttl_ms}) {
+Status CheckBackup(const RestoreFlags& flags, const SavedState& backup, std::uint32_t new_epoch) {
+  if (backup.longest_ttl > milliseconds{flags.longest_ttl_ms}) {
     return {ErrorCode::kInvalidArgument,
             "the backup has a session with a TTL of " +
-                InWords(std::chrono::ceil<std::chrono::seconds>(backup->longest_ttl)) +
+                InWords(std::chrono::ceil<std::chrono::seconds>(backup.longest_ttl)) +
                 ": --longest-ttl must be at least that"};
   }
   const std::uint32_t epoch = EpochOf(
-      std::max(backup->snapshot.position.last_index.value(), backup->totals.last_token.value()));
+      std::max(backup.snapshot.position.last_index.value(), backup.totals.last_token.value()));
   if (epoch < new_epoch) return Status::Ok();
   return {ErrorCode::kInvalidArgument,
           "the backup is of epoch " + std::to_string(epoch) +
               ": the new cluster needs a higher one than every cluster before it"};
 }
 
-// The log begins behind slot 1, for which this state stands. Nothing in it depends on the backup:
-// the nodes of a cluster must begin alike, even if somebody restores each from another one.
-SnapshotInfo FirstSnapshot(std::uint32_t epoch) {
+// The nodes of a cluster must begin alike, so its file says which backup they begin with.
+Status CheckIsTheNamedBackup(const SavedState& backup, const ClusterFile& file) {
+  if (backup.id() == file.backup) return Status::Ok();
+  if (file.backup != 0)
+    return {ErrorCode::kInvalidArgument,
+            "--from must name the backup that `lockd genesis --from` was given"};
+  return {ErrorCode::kInvalidArgument, "the backup has " + backup.DurableInWords() +
+                                           ", which every node must begin with: make the cluster "
+                                           "file with `lockd genesis --epoch N --from BACKUP`"};
+}
+
+// The log begins behind slot 1, for which this state stands. A backup without anything durable
+// leaves no trace in it, so each node may be restored from another one of those.
+SnapshotInfo FirstSnapshot(std::uint32_t epoch, const SavedState& backup) {
   SnapshotInfo first{paxos::Slot{1}};
   first.position.last_index = paxos::CommandIndex{FirstOfEpoch(epoch)};
   first.position.levels.core = paxos::kSnapshotLevel;
+  if (backup.id() == 0) return first;
+  first.position.levels.machine = kObjectsLevel;
+  first.position.log_time = backup.snapshot.position.log_time;
   return first;
 }
 
@@ -102,10 +114,13 @@ class Installer final : private paxos::StorageEvents {
   Status failure_{};
 };
 
-Status MakeDirectory(const std::string& directory, const NewDisk& plan) {
+Status MakeDirectory(const std::string& directory, const NewDisk& plan, const SavedState& backup) {
   const std::uint32_t epoch = plan.file.epoch;
-  const std::string state = StateFrom(Token{FirstOfEpoch(epoch)});
-  const SnapshotInfo first = Describe(FirstSnapshot(epoch), state);
+  const std::uint64_t last = FirstOfEpoch(epoch);
+  const std::string state = backup.id() == 0
+                                ? StateFrom(Token{last})
+                                : StateFrom(Token{last}, paxos::CommandIndex{last}, backup);
+  const SnapshotInfo first = Describe(FirstSnapshot(epoch, backup), state);
   const paxos::storage::Identity& identity = plan.identity;
   Status made = paxos::storage::InitDirectory(directory, identity, plan.genesis, paxos::GroupId{});
   if (!made.ok()) return made;
@@ -129,15 +144,21 @@ ExitCode Restore(const RestoreFlags& flags) {
          "cluster file " + flags.cluster_file +
              " is not for a restored cluster: make one with `lockd genesis --epoch N`"});
   }
-  if (!flags.backup.empty()) {
-    if (Status unfit = CheckBackup(flags, epoch); !unfit.ok()) return Complain(unfit);
-  }
+  const Result<SavedState> backup = flags.backup.empty() ? SavedState{} : ReadBackup(flags.backup);
+  if (!backup.has_value()) return Complain(backup.error());
+  if (Status unfit = CheckBackup(flags, *backup, epoch); !unfit.ok()) return Complain(unfit);
+  if (Status other = CheckIsTheNamedBackup(*backup, plan->file); !other.ok())
+    return Complain(other);
   if (Status late = CheckNobodyBelieves(flags); !late.ok()) return Complain(late);
-  if (Status made = MakeDirectory(flags.directory, *plan); !made.ok()) return Complain(made);
+  if (Status made = MakeDirectory(flags.directory, *plan, *backup); !made.ok())
+    return Complain(made);
+  const std::string kept =
+      backup->id() == 0 ? "no lock is held" : "it begins with " + backup->DurableInWords();
   std::printf(
       "%s is the disk of %s, in a cluster of epoch %s: tokens continue above those of all lower "
-      "epochs, and no lock is held\n",
-      flags.directory.c_str(), flags.name.c_str(), std::to_string(epoch).c_str());
+      "epochs, and %s\nDurable locks and values are as the backup has them: those taken or written "
+      "since are lost\n",
+      flags.directory.c_str(), flags.name.c_str(), std::to_string(epoch).c_str(), kept.c_str());
   return ExitCode::kOk;
 }
 

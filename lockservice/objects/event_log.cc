@@ -41,7 +41,7 @@ void EventLog::Start(EventPosition forgotten) {
   forgotten_ = newest_ = forgotten;
 }
 
-void EventLog::Append(Event event) {
+void EventLog::Append(Event& event) {
   if (!is_started_) return;
   event.position.number = event.position.index == newest_.index ? newest_.number + 1 : 0;
   encoded_.clear();
@@ -52,8 +52,12 @@ void EventLog::Append(Event event) {
 
 void EventLog::Keep(EventPosition position, const std::string& encoded) {
   const std::size_t room = encoded.size() + sizeof(std::uint32_t);
-  if (chunks_.empty() || chunks_.back().bytes.size() + room > kEventChunkBytes)
-    chunks_.emplace_back().bytes.reserve(std::max(room, kEventChunkBytes));
+  if (chunks_.empty() || chunks_.back().bytes.size() + room > kEventChunkBytes) {
+    std::string& bytes = chunks_.emplace_back().bytes;
+    if (spare_.capacity() == kEventChunkBytes && room <= kEventChunkBytes) bytes.swap(spare_);
+    bytes.clear();
+    bytes.reserve(std::max(room, kEventChunkBytes));
+  }
   paxos::EncodeTo(encoded, &chunks_.back().bytes);
   chunks_.back().last = newest_ = position;
   ++count_;
@@ -68,7 +72,9 @@ void EventLog::ForgetOldest() {
   --count_;
   bytes_ -= oldest.encoded.size();
   chunk.begin = chunk.bytes.size() - rest.size();
-  if (rest.empty()) chunks_.pop_front();
+  if (!rest.empty()) return;
+  spare_.swap(chunk.bytes);
+  chunks_.pop_front();
 }
 
 // ---- reading --------------------------------------------------------------------------------

@@ -22,7 +22,8 @@ class EventLog {
   [[nodiscard]] bool is_started() const { return is_started_; }
 
   // An event of the command event.position.index. It gets its number here.
-  void Append(Event event);
+  void Append(Event& event);
+  void Append(Event&& event) { Append(event); }
 
   // `applied` is the last command. Looks at no more than 50,000 events.
   [[nodiscard]] EventPage Read(const ReadEvents& read, paxos::CommandIndex applied) const;
@@ -56,7 +57,9 @@ class EventLog {
   std::deque<Chunk> chunks_;
   std::size_t count_ = 0;
   std::size_t bytes_ = 0;
-  std::string encoded_;  // saves Append an allocation
+  // ---- these save allocations
+  std::string encoded_;
+  std::string spare_;  // the memory of a forgotten chunk
 };
 
 }  // namespace lockservice

@@ -13,12 +13,6 @@ using paxos::LateReply;
 // The layout below kObjectsLevel begins with a token, and no number is written as these two bytes.
 constexpr std::string_view kLayoutFollows{"\x80\x00", 2};
 
-std::vector<Claim> ExclusiveClaim(std::string name) {
-  std::vector<Claim> claims(1);
-  claims.front().name = std::move(name);
-  return claims;
-}
-
 // One function for each operation. None: the call waits.
 struct Execute {
   LockTableParts& table;
@@ -27,18 +21,20 @@ struct Execute {
   std::optional<OperationReply> operator()(Acquire& acquire) const {
     if (!IsName(acquire.name)) return LockError::kBadName;  // S25
     if (acquire.note.size() > kNoteBytesMax) return LockError::kNoteTooLong;
+    if (const auto granted = table.locks.GrantIfFree(call.session, acquire)) return *granted;
     return table.locks.Acquire({.session = call.session,
                                 .seq = call.seq,
-                                .take = {ExclusiveClaim(std::move(acquire.name)), acquire.owner,
-                                         acquire.mode, std::move(acquire.note)},
+                                .take = {{Claim{std::move(acquire.name)}},
+                                         acquire.owner,
+                                         acquire.mode,
+                                         std::move(acquire.note)},
                                 .is_acquire = true,
                                 .index = call.index,
                                 .since = call.log_time});
   }
   std::optional<OperationReply> operator()(Release& release) const {
     if (!IsName(release.name)) return LockError::kBadName;
-    return table.locks.Apply(
-        call.session, Give{ExclusiveClaim(std::move(release.name)), release.owner, release.token});
+    return table.locks.Apply(call.session, release);
   }
   std::optional<OperationReply> operator()(Touch& /*touch*/) const { return Touched{}; }
   std::optional<OperationReply> operator()(Take& take) const {

@@ -114,11 +114,13 @@ void Server::On(const Asker& asker, OpenRequest open) {
 void Server::On(const Asker& asker, CallRequest call) {
   const bool is_acquire = AddsSomething(call.operation);
   const bool is_release = !is_acquire && !std::holds_alternative<Touch>(call.operation);
-  paxos::SessionCall command{call.session, call.seq, call.answered_below,
-                             paxos::Encode(call.operation), std::move(call.unanswered)};
+  paxos::SessionCommand command =
+      paxos::SessionCall{call.session, call.seq, call.answered_below, paxos::Encode(call.operation),
+                         std::move(call.unanswered)};
   if (is_acquire && !HasRoomFor(command))
-    return calls_.Refuse(now_, asker, std::move(command), LogIsFull());
-  calls_.Submit(now_, asker, std::move(command), is_release ? Urgency::kGivesBack : Urgency::kUser);
+    return calls_.Refuse(now_, asker, std::get<paxos::SessionCall>(std::move(command)),
+                         LogIsFull());
+  calls_.Submit(now_, asker, command, is_release ? Urgency::kGivesBack : Urgency::kUser);
 }
 
 void Server::On(const Asker& asker, CancelRequest cancel) {

@@ -169,5 +169,56 @@ TEST(ProtocolGoldenTest, TheStateInASnapshot) {
                             log.sessions().Snapshot());
 }
 
+Take SampleTake() {
+  return {{{"a/b", Mode::kPermits, 2, 3, true}},
+          kOwner,
+          Queueing::kWait,
+          "why",
+          {"job", milliseconds(1), milliseconds(2), milliseconds(3)}};
+}
+
+TEST(ProtocolGoldenTest, RequestsOfLevel2) {
+  const Give give{{{"x", Mode::kShared}}, kOwner, kToken, true};
+  const Transact transact{kOwner,
+                          {VersionIs{"v", Version(9)}, HeldWith{"x", kToken}},
+                          {PutValue{"u", "1", true}, DeleteValue{"v"}, AddToValue{"w", -2}},
+                          SampleTake(),
+                          {give}};
+  const std::vector<Operation> operations{SampleTake(), give, Confirm{give.claims, kOwner, kToken},
+                                          Break{"x", "why", kToken, true}, transact};
+  golden::ExpectBytesPinned("lockservice", "Operations.level2", "one of each",
+                            paxos::Encode(operations));
+  const std::vector<Query> queries{DescribeLock{"x"}, GetValue{"v"}, ListValues{"p", "q", 3},
+                                   ReadEvents{"p", true, {Version(9), 2}, milliseconds(4), 5}};
+  golden::ExpectBytesPinned("lockservice", "Queries.level2", "one of each", paxos::Encode(queries));
+  ExpectRequestPinned("StaleRead", StaleReadRequest{{GetTotals{}}});
+  ExpectResponsePinned("Stale", StaleResult{{Totals{}, Version(9)}, milliseconds(4)});
+}
+
+// The sessions keep their replies, so these are pinned too.
+TEST(ProtocolGoldenTest, TheStateAndTheAnswersOfLevel2) {
+  LockLog log;
+  log.RaiseLevel();
+  log.Pass(milliseconds(1500));
+  const SessionId holder = log.Open();
+  const SessionId waiter = log.Open();
+  log.Call(holder, SampleTake());
+  log.Call(
+      waiter,
+      Transact{kOwner, {}, {PutValue{"u", "1", true}, AddToValue{"v"}}, Take{{{"x"}}, kOwner}});
+  log.Call(waiter, SampleTake());
+  log.Call(waiter, Take{{{"a/b"}}, kOwner});
+  log.Call(holder, Take{{{"x"}}, kOwner});
+  log.Call(holder, Break{"x", "why"});
+  golden::ExpectBytesPinned("lockservice", "Snapshot.level2",
+                            "permits, a reservation, a deadlock, a break, values",
+                            log.sessions().Snapshot());
+  std::string answers;
+  for (const Query& query :
+       std::vector<Query>{DescribeLock{"a/b"}, GetValue{"u"}, ListValues{}, ReadEvents{"x"}})
+    answers += paxos::Encode(log.locks().Answer(query));
+  golden::ExpectBytesPinned("lockservice", "Answers.level2", "one of each", answers);
+}
+
 }  // namespace
 }  // namespace lockservice::protocol_golden_test

@@ -52,7 +52,7 @@ std::optional<Token> LockSet::InheritanceOf(const LockRequest& request) const {
 // It stays durable without a Confirm: a crash before that one must not free it. A full table only
 // costs the note, since this is also how a durable hold is released.
 Taken LockSet::TakeOver(const LockRequest& request, Token left) {
-  Holder holder = NewHolder(request);
+  Holder holder = NewHolder(request.owner(), request.take.note);
   if (!HasBytesFor(request)) holder.note.clear();
   Taken taken{{holder.token, 1}, {}, true};
   for (const Claim& claim : request.take.claims) {

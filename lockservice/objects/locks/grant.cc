@@ -72,6 +72,18 @@ OperationReply ForAcquire(OperationReply reply) {
 
 // ---- a new request --------------------------------------------------------------------------
 
+std::optional<Granted> LockSet::GrantIfFree(paxos::SessionId session,
+                                            lockservice::Acquire& acquire) {
+  if (hold_count_ >= options_.locks_max || HoldCountOf(session) >= options_.locks_per_session_max ||
+      note_bytes_ + acquire.note.size() > options_.note_bytes_max)
+    return std::nullopt;
+  const auto [lock, is_free] = locks_.try_emplace(std::move(acquire.name));
+  if (!is_free) return std::nullopt;
+  const HoldRef ref = Add(lock, {NewHolder({session, acquire.owner}, std::move(acquire.note))});
+  Record(ref, Change::kGranted, ref.hold->holder.note);
+  return Granted{last_token_, 1};
+}
+
 std::optional<OperationReply> LockSet::Acquire(LockRequest request) {
   const bool is_acquire = request.is_acquire;
   std::optional<OperationReply> reply = Admit(std::move(request));
@@ -80,11 +92,6 @@ std::optional<OperationReply> LockSet::Acquire(LockRequest request) {
 }
 
 std::optional<OperationReply> LockSet::Admit(LockRequest request) {
-  // Most requests are for one name that is free, and cost one search.
-  if (request.take.claims.size() == 1 && TableHasRoomFor(request) && SessionHasRoomFor(request)) {
-    const auto [lock, is_free] = locks_.try_emplace(request.claim().name);
-    if (is_free) return Grant(lock, request);
-  }
   if (const std::optional<Token> own = ReentryOf(request)) return Reenter(request, *own);
   if (const std::optional<Token> left = InheritanceOf(request)) return TakeOver(request, *left);
   if (std::optional<OperationReply> refusal = RefusalOfNew(request)) return refusal;
@@ -159,7 +166,7 @@ LockSet::HoldRef LockSet::AddWeaker(HoldRef cover, Mode mode) {
   extras.terms.min_hold = {};
   hold.set_extras(std::move(extras));
   const HoldRef ref = Add(cover.lock, std::move(hold));
-  Record(ref, Change::kGranted, ref.hold->holder.note.substr(0, kBusyNoteBytesMax));
+  Record(ref, Change::kGranted, ref.hold->holder.note);
   return ref;
 }
 
@@ -207,7 +214,7 @@ std::optional<OperationReply> LockSet::Wait(LockAt lock, LockRequest request) {
 
 // The request has passed its last name. All of them get one token, above all earlier ones (S04).
 Taken LockSet::Grant(LockAt last, const LockRequest& request) {
-  Holder holder = NewHolder(request);
+  Holder holder = NewHolder(request.owner(), request.take.note);
   Taken taken{{holder.token, 1}};
   for (std::size_t claim = 0; claim < request.at; ++claim) {
     const HoldRef ref = ReservationOf(request, claim);
@@ -220,10 +227,10 @@ Taken LockSet::Grant(LockAt last, const LockRequest& request) {
   return taken;
 }
 
-Holder LockSet::NewHolder(const LockRequest& request) {
+Holder LockSet::NewHolder(const LockOwner& owner, std::string note) {
   ++last_token_;
   PAXOS_CHECK("S04", last_token_.value() % kTokensPerEpoch != 0, last_token_);
-  return {request.session, request.take.owner, last_token_, 1, now_.log_time, request.take.note};
+  return {owner.session, owner.id, last_token_, 1, now_.log_time, std::move(note)};
 }
 
 // It keeps its mode and its places.
@@ -237,7 +244,7 @@ void LockSet::Regrant(HoldRef ref, const Holder& holder, HoldState state, const 
 }
 
 void LockSet::NoteGranted(HoldRef ref, Taken& taken) {
-  Record(ref, Change::kGranted, ref.hold->holder.note.substr(0, kBusyNoteBytesMax));
+  Record(ref, Change::kGranted, ref.hold->holder.note);
   if (ref.hold->mode == Mode::kPermits) taken.places[ref.lock->first] = ref.hold->extras().places;
 }
 

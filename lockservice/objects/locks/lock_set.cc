@@ -47,21 +47,22 @@ void LockSet::SetState(HoldRef ref, HoldState state) {
 
 void LockSet::Index(HoldRef ref) {
   LockState& lock = ref.lock->second;
-  if (ref.hold->IsGranted() && !lock.IsHeld()) ++locks_held_;
   lock.Index(ref.hold);
+  if (ref.hold->IsGranted() && lock.granted() == 1) ++locks_held_;
   ++hold_count_;
   note_bytes_ += NoteBytesOf(*ref.hold);
   if (const std::optional<Timer> timer = TimerOf(ref)) timers_.emplace(*timer, ref);
   if (!ref.hold->HasSession()) return;
   std::vector<HoldRef>& list = holds_[ref.hold->holder.session];
   ref.Edit().nth = static_cast<std::uint32_t>(list.size());
+  if (list.size() == list.capacity()) list.reserve(list.size() + list.size() / 8 + 1);
   list.push_back(ref);
 }
 
 void LockSet::Unindex(HoldRef ref) {
   LockState& lock = ref.lock->second;
+  if (ref.hold->IsGranted() && lock.granted() == 1) --locks_held_;
   lock.Unindex(ref.hold);
-  if (ref.hold->IsGranted() && !lock.IsHeld()) --locks_held_;
   --hold_count_;
   note_bytes_ -= NoteBytesOf(*ref.hold);
   if (const std::optional<Timer> timer = TimerOf(ref)) timers_.erase(*timer);
@@ -74,7 +75,6 @@ void LockSet::Unindex(HoldRef ref) {
   list[nth].Edit().nth = nth;
   list.pop_back();
   if (list.size() < list.capacity() / 4) list.shrink_to_fit();
-  if (list.empty()) holds_.erase(holds);
 }
 
 std::optional<LockSet::Timer> LockSet::TimerOf(HoldRef ref) {
@@ -88,18 +88,18 @@ std::optional<LockSet::Timer> LockSet::TimerOf(HoldRef ref) {
   return at(hold.holder.since + hold.terms().max_hold);
 }
 
-void LockSet::Record(HoldRef ref, Change change, std::string data) {
+void LockSet::Record(HoldRef ref, Change change, std::string_view data) {
   const Holder& holder = ref.hold->holder;
-  const auto held = std::chrono::floor<std::chrono::milliseconds>(now_.log_time - holder.since);
-  events_.Append({{now_.index},
-                  ref.lock->first,
-                  change,
-                  now_.log_time,
-                  holder.session,
-                  std::move(data),
-                  holder.token,
-                  ref.hold->mode,
-                  held});
+  event_.position.index = now_.index;
+  event_.name = ref.lock->first;
+  event_.change = change;
+  event_.time = now_.log_time;
+  event_.session = holder.session;
+  event_.data = data.substr(0, kBusyNoteBytesMax);
+  event_.token = holder.token;
+  event_.mode = ref.hold->mode;
+  event_.held = std::chrono::floor<std::chrono::milliseconds>(now_.log_time - holder.since);
+  events_.Append(event_);
 }
 
 // The order of holds_ must not show: it is another one after a restore.
@@ -190,9 +190,8 @@ bool LockSet::HasBytesFor(const LockRequest& request) const {
 }
 
 bool LockSet::SessionHasRoomFor(const LockRequest& request) const {
-  const auto holds = holds_.find(request.session);
-  const std::size_t held = holds == holds_.end() ? 0 : holds->second.size();
-  return held + request.take.claims.size() <= options_.locks_per_session_max &&
+  return HoldCountOf(request.session) + request.take.claims.size() <=
+             options_.locks_per_session_max &&
          HasBytesFor(request);
 }
 
@@ -200,9 +199,13 @@ bool LockSet::TableHasRoomFor(const LockRequest& request) const {
   return hold_count_ + request.take.claims.size() <= options_.locks_max;
 }
 
-std::size_t LockSet::WeightOf(paxos::SessionId session) const {
+std::size_t LockSet::HoldCountOf(paxos::SessionId session) const {
   const auto holds = holds_.find(session);
-  return (holds == holds_.end() ? 0 : holds->second.size()) + WaitsOfSession(session).size();
+  return holds == holds_.end() ? 0 : holds->second.size();
+}
+
+std::size_t LockSet::WeightOf(paxos::SessionId session) const {
+  return HoldCountOf(session) + WaitsOfSession(session).size();
 }
 
 std::optional<paxos::LogTime> LockSet::next_due() const {

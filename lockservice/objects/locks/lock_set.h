@@ -33,6 +33,9 @@ class LockSet {
   LockSet(const LockTableOptions& options, const paxos::ApplyContext& now, EventLog& events)
       : options_(options), now_(now), events_(events) {}
 
+  // The short way for most of all requests. None: it is not that simple, and `acquire` is as it
+  // was.
+  std::optional<Granted> GrantIfFree(paxos::SessionId session, lockservice::Acquire& acquire);
   // None: it waits.
   std::optional<OperationReply> Acquire(LockRequest request);
   // What Acquire would refuse the request with at once. A try that is not refused is granted.
@@ -40,6 +43,7 @@ class LockSet {
   void Withdraw(paxos::SessionId session, std::uint64_t seq);
   void WithdrawAll(paxos::SessionId session);
 
+  OperationReply Apply(paxos::SessionId session, const Release& release);
   OperationReply Apply(paxos::SessionId session, const Give& give);
   OperationReply Apply(paxos::SessionId session, const Confirm& confirm);
   OperationReply Apply(const Break& breaking);
@@ -104,7 +108,7 @@ class LockSet {
   std::optional<OperationReply> Pass(LockAt lock, LockRequest request);
   std::optional<OperationReply> Wait(LockAt lock, LockRequest request);
   Taken Grant(LockAt last, const LockRequest& request);
-  Holder NewHolder(const LockRequest& request);
+  Holder NewHolder(const LockOwner& owner, std::string note);
   void Regrant(HoldRef ref, const Holder& holder, HoldState state, const Terms& terms);
   void NoteGranted(HoldRef ref, Taken& taken);
   void ServeFirst(LockAt lock);
@@ -113,6 +117,8 @@ class LockSet {
   void Resume(paxos::SessionId session, std::uint64_t seq, GoOn go_on);
 
   // ---- release.cc
+  std::variant<LockError, HoldRef> FindHold(const LockOwner& owner, const std::string& name,
+                                            Mode mode, Token token);
   std::variant<LockError, std::vector<HoldRef>> FindHolds(const LockOwner& owner,
                                                           const std::vector<Claim>& claims,
                                                           Token token);
@@ -139,7 +145,7 @@ class LockSet {
   void Index(HoldRef ref);
   void Unindex(HoldRef ref);
   static std::optional<Timer> TimerOf(HoldRef ref);
-  void Record(HoldRef ref, Change change, std::string data = {});
+  void Record(HoldRef ref, Change change, std::string_view data = {});
   [[nodiscard]] std::vector<HoldRef> HoldsByName(paxos::SessionId session) const;
   const LockRequest& Enqueue(LockAt lock, LockRequest request);
   LockRequest Dequeue(paxos::SessionId session, std::uint64_t seq);
@@ -147,6 +153,7 @@ class LockSet {
   void Unreserve(const LockRequest& request);
   void Loosen(LockAt lock);
   [[nodiscard]] const WaitsOf& WaitsOfSession(paxos::SessionId session) const;
+  [[nodiscard]] std::size_t HoldCountOf(paxos::SessionId session) const;
   [[nodiscard]] bool MayWait(paxos::SessionId session, const LockState& lock) const;
   [[nodiscard]] bool HasBytesFor(const LockRequest& request) const;
   [[nodiscard]] bool SessionHasRoomFor(const LockRequest& request) const;
@@ -168,7 +175,8 @@ class LockSet {
   std::set<paxos::SessionId> revoked_;  // S19
 
   // ---- derived from those
-  // In no order: that would cost every grant a second search by name.
+  // In no order: that would cost every grant a second search by name. An empty list stays until
+  // its session ends.
   std::map<paxos::SessionId, std::vector<HoldRef>> holds_;
   std::map<Timer, HoldRef> timers_;
   // The waiters that have a durable owner, by that and by their commands.
@@ -184,6 +192,7 @@ class LockSet {
   std::vector<paxos::LateReply> late_;
   paxos::CommandIndex serving_{};
   std::size_t served_ = 0;
+  Event event_;  // saves Record two allocations
 };
 
 }  // namespace lockservice

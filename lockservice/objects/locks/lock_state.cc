@@ -24,7 +24,6 @@ LockState::HoldAt LockState::Add(LockHold hold) {
 }
 
 void LockState::Index(HoldAt hold) {
-  if (hold->IsGranted()) ++granted_;
   newest_ = std::max(newest_, hold->holder.token);
   if (crowd_) IndexInCrowd(hold);
 }
@@ -41,7 +40,6 @@ void LockState::IndexInCrowd(HoldAt hold) {
 }
 
 void LockState::Unindex(HoldAt hold) {
-  if (hold->IsGranted()) --granted_;
   if (!crowd_) return;
   if (hold->HasSession()) crowd_->by_owner.erase(KeyOf(*hold));
   if (hold->IsGranted()) crowd_->by_token.erase({hold->holder.token, hold->mode});

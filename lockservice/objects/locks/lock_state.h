@@ -38,7 +38,11 @@ class LockState {
   [[nodiscard]] const Queue& queue() const;
   // N of those who hold or wait for permits; 0 if nobody does.
   [[nodiscard]] std::uint32_t limit() const { return crowd_ ? crowd_->limit : 0; }
-  [[nodiscard]] bool IsHeld() const { return granted_ > 0; }
+  [[nodiscard]] bool IsHeld() const { return granted() > 0; }
+  [[nodiscard]] std::size_t granted() const {
+    if (crowd_) return crowd_->by_token.size();
+    return !holds_.empty() && holds_.front().IsGranted() ? 1 : 0;
+  }
 
   // Compatible with all holds but the owner's own, and there are enough permits.
   [[nodiscard]] bool Fits(const LockOwner& owner, const Claim& claim) const;
@@ -98,7 +102,6 @@ class LockState {
 
   Holds holds_;
   Token newest_{};
-  std::uint32_t granted_ = 0;
   std::unique_ptr<Crowd> crowd_;  // null: no waiter, no permits, and at most one hold
 };
 

@@ -6,19 +6,37 @@
 
 namespace lockservice {
 
+std::variant<LockError, LockSet::HoldRef> LockSet::FindHold(const LockOwner& owner,
+                                                            const std::string& name, Mode mode,
+                                                            Token token) {
+  const auto lock = locks_.find(name);
+  if (lock == locks_.end() || !lock->second.IsHeld()) return LockError::kNotHeld;
+  if (!lock->second.FindOwn(owner, [](const LockHold& own) { return own.IsGranted(); }))
+    return LockError::kNotOwner;
+  const auto hold = lock->second.FindGranted(token, mode);
+  if (!hold || !(*hold)->IsOwnedBy(owner)) return LockError::kStaleToken;
+  return HoldRef{lock, *hold};
+}
+
 std::variant<LockError, std::vector<LockSet::HoldRef>> LockSet::FindHolds(
     const LockOwner& owner, const std::vector<Claim>& claims, Token token) {
-  std::vector<HoldRef> found;
+  std::vector<HoldRef> holds;
   for (const Claim& claim : claims) {
-    const auto lock = locks_.find(claim.name);
-    if (lock == locks_.end() || !lock->second.IsHeld()) return LockError::kNotHeld;
-    if (!lock->second.FindOwn(owner, [](const LockHold& own) { return own.IsGranted(); }))
-      return LockError::kNotOwner;
-    const auto hold = lock->second.FindGranted(token, claim.mode);
-    if (!hold || !(*hold)->IsOwnedBy(owner)) return LockError::kStaleToken;
-    found.push_back({lock, *hold});
+    const auto found = FindHold(owner, claim.name, claim.mode, token);
+    if (const auto* error = std::get_if<LockError>(&found)) return *error;
+    holds.push_back(std::get<HoldRef>(found));
   }
-  return found;
+  return holds;
+}
+
+OperationReply LockSet::Apply(paxos::SessionId session, const Release& release) {
+  const auto found =
+      FindHold({session, release.owner}, release.name, Mode::kExclusive, release.token);
+  if (const auto* error = std::get_if<LockError>(&found)) return *error;
+  const HoldRef ref = std::get<HoldRef>(found);
+  if (ref.hold->holder.count > 1) return Released{--ref.Edit().holder.count};
+  End(ref, Change::kReleased);
+  return Released{};
 }
 
 OperationReply LockSet::Apply(paxos::SessionId session, const Give& give) {
@@ -47,6 +65,7 @@ void LockSet::EndSession(paxos::SessionId session, Change how) {
       End(ref, how);
     }
   }
+  holds_.erase(session);
 }
 
 void LockSet::End(HoldRef ref, Change how) {

@@ -22,10 +22,12 @@ class LockLog {
                    const paxos::SessionTableOptions& sessions = {})
       : locks_(locks), sessions_(sessions, locks_) {}
 
+  void RaiseLevel() { levels_.machine = kObjectsLevel; }
   void Pass(paxos::Duration time) { log_time_ += time; }
 
   paxos::Applied Append(const paxos::SessionCommand& command) {
-    paxos::Applied applied = sessions_.Apply({++index_, log_time_}, paxos::EncodeCommand(command));
+    paxos::Applied applied =
+        sessions_.Apply({++index_, log_time_, levels_}, paxos::EncodeCommand(command));
     late_ = applied.session_replies;
     return applied;
   }
@@ -117,6 +119,7 @@ class LockLog {
   paxos::SessionTable sessions_;
   paxos::CommandIndex index_{};
   paxos::LogTime log_time_{};
+  paxos::Levels levels_{};
   std::uint64_t nonce_ = 0;
   std::map<paxos::SessionId, std::uint64_t> seqs_;
   std::vector<paxos::SessionReply> late_;

@@ -1,0 +1,45 @@
+// What a client sends to a server whose version it does not know yet.
+#include "lockservice/client/level_gate.h"
+
+#include <gtest/gtest.h>
+
+namespace lockservice::client_level_gate_test {
+namespace {
+
+class LevelGateTest : public ::testing::Test {
+ protected:
+  LevelGate::Opened Meet(const std::string& role, std::uint32_t level) {
+    const std::vector<Request> sent = gate.Admit({newer, older});
+    EXPECT_TRUE(sent.size() == 1 && sent[0].body == RequestBody(StatusRequest{}));
+    return gate.OnResponse({sent.at(0).id, StatusResult{.role = role, .leader_address = "n2"}},
+                           level);
+  }
+
+  LevelGate gate;
+  const Request newer{RequestId(1), CallRequest{.operation = Take{}}};
+  const Request older{RequestId(2), CallRequest{.operation = Acquire{}}};
+};
+
+TEST_F(LevelGateTest, U1_WhatEveryServerKnowsLeavesAtOnce) {
+  EXPECT_TRUE(gate.Admit({older}) == std::vector{older});
+}
+
+TEST_F(LevelGateTest, U1_ANewServerGetsEverythingInOrder) {
+  EXPECT_TRUE(Meet("follower", kClientLevel).send == (std::vector{newer, older}));
+  EXPECT_TRUE(gate.Admit({newer}) == std::vector{newer});
+}
+
+TEST_F(LevelGateTest, U1_AnOldLeaderGetsOnlyWhatItKnows) {
+  const auto opened = Meet("leader", 1);
+  EXPECT_TRUE(opened.send == std::vector{older});
+  EXPECT_EQ(std::get<Refused>(opened.answers.at(0).body).why, kNotUpgraded);
+}
+
+TEST_F(LevelGateTest, U1_AnOldFollowerIsLeftForItsLeader) {
+  const auto opened = Meet("follower", 0);
+  EXPECT_TRUE(opened.send.empty());
+  EXPECT_EQ(std::get<NotLeader>(opened.answers.at(0).body).address, "n2");
+}
+
+}  // namespace
+}  // namespace lockservice::client_level_gate_test
