@@ -7,16 +7,16 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <csignal>
-#include <cstdio>
 #include <cstring>
+#include <set>
 
 #include "lockservice/guard/guard_file.h"
+#include "lockservice/guard/presence.h"
 #include "lockservice/token.h"
 #include "net/runtime.h"
-#include "paxos/codec/crc32c.h"
 
 namespace lockservice {
 
@@ -27,15 +27,11 @@ using paxos::Status;
 
 namespace {
 
-constexpr std::string_view kTitle = "quorate guard, format 1\n";
+// In format 2 the file is locked only while somebody decides. That is not being inside, so even
+// those who do not wait allow so long for it.
+constexpr std::chrono::seconds kDecisionPatience{10};
+constexpr int kLookAgainMs = 10;
 
-std::string ChecksumLine(std::string_view text) {
-  char line[32];
-  std::snprintf(line, sizeof line, "checksum %08x\n", paxos::Crc32c(text));
-  return line;
-}
-
-// What the mark says of a token that is not higher.
 Status Compare(Token token, Token mark, const GuardFile& file) {
   if (mark == kBeyondAllTokens)
     return {ErrorCode::kDamaged,
@@ -45,53 +41,158 @@ Status Compare(Token token, Token mark, const GuardFile& file) {
   if (token < mark)
     return {ErrorCode::kConflict, "token " + ShortText(token) + " is stale: " + file.name() +
                                       " has been entered with token " + ShortText(mark)};
-  // Whoever raised the mark may have died before the directory was safe.
-  return file.SyncDirectory();
+  return Status::Ok();
+}
+
+// The way into one guard file. Its steps return the file -1 if they have to be tried again.
+class Entrance {
+ public:
+  Entrance(const GuardFile& file, Token token, Mode mode, Instant give_up)
+      : file_(file), presence_(file), token_(token), mode_(mode), give_up_(give_up) {}
+
+  [[nodiscard]] Result<Fd> Pass() const {
+    for (;;) {
+      Result<Fd> inside = TryToPass();
+      if (!inside.has_value() || inside->get() >= 0) return inside;
+      poll(nullptr, 0, kLookAgainMs);
+    }
+  }
+
+ private:
+  // The mark is raised before the wait, so stale readers cannot keep a writer out by taking turns.
+  [[nodiscard]] Result<Fd> TryToPass() const {
+    Result<Fd> present = LockFile();
+    if (!present.has_value()) return present;
+    Result<GuardMarks> marks = present->get() < 0 ? GuardMarks{} : file_.ReadMarks(*present);
+    if (!marks.has_value()) return marks.error();
+    if (Status fresh = Compare(token_, MarkAgainst(*marks, mode_), file_); !fresh.ok())
+      return fresh;
+    Result<Fd> marked = LeaveMark(std::move(*present), *marks);
+    if (!marked.has_value() || marked->get() < 0) return marked;
+    return StepInside(std::move(*marked), *marks);
+  }
+
+  [[nodiscard]] Result<Fd> LockFile() const {
+    Result<Fd> file = file_.OpenLocked(give_up_);
+    if (file.has_value() || file.error().code() != ErrorCode::kTimeout || !presence_.Exists())
+      return file;
+    return file_.OpenLocked(paxos::net::Now() + kDecisionPatience);
+  }
+
+  [[nodiscard]] Result<Fd> LeaveMark(Fd present, GuardMarks& marks) const {
+    const bool is_higher = token_ > marks[mode_];
+    if (is_higher) marks[mode_] = token_;
+    if (!IsOnlyExclusive(marks)) {
+      if (Status made = presence_.Make(); !made.ok()) return made;
+    }
+    if (present.get() < 0) return file_.MakeWith(marks);
+    if (is_higher) return file_.RaiseTo(marks);
+    // Whoever raised the mark may have died before the directory was safe.
+    if (Status synced = file_.SyncDirectory(); !synced.ok()) return synced;
+    return present;
+  }
+
+  [[nodiscard]] Result<Fd> StepInside(Fd locked, const GuardMarks& marks) const {
+    const Result<bool> is_excluded = presence_.Excludes(mode_);
+    if (!is_excluded.has_value()) return is_excluded.error();
+    if (*is_excluded && paxos::net::Now() >= give_up_)
+      return Status(ErrorCode::kTimeout, file_.name() + ": another operation is inside");
+    if (*is_excluded) return Fd(-1);
+    if (IsOnlyExclusive(marks)) return locked;
+    return presence_.Join(mode_);
+  }
+
+  const GuardFile& file_;
+  GuardPresence presence_;
+  Token token_;
+  Mode mode_;
+  Instant give_up_;
+};
+
+using GuardRoute = std::vector<std::pair<GuardFile, Mode>>;
+
+// Everybody enters in this order, so that nobody waits in a circle.
+Result<GuardRoute> RouteOfEntry(const GuardFile& own, const GuardEntry& entry,
+                                paxos::storage::FileSystem& files) {
+  if (!IsKnown(entry.mode) || (entry.mode == Mode::kPermits) == entry.places.empty())
+    return Status(ErrorCode::kInvalidArgument,
+                  "a holder of permits must name its places, and other holders have none");
+  GuardRoute route;
+  for (const std::string& ancestor : entry.ancestors) {
+    route.emplace_back(GuardFile(ancestor, files), IntentionOf(entry.mode));
+    if (route.back().first.name() == own.name())
+      return Status(ErrorCode::kInvalidArgument,
+                    own.name() + " is named as its own ancestor: use one file for each lock");
+  }
+  route.emplace_back(own, entry.mode);
+  for (const std::uint32_t place : std::set(entry.places.begin(), entry.places.end()))
+    route.emplace_back(GuardFile(own.name() + ".place-" + std::to_string(place), files),
+                       Mode::kExclusive);
+  return route;
+}
+
+// After a fork: plain system calls only. It closes all files but `kept`, since whoever reads what
+// the program writes must not wait for this process to end.
+[[noreturn]] void HoldUntilEndOf(int process, const std::set<int>& kept) {
+  prctl(PR_SET_NAME, "quorate-guard");
+  setsid();  // whoever kills the program's group does not mean this process
+  sigset_t all;
+  sigfillset(&all);
+  sigprocmask(SIG_SETMASK, &all, nullptr);
+  unsigned first = 0;
+  for (const int each : kept) {
+    const auto fd = static_cast<unsigned>(each);
+    if (first < fd) close_range(first, fd - 1, 0);
+    first = fd + 1;
+  }
+  close_range(first, ~0U, 0);
+  pollfd end{process, POLLIN, 0};
+  while (poll(&end, 1, -1) < 0) {
+  }
+  _exit(0);
 }
 
 }  // namespace
 
 Result<Guard> Guard::Enter(const std::string& name, Token token,
                            std::optional<paxos::Duration> wait, paxos::storage::FileSystem& files) {
-  if (Status checked = ValidateToken(token); !checked.ok()) return checked;
-  const GuardFile file(name, files);
+  return EnterAs(name, {.token = token}, wait, files);
+}
+
+Result<Guard> Guard::EnterAs(const std::string& name, const GuardEntry& entry,
+                             std::optional<paxos::Duration> wait,
+                             paxos::storage::FileSystem& files) {
+  if (Status checked = ValidateToken(entry.token); !checked.ok()) return checked;
+  const Result<GuardRoute> route = RouteOfEntry(GuardFile(name, files), entry, files);
+  if (!route.has_value()) return route.error();
   const Instant give_up = wait ? paxos::net::Now() + *wait : paxos::kNever;
-  for (;;) {
-    Result<Fd> present = file.OpenLocked(give_up);
-    if (!present.has_value()) return present.error();
-    if (present->get() < 0) {
-      Result<Fd> first = file.Make(token);
-      if (!first.has_value()) return first.error();
-      if (first->get() < 0) continue;
-      return Guard(first->Release());
-    }
-    const Result<Token> mark = file.ReadMark(*present);
-    if (!mark.has_value()) return mark.error();
-    if (token <= *mark) {
-      if (Status compared = Compare(token, *mark, file); !compared.ok()) return compared;
-      return Guard(present->Release());
-    }
-    Result<Fd> raised = file.Raise(token);
-    if (!raised.has_value()) return raised.error();
-    return Guard(raised->Release());
+  Guard guard;
+  for (const auto& [file, mode] : *route) {
+    Result<Fd> inside = Entrance(file, entry.token, mode, give_up).Pass();
+    if (!inside.has_value()) return inside.error();
+    guard.fds_.push_back(inside->Release());
   }
+  return guard;
 }
 
 Guard::~Guard() {
-  if (fd_ >= 0) close(fd_);
+  for (const int fd : fds_) close(fd);
 }
 
 // Programs such as ssh(1) and sudo(8) close every file that they inherit. So another process holds
 // the guard too, one that the program does not know of: not even as a child.
 Status Guard::KeepAcrossExec() {
   const int self = static_cast<int>(syscall(SYS_pidfd_open, getpid(), 0));
-  if (self < 0 || fcntl(fd_, F_SETFD, 0) != 0)
+  const auto pass_on = [](int fd) { return fcntl(fd, F_SETFD, 0) == 0; };
+  if (self < 0 || !std::all_of(fds_.begin(), fds_.end(), pass_on))
     return {ErrorCode::kIo, std::string("keep the guard across exec: ") + std::strerror(errno)};
+  std::set<int> kept(fds_.begin(), fds_.end());
+  kept.insert(self);
   const auto before = std::signal(SIGCHLD, SIG_DFL);  // if it is ignored, nobody can be waited for
   const pid_t between = fork();
   if (between == 0) {
     const pid_t keeper = fork();
-    if (keeper == 0) HoldUntilEndOf(self);
+    if (keeper == 0) HoldUntilEndOf(self, kept);
     _exit(keeper < 0 ? 1 : 0);
   }
   int status = 1;
@@ -101,45 +202,6 @@ Status Guard::KeepAcrossExec() {
   close(self);
   if (status != 0) return {ErrorCode::kIo, "keep the guard: no process can be made for it"};
   return Status::Ok();
-}
-
-// After a fork: plain system calls only. Whoever reads what the program writes must not wait for
-// this process to end.
-void Guard::HoldUntilEndOf(int process) const {
-  prctl(PR_SET_NAME, "quorate-guard");
-  setsid();  // whoever kills the program's group does not mean this process
-  sigset_t all;
-  sigfillset(&all);
-  sigprocmask(SIG_SETMASK, &all, nullptr);
-  const int end_of_it = fcntl(process, F_DUPFD, 2);
-  const int guard = fcntl(fd_, F_DUPFD, 2);
-  dup2(end_of_it, 0);
-  dup2(guard, 1);
-  close_range(2, ~0U, 0);
-  pollfd end{0, POLLIN, 0};
-  while (poll(&end, 1, -1) < 0) {
-  }
-  _exit(0);
-}
-
-// ---- format ---------------------------------------------------------------------------------
-
-std::string GuardFileText(Token token) {
-  const std::string text = std::string(kTitle) + "token " + ShortText(token) + "\n";
-  return text + ChecksumLine(text);
-}
-
-Result<Token> ParseGuardFile(std::string_view text) {
-  const Status damaged(ErrorCode::kDamaged, "not the file of a guard, or damaged");
-  constexpr std::string_view kToken = "token ";
-  if (!text.starts_with(kTitle)) return damaged;
-  const std::string_view rest = text.substr(kTitle.size());
-  if (!rest.starts_with(kToken)) return damaged;
-  std::uint64_t number = 0;
-  std::from_chars(rest.data() + kToken.size(), rest.data() + rest.size(), number);
-  // There is one text for a token, so a comparison checks all of it.
-  if (text != GuardFileText(Token(number))) return damaged;
-  return Token(number);
 }
 
 }  // namespace lockservice

@@ -1,35 +1,43 @@
-// A ready-made guard for a resource on this machine (S05): a file that keeps the highest
-// fencing token seen. Whoever touches the resource, to read it or to write it, enters with its
-// token first.
+// A ready-made guard for a resource on this machine (S05): a file that keeps the highest fencing
+// token seen in each mode (marks.h). Whoever touches the resource, to read it or to write it,
+// enters with its token first.
 //
-//   token < mark   refused: a later holder has been here
-//   token = mark   enters
-//   token > mark   raises the mark durably, then enters
+//   token < the mark of a mode that excludes its own   refused: a later holder has been here
+//   token > the mark of its own mode                   raises that mark durably, then enters
+//   otherwise                                          enters
 //
-// One operation is inside at a time: the guard is an flock(2) on the file, held from the decision
-// until Leave, or by a program that inherits it. Without that, an operation that was let in with
-// the old token could still write after one with the new token has read.
+// Only operations in compatible modes are inside together. Without that, an operation that was let
+// in with the old token could still write after one with the new token has read. In format 1, the
+// operation inside keeps an flock(2) on the file; for format 2 see presence.h.
 //
 // The mark is raised by writing a new file and renaming it over the old one, the new one being
 // locked before it gets its name; who waited for the lock of the old one looks again. The file
 // must live as long as the resource: a guard without its file has forgotten every token.
-//
-//   quorate guard, format 1
-//   token 281474976710657
-//   checksum 31b06cf9        CRC-32C, in hexadecimal, of the lines above
 #pragma once
 
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include "lockservice/guard/marks.h"
 #include "lockservice/objects/operation.h"
 #include "paxos/result.h"
 #include "paxos/time.h"
 #include "storage/files/file_system.h"
 
 namespace lockservice {
+
+// How a holder enters: as it holds its lock.
+struct GuardEntry {
+  Token token{};
+  Mode mode = Mode::kExclusive;
+  // With Mode::kPermits: those of the grant. Each has an exclusive guard, FILE.place-N.
+  std::vector<std::uint32_t> places{};
+  // S28: the guard files of the name's ancestors, the topmost first. They are entered as IS or IX.
+  std::vector<std::string> ancestors{};
+};
 
 class Guard {
  public:
@@ -40,10 +48,16 @@ class Guard {
   static paxos::Result<Guard> Enter(
       const std::string& file, Token token, std::optional<paxos::Duration> wait = std::nullopt,
       paxos::storage::FileSystem& files = paxos::storage::FileSystem::Posix());
+  // The same in any mode. An entry that fails may have raised marks, which refuses only holders
+  // that have lost their lock.
+  static paxos::Result<Guard> EnterAs(
+      const std::string& file, const GuardEntry& entry,
+      std::optional<paxos::Duration> wait = std::nullopt,
+      paxos::storage::FileSystem& files = paxos::storage::FileSystem::Posix());
 
-  Guard(Guard&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+  Guard(Guard&& other) noexcept : fds_(std::exchange(other.fds_, {})) {}
   Guard& operator=(Guard&& other) noexcept {
-    std::swap(fd_, other.fd_);
+    std::swap(fds_, other.fds_);
     return *this;
   }
   ~Guard();
@@ -53,14 +67,9 @@ class Guard {
   paxos::Status KeepAcrossExec();
 
  private:
-  explicit Guard(int fd) : fd_(fd) {}
-  [[noreturn]] void HoldUntilEndOf(int process) const;
+  Guard() = default;
 
-  int fd_;
+  std::vector<int> fds_;  // one locked file for each guard that was entered
 };
-
-// The file's text. kDamaged if it is not one.
-std::string GuardFileText(Token token);
-paxos::Result<Token> ParseGuardFile(std::string_view text);
 
 }  // namespace lockservice

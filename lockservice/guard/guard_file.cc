@@ -12,7 +12,6 @@
 #include <memory>
 #include <system_error>
 
-#include "lockservice/guard/guard.h"
 #include "net/runtime.h"
 #include "storage/files/error_code_of.h"
 
@@ -26,7 +25,7 @@ using paxos::storage::File;
 
 namespace {
 
-constexpr std::size_t kFileBytesMax = 256;
+constexpr std::size_t kFileBytesMax = 512;
 constexpr timespec kPollInterval{0, 10'000'000};
 
 // `error` is errno's: read before anything else can change it.
@@ -94,13 +93,20 @@ Result<Fd> GuardFile::OpenLocked(Instant give_up) const {
   }
 }
 
-Result<Token> GuardFile::ReadMark(const Fd& file) const {
+Result<GuardMarks> GuardFile::ReadMarks(const Fd& file) const {
   char text[kFileBytesMax];
   const ssize_t size = pread(file.get(), text, sizeof text, 0);
   if (size < 0) return SystemError("read " + name_, errno);
-  Result<Token> mark = ParseGuardFile({text, static_cast<std::size_t>(size)});
-  if (!mark.has_value()) return mark.error().Annotate(name_);
-  return mark;
+  Result<GuardMarks> marks = ParseGuardMarks({text, static_cast<std::size_t>(size)});
+  if (!marks.has_value()) return marks.error().Annotate(name_);
+  return marks;
+}
+
+Result<Token> GuardFile::ReadMark(const Fd& file) const {
+  const Result<GuardMarks> marks = ReadMarks(file);
+  if (!marks.has_value()) return marks.error();
+  if (IsOnlyExclusive(*marks)) return marks->begin()->second;
+  return Status(ErrorCode::kDamaged, name_ + " has format 2: use ReadMarks");
 }
 
 Status GuardFile::SyncDirectory() const {
@@ -114,14 +120,14 @@ std::string GuardFile::DraftName() const {
 }
 
 // A new file of another name, locked, written and synced.
-Result<Fd> GuardFile::WriteDraft(const std::string& draft, Token mark) const {
+Result<Fd> GuardFile::WriteDraft(const std::string& draft, const GuardMarks& marks) const {
   const Result<std::unique_ptr<File>> writer = files_.Create(draft);
   if (!writer.has_value()) return writer.error();
   Fd file(open(draft.c_str(), O_RDWR | O_CLOEXEC));
   const bool is_ready =
       file.get() >= 0 && fchmod(file.get(), 0644) == 0 && flock(file.get(), LOCK_EX | LOCK_NB) == 0;
   Status status = is_ready ? Status::Ok() : SystemError("lock " + draft, errno);
-  if (status.ok()) status = (*writer)->WriteAt(0, GuardFileText(mark));
+  if (status.ok()) status = (*writer)->WriteAt(0, GuardMarksText(marks));
   if (status.ok()) status = (*writer)->Sync();
   if (status.ok()) return file;
   (void)files_.Remove(draft);  // the first failure is the one to tell
@@ -129,9 +135,9 @@ Result<Fd> GuardFile::WriteDraft(const std::string& draft, Token mark) const {
 }
 
 // A link fails if somebody else was first, where a rename would forget that one's token.
-Result<Fd> GuardFile::Make(Token mark) const {
+Result<Fd> GuardFile::MakeWith(const GuardMarks& marks) const {
   const std::string draft = DraftName();
-  Result<Fd> file = WriteDraft(draft, mark);
+  Result<Fd> file = WriteDraft(draft, marks);
   if (!file.has_value()) return file.error();
   const int error = link(draft.c_str(), name_.c_str()) == 0 ? 0 : errno;
   (void)files_.Remove(draft);  // a name too many harms nobody
@@ -141,9 +147,9 @@ Result<Fd> GuardFile::Make(Token mark) const {
   return file;
 }
 
-Result<Fd> GuardFile::Raise(Token mark) const {
+Result<Fd> GuardFile::RaiseTo(const GuardMarks& marks) const {
   const std::string draft = DraftName();
-  Result<Fd> file = WriteDraft(draft, mark);
+  Result<Fd> file = WriteDraft(draft, marks);
   if (!file.has_value()) return file.error();
   if (Status renamed = files_.Rename(draft, name_); !renamed.ok()) {
     (void)files_.Remove(draft);

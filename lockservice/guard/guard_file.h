@@ -1,10 +1,11 @@
-// The file in which a Guard keeps its mark, and whose lock is the guard.
+// The file in which a Guard keeps its marks. Whoever decides about an entry holds its lock.
 #pragma once
 
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "lockservice/guard/marks.h"
 #include "lockservice/objects/operation.h"
 #include "paxos/result.h"
 #include "paxos/time.h"
@@ -38,17 +39,27 @@ class GuardFile {
   // Opens and locks what bears the name now. -1: there is no such file. kTimeout: somebody else had
   // it locked until `give_up`.
   [[nodiscard]] paxos::Result<Fd> OpenLocked(paxos::Instant give_up) const;
-  [[nodiscard]] paxos::Result<Token> ReadMark(const Fd& file) const;
+  [[nodiscard]] paxos::Result<GuardMarks> ReadMarks(const Fd& file) const;
 
   // The first mark of all. -1: somebody else was first.
-  [[nodiscard]] paxos::Result<Fd> Make(Token mark) const;
+  [[nodiscard]] paxos::Result<Fd> MakeWith(const GuardMarks& marks) const;
   // The caller holds the lock of the present file.
-  [[nodiscard]] paxos::Result<Fd> Raise(Token mark) const;
+  [[nodiscard]] paxos::Result<Fd> RaiseTo(const GuardMarks& marks) const;
   [[nodiscard]] paxos::Status SyncDirectory() const;
+
+  // The same for format 1 alone.
+  [[nodiscard]] paxos::Result<Token> ReadMark(const Fd& file) const;
+  [[nodiscard]] paxos::Result<Fd> Make(Token mark) const {
+    return MakeWith({{Mode::kExclusive, mark}});
+  }
+  [[nodiscard]] paxos::Result<Fd> Raise(Token mark) const {
+    return RaiseTo({{Mode::kExclusive, mark}});
+  }
 
  private:
   [[nodiscard]] std::string DraftName() const;
-  [[nodiscard]] paxos::Result<Fd> WriteDraft(const std::string& draft, Token mark) const;
+  [[nodiscard]] paxos::Result<Fd> WriteDraft(const std::string& draft,
+                                             const GuardMarks& marks) const;
   [[nodiscard]] bool IsCurrent(const Fd& file) const;
 
   std::string name_;

@@ -30,21 +30,21 @@ std::string ReadAll(const std::string& file) {
   return {std::istreambuf_iterator<char>(in), {}};
 }
 
-// None: there is no file.
+// The highest one. None: there is no file.
 std::optional<Token> MarkIn(const std::string& file) {
   if (!std::filesystem::exists(file)) return std::nullopt;
-  const auto mark = ParseGuardFile(ReadAll(file));
+  const auto mark = ParseGuardMarks(ReadAll(file));
   EXPECT_TRUE(mark.has_value()) << "damaged: " << ReadAll(file);
-  return mark.has_value() ? *mark : Token{};
+  return mark.has_value() ? MarkAgainst(*mark, Mode::kExclusive) : Token{};
 }
 
 class GuardPowerLossTest : public testing::Test {
  protected:
   // What Enter did to the disk. It links the first file of all, which is no call of FileSystem: to
   // a disk that is a new name followed by the removal of the old one, and so is a renaming.
-  std::vector<RecordedCall> CallsOfEnter(Token token) {
+  std::vector<RecordedCall> CallsOfEnter(Token token, Mode mode = Mode::kExclusive) {
     paxos::storage::RecordingFileSystem files(paxos::storage::FileSystem::Posix());
-    EXPECT_TRUE(Guard::Enter(file_, token, kNoWait, files).has_value());
+    EXPECT_TRUE(Guard::EnterAs(file_, {token, mode}, kNoWait, files).has_value());
     std::vector<RecordedCall> calls = files.TakeCalls();
     for (RecordedCall& call : calls)
       if (call.call == Call::kRemove)
@@ -82,6 +82,13 @@ TEST_F(GuardPowerLossTest, S05_AMarkIsTheOldOrTheNewOneWheneverPowerIsLost) {
   std::filesystem::create_directory(root_);
   LosePowerEverywhere(CallsOfEnter(kOld), std::nullopt, kOld);
   LosePowerEverywhere(CallsOfEnter(kNew), kOld, kNew);
+}
+
+TEST_F(GuardPowerLossTest, S05_MarksOfSeveralModesAreTheOldOrTheNewOnesWheneverPowerIsLost) {
+  std::filesystem::create_directory(root_);
+  LosePowerEverywhere(CallsOfEnter(kOld), std::nullopt, kOld);
+  LosePowerEverywhere(CallsOfEnter(kNew, Mode::kShared), kOld, kNew);
+  LosePowerEverywhere(CallsOfEnter(Token(7)), kNew, Token(7));
 }
 
 TEST_F(GuardPowerLossTest, S05_AFailedOrTornWriteLeavesTheOldOrTheNewMark) {
