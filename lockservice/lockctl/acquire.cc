@@ -7,8 +7,8 @@
 #include "lockservice/lockctl/cluster.h"
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
-#include "lockservice/lockctl/lock_options.h"
-#include "lockservice/lockctl/take_lock.h"
+#include "lockservice/lockctl/taking/lock_options.h"
+#include "lockservice/lockctl/taking/take_lock.h"
 
 namespace lockservice {
 
@@ -24,7 +24,8 @@ constexpr CommandHelp kAcquireHelp = {
         R"(Takes a lock that outlives this command: until `lockctl release`, or until --ttl has passed without
 `lockctl renew`. Prints LOCK_NAME, LOCK_SESSION, LOCK_TOKEN and LOCK_TTL_MS for a shell; if anything
 goes wrong, text that fails in `eval`. With -E 0 a script goes on without the lock, and LOCK_TOKEN
-is empty. For work of unknown length take `lockctl run`, which renews.)",
+is empty. For work of unknown length take `lockctl run`, which renews. With --permits it also prints
+LOCK_PLACES, and with --durable LOCK_TAKEN_OVER.)",
     .examples = R"(l=$(lockctl acquire --ttl 5m deploy) || exit; eval "$l"
 l=$(lockctl acquire -w 30 --note "$USER" deploy) || exit; eval "$l"
 lockctl release --session $LOCK_SESSION --token $LOCK_TOKEN deploy)",
@@ -37,21 +38,26 @@ std::string Quoted(const std::string& name) {
   return isatty(STDOUT_FILENO) == 0 ? ShellQuoted(name) : ShellQuotedForTerminal(name);
 }
 
-void PrintAcquired(const Settings& settings, const std::string& name, const Client& client,
-                   Token token) {
+void PrintAcquired(const Settings& settings, const AcquireFlags& flags, const Client& client,
+                   const Taken& taken) {
+  const std::vector<std::uint32_t> places = PlacesOf(taken);
   const std::uint64_t session = client.session()->value();
   const auto ttl = client.ttl().count();
   if (settings.format == OutputFormat::kJson) {
     boost::json::object object;
-    AddText(object, "name", name);
+    AddText(object, "name", flags.name);
     AddId(object, "session", session);
-    AddId(object, "token", token.value());
+    AddId(object, "token", taken.token.value());
     object["ttl_ms"] = ttl;
+    if (!places.empty()) object["places"] = boost::json::array(places.begin(), places.end());
+    if (flags.is_durable) object["taken_over"] = taken.taken_over;
     return PrintJson(object);
   }
   std::printf("LOCK_NAME=%s\nLOCK_SESSION=%s\nLOCK_TOKEN=%s\nLOCK_TTL_MS=%s\n",
-              Quoted(name).c_str(), std::to_string(session).c_str(), ShortText(token).c_str(),
-              std::to_string(ttl).c_str());
+              Quoted(flags.name).c_str(), std::to_string(session).c_str(),
+              ShortText(taken.token).c_str(), std::to_string(ttl).c_str());
+  if (!places.empty()) std::printf("LOCK_PLACES=%s\n", PlacesText(places).c_str());
+  if (flags.is_durable) std::printf("LOCK_TAKEN_OVER=%s\n", taken.taken_over ? "1" : "");
 }
 
 // The session of who had to wait was last renewed on the way, up to a third of its TTL ago. The
@@ -75,13 +81,15 @@ int AcquireLock(const Settings& settings, const AcquireFlags& flags) {
     return acquisition.exit_code;
   }
   if (const int exit_code = BeginTtl(cluster); exit_code != 0) {
-    CloseSession(cluster);
+    AbandonGrant(cluster, flags, *acquisition.granted);
     return exit_code;
   }
-  PrintAcquired(settings, flags.name, cluster.client(), acquisition.granted->token);
+  PrintAcquired(settings, flags, cluster.client(), *acquisition.granted);
   if (std::fflush(stdout) == 0) return 0;
-  CloseSession(cluster);  // nobody would know how to release it
-  return Fail(ExitCode::kDisk, "the lock's session and token could not be printed: it is released");
+  AbandonGrant(cluster, flags, *acquisition.granted);  // nobody would know how to release it
+  return Fail(ExitCode::kDisk,
+              std::string("the lock's session and token could not be printed: it ") +
+                  (acquisition.granted->taken_over ? "stays with its --owner" : "is released"));
 }
 
 }  // namespace
@@ -91,6 +99,7 @@ Command AcquireCommand() {
   const auto flags = std::make_shared<AcquireFlags>();
   flags->ttl = std::chrono::seconds{60};
   AddLockWords(command, *flags);
+  AddKindWords(command, *flags);
   command.Does([flags](const Settings& settings) { return AcquireLock(settings, *flags); });
   return command;
 }

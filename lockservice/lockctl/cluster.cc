@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "lockservice/lockctl/text.h"
+#include "lockservice/lockctl/format.h"
 
 namespace lockservice {
 
@@ -13,7 +13,19 @@ namespace {
 // An election takes less, so whoever has waited for longer wants to know why.
 constexpr paxos::Duration kSilence = std::chrono::seconds{2};
 
+constexpr paxos::Duration kRetryPause = std::chrono::milliseconds{100};
+
+void TellStaleness(const StaleResult& stale) {
+  Say("stale read at index " + std::to_string(stale.index.value()) +
+      (stale.age ? ", at most " + HumanDuration(*stale.age) + " old" : ", of unknown age"));
+}
+
 }  // namespace
+
+bool IsNotUpgraded(const std::optional<CallResult>& result) {
+  const auto* error = result ? std::get_if<CallError>(&*result) : nullptr;
+  return error != nullptr && error->message == kNotUpgraded;
+}
 
 ClientOptions ClientOptionsFor(std::vector<std::string> endpoints) {
   ClientOptions options;
@@ -59,9 +71,51 @@ bool Cluster::Open(std::chrono::milliseconds ttl, std::chrono::milliseconds pati
   return error == nullptr;
 }
 
-std::optional<ReadResult> Cluster::Read(Query query, int* exit_code) {
-  const auto result = Wait(client().Read(Now(), std::move(query), settings_.patience));
+bool Cluster::Pause(paxos::Instant give_up) {
+  if (Now() + kRetryPause >= give_up) return false;
+  runtime_.RunUntil(is_interrupted_, kRetryPause);
+  return !is_interrupted_();
+}
+
+std::optional<CallResult> Cluster::OnceUpgraded(const std::function<CallId()>& start) {
+  const paxos::Instant give_up = Now() + settings_.patience;
+  std::optional<CallResult> result = Wait(start());
+  while (IsNotUpgraded(result) && Pause(give_up)) result = Wait(start());
+  return result;
+}
+
+CallResult Cluster::Call(const Operation& operation) {
+  return OnceUpgraded([&] { return client().Call(Now(), operation, settings_.patience); })
+      .value_or(CallError{CallFailure::kCancelled, "interrupted"});
+}
+
+std::optional<CallResult> Cluster::Peek(Query query, paxos::Duration at_most) {
+  return Wait(client().Read(Now(), std::move(query), at_most), kForEver);
+}
+
+CallId Cluster::StartRead(const Query& query) {
+  return settings_.reads_stale ? client().ReadStale(Now(), query, settings_.patience)
+                               : client().Read(Now(), query, settings_.patience);
+}
+
+std::optional<ReadResult> Cluster::Read(const Query& query, int* exit_code) {
+  return AnswerIn(OnceUpgraded([&] { return StartRead(query); }), exit_code);
+}
+
+std::optional<ReadResult> Cluster::ReadOrElse(const Query& query, const Query& older,
+                                              int* exit_code) {
+  const auto result = Wait(StartRead(query));
+  return IsNotUpgraded(result) ? Read(older, exit_code) : AnswerIn(result, exit_code);
+}
+
+std::optional<ReadResult> Cluster::AnswerIn(const std::optional<CallResult>& result,
+                                            int* exit_code) {
   if (!result) return std::nullopt;
+  if (const auto* stale = std::get_if<StaleResult>(&*result)) {
+    if (!staleness_ || stale->index < staleness_->index) TellStaleness(*stale);
+    staleness_ = {stale->index, stale->age};
+    return *stale;
+  }
   if (const auto* read = std::get_if<ReadResult>(&*result)) return *read;
   *exit_code = Explain(std::get<CallError>(*result));
   return std::nullopt;

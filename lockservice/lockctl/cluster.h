@@ -14,6 +14,15 @@ namespace lockservice {
 // For waits that end in another way.
 inline constexpr paxos::Duration kForEver = std::chrono::hours{24 * 365 * 100};
 
+// S23: the state that a stale read has seen. See StaleResult.
+struct Staleness {
+  paxos::CommandIndex index{};
+  std::optional<paxos::Duration> age{};
+};
+
+// [U1] A new cluster says so too, until just after its first election.
+bool IsNotUpgraded(const std::optional<CallResult>& result);
+
 class Cluster final : private ClientEvents {
  public:
   explicit Cluster(const Settings& settings);
@@ -40,8 +49,18 @@ class Cluster final : private ClientEvents {
 
   // A session of its own; false if there is none, having said why (`exit_code` then).
   bool Open(std::chrono::milliseconds ttl, std::chrono::milliseconds patience, int* exit_code);
-  // An answer to a query; none as above.
-  std::optional<ReadResult> Read(Query query, int* exit_code);
+  // An answer to a query, stale if the settings say so; none as above.
+  std::optional<ReadResult> Read(const Query& query, int* exit_code);
+  // The same, but servers that are too old for `query` are asked `older`.
+  std::optional<ReadResult> ReadOrElse(const Query& query, const Query& older, int* exit_code);
+  // One linearizable read, without a word.
+  std::optional<CallResult> Peek(Query query, paxos::Duration at_most);
+  // An operation that waits in no queue.
+  CallResult Call(const Operation& operation);
+  // Before another try. False if that would come after `give_up`, or if it was interrupted.
+  bool Pause(paxos::Instant give_up);
+  // Of the last read, if that was stale.
+  [[nodiscard]] const std::optional<Staleness>& staleness() const { return staleness_; }
 
   // Says what went wrong and what to do about it; the exit code for it.
   int Explain(const CallError& error);
@@ -51,11 +70,15 @@ class Cluster final : private ClientEvents {
  private:
   void OnCompletion(const Completion& completion) override;
   std::optional<CallResult> Take(CallId call);
+  CallId StartRead(const Query& query);
+  std::optional<CallResult> OnceUpgraded(const std::function<CallId()>& start);
+  std::optional<ReadResult> AnswerIn(const std::optional<CallResult>& result, int* exit_code);
 
   Settings settings_;
   paxos::net::Runtime runtime_;
   std::map<CallId, CallResult> completed_;
   std::function<bool()> is_interrupted_ = [] { return false; };
+  std::optional<Staleness> staleness_;
   ClientLoop loop_;
 };
 

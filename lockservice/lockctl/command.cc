@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "lockservice/lockctl/text.h"
+
 namespace lockservice {
 namespace {
 
@@ -16,6 +18,28 @@ std::vector<std::string> SplitAtCommas(std::string_view names) {
 }
 
 }  // namespace
+
+paxos::Status BadWord(std::string why) {
+  return {paxos::ErrorCode::kInvalidArgument, std::move(why)};
+}
+
+Reader CountInto(std::uint32_t& count, std::uint32_t max) {
+  return [&count, max](const std::string& word) {
+    const auto number = ParseNumber(word, max);
+    if (!number.has_value()) return number.error();
+    count = static_cast<std::uint32_t>(*number);
+    return count == 0 ? BadWord("must be at least 1") : paxos::Status::Ok();
+  };
+}
+
+Reader ChoiceInto(std::string& choice, std::vector<std::string> choices) {
+  return [&choice, choices = std::move(choices)](const std::string& word) {
+    choice = word;
+    if (std::find(choices.begin(), choices.end(), word) != choices.end())
+      return paxos::Status::Ok();
+    return BadWord('"' + word + "\" is none of " + Joined(choices, ", "));
+  };
+}
 
 void Options::Add(std::string_view names, std::string help, Reader reader) {
   options_.push_back({.names = SplitAtCommas(names),
@@ -34,19 +58,19 @@ void Options::AddFlag(std::string_view names, std::string help, std::function<vo
 }
 
 void Options::AddIdentifier(std::string_view name, const char* variable, std::string help,
-                            Reader reader) {
+                            Reader reader, const char* unless) {
   options_.push_back({.names = {std::string(name)},
                       .help = std::move(help),
                       .takes_value = true,
                       .variable = variable,
-                      .reader = std::move(reader)});
+                      .reader = std::move(reader),
+                      .unless = unless});
 }
 
 void Options::Refuse(std::string_view names, std::string why) {
   options_.push_back(
-      {.names = SplitAtCommas(names), .reader = [why = std::move(why)](const std::string&) {
-         return paxos::Status(paxos::ErrorCode::kInvalidArgument, why);
-       }});
+      {.names = SplitAtCommas(names),
+       .reader = [why = std::move(why)](const std::string&) { return BadWord(why); }});
 }
 
 std::string Command::Usage() const {

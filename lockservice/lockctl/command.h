@@ -15,6 +15,13 @@
 
 namespace lockservice {
 
+// What a reader returns for a word that makes no sense.
+paxos::Status BadWord(std::string why);
+// A number from 1 to `max`.
+Reader CountInto(std::uint32_t& count, std::uint32_t max);
+// One of a few fixed words.
+Reader ChoiceInto(std::string& choice, std::vector<std::string> choices);
+
 struct Operand {
   std::string name{};
   std::string help{};
@@ -28,6 +35,7 @@ struct Option {
   bool takes_value = false;
   const char* variable = nullptr;  // must be given, or be in this variable of the environment
   Reader reader{};                 // of a flag: gets ""
+  const char* unless = nullptr;    // with this option, `variable` is neither needed nor read
 };
 
 // Options, of lockctl itself or of one of its commands. What they say is kept where the readers
@@ -37,8 +45,9 @@ class Options {
   // `names` are separated by commas: "-w,--wait". Of several, the last counts.
   void Add(std::string_view names, std::string help, Reader reader);
   void AddFlag(std::string_view names, std::string help, std::function<void()> set);
-  // From the environment unless given, but from one of them.
-  void AddIdentifier(std::string_view name, const char* variable, std::string help, Reader reader);
+  // From the environment unless given, but from one of them. See Option::unless.
+  void AddIdentifier(std::string_view name, const char* variable, std::string help, Reader reader,
+                     const char* unless = nullptr);
   // People know it from flock(1), and it has no meaning here.
   void Refuse(std::string_view names, std::string why);
 
@@ -71,6 +80,8 @@ class Command {
   [[nodiscard]] Options& options() { return options_; }
   // After its operands comes a program to start, with words of its own: into `program`.
   void TakesProgram(std::vector<std::string>& program) { program_ = &program; }
+  // It says so itself if it needs a program and has none.
+  void MayLackProgram() { may_lack_program_ = true; }
   void NeedsNoServer() { servers_ = Servers::kNone; }
   // It says so itself if it finds no endpoints in its settings.
   void MayNeedServer() { servers_ = Servers::kPerhaps; }
@@ -83,6 +94,7 @@ class Command {
   [[nodiscard]] const std::vector<Operand>& operands() const { return operands_; }
   [[nodiscard]] const Options& options() const { return options_; }
   [[nodiscard]] std::vector<std::string>* program() const { return program_; }
+  [[nodiscard]] bool may_lack_program() const { return may_lack_program_; }
   enum class Servers { kNeeded, kPerhaps, kNone };
   [[nodiscard]] Servers servers() const { return servers_; }
   [[nodiscard]] int Perform(const Settings& settings) const { return action_(settings); }
@@ -92,21 +104,32 @@ class Command {
   std::vector<Operand> operands_;
   Options options_;
   std::vector<std::string>* program_ = nullptr;
+  bool may_lack_program_ = false;
   Servers servers_ = Servers::kNeeded;
   std::function<int(const Settings&)> action_;
 };
 
 // Each is described in the file of its name, acquire.cc and so on.
 Command AcquireCommand();
+Command BarrierCommand();
+Command BreakCommand();
 Command CheckCommand();
+Command ElectCommand();
 Command GetCommand();
 Command GuardCommand();
+Command HistoryCommand();
+Command LatchCommand();
 Command ListCommand();
 Command QueueCommand();
 Command ReleaseCommand();
 Command RenewCommand();
 Command RunCommand();
+Command SemCommand();
 Command SnapshotCommand();
 Command StatusCommand();
+Command TxnCommand();
+Command ValueCommand();
+Command WatchCommand();
+Command WhyCommand();
 
 }  // namespace lockservice

@@ -57,12 +57,24 @@ std::string Table(const std::vector<std::vector<std::string>>& rows) {
   return out;
 }
 
-std::string HumanHolder(const std::optional<Holder>& holder, paxos::LogTime now) {
-  if (!holder) return "free";
-  std::string text = "held by session " + ShortText(holder->session) + " for " +
-                     HumanDuration(now - holder->since) + ", token " + ShortText(holder->token);
-  if (!holder->note.empty()) text += ", note: " + Printable(holder->note);
+std::string Counted(std::uint64_t count, const std::string& noun) {
+  return std::to_string(count) + ' ' + noun + (count == 1 ? "" : "s");
+}
+
+const char* ModeWord(Mode mode) {
+  if (mode == Mode::kExclusive) return "exclusive";
+  return mode == Mode::kShared ? "shared" : Name(mode);
+}
+
+std::string PlacesText(const std::vector<std::uint32_t>& places) {
+  std::string text;
+  for (const std::uint32_t place : places)
+    text += (text.empty() ? "" : ",") + std::to_string(place);
   return text;
+}
+
+std::int64_t WholeMs(Duration duration) {
+  return std::max<std::int64_t>(std::chrono::duration_cast<milliseconds>(duration).count(), 0);
 }
 
 void AddText(json::object& object, const std::string& field, std::string_view text) {
@@ -77,13 +89,12 @@ void AddId(json::object& object, const std::string& field, std::uint64_t id) {
 
 json::value HolderToJson(const std::optional<Holder>& holder, paxos::LogTime now) {
   if (!holder) return nullptr;
-  const auto held_for = std::chrono::duration_cast<milliseconds>(now - holder->since);
   json::object object;
   AddId(object, "session", holder->session.value());
   AddId(object, "owner", holder->owner.value());
   AddId(object, "token", holder->token.value());
   object["count"] = holder->count;
-  object["held_ms"] = std::max<std::int64_t>(held_for.count(), 0);
+  object["held_ms"] = WholeMs(now - holder->since);
   AddText(object, "note", holder->note);
   return object;
 }
@@ -96,6 +107,23 @@ json::object ToJson(const LockView& lock, paxos::LogTime now) {
   return object;
 }
 
+json::object ValueToJson(const ValueView& value) {
+  json::object object;
+  AddText(object, "name", value.name);
+  AddText(object, "value", value.bytes);
+  AddId(object, "version", value.version.value());
+  AddId(object, "session", value.session.value());
+  return object;
+}
+
 void PrintJson(const json::value& value) { std::printf("%s\n", json::serialize(value).c_str()); }
+
+int PrintOutcome(const Settings& settings, const json::object& object, const std::string& line) {
+  if (settings.format == OutputFormat::kJson)
+    PrintJson(object);
+  else
+    std::printf("%s\n", line.c_str());
+  return 0;
+}
 
 }  // namespace lockservice

@@ -10,7 +10,7 @@ namespace {
 
 ExitCode ExitCodeOfRefusal(const paxos::Status& why) {
   if (why.code() == paxos::ErrorCode::kTimeout) return ExitCode::kTryLater;
-  if (why.code() == paxos::ErrorCode::kInvalidArgument) return ExitCode::kUsage;  // no token
+  if (why.code() == paxos::ErrorCode::kInvalidArgument) return ExitCode::kUsage;
   return ExitCodeOf(why);
 }
 
@@ -18,7 +18,7 @@ ExitCode ExitCodeOfRefusal(const paxos::Status& why) {
 
 // CMD takes this process's place, so its exit status and signals are its own.
 int RunGuarded(const GuardFlags& flags) {
-  auto guard = Guard::Enter(flags.file, Token(flags.token), flags.wait);
+  auto guard = Guard::EnterAs(flags.file, flags.entry, flags.wait);
   if (!guard.has_value()) return Fail(ExitCodeOfRefusal(guard.error()), guard.error().message());
   if (paxos::Status kept = guard->KeepAcrossExec(); !kept.ok())
     return Fail(ExitCodeOf(kept), kept.message());

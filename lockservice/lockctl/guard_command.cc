@@ -1,7 +1,9 @@
 // guard: its words and help. guard.cc does what they say.
 #include <memory>
+#include <sstream>
 
 #include "lockservice/lockctl/command.h"
+#include "lockservice/lockctl/format.h"
 
 namespace lockservice {
 namespace {
@@ -12,20 +14,58 @@ constexpr CommandHelp kGuardHelp = {
     .usage = "[OPTION...] FILE TOKEN -- CMD...",
     .text =
         R"(Runs CMD unless FILE has seen a higher token. For whatever touches the resource that the lock
-protects, to read it or to write it. One command is inside at a time; the others wait.)",
+protects, to read it or to write it. One command is inside at a time; the others wait.
+Holders of other kinds of locks say how they hold them. Those that go together may be inside together,
+and do not make each other stale. Versions without shared locks refuse FILE from then on.)",
     .examples = R"(lockctl run db -- sh -c 'lockctl guard /srv/db.mark $LOCK_TOKEN -- ./migrate'
-lockctl guard -w 30 /srv/db.mark $LOCK_TOKEN -- ./write)",
+lockctl guard -w 30 /srv/db.mark $LOCK_TOKEN -- ./write
+lockctl run -s db -c 'lockctl guard -s /srv/db.mark $LOCK_TOKEN -- ./report'
+lockctl sem gpus 4 -c 'lockctl guard --places $LOCK_PLACES /srv/gpu.mark $LOCK_TOKEN -- ./train')",
     .exit_codes =
         R"(CMD's own, 127 if it does not exist, 126 if it cannot be run; 1 the token is stale; 64 usage;
 65 FILE is damaged; 66 no such directory; 74 the disk failed; 75 another command was inside for all
 of -w; 77 no permission)",
 };
 
+paxos::Status ReadGuardMode(const std::string& word, GuardEntry& entry) {
+  for (const Mode mode : kModes) {
+    entry.mode = mode;
+    if (word == ModeWord(mode) || word == Name(mode)) return paxos::Status::Ok();
+  }
+  return BadWord('"' + word + "\" is no mode; say exclusive, shared, permits, IS, IX or SIX");
+}
+
+// LOCK_PLACES is empty under a lock without permits.
+paxos::Status ReadGuardPlaces(const std::string& word, GuardEntry& entry) {
+  std::istringstream places(word);
+  for (std::string each; std::getline(places, each, ',');) {
+    const auto place = ParseNumber(each, kPlacesMax - 1);
+    if (!place.has_value()) return place.error();
+    entry.places.push_back(static_cast<std::uint32_t>(*place));
+    entry.mode = Mode::kPermits;
+  }
+  return paxos::Status::Ok();
+}
+
+void AddEntryWords(Options& options, GuardEntry& entry) {
+  options.AddFlag("-s,--shared", "Enter as a reader", [&entry] { entry.mode = Mode::kShared; });
+  options.Add("--mode", "LOCK_MODE: exclusive (default), shared or permits; or IS, IX or SIX",
+              [&entry](const std::string& word) { return ReadGuardMode(word, entry); });
+  options.Add("--places", "LOCK_PLACES of a holder of permits; each has the guard FILE.place-N",
+              [&entry](const std::string& word) { return ReadGuardPlaces(word, entry); });
+  options.Add(
+      "--ancestor",
+      "For a lock taken with --tree: the FILE of an ancestor. Repeat it for each, the topmost "
+      "first",
+      [&entry](const std::string& word) { return FileInto(entry.ancestors.emplace_back())(word); });
+}
+
 }  // namespace
 
 Command GuardCommand() {
   struct Flags {
     GuardFlags guard{};
+    std::uint64_t token = 0;
     bool no_wait = false;
   };
   Command command(kGuardHelp);
@@ -33,17 +73,19 @@ Command GuardCommand() {
   command.AddOperand("FILE", "Keeps the highest token seen; made if missing",
                      FileInto(flags->guard.file));
   command.AddOperand("TOKEN", "LOCK_TOKEN of the lock that protects the resource",
-                     TokenInto(flags->guard.token));
+                     TokenInto(flags->token));
   Options& options = command.options();
   options.Add("-w,--wait,--timeout",
               "Wait so long at most for the command that is inside (seconds; default: for ever)",
               DurationInto(flags->guard.wait));
   options.AddFlag("-n,--nonblock,--nb", "Fail at once if a command is inside",
                   [flags = flags.get()] { flags->no_wait = true; });
+  AddEntryWords(options, flags->guard.entry);
   command.TakesProgram(flags->guard.command);
   command.NeedsNoServer();
   command.Does([flags](const Settings&) {
     if (flags->no_wait) flags->guard.wait = std::chrono::milliseconds{0};
+    flags->guard.entry.token = Token(flags->token);
     return RunGuarded(flags->guard);
   });
   return command;

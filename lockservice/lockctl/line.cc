@@ -18,8 +18,6 @@ namespace {
 constexpr int kFirstCode = 1000;
 constexpr int kOperandCode = 1;
 
-Status Bad(std::string why) { return {paxos::ErrorCode::kInvalidArgument, std::move(why)}; }
-
 bool IsLetter(const std::string& name) { return name.size() == 2; }
 
 // As a shell takes it: quoted only where it must be.
@@ -101,7 +99,7 @@ const Line::Name* Line::FindName(int code) const {
 }
 
 Status Line::OnOption(int code, const char* word) {
-  if (code == ':') return Bad(FindName(optopt)->text + " needs a value");
+  if (code == ':') return BadWord(FindName(optopt)->text + " needs a value");
   if (code == '?') return UnknownOption(word);
   const Name& name = *FindName(code);
   if (name.option->takes_value) {
@@ -109,7 +107,7 @@ Status Line::OnOption(int code, const char* word) {
     return Status::Ok();
   }
   const std::optional<bool> is_set = ParseFlagValue(optarg);
-  if (!is_set) return Bad(name.text + " takes no value");
+  if (!is_set) return BadWord(name.text + " takes no value");
   if (*is_set) found_.push_back({name, ""});
   return Status::Ok();
 }
@@ -136,7 +134,7 @@ Status Line::OnCommandName(const std::string& name) {
     known += (known.empty() ? "" : ", ") + std::string(command.help().name);
   }
   if (command_ != nullptr) return Status::Ok();
-  return Bad("there is no command \"" + name + "\"; there are " + known);
+  return BadWord("there is no command \"" + name + "\"; there are " + known);
 }
 
 // `lockctl run -- ./backup.sh` lacks a name; `lockctl run -- -job -- ./backup.sh` does not.
@@ -160,26 +158,27 @@ std::size_t Line::OperandsMissing() const {
 
 Status Line::UnknownOption(const std::string& word) const {
   if (command_ == nullptr)
-    return Bad("unknown option " + word + "; a command's own options come after its name");
+    return BadWord("unknown option " + word + "; a command's own options come after its name");
   const std::string name = command_->help().name;
   const bool may_be_operand = operands_.size() < command_->operands().size();
   const std::string hint = may_be_operand
                                ? "; if it is the " + command_->operands()[operands_.size()].name +
                                      ", say lockctl " + name + " -- " + ShellWord(word)
                                : "";
-  return Bad("unknown option " + word + hint);
+  return BadWord("unknown option " + word + hint);
 }
 
 // As flock(1) has it. Here it would be anybody's guess where a name with spaces ends.
 Status Line::ProgramWithoutDashes(Words program) const {
   const auto dashes = std::find(program.begin(), program.end(), "--");
   if (dashes != program.end())
-    return Bad("what is " + ShellWord(program.front()) + " before -- ? Say " + command_->Usage());
+    return BadWord("what is " + ShellWord(program.front()) + " before -- ? Say " +
+                   command_->Usage());
   std::string options;
   for (const auto& [name, value] : found_)
     options += " " + name.text + (name.option->takes_value ? " " + ShellWord(value) : "");
-  return Bad("the command goes after -- : say lockctl " + std::string(command_->help().name) +
-             options + ShellLine(operands_) + " --" + ShellLine(program));
+  return BadWord("the command goes after -- : say lockctl " + std::string(command_->help().name) +
+                 options + ShellLine(operands_) + " --" + ShellLine(program));
 }
 
 // ---- what they say --------------------------------------------------------------------------
@@ -198,33 +197,36 @@ Status Line::ReadOptions() const {
   };
   for (const auto& [name, value] : found_) {
     const Status status = name.option->reader(value);
-    if (!status.ok()) note(Bad(name.text + ": " + status.message()));
+    if (!status.ok()) note(BadWord(name.text + ": " + status.message()));
   }
   if (command_ == nullptr) return first;
-  for (const Option& option : command_->options().all())
-    if (option.variable != nullptr && !Has(option.names.front())) note(ReadFromEnvironment(option));
+  for (const Option& option : command_->options().all()) {
+    const bool is_waived = option.unless != nullptr && Has(option.unless);
+    if (option.variable != nullptr && !is_waived && !Has(option.names.front()))
+      note(ReadFromEnvironment(option));
+  }
   return first;
 }
 
 Status Line::ReadFromEnvironment(const Option& option) {
   const char* const value = std::getenv(option.variable);
   if (value == nullptr || *value == '\0')
-    return Bad(option.names.front() + " is missing, and " + option.variable +
-               (value == nullptr ? " is not in the environment (export it)" : " is empty"));
+    return BadWord(option.names.front() + " is missing, and " + option.variable +
+                   (value == nullptr ? " is not in the environment (export it)" : " is empty"));
   const Status status = option.reader(value);
-  return status.ok() ? status : Bad(std::string(option.variable) + ": " + status.message());
+  return status.ok() ? status : BadWord(std::string(option.variable) + ": " + status.message());
 }
 
 Status Line::ReadOperands() const {
   const auto& all = command_->operands();
   const std::string usage = "; say " + command_->Usage();
-  if (OperandsMissing() > 0) return Bad(all[operands_.size()].name + " is missing" + usage);
+  if (OperandsMissing() > 0) return BadWord(all[operands_.size()].name + " is missing" + usage);
   if (operands_.size() > all.size())
-    return Bad("what is " + ShellWord(operands_[all.size()]) +
-               (all.empty() ? " ?" : " ? A name with spaces needs quotes") + usage);
+    return BadWord("what is " + ShellWord(operands_[all.size()]) +
+                   (all.empty() ? " ?" : " ? A name with spaces needs quotes") + usage);
   for (std::size_t i = 0; i < operands_.size(); ++i) {
     if (Status status = all[i].reader(operands_[i]); !status.ok())
-      return Bad(all[i].name + ": " + status.message());
+      return BadWord(all[i].name + ": " + status.message());
   }
   return command_->program() == nullptr ? Status::Ok() : ReadProgram(usage);
 }
@@ -232,9 +234,11 @@ Status Line::ReadOperands() const {
 // An option may have brought one already.
 Status Line::ReadProgram(const std::string& usage) const {
   std::vector<std::string>& program = *command_->program();
-  if (!program.empty() && !program_.empty()) return Bad("one command, please: -c or --, not both");
+  if (!program.empty() && !program_.empty())
+    return BadWord("one command, please: -c or --, not both");
   if (!program_.empty()) program = program_;
-  return program.empty() ? Bad("no command" + usage) : Status::Ok();
+  return program.empty() && !command_->may_lack_program() ? BadWord("no command" + usage)
+                                                          : Status::Ok();
 }
 
 }  // namespace lockservice

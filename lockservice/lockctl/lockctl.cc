@@ -93,9 +93,11 @@ Status SetEndpoints(Common& common) {
 // ---- from words to deeds --------------------------------------------------------------------
 
 std::list<Command> AllCommands() {
-  return {RunCommand(),    AcquireCommand(), RenewCommand(),   ReleaseCommand(),
-          GetCommand(),    ListCommand(),    QueueCommand(),   CheckCommand(),
-          StatusCommand(), GuardCommand(),   SnapshotCommand()};
+  return {RunCommand(),     AcquireCommand(), RenewCommand(),   ReleaseCommand(), BreakCommand(),
+          ElectCommand(),   SemCommand(),     BarrierCommand(), LatchCommand(),   ValueCommand(),
+          TxnCommand(),     GetCommand(),     ListCommand(),    QueueCommand(),   WhyCommand(),
+          HistoryCommand(), WatchCommand(),   CheckCommand(),   StatusCommand(),  GuardCommand(),
+          SnapshotCommand()};
 }
 
 int Print(const std::string& text) {

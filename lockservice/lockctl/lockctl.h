@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "lockservice/exit_code.h"
+#include "lockservice/guard/guard.h"
 #include "lockservice/objects/operation.h"
 #include "paxos/session/id.h"
 
@@ -21,6 +22,7 @@ struct Settings {
   std::vector<std::string> endpoints{};
   OutputFormat format = OutputFormat::kHuman;
   std::chrono::milliseconds patience{10'000};  // to reach a server that answers
+  bool reads_stale = false;                    // S23
 };
 
 // How to take a lock, for `run` and `acquire`.
@@ -32,18 +34,22 @@ struct AcquireFlags {
   std::chrono::milliseconds ttl{20'000};
   std::string note{};
   bool is_verbose = false;  // says how long it took
+  Claim kind{};             // how `name` is claimed; its own name is not used
+  std::vector<std::string> also{};
+  bool is_durable = false;
+  Terms terms{};
 };
 
 struct RunFlags {
   AcquireFlags acquire{};
-  std::chrono::milliseconds kill_grace{5'000};  // but at most a quarter of the TTL unless asked for
+  std::optional<std::chrono::milliseconds> kill_grace{};  // RunUnderLock needs one
   std::vector<std::string> command{};
 };
 int RunUnderLock(const Settings& settings, const RunFlags& flags);
 
 struct GuardFlags {
   std::string file{};
-  std::uint64_t token = 0;
+  GuardEntry entry{};
   std::optional<std::chrono::milliseconds> wait{};
   std::vector<std::string> command{};
 };

@@ -1,12 +1,15 @@
 // release: an acquired lock is free again.
+#include <algorithm>
 #include <chrono>
-#include <cstdio>
+#include <cstdlib>
 #include <memory>
 #include <optional>
 
 #include "lockservice/lockctl/command.h"
-#include "lockservice/lockctl/format.h"
-#include "lockservice/lockctl/session_calls.h"
+#include "lockservice/lockctl/inspect/lock_report.h"
+#include "lockservice/lockctl/taking/lock_options.h"
+#include "lockservice/lockctl/taking/session_calls.h"
+#include "lockservice/lockctl/taking/take_lock.h"
 
 namespace lockservice {
 namespace {
@@ -17,16 +20,18 @@ constexpr CommandHelp kReleaseHelp = {
     .usage = "[--session N] [--token N] NAME",
     .text =
         R"(Gives back what `lockctl acquire` and `lockctl run` took, not a program's lock. The session and the
-token are those that `acquire` printed.)",
+token are those that `acquire` printed; it finds the other names and the mode by itself.
+A durable lock whose session has ended needs only --durable --owner, and the --also of its acquire.)",
     .examples = R"(lockctl release --session $LOCK_SESSION --token $LOCK_TOKEN deploy
-export LOCK_SESSION LOCK_TOKEN; lockctl release deploy)",
+export LOCK_SESSION LOCK_TOKEN; lockctl release deploy
+lockctl release --durable --owner migration-7 db)",
     .exit_codes =
         R"(0 released; 1 it is not held any more, or not by this session and token; 64 usage; 69 no server answers;
 75 the session ended just now, and its locks with it)",
 };
 
 struct ReleaseFlags {
-  std::string name{};
+  AcquireFlags lock{};
   std::uint64_t session = 0;
   std::uint64_t token = 0;
 };
@@ -40,53 +45,169 @@ std::uint64_t FreshSeq() {
   return static_cast<std::uint64_t>(us) << 10 | (paxos::net::DrawFromSystem() & 0x3ff);
 }
 
-// A call in a session bars whoever made calls in it before. So none is made in vain, nor in the
-// session of a program, whose locks have other owners. None: nothing speaks against it.
-std::optional<LockError> WhyNotReleasable(const std::optional<Holder>& holder,
-                                          const ReleaseFlags& flags) {
-  if (!holder) return LockError::kNotHeld;
-  const bool is_owner =
-      holder->session.value() == flags.session && holder->owner == kCommandLineOwner;
-  if (!is_owner) return LockError::kNotOwner;
-  if (holder->token != Token(flags.token)) return LockError::kStaleToken;
-  return std::nullopt;
-}
-
-int Refuse(const ReleaseFlags& flags, LockError why) {
-  const char* const hint = why == LockError::kNotHeld
-                               ? " (released before, or lost when its session ended)"
-                               : " (if it was yours: it was lost, and somebody else holds it)";
-  return Fail(ExitCode::kConflict,
-              Printable(flags.name) + ": not released: " + std::string(Name(why)) + hint);
-}
-
-void PrintReleased(const Settings& settings, const std::string& name, std::uint32_t count) {
-  if (settings.format == OutputFormat::kHuman) {
-    std::printf("%s released\n", Printable(name).c_str());
-    return;
+LockError WhyNotReleasable(const LockDetail& lock, const ReleaseFlags& flags) {
+  LockError why = LockError::kNotHeld;
+  for (const HoldView& hold : lock.holds) {
+    if (!IsGranted(hold)) continue;
+    const bool is_owner =
+        hold.holder.session.value() == flags.session && hold.holder.owner == kCommandLineOwner;
+    if (is_owner && hold.holder.token != Token(flags.token)) return LockError::kStaleToken;
+    why = LockError::kNotOwner;
   }
+  return why;
+}
+
+int RefuseRelease(Cluster& cluster, const ReleaseFlags& flags) {
+  const auto lock = AskAboutLock(cluster, flags.lock.name);
+  if (!lock.view) return lock.exit_code;
+  const LockError why = WhyNotReleasable(*lock.view, flags);
+  const std::string hint =
+      why == LockError::kNotHeld
+          ? " (released before, or lost when its session ended)"
+          : " (if it was yours: it was lost, and somebody else holds it); it is " +
+                HumanHolds(*lock.view, lock.log_time);
+  return Fail(ExitCode::kConflict,
+              Printable(flags.lock.name) + ": not released: " + Name(why) + hint);
+}
+
+int ReportRelease(Cluster& cluster, const ReleaseFlags& flags, const CallResult& result) {
+  if (const auto* error = std::get_if<CallError>(&result))
+    return ExplainInSession(cluster, *error, cluster.client().session()->value());
+  if (!std::holds_alternative<Released>(result)) return RefuseRelease(cluster, flags);
   boost::json::object object;
-  AddText(object, "name", name);
-  object["count"] = count;
-  PrintJson(object);
+  AddText(object, "name", flags.lock.name);
+  object["count"] = std::get<Released>(result).count;
+  return PrintOutcome(cluster.settings(), object, Printable(flags.lock.name) + " released");
+}
+
+// Those of the `guesses` that are held with the token, as they are held. A guess stands if its lock
+// has more holds than an answer lists.
+Answer<std::vector<Claim>> AskForClaims(Cluster& cluster, const std::vector<Claim>& guesses,
+                                        Token token) {
+  std::vector<Claim> claims;
+  for (const Claim& guess : guesses) {
+    const auto lock = AskAboutLock(cluster, guess.name);
+    if (!lock.view) return {.exit_code = lock.exit_code};
+    const std::vector<HoldView>& holds = lock.view->holds;
+    const auto hold = std::find_if(holds.begin(), holds.end(), [&](const HoldView& each) {
+      return IsGranted(each) && each.holder.token == token;
+    });
+    if (hold != holds.end()) {
+      const auto permits = static_cast<std::uint32_t>(hold->places.size());
+      claims.push_back({guess.name, hold->mode, permits, permits == 0 ? 0 : lock.view->limit});
+    } else if (holds.size() < lock.view->holding) {
+      claims.push_back(guess);
+    }
+  }
+  return {claims};
+}
+
+// ---- in the session that holds it -----------------------------------------------------------
+
+// The names of the grant, in the modes that the options say. None if NAME is not among them.
+std::vector<Claim> GuessesIn(const SessionView& session, const ReleaseFlags& flags) {
+  const std::vector<Claim> said = ClaimsOf(flags.lock);
+  std::vector<Claim> guesses;
+  bool has_name = false;  // or it may be beyond the end of the list
+  for (const LockView& lock : session.holds) {
+    if (lock.holder->owner != kCommandLineOwner || lock.holder->token != Token(flags.token))
+      continue;
+    has_name |= lock.name == flags.lock.name || session.more;
+    const auto is_it = [&](const Claim& claim) { return claim.name == lock.name; };
+    if (std::none_of(said.begin(), said.end(), is_it)) guesses.push_back({lock.name});
+  }
+  if (!has_name) return {};
+  guesses.insert(guesses.end(), said.begin(), said.end());
+  return guesses;
+}
+
+// A call in a session bars whoever made calls in it before. So none is made in vain, nor in the
+// session of a program, whose locks have other owners.
+int ReleaseInSession(Cluster& cluster, const ReleaseFlags& flags) {
+  const Token token(flags.token);
+  const auto session = Ask<SessionView>(cluster, GetSession{paxos::SessionId(flags.session)});
+  if (!session.view) return session.exit_code;
+  const auto claims = AskForClaims(cluster, GuessesIn(*session.view, flags), token);
+  if (!claims.view) return claims.exit_code;
+  if (claims.view->empty()) return RefuseRelease(cluster, flags);
+  Adopt(cluster, flags.session, FreshSeq());
+  const ReleaseOptions plain{flags.lock.name, kCommandLineOwner, token,
+                             cluster.settings().patience};
+  const CallResult result = *claims.view == std::vector{Claim{plain.name}}
+                                ? *cluster.Wait(cluster.client().Release(paxos::net::Now(), plain))
+                                : cluster.Call(Give{*claims.view, kCommandLineOwner, token});
+  if (cluster.client().state(paxos::net::Now()) == SessionState::kLost) CloseSession(cluster);
+  return ReportRelease(cluster, flags, result);
+}
+
+// ---- durable locks (S18) --------------------------------------------------------------------
+
+// The check fails if the owner has taken the lock over since it was read.
+CallResult TakeOverAndGive(Cluster& cluster, const HeldWith& left, const Take& take) {
+  CallResult result = cluster.Call(Transact{.checks = {left}, .take = take});
+  const auto* committed = std::get_if<Committed>(&result);
+  if (committed == nullptr) return result;
+  if (!committed->taken->taken_over) return LockError::kNotOwner;  // a new grant, beside that one
+  return cluster.Call(Give{take.claims, take.owner, committed->taken->token});
+}
+
+// It looks at the ancestors too, since a forgotten --tree would leave them held for ever.
+int ReleaseLeft(Cluster& cluster, const ReleaseFlags& flags, const HoldView& hold,
+                paxos::LogTime now) {
+  AcquireFlags tree = flags.lock;
+  tree.kind.tree = true;
+  auto claims = AskForClaims(cluster, ClaimsOf(ValidateFlags(tree).ok() ? tree : flags.lock),
+                             hold.holder.token);
+  if (!claims.view) return claims.exit_code;
+  if (claims.view->empty()) return RefuseRelease(cluster, flags);
+  if (!cluster.Open(flags.lock.ttl, cluster.settings().patience, &claims.exit_code))
+    return claims.exit_code;
+  const std::chrono::milliseconds rest{WholeMs(hold.holder.since + hold.terms.min_hold - now)};
+  const Take take{*claims.view,
+                  kCommandLineOwner,
+                  Queueing::kTry,
+                  hold.holder.note,
+                  {.durable_owner = hold.terms.durable_owner, .min_hold = rest}};
+  const CallResult result = TakeOverAndGive(cluster, {flags.lock.name, hold.holder.token}, take);
+  CloseSession(cluster);
+  return ReportRelease(cluster, flags, result);
+}
+
+// The owner's name alone must not end a hold in which a process still believes.
+int ReleaseInUse(Cluster& cluster, const ReleaseFlags& flags, const HoldView& hold,
+                 paxos::LogTime now) {
+  const std::string session = ShortText(hold.holder.session);
+  const char* const own = std::getenv("LOCK_SESSION");
+  if (flags.session != 0 || (own != nullptr && session == own))
+    return ReleaseInSession(cluster,
+                            {flags.lock, hold.holder.session.value(), hold.holder.token.value()});
+  return Fail(ExitCode::kConflict,
+              Printable(flags.lock.name) + ": not released: it is " + HumanHold(hold, now) +
+                  "; that session is alive. Wait until it has ended, or add --session " + session +
+                  " if its work is done");
+}
+
+bool IsMeantDurable(const HoldView& hold, const ReleaseFlags& flags) {
+  const bool is_own = flags.lock.is_durable
+                          ? hold.terms.durable_owner == flags.lock.terms.durable_owner
+                          : hold.state == HoldState::kLeft && flags.session != 0;
+  return is_own && IsGranted(hold) &&
+         (flags.token == 0 || Token(flags.token) == hold.holder.token) &&
+         (flags.session == 0 || flags.session == hold.holder.session.value());
 }
 
 int ReleaseLock(const Settings& settings, const ReleaseFlags& flags) {
+  if (const auto valid = ValidateFlags(flags.lock); !valid.ok())
+    return Fail(ExitCode::kUsage, "release: " + valid.message());
   Cluster cluster(settings);
-  int exit_code = 0;
-  const auto found = cluster.Read(GetLock{flags.name}, &exit_code);
-  if (!found) return exit_code;
-  if (const auto why = WhyNotReleasable(std::get<LockView>(found->reply).holder, flags))
-    return Refuse(flags, *why);
-  Adopt(cluster, flags.session, FreshSeq());
-  const auto result = cluster.Wait(cluster.client().Release(
-      paxos::net::Now(),
-      ReleaseOptions{flags.name, kCommandLineOwner, Token(flags.token), settings.patience}));
-  if (const auto* error = std::get_if<CallError>(&*result))
-    return ExplainInSession(cluster, *error, flags.session);
-  if (const auto* refused = std::get_if<LockError>(&*result)) return Refuse(flags, *refused);
-  PrintReleased(settings, flags.name, std::get<Released>(*result).count);
-  return 0;
+  const auto lock = AskAboutLock(cluster, flags.lock.name);
+  if (!lock.view) return lock.exit_code;
+  for (const HoldView& hold : lock.view->holds) {
+    if (!IsMeantDurable(hold, flags)) continue;
+    const auto release = hold.state == HoldState::kLeft ? ReleaseLeft : ReleaseInUse;
+    return release(cluster, flags, hold, lock.log_time);
+  }
+  return ReleaseInSession(cluster, flags);
 }
 
 }  // namespace
@@ -94,11 +215,12 @@ int ReleaseLock(const Settings& settings, const ReleaseFlags& flags) {
 Command ReleaseCommand() {
   Command command(kReleaseHelp);
   const auto flags = std::make_shared<ReleaseFlags>();
-  command.AddOperand("NAME", "The lock", LockNameInto(flags->name));
+  command.AddOperand("NAME", "The lock", LockNameInto(flags->lock.name));
   command.options().AddIdentifier("--session", "LOCK_SESSION", "The session that acquire printed",
-                                  NumberInto(flags->session));
+                                  NumberInto(flags->session), "--owner");
   command.options().AddIdentifier("--token", "LOCK_TOKEN", "The fencing token that it printed",
-                                  TokenInto(flags->token));
+                                  TokenInto(flags->token), "--owner");
+  AddKindWords(command, flags->lock);
   command.Does([flags](const Settings& settings) { return ReleaseLock(settings, *flags); });
   return command;
 }

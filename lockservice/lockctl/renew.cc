@@ -4,7 +4,7 @@
 
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
-#include "lockservice/lockctl/session_calls.h"
+#include "lockservice/lockctl/taking/session_calls.h"
 
 namespace lockservice {
 namespace {

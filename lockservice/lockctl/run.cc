@@ -12,9 +12,11 @@
 #include "lockservice/lockctl/ending.h"
 #include "lockservice/lockctl/format.h"
 #include "lockservice/lockctl/keeper/child.h"
-#include "lockservice/lockctl/nesting.h"
 #include "lockservice/lockctl/signals.h"
-#include "lockservice/lockctl/take_lock.h"
+#include "lockservice/lockctl/taking/lock_options.h"
+#include "lockservice/lockctl/taking/loss.h"
+#include "lockservice/lockctl/taking/nesting.h"
+#include "lockservice/lockctl/taking/take_lock.h"
 
 namespace lockservice {
 
@@ -80,63 +82,76 @@ class Watchdog final : public paxos::net::TurnHandler {
   paxos::Duration kill_again_after_ = kKillAgainFirst;
 };
 
-Environment ChildEnvironment(Cluster& cluster, const AcquireFlags& flags, Token token) {
+Environment ChildEnvironment(Cluster& cluster, const AcquireFlags& flags, const Taken& taken) {
   const auto valid_until = std::chrono::duration_cast<std::chrono::milliseconds>(
       OnBootTime(paxos::net::ReadKernelClocks(), cluster.client().valid_until()));
   return {{"LOCK_NAME", flags.name},
-          {"LOCK_TOKEN", ShortText(token)},
+          {"LOCK_TOKEN", ShortText(taken.token)},
           {"LOCK_SESSION", ShortText(*cluster.client().session())},
-          {"LOCK_MODE", "exclusive"},
+          {"LOCK_MODE", ModeWord(flags.kind.mode)},
+          {"LOCK_PLACES", PlacesText(PlacesOf(taken))},
+          {"LOCK_TAKEN_OVER", taken.taken_over ? "1" : ""},
           {"LOCK_RUNS", RunsWith(*cluster.client().session())},
           {"LOCK_VALID_UNTIL_MS", std::to_string(valid_until.count())},
           {"LOCK_ENDPOINTS", Joined(cluster.settings().endpoints, ",")}};
 }
 
+std::string HowToEndDurable(const AcquireFlags& flags) {
+  std::string words = "--durable --owner " + ShellQuoted(flags.terms.durable_owner);
+  for (const std::string& name : flags.also) words += " --also " + ShellQuoted(name);
+  return "Run this again to take it over, or say lockctl release " + words + " -- " +
+         ShellQuoted(flags.name);
+}
+
 // A release that a server refuses was made by somebody else who adopted the session, or never will
 // be possible here: what is left of it goes with the session.
 void GiveBack(Cluster& cluster, const AcquireFlags& flags, Token token) {
-  const auto released = cluster.Wait(cluster.client().Release(
-      Now(), ReleaseOptions{flags.name, kCommandLineOwner, token, kReleasePatience}));
+  Client& client = cluster.client();
+  const auto released = cluster.Wait(
+      IsPlain(flags)
+          ? client.Release(Now(), {flags.name, kCommandLineOwner, token, kReleasePatience})
+          : client.Call(Now(), Give{ClaimsOf(flags), kCommandLineOwner, token}, kReleasePatience));
   const CallError* error = released ? std::get_if<CallError>(&*released) : nullptr;
   const bool is_unanswered = !released || (error && error->why == CallFailure::kUnreachable);
+  if (flags.is_durable && error != nullptr)
+    Say(Printable(flags.name) + " may still be held. " + HowToEndDurable(flags));
   if (!is_unanswered) return CloseSession(cluster);
-  Say("no server confirmed the release of " + Printable(flags.name) + "; it ends with its TTL");
+  Say("no server confirmed the release of " + Printable(flags.name) +
+      (flags.is_durable ? "" : "; it ends with its TTL"));
 }
 
-// CMD was ended, since no server confirmed the session in time. If one has done so since, the lock
-// would be held for another TTL, for nobody.
-int ExplainLoss(Cluster& cluster, const RunFlags& flags, const Ending& ending) {
-  const bool was_in_time = Now() < ending.lost_at();
-  if (cluster.client().valid_until() > ending.lost_at()) CloseSession(cluster);
-  const std::string& command = flags.command.front();
-  return Fail(ExitCode::kTryLater,
-              "lost " + Printable(flags.acquire.name) +
-                  ": no server confirmed its session in time; " + command +
-                  (was_in_time ? " was ended before it could be granted to somebody else"
-                               : " RAN ON when it could be granted to somebody else"));
+// A durable lock guards work that must be finished, and a command that fails may be half done.
+int FinishRun(Cluster& cluster, const AcquireFlags& flags, Token token, int status) {
+  if (flags.is_durable && status != 0) {
+    CloseSession(cluster);
+    Say(Printable(flags.name) + " stays held, since it is durable and CMD has failed. " +
+        HowToEndDurable(flags));
+  } else {
+    GiveBack(cluster, flags, token);
+  }
+  return status;
 }
 
 int RunHolding(Cluster& cluster, const RunFlags& flags, SignalDesk& desk, Child& child,
-               Token token) {
-  const Status started = child.Start(ChildEnvironment(cluster, flags.acquire, token));
+               const Taken& taken) {
+  const Status started = child.Start(ChildEnvironment(cluster, flags.acquire, taken));
   if (!started.ok()) {
-    GiveBack(cluster, flags.acquire, token);
+    AbandonGrant(cluster, flags.acquire, taken);
     return Fail(ExitCode::kSystem, started.message());
   }
-  const Watchdog watchdog(cluster, child, flags.kill_grace);
+  const Watchdog watchdog(cluster, child, *flags.kill_grace);
   desk.ForwardTo(&child);
   cluster.runtime().RunUntil([&] { return child.HasEnded(); }, kForEver);
   desk.ForwardTo(nullptr);
   if (watchdog.ending().HasBegun()) return ExplainLoss(cluster, flags, watchdog.ending());
-  GiveBack(cluster, flags.acquire, token);
-  return child.status();
+  return FinishRun(cluster, flags.acquire, taken.token, child.status());
 }
 
 // A grant that came late may have little validity left: CMD starts with enough to be ended in. The
 // exit code, if it has not.
 int EnsureTimeToEnd(Cluster& cluster, const RunFlags& flags) {
   const auto ensured = cluster.Wait(
-      cluster.client().Ensure(Now(), flags.kill_grace + 2 * kKillMargin, kReleasePatience));
+      cluster.client().Ensure(Now(), *flags.kill_grace + 2 * kKillMargin, kReleasePatience));
   const auto* error = std::get_if<CallError>(&*ensured);
   return error == nullptr ? 0 : cluster.Explain(*error);
 }
@@ -152,8 +167,8 @@ int RunUnderLock(const Settings& settings, const RunFlags& flags) {
   if (!acquisition.granted) return acquisition.exit_code;
   const int exit_code = EnsureTimeToEnd(cluster, flags);
   if (exit_code == 0 && !desk.pending())
-    return RunHolding(cluster, flags, desk, child, acquisition.granted->token);
-  CloseSession(cluster);
+    return RunHolding(cluster, flags, desk, child, *acquisition.granted);
+  AbandonGrant(cluster, flags.acquire, *acquisition.granted);
   return desk.pending() ? 128 + *desk.pending() : exit_code;
 }
 

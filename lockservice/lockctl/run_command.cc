@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "lockservice/lockctl/command.h"
-#include "lockservice/lockctl/lock_options.h"
+#include "lockservice/lockctl/taking/lock_options.h"
 
 namespace lockservice {
 namespace {
@@ -18,22 +18,20 @@ held until CMD and all that it leaves behind have ended, but for daemons; Ctrl-Z
 If lockctl is killed, all of it is killed too.
 If CMD needs another user, say `sudo lockctl run`: lockctl could not end `sudo CMD` in time.
 CMD finds LOCK_NAME, LOCK_TOKEN, LOCK_SESSION, LOCK_ENDPOINTS and LOCK_VALID_UNTIL_MS in its
-environment.)",
+environment, and LOCK_MODE and LOCK_PLACES for `lockctl guard`. A durable lock is released only if
+CMD ends with 0; the next run of its --owner takes it over, and finds LOCK_TAKEN_OVER=1.)",
     .examples = R"(lockctl run jobs/nightly -- ./backup.sh
 lockctl run -n -E 0 jobs/nightly -- ./backup.sh      or not at all, and that is fine
-lockctl run -w 30 db -c 'pg_dump shop | gzip >shop.gz')",
+lockctl run -w 30 db -c 'pg_dump shop | gzip >shop.gz'
+lockctl run -s db -- ./report                        beside other readers
+lockctl run -n -E 0 --min-hold 50m mail -- ./send    once an hour, from cron on all machines)",
     .exit_codes =
         R"(CMD's own, 128 + signal if one ended it, 127 if it does not exist, 126 if it cannot be run;
 1 the lock is not free (-E); 64 usage; 69 no server answers; 71 the system refused; 75 the lock was
 lost, or try later)",
 };
 
-int Run(const Settings& settings, RunFlags flags, std::optional<std::chrono::milliseconds> grace) {
-  flags.kill_grace = grace.value_or(std::min(flags.kill_grace, flags.acquire.ttl / 4));
-  if (flags.kill_grace * 2 > flags.acquire.ttl)
-    return Fail(ExitCode::kUsage, "run: --kill-grace must be at most half of --ttl");
-  return RunUnderLock(settings, flags);
-}
+constexpr std::chrono::milliseconds kUsualKillGrace{5'000};
 
 void RefuseWhatFlockHas(Options& options) {
   options.Refuse("--close",
@@ -43,24 +41,31 @@ void RefuseWhatFlockHas(Options& options) {
 
 }  // namespace
 
-Command RunCommand() {
-  struct Flags {
-    RunFlags run{};
-    std::optional<std::chrono::milliseconds> kill_grace{};
-  };
-  Command command(kRunHelp);
-  const auto flags = std::make_shared<Flags>();
-  AddLockWords(command, flags->run.acquire);
-  command.TakesProgram(flags->run.command);
+int CheckAndRun(const Settings& settings, RunFlags flags) {
+  if (!flags.kill_grace) flags.kill_grace = std::min(kUsualKillGrace, flags.acquire.ttl / 4);
+  if (*flags.kill_grace * 2 > flags.acquire.ttl)
+    return Fail(ExitCode::kUsage, "run: --kill-grace must be at most half of --ttl");
+  return RunUnderLock(settings, flags);
+}
+
+void AddRunWords(Command& command, RunFlags& flags) {
+  command.TakesProgram(flags.command);
   command.options().Add("--kill-grace",
                         "From TERM to KILL when the lock is being lost (seconds; default 5s or a "
                         "quarter of --ttl)",
-                        DurationInto(flags->kill_grace));
+                        DurationInto(flags.kill_grace));
   command.options().Add("-c,--command", "A line for /bin/sh, instead of -- CMD",
-                        ShellLineInto(flags->run.command));
+                        ShellLineInto(flags.command));
   RefuseWhatFlockHas(command.options());
-  command.Does(
-      [flags](const Settings& settings) { return Run(settings, flags->run, flags->kill_grace); });
+}
+
+Command RunCommand() {
+  Command command(kRunHelp);
+  const auto flags = std::make_shared<RunFlags>();
+  AddLockWords(command, flags->acquire);
+  AddKindWords(command, flags->acquire);
+  AddRunWords(command, *flags);
+  command.Does([flags](const Settings& settings) { return CheckAndRun(settings, *flags); });
   return command;
 }
 

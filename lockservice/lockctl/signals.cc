@@ -12,12 +12,6 @@ namespace {
 
 void (*pipe_handler)(int) = SIG_DFL;
 
-// nohup(1) and a shell's `&` have some signals ignored, and so shall the command find them.
-bool IsIgnored(int signal) {
-  struct sigaction action {};
-  return sigaction(signal, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
-}
-
 std::vector<int> CaughtSignals() {
   std::vector<int> signals = {SIGHUP,  SIGINT,  SIGQUIT,   SIGUSR1, SIGUSR2,  SIGALRM,
                               SIGTERM, SIGCONT, SIGTSTP,   SIGURG,  SIGXCPU,  SIGXFSZ,
@@ -33,6 +27,11 @@ bool IsHarmless(int signal) {
 }
 
 }  // namespace
+
+bool IsIgnored(int signal) {
+  struct sigaction action {};
+  return sigaction(signal, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
+}
 
 void IgnorePipeSignal() { pipe_handler = std::signal(SIGPIPE, SIG_IGN); }
 void RestorePipeSignal() { std::signal(SIGPIPE, pipe_handler); }

@@ -10,6 +10,9 @@ namespace lockservice {
 
 class Child;
 
+// nohup(1) and a shell's `&` have some signals ignored, and so shall the command find them.
+bool IsIgnored(int signal);
+
 // Of a pipe whose reader has gone, lockctl wants to hear as an error.
 void IgnorePipeSignal();
 // For a command: as it was before.

@@ -26,6 +26,15 @@ Exit codes: 0; 1 the lock is not free (-E), or a token not the newest; 64 usage;
 77 no permission; run and guard: CMD's own, 128 + signal.
 )help";
 
+// With it, the help fits 40 lines. The manual page has kExamples instead.
+constexpr const char* kShortClosing = R"help(
+Examples:
+  lockctl --endpoints 127.0.0.1:7201 run jobs/nightly -- ./backup.sh      one machine at a time
+Durations: 30 or 30s is seconds; also 500ms, 5m, 2h, 1d.
+Exit codes: 0; 1 not free, or a stale token; 64 usage; 65 damaged file; 69 no server answers;
+74 output not written; 75 lock lost, or try later; 77 no permission; or those of CMD.
+)help";
+
 // `text` in lines that begin at column `indent` and end before kWidth.
 std::string Wrapped(std::string_view text, std::size_t indent) {
   std::string out;
@@ -77,7 +86,8 @@ std::string HelpOfAll(const Options& common, const std::list<Command>& commands)
     rows.emplace_back(command.help().name, command.help().summary);
   return "lockctl: Quorate's lock service on the command line\n"
          "Usage: lockctl [OPTION...] COMMAND ...      lockctl COMMAND --help says more\n" +
-         Table("Commands", rows) + Table("Options of every command", RowsOf(common)) + kExamples;
+         Table("Commands", rows) + Table("Options of every command", RowsOf(common)) +
+         kShortClosing;
 }
 
 std::string HelpOf(const Command& command) {

@@ -25,7 +25,7 @@ Command CompletionCommand(const Options& common, const std::list<Command>& comma
 // What to type, and what it means.
 using HelpRows = std::vector<std::pair<std::string, std::string>>;
 HelpRows RowsOf(const Options& options);
-// Examples, durations and exit codes.
+// Examples, durations and exit codes, at more length than --help has room for.
 std::string ClosingHelp();
 
 }  // namespace lockservice

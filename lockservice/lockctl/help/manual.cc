@@ -43,6 +43,12 @@ std::string RoffText(std::string_view text) {
   return out + '\n';
 }
 
+// A text with an indented table keeps its lines.
+std::string RoffProse(std::string_view text) {
+  const bool has_table = text.find("\n  ") != std::string_view::npos;
+  return has_table ? ".nf\n" + RoffText(text) + ".fi\n" : RoffText(text);
+}
+
 std::string RoffList(const HelpRows& rows) {
   std::string out;
   for (const auto& [words, meaning] : rows) out += ".TP\n.B " + RoffText(words) + RoffText(meaning);
@@ -54,7 +60,7 @@ std::string RoffSection(const Command& command) {
   HelpRows operands;
   for (const Operand& operand : command.operands())
     operands.emplace_back(operand.name, operand.help);
-  return ".SS " + RoffText(command.Usage()) + RoffText(help.text) + RoffList(operands) +
+  return ".SS " + RoffText(command.Usage()) + RoffProse(help.text) + RoffList(operands) +
          RoffList(RowsOf(command.options())) + ".TP\nExamples:\n.EX\n" + RoffText(help.examples) +
          ".EE\n.TP\nExit codes:\n" + RoffText(help.exit_codes);
 }

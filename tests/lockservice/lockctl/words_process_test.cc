@@ -79,7 +79,7 @@ TEST_F(WordsTest, TakesTheLettersOfFlockThatMeanSomething) {
 }
 
 TEST_F(WordsTest, RefusesTheOthersByName) {
-  EXPECT_TRUE(IsRefused({"run", "-s", "a", "--", "true"}, "-s: there are no shared locks"));
+  EXPECT_TRUE(IsUnderstood({"run", "-s", "a", "--", "true"}));
   EXPECT_TRUE(IsRefused({"run", "-u", "a", "--", "true"}, "lockctl release"));
   EXPECT_TRUE(IsRefused({"run", "-F", "a", "--", "true"}, "-F: lockctl must go on"));
   EXPECT_TRUE(IsRefused({"run", "--close", "a", "--", "true"}, "--close: the lock is held until"));

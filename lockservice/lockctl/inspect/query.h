@@ -1,12 +1,14 @@
-// What `get`, `check`, `ls` and `queue` have in common: one question, one answer of a known kind.
+// What the commands that read have in common: one question, one answer of a known kind.
 #pragma once
 
+#include <boost/json/object.hpp>
 #include <optional>
 #include <string>
 #include <utility>
 #include <variant>
 
 #include "lockservice/lockctl/cluster.h"
+#include "lockservice/lockctl/command.h"
 
 namespace lockservice {
 
@@ -19,9 +21,9 @@ struct Answer {
 };
 
 template <class View>
-Answer<View> Ask(Cluster& cluster, Query query) {
+Answer<View> Ask(Cluster& cluster, const Query& query) {
   Answer<View> answer;
-  const auto read = cluster.Read(std::move(query), &answer.exit_code);
+  const auto read = cluster.Read(query, &answer.exit_code);
   if (!read) return answer;
   if (const auto* view = std::get_if<View>(&read->reply)) {
     answer.view = *view;
@@ -31,5 +33,10 @@ Answer<View> Ask(Cluster& cluster, Query query) {
   }
   return answer;
 }
+
+// Command::Does, with the option --stale.
+void DoesRead(Command& command, std::function<int(const Settings&)> action);
+// Adds the field `stale` if the last read was.
+boost::json::object WithStaleness(const Cluster& cluster, boost::json::object object);
 
 }  // namespace lockservice

@@ -1,12 +1,13 @@
-#include "lockservice/lockctl/take_lock.h"
+#include "lockservice/lockctl/taking/take_lock.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <string>
 #include <utility>
 
-#include "lockservice/lockctl/format.h"
-#include "lockservice/lockctl/nesting.h"
+#include "lockservice/lockctl/inspect/lock_report.h"
+#include "lockservice/lockctl/taking/lock_options.h"
+#include "lockservice/lockctl/taking/nesting.h"
+#include "lockservice/lockctl/taking/obstacle.h"
 
 namespace lockservice {
 
@@ -29,53 +30,12 @@ constexpr Duration kLastWord = seconds{1};
 // To say goodbye to servers that have not answered: the session ends with its TTL in any case.
 constexpr Duration kGoodbye = milliseconds{100};
 
-// ---- what it waits for ----------------------------------------------------------------------
-
-// Who holds a lock and who waits, for the user.
-struct Queue {
-  std::string text{};
-  bool has_own_place = false;
-  bool is_held_for_this_process = false;  // by a `run` that waits for it to end
-};
-
-std::string WhoseLock(const std::optional<Holder>& holder) {
-  const char* const own = std::getenv("LOCK_SESSION");
-  const bool is_own = holder && own != nullptr && ShortText(holder->session) == own;
-  return is_own ? " (that is LOCK_SESSION: taken by the script that waits here)" : "";
-}
-
-Queue Describe(const std::string& name, const ReadResult& read, paxos::SessionId self) {
-  const auto& view = std::get<QueueView>(read.reply);
-  Queue queue;
-  queue.text =
-      Printable(name) + " is " + HumanHolder(view.holder, read.log_time) + WhoseLock(view.holder);
-  queue.is_held_for_this_process = view.holder && IsAwaitedByHolder(view.holder->session);
-  const auto own = std::find_if(view.waiters.begin(), view.waiters.end(),
-                                [&](const Waiter& waiter) { return waiter.session == self; });
-  queue.has_own_place = own != view.waiters.end();
-  if (queue.has_own_place) {
-    queue.text += "; place " + std::to_string(own - view.waiters.begin() + 1) + " of " +
-                  std::to_string(view.waiting) + " in the queue";
-  } else if (view.waiting > 0) {
-    queue.text += "; " + std::to_string(view.waiting) + " waiting";
-  }
-  return queue;
-}
-
-// None if the cluster does not say within `at_most`.
-std::optional<Queue> AskForQueue(Cluster& cluster, const std::string& name, Duration at_most) {
-  const auto result = cluster.Wait(cluster.client().Read(Now(), GetQueue{name}, at_most), kForEver);
-  const auto* read = result ? std::get_if<ReadResult>(&*result) : nullptr;
-  if (read == nullptr) return std::nullopt;
-  return Describe(name, *read, cluster.client().session().value_or(paxos::SessionId{}));
-}
-
 // ---- how it ends ----------------------------------------------------------------------------
 
 Acquisition Ungranted(int exit_code) { return {std::nullopt, exit_code}; }
 
 Acquisition NotGranted(Cluster& cluster, const AcquireFlags& flags, const std::string& what) {
-  const auto queue = AskForQueue(cluster, flags.name, kQueuePatience);
+  const auto queue = AskForObstacle(cluster, ClaimsOf(flags), kQueuePatience);
   Say(what + (queue ? ": " + queue->text : ""));
   return Ungranted(flags.conflict_code);
 }
@@ -84,7 +44,23 @@ std::string WithinWait(const AcquireFlags& flags, const Settings& settings) {
   return "not granted within " + HumanDuration(flags.wait.value_or(settings.patience));
 }
 
+// Another limit is a mistake that -E 0 must not hide.
+Acquisition ExplainDenied(Cluster& cluster, AcquireFlags flags, const Denied& denied) {
+  if (denied.why == Denial::kBusy) return NotGranted(cluster, flags, "not granted");
+  std::string why = Name(denied.why);
+  if (denied.why == Denial::kDeadlock) why += ": " + HumanCycle(denied.cycle);
+  if (denied.why == Denial::kLimitDiffers) {
+    why = "it has " + Counted(denied.limit, "permit") +
+          "; say the same number, or wait until it is free";
+    flags.conflict_code = static_cast<int>(ExitCode::kUsage);
+  }
+  return NotGranted(cluster, flags, "not granted (" + why + ")");
+}
+
 Acquisition Explain(Cluster& cluster, const AcquireFlags& flags, const CallResult& result) {
+  if (IsNotUpgraded(result)) return {.is_too_early = true};
+  if (const auto* denied = std::get_if<Denied>(&result))
+    return ExplainDenied(cluster, flags, *denied);
   if (std::holds_alternative<Busy>(result)) return NotGranted(cluster, flags, "not granted");
   if (const auto* refused = std::get_if<LockError>(&result)) {
     const bool is_bound =
@@ -108,16 +84,18 @@ class LockWait {
   Acquisition For(CallId call) {
     std::optional<CallResult> result = cluster_.Wait(call, std::min(kTellAfter, TimeLeft()));
     while (!result && !cluster_.is_interrupted() && TimeLeft() > Duration{0}) {
-      const auto queue = AskForQueue(cluster_, flags_.name, std::min(kQueuePatience, TimeLeft()));
+      const auto queue =
+          AskForObstacle(cluster_, ClaimsOf(flags_), std::min(kQueuePatience, TimeLeft()));
       if (queue && queue->is_held_for_this_process) return WouldWaitForItself(queue->text);
       Tell(queue);
-      result = queue ? cluster_.WaitWhileConnected(call, TimeLeft())
+      result = queue ? cluster_.WaitWhileConnected(call, TimeToNextLook())
                      : cluster_.Wait(call, std::min(kTellAfter, TimeLeft()));
     }
     if (!result) result = cluster_.WaitWhileConnected(call, kLastWord);
     if (!result && cluster_.is_interrupted()) return {};
     if (!result) return Unanswered();
-    if (const auto* granted = std::get_if<Granted>(&*result)) return {*granted, 0};
+    if (const auto* granted = std::get_if<Granted>(&*result)) return {Taken{*granted}};
+    if (const auto* taken = std::get_if<Taken>(&*result)) return {*taken};
     return Explain(cluster_, flags_, *result);
   }
 
@@ -126,8 +104,14 @@ class LockWait {
     return std::clamp<Duration>(deadline_ - Now(), Duration{0}, kForEver);
   }
 
+  // A request for several names may begin to wait for itself at a later one.
+  [[nodiscard]] Duration TimeToNextLook() const {
+    return IsUnderRun() && ClaimsOf(flags_).size() > 1 ? std::min(kQueuePatience, TimeLeft())
+                                                       : TimeLeft();
+  }
+
   // Once for each time that servers begin or cease to answer.
-  void Tell(const std::optional<Queue>& queue) {
+  void Tell(const std::optional<Obstacle>& queue) {
     const bool is_answered = queue.has_value();
     if (std::exchange(is_answered_, is_answered) == is_answered) return;
     if (!is_answered) Say("waiting for " + Printable(flags_.name) + ": " + cluster_.Unreachable());
@@ -153,15 +137,38 @@ class LockWait {
   std::optional<bool> is_answered_;
 };
 
-Acquisition TakeLock(Cluster& cluster, const AcquireFlags& flags, Instant deadline) {
+CallId RequestLock(Client& client, const AcquireFlags& flags, Instant deadline) {
   const Instant now = Now();
-  AcquireOptions acquire;
-  acquire.name = flags.name;
-  acquire.owner = kCommandLineOwner;
-  acquire.mode = flags.no_wait ? AcquireMode::kTry : AcquireMode::kWait;
-  acquire.note = flags.note;
-  if (deadline != paxos::kNever) acquire.timeout = deadline - now;
-  return LockWait(cluster, flags, deadline).For(cluster.client().Acquire(now, std::move(acquire)));
+  const Queueing queueing = flags.no_wait ? Queueing::kTry : Queueing::kWait;
+  std::optional<Duration> timeout;
+  if (deadline != paxos::kNever) timeout = deadline - now;
+  if (IsPlain(flags))
+    return client.Acquire(now, {flags.name, kCommandLineOwner, queueing, flags.note, timeout});
+  return client.Call(
+      now, Take{ClaimsOf(flags), kCommandLineOwner, queueing, flags.note, flags.terms}, timeout);
+}
+
+Acquisition TakeLock(Cluster& cluster, const AcquireFlags& flags, Instant deadline) {
+  const Instant give_up = std::min<Instant>(deadline, Now() + cluster.settings().patience);
+  do {
+    Acquisition acquisition =
+        LockWait(cluster, flags, deadline).For(RequestLock(cluster.client(), flags, deadline));
+    if (!acquisition.is_too_early) return acquisition;
+  } while (cluster.Pause(give_up));
+  return Ungranted(Fail(ExitCode::kTryLater, std::string(kNotUpgraded)));
+}
+
+// S18: until this, the grant would end with its session.
+Acquisition MakeDurable(Cluster& cluster, const AcquireFlags& flags, const Taken& taken) {
+  if (taken.taken_over) {
+    Say("took over " + Printable(flags.name) + ", which " + Printable(flags.terms.durable_owner) +
+        " had left behind");
+    return {taken};
+  }
+  const CallResult result = cluster.Call(Confirm{ClaimsOf(flags), kCommandLineOwner, taken.token});
+  if (std::holds_alternative<Touched>(result)) return {taken};
+  Say(Printable(flags.name) + " may have become durable: take or release it with the same --owner");
+  return Explain(cluster, flags, result);
 }
 
 void TellOtherTtl(milliseconds asked, milliseconds given) {
@@ -185,8 +192,12 @@ Acquisition OpenAndWait(Cluster& cluster, AcquireFlags flags) {
   return acquisition;
 }
 
+// S19: a broken session is lost to its client, but keeps its locks until it is closed or expires.
 void CloseWithin(Cluster& cluster, Duration patience) {
-  cluster.Wait(cluster.client().Close(Now(), patience), kForEver);
+  Client& client = cluster.client();
+  if (client.state(Now()) == SessionState::kLost)
+    client.Adopt(Now(), *client.session(), client.ttl(), std::nullopt);
+  cluster.Wait(client.Close(Now(), patience), kForEver);
 }
 
 }  // namespace
@@ -195,13 +206,27 @@ void CloseSession(Cluster& cluster) {
   CloseWithin(cluster, seconds{cluster.is_connected() ? 3 : 1});
 }
 
+void AbandonGrant(Cluster& cluster, const AcquireFlags& flags, const Taken& taken) {
+  if (flags.is_durable && !taken.taken_over)
+    cluster.Call(Give{ClaimsOf(flags), kCommandLineOwner, taken.token});
+  CloseSession(cluster);
+}
+
+std::vector<std::uint32_t> PlacesOf(const Taken& taken) {
+  return taken.places.empty() ? std::vector<std::uint32_t>{} : taken.places.begin()->second;
+}
+
 Acquisition OpenAndTakeLock(Cluster& cluster, AcquireFlags flags, const SignalDesk& desk) {
+  if (const auto valid = ValidateFlags(flags); !valid.ok())
+    return Ungranted(Fail(ExitCode::kUsage, valid.message()));
   flags.no_wait |= flags.wait && flags.wait->count() == 0;  // as flock(1) has it
   if (flags.no_wait) flags.wait.reset();
   cluster.InterruptWhen([&desk] { return desk.pending().has_value(); });
-  Acquisition acquisition = OpenAndWait(cluster, std::move(flags));
+  Acquisition acquisition = OpenAndWait(cluster, flags);
   cluster.InterruptWhen([] { return false; });
   if (desk.pending()) acquisition = {std::nullopt, 128 + *desk.pending()};
+  if (acquisition.granted && flags.is_durable)
+    acquisition = MakeDurable(cluster, flags, *acquisition.granted);
   if (acquisition.is_unanswered)
     CloseWithin(cluster, kGoodbye);
   else if (!acquisition.granted)

@@ -4,7 +4,7 @@
 
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
-#include "lockservice/lockctl/query.h"
+#include "lockservice/lockctl/inspect/lock_report.h"
 
 namespace lockservice {
 namespace {
@@ -27,14 +27,12 @@ constexpr CommandHelp kGetHelp = {
 
 int ShowLock(const Settings& settings, const std::string& name) {
   Cluster cluster(settings);
-  const auto answer = Ask<LockView>(cluster, GetLock{name});
+  const auto answer = AskAboutLock(cluster, name);
   if (!answer.view) return answer.exit_code;
   if (settings.format == OutputFormat::kJson) {
-    PrintJson(ToJson(*answer.view, answer.log_time));
+    PrintJson(WithStaleness(cluster, LockToJson(name, *answer.view, answer.log_time)));
   } else {
-    std::printf("%s: %s; %s waiting\n", Printable(name).c_str(),
-                HumanHolder(answer.view->holder, answer.log_time).c_str(),
-                std::to_string(answer.view->waiting).c_str());
+    std::fputs(Headline(name, *answer.view, answer.log_time).c_str(), stdout);
   }
   return 0;
 }
@@ -45,7 +43,7 @@ Command GetCommand() {
   Command command(kGetHelp);
   const auto name = std::make_shared<std::string>();
   command.AddOperand("NAME", "The lock", LockNameInto(*name));
-  command.Does([name](const Settings& settings) { return ShowLock(settings, *name); });
+  DoesRead(command, [name](const Settings& settings) { return ShowLock(settings, *name); });
   return command;
 }
 

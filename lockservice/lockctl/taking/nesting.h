@@ -14,6 +14,9 @@ namespace lockservice {
 // LOCK_RUNS for what this process starts under a lock of `session`.
 std::string RunsWith(paxos::SessionId session);
 
+// Whether this process was started under a `run`.
+bool IsUnderRun();
+
 // Whether `holder` is the session of a `run` that waits for this process to end. It does not wait
 // for a daemon: one in a session (of the terminal's kind) of its own that whoever started it has
 // left behind.

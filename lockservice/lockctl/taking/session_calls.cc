@@ -1,4 +1,4 @@
-#include "lockservice/lockctl/session_calls.h"
+#include "lockservice/lockctl/taking/session_calls.h"
 
 #include <chrono>
 #include <string>

@@ -1,4 +1,4 @@
-#include "lockservice/lockctl/nesting.h"
+#include "lockservice/lockctl/taking/nesting.h"
 
 #include <unistd.h>
 
@@ -36,6 +36,8 @@ std::string RunsWith(paxos::SessionId session) {
   return outer + (outer.empty() ? "" : ",") + std::to_string(session.value()) + ':' +
          std::to_string(getpid());
 }
+
+bool IsUnderRun() { return !Runs().empty(); }
 
 bool IsAwaitedByHolder(paxos::SessionId holder) {
   std::istringstream runs(Runs());

@@ -4,7 +4,7 @@
 
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
-#include "lockservice/lockctl/query.h"
+#include "lockservice/lockctl/inspect/query.h"
 
 namespace lockservice {
 namespace {
@@ -13,7 +13,9 @@ constexpr CommandHelp kLsHelp = {
     .name = "ls",
     .summary = "The locks that are held",
     .usage = "[PREFIX]",
-    .text = "Lists the locks that are held, in order of their names.",
+    .text =
+        "Lists the locks that are held, in order of their names. Of several holders it shows the "
+        "oldest;\n`lockctl why` shows all.",
     .examples =
         "lockctl ls jobs/\n"
         "lockctl -o json ls | jq -r '.[] | select(.waiting > 0) | .name'",
@@ -38,7 +40,7 @@ int ListAllLocks(const Settings& settings, const std::string& prefix) {
     if (!answer.view) return answer.exit_code;
     for (const LockView& lock : answer.view->locks) {
       rows.push_back(Row(lock, answer.log_time));
-      locks.push_back(ToJson(lock, answer.log_time));
+      locks.push_back(WithStaleness(cluster, ToJson(lock, answer.log_time)));
       list.after = lock.name;
     }
     more = answer.view->more && !answer.view->locks.empty();
@@ -56,7 +58,7 @@ Command ListCommand() {
   Command command(kLsHelp);
   const auto prefix = std::make_shared<std::string>();
   command.AddOptionalOperand("PREFIX", "Only those whose names begin so", TextInto(*prefix));
-  command.Does([prefix](const Settings& settings) { return ListAllLocks(settings, *prefix); });
+  DoesRead(command, [prefix](const Settings& settings) { return ListAllLocks(settings, *prefix); });
   return command;
 }
 

@@ -4,7 +4,7 @@
 
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
-#include "lockservice/lockctl/query.h"
+#include "lockservice/lockctl/inspect/query.h"
 
 namespace lockservice {
 namespace {
@@ -15,7 +15,8 @@ constexpr CommandHelp kCheckHelp = {
     .usage = "NAME TOKEN",
     .text =
         R"(Prints VALID if this very grant holds the lock now, STALE if a later one does, NOT_HELD if nobody
-does, and UNKNOWN if no grant of this lock has the token.)",
+does, and UNKNOWN if no grant of this lock has the token. With --stale, VALID says only that
+the grant held the lock at the time of that state.)",
     .examples = "lockctl check deploy $LOCK_TOKEN >/dev/null || exit",
     .exit_codes = "0 VALID; 1 STALE, NOT_HELD or UNKNOWN; 64 usage; 69 no server answers",
 };
@@ -44,7 +45,7 @@ int CheckToken(const Settings& settings, const Check& check) {
     AddText(object, "name", check.name);
     AddId(object, "token", check.token.value());
     object["standing"] = word;
-    PrintJson(object);
+    PrintJson(WithStaleness(cluster, object));
   } else {
     std::printf("%s\n", word);
   }
@@ -64,7 +65,7 @@ Command CheckCommand() {
   // 0, which is no token, is UNKNOWN like others that nobody was granted.
   command.AddOperand("TOKEN", "The fencing token, LOCK_TOKEN of whoever took the lock",
                      NumberInto(flags->token));
-  command.Does([flags](const Settings& settings) {
+  DoesRead(command, [flags](const Settings& settings) {
     return CheckToken(settings, Check{flags->name, Token(flags->token)});
   });
   return command;

@@ -1,0 +1,126 @@
+// why: all that is known about a lock that somebody waits for.
+#include <algorithm>
+#include <cstdio>
+#include <memory>
+
+#include "lockservice/lockctl/inspect/events.h"
+#include "lockservice/lockctl/inspect/lock_report.h"
+
+namespace lockservice {
+namespace {
+
+constexpr CommandHelp kWhyHelp = {
+    .name = "why",
+    .summary = "Why a lock is not free, and how long that may take",
+    .usage = "[OPTION...] NAME",
+    .text =
+        R"(Shows each hold with its age and note, the queue and your place in it, a deadlock if there is one,
+and how long the last 100 holds took.)",
+    .examples = "lockctl why jobs/nightly\nlockctl why --session 4711 jobs/nightly",
+    .exit_codes =
+        "0 answered, whether the lock is held or free; 64 usage; 69 no server answers; 75 try "
+        "later",
+};
+
+constexpr std::uint64_t kRecentHoldsMax = 100;
+
+struct WhyFlags {
+  std::string name{};
+  std::uint64_t session = 0;
+};
+
+using HoldTimes = std::vector<std::chrono::milliseconds>;  // the shortest first
+
+HoldTimes HoldTimesOf(const PastEvents& past) {
+  HoldTimes times;
+  for (const Event& event : past.events) times.push_back(event.held);
+  std::sort(times.begin(), times.end());
+  return times;
+}
+
+std::string TermsPhrase(const Terms& terms) {
+  const auto phrase = [](const std::string& name, std::chrono::milliseconds time) {
+    return time.count() == 0 ? "" : "; " + name + ' ' + HumanDuration(time);
+  };
+  return phrase("lock-delay", terms.lock_delay) + phrase("min-hold", terms.min_hold) +
+         phrase("max-hold", terms.max_hold);
+}
+
+std::string PlaceSentence(const LockDetail& lock, paxos::SessionId session) {
+  if (session == paxos::SessionId{}) {
+    return lock.holding == 0
+               ? ""
+               : "A new waiter would get place " + std::to_string(lock.waiting + 1) + ".\n";
+  }
+  const std::size_t place = PlaceInQueue(lock, session);
+  return "Session " + ShortText(session) +
+         (place == 0 ? " is not among these waiters.\n"
+                     : " has place " + std::to_string(place) + ".\n");
+}
+
+std::string TimesSentence(const HoldTimes& times) {
+  if (times.empty()) return "No earlier hold is known.\n";
+  return "Lately: " + Counted(times.size(), "hold") + ", median " +
+         HumanDuration(times[times.size() / 2]) + ", longest " + HumanDuration(times.back()) +
+         ".\n";
+}
+
+std::string WhyInWords(const WhyFlags& flags, const LockDetail& lock, paxos::LogTime now) {
+  std::string text = Printable(flags.name) + ": " +
+                     (lock.holding == 0 ? "free" : Counted(lock.holding, "hold")) +
+                     (lock.limit == 0 ? "" : ", " + Counted(lock.limit, "place") + " in all") +
+                     "; " + std::to_string(lock.waiting) + " waiting\n";
+  for (const HoldView& hold : lock.holds)
+    text += "  " + HumanHold(hold, now) + TermsPhrase(hold.terms) + '\n';
+  text += QueueTable(lock, now) + PlaceSentence(lock, paxos::SessionId(flags.session));
+  if (lock.cycle.empty()) return text;
+  return text + "Deadlock: " + HumanCycle(lock.cycle) +
+         ". End one of them, or use lockctl break.\n";
+}
+
+boost::json::object WhyAsJson(const WhyFlags& flags, const LockDetail& lock, paxos::LogTime now,
+                              const HoldTimes& times) {
+  boost::json::object object = LockToJson(flags.name, lock, now);
+  object["waiters"] = WaitersToJson(lock, now);
+  object["place"] =
+      flags.session == 0 ? lock.waiting + 1 : PlaceInQueue(lock, paxos::SessionId(flags.session));
+  boost::json::array& cycle = object["cycle"].emplace_array();
+  for (const CycleLink& link : lock.cycle) {
+    boost::json::object& each = cycle.emplace_back(nullptr).emplace_object();
+    AddId(each, "session", link.session.value());
+    AddText(each, "name", link.name);
+  }
+  boost::json::array& recent = object["recent_holds_ms"].emplace_array();
+  for (const auto time : times) recent.emplace_back(time.count());
+  return object;
+}
+
+int ShowWhy(const Settings& settings, const WhyFlags& flags) {
+  Cluster cluster(settings);
+  const auto past = AskForPast(cluster, {flags.name}, kRecentHoldsMax,
+                               [](const Event& event) { return EndsHold(event.change); });
+  if (!past.view) return past.exit_code;
+  const auto lock = AskAboutLock(cluster, flags.name);
+  if (!lock.view) return lock.exit_code;
+  const HoldTimes times = HoldTimesOf(*past.view);
+  if (settings.format == OutputFormat::kJson)
+    PrintJson(WithStaleness(cluster, WhyAsJson(flags, *lock.view, lock.log_time, times)));
+  else
+    std::fputs((WhyInWords(flags, *lock.view, lock.log_time) + TimesSentence(times)).c_str(),
+               stdout);
+  return 0;
+}
+
+}  // namespace
+
+Command WhyCommand() {
+  Command command(kWhyHelp);
+  const auto flags = std::make_shared<WhyFlags>();
+  command.AddOperand("NAME", "The lock", LockNameInto(flags->name));
+  command.options().Add("--session", "Say the place of this session (default: of a new waiter)",
+                        NumberInto(flags->session));
+  DoesRead(command, [flags](const Settings& settings) { return ShowWhy(settings, *flags); });
+  return command;
+}
+
+}  // namespace lockservice

@@ -1,0 +1,110 @@
+#include "lockservice/lockctl/recipes/blocking.h"
+
+#include <unistd.h>
+
+#include <atomic>
+#include <csignal>
+#include <cstdio>
+#include <thread>
+
+#include "lockservice/lockctl/inspect/lock_report.h"
+#include "lockservice/lockctl/signals.h"
+
+namespace lockservice {
+namespace {
+
+struct Interruption {
+  std::atomic<int> signal = 0;
+  std::stop_source stop{};
+};
+
+// Its thread ends with the process.
+std::shared_ptr<Interruption> ListenForInterruption() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  for (const int signal : {SIGINT, SIGTERM, SIGHUP})
+    if (!IsIgnored(signal)) sigaddset(&signals, signal);
+  pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  auto interruption = std::make_shared<Interruption>();
+  std::thread([signals, interruption] {
+    for (int signal = 0; sigwait(&signals, &signal) == 0;) {
+      if (interruption->signal.exchange(signal) != 0) _exit(128 + signal);
+      interruption->stop.request_stop();
+    }
+  }).detach();
+  return interruption;
+}
+
+}  // namespace
+
+void AddWaitWords(Options& options, WaitFlags& flags) {
+  options.Add("-w,--wait,--timeout", "Wait so long at most (seconds; default: for ever)",
+              DurationInto(flags.wait));
+  options.Add("--ttl", "If lockctl dies, its session ends after so long (seconds; default 20s)",
+              DurationInto(flags.ttl));
+}
+
+SessionOptions SessionOptionsFor(const Settings& settings) {
+  return {.client = ClientOptionsFor(settings.endpoints), .patience = settings.patience};
+}
+
+int InSession(const Settings& settings, const WaitFlags& flags,
+              const std::function<int(Session&, const WaitOptions&)>& work) {
+  SessionOptions options = SessionOptionsFor(settings);
+  options.ttl = flags.ttl;
+  const auto session = Session::Open(std::move(options));
+  if (!session.has_value()) return FailWith(settings, session.error());
+  const auto interruption = ListenForInterruption();
+  const int exit_code = work(**session, {flags.wait, interruption->stop.get_token()});
+  return exit_code != 0 && interruption->signal != 0 ? 128 + interruption->signal : exit_code;
+}
+
+int Follow(const Settings& settings, std::uint64_t count,
+           const std::function<paxos::Result<std::uint64_t>(std::uint64_t)>& step) {
+  std::optional<bool> is_answered;
+  while (count > 0) {
+    const auto printed = step(count);
+    if (std::fflush(stdout) != 0) return Fail(ExitCode::kDisk, "the output could not be written");
+    if (!printed.has_value()) {
+      if (!is_answered || printed.error().code() != paxos::ErrorCode::kNotFound)
+        return FailWith(settings, printed.error());
+      if (*is_answered)
+        Say("still watching: no leader answers at " + Joined(settings.endpoints, ", "));
+    }
+    is_answered = printed.has_value();
+    count -= printed.value_or(0U);
+  }
+  return 0;
+}
+
+// session_io.h says what the codes mean.
+int FailWith(const Settings& settings, const paxos::Status& why) {
+  if (why.code() == paxos::ErrorCode::kNotFound)
+    return Fail(
+        ExitCode::kUnreachable,
+        "cluster unreachable at " + Joined(settings.endpoints, ", ") + ": " + why.message());
+  if (why.code() == paxos::ErrorCode::kTimeout) return Fail(ExitCode::kConflict, why.message());
+  const bool is_mistake = why.code() == paxos::ErrorCode::kInvalidArgument;
+  return Fail(is_mistake ? ExitCode::kUsage : ExitCodeOf(why), why.message());
+}
+
+int FailToCommit(const Settings& settings, const paxos::Status& why,
+                 const std::optional<Denied>& denied) {
+  const bool is_unknown =
+      why.code() == paxos::ErrorCode::kNotFound || why.code() == paxos::ErrorCode::kUnavailable;
+  if (is_unknown) return FailWith(settings, why.Annotate("it may or may not have been written"));
+  if (denied && (denied->why == Denial::kWriteLocked || denied->why == Denial::kNotHolder)) {
+    Cluster cluster(settings);
+    const auto lock = PeekAtLock(cluster, denied->name, settings.patience);
+    const std::string what = denied->why == Denial::kNotHolder
+                                 ? "that token does not hold the lock"
+                                 : "that takes the token of its holder";
+    if (lock.view)
+      return Fail(ExitCode::kConflict, "nothing was written: " + what + "; " +
+                                           Printable(denied->name) + " is " +
+                                           HumanHolds(*lock.view, lock.log_time));
+  }
+  return FailWith(settings, why.Annotate("nothing was written"));
+}
+
+}  // namespace lockservice

@@ -1,0 +1,200 @@
+// txn: a script of locks, checks and writes that take effect together (S29, S30).
+#include <cstdio>
+#include <memory>
+
+#include "lockservice/client/recipes/transaction_io.h"
+#include "lockservice/lockctl/format.h"
+#include "lockservice/lockctl/recipes/blocking.h"
+#include "lockservice/lockctl/taking/obstacle.h"
+#include "lockservice/lockctl/values/input.h"
+#include "lockservice/lockctl/values/script.h"
+
+namespace lockservice {
+namespace {
+
+constexpr CommandHelp kTxnHelp = {
+    .name = "txn",
+    .summary = "Change several values, all or none, under locks",
+    .usage = "[OPTION...] FILE",
+    .text =
+        R"(Runs a script, and stops at the first statement that fails. Each line has one of these:
+  begin                                   may be left out
+  acquire NAME [shared] [tree] [nowait]   holds the lock until commit or discard; -w is for each
+  get NAME                                prints the value; commit checks that it is unchanged
+  if-version NAME VERSION | if-absent NAME | if-held NAME TOKEN
+  set NAME VALUE | delete NAME | add NAME NUMBER
+  commit                                  checks, writes and releases in one step
+  discard                                 releases, and writes nothing
+Words with spaces need quotes, and # begins a comment. A file's syntax is checked before anything is
+done. Lines from a pipe or a terminal are carried out as they come.)",
+    .examples = R"(lockctl txn transfer.txn
+printf 'add ann -5\nadd bob 5\ncommit\n' | lockctl txn -)",
+    .exit_codes =
+        R"(0 done; 1 a check failed, a lock is not free, or a deadlock; 64 usage, or a wrong line; 66 no such
+file; 69 no server answers; 74 output not written; 75 try later; 77 no permission; 128 + signal)",
+};
+
+struct TxnFlags {
+  std::string file{};
+  std::string note{};
+  WaitFlags wait{};
+};
+
+// Its functions return exit codes.
+class ScriptRun {
+ public:
+  ScriptRun(const Settings& settings, Session& session, std::string note, WaitOptions wait)
+      : settings_(settings),
+        transaction_(session),
+        note_(std::move(note)),
+        wait_(std::move(wait)) {}
+
+  int Perform(const Statement& statement) {
+    if (wait_.cancel.stop_requested()) return Fail(ExitCode::kConflict, "interrupted");
+    const auto& [verb, name, bytes, number, amount, lock] = statement;
+    if (verb == Verb::kAcquire) return Hold(name, lock);
+    if (verb == Verb::kGet) return Get(name);
+    if (verb == Verb::kCommit) return Commit();
+    if (verb == Verb::kDiscard) return Discard();
+    if (verb == Verb::kIfVersion) transaction_.IfVersion(name, Version(number));
+    if (verb == Verb::kIfHeld) transaction_.IfHeld(name, Token(number));
+    if (verb == Verb::kSet) transaction_.Put(name, bytes);
+    if (verb == Verb::kDelete) transaction_.Delete(name);
+    if (verb == Verb::kAdd) transaction_.Add(name, amount);
+    return 0;
+  }
+
+ private:
+  // It tries first, so that it can say what it is going to wait for.
+  int Hold(const std::string& name, LockOptions lock) {
+    constexpr std::chrono::milliseconds kAtOnce{0};
+    const auto timeout = lock.timeout ? lock.timeout : wait_.timeout;
+    lock = {.note = note_,
+            .timeout = kAtOnce,
+            .cancel = wait_.cancel,
+            .mode = lock.mode,
+            .tree = lock.tree};
+    const Deniable<Token> tried = transaction_.Acquire(name, lock);
+    if (!tried.IsDenied(Denial::kBusy) || timeout == kAtOnce) return ReportHold(name, lock, tried);
+    const Obstacle obstacle = ObstacleTo(name, lock);
+    if (obstacle.is_held_for_this_process)
+      return Fail(ExitCode::kConflict,
+                  "not granted: " + obstacle.text +
+                      "; it would wait for itself: say if-held with LOCK_TOKEN");
+    Say("waiting: " + obstacle.text);
+    lock.timeout = timeout;
+    return ReportHold(name, lock, transaction_.Acquire(name, lock));
+  }
+
+  int ReportHold(const std::string& name, const LockOptions& lock, const Deniable<Token>& token) {
+    if (!token.has_value()) {
+      if (!token.IsDenied(Denial::kBusy) && token.error().code() != paxos::ErrorCode::kTimeout)
+        return FailWith(settings_, token.error());
+      return Fail(ExitCode::kConflict, "not granted: " + ObstacleTo(name, lock).text);
+    }
+    boost::json::object object;
+    AddText(object, "name", name);
+    AddId(object, "token", token->value());
+    return Report("acquired", object, ' ' + Printable(name) + " token " + ShortText(*token));
+  }
+
+  [[nodiscard]] Obstacle ObstacleTo(const std::string& name, const LockOptions& lock) const {
+    Cluster cluster(settings_);
+    const auto claims = Flatten({{.name = name, .mode = lock.mode, .tree = lock.tree}});
+    return AskForObstacle(cluster, *claims, settings_.patience)
+        .value_or(Obstacle{Printable(name) + " is not free"});
+  }
+
+  int Get(const std::string& name) {
+    const auto value = transaction_.Get(name);
+    if (!value.has_value()) return FailWith(settings_, value.error());
+    return Report("got", ValueToJson(*value),
+                  ' ' + Printable(name) + " version " + std::to_string(value->version.value()) +
+                      ", value: " + Printable(value->bytes));
+  }
+
+  int Commit() {
+    const auto done = transaction_.Commit();
+    if (!done.has_value()) return FailToCommit(settings_, done.error(), done.denied());
+    boost::json::object object;
+    AddId(object, "version", done->version.value());
+    object["sums"] = boost::json::array(done->sums.begin(), done->sums.end());
+    std::string rest = " version " + std::to_string(done->version.value());
+    for (const std::int64_t sum : done->sums) rest += ", sum " + std::to_string(sum);
+    return Report("committed", object, rest);
+  }
+
+  int Discard() {
+    const paxos::Status status = transaction_.Discard();
+    return status.ok() ? Report("discarded", {}, "") : FailWith(settings_, status);
+  }
+
+  // Whoever writes the next line may be waiting for this one.
+  int Report(const std::string& result, boost::json::object object, const std::string& rest) {
+    object["result"] = result;
+    PrintOutcome(settings_, object, result + rest);
+    if (std::fflush(stdout) == 0) return 0;
+    return Fail(ExitCode::kDisk,
+                "the output could not be written; the script ends after: " + result + rest);
+  }
+
+  const Settings& settings_;
+  Transaction transaction_;
+  std::string note_;
+  WaitOptions wait_;
+};
+
+int ForEachStatement(InputFile& input, const std::stop_token& cancel,
+                     const std::function<int(const Statement&)>& take) {
+  ScriptParser parser;
+  while (const auto line = input.ReadLine(cancel)) {
+    const auto statement = parser.Parse(*line);
+    if (!statement.has_value())
+      return Fail(ExitCode::kUsage, input.Where() + ": " + statement.error().message());
+    if (const int exit_code = take(*statement); exit_code != 0) return exit_code;
+  }
+  if (!input.status().ok()) return input.Explain();
+  const paxos::Status whole = parser.Finish();
+  return whole.ok() ? 0 : Fail(ExitCode::kUsage, whole.message());
+}
+
+int RunWholeFile(const Settings& settings, const TxnFlags& flags, InputFile& input) {
+  std::vector<Statement> script;
+  const int unread = ForEachStatement(input, {}, [&](const Statement& statement) {
+    script.push_back(statement);
+    return 0;
+  });
+  if (unread != 0) return unread;
+  return InSession(settings, flags.wait, [&](Session& session, const WaitOptions& wait) {
+    ScriptRun run(settings, session, flags.note, wait);
+    for (const Statement& statement : script)
+      if (const int exit_code = run.Perform(statement); exit_code != 0) return exit_code;
+    return 0;
+  });
+}
+
+int RunScript(const Settings& settings, const TxnFlags& flags) {
+  InputFile input(flags.file);
+  if (!input.status().ok()) return input.Explain();
+  if (input.IsRegular()) return RunWholeFile(settings, flags, input);
+  return InSession(settings, flags.wait, [&](Session& session, const WaitOptions& wait) {
+    ScriptRun run(settings, session, flags.note, wait);
+    return ForEachStatement(input, wait.cancel,
+                            [&](const Statement& each) { return run.Perform(each); });
+  });
+}
+
+}  // namespace
+
+Command TxnCommand() {
+  Command command(kTxnHelp);
+  const auto flags = std::make_shared<TxnFlags>();
+  command.AddOperand("FILE", "The script; - is standard input", FileInto(flags->file));
+  AddWaitWords(command.options(), flags->wait);
+  command.options().Add("--note", "Who and why, for whoever asks about its locks",
+                        NoteInto(flags->note));
+  command.Does([flags](const Settings& settings) { return RunScript(settings, *flags); });
+  return command;
+}
+
+}  // namespace lockservice

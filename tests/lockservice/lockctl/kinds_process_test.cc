@@ -1,0 +1,158 @@
+// Every kind of lock from the command line, and what lockctl says about it.
+#include "tests/lockservice/lockctl/shell_fixture.h"
+
+namespace process::lockctl_kinds_test {
+namespace {
+
+class CtlKindsTest : public ShellTest {};
+
+TEST_F(CtlKindsTest, S11_ReadersHoldTogetherAndNobodyPassesAWriter) {
+  Expect("lockctl acquire -s --note ann a >1; lockctl acquire -s --note bob a >2", 0);
+  Expect("lockctl get a", 0, "held shared*ann; held shared*bob; 0 waiting");
+  Expect("lockctl run -n a -- true", 1, "session * for *ann*bob*place in the queue is 1");
+  const auto writer = Spawn("lockctl run a -- true");
+  Await("lockctl get a | grep '1 waiting'");
+  Expect("lockctl run -n -s a -- true", 1, "1 waiting*place in the queue is 2");
+  const auto reader = Spawn("lockctl run -s a -c 'echo $LOCK_MODE'");
+  Await("lockctl get a | grep '2 waiting'");
+  Expect("lockctl queue a", 0, "WANTS*exclusive*shared");
+  Expect("set -a; . ./2; lockctl release a; . ./1; lockctl release -s a", 0);
+  ExpectEnd(*writer, 0);
+  ExpectEnd(*reader, 0, "shared\n");
+}
+
+TEST_F(CtlKindsTest, PermitsNameTheirPlacesAndNeedOneLimit) {
+  Expect("lockctl acquire --permits 2/3 a | tee 1", 0, "LOCK_PLACES=0,1\n");
+  Expect("lockctl sem a 3 -c 'echo at $LOCK_PLACES'", 0, "at 2\n");
+  Expect("lockctl sem -n a 2/3 -- true", 1, "at places 0,1*3 places in all");
+  Expect("lockctl sem -E 0 a 4 -- true", 64, "it has 3 permits");
+  Expect("set -a; . ./1; lockctl release a; lockctl get a", 0, "free");
+}
+
+TEST_F(CtlKindsTest, S22_S28_SeveralNamesAndTheirAncestorsComeAndGoTogether) {
+  Expect("lockctl acquire --tree --also x db/t/1 >1; lockctl run -n --tree db/t/2 -- true", 0);
+  Expect("lockctl run -n -s db -- true", 1, "db is held IX");
+  Expect("lockctl run -n --also x --also z a -- true", 1, "x is held by");
+  const auto waiter = Spawn("lockctl run --also x a -- true");
+  Await("lockctl get a | grep reserved");
+  Expect("set -a; . ./1; lockctl release db/t/1", 0);
+  ExpectEnd(*waiter, 0);
+  EXPECT_TRUE(CtlJson({"ls"}).as_array().empty());
+}
+
+TEST_F(CtlKindsTest, AHolderBeyondTheEndOfAnAnswerIsCountedAndCanRelease) {
+  Expect("for i in 1 2 3; do lockctl acquire -s --note $(printf %060000d 0) a >1; done", 0);
+  Expect("lockctl get a", 0, "1 more hold;");
+  Expect("set -a; . ./1; lockctl release -s a", 0);
+}
+
+TEST_F(CtlKindsTest, S18_ADurableLockOutlivesItsHolderAndPassesOnlyToItsOwner) {
+  Holding("run --ttl 3 --durable --owner me a")->Signal(SIGKILL);
+  Expect("lockctl run --durable --owner me a -c 'echo over=$LOCK_TAKEN_OVER; exit 3'", 3,
+         "over=1*stays held");
+  Expect("lockctl run -n --durable --owner you a -- true", 1, "durable, owner me, not in use");
+  Expect("lockctl run --durable --owner me a -- true; lockctl get a", 0, "free");
+}
+
+TEST_F(CtlKindsTest, S18_AnotherSessionReleasesADurableLockOnceNobodyUsesIt) {
+  Expect("lockctl run --durable --owner me --tree --permits 1/2 --also x db/t -- false", 1);
+  Expect("lockctl release --durable --owner you db/t", 1, "owner me");
+  Expect("lockctl release --durable --owner me --also x db/t", 0);
+  EXPECT_TRUE(CtlJson({"ls"}).as_array().empty());
+  Expect("lockctl acquire --durable --owner me a >1; lockctl release --durable --owner me a", 1,
+         "session is alive");
+  Expect(". ./1; lockctl release --durable --owner me --session $LOCK_SESSION a", 0);
+  Expect("lockctl run --durable --owner me --min-hold 1h a -c 'env | grep ^LOCK_ >2; false'", 1);
+  Expect("set -a; . ./2; lockctl release a; lockctl get a", 0, "released*min-hold");
+}
+
+TEST_F(CtlKindsTest, S12_S20_ALingeringHoldIsNotShownAsFree) {
+  Expect(
+      "lockctl acquire --ttl 2 --lock-delay 60 b; lockctl run --min-hold 1h --note mail a -- true",
+      0);
+  Expect("lockctl run -n a -- true", 1, "blocked for another*min-hold*mail");
+  Expect("lockctl -o json get a", 0, R"("holder":null*"holding":1*"lingering")");
+  Await("lockctl queue b | grep lock-delay");
+  Expect("lockctl break --reason again a; lockctl run -n a -- true", 0);
+}
+
+TEST_F(CtlKindsTest, S19_ABreakOrAMaxHoldEndsTheCommandAndSaysWhy) {
+  const auto broken = Holding("run --ttl 6 -s a");
+  const auto removed = Holding("run --ttl 6 b");
+  const auto overdue = Holding("run --ttl 6 --max-hold 1 c");
+  Expect("lockctl break --reason no --token 999 a", 1, "a is held shared by");
+  Expect("lockctl break --reason hangs a --token " + broken->Out(), 0, "end of 1 session");
+  Expect("lockctl break --reason gone --now b; lockctl get b", 0, "free*two may believe");
+  ExpectEnd(*broken, 75, "broken (hangs)*was ended before");
+  Expect("lockctl history a", 0, "granted*broken*reason: hangs*released");
+  ExpectEnd(*removed, 75, "RAN ON");
+  ExpectEnd(*overdue, 75, "max-hold");
+}
+
+TEST_F(CtlKindsTest, ANestedLockIsRefusedOnlyIfItWouldWaitForItself) {
+  Expect("lockctl run -s a -- lockctl run -s a -- true", 0);
+  Expect("lockctl acquire -s a; lockctl run -s a -- lockctl run a -- true", 1, "for itself");
+  Expect("lockctl run db -- lockctl run --tree db/t -- true", 1, "for itself");
+  Expect("lockctl sem p 2 -- lockctl sem p 2/2 -- true", 1, "for itself");
+  Expect("lockctl acquire --permits 1/2 p; lockctl sem p 2 -- lockctl sem -w 0.8 p 2 -- true", 1,
+         "not granted within");
+  Expect("echo acquire t | lockctl run t -- lockctl txn -", 1, "for itself");
+}
+
+TEST_F(CtlKindsTest, AReaderUnderAReaderDoesNotWaitBehindAWriter) {
+  const auto reader = Spawn(
+      "lockctl run -s a -c 'echo in; until lockctl get a | grep -q 1.waiting; do :; done; lockctl "
+      "run -s a -- true'");
+  ASSERT_TRUE(reader->AwaitOut("in"));
+  Expect("lockctl run a -- true", 0);
+  ExpectEnd(*reader, 1, "for itself");
+}
+
+TEST_F(CtlKindsTest, WhySaysWhoHoldsWhoWaitsAndHowLongItTook) {
+  Expect("lockctl run -s a -- true; lockctl acquire --note ann a", 0);
+  const auto waiter = Spawn("lockctl run --note bob a -- true");
+  Await("lockctl get a | grep '1 waiting'");
+  Expect("lockctl why a", 0, "held by*ann*bob*place 2*1 hold, median");
+  const std::string session(CtlJson({"why", "a"}).at("waiters").at(0).at("session_id").as_string());
+  Expect("lockctl why a --session " + session, 0, "has place 1");
+  EXPECT_EQ(CtlJson({"history", "--last", "2", "a"}).at(0).at("change").as_string(), "released");
+}
+
+TEST_F(CtlKindsTest, S05_TheGuardTakesModesPlacesAndAncestors) {
+  Expect("lockctl guard -s m 5 -- lockctl guard -n --mode shared m 4 -- true", 0);
+  Expect("lockctl guard -s m 5 -- lockctl guard -n m 6 -- true", 75, "inside");
+  Expect("lockctl guard --ancestor m row 5 -- true", 1, "stale");
+  Expect("lockctl guard --places 0,1 p 5 -- lockctl guard -n --places 2 p 4 -- true", 0);
+  Expect(
+      "lockctl guard --places 0,1 p 5 -- bash -c 'for i in {3..20}; do exec {i}<&-; done; lockctl "
+      "guard -n --places 1 p 6 -- true'",
+      75);
+}
+
+TEST_F(CtlKindsTest, WordsThatMakeNoSenseAreRefused) {
+  for (const std::string words : {"acquire --durable a",
+                                  "acquire --owner me a",
+                                  "acquire --permits 3/2 a",
+                                  "acquire --permits 1/ a",
+                                  "acquire --lock-delay 2m a",
+                                  "acquire --min-hold 2 --max-hold 1 a",
+                                  "break a",
+                                  "elect a",
+                                  "elect --observe a -- true",
+                                  "barrier a 0",
+                                  "latch wait a",
+                                  "value set a",
+                                  "value get",
+                                  "value put a 1",
+                                  "value add a x",
+                                  "value set --stale a 1",
+                                  "watch --from x",
+                                  "watch --from 99999",
+                                  "watch --exact",
+                                  "txn .",
+                                  "guard --mode permits m 1 -- true"})
+    Expect("lockctl " + words, 64, "lockctl: ");
+}
+
+}  // namespace
+}  // namespace process::lockctl_kinds_test

@@ -1,0 +1,129 @@
+// `lockctl value`, `txn` and `watch`, and stale reads.
+#include <array>
+
+#include "tests/lockservice/lockctl/shell_fixture.h"
+
+namespace process::lockctl_values_test {
+namespace {
+
+class CtlValuesTest : public ShellTest {};
+
+TEST_F(CtlValuesTest, S27_AVersionNeverComesBack) {
+  Expect("lockctl value set --if-version 0 a A >v; lockctl value delete --if-version $(<v) a", 0);
+  Expect("lockctl value get a", 1, "no value");
+  Expect("lockctl value set a A; lockctl value set --if-version $(<v) a B", 1, "has version");
+  Expect("lockctl value add n; lockctl value add n -- -5", 0, "1\n-4\n");
+  Expect("lockctl value add a", 64, "not a decimal number");
+  Expect("lockctl value ls", 0, "a *A\nn *-4\n");
+}
+
+TEST_F(CtlValuesTest, AValueKeepsItsBytes) {
+  Expect(
+      R"(printf 'a\0\377\r\n' >f; lockctl value set --file - a <f; lockctl value get a | cmp - f)",
+      0);
+  Expect("lockctl value set --file /dev/zero a", 64, "at most 65536");
+  Expect("lockctl value set --file none a", 66);
+}
+
+TEST_F(CtlValuesTest, S29_AWriteWithATokenNeedsItsLock) {
+  Expect("lockctl acquire --note ann a >1; lockctl value set a 1", 1, "held by session * for *ann");
+  Expect("set -a; . ./1; lockctl value set --token $LOCK_TOKEN a 1; lockctl release a", 0);
+  Expect(". ./1; lockctl value set --lock a --token $LOCK_TOKEN b 2", 1, "does not hold");
+}
+
+TEST_F(CtlValuesTest, S29_AScriptIsReadAsPeopleSaveIt) {
+  WriteAll(dir() / "t",
+           "\xef\xbb\xbf# a comment\r\n\r\n\tset 'a b' \"x\\ty #\" # too\radd n +2\r\ncommit");
+  Expect("lockctl txn t; lockctl txn - <t; cat t | lockctl txn -", 0, "sum 2*sum 4*sum 6");
+  EXPECT_EQ(Ctl({"value", "get", "a b"}).out, "x\ty #");
+  Expect("iconv -f UTF-8 -t UTF-16 t | lockctl txn -", 64, "save the file as UTF-8");
+}
+
+TEST_F(CtlValuesTest, S29_AScriptThatFailsWritesNothing) {
+  Expect(R"(printf 'set a 1\r\ncommit\r\nset b 1 2\r\n' >t; lockctl txn t)", 64,
+         "t:3: say set NAME VALUE");
+  Expect("echo set a 1 | lockctl txn -", 64, "must end with commit");
+  Expect(R"(printf 'set a 1\nif-version b 7\ncommit' | lockctl txn -)", 1,
+         "nothing was written: b");
+  Expect(
+      R"(lockctl acquire --note ann l; printf 'set a 1\nacquire l nowait\ncommit' | lockctl txn -)",
+      1, "l is held*ann");
+  Expect("lockctl value get a", 1);
+}
+
+// ZooKeeper's recipe: begin, acquire, commit, notify, discard.
+TEST_F(CtlValuesTest, S30_CommitFreesAndNotifiesOnceAndDiscardFreesWithoutEffect) {
+  Expect("mkfifo in; lockctl value set data old >v", 0);
+  const auto writer = Spawn("lockctl txn - <>in");
+  Expect(
+      R"(printf 'begin\nacquire l\nset data no\ndiscard\nbegin\nacquire l\nset data new\nget x\n' >in)",
+      0);
+  ASSERT_TRUE(writer->AwaitOut("got x"));
+  WriteAll(dir() / "t", "begin\nacquire l shared\nget data\ncommit\n");
+  const std::array readers{Spawn("lockctl txn t"), Spawn("lockctl txn t")};
+  const std::string watch = "lockctl watch --from $(<v) --count 2 data";
+  const std::array watchers{Spawn(watch), Spawn(watch)};
+  Await("lockctl get l | grep '2 waiting'");
+  Expect("echo commit >in", 0);
+  for (const auto& reader : readers) ExpectEnd(*reader, 0, "value: new\ncommitted");
+  Expect("lockctl value delete data; lockctl get l", 0, "free");
+  for (const auto& watcher : watchers) ExpectEnd(*watcher, 0, "put data*value: new\n*deleted data");
+}
+
+TEST_F(CtlValuesTest, S21_ADeadlockEndsOneScriptAndASignalFreesTheLocksOfAnother) {
+  Expect("mkfifo 1 2", 0);
+  const auto first = Spawn("lockctl txn - <>1");
+  const auto second = Spawn("lockctl txn - <>2");
+  Expect("echo acquire a >1; echo acquire b >2", 0);
+  ASSERT_TRUE(first->AwaitOut("acquired") && second->AwaitOut("acquired"));
+  Expect("echo acquire b >1", 0);
+  Await("lockctl get b | grep '1 waiting'");
+  Expect("echo acquire a >2", 0);
+  ExpectEnd(*second, 1, "deadlock");
+  ASSERT_TRUE(first->AwaitOut("acquired b"));
+  first->Signal(SIGTERM);
+  ExpectEnd(*first, 128 + SIGTERM);
+  EXPECT_TRUE(CtlJson({"ls"}).as_array().empty());
+}
+
+TEST_F(CtlValuesTest, S13_AWatchOutlastsItsServerAndCanBeResumed) {
+  Expect("lockctl value set j/0 early", 0);
+  const auto watch = Spawn("lockctl watch --count 3 j/");
+  ASSERT_TRUE(watch->AwaitErr("watching from"));
+  Expect("lockctl value set j/a 1; lockctl value set other 1", 0);
+  KillNode(0);
+  StartNode(0);
+  Expect("lockctl run j/b -- true", 0);
+  ExpectEnd(*watch, 0, "put j/a*granted j/b*released j/b");
+  const std::string first = watch->Out().substr(0, watch->Out().find(' '));
+  EXPECT_EQ(CtlJson({"watch", "--from", first, "--count", "1", "j/"}).at("change").as_string(),
+            "granted");
+  EXPECT_TRUE(Spawn("lockctl watch --state j/")->AwaitOut("value j/0"));
+}
+
+TEST_F(CtlValuesTest, S13_AWatchSaysThatEventsAreForgottenAndShowsTheState) {
+  Expect("lockctl value set j/a old >v; lockctl value set j/a new", 0);
+  Expect(R"sh(yes "$(printf 'set big %065536d\ncommit' 0)" | head -n 2060 | lockctl txn -)sh", 0);
+  Expect("lockctl watch --from $(<v) --count 1 j/", 0, "compacted\n*value j/a*new*forgotten");
+  Expect("lockctl history j/a", 0, "earlier events");
+}
+
+class CtlStaleTest : public ShellTest {
+  [[nodiscard]] std::size_t NodeCount() const override { return 3; }
+};
+
+TEST_F(CtlStaleTest, S23_AServerWithoutAMajorityAnswersWithIndexAndAge) {
+  Expect("lockctl value set a blue; lockctl acquire a >1", 0);
+  const std::size_t leader = Leader();
+  Expect("lockctl get a --endpoints " + endpoint(leader), 0);
+  KillNode((leader + 1) % 3);
+  KillNode((leader + 2) % 3);
+  Expect("lockctl --patience 0.2 value get a", 69);
+  Expect("lockctl value get --stale a", 0, "blue*stale read at index *, at most * old");
+  for (const std::string read :
+       {"get a", "ls", "queue a", "why a", "history a", "value ls", "check a $LOCK_TOKEN"})
+    Expect(". ./1; lockctl -o json " + read + " --stale", 0, R"("stale":{"index":*"age_ms":)");
+}
+
+}  // namespace
+}  // namespace process::lockctl_values_test
