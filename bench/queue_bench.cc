@@ -4,7 +4,7 @@
 //   HandOver   the holder gives the lock to the first in line, and queues again
 //   Withdraw   a waiter anywhere in the line leaves it, and queues again
 //
-// With `holding:1`, each waiter holds another lock, so the table searches for a deadlock (S21).
+// With `holding:1`, each waiter holds another lock, which nobody waits for.
 #include <benchmark/benchmark.h>
 
 #include <cstdint>

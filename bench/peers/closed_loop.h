@@ -21,7 +21,7 @@ using Microseconds = std::chrono::duration<float, std::micro>;
 
 struct Load {
   std::string system{};
-  std::string workload{};  // put, lock, contend or get
+  std::string workload{};  // put, lock, contend, get, shared, semaphore or watch
   std::size_t clients = 0;
   std::size_t conns = 0;
   double warm_up_s = 0;

@@ -1,20 +1,17 @@
 // Closed-loop load on a ZooKeeper ensemble through its own C client.
 //
-//   zookeeper_bench HOST:PORT,... put|lock|contend|get CLIENTS CONNECTIONS WARM_UP_S MEASURED_S
+//   zookeeper_bench HOST:PORT,... WORKLOAD CLIENTS CONNECTIONS WARM_UP_S MEASURED_S
+//   zookeeper_bench HOST:PORT,... elect NAME TTL_S
 //
 // A put creates a node; a lock creates an ephemeral node and deletes it; get is sync and then get,
-// since a bare get may be old; contend is ZooKeeper's recipe: an ephemeral node with a sequence
-// number each, and a watch on the one before.
-#define THREADED
-#include <zookeeper/zookeeper.h>
-
+// since a bare get may be old; contend, shared and semaphore are in zookeeper_recipes.h; watch
+// reads a node whenever it has changed.
 #include <algorithm>
-#include <condition_variable>
-#include <functional>
+#include <deque>
 #include <memory>
-#include <mutex>
 
 #include "closed_loop.h"
+#include "zookeeper_recipes.h"
 
 namespace {
 
@@ -29,13 +26,27 @@ constexpr int kSessionTimeoutMs = 30'000;
 void IgnoreEvent(zhandle_t* /*zk*/, int /*type*/, int /*state*/, const char* /*path*/,
                  void* /*context*/) {}
 
-zhandle_t* Connect(const char* hosts) {
-  zhandle_t* const zk = zookeeper_init(hosts, IgnoreEvent, kSessionTimeoutMs, nullptr, nullptr, 0);
-  const auto end = Clock::now() + seconds(20);
-  while (zk != nullptr && zoo_state(zk) != ZOO_CONNECTED_STATE && Clock::now() < end)
-    std::this_thread::sleep_for(std::chrono::milliseconds(2));
-  if (zk == nullptr || zoo_state(zk) != ZOO_CONNECTED_STATE) Die("no session within 20 s");
-  return zk;
+std::vector<zhandle_t*> Connect(const char* hosts, std::size_t count, int timeout_ms) {
+  constexpr std::size_t kAtOnce = 40;  // a server's listen queue has room for 50
+  const auto is_up = [](zhandle_t* zk) {
+    return zk != nullptr && zoo_state(zk) == ZOO_CONNECTED_STATE;
+  };
+  const auto end = Clock::now() + seconds(60);
+  std::vector<zhandle_t*> all;
+  while (all.size() < count) {
+    all.push_back(zookeeper_init(hosts, IgnoreEvent, timeout_ms, nullptr, nullptr, 0));
+    if (all.size() < count && all.size() % kAtOnce != 0) continue;
+    while (!std::ranges::all_of(all, is_up)) {
+      if (Clock::now() > end) Die("no sessions within 60 s");
+      std::this_thread::sleep_for(std::chrono::milliseconds(2));
+    }
+  }
+  return all;
+}
+
+void Close(const std::vector<zhandle_t*>& connections) {
+  std::deque<std::jthread> threads;
+  for (zhandle_t* const zk : connections) threads.emplace_back(zookeeper_close, zk);
 }
 
 void MakeNode(zhandle_t* zk, const std::string& path) {
@@ -129,93 +140,107 @@ void RunClients(peers::ClosedLoop& loop, const peers::Load& load,
     if (Clock::now() > end) Die("not answered");
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
+  Close(connections);
 }
 
-// ---- contend ------------------------------------------------------------------------------------
+// ---- contend, shared, semaphore, elect ----------------------------------------------------------
 
-// Set by a watch, on a thread of the client library.
-struct Signal {
-  std::mutex mutex{};
-  std::condition_variable is_set_now{};
-  bool is_set = false;
-
-  static void Set(zhandle_t* /*zk*/, int type, int /*state*/, const char* /*path*/, void* context) {
-    if (type == ZOO_SESSION_EVENT) return;
-    auto* const self = static_cast<Signal*>(context);
-    const std::lock_guard lock(self->mutex);
-    self->is_set = true;
-    self->is_set_now.notify_one();
+void TakeTurns(peers::ClosedLoop& loop, const std::string& workload, std::size_t number,
+               zhandle_t* zk) {
+  peers::Contender contender(zk, "/" + workload);
+  while (!loop.IsOver()) {
+    const Clock::time_point begun = Clock::now();
+    if (workload == "contend") contender.TakeExclusive();
+    if (workload == "shared") contender.TakeShared();
+    if (workload == "semaphore") contender.TakePermit();
+    if (!contender.Release()) loop.NoteError();
+    loop.Note(number, begun);
   }
-  void Wait() {
-    std::unique_lock lock(mutex);
-    is_set_now.wait_for(lock, seconds(5), [this] { return is_set; });
+  zookeeper_close(zk);
+}
+
+void RunContenders(peers::ClosedLoop& loop, const std::string& workload,
+                   const std::vector<zhandle_t*>& connections) {
+  std::deque<std::jthread> threads;
+  for (std::size_t i = 0; i < connections.size(); ++i)
+    threads.emplace_back([&, i] { TakeTurns(loop, workload, i, connections[i]); });
+}
+
+// Prints a line when it is elected, and stays in office.
+[[noreturn]] void Campaign(const char* hosts, const std::string& name, int ttl_s) {
+  zhandle_t* const zk = Connect(hosts, 1, 1000 * ttl_s).front();
+  MakeNode(zk, "/" + name);
+  peers::Contender candidate(zk, "/" + name);
+  candidate.TakeExclusive();
+  std::puts("elected");
+  std::fflush(stdout);
+  for (;;) std::this_thread::sleep_for(seconds(60));
+}
+
+// ---- watch --------------------------------------------------------------------------------------
+
+// A watch fires once, and the read that follows sets it again. Changes in between go unseen.
+struct Watcher {
+  peers::ClosedLoop& loop;
+  std::size_t number;
+
+  static void Read(zhandle_t* zk, int type, int /*state*/, const char* path, void* self) {
+    if (type == ZOO_CHANGED_EVENT) zoo_awget(zk, path, Read, self, OnData, self);
+  }
+  static void OnData(int code, const char* value, int bytes, const Stat* /*stat*/,
+                     const void* context) {
+    const auto* const self = static_cast<const Watcher*>(context);
+    if (self->loop.IsOver()) return;
+    if (code != ZOK) return self->loop.NoteError();
+    const Clock::duration stamp(std::stoll(std::string(value, value + bytes)));
+    self->loop.Note(self->number, Clock::time_point(stamp));
   }
 };
 
-// The greatest name below `mine`, or nothing: then the lock is ours.
-std::string NameBefore(zhandle_t* zk, const std::string& folder, const std::string& mine) {
-  String_vector children{};
-  if (zoo_get_children(zk, folder.c_str(), 0, &children) != ZOK) Die("list " + folder);
-  std::string before;
-  for (int i = 0; i < children.count; ++i)
-    if (const std::string name = children.data[i]; name < mine) before = std::max(before, name);
-  deallocate_String_vector(&children);
-  return before;
+void Stamp(zhandle_t* zk) {
+  const std::string now = std::to_string(Clock::now().time_since_epoch().count());
+  if (zoo_set(zk, "/watch", now.data(), static_cast<int>(now.size()), -1) != ZOK) Die("set /watch");
 }
 
-void TakeTurns(peers::ClosedLoop& loop, std::size_t number, zhandle_t* zk) {
-  const std::string folder = "/contended";
-  // Watches may fire after their turn, so signals live until the end.
-  std::vector<std::unique_ptr<Signal>> signals;
-  while (!loop.IsOver()) {
-    const Clock::time_point begun = Clock::now();
-    char path[128];
-    if (zoo_create(zk, (folder + "/n-").c_str(), kValue, kValueBytes, &ZOO_OPEN_ACL_UNSAFE,
-                   ZOO_EPHEMERAL | ZOO_SEQUENCE, path, sizeof path) != ZOK)
-      Die("no place in the queue");
-    const std::string mine = std::string(path).substr(folder.size() + 1);
-    for (std::string before; !(before = NameBefore(zk, folder, mine)).empty();) {
-      Signal& gone = *signals.emplace_back(std::make_unique<Signal>());
-      Stat ignored{};
-      if (zoo_wexists(zk, (folder + "/" + before).c_str(), Signal::Set, &gone, &ignored) == ZOK)
-        gone.Wait();
-    }
-    if (zoo_delete(zk, path, -1) != ZOK) loop.NoteError();
-    loop.Note(number, begun);
+void RunWatchers(peers::ClosedLoop& loop, zhandle_t* writer,
+                 const std::vector<zhandle_t*>& connections) {
+  std::deque<Watcher> watchers;
+  for (zhandle_t* const zk : connections) {
+    watchers.push_back({loop, watchers.size()});
+    Watcher::Read(zk, ZOO_CHANGED_EVENT, 0, "/watch", &watchers.back());
   }
-}
-
-void RunContenders(peers::ClosedLoop& loop, const std::vector<zhandle_t*>& connections) {
-  std::vector<std::thread> threads;
-  for (std::size_t i = 0; i < connections.size(); ++i)
-    threads.emplace_back([&loop, i, zk = connections[i]] { TakeTurns(loop, i, zk); });
-  for (std::thread& thread : threads) thread.join();
+  while (!loop.IsOver()) Stamp(writer);
+  Close(connections);
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
+  zoo_set_debug_level(static_cast<ZooLogLevel>(0));
+  const std::string workload = argc > 2 ? argv[2] : "";
+  if (argc == 5 && workload == "elect") Campaign(argv[1], argv[3], std::stoi(argv[4]));
   if (argc != 7)
     Die("usage: zookeeper_bench HOSTS WORKLOAD CLIENTS CONNECTIONS WARM_UP_S MEASURED_S");
+  zhandle_t* const writer = Connect(argv[1], 1, kSessionTimeoutMs).front();
+  for (const char* node : {"/bench", "/contend", "/shared", "/semaphore", "/watch"})
+    MakeNode(writer, node);
+  Stamp(writer);
   const std::size_t clients = std::stoul(argv[3]);
-  const std::string workload = argv[2];
+  const bool shares_connections = workload == "put" || workload == "lock" || workload == "get";
   const std::size_t conns =
-      workload == "contend" ? clients : std::min<std::size_t>(clients, std::stoul(argv[4]));
-  zoo_set_debug_level(static_cast<ZooLogLevel>(0));
-  std::vector<zhandle_t*> connections;
-  for (std::size_t i = 0; i < conns; ++i) connections.push_back(Connect(argv[1]));
-  for (const char* folder : {"/bench", "/contended"}) MakeNode(connections[0], folder);
+      shares_connections ? std::min<std::size_t>(clients, std::stoul(argv[4])) : clients;
+  const std::vector<zhandle_t*> connections = Connect(argv[1], conns, kSessionTimeoutMs);
   const peers::Load load{"zookeeper", workload,           clients,
                          conns,       std::stod(argv[5]), std::stod(argv[6])};
-  {
-    peers::ClosedLoop loop(load);
-    if (workload == "contend") {
-      RunContenders(loop, connections);
-    } else {
-      RunClients(loop, load, connections);
-    }
-    loop.Print();
+  peers::ClosedLoop loop(load);
+  if (shares_connections) {
+    RunClients(loop, load, connections);
+  } else if (workload == "watch") {
+    RunWatchers(loop, writer, connections);
+  } else {
+    RunContenders(loop, workload, connections);
   }
-  for (zhandle_t* const zk : connections) zookeeper_close(zk);
+  loop.Print();
+  zookeeper_close(writer);
   return 0;
 }

@@ -24,12 +24,14 @@ import (
 
 var (
 	endpoints = flag.String("endpoints", "127.0.0.1:23791", "client addresses, comma-separated")
-	workload  = flag.String("workload", "put", "put|lock|contend|get|failover")
+	workload  = flag.String("workload", "put", "put|lock|contend|get|shared|semaphore|watch|failover")
 	clients   = flag.Int("c", 16, "closed-loop clients")
 	connsMax  = flag.Int("conns", 16, "connections, shared by the clients")
 	seconds   = flag.Float64("secs", 10, "measured seconds")
 	warmUp    = flag.Float64("warm", 2, "warm-up seconds")
 	timeoutMs = flag.Int("failover-timeout-ms", 500, "of each put in the failover workload")
+	election  = flag.String("elect", "", "be a candidate in this election, instead of a workload")
+	ttl       = flag.Int("ttl", 4, "seconds of a candidate's lease")
 )
 
 const value = "vvvvvvvvvvvvvvvvvvvvvvvv"
@@ -64,10 +66,14 @@ func (b *bench) repeat(client int, op operation) {
 			}
 			continue
 		}
-		done := time.Now()
-		if done.After(b.measureFrom) && done.Before(b.end) {
-			b.latencies[client] = append(b.latencies[client], done.Sub(begin).Microseconds())
-		}
+		b.note(client, begin)
+	}
+}
+
+func (b *bench) note(client int, begin time.Time) {
+	done := time.Now()
+	if done.After(b.measureFrom) && done.Before(b.end) {
+		b.latencies[client] = append(b.latencies[client], done.Sub(begin).Microseconds())
 	}
 }
 
@@ -120,8 +126,7 @@ func (b *bench) lock(client int, etcd *clientv3.Client) {
 
 // contend hands one lock round with etcd's own recipe, each client in a session of its own.
 func (b *bench) contend(client int, etcd *clientv3.Client) {
-	session, err := concurrency.NewSession(etcd, concurrency.WithTTL(30))
-	die(err)
+	session := open(etcd, 30)
 	mutex := concurrency.NewMutex(session, "/contended/")
 	b.repeat(client, func() error {
 		ctx, cancel := context.WithDeadline(b.ctx, b.end.Add(time.Second))
@@ -197,6 +202,10 @@ func (b *bench) print(conns int) {
 
 func main() {
 	flag.Parse()
+	if *election != "" {
+		campaign(connect(1)[0], *election, *ttl)
+		return
+	}
 	conns := *clients
 	if conns > *connsMax {
 		conns = *connsMax
@@ -208,9 +217,13 @@ func main() {
 	b.end = b.measureFrom.Add(time.Duration(*seconds * 1e9))
 	run, known := map[string]func(int, *clientv3.Client){
 		"put": b.put, "get": b.get, "lock": b.lock, "contend": b.contend, "failover": b.failover,
+		"shared": b.shared, "semaphore": b.semaphore, "watch": b.watch,
 	}[*workload]
 	if !known {
 		die(fmt.Errorf("unknown workload %q", *workload))
+	}
+	if *workload == "watch" {
+		go b.stamp(connect(1)[0])
 	}
 	var running sync.WaitGroup
 	for i := 0; i < *clients; i++ {
