@@ -10,6 +10,12 @@ if(QUORATE_PROGRAMS)
     add_dependencies(quorate_programs ${program})
   endforeach()
 
+  # It makes lockd nearly a tenth faster than glibc's allocator does. Sanitizers bring their own.
+  find_library(QUORATE_MIMALLOC mimalloc)
+  if(QUORATE_MIMALLOC AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+    target_link_libraries(lockd PRIVATE ${QUORATE_MIMALLOC})
+  endif()
+
   # lockctl writes these itself, so a build for another machine has neither.
   if(NOT CMAKE_CROSSCOMPILING)
     add_custom_command(TARGET lockctl POST_BUILD

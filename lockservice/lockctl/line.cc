@@ -75,6 +75,14 @@ int Line::NextCode(int argc, char** argv) const {
       long_names.push_back(
           {name.c_str() + 2, has_value, nullptr, kFirstCode + static_cast<int>(i)});
   }
+  // These abbreviations keep their meaning beside later options with the same first letter.
+  for (const option& each : std::vector(long_names)) {
+    for (const auto& [name, letter] :
+         {std::pair{"patience", "p"}, {"output", "o"}, {"token", "t"}}) {
+      if (std::string_view(each.name) == name)
+        long_names.push_back({letter, each.has_arg, nullptr, each.val});
+    }
+  }
   long_names.push_back({});
   return getopt_long(argc, argv, letters.c_str(), long_names.data(), nullptr);
 }

@@ -58,7 +58,10 @@ void EventLog::Keep(EventPosition position, const std::string& encoded) {
     bytes.clear();
     bytes.reserve(std::max(room, kEventChunkBytes));
   }
-  paxos::EncodeTo(encoded, &chunks_.back().bytes);
+  std::string& bytes = chunks_.back().bytes;
+  paxos::EncodeTo(encoded, &bytes);
+  // The memory for the next events was last touched a million events ago.
+  __builtin_prefetch(bytes.data() + std::min(bytes.size() + 128, bytes.capacity()), 1);
   chunks_.back().last = newest_ = position;
   ++count_;
   bytes_ += encoded.size();
@@ -79,11 +82,19 @@ void EventLog::ForgetOldest() {
 
 // ---- reading --------------------------------------------------------------------------------
 
+std::deque<EventLog::Chunk>::const_iterator EventLog::FirstChunkBehind(EventPosition after) const {
+  return std::partition_point(chunks_.begin(), chunks_.end(),
+                              [after](const Chunk& each) { return each.last <= after; });
+}
+
+std::size_t EventLog::CostOf(const ReadEvents& read) const {
+  const auto chunks = static_cast<std::size_t>(chunks_.end() - FirstChunkBehind(read.after));
+  return std::min(chunks * kEventChunkBytes, kEventsLookedAtMax * bytes_ / (count_ + 1));
+}
+
 template <class Visit>
 void EventLog::Scan(EventPosition after, Visit visit) const {
-  auto chunk = std::partition_point(chunks_.begin(), chunks_.end(),
-                                    [after](const Chunk& each) { return each.last <= after; });
-  for (; chunk != chunks_.end(); ++chunk) {
+  for (auto chunk = FirstChunkBehind(after); chunk != chunks_.end(); ++chunk) {
     for (auto rest = std::string_view(chunk->bytes).substr(chunk->begin); !rest.empty();) {
       const StoredEvent event = PopEvent(rest);
       if (event.position > after && !visit(event)) return;

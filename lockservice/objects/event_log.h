@@ -27,6 +27,8 @@ class EventLog {
 
   // `applied` is the last command. Looks at no more than 50,000 events.
   [[nodiscard]] EventPage Read(const ReadEvents& read, paxos::CommandIndex applied) const;
+  // About how many bytes Read would look through.
+  [[nodiscard]] std::size_t CostOf(const ReadEvents& read) const;
   // Calls `each` with the name of every event behind `after` that is kept.
   void NamesAfter(EventPosition after, const std::function<void(std::string_view)>& each) const;
   [[nodiscard]] EventPosition forgotten() const { return forgotten_; }
@@ -46,6 +48,7 @@ class EventLog {
 
   void Keep(EventPosition position, const std::string& encoded);
   void ForgetOldest();
+  [[nodiscard]] std::deque<Chunk>::const_iterator FirstChunkBehind(EventPosition after) const;
   // Until `visit` returns false.
   template <class Visit>
   void Scan(EventPosition after, Visit visit) const;

@@ -23,13 +23,14 @@ std::optional<Denied> JudgeCheck(const LockTableParts& table, const Condition& c
 bool MayWrite(const LockState& lock, const std::string& name, const LockOwner& writer,
               const std::vector<Condition>& checks) {
   if (lock.CountIn(Mode::kExclusive) == 0) return true;
-  const auto excludes = [&](const LockHold& hold) {
-    return hold.mode == Mode::kExclusive && hold.IsGranted() && !hold.IsOwnedBy(writer);
+  const auto excludes = [&](const LockHold* hold) {
+    return hold->mode == Mode::kExclusive && hold->IsGranted() && !hold->IsOwnedBy(writer);
   };
   const auto shows_token = [&](const Condition& check) {
     return std::holds_alternative<HeldWith>(check) && std::get<HeldWith>(check).name == name;
   };
-  return std::none_of(lock.holds().begin(), lock.holds().end(), excludes) ||
+  const auto holds = lock.holds();
+  return std::none_of(holds.begin(), holds.end(), excludes) ||
          std::any_of(checks.begin(), checks.end(), shows_token);
 }
 

@@ -11,6 +11,10 @@ namespace {
 // MiB. What one connection is answered in a turn stays below what its socket may leave waiting.
 constexpr std::size_t kReadBytesPerTurnMax = 4 * kAnswerBytesMax;
 
+// After a failover, all watchers come back at once with positions that are seconds old. To look
+// through the events for all of them in one turn would cost the new leader its heartbeats.
+constexpr std::size_t kEventBytesPerTurnMax = 32 * 1024 * 1024;
+
 }  // namespace
 
 void Server::On(const Asker& asker, ReadRequest read) {
@@ -59,10 +63,13 @@ void Server::AnswerWatch(const Asker& asker, ReadEvents read) {
 
 std::optional<ReadResult> Server::ResultFor(const Asker& asker, const Query& query) {
   std::size_t& bytes = read_bytes_[asker.connection];
-  if (bytes >= kReadBytesPerTurnMax) {
+  const auto* events = std::get_if<ReadEvents>(&query);
+  if (bytes >= kReadBytesPerTurnMax ||
+      (events != nullptr && event_bytes_ >= kEventBytesPerTurnMax)) {
     Reply(asker, RetryReason::kOverloaded);
     return std::nullopt;
   }
+  if (events != nullptr) event_bytes_ += locks_.events().CostOf(*events);
   QueryReply answer = Answer(query);
   bytes += SizeBound(answer);
   const paxos::LogTime log_time = calls_.LeaderLogTime().value_or(calls_.log_time());

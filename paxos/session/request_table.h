@@ -92,7 +92,7 @@ std::optional<PendingId> BasicRequestTable<Request>::Add(Request request) {
     PAXOS_CHECK("X1", is_new, call->session, call->seq);
   }
   Link(id, request);
-  requests_.emplace(id, std::move(request));
+  requests_.emplace_hint(requests_.end(), id, std::move(request));
   return id;
 }
 
@@ -201,7 +201,7 @@ bool BasicRequestTable<Request>::HasRoomToWait(ConnectionId connection) const {
 template <class Request>
 void BasicRequestTable<Request>::Link(PendingId id, const Request& request) {
   PerConnection& connection = by_connection_[request.asker.connection];
-  connection.requests.insert(id);
+  connection.requests.insert(connection.requests.end(), id);
   if (!request.waiting) return;
   ++connection.waiting;
   ++waiting_;

@@ -324,8 +324,10 @@ std::string SessionTable::Snapshot() const {
   writer.Write(kSnapshotVersion);
   writer.Write(log_time_);
   writer.Write(sessions_);
-  writer.Write(inner_.Snapshot());
-  return bytes;
+  std::string inner = inner_.Snapshot();
+  writer.Write(inner.size());
+  inner.insert(0, bytes);  // mostly in place, where a copy would double the memory
+  return inner;
 }
 
 Status SessionTable::Restore(std::string_view snapshot) {

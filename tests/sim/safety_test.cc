@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "sim/ledger.h"
+#include "sim/locks/world.h"
 #include "sim/simulation.h"
 
 namespace paxos::sim::safety_test {
@@ -45,6 +46,22 @@ TEST_P(SafetyTest, HoldsWithTheElectionsOfTheCore) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, SafetyTest, testing::Range<std::uint64_t>(1, 41));
+
+// The judges compare every grant with the specification, and the states of all nodes.
+TEST(LockSafetyTest, CompetingLeadersLeaveOneOwnerAndEqualStates) {
+  std::uint64_t leader_changes = 0;
+  std::uint64_t grants = 0;
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    const Swarm swarm = DrawSwarm(seed, ShortRuns());
+    LockWorld world(swarm);
+    const RunReport report = Simulate(swarm, world);
+    ASSERT_FALSE(report.violation) << report.violation->what;
+    leader_changes += report.cluster.leader_changes;
+    grants += world.judge().totals().grants;
+  }
+  EXPECT_GT(leader_changes, 20U);
+  EXPECT_GT(grants, 50U);
+}
 
 }  // namespace
 }  // namespace paxos::sim::safety_test

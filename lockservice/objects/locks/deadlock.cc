@@ -57,13 +57,13 @@ std::vector<const LockRequest*> LockSet::WaitedForBy(const LockRequest& request,
   const LockState& lock = Look(request.claim().name);
   const Mode mode = request.claim().mode;
   ++steps;
-  for (const LockHold& hold : lock.holds()) {
+  for (const LockHold* hold : lock.holds(kSearchStepsMax)) {
     if (++steps > kSearchStepsMax) return next;
-    if (!hold.HasSession() || hold.owner() == request.owner() || AreCompatible(hold.mode, mode))
+    if (!hold->HasSession() || hold->owner() == request.owner() || AreCompatible(hold->mode, mode))
       continue;
-    for (const auto& [seq, waiter] : WaitsOfSession(hold.holder.session)) {
+    for (const auto& [seq, waiter] : WaitsOfSession(hold->holder.session)) {
       ++steps;
-      if (waiter.owner() == hold.owner()) next.push_back(&waiter);
+      if (waiter.owner() == hold->owner()) next.push_back(&waiter);
     }
   }
   // X waits for every holder, so the waiters before it lead nowhere else.

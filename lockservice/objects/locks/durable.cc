@@ -39,12 +39,12 @@ std::optional<Token> LockSet::InheritanceOf(const LockRequest& request) const {
            !lock.FindOwn(request.owner(), is_other);
   };
   const std::vector<Claim>& claims = request.take.claims;
-  for (const LockHold& hold : Look(claims.back().name).holds()) {
-    if (hold.terms().durable_owner != request.durable_owner()) continue;
+  for (const LockHold* hold : Look(claims.back().name).holds()) {
+    if (hold->terms().durable_owner != request.durable_owner()) continue;
     const auto is_of_it = [&](const Claim& claim) {
-      return is_inherited(claim, hold.holder.token);
+      return is_inherited(claim, hold->holder.token);
     };
-    if (std::all_of(claims.begin(), claims.end(), is_of_it)) return hold.holder.token;
+    if (std::all_of(claims.begin(), claims.end(), is_of_it)) return hold->holder.token;
   }
   return std::nullopt;
 }

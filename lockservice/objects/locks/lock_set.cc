@@ -167,7 +167,7 @@ void LockSet::Unreserve(const LockRequest& request) {
 void LockSet::Loosen(LockAt lock) {
   if (!lock->second.queue().empty()) {
     dirty_.insert(lock->first);
-  } else if (lock->second.holds().empty()) {
+  } else if (lock->second.hold_count() == 0) {
     locks_.erase(lock);
   }
 }

@@ -13,14 +13,34 @@ LockState::OwnKey LockState::KeyOf(const LockHold& hold) {
 void LockState::MakeCrowd() {
   if (crowd_) return;
   crowd_ = std::make_unique<Crowd>();
-  if (!holds_.empty()) IndexInCrowd(holds_.begin());
+  if (only_) IndexInCrowd(AddToCrowd(std::move(only_)));
+}
+
+LockState::HoldAt LockState::AddToCrowd(std::unique_ptr<LockHold> hold) {
+  const auto at = crowd_->holds.insert(crowd_->holds.end(), std::move(hold));
+  return crowd_->listed_at.emplace(at->get(), at).first->first;
 }
 
 // ---- holds ----------------------------------------------------------------------------------
 
 LockState::HoldAt LockState::Add(LockHold hold) {
-  if (!holds_.empty() || hold.mode == Mode::kPermits) MakeCrowd();
-  return holds_.insert(holds_.end(), std::move(hold));
+  if (only_ || hold.mode == Mode::kPermits) MakeCrowd();
+  only_ = std::make_unique<LockHold>(std::move(hold));
+  return crowd_ ? AddToCrowd(std::move(only_)) : only_.get();
+}
+
+void LockState::Erase(HoldAt hold) {
+  if (crowd_) crowd_->holds.erase(crowd_->listed_at.extract(hold).mapped());
+  only_.reset();
+}
+
+std::vector<LockState::HoldAt> LockState::holds(std::size_t most) const {
+  std::vector<HoldAt> holds;
+  if (only_) holds.push_back(only_.get());
+  if (!crowd_) return holds;
+  for (auto at = crowd_->holds.begin(); at != crowd_->holds.end() && holds.size() < most; ++at)
+    holds.push_back(at->get());
+  return holds;
 }
 
 void LockState::Index(HoldAt hold) {
@@ -81,7 +101,7 @@ const LockState::Queue& LockState::queue() const {
 
 std::uint32_t LockState::CountIn(Mode mode) const {
   if (crowd_) return crowd_->in_mode[static_cast<std::size_t>(mode)];
-  return !holds_.empty() && holds_.front().mode == mode ? 1 : 0;
+  return only_ && only_->mode == mode ? 1 : 0;
 }
 
 bool LockState::Fits(const LockOwner& owner, const Claim& claim) const {
@@ -113,7 +133,7 @@ std::vector<std::uint32_t> LockState::FreePlaces(std::uint32_t count) const {
 std::optional<LockState::HoldAt> LockState::FindGranted(Token token, Mode mode) const {
   if (!IsHeld()) return std::nullopt;
   if (!crowd_) {
-    const auto only = holds_.begin();
+    const HoldAt only = only_.get();
     return only->holder.token == token && only->mode == mode ? std::optional(only) : std::nullopt;
   }
   const auto found = crowd_->by_token.find({token, mode});
@@ -135,7 +155,7 @@ bool LockState::IsHeldWith(Token token) const {
 
 std::optional<Holder> LockState::OldestHolder() const {
   if (!IsHeld()) return std::nullopt;
-  return crowd_ ? crowd_->by_token.begin()->second->holder : holds_.front().holder;
+  return crowd_ ? crowd_->by_token.begin()->second->holder : only_->holder;
 }
 
 }  // namespace lockservice

@@ -18,15 +18,14 @@ namespace lockservice {
 
 class LockState {
  public:
-  using Holds = std::list<LockHold>;  // in the order in which they came
-  using HoldAt = Holds::const_iterator;
+  using HoldAt = const LockHold*;                             // valid until it is erased
   using Queue = std::map<std::uint64_t, const LockRequest*>;  // by position
 
   // ---- holds. A hold is added or changed first and then indexed; it is unindexed first and then
   // changed or erased. Only its count and `nth` may change while it is indexed.
   HoldAt Add(LockHold hold);
-  LockHold& Edit(HoldAt hold) { return *holds_.erase(hold, hold); }  // erases nothing
-  void Erase(HoldAt hold) { holds_.erase(hold); }
+  LockHold& Edit(HoldAt hold) { return *const_cast<LockHold*>(hold); }
+  void Erase(HoldAt hold);
   void Index(HoldAt hold);
   void Unindex(HoldAt hold);
 
@@ -34,14 +33,18 @@ class LockState {
   void Enqueue(const LockRequest& request);
   void Dequeue(const LockRequest& request);
 
-  [[nodiscard]] const Holds& holds() const { return holds_; }
+  // The first `most`, in the order in which they came.
+  [[nodiscard]] std::vector<HoldAt> holds(std::size_t most = SIZE_MAX) const;
+  [[nodiscard]] std::size_t hold_count() const {
+    return crowd_ ? crowd_->holds.size() : only_ ? 1 : 0;
+  }
   [[nodiscard]] const Queue& queue() const;
   // N of those who hold or wait for permits; 0 if nobody does.
   [[nodiscard]] std::uint32_t limit() const { return crowd_ ? crowd_->limit : 0; }
   [[nodiscard]] bool IsHeld() const { return granted() > 0; }
   [[nodiscard]] std::size_t granted() const {
     if (crowd_) return crowd_->by_token.size();
-    return !holds_.empty() && holds_.front().IsGranted() ? 1 : 0;
+    return only_ && only_->IsGranted() ? 1 : 0;
   }
 
   // Compatible with all holds but the owner's own, and there are enough permits.
@@ -60,8 +63,8 @@ class LockState {
   template <class Predicate>
   std::optional<HoldAt> FindOwn(const LockOwner& owner, Predicate is_it) const {
     if (!crowd_) {
-      const auto only = holds_.begin();
-      const bool is_own = only != holds_.end() && only->IsOwnedBy(owner);
+      const HoldAt only = only_.get();
+      const bool is_own = only != nullptr && only->IsOwnedBy(owner);
       return is_own && is_it(*only) ? std::optional(only) : std::nullopt;
     }
     auto at = crowd_->by_owner.lower_bound({owner, 0, Mode{}, 0});
@@ -86,6 +89,8 @@ class LockState {
   static OwnKey KeyOf(const LockHold& hold);
 
   struct Crowd {
+    std::list<std::unique_ptr<LockHold>> holds;
+    std::map<HoldAt, decltype(holds)::iterator> listed_at;  // only looked up
     Queue queue;
     std::map<OwnKey, HoldAt> by_owner;                  // those that have a session
     std::map<std::pair<Token, Mode>, HoldAt> by_token;  // those that are granted
@@ -96,11 +101,12 @@ class LockState {
     std::uint32_t with_limit = 0;  // holds and waiters
   };
   void MakeCrowd();
+  HoldAt AddToCrowd(std::unique_ptr<LockHold> hold);
   void IndexInCrowd(HoldAt hold);
   void CountLimit(std::uint32_t limit);
   void UncountLimit(std::uint32_t limit);
 
-  Holds holds_;
+  std::unique_ptr<LockHold> only_;  // while there is no crowd
   Token newest_{};
   std::unique_ptr<Crowd> crowd_;  // null: no waiter, no permits, and at most one hold
 };

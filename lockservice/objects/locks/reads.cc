@@ -79,11 +79,12 @@ Totals LockSet::Answer(const GetTotals& /*get*/) const {
 LockDetail LockSet::Answer(const DescribeLock& describe) const {
   const LockState& lock = Look(describe.name);
   LockDetail detail{
-      .holding = lock.holds().size(), .waiting = lock.queue().size(), .limit = lock.limit()};
+      .holding = lock.hold_count(), .waiting = lock.queue().size(), .limit = lock.limit()};
   BoundedList<HoldView> holds(detail.holds, 0, kAnswerBytesMax / 4);
-  for (const LockHold& hold : lock.holds()) {
-    const HoldExtras& extras = hold.extras();
-    if (!holds.Add({hold.holder, hold.mode, hold.state, extras.places, extras.terms, extras.until}))
+  for (const LockHold* hold : lock.holds(kAnswerBytesMax / SizeBound(HoldView{}))) {
+    const HoldExtras& extras = hold->extras();
+    if (!holds.Add(
+            {hold->holder, hold->mode, hold->state, extras.places, extras.terms, extras.until}))
       break;
   }
   BoundedList<WaitView> waiters(detail.waiters, 0, kAnswerBytesMax / 4);

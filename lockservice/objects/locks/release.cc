@@ -91,7 +91,7 @@ OperationReply LockSet::Apply(const Break& breaking) {
   const auto lock = locks_.find(breaking.name);
   if (lock == locks_.end()) return LockError::kNotHeld;
   std::vector<HoldRef> holds;
-  for (auto hold = lock->second.holds().begin(); hold != lock->second.holds().end(); ++hold) {
+  for (const LockHold* hold : lock->second.holds()) {
     const bool is_meant = breaking.token == Token{} || breaking.token == hold->holder.token;
     if (is_meant && hold->state != HoldState::kReserved) holds.push_back({lock, hold});
   }

@@ -44,13 +44,13 @@ void LockSet::Save(paxos::BinaryWriter& writer) const {
   for (const auto& [name, lock] : locks_) {
     writer.Write(name);
     writer.Write(lock.newest());
-    writer.Write(lock.holds().size());
-    for (const LockHold& hold : lock.holds()) {
-      writer.Write(hold.holder);
-      writer.Write(hold.mode);
-      writer.Write(hold.state);
-      writer.Write(hold.more != nullptr);
-      if (hold.more) writer.Write(*hold.more);
+    writer.Write(lock.hold_count());
+    for (const LockHold* hold : lock.holds()) {
+      writer.Write(hold->holder);
+      writer.Write(hold->mode);
+      writer.Write(hold->state);
+      writer.Write(hold->more != nullptr);
+      if (hold->more) writer.Write(*hold->more);
     }
     writer.Write(lock.queue().size());
     for (const auto& [position, request] : lock.queue()) writer.Write(*request);
@@ -117,9 +117,9 @@ void LockSet::SaveExclusive(paxos::BinaryWriter& writer) const {
   writer.Write(last_token_);
   writer.Write(locks_.size());
   for (const auto& [name, lock] : locks_) {
-    PAXOS_CHECK("U1", lock.holds().size() == 1, name);
+    PAXOS_CHECK("U1", lock.hold_count() == 1, name);
     writer.Write(name);
-    writer.Write(lock.holds().front().holder);
+    writer.Write(lock.holds().front()->holder);
     writer.Write(lock.queue().size());
     for (const auto& [position, each] : lock.queue()) {
       writer.Write(position);
@@ -168,10 +168,10 @@ void LockSet::GoOnFrom(Token last) {
 
 void LockSet::CopyDurable(const LockSet& from) {
   for (const auto& [name, lock] : from.locks_) {
-    for (const LockHold& hold : lock.holds()) {
-      if (hold.state != HoldState::kConfirmed && hold.state != HoldState::kLeft) continue;
-      LockHold left{hold.holder, hold.mode, HoldState::kLeft};
-      left.set_extras(hold.extras());
+    for (const LockHold* hold : lock.holds()) {
+      if (hold->state != HoldState::kConfirmed && hold->state != HoldState::kLeft) continue;
+      LockHold left{hold->holder, hold->mode, HoldState::kLeft};
+      left.set_extras(hold->extras());
       Add(locks_.try_emplace(locks_.end(), name), std::move(left));
     }
   }

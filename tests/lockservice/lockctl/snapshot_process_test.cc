@@ -105,6 +105,39 @@ TEST_F(BackupTest, ANewClusterGoesOnWithHigherTokens) {
   EXPECT_GT(lock.at("token").to_number<std::uint64_t>(), held->token);
 }
 
+TEST_F(BackupTest, S24_ValuesAndDurableLocksGoOnFromTheOneBackupThatTheClusterFileNames) {
+  ASSERT_EQ(Ctl({"run", "--durable", "--owner", "job", "door", "--", "false"}).exit_code, 1);
+  ASSERT_EQ(Ctl({"snapshot", "save", dir() / "older"}).exit_code, 0);
+  ASSERT_EQ(Ctl({"value", "set", "colour", "blue"}).exit_code, 0);
+  ASSERT_EQ(Ctl({"snapshot", "save", file()}).exit_code, 0);
+  for (std::size_t i = 0; i < NodeCount(); ++i) KillNode(i);
+
+  const auto ports = FreePorts(2);
+  const std::string client = "127.0.0.1:" + std::to_string(ports[1]);
+  const std::string node = "n1=127.0.0.1:" + std::to_string(ports[0]) + "," + client;
+  Lockd({"genesis", "--epoch", "1", "--out", dir() / "unnamed", "--node", node});
+  Lockd({"genesis", "--epoch", "1", "--out", dir() / "named", "--node", node, "--from", file()});
+  const auto restore = [&](const char* cluster, const std::string& backup) {
+    return Lockd({"restore", "--cluster", dir() / cluster, "--name", "n1", "--dir", dir() / "new",
+                  "--from", backup, "--stopped-for", "2d"});
+  };
+  EXPECT_EQ(restore("unnamed", file()).exit_code, 78);
+  EXPECT_EQ(restore("named", dir() / "older").exit_code, 78);
+  const Ended restored = restore("named", file());
+  ASSERT_NE(restored.out.find("1 durable lock and 1 value"), std::string::npos) << restored.err;
+
+  const auto server =
+      Start(LOCKD_PATH, {"run", "--cluster", dir() / "named", "--dir", dir() / "new"});
+  ASSERT_TRUE(server->AwaitOut("ready node=")) << server->Err();
+  const auto ctl = [&](std::vector<std::string> words) {
+    return RunToEnd(LOCKCTL_PATH, std::move(words), {{"LOCK_ENDPOINTS", client}});
+  };
+  EXPECT_EQ(ctl({"value", "get", "colour"}).out, "blue");
+  EXPECT_GT(std::stoull(ctl({"value", "set", "colour", "red"}).out), std::uint64_t{1} << 48);
+  EXPECT_EQ(ctl({"run", "--p", "60", "-n", "door", "--", "true"}).exit_code, 1);
+  EXPECT_EQ(ctl({"run", "-n", "--durable", "--owner", "job", "door", "--", "true"}).exit_code, 0);
+}
+
 using RestoreInputTest = ProcessTest;
 
 TEST_F(RestoreInputTest, S24_NoWayToWriteANumberShortensTheWaitOrLowersTheEpoch) {

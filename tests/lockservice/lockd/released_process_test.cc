@@ -13,8 +13,8 @@ namespace {
 
 class ReleasedTest : public ProcessTest {
  protected:
-  ReleasedTest() {
-    std::filesystem::copy(std::string(QUORATE_SOURCE_DIR) + "/tests/storage/released/format2",
+  explicit ReleasedTest(const std::string& fixture = "format2") {
+    std::filesystem::copy(std::string(QUORATE_SOURCE_DIR) + "/tests/storage/released/" + fixture,
                           dir() / "cluster", std::filesystem::copy_options::recursive);
     // git keeps no permissions, and a copy of a read-only tree could not be written.
     for (const auto& file : std::filesystem::recursive_directory_iterator(dir() / "cluster"))
@@ -67,6 +67,25 @@ TEST_F(ReleasedTest, Format2OpensWholeAndGoesOn) {
     EXPECT_EQ(next.at("token"), 33 + start);
     StopServer();
   }
+}
+
+class ReleasedObjectsTest : public ReleasedTest {
+ protected:
+  ReleasedObjectsTest() : ReleasedTest("objects") {}
+};
+
+// The permits and the counter came behind the snapshot.
+TEST_F(ReleasedObjectsTest, MachineLevel2OpensWholeAndGoesOn) {
+  const std::string endpoint = StartServer();
+  EXPECT_EQ(Ctl(endpoint, {"value", "get", "colour"}), "blue");
+  EXPECT_EQ(Ctl(endpoint, {"value", "add", "visits"}), "2\n");
+  EXPECT_NE(Ctl(endpoint, {"why", "book"}).find("reader"), std::string::npos);
+  EXPECT_NE(Ctl(endpoint, {"history", "schema"}).find("in the snapshot"), std::string::npos);
+  EXPECT_EQ(Ctl(endpoint, {"run", "--permits", "1/3", "pool", "-c", "echo $LOCK_PLACES"}), "2\n");
+  EXPECT_EQ(Ctl(endpoint, {"run", "--durable", "--owner", "migration", "schema", "-c",
+                           "echo $LOCK_TOKEN $LOCK_TAKEN_OVER"}),
+            "5 1\n");
+  StopServer();
 }
 
 }  // namespace

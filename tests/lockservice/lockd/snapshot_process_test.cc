@@ -22,11 +22,17 @@ class SnapshotTest : public ClusterTest {
     return ClusterTest::StartServer(node, std::move(arguments));
   }
 
-  // About 8 KiB of log each.
+  void SetUp() override {
+    ClusterTest::SetUp();
+    ASSERT_TRUE(Acquire("work", "1h").has_value());
+  }
+
+  // About 8 KiB of log each. The tries are refused, since the events of grants would grow the
+  // state.
   void Work(int runs) {
     const std::string note(4000, 'x');
     for (int i = 0; i < runs; ++i)
-      ASSERT_EQ(Ctl({"run", "--note", note, "work", "--", "true"}).exit_code, 0);
+      ASSERT_EQ(Ctl({"run", "-n", "--note", note, "work", "--", "true"}).exit_code, 1);
   }
   std::uint64_t SnapshotOf(std::size_t node) {
     return CtlJson({"status"}).at(node).at("snapshot").to_number<std::uint64_t>();
@@ -59,7 +65,7 @@ TEST_F(SnapshotTest, AServerThatWasAwayGetsTheStateInPlaceOfTheLog) {
   KillNode(0);  // the third one is needed for a quorum, and may lead
   EXPECT_EQ(HolderToken("held"), held->token);
   EXPECT_EQ(Ctl({"run", "-w", "0", "held", "--", "true"}).exit_code, 1);
-  Work(1);
+  EXPECT_EQ(Ctl({"run", "free", "--", "true"}).exit_code, 0);
 }
 
 TEST_F(SnapshotTest, ADirectoryStaysSmall) {

@@ -70,5 +70,14 @@ TEST_F(ServerObjectsTest, S12_TheLeaderTicksForATimerWithoutAnySession) {
   EXPECT_FALSE(server->locks().NextTickDue().has_value());
 }
 
+TEST_F(ServerObjectsTest, S13_WatchersThatLagTakeTurns) {
+  for (int i = 0; i < 4; ++i) Do(Transact{.writes = {PutValue{"v", std::string(4000, 'x')}}});
+  RequestId last;
+  for (int i = 0; i < 2100; ++i) last = Send(kBob, ReadRequest{ReadEvents{"quiet"}});
+  Settle();
+  EXPECT_EQ(ResponseTo<RetryReason>(last), RetryReason::kOverloaded);
+  EXPECT_TRUE(PageOf(Ask(kBob, ReadRequest{ReadEvents{"quiet"}})).events.empty());
+}
+
 }  // namespace
 }  // namespace lockservice::server_watches_test
