@@ -15,7 +15,8 @@ struct LockTableOptions {
   // Of all holders and waiters, with their durable owners and places; more: kTooManyLocks.
   std::size_t note_bytes_max = 256 * 1024 * 1024;
 
-  // Waiters that one command serves, and timers that it fires. Ticks do the rest.
+  // Waiters that one command serves, and timers that it fires. Ticks do the rest, but an Acquire
+  // is always served at once.
   std::size_t serves_per_command_max = 2000;
 
   // Beyond these three: Denial::kFull.

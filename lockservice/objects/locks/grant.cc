@@ -250,17 +250,24 @@ void LockSet::NoteGranted(HoldRef ref, Taken& taken) {
 
 // ---- serving queues -------------------------------------------------------------------------
 
+// [S31] An Acquire is never put off: its client counts on a lock with waiters having a holder.
+// There is at most one for each lock that the command has freed.
 void LockSet::Serve() {
   ServeHeirs();
-  if (std::exchange(serving_, now_.index) != now_.index) served_ = 0;
-  const bool is_bounded = now_.levels.machine >= kObjectsLevel;  // [U1]
-  while (!dirty_.empty() && (!is_bounded || served_ < options_.serves_per_command_max)) {
+  if (std::exchange(serving_, now_.index) != now_.index) {
+    served_ = 0;
+    dirty_.merge(std::exchange(put_off_, {}));
+  }
+  while (!dirty_.empty()) {
     const auto lock = locks_.find(*dirty_.begin());
-    if (lock != locks_.end() && lock->second.FirstWaiterFits()) {
+    if (lock == locks_.end() || !lock->second.FirstWaiterFits()) {
+      dirty_.erase(dirty_.begin());
+    } else if (served_ < options_.serves_per_command_max ||
+               lock->second.queue().begin()->second->is_acquire) {
       ++served_;
       ServeFirst(lock);
     } else {
-      dirty_.erase(dirty_.begin());
+      put_off_.insert(dirty_.extract(dirty_.begin()));
     }
   }
 }

@@ -209,7 +209,7 @@ std::size_t LockSet::WeightOf(paxos::SessionId session) const {
 }
 
 std::optional<paxos::LogTime> LockSet::next_due() const {
-  if (!dirty_.empty()) return paxos::LogTime{};
+  if (!dirty_.empty() || !put_off_.empty()) return paxos::LogTime{};
   if (timers_.empty()) return std::nullopt;
   return std::get<paxos::LogTime>(timers_.begin()->first);
 }

@@ -181,7 +181,9 @@ class LockSet {
   std::map<Timer, HoldRef> timers_;
   // The waiters that have a durable owner, by that and by their commands.
   std::map<std::pair<std::string, paxos::CommandIndex>, const LockRequest*> heirs_;
-  std::set<std::string> dirty_;  // every lock whose first waiter fits is among them
+  // Every lock whose first waiter fits is in one of these two.
+  std::set<std::string> dirty_;
+  std::set<std::string> put_off_;  // until the next command
   std::size_t hold_count_ = 0;
   std::size_t locks_held_ = 0;
   std::size_t note_bytes_ = 0;

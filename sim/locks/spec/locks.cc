@@ -282,10 +282,11 @@ void LockSpec::Cancel(const Call& call) {
   Serve();
 }
 
-const LockSpec::Wait* LockSpec::NextToServe() const {
+const LockSpec::Wait* LockSpec::NextToServe(std::size_t served) const {
   std::map<std::string_view, const Wait*> firsts;
   for (const Wait& wait : waits_) firsts.try_emplace(wait.claim().name, &wait);
   for (const auto& [name, first] : firsts) {
+    if (served >= limits_.serves_per_command_max && !first->is_acquire) continue;
     if (Fits(*first, first->claim())) return first;
   }
   return nullptr;
@@ -306,8 +307,8 @@ void LockSpec::Serve() {
       Tell(heir, TakeOver(heir));
     }
   }
-  for (; now_.levels.machine < 2 || served_ < limits_.serves_per_command_max; ++served_) {
-    const Wait* first = NextToServe();
+  for (;; ++served_) {
+    const Wait* first = NextToServe(served_);
     if (first == nullptr) return;
     Wait wait = *first;
     const std::string name = wait.claim().name;

@@ -114,8 +114,8 @@ class LockSpec {
   [[nodiscard]] bool WasBrokenAtOnce(Token token) const { return seized_.contains(token); }
   // When the hold needs a Tick.
   [[nodiscard]] static std::optional<LogTime> DueOf(const Hold& hold);
-  // Null: every waiter has a reason to wait.
-  [[nodiscard]] const Wait* NextToServe() const;
+  // Null: every waiter has a reason to wait, in a command that has served so many.
+  [[nodiscard]] const Wait* NextToServe(std::size_t served = 0) const;
 
   using Values = std::map<std::string, lockservice::ValueView>;
   [[nodiscard]] const Values& values() const { return values_; }

@@ -185,5 +185,14 @@ TEST_F(GrantRuleTest, S25_WhatMakesNoSenseIsRefused) {
   EXPECT_EQ(Wait(a, {X("x")}, {.lock_delay = std::chrono::seconds{61}}), "bad operation");
 }
 
+TEST_F(GrantRuleTest, S31_AnAcquireIsServedByTheCommandThatFreesItsLock) {
+  Wait(a, {X("x"), X("y")});
+  for (int i = 0; i < 2001; ++i) Wait(log.Open(), {S("x")});
+  log.Take(b, "y");
+  log.Close(a);
+  EXPECT_EQ(log.Waiting("x"), 1U);
+  EXPECT_EQ(log.HolderOf("y"), b);
+}
+
 }  // namespace
 }  // namespace lockservice::objects_grant_rule_test
