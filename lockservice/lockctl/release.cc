@@ -48,7 +48,7 @@ std::uint64_t FreshSeq() {
 LockError WhyNotReleasable(const LockDetail& lock, const ReleaseFlags& flags) {
   LockError why = LockError::kNotHeld;
   for (const HoldView& hold : lock.holds) {
-    if (!IsGranted(hold)) continue;
+    if (!IsGranted(hold.state)) continue;
     const bool is_owner =
         hold.holder.session.value() == flags.session && hold.holder.owner == kCommandLineOwner;
     if (is_owner && hold.holder.token != Token(flags.token)) return LockError::kStaleToken;
@@ -90,7 +90,7 @@ Answer<std::vector<Claim>> AskForClaims(Cluster& cluster, const std::vector<Clai
     if (!lock.view) return {.exit_code = lock.exit_code};
     const std::vector<HoldView>& holds = lock.view->holds;
     const auto hold = std::find_if(holds.begin(), holds.end(), [&](const HoldView& each) {
-      return IsGranted(each) && each.holder.token == token;
+      return IsGranted(each.state) && each.holder.token == token;
     });
     if (hold != holds.end()) {
       const auto permits = static_cast<std::uint32_t>(hold->places.size());
@@ -191,7 +191,7 @@ bool IsMeantDurable(const HoldView& hold, const ReleaseFlags& flags) {
   const bool is_own = flags.lock.is_durable
                           ? hold.terms.durable_owner == flags.lock.terms.durable_owner
                           : hold.state == HoldState::kLeft && flags.session != 0;
-  return is_own && IsGranted(hold) &&
+  return is_own && IsGranted(hold.state) &&
          (flags.token == 0 || Token(flags.token) == hold.holder.token) &&
          (flags.session == 0 || flags.session == hold.holder.session.value());
 }

@@ -202,6 +202,10 @@ enum class HoldState : std::uint8_t {
   kLingering,  // over, but its lock-delay or min-hold goes on excluding
 };
 constexpr bool IsKnown(HoldState state) { return state <= HoldState::kLingering; }
+// Its token is valid.
+constexpr bool IsGranted(HoldState state) {
+  return state != HoldState::kReserved && state != HoldState::kLingering;
+}
 const char* Name(HoldState state);
 inline std::string ShortText(HoldState state) { return Name(state); }
 

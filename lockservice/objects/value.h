@@ -2,9 +2,12 @@
 // (transaction.h). A value and a lock may have the same name, and the lock then protects the value.
 #pragma once
 
+#include <charconv>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -42,6 +45,14 @@ struct DeleteValue {
     ar& paxos::Named("name", d.name);
   }
 };
+
+// None: it is no number, as AddToValue means it.
+inline std::optional<std::int64_t> NumberInValue(std::string_view bytes) {
+  std::int64_t number = 0;
+  const char* end = bytes.data() + bytes.size();
+  const auto [stop, error] = std::from_chars(bytes.data(), end, number);
+  return error == std::errc{} && stop == end ? std::optional(number) : std::nullopt;
+}
 
 // The value is a decimal number of 64 bits with a sign; a missing one counts as 0. If it ends with
 // a session, it still does afterwards.

@@ -1,6 +1,5 @@
 #include "lockservice/objects/value_store.h"
 
-#include <charconv>
 #include <utility>
 
 #include "lockservice/objects/bounded_list.h"
@@ -15,11 +14,8 @@ const ValueStore::Stored* ValueStore::Find(const std::string& name) const {
 std::optional<std::int64_t> ValueStore::SumOf(const AddToValue& add) const {
   const Stored* value = Find(add.name);
   if (value == nullptr) return add.amount;
-  std::int64_t sum = 0;
-  const char* end = value->bytes.data() + value->bytes.size();
-  const auto [stop, error] = std::from_chars(value->bytes.data(), end, sum);
-  if (error != std::errc{} || stop != end) return std::nullopt;
-  if (__builtin_add_overflow(sum, add.amount, &sum)) return std::nullopt;
+  std::optional<std::int64_t> sum = NumberInValue(value->bytes);
+  if (!sum || __builtin_add_overflow(*sum, add.amount, &*sum)) return std::nullopt;
   return sum;
 }
 

@@ -12,11 +12,13 @@ namespace {
 
 using Verdict = std::optional<Refused>;
 
+Verdict VerdictOf(const paxos::Status& valid) {
+  return valid.ok() ? std::nullopt : Verdict(Refused{valid.message()});
+}
+
 Verdict CheckName(const std::string& name) {
   if (name.empty()) return Refused{"the lock name is empty"};
-  if (name.size() <= kNameBytesMax) return std::nullopt;
-  return Refused{"the lock name has " + std::to_string(name.size()) + " bytes, at most " +
-                 std::to_string(kNameBytesMax) + " are allowed"};
+  return VerdictOf(ValidateSize("the lock name", name, kNameBytesMax));
 }
 
 Verdict CheckPrefix(const char* what, const std::string& prefix) {
@@ -28,17 +30,11 @@ Verdict CheckSeq(std::uint64_t seq) {
   return seq == 0 ? Verdict(Refused{"sequence numbers begin at 1"}) : std::nullopt;
 }
 
-Verdict VerdictOf(const paxos::Status& valid) {
-  return valid.ok() ? std::nullopt : Verdict(Refused{valid.message()});
-}
-
 // One opinion for each thing that can be asked.
 struct Judge {
   Verdict operator()(const Acquire& acquire) const {
-    if (acquire.note.size() > kNoteBytesMax)
-      return Refused{"the note has " + std::to_string(acquire.note.size()) + " bytes, at most " +
-                     std::to_string(kNoteBytesMax) + " are allowed"};
-    return CheckName(acquire.name);
+    const Verdict verdict = VerdictOf(ValidateSize("the note", acquire.note, kNoteBytesMax));
+    return verdict ? verdict : CheckName(acquire.name);
   }
   Verdict operator()(const Release& release) const { return CheckName(release.name); }
   Verdict operator()(const Touch& /*touch*/) const { return std::nullopt; }

@@ -113,15 +113,15 @@ void Server::On(const Asker& asker, OpenRequest open) {
 }
 
 void Server::On(const Asker& asker, CallRequest call) {
-  const bool is_acquire = AddsSomething(call.operation);
-  const bool is_release = !is_acquire && !std::holds_alternative<Touch>(call.operation);
+  const bool adds = AddsSomething(call.operation);
+  const bool gives_back = !adds && !std::holds_alternative<Touch>(call.operation);
   paxos::SessionCommand command =
       paxos::SessionCall{call.session, call.seq, call.answered_below, paxos::Encode(call.operation),
                          std::move(call.unanswered)};
-  if (is_acquire && !HasRoomFor(command))
+  if (adds && !HasRoomFor(command))
     return calls_.Refuse(now_, asker, std::get<paxos::SessionCall>(std::move(command)),
                          LogIsFull());
-  calls_.Submit(now_, asker, command, is_release ? Urgency::kGivesBack : Urgency::kUser);
+  calls_.Submit(now_, asker, command, gives_back ? Urgency::kGivesBack : Urgency::kUser);
 }
 
 void Server::On(const Asker& asker, CancelRequest cancel) {

@@ -1,7 +1,6 @@
 #include "lockservice/client/recipes/latch_io.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/client/recipes/value_io.h"
@@ -15,10 +14,7 @@ std::uint32_t StepsLeft(std::uint32_t count, std::int64_t made) {
 }
 
 paxos::Result<std::int64_t> StepsMade(const std::string& name, const std::string& bytes) {
-  std::int64_t made = 0;
-  const char* end = bytes.data() + bytes.size();
-  const auto [stop, error] = std::from_chars(bytes.data(), end, made);
-  if (error == std::errc{} && stop == end) return made;
+  if (const std::optional<std::int64_t> made = NumberInValue(bytes)) return *made;
   return paxos::Status(paxos::ErrorCode::kInvalidArgument,
                        name + ": the value is not a number; give the latch another name");
 }

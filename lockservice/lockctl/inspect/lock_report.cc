@@ -66,10 +66,6 @@ Answer<LockDetail> PeekAtLock(Cluster& cluster, const std::string& name, paxos::
   return {DetailOf(read->reply), read->log_time};
 }
 
-bool IsGranted(const HoldView& hold) {
-  return hold.state != HoldState::kReserved && hold.state != HoldState::kLingering;
-}
-
 std::size_t PlaceInQueue(const LockDetail& lock, paxos::SessionId session) {
   for (std::size_t i = 0; i < lock.waiters.size(); ++i)
     if (lock.waiters[i].session == session) return i + 1;
@@ -82,7 +78,7 @@ std::string HumanHold(const HoldView& hold, paxos::LogTime now) {
   const std::string age = HumanDuration(now - holder.since);
   const std::string grant = ", token " + ShortText(holder.token) + StatePhrase(hold) +
                             (holder.note.empty() ? "" : ", note: " + Printable(holder.note));
-  if (IsGranted(hold)) return "held" + who + " for " + age + grant;
+  if (IsGranted(hold.state)) return "held" + who + " for " + age + grant;
   if (hold.state == HoldState::kReserved)
     return "reserved" + who + " for " + age + ", which waits for another of its names";
   const bool is_min_hold = hold.until == holder.since + hold.terms.min_hold;
@@ -136,7 +132,7 @@ boost::json::object LockToJson(const std::string& name, const LockDetail& lock,
   LockView view{.name = name, .waiting = lock.waiting};
   boost::json::array holds;
   for (const HoldView& hold : lock.holds) {
-    if (!view.holder && IsGranted(hold)) view.holder = hold.holder;
+    if (!view.holder && IsGranted(hold.state)) view.holder = hold.holder;
     holds.push_back(HoldToJson(hold, now));
   }
   boost::json::object object = ToJson(view, now);

@@ -13,8 +13,6 @@ namespace lockservice {
 Answer<LockDetail> AskAboutLock(Cluster& cluster, const std::string& name);
 Answer<LockDetail> PeekAtLock(Cluster& cluster, const std::string& name, paxos::Duration at_most);
 
-// Whether its token is valid.
-bool IsGranted(const HoldView& hold);
 // The place of the session in the queue, from 1; 0 if it is not listed.
 std::size_t PlaceInQueue(const LockDetail& lock, paxos::SessionId session);
 

@@ -23,7 +23,7 @@ bool FitsBeside(const std::vector<HoldView>& holds, std::uint32_t limit, const W
 // Nobody passes a waiter. So a reader under a reader also waits for itself if a writer is between.
 bool WaitsForOwnRun(LockDetail lock, const Claim& claim, std::size_t place) {
   std::erase_if(lock.holds, [](const HoldView& hold) {
-    return !IsGranted(hold) || !IsAwaitedByHolder(hold.holder.session);
+    return !IsGranted(hold.state) || !IsAwaitedByHolder(hold.holder.session);
   });
   if (place > 0) lock.waiters.resize(place);
   const auto fits = [&](const auto& wish) { return FitsBeside(lock.holds, lock.limit, wish); };

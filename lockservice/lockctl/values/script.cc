@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <vector>
 
 #include "lockservice/lockctl/text.h"
@@ -136,10 +135,10 @@ paxos::Status ScriptParser::Finish() const {
 
 Reader AmountInto(std::int64_t& amount) {
   return [&amount](const std::string& word) {
-    const char* const end = word.data() + word.size();
     const bool has_plus = word.starts_with('+') && !word.starts_with("+-");
-    const auto [after, error] = std::from_chars(word.data() + (has_plus ? 1 : 0), end, amount);
-    if (error == std::errc{} && after == end) return paxos::Status::Ok();
+    const std::optional<std::int64_t> number = NumberInValue(word.substr(has_plus ? 1 : 0));
+    amount = number.value_or(0);
+    if (number) return paxos::Status::Ok();
     return BadWord('"' + word + "\" is not a whole number of 64 bits");
   };
 }

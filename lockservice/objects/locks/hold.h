@@ -46,10 +46,7 @@ struct LockHold {
   }
   [[nodiscard]] const Terms& terms() const { return extras().terms; }
   [[nodiscard]] LockOwner owner() const { return {holder.session, holder.owner}; }
-  // Its token is valid.
-  [[nodiscard]] bool IsGranted() const {
-    return state != HoldState::kReserved && state != HoldState::kLingering;
-  }
+  [[nodiscard]] bool IsGranted() const { return lockservice::IsGranted(state); }
   // Otherwise it is nobody's own, and excludes its former owner too.
   [[nodiscard]] bool HasSession() const {
     return state != HoldState::kLeft && state != HoldState::kLingering;
