@@ -63,6 +63,7 @@ paxos::Status Latch::Wait(const WaitOptions& wait) {
 }
 
 paxos::Status Latch::Reset() {
+  if (const auto left = Remaining(); !left.has_value()) return left.error();
   const Deniable<Version> deleted = Value(session_, name_).Delete();
   return deleted.has_value() ? paxos::Status::Ok() : deleted.error();
 }

@@ -23,7 +23,7 @@ class Latch {
   paxos::Result<std::uint32_t> CountDown(std::uint32_t steps = 1);
   paxos::Result<std::uint32_t> Remaining();
   paxos::Status Wait(const WaitOptions& wait = {});
-  // Deletes the value.
+  // Deletes the value. One that is no number belongs to no latch, and is refused.
   paxos::Status Reset();
 
  private:

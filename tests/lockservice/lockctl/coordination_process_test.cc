@@ -33,6 +33,8 @@ TEST_F(CtlCoordinationTest, ALatchOpensAfterItsStepsUntilItIsReset) {
   Expect("lockctl latch down l 2", 0, "open");
   ExpectEnd(*waiter, 0);
   Expect("lockctl latch reset l; lockctl latch get l 2", 0, "2 steps left");
+  Expect("lockctl value set v blue; lockctl latch reset v", 64, "not a number");
+  Expect("lockctl value get v", 0, "blue");
 }
 
 TEST_F(CtlCoordinationTest, TheExampleRunsAHundredWorkersOnFivePlaces) {
