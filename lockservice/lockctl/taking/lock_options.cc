@@ -62,8 +62,9 @@ void AddKindWords(Command& command, AcquireFlags& flags) {
       "One more name under the same token, all or none; may be repeated. Shared with -s, otherwise "
       "exclusive",
       [&flags](const std::string& word) { return LockNameInto(flags.also.emplace_back())(word); });
-  options.AddFlag("--tree", "A lock on db or db/t excludes this one on db/t/row",
-                  [&kind] { kind.tree = true; });
+  options.AddFlag(
+      "--tree", "A lock on db or db/t excludes this one on db/t/row; rows without --tree stay free",
+      [&kind] { kind.tree = true; });
   options.AddFlag("--durable", "The lock outlives its session and every crash; needs --owner",
                   [&flags] { flags.is_durable = true; });
   options.Add("--owner", "The name under which a durable lock is taken over or released",
