@@ -42,8 +42,8 @@ std::string WhyDenied(const Denied& denied) {
     case Denial::kDeadlock:
       return "deadlock: " + WhoWaitsForWhom(denied.cycle) + "; release your locks, and try again";
     case Denial::kHeldOtherwise:
-      return "this owner holds it in another way; permits and durable locks cannot be changed, so "
-             "release it first";
+      return "the request differs here from what this owner holds or has left behind; permits and "
+             "durable locks cannot be changed, so ask for the same names and modes, or release it";
     case Denial::kVersionDiffers:
       if (denied.version == Version{}) return "there is no such value";
       return "the value has version " + ShortText(denied.version) + "; read it again";

@@ -17,6 +17,7 @@
 
 #include "lockservice/objects/exclusive.h"
 #include "lockservice/objects/mode.h"
+#include "lockservice/objects/older_visitors.h"
 #include "paxos/result.h"
 #include "paxos/types.h"
 
@@ -63,8 +64,9 @@ struct Terms {
 // All of the names under one token, or none (S22). Gets Taken or Denied.
 //
 // If one grant of the owner covers them all, this is a re-entry: it has that grant's token, note
-// and terms. If the durable owner has left a grant with these names and modes behind, it takes that
-// over.
+// and terms. If the durable owner has left a grant with exactly these names and modes behind, it
+// takes that over. If it has left another one that is in the way, that is kHeldOtherwise, and the
+// denial names the first claim of that grant which is missing here, or else the first one too many.
 struct Take {
   static constexpr const char* kName = "Take";
   std::vector<Claim> claims{};
@@ -72,6 +74,7 @@ struct Take {
   Queueing queueing = Queueing::kWait;
   std::string note{};
   Terms terms{};
+  operator Touch() const;  // for older visitors
   friend bool operator==(const Take&, const Take&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Take& t, unsigned /*version*/) {
@@ -89,6 +92,7 @@ struct Give {
   OwnerId owner{};
   Token token{};
   bool keep_durable = false;  // a confirmed hold stays, as it does when its session ends
+  operator Touch() const;     // for older visitors
   friend bool operator==(const Give&, const Give&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Give& g, unsigned /*version*/) {
@@ -104,6 +108,7 @@ struct Confirm {
   std::vector<Claim> claims{};
   OwnerId owner{};
   Token token{};
+  operator Touch() const;  // for older visitors
   friend bool operator==(const Confirm&, const Confirm&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Confirm& c, unsigned /*version*/) {
@@ -113,13 +118,15 @@ struct Confirm {
 };
 
 // S19: the holders' sessions are renewed no more, and their holds end with them. Holds without a
-// session end at once. Gets Released, which counts the holds that are still to end, or kNotHeld.
+// session end at once. A durable grant is broken on all of its names. Gets Released, which counts
+// the holds of this name that are still to end, or kNotHeld.
 struct Break {
   static constexpr const char* kName = "Break";
   std::string name{};
-  std::string reason{};  // at most kBusyNoteBytesMax
-  Token token{};         // only this grant; 0: all
-  bool at_once = false;  // does not wait for the sessions, so two may believe that they hold it
+  std::string reason{};    // at most kBusyNoteBytesMax
+  Token token{};           // only this grant; 0: all
+  bool at_once = false;    // does not wait for the sessions, so two may believe that they hold it
+  operator Touch() const;  // for older visitors
   friend bool operator==(const Break&, const Break&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Break& b, unsigned /*version*/) {
@@ -148,7 +155,7 @@ enum class Denial : std::uint8_t {
   kLimitDiffers,     // the lock's holders and waiters have another limit
   kUpgradeConflict,  // another holder waits to upgrade (S11)
   kDeadlock,         // the wait would close a cycle (S21)
-  kHeldOtherwise,    // the owner has a hold there; permits and durable holds can only be re-entered
+  kHeldOtherwise,    // permits and durable holds can only be re-entered or taken over as they are
   // ---- only of transactions
   kVersionDiffers,
   kNotHolder,    // a token that is checked or given back is not held
@@ -215,7 +222,7 @@ struct HoldView {
   HoldState state = HoldState::kHeld;
   std::vector<std::uint32_t> places{};
   Terms terms{};
-  paxos::LogTime until{};  // with kLingering
+  paxos::LogTime until{};  // with kLingering, and with kLeft during its lock-delay; else 0
   friend bool operator==(const HoldView&, const HoldView&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, HoldView& h, unsigned /*version*/) {
@@ -243,10 +250,25 @@ struct WaitView {
   }
 };
 
+// How a lock is held.
+struct Occupancy {
+  Mode mode = Mode::kExclusive;  // the weakest that covers the granted holds; IS if there are none
+  std::uint64_t holds = 0;       // that are granted
+  std::uint32_t places = 0;      // of its permits, those that are not free
+  std::uint32_t limit = 0;
+  friend bool operator==(const Occupancy&, const Occupancy&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Occupancy& o, unsigned /*version*/) {
+    ar& paxos::Named("mode", o.mode) & paxos::Named("holds", o.holds) &
+        paxos::Named("places", o.places) & paxos::Named("limit", o.limit);
+  }
+};
+
 // Answered by a LockDetail.
 struct DescribeLock {
   static constexpr const char* kName = "Describe";
   std::string name{};
+  operator GetTotals() const;  // for older visitors
   friend bool operator==(const DescribeLock&, const DescribeLock&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, DescribeLock& d, unsigned /*version*/) {
@@ -262,6 +284,7 @@ struct LockDetail {
   std::uint64_t waiting = 0;
   std::uint32_t limit = 0;
   std::vector<CycleLink> cycle{};  // through one of the first waiters; an Acquire can close one
+  operator Totals() const;         // for older visitors
   friend bool operator==(const LockDetail&, const LockDetail&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, LockDetail& l, unsigned /*version*/) {

@@ -175,6 +175,14 @@ QueryReply LockTable::Answer(const Query& query) const {
   return std::visit(LookUp{*parts_}, query);
 }
 
+std::size_t LockTable::SearchCostOf(const Query& query) const {
+  constexpr std::size_t kBytesPerLock = 64;
+  if (const auto* read = std::get_if<ReadEvents>(&query)) return parts_->events.CostOf(*read);
+  const bool lists =
+      std::holds_alternative<ListLocks>(query) || std::holds_alternative<ListModes>(query);
+  return lists ? kBytesPerLock * parts_->locks.unlisted() : 0;
+}
+
 Token LockTable::last_token() const { return parts_->locks.last_token(); }
 
 std::vector<LockView> LockTable::Held() const { return parts_->locks.Held(); }

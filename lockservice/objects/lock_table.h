@@ -52,13 +52,16 @@ class LockTable final : public paxos::SessionStateMachine {
 
   // An empty table grants tokens above `last` (S24).
   void GoOnFrom(Token last);
-  // After GoOnFrom: takes the durable locks of `from`, and its values that end with no session. The
-  // log goes on behind `last`, at kObjectsLevel.
+  // After GoOnFrom: takes the durable locks of `from` under new tokens, and its values that end
+  // with no session. The log goes on behind `last`, at kObjectsLevel.
   void CopyDurable(const LockTable& from, paxos::CommandIndex last);
 
   // Reads the state as it is now. What sessions there are is the session table's to fill in:
   // SessionView::alive and Totals::sessions.
   [[nodiscard]] QueryReply Answer(const Query& query) const;
+
+  // What the answer may take beyond its own size, as so many bytes to be looked through.
+  [[nodiscard]] std::size_t SearchCostOf(const Query& query) const;
 
   // For whoever watches over the table (simulator, status): every lock that is held.
   [[nodiscard]] Token last_token() const;

@@ -54,6 +54,8 @@ constexpr Mode Join(Mode a, Mode b) {
   return Covers(a, b) || Covers(b, a) ? std::max(a, b) : Mode::kSharedIntentExclusive;
 }
 
+constexpr bool IsIntention(Mode mode) { return mode <= Mode::kIntentExclusive; }
+
 // What a holder in `mode` takes on the ancestors of its name (S28).
 constexpr Mode IntentionOf(Mode mode) {
   return Covers(Mode::kShared, mode) ? Mode::kIntentShared : Mode::kIntentExclusive;

@@ -7,7 +7,9 @@ namespace lockservice {
 
 // The same on every node of a cluster: they decide what commands do.
 struct LockTableOptions {
-  std::size_t locks_max = 1'000'000;           // holds of all locks; more: kTooManyLocks
+  // The holds of all locks, and those that waiters will add. Three quarters of them may be durable
+  // or have a min-hold. More: kTooManyLocks.
+  std::size_t locks_max = 1'000'000;
   std::size_t locks_per_session_max = 10'000;  // ends in one command; more: kTooManyLocks
   std::size_t waiters_per_lock_max = 100'000;  // more: kTooManyWaiters
   std::size_t waits_per_session_max = 1024;    // more: kTooManyWaiters

@@ -42,6 +42,8 @@ std::size_t SizeBound(const Event& event) {
 std::size_t SizeBound(const QueryReply& reply) {
   if (const auto* view = std::get_if<LockView>(&reply)) return SizeBound(*view);
   if (const auto* views = std::get_if<LockViews>(&reply)) return SizeOfAll(views->locks);
+  if (const auto* modes = std::get_if<LockModes>(&reply))
+    return SizeOfAll(modes->locks) + modes->locks.size() * sizeof(Occupancy);
   if (const auto* queue = std::get_if<QueueView>(&reply))
     return SizeOfAll(queue->waiters) + (queue->holder ? queue->holder->note.size() : 0);
   if (const auto* session = std::get_if<SessionView>(&reply)) return SizeOfAll(session->holds);

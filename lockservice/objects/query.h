@@ -46,6 +46,12 @@ struct ListLocks {
   std::uint32_t limit = 1000;
   friend bool operator==(const ListLocks&, const ListLocks&) = default;
 };
+// The same, answered by LockModes.
+struct ListModes : ListLocks {
+  static constexpr const char* kName = "ListModes";
+  bool all = false;  // also locks without a holder, such as those that a min-hold keeps
+  friend bool operator==(const ListModes&, const ListModes&) = default;
+};
 struct GetQueue {
   static constexpr const char* kName = "Queue";
   std::string name{};
@@ -62,7 +68,7 @@ struct GetTotals {
 };
 
 using Query = std::variant<Check, GetLock, ListLocks, GetQueue, GetSession, GetTotals, DescribeLock,
-                           GetValue, ListValues, ReadEvents>;
+                           GetValue, ListValues, ReadEvents, ListModes>;
 
 // ---- answers --------------------------------------------------------------------------------
 
@@ -93,6 +99,11 @@ struct LockViews {
   std::vector<LockView> locks{};
   bool more = false;  // ask again with `after` = the last name
   friend bool operator==(const LockViews&, const LockViews&) = default;
+};
+struct LockModes : LockViews {
+  static constexpr const char* kName = "LockModes";
+  std::vector<Occupancy> occupancies{};  // one for each of `locks`
+  friend bool operator==(const LockModes&, const LockModes&) = default;
 };
 struct Waiter {
   static constexpr const char* kName = "Waiter";
@@ -127,7 +138,7 @@ struct Totals {
 };
 
 using QueryReply = std::variant<TokenStanding, LockView, LockViews, QueueView, SessionView, Totals,
-                                LockDetail, ValueView, ValueViews, EventPage>;
+                                LockDetail, ValueView, ValueViews, EventPage, LockModes>;
 
 // At least what it takes as bytes, and not much more.
 std::size_t SizeBound(const LockView& view);
@@ -155,6 +166,11 @@ void serialize(Archive& ar, ListLocks& q, unsigned /*version*/) {
       paxos::Named("limit", q.limit);
 }
 template <class Archive>
+void serialize(Archive& ar, ListModes& q, unsigned version) {
+  serialize(ar, static_cast<ListLocks&>(q), version);
+  ar& paxos::Named("all", q.all);
+}
+template <class Archive>
 void serialize(Archive& ar, GetQueue& q, unsigned /*version*/) {
   ar& paxos::Named("name", q.name);
 }
@@ -173,6 +189,11 @@ void serialize(Archive& ar, LockView& v, unsigned /*version*/) {
 template <class Archive>
 void serialize(Archive& ar, LockViews& v, unsigned /*version*/) {
   ar& paxos::Named("locks", v.locks) & paxos::Named("more", v.more);
+}
+template <class Archive>
+void serialize(Archive& ar, LockModes& m, unsigned version) {
+  serialize(ar, static_cast<LockViews&>(m), version);
+  ar& paxos::Named("occupancies", m.occupancies);
 }
 template <class Archive>
 void serialize(Archive& ar, Waiter& w, unsigned /*version*/) {

@@ -53,6 +53,7 @@ struct Transact {
   std::vector<ValueWrite> writes{};  // each name at most once
   std::optional<Take> take{};        // always a try, whatever it says
   std::vector<Give> gives{};
+  operator Touch() const;  // for older visitors
   friend bool operator==(const Transact&, const Transact&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Transact& t, unsigned /*version*/) {

@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "lockservice/objects/older_visitors.h"
 #include "paxos/codec/archive.h"
 #include "paxos/session/id.h"
 #include "paxos/types.h"
@@ -79,6 +80,7 @@ inline const std::string& NameOf(const ValueWrite& write) {
 struct GetValue {
   static constexpr const char* kName = "GetValue";
   std::string name{};
+  operator GetTotals() const;  // for older visitors
   friend bool operator==(const GetValue&, const GetValue&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, GetValue& g, unsigned /*version*/) {
@@ -92,6 +94,7 @@ struct ListValues {
   std::string prefix{};
   std::string after{};
   std::uint32_t limit = 1000;
+  operator GetTotals() const;  // for older visitors
   friend bool operator==(const ListValues&, const ListValues&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, ListValues& l, unsigned /*version*/) {
@@ -106,6 +109,7 @@ struct ValueView {
   std::string bytes{};
   Version version{};
   paxos::SessionId session{};  // with which it ends; 0: none
+  operator Totals() const;     // for older visitors
   friend bool operator==(const ValueView&, const ValueView&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, ValueView& v, unsigned /*version*/) {
@@ -117,7 +121,8 @@ struct ValueView {
 struct ValueViews {
   static constexpr const char* kName = "Values";
   std::vector<ValueView> values{};
-  bool more = false;  // ask again with `after` = the last name
+  bool more = false;        // ask again with `after` = the last name
+  operator Totals() const;  // for older visitors
   friend bool operator==(const ValueViews&, const ValueViews&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, ValueViews& v, unsigned /*version*/) {

@@ -15,6 +15,7 @@
 
 #include "lockservice/objects/exclusive.h"
 #include "lockservice/objects/mode.h"
+#include "lockservice/objects/older_visitors.h"
 #include "paxos/types.h"
 
 namespace lockservice {
@@ -89,7 +90,8 @@ struct ReadEvents {
   EventPosition after{};
   // While there is no event, the answer may wait so long, and at most kWatchWaitMax.
   std::chrono::milliseconds wait{};
-  std::uint32_t limit = 0;  // 0: as many as one answer takes
+  std::uint32_t limit = 0;     // 0: as many as one answer takes
+  operator GetTotals() const;  // for older visitors
   friend bool operator==(const ReadEvents&, const ReadEvents&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, ReadEvents& r, unsigned /*version*/) {
@@ -107,6 +109,7 @@ struct EventPage {
   // Events behind `after` are forgotten, and the page begins with the oldest one that is kept. A
   // watcher reads the state again.
   bool compacted = false;
+  operator Totals() const;  // for older visitors
   friend bool operator==(const EventPage&, const EventPage&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, EventPage& e, unsigned /*version*/) {

@@ -73,7 +73,7 @@ Instant Server::next_wakeup() const {
 
 std::vector<OutgoingResponse> Server::TakeOutgoing() {
   read_bytes_.clear();
-  event_bytes_ = 0;
+  searched_bytes_ = 0;
   return std::exchange(responses_, {});
 }
 

@@ -156,7 +156,7 @@ class Server final : private paxos::SessionServerEvents {
   std::size_t connections_ = 0;
   std::vector<OutgoingResponse> responses_;
   std::map<ConnectionId, std::size_t> read_bytes_;  // in responses_, of answers to reads
-  std::size_t event_bytes_ = 0;                     // that were looked through for them
+  std::size_t searched_bytes_ = 0;                  // that were looked through for them
 };
 
 }  // namespace lockservice

@@ -12,8 +12,9 @@ namespace {
 constexpr std::size_t kReadBytesPerTurnMax = 4 * kAnswerBytesMax;
 
 // After a failover, all watchers come back at once with positions that are seconds old. To look
-// through the events for all of them in one turn would cost the new leader its heartbeats.
-constexpr std::size_t kEventBytesPerTurnMax = 32 * 1024 * 1024;
+// through the events for all of them in one turn would cost the new leader its heartbeats. So would
+// many lists that pass over a great number of locks without a holder.
+constexpr std::size_t kSearchBytesPerTurnMax = 32 * 1024 * 1024;
 
 }  // namespace
 
@@ -63,13 +64,12 @@ void Server::AnswerWatch(const Asker& asker, ReadEvents read) {
 
 std::optional<ReadResult> Server::ResultFor(const Asker& asker, const Query& query) {
   std::size_t& bytes = read_bytes_[asker.connection];
-  const auto* events = std::get_if<ReadEvents>(&query);
-  if (bytes >= kReadBytesPerTurnMax ||
-      (events != nullptr && event_bytes_ >= kEventBytesPerTurnMax)) {
+  const std::size_t cost = locks_.SearchCostOf(query);
+  if (bytes >= kReadBytesPerTurnMax || (cost > 0 && searched_bytes_ >= kSearchBytesPerTurnMax)) {
     Reply(asker, RetryReason::kOverloaded);
     return std::nullopt;
   }
-  if (events != nullptr) event_bytes_ += locks_.events().CostOf(*events);
+  searched_bytes_ += cost;
   QueryReply answer = Answer(query);
   bytes += SizeBound(answer);
   const paxos::LogTime log_time = calls_.LeaderLogTime().value_or(calls_.log_time());

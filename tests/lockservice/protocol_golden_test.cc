@@ -195,6 +195,13 @@ TEST(ProtocolGoldenTest, RequestsOfLevel2) {
   ExpectResponsePinned("Stale", StaleResult{{Totals{}, Version(9)}, milliseconds(4)});
 }
 
+TEST(ProtocolGoldenTest, AListWithModes) {
+  const LockModes modes{{{LockView{"x"}}, true}, {{Mode::kPermits, 2, 3, 4}}};
+  golden::ExpectBytesPinned(
+      "lockservice", "ListModes.level2", "the query and its answer",
+      paxos::Encode(Query(ListModes{{"p", "q", 3}, true})) + paxos::Encode(QueryReply(modes)));
+}
+
 // The sessions keep their replies, so these are pinned too.
 TEST(ProtocolGoldenTest, TheStateAndTheAnswersOfLevel2) {
   LockLog log;

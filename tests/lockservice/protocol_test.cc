@@ -73,5 +73,33 @@ TEST(ProtocolTest, AnUnknownRetryReasonIsDamaged) {
   EXPECT_FALSE(paxos::Decode<Response>(bytes).has_value());
 }
 
+// As a program for the first release has it.
+struct OlderVisitor {
+  int operator()(const Acquire& /*operation*/) const { return 1; }
+  int operator()(const Release& /*operation*/) const { return 2; }
+  int operator()(const Touch& /*operation*/) const { return 3; }
+
+  int operator()(const Check& /*query*/) const { return 1; }
+  int operator()(const GetLock& /*query*/) const { return 2; }
+  int operator()(const ListLocks& /*query*/) const { return 3; }
+  int operator()(const GetQueue& /*query*/) const { return 4; }
+  int operator()(const GetSession& /*query*/) const { return 5; }
+  int operator()(const GetTotals& /*query*/) const { return 6; }
+
+  int operator()(TokenStanding /*reply*/) const { return 1; }
+  int operator()(const LockView& /*reply*/) const { return 2; }
+  int operator()(const LockViews& /*reply*/) const { return 3; }
+  int operator()(const QueueView& /*reply*/) const { return 4; }
+  int operator()(const SessionView& /*reply*/) const { return 5; }
+  int operator()(const Totals& /*reply*/) const { return 6; }
+};
+
+TEST(ProtocolTest, S31_VisitorsOfTheFirstReleaseGoOnWorking) {
+  EXPECT_EQ(std::visit(OlderVisitor{}, Operation(Release{})), 2);
+  EXPECT_EQ(std::visit(OlderVisitor{}, Query(GetQueue{})), 4);
+  EXPECT_EQ(std::visit(OlderVisitor{}, QueryReply(SessionView{})), 5);
+  EXPECT_EQ(std::visit(OlderVisitor{}, QueryReply(LockModes{})), 3);
+}
+
 }  // namespace
 }  // namespace lockservice::protocol_test

@@ -1,7 +1,8 @@
 // The search for a cycle of waits (S21): breadth first, so it finds a shortest one.
 //
 // A waiter waits for the owners of the holds that exclude it, and so for whatever these wait for.
-// It also waits for the waiter before it, compatible or not, since it may not pass that one.
+// It also waits for the waiters before it, compatible or not, since it may not pass them. Those of
+// one mode wait for the same holds, so the first of them stands for all, however long the queue.
 // Holders of permits do not exclude one another, and holds without a session wait for nothing.
 #include <algorithm>
 #include <deque>
@@ -28,9 +29,9 @@ std::vector<CycleLink> PathTo(const LockRequest* last, const ReachedFrom& from) 
 
 }  // namespace
 
-std::vector<CycleLink> LockSet::FindCycle(const LockRequest& start) const {
+std::vector<CycleLink> LockSet::FindCycle(const LockRequest& start, std::size_t& steps) const {
   ReachedFrom from{{&start, nullptr}};
-  std::size_t steps = 0;
+  steps = 0;
   for (std::deque open{&start}; !open.empty() && steps < kSearchStepsMax; open.pop_front()) {
     for (const LockRequest* next : WaitedForBy(*open.front(), steps)) {
       if (next == &start) return PathTo(open.front(), from);
@@ -67,9 +68,10 @@ std::vector<const LockRequest*> LockSet::WaitedForBy(const LockRequest& request,
     }
   }
   // X waits for every holder, so the waiters before it lead nowhere else.
-  const auto place = lock.queue().find(request.position);
-  if (mode != Mode::kExclusive && place != lock.queue().begin())
-    next.push_back(std::prev(place)->second);
+  if (mode == Mode::kExclusive) return next;
+  for (const LockRequest* first : lock.FirstOfEachMode()) {
+    if (first->position < request.position) next.push_back(first);
+  }
   return next;
 }
 

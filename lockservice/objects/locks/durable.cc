@@ -9,6 +9,18 @@
 #include "lockservice/objects/locks/lock_set.h"
 
 namespace lockservice {
+namespace {
+
+// The name of the first of `claims` that `others` lacks.
+std::optional<std::string> FirstMissing(const std::vector<Claim>& claims,
+                                        const std::vector<Claim>& others) {
+  for (const Claim& claim : claims) {
+    if (std::find(others.begin(), others.end(), claim) == others.end()) return claim.name;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
 
 OperationReply LockSet::Apply(paxos::SessionId session, const Confirm& confirm) {
   const auto found = FindHolds({session, confirm.owner}, confirm.claims, confirm.token);
@@ -20,31 +32,70 @@ OperationReply LockSet::Apply(paxos::SessionId session, const Confirm& confirm) 
   return Touched{};
 }
 
-void LockSet::Leave(HoldRef ref) {
+// [S12] What an expired session has sent may still be on its way, so the lock-delay keeps out the
+// durable owner too.
+void LockSet::Leave(HoldRef ref, Change how) {
+  const Terms& terms = ref.hold->terms();
+  const bool is_delayed = how == Change::kExpired && terms.lock_delay.count() > 0;
+  SetState(ref, HoldState::kLeft, is_delayed ? now_.log_time + terms.lock_delay : paxos::LogTime{});
+  Record(ref, Change::kLeft, terms.durable_owner);
+  left_by_.insert(terms.durable_owner);
+}
+
+void LockSet::EndDelayOfLeft(HoldRef ref) {
   SetState(ref, HoldState::kLeft);
-  Record(ref, Change::kLeft, ref.hold->terms().durable_owner);
   left_by_.insert(ref.hold->terms().durable_owner);
 }
 
-// A grant that the request's durable owner has left on all of its names, in the same modes.
+// Its holds, in the order of their names.
+std::vector<LockSet::HoldRef> LockSet::DurableGrant(Token token) const {
+  std::vector<HoldRef> holds;
+  auto at = durable_.lower_bound({token, {}});
+  for (; at != durable_.end() && at->first.first == token; ++at) holds.push_back(at->second);
+  return holds;
+}
+
+// What a request must ask for to take this grant over. Empty: it cannot be taken over yet.
+std::vector<Claim> LockSet::LeftClaims(Token token) const {
+  std::vector<Claim> claims;
+  for (const auto& [lock, hold] : DurableGrant(token)) {
+    if (hold->state != HoldState::kLeft) continue;
+    if (hold->extras().until != paxos::LogTime{}) return {};
+    claims.push_back(hold->ClaimOn(lock->first));
+  }
+  return claims;
+}
+
+// The grant that the request's durable owner has left on exactly its names, in the same modes.
 std::optional<Token> LockSet::InheritanceOf(const LockRequest& request) const {
   if (request.durable_owner().empty()) return std::nullopt;
-  const auto is_inherited = [&](const Claim& claim, Token token) {
-    const LockState& lock = Look(claim.name);
-    const auto left = lock.FindGranted(token, claim.mode);
-    if (!left || (*left)->state != HoldState::kLeft) return false;
-    const HoldExtras& extras = (*left)->extras();
-    const auto is_other = [&](const LockHold& own) { return own.extras().seq != request.seq; };
-    return extras.places.size() == claim.permits && extras.limit == claim.limit &&
-           !lock.FindOwn(request.owner(), is_other);
-  };
   const std::vector<Claim>& claims = request.take.claims;
-  for (const LockHold* hold : Look(claims.back().name).holds()) {
-    if (hold->terms().durable_owner != request.durable_owner()) continue;
-    const auto is_of_it = [&](const Claim& claim) {
-      return is_inherited(claim, hold->holder.token);
-    };
-    if (std::all_of(claims.begin(), claims.end(), is_of_it)) return hold->holder.token;
+  const auto is_other = [&](const LockHold& own) { return own.extras().seq != request.seq; };
+  for (const Claim& claim : claims) {
+    if (Look(claim.name).FindOwn(request.owner(), is_other)) return std::nullopt;
+  }
+  const Claim& last = claims.back();
+  for (const LockHold* hold : Look(last.name).HoldsOf(request.durable_owner(), last.mode)) {
+    if (LeftClaims(hold->holder.token) == claims) return hold->holder.token;
+  }
+  return std::nullopt;
+}
+
+// A request that cannot take over would wait for ever behind what its own durable owner has left.
+// If there is such a grant, this is the name at which the request has to change.
+std::optional<std::string> LockSet::DifferenceToLeft(const LockRequest& request) const {
+  if (request.durable_owner().empty()) return std::nullopt;
+  const std::vector<Claim>& asked = request.take.claims;
+  for (const Claim& claim : asked) {
+    for (const Mode mode : kModes) {
+      if (!ExcludesNamesake(mode, claim.mode)) continue;
+      for (const LockHold* hold : Look(claim.name).HoldsOf(request.durable_owner(), mode)) {
+        if (hold->state != HoldState::kLeft) continue;
+        const std::vector<Claim> left = LeftClaims(hold->holder.token);
+        if (left.empty()) continue;
+        return FirstMissing(left, asked).value_or(FirstMissing(asked, left).value_or(claim.name));
+      }
+    }
   }
   return std::nullopt;
 }
@@ -75,14 +126,20 @@ void LockSet::ServeHeirs() {
       const auto heir = heirs_.upper_bound({name, after});
       if (heir == heirs_.end() || heir->first.first != name) break;
       after = heir->first.second;
-      const std::optional<Token> left = InheritanceOf(*heir->second);
-      if (!left) continue;
-      const LockRequest request = *heir->second;
-      Withdraw(request.session, request.seq);
-      const OperationReply reply = TakeOver(request, *left);
-      late_.push_back({request.session, request.seq, paxos::Encode(reply)});
+      ServeHeir(*heir->second);
     }
   }
+}
+
+void LockSet::ServeHeir(const LockRequest& waiter) {
+  const std::optional<Token> left = InheritanceOf(waiter);
+  const std::optional<std::string> difference = left ? std::nullopt : DifferenceToLeft(waiter);
+  if (!left && !difference) return;
+  const LockRequest request = waiter;
+  Withdraw(request.session, request.seq);
+  const OperationReply reply = left ? OperationReply(TakeOver(request, *left))
+                                    : OperationReply(Deny(Denial::kHeldOtherwise, *difference));
+  late_.push_back({request.session, request.seq, paxos::Encode(reply)});
 }
 
 }  // namespace lockservice

@@ -13,6 +13,9 @@
 namespace lockservice {
 namespace {
 
+// Long searches for deadlocks count towards what one command may serve.
+constexpr std::size_t kServesPerThousandSteps = 25;
+
 enum class Way : std::uint8_t { kPass, kQueue, kUpgrade };
 using WayOrDenial = std::variant<Way, Denial>;
 
@@ -22,15 +25,14 @@ WayOrDenial WayAt(const LockState& lock, const LockRequest& request, const Claim
     return Denial::kLimitDiffers;
   const LockOwner owner = request.owner();
   const auto own = lock.AnyOwn(owner);
-  if (!own) return lock.queue().empty() && lock.Fits(owner, claim) ? Way::kPass : Way::kQueue;
+  if (!own) return lock.queue().empty() && lock.Fits(request, claim) ? Way::kPass : Way::kQueue;
 
-  const bool is_durable =
-      !request.durable_owner().empty() || !(*own)->terms().durable_owner.empty();
+  const bool is_durable = !request.durable_owner().empty() || (*own)->IsDurable();
   if (is_durable || (*own)->extras().places.size() != claim.permits) return Denial::kHeldOtherwise;
   if (lock.FindOwn(owner, [&](const LockHold& hold) { return Covers(hold.mode, claim.mode); }))
     return Way::kPass;
   const bool waits = request.take.queueing == Queueing::kWait;
-  if (lock.Fits(owner, claim) && (waits || lock.queue().empty())) return Way::kPass;
+  if (lock.Fits(request, claim) && (waits || lock.queue().empty())) return Way::kPass;
   if (waits && lock.queue().contains(kUpgraderPosition)) return Denial::kUpgradeConflict;
   return Way::kUpgrade;
 }
@@ -74,9 +76,7 @@ OperationReply ForAcquire(OperationReply reply) {
 
 std::optional<Granted> LockSet::GrantIfFree(paxos::SessionId session,
                                             lockservice::Acquire& acquire) {
-  if (hold_count_ >= options_.locks_max || HoldCountOf(session) >= options_.locks_per_session_max ||
-      note_bytes_ + acquire.note.size() > options_.note_bytes_max)
-    return std::nullopt;
+  if (!HasRoomForOne(session, acquire.note.size())) return std::nullopt;
   const auto [lock, is_free] = locks_.try_emplace(std::move(acquire.name));
   if (!is_free) return std::nullopt;
   const HoldRef ref = Add(lock, {NewHolder({session, acquire.owner}, std::move(acquire.note))});
@@ -100,13 +100,13 @@ std::optional<OperationReply> LockSet::Admit(LockRequest request) {
 
 std::optional<OperationReply> LockSet::Refusal(const LockRequest& request) const {
   if (const std::optional<Token> own = ReentryOf(request)) {
-    if (MayReenter(request, *own)) return std::nullopt;
-    return LockError::kTooManyReentries;
+    return RefusalOfReentry(request, *own);
   }
   return InheritanceOf(request) ? std::nullopt : RefusalOfNew(request);
 }
 
 std::optional<OperationReply> LockSet::RefusalOfNew(const LockRequest& request) const {
+  if (const auto name = DifferenceToLeft(request)) return Deny(Denial::kHeldOtherwise, *name);
   bool adds_holds = true;
   for (const Claim& claim : request.take.claims) {
     const LockState& lock = Look(claim.name);
@@ -115,10 +115,11 @@ std::optional<OperationReply> LockSet::RefusalOfNew(const LockRequest& request) 
     if (const auto* denial = std::get_if<Denial>(&way)) return Deny(*denial, claim.name);
     if (request.take.queueing == Queueing::kTry) return Deny(Denial::kBusy, claim.name);
     if (!MayWait(request.session, lock)) return LockError::kTooManyWaiters;
-    adds_holds = request.take.claims.size() > 1 || claim.mode != Mode::kExclusive;
+    adds_holds = !request.ReplacesAHold();
     break;
   }
-  if (SessionHasRoomFor(request) && (!adds_holds || TableHasRoomFor(request))) return std::nullopt;
+  const bool has_room = SessionHasRoomFor(request) && (!adds_holds || TableHasRoomFor(request));
+  if (has_room && MayOutliveSession(request)) return std::nullopt;
   return LockError::kTooManyLocks;
 }
 
@@ -136,16 +137,19 @@ std::optional<Token> LockSet::ReentryOf(const LockRequest& request) const {
   return own ? std::optional((*own)->holder.token) : std::nullopt;
 }
 
-bool LockSet::MayReenter(const LockRequest& request, Token token) const {
-  const std::vector<Claim>& claims = request.take.claims;
-  return std::all_of(claims.begin(), claims.end(), [&](const Claim& claim) {
+// In a weaker mode it adds a hold.
+std::optional<OperationReply> LockSet::RefusalOfReentry(const LockRequest& request,
+                                                        Token token) const {
+  for (const Claim& claim : request.take.claims) {
     const auto hold = Look(claim.name).FindGranted(token, claim.mode);
-    return !hold || (*hold)->holder.count < kReentryMax;
-  });
+    if (hold && (*hold)->holder.count >= kReentryMax) return LockError::kTooManyReentries;
+    if (!hold && !HasRoomForOne(request.session, 0)) return LockError::kTooManyLocks;
+  }
+  return std::nullopt;
 }
 
 OperationReply LockSet::Reenter(const LockRequest& request, Token token) {
-  if (!MayReenter(request, token)) return LockError::kTooManyReentries;
+  if (auto refusal = RefusalOfReentry(request, token)) return *std::move(refusal);
   Taken taken{{token, 0}};
   for (const Claim& claim : request.take.claims) {
     const auto lock = locks_.find(claim.name);
@@ -204,7 +208,9 @@ std::optional<OperationReply> LockSet::Wait(LockAt lock, LockRequest request) {
   const LockRequest& waiter = Enqueue(lock, std::move(request));
   if (waiter.is_acquire) return std::nullopt;  // [S31]
   if (!MayBeWaitedFor(waiter.owner())) return std::nullopt;
-  std::vector<CycleLink> cycle = FindCycle(waiter);
+  std::size_t steps = 0;
+  std::vector<CycleLink> cycle = FindCycle(waiter, steps);
+  served_ += steps / 1000 * kServesPerThousandSteps;
   if (cycle.empty()) return std::nullopt;
   Withdraw(waiter.session, waiter.seq);  // [S21]
   Denied denied = Deny(Denial::kDeadlock, cycle.front().name);

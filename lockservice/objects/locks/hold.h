@@ -21,7 +21,7 @@ struct HoldExtras {
   Terms terms{};
   std::vector<std::uint32_t> places{};
   std::uint32_t limit = 0;
-  paxos::LogTime until{};  // with kLingering
+  paxos::LogTime until{};  // with kLingering, and with kLeft during its lock-delay; else 0
   std::uint64_t seq = 0;   // with kReserved: of its request
   friend bool operator==(const HoldExtras&, const HoldExtras&) = default;
   template <class Archive>
@@ -46,7 +46,13 @@ struct LockHold {
   }
   [[nodiscard]] const Terms& terms() const { return extras().terms; }
   [[nodiscard]] LockOwner owner() const { return {holder.session, holder.owner}; }
+  // What was asked for.
+  [[nodiscard]] Claim ClaimOn(const std::string& name) const {
+    return {name, mode, static_cast<std::uint32_t>(extras().places.size()), extras().limit};
+  }
   [[nodiscard]] bool IsGranted() const { return lockservice::IsGranted(state); }
+  // It names a durable owner, whether it has been confirmed or not.
+  [[nodiscard]] bool IsDurable() const { return !terms().durable_owner.empty(); }
   // Otherwise it is nobody's own, and excludes its former owner too.
   [[nodiscard]] bool HasSession() const {
     return state != HoldState::kLeft && state != HoldState::kLingering;
@@ -70,6 +76,10 @@ struct LockRequest {
   [[nodiscard]] LockOwner owner() const { return {session, take.owner}; }
   [[nodiscard]] const Claim& claim() const { return take.claims[at]; }
   [[nodiscard]] const std::string& durable_owner() const { return take.terms.durable_owner; }
+  // If it waits, it is granted only when a hold has gone.
+  [[nodiscard]] bool ReplacesAHold() const {
+    return take.claims.size() == 1 && take.claims.front().mode == Mode::kExclusive;
+  }
   template <class Archive>
   friend void serialize(Archive& ar, LockRequest& l, unsigned /*version*/) {
     ar& paxos::Named("session", l.session) & paxos::Named("seq", l.seq) &
@@ -78,6 +88,12 @@ struct LockRequest {
         paxos::Named("position", l.position);
   }
 };
+
+// [S18] Whether a durable owner's hold keeps the same durable owner's claim out, although it might
+// let others in. An owner that comes back then waits for its old hold, and does not get a second.
+constexpr bool ExcludesNamesake(Mode held, Mode wanted) {
+  return !AreCompatible(held, wanted) || (!IsIntention(held) && !IsIntention(wanted));
+}
 
 // The position of a holder that waits to upgrade: before all others.
 inline constexpr std::uint64_t kUpgraderPosition = 0;

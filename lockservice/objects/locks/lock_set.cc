@@ -23,6 +23,14 @@ std::size_t NoteBytesOf(const LockRequest& request) {
   return bytes - request.take.claims.front().name.size();
 }
 
+std::size_t HoldsPromisedTo(const LockRequest& waiter) {
+  return waiter.ReplacesAHold() ? 0 : waiter.take.claims.size() - waiter.at;
+}
+
+bool OutlivesSession(const Terms& terms) {
+  return !terms.durable_owner.empty() || terms.min_hold.count() > 0;
+}
+
 }  // namespace
 
 // ---- holds ----------------------------------------------------------------------------------
@@ -39,9 +47,11 @@ void LockSet::Remove(HoldRef ref) {
   Loosen(ref.lock);
 }
 
-void LockSet::SetState(HoldRef ref, HoldState state) {
+// Only a hold with terms has an `until`.
+void LockSet::SetState(HoldRef ref, HoldState state, paxos::LogTime until) {
   Unindex(ref);
   ref.Edit().state = state;
+  if (ref.hold->more) ref.Edit().more->until = until;
   Index(ref);
 }
 
@@ -50,8 +60,11 @@ void LockSet::Index(HoldRef ref) {
   lock.Index(ref.hold);
   if (ref.hold->IsGranted() && lock.granted() == 1) ++locks_held_;
   ++hold_count_;
+  if (OutlivesSession(ref.hold->terms())) ++holds_lasting_;
   note_bytes_ += NoteBytesOf(*ref.hold);
   if (const std::optional<Timer> timer = TimerOf(ref)) timers_.emplace(*timer, ref);
+  if (ref.hold->IsDurable() && ref.hold->state != HoldState::kReserved)
+    durable_[{ref.hold->holder.token, ref.lock->first}] = ref;
   if (!ref.hold->HasSession()) return;
   std::vector<HoldRef>& list = holds_[ref.hold->holder.session];
   ref.Edit().nth = static_cast<std::uint32_t>(list.size());
@@ -64,8 +77,10 @@ void LockSet::Unindex(HoldRef ref) {
   if (ref.hold->IsGranted() && lock.granted() == 1) --locks_held_;
   lock.Unindex(ref.hold);
   --hold_count_;
+  if (OutlivesSession(ref.hold->terms())) --holds_lasting_;
   note_bytes_ -= NoteBytesOf(*ref.hold);
   if (const std::optional<Timer> timer = TimerOf(ref)) timers_.erase(*timer);
+  if (ref.hold->IsDurable()) durable_.erase({ref.hold->holder.token, ref.lock->first});
   if (!ref.hold->HasSession()) return;
   const auto holds = holds_.find(ref.hold->holder.session);
   PAXOS_CHECK("S07", holds != holds_.end(), ref.hold->holder.session);
@@ -82,7 +97,7 @@ std::optional<LockSet::Timer> LockSet::TimerOf(HoldRef ref) {
   const auto at = [&](paxos::LogTime due) {
     return Timer{due, ref.lock->first, hold.holder.token, hold.mode};
   };
-  if (hold.state == HoldState::kLingering) return at(hold.extras().until);
+  if (hold.extras().until != paxos::LogTime{}) return at(hold.extras().until);
   const bool can_break = hold.IsGranted() && hold.state != HoldState::kBroken;
   if (!can_break || hold.terms().max_hold.count() == 0) return std::nullopt;
   return at(hold.holder.since + hold.terms().max_hold);
@@ -124,6 +139,7 @@ const LockRequest& LockSet::Enqueue(LockAt lock, LockRequest request) {
   PAXOS_CHECK("X1", is_new, waiter.session, seq);
   lock->second.Enqueue(waiter);
   ++waiters_;
+  holds_promised_ += HoldsPromisedTo(waiter);
   note_bytes_ += NoteBytesOf(waiter);
   if (!waiter.durable_owner().empty()) heirs_[{waiter.durable_owner(), waiter.index}] = &waiter;
   return waiter;
@@ -137,6 +153,7 @@ LockRequest LockSet::Dequeue(paxos::SessionId session, std::uint64_t seq) {
   if (waits->second.empty()) waits_.erase(waits);
   locks_.at(request.claim().name).Dequeue(request);
   --waiters_;
+  holds_promised_ -= HoldsPromisedTo(request);
   note_bytes_ -= NoteBytesOf(request);
   if (!request.durable_owner().empty()) heirs_.erase({request.durable_owner(), request.index});
   return request;
@@ -189,6 +206,18 @@ bool LockSet::HasBytesFor(const LockRequest& request) const {
   return note_bytes_ + NoteBytesOf(request) <= options_.note_bytes_max;
 }
 
+bool LockSet::HasRoomForOne(paxos::SessionId session, std::size_t note_bytes) const {
+  return hold_count_ + holds_promised_ < options_.locks_max &&
+         HoldCountOf(session) < options_.locks_per_session_max &&
+         note_bytes_ + note_bytes <= options_.note_bytes_max;
+}
+
+// No session's bound counts such holds for long, so one client could fill the table with them.
+bool LockSet::MayOutliveSession(const LockRequest& request) const {
+  return !OutlivesSession(request.take.terms) ||
+         holds_lasting_ + request.take.claims.size() <= options_.locks_max - options_.locks_max / 4;
+}
+
 bool LockSet::SessionHasRoomFor(const LockRequest& request) const {
   return HoldCountOf(request.session) + request.take.claims.size() <=
              options_.locks_per_session_max &&
@@ -196,7 +225,7 @@ bool LockSet::SessionHasRoomFor(const LockRequest& request) const {
 }
 
 bool LockSet::TableHasRoomFor(const LockRequest& request) const {
-  return hold_count_ + request.take.claims.size() <= options_.locks_max;
+  return hold_count_ + holds_promised_ + request.take.claims.size() <= options_.locks_max;
 }
 
 std::size_t LockSet::HoldCountOf(paxos::SessionId session) const {

@@ -60,6 +60,7 @@ class LockSet {
   [[nodiscard]] TokenStanding Answer(const Check& check) const;
   [[nodiscard]] LockView Answer(const GetLock& get) const;
   [[nodiscard]] LockViews Answer(const ListLocks& list) const;
+  [[nodiscard]] LockModes Answer(const ListModes& list) const;
   [[nodiscard]] QueueView Answer(const GetQueue& get) const;
   [[nodiscard]] SessionView Answer(const GetSession& get) const;
   [[nodiscard]] Totals Answer(const GetTotals& get) const;
@@ -72,6 +73,8 @@ class LockSet {
   [[nodiscard]] bool IsRevoked(paxos::SessionId session) const {
     return revoked_.contains(session);
   }
+  // Locks with holds or waiters, but without a holder. A list passes over them.
+  [[nodiscard]] std::size_t unlisted() const { return locks_.size() - locks_held_; }
   // When FireTimers or Serve has something to do.
   [[nodiscard]] std::optional<paxos::LogTime> next_due() const;
   [[nodiscard]] Token last_token() const { return last_token_; }
@@ -100,7 +103,8 @@ class LockSet {
   // ---- grant.cc
   std::optional<OperationReply> Admit(LockRequest request);
   [[nodiscard]] std::optional<Token> ReentryOf(const LockRequest& request) const;
-  [[nodiscard]] bool MayReenter(const LockRequest& request, Token token) const;
+  [[nodiscard]] std::optional<OperationReply> RefusalOfReentry(const LockRequest& request,
+                                                               Token token) const;
   [[nodiscard]] std::optional<OperationReply> RefusalOfNew(const LockRequest& request) const;
   OperationReply Reenter(const LockRequest& request, Token token);
   HoldRef AddWeaker(HoldRef cover, Mode mode);
@@ -123,17 +127,23 @@ class LockSet {
                                                           const std::vector<Claim>& claims,
                                                           Token token);
   void End(HoldRef ref, Change how);
-  bool BreakHold(HoldRef ref, const Break& breaking);
+  void BreakHold(HoldRef ref, const Break& breaking);
   void Clear(HoldRef ref);
 
   // ---- durable.cc
-  void Leave(HoldRef ref);
+  void Leave(HoldRef ref, Change how);
+  void EndDelayOfLeft(HoldRef ref);
+  [[nodiscard]] std::vector<HoldRef> DurableGrant(Token token) const;
+  [[nodiscard]] std::vector<Claim> LeftClaims(Token token) const;
   [[nodiscard]] std::optional<Token> InheritanceOf(const LockRequest& request) const;
+  [[nodiscard]] std::optional<std::string> DifferenceToLeft(const LockRequest& request) const;
   Taken TakeOver(const LockRequest& request, Token left);
   void ServeHeirs();
+  void ServeHeir(const LockRequest& waiter);
 
-  // ---- deadlock.cc. Empty: there is none.
-  [[nodiscard]] std::vector<CycleLink> FindCycle(const LockRequest& start) const;
+  // ---- deadlock.cc. Empty: there is none. `steps` is set to how many the search took.
+  [[nodiscard]] std::vector<CycleLink> FindCycle(const LockRequest& start,
+                                                 std::size_t& steps) const;
   [[nodiscard]] bool MayBeWaitedFor(const LockOwner& owner) const;
   [[nodiscard]] std::vector<const LockRequest*> WaitedForBy(const LockRequest& request,
                                                             std::size_t& steps) const;
@@ -141,7 +151,7 @@ class LockSet {
   // ---- lock_set.cc
   HoldRef Add(LockAt lock, LockHold hold);
   void Remove(HoldRef ref);
-  void SetState(HoldRef ref, HoldState state);
+  void SetState(HoldRef ref, HoldState state, paxos::LogTime until = {});
   void Index(HoldRef ref);
   void Unindex(HoldRef ref);
   static std::optional<Timer> TimerOf(HoldRef ref);
@@ -156,8 +166,14 @@ class LockSet {
   [[nodiscard]] std::size_t HoldCountOf(paxos::SessionId session) const;
   [[nodiscard]] bool MayWait(paxos::SessionId session, const LockState& lock) const;
   [[nodiscard]] bool HasBytesFor(const LockRequest& request) const;
+  [[nodiscard]] bool HasRoomForOne(paxos::SessionId session, std::size_t note_bytes) const;
+  [[nodiscard]] bool MayOutliveSession(const LockRequest& request) const;
   [[nodiscard]] bool SessionHasRoomFor(const LockRequest& request) const;
   [[nodiscard]] bool TableHasRoomFor(const LockRequest& request) const;
+
+  // ---- reads.cc
+  template <class Predicate>
+  [[nodiscard]] LockViews List(const ListLocks& list, Predicate is_listed) const;
 
   // ---- snapshot.cc
   const char* LoadLock(paxos::BinaryReader& reader);
@@ -179,12 +195,15 @@ class LockSet {
   // its session ends.
   std::map<paxos::SessionId, std::vector<HoldRef>> holds_;
   std::map<Timer, HoldRef> timers_;
+  std::map<std::pair<Token, std::string_view>, HoldRef> durable_;  // by grant and name
   // The waiters that have a durable owner, by that and by their commands.
   std::map<std::pair<std::string, paxos::CommandIndex>, const LockRequest*> heirs_;
   // Every lock whose first waiter fits is in one of these two.
   std::set<std::string> dirty_;
   std::set<std::string> put_off_;  // until the next command
   std::size_t hold_count_ = 0;
+  std::size_t holds_promised_ = 0;  // that waiters will add
+  std::size_t holds_lasting_ = 0;   // that are durable or have a min-hold
   std::size_t locks_held_ = 0;
   std::size_t note_bytes_ = 0;
   std::size_t waiters_ = 0;

@@ -10,6 +10,10 @@ LockState::OwnKey LockState::KeyOf(const LockHold& hold) {
   return {hold.owner(), ~hold.holder.token.value(), hold.mode, hold.extras().seq};
 }
 
+LockState::DurableKey LockState::DurableKeyOf(HoldAt hold) {
+  return {hold->terms().durable_owner, hold->mode, hold->holder.token, hold};
+}
+
 void LockState::MakeCrowd() {
   if (crowd_) return;
   crowd_ = std::make_unique<Crowd>();
@@ -51,6 +55,8 @@ void LockState::Index(HoldAt hold) {
 void LockState::IndexInCrowd(HoldAt hold) {
   if (hold->HasSession()) crowd_->by_owner.emplace(KeyOf(*hold), hold);
   if (hold->IsGranted()) crowd_->by_token.emplace(std::pair(hold->holder.token, hold->mode), hold);
+  if (hold->IsGranted()) ++crowd_->granted_in_mode[static_cast<std::size_t>(hold->mode)];
+  if (hold->IsDurable()) crowd_->durable.insert(DurableKeyOf(hold));
   ++crowd_->in_mode[static_cast<std::size_t>(hold->mode)];
   CountLimit(hold->extras().limit);
   for (const std::uint32_t place : hold->extras().places) {
@@ -63,6 +69,8 @@ void LockState::Unindex(HoldAt hold) {
   if (!crowd_) return;
   if (hold->HasSession()) crowd_->by_owner.erase(KeyOf(*hold));
   if (hold->IsGranted()) crowd_->by_token.erase({hold->holder.token, hold->mode});
+  if (hold->IsGranted()) --crowd_->granted_in_mode[static_cast<std::size_t>(hold->mode)];
+  if (hold->IsDurable()) crowd_->durable.erase(DurableKeyOf(hold));
   --crowd_->in_mode[static_cast<std::size_t>(hold->mode)];
   UncountLimit(hold->extras().limit);
   for (const std::uint32_t place : hold->extras().places) {
@@ -76,11 +84,13 @@ void LockState::Enqueue(const LockRequest& request) {
   MakeCrowd();
   const bool is_new = crowd_->queue.emplace(request.position, &request).second;
   PAXOS_CHECK("S06", is_new, request.position);
+  crowd_->queued_in.emplace(request.claim().mode, request.position);
   CountLimit(request.claim().limit);
 }
 
 void LockState::Dequeue(const LockRequest& request) {
   crowd_->queue.erase(request.position);
+  crowd_->queued_in.erase({request.claim().mode, request.position});
   UncountLimit(request.claim().limit);
 }
 
@@ -99,12 +109,51 @@ const LockState::Queue& LockState::queue() const {
   return crowd_ ? crowd_->queue : kNobody;
 }
 
+std::vector<const LockRequest*> LockState::FirstOfEachMode() const {
+  std::vector<const LockRequest*> firsts;
+  if (!crowd_) return firsts;
+  if (queue().contains(kUpgraderPosition)) firsts.push_back(queue().begin()->second);
+  for (const Mode mode : kModes) {
+    const auto first = crowd_->queued_in.upper_bound({mode, kUpgraderPosition});
+    if (first != crowd_->queued_in.end() && first->first == mode)
+      firsts.push_back(queue().at(first->second));
+  }
+  return firsts;
+}
+
 std::uint32_t LockState::CountIn(Mode mode) const {
   if (crowd_) return crowd_->in_mode[static_cast<std::size_t>(mode)];
   return only_ && only_->mode == mode ? 1 : 0;
 }
 
-bool LockState::Fits(const LockOwner& owner, const Claim& claim) const {
+std::vector<LockState::HoldAt> LockState::HoldsOf(std::string_view durable_owner, Mode mode) const {
+  std::vector<HoldAt> holds;
+  if (durable_owner.empty()) return holds;
+  const auto is_it = [&](HoldAt hold) {
+    return hold->mode == mode && hold->terms().durable_owner == durable_owner;
+  };
+  if (only_ && is_it(only_.get())) holds.push_back(only_.get());
+  if (!crowd_) return holds;
+  auto at = crowd_->durable.lower_bound({durable_owner, mode, Token{}, nullptr});
+  for (; at != crowd_->durable.end() && is_it(std::get<HoldAt>(*at)); ++at)
+    holds.push_back(std::get<HoldAt>(*at));
+  return holds;
+}
+
+Occupancy LockState::occupancy() const {
+  if (!crowd_) return IsHeld() ? Occupancy{only_->mode, 1} : Occupancy{Mode::kIntentShared};
+  Occupancy occupancy{Mode::kIntentShared, granted(), crowd_->places_taken, crowd_->limit};
+  for (const Mode mode : kModes) {
+    if (crowd_->granted_in_mode[static_cast<std::size_t>(mode)] > 0)
+      occupancy.mode = mode == Mode::kPermits ? mode : Join(occupancy.mode, mode);
+  }
+  return occupancy;
+}
+
+bool LockState::Fits(const LockRequest& request, const Claim& claim) const {
+  // Of a namesake's holds, only one in the same mode can go with the claim and yet exclude it.
+  if (!IsIntention(claim.mode) && !HoldsOf(request.durable_owner(), claim.mode).empty())
+    return false;
   if (claim.mode == Mode::kPermits && crowd_ && crowd_->places_taken + claim.permits > claim.limit)
     return false;
   std::size_t in_the_way = 0;
@@ -112,13 +161,13 @@ bool LockState::Fits(const LockOwner& owner, const Claim& claim) const {
   const auto is_the_last = [&](const LockHold& own) {
     return !AreCompatible(own.mode, claim.mode) && --in_the_way == 0;
   };
-  return in_the_way == 0 || FindOwn(owner, is_the_last).has_value();
+  return in_the_way == 0 || FindOwn(request.owner(), is_the_last).has_value();
 }
 
 bool LockState::FirstWaiterFits() const {
   if (queue().empty()) return false;
   const LockRequest& first = *queue().begin()->second;
-  return Fits(first.owner(), first.claim());
+  return Fits(first, first.claim());
 }
 
 std::vector<std::uint32_t> LockState::FreePlaces(std::uint32_t count) const {

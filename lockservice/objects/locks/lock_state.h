@@ -8,6 +8,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
+#include <string_view>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -39,6 +41,8 @@ class LockState {
     return crowd_ ? crowd_->holds.size() : only_ ? 1 : 0;
   }
   [[nodiscard]] const Queue& queue() const;
+  // The upgrader, and then the first other waiter of each mode.
+  [[nodiscard]] std::vector<const LockRequest*> FirstOfEachMode() const;
   // N of those who hold or wait for permits; 0 if nobody does.
   [[nodiscard]] std::uint32_t limit() const { return crowd_ ? crowd_->limit : 0; }
   [[nodiscard]] bool IsHeld() const { return granted() > 0; }
@@ -47,8 +51,8 @@ class LockState {
     return only_ && only_->IsGranted() ? 1 : 0;
   }
 
-  // Compatible with all holds but the owner's own, and there are enough permits.
-  [[nodiscard]] bool Fits(const LockOwner& owner, const Claim& claim) const;
+  // No hold but its owner's own excludes the claim, and there are enough permits.
+  [[nodiscard]] bool Fits(const LockRequest& request, const Claim& claim) const;
   [[nodiscard]] bool FirstWaiterFits() const;
   // The lowest ones.
   [[nodiscard]] std::vector<std::uint32_t> FreePlaces(std::uint32_t count) const;
@@ -58,6 +62,9 @@ class LockState {
   [[nodiscard]] std::optional<Holder> OldestHolder() const;
   // Holds of any state.
   [[nodiscard]] std::uint32_t CountIn(Mode mode) const;
+  // Likewise, in the order of their tokens.
+  [[nodiscard]] std::vector<HoldAt> HoldsOf(std::string_view durable_owner, Mode mode) const;
+  [[nodiscard]] Occupancy occupancy() const;
 
   // The first hold or reservation of `owner`, from its newest token down, that `is_it` accepts.
   template <class Predicate>
@@ -87,14 +94,20 @@ class LockState {
   // The owner, the complement of the token, the mode, and the seq of a reservation.
   using OwnKey = std::tuple<LockOwner, std::uint64_t, Mode, std::uint64_t>;
   static OwnKey KeyOf(const LockHold& hold);
+  // The durable owner first. The address only tells reservations apart.
+  using DurableKey = std::tuple<std::string_view, Mode, Token, HoldAt>;
+  static DurableKey DurableKeyOf(HoldAt hold);
 
   struct Crowd {
     std::list<std::unique_ptr<LockHold>> holds;
     std::map<HoldAt, decltype(holds)::iterator> listed_at;  // only looked up
     Queue queue;
-    std::map<OwnKey, HoldAt> by_owner;                  // those that have a session
-    std::map<std::pair<Token, Mode>, HoldAt> by_token;  // those that are granted
+    std::set<std::pair<Mode, std::uint64_t>> queued_in;  // the positions, by mode
+    std::map<OwnKey, HoldAt> by_owner;                   // those that have a session
+    std::map<std::pair<Token, Mode>, HoldAt> by_token;   // those that are granted
+    std::set<DurableKey> durable;
     std::array<std::uint32_t, kModes.size()> in_mode{};
+    std::array<std::uint32_t, kModes.size()> granted_in_mode{};
     std::vector<std::uint32_t> on_place;  // how many holds; those of one owner share their places
     std::uint32_t places_taken = 0;
     std::uint32_t limit = 0;

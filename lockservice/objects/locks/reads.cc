@@ -38,16 +38,28 @@ TokenStanding LockSet::Answer(const Check& check) const {
 
 LockView LockSet::Answer(const GetLock& get) const { return ViewOf(get.name, Look(get.name)); }
 
-// [S31] Clients count on a holder in each view of a list.
-LockViews LockSet::Answer(const ListLocks& list) const {
+template <class Predicate>
+LockViews LockSet::List(const ListLocks& list, Predicate is_listed) const {
   LockViews views;
   BoundedList<LockView> bounded(views.locks, list.limit);
   for (auto at = FirstListed(locks_, list); at != locks_.end() && !views.more; ++at) {
     const auto& [name, lock] = *at;
     if (!name.starts_with(list.prefix)) break;
-    views.more = lock.IsHeld() && !bounded.Add(ViewOf(name, lock));
+    views.more = is_listed(lock) && !bounded.Add(ViewOf(name, lock));
   }
   return views;
+}
+
+// [S31] Clients count on a holder in each view of a list.
+LockViews LockSet::Answer(const ListLocks& list) const {
+  return List(list, [](const LockState& lock) { return lock.IsHeld(); });
+}
+
+// At most 8,192 views fit an answer, and their occupancies fit what the frame has to spare.
+LockModes LockSet::Answer(const ListModes& list) const {
+  LockModes modes{List(list, [&](const LockState& lock) { return list.all || lock.IsHeld(); })};
+  for (const LockView& view : modes.locks) modes.occupancies.push_back(Look(view.name).occupancy());
+  return modes;
 }
 
 QueueView LockSet::Answer(const GetQueue& get) const {
@@ -87,10 +99,11 @@ LockDetail LockSet::Answer(const DescribeLock& describe) const {
             {hold->holder, hold->mode, hold->state, extras.places, extras.terms, extras.until}))
       break;
   }
+  std::size_t steps = 0;
   BoundedList<WaitView> waiters(detail.waiters, 0, kAnswerBytesMax / 4);
   for (const auto& [position, each] : lock.queue()) {
     if (detail.cycle.empty() && detail.waiters.size() < kCycleSearchesMax)
-      detail.cycle = FindCycle(*each);
+      detail.cycle = FindCycle(*each, steps);
     if (!waiters.Add({each->session, each->take.owner, each->claim().mode, each->claim().permits,
                       position == kUpgraderPosition, each->since, each->take.note}))
       break;

@@ -48,7 +48,7 @@ OperationReply LockSet::Apply(paxos::SessionId session, const Give& give) {
     if (ref.hold->holder.count > 1) {
       --ref.Edit().holder.count;
     } else if (give.keep_durable && ref.hold->state == HoldState::kConfirmed) {
-      Leave(ref);
+      Leave(ref, Change::kReleased);
     } else {
       End(ref, Change::kReleased);
     }
@@ -60,7 +60,7 @@ void LockSet::EndSession(paxos::SessionId session, Change how) {
   revoked_.erase(session);
   for (const HoldRef ref : HoldsByName(session)) {
     if (ref.hold->state == HoldState::kConfirmed) {
-      Leave(ref);
+      Leave(ref, how);
     } else {
       End(ref, how);
     }
@@ -76,8 +76,7 @@ void LockSet::End(HoldRef ref, Change how) {
   if (ref.hold->state != HoldState::kBroken && terms.min_hold.count() > 0)
     until = std::max<paxos::LogTime>(until, ref.hold->holder.since + terms.min_hold);  // [S20]
   if (until == now_.log_time) return Remove(ref);
-  ref.Edit().more->until = until;
-  SetState(ref, HoldState::kLingering);
+  SetState(ref, HoldState::kLingering, until);
 }
 
 void LockSet::Clear(HoldRef ref) {
@@ -97,21 +96,22 @@ OperationReply LockSet::Apply(const Break& breaking) {
   }
   if (holds.empty()) return LockError::kNotHeld;
   Released released;
-  for (const HoldRef ref : holds) released.count += BreakHold(ref, breaking) ? 0U : 1U;
+  for (const HoldRef ref : holds) {
+    released.count += ref.hold->HasSession() && !breaking.at_once ? 1U : 0U;
+    // The other names of a durable grant would not end with its session.
+    const auto grant =
+        ref.hold->IsDurable() ? DurableGrant(ref.hold->holder.token) : std::vector{ref};
+    for (const HoldRef each : grant) BreakHold(each, breaking);
+  }
   return released;
 }
 
-// [S19] Its client believes in the hold until its session would have ended. False: it stays so
-// long.
-bool LockSet::BreakHold(HoldRef ref, const Break& breaking) {
+// [S19] Its client believes in the hold until its session would have ended.
+void LockSet::BreakHold(HoldRef ref, const Break& breaking) {
   Record(ref, Change::kBroken, breaking.reason);
   if (ref.hold->HasSession()) revoked_.insert(ref.hold->holder.session);
-  if (ref.hold->HasSession() && !breaking.at_once) {
-    SetState(ref, HoldState::kBroken);
-    return false;
-  }
+  if (ref.hold->HasSession() && !breaking.at_once) return SetState(ref, HoldState::kBroken);
   Clear(ref);
-  return true;
 }
 
 void LockSet::FireTimers() {
@@ -121,6 +121,8 @@ void LockSet::FireTimers() {
     if (std::get<paxos::LogTime>(timer) > now_.log_time) return;
     if (ref.hold->state == HoldState::kLingering) {
       Clear(ref);
+    } else if (ref.hold->extras().until != paxos::LogTime{}) {
+      EndDelayOfLeft(ref);
     } else {
       BreakHold(ref, Break{.reason = "max-hold"});
     }

@@ -28,8 +28,8 @@ const char* LoadEach(paxos::BinaryReader& reader, Load load) {
 bool CouldBeGranted(const std::string& name, const LockHold& hold) {
   if (!hold.more) return hold.mode != Mode::kPermits;
   const auto& places = hold.extras().places;
-  const Claim claim{name, hold.mode, static_cast<std::uint32_t>(places.size()),
-                    hold.extras().limit};
+  const Claim claim = hold.ClaimOn(name);
+  if (hold.HasSession() && hold.extras().until != paxos::LogTime{}) return false;
   return Validate(Take{.claims = {claim}, .terms = hold.terms()}).ok() &&
          hold.holder.since < paxos::LogTime::max() - kHoldTimeMax &&
          std::all_of(places.begin(), places.end(), [&](auto place) { return place < claim.limit; });
@@ -166,14 +166,17 @@ void LockSet::GoOnFrom(Token last) {
   last_token_ = last;
 }
 
+// Each grant gets a new token: its old one may have become stale since the backup.
 void LockSet::CopyDurable(const LockSet& from) {
-  for (const auto& [name, lock] : from.locks_) {
-    for (const LockHold* hold : lock.holds()) {
-      if (hold->state != HoldState::kConfirmed && hold->state != HoldState::kLeft) continue;
-      LockHold left{hold->holder, hold->mode, HoldState::kLeft};
-      left.set_extras(hold->extras());
-      Add(locks_.try_emplace(locks_.end(), name), std::move(left));
-    }
+  Token copied;
+  for (const auto& [key, ref] : from.durable_) {
+    const auto& [lock, hold] = ref;
+    if (hold->state != HoldState::kConfirmed && hold->state != HoldState::kLeft) continue;
+    if (std::exchange(copied, hold->holder.token) != hold->holder.token) ++last_token_;
+    LockHold left{hold->holder, hold->mode, HoldState::kLeft};
+    left.holder.token = last_token_;
+    left.set_extras({hold->terms(), hold->extras().places, hold->extras().limit});
+    Add(locks_.try_emplace(lock->first).first, std::move(left));
   }
 }
 

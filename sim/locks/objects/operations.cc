@@ -67,6 +67,8 @@ lockservice::Take ObjectOperations::Take() {
     for (const LockSpec::Hold& each : spec_.holds()) {
       if (each.holder.token == hold.holder.token) take.claims.push_back(each.claim);
     }
+    if (In16(2)) take.claims.pop_back();
+    if (In16(1)) take.claims.push_back(Claim(Name()));
     break;
   }
   return Validate(take).ok() ? take : Take();
@@ -154,6 +156,8 @@ lockservice::Query ObjectOperations::Query(SessionId session) {
       return lockservice::ListValues{In16(8) ? name : "", In16(8) ? Name() : "", limit};
     case 8:
       return Events();
+    case 9:
+      return lockservice::ListModes{{"o", In16(8) ? name : "", limit}, In16(8)};
     default:
       return lockservice::DescribeLock{name};
   }

@@ -80,8 +80,12 @@ void LockSpec::End(const std::vector<SessionId>& ended, Change how) {
       values_.erase(name);
       Record({.name = name, .change = Change::kDeleted, .session = session});
     }
-    for (const Hold* hold : HoldsOf(session))
-      Finish(hold, hold->state == HoldState::kConfirmed ? Change::kLeft : how);
+    for (const Hold* hold : HoldsOf(session)) {
+      const bool stays = hold->state == HoldState::kConfirmed;
+      if (stays && how == Change::kExpired && hold->terms.lock_delay.count() > 0)
+        Edit(hold).until = now_.log_time + hold->terms.lock_delay;  // S12
+      Finish(hold, stays ? Change::kLeft : how);
+    }
     Serve();
   }
 }
@@ -96,7 +100,12 @@ LockSpec::Reply LockSpec::Do(const lockservice::Break& breaking) {
   lockservice::Released released;
   for (const Hold* hold : holds) {
     if (hold->owner() && !breaking.at_once) ++released.count;
-    BreakOne(hold, breaking);
+    std::map<std::string, const Hold*> grant{{breaking.name, hold}};
+    for (const Hold& each : holds_) {
+      if (!each.terms.durable_owner.empty() && each.holder.token == hold->holder.token)
+        grant[each.claim.name] = &each;
+    }
+    for (const auto& [name, each] : grant) BreakOne(each, breaking);
   }
   return holds.empty() ? Reply(LockError::kNotHeld) : released;
 }
@@ -112,25 +121,28 @@ void LockSpec::BreakOne(const Hold* hold, const lockservice::Break& breaking) {
 }
 
 std::optional<LogTime> LockSpec::DueOf(const Hold& hold) {
-  if (hold.state == HoldState::kLingering) return hold.until;
+  if (hold.until != LogTime{}) return hold.until;
   if (hold.terms.max_hold.count() == 0 || !hold.IsGranted() || hold.state == HoldState::kBroken)
     return std::nullopt;
   return hold.holder.since + hold.terms.max_hold;
 }
 
 void LockSpec::Tick() {
-  std::map<std::tuple<LogTime, std::string, Token, Mode>, const Hold*> due;
-  for (const Hold& hold : holds_) {
-    const std::optional<LogTime> time = DueOf(hold);
-    if (time && *time <= now_.log_time)
-      due[{*time, hold.claim.name, hold.holder.token, hold.mode}] = &hold;
-  }
-  while (due.size() > limits_.serves_per_command_max) due.erase(std::prev(due.end()));
-  for (const auto& [order, hold] : due) {
-    if (hold->IsGranted()) {
-      BreakOne(hold, {.reason = "max-hold"});
-    } else {
+  for (std::size_t fired = 0; fired < limits_.serves_per_command_max; ++fired) {
+    std::map<std::tuple<LogTime, std::string, Token, Mode>, const Hold*> due;
+    for (const Hold& hold : holds_) {
+      const std::optional<LogTime> time = DueOf(hold);
+      if (time && *time <= now_.log_time)
+        due[{*time, hold.claim.name, hold.holder.token, hold.mode}] = &hold;
+    }
+    if (due.empty()) break;
+    const Hold* hold = due.begin()->second;
+    if (!hold->IsGranted()) {
       Finish(hold, Change::kCleared);
+    } else if (std::exchange(Edit(hold).until, {}) != LogTime{}) {
+      left_by_.insert(hold->terms.durable_owner);
+    } else {
+      BreakOne(hold, {.reason = "max-hold"});
     }
   }
   Serve();

@@ -75,11 +75,18 @@ std::optional<LockSpec::Reply> LockSpec::Ask(const Wait& wait) {
 
 // ---- who may --------------------------------------------------------------------------------
 
+bool LockSpec::KeepsOut(const Hold& hold, const Wait& wait, const Claim& claim) {
+  if (!GoTogether(hold.mode, claim.mode)) return true;
+  const std::string& durable = wait.take.terms.durable_owner;
+  return !durable.empty() && hold.terms.durable_owner == durable &&
+         std::min(hold.mode, claim.mode) > Mode::kIntentExclusive;  // S18
+}
+
 bool LockSpec::Fits(const Wait& wait, const Claim& claim) const {
   std::set<std::uint32_t> taken;
   for (const Hold& hold : holds_) {
     if (hold.claim.name != claim.name || hold.owner() == wait.owner()) continue;
-    if (!GoTogether(hold.mode, claim.mode)) return false;
+    if (KeepsOut(hold, wait, claim)) return false;
     taken.insert(hold.places.begin(), hold.places.end());
   }
   return taken.size() + claim.permits <= claim.limit;
@@ -102,7 +109,9 @@ std::optional<lockservice::Denial> LockSpec::Obstacle(const Wait& wait, const Cl
 }
 
 std::optional<LockSpec::Reply> LockSpec::WhyNot(const Wait& wait) const {
-  if (!ToReenter(wait).empty() || !ToTakeOver(wait).empty()) return std::nullopt;
+  if (!ToReenter(wait).empty()) return WhyNoReentry(wait);
+  if (!ToTakeOver(wait).empty()) return std::nullopt;
+  if (const auto refusal = BehindItself(wait)) return refusal;
   const std::vector<Claim>& claims = wait.take.claims;
   const auto stop = std::find_if(claims.begin(), claims.end(), [&](const Claim& claim) {
     return Obstacle(wait, claim).has_value();
@@ -119,8 +128,14 @@ std::optional<LockSpec::Reply> LockSpec::WhyNot(const Wait& wait) const {
   }
   const bool replaces =
       stop != claims.end() && claims.size() == 1 && stop->mode == Mode::kExclusive;
-  if ((!replaces && holds_.size() + claims.size() > limits_.locks_max) || !HasBytesFor(wait) ||
-      HoldsOf(wait.call.session).size() + claims.size() > limits_.locks_per_session_max)
+  const auto lasts = [](const lockservice::Terms& terms) {
+    return !terms.durable_owner.empty() || terms.min_hold.count() > 0;
+  };
+  std::size_t lasting = claims.size();
+  for (const Hold& hold : holds_) lasting += lasts(hold.terms) ? 1U : 0U;
+  if ((!replaces && claims.size() + HoldsToCome() > limits_.locks_max) || !HasBytesFor(wait) ||
+      HoldsOf(wait.call.session).size() + claims.size() > limits_.locks_per_session_max ||
+      (lasts(wait.take.terms) && lasting > (3 * limits_.locks_max + 3) / 4))
     return LockError::kTooManyLocks;
   return std::nullopt;
 }
@@ -144,31 +159,22 @@ std::vector<const LockSpec::Hold*> LockSpec::ToReenter(const Wait& wait) const {
   return {};
 }
 
-// S18
-std::vector<const LockSpec::Hold*> LockSpec::ToTakeOver(const Wait& wait) const {
-  if (wait.take.terms.durable_owner.empty()) return {};
-  for (const Claim& claim : wait.take.claims) {
-    for (const Hold* own : OwnOn(claim.name, wait.owner())) {
-      if (own->reserved_for != wait.call) return {};
-    }
-  }
-  for (const Hold* last : HoldsOn(wait.take.claims.back().name)) {
-    std::vector<const Hold*> found;
-    for (const Claim& claim : wait.take.claims) {
-      const Hold* hold = Find(claim.name, last->holder.token);
-      if (hold != nullptr && hold->state == HoldState::kLeft && hold->claim == claim &&
-          hold->terms.durable_owner == wait.take.terms.durable_owner)
-        found.push_back(hold);
-    }
-    if (found.size() == wait.take.claims.size()) return found;
-  }
-  return {};
-}
-
 // ---- granting -------------------------------------------------------------------------------
 
 // No simulated owner comes near kReentryMax.
+std::optional<LockSpec::Reply> LockSpec::WhyNoReentry(const Wait& wait) const {
+  const Token token = ToReenter(wait).front()->holder.token;
+  const bool is_full = HoldsToCome() >= limits_.locks_max ||
+                       HoldsOf(wait.call.session).size() >= limits_.locks_per_session_max ||
+                       !HasBytesFor({});
+  for (const Claim& claim : wait.take.claims) {
+    if (is_full && Find(claim.name, token, claim.mode) == nullptr) return LockError::kTooManyLocks;
+  }
+  return std::nullopt;
+}
+
 LockSpec::Reply LockSpec::Reenter(const Wait& wait) {
+  if (const auto refusal = WhyNoReentry(wait)) return *refusal;
   std::vector<const Hold*> holds = ToReenter(wait);
   lockservice::Taken taken;
   for (std::size_t i = 0; i < holds.size(); ++i) {
@@ -185,14 +191,6 @@ LockSpec::Reply LockSpec::Reenter(const Wait& wait) {
   }
   taken.token = holds.front()->holder.token;
   taken.count = holds.front()->holder.count;
-  return taken;
-}
-
-LockSpec::Reply LockSpec::TakeOver(const Wait& wait) {
-  Wait heir = wait;
-  if (!HasBytesFor(wait)) heir.take.note.clear();
-  const lockservice::Taken taken = Grant(heir, ToTakeOver(wait));
-  for (const Claim& claim : wait.take.claims) ResumeOwn(claim.name, wait.owner());
   return taken;
 }
 
@@ -298,14 +296,7 @@ void LockSpec::Serve() {
     for (const Wait& wait : waits_) {
       if (wait.take.terms.durable_owner == durable_owner) heirs[wait.came.index] = wait.call;
     }
-    for (const auto& each : heirs) {
-      const auto at = std::find_if(waits_.begin(), waits_.end(),
-                                   [&](const Wait& wait) { return wait.call == each.second; });
-      if (at == waits_.end() || ToTakeOver(*at).empty()) continue;
-      const Wait heir = *at;
-      Withdraw(heir.call);
-      Tell(heir, TakeOver(heir));
-    }
+    for (const auto& [index, call] : heirs) ServeHeir(call);
   }
   for (;; ++served_) {
     const Wait* first = NextToServe(served_);

@@ -3,8 +3,8 @@
 // indexed or counted, and no lock is remembered as one to be served. The judge runs it over G
 // beside the real tables; where the two differ, one of them is wrong.
 //
-// locks.cc grants, ends.cc ends holds, looks.cc searches the lists, and values.cc has values,
-// transactions and events.
+// locks.cc grants, durable.cc takes over, ends.cc ends holds, looks.cc searches the lists, and
+// values.cc has values, transactions and events.
 #pragma once
 
 #include <cstdint>
@@ -129,17 +129,23 @@ class LockSpec {
   [[nodiscard]] CommandIndex index() const { return now_.index; }
 
  private:
-  // ---- locks.cc and looks.cc
+  // ---- locks.cc, durable.cc and looks.cc
   [[nodiscard]] Wait WaitFor(const Call& call, lockservice::Take take) const;
   std::optional<Reply> Ask(const Wait& wait);
   [[nodiscard]] std::optional<Reply> WhyNot(const Wait& wait) const;
   [[nodiscard]] std::vector<const Hold*> OwnOn(const std::string& name, const Owner& owner) const;
+  // Whoever owns the hold.
+  [[nodiscard]] static bool KeepsOut(const Hold& hold, const Wait& wait, const Claim& claim);
   [[nodiscard]] bool Fits(const Wait& wait, const Claim& claim) const;
   // None: it passes. kBusy: it has to wait.
   [[nodiscard]] std::optional<Denial> Obstacle(const Wait& wait, const Claim& claim) const;
   // One hold for each claim, or none at all.
   [[nodiscard]] std::vector<const Hold*> ToReenter(const Wait& wait) const;
   [[nodiscard]] std::vector<const Hold*> ToTakeOver(const Wait& wait) const;
+  // By token and name: what the durable owner has left and may take over by now.
+  [[nodiscard]] std::map<Token, std::map<std::string, Claim>> LeftFor(const Wait& wait) const;
+  [[nodiscard]] std::optional<Reply> BehindItself(const Wait& wait) const;
+  [[nodiscard]] std::optional<Reply> WhyNoReentry(const Wait& wait) const;
   Reply Reenter(const Wait& wait);
   Reply TakeOver(const Wait& wait);
   std::optional<Reply> Step(Wait wait);
@@ -148,10 +154,13 @@ class LockSpec {
   void CheckExclusion(const Hold& hold) const;
   void Withdraw(Call call);
   void Serve();
+  void ServeHeir(Call call);
   void Tell(const Wait& wait, const std::optional<Reply>& reply);
   void ResumeOwn(const std::string& name, const Owner& owner);
   [[nodiscard]] std::vector<const Wait*> WaitsOf(const Owner& owner) const;
   [[nodiscard]] lockservice::Denied Deny(Denial why, const std::string& name) const;
+  // Those there are, and those that waiters will add.
+  [[nodiscard]] std::size_t HoldsToCome() const;
   [[nodiscard]] bool HasBytesFor(const Wait& wait) const;
   static Hold& Edit(const Hold* hold) { return const_cast<Hold&>(*hold); }
 

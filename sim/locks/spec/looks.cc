@@ -135,6 +135,15 @@ std::size_t LockSpec::WeightOf(SessionId session) const {
   return weight;
 }
 
+std::size_t LockSpec::HoldsToCome() const {
+  std::size_t count = holds_.size();
+  for (const Wait& wait : waits_) {
+    if (wait.take.claims.size() > 1 || wait.claim().mode != Mode::kExclusive)
+      count += wait.take.claims.size() - wait.at;
+  }
+  return count;
+}
+
 bool LockSpec::HasBytesFor(const Wait& wait) const {
   std::size_t bytes = 0;
   const auto add = [&](const lockservice::Take& take) {
@@ -150,7 +159,7 @@ bool LockSpec::HasBytesFor(const Wait& wait) const {
   return bytes <= limits_.note_bytes_max;
 }
 
-// S21. No simulated state is large enough for the bound of the real search.
+// S21. No simulated state is large enough for the bounds of the real search.
 std::vector<lockservice::CycleLink> LockSpec::CycleThrough(const Wait& start) const {
   std::deque<std::pair<const Wait*, std::vector<lockservice::CycleLink>>> open{{&start, {}}};
   for (std::set<Call> seen; !open.empty(); open.pop_front()) {
@@ -163,9 +172,12 @@ std::vector<lockservice::CycleLink> LockSpec::CycleThrough(const Wait& start) co
         continue;
       for (const Wait* theirs : WaitsOf(*hold->owner())) next.push_back(theirs);
     }
-    const auto queue = QueueOf(claim.name);
-    if (wait != queue.front() && claim.mode != Mode::kExclusive)
-      next.push_back(*--std::find(queue.begin(), queue.end(), wait));
+    std::map<std::pair<bool, Mode>, const Wait*> firsts;
+    for (const Wait* earlier : QueueOf(claim.name)) {
+      if (earlier == wait || claim.mode == Mode::kExclusive) break;
+      firsts.try_emplace({!earlier->upgrades, earlier->claim().mode}, earlier);
+    }
+    for (const auto& [kind, first] : firsts) next.push_back(first);
     for (const Wait* each : next) {
       if (each == &start) return path;
       if (seen.insert(each->call).second) open.emplace_back(each, path);

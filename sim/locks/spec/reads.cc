@@ -58,15 +58,39 @@ struct Answers {
   lockservice::QueryReply operator()(const lockservice::GetLock& get) const {
     return View(get.name);
   }
-  lockservice::QueryReply operator()(const lockservice::ListLocks& list) const {
+  [[nodiscard]] lockservice::LockViews List(const lockservice::ListLocks& list,
+                                            const std::set<std::string>& names) const {
     lockservice::LockViews views;
-    for (const std::string& name : HeldNames()) {
+    for (const std::string& name : names) {
       if (!name.starts_with(list.prefix) || name <= list.after) continue;
       views.more = list.limit != 0 && views.locks.size() == list.limit;
       if (views.more) break;
       views.locks.push_back(View(name));
     }
     return views;
+  }
+  lockservice::QueryReply operator()(const lockservice::ListLocks& list) const {
+    return List(list, HeldNames());
+  }
+  lockservice::QueryReply operator()(const lockservice::ListModes& list) const {
+    using lockservice::Mode;
+    std::set<std::string> all;
+    for (const LockSpec::Hold& hold : locks.holds()) all.insert(hold.claim.name);
+    for (const LockSpec::Wait& wait : locks.waits()) all.insert(wait.claim().name);
+    lockservice::LockModes modes{List(list, list.all ? all : HeldNames())};
+    for (const LockView& view : modes.locks) {
+      std::vector<lockservice::Claim> granted{{view.name, Mode::kIntentShared}};
+      std::set<std::uint32_t> places;
+      for (const LockSpec::Hold* hold : locks.HoldsOn(view.name)) {
+        if (hold->IsGranted()) granted.push_back(hold->claim);
+        places.insert(hold->places.begin(), hold->places.end());
+      }
+      const bool has_permits = granted.back().mode == Mode::kPermits;
+      modes.occupancies.push_back({has_permits ? Mode::kPermits : AllClaimsOf(granted).front().mode,
+                                   granted.size() - 1, static_cast<std::uint32_t>(places.size()),
+                                   locks.LimitOf(view.name)});
+    }
+    return modes;
   }
   lockservice::QueryReply operator()(const lockservice::GetQueue& get) const {
     lockservice::QueueView view{locks.OldestOn(get.name)};

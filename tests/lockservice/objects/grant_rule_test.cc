@@ -144,6 +144,27 @@ TEST_F(GrantRuleTest, S21_ACycleMayLeadThroughACompatibleWaiter) {
   EXPECT_EQ(Wait(c, {{"x", Mode::kIntentShared}}), "deadlock");
 }
 
+TEST_F(GrantRuleTest, S21_TheFirstWaiterOfAModeStandsForTheOthers) {
+  Wait(a, {{"x", Mode::kIntentExclusive}});
+  Wait(b, {S("x")});
+  for (int reader = 0; reader < 6000; ++reader) Wait(log.Open(), {S("x")});
+  Wait(c, {X("y")});
+  Wait(a, {X("y")});
+  EXPECT_EQ(Wait(c, {{"x", Mode::kIntentShared}}), "deadlock");
+  const std::vector<CycleLink> cycle{{c, kOwner, "x"}, {b, kOwner, "x"}, {a, kOwner, "y"}};
+  EXPECT_TRUE(std::get<Denied>(reply).cycle == cycle);
+}
+
+TEST_F(GrantRuleTest, S21_LongSearchesAreSpreadOverSeveralCommands) {
+  for (int reader = 0; reader < 5000; ++reader) Wait(log.Open(), {S("y")});
+  Wait(b, {X("x")});
+  for (int writer = 0; writer < 100; ++writer) Wait(log.Open(), {S("x"), X("y")});
+  log.Close(b);
+  EXPECT_EQ(log.Waiting("y"), 16U);
+  log.Tick();
+  EXPECT_EQ(log.Waiting("y"), 32U);
+}
+
 TEST_F(GrantRuleTest, S21_AWaitForPermitsIsNoDeadlock) {
   Wait(a, {Permits(1, 2)});
   Wait(b, {Permits(1, 2)});
@@ -192,6 +213,14 @@ TEST_F(GrantRuleTest, S31_AnAcquireIsServedByTheCommandThatFreesItsLock) {
   log.Close(a);
   EXPECT_EQ(log.Waiting("x"), 1U);
   EXPECT_EQ(log.HolderOf("y"), b);
+}
+
+TEST_F(GrantRuleTest, AListSaysHowEachLockIsHeld) {
+  Wait(a, {Permits(2, 5), S("x")});
+  Wait(b, {InTree(S("x/1"))});
+  const std::vector<Occupancy> expected{
+      {Mode::kPermits, 1, 2, 5}, {Mode::kShared, 2}, {Mode::kShared, 1}};
+  EXPECT_TRUE(log.Ask<LockModes>(ListModes{}).occupancies == expected);
 }
 
 }  // namespace

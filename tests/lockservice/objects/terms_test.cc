@@ -8,9 +8,9 @@ using namespace std::chrono_literals;
 
 class TermsTest : public ObjectsFixture {
  protected:
-  void TakeDurably() {
-    Wait(a, {X("x")}, {"job"});
-    Do(a, Confirm{{X("x")}, kOwner, Token(1)});
+  void TakeDurably(const std::vector<Claim>& claims = {X("x")}, Terms terms = {"job"}) {
+    Wait(a, claims, std::move(terms));
+    Do(a, Confirm{claims, kOwner, Token(1)});
   }
 };
 
@@ -68,6 +68,56 @@ TEST_F(TermsTest, S18_WhatWasTakenOverIsDurableWithoutAConfirm) {
   EXPECT_EQ(History("x"), "granted left taken-over granted left ");
 }
 
+TEST_F(TermsTest, S18_ATakeOverWithOtherNamesIsToldTheDifference) {
+  TakeDurably({X("x"), X("y")});
+  log.Close(a);
+  EXPECT_EQ(Wait(b, {X("x")}, {"job"}), "held otherwise");
+  EXPECT_EQ(std::get<Denied>(reply).name, "y");
+  EXPECT_EQ(Wait(b, {X("x"), X("y"), X("z")}, {"job"}), "held otherwise");
+  EXPECT_EQ(std::get<Denied>(reply).name, "z");
+  EXPECT_EQ(Wait(b, {X("x"), X("y")}, {"job"}), "token 2");
+}
+
+TEST_F(TermsTest, S18_AnOwnerThatCameEarlyWithOtherNamesDoesNotWaitBehindItself) {
+  TakeDurably({X("x"), X("y")});
+  EXPECT_EQ(Wait(b, {X("y")}, {"job"}), "waits");
+  EXPECT_EQ(TickAfter(11s), "b: held otherwise");
+}
+
+TEST_F(TermsTest, S18_AReaderThatComesBackEarlyWaitsForItsOldHold) {
+  TakeDurably({Permits(1, 3), S("x")});
+  EXPECT_EQ(Try(b, {S("x")}, {"job"}), "busy");
+  EXPECT_EQ(Try(c, {S("x")}, {"other"}), "token 2");
+  EXPECT_EQ(Wait(b, {Permits(1, 3), S("x")}, {"job"}), "waits");
+  EXPECT_EQ(TickAfter(11s), "b: token 3");
+  EXPECT_EQ(log.Ask<LockDetail>(DescribeLock{"pool"}).holding, 1U);
+}
+
+TEST_F(TermsTest, S18_OneOwnerMayHaveTwoRowsOfATable) {
+  TakeDurably({InTree(X("t/1"))});
+  log.Close(a);
+  EXPECT_EQ(Try(b, {InTree(X("t/2"))}, {"job"}), "token 2");
+  EXPECT_EQ(Try(c, {InTree(X("t/1"))}, {"job"}), "token 3");
+}
+
+TEST_F(TermsTest, S12_ATakeOverWaitsForTheLockDelay) {
+  TakeDurably({X("x")}, {.durable_owner = "job", .lock_delay = 5s});
+  EXPECT_EQ(Wait(b, {X("x")}, {"job"}), "waits");
+  EXPECT_EQ(TickAfter(11s), "");
+  EXPECT_EQ(Try(c, {X("x")}, {"job"}), "busy");
+  EXPECT_EQ(TickAfter(4999ms), "");
+  EXPECT_EQ(TickAfter(1ms), "b: token 2");
+}
+
+TEST_F(TermsTest, S19_ABreakEndsADurableGrantOnAllOfItsNames) {
+  TakeDurably({InTree(X("db/t/row"))});
+  log.Close(a);
+  Wait(b, {X("db")});
+  Do(c, Break{"db/t", "stuck"});
+  EXPECT_EQ(Late(), "b: token 2");
+  EXPECT_EQ(log.Check("db/t/row", 1), "not held");
+}
+
 TEST_F(TermsTest, S19_ABreakTellsTheHolderAndWaitsForItsSession) {
   TakeDurably();
   Wait(b, {X("x")});
@@ -110,6 +160,7 @@ TEST_F(TermsTest, S24_ARestoredTableHasWhatWasDurable) {
   EXPECT_EQ(restored.Held().size(), 2U);
   EXPECT_EQ(std::get<LockDetail>(restored.Answer(DescribeLock{"x"})).holds.at(0).state,
             HoldState::kLeft);
+  EXPECT_TRUE(restored.Answer(Check{"x", Token(1)}) == QueryReply(TokenStanding::kStale));
   EXPECT_TRUE(restored.Answer(ListValues{}) == QueryReply(ValueViews{{ValueOf("kept")}}));
   EXPECT_TRUE(std::get<EventPage>(restored.Answer(ReadEvents{"x"})).compacted);
 }
