@@ -46,17 +46,17 @@ std::optional<CallResult> Cluster::Wait(CallId call) {
 
 std::optional<CallResult> Cluster::Wait(CallId call, paxos::Duration at_most) {
   runtime_.RunUntil([&] { return completed_.contains(call) || is_interrupted_(); }, at_most);
-  return Take(call);
+  return TakeResult(call);
 }
 
 std::optional<CallResult> Cluster::WaitWhileConnected(CallId call, paxos::Duration at_most) {
   runtime_.RunUntil(
       [&] { return completed_.contains(call) || is_interrupted_() || !loop_.is_connected(); },
       at_most);
-  return Take(call);
+  return TakeResult(call);
 }
 
-std::optional<CallResult> Cluster::Take(CallId call) {
+std::optional<CallResult> Cluster::TakeResult(CallId call) {
   auto found = completed_.extract(call);
   if (found.empty()) return std::nullopt;
   return std::move(found.mapped());
@@ -117,7 +117,10 @@ std::optional<ReadResult> Cluster::AnswerIn(const std::optional<CallResult>& res
     return *stale;
   }
   if (const auto* read = std::get_if<ReadResult>(&*result)) return *read;
-  *exit_code = Explain(std::get<CallError>(*result));
+  const auto& error = std::get<CallError>(*result);
+  *exit_code = Explain(error);
+  if (error.why == CallFailure::kUnreachable && settings_.offers_stale && !settings_.reads_stale)
+    Say("if some server is up, --stale reads what it knows, also without a majority");
   return std::nullopt;
 }
 

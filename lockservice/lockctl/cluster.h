@@ -46,6 +46,8 @@ class Cluster final : private ClientEvents {
   std::optional<CallResult> Wait(CallId call, paxos::Duration at_most);
   // Also ends when the server is lost.
   std::optional<CallResult> WaitWhileConnected(CallId call, paxos::Duration at_most);
+  // Does not run the loop: nothing if the call has not completed yet.
+  std::optional<CallResult> TakeResult(CallId call);
 
   // A session of its own; false if there is none, having said why (`exit_code` then).
   bool Open(std::chrono::milliseconds ttl, std::chrono::milliseconds patience, int* exit_code);
@@ -69,7 +71,6 @@ class Cluster final : private ClientEvents {
 
  private:
   void OnCompletion(const Completion& completion) override;
-  std::optional<CallResult> Take(CallId call);
   CallId StartRead(const Query& query);
   std::optional<CallResult> OnceUpgraded(const std::function<CallId()>& start);
   std::optional<ReadResult> AnswerIn(const std::optional<CallResult>& result, int* exit_code);

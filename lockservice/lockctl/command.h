@@ -82,6 +82,8 @@ class Command {
   void TakesProgram(std::vector<std::string>& program) { program_ = &program; }
   // It says so itself if it needs a program and has none.
   void MayLackProgram() { may_lack_program_ = true; }
+  // A word such as -1 is an operand, and no option.
+  void TakesNegativeNumbers() { takes_negative_numbers_ = true; }
   void NeedsNoServer() { servers_ = Servers::kNone; }
   // It says so itself if it finds no endpoints in its settings.
   void MayNeedServer() { servers_ = Servers::kPerhaps; }
@@ -95,6 +97,7 @@ class Command {
   [[nodiscard]] const Options& options() const { return options_; }
   [[nodiscard]] std::vector<std::string>* program() const { return program_; }
   [[nodiscard]] bool may_lack_program() const { return may_lack_program_; }
+  [[nodiscard]] bool takes_negative_numbers() const { return takes_negative_numbers_; }
   enum class Servers { kNeeded, kPerhaps, kNone };
   [[nodiscard]] Servers servers() const { return servers_; }
   [[nodiscard]] int Perform(const Settings& settings) const { return action_(settings); }
@@ -105,6 +108,7 @@ class Command {
   Options options_;
   std::vector<std::string>* program_ = nullptr;
   bool may_lack_program_ = false;
+  bool takes_negative_numbers_ = false;
   Servers servers_ = Servers::kNeeded;
   std::function<int(const Settings&)> action_;
 };

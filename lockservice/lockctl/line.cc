@@ -20,6 +20,11 @@ constexpr int kOperandCode = 1;
 
 bool IsLetter(const std::string& name) { return name.size() == 2; }
 
+bool IsNegativeNumber(const char* word) {
+  return word != nullptr && word[0] == '-' &&
+         std::isdigit(static_cast<unsigned char>(word[1])) != 0;
+}
+
 // As a shell takes it: quoted only where it must be.
 std::string ShellWord(const std::string& word) {
   const bool is_plain = !word.empty() && std::all_of(word.begin(), word.end(), [](char c) {
@@ -53,6 +58,10 @@ Status Line::Split(int argc, char** argv) {
   while (true) {
     ListNames();
     const char* const word = argv[std::clamp(optind, 1, argc)];
+    if (command_ != nullptr && command_->takes_negative_numbers() && IsNegativeNumber(word)) {
+      operands_.emplace_back(argv[optind++]);
+      continue;
+    }
     const int code = NextCode(argc, argv);
     if (code == -1) break;
     const Status status = code == kOperandCode ? OnOperand(optarg, {argv + optind, argv + argc})
@@ -169,10 +178,10 @@ Status Line::UnknownOption(const std::string& word) const {
     return BadWord("unknown option " + word + "; a command's own options come after its name");
   const std::string name = command_->help().name;
   const bool may_be_operand = operands_.size() < command_->operands().size();
-  const std::string hint = may_be_operand
-                               ? "; if it is the " + command_->operands()[operands_.size()].name +
-                                     ", say lockctl " + name + " -- " + ShellWord(word)
-                               : "";
+  const std::string hint =
+      may_be_operand ? "; if it is the " + command_->operands()[operands_.size()].name +
+                           ", say lockctl " + name + ShellLine(operands_) + " -- " + ShellWord(word)
+                     : "";
   return BadWord("unknown option " + word + hint);
 }
 

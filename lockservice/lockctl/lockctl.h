@@ -23,6 +23,7 @@ struct Settings {
   OutputFormat format = OutputFormat::kHuman;
   std::chrono::milliseconds patience{10'000};  // to reach a server that answers
   bool reads_stale = false;                    // S23
+  bool offers_stale = false;                   // the command takes --stale
 };
 
 // How to take a lock, for `run` and `acquire`.

@@ -7,6 +7,8 @@
 
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/inspect/lock_report.h"
+#include "lockservice/lockctl/taking/breakage.h"
+#include "lockservice/lockctl/taking/left_grant.h"
 #include "lockservice/lockctl/taking/lock_options.h"
 #include "lockservice/lockctl/taking/session_calls.h"
 #include "lockservice/lockctl/taking/take_lock.h"
@@ -21,13 +23,14 @@ constexpr CommandHelp kReleaseHelp = {
     .text =
         R"(Gives back what `lockctl acquire` and `lockctl run` took, not a program's lock. The session and the
 token are those that `acquire` printed; it finds the other names and the mode by itself.
-A durable lock whose session has ended needs only --durable --owner, and the --also of its acquire.)",
+A durable lock whose session has ended needs only --durable --owner and one of its names. If that
+session has expired, the release waits for its --lock-delay.)",
     .examples = R"(lockctl release --session $LOCK_SESSION --token $LOCK_TOKEN deploy
 export LOCK_SESSION LOCK_TOKEN; lockctl release deploy
 lockctl release --durable --owner migration-7 db)",
     .exit_codes =
-        R"(0 released; 1 it is not held any more, or not by this session and token; 64 usage; 69 no server answers;
-75 the session ended just now, and its locks with it)",
+        R"(0 released; 1 it is not held any more, or not by this session and token; 64 usage; 69 no server
+answers; 75 the lock was broken, or the session ended just now; it is not held any more)",
 };
 
 struct ReleaseFlags {
@@ -61,6 +64,14 @@ int RefuseRelease(Cluster& cluster, const ReleaseFlags& flags) {
   const auto lock = AskAboutLock(cluster, flags.lock.name);
   if (!lock.view) return lock.exit_code;
   const LockError why = WhyNotReleasable(*lock.view, flags);
+  const auto breakage =
+      flags.session == 0
+          ? std::nullopt
+          : AskForBreakage(cluster, paxos::SessionId(flags.session), {flags.lock.name}).found;
+  if (breakage && why != LockError::kStaleToken)
+    return Fail(ExitCode::kConflict, Printable(flags.lock.name) + ": not released: it " +
+                                         WasBroken(*breakage) + ", and is " +
+                                         HumanHolds(*lock.view, lock.log_time));
   const std::string hint =
       why == LockError::kNotHeld
           ? " (released before, or lost when its session ended)"
@@ -73,6 +84,12 @@ int RefuseRelease(Cluster& cluster, const ReleaseFlags& flags) {
 int ReportRelease(Cluster& cluster, const ReleaseFlags& flags, const CallResult& result) {
   if (const auto* error = std::get_if<CallError>(&result))
     return ExplainInSession(cluster, *error, cluster.client().session()->value());
+  const auto* denied = std::get_if<Denied>(&result);
+  if (denied != nullptr && denied->why == Denial::kHeldOtherwise)
+    return Fail(ExitCode::kConflict,
+                Printable(flags.lock.name) + ": not released: its grant also holds " +
+                    Printable(denied->name) +
+                    ", and the servers do not say how; add the options of its acquire");
   if (!std::holds_alternative<Released>(result)) return RefuseRelease(cluster, flags);
   boost::json::object object;
   AddText(object, "name", flags.lock.name);
@@ -93,8 +110,7 @@ Answer<std::vector<Claim>> AskForClaims(Cluster& cluster, const std::vector<Clai
       return IsGranted(each.state) && each.holder.token == token;
     });
     if (hold != holds.end()) {
-      const auto permits = static_cast<std::uint32_t>(hold->places.size());
-      claims.push_back({guess.name, hold->mode, permits, permits == 0 ? 0 : lock.view->limit});
+      claims.push_back(ClaimOfHold(guess.name, *lock.view, *hold));
     } else if (holds.size() < lock.view->holding) {
       claims.push_back(guess);
     }
@@ -121,6 +137,23 @@ std::vector<Claim> GuessesIn(const SessionView& session, const ReleaseFlags& fla
   return guesses;
 }
 
+// S19: a broken session takes no call, and keeps its locks until it is closed.
+int ReleaseBroken(Cluster& cluster, const ReleaseFlags& flags, const std::vector<Claim>& claims,
+                  const CallResult& refusal) {
+  const bool is_closed = CloseSession(cluster);
+  std::vector<std::string> names;
+  for (const Claim& claim : claims) names.push_back(claim.name);
+  auto breakage = AskForBreakage(cluster, paxos::SessionId(flags.session), names).found;
+  if (!breakage) breakage = AskForBreakage(cluster, paxos::SessionId(flags.session), {}).found;
+  if (!breakage) return ReportRelease(cluster, flags, refusal);
+  const std::string cause = Printable(breakage->name) + ' ' + WasBroken(*breakage) + "; ";
+  if (!is_closed)
+    return Fail(ExitCode::kUnreachable, cause + "no server confirmed the release, so " +
+                                            Printable(flags.lock.name) + " ends with its TTL");
+  return Fail(ExitCode::kTryLater, cause + Printable(flags.lock.name) +
+                                       " was held until this release, which has ended its session");
+}
+
 // A call in a session bars whoever made calls in it before. So none is made in vain, nor in the
 // session of a program, whose locks have other owners.
 int ReleaseInSession(Cluster& cluster, const ReleaseFlags& flags) {
@@ -136,22 +169,29 @@ int ReleaseInSession(Cluster& cluster, const ReleaseFlags& flags) {
   const CallResult result = *claims.view == std::vector{Claim{plain.name}}
                                 ? *cluster.Wait(cluster.client().Release(paxos::net::Now(), plain))
                                 : cluster.Call(Give{*claims.view, kCommandLineOwner, token});
-  if (cluster.client().state(paxos::net::Now()) == SessionState::kLost) CloseSession(cluster);
+  if (cluster.client().state(paxos::net::Now()) == SessionState::kLost)
+    return ReleaseBroken(cluster, flags, *claims.view, result);
   return ReportRelease(cluster, flags, result);
 }
 
 // ---- durable locks (S18) --------------------------------------------------------------------
 
-// The check fails if the owner has taken the lock over since it was read.
-CallResult TakeOverAndGive(Cluster& cluster, const HeldWith& left, const Take& take) {
-  CallResult result = cluster.Call(Transact{.checks = {left}, .take = take});
-  const auto* committed = std::get_if<Committed>(&result);
-  if (committed == nullptr) return result;
-  if (!committed->taken->taken_over) return LockError::kNotOwner;  // a new grant, beside that one
-  return cluster.Call(Give{take.claims, take.owner, committed->taken->token});
+// S12: a take-over waits for the lock-delay of a session that has expired. The exit code.
+int AwaitLockDelay(Cluster& cluster, const std::string& name, const HoldView& left,
+                   paxos::LogTime now) {
+  if (left.until == paxos::LogTime{}) return 0;
+  Say("waiting: " + Printable(name) + " is " + HumanHold(left, now));
+  const auto is_delayed = [&](const HoldView& hold) {
+    return hold.holder.token == left.holder.token && hold.until != paxos::LogTime{};
+  };
+  for (;; cluster.Pause(paxos::kNever)) {
+    const auto lock = AskAboutLock(cluster, name);
+    if (!lock.view) return lock.exit_code;
+    if (std::none_of(lock.view->holds.begin(), lock.view->holds.end(), is_delayed)) return 0;
+  }
 }
 
-// It looks at the ancestors too, since a forgotten --tree would leave them held for ever.
+// It begins with the names that are said and their ancestors, and the servers name the rest.
 int ReleaseLeft(Cluster& cluster, const ReleaseFlags& flags, const HoldView& hold,
                 paxos::LogTime now) {
   AcquireFlags tree = flags.lock;
@@ -160,9 +200,18 @@ int ReleaseLeft(Cluster& cluster, const ReleaseFlags& flags, const HoldView& hol
                              hold.holder.token);
   if (!claims.view) return claims.exit_code;
   if (claims.view->empty()) return RefuseRelease(cluster, flags);
+  if (std::all_of(claims.view->begin(), claims.view->end(),
+                  [](const Claim& claim) { return IsIntention(claim.mode); }))
+    return Fail(ExitCode::kConflict, Printable(flags.lock.name) +
+                                         ": not released: it is held only as the ancestor of a "
+                                         "--tree name; release that one, which lockctl ls " +
+                                         ShellQuoted(flags.lock.name + '/') + " shows");
+  if (const int exit_code = AwaitLockDelay(cluster, flags.lock.name, hold, now); exit_code != 0)
+    return exit_code;
   if (!cluster.Open(flags.lock.ttl, cluster.settings().patience, &claims.exit_code))
     return claims.exit_code;
-  const std::chrono::milliseconds rest{WholeMs(hold.holder.since + hold.terms.min_hold - now)};
+  const std::chrono::milliseconds rest{
+      WholeMs(hold.holder.since + hold.terms.min_hold - std::max(now, hold.until))};
   const Take take{*claims.view,
                   kCommandLineOwner,
                   Queueing::kTry,
@@ -200,8 +249,11 @@ int ReleaseLock(const Settings& settings, const ReleaseFlags& flags) {
   if (const auto valid = ValidateFlags(flags.lock); !valid.ok())
     return Fail(ExitCode::kUsage, "release: " + valid.message());
   Cluster cluster(settings);
-  const auto lock = AskAboutLock(cluster, flags.lock.name);
+  auto lock = AskAboutLock(cluster, flags.lock.name);
   if (!lock.view) return lock.exit_code;
+  // Other grants of the same owner may hold NAME as their ancestor.
+  std::stable_partition(lock.view->holds.begin(), lock.view->holds.end(),
+                        [](const HoldView& hold) { return !IsIntention(hold.mode); });
   for (const HoldView& hold : lock.view->holds) {
     if (!IsMeantDurable(hold, flags)) continue;
     const auto release = hold.state == HoldState::kLeft ? ReleaseLeft : ReleaseInUse;

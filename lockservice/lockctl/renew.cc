@@ -4,6 +4,8 @@
 
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
+#include "lockservice/lockctl/inspect/query.h"
+#include "lockservice/lockctl/taking/breakage.h"
 #include "lockservice/lockctl/taking/session_calls.h"
 
 namespace lockservice {
@@ -17,8 +19,32 @@ constexpr CommandHelp kRenewHelp = {
         R"(The locks of a session end when --ttl of `lockctl acquire` has passed since the last renewal.)",
     .examples = "lockctl renew --session $LOCK_SESSION",
     .exit_codes =
-        R"(0 renewed; 64 usage; 69 no server answers; 75 the session has ended, and its locks with it)",
+        R"(0 renewed; 64 usage; 69 no server answers; 75 the session has ended, and its locks with it;
+or its lock was broken, and is held until `lockctl release` or the end of --ttl)",
 };
+
+// S19: a session that is alive and is not renewed has had a lock broken.
+int ExplainUnrenewed(Cluster& cluster, const CallError& error, paxos::SessionId session) {
+  if (error.why != CallFailure::kSessionLost) return cluster.Explain(error);
+  const auto result = cluster.Peek(GetSession{session}, cluster.settings().patience);
+  const auto* read = std::get_if<ReadResult>(&*result);
+  const auto* view = read == nullptr ? nullptr : std::get_if<SessionView>(&read->reply);
+  const std::string refused = "session " + ShortText(session) + " is not renewed: ";
+  if (view == nullptr) return Fail(ExitCode::kTryLater, refused + "it has ended, or was broken");
+  if (!view->alive) return ExplainInSession(cluster, error, session.value());
+  std::vector<std::string> held;
+  for (const LockView& lock : view->holds) held.push_back(lock.name);
+  auto breakage = AskForBreakage(cluster, session, held).found;
+  if (!breakage && !held.empty()) breakage = AskForBreakage(cluster, session, {}).found;
+  const std::string cause = breakage ? Printable(breakage->name) + ' ' + WasBroken(*breakage)
+                                     : "its lock was broken (lockctl history says why)";
+  const bool is_gone = held.empty() || (breakage && breakage->is_at_once);
+  return Fail(
+      ExitCode::kTryLater,
+      refused + cause +
+          (is_gone ? ", and somebody else may hold it already; stop the work"
+                   : ", and is held only until its TTL is over; stop the work, and release it"));
+}
 
 // No call: whoever opened the session may be making calls in it.
 int Renew(const Settings& settings, std::uint64_t session) {
@@ -27,7 +53,7 @@ int Renew(const Settings& settings, std::uint64_t session) {
   const auto result = cluster.Wait(
       cluster.client().Ensure(paxos::net::Now(), std::chrono::milliseconds{1}, settings.patience));
   if (const auto* error = std::get_if<CallError>(&*result))
-    return ExplainInSession(cluster, *error, session);
+    return ExplainUnrenewed(cluster, *error, paxos::SessionId(session));
   if (settings.format == OutputFormat::kJson) {
     boost::json::object object;
     AddId(object, "session", session);

@@ -2,7 +2,7 @@
 //
 //   open, acquire --granted--> start CMD --all of it ends--> release, CMD's exit status
 //        |                        |
-//        | signal: leave the      | no server confirmed the session in time:
+//        | signal: leave the      | a break, its max-hold, or no server confirmed the session:
 //        v queue, 128 + signal    v TERM, then KILL before valid_until; 75
 #include <algorithm>
 #include <csignal>
@@ -13,6 +13,7 @@
 #include "lockservice/lockctl/format.h"
 #include "lockservice/lockctl/keeper/child.h"
 #include "lockservice/lockctl/signals.h"
+#include "lockservice/lockctl/taking/break_watch.h"
 #include "lockservice/lockctl/taking/lock_options.h"
 #include "lockservice/lockctl/taking/loss.h"
 #include "lockservice/lockctl/taking/nesting.h"
@@ -33,17 +34,28 @@ constexpr paxos::Duration kKillAgainLast = std::chrono::seconds{1};
 // At the end nobody waits long for servers that do not answer; the lock ends with its TTL.
 constexpr paxos::Duration kReleasePatience = std::chrono::seconds{3};
 
-// Ends CMD in time when the session is not confirmed, or has ended. Validity only grows, so it
-// looks at the end of each turn whether the time to begin has come.
+constexpr const char* kMaxHoldReason = "max-hold";
+
+// Ends CMD in time when the session is not confirmed or has ended, when the lock is broken, and at
+// its max-hold. Validity only grows, so it looks at the end of each turn whether the time to begin
+// has come.
 class Watchdog final : public paxos::net::TurnHandler {
  public:
-  Watchdog(Cluster& cluster, Child& child, paxos::Duration grace)
-      : cluster_(cluster), child_(child), ending_(grace) {
+  Watchdog(Cluster& cluster, Child& child, const RunFlags& flags, Instant granted_at)
+      : cluster_(cluster),
+        child_(child),
+        breaks_(cluster, NamesOf(flags.acquire)),
+        ending_(*flags.kill_grace) {
+    const auto max_hold = flags.acquire.terms.max_hold;
+    if (max_hold.count() > 0) overdue_at_ = granted_at + max_hold;
     cluster_.runtime().AddTurnHandler(*this);
   }
   ~Watchdog() override { cluster_.runtime().RemoveTurnHandler(*this); }
 
   [[nodiscard]] const Ending& ending() const { return ending_; }
+  [[nodiscard]] const std::optional<Breakage>& breakage() const { return breaks_.found(); }
+  // It has ended CMD because of the max-hold.
+  [[nodiscard]] bool is_overdue() const { return is_overdue_; }
 
   void OnResume(Instant /*now*/) override { ending_.OnResume(); }
 
@@ -65,10 +77,12 @@ class Watchdog final : public paxos::net::TurnHandler {
   [[nodiscard]] Instant BeginAt() {
     const Client& client = cluster_.client();
     const bool is_lost = client.state(Now()) == SessionState::kLost;
-    return is_lost ? Instant::min() : ending_.TermAt(client.valid_until());
+    if (is_lost || breaks_.found()) return Instant::min();
+    return std::min(overdue_at_, ending_.TermAt(client.valid_until()));
   }
 
   void Terminate(Instant now) {
+    is_overdue_ = now >= overdue_at_;
     ending_.Begin(now, cluster_.client().valid_until());
     if (!child_.Signal(SIGTERM))
       Say("the lock is being lost, and CMD runs as another user: lockctl may not end it");
@@ -77,7 +91,10 @@ class Watchdog final : public paxos::net::TurnHandler {
 
   Cluster& cluster_;
   Child& child_;
+  BreakWatch breaks_;  // it has its part of each turn before this
   Ending ending_;
+  Instant overdue_at_ = paxos::kNever;
+  bool is_overdue_ = false;
   Instant kill_again_at_ = Instant::min();
   paxos::Duration kill_again_after_ = kKillAgainFirst;
 };
@@ -90,6 +107,7 @@ Environment ChildEnvironment(Cluster& cluster, const AcquireFlags& flags, const 
           {"LOCK_SESSION", ShortText(*cluster.client().session())},
           {"LOCK_MODE", ModeWord(flags.kind.mode)},
           {"LOCK_PLACES", PlacesText(PlacesOf(taken))},
+          {"LOCK_ALSO", flags.also.empty() ? "" : std::to_string(flags.also.size())},
           {"LOCK_TAKEN_OVER", taken.taken_over ? "1" : ""},
           {"LOCK_RUNS", RunsWith(*cluster.client().session())},
           {"LOCK_VALID_UNTIL_MS", std::to_string(valid_until.count())},
@@ -97,54 +115,79 @@ Environment ChildEnvironment(Cluster& cluster, const AcquireFlags& flags, const 
 }
 
 std::string HowToEndDurable(const AcquireFlags& flags) {
-  std::string words = "--durable --owner " + ShellQuoted(flags.terms.durable_owner);
-  for (const std::string& name : flags.also) words += " --also " + ShellQuoted(name);
-  return "Run this again to take it over, or say lockctl release " + words + " -- " +
-         ShellQuoted(flags.name);
+  return "Run this again to take it over, or say lockctl release --durable --owner " +
+         ShellQuoted(flags.terms.durable_owner) + " -- " + ShellQuoted(flags.name);
 }
 
 // A release that a server refuses was made by somebody else who adopted the session, or never will
-// be possible here: what is left of it goes with the session.
-void GiveBack(Cluster& cluster, const AcquireFlags& flags, Token token) {
+// be possible here: what is left of it goes with the session. Returns the exit code.
+int GiveBack(Cluster& cluster, const RunFlags& run, Token token, int status) {
+  const AcquireFlags& flags = run.acquire;
   Client& client = cluster.client();
   const auto released = cluster.Wait(
       IsPlain(flags)
           ? client.Release(Now(), {flags.name, kCommandLineOwner, token, kReleasePatience})
           : client.Call(Now(), Give{ClaimsOf(flags), kCommandLineOwner, token}, kReleasePatience));
   const CallError* error = released ? std::get_if<CallError>(&*released) : nullptr;
+  if (const auto exit_code = ExplainLateLoss(cluster, run, status)) return *exit_code;
   const bool is_unanswered = !released || (error && error->why == CallFailure::kUnreachable);
   if (flags.is_durable && error != nullptr)
     Say(Printable(flags.name) + " may still be held. " + HowToEndDurable(flags));
-  if (!is_unanswered) return CloseSession(cluster);
-  Say("no server confirmed the release of " + Printable(flags.name) +
-      (flags.is_durable ? "" : "; it ends with its TTL"));
-}
-
-// A durable lock guards work that must be finished, and a command that fails may be half done.
-int FinishRun(Cluster& cluster, const AcquireFlags& flags, Token token, int status) {
-  if (flags.is_durable && status != 0) {
+  if (is_unanswered)
+    Say("no server confirmed the release of " + Printable(flags.name) +
+        (flags.is_durable ? "" : "; it ends with its TTL"));
+  else
     CloseSession(cluster);
-    Say(Printable(flags.name) + " stays held, since it is durable and CMD has failed. " +
-        HowToEndDurable(flags));
-  } else {
-    GiveBack(cluster, flags, token);
-  }
   return status;
 }
 
+// A durable lock guards work that must be finished, and a command that fails may be half done. A
+// broken one does not stay, and only a call shows that.
+int LeaveHeld(Cluster& cluster, const RunFlags& flags, int status) {
+  cluster.Wait(cluster.client().Touch(Now(), kReleasePatience));
+  if (const auto exit_code = ExplainLateLoss(cluster, flags, status)) return *exit_code;
+  CloseSession(cluster);
+  Say(Printable(flags.acquire.name) + " stays held, since it is durable and CMD has failed. " +
+      HowToEndDurable(flags.acquire));
+  return status;
+}
+
+// The log's time lags, so the servers may not have seen yet that the max-hold is over. The history
+// shall say why the hold has ended.
+Breakage BreakOverdue(Cluster& cluster, const std::string& name, Token token) {
+  cluster.Wait(cluster.client().Call(Now(), Break{name, kMaxHoldReason, token}, kReleasePatience));
+  return {name, kMaxHoldReason};
+}
+
+struct Supervised {
+  Ending ending;
+  std::optional<Breakage> breakage{};
+  bool is_overdue = false;
+};
+
+// Until all of CMD has ended.
+Supervised Supervise(Cluster& cluster, const RunFlags& flags, SignalDesk& desk, Child& child,
+                     Instant granted_at) {
+  const Watchdog watchdog(cluster, child, flags, granted_at);
+  desk.ForwardTo(&child);
+  cluster.runtime().RunUntil([&] { return child.HasEnded(); }, kForEver);
+  desk.ForwardTo(nullptr);
+  return {watchdog.ending(), watchdog.breakage(), watchdog.is_overdue()};
+}
+
 int RunHolding(Cluster& cluster, const RunFlags& flags, SignalDesk& desk, Child& child,
-               const Taken& taken) {
+               const Taken& taken, Instant granted_at) {
   const Status started = child.Start(ChildEnvironment(cluster, flags.acquire, taken));
   if (!started.ok()) {
     AbandonGrant(cluster, flags.acquire, taken);
     return Fail(ExitCode::kSystem, started.message());
   }
-  const Watchdog watchdog(cluster, child, *flags.kill_grace);
-  desk.ForwardTo(&child);
-  cluster.runtime().RunUntil([&] { return child.HasEnded(); }, kForEver);
-  desk.ForwardTo(nullptr);
-  if (watchdog.ending().HasBegun()) return ExplainLoss(cluster, flags, watchdog.ending());
-  return FinishRun(cluster, flags.acquire, taken.token, child.status());
+  auto [ending, breakage, is_overdue] = Supervise(cluster, flags, desk, child, granted_at);
+  if (is_overdue && !breakage) breakage = BreakOverdue(cluster, flags.acquire.name, taken.token);
+  if (ending.HasBegun()) return ExplainLoss(cluster, flags, ending, breakage);
+  if (flags.acquire.is_durable && child.status() != 0)
+    return LeaveHeld(cluster, flags, child.status());
+  return GiveBack(cluster, flags, taken.token, child.status());
 }
 
 // A grant that came late may have little validity left: CMD starts with enough to be ended in. The
@@ -165,9 +208,10 @@ int RunUnderLock(const Settings& settings, const RunFlags& flags) {
   SignalDesk desk(cluster.runtime());
   const Acquisition acquisition = OpenAndTakeLock(cluster, flags.acquire, desk);
   if (!acquisition.granted) return acquisition.exit_code;
+  const Instant granted_at = Now();
   const int exit_code = EnsureTimeToEnd(cluster, flags);
   if (exit_code == 0 && !desk.pending())
-    return RunHolding(cluster, flags, desk, child, *acquisition.granted);
+    return RunHolding(cluster, flags, desk, child, *acquisition.granted, granted_at);
   AbandonGrant(cluster, flags.acquire, *acquisition.granted);
   return desk.pending() ? 128 + *desk.pending() : exit_code;
 }

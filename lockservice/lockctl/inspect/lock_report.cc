@@ -24,10 +24,14 @@ std::string ModePhrase(const HoldView& hold) {
   return (hold.places.size() == 1 ? " at place " : " at places ") + PlacesText(hold.places);
 }
 
-std::string StatePhrase(const HoldView& hold) {
+std::string StatePhrase(const HoldView& hold, paxos::LogTime now) {
   const std::string durable = " (durable, owner " + Printable(hold.terms.durable_owner);
   if (hold.state == HoldState::kConfirmed) return durable + ")";
-  if (hold.state == HoldState::kLeft) return durable + ", not in use by any session)";
+  if (hold.state == HoldState::kLeft) {
+    const std::string delay = "; its lock-delay lasts another " + HumanDuration(hold.until - now);
+    return durable + ", not in use by any session" + (hold.until == paxos::LogTime{} ? "" : delay) +
+           ")";
+  }
   return hold.state == HoldState::kBroken ? " (broken: it ends with its session)" : "";
 }
 
@@ -40,7 +44,7 @@ boost::json::value HoldToJson(const HoldView& hold, paxos::LogTime now) {
   object["lock_delay_ms"] = hold.terms.lock_delay.count();
   object["min_hold_ms"] = hold.terms.min_hold.count();
   object["max_hold_ms"] = hold.terms.max_hold.count();
-  if (hold.state == HoldState::kLingering) object["remaining_ms"] = WholeMs(hold.until - now);
+  if (hold.until != paxos::LogTime{}) object["remaining_ms"] = WholeMs(hold.until - now);
   return object;
 }
 
@@ -76,7 +80,7 @@ std::string HumanHold(const HoldView& hold, paxos::LogTime now) {
   const Holder& holder = hold.holder;
   const std::string who = ModePhrase(hold) + " by session " + ShortText(holder.session);
   const std::string age = HumanDuration(now - holder.since);
-  const std::string grant = ", token " + ShortText(holder.token) + StatePhrase(hold) +
+  const std::string grant = ", token " + ShortText(holder.token) + StatePhrase(hold, now) +
                             (holder.note.empty() ? "" : ", note: " + Printable(holder.note));
   if (IsGranted(hold.state)) return "held" + who + " for " + age + grant;
   if (hold.state == HoldState::kReserved)

@@ -1,4 +1,5 @@
 // ls: the locks that are held.
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 
@@ -15,40 +16,85 @@ constexpr CommandHelp kLsHelp = {
     .usage = "[PREFIX]",
     .text =
         "Lists the locks that are held, in order of their names. Of several holders it shows the "
-        "oldest;\n`lockctl why` shows all.",
+        "oldest;\n`lockctl why` shows all. If some lock is not exclusive, the column MODE says how "
+        "it is held:\n"
+        "shared(2) by two readers, or permits(3/5) at three of five places.",
     .examples =
         "lockctl ls jobs/\n"
         "lockctl -o json ls | jq -r '.[] | select(.waiting > 0) | .name'",
     .exit_codes = "0 answered; 64 usage; 69 no server answers",
 };
 
-std::vector<std::string> Row(const LockView& lock, paxos::LogTime now) {
+constexpr std::ptrdiff_t kModeColumn = 5;
+
+// One word, such as "shared(2)" or "permits(3/5)". It is empty for an exclusive lock, so that a
+// script which splits lines at blanks finds the note of such a lock in the sixth field.
+std::string ModeCell(const Occupancy& occupancy) {
+  if (occupancy.mode == Mode::kExclusive) return "";
+  const std::string count =
+      occupancy.mode == Mode::kPermits
+          ? std::to_string(occupancy.places) + '/' + std::to_string(occupancy.limit)
+          : std::to_string(occupancy.holds);
+  return ModeWord(occupancy.mode) + ('(' + count + ')');
+}
+
+std::vector<std::string> Row(const LockView& lock, const Occupancy& occupancy, paxos::LogTime now) {
   const Holder holder = lock.holder.value_or(Holder{});
   return {Printable(lock.name),         ShortText(holder.session),
           ShortText(holder.token),      HumanDuration(now - holder.since),
-          std::to_string(lock.waiting), Printable(holder.note)};
+          std::to_string(lock.waiting), ModeCell(occupancy),
+          Printable(holder.note)};
+}
+
+boost::json::object ListedToJson(const LockView& lock, const Occupancy& occupancy,
+                                 paxos::LogTime now) {
+  boost::json::object object = ToJson(lock, now);
+  object["mode"] = ModeWord(occupancy.mode);
+  object["granted"] = occupancy.holds;
+  object["places_taken"] = occupancy.places;
+  object["limit"] = occupancy.limit;
+  return object;
+}
+
+// Servers that do not know modes have only exclusive locks.
+Answer<LockModes> AskForModes(Cluster& cluster, const ListLocks& list) {
+  int exit_code = 0;
+  const auto read = cluster.ReadOrElse(ListModes{list}, list, &exit_code);
+  if (!read) return {.exit_code = exit_code};
+  const auto* known = std::get_if<LockModes>(&read->reply);
+  LockModes modes = known != nullptr ? *known : LockModes{std::get<LockViews>(read->reply)};
+  modes.occupancies.resize(modes.locks.size(), {.holds = 1});
+  return {std::move(modes), read->log_time};
+}
+
+std::string LockTableText(std::vector<std::vector<std::string>> rows) {
+  const auto is_exclusive = [](const auto& row) { return row[kModeColumn].empty(); };
+  if (std::all_of(rows.begin() + 1, rows.end(), is_exclusive))
+    for (auto& row : rows) row.erase(row.begin() + kModeColumn);
+  return Table(rows);
 }
 
 int ListAllLocks(const Settings& settings, const std::string& prefix) {
   Cluster cluster(settings);
   std::vector<std::vector<std::string>> rows = {
-      {"NAME", "SESSION", "TOKEN", "HELD", "WAITING", "NOTE"}};
+      {"NAME", "SESSION", "TOKEN", "HELD", "WAITING", "MODE", "NOTE"}};
   boost::json::array locks;
   ListLocks list{prefix};
   for (bool more = true; more;) {
-    const auto answer = Ask<LockViews>(cluster, list);
-    if (!answer.view) return answer.exit_code;
-    for (const LockView& lock : answer.view->locks) {
-      rows.push_back(Row(lock, answer.log_time));
-      locks.push_back(WithStaleness(cluster, ToJson(lock, answer.log_time)));
+    const auto [page, now, exit_code] = AskForModes(cluster, list);
+    if (!page) return exit_code;
+    for (std::size_t i = 0; i < page->locks.size(); ++i) {
+      const LockView& lock = page->locks[i];
+      rows.push_back(Row(lock, page->occupancies[i], now));
+      locks.push_back(WithStaleness(cluster, ListedToJson(lock, page->occupancies[i], now)));
       list.after = lock.name;
     }
-    more = answer.view->more && !answer.view->locks.empty();
+    more = page->more && !page->locks.empty();
   }
   if (settings.format == OutputFormat::kJson)
     PrintJson(locks);
   else
-    std::fputs(Table(rows).c_str(), stdout);
+    std::fputs(LockTableText(std::move(rows)).c_str(), stdout);
   return 0;
 }
 

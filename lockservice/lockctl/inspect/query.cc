@@ -13,6 +13,7 @@ void DoesRead(Command& command, std::function<int(const Settings&)> action) {
       [is_stale] { *is_stale = true; });
   command.Does([is_stale, action = std::move(action)](Settings settings) {
     settings.reads_stale = *is_stale;
+    settings.offers_stale = true;
     return action(settings);
   });
 }

@@ -5,7 +5,7 @@
 
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
-#include "lockservice/lockctl/inspect/lock_report.h"
+#include "lockservice/lockctl/inspect/ancestors.h"
 
 namespace lockservice {
 namespace {
@@ -14,7 +14,10 @@ constexpr CommandHelp kQueueHelp = {
     .name = "queue",
     .summary = "Who holds a lock and who waits for it",
     .usage = "NAME",
-    .text = "Lists those who wait for a lock, the next one first.",
+    .text =
+        "Lists those who wait for a lock, the next one first. A request with --tree may still wait "
+        "at an\n"
+        "ancestor of NAME, so the queue of each ancestor that has such a waiter follows.",
     .examples = "lockctl queue jobs/nightly",
     .exit_codes = "0 answered, whether the lock is held or free; 64 usage; 69 no server answers",
 };
@@ -44,12 +47,19 @@ int ShowQueue(const Settings& settings, const std::string& name) {
   auto [lock, now, exit_code] = AskAboutLock(cluster, name);
   if (lock) exit_code = AddLaterWaiters(cluster, name, *lock);
   if (!lock || exit_code != 0) return exit_code;
+  auto ancestors = AskAboutAncestors(cluster, name);
+  if (!ancestors.view) return ancestors.exit_code;
+  std::erase_if(*ancestors.view, [](const Ancestor& each) { return !HasTreeWaiter(each); });
   if (settings.format == OutputFormat::kJson) {
     boost::json::object object = LockToJson(name, *lock, now);
     object["waiters"] = WaitersToJson(*lock, now);
+    object["ancestors"] = AncestorsToJson(*ancestors.view);
     PrintJson(WithStaleness(cluster, std::move(object)));
   } else {
-    std::fputs((Headline(name, *lock, now) + QueueTable(*lock, now)).c_str(), stdout);
+    std::fputs(
+        (Headline(name, *lock, now) + QueueTable(*lock, now) + AncestorsInWords(*ancestors.view))
+            .c_str(),
+        stdout);
   }
   return 0;
 }

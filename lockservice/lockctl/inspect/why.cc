@@ -3,8 +3,8 @@
 #include <cstdio>
 #include <memory>
 
+#include "lockservice/lockctl/inspect/ancestors.h"
 #include "lockservice/lockctl/inspect/events.h"
-#include "lockservice/lockctl/inspect/lock_report.h"
 
 namespace lockservice {
 namespace {
@@ -15,7 +15,8 @@ constexpr CommandHelp kWhyHelp = {
     .usage = "[OPTION...] NAME",
     .text =
         R"(Shows each hold with its age and note, the queue and your place in it, a deadlock if there is one,
-and how long the last 100 holds took.)",
+and how long the last 100 holds took. It also shows the ancestors of NAME at which a request with
+--tree may have to wait.)",
     .examples = "lockctl why jobs/nightly\nlockctl why --session 4711 jobs/nightly",
     .exit_codes =
         "0 answered, whether the lock is held or free; 64 usage; 69 no server answers; 75 try "
@@ -56,6 +57,16 @@ std::string PlaceSentence(const LockDetail& lock, paxos::SessionId session) {
   return "Session " + ShortText(session) +
          (place == 0 ? " is not among these waiters.\n"
                      : " has place " + std::to_string(place) + ".\n");
+}
+
+std::string AncestorSentences(const std::vector<Ancestor>& ancestors, paxos::SessionId session) {
+  std::string text = AncestorsInWords(ancestors);
+  for (const Ancestor& each : ancestors) {
+    if (const std::size_t place = PlaceInQueue(each.lock, session); place > 0)
+      text += "Session " + ShortText(session) + " has place " + std::to_string(place) + " at " +
+              Printable(each.name) + ".\n";
+  }
+  return text;
 }
 
 std::string TimesSentence(const HoldTimes& times) {
@@ -102,12 +113,18 @@ int ShowWhy(const Settings& settings, const WhyFlags& flags) {
   if (!past.view) return past.exit_code;
   const auto lock = AskAboutLock(cluster, flags.name);
   if (!lock.view) return lock.exit_code;
+  const auto ancestors = AskAboutAncestors(cluster, flags.name);
+  if (!ancestors.view) return ancestors.exit_code;
   const HoldTimes times = HoldTimesOf(*past.view);
-  if (settings.format == OutputFormat::kJson)
-    PrintJson(WithStaleness(cluster, WhyAsJson(flags, *lock.view, lock.log_time, times)));
-  else
-    std::fputs((WhyInWords(flags, *lock.view, lock.log_time) + TimesSentence(times)).c_str(),
-               stdout);
+  if (settings.format == OutputFormat::kJson) {
+    boost::json::object object = WhyAsJson(flags, *lock.view, lock.log_time, times);
+    object["ancestors"] = AncestorsToJson(*ancestors.view);
+    PrintJson(WithStaleness(cluster, std::move(object)));
+  } else {
+    const std::string text = WhyInWords(flags, *lock.view, lock.log_time) + TimesSentence(times) +
+                             AncestorSentences(*ancestors.view, paxos::SessionId(flags.session));
+    std::fputs(text.c_str(), stdout);
+  }
   return 0;
 }
 

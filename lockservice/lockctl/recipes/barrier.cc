@@ -30,7 +30,12 @@ struct BarrierFlags {
 
 int WaitAtBarrier(const Settings& settings, const BarrierFlags& flags) {
   return InSession(settings, flags.wait, [&](Session& session, const WaitOptions& wait) {
-    const auto round = Barrier(session, flags.name, flags.parties).Wait(wait);
+    const auto round = [&] {
+      const TimeLimit limit(settings, wait.timeout,
+                            Printable(flags.name) +
+                                " is not passed, but this party may count until its --ttl is over");
+      return Barrier(session, flags.name, flags.parties).Wait(wait);
+    }();
     if (!round.has_value()) return FailWith(settings, round.error());
     boost::json::object object;
     AddText(object, "name", flags.name);

@@ -2,11 +2,13 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <atomic>
 #include <csignal>
 #include <cstdio>
 #include <thread>
 
+#include "lockservice/client/deadline_io.h"
 #include "lockservice/lockctl/inspect/lock_report.h"
 #include "lockservice/lockctl/signals.h"
 
@@ -35,10 +37,52 @@ std::shared_ptr<Interruption> ListenForInterruption() {
   return interruption;
 }
 
+int WorkIn(Session& session, std::optional<std::chrono::milliseconds> wait,
+           const SessionWork& work) {
+  const auto interruption = ListenForInterruption();
+  const int exit_code = work(session, {wait, interruption->stop.get_token()});
+  return exit_code != 0 && interruption->signal != 0 ? 128 + interruption->signal : exit_code;
+}
+
+// It asks for events, since servers that are too old refuse that.
+int ReachServers(Settings settings, std::chrono::milliseconds wait) {
+  settings.patience = std::min(settings.patience, std::max(wait, kReachMin));
+  Cluster cluster(settings);
+  return Ask<EventPage>(cluster, ReadEvents{.is_prefix = true,
+                                            .after = EndOf(paxos::CommandIndex(UINT64_MAX))})
+      .exit_code;
+}
+
+void CloseSoon(std::unique_ptr<Session> session, int exit_code) {
+  constexpr int kUnwritten = static_cast<int>(ExitCode::kDisk);
+  const bool is_written = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
+  const TimeLimit limit(kLastWord, exit_code == 0 && !is_written ? kUnwritten : exit_code);
+  session.reset();
+}
+
+// As in `run`, --patience is only for reaching a server at first. Then -w alone ends the wait.
+int InTimedSession(const Settings& settings, const WaitFlags& flags, const SessionWork& work) {
+  const WaitDeadline deadline({flags.wait});
+  const auto left = [&] { return std::max(deadline.left(), std::chrono::milliseconds{1}); };
+  if (const int exit_code = ReachServers(settings, *flags.wait); exit_code != 0) return exit_code;
+  SessionOptions options = SessionOptionsFor(settings);
+  options.ttl = flags.ttl;
+  options.patience += BoundedWait(*flags.wait) + kReachMin + kLastWord;
+  auto session = [&] {
+    const TimeLimit limit(settings, left(), "no session was opened");
+    return Session::Open(std::move(options));
+  }();
+  if (!session.has_value()) return FailWith(settings, session.error());
+  const int exit_code = WorkIn(**session, left(), work);
+  CloseSoon(std::move(*session), exit_code);
+  return exit_code;
+}
+
 }  // namespace
 
 void AddWaitWords(Options& options, WaitFlags& flags) {
-  options.Add("-w,--wait,--timeout", "Wait so long at most (seconds; default: for ever)",
+  options.Add("-w,--wait,--timeout",
+              "Wait so long at most, also while no server answers (seconds; default: for ever)",
               DurationInto(flags.wait));
   options.Add("--ttl", "If lockctl dies, its session ends after so long (seconds; default 20s)",
               DurationInto(flags.ttl));
@@ -48,15 +92,13 @@ SessionOptions SessionOptionsFor(const Settings& settings) {
   return {.client = ClientOptionsFor(settings.endpoints), .patience = settings.patience};
 }
 
-int InSession(const Settings& settings, const WaitFlags& flags,
-              const std::function<int(Session&, const WaitOptions&)>& work) {
+int InSession(const Settings& settings, const WaitFlags& flags, const SessionWork& work) {
+  if (flags.wait && flags.wait->count() > 0) return InTimedSession(settings, flags, work);
   SessionOptions options = SessionOptionsFor(settings);
   options.ttl = flags.ttl;
   const auto session = Session::Open(std::move(options));
   if (!session.has_value()) return FailWith(settings, session.error());
-  const auto interruption = ListenForInterruption();
-  const int exit_code = work(**session, {flags.wait, interruption->stop.get_token()});
-  return exit_code != 0 && interruption->signal != 0 ? 128 + interruption->signal : exit_code;
+  return WorkIn(**session, flags.wait, work);
 }
 
 int Follow(const Settings& settings, std::uint64_t count,

@@ -7,6 +7,7 @@
 
 #include "lockservice/client/session_io.h"
 #include "lockservice/lockctl/command.h"
+#include "lockservice/lockctl/recipes/time_limit.h"
 
 namespace lockservice {
 
@@ -16,10 +17,11 @@ struct WaitFlags {
 };
 void AddWaitWords(Options& options, WaitFlags& flags);
 
+using SessionWork = std::function<int(Session&, const WaitOptions&)>;
 // Does `work` in a session of its own. INT, TERM and HUP cancel its waits, so that the session is
-// closed and leaves nothing behind. A second signal ends the process at once.
-int InSession(const Settings& settings, const WaitFlags& flags,
-              const std::function<int(Session&, const WaitOptions&)>& work);
+// closed and leaves nothing behind. A second signal ends the process at once. `work` is told what
+// is left of -w, and must keep to it with a TimeLimit, since the session outlasts absent servers.
+int InSession(const Settings& settings, const WaitFlags& flags, const SessionWork& work);
 
 // Calls `step` until it has printed `count` things; it returns how many, at most its argument. Once
 // servers have answered, it outlasts their absence.

@@ -15,7 +15,7 @@ constexpr CommandHelp kLatchHelp = {
     .text =
         R"(A latch opens after N times `down`, and stays open until `reset`. `wait` ends when it is open, and
 `get` says how many steps are left. Nobody has to create it: it is the value NAME, which counts the
-steps made so far.)",
+steps made so far. `reset` deletes that value, and refuses one that is no number.)",
     .examples = R"(./load-shard && lockctl latch down loaded 8
 lockctl latch wait -w 1h loaded 8 && ./build-index)",
     .exit_codes =
@@ -45,7 +45,13 @@ int UseLatch(const Settings& settings, const LatchFlags& flags) {
                 "latch: N is missing; say lockctl latch " + flags.action + " NAME N");
   return InSession(settings, flags.wait, [&](Session& session, const WaitOptions& wait) {
     Latch latch(session, flags.name, flags.count);
-    const auto left = ActOnLatch(latch, flags.action, wait);
+    const auto left = [&] {
+      const TimeLimit limit(settings, wait.timeout,
+                            Printable(flags.name) + (flags.action == "wait" || flags.action == "get"
+                                                         ? ""
+                                                         : " may or may not have been changed"));
+      return ActOnLatch(latch, flags.action, wait);
+    }();
     if (!left.has_value()) return FailWith(settings, left.error());
     boost::json::object object;
     AddText(object, "name", flags.name);

@@ -15,7 +15,8 @@ constexpr CommandHelp kBreakHelp = {
     .text =
         R"(The servers stop renewing the sessions of the holders, which tells them. The lock passes on when
 those sessions have ended, so it never has two holders. Their other session locks end too. A durable
-lock that no session uses, a lock-delay and a min-hold end at once.)",
+lock that no session uses, a lock-delay and a min-hold end at once. A durable grant is broken on all
+of its names.)",
     .examples = R"(lockctl break --reason "hangs since Monday" jobs/nightly
 lockctl break --reason "host is switched off" --token 17 --now jobs/nightly)",
     .exit_codes =

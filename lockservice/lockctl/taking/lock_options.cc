@@ -20,7 +20,8 @@ void AddTermWords(Options& options, Terms& terms) {
               DurationInto(terms.lock_delay));
   options.Add("--min-hold", "Keep others out for so long after the grant, even if it is released",
               DurationInto(terms.min_hold));
-  options.Add("--max-hold", "Break the lock so long after the grant, as lockctl break does",
+  options.Add("--max-hold",
+              "Break the lock so long after the grant: CMD is ended, and a renewal fails",
               DurationInto(terms.max_hold));
 }
 
@@ -62,9 +63,11 @@ void AddKindWords(Command& command, AcquireFlags& flags) {
       "One more name under the same token, all or none; may be repeated. Shared with -s, otherwise "
       "exclusive",
       [&flags](const std::string& word) { return LockNameInto(flags.also.emplace_back())(word); });
-  options.AddFlag(
-      "--tree", "A lock on db or db/t excludes this one on db/t/row; rows without --tree stay free",
-      [&kind] { kind.tree = true; });
+  options.AddFlag("--tree",
+                  "For NAME db/t/row, also take intention locks on db and db/t, so that it and a "
+                  "lock on one of "
+                  "those exclude each other. Each holder of a row must say --tree",
+                  [&kind] { kind.tree = true; });
   options.AddFlag("--durable", "The lock outlives its session and every crash; needs --owner",
                   [&flags] { flags.is_durable = true; });
   options.Add("--owner", "The name under which a durable lock is taken over or released",
@@ -93,6 +96,12 @@ paxos::Status ValidateFlags(const AcquireFlags& flags) {
 }
 
 std::vector<Claim> ClaimsOf(const AcquireFlags& flags) { return *Flatten(ClaimsAsSaid(flags)); }
+
+std::vector<std::string> NamesOf(const AcquireFlags& flags) {
+  std::vector<std::string> names;
+  for (const Claim& claim : ClaimsOf(flags)) names.push_back(claim.name);
+  return names;
+}
 
 bool IsPlain(const AcquireFlags& flags) {
   return flags.kind == Claim{} && flags.also.empty() && flags.terms == Terms{};

@@ -23,6 +23,7 @@ int CheckAndRun(const Settings& settings, RunFlags flags);
 paxos::Status ValidateFlags(const AcquireFlags& flags);
 // Of valid flags: all names, sorted, with their ancestors.
 std::vector<Claim> ClaimsOf(const AcquireFlags& flags);
+std::vector<std::string> NamesOf(const AcquireFlags& flags);
 // One exclusive name and no terms. It goes out as Acquire and Release, which every server knows.
 bool IsPlain(const AcquireFlags& flags);
 

@@ -7,50 +7,52 @@
 namespace lockservice {
 namespace {
 
-constexpr std::chrono::seconds kHistoryPatience{2};
+// "it was broken (hangs)", or with the name if that is an ancestor or an --also.
+std::string BrokenPhrase(const RunFlags& flags, const Breakage& breakage) {
+  return (breakage.name == flags.acquire.name ? "it" : Printable(breakage.name)) + ' ' +
+         WasBroken(breakage);
+}
 
-struct LossCause {
-  std::string text = "no server confirmed its session in time";
-  bool may_have_passed_on = false;
-};
-
-// S19: a break looks like an expiry to its victim, so the history has to tell them apart. A session
-// is numbered by the command that opened it.
-void LookForBreak(Cluster& cluster, const std::string& name, paxos::SessionId session,
-                  LossCause& cause) {
-  ReadEvents read{.name = name, .after = EndOf(paxos::CommandIndex(session.value()))};
-  for (bool more = true; more;) {
-    const auto result = cluster.Peek(read, kHistoryPatience);
-    if (!result || !std::holds_alternative<ReadResult>(*result)) return;
-    const auto& page = std::get<EventPage>(std::get<ReadResult>(*result).reply);
-    for (const Event& event : page.events) {
-      if (event.session != session) continue;
-      if (event.change == Change::kBroken)
-        cause.text = "it was broken (" + Printable(event.data) + ")";
-      cause.may_have_passed_on |= event.change == Change::kRemoved;
-    }
-    read.after = page.through;
-    more = page.more;
-  }
+int FailAsLost(const RunFlags& flags, const std::string& cause, const std::string& fate) {
+  return Fail(ExitCode::kTryLater, "lost " + Printable(flags.acquire.name) + ": " + cause + "; " +
+                                       flags.command.front() + ' ' + fate);
 }
 
 }  // namespace
 
-// A session that was broken, or confirmed again too late, would keep the lock for nobody.
-int ExplainLoss(Cluster& cluster, const RunFlags& flags, const Ending& ending) {
+// A session that was broken, or confirmed again too late, would keep the lock for nobody. A break
+// at once may follow the one that is known, so the history is read in any case.
+int ExplainLoss(Cluster& cluster, const RunFlags& flags, const Ending& ending,
+                const std::optional<Breakage>& known) {
   const paxos::Instant now = paxos::net::Now();
   const paxos::SessionId session = *cluster.client().session();
-  const bool is_told = cluster.client().state(now) == SessionState::kLost;
-  LossCause cause{.may_have_passed_on = now >= ending.lost_at()};
+  const bool is_told = known || cluster.client().state(now) == SessionState::kLost;
   if (is_told || cluster.client().valid_until() > ending.lost_at()) CloseSession(cluster);
-  if (is_told)
-    for (const Claim& claim : ClaimsOf(flags.acquire))
-      LookForBreak(cluster, claim.name, session, cause);
-  return Fail(
-      ExitCode::kTryLater,
-      "lost " + Printable(flags.acquire.name) + ": " + cause.text + "; " + flags.command.front() +
-          (cause.may_have_passed_on ? " RAN ON when it could be granted to somebody else"
-                                    : " was ended before it could be granted to somebody else"));
+  std::optional<Breakage> breakage;
+  if (is_told) breakage = AskForBreakage(cluster, session, NamesOf(flags.acquire)).found;
+  if (!breakage) breakage = known;
+  const bool may_have_passed_on = now >= ending.lost_at() || (breakage && breakage->is_at_once);
+  return FailAsLost(
+      flags, breakage ? BrokenPhrase(flags, *breakage) : "no server confirmed its session in time",
+      may_have_passed_on ? "RAN ON when it could be granted to somebody else"
+                         : "was ended before it could be granted to somebody else");
+}
+
+// Only a break at once takes a lock from a session that is still valid.
+std::optional<int> ExplainLateLoss(Cluster& cluster, const RunFlags& flags, int status) {
+  if (cluster.client().state(paxos::net::Now()) != SessionState::kLost) return std::nullopt;
+  const paxos::SessionId session = *cluster.client().session();
+  CloseSession(cluster);
+  const auto [breakage, is_unsure] = AskForBreakage(cluster, session, NamesOf(flags.acquire));
+  const std::string ended = "ended with " + std::to_string(status);
+  if (is_unsure || (breakage && breakage->is_at_once))
+    return FailAsLost(
+        flags, breakage ? BrokenPhrase(flags, *breakage) : "the servers have ended its session",
+        ended + ", but may have RUN ON when it could be granted to somebody else");
+  if (!breakage) return std::nullopt;
+  Say(Printable(breakage->name) + ' ' + WasBroken(*breakage) + ", but was held until " +
+      flags.command.front() + ' ' + ended);
+  return status;
 }
 
 }  // namespace lockservice

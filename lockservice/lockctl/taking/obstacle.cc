@@ -21,10 +21,16 @@ bool FitsBeside(const std::vector<HoldView>& holds, std::uint32_t limit, const W
 }
 
 // Nobody passes a waiter. So a reader under a reader also waits for itself if a writer is between.
-bool WaitsForOwnRun(LockDetail lock, const Claim& claim, std::size_t place) {
+// A durable owner waits for its own hold, also as a reader or for permits (S18).
+bool WaitsForOwnRun(LockDetail lock, const Claim& claim, std::size_t place,
+                    const std::string& durable_owner) {
   std::erase_if(lock.holds, [](const HoldView& hold) {
     return !IsGranted(hold.state) || !IsAwaitedByHolder(hold.holder.session);
   });
+  for (const HoldView& hold : lock.holds) {
+    const bool is_namesake = !durable_owner.empty() && hold.terms.durable_owner == durable_owner;
+    if (is_namesake && !IsIntention(hold.mode) && !IsIntention(claim.mode)) return true;
+  }
   if (place > 0) lock.waiters.resize(place);
   const auto fits = [&](const auto& wish) { return FitsBeside(lock.holds, lock.limit, wish); };
   return !fits(claim) || !std::all_of(lock.waiters.begin(), lock.waiters.end(), fits);
@@ -59,7 +65,7 @@ bool StopsClaim(const LockDetail& lock, const Claim& claim, paxos::SessionId sel
 }  // namespace
 
 std::optional<Obstacle> AskForObstacle(Cluster& cluster, const std::vector<Claim>& claims,
-                                       paxos::Duration at_most) {
+                                       paxos::Duration at_most, const std::string& durable_owner) {
   const paxos::SessionId self = cluster.client().session().value_or(paxos::SessionId{});
   std::optional<Obstacle> first;
   for (const Claim& claim : claims) {
@@ -67,10 +73,11 @@ std::optional<Obstacle> AskForObstacle(Cluster& cluster, const std::vector<Claim
     if (!answer.view) return std::nullopt;
     const LockDetail& lock = *answer.view;
     const std::size_t place = PlaceInQueue(lock, self);
-    Obstacle obstacle{Printable(claim.name) + " is " + HumanHolds(lock, answer.log_time) +
-                          WhoseLock(lock) + QueuePhrase(lock, place),
-                      place > 0,
-                      StopsClaim(lock, claim, self) && WaitsForOwnRun(lock, claim, place)};
+    Obstacle obstacle{
+        Printable(claim.name) + " is " + HumanHolds(lock, answer.log_time) + WhoseLock(lock) +
+            QueuePhrase(lock, place),
+        place > 0,
+        StopsClaim(lock, claim, self) && WaitsForOwnRun(lock, claim, place, durable_owner)};
     if (obstacle.is_held_for_this_process) return obstacle;
     if (!first && (StopsClaim(lock, claim, self) || &claim == &claims.back())) first = obstacle;
   }

@@ -18,6 +18,7 @@ struct Obstacle {
 // Of the first claim that cannot pass, or else of the last one. None if the cluster does not say
 // within `at_most`.
 std::optional<Obstacle> AskForObstacle(Cluster& cluster, const std::vector<Claim>& claims,
-                                       paxos::Duration at_most);
+                                       paxos::Duration at_most,
+                                       const std::string& durable_owner = "");
 
 }  // namespace lockservice

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "lockservice/lockctl/inspect/lock_report.h"
+#include "lockservice/lockctl/recipes/time_limit.h"
+#include "lockservice/lockctl/taking/left_grant.h"
 #include "lockservice/lockctl/taking/lock_options.h"
 #include "lockservice/lockctl/taking/nesting.h"
 #include "lockservice/lockctl/taking/obstacle.h"
@@ -23,12 +25,6 @@ namespace {
 constexpr Duration kTellAfter = milliseconds{500};
 // So long a question about the queue may take: longer than a usual election.
 constexpr Duration kQueuePatience = seconds{2};
-// The least time to reach a server in, however short the wait for the lock may be.
-constexpr milliseconds kReachMin{1'000};
-// At the end of the wait, the servers say who was first: the grant or the end.
-constexpr Duration kLastWord = seconds{1};
-// To say goodbye to servers that have not answered: the session ends with its TTL in any case.
-constexpr Duration kGoodbye = milliseconds{100};
 
 // ---- how it ends ----------------------------------------------------------------------------
 
@@ -44,9 +40,21 @@ std::string WithinWait(const AcquireFlags& flags, const Settings& settings) {
   return "not granted within " + HumanDuration(flags.wait.value_or(settings.patience));
 }
 
-// Another limit is a mistake that -E 0 must not hide.
+Acquisition ExplainOtherGrant(Cluster& cluster, const AcquireFlags& flags,
+                              const std::string& name) {
+  const std::string how = HowToTakeOver(cluster, flags, name);
+  return Ungranted(Fail(ExitCode::kUsage, "not granted: " + Printable(flags.terms.durable_owner) +
+                                              " has left a grant behind that differs at " +
+                                              Printable(name) +
+                                              ", and a take-over needs the same names and modes" +
+                                              (how.empty() ? "" : ": " + how)));
+}
+
+// Another limit or another durable grant is a mistake that -E 0 must not hide.
 Acquisition ExplainDenied(Cluster& cluster, AcquireFlags flags, const Denied& denied) {
   if (denied.why == Denial::kBusy) return NotGranted(cluster, flags, "not granted");
+  if (denied.why == Denial::kHeldOtherwise && flags.is_durable)
+    return ExplainOtherGrant(cluster, flags, denied.name);
   std::string why = Name(denied.why);
   if (denied.why == Denial::kDeadlock) why += ": " + HumanCycle(denied.cycle);
   if (denied.why == Denial::kLimitDiffers) {
@@ -85,7 +93,8 @@ class LockWait {
     std::optional<CallResult> result = cluster_.Wait(call, std::min(kTellAfter, TimeLeft()));
     while (!result && !cluster_.is_interrupted() && TimeLeft() > Duration{0}) {
       const auto queue =
-          AskForObstacle(cluster_, ClaimsOf(flags_), std::min(kQueuePatience, TimeLeft()));
+          AskForObstacle(cluster_, ClaimsOf(flags_), std::min(kQueuePatience, TimeLeft()),
+                         flags_.terms.durable_owner);
       if (queue && queue->is_held_for_this_process) return WouldWaitForItself(queue->text);
       Tell(queue);
       result = queue ? cluster_.WaitWhileConnected(call, TimeToNextLook())
@@ -193,17 +202,18 @@ Acquisition OpenAndWait(Cluster& cluster, AcquireFlags flags) {
 }
 
 // S19: a broken session is lost to its client, but keeps its locks until it is closed or expires.
-void CloseWithin(Cluster& cluster, Duration patience) {
+bool CloseWithin(Cluster& cluster, Duration patience) {
   Client& client = cluster.client();
   if (client.state(Now()) == SessionState::kLost)
     client.Adopt(Now(), *client.session(), client.ttl(), std::nullopt);
-  cluster.Wait(client.Close(Now(), patience), kForEver);
+  const auto closed = cluster.Wait(client.Close(Now(), patience), kForEver);
+  return closed && std::holds_alternative<paxos::SessionClosed>(*closed);
 }
 
 }  // namespace
 
-void CloseSession(Cluster& cluster) {
-  CloseWithin(cluster, seconds{cluster.is_connected() ? 3 : 1});
+bool CloseSession(Cluster& cluster) {
+  return CloseWithin(cluster, seconds{cluster.is_connected() ? 3 : 1});
 }
 
 void AbandonGrant(Cluster& cluster, const AcquireFlags& flags, const Taken& taken) {

@@ -29,6 +29,7 @@ void AbandonGrant(Cluster& cluster, const AcquireFlags& flags, const Taken& take
 std::vector<std::uint32_t> PlacesOf(const Taken& taken);
 
 // Nobody waits long for servers that do not answer; what the session holds ends with its TTL then.
-void CloseSession(Cluster& cluster);
+// False: no server has confirmed it.
+bool CloseSession(Cluster& cluster);
 
 }  // namespace lockservice

@@ -1,7 +1,10 @@
 // txn: a script of locks, checks and writes that take effect together (S29, S30).
+#include <algorithm>
 #include <cstdio>
+#include <map>
 #include <memory>
 
+#include "lockservice/client/deadline_io.h"
 #include "lockservice/client/recipes/transaction_io.h"
 #include "lockservice/lockctl/format.h"
 #include "lockservice/lockctl/recipes/blocking.h"
@@ -19,14 +22,15 @@ constexpr CommandHelp kTxnHelp = {
     .text =
         R"(Runs a script, and stops at the first statement that fails. Each line has one of these:
   begin                                   may be left out
-  acquire NAME [shared] [tree] [nowait]   holds the lock until commit or discard; -w is for each
-  get NAME                                prints the value; commit checks that it is unchanged
+  acquire NAME [shared] [tree] [nowait]   holds the lock until commit or discard
+  get NAME                                prints the value with the writes so far; commit checks
+                                          that nobody else has changed it
   if-version NAME VERSION | if-absent NAME | if-held NAME TOKEN
   set NAME VALUE | delete NAME | add NAME NUMBER
   commit                                  checks, writes and releases in one step
   discard                                 releases, and writes nothing
 Words with spaces need quotes, and # begins a comment. A file's syntax is checked before anything is
-done. Lines from a pipe or a terminal are carried out as they come.)",
+done. Lines from a pipe or a terminal are carried out as they come. -w is for each statement.)",
     .examples = R"(lockctl txn transfer.txn
 printf 'add ann -5\nadd bob 5\ncommit\n' | lockctl txn -)",
     .exit_codes =
@@ -40,14 +44,18 @@ struct TxnFlags {
   WaitFlags wait{};
 };
 
+// So long a question about a lock that is in the way may take.
+constexpr std::chrono::seconds kObstaclePatience{2};
+
 // Its functions return exit codes.
 class ScriptRun {
  public:
-  ScriptRun(const Settings& settings, Session& session, std::string note, WaitOptions wait)
+  ScriptRun(const Settings& settings, Session& session, const TxnFlags& flags,
+            std::stop_token cancel)
       : settings_(settings),
         transaction_(session),
-        note_(std::move(note)),
-        wait_(std::move(wait)) {}
+        note_(flags.note),
+        wait_{flags.wait.wait, std::move(cancel)} {}
 
   int Perform(const Statement& statement) {
     if (wait_.cancel.stop_requested()) return Fail(ExitCode::kConflict, "interrupted");
@@ -60,11 +68,24 @@ class ScriptRun {
     if (verb == Verb::kIfHeld) transaction_.IfHeld(name, Token(number));
     if (verb == Verb::kSet) transaction_.Put(name, bytes);
     if (verb == Verb::kDelete) transaction_.Delete(name);
-    if (verb == Verb::kAdd) transaction_.Add(name, amount);
+    if (verb == Verb::kSet || verb == Verb::kDelete) added_.erase(name);
+    if (verb == Verb::kAdd) Add(name, amount);
     return 0;
   }
 
  private:
+  // Keeps a call of the transaction within -w.
+  template <class Call>
+  auto InTime(const std::string& what, Call call) const {
+    const TimeLimit limit(settings_, wait_.timeout, what);
+    return call();
+  }
+
+  void Add(const std::string& name, std::int64_t amount) {
+    transaction_.Add(name, amount);
+    added_.emplace(name, amount);
+  }
+
   // It tries first, so that it can say what it is going to wait for.
   int Hold(const std::string& name, LockOptions lock) {
     constexpr std::chrono::milliseconds kAtOnce{0};
@@ -74,7 +95,9 @@ class ScriptRun {
             .cancel = wait_.cancel,
             .mode = lock.mode,
             .tree = lock.tree};
-    const Deniable<Token> tried = transaction_.Acquire(name, lock);
+    const WaitDeadline deadline({timeout});
+    const std::string ungranted = Printable(name) + " is not granted";
+    const auto tried = InTime(ungranted, [&] { return transaction_.Acquire(name, lock); });
     if (!tried.IsDenied(Denial::kBusy) || timeout == kAtOnce) return ReportHold(name, lock, tried);
     const Obstacle obstacle = ObstacleTo(name, lock);
     if (obstacle.is_held_for_this_process)
@@ -82,8 +105,13 @@ class ScriptRun {
                   "not granted: " + obstacle.text +
                       "; it would wait for itself: say if-held with LOCK_TOKEN");
     Say("waiting: " + obstacle.text);
-    lock.timeout = timeout;
-    return ReportHold(name, lock, transaction_.Acquire(name, lock));
+    lock.timeout.reset();
+    if (timeout) lock.timeout = std::max(deadline.left(), std::chrono::milliseconds{1});
+    const auto token = [&] {
+      const TimeLimit limit(settings_, lock.timeout, ungranted);
+      return transaction_.Acquire(name, lock);
+    }();
+    return ReportHold(name, lock, token);
   }
 
   int ReportHold(const std::string& name, const LockOptions& lock, const Deniable<Token>& token) {
@@ -101,20 +129,35 @@ class ScriptRun {
   [[nodiscard]] Obstacle ObstacleTo(const std::string& name, const LockOptions& lock) const {
     Cluster cluster(settings_);
     const auto claims = Flatten({{.name = name, .mode = lock.mode, .tree = lock.tree}});
-    return AskForObstacle(cluster, *claims, settings_.patience)
+    return AskForObstacle(cluster, *claims,
+                          std::min<paxos::Duration>(settings_.patience, kObstaclePatience))
         .value_or(Obstacle{Printable(name) + " is not free"});
   }
 
   int Get(const std::string& name) {
-    const auto value = transaction_.Get(name);
+    auto value = InTime(Printable(name) + " is not read", [&] { return transaction_.Get(name); });
+    if (value.has_value() && added_.contains(name)) value = WithAdds(*value);
     if (!value.has_value()) return FailWith(settings_, value.error());
     return Report("got", ValueToJson(*value),
                   ' ' + Printable(name) + " version " + std::to_string(value->version.value()) +
                       ", value: " + Printable(value->bytes));
   }
 
+  // The commit checks the version that was read, so it comes to the same sum. What is not written
+  // yet has version 0.
+  [[nodiscard]] paxos::Result<ValueView> WithAdds(const ValueView& value) const {
+    const bool is_absent = value.version == Version{} && value.bytes.empty();
+    std::optional<std::int64_t> sum = is_absent ? 0 : NumberInValue(value.bytes);
+    for (auto [each, end] = added_.equal_range(value.name); each != end; ++each)
+      if (sum && __builtin_add_overflow(*sum, each->second, &*sum)) sum.reset();
+    if (!sum) return BadWord(Explain(Denied{{}, Denial::kNotANumber, value.name}));
+    return ValueView{value.name, std::to_string(*sum)};
+  }
+
   int Commit() {
-    const auto done = transaction_.Commit();
+    added_.clear();
+    const auto done =
+        InTime("it may or may not have been written", [&] { return transaction_.Commit(); });
     if (!done.has_value()) return FailToCommit(settings_, done.error(), done.denied());
     boost::json::object object;
     AddId(object, "version", done->version.value());
@@ -125,7 +168,9 @@ class ScriptRun {
   }
 
   int Discard() {
-    const paxos::Status status = transaction_.Discard();
+    added_.clear();
+    const paxos::Status status =
+        InTime("its locks end with --ttl", [&] { return transaction_.Discard(); });
     return status.ok() ? Report("discarded", {}, "") : FailWith(settings_, status);
   }
 
@@ -142,6 +187,7 @@ class ScriptRun {
   Transaction transaction_;
   std::string note_;
   WaitOptions wait_;
+  std::multimap<std::string, std::int64_t> added_;  // Transaction::Get does not show these
 };
 
 int ForEachStatement(InputFile& input, const std::stop_token& cancel,
@@ -166,7 +212,7 @@ int RunWholeFile(const Settings& settings, const TxnFlags& flags, InputFile& inp
   });
   if (unread != 0) return unread;
   return InSession(settings, flags.wait, [&](Session& session, const WaitOptions& wait) {
-    ScriptRun run(settings, session, flags.note, wait);
+    ScriptRun run(settings, session, flags, wait.cancel);
     for (const Statement& statement : script)
       if (const int exit_code = run.Perform(statement); exit_code != 0) return exit_code;
     return 0;
@@ -178,7 +224,7 @@ int RunScript(const Settings& settings, const TxnFlags& flags) {
   if (!input.status().ok()) return input.Explain();
   if (input.IsRegular()) return RunWholeFile(settings, flags, input);
   return InSession(settings, flags.wait, [&](Session& session, const WaitOptions& wait) {
-    ScriptRun run(settings, session, flags.note, wait);
+    ScriptRun run(settings, session, flags, wait.cancel);
     return ForEachStatement(input, wait.cancel,
                             [&](const Statement& each) { return run.Perform(each); });
   });

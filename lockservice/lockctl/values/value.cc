@@ -1,6 +1,7 @@
 // value: bytes under a name, with a version that never repeats (S27).
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 
@@ -21,9 +22,10 @@ constexpr CommandHelp kValueHelp = {
     .text =
         R"(get prints the value: exactly, unless to a terminal; -o json adds its version. set prints the new
 version, and add the sum. Versions never repeat, not even after a delete. While the lock of the same
-name is held exclusively, a write needs its --token.)",
+name is held exclusively, a write needs its --token. A delete that finds no value says so, and ends
+with 0.)",
     .examples = R"(lockctl value set --if-version 0 config blue         only if there is none
-lockctl value add stock -- -1
+lockctl value add stock -1
 lockctl run config -c 'lockctl value set --token $LOCK_TOKEN config green'
 lockctl value ls services/)",
     .exit_codes =
@@ -90,14 +92,29 @@ Deniable<TransactionResult> CommitValue(Session& session, const ValueFlags& flag
   return write.Commit();
 }
 
+// Only the delete of a value that exists leaves an event.
+int ReportDelete(const Settings& settings, Session& session, const std::string& name,
+                 Version version) {
+  const auto page = session.ReadAs<EventPage>(
+      ReadEvents{.name = name, .after = EndOf(Version(version.value() - 1))});
+  const auto is_it = [&](const Event& event) { return event.position.index == version; };
+  const bool was_absent = page.has_value() && !page->compacted &&
+                          std::none_of(page->events.begin(), page->events.end(), is_it);
+  boost::json::object object;
+  AddText(object, "name", name);
+  object["deleted"] = !was_absent;
+  return PrintOutcome(
+      settings, object,
+      was_absent ? "there was no value " + Printable(name) : Printable(name) + " deleted");
+}
+
 int WriteValue(const Settings& settings, const ValueFlags& flags) {
   return InSession(settings, {}, [&](Session& session, const WaitOptions&) {
     const auto done = CommitValue(session, flags);
     if (!done.has_value()) return FailToCommit(settings, done.error(), done.denied());
+    if (flags.action == "delete") return ReportDelete(settings, session, flags.name, done->version);
     boost::json::object object;
     AddText(object, "name", flags.name);
-    if (flags.action == "delete")
-      return PrintOutcome(settings, object, Printable(flags.name) + " deleted");
     AddId(object, "version", done->version.value());
     if (done->sums.empty())
       return PrintOutcome(settings, object, std::to_string(done->version.value()));
@@ -150,6 +167,7 @@ Command ValueCommand() {
   command.AddOptionalOperand(
       "VALUE", "For set: up to 64 KiB. For add: a whole number (default 1)",
       [flags](const std::string& word) { return TextInto(flags->bytes.emplace())(word); });
+  command.TakesNegativeNumbers();
   Options& options = command.options();
   options.Add("--file", "Take VALUE from this file; - is standard input", FileInto(flags->file));
   options.Add(

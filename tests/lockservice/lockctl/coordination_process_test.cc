@@ -1,4 +1,6 @@
 // `lockctl elect`, `barrier` and `latch`, and the examples.
+#include <array>
+
 #include "tests/lockservice/lockctl/shell_fixture.h"
 
 namespace process::lockctl_coordination_test {
@@ -45,6 +47,43 @@ TEST_F(CtlCoordinationTest, TheExampleRunsAHundredWorkersOnFivePlaces) {
 TEST_F(CtlCoordinationTest, TheExampleRestartsOneMachineAtATimeBetweenTwoBarriers) {
   Expect("'" QUORATE_SOURCE_DIR "/lockservice/lockctl/examples/rolling_restart'", 0,
          "version*version*version*down*is up*down*is up*down*is up*features*features*features");
+}
+
+// Patience and TTL are longer than any test waits.
+class CtlMinorityTest : public ShellTest {
+ protected:
+  [[nodiscard]] std::size_t NodeCount() const override { return 3; }
+
+  std::unique_ptr<Process> Waiting(const std::string& words) {
+    return Spawn("lockctl --patience 1h " + words + " --ttl 1h");
+  }
+  void KillMajority() {
+    KillNode(0);
+    KillNode(1);
+  }
+};
+
+TEST_F(CtlMinorityTest, AWaitThatFindsNoMajorityEndsWithItsTime) {
+  WriteAll(dir() / "t", "acquire a\ncommit\n");
+  KillMajority();
+  const std::array waits{Waiting("barrier -w 0.1 b 2"), Waiting("latch wait -w 0.1 l 1"),
+                         Waiting("txn -w 0.1 t")};
+  for (const auto& wait : waits) ExpectEnd(*wait, 69, "no leader answers");
+}
+
+TEST_F(CtlMinorityTest, AWaitThatLosesItsMajorityEndsWithItsTime) {
+  WriteAll(dir() / "t", "acquire a\ncommit\n");
+  Expect("mkfifo in; lockctl acquire --ttl 1h a", 0);
+  const auto writer = Waiting("txn -w 6 - <>in");
+  Expect("printf 'set v 1\\nget v\\n' >in", 0);
+  ASSERT_TRUE(writer->AwaitOut("got v"));
+  const std::array waits{Waiting("latch wait -w 6 l 1"), Waiting("barrier -w 6 b 2"),
+                         Waiting("txn -w 6 t")};
+  Await("lockctl value ls | grep b/party && lockctl get a | grep '1 waiting'");
+  KillMajority();
+  Expect("echo commit >in", 0);
+  for (const auto& wait : waits) ExpectEnd(*wait, 69, "no leader answers");
+  ExpectEnd(*writer, 69, "may or may not have been written: -w is over");
 }
 
 }  // namespace

@@ -57,13 +57,66 @@ TEST_F(CtlKindsTest, S18_ADurableLockOutlivesItsHolderAndPassesOnlyToItsOwner) {
 TEST_F(CtlKindsTest, S18_AnotherSessionReleasesADurableLockOnceNobodyUsesIt) {
   Expect("lockctl run --durable --owner me --tree --permits 1/2 --also x db/t -- false", 1);
   Expect("lockctl release --durable --owner you db/t", 1, "owner me");
-  Expect("lockctl release --durable --owner me --also x db/t", 0);
+  Expect("lockctl release --durable --owner me db/t", 0);
   EXPECT_TRUE(CtlJson({"ls"}).as_array().empty());
   Expect("lockctl acquire --durable --owner me a >1; lockctl release --durable --owner me a", 1,
          "session is alive");
   Expect(". ./1; lockctl release --durable --owner me --session $LOCK_SESSION a", 0);
   Expect("lockctl run --durable --owner me --min-hold 1h a -c 'env | grep ^LOCK_ >2; false'", 1);
   Expect("set -a; . ./2; lockctl release a; lockctl get a", 0, "released*min-hold");
+}
+
+TEST_F(CtlKindsTest, S18_ATakeOverIsToldWhatToType) {
+  Expect("lockctl run --durable --owner me -s --tree --also x db/t -- false", 1);
+  Expect("lockctl run --durable --owner me --permits 2/3 p -- false", 1);
+  for (const auto& [words, hint] : std::vector<std::pair<std::string, std::string>>{
+           {"-s db/t", "add --tree"},
+           {"--tree db/t", "say -s"},
+           {"-s --tree db/t", "add --also 'x'"},
+           {"-s x", "add --also for its name below db"},
+           {"-s --tree --also x --also y db/t", "leave out --also 'y'"},
+           {"db", "only an ancestor"},
+           {"p", "say --permits 2/3"}})
+    Expect("lockctl acquire -E 0 --durable --owner me " + words, 64, "left a grant*" + hint);
+  Expect("lockctl run --durable --owner me -s --tree --also db/t x -- true", 0, "took over");
+}
+
+TEST_F(CtlKindsTest, S18_AReleaseOrABreakOfOneNameEndsAllOfADurableGrant) {
+  const std::string leave =
+      "lockctl run --durable --owner me --tree --permits 1/2 --also x/y --also z db/t -- false";
+  Expect(leave, 1);
+  Expect("lockctl release --durable --owner me db", 1, "only as the ancestor");
+  Expect("lockctl release --durable --owner me z; lockctl -o json ls", 0, "released\n[]");
+  Expect(leave, 1);
+  Expect("lockctl break --reason over x; lockctl -o json ls", 0, "broken\n[]");
+}
+
+TEST_F(CtlKindsTest, S18_ADurableReaderThatComesBackEarlyWaitsAndTakesOver) {
+  const std::string run = "run -s --durable --owner me a";
+  const auto first = Holding(run);
+  const auto second = Spawn("lockctl " + run + " -- true");
+  ASSERT_TRUE(second->AwaitErr("waiting"));
+  first->Signal(SIGTERM);
+  ExpectEnd(*second, 0, "took over");
+  Expect("lockctl " + run + " -- lockctl " + run + " -- true", 1, "for itself");
+}
+
+TEST_F(CtlKindsTest, S12_S18_ATakeOverAndAReleaseWaitForTheLockDelay) {
+  Expect("lockctl acquire --ttl 2 --lock-delay 60 --durable --owner me a", 0);
+  Expect("lockctl acquire --ttl 2 --lock-delay 2 --durable --owner me b", 0);
+  Await("lockctl get b | grep 'not in use'");
+  Expect("lockctl release --durable --owner me b", 0, "b released");
+  Expect("lockctl run -n --durable --owner me a -- true", 1, "its lock-delay lasts another");
+  EXPECT_TRUE(Spawn("lockctl release --durable --owner me a")->AwaitErr("waiting: a is held"));
+}
+
+TEST_F(CtlKindsTest, ListingShowsModesAndKeepsTheFieldsOfExclusiveLocks) {
+  Expect("lockctl acquire --note ann a; lockctl ls", 0, "WAITING  NOTE\n");
+  Expect("lockctl acquire -s r; lockctl acquire -s r; lockctl acquire --permits 2/5 p", 0);
+  Expect("lockctl ls", 0, "MODE*NOTE\na *\np *permits(2/5)*\nr *shared(2)");
+  Expect("lockctl ls | while read name _ _ _ waiting note; do echo $name:$waiting:$note; done", 0,
+         "\na:0:ann\n");
+  Expect("lockctl -o json ls p", 0, R"("mode":"permits","granted":1,"places_taken":2,"limit":5)");
 }
 
 TEST_F(CtlKindsTest, S12_S20_ALingeringHoldIsNotShownAsFree) {
@@ -116,6 +169,32 @@ TEST_F(CtlKindsTest, WhySaysWhoHoldsWhoWaitsAndHowLongItTook) {
   const std::string session(CtlJson({"why", "a"}).at("waiters").at(0).at("session_id").as_string());
   Expect("lockctl why a --session " + session, 0, "has place 1");
   EXPECT_EQ(CtlJson({"history", "--last", "2", "a"}).at(0).at("change").as_string(), "released");
+}
+
+TEST_F(CtlKindsTest, S28_WhyAndQueueShowWhoWaitsAtAnAncestor) {
+  Expect("lockctl acquire --note ann db/t; lockctl why db/t/row", 0,
+         "free*ancestor db/t: held*ann");
+  EXPECT_EQ(Ctl({"queue", "db/t/row"}).out, "db/t/row: free; 0 waiting\n");
+  const auto waiter = Spawn("lockctl run --tree --note bob db/t/row -- true");
+  Await("lockctl get db/t | grep '1 waiting'");
+  Expect("lockctl queue db/t/row", 0, "ancestor db/t: held*ann; 1 waiting*IX*bob");
+  const auto ancestor = CtlJson({"why", "db/t/row"}).at("ancestors").at(0);
+  const std::string session(ancestor.at("waiters").at(0).at("session_id").as_string());
+  Expect("lockctl why db/t/row --session " + session, 0, "has place 1 at db/t");
+}
+
+TEST_F(CtlKindsTest, S05_TheGuardLetsAJobInAsItHoldsItsLock) {
+  WriteAll(dir() / "in", "lockctl guard \"$@\" $LOCK_TOKEN -- lockctl guard -n -s $1 99 -- true");
+  Expect("lockctl run -s a -- sh in m", 0);
+  Expect("lockctl run -s a -- sh in x --mode exclusive", 75, "inside");
+  Expect("lockctl run -s a -- lockctl guard m 98 -- true", 1, "stale");
+  Expect("lockctl sem p 2 -c 'lockctl guard p $LOCK_TOKEN -- ls'", 0, "p.place-0");
+  Expect("lockctl run --permits 1/2 --also x p -c 'lockctl guard q $LOCK_TOKEN -- true'", 0,
+         "enters as a writer");
+  Expect(
+      "set -a; eval $(lockctl acquire -s b); sh in b; echo $LOCK_MODE; eval $(lockctl acquire c); "
+      "sh in c",
+      75, "shared\n*inside");
 }
 
 TEST_F(CtlKindsTest, S05_TheGuardTakesModesPlacesAndAncestors) {

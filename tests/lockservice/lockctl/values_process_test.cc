@@ -17,6 +17,23 @@ TEST_F(CtlValuesTest, S27_AVersionNeverComesBack) {
   Expect("lockctl value ls", 0, "a *A\nn *-4\n");
 }
 
+TEST_F(CtlValuesTest, ANegativeNumberIsNoOption) {
+  Expect("lockctl value add n -1; lockctl value add n -20 -o json", 0, "-1\n*\"sum\":-21");
+  Expect("lockctl value set t -x", 64, "say lockctl value set t -- -x");
+}
+
+TEST_F(CtlValuesTest, ADeleteSaysWhetherThereWasAValue) {
+  Expect("lockctl value set a 1; lockctl value delete a; lockctl value delete a", 0,
+         "a deleted\nthere was no value a\n");
+  EXPECT_FALSE(CtlJson({"value", "delete", "a"}).at("deleted").as_bool());
+}
+
+TEST_F(CtlValuesTest, S30_AScriptReadsWhatItHasAdded) {
+  WriteAll(dir() / "t", "add n 5\nget n\ncommit\nadd n -7\nget n\ndiscard\nget n\ncommit\n");
+  Expect("lockctl txn t", 0, "value: 5\n*sum 5\n*value: -2\ndiscarded\n*value: 5\n");
+  Expect("lockctl value set n blue; lockctl txn t", 64, "not a decimal number");
+}
+
 TEST_F(CtlValuesTest, AValueKeepsItsBytes) {
   Expect(
       R"(printf 'a\0\377\r\n' >f; lockctl value set --file - a <f; lockctl value get a | cmp - f)",
@@ -118,7 +135,7 @@ TEST_F(CtlStaleTest, S23_AServerWithoutAMajorityAnswersWithIndexAndAge) {
   Expect("lockctl get a --endpoints " + endpoint(leader), 0);
   KillNode((leader + 1) % 3);
   KillNode((leader + 2) % 3);
-  Expect("lockctl --patience 0.2 value get a", 69);
+  Expect("lockctl --patience 0.2 value get a", 69, "--stale reads");
   Expect("lockctl value get --stale a", 0, "blue*stale read at index *, at most * old");
   for (const std::string read :
        {"get a", "ls", "queue a", "why a", "history a", "value ls", "check a $LOCK_TOKEN"})
