@@ -67,38 +67,54 @@ class Entrance {
     if (!marks.has_value()) return marks.error();
     if (Status fresh = Compare(token_, MarkAgainst(*marks, mode_), file_); !fresh.ok())
       return fresh;
-    Result<Fd> marked = LeaveMark(std::move(*present), *marks);
+    const bool is_higher = token_ > (*marks)[mode_];
+    Result<Fd> marked = is_higher ? RaiseMark(*present, *marks) : std::move(present);
     if (!marked.has_value() || marked->get() < 0) return marked;
+    const Result<bool> is_excluded = presence_.Excludes(mode_);
+    if (!is_excluded.has_value()) return is_excluded.error();
+    if (*is_excluded) return TryAgainIfInTime();
+    // Whoever raised the mark may have died before the directory was safe.
+    if (Status synced = is_higher ? Status::Ok() : file_.SyncDirectory(); !synced.ok())
+      return synced;
     return StepInside(std::move(*marked), *marks);
   }
 
   [[nodiscard]] Result<Fd> LockFile() const {
-    Result<Fd> file = file_.OpenLocked(give_up_);
-    if (file.has_value() || file.error().code() != ErrorCode::kTimeout || !presence_.Exists())
-      return file;
-    return file_.OpenLocked(paxos::net::Now() + kDecisionPatience);
+    const Instant end = std::max(give_up_, paxos::net::Now());
+    for (Instant until = give_up_;;
+         until = paxos::net::Now() + std::chrono::milliseconds{kLookAgainMs}) {
+      Result<Fd> file = file_.OpenLocked(until);
+      if (file.has_value() || file.error().code() != ErrorCode::kTimeout) return file;
+      if (!IsLockedToDecide() || paxos::net::Now() - end >= kDecisionPatience) return file;
+    }
   }
 
-  [[nodiscard]] Result<Fd> LeaveMark(Fd present, GuardMarks& marks) const {
-    const bool is_higher = token_ > marks[mode_];
-    if (is_higher) marks[mode_] = token_;
+  // In this order, a change of the format that ends meanwhile is seen by one of the two.
+  [[nodiscard]] bool IsLockedToDecide() const {
+    return presence_.IsFormatChanging() || file_.HasFormat2();
+  }
+
+  [[nodiscard]] Result<Fd> RaiseMark(const Fd& present, GuardMarks& marks) const {
+    marks[mode_] = token_;
     if (!IsOnlyExclusive(marks)) {
       if (Status made = presence_.Make(); !made.ok()) return made;
     }
     if (present.get() < 0) return file_.MakeWith(marks);
-    if (is_higher) return file_.RaiseTo(marks);
-    // Whoever raised the mark may have died before the directory was safe.
-    if (Status synced = file_.SyncDirectory(); !synced.ok()) return synced;
-    return present;
+    if (IsOnlyExclusive(marks) || file_.HasFormat2()) return file_.RaiseTo(marks);
+    const Result<Fd> changing = presence_.BeginFormatChange();
+    if (!changing.has_value()) return changing.error();
+    return file_.RaiseTo(marks);
+  }
+
+  [[nodiscard]] Result<Fd> TryAgainIfInTime() const {
+    if (paxos::net::Now() < give_up_) return Fd(-1);
+    return Status(ErrorCode::kTimeout, file_.name() + ": another operation is inside");
   }
 
   [[nodiscard]] Result<Fd> StepInside(Fd locked, const GuardMarks& marks) const {
-    const Result<bool> is_excluded = presence_.Excludes(mode_);
-    if (!is_excluded.has_value()) return is_excluded.error();
-    if (*is_excluded && paxos::net::Now() >= give_up_)
-      return Status(ErrorCode::kTimeout, file_.name() + ": another operation is inside");
-    if (*is_excluded) return Fd(-1);
     if (IsOnlyExclusive(marks)) return locked;
+    // It may have been removed, or lost in a crash.
+    if (Status made = presence_.Make(); !made.ok()) return made;
     return presence_.Join(mode_);
   }
 
@@ -108,6 +124,11 @@ class Entrance {
   Mode mode_;
   Instant give_up_;
 };
+
+Instant EndOfWait(std::optional<paxos::Duration> wait) {
+  const Instant now = paxos::net::Now();
+  return wait && *wait < paxos::kNever - now ? now + *wait : paxos::kNever;
+}
 
 using GuardRoute = std::vector<std::pair<GuardFile, Mode>>;
 
@@ -165,13 +186,15 @@ Result<Guard> Guard::EnterAs(const std::string& name, const GuardEntry& entry,
   if (Status checked = ValidateToken(entry.token); !checked.ok()) return checked;
   const Result<GuardRoute> route = RouteOfEntry(GuardFile(name, files), entry, files);
   if (!route.has_value()) return route.error();
-  const Instant give_up = wait ? paxos::net::Now() + *wait : paxos::kNever;
-  Guard guard;
+  const Instant give_up = EndOfWait(wait);
+  std::vector<Fd> entered;
   for (const auto& [file, mode] : *route) {
     Result<Fd> inside = Entrance(file, entry.token, mode, give_up).Pass();
     if (!inside.has_value()) return inside.error();
-    guard.fds_.push_back(inside->Release());
+    entered.push_back(std::move(*inside));
   }
+  Guard guard;
+  for (Fd& file : entered) guard.fds_.push_back(file.Release());
   return guard;
 }
 

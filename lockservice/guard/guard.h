@@ -31,6 +31,8 @@ namespace lockservice {
 
 // How a holder enters: as it holds its lock.
 struct GuardEntry {
+  // Of an owner with several grants, the newest (Transaction::token). A guard does not know owners,
+  // so the mark that one grant has left on an ancestor would refuse the owner's older tokens.
   Token token{};
   Mode mode = Mode::kExclusive;
   // With Mode::kPermits: those of the grant. Each has an exclusive guard, FILE.place-N.
@@ -60,6 +62,7 @@ class Guard {
     std::swap(fds_, other.fds_);
     return *this;
   }
+  // A child that was forked since the entry stays inside until it executes a program or ends.
   ~Guard();
 
   // Lets programs that this process executes inherit the guard: they are inside until the last of

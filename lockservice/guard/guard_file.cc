@@ -70,7 +70,12 @@ std::string Resolve(const std::string& name) {
 }  // namespace
 
 Fd::~Fd() {
-  if (fd_ >= 0) close(fd_);
+  if (fd_ < 0) return;
+  struct flock all_bytes {};
+  all_bytes.l_type = F_UNLCK;
+  fcntl(fd_, F_OFD_SETLK, &all_bytes);
+  flock(fd_, LOCK_UN);
+  close(fd_);
 }
 
 GuardFile::GuardFile(const std::string& name, paxos::storage::FileSystem& files)
@@ -100,6 +105,11 @@ Result<GuardMarks> GuardFile::ReadMarks(const Fd& file) const {
   Result<GuardMarks> marks = ParseGuardMarks({text, static_cast<std::size_t>(size)});
   if (!marks.has_value()) return marks.error().Annotate(name_);
   return marks;
+}
+
+bool GuardFile::HasFormat2() const {
+  const Result<GuardMarks> marks = ReadMarks(Fd(open(name_.c_str(), O_RDONLY | O_CLOEXEC)));
+  return marks.has_value() && !IsOnlyExclusive(*marks);
 }
 
 Result<Token> GuardFile::ReadMark(const Fd& file) const {

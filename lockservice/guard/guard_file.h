@@ -13,7 +13,8 @@
 
 namespace lockservice {
 
-// An open file. Closes it unless released.
+// An open file. Unlocks and closes it unless released. To close it would not be enough: a child
+// that another thread has forked meanwhile would keep the locks.
 class Fd {
  public:
   explicit Fd(int fd) : fd_(fd) {}
@@ -40,12 +41,16 @@ class GuardFile {
   // it locked until `give_up`.
   [[nodiscard]] paxos::Result<Fd> OpenLocked(paxos::Instant give_up) const;
   [[nodiscard]] paxos::Result<GuardMarks> ReadMarks(const Fd& file) const;
+  // It needs no lock, since a file is complete before it gets its name.
+  [[nodiscard]] bool HasFormat2() const;
 
   // The first mark of all. -1: somebody else was first.
   [[nodiscard]] paxos::Result<Fd> MakeWith(const GuardMarks& marks) const;
   // The caller holds the lock of the present file.
   [[nodiscard]] paxos::Result<Fd> RaiseTo(const GuardMarks& marks) const;
   [[nodiscard]] paxos::Status SyncDirectory() const;
+  // A new name beside the file, for a file that is not ready to bear its own.
+  [[nodiscard]] std::string DraftName() const;
 
   // The same for format 1 alone.
   [[nodiscard]] paxos::Result<Token> ReadMark(const Fd& file) const;
@@ -57,7 +62,6 @@ class GuardFile {
   }
 
  private:
-  [[nodiscard]] std::string DraftName() const;
   [[nodiscard]] paxos::Result<Fd> WriteDraft(const std::string& draft,
                                              const GuardMarks& marks) const;
   [[nodiscard]] bool IsCurrent(const Fd& file) const;
