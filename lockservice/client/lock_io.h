@@ -31,7 +31,9 @@ class Lock {
   // Surely held now. A few nanoseconds; ask before each step that must be exclusive.
   [[nodiscard]] bool valid() const;
   // Asked to stop when validity ends, for good: even if the session is confirmed again, the
-  // critical section that was told to stop has stopped.
+  // critical section that was told to stop has stopped. It is also stopped when the lock is given
+  // back because Downgrade or a Transaction got no answer, but not by a release. Callbacks run
+  // one lock after the other, mostly on the session's thread, and must not block.
   [[nodiscard]] std::stop_token stop_token() const;
 
   // Of name(), as Upgrade and Downgrade have left it.
@@ -47,7 +49,7 @@ class Lock {
   // upgrader waits for that. A durable lock cannot change its mode.
   Deniable<Token> Upgrade(const WaitOptions& wait = {});
   // Makes its exclusive names shared in one command, so no writer comes between. The token stays.
-  // If no server answers (kNotFound), the lock is given back: stop using it.
+  // If no server answers (kNotFound), stop_token() is stopped and the lock is given back.
   paxos::Status Downgrade();
 
   // Gives it back and waits for the answer. Not released for certain: it is tried on, and ends with
@@ -71,10 +73,15 @@ class Lock {
   Lock(std::shared_ptr<SessionThread> thread, Take take, Taken taken, Wording wording);
 
   [[nodiscard]] paxos::Result<Take> Converted(Mode to) const;
+  void PassStopSourceTo(Lock& successor);
   [[nodiscard]] Give AsGive() const { return {take_.claims, take_.owner, taken_.token}; }
   [[nodiscard]] Operation Worded(Give give) const;
+  // Ends this handle's hold on the session's thread and on its stop source.
+  std::shared_ptr<SessionThread> Detach();
   void GiveUnheard(Give give);
   void Abandon();
+  // Abandons it although its user has not let go, and tells the user first.
+  void Forfeit();
   // A transaction has given it back.
   void Forget();
 
@@ -84,7 +91,7 @@ class Lock {
   Take take_;
   Taken taken_;
   Wording wording_;
-  std::stop_token stop_token_;
+  std::stop_source stop_source_;  // lent by the session while `thread_` is set
 };
 
 }  // namespace lockservice

@@ -11,6 +11,18 @@ namespace lockservice {
 using paxos::Instant;
 using paxos::Status;
 
+namespace {
+
+// The client repeats its question every wait_check_interval, and the server then waits anew. The
+// patience begins only after the wait, so a short one shortens the wait too.
+std::chrono::milliseconds LongestWaitForEvents(const SessionOptions& options) {
+  const auto unrepeated =
+      std::chrono::ceil<std::chrono::milliseconds>(options.client.wait_check_interval / 2);
+  return std::min({kWatchWaitMax, options.patience / 2, unrepeated});
+}
+
+}  // namespace
+
 Status Observer::ValidateOptions(const SessionOptions& options) {
   if (Status valid = options.client.Validate(); !valid.ok()) return valid;
   for (const std::string& endpoint : options.client.endpoints) {
@@ -34,14 +46,21 @@ paxos::Result<QueryReply> Observer::Read(Query query) {
 }
 
 paxos::Result<ReadResult> Observer::ReadIndexed(Query query, const std::stop_token& cancel) {
-  std::chrono::milliseconds timeout = thread_->options().patience;
-  if (auto* events = std::get_if<ReadEvents>(&query)) {
-    // After a failover the next server waits anew, and that must fit into the patience.
-    events->wait = BoundedWait(std::min({events->wait, kWatchWaitMax, timeout / 2}));
-    timeout += events->wait;
+  const SessionOptions& options = thread_->options();
+  const auto read_within = [&](paxos::Duration timeout) {
+    return ReplyAs<ReadResult>(thread_->CallOnceUpgraded(
+        [&](Client& client, Instant now) { return client.Read(now, query, timeout); }, cancel));
+  };
+  auto* events = std::get_if<ReadEvents>(&query);
+  if (events != nullptr && events->wait.count() > 0) {
+    events->wait = BoundedWait(std::min(events->wait, LongestWaitForEvents(options)));
+    paxos::Result<ReadResult> page = read_within(events->wait + options.client.answer_timeout);
+    if (page.has_value() || page.error().code() != paxos::ErrorCode::kNotFound) return page;
+    // A late page does not show that no server answers: the next server waits anew, and a frozen
+    // one is left only when it is asked again. A read that does not wait shows it.
+    events->wait = {};
   }
-  return ReplyAs<ReadResult>(thread_->CallOnceUpgraded(
-      [&](Client& client, Instant now) { return client.Read(now, query, timeout); }, cancel));
+  return read_within(options.patience);
 }
 
 paxos::Result<StaleResult> Observer::ReadStale(Query query) {

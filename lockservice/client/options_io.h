@@ -30,7 +30,7 @@ struct SessionOptions {
 
 struct LockOptions {
   std::string note{};  // who and why, readable by all
-  // Give up after this long; 0: at once if it is not free; none: never.
+  // Give up after this long; 0 or less: at once if it is not free; none: never.
   std::optional<std::chrono::milliseconds> timeout{};
   // Withdraws the wait.
   std::stop_token cancel{};
@@ -46,7 +46,7 @@ struct LockOptions {
 
 // If no server answers, a wait may outlast its timeout by the session's patience or its TTL.
 struct WaitOptions {
-  // Fail with kTimeout after this long; 0: look once; none: never.
+  // Fail with kTimeout after this long; 0 or less: look once; none: never.
   std::optional<std::chrono::milliseconds> timeout{};
   // Ends the wait with kConflict.
   std::stop_token cancel{};

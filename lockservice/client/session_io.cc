@@ -25,11 +25,7 @@ paxos::Result<std::unique_ptr<Session>> Session::Open(SessionOptions options) {
                                     (trouble.empty() ? "" : " (last: " + trouble + ")"));
 }
 
-Session::~Session() {
-  thread_->Call([this](Client& client, Instant now) {
-    return client.Close(now, thread_->options().patience);
-  });
-}
+Session::~Session() { thread_->Close(); }
 
 paxos::Result<Lock> Session::Acquire(const std::string& name, const LockOptions& options) {
   return Take(name, options);
@@ -57,9 +53,10 @@ CallResult Session::Call(Operation operation, const WaitOptions& wait) {
 OwnerId Session::NewOwner() { return thread_->NextOwner(); }
 
 Status Session::Ensure(std::chrono::milliseconds min_remaining) {
-  const CallResult result = thread_->Call([&](Client& client, Instant now) {
+  const auto ensure = [&](Client& client, Instant now) {
     return client.Ensure(now, min_remaining, thread_->options().patience);
-  });
+  };
+  const CallResult result = thread_->Call(ensure, {}, {.is_always_made = true});
   return std::holds_alternative<Ensured>(result) ? Status::Ok() : FailureOf(result);
 }
 

@@ -43,7 +43,8 @@ class Session : public Observer {
  public:
   // Blocks until the session is open.
   static paxos::Result<std::unique_ptr<Session>> Open(SessionOptions options);
-  // Closes it: its locks are free at once if a server can be reached, else with its TTL.
+  // Closes it: its locks are free at once if a server can be reached, else with its TTL. A callback
+  // of the session may destroy it too; the closing then goes on in the background.
   ~Session() override;
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
@@ -73,6 +74,7 @@ class Session : public Observer {
   [[nodiscard]] paxos::Instant valid_until() const;
 
  private:
+  friend class DoubleBarrier;
   friend class Transaction;
   Session(std::shared_ptr<SessionThread> thread, paxos::SessionId id)
       : Observer(std::move(thread)), id_(id) {}

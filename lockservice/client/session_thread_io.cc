@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <limits>
 #include <memory>
 #include <utility>
 
@@ -37,6 +38,17 @@ SessionOptions Seeded(SessionOptions options) {
   return options;
 }
 
+// A Client would refuse releases too, so SessionThread::Call keeps the bound in its place.
+ClientOptions WithoutCallsMax(ClientOptions options) {
+  options.calls_max = std::numeric_limits<std::size_t>::max();
+  return options;
+}
+
+bool IsUnanswered(const CallResult& result) {
+  const auto* error = std::get_if<CallError>(&result);
+  return error != nullptr && error->why == CallFailure::kUnreachable;
+}
+
 constexpr std::chrono::milliseconds kUpgradePauseMin{10};
 constexpr std::chrono::milliseconds kUpgradePauseMax{500};
 
@@ -56,17 +68,13 @@ Queueing* QueueingOf(Operation& operation) {
 
 }  // namespace
 
-std::stop_token StoppedToken() {
-  std::stop_source stopped;
-  stopped.request_stop();
-  return stopped.get_token();
-}
+std::stop_token StoppedToken() { return StoppedSource().get_token(); }
 
 SessionThread::SessionThread(SessionOptions options)
     : options_(Seeded(std::move(options))),
       forks_(CountForks()),
       valid_until_(Instant::min().time_since_epoch().count()),
-      loop_(runtime_, options_.client, *this),
+      loop_(runtime_, WithoutCallsMax(options_.client), *this),
       thread_([this] { Run(); }) {}
 
 std::shared_ptr<SessionThread> SessionThread::Make(SessionOptions options) {
@@ -79,18 +87,23 @@ SessionThread::~SessionThread() { PAXOS_CHECK("CLIENT", !thread_.joinable()); }
 
 // The promise is kept before the turn ends, and completions come at its end.
 CallResult SessionThread::Call(std::function<CallId(Client&, Instant)> begin,
-                               const std::stop_token& cancel) {
+                               const std::stop_token& cancel, const CallTerms& terms) {
   if (IsInherited())
     return CallError{CallFailure::kNoSession, "the session belongs to the parent process"};
   if (IsCurrent())
     return CallError{CallFailure::kRefused, "a callback of the session cannot wait for it"};
-  const auto promise = std::make_shared<Promise>();
+  const auto caller = std::make_shared<Caller>();
+  caller->stop_if_unanswered = terms.stop_if_unanswered;
   const auto id = std::make_shared<CallId>();
-  std::future<CallResult> result = promise->get_future();
-  const bool is_posted = Post([this, promise, id, begin = std::move(begin)] {
-    *id = begin(loop_.client(), Now());
-    promises_.emplace(*id, promise);
-  });
+  std::future<CallResult> result = caller->promise.get_future();
+  const bool is_posted =
+      Post([this, caller, id, is_bounded = !terms.is_always_made, begin = std::move(begin)] {
+        if (is_bounded && loop_.client().pending() >= options_.client.calls_max)
+          return caller->promise.set_value(
+              CallError{CallFailure::kOverloaded, "this client has too many calls pending"});
+        *id = begin(loop_.client(), Now());
+        callers_.emplace(*id, caller);
+      });
   if (!is_posted) return CallError{CallFailure::kNoSession, "the session is closed"};
   const std::stop_callback withdraw(cancel, [this, id] {
     Post([this, id] {
@@ -98,14 +111,16 @@ CallResult SessionThread::Call(std::function<CallId(Client&, Instant)> begin,
       loop_.client().StopReading(Now(), *id);
     });
   });
+  if (terms.undo && result.wait_for(BoundedWait(options_.patience)) == std::future_status::timeout)
+    Post([this, id, undo = *terms.undo] { GiveUp(*id, undo); });
   return result.get();
 }
 
 CallResult SessionThread::CallOnceUpgraded(const std::function<CallId(Client&, Instant)>& begin,
-                                           const std::stop_token& cancel) {
+                                           const std::stop_token& cancel, const CallTerms& terms) {
   const WaitDeadline patience({options_.patience});
   for (auto pause = kUpgradePauseMin;; pause = std::min(2 * pause, kUpgradePauseMax)) {
-    CallResult result = Call(begin, cancel);
+    CallResult result = Call(begin, cancel, terms);
     const auto* error = std::get_if<CallError>(&result);
     if (error == nullptr || error->message != kNotUpgraded || patience.HasPassed()) return result;
     if (!PauseFor(std::min(pause, patience.left()), cancel))
@@ -113,17 +128,19 @@ CallResult SessionThread::CallOnceUpgraded(const std::function<CallId(Client&, I
   }
 }
 
-CallResult SessionThread::Perform(Operation operation, const WaitOptions& wait) {
+CallResult SessionThread::Perform(Operation operation, const WaitOptions& wait,
+                                  const CallTerms& terms) {
   Queueing* queueing = QueueingOf(operation);
-  const bool tries = wait.timeout && wait.timeout->count() == 0;
+  const bool tries = wait.timeout && wait.timeout->count() <= 0;
   if (tries && queueing != nullptr) *queueing = Queueing::kTry;
   // What does not queue is answered at once, by whoever answers at all.
   std::optional<paxos::Duration> timeout;
   if (queueing == nullptr || *queueing == Queueing::kTry) timeout = options_.patience;
   if (wait.timeout && !tries) timeout = BoundedWait(*wait.timeout);
+  if (terms.undo) timeout.reset();  // after a timeout, the client would not tell of the answer
   return CallOnceUpgraded(
       [&](Client& client, Instant now) { return client.Call(now, operation, timeout); },
-      wait.cancel);
+      wait.cancel, terms);
 }
 
 // Signals are for the program's own threads, whichever of them waits for one; faults are whose they
@@ -145,8 +162,21 @@ void SessionThread::Begin(std::function<CallId(Client&, Instant)> begin) {
   Post([this, begin = std::move(begin)] { begin(loop_.client(), Now()); });
 }
 
-void SessionThread::Stop() {
+void SessionThread::Close() {
   if (IsInherited()) return;
+  if (IsCurrent()) {
+    is_closed_by_callback_ = true;
+    OnTurnEnd();
+    stop_sources_.StopAll();
+    return std::thread([self = shared_from_this()] { self->Close(); }).detach();
+  }
+  Call([this](Client& client, Instant now) { return client.Close(now, options_.patience); }, {},
+       {.is_always_made = true});
+  Stop();
+}
+
+void SessionThread::Stop() {
+  if (IsInherited() || (IsCurrent() && is_closed_by_callback_)) return;
   {
     const std::lock_guard lock(mutex_);
     if (std::exchange(is_stopped_, true)) return;
@@ -155,10 +185,9 @@ void SessionThread::Stop() {
   }
   thread_.join();
   valid_until_ = Instant::min().time_since_epoch().count();
-  std::stop_source(stop_source_).request_stop();
-  for (const auto& [id, promise] : promises_)
-    promise->set_value(CallError{CallFailure::kNoSession, "the session is closed"});
-  promises_.clear();
+  stop_sources_.StopAll();
+  for (const auto& [id, caller] : std::exchange(callers_, {}))
+    caller->promise.set_value(CallError{CallFailure::kNoSession, "the session is closed"});
 }
 
 // In the order that never joins an old validity to a new time in suspend.
@@ -173,8 +202,9 @@ Instant SessionThread::valid_until(const paxos::KernelClocks& clocks) const {
 Instant SessionThread::valid_until() const { return valid_until(paxos::net::ReadKernelClocks()); }
 
 std::stop_token SessionThread::stop_token() {
-  const std::lock_guard lock(mutex_);
-  return stop_source_.get_token();
+  const std::stop_source source = stop_sources_.Lend();
+  stop_sources_.TakeBack(source);
+  return source.get_token();
 }
 
 // Under the lock, so that nothing is posted to a loop that will not run again.
@@ -187,27 +217,41 @@ bool SessionThread::Post(std::function<void()> function) {
 
 // ---- on the thread --------------------------------------------------------------------------
 
+void SessionThread::GiveUp(CallId call, Operation undo) {
+  if (!callers_.contains(call)) return;
+  OnCompletion({call, CallError{CallFailure::kUnreachable, "no answer in time"}});
+  undos_.emplace(call, std::move(undo));
+}
+
 void SessionThread::OnCompletion(const Completion& completion) {
-  auto promise = promises_.extract(completion.call);
-  if (!promise.empty()) promise.mapped()->set_value(completion.result);
+  if (auto undo = undos_.extract(completion.call))
+    loop_.client().Call(Now(), std::move(undo.mapped()));
+  const auto waiting = callers_.extract(completion.call);
+  if (waiting.empty()) return;
+  Caller& caller = *waiting.mapped();
+  OnTurnEnd();  // [S16] the caller must see the validity that its answer has brought
+  if (caller.stop_if_unanswered && IsUnanswered(completion.result))
+    caller.stop_if_unanswered->request_stop();
+  caller.promise.set_value(completion.result);
 }
 
 // What was told to stop stays told; what is granted once the session is safe again is not (S15).
 void SessionThread::OnStateChange(const StateChange& change) {
+  if (is_closed_by_callback_) return;
   OnTurnEnd();
-  std::stop_source source;
-  {
-    const std::lock_guard lock(mutex_);
-    if (change.to == SessionState::kSafe) stop_source_ = source;
-    source = stop_source_;
+  if (change.to == SessionState::kSafe) {
+    stop_sources_.Resume();
+  } else {
+    stop_sources_.StopAll();
   }
-  if (change.to != SessionState::kSafe) source.request_stop();
-  if (options_.when_state_changes) options_.when_state_changes(change);
+  // A callback of a stop token may just have closed the session.
+  if (options_.when_state_changes && !is_closed_by_callback_) options_.when_state_changes(change);
 }
 
 void SessionThread::OnTurnEnd() {
   const SessionState state = loop_.client().state(Now());
-  const bool is_over = state == SessionState::kLost || state == SessionState::kClosed;
+  const bool is_over =
+      is_closed_by_callback_ || state == SessionState::kLost || state == SessionState::kClosed;
   const Instant until = is_over ? Instant::min() : loop_.client().valid_until();
   valid_until_ = until.time_since_epoch().count();
   in_suspend_ = runtime_.time_in_suspend().count();

@@ -14,13 +14,26 @@
 
 #include "lockservice/client/client_io.h"
 #include "lockservice/client/session_io.h"
+#include "lockservice/client/stop_sources_io.h"
 
 namespace lockservice {
 
 // A token that has been asked to stop.
 std::stop_token StoppedToken();
 
-class SessionThread final : private ClientEvents {
+// What a call may ask beside the usual.
+struct CallTerms {
+  // It is made also while `calls_max` calls are pending. They may be waiting for this very call.
+  bool is_always_made = false;
+  // If no server answers within the patience, this is sent once the call has its answer. Sent
+  // earlier, it could be applied first: the servers do not order the calls of a session.
+  std::optional<Operation> undo{};
+  // Stopped if no server answers in time, before the client gives back what the call has taken.
+  std::optional<std::stop_source> stop_if_unanswered{};
+};
+
+class SessionThread final : public std::enable_shared_from_this<SessionThread>,
+                            private ClientEvents {
  public:
   explicit SessionThread(SessionOptions options);
   // One that a forked child never destroys, since that would take the parent's connection down.
@@ -31,14 +44,18 @@ class SessionThread final : private ClientEvents {
   // Begins a call of the client and waits for its completion. `cancel` withdraws it. Refused on the
   // session's own thread, which would wait for itself.
   CallResult Call(std::function<CallId(Client&, paxos::Instant)> begin,
-                  const std::stop_token& cancel = {});
-  // The same without waiting; nobody hears of the completion.
+                  const std::stop_token& cancel = {}, const CallTerms& terms = {});
+  // The same without waiting, however many calls are pending; nobody hears of the completion.
   void Begin(std::function<CallId(Client&, paxos::Instant)> begin);
   // As Call, and again while the answer is kNotUpgraded, for as long as the session's patience.
   CallResult CallOnceUpgraded(const std::function<CallId(Client&, paxos::Instant)>& begin,
-                              const std::stop_token& cancel = {});
+                              const std::stop_token& cancel = {}, const CallTerms& terms = {});
   // See Session::Call.
-  CallResult Perform(Operation operation, const WaitOptions& wait = {});
+  CallResult Perform(Operation operation, const WaitOptions& wait = {},
+                     const CallTerms& terms = {});
+  // Closes the session, and then does as Stop. For a callback, which cannot wait, a thread of its
+  // own does both; the locks are invalid at once, and no callback follows.
+  void Close();
   // The last call: waits for the thread's end. What is pending completes as kNoSession.
   void Stop();
 
@@ -57,11 +74,17 @@ class SessionThread final : private ClientEvents {
   [[nodiscard]] const std::string& last_trouble() const { return loop_.last_trouble(); }
   // Of locks that are granted now.
   [[nodiscard]] std::stop_token stop_token();
+  // Not for a forked child.
+  [[nodiscard]] StopSources& stop_sources() { return stop_sources_; }
 
  private:
-  using Promise = std::promise<CallResult>;
+  struct Caller {
+    std::promise<CallResult> promise{};
+    std::optional<std::stop_source> stop_if_unanswered{};
+  };
 
   void Run();
+  void GiveUp(CallId call, Operation undo);
   void OnCompletion(const Completion& completion) override;
   void OnStateChange(const StateChange& change) override;
   void OnTurnEnd() override;
@@ -73,12 +96,15 @@ class SessionThread final : private ClientEvents {
   std::atomic<std::int64_t> valid_until_;
   std::atomic<std::int64_t> in_suspend_ = 0;  // what it counts with; written after it
 
+  StopSources stop_sources_;
+
   std::mutex mutex_;  // guards what is below
-  std::stop_source stop_source_;
   bool is_stopped_ = false;
 
   // ---- the thread's own
-  std::map<CallId, std::shared_ptr<Promise>> promises_;
+  std::map<CallId, std::shared_ptr<Caller>> callers_;
+  std::map<CallId, Operation> undos_;  // of calls whose callers have given up
+  bool is_closed_by_callback_ = false;
   paxos::net::Runtime runtime_;
   ClientLoop loop_;
   std::thread thread_;

@@ -7,6 +7,7 @@
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/client/recipes/value_io.h"
 #include "lockservice/client/recipes/watch_io.h"
+#include "lockservice/client/session_thread_io.h"
 
 namespace lockservice {
 
@@ -64,11 +65,7 @@ paxos::Result<Version> Barrier::Wait(const WaitOptions& wait) {
 }
 
 DoubleBarrier::DoubleBarrier(Session& session, std::string name, std::uint32_t parties)
-    : session_(session),
-      name_(std::move(name)),
-      prefix_(name_ + "/party/"),
-      own_(prefix_ + ShortText(session.id()) + "-" + ShortText(session.NewOwner())),
-      parties_(parties) {}
+    : session_(session), name_(std::move(name)), prefix_(name_ + "/party/"), parties_(parties) {}
 
 DoubleBarrier::~DoubleBarrier() { static_cast<void>(RemoveOwn()); }
 
@@ -77,6 +74,9 @@ DoubleBarrier::~DoubleBarrier() { static_cast<void>(RemoveOwn()); }
 paxos::Result<Version> DoubleBarrier::Enter(const WaitOptions& wait) {
   if (const Status valid = ValidateEntry(); !valid.ok()) return valid.Annotate(name_);
   round_ = {};
+  if (const Status removed = RemoveOwn(); !removed.ok()) return removed.Annotate(name_);
+  // A delete of the name before may still be on its way.
+  own_ = prefix_ + ShortText(session_.id()) + "-" + ShortText(session_.NewOwner());
   const paxos::Result<Version> round = Arrive(wait);
   if (round.has_value()) return round_ = *round;
   static_cast<void>(RemoveOwn());
@@ -97,13 +97,22 @@ Status DoubleBarrier::ValidateEntry() const {
 
 paxos::Result<Version> DoubleBarrier::Arrive(const WaitOptions& wait) {
   const WaitDeadline deadline(wait);
-  const auto arrival = Value(session_, own_, ValueLifetime::kSession).Set(std::to_string(parties_));
-  has_value_ = has_value_ || arrival.has_value() || arrival.error().code() == ErrorCode::kNotFound;
+  const paxos::Result<Version> arrival = PutOwn();
   if (!arrival.has_value()) return arrival.error();
   if (const Status opened = OpenIfComplete(*arrival); !opened.ok())
     return Withdraw(*arrival, opened);
   const paxos::Result<Version> round = AwaitRound(*arrival, deadline.Rest());
   return round.has_value() ? round : Withdraw(*arrival, round.error());
+}
+
+paxos::Result<Version> DoubleBarrier::PutOwn() {
+  const Transact put{.owner = session_.NewOwner(),
+                     .writes = {PutValue{own_, std::to_string(parties_), true}}};
+  const auto done =
+      ReplyAs<Committed>(session_.thread_->Perform(put, {}, {.undo = DeletionOfOwn()}));
+  if (!done.has_value()) return done.error();
+  has_value_ = true;
+  return done->version;
 }
 
 // The last of any N parties sees them all. So nobody else has to look again while it waits.
@@ -161,10 +170,15 @@ Status DoubleBarrier::Leave(const WaitOptions& wait) {
   return inside.empty() ? Status::Ok() : WaitTimedOut().Annotate(name_);
 }
 
+Transact DoubleBarrier::DeletionOfOwn() const {
+  return {.owner = session_.NewOwner(), .writes = {DeleteValue{own_}}};
+}
+
 // A delete that no server has answered goes on by itself.
 Status DoubleBarrier::RemoveOwn() {
   if (!has_value_) return Status::Ok();
-  const Deniable<Version> deleted = Value(session_, own_).Delete();
+  const auto deleted =
+      ReplyAs<Committed>(session_.thread_->Perform(DeletionOfOwn(), {}, {.is_always_made = true}));
   has_value_ = !deleted.has_value() && deleted.error().code() != ErrorCode::kNotFound;
   return deleted.has_value() ? Status::Ok() : deleted.error();
 }

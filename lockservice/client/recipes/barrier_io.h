@@ -25,8 +25,9 @@ class Barrier {
       : session_(session), name_(std::move(name)), parties_(parties) {}
 
   // Returns the round: a number that its parties share, and that grows from round to round. After
-  // a timeout or a cancel the caller was surely not counted. kInvalidArgument: those who wait
-  // expect another number of parties.
+  // a timeout or a cancel the caller was surely not counted. After kNotFound it may count
+  // until a server answers again. kInvalidArgument: those who wait expect another number of
+  // parties.
   paxos::Result<Version> Wait(const WaitOptions& wait = {});
 
  private:
@@ -54,16 +55,18 @@ class DoubleBarrier {
  private:
   [[nodiscard]] paxos::Status ValidateEntry() const;
   paxos::Result<Version> Arrive(const WaitOptions& wait);
+  paxos::Result<Version> PutOwn();
   paxos::Status OpenIfComplete(Version arrival);
   paxos::Result<Version> AwaitRound(Version arrival, const WaitOptions& wait);
   paxos::Result<Version> Withdraw(Version arrival, const paxos::Status& why);
+  [[nodiscard]] Transact DeletionOfOwn() const;
   paxos::Status RemoveOwn();
 
   Session& session_;
   const std::string name_;
   const std::string prefix_;  // of the parties' values
-  const std::string own_;
   const std::uint32_t parties_;
+  std::string own_;         // the name of its value, a new one for each Enter
   bool has_value_ = false;  // `own_` may exist
   Version round_;           // 0: it has not entered
 };

@@ -14,10 +14,16 @@ std::optional<Elected> ElectedIn(const LockView& lock) {
 }  // namespace
 
 paxos::Result<std::optional<Elected>> LeaderWatch::Next(const WaitOptions& wait) {
-  for (const WaitDeadline deadline(wait); untold_.empty();) {
-    const paxos::Result<WatchUpdate> update = watch_.Next(deadline.Rest());
-    if (!update.has_value()) return update.error();
-    Hear(*update);
+  for (const WaitDeadline deadline(wait); untold_.empty() || MayHaveSuccessor();) {
+    // The rest of a command is there already, so it needs no wait.
+    const bool reads_rest = !untold_.empty();
+    const paxos::Result<WatchUpdate> update = watch_.Next(
+        reads_rest ? WaitOptions{std::chrono::milliseconds{0}, wait.cancel} : deadline.Rest());
+    if (update.has_value()) {
+      Hear(*update);
+    } else if (!reads_rest || update.error().code() != paxos::ErrorCode::kTimeout) {
+      return update.error();
+    }
     if (untold_.empty() && deadline.HasPassed()) return WaitTimedOut();
   }
   std::optional<Elected> next = std::move(untold_.front());
@@ -25,17 +31,21 @@ paxos::Result<std::optional<Elected>> LeaderWatch::Next(const WaitOptions& wait)
   return next;
 }
 
+// Whether the next thing to tell is a vacancy, and the page has ended inside its command.
+bool LeaderWatch::MayHaveSuccessor() const {
+  return untold_.size() == 1 && vacated_ && *watch_.position() < EndOf(*vacated_);
+}
+
 // One command ends a leader's hold and grants the next one. That is one change of the leader.
 void LeaderWatch::Hear(const WatchUpdate& update) {
   if (update.state)
     Note(update.state->locks.empty() ? std::nullopt : ElectedIn(update.state->locks.front()));
-  paxos::CommandIndex vacated;
   for (const Event& event : update.events) {
     if (EndsHold(event.change) && event.token == noted_) {
       Note(std::nullopt);
-      vacated = event.position.index;
+      vacated_ = event.position.index;
     } else if (event.change == Change::kGranted && event.mode == Mode::kExclusive) {
-      if (std::exchange(vacated, {}) == event.position.index) untold_.pop_back();
+      if (std::exchange(vacated_, std::nullopt) == event.position.index) untold_.pop_back();
       Note(Elected{event.data, event.token, event.session});
     }
   }

@@ -34,11 +34,13 @@ class LeaderWatch {
   paxos::Result<std::optional<Elected>> Next(const WaitOptions& wait = {});
 
  private:
+  [[nodiscard]] bool MayHaveSuccessor() const;
   void Hear(const WatchUpdate& update);
   void Note(const std::optional<Elected>& leader);
 
   Watch watch_;
-  std::optional<Token> noted_;  // the newest generation; 0: nobody leads
+  std::optional<Token> noted_;                  // the newest generation; 0: nobody leads
+  std::optional<paxos::CommandIndex> vacated_;  // the command since which nobody leads
   std::deque<std::optional<Elected>> untold_;
 };
 

@@ -9,10 +9,21 @@ Transaction::Transaction(Session& session)
     : session_(session), parts_{.owner = session.NewOwner()} {}
 
 Deniable<Token> Transaction::Acquire(const std::string& name, const LockOptions& options) {
+  if (!options.terms.durable_owner.empty())
+    return paxos::Status(paxos::ErrorCode::kInvalidArgument,
+                         name +
+                             ": the locks of a transaction end with it, so none is durable; "
+                             "take it with Session::Acquire, and pass it to Release");
   Deniable<Lock> lock = Lock::Obtain(session_.thread_, Lock::TakeFor(name, options, parts_.owner),
                                      {options.timeout, options.cancel}, Lock::Wording::kTake);
   if (!lock.has_value()) return {lock.error(), lock.denied()};
   return held_.emplace_back(std::move(*lock)).token();
+}
+
+Token Transaction::token() const {
+  Token newest;
+  for (const Lock& lock : held_) newest = std::max(newest, lock.token());
+  return newest;
 }
 
 paxos::Result<ValueView> Transaction::Get(const std::string& name) {
@@ -109,7 +120,7 @@ Deniable<Committed> Transaction::Send(Transact transact) {
     held_.clear();
   } else if (done.error().code() == paxos::ErrorCode::kNotFound ||
              done.error().code() == paxos::ErrorCode::kUnavailable) {
-    for (Lock* lock : to_release_) lock->Abandon();
+    for (Lock* lock : to_release_) lock->Forfeit();
     held_.clear();
   }
   return done;

@@ -39,11 +39,17 @@ class Transaction {
 
   // As Session::Acquire; a timeout of 0 is SQL's NOWAIT. The transaction is one owner, so it may
   // take a name again, also in a stronger mode. After a failure it keeps its other locks; after
-  // Denial::kDeadlock (S21) or kUpgradeConflict, discard it, since others wait for them.
+  // Denial::kDeadlock (S21) or kUpgradeConflict, discard it, since others wait for them. A
+  // durable owner is refused (kInvalidArgument): take such a lock from the Session, and see
+  // Release.
   Deniable<Token> Acquire(const std::string& name, const LockOptions& options = {});
   // Commit checks that the value is still the one that was read. A Put or Delete of this
   // transaction shows, with version 0. An Add does not.
   paxos::Result<ValueView> Get(const std::string& name);
+
+  // The newest token of Acquire; 0 if it holds nothing. Enter guards with this one: a guard does
+  // not know owners, and would take an older token for stale once it has seen this one (guard.h).
+  [[nodiscard]] Token token() const;
 
   // ---- These stay in the client until Commit.
 
@@ -62,13 +68,16 @@ class Transaction {
   // names to the same Lock, which has the note and the terms of the first.
   Transaction& TryAcquire(const std::string& name, const LockOptions& options = {});
   // The commit gives back this lock of the same session, and may write the values of its names.
-  // `lock` must stay where it is until then. If the commit is denied, it is still held.
+  // `lock` must stay where it is until then. If the commit is denied, it is still held. A durable
+  // lock is freed only if the commit takes effect. If the outcome is unknown and it does not, the
+  // lock is left behind for its durable owner.
   Transaction& Release(Lock& lock);
 
   // ---- Both give back the locks of Acquire, whatever they return.
 
   // After kNotFound or kUnavailable the outcome is unknown, and the locks of Release are given back
-  // too. After other errors nothing was written, unless the message begins with "committed".
+  // too, after their stop tokens have been stopped. After other errors nothing was written, unless
+  // the message begins with "committed".
   Deniable<TransactionResult> Commit();
   paxos::Status Discard();
 

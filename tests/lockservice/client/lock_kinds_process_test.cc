@@ -40,15 +40,33 @@ TEST_F(LockKindsTest, S11_ADowngradeLetsReadersInButNoWriter) {
 }
 
 TEST_F(LockKindsTest, S11_ADowngradeWithoutAnAnswerGivesTheLockBack) {
-  SessionOptions options = Options();
-  options.patience = std::chrono::seconds{2};
-  const auto hasty = *Session::Open(options);
-  Lock lock = *hasty->Acquire("a");
+  const auto hasty = *Session::Open(HastyOptions());
+  const Lock other = *hasty->Acquire("b");
+  Lock lock = *hasty->Acquire("a", {.mode = Mode::kShared});
+  const std::stop_token stop = lock.stop_token();
+  EXPECT_TRUE(lock.Upgrade() && lock.Downgrade().ok() && lock.Upgrade() && !stop.stop_requested());
   KillNode(0);
   EXPECT_EQ(lock.Downgrade().code(), ErrorCode::kNotFound);
   EXPECT_FALSE(lock.valid());
+  EXPECT_TRUE(stop.stop_requested());
+  EXPECT_FALSE(other.stop_token().stop_requested());
   StartNode(0);
   EXPECT_TRUE(bob->Acquire("a", {.timeout = process::kLong}));
+}
+
+TEST_F(LockKindsTest, ALockIsGivenBackHoweverManyCallsArePending) {
+  SessionOptions options = Options();
+  options.client.calls_max = 1;
+  const auto busy = *Session::Open(options);
+  Lock released = *busy->Acquire("a");
+  std::optional<Lock> destroyed = *busy->Acquire("b");
+  Lock in_the_way = *ann->Acquire("c");
+  const std::jthread waits = Queued("c", [&] { EXPECT_TRUE(busy->Acquire("c")); });
+  EXPECT_EQ(busy->Acquire("d").error().code(), ErrorCode::kOverloaded);
+  EXPECT_TRUE(released.Release().ok());
+  destroyed.reset();
+  EXPECT_TRUE(bob->Acquire("b", {.timeout = std::chrono::seconds{10}}));
+  EXPECT_TRUE(in_the_way.Release().ok());
 }
 
 TEST_F(LockKindsTest, S11_ASharedMutexHoldsUntilItsLastReaderUnlocks) {

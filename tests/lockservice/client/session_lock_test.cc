@@ -158,6 +158,49 @@ TEST_F(SessionLockTest, IsGivenBackByWhoeverIsToldToStop) {
   EXPECT_TRUE(IsFree(*Open(), "door"));
 }
 
+TEST_F(SessionLockTest, TheTokenOfAReleasedLockStopsOnlyWithItsSession) {
+  auto session = Open();
+  Lock lock = Take(*session, "door");
+  const std::stop_token released = lock.stop_token();
+  const std::stop_token destroyed = Take(*session, "window").stop_token();
+  EXPECT_TRUE(lock.Release().ok());
+  lock = Take(*session, "door");
+  EXPECT_FALSE(released.stop_requested() || destroyed.stop_requested());
+  session.reset();
+  EXPECT_TRUE(released.stop_requested() && destroyed.stop_requested());
+}
+
+TEST_F(SessionLockTest, WhoeverIsToldToStopMayDestroyTheSession) {
+  SessionOptions options;
+  options.client.endpoints = {server_.endpoint()};
+  options.client.epsilon = milliseconds{593'000};  // validity ends a second after each answer
+  options.ttl = seconds{600};
+  auto session = *Session::Open(options);
+  const Lock lock = Take(*session, "door");
+  const std::stop_callback close(lock.stop_token(), [&] { session.reset(); });
+  EXPECT_TRUE(Open()->Acquire("door", {.timeout = seconds{60}}).has_value());
+  EXPECT_FALSE(lock.valid());
+}
+
+// Ensure relies on it.
+TEST_F(SessionLockTest, S16_ACallReturnsOnlyWhenTheValidityOfItsAnswerShows) {
+  const auto session = Open();
+  const ClientOptions client;
+  const paxos::Duration span = client.drift.Shorten(seconds{600}) - client.epsilon;
+  for (int round = 0; round < 2000; ++round) {
+    const paxos::Instant asked = paxos::net::Now();
+    session->Call(Touch{});
+    ASSERT_GE(session->valid_until(), asked + span) << round;
+  }
+}
+
+TEST_F(SessionLockTest, ATimeoutThatHasPassedStillTriesOnce) {
+  const auto session = Open();
+  const auto lock = session->Acquire("door", {.timeout = milliseconds{-1}});
+  EXPECT_TRUE(lock.has_value());
+  EXPECT_FALSE(session->Acquire("door", {.timeout = milliseconds::min()}).has_value());
+}
+
 // Validity ends a second after each answer here, long before the next keep-alive is due.
 TEST_F(SessionLockTest, S15_WhatIsGrantedAfterAJeopardyIsNotToldToStop) {
   SessionOptions options;

@@ -32,6 +32,12 @@ class SessionsFixture : public process::ClusterTest {
     return options;
   }
   std::unique_ptr<Session> Open() { return *Session::Open(Options()); }
+  // Its calls give up soon, and its locks stay valid long after that.
+  SessionOptions HastyOptions() {
+    SessionOptions options = Options();
+    options.patience = std::chrono::seconds{2};
+    return options;
+  }
 
   LockDetail Describe(const std::string& name) {
     return *ann->ReadAs<LockDetail>(DescribeLock{name});

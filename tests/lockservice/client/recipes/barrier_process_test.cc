@@ -4,6 +4,7 @@
 
 #include "lockservice/client/recipes/barrier_io.h"
 #include "lockservice/client/recipes/latch_io.h"
+#include "lockservice/client/recipes/value_io.h"
 #include "lockservice/client/recipes/watch_io.h"
 #include "tests/lockservice/client/sessions_fixture.h"
 
@@ -43,6 +44,29 @@ TEST_F(ClientBarrierTest, S07_APartyThatDiedOrTimedOutDoesNotCount) {
   EXPECT_EQ(barrier.Wait({kBriefly}).error().code(), ErrorCode::kTimeout);
   EXPECT_EQ(barrier.Wait({kNoWait}).error().code(), ErrorCode::kTimeout);
   InParallel(2, [&](int) { EXPECT_TRUE(barrier.Wait()); });
+}
+
+// With room for one call, no delete gets past the arrival while that has no answer.
+TEST_F(ClientBarrierTest, S29_AnArrivalThatLandsAfterItsPartyGaveUpIsRemoved) {
+  SessionOptions options = HastyOptions();
+  options.client.calls_max = 1;
+  const auto hasty = *Session::Open(options);
+  // The write also waits until the new cluster takes writes.
+  Watch watch(*ann, {"b/", true, EndOf(*Value(*ann, "other").Set("1"))});
+  node(0).Signal(SIGSTOP);
+  EXPECT_EQ(Barrier(*hasty, "b", 2).Wait().error().code(), ErrorCode::kNotFound);
+  node(0).Signal(SIGCONT);
+  EXPECT_EQ(watch.Next({process::kLong})->events.at(0).change, Change::kPut);
+  EXPECT_TRUE(AwaitParties(*ann, 0));
+}
+
+TEST_F(ClientBarrierTest, S29_ALateDeleteOfOneRoundCannotRemoveThePartyOfTheNext) {
+  DoubleBarrier alone(*ann, "b", 1);
+  EXPECT_TRUE(alone.Enter());
+  const std::string first = ReadAllValues(*ann, "b/")->at(0).name;
+  EXPECT_TRUE(alone.Leave().ok() && alone.Enter());
+  EXPECT_TRUE(Value(*ann, first).Delete());
+  EXPECT_EQ(ReadAllValues(*ann, "b/")->size(), 1U);
 }
 
 TEST_F(ClientBarrierTest, S25_AWrongNumberOfPartiesIsRefused) {

@@ -1,5 +1,6 @@
 // Values and transactions through the blocking client.
 #include "lockservice/client/recipes/value_io.h"
+#include "lockservice/guard/guard.h"
 #include "tests/lockservice/client/sessions_fixture.h"
 
 namespace lockservice::client_transaction_test {
@@ -43,6 +44,41 @@ TEST_F(ClientTransactionTest, S29_AllPartsTakeEffectOrNone) {
   EXPECT_EQ(BytesOf("old"), "moved");
   EXPECT_TRUE(!old.valid() && IsFree("old"));
   EXPECT_TRUE(done.lock->valid() && !IsFree("x") && !IsFree("y"));
+}
+
+TEST_F(ClientTransactionTest, S29_ACommitWithoutAnAnswerStopsTheLockThatItReleases) {
+  const auto hasty = *Session::Open(HastyOptions());
+  Lock lock = *hasty->Acquire("a");
+  const std::stop_token stop = lock.stop_token();
+  node(0).Signal(SIGSTOP);
+  EXPECT_EQ(Transaction(*hasty).Release(lock).Commit().error().code(), paxos::ErrorCode::kNotFound);
+  EXPECT_TRUE(stop.stop_requested() && !lock.valid());
+  node(0).Signal(SIGCONT);
+  EXPECT_TRUE(bob->Acquire("a", {.timeout = process::kLong}));
+}
+
+TEST_F(ClientTransactionTest, S18_ATransactionTakesNoDurableLockButMayReleaseOne) {
+  const LockOptions durable{.terms = {.durable_owner = "migration"}};
+  Transaction transaction(*ann);
+  const Deniable<Token> refused = transaction.Acquire("a", durable);
+  ASSERT_FALSE(refused);
+  EXPECT_EQ(refused.error().code(), paxos::ErrorCode::kInvalidArgument);
+  Lock lock = *ann->Acquire("a", durable);
+  EXPECT_TRUE(transaction.Release(lock).Commit());
+  EXPECT_TRUE(IsFree("a"));
+}
+
+TEST_F(ClientTransactionTest, S05_TheGuardsOfAllItsLocksAcceptTheTokenOfATransaction) {
+  const std::string table = dir() / "table";
+  Transaction transaction(*ann);
+  const Token row = *transaction.Acquire("db/t/row", {.tree = true});
+  EXPECT_TRUE(transaction.Acquire("db/t", {.mode = Mode::kShared, .tree = true}));
+  EXPECT_EQ(*transaction.Acquire("db/t/row", {.tree = true}), row);
+  EXPECT_TRUE(Guard::EnterAs(table, {transaction.token(), Mode::kShared}));
+  EXPECT_FALSE(Guard::EnterAs(dir() / "row", {.token = row, .ancestors = {table}}));
+  EXPECT_TRUE(Guard::EnterAs(dir() / "row", {.token = transaction.token(), .ancestors = {table}}));
+  EXPECT_TRUE(transaction.Commit());
+  EXPECT_EQ(transaction.token(), Token{});
 }
 
 TEST_F(ClientTransactionTest, S30_ADiscardFreesItsLocksAndWritesNothing) {

@@ -1,4 +1,6 @@
 // Watches, elections, and reads without a session.
+#include <latch>
+
 #include "lockservice/client/recipes/election_io.h"
 #include "lockservice/client/recipes/value_io.h"
 #include "tests/lockservice/client/sessions_fixture.h"
@@ -36,6 +38,14 @@ TEST_F(ClientWatchTest, S13_ATimeoutOrAStopEndsTheWaitAndLosesNothing) {
   EXPECT_EQ(watch.Next({kNoWait})->events.at(0).data, "2");
 }
 
+TEST_F(ClientWatchTest, S13_AnIdleWatchTimesOutThoughItsQuestionIsRepeatedOften) {
+  SessionOptions options = HastyOptions();
+  options.client.wait_check_interval = std::chrono::milliseconds{100};
+  const auto observer = *Observer::Open(options);
+  Watch watch(*observer, {.name = "a", .after = EndOf(*Value(*ann, "a").Set("1"))});
+  EXPECT_EQ(watch.Next({std::chrono::milliseconds{300}}).error().code(), ErrorCode::kTimeout);
+}
+
 TEST_F(ClientWatchTest, S13_AWatcherThatFellBehindIsToldGetsTheStateAndGoesOn) {
   Value value(*ann, "a");
   Watch watch(*ann, {.name = "a", .after = EndOf(*value.Set("1"))});
@@ -66,6 +76,23 @@ TEST_F(ClientWatchTest, S13_AnObserverOfAnElectionSeesEachLeaderOnce) {
   EXPECT_TRUE(*leaders.Next() == first);
   EXPECT_EQ(leaders.Next()->value().note, "bob");
   EXPECT_FALSE(leaders.Next()->has_value());
+}
+
+TEST_F(ClientWatchTest, S13_APageThatEndsBetweenTwoLeadersShowsNoVacancy) {
+  Election election(*ann, "e");
+  LeaderWatch leaders = election.Observe();
+  EXPECT_FALSE(leaders.Next()->has_value());
+  // These leave room in the page for two short events, but not for the grant with a long note.
+  const std::size_t event_bytes = SizeBound(Event{.name = "e"});
+  const std::size_t filled = kAnswerBytesMax - 2 * event_bytes - kBusyNoteBytesMax / 2;
+  for (int i = 0; i < 8; ++i)
+    EXPECT_TRUE(Value(*ann, "e").Set(std::string(filled / 8 - event_bytes, 'v')));
+  Lock office = *election.Campaign("ann");
+  const std::string note(kBusyNoteBytesMax, 'b');
+  const std::jthread next = Queued("e", [&] { EXPECT_TRUE(Election(*bob, "e").Campaign(note)); });
+  EXPECT_TRUE(office.Release().ok());
+  EXPECT_EQ(leaders.Next()->value().note, "ann");
+  EXPECT_EQ(leaders.Next()->value_or(Elected{"nobody"}).note, note);
 }
 
 TEST_F(ClientWatchTest, S30_AForkedChildCannotUseOrEndWhatItInherited) {
@@ -101,6 +128,29 @@ TEST_F(ReadsOfThreeTest, S13_AWatchSeesEachChangeOnceOverALeadersDeath) {
   for (int i = 0; i < 20; ++i) {
     if (*counter.Add(1) == 10) KillNode(Leader());
   }
+}
+
+// The observers draw the same place in their lists, so one of them waits at the server that
+// freezes.
+TEST_F(ReadsOfThreeTest, S13_AWatchGoesOnWhenItsServerFreezes) {
+  const std::size_t leader = Leader();
+  const std::size_t frozen = (leader + 1) % 3;
+  const EventPosition after = EndOf(*Value(*ann, "a").Set("1"));
+  std::latch connected(2);
+  const auto watch_at = [&](std::size_t first, std::size_t second) {
+    SessionOptions options{.client = {{endpoint(first), endpoint(second)}, 1}};
+    options.client.wait_check_interval = process::kLong;
+    const auto observer = *Observer::Open(options);
+    EXPECT_TRUE(observer->Read(GetTotals{}));
+    connected.count_down();
+    EXPECT_TRUE(Watch(*observer, {.name = "a", .after = after}).Next({process::kLong}));
+  };
+  const std::jthread one(watch_at, leader, frozen);
+  const std::jthread other(watch_at, frozen, leader);
+  connected.wait();
+  Leader();  // it asks every server, and meanwhile the watches begin to wait
+  node(frozen).Signal(SIGSTOP);
+  EXPECT_TRUE(Value(*ann, "a").Set("2"));
 }
 
 TEST_F(ReadsOfThreeTest, S23_AStaleReadNeedsNoQuorumAndSaysItsIndexAndAge) {
