@@ -28,6 +28,15 @@ TEST_F(RecipesTest, S29_FiftyClientsThatCreateIfAbsentNeverHoldTogether) {
   });
 }
 
+TEST_F(RecipesTest, S29_NoPutOverwritesTheHolderOfALock) {
+  const Lock lock = *ann->Acquire("key");
+  EXPECT_TRUE(Transaction(*ann).IfHeld("key", lock.token()).Put("key", "mine").Commit());
+  EXPECT_TRUE(Value(*bob, "key").Set("theirs").IsDenied(Denial::kWriteLocked));
+  EXPECT_EQ(BytesOf("key"), "mine");
+  EXPECT_TRUE(Value(*ann, "unlocked", ValueLifetime::kSession).Set("mine"));
+  EXPECT_TRUE(Value(*bob, "unlocked").Set("theirs")) << "a session alone protects no value";
+}
+
 // Kafka: a zombie after a rebalance.
 TEST_F(RecipesTest, S05_TheGuardRefusesTheGenerationOfAZombie) {
   const std::string guard = dir() / "guard";
