@@ -26,12 +26,6 @@ Status NotHeldByHandle(const std::string& name) {
   return {ErrorCode::kInvalidArgument, name + ": not held by this handle"};
 }
 
-void CallUnheard(SessionThread& thread, Operation operation) {
-  thread.Begin([operation = std::move(operation)](Client& client, Instant now) {
-    return client.Call(now, operation);
-  });
-}
-
 }  // namespace
 
 // ---- acquiring ------------------------------------------------------------------------------
@@ -72,7 +66,7 @@ Lock::Lock(std::shared_ptr<SessionThread> thread, Take take, Taken taken, Wordin
       take_(std::move(take)),
       taken_(std::move(taken)),
       wording_(wording),
-      stop_source_(thread_->stop_sources().Lend()) {}
+      stop_token_(thread_->stop_token()) {}
 
 // ---- holding --------------------------------------------------------------------------------
 
@@ -85,7 +79,7 @@ Lock& Lock::operator=(Lock&& other) noexcept {
   take_ = std::move(other.take_);
   taken_ = std::move(other.taken_);
   wording_ = other.wording_;
-  stop_source_ = std::move(other.stop_source_);
+  stop_token_ = std::move(other.stop_token_);
   return *this;
 }
 
@@ -97,7 +91,7 @@ bool Lock::valid() const {
 }
 
 std::stop_token Lock::stop_token() const {
-  if (thread_ == nullptr || !thread_->IsInherited()) return stop_source_.get_token();
+  if (thread_ == nullptr || !thread_->IsInherited()) return stop_token_;
   return StoppedToken();
 }
 
@@ -124,7 +118,7 @@ Deniable<Token> Lock::Upgrade(const WaitOptions& wait) {
   if (!take.has_value()) return take.error();
   Deniable<Lock> stronger = Obtain(thread_, std::move(*take), wait, Wording::kTake);
   if (!stronger.has_value()) return {stronger.error(), stronger.denied()};
-  PassStopSourceTo(*stronger);
+  stronger->stop_token_ = stop_token_;
   // If this fails, the session has ended or goes on trying.
   static_cast<void>(Release());
   *this = std::move(*stronger);
@@ -136,37 +130,32 @@ Status Lock::Downgrade() {
   if (!take.has_value()) return take.error();
   const auto thread = thread_;  // a callback may release the lock meanwhile
   const CallResult result = thread->Perform(Transact{.take = *take, .gives = {AsGive()}}, {},
-                                            {.stop_if_unanswered = stop_source_});
+                                            {.stops_locks_if_unanswered = true});
   if (const auto* committed = std::get_if<Committed>(&result); committed && committed->taken) {
     Lock weaker(thread, std::move(*take), *committed->taken, Wording::kTake);
-    PassStopSourceTo(weaker);
+    weaker.stop_token_ = stop_token_;
     Forget();
     *this = std::move(weaker);
     return Status::Ok();
   }
   Status failure = FailureOf(result).Annotate("downgrade " + name_);
   // The command goes on, and the client gives back what it takes (S14).
-  if (failure.code() == ErrorCode::kNotFound) Forfeit();
+  if (failure.code() == ErrorCode::kNotFound) Abandon();
   return failure;
-}
-
-// The tokens that were copied from this handle go on with the lock in its new mode.
-void Lock::PassStopSourceTo(Lock& successor) {
-  if (thread_ != nullptr) return stop_source_.swap(successor.stop_source_);
-  // A callback has released this handle, so its source is stopped, and is not lent any more.
-  successor.thread_->stop_sources().Stop(successor.stop_source_);
 }
 
 // ---- giving back ----------------------------------------------------------------------------
 
 Status Lock::Release() {
   if (thread_ == nullptr) return NotHeldByHandle(name_);
+  if (thread_->IsInherited()) stop_token_ = stop_token();  // it stays stopped
   if (thread_->IsCurrent()) {
     GiveUnheard(AsGive());
     return {ErrorCode::kUnavailable,
             name_ + ": given back, but a callback cannot wait for the answer"};
   }
-  const CallResult result = Detach()->Perform(Worded(AsGive()), {}, {.is_always_made = true});
+  const CallResult result =
+      std::exchange(thread_, nullptr)->Perform(Worded(AsGive()), {}, {.is_always_made = true});
   return std::holds_alternative<Released>(result) ? Status::Ok()
                                                   : FailureOf(result).Annotate(name_);
 }
@@ -176,16 +165,12 @@ Operation Lock::Worded(Give give) const {
   return lockservice::Release{name_, give.owner, give.token};
 }
 
-std::shared_ptr<SessionThread> Lock::Detach() {
-  if (thread_->IsInherited()) {
-    stop_source_ = StoppedSource();  // as stop_token() has said since the fork
-  } else {
-    thread_->stop_sources().TakeBack(stop_source_);
-  }
-  return std::exchange(thread_, nullptr);
+void Lock::GiveUnheard(Give give) {
+  const auto thread = std::exchange(thread_, nullptr);
+  thread->Begin([operation = Worded(std::move(give))](Client& client, Instant now) {
+    return client.Call(now, operation);
+  });
 }
-
-void Lock::GiveUnheard(Give give) { CallUnheard(*Detach(), Worded(std::move(give))); }
 
 // Without waiting: a destructor has nobody to tell.
 void Lock::Abandon() {
@@ -195,21 +180,10 @@ void Lock::Abandon() {
   GiveUnheard(std::move(give));
 }
 
-// The callbacks find the handle released, and may destroy it.
-void Lock::Forfeit() {
-  if (thread_ == nullptr || thread_->IsInherited()) return Abandon();
-  Give give = AsGive();
-  give.keep_durable = true;
-  Operation operation = Worded(std::move(give));
-  const auto thread = std::exchange(thread_, nullptr);
-  thread->stop_sources().Stop(stop_source_);
-  CallUnheard(*thread, std::move(operation));
-}
-
 // The Client remembers an Acquire until its Release, which the servers refuse without any effect.
 void Lock::Forget() {
   if (wording_ == Wording::kPlain) Abandon();
-  if (thread_ != nullptr) Detach();
+  thread_ = nullptr;
 }
 
 }  // namespace lockservice

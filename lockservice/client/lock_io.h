@@ -31,9 +31,8 @@ class Lock {
   // Surely held now. A few nanoseconds; ask before each step that must be exclusive.
   [[nodiscard]] bool valid() const;
   // Asked to stop when validity ends, for good: even if the session is confirmed again, the
-  // critical section that was told to stop has stopped. It is also stopped when the lock is given
-  // back because Downgrade or a Transaction got no answer, but not by a release. Callbacks run
-  // one lock after the other, mostly on the session's thread, and must not block.
+  // critical section that was told to stop has stopped. The same happens to all locks of the
+  // session when one of them may be gone because its Downgrade or its Transaction got no answer.
   [[nodiscard]] std::stop_token stop_token() const;
 
   // Of name(), as Upgrade and Downgrade have left it.
@@ -73,15 +72,10 @@ class Lock {
   Lock(std::shared_ptr<SessionThread> thread, Take take, Taken taken, Wording wording);
 
   [[nodiscard]] paxos::Result<Take> Converted(Mode to) const;
-  void PassStopSourceTo(Lock& successor);
   [[nodiscard]] Give AsGive() const { return {take_.claims, take_.owner, taken_.token}; }
   [[nodiscard]] Operation Worded(Give give) const;
-  // Ends this handle's hold on the session's thread and on its stop source.
-  std::shared_ptr<SessionThread> Detach();
   void GiveUnheard(Give give);
   void Abandon();
-  // Abandons it although its user has not let go, and tells the user first.
-  void Forfeit();
   // A transaction has given it back.
   void Forget();
 
@@ -91,7 +85,7 @@ class Lock {
   Take take_;
   Taken taken_;
   Wording wording_;
-  std::stop_source stop_source_;  // lent by the session while `thread_` is set
+  std::stop_token stop_token_;
 };
 
 }  // namespace lockservice

@@ -49,6 +49,11 @@ bool IsUnanswered(const CallResult& result) {
   return error != nullptr && error->why == CallFailure::kUnreachable;
 }
 
+bool IsBusy(const CallResult& result) {
+  const auto* denied = std::get_if<Denied>(&result);
+  return denied != nullptr ? denied->why == Denial::kBusy : std::holds_alternative<Busy>(result);
+}
+
 constexpr std::chrono::milliseconds kUpgradePauseMin{10};
 constexpr std::chrono::milliseconds kUpgradePauseMax{500};
 
@@ -68,7 +73,11 @@ Queueing* QueueingOf(Operation& operation) {
 
 }  // namespace
 
-std::stop_token StoppedToken() { return StoppedSource().get_token(); }
+std::stop_token StoppedToken() {
+  std::stop_source stopped;
+  stopped.request_stop();
+  return stopped.get_token();
+}
 
 SessionThread::SessionThread(SessionOptions options)
     : options_(Seeded(std::move(options))),
@@ -93,7 +102,7 @@ CallResult SessionThread::Call(std::function<CallId(Client&, Instant)> begin,
   if (IsCurrent())
     return CallError{CallFailure::kRefused, "a callback of the session cannot wait for it"};
   const auto caller = std::make_shared<Caller>();
-  caller->stop_if_unanswered = terms.stop_if_unanswered;
+  caller->stops_locks_if_unanswered = terms.stops_locks_if_unanswered;
   const auto id = std::make_shared<CallId>();
   std::future<CallResult> result = caller->promise.get_future();
   const bool is_posted =
@@ -138,9 +147,12 @@ CallResult SessionThread::Perform(Operation operation, const WaitOptions& wait,
   if (queueing == nullptr || *queueing == Queueing::kTry) timeout = options_.patience;
   if (wait.timeout && !tries) timeout = BoundedWait(*wait.timeout);
   if (terms.undo) timeout.reset();  // after a timeout, the client would not tell of the answer
-  return CallOnceUpgraded(
+  CallResult result = CallOnceUpgraded(
       [&](Client& client, Instant now) { return client.Call(now, operation, timeout); },
       wait.cancel, terms);
+  if (tries && wait.timeout->count() < 0 && IsBusy(result))
+    return CallError{CallFailure::kTimedOut, "it is not free, and the time limit has passed"};
+  return result;
 }
 
 // Signals are for the program's own threads, whichever of them waits for one; faults are whose they
@@ -167,7 +179,7 @@ void SessionThread::Close() {
   if (IsCurrent()) {
     is_closed_by_callback_ = true;
     OnTurnEnd();
-    stop_sources_.StopAll();
+    StopLocks();
     return std::thread([self = shared_from_this()] { self->Close(); }).detach();
   }
   Call([this](Client& client, Instant now) { return client.Close(now, options_.patience); }, {},
@@ -185,7 +197,7 @@ void SessionThread::Stop() {
   }
   thread_.join();
   valid_until_ = Instant::min().time_since_epoch().count();
-  stop_sources_.StopAll();
+  StopLocks();
   for (const auto& [id, caller] : std::exchange(callers_, {}))
     caller->promise.set_value(CallError{CallFailure::kNoSession, "the session is closed"});
 }
@@ -202,9 +214,21 @@ Instant SessionThread::valid_until(const paxos::KernelClocks& clocks) const {
 Instant SessionThread::valid_until() const { return valid_until(paxos::net::ReadKernelClocks()); }
 
 std::stop_token SessionThread::stop_token() {
-  const std::stop_source source = stop_sources_.Lend();
-  stop_sources_.TakeBack(source);
-  return source.get_token();
+  const std::lock_guard lock(mutex_);
+  return stop_source_.get_token();
+}
+
+// The callbacks run without the mutex, since they may release locks.
+void SessionThread::StopLocks() {
+  std::unique_lock lock(mutex_);
+  std::stop_source source = stop_source_;
+  lock.unlock();
+  source.request_stop();
+}
+
+void SessionThread::RenewStopSource() {
+  const std::lock_guard lock(mutex_);
+  if (stop_source_.stop_requested()) stop_source_ = {};
 }
 
 // Under the lock, so that nothing is posted to a loop that will not run again.
@@ -230,8 +254,10 @@ void SessionThread::OnCompletion(const Completion& completion) {
   if (waiting.empty()) return;
   Caller& caller = *waiting.mapped();
   OnTurnEnd();  // [S16] the caller must see the validity that its answer has brought
-  if (caller.stop_if_unanswered && IsUnanswered(completion.result))
-    caller.stop_if_unanswered->request_stop();
+  if (caller.stops_locks_if_unanswered && IsUnanswered(completion.result)) {
+    StopLocks();
+    if (Now() < valid_until()) RenewStopSource();
+  }
   caller.promise.set_value(completion.result);
 }
 
@@ -240,9 +266,9 @@ void SessionThread::OnStateChange(const StateChange& change) {
   if (is_closed_by_callback_) return;
   OnTurnEnd();
   if (change.to == SessionState::kSafe) {
-    stop_sources_.Resume();
+    RenewStopSource();
   } else {
-    stop_sources_.StopAll();
+    StopLocks();
   }
   // A callback of a stop token may just have closed the session.
   if (options_.when_state_changes && !is_closed_by_callback_) options_.when_state_changes(change);

@@ -14,7 +14,6 @@
 
 #include "lockservice/client/client_io.h"
 #include "lockservice/client/session_io.h"
-#include "lockservice/client/stop_sources_io.h"
 
 namespace lockservice {
 
@@ -28,8 +27,9 @@ struct CallTerms {
   // If no server answers within the patience, this is sent once the call has its answer. Sent
   // earlier, it could be applied first: the servers do not order the calls of a session.
   std::optional<Operation> undo{};
-  // Stopped if no server answers in time, before the client gives back what the call has taken.
-  std::optional<std::stop_source> stop_if_unanswered{};
+  // If no server answers in time, the stop tokens of the session's locks are stopped. That comes
+  // before the client gives back what the call has taken.
+  bool stops_locks_if_unanswered = false;
 };
 
 class SessionThread final : public std::enable_shared_from_this<SessionThread>,
@@ -74,16 +74,16 @@ class SessionThread final : public std::enable_shared_from_this<SessionThread>,
   [[nodiscard]] const std::string& last_trouble() const { return loop_.last_trouble(); }
   // Of locks that are granted now.
   [[nodiscard]] std::stop_token stop_token();
-  // Not for a forked child.
-  [[nodiscard]] StopSources& stop_sources() { return stop_sources_; }
 
  private:
   struct Caller {
     std::promise<CallResult> promise{};
-    std::optional<std::stop_source> stop_if_unanswered{};
+    bool stops_locks_if_unanswered = false;
   };
 
   void Run();
+  void StopLocks();
+  void RenewStopSource();
   void GiveUp(CallId call, Operation undo);
   void OnCompletion(const Completion& completion) override;
   void OnStateChange(const StateChange& change) override;
@@ -96,9 +96,8 @@ class SessionThread final : public std::enable_shared_from_this<SessionThread>,
   std::atomic<std::int64_t> valid_until_;
   std::atomic<std::int64_t> in_suspend_ = 0;  // what it counts with; written after it
 
-  StopSources stop_sources_;
-
   std::mutex mutex_;  // guards what is below
+  std::stop_source stop_source_;
   bool is_stopped_ = false;
 
   // ---- the thread's own

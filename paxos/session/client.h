@@ -166,8 +166,8 @@ class SessionClient {
              std::optional<std::uint64_t> first_seq);
   // What the session holds is not believed held from here on.
   CallId Close(Instant now, std::optional<Duration> timeout = {});
-  // A command of the state machine, once, in the order of the calls. Made while the session opens,
-  // it is sent once it is open.
+  // A command of the state machine, once. Made while the session opens, it is sent once it is open.
+  // Calls leave in their order, but one that is sent again may take effect after a later one.
   CallId Call(Instant now, std::string payload, WhenLate when_late,
               std::optional<Duration> timeout = {});
   // The same for a call that nobody waits for, such as one that undoes another. It is made however

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "lockservice/client/session_thread_io.h"
+
 namespace lockservice {
 
 Transaction::Transaction(Session& session)
@@ -113,14 +115,15 @@ paxos::Status Transaction::Discard() {
 // A lock that the command may have given back must not look held.
 Deniable<Committed> Transaction::Send(Transact transact) {
   for (const Lock& lock : held_) transact.gives.push_back(lock.AsGive());
-  Deniable<Committed> done = ReplyAs<Committed>(session_.Call(std::move(transact)));
+  Deniable<Committed> done = ReplyAs<Committed>(session_.thread_->Perform(
+      std::move(transact), {}, {.stops_locks_if_unanswered = !to_release_.empty()}));
   if (done.has_value()) {
     for (Lock& lock : held_) lock.Forget();
     for (Lock* lock : to_release_) lock->Forget();
     held_.clear();
   } else if (done.error().code() == paxos::ErrorCode::kNotFound ||
              done.error().code() == paxos::ErrorCode::kUnavailable) {
-    for (Lock* lock : to_release_) lock->Forfeit();
+    for (Lock* lock : to_release_) lock->Abandon();
     held_.clear();
   }
   return done;

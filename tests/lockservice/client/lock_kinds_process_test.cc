@@ -41,7 +41,6 @@ TEST_F(LockKindsTest, S11_ADowngradeLetsReadersInButNoWriter) {
 
 TEST_F(LockKindsTest, S11_ADowngradeWithoutAnAnswerGivesTheLockBack) {
   const auto hasty = *Session::Open(HastyOptions());
-  const Lock other = *hasty->Acquire("b");
   Lock lock = *hasty->Acquire("a", {.mode = Mode::kShared});
   const std::stop_token stop = lock.stop_token();
   EXPECT_TRUE(lock.Upgrade() && lock.Downgrade().ok() && lock.Upgrade() && !stop.stop_requested());
@@ -49,9 +48,9 @@ TEST_F(LockKindsTest, S11_ADowngradeWithoutAnAnswerGivesTheLockBack) {
   EXPECT_EQ(lock.Downgrade().code(), ErrorCode::kNotFound);
   EXPECT_FALSE(lock.valid());
   EXPECT_TRUE(stop.stop_requested());
-  EXPECT_FALSE(other.stop_token().stop_requested());
   StartNode(0);
   EXPECT_TRUE(bob->Acquire("a", {.timeout = process::kLong}));
+  EXPECT_FALSE(hasty->Acquire("b")->stop_token().stop_requested());
 }
 
 TEST_F(LockKindsTest, ALockIsGivenBackHoweverManyCallsArePending) {

@@ -198,7 +198,8 @@ TEST_F(SessionLockTest, ATimeoutThatHasPassedStillTriesOnce) {
   const auto session = Open();
   const auto lock = session->Acquire("door", {.timeout = milliseconds{-1}});
   EXPECT_TRUE(lock.has_value());
-  EXPECT_FALSE(session->Acquire("door", {.timeout = milliseconds::min()}).has_value());
+  EXPECT_EQ(session->Acquire("door", {.timeout = milliseconds::min()}).error().code(),
+            paxos::ErrorCode::kTimeout);
 }
 
 // Validity ends a second after each answer here, long before the next keep-alive is due.
