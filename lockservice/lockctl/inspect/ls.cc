@@ -13,7 +13,7 @@ namespace {
 constexpr CommandHelp kLsHelp = {
     .name = "ls",
     .summary = "The locks that are held",
-    .usage = "[PREFIX]",
+    .usage = "[--all] [PREFIX]",
     .text =
         "Lists the locks that are held, in order of their names. Of several holders it shows the "
         "oldest;\n`lockctl why` shows all. If some lock is not exclusive, the column MODE says how "
@@ -39,7 +39,9 @@ std::string ModeCell(const Occupancy& occupancy) {
 }
 
 std::vector<std::string> Row(const LockView& lock, const Occupancy& occupancy, paxos::LogTime now) {
-  const Holder holder = lock.holder.value_or(Holder{});
+  if (!lock.holder)
+    return {Printable(lock.name), "-", "-", "-", std::to_string(lock.waiting), "", ""};
+  const Holder& holder = *lock.holder;
   return {Printable(lock.name),         ShortText(holder.session),
           ShortText(holder.token),      HumanDuration(now - holder.since),
           std::to_string(lock.waiting), ModeCell(occupancy),
@@ -49,7 +51,7 @@ std::vector<std::string> Row(const LockView& lock, const Occupancy& occupancy, p
 boost::json::object ListedToJson(const LockView& lock, const Occupancy& occupancy,
                                  paxos::LogTime now) {
   boost::json::object object = ToJson(lock, now);
-  object["mode"] = ModeWord(occupancy.mode);
+  object["mode"] = lock.holder ? boost::json::value(ModeWord(occupancy.mode)) : nullptr;
   object["granted"] = occupancy.holds;
   object["places_taken"] = occupancy.places;
   object["limit"] = occupancy.limit;
@@ -57,9 +59,9 @@ boost::json::object ListedToJson(const LockView& lock, const Occupancy& occupanc
 }
 
 // Servers that do not know modes have only exclusive locks.
-Answer<LockModes> AskForModes(Cluster& cluster, const ListLocks& list) {
+Answer<LockModes> AskForModes(Cluster& cluster, const ListModes& list) {
   int exit_code = 0;
-  const auto read = cluster.ReadOrElse(ListModes{list}, list, &exit_code);
+  const auto read = cluster.ReadOrElse(list, static_cast<const ListLocks&>(list), &exit_code);
   if (!read) return {.exit_code = exit_code};
   const auto* known = std::get_if<LockModes>(&read->reply);
   LockModes modes = known != nullptr ? *known : LockModes{std::get<LockViews>(read->reply)};
@@ -74,12 +76,11 @@ std::string LockTableText(std::vector<std::vector<std::string>> rows) {
   return Table(rows);
 }
 
-int ListAllLocks(const Settings& settings, const std::string& prefix) {
+int ListAllLocks(const Settings& settings, ListModes list) {
   Cluster cluster(settings);
   std::vector<std::vector<std::string>> rows = {
       {"NAME", "SESSION", "TOKEN", "HELD", "WAITING", "MODE", "NOTE"}};
   boost::json::array locks;
-  ListLocks list{prefix};
   for (bool more = true; more;) {
     const auto [page, now, exit_code] = AskForModes(cluster, list);
     if (!page) return exit_code;
@@ -102,9 +103,12 @@ int ListAllLocks(const Settings& settings, const std::string& prefix) {
 
 Command ListCommand() {
   Command command(kLsHelp);
-  const auto prefix = std::make_shared<std::string>();
-  command.AddOptionalOperand("PREFIX", "Only those whose names begin so", TextInto(*prefix));
-  DoesRead(command, [prefix](const Settings& settings) { return ListAllLocks(settings, *prefix); });
+  const auto list = std::make_shared<ListModes>();
+  command.AddOptionalOperand("PREFIX", "Only those whose names begin so", TextInto(list->prefix));
+  command.options().AddFlag(
+      "-a,--all", "Also locks without a holder that keep others out, as during a min-hold",
+      [list = list.get()] { list->all = true; });
+  DoesRead(command, [list](const Settings& settings) { return ListAllLocks(settings, *list); });
   return command;
 }
 

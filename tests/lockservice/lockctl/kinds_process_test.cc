@@ -125,6 +125,7 @@ TEST_F(CtlKindsTest, S12_S20_ALingeringHoldIsNotShownAsFree) {
       0);
   Expect("lockctl run -n a -- true", 1, "blocked for another*min-hold*mail");
   Expect("lockctl -o json get a", 0, R"("holder":null*"holding":1*"lingering")");
+  Expect("lockctl -o json ls a; lockctl ls --all a", 0, "[]\nNAME*\na  *-  ");
   Await("lockctl queue b | grep lock-delay");
   Expect("lockctl break --reason again a; lockctl run -n a -- true", 0);
 }
