@@ -101,6 +101,10 @@ void ClientJudge::OnFirstSent(const lockservice::Request& request) {
   if (!std::holds_alternative<CallRequest>(request.body)) return;
   PAXOS_CHECK("S06", request.id > last_call_, request, last_call_);
   last_call_ = request.id;
+  // [S18] What the client gives back by itself may be a durable lock that it took over.
+  const auto* give = std::get_if<lockservice::Give>(&std::get<CallRequest>(request.body).operation);
+  if (give != nullptr && !pending_.contains(CallId{request.id.value()}))
+    PAXOS_CHECK("S18", give->keep_durable, request);
 }
 
 // To the byte; but for what it says of other calls if it came too far beyond them.

@@ -47,6 +47,8 @@ struct LockJudgeOptions {
   LockLimits locks{};
   // What the coarseness of clocks can hide.
   Duration clock_slack{};
+  // What the kernel can miss of the time that a machine was suspended.
+  Duration suspend_slack{};
   // How long a session that is due may wait for its end: a Tick goes the way of any command.
   Duration tick_max{};
   bool clocks_are_bounded = true;

@@ -112,7 +112,8 @@ void LockJudge::CheckAge(const lockservice::StaleResult& result, Time received) 
                            [&](const auto& each) { return each.first <= result.index; });
   if (!result.age || missed == acknowledgements_.end()) return;
   const Duration age = received - missed->second;
-  const bool is_honest = age <= *result.age + *result.age / 8 + seconds{3};
+  const Duration slack = *result.age / 8 + options_.clock_slack + options_.suspend_slack;
+  const bool is_honest = age <= *result.age + slack;
   if (MustHold(is_honest)) PAXOS_CHECK("S23", is_honest, result.index, *result.age, age);
 }
 

@@ -2,6 +2,7 @@
 
 #include "paxos/check.h"
 #include "sim/faults/damage.h"
+#include "sim/locks/spec/reads.h"
 
 namespace paxos::sim {
 
@@ -26,7 +27,20 @@ void SnapshotProbe::LookAt(NodeId node) {
   restored_->applied = applied;
   const Status status = restored_->sessions.Restore(snapshot);
   PAXOS_CHECK("INV-9", status.ok() && restored_->sessions.Snapshot() == snapshot, status);
+  if (applied == spec_.locks().index()) AskRestored();
   LookAtDamaged(snapshot);
+}
+
+// What a snapshot leaves out is missing from both of two snapshots that are compared.
+void SnapshotProbe::AskRestored() const {
+  for (const LockSpec::Hold& hold : spec_.locks().holds()) {
+    if (!hold.IsGranted()) continue;
+    const std::string& name = hold.claim.name;
+    for (const lockservice::Query& query : std::initializer_list<lockservice::Query>{
+             lockservice::DescribeLock{name},
+             lockservice::Check{name, spec_.locks().NewestOn(name)}})
+      PAXOS_CHECK("INV-9", restored_->locks.Answer(query) == AnswerBy(spec_, query), query);
+  }
 }
 
 void SnapshotProbe::LookAtDamaged(const std::string& snapshot) const {

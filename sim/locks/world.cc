@@ -27,6 +27,7 @@ LockJudgeOptions JudgeOptionsOf(const Swarm& swarm, const LockSwarm& world) {
   if (swarm.classes.Has(FaultClass::kTinyKnobs))
     options.tick_max += 4 * swarm.replica.election_timeout_max;
   if (swarm.classes.Has(FaultClass::kCoarse)) options.clock_slack = 10 * kGranuleMax;
+  if (swarm.classes.Has(FaultClass::kSuspend)) options.suspend_slack = seconds{3};
   options.clocks_are_bounded = !swarm.classes.Has(FaultClass::kBadClock);
   return options;
 }

@@ -87,7 +87,7 @@ class LockWorld final : public Workload {
   LockSwarm options_;
   LockJudge judge_;
   SafeSessions safe_;
-  SnapshotProbe snapshots_{options_.server};
+  SnapshotProbe snapshots_{options_.server, judge_.spec()};
   FencedStore store_;
   History history_;
   History unjudged_;  // of the users of objects

@@ -110,6 +110,9 @@ lockservice::Transact ObjectOperations::Transact() {
     if (In16(11)) transact.writes.push_back(Write(name));
   }
   if (In16(4)) transact.take = Take();
+  // No user has this owner, so the last part fails.
+  if (const std::string name = Name(); In16(1))
+    transact.gives.push_back({{Claim(name)}, kFirstTakeOwner + 2, TokenOn(name)});
   return Validate(transact).ok() ? transact : Transact();
 }
 
