@@ -116,7 +116,8 @@ paxos::Result<Take> Lock::Converted(Mode to) const {
 Deniable<Token> Lock::Upgrade(const WaitOptions& wait) {
   paxos::Result<Take> take = Converted(Mode::kExclusive);
   if (!take.has_value()) return take.error();
-  Deniable<Lock> stronger = Obtain(thread_, std::move(*take), wait, Wording::kTake);
+  const auto thread = thread_;  // a callback may release the lock meanwhile
+  Deniable<Lock> stronger = Obtain(thread, std::move(*take), wait, Wording::kTake);
   if (!stronger.has_value()) return {stronger.error(), stronger.denied()};
   stronger->stop_token_ = stop_token_;
   // If this fails, the session has ended or goes on trying.

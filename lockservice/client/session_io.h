@@ -44,7 +44,8 @@ class Session : public Observer {
   // Blocks until the session is open.
   static paxos::Result<std::unique_ptr<Session>> Open(SessionOptions options);
   // Closes it: its locks are free at once if a server can be reached, else with its TTL. A callback
-  // of the session may destroy it too; the closing then goes on in the background.
+  // of the session may destroy it too, unless a recipe is using it; the closing then goes on in the
+  // background.
   ~Session() override;
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;

@@ -256,7 +256,7 @@ void SessionThread::OnCompletion(const Completion& completion) {
   OnTurnEnd();  // [S16] the caller must see the validity that its answer has brought
   if (caller.stops_locks_if_unanswered && IsUnanswered(completion.result)) {
     StopLocks();
-    if (Now() < valid_until()) RenewStopSource();
+    if (is_told_safe_ && !is_closed_by_callback_) RenewStopSource();
   }
   caller.promise.set_value(completion.result);
 }
@@ -265,7 +265,8 @@ void SessionThread::OnCompletion(const Completion& completion) {
 void SessionThread::OnStateChange(const StateChange& change) {
   if (is_closed_by_callback_) return;
   OnTurnEnd();
-  if (change.to == SessionState::kSafe) {
+  is_told_safe_ = change.to == SessionState::kSafe;
+  if (is_told_safe_) {
     RenewStopSource();
   } else {
     StopLocks();

@@ -103,6 +103,7 @@ class SessionThread final : public std::enable_shared_from_this<SessionThread>,
   // ---- the thread's own
   std::map<CallId, std::shared_ptr<Caller>> callers_;
   std::map<CallId, Operation> undos_;  // of calls whose callers have given up
+  bool is_told_safe_ = true;           // by the last change of state
   bool is_closed_by_callback_ = false;
   paxos::net::Runtime runtime_;
   ClientLoop loop_;
