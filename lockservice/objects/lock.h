@@ -118,7 +118,7 @@ struct Confirm {
 };
 
 // S19: the holders' sessions are renewed no more, and their holds end with them. Holds without a
-// session end at once. A durable grant is broken on all of its names. Gets Released, which counts
+// session end at once. A grant is broken on all of its names. Gets Released, which counts
 // the holds of this name that are still to end, or kNotHeld.
 struct Break {
   static constexpr const char* kName = "Break";
@@ -256,11 +256,14 @@ struct Occupancy {
   std::uint64_t holds = 0;       // that are granted
   std::uint32_t places = 0;      // of its permits, those that are not free
   std::uint32_t limit = 0;
+  // Of the oldest holder; without one, of the hold that came first; without any, kReserved.
+  HoldState state = HoldState::kHeld;
   friend bool operator==(const Occupancy&, const Occupancy&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Occupancy& o, unsigned /*version*/) {
     ar& paxos::Named("mode", o.mode) & paxos::Named("holds", o.holds) &
-        paxos::Named("places", o.places) & paxos::Named("limit", o.limit);
+        paxos::Named("places", o.places) & paxos::Named("limit", o.limit) &
+        paxos::Named("state", o.state);
   }
 };
 

@@ -127,6 +127,7 @@ class LockSet {
                                                           const std::vector<Claim>& claims,
                                                           Token token);
   void End(HoldRef ref, Change how);
+  [[nodiscard]] std::vector<HoldRef> WholeGrantsOf(const std::vector<HoldRef>& holds) const;
   void BreakHold(HoldRef ref, const Break& breaking);
   void Clear(HoldRef ref);
 

@@ -141,8 +141,14 @@ std::vector<LockState::HoldAt> LockState::HoldsOf(std::string_view durable_owner
 }
 
 Occupancy LockState::occupancy() const {
-  if (!crowd_) return IsHeld() ? Occupancy{only_->mode, 1} : Occupancy{Mode::kIntentShared};
-  Occupancy occupancy{Mode::kIntentShared, granted(), crowd_->places_taken, crowd_->limit};
+  Occupancy occupancy{Mode::kIntentShared, granted(), 0, limit(), HoldState::kReserved};
+  if (const auto first = holds(1); !first.empty()) occupancy.state = first.front()->state;
+  if (!crowd_) {
+    if (IsHeld()) occupancy.mode = only_->mode;
+    return occupancy;
+  }
+  occupancy.places = crowd_->places_taken;
+  if (IsHeld()) occupancy.state = crowd_->by_token.begin()->second->state;
   for (const Mode mode : kModes) {
     if (crowd_->granted_in_mode[static_cast<std::size_t>(mode)] > 0)
       occupancy.mode = mode == Mode::kPermits ? mode : Join(occupancy.mode, mode);

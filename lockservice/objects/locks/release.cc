@@ -96,14 +96,34 @@ OperationReply LockSet::Apply(const Break& breaking) {
   }
   if (holds.empty()) return LockError::kNotHeld;
   Released released;
-  for (const HoldRef ref : holds) {
+  for (const HoldRef ref : holds)
     released.count += ref.hold->HasSession() && !breaking.at_once ? 1U : 0U;
-    // The other names of a durable grant would not end with its session.
-    const auto grant =
-        ref.hold->IsDurable() ? DurableGrant(ref.hold->holder.token) : std::vector{ref};
-    for (const HoldRef each : grant) BreakHold(each, breaking);
-  }
+  for (const HoldRef ref : WholeGrantsOf(holds)) BreakHold(ref, breaking);
   return released;
+}
+
+// With the other holds of their grants, by token, name and mode. A row must not stay valid when the
+// intention on its table is gone.
+std::vector<LockSet::HoldRef> LockSet::WholeGrantsOf(const std::vector<HoldRef>& holds) const {
+  std::map<std::tuple<Token, std::string_view, Mode>, HoldRef> found;
+  const auto add = [&](HoldRef ref) {
+    found[{ref.hold->holder.token, ref.lock->first, ref.hold->mode}] = ref;
+  };
+  std::map<paxos::SessionId, std::set<Token>> tokens;
+  for (const HoldRef ref : holds) {
+    add(ref);
+    tokens[ref.hold->holder.session].insert(ref.hold->holder.token);
+    for (const HoldRef other : DurableGrant(ref.hold->holder.token)) add(other);
+  }
+  for (const auto& [session, broken] : tokens) {
+    for (const HoldRef own : HoldsByName(session)) {
+      if (broken.contains(own.hold->holder.token)) add(own);
+    }
+  }
+  std::vector<HoldRef> all;
+  all.reserve(found.size());
+  for (const auto& [key, ref] : found) all.push_back(ref);
+  return all;
 }
 
 // [S19] Its client believes in the hold until its session would have ended.

@@ -98,15 +98,16 @@ LockSpec::Reply LockSpec::Do(const lockservice::Break& breaking) {
            (breaking.token != Token{} && breaking.token != hold->holder.token);
   });
   lockservice::Released released;
+  std::map<std::tuple<Token, std::string, Mode>, const Hold*> grants;
   for (const Hold* hold : holds) {
     if (hold->owner() && !breaking.at_once) ++released.count;
-    std::map<std::string, const Hold*> grant{{breaking.name, hold}};
     for (const Hold& each : holds_) {
-      if (!each.terms.durable_owner.empty() && each.holder.token == hold->holder.token)
-        grant[each.claim.name] = &each;
+      const bool is_tied = &each == hold || each.owner() || !each.terms.durable_owner.empty();
+      if (is_tied && each.holder.token == hold->holder.token)
+        grants[{each.holder.token, each.claim.name, each.mode}] = &each;
     }
-    for (const auto& [name, each] : grant) BreakOne(each, breaking);
   }
+  for (const auto& [order, hold] : grants) BreakOne(hold, breaking);
   return holds.empty() ? Reply(LockError::kNotHeld) : released;
 }
 

@@ -81,14 +81,19 @@ struct Answers {
     for (const LockView& view : modes.locks) {
       std::vector<lockservice::Claim> granted{{view.name, Mode::kIntentShared}};
       std::set<std::uint32_t> places;
-      for (const LockSpec::Hold* hold : locks.HoldsOn(view.name)) {
+      const auto holds = locks.HoldsOn(view.name);
+      auto state = holds.empty() ? lockservice::HoldState::kReserved : holds.front()->state;
+      std::map<std::pair<Token, Mode>, lockservice::HoldState> by_age;
+      for (const LockSpec::Hold* hold : holds) {
+        if (hold->IsGranted()) by_age[{hold->holder.token, hold->mode}] = hold->state;
         if (hold->IsGranted()) granted.push_back(hold->claim);
         places.insert(hold->places.begin(), hold->places.end());
       }
+      if (!by_age.empty()) state = by_age.begin()->second;
       const bool has_permits = granted.back().mode == Mode::kPermits;
       modes.occupancies.push_back({has_permits ? Mode::kPermits : AllClaimsOf(granted).front().mode,
                                    granted.size() - 1, static_cast<std::uint32_t>(places.size()),
-                                   locks.LimitOf(view.name)});
+                                   locks.LimitOf(view.name), state});
     }
     return modes;
   }

@@ -118,6 +118,13 @@ TEST_F(TermsTest, S19_ABreakEndsADurableGrantOnAllOfItsNames) {
   EXPECT_EQ(log.Check("db/t/row", 1), "not held");
 }
 
+TEST_F(TermsTest, S19_ABreakAtOnceOfATableLeavesNoRowValid) {
+  Wait(a, {InTree(X("db/t/row"))});
+  Do(c, Break{.name = "db/t", .reason = "stuck", .at_once = true});
+  EXPECT_EQ(log.Check("db/t/row", 1), "not held");
+  EXPECT_EQ(Try(b, {X("db")}), "token 2");
+}
+
 TEST_F(TermsTest, S19_ABreakTellsTheHolderAndWaitsForItsSession) {
   TakeDurably();
   Wait(b, {X("x")});
