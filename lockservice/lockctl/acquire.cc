@@ -22,10 +22,11 @@ constexpr CommandHelp kAcquireHelp = {
     .usage = "[OPTION...] NAME",
     .text =
         R"(Takes a lock that outlives this command: until `lockctl release`, or until --ttl has passed without
-`lockctl renew`. Prints LOCK_NAME, LOCK_SESSION, LOCK_TOKEN, LOCK_TTL_MS and LOCK_MODE for a shell;
+`lockctl renew`. Prints LOCK_NAME, LOCK_SESSION, LOCK_TOKEN and LOCK_TTL_MS for a shell;
 if anything goes wrong, text that fails in `eval`. With -E 0 a script goes on without the lock, and
-LOCK_TOKEN is empty. For work of unknown length take `lockctl run`, which renews. With --permits it
-also prints LOCK_PLACES and LOCK_ALSO, and with --durable LOCK_TAKEN_OVER.)",
+LOCK_TOKEN is empty. For work of unknown length take `lockctl run`, which renews. With -s or
+--permits it also prints LOCK_MODE and LOCK_MODE_TOKEN, with --permits LOCK_PLACES and LOCK_ALSO,
+and with --durable LOCK_TAKEN_OVER.)",
     .examples = R"(l=$(lockctl acquire --ttl 5m deploy) || exit; eval "$l"
 l=$(lockctl acquire -w 30 --note "$USER" deploy) || exit; eval "$l"
 lockctl release --session $LOCK_SESSION --token $LOCK_TOKEN deploy)",
@@ -57,8 +58,9 @@ void PrintAcquired(const Settings& settings, const AcquireFlags& flags, const Cl
   std::printf("LOCK_NAME=%s\nLOCK_SESSION=%s\nLOCK_TOKEN=%s\nLOCK_TTL_MS=%s\n",
               Quoted(flags.name).c_str(), std::to_string(session).c_str(),
               ShortText(taken.token).c_str(), std::to_string(ttl).c_str());
-  // Also if it is exclusive: the mode of an earlier lock must not stay beside this token.
-  std::printf("LOCK_MODE=%s\n", ModeWord(flags.kind.mode));
+  if (flags.kind.mode != Mode::kExclusive)
+    std::printf("LOCK_MODE=%s\nLOCK_MODE_TOKEN=%s\n", ModeWord(flags.kind.mode),
+                ShortText(taken.token).c_str());
   if (!places.empty())
     std::printf("LOCK_PLACES=%s\nLOCK_ALSO=%s\n", PlacesText(places).c_str(),
                 flags.also.empty() ? "" : std::to_string(flags.also.size()).c_str());

@@ -17,8 +17,8 @@ constexpr CommandHelp kGuardHelp = {
         R"(Runs CMD unless FILE has seen a higher token. For whatever touches the resource that the lock
 protects, to read it or to write it. One command is inside at a time; the others wait.
 Readers and holders of permits may be inside together, and do not make each other stale. Versions
-without shared locks refuse FILE from then on. If TOKEN is the LOCK_TOKEN of the environment, as
-under `lockctl run`, LOCK_MODE and LOCK_PLACES say how it enters. Otherwise the options do.)",
+without shared locks refuse FILE from then on. If TOKEN is the LOCK_MODE_TOKEN of the environment,
+as under `lockctl run`, LOCK_MODE and LOCK_PLACES say how it enters. Otherwise the options do.)",
     .examples = R"(lockctl run db -- sh -c 'lockctl guard /srv/db.mark $LOCK_TOKEN -- ./migrate'
 lockctl guard -w 30 /srv/db.mark $LOCK_TOKEN -- ./write
 lockctl run -s db -c 'lockctl guard /srv/db.mark $LOCK_TOKEN -- ./report'
@@ -55,10 +55,11 @@ std::string FromEnvironment(const char* variable) {
 }
 
 // A job enters as it holds its lock. The further names of a grant of permits are exclusive, and
-// FILE may be for one of those; to enter as a writer is safe for both.
+// FILE may be for one of those; to enter as a writer is safe for both. LOCK_TOKEN does not say
+// whose mode LOCK_MODE is, since a script may have overwritten it with the token of another lock.
 paxos::Status EnterAsJobHolds(GuardEntry& entry) {
   const std::string mode = FromEnvironment("LOCK_MODE");
-  const auto own = ParseNumber(FromEnvironment("LOCK_TOKEN"));
+  const auto own = ParseNumber(FromEnvironment("LOCK_MODE_TOKEN"));
   if (mode.empty() || !own.has_value() || Token(*own) != entry.token) return paxos::Status::Ok();
   if (mode != ModeWord(Mode::kPermits)) return ReadGuardMode(mode, entry).Annotate("LOCK_MODE");
   if (!FromEnvironment("LOCK_ALSO").empty()) {

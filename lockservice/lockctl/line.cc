@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <sstream>
 #include <utility>
 
 #include "lockservice/lockctl/format.h"
@@ -218,7 +219,9 @@ Status Line::ReadOptions() const {
   }
   if (command_ == nullptr) return first;
   for (const Option& option : command_->options().all()) {
-    const bool is_waived = option.unless != nullptr && Has(option.unless);
+    bool is_waived = false;
+    std::istringstream waivers(option.unless == nullptr ? "" : option.unless);
+    for (std::string each; std::getline(waivers, each, ',');) is_waived |= Has(each);
     if (option.variable != nullptr && !is_waived && !Has(option.names.front()))
       note(ReadFromEnvironment(option));
   }

@@ -269,9 +269,9 @@ Command ReleaseCommand() {
   const auto flags = std::make_shared<ReleaseFlags>();
   command.AddOperand("NAME", "The lock", LockNameInto(flags->lock.name));
   command.options().AddIdentifier("--session", "LOCK_SESSION", "The session that acquire printed",
-                                  NumberInto(flags->session), "--owner");
+                                  NumberInto(flags->session), "--durable,--owner");
   command.options().AddIdentifier("--token", "LOCK_TOKEN", "The fencing token that it printed",
-                                  TokenInto(flags->token), "--owner");
+                                  TokenInto(flags->token), "--durable,--owner");
   AddKindWords(command, flags->lock);
   command.Does([flags](const Settings& settings) { return ReleaseLock(settings, *flags); });
   return command;

@@ -19,8 +19,9 @@ constexpr CommandHelp kRenewHelp = {
         R"(The locks of a session end when --ttl of `lockctl acquire` has passed since the last renewal.)",
     .examples = "lockctl renew --session $LOCK_SESSION",
     .exit_codes =
-        R"(0 renewed; 64 usage; 69 no server answers; 75 the session has ended, and its locks with it;
-or its lock was broken, and is held until `lockctl release` or the end of --ttl)",
+        R"(0 renewed; 64 usage; 69 no server answers; 75 the session has ended, and its locks with it
+unless they are durable; or its lock was broken, and is held until `lockctl release` or the end
+of --ttl)",
 };
 
 // S19: a session that is alive and is not renewed has had a lock broken.

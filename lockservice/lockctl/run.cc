@@ -35,6 +35,15 @@ constexpr paxos::Duration kKillAgainLast = std::chrono::seconds{1};
 constexpr paxos::Duration kReleasePatience = std::chrono::seconds{3};
 
 constexpr const char* kMaxHoldReason = "max-hold";
+// At the max-hold, the servers have so long to say whether CMD still holds the lock.
+constexpr paxos::Duration kOverduePatience = std::chrono::seconds{1};
+
+// Of an answer to GetSession. CMD may have given the lock back with `lockctl release`.
+bool HoldsNothing(const std::optional<CallResult>& result) {
+  const auto* read = result ? std::get_if<ReadResult>(&*result) : nullptr;
+  const auto* session = read == nullptr ? nullptr : std::get_if<SessionView>(&read->reply);
+  return session != nullptr && session->alive && session->holds.empty();
+}
 
 // Ends CMD in time when the session is not confirmed or has ended, when the lock is broken, and at
 // its max-hold. Validity only grows, so it looks at the end of each turn whether the time to begin
@@ -44,6 +53,7 @@ class Watchdog final : public paxos::net::TurnHandler {
   Watchdog(Cluster& cluster, Child& child, const RunFlags& flags, Instant granted_at)
       : cluster_(cluster),
         child_(child),
+        session_(*cluster.client().session()),
         breaks_(cluster, NamesOf(flags.acquire)),
         ending_(*flags.kill_grace) {
     const auto max_hold = flags.acquire.terms.max_hold;
@@ -61,8 +71,9 @@ class Watchdog final : public paxos::net::TurnHandler {
 
   Instant OnTurn(Instant now) override {
     if (!ending_.HasBegun()) {
+      const Instant look_at = FollowMaxHold(now);
       const Instant begin = BeginAt();
-      if (now < begin) return begin;
+      if (now < begin) return std::min(begin, look_at);
       Terminate(now);
     }
     const Instant kill_at = std::max(ending_.kill_at(), kill_again_at_);
@@ -74,15 +85,29 @@ class Watchdog final : public paxos::net::TurnHandler {
   }
 
  private:
+  // A lock that CMD has released has no max-hold, so it asks first. Returns when to look again.
+  Instant FollowMaxHold(Instant now) {
+    if (now < overdue_at_) return overdue_at_;
+    if (!overdue_call_) {
+      Client& client = cluster_.client();
+      overdue_call_ = client.Read(now, GetSession{session_}, kOverduePatience);
+      return now;  // the question needs another turn to leave
+    }
+    if (const auto result = cluster_.TakeResult(*overdue_call_)) {
+      is_overdue_ = !HoldsNothing(result);
+      overdue_at_ = paxos::kNever;
+    }
+    return paxos::kNever;
+  }
+
   [[nodiscard]] Instant BeginAt() {
     const Client& client = cluster_.client();
     const bool is_lost = client.state(Now()) == SessionState::kLost;
-    if (is_lost || breaks_.found()) return Instant::min();
-    return std::min(overdue_at_, ending_.TermAt(client.valid_until()));
+    if (is_lost || is_overdue_ || breaks_.found()) return Instant::min();
+    return ending_.TermAt(client.valid_until());
   }
 
   void Terminate(Instant now) {
-    is_overdue_ = now >= overdue_at_;
     ending_.Begin(now, cluster_.client().valid_until());
     if (!child_.Signal(SIGTERM))
       Say("the lock is being lost, and CMD runs as another user: lockctl may not end it");
@@ -91,9 +116,11 @@ class Watchdog final : public paxos::net::TurnHandler {
 
   Cluster& cluster_;
   Child& child_;
+  paxos::SessionId session_;
   BreakWatch breaks_;  // it has its part of each turn before this
   Ending ending_;
   Instant overdue_at_ = paxos::kNever;
+  std::optional<CallId> overdue_call_;
   bool is_overdue_ = false;
   Instant kill_again_at_ = Instant::min();
   paxos::Duration kill_again_after_ = kKillAgainFirst;
@@ -106,6 +133,7 @@ Environment ChildEnvironment(Cluster& cluster, const AcquireFlags& flags, const 
           {"LOCK_TOKEN", ShortText(taken.token)},
           {"LOCK_SESSION", ShortText(*cluster.client().session())},
           {"LOCK_MODE", ModeWord(flags.kind.mode)},
+          {"LOCK_MODE_TOKEN", ShortText(taken.token)},
           {"LOCK_PLACES", PlacesText(PlacesOf(taken))},
           {"LOCK_ALSO", flags.also.empty() ? "" : std::to_string(flags.also.size())},
           {"LOCK_TAKEN_OVER", taken.taken_over ? "1" : ""},
@@ -114,9 +142,24 @@ Environment ChildEnvironment(Cluster& cluster, const AcquireFlags& flags, const 
           {"LOCK_ENDPOINTS", Joined(cluster.settings().endpoints, ",")}};
 }
 
-std::string HowToEndDurable(const AcquireFlags& flags) {
-  return "Run this again to take it over, or say lockctl release --durable --owner " +
-         ShellQuoted(flags.terms.durable_owner) + " -- " + ShellQuoted(flags.name);
+bool HasReleased(Cluster& cluster, paxos::SessionId session) {
+  return cluster.is_connected() &&
+         HoldsNothing(cluster.Peek(GetSession{session}, kReleasePatience));
+}
+
+std::string DurableRelease(const AcquireFlags& flags) {
+  return "lockctl release --durable --owner " + ShellQuoted(flags.terms.durable_owner) + " -- " +
+         ShellQuoted(flags.name);
+}
+
+void SayStaysHeld(const AcquireFlags& flags, Instant granted_at, const std::string& why) {
+  const paxos::Duration left =
+      std::max<paxos::Duration>(granted_at + flags.terms.max_hold - Now(), paxos::Duration{0});
+  const std::string until = flags.terms.max_hold.count() == 0
+                                ? ""
+                                : " until its --max-hold is over in " + HumanDuration(left);
+  Say(Printable(flags.name) + " stays held" + until + ", since " + why +
+      ". Run this again to take it over, or say " + DurableRelease(flags));
 }
 
 // A release that a server refuses was made by somebody else who adopted the session, or never will
@@ -124,6 +167,7 @@ std::string HowToEndDurable(const AcquireFlags& flags) {
 int GiveBack(Cluster& cluster, const RunFlags& run, Token token, int status) {
   const AcquireFlags& flags = run.acquire;
   Client& client = cluster.client();
+  const paxos::SessionId session = *client.session();
   const auto released = cluster.Wait(
       IsPlain(flags)
           ? client.Release(Now(), {flags.name, kCommandLineOwner, token, kReleasePatience})
@@ -131,8 +175,9 @@ int GiveBack(Cluster& cluster, const RunFlags& run, Token token, int status) {
   const CallError* error = released ? std::get_if<CallError>(&*released) : nullptr;
   if (const auto exit_code = ExplainLateLoss(cluster, run, status)) return *exit_code;
   const bool is_unanswered = !released || (error && error->why == CallFailure::kUnreachable);
-  if (flags.is_durable && error != nullptr)
-    Say(Printable(flags.name) + " may still be held. " + HowToEndDurable(flags));
+  if (flags.is_durable && error != nullptr && (is_unanswered || !HasReleased(cluster, session)))
+    Say(run.command.front() + " has succeeded, but " + Printable(flags.name) +
+        " may still be held. To free it, say " + DurableRelease(flags));
   if (is_unanswered)
     Say("no server confirmed the release of " + Printable(flags.name) +
         (flags.is_durable ? "" : "; it ends with its TTL"));
@@ -143,12 +188,12 @@ int GiveBack(Cluster& cluster, const RunFlags& run, Token token, int status) {
 
 // A durable lock guards work that must be finished, and a command that fails may be half done. A
 // broken one does not stay, and only a call shows that.
-int LeaveHeld(Cluster& cluster, const RunFlags& flags, int status) {
+int LeaveHeld(Cluster& cluster, const RunFlags& flags, Instant granted_at, int status) {
+  const bool is_released = HasReleased(cluster, *cluster.client().session());
   cluster.Wait(cluster.client().Touch(Now(), kReleasePatience));
   if (const auto exit_code = ExplainLateLoss(cluster, flags, status)) return *exit_code;
   CloseSession(cluster);
-  Say(Printable(flags.acquire.name) + " stays held, since it is durable and CMD has failed. " +
-      HowToEndDurable(flags.acquire));
+  if (!is_released) SayStaysHeld(flags.acquire, granted_at, "it is durable and CMD has failed");
   return status;
 }
 
@@ -168,11 +213,24 @@ struct Supervised {
 // Until all of CMD has ended.
 Supervised Supervise(Cluster& cluster, const RunFlags& flags, SignalDesk& desk, Child& child,
                      Instant granted_at) {
-  const Watchdog watchdog(cluster, child, flags, granted_at);
+  Watchdog watchdog(cluster, child, flags, granted_at);
   desk.ForwardTo(&child);
   cluster.runtime().RunUntil([&] { return child.HasEnded(); }, kForEver);
   desk.ForwardTo(nullptr);
   return {watchdog.ending(), watchdog.breakage(), watchdog.is_overdue()};
+}
+
+// lockctl has sent TERM, and CMD has ended with `status`.
+int ReportLoss(Cluster& cluster, const RunFlags& flags, const Supervised& run, Instant granted_at,
+               int status) {
+  const paxos::SessionId session = *cluster.client().session();
+  const int exit_code = ExplainLoss(cluster, flags, run.ending, run.breakage);
+  if (status != 128 + SIGTERM && status != 128 + SIGKILL)
+    Say(flags.command.front() + " got TERM, but ended by itself with " + std::to_string(status));
+  if (!flags.acquire.is_durable || run.breakage) return exit_code;
+  if (!cluster.is_connected() || !AskForBreakage(cluster, session, {flags.acquire.name}).found)
+    SayStaysHeld(flags.acquire, granted_at, "it is durable");
+  return exit_code;
 }
 
 int RunHolding(Cluster& cluster, const RunFlags& flags, SignalDesk& desk, Child& child,
@@ -182,11 +240,12 @@ int RunHolding(Cluster& cluster, const RunFlags& flags, SignalDesk& desk, Child&
     AbandonGrant(cluster, flags.acquire, taken);
     return Fail(ExitCode::kSystem, started.message());
   }
-  auto [ending, breakage, is_overdue] = Supervise(cluster, flags, desk, child, granted_at);
-  if (is_overdue && !breakage) breakage = BreakOverdue(cluster, flags.acquire.name, taken.token);
-  if (ending.HasBegun()) return ExplainLoss(cluster, flags, ending, breakage);
+  Supervised run = Supervise(cluster, flags, desk, child, granted_at);
+  if (run.is_overdue && !run.breakage)
+    run.breakage = BreakOverdue(cluster, flags.acquire.name, taken.token);
+  if (run.ending.HasBegun()) return ReportLoss(cluster, flags, run, granted_at, child.status());
   if (flags.acquire.is_durable && child.status() != 0)
-    return LeaveHeld(cluster, flags, child.status());
+    return LeaveHeld(cluster, flags, granted_at, child.status());
   return GiveBack(cluster, flags, taken.token, child.status());
 }
 

@@ -18,9 +18,9 @@ held until CMD and all that it leaves behind have ended, but for daemons; Ctrl-Z
 If lockctl is killed, all of it is killed too. A `lockctl break` or --max-hold ends it with 75.
 If CMD needs another user, say `sudo lockctl run`: lockctl could not end `sudo CMD` in time.
 CMD finds LOCK_NAME, LOCK_TOKEN, LOCK_SESSION, LOCK_ENDPOINTS and LOCK_VALID_UNTIL_MS in its
-environment, and LOCK_MODE, LOCK_PLACES and LOCK_ALSO for `lockctl guard`. A durable lock is
-released only if CMD ends with 0; the next run of its --owner takes it over, and finds
-LOCK_TAKEN_OVER=1.)",
+environment, and LOCK_MODE, LOCK_MODE_TOKEN, LOCK_PLACES and LOCK_ALSO for `lockctl guard`.
+A durable lock is released only if CMD ends with 0, but a break or its --max-hold frees it too.
+Until then, the next run of its --owner takes it over, and finds LOCK_TAKEN_OVER=1.)",
     .examples = R"(lockctl run jobs/nightly -- ./backup.sh
 lockctl run -n -E 0 jobs/nightly -- ./backup.sh      or not at all, and that is fine
 lockctl run -w 30 db -c 'pg_dump shop | gzip >shop.gz'

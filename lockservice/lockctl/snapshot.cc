@@ -30,8 +30,9 @@ constexpr CommandHelp kSnapshotHelp = {
     .text =
         R"(save copies the state of a running cluster into FILE. It includes everything that was acknowledged
 before. One server saves its state for this, and serves on meanwhile. If FILE is an older backup,
-it is replaced once the new one is whole. `lockd restore` checks with FILE that a new cluster's
-tokens go on above the old ones; locks and sessions are not brought back.
+it is replaced once the new one is whole. `lockd restore` brings back the durable locks and the
+values of FILE, and checks that a new cluster's tokens go on above the old ones. Sessions are not
+brought back, nor the locks and values that end with them.
 show says what is in FILE, and whether it is whole. It needs no server.)",
     .examples = R"(lockctl snapshot save /backup/locks-$(date +%F)
 lockctl snapshot show /backup/locks-2026-12-24)",
@@ -110,6 +111,8 @@ int Show(const Settings& settings, const std::string& path) {
     object["longest_ttl_ms"] = saved->longest_ttl.count();
     object["locks_held"] = totals.locks_held;
     object["waiting"] = totals.waiting;
+    object["durable_locks"] = std::get<Totals>(saved->durable->Answer(GetTotals{})).locks_held;
+    object["durable_values"] = saved->durable->value_count();
     PrintJson(object);
     return 0;
   }
@@ -121,6 +124,7 @@ int Show(const Settings& settings, const std::string& path) {
       ShortText(snapshot.position.last_index).c_str(), std::to_string(totals.locks_held).c_str(),
       std::to_string(totals.waiting).c_str(), ShortText(totals.last_token).c_str(),
       std::to_string(totals.sessions).c_str(), HumanDuration(saved->longest_ttl).c_str());
+  std::printf("a restore brings back %s\n", saved->DurableInWords().c_str());
   return 0;
 }
 

@@ -158,7 +158,7 @@ ExitCode Restore(const RestoreFlags& flags) {
       "%s is the disk of %s, in a cluster of epoch %s: tokens continue above those of all lower "
       "epochs, and %s\nDurable locks and values are as the backup has them: those taken or written "
       "since are lost\nMin-holds and lock-delays have ended, so a job that runs once per period "
-      "can run once more\n",
+      "can run once more; only a durable lock keeps its own min-hold\n",
       flags.directory.c_str(), flags.name.c_str(), std::to_string(epoch).c_str(), kept.c_str());
   return ExitCode::kOk;
 }

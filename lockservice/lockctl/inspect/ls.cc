@@ -18,7 +18,11 @@ constexpr CommandHelp kLsHelp = {
         "Lists the locks that are held, in order of their names. Of several holders it shows the "
         "oldest;\n`lockctl why` shows all. If some lock is not exclusive, the column MODE says how "
         "it is held:\n"
-        "shared(2) by two readers, or permits(3/5) at three of five places.",
+        "shared(2) by two readers, or permits(3/5) at three of five places. The column STATE marks "
+        "a lock\n"
+        "that is durable, left (durable, and without a session) or broken, and with --all one that "
+        "is\n"
+        "lingering (in a min-hold or lock-delay) or reserved (by a request that waits).",
     .examples =
         "lockctl ls jobs/\n"
         "lockctl -o json ls | jq -r '.[] | select(.waiting > 0) | .name'",
@@ -26,6 +30,7 @@ constexpr CommandHelp kLsHelp = {
 };
 
 constexpr std::ptrdiff_t kModeColumn = 5;
+constexpr std::ptrdiff_t kStateColumn = 6;
 
 // One word, such as "shared(2)" or "permits(3/5)". It is empty for an exclusive lock, so that a
 // script which splits lines at blanks finds the note of such a lock in the sixth field.
@@ -38,14 +43,20 @@ std::string ModeCell(const Occupancy& occupancy) {
   return ModeWord(occupancy.mode) + ('(' + count + ')');
 }
 
+// Likewise empty for a lock that is simply held.
+std::string StateCell(const Occupancy& occupancy) {
+  return occupancy.state == HoldState::kHeld ? "" : Name(occupancy.state);
+}
+
 std::vector<std::string> Row(const LockView& lock, const Occupancy& occupancy, paxos::LogTime now) {
   if (!lock.holder)
-    return {Printable(lock.name), "-", "-", "-", std::to_string(lock.waiting), "", ""};
+    return {Printable(lock.name), "-", "-", "-", std::to_string(lock.waiting), "",
+            StateCell(occupancy), ""};
   const Holder& holder = *lock.holder;
   return {Printable(lock.name),         ShortText(holder.session),
           ShortText(holder.token),      HumanDuration(now - holder.since),
           std::to_string(lock.waiting), ModeCell(occupancy),
-          Printable(holder.note)};
+          StateCell(occupancy),         Printable(holder.note)};
 }
 
 boost::json::object ListedToJson(const LockView& lock, const Occupancy& occupancy,
@@ -55,6 +66,7 @@ boost::json::object ListedToJson(const LockView& lock, const Occupancy& occupanc
   object["granted"] = occupancy.holds;
   object["places_taken"] = occupancy.places;
   object["limit"] = occupancy.limit;
+  object["state"] = Name(occupancy.state);
   return object;
 }
 
@@ -70,16 +82,18 @@ Answer<LockModes> AskForModes(Cluster& cluster, const ListModes& list) {
 }
 
 std::string LockTableText(std::vector<std::vector<std::string>> rows) {
-  const auto is_exclusive = [](const auto& row) { return row[kModeColumn].empty(); };
-  if (std::all_of(rows.begin() + 1, rows.end(), is_exclusive))
-    for (auto& row : rows) row.erase(row.begin() + kModeColumn);
+  for (const std::ptrdiff_t column : {kStateColumn, kModeColumn}) {
+    const auto is_blank = [column](const auto& row) { return row.begin()[column].empty(); };
+    if (std::all_of(rows.begin() + 1, rows.end(), is_blank))
+      for (auto& row : rows) row.erase(row.begin() + column);
+  }
   return Table(rows);
 }
 
 int ListAllLocks(const Settings& settings, ListModes list) {
   Cluster cluster(settings);
   std::vector<std::vector<std::string>> rows = {
-      {"NAME", "SESSION", "TOKEN", "HELD", "WAITING", "MODE", "NOTE"}};
+      {"NAME", "SESSION", "TOKEN", "HELD", "WAITING", "MODE", "STATE", "NOTE"}};
   boost::json::array locks;
   for (bool more = true; more;) {
     const auto [page, now, exit_code] = AskForModes(cluster, list);

@@ -11,6 +11,7 @@
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/lockctl/inspect/lock_report.h"
 #include "lockservice/lockctl/signals.h"
+#include "lockservice/program.h"
 
 namespace lockservice {
 namespace {
@@ -20,26 +21,38 @@ struct Interruption {
   std::stop_source stop{};
 };
 
+// A call that no server answers cannot be cancelled, and with -w it outlasts --patience.
+void ExitAfterPatience(std::chrono::milliseconds patience, int signal) {
+  std::thread([patience, signal] {
+    std::this_thread::sleep_for(BoundedWait(patience));
+    Say("interrupted, and no leader has answered within --patience: a write may still take "
+        "effect, and the session ends with its --ttl");
+    ErrorLines().Flush(kLastWord);
+    _exit(128 + signal);
+  }).detach();
+}
+
 // Its thread ends with the process.
-std::shared_ptr<Interruption> ListenForInterruption() {
+std::shared_ptr<Interruption> ListenForInterruption(std::chrono::milliseconds patience) {
   sigset_t signals;
   sigemptyset(&signals);
   for (const int signal : {SIGINT, SIGTERM, SIGHUP})
     if (!IsIgnored(signal)) sigaddset(&signals, signal);
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   auto interruption = std::make_shared<Interruption>();
-  std::thread([signals, interruption] {
+  std::thread([signals, interruption, patience] {
     for (int signal = 0; sigwait(&signals, &signal) == 0;) {
       if (interruption->signal.exchange(signal) != 0) _exit(128 + signal);
+      ExitAfterPatience(patience, signal);
       interruption->stop.request_stop();
     }
   }).detach();
   return interruption;
 }
 
-int WorkIn(Session& session, std::optional<std::chrono::milliseconds> wait,
-           const SessionWork& work) {
-  const auto interruption = ListenForInterruption();
+int WorkIn(const Settings& settings, Session& session,
+           std::optional<std::chrono::milliseconds> wait, const SessionWork& work) {
+  const auto interruption = ListenForInterruption(settings.patience);
   const int exit_code = work(session, {wait, interruption->stop.get_token()});
   return exit_code != 0 && interruption->signal != 0 ? 128 + interruption->signal : exit_code;
 }
@@ -73,7 +86,7 @@ int InTimedSession(const Settings& settings, const WaitFlags& flags, const Sessi
     return Session::Open(std::move(options));
   }();
   if (!session.has_value()) return FailWith(settings, session.error());
-  const int exit_code = WorkIn(**session, left(), work);
+  const int exit_code = WorkIn(settings, **session, left(), work);
   CloseSoon(std::move(*session), exit_code);
   return exit_code;
 }
@@ -98,7 +111,7 @@ int InSession(const Settings& settings, const WaitFlags& flags, const SessionWor
   options.ttl = flags.ttl;
   const auto session = Session::Open(std::move(options));
   if (!session.has_value()) return FailWith(settings, session.error());
-  return WorkIn(**session, flags.wait, work);
+  return WorkIn(settings, **session, flags.wait, work);
 }
 
 int Follow(const Settings& settings, std::uint64_t count,

@@ -1,8 +1,11 @@
 // break: an operator takes a lock away from its holders (S19).
 #include <cstdio>
 #include <memory>
+#include <set>
 
+#include "lockservice/lockctl/inspect/events.h"
 #include "lockservice/lockctl/inspect/lock_report.h"
+#include "lockservice/lockctl/taking/breakage.h"
 #include "lockservice/lockctl/taking/take_lock.h"
 
 namespace lockservice {
@@ -15,8 +18,8 @@ constexpr CommandHelp kBreakHelp = {
     .text =
         R"(The servers stop renewing the sessions of the holders, which tells them. The lock passes on when
 those sessions have ended, so it never has two holders. Their other session locks end too. A durable
-lock that no session uses, a lock-delay and a min-hold end at once. A durable grant is broken on all
-of its names.)",
+lock that no session uses, a lock-delay and a min-hold end at once. Every grant is broken on all of
+its names, so a break of db also breaks each grant that was taken with --tree below db.)",
     .examples = R"(lockctl break --reason "hangs since Monday" jobs/nightly
 lockctl break --reason "host is switched off" --token 17 --now jobs/nightly)",
     .exit_codes =
@@ -24,16 +27,36 @@ lockctl break --reason "host is switched off" --token 17 --now jobs/nightly)",
         "later",
 };
 
-int ReportBroken(const Settings& settings, const Break& breaking, std::uint32_t pending) {
+// The reply counts only the holds that are still to end, so this counts events. 0: it is not known.
+std::size_t CountBrokenGrants(Cluster& cluster, paxos::SessionId session, const Break& breaking) {
+  const auto is_of_break = [&](const Event& event) {
+    return event.change == Change::kBroken && event.data == breaking.reason &&
+           (breaking.token == Token{} || event.token == breaking.token);
+  };
+  const auto past =
+      AskForPast(cluster, EventsSince(session, breaking.name), UINT64_MAX, is_of_break);
+  if (!past.view) return 0;
+  std::set<Token> tokens;
+  for (const Event& event : past.view->events) tokens.insert(event.token);
+  return tokens.size();
+}
+
+int ReportBroken(Cluster& cluster, paxos::SessionId session, const Break& breaking,
+                 std::uint32_t pending) {
+  const std::size_t grants = CountBrokenGrants(cluster, session, breaking);
   if (breaking.at_once)
     Say("warning: until the old holder hears of it, two may believe that they hold " +
         Printable(breaking.name) + "; only a guard refuses the old token");
   boost::json::object object;
   AddText(object, "name", breaking.name);
   object["pending"] = pending;
+  object["grants"] = nullptr;
+  if (grants > 0) object["grants"] = grants;
+  const std::string which = ": " + (grants == 0 ? "each grant" : Counted(grants, "grant")) +
+                            (grants > 1 ? ", on all of their names" : ", on all of its names");
   const std::string rest = "; it passes on after the end of " + Counted(pending, "session");
-  return PrintOutcome(settings, object,
-                      Printable(breaking.name) + " broken" + (pending == 0 ? "" : rest));
+  return PrintOutcome(cluster.settings(), object,
+                      Printable(breaking.name) + " broken" + which + (pending == 0 ? "" : rest));
 }
 
 int ReportUnbroken(Cluster& cluster, const Break& breaking) {
@@ -52,11 +75,12 @@ int BreakLock(const Settings& settings, const Break& breaking) {
   Cluster cluster(settings);
   int exit_code = 0;
   if (!cluster.Open(AcquireFlags{}.ttl, settings.patience, &exit_code)) return exit_code;
+  const paxos::SessionId session = *cluster.client().session();
   const CallResult result = cluster.Call(breaking);
   CloseSession(cluster);
   if (const auto* error = std::get_if<CallError>(&result)) return cluster.Explain(*error);
   const auto* released = std::get_if<Released>(&result);
-  return released != nullptr ? ReportBroken(settings, breaking, released->count)
+  return released != nullptr ? ReportBroken(cluster, session, breaking, released->count)
                              : ReportUnbroken(cluster, breaking);
 }
 

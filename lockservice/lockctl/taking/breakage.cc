@@ -10,6 +10,13 @@ namespace {
 constexpr std::chrono::seconds kHistoryPatience{2};
 constexpr int kPagesOfAllNamesMax = 16;
 
+// A break that ends a min-hold or a lock-delay takes nothing from the former holder.
+bool IsClearedByBreak(const std::vector<Event>& events, std::size_t broken) {
+  if (broken + 1 == events.size()) return false;
+  const Event& next = events[broken + 1];
+  return next.change == Change::kCleared && next.token == events[broken].token;
+}
+
 // False: no server answers.
 bool SearchEvents(Cluster& cluster, paxos::SessionId session, ReadEvents read,
                   BreakageAnswer& answer) {
@@ -34,9 +41,11 @@ ReadEvents EventsSince(paxos::SessionId session, std::string name) {
 }
 
 void NoteBreakage(const EventPage& page, paxos::SessionId session, std::optional<Breakage>& found) {
-  for (const Event& event : page.events) {
+  for (std::size_t i = 0; i < page.events.size(); ++i) {
+    const Event& event = page.events[i];
     if (event.session != session) continue;
-    if (event.change == Change::kBroken && !found) found = {event.name, event.data};
+    if (event.change == Change::kBroken && !found && !IsClearedByBreak(page.events, i))
+      found = {event.name, event.data};
     if (event.change == Change::kRemoved && found) found->is_at_once = true;
   }
 }

@@ -1,9 +1,12 @@
 #include "lockservice/lockctl/taking/lock_options.h"
 
+#include <memory>
 #include <string>
 
 namespace lockservice {
 namespace {
+
+constexpr const char* kPermitsOrMode = "a lock with --permits is neither -s nor -x; say only one";
 
 std::vector<Claim> ClaimsAsSaid(const AcquireFlags& flags) {
   std::vector<Claim> claims = {flags.kind};
@@ -21,7 +24,8 @@ void AddTermWords(Options& options, Terms& terms) {
   options.Add("--min-hold", "Keep others out for so long after the grant, even if it is released",
               DurationInto(terms.min_hold));
   options.Add("--max-hold",
-              "Break the lock so long after the grant: CMD is ended, and a renewal fails",
+              "Break the lock so long after the grant, also a durable one: CMD is ended, and a "
+              "renewal fails (default 0: never)",
               DurationInto(terms.max_hold));
 }
 
@@ -49,15 +53,23 @@ void AddLockWords(Command& command, AcquireFlags& flags) {
                  "`lockctl run` gives its lock back by itself; for others say lockctl release");
 }
 
-// Of -x, -s and --permits the last one counts, as in flock(1).
+// Of -x and -s the last one counts, as in flock(1). ValidateFlags refuses them after --permits.
 void AddKindWords(Command& command, AcquireFlags& flags) {
   Options& options = command.options();
   Claim& kind = flags.kind;
+  const auto has_mode = std::make_shared<bool>(false);
+  const auto set_mode = [&kind, has_mode](Mode mode) {
+    kind.mode = mode;
+    *has_mode = true;
+  };
   options.AddFlag("-x,-e,--exclusive", "As the only holder (default)",
-                  [&kind] { kind = {.mode = Mode::kExclusive, .tree = kind.tree}; });
+                  [set_mode] { set_mode(Mode::kExclusive); });
   options.AddFlag("-s,--shared", "Together with other readers",
-                  [&kind] { kind = {.mode = Mode::kShared, .tree = kind.tree}; });
-  options.Add("--permits", "K/N: K of the lock's N places, such as 1/5", PermitsInto(kind));
+                  [set_mode] { set_mode(Mode::kShared); });
+  options.Add("--permits", "K/N: K of the lock's N places, such as 1/5",
+              [&kind, has_mode](const std::string& word) {
+                return *has_mode ? BadWord(kPermitsOrMode) : PermitsInto(kind)(word);
+              });
   options.Add(
       "--also",
       "One more name under the same token, all or none; may be repeated. Shared with -s, otherwise "
@@ -90,6 +102,7 @@ Reader PermitsInto(Claim& claim) {
 }
 
 paxos::Status ValidateFlags(const AcquireFlags& flags) {
+  if (flags.kind.limit > 0 && flags.kind.mode != Mode::kPermits) return BadWord(kPermitsOrMode);
   if (flags.is_durable == flags.terms.durable_owner.empty())
     return BadWord("a durable lock needs both --durable and --owner NAME");
   return Validate(Take{.claims = ClaimsAsSaid(flags), .note = flags.note, .terms = flags.terms});

@@ -7,11 +7,8 @@
 namespace lockservice {
 namespace {
 
-// "it was broken (hangs)", or with the name if that is an ancestor or an --also.
-std::string BrokenPhrase(const RunFlags& flags, const Breakage& breakage) {
-  return (breakage.name == flags.acquire.name ? "it" : Printable(breakage.name)) + ' ' +
-         WasBroken(breakage);
-}
+// A grant is broken on all of its names, and the events do not say which one the break has named.
+std::string BrokenPhrase(const Breakage& breakage) { return "it " + WasBroken(breakage); }
 
 int FailAsLost(const RunFlags& flags, const std::string& cause, const std::string& fate) {
   return Fail(ExitCode::kTryLater, "lost " + Printable(flags.acquire.name) + ": " + cause + "; " +
@@ -32,10 +29,10 @@ int ExplainLoss(Cluster& cluster, const RunFlags& flags, const Ending& ending,
   if (is_told) breakage = AskForBreakage(cluster, session, NamesOf(flags.acquire)).found;
   if (!breakage) breakage = known;
   const bool may_have_passed_on = now >= ending.lost_at() || (breakage && breakage->is_at_once);
+  const std::string in_time = breakage ? "had ended before" : "was ended before";
   return FailAsLost(
-      flags, breakage ? BrokenPhrase(flags, *breakage) : "no server confirmed its session in time",
-      may_have_passed_on ? "RAN ON when it could be granted to somebody else"
-                         : "was ended before it could be granted to somebody else");
+      flags, breakage ? BrokenPhrase(*breakage) : "no server confirmed its session in time",
+      (may_have_passed_on ? "RAN ON when" : in_time) + " it could be granted to somebody else");
 }
 
 // Only a break at once takes a lock from a session that is still valid.
@@ -46,11 +43,11 @@ std::optional<int> ExplainLateLoss(Cluster& cluster, const RunFlags& flags, int 
   const auto [breakage, is_unsure] = AskForBreakage(cluster, session, NamesOf(flags.acquire));
   const std::string ended = "ended with " + std::to_string(status);
   if (is_unsure || (breakage && breakage->is_at_once))
-    return FailAsLost(
-        flags, breakage ? BrokenPhrase(flags, *breakage) : "the servers have ended its session",
-        ended + ", but may have RUN ON when it could be granted to somebody else");
+    return FailAsLost(flags,
+                      breakage ? BrokenPhrase(*breakage) : "the servers have ended its session",
+                      ended + ", but may have RUN ON when it could be granted to somebody else");
   if (!breakage) return std::nullopt;
-  Say(Printable(breakage->name) + ' ' + WasBroken(*breakage) + ", but was held until " +
+  Say(Printable(flags.acquire.name) + ' ' + WasBroken(*breakage) + ", but was held until " +
       flags.command.front() + ' ' + ended);
   return status;
 }

@@ -18,8 +18,10 @@ void Adopt(Cluster& cluster, std::uint64_t session, std::optional<std::uint64_t>
 
 int ExplainInSession(Cluster& cluster, const CallError& error, std::uint64_t session) {
   if (error.why != CallFailure::kSessionLost) return cluster.Explain(error);
-  return Fail(ExitCode::kTryLater, "session " + std::to_string(session) +
-                                       " has ended, and its locks with it: acquire again");
+  return Fail(ExitCode::kTryLater,
+              "session " + std::to_string(session) +
+                  " has ended, and its locks with it unless they are durable: acquire "
+                  "again, which takes a durable lock over for the same --owner");
 }
 
 }  // namespace lockservice

@@ -3,12 +3,18 @@
 #include <cstdio>
 #include <map>
 #include <memory>
+#include <set>
+#include <utility>
 
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/client/recipes/transaction_io.h"
 #include "lockservice/lockctl/format.h"
+#include "lockservice/lockctl/inspect/events.h"
 #include "lockservice/lockctl/recipes/blocking.h"
+#include "lockservice/lockctl/taking/breakage.h"
 #include "lockservice/lockctl/taking/obstacle.h"
+#include "lockservice/lockctl/taking/session_calls.h"
+#include "lockservice/lockctl/taking/take_lock.h"
 #include "lockservice/lockctl/values/input.h"
 #include "lockservice/lockctl/values/script.h"
 
@@ -35,7 +41,8 @@ done. Lines from a pipe or a terminal are carried out as they come. -w is for ea
 printf 'add ann -5\nadd bob 5\ncommit\n' | lockctl txn -)",
     .exit_codes =
         R"(0 done; 1 a check failed, a lock is not free, or a deadlock; 64 usage, or a wrong line; 66 no such
-file; 69 no server answers; 74 output not written; 75 try later; 77 no permission; 128 + signal)",
+file; 69 no server answers; 74 output not written; 75 a lock was broken, or try later;
+77 no permission; 128 + signal)",
 };
 
 struct TxnFlags {
@@ -47,12 +54,45 @@ struct TxnFlags {
 // So long a question about a lock that is in the way may take.
 constexpr std::chrono::seconds kObstaclePatience{2};
 
+bool HasExpired(Cluster& cluster, paxos::SessionId session, const std::string& name) {
+  const auto past = AskForPast(cluster, EventsSince(session, name), 1, [&](const Event& event) {
+    return event.session == session && event.change == Change::kExpired;
+  });
+  return past.view && !past.view->events.empty();
+}
+
+// Says why the session has ended, if the history of the transaction's locks shows that. A commit
+// releases them, so none has come before their break or expiry, and none can follow (S30). A broken
+// session would keep its other locks until its TTL is over, so this closes it.
+std::optional<int> ExplainLostLocks(const Settings& settings, paxos::SessionId session,
+                                    const std::vector<std::string>& names) {
+  Cluster cluster(settings);
+  const auto [breakage, is_unsure] = AskForBreakage(cluster, session, names);
+  Adopt(cluster, session.value(), std::nullopt);
+  CloseSession(cluster);
+  if (breakage)
+    return Fail(ExitCode::kTryLater,
+                "nothing was written: " + Printable(breakage->name) + ' ' + WasBroken(*breakage));
+  if (is_unsure || !HasExpired(cluster, session, names.front())) return std::nullopt;
+  return Fail(ExitCode::kTryLater,
+              "nothing was written: the session has expired, and its locks with it");
+}
+
+// What is known of the open transaction, beyond what Transaction shows.
+struct OpenParts {
+  std::vector<std::string> held{};
+  std::multimap<std::string, std::int64_t> added{};  // Transaction::Get does not show these
+  std::set<std::string> set{};     // an empty one of these looks like an absent value
+  std::set<std::string> absent{};  // of if-absent
+};
+
 // Its functions return exit codes.
 class ScriptRun {
  public:
   ScriptRun(const Settings& settings, Session& session, const TxnFlags& flags,
             std::stop_token cancel)
       : settings_(settings),
+        session_(session.id()),
         transaction_(session),
         note_(flags.note),
         wait_{flags.wait.wait, std::move(cancel)} {}
@@ -68,7 +108,10 @@ class ScriptRun {
     if (verb == Verb::kIfHeld) transaction_.IfHeld(name, Token(number));
     if (verb == Verb::kSet) transaction_.Put(name, bytes);
     if (verb == Verb::kDelete) transaction_.Delete(name);
-    if (verb == Verb::kSet || verb == Verb::kDelete) added_.erase(name);
+    if (verb == Verb::kSet || verb == Verb::kDelete) open_.added.erase(name);
+    if (verb == Verb::kSet) open_.set.insert(name);
+    if (verb == Verb::kDelete) open_.set.erase(name);
+    if (verb == Verb::kIfVersion && number == 0) open_.absent.insert(name);
     if (verb == Verb::kAdd) Add(name, amount);
     return 0;
   }
@@ -81,9 +124,20 @@ class ScriptRun {
     return call();
   }
 
+  [[nodiscard]] std::optional<int> ExplainLoss(const paxos::Status& why,
+                                               const OpenParts& parts) const {
+    if (why.code() != paxos::ErrorCode::kUnavailable || parts.held.empty()) return std::nullopt;
+    return ExplainLostLocks(settings_, session_, parts.held);
+  }
+
+  [[nodiscard]] int FailIn(const OpenParts& parts, const paxos::Status& why) const {
+    const std::optional<int> exit_code = ExplainLoss(why, parts);
+    return exit_code ? *exit_code : FailWith(settings_, why);
+  }
+
   void Add(const std::string& name, std::int64_t amount) {
     transaction_.Add(name, amount);
-    added_.emplace(name, amount);
+    open_.added.emplace(name, amount);
   }
 
   // It tries first, so that it can say what it is going to wait for.
@@ -117,9 +171,10 @@ class ScriptRun {
   int ReportHold(const std::string& name, const LockOptions& lock, const Deniable<Token>& token) {
     if (!token.has_value()) {
       if (!token.IsDenied(Denial::kBusy) && token.error().code() != paxos::ErrorCode::kTimeout)
-        return FailWith(settings_, token.error());
+        return FailIn(open_, token.error());
       return Fail(ExitCode::kConflict, "not granted: " + ObstacleTo(name, lock).text);
     }
+    open_.held.push_back(name);
     boost::json::object object;
     AddText(object, "name", name);
     AddId(object, "token", token->value());
@@ -136,9 +191,14 @@ class ScriptRun {
 
   int Get(const std::string& name) {
     auto value = InTime(Printable(name) + " is not read", [&] { return transaction_.Get(name); });
-    if (value.has_value() && added_.contains(name)) value = WithAdds(*value);
-    if (!value.has_value()) return FailWith(settings_, value.error());
-    return Report("got", ValueToJson(*value),
+    if (value.has_value() && open_.added.contains(name)) value = WithAdds(*value);
+    if (!value.has_value()) return FailIn(open_, value.error());
+    const bool exists =
+        value->version != Version{} || !value->bytes.empty() || open_.set.contains(name);
+    boost::json::object object = ValueToJson(*value);
+    object["exists"] = exists;
+    if (!exists) return Report("got", object, ' ' + Printable(name) + " version 0, no such value");
+    return Report("got", object,
                   ' ' + Printable(name) + " version " + std::to_string(value->version.value()) +
                       ", value: " + Printable(value->bytes));
   }
@@ -148,17 +208,28 @@ class ScriptRun {
   [[nodiscard]] paxos::Result<ValueView> WithAdds(const ValueView& value) const {
     const bool is_absent = value.version == Version{} && value.bytes.empty();
     std::optional<std::int64_t> sum = is_absent ? 0 : NumberInValue(value.bytes);
-    for (auto [each, end] = added_.equal_range(value.name); each != end; ++each)
+    for (auto [each, end] = open_.added.equal_range(value.name); each != end; ++each)
       if (sum && __builtin_add_overflow(*sum, each->second, &*sum)) sum.reset();
     if (!sum) return BadWord(Explain(Denied{{}, Denial::kNotANumber, value.name}));
     return ValueView{value.name, std::to_string(*sum)};
   }
 
+  [[nodiscard]] int FailCommit(const OpenParts& parts, const paxos::Status& why,
+                               const std::optional<Denied>& denied) const {
+    if (const auto exit_code = ExplainLoss(why, parts)) return *exit_code;
+    const bool differs = denied && denied->why == Denial::kVersionDiffers;
+    if (differs && denied->version != Version{} && parts.absent.contains(denied->name))
+      return Fail(ExitCode::kConflict, "nothing was written: " + Printable(denied->name) +
+                                           ": the value exists, with version " +
+                                           ShortText(denied->version));
+    return FailToCommit(settings_, why, denied);
+  }
+
   int Commit() {
-    added_.clear();
+    const OpenParts parts = std::exchange(open_, {});
     const auto done =
         InTime("it may or may not have been written", [&] { return transaction_.Commit(); });
-    if (!done.has_value()) return FailToCommit(settings_, done.error(), done.denied());
+    if (!done.has_value()) return FailCommit(parts, done.error(), done.denied());
     boost::json::object object;
     AddId(object, "version", done->version.value());
     object["sums"] = boost::json::array(done->sums.begin(), done->sums.end());
@@ -168,10 +239,10 @@ class ScriptRun {
   }
 
   int Discard() {
-    added_.clear();
+    const OpenParts parts = std::exchange(open_, {});
     const paxos::Status status =
         InTime("its locks end with --ttl", [&] { return transaction_.Discard(); });
-    return status.ok() ? Report("discarded", {}, "") : FailWith(settings_, status);
+    return status.ok() ? Report("discarded", {}, "") : FailIn(parts, status);
   }
 
   // Whoever writes the next line may be waiting for this one.
@@ -184,10 +255,11 @@ class ScriptRun {
   }
 
   const Settings& settings_;
+  paxos::SessionId session_;
   Transaction transaction_;
   std::string note_;
   WaitOptions wait_;
-  std::multimap<std::string, std::int64_t> added_;  // Transaction::Get does not show these
+  OpenParts open_;
 };
 
 int ForEachStatement(InputFile& input, const std::stop_token& cancel,

@@ -86,5 +86,15 @@ TEST_F(CtlMinorityTest, AWaitThatLosesItsMajorityEndsWithItsTime) {
   ExpectEnd(*writer, 69, "may or may not have been written: -w is over");
 }
 
+TEST_F(CtlMinorityTest, OneSignalEndsALongWaitWithoutAMajority) {
+  Expect("lockctl acquire --ttl 1h a; printf 'acquire a\\ncommit\\n' >t", 0);
+  const std::array waits{Spawn("lockctl --patience 4 barrier -w 1h --ttl 1h b 2"),
+                         Spawn("lockctl --patience 4 txn -w 1h --ttl 1h t")};
+  Await("lockctl value ls | grep b/party && lockctl get a | grep '1 waiting'");
+  KillMajority();
+  for (const auto& wait : waits) wait->Signal(SIGTERM);
+  for (const auto& wait : waits) ExpectEnd(*wait, 128 + SIGTERM);
+}
+
 }  // namespace
 }  // namespace process::lockctl_coordination_test

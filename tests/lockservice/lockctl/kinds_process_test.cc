@@ -88,7 +88,8 @@ TEST_F(CtlKindsTest, S18_AReleaseOrABreakOfOneNameEndsAllOfADurableGrant) {
   Expect("lockctl release --durable --owner me db", 1, "only as the ancestor");
   Expect("lockctl release --durable --owner me z; lockctl -o json ls", 0, "released\n[]");
   Expect(leave, 1);
-  Expect("lockctl break --reason over x; lockctl -o json ls", 0, "broken\n[]");
+  Expect("lockctl break --reason over x; lockctl -o json ls", 0,
+         "broken: 1 grant, on all of its names\n[]");
 }
 
 TEST_F(CtlKindsTest, S18_ADurableReaderThatComesBackEarlyWaitsAndTakesOver) {
@@ -137,7 +138,7 @@ TEST_F(CtlKindsTest, S19_ABreakOrAMaxHoldEndsTheCommandAndSaysWhy) {
   Expect("lockctl break --reason no --token 999 a", 1, "a is held shared by");
   Expect("lockctl break --reason hangs a --token " + broken->Out(), 0, "end of 1 session");
   Expect("lockctl break --reason gone --now b; lockctl get b", 0, "free*two may believe");
-  ExpectEnd(*broken, 75, "broken (hangs)*was ended before");
+  ExpectEnd(*broken, 75, "broken (hangs)*had ended before");
   Expect("lockctl history a", 0, "granted*broken*reason: hangs*released");
   ExpectEnd(*removed, 75, "RAN ON");
   ExpectEnd(*overdue, 75, "max-hold");
@@ -198,6 +199,53 @@ TEST_F(CtlKindsTest, S05_TheGuardLetsAJobInAsItHoldsItsLock) {
       75, "shared\n*inside");
 }
 
+TEST_F(CtlKindsTest, S05_TheTokenOfAnotherLockDoesNotEnterInTheJobsMode) {
+  WriteAll(dir() / "in",
+           "eval $(lockctl acquire inner)\n"
+           "lockctl guard m $LOCK_TOKEN -- lockctl guard -n -s m 99 -- true");
+  Expect("lockctl run -s outer -- sh in", 75, "inside");
+  Expect("lockctl acquire a | cut -d= -f1 | xargs echo is", 0,
+         "is LOCK_NAME LOCK_SESSION LOCK_TOKEN LOCK_TTL_MS\n");
+}
+
+TEST_F(CtlKindsTest, S05_AReaderIsToldThatAWriterHasEntered) {
+  Expect("lockctl guard m 6 -- lockctl guard -n -s m 5 -- true", 75, "inside");
+  Expect("lockctl guard -s m 5 -- true", 1, "token 6 as a writer*-s");
+}
+
+TEST_F(CtlKindsTest, ListingMarksLocksThatAreNotSimplyHeld) {
+  Expect("lockctl acquire --note ann a; lockctl acquire b; lockctl break --reason hangs b", 0);
+  Expect("lockctl acquire --durable --owner me c; lockctl run --min-hold 1h e -- true", 0);
+  Expect("lockctl run --durable --owner me d -- false", 1);
+  Expect("lockctl ls --all", 0, "STATE*\nb *broken*\nc *durable*\nd *left*\ne *lingering");
+  Expect("lockctl ls | while read name _ _ _ _ note; do echo $name:$note; done", 0, "\na:ann\n");
+  Expect("lockctl -o json ls", 0, R"("state":"held"*"state":"broken"*"state":"durable")");
+}
+
+TEST_F(CtlKindsTest, S18_LockctlSaysWhatBecomesOfADurableLock) {
+  Expect("lockctl run --durable --owner me --max-hold 1h a -- false", 1,
+         "a stays held until its --max-hold is over in ");
+  Expect("lockctl release --durable a", 64, "needs both --durable and --owner");
+  Expect("lockctl release --owner me a", 64, "needs both --durable and --owner");
+  Expect("lockctl run --durable --owner me b -c 'lockctl release b; false' 2>&1 | grep -c held", 1,
+         "0\n");
+  Expect("lockctl acquire --ttl 2 --durable --owner me c >1", 0);
+  Await("lockctl get c | grep 'not in use'");
+  Expect("set -a; . ./1; lockctl renew", 75, "unless they are durable");
+}
+
+TEST_F(CtlKindsTest, S18_ADurableRunThatLosesItsServersSaysWhatToDo) {
+  const auto lost = Holding("run --ttl 3 --durable --owner me a");
+  const auto done = Spawn(
+      "lockctl run --ttl 1h --durable --owner me b -c 'echo in; "
+      "until test -e go; do sleep 0.05; done'");
+  ASSERT_TRUE(done->AwaitOut("in"));
+  KillNode(0);
+  WriteAll(dir() / "go", "");
+  ExpectEnd(*lost, 75, "a stays held, since it is durable. Run this again");
+  ExpectEnd(*done, 0, "has succeeded, but b may still be held. To free it, say lockctl release");
+}
+
 TEST_F(CtlKindsTest, S05_TheGuardTakesModesPlacesAndAncestors) {
   Expect("lockctl guard -s m 5 -- lockctl guard -n --mode shared m 4 -- true", 0);
   Expect("lockctl guard -s m 5 -- lockctl guard -n m 6 -- true", 75, "inside");
@@ -214,6 +262,9 @@ TEST_F(CtlKindsTest, WordsThatMakeNoSenseAreRefused) {
                                   "acquire --owner me a",
                                   "acquire --permits 3/2 a",
                                   "acquire --permits 1/ a",
+                                  "acquire --permits 1/3 -s a",
+                                  "acquire -s --permits 1/3 a",
+                                  "run --permits 1/3 -x a -- true",
                                   "acquire --lock-delay 2m a",
                                   "acquire --min-hold 2 --max-hold 1 a",
                                   "break a",

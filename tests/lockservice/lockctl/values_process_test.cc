@@ -34,6 +34,19 @@ TEST_F(CtlValuesTest, S30_AScriptReadsWhatItHasAdded) {
   Expect("lockctl value set n blue; lockctl txn t", 64, "not a decimal number");
 }
 
+TEST_F(CtlValuesTest, S30_AScriptSaysWhetherAValueExists) {
+  WriteAll(dir() / "t", "get a\nset a ''\nget a\ncommit\nif-absent a\ncommit\n");
+  Expect("lockctl txn t", 1,
+         "a version 0, no such value\ngot a version 0, value: \n*a: the value exists");
+}
+
+TEST_F(CtlValuesTest, S24_ABackupCountsWhatARestoreBringsBack) {
+  Expect("lockctl acquire a; lockctl acquire --durable --owner me b", 0);
+  Expect("lockctl value set x 1; lockctl value set y 2; lockctl snapshot save f", 0);
+  Expect("lockctl snapshot show f", 0, "brings back 1 durable lock and 2 values");
+  Expect("lockctl -o json snapshot show f", 0, R"("durable_locks":1,"durable_values":2)");
+}
+
 TEST_F(CtlValuesTest, AValueKeepsItsBytes) {
   Expect(
       R"(printf 'a\0\377\r\n' >f; lockctl value set --file - a <f; lockctl value get a | cmp - f)",
