@@ -39,8 +39,9 @@ TEST_F(CtlCoordinationTest, ALatchOpensAfterItsStepsUntilItIsReset) {
   Expect("lockctl value get v", 0, "blue");
 }
 
+// At full priority, so many processes would hold up the tests that run beside this one.
 TEST_F(CtlCoordinationTest, TheExampleRunsAHundredWorkersOnFivePlaces) {
-  Expect("'" QUORATE_SOURCE_DIR "/lockservice/lockctl/examples/five_at_a_time' >out", 0);
+  Expect("nice '" QUORATE_SOURCE_DIR "/lockservice/lockctl/examples/five_at_a_time' >out", 0);
   Expect("grep -c 'at place [0-4]$' out", 0, "100\n");
 }
 
