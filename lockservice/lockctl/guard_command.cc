@@ -5,6 +5,7 @@
 
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
+#include "lockservice/program.h"
 
 namespace lockservice {
 namespace {
@@ -65,6 +66,7 @@ paxos::Status EnterAsJobHolds(GuardEntry& entry) {
   if (!FromEnvironment("LOCK_ALSO").empty()) {
     Say("warning: this token holds permits and exclusive names, so it enters as a writer; say "
         "--places $LOCK_PLACES or --mode exclusive");
+    ErrorLines().Flush(std::chrono::seconds{1});  // what still waits is lost when CMD begins
     return paxos::Status::Ok();
   }
   entry.mode = Mode::kPermits;
