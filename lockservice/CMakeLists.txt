@@ -1,5 +1,9 @@
-quorate_library(lockservice WITHOUT lockd lockctl
+quorate_library(lockservice WITHOUT doors lockd lockctl
   LINK quorate::net quorate::storage quorate::paxos Boost::json)
+
+if(QUORATE_PROGRAMS OR QUORATE_TESTS)
+  add_subdirectory(doors)
+endif()
 
 if(QUORATE_PROGRAMS)
   foreach(program IN ITEMS lockd lockctl)
@@ -9,6 +13,8 @@ if(QUORATE_PROGRAMS)
     install(TARGETS ${program} COMPONENT lockd)
     add_dependencies(quorate_programs ${program})
   endforeach()
+
+  target_link_libraries(lockd PRIVATE quorate_doors)
 
   # It makes lockd nearly a tenth faster than glibc's allocator does. Sanitizers bring their own.
   find_library(QUORATE_MIMALLOC mimalloc)

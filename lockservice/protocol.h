@@ -76,7 +76,8 @@ struct StatusRequest {
 };
 
 // 1: StatusResult has its last two fields. 2: what came with kObjectsLevel, and stale reads.
-inline constexpr std::uint32_t kClientLevel = 2;
+// 3: what came with kLeasesLevel.
+inline constexpr std::uint32_t kClientLevel = 3;
 // The version in which a value is described to whoever understands `level`.
 constexpr unsigned VersionFor(std::uint32_t level) { return paxos::kFormatVersion + level; }
 

@@ -1,5 +1,7 @@
 #include "lockservice/saved_state.h"
 
+#include <algorithm>
+
 #include "lockservice/objects/lock_table.h"
 #include "paxos/session/table.h"
 #include "storage/snapshots/snapshot_file.h"
@@ -20,7 +22,8 @@ Result<SavedState> Read(paxos::storage::SnapshotReader& file) {
   paxos::SessionTable sessions(paxos::SessionTableOptions{}, locks);
   if (Status restored = sessions.Restore(*state); !restored.ok()) return restored;
   SavedState saved{file.snapshot(), std::get<Totals>(locks.Answer(GetTotals{})),
-                   sessions.longest_ttl().value_or(std::chrono::milliseconds{})};
+                   std::max(sessions.longest_ttl().value_or(std::chrono::milliseconds{}),
+                            locks.LongestLeaseTtl(file.snapshot().position.log_time))};
   saved.totals.sessions = sessions.size();
   const auto durable = std::make_shared<LockTable>(LockTableOptions{});
   durable->GoOnFrom(locks.last_token());
@@ -60,7 +63,8 @@ std::string StateFrom(Token last_token, paxos::CommandIndex last, const SavedSta
 
 // Below 2^53, for every JSON reader.
 std::uint64_t SavedState::id() const {
-  if (durable->value_count() == 0 && LocksIn(*durable) == 0) return 0;
+  if (durable->value_count() == 0 && durable->lease_count() == 0 && LocksIn(*durable) == 0)
+    return 0;
   return (snapshot.mark.value() % 1'000'000 + 1) << 32 | snapshot.checksum;
 }
 

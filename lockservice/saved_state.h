@@ -14,7 +14,7 @@ namespace lockservice {
 struct SavedState {
   paxos::SnapshotInfo snapshot{};
   Totals totals{};
-  std::chrono::milliseconds longest_ttl{};  // of its sessions; 0 if it has none
+  std::chrono::milliseconds longest_ttl{};  // of its sessions and leases; 0 if it has none
   // What outlasts sessions, and so goes on in a restored cluster. Never null.
   std::shared_ptr<const LockTable> durable = std::make_shared<LockTable>(LockTableOptions{});
 

@@ -45,9 +45,13 @@ target_include_directories(quorate_scenario PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(quorate_scenario PUBLIC quorate::paxos)
 quorate_in_pieces(quorate_scenario)
 
+file(GLOB_RECURSE door_tests CONFIGURE_DEPENDS lockservice/doors/*.cc)
+list(REMOVE_ITEM door_tests ${process_tests})
+quorate_test(doors_test LABEL unit SOURCES ${door_tests} LINK quorate_doors)
+
 foreach(folder IN ITEMS paxos storage net lockservice sim)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cc)
-  list(REMOVE_ITEM sources ${process_tests} ${scenario_sources})
+  list(REMOVE_ITEM sources ${process_tests} ${scenario_sources} ${door_tests})
   quorate_test(${folder}_test LABEL unit SOURCES ${sources}
     LINK quorate::${folder} quorate::paxos)
 endforeach()
@@ -113,6 +117,15 @@ if(QUORATE_PROGRAMS)
   lockbench_test(KeepsManySessionsAlive "alive.:50," --spawn 1 --mass sessions --count 50 --ttl-ms 3000 --secs 0.1)
   lockbench_test(LetsManySessionsExpireAtOnce "expiry_s" --spawn 1 --mass expiry --count 50 --ttl-ms 2000 --rate 100)
   lockbench_test(WeighsManyLocks "bytes_per_lock" --spawn 1 --mass locks --count 100)
+
+  # The doors with real clients, which the long checks install. Each script is a test.
+  set(doors ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/doors)
+  file(GLOB_RECURSE scripts CONFIGURE_DEPENDS RELATIVE ${doors} ${doors}/*_test)
+  foreach(script IN LISTS scripts)
+    add_test(NAME Doors.${script} COMMAND ${doors}/${script})
+    set_tests_properties(Doors.${script} PROPERTIES LABELS doors TIMEOUT 900 ENVIRONMENT
+      "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONPATH=${doors};PYTHONDONTWRITEBYTECODE=1;NODE_PATH=${PROJECT_SOURCE_DIR}/build/npm/node_modules")
+  endforeach()
 
   # The long checks install groff.
   add_test(NAME LockctlHelpTest.ManualAndCompletionAgreeWithTheHelp

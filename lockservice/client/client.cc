@@ -133,8 +133,10 @@ CallId Client::Call(Instant now, Operation operation, std::optional<Duration> ti
   if (const auto* release = std::get_if<lockservice::Release>(&operation))
     return Release(now, {release->name, release->owner, release->token, timeout});
   const paxos::Status valid = ValidateOperation(operation);
-  const auto when_late =
-      std::holds_alternative<Take>(operation) ? WhenLate::kWithdraw : WhenLate::kGoOn;
+  const auto* lease = std::get_if<LeaseCall>(&operation);
+  const bool takes =
+      lease != nullptr ? TakeOf(*lease) != nullptr : std::holds_alternative<Take>(operation);
+  const auto when_late = takes ? WhenLate::kWithdraw : WhenLate::kGoOn;
   const CallId id = valid.ok() ? Submit(now, operation, when_late, timeout)
                                : calls_.Fail(CallFailure::kRefused, valid.message());
   Advance(now);
@@ -276,7 +278,8 @@ void Client::OnGranted(const paxos::EndedCall& call, const lockservice::Acquire&
       paxos::Encode(Operation(lockservice::Release{acquire.name, acquire.owner, token})));
 }
 
-// [S14] A durable lock that was taken over is left behind again, and not freed.
+// [S14] A durable lock that was taken over is left behind again, and not freed. What a lease has
+// taken stays with it: its client may have learned of the grant in another way.
 void Client::GiveBackTaken(const Operation& asked, const OperationReply& reply) {
   const auto* take = std::get_if<Take>(&asked);
   const auto* taken = std::get_if<Taken>(&reply);

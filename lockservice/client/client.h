@@ -67,7 +67,7 @@ using paxos::ShortText;
 
 using CallResult = std::variant<CallError, paxos::SessionOpened, paxos::SessionClosed, Granted,
                                 Busy, Released, Touched, LockError, ReadResult, StatusResult,
-                                Ensured, Taken, Denied, Committed, StaleResult>;
+                                Ensured, Taken, Denied, Committed, StaleResult, Leased>;
 
 struct Completion {
   CallId call{};
@@ -110,10 +110,10 @@ class Client {
   CallId Touch(paxos::Instant now, std::optional<paxos::Duration> timeout = std::nullopt);
   CallId Read(paxos::Instant now, Query query,
               std::optional<paxos::Duration> timeout = std::nullopt);
-  // Any operation of objects/operation.h. At its `timeout` or by Cancel, a Take is withdrawn as an
-  // acquire is (S14); the others complete as kUnreachable and go on. What a call turns out to have
-  // taken after it has completed with an error is given back. While a server is too old for the
-  // operation, it completes as kOverloaded with the message kNotUpgraded.
+  // Any operation of objects/operation.h. At its `timeout` or by Cancel, a Take, also that of a
+  // lease, is withdrawn as an acquire is (S14); the others complete as kUnreachable and go on. What
+  // a call turns out to have taken after it has completed with an error is given back. While a
+  // server is too old for the operation, it completes as kOverloaded with the message kNotUpgraded.
   //
   // Holds() knows only of Acquire. A Take is surely held from Taken until its Give is called,
   // whenever the session is safe.

@@ -6,22 +6,27 @@ namespace lockservice {
 namespace {
 
 constexpr RequestId kGatesRequest{0};  // those of calls begin at 1
-constexpr std::uint32_t kClientLevelOfObjects = 2;
 
-bool IsNewer(const RequestBody& body) {
-  if (const auto* call = std::get_if<CallRequest>(&body)) return NeedsObjectsLevel(call->operation);
-  if (const auto* read = std::get_if<ReadRequest>(&body))
-    return read->query.index() > Query(GetTotals{}).index();
-  return std::holds_alternative<StaleReadRequest>(body);
+// The kClientLevel from which on servers can read it.
+std::uint32_t LevelOf(const RequestBody& body) {
+  if (const auto* call = std::get_if<CallRequest>(&body)) {
+    if (std::holds_alternative<LeaseCall>(call->operation)) return 3;
+    return NeedsObjectsLevel(call->operation) ? 2 : 0;
+  }
+  const auto* stale = std::get_if<StaleReadRequest>(&body);
+  const ReadRequest* read = stale != nullptr ? stale : std::get_if<ReadRequest>(&body);
+  if (read == nullptr) return 0;
+  if (std::holds_alternative<DescribeLease>(read->query)) return 3;
+  return stale != nullptr || read->query.index() > Query(GetTotals{}).index() ? 2 : 0;
 }
 
 }  // namespace
 
 std::vector<Request> LevelGate::Admit(std::vector<Request> requests) {
-  if (is_new_enough_ && held_.empty()) return requests;
+  if (level_ >= kClientLevel && held_.empty()) return requests;
   std::vector<Request> send;
   for (Request& request : requests) {
-    const bool is_held = !held_.empty() || IsNewer(request.body);
+    const bool is_held = !held_.empty() || LevelOf(request.body) > level_;
     if (is_held && held_.empty()) send.push_back({kGatesRequest, StatusRequest{}});
     (is_held ? held_ : send).push_back(std::move(request));
   }
@@ -29,12 +34,12 @@ std::vector<Request> LevelGate::Admit(std::vector<Request> requests) {
 }
 
 LevelGate::Opened LevelGate::OnResponse(const Response& response, std::uint32_t level) {
-  is_new_enough_ = level >= kClientLevelOfObjects;
+  level_ = level;
   const auto* status = std::get_if<StatusResult>(&response.body);
   if (status == nullptr || response.id != kGatesRequest) return {};
   Opened opened;
   for (Request& request : std::exchange(held_, {})) {
-    if (is_new_enough_ || !IsNewer(request.body)) {
+    if (LevelOf(request.body) <= level_) {
       opened.send.push_back(std::move(request));
     } else if (status->role == "leader") {
       opened.answers.push_back({request.id, Refused{std::string(kNotUpgraded)}});

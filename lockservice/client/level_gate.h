@@ -26,7 +26,7 @@ class LevelGate {
   [[nodiscard]] Opened OnResponse(const Response& response, std::uint32_t level);
 
  private:
-  bool is_new_enough_ = false;
+  std::uint32_t level_ = 0;  // of the server, as far as it is known
   std::vector<Request> held_;
 };
 

@@ -152,6 +152,16 @@ CLI::App* AddRun(CLI::App& app, ServeFlags& flags) {
                   "HOST:PORT to listen on for peers, if not the cluster file's");
   run->add_option("--listen-client", flags.listen_client,
                   "HOST:PORT to listen on for clients, if not the cluster file's");
+  run->add_option("--redis", flags.redis, "HOST:PORT to listen on for the lock libraries of Redis");
+  run->add_option("--redis-del", flags.redis_del,
+                  "Which locks DEL frees: those taken on its own connection, or any. With any, a "
+                  "client that is late frees its successor's lock")
+      ->check(CLI::IsMember({"own", "any"}))
+      ->needs("--redis")
+      ->capture_default_str();
+  run->add_option("--http", flags.http,
+                  "HOST:PORT to listen on for HTTP: the JSON API, the console, health checks, "
+                  "metrics, and the locks of etcd and Consul");
   run->add_flag("--insecure", flags.insecure,
                 "Serve other machines without encryption or passwords: whoever reaches the ports "
                 "may take every lock");

@@ -44,6 +44,9 @@ struct ServeFlags {
   std::string directory{};
   std::string listen_peer{};    // empty: as the cluster file says
   std::string listen_client{};  // empty: as the cluster file says
+  std::string redis{};          // empty: that door stays shut
+  std::string http{};
+  std::string redis_del = "own";
   std::string log_level = "info";
   bool insecure = false;
   std::uint64_t log_bytes_max = paxos::ReplicaOptions{}.log_bytes_max;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "lockservice/cluster_file/cluster_file.h"
+#include "lockservice/lockd/doors.h"
 #include "lockservice/lockd/forked_state.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/log.h"
@@ -37,6 +38,7 @@ struct Plan {
   Address listen_peer{};
   Address listen_client{};
   std::size_t clients_max = 0;  // connected at once
+  DoorPlan doors{};
 };
 
 paxos::Result<Address> ListenAddress(const char* flag, const std::string& text,
@@ -53,6 +55,25 @@ Status CheckExposure(const ServeFlags& flags, const Address& address) {
           "listen on " + ShortText(address) +
               ": other machines would be served without encryption or passwords; say --insecure "
               "if the network is trusted"};
+}
+
+template <class Options>
+Status PlanDoor(const ServeFlags& flags, const char* flag, const std::string& text,
+                std::optional<Options>& door) {
+  if (text.empty()) return Status::Ok();
+  const auto address = ListenAddress(flag, text, {});
+  if (!address.has_value()) return address.error();
+  door.emplace().port.address = *address;
+  return CheckExposure(flags, *address);
+}
+
+paxos::Result<DoorPlan> PlanDoors(const ServeFlags& flags) {
+  DoorPlan plan;
+  Status planned = PlanDoor(flags, "--redis", flags.redis, plan.redis);
+  if (planned.ok()) planned = PlanDoor(flags, "--http", flags.http, plan.http);
+  if (!planned.ok()) return planned;
+  if (plan.redis) plan.redis->deletes_any = flags.redis_del == "any";
+  return plan;
 }
 
 paxos::Result<Plan> MakePlan(const ServeFlags& flags) {
@@ -84,6 +105,9 @@ paxos::Result<Plan> MakePlan(const ServeFlags& flags) {
   for (const Address& address : {*peer, *client}) {
     if (Status exposed = CheckExposure(flags, address); !exposed.ok()) return exposed;
   }
+  const auto doors = PlanDoors(flags);
+  if (!doors.has_value()) return doors.error();
+  plan.doors = *doors;
   return plan;
 }
 
@@ -93,7 +117,7 @@ ServerOptions OptionsOf(const Plan& plan, std::uint64_t log_bytes_max) {
   options.replica.self = plan.self.id;
   options.replica.membership = plan.file.membership();
   options.replica.alpha = plan.file.alpha;
-  options.replica.levels = {paxos::kCoreLevel, kObjectsLevel};
+  options.replica.levels = {paxos::kCoreLevel, kLeasesLevel};
   options.age_check_interval = std::chrono::seconds{1};
   options.replica.seed = paxos::net::DrawFromSystem();
   options.replica.life = paxos::net::DrawFromSystem();
@@ -151,12 +175,16 @@ class Lockd final : private paxos::NodeEvents {
             "the directory lacks the state that its cluster goes on from: `lockd restore` was not "
             "finished. Remove the directory, and restore it again"};
   }
-  Status OpenPorts() { return loop_.OpenPorts(); }
+  Status OpenPorts() {
+    Status opened = loop_.OpenPorts();
+    if (!opened.ok() || (!plan_.doors.redis && !plan_.doors.http)) return opened;
+    return doors_.emplace(runtime_, plan_.file, server_, access_).Open(plan_.doors);
+  }
 
   // What tests and scripts wait for.
   [[nodiscard]] std::string ReadyLine() const {
     return "ready node=" + plan_.self.name + " peer=" + ShortText(transport_.address()) +
-           " client=" + ShortText(loop_.client_address());
+           " client=" + ShortText(loop_.client_address()) + (doors_ ? doors_->Addresses() : "");
   }
   [[nodiscard]] const Server& server() const { return server_; }
   [[nodiscard]] ExitCode exit_code() const { return exit_code_; }
@@ -181,10 +209,12 @@ class Lockd final : private paxos::NodeEvents {
 
   paxos::net::Runtime& runtime_;
   const Plan& plan_;
+  Access access_;
   paxos::net::TcpTransport transport_;
   Server server_;
   ServerLoop loop_;
   OperatorReport report_;
+  std::optional<Doors> doors_;
   paxos::net::ClockWarnings clock_warnings_{
       runtime_, [](const std::string& warning) { spdlog::warn("{}", warning); }};
   ExitCode exit_code_ = ExitCode::kOk;
@@ -199,9 +229,13 @@ ExitCode CannotStart(ExitCode code, const Status& why) {
 // get the rest: a disk that can open no file has failed.
 constexpr std::size_t kFilesOfItsOwn = 512;
 
-std::size_t ClientsMax(std::size_t files) {
+// The ports for clients get equal shares.
+void ShareFiles(std::size_t files, Plan& plan) {
+  const std::size_t ports = 1U + (plan.doors.redis ? 1U : 0U) + (plan.doors.http ? 1U : 0U);
   const std::size_t rest = files - std::min(files, kFilesOfItsOwn);
-  return std::min(rest, ServerLoopOptions{}.connections_max);
+  plan.clients_max = std::min(rest / ports, ServerLoopOptions{}.connections_max);
+  if (plan.doors.redis) plan.doors.redis->port.connections_max = plan.clients_max;
+  if (plan.doors.http) plan.doors.http->port.connections_max = plan.clients_max;
 }
 
 // Debian and Ubuntu map a machine's own name to 127.0.1.1.
@@ -280,7 +314,7 @@ ExitCode Run(const ServeFlags& flags) {
   std::signal(SIGXFSZ, SIG_IGN);  // a file beyond `ulimit -f` is a write that fails: exit code 74
   std::signal(SIGHUP, SIG_IGN);   // until RunNode catches it
   StartLog(plan->self.name, flags.log_level);
-  plan->clients_max = ClientsMax(RaiseFileLimit());
+  ShareFiles(RaiseFileLimit(), *plan);
   if (plan->clients_max == 0)
     return CannotStart(
         ExitCode::kConfig,

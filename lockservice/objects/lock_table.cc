@@ -51,6 +51,9 @@ struct Execute {
   std::optional<OperationReply> operator()(Transact& transact) const {
     return ApplyTransaction(table, call, std::move(transact));
   }
+  std::optional<OperationReply> operator()(LeaseCall& lease_call) const {
+    return table.leases.Apply(call, std::move(lease_call));
+  }
 };
 
 struct LookUp {
@@ -58,6 +61,9 @@ struct LookUp {
 
   QueryReply operator()(const GetValue& get) const { return table.values.Answer(get); }
   QueryReply operator()(const ListValues& list) const { return table.values.Answer(list); }
+  QueryReply operator()(const DescribeLease& describe) const {
+    return table.leases.Answer(describe);
+  }
   // Below kObjectsLevel there is nothing to tell, and the reader stays where it is.
   QueryReply operator()(const ReadEvents& read) const {
     if (!table.events.is_started()) return EventPage{.through = read.after};
@@ -71,12 +77,15 @@ struct LookUp {
 
 bool IsUnderstood(const Operation& operation, const paxos::Levels& levels) {
   if (!NeedsObjectsLevel(operation)) return true;
-  return levels.machine >= kObjectsLevel && ValidateOperation(operation).ok();  // [U1]
+  const bool is_of_lease = std::holds_alternative<LeaseCall>(operation);
+  return levels.machine >= (is_of_lease ? kLeasesLevel : kObjectsLevel) &&
+         ValidateOperation(operation).ok();  // [U1]
 }
 
-const char* LoadParts(LockTableParts& table, paxos::BinaryReader& reader) {
+const char* LoadParts(LockTableParts& table, std::uint32_t layout, paxos::BinaryReader& reader) {
   reader.Read(table.now.index);
   if (const char* flaw = table.locks.Load(reader)) return flaw;
+  if (const char* flaw = layout == kLeasesLevel ? table.leases.Load(reader) : nullptr) return flaw;
   table.values.Load(reader);
   return table.events.Load(reader);
 }
@@ -121,7 +130,8 @@ paxos::CallOutcome LockTable::Apply(const paxos::CallContext& context, std::stri
 std::vector<LateReply> LockTable::OnCancel(const paxos::CallContext& context,
                                            std::uint64_t target) {
   BeforeCommand({context.index, context.log_time, context.levels});
-  parts_->locks.Withdraw(context.session, target);
+  if (!parts_->leases.Withdraw(context.session, target))
+    parts_->locks.Withdraw(context.session, target);
   return Serve();
 }
 
@@ -139,36 +149,47 @@ std::vector<LateReply> LockTable::OnSessionsExpire(const paxos::ApplyContext& co
 std::vector<LateReply> LockTable::End(const paxos::ApplyContext& context,
                                       const std::vector<paxos::SessionId>& ended, Change how) {
   BeforeCommand(context);
-  for (const paxos::SessionId session : ended) parts_->locks.WithdrawAll(session);
+  for (const paxos::SessionId session : ended) {
+    parts_->locks.WithdrawAll(session);
+    parts_->leases.WithdrawAll(session);
+  }
   for (const paxos::SessionId session : ended) {
     parts_->values.EndSession(session);
     parts_->locks.EndSession(session, how);
     parts_->locks.Serve();
   }
-  return parts_->locks.TakeLate();
+  return parts_->leases.TakeLate();
 }
 
 std::vector<LateReply> LockTable::OnTick(const paxos::ApplyContext& context) {
   BeforeCommand(context);
   parts_->locks.FireTimers();
+  parts_->leases.Expire();
   return Serve();
 }
 
 std::vector<LateReply> LockTable::Serve() {
+  parts_->leases.EndBroken();
   parts_->locks.Serve();
-  return parts_->locks.TakeLate();
+  return parts_->leases.TakeLate();
 }
 
 // ---- reads ----------------------------------------------------------------------------------
 
-std::optional<paxos::LogTime> LockTable::NextTickDue() const { return parts_->locks.next_due(); }
+std::optional<paxos::LogTime> LockTable::NextTickDue() const {
+  const auto locks = parts_->locks.next_due();
+  const auto leases = parts_->leases.next_due();
+  if (locks && leases) return std::min(locks, leases);
+  return locks ? locks : leases;
+}
 
 bool LockTable::IsRevoked(paxos::SessionId session) const {
   return parts_->locks.IsRevoked(session);
 }
 
 std::size_t LockTable::WeightOf(paxos::SessionId session) const {
-  return parts_->locks.WeightOf(session) + parts_->values.CountOf(session);
+  return parts_->locks.WeightOf(session) + parts_->leases.WeightOf(session) +
+         parts_->values.CountOf(session);
 }
 
 QueryReply LockTable::Answer(const Query& query) const {
@@ -189,6 +210,14 @@ std::vector<LockView> LockTable::Held() const { return parts_->locks.Held(); }
 
 std::size_t LockTable::value_count() const { return parts_->values.size(); }
 
+std::size_t LockTable::lease_count() const { return parts_->leases.size(); }
+
+bool LockTable::IsLease(LeaseId lease) const { return parts_->leases.IsAlive(lease); }
+
+std::chrono::milliseconds LockTable::LongestLeaseTtl(paxos::LogTime log_time) const {
+  return parts_->leases.longest_ttl(log_time);
+}
+
 const EventLog& LockTable::events() const { return parts_->events; }
 
 // ---- snapshots ------------------------------------------------------------------------------
@@ -201,9 +230,11 @@ std::string LockTable::Snapshot() const {
     return bytes;
   }
   bytes = kLayoutFollows;
-  writer.Write(kObjectsLevel);
+  const bool has_leases = parts_->leases.size() > 0;
+  writer.Write(has_leases ? kLeasesLevel : kObjectsLevel);
   writer.Write(parts_->now.index);
   parts_->locks.Save(writer);
+  if (has_leases) parts_->leases.Save(writer);
   parts_->values.Save(writer);
   parts_->events.Save(bytes);
   return bytes;
@@ -214,10 +245,11 @@ paxos::Status LockTable::Restore(std::string_view snapshot) {
   paxos::BinaryReader reader(snapshot.substr(has_layout ? kLayoutFollows.size() : 0));
   std::uint32_t layout = kObjectsLevel;
   if (has_layout) reader.Read(layout);
-  if (reader.ok() && layout != kObjectsLevel)
+  if (reader.ok() && layout != kObjectsLevel && layout != kLeasesLevel)
     return {paxos::ErrorCode::kForeign, "restore locks: layout " + std::to_string(layout)};
   auto parts = std::make_unique<LockTableParts>(parts_->options);
-  const char* flaw = has_layout ? LoadParts(*parts, reader) : parts->locks.LoadExclusive(reader);
+  const char* flaw =
+      has_layout ? LoadParts(*parts, layout, reader) : parts->locks.LoadExclusive(reader);
   if (flaw == nullptr) reader.ExpectEnd();
   if (!reader.ok()) return reader.status().Annotate("restore locks");
   if (flaw != nullptr) return {paxos::ErrorCode::kDamaged, std::string("restore locks: ") + flaw};
@@ -239,6 +271,7 @@ void LockTable::CopyDurable(const LockTable& from, paxos::CommandIndex last) {
   parts_->now.index = last;
   parts_->events.Start(EndOf(last));
   parts_->locks.CopyDurable(from.parts_->locks);
+  parts_->leases.CopyEndless(from.parts_->leases);
   parts_->values.CopyDurable(from.parts_->values);
 }
 

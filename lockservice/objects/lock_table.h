@@ -1,8 +1,8 @@
 // The lock service's state machine: locks, values, and the events of both. Everything is decided
 // here, in log order and by log time. Pure and deterministic.
 //
-// This class decodes commands and hands them to its parts: locks/lock_set.h, value_store.h and
-// event_log.h. Transactions span the parts, and are in lock_table_transact.cc.
+// This class decodes commands and hands them to its parts: locks/lock_set.h, leases/lease_set.h,
+// value_store.h and event_log.h. Transactions span the parts, and are in lock_table_transact.cc.
 #pragma once
 
 #include <cstddef>
@@ -44,7 +44,7 @@ class LockTable final : public paxos::SessionStateMachine {
   [[nodiscard]] bool IsRevoked(paxos::SessionId session) const override;
   // Holds, waits and values.
   [[nodiscard]] std::size_t WeightOf(paxos::SessionId session) const override;
-  // In the layout of the level that was in force at the last command [U1].
+  // In a layout that the level in force at the last command has [U1].
   [[nodiscard]] std::string Snapshot() const override;
   paxos::Status Restore(std::string_view snapshot) override;
   [[nodiscard]] std::unique_ptr<paxos::SessionStateMachine> MakeEmpty() const override;
@@ -52,8 +52,9 @@ class LockTable final : public paxos::SessionStateMachine {
 
   // An empty table grants tokens above `last` (S24).
   void GoOnFrom(Token last);
-  // After GoOnFrom: takes the durable locks of `from` under new tokens, and its values that end
-  // with no session. The log goes on behind `last`, at kObjectsLevel.
+  // After GoOnFrom: takes the durable locks and endless leases of `from` under new tokens, and its
+  // values that end with no session. The log goes on behind `last`, at kObjectsLevel, or with
+  // leases at kLeasesLevel.
   void CopyDurable(const LockTable& from, paxos::CommandIndex last);
 
   // Reads the state as it is now. What sessions there are is the session table's to fill in:
@@ -67,6 +68,10 @@ class LockTable final : public paxos::SessionStateMachine {
   [[nodiscard]] Token last_token() const;
   [[nodiscard]] std::vector<LockView> Held() const;
   [[nodiscard]] std::size_t value_count() const;
+  [[nodiscard]] std::size_t lease_count() const;
+  [[nodiscard]] bool IsLease(LeaseId lease) const;
+  // For how long from `log_time` on a client may believe in a lease that is not endless.
+  [[nodiscard]] std::chrono::milliseconds LongestLeaseTtl(paxos::LogTime log_time) const;
   // Valid until the next Restore or Swap.
   [[nodiscard]] const EventLog& events() const;
 

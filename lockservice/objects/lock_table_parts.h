@@ -3,6 +3,7 @@
 #pragma once
 
 #include "lockservice/objects/event_log.h"
+#include "lockservice/objects/leases/lease_set.h"
 #include "lockservice/objects/locks/lock_set.h"
 #include "lockservice/objects/value_store.h"
 
@@ -17,6 +18,7 @@ struct LockTableParts {
   paxos::ApplyContext now{};  // the command that is being applied, or the last one
   EventLog events{options};
   LockSet locks{options, now, events};
+  LeaseSet leases{options, now, locks};
   ValueStore values{options, now, events};
 };
 

@@ -9,15 +9,18 @@ Give::operator Touch() const { return {}; }
 Confirm::operator Touch() const { return {}; }
 Break::operator Touch() const { return {}; }
 Transact::operator Touch() const { return {}; }
+LeaseCall::operator Touch() const { return {}; }
 
 DescribeLock::operator GetTotals() const { return {}; }
 GetValue::operator GetTotals() const { return {}; }
 ListValues::operator GetTotals() const { return {}; }
 ReadEvents::operator GetTotals() const { return {}; }
+DescribeLease::operator GetTotals() const { return {}; }
 
 LockDetail::operator Totals() const { return {}; }
 ValueView::operator Totals() const { return {}; }
 ValueViews::operator Totals() const { return {}; }
 EventPage::operator Totals() const { return {}; }
+LeaseView::operator Totals() const { return {}; }
 
 }  // namespace lockservice

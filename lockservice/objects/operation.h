@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "lockservice/objects/exclusive.h"
+#include "lockservice/objects/lease.h"
 #include "lockservice/objects/lock.h"
 #include "lockservice/objects/transaction.h"
 
@@ -16,11 +17,12 @@ namespace lockservice {
 // operations get LockError::kBadOperation, and no events are kept.
 inline constexpr std::uint32_t kObjectsLevel = 2;
 
-using Operation = std::variant<Acquire, Release, Touch, Take, Give, Confirm, Break, Transact>;
+using Operation =
+    std::variant<Acquire, Release, Touch, Take, Give, Confirm, Break, Transact, LeaseCall>;
 
-// Each of the last three derives from an earlier one, so a visitor of those takes them too.
+// Each of the last four derives from an earlier one, so a visitor of those takes them too.
 using OperationReply =
-    std::variant<LockError, Granted, Busy, Released, Touched, Taken, Denied, Committed>;
+    std::variant<LockError, Granted, Busy, Released, Touched, Taken, Denied, Committed, Leased>;
 
 inline bool NeedsObjectsLevel(const Operation& operation) {
   return !std::holds_alternative<Acquire>(operation) &&
@@ -34,6 +36,7 @@ inline paxos::Status ValidateOperation(const Operation& operation) {
   if (const auto* confirm = std::get_if<Confirm>(&operation)) return Validate(*confirm);
   if (const auto* breaking = std::get_if<Break>(&operation)) return Validate(*breaking);
   if (const auto* transact = std::get_if<Transact>(&operation)) return Validate(*transact);
+  if (const auto* lease = std::get_if<LeaseCall>(&operation)) return Validate(*lease);
   return paxos::Status::Ok();
 }
 

@@ -3,6 +3,8 @@
 
 #include <cstddef>
 
+#include "paxos/time.h"
+
 namespace lockservice {
 
 // The same on every node of a cluster: they decide what commands do.
@@ -29,6 +31,11 @@ struct LockTableOptions {
   // Beyond these two, the oldest events are forgotten (S13).
   std::size_t events_max = 1'000'000;
   std::size_t event_bytes_max = 64 * 1024 * 1024;  // as they are encoded
+
+  // More: kTooManyLocks. Their users and labels may take `note_bytes_max` of their own.
+  std::size_t leases_max = 750'000;
+  // As SessionTableOptions::drift, for the deadlines of leases.
+  paxos::ClockDrift drift{};
 };
 
 }  // namespace lockservice

@@ -52,6 +52,10 @@ std::size_t SizeBound(const QueryReply& reply) {
   if (const auto* value = std::get_if<ValueView>(&reply)) return SizeBound(*value);
   if (const auto* views = std::get_if<ValueViews>(&reply)) return SizeOfAll(views->values);
   if (const auto* page = std::get_if<EventPage>(&reply)) return SizeOfAll(page->events);
+  if (const auto* view = std::get_if<LeaseView>(&reply)) {
+    return 2 * kNumberBytesMax + (view->holder ? view->holder->note.size() : 0) +
+           (view->lease ? view->lease->tenant.user.size() + view->lease->label.size() : 0);
+  }
   return kNumberBytesMax;
 }
 

@@ -68,7 +68,7 @@ struct GetTotals {
 };
 
 using Query = std::variant<Check, GetLock, ListLocks, GetQueue, GetSession, GetTotals, DescribeLock,
-                           GetValue, ListValues, ReadEvents, ListModes>;
+                           GetValue, ListValues, ReadEvents, ListModes, DescribeLease>;
 
 // ---- answers --------------------------------------------------------------------------------
 
@@ -138,7 +138,7 @@ struct Totals {
 };
 
 using QueryReply = std::variant<TokenStanding, LockView, LockViews, QueueView, SessionView, Totals,
-                                LockDetail, ValueView, ValueViews, EventPage, LockModes>;
+                                LockDetail, ValueView, ValueViews, EventPage, LockModes, LeaseView>;
 
 // At least what it takes as bytes, and not much more.
 std::size_t SizeBound(const LockView& view);

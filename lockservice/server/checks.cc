@@ -43,6 +43,7 @@ struct Judge {
   Verdict operator()(const Confirm& confirm) const { return VerdictOf(Validate(confirm)); }
   Verdict operator()(const Break& breaking) const { return VerdictOf(Validate(breaking)); }
   Verdict operator()(const Transact& transact) const { return VerdictOf(Validate(transact)); }
+  Verdict operator()(const LeaseCall& call) const { return VerdictOf(Validate(call)); }
 
   Verdict operator()(const Check& check) const { return CheckName(check.name); }
   Verdict operator()(const GetLock& get) const { return CheckName(get.name); }
@@ -54,6 +55,9 @@ struct Judge {
   Verdict operator()(const GetSession& /*get*/) const { return std::nullopt; }
   Verdict operator()(const GetTotals& /*get*/) const { return std::nullopt; }
   Verdict operator()(const DescribeLock& describe) const { return CheckName(describe.name); }
+  Verdict operator()(const DescribeLease& describe) const {
+    return CheckPrefix("the name", describe.name);
+  }
   Verdict operator()(const GetValue& get) const { return VerdictOf(ValidateName(get.name)); }
   Verdict operator()(const ListValues& list) const {
     return (*this)(ListLocks{list.prefix, list.after});

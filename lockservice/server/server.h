@@ -112,6 +112,11 @@ class Server final : private paxos::SessionServerEvents {
   [[nodiscard]] const paxos::SessionTable& sessions() const { return calls_.sessions(); }
   [[nodiscard]] paxos::CommandIndex applied() const { return calls_.applied(); }
   [[nodiscard]] paxos::LogTime log_time() const { return calls_.log_time(); }
+  [[nodiscard]] StatusResult DescribeNode() const;
+  // As a StaleReadRequest would be answered, for code in the same process. `query` must be valid.
+  [[nodiscard]] StaleResult Peek(paxos::Instant now, const Query& query) const;
+  // As StaleResult::age.
+  [[nodiscard]] std::optional<paxos::Duration> AgeAt(paxos::Instant now) const;
   // Requests that are owed an answer.
   [[nodiscard]] std::size_t pending() const { return calls_.pending(); }
   // For StatusResult: the shell's count of client connections.
@@ -143,7 +148,6 @@ class Server final : private paxos::SessionServerEvents {
   void CheckAge();
   void Reply(const Asker& asker, ResponseBody body);
   [[nodiscard]] QueryReply Answer(const Query& query) const;
-  [[nodiscard]] StatusResult DescribeNode() const;
 
   const ServerOptions options_;
   LockTable locks_;

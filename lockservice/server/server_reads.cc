@@ -30,9 +30,16 @@ void Server::On(const Asker& asker, StaleReadRequest read) {
   if (node().failed()) return Reply(asker, NotLeader{});
   std::optional<ReadResult> result = ResultFor(asker, read.query);
   if (!result) return;
-  StaleResult stale{*std::move(result)};
-  if (current_at_) stale.age = now_ - std::min(now_, *current_at_);
-  Reply(asker, std::move(stale));
+  Reply(asker, StaleResult{*std::move(result), AgeAt(now_)});
+}
+
+StaleResult Server::Peek(paxos::Instant now, const Query& query) const {
+  return {{Answer(query), applied(), calls_.LeaderLogTime().value_or(log_time())}, AgeAt(now)};
+}
+
+std::optional<paxos::Duration> Server::AgeAt(paxos::Instant now) const {
+  if (!current_at_) return std::nullopt;
+  return now - std::min(now, *current_at_);
 }
 
 void Server::CheckAge() {
@@ -78,8 +85,10 @@ std::optional<ReadResult> Server::ResultFor(const Asker& asker, const Query& que
 
 QueryReply Server::Answer(const Query& query) const {
   QueryReply reply = locks_.Answer(query);
-  if (auto* view = std::get_if<SessionView>(&reply))
-    view->alive = sessions().IsAlive(std::get<GetSession>(query).session);
+  if (auto* view = std::get_if<SessionView>(&reply)) {
+    const paxos::SessionId session = std::get<GetSession>(query).session;
+    view->alive = sessions().IsAlive(session) || locks_.IsLease(session);
+  }
   if (auto* totals = std::get_if<Totals>(&reply)) totals->sessions = sessions().size();
   return reply;
 }

@@ -47,6 +47,9 @@ class LockSet {
   OperationReply Apply(paxos::SessionId session, const Give& give);
   OperationReply Apply(paxos::SessionId session, const Confirm& confirm);
   OperationReply Apply(const Break& breaking);
+  // These two release granted holds that have a session, however often they were entered.
+  void Free(const std::string& name, LockState::HoldAt hold);
+  void FreeGrant(paxos::SessionId session, Token token);
   // `how` is kReleased or kExpired. The session's waits were withdrawn before.
   void EndSession(paxos::SessionId session, Change how);
   // Ends lock-delays and min-holds, and breaks holds at their max-hold.
@@ -55,6 +58,10 @@ class LockSet {
   // Lets waiters go on. What they are answered stays here until TakeLate.
   void Serve();
   [[nodiscard]] std::vector<paxos::LateReply> TakeLate() { return std::exchange(late_, {}); }
+  // The sessions that were revoked since the last call, in that order.
+  [[nodiscard]] std::vector<paxos::SessionId> TakeRevoked() {
+    return std::exchange(newly_revoked_, {});
+  }
 
   // ---- reads
   [[nodiscard]] TokenStanding Answer(const Check& check) const;
@@ -70,6 +77,9 @@ class LockSet {
   [[nodiscard]] const LockState& Look(const std::string& name) const;
   [[nodiscard]] Denied Deny(Denial why, const std::string& name) const;
   [[nodiscard]] std::size_t WeightOf(paxos::SessionId session) const;
+  [[nodiscard]] bool IsWaiting(paxos::SessionId session, std::uint64_t seq) const {
+    return WaitsOfSession(session).contains(seq);
+  }
   [[nodiscard]] bool IsRevoked(paxos::SessionId session) const {
     return revoked_.contains(session);
   }
@@ -88,6 +98,7 @@ class LockSet {
   // S24
   void GoOnFrom(Token last);
   void CopyDurable(const LockSet& from);
+  void CopyHolds(const LockSet& from, paxos::SessionId session);
 
  private:
   using Locks = std::map<std::string, LockState>;
@@ -212,6 +223,7 @@ class LockSet {
   // ---- within one command
   std::set<std::string> left_by_;  // durable owners
   std::vector<paxos::LateReply> late_;
+  std::vector<paxos::SessionId> newly_revoked_;
   paxos::CommandIndex serving_{};
   std::size_t served_ = 0;
   Event event_;  // saves Record two allocations

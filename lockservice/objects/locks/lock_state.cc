@@ -203,6 +203,23 @@ std::optional<LockState::HoldAt> LockState::FindReserved(const LockOwner& owner,
   return found == crowd_->by_owner.end() ? std::nullopt : std::optional(found->second);
 }
 
+std::optional<LockState::HoldAt> LockState::FindGranted(Token token) const {
+  for (const Mode mode : kModes) {
+    if (const auto hold = FindGranted(token, mode)) return hold;
+  }
+  return std::nullopt;
+}
+
+// Beside a hold in X there are only those of its owner, so the search is short.
+std::optional<LockState::HoldAt> LockState::FindExclusive() const {
+  if (CountIn(Mode::kExclusive) == 0) return std::nullopt;
+  if (!crowd_) return only_->IsGranted() ? std::optional<HoldAt>(only_.get()) : std::nullopt;
+  for (const auto& [key, hold] : crowd_->by_token) {
+    if (hold->mode == Mode::kExclusive) return hold;
+  }
+  return std::nullopt;
+}
+
 bool LockState::IsHeldWith(Token token) const {
   return std::any_of(kModes.begin(), kModes.end(),
                      [&](Mode mode) { return FindGranted(token, mode).has_value(); });

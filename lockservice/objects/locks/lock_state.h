@@ -57,6 +57,10 @@ class LockState {
   // The lowest ones.
   [[nodiscard]] std::vector<std::uint32_t> FreePlaces(std::uint32_t count) const;
   [[nodiscard]] std::optional<HoldAt> FindGranted(Token token, Mode mode) const;
+  // In whichever mode.
+  [[nodiscard]] std::optional<HoldAt> FindGranted(Token token) const;
+  // The oldest granted hold in X.
+  [[nodiscard]] std::optional<HoldAt> FindExclusive() const;
   [[nodiscard]] bool IsHeldWith(Token token) const;
   // Of the granted hold with the lowest token.
   [[nodiscard]] std::optional<Holder> OldestHolder() const;

@@ -56,6 +56,16 @@ OperationReply LockSet::Apply(paxos::SessionId session, const Give& give) {
   return released;
 }
 
+void LockSet::Free(const std::string& name, LockState::HoldAt hold) {
+  End({locks_.find(name), hold}, Change::kReleased);
+}
+
+void LockSet::FreeGrant(paxos::SessionId session, Token token) {
+  for (const HoldRef ref : HoldsByName(session)) {
+    if (ref.hold->holder.token == token) End(ref, Change::kReleased);
+  }
+}
+
 void LockSet::EndSession(paxos::SessionId session, Change how) {
   revoked_.erase(session);
   for (const HoldRef ref : HoldsByName(session)) {
@@ -129,7 +139,8 @@ std::vector<LockSet::HoldRef> LockSet::WholeGrantsOf(const std::vector<HoldRef>&
 // [S19] Its client believes in the hold until its session would have ended.
 void LockSet::BreakHold(HoldRef ref, const Break& breaking) {
   Record(ref, Change::kBroken, breaking.reason);
-  if (ref.hold->HasSession()) revoked_.insert(ref.hold->holder.session);
+  if (ref.hold->HasSession() && revoked_.insert(ref.hold->holder.session).second)
+    newly_revoked_.push_back(ref.hold->holder.session);
   if (ref.hold->HasSession() && !breaking.at_once) return SetState(ref, HoldState::kBroken);
   Clear(ref);
 }

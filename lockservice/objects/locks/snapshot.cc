@@ -180,4 +180,18 @@ void LockSet::CopyDurable(const LockSet& from) {
   }
 }
 
+// The granted ones, with a new token for each grant.
+void LockSet::CopyHolds(const LockSet& from, paxos::SessionId session) {
+  std::map<Token, Token> tokens;
+  for (const auto& [lock, hold] : from.HoldsByName(session)) {
+    if (!hold->IsGranted()) continue;
+    const auto [token, is_new] = tokens.try_emplace(hold->holder.token, last_token_.next());
+    if (is_new) ++last_token_;
+    LockHold copy{hold->holder, hold->mode};
+    copy.holder.token = token->second;
+    copy.set_extras(hold->extras());
+    Add(locks_.try_emplace(lock->first).first, std::move(copy));
+  }
+}
+
 }  // namespace lockservice

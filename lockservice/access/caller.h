@@ -1,0 +1,37 @@
+// Who asks, and what somebody may be permitted.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "lockservice/objects/lease.h"
+#include "net/tls/certified.h"
+
+namespace lockservice {
+
+// The first three are given for a prefix of names. kTake and kBreak include kRead.
+enum class Right : std::uint8_t { kRead, kTake, kBreak, kAdminister };
+
+// What a client has shown.
+struct Credentials {
+  Door door = Door::kNative;
+  std::string remote{};  // "10.0.0.9:40312"
+  std::string user{};    // empty: the token says who it is
+  std::string token{};   // empty: none. It is a secret: never log it
+  std::optional<paxos::net::Certified> certificate{};
+};
+
+// Credentials that were accepted. What the caller may do is looked up at each request, so new rules
+// also hold for open connections.
+struct Caller {
+  Door door = Door::kNative;
+  std::string remote{};
+  std::string user{};          // empty: anonymous
+  bool is_server = false;      // it has the certificate of a member, and may do everything
+  std::string token_digest{};  // empty: it showed no token
+
+  [[nodiscard]] Tenant tenant() const { return {door, user}; }
+};
+
+}  // namespace lockservice

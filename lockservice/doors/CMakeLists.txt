@@ -1,0 +1,5 @@
+# The doors are part of lockd, and are not installed as a library.
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
+add_library(quorate_doors STATIC ${sources})
+target_link_libraries(quorate_doors PUBLIC quorate::lockservice)
+quorate_in_pieces(quorate_doors)

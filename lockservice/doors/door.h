@@ -1,0 +1,48 @@
+// The doors that a server can open besides its native port. README.md says what each one speaks.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "lockservice/doors/gateway.h"
+#include "lockservice/doors/overview.h"
+#include "net/runtime.h"
+#include "net/stream_port.h"
+
+namespace lockservice::doors {
+
+// All must outlive the doors.
+struct DoorContext {
+  paxos::net::Runtime& runtime;
+  Gateway& gateway;
+  Overview& overview;
+  // A line for the operator. A line is logged once an hour at most, and control characters in it
+  // are escaped.
+  std::function<void(const std::string&)> warn;
+};
+
+// Destruction closes the port and its connections.
+class OpenDoor {
+ public:
+  virtual ~OpenDoor() = default;
+  [[nodiscard]] virtual const paxos::net::Address& address() const = 0;
+};
+
+struct RedisOptions {
+  paxos::net::StreamPortOptions port{};
+  // Whether DEL frees a lock that was taken on another connection. It may be a successor's by then.
+  bool deletes_any = false;
+};
+
+struct HttpOptions {
+  paxos::net::StreamPortOptions port{};
+};
+
+// kIo: the port cannot be had.
+paxos::Result<std::unique_ptr<OpenDoor>> OpenRedisDoor(const DoorContext& context,
+                                                       const RedisOptions& options);
+paxos::Result<std::unique_ptr<OpenDoor>> OpenHttpDoor(const DoorContext& context,
+                                                      const HttpOptions& options);
+
+}  // namespace lockservice::doors

@@ -1,0 +1,95 @@
+// What a door can ask of the lock service. A door translates the protocol of some clients into
+// these calls, and does nothing else: the gateway checks permissions, finds the leader, repeats
+// calls across failovers so that each takes effect once [X1], and counts.
+//
+// Everything happens on the thread of the runtime. A callback is called once, never from inside
+// the call that it was given to, and may call the gateway or destroy its own Pending.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "lockservice/access/caller.h"
+#include "lockservice/protocol.h"
+#include "paxos/result.h"
+
+namespace lockservice::doors {
+
+class Gateway;
+
+// A request that is on its way. Destroy it when its client has gone: the callback is not called
+// then, and a wait is withdrawn.
+class [[nodiscard]] Pending {
+ public:
+  Pending() = default;
+  Pending(Gateway& gateway, std::uint64_t id) : gateway_(&gateway), id_(id) {}
+  Pending(Pending&& other) noexcept
+      : gateway_(std::exchange(other.gateway_, nullptr)), id_(other.id_) {}
+  Pending& operator=(Pending&& other) noexcept;
+  ~Pending();
+
+ private:
+  Gateway* gateway_ = nullptr;
+  std::uint64_t id_ = 0;
+};
+
+constexpr paxos::Duration LatenessMax(std::chrono::milliseconds ttl) {
+  return std::max(ttl / 10, std::chrono::milliseconds{100});
+}
+
+// The errors of all requests. Their messages are for users.
+//   kNotPermitted     the caller may not
+//   kInvalidArgument  it makes no sense, or is too large
+//   kUnavailable      there is no leader, or not all servers are upgraded; nothing was done
+//   kOverloaded       a bound is reached; nothing was done
+//   kTimeout          the cluster did not answer, and the outcome is unknown
+class Gateway {
+ public:
+  using OnReply = std::function<void(paxos::Result<OperationReply>)>;
+  using OnRead = std::function<void(paxos::Result<ReadResult>)>;
+
+  virtual ~Gateway() = default;
+
+  // Without rules everybody is admitted, as anonymous. With rules, a client that shows nothing is
+  // anonymous too and may do what they say; a wrong token is kNotPermitted.
+  virtual paxos::Result<Caller> Admit(const Credentials& credentials) = 0;
+  // For what a door answers by itself, such as metrics. `prefix` is a name or begins some.
+  virtual paxos::Status Permit(const Caller& caller, Right right, std::string_view prefix) = 0;
+
+  // A LeaseCall, whose tenant becomes the caller's; a Break; or a Transact of values. A take that
+  // may wait is withdrawn after `wait_max`, and then gets Denied with Denial::kBusy. Bounds of the
+  // table come as kOverloaded, and not as a LockError.
+  //
+  // If an OpenLease with a take is granted after a wait, or its answer is late, the gateway renews
+  // the lease before it answers. So Leased::ttl is the whole TTL, and it began at most LatenessMax
+  // before the callback.
+  virtual Pending Call(const Caller& caller, Operation operation,
+                       std::optional<paxos::Duration> wait_max, OnReply on_reply) = 0;
+  // Linearizable [R1]. A ReadEvents may wait, as objects/watch.h says.
+  virtual Pending Read(const Caller& caller, Query query, OnRead on_read) = 0;
+  // From this server's own state, at once and also without a quorum. It may be behind (S23).
+  virtual paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) = 0;
+
+ protected:
+  friend class Pending;
+  // Does nothing if the request has ended.
+  virtual void Forget(std::uint64_t id) = 0;
+};
+
+inline Pending::~Pending() {
+  if (gateway_ != nullptr) gateway_->Forget(id_);
+}
+
+inline Pending& Pending::operator=(Pending&& other) noexcept {
+  const Pending former(std::move(*this));
+  gateway_ = std::exchange(other.gateway_, nullptr);
+  id_ = other.id_;
+  return *this;
+}
+
+}  // namespace lockservice::doors

@@ -1,0 +1,181 @@
+// From a door to a lane. answers.cc has the way back.
+#include "lockservice/doors/gateway/cluster_gateway.h"
+
+#include <utility>
+
+#include "lockservice/server/checks.h"
+
+namespace lockservice::doors {
+namespace {
+
+// An election takes less. Until then requests wait for it, and afterwards they are refused at once.
+constexpr std::chrono::seconds kLeaderlessMax{2};
+
+constexpr std::size_t kWaitLanes = 4;
+constexpr std::size_t kWaitsPerLaneMax = 1000;  // below what a session may have
+constexpr std::size_t kAskedBytesMax = std::size_t{32} << 20;
+constexpr std::size_t kBytesOfARequest = 1024;
+
+// About the memory that it takes until it is answered.
+std::size_t BytesOf(const Operation& operation) {
+  const auto* call = std::get_if<LeaseCall>(&operation);
+  const Take* take = call != nullptr ? TakeOf(*call) : nullptr;
+  if (take != nullptr && take->claims.size() == 1) return kBytesOfARequest + take->note.size();
+  return kBytesOfARequest + paxos::Encode(operation).size();
+}
+
+paxos::Status CheckQuery(const Query& query) {
+  const std::optional<Refused> refused = RefuseMalformed(ReadRequest{query});
+  if (!refused) return paxos::Status::Ok();
+  return {paxos::ErrorCode::kInvalidArgument, refused->why};
+}
+
+// The others would take locks for the session of a lane.
+paxos::Status CheckOperation(const Operation& operation) {
+  const auto* transact = std::get_if<Transact>(&operation);
+  const bool is_for_doors = std::holds_alternative<LeaseCall>(operation) ||
+                            std::holds_alternative<Break>(operation) ||
+                            (transact != nullptr && !transact->take && transact->gives.empty());
+  if (!is_for_doors) return {paxos::ErrorCode::kInvalidArgument, "this needs a session"};
+  return ValidateOperation(operation);
+}
+
+}  // namespace
+
+ClusterGateway::ClusterGateway(paxos::net::Runtime& runtime, const Server& server, Access& access,
+                               ClientOptions cluster)
+    : runtime_(runtime), server_(server), access_(access) {
+  // The leader is one of few, and near.
+  cluster.backoff_max = std::chrono::milliseconds{100};
+  while (lanes_.size() < 2 + kWaitLanes) {
+    cluster.seed = paxos::net::DrawFromSystem();
+    lanes_.emplace_back(runtime, cluster, [this](std::uint64_t id, const CallResult& result) {
+      OnResult(id, result);
+    });
+  }
+  runtime_.AddTurnHandler(*this);
+}
+
+ClusterGateway::~ClusterGateway() { runtime_.RemoveTurnHandler(*this); }
+
+paxos::Result<Caller> ClusterGateway::Admit(const Credentials& credentials) {
+  paxos::Result<Caller> caller = access_.Admit(credentials);
+  if (!caller.has_value()) return Count(credentials.door, caller.error());
+  return caller;
+}
+
+paxos::Status ClusterGateway::Permit(const Caller& caller, Right right, std::string_view prefix) {
+  return Count(caller.door, access_.Permit(caller, right, prefix));
+}
+
+Pending ClusterGateway::Call(const Caller& caller, Operation operation,
+                             std::optional<paxos::Duration> wait_max, OnReply on_reply) {
+  ++CountsOf(caller.door).calls;
+  const paxos::Instant now = paxos::net::Now();
+  Asked asked{.tenant = caller.tenant(), .on_reply = std::move(on_reply), .came = now, .sent = now};
+  auto* call = std::get_if<LeaseCall>(&operation);
+  if (call != nullptr) call->tenant = asked.tenant;
+  const std::size_t bytes = BytesOf(operation);
+  paxos::Status fit = CheckOperation(operation);
+  if (fit.ok()) fit = access_.Permit(caller, operation);
+  if (fit.ok()) fit = CheckService(now, bytes);
+  if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
+
+  if (const Take* take = call != nullptr ? TakeOf(*call) : nullptr) {
+    asked.taking = Taking{take->claims.front().name, take->queueing == Queueing::kWait};
+    if (const auto* open = std::get_if<OpenLease>(&call->action)) asked.taking->ttl = open->ttl;
+  }
+  const bool waits = asked.taking && asked.taking->waits;
+  asked.lane = waits ? LaneForAWait() : &lanes_.front();
+  if (asked.lane == nullptr) {
+    return Refuse(std::move(asked), {paxos::ErrorCode::kOverloaded,
+                                     "too many clients wait at this server; try later"});
+  }
+  asked.bytes = bytes;
+  asked.call = asked.lane->Call(now, last_id_ + 1, std::move(operation),
+                                waits ? wait_max : std::optional<paxos::Duration>(kPatience));
+  return Keep(std::move(asked));
+}
+
+Pending ClusterGateway::Read(const Caller& caller, Query query, OnRead on_read) {
+  ++CountsOf(caller.door).reads;
+  const paxos::Instant now = paxos::net::Now();
+  Asked asked{.tenant = caller.tenant(), .on_read = std::move(on_read)};
+  paxos::Status fit = CheckQuery(query);
+  if (fit.ok()) fit = access_.Permit(caller, query);
+  if (fit.ok()) fit = CheckService(now, kBytesOfARequest);
+  if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
+  const bool may_wait = std::holds_alternative<ReadEvents>(query);
+  asked.bytes = kBytesOfARequest;
+  asked.lane = &lanes_.at(1);
+  asked.call = asked.lane->Read(now, last_id_ + 1, std::move(query),
+                                kPatience + (may_wait ? kWatchWaitMax : paxos::Duration{}));
+  return Keep(std::move(asked));
+}
+
+paxos::Result<StaleResult> ClusterGateway::Peek(const Caller& caller, const Query& query) {
+  paxos::Status fit = CheckQuery(query);
+  if (fit.ok()) fit = access_.Permit(caller, query);
+  if (!fit.ok()) return Count(caller.door, std::move(fit));
+  return server_.Peek(paxos::net::Now(), query);
+}
+
+// A call stays until it is answered: it counts towards the bounds, and its grant may have to go.
+void ClusterGateway::Forget(std::uint64_t id) {
+  const auto found = asked_.find(id);
+  if (found == asked_.end()) return;
+  Asked& asked = found->second;
+  const bool is_read = std::exchange(asked.on_read, nullptr) != nullptr;
+  asked.on_reply = nullptr;
+  if (asked.lane == nullptr) return;
+  if (is_read) asked.lane->client().StopReading(paxos::net::Now(), asked.call);
+  if (asked.taking && asked.taking->waits)
+    asked.lane->client().Cancel(paxos::net::Now(), asked.call);
+  wants_turn_ = true;
+}
+
+Pending ClusterGateway::Refuse(Asked asked, paxos::Status why) {
+  refusals_.emplace_back(last_id_ + 1, std::move(why));
+  return Keep(std::move(asked));
+}
+
+Pending ClusterGateway::Keep(Asked asked) {
+  wants_turn_ = wants_turn_ || is_calling_back_;
+  bytes_ += asked.bytes;
+  asked_.emplace_hint(asked_.end(), ++last_id_, std::move(asked));
+  return {*this, last_id_};
+}
+
+bool ClusterGateway::has_leases() const {
+  return server_.node().replica().learner().position().levels.machine >= kLeasesLevel;
+}
+
+paxos::Status ClusterGateway::CheckService(paxos::Instant now, std::size_t bytes) const {
+  using paxos::ErrorCode;
+  if (!leader_ && (!led_at_ || now - *led_at_ > kLeaderlessMax))
+    return {ErrorCode::kUnavailable, "this server knows no leader; nothing was done"};
+  if (!has_leases()) return {ErrorCode::kUnavailable, std::string(kNotUpgraded)};
+  if (bytes_ + bytes > kAskedBytesMax)
+    return {ErrorCode::kOverloaded, "too many requests are pending at this server; try later"};
+  return paxos::Status::Ok();
+}
+
+Lane* ClusterGateway::LaneForAWait() {
+  for (std::size_t i = lanes_.size() - kWaitLanes; i < lanes_.size(); ++i) {
+    if (lanes_[i].pending() < kWaitsPerLaneMax) return &lanes_[i];
+  }
+  return nullptr;
+}
+
+// It comes after the turns of the lanes. What a callback has given to a lane whose turn was over
+// leaves in the next turn, which then begins at once.
+paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
+  const std::optional<paxos::NodeId> leader = server_.node().status().leader;
+  if (leader || leader_) led_at_ = now;
+  if (leader && leader != leader_) ++leader_changes_;
+  leader_ = leader;
+  for (auto& [id, why] : std::exchange(refusals_, {})) Finish(id, std::move(why));
+  return std::exchange(wants_turn_, false) ? now : paxos::kNever;
+}
+
+}  // namespace lockservice::doors

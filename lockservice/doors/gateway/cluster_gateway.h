@@ -1,0 +1,102 @@
+// The gateway of a server: a client of its own cluster, on the server's loop.
+//
+//   door --Call--> Access --> Lane --native protocol--> the leader, wherever it is
+//        --Peek--> Access --> this server's state
+//
+// Calls that never wait share one lane. Waits have lanes of their own, since each call of a session
+// names all of its waits, and so have reads, whose answers can be large.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "lockservice/access/access.h"
+#include "lockservice/doors/gateway.h"
+#include "lockservice/doors/gateway/lane.h"
+#include "lockservice/doors/overview.h"
+#include "lockservice/server/server.h"
+
+namespace lockservice::doors {
+
+class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
+ public:
+  // `cluster` names the client ports of all servers. The others must outlive the gateway.
+  ClusterGateway(paxos::net::Runtime& runtime, const Server& server, Access& access,
+                 ClientOptions cluster);
+  ~ClusterGateway() override;
+
+  paxos::Result<Caller> Admit(const Credentials& credentials) override;
+  paxos::Status Permit(const Caller& caller, Right right, std::string_view prefix) override;
+  Pending Call(const Caller& caller, Operation operation, std::optional<paxos::Duration> wait_max,
+               OnReply on_reply) override;
+  Pending Read(const Caller& caller, Query query, OnRead on_read) override;
+  paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) override;
+
+  [[nodiscard]] const DoorCounts& counts(Door door) const {
+    return counts_.at(static_cast<std::size_t>(door));
+  }
+  [[nodiscard]] bool has_leases() const;
+  [[nodiscard]] std::uint64_t leader_changes() const { return leader_changes_; }
+
+ private:
+  // How long a call or a read may be without an answer, unless it waits for a lock.
+  static constexpr std::chrono::seconds kPatience{10};
+
+  // A take, from its call to its answer.
+  struct Taking {
+    std::string name{};  // the first
+    bool waits = false;
+    std::optional<std::chrono::milliseconds> ttl{};  // of the lease that it opens
+    std::optional<Leased> granted{};                 // while that lease is renewed
+    int renewals = 0;
+  };
+  struct Asked {
+    Tenant tenant{};
+    OnReply on_reply{};  // at most one of the two; none once it is forgotten
+    OnRead on_read{};
+    std::optional<Taking> taking{};
+    std::size_t bytes = 0;
+    paxos::Instant came{};
+    paxos::Instant sent{};
+    Lane* lane = nullptr;  // null: it is refused
+    CallId call{};
+  };
+
+  void Forget(std::uint64_t id) override;
+  paxos::Instant OnTurn(paxos::Instant now) override;
+
+  Pending Refuse(Asked asked, paxos::Status why);
+  Pending Keep(Asked asked);
+  [[nodiscard]] paxos::Status CheckService(paxos::Instant now, std::size_t bytes) const;
+  Lane* LaneForAWait();
+
+  void OnResult(std::uint64_t id, const CallResult& result);
+  void OnTake(std::uint64_t id, Asked& asked, paxos::Result<OperationReply> reply);
+  void CloseUnheard(const Tenant& tenant, LeaseId lease);
+  [[nodiscard]] Denied BusyAt(const std::string& name) const;
+  void Finish(std::uint64_t id, paxos::Result<OperationReply> reply);
+  Asked Remove(std::uint64_t id);
+  paxos::Status Count(Door door, paxos::Status status);
+  DoorCounts& CountsOf(Door door) { return counts_.at(static_cast<std::size_t>(door)); }
+
+  paxos::net::Runtime& runtime_;
+  const Server& server_;
+  Access& access_;
+  std::deque<Lane> lanes_;  // for calls, for reads, and then those for waits
+  std::map<std::uint64_t, Asked> asked_;
+  std::vector<std::pair<std::uint64_t, paxos::Status>> refusals_;  // to be told in this turn
+  std::uint64_t last_id_ = 0;
+  std::size_t bytes_ = 0;  // of `asked_`
+  bool is_calling_back_ = false;
+  bool wants_turn_ = false;  // a lane was given something, perhaps after its turn
+  std::optional<paxos::NodeId> leader_{};
+  std::optional<paxos::Instant> led_at_{};  // when this server last knew a leader
+  std::uint64_t leader_changes_ = 0;
+  std::array<DoorCounts, static_cast<std::size_t>(Door::kConsul) + 1> counts_{};
+};
+
+}  // namespace lockservice::doors

@@ -1,0 +1,62 @@
+#include "lockservice/doors/gateway/lane.h"
+
+#include <utility>
+
+namespace lockservice::doors {
+namespace {
+
+// So long the waits of a server that has died stay in the queues.
+constexpr std::chrono::seconds kLaneTtl{10};
+constexpr std::chrono::seconds kLaneIdleMax{10};
+
+}  // namespace
+
+Lane::Lane(paxos::net::Runtime& runtime, const ClientOptions& options, OnResult on_result)
+    : on_result_(std::move(on_result)), loop_(runtime, options, *this), idle_(runtime) {}
+
+CallId Lane::Call(paxos::Instant now, std::uint64_t number, Operation operation,
+                  std::optional<paxos::Duration> timeout) {
+  if (!std::exchange(has_session_, true)) {
+    opening_ = client().Open(now, kLaneTtl);
+    idle_.SetAfter(kLaneIdleMax, [this] { CloseIfIdle(); });
+  }
+  was_used_ = true;
+  const CallId call = client().Call(now, std::move(operation), timeout);
+  numbers_.emplace_hint(numbers_.end(), call, number);
+  return call;
+}
+
+CallId Lane::Read(paxos::Instant now, std::uint64_t number, Query query, paxos::Duration timeout) {
+  const CallId call = client().Read(now, std::move(query), timeout);
+  numbers_.emplace_hint(numbers_.end(), call, number);
+  return call;
+}
+
+std::string Lane::trouble() const {
+  return why_no_session_.empty() ? loop_.last_trouble() : why_no_session_;
+}
+
+void Lane::OnCompletion(const Completion& completion) {
+  if (completion.call == opening_) {
+    const auto* error = std::get_if<CallError>(&completion.result);
+    why_no_session_ = error == nullptr ? "" : error->message;
+    has_session_ = error == nullptr;
+    return;
+  }
+  const auto number = numbers_.extract(completion.call);
+  if (number) on_result_(number.mapped(), completion.result);
+}
+
+void Lane::OnStateChange(const StateChange& change) {
+  if (change.to == SessionState::kLost) has_session_ = false;
+}
+
+void Lane::CloseIfIdle() {
+  if (!has_session_) return;
+  if (std::exchange(was_used_, false) || client().pending() > 0)
+    return idle_.SetAfter(kLaneIdleMax, [this] { CloseIfIdle(); });
+  client().Close(paxos::net::Now(), kLaneTtl);
+  has_session_ = false;
+}
+
+}  // namespace lockservice::doors

@@ -1,0 +1,44 @@
+#include "lockservice/doors/gateway/outcomes.h"
+
+#include <type_traits>
+
+namespace lockservice::doors {
+
+paxos::Status StatusOf(const CallError& error, const std::string& trouble) {
+  using paxos::ErrorCode;
+  const std::string why = trouble.empty() ? "" : " (" + trouble + ")";
+  switch (error.why) {
+    case CallFailure::kTimedOut:
+    case CallFailure::kCancelled:
+    case CallFailure::kNoSession:
+      return {ErrorCode::kUnavailable, "no leader answered in time; nothing was done" + why};
+    case CallFailure::kSessionLost:
+    case CallFailure::kUnreachable:
+      return {ErrorCode::kTimeout, "no leader answered in time; the outcome is unknown" + why};
+    case CallFailure::kOverloaded:
+      return {error.message == kNotUpgraded ? ErrorCode::kUnavailable : ErrorCode::kOverloaded,
+              error.message};
+    case CallFailure::kRefused:
+      break;
+  }
+  return {ErrorCode::kInvalidArgument, error.message};
+}
+
+paxos::Result<OperationReply> ReplyOf(const CallResult& result, const std::string& trouble) {
+  if (const auto* error = std::get_if<CallError>(&result)) return StatusOf(*error, trouble);
+  const auto* refused = std::get_if<LockError>(&result);
+  if (refused != nullptr &&
+      (*refused == LockError::kTooManyLocks || *refused == LockError::kTooManyWaiters))
+    return paxos::Status(paxos::ErrorCode::kOverloaded,
+                         std::string(Name(*refused)) + "; try later");
+  return std::visit(
+      [](const auto& each) -> paxos::Result<OperationReply> {
+        if constexpr (std::is_constructible_v<OperationReply, decltype(each)>) {
+          return OperationReply(each);
+        }
+        return paxos::Status(paxos::ErrorCode::kTimeout, "an answer of another kind");
+      },
+      result);
+}
+
+}  // namespace lockservice::doors

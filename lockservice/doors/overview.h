@@ -1,0 +1,66 @@
+// What a server knows about itself and its cluster, for health checks, metrics and the console. The
+// door asks Gateway::Permit before it shows any of it.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "lockservice/protocol.h"
+
+namespace lockservice::doors {
+
+struct Member {
+  paxos::NodeId node{};
+  std::string name{};
+  std::string client_address{};
+  // What it said last. None: it does not answer, and `trouble` says why.
+  std::optional<StatusResult> status{};
+  std::string trouble{};
+};
+
+// Upper bounds of the buckets of waits; the last bucket has none.
+inline constexpr std::array kWaitBucketSeconds{0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10.0, 60.0};
+
+// What went through the gateway for one door, since this server started.
+struct DoorCounts {
+  std::uint64_t calls = 0;
+  std::uint64_t reads = 0;
+  std::uint64_t grants = 0;
+  std::uint64_t busy = 0;       // takes that were denied, or waited in vain
+  std::uint64_t forbidden = 0;  // wrong tokens, and requests that were not permitted
+  std::uint64_t failures = 0;   // kUnavailable, kOverloaded and kTimeout
+  // From each take to its grant. A wait counts in one bucket only.
+  std::array<std::uint64_t, kWaitBucketSeconds.size() + 1> waits{};
+  double wait_seconds = 0;
+};
+
+struct ServerFacts {
+  paxos::ClusterId cluster{};
+  std::string version{};
+  StatusResult status{};
+  Totals totals{};
+  std::uint64_t leases = 0;
+  std::uint64_t values = 0;
+  // Since this server last had its state confirmed by a quorum, which it tries once a second (S23).
+  std::optional<paxos::Duration> age{};
+  bool has_leases = false;  // the log has reached kLeasesLevel, so the doors can grant
+  std::uint64_t members = 0;
+  std::uint64_t leader_changes = 0;  // that this server has seen since it started
+  // Until this server's certificate expires. None: it has none.
+  std::optional<std::chrono::seconds> certificate_left{};
+};
+
+class Overview {
+ public:
+  virtual ~Overview() = default;
+  [[nodiscard]] virtual ServerFacts facts() const = 0;
+  [[nodiscard]] virtual const DoorCounts& counts(Door door) const = 0;
+  // All servers, this one included. The others are asked once a second while somebody calls this,
+  // so the first call finds neither their status nor trouble.
+  virtual std::vector<Member> Members() = 0;
+};
+
+}  // namespace lockservice::doors

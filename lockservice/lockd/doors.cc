@@ -1,0 +1,63 @@
+#include "lockservice/lockd/doors.h"
+
+#include <spdlog/spdlog.h>
+
+#include <utility>
+
+namespace lockservice {
+namespace {
+
+ClientOptions ClientOf(const ClusterFile& file) {
+  ClientOptions options;
+  for (const ClusterNode& node : file.nodes) options.endpoints.push_back(ShortText(node.client));
+  return options;
+}
+
+doors::OverviewOptions OverviewOf(const ClusterFile& file) {
+  doors::OverviewOptions options{file.cluster, QUORATE_VERSION};
+  for (const ClusterNode& node : file.nodes)
+    options.members.push_back({node.id, node.name, ShortText(node.client)});
+  return options;
+}
+
+}  // namespace
+
+Doors::Doors(paxos::net::Runtime& runtime, const ClusterFile& file, const Server& server,
+             Access& access)
+    : gateway_(runtime, server, access, ClientOf(file)),
+      overview_(runtime, server, gateway_, OverviewOf(file)),
+      context_{runtime, gateway_, overview_, [this](const std::string& line) { Warn(line); }} {}
+
+paxos::Status Doors::Open(const DoorPlan& plan) {
+  if (plan.redis) {
+    auto door = doors::OpenRedisDoor(context_, *plan.redis);
+    if (!door.has_value()) return door.error().Annotate("open the Redis port");
+    redis_ = std::move(*door);
+  }
+  if (plan.http) {
+    auto door = doors::OpenHttpDoor(context_, *plan.http);
+    if (!door.has_value()) return door.error().Annotate("open the HTTP port");
+    http_ = std::move(*door);
+  }
+  return paxos::Status::Ok();
+}
+
+std::string Doors::Addresses() const {
+  return (redis_ ? " redis=" + ShortText(redis_->address()) : "") +
+         (http_ ? " http=" + ShortText(http_->address()) : "");
+}
+
+// The line may quote a client.
+void Doors::Warn(const std::string& line) {
+  constexpr std::size_t kLineBytesMax = 2000;
+  const std::string cut = line.substr(0, kLineBytesMax);
+  if (!warnings_.Hear(paxos::net::Now(), cut)) return;
+  std::string shown;
+  for (const char c : cut) {
+    const auto byte = static_cast<unsigned char>(c);
+    shown += byte < 0x20 || byte >= 0x7f ? fmt::format("\\x{:02x}", byte) : std::string(1, c);
+  }
+  spdlog::warn("{}", shown);
+}
+
+}  // namespace lockservice

@@ -1,0 +1,43 @@
+// The doors of a lockd, with the gateway behind them.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "lockservice/cluster_file/cluster_file.h"
+#include "lockservice/doors/door.h"
+#include "lockservice/doors/gateway/cluster_overview.h"
+#include "net/peers/news.h"
+
+namespace lockservice {
+
+// None: that door stays shut.
+struct DoorPlan {
+  std::optional<doors::RedisOptions> redis{};
+  std::optional<doors::HttpOptions> http{};
+};
+
+class Doors {
+ public:
+  // All must outlive it.
+  Doors(paxos::net::Runtime& runtime, const ClusterFile& file, const Server& server,
+        Access& access);
+
+  // kIo: a port cannot be had.
+  paxos::Status Open(const DoorPlan& plan);
+  // For the ready line: " redis=127.0.0.1:6379 http=127.0.0.1:7280"
+  [[nodiscard]] std::string Addresses() const;
+
+ private:
+  void Warn(const std::string& line);
+
+  doors::ClusterGateway gateway_;
+  doors::ClusterOverview overview_;
+  doors::DoorContext context_;
+  paxos::net::News warnings_{std::chrono::hours{1}};
+  std::unique_ptr<doors::OpenDoor> redis_;
+  std::unique_ptr<doors::OpenDoor> http_;
+};
+
+}  // namespace lockservice

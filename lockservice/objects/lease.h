@@ -1,0 +1,244 @@
+// Leases (S32): what holds locks for clients that cannot keep a session, such as those of Redis,
+// etcd and HTTP. A lease owns holds as a session does, and ends by log time unless it is renewed.
+// It has no calls of its own: any session may act on it, for the lease's tenant. So a lock does not
+// depend on the server through which it was taken.
+//
+// A lease that was opened or renewed by a call is surely alive until the call was first sent, plus
+// Leased::ttl (1 - rho), unless another call shortens or ends it.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "lockservice/objects/lock.h"
+
+namespace lockservice {
+
+// The machine level [U1] from which on there are leases.
+inline constexpr std::uint32_t kLeasesLevel = 3;
+
+// The index of the command that opened it, and so never the id of a session. Holders, waiters and
+// events show it as their session.
+using LeaseId = paxos::SessionId;
+
+inline constexpr std::chrono::milliseconds kEndless{0};  // as a TTL (time to live)
+inline constexpr std::chrono::days kLeaseTtlMax{366};
+inline constexpr std::size_t kUserBytesMax = 128;
+inline constexpr std::size_t kLabelBytesMax = 1024;
+
+// The TTL after a wait, at most: whoever waited may have gone. A renewal brings the whole TTL.
+inline constexpr std::chrono::milliseconds kTtlAfterWaitMax{10'000};
+
+// The protocol by which a client came.
+enum class Door : std::uint8_t { kNative, kRedis, kHttp, kEtcd, kConsul };
+constexpr bool IsKnown(Door door) { return door <= Door::kConsul; }
+const char* Name(Door door);
+inline std::string ShortText(Door door) { return Name(door); }
+
+// Whose a lease is. Notes and tokens are public, so only an equal tenant may act on it.
+struct Tenant {
+  Door door = Door::kNative;
+  std::string user{};  // empty: anonymous
+  friend bool operator==(const Tenant&, const Tenant&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Tenant& t, unsigned /*version*/) {
+    ar& paxos::Named("door", t.door) & paxos::Named("user", t.user);
+  }
+};
+
+// Which hold of a name is meant: the one with `token`, or without a token the one in X. Each other
+// field that is set must match too.
+struct Proof {
+  Token token{};
+  std::optional<std::string> note{};
+  LeaseId lease{};
+  friend bool operator==(const Proof&, const Proof&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Proof& p, unsigned /*version*/) {
+    ar& paxos::Named("token", p.token) & paxos::Named("note", p.note) &
+        paxos::Named("lease", p.lease);
+  }
+};
+
+// ---- actions. Each gets Leased, or what its comment says; the others change nothing.
+//
+// A lease that has ended is LockError::kNotHeld, and one of another tenant kNotOwner. After a break
+// of one of its holds (S19) a lease counts as ended for all actions but CloseLease and FreeHeld. It
+// ends at its deadline then, or at once if it is endless. A Take has no durable owner.
+
+// With a `take`, the lease is for that one grant: it is opened only if the take is granted or
+// waits, and ends when its last hold is freed. The answer may then be Denied or a LockError, as to
+// a Take. While the take waits, the lease has no deadline, and ends if the call is cancelled or its
+// session ends. LockError::kTooManyLocks also says that there are too many leases.
+struct OpenLease {
+  static constexpr const char* kName = "OpenLease";
+  std::chrono::milliseconds ttl = kEndless;
+  std::string label{};  // for the door's own use
+  std::optional<Take> take{};
+  friend bool operator==(const OpenLease&, const OpenLease&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, OpenLease& o, unsigned /*version*/) {
+    ar& paxos::Named("ttl", o.ttl) & paxos::Named("label", o.label) & paxos::Named("take", o.take);
+  }
+};
+
+// Its TTL begins anew, unless more is left. One whose take still waits is kNotHeld, here and in the
+// next two.
+struct RenewLease {
+  static constexpr const char* kName = "RenewLease";
+  LeaseId lease{};
+  friend bool operator==(const RenewLease&, const RenewLease&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, RenewLease& r, unsigned /*version*/) {
+    ar& paxos::Named("lease", r.lease);
+  }
+};
+
+// Ends its waits, and releases its holds.
+struct CloseLease {
+  static constexpr const char* kName = "CloseLease";
+  LeaseId lease{};
+  friend bool operator==(const CloseLease&, const CloseLease&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, CloseLease& c, unsigned /*version*/) {
+    ar& paxos::Named("lease", c.lease);
+  }
+};
+
+// As a Take of a session, but it renews nothing, and a try never re-enters: if its owner has a hold
+// on one of the names, that is Denial::kBusy. A wait is withdrawn if the call is cancelled or its
+// session ends, and gets kNotHeld if the lease ends. A lease for one grant gives kNotOwner.
+struct TakeInLease {
+  static constexpr const char* kName = "TakeInLease";
+  LeaseId lease{};
+  Take take{};
+  friend bool operator==(const TakeInLease&, const TakeInLease&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, TakeInLease& t, unsigned /*version*/) {
+    ar& paxos::Named("lease", t.lease) & paxos::Named("take", t.take);
+  }
+};
+
+// Renews the leases that hold `names`, if the proof fits every name; otherwise it gets kNotHeld. A
+// new `ttl` replaces the lease's own, and so can bring its deadline forward. It only moves the
+// deadline on if it `adds`, or if the proof has no token and the lease has other holds or waits.
+struct KeepHeld {
+  static constexpr const char* kName = "KeepHeld";
+  std::vector<std::string> names{};  // 1 to kClaimsMax
+  Proof proof{};
+  std::optional<std::chrono::milliseconds> ttl{};  // none: the lease's own; never kEndless
+  bool adds = false;  // to what is left, up to kLeaseTtlMax; an endless lease gives kNotHeld
+  friend bool operator==(const KeepHeld&, const KeepHeld&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, KeepHeld& k, unsigned /*version*/) {
+    ar& paxos::Named("names", k.names) & paxos::Named("proof", k.proof) &
+        paxos::Named("ttl", k.ttl) & paxos::Named("adds", k.adds);
+  }
+};
+
+// Releases those of `names` that the proof fits, one after the other and however often they were
+// entered. A proof with a token releases the whole grant. Gets Leased with only `count` set.
+struct FreeHeld {
+  static constexpr const char* kName = "FreeHeld";
+  std::vector<std::string> names{};  // 1 to kClaimsMax
+  Proof proof{};
+  friend bool operator==(const FreeHeld&, const FreeHeld&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, FreeHeld& f, unsigned /*version*/) {
+    ar& paxos::Named("names", f.names) & paxos::Named("proof", f.proof);
+  }
+};
+
+using LeaseAction =
+    std::variant<OpenLease, RenewLease, CloseLease, TakeInLease, KeepHeld, FreeHeld>;
+
+// The operation.
+struct LeaseCall {
+  static constexpr const char* kName = "LeaseCall";
+  Tenant tenant{};
+  LeaseAction action{};
+  operator Touch() const;  // for older visitors
+  friend bool operator==(const LeaseCall&, const LeaseCall&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, LeaseCall& l, unsigned /*version*/) {
+    ar& paxos::Named("tenant", l.tenant) & paxos::Named("action", l.action);
+  }
+};
+
+struct Leased : Touched {
+  static constexpr const char* kName = "Leased";
+  LeaseId lease{};  // of KeepHeld: that of the first name, as is `ttl`
+  // The TTL that this command began. kEndless also if it began none: CloseLease and TakeInLease.
+  std::chrono::milliseconds ttl{};
+  std::optional<Taken> taken{};
+  std::uint32_t count = 0;  // of KeepHeld and FreeHeld: the names that were kept or freed
+  friend bool operator==(const Leased&, const Leased&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Leased& l, unsigned /*version*/) {
+    ar& paxos::Named("lease", l.lease) & paxos::Named("ttl", l.ttl) &
+        paxos::Named("taken", l.taken) & paxos::Named("count", l.count);
+  }
+};
+
+// ---- reading
+
+// About the lease that has the oldest hold of `name`; without a name, about `lease`. Answered by a
+// LeaseView.
+struct DescribeLease {
+  static constexpr const char* kName = "DescribeLease";
+  std::string name{};
+  LeaseId lease{};
+  operator GetTotals() const;  // for older visitors
+  friend bool operator==(const DescribeLease&, const DescribeLease&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, DescribeLease& d, unsigned /*version*/) {
+    ar& paxos::Named("name", d.name) & paxos::Named("lease", d.lease);
+  }
+};
+
+struct LeaseFacts {
+  LeaseId id{};
+  Tenant tenant{};
+  std::chrono::milliseconds ttl{};
+  std::string label{};
+  // A Tick at or behind this time ends it: its last renewal + TTL (1 + rho). None: it is endless,
+  // or its take waits.
+  std::optional<paxos::LogTime> deadline{};
+  bool is_for_one_grant = false;
+  friend bool operator==(const LeaseFacts&, const LeaseFacts&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, LeaseFacts& l, unsigned /*version*/) {
+    ar& paxos::Named("id", l.id) & paxos::Named("tenant", l.tenant) & paxos::Named("ttl", l.ttl) &
+        paxos::Named("label", l.label) & paxos::Named("deadline", l.deadline) &
+        paxos::Named("is_for_one_grant", l.is_for_one_grant);
+  }
+};
+
+struct LeaseView {
+  static constexpr const char* kName = "LeaseView";
+  std::optional<LeaseFacts> lease{};  // none: it has ended, or no lease holds the name
+  bool is_broken = false;             // that lease is renewed no more (S19)
+  std::optional<Holder> holder{};     // of the name: the oldest, be it a lease or a session
+  bool is_free = true;                // the name has no hold of any state, and no waiter
+  Token last_token{};                 // of the cluster
+  operator Totals() const;            // for older visitors
+  friend bool operator==(const LeaseView&, const LeaseView&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, LeaseView& l, unsigned /*version*/) {
+    ar& paxos::Named("lease", l.lease) & paxos::Named("is_broken", l.is_broken) &
+        paxos::Named("holder", l.holder) & paxos::Named("is_free", l.is_free) &
+        paxos::Named("last_token", l.last_token);
+  }
+};
+
+// kInvalidArgument, with what is wrong.
+paxos::Status Validate(const LeaseCall& call);
+
+// The take of an OpenLease or a TakeInLease; null if there is none.
+const Take* TakeOf(const LeaseCall& call);
+
+}  // namespace lockservice

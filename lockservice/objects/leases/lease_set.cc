@@ -1,0 +1,229 @@
+#include "lockservice/objects/leases/lease_set.h"
+
+#include <algorithm>
+
+namespace lockservice {
+namespace {
+
+std::size_t TextBytesOf(const LeaseFacts& lease) {
+  return lease.tenant.user.size() + lease.label.size();
+}
+
+}  // namespace
+
+LeaseFacts& LeaseSet::Add(LeaseFacts lease) {
+  text_bytes_ += TextBytesOf(lease);
+  if (lease.deadline) by_deadline_.emplace(*lease.deadline, lease.id);
+  const LeaseId id = lease.id;
+  return leases_.emplace_hint(leases_.end(), id, std::move(lease))->second;
+}
+
+void LeaseSet::SetDeadline(LeaseFacts& lease, paxos::LogTime deadline) {
+  if (lease.deadline) by_deadline_.erase({*lease.deadline, lease.id});
+  lease.deadline = deadline;
+  by_deadline_.emplace_hint(by_deadline_.end(), deadline, lease.id);
+}
+
+// [S32] As a session's (S02).
+paxos::LogTime LeaseSet::DeadlineAfter(std::chrono::milliseconds ttl) const {
+  return now_.log_time + options_.drift.Lengthen(ttl);
+}
+
+// ---- waits ----------------------------------------------------------------------------------
+
+void LeaseSet::AddWait(const WaitKey& wait, const WaitKey& call) {
+  call_of_wait_.emplace(wait, call);
+  waits_of_session_[call.first].emplace(call.second, wait);
+}
+
+// Returns its call.
+LeaseSet::WaitKey LeaseSet::RemoveWait(WaitKey wait) {
+  const WaitKey call = call_of_wait_.extract(wait).mapped();
+  const auto waits = waits_of_session_.find(call.first);
+  waits->second.erase(call.second);
+  if (waits->second.empty()) waits_of_session_.erase(waits);
+  return call;
+}
+
+bool LeaseSet::Withdraw(paxos::SessionId session, std::uint64_t seq) {
+  const auto waits = waits_of_session_.find(session);
+  if (waits == waits_of_session_.end() || !waits->second.contains(seq)) return false;
+  const auto [lease, index] = waits->second.at(seq);
+  RemoveWait({lease, index});
+  locks_.Withdraw(lease, index);
+  if (leases_.at(lease).is_for_one_grant) Remove(lease, Change::kReleased);
+  return true;
+}
+
+void LeaseSet::WithdrawAll(paxos::SessionId session) {
+  while (waits_of_session_.contains(session))
+    Withdraw(session, waits_of_session_.at(session).begin()->first);
+}
+
+std::vector<paxos::LateReply> LeaseSet::TakeLate() {
+  Readdress();
+  return std::exchange(late_, {});
+}
+
+void LeaseSet::Readdress() {
+  for (paxos::LateReply& late : locks_.TakeLate()) {
+    if (call_of_wait_.contains({late.session, late.seq})) {
+      const auto [session, seq] = RemoveWait({late.session, late.seq});
+      const auto reply = AfterWait(late.session, *paxos::Decode<OperationReply>(late.payload));
+      late = {session, seq, paxos::Encode(reply)};
+    }
+    late_.push_back(std::move(late));
+  }
+}
+
+OperationReply LeaseSet::AfterWait(LeaseId id, OperationReply reply) {
+  LeaseFacts& lease = leases_.at(id);
+  auto* taken = std::get_if<Taken>(&reply);
+  if (taken == nullptr) {
+    if (lease.is_for_one_grant) Remove(id, Change::kReleased);
+    return reply;
+  }
+  Leased leased{{}, id, kEndless, std::move(*taken)};
+  if (lease.is_for_one_grant) {
+    leased.ttl = std::min(lease.ttl, kTtlAfterWaitMax);
+    Prolong(lease, leased.ttl);
+  }
+  return leased;
+}
+
+// ---- ends -----------------------------------------------------------------------------------
+
+// [S19] It would never end by itself.
+void LeaseSet::EndBroken() {
+  std::vector<LeaseId> ended;
+  for (const paxos::SessionId revoked : locks_.TakeRevoked()) {
+    const auto lease = leases_.find(revoked);
+    if (lease != leases_.end() && lease->second.ttl == kEndless) ended.push_back(revoked);
+  }
+  if (!ended.empty()) End(ended, Change::kExpired);
+}
+
+void LeaseSet::Expire() {
+  std::vector<LeaseId> due;
+  std::size_t weight = 0;
+  for (const auto& [deadline, id] : by_deadline_) {
+    if (deadline > now_.log_time || weight >= options_.serves_per_command_max) break;
+    due.push_back(id);
+    weight += 1 + locks_.WeightOf(id);
+  }
+  End(due, Change::kExpired);
+}
+
+// [S07] First all their waits go, and then their holds. The caller serves the queues.
+void LeaseSet::End(const std::vector<LeaseId>& ended, Change how) {
+  Readdress();
+  for (const LeaseId id : ended) {
+    for (;;) {
+      const auto wait = call_of_wait_.lower_bound({id, 0});
+      if (wait == call_of_wait_.end() || wait->first.first != id) break;
+      locks_.Withdraw(id, wait->first.second);
+      const auto [session, seq] = RemoveWait(wait->first);
+      late_.push_back({session, seq, paxos::Encode(OperationReply(LockError::kNotHeld))});
+    }
+  }
+  for (const LeaseId id : ended) Remove(id, how);
+}
+
+// It waits for nothing.
+void LeaseSet::Remove(LeaseId id, Change how) {
+  locks_.EndSession(id, how);
+  const auto lease = leases_.find(id);
+  if (lease->second.deadline) by_deadline_.erase({*lease->second.deadline, id});
+  text_bytes_ -= TextBytesOf(lease->second);
+  leases_.erase(lease);
+}
+
+// ---- reads ----------------------------------------------------------------------------------
+
+LeaseView LeaseSet::Answer(const DescribeLease& describe) const {
+  const LockState& lock = locks_.Look(describe.name);
+  LeaseView view{.holder = lock.OldestHolder(),
+                 .is_free = lock.hold_count() == 0 && lock.queue().empty(),
+                 .last_token = locks_.last_token()};
+  LeaseId id = describe.name.empty() ? describe.lease : LeaseId{};
+  if (view.holder) id = view.holder->session;
+  const auto lease = leases_.find(id);
+  if (lease == leases_.end()) return view;
+  view.lease = lease->second;
+  view.is_broken = locks_.IsRevoked(id);
+  return view;
+}
+
+std::size_t LeaseSet::WeightOf(paxos::SessionId session) const {
+  const auto waits = waits_of_session_.find(session);
+  return waits == waits_of_session_.end() ? 0 : waits->second.size();
+}
+
+std::optional<paxos::LogTime> LeaseSet::next_due() const {
+  if (by_deadline_.empty()) return std::nullopt;
+  return by_deadline_.begin()->first;
+}
+
+// KeepHeld can put a deadline further away than the TTL.
+std::chrono::milliseconds LeaseSet::longest_ttl(paxos::LogTime log_time) const {
+  std::chrono::milliseconds longest{};
+  for (const auto& [id, lease] : leases_) {
+    const paxos::Duration left =
+        options_.drift.Shorten(lease.deadline.value_or(log_time) - log_time);
+    longest = std::max({longest, lease.ttl, std::chrono::floor<std::chrono::milliseconds>(left)});
+  }
+  return longest;
+}
+
+// ---- snapshots ------------------------------------------------------------------------------
+
+void LeaseSet::Save(paxos::BinaryWriter& writer) const {
+  writer.Write(leases_.size());
+  for (const auto& [id, lease] : leases_) writer.Write(lease);
+  writer.Write(call_of_wait_.size());
+  for (const auto& [wait, call] : call_of_wait_) {
+    for (const WaitKey& key : {wait, call}) {
+      writer.Write(key.first);
+      writer.Write(key.second);
+    }
+  }
+}
+
+const char* LeaseSet::Load(paxos::BinaryReader& reader) {
+  std::uint64_t count = 0;
+  for (reader.Read(count); count > 0 && reader.ok(); --count) {
+    LeaseFacts lease;
+    reader.Read(lease);
+    if (!leases_.empty() && leases_.rbegin()->first >= lease.id) return "leases out of order";
+    if (!Validate(LeaseCall{lease.tenant, OpenLease{lease.ttl, lease.label}}).ok() ||
+        lease.deadline >= paxos::LogTime::max() - 2 * kLeaseTtlMax)
+      return "a lease that no request leads to";
+    Add(std::move(lease));
+  }
+  for (reader.Read(count); count > 0 && reader.ok(); --count) {
+    WaitKey wait;
+    WaitKey call;
+    for (WaitKey* key : {&wait, &call}) {
+      reader.Read(key->first);
+      reader.Read(key->second);
+    }
+    const auto others = waits_of_session_.find(call.first);
+    const bool repeats = call_of_wait_.contains(wait) || (others != waits_of_session_.end() &&
+                                                          others->second.contains(call.second));
+    if (repeats || !IsAlive(wait.first) || !locks_.IsWaiting(wait.first, wait.second))
+      return "a wait of a lease that no lock knows";
+    AddWait(wait, call);
+  }
+  return nullptr;
+}
+
+// Their clients have no reason ever to stop believing in them.
+void LeaseSet::CopyEndless(const LeaseSet& from) {
+  for (const auto& [id, lease] : from.leases_) {
+    if (lease.ttl != kEndless || from.call_of_wait_.contains({id, id.value()})) continue;
+    Add(lease);
+    locks_.CopyHolds(from.locks_, id);
+  }
+}
+
+}  // namespace lockservice

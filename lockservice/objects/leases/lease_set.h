@@ -1,0 +1,106 @@
+// All leases of the table (S32). To the locks, a lease is a session: its id stands in their holders
+// and waiters. This class keeps the deadlines, and knows which call each wait of a lease answers.
+//
+//   actions.cc     what lease.h lets clients do
+//   lease_set.cc   how leases and their waits end; reads and snapshots
+//
+// Calls must be valid.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "lockservice/objects/locks/lock_set.h"
+
+namespace lockservice {
+
+class LeaseSet {
+ public:
+  // `now` is the command that is being applied. All must outlive the set.
+  LeaseSet(const LockTableOptions& options, const paxos::ApplyContext& now, LockSet& locks)
+      : options_(options), now_(now), locks_(locks) {}
+
+  // None: it waits.
+  std::optional<OperationReply> Apply(const paxos::CallContext& call, LeaseCall lease_call);
+  // False: that call is not a wait of a lease.
+  bool Withdraw(paxos::SessionId session, std::uint64_t seq);
+  void WithdrawAll(paxos::SessionId session);
+  // Ends the endless leases that this command has broken.
+  void EndBroken();
+  // Ends leases whose deadline has come, the earliest first, as many as one command may serve.
+  void Expire();
+  // The late replies of the locks, those to leases addressed to the calls that wait for them.
+  [[nodiscard]] std::vector<paxos::LateReply> TakeLate();
+
+  // ---- reads
+  [[nodiscard]] LeaseView Answer(const DescribeLease& describe) const;
+  [[nodiscard]] bool IsAlive(LeaseId lease) const { return leases_.contains(lease); }
+  [[nodiscard]] std::size_t size() const { return leases_.size(); }
+  // The waits that the session has begun for leases.
+  [[nodiscard]] std::size_t WeightOf(paxos::SessionId session) const;
+  [[nodiscard]] std::optional<paxos::LogTime> next_due() const;
+  // The longest that a client may still believe in a lease which is not endless.
+  [[nodiscard]] std::chrono::milliseconds longest_ttl(paxos::LogTime log_time) const;
+
+  // ---- snapshots. Load fills an empty set after the locks, and returns what is wrong, or null.
+  void Save(paxos::BinaryWriter& writer) const;
+  const char* Load(paxos::BinaryReader& reader);
+  // S24: the endless leases of `from`, with their holds under new tokens.
+  void CopyEndless(const LeaseSet& from);
+
+ private:
+  // A call, or a lease and the index of the command that began its wait.
+  using WaitKey = std::pair<paxos::SessionId, std::uint64_t>;
+  struct Asking {
+    WaitKey call{};
+    const Tenant& tenant;
+  };
+  struct Found {
+    LeaseFacts* lease = nullptr;
+    LockState::HoldAt hold = nullptr;
+  };
+
+  // ---- actions.cc
+  std::optional<OperationReply> Do(const Asking& asking, OpenLease& open);
+  std::optional<OperationReply> Do(const Asking& asking, RenewLease& renew);
+  std::optional<OperationReply> Do(const Asking& asking, CloseLease& close);
+  std::optional<OperationReply> Do(const Asking& asking, TakeInLease& in);
+  std::optional<OperationReply> Do(const Asking& asking, KeepHeld& keep);
+  std::optional<OperationReply> Do(const Asking& asking, FreeHeld& free);
+  std::optional<OperationReply> TakeFor(LeaseId lease, const WaitKey& call, Take take);
+  [[nodiscard]] std::optional<LockError> WhyNot(const Tenant& tenant, LeaseId lease) const;
+  [[nodiscard]] bool MayGoOn(const LeaseFacts& lease) const;
+  std::optional<Found> Find(const Tenant& tenant, const std::string& name, const Proof& proof);
+  void Prolong(LeaseFacts& lease, std::chrono::milliseconds ttl);
+  void Retime(LeaseFacts& lease, const KeepHeld& keep, std::size_t names);
+
+  // ---- lease_set.cc
+  LeaseFacts& Add(LeaseFacts lease);
+  void SetDeadline(LeaseFacts& lease, paxos::LogTime deadline);
+  [[nodiscard]] paxos::LogTime DeadlineAfter(std::chrono::milliseconds ttl) const;
+  void AddWait(const WaitKey& wait, const WaitKey& call);
+  WaitKey RemoveWait(WaitKey wait);
+  void Readdress();
+  OperationReply AfterWait(LeaseId id, OperationReply reply);
+  void End(const std::vector<LeaseId>& ended, Change how);
+  void Remove(LeaseId id, Change how);
+
+  const LockTableOptions& options_;
+  const paxos::ApplyContext& now_;
+  LockSet& locks_;
+  std::map<LeaseId, LeaseFacts> leases_;
+  std::map<WaitKey, WaitKey> call_of_wait_;
+
+  // ---- derived from those
+  std::map<paxos::SessionId, std::map<std::uint64_t, WaitKey>> waits_of_session_;  // by seq
+  std::set<std::pair<paxos::LogTime, LeaseId>> by_deadline_;
+  std::size_t text_bytes_ = 0;  // of users and labels
+
+  std::vector<paxos::LateReply> late_;  // within one command
+};
+
+}  // namespace lockservice
