@@ -1,0 +1,92 @@
+// What stands between the HTTP server and the handlers of its paths. An Exchange is one request and
+// its response. A handler replies at once, or from a callback:
+//
+//   void Serve(Exchange& exchange) {
+//     exchange.Read(GetLock{"a"}, [&exchange](paxos::Result<ReadResult> read) {
+//       exchange.Reply({.status = read.has_value() ? 200 : 503, .body = "{}"});
+//     });
+//   }
+//
+// The exchange ends when its response is complete or its client has hung up. From then on no
+// callback that was given to it is called, and its waits are withdrawn. It is destroyed later, and
+// never inside a handler or a callback, so these may capture it and what it keeps by reference.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "lockservice/doors/door.h"
+#include "lockservice/doors/http/message.h"
+
+namespace lockservice::doors::http {
+
+class Exchange {
+ public:
+  using Callback = std::function<void()>;
+
+  virtual ~Exchange() = default;
+
+  [[nodiscard]] virtual const HttpRequest& request() const = 0;
+  // What the client has shown, and who it is. On a public mount the caller is anonymous.
+  [[nodiscard]] virtual const Credentials& credentials() const = 0;
+  [[nodiscard]] virtual const Caller& caller() const = 0;
+  [[nodiscard]] virtual const DoorContext& context() const = 0;
+  // The clock of After, which tests move.
+  [[nodiscard]] virtual paxos::Instant now() const = 0;
+
+  // The whole response. This and the next four do nothing once the exchange has ended.
+  virtual void Reply(HttpResponse response) = 0;
+
+  // Or a response in pieces, of which `head.body` is the first.
+  virtual void BeginStream(HttpResponse head) = 0;
+  virtual void Write(std::string_view bytes) = 0;
+  // Calls `then` from the loop, as soon as the socket has taken what was written. A handler that
+  // waits for this before it makes the next piece spends no memory on a slow reader.
+  virtual void WhenDrained(Callback then) = 0;
+  virtual void EndStream() = 0;
+
+  // As in Gateway, for caller(). The exchange keeps the Pending.
+  virtual void Call(Operation operation, std::optional<paxos::Duration> wait_max,
+                    Gateway::OnReply on_reply) = 0;
+  virtual void Read(Query query, Gateway::OnRead on_read) = 0;
+  [[nodiscard]] paxos::Result<StaleResult> Peek(const Query& query) const {
+    return context().gateway.Peek(caller(), query);
+  }
+
+  // Any number of timers may be set.
+  virtual void After(paxos::Duration delay, Callback then) = 0;
+  // For the next slice of long work. All exchanges together get about 2 ms of each turn for these.
+  virtual void Yield(Callback then) = 0;
+
+  // Makes a T that lives as long as the exchange. It may hold Pendings of its own.
+  template <class T, class... Arguments>
+  T& Keep(Arguments&&... arguments) {
+    auto state = std::make_shared<T>(std::forward<Arguments>(arguments)...);
+    kept_.push_back(state);
+    return *state;
+  }
+
+ private:
+  std::vector<std::shared_ptr<void>> kept_;
+};
+
+// A handler, and the paths that it serves. router.cc lists them all.
+struct Mount {
+  // Each is one path, or if it ends in '*' all that begin so: {"/version", "/v3/*"}. The first
+  // mount that fits is taken.
+  std::vector<std::string> paths{};
+  Door door = Door::kHttp;  // of the Caller
+  std::function<void(Exchange&)> serve{};
+  // It shows nothing secret and changes nothing. So credentials are not checked, and a link on
+  // another site may lead here.
+  bool is_public = false;
+  // The response to credentials that Gateway::Admit refuses. Unset: 401 with our own JSON.
+  std::function<HttpResponse(const paxos::Status&)> refuse{};
+};
+
+}  // namespace lockservice::doors::http

@@ -1,0 +1,39 @@
+// Writes a JSON object straight into text, which is valid whatever bytes it is given. Boost.JSON
+// would pass bytes on that are not UTF-8.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "paxos/time.h"
+
+namespace lockservice::doors::http {
+
+bool IsUtf8(std::string_view bytes);
+// A JSON string. Each byte that is not part of UTF-8 becomes U+FFFD.
+std::string JsonString(std::string_view bytes);
+
+// Keys are ours, and are not escaped.
+class JsonObject {
+ public:
+  JsonObject& Text(std::string_view key, std::string_view text);
+  // As Text; if they are not UTF-8, the exact bytes follow under `key`_hex.
+  JsonObject& Bytes(std::string_view key, std::string_view bytes);
+  JsonObject& Number(std::string_view key, std::uint64_t number);
+  JsonObject& Flag(std::string_view key, bool flag);
+  // Cut to whole milliseconds.
+  JsonObject& Seconds(std::string_view key, paxos::Duration duration);
+  // These two take JSON text.
+  JsonObject& Json(std::string_view key, std::string_view json);
+  JsonObject& List(std::string_view key, const std::vector<std::string>& items);
+
+  [[nodiscard]] std::string Close() const { return "{" + members_ + "}"; }
+  [[nodiscard]] std::string Line() const { return "{" + members_ + "}\n"; }
+
+ private:
+  std::string members_;
+};
+
+}  // namespace lockservice::doors::http
