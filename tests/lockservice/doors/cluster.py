@@ -149,8 +149,8 @@ class Cluster:
                               capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL)
 
     def statuses(self) -> list[dict[str, Any]]:
-        """What `lockctl status --json` says of the servers that answer."""
-        servers = json.loads(self.lockctl("status", "--json").stdout or "[]")
+        """What `lockctl status` says of the servers that answer."""
+        servers = json.loads(self.lockctl("status", "-o", "json").stdout or "[]")
         return [each for each in servers if "role" in each]
 
     def leader(self) -> Server:
@@ -158,7 +158,7 @@ class Cluster:
         def agreed() -> Server | None:
             statuses = self.statuses()
             leaders = [each["name"] for each in statuses if each["role"] == "leader"]
-            if len(statuses) < len(self.running()) or len({each["leader"] for each in statuses}) != 1:
+            if len(statuses) < len(self.running()) or len({each["leader_address"] for each in statuses}) != 1:
                 return None
             return next((each for each in self.running() if [each.name] == leaders), None)
         return wait_until(agreed, "a leader")
@@ -167,9 +167,9 @@ class Cluster:
         """Until the level of the log is raised, and every running server has learned that."""
         leader = self.leader()
         # Servers refuse a watch before the level is raised.
-        wait_until(lambda: self.lockctl("history", "-").returncode in (0, 1), "the level of the log")
-        chosen = next(each["chosen"] for each in self.statuses() if each["name"] == leader.name)
-        wait_until(lambda: all(each["chosen"] >= chosen for each in self.statuses()), "the followers")
+        wait_until(lambda: self.lockctl("history", "-").returncode == 0, "the level of the log")
+        chosen = next(each["chosen_prefix"] for each in self.statuses() if each["name"] == leader.name)
+        wait_until(lambda: all(each["chosen_prefix"] >= chosen for each in self.statuses()), "the followers")
 
     def forward(self, kind: str) -> int:
         """The port of a load balancer, which gives each connection to the next server that takes it."""
