@@ -11,8 +11,10 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
+#include "net/tls/certified.h"
 #include "paxos/codec/frame.h"
 #include "paxos/result.h"
 #include "paxos/time.h"
@@ -21,6 +23,8 @@ namespace paxos::net {
 
 class Connection;
 class Runtime;
+class SocketStream;
+class Tls;
 
 // May call anything on the connection, and destroy it.
 class ConnectionHandler {
@@ -91,7 +95,7 @@ class Connection {
     if (queue == nullptr) return false;
     const std::size_t begin = queue->size();
     AppendFrame(type, group, payload, queue);
-    return EndSend(begin);
+    return EndSend(*queue, begin);
   }
 
   // Closes at once; OnClosed(why) follows.
@@ -104,16 +108,25 @@ class Connection {
   [[nodiscard]] std::size_t queued_bytes() const;
   // "127.0.0.1:40312", for logs.
   [[nodiscard]] const std::string& remote() const;
+  // These two are known from the first frame on.
+  [[nodiscard]] bool is_encrypted() const;
+  // None: the other side showed no certificate, or one that names nobody. Whether a client's is of
+  // the right cluster is for the caller to check.
+  [[nodiscard]] std::optional<Certified> certified() const;
+
+  // For net/: who sets up TLS.
+  [[nodiscard]] SocketStream& socket() const;
 
   // Runs when the socket is closed, which may be at once, or after this object is gone.
   void OnSocketClosed(std::function<void()> function);
 
  private:
-  class Stream;
+  struct Frames;
   std::string* BeginSend();
-  bool EndSend(std::size_t begin);
+  bool EndSend(std::string& queue, std::size_t begin) const;
 
-  std::shared_ptr<Stream> stream_;
+  const ConnectionOptions options_;
+  std::shared_ptr<Frames> frames_;
 };
 
 }  // namespace paxos::net

@@ -42,6 +42,13 @@ struct ListenerOptions {
   Duration accept_pause = std::chrono::milliseconds{100};
 
   ConnectionOptions connection{};
+
+  // Null: every connection is plain. Otherwise one has TLS if its first bytes say so; `tls` must
+  // have a server's certificate. A client may show a certificate, and a peer must.
+  std::shared_ptr<const Tls> tls{};
+  // With `tls`: who may go without. The hello of anybody else is refused with kNotPermitted.
+  bool admits_plain_from_afar = false;
+  bool admits_plain_from_loopback = true;
 };
 
 class Listener {

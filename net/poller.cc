@@ -65,6 +65,11 @@ void Poller::Forget(int fd) {
 
 void Poller::CallAgain() { Enlist(*called_, called_for_); }
 
+void Poller::CallToRead(int fd) {
+  if (const auto found = watched_.find(fd); found != watched_.end())
+    Enlist(*found->second, EPOLLIN);
+}
+
 void Poller::Enlist(Watched& watched, std::uint32_t events) {
   if (watched.events == 0) ready_.push_back(watched.shared_from_this());
   watched.events |= events;

@@ -46,6 +46,9 @@ class Poller {
   void Forget(int fd);
   // From a function: calls it again in the next turn, with the same readiness.
   void CallAgain();
+  // From anywhere: calls the function of `fd` as if bytes had come. Nothing happens if it is not
+  // watched.
+  void CallToRead(int fd);
 
   // Finds out who is ready.
   void Collect(Wait wait);

@@ -16,13 +16,16 @@
 
 namespace paxos::net {
 
+// See StreamHandler::OnDrained.
+inline constexpr std::size_t kLongQueueBytes = 16 * 1024;
+
 // May call anything on the stream, and destroy it.
 class StreamHandler {
  public:
   virtual ~StreamHandler() = default;
   // The bytes are alive until the call returns.
   virtual void OnBytes(std::string_view bytes) = 0;
-  // The socket, which had taken less than all, has taken the rest of the queue.
+  // The socket has taken the whole queue, which had to wait for it or held kLongQueueBytes or more.
   virtual void OnDrained() {}
   // The last call. It comes from the loop, never from inside a call to the stream. kUnavailable:
   // the other side closed, also halfway, or vanished; kTimeout: it took nothing for too long;
@@ -37,6 +40,13 @@ struct StreamOptions {
   Duration write_stall_max = std::chrono::seconds{10};
   Duration unacknowledged_max = std::chrono::seconds{10};
   Duration probe_after = std::chrono::seconds{15};
+  // From the first byte of a TLS handshake to its end. Where plain streams are not admitted, it
+  // counts from the stream's beginning.
+  Duration handshake_time_max = std::chrono::seconds{10};
+  // From CloseAfterFlush until the socket is closed, whatever is still queued.
+  Duration flush_time_max = std::chrono::seconds{60};
+  // False saves a turn of the loop after long queues, for a handler that has no OnDrained.
+  bool tells_drained = true;
 };
 
 // Destruction closes it without a word to the handler; what is queued is lost, unless
@@ -70,7 +80,8 @@ class Stream {
   [[nodiscard]] virtual const std::string& remote() const = 0;
   // These two are known from the first OnBytes on.
   [[nodiscard]] virtual bool is_encrypted() const = 0;
-  // None: the other side showed no certificate.
+  // None: the other side showed no certificate, or one that names nobody. Whether its cluster is
+  // the right one is for the caller to check.
   [[nodiscard]] virtual std::optional<Certified> certified() const = 0;
 };
 

@@ -31,6 +31,9 @@ struct StreamPortOptions {
   std::string when_plain{};
 
   StreamOptions stream{};
+
+  // With `tls`: the same for loopback.
+  bool admits_plain_from_loopback = true;
 };
 
 class StreamPort {

@@ -100,6 +100,13 @@ struct TcpTransportOptions {
 
   // Incoming connections, peers and strangers together.
   std::size_t connections_max = 256;
+
+  // Null: links are plain. Otherwise each peer must show the certificate of the member that it says
+  // it is, also on loopback. `tls` must have the certificate of this node.
+  std::shared_ptr<const Tls> tls{};
+  // With `tls`: plain peers are accepted too, and dialed plain if they do not answer in TLS. It
+  // protects against nobody, and is for moving a running cluster to TLS node by node.
+  bool admits_plain = false;
 };
 
 struct TcpTransportStats {
@@ -112,6 +119,7 @@ struct TcpTransportStats {
   std::uint64_t hellos_refused = 0;    // of peers by us, or ours by peers
   std::uint64_t greetings_failed = 0;  // that came in: silence, garbage, hellos not accepted
   std::uint64_t links_up = 0;          // now
+  std::uint64_t links_encrypted = 0;   // of those
 };
 
 class TcpTransport final : public Transport,
@@ -167,6 +175,7 @@ class TcpTransport final : public Transport,
   [[nodiscard]] Hello Ours() const;
   [[nodiscard]] PersistSeq Remembered(NodeId id) const;
   [[nodiscard]] Status Check(const Hello& theirs, std::optional<NodeId> dialed) const;
+  [[nodiscard]] Status CheckCertified(const Certified& theirs, std::optional<NodeId> dialed) const;
   [[nodiscard]] Greeting MakeGreeting(std::optional<NodeId> dialed) const;
   [[nodiscard]] PeerDialerOptions MakeDialerOptions() const;
   [[nodiscard]] ConnectionOptions MakeConnectionOptions() const;

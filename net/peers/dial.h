@@ -36,6 +36,13 @@ struct DialOptions {
   // ConnectionOptions::greeting_time_max.
   Duration connect_time_max = std::chrono::seconds{2};
   ConnectionOptions connection{};
+
+  // Null: plain. Otherwise the other side must show a server's certificate that names the cluster
+  // and the node of its hello. If either side does not accept the other's certificate, the dial
+  // fails with kNotPermitted; if the other side does not answer in TLS, with kUnavailable.
+  std::shared_ptr<const Tls> tls{};
+  // With `tls`: whether to connect again, plain, if the other side does not answer in TLS.
+  bool falls_back_to_plain = false;
 };
 
 class Dial {

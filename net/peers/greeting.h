@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "net/peers/hello.h"
+#include "net/tls/certified.h"
 #include "paxos/codec/frame.h"
 
 namespace paxos::net {
@@ -18,6 +19,9 @@ struct Greeting {
   FrameLimits limits{};
   // What a node's disk was seen to hold; goes into a refusal (peers only).
   std::function<PersistSeq(NodeId)> remembered{};
+  // If set, whoever has TLS must show a server's certificate, and this says whether it is that of a
+  // server to talk to. It is asked before `check` (peers only).
+  std::function<Status(const Certified& theirs)> check_certificate{};
 };
 
 }  // namespace paxos::net

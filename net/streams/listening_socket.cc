@@ -1,0 +1,102 @@
+#include "net/streams/listening_socket.h"
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <utility>
+
+#include "net/poller.h"
+#include "net/socket.h"
+
+namespace paxos::net {
+namespace {
+
+// Connections that the kernel completes while the loop is busy elsewhere.
+constexpr int kBacklog = 1024;
+
+// So many in one turn; the others wait for the next.
+constexpr int kAcceptedAtOnce = 64;
+
+}  // namespace
+
+Result<std::shared_ptr<ListeningSocket>> ListeningSocket::Open(Runtime& runtime,
+                                                               ListeningOptions options) {
+  auto socket = std::make_shared<ListeningSocket>(runtime, std::move(options));
+  if (Status bound = socket->Bind(); !bound.ok()) return bound;
+  return socket;
+}
+
+ListeningSocket::ListeningSocket(Runtime& runtime, ListeningOptions options)
+    : runtime_(runtime), options_(std::move(options)), pause_(runtime) {}
+
+Status ListeningSocket::Bind() {
+  const Result<int> opened = Listen(options_.address, kBacklog);
+  if (!opened.has_value())
+    return opened.error().Annotate("listen on " + ShortText(options_.address));
+  fd_ = *opened;
+  options_.address.port = PortOf(fd_);
+  const bool is_watched = runtime_.poller().Watch(
+      fd_, Poller::Interest::kReading, [self = shared_from_this()](const Readiness& /*ready*/) {
+        if (!self->pause_.is_set()) self->Accept();
+      });
+  return is_watched ? Status::Ok() : Status(ErrorCode::kIo, "listen: " + TextOf(errno));
+}
+
+// An error is the process' (no descriptors, no memory) or that of one connection that is gone
+// again. Neither is a reason to stop, and both would come again at once: hence the pause.
+void ListeningSocket::Accept() {
+  const auto self = shared_from_this();  // who is handed a socket may close this one
+  for (int accepted = 0; fd_ >= 0 && accepted < kAcceptedAtOnce; ++accepted) {
+    const int fd = ::accept4(fd_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (fd < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) return;
+    if (fd < 0 && (errno == ECONNABORTED || errno == EINTR)) continue;
+    if (fd < 0) return pause_.SetAfter(options_.accept_pause, [this] { Accept(); });
+    HandOver(fd);
+  }
+  if (fd_ >= 0) pause_.SetAfter(Duration{0}, [this] { Accept(); });
+}
+
+void ListeningSocket::HandOver(int fd) {
+  const Address remote = RemoteOf(fd);
+  if (!HasRoomFor(remote.host)) return TurnAway(fd);
+  ++connections_;
+  ++connections_from_[remote.host];
+  const auto leave = [weak = weak_from_this(), host = remote.host] {
+    if (const auto self = weak.lock()) self->Leave(host);
+  };
+  options_.on_socket({.fd = fd, .remote = remote, .on_closed = leave});
+}
+
+// Nothing is waited for: whoever is too many gets what its socket takes at once.
+void ListeningSocket::TurnAway(int fd) const {
+  const std::string bytes = options_.when_full();
+  static_cast<void>(::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT));
+  ::close(fd);
+}
+
+bool ListeningSocket::HasRoomFor(const std::string& host) const {
+  const auto from = connections_from_.find(host);
+  const std::size_t from_host = from == connections_from_.end() ? 0 : from->second;
+  return connections_ < options_.connections_max &&
+         from_host < options_.connections_per_address_max;
+}
+
+void ListeningSocket::Leave(const std::string& host) {
+  --connections_;
+  if (--connections_from_[host] == 0) connections_from_.erase(host);
+}
+
+void ListeningSocket::CloseSocket() {
+  const int fd = std::exchange(fd_, -1);
+  if (fd < 0) return;
+  runtime_.poller().Forget(fd);
+  ::close(fd);
+}
+
+void ListeningSocket::Close() {
+  CloseSocket();
+  pause_.Cancel();
+}
+
+}  // namespace paxos::net

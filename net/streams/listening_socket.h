@@ -1,0 +1,65 @@
+// Accepts sockets on a port and counts them: what a StreamPort and a Listener are made of. Running
+// out of file descriptors costs a pause.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "net/address.h"
+#include "net/runtime.h"
+#include "paxos/result.h"
+
+namespace paxos::net {
+
+struct AcceptedSocket {
+  int fd = -1;  // to be taken over
+  Address remote{};
+  std::function<void()> on_closed{};  // to be called when `fd` is closed; frees its place
+};
+
+struct ListeningOptions {
+  Address address{};
+  std::size_t connections_max = 0;
+  std::size_t connections_per_address_max = 0;
+  Duration accept_pause = std::chrono::milliseconds{100};
+  // What to send to a socket for which there is no room, before it is closed.
+  std::function<std::string()> when_full{};
+  // May call Close.
+  std::function<void(AcceptedSocket)> on_socket{};
+};
+
+class ListeningSocket final : public std::enable_shared_from_this<ListeningSocket> {
+ public:
+  // kIo if the address cannot be bound. The owner calls Close before it lets go.
+  static Result<std::shared_ptr<ListeningSocket>> Open(Runtime& runtime, ListeningOptions options);
+  ListeningSocket(Runtime& runtime, ListeningOptions options);
+  ~ListeningSocket() { CloseSocket(); }
+  ListeningSocket(const ListeningSocket&) = delete;
+  ListeningSocket& operator=(const ListeningSocket&) = delete;
+
+  void Close();
+
+  [[nodiscard]] const Address& address() const { return options_.address; }
+  [[nodiscard]] std::size_t connections() const { return connections_; }
+
+ private:
+  Status Bind();
+  void Accept();
+  void HandOver(int fd);
+  void TurnAway(int fd) const;
+  [[nodiscard]] bool HasRoomFor(const std::string& host) const;
+  void Leave(const std::string& host);
+  void CloseSocket();
+
+  Runtime& runtime_;
+  ListeningOptions options_;
+  int fd_ = -1;
+  Timer pause_;
+  std::map<std::string, std::size_t> connections_from_;
+  std::size_t connections_ = 0;
+};
+
+}  // namespace paxos::net

@@ -1,0 +1,221 @@
+#include "net/streams/socket_stream.h"
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <utility>
+
+#include "net/socket.h"
+
+namespace paxos::net {
+namespace {
+
+// A queue that once was larger than this gives its memory back when it is empty.
+constexpr std::size_t kKeptQueueBytes = std::size_t{1} << 20;
+
+// How often a socket that takes nothing is looked at before it is given up.
+constexpr int kLooksAtAStall = 4;
+
+// How long a stream whose last byte has left waits for the other side to close.
+constexpr Duration kLingerMax = std::chrono::seconds{1};
+
+// Until the poller names the socket again.
+bool MustWait(int error) { return error == EAGAIN || error == EWOULDBLOCK; }
+
+Status Gone(int error) { return {ErrorCode::kUnavailable, TextOf(error)}; }
+
+Status Ended() { return {ErrorCode::kUnavailable, "closed by the other side"}; }
+
+}  // namespace
+
+std::shared_ptr<SocketStream> SocketStream::Open(Runtime& runtime, int fd,
+                                                 const StreamOptions& options) {
+  auto stream = std::make_shared<SocketStream>(runtime, options);
+  stream->Begin(fd);
+  return stream;
+}
+
+SocketStream::SocketStream(Runtime& runtime, const StreamOptions& options)
+    : runtime_(runtime), options_(options), deadline_(runtime), write_timer_(runtime) {}
+
+void SocketStream::Begin(int fd) {
+  remote_ = ShortText(RemoteOf(fd));
+  TuneSocket(fd, options_.unacknowledged_max);
+  ProbeSilence(fd, options_.probe_after);
+  fd_ = fd;
+  // The poller holds the stream: it lives while its socket is open.
+  const bool is_watched = runtime_.poller().Watch(
+      fd, Poller::Interest::kReadingAndWriting,
+      [self = shared_from_this()](const Readiness& ready) { self->OnReady(ready); });
+  if (!is_watched) Close({ErrorCode::kIo, "socket: " + TextOf(errno)});
+}
+
+// ---- in -------------------------------------------------------------------------------------
+
+void SocketStream::OnReady(const Readiness& ready) {
+  if (ready.can_read && is_paused_ && stage_ == Stage::kOpen) {
+    has_unread_ = true;
+    if (ready.has_ended) Close(Ended());
+  } else if (ready.can_read) {
+    Read(ready);
+  }
+  if (ready.can_write && awaits_socket_ && stage_ != Stage::kClosed) Write();
+}
+
+// Once in a turn: whoever sends more than the buffer holds must leave time for others. A read that
+// gets less than it asked for has taken all there was; the socket is named again when more comes,
+// but not for an end that it has shown already.
+void SocketStream::Read(const Readiness& ready) {
+  std::span<char> buffer = runtime_.read_buffer();
+  buffer = buffer.first(std::min(buffer.size(), read_bytes_max_));
+  const ssize_t got = Uninterrupted(::recv, fd_, buffer.data(), buffer.size(), 0);
+  if (got < 0 && MustWait(errno)) return;
+  if (got <= 0) return Close(got < 0 ? Gone(errno) : Ended());
+  const auto bytes = static_cast<std::size_t>(got);
+  if (bytes == buffer.size() || ready.has_ended) runtime_.poller().CallAgain();
+  Deliver({buffer.data(), bytes});
+}
+
+void SocketStream::Deliver(std::string_view bytes) {
+  if (stage_ == Stage::kOpen && handler_ != nullptr) handler_->OnBytes(bytes);
+}
+
+void SocketStream::ResumeReading() {
+  is_paused_ = false;
+  if (std::exchange(has_unread_, false)) runtime_.poller().CallToRead(fd_);
+}
+
+// ---- out ------------------------------------------------------------------------------------
+
+std::string* SocketStream::BeginSend() {
+  if (stage_ != Stage::kOpen) return nullptr;
+  if (queued_bytes() >= options_.write_bytes_max) {
+    Close({ErrorCode::kOverloaded, std::to_string(queued_bytes()) + " bytes wait to be read"});
+    return nullptr;
+  }
+  FlushAtTurnEnd();
+  return &queue_;
+}
+
+void SocketStream::FlushAtTurnEnd() {
+  if (awaits_flush_ || awaits_socket_) return;
+  awaits_flush_ = true;
+  runtime_.FlushAtTurnEnd(shared_from_this());
+}
+
+void SocketStream::Flush() {
+  awaits_flush_ = false;
+  if (stage_ != Stage::kClosed && !awaits_socket_) Write();
+}
+
+// Tried at once: the socket is waited for only once it takes less than all.
+void SocketStream::Write() {
+  const std::size_t wanted = queue_.size() - written_;
+  const ssize_t taken =
+      wanted == 0 ? 0 : Uninterrupted(::send, fd_, queue_.data() + written_, wanted, MSG_NOSIGNAL);
+  if (taken < 0 && !MustWait(errno)) return Close(Gone(errno));
+  const std::size_t bytes = taken < 0 ? 0 : static_cast<std::size_t>(taken);
+  written_ += bytes;
+  if (bytes > 0 && awaits_socket_) last_progress_ = Now();
+  if (bytes == wanted) return OnWritten(bytes);
+  if (written_ > queue_.size() / 2) {
+    queue_.erase(0, written_);
+    written_ = 0;
+  }
+  WaitToWrite();
+}
+
+// OnDrained is posted, since what a handler does at the end of a turn would wait for the next one.
+void SocketStream::OnWritten(std::size_t bytes) {
+  const bool had_waited = std::exchange(awaits_socket_, false);
+  written_ = 0;
+  queue_.clear();
+  if (queue_.capacity() > kKeptQueueBytes) queue_.shrink_to_fit();
+  if (stage_ == Stage::kDraining) {
+    ::shutdown(fd_, SHUT_WR);  // the other side may be gone already
+    return LingerUntil(Now() + kLingerMax);
+  }
+  if (!options_.tells_drained || (!had_waited && bytes < kLongQueueBytes)) return;
+  runtime_.Post([self = shared_from_this()] {
+    if (self->is_open() && self->handler_ != nullptr) self->handler_->OnDrained();
+  });
+}
+
+void SocketStream::WaitToWrite() {
+  if (std::exchange(awaits_socket_, true)) return;
+  last_progress_ = Now();
+  if (!write_timer_.is_set()) OnWriteStall();
+}
+
+// Sets itself again while there is progress. The socket takes more only when a good part of its
+// buffer is free, for which a slow reader may need longer than one may hang: so it looks at what
+// the reader took.
+void SocketStream::OnWriteStall() {
+  if (!awaits_socket_) return;
+  const Instant now = Now();
+  const std::size_t untaken = UntakenBytes(fd_);
+  if (untaken < std::exchange(untaken_, untaken)) last_progress_ = now;
+  const Instant deadline = last_progress_ + options_.write_stall_max;
+  if (now >= deadline) {
+    return Close({ErrorCode::kTimeout, std::to_string(queued_bytes()) + " bytes are not taken"});
+  }
+  const Instant next_look = now + options_.write_stall_max / kLooksAtAStall;
+  write_timer_.Set(std::min(deadline, next_look), [this] { OnWriteStall(); });
+}
+
+// ---- the end --------------------------------------------------------------------------------
+
+void SocketStream::Close(Status why) {
+  if (stage_ == Stage::kClosed) return;
+  const auto self = shared_from_this();  // the poller lets go of it
+  stage_ = Stage::kClosed;
+  deadline_.Cancel();
+  write_timer_.Cancel();
+  CloseSocket();
+  if (on_closed_) std::exchange(on_closed_, {})();
+  Tell(std::move(why));
+}
+
+void SocketStream::CloseSocket() {
+  const int fd = std::exchange(fd_, -1);
+  if (fd < 0) return;
+  runtime_.poller().Forget(fd);
+  ::close(fd);
+}
+
+void SocketStream::OnSocketClosed(std::function<void()> function) {
+  if (stage_ == Stage::kClosed) return function();
+  on_closed_ = std::move(function);
+}
+
+// It goes on reading: closing a socket with unread bytes would discard what it has not sent yet.
+void SocketStream::CloseAfterFlush(Status why) {
+  if (stage_ != Stage::kOpen) return;
+  stage_ = Stage::kDraining;
+  ResumeReading();
+  LingerUntil(Now() + options_.flush_time_max);
+  if (!awaits_flush_ && !awaits_socket_) Write();
+  Tell(std::move(why));
+}
+
+void SocketStream::LingerUntil(Instant end) {
+  if (end >= linger_end_) return;
+  linger_end_ = end;
+  deadline_.Set(end, [this] { Close({ErrorCode::kTimeout, "lingered"}); });
+}
+
+void SocketStream::Tell(Status why) {
+  if (std::exchange(was_told_, true)) return;
+  runtime_.Post([self = shared_from_this(), reason = std::move(why)] {
+    if (self->handler_ != nullptr) self->handler_->OnClosed(reason);
+  });
+}
+
+void SocketStream::Abandon() {
+  handler_ = nullptr;
+  if (stage_ == Stage::kOpen) Close(Status::Ok());
+}
+
+}  // namespace paxos::net

@@ -1,0 +1,96 @@
+// A socket and its queue: what a Stream and a Connection are made of. Its calls are those of Stream
+// (net/stream.h). It outlives its owner while the last bytes are still on their way.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "net/poller.h"
+#include "net/runtime.h"
+#include "net/stream.h"
+
+namespace paxos::net {
+
+class SocketStream final : public Flushable, public std::enable_shared_from_this<SocketStream> {
+ public:
+  static constexpr std::size_t kUnlimited = std::numeric_limits<std::size_t>::max();
+
+  // Takes over `fd`, a connected stream socket. The owner calls Abandon before it lets go.
+  static std::shared_ptr<SocketStream> Open(Runtime& runtime, int fd, const StreamOptions& options);
+  SocketStream(Runtime& runtime, const StreamOptions& options);
+  ~SocketStream() override { CloseSocket(); }
+  SocketStream(const SocketStream&) = delete;
+  SocketStream& operator=(const SocketStream&) = delete;
+
+  void SetHandler(StreamHandler& handler) { handler_ = &handler; }
+  // The handler is not called any more, and the stream closes unless it is being flushed.
+  void Abandon();
+  // Runs when the socket is closed, which may be at once.
+  void OnSocketClosed(std::function<void()> function);
+
+  // How much one read takes at most.
+  void LimitReads(std::size_t bytes) { read_bytes_max_ = bytes; }
+  void PauseReading() { is_paused_ = true; }
+  void ResumeReading();
+
+  std::string* BeginSend();
+  void Flush() override;
+
+  void Close(Status why);
+  void CloseAfterFlush(Status why);
+
+  [[nodiscard]] bool is_open() const { return stage_ == Stage::kOpen; }
+  [[nodiscard]] std::size_t queued_bytes() const { return queue_.size() - written_; }
+  [[nodiscard]] const std::string& remote() const { return remote_; }
+  [[nodiscard]] bool is_encrypted() const { return false; }
+  [[nodiscard]] std::optional<Certified> certified() const { return std::nullopt; }
+
+ private:
+  // kDraining: the handler was told the end; queued bytes still leave, what comes in is thrown
+  // away.
+  enum class Stage : std::uint8_t { kOpen, kDraining, kClosed };
+
+  void Begin(int fd);
+  void OnReady(const Readiness& ready);
+  void Read(const Readiness& ready);
+  void Deliver(std::string_view bytes);
+  void FlushAtTurnEnd();
+  void Write();
+  void WaitToWrite();
+  void OnWriteStall();
+  void OnWritten(std::size_t bytes);
+  void LingerUntil(Instant end);
+  void CloseSocket();
+  void Tell(Status why);
+
+  Runtime& runtime_;
+  StreamHandler* handler_ = nullptr;
+  const StreamOptions options_;
+  int fd_ = -1;
+  Timer deadline_;  // of the TLS handshake, or of the linger
+  Timer write_timer_;
+  std::string remote_{};
+  std::function<void()> on_closed_{};
+  Stage stage_ = Stage::kOpen;
+  bool was_told_ = false;
+  Instant linger_end_ = kNever;
+
+  std::size_t read_bytes_max_ = kUnlimited;
+  bool is_paused_ = false;
+  bool has_unread_ = false;  // the poller named the socket during a pause, and will not again
+
+  std::string queue_{};
+  std::size_t written_ = 0;  // of queue_
+  bool awaits_flush_ = false;
+  bool awaits_socket_ = false;  // it took less than all; it will say when it takes more
+  std::size_t untaken_ = 0;     // by the other side, when last looked at
+  Instant last_progress_{};
+};
+
+}  // namespace paxos::net

@@ -1,0 +1,67 @@
+// What a process needs for TLS (encryption): the authorities that it trusts and, unless it is a
+// client that shows none, its own certificate and key. Ports and dials take it in their options.
+//
+// A certificate says whom it names in one URI among its subject alternative names (certified.h).
+// Both sides check that the other's is valid and signed by one of the authorities. Host names are
+// not compared: they are there for the clients of other projects.
+//
+// Any thread may call it.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "net/tls/certified.h"
+#include "paxos/result.h"
+#include "paxos/time.h"
+
+namespace paxos::net {
+
+// Paths of files in the PEM format.
+struct TlsFiles {
+  // One authority or several: while one replaces another, both stand here.
+  std::string authorities{};
+  // Both, or neither. Intermediate authorities may follow the certificate. The key has no password.
+  std::string certificate{};
+  std::string key{};
+
+  // ca.crt, tls.crt and tls.key, as a secret of Kubernetes has them. If neither of the last two is
+  // there, ca.crt alone.
+  static TlsFiles In(const std::string& directory);
+};
+
+class Tls {
+ public:
+  // kIo: a file cannot be read. kInvalidArgument: the files are no working set, since one is not
+  // whole, the key is not that of the certificate, or the certificate has expired, names nobody, or
+  // is not signed by one of the authorities. The message names the file and says what to do.
+  static Result<std::shared_ptr<Tls>> Load(const TlsFiles& files);
+  static Result<std::shared_ptr<Tls>> Load(const std::string& directory) {
+    return Load(TlsFiles::In(directory));
+  }
+  ~Tls();
+  Tls(const Tls&) = delete;
+  Tls& operator=(const Tls&) = delete;
+
+  // Reads the files again. New connections use them, and open ones go on. It fails as Load does,
+  // and if a server's certificate has come to name somebody else; then the old set stays in use.
+  Status Reload();
+  // Whether a file was written or replaced since Load or Reload last read it, with success or not.
+  // Costs one stat for each file.
+  [[nodiscard]] bool HaveFilesChanged() const;
+
+  // By the time of day, until our certificate or an authority above it expires; negative after
+  // that. Without a certificate, until the last authority expires.
+  [[nodiscard]] Duration TimeUntilExpiry() const;
+  // Whom our certificate names. None: we have none. A server checks that this is itself.
+  [[nodiscard]] std::optional<Certified> identity() const;
+
+ private:
+  friend class TlsSession;
+  struct State;
+  explicit Tls(std::unique_ptr<State> state);
+  const std::unique_ptr<State> state_;
+};
+
+}  // namespace paxos::net
