@@ -1,0 +1,192 @@
+// The gateway on the loop of a real server: a cluster of one, with its disk in memory.
+#include "lockservice/doors/gateway/cluster_gateway.h"
+
+#include <gtest/gtest.h>
+
+#include "lockservice/server/server_io.h"
+#include "storage/memory_storage.h"
+
+namespace lockservice::doors::cluster_gateway_test {
+
+using paxos::ErrorCode;
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+constexpr paxos::NodeId kSelf{1};
+constexpr paxos::ClusterId kCluster{77};
+const Caller kCaller{Door::kHttp};
+
+LeaseCall Open(const std::string& name, Queueing queueing, milliseconds ttl = seconds{600}) {
+  return {{}, OpenLease{ttl, "", Take{{Claim{name}}, {}, queueing, "note"}}};
+}
+
+class GatewayTest : public testing::Test {
+ protected:
+  using Reply = std::optional<paxos::Result<OperationReply>>;
+
+  explicit GatewayTest(std::uint32_t level = kLeasesLevel)
+      : storage_(std::make_shared<paxos::storage::MemoryDisk>(),
+                 [this](std::function<void()> done) { runtime_.Post(std::move(done)); }),
+        transport_(runtime_, Transport()),
+        server_(Options(level), storage_, transport_),
+        loop_(runtime_, transport_, server_, {kCluster, {"127.0.0.1", 0}}) {
+    storage_.Start(server_.node());
+    EXPECT_TRUE(loop_.Recover().ok() && loop_.OpenPorts().ok());
+    StartGateway();
+  }
+
+  void StartGateway() {
+    gateway_.emplace(runtime_, server_, access_,
+                     ClientOptions{.endpoints = {ShortText(loop_.client_address())}});
+  }
+  void Await(const std::function<bool()>& condition) {
+    EXPECT_TRUE(runtime_.RunUntil(condition, seconds{120}));
+  }
+  void AwaitService() {
+    Await([this] { return gateway_->has_leases() && gateway_->leader_changes() > 0; });
+  }
+  Pending Begin(Operation operation, Reply& reply, std::optional<paxos::Duration> wait_max = {}) {
+    return gateway_->Call(kCaller, std::move(operation), wait_max,
+                          [&reply](paxos::Result<OperationReply> got) { reply = std::move(got); });
+  }
+  paxos::Result<OperationReply> Call(Operation operation,
+                                     std::optional<paxos::Duration> wait = {}) {
+    Reply reply;
+    const Pending pending = Begin(std::move(operation), reply, wait);
+    EXPECT_FALSE(reply.has_value()) << "called back from inside the call";
+    Await([&] { return reply.has_value(); });
+    return reply.value();
+  }
+  Leased Hold(const std::string& name) {
+    return std::get<Leased>(*Call(Open(name, Queueing::kTry)));
+  }
+  [[nodiscard]] LockView Look(const std::string& name) const {
+    return std::get<LockView>(server_.locks().Answer(GetLock{name}));
+  }
+
+  static paxos::net::TcpTransportOptions Transport() {
+    paxos::net::TcpTransportOptions options;
+    options.self = kSelf;
+    options.cluster = kCluster;
+    options.listen = {"127.0.0.1", 0};
+    return options;
+  }
+  static ServerOptions Options(std::uint32_t level) {
+    ServerOptions options;
+    options.replica.self = kSelf;
+    options.replica.life = 1;
+    options.replica.membership = paxos::Membership({kSelf});
+    options.replica.levels.machine = level;
+    options.nodes = {{kSelf, {"n1", ""}}};
+    return options;
+  }
+
+  paxos::net::Runtime runtime_;
+  paxos::storage::MemoryStorage storage_;
+  paxos::net::TcpTransport transport_;
+  Server server_;
+  ServerLoop loop_;
+  Access access_;
+  std::optional<ClusterGateway> gateway_;
+};
+
+TEST_F(GatewayTest, RefusesAtOnceWhileNobodyLeads) {
+  EXPECT_EQ(Call(Open("a", Queueing::kTry)).error().code(), ErrorCode::kUnavailable);
+  EXPECT_EQ(gateway_->counts(Door::kHttp).failures, 1);
+}
+
+TEST_F(GatewayTest, S32_ALockOutlastsTheGatewayThatTookIt) {
+  AwaitService();
+  const Leased held = Hold("a");
+  StartGateway();
+  Await([this] { return gateway_->leader_changes() > 0; });
+  const auto freed = Call(LeaseCall{{}, FreeHeld{{"a"}, {held.taken->token}}});
+  EXPECT_EQ(std::get<Leased>(*freed).count, 1);
+}
+
+TEST_F(GatewayTest, NamesTheCallerAsTheTenant) {
+  AwaitService();
+  LeaseCall call = Open("a", Queueing::kTry);
+  call.tenant = {Door::kRedis, "somebody else"};
+  ASSERT_TRUE(Call(call).has_value());
+  const auto view = std::get<LeaseView>(gateway_->Peek(kCaller, DescribeLease{"a"})->reply);
+  EXPECT_EQ(view.lease->tenant, kCaller.tenant());
+}
+
+TEST_F(GatewayTest, TakesNoLockForItsOwnSession) {
+  AwaitService();
+  EXPECT_EQ(Call(Acquire{"a"}).error().code(), ErrorCode::kInvalidArgument);
+  EXPECT_EQ(Call(Transact{.take = Take{{Claim{"a"}}}}).error().code(), ErrorCode::kInvalidArgument);
+}
+
+TEST_F(GatewayTest, AWaitInVainIsToldWhoHolds) {
+  AwaitService();
+  const Leased held = Hold("a");
+  const auto denied = std::get<Denied>(*Call(Open("a", Queueing::kWait), milliseconds{20}));
+  EXPECT_EQ(denied.holder->token, held.taken->token);
+  EXPECT_EQ(Look("a").waiting, 0);
+  EXPECT_EQ(gateway_->counts(Door::kHttp).busy, 1);
+}
+
+TEST_F(GatewayTest, RenewsAGrantAfterAWait) {
+  AwaitService();
+  const Leased held = Hold("a");
+  Reply reply;
+  const Pending pending = Begin(Open("a", Queueing::kWait), reply);
+  Await([this] { return Look("a").waiting == 1; });
+  ASSERT_TRUE(Call(LeaseCall{{}, CloseLease{held.lease}}).has_value());
+  Await([&] { return reply.has_value(); });
+  EXPECT_EQ(std::get<Leased>(**reply).ttl, seconds{600});
+  const StaleResult read = *gateway_->Peek(kCaller, DescribeLease{"a"});
+  EXPECT_GT(*std::get<LeaseView>(read.reply).lease->deadline - read.log_time, seconds{300});
+}
+
+TEST_F(GatewayTest, AClientThatGoesLeavesTheQueue) {
+  AwaitService();
+  Hold("a");
+  Reply reply;
+  Pending pending = Begin(Open("a", Queueing::kWait), reply);
+  Await([this] { return Look("a").waiting == 1; });
+  pending = {};
+  Await([this] { return Look("a").waiting == 0; });
+  EXPECT_FALSE(reply.has_value());
+  EXPECT_EQ(server_.locks().lease_count(), 1);
+}
+
+TEST_F(GatewayTest, GivesBackAGrantThatCrossedTheEndOfItsWait) {
+  AwaitService();
+  ASSERT_TRUE(Call(Open("first", Queueing::kWait)).has_value());  // the lane has its session
+  Reply reply;
+  Pending pending = Begin(Open("a", Queueing::kWait), reply);
+  Await([this] { return Look("a").holder.has_value(); });
+  ASSERT_FALSE(reply.has_value());
+  pending = {};
+  Await([this] { return !Look("a").holder.has_value(); });
+}
+
+TEST_F(GatewayTest, ALeaseEndsWhenNobodyRenewsIt) {
+  AwaitService();
+  ASSERT_TRUE(Call(LeaseCall{{}, OpenLease{milliseconds{30}}}).has_value());
+  Await([this] { return server_.locks().lease_count() == 0; });
+}
+
+TEST_F(GatewayTest, BoundsWhatIsPending) {
+  AwaitService();
+  LeaseCall large = Open("a", Queueing::kTry);
+  std::get<OpenLease>(large.action).take->note.assign(kNoteBytesMax, 'x');
+  Reply reply;
+  for (int i = 0; i < 512; ++i) static_cast<void>(Begin(large, reply));
+  EXPECT_EQ(Call(large).error().code(), ErrorCode::kOverloaded);
+}
+
+class OlderLogTest : public GatewayTest {
+ protected:
+  OlderLogTest() : GatewayTest(kObjectsLevel) {}
+};
+
+TEST_F(OlderLogTest, U1_SaysThatNotAllServersAreUpgraded) {
+  Await([this] { return gateway_->leader_changes() > 0; });
+  EXPECT_EQ(Call(Open("a", Queueing::kTry)).error().message(), kNotUpgraded);
+}
+
+}  // namespace lockservice::doors::cluster_gateway_test
