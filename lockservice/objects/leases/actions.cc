@@ -62,8 +62,10 @@ std::optional<OperationReply> LeaseSet::Do(const Asking& asking, TakeInLease& in
 }
 
 std::optional<OperationReply> LeaseSet::TakeFor(LeaseId lease, const WaitKey& call, Take take) {
-  if (take.queueing == Queueing::kWait && WeightOf(call.first) >= options_.waits_per_session_max)
-    return LockError::kTooManyWaiters;
+  // Many clients share the calling session, and those whose locks are free must not be refused.
+  const bool is_full =
+      take.queueing == Queueing::kWait && WeightOf(call.first) >= options_.waits_per_session_max;
+  if (is_full) take.queueing = Queueing::kTry;
   take.claims = *Flatten(std::move(take.claims));
   std::optional<OperationReply> reply = locks_.Acquire({.session = lease,
                                                         .seq = now_.index.value(),
@@ -73,6 +75,9 @@ std::optional<OperationReply> LeaseSet::TakeFor(LeaseId lease, const WaitKey& ca
   if (!reply) AddWait({lease, now_.index.value()}, call);
   auto* taken = reply ? std::get_if<Taken>(&*reply) : nullptr;
   if (taken != nullptr) return Leased{{}, lease, kEndless, std::move(*taken)};
+  const auto* denied = reply ? std::get_if<Denied>(&*reply) : nullptr;
+  if (is_full && denied != nullptr && denied->why == Denial::kBusy)
+    return LockError::kTooManyWaiters;
   return reply;
 }
 
@@ -99,9 +104,10 @@ std::optional<OperationReply> LeaseSet::Do(const Asking& asking, KeepHeld& keep)
     kept[found->lease->id].insert(name);
   }
   for (const auto& [lease, names] : kept) Retime(leases_.at(lease), keep, names.size());
+  const std::chrono::milliseconds own = leases_.at(first).ttl;
   return Leased{{},
                 first,
-                keep.ttl.value_or(leases_.at(first).ttl),
+                own == kEndless ? kEndless : keep.ttl.value_or(own),
                 {},
                 static_cast<std::uint32_t>(keep.names.size())};
 }

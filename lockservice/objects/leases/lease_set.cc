@@ -100,6 +100,7 @@ void LeaseSet::EndBroken() {
     const auto lease = leases_.find(revoked);
     if (lease != leases_.end() && lease->second.ttl == kEndless) ended.push_back(revoked);
   }
+  std::sort(ended.begin(), ended.end());
   if (!ended.empty()) End(ended, Change::kExpired);
 }
 
@@ -213,6 +214,11 @@ const char* LeaseSet::Load(paxos::BinaryReader& reader) {
     if (repeats || !IsAlive(wait.first) || !locks_.IsWaiting(wait.first, wait.second))
       return "a wait of a lease that no lock knows";
     AddWait(wait, call);
+  }
+  for (const auto& [id, lease] : leases_) {
+    const bool is_timed = lease.ttl != kEndless && !call_of_wait_.contains({id, id.value()});
+    if (lease.deadline.has_value() != is_timed)
+      return "a lease whose deadline does not fit its TTL";
   }
   return nullptr;
 }
