@@ -16,12 +16,15 @@ inline bool HasUpgrades(const Swarm& swarm) {
 }
 
 // Nodes begin with old programs, and mostly come back with newer ones. Sometimes an operator goes
-// back to an older one.
-inline Levels DrawProgram(const Chance& chance, NodeId node, std::uint64_t life) {
+// back to an older one. A workload may have more machine levels than kNewestProgram.
+inline Levels DrawProgram(const Chance& chance, NodeId node, std::uint64_t life,
+                          const Levels& newest) {
   Random random = chance.Of(Subject::kProgram, node.value(), life);
   const std::uint64_t quarters = life == 1 ? 1 : 3;
-  const auto pick = [&](std::uint32_t newest) { return random.Chance(quarters, 4) ? newest : 1; };
-  return {.core = pick(kNewestProgram.core), .machine = pick(kNewestProgram.machine)};
+  const std::uint32_t core = random.Chance(quarters, 4) ? newest.core : 1;
+  if (random.Chance(quarters, 4)) return {.core = core, .machine = newest.machine};
+  return {.core = core,
+          .machine = static_cast<std::uint32_t>(random.Between(1, newest.machine - 1))};
 }
 
 }  // namespace paxos::sim

@@ -54,6 +54,7 @@ void LockClient::Die() {
   client_.reset();
   judge_.reset();
   writer_.OnDied();
+  ++clock_epoch_;
   is_paused_ = false;
   if (clock_.IsSuspended()) clock_.Resume(world_.queue.now(), Duration{});
   armed_ = kEndOfTime;
@@ -101,6 +102,7 @@ void LockClient::Suspend() {
   Pause();
   if (!is_paused_ || clock_.IsSuspended()) return;
   clock_.Suspend(world_.queue.now());
+  ++clock_epoch_;
   OnClockChanged();
 }
 

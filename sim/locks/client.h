@@ -77,8 +77,11 @@ class LockClient final : public Believer, private ClientSockets {
 
   // What this life of the client is told, and must make of it. Only while IsUp.
   [[nodiscard]] ClientJudge& judge() { return *judge_; }
+  [[nodiscard]] const ClientJudge& judge() const { return *judge_; }
 
   [[nodiscard]] Instant Now() const { return clock_.Read(world_.queue.now()); }
+  // Grows with each death and suspend. Readings of the clock compare only within one epoch.
+  [[nodiscard]] std::uint64_t clock_epoch() const { return clock_epoch_; }
   // A server has had no room to watch one of its waits, so it had to ask again and again.
   [[nodiscard]] bool has_polled() const { return has_polled_; }
   [[nodiscard]] ClientId id() const { return id_; }
@@ -127,6 +130,7 @@ class LockClient final : public Believer, private ClientSockets {
   std::optional<lockservice::Client> client_;
   std::optional<ClientJudge> judge_;  // as long as the client
   std::uint64_t life_ = 0;
+  std::uint64_t clock_epoch_ = 0;
   bool is_catching_up_ = false;  // many inputs in one turn
   bool is_paused_ = false;
   std::uint64_t pauses_ = 0;

@@ -56,6 +56,9 @@ class ClientJudge {
                     const lockservice::Completion& completion);
   void OnSettled(Instant now, const lockservice::Client& client, bool is_connected);
 
+  // The command that gave the reply with which this call has completed.
+  [[nodiscard]] CommandIndex IndexOfReplyTo(lockservice::CallId call) const;
+
  private:
   struct Sent {
     lockservice::RequestBody body{};

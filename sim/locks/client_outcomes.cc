@@ -176,6 +176,10 @@ void ClientJudge::CheckReply(const Sent* sent, const OperationReply& reply) cons
   PAXOS_CHECK("INV-11", is_final, call->session, call->seq, reply);
 }
 
+CommandIndex ClientJudge::IndexOfReplyTo(CallId call) const {
+  return judge_.FindFinal(*CallIn(sent_.at(RequestId{call.value()}).body))->index;
+}
+
 void ClientJudge::CheckFailure(Instant now, const Pending& pending, const Sent* sent,
                                const CallError& error) {
   const bool is_acquire = pending.asked.kind == Asked::Kind::kAcquire;

@@ -163,6 +163,7 @@ bool LockJudge::MustHold(bool holds) {
 }
 
 void LockJudge::OnExecuted(const LockSpec::Call& call, std::string_view what) {
+  executing_ = call;
   const bool is_first = executed_.insert(call).second;
   PAXOS_CHECK("INV-11", is_first, call.session, call.seq, current_);
   PAXOS_CHECK("INV-11", disclaimed_.count(call) == 0, call.session, call.seq, what);

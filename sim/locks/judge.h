@@ -4,9 +4,9 @@
 // INV-7 what takes effect was asked for. INV-9 every reply equals the specification's, which
 // carries INV-12 (exclusion) and INV-16 (FIFO). INV-11 each (session, seq) takes effect once, and
 // whoever hears its final reply hears the same. INV-13 tokens strictly grow. INV-15 what a client
-// believes held is held. INV-17 no session ends before its TTL has passed since its last renewal
-// was received, nor, while a leader works, much after it. INV-20 real-time order: whatever is
-// answered names a command after all that were acknowledged before it was asked; a read names a
+// believes held is held. INV-17 no session or lease ends before its TTL has passed since its last
+// renewal was received, nor, while a leader works, much after it. INV-20 real-time order: whatever
+// is answered names a command after all that were acknowledged before it was asked; a read names a
 // state that includes them, and tells the truth about it. S08 whoever was told to wait is told of
 // the end by the server that applies it.
 //
@@ -132,12 +132,15 @@ class LockJudge final : public Observer, private SessionListener {
   void OnGranted(const std::string& name, const lockservice::Holder& holder) override;
   void OnGrantOver(const std::string& name, const lockservice::Holder& holder) override;
   void OnChange(const lockservice::Event& event) override;
+  void OnLease(const lockservice::LeaseFacts& lease, LeaseChange change,
+               std::chrono::milliseconds ttl) override;
   void OnOpened(SessionId session, std::chrono::milliseconds ttl) override;
   void OnProlonged(SessionId session) override { sessions_.at(session).prolonged = queue_->now(); }
   void OnEnded(SessionId session, SessionEnd how) override;
   void OnExecuted(const LockSpec::Call& call, std::string_view what) override;
   void OnFinal(const LockSpec::Call& call, const SessionResult& reply) override;
 
+  // Or a lease, whose `ttl` is all that it had left when it was last renewed.
   struct KnownSession {
     Duration ttl{};
     Time received{};   // when the last request that renewed it was received
@@ -146,6 +149,7 @@ class LockJudge final : public Observer, private SessionListener {
     std::optional<CommandIndex> ended{};
   };
   void CheckEndsInTime(SessionId session, const KnownSession& known);
+  void CheckExpiryOf(lockservice::LeaseId lease);
   // Is it to be checked that `holds`? If clocks have no bound, a breach is counted instead.
   bool MustHold(bool holds);
   void OnCommand(CommandIndex index, const GlobalLog::Numbered& command);
@@ -186,9 +190,11 @@ class LockJudge final : public Observer, private SessionListener {
   std::map<LockSpec::Call, std::string> asked_;  // and what
   std::map<Renewal, Time> first_received_;
   std::set<LockSpec::Call> executed_;
+  LockSpec::Call executing_{};  // the last of them
   std::map<LockSpec::Call, Final> finals_;
   std::set<LockSpec::Call> disclaimed_;
   std::map<SessionId, KnownSession> sessions_;
+  std::map<lockservice::LeaseId, Time> leases_owed_;  // none may expire earlier
   std::map<std::string, std::vector<Change>> changes_;
   std::vector<std::pair<CommandIndex, Grant>> grants_;  // token 1 first
   CommandIndex acknowledged_{};

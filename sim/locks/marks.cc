@@ -71,7 +71,10 @@ void LockMarks::On(const SessionCall& call, const Outcome& outcome) {
   const bool is_first = Meet(id, outcome, LockMark::kRepeatedCallAnswered);
   if (const SessionError* error = ErrorOf(outcome.reply)) OnError(id, *error);
   if (!is_first) return;
-  if (const auto reply = OperationOf(outcome.reply)) OnOperation(*reply);
+  if (const auto reply = OperationOf(outcome.reply)) {
+    OnOperation(*reply);
+    OnLeaseCall(call, *reply);
+  }
   for (const SessionSpec::Late& late : outcome.late) {
     HitIf(IsGrant(late.reply), LockMark::kHandedOnByRelease);
   }
@@ -156,6 +159,8 @@ void LockMarks::OnObjects(const SessionCommand& command, const Outcome& outcome)
   for (const SessionSpec::Late& late : outcome.late) {
     const auto reply = OperationOf(late.reply);
     HitIf(reply && std::holds_alternative<lockservice::Denied>(*reply), LockMark::kDeniedLate);
+    HitIf(reply == lockservice::OperationReply(lockservice::LockError::kNotHeld),
+          LockMark::kLeaseEndsUnderWait);
     const auto* taken = reply ? std::get_if<lockservice::Taken>(&*reply) : nullptr;
     if (taken == nullptr) continue;
     const auto own = OperationOf(outcome.reply);
@@ -174,6 +179,36 @@ void LockMarks::OnChange(const lockservice::Event& event) {
   HitIf(event.data == "max-hold", LockMark::kMaxHold);
 }
 
+// ---- leases ---------------------------------------------------------------------------------
+
+void LockMarks::OnLeaseCall(const SessionCall& call, const lockservice::OperationReply& reply) {
+  const auto operation = Decode<lockservice::Operation>(call.payload);
+  const auto* lease = std::get_if<lockservice::LeaseCall>(&*operation);
+  if (lease == nullptr) return;
+  const auto* leased = std::get_if<lockservice::Leased>(&reply);
+  if (leased != nullptr && std::holds_alternative<lockservice::OpenLease>(lease->action))
+    openers_[leased->lease] = call.session;
+  const auto* error = std::get_if<lockservice::LockError>(&reply);
+  if (error == nullptr || TakeOf(*lease) != nullptr) return;
+  HitIf(*error == lockservice::LockError::kTooManyLocks, LockMark::kLeasesFull);
+  HitIf(*error == lockservice::LockError::kNotOwner, LockMark::kOtherTenant);
+}
+
+void LockMarks::OnLease(const lockservice::LeaseFacts& lease, LeaseChange change,
+                        std::chrono::milliseconds ttl) {
+  HitIf(change == LeaseChange::kExpired, LockMark::kLeaseExpires);
+  HitIf(change == LeaseChange::kShortened, LockMark::kLeaseShortened);
+  HitIf(change == LeaseChange::kServed, LockMark::kLeaseServed);
+  HitIf(change == LeaseChange::kServed && ttl < lease.ttl, LockMark::kTtlAfterWaitCut);
+  HitIf(change == LeaseChange::kAbandoned,
+        news_.ended.empty() ? LockMark::kLeaseAbandoned : LockMark::kLeaseLosesItsAsker);
+  HitIf(change == LeaseChange::kBroken, LockMark::kEndlessBroken);
+  const auto opener = openers_.find(lease.id);
+  HitIf(change == LeaseChange::kRenewed && opener != openers_.end() &&
+            ended_.contains(opener->second),
+        LockMark::kLeaseChangesSession);
+}
+
 // ---- grants and sessions --------------------------------------------------------------------
 
 void LockMarks::OnGranted(const std::string& /*name*/, const lockservice::Holder& /*holder*/) {
@@ -185,7 +220,10 @@ void LockMarks::OnGrantOver(const std::string& /*name*/, const lockservice::Hold
   if (ended != news_.ended.end()) ++news_.lost[holder.session];
 }
 
-void LockMarks::OnSessionEnded(SessionId session, SessionEnd how) { news_.ended[session] = how; }
+void LockMarks::OnSessionEnded(SessionId session, SessionEnd how) {
+  news_.ended[session] = how;
+  ended_.insert(session);
+}
 
 // ---- servers and clients --------------------------------------------------------------------
 

@@ -20,6 +20,8 @@ class LockMarks final : public LockSpectator {
   void OnGranted(const std::string& name, const lockservice::Holder& holder) override;
   void OnGrantOver(const std::string& name, const lockservice::Holder& holder) override;
   void OnChange(const lockservice::Event& event) override;
+  void OnLease(const lockservice::LeaseFacts& lease, LeaseChange change,
+               std::chrono::milliseconds ttl) override;
   void OnSessionEnded(SessionId session, SessionEnd how) override;
   void OnAnswer(const lockservice::RequestBody& request,
                 const lockservice::ResponseBody& answer) override;
@@ -53,6 +55,7 @@ class LockMarks final : public LockSpectator {
   bool Meet(const LockSpec::Call& call, const Outcome& outcome, LockMark repeated);
   void OnOperation(const lockservice::OperationReply& reply);
   void OnObjects(const SessionCommand& command, const Outcome& outcome);
+  void OnLeaseCall(const SessionCall& call, const lockservice::OperationReply& reply);
   void OnDenied(const lockservice::Denied& denied);
   void OnError(const LockSpec::Call& call, SessionError error);
   void OnExpiries(const Outcome& outcome);
@@ -62,6 +65,8 @@ class LockMarks final : public LockSpectator {
   Ballot ballot_{};  // of the command at hand
   CommandIndex index_{};
   std::map<LockSpec::Call, Known> known_;
+  std::map<lockservice::LeaseId, SessionId> openers_;
+  std::set<SessionId> ended_;
 };
 
 }  // namespace paxos::sim

@@ -84,6 +84,24 @@ constexpr auto kTable = std::to_array<NamedMark<LockMark>>({
     {M::kCompacted, {"compacted", "a watch has fallen behind what is kept (S13)"}},
     {M::kStaleRead, {"stale-read", "a stale read misses a command (S23)"}},
     {M::kNotUpgraded, {"not-upgraded", "an operation comes before its level (U1)"}},
+
+    {M::kLeaseExpires, {"lease-expires", "a lease reaches its deadline (S32)"}},
+    {M::kLeaseShortened, {"lease-shortened", "a new TTL brings a deadline forward (S32)"}},
+    {M::kLeaseServed,
+     {"lease-served", "the take that opens a lease is granted after a wait (S32)"}},
+    {M::kTtlAfterWaitCut,
+     {"ttl-after-wait-cut", "a lease that has waited gets less than its TTL (S32)"}},
+    {M::kLeaseAbandoned, {"lease-abandoned", "the take that opens a lease is withdrawn (S32)"}},
+    {M::kLeaseLosesItsAsker,
+     {"lease-loses-its-asker", "a session ends while it opens a lease (S32)"}},
+    {M::kLeaseEndsUnderWait,
+     {"lease-ends-under-wait", "a lease ends while a take waits in it (S32)"}},
+    {M::kEndlessBroken, {"endless-broken", "a break ends an endless lease (S32)"}},
+    {M::kLeaseChangesSession,
+     {"lease-changes-session",
+      "a lease is renewed after the end of the session that opened it (S32)"}},
+    {M::kLeasesFull, {"leases-full", "there is no room for another lease (S32)"}},
+    {M::kOtherTenant, {"other-tenant", "another tenant asks to renew or close a lease (S32)"}},
 });
 static_assert(IsInOrder(kTable));
 

@@ -83,6 +83,18 @@ enum class LockMark : std::uint8_t {
   kCompacted,
   kStaleRead,
   kNotUpgraded,
+  // ---- leases
+  kLeaseExpires,
+  kLeaseShortened,
+  kLeaseServed,
+  kTtlAfterWaitCut,
+  kLeaseAbandoned,
+  kLeaseLosesItsAsker,
+  kLeaseEndsUnderWait,
+  kEndlessBroken,
+  kLeaseChangesSession,
+  kLeasesFull,
+  kOtherTenant,
 };
 
 // In the order of the enum.

@@ -33,6 +33,10 @@ void SnapshotProbe::LookAt(NodeId node) {
 
 // What a snapshot leaves out is missing from both of two snapshots that are compared.
 void SnapshotProbe::AskRestored() const {
+  for (const auto& [id, lease] : spec_.locks().leases()) {
+    const lockservice::Query query = lockservice::DescribeLease{.lease = id};
+    PAXOS_CHECK("INV-9", restored_->locks.Answer(query) == AnswerBy(spec_, query), query);
+  }
   for (const LockSpec::Hold& hold : spec_.locks().holds()) {
     if (!hold.IsGranted()) continue;
     const std::string& name = hold.claim.name;

@@ -23,6 +23,8 @@ class LockSpectator {
   virtual void OnGranted(const std::string& /*name*/, const lockservice::Holder& /*holder*/) {}
   virtual void OnGrantOver(const std::string& /*name*/, const lockservice::Holder& /*holder*/) {}
   virtual void OnChange(const lockservice::Event& /*event*/) {}
+  virtual void OnLease(const lockservice::LeaseFacts& /*lease*/, LeaseChange /*change*/,
+                       std::chrono::milliseconds /*ttl*/) {}
   virtual void OnSessionEnded(SessionId /*session*/, SessionEnd /*how*/) {}
   // A server answers.
   virtual void OnAnswer(const lockservice::RequestBody& /*request*/,

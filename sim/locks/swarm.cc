@@ -94,6 +94,14 @@ void DrawObjects(Random random, const Swarm& swarm, LockSwarm& world) {
   table.value_bytes_max = LogUniform(random, 16, 128);
 }
 
+// Two of three seeds that use every kind of lock also use leases, in place of other calls.
+void DrawLeases(Random random, const Swarm& swarm, LockSwarm& world) {
+  world.server.locks.drift = swarm.drift;
+  if (random.Chance(2, 3)) world.object_user.lease_eighths = random.Between(1, 6);
+  if (swarm.classes.Has(FaultClass::kTinyKnobs))
+    world.server.locks.leases_max = LogUniform(random, 1, 16);
+}
+
 }  // namespace
 
 LockSwarm DrawLockSwarm(const Swarm& swarm) {
@@ -103,6 +111,7 @@ LockSwarm DrawLockSwarm(const Swarm& swarm) {
   DrawTimes(chance.Of(Subject::kWorkload, 2), swarm, world);
   DrawOddities(chance.Of(Subject::kWorkload, 4), swarm, world);
   DrawObjects(chance.Of(Subject::kWorkload, 5), swarm, world);
+  DrawLeases(chance.Of(Subject::kWorkload, 6), swarm, world);
   Random tiny = chance.Of(Subject::kWorkload, 3);
   if (swarm.classes.Has(FaultClass::kTinyKnobs)) DrawTinyTables(tiny, world);
   for (std::uint64_t i = 1; i <= swarm.nodes; ++i) {

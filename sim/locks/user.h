@@ -21,6 +21,8 @@ struct LockUserOptions {
   Duration ttl_max = seconds{10};
   std::size_t pending_max = 4;
   std::size_t held_max = 4;
+  // Of what an ObjectUser does, so much is for leases.
+  std::uint64_t lease_eighths = 0;
   // The way to the store and back: log-uniform.
   Duration store_min = microseconds{100};
   Duration store_max = seconds{5};

@@ -24,6 +24,7 @@ std::optional<lockservice::Granted> GrantIn(const std::optional<std::string>& re
   if (!operation.has_value()) return std::nullopt;
   if (const auto* taken = std::get_if<lockservice::Taken>(&*operation))
     return lockservice::Granted{taken->token, taken->count};
+  if (const auto* leased = std::get_if<lockservice::Leased>(&*operation)) return leased->taken;
   const auto* granted = std::get_if<lockservice::Granted>(&*operation);
   return granted == nullptr ? std::nullopt : std::optional(*granted);
 }

@@ -20,7 +20,9 @@ LockJudgeOptions JudgeOptionsOf(const Swarm& swarm, const LockSwarm& world) {
   const lockservice::ServerOptions& server = world.server;
   LockJudgeOptions options{LimitsOf(server.sessions), server.locks};
   // All may be due at once, and a Tick ends only so many.
-  const auto ticks = static_cast<int>(1 + world.clients / server.sessions.ends_per_tick_max);
+  auto ticks = static_cast<int>(1 + world.clients / server.sessions.ends_per_tick_max);
+  if (world.HasLeases() && swarm.classes.Has(FaultClass::kTinyKnobs))
+    ticks += static_cast<int>(server.locks.leases_max);
   options.tick_max = ticks * (server.keeper.tick_interval + world.command_time) +
                      swarm.timer_late_max + 20 * world.command_time;
   // A follower takes no Accept while its queue for the disk is full, and is asked ever more rarely.
@@ -80,7 +82,7 @@ std::unique_ptr<ClientUser> LockWorld::MakeUser(ClientId id, HistoryWriter& writ
     return std::make_unique<LockUser>(cluster_->queue(), cluster_->trace(), store_, writer, random,
                                       options_.user);
   auto user = std::make_unique<ObjectUser>(cluster_->queue(), judge_, random, options_.object_user,
-                                           cluster_->swarm().seed);
+                                           options_.client, cluster_->swarm().seed);
   judge_.AddBeliever(*user);
   return user;
 }
@@ -243,7 +245,10 @@ Duration LockWorld::SettleTime() const {
                                      [](const Seat& seat) { return seat.client.has_polled(); });
   // A dead client can be granted a lock, which lingers behind its session.
   const Duration terms = options_.object_users > 0 ? 2 * kTermMax : Duration{};
-  return ttl + ttl / 20 + terms + seconds{5} + pollers * options_.client.wait_check_interval;
+  // So can a lease for which it has asked.
+  const Duration lease = options_.HasLeases() ? kLeaseTimeMax : Duration{};
+  return ttl + ttl / 20 + terms + lease + seconds{5} +
+         pollers * options_.client.wait_check_interval;
 }
 
 std::string LockWorld::WhyNotSettled() const {
@@ -256,6 +261,9 @@ std::string LockWorld::WhyNotSettled() const {
   for (const LockSpec::Hold& hold : judge_.spec().locks().holds()) {
     if (LockSpec::DueOf(hold)) return hold.claim.name + " waits for a Tick";
   }
+  for (const auto& [id, lease] : judge_.spec().locks().leases()) {
+    if (lease.deadline) return "lease " + ShortText(id) + " has not ended";
+  }
   for (std::uint64_t node = 1; node <= cluster_->size(); ++node) {
     const Program* program = cluster_->host(NodeId{node}).program();
     if (program != nullptr && program->owed() > 0)
@@ -265,11 +273,18 @@ std::string LockWorld::WhyNotSettled() const {
   return "";
 }
 
+bool LockWorld::IsEndless(const LockSpec::Hold& hold) const {
+  const auto& leases = judge_.spec().locks().leases();
+  const auto lease = leases.find(hold.holder.session);
+  return lease != leases.end() && lease->second.ttl == lockservice::kEndless;
+}
+
 void LockWorld::Conclude() {
   // [S08] Nobody waits, nobody holds: whoever could release has done so.
   PAXOS_CHECK("INV-22", judge_.spec().locks().waits().empty());
   for (const LockSpec::Hold& hold : judge_.spec().locks().holds())
-    PAXOS_CHECK("INV-22", hold.state == lockservice::HoldState::kLeft, hold.claim);
+    PAXOS_CHECK("INV-22", hold.state == lockservice::HoldState::kLeft || IsEndless(hold),
+                hold.claim);
   for (Seat& seat : seats_) seat.writer.OnDied();
   JudgeTheHistory();
 }

@@ -31,6 +31,7 @@ struct LockSwarm {
   std::size_t clients = 4;
   std::size_t object_users = 0;  // the last of the clients
   Duration command_time{};  // about what one takes: to the leader, to a quorum's disks and back
+  [[nodiscard]] bool HasLeases() const { return object_users > 0 && object_user.lease_eighths > 0; }
 };
 LockSwarm DrawLockSwarm(const Swarm& swarm);
 
@@ -40,7 +41,7 @@ class LockWorld final : public Workload {
 
   std::unique_ptr<Program> Start(const Seams& seams) override;
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
-  [[nodiscard]] std::uint32_t MachineLevel() const override { return lockservice::kObjectsLevel; }
+  [[nodiscard]] std::uint32_t MachineLevel() const override { return lockservice::kLeasesLevel; }
   void Begin(Cluster& cluster) override;
   void OnClientFault(std::uint64_t choice, Duration lasts) override;
   void OnClientsCut(std::uint64_t choice, Duration lasts) override;
@@ -77,6 +78,8 @@ class LockWorld final : public Workload {
   [[nodiscard]] bool UsesObjects(ClientId id) const {
     return id.value() + options_.object_users > options_.clients;
   }
+  // Its lease has no deadline.
+  [[nodiscard]] bool IsEndless(const LockSpec::Hold& hold) const;
   std::unique_ptr<ClientUser> MakeUser(ClientId id, HistoryWriter& writer);
   // Counts the last second as idle if it was.
   void MeasureIdleness(std::uint64_t calls_before);

@@ -78,8 +78,7 @@ Status Host::OpenAndGreet() {
 // In the end all run the newest.
 void Host::ChooseProgram() {
   const bool is_newest = !HasUpgrades(world_.swarm) || is_calm_ || needs_newest_;
-  options_.levels = Newest();
-  if (!is_newest) options_.levels = Lower(options_.levels, DrawProgram(world_.chance, id_, lives_));
+  options_.levels = is_newest ? Newest() : DrawProgram(world_.chance, id_, lives_, Newest());
 }
 
 // A workload without snapshots has only programs that keep the whole log.

@@ -123,7 +123,10 @@ lockservice::Break ObjectOperations::Break() {
 
 std::optional<lockservice::Break> ObjectOperations::TidyUp() {
   for (const LockSpec::Hold& hold : spec_.holds()) {
-    if (hold.state == lockservice::HoldState::kLeft && In16(1))
+    const auto lease = spec_.leases().find(hold.holder.session);
+    const bool is_endless = lease != spec_.leases().end() && hold.IsGranted() &&
+                            lease->second.ttl == lockservice::kEndless;
+    if ((hold.state == lockservice::HoldState::kLeft || is_endless) && In16(1))
       return lockservice::Break{hold.claim.name, "left", hold.holder.token};
   }
   return std::nullopt;
@@ -141,7 +144,7 @@ lockservice::ReadEvents ObjectOperations::Events() {
 lockservice::Query ObjectOperations::Query(SessionId session) {
   const std::string name = Name();
   const auto limit = static_cast<std::uint32_t>(random_.Below(3));
-  switch (random_.Below(12)) {
+  switch (random_.Below(14)) {
     case 0:
     case 1:
       return lockservice::Check{name, TokenOn(name)};
@@ -161,6 +164,10 @@ lockservice::Query ObjectOperations::Query(SessionId session) {
       return Events();
     case 9:
       return lockservice::ListModes{{"o", In16(8) ? name : "", limit}, In16(8)};
+    case 10:
+      return lockservice::DescribeLease{In16(8) ? name : "", SomeLease().id};
+    case 11:
+      return lockservice::GetSession{SomeLease().id};
     default:
       return lockservice::DescribeLock{name};
   }

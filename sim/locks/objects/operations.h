@@ -17,6 +17,8 @@ inline bool IsObjectName(std::string_view name) { return name.starts_with('o'); 
 inline constexpr lockservice::OwnerId kFirstTakeOwner{10};
 // Of lock-delays, min-holds and max-holds, and of a watch's wait.
 inline constexpr std::chrono::milliseconds kTermMax{2000};
+// About as far away as the deadline of a lease can be.
+inline constexpr std::chrono::seconds kLeaseTimeMax{12};
 
 class ObjectOperations {
  public:
@@ -31,16 +33,27 @@ class ObjectOperations {
   // Without gives.
   lockservice::Transact Transact();
   lockservice::Break Break();
-  // Now and then, of a hold that is left behind: it would keep everybody from its name.
+  // Now and then, of a hold that is left behind or endless: it would keep everybody from its name.
   std::optional<lockservice::Break> TidyUp();
   lockservice::Query Query(SessionId session);
   lockservice::ReadEvents Events();
+
+  // ---- lease_operations.cc
+  lockservice::LeaseCall Lease();
+  lockservice::LeaseFacts SomeLease();
+  lockservice::Tenant Tenant();
+  // Never kEndless.
+  std::chrono::milliseconds Ttl();
+  lockservice::Take LeaseTake();
+  // With the names and the proof of `held`.
+  lockservice::KeepHeld Keep(const lockservice::FreeHeld& held);
 
  private:
   lockservice::Claim Claim(std::string name);
   lockservice::Terms Terms();
   lockservice::ValueWrite Write(const std::string& name);
   lockservice::Token TokenOn(const std::string& name);
+  lockservice::FreeHeld SomeHeld(lockservice::LeaseId lease);
   bool In16(std::uint64_t times) { return random_.Chance(times, 16); }
 
   Random& random_;

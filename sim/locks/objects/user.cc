@@ -48,6 +48,7 @@ void ObjectUser::Act() {
   if (is_busy && !held_.empty() && random_.Chance(1, 2)) Give();
   if (is_busy) return;
   if (const auto breaking = operations_.TidyUp()) return Do(*breaking, {});
+  if (random_.Chance(options_.lease_eighths, 8)) return UseLease();
   const std::uint64_t dice = random_.Below(100);
   if (!held_.empty() && (dice < 30 || held_.size() >= options_.held_max)) return Give();
   if (!held_.empty() && dice < 48)
@@ -101,6 +102,13 @@ void ObjectUser::UseReleasedCalls() {
      {ClientJudge::Asked::Kind::kRelease, {}, lock, holding.token});
 }
 
+void ObjectUser::UseLease() {
+  const LeaseUser::Asking asking = leases_.Next();
+  using Kind = ClientJudge::Asked::Kind;
+  Do(asking.call, {.lease = asking},
+     {TakeOf(asking.call) == nullptr ? Kind::kOther : Kind::kAcquire, Timeout()});
+}
+
 void ObjectUser::Read() {
   const lockservice::Query query = operations_.Query(*client_->client().session());
   Call({}, {}, [&](lockservice::Client& client, Instant now) {
@@ -136,6 +144,7 @@ void ObjectUser::OnCompletion(const lockservice::Completion& completion) {
   const Pending call = std::move(pending_.extract(completion.call).mapped());
   const lockservice::CallResult& result = completion.result;
   if (call.is_watch) is_watching_ = false;
+  if (call.lease) leases_.OnCompletion(*call.lease, completion);
   if (is_winding_down_) return Close();
   if (const auto* read = std::get_if<lockservice::ReadResult>(&result);
       read != nullptr && call.is_watch) {
@@ -188,7 +197,7 @@ std::string ObjectUser::WhyNotDone() const {
   return HasSession() ? " has not closed its session" : "";
 }
 
-bool ObjectUser::Believes(SessionId /*session*/, const std::string& name,
+bool ObjectUser::Believes(SessionId session, const std::string& name,
                           lockservice::OwnerId /*owner*/, lockservice::Token token) const {
   for (const Grant& grant : held_) {
     if (grant.token != token) continue;
@@ -196,7 +205,7 @@ bool ObjectUser::Believes(SessionId /*session*/, const std::string& name,
       if (claim.name == name) return IsSafe();
     }
   }
-  return false;
+  return leases_.Believes(session, name, token);
 }
 
 void ObjectUser::CheckAgainstLog() const {

@@ -1,6 +1,7 @@
 // What runs above a simulated client that uses every kind of lock: it takes, upgrades, confirms,
 // gives back and breaks them, runs transactions, reads, and follows a watch from server to server.
-// It also acquires the same names as a released client does (S31).
+// It also acquires the same names as a released client does (S31). As a server with doors does, it
+// may make calls for the users of leases (lease_user.h).
 //
 // It believes in a grant from Taken until it gives it back, while its session is safe (INV-15).
 // When no call is under way, the log must have for it what it believes in, and no more (S14).
@@ -11,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/locks/objects/lease_user.h"
 #include "sim/locks/objects/operations.h"
 #include "sim/locks/user.h"
 
@@ -19,14 +21,18 @@ namespace paxos::sim {
 class ObjectUser final : public ClientUser, public Believer {
  public:
   ObjectUser(EventQueue& queue, LockJudge& judge, Random random, const LockUserOptions& options,
-             std::uint64_t taste)
+             const lockservice::ClientOptions& client, std::uint64_t taste)
       : queue_(queue),
         judge_(judge),
         random_(random),
         options_(options),
-        operations_(random_, judge.spec().locks(), taste) {}
+        operations_(random_, judge.spec().locks(), taste),
+        leases_(judge, random_, operations_, client) {}
 
-  void Attach(LockClient& client) override { client_ = &client; }
+  void Attach(LockClient& client) override {
+    client_ = &client;
+    leases_.Attach(client);
+  }
   void WindDown() override;
   [[nodiscard]] std::string WhyNotDone() const override;
   [[nodiscard]] std::uint64_t calls() const override { return calls_; }
@@ -50,6 +56,7 @@ class ObjectUser final : public ClientUser, public Believer {
     std::optional<lockservice::Take> take{};
     std::vector<Grant> gives{};
     bool is_watch = false;
+    std::optional<LeaseUser::Asking> lease{};
   };
 
   void ActSoon();
@@ -58,6 +65,7 @@ class ObjectUser final : public ClientUser, public Believer {
   void Give();
   void Transact();
   void UseReleasedCalls();
+  void UseLease();
   void Read();
   void Watch();
   void Close();
@@ -77,6 +85,7 @@ class ObjectUser final : public ClientUser, public Believer {
   Random random_;
   LockUserOptions options_;
   ObjectOperations operations_;
+  LeaseUser leases_;
   LockClient* client_ = nullptr;
   std::uint64_t life_ = 0;
   std::uint64_t calls_ = 0;

@@ -71,6 +71,11 @@ void LockSpec::Finish(const Hold* hold, Change how) {
 // S07: none of them stands in a queue any more when the first lock is handed on.
 void LockSpec::End(const std::vector<SessionId>& ended, Change how) {
   for (const SessionId session : ended) {
+    std::vector<Call> for_leases;
+    for (const Wait& wait : waits_) {
+      if (wait.asker.session == session) for_leases.push_back(wait.call);
+    }
+    for (const Call& wait : for_leases) WithdrawForLease(wait);
     waits_.remove_if([&](const Wait& wait) { return wait.call.session == session; });
     holds_.remove_if([&](const Hold& hold) { return hold.reserved_for.session == session; });
   }
@@ -146,6 +151,8 @@ void LockSpec::Tick() {
       BreakOne(hold, {.reason = "max-hold"});
     }
   }
+  ExpireLeases();
+  EndBrokenLeases();
   Serve();
 }
 

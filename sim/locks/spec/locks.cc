@@ -44,7 +44,8 @@ std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
                  lockservice::Give{{Claim{release->name}}, release->owner, release->token});
   } else if (std::holds_alternative<lockservice::Touch>(operation)) {
     reply = lockservice::Touched{};
-  } else if (now_.levels.machine < 2) {
+  } else if (now_.levels.machine <
+             (std::holds_alternative<lockservice::LeaseCall>(operation) ? 3U : 2U)) {
     reply = LockError::kBadOperation;  // U1
   } else if (const auto* take = std::get_if<lockservice::Take>(&operation)) {
     reply = Ask(WaitFor(call, *take));
@@ -54,6 +55,9 @@ std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
     reply = Do(call.session, *confirm);
   } else if (const auto* breaking = std::get_if<lockservice::Break>(&operation)) {
     reply = Do(*breaking);
+    EndBrokenLeases();
+  } else if (const auto* lease = std::get_if<lockservice::LeaseCall>(&operation)) {
+    reply = Do(call, *lease);
   } else {
     reply = Do(call, std::get<lockservice::Transact>(operation));
   }
@@ -276,6 +280,9 @@ void LockSpec::Withdraw(Call call) {
 }
 
 void LockSpec::Cancel(const Call& call) {
+  const auto for_lease = std::find_if(waits_.begin(), waits_.end(),
+                                      [&](const Wait& wait) { return wait.asker == call; });
+  if (for_lease != waits_.end()) WithdrawForLease(for_lease->call);
   Withdraw(call);
   Serve();
 }
@@ -321,7 +328,9 @@ void LockSpec::ResumeOwn(const std::string& name, const Owner& owner) {
 }
 
 void LockSpec::Tell(const Wait& wait, const std::optional<Reply>& reply) {
-  if (reply) late_.push_back({wait.call, *AsAsked(wait, reply)});
+  if (!reply) return;
+  late_.push_back(wait.is_of_lease() ? Answer{wait.asker, AfterWaitOf(wait.call.session, *reply)}
+                                     : Answer{wait.call, *AsAsked(wait, reply)});
 }
 
 }  // namespace paxos::sim

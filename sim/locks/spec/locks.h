@@ -3,10 +3,11 @@
 // indexed or counted, and no lock is remembered as one to be served. The judge runs it over G
 // beside the real tables; where the two differ, one of them is wrong.
 //
-// locks.cc grants, durable.cc takes over, ends.cc ends holds, looks.cc searches the lists, and
-// values.cc has values, transactions and events.
+// locks.cc grants, durable.cc takes over, ends.cc ends holds, looks.cc searches the lists,
+// values.cc has values, transactions and events, and leases.cc has leases.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <list>
 #include <map>
@@ -24,6 +25,20 @@ namespace paxos::sim {
 
 using LockLimits = lockservice::LockTableOptions;
 
+enum class LeaseChange : std::uint8_t {
+  kOpened,
+  // ---- a TTL begins
+  kRenewed,
+  kShortened,
+  kServed,  // the take that opened it is granted after a wait
+  // ---- it ends
+  kClosed,  // also by freeing its one grant
+  kExpired,
+  kBroken,     // and endless
+  kAbandoned,  // the take that opened it is withdrawn
+  kRefused,    // or is refused after a wait
+};
+
 // Told when a grant begins on a name, and when its session has no more of it there.
 class GrantListener {
  public:
@@ -31,6 +46,9 @@ class GrantListener {
   virtual void OnGranted(const std::string& /*name*/, const lockservice::Holder& /*holder*/) {}
   virtual void OnGrantOver(const std::string& /*name*/, const lockservice::Holder& /*holder*/) {}
   virtual void OnChange(const lockservice::Event& /*event*/) {}
+  // `ttl` is the one that begins, or 0.
+  virtual void OnLease(const lockservice::LeaseFacts& /*lease*/, LeaseChange /*change*/,
+                       std::chrono::milliseconds /*ttl*/) {}
 };
 
 bool GoTogether(lockservice::Mode a, lockservice::Mode b);
@@ -48,6 +66,8 @@ class LockSpec {
   using Claim = lockservice::Claim;
   using Denial = lockservice::Denial;
   using HoldState = lockservice::HoldState;
+  using Lease = lockservice::LeaseFacts;
+  using LeaseId = lockservice::LeaseId;
   using LockError = lockservice::LockError;
   using Mode = lockservice::Mode;
   using Token = lockservice::Token;
@@ -88,6 +108,9 @@ class LockSpec {
     ApplyContext came{};
     std::size_t at = 0;
     bool upgrades = false;
+    // If a lease waits, `call` is its id and the command's index, and this is whom to answer.
+    Call asker{};
+    [[nodiscard]] bool is_of_lease() const { return asker != Call{}; }
     [[nodiscard]] Owner owner() const { return {call.session, take.owner}; }
     [[nodiscard]] const Claim& claim() const { return take.claims[at]; }
   };
@@ -117,6 +140,15 @@ class LockSpec {
   // Null: every waiter has a reason to wait, in a command that has served so many.
   [[nodiscard]] const Wait* NextToServe(std::size_t served = 0) const;
 
+  [[nodiscard]] const std::map<LeaseId, Lease>& leases() const { return leases_; }
+  // A later command has shortened it, or has ended it before its deadline (S32).
+  [[nodiscard]] bool WasCutShortAfter(LeaseId lease, CommandIndex index) const {
+    return cut_short_.contains(lease) && cut_short_.at(lease) > index;
+  }
+  [[nodiscard]] bool WasFreed(const std::string& name, Token token) const {
+    return freed_.contains({name, token});
+  }
+
   using Values = std::map<std::string, lockservice::ValueView>;
   [[nodiscard]] const Values& values() const { return values_; }
   // All that there ever were behind events_begin, which is none below the level that has events.
@@ -127,6 +159,7 @@ class LockSpec {
   // Servers keep only those behind it.
   [[nodiscard]] lockservice::EventPosition forgotten() const;
   [[nodiscard]] CommandIndex index() const { return now_.index; }
+  [[nodiscard]] LogTime log_time() const { return now_.log_time; }
 
  private:
   // ---- locks.cc, durable.cc and looks.cc
@@ -181,6 +214,36 @@ class LockSpec {
   void Record(const Hold& hold, Change change, const std::string& data = "");
   void Record(lockservice::Event event);
 
+  // ---- leases.cc
+  using Tenant = lockservice::Tenant;
+  using Ttl = std::chrono::milliseconds;
+  std::optional<Reply> Do(const Call& call, const lockservice::LeaseCall& asked);
+  std::optional<Reply> Act(const Call& call, const Tenant& tenant,
+                           const lockservice::OpenLease& open);
+  std::optional<Reply> Act(const Call& call, const Tenant& tenant,
+                           const lockservice::RenewLease& renew);
+  std::optional<Reply> Act(const Call& call, const Tenant& tenant,
+                           const lockservice::CloseLease& close);
+  std::optional<Reply> Act(const Call& call, const Tenant& tenant,
+                           const lockservice::TakeInLease& in);
+  std::optional<Reply> Act(const Call& call, const Tenant& tenant,
+                           const lockservice::KeepHeld& keep);
+  std::optional<Reply> Act(const Call& call, const Tenant& tenant,
+                           const lockservice::FreeHeld& free);
+  std::optional<Reply> TakeFor(LeaseId lease, const Call& call, const lockservice::Take& take);
+  Reply AfterWaitOf(LeaseId id, const Reply& reply);
+  [[nodiscard]] std::optional<LockError> WhyNotFor(const Tenant& tenant, LeaseId id) const;
+  [[nodiscard]] const Hold* Proved(const Tenant& tenant, const std::string& name,
+                                   const lockservice::Proof& proof) const;
+  Ttl Keep(Lease& lease, const lockservice::KeepHeld& keep, std::size_t holds);
+  [[nodiscard]] Duration Longer(Ttl ttl) const;
+  Ttl Renew(Lease& lease, Ttl ttl);
+  void SetDeadline(Lease& lease, LogTime deadline, LeaseChange why, Ttl ttl);
+  void ExpireLeases();
+  void EndBrokenLeases();
+  void WithdrawForLease(Call wait);
+  void EndLeases(const std::vector<LeaseId>& ended, LeaseChange why);
+
   LockLimits limits_;
   GrantListener& listener_;
   ApplyContext now_{};
@@ -190,6 +253,9 @@ class LockSpec {
   std::map<std::string, Token> newest_;
   std::set<SessionId> revoked_;
   std::set<Token> seized_;
+  std::map<LeaseId, Lease> leases_;
+  std::map<LeaseId, CommandIndex> cut_short_;
+  std::set<std::pair<std::string, Token>> freed_;
   Values values_;
   std::optional<lockservice::EventPosition> events_begin_;
   std::vector<lockservice::Event> events_;

@@ -130,7 +130,8 @@ lockservice::Denied LockSpec::Deny(Denial why, const std::string& name) const {
 
 std::size_t LockSpec::WeightOf(SessionId session) const {
   std::size_t weight = HoldsOf(session).size();
-  for (const Wait& wait : waits_) weight += wait.call.session == session ? 1U : 0U;
+  for (const Wait& wait : waits_)
+    weight += wait.call.session == session || wait.asker.session == session ? 1U : 0U;
   for (const auto& [name, value] : values_) weight += value.session == session ? 1U : 0U;
   return weight;
 }

@@ -107,7 +107,7 @@ struct Answers {
   }
   lockservice::QueryReply operator()(const lockservice::GetSession& get) const {
     lockservice::SessionView view;
-    view.alive = spec.IsAlive(get.session);
+    view.alive = spec.IsAlive(get.session) || locks.leases().contains(get.session);
     for (const LockSpec::Hold* hold : locks.HoldsOf(get.session)) {
       if (hold->IsGranted()) view.holds.emplace_back(View(hold->claim.name)).holder = hold->holder;
     }
@@ -128,6 +128,18 @@ struct Answers {
     }
     detail.holding = detail.holds.size();
     return detail;
+  }
+  lockservice::QueryReply operator()(const lockservice::DescribeLease& describe) const {
+    lockservice::LeaseView view{
+        .holder = locks.OldestOn(describe.name),
+        .is_free = locks.HoldsOn(describe.name).empty() && locks.QueueOf(describe.name).empty(),
+        .last_token = locks.last_token()};
+    for (const auto& [id, lease] : locks.leases()) {
+      const bool holds = view.holder && view.holder->session == id;
+      if (describe.name.empty() ? id == describe.lease : holds) view.lease = lease;
+    }
+    view.is_broken = view.lease && locks.IsRevoked(view.lease->id);
+    return view;
   }
   lockservice::QueryReply operator()(const lockservice::GetValue& get) const {
     return locks.values().contains(get.name) ? locks.values().at(get.name)

@@ -1,7 +1,7 @@
-// Random operations on every kind of lock, through the real tables and the plain specification.
-// They include what the simulator's users never do: one owner mixes Acquire and Take, gives back
-// parts of a grant, and gives back what it does not hold. --gtest_repeat goes on with further
-// seeds.
+// Random operations on every kind of lock and on leases, through the real tables and the plain
+// specification. They include what the simulator's users never do: one owner mixes Acquire and
+// Take, gives back parts of a grant, and gives back what it does not hold. --gtest_repeat goes on
+// with further seeds.
 #include <gtest/gtest.h>
 
 #include "sim/locks/objects/operations.h"
@@ -16,7 +16,8 @@ using namespace std::chrono_literals;
 using paxos::SessionId;
 
 LockTableOptions BoundsFor(std::uint64_t seed) {
-  if (seed % 3 != 0) return {.events_max = 200};
+  if (seed % 3 != 0)
+    return {.events_max = 200, .drift = {seed % 3 == 1 ? 1 : 2, seed % 3 == 1 ? 100 : 7}};
   return {.locks_max = 9,
           .locks_per_session_max = 5,
           .waiters_per_lock_max = 4,
@@ -27,7 +28,8 @@ LockTableOptions BoundsFor(std::uint64_t seed) {
           .values_max = 3,
           .values_per_session_max = 1,
           .value_bytes_max = 40,
-          .event_bytes_max = 900};
+          .event_bytes_max = 900,
+          .leases_max = 4};
 }
 
 class BothVersions {
@@ -38,6 +40,7 @@ class BothVersions {
     ++context_.index;
     if (random_.Chance(1, 6)) context_.log_time += 100ms * random_.Below(6);
     if (context_.index.value() > 40) context_.levels.machine = kObjectsLevel;
+    if (context_.index.value() > 80) context_.levels.machine = kLeasesLevel;
     const std::string command = paxos::EncodeCommand(NextCommand());
     const paxos::Applied expected = AppliedOf(spec_.Apply(context_, command));
     const paxos::Applied applied = sessions_.Apply(context_, command);
@@ -45,10 +48,10 @@ class BothVersions {
         << LockLog::TextOf(applied) << ", not " << LockLog::TextOf(expected);
     ASSERT_TRUE(restored_sessions_.Apply(context_, command) == expected);
     for (const Query& query :
-         {operations_.Query(SessionId{}), Query(DescribeLock{operations_.Name()})}) {
-      ASSERT_TRUE(locks_.Answer(query) == AnswerBy(spec_, query))
-          << paxos::ToText(locks_.Answer(query)) << ", not "
-          << paxos::ToText(AnswerBy(spec_, query));
+         {operations_.Query(SessionId{}), Query(DescribeLock{operations_.Name()}),
+          Query(DescribeLease{.lease = operations_.SomeLease().id})}) {
+      ASSERT_TRUE(Answer(query) == AnswerBy(spec_, query))
+          << paxos::ToText(Answer(query)) << ", not " << paxos::ToText(AnswerBy(spec_, query));
     }
     if (random_.Chance(1, 40)) {
       ASSERT_TRUE(restored_sessions_.Snapshot() == sessions_.Snapshot());
@@ -59,11 +62,22 @@ class BothVersions {
   }
 
  private:
+  // As a server completes it.
+  [[nodiscard]] QueryReply Answer(const Query& query) const {
+    QueryReply reply = locks_.Answer(query);
+    if (const auto* get = std::get_if<GetSession>(&query))
+      std::get<SessionView>(reply).alive =
+          sessions_.IsAlive(get->session) || locks_.IsLease(get->session);
+    return reply;
+  }
+
   void ExpectTickInTime(const LockTable& table) const {
     const auto never = paxos::LogTime::max();
     auto due = spec_.locks().NextToServe() == nullptr ? never : context_.log_time;
     for (const auto& hold : spec_.locks().holds())
       due = std::min(due, paxos::sim::LockSpec::DueOf(hold).value_or(never));
+    for (const auto& [id, lease] : spec_.locks().leases())
+      due = std::min(due, lease.deadline.value_or(never));
     ASSERT_TRUE(table.NextTickDue().value_or(never) <= due);
   }
 
@@ -81,7 +95,8 @@ class BothVersions {
     if (dice < 4) return paxos::RenewSessions{{session}};
     if (dice < 12) return paxos::Tick{};
     if (dice < 20 && !spec_.locks().waits().empty()) {
-      const auto call = Any(spec_.locks().waits()).call;
+      const auto& wait = Any(spec_.locks().waits());
+      const auto call = wait.is_of_lease() ? wait.asker : wait.call;
       return paxos::CancelCall{call.session, seq, seq, call.seq};
     }
     return paxos::SessionCall{session, seq, seq, paxos::Encode(NextOperation(session))};
@@ -106,6 +121,7 @@ class BothVersions {
   }
 
   Operation NextOperation(SessionId session) {
+    if (random_.Chance(seed_ % 4, 5)) return operations_.Lease();
     const std::uint64_t dice = random_.Below(100);
     if (dice < 6) return Acquire{operations_.Name(), operations_.Owner()};
     if (dice < 35 || spec_.locks().holds().empty()) return operations_.Take();

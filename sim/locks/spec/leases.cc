@@ -1,0 +1,249 @@
+// LockSpec: leases (S32). In the lists of holds and waits, a lease stands where a session would.
+#include <algorithm>
+
+#include "sim/locks/spec/locks.h"
+
+namespace paxos::sim {
+
+using lockservice::kEndless;
+using lockservice::Leased;
+using std::chrono::milliseconds;
+
+std::optional<LockSpec::Reply> LockSpec::Do(const Call& call, const lockservice::LeaseCall& asked) {
+  return std::visit([&](const auto& action) { return Act(call, asked.tenant, action); },
+                    asked.action);
+}
+
+// ---- by the lease's id ----------------------------------------------------------------------
+
+std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& tenant,
+                                             const lockservice::OpenLease& open) {
+  std::size_t bytes = tenant.user.size() + open.label.size();
+  for (const auto& [id, lease] : leases_) bytes += lease.tenant.user.size() + lease.label.size();
+  if (leases_.size() >= limits_.leases_max || bytes > limits_.note_bytes_max)
+    return LockError::kTooManyLocks;
+  const LeaseId id{now_.index.value()};
+  std::optional<Reply> reply = open.take ? TakeFor(id, call, *open.take) : Leased{{}, id};
+  if (reply && !std::holds_alternative<Leased>(*reply)) return reply;
+  Lease& lease = leases_[id] = {id, tenant, open.ttl, open.label, {}, open.take.has_value()};
+  listener_.OnLease(lease, LeaseChange::kOpened, {});
+  if (reply) std::get<Leased>(*reply).ttl = Renew(lease, open.ttl);
+  return reply;
+}
+
+std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
+                                             const lockservice::RenewLease& renew) {
+  if (const auto error = WhyNotFor(tenant, renew.lease)) return *error;
+  if (IsRevoked(renew.lease)) return LockError::kNotHeld;
+  Lease& lease = leases_.at(renew.lease);
+  return Leased{{}, lease.id, Renew(lease, lease.ttl)};
+}
+
+std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
+                                             const lockservice::CloseLease& close) {
+  if (const auto error = WhyNotFor(tenant, close.lease)) return *error;
+  EndLeases({close.lease}, LeaseChange::kClosed);
+  return Leased{{}, close.lease};
+}
+
+std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& tenant,
+                                             const lockservice::TakeInLease& in) {
+  if (const auto error = WhyNotFor(tenant, in.lease)) return *error;
+  if (IsRevoked(in.lease)) return LockError::kNotHeld;
+  if (leases_.at(in.lease).is_for_one_grant) return LockError::kNotOwner;
+  for (const Claim& claim : AllClaimsOf(in.take.claims)) {
+    const bool is_try = in.take.queueing == lockservice::Queueing::kTry;
+    if (is_try && !OwnOn(claim.name, {in.lease, in.take.owner}).empty())
+      return Deny(Denial::kBusy, claim.name);
+  }
+  return TakeFor(in.lease, call, in.take);
+}
+
+// A session that has begun as many waits for leases as it may gets only what is free.
+std::optional<LockSpec::Reply> LockSpec::TakeFor(LeaseId lease, const Call& call,
+                                                 const lockservice::Take& take) {
+  Wait wait = WaitFor({lease, now_.index.value()}, take);
+  wait.asker = call;
+  std::size_t begun = 0;
+  for (const Wait& each : waits_) begun += each.asker.session == call.session ? 1U : 0U;
+  if (begun >= limits_.waits_per_session_max) wait.take.queueing = lockservice::Queueing::kTry;
+  std::optional<Reply> reply = Ask(wait);
+  if (!reply) return reply;
+  if (const auto* taken = std::get_if<lockservice::Taken>(&*reply))
+    return Leased{{}, lease, kEndless, *taken};
+  const auto* denied = std::get_if<lockservice::Denied>(&*reply);
+  if (denied != nullptr && denied->why == Denial::kBusy && wait.take.queueing != take.queueing)
+    return LockError::kTooManyWaiters;
+  return reply;
+}
+
+LockSpec::Reply LockSpec::AfterWaitOf(LeaseId id, const Reply& reply) {
+  Lease& lease = leases_.at(id);
+  const auto* taken = std::get_if<lockservice::Taken>(&reply);
+  if (taken == nullptr) {
+    if (lease.is_for_one_grant) EndLeases({id}, LeaseChange::kRefused);
+    return reply;
+  }
+  if (!lease.is_for_one_grant) return Leased{{}, id, kEndless, *taken};
+  const milliseconds ttl = std::min(lease.ttl, lockservice::kTtlAfterWaitMax);
+  if (ttl != kEndless) SetDeadline(lease, now_.log_time + Longer(ttl), LeaseChange::kServed, ttl);
+  return Leased{{}, id, ttl, *taken};
+}
+
+std::optional<lockservice::LockError> LockSpec::WhyNotFor(const Tenant& tenant, LeaseId id) const {
+  if (!leases_.contains(id)) return LockError::kNotHeld;
+  if (leases_.at(id).tenant != tenant) return LockError::kNotOwner;
+  for (const Wait& wait : waits_) {
+    if (wait.call.session == id && leases_.at(id).is_for_one_grant) return LockError::kNotHeld;
+  }
+  return std::nullopt;
+}
+
+// ---- by what it holds -----------------------------------------------------------------------
+
+const LockSpec::Hold* LockSpec::Proved(const Tenant& tenant, const std::string& name,
+                                       const lockservice::Proof& proof) const {
+  const Hold* meant = nullptr;
+  for (const Hold* hold : HoldsOn(name)) {
+    const bool is_it =
+        proof.token == Token{} ? hold->mode == Mode::kExclusive : hold->holder.token == proof.token;
+    if (is_it && hold->IsGranted() &&
+        (meant == nullptr || hold->holder.token < meant->holder.token))
+      meant = hold;
+  }
+  if (meant == nullptr) return nullptr;
+  const LeaseId id = meant->holder.session;
+  const bool fits = leases_.contains(id) && leases_.at(id).tenant == tenant &&
+                    proof.note.value_or(meant->holder.note) == meant->holder.note &&
+                    (proof.lease == LeaseId{} || proof.lease == id);
+  return fits ? meant : nullptr;
+}
+
+std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
+                                             const lockservice::KeepHeld& keep) {
+  std::map<LeaseId, std::set<const Hold*>> kept;
+  for (const std::string& name : keep.names) {
+    const Hold* hold = Proved(tenant, name, keep.proof);
+    if (hold == nullptr || IsRevoked(hold->holder.session)) return LockError::kNotHeld;
+    if (keep.adds && leases_.at(hold->holder.session).ttl == kEndless) return LockError::kNotHeld;
+    kept[hold->holder.session].insert(hold);
+  }
+  Leased leased{{}, Proved(tenant, keep.names.front(), keep.proof)->holder.session};
+  leased.count = static_cast<std::uint32_t>(keep.names.size());
+  for (const auto& [id, holds] : kept) {
+    const milliseconds begun = Keep(leases_.at(id), keep, holds.size());
+    if (id == leased.lease) leased.ttl = begun;
+  }
+  return leased;
+}
+
+milliseconds LockSpec::Keep(Lease& lease, const lockservice::KeepHeld& keep, std::size_t holds) {
+  const milliseconds ttl = keep.ttl.value_or(lease.ttl);
+  if (keep.adds) {
+    const Duration left = std::max(*lease.deadline - now_.log_time, Duration{});
+    const Duration sum = std::min(left + Longer(ttl), Longer(lockservice::kLeaseTtlMax));
+    SetDeadline(lease, now_.log_time + sum, LeaseChange::kRenewed, ttl);
+    return ttl;
+  }
+  if (!keep.ttl || (keep.proof.token == Token{} && WeightOf(lease.id) > holds))
+    return Renew(lease, ttl);
+  const LogTime deadline = now_.log_time + Longer(ttl);
+  const bool shortens = !lease.deadline || deadline < *lease.deadline;
+  if (shortens) cut_short_[lease.id] = now_.index;
+  lease.ttl = ttl;
+  SetDeadline(lease, deadline, shortens ? LeaseChange::kShortened : LeaseChange::kRenewed, ttl);
+  return ttl;
+}
+
+std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
+                                             const lockservice::FreeHeld& free) {
+  Leased leased;
+  for (const std::string& name : free.names) {
+    const Hold* proved = Proved(tenant, name, free.proof);
+    if (proved == nullptr) continue;
+    ++leased.count;
+    const LeaseId id = proved->holder.session;
+    std::vector<const Hold*> holds = HoldsOf(id);
+    std::erase_if(holds, [&](const Hold* hold) {
+      return hold != proved && !(hold->IsGranted() && hold->holder.token == free.proof.token);
+    });
+    for (const Hold* hold : holds) freed_.emplace(hold->claim.name, hold->holder.token);
+    for (const Hold* hold : holds) Finish(hold, Change::kReleased);
+    if (leases_.at(id).is_for_one_grant && HoldsOf(id).empty())
+      EndLeases({id}, LeaseChange::kClosed);
+  }
+  return leased;
+}
+
+// ---- deadlines and ends ---------------------------------------------------------------------
+
+// TTL (1 + rho), rounded up. In nanoseconds, a year times `parts` may not fit.
+Duration LockSpec::Longer(milliseconds ttl) const {
+  const auto [parts, per] = limits_.drift;
+  const std::int64_t whole = Duration{ttl}.count();
+  return Duration{whole + whole / per * parts + (whole % per * parts + per - 1) / per};
+}
+
+// Returns the TTL that has begun.
+milliseconds LockSpec::Renew(Lease& lease, milliseconds ttl) {
+  if (lease.ttl == kEndless) return kEndless;
+  const LogTime deadline = now_.log_time + Longer(ttl);
+  SetDeadline(lease, std::max(deadline, lease.deadline.value_or(deadline)), LeaseChange::kRenewed,
+              ttl);
+  return ttl;
+}
+
+void LockSpec::SetDeadline(Lease& lease, LogTime deadline, LeaseChange why, milliseconds ttl) {
+  lease.deadline = deadline;
+  listener_.OnLease(lease, why, ttl);
+}
+
+void LockSpec::ExpireLeases() {
+  std::set<std::pair<LogTime, LeaseId>> due;
+  for (const auto& [id, lease] : leases_) {
+    if (lease.deadline && *lease.deadline <= now_.log_time) due.emplace(*lease.deadline, id);
+  }
+  std::vector<LeaseId> ended;
+  std::size_t weight = 0;
+  for (const auto& [deadline, id] : due) {
+    if (weight >= limits_.serves_per_command_max) break;
+    ended.push_back(id);
+    weight += 1 + WeightOf(id);
+  }
+  EndLeases(ended, LeaseChange::kExpired);
+}
+
+void LockSpec::EndBrokenLeases() {
+  std::vector<LeaseId> ended;
+  for (const auto& [id, lease] : leases_) {
+    if (lease.ttl == kEndless && IsRevoked(id)) ended.push_back(id);
+  }
+  EndLeases(ended, LeaseChange::kBroken);
+}
+
+// The call that waits for a lease is cancelled, or its session ends.
+void LockSpec::WithdrawForLease(Call wait) {
+  Withdraw(wait);
+  if (leases_.at(wait.session).is_for_one_grant) EndLeases({wait.session}, LeaseChange::kAbandoned);
+}
+
+void LockSpec::EndLeases(const std::vector<LeaseId>& ended, LeaseChange why) {
+  for (const LeaseId id : ended) {
+    std::map<Call, Call> askers;
+    for (const Wait& wait : waits_) {
+      if (wait.call.session == id) askers[wait.call] = wait.asker;
+    }
+    for (const auto& [wait, asker] : askers) {
+      Withdraw(wait);
+      late_.push_back({asker, LockError::kNotHeld});
+    }
+  }
+  for (const LeaseId id : ended) {
+    if (why != LeaseChange::kExpired) cut_short_[id] = now_.index;
+    listener_.OnLease(leases_.extract(id).mapped(), why, {});
+    for (const Hold* hold : HoldsOf(id))
+      Finish(hold, why == LeaseChange::kClosed ? Change::kReleased : Change::kExpired);
+  }
+}
+
+}  // namespace paxos::sim
