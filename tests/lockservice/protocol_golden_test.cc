@@ -227,5 +227,40 @@ TEST(ProtocolGoldenTest, TheStateAndTheAnswersOfLevel2) {
   golden::ExpectBytesPinned("lockservice", "Answers.level2", "one of each", answers);
 }
 
+TEST(ProtocolGoldenTest, RequestsAndRepliesOfLevel3) {
+  const Proof proof{kToken, "why", kSession};
+  const Take take{{{"x"}}, kOwner, Queueing::kTry, "why"};
+  std::vector<Operation> operations;
+  for (const LeaseAction& action : std::vector<LeaseAction>{
+           OpenLease{milliseconds(4), "label", take}, RenewLease{kSession}, CloseLease{kSession},
+           TakeInLease{kSession, take}, KeepHeld{{"x", "y"}, proof, milliseconds(5), true},
+           FreeHeld{{"x"}, proof}})
+    operations.emplace_back(LeaseCall{{Door::kConsul, "user"}, action});
+  golden::ExpectBytesPinned("lockservice", "Operations.level3", "one of each action",
+                            paxos::Encode(operations));
+  ExpectRequestPinned("Read.Lease", ReadRequest{DescribeLease{"x", kSession}});
+  ExpectReplyPinned("Leased", Leased{{}, kSession, milliseconds(4), Taken{{kToken, 1}}, 2});
+  const LeaseFacts facts{kSession, {Door::kHttp, "user"},           milliseconds(4),
+                         "label",  paxos::LogTime(milliseconds(9)), true};
+  ExpectReadPinned("Lease", LeaseView{facts, true, SampleHolder(), false, kToken});
+}
+
+TEST(ProtocolGoldenTest, TheStateOfLevel3) {
+  LockLog log;
+  log.RaiseLevel(kLeasesLevel);
+  log.Pass(milliseconds(1500));
+  const SessionId session = log.Open();
+  const Take take{{{"x"}}, kOwner, Queueing::kWait, "why"};
+  log.Call(session, LeaseCall{{Door::kEtcd, "user"}, OpenLease{kEndless, "label"}});
+  const LeaseId endless{log.index().value()};
+  log.Call(session, LeaseCall{{Door::kRedis}, OpenLease{milliseconds(400), "", take}});
+  log.Call(session, LeaseCall{{Door::kHttp}, OpenLease{milliseconds(500), "", take}});
+  log.Call(session, LeaseCall{{Door::kEtcd, "user"}, TakeInLease{endless, take}});
+  log.Call(session, Break{"x", "why"});
+  golden::ExpectBytesPinned("lockservice", "Snapshot.level3",
+                            "three leases: endless with a wait, broken, and waiting to be opened",
+                            log.sessions().Snapshot());
+}
+
 }  // namespace
 }  // namespace lockservice::protocol_golden_test

@@ -35,6 +35,15 @@ TEST_F(LevelGateTest, U1_AnOldLeaderGetsOnlyWhatItKnows) {
   EXPECT_EQ(std::get<Refused>(opened.answers.at(0).body).why, kNotUpgraded);
 }
 
+TEST_F(LevelGateTest, U1_ALeaderThatKnowsNoLeasesGetsNone) {
+  EXPECT_TRUE(Meet("leader", 2).send == (std::vector{newer, older}));
+  const auto sent = gate.Admit({{RequestId(3), CallRequest{.operation = LeaseCall{}}},
+                                {RequestId(4), ReadRequest{DescribeLease{}}}});
+  const auto opened = gate.OnResponse({sent.at(0).id, StatusResult{.role = "leader"}}, 2);
+  EXPECT_TRUE(opened.send.empty());
+  EXPECT_EQ(opened.answers.size(), 2U);
+}
+
 TEST_F(LevelGateTest, U1_AnOldFollowerIsLeftForItsLeader) {
   const auto opened = Meet("follower", 0);
   EXPECT_TRUE(opened.send.empty());

@@ -22,7 +22,7 @@ class LockLog {
                    const paxos::SessionTableOptions& sessions = {})
       : locks_(locks), sessions_(sessions, locks_) {}
 
-  void RaiseLevel() { levels_.machine = kObjectsLevel; }
+  void RaiseLevel(std::uint32_t level = kObjectsLevel) { levels_.machine = level; }
   void Pass(paxos::Duration time) { log_time_ += time; }
 
   paxos::Applied Append(const paxos::SessionCommand& command) {
@@ -112,6 +112,7 @@ class LockLog {
   [[nodiscard]] const std::vector<paxos::SessionReply>& late_replies() const { return late_; }
   [[nodiscard]] const LockTable& locks() const { return locks_; }
   [[nodiscard]] paxos::SessionTable& sessions() { return sessions_; }
+  [[nodiscard]] paxos::CommandIndex index() const { return index_; }
   [[nodiscard]] paxos::LogTime log_time() const { return log_time_; }
 
  private:

@@ -21,7 +21,8 @@ class ObjectsFixture : public ::testing::Test {
     return claim;
   }
 
-  // "token 3", "busy", "committed", "waits", or as LockLog has it. The whole of it is in `reply`.
+  // "token 3", "busy", "committed", "leased", "waits", or as LockLog has it. The whole of it is in
+  // `reply`.
   std::string Do(paxos::SessionId session, const Operation& operation) {
     const paxos::Applied applied = log.Call(session, operation);
     return applied.reply ? Hear(*applied.reply) : "waits";
@@ -75,6 +76,8 @@ class ObjectsFixture : public ::testing::Test {
     if (answered == nullptr) return LockLog::TextOf(bytes);
     reply = *paxos::Decode<OperationReply>(answered->payload);
     if (const auto* taken = std::get_if<Taken>(&reply)) return "token " + ShortText(taken->token);
+    if (const auto* leased = std::get_if<Leased>(&reply))
+      return leased->taken ? "token " + ShortText(leased->taken->token) : "leased";
     if (const auto* denied = std::get_if<Denied>(&reply)) return Name(denied->why);
     return std::holds_alternative<Committed>(reply) ? "committed" : LockLog::TextOf(bytes);
   }
