@@ -2,7 +2,7 @@
 #
 #   paxos        consensus: the log, sessions           fmt
 #   storage      its disk                               paxos, LevelDB
-#   net          its network                            paxos, Boost
+#   net          its network                            paxos, Boost, OpenSSL
 #   lockservice  the lock service and its client        storage, net, Boost.JSON
 #   sim          the simulator                          paxos, Boost.Serialization, Boost.JSON, CLI11
 #
@@ -37,6 +37,9 @@ find_package(fmt REQUIRED)
 find_package(Threads REQUIRED)
 if("storage" IN_LIST components)
   find_package(leveldb REQUIRED)
+endif()
+if("net" IN_LIST components)
+  find_package(OpenSSL 3 REQUIRED)
 endif()
 set(boost_libraries "")
 if("lockservice" IN_LIST components)

@@ -23,6 +23,10 @@ FrameLimits GreetingLimits() {
       .SetCap(FrameType::kHelloRefused, kHelloBytesMax);
 }
 
+Status UnexpectedTls() {
+  return {ErrorCode::kDamaged, "the other side speaks TLS, and this port has no certificates"};
+}
+
 StreamOptions StreamOptionsOf(const ConnectionOptions& options) {
   return {.write_bytes_max = options.write_bytes_max,
           .write_stall_max = options.write_stall_max,
@@ -42,7 +46,9 @@ struct Connection::Frames final : StreamHandler, FrameSink, std::enable_shared_f
   void OnBytes(std::string_view bytes) override {
     const auto self = shared_from_this();
     Status fed = input.Feed(bytes, *this);
-    if (!fed.ok()) socket->Close(std::move(fed));
+    const bool is_first = !std::exchange(has_heard, true);
+    if (fed.ok()) return;
+    socket->Close(is_first && BeginsTls(bytes) ? UnexpectedTls() : std::move(fed));
   }
 
   bool TakeFrame(const Frame& frame) override {
@@ -58,6 +64,7 @@ struct Connection::Frames final : StreamHandler, FrameSink, std::enable_shared_f
   std::shared_ptr<SocketStream> socket{};
   Timer greeting_end;
   FrameInput input{GreetingLimits()};
+  bool has_heard = false;
 };
 
 Connection::Connection(Runtime& runtime, int fd, const ConnectionOptions& options)

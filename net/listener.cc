@@ -6,6 +6,8 @@
 
 #include "net/peers/greeter.h"
 #include "net/streams/listening_socket.h"
+#include "net/streams/socket_stream.h"
+#include "net/tls/tls.h"
 
 namespace paxos::net {
 namespace {
@@ -49,6 +51,7 @@ class Listener::Port final : public GreeterEvents {
 };
 
 Status Listener::Port::Open() {
+  if (Status usable = CheckCanListen(options_.tls.get()); !usable.ok()) return usable;
   auto opened = ListeningSocket::Open(
       runtime_, {.address = options_.address,
                  .connections_max = options_.connections_max,
@@ -64,8 +67,12 @@ Status Listener::Port::Open() {
 void Listener::Port::Greet(AcceptedSocket accepted) {
   auto connection = std::make_unique<Connection>(runtime_, accepted.fd, options_.connection);
   connection->OnSocketClosed(std::move(accepted.on_closed));
+  connection->socket().OfferTls(options_.tls);
   auto greeter =
       std::make_unique<Greeter>(std::move(connection), Side::kListener, greeting_, *this);
+  const bool admits_plain = accepted.is_from_loopback ? options_.admits_plain_from_loopback
+                                                      : options_.admits_plain_from_afar;
+  if (options_.tls != nullptr && !admits_plain) greeter->RequireTls();
   greeters_.emplace(greeter.get(), std::move(greeter));
 }
 

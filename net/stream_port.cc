@@ -4,6 +4,7 @@
 
 #include "net/streams/listening_socket.h"
 #include "net/streams/socket_stream.h"
+#include "net/tls/tls.h"
 
 namespace paxos::net {
 namespace {
@@ -49,6 +50,12 @@ std::unique_ptr<Stream> MakeStream(Runtime& runtime, const StreamPortOptions& op
                                    AcceptedSocket accepted) {
   auto socket = SocketStream::Open(runtime, accepted.fd, options.stream);
   socket->OnSocketClosed(std::move(accepted.on_closed));
+  if (accepted.is_from_loopback ? options.admits_plain_from_loopback
+                                : options.admits_plain_from_afar) {
+    socket->OfferTls(options.tls);
+  } else if (options.tls != nullptr) {
+    socket->RequireTls(options.tls, options.when_plain);
+  }
   return std::make_unique<AcceptedStream>(std::move(socket));
 }
 
@@ -57,6 +64,7 @@ std::unique_ptr<Stream> MakeStream(Runtime& runtime, const StreamPortOptions& op
 Result<std::unique_ptr<StreamPort>> StreamPort::Open(Runtime& runtime,
                                                      const StreamPortOptions& options,
                                                      OnStream on_stream) {
+  if (Status usable = CheckCanListen(options.tls.get()); !usable.ok()) return usable;
   ListeningOptions listening;
   listening.address = options.address;
   listening.connections_max = options.connections_max;

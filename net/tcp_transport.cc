@@ -3,11 +3,25 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/tls/tls.h"
+
 namespace paxos::net {
 namespace {
 
 // Peers that were started together have dialed each other long before.
 constexpr Duration kDialedByThen = std::chrono::seconds{3};
+
+Status CheckOwnCertificate(const TcpTransportOptions& options) {
+  if (options.tls == nullptr) return Status::Ok();
+  const Certified self{
+      .cluster = options.cluster, .role = Certified::Role::kServer, .node = options.self};
+  const std::optional<Certified> named = options.tls->identity();
+  if (named == self) return Status::Ok();
+  return {ErrorCode::kInvalidArgument,
+          "this is " + ShortText(self) + ", and it has " +
+              (named ? "the certificate of " + ShortText(*named) : "no certificate") +
+              "; give it its own"};
+}
 
 }  // namespace
 
@@ -40,16 +54,22 @@ PeerDialerOptions TcpTransport::MakeDialerOptions() const {
   dialer.redial_last = options_.redial_last;
   dialer.dial.connect_time_max = options_.connect_time_max;
   dialer.dial.connection = MakeConnectionOptions();
+  dialer.dial.tls = options_.tls;
+  dialer.dial.falls_back_to_plain = options_.admits_plain;
   return dialer;
 }
 
 Status TcpTransport::Start(PeerEvents& events) {
+  if (Status own = CheckOwnCertificate(options_); !own.ok()) return own;
   events_ = &events;
   ListenerOptions listen;
   listen.address = options_.listen;
   listen.connections_max = options_.connections_max;
   listen.connections_per_address_max = options_.connections_max;
   listen.connection = MakeConnectionOptions();
+  listen.tls = options_.tls;
+  listen.admits_plain_from_afar = options_.admits_plain;
+  listen.admits_plain_from_loopback = options_.admits_plain;
   auto opened = Listener::Open(runtime_, listen, MakeGreeting(std::nullopt), *this);
   if (!opened.has_value()) return opened.error();
   listener_ = *std::move(opened);
@@ -117,11 +137,26 @@ Status TcpTransport::Check(const Hello& theirs, std::optional<NodeId> dialed) co
                              .members = std::move(members)});
 }
 
+// Never kForeign, which counts towards ending this process: only members have a say in that.
+Status TcpTransport::CheckCertified(const Certified& theirs, std::optional<NodeId> dialed) const {
+  const std::string shown = "the certificate of " + ShortText(theirs) + " was shown";
+  if (theirs.cluster != options_.cluster || !peers_.contains(theirs.node)) {
+    return {ErrorCode::kNotPermitted,
+            shown + ", which is no peer of node " + ShortText(options_.self) + " of cluster " +
+                ShortText(options_.cluster) + "; compare the cluster files"};
+  }
+  if (!dialed || theirs.node == *dialed) return Status::Ok();
+  return {ErrorCode::kNotPermitted, shown + " where node " + ShortText(*dialed) +
+                                        " was dialed; check the addresses in the cluster file"};
+}
+
 Greeting TcpTransport::MakeGreeting(std::optional<NodeId> dialed) const {
   return {.ours = [this] { return Ours(); },
           .check = [this, dialed](const Hello& theirs) { return Check(theirs, dialed); },
           .limits = PeerLimits(options_.message_bytes_max),
-          .remembered = [this](NodeId id) { return Remembered(id); }};
+          .remembered = [this](NodeId id) { return Remembered(id); },
+          .check_certificate =
+              [this, dialed](const Certified& theirs) { return CheckCertified(theirs, dialed); }};
 }
 
 // ---- links ----------------------------------------------------------------------------------
@@ -247,6 +282,7 @@ TcpTransportStats TcpTransport::stats() const {
   TcpTransportStats stats = stats_;
   for (const auto& [id, peer] : peers_) {
     stats.links_up += peer.link != nullptr ? 1 : 0;
+    if (peer.link != nullptr && peer.link->connection().is_encrypted()) ++stats.links_encrypted;
     if (peer.dialer == nullptr) continue;
     stats.dials += peer.dialer->dials();
     stats.dials_failed += peer.dialer->dials_failed();

@@ -34,6 +34,8 @@ const std::vector<Part>& Parts() {
       {"paxos", std::regex("paxos/.*"), std::regex("\"paxos/.*|" + kIntrinsics + "|" + kStd)},
       {"storage", std::regex("storage/.*"),
        std::regex("\"(paxos|storage)/.*|<(leveldb|fmt)/.*|" + kPosix + "|" + kStd)},
+      {"net/tls", std::regex("net/tls/.*"),
+       std::regex("\"(paxos|net)/.*|<openssl/.*|" + kPosix + "|" + kStd)},
       {"net", std::regex("net/.*"),
        std::regex("\"(paxos|net)/.*|<(boost|fmt)/.*|" + kPosix + "|" + kStd)},
       {"the pure part of lockservice", std::regex(kPureLockService),

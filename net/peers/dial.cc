@@ -12,6 +12,7 @@
 #include "net/poller.h"
 #include "net/runtime.h"
 #include "net/socket.h"
+#include "net/streams/socket_stream.h"
 
 namespace paxos::net {
 
@@ -26,6 +27,7 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
         options_(options),
         greeting_(std::move(greeting)),
         events_(&events),
+        tls_(options.tls),
         deadline_(runtime) {}
   ~Attempt() override { CloseSocket(); }
   Attempt(const Attempt&) = delete;
@@ -42,6 +44,7 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
   void TryNext();
   void OnNoAnswer(const std::string& why);
   void OnConnected();
+  void FallBackToPlain();
   void Fail(DialFailure how, const Status& why);
   void FailToConnect(const std::string& why);
   void CloseSocket();
@@ -51,7 +54,9 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
   const DialOptions options_;
   const Greeting greeting_;
   DialEvents* events_;
+  std::shared_ptr<const Tls> tls_;  // null after the fallback
   std::unique_ptr<Lookup> lookup_;
+  Address tried_{};  // last
   std::deque<Address> untried_;
   int fd_ = -1;
   Timer deadline_;
@@ -75,13 +80,13 @@ void Dial::Attempt::OnFound(const Lookup::Found& found) {
 // Each address has its own time, since the first may be a hole that swallows everything. What fails
 // at once is told from the loop, too: whoever dials is still at it.
 void Dial::Attempt::TryNext() {
-  const Address next = untried_.front();
+  tried_ = untried_.front();
   untried_.pop_front();
   CloseSocket();
   const auto fail_after = [this](Duration delay, const std::string& why) {
     deadline_.SetAfter(delay, [this, why] { OnNoAnswer(why); });
   };
-  const Result<int> begun = BeginToConnect(next);
+  const Result<int> begun = BeginToConnect(tried_);
   if (!begun.has_value()) return fail_after(Duration{0}, begun.error().message());
   fd_ = *begun;
   const bool is_watched =
@@ -107,7 +112,14 @@ void Dial::Attempt::OnConnected() {
   runtime_.poller().Forget(fd_);
   auto connection =
       std::make_unique<Connection>(runtime_, std::exchange(fd_, -1), options_.connection);
+  if (tls_ != nullptr) connection->socket().BeginTls(*tls_);
   greeter_ = std::make_unique<Greeter>(std::move(connection), Side::kDialer, greeting_, *this);
+}
+
+void Dial::Attempt::FallBackToPlain() {
+  tls_.reset();
+  untried_.push_front(tried_);
+  TryNext();
 }
 
 void Dial::Attempt::CloseSocket() {
@@ -128,6 +140,7 @@ void Dial::Attempt::OnGreetingFailed(Greeter& /*greeter*/, GreetingFailure how, 
   const auto finished = std::move(greeter_);
   switch (how) {
     case GreetingFailure::kBroken:
+      if (options_.falls_back_to_plain && why == NoTlsAnswer()) return FallBackToPlain();
       return Fail(DialFailure::kUnreachable, why);
     case GreetingFailure::kWeRefused:
       return Fail(DialFailure::kWeRefused, why);

@@ -12,6 +12,22 @@ Status Malformed(std::string_view what, const Status& why) {
   return {ErrorCode::kDamaged, std::string(what) + ": " + why.message()};
 }
 
+Status Untrusted(std::string text) { return {ErrorCode::kNotPermitted, std::move(text)}; }
+
+// The texts are read on both sides, so they say neither "we" nor "they".
+Status CheckIsServer(const std::optional<Certified>& shown, const Hello& hello) {
+  if (!shown || shown->role != Certified::Role::kServer) {
+    return Untrusted("the certificate of a server is needed, and " +
+                     (shown ? "that of " + ShortText(*shown) : "none") +
+                     " was shown; clients connect to the client port");
+  }
+  const Certified said{
+      .cluster = hello.cluster, .role = Certified::Role::kServer, .node = hello.node};
+  if (*shown == said) return Status::Ok();
+  return Untrusted("the certificate of " + ShortText(*shown) + " came with the hello of " +
+                   ShortText(said) + "; give each server its own certificate");
+}
+
 }  // namespace
 
 Greeter::Greeter(std::unique_ptr<Connection> connection, Side side, const Greeting& greeting,
@@ -38,8 +54,30 @@ Status Greeter::OnFrame(Connection& /*connection*/, const Frame& frame) {
   return {ErrorCode::kDamaged, "a frame other than hello came first"};
 }
 
+// Until this has passed, a hello is anybody's claim, and nothing may follow from it: a refusal for
+// its cluster or its disk can end a process.
+Status Greeter::Authenticate(const Hello& hello) const {
+  if (!connection_->is_encrypted()) {
+    if (!requires_tls_) return Status::Ok();
+    return Untrusted(
+        "this port requires TLS: connect with the cluster's ca.crt, and as a server also with a "
+        "certificate");
+  }
+  const bool must_be_server =
+      side_ == Side::kDialer || hello.role == Role::kPeer || greeting_.check_certificate;
+  if (!must_be_server) return Status::Ok();
+  const std::optional<Certified> shown = connection_->certified();
+  Status status = CheckIsServer(shown, hello);
+  if (!status.ok() || !shown || !greeting_.check_certificate) return status;
+  return greeting_.check_certificate(*shown);
+}
+
 // The last statement of each branch may destroy this object.
 Status Greeter::OnHello(const Hello& hello) {
+  if (Status trusted = Authenticate(hello); !trusted.ok()) {
+    Distrust(trusted);
+    return Status::Ok();
+  }
   theirs_ = hello;
   if (Status judged = greeting_.check(hello); !judged.ok()) {
     Refuse(judged);
@@ -53,7 +91,8 @@ Status Greeter::OnHello(const Hello& hello) {
 
 Status Greeter::OnRefused(const HelloRefused& refused) {
   if (refused.code == ErrorCode::kOk) return {ErrorCode::kDamaged, "a refusal that says ok"};
-  const Status judged = greeting_.check(refused.by);
+  Status judged = Authenticate(refused.by);
+  if (judged.ok()) judged = greeting_.check(refused.by);
   if (!judged.ok()) {
     events_.OnGreetingFailed(*this, GreetingFailure::kWeRefused, judged);
   } else {
@@ -64,12 +103,25 @@ Status Greeter::OnRefused(const HelloRefused& refused) {
 }
 
 void Greeter::Refuse(const Status& why) {
-  HelloRefused refusal{
-      .code = why.code(), .text = why.message().substr(0, kTextBytesMax), .by = greeting_.ours()};
-  if (greeting_.remembered && theirs_) refusal.remembered = greeting_.remembered(theirs_->node);
+  SayRefusal(why,
+             greeting_.remembered && theirs_ ? greeting_.remembered(theirs_->node) : PersistSeq{});
+  events_.OnGreetingFailed(*this, GreetingFailure::kWeRefused, why);
+}
+
+// A listener does not learn whom the hello named. A dialer knows whom it dialed.
+void Greeter::Distrust(const Status& why) {
+  SayRefusal(why, PersistSeq{});
+  events_.OnGreetingFailed(
+      *this, side_ == Side::kDialer ? GreetingFailure::kWeRefused : GreetingFailure::kBroken, why);
+}
+
+void Greeter::SayRefusal(const Status& why, PersistSeq remembered) {
+  const HelloRefused refusal{.code = why.code(),
+                             .text = why.message().substr(0, kTextBytesMax),
+                             .by = greeting_.ours(),
+                             .remembered = remembered};
   connection_->Send(FrameType::kHelloRefused, ToGroup(refusal.by.levels), refusal);
   connection_->CloseAfterFlush(why);
-  events_.OnGreetingFailed(*this, GreetingFailure::kWeRefused, why);
 }
 
 void Greeter::OnClosed(Connection& /*connection*/, const Status& why) {

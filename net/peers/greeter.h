@@ -31,6 +31,9 @@ class Greeter final : public ConnectionHandler {
   Greeter(std::unique_ptr<Connection> connection, Side side, const Greeting& greeting,
           GreeterEvents& events);
 
+  // A hello that comes without TLS is refused.
+  void RequireTls() { requires_tls_ = true; }
+
   // The admitted connection, to be taken from OnGreeted.
   std::unique_ptr<Connection> Take() { return std::move(connection_); }
   const Connection& connection() const { return *connection_; }
@@ -44,13 +47,17 @@ class Greeter final : public ConnectionHandler {
   void SayHello();
   Status OnHello(const Hello& hello);
   Status OnRefused(const HelloRefused& refused);
+  [[nodiscard]] Status Authenticate(const Hello& hello) const;
   void Refuse(const Status& why);
+  void Distrust(const Status& why);
+  void SayRefusal(const Status& why, PersistSeq remembered);
 
   std::unique_ptr<Connection> connection_;
   const Side side_;
   const Greeting greeting_;
   GreeterEvents& events_;
   std::optional<Hello> theirs_;
+  bool requires_tls_ = false;
 };
 
 }  // namespace paxos::net

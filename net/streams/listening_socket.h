@@ -16,7 +16,7 @@ namespace paxos::net {
 
 struct AcceptedSocket {
   int fd = -1;  // to be taken over
-  Address remote{};
+  bool is_from_loopback = false;
   std::function<void()> on_closed{};  // to be called when `fd` is closed; frees its place
 };
 

@@ -72,10 +72,13 @@ void SocketStream::Read(const Readiness& ready) {
   buffer = buffer.first(std::min(buffer.size(), read_bytes_max_));
   const ssize_t got = Uninterrupted(::recv, fd_, buffer.data(), buffer.size(), 0);
   if (got < 0 && MustWait(errno)) return;
-  if (got <= 0) return Close(got < 0 ? Gone(errno) : Ended());
+  if (got <= 0) return OnGone(got < 0 ? Gone(errno) : Ended());
   const auto bytes = static_cast<std::size_t>(got);
   if (bytes == buffer.size() || ready.has_ended) runtime_.poller().CallAgain();
-  Deliver({buffer.data(), bytes});
+  const std::string_view received(buffer.data(), bytes);
+  if (offered_ != nullptr) OnFirstBytes(received);
+  if (tls_ != nullptr) return Decrypt(received);
+  Deliver(received);
 }
 
 void SocketStream::Deliver(std::string_view bytes) {
@@ -112,16 +115,21 @@ void SocketStream::Flush() {
 
 // Tried at once: the socket is waited for only once it takes less than all.
 void SocketStream::Write() {
-  const std::size_t wanted = queue_.size() - written_;
+  if (offered_ != nullptr && !queue_.empty()) return;
+  if (tls_ != nullptr) {
+    if (Status sealed = Seal(); !sealed.ok()) return Close(std::move(sealed));
+  }
+  std::string& out = outgoing();
+  const std::size_t wanted = out.size() - written_;
   const ssize_t taken =
-      wanted == 0 ? 0 : Uninterrupted(::send, fd_, queue_.data() + written_, wanted, MSG_NOSIGNAL);
-  if (taken < 0 && !MustWait(errno)) return Close(Gone(errno));
+      wanted == 0 ? 0 : Uninterrupted(::send, fd_, out.data() + written_, wanted, MSG_NOSIGNAL);
+  if (taken < 0 && !MustWait(errno)) return OnGone(Gone(errno));
   const std::size_t bytes = taken < 0 ? 0 : static_cast<std::size_t>(taken);
   written_ += bytes;
   if (bytes > 0 && awaits_socket_) last_progress_ = Now();
   if (bytes == wanted) return OnWritten(bytes);
-  if (written_ > queue_.size() / 2) {
-    queue_.erase(0, written_);
+  if (written_ > out.size() / 2) {
+    out.erase(0, written_);
     written_ = 0;
   }
   WaitToWrite();
@@ -131,8 +139,8 @@ void SocketStream::Write() {
 void SocketStream::OnWritten(std::size_t bytes) {
   const bool had_waited = std::exchange(awaits_socket_, false);
   written_ = 0;
-  queue_.clear();
-  if (queue_.capacity() > kKeptQueueBytes) queue_.shrink_to_fit();
+  Empty(&outgoing());
+  if (!queue_.empty()) return;  // it waits for the handshake
   if (stage_ == Stage::kDraining) {
     ::shutdown(fd_, SHUT_WR);  // the other side may be gone already
     return LingerUntil(Now() + kLingerMax);
@@ -141,6 +149,11 @@ void SocketStream::OnWritten(std::size_t bytes) {
   runtime_.Post([self = shared_from_this()] {
     if (self->is_open() && self->handler_ != nullptr) self->handler_->OnDrained();
   });
+}
+
+void SocketStream::Empty(std::string* queue) {
+  queue->clear();
+  if (queue->capacity() > kKeptQueueBytes) queue->shrink_to_fit();
 }
 
 void SocketStream::WaitToWrite() {
@@ -178,6 +191,11 @@ void SocketStream::Close(Status why) {
   Tell(std::move(why));
 }
 
+// A port without TLS takes a handshake for garbage, and closes.
+void SocketStream::OnGone(Status why) {
+  Close(tls_ != nullptr && tls_->awaits_first_answer() ? NoTlsAnswer() : std::move(why));
+}
+
 void SocketStream::CloseSocket() {
   const int fd = std::exchange(fd_, -1);
   if (fd < 0) return;
@@ -195,9 +213,9 @@ void SocketStream::CloseAfterFlush(Status why) {
   if (stage_ != Stage::kOpen) return;
   stage_ = Stage::kDraining;
   ResumeReading();
-  LingerUntil(Now() + options_.flush_time_max);
-  if (!awaits_flush_ && !awaits_socket_) Write();
+  LingerUntil(Now() + (awaits_tls() ? kLingerMax : options_.flush_time_max));
   Tell(std::move(why));
+  if (!awaits_flush_ && !awaits_socket_) Write();
 }
 
 void SocketStream::LingerUntil(Instant end) {

@@ -14,6 +14,7 @@
 #include "net/poller.h"
 #include "net/runtime.h"
 #include "net/stream.h"
+#include "net/tls/session.h"
 
 namespace paxos::net {
 
@@ -34,6 +35,12 @@ class SocketStream final : public Flushable, public std::enable_shared_from_this
   // Runs when the socket is closed, which may be at once.
   void OnSocketClosed(std::function<void()> function);
 
+  // One of these may be called right after Open. The first is for a dialer. After the others, the
+  // first byte that comes decides; with RequireTls, a plain stream is sent `when_plain` and closed.
+  void BeginTls(const Tls& tls);
+  void OfferTls(std::shared_ptr<const Tls> tls);
+  void RequireTls(std::shared_ptr<const Tls> tls, std::string when_plain);
+
   // How much one read takes at most.
   void LimitReads(std::size_t bytes) { read_bytes_max_ = bytes; }
   void PauseReading() { is_paused_ = true; }
@@ -46,10 +53,12 @@ class SocketStream final : public Flushable, public std::enable_shared_from_this
   void CloseAfterFlush(Status why);
 
   [[nodiscard]] bool is_open() const { return stage_ == Stage::kOpen; }
-  [[nodiscard]] std::size_t queued_bytes() const { return queue_.size() - written_; }
+  [[nodiscard]] std::size_t queued_bytes() const {
+    return queue_.size() + sealed_.size() - written_;
+  }
   [[nodiscard]] const std::string& remote() const { return remote_; }
-  [[nodiscard]] bool is_encrypted() const { return false; }
-  [[nodiscard]] std::optional<Certified> certified() const { return std::nullopt; }
+  [[nodiscard]] bool is_encrypted() const { return tls_ != nullptr; }
+  [[nodiscard]] std::optional<Certified> certified() const;
 
  private:
   // kDraining: the handler was told the end; queued bytes still leave, what comes in is thrown
@@ -67,7 +76,18 @@ class SocketStream final : public Flushable, public std::enable_shared_from_this
   void OnWritten(std::size_t bytes);
   void LingerUntil(Instant end);
   void CloseSocket();
+  void OnGone(Status why);
   void Tell(Status why);
+  static void Empty(std::string* queue);
+
+  void LimitHandshake();
+  void OnFirstBytes(std::string_view bytes);
+  void Decrypt(std::string_view bytes);
+  Status Seal();
+  // Nothing of `queue_` can leave yet.
+  [[nodiscard]] bool awaits_tls() const;
+  // What is written to the socket.
+  std::string& outgoing() { return tls_ != nullptr ? sealed_ : queue_; }
 
   Runtime& runtime_;
   StreamHandler* handler_ = nullptr;
@@ -86,11 +106,16 @@ class SocketStream final : public Flushable, public std::enable_shared_from_this
   bool has_unread_ = false;  // the poller named the socket during a pause, and will not again
 
   std::string queue_{};
-  std::size_t written_ = 0;  // of queue_
+  std::string sealed_{};     // encrypted
+  std::size_t written_ = 0;  // of outgoing()
   bool awaits_flush_ = false;
   bool awaits_socket_ = false;  // it took less than all; it will say when it takes more
   std::size_t untaken_ = 0;     // by the other side, when last looked at
   Instant last_progress_{};
+
+  std::shared_ptr<const Tls> offered_{};  // until the first byte has come
+  std::optional<std::string> when_plain_{};
+  std::unique_ptr<TlsSession> tls_{};
 };
 
 }  // namespace paxos::net

@@ -18,6 +18,8 @@
 
 namespace paxos::net {
 
+struct TlsContext;
+
 // Paths of files in the PEM format.
 struct TlsFiles {
   // One authority or several: while one replaces another, both stand here.
@@ -61,7 +63,12 @@ class Tls {
   friend class TlsSession;
   struct State;
   explicit Tls(std::unique_ptr<State> state);
+  [[nodiscard]] TlsContext context() const;
+
   const std::unique_ptr<State> state_;
 };
+
+// kInvalidArgument unless `tls` is null or has the certificate of a server.
+Status CheckCanListen(const Tls* tls);
 
 }  // namespace paxos::net

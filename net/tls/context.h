@@ -1,0 +1,37 @@
+// One set of authorities, certificate and key that was found to work. It never changes: a reload
+// makes another.
+#pragma once
+
+#include <ctime>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "net/tls/certified.h"
+#include "paxos/result.h"
+
+struct ssl_ctx_st;
+
+namespace paxos::net {
+
+struct PemFile {
+  std::string path{};  // for errors; empty: there is none
+  std::string text{};
+};
+
+struct PemFiles {
+  PemFile authorities{};
+  PemFile certificate{};
+  PemFile key{};
+};
+
+struct TlsContext {
+  std::shared_ptr<ssl_ctx_st> openssl{};
+  std::optional<Certified> identity{};
+  std::time_t expiry = 0;
+};
+
+// kInvalidArgument, as in Tls::Load.
+Result<TlsContext> MakeTlsContext(const PemFiles& files);
+
+}  // namespace paxos::net

@@ -1,0 +1,132 @@
+#include "net/tls/session.h"
+
+#include <openssl/err.h>
+
+#include <utility>
+
+#include "net/tls/context.h"
+#include "net/tls/failure.h"
+#include "net/tls/tls.h"
+#include "net/tls/x509.h"
+
+namespace paxos::net {
+namespace {
+
+// A listener that refuses a handshake answers with an alert, which begins so.
+constexpr char kAlertByte = '\x15';
+
+TlsSession& SessionOf(BIO* bio) { return *static_cast<TlsSession*>(BIO_get_data(bio)); }
+
+}  // namespace
+
+Status NoTlsAnswer() {
+  return {ErrorCode::kUnavailable,
+          "the other side does not answer in TLS: give it certificates, or connect without TLS. "
+          "If it has them, it is stopping or has too many connections"};
+}
+
+TlsSession::TlsSession(const Tls& tls, End end, std::string* wire)
+    : end_(end), wire_(wire), ssl_(SSL_new(tls.context().openssl.get())) {
+  BIO* const bio = ssl_ != nullptr ? NewBio() : nullptr;
+  if (bio == nullptr) {
+    stage_ = Stage::kOver;
+    return;
+  }
+  SSL_set_bio(ssl_, bio, bio);
+  (end == End::kDialer ? SSL_set_connect_state : SSL_set_accept_state)(ssl_);
+}
+
+TlsSession::~TlsSession() { SSL_free(ssl_); }
+
+// OpenSSL reads from `unread_` and writes to `wire_`. Its own memory BIO (its word for a source or
+// sink of bytes) would copy each byte once more, and keep its largest size.
+BIO* TlsSession::NewBio() {
+  static BIO_METHOD* const method = [] {
+    BIO_METHOD* const made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "session");
+    if (made == nullptr) return made;
+    BIO_meth_set_read_ex(made, [](BIO* bio, char* out, std::size_t room, std::size_t* got) {
+      std::string_view& unread = SessionOf(bio).unread_;
+      *got = unread.copy(out, room);
+      unread.remove_prefix(*got);
+      BIO_clear_retry_flags(bio);
+      if (*got == 0) BIO_set_retry_read(bio);
+      return *got > 0 ? 1 : 0;
+    });
+    BIO_meth_set_write_ex(made, [](BIO* bio, const char* in, std::size_t size, std::size_t* taken) {
+      SessionOf(bio).wire_->append(in, size);
+      *taken = size;
+      return 1;
+    });
+    BIO_meth_set_ctrl(made, [](BIO* /*bio*/, int command, long /*number*/, void* /*pointer*/) {
+      return command == BIO_CTRL_FLUSH ? 1L : 0L;
+    });
+    return made;
+  }();
+  BIO* const bio = method != nullptr ? BIO_new(method) : nullptr;
+  if (bio == nullptr) return nullptr;
+  BIO_set_data(bio, this);
+  BIO_set_init(bio, 1);
+  return bio;
+}
+
+Status TlsSession::Decrypt(std::string_view bytes, std::string* plain) {
+  if (stage_ == Stage::kOver) return {ErrorCode::kUnavailable, "TLS has ended, or could not begin"};
+  const bool is_tls = bytes.empty() || BeginsTls(bytes) || bytes.starts_with(kAlertByte);
+  if (awaits_first_answer() && !is_tls) return Fail(NoTlsAnswer());
+  ERR_clear_error();
+  unread_ = bytes;
+  Status status = is_shaking_hands() ? ShakeHands() : Status::Ok();
+  if (is_established()) status = ReadRecords(plain);
+  unread_ = {};
+  return status;
+}
+
+Status TlsSession::ShakeHands() {
+  const std::size_t offered = unread_.size();
+  const int result = SSL_do_handshake(ssl_);
+  handshake_bytes_ += offered - unread_.size();
+  if (result != 1 && SSL_get_error(ssl_, result) != SSL_ERROR_WANT_READ)
+    return Fail(ExplainTlsFailure(*ssl_));
+  if (handshake_bytes_ > kHandshakeBytesMax)
+    return Fail({ErrorCode::kNotPermitted, "TLS: the other side's handshake is over 64 KiB"});
+  if (result != 1) return Status::Ok();
+  stage_ = Stage::kEstablished;
+  if (const X509* shown = SSL_get0_peer_certificate(ssl_)) certified_ = CertifiedBy(*shown);
+  return Status::Ok();
+}
+
+Status TlsSession::ReadRecords(std::string* plain) {
+  char record[SSL3_RT_MAX_PLAIN_LENGTH];
+  std::size_t got = 0;
+  plain->reserve(plain->size() + unread_.size());
+  while (SSL_read_ex(ssl_, record, sizeof record, &got) == 1) plain->append(record, got);
+  switch (SSL_get_error(ssl_, 0)) {
+    case SSL_ERROR_WANT_READ:
+      return Status::Ok();
+    case SSL_ERROR_ZERO_RETURN:
+      return {ErrorCode::kUnavailable, "closed by the other side"};
+    default:
+      return Fail(ExplainTlsFailure(*ssl_));
+  }
+}
+
+Status TlsSession::Encrypt(std::string_view plain) {
+  if (plain.empty()) return Status::Ok();
+  ERR_clear_error();
+  std::size_t taken = 0;
+  if (SSL_write_ex(ssl_, plain.data(), plain.size(), &taken) == 1) return Status::Ok();
+  return Fail(ExplainTlsFailure(*ssl_));
+}
+
+void TlsSession::SayGoodbye() {
+  if (std::exchange(stage_, Stage::kOver) != Stage::kEstablished) return;
+  SSL_shutdown(ssl_);
+  ERR_clear_error();
+}
+
+Status TlsSession::Fail(Status why) {
+  stage_ = Stage::kOver;
+  return why;
+}
+
+}  // namespace paxos::net

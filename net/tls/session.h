@@ -1,0 +1,75 @@
+// TLS for one connection, without its socket: bytes of the wire in, plain bytes out, and back.
+//
+// Decrypt returns everything that can be decrypted. All that stays inside is the beginning of a
+// record whose end is still to come, so nothing waits here while the socket has nothing to read.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "net/tls/certified.h"
+#include "paxos/result.h"
+
+struct bio_st;
+struct ssl_st;
+
+namespace paxos::net {
+
+class Tls;
+
+// No frame, and no request of Redis or HTTP, begins with the byte that a handshake begins with.
+constexpr bool BeginsTls(std::string_view bytes) { return bytes.starts_with('\x16'); }
+
+// What the other side may send until the handshake is over.
+inline constexpr std::size_t kHandshakeBytesMax = 64 * 1024;
+
+// How a dial ends whose handshake was answered by something else, or by closing.
+Status NoTlsAnswer();
+
+class TlsSession {
+ public:
+  enum class End : std::uint8_t { kDialer, kListener };
+
+  // Whatever has to be sent is appended to `wire`, which must outlive the session. A dialer begins
+  // with Decrypt of no bytes.
+  TlsSession(const Tls& tls, End end, std::string* wire);
+  ~TlsSession();
+  TlsSession(const TlsSession&) = delete;
+  TlsSession& operator=(const TlsSession&) = delete;
+
+  // Appends to `plain`, also what came before an error. Errors are final. kUnavailable: the other
+  // side said goodbye, or NoTlsAnswer; kNotPermitted: TLS failed, and `wire` tells the other side.
+  Status Decrypt(std::string_view bytes, std::string* plain);
+  // These two are for an established session.
+  Status Encrypt(std::string_view plain);
+  // Tells the other side that nothing was cut off. Only the first call does anything.
+  void SayGoodbye();
+
+  [[nodiscard]] bool is_shaking_hands() const { return stage_ == Stage::kHandshake; }
+  [[nodiscard]] bool is_established() const { return stage_ == Stage::kEstablished; }
+  [[nodiscard]] bool awaits_first_answer() const {
+    return end_ == End::kDialer && handshake_bytes_ == 0;
+  }
+  [[nodiscard]] const std::optional<Certified>& certified() const { return certified_; }
+
+ private:
+  enum class Stage : std::uint8_t { kHandshake, kEstablished, kOver };
+
+  bio_st* NewBio();
+  Status ShakeHands();
+  Status ReadRecords(std::string* plain);
+  Status Fail(Status why);
+
+  const End end_;
+  std::string* const wire_;
+  ssl_st* ssl_ = nullptr;
+  Stage stage_ = Stage::kHandshake;
+  std::string_view unread_{};  // during Decrypt
+  std::size_t handshake_bytes_ = 0;
+  std::optional<Certified> certified_{};
+};
+
+}  // namespace paxos::net

@@ -1,0 +1,149 @@
+#include "net/tls/tls.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdint>
+#include <mutex>
+#include <utility>
+
+#include "net/socket.h"
+#include "net/tls/context.h"
+
+namespace paxos::net {
+namespace {
+
+// Several times what all public authorities together take.
+constexpr std::size_t kPemBytesMax = std::size_t{1} << 20;
+
+// A certificate may last until the year 9999, which no Duration holds.
+constexpr std::time_t kCenturySeconds = std::time_t{100} * 365 * 24 * 60 * 60;
+
+// Differs once the file was written or replaced. All 0: it cannot be looked at.
+using FileStamp = std::array<std::int64_t, 4>;
+using FileStamps = std::array<FileStamp, 3>;
+
+FileStamp StampOf(const std::string& path) {
+  struct stat about {};
+  if (path.empty() || ::stat(path.c_str(), &about) != 0) return {};
+  return {static_cast<std::int64_t>(about.st_ino), about.st_size, about.st_ctim.tv_sec,
+          about.st_ctim.tv_nsec};
+}
+
+FileStamps StampsOf(const TlsFiles& files) {
+  return {StampOf(files.authorities), StampOf(files.certificate), StampOf(files.key)};
+}
+
+// A link that leads nowhere is not missing: reading it says what is wrong.
+bool IsMissing(const std::string& path) {
+  struct stat about {};
+  return ::lstat(path.c_str(), &about) != 0 && errno == ENOENT;
+}
+
+Status ReadAll(int fd, PemFile* file) {
+  std::array<char, 4096> buffer{};
+  while (file->text.size() <= kPemBytesMax) {
+    const ssize_t got = Uninterrupted(::read, fd, buffer.data(), buffer.size());
+    if (got < 0) return {ErrorCode::kIo, "read " + file->path + ": " + TextOf(errno)};
+    if (got == 0) return Status::Ok();
+    file->text.append(buffer.data(), static_cast<std::size_t>(got));
+  }
+  return {ErrorCode::kInvalidArgument, file->path + " is over 1 MiB; is it the right file?"};
+}
+
+// Without O_NONBLOCK, a named pipe would stop the loop.
+Status ReadPem(PemFile* file) {
+  if (file->path.empty()) return Status::Ok();
+  const int fd = ::open(file->path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (fd < 0) return {ErrorCode::kIo, "read " + file->path + ": " + TextOf(errno)};
+  Status status = ReadAll(fd, file);
+  ::close(fd);
+  return status;
+}
+
+Result<TlsContext> ReadContext(const TlsFiles& paths) {
+  PemFiles files{{paths.authorities}, {paths.certificate}, {paths.key}};
+  for (PemFile* file : {&files.authorities, &files.certificate, &files.key}) {
+    if (Status status = ReadPem(file); !status.ok()) return status;
+  }
+  return MakeTlsContext(files);
+}
+
+}  // namespace
+
+TlsFiles TlsFiles::In(const std::string& directory) {
+  const std::string prefix =
+      directory.empty() || directory.ends_with('/') ? directory : directory + "/";
+  TlsFiles files{prefix + "ca.crt", prefix + "tls.crt", prefix + "tls.key"};
+  if (IsMissing(files.certificate) && IsMissing(files.key)) return {files.authorities};
+  return files;
+}
+
+// Stamps are taken before the files are read, so a write in between is seen as a change.
+struct Tls::State {
+  TlsFiles files{};
+  std::mutex mutex{};  // guards what follows
+  FileStamps stamps{};
+  TlsContext context{};
+};
+
+Result<std::shared_ptr<Tls>> Tls::Load(const TlsFiles& files) {
+  if (files.authorities.empty())
+    return Status(ErrorCode::kInvalidArgument, "TLS needs the file of an authority, as ca.crt");
+  if (files.certificate.empty() != files.key.empty())
+    return Status(ErrorCode::kInvalidArgument, "give both a certificate and its key, or neither");
+  auto state = std::make_unique<State>();
+  state->files = files;
+  std::shared_ptr<Tls> tls(new Tls(std::move(state)));
+  if (Status loaded = tls->Reload(); !loaded.ok()) return loaded;
+  return tls;
+}
+
+Tls::Tls(std::unique_ptr<State> state) : state_(std::move(state)) {}
+Tls::~Tls() = default;
+
+Status Tls::Reload() {
+  const std::lock_guard lock(state_->mutex);
+  state_->stamps = StampsOf(state_->files);
+  Result<TlsContext> fresh = ReadContext(state_->files);
+  if (!fresh) return fresh.error();
+  const std::optional<Certified>& before = state_->context.identity;
+  if (before && before->role == Certified::Role::kServer && fresh->identity != before) {
+    return {ErrorCode::kInvalidArgument, state_->files.certificate + " is not that of " +
+                                             ShortText(*before) +
+                                             " any more; copy this server's own files there"};
+  }
+  state_->context = *std::move(fresh);
+  return Status::Ok();
+}
+
+bool Tls::HaveFilesChanged() const {
+  const std::lock_guard lock(state_->mutex);
+  return StampsOf(state_->files) != state_->stamps;
+}
+
+Duration Tls::TimeUntilExpiry() const {
+  return std::chrono::seconds{std::min(context().expiry - std::time(nullptr), kCenturySeconds)};
+}
+
+std::optional<Certified> Tls::identity() const { return context().identity; }
+
+TlsContext Tls::context() const {
+  const std::lock_guard lock(state_->mutex);
+  return state_->context;
+}
+
+Status CheckCanListen(const Tls* tls) {
+  if (tls == nullptr) return Status::Ok();
+  const std::optional<Certified> who = tls->identity();
+  if (who && who->role == Certified::Role::kServer) return Status::Ok();
+  return {ErrorCode::kInvalidArgument,
+          "a port with TLS needs the certificate and the key of a server, and has " +
+              (who ? "those of " + ShortText(*who) : "none")};
+}
+
+}  // namespace paxos::net
