@@ -10,6 +10,7 @@
 
 #include "lockservice/arguments.h"
 #include "lockservice/cluster_file/cluster_file.h"
+#include "lockservice/lockd/certs.h"
 #include "lockservice/program.h"
 
 namespace lockservice {
@@ -98,6 +99,27 @@ CLI::App* AddInit(CLI::App& app, InitFlags& flags) {
   init->add_option("--dir", flags.directory, "Directory to make; must not exist, or be empty")
       ->required();
   return init;
+}
+
+CLI::App* AddCerts(CLI::App& app, CertsFlags& flags) {
+  CLI::App* certs = app.add_subcommand(
+      "certs",
+      "Make an authority, and certificates for TLS for each server and user. Run again, it keeps "
+      "what is there and adds what is missing");
+  certs->add_option("--cluster", flags.cluster_file, "Cluster file")->required();
+  certs->add_option("--out", flags.out, "Folder for ca/, servers/NAME/ and users/NAME/")
+      ->required();
+  certs->add_option("--user", flags.users, "A user who gets a certificate; once for each");
+  certs->add_option("--host", flags.hosts,
+                    "A further name or IP address of all servers, such as that of a load balancer; "
+                    "once for each");
+  certs->add_option("--days", flags.days, "How long new certificates last")
+      ->transform(WithoutLeadingZeros)
+      ->check(CLI::Range(1, 3650))
+      ->capture_default_str();
+  certs->add_flag("--renew", flags.renew,
+                  "Issue all certificates anew, with new keys. The authority stays");
+  return certs;
 }
 
 CLI::App* AddRestore(CLI::App& app, RestoreFlags& flags) {
@@ -201,10 +223,12 @@ int Main(int argc, char** argv) {
   app.require_subcommand(1);
   GenesisFlags genesis_flags;
   InitFlags init_flags;
+  CertsFlags certs_flags;
   RestoreFlags restore_flags;
   ServeFlags run_flags;
   const CLI::App* genesis = AddGenesis(app, genesis_flags);
   const CLI::App* init = AddInit(app, init_flags);
+  const CLI::App* certs = AddCerts(app, certs_flags);
   const CLI::App* restore = AddRestore(app, restore_flags);
   AddRun(app, run_flags);
   try {
@@ -214,6 +238,7 @@ int Main(int argc, char** argv) {
   }
   if (genesis->parsed()) return static_cast<int>(Genesis(genesis_flags));
   if (init->parsed()) return static_cast<int>(Init(init_flags));
+  if (certs->parsed()) return static_cast<int>(Certs(certs_flags));
   if (restore->parsed()) return static_cast<int>(Restore(restore_flags));
   return static_cast<int>(Run(run_flags));
 }

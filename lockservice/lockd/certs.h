@@ -1,0 +1,23 @@
+// `lockd certs`: makes the certificates that a cluster and its users need for TLS.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "lockservice/exit_code.h"
+
+namespace lockservice {
+
+struct CertsFlags {
+  std::string cluster_file{};
+  std::string out{};
+  std::vector<std::string> users{};
+  std::vector<std::string> hosts{};  // of every server, beside its own
+  std::uint32_t days = 730;          // Apple's systems refuse more than 825
+  bool renew = false;
+};
+
+ExitCode Certs(const CertsFlags& flags);
+
+}  // namespace lockservice

@@ -1,0 +1,117 @@
+#include "lockservice/lockd/certs_folder.h"
+
+#include <sys/stat.h>
+
+#include <cerrno>
+
+#include "net/tls/tls.h"
+#include "storage/files/file_system.h"
+
+namespace lockservice {
+
+using paxos::ErrorCode;
+using paxos::Status;
+using paxos::net::CertificateAndKey;
+using paxos::storage::DirectoryOf;
+using paxos::storage::FileSystem;
+using paxos::storage::ReadFile;
+
+namespace {
+
+// Twice the longest life of a certificate.
+constexpr std::chrono::days kAuthorityLife{2 * 3650};
+
+constexpr mode_t kKeyMode = 0600;
+constexpr mode_t kCertificateMode = 0644;
+
+bool IsThere(const std::string& path) {
+  const paxos::Result<bool> exists = paxos::storage::Exists(path);
+  return !exists || *exists;  // in doubt nothing is replaced, and reading it says what is wrong
+}
+
+Status MakeFolders(const std::string& path) {
+  if (IsThere(path)) return Status::Ok();
+  const std::string parent = DirectoryOf(path);
+  if (Status made = parent == path ? Status::Ok() : MakeFolders(parent); !made.ok()) return made;
+  if (IsThere(path)) return Status::Ok();  // it ends in "/." or the like
+  if (Status made = FileSystem::Posix().CreateDirectory(path); !made.ok()) return made;
+  return FileSystem::Posix().SyncDirectory(parent);
+}
+
+Status ReplaceFile(const std::string& path, const std::string& text, mode_t mode) {
+  FileSystem& files = FileSystem::Posix();
+  const std::string draft = path + ".new";
+  const auto file = files.Create(draft);
+  if (!file) return file.error();
+  if (::chmod(draft.c_str(), mode) != 0)
+    return paxos::storage::SystemFailure("chmod", draft, errno);
+  if (Status written = (*file)->WriteAt(0, text); !written.ok()) return written;
+  if (Status synced = (*file)->Sync(); !synced.ok()) return synced;
+  if (Status renamed = files.Rename(draft, path); !renamed.ok()) return renamed;
+  return files.SyncDirectory(DirectoryOf(path));
+}
+
+// Writes STEM.key and STEM.crt.
+Status WritePair(const std::string& stem, const CertificateAndKey& pair) {
+  if (Status made = MakeFolders(DirectoryOf(stem)); !made.ok()) return made;
+  if (Status key = ReplaceFile(stem + ".key", pair.key, kKeyMode); !key.ok()) return key;
+  return ReplaceFile(stem + ".crt", pair.certificate, kCertificateMode);
+}
+
+}  // namespace
+
+paxos::Result<bool> CertsFolder::Prepare() const {
+  if (IsThere(authority() + "/ca.crt")) return false;
+  if (IsThere(authority() + "/ca.key") || IsThere(path_ + "/servers")) {
+    return Status(ErrorCode::kNotFound, authority() +
+                                            "/ca.crt is missing; put it back, or use an "
+                                            "empty folder to begin with a new authority");
+  }
+  const auto made = paxos::net::MakeAuthority({.end = kAuthorityLife});
+  if (!made) return made.error();
+  if (Status written = WritePair(authority() + "/ca", *made); !written.ok()) return written;
+  return true;
+}
+
+std::vector<std::string> CertsFolder::ListUsers() const {
+  const auto listed = paxos::storage::ListDirectory(path_ + "/users");
+  std::vector<std::string> users = listed ? *listed : std::vector<std::string>{};
+  std::erase_if(users, [this](const std::string& name) {
+    struct stat about {};
+    return !paxos::net::IsCertifiableUser(name) || ::stat(user(name).c_str(), &about) != 0 ||
+           !S_ISDIR(about.st_mode);
+  });
+  return users;
+}
+
+bool CertsFolder::IsComplete(const std::string& set) {
+  return IsThere(set + "/ca.crt") && IsThere(set + "/tls.crt") && IsThere(set + "/tls.key");
+}
+
+std::vector<std::string> CertsFolder::HostsOf(const std::string& set) {
+  const auto certificate = ReadFile(set + "/tls.crt");
+  return certificate ? paxos::net::HostsInCertificate(*certificate) : std::vector<std::string>{};
+}
+
+Status CertsFolder::Check(const std::string& set, const paxos::net::Certified& who) const {
+  const auto tls = paxos::net::Tls::Load(
+      paxos::net::TlsFiles{authority() + "/ca.crt", set + "/tls.crt", set + "/tls.key"});
+  if (!tls) return tls.error();
+  if ((*tls)->identity() == who) return Status::Ok();
+  return {ErrorCode::kInvalidArgument, set + "/tls.crt is not that of " + ShortText(who)};
+}
+
+Status CertsFolder::Issue(const std::string& set, const paxos::net::CertificateOrder& order) const {
+  const auto certificate = ReadFile(authority() + "/ca.crt");
+  if (!certificate) return certificate.error();
+  const auto key = ReadFile(authority() + "/ca.key");
+  if (!key) return key.error().Annotate("a new certificate needs the authority's key");
+  const auto issued = paxos::net::IssueCertificate({*certificate, *key}, order);
+  if (!issued) return issued.error().Annotate(authority());
+  if (Status written = WritePair(set + "/tls", *issued); !written.ok()) return written;
+  if (Status written = ReplaceFile(set + "/ca.crt", *certificate, kCertificateMode); !written.ok())
+    return written;
+  return Check(set, order.who);  // the authority may have expired
+}
+
+}  // namespace lockservice

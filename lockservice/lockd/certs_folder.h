@@ -1,0 +1,45 @@
+// The folder that `lockd certs` fills. Keys and folders are for their owner alone, and each file
+// is replaced whole.
+//
+//   ca/            ca.crt, ca.key
+//   servers/NAME/  ca.crt, tls.crt, tls.key
+//   users/NAME/    ca.crt, tls.crt, tls.key
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "net/tls/authority.h"
+#include "paxos/result.h"
+
+namespace lockservice {
+
+class CertsFolder {
+ public:
+  explicit CertsFolder(std::string path) : path_(std::move(path)) {}
+
+  [[nodiscard]] std::string authority() const { return path_ + "/ca"; }
+  [[nodiscard]] std::string server(const std::string& name) const {
+    return path_ + "/servers/" + name;
+  }
+  [[nodiscard]] std::string user(const std::string& name) const { return path_ + "/users/" + name; }
+
+  // Makes the folder and the authority, unless that is there. Says whether it made the authority.
+  [[nodiscard]] paxos::Result<bool> Prepare() const;
+  // The users that have a folder.
+  [[nodiscard]] std::vector<std::string> ListUsers() const;
+
+  // `set` is the folder of a server or a user.
+  static bool IsComplete(const std::string& set);
+  static std::vector<std::string> HostsOf(const std::string& set);
+  // Not ok: the set does not work with this folder's authority, or names somebody else.
+  [[nodiscard]] paxos::Status Check(const std::string& set, const paxos::net::Certified& who) const;
+  [[nodiscard]] paxos::Status Issue(const std::string& set,
+                                    const paxos::net::CertificateOrder& order) const;
+
+ private:
+  const std::string path_;
+};
+
+}  // namespace lockservice
