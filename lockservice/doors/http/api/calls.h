@@ -1,0 +1,46 @@
+// The handlers of the calls that api.cc lists.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "lockservice/doors/http/api/parameters.h"
+#include "lockservice/doors/http/exchange.h"
+
+namespace lockservice::doors::http {
+
+// holding.cc
+void ServeAcquire(Exchange& exchange, Parameters& given);
+void ServeRenew(Exchange& exchange, Parameters& given);
+void ServeRelease(Exchange& exchange, Parameters& given);
+void ServeBreak(Exchange& exchange, Parameters& given);
+
+// one_lock.cc
+void ServeCheck(Exchange& exchange, Parameters& given);
+void ServeLock(Exchange& exchange, Parameters& given);
+void ServeQueue(Exchange& exchange, Parameters& given);
+
+// Each in the file of its name.
+void ServeLocks(Exchange& exchange, Parameters& given);
+void ServeHistory(Exchange& exchange, Parameters& given);
+void ServeWatch(Exchange& exchange, Parameters& given);
+void ServeMetrics(Exchange& exchange, Parameters& given);
+
+// health.cc
+void ServeCluster(Exchange& exchange, Parameters& given);
+void ServeWhoami(Exchange& exchange, Parameters& given);
+void ServeLive(Exchange& exchange, Parameters& given);
+void ServeReady(Exchange& exchange, Parameters& given);
+void ServeLeader(Exchange& exchange, Parameters& given);
+
+// Why this server cannot serve locks. None: it can.
+std::optional<std::string> WhyNotReady(const ServerFacts& facts);
+// Whether the caller may see the servers and the totals.
+paxos::Status PermitOverview(const Exchange& exchange);
+
+// Replies with the status code that stands for an error of the gateway.
+void Fail(Exchange& exchange, const paxos::Status& why);
+// Replies 400, and says so, if something was wrong with the parameters that were read.
+bool RefuseMistake(Exchange& exchange, const Parameters& given);
+
+}  // namespace lockservice::doors::http

@@ -1,0 +1,129 @@
+// What a server says about itself, its cluster and its caller, without asking the leader.
+#include <algorithm>
+
+#include "lockservice/doors/http/api/calls.h"
+#include "lockservice/doors/http/api/reading.h"
+#include "lockservice/doors/http/json_object.h"
+
+namespace lockservice::doors::http {
+namespace {
+
+// A server has its state confirmed once a second, and may miss a turn or two in an election.
+constexpr std::chrono::seconds kUnconfirmedMax{3};
+// With less room than this, the log takes few commands or none.
+constexpr std::uint64_t kLogRoomLeast = 1024;
+
+void ReplyHealthy(Exchange& exchange) {
+  exchange.Reply({200, JsonObject().Text("status", "ok").Line()});
+}
+
+std::string MemberJson(const Member& member, paxos::NodeId self, paxos::CommandIndex furthest) {
+  JsonObject json;
+  json.Number("id", member.node.value()).Text("name", member.name);
+  json.Text("address", member.client_address).Flag("self", member.node == self);
+  if (!member.status) {
+    json.Text("health", member.trouble.empty() ? "unknown" : "down");
+    if (!member.trouble.empty()) json.Text("trouble", member.trouble);
+    return json.Close();
+  }
+  const StatusResult& status = *member.status;
+  json.Text("health", "up").Text("role", status.role);
+  if (status.leader) json.Number("leader", status.leader->value());
+  json.Number("applied", status.applied.value());
+  json.Number("behind", furthest.value() - status.applied.value());
+  json.Number("log_bytes", status.log_bytes).Number("log_bytes_max", status.log_bytes_max);
+  return json.Number("connections", status.connections).Close();
+}
+
+std::vector<std::string> MembersJson(const std::vector<Member>& members, paxos::NodeId self) {
+  paxos::CommandIndex furthest{};
+  for (const Member& member : members) {
+    if (member.status) furthest = std::max(furthest, member.status->applied);
+  }
+  std::vector<std::string> servers;
+  servers.reserve(members.size());
+  for (const Member& member : members) servers.push_back(MemberJson(member, self, furthest));
+  return servers;
+}
+
+std::string TotalsJson(const ServerFacts& facts) {
+  return JsonObject()
+      .Number("locks", facts.totals.locks_held)
+      .Number("waiting", facts.totals.waiting)
+      .Number("sessions", facts.totals.sessions)
+      .Number("leases", facts.leases)
+      .Number("values", facts.values)
+      .Number("last_token", facts.totals.last_token.value())
+      .Close();
+}
+
+}  // namespace
+
+std::optional<std::string> WhyNotReady(const ServerFacts& facts) {
+  const StatusResult& status = facts.status;
+  if (status.role == "failed") return "this server has failed; its log says why";
+  if (!status.leader) return "this server knows no leader";
+  if (!facts.age || *facts.age > kUnconfirmedMax)
+    return "no quorum has confirmed this server's state in the last 3 seconds";
+  if (!facts.has_leases) return std::string(kNotUpgraded);
+  if (status.log_bytes_max > 0 && status.log_bytes + kLogRoomLeast > status.log_bytes_max)
+    return std::string(kLogIsFull) + "; start the servers with a larger --log-max";
+  return std::nullopt;
+}
+
+// Reading comes first, since it is what most callers have, and a refusal is counted and logged.
+paxos::Status PermitOverview(const Exchange& exchange) {
+  Gateway& gateway = exchange.context().gateway;
+  paxos::Status may = gateway.Permit(exchange.caller(), Right::kRead, "");
+  if (may.ok() || !gateway.Permit(exchange.caller(), Right::kAdminister, "").ok()) return may;
+  return paxos::Status::Ok();
+}
+
+void ServeLive(Exchange& exchange, Parameters& /*given*/) { ReplyHealthy(exchange); }
+
+void ServeReady(Exchange& exchange, Parameters& /*given*/) {
+  const std::optional<std::string> why = WhyNotReady(exchange.context().overview.facts());
+  why ? exchange.Reply(ErrorResponse(503, "unavailable", *why)) : ReplyHealthy(exchange);
+}
+
+void ServeLeader(Exchange& exchange, Parameters& given) {
+  if (exchange.context().overview.facts().status.role == "leader")
+    return ServeReady(exchange, given);
+  exchange.Reply(ErrorResponse(503, "not_leader", "this server does not lead"));
+}
+
+void ServeCluster(Exchange& exchange, Parameters& /*given*/) {
+  if (const paxos::Status may = PermitOverview(exchange); !may.ok()) return Fail(exchange, may);
+  Overview& overview = exchange.context().overview;
+  const ServerFacts facts = overview.facts();
+  const std::optional<std::string> why = WhyNotReady(facts);
+  JsonObject json;
+  json.Text("cluster", std::to_string(facts.cluster.value())).Text("version", facts.version);
+  json.Flag("ready", !why);
+  if (why) json.Text("reason", *why);
+  if (facts.status.leader) json.Number("leader", facts.status.leader->value());
+  json.Number("leader_changes", facts.leader_changes);
+  if (facts.certificate_left)
+    json.Seconds("certificate_expires_in_seconds", *facts.certificate_left);
+  json.List("servers", MembersJson(overview.Members(), facts.status.node));
+  json.Json("totals", TotalsJson(facts)).Json("read", StaleJson(facts.status.applied, facts.age));
+  exchange.Reply({200, json.Line()});
+}
+
+void ServeWhoami(Exchange& exchange, Parameters& /*given*/) {
+  const Caller& caller = exchange.caller();
+  const auto has = [&](Right right) {
+    return exchange.context().gateway.Permit(caller, right, "").ok();
+  };
+  JsonObject rights;
+  rights.Json("read", has(Right::kRead) ? "[\"\"]" : "[]");
+  rights.Json("take", has(Right::kTake) ? "[\"\"]" : "[]");
+  rights.Json("break", has(Right::kBreak) ? "[\"\"]" : "[]");
+  rights.Flag("administer", has(Right::kAdminister));
+  JsonObject json;
+  if (!caller.user.empty()) json.Text("user", caller.user);
+  exchange.Reply(
+      {200, json.Flag("anonymous", caller.user.empty()).Json("rights", rights.Close()).Line()});
+}
+
+}  // namespace lockservice::doors::http

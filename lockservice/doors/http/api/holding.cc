@@ -1,0 +1,173 @@
+// The calls that change something. Each grant has a lease of its own, so its name and token are all
+// that a client has to remember.
+#include <algorithm>
+#include <utility>
+
+#include "lockservice/doors/http/api/calls.h"
+#include "lockservice/doors/http/api/views.h"
+
+namespace lockservice::doors::http {
+namespace {
+
+constexpr std::chrono::seconds kDefaultTtl{30};
+constexpr std::chrono::milliseconds kLeastTtl{100};
+constexpr std::chrono::hours kLongestWait{24};
+
+std::optional<std::chrono::milliseconds> GivenTtl(Parameters& given) {
+  const std::optional<std::chrono::milliseconds> ttl = given.Duration("ttl");
+  if (ttl && (*ttl < kLeastTtl || *ttl > kLeaseTtlMax)) given.Refuse("ttl: is from 100ms to 366d");
+  return ttl;
+}
+
+// All but the name.
+Claim GivenClaim(Parameters& given) {
+  constexpr std::array<std::string_view, 2> kModeChoices{"exclusive", "shared"};
+  const std::optional<std::size_t> mode = given.Choice("mode", kModeChoices);
+  const std::optional<std::uint64_t> permits = given.Number("permits", 1, kPermitsMax);
+  const std::optional<std::uint64_t> limit = given.Number("limit", 1, kPlacesMax);
+  Claim claim{.mode = mode == 1 ? Mode::kShared : Mode::kExclusive, .tree = given.Flag("tree")};
+  if (permits && !limit) given.Refuse("permits: needs limit, the number of all places");
+  if (!limit) return claim;
+  if (mode) given.Refuse("mode: a lock with a limit has permits in place of a mode");
+  claim.mode = Mode::kPermits;
+  claim.permits = static_cast<std::uint32_t>(permits.value_or(1));
+  claim.limit = static_cast<std::uint32_t>(*limit);
+  return claim;
+}
+
+// The lease began no sooner than `began` after the request was sent. Our clock may run 1 % fast
+// while we measure that, and the client's 1 % slow while it counts. The time that the response
+// takes plays no part, and could not be bounded.
+JsonObject GrantFields(const std::vector<std::string>& names, Token token,
+                       std::chrono::milliseconds ttl, paxos::Duration began) {
+  std::vector<std::string> texts;
+  std::vector<std::string> hexes;
+  for (const std::string& name : names) {
+    texts.push_back(JsonString(name));
+    hexes.push_back(JsonString(EncodeHex(name)));
+  }
+  JsonObject json;
+  json.Bytes("name", names.front()).List("names", texts);
+  if (!std::all_of(names.begin(), names.end(), IsUtf8)) json.List("names_hex", hexes);
+  json.Number("token", token.value()).Seconds("ttl_seconds", ttl);
+  constexpr paxos::ClockDrift kDrift{};
+  return json.Seconds("trust_seconds_from_send", kDrift.Shorten(kDrift.Shorten(began + ttl)));
+}
+
+HttpResponse GrantResponse(const std::vector<std::string>& names, std::chrono::milliseconds ttl,
+                           const Taken& taken, paxos::Duration waited) {
+  const paxos::Duration began = std::max(waited - LatenessMax(ttl), paxos::Duration{});
+  JsonObject json = GrantFields(names, taken.token, ttl, began);
+  json.Seconds("waited_seconds", waited);
+  if (const auto found = taken.places.find(names.front()); found != taken.places.end()) {
+    std::vector<std::string> places;
+    for (const std::uint32_t place : found->second) places.push_back(std::to_string(place));
+    json.List("places", places);
+  }
+  return {200, json.Line()};
+}
+
+std::pair<std::string_view, std::string> ExplainDenial(const Denied& denied) {
+  if (denied.why == Denial::kBusy)
+    return {"busy", "others hold the lock or wait for it; wait=30s queues for so long"};
+  if (denied.why == Denial::kLimitDiffers)
+    return {"limit_differs", "its holders have the limit " + std::to_string(denied.limit)};
+  if (denied.why == Denial::kDeadlock) return {"deadlock", "the wait would close a cycle"};
+  return {"conflict", Name(denied.why)};
+}
+
+HttpResponse DenialResponse(const Exchange& exchange, const Denied& denied) {
+  const auto [code, message] = ExplainDenial(denied);
+  JsonObject json;
+  json.Text("error", code).Text("message", message);
+  json.Bytes("name", denied.name).Number("waiting", denied.waiting);
+  if (denied.limit > 0) json.Number("limit", denied.limit);
+  // An ancestor of a tree's name may be one that the caller cannot read.
+  const paxos::Result<StaleResult> own = exchange.Peek(GetLock{denied.name});
+  if (denied.holder && own.has_value())
+    json.Json("holder", OldestHolderJson(exchange, denied.name, *denied.holder, own->log_time));
+  return {409, json.Line()};
+}
+
+HttpResponse LostResponse() {
+  return ErrorResponse(
+      410, "lost",
+      "this token does not hold this lock for you: it has expired, was released or "
+      "broken, or was granted to another user or at another door");
+}
+
+// Errors of the gateway are answered here.
+template <class OnReply>
+void CallThen(Exchange& exchange, Operation operation, std::optional<paxos::Duration> wait_max,
+              OnReply on_reply) {
+  exchange.Call(std::move(operation), wait_max,
+                [&exchange, on_reply](const paxos::Result<OperationReply>& reply) {
+                  if (!reply.has_value()) return Fail(exchange, reply.error());
+                  exchange.Reply(on_reply(*reply));
+                });
+}
+
+}  // namespace
+
+void ServeAcquire(Exchange& exchange, Parameters& given) {
+  const std::vector<std::string> names = given.LockNames();
+  const std::chrono::milliseconds ttl = GivenTtl(given).value_or(kDefaultTtl);
+  const auto wait = given.Duration("wait").value_or(std::chrono::milliseconds{});
+  if (wait > kLongestWait) given.Refuse("wait: is at most 24h");
+  Take take{.queueing = wait.count() > 0 ? Queueing::kWait : Queueing::kTry,
+            .note = given.Bytes("note").value_or("")};
+  const Claim claim = GivenClaim(given);
+  for (const std::string& name : names) take.claims.emplace_back(claim).name = name;
+  if (RefuseMistake(exchange, given)) return;
+
+  const auto answer = [&exchange, names, came = exchange.now()](const OperationReply& reply) {
+    if (const auto* denied = std::get_if<Denied>(&reply)) return DenialResponse(exchange, *denied);
+    const auto* leased = std::get_if<Leased>(&reply);
+    if (leased == nullptr || !leased->taken)
+      return ErrorResponse(503, "unavailable", "the wait has ended without the lock; try again");
+    return GrantResponse(names, leased->ttl, *leased->taken, exchange.now() - came);
+  };
+  CallThen(exchange, LeaseCall{.action = OpenLease{.ttl = ttl, .take = std::move(take)}},
+           wait.count() > 0 ? std::optional<paxos::Duration>(wait) : std::nullopt, answer);
+}
+
+void ServeRenew(Exchange& exchange, Parameters& given) {
+  const KeepHeld keep{given.LockNames(), {given.GrantToken()}, GivenTtl(given)};
+  if (RefuseMistake(exchange, given)) return;
+  CallThen(exchange, LeaseCall{.action = keep}, std::nullopt, [keep](const OperationReply& reply) {
+    const auto* leased = std::get_if<Leased>(&reply);
+    if (leased == nullptr) return LostResponse();
+    return HttpResponse{200, GrantFields(keep.names, keep.proof.token, leased->ttl, {}).Line()};
+  });
+}
+
+void ServeRelease(Exchange& exchange, Parameters& given) {
+  const FreeHeld held{given.LockNames(), {given.GrantToken()}};
+  if (RefuseMistake(exchange, given)) return;
+  CallThen(exchange, LeaseCall{.action = held}, std::nullopt, [held](const OperationReply& reply) {
+    const auto* leased = std::get_if<Leased>(&reply);
+    if (leased == nullptr || leased->count == 0) return LostResponse();
+    JsonObject json;
+    json.Bytes("name", held.names.front()).Number("token", held.proof.token.value());
+    return HttpResponse{200, json.Flag("released", true).Line()};
+  });
+}
+
+void ServeBreak(Exchange& exchange, Parameters& given) {
+  const Break breaking{.name = given.LockName(),
+                       .reason = given.Bytes("reason").value_or(""),
+                       .token = Token{given.Number("token", 1, UINT64_MAX).value_or(0)},
+                       .at_once = given.Flag("at_once")};
+  if (breaking.reason.empty()) given.Refuse("reason: is required; the history will show it");
+  if (RefuseMistake(exchange, given)) return;
+  CallThen(exchange, breaking, std::nullopt, [name = breaking.name](const OperationReply& reply) {
+    const auto* released = std::get_if<Released>(&reply);
+    if (released == nullptr)
+      return ErrorResponse(404, "not_held", "nobody holds this lock, or not with this token");
+    JsonObject json;
+    json.Bytes("name", name).Flag("broken", true).Number("holds_left", released->count);
+    return HttpResponse{200, json.Line()};
+  });
+}
+
+}  // namespace lockservice::doors::http

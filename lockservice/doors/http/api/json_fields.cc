@@ -1,0 +1,59 @@
+// The only file of the API that includes Boost.JSON.
+#include <array>
+#include <boost/json/parse.hpp>
+#include <boost/json/value.hpp>
+#include <charconv>
+
+#include "lockservice/doors/http/api/parameters.h"
+
+namespace lockservice::doors::http {
+namespace {
+
+constexpr std::size_t kJsonFieldsMax = 256;
+
+paxos::Status BadJson(std::string why) {
+  return {paxos::ErrorCode::kInvalidArgument, std::move(why)};
+}
+
+std::optional<std::string> TextOfScalar(const boost::json::value& value) {
+  if (const auto* text = value.if_string()) return std::string(text->data(), text->size());
+  if (const auto* flag = value.if_bool()) return *flag ? "true" : "false";
+  if (const auto* number = value.if_int64()) return std::to_string(*number);
+  if (const auto* number = value.if_uint64()) return std::to_string(*number);
+  const double* const real = value.if_double();
+  if (real == nullptr) return std::nullopt;
+  std::array<char, 32> digits{};
+  return std::string(digits.data(),
+                     std::to_chars(digits.data(), digits.data() + digits.size(), *real).ptr);
+}
+
+paxos::Status AddScalar(Fields& fields, const std::string& name, const boost::json::value& value) {
+  std::optional<std::string> text = TextOfScalar(value);
+  if (!text) return BadJson(name + " must be a string, a number, true or false");
+  if (fields.size() == kJsonFieldsMax) return BadJson("there are more than 256 parameters");
+  fields.push_back({name, *std::move(text)});
+  return paxos::Status::Ok();
+}
+
+}  // namespace
+
+paxos::Result<Fields> ParseJsonFields(std::string_view text) {
+  boost::json::error_code error;
+  const boost::json::value body = boost::json::parse({text.data(), text.size()}, error);
+  if (error) return BadJson("the JSON cannot be read: " + error.message());
+  if (!body.is_object()) return BadJson(R"(the JSON must be an object, such as {"name": "a"})");
+  Fields fields;
+  for (const auto& member : body.get_object()) {
+    if (member.value().is_null()) continue;
+    // No known name is that long, and a list would copy it for each of its values.
+    const std::string name(member.key().data(), std::min<std::size_t>(member.key().size(), 80));
+    const boost::json::array* const list = member.value().if_array();
+    for (const boost::json::value& each :
+         list != nullptr ? std::span(list->data(), list->size()) : std::span(&member.value(), 1)) {
+      if (paxos::Status added = AddScalar(fields, name, each); !added.ok()) return added;
+    }
+  }
+  return fields;
+}
+
+}  // namespace lockservice::doors::http

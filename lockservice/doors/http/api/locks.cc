@@ -1,0 +1,149 @@
+// Lists and searches locks. It walks through the names in slices, so that the loop stays free for
+// other work, and keeps only the locks that would be on the page.
+#include <cstring>
+#include <map>
+#include <utility>
+
+#include "lockservice/doors/http/api/calls.h"
+#include "lockservice/doors/http/api/reading.h"
+#include "lockservice/doors/http/api/views.h"
+
+namespace lockservice::doors::http {
+namespace {
+
+constexpr std::uint32_t kLocksOfASlice = 256;
+
+enum class LockOrder : std::uint8_t { kByName, kByWaiters, kByAge };
+
+struct WantedLocks {
+  explicit WantedLocks(Parameters& given) {
+    constexpr std::array<std::string_view, 3> kOrders{"name", "waiters", "age"};
+    prefix = given.Bytes("prefix").value_or("");
+    after = given.Bytes("after").value_or("");
+    search = LowerCase(given.Bytes("search").value_or(""));
+    needs_waiters = given.Flag("waiters");
+    if (const auto index = given.Choice("mode", kModeWords)) mode = kModes.at(*index);
+    older_than = given.Duration("older_than");
+    order = static_cast<LockOrder>(given.Choice("sort", kOrders).value_or(0));
+    limit = given.Limit();
+    if (search.size() > kNameBytesMax) given.Refuse("search: has at most 512 bytes");
+  }
+
+  std::string prefix;
+  std::string after;
+  std::string search;  // in lower case
+  bool needs_waiters = false;
+  std::optional<Mode> mode;
+  std::optional<paxos::Duration> older_than;
+  LockOrder order = LockOrder::kByName;
+  std::size_t limit = 0;
+};
+
+// std::string::find may take the product of the two lengths, and a note has up to 64 KiB.
+bool HasText(std::string_view text, const std::string& lower_part) {
+  const std::string lower = LowerCase(text);
+  return memmem(lower.data(), lower.size(), lower_part.data(), lower_part.size()) != nullptr;
+}
+
+class LockSearch {
+ public:
+  LockSearch(Exchange& exchange, WantedLocks wanted)
+      : exchange_(exchange),
+        wanted_(std::move(wanted)),
+        slice_{{wanted_.prefix, wanted_.after, kLocksOfASlice}, true},
+        reading_(exchange, ListModes{{wanted_.prefix, wanted_.after, 1}, true}) {}
+
+  void Begin(Consistency consistency) {
+    reading_.Begin(consistency, [this] { exchange_.Yield([this] { ReadSlice(); }); });
+  }
+
+ private:
+  // The lowest comes first.
+  using Rank = std::pair<std::int64_t, std::string>;
+
+  void ReadSlice() {
+    const std::optional<LockModes> slice = reading_.Look<LockModes>(slice_);
+    if (!slice) return;
+    for (std::size_t i = 0; i < slice->locks.size(); ++i) {
+      if (Matches(slice->locks[i], slice->occupancies[i]))
+        Offer(slice->locks[i], slice->occupancies[i]);
+    }
+    if (!slice->more || (cut_ && wanted_.order == LockOrder::kByName)) return Finish();
+    slice_.after = slice->locks.back().name;
+    exchange_.Yield([this] { ReadSlice(); });
+  }
+
+  [[nodiscard]] bool Matches(const LockView& lock, const Occupancy& occupancy) const {
+    if (wanted_.needs_waiters && lock.waiting == 0) return false;
+    if (wanted_.mode && (occupancy.holds == 0 || occupancy.mode != *wanted_.mode)) return false;
+    if (wanted_.older_than &&
+        (!lock.holder || reading_.now() - lock.holder->since < *wanted_.older_than))
+      return false;
+    return wanted_.search.empty() || HasText(lock.name, wanted_.search) ||
+           (lock.holder && HasText(lock.holder->note, wanted_.search));
+  }
+
+  [[nodiscard]] Rank RankOf(const LockView& lock) const {
+    if (wanted_.order == LockOrder::kByName) return {0, lock.name};
+    if (wanted_.order == LockOrder::kByWaiters)
+      return {-static_cast<std::int64_t>(lock.waiting), lock.name};
+    return {lock.holder ? lock.holder->since.time_since_epoch().count() : INT64_MAX, lock.name};
+  }
+
+  void Offer(const LockView& lock, const Occupancy& occupancy) {
+    ++matched_;
+    Rank rank = RankOf(lock);
+    if (cut_ && rank > *cut_) return;
+    bytes_ += page_.emplace(std::move(rank), JsonOf(lock, occupancy)).first->second.size();
+    while (page_.size() > wanted_.limit || bytes_ > kPageBytesMax) {
+      auto last = page_.extract(std::prev(page_.end()));
+      bytes_ -= last.mapped().size();
+      cut_ = std::move(last.key());
+    }
+  }
+
+  [[nodiscard]] std::string JsonOf(const LockView& lock, const Occupancy& occupancy) const {
+    JsonObject json;
+    json.Bytes("name", lock.name).Text("mode", WordFor(occupancy.mode));
+    json.Text("state", Name(occupancy.state));
+    json.Number("holding", occupancy.holds).Number("waiting", lock.waiting);
+    if (occupancy.limit > 0)
+      json.Number("places", occupancy.places).Number("limit", occupancy.limit);
+    if (lock.holder)
+      json.Json("holder", OldestHolderJson(exchange_, lock.name, *lock.holder, reading_.now()));
+    return json.Close();
+  }
+
+  void Finish() {
+    std::vector<std::string> locks;
+    for (auto& [rank, lock] : page_) locks.push_back(std::move(lock));
+    JsonObject json;
+    json.List("locks", locks).Flag("more", cut_.has_value());
+    if (wanted_.order != LockOrder::kByName) {
+      json.Number("matched", matched_);
+    } else if (cut_) {
+      json.Bytes("next", page_.rbegin()->first.second);
+    }
+    exchange_.Reply({200, json.Json("read", reading_.Json()).Line()});
+  }
+
+  Exchange& exchange_;
+  WantedLocks wanted_;
+  ListModes slice_;
+  Reading reading_;
+  std::map<Rank, std::string> page_;
+  std::size_t bytes_ = 0;
+  std::optional<Rank> cut_;  // the first lock that did not fit the page
+  std::uint64_t matched_ = 0;
+};
+
+}  // namespace
+
+void ServeLocks(Exchange& exchange, Parameters& given) {
+  WantedLocks wanted(given);
+  const Consistency consistency = GivenConsistency(given);
+  if (RefuseMistake(exchange, given)) return;
+  exchange.Keep<LockSearch>(exchange, std::move(wanted)).Begin(consistency);
+}
+
+}  // namespace lockservice::doors::http

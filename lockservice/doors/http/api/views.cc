@@ -1,0 +1,140 @@
+#include "lockservice/doors/http/api/views.h"
+
+#include <algorithm>
+
+#include "lockservice/arguments.h"
+
+namespace lockservice::doors::http {
+namespace {
+
+constexpr std::size_t kListedNoteBytesMax = 256;
+
+// It does not cut a character in two, which would make the note look like binary data.
+void AddNote(JsonObject& json, std::string_view note, std::size_t most) {
+  if (note.size() <= most) {
+    json.Bytes("note", note);
+    return;
+  }
+  for (int i = 0; i < 3 && (static_cast<unsigned char>(note[most]) & 0xc0U) == 0x80; ++i) --most;
+  json.Bytes("note", note.substr(0, most)).Flag("note_is_cut", true);
+}
+
+// None: the caller may not know.
+std::optional<LeaseView> PeekLease(const Exchange& exchange, const DescribeLease& query) {
+  paxos::Result<StaleResult> read = exchange.Peek(query);
+  if (!read.has_value()) return std::nullopt;
+  return std::get<LeaseView>(std::move(read->reply));
+}
+
+std::optional<LeaseView> LeaseIfOldest(const Exchange& exchange, const std::string& name,
+                                       const Holder& holder) {
+  std::optional<LeaseView> view = PeekLease(exchange, {name});
+  return view && view->holder && view->holder->session == holder.session ? view : std::nullopt;
+}
+
+// What holds or waits without a lease is a native session.
+void AddTenant(JsonObject& json, const std::optional<LeaseView>& view) {
+  if (!view) return;
+  const Tenant tenant = view->lease ? view->lease->tenant : Tenant{};
+  json.Text("door", Name(tenant.door));
+  if (!tenant.user.empty()) json.Text("user", tenant.user);
+}
+
+JsonObject HolderFields(const Holder& holder, const std::optional<LeaseView>& view,
+                        paxos::LogTime now) {
+  JsonObject json;
+  json.Number("token", holder.token.value()).Number("session", holder.session.value());
+  AddTenant(json, view);
+  json.Seconds("age_seconds", TimeBetween(holder.since, now));
+  if (view && view->lease && view->lease->deadline) {
+    json.Seconds("ttl_seconds", view->lease->ttl);
+    json.Seconds("expires_in_seconds", TimeBetween(now, *view->lease->deadline));
+  }
+  return json;
+}
+
+}  // namespace
+
+paxos::Duration TimeBetween(paxos::LogTime since, paxos::LogTime now) {
+  return std::max(now - since, paxos::Duration{});
+}
+
+std::string OldestHolderJson(const Exchange& exchange, const std::string& name,
+                             const Holder& holder, paxos::LogTime now) {
+  JsonObject json = HolderFields(holder, LeaseIfOldest(exchange, name, holder), now);
+  AddNote(json, holder.note, kListedNoteBytesMax);
+  return json.Close();
+}
+
+std::string HoldJson(const Exchange& exchange, const std::string& name, const HoldView& hold,
+                     paxos::LogTime now) {
+  std::optional<LeaseView> view;
+  if (hold.state != HoldState::kLingering && hold.state != HoldState::kLeft) {
+    view = LeaseIfOldest(exchange, name, hold.holder);
+    if (!view) view = PeekLease(exchange, {.lease = hold.holder.session});
+  }
+  JsonObject json = HolderFields(hold.holder, view, now);
+  if (hold.state == HoldState::kLingering)
+    json.Seconds("expires_in_seconds", TimeBetween(now, hold.until));
+  json.Text("mode", WordFor(hold.mode)).Text("state", Name(hold.state));
+  json.Number("count", hold.holder.count).Bytes("note", hold.holder.note);
+  std::vector<std::string> places;
+  for (const std::uint32_t place : hold.places) places.push_back(std::to_string(place));
+  if (!places.empty()) json.List("places", places);
+  if (!hold.terms.durable_owner.empty()) json.Bytes("durable_owner", hold.terms.durable_owner);
+  return json.Close();
+}
+
+std::string WaiterJson(const Exchange& exchange, const WaitView& wait, paxos::LogTime now) {
+  JsonObject json;
+  json.Number("session", wait.session.value());
+  AddTenant(json, PeekLease(exchange, {.lease = wait.session}));
+  json.Text("mode", WordFor(wait.mode));
+  if (wait.mode == Mode::kPermits) json.Number("permits", wait.permits);
+  json.Flag("upgrades", wait.upgrades).Seconds("age_seconds", TimeBetween(wait.since, now));
+  AddNote(json, wait.note, kBusyNoteBytesMax);
+  return json.Close();
+}
+
+// ---- events ---------------------------------------------------------------------------------
+
+std::string EventJson(const Event& event, paxos::LogTime now) {
+  return JsonObject()
+      .Text("id", EventId(event.position))
+      .Bytes("name", event.name)
+      .Text("change", Name(event.change))
+      .Number("token", event.token.value())
+      .Text("mode", WordFor(event.mode))
+      .Number("session", event.session.value())
+      .Seconds("age_seconds", TimeBetween(event.time, now))
+      .Seconds("held_seconds", event.held)
+      .Bytes("detail", event.data)
+      .Close();
+}
+
+std::string EventId(EventPosition position) {
+  const std::string index = std::to_string(position.index.value());
+  return position == EndOf(position.index) ? index : index + "-" + std::to_string(position.number);
+}
+
+EventPosition ReadEventId(Parameters& given, std::string_view what, std::string_view id) {
+  const std::size_t dash = id.find('-');
+  const paxos::Result<std::uint64_t> index = ParseNumber(id.substr(0, dash));
+  const paxos::Result<std::uint64_t> number =
+      dash == std::string_view::npos ? paxos::Result<std::uint64_t>(std::uint64_t{UINT32_MAX})
+                                     : ParseNumber(id.substr(dash + 1), UINT32_MAX);
+  if (index.has_value() && number.has_value())
+    return {paxos::CommandIndex{*index}, static_cast<std::uint32_t>(*number)};
+  given.Refuse(std::string(what) +
+               ": is the id of an event, such as 812-0, or the index of a read");
+  return {};
+}
+
+ReadEvents SelectedEvents(Parameters& given) {
+  const std::optional<std::string> name = given.Bytes("name");
+  const std::optional<std::string> prefix = given.Bytes("prefix");
+  if (name && prefix) given.Refuse("name: give it or prefix, but not both");
+  return {.name = name.value_or(prefix.value_or("")), .is_prefix = !name};
+}
+
+}  // namespace lockservice::doors::http

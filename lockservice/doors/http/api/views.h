@@ -1,0 +1,45 @@
+// Holders, waiters and events as JSON.
+#pragma once
+
+#include <array>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "lockservice/doors/http/api/parameters.h"
+#include "lockservice/doors/http/exchange.h"
+#include "lockservice/doors/http/json_object.h"
+
+namespace lockservice::doors::http {
+
+// In the order of Mode.
+inline constexpr std::array<std::string_view, kModes.size()> kModeWords{
+    "intent_shared",           "intent_exclusive", "shared",
+    "shared_intent_exclusive", "exclusive",        "permits"};
+constexpr std::string_view WordFor(Mode mode) {
+  return kModeWords.at(static_cast<std::size_t>(mode));
+}
+
+// A page of a list ends when its JSON has grown so far.
+inline constexpr std::size_t kPageBytesMax = 512 * 1024;
+
+// From `since` to `now`, and 0 if that is less.
+paxos::Duration TimeBetween(paxos::LogTime since, paxos::LogTime now);
+
+// These look the lease up in this server's state. The first is for lists, and cuts the note.
+std::string OldestHolderJson(const Exchange& exchange, const std::string& name,
+                             const Holder& holder, paxos::LogTime now);
+std::string HoldJson(const Exchange& exchange, const std::string& name, const HoldView& hold,
+                     paxos::LogTime now);
+std::string WaiterJson(const Exchange& exchange, const WaitView& wait, paxos::LogTime now);
+
+std::string EventJson(const Event& event, paxos::LogTime now);
+
+// "812-0", or "812" for the place behind all events of that command.
+std::string EventId(EventPosition position);
+// `what` names it in the mistake.
+EventPosition ReadEventId(Parameters& given, std::string_view what, std::string_view id);
+// From `name` or `prefix`.
+ReadEvents SelectedEvents(Parameters& given);
+
+}  // namespace lockservice::doors::http

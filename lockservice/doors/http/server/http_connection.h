@@ -1,0 +1,59 @@
+// One client's connection. It serves one request at a time, so pipelined ones are answered in
+// order, and it begins none while much of the last response is still unsent.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "lockservice/doors/http/server/open_exchange.h"
+#include "net/stream.h"
+
+namespace lockservice::doors::http {
+
+class HttpServer;
+
+class HttpConnection final : public paxos::net::StreamHandler, public OpenExchange::Outlet {
+ public:
+  HttpConnection(HttpServer& server, std::unique_ptr<paxos::net::Stream> stream);
+  ~HttpConnection() override;
+
+  void OnBytes(std::string_view bytes) override;
+  void OnDrained() override { Proceed(); }
+  void OnClosed(const paxos::Status& why) override;
+
+  [[nodiscard]] bool HasRoomFor(std::size_t bytes) const override;
+  void Send(std::string_view bytes) override;
+
+ private:
+  // Called only from the loop, since it destroys exchanges.
+  void Proceed();
+  // Each says whether the next request may follow at once.
+  bool RetireExchange();
+  bool BeginExchange(std::string_view& input);
+
+  void LookAgain();
+  void AwaitRequest();
+  void Refuse(const HttpResponse& response);
+  void Close();
+  void Regulate();
+  [[nodiscard]] std::size_t BytesInMemory() const;
+  void Book();
+
+  HttpServer& server_;
+  std::unique_ptr<paxos::net::Stream> stream_;
+  std::string input_;
+  // At most one of these two is there.
+  std::optional<RequestReader> reader_;
+  std::optional<OpenExchange> exchange_;
+  std::size_t request_bytes_ = 0;  // of either
+  std::size_t shared_bytes_ = 0;   // as the server has booked them
+  bool has_sent_ = false;          // since the last look
+  bool is_paused_ = false;
+  bool is_closing_ = false;
+  Schedule::Ticket deadline_;
+  Schedule::Ticket next_look_;
+};
+
+}  // namespace lockservice::doors::http

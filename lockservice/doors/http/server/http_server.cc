@@ -1,0 +1,79 @@
+#include "lockservice/doors/http/server/http_server.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "lockservice/doors/http/server/admission.h"
+#include "lockservice/doors/http/server/http_connection.h"
+
+namespace lockservice::doors::http {
+namespace {
+
+bool FitsPattern(std::string_view path, std::string_view pattern) {
+  if (!pattern.ends_with('*')) return path == pattern;
+  return path.starts_with(pattern.substr(0, pattern.size() - 1));
+}
+
+HttpResponse Unadmitted(const Mount& mount, const paxos::Status& why) {
+  return mount.refuse ? mount.refuse(why) : ErrorResponse(401, "unauthenticated", why.message());
+}
+
+}  // namespace
+
+HttpServer::HttpServer(DoorContext context, AlarmClock& clock, HttpServerOptions options)
+    : context_(std::move(context)), options_(std::move(options)), schedule_(clock) {}
+
+HttpServer::~HttpServer() = default;
+
+void HttpServer::Accept(std::unique_ptr<paxos::net::Stream> stream) {
+  auto connection = std::make_unique<HttpConnection>(*this, std::move(stream));
+  const HttpConnection* const key = connection.get();
+  connections_.emplace(key, std::move(connection));
+}
+
+void HttpServer::Remove(HttpConnection& connection) { connections_.erase(&connection); }
+
+void HttpServer::Dispatch(OpenExchange& exchange, const paxos::net::Stream& stream) {
+  const HttpRequest& request = exchange.request();
+  if (options_.checks_host && !stream.is_encrypted()) {
+    if (auto refusal = RefuseForeignHost(request)) return exchange.Reply(*std::move(refusal));
+  }
+  const Mount* const mount = MountOf(request.path);
+  if (mount == nullptr) {
+    return exchange.Reply(ErrorResponse(
+        404, "not_found", "there is no such path; GET /api lists the calls, and / is the console"));
+  }
+  if (auto refusal = RefuseOtherSites(request, *mount)) return exchange.Reply(*std::move(refusal));
+
+  const paxos::Result<Credentials> shown = CredentialsOf(request, mount->door, stream);
+  paxos::Result<Caller> caller = Caller{mount->door, stream.remote()};
+  if (!mount->is_public) {
+    if (!shown.has_value()) return exchange.Reply(Unadmitted(*mount, shown.error()));
+    caller = context_.gateway.Admit(*shown);
+    if (!caller.has_value()) return exchange.Reply(Unadmitted(*mount, caller.error()));
+  }
+  exchange.Admit(shown.value_or(Credentials{mount->door, stream.remote()}), *std::move(caller));
+  mount->serve(exchange);
+}
+
+const Mount* HttpServer::MountOf(std::string_view path) const {
+  for (const Mount& mount : options_.mounts) {
+    for (const std::string& pattern : mount.paths) {
+      if (FitsPattern(path, pattern)) return &mount;
+    }
+  }
+  return nullptr;
+}
+
+bool HttpServer::HasRoom(std::size_t booked, std::size_t bytes) const {
+  const std::size_t wanted = bytes - std::min(bytes, limits().own_bytes);
+  return wanted <= booked || shared_bytes_ - booked + wanted <= limits().shared_bytes_max;
+}
+
+std::size_t HttpServer::Rebook(std::size_t booked, std::size_t bytes) {
+  const std::size_t wanted = bytes - std::min(bytes, limits().own_bytes);
+  shared_bytes_ = shared_bytes_ - booked + wanted;
+  return wanted;
+}
+
+}  // namespace lockservice::doors::http

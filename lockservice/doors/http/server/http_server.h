@@ -1,0 +1,63 @@
+// Serves HTTP/1.1 on the streams that it is given, and hands each request to the mount of its path.
+// It knows neither sockets nor the real time, so tests drive it with fakes of both.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "lockservice/doors/http/exchange.h"
+#include "lockservice/doors/http/server/limits.h"
+#include "lockservice/doors/http/server/schedule.h"
+#include "net/stream.h"
+
+namespace lockservice::doors::http {
+
+class HttpConnection;
+class OpenExchange;
+
+struct HttpServerOptions {
+  std::vector<Mount> mounts{};
+  // Plain streams come only from loopback, and so must name this machine (admission.h).
+  bool checks_host = true;
+  HttpLimits limits{};
+};
+
+class HttpServer {
+ public:
+  // `clock` and what `context` refers to must outlive it.
+  HttpServer(DoorContext context, AlarmClock& clock, HttpServerOptions options);
+  ~HttpServer();
+
+  void Accept(std::unique_ptr<paxos::net::Stream> stream);
+  // When the clock wakes.
+  void OnTime() { schedule_.Run(); }
+
+  [[nodiscard]] std::size_t connections() const { return connections_.size(); }
+  [[nodiscard]] std::size_t shared_bytes() const { return shared_bytes_; }
+
+ private:
+  friend class HttpConnection;
+
+  [[nodiscard]] const DoorContext& context() const { return context_; }
+  [[nodiscard]] const HttpLimits& limits() const { return options_.limits; }
+  Schedule& schedule() { return schedule_; }
+
+  void Dispatch(OpenExchange& exchange, const paxos::net::Stream& stream);
+  [[nodiscard]] const Mount* MountOf(std::string_view path) const;
+  void Remove(HttpConnection& connection);
+
+  // A connection has `booked` shared bytes, and wants `bytes` in memory. Rebook gives its new
+  // share.
+  [[nodiscard]] bool HasRoom(std::size_t booked, std::size_t bytes) const;
+  std::size_t Rebook(std::size_t booked, std::size_t bytes);
+
+  DoorContext context_;
+  HttpServerOptions options_;
+  Schedule schedule_;
+  std::size_t shared_bytes_ = 0;
+  std::map<const HttpConnection*, std::unique_ptr<HttpConnection>> connections_;
+};
+
+}  // namespace lockservice::doors::http

@@ -1,0 +1,26 @@
+// The bounds of the HTTP server. README.md says what a client sees when it meets one.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+
+#include "paxos/time.h"
+
+namespace lockservice::doors::http {
+
+struct HttpLimits {
+  std::size_t head_bytes_max = 16 * 1024;  // the request line and the headers
+  std::size_t headers_max = 100;
+  std::size_t body_bytes_max = 512 * 1024;  // the longest note fits, however JSON escapes it
+
+  // Requests and responses that are in memory. Each connection has a few bytes of its own, so that
+  // small calls are served whatever the others do. What goes beyond comes from the shared bytes.
+  std::size_t own_bytes = 8 * 1024;
+  std::size_t shared_bytes_max = 64 * 1024 * 1024;
+
+  paxos::Duration request_time_max = std::chrono::seconds{10};  // from its first byte to its last
+  // Load balancers commonly close after 60 s. If we closed first, one of their requests might fail.
+  paxos::Duration idle_time_max = std::chrono::seconds{120};
+};
+
+}  // namespace lockservice::doors::http

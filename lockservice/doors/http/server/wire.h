@@ -1,0 +1,23 @@
+// Responses as bytes.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "lockservice/doors/http/message.h"
+#include "lockservice/doors/http/server/request_reader.h"
+
+namespace lockservice::doors::http {
+
+inline constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
+inline constexpr std::string_view kLastChunk = "0\r\n\r\n";
+
+std::string WholeResponse(const HttpResponse& response, Framing framing);
+// Without the body. For HTTP/1.0, the body ends when the connection does.
+std::string HeadOfStream(const HttpResponse& head, Framing framing);
+// `bytes` must not be empty.
+std::string ChunkOf(std::string_view bytes);
+// For a connection that is refused before its request is read. It is made once, and has no Date.
+std::string CannedResponse(const HttpResponse& response);
+
+}  // namespace lockservice::doors::http
