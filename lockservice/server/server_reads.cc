@@ -22,6 +22,10 @@ void Server::On(const Asker& asker, ReadRequest read) {
   calls_.Read(now_, asker, [this, asked = now_, query = std::move(read.query)](const Asker& to) {
     current_at_ = std::max(asked, current_at_.value_or(asked));
     if (const auto* events = std::get_if<ReadEvents>(&query)) return AnswerWatch(to, *events);
+    // How long a lease has left depends on the log's time, which a follower knows only as of its
+    // last entry.
+    if (std::holds_alternative<DescribeLease>(query) && !calls_.IsLeading())
+      return Reply(to, NotLeader{});
     AnswerRead(to, query);
   });
 }
