@@ -40,6 +40,8 @@ const std::vector<Part>& Parts() {
        std::regex("\"(paxos|net)/.*|<(boost|fmt)/.*|" + kPosix + "|" + kStd)},
       {"the pure part of lockservice", std::regex(kPureLockService),
        std::regex("\"(paxos|lockservice)/.*|<fmt/.*|" + kStd)},
+      {"the scripts of the Redis door", std::regex("lockservice/doors/redis/scripts\\.cc"),
+       std::regex("\"lockservice/.*|<openssl/.*|" + kStd)},
       {"lockservice", std::regex("lockservice/.*"),
        std::regex("\"(paxos|storage|net|lockservice)/.*|<(boost|fmt|spdlog|CLI)/.*|" + kPosix +
                   "|" + kStd)},

@@ -1,10 +1,59 @@
+// The port of the Redis door: it gives each stream a ClientConnection.
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <utility>
+
 #include "lockservice/doors/door.h"
+#include "lockservice/doors/redis/client_connection.h"
 
 namespace lockservice::doors {
+namespace {
 
-paxos::Result<std::unique_ptr<OpenDoor>> OpenRedisDoor(const DoorContext& /*context*/,
-                                                       const RedisOptions& /*options*/) {
-  return paxos::Status(paxos::ErrorCode::kInvalidArgument, "this version has no such door");
+class RedisDoor final : public OpenDoor {
+ public:
+  RedisDoor(const DoorContext& context, const RedisOptions& options)
+      : commons_{context.gateway, context.warn, options.deletes_any} {}
+
+  paxos::Status Listen(paxos::net::Runtime& runtime, paxos::net::StreamPortOptions options) {
+    options.when_full = "-ERR max number of clients reached\r\n";
+    options.when_plain = "-ERR this port needs TLS; connect with rediss:// or redis-cli --tls\r\n";
+    auto port = paxos::net::StreamPort::Open(
+        runtime, options,
+        [this](std::unique_ptr<paxos::net::Stream> stream) { Accept(std::move(stream)); });
+    if (!port.has_value()) return port.error();
+    port_ = *std::move(port);
+    return paxos::Status::Ok();
+  }
+
+  [[nodiscard]] const paxos::net::Address& address() const override { return port_->address(); }
+
+ private:
+  struct Accepted {
+    std::unique_ptr<redis::ClientConnection> connection;  // outlives its stream
+    std::unique_ptr<paxos::net::Stream> stream;
+  };
+
+  void Accept(std::unique_ptr<paxos::net::Stream> stream) {
+    const std::int64_t id = ++last_id_;
+    auto connection = std::make_unique<redis::ClientConnection>(commons_, *stream, id,
+                                                                [this, id] { clients_.erase(id); });
+    clients_.emplace(id, Accepted{std::move(connection), std::move(stream)});
+  }
+
+  redis::Commons commons_;
+  std::int64_t last_id_ = 0;
+  std::map<std::int64_t, Accepted> clients_;
+  std::unique_ptr<paxos::net::StreamPort> port_;
+};
+
+}  // namespace
+
+paxos::Result<std::unique_ptr<OpenDoor>> OpenRedisDoor(const DoorContext& context,
+                                                       const RedisOptions& options) {
+  auto door = std::make_unique<RedisDoor>(context, options);
+  if (paxos::Status open = door->Listen(context.runtime, options.port); !open.ok()) return open;
+  return std::unique_ptr<OpenDoor>(std::move(door));
 }
 
 }  // namespace lockservice::doors

@@ -1,0 +1,79 @@
+// What a command or a script asks of locks, whichever client it came from.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "lockservice/doors/redis/resp_parser.h"
+#include "paxos/result.h"
+
+namespace lockservice::doors::redis {
+
+inline constexpr std::int64_t kDatabases = 16;
+
+enum class Verb : std::uint8_t {
+  kTry,        // takes all keys, if all are free
+  kKeep,       // gives all keys a new TTL (time to live), if the client holds all
+  kTryOrKeep,  // whichever of the two is possible
+  kFree,       // frees those that the client holds
+  kFreeAll,    // frees all, if the client holds all
+  kLook,
+};
+
+// How a client shows that it holds a key.
+enum class Evidence : std::uint8_t {
+  kValue,       // it knows the value
+  kConnection,  // it took the key on this connection
+  kEither,
+};
+
+// What is answered: for yes, and for no.
+enum class Wording : std::uint8_t {
+  kOkOrNil,
+  kOneOrZero,
+  kOneOrNil,
+  kKeysOrZero,
+  kFreedCount,
+  kOneOrZeroOrGone,  // 0 if another holds the key, and -1 if nobody does
+  // ---- of kLook
+  kValue,
+  kExistingCount,
+  kSecondsLeft,
+  kMillisecondsLeft,
+  kValueAndMillisecondsLeft,
+  kTokenOrNil,  // these three say yes if the client holds all keys
+  kLeastLeftOrNil,
+  kLeastLeftOrMinusThree,
+};
+
+struct LockRequest {
+  Verb verb = Verb::kLook;
+  Wording wording = Wording::kValue;
+  Evidence evidence = Evidence::kValue;
+  std::vector<std::string> names{};  // of the locks; sorted and each once, except with kLook
+  std::size_t keys = 0;              // as the client counts them
+  std::string value{};
+  std::chrono::milliseconds ttl{};  // 0: none
+  bool adds = false;                // to what is left
+  bool needs_ttl = false;           // a lock without a TTL is not kept
+};
+
+// The errors of these are kInvalidArgument, and their messages follow "ERR ".
+
+// None: `words` is no command about locks.
+std::optional<paxos::Result<LockRequest>> ParseLockCommand(Words words, std::int64_t database);
+paxos::Result<std::int64_t> ParseDatabase(std::string_view word);
+// At least 1 ms.
+paxos::Result<std::chrono::milliseconds> ParseTtl(std::string_view word,
+                                                  std::chrono::milliseconds unit);
+// `request` with the names of `keys`.
+paxos::Result<LockRequest> WithKeys(LockRequest request, Words keys, std::int64_t database);
+paxos::Status Wrong(std::string why);
+paxos::Status WrongArity(std::string_view command);
+
+}  // namespace lockservice::doors::redis

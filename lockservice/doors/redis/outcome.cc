@@ -1,0 +1,122 @@
+#include "lockservice/doors/redis/outcome.h"
+
+#include <algorithm>
+#include <limits>
+
+namespace lockservice::doors::redis {
+namespace {
+
+constexpr std::int64_t kHasNoTtl = -1;
+constexpr std::int64_t kHasNoKey = -2;
+
+// [S01, S02] The deadline is the TTL (1 + rho) away, and a client may trust TTL (1 - rho).
+std::int64_t MillisecondsLeft(const LeaseView& view, paxos::LogTime now) {
+  if (view.is_free) return kHasNoKey;
+  if (!view.lease || !view.lease->deadline) return kHasNoTtl;
+  constexpr paxos::ClockDrift kDrift;
+  const paxos::Duration left = std::max(*view.lease->deadline - now, paxos::Duration{});
+  const paxos::Duration trusted = kDrift.Shorten(kDrift.Shorten(left));
+  return std::chrono::floor<std::chrono::milliseconds>(trusted).count();
+}
+
+std::int64_t LeastLeft(const LockOutcome& outcome) {
+  std::int64_t least = std::numeric_limits<std::int64_t>::max();
+  for (const LeaseView& view : outcome.views)
+    least = std::min(least, MillisecondsLeft(view, outcome.log_time));
+  return least;
+}
+
+// A lock that is taken without having a holder, as during a lock-delay, has an empty value.
+void WriteValue(RespWriter out, const LeaseView& view) {
+  if (view.is_free) return out.Nil();
+  out.Bulk(view.holder ? std::string_view(view.holder->note) : "");
+}
+
+void WriteLook(RespWriter out, const Caller& caller, const LockRequest& request,
+               const LockOutcome& outcome) {
+  const LeaseView& first = outcome.views.front();
+  const std::int64_t left = LeastLeft(outcome);
+  const bool holds_all = std::ranges::all_of(outcome.views, [&](const LeaseView& view) {
+    return IsHeldWithValue(view, caller, request.value);
+  });
+  switch (request.wording) {
+    case Wording::kExistingCount:
+      return out.Integer(std::ranges::count(outcome.views, false, &LeaseView::is_free));
+    case Wording::kSecondsLeft:
+      return out.Integer(left < 0 ? left : left / 1000);
+    case Wording::kMillisecondsLeft:
+      return out.Integer(left);
+    case Wording::kValueAndMillisecondsLeft:
+      out.Array(2);
+      WriteValue(out, first);
+      return out.Integer(left);
+    case Wording::kTokenOrNil:
+      if (!holds_all) return out.Nil();
+      return out.Integer(static_cast<std::int64_t>(first.holder->token.value()));
+    case Wording::kLeastLeftOrNil:
+      return holds_all ? out.Integer(std::max<std::int64_t>(left, 0)) : out.Nil();
+    case Wording::kLeastLeftOrMinusThree:
+      return out.Integer(holds_all ? left : -3);
+    default:
+      return WriteValue(out, first);
+  }
+}
+
+// A client that held the key when it was read, and not when it was to be freed, has lost it.
+bool IsHeldByAnother(const LeaseView& view, const Caller& caller, const std::string& value) {
+  return !view.is_free && !IsHeldWithValue(view, caller, value);
+}
+
+}  // namespace
+
+bool IsOfTenant(const LeaseView& view, const Caller& caller) {
+  return view.holder && view.lease && view.lease->tenant.door == caller.door &&
+         view.lease->tenant.user == caller.user;
+}
+
+bool IsHeldWithValue(const LeaseView& view, const Caller& caller, const std::string& value) {
+  return IsOfTenant(view, caller) && view.holder->note == value;
+}
+
+void WriteOutcome(RespWriter out, const Caller& caller, const LockRequest& request,
+                  const LockOutcome& outcome) {
+  if (!outcome.failure.ok()) return WriteFailure(out, &caller, outcome.failure);
+  const bool yes = outcome.is_done;
+  switch (request.wording) {
+    case Wording::kOkOrNil:
+      return yes ? out.Ok() : out.Nil();
+    case Wording::kOneOrZero:
+      return out.Integer(yes ? 1 : 0);
+    case Wording::kOneOrNil:
+      return yes ? out.Integer(1) : out.Nil();
+    case Wording::kKeysOrZero:
+      return out.Integer(yes ? static_cast<std::int64_t>(request.keys) : 0);
+    case Wording::kFreedCount:
+      return out.Integer(static_cast<std::int64_t>(outcome.freed));
+    case Wording::kOneOrZeroOrGone:
+      if (yes) return out.Integer(1);
+      return out.Integer(IsHeldByAnother(outcome.views.front(), caller, request.value) ? 0 : -1);
+    default:
+      return WriteLook(out, caller, request, outcome);
+  }
+}
+
+// Clients send a command again after LOADING and TRYAGAIN, so an unknown outcome is neither.
+void WriteFailure(RespWriter out, const Caller* caller, const paxos::Status& failure) {
+  switch (failure.code()) {
+    case paxos::ErrorCode::kNotPermitted:
+      if (caller == nullptr || (caller->user.empty() && caller->token_digest.empty()))
+        return out.Error("NOAUTH Authentication required.");
+      return out.Error(
+          "NOPERM this user has no permissions to access one of the keys used as arguments: " +
+          failure.message());
+    case paxos::ErrorCode::kUnavailable:
+      return out.Error("LOADING " + failure.message());
+    case paxos::ErrorCode::kOverloaded:
+      return out.Error("TRYAGAIN " + failure.message());
+    default:
+      return out.Error("ERR " + failure.message());
+  }
+}
+
+}  // namespace lockservice::doors::redis

@@ -1,0 +1,55 @@
+// The grants that were made on one connection, for commands such as DEL that name no value.
+//
+// Only hashes of names and values are kept. That is safe, since they only choose the lease that a
+// call names: a lease that does not hold the name, or not with the value, changes nothing.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+
+#include "lockservice/objects/lease.h"
+
+namespace lockservice::doors::redis {
+
+class OwnGrants {
+ public:
+  // At least so many of the latest are remembered, and at most twice as many.
+  static constexpr std::size_t kRememberedMin = 1024;
+
+  struct Grant {
+    LeaseId lease{};
+    std::size_t value_hash = 0;
+    [[nodiscard]] bool MayHave(std::string_view value) const { return value_hash == Hash(value); }
+  };
+
+  void Add(std::string_view name, std::string_view value, LeaseId lease) {
+    if (newer_.size() == kRememberedMin) older_ = std::exchange(newer_, {});
+    newer_[Hash(name)] = {lease, Hash(value)};
+  }
+
+  // Null: there is none. The grant may have ended since.
+  [[nodiscard]] const Grant* Find(std::string_view name) const {
+    for (const Table* table : {&newer_, &older_}) {
+      if (const auto found = table->find(Hash(name)); found != table->end()) return &found->second;
+    }
+    return nullptr;
+  }
+
+  void Remove(std::string_view name) {
+    newer_.erase(Hash(name));
+    older_.erase(Hash(name));
+  }
+
+ private:
+  using Table = std::unordered_map<std::size_t, Grant>;
+
+  static std::size_t Hash(std::string_view text) { return std::hash<std::string_view>{}(text); }
+
+  Table newer_;
+  Table older_;
+};
+
+}  // namespace lockservice::doors::redis

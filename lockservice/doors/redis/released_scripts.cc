@@ -1,0 +1,101 @@
+// The scripts of lock libraries: the SHA-1 of each text, that of its normal form, and what it does.
+// To add one, send it with EVAL: the error names both digests.
+#include <array>
+
+#include "lockservice/doors/redis/scripts.h"
+
+namespace lockservice::doors::redis {
+namespace {
+
+// clang-format off
+constexpr auto kReleasedScripts = std::to_array<ReleasedScript>({
+    // redis-py 3.5 to 8.1: release, extend, reacquire
+    {"c3f8721cbb97f72bc19e972846bd7aaf91901658", "d83d374f9cdd19bdf3beb93447fdb9c4d12dd328",
+     {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    {"a4e8783852e6b949f9ef3a97212805108459a890", "b90d7dc401b6e7b68e719827657fd6064027caa0",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtlReplaces}},
+    {"1cac51482acf5858da00f6d685d68f886cd6b6b2", "28f066dd268fd23af4a66424b66175fb9bf75cb1",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtl}},
+    // redlock 4.2: acquire, extend, release
+    {"e5a322e2634ef59a516e8ea150cb085afafee684", "89f50b6eab3972cfdf0a81b6851b3f0872c353a8",
+     {Verb::kTry, Wording::kKeysOrZero, Argv::kValueTtl, KeyCount::kMany}},
+    {"ce46f80993d5dac20dd066eb301a4e37994bdbed", "cd40a2473de6c3e6eaeecee7776f9ddb96bd0608",
+     {Verb::kKeep, Wording::kKeysOrZero, Argv::kValueTtl, KeyCount::kMany}},
+    {"0f0f23b9048b36752b5be114f357ba083449f908", "af6ed3794862f98ad49932ed5cc4bd927a0470e9",
+     {Verb::kFree, Wording::kFreedCount, Argv::kValue, KeyCount::kMany}},
+    // redlock 5.0.0-beta.2: acquire, extend, release
+    {"96da70f7716f27d278a5218544df37fd8b0a5e4c", "89f50b6eab3972cfdf0a81b6851b3f0872c353a8",
+     {Verb::kTry, Wording::kKeysOrZero, Argv::kValueTtl, KeyCount::kMany}},
+    {"aed6f382e410db8ba7926d4e5e9aab410bf2a78a", "cd40a2473de6c3e6eaeecee7776f9ddb96bd0608",
+     {Verb::kKeep, Wording::kKeysOrZero, Argv::kValueTtl, KeyCount::kMany}},
+    {"e4612211c9f8f51c257e26e056b0a654b3187242", "af6ed3794862f98ad49932ed5cc4bd927a0470e9",
+     {Verb::kFree, Wording::kFreedCount, Argv::kValue, KeyCount::kMany}},
+    // @sesamecare-oss/redlock 1.4: acquire, extend, release
+    {"1b77b94aa78451d55dfa97e18819bfbfc596cb5b", "f8473656aba6f8f1721793a98ac52dc7dd2c7ea5",
+     {Verb::kTry, Wording::kKeysOrZero, Argv::kDatabaseValueTtl, KeyCount::kMany}},
+    {"820e9778d2b6733e9ed771e4be90ae73a95a6f3b", "61524ed2e7abac789c54d87341ceb645f32eec0b",
+     {Verb::kKeep, Wording::kKeysOrZero, Argv::kDatabaseValueTtl, KeyCount::kMany}},
+    {"df51f6837dcfe303d334e6abea9aeae192bab216", "611f866ba1f9f59465c85a9df2216e53a34d87a8",
+     {Verb::kFree, Wording::kFreedCount, Argv::kDatabaseValue, KeyCount::kMany}},
+    // redis-semaphore 5.8, Mutex: refresh, release
+    {"594683e49a64ebaf975caf5f8079a1d097c438f1", "b3c4a9944acd6795a83d0e557307f6fd509f095f",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtl}},
+    {"7157921a7cc7cfba979acf6d63f073151df17d12", "606264ca5457e0cb07068299289a4b4173889b80",
+     {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    // redsync 4.12 to 4.17: release, touch, touch-or-set
+    {"e950836ed1e694540c503ef9972b8de518044d3b", "c93418feaece3989eb65c3d9e15186759f596aad",
+     {Verb::kFree, Wording::kOneOrZeroOrGone, Argv::kValue}},
+    {"d75bb8b5bd13532ddedd17762e772346e39b321e", "8eb268dc02854f93658c8c5996f4f84e45440bd0",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtl}},
+    {"b6b55c439e02c6f52ffb8be7ec8c0d0ac816ea79", "042c1581b7c689ecfb304f9ad2f333982d6aa8db",
+     {Verb::kTryOrKeep, Wording::kOneOrZero, Argv::kValueTtl}},
+    // redlock-rb 1.2.2 to 2.0.6: lock, unlock, pttl
+    {"ceb2b2062e40c51a2b3963fd078bc71f11bdc65c", "6f9c825bad20ab3b83c4753085f6b764abbe02af",
+     {Verb::kTryOrKeep, Wording::kOkOrNil, Argv::kValueTtlMayTake}},
+    {"8e4905cee18e7c3188d10f2b8b170e403baed34f", "8e6d12a9c56bc37d28a5ce3e62047dead63a3827",
+     {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    {"78d2ca48a6dc9ef6892059792a3a0c5237733d64", "05be02574de4726c941869c5dfd926a3367f50f9",
+     {Verb::kLook, Wording::kValueAndMillisecondsLeft, Argv::kNothing}},
+    // Spring Integration 7, SPIN_LOCK: obtain, renew, unlink, delete
+    {"175897a4e379e99e79a54937be09226f76cdcfe5", "ef347646cee580496f7de118b9d9e897fb3a8afa",
+     {Verb::kTryOrKeep, Wording::kOneOrNil, Argv::kValueTtl}},
+    {"879e0f7b8d83c3266d4e996627438c05dbda0b89", "d602a8fe165998e0f6aa8242471a06c9b1d1b119",
+     {Verb::kKeep, Wording::kOneOrNil, Argv::kValueTtl}},
+    {"f0f9038aa2b6d6c3436c72d147573ea2a58f0ef2", "32c3e6424e40b75c4abd7adbf7934254b1b90430",
+     {Verb::kFree, Wording::kOneOrNil, Argv::kValue}},
+    {"356d97191f2b63031781ccc0e8e82f02e1995a90", "cf1e3146ecd786a5de1eb697cb69cc17d0fff903",
+     {Verb::kFree, Wording::kOneOrNil, Argv::kValue}},
+    // ShedLock 7.9 with safeUpdate: delete, update
+    {"194f3902b2dd08557818d09fc2e7682d91480e53", "8e6d12a9c56bc37d28a5ce3e62047dead63a3827",
+     {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    {"67256370c2d1c87e2250898075542b1a7fa5b917", "8eb268dc02854f93658c8c5996f4f84e45440bd0",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtl}},
+    // Laravel 8: release
+    {"647c65a442733a1aa440f99908d249d13b4d6c4a", "8e6d12a9c56bc37d28a5ce3e62047dead63a3827",
+     {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    // bsm/redislock 0.10: obtain, refresh, release, pttl
+    {"eb0c00d98f6f33b4262419a509002884540f30be", "47f3736e55f69115f2b1ce0d8daee49a9ae7a66a",
+     {Verb::kTryOrKeep, Wording::kOkOrNil, Argv::kValueLengthTtl, KeyCount::kMany}},
+    {"5a22d7e8431313862816d4416b5e46dd70fc340d", "cbd9aeb7ad32c0beb31a30deb7a710885705a8fd",
+     {Verb::kKeep, Wording::kOkOrNil, Argv::kValueTtl, KeyCount::kMany}},
+    {"9470c810040e272ee6c579d8d4331aaf6332a7b1", "58ea7183dcc52b19df8fdc1931cd1ee3a3980c77",
+     {Verb::kFreeAll, Wording::kOkOrNil, Argv::kValue, KeyCount::kMany}},
+    {"66e1084c2d842a7e8c271925aae90219fac4e129", "eac16bc0ad4c1e70c194c0d90f86b96673b5f032",
+     {Verb::kLook, Wording::kLeastLeftOrNil, Argv::kValue, KeyCount::kMany}},
+    // bsm/redislock 0.9: obtain, refresh, release, pttl
+    {"80a1b5f2cfccec3b7119ba7721d2127682b691a7", "46d58d0b7ca8b03e9bd92ab1444e5a9b7a30664d",
+     {Verb::kTryOrKeep, Wording::kOkOrNil, Argv::kValueLengthTtl}},
+    {"a7aba3bc5d6e99b3003da8b9d80a63b9f4092ecf", "8eb268dc02854f93658c8c5996f4f84e45440bd0",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtl}},
+    {"cf0e94b2e9ffc7e04395cf88f7583fc309985910", "8e6d12a9c56bc37d28a5ce3e62047dead63a3827",
+     {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    {"6484da7d58920897fdc22b7f9afd1a3d47524ea8", "34c2823b0ac9267730863082ba198cd6e8a3f50a",
+     {Verb::kLook, Wording::kLeastLeftOrMinusThree, Argv::kValue}},
+});
+// clang-format on
+
+}  // namespace
+
+std::span<const ReleasedScript> ReleasedScripts() { return kReleasedScripts; }
+
+}  // namespace lockservice::doors::redis

@@ -1,0 +1,200 @@
+#include "lockservice/doors/redis/request_runner.h"
+
+#include <algorithm>
+
+namespace lockservice::doors::redis {
+
+paxos::Status RequestRunner::Start(const Caller& caller, LockRequest request) {
+  caller_ = &caller;
+  request_ = std::move(request);
+  outcome_.is_done = false;
+  outcome_.freed = 0;
+  outcome_.views.assign(request_.names.size(), {});
+  has_read_ = false;
+  calls_.clear();
+
+  paxos::Status fit;
+  if (request_.verb != Verb::kLook && !PlanFromOwnGrant()) {
+    fit = Peek();
+    if (fit.ok()) Plan();
+    if (fit.ok() && calls_.empty()) fit = Permit();
+  }
+  if (!fit.ok()) {
+    caller_ = nullptr;
+  } else if (calls_.empty()) {
+    Read();
+  } else {
+    CallNext();
+  }
+  return fit;
+}
+
+// ---- finding out ----------------------------------------------------------------------------
+
+// A follower hears of a grant later than its client does, so its state would say "not held".
+bool RequestRunner::PlanFromOwnGrant() {
+  const bool is_by_value = request_.evidence == Evidence::kValue;
+  if (request_.names.size() != 1 || (is_by_value && !frees())) return false;
+  const OwnGrants::Grant* grant = grants_.Find(request_.names.front());
+  if (grant == nullptr || (is_by_value && !grant->MayHave(request_.value))) return false;
+  PlanOnLease(request_.names, grant->lease);
+  return true;
+}
+
+paxos::Status RequestRunner::Peek() {
+  for (std::size_t place = 0; place < request_.names.size(); ++place) {
+    auto peeked = gateway_.Peek(*caller_, DescribeLease{request_.names[place]});
+    if (!peeked.has_value()) return peeked.error();
+    auto& view = std::get<LeaseView>(peeked->reply);
+    if (!view.lease || view.lease->id != freed_last_) outcome_.views[place] = std::move(view);
+  }
+  return paxos::Status::Ok();
+}
+
+// Without this, a client that may only read would be told "busy" for ever.
+paxos::Status RequestRunner::Permit() {
+  for (const std::string& name : request_.names) {
+    if (paxos::Status may = gateway_.Permit(*caller_, Right::kTake, name); !may.ok()) return may;
+  }
+  return paxos::Status::Ok();
+}
+
+void RequestRunner::Read() {
+  has_read_ = true;
+  outcome_.log_time = {};
+  reads_left_ = request_.names.size();
+  for (std::size_t place = 0; place < request_.names.size(); ++place) {
+    pending_.push_back(gateway_.Read(
+        *caller_, DescribeLease{request_.names[place]},
+        [this, place](paxos::Result<ReadResult> result) { OnRead(place, std::move(result)); }));
+  }
+}
+
+void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) {
+  if (!result.has_value()) return Finish(result.error());
+  auto* view = std::get_if<LeaseView>(&result->reply);
+  if (view == nullptr) return Finish({paxos::ErrorCode::kInternal, "an answer of another kind"});
+  outcome_.views[place] = std::move(*view);
+  outcome_.log_time = std::max(outcome_.log_time, result->log_time);
+  if (!IsOwnGrant(place)) grants_.Remove(request_.names[place]);
+  if (--reads_left_ > 0) return;
+  if (MeetsAnothersLock()) {
+    return Finish(
+        Wrong("this lock was not taken on this connection, so it may be another client's. Name its "
+              "value, as in DELEX key IFEQ value, or use lockctl break"));
+  }
+  Plan();
+  calls_.empty() ? Finish() : CallNext();
+}
+
+// ---- deciding -------------------------------------------------------------------------------
+
+// Adds the calls that would succeed, going by the views.
+void RequestRunner::Plan() {
+  if (request_.verb == Verb::kLook) return;
+  const bool may_take = request_.verb == Verb::kTry || request_.verb == Verb::kTryOrKeep;
+  if (may_take && std::ranges::all_of(outcome_.views, &LeaseView::is_free)) return PlanTry();
+  if (request_.verb != Verb::kTry) PlanForHeld();
+}
+
+void RequestRunner::PlanTry() {
+  Take take{.queueing = Queueing::kTry, .note = request_.value};
+  for (const std::string& name : request_.names) take.claims.push_back({name});
+  calls_.emplace_back(OpenLease{request_.ttl, "", std::move(take)});
+}
+
+void RequestRunner::PlanForHeld() {
+  std::vector<std::string> names;
+  std::vector<LeaseId> leases;
+  for (std::size_t place = 0; place < request_.names.size(); ++place) {
+    if (!IsHeld(place)) continue;
+    names.push_back(request_.names[place]);
+    leases.push_back(outcome_.views[place].lease->id);
+  }
+  const bool some_will_do = request_.verb == Verb::kFree && has_read_ && !names.empty();
+  if (names.size() < request_.names.size() && !some_will_do) return;
+  if (std::ranges::count(leases, leases.front()) == std::ssize(leases))
+    return PlanOnLease(std::move(names), leases.front());
+  if (request_.evidence == Evidence::kValue) return PlanOnLease(std::move(names), LeaseId{});
+  for (std::size_t i = 0; i < names.size(); ++i) PlanOnLease({names[i]}, leases[i]);
+}
+
+// A call names the lease, so that it cannot hit a later grant with the same value if it is delayed.
+// It names no token: that would also free, or shorten, the other keys of the grant.
+void RequestRunner::PlanOnLease(std::vector<std::string> names, LeaseId lease) {
+  Proof proof{.lease = lease};
+  if (request_.evidence == Evidence::kValue) proof.note = request_.value;
+  if (frees()) {
+    calls_.emplace_back(FreeHeld{std::move(names), std::move(proof)});
+  } else {
+    calls_.emplace_back(KeepHeld{std::move(names), std::move(proof), request_.ttl, request_.adds});
+  }
+}
+
+// By the client, and so that it can be kept or freed.
+bool RequestRunner::IsHeld(std::size_t place) const {
+  const LeaseView& view = outcome_.views[place];
+  if (!IsOfTenant(view, *caller_)) return false;
+  if (!frees() && (view.is_broken || (request_.needs_ttl && !view.lease->deadline))) return false;
+  if (request_.evidence != Evidence::kValue && IsOwnGrant(place)) return true;
+  if (request_.evidence == Evidence::kConnection) return options_.deletes_any;
+  return view.holder->note == request_.value;
+}
+
+bool RequestRunner::IsOwnGrant(std::size_t place) const {
+  const LeaseView& view = outcome_.views[place];
+  const OwnGrants::Grant* grant = grants_.Find(request_.names[place]);
+  return grant != nullptr && view.lease && view.lease->id == grant->lease;
+}
+
+bool RequestRunner::MeetsAnothersLock() const {
+  if (request_.evidence != Evidence::kConnection) return false;
+  for (std::size_t place = 0; place < request_.names.size(); ++place) {
+    const LeaseView& view = outcome_.views[place];
+    const bool may = IsOfTenant(view, *caller_) && (options_.deletes_any || IsOwnGrant(place));
+    if (!view.is_free && !may) return true;
+  }
+  return false;
+}
+
+// ---- calling --------------------------------------------------------------------------------
+
+void RequestRunner::CallNext() {
+  LeaseCall call{.action = std::move(calls_.back())};
+  calls_.pop_back();
+  const auto* freeing = std::get_if<FreeHeld>(&call.action);
+  called_on_ = freeing != nullptr ? freeing->proof.lease : LeaseId{};
+  pending_.push_back(
+      gateway_.Call(*caller_, std::move(call), std::nullopt,
+                    [this](paxos::Result<OperationReply> reply) { OnReply(std::move(reply)); }));
+}
+
+void RequestRunner::OnReply(paxos::Result<OperationReply> reply) {
+  if (!reply.has_value()) return Finish(reply.error());
+  freed_last_ = {};
+  if (const auto* leased = std::get_if<Leased>(&*reply)) Note(*leased);
+  if (!calls_.empty()) return CallNext();
+  const bool is_final = outcome_.is_done || has_read_ || request_.verb == Verb::kTry;
+  is_final ? Finish() : Read();
+}
+
+void RequestRunner::Note(const Leased& leased) {
+  if (frees()) {
+    outcome_.freed += leased.count;
+    freed_last_ = called_on_;
+  }
+  outcome_.is_done = !frees() || outcome_.freed == request_.names.size();
+  for (const std::string& name : request_.names) {
+    if (leased.taken) grants_.Add(name, request_.value, leased.lease);
+    if (frees() && outcome_.is_done) grants_.Remove(name);
+  }
+}
+
+void RequestRunner::Finish(paxos::Status failure) {
+  pending_.clear();
+  caller_ = nullptr;
+  outcome_.failure = std::move(failure);
+  options_.on_outcome(request_, outcome_);
+}
+
+}  // namespace lockservice::doors::redis

@@ -1,0 +1,57 @@
+// Writes answers in version 2 or 3 of RESP (the Redis serialization protocol).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace lockservice::doors::redis {
+
+enum class Resp : std::uint8_t { k2 = 2, k3 = 3 };
+
+class RespWriter {
+ public:
+  // Appends to `out`.
+  RespWriter(std::string& out, Resp version) : out_(out), version_(version) {}
+
+  // `text` is ours, and one line.
+  void Simple(std::string_view text) { out_.append("+").append(text).append("\r\n"); }
+  void Ok() { Simple("OK"); }
+  // `text` begins with a code such as ERR. It may quote the client: it is cut, and stays one line.
+  void Error(std::string_view text) {
+    constexpr std::size_t kErrorBytesMax = 1024;
+    out_ += '-';
+    for (const char c : text.substr(0, kErrorBytesMax))
+      out_ += static_cast<unsigned char>(c) < ' ' || c == '\x7f' ? ' ' : c;
+    out_ += "\r\n";
+  }
+  void Integer(std::int64_t number) { Head(':', number); }
+  void Nil() { out_ += version_ == Resp::k2 ? "$-1\r\n" : "_\r\n"; }
+  void Bulk(std::string_view bytes) {
+    Head('$', bytes.size());
+    out_.append(bytes).append("\r\n");
+  }
+  // Lines that redis-cli shows as they are.
+  void Text(std::string_view lines) {
+    if (version_ == Resp::k2) return Bulk(lines);
+    Head('=', lines.size() + 4);
+    out_.append("txt:").append(lines).append("\r\n");
+  }
+
+  // Their elements follow: those of a map as key, value, key, value.
+  void Array(std::size_t size) { Head('*', size); }
+  void Map(std::size_t size) { version_ == Resp::k2 ? Array(2 * size) : Head('%', size); }
+
+ private:
+  template <class Number>
+  void Head(char type, Number number) {
+    out_ += type;
+    out_.append(std::to_string(number)).append("\r\n");
+  }
+
+  std::string& out_;
+  Resp version_;
+};
+
+}  // namespace lockservice::doors::redis

@@ -1,0 +1,85 @@
+// The Lua scripts that lock libraries send. The door runs no Lua: it recognises a script by its
+// digest, and does what the script would do.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "lockservice/doors/redis/lock_request.h"
+
+namespace lockservice::doors::redis {
+
+// The elements of ARGV, in their order.
+enum class Argv : std::uint8_t {
+  kValue,
+  kValueTtl,  // a TTL (time to live) is in milliseconds
+  kValueSeconds,
+  kValueTtlReplaces,  // "0" adds the TTL to what is left; a lock without a TTL is not kept
+  kValueTtlMayTake,   // anything but "yes" only keeps
+  kValueLengthTtl,    // the length of the part of the value that is compared; we compare all
+  kDatabaseValue,
+  kDatabaseValueTtl,
+  kNothing,
+};
+
+enum class KeyCount : std::uint8_t { kOne, kMany };
+
+// What a script does.
+struct Script {
+  Verb verb = Verb::kLook;
+  Wording wording = Wording::kValue;
+  Argv argv = Argv::kNothing;
+  KeyCount keys = KeyCount::kOne;
+  friend bool operator==(const Script&, const Script&) = default;
+};
+
+struct ReleasedScript {
+  std::string_view sha1;    // of the text as it was released
+  std::string_view digest;  // the SHA-1 of its Normalize
+  Script script;
+};
+std::span<const ReleasedScript> ReleasedScripts();
+
+// One for all connections of a door.
+class Scripts {
+ public:
+  static constexpr std::size_t kLearnedMax = 1024;
+
+  Scripts();
+
+  // Null: unknown. Released scripts are known from the start, and others once they were loaded.
+  [[nodiscard]] const Script* Find(std::string_view sha1) const;
+  // `sha1` is that of `text`. Null: unknown.
+  const Script* Load(const std::string& sha1, std::string_view text);
+  void Flush() { learned_.clear(); }
+
+  // For the operator's log. Only the first few scripts are quoted, so that nobody can flood it.
+  std::string WarningAbout(const std::string& sha1, std::string_view text);
+
+ private:
+  using Table = std::map<std::string, Script, std::less<>>;
+
+  Table by_digest_;
+  Table released_;
+  Table learned_;
+  std::map<std::string, std::string> warnings_;
+};
+
+// `call` is what follows the script in EVAL: the number of keys, the keys, the arguments.
+paxos::Result<LockRequest> ParseScriptCall(const Script& script, Words call, std::int64_t database);
+
+// The tokens of a script with one space behind each: without comments and semicolons, with double
+// quotes, and with the names of commands and options in lower case. None: it has something that
+// no known script has, and that might be misread.
+std::optional<std::string> Normalize(std::string_view text);
+
+// In hexadecimal. Empty if OpenSSL is set up to refuse SHA-1.
+std::string Sha1Of(std::string_view text);
+
+}  // namespace lockservice::doors::redis

@@ -1,0 +1,81 @@
+// Two clients of one Redis door, on a gateway that can lag behind and ask for passwords.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "tests/lockservice/doors/redis/fake_client.h"
+
+namespace lockservice::doors::redis {
+
+inline constexpr const char* kOk = "+OK\r\n";
+inline constexpr const char* kNil = "$-1\r\n";
+inline constexpr const char* kOne = ":1\r\n";
+inline constexpr const char* kZero = ":0\r\n";
+
+// The first word of an error, such as "-ERR".
+inline std::string CodeOf(const std::string& answer) { return answer.substr(0, answer.find(' ')); }
+
+// The token "of-ann" is that of the user ann. With `has_rules`, the user "reader" may only read,
+// and an anonymous client may do nothing.
+class FollowerGateway final : public Gateway {
+ public:
+  explicit FollowerGateway(TableGateway& table) : table_(table) {}
+
+  paxos::Result<Caller> Admit(const Credentials& shown) override {
+    Caller caller{shown.door, shown.remote, shown.certificate ? shown.certificate->user : ""};
+    if (shown.token.empty()) return caller;
+    if (!shown.token.starts_with("of-")) return Forbidden();
+    caller.user = shown.token.substr(3);
+    if (!shown.user.empty() && shown.user != caller.user) return Forbidden();
+    return caller;
+  }
+  paxos::Status Permit(const Caller& caller, Right right, std::string_view /*prefix*/) override {
+    const bool may = !caller.user.empty() && (caller.user != "reader" || right == Right::kRead);
+    return may || !has_rules ? paxos::Status::Ok() : Forbidden();
+  }
+  Pending Call(const Caller& caller, Operation operation, std::optional<paxos::Duration> wait_max,
+               OnReply on_reply) override {
+    last_call = operation;
+    return table_.Call(caller, std::move(operation), wait_max, std::move(on_reply));
+  }
+  Pending Read(const Caller& caller, Query query, OnRead on_read) override {
+    return table_.Read(caller, std::move(query), std::move(on_read));
+  }
+  paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) override {
+    if (paxos::Status may = Permit(caller, Right::kRead, ""); !may.ok()) return may;
+    if (stale) return StaleResult{{*stale}};
+    return table_.Peek(caller, query);
+  }
+
+  bool has_rules = false;
+  std::optional<LeaseView> stale{};  // what every Peek shows
+  Operation last_call{};
+
+ private:
+  static paxos::Status Forbidden() { return {paxos::ErrorCode::kNotPermitted, "no"}; }
+  void Forget(std::uint64_t /*id*/) override {}
+
+  TableGateway& table_;
+};
+
+class DoorFixture : public testing::Test {
+ protected:
+  [[nodiscard]] LeaseView ViewOf(const std::string& name) const {
+    return std::get<LeaseView>(table_.table.Answer(DescribeLease{name}));
+  }
+  [[nodiscard]] bool IsFree(const std::string& name) const { return ViewOf(name).is_free; }
+
+  TableGateway table_;
+  FollowerGateway gateway_{table_};
+  std::vector<std::string> warnings_;
+  Commons commons_{gateway_, [this](const std::string& line) { warnings_.push_back(line); }};
+  FakeClient ann_{commons_, table_};
+  FakeClient bob_{commons_, table_};
+};
+
+}  // namespace lockservice::doors::redis

@@ -1,0 +1,254 @@
+#include "tests/lockservice/doors/redis/door_fixture.h"
+
+namespace lockservice::doors::redis::locks_test {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+// Scripts of redlock 4.2, which take several keys, and of others.
+const std::string kAcquire = "EVALSHA e5a322e2634ef59a516e8ea150cb085afafee684 ";
+const std::string kExtend = "EVALSHA ce46f80993d5dac20dd066eb301a4e37994bdbed ";
+const std::string kRelease = "EVALSHA 0f0f23b9048b36752b5be114f357ba083449f908 ";
+const std::string kRedisPyExtend = "EVALSHA a4e8783852e6b949f9ef3a97212805108459a890 1 ";
+const std::string kSpringObtain = "EVALSHA 175897a4e379e99e79a54937be09226f76cdcfe5 1 ";
+
+using RedisLocksTest = DoorFixture;
+
+TEST_F(RedisLocksTest, GrantsAKeyOnceEvenToTheSameValue) {
+  EXPECT_EQ(ann_.Ask("SET k a NX PX 1000"), kOk);
+  EXPECT_EQ(bob_.Ask("set k b px 1000 nx"), kNil);
+  EXPECT_EQ(ann_.Ask("SET k a NX PX 1000"), kNil);
+  EXPECT_EQ(bob_.Ask("GET k"), "$1\r\na\r\n");
+}
+
+TEST_F(RedisLocksTest, ALockOfAFewMillisecondsEndsLaterThanAskedAndNotEarlier) {
+  ann_.Ask("SET k a NX PX 50");
+  table_.Advance(milliseconds{50});
+  EXPECT_EQ(bob_.Ask("PTTL k\r\nSET k b NX PX 50"), std::string(kZero) + kNil);
+  table_.Advance(milliseconds{1});
+  EXPECT_EQ(bob_.Ask("PTTL k\r\nSET k b NX PX 50"), std::string(":-2\r\n") + kOk);
+}
+
+TEST_F(RedisLocksTest, S01_TellsNoMoreTimeThanAClientMayTrust) {
+  ann_.Ask("SET k a NX EX 100");
+  EXPECT_EQ(ann_.Ask("PTTL k\r\nTTL k"), ":98990\r\n:98\r\n");
+}
+
+TEST_F(RedisLocksTest, ALockWithoutATtlStaysAndIsWarnedOf) {
+  EXPECT_EQ(ann_.Ask("SETNX k a"), kOne);
+  table_.Advance(std::chrono::days{1000});
+  EXPECT_EQ(bob_.Ask("SETNX k b\r\nTTL k"), ":0\r\n:-1\r\n");
+  EXPECT_EQ(warnings_.size(), 1);
+}
+
+TEST_F(RedisLocksTest, ExpireGivesATtlToALockOfThisConnection) {
+  EXPECT_EQ(ann_.Ask("SETNX k a\r\nEXPIRE k 1"), ":1\r\n:1\r\n");
+  table_.Advance(seconds{2});
+  EXPECT_EQ(ann_.Ask("PEXPIRE k 1"), kZero);
+}
+
+TEST_F(RedisLocksTest, OnlyTheValueExtendsAndFrees) {
+  ann_.Ask("SET k a NX PX 1000");
+  EXPECT_EQ(bob_.Ask("SET k b XX PX 9000\r\nDELEX k IFEQ b"), std::string(kNil) + kZero);
+  EXPECT_EQ(bob_.Ask("SET k a XX PX 9000\r\nSET k a IFEQ a EX 9"), std::string(kOk) + kOk);
+  table_.Advance(seconds{8});
+  EXPECT_EQ(bob_.Ask("DELIFEQ k a"), kOne);
+  EXPECT_TRUE(IsFree("k"));
+}
+
+TEST_F(RedisLocksTest, SetXxWithANewValueExtendsALockOfThisConnectionAndKeepsItsValue) {
+  ann_.Ask("SET k a NX PX 1000");
+  EXPECT_EQ(ann_.Ask("SET k new XX PX 9000"), kOk);
+  table_.Advance(seconds{8});
+  EXPECT_EQ(ann_.Ask("GET k"), "$1\r\na\r\n");
+}
+
+TEST_F(RedisLocksTest, ALateClientCannotTouchItsSuccessorsLock) {
+  ann_.Ask("SET k a NX PX 1000");
+  table_.Advance(seconds{2});
+  bob_.Ask("SET k b NX PX 1000");
+  for (const char* late : {"DEL k", "UNLINK k", "PEXPIRE k 1", "EXPIRE k 0", "DELEX k"})
+    EXPECT_EQ(CodeOf(ann_.Ask(late)), "-ERR") << late;
+  EXPECT_EQ(ann_.Ask("SET k a XX PX 1"), kNil);
+  EXPECT_EQ(bob_.Ask("PTTL k\r\nDEL k\r\nDEL k"), ":989\r\n:1\r\n:0\r\n");
+}
+
+TEST_F(RedisLocksTest, DelOfSeveralKeysFreesNoneIfOneIsAnothers) {
+  ann_.Ask("SETNX a 1\r\nSETNX b 2");
+  bob_.Ask("SETNX c 3");
+  EXPECT_EQ(CodeOf(ann_.Ask("DEL a b c")), "-ERR");
+  EXPECT_EQ(ann_.Ask("EXISTS a b c c d\r\nDEL a b a d\r\nEXISTS a b"), ":4\r\n:2\r\n:0\r\n");
+}
+
+TEST_F(RedisLocksTest, DelFreesAnyLockOfThisDoorIfTheOperatorSaysSo) {
+  commons_.deletes_any = true;
+  FakeClient late(commons_, table_);
+  ann_.Ask("SETNX k a");
+  table_.Native(Acquire{"native"});
+  EXPECT_EQ(late.Ask("PEXPIRE k 100\r\nDEL k"), ":1\r\n:1\r\n");
+  EXPECT_EQ(CodeOf(late.Ask("DEL native")), "-ERR");
+}
+
+TEST(RedisOwnGrantsTest, ForgetsTheOldest) {
+  OwnGrants grants;
+  for (std::size_t i = 0; i <= 2 * OwnGrants::kRememberedMin; ++i)
+    grants.Add(std::to_string(i), "", LeaseId{i + 1});
+  EXPECT_EQ(grants.Find("0"), nullptr);
+  EXPECT_NE(grants.Find(std::to_string(OwnGrants::kRememberedMin)), nullptr);
+}
+
+TEST_F(RedisLocksTest, TheNoteOfANativeHolderIsNoProof) {
+  table_.Native(Acquire{.name = "k", .note = "a"});
+  EXPECT_EQ(ann_.Ask("DELIFEQ k a\r\nPTTL k"), ":0\r\n:-1\r\n");
+  for (const std::string& asked :
+       std::vector<std::string>{"SET k a XX PX 9", "FENCE k a", kSpringObtain + "k a 9"})
+    EXPECT_EQ(ann_.Ask(asked), kNil) << asked;
+}
+
+TEST_F(RedisLocksTest, TheValueOfAnotherUserIsNoProof) {
+  ann_.Ask("AUTH of-ann\r\nSETNX k a");
+  bob_.Ask("AUTH of-bob");
+  EXPECT_EQ(bob_.Ask("DELIFEQ k a\r\nFENCE k a"), std::string(kZero) + kNil);
+}
+
+TEST_F(RedisLocksTest, FenceTellsTheTokenToTheHolder) {
+  ann_.Ask("SET k a NX PX 1000");
+  EXPECT_EQ(bob_.Ask("FENCE k a"),
+            ":" + std::to_string(ViewOf("k").holder->token.value()) + "\r\n");
+  EXPECT_EQ(bob_.Ask("FENCE k b\r\nFENCE other a"), std::string(kNil) + kNil);
+}
+
+TEST_F(RedisLocksTest, S19_ABrokenLockIsNeitherExtendedNorTakenUntilItEnds) {
+  ann_.Ask("SET k a NX PX 1000");
+  table_.Native(Break{"k"});
+  EXPECT_EQ(ann_.Ask(kSpringObtain + "k a 9000\r\nPEXPIRE k 9000"), std::string(kNil) + kZero);
+  EXPECT_EQ(bob_.Ask("SET k b NX PX 1000"), kNil);
+  EXPECT_EQ(ann_.Ask("DEL k"), kOne);
+}
+
+TEST_F(RedisLocksTest, DatabasesNeverShareALock) {
+  EXPECT_EQ(ann_.Ask("SELECT 1\r\nSETNX k a"), std::string(kOk) + kOne);
+  EXPECT_FALSE(IsFree("redis-db1/k"));
+  EXPECT_EQ(bob_.Ask("SETNX k a\r\nSETNX redis-db/k a\r\nSETNX redis-db1k a"),
+            ":1\r\n:1\r\n:1\r\n");
+  EXPECT_EQ(CodeOf(bob_.Ask("DELIFEQ redis-db1/k a")), "-ERR");
+  EXPECT_EQ(bob_.Ask("SELECT 01\r\nSETNX k a"), std::string(kOk) + kZero);
+  EXPECT_EQ(CodeOf(bob_.Ask("SELECT 16")), "-ERR");
+}
+
+TEST_F(RedisLocksTest, TakesAllKeysOrNone) {
+  ann_.Ask("SETNX b a");
+  EXPECT_EQ(bob_.Ask(kAcquire + "2 a b v 1000"), kZero);
+  EXPECT_TRUE(IsFree("a"));
+  EXPECT_EQ(bob_.Ask(kAcquire + "3 a c a v 1000\r\n" + kRelease + "4 a b c a v"), ":3\r\n:2\r\n");
+}
+
+TEST_F(RedisLocksTest, FreeingOrShorteningOneKeyOfAGrantLeavesTheOthers) {
+  ann_.Ask(kAcquire + "3 a b c v 9000");
+  EXPECT_EQ(ann_.Ask("PEXPIRE a 1\r\nDEL b\r\n" + kExtend + "1 a v 1"), ":1\r\n:1\r\n:1\r\n");
+  table_.Advance(seconds{9});
+  EXPECT_TRUE(IsFree("b"));
+  EXPECT_FALSE(IsFree("c"));
+}
+
+TEST_F(RedisLocksTest, ExtendsAndFreesKeysOfSeveralGrantsInOneCall) {
+  ann_.Ask("SET a v NX PX 10\r\nSET b v NX PX 10");
+  EXPECT_EQ(bob_.Ask(kExtend + "3 a b c v 9000"), kZero);
+  EXPECT_EQ(bob_.Ask(kExtend + "2 a b v 9000\r\n" + kRelease + "2 a b v"), ":2\r\n:2\r\n");
+  EXPECT_EQ(table_.counted.calls, 4);
+}
+
+TEST_F(RedisLocksTest, ExtendsByAddingOrReplacingButNotWithoutATtl) {
+  ann_.Ask("SET k a NX PX 1000\r\nSETNX endless a");
+  EXPECT_EQ(ann_.Ask(kRedisPyExtend + "k a 1000 0\r\nPTTL k"), ":1\r\n:1979\r\n");
+  EXPECT_EQ(ann_.Ask(kRedisPyExtend + "k a 1000 1\r\nPTTL k"), ":1\r\n:989\r\n");
+  EXPECT_EQ(ann_.Ask(kRedisPyExtend + "endless a 1000 1"), kZero);
+}
+
+TEST_F(RedisLocksTest, RefusesWhatIsNoLockOrTooLargeAndChangesNothing) {
+  for (const std::string& wrong : std::vector<std::string>{"SET k v",
+                                                           "SET k v PX 5",
+                                                           "SET k v XX",
+                                                           "SET k v NX XX",
+                                                           "SET k v NX GET",
+                                                           "SET k v NX PX",
+                                                           "SET k v NX PX 0",
+                                                           "SET k v NX PX 1.5",
+                                                           "SET k v NX PX 1 EX 1",
+                                                           "SET k v NX EX 31622401",
+                                                           "SET k v NX EX 9223372036854775807",
+                                                           "SET k v IFEQ w PX 1",
+                                                           "SETNX \"\" v",
+                                                           "SETNX k",
+                                                           "SETNX " + std::string(513, 'k') + " v",
+                                                           "EXPIRE k 1 NX",
+                                                           "EXPIRE k x",
+                                                           "DELEX k IFNE v",
+                                                           kAcquire + "0 v 1",
+                                                           kAcquire + "1 k v",
+                                                           kAcquire + "9 k",
+                                                           kAcquire + "-1 k",
+                                                           kAcquire + "1 k v 0",
+                                                           "INCR k"})
+    EXPECT_EQ(CodeOf(ann_.Ask(wrong)), "-ERR") << wrong;
+  EXPECT_EQ(CodeOf(ann_.AskWords({"SETNX", "k", std::string(kNoteBytesMax + 1, 'v')})), "-ERR");
+  EXPECT_EQ(table_.counted.calls + table_.counted.reads, 0);
+}
+
+TEST_F(RedisLocksTest, AsksClientsToRepeatOnlyWhatWasSurelyNotDone) {
+  table_.failure = {paxos::ErrorCode::kUnavailable, "no leader"};
+  EXPECT_EQ(ann_.Ask("SETNX k a\r\nEXISTS k l"), "-LOADING no leader\r\n-LOADING no leader\r\n");
+  table_.failure = {paxos::ErrorCode::kOverloaded, "full"};
+  EXPECT_EQ(ann_.Ask("SETNX k a"), "-TRYAGAIN full\r\n");
+  table_.failure = {paxos::ErrorCode::kTimeout, "unknown"};
+  EXPECT_EQ(ann_.Ask("SETNX k a"), "-ERR unknown\r\n");
+}
+
+// ---- what it costs, and servers that are behind
+
+TEST_F(RedisLocksTest, PollingWritesNothing) {
+  ann_.Ask("SET k a NX PX 1000");
+  for (FakeClient* client : {&ann_, &bob_})
+    client->Ask("SET k b NX PX 9\r\n" + kAcquire + "1 k b 9\r\n" + kRelease + "1 k b");
+  EXPECT_EQ(table_.counted.calls, 1);
+}
+
+TEST_F(RedisLocksTest, ACycleIsTwoCallsAndNoReadAlsoOnAServerThatIsOneCallBehind) {
+  for (int cycle = 0; cycle < 3; ++cycle) {
+    const LeaseView before = ViewOf("k");
+    EXPECT_EQ(ann_.Ask("SET k a NX PX 1000"), kOk);
+    gateway_.stale = before;
+    const LeaseView held = ViewOf("k");
+    EXPECT_EQ(ann_.Ask("DELIFEQ k a"), kOne);
+    gateway_.stale = held;
+  }
+  EXPECT_EQ(table_.counted.calls, 6);
+  EXPECT_EQ(table_.counted.reads, 0);
+}
+
+TEST_F(RedisLocksTest, AStaleHolderNeitherBlocksNorFailsTheClient) {
+  ann_.Ask("SETNX k a");
+  gateway_.stale = ViewOf("k");
+  ann_.Ask("DEL k");
+  EXPECT_EQ(bob_.Ask("SETNX k a"), kOne);
+  EXPECT_EQ(ann_.Ask("SET k a XX PX 1000\r\nDELIFEQ k a"), std::string(kOk) + kOne);
+}
+
+TEST_F(RedisLocksTest, AServerThatSeesNoHolderGrantsNothingTwice) {
+  gateway_.stale = LeaseView{};
+  ann_.Ask("SETNX k a");
+  EXPECT_EQ(bob_.Ask("SETNX k b\r\n" + kSpringObtain + "k b 9"), std::string(kZero) + kNil);
+  EXPECT_EQ(bob_.Ask(kSpringObtain + "k a 9\r\nDELIFEQ k a"), ":1\r\n:1\r\n");
+}
+
+TEST_F(RedisLocksTest, ADelayedReleaseCannotFreeALaterGrantWithTheSameValue) {
+  ann_.Ask("SETNX k a");
+  bob_.Ask("DELIFEQ k a");
+  const Operation delayed = gateway_.last_call;
+  ann_.Ask("SETNX k a");
+  const Pending pending = table_.Call({Door::kRedis}, delayed, std::nullopt, [](const auto&) {});
+  table_.Deliver();
+  EXPECT_FALSE(IsFree("k"));
+}
+
+}  // namespace lockservice::doors::redis::locks_test
