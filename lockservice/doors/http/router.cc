@@ -1,5 +1,7 @@
 #include "lockservice/doors/http/router.h"
 
+#include "lockservice/doors/consul/mounts.h"
+#include "lockservice/doors/etcd/mounts.h"
 #include "lockservice/doors/http/api/api.h"
 
 namespace lockservice::doors::http {
@@ -8,6 +10,9 @@ std::vector<Mount> AllMounts() {
   std::vector<Mount> mounts;
   mounts.push_back(PublicApiMount());
   mounts.push_back(ApiMount());
+  mounts.push_back(etcd::PublicMount());
+  mounts.push_back(etcd::CallsMount());
+  mounts.push_back(consul::CallsMount());
   return mounts;
 }
 

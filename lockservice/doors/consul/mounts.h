@@ -1,0 +1,10 @@
+// Consul's sessions and locks, on the HTTP port. README.md lists the calls.
+#pragma once
+
+#include "lockservice/doors/http/exchange.h"
+
+namespace lockservice::doors::consul {
+
+http::Mount CallsMount();
+
+}  // namespace lockservice::doors::consul

@@ -1,0 +1,125 @@
+// The calls under /v1/session/.
+#include <algorithm>
+
+#include "lockservice/doors/consul/call.h"
+#include "lockservice/doors/http/json_object.h"
+#include "paxos/codec/archive.h"
+
+namespace lockservice::doors::consul {
+namespace {
+
+using leasing::Sight;
+
+constexpr int kDestroyTriesMax = 3;
+
+std::string ListOf(const FoundSession& found) {
+  const Session& session = found.session;
+  http::JsonObject entry;
+  entry.Text("ID", found.uuid.Text()).Text("Name", session.name).Text("Node", session.node);
+  entry.Number("LockDelay", session.lock_delay_ns).Text("Behavior", session.behavior);
+  entry.Text("TTL", session.ttl).List("NodeChecks", {}).Json("ServiceChecks", "null");
+  entry.Number("CreateIndex", found.uuid.lease.value());
+  entry.Number("ModifyIndex", found.uuid.lease.value());
+  return "[" + entry.Close() + "]";
+}
+
+http::HttpResponse NoSuchSession(const SessionUuid& uuid) {
+  return Error(404, "Session id '" + uuid.Text() + "' not found");
+}
+
+void Close(const Call& call, LeaseId lease) {
+  call.Act(CloseLease{lease},
+           [call](const OperationReply& /*reply*/) { call.Reply(Verdict(true)); });
+}
+
+void Destroy(const Call& call, const SessionUuid& uuid, int tries);
+
+// Whoever destroys a session need not be the one who works under its locks, so Consul gives them
+// their lock-delay. Here only an expiry does that (S12), so the lease is made to expire. One that
+// is lost is about to anyway.
+void EndWithLockDelay(const Call& call, const Sight& sight, const SessionUuid& uuid, int tries) {
+  call.Read(GetSession{uuid.lease},
+            [call, uuid, tries, is_lost = sight.IsLost()](const ReadResult& read) {
+              const std::vector<LockView>& holds = std::get<SessionView>(read.reply).holds;
+              if (holds.empty()) return Close(call, uuid.lease);
+              if (is_lost) return call.Reply(Verdict(true));
+              const Proof proof{.token = holds.front().holder->token};
+              call.Act(KeepHeld{{holds.front().name}, proof, leasing::kTtlOfEnded},
+                       [call, uuid, tries](const OperationReply& reply) {
+                         if (std::holds_alternative<Leased>(reply))
+                           return call.Reply(Verdict(true));
+                         Destroy(call, uuid, tries - 1);
+                       });
+            });
+}
+
+void Destroy(const Call& call, const SessionUuid& uuid, int tries) {
+  if (tries == 0) return call.Reply(Error(500, "The session's locks keep changing; try again"));
+  call.LookAt(uuid.lease, [call, uuid, tries](const Sight& sight) {
+    const std::optional<FoundSession> found = SessionIn(sight, uuid);
+    if (!found) return call.Reply(Verdict(true));
+    if (!call.MayActOn(*sight.lease)) return;
+    if (found->session.lock_delay_ns == 0) return Close(call, uuid.lease);
+    EndWithLockDelay(call, sight, uuid, tries);
+  });
+}
+
+// A session changes only by ending, of which there is no event.
+void ShowWhenEnded(const Call& call, const SessionUuid& uuid, Blocking blocking,
+                   paxos::Instant began) {
+  call.LookAt(uuid.lease, [call, uuid, blocking, began](const Sight& sight) {
+    const std::optional<FoundSession> found =
+        sight.IsLost() ? std::nullopt : SessionIn(sight, uuid);
+    const paxos::Duration waited = call.exchange().now() - began;
+    // A client that knows of the end and asks again must not spin.
+    const bool is_due = waited >= blocking.wait || (!found && waited >= kLookEvery);
+    if (is_due || !blocking.WaitsAt(sight.index))
+      return call.Reply(WithIndex({.body = found ? ListOf(*found) : "[]"}, sight.index));
+    call.exchange().After(std::min<paxos::Duration>(blocking.wait - waited, kLookEvery),
+                          [=] { ShowWhenEnded(call, uuid, blocking, began); });
+  });
+}
+
+}  // namespace
+
+void CreateSession(const Call& call, const std::string& /*rest*/) {
+  paxos::Result<NewSession> asked = ParseNewSession(call.exchange().request().body);
+  if (!asked.has_value()) return call.Fail(asked.error());
+  const std::uint64_t nonce = std::max<std::uint64_t>(paxos::net::DrawFromSystem(), 1);
+  asked->session.nonce = nonce;
+  call.Open(
+      asked->ttl, paxos::Encode(asked->session), [call, nonce, ttl = asked->ttl](LeaseId lease) {
+        if (ttl == kEndless) {
+          call.exchange().context().warn(
+              "a Consul client has created a session without a TTL. There are no health checks "
+              "here, so "
+              "if the client dies, its locks stay held until `lockctl break`; give sessions a TTL");
+        }
+        call.Reply(
+            {.body = http::JsonObject().Text("ID", SessionUuid{nonce, lease}.Text()).Close()});
+      });
+}
+
+void RenewSession(const Call& call, const std::string& id) {
+  const std::optional<SessionUuid> uuid = call.ReadUuid(id);
+  if (!uuid) return;
+  call.LookAt(uuid->lease, [call, uuid = *uuid](const Sight& sight) {
+    const std::optional<FoundSession> found = SessionIn(sight, uuid);
+    if (!found || sight.IsLost()) return call.Reply(NoSuchSession(uuid));
+    call.Renew(uuid.lease, [call, found = *found](std::optional<std::chrono::milliseconds> ttl) {
+      call.Reply(ttl ? http::HttpResponse{.body = ListOf(found)} : NoSuchSession(found.uuid));
+    });
+  });
+}
+
+void DestroySession(const Call& call, const std::string& id) {
+  if (const auto uuid = call.ReadUuid(id)) Destroy(call, *uuid, kDestroyTriesMax);
+}
+
+void ShowSession(const Call& call, const std::string& id) {
+  const std::optional<SessionUuid> uuid = call.ReadUuid(id);
+  const std::optional<Blocking> blocking = uuid ? call.ReadBlocking() : std::nullopt;
+  if (blocking) ShowWhenEnded(call, *uuid, *blocking, call.exchange().now());
+}
+
+}  // namespace lockservice::doors::consul

@@ -1,0 +1,144 @@
+#include "lockservice/doors/leasing/steps.h"
+
+#include <utility>
+
+namespace lockservice::doors::leasing {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr int kRenewalsMax = 3;
+
+Sight SightOf(const ReadResult& read) {
+  return {std::get<LeaseView>(read.reply), read.index, read.log_time};
+}
+
+paxos::Status OfAnotherUser() {
+  return {paxos::ErrorCode::kNotPermitted, "only the user who opened a lease may act on it"};
+}
+
+paxos::Status TooSlow() {
+  return {paxos::ErrorCode::kTimeout, "the cluster answers too slowly for this TTL"};
+}
+
+}  // namespace
+
+bool Steps::MayActOn(const LeaseFacts& lease) const {
+  if (lease.tenant == exchange_->caller().tenant()) return true;
+  Fail(OfAnotherUser());
+  return false;
+}
+
+void Steps::Read(Query query, Then<ReadResult> then) const {
+  exchange_->Read(std::move(query),
+                  [*this, then = std::move(then)](const paxos::Result<ReadResult>& read) {
+                    if (!read.has_value()) return Fail(read.error());
+                    then(*read);
+                  });
+}
+
+void Steps::Describe(DescribeLease describe, Then<Sight> then) const {
+  Read(std::move(describe),
+       [then = std::move(then)](const ReadResult& read) { then(SightOf(read)); });
+}
+
+void Steps::LookAt(const std::string& name, Then<Sight> then) const {
+  Describe({.name = name}, std::move(then));
+}
+
+void Steps::LookAt(LeaseId lease, Then<Sight> then) const {
+  Describe({.lease = lease}, std::move(then));
+}
+
+std::optional<Sight> Steps::Glance(const std::string& name) const {
+  const paxos::Result<StaleResult> peeked = exchange_->Peek(DescribeLease{name});
+  return peeked.has_value() ? std::optional(SightOf(*peeked)) : std::nullopt;
+}
+
+void Steps::Act(LeaseAction action, Then<OperationReply> then) const {
+  exchange_->Call(LeaseCall{{}, std::move(action)}, std::nullopt,
+                  [*this, then = std::move(then)](const paxos::Result<OperationReply>& reply) {
+                    if (!reply.has_value()) return Fail(reply.error());
+                    const auto* error = std::get_if<LockError>(&*reply);
+                    if (error != nullptr && *error == LockError::kNotOwner)
+                      return Fail(OfAnotherUser());
+                    then(*reply);
+                  });
+}
+
+// An answer may use up half of the padding. The rest is for the way to the client and for drift.
+bool Steps::IsLate(paxos::Instant sent, milliseconds asked) const {
+  return exchange_->now() - sent > asked / 20 + milliseconds{500};
+}
+
+void Steps::Open(milliseconds asked, std::string label, Then<LeaseId> then) const {
+  const paxos::Instant sent = exchange_->now();
+  Act(OpenLease{Padded(asked), std::move(label)},
+      [*this, asked, sent, then = std::move(then)](const OperationReply& reply) {
+        const auto* leased = std::get_if<Leased>(&reply);
+        if (leased == nullptr) return Fail({paxos::ErrorCode::kInternal, "no lease was opened"});
+        if (asked == kEndless || !IsLate(sent, asked)) return then(leased->lease);
+        Renew(leased->lease, [*this, then, lease = leased->lease](const auto& ttl) {
+          ttl ? then(lease) : Fail(TooSlow());
+        });
+      });
+}
+
+void Steps::Renew(LeaseId lease, Then<std::optional<milliseconds>> then) const {
+  RenewInTime(lease, kRenewalsMax, std::move(then));
+}
+
+void Steps::RenewInTime(LeaseId lease, int tries, Then<std::optional<milliseconds>> then) const {
+  if (tries == 0) return Fail(TooSlow());
+  const paxos::Instant sent = exchange_->now();
+  Act(RenewLease{lease},
+      [*this, lease, tries, sent, then = std::move(then)](const OperationReply& reply) {
+        const auto* leased = std::get_if<Leased>(&reply);
+        if (leased == nullptr || leased->ttl == kTtlOfEnded) return then(std::nullopt);
+        const milliseconds asked = Unpadded(leased->ttl);
+        if (asked == kEndless || !IsLate(sent, asked)) return then(asked);
+        RenewInTime(lease, tries - 1, then);
+      });
+}
+
+void Steps::Try(TakeInLease in, Then<Tried> then) const {
+  const std::string name = in.take.claims.front().name;
+  in.take.queueing = Queueing::kTry;
+  paxos::Status fit = Validate(in.take);
+  if (fit.ok()) fit = exchange_->context().gateway.Permit(exchange_->caller(), Right::kTake, name);
+  if (!fit.ok()) return Fail(fit);
+  const std::optional<Sight> glanced = Glance(name);
+  if (!glanced || glanced->is_free) return TakeNow(in, std::move(then));
+  LookAt(name, [*this, in = std::move(in), then = std::move(then)](const Sight& sight) {
+    sight.is_free ? TakeNow(in, then) : then({.busy = sight});
+  });
+}
+
+// A grant whose answer is late may be over, so it is looked up before the client hears of it.
+void Steps::TakeNow(const TakeInLease& in, Then<Tried> then) const {
+  Act(in, [*this, name = in.take.claims.front().name, lease = in.lease, sent = exchange_->now(),
+           then = std::move(then)](const OperationReply& reply) {
+    if (std::holds_alternative<Denied>(reply))
+      return LookAt(name, [then](const Sight& sight) { then({.busy = sight}); });
+    const auto* leased = std::get_if<Leased>(&reply);
+    if (leased == nullptr) return then({});
+    const Token token = leased->taken->token;
+    if (!IsLate(sent, {})) return then({.granted = token});
+    LookAt(name, [then, lease, token](const Sight& sight) {
+      const bool is_held = sight.IsLive(lease) && sight.holder->token == token;
+      then(is_held ? Tried{.granted = token} : Tried{.busy = sight});
+    });
+  });
+}
+
+// Clients use a value or a lease for one grant after another. Without the token, a call that is
+// held up on its way to the leader could free a later one.
+void Steps::Free(const std::string& name, const Sight& seen, Then<bool> then) const {
+  Act(FreeHeld{{name}, Proof{.token = seen.holder->token}},
+      [was_lost = seen.IsLost(), then = std::move(then)](const OperationReply& reply) {
+        const auto* leased = std::get_if<Leased>(&reply);
+        then(leased != nullptr && leased->count > 0 && !was_lost);
+      });
+}
+
+}  // namespace lockservice::doors::leasing

@@ -1,0 +1,89 @@
+// What the doors of etcd and Consul have in common. Their clients open a lease, take locks in it,
+// and count its TTL (time to live) from the answer that they get. README.md gives the reasons.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "lockservice/doors/http/exchange.h"
+
+namespace lockservice::doors::leasing {
+
+// The TTL of the lease behind one that a client has asked for, and the way back.
+constexpr std::chrono::milliseconds Padded(std::chrono::milliseconds asked) {
+  return asked == kEndless ? kEndless : asked + asked / 10 + std::chrono::seconds{1};
+}
+constexpr std::chrono::milliseconds Unpadded(std::chrono::milliseconds padded) {
+  return padded <= std::chrono::seconds{1} ? kEndless
+                                           : (padded - std::chrono::seconds{1}) * 10 / 11;
+}
+
+// A lease that is given this TTL expires at once, so that its locks get their lock-delay.
+inline constexpr std::chrono::milliseconds kTtlOfEnded{1};
+
+// A LeaseView, and when it was true.
+struct Sight : LeaseView {
+  paxos::CommandIndex index{};
+  paxos::LogTime time{};
+
+  [[nodiscard]] bool IsOf(Door door) const { return lease && lease->tenant.door == door; }
+  // The lease still keeps others out, but its client must not believe in it any more.
+  [[nodiscard]] bool IsLost() const { return lease && (is_broken || lease->ttl == kTtlOfEnded); }
+  [[nodiscard]] bool IsLive(LeaseId id) const { return lease && lease->id == id && !IsLost(); }
+};
+
+// What became of a try. With neither, the lease has ended.
+struct Tried {
+  std::optional<Token> granted{};
+  std::optional<Sight> busy{};  // of the name, which may be free again, or held by the same lease
+};
+
+// The steps of one exchange. A step that fails replies to the client, and does not call `then`.
+// Callbacks capture it by value.
+class Steps {
+ public:
+  template <class... Values>
+  using Then = std::function<void(const Values&...)>;
+  using Refusal = http::HttpResponse (*)(const paxos::Status&);
+
+  Steps(http::Exchange& exchange, Refusal refusal) : exchange_(&exchange), refusal_(refusal) {}
+
+  [[nodiscard]] http::Exchange& exchange() const { return *exchange_; }
+  void Reply(http::HttpResponse response) const { exchange_->Reply(std::move(response)); }
+  void Fail(const paxos::Status& why) const { Reply(refusal_(why)); }
+  // Fails if the lease is another user's.
+  [[nodiscard]] bool MayActOn(const LeaseFacts& lease) const;
+
+  // These three are linearizable, and write nothing to the log.
+  void Read(Query query, Then<ReadResult> then) const;
+  void LookAt(const std::string& name, Then<Sight> then) const;
+  void LookAt(LeaseId lease, Then<Sight> then) const;
+  // From this server's own state.
+  [[nodiscard]] std::optional<Sight> Glance(const std::string& name) const;
+
+  // Fails if the lease is another tenant's. A take may wait for as long as the client does.
+  void Act(LeaseAction action, Then<OperationReply> then) const;
+
+  // After these two, the lease lasts for the TTL that was asked, counted from the call of `then`.
+  void Open(std::chrono::milliseconds asked, std::string label, Then<LeaseId> then) const;
+  void Renew(LeaseId lease, Then<std::optional<std::chrono::milliseconds>> then) const;
+
+  // For a take of one name. If the name is not free, nothing is written to the log.
+  void Try(TakeInLease in, Then<Tried> then) const;
+  // Frees the very grant that `seen` shows, and says whether its client still had it.
+  void Free(const std::string& name, const Sight& seen, Then<bool> then) const;
+
+ private:
+  void Describe(DescribeLease describe, Then<Sight> then) const;
+  void RenewInTime(LeaseId lease, int tries,
+                   Then<std::optional<std::chrono::milliseconds>> then) const;
+  void TakeNow(const TakeInLease& in, Then<Tried> then) const;
+  [[nodiscard]] bool IsLate(paxos::Instant sent, std::chrono::milliseconds asked) const;
+
+  http::Exchange* exchange_;
+  Refusal refusal_;
+};
+
+}  // namespace lockservice::doors::leasing

@@ -1,0 +1,214 @@
+// What a real Consul cannot show: time, breaks, other doors and users, and what reaches the log.
+// The scripts in this folder check the shapes of the answers.
+#include "lockservice/doors/consul/mounts.h"
+#include "lockservice/doors/consul/session.h"
+#include "tests/lockservice/doors/leasing/mount_fixture.h"
+
+namespace lockservice::doors::consul::calls_test {
+
+using http::HttpResponse;
+using leasing::ValueOf;
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+std::string IndexOf(const HttpResponse& response) {
+  return std::string(http::Find(response.headers, "X-Consul-Index").value());
+}
+
+class ConsulDoorTest : public leasing::MountFixture {
+ protected:
+  ConsulDoorTest() : MountFixture(CallsMount()) {}
+
+  std::string Create(const std::string& body = R"({"TTL":"10s","LockDelay":"5s"})") {
+    return ValueOf(Ask("PUT", "/v1/session/create", body), "ID");
+  }
+  std::string Holder(const std::string& key = "a") {
+    std::string session = Create();
+    EXPECT_EQ(Put(key + "?acquire=" + session).body, "true");
+    return session;
+  }
+  HttpResponse Put(const std::string& target) { return Ask("PUT", "/v1/kv/" + target); }
+  HttpResponse Get(const std::string& target = "a") { return Ask("GET", "/v1/kv/" + target); }
+  HttpResponse Renew(const std::string& id) { return Ask("PUT", "/v1/session/renew/" + id); }
+  HttpResponse Destroy(const std::string& id) { return Ask("PUT", "/v1/session/destroy/" + id); }
+  leasing::FakeExchange& Watch(const std::string& key = "a") {
+    return Send("GET", "/v1/kv/" + key + "?wait=15s&index=" + IndexOf(Get(key)));
+  }
+};
+
+TEST_F(ConsulDoorTest, KeepsALockForMoreThanTheTtlAndThenForTheLockDelay) {
+  const std::string session = Holder();
+  Pass(seconds{12});
+  EXPECT_EQ(ValueOf(Get(), "Session"), session);
+  Pass(seconds{1});
+  EXPECT_EQ(Renew(session).status, 404);
+  EXPECT_EQ(Get().status, 200);
+  EXPECT_EQ(ValueOf(Get(), "Session"), "");
+  EXPECT_EQ(Put("a?acquire=" + Create()).body, "false");
+  Pass(seconds{6});
+  EXPECT_EQ(Get().status, 404);
+}
+
+TEST_F(ConsulDoorTest, ADestroyedSessionLooksEndedAtOnceAndItsLocksGetTheLockDelay) {
+  const std::string session = Holder();
+  Put("b?acquire=" + session);
+  EXPECT_EQ(Destroy(session).body, "true");
+  EXPECT_EQ(Renew(session).status, 404);
+  EXPECT_EQ(Put("c?acquire=" + session).status, 500);
+  EXPECT_EQ(ValueOf(Get("b"), "Session"), "");
+  Pass(milliseconds{10});
+  Pass(seconds{4});
+  EXPECT_FALSE(ViewOf("a").is_free || ViewOf("b").is_free);
+  Pass(seconds{2});
+  EXPECT_TRUE(ViewOf("a").is_free && ViewOf("b").is_free);
+}
+
+TEST_F(ConsulDoorTest, ASessionWithoutATtlLastsUntilItIsDestroyed) {
+  const std::string session = Create("");
+  Put("a?acquire=" + session);
+  EXPECT_EQ(warnings_.size(), 1);
+  Pass(std::chrono::days{1000});
+  EXPECT_EQ(Renew(session).status, 200);
+  Destroy(session);
+  Pass(milliseconds{10});
+  Pass(seconds{16});
+  EXPECT_TRUE(ViewOf("a").is_free);
+}
+
+TEST_F(ConsulDoorTest, WritesNothingForAPollOrAReleaseInVain) {
+  const std::string holder = Holder();
+  const std::string other = Create();
+  const std::uint64_t calls = gateway_.counted.calls;
+  EXPECT_EQ(Put("a?acquire=" + other).body, "false");
+  EXPECT_EQ(Put("a?flags=3&acquire=" + holder).body, "true");
+  EXPECT_EQ(Put("a?release=" + other).body, "false");
+  EXPECT_EQ(gateway_.counted.calls, calls);
+}
+
+TEST_F(ConsulDoorTest, ShowsANativeLockAsALockWithASessionThatNobodyCanUse) {
+  gateway_.Native(Acquire{"a"});
+  const HttpResponse key = Get();
+  EXPECT_EQ(ValueOf(key, "Flags"), "3304740253564472344");
+  EXPECT_EQ(ValueOf(key, "LockIndex"), "1");
+  const std::string session = ValueOf(key, "Session");
+  ASSERT_EQ(session.size(), 36);
+  EXPECT_EQ(Put("a?release=" + session).body, "false");
+  EXPECT_EQ(Put("a?acquire=" + session).status, 500);
+  Destroy(session);
+  EXPECT_FALSE(ViewOf("a").is_free);
+}
+
+TEST_F(ConsulDoorTest, ADeleteNeverFreesALock) {
+  Holder();
+  EXPECT_EQ(Ask("DELETE", "/v1/kv/a?cas=" + ValueOf(Get(), "ModifyIndex")).body, "false");
+  EXPECT_EQ(Ask("DELETE", "/v1/kv/a").status, 501);
+  EXPECT_FALSE(ViewOf("a").is_free);
+}
+
+TEST_F(ConsulDoorTest, AnIdOfAnotherClusterFindsNoSession) {
+  SessionUuid uuid = SessionUuid::Parse(Holder()).value();
+  ++uuid.nonce;
+  EXPECT_EQ(Renew(uuid.Text()).status, 404);
+  EXPECT_EQ(Put("a?acquire=" + uuid.Text()).status, 500);
+  EXPECT_EQ(Put("a?release=" + uuid.Text()).body, "false");
+  Destroy(uuid.Text());
+  EXPECT_NE(ValueOf(Get(), "Session"), "");
+}
+
+TEST_F(ConsulDoorTest, AnotherUserMaySeeASessionButNotActOnIt) {
+  const std::string session = Holder();
+  user_ = "other";
+  EXPECT_EQ(ValueOf(Ask("GET", "/v1/session/info/" + session), "ID"), session);
+  EXPECT_EQ(Put("a?acquire=" + session).status, 403);
+  EXPECT_EQ(Put("a?release=" + session).status, 403);
+  EXPECT_EQ(Renew(session).status, 403);
+  EXPECT_EQ(Destroy(session).status, 403);
+}
+
+TEST_F(ConsulDoorTest, ABlockingQueryWaitsForItsKeyOrItsTime) {
+  const auto& idle = Watch("idle");
+  const auto& watch = Watch();
+  Holder("other");
+  Pass(seconds{6});
+  EXPECT_FALSE(watch.response);
+  const std::string session = Holder();
+  EXPECT_EQ(ValueOf(watch.response.value(), "Session"), session);
+  Pass(seconds{8});
+  EXPECT_FALSE(idle.response);
+  Pass(seconds{1});
+  EXPECT_EQ(idle.response.value().status, 404);
+}
+
+TEST_F(ConsulDoorTest, AnswersAtOnceIfTheIndexIsBehindAChangeOrAheadOfTheLog) {
+  const std::string before = IndexOf(Get());
+  Holder();
+  EXPECT_EQ(Get("a?index=" + before).status, 200);
+  EXPECT_EQ(Get("a?index=999999").status, 200);
+  EXPECT_EQ(Get("a?index=" + ValueOf(Get(), "ModifyIndex")).status, 0);
+}
+
+TEST_F(ConsulDoorTest, ABreakMakesAllLocksOfTheSessionLookLostButKeepsOthersOut) {
+  const std::string session = Holder();
+  Put("b?acquire=" + session);
+  const auto& broken = Watch();
+  const auto& other = Watch("b");
+  const auto& info = Send("GET", "/v1/session/info/" + session + "?index=1");
+  gateway_.Native(Break{"a"});
+  gateway_.Deliver();
+  EXPECT_EQ(ValueOf(broken.response.value(), "Session"), "");
+  Pass(milliseconds{500});
+  EXPECT_EQ(ValueOf(other.response.value(), "Session"), "");
+  EXPECT_EQ(info.response.value().body, "[]");
+  EXPECT_EQ(Renew(session).status, 404);
+  EXPECT_EQ(Put("a?acquire=" + session).status, 500);
+  Destroy(session);
+  EXPECT_EQ(Put("a?acquire=" + Create()).body, "false");
+  EXPECT_EQ(Put("a?release=" + session).body, "false");
+  EXPECT_TRUE(ViewOf("a").is_free);
+}
+
+TEST_F(ConsulDoorTest, ShowsAKeyWithoutASessionAfterABreakAtOnce) {
+  Holder();
+  const auto& watch = Watch();
+  gateway_.Native(Break{.name = "a", .at_once = true});
+  gateway_.Deliver();
+  EXPECT_EQ(watch.response.value().status, 200);
+  EXPECT_EQ(ValueOf(*watch.response, "Session"), "");
+}
+
+TEST_F(ConsulDoorTest, AnswersTroubleWithTheStatusThatClientsRepeat) {
+  const std::string session = Create();
+  gateway_.failure = {paxos::ErrorCode::kUnavailable, "why"};
+  EXPECT_EQ(Get().status, 500);
+  EXPECT_EQ(Renew(session).body, "No cluster leader: why");
+}
+
+TEST_F(ConsulDoorTest, SaysWhatItDoesWhenAskedForMore) {
+  for (const HttpResponse& response :
+       {Put("a"), Get("a?recurse"), Ask("GET", "/v1/health/service/web"),
+        Ask("PUT", "/v1/catalog/register", R"({"Service":{}})")}) {
+    EXPECT_EQ(response.status, 501);
+    EXPECT_NE(response.body.find("a lock service"), std::string::npos);
+  }
+}
+
+TEST_F(ConsulDoorTest, TakesTheLongestTextsAndRefusesLongerOnes) {
+  const std::string text(256, 'x');
+  const std::string ttl = std::string(254, '0') + "9s";
+  EXPECT_NE(Create(R"({"Name":")" + text + R"(","Node":")" + text + R"(","TTL":")" + ttl + "\"}"),
+            "");
+  EXPECT_EQ(Ask("PUT", "/v1/session/create", R"({"Name":"x)" + text + "\"}").status, 400);
+  EXPECT_EQ(Get(std::string(kNameBytesMax + 1, 'a')).status, 400);
+  EXPECT_EQ(Ask("PUT", "/v1/kv/a?acquire=" + Create(), std::string(kNoteBytesMax + 1, 'a')).status,
+            400);
+}
+
+TEST(GoDurationTest, ReadsWhatGoWrites) {
+  EXPECT_EQ(ParseGoDuration("0"), seconds{0});
+  EXPECT_EQ(ParseGoDuration("15000ms"), seconds{15});
+  EXPECT_EQ(ParseGoDuration("1h1m30.25s"), milliseconds{3'690'250});
+  for (const char* text : {"", "15", "s", "-1s", "1.2.3s", "1d", "99999999999999999999h"})
+    EXPECT_EQ(ParseGoDuration(text), std::nullopt) << text;
+}
+
+}  // namespace lockservice::doors::consul::calls_test
