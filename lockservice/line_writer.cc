@@ -77,6 +77,7 @@ struct LineWriter::Shared {
   const int fd;
   const std::string name;
   const std::size_t bytes_max;
+  GapLine gap_line = nullptr;
   // Guards what follows; never held while writing. Timed: a thread that runs out of memory with it
   // in its hands flushes before the process aborts.
   std::timed_mutex mutex;
@@ -92,6 +93,7 @@ struct LineWriter::Shared {
 
 std::string LineWriter::Shared::TextOf(const std::string& line, std::uint64_t missing) const {
   std::string text = is_torn ? "\n" : "";
+  if (missing > 0 && gap_line != nullptr) return text + gap_line(missing) + '\n' + line + '\n';
   if (missing > 0)
     text += name + ": lines missing here: " + std::to_string(missing) +
             "; nobody read them in time, or they could not be written\n";
@@ -125,6 +127,11 @@ void LineWriter::Shared::Run() {
 
 LineWriter::LineWriter(int fd, std::string name, std::size_t bytes_max)
     : shared_(std::make_shared<Shared>(fd, std::move(name), bytes_max)) {}
+
+LineWriter::LineWriter(int fd, std::size_t bytes_max, GapLine gap_line)
+    : LineWriter(fd, "", bytes_max) {
+  shared_->gap_line = gap_line;
+}
 
 LineWriter::~LineWriter() {
   const std::lock_guard lock(shared_->mutex);

@@ -11,6 +11,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -23,6 +24,10 @@ class LineWriter {
   // `fd` must stay open until the process ends. `name` stands in front of the line that says how
   // many are missing. `bytes_max`: of the lines that wait for the reader.
   LineWriter(int fd, std::string name, std::size_t bytes_max = kBytesMax);
+  // For lines of a fixed form. `gap_line` makes the one that says how many are missing, on the
+  // writer's thread.
+  using GapLine = std::string (*)(std::uint64_t missing);
+  LineWriter(int fd, std::size_t bytes_max, GapLine gap_line);
   // What waits is lost.
   ~LineWriter();
   LineWriter(const LineWriter&) = delete;

@@ -75,8 +75,18 @@ struct StatusRequest {
   friend bool operator==(const StatusRequest&, const StatusRequest&) = default;
 };
 
-// 1: StatusResult has its last two fields. 2: what came with kObjectsLevel, and stale reads.
-// 3: what came with kLeasesLevel.
+// Says who sends the requests that follow on this connection (access/README.md). It comes first, at
+// most once, and gets no answer: if the token is wrong, those requests are refused. A server that
+// can read it says so in its hello, where Levels::machine is its kClientLevel.
+struct LoginRequest : StatusRequest {
+  static constexpr const char* kName = "Login";
+  std::string token{};  // a secret: never log it
+  friend bool operator==(const LoginRequest&, const LoginRequest&) = default;
+};
+inline constexpr std::size_t kTokenBytesMax = 1024;
+
+// 1: StatusResult has `log_bytes_max` and `snapshot`. 2: what came with kObjectsLevel, and stale
+// reads. 3: what came with kLeasesLevel, logins, and StatusResult::has_details.
 inline constexpr std::uint32_t kClientLevel = 3;
 // The version in which a value is described to whoever understands `level`.
 constexpr unsigned VersionFor(std::uint32_t level) { return paxos::kFormatVersion + level; }
@@ -85,8 +95,9 @@ constexpr unsigned VersionFor(std::uint32_t level) { return paxos::kFormatVersio
 // those of a session's window of waiting calls among them.
 inline constexpr std::uint32_t kRequestBytesMax = kNameBytesMax + kNoteBytesMax + 32 * 1024;
 
-using RequestBody = std::variant<OpenRequest, CallRequest, CancelRequest, KeepAliveRequest,
-                                 CloseRequest, ReadRequest, StatusRequest, StaleReadRequest>;
+using RequestBody =
+    std::variant<OpenRequest, CallRequest, CancelRequest, KeepAliveRequest, CloseRequest,
+                 ReadRequest, StatusRequest, StaleReadRequest, LoginRequest>;
 struct Request {
   static constexpr const char* kName = "Request";
   RequestId id{};
@@ -99,6 +110,25 @@ inline constexpr std::string_view kLogIsFull = "the log is full";
 // And one that ends when every server runs a version that knows the request [U1].
 inline constexpr std::string_view kNotUpgraded =
     "not all servers are upgraded yet: this works once all of them have run this version together";
+// How a refusal for lack of permission begins.
+inline constexpr std::string_view kForbidden = "not permitted: ";
+// How it begins if the client may not use the session at all. Then the server does not say what
+// became of earlier sendings, and renews the session no more.
+inline constexpr std::string_view kSessionForbidden = "not permitted: the session cannot be used: ";
+
+// The session that a request acts in; none if there is no such thing.
+inline std::optional<paxos::SessionId> SessionUsedBy(const RequestBody& body) {
+  if (const auto* call = std::get_if<CallRequest>(&body)) return call->session;
+  if (const auto* cancel = std::get_if<CancelRequest>(&body)) return cancel->session;
+  if (const auto* keep_alive = std::get_if<KeepAliveRequest>(&body)) return keep_alive->session;
+  if (const auto* close = std::get_if<CloseRequest>(&body)) return close->session;
+  return std::nullopt;
+}
+
+// For a client that may not ask this at all, such as one with a wrong token.
+inline Refused Forbid(const RequestBody& body, std::string_view why) {
+  return {std::string(SessionUsedBy(body) ? kSessionForbidden : kForbidden).append(why)};
+}
 
 struct ReadResult {
   static constexpr const char* kName = "ReadResult";
@@ -131,6 +161,8 @@ struct StatusResult {
   std::uint64_t connections = 0;
   std::uint64_t log_bytes_max = 0;  // 0: not said
   paxos::Slot snapshot{};           // the state behind it is saved; 0: none is
+  bool has_details =
+      true;  // false: the client may not administer, so `promised` and all behind it are 0
   friend bool operator==(const StatusResult&, const StatusResult&) = default;
 };
 
@@ -158,6 +190,10 @@ void serialize(Archive& ar, ReadRequest& r, unsigned /*version*/) {
 template <class Archive>
 void serialize(Archive& /*ar*/, StatusRequest& /*r*/, unsigned /*version*/) {}
 template <class Archive>
+void serialize(Archive& ar, LoginRequest& r, unsigned /*version*/) {
+  ar& paxos::Named("token", r.token);
+}
+template <class Archive>
 void serialize(Archive& ar, Request& r, unsigned /*version*/) {
   ar& paxos::Named("id", r.id) & paxos::Named("body", r.body);
 }
@@ -181,6 +217,7 @@ void serialize(Archive& ar, StatusResult& r, unsigned version) {
       paxos::Named("sessions", r.sessions) & paxos::Named("connections", r.connections);
   if (version >= VersionFor(1))
     ar& paxos::Named("log_bytes_max", r.log_bytes_max) & paxos::Named("snapshot", r.snapshot);
+  if (version >= VersionFor(3)) ar& paxos::Named("has_details", r.has_details);
 }
 template <class Archive>
 void serialize(Archive& ar, Response& r, unsigned /*version*/) {

@@ -43,8 +43,8 @@ const std::vector<Part>& Parts() {
       {"the scripts of the Redis door", std::regex("lockservice/doors/redis/scripts\\.cc"),
        std::regex("\"lockservice/.*|<openssl/.*|" + kStd)},
       {"lockservice", std::regex("lockservice/.*"),
-       std::regex("\"(paxos|storage|net|lockservice)/.*|<(boost|fmt|spdlog|CLI)/.*|" + kPosix +
-                  "|" + kStd)},
+       std::regex("\"(paxos|storage|net|lockservice)/.*|<(boost|fmt|spdlog|CLI|openssl)/.*|" +
+                  kPosix + "|" + kStd)},
       {"the program paxsim", std::regex("sim/(locks|paxsim)/.*"),
        std::regex("\"(paxos|sim|lockservice)/.*|\"net/peers/hello\\.h\"|"
                   "<(boost/(serialization|archive|mpl|json)|fmt|CLI)/.*|" +

@@ -1,28 +1,83 @@
-// Decides who a client is, and what it may do. The native port and every door ask the same object.
+// Decides who a client is, and what it may do. The native port and every door ask the same object,
+// on the thread of the runtime. It writes refusals to the audit log.
 #pragma once
 
+#include <memory>
+#include <optional>
+#include <set>
 #include <string_view>
+#include <utility>
 
+#include "lockservice/access/audit.h"
 #include "lockservice/access/caller.h"
+#include "lockservice/access/demands.h"
+#include "lockservice/access/rules.h"
 #include "lockservice/objects/query.h"
 
 namespace lockservice {
 
-// Errors are kNotPermitted. An Access without rules admits everybody, and permits everything.
+// Stands in an answer for a name or a user that the caller may not see.
+inline constexpr std::string_view kConcealed = "(hidden)";
+
+struct AccessOptions {
+  // Certificates must name this cluster, and those of servers one of its members.
+  paxos::ClusterId cluster{};
+  std::set<paxos::NodeId> members{};
+  // While there are no rules: whether callers from other addresses than loopback need a
+  // certificate.
+  bool needs_certificate_from_afar = false;
+  AuditLog* audit = nullptr;  // null: there is none. It must outlive the Access
+};
+
+// Errors are kNotPermitted, and their messages are for the caller. An Access without rules permits
+// everything to whomever it admits, and by default it admits everybody.
 class Access {
  public:
-  paxos::Result<Caller> Admit(const Credentials& credentials) {
-    return Caller{credentials.door, credentials.remote};
-  }
-  paxos::Status Permit(const Caller& /*caller*/, Right /*right*/, std::string_view /*prefix*/) {
-    return paxos::Status::Ok();
-  }
-  paxos::Status Permit(const Caller& /*caller*/, const Operation& /*operation*/) {
-    return paxos::Status::Ok();
-  }
-  paxos::Status Permit(const Caller& /*caller*/, const Query& /*query*/) {
-    return paxos::Status::Ok();
-  }
+  Access() = default;
+  explicit Access(AccessOptions options) : options_(std::move(options)) {}
+
+  // They hold from the next request on, also for callers that were admitted before.
+  void SetRules(Rules rules) { rules_ = std::move(rules); }
+  [[nodiscard]] const std::optional<Rules>& rules() const { return rules_; }
+
+  paxos::Result<Caller> Admit(const Credentials& credentials);
+
+  paxos::Status Permit(const Caller& caller, Right right, std::string_view prefix);
+  // The tenant of a LeaseCall must be the caller's, unless that is a server.
+  paxos::Status Permit(const Caller& caller, const Operation& operation);
+  paxos::Status Permit(const Caller& caller, const Query& query);
+  paxos::Status Permit(const Caller& caller, const Demand& demand);
+
+  // None, once its token or its user is no longer in the rules.
+  [[nodiscard]] const Rights& RightsOf(const Caller& caller) const;
+  // Whether anything could be refused to it.
+  [[nodiscard]] bool Restricts(const Caller& caller) const { return rules_ && !caller.is_server; }
+
+  // ---- answers may speak of other names than the request did
+  [[nodiscard]] bool ReadsAll(const Caller& caller) const;
+  // Takes out what the caller may not read.
+  void Conceal(const Caller& caller, OperationReply& reply) const;
+  void Conceal(const Caller& caller, QueryReply& reply) const;
+
+  // ---- the audit log
+  // For a request that was permitted, and is being carried out. Null: it gets no line. What a
+  // server forwards for a door gets its line at that server.
+  [[nodiscard]] std::unique_ptr<AuditedCall> Follow(const Caller& caller,
+                                                    const Operation& operation);
+  [[nodiscard]] std::unique_ptr<AuditedCall> Follow(const Caller& caller, const Demand& demand);
+  // For a refusal that was decided elsewhere.
+  paxos::Status Refuse(const Caller& caller, const Demand& demand, std::string why);
+
+ private:
+  [[nodiscard]] paxos::Result<Caller> Identify(const Credentials& credentials) const;
+  [[nodiscard]] paxos::Result<Caller> ByCertificate(Caller caller,
+                                                    const paxos::net::Certified& named) const;
+  [[nodiscard]] paxos::Result<Caller> ByToken(Caller caller, std::string_view token) const;
+  // Null: its credentials are no longer in the rules.
+  [[nodiscard]] const Rights* FindRights(const Caller& caller) const;
+
+  AccessOptions options_;
+  std::optional<Rules> rules_;
 };
 
 }  // namespace lockservice

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "lockservice/objects/lease.h"
 #include "net/tls/certified.h"
@@ -12,6 +13,19 @@ namespace lockservice {
 
 // The first three are given for a prefix of names. kTake and kBreak include kRead.
 enum class Right : std::uint8_t { kRead, kTake, kBreak, kAdminister };
+
+// The prefixes for which somebody has each right. Each list is sorted, and none of its prefixes
+// begins with another one. "" stands for all names. `read` includes the other two lists, and an
+// administrator has "" in all three.
+struct Rights {
+  std::vector<std::string> read{};
+  std::vector<std::string> take{};
+  std::vector<std::string> breaks{};
+  bool administers = false;
+
+  static Rights All() { return {{""}, {""}, {""}, true}; }
+  friend bool operator==(const Rights&, const Rights&) = default;
+};
 
 // What a client has shown.
 struct Credentials {

@@ -42,6 +42,14 @@ CallError Unreadable() {
   return {CallFailure::kUnreachable, "a server answered what this client cannot read"};
 }
 
+CallError AsUsersHearIt(CallError error, const std::string& why_session_is_forbidden) {
+  if (error.message.starts_with(kLogIsFull) || error.message == kNotUpgraded)
+    error.why = CallFailure::kOverloaded;
+  if (error.why == CallFailure::kSessionLost && !why_session_is_forbidden.empty())
+    error.message = why_session_is_forbidden;
+  return error;
+}
+
 // An answer to a read stays where it is: Client::Hear gets it.
 struct ForSessions {
   paxos::SessionAnswer operator()(const ReadResult& /*read*/) const {
@@ -75,6 +83,7 @@ void Client::Adopt(Instant now, paxos::SessionId session, milliseconds ttl,
                    std::optional<std::uint64_t> first_seq) {
   calls_.Adopt(session, ttl, first_seq);
   holdings_.Begin(Holdings::Session::kAdopted);
+  why_session_is_forbidden_.clear();
   Advance(now);
 }
 
@@ -196,6 +205,15 @@ void Client::OnDisconnected(Instant now, LinkId link) {
 }
 
 void Client::OnResponse(Instant now, LinkId link, const Response& response) {
+  const auto* refused = std::get_if<Refused>(&response.body);
+  if (refused != nullptr && refused->why.starts_with(kSessionForbidden) &&
+      calls_.validity().IsOpen()) {
+    // An earlier sending may have taken a lock. Only the end of the session surely gives it back.
+    const CommandResult expired{paxos::SessionError::kExpired};
+    calls_.OnAnswer(now, link, response.id, expired);
+    if (!calls_.validity().IsOpen()) why_session_is_forbidden_ = refused->why;
+    return Advance(now);
+  }
   calls_.OnAnswer(now, link, response.id, std::visit(ForSessions{}, response.body));
   Advance(now, &response.body);
 }
@@ -238,11 +256,10 @@ void Client::Hear(const ResponseBody* answer) {
     } else if (std::holds_alternative<paxos::QuestionAnswered>(call.end)) {
       OnRead(call, *answer);
     } else if (const auto* error = std::get_if<CallError>(&call.end)) {
-      const bool will_pass =
-          error->message.starts_with(kLogIsFull) || error->message == kNotUpgraded;
-      Complete(call, CallError{will_pass ? CallFailure::kOverloaded : error->why, error->message});
+      Complete(call, AsUsersHearIt(*error, why_session_is_forbidden_));
     } else if (const auto* opened = std::get_if<paxos::SessionOpened>(&call.end)) {
       holdings_.Begin(Holdings::Session::kOpenedHere);
+      why_session_is_forbidden_.clear();
       Complete(call, *opened);
     } else if (const auto* ensured = std::get_if<Ensured>(&call.end)) {
       Complete(call, *ensured);

@@ -65,6 +65,10 @@ using paxos::IsKnown;
 using paxos::Name;
 using paxos::ShortText;
 
+// The servers do not permit it. With kRefused, nothing was done. With kSessionLost, they do not let
+// this client use the session, and the client has given it up.
+inline bool IsForbidden(const CallError& error) { return error.message.starts_with(kForbidden); }
+
 using CallResult = std::variant<CallError, paxos::SessionOpened, paxos::SessionClosed, Granted,
                                 Busy, Released, Touched, LockError, ReadResult, StatusResult,
                                 Ensured, Taken, Denied, Committed, StaleResult, Leased>;
@@ -176,6 +180,7 @@ class Client {
   paxos::SessionClient calls_;
   Holdings holdings_;
   std::vector<Completion> done_;
+  std::string why_session_is_forbidden_;  // empty: it is not
 };
 
 // ---- descriptions ---------------------------------------------------------------------------

@@ -45,8 +45,12 @@ ClientOptions WithTimeForNames(ClientOptions options) {
 }  // namespace
 
 ClientLoop::ClientLoop(paxos::net::Runtime& runtime, const ClientOptions& options,
-                       ClientEvents& events)
-    : runtime_(runtime), events_(events), client_(WithTimeForNames(options)), options_(options) {
+                       ClientEvents& events, ClientIdentity identity)
+    : runtime_(runtime),
+      events_(events),
+      client_(WithTimeForNames(options)),
+      options_(options),
+      identity_(std::move(identity)) {
   runtime_.AddTurnHandler(*this);
 }
 
@@ -55,6 +59,7 @@ ClientLoop::~ClientLoop() { runtime_.RemoveTurnHandler(*this); }
 Instant ClientLoop::OnTurn(Instant now) {
   if (client_.next_wakeup() <= now) client_.OnTime(now);
   CarryOutAll();
+  if (std::exchange(refusal_, std::nullopt)) client_.OnDisconnected(now, link_.link);
   events_.OnTurnEnd();
   CarryOutAll();  // of calls that were made just now
   return client_.next_wakeup();
@@ -71,7 +76,12 @@ void ClientLoop::CarryOut(ClientOutput output) {
     connection_.reset();
   }
   if (output.connect) StartDial(*output.connect);
-  if (connection_ != nullptr) Send(gate_.Admit(std::move(output.send)));
+  if (connection_ != nullptr) {
+    Send(gate_.Admit(std::move(output.send)));
+  } else if (refusal_) {
+    for (const Request& request : output.send)
+      client_.OnResponse(Now(), link_.link, {request.id, Forbid(request.body, *refusal_)});
+  }
   for (const StateChange& change : output.states) events_.OnStateChange(change);
   for (const Completion& completion : output.done) events_.OnCompletion(completion);
 }
@@ -97,12 +107,17 @@ void ClientLoop::StartDial(const Connect& connect) {
   options.connection.unacknowledged_max = 2 * options_.answer_timeout;
   // A new server is sent all that waits there, at once.
   options.connection.write_bytes_max = 2 * options_.window * kRequestBytesMax;
+  SetTls(identity_, options);
   paxos::net::DialEvents& self = *this;
   dial_ = std::make_unique<paxos::net::Dial>(runtime_, *address, options, ClientGreeting(), self);
 }
 
-void ClientLoop::OnConnected(std::unique_ptr<Connection> connection, const Hello& /*theirs*/) {
+void ClientLoop::OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) {
+  if (Status shown = ShowToken(identity_, *connection, theirs); !shown.ok())
+    return OnNotPermitted(shown);
   dial_.reset();
+  forbidding_.clear();
+  was_connected_ = true;
   connection_ = std::move(connection);
   gate_ = {};
   connection_->SetHandler(*this);
@@ -110,7 +125,23 @@ void ClientLoop::OnConnected(std::unique_ptr<Connection> connection, const Hello
 }
 
 void ClientLoop::OnDialFailed(paxos::net::DialFailure /*how*/, const Status& why) {
+  if (why.code() == ErrorCode::kNotPermitted) return OnNotPermitted(why);
   GiveUpLink(why);
+}
+
+// One server may have a bad certificate, so the others are tried first. If none takes the client,
+// its calls are refused here. A session that has been used goes on trying, since one of its calls
+// may have arrived, and it may be valid for longer than the trouble lasts.
+void ClientLoop::OnNotPermitted(const Status& why) {
+  const bool has_tried_all = !forbidding_.insert(link_.endpoint).second;
+  const SessionState state = client_.state(Now());
+  const bool has_session = state == SessionState::kSafe || state == SessionState::kJeopardy;
+  if (!has_tried_all || (was_connected_ && has_session)) return GiveUpLink(why);
+  last_trouble_ = link_.endpoint + ": " + why.ToString();
+  refusal_ = why.message();
+  forbidding_.clear();
+  dial_.reset();
+  client_.OnConnected(Now(), link_.link);
 }
 
 Status ClientLoop::OnFrame(Connection& /*connection*/, const Frame& frame) {

@@ -8,9 +8,12 @@
 #pragma once
 
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 
 #include "lockservice/client/client.h"
+#include "lockservice/client/identity_io.h"
 #include "lockservice/client/level_gate.h"
 #include "net/connection.h"
 #include "net/peers/dial.h"
@@ -34,7 +37,8 @@ class ClientLoop final : private paxos::net::TurnHandler,
                          private paxos::net::ConnectionHandler {
  public:
   // `options` must be valid; `runtime` and `events` must outlive the loop.
-  ClientLoop(paxos::net::Runtime& runtime, const ClientOptions& options, ClientEvents& events);
+  ClientLoop(paxos::net::Runtime& runtime, const ClientOptions& options, ClientEvents& events,
+             ClientIdentity identity = {});
   ~ClientLoop() override;
 
   // Call it on the runtime's thread; what follows is done at the end of the turn.
@@ -57,16 +61,21 @@ class ClientLoop final : private paxos::net::TurnHandler,
   paxos::Status OnFrame(paxos::net::Connection& connection, const paxos::Frame& frame) override;
   void OnClosed(paxos::net::Connection& connection, const paxos::Status& why) override;
   void GiveUpLink(const paxos::Status& why);
+  void OnNotPermitted(const paxos::Status& why);
 
   paxos::net::Runtime& runtime_;
   ClientEvents& events_;
   Client client_;
   const ClientOptions options_;
+  ClientIdentity identity_;
   Connect link_{};  // the newest attempt
   std::unique_ptr<paxos::net::Dial> dial_;
   std::unique_ptr<paxos::net::Connection> connection_;
   LevelGate gate_;  // of that connection
   std::string last_trouble_;
+  std::set<std::string> forbidding_;    // endpoints that refused, since the last one that did not
+  std::optional<std::string> refusal_;  // of every request of this turn, in place of a server
+  bool was_connected_ = false;
 };
 
 }  // namespace lockservice

@@ -80,6 +80,8 @@ Status ToStatus(const CallError& error) {
     case CallFailure::kOverloaded:
       return {ErrorCode::kOverloaded, error.message};
     case CallFailure::kRefused:
+      if (IsForbidden(error))
+        return {ErrorCode::kNotPermitted, error.message.substr(kForbidden.size())};
       return {ErrorCode::kInvalidArgument, error.message};
   }
   return {ErrorCode::kInternal, error.message};

@@ -35,6 +35,8 @@ std::vector<Request> LevelGate::Admit(std::vector<Request> requests) {
 
 LevelGate::Opened LevelGate::OnResponse(const Response& response, std::uint32_t level) {
   level_ = level;
+  // The answer may be a refusal, and so will those to the held requests be.
+  if (level_ >= kClientLevel && response.id == kGatesRequest) return {std::exchange(held_, {})};
   const auto* status = std::get_if<StatusResult>(&response.body);
   if (status == nullptr || response.id != kGatesRequest) return {};
   Opened opened;

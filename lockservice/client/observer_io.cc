@@ -25,6 +25,8 @@ std::chrono::milliseconds LongestWaitForEvents(const SessionOptions& options) {
 
 Status Observer::ValidateOptions(const SessionOptions& options) {
   if (Status valid = options.client.Validate(); !valid.ok()) return valid;
+  if (options.identity.token.size() > kTokenBytesMax)
+    return {paxos::ErrorCode::kInvalidArgument, "identity: the token is too long"};
   for (const std::string& endpoint : options.client.endpoints) {
     const auto address = paxos::net::ParseAddress(endpoint);
     if (!address.has_value()) return address.error().Annotate("endpoints");

@@ -25,7 +25,7 @@ struct Indexed : Reply {
 
 class Observer {
  public:
-  // Uses `client` and `patience`. It connects at the first read.
+  // Uses `client`, `patience` and `identity`. It connects at the first read.
   static paxos::Result<std::unique_ptr<Observer>> Open(SessionOptions options);
   virtual ~Observer();
   Observer(const Observer&) = delete;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "lockservice/client/client.h"
+#include "lockservice/client/identity_io.h"
 
 namespace lockservice {
 
@@ -26,6 +27,9 @@ struct SessionOptions {
 
   // S15, on the session's thread within 50 ms; must not block, nor call the session.
   std::function<void(const StateChange&)> when_state_changes{};
+
+  // For servers with TLS or with rules; see identity_io.h.
+  ClientIdentity identity{};
 };
 
 struct LockOptions {

@@ -19,6 +19,7 @@
 //   kUnavailable          the session has ended, and its locks are gone: open another session
 //   kOverloaded           nothing was done: try again later
 //   kNotFound             no server answers; a write may still take effect, once
+//   kNotPermitted         the servers' rules forbid it, or TLS fails; nothing was done
 //   kInvalidArgument      do not try again
 #pragma once
 

@@ -83,7 +83,7 @@ SessionThread::SessionThread(SessionOptions options)
     : options_(Seeded(std::move(options))),
       forks_(CountForks()),
       valid_until_(Instant::min().time_since_epoch().count()),
-      loop_(runtime_, WithoutCallsMax(options_.client), *this),
+      loop_(runtime_, WithoutCallsMax(options_.client), *this, options_.identity),
       thread_([this] { Run(); }) {}
 
 std::shared_ptr<SessionThread> SessionThread::Make(SessionOptions options) {

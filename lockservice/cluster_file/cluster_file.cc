@@ -7,14 +7,12 @@
 #include <boost/json/value.hpp>
 #include <cerrno>
 #include <cstring>
-#include <fstream>
-#include <initializer_list>
 #include <iterator>
 #include <map>
 #include <optional>
 #include <utility>
 
-#include "lockservice/cluster_file/json_places.h"
+#include "lockservice/cluster_file/json_file.h"
 #include "lockservice/cluster_file/json_text.h"
 #include "storage/files/error_code_of.h"
 
@@ -33,101 +31,19 @@ constexpr std::uint64_t kFormatWithEpoch = 2;
 constexpr std::uint64_t kIdLimit = std::uint64_t{1} << 53;
 constexpr std::size_t kNameBytesMaxOfNode = 64;
 constexpr std::uint32_t kAlphaMax = 4096;
-constexpr std::size_t kFileBytesMax = 1 << 20;
 
 Status Invalid(std::string field, std::string_view why) {
   return {ErrorCode::kInvalidArgument, std::move(field) + ": " + std::string(why)};
 }
 
-// Released versions wrote addresses with the spaces that somebody had typed.
-std::string_view Trimmed(std::string_view text) {
-  constexpr std::string_view kSpaces = " \t\r\n";
-  const std::size_t first = text.find_first_not_of(kSpaces);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kSpaces) - first + 1);
+Address HostAndPort(ObjectReader& reader, std::string_view field) {
+  const std::string text = reader.Text(field);
+  if (!reader.status().ok()) return {};
+  Result<Address> address = paxos::net::ParseAddress(text);
+  if (address.has_value()) return *address;
+  reader.Fail(field, address.error().message());
+  return {};
 }
-
-// Reads the members of one JSON object; the first error sticks.
-class ObjectReader {
- public:
-  ObjectReader(const json::value& value, std::string path,
-               std::initializer_list<std::string_view> fields)
-      : path_(std::move(path)) {
-    object_ = value.if_object();
-    if (object_ == nullptr)
-      Fail("", "must be an object");
-    else
-      ExpectOnly(fields);
-  }
-
-  std::uint64_t Number(std::string_view field) {
-    const json::value* value = Member(field);
-    if (value == nullptr) return 0;
-    const auto* small = value->if_int64();
-    if (small != nullptr && *small >= 0) return static_cast<std::uint64_t>(*small);
-    Fail(field, "must be a whole number from 0 to 9007199254740992");
-    return 0;
-  }
-
-  std::string Text(std::string_view field) {
-    const json::value* value = Member(field);
-    if (value == nullptr) return {};
-    if (const json::string* text = value->if_string())
-      return std::string(Trimmed({text->data(), text->size()}));
-    Fail(field, "must be a text");
-    return {};
-  }
-
-  Address HostAndPort(std::string_view field) {
-    const std::string text = Text(field);
-    if (!status_.ok()) return {};
-    Result<Address> address = paxos::net::ParseAddress(text);
-    if (address.has_value()) return *address;
-    Fail(field, address.error().message());
-    return {};
-  }
-
-  [[nodiscard]] bool Has(std::string_view field) const {
-    return object_ != nullptr &&
-           object_->if_contains(json::string_view(field.data(), field.size())) != nullptr;
-  }
-
-  const json::array* Array(std::string_view field) {
-    const json::value* value = Member(field);
-    if (value != nullptr && !value->is_array()) Fail(field, "must be a list");
-    return status_.ok() ? value->if_array() : nullptr;
-  }
-
-  [[nodiscard]] const Status& status() const { return status_; }
-
- private:
-  void ExpectOnly(std::initializer_list<std::string_view> fields) {
-    for (const auto& member : *object_) {
-      const std::string_view key(member.key().data(), member.key().size());
-      if (std::find(fields.begin(), fields.end(), key) == fields.end())
-        Fail(key, "is not a field of this file");
-    }
-  }
-
-  const json::value* Member(std::string_view field) {
-    if (!status_.ok()) return nullptr;
-    const json::value* value = object_->if_contains(json::string_view(field.data(), field.size()));
-    if (value == nullptr) Fail(field, "is missing");
-    return value;
-  }
-
-  void Fail(std::string_view field, std::string_view why) {
-    if (!status_.ok()) return;
-    std::string where = path_;
-    if (!path_.empty() && !field.empty()) where += '.';
-    where += field;
-    status_ = Invalid(where.empty() ? "the file" : std::move(where), why);
-  }
-
-  const json::object* object_ = nullptr;
-  std::string path_;
-  Status status_;
-};
 
 std::string PathOf(std::size_t node) { return "nodes[" + std::to_string(node) + "]"; }
 
@@ -136,8 +52,8 @@ Result<ClusterNode> ParseNode(const json::value& value, std::size_t at) {
   ClusterNode node;
   node.name = reader.Text("name");
   node.id = paxos::NodeId(reader.Number("id"));
-  node.peer = reader.HostAndPort("peer");
-  node.client = reader.HostAndPort("client");
+  node.peer = HostAndPort(reader, "peer");
+  node.client = HostAndPort(reader, "client");
   if (!reader.status().ok()) return reader.status();
   return node;
 }
@@ -188,16 +104,6 @@ Status ValidateDistinct(const std::vector<ClusterNode>& nodes) {
     }
   }
   return Status::Ok();
-}
-
-// ", line 6, column 20" for "nodes[1].peer: ...", or for what is around it, if it is missing there.
-std::string PlaceOfError(std::string_view text, const Status& error) {
-  const std::string utf8 = ToUtf8(text);
-  const auto places = PlacesOfFields(utf8);
-  std::string path = error.message().substr(0, error.message().find(':'));
-  while (!path.empty() && !places.contains(path))
-    path.resize(path.find_last_of(".[") == std::string::npos ? 0 : path.find_last_of(".["));
-  return path.empty() ? "" : ", " + PlaceOf(utf8, places.at(path));
 }
 
 Status SystemError(const std::string& what) {
@@ -291,17 +197,11 @@ std::string ToJson(const ClusterFile& file) {
 }
 
 Result<ClusterFile> ReadClusterFile(const std::string& path) {
-  errno = 0;
-  std::ifstream in(path, std::ios::binary);
-  if (!in) return SystemError("cluster file " + path);
-  std::string text(kFileBytesMax + 1, '\0');
-  in.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<std::size_t>(in.gcount()));
-  if (in.bad()) return SystemError("cluster file " + path);
-  if (text.size() > kFileBytesMax) return Invalid("cluster file " + path, "is larger than 1 MiB");
-  Result<ClusterFile> file = ParseClusterFile(text);
+  const Result<std::string> text = ReadSettingsFile(path);
+  if (!text.has_value()) return text.error().Annotate("cluster file " + path);
+  Result<ClusterFile> file = ParseClusterFile(*text);
   if (!file.has_value())
-    return file.error().Annotate("cluster file " + path + PlaceOfError(text, file.error()));
+    return file.error().Annotate("cluster file " + path + PlaceOfError(*text, file.error()));
   return file;
 }
 

@@ -60,6 +60,9 @@ class Gateway {
   virtual paxos::Result<Caller> Admit(const Credentials& credentials) = 0;
   // For what a door answers by itself, such as metrics. `prefix` is a name or begins some.
   virtual paxos::Status Permit(const Caller& caller, Right right, std::string_view prefix) = 0;
+  // By the rules as they are at this moment. Asking is no refusal, so it is neither counted nor
+  // logged.
+  virtual Rights RightsOf(const Caller& caller) = 0;
 
   // A LeaseCall, whose tenant becomes the caller's; a Break; or a Transact of values. A take that
   // may wait is withdrawn after `wait_max`, and then gets Denied with Denial::kBusy. Bounds of the

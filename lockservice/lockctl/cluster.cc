@@ -35,7 +35,8 @@ ClientOptions ClientOptionsFor(std::vector<std::string> endpoints) {
 }
 
 Cluster::Cluster(const Settings& settings)
-    : settings_(settings), loop_(runtime_, ClientOptionsFor(settings.endpoints), *this) {}
+    : settings_(settings),
+      loop_(runtime_, ClientOptionsFor(settings.endpoints), *this, settings.identity) {}
 
 std::optional<CallResult> Cluster::Wait(CallId call) {
   std::optional<CallResult> result = Wait(call, kSilence);
@@ -103,8 +104,13 @@ std::optional<ReadResult> Cluster::Read(const Query& query, int* exit_code) {
 }
 
 std::optional<ReadResult> Cluster::ReadOrElse(const Query& query, const Query& older,
-                                              int* exit_code) {
+                                              int* exit_code, IfForbidden if_forbidden) {
   const auto result = Wait(StartRead(query));
+  const auto* error = result ? std::get_if<CallError>(&*result) : nullptr;
+  if (error != nullptr && IsForbidden(*error) && if_forbidden == IfForbidden::kSayNothing) {
+    *exit_code = static_cast<int>(ExitCode::kNotPermitted);
+    return std::nullopt;
+  }
   return IsNotUpgraded(result) ? Read(older, exit_code) : AnswerIn(result, exit_code);
 }
 
@@ -125,6 +131,7 @@ std::optional<ReadResult> Cluster::AnswerIn(const std::optional<CallResult>& res
 }
 
 int Cluster::Explain(const CallError& error) {
+  if (IsForbidden(error)) return Fail(ExitCode::kNotPermitted, error.message);
   switch (error.why) {
     case CallFailure::kUnreachable:
       return Fail(ExitCode::kUnreachable, "cluster unreachable: " + Unreachable());

@@ -23,6 +23,8 @@ struct Staleness {
 // [U1] A new cluster says so too, until just after its first election.
 bool IsNotUpgraded(const std::optional<CallResult>& result);
 
+enum class IfForbidden : std::uint8_t { kExplain, kSayNothing };
+
 class Cluster final : private ClientEvents {
  public:
   explicit Cluster(const Settings& settings);
@@ -54,7 +56,8 @@ class Cluster final : private ClientEvents {
   // An answer to a query, stale if the settings say so; none as above.
   std::optional<ReadResult> Read(const Query& query, int* exit_code);
   // The same, but servers that are too old for `query` are asked `older`.
-  std::optional<ReadResult> ReadOrElse(const Query& query, const Query& older, int* exit_code);
+  std::optional<ReadResult> ReadOrElse(const Query& query, const Query& older, int* exit_code,
+                                       IfForbidden if_forbidden = IfForbidden::kExplain);
   // One linearizable read, without a word.
   std::optional<CallResult> Peek(Query query, paxos::Duration at_most);
   // An operation that waits in no queue.

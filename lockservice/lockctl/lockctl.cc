@@ -15,6 +15,7 @@
 #include "lockservice/lockctl/signals.h"
 #include "lockservice/lockctl/text.h"
 #include "lockservice/program.h"
+#include "lockservice/protocol.h"
 
 namespace lockservice {
 
@@ -71,6 +72,12 @@ Options CommonOptions(Common& common) {
   });
   options.Add("--patience", "How long to try to reach a server that answers (seconds; default 10s)",
               DurationInto(common.settings.patience));
+  options.Add("--tls",
+              "Use TLS, with this folder's ca.crt and any tls.crt and tls.key (or LOCK_TLS)",
+              TextInto(common.settings.identity_files.tls_directory));
+  options.Add("--auth-file",
+              "File with an access token (or LOCK_AUTH_FILE, or the token in LOCK_AUTH)",
+              TextInto(common.settings.identity_files.token_file));
   options.AddFlag("-h,--help", "This help, or that of a command", [] {});
   options.AddFlag("-V,--version", "The version", [] {});
   return options;
@@ -88,6 +95,24 @@ Status SetEndpoints(Common& common) {
     return endpoints.error().Annotate(is_given ? "--endpoints" : "LOCK_ENDPOINTS");
   common.settings.endpoints = *endpoints;
   return Status::Ok();
+}
+
+std::string VariableOrNothing(const char* name) {
+  const char* const value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+// No option takes the token itself: every user of the machine can read a command line.
+Status SetIdentity(Settings& settings) {
+  IdentityFiles& files = settings.identity_files;
+  if (files.tls_directory.empty()) files.tls_directory = VariableOrNothing("LOCK_TLS");
+  if (files.token_file.empty()) files.token_file = VariableOrNothing("LOCK_AUTH_FILE");
+  paxos::Result<ClientIdentity> identity = ReadIdentity(files);
+  if (!identity.has_value()) return identity.error();
+  settings.identity = *std::move(identity);
+  if (files.token_file.empty()) settings.identity.token = VariableOrNothing("LOCK_AUTH");
+  if (settings.identity.token.size() <= kTokenBytesMax) return Status::Ok();
+  return {paxos::ErrorCode::kInvalidArgument, "LOCK_AUTH: it is too long for a token"};
 }
 
 // ---- from words to deeds --------------------------------------------------------------------
@@ -113,7 +138,9 @@ Status ReadRest(const Line& line, Common& common) {
   const Servers servers = line.command()->servers();
   const bool is_said = !common.endpoints.empty() || std::getenv("LOCK_ENDPOINTS") != nullptr;
   const bool is_needed = servers == Servers::kNeeded || (servers == Servers::kPerhaps && is_said);
-  return is_needed ? SetEndpoints(common) : Status::Ok();
+  if (!is_needed) return Status::Ok();
+  if (Status set = SetEndpoints(common); !set.ok()) return set;
+  return SetIdentity(common.settings);
 }
 
 int Main(int argc, char** argv) {

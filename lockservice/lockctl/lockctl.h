@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "lockservice/client/identity_io.h"
 #include "lockservice/exit_code.h"
 #include "lockservice/guard/guard.h"
 #include "lockservice/objects/operation.h"
@@ -24,6 +25,8 @@ struct Settings {
   std::chrono::milliseconds patience{10'000};  // to reach a server that answers
   bool reads_stale = false;                    // S23
   bool offers_stale = false;                   // the command takes --stale
+  IdentityFiles identity_files{};
+  ClientIdentity identity{};  // from those, or from LOCK_AUTH
 };
 
 // How to take a lock, for `run` and `acquire`.

@@ -103,7 +103,7 @@ Answer<std::vector<Claim>> AskForClaims(Cluster& cluster, const std::vector<Clai
                                         Token token) {
   std::vector<Claim> claims;
   for (const Claim& guess : guesses) {
-    const auto lock = AskAboutLock(cluster, guess.name);
+    const auto lock = AskAboutRelatedLock(cluster, guess.name);
     if (!lock.view) return {.exit_code = lock.exit_code};
     const std::vector<HoldView>& holds = lock.view->holds;
     const auto hold = std::find_if(holds.begin(), holds.end(), [&](const HoldView& each) {
@@ -169,6 +169,8 @@ int ReleaseInSession(Cluster& cluster, const ReleaseFlags& flags) {
   const CallResult result = *claims.view == std::vector{Claim{plain.name}}
                                 ? *cluster.Wait(cluster.client().Release(paxos::net::Now(), plain))
                                 : cluster.Call(Give{*claims.view, kCommandLineOwner, token});
+  const auto* error = std::get_if<CallError>(&result);
+  if (error != nullptr && IsForbidden(*error)) return cluster.Explain(*error);
   if (cluster.client().state(paxos::net::Now()) == SessionState::kLost)
     return ReleaseBroken(cluster, flags, *claims.view, result);
   return ReportRelease(cluster, flags, result);

@@ -26,7 +26,7 @@ of --ttl)",
 
 // S19: a session that is alive and is not renewed has had a lock broken.
 int ExplainUnrenewed(Cluster& cluster, const CallError& error, paxos::SessionId session) {
-  if (error.why != CallFailure::kSessionLost) return cluster.Explain(error);
+  if (error.why != CallFailure::kSessionLost || IsForbidden(error)) return cluster.Explain(error);
   const auto result = cluster.Peek(GetSession{session}, cluster.settings().patience);
   const auto* read = std::get_if<ReadResult>(&*result);
   const auto* view = read == nullptr ? nullptr : std::get_if<SessionView>(&read->reply);

@@ -6,6 +6,7 @@
 //        v queue, 128 + signal    v TERM, then KILL before valid_until; 75
 #include <algorithm>
 #include <csignal>
+#include <filesystem>
 #include <optional>
 
 #include "lockservice/lockctl/cluster.h"
@@ -129,17 +130,25 @@ class Watchdog final : public paxos::net::TurnHandler {
 Environment ChildEnvironment(Cluster& cluster, const AcquireFlags& flags, const Taken& taken) {
   const auto valid_until = std::chrono::duration_cast<std::chrono::milliseconds>(
       OnBootTime(paxos::net::ReadKernelClocks(), cluster.client().valid_until()));
-  return {{"LOCK_NAME", flags.name},
-          {"LOCK_TOKEN", ShortText(taken.token)},
-          {"LOCK_SESSION", ShortText(*cluster.client().session())},
-          {"LOCK_MODE", ModeWord(flags.kind.mode)},
-          {"LOCK_MODE_TOKEN", ShortText(taken.token)},
-          {"LOCK_PLACES", PlacesText(PlacesOf(taken))},
-          {"LOCK_ALSO", flags.also.empty() ? "" : std::to_string(flags.also.size())},
-          {"LOCK_TAKEN_OVER", taken.taken_over ? "1" : ""},
-          {"LOCK_RUNS", RunsWith(*cluster.client().session())},
-          {"LOCK_VALID_UNTIL_MS", std::to_string(valid_until.count())},
-          {"LOCK_ENDPOINTS", Joined(cluster.settings().endpoints, ",")}};
+  Environment environment{
+      {"LOCK_NAME", flags.name},
+      {"LOCK_TOKEN", ShortText(taken.token)},
+      {"LOCK_SESSION", ShortText(*cluster.client().session())},
+      {"LOCK_MODE", ModeWord(flags.kind.mode)},
+      {"LOCK_MODE_TOKEN", ShortText(taken.token)},
+      {"LOCK_PLACES", PlacesText(PlacesOf(taken))},
+      {"LOCK_ALSO", flags.also.empty() ? "" : std::to_string(flags.also.size())},
+      {"LOCK_TAKEN_OVER", taken.taken_over ? "1" : ""},
+      {"LOCK_RUNS", RunsWith(*cluster.client().session())},
+      {"LOCK_VALID_UNTIL_MS", std::to_string(valid_until.count())},
+      {"LOCK_ENDPOINTS", Joined(cluster.settings().endpoints, ",")}};
+  const IdentityFiles& files = cluster.settings().identity_files;
+  for (const auto& [name, path] :
+       Environment{{"LOCK_TLS", files.tls_directory}, {"LOCK_AUTH_FILE", files.token_file}}) {
+    std::error_code ignored;
+    if (!path.empty()) environment.emplace_back(name, std::filesystem::absolute(path, ignored));
+  }
+  return environment;
 }
 
 bool HasReleased(Cluster& cluster, paxos::SessionId session) {

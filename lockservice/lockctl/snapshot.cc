@@ -79,9 +79,8 @@ int Save(const Settings& settings, const std::string& path) {
                 "snapshot: which servers? Say --endpoints HOST:PORT,... or set LOCK_ENDPOINTS");
   if (Status may = CheckMayWrite(path); !may.ok()) return Fail(ExitCode::kUsage, may.message());
   Progress progress;
-  const auto saved =
-      DownloadState(settings.endpoints, path, settings.patience,
-                    [&progress](std::uint64_t at, std::uint64_t of) { progress(at, of); });
+  const auto saved = DownloadState(
+      settings, path, [&progress](std::uint64_t at, std::uint64_t of) { progress(at, of); });
   if (!saved.has_value() && saved.error().code() == ErrorCode::kUnavailable)
     return Fail(ExitCode::kUnreachable, "no server gave its state: " + saved.error().message());
   if (!saved.has_value())

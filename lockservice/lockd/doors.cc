@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include "lockservice/lockd/protection.h"
+
 namespace lockservice {
 namespace {
 
@@ -13,28 +15,41 @@ ClientOptions ClientOf(const ClusterFile& file) {
   return options;
 }
 
-doors::OverviewOptions OverviewOf(const ClusterFile& file) {
+doors::OverviewOptions OverviewOf(const ClusterFile& file, const Protection& protection) {
   doors::OverviewOptions options{file.cluster, QUORATE_VERSION};
   for (const ClusterNode& node : file.nodes)
     options.members.push_back({node.id, node.name, ShortText(node.client)});
+  options.identity = protection.identity();
+  if (protection.tls() == nullptr) return options;
+  options.certificate_left = [tls = protection.tls()] {
+    return std::chrono::floor<std::chrono::seconds>(tls->TimeUntilExpiry());
+  };
   return options;
+}
+
+void Protect(paxos::net::StreamPortOptions& port, const Protection& protection) {
+  port.tls = protection.tls();
+  port.admits_plain_from_afar = protection.admits_plain();
 }
 
 }  // namespace
 
 Doors::Doors(paxos::net::Runtime& runtime, const ClusterFile& file, const Server& server,
-             Access& access)
-    : gateway_(runtime, server, access, ClientOf(file)),
-      overview_(runtime, server, gateway_, OverviewOf(file)),
+             Protection& protection)
+    : protection_(protection),
+      gateway_(runtime, server, protection.access(), ClientOf(file), protection.identity()),
+      overview_(runtime, server, gateway_, OverviewOf(file, protection)),
       context_{runtime, gateway_, overview_, [this](const std::string& line) { Warn(line); }} {}
 
-paxos::Status Doors::Open(const DoorPlan& plan) {
+paxos::Status Doors::Open(DoorPlan plan) {
   if (plan.redis) {
+    Protect(plan.redis->port, protection_);
     auto door = doors::OpenRedisDoor(context_, *plan.redis);
     if (!door.has_value()) return door.error().Annotate("open the Redis port");
     redis_ = std::move(*door);
   }
   if (plan.http) {
+    Protect(plan.http->port, protection_);
     auto door = doors::OpenHttpDoor(context_, *plan.http);
     if (!door.has_value()) return door.error().Annotate("open the HTTP port");
     http_ = std::move(*door);

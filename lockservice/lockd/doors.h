@@ -12,6 +12,8 @@
 
 namespace lockservice {
 
+class Protection;
+
 // None: that door stays shut.
 struct DoorPlan {
   std::optional<doors::RedisOptions> redis{};
@@ -22,16 +24,17 @@ class Doors {
  public:
   // All must outlive it.
   Doors(paxos::net::Runtime& runtime, const ClusterFile& file, const Server& server,
-        Access& access);
+        Protection& protection);
 
   // kIo: a port cannot be had.
-  paxos::Status Open(const DoorPlan& plan);
+  paxos::Status Open(DoorPlan plan);
   // For the ready line: " redis=127.0.0.1:6379 http=127.0.0.1:7280"
   [[nodiscard]] std::string Addresses() const;
 
  private:
   void Warn(const std::string& line);
 
+  const Protection& protection_;
   doors::ClusterGateway gateway_;
   doors::ClusterOverview overview_;
   doors::DoorContext context_;

@@ -162,11 +162,41 @@ Exit codes: those of lockd (lockd --help); 75 if it is too early.
   return restore;
 }
 
+CLI::App* AddToken(CLI::App& app, TokenFlags& flags) {
+  CLI::App* token = app.add_subcommand(
+      "token", "Draw an access token for a user, and print it with its digest for the access file");
+  token
+      ->add_option(
+          "--out", flags.out,
+          "Write the token to this new file, which only its owner can read, and print only "
+          "the digest")
+      ->check(WhyNoFile);
+  return token;
+}
+
+void AddProtection(CLI::App& run, ServeFlags& flags) {
+  run.add_option("--tls", flags.tls_directory,
+                 "Folder with this node's ca.crt, tls.crt and tls.key, as `lockd certs` makes it. "
+                 "Peers and other machines must then use TLS. It is read again when it changes")
+      ->check(WhyNoFile);
+  run.add_option("--access", flags.access_file,
+                 "Access file: the users, and what each may do. It is read again when it changes. "
+                 "Without it, other machines need a client certificate, and may do everything")
+      ->check(WhyNoFile)
+      ->needs("--tls");
+  run.add_option(
+         "--audit", flags.audit_file,
+         "File to which refusals, breaks, backups and reloads are appended as lines of JSON")
+      ->check(WhyNoFile);
+  run.add_flag("--audit-all", flags.audits_all, "Also append takes, releases and writes")
+      ->needs("--audit");
+}
+
 CLI::App* AddRun(CLI::App& app, ServeFlags& flags) {
   CLI::App* run = app.add_subcommand(
       "run",
-      "Serve until SIGTERM or SIGINT. SIGHUP changes nothing: the log is stderr, so there is no "
-      "file to reopen");
+      "Serve until SIGTERM or SIGINT. SIGHUP opens the files of --tls, --access and --audit "
+      "anew");
   run->add_option("--cluster", flags.cluster_file, "Cluster file")->required();
   run->add_option("--dir", flags.directory, "The node's directory, as `lockd init` made it")
       ->required();
@@ -184,9 +214,12 @@ CLI::App* AddRun(CLI::App& app, ServeFlags& flags) {
   run->add_option("--http", flags.http,
                   "HOST:PORT to listen on for HTTP: the JSON API, the console, health checks, "
                   "metrics, and the locks of etcd and Consul");
-  run->add_flag("--insecure", flags.insecure,
-                "Serve other machines without encryption or passwords: whoever reaches the ports "
-                "may take every lock");
+  AddProtection(*run, flags);
+  run->add_flag(
+      "--insecure", flags.insecure,
+      "Serve other machines without encryption or passwords: whoever reaches the ports "
+      "may take every lock. With --tls, plain peers and clients are accepted too, so that a "
+      "cluster can move to TLS node by node");
   run->add_option("--log-level", flags.log_level, "trace, debug, info, warn or error")
       ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error"}))
       ->capture_default_str();
@@ -226,11 +259,13 @@ int Main(int argc, char** argv) {
   CertsFlags certs_flags;
   RestoreFlags restore_flags;
   ServeFlags run_flags;
+  TokenFlags token_flags;
   const CLI::App* genesis = AddGenesis(app, genesis_flags);
   const CLI::App* init = AddInit(app, init_flags);
   const CLI::App* certs = AddCerts(app, certs_flags);
   const CLI::App* restore = AddRestore(app, restore_flags);
   AddRun(app, run_flags);
+  const CLI::App* token = AddToken(app, token_flags);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
@@ -240,6 +275,7 @@ int Main(int argc, char** argv) {
   if (init->parsed()) return static_cast<int>(Init(init_flags));
   if (certs->parsed()) return static_cast<int>(Certs(certs_flags));
   if (restore->parsed()) return static_cast<int>(Restore(restore_flags));
+  if (token->parsed()) return static_cast<int>(MakeToken(token_flags));
   return static_cast<int>(Run(run_flags));
 }
 

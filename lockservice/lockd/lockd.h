@@ -47,6 +47,10 @@ struct ServeFlags {
   std::string redis{};          // empty: that door stays shut
   std::string http{};
   std::string redis_del = "own";
+  std::string tls_directory{};  // empty: there is none, as with the next two
+  std::string access_file{};
+  std::string audit_file{};
+  bool audits_all = false;
   std::string log_level = "info";
   bool insecure = false;
   std::uint64_t log_bytes_max = paxos::ReplicaOptions{}.log_bytes_max;
@@ -54,6 +58,12 @@ struct ServeFlags {
 };
 // Serves until SIGTERM or SIGINT.
 ExitCode Run(const ServeFlags& flags);
+
+struct TokenFlags {
+  std::string out{};  // empty: the token is printed
+};
+// Draws a token for a user, and prints its digest for the access file.
+ExitCode MakeToken(const TokenFlags& flags);
 
 // Says `status` on stderr; its exit code.
 ExitCode Complain(const paxos::Status& status);

@@ -1,18 +1,18 @@
 #include <fcntl.h>
 #include <spdlog/spdlog.h>
 
-#include <algorithm>
 #include <csignal>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/lockd/doors.h"
 #include "lockservice/lockd/forked_state.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/log.h"
+#include "lockservice/lockd/protection.h"
 #include "lockservice/lockd/report.h"
+#include "lockservice/lockd/run_plan.h"
 #include "lockservice/program.h"
 #include "lockservice/server/log_share.h"
 #include "lockservice/server/server_io.h"
@@ -25,93 +25,12 @@ namespace lockservice {
 
 using paxos::ErrorCode;
 using paxos::Instant;
-using paxos::NodeId;
 using paxos::Status;
 using paxos::net::Address;
 
 namespace {
 
-// What a start goes by, once everything that can be checked without the disk's log is.
-struct Plan {
-  ClusterFile file{};
-  ClusterNode self{};
-  Address listen_peer{};
-  Address listen_client{};
-  std::size_t clients_max = 0;  // connected at once
-  DoorPlan doors{};
-};
-
-paxos::Result<Address> ListenAddress(const char* flag, const std::string& text,
-                                     const Address& otherwise) {
-  if (text.empty()) return otherwise;
-  paxos::Result<Address> address = paxos::net::ParseAddress(text);
-  if (!address.has_value()) return address.error().Annotate(flag);
-  return address;
-}
-
-Status CheckExposure(const ServeFlags& flags, const Address& address) {
-  if (flags.insecure || paxos::net::IsLoopback(address)) return Status::Ok();
-  return {ErrorCode::kInvalidArgument,
-          "listen on " + ShortText(address) +
-              ": other machines would be served without encryption or passwords; say --insecure "
-              "if the network is trusted"};
-}
-
-template <class Options>
-Status PlanDoor(const ServeFlags& flags, const char* flag, const std::string& text,
-                std::optional<Options>& door) {
-  if (text.empty()) return Status::Ok();
-  const auto address = ListenAddress(flag, text, {});
-  if (!address.has_value()) return address.error();
-  door.emplace().port.address = *address;
-  return CheckExposure(flags, *address);
-}
-
-paxos::Result<DoorPlan> PlanDoors(const ServeFlags& flags) {
-  DoorPlan plan;
-  Status planned = PlanDoor(flags, "--redis", flags.redis, plan.redis);
-  if (planned.ok()) planned = PlanDoor(flags, "--http", flags.http, plan.http);
-  if (!planned.ok()) return planned;
-  if (plan.redis) plan.redis->deletes_any = flags.redis_del == "any";
-  return plan;
-}
-
-paxos::Result<Plan> MakePlan(const ServeFlags& flags) {
-  Plan plan;
-  paxos::Result<ClusterFile> file = ReadClusterFile(flags.cluster_file);
-  if (!file.has_value()) return file.error();
-  plan.file = *std::move(file);
-  const auto identity = paxos::storage::ReadIdentity(flags.directory);
-  if (!identity.has_value()) return identity.error().Annotate("data directory " + flags.directory);
-  const ClusterNode* self = plan.file.FindById(identity->node);
-  if (identity->cluster != plan.file.cluster || self == nullptr) {
-    return Status(ErrorCode::kForeign, flags.directory + " is the disk of " + ShortText(*identity) +
-                                           ", which " + flags.cluster_file + " does not list");
-  }
-  if (identity->genesis != plan.file.genesis()) {
-    return Status(
-        ErrorCode::kForeign,
-        flags.directory + " was made for other nodes or another alpha than " + flags.cluster_file +
-            " lists: they are fixed when the cluster is made, and the nodes that still go "
-            "by the old file could form a second quorum [M1]");
-  }
-  plan.self = *self;
-  const auto peer = ListenAddress("--listen-peer", flags.listen_peer, self->peer);
-  if (!peer.has_value()) return peer.error();
-  const auto client = ListenAddress("--listen-client", flags.listen_client, self->client);
-  if (!client.has_value()) return client.error();
-  plan.listen_peer = *peer;
-  plan.listen_client = *client;
-  for (const Address& address : {*peer, *client}) {
-    if (Status exposed = CheckExposure(flags, address); !exposed.ok()) return exposed;
-  }
-  const auto doors = PlanDoors(flags);
-  if (!doors.has_value()) return doors.error();
-  plan.doors = *doors;
-  return plan;
-}
-
-ServerOptions OptionsOf(const Plan& plan, std::uint64_t log_bytes_max) {
+ServerOptions OptionsOf(const RunPlan& plan, std::uint64_t log_bytes_max) {
   ServerOptions options;
   options.replica.log_bytes_max = log_bytes_max;
   options.replica.self = plan.self.id;
@@ -126,15 +45,26 @@ ServerOptions OptionsOf(const Plan& plan, std::uint64_t log_bytes_max) {
   return options;
 }
 
-paxos::net::TcpTransportOptions TransportOf(const Plan& plan) {
+paxos::net::TcpTransportOptions TransportOf(const RunPlan& plan, const Protection& protection) {
   paxos::net::TcpTransportOptions options;
   options.self = plan.self.id;
   options.cluster = plan.file.cluster;
   options.listen = plan.listen_peer;
+  options.tls = protection.tls();
+  options.admits_plain = protection.admits_plain();
   for (const ClusterNode& node : plan.file.nodes) {
     if (node.id != plan.self.id) options.peers[node.id] = node.peer;
   }
   return options;
+}
+
+ServerLoopOptions ClientPortOf(const RunPlan& plan, Protection& protection) {
+  return {.cluster = plan.file.cluster,
+          .client_listen = plan.listen_client,
+          .connections_max = plan.clients_max,
+          .tls = protection.tls(),
+          .admits_plain_from_afar = protection.admits_plain(),
+          .access = protection.is_open_to_all() ? nullptr : &protection.access()};
 }
 
 // Logs how far a pass over the log has come: once a second, and at its end.
@@ -151,14 +81,14 @@ auto ProgressLines(const char* verb) {
 // A node of the cluster, from its disk to its ports.
 class Lockd final : private paxos::NodeEvents {
  public:
-  Lockd(paxos::net::Runtime& runtime, const Plan& plan, std::uint64_t log_bytes_max,
-        paxos::storage::LevelDbStorage& disk)
+  Lockd(paxos::net::Runtime& runtime, const RunPlan& plan, Protection& protection,
+        std::uint64_t log_bytes_max, paxos::storage::LevelDbStorage& disk)
       : runtime_(runtime),
         plan_(plan),
-        transport_(runtime, TransportOf(plan)),
+        protection_(protection),
+        transport_(runtime, TransportOf(plan, protection)),
         server_(OptionsOf(plan, log_bytes_max), disk, transport_, this),
-        loop_(runtime, transport_, server_,
-              ServerLoopOptions{plan.file.cluster, plan.listen_client, plan.clients_max}),
+        loop_(runtime, transport_, server_, ClientPortOf(plan, protection)),
         report_(runtime, server_, plan.file, log_bytes_max) {
     disk.Start(server_.node());
     server_.FreezeBy(ForkState);
@@ -178,7 +108,7 @@ class Lockd final : private paxos::NodeEvents {
   Status OpenPorts() {
     Status opened = loop_.OpenPorts();
     if (!opened.ok() || (!plan_.doors.redis && !plan_.doors.http)) return opened;
-    return doors_.emplace(runtime_, plan_.file, server_, access_).Open(plan_.doors);
+    return doors_.emplace(runtime_, plan_.file, server_, protection_).Open(plan_.doors);
   }
 
   // What tests and scripts wait for.
@@ -208,8 +138,8 @@ class Lockd final : private paxos::NodeEvents {
   }
 
   paxos::net::Runtime& runtime_;
-  const Plan& plan_;
-  Access access_;
+  const RunPlan& plan_;
+  Protection& protection_;
   paxos::net::TcpTransport transport_;
   Server server_;
   ServerLoop loop_;
@@ -223,19 +153,6 @@ class Lockd final : private paxos::NodeEvents {
 ExitCode CannotStart(ExitCode code, const Status& why) {
   spdlog::error("cannot start: {}", why.ToString());
   return code;
-}
-
-// For the log's tables, peers and strangers at their port, and whatever the libraries open. Clients
-// get the rest: a disk that can open no file has failed.
-constexpr std::size_t kFilesOfItsOwn = 512;
-
-// The ports for clients get equal shares.
-void ShareFiles(std::size_t files, Plan& plan) {
-  const std::size_t ports = 1U + (plan.doors.redis ? 1U : 0U) + (plan.doors.http ? 1U : 0U);
-  const std::size_t rest = files - std::min(files, kFilesOfItsOwn);
-  plan.clients_max = std::min(rest / ports, ServerLoopOptions{}.connections_max);
-  if (plan.doors.redis) plan.doors.redis->port.connections_max = plan.clients_max;
-  if (plan.doors.http) plan.doors.http->port.connections_max = plan.clients_max;
 }
 
 // Debian and Ubuntu map a machine's own name to 127.0.1.1.
@@ -260,17 +177,20 @@ Status CheckReadyFd(int fd) {
 }
 
 // SIGHUP comes from a terminal that closes, and from whoever rotates logs.
-void OnSignal(paxos::net::Runtime& runtime, int signal) {
+void OnSignal(paxos::net::Runtime& runtime, Protection& protection, int signal) {
   if (signal == SIGHUP) {
-    spdlog::info("SIGHUP: serving on; nothing is reopened or read anew, since the log is stderr");
-    return;
+    spdlog::info("SIGHUP: serving on; the files of --tls, --access and --audit are opened anew");
+    return protection.OpenFilesAgain();
   }
   spdlog::info("stopping: signal {}", signal);
   runtime.Stop();
 }
 
-ExitCode RunNode(const ServeFlags& flags, const Plan& plan) {
+ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   paxos::net::Runtime runtime;
+  Protection protection(runtime, flags);
+  if (Status opened = protection.Open(plan); !opened.ok())
+    return CannotStart(ExitCodeOf(opened), opened);
   spdlog::info("checking the log in {}", flags.directory);
   const paxos::storage::CheckProgress progress = ProgressLines("checked");
   auto disk = paxos::storage::OpenStorage(
@@ -279,13 +199,13 @@ ExitCode RunNode(const ServeFlags& flags, const Plan& plan) {
       [&runtime](std::function<void()> function) { runtime.Post(std::move(function)); });
   if (!disk.has_value()) return CannotStart(ExitCodeOf(disk.error()), disk.error());
   spdlog::info("restoring the state");
-  Lockd lockd(runtime, plan, flags.log_bytes_max, **disk);
+  Lockd lockd(runtime, plan, protection, flags.log_bytes_max, **disk);
   if (Status recovered = lockd.Recover(); !recovered.ok())
     return CannotStart(ExitCodeOf(recovered), recovered);
   // Not before: nobody would look while the log is replayed, and until then a signal may just end
   // it.
   runtime.OnSignals({SIGTERM, SIGINT, SIGHUP},
-                    [&runtime](int signal) { OnSignal(runtime, signal); });
+                    [&](int signal) { OnSignal(runtime, protection, signal); });
   if (Status opened = lockd.OpenPorts(); !opened.ok())
     return CannotStart(ExitCode::kSystem, opened);
   spdlog::info("node {} of cluster {}: peers on {}, clients on {}, {} commands applied",
@@ -308,18 +228,14 @@ ExitCode Run(const ServeFlags& flags) {
     Complain(ready);
     return ExitCode::kUsage;
   }
-  paxos::Result<Plan> plan = MakePlan(flags);
+  paxos::Result<RunPlan> plan = PlanRun(flags);
   if (!plan.has_value()) return Complain(plan.error());
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);  // a file beyond `ulimit -f` is a write that fails: exit code 74
   std::signal(SIGHUP, SIG_IGN);   // until RunNode catches it
   StartLog(plan->self.name, flags.log_level);
-  ShareFiles(RaiseFileLimit(), *plan);
-  if (plan->clients_max == 0)
-    return CannotStart(
-        ExitCode::kConfig,
-        {ErrorCode::kInvalidArgument,
-         "ulimit -n: at least " + std::to_string(kFilesOfItsOwn + 1) + " open files are needed"});
+  if (Status shared = ShareFiles(RaiseFileLimit(), *plan); !shared.ok())
+    return CannotStart(ExitCode::kConfig, shared);
   return RunNode(flags, *plan);
 }
 

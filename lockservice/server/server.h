@@ -26,6 +26,7 @@
 #include "lockservice/objects/lock_table.h"
 #include "lockservice/protocol.h"
 #include "lockservice/server/backups.h"
+#include "lockservice/server/clearance.h"
 #include "lockservice/server/requests.h"
 #include "lockservice/server/watchers.h"
 #include "paxos/session/server.h"
@@ -84,6 +85,8 @@ class Server final : private paxos::SessionServerEvents {
 
   // ---- inputs
   void OnRequest(paxos::Instant now, ConnectionId from, Request request);
+  // The same from a client that may not do everything.
+  void OnRequest(paxos::Instant now, ConnectionId from, Request request, Clearance clearance);
   void OnDisconnect(ConnectionId connection) {
     calls_.OnDisconnect(connection);
     backups_.OnDisconnect(connection);
@@ -125,6 +128,10 @@ class Server final : private paxos::SessionServerEvents {
  private:
   // Asks the reads of CheckAge, and is sent nothing.
   static constexpr ConnectionId kOwnConnection{~std::uint64_t{0}};
+
+  // ---- permissions
+  void OnSessionKnown(const Asker& asker, RequestBody body, Clearance clearance);
+  void OnCleared(const Asker& asker, RequestBody body, std::optional<Refused> call_refusal);
 
   // ---- one per request type
   void On(const Asker& asker, OpenRequest open);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lockservice/access/native_caller.h"
 #include "paxos/codec/archive.h"
 
 namespace lockservice {
@@ -33,7 +34,14 @@ class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
   ClientPort(ServerLoop& loop, ConnectionId id, std::unique_ptr<Connection> connection)
       : loop_(loop), id_(id), connection_(std::move(connection)) {
     connection_->SetHandler(*this);
+    if (loop.options_.access == nullptr) return;
+    caller_.emplace(*loop.options_.access, Credentials{.remote = connection_->remote(),
+                                                       .certificate = connection_->certified()});
   }
+
+  [[nodiscard]] ConnectionId id() const { return id_; }
+  // Null: it may do everything.
+  [[nodiscard]] NativeCaller* caller() { return caller_ ? &*caller_ : nullptr; }
 
   // Whoever asks for more than it reads is told to come back, before it is cut off.
   void Send(const OutgoingResponse& response) {
@@ -49,11 +57,11 @@ class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
   void Send(const BackupPart& part) { connection_->Send(FrameType::kBackupPart, 0, part); }
 
   Status OnFrame(Connection& /*connection*/, const Frame& frame) override {
-    if (frame.type == FrameType::kBackupRequest) return loop_.OnBackup(id_, frame.payload);
+    if (frame.type == FrameType::kBackupRequest) return loop_.OnBackup(*this, frame.payload);
     if (frame.type != FrameType::kClientRequest)
       return {ErrorCode::kDamaged, "a frame that is no request"};
     level_ = std::min(frame.group, kClientLevel);
-    return loop_.OnRequest(id_, frame.payload);
+    return loop_.OnRequest(*this, frame.payload);
   }
   void OnClosed(Connection& connection, const Status& why) override {
     loop_.OnClosed(id_, connection.remote(), why);
@@ -63,6 +71,7 @@ class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
   ServerLoop& loop_;
   ConnectionId id_;
   std::unique_ptr<Connection> connection_;
+  std::optional<NativeCaller> caller_;
   std::uint32_t level_ = 0;  // that the client understands
 };
 
@@ -89,11 +98,14 @@ Status ServerLoop::OpenPorts() {
   paxos::net::ListenerOptions listen;
   listen.address = options_.client_listen;
   listen.connections_max = options_.connections_max;
+  listen.tls = options_.tls;
+  listen.admits_plain_from_afar = options_.admits_plain_from_afar;
   listen.connection.write_bytes_max = options_.answer_bytes_max;
   // The kernel counts a reader's full buffer as silence: a slow one has as long as one that hangs.
   listen.connection.unacknowledged_max = listen.connection.write_stall_max;
-  const Hello ours{paxos::net::Role::kPeer, paxos::net::kProtocolVersion, options_.cluster,
-                   server_.node().replica().options().self};
+  Hello ours{paxos::net::Role::kPeer, paxos::net::kProtocolVersion, options_.cluster,
+             server_.node().replica().options().self};
+  ours.levels.machine = kClientLevel;
   paxos::net::HelloExpectations expected;
   expected.role = paxos::net::Role::kClient;
   expected.cluster = options_.cluster;
@@ -122,9 +134,11 @@ void ServerLoop::SendResponses(paxos::Instant now) {
     const auto port = ports_.find(to);
     if (port != ports_.end()) port->second->Send(part);
   }
-  for (const OutgoingResponse& response : server_.TakeOutgoing()) {
+  for (OutgoingResponse& response : server_.TakeOutgoing()) {
     const auto port = ports_.find(response.to);
-    if (port != ports_.end()) port->second->Send(response);
+    if (port == ports_.end()) continue;
+    if (NativeCaller* caller = port->second->caller()) caller->Review(response);
+    port->second->Send(response);
   }
 }
 
@@ -140,21 +154,32 @@ void ServerLoop::OnGreetingFailed(const std::string& remote, const Status& why) 
   if (!just_went) CutOff(remote, why);
 }
 
-Status ServerLoop::OnRequest(ConnectionId from, std::string_view payload) {
+Status ServerLoop::OnRequest(ClientPort& from, std::string_view payload) {
   auto request = paxos::Decode<Request>(payload);
   if (!request.has_value()) return request.error().Annotate("request");
+  NativeCaller* const caller = from.caller();
+  if (auto* login = std::get_if<LoginRequest>(&request->body))
+    return caller == nullptr ? Status::Ok() : caller->LogIn(std::move(login->token));
   // The reads of a turn share one reading of the clocks, which would be 4 % of the cost of each. It
   // only decides when a read is given up.
   if (!asked_at_ || !std::holds_alternative<ReadRequest>(request->body))
     asked_at_ = paxos::net::Now();
-  server_.OnRequest(*asked_at_, from, *std::move(request));
+  const auto role = server_.node().replica().IsLeading() ? NativeCaller::Role::kLeader
+                                                         : NativeCaller::Role::kFollower;
+  Clearance clearance = caller != nullptr ? caller->Clear(*request, role) : Clearance{};
+  server_.OnRequest(*asked_at_, from.id(), *std::move(request), std::move(clearance));
   return Status::Ok();
 }
 
-Status ServerLoop::OnBackup(ConnectionId from, std::string_view payload) {
+Status ServerLoop::OnBackup(ClientPort& from, std::string_view payload) {
   const auto request = paxos::Decode<BackupRequest>(payload);
   if (!request.has_value()) return request.error().Annotate("backup request");
-  server_.backups().OnRequest(paxos::net::Now(), from, *request);
+  const Status may = from.caller() == nullptr ? Status::Ok() : from.caller()->Permit(*request);
+  if (may.ok()) {
+    server_.backups().OnRequest(paxos::net::Now(), from.id(), *request);
+  } else {
+    from.Send(BackupPart{.refusal = std::string(kForbidden) + may.message()});
+  }
   return Status::Ok();
 }
 

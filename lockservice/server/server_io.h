@@ -23,7 +23,13 @@
 #include "net/runtime.h"
 #include "net/tcp_transport.h"
 
+namespace paxos::net {
+class Tls;
+}
+
 namespace lockservice {
+
+class Access;
 
 struct ServerLoopOptions {
   paxos::ClusterId cluster{};
@@ -34,6 +40,14 @@ struct ServerLoopOptions {
 
   // Answers that a client's socket has not taken yet; a client that does not read is cut off.
   std::size_t answer_bytes_max = std::size_t{4} << 20;
+
+  // Null: every connection is plain. Otherwise plain ones are taken only from loopback, unless
+  // `admits_plain_from_afar`.
+  std::shared_ptr<const paxos::net::Tls> tls{};
+  bool admits_plain_from_afar = false;
+
+  // Who may do what; it must outlive the loop. Null: everybody may do everything.
+  Access* access = nullptr;
 };
 
 class ServerLoop final : public paxos::net::NodeLoop, private paxos::net::ListenerEvents {
@@ -65,8 +79,8 @@ class ServerLoop final : public paxos::net::NodeLoop, private paxos::net::Listen
   void OnConnection(std::unique_ptr<paxos::net::Connection> connection,
                     const paxos::net::Hello& theirs) override;
   void OnGreetingFailed(const std::string& remote, const paxos::Status& why) override;
-  paxos::Status OnRequest(ConnectionId from, std::string_view payload);
-  paxos::Status OnBackup(ConnectionId from, std::string_view payload);
+  paxos::Status OnRequest(ClientPort& from, std::string_view payload);
+  paxos::Status OnBackup(ClientPort& from, std::string_view payload);
   void OnClosed(ConnectionId connection, const std::string& remote, const paxos::Status& why);
   void SendResponses(paxos::Instant now);
   void CutOff(const std::string& remote, const paxos::Status& why);

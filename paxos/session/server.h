@@ -92,6 +92,8 @@ class SessionServer final : private NodeEvents {
   // [R1], and answers. If this node neither leads nor reaches a leader, the asker is told so
   // instead.
   void Read(Instant now, const Asker& asker, Look look);
+  // With NotLeader, for a request that only the leader should judge.
+  void AnswerWhereToAsk(const Asker& asker);
   // What it asked is forgotten, but for the calls that are on their way through the log.
   void OnDisconnect(ConnectionId connection) { requests_.Drop(connection); }
   void OnTime(Instant now);
@@ -134,7 +136,6 @@ class SessionServer final : private NodeEvents {
   void AnswerNotDone(PendingId id, ServerAnswer answer);
   void AnswerKeepAlives();
   void AnswerAllNotLeader();
-  void AnswerWhereToAsk(const Asker& asker);
   void Answer(const Asker& asker, ServerAnswer answer);
   [[nodiscard]] ServerAnswer WhyRefused(Refusal why, std::optional<NodeId> leader) const;
   [[nodiscard]] NotLeader WhereToAsk(std::optional<NodeId> leader) const;

@@ -287,6 +287,12 @@ std::optional<LogTime> SessionTable::deadline(SessionId session) const {
 
 bool SessionTable::IsAlive(SessionId session) const { return sessions_.contains(session); }
 
+std::optional<Nonce> SessionTable::nonce(SessionId session) const {
+  const auto found = sessions_.find(session);
+  if (found == sessions_.end()) return std::nullopt;
+  return found->second.nonce;
+}
+
 bool SessionTable::IsUnseen(SessionId session, std::uint64_t seq) const {
   const auto found = sessions_.find(session);
   return found != sessions_.end() && seq >= found->second.answered_below &&

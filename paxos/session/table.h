@@ -112,6 +112,8 @@ class SessionTable final : public StateMachine {
   // When the log's time ends it unless it is renewed; none if it does not live.
   [[nodiscard]] std::optional<LogTime> deadline(SessionId session) const;
   [[nodiscard]] bool IsAlive(SessionId session) const;
+  // With which it was opened; none if it does not live.
+  [[nodiscard]] std::optional<Nonce> nonce(SessionId session) const;
   // Whether the call would be executed if it came now: the session lives, and the call was neither
   // executed nor answered before.
   [[nodiscard]] bool IsUnseen(SessionId session, std::uint64_t seq) const;

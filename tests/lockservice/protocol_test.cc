@@ -25,6 +25,7 @@ std::vector<RequestBody> EveryRequest() {
       CloseRequest{SessionId(5)},
       ReadRequest{ListLocks{"jobs/", "jobs/a", 10}},
       StatusRequest{},
+      LoginRequest{{}, "token"},
   };
 }
 

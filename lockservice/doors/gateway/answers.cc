@@ -27,8 +27,10 @@ void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
   Asked& asked = found->second;
   if (const auto* read = std::get_if<ReadResult>(&result)) {
     const Asked done = Remove(id);
+    ReadResult shown = *read;
+    if (done.restricted) access_.Conceal(*done.restricted, shown.reply);
     is_calling_back_ = true;
-    if (done.on_read) done.on_read(*read);
+    if (done.on_read) done.on_read(std::move(shown));
     is_calling_back_ = false;
     return;
   }
@@ -83,7 +85,9 @@ Denied ClusterGateway::BusyAt(const std::string& name) const {
 // A read comes here only with an error.
 void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply> reply) {
   const Asked asked = Remove(id);
+  if (asked.audited) asked.audited->End(reply);
   if (!asked.on_read && !asked.on_reply) return;
+  if (asked.restricted && reply.has_value()) access_.Conceal(*asked.restricted, *reply);
   DoorCounts& counts = CountsOf(asked.tenant.door);
   if (!reply.has_value()) {
     static_cast<void>(Count(asked.tenant.door, reply.error()));

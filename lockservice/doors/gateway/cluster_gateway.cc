@@ -43,15 +43,15 @@ paxos::Status CheckOperation(const Operation& operation) {
 }  // namespace
 
 ClusterGateway::ClusterGateway(paxos::net::Runtime& runtime, const Server& server, Access& access,
-                               ClientOptions cluster)
+                               ClientOptions cluster, const ClientIdentity& identity)
     : runtime_(runtime), server_(server), access_(access) {
   // The leader is one of few, and near.
   cluster.backoff_max = std::chrono::milliseconds{100};
   while (lanes_.size() < 2 + kWaitLanes) {
     cluster.seed = paxos::net::DrawFromSystem();
-    lanes_.emplace_back(runtime, cluster, [this](std::uint64_t id, const CallResult& result) {
-      OnResult(id, result);
-    });
+    lanes_.emplace_back(
+        runtime, cluster, identity,
+        [this](std::uint64_t id, const CallResult& result) { OnResult(id, result); });
   }
   runtime_.AddTurnHandler(*this);
 }
@@ -92,6 +92,8 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
                                      "too many clients wait at this server; try later"});
   }
   asked.bytes = bytes;
+  asked.audited = access_.Follow(caller, operation);
+  if (!access_.ReadsAll(caller)) asked.restricted = caller;
   asked.call = asked.lane->Call(now, last_id_ + 1, std::move(operation),
                                 waits ? wait_max : std::optional<paxos::Duration>(kPatience));
   return Keep(std::move(asked));
@@ -107,6 +109,7 @@ Pending ClusterGateway::Read(const Caller& caller, Query query, OnRead on_read) 
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
   const bool may_wait = std::holds_alternative<ReadEvents>(query);
   asked.bytes = kBytesOfARequest;
+  if (!access_.ReadsAll(caller)) asked.restricted = caller;
   asked.lane = &lanes_.at(1);
   asked.call = asked.lane->Read(now, last_id_ + 1, std::move(query),
                                 kPatience + (may_wait ? kWatchWaitMax : paxos::Duration{}));
@@ -117,7 +120,9 @@ paxos::Result<StaleResult> ClusterGateway::Peek(const Caller& caller, const Quer
   paxos::Status fit = CheckQuery(query);
   if (fit.ok()) fit = access_.Permit(caller, query);
   if (!fit.ok()) return Count(caller.door, std::move(fit));
-  return server_.Peek(paxos::net::Now(), query);
+  StaleResult result = server_.Peek(paxos::net::Now(), query);
+  access_.Conceal(caller, result.reply);
+  return result;
 }
 
 // A call stays until it is answered: it counts towards the bounds, and its grant may have to go.

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -26,11 +27,12 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
  public:
   // `cluster` names the client ports of all servers. The others must outlive the gateway.
   ClusterGateway(paxos::net::Runtime& runtime, const Server& server, Access& access,
-                 ClientOptions cluster);
+                 ClientOptions cluster, const ClientIdentity& identity = {});
   ~ClusterGateway() override;
 
   paxos::Result<Caller> Admit(const Credentials& credentials) override;
   paxos::Status Permit(const Caller& caller, Right right, std::string_view prefix) override;
+  Rights RightsOf(const Caller& caller) override { return access_.RightsOf(caller); }
   Pending Call(const Caller& caller, Operation operation, std::optional<paxos::Duration> wait_max,
                OnReply on_reply) override;
   Pending Read(const Caller& caller, Query query, OnRead on_read) override;
@@ -64,6 +66,8 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
     paxos::Instant sent{};
     Lane* lane = nullptr;  // null: it is refused
     CallId call{};
+    std::optional<Caller> restricted{};  // the caller, if it may not read every name
+    std::unique_ptr<AuditedCall> audited{};
   };
 
   void Forget(std::uint64_t id) override;

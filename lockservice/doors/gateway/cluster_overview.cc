@@ -14,7 +14,8 @@ constexpr std::chrono::seconds kShownFor{10};
 ClusterOverview::ClusterOverview(paxos::net::Runtime& runtime, const Server& server,
                                  const ClusterGateway& gateway, OverviewOptions options)
     : runtime_(runtime), server_(server), gateway_(gateway), options_(std::move(options)) {
-  for (const Member& member : options_.members) askers_.emplace_back(runtime, member);
+  for (const Member& member : options_.members)
+    askers_.emplace_back(runtime, member, options_.identity);
 }
 
 ServerFacts ClusterOverview::facts() const {
@@ -55,10 +56,11 @@ std::vector<Member> ClusterOverview::Members() {
   return members;
 }
 
-ClusterOverview::Asker::Asker(paxos::net::Runtime& runtime, Member whom)
+ClusterOverview::Asker::Asker(paxos::net::Runtime& runtime, Member whom,
+                              const ClientIdentity& identity)
     : member(std::move(whom)),
       loop(runtime, {.endpoints = {member.client_address}, .seed = paxos::net::DrawFromSystem()},
-           *this) {}
+           *this, identity) {}
 
 void ClusterOverview::Asker::OnCompletion(const Completion& completion) {
   is_asking = false;

@@ -17,6 +17,7 @@ struct OverviewOptions {
   std::vector<Member> members{};  // without status
   // Until this server's certificate expires; unset if it has none.
   std::function<std::chrono::seconds()> certificate_left{};
+  ClientIdentity identity{};  // with which the other servers are asked
 };
 
 class ClusterOverview final : public Overview {
@@ -32,7 +33,7 @@ class ClusterOverview final : public Overview {
  private:
   // Asks one other server.
   struct Asker final : ClientEvents {
-    Asker(paxos::net::Runtime& runtime, Member whom);
+    Asker(paxos::net::Runtime& runtime, Member whom, const ClientIdentity& identity);
     void OnCompletion(const Completion& completion) override;
 
     Member member;

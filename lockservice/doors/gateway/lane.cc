@@ -11,8 +11,9 @@ constexpr std::chrono::seconds kLaneIdleMax{10};
 
 }  // namespace
 
-Lane::Lane(paxos::net::Runtime& runtime, const ClientOptions& options, OnResult on_result)
-    : on_result_(std::move(on_result)), loop_(runtime, options, *this), idle_(runtime) {}
+Lane::Lane(paxos::net::Runtime& runtime, const ClientOptions& options,
+           const ClientIdentity& identity, OnResult on_result)
+    : on_result_(std::move(on_result)), loop_(runtime, options, *this, identity), idle_(runtime) {}
 
 CallId Lane::Call(paxos::Instant now, std::uint64_t number, Operation operation,
                   std::optional<paxos::Duration> timeout) {

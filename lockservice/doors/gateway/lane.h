@@ -18,7 +18,8 @@ class Lane final : private ClientEvents {
   // Gets the number that was given with a call or a read, at the end of a turn.
   using OnResult = std::function<void(std::uint64_t number, const CallResult& result)>;
 
-  Lane(paxos::net::Runtime& runtime, const ClientOptions& options, OnResult on_result);
+  Lane(paxos::net::Runtime& runtime, const ClientOptions& options, const ClientIdentity& identity,
+       OnResult on_result);
 
   CallId Call(paxos::Instant now, std::uint64_t number, Operation operation,
               std::optional<paxos::Duration> timeout);

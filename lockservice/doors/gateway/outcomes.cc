@@ -19,7 +19,8 @@ paxos::Status StatusOf(const CallError& error, const std::string& trouble) {
       return {error.message == kNotUpgraded ? ErrorCode::kUnavailable : ErrorCode::kOverloaded,
               error.message};
     case CallFailure::kRefused:
-      break;
+      if (!IsForbidden(error)) break;
+      return {ErrorCode::kUnavailable, "the leader refuses this server: " + error.message};
   }
   return {ErrorCode::kInvalidArgument, error.message};
 }

@@ -53,10 +53,13 @@ paxos::net::Greeting GreetingOfAClient() {
 // One question at a time to one server.
 class Inquiry final : private paxos::net::DialEvents, private paxos::net::ConnectionHandler {
  public:
-  Inquiry(const paxos::net::Address& address, paxos::Duration patience) : patience_(patience) {
+  Inquiry(const paxos::net::Address& address, const Settings& settings)
+      : patience_(settings.patience), identity_(settings.identity) {
+    paxos::net::DialOptions options;
+    SetTls(identity_, options);
     paxos::net::DialEvents& self = *this;
-    dial_.emplace(runtime_, address, paxos::net::DialOptions{}, GreetingOfAClient(), self);
-    Await([this] { return connection_ != nullptr; }, patience);
+    dial_.emplace(runtime_, address, options, GreetingOfAClient(), self);
+    Await([this] { return connection_ != nullptr; }, patience_);
   }
 
   paxos::Result<BackupPart> Ask(const BackupRequest& request) {
@@ -69,6 +72,8 @@ class Inquiry final : private paxos::net::DialEvents, private paxos::net::Connec
       Say("waiting: the server writes its state down");
     Await(is_answered, request == BackupRequest{} ? kSavingMax : patience_);
     if (!failure_.ok()) return failure_;
+    if (answer_->refusal.starts_with(kForbidden))
+      return Status(ErrorCode::kNotPermitted, answer_->refusal);
     if (!answer_->refusal.empty()) return Status(ErrorCode::kUnavailable, answer_->refusal);
     return *answer_;
   }
@@ -80,7 +85,8 @@ class Inquiry final : private paxos::net::DialEvents, private paxos::net::Connec
       failure_ = {ErrorCode::kUnavailable, "it does not answer"};
   }
 
-  void OnConnected(std::unique_ptr<Connection> connection, const Hello& /*theirs*/) override {
+  void OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) override {
+    failure_ = ShowToken(identity_, *connection, theirs);
     connection_ = std::move(connection);
     connection_->SetHandler(*this);
   }
@@ -103,6 +109,7 @@ class Inquiry final : private paxos::net::DialEvents, private paxos::net::Connec
 
   paxos::net::Runtime runtime_;
   const paxos::Duration patience_;
+  const ClientIdentity& identity_;
   std::optional<paxos::net::Dial> dial_;
   std::unique_ptr<Connection> connection_;
   std::optional<BackupPart> answer_;
@@ -133,22 +140,24 @@ paxos::Result<SnapshotInfo> Download(
 
 // From the first server that gives it.
 paxos::Result<SnapshotInfo> DownloadFromAny(
-    const std::vector<std::string>& endpoints, const std::string& path, paxos::Duration patience,
+    const Settings& settings, const std::string& path,
     const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
   std::string troubles;
-  for (const std::string& endpoint : endpoints) {
+  bool is_refused = false;
+  for (const std::string& endpoint : settings.endpoints) {
     const auto address = paxos::net::ParseAddress(endpoint);
     if (!address.has_value()) return address.error();
     auto file = SnapshotWriter::Create(paxos::storage::FileSystem::Posix(), path);
     if (!file.has_value()) return file.error();
-    Inquiry inquiry(*address, patience);
+    Inquiry inquiry(*address, settings);
     paxos::Result<SnapshotInfo> snapshot = Download(inquiry, **file, progress);
     if (snapshot.has_value() || snapshot.error().code() == ErrorCode::kIo) return snapshot;
+    is_refused |= snapshot.error().code() == ErrorCode::kNotPermitted;
     const std::string& why = snapshot.error().message();
     troubles +=
         (troubles.empty() ? "" : "; ") + (why.starts_with(endpoint) ? "" : endpoint + ": ") + why;
   }
-  return Status(ErrorCode::kUnavailable, troubles);
+  return Status(is_refused ? ErrorCode::kNotPermitted : ErrorCode::kUnavailable, troubles);
 }
 
 // Two backups to the same name take turns, or they would write into each other. With a file for
@@ -194,18 +203,18 @@ Status PutInPlace(paxos::storage::FileSystem& files, const std::string& from,
 }  // namespace
 
 paxos::Result<SnapshotInfo> DownloadState(
-    const std::vector<std::string>& endpoints, const std::string& path, paxos::Duration patience,
+    const Settings& settings, const std::string& path,
     const std::function<void(std::uint64_t at, std::uint64_t of)>& progress) {
   paxos::storage::FileSystem& files = paxos::storage::FileSystem::Posix();
   const std::string unfinished = path + ".part";
   FileClaim claim;
   if (Status taken = claim.Take(unfinished); !taken.ok()) return taken;
-  const auto end = std::chrono::steady_clock::now() + patience;
-  auto snapshot = DownloadFromAny(endpoints, unfinished, patience, progress);
+  const auto end = std::chrono::steady_clock::now() + settings.patience;
+  auto snapshot = DownloadFromAny(settings, unfinished, progress);
   while (!snapshot.has_value() && snapshot.error().code() == ErrorCode::kUnavailable &&
          std::chrono::steady_clock::now() < end) {  // nobody may lead for a moment
     std::this_thread::sleep_for(kPause);
-    snapshot = DownloadFromAny(endpoints, unfinished, patience, progress);
+    snapshot = DownloadFromAny(settings, unfinished, progress);
   }
   const Status placed =
       snapshot.has_value() ? PutInPlace(files, unfinished, path) : snapshot.error();

@@ -3,19 +3,20 @@
 
 #include <functional>
 #include <string>
-#include <vector>
 
+#include "lockservice/lockctl/lockctl.h"
 #include "net/runtime.h"
 #include "paxos/result.h"
 #include "paxos/snapshot.h"
 
 namespace lockservice {
 
-// Asks one endpoint after the other, for `patience` each to answer anything, and all of them again
-// for as long if none can give it. `progress` hears of each part. The file is new, whole and
-// durable, or there is none. Errors say what each server answered.
+// Asks one endpoint after the other, for the patience each to answer anything, and all of them
+// again for as long if none can give it. `progress` hears of each part. The file is new, whole and
+// durable, or there is none. Errors say what each server answered. kNotPermitted: none gave it, and
+// one has refused.
 paxos::Result<paxos::SnapshotInfo> DownloadState(
-    const std::vector<std::string>& endpoints, const std::string& path, paxos::Duration patience,
+    const Settings& settings, const std::string& path,
     const std::function<void(std::uint64_t at, std::uint64_t of)>& progress);
 
 }  // namespace lockservice

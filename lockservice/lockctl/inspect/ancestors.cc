@@ -21,7 +21,7 @@ Answer<std::vector<Ancestor>> AskAboutAncestors(Cluster& cluster, const std::str
   if (!claims.has_value()) return {ancestors};
   for (const Claim& claim : *claims) {
     if (claim.name == name) continue;
-    auto answer = AskAboutLock(cluster, claim.name);
+    auto answer = AskAboutRelatedLock(cluster, claim.name);
     if (!answer.view) return {.exit_code = answer.exit_code};
     if (MayStopTreeRequest(*answer.view))
       ancestors.push_back({claim.name, *std::move(answer.view), answer.log_time});

@@ -62,6 +62,15 @@ Answer<LockDetail> AskAboutLock(Cluster& cluster, const std::string& name) {
   return {DetailOf(read->reply), read->log_time};
 }
 
+Answer<LockDetail> AskAboutRelatedLock(Cluster& cluster, const std::string& name) {
+  int exit_code = 0;
+  const auto read =
+      cluster.ReadOrElse(DescribeLock{name}, GetQueue{name}, &exit_code, IfForbidden::kSayNothing);
+  if (exit_code == static_cast<int>(ExitCode::kNotPermitted)) return {LockDetail{}};
+  if (!read) return {.exit_code = exit_code};
+  return {DetailOf(read->reply), read->log_time};
+}
+
 Answer<LockDetail> PeekAtLock(Cluster& cluster, const std::string& name, paxos::Duration at_most) {
   auto result = cluster.Peek(DescribeLock{name}, at_most);
   if (IsNotUpgraded(result)) result = cluster.Peek(GetQueue{name}, at_most);

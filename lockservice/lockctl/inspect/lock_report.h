@@ -12,6 +12,9 @@ namespace lockservice {
 // Both also work with servers that have only exclusive locks. The second one says nothing.
 Answer<LockDetail> AskAboutLock(Cluster& cluster, const std::string& name);
 Answer<LockDetail> PeekAtLock(Cluster& cluster, const std::string& name, paxos::Duration at_most);
+// For a lock that the user has not named, such as an ancestor. If it may not be read, it looks
+// free.
+Answer<LockDetail> AskAboutRelatedLock(Cluster& cluster, const std::string& name);
 
 // The place of the session in the queue, from 1; 0 if it is not listed.
 std::size_t PlaceInQueue(const LockDetail& lock, paxos::SessionId session);

@@ -23,11 +23,12 @@ constexpr CommandHelp kStatusHelp = {
 server can be checked with its own address alone.
 CHOSEN is how far the server knows the log, and APPLIED the number of the last command that it has
 carried out. After a restore, these numbers begin high. LOG is the log's size, and its share of
---log-max.)",
+--log-max. Servers with an access file tell these numbers only to administrators.)",
     .examples = R"(lockctl status
 lockctl --endpoints 127.0.0.1:7201 status >/dev/null || echo "this server is not well")",
     .exit_codes =
-        R"(0 there is a leader; 64 usage; 69 no server answers; 75 they answer, but have no leader)",
+        R"(0 there is a leader; 64 usage; 69 no server answers; 75 they answer, but have no leader;
+77 no permission)",
 };
 
 constexpr paxos::Duration kStatusPatience = std::chrono::seconds{2};
@@ -35,8 +36,8 @@ constexpr paxos::Duration kStatusPatience = std::chrono::seconds{2};
 // One server, asked by a client that knows no other.
 class Probe final : private ClientEvents {
  public:
-  Probe(paxos::net::Runtime& runtime, const std::string& endpoint)
-      : endpoint_(endpoint), loop_(runtime, ClientOptionsFor({endpoint}), *this) {
+  Probe(paxos::net::Runtime& runtime, const std::string& endpoint, const ClientIdentity& identity)
+      : endpoint_(endpoint), loop_(runtime, ClientOptionsFor({endpoint}), *this, identity) {
     loop_.client().Status(paxos::net::Now(), kStatusPatience);
   }
 
@@ -45,22 +46,23 @@ class Probe final : private ClientEvents {
   [[nodiscard]] const StatusResult* status() const {
     return result_ ? std::get_if<StatusResult>(&*result_) : nullptr;
   }
+  [[nodiscard]] bool is_refused() const {
+    return status() == nullptr && Trouble().find(kForbidden) != std::string::npos;
+  }
   [[nodiscard]] bool has_leader() const {
     return status() != nullptr && (status()->role == "leader" || status()->leader.has_value());
   }
 
   [[nodiscard]] std::vector<std::string> Row() const {
     const StatusResult* s = status();
-    if (s == nullptr) return {endpoint_, "-", "unreachable", Trouble()};
-    return {endpoint_,
-            Printable(s->name),
-            Printable(s->role),
-            s->leader_address.empty() ? "none" : Printable(s->leader_address),
-            ShortText(s->chosen_prefix),
-            ShortText(s->applied),
-            LogOf(*s),
-            std::to_string(s->sessions),
-            std::to_string(s->connections)};
+    if (s == nullptr)
+      return {endpoint_, "-", is_refused() ? "refused" : "unreachable", Printable(Trouble())};
+    const std::string leader = s->leader_address.empty() ? "none" : Printable(s->leader_address);
+    if (!s->has_details)
+      return {endpoint_, Printable(s->name), Printable(s->role), leader, "-", "-", "-", "-", "-"};
+    return {endpoint_, Printable(s->name),          Printable(s->role),
+            leader,    ShortText(s->chosen_prefix), ShortText(s->applied),
+            LogOf(*s), std::to_string(s->sessions), std::to_string(s->connections)};
   }
 
   [[nodiscard]] json::value ToJson() const {
@@ -72,6 +74,7 @@ class Probe final : private ClientEvents {
     AddText(object, "name", s->name);
     AddText(object, "role", s->role);
     AddText(object, "leader_address", s->leader_address);
+    if (!s->has_details) return object;
     object["promised_round"] = s->promised.round;
     object["chosen_prefix"] = s->chosen_prefix.value();
     object["applied"] = s->applied.value();
@@ -95,6 +98,8 @@ class Probe final : private ClientEvents {
   }
 
   [[nodiscard]] std::string Trouble() const {
+    const auto* error = result_ ? std::get_if<CallError>(&*result_) : nullptr;
+    if (error != nullptr && IsForbidden(*error)) return error->message;
     return loop_.last_trouble().empty() ? "it does not answer" : loop_.last_trouble();
   }
   void OnCompletion(const Completion& completion) override { result_ = completion.result; }
@@ -122,7 +127,7 @@ int ShowStatus(const Settings& settings) {
   paxos::net::Runtime runtime;
   Probes probes;
   for (const std::string& endpoint : settings.endpoints)
-    probes.push_back(std::make_unique<Probe>(runtime, endpoint));
+    probes.push_back(std::make_unique<Probe>(runtime, endpoint, settings.identity));
   const auto all = [&probes](auto predicate) {
     return std::all_of(probes.begin(), probes.end(),
                        [&](const auto& probe) { return predicate(*probe); });
@@ -130,8 +135,11 @@ int ShowStatus(const Settings& settings) {
   runtime.RunUntil([&] { return all([](const Probe& p) { return p.is_done(); }); },
                    2 * kStatusPatience);
   Print(settings, probes);
-  if (all([](const Probe& p) { return p.status() == nullptr; }))
-    return Fail(ExitCode::kUnreachable, "no server answers");
+  if (all([](const Probe& p) { return p.status() == nullptr; })) {
+    if (all([](const Probe& p) { return !p.is_refused(); }))
+      return Fail(ExitCode::kUnreachable, "no server answers");
+    return Fail(ExitCode::kNotPermitted, "not permitted: no server admits this client");
+  }
   if (all([](const Probe& p) { return !p.has_leader(); }))
     return Fail(ExitCode::kTryLater, "none of these servers leads or knows a leader");
   return 0;

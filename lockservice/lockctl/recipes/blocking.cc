@@ -102,7 +102,9 @@ void AddWaitWords(Options& options, WaitFlags& flags) {
 }
 
 SessionOptions SessionOptionsFor(const Settings& settings) {
-  return {.client = ClientOptionsFor(settings.endpoints), .patience = settings.patience};
+  return {.client = ClientOptionsFor(settings.endpoints),
+          .patience = settings.patience,
+          .identity = settings.identity};
 }
 
 int InSession(const Settings& settings, const WaitFlags& flags, const SessionWork& work) {
@@ -139,6 +141,9 @@ int FailWith(const Settings& settings, const paxos::Status& why) {
         ExitCode::kUnreachable,
         "cluster unreachable at " + Joined(settings.endpoints, ", ") + ": " + why.message());
   if (why.code() == paxos::ErrorCode::kTimeout) return Fail(ExitCode::kConflict, why.message());
+  if (why.code() == paxos::ErrorCode::kNotPermitted) return Fail(ExitCodeOf(why), why.ToString());
+  if (why.message().find(kSessionForbidden) != std::string::npos)
+    return Fail(ExitCode::kNotPermitted, why.message());
   const bool is_mistake = why.code() == paxos::ErrorCode::kInvalidArgument;
   return Fail(is_mistake ? ExitCode::kUsage : ExitCodeOf(why), why.message());
 }

@@ -17,7 +17,7 @@ void Adopt(Cluster& cluster, std::uint64_t session, std::optional<std::uint64_t>
 }
 
 int ExplainInSession(Cluster& cluster, const CallError& error, std::uint64_t session) {
-  if (error.why != CallFailure::kSessionLost) return cluster.Explain(error);
+  if (error.why != CallFailure::kSessionLost || IsForbidden(error)) return cluster.Explain(error);
   return Fail(ExitCode::kTryLater,
               "session " + std::to_string(session) +
                   " has ended, and its locks with it unless they are durable: acquire "

@@ -24,6 +24,12 @@ TEST_F(LevelGateTest, U1_WhatEveryServerKnowsLeavesAtOnce) {
   EXPECT_TRUE(gate.Admit({older}) == std::vector{older});
 }
 
+TEST_F(LevelGateTest, AServerThatRefusesItsStatusGetsEverythingToo) {
+  const std::vector<Request> sent = gate.Admit({newer});
+  const Response refusal{sent.at(0).id, Refused{std::string(kForbidden)}};
+  EXPECT_TRUE(gate.OnResponse(refusal, kClientLevel).send == std::vector{newer});
+}
+
 TEST_F(LevelGateTest, U1_ANewServerGetsEverythingInOrder) {
   EXPECT_TRUE(Meet("follower", kClientLevel).send == (std::vector{newer, older}));
   EXPECT_TRUE(gate.Admit({newer}) == std::vector{newer});

@@ -59,6 +59,7 @@ class TableGateway final : public Gateway, public Overview {
   paxos::Status Permit(const Caller& caller, Right right, std::string_view prefix) override {
     return access->Permit(caller, right, prefix);
   }
+  Rights RightsOf(const Caller& caller) override { return access->RightsOf(caller); }
   Pending Call(const Caller& caller, Operation operation, std::optional<paxos::Duration> wait_max,
                OnReply on_reply) override {
     ++counted.calls;

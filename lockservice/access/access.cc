@@ -1,0 +1,211 @@
+// Who a caller is, and whether it may. conceal.cc has what it may see of an answer.
+#include "lockservice/access/access.h"
+
+#include <algorithm>
+#include <array>
+
+#include "lockservice/access/secrets.h"
+#include "net/address.h"
+
+namespace lockservice {
+namespace {
+
+paxos::Status NotPermitted(std::string why) {
+  return {paxos::ErrorCode::kNotPermitted, std::move(why)};
+}
+
+bool IsOnThisMachine(const std::string& remote) {
+  const auto address = paxos::net::ParseAddress(remote);
+  return address.has_value() && paxos::net::IsLoopback(*address);
+}
+
+// It looks at all of them, wherever the digest is.
+bool HasDigest(const UserRule& user, std::string_view digest) {
+  const auto is_it = [digest](const std::string& each) { return AreEqualDigests(each, digest); };
+  return std::count_if(user.token_digests.begin(), user.token_digests.end(), is_it) > 0;
+}
+
+// Redis clients that are given only a password call themselves "default".
+bool NamesAUser(const Credentials& credentials) {
+  return !credentials.user.empty() &&
+         (credentials.door != Door::kRedis || credentials.user != "default");
+}
+
+// The name goes into a line of some protocol, and has not been validated yet.
+std::string QuotedInRefusal(std::string_view name) {
+  std::string shown(name.substr(0, kNameBytesMax));
+  std::replace_if(
+      shown.begin(), shown.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; }, '?');
+  return '"' + shown + '"';
+}
+
+std::string InWords(const Need& need) {
+  if (need.right == Right::kAdminister) return "administer";
+  const std::string verb = need.right == Right::kRead   ? "read "
+                           : need.right == Right::kTake ? "take "
+                                                        : "break ";
+  if (need.reach == Reach::kSome) return verb + "anything";
+  if (need.reach == Reach::kPrefix && need.name.empty()) return verb + "all names; name a prefix";
+  if (need.reach == Reach::kPrefix)
+    return verb + "all names that begin with " + QuotedInRefusal(need.name);
+  const bool is_ancestor = need.reach == Reach::kRoot && need.right == Right::kTake;
+  return verb + (is_ancestor ? "the tree below " : "") + QuotedInRefusal(need.name);
+}
+
+std::string WhyNot(const Caller& caller, const Need& need) {
+  if (!caller.user.empty()) return "user " + caller.user + " may not " + InWords(need);
+  return "without a token or a client certificate, a caller may not " + InWords(need);
+}
+
+AuditEntry EntryFor(const Caller& caller, const Demand& demand) {
+  AuditEntry entry{caller.user, caller.door, caller.remote, demand.action};
+  for (const Need& need : demand.needs) {
+    const bool is_repeated = !entry.names.empty() && entry.names.back() == need.name;
+    if (need.reach != Reach::kSome && !is_repeated) entry.names.emplace_back(need.name);
+  }
+  return entry;
+}
+
+}  // namespace
+
+// ---- who it is ------------------------------------------------------------------------------
+
+// A name that no user has is not logged: it may be a token in the wrong place.
+paxos::Result<Caller> Access::Admit(const Credentials& credentials) {
+  paxos::Result<Caller> caller = Identify(credentials);
+  if (caller.has_value()) return caller;
+  const bool is_known = rules_ && rules_->users.contains(credentials.user);
+  return Refuse({credentials.door, credentials.remote, is_known ? credentials.user : ""}, {"login"},
+                caller.error().message());
+}
+
+paxos::Result<Caller> Access::Identify(const Credentials& credentials) const {
+  paxos::Result<Caller> caller = Caller{credentials.door, credentials.remote};
+  if (rules_ && !credentials.token.empty()) {
+    caller = ByToken(*std::move(caller), credentials.token);
+  } else if (credentials.certificate) {
+    caller = ByCertificate(*std::move(caller), *credentials.certificate);
+  } else if (!rules_ && options_.needs_certificate_from_afar &&
+             !IsOnThisMachine(credentials.remote)) {
+    return NotPermitted(
+        "this server has TLS and no access file, so callers from other machines need a client "
+        "certificate, and may then do everything; tokens need `lockd run --access`");
+  }
+  if (rules_ && caller.has_value() && NamesAUser(credentials) && credentials.user != caller->user)
+    return NotPermitted("wrong token or user");
+  return caller;
+}
+
+paxos::Result<Caller> Access::ByToken(Caller caller, std::string_view token) const {
+  caller.token_digest = DigestOfToken(token);
+  for (const auto& [name, user] : rules_->users) {
+    if (HasDigest(user, caller.token_digest)) caller.user = name;
+  }
+  if (caller.user.empty()) return NotPermitted("wrong token or user");
+  return caller;
+}
+
+paxos::Result<Caller> Access::ByCertificate(Caller caller,
+                                            const paxos::net::Certified& named) const {
+  if (named.cluster != options_.cluster)
+    return NotPermitted("the certificate is for another cluster");
+  caller.is_server = named.role == paxos::net::Certified::Role::kServer;
+  if (caller.is_server && !options_.members.contains(named.node))
+    return NotPermitted("the certificate is for a server that is no member of this cluster");
+  caller.user = caller.is_server ? kServerUser : named.user;
+  if (caller.user.empty() || caller.user.size() > kUserBytesMax || FindRights(caller) == nullptr) {
+    return NotPermitted("the access file has no user " + QuotedInRefusal(named.user) +
+                        " with \"certificate\": true");
+  }
+  return caller;
+}
+
+// ---- what it may do -------------------------------------------------------------------------
+
+const Rights* Access::FindRights(const Caller& caller) const {
+  static const Rights all = Rights::All();
+  if (!Restricts(caller)) return &all;
+  if (caller.user.empty()) return &rules_->anonymous;
+  const auto found = rules_->users.find(caller.user);
+  if (found == rules_->users.end()) return nullptr;
+  const UserRule& user = found->second;
+  const bool is_valid =
+      caller.token_digest.empty() ? user.has_certificate : HasDigest(user, caller.token_digest);
+  return is_valid ? &user.rights : nullptr;
+}
+
+const Rights& Access::RightsOf(const Caller& caller) const {
+  static const Rights none;
+  const Rights* rights = FindRights(caller);
+  return rights != nullptr ? *rights : none;
+}
+
+paxos::Status Access::Permit(const Caller& caller, Right right, std::string_view prefix) {
+  if (!Restricts(caller)) return paxos::Status::Ok();
+  constexpr std::array kActions{"read", "take", "break", "administer"};
+  const Need need{right, right == Right::kAdminister ? Reach::kSome : Reach::kPrefix, prefix};
+  return Permit(caller,
+                Demand{kActions.at(static_cast<std::size_t>(right)), Audited::kNever, {need}});
+}
+
+paxos::Status Access::Permit(const Caller& caller, const Operation& operation) {
+  if (!Restricts(caller)) return paxos::Status::Ok();
+  const auto* call = std::get_if<LeaseCall>(&operation);
+  if (call != nullptr && call->tenant != caller.tenant()) {
+    return Refuse(caller, DemandOf(operation),
+                  "the tenant of a lease must be the caller: user \"" + caller.user +
+                      "\" at the door " + Name(caller.door));
+  }
+  return Permit(caller, DemandOf(operation));
+}
+
+paxos::Status Access::Permit(const Caller& caller, const Query& query) {
+  return Restricts(caller) ? Permit(caller, DemandOf(query)) : paxos::Status::Ok();
+}
+
+paxos::Status Access::Permit(const Caller& caller, const Demand& demand) {
+  const Rights* rights = FindRights(caller);
+  if (rights == nullptr) {
+    return Refuse(caller, demand,
+                  std::string(caller.token_digest.empty() ? "the certificate" : "this token") +
+                      " of user " + caller.user + " is no longer accepted");
+  }
+  for (const Need& need : demand.needs) {
+    if (!IsMet(need, *rights)) return Refuse(caller, demand, WhyNot(caller, need));
+  }
+  return paxos::Status::Ok();
+}
+
+// ---- the audit log --------------------------------------------------------------------------
+
+paxos::Status Access::Refuse(const Caller& caller, const Demand& demand, std::string why) {
+  if (options_.audit != nullptr) {
+    AuditEntry entry = EntryFor(caller, demand);
+    entry.why = why;
+    options_.audit->RecordRefusal(std::move(entry));
+  }
+  return NotPermitted(std::move(why));
+}
+
+std::unique_ptr<AuditedCall> Access::Follow(const Caller& caller, const Operation& operation) {
+  const auto* breaking = std::get_if<Break>(&operation);
+  if (options_.audit == nullptr || (caller.is_server && caller.door == Door::kNative))
+    return nullptr;
+  if (breaking == nullptr) {
+    return options_.audit->scope() == AuditScope::kAll ? Follow(caller, DemandOf(operation))
+                                                       : nullptr;
+  }
+  AuditEntry entry = EntryFor(caller, DemandOf(operation));
+  entry.reason = breaking->reason;
+  entry.token = breaking->token;
+  return std::make_unique<AuditedCall>(*options_.audit, std::move(entry));
+}
+
+std::unique_ptr<AuditedCall> Access::Follow(const Caller& caller, const Demand& demand) {
+  if (options_.audit == nullptr || demand.audited == Audited::kNever) return nullptr;
+  if (demand.audited == Audited::kWithAll && options_.audit->scope() != AuditScope::kAll)
+    return nullptr;
+  return std::make_unique<AuditedCall>(*options_.audit, EntryFor(caller, demand));
+}
+
+}  // namespace lockservice

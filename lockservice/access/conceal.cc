@@ -1,0 +1,78 @@
+// Most answers speak only of the names that were asked about. The others are cut down here to what
+// the caller may read.
+#include <variant>
+#include <vector>
+
+#include "lockservice/access/access.h"
+
+namespace lockservice {
+namespace {
+
+struct Concealer {
+  const Rights& rights;
+  const std::string& user;
+
+  [[nodiscard]] bool MayRead(std::string_view name) const {
+    return IsMet({Right::kRead, Reach::kRoot, name}, rights);
+  }
+  void Hide(std::vector<CycleLink>& cycle) const {
+    for (CycleLink& link : cycle) {
+      if (!MayRead(link.name)) link.name = kConcealed;
+    }
+  }
+
+  // As in the table of demands, a new kind of answer without a row does not compile.
+  template <class Other>
+  void operator()(Other&) const = delete;
+
+  // It may name what a durable owner has left behind elsewhere.
+  void operator()(Denied& denied) const {
+    Hide(denied.cycle);
+    if (!MayRead(denied.name))
+      denied = Denied{{}, denied.why, std::string(kConcealed), 0, {}, denied.cycle};
+  }
+  void operator()(LockDetail& lock) const { Hide(lock.cycle); }
+  void operator()(SessionView& session) const {
+    std::erase_if(session.holds, [this](const LockView& lock) { return !MayRead(lock.name); });
+  }
+  // With a holder, it was asked for by a name that the caller may read.
+  void operator()(LeaseView& view) const {
+    if (view.holder || !view.lease || view.lease->tenant.user == user) return;
+    view.lease->tenant.user = kConcealed;
+    view.lease->label.clear();
+  }
+
+  void operator()(LockError&) const {}
+  void operator()(Granted&) const {}
+  void operator()(Busy&) const {}
+  void operator()(Released&) const {}
+  void operator()(Touched&) const {}
+  void operator()(Taken&) const {}
+  void operator()(Committed&) const {}
+  void operator()(Leased&) const {}
+  void operator()(TokenStanding&) const {}
+  void operator()(LockView&) const {}
+  void operator()(LockViews&) const {}
+  void operator()(LockModes&) const {}
+  void operator()(QueueView&) const {}
+  void operator()(Totals&) const {}
+  void operator()(ValueView&) const {}
+  void operator()(ValueViews&) const {}
+  void operator()(EventPage&) const {}
+};
+
+}  // namespace
+
+bool Access::ReadsAll(const Caller& caller) const {
+  return !Restricts(caller) || LiesWithin("", RightsOf(caller).read);
+}
+
+void Access::Conceal(const Caller& caller, OperationReply& reply) const {
+  if (!ReadsAll(caller)) std::visit(Concealer{RightsOf(caller), caller.user}, reply);
+}
+
+void Access::Conceal(const Caller& caller, QueryReply& reply) const {
+  if (!ReadsAll(caller)) std::visit(Concealer{RightsOf(caller), caller.user}, reply);
+}
+
+}  // namespace lockservice

@@ -1,0 +1,176 @@
+#include "lockservice/access/demands.h"
+
+#include <algorithm>
+#include <string>
+#include <variant>
+
+#include "lockservice/access/rules.h"
+
+namespace lockservice {
+namespace {
+
+constexpr Need kMayTakeSome{Right::kTake, Reach::kSome};
+constexpr Need kMayReadSome{Right::kRead, Reach::kSome};
+
+// S28: a tree claim also holds the ancestors of its name, where it keeps out whoever wants a whole
+// subtree. So it needs the right to the whole tree, and its topmost ancestor stands for all.
+void AddNeeds(const std::vector<Claim>& claims, std::vector<Need>& needs) {
+  for (const Claim& claim : claims) {
+    const std::string_view name = claim.name;
+    needs.push_back({Right::kTake, IsIntention(claim.mode) ? Reach::kRoot : Reach::kName, name});
+    const std::size_t slash = claim.tree ? name.find('/', 1) : std::string_view::npos;
+    if (slash != std::string_view::npos)
+      needs.push_back({Right::kTake, Reach::kRoot, name.substr(0, slash)});
+  }
+}
+
+Demand OfClaims(const char* action, Audited audited, const std::vector<Claim>& claims) {
+  Demand demand{action, audited};
+  AddNeeds(claims, demand.needs);
+  return demand;
+}
+
+Demand OfNames(const char* action, Audited audited, const std::vector<std::string>& names) {
+  Demand demand{action, audited};
+  for (const std::string& name : names) demand.needs.push_back({Right::kTake, Reach::kName, name});
+  return demand;
+}
+
+Demand OfReading(const char* action, Reach reach, std::string_view name) {
+  return {action, Audited::kNever, {{Right::kRead, reach, name}}};
+}
+
+struct DemandTable {
+  // Newer alternatives derive from older ones or convert to them (objects/older_visitors.h). This
+  // fits them better than those do, so one without a row of its own does not compile.
+  template <class Other>
+  Demand operator()(const Other&) const = delete;
+
+  // ---- operations
+  Demand operator()(const Acquire& acquire) const {
+    return {"take", Audited::kWithAll, {{Right::kTake, Reach::kName, acquire.name}}};
+  }
+  Demand operator()(const Release& release) const {
+    return {"release", Audited::kWithAll, {{Right::kTake, Reach::kName, release.name}}};
+  }
+  Demand operator()(const Touch&) const { return {"renew", Audited::kNever, {kMayTakeSome}}; }
+  Demand operator()(const Take& take) const {
+    return OfClaims("take", Audited::kWithAll, take.claims);
+  }
+  Demand operator()(const Give& give) const {
+    return OfClaims("release", Audited::kWithAll, give.claims);
+  }
+  Demand operator()(const Confirm& confirm) const {
+    return OfClaims("confirm", Audited::kNever, confirm.claims);
+  }
+  Demand operator()(const Break& breaking) const {
+    return {"break", Audited::kAlways, {{Right::kBreak, Reach::kName, breaking.name}}};
+  }
+  Demand operator()(const Transact& transact) const {
+    Demand demand{"write", Audited::kWithAll, {kMayTakeSome}};
+    for (const Condition& check : transact.checks)
+      demand.needs.push_back(std::visit(Part{}, check));
+    for (const ValueWrite& write : transact.writes)
+      demand.needs.push_back(std::visit(Part{}, write));
+    if (transact.take) AddNeeds(transact.take->claims, demand.needs);
+    for (const Give& give : transact.gives) AddNeeds(give.claims, demand.needs);
+    return demand;
+  }
+  Demand operator()(const LeaseCall& call) const { return std::visit(*this, call.action); }
+
+  // ---- actions on leases. Whose the lease is, is checked when they are applied.
+  Demand operator()(const OpenLease& open) const {
+    return open.take ? (*this)(*open.take) : Demand{"open", Audited::kNever, {kMayTakeSome}};
+  }
+  Demand operator()(const RenewLease&) const { return {"renew", Audited::kNever, {kMayTakeSome}}; }
+  Demand operator()(const CloseLease&) const {
+    return {"close", Audited::kWithAll, {kMayTakeSome}};
+  }
+  Demand operator()(const TakeInLease& in) const { return (*this)(in.take); }
+  Demand operator()(const KeepHeld& keep) const {
+    return OfNames("renew", Audited::kNever, keep.names);
+  }
+  Demand operator()(const FreeHeld& free) const {
+    return OfNames("release", Audited::kWithAll, free.names);
+  }
+
+  // ---- queries. Access::Conceal takes other names out of their answers.
+  Demand operator()(const Check& q) const { return OfReading("read", Reach::kRoot, q.name); }
+  Demand operator()(const GetLock& q) const { return OfReading("read", Reach::kRoot, q.name); }
+  Demand operator()(const GetQueue& q) const { return OfReading("read", Reach::kRoot, q.name); }
+  Demand operator()(const DescribeLock& q) const { return OfReading("read", Reach::kRoot, q.name); }
+  Demand operator()(const GetValue& q) const { return OfReading("read", Reach::kName, q.name); }
+  Demand operator()(const ListLocks& q) const {
+    return OfReading("list", Reach::kPrefix, q.prefix);
+  }
+  Demand operator()(const ListModes& q) const {
+    return OfReading("list", Reach::kPrefix, q.prefix);
+  }
+  Demand operator()(const ListValues& q) const {
+    return OfReading("list", Reach::kPrefix, q.prefix);
+  }
+  Demand operator()(const ReadEvents& q) const {
+    // No event comes after the last position. Clients ask so for the index, or for the log's level.
+    if (q.after == EndOf(paxos::CommandIndex(UINT64_MAX)))
+      return OfReading("watch", Reach::kSome, {});
+    return OfReading("watch", q.is_prefix ? Reach::kPrefix : Reach::kName, q.name);
+  }
+  Demand operator()(const DescribeLease& q) const {
+    return OfReading("read", q.name.empty() ? Reach::kSome : Reach::kName, q.name);
+  }
+  Demand operator()(const GetSession&) const { return {"read", Audited::kNever, {kMayReadSome}}; }
+  Demand operator()(const GetTotals&) const { return {"read", Audited::kNever, {kMayReadSome}}; }
+
+  // ---- requests. The Server checks whose a session is.
+  Demand operator()(const OpenRequest&) const { return {"open", Audited::kNever, {kMayTakeSome}}; }
+  Demand operator()(const CallRequest&) const { return {"call", Audited::kNever, {kMayTakeSome}}; }
+  Demand operator()(const CancelRequest&) const {
+    return {"cancel", Audited::kNever, {kMayTakeSome}};
+  }
+  Demand operator()(const KeepAliveRequest&) const {
+    return {"renew", Audited::kNever, {kMayTakeSome}};
+  }
+  Demand operator()(const CloseRequest&) const {
+    return {"close", Audited::kWithAll, {kMayTakeSome}};
+  }
+  Demand operator()(const ReadRequest& read) const { return std::visit(*this, read.query); }
+  Demand operator()(const StaleReadRequest& read) const { return std::visit(*this, read.query); }
+  // Every client must find the leader. Only administrators are told the details.
+  Demand operator()(const StatusRequest&) const { return {"status"}; }
+  Demand operator()(const LoginRequest&) const { return {"login"}; }
+
+  // ---- the checks and writes of a transaction
+  struct Part {
+    template <class Other>
+    Need operator()(const Other&) const = delete;
+    Need operator()(const VersionIs& is) const { return {Right::kRead, Reach::kName, is.name}; }
+    Need operator()(const HeldWith& held) const { return {Right::kRead, Reach::kName, held.name}; }
+    Need operator()(const PutValue& put) const { return {Right::kTake, Reach::kName, put.name}; }
+    Need operator()(const DeleteValue& del) const { return {Right::kTake, Reach::kName, del.name}; }
+    Need operator()(const AddToValue& add) const { return {Right::kTake, Reach::kName, add.name}; }
+  };
+};
+
+}  // namespace
+
+Demand DemandOf(const Operation& operation) { return std::visit(DemandTable{}, operation); }
+
+Demand DemandOf(const Query& query) { return std::visit(DemandTable{}, query); }
+
+Demand DemandOf(const RequestBody& request) { return std::visit(DemandTable{}, request); }
+
+Demand DemandOf(const BackupRequest& /*request*/) {
+  return {"backup", Audited::kAlways, {{Right::kAdminister, Reach::kSome}}};
+}
+
+bool IsMet(const Need& need, const Rights& rights) {
+  if (need.right == Right::kAdminister) return rights.administers;
+  const std::vector<std::string>& prefixes = need.right == Right::kRead   ? rights.read
+                                             : need.right == Right::kTake ? rights.take
+                                                                          : rights.breaks;
+  if (need.reach == Reach::kSome) return !prefixes.empty() || !rights.breaks.empty();
+  return LiesWithin(need.name, prefixes) ||
+         (need.reach == Reach::kRoot && LiesWithin(std::string(need.name) + '/', prefixes));
+}
+
+}  // namespace lockservice

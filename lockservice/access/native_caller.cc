@@ -1,0 +1,151 @@
+#include "lockservice/access/native_caller.h"
+
+#include <utility>
+#include <variant>
+
+#include "lockservice/access/secrets.h"
+
+namespace lockservice {
+namespace {
+
+StatusResult WithoutDetails(const StatusResult& status) {
+  return {.node = status.node,
+          .name = status.name,
+          .role = status.role,
+          .leader = status.leader,
+          .leader_address = status.leader_address,
+          .has_details = false};
+}
+
+void EndWith(AuditedCall& call, const paxos::SessionResult& result) {
+  if (const auto* error = std::get_if<paxos::SessionError>(&result))
+    return call.End("failed", Name(*error));
+  const auto* answered = std::get_if<paxos::CallAnswered>(&result);
+  if (answered == nullptr) return call.End("done");
+  call.End(paxos::Decode<OperationReply>(answered->payload));
+}
+
+}  // namespace
+
+// ---- requests -------------------------------------------------------------------------------
+
+paxos::Status NativeCaller::LogIn(std::string token) {
+  if (!std::exchange(may_log_in_, false))
+    return {paxos::ErrorCode::kDamaged, "a login that is not the first request"};
+  if (token.size() > kTokenBytesMax)
+    return {paxos::ErrorCode::kDamaged, "a token that is too long"};
+  credentials_.token = std::move(token);
+  return paxos::Status::Ok();
+}
+
+// A client that was refused is judged again at its next request, since the rules may have changed.
+paxos::Status NativeCaller::Admit() {
+  if (caller_) return paxos::Status::Ok();
+  may_log_in_ = false;
+  paxos::Result<Caller> caller = access_.Admit(credentials_);
+  if (!caller.has_value()) return caller.error();
+  caller_ = *std::move(caller);
+  credentials_ = {};
+  if (access_.rules()) owner_ = OwnerFor(caller_->user);
+  return paxos::Status::Ok();
+}
+
+Clearance NativeCaller::Clear(Request& request, Role role) {
+  if (const paxos::Status admitted = Admit(); !admitted.ok())
+    return {.refusal = Forbid(request.body, admitted.message())};
+  Clearance clearance = access_.rules() ? ClearByRules(request.body) : Clearance{};
+  if (role == Role::kLeader && !clearance.refusal && !clearance.call_refusal) Follow(request);
+  return clearance;
+}
+
+// The sessions of servers have an owner too, or any user could end the waits at a door.
+Clearance NativeCaller::ClearByRules(RequestBody& body) {
+  if (auto* open = std::get_if<OpenRequest>(&body)) open->nonce = OwnedNonce(owner_, open->nonce);
+  if (caller_->is_server) return {};
+  if (const paxos::Status may = access_.Permit(*caller_, DemandOf(body)); !may.ok())
+    return {.refusal = Forbid(body, may.message())};
+  Clearance clearance;
+  if (!access_.RightsOf(*caller_).administers) clearance.owner = owner_;
+  if (const auto* call = std::get_if<CallRequest>(&body)) {
+    const paxos::Status may = access_.Permit(*caller_, call->operation);
+    if (!may.ok()) clearance.call_refusal = Refused{std::string(kForbidden) + may.message()};
+  }
+  return clearance;
+}
+
+void NativeCaller::Follow(const Request& request) {
+  if (caller_->is_server || audited_.contains(request.id)) return;
+  std::unique_ptr<AuditedCall> audited;
+  if (const auto* call = std::get_if<CallRequest>(&request.body)) {
+    audited = access_.Follow(*caller_, call->operation);
+  } else if (std::holds_alternative<CloseRequest>(request.body)) {
+    audited = access_.Follow(*caller_, DemandOf(request.body));
+  }
+  if (audited == nullptr) return;
+  audited->set_session(*SessionUsedBy(request.body));
+  audited_.emplace(request.id, std::move(audited));
+}
+
+paxos::Status NativeCaller::Permit(const BackupRequest& request) {
+  if (paxos::Status admitted = Admit(); !admitted.ok()) return admitted;
+  const Demand demand = DemandOf(request);
+  if (paxos::Status may = access_.Permit(*caller_, demand); !may.ok()) return may;
+  const bool is_another = request.snapshot.mark == paxos::Slot{};
+  if (std::exchange(has_begun_backup_, true) && !is_another) return paxos::Status::Ok();
+  if (const auto audited = access_.Follow(*caller_, demand)) audited->End("begun");
+  return paxos::Status::Ok();
+}
+
+// ---- responses ------------------------------------------------------------------------------
+
+void NativeCaller::Review(OutgoingResponse& response) {
+  if (!caller_ || (audited_.empty() && !access_.Restricts(*caller_))) return;
+  if (auto* body = std::get_if<ResponseBody>(&response.body)) return ReviewOwn(response.id, *body);
+  ReviewOfSessions(response.id, std::get<paxos::ServerAnswer>(response.body));
+}
+
+void NativeCaller::ReviewOwn(RequestId id, ResponseBody& body) {
+  if (auto* read = std::get_if<ReadResult>(&body)) return access_.Conceal(*caller_, read->reply);
+  if (auto* stale = std::get_if<StaleResult>(&body)) return access_.Conceal(*caller_, stale->reply);
+  if (auto* status = std::get_if<StatusResult>(&body)) {
+    if (!access_.RightsOf(*caller_).administers) *status = WithoutDetails(*status);
+    return;
+  }
+  const auto audited = audited_.extract(id);
+  const auto* refused = std::get_if<Refused>(&body);
+  if (refused != nullptr && refused->why.ends_with(kOfAnotherUser))
+    static_cast<void>(access_.Refuse(*caller_, {"use session"}, std::string(kOfAnotherUser)));
+  if (audited.empty()) return;
+  if (refused != nullptr) audited.mapped()->End("failed", refused->why);
+  if (const auto* result = std::get_if<CommandResult>(&body))
+    EndWith(*audited.mapped(), result->result);
+}
+
+// After NotLeader or a reason to retry, the outcome is unknown here.
+void NativeCaller::ReviewOfSessions(RequestId id, paxos::ServerAnswer& answer) {
+  if (std::holds_alternative<Waiting>(answer)) return;
+  auto* encoded = std::get_if<paxos::EncodedResult>(&answer);
+  if (const auto audited = audited_.extract(id)) {
+    if (const auto* refused = std::get_if<Refused>(&answer))
+      audited.mapped()->End("failed", refused->why);
+    if (encoded != nullptr)
+      EndWith(*audited.mapped(), *paxos::Decode<paxos::SessionResult>(encoded->result));
+  }
+  if (encoded != nullptr && !access_.ReadsAll(*caller_))
+    encoded->result = Concealed(encoded->result);
+}
+
+// `result` is an encoded SessionResult. That of a Cancel holds another one.
+std::string NativeCaller::Concealed(const std::string& result) const {
+  auto decoded = *paxos::Decode<paxos::SessionResult>(result);
+  if (auto* cancelled = std::get_if<paxos::CallCancelled>(&decoded)) {
+    cancelled->target_reply = Concealed(cancelled->target_reply);
+  } else if (auto* answered = std::get_if<paxos::CallAnswered>(&decoded)) {
+    auto reply = *paxos::Decode<OperationReply>(answered->payload);
+    access_.Conceal(*caller_, reply);
+    answered->payload = paxos::Encode(reply);
+  }
+  return paxos::EncodeResult(decoded);
+}
+
+}  // namespace lockservice

@@ -1,0 +1,53 @@
+// The client on one connection to the native port. It stands between the connection and the Server,
+// as the gateway stands between a door and the cluster.
+//
+//   request --Clear--> Server::OnRequest(request, clearance) --> response --Review--> the client
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "lockservice/access/access.h"
+#include "lockservice/server/server.h"
+
+namespace lockservice {
+
+class NativeCaller {
+ public:
+  // `access` must outlive it.
+  NativeCaller(Access& access, Credentials credentials)
+      : access_(access), credentials_(std::move(credentials)) {}
+
+  // An error closes the connection: the login did not come first, or is too long. A wrong token is
+  // no error here.
+  paxos::Status LogIn(std::string token);
+
+  // Puts the owner into the nonce of an Open. `role` is the server's: what a follower is asked does
+  // not happen, and gets no line in the audit log.
+  enum class Role : std::uint8_t { kLeader, kFollower };
+  Clearance Clear(Request& request, Role role);
+  paxos::Status Permit(const BackupRequest& request);
+
+  // Takes out what the caller may not see, and tells the audit log the outcome.
+  void Review(OutgoingResponse& response);
+
+ private:
+  paxos::Status Admit();
+  Clearance ClearByRules(RequestBody& body);
+  void Follow(const Request& request);
+  void ReviewOwn(RequestId id, ResponseBody& body);
+  void ReviewOfSessions(RequestId id, paxos::ServerAnswer& answer);
+  [[nodiscard]] std::string Concealed(const std::string& result) const;
+
+  Access& access_;
+  Credentials credentials_;
+  std::optional<Caller> caller_;  // once it is admitted
+  SessionOwner owner_{};          // of its sessions, if there are rules
+  bool may_log_in_ = true;
+  bool has_begun_backup_ = false;
+  std::map<RequestId, std::unique_ptr<AuditedCall>> audited_;
+};
+
+}  // namespace lockservice

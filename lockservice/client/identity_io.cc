@@ -1,0 +1,66 @@
+#include "lockservice/client/identity_io.h"
+
+#include "lockservice/cluster_file/json_file.h"
+#include "lockservice/cluster_file/json_text.h"
+#include "lockservice/protocol.h"
+#include "net/address.h"
+#include "net/connection.h"
+#include "net/peers/dial.h"
+#include "net/tls/tls.h"
+
+namespace lockservice {
+namespace {
+
+constexpr std::uint32_t kLoginLevel = 3;
+
+paxos::Result<std::string> ReadToken(const std::string& path) {
+  const paxos::Result<std::string> bytes = ReadSettingsFile(path);
+  if (!bytes.has_value()) return bytes.error();
+  std::string token = ToUtf8(*bytes);
+  token.erase(token.find_last_not_of(" \t\r\n") + 1);
+  if (token.empty() || token.size() > kTokenBytesMax || token.find('\n') != std::string::npos)
+    return paxos::Status(paxos::ErrorCode::kInvalidArgument, "must have one line, with the token");
+  return token;
+}
+
+}  // namespace
+
+paxos::Result<ClientIdentity> ReadIdentity(const IdentityFiles& files) {
+  ClientIdentity identity;
+  if (!files.tls_directory.empty()) {
+    auto tls = paxos::net::Tls::Load(files.tls_directory);
+    if (!tls.has_value()) return tls.error();
+    identity.tls = *std::move(tls);
+  }
+  if (!files.token_file.empty()) {
+    const paxos::Result<std::string> token = ReadToken(files.token_file);
+    if (!token.has_value()) return token.error().Annotate("token file " + files.token_file);
+    identity.token = *token;
+  }
+  return identity;
+}
+
+// Files that are no working set, perhaps because they are being replaced, leave the old one in use.
+void SetTls(const ClientIdentity& identity, paxos::net::DialOptions& options) {
+  if (identity.tls != nullptr && identity.follows_files && identity.tls->HaveFilesChanged())
+    static_cast<void>(identity.tls->Reload());
+  options.tls = identity.tls;
+  options.falls_back_to_plain = identity.falls_back_to_plain;
+}
+
+// An older server has no rules, and would close the connection.
+paxos::Status ShowToken(const ClientIdentity& identity, paxos::net::Connection& connection,
+                        const paxos::net::Hello& theirs) {
+  if (identity.token.empty() || theirs.levels.machine < kLoginLevel) return paxos::Status::Ok();
+  const auto remote = paxos::net::ParseAddress(connection.remote());
+  const bool is_near = remote.has_value() && paxos::net::IsLoopback(*remote);
+  if (!is_near && !connection.is_encrypted()) {
+    return {paxos::ErrorCode::kNotPermitted,
+            connection.remote() + ": a token is not sent to another machine without TLS"};
+  }
+  connection.Send(paxos::FrameType::kClientRequest, kClientLevel,
+                  Request{{}, LoginRequest{{}, identity.token}});
+  return paxos::Status::Ok();
+}
+
+}  // namespace lockservice

@@ -1,0 +1,150 @@
+#include "lockservice/lockd/protection.h"
+
+#include <spdlog/spdlog.h>
+#include <sys/stat.h>
+
+#include <chrono>
+#include <utility>
+
+namespace lockservice {
+
+using paxos::ErrorCode;
+using paxos::Status;
+
+namespace {
+
+constexpr std::chrono::seconds kLookAtFilesEvery{1};
+constexpr std::chrono::seconds kCountRefusalsFor{10};
+constexpr std::chrono::days kWarnBeforeExpiry{30};
+
+}  // namespace
+
+Protection::~Protection() {
+  if (audit_) audit_->Summarize();
+}
+
+// ---- the start ------------------------------------------------------------------------------
+
+Status Protection::Open(const RunPlan& plan) {
+  if (Status loaded = LoadCertificates(plan); !loaded.ok()) return loaded;
+  if (Status opened = OpenAudit(); !opened.ok()) return opened;
+  AccessOptions options{.cluster = plan.file.cluster,
+                        .needs_certificate_from_afar = tls_ != nullptr && !flags_.insecure,
+                        .audit = audit_ ? &*audit_ : nullptr};
+  for (const ClusterNode& node : plan.file.nodes) options.members.insert(node.id);
+  access_ = Access(std::move(options));
+  if (Status loaded = LoadRules(); !loaded.ok()) return loaded;
+  if (tls_ != nullptr && flags_.insecure) {
+    spdlog::warn(
+        "--insecure: whoever reaches the peer port can still act as a server. Leave it out once "
+        "all servers have --tls");
+  }
+  if (!is_open_to_all()) OnSecond();
+  return Status::Ok();
+}
+
+Status Protection::LoadCertificates(const RunPlan& plan) {
+  if (flags_.tls_directory.empty()) return Status::Ok();
+  auto tls = paxos::net::Tls::Load(flags_.tls_directory);
+  if (!tls.has_value()) return {ErrorCode::kInvalidArgument, "--tls: " + tls.error().message()};
+  const paxos::net::Certified own{plan.file.cluster, paxos::net::Certified::Role::kServer,
+                                  plan.self.id};
+  const std::optional<paxos::net::Certified> named = (*tls)->identity();
+  if (named != own) {
+    return {ErrorCode::kForeign,
+            "--tls: " + flags_.tls_directory + " has " +
+                (named ? "the certificate of " + ShortText(*named) : "no tls.crt") + ", and " +
+                plan.self.name + " needs that of " + ShortText(own) + "; `lockd certs` makes it"};
+  }
+  tls_ = *std::move(tls);
+  return Status::Ok();
+}
+
+Status Protection::OpenAudit() {
+  if (flags_.audit_file.empty()) return Status::Ok();
+  if (Status opened = audit_file_.emplace(flags_.audit_file).Open(); !opened.ok()) return opened;
+  audit_.emplace(flags_.audits_all ? AuditScope::kAll : AuditScope::kUsual,
+                 [this](std::string line) { audit_file_->Write(std::move(line)); });
+  return Status::Ok();
+}
+
+// The version is taken first, so that a write during the reading is noticed at the next look.
+Status Protection::LoadRules() {
+  if (flags_.access_file.empty()) return Status::Ok();
+  rules_version_ = VersionOf(flags_.access_file);
+  paxos::Result<Rules> rules = ReadRules(flags_.access_file);
+  if (!rules.has_value()) return rules.error();
+  access_.SetRules(*std::move(rules));
+  return Status::Ok();
+}
+
+ClientIdentity Protection::identity() const {
+  return {.tls = tls_, .follows_files = false, .falls_back_to_plain = flags_.insecure};
+}
+
+// ---- while it runs --------------------------------------------------------------------------
+
+Protection::FileVersion Protection::VersionOf(const std::string& path) {
+  struct stat file {};
+  if (stat(path.c_str(), &file) != 0) return {};
+  return {file.st_ino, static_cast<std::uint64_t>(file.st_size),
+          static_cast<std::uint64_t>(file.st_ctim.tv_sec),
+          static_cast<std::uint64_t>(file.st_ctim.tv_nsec)};
+}
+
+void Protection::OnSecond() {
+  each_second_.SetAfter(kLookAtFilesEvery, [this] { OnSecond(); });
+  if (tls_ != nullptr && tls_->HaveFilesChanged()) ReloadCertificates();
+  if (access_.rules() && VersionOf(flags_.access_file) != rules_version_) ReloadRules();
+  if (tls_ != nullptr) WarnOfExpiry();
+  const paxos::Instant now = paxos::net::Now();
+  if (!audit_ || now < next_summary_) return;
+  next_summary_ = now + kCountRefusalsFor;
+  audit_->Summarize();
+}
+
+void Protection::OpenFilesAgain() {
+  if (audit_) {
+    audit_->Summarize();
+    Tell("audit file", flags_.audit_file, audit_file_->Open());
+  }
+  if (tls_ != nullptr) ReloadCertificates();
+  if (access_.rules()) ReloadRules();
+}
+
+void Protection::ReloadCertificates() {
+  Tell("certificates", flags_.tls_directory, tls_->Reload());
+  next_expiry_warning_ = {};
+}
+
+void Protection::ReloadRules() { Tell("rules", flags_.access_file, LoadRules()); }
+
+void Protection::Tell(const char* what, const std::string& path, const Status& reloaded) {
+  if (reloaded.ok()) {
+    spdlog::info("reloaded the {}: {}", what, path);
+  } else {
+    spdlog::error("going on with the old {}: {}", what, reloaded.message());
+  }
+  if (!audit_) return;
+  audit_->Record({.action = "reload",
+                  .names = {path},
+                  .outcome = reloaded.ok() ? "done" : "failed",
+                  .why = reloaded.message()});
+}
+
+void Protection::WarnOfExpiry() {
+  const paxos::Instant now = paxos::net::Now();
+  const paxos::Duration left = tls_->TimeUntilExpiry();
+  if (left > kWarnBeforeExpiry || now < next_expiry_warning_) return;
+  next_expiry_warning_ = now + std::chrono::days{1};
+  const auto hours = std::chrono::floor<std::chrono::hours>(left).count();
+  const std::string when = hours < 0    ? "has expired"
+                           : hours < 48 ? fmt::format("expires in {} h", hours)
+                                        : fmt::format("expires in {} days", hours / 24);
+  spdlog::warn(
+      "the certificate in {} or its authority {}, and no new connection can be made without it. "
+      "Put a new one there; the server reads it without a restart",
+      flags_.tls_directory, when);
+}
+
+}  // namespace lockservice

@@ -1,0 +1,133 @@
+// A Server behind NativeCallers, as ServerLoop puts them together.
+#include "lockservice/access/native_caller.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/lockservice/access/users.h"
+#include "tests/lockservice/server/server_fixture.h"
+
+namespace lockservice::native_caller_test {
+namespace {
+
+using paxos::SessionId;
+
+class NativeCallerTest : public ServerFixture {
+ protected:
+  void SetUp() override {
+    ServerFixture::SetUp();
+    Lead();
+  }
+
+  // On a new connection. Without a turn, so that several requests can share one.
+  RequestId SendAs(const std::string& user, RequestBody body) {
+    Credentials credentials{.token = user};
+    if (user == "member")
+      credentials = {.certificate = {{TestUsers::kCluster, paxos::net::Certified::Role::kServer,
+                                      paxos::NodeId(1)}}};
+    NativeCaller& caller = callers.emplace_back(users.access, credentials);
+    Request request{++last_request, std::move(body)};
+    const Clearance clearance = caller.Clear(request, NativeCaller::Role::kLeader);
+    server->OnRequest(now, ConnectionId(callers.size() + 10), request, clearance);
+    return last_request;
+  }
+  RequestId AskAs(const std::string& user, RequestBody body) {
+    const RequestId id = SendAs(user, std::move(body));
+    Pass(milliseconds{30});
+    return id;
+  }
+  SessionId OpenAs(const std::string& user, std::uint64_t nonce = 1) {
+    return ResultOf<paxos::SessionOpened>(AskAs(user, OpenRequest{{7, nonce}, seconds{10}}))
+        .session;
+  }
+  std::string WhyRefused(const std::string& user, RequestBody body) {
+    return ResponseTo<Refused>(AskAs(user, std::move(body))).why;
+  }
+
+  TestUsers users;
+  std::deque<NativeCaller> callers;
+};
+
+TEST_F(NativeCallerTest, ARepeatedOpenFindsItsSessionButNotThatOfAnotherUser) {
+  const SessionId session = OpenAs("taker");
+  EXPECT_EQ(OpenAs("taker"), session);
+  EXPECT_NE(OpenAs("taker", 2), session);
+  EXPECT_NE(OpenAs("rival"), session);
+}
+
+TEST_F(NativeCallerTest, NobodyUsesTheSessionOfAnotherUserOrOfAServer) {
+  for (const SessionId session : {OpenAs("taker"), OpenAs("member")}) {
+    for (const RequestBody& body :
+         std::vector<RequestBody>{AcquireCall(session, 1, "a/x"), CancelRequest{session, 2, 1, 1},
+                                  KeepAliveRequest{session}, CloseRequest{session}}) {
+      EXPECT_EQ(WhyRefused("rival", body),
+                "not permitted: the session cannot be used: it belongs to another user");
+    }
+    EXPECT_TRUE(server->sessions().IsUnseen(session, 1));
+  }
+}
+
+TEST_F(NativeCallerTest, ItsOwnerAndAdministratorsMayCloseASession) {
+  ResultOf<paxos::SessionClosed>(AskAs("taker", CloseRequest{OpenAs("taker", 1)}));
+  ResultOf<paxos::SessionClosed>(AskAs("admin", CloseRequest{OpenAs("taker", 2)}));
+  EXPECT_EQ(server->sessions().size(), 0U);
+}
+
+TEST_F(NativeCallerTest, ASessionFromBeforeTheRulesStaysUsable) {
+  const RequestId id = AskAs("taker", AcquireCall(OpenSession(kAnn), 1, "a/x"));
+  EXPECT_TRUE(std::holds_alternative<Granted>(ReplyOf(id)));
+}
+
+TEST_F(NativeCallerTest, ASessionIsNotClosedByGuessingItsIdBeforeItIsOpened) {
+  const SessionId next(OpenAs("taker", 1).value() + 1);
+  const RequestId open = SendAs("taker", OpenRequest{{7, 2}, seconds{10}});
+  AskAs("rival", CloseRequest{next});
+  ASSERT_EQ(ResultOf<paxos::SessionOpened>(open).session, next);
+  EXPECT_TRUE(server->sessions().IsAlive(next));
+}
+
+TEST_F(NativeCallerTest, ASessionThatHasEndedIsSaidToHaveExpired) {
+  const RequestId id = AskAs("taker", AcquireCall(SessionId(999), 1, "a/x"));
+  EXPECT_EQ(ResultOf<paxos::SessionError>(id), paxos::SessionError::kExpired);
+}
+
+TEST_F(NativeCallerTest, X1_ACallThatWasLetInIsAnsweredAlsoAfterItsRightIsGone) {
+  const SessionId session = OpenAs("taker");
+  const OperationReply granted = ReplyOf(AskAs("taker", AcquireCall(session, 1, "a/x")));
+  Rules rules = TestUsers::UsualRules();
+  rules.users["taker"].rights = rules.users["other"].rights;
+  users.access.SetRules(rules);
+  EXPECT_EQ(ReplyOf(AskAs("taker", AcquireCall(session, 1, "a/x"))), granted);
+  EXPECT_EQ(WhyRefused("taker", AcquireCall(session, 2, "a/y")),
+            "not permitted: user taker may not take \"a/y\"");
+}
+
+TEST_F(NativeCallerTest, AWrongTokenIsRefusedEverything) {
+  EXPECT_EQ(WhyRefused("wrong", StatusRequest{}), "not permitted: wrong token or user");
+  EXPECT_TRUE(
+      WhyRefused("wrong", KeepAliveRequest{OpenAs("taker")}).starts_with(kSessionForbidden));
+}
+
+TEST_F(NativeCallerTest, ALoginComesOnceAndFirst) {
+  NativeCaller caller(users.access, {});
+  EXPECT_TRUE(caller.LogIn("reader").ok());
+  EXPECT_FALSE(caller.LogIn("admin").ok());
+  NativeCaller late(users.access, {});
+  EXPECT_FALSE(late.Permit(BackupRequest{}).ok());
+  EXPECT_FALSE(late.LogIn("admin").ok());
+}
+
+TEST_F(NativeCallerTest, HidesNamesAlsoInTheReplyThatACancelBrings) {
+  const auto cancelled = [](const std::string& name) {
+    const OperationReply denied = Denied{{}, Denial::kDeadlock, "a/x", 0, {}, {{{}, {}, name}}};
+    return paxos::EncodeResult(
+        paxos::CallCancelled{paxos::EncodeResult(paxos::CallAnswered{paxos::Encode(denied)})});
+  };
+  OpenAs("taker");
+  OutgoingResponse response{kAnn, {}, paxos::ServerAnswer(paxos::EncodedResult{cancelled("b/x")})};
+  callers.back().Review(response);
+  EXPECT_EQ(std::get<paxos::EncodedResult>(std::get<paxos::ServerAnswer>(response.body)).result,
+            cancelled("(hidden)"));
+}
+
+}  // namespace
+}  // namespace lockservice::native_caller_test
