@@ -88,5 +88,27 @@ TEST_F(ReleasedObjectsTest, MachineLevel2OpensWholeAndGoesOn) {
   StopServer();
 }
 
+class ReleasedLeasesTest : public ReleasedTest {
+ protected:
+  ReleasedLeasesTest() : ReleasedTest("leases") {}
+};
+
+// In the snapshot, an endless lease holds "forever" and one of 366 days holds "year" and "freed".
+// Behind it, "freed" is freed by its note and an endless lease takes "later".
+TEST_F(ReleasedLeasesTest, MachineLevel3OpensWholeAndGoesOn) {
+  const std::string endpoint = StartServer();
+  const auto holder = [&](const std::string& name) {
+    return boost::json::parse(Ctl(endpoint, {"-o", "json", "get", name})).at("holder");
+  };
+  EXPECT_EQ(holder("forever").at("note"), "in the snapshot");
+  EXPECT_EQ(holder("year").at("token"), 2);
+  EXPECT_EQ(holder("later").at("note"), "behind the snapshot");
+  EXPECT_EQ(Ctl(endpoint, {"run", "freed", "-c", "echo $LOCK_TOKEN"}), "4\n");
+  // Only an endless lease ends at once when it is broken.
+  Ctl(endpoint, {"break", "--reason", "test", "forever"});
+  EXPECT_EQ(Ctl(endpoint, {"run", "forever", "-c", "echo $LOCK_TOKEN"}), "5\n");
+  StopServer();
+}
+
 }  // namespace
 }  // namespace process
