@@ -45,7 +45,7 @@ lockservice::LeaseCall LeaseUser::Open() {
   if (tenant.door == Door::kHttp) open.take = operations_.LeaseTake();
   if (tenant.door == Door::kRedis) {
     open.take = {{{operations_.Name()}}, kFirstTakeOwner, lockservice::Queueing::kTry};
-    if (random_.Chance(1, 4)) open.take->claims.push_back({operations_.Name()});
+    if (random_.Chance(1, 2)) open.take->claims.push_back({operations_.Name()});
     open.take->note.resize(random_.Between(1, 2), 'n');
   }
   return {tenant, open};
@@ -69,7 +69,7 @@ lockservice::LeaseAction LeaseUser::KeepOrFree(LeaseId id, Known& lease) {
   lockservice::FreeHeld held{{take.claims.front().name}, {token}};
   if (lease.tenant.door == Door::kRedis) {
     held.proof = {.note = take.note};
-    if (random_.Chance(3, 4)) held.names.push_back(take.claims.back().name);
+    if (random_.Chance(1, 3)) held.names.push_back(take.claims.back().name);
   }
   if (HasManyLocks(lease.tenant.door)) {
     held.proof.lease = id;
