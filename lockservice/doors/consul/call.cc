@@ -93,4 +93,11 @@ std::optional<SessionUuid> Call::ReadUuid(std::string_view text) const {
   return uuid;
 }
 
+void Call::LookAtSession(const SessionUuid& uuid, Then<leasing::Sight> then) const {
+  LookAt(uuid.lease, [*this, then = std::move(then)](const leasing::Sight& sight) {
+    const bool is_hidden = sight.IsOf(Door::kConsul) && sight.lease->label.empty();
+    if (!is_hidden || MayActOn(*sight.lease)) then(sight);
+  });
+}
+
 }  // namespace lockservice::doors::consul

@@ -58,6 +58,9 @@ class Call : public leasing::Steps {
   [[nodiscard]] std::optional<std::uint64_t> Number(std::string_view name) const;
   [[nodiscard]] std::optional<Blocking> ReadBlocking() const;
   [[nodiscard]] std::optional<SessionUuid> ReadUuid(std::string_view text) const;
+
+  // Fails if the session is another user's, and the access rules hide its label.
+  void LookAtSession(const SessionUuid& uuid, Then<leasing::Sight> then) const;
 };
 
 // Each gets the rest of its path.

@@ -91,7 +91,7 @@ http::HttpResponse InvalidSession(const SessionUuid& uuid) {
 }
 
 void AcquireKey(const Call& call, const std::string& key, const SessionUuid& uuid, OwnerId flags) {
-  call.LookAt(uuid.lease, [call, key, uuid, flags](const Sight& sight) {
+  call.LookAtSession(uuid, [call, key, uuid, flags](const Sight& sight) {
     const std::optional<FoundSession> found = SessionIn(sight, uuid);
     if (!found || sight.IsLost()) return call.Reply(InvalidSession(uuid));
     if (!call.MayActOn(*sight.lease)) return;

@@ -55,7 +55,7 @@ void EndWithLockDelay(const Call& call, const Sight& sight, const SessionUuid& u
 
 void Destroy(const Call& call, const SessionUuid& uuid, int tries) {
   if (tries == 0) return call.Reply(Error(500, "The session's locks keep changing; try again"));
-  call.LookAt(uuid.lease, [call, uuid, tries](const Sight& sight) {
+  call.LookAtSession(uuid, [call, uuid, tries](const Sight& sight) {
     const std::optional<FoundSession> found = SessionIn(sight, uuid);
     if (!found) return call.Reply(Verdict(true));
     if (!call.MayActOn(*sight.lease)) return;
@@ -67,7 +67,7 @@ void Destroy(const Call& call, const SessionUuid& uuid, int tries) {
 // A session changes only by ending, of which there is no event.
 void ShowWhenEnded(const Call& call, const SessionUuid& uuid, Blocking blocking,
                    paxos::Instant began) {
-  call.LookAt(uuid.lease, [call, uuid, blocking, began](const Sight& sight) {
+  call.LookAtSession(uuid, [call, uuid, blocking, began](const Sight& sight) {
     const std::optional<FoundSession> found =
         sight.IsLost() ? std::nullopt : SessionIn(sight, uuid);
     const paxos::Duration waited = call.exchange().now() - began;
@@ -103,7 +103,7 @@ void CreateSession(const Call& call, const std::string& /*rest*/) {
 void RenewSession(const Call& call, const std::string& id) {
   const std::optional<SessionUuid> uuid = call.ReadUuid(id);
   if (!uuid) return;
-  call.LookAt(uuid->lease, [call, uuid = *uuid](const Sight& sight) {
+  call.LookAtSession(*uuid, [call, uuid = *uuid](const Sight& sight) {
     const std::optional<FoundSession> found = SessionIn(sight, uuid);
     if (!found || sight.IsLost()) return call.Reply(NoSuchSession(uuid));
     call.Renew(uuid.lease, [call, found = *found](std::optional<std::chrono::milliseconds> ttl) {
