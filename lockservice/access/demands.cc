@@ -110,8 +110,9 @@ struct DemandTable {
     return OfReading("list", Reach::kPrefix, q.prefix);
   }
   Demand operator()(const ReadEvents& q) const {
-    // No event comes after the last position. Clients ask so for the index, or for the log's level.
-    if (q.after == EndOf(paxos::CommandIndex(UINT64_MAX)))
+    // No event comes after the last position. lockctl asks so for the index, or for the log's
+    // level.
+    if (q == ReadEvents{.is_prefix = true, .after = EndOf(paxos::CommandIndex(UINT64_MAX))})
       return OfReading("watch", Reach::kSome, {});
     return OfReading("watch", q.is_prefix ? Reach::kPrefix : Reach::kName, q.name);
   }

@@ -8,6 +8,9 @@
 namespace lockservice {
 namespace {
 
+// A call that is sent again with another id is answered only under the newer one.
+constexpr std::size_t kAuditedCallsMax = 4096;
+
 StatusResult WithoutDetails(const StatusResult& status) {
   return {.node = status.node,
           .name = status.name,
@@ -73,8 +76,10 @@ Clearance NativeCaller::ClearByRules(RequestBody& body) {
   return clearance;
 }
 
+// An entry that is pushed out is written with an unknown outcome, so no request goes without a
+// line.
 void NativeCaller::Follow(const Request& request) {
-  if (caller_->is_server || audited_.contains(request.id)) return;
+  if (caller_->is_server) return;
   std::unique_ptr<AuditedCall> audited;
   if (const auto* call = std::get_if<CallRequest>(&request.body)) {
     audited = access_.Follow(*caller_, call->operation);
@@ -83,7 +88,8 @@ void NativeCaller::Follow(const Request& request) {
   }
   if (audited == nullptr) return;
   audited->set_session(*SessionUsedBy(request.body));
-  audited_.emplace(request.id, std::move(audited));
+  if (audited_.size() >= kAuditedCallsMax) audited_.erase(audited_.begin());
+  audited_.insert_or_assign(request.id, std::move(audited));
 }
 
 paxos::Status NativeCaller::Permit(const BackupRequest& request) {

@@ -83,6 +83,8 @@ int Save(const Settings& settings, const std::string& path) {
       settings, path, [&progress](std::uint64_t at, std::uint64_t of) { progress(at, of); });
   if (!saved.has_value() && saved.error().code() == ErrorCode::kUnavailable)
     return Fail(ExitCode::kUnreachable, "no server gave its state: " + saved.error().message());
+  if (!saved.has_value() && saved.error().code() == ErrorCode::kNotPermitted)
+    return Fail(ExitCode::kNotPermitted, "nothing is saved: " + saved.error().ToString());
   if (!saved.has_value())
     return Fail(ExitCodeOf(saved.error()), "nothing is saved: " + saved.error().message());
   if (settings.format == OutputFormat::kJson)

@@ -73,7 +73,7 @@ class Inquiry final : private paxos::net::DialEvents, private paxos::net::Connec
     Await(is_answered, request == BackupRequest{} ? kSavingMax : patience_);
     if (!failure_.ok()) return failure_;
     if (answer_->refusal.starts_with(kForbidden))
-      return Status(ErrorCode::kNotPermitted, answer_->refusal);
+      return Status(ErrorCode::kNotPermitted, answer_->refusal.substr(kForbidden.size()));
     if (!answer_->refusal.empty()) return Status(ErrorCode::kUnavailable, answer_->refusal);
     return *answer_;
   }

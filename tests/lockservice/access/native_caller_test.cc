@@ -116,6 +116,16 @@ TEST_F(NativeCallerTest, ALoginComesOnceAndFirst) {
   EXPECT_FALSE(late.LogIn("admin").ok());
 }
 
+TEST_F(NativeCallerTest, EachBreakIsLoggedEvenIfTheirRequestsHaveOneId) {
+  OpenAs("breaker");
+  for (const char* name : {"a/x", "a/y"}) {
+    Request request{RequestId(5), CallRequest{.operation = Break{name, "why"}}};
+    callers.back().Clear(request, NativeCaller::Role::kLeader);
+  }
+  callers.clear();
+  EXPECT_EQ(users.lines.size(), 2U);
+}
+
 TEST_F(NativeCallerTest, HidesNamesAlsoInTheReplyThatACancelBrings) {
   const auto cancelled = [](const std::string& name) {
     const OperationReply denied = Denied{{}, Denial::kDeadlock, "a/x", 0, {}, {{{}, {}, name}}};
