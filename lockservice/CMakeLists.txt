@@ -22,15 +22,17 @@ if(QUORATE_PROGRAMS)
     target_link_libraries(lockd PRIVATE ${QUORATE_MIMALLOC})
   endif()
 
-  # lockctl writes these itself, so a build for another machine has neither.
+  # The programs write these themselves, so a build for another machine has neither.
   if(NOT CMAKE_CROSSCOMPILING)
-    add_custom_command(TARGET lockctl POST_BUILD
-      COMMAND lockctl manual > lockctl.1
-      COMMAND lockctl completion > lockctl.bash
-      BYPRODUCTS lockctl.1 lockctl.bash)
-    install(FILES ${CMAKE_CURRENT_BINARY_DIR}/lockctl.1
-      DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT lockd)
-    install(FILES ${CMAKE_CURRENT_BINARY_DIR}/lockctl.bash RENAME lockctl
-      DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/bash-completion/completions COMPONENT lockd)
+    foreach(program IN ITEMS lockd lockctl)
+      add_custom_command(TARGET ${program} POST_BUILD
+        COMMAND ${program} manual > ${program}.1
+        COMMAND ${program} completion > ${program}.bash
+        BYPRODUCTS ${program}.1 ${program}.bash)
+      install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${program}.1
+        DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT lockd)
+      install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${program}.bash RENAME ${program}
+        DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/bash-completion/completions COMPONENT lockd)
+    endforeach()
   endif()
 endif()

@@ -6,7 +6,6 @@
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/program.h"
 #include "lockservice/saved_state.h"
-#include "net/runtime.h"
 #include "storage/data_directory.h"
 
 namespace lockservice {
@@ -16,12 +15,6 @@ using paxos::Result;
 using paxos::Status;
 
 namespace {
-
-// Never 0, never used before (N1), and small enough for every JSON reader.
-std::uint64_t DrawId() {
-  const std::uint64_t id = paxos::net::DrawFromSystem() & ((std::uint64_t{1} << 53) - 1);
-  return id == 0 ? DrawId() : id;
-}
 
 Result<ClusterNode> ParseNodeFlag(const std::string& text) {
   const std::size_t equals = text.find('=');

@@ -7,10 +7,12 @@
 #include <cstdint>
 #include <iostream>
 #include <string>
+#include <tuple>
 
 #include "lockservice/arguments.h"
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/lockd/certs.h"
+#include "lockservice/lockd/help/describe.h"
 #include "lockservice/program.h"
 
 namespace lockservice {
@@ -23,7 +25,10 @@ ExitCode Complain(const paxos::Status& status) {
 namespace {
 
 constexpr const char* kFooter = R"(
-A cluster of three on one machine:
+A cluster of three on this machine, to try things out:
+  lockd dev
+
+The same step by step, as it is done on three machines:
   lockd genesis --out cluster.json --node n1=127.0.0.1:7101,127.0.0.1:7201 \
       --node n2=127.0.0.1:7102,127.0.0.1:7202 --node n3=127.0.0.1:7103,127.0.0.1:7203
   for n in n1 n2 n3; do lockd init --cluster cluster.json --name $n --dir data-$n; done
@@ -61,6 +66,38 @@ std::string WhyNoTtl(const std::string& ms) {
 
 std::string WhyNoFile(const std::string& word) {
   return word.empty() ? "is empty; is a variable unset?" : "";
+}
+
+CLI::App* AddDev(CLI::App& app, DevFlags& flags) {
+  CLI::App* dev = app.add_subcommand(
+      "dev", "Run a whole cluster on this machine with all doors open, and show how to use it");
+  dev->footer(R"(
+The servers listen on 127.0.0.1 only, without encryption or passwords. The first has the ports above,
+and the others those that follow. For a port that is taken, a free one is used. A server that ends is
+started again after 3 s. Ctrl-C ends all of them; the next start in the same folder finds their locks.
+
+Exit codes: those of lockd (lockd --help); 1 if the folder holds something else; 69 if no server is
+left; 75 if another `lockd dev` uses the folder.
+)");
+  dev->add_option("--dir", flags.directory, "Folder for data and logs; made at the first start")
+      ->check(WhyNoFile)
+      ->capture_default_str();
+  dev->add_option("--servers", flags.servers, "How many servers a new cluster has (default 3)")
+      ->check(CLI::IsMember({1, 3, 5, 7}));
+  CLI::Option* free_ports =
+      dev->add_flag("--free-ports", flags.has_free_ports, "Use any free ports, as tests need it");
+  for (const auto& [name, port, help] :
+       {std::tuple{"--port", &flags.port, "Port for lockctl and C++ clients"},
+        std::tuple{"--redis-port", &flags.redis_port, "Port for Redis clients"},
+        std::tuple{"--http-port", &flags.http_port, "Port for HTTP and the console"},
+        std::tuple{"--peer-port", &flags.peer_port, "Port for the other servers"}}) {
+    dev->add_option(name, *port, help)
+        ->transform(WithoutLeadingZeros)
+        ->check(CLI::Range(1U, 65535U))
+        ->excludes(free_ports)
+        ->capture_default_str();
+  }
+  return dev;
 }
 
 CLI::App* AddGenesis(CLI::App& app, GenesisFlags& flags) {
@@ -237,16 +274,22 @@ CLI::App* AddRun(CLI::App& app, ServeFlags& flags) {
   return run;
 }
 
+ExitCode Print(const std::string& text) {
+  if (std::cout << text << std::flush) return ExitCode::kOk;
+  return Complain({paxos::ErrorCode::kIo, "the output could not be written"});
+}
+
 // Prints the help, the version, or what is wrong with the command line.
 ExitCode Explain(const CLI::App& app, const CLI::ParseError& error) {
   if (error.get_exit_code() != 0 && app.get_subcommands().empty() && app.remaining_size() > 0) {
-    ErrorLines().Write("lockd: " + app.remaining().front() +
-                       " is no subcommand; there are genesis, init, restore and run");
+    std::string names;
+    for (const CLI::App* command : app.get_subcommands({}))
+      names += (names.empty() ? "" : ", ") + command->get_name();
+    ErrorLines().Write("lockd: " + app.remaining().front() + " is no subcommand; there are " +
+                       names);
     return ExitCode::kUsage;
   }
-  if (app.exit(error) != 0) return ExitCode::kUsage;
-  if (std::cout.flush()) return ExitCode::kOk;
-  return Complain({paxos::ErrorCode::kIo, "the output could not be written"});
+  return app.exit(error) != 0 ? ExitCode::kUsage : Print("");
 }
 
 int Main(int argc, char** argv) {
@@ -254,23 +297,31 @@ int Main(int argc, char** argv) {
   app.footer(kFooter);
   app.set_version_flag("-V,--version", "lockd " QUORATE_VERSION, "The version");
   app.require_subcommand(1);
+  DevFlags dev_flags;
   GenesisFlags genesis_flags;
   InitFlags init_flags;
   CertsFlags certs_flags;
   RestoreFlags restore_flags;
   ServeFlags run_flags;
   TokenFlags token_flags;
+  const CLI::App* dev = AddDev(app, dev_flags);
   const CLI::App* genesis = AddGenesis(app, genesis_flags);
   const CLI::App* init = AddInit(app, init_flags);
   const CLI::App* certs = AddCerts(app, certs_flags);
   const CLI::App* restore = AddRestore(app, restore_flags);
   AddRun(app, run_flags);
   const CLI::App* token = AddToken(app, token_flags);
+  const CLI::App* manual = app.add_subcommand("manual", "Print the manual page, for man(1)");
+  const CLI::App* completion =
+      app.add_subcommand("completion", "Print the script with which bash completes lockd");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
     return static_cast<int>(Explain(app, error));
   }
+  if (manual->parsed()) return static_cast<int>(Print(ManualOf(DescriptionOf(app))));
+  if (completion->parsed()) return static_cast<int>(Print(CompletionOf(DescriptionOf(app))));
+  if (dev->parsed()) return static_cast<int>(Dev(dev_flags));
   if (genesis->parsed()) return static_cast<int>(Genesis(genesis_flags));
   if (init->parsed()) return static_cast<int>(Init(init_flags));
   if (certs->parsed()) return static_cast<int>(Certs(certs_flags));

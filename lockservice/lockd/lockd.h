@@ -10,6 +10,19 @@
 
 namespace lockservice {
 
+struct DevFlags {
+  std::string directory = "lockd-dev";
+  std::uint32_t servers = 0;  // 0: as many as the folder has, or three
+  // Of the first server. The others have those that follow.
+  unsigned port = 7201;
+  unsigned redis_port = 6379;
+  unsigned http_port = 7280;
+  unsigned peer_port = 7101;
+  bool has_free_ports = false;
+};
+// Runs a whole cluster on this machine, until SIGTERM, SIGINT or SIGHUP.
+ExitCode Dev(const DevFlags& flags);
+
 struct GenesisFlags {
   std::string out{};
   std::vector<std::string> nodes{};  // "n1=127.0.0.1:7101,127.0.0.1:7201"

@@ -2,7 +2,14 @@
 
 #include <utility>
 
+#include "net/runtime.h"
+
 namespace lockservice {
+
+std::uint64_t DrawId() {
+  const std::uint64_t id = paxos::net::DrawFromSystem() & ((std::uint64_t{1} << 53) - 1);
+  return id == 0 ? DrawId() : id;
+}
 
 paxos::Result<NewDisk> PlanDisk(const std::string& cluster_file, const std::string& name) {
   paxos::Result<ClusterFile> file = ReadClusterFile(cluster_file);

@@ -3,6 +3,7 @@
 #include <string_view>
 
 #include "lockservice/lockctl/help/help.h"
+#include "lockservice/roff.h"
 
 namespace lockservice {
 namespace {
@@ -16,33 +17,6 @@ constexpr CommandHelp kManualHelp = {
     .exit_codes = "0 printed; 64 usage; 74 output not written",
 };
 
-// Lines that roff prints as they are, so that examples can be copied from the screen.
-std::string RoffText(std::string_view text) {
-  std::string out = "\\&";
-  for (const char c : text) {
-    switch (c) {
-      case '\\':
-        out += "\\e";
-        break;
-      case '-':
-        out += "\\-";
-        break;
-      case '\'':
-        out += "\\(aq";
-        break;
-      case '`':
-        out += "\\(ga";
-        break;
-      case '\n':
-        out += "\n\\&";
-        break;
-      default:
-        out += c;
-    }
-  }
-  return out + '\n';
-}
-
 // A text with an indented table keeps its lines.
 std::string RoffProse(std::string_view text) {
   const bool has_table = text.find("\n  ") != std::string_view::npos;
@@ -51,7 +25,7 @@ std::string RoffProse(std::string_view text) {
 
 std::string RoffList(const HelpRows& rows) {
   std::string out;
-  for (const auto& [words, meaning] : rows) out += ".TP\n.B " + RoffText(words) + RoffText(meaning);
+  for (const auto& [words, meaning] : rows) out += RoffItem(words, meaning);
   return out;
 }
 
@@ -72,7 +46,7 @@ std::string ManualOf(const Options& common, const std::list<Command>& commands) 
           RoffText(ClosingHelp());
   page += ".EE\n.SH OPTIONS\n" + RoffList(RowsOf(common)) + ".SH COMMANDS\n";
   for (const Command& command : commands) page += RoffSection(command);
-  return page + ".SH SEE ALSO\n.BR flock (1),\n.B lockd \\-\\-help\n";
+  return page + ".SH SEE ALSO\n.BR flock (1),\n.BR lockd (1)\n";
 }
 
 }  // namespace
