@@ -67,7 +67,11 @@ install(FILES
   DESTINATION ${doc_folder}/libquorate-dev/examples COMPONENT devel)
 if(QUORATE_PROGRAMS)
   install(FILES LICENSE DESTINATION ${doc_folder}/quorate-lockd RENAME copyright COMPONENT lockd)
-  install(FILES lockservice/lockd/lockd.service DESTINATION lib/systemd/system COMPONENT lockd)
+  install(FILES deploy/systemd/lockd.service deploy/systemd/lockd-user.service
+    DESTINATION lib/systemd/system COMPONENT lockd)
+  install(DIRECTORY deploy DESTINATION ${doc_folder}/quorate-lockd COMPONENT lockd
+    PATTERN first-start PERMISSIONS
+      OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 endif()
 
 # ---- Debian packages -----------------------------------------------------------------------------
