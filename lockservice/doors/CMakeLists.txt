@@ -2,7 +2,6 @@
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
 add_library(quorate_doors STATIC ${sources})
 target_link_libraries(quorate_doors PUBLIC quorate::lockservice)
-find_package(OpenSSL REQUIRED)
 target_link_libraries(quorate_doors PRIVATE OpenSSL::Crypto)
 quorate_in_pieces(quorate_doors)
 include(http/openapi.cmake)

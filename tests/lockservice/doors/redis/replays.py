@@ -1,0 +1,131 @@
+"""The calls of clients that cannot be installed here, with the answers that Redis 7.0 gives to them.
+
+A call is a line of words, in which the name of a script stands for EVALSHA and its SHA1."""
+
+from resp import Client
+
+SCRIPTS = {
+    "redsync.release": "e950836ed1e694540c503ef9972b8de518044d3b",
+    "redsync.touch": "d75bb8b5bd13532ddedd17762e772346e39b321e",
+    "redsync.touch-or-set": "b6b55c439e02c6f52ffb8be7ec8c0d0ac816ea79",
+    "redlock-rb.lock": "ceb2b2062e40c51a2b3963fd078bc71f11bdc65c",
+    "redlock-rb.unlock": "8e4905cee18e7c3188d10f2b8b170e403baed34f",
+    "redlock-rb.pttl": "78d2ca48a6dc9ef6892059792a3a0c5237733d64",
+    "spring.obtain": "175897a4e379e99e79a54937be09226f76cdcfe5",
+    "spring.renew": "879e0f7b8d83c3266d4e996627438c05dbda0b89",
+    "spring.unlink": "f0f9038aa2b6d6c3436c72d147573ea2a58f0ef2",
+    "spring.delete": "356d97191f2b63031781ccc0e8e82f02e1995a90",
+    "shedlock.delete": "194f3902b2dd08557818d09fc2e7682d91480e53",
+    "shedlock.update": "67256370c2d1c87e2250898075542b1a7fa5b917",
+    "redislock10.obtain": "eb0c00d98f6f33b4262419a509002884540f30be",
+    "redislock10.refresh": "5a22d7e8431313862816d4416b5e46dd70fc340d",
+    "redislock10.release": "9470c810040e272ee6c579d8d4331aaf6332a7b1",
+    "redislock10.pttl": "66e1084c2d842a7e8c271925aae90219fac4e129",
+    "redislock9.obtain": "80a1b5f2cfccec3b7119ba7721d2127682b691a7",
+    "redislock9.refresh": "a7aba3bc5d6e99b3003da8b9d80a63b9f4092ecf",
+    "redislock9.release": "cf0e94b2e9ffc7e04395cf88f7583fc309985910",
+    "redislock9.pttl": "6484da7d58920897fdc22b7f9afd1a3d47524ea8",
+    "redis-py.release": "c3f8721cbb97f72bc19e972846bd7aaf91901658",
+}
+
+
+class Left:
+    """Equals what may be left of a TTL of so many milliseconds."""
+
+    def __init__(self, ttl: int) -> None:
+        self.ttl = ttl
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, int) and self.ttl * 0.7 < other <= self.ttl
+
+    def __repr__(self) -> str:
+        return f"Left({self.ttl})"
+
+
+class Begins:
+    def __init__(self, *beginnings: str) -> None:
+        self.beginnings = beginnings
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, str) and other.startswith(self.beginnings)
+
+    def __repr__(self) -> str:
+        return f"Begins{self.beginnings}"
+
+
+OK = "+OK"
+HELLO = {"server": "redis", "version": Begins("7.0."), "proto": 3, "mode": "standalone", "role": "master",
+         "modules": []}
+
+REPLAYS: dict[str, list[tuple[str, object]]] = {
+    "redsync": [
+        ("hello 3", HELLO),
+        ("set k a ex 300 nx", OK), ("set k b px 300000 nx", None), ("redsync.release 1 k b", 0),
+        ("redsync.touch 1 k b 600000", 0), ("redsync.touch-or-set 1 k b 600000", 0),
+        ("redsync.touch 1 k a 600000", 1), ("pttl k", Left(600000)), ("get k", "a"),
+        ("redsync.touch-or-set 1 k a 900000", 1), ("pttl k", Left(900000)),
+        ("redsync.release 1 k a", 1), ("redsync.release 1 k a", -1), ("redsync.touch 1 k a 600000", 0),
+        ("redsync.touch-or-set 1 k a 300000", 1), ("redsync.release 1 k a", 1),
+        ("evalsha " + "0" * 64 + " 1 k a", Begins("-NOSCRIPT")),
+    ],
+    "redlock-rb": [
+        ("HELLO 3", HELLO),
+        ("redlock-rb.pttl 1 k", [None, -2]), ("redlock-rb.lock 1 k a 300000 no", None),
+        ("redlock-rb.lock 1 k a 300000 yes", OK), ("redlock-rb.lock 1 k b 300000 yes", None),
+        ("redlock-rb.unlock 1 k b", 0), ("redlock-rb.lock 1 k a 600000 no", OK),
+        ("redlock-rb.pttl 1 k", ["a", Left(600000)]), ("redlock-rb.lock 1 k a 300000 yes", OK),
+        ("redlock-rb.pttl 1 k", ["a", Left(300000)]), ("redlock-rb.unlock 1 k a", 1),
+        ("redlock-rb.unlock 1 k a", 0),
+    ],
+    "Spring Integration": [
+        ("HELLO 3", HELLO),
+        ("spring.obtain 1 k a 300000", 1), ("spring.obtain 1 k b 300000", None),
+        ("spring.obtain 1 k a 600000", 1), ("PTTL k", Left(600000)), ("spring.renew 1 k b 900000", None),
+        ("spring.renew 1 k a 900000", 1), ("PTTL k", Left(900000)), ("spring.unlink 1 k b", None),
+        ("spring.unlink 1 k a", 1), ("spring.unlink 1 k a", None), ("spring.renew 1 k a 900000", None),
+        ("spring.obtain 1 k b 300000", 1), ("spring.delete 1 k a", None), ("spring.delete 1 k b", 1),
+    ],
+    "ShedLock": [
+        ("SET k a NX PX 300000", OK), ("SET k b NX PX 300000", None), ("SET k a XX PX 600000", OK),
+        ("PTTL k", Left(600000)), ("DEL k", 1), ("DEL k", 0), ("SET k a XX PX 600000", None),
+    ],
+    "ShedLock with safeUpdate": [
+        ("SET k a NX PX 600000", OK), ("shedlock.update 1 k b 300000", 0),
+        ("shedlock.update 1 k a 300000", 1), ("PTTL k", Left(300000)), ("shedlock.delete 1 k b", 0),
+        ("shedlock.delete 1 k a", 1), ("shedlock.delete 1 k a", 0),
+    ],
+    "bsm/redislock 0.10": [
+        ("hello 3", HELLO),
+        ("redislock10.obtain 2 k l a-meta 1 300000", OK), ("redislock10.obtain 2 l m b 1 300000", None),
+        ("exists m", 0), ("redislock10.obtain 2 k l a-meta 1 600000", OK),
+        ("redislock10.obtain 2 l m a-meta 1 600000", None), ("redislock10.pttl 2 k l a-meta", Left(600000)),
+        ("redislock10.pttl 2 k l b", None), ("redislock10.refresh 2 k m a-meta 900000", None),
+        ("redislock10.refresh 2 k l a-meta 900000", OK), ("redislock10.pttl 2 k l a-meta", Left(900000)),
+        ("redislock10.release 2 k m a-meta", None), ("exists k l", 2),
+        ("redislock10.release 2 k l a-meta", OK), ("redislock10.release 2 k l a-meta", None),
+    ],
+    "bsm/redislock 0.9": [
+        ("redislock9.obtain 1 k a 1 300000", OK), ("redislock9.obtain 1 k b 1 300000", None),
+        ("redislock9.obtain 1 k a 1 600000", OK), ("redislock9.pttl 1 k a", Left(600000)),
+        ("redislock9.pttl 1 k b", -3), ("redislock9.refresh 1 k b 900000", 0),
+        ("redislock9.refresh 1 k a 900000", 1), ("redislock9.release 1 k b", 0),
+        ("redislock9.release 1 k a", 1), ("redislock9.pttl 1 k a", -3),
+    ],
+    "redis-py 8": [
+        ("HELLO 3", HELLO),
+        ("CLIENT MAINT_NOTIFICATIONS ON moving-endpoint-type internal-ip", Begins("-ERR")),
+        # Redis knows SETINFO from 7.2 on, and the client takes either answer.
+        ("CLIENT SETINFO LIB-NAME redis-py", Begins(OK, "-ERR")),
+        ("CLIENT SETINFO LIB-VER 8.0.0", Begins(OK, "-ERR")),
+        ("SELECT 2", OK), ("SET k a NX PX 300000", OK), ("SET k b NX PX 300000", None),
+        ("redis-py.release 1 k a", 1), ("GET k", None),
+    ],
+}
+
+
+def replay(client: Client, call: str) -> object:
+    first, *rest = call.split()
+    answer = client.ask("EVALSHA", SCRIPTS[first], *rest) if first in SCRIPTS else client.ask(first, *rest)
+    if isinstance(answer, dict):
+        assert isinstance(answer.pop("id"), int)
+    return answer
