@@ -1,6 +1,6 @@
 // Closed-loop load on one Redis server: each client has a connection and one command under way.
 //
-//   redis_bench PORT put|lock|contend|get CLIENTS WARM_UP_S MEASURED_S
+//   redis_bench PORT put|lock|contend|get CLIENTS WARM_UP_S MEASURED_S [PREFIX_OF_LOCKS]
 //
 // A lock is Redis' own recipe for a single server: SET with NX and a time to live, and a script
 // that deletes the key if it still holds the client's token.
@@ -28,11 +28,12 @@ constexpr auto kAskAgainAfter = std::chrono::milliseconds(1);
 
 class Client {
  public:
-  Client(peers::ClosedLoop& loop, const std::string& workload, std::size_t number, int port)
+  Client(peers::ClosedLoop& loop, const std::string& workload, std::size_t number, int port,
+         const std::string& prefix)
       : loop_(loop),
         workload_(workload),
         number_(number),
-        lock_(workload == "contend" ? "lock/contended" : "lock/" + std::to_string(number)),
+        lock_(prefix + (workload == "contend" ? "contended" : std::to_string(number))),
         token_("token-" + std::to_string(number)),
         redis_(redisConnect("127.0.0.1", port)) {
     if (redis_ == nullptr || redis_->err != 0) Die("no connection");
@@ -89,7 +90,11 @@ class Client {
   }
 
   void OnReply(const redisReply& reply) {
-    if (reply.type == REDIS_REPLY_ERROR) loop_.NoteError();
+    if (reply.type == REDIS_REPLY_ERROR) {
+      loop_.NoteError();
+      asks_again_at_ = Clock::now() + kAskAgainAfter;
+      return;
+    }
     const bool is_lock = workload_ == "lock" || workload_ == "contend";
     if (is_lock && !holds_ && reply.type == REDIS_REPLY_NIL) {
       asks_again_at_ = Clock::now() + kAskAgainAfter;
@@ -117,14 +122,16 @@ class Client {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 6) Die("usage: redis_bench PORT WORKLOAD CLIENTS WARM_UP_S MEASURED_S");
+  if (argc != 6 && argc != 7)
+    Die("usage: redis_bench PORT WORKLOAD CLIENTS WARM_UP_S MEASURED_S [PREFIX_OF_LOCKS]");
+  const std::string prefix = argc == 7 ? argv[6] : "lock/";
   const std::size_t count = std::stoul(argv[3]);
   const peers::Load load{"redis", argv[2], count, count, std::stod(argv[4]), std::stod(argv[5])};
   peers::ClosedLoop loop(load);
   std::vector<std::unique_ptr<Client>> clients;
   std::vector<pollfd> sockets;
   for (std::size_t i = 0; i < count; ++i) {
-    clients.push_back(std::make_unique<Client>(loop, load.workload, i, std::stoi(argv[1])));
+    clients.push_back(std::make_unique<Client>(loop, load.workload, i, std::stoi(argv[1]), prefix));
     sockets.push_back({.fd = clients[i]->fd(), .events = POLLIN, .revents = 0});
   }
   for (const auto& client : clients) client->Begin();
