@@ -13,6 +13,11 @@ constexpr std::chrono::seconds kUnconfirmedMax{3};
 // With less room than this, the log takes few commands or none.
 constexpr std::uint64_t kLogRoomLeast = 1024;
 
+std::vector<std::string> JsonStrings(std::vector<std::string> texts) {
+  for (std::string& text : texts) text = JsonString(text);
+  return texts;
+}
+
 void ReplyHealthy(Exchange& exchange) {
   exchange.Reply({200, JsonObject().Text("status", "ok").Line()});
 }
@@ -71,12 +76,9 @@ std::optional<std::string> WhyNotReady(const ServerFacts& facts) {
   return std::nullopt;
 }
 
-// Reading comes first, since it is what most callers have, and a refusal is counted and logged.
+// An administrator may read all names.
 paxos::Status PermitOverview(const Exchange& exchange) {
-  Gateway& gateway = exchange.context().gateway;
-  paxos::Status may = gateway.Permit(exchange.caller(), Right::kRead, "");
-  if (may.ok() || !gateway.Permit(exchange.caller(), Right::kAdminister, "").ok()) return may;
-  return paxos::Status::Ok();
+  return exchange.context().gateway.Permit(exchange.caller(), Right::kRead, "");
 }
 
 void ServeLive(Exchange& exchange, Parameters& /*given*/) { ReplyHealthy(exchange); }
@@ -112,14 +114,10 @@ void ServeCluster(Exchange& exchange, Parameters& /*given*/) {
 
 void ServeWhoami(Exchange& exchange, Parameters& /*given*/) {
   const Caller& caller = exchange.caller();
-  const auto has = [&](Right right) {
-    return exchange.context().gateway.Permit(caller, right, "").ok();
-  };
+  const Rights has = exchange.context().gateway.RightsOf(caller);
   JsonObject rights;
-  rights.Json("read", has(Right::kRead) ? "[\"\"]" : "[]");
-  rights.Json("take", has(Right::kTake) ? "[\"\"]" : "[]");
-  rights.Json("break", has(Right::kBreak) ? "[\"\"]" : "[]");
-  rights.Flag("administer", has(Right::kAdminister));
+  rights.List("read", JsonStrings(has.read)).List("take", JsonStrings(has.take));
+  rights.List("break", JsonStrings(has.breaks)).Flag("administer", has.administers);
   JsonObject json;
   if (!caller.user.empty()) json.Text("user", caller.user);
   exchange.Reply(

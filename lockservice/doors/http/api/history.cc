@@ -19,11 +19,6 @@ constexpr std::uint32_t kEventsOfASlice = 256;
 constexpr std::uint64_t kFirstWindow = 256;
 constexpr std::size_t kCrowdedWindow = 4096;  // events
 
-Query ProbeFor(const ReadEvents& events) {
-  if (events.is_prefix) return ListModes{{events.name, "", 1}, true};
-  return Check{events.name};
-}
-
 class HistorySearch {
  public:
   HistorySearch(Exchange& exchange, ReadEvents events, EventPosition before, std::size_t limit)

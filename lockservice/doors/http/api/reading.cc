@@ -38,7 +38,8 @@ void Reading::Begin(Consistency consistency, std::function<void()> then) {
   const std::optional<StaleResult> state = PeekOrFail(probe_);
   if (!state) return;
   if (consistency == Consistency::kStale) return Start(*state);
-  confirmation_ = exchange_.context().gateway.Read(exchange_.caller(), probe_,
+  // Only the leader answers this query, and only the leader knows the time of an idle log.
+  confirmation_ = exchange_.context().gateway.Read(exchange_.caller(), DescribeLease{},
                                                    [this](const auto& read) { OnConfirmed(read); });
   exchange_.After(consistency == Consistency::kBest ? kBestPatience : kLinearizablePatience,
                   [this] {

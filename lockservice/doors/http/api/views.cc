@@ -133,8 +133,14 @@ EventPosition ReadEventId(Parameters& given, std::string_view what, std::string_
 ReadEvents SelectedEvents(Parameters& given) {
   const std::optional<std::string> name = given.Bytes("name");
   const std::optional<std::string> prefix = given.Bytes("prefix");
+  if (name && name->empty()) given.Refuse("name: is empty; leave it out to get all names");
   if (name && prefix) given.Refuse("name: give it or prefix, but not both");
   return {.name = name.value_or(prefix.value_or("")), .is_prefix = !name};
+}
+
+Query ProbeFor(const ReadEvents& events) {
+  if (events.is_prefix) return ListModes{{events.name, "", 1}, true};
+  return DescribeLease{events.name};
 }
 
 }  // namespace lockservice::doors::http

@@ -41,5 +41,7 @@ std::string EventId(EventPosition position);
 EventPosition ReadEventId(Parameters& given, std::string_view what, std::string_view id);
 // From `name` or `prefix`.
 ReadEvents SelectedEvents(Parameters& given);
+// A cheap query that needs the same right.
+Query ProbeFor(const ReadEvents& events);
 
 }  // namespace lockservice::doors::http

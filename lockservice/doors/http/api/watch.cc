@@ -30,7 +30,7 @@ class EventStream {
   void Begin(std::optional<EventPosition> after) {
     next_.after = kBehindAll;
     next_.limit = kEventsOfAPage;
-    if (const auto may = exchange_.Peek(next_); !may.has_value())
+    if (const auto may = exchange_.Peek(ProbeFor(next_)); !may.has_value())
       return Fail(exchange_, may.error());
     if (after) {
       next_.after = *after;
@@ -99,7 +99,7 @@ class EventStream {
 
   void SendThenAsk(const std::string& text, paxos::Duration pause) {
     exchange_.Write(text);
-    is_blocked_ = true;
+    is_blocked_ = !text.empty();
     exchange_.WhenDrained([this, pause] {
       is_blocked_ = false;
       exchange_.After(pause, [this] { Ask(); });

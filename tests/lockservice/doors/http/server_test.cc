@@ -151,8 +151,9 @@ TEST_F(HttpServerTest, StreamsOnlyAsFastAsTheClientReads) {
 TEST_F(HttpServerTest, RefusesWhatIsNoRequest) {
   for (const std::string& bytes :
        {std::string("\x16\x03\x01\x02\x01\r\n\r\n"), std::string("GET /echo HTTP/1.1\r\n\r\n"),
-        kPost + "Host: localhost\r\n\r\n", RequestText("GET", "/echo%4"),
-        RequestText("GET", "/echo?%zz"), RequestText("GET", "echo"), kChunked + "zz\r\n"})
+        std::string("SET lock value NX PX 1000\r\n"), kPost + "Host: localhost\r\n\r\n",
+        RequestText("GET", "/echo%4"), RequestText("GET", "/echo?%zz"), RequestText("GET", "echo"),
+        kChunked + "zz\r\n"})
     EXPECT_EQ(RefusalOf(bytes), 400) << bytes;
 }
 

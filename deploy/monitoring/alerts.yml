@@ -1,0 +1,71 @@
+# Alert rules for Prometheus. They take each job whose name begins with "quorate" for one cluster.
+groups:
+  - name: quorate
+    rules:
+      - alert: QuorateHasNoLeader
+        # The second half also fires when no server answers at all.
+        expr: max by (job) (quorate_is_leader) == 0 or max by (job) (up{job=~"quorate.*"}) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "No server of {{ $labels.job }} leads, so no lock is granted, renewed or released."
+          description: Bring a majority of the servers back. `lockctl status` shows which ones answer.
+
+      - alert: QuorateServerIsDown
+        expr: up{job=~"quorate.*"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer, or refuses to be scraped."
+          description: The cluster bears one failure less. Read the server's log, and start it again.
+
+      - alert: QuorateServerIsNotReady
+        expr: quorate_ready == 0 and on (job) max by (job) (quorate_ready) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} runs, but cannot serve locks while others can."
+          description: Its /readyz gives the reason. Most often it cannot reach the other servers.
+
+      - alert: QuorateElectsOften
+        expr: max by (job) (increase(quorate_leader_changes_total[15m])) > 4
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has had more than four new leaders in 15 minutes."
+          description: Look for slow disks, starved processors or lost packets. The servers' logs report slow turns.
+
+      - alert: QuorateLogIsNearlyFull
+        expr: quorate_log_bytes / (quorate_log_limit_bytes > 0) > 0.8
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The log of {{ $labels.instance }} is more than 80 % full, and a full one grants no locks."
+          description: See in its log why snapshots do not cut it, or start the servers with a larger --log-max.
+
+      - alert: QuorateFollowerIsBehind
+        # Servers are scraped at different moments, so equal ones can differ by a whole interval of commands.
+        expr: quorate_applied_index < on (job) group_left max by (job) (quorate_applied_index offset 1m)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} lacks commands that another server had a minute ago."
+          description: Look at its disk and its network. Its stale reads are out of date.
+
+      - alert: QuorateCertificateExpires
+        expr: quorate_certificate_left_seconds < 14 * 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires in less than 14 days."
+          description: Put a new one into the folder of --tls. The server reads it without a restart.
+
+      - alert: QuorateRequestsFail
+        expr: |
+          sum by (job, instance) (rate(quorate_failures_total[5m]))
+            / sum by (job, instance) (rate(quorate_calls_total[5m]) + rate(quorate_reads_total[5m])) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 5 % of the requests at the doors of {{ $labels.instance }} fail."
+          description: They meet no leader, a bound or a timeout. The errors that clients get say which.

@@ -1,0 +1,13 @@
+# Scrapes one cluster whose servers were started with --http. Give each cluster a job of its own, and
+# begin its name with "quorate".
+rule_files: [alerts.yml]
+
+scrape_configs:
+  - job_name: quorate
+    scrape_interval: 15s
+    static_configs:
+      - targets: ["n1.example:7280", "n2.example:7280", "n3.example:7280"]
+    # With --tls and --access, for a user that may read all names:
+    # scheme: https
+    # tls_config: {ca_file: /etc/prometheus/quorate-ca.crt}
+    # authorization: {credentials_file: /etc/prometheus/quorate-token}

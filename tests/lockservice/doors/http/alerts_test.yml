@@ -1,0 +1,53 @@
+# For `promtool test rules`: each alert fires when it should, and a healthy cluster raises none.
+rule_files: [../../../../deploy/monitoring/alerts.yml]
+evaluation_interval: 1m
+tests:
+  - name: a busy and healthy cluster, with one election and scrapes at different moments
+    interval: 1m
+    input_series:
+      - {series: 'up{job="quorate", instance="a"}', values: 1x30}
+      - {series: 'up{job="other", instance="z"}', values: 0x30}
+      - {series: 'quorate_is_leader{job="quorate", instance="a"}', values: 1x30}
+      - {series: 'quorate_is_leader{job="quorate", instance="b"}', values: 0x30}
+      - {series: 'quorate_ready{job="quorate", instance="a"}', values: 1x30}
+      - {series: 'quorate_leader_changes_total{job="quorate", instance="a"}', values: 1x19 2x10}
+      - {series: 'quorate_log_bytes{job="quorate", instance="a"}', values: 79x30}
+      - {series: 'quorate_log_limit_bytes{job="quorate", instance="a"}', values: 100x30}
+      - {series: 'quorate_applied_index{job="quorate", instance="a"}', values: 250000+1000000x30}
+      - {series: 'quorate_applied_index{job="quorate", instance="b"}', values: 0+1000000x30}
+      - {series: 'quorate_certificate_left_seconds{job="quorate", instance="a"}', values: 1300000-60x30}
+      - {series: 'quorate_calls_total{job="quorate", instance="a", door="http"}', values: 0+50x30}
+      - {series: 'quorate_reads_total{job="quorate", instance="a", door="http"}', values: 0+50x30}
+      - {series: 'quorate_failures_total{job="quorate", instance="a", door="http"}', values: 0+4x30}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
+
+  - name: everything is wrong somewhere
+    interval: 1m
+    input_series:
+      - {series: 'up{job="quorate-dark", instance="x"}', values: 0x30}
+      - {series: 'quorate_is_leader{job="quorate", instance="a"}', values: 0x30}
+      - {series: 'quorate_ready{job="quorate", instance="a"}', values: 1x30}
+      - {series: 'quorate_ready{job="quorate", instance="b"}', values: 0x30}
+      - {series: 'quorate_leader_changes_total{job="quorate", instance="a"}', values: 0+1x30}
+      - {series: 'quorate_log_bytes{job="quorate", instance="a"}', values: 81x30}
+      - {series: 'quorate_log_limit_bytes{job="quorate", instance="a"}', values: 100x30}
+      - {series: 'quorate_applied_index{job="quorate", instance="a"}', values: 0+10x30}
+      - {series: 'quorate_applied_index{job="quorate", instance="b"}', values: 5x30}
+      - {series: 'quorate_certificate_left_seconds{job="quorate", instance="a"}', values: 1200000-60x30}
+      - {series: 'quorate_calls_total{job="quorate", instance="a", door="http"}', values: 0+50x30}
+      - {series: 'quorate_reads_total{job="quorate", instance="a", door="http"}', values: 0+50x30}
+      - {series: 'quorate_failures_total{job="quorate", instance="a", door="http"}', values: 0+6x30}
+    promql_expr_test:
+      - expr: count by (alertname, job, instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="QuorateHasNoLeader", job="quorate"}', value: 1}
+          - {labels: '{alertname="QuorateHasNoLeader", job="quorate-dark"}', value: 1}
+          - {labels: '{alertname="QuorateServerIsDown", job="quorate-dark", instance="x"}', value: 1}
+          - {labels: '{alertname="QuorateServerIsNotReady", job="quorate", instance="b"}', value: 1}
+          - {labels: '{alertname="QuorateElectsOften", job="quorate"}', value: 1}
+          - {labels: '{alertname="QuorateLogIsNearlyFull", job="quorate", instance="a"}', value: 1}
+          - {labels: '{alertname="QuorateFollowerIsBehind", job="quorate", instance="b"}', value: 1}
+          - {labels: '{alertname="QuorateCertificateExpires", job="quorate", instance="a"}', value: 1}
+          - {labels: '{alertname="QuorateRequestsFail", job="quorate", instance="a"}', value: 1}
