@@ -28,8 +28,8 @@ Exit codes: 0; 1 the lock is not free (-E), or a token not the newest; 64 usage;
 )help";
 
 // With it, the help fits 40 lines. The manual page has kExamples instead.
-constexpr const char* kShortClosing = R"help(
-Examples: lockctl --endpoints 127.0.0.1:7201 run jobs/nightly -- ./backup.sh
+constexpr const char* kShortClosing =
+    R"help(Examples: lockctl --endpoints 127.0.0.1:7201 run jobs/nightly -- ./backup.sh
 Durations: 30 or 30s is seconds; also 500ms, 5m, 2h, 1d.
 Exit codes: 0; 1 not free, or a stale token; 64 usage; 65 damaged file; 69 no server answers;
 74 output not written; 75 lock lost, or try later; 77 no permission; or those of CMD.
@@ -85,7 +85,7 @@ std::string HelpOfAll(const Options& common, const std::list<Command>& commands)
   for (const Command& command : commands)
     rows.emplace_back(command.help().name, command.help().summary);
   return "lockctl: Quorate's lock service on the command line\n"
-         "Usage: lockctl [OPTION...] COMMAND ...      lockctl COMMAND --help says more" +
+         "Usage: lockctl [OPTION...] COMMAND ...      lockctl COMMAND --help says more\n" +
          Table("Commands", rows) + Table("Options of every command", RowsOf(common)) +
          kShortClosing;
 }

@@ -1,4 +1,4 @@
-"""Clusters with certificates, rules and audit logs, and callers with credentials, for the tests of permissions."""
+"""Clusters with certificates, rules and audit logs, and callers with credentials."""
 
 import dataclasses
 import http.client
@@ -46,16 +46,17 @@ class Caller:
         if self._context is None:
             self._context = ssl.create_default_context(cafile=os.path.join(self.tls, "ca.crt"))
             if os.path.exists(os.path.join(self.tls, "tls.crt")):
-                self._context.load_cert_chain(os.path.join(self.tls, "tls.crt"), os.path.join(self.tls, "tls.key"))
+                self._context.load_cert_chain(self.tls + "/tls.crt", self.tls + "/tls.key")
         return self._context.wrap_socket(plain, server_hostname="localhost")
 
     def environment(self, *servers: Server) -> dict[str, str]:
         endpoints = ",".join(f"{self.host}:{each.ports['client']}" for each in servers)
-        return {"PATH": os.environ["PATH"], "LOCK_ENDPOINTS": endpoints, "LOCK_TLS": self.tls, "LOCK_AUTH": self.token}
+        return {"PATH": os.environ["PATH"], "LOCK_ENDPOINTS": endpoints,
+                "LOCK_TLS": self.tls, "LOCK_AUTH": self.token}
 
-    def lockctl(self, server: Server, *arguments: str, text: str = "") -> "subprocess.CompletedProcess[str]":
-        return subprocess.run([LOCKCTL, *arguments], env=self.environment(server), input=text, capture_output=True,
-                              text=True, check=False, timeout=PATIENCE_S)
+    def lockctl(self, server: Server, *arguments: str) -> "subprocess.CompletedProcess[str]":
+        return subprocess.run([LOCKCTL, *arguments], env=self.environment(server), stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, check=False, timeout=PATIENCE_S)
 
     def http(self, server: Server, method: str, path: str, body: Any = None) -> tuple[int, Any]:
         """The status, and the body if it is JSON. A stream of events is not read."""
@@ -90,14 +91,15 @@ class Redis:
         self._file.close()
 
     def ask(self, *words: str) -> str:
-        self._file.write((f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words)).encode())
+        strings = "".join(f"${len(word)}\r\n{word}\r\n" for word in words)
+        self._file.write(f"*{len(words)}\r\n{strings}".encode())
         self._file.flush()
         line = self._file.readline().decode().strip()
         return self._file.readline().decode().strip() if line[:1] == "$" and line != "$-1" else line
 
 
 class CertifiedCluster(Cluster):
-    """A cluster with certificates for its servers and for the user `ops`. Nothing uses them until `protect`."""
+    """A cluster with certificates for its servers and the user `ops`. `protect` puts them to use."""
 
     def __init__(self, size: int = 3) -> None:
         super().__init__(size)
@@ -116,7 +118,8 @@ class CertifiedCluster(Cluster):
 
     def protect(self, *options: str) -> None:
         for server in self.servers:
-            server.options = ["--tls", self.tls_of(server), "--audit", self.path(server.name + ".audit"), *options]
+            audit = self.path(server.name + ".audit")
+            server.options = ["--tls", self.tls_of(server), "--audit", audit, *options]
         self.lockctl_options = ["--tls", self.path("certs/users/ops")]
 
     def other_certificates(self, name: str, *, same_authority: bool) -> str:
