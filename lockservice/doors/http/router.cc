@@ -1,5 +1,6 @@
 #include "lockservice/doors/http/router.h"
 
+#include "lockservice/doors/console/console.h"
 #include "lockservice/doors/consul/mounts.h"
 #include "lockservice/doors/etcd/mounts.h"
 #include "lockservice/doors/http/api/api.h"
@@ -13,6 +14,7 @@ std::vector<Mount> AllMounts() {
   mounts.push_back(etcd::PublicMount());
   mounts.push_back(etcd::CallsMount());
   mounts.push_back(consul::CallsMount());
+  mounts.push_back(console::ConsoleMount());
   return mounts;
 }
 

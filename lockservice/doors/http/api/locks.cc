@@ -2,6 +2,7 @@
 // other work, and keeps only the locks that would be on the page.
 #include <cstring>
 #include <map>
+#include <tuple>
 #include <utility>
 
 #include "lockservice/doors/http/api/calls.h"
@@ -59,7 +60,7 @@ class LockSearch {
 
  private:
   // The lowest comes first.
-  using Rank = std::pair<std::int64_t, std::string>;
+  using Rank = std::tuple<std::int64_t, std::int64_t, std::string>;
 
   void ReadSlice() {
     const std::optional<LockModes> slice = reading_.Look<LockModes>(slice_);
@@ -84,10 +85,10 @@ class LockSearch {
   }
 
   [[nodiscard]] Rank RankOf(const LockView& lock) const {
-    if (wanted_.order == LockOrder::kByName) return {0, lock.name};
-    if (wanted_.order == LockOrder::kByWaiters)
-      return {-static_cast<std::int64_t>(lock.waiting), lock.name};
-    return {lock.holder ? lock.holder->since.time_since_epoch().count() : INT64_MAX, lock.name};
+    if (wanted_.order == LockOrder::kByName) return {0, 0, lock.name};
+    const std::uint64_t waiting = wanted_.order == LockOrder::kByWaiters ? lock.waiting : 0;
+    return {-static_cast<std::int64_t>(waiting),
+            lock.holder ? lock.holder->since.time_since_epoch().count() : INT64_MAX, lock.name};
   }
 
   void Offer(const LockView& lock, const Occupancy& occupancy) {
@@ -122,7 +123,7 @@ class LockSearch {
     if (wanted_.order != LockOrder::kByName) {
       json.Number("matched", matched_);
     } else if (cut_) {
-      json.Bytes("next", page_.rbegin()->first.second);
+      json.Bytes("next", std::get<std::string>(page_.rbegin()->first));
     }
     exchange_.Reply({200, json.Json("read", reading_.Json()).Line()});
   }

@@ -60,7 +60,7 @@ TEST_F(HttpLookingTest, FiltersAndSortsLocks) {
   EXPECT_EQ(Names("mode=shared"), "a/night");
   EXPECT_EQ(Names("older_than=5s"), "b/old");
   EXPECT_EQ(Names("sort=age&limit=2"), "b/old a/night");
-  EXPECT_EQ(Names("sort=waiters&limit=2"), "b/wanted a/night");
+  EXPECT_EQ(Names("sort=waiters&limit=2"), "b/wanted b/old");
   EXPECT_EQ(JsonAt<int>(Get("locks?sort=age&limit=1"), "/matched"), 3);
 }
 

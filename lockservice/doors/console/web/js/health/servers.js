@@ -1,0 +1,37 @@
+// The servers' cards.
+import {h} from '../dom.js';
+import {count, size, userText} from '../text.js';
+import {LOG_PERCENT_WARNED, isDown, logPercent} from './verdict.js';
+
+function standingOf(server) {
+  if (server.role === 'failed') return ['bad', 'Failed'];
+  if (isDown(server)) return ['bad', 'Down'];
+  if (server.health === 'unknown') return ['unknown', 'Asking…'];
+  if (server.lags) return ['warn', 'Behind'];
+  if (server.role === 'leader') return ['good', 'Leader'];
+  return server.leader === undefined || server.role === 'candidate' ? ['warn', 'No leader'] : ['good', 'Follower'];
+}
+
+// The card says the address already.
+const troubleOf = ({trouble = 'no answer', address}) =>
+  trouble.replaceAll(`${address}: `, '').replace('unavailable: ', '');
+
+function detailOf(server) {
+  if (server.health === 'down') return h('span.trouble', userText(troubleOf(server), 200));
+  if (server.health === 'unknown') return null;
+  if (server.lags) return h('span.trouble', `${count(server.behind, 'command')} behind`);
+  const share = server.log_bytes_max ? ` (${logPercent(server)} %)` : '';
+  return h(logPercent(server) >= LOG_PERCENT_WARNED ? 'span.trouble' : 'span.routine',
+    `log ${size(server.log_bytes)}${share}`);
+}
+
+// Old data says nothing about health, so its cards have no colour.
+export function serverCard(server, {isOld}) {
+  const [level, word] = standingOf(server);
+  return h('li.card', {'data-key': server.id, 'data-level': isOld ? 'unknown' : level},
+    h('span.sign', {'aria-hidden': 'true'}),
+    h('strong', userText(server.name)),
+    h('span.standing', isOld ? `Was: ${word.toLowerCase()}` : word),
+    h('span.self', server.self && 'this page'),
+    h('span.detail', h(isDown(server) ? 'span' : 'span.routine', userText(server.address)), detailOf(server)));
+}

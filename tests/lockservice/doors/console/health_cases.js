@@ -1,0 +1,80 @@
+// The first sentence of the page.
+'use strict';
+const assert = require('node:assert/strict');
+const {takeUsualLocks} = require('./api.js');
+
+// What the page would say of a healthy cluster of three after `change`.
+async function findingsAfter(page, change) {
+  const server = (id) => ({id, name: `n${id}`, self: id === 1, health: 'up', role: id === 1 ? 'leader' : 'follower',
+    leader: 1, log_bytes: 0, log_bytes_max: 1000});
+  const cluster = {ready: true, leader: 1, servers: [1, 2, 3].map(server)};
+  change(cluster, ...cluster.servers);
+  const findings = await page.evaluate(async (given) =>
+    (await import('./console/js/health/verdict.js')).judgeCluster(given), cluster);
+  return findings.map(({level, sentence, advice}) => `${level}: ${sentence} ${advice}`).join('\n');
+}
+
+exports.size = 3;
+exports.prepare = ({api, servers}) => takeUsualLocks(servers, () => api);
+
+exports.cases = {
+  async 'troubles that are slow to cause have their sentences, the worst first'({tab, page}) {
+    await tab.go();
+    const says = async (change, pattern) => assert.match(await findingsAfter(page, change), pattern);
+    await says((_, n1) => (n1.log_bytes = 799), /^good: The cluster is well/);
+    await says((_, n1) => (n1.log_bytes = 850), /^warn: The log is 85 % full on n1.*--log-max/);
+    await says((_, n1, n2) => (n2.lags = true), /^warn: n2 is behind/);
+    await says((_, n1, n2) => (n2.health = 'unknown'), /^unknown: /);
+    await says((all) => (all.certificate_expires_in_seconds = 2 * 86400), /^warn: .* n1 expires within 2 days/);
+    await says((all, n1) => ([all.ready, n1.role] = [false, 'candidate']), /^bad: .* has no leader.*peer ports/);
+    await says((all) => ([all.ready, all.reason] = [false, 'it is old']), /^bad: n1, the server of .* It is old\./);
+    await says((all, n1, n2) => ([all.certificate_expires_in_seconds, n2.health] = [-1, 'down']),
+      /^bad: .* has expired.*\nwarn: n2 is down/);
+  },
+
+  async 'a server is behind only if it does not reach where the others were'({tab, page}) {
+    await tab.go();
+    const lags = await page.evaluate(async () => {
+      const judge = (await import('./console/js/health/lag.js')).lagJudge();
+      const look = (second) => judge([
+        {id: 1, health: 'up', role: 'leader', leader: 1, applied: 50_000 * second},
+        {id: 2, health: 'up', role: 'follower', leader: 1, applied: 50_000 * (second - 2)},
+        {id: 3, health: 'up', role: 'follower', leader: 1, applied: 7},
+        {id: 4, health: 'up', role: 'candidate', applied: 50_000 * second},
+        {id: 5, health: 'down'}]);
+      return [3, 4, 5, 6, 7, 8].map(look).at(-1).map((server) => server.lags);
+    });
+    assert.deepEqual(lags, [false, false, true, true, false]);
+  },
+
+  async 'servers die one by one, and come back'({tab, page, servers, consoles}) {
+    tab.tolerate(/net::ERR_|status of 503/);
+    await tab.go();
+    await tab.sees('.sentence', /The cluster is well: all 3 servers are up, and n\d leads/);
+    await tab.sees('#locks', 'deploy/production');
+    assert.match(await page.innerText('body'), /^The cluster is well/);
+    await tab.inspect('well');
+
+    await servers('kill', 'n3');
+    await tab.sees('#findings[role=status]', /n3 is down; locks still work.*Start lockd on n3/);
+    await tab.sees('#servers li', /n3Down.*Connection refused/);
+    assert.match(await page.title(), /^⚠/);
+    await tab.inspect('server-down');
+
+    await servers('kill', 'n2');
+    await tab.sees('.sentence', 'No locks can be taken or renewed: n2 and n3 are down');
+    await tab.sees('#locks-notice', 'It may be out of date');
+    await tab.sees('#locks', 'deploy/production');
+    await tab.inspect('no-majority');
+
+    await servers('kill', 'n1');
+    await tab.sees('.sentence', /lost its server n1, and shows old data from .*\d\d:\d\d/);
+    await tab.sees('#old-data', 'Old data');
+    await tab.sees('#locks', 'deploy/production');
+    await tab.inspect('lost');
+
+    for (const name of Object.keys(consoles)) await servers('start', name);
+    await tab.sees('.sentence', 'The cluster is well');
+    assert.ok(await page.isHidden('#old-data'));
+  },
+};

@@ -1,0 +1,86 @@
+// A cluster with rules.
+'use strict';
+const assert = require('node:assert/strict');
+const {createHash} = require('node:crypto');
+const {takeUsualLocks} = require('./api.js');
+
+const user = (name, rights) =>
+  ({name, tokens: [`sha256:${createHash('sha256').update(`of-${name}`).digest('hex')}`], ...rights});
+const USERS = [
+  user('test', {take: [''], break: [''], administer: true}),
+  user('platform', {take: ['']}),
+  user('ci', {take: ['deploy/', 'db/']}),
+  user('jobs', {take: ['jobs/'], break: ['jobs/nightly'], read: ['db/']}),
+];
+
+async function signIn({tab, page}, token) {
+  await tab.focuses('#token');
+  await page.getByLabel('Token', {exact: true}).fill(token);
+  await tab.press('Enter');
+}
+
+exports.size = 3;
+exports.rules = {users: USERS};
+exports.prepare = ({api, servers}) => takeUsualLocks(servers, (name) => api.as(`of-${name}`));
+
+exports.cases = {
+  async 'a link leads through the sign-in, and only the tab keeps the token'({tab, page}) {
+    tab.tolerate(/status of 401/);
+    await tab.go('#/lock?name=deploy/production');
+    await tab.sees('.sentence', 'The cluster is serving locks.');
+    await signIn({tab, page}, 'mistyped');
+    await tab.sees('[role=alert]', 'The server does not know this token.');
+    await tab.inspect('sign-in');
+    await signIn({tab, page}, 'of-platform');
+    await tab.sees('.holds', 'user ci · via HTTP');
+    await tab.sees('#history-state', 'Live');
+    assert.equal(await page.getByRole('button', {name: 'Break grant'}).count(), 0);
+    await tab.press('l');
+    await page.reload();
+    await tab.sees('.sentence', 'The cluster is well');
+    await tab.sees('#locks', 'leader/scheduler');
+    await tab.inspect('overview');
+    assert.deepEqual(await page.evaluate(() => [localStorage.length, document.cookie]), [0, '']);
+    assert.deepEqual(tab.requests.filter((url) => url.includes('of-platform')), []);
+    await page.getByRole('button', {name: 'Sign out'}).click();
+    await tab.sees('h1', 'Sign in');
+    assert.doesNotMatch(await page.content(), /scheduler/);
+  },
+
+  async 'who may read some prefixes sees those, and is offered only what is permitted'({tab, page}) {
+    await tab.go();
+    await signIn({tab, page}, 'of-jobs');
+    await tab.listsLocks(['db/orders/migration']);
+    assert.ok(await page.isHidden('#servers'));
+    await page.getByRole('combobox').selectOption('jobs/');
+    await tab.listsLocks(['jobs/nightly-report', 'jobs/geocoder-quota']);
+    await tab.inspect('prefixes');
+    await tab.go('#/activity?scope=jobs/');
+    await tab.sees('#activity', 'cron on batch-2');
+    await tab.go('#/lock?name=jobs/geocoder-quota');
+    await tab.sees('.holds', 'worker-3');
+    assert.equal(await page.getByRole('button', {name: 'Break grant'}).count(), 0);
+    await tab.go('#/lock?name=jobs/nightly-report');
+    await tab.sees('button', 'Break…');
+    await tab.press('b', ...'hung', 'Enter');
+    await tab.sees('#lock-outcome', 'is broken');
+    assert.deepEqual(tab.complaints(), []);
+    tab.tolerate(/status of 403/);
+    await tab.go('#/lock?name=deploy/production');
+    await tab.sees('#lock-notice', 'This cannot be read');
+  },
+
+  async 'a token that is withdrawn leads back to the sign-in'({tab, page, servers}) {
+    tab.tolerate(/status of 40[13]/);
+    await tab.go();
+    await signIn({tab, page}, 'of-platform');
+    await tab.sees('#locks', 'leader/scheduler');
+    await servers('change_rules', {anonymous: {read: ['search/']}, users: USERS.slice(0, 1)});
+    await tab.sees('#sign-in', 'no longer accepts your token');
+    await page.reload();
+    await tab.listsLocks(['search/index']);
+    await page.getByRole('link', {name: 'Sign in'}).click();
+    await signIn({tab, page}, 'of-test');
+    await tab.sees('#locks', 'leader/scheduler');
+  },
+};
