@@ -19,8 +19,9 @@ using paxos::net::Now;
 
 namespace {
 
-paxos::net::Greeting ClientGreeting() {
+paxos::net::Greeting ClientGreeting(paxos::ClusterId cluster) {
   paxos::net::HelloExpectations expected;
+  if (cluster != paxos::ClusterId{}) expected.cluster = cluster;
   expected.role = paxos::net::Role::kPeer;
   FrameLimits limits;
   limits.cap.fill(0);
@@ -109,7 +110,8 @@ void ClientLoop::StartDial(const Connect& connect) {
   options.connection.write_bytes_max = 2 * options_.window * kRequestBytesMax;
   SetTls(identity_, options);
   paxos::net::DialEvents& self = *this;
-  dial_ = std::make_unique<paxos::net::Dial>(runtime_, *address, options, ClientGreeting(), self);
+  dial_ = std::make_unique<paxos::net::Dial>(runtime_, *address, options,
+                                             ClientGreeting(identity_.cluster), self);
 }
 
 void ClientLoop::OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) {

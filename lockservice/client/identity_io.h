@@ -10,6 +10,7 @@
 #include <string>
 
 #include "paxos/result.h"
+#include "paxos/types.h"
 
 namespace paxos::net {
 class Connection;
@@ -31,6 +32,8 @@ struct ClientIdentity {
   bool follows_files = true;
   // With `tls`: whether a server without TLS is accepted. Only for a cluster that is moving to TLS.
   bool falls_back_to_plain = false;
+  // The cluster whose servers are accepted; 0: any. One authority may have signed for several.
+  paxos::ClusterId cluster{};
 };
 
 // Empty: there is none.

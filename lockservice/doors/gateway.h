@@ -70,9 +70,12 @@ class Gateway {
   //
   // If an OpenLease with a take is granted after a wait, or its answer is late, the gateway renews
   // the lease before it answers. So Leased::ttl is the whole TTL, and it began at most LatenessMax
-  // before the callback.
+  // before judged_at().
   virtual Pending Call(const Caller& caller, Operation operation,
                        std::optional<paxos::Duration> wait_max, OnReply on_reply) = 0;
+  // In the callback of such a grant: when its lateness was judged. The process may have been
+  // stopped since then.
+  [[nodiscard]] virtual paxos::Instant judged_at() const { return paxos::kNever; }
   // Linearizable [R1]. A ReadEvents may wait, as objects/watch.h says.
   virtual Pending Read(const Caller& caller, Query query, OnRead on_read) = 0;
   // From this server's own state, at once and also without a quorum. It may be behind (S23).

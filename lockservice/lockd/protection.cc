@@ -26,6 +26,7 @@ Protection::~Protection() {
 // ---- the start ------------------------------------------------------------------------------
 
 Status Protection::Open(const RunPlan& plan) {
+  cluster_ = plan.file.cluster;
   if (Status loaded = LoadCertificates(plan); !loaded.ok()) return loaded;
   if (Status opened = OpenAudit(); !opened.ok()) return opened;
   AccessOptions options{.cluster = plan.file.cluster,
@@ -79,7 +80,10 @@ Status Protection::LoadRules() {
 }
 
 ClientIdentity Protection::identity() const {
-  return {.tls = tls_, .follows_files = false, .falls_back_to_plain = flags_.insecure};
+  return {.tls = tls_,
+          .follows_files = false,
+          .falls_back_to_plain = flags_.insecure,
+          .cluster = cluster_};
 }
 
 // ---- while it runs --------------------------------------------------------------------------

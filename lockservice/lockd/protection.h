@@ -57,6 +57,7 @@ class Protection {
   std::optional<AuditFile> audit_file_;
   std::optional<AuditLog> audit_;
   std::shared_ptr<paxos::net::Tls> tls_;
+  paxos::ClusterId cluster_{};
   Access access_;
   FileVersion rules_version_{};
   paxos::net::Timer each_second_;

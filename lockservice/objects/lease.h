@@ -132,11 +132,14 @@ struct KeepHeld {
   Proof proof{};
   std::optional<std::chrono::milliseconds> ttl{};  // none: the lease's own; never kEndless
   bool adds = false;  // to what is left, up to kLeaseTtlMax; an endless lease gives kNotHeld
+  // The deadline that the caller saw, or 0 if it saw none. With it, a lease whose deadline is
+  // another one by now is not shortened: a call that was delayed must not undo a later renewal.
+  std::optional<paxos::LogTime> seen{};
   friend bool operator==(const KeepHeld&, const KeepHeld&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, KeepHeld& k, unsigned /*version*/) {
     ar& paxos::Named("names", k.names) & paxos::Named("proof", k.proof) &
-        paxos::Named("ttl", k.ttl) & paxos::Named("adds", k.adds);
+        paxos::Named("ttl", k.ttl) & paxos::Named("adds", k.adds) & paxos::Named("seen", k.seen);
   }
 };
 

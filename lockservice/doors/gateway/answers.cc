@@ -10,6 +10,12 @@ namespace {
 
 constexpr int kLateRenewalsMax = 3;
 
+paxos::Status GrantedInVain() {
+  return {
+      paxos::ErrorCode::kTimeout,
+      "the lock was granted, but the cluster answered too slowly for its TTL; it ends by itself"};
+}
+
 void CountGrant(DoorCounts& counts, paxos::Duration waited) {
   const double seconds = std::chrono::duration<double>(waited).count();
   const auto* bucket =
@@ -25,6 +31,7 @@ void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
   const auto found = asked_.find(id);
   if (found == asked_.end()) return;
   Asked& asked = found->second;
+  if (asked.keeping) return OnDeadline(id, asked, result);
   if (const auto* read = std::get_if<ReadResult>(&result)) {
     const Asked done = Remove(id);
     ReadResult shown = *read;
@@ -37,14 +44,29 @@ void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
   const auto* error = std::get_if<CallError>(&result);
   const std::string trouble = error != nullptr ? asked.lane->trouble() : "";
   if (!asked.taking) return Finish(id, ReplyOf(result, trouble));
-  if (error != nullptr && error->why == CallFailure::kTimedOut && asked.taking->waits)
+  const bool has_waited = asked.taking->waits && !asked.taking->granted && asked.lane->is_open();
+  if (error != nullptr && error->why == CallFailure::kTimedOut && has_waited)
     return Finish(id, OperationReply(BusyAt(asked.taking->name)));
   OnTake(id, asked, ReplyOf(result, trouble));
+}
+
+void ClusterGateway::OnDeadline(std::uint64_t id, Asked& asked, const CallResult& result) {
+  const auto* read = std::get_if<ReadResult>(&result);
+  const auto* view = read != nullptr ? std::get_if<LeaseView>(&read->reply) : nullptr;
+  if (view == nullptr || !asked.on_reply)
+    return Finish(id, StatusOf({CallFailure::kTimedOut}, asked.lane->trouble()));
+  LeaseCall call = *std::exchange(asked.keeping, std::nullopt);
+  std::get<KeepHeld>(call.action).seen =
+      view->lease.value_or(LeaseFacts{}).deadline.value_or(paxos::LogTime{});
+  asked.lane = &lanes_.front();
+  asked.call = asked.lane->Call(paxos::net::Now(), id, std::move(call), kPatience);
+  wants_turn_ = true;
 }
 
 // `reply` is that of the take, or of a renewal after it.
 void ClusterGateway::OnTake(std::uint64_t id, Asked& asked, paxos::Result<OperationReply> reply) {
   Taking& taking = *asked.taking;
+  if (!reply.has_value() && taking.granted) return Finish(id, GrantedInVain());
   if (!reply.has_value() || !taking.ttl) return Finish(id, std::move(reply));
   const auto* leased = std::get_if<Leased>(&*reply);
   if (leased == nullptr) {
@@ -57,14 +79,11 @@ void ClusterGateway::OnTake(std::uint64_t id, Asked& asked, paxos::Result<Operat
   if (!asked.on_reply && taking.waits) CloseUnheard(asked.tenant, leased->lease);
 
   const paxos::Instant now = paxos::net::Now();
+  judged_at_ = now;
   const bool is_fresh = *taking.ttl == kEndless || (leased->ttl == *taking.ttl &&
                                                     now - asked.sent <= LatenessMax(*taking.ttl));
   if (is_fresh || !asked.on_reply) return Finish(id, OperationReply(*std::move(taking.granted)));
-  if (++taking.renewals > kLateRenewalsMax) {
-    return Finish(id, paxos::Status(paxos::ErrorCode::kTimeout,
-                                    "the cluster answers too slowly for this TTL; the lock was "
-                                    "granted, and ends by itself"));
-  }
+  if (++taking.renewals > kLateRenewalsMax) return Finish(id, GrantedInVain());
   asked.sent = now;
   asked.lane = &lanes_.front();
   asked.call =
@@ -110,7 +129,7 @@ void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply> repl
 
 ClusterGateway::Asked ClusterGateway::Remove(std::uint64_t id) {
   Asked asked = std::move(asked_.extract(id).mapped());
-  bytes_ -= asked.bytes;
+  bytes_.at(static_cast<std::size_t>(asked.kind)) -= asked.bytes;
   return asked;
 }
 

@@ -1,6 +1,7 @@
 // From a door to a lane. answers.cc has the way back.
 #include "lockservice/doors/gateway/cluster_gateway.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "lockservice/server/checks.h"
@@ -10,6 +11,9 @@ namespace {
 
 // An election takes less. Until then requests wait for it, and afterwards they are refused at once.
 constexpr std::chrono::seconds kLeaderlessMax{2};
+
+// Time for a lane to open its session, so that a short wait for a free lock does not fail.
+constexpr std::chrono::seconds kFirstWaitMin{1};
 
 constexpr std::size_t kWaitLanes = 4;
 constexpr std::size_t kWaitsPerLaneMax = 1000;  // below what a session may have
@@ -78,15 +82,16 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   const std::size_t bytes = BytesOf(operation);
   paxos::Status fit = CheckOperation(operation);
   if (fit.ok()) fit = access_.Permit(caller, operation);
-  if (fit.ok()) fit = CheckService(now, bytes);
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
 
   if (const Take* take = call != nullptr ? TakeOf(*call) : nullptr) {
     asked.taking = Taking{take->claims.front().name, take->queueing == Queueing::kWait};
     if (const auto* open = std::get_if<OpenLease>(&call->action)) asked.taking->ttl = open->ttl;
   }
-  const bool waits = asked.taking && asked.taking->waits;
-  asked.lane = waits ? LaneForAWait() : &lanes_.front();
+  if (asked.taking && asked.taking->waits) asked.kind = Kind::kWait;
+  fit = CheckService(now, asked.kind, bytes);
+  if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
+  asked.lane = asked.kind == Kind::kWait ? LaneForAWait() : &lanes_.front();
   if (asked.lane == nullptr) {
     return Refuse(std::move(asked), {paxos::ErrorCode::kOverloaded,
                                      "too many clients wait at this server; try later"});
@@ -94,18 +99,36 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   asked.bytes = bytes;
   asked.audited = access_.Follow(caller, operation);
   if (!access_.ReadsAll(caller)) asked.restricted = caller;
-  asked.call = asked.lane->Call(now, last_id_ + 1, std::move(operation),
-                                waits ? wait_max : std::optional<paxos::Duration>(kPatience));
+  Send(last_id_ + 1, asked, std::move(operation), wait_max);
   return Keep(std::move(asked));
+}
+
+// A new TTL may shorten a lease, and so it names the deadline that it replaces (KeepHeld::seen).
+void ClusterGateway::Send(std::uint64_t id, Asked& asked, Operation operation,
+                          std::optional<paxos::Duration> wait_max) {
+  auto* call = std::get_if<LeaseCall>(&operation);
+  const auto* keep = call != nullptr ? std::get_if<KeepHeld>(&call->action) : nullptr;
+  if (keep != nullptr && keep->ttl && !keep->adds) {
+    asked.lane = &lanes_.at(1);
+    asked.call = asked.lane->Read(asked.sent, id, DescribeLease{keep->names.front()}, kPatience);
+    asked.keeping = std::move(*call);
+    return;
+  }
+  if (asked.kind != Kind::kWait) {
+    wait_max = kPatience;
+  } else if (wait_max && !asked.lane->is_open()) {
+    wait_max = std::max<paxos::Duration>(*wait_max, kFirstWaitMin);
+  }
+  asked.call = asked.lane->Call(asked.sent, id, std::move(operation), wait_max);
 }
 
 Pending ClusterGateway::Read(const Caller& caller, Query query, OnRead on_read) {
   ++CountsOf(caller.door).reads;
   const paxos::Instant now = paxos::net::Now();
-  Asked asked{.tenant = caller.tenant(), .on_read = std::move(on_read)};
+  Asked asked{.kind = Kind::kRead, .tenant = caller.tenant(), .on_read = std::move(on_read)};
   paxos::Status fit = CheckQuery(query);
   if (fit.ok()) fit = access_.Permit(caller, query);
-  if (fit.ok()) fit = CheckService(now, kBytesOfARequest);
+  if (fit.ok()) fit = CheckService(now, Kind::kRead, kBytesOfARequest);
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
   const bool may_wait = std::holds_alternative<ReadEvents>(query);
   asked.bytes = kBytesOfARequest;
@@ -130,7 +153,7 @@ void ClusterGateway::Forget(std::uint64_t id) {
   const auto found = asked_.find(id);
   if (found == asked_.end()) return;
   Asked& asked = found->second;
-  const bool is_read = std::exchange(asked.on_read, nullptr) != nullptr;
+  const bool is_read = std::exchange(asked.on_read, nullptr) != nullptr || asked.keeping;
   asked.on_reply = nullptr;
   if (asked.lane == nullptr) return;
   if (is_read) asked.lane->client().StopReading(paxos::net::Now(), asked.call);
@@ -146,7 +169,7 @@ Pending ClusterGateway::Refuse(Asked asked, paxos::Status why) {
 
 Pending ClusterGateway::Keep(Asked asked) {
   wants_turn_ = wants_turn_ || is_calling_back_;
-  bytes_ += asked.bytes;
+  bytes_.at(static_cast<std::size_t>(asked.kind)) += asked.bytes;
   asked_.emplace_hint(asked_.end(), ++last_id_, std::move(asked));
   return {*this, last_id_};
 }
@@ -155,12 +178,12 @@ bool ClusterGateway::has_leases() const {
   return server_.node().replica().learner().position().levels.machine >= kLeasesLevel;
 }
 
-paxos::Status ClusterGateway::CheckService(paxos::Instant now, std::size_t bytes) const {
+paxos::Status ClusterGateway::CheckService(paxos::Instant now, Kind kind, std::size_t bytes) const {
   using paxos::ErrorCode;
   if (!leader_ && (!led_at_ || now - *led_at_ > kLeaderlessMax))
     return {ErrorCode::kUnavailable, "this server knows no leader; nothing was done"};
   if (!has_leases()) return {ErrorCode::kUnavailable, std::string(kNotUpgraded)};
-  if (bytes_ + bytes > kAskedBytesMax)
+  if (bytes_.at(static_cast<std::size_t>(kind)) + bytes > kAskedBytesMax)
     return {ErrorCode::kOverloaded, "too many requests are pending at this server; try later"};
   return paxos::Status::Ok();
 }

@@ -35,6 +35,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   Rights RightsOf(const Caller& caller) override { return access_.RightsOf(caller); }
   Pending Call(const Caller& caller, Operation operation, std::optional<paxos::Duration> wait_max,
                OnReply on_reply) override;
+  [[nodiscard]] paxos::Instant judged_at() const override { return judged_at_; }
   Pending Read(const Caller& caller, Query query, OnRead on_read) override;
   paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) override;
 
@@ -56,11 +57,15 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
     std::optional<Leased> granted{};                 // while that lease is renewed
     int renewals = 0;
   };
+  // Each kind has its own bound, so that waits and reads cannot crowd out renewals.
+  enum class Kind : std::uint8_t { kCall, kWait, kRead };
   struct Asked {
+    Kind kind = Kind::kCall;
     Tenant tenant{};
     OnReply on_reply{};  // at most one of the two; none once it is forgotten
     OnRead on_read{};
     std::optional<Taking> taking{};
+    std::optional<LeaseCall> keeping{};  // a KeepHeld, while the deadline is read
     std::size_t bytes = 0;
     paxos::Instant came{};
     paxos::Instant sent{};
@@ -75,10 +80,13 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
 
   Pending Refuse(Asked asked, paxos::Status why);
   Pending Keep(Asked asked);
-  [[nodiscard]] paxos::Status CheckService(paxos::Instant now, std::size_t bytes) const;
+  [[nodiscard]] paxos::Status CheckService(paxos::Instant now, Kind kind, std::size_t bytes) const;
+  void Send(std::uint64_t id, Asked& asked, Operation operation,
+            std::optional<paxos::Duration> wait_max);
   Lane* LaneForAWait();
 
   void OnResult(std::uint64_t id, const CallResult& result);
+  void OnDeadline(std::uint64_t id, Asked& asked, const CallResult& result);
   void OnTake(std::uint64_t id, Asked& asked, paxos::Result<OperationReply> reply);
   void CloseUnheard(const Tenant& tenant, LeaseId lease);
   [[nodiscard]] Denied BusyAt(const std::string& name) const;
@@ -94,7 +102,8 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   std::map<std::uint64_t, Asked> asked_;
   std::vector<std::pair<std::uint64_t, paxos::Status>> refusals_;  // to be told in this turn
   std::uint64_t last_id_ = 0;
-  std::size_t bytes_ = 0;  // of `asked_`
+  std::array<std::size_t, 3> bytes_{};  // of `asked_`, by kind
+  paxos::Instant judged_at_{};
   bool is_calling_back_ = false;
   bool wants_turn_ = false;  // a lane was given something, perhaps after its turn
   std::optional<paxos::NodeId> leader_{};

@@ -8,6 +8,9 @@ namespace {
 // So long the waits of a server that has died stay in the queues.
 constexpr std::chrono::seconds kLaneTtl{10};
 constexpr std::chrono::seconds kLaneIdleMax{10};
+// Then the calls that wait for the session are dropped. Otherwise a break, say, could take effect
+// when a partition heals hours later.
+constexpr std::chrono::seconds kOpeningMax{5};
 
 }  // namespace
 
@@ -18,7 +21,7 @@ Lane::Lane(paxos::net::Runtime& runtime, const ClientOptions& options,
 CallId Lane::Call(paxos::Instant now, std::uint64_t number, Operation operation,
                   std::optional<paxos::Duration> timeout) {
   if (!std::exchange(has_session_, true)) {
-    opening_ = client().Open(now, kLaneTtl);
+    opening_ = client().Open(now, kLaneTtl, kOpeningMax);
     idle_.SetAfter(kLaneIdleMax, [this] { CloseIfIdle(); });
   }
   was_used_ = true;
@@ -42,6 +45,7 @@ void Lane::OnCompletion(const Completion& completion) {
     const auto* error = std::get_if<CallError>(&completion.result);
     why_no_session_ = error == nullptr ? "" : error->message;
     has_session_ = error == nullptr;
+    opening_.reset();
     return;
   }
   const auto number = numbers_.extract(completion.call);

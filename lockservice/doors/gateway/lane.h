@@ -26,6 +26,8 @@ class Lane final : private ClientEvents {
   CallId Read(paxos::Instant now, std::uint64_t number, Query query, paxos::Duration timeout);
   [[nodiscard]] Client& client() { return loop_.client(); }
   [[nodiscard]] std::size_t pending() const { return numbers_.size(); }
+  // Otherwise a call is not sent yet.
+  [[nodiscard]] bool is_open() const { return has_session_ && !opening_; }
   // Why the leader was not reached, or the session not opened; "" if nothing went wrong.
   [[nodiscard]] std::string trouble() const;
 

@@ -155,11 +155,12 @@ void LeaseSet::Prolong(LeaseFacts& lease, std::chrono::milliseconds ttl) {
 void LeaseSet::Retime(LeaseFacts& lease, const KeepHeld& keep, std::size_t names) {
   const std::chrono::milliseconds ttl = keep.ttl.value_or(lease.ttl);
   const bool holds_more = keep.proof.token == Token{} && locks_.WeightOf(lease.id) > names;
+  const bool is_outdated = keep.seen && *keep.seen != lease.deadline.value_or(paxos::LogTime{});
   if (keep.adds && lease.deadline) {
     const paxos::LogTime sum =
         std::max(*lease.deadline, now_.log_time) + options_.drift.Lengthen(ttl);
     SetDeadline(lease, std::min(sum, DeadlineAfter(kLeaseTtlMax)));
-  } else if (!keep.ttl || holds_more) {
+  } else if (!keep.ttl || holds_more || is_outdated) {
     Prolong(lease, ttl);
   } else {
     lease.ttl = ttl;

@@ -54,7 +54,11 @@ lockservice::KeepHeld ObjectOperations::Keep(const lockservice::FreeHeld& held) 
     return each.second.deadline < spec_.log_time() + kLeaseTimeMax / 2;
   });
   if (are_short && In16(4)) return {held.names, held.proof, milliseconds{200}, true};
-  return {held.names, held.proof, In16(8) ? std::optional(Ttl()) : std::nullopt};
+  lockservice::KeepHeld keep{held.names, held.proof, In16(8) ? std::optional(Ttl()) : std::nullopt};
+  const auto lease = spec_.leases().find(held.proof.lease);
+  if (lease != spec_.leases().end() && In16(8))
+    keep.seen = lease->second.deadline.value_or(LogTime{});
+  return keep;
 }
 
 lockservice::LeaseCall ObjectOperations::Lease() {

@@ -121,12 +121,12 @@ const LockSpec::Hold* LockSpec::Proved(const Tenant& tenant, const std::string& 
 
 std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
                                              const lockservice::KeepHeld& keep) {
-  std::map<LeaseId, std::set<const Hold*>> kept;
+  std::map<LeaseId, std::set<std::string>> kept;
   for (const std::string& name : keep.names) {
     const Hold* hold = Proved(tenant, name, keep.proof);
     if (hold == nullptr || IsRevoked(hold->holder.session)) return LockError::kNotHeld;
     if (keep.adds && leases_.at(hold->holder.session).ttl == kEndless) return LockError::kNotHeld;
-    kept[hold->holder.session].insert(hold);
+    kept[hold->holder.session].insert(name);
   }
   Leased leased{{}, Proved(tenant, keep.names.front(), keep.proof)->holder.session};
   leased.count = static_cast<std::uint32_t>(keep.names.size());
@@ -145,6 +145,7 @@ milliseconds LockSpec::Keep(Lease& lease, const lockservice::KeepHeld& keep, std
     SetDeadline(lease, now_.log_time + sum, LeaseChange::kRenewed, ttl);
     return ttl;
   }
+  if (keep.seen && keep.seen != lease.deadline.value_or(LogTime{})) return Renew(lease, ttl);
   if (!keep.ttl || (keep.proof.token == Token{} && WeightOf(lease.id) > holds))
     return Renew(lease, ttl);
   const LogTime deadline = now_.log_time + Longer(ttl);

@@ -35,9 +35,10 @@ class GatewayTest : public testing::Test {
     StartGateway();
   }
 
-  void StartGateway() {
+  void StartGateway(paxos::ClusterId cluster = kCluster) {
     gateway_.emplace(runtime_, server_, access_,
-                     ClientOptions{.endpoints = {ShortText(loop_.client_address())}});
+                     ClientOptions{.endpoints = {ShortText(loop_.client_address())}},
+                     ClientIdentity{.cluster = cluster});
   }
   void Await(const std::function<bool()>& condition) {
     EXPECT_TRUE(runtime_.RunUntil(condition, seconds{120}));
@@ -104,6 +105,13 @@ TEST_F(GatewayTest, S32_ALockOutlastsTheGatewayThatTookIt) {
   EXPECT_EQ(std::get<Leased>(*freed).count, 1);
 }
 
+TEST_F(GatewayTest, AsksNoServerOfAnotherCluster) {
+  StartGateway(paxos::ClusterId{78});
+  AwaitService();
+  EXPECT_EQ(Call(LeaseCall{{}, OpenLease{}}).error().code(), ErrorCode::kUnavailable);
+  EXPECT_EQ(server_.sessions().size(), 0);
+}
+
 TEST_F(GatewayTest, NamesTheCallerAsTheTenant) {
   AwaitService();
   LeaseCall call = Open("a", Queueing::kTry);
@@ -168,6 +176,32 @@ TEST_F(GatewayTest, ALeaseEndsWhenNobodyRenewsIt) {
   AwaitService();
   ASSERT_TRUE(Call(LeaseCall{{}, OpenLease{milliseconds{30}}}).has_value());
   Await([this] { return server_.locks().lease_count() == 0; });
+}
+
+TEST_F(GatewayTest, ANewTtlShortensALease) {
+  AwaitService();
+  Hold("a");
+  ASSERT_TRUE(Call(LeaseCall{{}, KeepHeld{{"a"}, {}, milliseconds{1}}}).has_value());
+  Await([this] { return server_.locks().lease_count() == 0; });
+}
+
+TEST_F(GatewayTest, AShortWaitGetsAFreeLockBeforeItsLaneHasASession) {
+  AwaitService();
+  EXPECT_TRUE(
+      std::holds_alternative<Leased>(*Call(Open("a", Queueing::kWait), paxos::Duration{1})));
+}
+
+TEST_F(GatewayTest, WaitsDoNotCrowdOutRenewals) {
+  AwaitService();
+  const Leased held = Hold("a");
+  LeaseCall large = Open("a", Queueing::kWait);
+  std::get<OpenLease>(large.action).take->note.assign(kNoteBytesMax, 'x');
+  Reply refused;
+  std::vector<Pending> waits(600);
+  for (std::size_t i = 0; i < waits.size(); ++i)
+    waits[i] = Begin(i < 510 ? large : Open("a", Queueing::kWait), refused);
+  EXPECT_TRUE(Call(LeaseCall{{}, RenewLease{held.lease}}).has_value());
+  EXPECT_EQ(refused.value().error().code(), ErrorCode::kOverloaded);
 }
 
 TEST_F(GatewayTest, BoundsWhatIsPending) {

@@ -50,6 +50,7 @@ class TableGateway final : public Gateway, public Overview {
   paxos::Status failure{};  // of every call and read, while it is not ok
   ServerFacts shown{.has_leases = true};
   std::vector<Member> members{};
+  paxos::Instant judged = paxos::kNever;
   DoorCounts counted{};  // only calls and reads are counted
 
   // ---- Gateway
@@ -78,6 +79,7 @@ class TableGateway final : public Gateway, public Overview {
     }
     return {*this, id};
   }
+  [[nodiscard]] paxos::Instant judged_at() const override { return judged; }
   Pending Read(const Caller& caller, Query query, OnRead on_read) override {
     ++counted.reads;
     const std::uint64_t id = ++last_id_;

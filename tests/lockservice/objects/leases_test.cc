@@ -250,6 +250,17 @@ TEST_F(LeasesTest, S32_ANewTtlReplacesTheOldOneEvenIfThatWasEndless) {
   EXPECT_EQ(leased().ttl, 1s);
 }
 
+TEST_F(LeasesTest, S32_ADelayedKeepDoesNotUndoALaterOne) {
+  const LeaseId lease = Open(kEndless, Trying({X("x")}));
+  Act(KeepHeld{{"x"}, {}, 5s, false, paxos::LogTime{}});
+  const KeepHeld delayed{{"x"}, {}, 1s, false, log.log_time() + 5050ms};
+  Act(KeepHeld{{"x"}, {}, 9s});
+  Act(delayed);
+  EXPECT_EQ(Left(lease), 9090);
+  Act(KeepHeld{{"x"}, {}, 1s, false, log.log_time() + 9090ms});
+  EXPECT_EQ(Left(lease), 1010);
+}
+
 TEST_F(LeasesTest, S32_WithoutATokenItShortensNoOtherHold) {
   const LeaseId lease = Open(5s, Trying({X("x"), X("y")}));
   Act(KeepHeld{{"x", "x"}, {}, 1s});
