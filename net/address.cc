@@ -76,7 +76,9 @@ bool IsLoopback(const Address& address) {
   in_addr v4{};
   if (::inet_pton(AF_INET, address.host.c_str(), &v4) == 1) return ntohl(v4.s_addr) >> 24 == 127;
   in6_addr v6{};
-  return ::inet_pton(AF_INET6, address.host.c_str(), &v6) == 1 && IN6_IS_ADDR_LOOPBACK(&v6);
+  if (::inet_pton(AF_INET6, address.host.c_str(), &v6) != 1) return false;
+  // A socket that listens on [::] shows 127.0.0.1 as ::ffff:127.0.0.1.
+  return IN6_IS_ADDR_LOOPBACK(&v6) || (IN6_IS_ADDR_V4MAPPED(&v6) && v6.s6_addr[12] == 127);
 }
 
 Result<std::vector<Address>> Resolve(const Address& address) {

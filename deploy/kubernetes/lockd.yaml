@@ -131,8 +131,9 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 300
+          # A port that is full of clients turns the probe away too, and a restart would only move them on.
           livenessProbe:
-            httpGet: {path: /livez, port: https, scheme: HTTPS}
+            tcpSocket: {port: client}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

@@ -117,7 +117,7 @@ struct DemandTable {
     return OfReading("watch", q.is_prefix ? Reach::kPrefix : Reach::kName, q.name);
   }
   Demand operator()(const DescribeLease& q) const {
-    return OfReading("read", q.name.empty() ? Reach::kSome : Reach::kName, q.name);
+    return OfReading("read", q.name.empty() ? Reach::kSome : Reach::kRoot, q.name);
   }
   Demand operator()(const GetSession&) const { return {"read", Audited::kNever, {kMayReadSome}}; }
   Demand operator()(const GetTotals&) const { return {"read", Audited::kNever, {kMayReadSome}}; }

@@ -49,19 +49,21 @@ paxos::Status NativeCaller::Admit() {
   if (!caller.has_value()) return caller.error();
   caller_ = *std::move(caller);
   credentials_ = {};
-  if (access_.rules()) owner_ = OwnerFor(caller_->user);
+  if (access_.rules() || caller_->is_server) owner_ = OwnerFor(caller_->user);
   return paxos::Status::Ok();
 }
 
 Clearance NativeCaller::Clear(Request& request, Role role) {
   if (const paxos::Status admitted = Admit(); !admitted.ok())
     return {.refusal = Forbid(request.body, admitted.message())};
-  Clearance clearance = access_.rules() ? ClearByRules(request.body) : Clearance{};
+  Clearance clearance =
+      access_.rules() || caller_->is_server ? ClearByRules(request.body) : Clearance{};
   if (role == Role::kLeader && !clearance.refusal && !clearance.call_refusal) Follow(request);
   return clearance;
 }
 
-// The sessions of servers have an owner too, or any user could end the waits at a door.
+// The sessions of servers have an owner too, or any user could end the waits at a door. They get
+// it also without rules, since they may outlast a change to rules.
 Clearance NativeCaller::ClearByRules(RequestBody& body) {
   if (auto* open = std::get_if<OpenRequest>(&body)) open->nonce = OwnedNonce(owner_, open->nonce);
   if (caller_->is_server) return {};
@@ -145,7 +147,11 @@ void NativeCaller::ReviewOfSessions(RequestId id, paxos::ServerAnswer& answer) {
 std::string NativeCaller::Concealed(const std::string& result) const {
   auto decoded = *paxos::Decode<paxos::SessionResult>(result);
   if (auto* cancelled = std::get_if<paxos::CallCancelled>(&decoded)) {
-    cancelled->target_reply = Concealed(cancelled->target_reply);
+    // No client cancels a Cancel, and a chain of them could be nested as deep as it likes.
+    const auto target = paxos::Decode<paxos::SessionResult>(cancelled->target_reply);
+    cancelled->target_reply = std::holds_alternative<paxos::CallCancelled>(*target)
+                                  ? paxos::EncodeResult(paxos::SessionError::kBadCommand)
+                                  : Concealed(cancelled->target_reply);
   } else if (auto* answered = std::get_if<paxos::CallAnswered>(&decoded)) {
     auto reply = *paxos::Decode<OperationReply>(answered->payload);
     access_.Conceal(*caller_, reply);

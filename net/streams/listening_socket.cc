@@ -19,14 +19,6 @@ constexpr int kBacklog = 1024;
 // So many in one turn; the others wait for the next.
 constexpr int kAcceptedAtOnce = 64;
 
-// A socket that listens on [::] shows an IPv4 address with this in front.
-constexpr std::string_view kMappedPrefix = "::ffff:";
-
-bool IsFromLoopback(const std::string& host) {
-  return IsLoopback(
-      {.host = host.substr(host.starts_with(kMappedPrefix) ? kMappedPrefix.size() : 0)});
-}
-
 }  // namespace
 
 Result<std::shared_ptr<ListeningSocket>> ListeningSocket::Open(Runtime& runtime,
@@ -74,8 +66,7 @@ void ListeningSocket::HandOver(int fd) {
   const auto leave = [weak = weak_from_this(), host = remote.host] {
     if (const auto self = weak.lock()) self->Leave(host);
   };
-  options_.on_socket(
-      {.fd = fd, .is_from_loopback = IsFromLoopback(remote.host), .on_closed = leave});
+  options_.on_socket({.fd = fd, .is_from_loopback = IsLoopback(remote), .on_closed = leave});
 }
 
 // Nothing is waited for: whoever is too many gets what its socket takes at once.

@@ -48,7 +48,11 @@ void SocketStream::Decrypt(std::string_view bytes) {
   const bool was_shaking_hands = tls_->is_shaking_hands();
   if (stage_ != Stage::kOpen && !was_shaking_hands) return;
   std::string plain;
+  const std::size_t unsent = sealed_.size();
   Status status = tls_->Decrypt(bytes, &plain);
+  // TLS answers some records by itself, and no Send looks at the bound for those.
+  if (sealed_.size() > unsent && unsent > options_.write_bytes_max)
+    return Close({ErrorCode::kOverloaded, "it does not read what TLS answers"});
   if (was_shaking_hands && tls_->is_established() && stage_ == Stage::kOpen) deadline_.Cancel();
   if (was_shaking_hands || !sealed_.empty()) FlushAtTurnEnd();
   if (!plain.empty()) Deliver(plain);

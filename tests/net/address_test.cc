@@ -36,6 +36,8 @@ TEST(AddressTest, SaysWhatIsWrong) {
 }
 
 TEST(AddressTest, KnowsLoopback) {
+  EXPECT_TRUE(IsLoopback({"::ffff:127.0.0.1"}));
+  EXPECT_FALSE(IsLoopback({"::ffff:10.0.0.127"}));
   for (const char* text : {"127.0.0.1:1", "127.8.9.1:1", "[::1]:1", "localhost:1"}) {
     EXPECT_TRUE(IsLoopback(*ParseAddress(text))) << text;
   }

@@ -11,6 +11,8 @@ namespace {
 using leasing::Sight;
 
 constexpr int kDestroyTriesMax = 3;
+// Nothing ends a forgotten session without a TTL, so these must not use up the leases of all doors.
+constexpr std::uint64_t kLeasesForEndlessMax = 100'000;
 
 std::string ListOf(const FoundSession& found) {
   const Session& session = found.session;
@@ -85,6 +87,10 @@ void ShowWhenEnded(const Call& call, const SessionUuid& uuid, Blocking blocking,
 void CreateSession(const Call& call, const std::string& /*rest*/) {
   paxos::Result<NewSession> asked = ParseNewSession(call.exchange().request().body);
   if (!asked.has_value()) return call.Fail(asked.error());
+  if (asked->ttl == kEndless &&
+      call.exchange().context().overview.facts().leases >= kLeasesForEndlessMax)
+    return call.Reply(
+        Error(500, "There are too many sessions for one without a TTL; give it a TTL"));
   const std::uint64_t nonce = std::max<std::uint64_t>(paxos::net::DrawFromSystem(), 1);
   asked->session.nonce = nonce;
   call.Open(

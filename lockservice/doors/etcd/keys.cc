@@ -185,7 +185,11 @@ void AnswerIfHeld(const Call& call, const std::string& name, LeaseId lease) {
     if (!sight.IsLive(lease)) return AnswerLeaseEnded(call);
     JsonObject answer = call.Begin(sight.holder->token);
     AddBytes(answer, "key", OwnerKey{name, call.IdOf(lease)}.Text());
-    call.Answer(answer);
+    if (!sight.lease->is_for_one_grant) return call.Answer(answer);
+    // Its client counts from the answer and never renews, and the look may have taken long.
+    call.Renew(lease, [call, answer](const std::optional<std::chrono::milliseconds>& ttl) mutable {
+      ttl ? call.Answer(answer) : AnswerLeaseEnded(call);
+    });
   });
 }
 

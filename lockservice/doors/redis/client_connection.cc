@@ -28,6 +28,10 @@ void ClientConnection::OnBytes(std::string_view bytes) {
 
 void ClientConnection::OnClosed(const paxos::Status& /*why*/) { std::exchange(on_closed_, {})(); }
 
+bool ClientConnection::HasRights() const {
+  return caller_ && commons_.gateway.RightsOf(*caller_) != Rights{};
+}
+
 void ClientConnection::ServeWaiting() {
   std::string_view rest = std::string_view(waiting_).substr(served_);
   Serve(rest);

@@ -46,6 +46,9 @@ class ClientConnection final : public paxos::net::StreamHandler {
   void OnDrained() override { ServeWaiting(); }
   void OnClosed(const paxos::Status& why) override;
 
+  // Whether it has spoken, and may do anything with locks.
+  [[nodiscard]] bool HasRights() const;
+
  private:
   // ---- client_connection.cc: from bytes to commands, and commands about locks
   void ServeWaiting();

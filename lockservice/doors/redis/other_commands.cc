@@ -89,6 +89,7 @@ void ClientConnection::ScriptCommand(Words words) {
     for (const std::string_view sha1 : words.subspan(2))
       out.Integer(commons_.scripts.Find(sha1) != nullptr ? 1 : 0);
   } else if (IsWord(words[1], "flush") && words.size() <= 3) {
+    if (!HasRights()) return Refuse({paxos::ErrorCode::kNotPermitted, ""});
     commons_.scripts.Flush();
     Out().Ok();
   } else {

@@ -13,7 +13,9 @@ namespace {
 class RedisDoor final : public OpenDoor {
  public:
   RedisDoor(const DoorContext& context, const RedisOptions& options)
-      : commons_{context.gateway, context.warn, options.deletes_any} {}
+      : commons_{context.gateway, context.warn, options.deletes_any},
+        crowd_(options.port.connections_max / 2),
+        look_(context.runtime) {}
 
   paxos::Status Listen(paxos::net::Runtime& runtime, paxos::net::StreamPortOptions options) {
     options.when_full = "-ERR max number of clients reached\r\n";
@@ -39,10 +41,26 @@ class RedisDoor final : public OpenDoor {
     auto connection = std::make_unique<redis::ClientConnection>(commons_, *stream, id,
                                                                 [this, id] { clients_.erase(id); });
     clients_.emplace(id, Accepted{std::move(connection), std::move(stream)});
+    if (!look_.is_set()) CloseStrangers();
+  }
+
+  // Clients without credentials must not fill the port. While it is crowded, each look closes those
+  // that were there already at the look before.
+  void CloseStrangers() {
+    if (clients_.size() <= crowd_) return;
+    for (const auto& [id, client] : clients_) {
+      if (id <= looked_up_to_ && !client.connection->HasRights())
+        client.stream->Close({paxos::ErrorCode::kTimeout, "no login in time"});
+    }
+    looked_up_to_ = last_id_;
+    look_.SetAfter(std::chrono::seconds{10}, [this] { CloseStrangers(); });
   }
 
   redis::Commons commons_;
+  const std::size_t crowd_;
+  paxos::net::Timer look_;
   std::int64_t last_id_ = 0;
+  std::int64_t looked_up_to_ = 0;
   std::map<std::int64_t, Accepted> clients_;
   std::unique_ptr<paxos::net::StreamPort> port_;
 };

@@ -74,6 +74,9 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
   if (!result.has_value()) return Finish(result.error());
   auto* view = std::get_if<LeaseView>(&result->reply);
   if (view == nullptr) return Finish({paxos::ErrorCode::kInternal, "an answer of another kind"});
+  // A look at several names only compares their notes with the value, and each may have 64 KiB.
+  if (request_.verb == Verb::kLook && request_.names.size() > 1 && view->holder)
+    std::string(view->holder->note, 0, request_.value.size() + 1).swap(view->holder->note);
   outcome_.views[place] = std::move(*view);
   outcome_.log_time = std::max(outcome_.log_time, result->log_time);
   if (!IsOwnGrant(place)) grants_.Remove(request_.names[place]);
@@ -194,7 +197,9 @@ void RequestRunner::Finish(paxos::Status failure) {
   pending_.clear();
   caller_ = nullptr;
   outcome_.failure = std::move(failure);
-  options_.on_outcome(request_, outcome_);
+  // The views can be large, and the callback may start the next request.
+  const LockOutcome outcome = std::move(outcome_);
+  options_.on_outcome(request_, outcome);
 }
 
 }  // namespace lockservice::doors::redis

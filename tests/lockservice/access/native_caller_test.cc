@@ -54,6 +54,14 @@ TEST_F(NativeCallerTest, ARepeatedOpenFindsItsSessionButNotThatOfAnotherUser) {
   EXPECT_NE(OpenAs("rival"), session);
 }
 
+TEST_F(NativeCallerTest, TheSessionOfAServerIsItsOwnAlsoIfTheRulesCameLater) {
+  Access with_rules =
+      std::exchange(users.access, Access({TestUsers::kCluster, {paxos::NodeId(1)}}));
+  const SessionId session = OpenAs("member");
+  users.access = std::move(with_rules);
+  EXPECT_NE(WhyRefused("taker", CloseRequest{session}).find(kOfAnotherUser), std::string::npos);
+}
+
 TEST_F(NativeCallerTest, NobodyUsesTheSessionOfAnotherUserOrOfAServer) {
   for (const SessionId session : {OpenAs("taker"), OpenAs("member")}) {
     for (const RequestBody& body :

@@ -10,8 +10,6 @@ namespace {
 
 // A server has its state confirmed once a second, and may miss a turn or two in an election.
 constexpr std::chrono::seconds kUnconfirmedMax{3};
-// With less room than this, the log takes few commands or none.
-constexpr std::uint64_t kLogRoomLeast = 1024;
 
 std::vector<std::string> JsonStrings(std::vector<std::string> texts) {
   for (std::string& text : texts) text = JsonString(text);
@@ -64,6 +62,7 @@ std::string TotalsJson(const ServerFacts& facts) {
 
 }  // namespace
 
+// A full log is no reason: renewals and releases must still reach the servers.
 std::optional<std::string> WhyNotReady(const ServerFacts& facts) {
   const StatusResult& status = facts.status;
   if (status.role == "failed") return "this server has failed; its log says why";
@@ -71,8 +70,6 @@ std::optional<std::string> WhyNotReady(const ServerFacts& facts) {
   if (!facts.age || *facts.age > kUnconfirmedMax)
     return "no quorum has confirmed this server's state in the last 3 seconds";
   if (!facts.has_leases) return std::string(kNotUpgraded);
-  if (status.log_bytes_max > 0 && status.log_bytes + kLogRoomLeast > status.log_bytes_max)
-    return std::string(kLogIsFull) + "; start the servers with a larger --log-max";
   return std::nullopt;
 }
 

@@ -125,7 +125,8 @@ void ServeAcquire(Exchange& exchange, Parameters& given) {
     const auto* leased = std::get_if<Leased>(&reply);
     if (leased == nullptr || !leased->taken)
       return ErrorResponse(503, "unavailable", "the wait has ended without the lock; try again");
-    return GrantResponse(names, leased->ttl, *leased->taken, exchange.now() - came);
+    const paxos::Instant granted = std::min(exchange.now(), exchange.context().gateway.judged_at());
+    return GrantResponse(names, leased->ttl, *leased->taken, granted - came);
   };
   CallThen(exchange, LeaseCall{.action = OpenLease{.ttl = ttl, .take = std::move(take)}},
            wait.count() > 0 ? std::optional<paxos::Duration>(wait) : std::nullopt, answer);

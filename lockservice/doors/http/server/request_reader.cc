@@ -42,6 +42,9 @@ class RequestReader::Parser final : public beast::http::basic_parser<true> {
   void Read(std::string_view& input) {
     while (!input.empty() && !refusal && !is_done()) {
       const bool is_in_head = !is_header_done();
+      // The last chunk has five bytes, and Beast asserts that it is not given fewer twice.
+      const bool may_be_last_chunk = !is_in_head && chunked() && input.starts_with('0');
+      if (may_be_last_chunk && input.size() < 5) return;
       beast::error_code error;
       const std::size_t used = put(boost::asio::const_buffer(input.data(), input.size()), error);
       input.remove_prefix(used);

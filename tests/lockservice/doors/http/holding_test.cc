@@ -74,6 +74,15 @@ TEST_F(HttpHoldingTest, ARenewalKeepsALockThatWouldHaveExpired) {
   EXPECT_EQ(Post("release", left).status, 410);
 }
 
+TEST_F(HttpHoldingTest, AServerThatIsStoppedBeforeItAnswersAddsNoTrust) {
+  const std::string first = "name=a" + Hold("name=a&ttl=1h");
+  HttpRig::Client waiter = Begin("POST", "acquire?name=a&ttl=60&wait=10m");
+  rig.gateway.judged = rig.now();
+  rig.Advance(100s);
+  Post("release", first);
+  EXPECT_LT(JsonAt<double>(*waiter.Take(), "/trust_seconds_from_send"), 60);
+}
+
 TEST_F(HttpHoldingTest, TrustAfterAWaitCountsFromTheRequestAndEndsBeforeTheLock) {
   const std::string first = "name=a" + Hold("name=a&ttl=1h");
   HttpRig::Client waiter = Begin("POST", "acquire?name=a&ttl=60&wait=10m");

@@ -156,6 +156,7 @@ class HttpRig final : private AlarmClock {
     return client.Take().value_or(Received{});
   }
 
+  [[nodiscard]] paxos::Instant now() const { return now_; }
   // Moves the server's clock and the log's time.
   void Advance(paxos::Duration by) {
     now_ += by;

@@ -202,10 +202,8 @@ TEST_F(HttpLookingTest, SaysWhyAServerIsNotReady) {
   EXPECT_TRUE(says("has failed", [](ServerFacts& facts) { facts.status.role = "failed"; }));
   EXPECT_TRUE(says("no quorum", [](ServerFacts& facts) { facts.age = 4s; }));
   EXPECT_TRUE(says("upgraded", [](ServerFacts& facts) { facts.has_leases = false; }));
-  EXPECT_TRUE(says("log is full", [](ServerFacts& facts) {
-    facts.status.log_bytes = facts.status.log_bytes_max = 1 << 20;
-  }));
   rig.gateway.shown = ready;
+  rig.gateway.shown.status.log_bytes = rig.gateway.shown.status.log_bytes_max = 1 << 20;
   EXPECT_EQ(rig.Ask("GET", "/healthz").status, 200);
   EXPECT_EQ(rig.Ask("GET", "/leaderz").status, 503);
 }
