@@ -138,6 +138,17 @@ if(QUORATE_PROGRAMS)
   set_tests_properties(LockbenchTest.NothingIsLostWhateverServersSuffer PROPERTIES LABELS strikes)
 endif()
 
+# libFuzzer's targets: tests/fuzz/README.md. The preset asan has what they need.
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize-coverage")
+  file(GLOB sources CONFIGURE_DEPENDS fuzz/*.cc)
+  set(lockctl ${PROJECT_SOURCE_DIR}/lockservice/lockctl)
+  add_executable(fuzz ${sources} ${lockctl}/values/script.cc ${lockctl}/command.cc ${lockctl}/text.cc)
+  target_include_directories(fuzz PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}/generated)
+  target_link_libraries(fuzz PRIVATE quorate_doors OpenSSL::Crypto)
+  target_link_options(fuzz PRIVATE -fsanitize=fuzzer)
+  quorate_in_pieces(fuzz)
+endif()
+
 # A change that breaks a planted bug's patch mends it, so this is a test like any other.
 add_test(NAME MutantsTest.EveryPatchStillApplies
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run --check)

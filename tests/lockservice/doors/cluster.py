@@ -66,11 +66,12 @@ def is_listening(port: int) -> bool:
 def spawn(command: Sequence[str], **options: Any) -> "subprocess.Popen[Any]":
     """Starts a process that is killed when the calling thread ends."""
     pr_set_pdeathsig = 1
-    return subprocess.Popen(command, preexec_fn=lambda: _libc.prctl(pr_set_pdeathsig, signal.SIGKILL), **options)
+    return subprocess.Popen(command, preexec_fn=lambda: _libc.prctl(pr_set_pdeathsig, signal.SIGKILL),
+                            **options)
 
 
 class Server:
-    """One lockd. `ports` has those for peer, client, redis and http, which stay the same when it starts again."""
+    """One lockd. `ports` has those for peer, client, redis and http, which a restart keeps."""
 
     def __init__(self, folder: str, name: str) -> None:
         self.name = name
@@ -106,8 +107,8 @@ class Server:
 
 
 class Cluster:
-    """The constructor makes the cluster file and the directories. `with` starts the servers, waits until the doors
-    can grant, and at its end fails if a server has ended by itself. In between, set Server.options."""
+    """The constructor makes the cluster file and the directories. Then set Server.options if need be.
+    `with` starts the servers, waits until the doors can grant, and fails if a server has ended by itself."""
 
     def __init__(self, size: int = 3, options: Sequence[str] = ()) -> None:
         self.folder = tempfile.mkdtemp(prefix="quorate-doors-")
@@ -115,12 +116,13 @@ class Cluster:
         self.servers = [Server(self.folder, f"n{number + 1}") for number in range(size)]
         self.lockctl_options: list[str] = []  # credentials, for servers that ask for some
         self._listeners: list[socket.socket] = []
-        nodes = [f"--node={each.name}={each.address('peer')},{each.address('client')}" for each in self.servers]
+        nodes = [f"--node={each.name}={each.address('peer')},{each.address('client')}"
+                 for each in self.servers]
         subprocess.run([LOCKD, "genesis", "--out", self.file, *nodes], check=True, capture_output=True)
         for server in self.servers:
             server.options = list(options)
-            subprocess.run([LOCKD, "init", "--cluster", self.file, "--name", server.name, "--dir", server.directory],
-                           check=True, capture_output=True)
+            subprocess.run([LOCKD, "init", "--cluster", self.file, "--name", server.name,
+                            "--dir", server.directory], check=True, capture_output=True)
 
     def __enter__(self) -> "Cluster":
         for server in self.servers:
@@ -129,7 +131,7 @@ class Cluster:
         return self
 
     def __exit__(self, *failure: object) -> None:
-        ended = [each for each in self.servers if each.process is not None and each.process.poll() is not None]
+        ended = [each for each in self.servers if each.process and each.process.poll() is not None]
         logs = "".join(each.read_log()[-4000:] for each in ended)
         for listener in self._listeners:
             listener.shutdown(socket.SHUT_RDWR)
@@ -169,7 +171,7 @@ class Cluster:
         # Servers refuse a watch before the level is raised.
         wait_until(lambda: self.lockctl("history", "-").returncode == 0, "the level of the log")
         chosen = next(each["chosen_prefix"] for each in self.statuses() if each["name"] == leader.name)
-        wait_until(lambda: all(each["chosen_prefix"] >= chosen for each in self.statuses()), "the followers")
+        wait_until(lambda: all(each["chosen_prefix"] >= chosen for each in self.statuses()), "followers")
 
     def forward(self, kind: str) -> int:
         """The port of a load balancer, which gives each connection to the next server that takes it."""

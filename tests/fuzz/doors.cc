@@ -1,0 +1,149 @@
+// What the clients of the doors send. Each input goes to a door on an empty lock table, in reads
+// whose size its first byte gives.
+#include "tests/fuzz/target.h"
+#include "tests/lockservice/doors/http/http_rig.h"
+#include "tests/lockservice/doors/redis/fake_client.h"
+
+namespace fuzz {
+namespace {
+
+namespace doors = lockservice::doors;
+using doors::http::RequestText;
+
+std::string AnswersOfRedis(std::string_view bytes, std::size_t piece) {
+  doors::TableGateway table;
+  doors::redis::Commons commons{table, [](const std::string& /*warning*/) {}};
+  doors::redis::FakeClient client(commons, table);
+  std::string answers;
+  for (Input input(bytes); !input.empty() && client.stream.is_open();)
+    answers += client.Send(input.Take(piece));
+  return answers;
+}
+
+void RunRedis(std::string_view bytes) {
+  Input input(bytes);
+  const std::size_t piece = 1U + input.Byte();
+  const std::string_view requests = input.Rest();
+  PAXOS_CHECK("FUZZ", AnswersOfRedis(requests, piece) == AnswersOfRedis(requests, requests.size()));
+}
+
+Seeds RedisRequests() {
+  const std::string free =
+      "if redis.call('get',KEYS[1]) == ARGV[1] then return redis.call('del',KEYS[1]) else return 0 "
+      "end";
+  return {
+      "\x7f*3\r\n$5\r\nSETNX\r\n$1\r\na\r\n$1\r\nv\r\nEXPIRE a 5\r\nTTL a\r\nUNLINK a "
+      "b\r\nQUIT\r\n",
+      "\x05HELLO 3 AUTH u p SETNAME n\r\nSELECT 2\r\nCLIENT SETINFO a b\r\nINFO\r\nCOMMAND DOCS\r\n"
+      "CONFIG GET x\r\nPING \"a\\x41\"\r\nEXISTS a b\r\n",
+      "\x7fSET a v NX PX 900\r\nGET a\r\nPTTL a\r\nFENCE a v\r\nSET a v XX EX 3\r\nDELEX a IFEQ "
+      "v\r\n",
+      "\x7fSET a v NX EX 9\r\nSCRIPT LOAD \"" + free + "\"\r\nEVAL \"" + free + "\" 1 a v\r\n",
+      "\x7f"
+      "EVALSHA e5a322e2634ef59a516e8ea150cb085afafee684 2 a b v 900\r\n"
+      "EVALSHA a4e8783852e6b949f9ef3a97212805108459a890 1 a v 900 0\r\n"
+      "EVALSHA eb0c00d98f6f33b4262419a509002884540f30be 1 a v 1 900\r\n"
+      "EVALSHA 0f0f23b9048b36752b5be114f357ba083449f908 2 a b v\r\nSCRIPT EXISTS 0\r\n",
+  };
+}
+
+// Whatever was asked, the server serves the next client.
+void Finish(doors::http::HttpRig& rig) {
+  rig.Advance(std::chrono::seconds{6});
+  PAXOS_CHECK("FUZZ", rig.Ask("GET", "/livez").status == 200);
+}
+
+void RunHttp(std::string_view bytes) {
+  Input input(bytes);
+  const std::size_t piece = 1U + input.Byte();
+  doors::http::HttpRig rig;
+  doors::http::HttpRig::Client client = rig.Connect();
+  while (!input.empty()) client.Send(input.Take(piece));
+  Finish(rig);
+}
+
+Seeds HttpRequests() {
+  return {
+      "\x7f" + RequestText("POST", "/api/v1/acquire", "name=a", "Expect: 100-continue\r\n") +
+          RequestText("HEAD", "/console/", "",
+                      "If-None-Match: \"1\"\r\nOrigin: http://localhost\r\n"),
+      "\x09" + RequestText("GET", "/metrics", "", "Authorization: Basic dTpw\r\n") +
+          RequestText("GET", "/api/v1/watch?prefix=%61", "", "Last-Event-ID: 3.0\r\n"),
+      "\x20POST /api/v1/acquire HTTP/1.1\r\nHost: [::1]:80\r\nTransfer-Encoding: chunked\r\n\r\n"
+      "6\r\nname=a\r\n0\r\n\r\nGET / HTTP/1.0\r\n\r\n"};
+}
+
+// Each line is a method, a target and a body, with spaces between them. So the fuzzer need not keep
+// lengths right. Each goes on a connection of its own, which stays open.
+void RunCalls(std::string_view lines) {
+  doors::http::HttpRig rig;
+  const auto cut = [](std::string_view& text, char at) {
+    const std::string front(text.substr(0, text.find(at)));
+    text.remove_prefix(std::min(text.size(), front.size() + 1));
+    return front;
+  };
+  for (int count = 0; count < 50 && !lines.empty(); ++count) {
+    const std::string line = cut(lines, '\n');
+    std::string_view rest = line;
+    const std::string method = cut(rest, ' ');
+    const std::string target = cut(rest, ' ');
+    rig.Connect().Send(RequestText(method, target, std::string(rest)));
+  }
+  Finish(rig);
+}
+
+Seeds ApiCalls() {
+  return {R"(POST /api/v1/acquire {"names": ["a/b", "c"], "ttl": "3s", "note": "n", "tree": true}
+POST /api/v1/acquire name=c&wait=2.5&mode=shared
+POST /api/v1/acquire?name_hex=ff&permits=1&limit=2
+GET /api/v1/watch?name=c
+GET /api/v1/locks?search=c&waiters=true&sort=age&older_than=0s&limit=1&consistency=stale
+GET /api/v1/lock?name=c
+GET /api/v1/queue?name=c
+GET /api/v1/check?name=c&token=1
+POST /api/v1/renew name=c&token=1&ttl=1m
+POST /api/v1/release {"name": "c", "token": 1}
+POST /api/v1/break name=c&reason=r&at_once=true
+GET /api/v1/history?prefix=&before=99.0
+GET /api/v1/cluster
+GET /api/v1/whoami)"};
+}
+
+// The first lease of a TableGateway has the id 11.
+Seeds EtcdCalls() {
+  return {R"(POST /v3/lease/grant {"TTL": "5", "ID": 0}
+POST /v3/kv/txn {"compare": [{"key": "YQ==", "result": "EQUAL", "target": "CREATE", "create_revision": 0}], "success": [{"request_put": {"key": "YQ==", "value": "dg==", "lease": "11"}}], "failure": [{"request_range": {"key": "YQ=="}}]}
+POST /v3beta/kv/range {"key": "YQ=="}
+POST /v3/lock/lock {"name": "YQ==", "lease": 0}
+POST /v3/lease/keepalive {"ID": "11"}
+POST /v3/lease/timetolive {"ID": 11, "keys": true}
+POST /v3alpha/kv/txn {"compare": [{"key": "YQ==", "result": "EQUAL", "target": "VALUE", "value": "dg=="}], "success": [{"request_delete_range": {"key": "YQ=="}}]}
+POST /v3/lock/unlock {"key": "YS9i"}
+POST /v3/lease/revoke {"ID": "11"})"};
+}
+
+Seeds ConsulCalls() {
+  const std::string session = "00000000-0000-0000-0000-00000000000b";
+  return {
+      R"(PUT /v1/session/create {"Name": "n", "ttl": "1m15.5s", "LockDelay": "1ms", "Behavior": "delete", "Checks": []}
+POST /api/v1/acquire name=a
+GET /v1/kv/a?index=11&wait=1500ms&consistent
+GET /v1/kv/a?index=99&wait=3s
+DELETE /v1/kv/a?cas=12
+GET /v1/agent/self
+PUT /v1/kv/a?flags=33&acquire=)" +
+      session + " value\nPUT /v1/kv/a?release=" + session + "\nPUT /v1/session/renew/" + session +
+      "\nGET /v1/session/info/" + session + "\nPUT /v1/session/destroy/" + session};
+}
+
+}  // namespace
+
+std::vector<Target> DoorTargets() {
+  return {{"redis", RunRedis, RedisRequests},
+          {"http", RunHttp, HttpRequests},
+          {"api", RunCalls, ApiCalls},
+          {"etcd", RunCalls, EtcdCalls},
+          {"consul", RunCalls, ConsulCalls}};
+}
+
+}  // namespace fuzz

@@ -1,0 +1,130 @@
+// The state machine of the lock service: the commands that it applies, and the states that it
+// loads.
+#include "lockservice/objects/lock_table.h"
+#include "paxos/session/table.h"
+#include "tests/fuzz/target.h"
+
+namespace fuzz {
+namespace {
+
+using namespace lockservice;
+using std::chrono::seconds;
+
+constexpr std::uint64_t kSessions = 3;  // opened by the first commands, whose indexes are their ids
+
+struct Machine {
+  LockTable locks{LockTableOptions{}};
+  paxos::SessionTable sessions{paxos::SessionTableOptions{}, locks};
+};
+
+// A step is two bytes, for its kind and for a length or a number. A call has its operation behind.
+enum class Step : std::uint8_t { kCall, kCancel, kTick, kClose, kRestore };
+constexpr std::uint8_t kSteps = 5;
+
+paxos::SessionCommand CommandOf(Input& input, Step step, paxos::SessionId session,
+                                paxos::ApplyContext& now) {
+  const std::uint8_t number = input.Byte();
+  const std::uint64_t seq = now.index.value();
+  switch (step) {
+    case Step::kCall:
+      return paxos::SessionCall{session, seq, 1, std::string(input.Take(number))};
+    case Step::kCancel:
+      return paxos::CancelCall{session, seq, 1, number};
+    case Step::kClose:
+      return paxos::CloseSession{session};
+    default:
+      now.log_time += number * std::chrono::milliseconds{100};
+      return paxos::Tick{};
+  }
+}
+
+// A machine that is saved and loaded on the way answers as one that is not.
+std::string RunCommands(std::string_view bytes) {
+  Machine steady;
+  auto restored = std::make_unique<Machine>();
+  paxos::ApplyContext now{.levels = {paxos::kCoreLevel, kLeasesLevel}};
+  const auto apply = [&](const paxos::SessionCommand& command) {
+    const std::string encoded = paxos::EncodeCommand(command);
+    PAXOS_CHECK("FUZZ",
+                steady.sessions.Apply(now, encoded) == restored->sessions.Apply(now, encoded));
+  };
+  for (std::uint64_t i = 1; i <= kSessions; ++i) {
+    ++now.index;
+    apply(paxos::OpenSession{{i, i}, i * seconds{20}});
+  }
+  for (Input input(bytes); !input.empty();) {
+    const std::uint8_t kind = input.Byte();
+    const auto step = static_cast<Step>(kind % kSteps);
+    if (step == Step::kRestore) {
+      const std::string state = restored->sessions.Snapshot();
+      restored = std::make_unique<Machine>();
+      PAXOS_CHECK("FUZZ", restored->sessions.Restore(state).ok());
+    }
+    ++now.index;
+    apply(CommandOf(input, step, paxos::SessionId{1 + kind / kSteps % kSessions}, now));
+  }
+  std::string state = steady.sessions.Snapshot();
+  PAXOS_CHECK("FUZZ", state == restored->sessions.Snapshot());
+  return state;
+}
+
+std::string CallBy(int session, const Operation& operation) {
+  const std::string payload = paxos::Encode(operation);
+  return std::string{static_cast<char>(kSteps * (session - 1)), static_cast<char>(payload.size())} +
+         payload;
+}
+
+Seeds Commands() {
+  const std::string restore_and_tick{static_cast<char>(Step::kRestore), 60};
+  const Take plain{{Claim{"a"}}, OwnerId{1}, Queueing::kWait, "n"};
+  const Take several{{Claim{"a/b", Mode::kShared, 0, 0, true}, Claim{"p", Mode::kPermits, 2, 3}}};
+  Take durable = plain;
+  durable.terms = {"job", seconds{1}, seconds{1}, seconds{9}};
+  const LeaseId lease{kSessions + 1};
+  const auto of_lease = [](int session, LeaseAction action) {
+    return CallBy(session, LeaseCall{{Door::kRedis}, std::move(action)});
+  };
+  return {
+      CallBy(1, Acquire{"a"}) + CallBy(2, several) + restore_and_tick +
+          CallBy(1, Release{"a", {}, Token{1}}) + CallBy(2, Give{several.claims, {}, Token{2}}),
+      CallBy(1, durable) + CallBy(1, Confirm{plain.claims, plain.owner, Token{1}}) +
+          CallBy(2, durable) + CallBy(3, Break{"a", "why"}) + restore_and_tick,
+      CallBy(1, Transact{{}, {VersionIs{"v"}}, {PutValue{"v", "1", true}, AddToValue{"w"}}, plain}),
+      of_lease(1, OpenLease{seconds{5}}) + of_lease(1, TakeInLease{lease, plain}) +
+          of_lease(2, OpenLease{kEndless, "", plain}) + of_lease(3, TakeInLease{lease, several}) +
+          of_lease(1, RenewLease{lease}) + of_lease(1, KeepHeld{{"a"}, {{}, "n"}, seconds{1}}) +
+          restore_and_tick + of_lease(1, FreeHeld{{"a"}, {Token{3}}}) +
+          of_lease(2, CloseLease{lease}),
+  };
+}
+
+void RunState(std::string_view state) {
+  Machine machine;
+  if (!machine.sessions.Restore(state).ok()) return;
+  for (const LockView& held : machine.locks.Held()) {
+    static_cast<void>(machine.locks.Answer(DescribeLock{held.name}));
+    static_cast<void>(machine.locks.Answer(DescribeLease{held.name}));
+  }
+  static_cast<void>(machine.locks.Answer(ListModes{{}, true}));
+  static_cast<void>(machine.locks.Answer(ReadEvents{"", true}));
+  static_cast<void>(machine.sessions.Snapshot());
+}
+
+// Those after each step of the commands above.
+Seeds States() {
+  Seeds states;
+  for (const std::string& commands : Commands()) {
+    for (std::size_t length = 0; length <= commands.size(); length += 8)
+      states.push_back(RunCommands(commands.substr(0, length)));
+  }
+  return states;
+}
+
+}  // namespace
+
+std::vector<Target> MachineTargets() {
+  return {{"commands", [](std::string_view bytes) { RunCommands(bytes); }, Commands},
+          {"state", RunState, States}};
+}
+
+}  // namespace fuzz

@@ -1,0 +1,99 @@
+// What peers and native clients send: frames, and the messages in them.
+#include "lockservice/backup.h"
+#include "lockservice/protocol.h"
+#include "lockservice/server/checks.h"
+#include "net/frame_input.h"
+#include "net/peers/hello.h"
+#include "paxos/message.h"
+#include "tests/fuzz/target.h"
+
+namespace fuzz {
+namespace {
+
+struct FrameList final : paxos::net::FrameSink {
+  bool TakeFrame(const paxos::Frame& frame) override {
+    payloads.emplace_back(frame.payload);
+    return true;
+  }
+  std::vector<std::string> payloads;
+  bool is_damaged = false;
+};
+
+FrameList FramesOf(std::string_view stream, std::size_t piece) {
+  FrameList list;
+  paxos::net::FrameInput frames{paxos::FrameLimits{}};
+  for (Input input(stream); !input.empty() && !list.is_damaged;)
+    list.is_damaged = !frames.Feed(input.Take(piece), list).ok();
+  return list;
+}
+
+// How a stream is cut into reads makes no difference.
+void RunFrames(std::string_view stream) {
+  const FrameList whole = FramesOf(stream, stream.size());
+  const FrameList cut = FramesOf(stream, 1 + stream.size() % 23);
+  PAXOS_CHECK("FUZZ", whole.payloads == cut.payloads && whole.is_damaged == cut.is_damaged);
+}
+
+Seeds GoldenFrames() {
+  Seeds frames = GoldenBytes("tests/net/golden");
+  for (std::string& bytes : GoldenBytes("tests/lockservice/golden")) {
+    if (bytes.starts_with("QRT1")) frames.push_back(std::move(bytes));
+  }
+  return frames;
+}
+
+// What decodes means the same when it is encoded again.
+template <class Message>
+std::optional<Message> RoundTrip(std::string_view bytes) {
+  paxos::Result<Message> message = paxos::Decode<Message>(bytes);
+  if (!message.has_value()) return std::nullopt;
+  PAXOS_CHECK("FUZZ", *paxos::Decode<Message>(paxos::Encode(*message)) == *message);
+  return *std::move(message);
+}
+
+// The first byte is the frame's type. A fuzzer would not get past the checksum.
+void RunMessage(std::string_view bytes) {
+  using paxos::FrameType;
+  Input input(bytes);
+  const auto type = static_cast<FrameType>(input.Byte());
+  const std::string_view payload = input.Rest();
+  switch (type) {
+    case FrameType::kHello:
+      if (const auto hello = RoundTrip<paxos::net::Hello>(payload))
+        static_cast<void>(CheckHello(*hello, {}));
+      break;
+    case FrameType::kHelloRefused:
+      if (const auto refused = RoundTrip<paxos::net::HelloRefused>(payload))
+        static_cast<void>(JudgeRefusal(*refused, paxos::PersistSeq{5}));
+      break;
+    case FrameType::kPeerMessage:
+      RoundTrip<paxos::Envelope>(payload);
+      break;
+    case FrameType::kClientRequest:
+      if (const auto request = RoundTrip<lockservice::Request>(payload))
+        static_cast<void>(lockservice::RefuseMalformed(request->body));
+      break;
+    case FrameType::kClientResponse:
+      RoundTrip<lockservice::Response>(payload);
+      break;
+    default:
+      RoundTrip<lockservice::BackupRequest>(payload);
+      RoundTrip<lockservice::BackupPart>(payload);
+  }
+}
+
+Seeds GoldenMessages() {
+  constexpr std::size_t kTypeAt = 5;
+  Seeds messages;
+  for (const std::string& frame : GoldenFrames())
+    messages.push_back(frame[kTypeAt] + frame.substr(paxos::kFrameHeaderBytes));
+  return messages;
+}
+
+}  // namespace
+
+std::vector<Target> WireTargets() {
+  return {{"frames", RunFrames, GoldenFrames}, {"messages", RunMessage, GoldenMessages}};
+}
+
+}  // namespace fuzz
