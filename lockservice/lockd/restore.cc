@@ -39,7 +39,8 @@ Status CheckNobodyBelieves(const RestoreFlags& flags) {
           "clients of the old cluster may still believe that they hold locks, for " +
               InWords(std::chrono::ceil<std::chrono::seconds>(safe - stopped)) +
               " more: wait so long, and say with --stopped-for how long ago the last of its "
-              "servers stopped. If you know the longest TTL that any session had, --longest-ttl "
+              "servers stopped. If you know the longest TTL that any session or lease had, "
+              "--longest-ttl "
               "shortens this"};
 }
 
@@ -47,7 +48,7 @@ Status CheckNobodyBelieves(const RestoreFlags& flags) {
 Status CheckBackup(const RestoreFlags& flags, const SavedState& backup, std::uint32_t new_epoch) {
   if (backup.longest_ttl > milliseconds{flags.longest_ttl_ms}) {
     return {ErrorCode::kInvalidArgument,
-            "the backup has a session with a TTL of " +
+            "the backup has a session or a lease with a TTL of " +
                 InWords(std::chrono::ceil<std::chrono::seconds>(backup.longest_ttl)) +
                 ": --longest-ttl must be at least that"};
   }
