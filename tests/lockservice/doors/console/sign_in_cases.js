@@ -11,6 +11,7 @@ const USERS = [
   user('platform', {take: ['']}),
   user('ci', {take: ['deploy/', 'db/']}),
   user('jobs', {take: ['jobs/'], break: ['jobs/nightly'], read: ['db/']}),
+  user('guest', {read: ['idle/', 'quiet/'], take: ['quiet/mine/']}),
 ];
 
 async function signIn({tab, page}, token) {
@@ -68,6 +69,15 @@ exports.cases = {
     tab.tolerate(/status of 403/);
     await tab.go('#/lock?name=deploy/production');
     await tab.sees('#lock-notice', 'This cannot be read');
+  },
+
+  async 'the empty page shows how to take a lock only to those who may'({tab, page}) {
+    await tab.go();
+    await signIn({tab, page}, 'of-guest');
+    await tab.sees('.welcome', 'Locks appear here when they are taken.');
+    assert.equal(await page.locator('.welcome pre').count(), 0);
+    await page.getByRole('combobox').selectOption('quiet/');
+    await tab.sees('.welcome', 'name=quiet/mine/hello');
   },
 
   async 'a token that is withdrawn leads back to the sign-in'({tab, page, servers}) {

@@ -14,6 +14,12 @@ export const caller = Object.assign(new EventTarget(), {
   // The token that the reader signed in with is accepted no more.
   wasRefused: () => wasRefused,
   mayBreak: (name) => whoami.rights.break.some((prefix) => name.startsWith(prefix)),
+  // A prefix within `scope` whose names may be taken, or undefined if there is none.
+  takableIn(scope) {
+    const {take, administer} = whoami.rights;
+    if (administer || take.some((prefix) => scope.startsWith(prefix))) return scope;
+    return take.find((prefix) => prefix.startsWith(scope));
+  },
   maySeeCluster: () => whoami.rights.administer || caller.readable().includes(''),
   mustSignIn: () => wasRefused || (whoami.anonymous && caller.readable().length === 0),
   couldDoMore: () => whoami.anonymous && !whoami.rights.break.includes(''),
