@@ -14,8 +14,8 @@ namespace {
 constexpr const char* kWelcome = R"text({opening} Its data and logs are in {folder}.
 
 # Shell
-export LOCK_ENDPOINTS={endpoints}
-{lockctl} run demo/shell -- sh -c 'echo "locked with token $LOCK_TOKEN"'
+{path}export LOCK_ENDPOINTS={endpoints}
+lockctl run demo/shell -- sh -c 'echo "locked with token $LOCK_TOKEN"'
 
 # Python, with redis-py
 {python} -c 'import redis
@@ -47,20 +47,20 @@ std::string ForTheShell(const std::string& word) {
   return quoted + "'";
 }
 
-// The one beside lockd, by its bare name if a shell finds that one.
-std::string LockctlBeside(const std::filesystem::path& lockd) {
+// The line that lets a shell find the lockctl beside lockd. It is empty if a shell finds that one.
+std::string PathToLockctl(const std::filesystem::path& lockd) {
   const std::filesystem::path beside = lockd.parent_path() / "lockctl";
-  if (access(beside.c_str(), X_OK) != 0) return "lockctl";
+  if (access(beside.c_str(), X_OK) != 0) return "";
   const char* const variable = std::getenv("PATH");
   std::istringstream folders(variable == nullptr ? "" : variable);
   for (std::string folder; std::getline(folders, folder, ':');) {
     const std::filesystem::path found = std::filesystem::path(folder) / "lockctl";
     if (access(found.c_str(), X_OK) != 0) continue;
     std::error_code error;
-    if (std::filesystem::equivalent(found, beside, error)) return "lockctl";
+    if (std::filesystem::equivalent(found, beside, error)) return "";
     break;
   }
-  return ForTheShell(beside);
+  return "export PATH=" + ForTheShell(lockd.parent_path()) + ":\"$PATH\"\n";
 }
 
 // The python3 of pyenv, conda or a virtual environment does not see Debian's packages.
@@ -92,7 +92,7 @@ std::string Welcome(const std::filesystem::path& program, const Folder& folder,
   const Place& first = servers.front().place();
   return fmt::format(
       kWelcome, fmt::arg("opening", opening), fmt::arg("folder", folder.path().string()),
-      fmt::arg("endpoints", endpoints), fmt::arg("lockctl", LockctlBeside(program)),
+      fmt::arg("endpoints", endpoints), fmt::arg("path", PathToLockctl(program)),
       fmt::arg("python", PythonWithRedis()), fmt::arg("redis_port", first.redis.port),
       fmt::arg("http", ShortText(first.http)), fmt::arg("table", TableOf(servers)));
 }
