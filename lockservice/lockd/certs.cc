@@ -74,6 +74,19 @@ paxos::Result<std::vector<CertifiedParty>> PlanParties(const CertsFlags& flags,
   return parties;
 }
 
+// Renewing such a certificate would bring back an authority that has been replaced.
+Status CheckOneAuthority(const CertsFolder& folder, const std::vector<CertifiedParty>& parties) {
+  for (const CertifiedParty& party : parties) {
+    if (!folder.IsOfAnotherAuthority(party.folder)) continue;
+    return {ErrorCode::kInvalidArgument,
+            party.folder + "/tls.crt was not signed by the authority in " + folder.authority() +
+                ", so nothing was changed. If that authority has been replaced, give --out the "
+                "folder of the new one, and copy the files from there. To go back to this "
+                "authority, remove that tls.crt first"};
+  }
+  return Status::Ok();
+}
+
 void Report(const char* done, const std::string& folder) {
   std::printf("%-8s %s\n", done, folder.c_str());
 }
@@ -104,16 +117,17 @@ Status ProvideSet(const CertsFlags& flags, const CertsFolder& folder, CertifiedP
 
 void SayWhatComesNext(const CertsFlags& flags, const CertsFolder& folder, const ClusterNode& node) {
   const std::string client =
-      flags.users.empty() ? folder.authority() : folder.user(flags.users.front());
+      flags.users.empty() ? folder.trust() : folder.user(flags.users.front());
   std::printf(
       "\nNew certificates last %u days. Before they end, run this again with --renew.\n"
       "Keep %s/ca.key secret and off the servers: whoever has it can make any certificate.\n"
       "Copy each server's folder to that server, for the account that runs lockd. Then:\n"
       "  lockd run --cluster %s --dir DATA --tls %s\n"
-      "Give each user that user's folder. A client without a certificate needs only ca.crt. Then:\n"
+      "Give each user that user's folder. A client without a certificate needs only %s. Then:\n"
       "  lockctl --endpoints %s --tls %s status\n",
       flags.days, folder.authority().c_str(), flags.cluster_file.c_str(),
-      folder.server(node.name).c_str(), ShortText(node.client).c_str(), client.c_str());
+      folder.server(node.name).c_str(), folder.trust().c_str(), ShortText(node.client).c_str(),
+      client.c_str());
 }
 
 }  // namespace
@@ -128,6 +142,7 @@ ExitCode Certs(const CertsFlags& flags) {
   const CertsFolder folder(flags.out.substr(0, flags.out.find_last_not_of('/') + 1));
   const auto parties = PlanParties(flags, folder, *file);
   if (!parties) return Complain(parties.error());
+  if (Status one = CheckOneAuthority(folder, *parties); !one.ok()) return Complain(one);
   const auto is_new = folder.Prepare();
   if (!is_new) return Complain(is_new.error());
   Report(*is_new ? "made" : "kept", folder.authority());
@@ -135,6 +150,9 @@ ExitCode Certs(const CertsFlags& flags) {
     if (Status provided = ProvideSet(flags, folder, party); !provided.ok())
       return Complain(provided);
   }
+  const auto had_trust = folder.ProvideTrust(flags.renew);
+  if (!had_trust) return Complain(had_trust.error());
+  Report(*had_trust ? "kept" : "made", folder.trust());
   SayWhatComesNext(flags, folder, file->nodes.front());
   return ExitCode::kOk;
 }

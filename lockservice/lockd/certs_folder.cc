@@ -1,8 +1,13 @@
 #include "lockservice/lockd/certs_folder.h"
 
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/x509.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <cerrno>
+#include <memory>
 
 #include "net/tls/tls.h"
 #include "storage/files/file_system.h"
@@ -58,11 +63,33 @@ Status WritePair(const std::string& stem, const CertificateAndKey& pair) {
   return ReplaceFile(stem + ".crt", pair.certificate, kCertificateMode);
 }
 
+std::unique_ptr<BIO, decltype(&BIO_free)> ReaderOf(const std::string& text) {
+  return {BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), &BIO_free};
+}
+
+int NoPassword(char* /*password*/, int /*size*/, int /*is_writing*/, void* /*data*/) { return -1; }
+
+// It goes by the key, since ca.crt has both authorities while one replaces the other.
+bool IsSignedByAnother(const std::string& certificate_pem, const std::string& key_pem) {
+  const auto certificate_reader = ReaderOf(certificate_pem);
+  const auto key_reader = ReaderOf(key_pem);
+  if (!certificate_reader || !key_reader) return false;
+  const std::unique_ptr<X509, decltype(&X509_free)> certificate(
+      PEM_read_bio_X509(certificate_reader.get(), nullptr, NoPassword, nullptr), &X509_free);
+  const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
+      PEM_read_bio_PrivateKey(key_reader.get(), nullptr, NoPassword, nullptr), &EVP_PKEY_free);
+  const bool is_foreign = certificate && key && X509_verify(certificate.get(), key.get()) != 1;
+  ERR_clear_error();
+  return is_foreign;
+}
+
 }  // namespace
 
 paxos::Result<bool> CertsFolder::Prepare() const {
   if (IsThere(authority() + "/ca.crt")) return false;
-  if (IsThere(authority() + "/ca.key") || IsThere(path_ + "/servers")) {
+  const bool has_users = std::ranges::any_of(
+      ListUsers(), [this](const std::string& name) { return IsThere(user(name) + "/tls.crt"); });
+  if (IsThere(authority() + "/ca.key") || IsThere(path_ + "/servers") || has_users) {
     return Status(ErrorCode::kNotFound, authority() +
                                             "/ca.crt is missing; put it back, or use an "
                                             "empty folder to begin with a new authority");
@@ -71,6 +98,18 @@ paxos::Result<bool> CertsFolder::Prepare() const {
   if (!made) return made.error();
   if (Status written = WritePair(authority() + "/ca", *made); !written.ok()) return written;
   return true;
+}
+
+paxos::Result<bool> CertsFolder::ProvideTrust(bool replaces) const {
+  const std::string copy = trust() + "/ca.crt";
+  const bool was_there = IsThere(copy);
+  if (was_there && !replaces) return true;
+  const auto certificate = ReadFile(authority() + "/ca.crt");
+  if (!certificate) return certificate.error();
+  if (Status made = MakeFolders(trust()); !made.ok()) return made;
+  if (Status written = ReplaceFile(copy, *certificate, kCertificateMode); !written.ok())
+    return written;
+  return was_there;
 }
 
 std::vector<std::string> CertsFolder::ListUsers() const {
@@ -91,6 +130,12 @@ bool CertsFolder::IsComplete(const std::string& set) {
 std::vector<std::string> CertsFolder::HostsOf(const std::string& set) {
   const auto certificate = ReadFile(set + "/tls.crt");
   return certificate ? paxos::net::HostsInCertificate(*certificate) : std::vector<std::string>{};
+}
+
+bool CertsFolder::IsOfAnotherAuthority(const std::string& set) const {
+  const auto certificate = ReadFile(set + "/tls.crt");
+  const auto key = ReadFile(authority() + "/ca.key");
+  return certificate.has_value() && key.has_value() && IsSignedByAnother(*certificate, *key);
 }
 
 Status CertsFolder::Check(const std::string& set, const paxos::net::Certified& who) const {

@@ -2,6 +2,7 @@
 // is replaced whole.
 //
 //   ca/            ca.crt, ca.key
+//   trust/         ca.crt
 //   servers/NAME/  ca.crt, tls.crt, tls.key
 //   users/NAME/    ca.crt, tls.crt, tls.key
 #pragma once
@@ -20,6 +21,7 @@ class CertsFolder {
   explicit CertsFolder(std::string path) : path_(std::move(path)) {}
 
   [[nodiscard]] std::string authority() const { return path_ + "/ca"; }
+  [[nodiscard]] std::string trust() const { return path_ + "/trust"; }
   [[nodiscard]] std::string server(const std::string& name) const {
     return path_ + "/servers/" + name;
   }
@@ -27,12 +29,18 @@ class CertsFolder {
 
   // Makes the folder and the authority, unless that is there. Says whether it made the authority.
   [[nodiscard]] paxos::Result<bool> Prepare() const;
+  // Copies ca.crt to the folder for clients, unless it is there and is to be kept. Says whether it
+  // was there.
+  [[nodiscard]] paxos::Result<bool> ProvideTrust(bool replaces) const;
   // The users that have a folder.
   [[nodiscard]] std::vector<std::string> ListUsers() const;
 
   // `set` is the folder of a server or a user.
   static bool IsComplete(const std::string& set);
   static std::vector<std::string> HostsOf(const std::string& set);
+  // Whether the set has a certificate, expired or not, that ca.key did not sign. False if either
+  // cannot be read.
+  [[nodiscard]] bool IsOfAnotherAuthority(const std::string& set) const;
   // Not ok: the set does not work with this folder's authority, or names somebody else.
   [[nodiscard]] paxos::Status Check(const std::string& set, const paxos::net::Certified& who) const;
   [[nodiscard]] paxos::Status Issue(const std::string& set,

@@ -9,6 +9,7 @@
 #include <string>
 #include <tuple>
 
+#include "lockservice/access/rules.h"
 #include "lockservice/arguments.h"
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/lockd/certs.h"
@@ -144,7 +145,7 @@ CLI::App* AddCerts(CLI::App& app, CertsFlags& flags) {
       "Make an authority, and certificates for TLS for each server and user. Run again, it keeps "
       "what is there and adds what is missing");
   certs->add_option("--cluster", flags.cluster_file, "Cluster file")->required();
-  certs->add_option("--out", flags.out, "Folder for ca/, servers/NAME/ and users/NAME/")
+  certs->add_option("--out", flags.out, "Folder for ca/, trust/, servers/NAME/ and users/NAME/")
       ->required();
   certs->add_option("--user", flags.users, "A user who gets a certificate; once for each");
   certs->add_option("--host", flags.hosts,
@@ -209,6 +210,15 @@ CLI::App* AddToken(CLI::App& app, TokenFlags& flags) {
           "the digest")
       ->check(WhyNoFile);
   return token;
+}
+
+CLI::App* AddCheck(CLI::App& app, std::string& access_file) {
+  CLI::App* check = app.add_subcommand(
+      "check", "Check an access file before the servers get it: none starts with a wrong one");
+  check->footer(
+      "\nExit codes: 0 if a server would accept the file; 64 usage; 78 if it would not.\n");
+  check->add_option("--access", access_file, "Access file")->required()->check(WhyNoFile);
+  return check;
 }
 
 void AddProtection(CLI::App& run, ServeFlags& flags) {
@@ -279,6 +289,12 @@ ExitCode Print(const std::string& text) {
   return Complain({paxos::ErrorCode::kIo, "the output could not be written"});
 }
 
+ExitCode CheckAccessFile(const std::string& path) {
+  const paxos::Result<Rules> rules = ReadRules(path);
+  if (rules.has_value()) return Print(path + " is a valid access file\n");
+  return Complain({paxos::ErrorCode::kInvalidArgument, rules.error().message()});
+}
+
 // Prints the help, the version, or what is wrong with the command line.
 ExitCode Explain(const CLI::App& app, const CLI::ParseError& error) {
   if (error.get_exit_code() != 0 && app.get_subcommands().empty() && app.remaining_size() > 0) {
@@ -304,6 +320,7 @@ int Main(int argc, char** argv) {
   RestoreFlags restore_flags;
   ServeFlags run_flags;
   TokenFlags token_flags;
+  std::string file_to_check;
   const CLI::App* dev = AddDev(app, dev_flags);
   const CLI::App* genesis = AddGenesis(app, genesis_flags);
   const CLI::App* init = AddInit(app, init_flags);
@@ -311,6 +328,7 @@ int Main(int argc, char** argv) {
   const CLI::App* restore = AddRestore(app, restore_flags);
   AddRun(app, run_flags);
   const CLI::App* token = AddToken(app, token_flags);
+  const CLI::App* check = AddCheck(app, file_to_check);
   const CLI::App* manual = app.add_subcommand("manual", "Print the manual page, for man(1)");
   const CLI::App* completion =
       app.add_subcommand("completion", "Print the script with which bash completes lockd");
@@ -327,6 +345,7 @@ int Main(int argc, char** argv) {
   if (certs->parsed()) return static_cast<int>(Certs(certs_flags));
   if (restore->parsed()) return static_cast<int>(Restore(restore_flags));
   if (token->parsed()) return static_cast<int>(MakeToken(token_flags));
+  if (check->parsed()) return static_cast<int>(CheckAccessFile(file_to_check));
   return static_cast<int>(Run(run_flags));
 }
 

@@ -75,7 +75,7 @@ class DeployTest(unittest.TestCase):
         for machine in self.machines:
             self.addCleanup(machine.stop)
         self.setup = self.folder / "setup"
-        self.authority = self.setup / "certs/ca/ca.crt"
+        self.authority = self.setup / "certs/trust/ca.crt"
         self.token = self.setup / "admin.token"
 
     def make_cluster(self) -> None:
