@@ -27,6 +27,12 @@ bool IsNotUpgraded(const std::optional<CallResult>& result) {
   return error != nullptr && error->message == kNotUpgraded;
 }
 
+std::string PortHint(const std::string& trouble) {
+  if (!trouble.ends_with("does not begin with QRT1") && !trouble.ends_with("no hello in time"))
+    return "";
+  return "; this may be another port than the one for lockctl, such as that of --http or --redis";
+}
+
 ClientOptions ClientOptionsFor(std::vector<std::string> endpoints) {
   ClientOptions options;
   options.endpoints = std::move(endpoints);
@@ -152,7 +158,7 @@ int Cluster::Explain(const CallError& error) {
 std::string Cluster::Unreachable() const {
   const std::string& trouble = loop_.last_trouble();
   return "no leader answers at " + Joined(settings_.endpoints, ", ") +
-         (trouble.empty() ? "" : " (last: " + trouble + ")");
+         (trouble.empty() ? "" : " (last: " + trouble + PortHint(trouble) + ")");
 }
 
 void Cluster::OnCompletion(const Completion& completion) {

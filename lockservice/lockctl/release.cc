@@ -60,6 +60,17 @@ LockError WhyNotReleasable(const LockDetail& lock, const ReleaseFlags& flags) {
   return why;
 }
 
+// Whose the lease is, if --session names one that holds the lock.
+std::optional<Tenant> TenantOfHolder(Cluster& cluster, const LockDetail& lock,
+                                     const ReleaseFlags& flags) {
+  std::vector<HoldView> holds = lock.holds;
+  std::erase_if(holds,
+                [&](const HoldView& hold) { return hold.holder.session.value() != flags.session; });
+  const SeenLeases leases = PeekAtLeases(cluster, holds);
+  if (leases.empty()) return std::nullopt;
+  return leases.begin()->second.tenant;
+}
+
 int RefuseRelease(Cluster& cluster, const ReleaseFlags& flags) {
   const auto lock = AskAboutLock(cluster, flags.lock.name);
   if (!lock.view) return lock.exit_code;
@@ -72,6 +83,10 @@ int RefuseRelease(Cluster& cluster, const ReleaseFlags& flags) {
     return Fail(ExitCode::kConflict, Printable(flags.lock.name) + ": not released: it " +
                                          WasBroken(*breakage) + ", and is " +
                                          HumanHolds(*lock.view, lock.log_time));
+  if (const auto tenant = TenantOfHolder(cluster, *lock.view, flags))
+    return Fail(ExitCode::kConflict, Printable(flags.lock.name) + ": not released: it was taken " +
+                                         HumanTenant(*tenant) +
+                                         "; release it there, or use lockctl break");
   const std::string hint =
       why == LockError::kNotHeld
           ? " (released before, or lost when its session ended)"

@@ -18,7 +18,9 @@ constexpr CommandHelp kGetHelp = {
         "Ages\n"
         "are counted by the log's time, which lags by up to a second or two and stands still "
         "while\n"
-        "there is no leader.",
+        "there is no leader. Of a lock that was taken through a door it also says the door, the "
+        "user, the\n"
+        "TTL and the time left, but not with --stale.",
     .examples =
         "lockctl get jobs/nightly\n"
         "lockctl -o json get jobs/nightly | jq -r .holder.session_id",
@@ -29,10 +31,11 @@ int ShowLock(const Settings& settings, const std::string& name) {
   Cluster cluster(settings);
   const auto answer = AskAboutLock(cluster, name);
   if (!answer.view) return answer.exit_code;
+  const SeenLeases leases = PeekAtLeases(cluster, answer.view->holds);
   if (settings.format == OutputFormat::kJson) {
-    PrintJson(WithStaleness(cluster, LockToJson(name, *answer.view, answer.log_time)));
+    PrintJson(WithStaleness(cluster, LockToJson(name, *answer.view, answer.log_time, leases)));
   } else {
-    std::fputs(Headline(name, *answer.view, answer.log_time).c_str(), stdout);
+    std::fputs(Headline(name, *answer.view, answer.log_time, leases).c_str(), stdout);
   }
   return 0;
 }

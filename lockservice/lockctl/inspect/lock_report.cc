@@ -85,11 +85,12 @@ std::size_t PlaceInQueue(const LockDetail& lock, paxos::SessionId session) {
   return 0;
 }
 
-std::string HumanHold(const HoldView& hold, paxos::LogTime now) {
+std::string HumanHold(const HoldView& hold, paxos::LogTime now, const SeenLeases& leases) {
   const Holder& holder = hold.holder;
   const std::string who = ModePhrase(hold) + " by session " + ShortText(holder.session);
   const std::string age = HumanDuration(now - holder.since);
-  const std::string grant = ", token " + ShortText(holder.token) + StatePhrase(hold, now) +
+  const std::string grant = ", token " + ShortText(holder.token) + LeasePhrase(leases, holder) +
+                            StatePhrase(hold, now) +
                             (holder.note.empty() ? "" : ", note: " + Printable(holder.note));
   if (IsGranted(hold.state)) return "held" + who + " for " + age + grant;
   if (hold.state == HoldState::kReserved)
@@ -100,10 +101,10 @@ std::string HumanHold(const HoldView& hold, paxos::LogTime now) {
          " ago" + grant;
 }
 
-std::string HumanHolds(const LockDetail& lock, paxos::LogTime now) {
+std::string HumanHolds(const LockDetail& lock, paxos::LogTime now, const SeenLeases& leases) {
   std::vector<std::string> holds;
   for (const HoldView& hold : lock.holds)
-    if (holds.size() < kHoldsPerLine) holds.push_back(HumanHold(hold, now));
+    if (holds.size() < kHoldsPerLine) holds.push_back(HumanHold(hold, now, leases));
   if (lock.holding > holds.size())
     holds.push_back(Counted(lock.holding - holds.size(), "more hold"));
   if (holds.empty()) return "free";
@@ -111,9 +112,10 @@ std::string HumanHolds(const LockDetail& lock, paxos::LogTime now) {
   return Joined(holds, "; ");
 }
 
-std::string Headline(const std::string& name, const LockDetail& lock, paxos::LogTime now) {
-  return Printable(name) + ": " + HumanHolds(lock, now) + "; " + std::to_string(lock.waiting) +
-         " waiting\n";
+std::string Headline(const std::string& name, const LockDetail& lock, paxos::LogTime now,
+                     const SeenLeases& leases) {
+  return Printable(name) + ": " + HumanHolds(lock, now, leases) + "; " +
+         std::to_string(lock.waiting) + " waiting\n";
 }
 
 std::string QueueTable(const LockDetail& lock, paxos::LogTime now) {
@@ -140,15 +142,17 @@ std::string HumanCycle(const std::vector<CycleLink>& cycle) {
   return Joined(links, ", ");
 }
 
-boost::json::object LockToJson(const std::string& name, const LockDetail& lock,
-                               paxos::LogTime now) {
+boost::json::object LockToJson(const std::string& name, const LockDetail& lock, paxos::LogTime now,
+                               const SeenLeases& leases) {
   LockView view{.name = name, .waiting = lock.waiting};
   boost::json::array holds;
   for (const HoldView& hold : lock.holds) {
     if (!view.holder && IsGranted(hold.state)) view.holder = hold.holder;
     holds.push_back(HoldToJson(hold, now));
+    AddLease(holds.back().as_object(), leases, hold.holder);
   }
   boost::json::object object = ToJson(view, now);
+  if (view.holder) AddLease(object["holder"].as_object(), leases, *view.holder);
   object["holding"] = lock.holding;
   object["limit"] = lock.limit;
   object["holds"] = std::move(holds);

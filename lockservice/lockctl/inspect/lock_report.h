@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "lockservice/lockctl/format.h"
+#include "lockservice/lockctl/inspect/lease_report.h"
 #include "lockservice/lockctl/inspect/query.h"
 
 namespace lockservice {
@@ -20,17 +21,19 @@ Answer<LockDetail> AskAboutRelatedLock(Cluster& cluster, const std::string& name
 std::size_t PlaceInQueue(const LockDetail& lock, paxos::SessionId session);
 
 // "held shared by session 5 for 12s, token 3, note: report"
-std::string HumanHold(const HoldView& hold, paxos::LogTime now);
+std::string HumanHold(const HoldView& hold, paxos::LogTime now, const SeenLeases& leases = {});
 // The first few holds on one line, and how many others there are; or "free".
-std::string HumanHolds(const LockDetail& lock, paxos::LogTime now);
+std::string HumanHolds(const LockDetail& lock, paxos::LogTime now, const SeenLeases& leases = {});
 // "jobs/a: free; 0 waiting", with the end of the line.
-std::string Headline(const std::string& name, const LockDetail& lock, paxos::LogTime now);
+std::string Headline(const std::string& name, const LockDetail& lock, paxos::LogTime now,
+                     const SeenLeases& leases = {});
 // Empty if nobody waits.
 std::string QueueTable(const LockDetail& lock, paxos::LogTime now);
 std::string HumanCycle(const std::vector<CycleLink>& cycle);
 
 // The fields of a LockView, and `holds`, `holding` and `limit`.
-boost::json::object LockToJson(const std::string& name, const LockDetail& lock, paxos::LogTime now);
+boost::json::object LockToJson(const std::string& name, const LockDetail& lock, paxos::LogTime now,
+                               const SeenLeases& leases = {});
 boost::json::array WaitersToJson(const LockDetail& lock, paxos::LogTime now);
 
 }  // namespace lockservice

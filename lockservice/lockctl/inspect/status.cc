@@ -53,10 +53,13 @@ class Probe final : private ClientEvents {
     return status() != nullptr && (status()->role == "leader" || status()->leader.has_value());
   }
 
+  [[nodiscard]] bool lacks_details() const { return status() != nullptr && !status()->has_details; }
+
   [[nodiscard]] std::vector<std::string> Row() const {
     const StatusResult* s = status();
     if (s == nullptr)
-      return {endpoint_, "-", is_refused() ? "refused" : "unreachable", Printable(Trouble())};
+      return {endpoint_, "-", is_refused() ? "refused" : "unreachable",
+              Printable(Trouble()) + PortHint(Trouble())};
     const std::string leader = s->leader_address.empty() ? "none" : Printable(s->leader_address);
     if (!s->has_details)
       return {endpoint_, Printable(s->name), Printable(s->role), leader, "-", "-", "-", "-", "-"};
@@ -121,6 +124,11 @@ void Print(const Settings& settings, const Probes& probes) {
                                                  "APPLIED", "LOG", "SESSIONS", "CONNECTIONS"}};
   for (const auto& probe : probes) rows.push_back(probe->Row());
   std::fputs(Table(rows).c_str(), stdout);
+  if (std::none_of(probes.begin(), probes.end(), [](const auto& p) { return p->lacks_details(); }))
+    return;
+  std::fflush(stdout);
+  Say("the servers tell the numbers only to a user with the right to administer; give such a "
+      "user's credentials with --auth-file or --tls");
 }
 
 int ShowStatus(const Settings& settings) {

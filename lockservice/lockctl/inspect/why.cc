@@ -76,13 +76,14 @@ std::string TimesSentence(const HoldTimes& times) {
          ".\n";
 }
 
-std::string WhyInWords(const WhyFlags& flags, const LockDetail& lock, paxos::LogTime now) {
+std::string WhyInWords(const WhyFlags& flags, const LockDetail& lock, paxos::LogTime now,
+                       const SeenLeases& leases) {
   std::string text = Printable(flags.name) + ": " +
                      (lock.holding == 0 ? "free" : Counted(lock.holding, "hold")) +
                      (lock.limit == 0 ? "" : ", " + Counted(lock.limit, "place") + " in all") +
                      "; " + std::to_string(lock.waiting) + " waiting\n";
   for (const HoldView& hold : lock.holds)
-    text += "  " + HumanHold(hold, now) + TermsPhrase(hold.terms) + '\n';
+    text += "  " + HumanHold(hold, now, leases) + TermsPhrase(hold.terms) + '\n';
   text += QueueTable(lock, now) + PlaceSentence(lock, paxos::SessionId(flags.session));
   if (lock.cycle.empty()) return text;
   return text + "Deadlock: " + HumanCycle(lock.cycle) +
@@ -90,8 +91,8 @@ std::string WhyInWords(const WhyFlags& flags, const LockDetail& lock, paxos::Log
 }
 
 boost::json::object WhyAsJson(const WhyFlags& flags, const LockDetail& lock, paxos::LogTime now,
-                              const HoldTimes& times) {
-  boost::json::object object = LockToJson(flags.name, lock, now);
+                              const HoldTimes& times, const SeenLeases& leases) {
+  boost::json::object object = LockToJson(flags.name, lock, now, leases);
   object["waiters"] = WaitersToJson(lock, now);
   object["place"] =
       flags.session == 0 ? lock.waiting + 1 : PlaceInQueue(lock, paxos::SessionId(flags.session));
@@ -116,12 +117,14 @@ int ShowWhy(const Settings& settings, const WhyFlags& flags) {
   const auto ancestors = AskAboutAncestors(cluster, flags.name);
   if (!ancestors.view) return ancestors.exit_code;
   const HoldTimes times = HoldTimesOf(*past.view);
+  const SeenLeases leases = PeekAtLeases(cluster, lock.view->holds);
   if (settings.format == OutputFormat::kJson) {
-    boost::json::object object = WhyAsJson(flags, *lock.view, lock.log_time, times);
+    boost::json::object object = WhyAsJson(flags, *lock.view, lock.log_time, times, leases);
     object["ancestors"] = AncestorsToJson(*ancestors.view);
     PrintJson(WithStaleness(cluster, std::move(object)));
   } else {
-    const std::string text = WhyInWords(flags, *lock.view, lock.log_time) + TimesSentence(times) +
+    const std::string text = WhyInWords(flags, *lock.view, lock.log_time, leases) +
+                             TimesSentence(times) +
                              AncestorSentences(*ancestors.view, paxos::SessionId(flags.session));
     std::fputs(text.c_str(), stdout);
   }

@@ -1,4 +1,5 @@
 // break: an operator takes a lock away from its holders (S19).
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <set>
@@ -19,7 +20,9 @@ constexpr CommandHelp kBreakHelp = {
         R"(The servers stop renewing the sessions of the holders, which tells them. The lock passes on when
 those sessions have ended, so it never has two holders. Their other session locks end too. A durable
 lock that no session uses, a lock-delay and a min-hold end at once. Every grant is broken on all of
-its names, so a break of db also breaks each grant that was taken with --tree below db.)",
+its names, so a break of db also breaks each grant that was taken with --tree below db.
+A lock that was taken through a door is free when its TTL is over. Without a TTL it is free at once,
+as with --now.)",
     .examples = R"(lockctl break --reason "hangs since Monday" jobs/nightly
 lockctl break --reason "host is switched off" --token 17 --now jobs/nightly)",
     .exit_codes =
@@ -27,36 +30,112 @@ lockctl break --reason "host is switched off" --token 17 --now jobs/nightly)",
         "later",
 };
 
-// The reply counts only the holds that are still to end, so this counts events. 0: it is not known.
-std::size_t CountBrokenGrants(Cluster& cluster, paxos::SessionId session, const Break& breaking) {
+constexpr paxos::Duration kLookBeforeBreak = std::chrono::seconds{2};
+
+// The reply counts only the holds that are still to end, so this reads events. Empty: not known.
+std::set<Token> BrokenGrants(Cluster& cluster, paxos::SessionId session, const Break& breaking) {
   const auto is_of_break = [&](const Event& event) {
     return event.change == Change::kBroken && event.data == breaking.reason &&
            (breaking.token == Token{} || event.token == breaking.token);
   };
   const auto past =
       AskForPast(cluster, EventsSince(session, breaking.name), UINT64_MAX, is_of_break);
-  if (!past.view) return 0;
+  if (!past.view) return {};
   std::set<Token> tokens;
   for (const Event& event : past.view->events) tokens.insert(event.token);
-  return tokens.size();
+  return tokens;
+}
+
+// The holds of leases just before the break, since one without a TTL is gone after it.
+struct LeasedHolds {
+  std::vector<HoldView> endless{};
+  std::vector<HoldView> timed{};
+  bool spares_others = false;  // --token leaves other holds of the lock alone
+};
+
+LeasedHolds PeekAtLeasedHolds(Cluster& cluster, const Break& breaking) {
+  if (breaking.at_once) return {};
+  auto lock = PeekAtLock(cluster, breaking.name, kLookBeforeBreak);
+  if (!lock.view) return {};
+  std::vector<HoldView>& holds = lock.view->holds;
+  const auto is_spared = [&](const HoldView& hold) {
+    return breaking.token != Token{} && hold.holder.token != breaking.token;
+  };
+  LeasedHolds leased{.spares_others = std::erase_if(holds, is_spared) > 0};
+  const SeenLeases leases = PeekAtLeases(cluster, holds);
+  for (const HoldView& hold : holds) {
+    if (const auto lease = leases.find(hold.holder.session); lease != leases.end())
+      (lease->second.ttl == kEndless ? leased.endless : leased.timed).push_back(hold);
+  }
+  return leased;
+}
+
+// What becomes of the broken holds.
+struct Aftermath {
+  std::size_t pending = 0;                 // holds that are still to end
+  bool has_ended_lease = false;            // one without a TTL
+  std::optional<paxos::Duration> left{};   // until the last one ends, if all are of leases
+  std::chrono::milliseconds lock_delay{};  // the longest of the leases
+};
+
+Aftermath AftermathOf(Cluster& cluster, LeasedHolds leased, const std::set<Token>& grants,
+                      std::size_t pending) {
+  // The lock may have changed hands between the look and the break.
+  const auto was_missed = [&](const HoldView& hold) { return !grants.contains(hold.holder.token); };
+  std::erase_if(leased.endless, was_missed);
+  std::erase_if(leased.timed, was_missed);
+  Aftermath after{pending - std::min(pending, leased.endless.size()), !leased.endless.empty()};
+  for (const auto* holds : {&leased.endless, &leased.timed}) {
+    for (const HoldView& hold : *holds)
+      after.lock_delay = std::max(after.lock_delay, hold.terms.lock_delay);
+  }
+  if (leased.timed.size() != after.pending) return after;
+  // Asked again, since a renewal may have come before the break.
+  const SeenLeases leases = PeekAtLeases(cluster, leased.timed);
+  paxos::Duration longest{};
+  for (const HoldView& hold : leased.timed) {
+    const auto lease = leases.find(hold.holder.session);
+    if (lease == leases.end()) return after;
+    longest = std::max(longest, lease->second.left.value_or(longest));
+  }
+  if (after.pending > 0) after.left = longest;
+  return after;
+}
+
+std::string HumanAftermath(const Aftermath& after, bool spares_others) {
+  const bool is_delayed = after.lock_delay.count() > 0;
+  const std::string delay =
+      is_delayed ? "; a lock-delay of " + HumanDuration(after.lock_delay) + " follows" : "";
+  const std::string ends = spares_others || is_delayed ? "; that hold ends " : "; it is free ";
+  if (after.left) {
+    const auto seconds = std::chrono::ceil<std::chrono::seconds>(*after.left).count();
+    return ends + "in " + Counted(static_cast<std::uint64_t>(seconds), "second") +
+           ", when the TTL is over" + delay;
+  }
+  if (after.pending > 0)
+    return "; it passes on after the end of " + Counted(after.pending, "session");
+  return after.has_ended_lease ? ends + "at once, since it had no TTL" + delay : "";
 }
 
 int ReportBroken(Cluster& cluster, paxos::SessionId session, const Break& breaking,
-                 std::uint32_t pending) {
-  const std::size_t grants = CountBrokenGrants(cluster, session, breaking);
-  if (breaking.at_once)
+                 const LeasedHolds& leased, std::uint32_t pending) {
+  const std::set<Token> tokens = BrokenGrants(cluster, session, breaking);
+  const std::size_t grants = tokens.size();
+  const Aftermath after = AftermathOf(cluster, leased, tokens, pending);
+  if (breaking.at_once || after.has_ended_lease)
     Say("warning: until the old holder hears of it, two may believe that they hold " +
         Printable(breaking.name) + "; only a guard refuses the old token");
   boost::json::object object;
   AddText(object, "name", breaking.name);
-  object["pending"] = pending;
+  object["pending"] = after.pending;
+  if (after.left) object["expires_in_ms"] = WholeMs(*after.left);
   object["grants"] = nullptr;
   if (grants > 0) object["grants"] = grants;
   const std::string which = ": " + (grants == 0 ? "each grant" : Counted(grants, "grant")) +
                             (grants > 1 ? ", on all of their names" : ", on all of its names");
-  const std::string rest = "; it passes on after the end of " + Counted(pending, "session");
-  return PrintOutcome(cluster.settings(), object,
-                      Printable(breaking.name) + " broken" + which + (pending == 0 ? "" : rest));
+  return PrintOutcome(
+      cluster.settings(), object,
+      Printable(breaking.name) + " broken" + which + HumanAftermath(after, leased.spares_others));
 }
 
 int ReportUnbroken(Cluster& cluster, const Break& breaking) {
@@ -76,11 +155,12 @@ int BreakLock(const Settings& settings, const Break& breaking) {
   int exit_code = 0;
   if (!cluster.Open(AcquireFlags{}.ttl, settings.patience, &exit_code)) return exit_code;
   const paxos::SessionId session = *cluster.client().session();
+  const LeasedHolds leased = PeekAtLeasedHolds(cluster, breaking);
   const CallResult result = cluster.Call(breaking);
   CloseSession(cluster);
   if (const auto* error = std::get_if<CallError>(&result)) return cluster.Explain(*error);
   const auto* released = std::get_if<Released>(&result);
-  return released != nullptr ? ReportBroken(cluster, session, breaking, released->count)
+  return released != nullptr ? ReportBroken(cluster, session, breaking, leased, released->count)
                              : ReportUnbroken(cluster, breaking);
 }
 
