@@ -25,7 +25,7 @@ void Server::On(const Asker& asker, ReadRequest read) {
     // How long a lease has left depends on the log's time, which a follower knows only as of its
     // last entry.
     if (std::holds_alternative<DescribeLease>(query) && !calls_.IsLeading())
-      return Reply(to, NotLeader{});
+      return calls_.AnswerWhereToAsk(to);
     AnswerRead(to, query);
   });
 }

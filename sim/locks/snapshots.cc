@@ -41,7 +41,7 @@ void SnapshotProbe::AskRestored() const {
     if (!hold.IsGranted()) continue;
     const std::string& name = hold.claim.name;
     for (const lockservice::Query& query : std::initializer_list<lockservice::Query>{
-             lockservice::DescribeLock{name},
+             lockservice::DescribeLock{name}, lockservice::DescribeLease{name},
              lockservice::Check{name, spec_.locks().NewestOn(name)}})
       PAXOS_CHECK("INV-9", restored_->locks.Answer(query) == AnswerBy(spec_, query), query);
   }

@@ -55,6 +55,8 @@ lockservice::KeepHeld ObjectOperations::Keep(const lockservice::FreeHeld& held) 
   });
   if (are_short && In16(4)) return {held.names, held.proof, milliseconds{200}, true};
   lockservice::KeepHeld keep{held.names, held.proof, In16(8) ? std::optional(Ttl()) : std::nullopt};
+  // One name several times does not stand for the other holds of its lease.
+  if (In16(4)) keep = {std::vector(4, held.names.front()), {}, milliseconds{50}};
   const auto lease = spec_.leases().find(held.proof.lease);
   if (lease != spec_.leases().end() && In16(8))
     keep.seen = lease->second.deadline.value_or(LogTime{});
