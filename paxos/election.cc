@@ -73,10 +73,15 @@ bool Election::OnPreVoteReply(const Membership& members, NodeId from, const PreV
 
 void Election::OnLeading(const Membership& members, Instant now) {
   acks_.clear();
-  for (const NodeId voter : members.voters()) acks_[voter] = now;
+  Expect(members, now);
   leader_ = self_;
   heard_ = now;
   timed_out_campaigns_ = 0;
+}
+
+void Election::Expect(const Membership& members, Instant now) {
+  std::erase_if(acks_, [&](const auto& ack) { return !members.Lists(ack.first); });
+  for (const NodeId member : members.voters()) acks_.emplace(member, now);
 }
 
 void Election::OnResigned(Instant now) {

@@ -49,6 +49,8 @@ class Election {
 
   // ---- leading
   void OnLeading(const Membership& members, Instant now);
+  // The members have changed: the new ones get as much time to answer as all had at first.
+  void Expect(const Membership& members, Instant now);
   void OnResigned(Instant now);
   // `from` followed at `when`: when the heartbeat left that it acknowledges, or its vote came.
   void OnAck(Instant when, NodeId from);

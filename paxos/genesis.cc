@@ -38,6 +38,14 @@ Status Genesis::Validate(NodeId self) const {
   return Status::Ok();
 }
 
+Status Genesis::ValidateForJoiner(NodeId self) const {
+  if (membership.Lists(self)) {
+    return {ErrorCode::kInvalidArgument,
+            "node " + ShortText(self) + " is a founder, and a node that joins needs a new id [N1]"};
+  }
+  return Validate(membership.voters().empty() ? self : membership.voters().front());
+}
+
 std::string ShortText(const Genesis& genesis) {
   return "members " + ListOf(genesis.membership) + " with alpha " + std::to_string(genesis.alpha);
 }

@@ -25,6 +25,8 @@ struct Genesis {
 
   // Whether `self` can be a node of it: kInvalidArgument says which of the two makes no sense.
   [[nodiscard]] Status Validate(NodeId self) const;
+  // The same for a node that joins the cluster later, and so is none of these members.
+  [[nodiscard]] Status ValidateForJoiner(NodeId self) const;
 
   friend bool operator==(const Genesis&, const Genesis&) = default;
 };

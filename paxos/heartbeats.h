@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 
 #include "paxos/codec/named.h"
 #include "paxos/options.h"
@@ -21,9 +22,9 @@ class Heartbeats {
   [[nodiscard]] Instant next() const { return next_; }
 
   // The one that `next` asked for leaves as `round`, which is higher than those before.
-  void OnSent(Instant now, std::uint64_t round) {
+  void OnSent(Instant now, std::uint64_t round, Slot prefix = Slot{}) {
     next_ = now + interval_;
-    sent_.push_back(Sent{round, now});
+    sent_.push_back(Sent{round, now, prefix});
     while (now - sent_.front().when > memory_) sent_.pop_front();
   }
 
@@ -34,6 +35,14 @@ class Heartbeats {
     for (const Sent& sent : sent_)
       if (sent.round <= round) when = sent.when;
     return when;
+  }
+
+  // The leader's chosen prefix then; none if it is forgotten.
+  [[nodiscard]] std::optional<Slot> PrefixAt(std::uint64_t round) const {
+    std::optional<Slot> prefix;
+    for (const Sent& sent : sent_)
+      if (sent.round <= round) prefix = sent.prefix;
+    return prefix;
   }
 
   // The leadership is over.
@@ -52,10 +61,11 @@ class Heartbeats {
   struct Sent {
     std::uint64_t round = 0;
     Instant when{};
+    Slot prefix{};
     friend bool operator==(const Sent&, const Sent&) = default;
     template <class Archive>
     friend void serialize(Archive& ar, Sent& s, unsigned /*version*/) {
-      ar& Named("round", s.round) & Named("when", s.when);
+      ar& Named("round", s.round) & Named("when", s.when) & Named("prefix", s.prefix);
     }
   };
 

@@ -16,10 +16,13 @@ namespace paxos {
 
 class Introductions {
  public:
-  explicit Introductions(const ReplicaOptions& options) : at_most_(options.introductions_max) {
+  explicit Introductions(const ReplicaOptions& options)
+      : Introductions(options, options.membership) {}
+  Introductions(const ReplicaOptions& options, const Membership& members)
+      : at_most_(options.introductions_max) {
     if (at_most_ == Duration{}) return;
-    for (const NodeId voter : options.membership.voters())
-      if (voter != options.self) unmet_.insert(voter);
+    for (const NodeId member : members.voters())
+      if (member != options.self) unmet_.insert(member);
   }
 
   // The wait begins when the node first hears anything: the replay before may take long, and no
@@ -28,6 +31,10 @@ class Introductions {
     if (!unmet_.empty() && !over_at_) over_at_ = now + at_most_;
   }
   void OnMet(NodeId peer) { unmet_.erase(peer); }
+  // A peer knows of members that this node does not: it cannot tell when it has met them all.
+  void OnNewerMembers() {
+    if (!unmet_.empty()) unmet_.insert(NodeId{});
+  }
   [[nodiscard]] bool AreOver(Instant now) const {
     return unmet_.empty() || (over_at_ && now >= *over_at_);
   }

@@ -11,6 +11,7 @@ Learner::Learner(const ReplicaOptions& options, const DurableState& durable)
     : prefix_(durable.chosen_prefix),
       delivered_(std::max(durable.snapshot.mark, durable.forgotten)),
       position_(durable.snapshot.position),
+      configurations_(options.alpha, options.membership, durable.snapshot.members),
       tail_first_(durable.chosen_prefix.next()),
       log_bytes_(durable.log_bytes),
       fetch_bytes_max_(options.fetch_bytes_max),
@@ -51,6 +52,9 @@ Delivery Learner::Deliver(Slot slot, const SharedEntry& entry) {
   delivered_ = slot;
   const CommandIndex first = position_.last_index.next();
   const EntryStanding standing = position_.Pass(*entry);
+  const bool may_change =
+      standing == EntryStanding::kInForce && position_.levels.core >= kMembersLevel;
+  configurations_.Pass(slot, may_change ? ConfigurationOf(*entry) : std::nullopt);  // [M1]
   return Delivery{slot, first, position_.log_time, standing, entry, position_.levels};
 }
 
@@ -59,6 +63,7 @@ void Learner::Install(const SnapshotInfo& snapshot) {
   PAXOS_CHECK("F1", is_news, snapshot, prefix_);
   prefix_ = delivered_ = snapshot.mark;
   position_ = snapshot.position;
+  configurations_.Install(snapshot.members);
   tail_.clear();
   tail_first_ = prefix_.next();
   tail_bytes_ = 0;

@@ -1,6 +1,6 @@
 // The learner: which slots are chosen, and their entries in slot order, each once (C1, C2). It also
-// judges what the order decides: which entries are void (V1), what time the log shows (T1), and
-// how commands are counted.
+// judges what the order decides: which entries are void (V1), what time the log shows (T1),
+// how commands are counted, and who votes on the slots to come (M1).
 #pragma once
 
 #include <deque>
@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "paxos/log_position.h"
+#include "paxos/members/configurations.h"
 #include "paxos/options.h"
 #include "paxos/output.h"
 #include "paxos/types.h"
@@ -26,6 +27,8 @@ class Learner {
   [[nodiscard]] Slot delivered() const { return delivered_; }
   // Where the log stands after `delivered`.
   [[nodiscard]] const LogPosition& position() const { return position_; }
+  // Who votes behind `delivered`.
+  [[nodiscard]] const Configurations& configurations() const { return configurations_; }
 
   // `slot` is chosen with `entry`; slots may come out of order and repeatedly. Returns the entries
   // by which the prefix grew, in order.
@@ -65,7 +68,7 @@ class Learner {
         Named("tail_first", l.tail_first_) & Named("tail", l.tail_) &
         Named("tail_bytes", l.tail_bytes_) & Named("log_bytes", l.log_bytes_) &
         Named("fetch_bytes_max", l.fetch_bytes_max_) & Named("tail_bytes_max", l.tail_bytes_max_) &
-        Named("deliveries", l.deliveries_);
+        Named("deliveries", l.deliveries_) & Named("configurations", l.configurations_);
   }
 
  private:
@@ -75,6 +78,7 @@ class Learner {
   Slot prefix_;
   Slot delivered_;
   LogPosition position_;
+  Configurations configurations_;
   std::map<Slot, SharedEntry> above_prefix_;  // chosen, waiting for the slots below
   std::vector<Delivery> deliveries_;
 

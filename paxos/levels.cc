@@ -15,14 +15,21 @@ std::string ShortText(const Levels& levels) {
   return std::to_string(levels.core) + "." + std::to_string(levels.machine);
 }
 
-Command RaiseCommand(const Levels& to) { return Command(kReserved) + Encode(to); }
+Command ReservedCommand(std::string_view body) { return Command(kReserved).append(body); }
 
 bool IsReserved(const Command& command) { return command.starts_with(kReserved); }
 
-std::optional<Levels> RaiseOf(const Entry& entry) {
+std::optional<std::string_view> ReservedBodyOf(const Entry& entry) {
   if (entry.commands.size() != 1 || !IsReserved(entry.commands.front())) return std::nullopt;
-  const auto levels =
-      Decode<Levels>(std::string_view(entry.commands.front()).substr(kReserved.size()));
+  return std::string_view(entry.commands.front()).substr(kReserved.size());
+}
+
+Command RaiseCommand(const Levels& to) { return ReservedCommand(Encode(to)); }
+
+std::optional<Levels> RaiseOf(const Entry& entry) {
+  const std::optional<std::string_view> body = ReservedBodyOf(entry);
+  if (!body) return std::nullopt;
+  const auto levels = Decode<Levels>(*body);
   return levels ? std::optional(*levels) : std::nullopt;
 }
 

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "paxos/types.h"
 
@@ -34,7 +35,9 @@ void serialize(Archive& ar, Levels& l, unsigned /*version*/) {
 
 // 2: nodes forget what snapshots cover, and send these instead [F1].
 inline constexpr std::uint32_t kSnapshotLevel = 2;
-inline constexpr std::uint32_t kCoreLevel = kSnapshotLevel;
+// 3: members change, and leaders hand over [M1].
+inline constexpr std::uint32_t kMembersLevel = 3;
+inline constexpr std::uint32_t kCoreLevel = kMembersLevel;
 
 // "2.1": core 2, machine 1.
 std::string ShortText(const Levels& levels);
@@ -54,5 +57,8 @@ Command RaiseCommand(const Levels& to);
 std::optional<Levels> RaiseOf(const Entry& entry);
 // Begins as a RaiseCommand does: no caller may propose it.
 bool IsReserved(const Command& command);
+// Replicas' own commands begin in that way, and stand alone in their entry.
+Command ReservedCommand(std::string_view body);
+std::optional<std::string_view> ReservedBodyOf(const Entry& entry);
 
 }  // namespace paxos

@@ -14,6 +14,10 @@ enum class EntryStanding : std::uint8_t { kInForce, kVoid };
 bool IsKnown(EntryStanding standing);
 std::string ShortText(EntryStanding standing);
 
+// False for the entries that replicas propose for themselves: they raise the log, or hold a
+// configuration.
+bool IsForStateMachine(const Entry& entry);
+
 // A value, so that a new leader can look ahead over what it recovered without delivering it.
 struct LogPosition {
   Ballot last_first_ballot{};  // the highest first ballot so far

@@ -11,7 +11,7 @@ bool IsBallot(const Ballot& b) { return b.round >= 1 && b.round <= kRoundMax; }
 bool IsSlot(Slot slot) { return slot >= Slot{1} && slot <= kSlotMax; }
 bool IsOwn(NodeId from, const Ballot& b) { return IsBallot(b) && b.node == from; }
 bool IsSnapshot(const SnapshotInfo& s) {
-  return IsSlot(s.mark) && s.position.levels.core >= kSnapshotLevel;
+  return IsSlot(s.mark) && s.position.levels.core >= kSnapshotLevel && s.members.IsWellFormed();
 }
 
 struct WellFormed {
@@ -63,6 +63,10 @@ struct WellFormed {
     return IsSnapshot(m.snapshot) && m.offset <= m.snapshot.bytes &&
            m.bytes.size() <= m.snapshot.bytes - m.offset;
   }
+  bool operator()(const TakeOver& m) const {
+    return IsOwn(from, m.ballot) && m.chosen_prefix <= kSlotMax;
+  }
+  bool operator()(const Dismissed& /*m*/) const { return true; }
 };
 
 }  // namespace

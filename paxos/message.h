@@ -9,6 +9,7 @@
 //   reading   AskReadIndex -> ReadIndex     a follower's linearizable read
 //   replies   ReplyCheck                    does this node's state differ from the others'?
 //   snapshots FetchSnapshot -> SnapshotPart in place of forgotten slots, part by part (rule F1)
+//   members   TakeOver, Dismissed           a leader hands over; a node was removed (rule M1)
 //
 // The chosen mark ("every slot up to here is chosen") rides on Accept and Heartbeat.
 #pragma once
@@ -165,10 +166,26 @@ struct ReplyCheck {
   friend bool operator==(const ReplyCheck&, const ReplyCheck&) = default;
 };
 
-// The last four only where the log is at kSnapshotLevel: programs below it do not know them.
-using Message = std::variant<PreVote, PreVoteReply, Prepare, Promise, Accept, Accepted, Preempted,
-                             Heartbeat, HeartbeatAck, FetchChosen, ChosenRange, AskReadIndex,
-                             ReadIndex, SnapshotOffer, FetchSnapshot, SnapshotPart, ReplyCheck>;
+// A leader asks a voter to campaign at once. It has nothing in flight behind `chosen_prefix`.
+struct TakeOver {
+  static constexpr const char* kName = "TakeOver";
+  Ballot ballot{};
+  Slot chosen_prefix{};
+  friend bool operator==(const TakeOver&, const TakeOver&) = default;
+};
+
+// The sender's log shows that the receiver was removed, and that nobody needs it any more.
+struct Dismissed {
+  static constexpr const char* kName = "Dismissed";
+  friend bool operator==(const Dismissed&, const Dismissed&) = default;
+};
+
+// From SnapshotOffer on only where the log is at kSnapshotLevel, and from TakeOver on only at
+// kMembersLevel: programs below a level do not know its messages.
+using Message =
+    std::variant<PreVote, PreVoteReply, Prepare, Promise, Accept, Accepted, Preempted, Heartbeat,
+                 HeartbeatAck, FetchChosen, ChosenRange, AskReadIndex, ReadIndex, SnapshotOffer,
+                 FetchSnapshot, SnapshotPart, ReplyCheck, TakeOver, Dismissed>;
 
 // A message on its way. `durable` is what the sender's disk holds as it leaves: receivers remember
 // the maximum, so that a disk that comes back with less is known for what it is (N1).
@@ -255,6 +272,12 @@ template <class Archive>
 void serialize(Archive& ar, ReplyCheck& m, unsigned /*version*/) {
   ar& Named("index", m.index) & Named("replies", m.replies);
 }
+template <class Archive>
+void serialize(Archive& ar, TakeOver& m, unsigned /*version*/) {
+  ar& Named("ballot", m.ballot) & Named("prefix", m.chosen_prefix);
+}
+template <class Archive>
+void serialize(Archive& /*ar*/, Dismissed& /*m*/, unsigned /*version*/) {}
 template <class Archive>
 void serialize(Archive& ar, Envelope& e, unsigned /*version*/) {
   ar& Named("from", e.from) & Named("to", e.to) & Named("durable", e.durable) &

@@ -59,6 +59,7 @@ Status Node::Replay(const std::function<void(Slot at, Slot of)>& progress) {
     if (progress) progress(replica_->learner().delivered(), prefix);
   }
   is_started_ = true;
+  reported_version_ = replica_->configurations().newest().version;
   return Status::Ok();
 }
 
@@ -97,6 +98,10 @@ void Node::OnPeerLevels(NodeId peer, const Levels& levels) {
   if (TakesInput()) replica_->OnPeerLevels(peer, levels);
 }
 
+void Node::OnPeerVersion(std::uint64_t version) {
+  if (TakesInput()) replica_->OnPeerVersion(version);
+}
+
 void Node::OnLinkUp(Instant now, NodeId peer) {
   now_ = now;
   if (TakesInput()) replica_->OnLinkUp(now, peer);
@@ -115,6 +120,18 @@ void Node::Campaign(Instant now) {
 void Node::Resign(Instant now) {
   now_ = now;
   if (TakesInput()) replica_->Resign(now);
+}
+
+ChangeAnswer Node::ChangeMembers(Instant now, const MemberChange& change) {
+  now_ = now;
+  if (!TakesInput()) return {ChangeState::kNotLeader, "this node is not running"};
+  return replica_->ChangeMembers(now, change);
+}
+
+ChangeAnswer Node::HandOver(Instant now, NodeId to) {
+  now_ = now;
+  if (!TakesInput()) return {ChangeState::kNotLeader, "this node is not running"};
+  return replica_->HandOver(now, to);
 }
 
 void Node::OnDurable(PersistSeq seq) {
@@ -155,6 +172,7 @@ void Node::Drain(Instant now) {
     Apply(output);
     Save(output);
     Report(output);
+    if (ReportMembers()) is_quiet = false;
     if (!to_self_.empty()) is_quiet = false;
     if (is_quiet && TakeInSaved()) is_quiet = false;
   }
@@ -192,8 +210,7 @@ void Node::OpenGate() {
 bool Node::IsGivenUp(const Outgoing& outgoing) const {
   const auto* prepare = std::get_if<Prepare>(&outgoing.message);
   if (prepare == nullptr) return false;
-  const Preparing* preparing = replica_->proposer().preparing();
-  return preparing == nullptr || preparing->ballot != prepare->ballot;
+  return replica_->proposer().ballot() != prepare->ballot;
 }
 
 // [U1] Asked as it leaves: the peer may have come back with another program since it was said.
@@ -229,7 +246,7 @@ void Node::Apply(const Output& output) {
 void Node::ApplyDelivery(const Delivery& delivery) {
   applied_ = delivery.slot;
   if (delivery.standing == EntryStanding::kVoid) return;  // [V1]
-  if (RaiseOf(*delivery.entry)) return;                   // [U1]
+  if (!IsForStateMachine(*delivery.entry)) return;        // [U1] [M1]
   std::uint64_t nth = 0;
   for (const Command& command : delivery.entry->commands) {
     const ApplyContext context{delivery.first_index + nth++, delivery.log_time, delivery.levels};
@@ -279,6 +296,15 @@ bool Node::ReportRole() {
   reported_leading_ = now_leading;
   events_.OnRole();
   return true;
+}
+
+bool Node::ReportMembers() {
+  const std::uint64_t version = replica_->configurations().newest().version;
+  const bool has_changed = std::exchange(reported_version_, version) != version;
+  if (has_changed) events_.OnMembers();
+  const bool has_left = replica_->is_removed() && !std::exchange(is_removal_reported_, true);
+  if (has_left) events_.OnRemoved();
+  return has_changed || has_left;
 }
 
 void Node::ReportFailure() {

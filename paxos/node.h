@@ -45,6 +45,12 @@ class NodeEvents {
   // Leadership came or went. Told before the outcomes that follow from it, so that an owner never
   // takes what a later ballot decided for an answer of its own.
   virtual void OnRole() {}
+  // A new configuration was chosen: Node::members says who belongs to it. Not told of those that a
+  // start replays.
+  virtual void OnMembers() {}
+  // The cluster has removed this node and needs it no more [M1]. It takes no part from here on, and
+  // its process should end. Its disk is of no further use.
+  virtual void OnRemoved() {}
   // The disk failed: the node takes no part any more. The process should end with exit code 74.
   virtual void OnFailed(const Status& why) = 0;
 };
@@ -74,6 +80,8 @@ class Node final : public StorageEvents {
   void OnLinkDown(Instant now, NodeId peer);
   // What a peer's program understands, as it connects [U1].
   void OnPeerLevels(NodeId peer, const Levels& levels);
+  // The version of the newest configuration that a peer knows, as it connects [N1].
+  void OnPeerVersion(std::uint64_t version);
   void OnDurable(PersistSeq seq) override;
   void OnWriteFailed(const Status& why) override;
   void OnSnapshotSaved(const SnapshotInfo& snapshot) override;
@@ -91,6 +99,11 @@ class Node final : public StorageEvents {
   void Campaign(Instant now);
   void Resign(Instant now);
 
+  // [M1] Adds, replaces, removes or updates a member; makes `to` the leader, or with 0 the best of
+  // the other voters. Ask again until the answer is kDone or kRefused: see members/change.h.
+  ChangeAnswer ChangeMembers(Instant now, const MemberChange& change);
+  ChangeAnswer HandOver(Instant now, NodeId to = NodeId{});
+
   // ---- the end of a turn
   void Drain(Instant now);
 
@@ -102,6 +115,7 @@ class Node final : public StorageEvents {
   // For operators, at any time, during a replay too.
   [[nodiscard]] NodeStatus status() const;
   // After Start.
+  [[nodiscard]] MembersStatus members(Instant now) const { return replica_->members(now); }
   [[nodiscard]] const Replica& replica() const { return *replica_; }
 
   // What its further behaviour depends on, at the end of a turn; for telling states apart.
@@ -135,7 +149,8 @@ class Node final : public StorageEvents {
   void Depart(Outgoing outgoing);
   void OpenGate();
   [[nodiscard]] bool IsGivenUp(const Outgoing& outgoing) const;
-  bool ReportRole();  // whether it had changed
+  bool ReportRole();     // whether it had changed
+  bool ReportMembers();  // the same
   void Fail(const Status& why);
   void ReportFailure();
   void DeliverToSelf();
@@ -173,6 +188,8 @@ class Node final : public StorageEvents {
   SnapshotLoader loader_;                   // of one that came from a peer
   bool is_loaded_told_ = false;             // to the replica, which says what becomes of it
   std::optional<Ballot> reported_leading_;  // the ballot OnRole was told of; none = not leading
+  std::uint64_t reported_version_ = 0;      // the one OnMembers was told of
+  bool is_removal_reported_ = false;
 };
 
 }  // namespace paxos

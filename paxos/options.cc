@@ -48,7 +48,10 @@ Status ReplicaOptions::Validate() const {
   if (self == NodeId{}) return Bad("self must name a node (not 0)");
   if (life == 0) return Bad("life must be drawn at random at each start (not 0)");
   if (levels.core < 1 || levels.machine < 1) return Bad("levels begin at 1");
-  if (Status common = genesis().Validate(self); !common.ok()) return common;
+  const Status common = has_joined ? genesis().ValidateForJoiner(self) : genesis().Validate(self);
+  if (!common.ok()) return common;
+  if (has_joined && levels.core < kMembersLevel)
+    return Bad("a node that joins needs levels.core = kCoreLevel, and a storage with snapshots");
   if (Status times = ValidateTimes(*this); !times.ok()) return times;
   return ValidateBounds(*this);
 }

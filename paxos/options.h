@@ -3,8 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "paxos/levels.h"
+#include "paxos/members/configuration.h"
 #include "paxos/quorum.h"
 #include "paxos/result.h"
 #include "paxos/time.h"
@@ -18,14 +20,15 @@ struct Genesis;  // genesis.h
 
 struct ReplicaOptions {
   NodeId self{};
-  // Lists `self`. Like alpha it is fixed when the cluster is made (M1): a disk refuses a node that
-  // is started with others than before.
+  // The founders: the members that the cluster was made with. Like alpha they stay the same for
+  // ever, and a disk refuses a node that is started with others. Later members are in the log (M1).
+  // Lists `self`, unless `has_joined`.
   Membership membership{};
 
   // What this program understands [U1]; the log is at a level only once all nodes are. Set `core`
   // to kCoreLevel if Snapshot and Restore of your state machine do what they say: the log is cut
-  // then, and does not grow for ever [F1]. When commands of your state machine get a new meaning,
-  // raise `machine`, and heed ApplyContext::levels.
+  // then, and does not grow for ever [F1], and members can change [M1]. When commands of your state
+  // machine get a new meaning, raise `machine`, and heed ApplyContext::levels.
   Levels levels{.core = 1, .machine = 1};
 
   // Seeds the election's random time-outs. Two nodes of a cluster should differ.
@@ -111,6 +114,14 @@ struct ReplicaOptions {
   // that is kept for what gives back and for duties (Urgency). Only a log that cannot be shortened
   // gets there: some node's program, or its storage, knows no snapshots.
   std::uint64_t log_bytes_max = std::uint64_t{16} << 30;
+
+  // This node is no founder. It waits until a leader that was asked to add it sends it the log.
+  bool has_joined = false;
+
+  // Names and addresses of members, as far as they are known at the start. The first change writes
+  // those of the founders into the log, for the nodes that join. An address that is given here
+  // counts more than that in the log, until UpdateMember changes it.
+  std::vector<MemberInfo> known_members{};
 
   // The members and alpha: what all nodes of a cluster must have in common (M1).
   [[nodiscard]] Genesis genesis() const;

@@ -122,7 +122,7 @@ std::optional<Refusal> Proposer::Propose(ProposalId id, Command command, Urgency
 }
 
 bool Proposer::HasRoom(const Leading& leading, Slot prefix) const {
-  return leading.next_slot - prefix <= alpha_;  // [M1]
+  return leading.next_slot - prefix <= alpha_ && IsPreparedFor(leading.next_slot);  // [M1]
 }
 
 void Proposer::OpenSlots(Instant now, Slot prefix) {
@@ -155,6 +155,13 @@ bool Proposer::ProposeAlone(Instant now, Slot prefix, Command command) {
   if (!fits && !lead->window.empty()) return false;
   Open(now, SharedEntry(std::move(entry)), {});
   return true;
+}
+
+void Proposer::FillUpTo(Instant now, Slot prefix, Slot end) {
+  const Leading* lead = leading();
+  if (lead == nullptr || !lead->recovered.empty() || !queue_.empty()) return;
+  while (lead->next_slot < end && HasRoom(*lead, prefix))
+    Open(now, SharedEntry(Entry{lead->ballot, StampAt(now), {}}), {});
 }
 
 std::size_t Proposer::NextBatchBytes() const {
@@ -221,11 +228,12 @@ std::vector<SlotCallers> Proposer::Finish(Slot prefix) {
   return finished;
 }
 
-void Proposer::Retransmit(const Membership& members, Instant now) {
+void Proposer::Retransmit(const Configurations& configurations, Instant now) {
   auto* lead = std::get_if<Leading>(&role_);
   if (lead == nullptr) return;
   for (auto& [slot, flight] : lead->window) {
     if (now - flight.sent < RetransmitWait(flight)) continue;
+    const Membership& members = configurations.VotersOf(slot);
     if (flight.votes.IsQuorum(members)) continue;
     flight.sent = now;
     ++flight.resent;
@@ -240,10 +248,12 @@ Duration Proposer::RetransmitWait(const InFlight& flight) const {
   return wait;
 }
 
-void Proposer::SendAgainTo(const Membership& members, NodeId voter) {
+void Proposer::SendAgainTo(const Configurations& configurations, NodeId voter) {
   const Leading* lead = leading();
-  if (lead == nullptr || voter == self_ || !members.Lists(voter)) return;
+  if (lead == nullptr || voter == self_) return;
   for (const auto& [slot, flight] : lead->window) {
+    const Membership& members = configurations.VotersOf(slot);
+    if (!members.Lists(voter)) continue;
     const bool is_done = flight.votes.IsQuorum(members) || flight.votes.Has(voter);
     if (!is_done) sendings_.push_back(Sending{voter, slot, flight.entry});
   }

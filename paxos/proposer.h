@@ -44,6 +44,16 @@ struct Preparing {
   friend bool operator==(const Preparing&, const Preparing&) = default;
 };
 
+// [M1] A configuration was chosen while this ballot led. It proposes nothing from `from` on before
+// a quorum of the new voters has promised.
+struct Unprepared {
+  Slot from{};
+  Votes promises{};
+  Instant asked{};
+  std::uint32_t tries = 0;
+  friend bool operator==(const Unprepared&, const Unprepared&) = default;
+};
+
 // A slot proposed and not yet below the chosen prefix.
 struct InFlight {
   SharedEntry entry{};
@@ -64,6 +74,7 @@ struct Leading {
   std::size_t window_bytes = 0;
   LogTime log_time_then{};  // [T1] what stamps count from; they stand still until `since` is set:
   std::optional<Instant> since{};  // when an own entry had become part of the chosen prefix
+  std::optional<Unprepared> unprepared{};
   friend bool operator==(const Leading&, const Leading&) = default;
 };
 
@@ -104,6 +115,17 @@ class Proposer {
   // A quorum promised.
   [[nodiscard]] bool HasPromiseQuorum(const Membership& members) const;
 
+  // [M1] Whose promise is missing for the newest configuration, which has just been chosen or is
+  // overdue. Only while preparing or leading.
+  std::vector<NodeId> AskForPromises(const Configurations& configurations, Instant now);
+  [[nodiscard]] bool IsPromiseOverdue(Instant now) const;
+  // Phase 1b while leading. False: it tells of something that this ballot has not recovered, and
+  // the ballot must not go on.
+  [[nodiscard]] bool OnLatePromise(const Configurations& configurations, Slot prefix, NodeId from,
+                                   const Promise& promise);
+  // It leads, and has promises from a quorum of those who vote on `slot`.
+  [[nodiscard]] bool IsPreparedFor(Slot slot) const;
+
   // The highest prefix that a promise reported; to be learned before leading [P3].
   [[nodiscard]] Slot PrefixToLearn() const;
 
@@ -135,7 +157,11 @@ class Proposer {
   // Proposes `command` in a slot of its own; nobody waits for it. False: no slot is free now.
   bool ProposeAlone(Instant now, Slot prefix, Command command);
 
-  // Phase 2b: the entry, at the moment a quorum has accepted it in this ballot [C1].
+  // Proposes no-ops in the slots below `end`, as far as there is room and no command waits.
+  void FillUpTo(Instant now, Slot prefix, Slot end);
+
+  // Phase 2b: the entry, at the moment a quorum has accepted it in this ballot [C1]. `members` vote
+  // on that slot.
   std::optional<ChosenEntry> OnAccepted(const Membership& members, NodeId from,
                                         const Accepted& accepted);
   // Is it a vote that is still missing? Nothing that comes once more is.
@@ -145,9 +171,9 @@ class Proposer {
   std::vector<SlotCallers> Finish(Slot prefix);
 
   // Sends Accepts again that lack a quorum for a while, to who has not answered.
-  void Retransmit(const Membership& members, Instant now);
+  void Retransmit(const Configurations& configurations, Instant now);
   // The link to `voter` is new: what was sent to it before may be lost.
-  void SendAgainTo(const Membership& members, NodeId voter);
+  void SendAgainTo(const Configurations& configurations, NodeId voter);
 
   // Any role -> Idle. What was in flight, and what never left the queue.
   struct Remains {
@@ -157,7 +183,7 @@ class Proposer {
   };
   Remains StepDown();
 
-  // Accepts that want sending, in order. `to` 0 means every voter, this node included.
+  // Accepts that want sending, in order. `to` 0 means every member, this node included.
   struct Sending {
     NodeId to{};
     Slot slot{};
@@ -184,6 +210,10 @@ class Proposer {
   void Lead(Slot prefix, LogTime log_time) { Lead(members_, prefix, log_time); }
   std::optional<ChosenEntry> OnAccepted(NodeId from, const Accepted& accepted) {
     return OnAccepted(members_, from, accepted);
+  }
+  void Retransmit(const Membership& members, Instant now) { Retransmit({alpha_, members}, now); }
+  void SendAgainTo(const Membership& members, NodeId voter) {
+    SendAgainTo({alpha_, members}, voter);
   }
   void Retransmit(Instant now) { Retransmit(members_, now); }
   void SendAgainTo(NodeId voter) { SendAgainTo(members_, voter); }
@@ -232,6 +262,11 @@ void serialize(Archive& ar, Preparing& p, unsigned /*version*/) {
       Named("known_chosen", p.known_chosen);
 }
 template <class Archive>
+void serialize(Archive& ar, Unprepared& u, unsigned /*version*/) {
+  ar& Named("from", u.from) & Named("promises", u.promises) & Named("asked", u.asked) &
+      Named("tries", u.tries);
+}
+template <class Archive>
 void serialize(Archive& ar, InFlight& f, unsigned /*version*/) {
   ar& Named("entry", f.entry) & Named("votes", f.votes) & Named("sent", f.sent) &
       Named("resent", f.resent) & Named("callers", f.callers);
@@ -242,7 +277,7 @@ void serialize(Archive& ar, Leading& l, unsigned /*version*/) {
       Named("last_recovered", l.last_recovered) & Named("next_slot", l.next_slot) &
       Named("recovered", l.recovered) & Named("window", l.window) &
       Named("window_bytes", l.window_bytes) & Named("log_time_then", l.log_time_then) &
-      Named("since", l.since);
+      Named("since", l.since) & Named("unprepared", l.unprepared);
 }
 template <class Archive>
 void serialize(Archive& ar, Queued& q, unsigned /*version*/) {

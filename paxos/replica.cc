@@ -23,19 +23,38 @@ Replica::Replica(const ReplicaOptions& options, const DurableState& durable, Ins
       upgrade_(options, durable),
       compaction_(options, durable, learner_.log_bytes()),
       reply_checks_(options),
-      now_(now) {}
+      followers_(options),
+      now_(now) {
+  OnMembersReplayed();
+}
+
+Delivery Replica::Replay(const ChosenEntry& chosen) {
+  upgrade_.Note(*chosen.entry);
+  compaction_.OnReplayed(EncodedSizeBound(*chosen.entry));
+  const std::uint64_t version = configurations().newest().version;
+  Delivery delivery = learner_.Replay(chosen);
+  if (configurations().newest().version != version) OnMembersReplayed();
+  return delivery;
+}
 
 // ---- inputs ---------------------------------------------------------------------------------
 
 void Replica::Receive(Instant now, const Envelope& envelope) {
   Advance(now);
-  if (!members().Lists(envelope.from)) return;     // [N1]
-  if (!upgrade_.MayTalkTo(envelope.from)) return;  // [U1]
+  if (is_removed_) return;
+  if (!ListensTo(envelope.from)) return DismissIfRemoved(envelope.from);  // [N1]
+  if (!upgrade_.MayTalkTo(envelope.from)) return;                         // [U1]
   if (!IsWellFormed(envelope.from, envelope.message)) return;
-  PersistSeq& heard = heard_durable_[envelope.from];
-  heard = std::max(heard, envelope.durable);
-  if (!introductions_.AreOver(now_)) return;  // [N1]
+  NoteDurable(envelope.from, envelope.durable);
+  const bool needs_no_vote = std::holds_alternative<Dismissed>(envelope.message);
+  if (!introductions_.AreOver(now_) && !needs_no_vote) return;  // [N1]
   std::visit([&](const auto& message) { On(envelope.from, message); }, envelope.message);
+}
+
+void Replica::NoteDurable(NodeId node, PersistSeq seq) {
+  if (!everyone().Lists(node)) return;
+  PersistSeq& heard = heard_durable_[node];
+  heard = std::max(heard, seq);
 }
 
 void Replica::OnTime(Instant now) {
@@ -45,8 +64,10 @@ void Replica::OnTime(Instant now) {
   if (IsLeading() && now_ >= heartbeats_.next()) {
     Beat();
     proposer_.BeginIfIdle(now_, learner_.prefix());
-    RaiseIfAllUnderstand();
-    proposer_.Retransmit(members(), now_);
+    RaiseIfUnderstoodBy(everyone());
+    proposer_.Retransmit(configurations(), now_);
+    if (handover_) handover_->is_told = false;  // it may have been lost
+    TendMembers();
   }
   if (!IsLeading() && now_ >= NextElection()) AskForVotes();
 }
@@ -85,25 +106,28 @@ void Replica::OnDurable(Instant now, PersistSeq seq) {
 void Replica::OnLinkUp(Instant now, NodeId peer) {
   Advance(now);
   introductions_.OnMet(peer);
-  proposer_.SendAgainTo(members(), peer);
+  proposer_.SendAgainTo(configurations(), peer);
+  DismissIfRemoved(peer);
 }
 
 void Replica::OnLinkDown(Instant now, NodeId peer) {
   Advance(now);
   upgrade_.OnPeerGone(peer);
   pull_.OnLinkDown(peer);
+  followers_.OnGone(peer);
+  if (handover_ && handover_->to == peer) handover_.reset();
   if (!IsLeading()) election_.OnLinkDown(now_, peer);
 }
 
 void Replica::Campaign(Instant now) {
   Advance(now);
   if (!proposer_.IsIdle()) StepDown();
+  if (!MayCampaign()) return;
   PAXOS_CHECK("A1", acceptor_.promised() <= highest_seen_, acceptor_.promised(), highest_seen_);
   Persist(proposer_.StartCampaign(highest_seen_));
   own_disk_.OnVote();
   election_.AwaitPromises(now_);
-  const Prepare prepare{proposer_.preparing()->ballot};
-  for (const NodeId voter : members().voters()) SendDurably(voter, prepare);  // [P0]
+  AskForPromises();
 }
 
 void Replica::Resign(Instant now) {
@@ -116,24 +140,27 @@ void Replica::Resign(Instant now) {
 // Programs below the level do not know the message [U1].
 void Replica::OnReplies(const ReplyCheck& own) {
   if (learner_.position().levels.core < kSnapshotLevel) return;
-  for (const NodeId voter : members().voters())
-    if (voter != options_.self) Send(voter, own);
+  for (const NodeId member : everyone().voters())
+    if (member != options_.self) Send(member, own);
   On(options_.self, own);
 }
 
 void Replica::On(NodeId from, const ReplyCheck& message) {
+  if (from != options_.self && !everyone().Lists(from)) return;
   reply_checks_.OnCheck(from, message);
-  if (!output_.is_astray_since) output_.is_astray_since = reply_checks_.WhereAstray(members());
+  if (!output_.is_astray_since) output_.is_astray_since = reply_checks_.WhereAstray(voters());
 }
 
 // ---- what is given up with time -----------------------------------------------------------------
 
 Instant Replica::NextGiveUp() const {
-  return std::min(orphans_.next_give_up(), follower_reads_.next_give_up());
+  return std::min({orphans_.next_give_up(), follower_reads_.next_give_up(),
+                   handover_ ? handover_->until : kNever});
 }
 
 void Replica::GiveUpStale() {
   if (now_ < NextGiveUp()) return;
+  if (handover_ && now_ >= handover_->until) handover_.reset();
   for (const ProposalId id : orphans_.GiveUp(now_)) output_.done.push_back(OutcomeUnknown{id});
   for (const ReadId id : follower_reads_.GiveUp(now_)) RefuseOwnRead(id, Refusal::kNotLeader);
 }
@@ -149,10 +176,10 @@ void Replica::SendDurably(NodeId to, Message message) {
 }
 
 // Peers first: their disks work while this node's does.
-void Replica::SendToVoters(const Message& message) {
-  for (const NodeId voter : members().voters())
-    if (voter != options_.self) Send(voter, message);
-  if (members().Lists(options_.self)) Send(options_.self, message);
+void Replica::SendToAll(const Membership& nodes, const Message& message) {
+  for (const NodeId node : nodes.voters())
+    if (node != options_.self) Send(node, message);
+  if (nodes.Lists(options_.self)) Send(options_.self, message);
 }
 
 void Replica::RefuseProposal(ProposalId id, Refusal why) {
@@ -183,9 +210,9 @@ void Replica::NumberBatch() {
 }
 
 Output Replica::TakeOutput() {
-  proposer_.OpenSlots(now_, learner_.prefix());
+  OpenSlots();
   SendAccepts();
-  if (IsLeading() && reads_.WantsRound(members())) SendHeartbeat({});
+  if (IsLeading() && reads_.WantsRound(voters())) SendHeartbeat({});
   FetchIfBehind();
   TakeSnapshotIfDue();
   NumberBatch();
@@ -195,7 +222,7 @@ Output Replica::TakeOutput() {
 Instant Replica::next_wakeup() const {
   Instant next = IsLeading() ? heartbeats_.next() : NextElection();
   next = std::min(next, NextGiveUp());
-  if (own_disk_.IsFarBehind()) return next;  // nothing is fetched before OnDurable
+  if (own_disk_.IsFarBehind() || is_removed_) return next;  // nothing is fetched then
   if (pull_.IsActive()) return std::min(next, pull_.next_retry(options_.retransmit_interval));
   return std::min(next, catch_up_.next_retry(learner_.prefix(), options_.retransmit_interval));
 }

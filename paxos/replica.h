@@ -20,6 +20,8 @@
 #include "paxos/heartbeats.h"
 #include "paxos/introductions.h"
 #include "paxos/learner.h"
+#include "paxos/members/change.h"
+#include "paxos/members/followers.h"
 #include "paxos/message.h"
 #include "paxos/options.h"
 #include "paxos/orphans.h"
@@ -34,17 +36,15 @@
 
 namespace paxos {
 
+struct Situation;  // members/plan.h
+
 class Replica {
  public:
   // `options` must be valid. After a restart, Replay every chosen slot before any other input.
   Replica(const ReplicaOptions& options, const DurableState& durable, Instant now);
 
   // The stored chosen entry of slot delivered() + 1.
-  Delivery Replay(const ChosenEntry& chosen) {
-    upgrade_.Note(*chosen.entry);
-    compaction_.OnReplayed(EncodedSizeBound(*chosen.entry));
-    return learner_.Replay(chosen);
-  }
+  Delivery Replay(const ChosenEntry& chosen);
 
   // ---- inputs. `now` never falls (a lower one is read as the last).
   void Receive(Instant now, const Envelope& envelope);
@@ -57,6 +57,8 @@ class Replica {
   void OnLinkDown(Instant now, NodeId peer);
   // What the program of a peer understands that is connecting. Not told: the first levels. [U1]
   void OnPeerLevels(NodeId peer, const Levels& levels) { upgrade_.OnPeer(peer, levels); }
+  // The version of the newest configuration that a peer knows which is connecting. [N1]
+  void OnPeerVersion(std::uint64_t version);
   // What the storage tells of snapshots [F1]. OnSnapshotSaved only right after TakeOutput gave
   // nothing: where the state jumps, nothing of before may wait to be applied.
   void OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot);
@@ -72,6 +74,11 @@ class Replica {
   // Campaigns at once, without asking around; gives up leading or preparing.
   void Campaign(Instant now);
   void Resign(Instant now);
+  // [M1] Both are asked again until they are done or refused: see members/change.h.
+  ChangeAnswer ChangeMembers(Instant now, const MemberChange& change);
+  // Makes `to` the leader; with 0, the best of the other voters. Commands wait for it, for an
+  // election time-out at most.
+  ChangeAnswer HandOver(Instant now, NodeId to = NodeId{});
 
   // What to do, once: later calls return only what came since.
   Output TakeOutput();
@@ -86,6 +93,14 @@ class Replica {
   [[nodiscard]] std::optional<LogTime> LeaderLogTime(Instant now) const;
   // The highest durable seq heard of a node (N1); 0 if never heard.
   [[nodiscard]] PersistSeq RememberedDurable(NodeId node) const;
+  // This node has begun to hand over, and has not heard its successor lead yet.
+  [[nodiscard]] bool IsHandingOver() const { return handover_.has_value(); }
+  // The cluster has removed this node and needs it no more. It takes no part from then on.
+  [[nodiscard]] bool is_removed() const { return is_removed_; }
+  [[nodiscard]] const Configurations& configurations() const { return learner_.configurations(); }
+  // The newest configuration, with the names and addresses of ReplicaOptions::known_members.
+  [[nodiscard]] Configuration KnownMembers() const;
+  [[nodiscard]] MembersStatus members(Instant now) const;
   [[nodiscard]] const Acceptor& acceptor() const { return acceptor_; }
   [[nodiscard]] const Proposer& proposer() const { return proposer_; }
   [[nodiscard]] const Learner& learner() const { return learner_; }
@@ -107,21 +122,47 @@ class Replica {
         Named("marked", r.marked_) & Named("heartbeats", r.heartbeats_) &
         Named("upgrade", r.upgrade_) & Named("compaction", r.compaction_) & Named("pull", r.pull_) &
         Named("next_pull", r.next_pull_) & Named("reply_checks", r.reply_checks_) &
-        Named("now", r.now_) & Named("output", r.output_);
+        Named("followers", r.followers_) & Named("change", r.change_) &
+        Named("handover", r.handover_) & Named("next_handover", r.next_handover_) &
+        Named("is_removed", r.is_removed_) & Named("now", r.now_) & Named("output", r.output_);
   }
 
  private:
-  // The node's only list of members [M1]. Its parts are given it whenever they count votes.
-  [[nodiscard]] const Membership& members() const { return options_.membership; }
+  // The configuration that this leader wants next, until its slot is chosen.
+  struct Change {
+    Configuration configuration{};
+    std::optional<Slot> slot{};  // none: it waits for one
+    friend bool operator==(const Change&, const Change&) = default;
+    template <class Archive>
+    friend void serialize(Archive& ar, Change& c, unsigned /*version*/) {
+      ar& Named("configuration", c.configuration) & Named("slot", c.slot);
+    }
+  };
+  struct Handover {
+    NodeId to{};
+    Instant until{};
+    bool is_told = false;
+    friend bool operator==(const Handover&, const Handover&) = default;
+    template <class Archive>
+    friend void serialize(Archive& ar, Handover& h, unsigned /*version*/) {
+      ar& Named("to", h.to) & Named("until", h.until) & Named("is_told", h.is_told);
+    }
+  };
+
+  // Who votes on the next slot, and who gets the log [M1]. The parts of a replica are given the
+  // list whenever they count votes.
+  [[nodiscard]] const Membership& voters() const { return configurations().voters(); }
+  [[nodiscard]] const Membership& everyone() const { return configurations().everyone(); }
 
   void Advance(Instant now) {
     now_ = std::max(now_, now);
     introductions_.OnTime(now_);
   }
+  void NoteDurable(NodeId node, PersistSeq seq);  // [N1]
   void Persist(Record record) { output_.persist.push_back(std::move(record)); }
   void Send(NodeId to, Message message);
   void SendDurably(NodeId to, Message message);  // [D1]
-  void SendToVoters(const Message& message);
+  void SendToAll(const Membership& nodes, const Message& message);
 
   void On(NodeId from, const PreVote& message);
   void On(NodeId from, const PreVoteReply& message);
@@ -140,6 +181,8 @@ class Replica {
   void On(NodeId from, const FetchSnapshot& message);
   void On(NodeId from, const SnapshotPart& message);
   void On(NodeId from, const ReplyCheck& message);
+  void On(NodeId from, const TakeOver& message);
+  void On(NodeId from, const Dismissed& message);
 
   // ---- who leads (replica_election.cc)
   void AskForVotes();
@@ -167,7 +210,36 @@ class Replica {
   void Settle(const Delivery& delivery, const std::vector<ProposalId>& callers);
   void SettleOrphans(const Delivery& delivery);
   void FetchIfBehind();
-  void RaiseIfAllUnderstand();
+  [[nodiscard]] NodeId WhomToFetchFrom() const;
+  void RaiseIfUnderstoodBy(const Membership& nodes);
+
+  // ---- members (replica_members.cc)
+  [[nodiscard]] bool ListensTo(NodeId node) const;
+  [[nodiscard]] bool MayCampaign() const;
+  void DismissIfRemoved(NodeId node);
+  void Leave();
+  void OnMembersReplayed();
+  void OnMembersChanged();
+  void AskForPromises();
+  void OnLatePromise(NodeId from, const Promise& promise);
+  // These only while leading.
+  [[nodiscard]] Situation Survey() const;
+  [[nodiscard]] bool IsReady(NodeId node) const;
+  [[nodiscard]] bool HasHeardAll() const;
+  [[nodiscard]] bool KnowsNewestMembers() const;
+  ChangeAnswer RaiseForChange(const MemberChange& change);
+  void TendMembers();
+  void OpenSlots();
+
+  // ---- handing over (replica_handover.cc)
+  [[nodiscard]] const MemberInfo* BestSuccessor() const;
+  [[nodiscard]] bool CouldLead(NodeId node) const;
+  [[nodiscard]] std::optional<ChangeAnswer> ObjectToHandover(const Configuration& members,
+                                                             NodeId to) const;
+  void HandOverIfDue();
+  void BeginHandover(NodeId to);
+  void TellSuccessor();
+  void OnLeaderHeard(NodeId leader);
 
   // ---- snapshots (replica_snapshots.cc)
   void TakeSnapshotIfDue();
@@ -211,6 +283,11 @@ class Replica {
   SnapshotPull pull_;
   Instant next_pull_{};  // after one that failed
   ReplyChecks reply_checks_;
+  Followers followers_;
+  std::optional<Change> change_;
+  std::optional<Handover> handover_;
+  Instant next_handover_{};  // that nobody asks for
+  bool is_removed_ = false;
   Instant now_;
   Output output_;
 };

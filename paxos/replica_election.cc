@@ -10,10 +10,10 @@ namespace paxos {
 // ---- election -------------------------------------------------------------------------------
 
 void Replica::AskForVotes() {
-  if (!members().Lists(options_.self)) return election_.Rearm(now_);
   if (!proposer_.IsIdle()) {
     // [F1] Nobody could tell what is forgotten: it needs a snapshot, and others can lead meanwhile.
-    const bool lags = proposer_.HasPromiseQuorum(members());
+    const bool lags =
+        proposer_.HasPromiseQuorum(voters()) && proposer_.PrefixToLearn() > learner_.prefix();
     const bool needs_snapshot = lags && !proposer_.WhoKnowsBeyond(learner_.prefix());
     if (lags) catch_up_.Want(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
     StepDown();
@@ -23,10 +23,10 @@ void Replica::AskForVotes() {
   // A pull that waits for its sender must not hold it back: that may be the leader who is gone.
   const bool stores_a_part =
       pull_.IsActive() && pull_.next_retry(options_.retransmit_interval) == kNever;
-  if (!MayVote() || stores_a_part) return election_.Rearm(now_);
+  if (!MayCampaign() || !MayVote() || stores_a_part) return election_.Rearm(now_);
   const Ballot wanted = proposer_.NextBallot(highest_seen_);
   election_.StartPreVote(now_, wanted);
-  SendToVoters(PreVote{wanted});
+  SendToAll(voters(), PreVote{wanted});
 }
 
 void Replica::OnVoteDurable() {
@@ -52,7 +52,7 @@ void Replica::On(NodeId from, const PreVote& message) {
 void Replica::On(NodeId from, const PreVoteReply& message) {
   highest_seen_ = std::max(highest_seen_, message.promised);
   if (!proposer_.IsIdle()) return;
-  if (election_.OnPreVoteReply(members(), from, message)) Campaign(now_);
+  if (election_.OnPreVoteReply(voters(), from, message)) Campaign(now_);
 }
 
 // ---- phase 1 --------------------------------------------------------------------------------
@@ -72,21 +72,31 @@ void Replica::On(NodeId from, const Promise& message) {
   if (!message.accepted.empty() && message.accepted.back().slot > farthest) return;  // [P3]
   const auto is_understood = [&](const auto& told) { return upgrade_.Understands(*told.entry); };
   if (!std::all_of(message.accepted.begin(), message.accepted.end(), is_understood)) return;
-  proposer_.OnPromise(members(), from, message);
+  if (IsLeading()) return OnLatePromise(from, message);
+  proposer_.OnPromise(everyone(), from, message);
   LeadIfReady();
 }
 
 void Replica::LeadIfReady() {
-  if (!proposer_.HasPromiseQuorum(members())) return;
+  if (!proposer_.HasPromiseQuorum(voters())) return;
   const Slot target = proposer_.PrefixToLearn();
   if (learner_.prefix() < target) {  // [P3] first learn what is chosen, then propose above it
     if (const auto source = proposer_.WhoKnowsBeyond(learner_.prefix()))
       catch_up_.Want(target, *source);
     return;
   }
+  if (!proposer_.HasPromiseQuorum(configurations().newest_voters())) return;  // [M1]
+  // New voters may never have heard of a higher ballot that the old ones followed. Behind its
+  // entries, those of this one would be void [V1].
+  const Ballot& last_first = learner_.position().last_first_ballot;
+  if (configurations().newest().version > 0 && proposer_.ballot() < last_first) {
+    highest_seen_ = std::max(highest_seen_, last_first);
+    return Campaign(now_);
+  }
   PAXOS_CHECK("C2", learner_.delivered() == learner_.prefix(), learner_.delivered());
-  proposer_.Lead(members(), learner_.prefix(), learner_.position().log_time);
-  election_.OnLeading(members(), now_);
+  proposer_.Lead(voters(), learner_.prefix(), learner_.position().log_time);
+  election_.OnLeading(everyone(), now_);
+  handover_.reset();
   pull_ = SnapshotPull{};
   catch_up_ = CatchUp{};  // what it lacks it proposes again; a late answer would depose it (C1)
   Beat();
@@ -94,14 +104,15 @@ void Replica::LeadIfReady() {
 
 // ---- leading --------------------------------------------------------------------------------
 
-void Replica::Beat() { heartbeats_.OnSent(now_, SendHeartbeat(heard_durable_)); }
+void Replica::Beat() { heartbeats_.OnSent(now_, SendHeartbeat(heard_durable_), learner_.prefix()); }
 
 // A heartbeat is three things: a sign of life, a round that acks confirm for reads (R1), and, when
 // it is a timed one, the gossip of what disks hold (N1). Rounds for reads in between carry none:
 // they can be thousands a second, and it has not changed much.
 std::uint64_t Replica::SendHeartbeat(std::map<NodeId, PersistSeq> gossip) {
   const std::uint64_t round = reads_.BeginRound();
-  SendToVoters(Heartbeat{proposer_.leading()->ballot, round, learner_.prefix(), std::move(gossip)});
+  SendToAll(everyone(),
+            Heartbeat{proposer_.leading()->ballot, round, learner_.prefix(), std::move(gossip)});
   return round;
 }
 
@@ -110,12 +121,8 @@ void Replica::On(NodeId from, const Heartbeat& message) {
   if (acceptor_.HasPromisedAbove(message.ballot))
     return Send(from, Preempted{message.ballot, acceptor_.promised()});
   YieldTo(message.ballot);
-  election_.OnLeaderHeard(now_, from);
-  for (const auto& [node, seq] : message.durable) {
-    if (!members().Lists(node)) continue;
-    PersistSeq& heard = heard_durable_[node];
-    heard = std::max(heard, seq);
-  }
+  OnLeaderHeard(from);
+  for (const auto& [node, seq] : message.durable) NoteDurable(node, seq);
   OnMark(message.ballot, message.chosen_prefix, from);
   Send(from, HeartbeatAck{message.ballot, message.round, learner_.prefix()});
 }
@@ -123,13 +130,19 @@ void Replica::On(NodeId from, const Heartbeat& message) {
 void Replica::On(NodeId from, const HeartbeatAck& message) {
   const Leading* leading = proposer_.leading();
   if (leading == nullptr || leading->ballot != message.ballot) return;
+  if (!everyone().Lists(from)) return;
   election_.OnAck(heartbeats_.WhenSent(message.round), from);
+  if (learner_.position().levels.core >= kMembersLevel) {
+    const std::optional<Slot> then = heartbeats_.PrefixAt(message.round);
+    const bool keeps_up = then && message.chosen_prefix + options_.alpha >= *then;
+    followers_.OnAck(now_, from, message.chosen_prefix, keeps_up);
+  }
   reads_.OnAck(from, message.round);
   AnswerReads();
 }
 
 bool Replica::MustGiveUpLeading() const {
-  return election_.HasLostQuorum(members(), now_) || own_disk_.IsStuck(now_);
+  return election_.HasLostQuorum(voters(), now_) || own_disk_.IsStuck(now_);
 }
 
 // A vote of a disk that does not answer is worth nothing, and candidates go on asking for it: each
@@ -143,6 +156,8 @@ void Replica::StepDown() {
   learner_.ForgetAbovePrefix();
   election_.OnResigned(now_);
   heartbeats_.Stop();
+  followers_.Clear();
+  change_.reset();
   for (const ProposalId id : remains.queued) RefuseProposal(id, Refusal::kNotLeader);
   const Instant give_up = now_ + options_.election_timeout_max;
   for (SlotCallers& slot : remains.proposed) {

@@ -21,7 +21,7 @@ void Replica::On(NodeId from, const Accept& message) {
   Answer(from, std::move(answer));
   if (is_refused) return;
   YieldTo(message.ballot);
-  election_.OnLeaderHeard(now_, from);
+  OnLeaderHeard(from);
   OnMark(message.ballot, message.chosen_prefix, from);
 }
 
@@ -39,7 +39,8 @@ void Replica::Answer(NodeId to, Acceptor::Answer answer) {
 // On a slow link, acks of heartbeats wait behind the Accepts: whoever votes follows as well.
 void Replica::On(NodeId from, const Accepted& message) {
   if (proposer_.Misses(from, message)) election_.OnAck(now_, from);
-  if (const auto chosen = proposer_.OnAccepted(members(), from, message))
+  const Membership& voters = configurations().VotersOf(message.slot);  // [M1]
+  if (const auto chosen = proposer_.OnAccepted(voters, from, message))
     Learn(chosen->slot, chosen->entry);
 }
 
@@ -71,18 +72,18 @@ void Replica::SendAccepts() {
     upgrade_.Note(*sending.entry);
     const Accept accept{ballot, sending.slot, learner_.prefix(), std::move(sending.entry)};
     if (sending.to == NodeId{})
-      SendToVoters(accept);
+      SendToAll(everyone(), accept);
     else
       Send(sending.to, accept);
   }
 }
 
 // [U1] In a slot of its own, since a state machine is not given it.
-void Replica::RaiseIfAllUnderstand() {
+void Replica::RaiseIfUnderstoodBy(const Membership& nodes) {
   const Leading* leading = proposer_.leading();
   if (leading == nullptr) return;
   const Ballot ballot = leading->ballot;
-  const auto to = upgrade_.Next(members(), learner_.position().levels, ballot);
+  const auto to = upgrade_.Next(nodes, learner_.position().levels, ballot);
   if (to && proposer_.ProposeAlone(now_, learner_.prefix(), RaiseCommand(*to)))
     upgrade_.OnRaised(*to, ballot);
 }
@@ -92,7 +93,7 @@ void Replica::RaiseIfAllUnderstand() {
 // [C1] A mark speaks of the leader's own ballot: only what was accepted in that ballot is known to
 // be what was chosen. The rest is fetched.
 void Replica::OnMark(const Ballot& ballot, Slot mark, NodeId leader) {
-  while (learner_.prefix() < mark) {
+  while (learner_.prefix() < mark && !is_removed_) {
     const AcceptedEntry* accepted = acceptor_.Find(learner_.prefix().next());
     if (accepted == nullptr || accepted->ballot != ballot) break;
     Learn(accepted->slot, SharedEntry(accepted->entry));
@@ -102,6 +103,7 @@ void Replica::OnMark(const Ballot& ballot, Slot mark, NodeId leader) {
 
 void Replica::Learn(Slot slot, const SharedEntry& entry) {
   upgrade_.Note(*entry);
+  const std::uint64_t version = configurations().newest().version;
   for (const ChosenEntry& grown : learner_.OnChosen(slot, entry)) {
     const AcceptedEntry* accepted = acceptor_.Find(grown.slot);
     const bool is_stored = accepted != nullptr && accepted->entry == grown.entry;
@@ -118,6 +120,8 @@ void Replica::Learn(Slot slot, const SharedEntry& entry) {
     compaction_.OnDelivered(delivery.slot, EncodedSizeBound(*delivery.entry));
     output_.apply.push_back(std::move(delivery));
   }
+  if (change_ && change_->slot && *change_->slot <= learner_.prefix()) change_.reset();
+  if (configurations().newest().version != version) OnMembersChanged();
   SettleFollowerReads();
   AnswerReads();
 }
@@ -169,6 +173,7 @@ void Replica::On(NodeId /*from*/, const ChosenRange& message) {
 }
 
 void Replica::FetchIfBehind() {
+  if (is_removed_) return;
   if (pull_.IsActive()) {
     PullSnapshot();
     const bool looks_elsewhere = pull_.IsStalled() || proposer_.preparing() != nullptr;
@@ -177,7 +182,14 @@ void Replica::FetchIfBehind() {
   if (!catch_up_.IsBehind(learner_.prefix()) || catch_up_.at() == options_.self) return;
   if (own_disk_.IsFarBehind()) return;
   const auto fetch = catch_up_.NextFetch(now_, learner_.prefix(), options_.retransmit_interval);
-  if (fetch) Send(catch_up_.Whom(members().voters(), options_.self), *fetch);
+  if (fetch) Send(WhomToFetchFrom(), *fetch);
+}
+
+// The own place in the list stands for the source, of which the log may not know yet.
+NodeId Replica::WhomToFetchFrom() const {
+  std::vector<NodeId> nodes = everyone().voters();
+  if (!everyone().Lists(options_.self)) nodes.push_back(options_.self);
+  return catch_up_.Whom(nodes, options_.self);
 }
 
 }  // namespace paxos

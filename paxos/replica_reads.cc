@@ -11,8 +11,9 @@ void Replica::AnswerReads() {
   const Leading* leading = proposer_.leading();
   if (leading == nullptr) return;
   const Slot prefix = learner_.prefix();
-  const bool may_serve = prefix >= leading->last_recovered;  // [R1]
-  for (const ReadAsked& read : reads_.TakeConfirmed(members(), may_serve)) AnswerRead(read, prefix);
+  const bool may_serve =
+      prefix >= leading->last_recovered && proposer_.IsPreparedFor(prefix.next());  // [R1] [M1]
+  for (const ReadAsked& read : reads_.TakeConfirmed(voters(), may_serve)) AnswerRead(read, prefix);
 }
 
 void Replica::AnswerRead(const ReadAsked& read, Slot slot) {

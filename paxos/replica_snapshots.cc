@@ -18,6 +18,7 @@ void Replica::TakeSnapshotIfDue() {
   if (learner_.position().levels.core < kSnapshotLevel || !compaction_.IsDue(now_)) return;
   compaction_.OnTaken(learner_.delivered());
   output_.snapshots.take = SnapshotInfo{learner_.delivered(), learner_.position()};
+  output_.snapshots.take->members = configurations().Save();
 }
 
 void Replica::OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot) {
@@ -89,6 +90,7 @@ void Replica::Install(const SnapshotInfo& snapshot) {
   if (!proposer_.IsIdle()) StepDown();
   upgrade_.Require(snapshot.position.levels);
   learner_.Install(snapshot);
+  OnMembersChanged();
   acceptor_.DropChosen(snapshot.mark);
   acceptor_.OnForgotten(snapshot.mark);
   compaction_.OnInstalled(snapshot);

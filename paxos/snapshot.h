@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "paxos/log_position.h"
+#include "paxos/members/configuration.h"
 #include "paxos/time.h"
 #include "paxos/types.h"
 
@@ -23,6 +24,7 @@ struct SnapshotInfo {
   std::uint32_t replies = 0;   // CRC-32C over all replies up to there, in order (reply_digest.h)
   std::uint64_t bytes = 0;     // of the state
   std::uint32_t checksum = 0;  // CRC-32C of the state
+  SavedMembers members{};      // who votes behind the mark; from kMembersLevel on [M1]
   friend bool operator==(const SnapshotInfo&, const SnapshotInfo&) = default;
 };
 
@@ -47,6 +49,7 @@ template <class Archive>
 void serialize(Archive& ar, SnapshotInfo& s, unsigned /*version*/) {
   ar& Named("mark", s.mark) & Named("position", s.position) & Named("replies", s.replies) &
       Named("bytes", s.bytes) & Named("checksum", s.checksum);
+  if (s.position.levels.core >= kMembersLevel) ar& Named("members", s.members);  // [U1]
 }
 template <class Archive>
 void serialize(Archive& ar, SnapshotNaming& n, unsigned /*version*/) {

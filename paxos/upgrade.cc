@@ -13,11 +13,11 @@ void Upgrade::Note(const Entry& entry) {
   if (const auto to = RaiseOf(entry)) Require(*to);
 }
 
-// Releases that know of no levels, and transports that tell none, are at the first ones.
-Levels Upgrade::LevelsOf(NodeId node) const {
+// Releases that know of no levels, and transports that tell none, say nothing.
+std::optional<Levels> Upgrade::ToldBy(NodeId node) const {
   if (node == self_) return own_;
   const auto found = peers_.find(node);
-  return found == peers_.end() ? Levels{} : found->second;
+  return found == peers_.end() ? std::nullopt : std::optional(found->second);
 }
 
 bool Upgrade::MayTalkTo(NodeId peer) const {

@@ -32,6 +32,11 @@ class Upgrade {
   // The log is known to be at these levels.
   void Require(const Levels& levels) { required_ = Higher(required_, levels); }
 
+  // What the program of `node`, perhaps this one, understands; none while it is not connected.
+  [[nodiscard]] std::optional<Levels> ToldBy(NodeId node) const;
+  // The same, with the first levels for one that has not said.
+  [[nodiscard]] Levels LevelsOf(NodeId node) const { return ToldBy(node).value_or(Levels{}); }
+
   // Whether `peer` may be told what this node knows, and is listened to.
   [[nodiscard]] bool MayTalkTo(NodeId peer) const;
   // What a program must understand for that.
@@ -51,8 +56,6 @@ class Upgrade {
   }
 
  private:
-  [[nodiscard]] Levels LevelsOf(NodeId node) const;
-
   NodeId self_;
   Levels own_;
   std::map<NodeId, Levels> peers_;  // those that are connected

@@ -36,7 +36,7 @@ ServerOptions OptionsOf(const RunPlan& plan, std::uint64_t log_bytes_max) {
   options.replica.self = plan.self.id;
   options.replica.membership = plan.file.membership();
   options.replica.alpha = plan.file.alpha;
-  options.replica.levels = {paxos::kCoreLevel, kLeasesLevel};
+  options.replica.levels = {paxos::kSnapshotLevel, kLeasesLevel};
   options.age_check_interval = std::chrono::seconds{1};
   options.replica.seed = paxos::net::DrawFromSystem();
   options.replica.life = paxos::net::DrawFromSystem();

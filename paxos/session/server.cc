@@ -59,7 +59,8 @@ SessionServer::SessionServer(const SessionServerOptions& options, SessionStateMa
       sessions_(options.sessions, machine),
       keeper_(options.keeper),
       requests_(options.requests),
-      node_(options.replica, storage, transport, sessions_, *this) {}
+      node_(options.replica, storage, transport, sessions_, *this),
+      held_back_max_(options.requests.requests_max) {}
 
 Status SessionServer::Start(Instant now,
                             const std::function<void(Slot at, Slot of)>& replay_progress) {
@@ -127,6 +128,11 @@ void SessionServer::Read(Instant now, const Asker& asker, Look look) {
   node_.Read(now_, ReadId(id->value()));
 }
 
+void SessionServer::OnDisconnect(ConnectionId connection) {
+  requests_.Drop(connection);
+  std::erase_if(held_back_, [&](const Asker& asker) { return asker.connection == connection; });
+}
+
 void SessionServer::OnTime(Instant now) {
   now_ = now;
   node_.OnTime(now);
@@ -137,6 +143,7 @@ void SessionServer::Drain(Instant now) {
   ProposeDuties();
   node_.Drain(now);
   AnswerKeepAlives();
+  AnswerHeldBack();
 }
 
 Instant SessionServer::next_wakeup() const {
@@ -215,6 +222,14 @@ void SessionServer::OnRole() {
   if (!IsLeading()) AnswerAllNotLeader();
 }
 
+void SessionServer::OnMembers() {
+  if (observer_ != nullptr) observer_->OnMembers();
+}
+
+void SessionServer::OnRemoved() {
+  if (observer_ != nullptr) observer_->OnRemoved();
+}
+
 void SessionServer::OnFailed(const Status& why) {
   if (observer_ != nullptr) observer_->OnFailed(why);
   AnswerAllNotLeader();
@@ -275,8 +290,19 @@ void SessionServer::AnswerWhereToAsk(const Asker& asker) {
   Answer(asker, WhereToAsk(knows ? node_.replica().leader_hint() : std::nullopt));
 }
 
+bool SessionServer::IsHandingOver() const {
+  return !node_.failed() && node_.replica().IsHandingOver();
+}
+
+void SessionServer::AnswerHeldBack() {
+  if (held_back_.empty() || IsHandingOver()) return;
+  for (const Asker& asker : std::exchange(held_back_, {})) AnswerWhereToAsk(asker);
+}
+
 void SessionServer::Answer(const Asker& asker, ServerAnswer answer) {
   if (asker.connection == ConnectionId{}) return;  // an orphan's
+  const bool is_early = std::holds_alternative<NotLeader>(answer) && IsHandingOver();
+  if (is_early && held_back_.size() < held_back_max_) return held_back_.push_back(asker);
   events_.OnAnswer(asker, std::move(answer));
 }
 
@@ -295,9 +321,12 @@ ServerAnswer SessionServer::WhyRefused(Refusal why, std::optional<NodeId> leader
 // A node that hears itself named does not know better than its client.
 NotLeader SessionServer::WhereToAsk(std::optional<NodeId> leader) const {
   if (!leader || *leader == self_) return NotLeader{};
-  const auto known = client_addresses_.find(*leader);
-  if (known == client_addresses_.end()) return NotLeader{leader};
-  return NotLeader{leader, known->second};
+  const auto given = client_addresses_.find(*leader);
+  const Configuration members = node_.replica().KnownMembers();
+  const MemberInfo* member = members.Find(*leader);
+  if (member != nullptr && (member->has_moved || given == client_addresses_.end()))
+    return NotLeader{leader, member->client_address};
+  return NotLeader{leader, given == client_addresses_.end() ? "" : given->second};
 }
 
 }  // namespace paxos

@@ -26,6 +26,7 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "paxos/node.h"
 #include "paxos/session/keeper.h"
@@ -40,6 +41,7 @@ struct SessionServerOptions {
   SessionKeeperOptions keeper{};
   RequestTableOptions requests{};
   // Where clients reach the nodes, so that NotLeader can name the leader's address. May lack some.
+  // The addresses of members that have joined or moved come from the log.
   std::map<NodeId, std::string> client_addresses{};
 
   // The first option that makes no sense, and why.
@@ -95,7 +97,7 @@ class SessionServer final : private NodeEvents {
   // With NotLeader, for a request that only the leader should judge.
   void AnswerWhereToAsk(const Asker& asker);
   // What it asked is forgotten, but for the calls that are on their way through the log.
-  void OnDisconnect(ConnectionId connection) { requests_.Drop(connection); }
+  void OnDisconnect(ConnectionId connection);
   void OnTime(Instant now);
   // Receive, OnDurable, OnWriteFailed, OnLinkUp and OnLinkDown are the node's.
   [[nodiscard]] Node& node() { return node_; }
@@ -130,12 +132,16 @@ class SessionServer final : private NodeEvents {
   void OnProposal(const Done& outcome, const std::optional<std::string>& reply) override;
   void OnRead(const Done& outcome) override;
   void OnRole() override;
+  void OnMembers() override;
+  void OnRemoved() override;
   void OnFailed(const Status& why) override;
 
   void OnChosen(PendingId id, CommandIndex index, const std::optional<std::string>& reply);
   void AnswerNotDone(PendingId id, ServerAnswer answer);
   void AnswerKeepAlives();
   void AnswerAllNotLeader();
+  [[nodiscard]] bool IsHandingOver() const;
+  void AnswerHeldBack();
   void Answer(const Asker& asker, ServerAnswer answer);
   [[nodiscard]] ServerAnswer WhyRefused(Refusal why, std::optional<NodeId> leader) const;
   [[nodiscard]] NotLeader WhereToAsk(std::optional<NodeId> leader) const;
@@ -148,6 +154,10 @@ class SessionServer final : private NodeEvents {
   SessionKeeper keeper_;
   RequestTable requests_;
   Node node_;
+  // Told where to ask once this node, which hands over, has heard its successor. If they were told
+  // at once, they would find no leader and wait for longer.
+  std::vector<Asker> held_back_;
+  const std::size_t held_back_max_;
   Instant now_{};
   CommandIndex applied_{};
   LogTime log_time_{};

@@ -40,6 +40,8 @@ struct Tongue {
   Message operator()(const ChosenRange& /*m*/) const { return FetchChosen{Slot{1}, Slot{1}}; }
   Message operator()(const ReadIndex& m) const { return AskReadIndex{m.read}; }
   Message operator()(const ReplyCheck& m) const { return ReplyCheck{m.index, m.replies + 1}; }
+  Message operator()(const TakeOver& m) const { return TakeOver{Above(m.ballot), m.chosen_prefix}; }
+  Message operator()(const Dismissed& m) const { return m; }
   Message operator()(const SnapshotOffer& m) const { return FetchSnapshot{m.snapshot, 0}; }
   Message operator()(const FetchSnapshot& m) const {
     return SnapshotPart{m.snapshot, m.offset, "invented"};

@@ -94,6 +94,8 @@ class Traffic final : public Observer {
   void Say(const Envelope& envelope, const ReadIndex&) { Answer(envelope, kRead); }
   void Say(const Envelope& /*envelope*/, const PreVote&) {}
   void Say(const Envelope& /*envelope*/, const ReplyCheck&) {}
+  void Say(const Envelope& /*envelope*/, const TakeOver&) {}
+  void Say(const Envelope& /*envelope*/, const Dismissed&) {}
   void Say(const Envelope& /*envelope*/, const AskReadIndex&) {}
 
   std::size_t nodes_;

@@ -110,6 +110,11 @@ TEST(GoldenTest, Snapshots) {
   ExpectMessagePinned(ReplyCheck{CommandIndex(4096), 0xfeed});
 }
 
+TEST(GoldenTest, MessagesAboutMembers) {
+  ExpectMessagePinned(TakeOver{kBallot, Slot(300)});
+  ExpectMessagePinned(Dismissed{});
+}
+
 // A message that is added without a file here would fail this.
 TEST(GoldenTest, CoversEveryMessage) {
   std::set<std::string> missing;

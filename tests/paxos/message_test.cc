@@ -36,7 +36,9 @@ std::vector<Message> Samples() {
           SnapshotOffer{kSnapshot},
           FetchSnapshot{kSnapshot, 100},
           SnapshotPart{kSnapshot, 100, "state"},
-          ReplyCheck{CommandIndex{4096}, 12}};
+          ReplyCheck{CommandIndex{4096}, 12},
+          TakeOver{B(2, 1), S(4)},
+          Dismissed{}};
 }
 
 TEST(MessageTest, WhatReplicasSayIsWellFormed) {

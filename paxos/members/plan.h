@@ -1,0 +1,44 @@
+// Which configuration a leader proposes next: for a request, or to take an earlier one further.
+// Pure functions. They keep a cluster available; its safety does not depend on them.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "paxos/members/change.h"
+#include "paxos/members/configurations.h"
+
+namespace paxos {
+
+// What a leader goes by.
+struct Situation {
+  const Configurations& configurations;
+  // The newest configuration, chosen or only proposed, with the names and addresses that are known.
+  Configuration latest{};
+  std::function<bool(NodeId)> is_ready{};
+  // Every member has had the time to answer this leader: whoever is not ready is in trouble.
+  bool has_heard_all = true;
+};
+
+struct Plan {
+  ChangeAnswer answer{};
+  std::optional<Configuration> next{};  // to be proposed
+};
+
+Plan PlanChange(const MemberChange& change, const Situation& situation);
+
+// The step that needs no request, if one is due: a learner that is ready becomes a voter, and a
+// leaving member is dropped. `slot` is where `leader` would propose it.
+std::optional<Configuration> PlanStep(const Situation& situation, NodeId leader, Slot slot);
+
+// The voter whose place `change` gives up, if any.
+NodeId WhoGoes(const MemberChange& change);
+
+// With what `given` says where the log says nothing, as it does about the founders at first.
+Configuration Completed(Configuration configuration, const std::vector<MemberInfo>& given);
+// The same; and the addresses in `given` count more than those of the log, unless a member has
+// moved.
+Configuration AsGiven(Configuration configuration, const std::vector<MemberInfo>& given);
+
+}  // namespace paxos
