@@ -118,13 +118,18 @@ if(QUORATE_PROGRAMS)
   lockbench_test(LetsManySessionsExpireAtOnce "expiry_s" --spawn 1 --mass expiry --count 50 --ttl-ms 2000 --rate 100)
   lockbench_test(WeighsManyLocks "bytes_per_lock" --spawn 1 --mass locks --count 100)
 
-  # The doors with real clients, which the long checks install. Each script is a test.
+  # Python scripts with real servers: the doors, whose clients the long checks install, and changes
+  # of members. Each script is a test.
   set(doors ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/doors)
-  file(GLOB_RECURSE scripts CONFIGURE_DEPENDS RELATIVE ${doors} ${doors}/*_test)
-  foreach(script IN LISTS scripts)
-    add_test(NAME Doors.${script} COMMAND ${doors}/${script})
-    set_tests_properties(Doors.${script} PROPERTIES LABELS doors TIMEOUT 900 ENVIRONMENT
-      "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONPATH=${doors};PYTHONDONTWRITEBYTECODE=1;NODE_PATH=${PROJECT_SOURCE_DIR}/build/npm/node_modules")
+  foreach(title IN ITEMS Doors Members)
+    string(TOLOWER ${title} label)
+    set(folder ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/${label})
+    file(GLOB_RECURSE scripts CONFIGURE_DEPENDS RELATIVE ${folder} ${folder}/*_test)
+    foreach(script IN LISTS scripts)
+      add_test(NAME ${title}.${script} COMMAND ${folder}/${script})
+      set_tests_properties(${title}.${script} PROPERTIES LABELS ${label} TIMEOUT 900 ENVIRONMENT
+        "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONPATH=${doors};PYTHONDONTWRITEBYTECODE=1;NODE_PATH=${PROJECT_SOURCE_DIR}/build/npm/node_modules")
+    endforeach()
   endforeach()
 
   # The long checks install groff.
