@@ -60,6 +60,14 @@ groups:
           summary: "The certificate of {{ $labels.instance }} expires in less than 14 days."
           description: Put a new one into the folder of --tls. The server reads it without a restart.
 
+      - alert: QuorateRulesAreStale
+        expr: quorate_rules_last_reload_successful == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its access file, and goes on with older rules."
+          description: Revoked tokens still work there, and it would not start again. Its log says what is wrong.
+
       - alert: QuorateRequestsFail
         expr: |
           sum by (job, instance) (rate(quorate_failures_total[5m]))

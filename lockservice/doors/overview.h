@@ -51,6 +51,8 @@ struct ServerFacts {
   std::uint64_t leader_changes = 0;  // that this server has seen since it started
   // Until this server's certificate expires. None: it has none.
   std::optional<std::chrono::seconds> certificate_left{};
+  // False while the access file is wrong, and older rules are in use. None: there is no such file.
+  std::optional<bool> has_current_rules{};
 };
 
 class Overview {

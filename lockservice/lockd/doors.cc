@@ -20,6 +20,8 @@ doors::OverviewOptions OverviewOf(const ClusterFile& file, const Protection& pro
   for (const ClusterNode& node : file.nodes)
     options.members.push_back({node.id, node.name, ShortText(node.client)});
   options.identity = protection.identity();
+  if (protection.has_rules())
+    options.has_current_rules = [&protection] { return protection.has_current_rules(); };
   if (protection.tls() == nullptr) return options;
   options.certificate_left = [tls = protection.tls()] {
     return std::chrono::floor<std::chrono::seconds>(tls->TimeUntilExpiry());

@@ -121,7 +121,11 @@ void Protection::ReloadCertificates() {
   next_expiry_warning_ = {};
 }
 
-void Protection::ReloadRules() { Tell("rules", flags_.access_file, LoadRules()); }
+void Protection::ReloadRules() {
+  const Status loaded = LoadRules();
+  has_current_rules_ = loaded.ok();
+  Tell("rules", flags_.access_file, loaded);
+}
 
 void Protection::Tell(const char* what, const std::string& path, const Status& reloaded) {
   if (reloaded.ok()) {

@@ -34,6 +34,9 @@ class Protection {
   [[nodiscard]] std::shared_ptr<const paxos::net::Tls> tls() const { return tls_; }
   [[nodiscard]] bool admits_plain() const { return flags_.insecure; }
   [[nodiscard]] Access& access() { return access_; }
+  [[nodiscard]] bool has_rules() const { return access_.rules().has_value(); }
+  // False from a reload of the access file that failed until one succeeds.
+  [[nodiscard]] bool has_current_rules() const { return has_current_rules_; }
   // Whether there is nothing to check and nothing to record.
   [[nodiscard]] bool is_open_to_all() const { return tls_ == nullptr && !audit_; }
   // With which this server calls the others for its doors.
@@ -60,6 +63,7 @@ class Protection {
   paxos::ClusterId cluster_{};
   Access access_;
   FileVersion rules_version_{};
+  bool has_current_rules_ = true;
   paxos::net::Timer each_second_;
   paxos::Instant next_summary_{};
   paxos::Instant next_expiry_warning_{};

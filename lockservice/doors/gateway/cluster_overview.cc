@@ -31,6 +31,7 @@ ServerFacts ClusterOverview::facts() const {
                     .members = options_.members.size(),
                     .leader_changes = gateway_.leader_changes()};
   if (options_.certificate_left) facts.certificate_left = options_.certificate_left();
+  if (options_.has_current_rules) facts.has_current_rules = options_.has_current_rules();
   return facts;
 }
 

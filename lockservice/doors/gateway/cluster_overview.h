@@ -18,6 +18,8 @@ struct OverviewOptions {
   // Until this server's certificate expires; unset if it has none.
   std::function<std::chrono::seconds()> certificate_left{};
   ClientIdentity identity{};  // with which the other servers are asked
+  // As in ServerFacts; unset if there is no access file.
+  std::function<bool()> has_current_rules{};
 };
 
 class ClusterOverview final : public Overview {

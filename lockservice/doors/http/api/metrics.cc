@@ -69,6 +69,10 @@ void AddServerMetrics(MetricsText& out, const ServerFacts& facts) {
     out.Gauge("certificate_left_seconds", facts.certificate_left->count(),
               "Time until this server's certificate expires.");
   }
+  if (facts.has_current_rules) {
+    out.Gauge("rules_last_reload_successful", *facts.has_current_rules ? 1 : 0,
+              "0 if the access file is wrong, so that older rules are in use.");
+  }
 }
 
 void AddStateMetrics(MetricsText& out, const ServerFacts& facts) {

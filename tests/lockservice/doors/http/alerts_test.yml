@@ -16,6 +16,7 @@ tests:
       - {series: 'quorate_applied_index{job="quorate", instance="a"}', values: 250000+1000000x30}
       - {series: 'quorate_applied_index{job="quorate", instance="b"}', values: 0+1000000x30}
       - {series: 'quorate_certificate_left_seconds{job="quorate", instance="a"}', values: 1300000-60x30}
+      - {series: 'quorate_rules_last_reload_successful{job="quorate", instance="a"}', values: 1x30}
       - {series: 'quorate_calls_total{job="quorate", instance="a", door="http"}', values: 0+50x30}
       - {series: 'quorate_reads_total{job="quorate", instance="a", door="http"}', values: 0+50x30}
       - {series: 'quorate_failures_total{job="quorate", instance="a", door="http"}', values: 0+4x30}
@@ -35,6 +36,7 @@ tests:
       - {series: 'quorate_applied_index{job="quorate", instance="a"}', values: 0+10x30}
       - {series: 'quorate_applied_index{job="quorate", instance="b"}', values: 5x30}
       - {series: 'quorate_certificate_left_seconds{job="quorate", instance="a"}', values: 1200000-60x30}
+      - {series: 'quorate_rules_last_reload_successful{job="quorate", instance="a"}', values: 1x9 0x20}
       - {series: 'quorate_calls_total{job="quorate", instance="a", door="http"}', values: 0+50x30}
       - {series: 'quorate_reads_total{job="quorate", instance="a", door="http"}', values: 0+50x30}
       - {series: 'quorate_failures_total{job="quorate", instance="a", door="http"}', values: 0+6x30}
@@ -50,4 +52,5 @@ tests:
           - {labels: '{alertname="QuorateLogIsNearlyFull", job="quorate", instance="a"}', value: 1}
           - {labels: '{alertname="QuorateFollowerIsBehind", job="quorate", instance="b"}', value: 1}
           - {labels: '{alertname="QuorateCertificateExpires", job="quorate", instance="a"}', value: 1}
+          - {labels: '{alertname="QuorateRulesAreStale", job="quorate", instance="a"}', value: 1}
           - {labels: '{alertname="QuorateRequestsFail", job="quorate", instance="a"}', value: 1}
