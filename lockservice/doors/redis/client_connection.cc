@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "net/peers/news.h"
+
 namespace lockservice::doors::redis {
 
 ClientConnection::ClientConnection(Commons& commons, paxos::net::Stream& stream, std::int64_t id,
@@ -19,14 +21,27 @@ ClientConnection::ClientConnection(Commons& commons, paxos::net::Stream& stream,
 
 void ClientConnection::OnBytes(std::string_view bytes) {
   // A client that is not admitted by its certificate, or without one, may still send AUTH.
-  if (!std::exchange(has_spoken_, true)) static_cast<void>(Admit("", ""));
+  if (!std::exchange(has_spoken_, true)) {
+    const paxos::Status admitted = Admit("", "");
+    if (stream_.certified()) certificate_refusal_ = admitted.message();
+  }
   if (waiting_.empty()) Serve(bytes);
   waiting_.erase(0, std::exchange(served_, 0));
   waiting_ += bytes;
   PauseOrResume();
 }
 
-void ClientConnection::OnClosed(const paxos::Status& /*why*/) { std::exchange(on_closed_, {})(); }
+void ClientConnection::OnClosed(const paxos::Status& why) {
+  if (why.code() == paxos::ErrorCode::kNotPermitted && stream_.is_encrypted())
+    WarnOfRefusal(why.message());
+  std::exchange(on_closed_, {})();
+}
+
+// The client learns little: TLS gives it an alert, and a command NOAUTH.
+void ClientConnection::WarnOfRefusal(const std::string& why) const {
+  commons_.warn("a Redis client at " + paxos::net::HostOf(stream_.remote()) +
+                " did not get in: " + why);
+}
 
 bool ClientConnection::HasRights() const {
   return caller_ && commons_.gateway.RightsOf(*caller_) != Rights{};
@@ -73,6 +88,7 @@ void ClientConnection::Execute(Words words) {
 
 void ClientConnection::Start(paxos::Result<LockRequest> request) {
   if (!request.has_value()) return Refuse(request.error());
+  if (!caller_ && !certificate_refusal_.empty()) WarnOfRefusal(certificate_refusal_);
   if (!caller_) return Refuse({paxos::ErrorCode::kNotPermitted, ""});
   if (const paxos::Status started = runner_.Start(*caller_, *std::move(request)); !started.ok())
     Refuse(started);

@@ -58,6 +58,7 @@ class ClientConnection final : public paxos::net::StreamHandler {
   void Start(paxos::Result<LockRequest> request);
   void OnOutcome(const LockRequest& request, const LockOutcome& outcome);
   void Close(const std::string& why);
+  void WarnOfRefusal(const std::string& why) const;
   RespWriter Out();
   void Refuse(const paxos::Status& why);
 
@@ -94,7 +95,8 @@ class ClientConnection final : public paxos::net::StreamHandler {
   bool has_spoken_ = false;
   bool is_paused_ = false;
 
-  std::optional<Caller> caller_;  // none: it is not admitted
+  std::optional<Caller> caller_;     // none: it is not admitted
+  std::string certificate_refusal_;  // empty: it showed none, or a good one
   Resp version_ = Resp::k2;
   std::int64_t database_ = 0;
   std::string name_;
