@@ -57,6 +57,18 @@ std::string WhyNot(const Caller& caller, const Need& need) {
   return "without a token or a client certificate, a caller may not " + InWords(need);
 }
 
+// Nothing else ends a forgotten Consul session that has no TTL and no lock.
+bool ClosesConsulSessionOfAnother(const Caller& caller, const Operation& operation) {
+  const auto* call = std::get_if<LeaseCall>(&operation);
+  return call != nullptr && std::holds_alternative<CloseLease>(call->action) &&
+         caller.door == Door::kConsul && call->tenant.door == Door::kConsul &&
+         call->tenant.user != caller.user;
+}
+
+Demand DemandOfRemoval() {
+  return {"remove session", Audited::kAlways, {{Right::kAdminister, Reach::kSome, {}}}};
+}
+
 AuditEntry EntryFor(const Caller& caller, const Demand& demand) {
   AuditEntry entry{caller.user, caller.door, caller.remote, demand.action};
   for (const Need& need : demand.needs) {
@@ -150,6 +162,7 @@ paxos::Status Access::Permit(const Caller& caller, Right right, std::string_view
 
 paxos::Status Access::Permit(const Caller& caller, const Operation& operation) {
   if (!Restricts(caller)) return paxos::Status::Ok();
+  if (ClosesConsulSessionOfAnother(caller, operation)) return Permit(caller, DemandOfRemoval());
   const auto* call = std::get_if<LeaseCall>(&operation);
   if (call != nullptr && call->tenant != caller.tenant()) {
     return Refuse(caller, DemandOf(operation),
@@ -191,6 +204,7 @@ std::unique_ptr<AuditedCall> Access::Follow(const Caller& caller, const Operatio
   const auto* breaking = std::get_if<Break>(&operation);
   if (options_.audit == nullptr || (caller.is_server && caller.door == Door::kNative))
     return nullptr;
+  if (ClosesConsulSessionOfAnother(caller, operation)) return Follow(caller, DemandOfRemoval());
   if (breaking == nullptr) {
     return options_.audit->scope() == AuditScope::kAll ? Follow(caller, DemandOf(operation))
                                                        : nullptr;

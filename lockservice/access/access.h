@@ -43,7 +43,8 @@ class Access {
   paxos::Result<Caller> Admit(const Credentials& credentials);
 
   paxos::Status Permit(const Caller& caller, Right right, std::string_view prefix);
-  // The tenant of a LeaseCall must be the caller's, unless that is a server.
+  // The tenant of a LeaseCall must be the caller's, unless that is a server, or an administrator
+  // who closes a Consul session.
   paxos::Status Permit(const Caller& caller, const Operation& operation);
   paxos::Status Permit(const Caller& caller, const Query& query);
   paxos::Status Permit(const Caller& caller, const Demand& demand);

@@ -55,11 +55,30 @@ void EndWithLockDelay(const Call& call, const Sight& sight, const SessionUuid& u
             });
 }
 
+bool AdministersEndlessOfAnother(const Call& call, const LeaseFacts& lease) {
+  const Caller& caller = call.exchange().caller();
+  return lease.ttl == kEndless && lease.tenant != caller.tenant() &&
+         call.exchange().context().gateway.RightsOf(caller).administers;
+}
+
+// A session with a lock needs a break, which records a reason and keeps the lock-delay.
+void RemoveIfIdle(const Call& call, const LeaseFacts& lease) {
+  call.Read(GetSession{lease.id}, [call, lease](const ReadResult& read) {
+    if (!std::get<SessionView>(read.reply).holds.empty()) {
+      return call.Fail({paxos::ErrorCode::kNotPermitted,
+                        "the session is another user's and holds a lock; use `lockctl break`"});
+    }
+    call.CloseForItsTenant(lease,
+                           [call](const OperationReply& /*reply*/) { call.Reply(Verdict(true)); });
+  });
+}
+
 void Destroy(const Call& call, const SessionUuid& uuid, int tries) {
   if (tries == 0) return call.Reply(Error(500, "The session's locks keep changing; try again"));
   call.LookAtSession(uuid, [call, uuid, tries](const Sight& sight) {
     const std::optional<FoundSession> found = SessionIn(sight, uuid);
     if (!found) return call.Reply(Verdict(true));
+    if (AdministersEndlessOfAnother(call, *sight.lease)) return RemoveIfIdle(call, *sight.lease);
     if (!call.MayActOn(*sight.lease)) return;
     if (found->session.lock_delay_ns == 0) return Close(call, uuid.lease);
     EndWithLockDelay(call, sight, uuid, tries);

@@ -78,7 +78,7 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   const paxos::Instant now = paxos::net::Now();
   Asked asked{.tenant = caller.tenant(), .on_reply = std::move(on_reply), .came = now, .sent = now};
   auto* call = std::get_if<LeaseCall>(&operation);
-  if (call != nullptr) call->tenant = asked.tenant;
+  if (call != nullptr) call->tenant = TenantOf(caller, *call);
   const std::size_t bytes = BytesOf(operation);
   paxos::Status fit = CheckOperation(operation);
   if (fit.ok()) fit = access_.Permit(caller, operation);

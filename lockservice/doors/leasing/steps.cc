@@ -56,7 +56,15 @@ std::optional<Sight> Steps::Glance(const std::string& name) const {
 }
 
 void Steps::Act(LeaseAction action, Then<OperationReply> then) const {
-  exchange_->Call(LeaseCall{{}, std::move(action)}, std::nullopt,
+  Send({{}, std::move(action)}, std::move(then));
+}
+
+void Steps::CloseForItsTenant(const LeaseFacts& lease, Then<OperationReply> then) const {
+  Send({lease.tenant, CloseLease{lease.id}}, std::move(then));
+}
+
+void Steps::Send(LeaseCall call, Then<OperationReply> then) const {
+  exchange_->Call(std::move(call), std::nullopt,
                   [*this, then = std::move(then)](const paxos::Result<OperationReply>& reply) {
                     if (!reply.has_value()) return Fail(reply.error());
                     const auto* error = std::get_if<LockError>(&*reply);

@@ -65,6 +65,8 @@ class Steps {
 
   // Fails if the lease is another tenant's. A take may wait for as long as the client does.
   void Act(LeaseAction action, Then<OperationReply> then) const;
+  // Of another user's Consul session. Only an administrator may.
+  void CloseForItsTenant(const LeaseFacts& lease, Then<OperationReply> then) const;
 
   // After these two, the lease lasts for the TTL that was asked, counted from the call of `then`.
   void Open(std::chrono::milliseconds asked, std::string label, Then<LeaseId> then) const;
@@ -76,6 +78,7 @@ class Steps {
   void Free(const std::string& name, const Sight& seen, Then<bool> then) const;
 
  private:
+  void Send(LeaseCall call, Then<OperationReply> then) const;
   void Describe(DescribeLease describe, Then<Sight> then) const;
   void RenewInTime(LeaseId lease, int tries,
                    Then<std::optional<std::chrono::milliseconds>> then) const;

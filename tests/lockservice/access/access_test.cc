@@ -77,6 +77,18 @@ TEST_F(AccessTest, OnlyAMemberMayNameAnotherTenant) {
   EXPECT_FALSE(Admits({.certificate = {{kCluster, Certified::Role::kServer, paxos::NodeId(2)}}}));
 }
 
+TEST_F(AccessTest, AnAdministratorMayOnlyCloseTheConsulSessionOfAnotherUser) {
+  const auto may = [this](Caller caller, Door door, const LeaseAction& action) {
+    caller.door = door;
+    return access.Permit(caller, Operation(LeaseCall{{door, "taker"}, action})).ok();
+  };
+  EXPECT_TRUE(may(As("admin"), Door::kConsul, CloseLease{}));
+  EXPECT_FALSE(may(As("rival"), Door::kConsul, CloseLease{}));
+  EXPECT_FALSE(may(As("breaker"), Door::kConsul, CloseLease{}));
+  EXPECT_FALSE(may(As("admin"), Door::kConsul, RenewLease{}));
+  EXPECT_FALSE(may(As("admin"), Door::kNative, CloseLease{}));
+}
+
 TEST_F(AccessTest, NewRulesHoldForCallersThatWereAdmittedBefore) {
   const Caller taker = As("taker");
   const Caller rival = As("rival");
