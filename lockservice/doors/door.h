@@ -1,6 +1,7 @@
 // The doors that a server can open besides its native port. README.md says what each one speaks.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
@@ -33,6 +34,9 @@ struct RedisOptions {
   paxos::net::StreamPortOptions port{};
   // Whether DEL frees a lock that was taken on another connection. It may be a successor's by then.
   bool deletes_any = false;
+  // While the port is more than half full, a client without any right is closed after this time, or
+  // at most twice that.
+  paxos::Duration login_time_max = std::chrono::seconds{10};
 };
 
 struct HttpOptions {

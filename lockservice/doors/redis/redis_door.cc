@@ -15,6 +15,7 @@ class RedisDoor final : public OpenDoor {
   RedisDoor(const DoorContext& context, const RedisOptions& options)
       : commons_{context.gateway, context.warn, options.deletes_any},
         crowd_(options.port.connections_max / 2),
+        login_time_max_(options.login_time_max),
         look_(context.runtime) {}
 
   paxos::Status Listen(paxos::net::Runtime& runtime, paxos::net::StreamPortOptions options) {
@@ -53,11 +54,12 @@ class RedisDoor final : public OpenDoor {
         client.stream->Close({paxos::ErrorCode::kTimeout, "no login in time"});
     }
     looked_up_to_ = last_id_;
-    look_.SetAfter(std::chrono::seconds{10}, [this] { CloseStrangers(); });
+    look_.SetAfter(login_time_max_, [this] { CloseStrangers(); });
   }
 
   redis::Commons commons_;
   const std::size_t crowd_;
+  const paxos::Duration login_time_max_;
   paxos::net::Timer look_;
   std::int64_t last_id_ = 0;
   std::int64_t looked_up_to_ = 0;

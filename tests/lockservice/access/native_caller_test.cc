@@ -147,5 +147,19 @@ TEST_F(NativeCallerTest, HidesNamesAlsoInTheReplyThatACancelBrings) {
             cancelled("(hidden)"));
 }
 
+TEST_F(NativeCallerTest, DoesNotFollowAChainOfCancelsToTheNamesAtItsEnd) {
+  const auto cancelled = [](const std::string& target) {
+    return paxos::EncodeResult(paxos::CallCancelled{target});
+  };
+  const OperationReply denied = Denied{{}, Denial::kBusy, "b/x"};
+  std::string chain = paxos::EncodeResult(paxos::CallAnswered{paxos::Encode(denied)});
+  for (int depth = 0; depth < 100; ++depth) chain = cancelled(chain);
+  OpenAs("taker");
+  OutgoingResponse response{kAnn, {}, paxos::ServerAnswer(paxos::EncodedResult{chain})};
+  callers.back().Review(response);
+  EXPECT_EQ(std::get<paxos::EncodedResult>(std::get<paxos::ServerAnswer>(response.body)).result,
+            cancelled(paxos::EncodeResult(paxos::SessionError::kBadCommand)));
+}
+
 }  // namespace
 }  // namespace lockservice::native_caller_test

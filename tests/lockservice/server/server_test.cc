@@ -1,5 +1,7 @@
 #include "lockservice/server/server.h"
 
+#include <array>
+
 #include "tests/lockservice/server/server_fixture.h"
 
 namespace lockservice::server_server_test {
@@ -126,6 +128,72 @@ TEST_F(ServerTest, ANodeThatDoesNotLeadSaysSo) {
   const RequestId keep_alive = Ask(kAnn, KeepAliveRequest{SessionId(1)});
   ResponseTo<NotLeader>(keep_alive);
   EXPECT_EQ(ResponseTo<StatusResult>(Ask(kAnn, StatusRequest{})).role, "follower");
+}
+
+// One of two servers, which put their messages into one queue.
+struct PairedServer final : paxos::Transport {
+  PairedServer(ServerOptions options, std::uint64_t self, std::deque<paxos::Envelope>& shared)
+      : wire(shared) {
+    options.replica.self = paxos::NodeId(self);
+    options.replica.seed = self;
+    options.replica.membership = paxos::Membership({paxos::NodeId(1), paxos::NodeId(2)});
+    server = std::make_unique<Server>(options, storage, *this);
+    storage.Start(server->node());
+  }
+  void Send(paxos::Envelope envelope) override { wire.push_back(std::move(envelope)); }
+  void Turn(paxos::Instant now) {
+    for (; !posted.empty(); posted.pop_front()) posted.front()();
+    if (server->next_wakeup() <= now) server->OnTime(now);
+    server->Drain(now);
+  }
+
+  std::deque<paxos::Envelope>& wire;
+  std::deque<std::function<void()>> posted;
+  paxos::storage::MemoryStorage storage{
+      std::make_shared<paxos::storage::MemoryDisk>(),
+      [this](std::function<void()> function) { posted.push_back(std::move(function)); }};
+  std::unique_ptr<Server> server;
+};
+
+class ServerPairTest : public ServerFixture {
+ protected:
+  void SetUp() override {
+    for (PairedServer& each : pair_) ASSERT_TRUE(each.server->Start(now).ok());
+    Turns(2000);
+    const bool first_leads = pair_.front().server->node().replica().IsLeading();
+    leader = (first_leads ? pair_.front() : pair_.back()).server.get();
+    follower = (first_leads ? pair_.back() : pair_.front()).server.get();
+    ASSERT_TRUE(leader->node().replica().IsLeading());
+  }
+  RequestId ReadAt(Server& at, const Query& query) {
+    at.OnRequest(now, kAnn, Request{++last_request, ReadRequest{query}});
+    Turns(20);
+    responses = at.TakeResponses();
+    return last_request;
+  }
+
+  Server* leader = nullptr;
+  Server* follower = nullptr;
+
+ private:
+  void Turns(int count) {
+    for (; count > 0; --count) {
+      now += milliseconds{5};
+      for (PairedServer& each : pair_) each.Turn(now);
+      for (const paxos::Envelope& envelope : std::exchange(wire_, {}))
+        pair_.at(envelope.to.value() - 1).server->node().Receive(now, envelope);
+    }
+  }
+
+  std::deque<paxos::Envelope> wire_;
+  std::array<PairedServer, 2> pair_{{{Options(), 1, wire_}, {Options(), 2, wire_}}};
+};
+
+TEST_F(ServerPairTest, AFollowerAnswersReadsButLeavesTheTimeOfALeaseToTheLeader) {
+  ResponseTo<ReadResult>(ReadAt(*follower, GetLock{"door"}));
+  EXPECT_EQ(ResponseTo<NotLeader>(ReadAt(*follower, DescribeLease{"door"})).leader,
+            leader->DescribeNode().node);
+  ResponseTo<ReadResult>(ReadAt(*leader, DescribeLease{"door"}));
 }
 
 TEST_F(ServerTest, AFailedDiskEndsItsService) {

@@ -36,6 +36,17 @@ class ConsulDoorTest : public leasing::MountFixture {
   }
 };
 
+TEST_F(ConsulDoorTest, RefusesASessionWithoutATtlWhileThereAreVeryManyLeases) {
+  gateway_.shown.leases = 99'999;
+  EXPECT_NE(Create("{}"), "");
+  gateway_.shown.leases = 100'000;
+  const HttpResponse refusal = Ask("PUT", "/v1/session/create", "{}");
+  EXPECT_EQ(refusal.status, 500);
+  EXPECT_TRUE(refusal.body.ends_with("give it a TTL")) << refusal.body;
+  EXPECT_EQ(gateway_.table.lease_count(), 1U);
+  EXPECT_NE(Create(R"({"TTL":"10s"})"), "");
+}
+
 TEST_F(ConsulDoorTest, KeepsALockForMoreThanTheTtlAndThenForTheLockDelay) {
   const std::string session = Holder();
   Pass(seconds{12});
