@@ -1,12 +1,15 @@
 // Closed-loop load on one Redis server: each client has a connection and one command under way.
 //
-//   redis_bench PORT put|lock|contend|get CLIENTS WARM_UP_S MEASURED_S [PREFIX_OF_LOCKS]
+//   redis_bench PORT put|lock|contend|get CLIENTS WARM_UP_S MEASURED_S [PREFIX_OF_LOCKS [CA]]
+//
+// With CA, the file of an authority, the connections have TLS.
 //
 // A lock is Redis' own recipe for a single server: SET with NX and a time to live, and a script
 // that deletes the key if it still holds the client's token.
 #include <hiredis/hiredis.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <openssl/ssl.h>
 #include <poll.h>
 #include <sys/socket.h>
 
@@ -26,23 +29,37 @@ constexpr const char* kReleaseScript =
 // Whoever finds the lock taken asks again after this time: Redis has no queue for it.
 constexpr auto kAskAgainAfter = std::chrono::milliseconds(1);
 
+// Null without a file.
+SSL_CTX* TlsTrusting(const char* authority) {
+  if (authority == nullptr) return nullptr;
+  SSL_CTX* const context = SSL_CTX_new(TLS_client_method());
+  if (SSL_CTX_load_verify_locations(context, authority, nullptr) != 1) Die("no authority in CA");
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
+  SSL_CTX_set_read_ahead(context, 1);  // one system call for a reply, as without TLS
+  return context;
+}
+
+// Debian's hiredis has no TLS, so it then only formats and parses.
 class Client {
  public:
-  Client(peers::ClosedLoop& loop, const std::string& workload, std::size_t number, int port,
-         const std::string& prefix)
-      : loop_(loop),
-        workload_(workload),
+  Client(const std::string& workload, std::size_t number, int port, const std::string& prefix,
+         SSL_CTX* tls)
+      : workload_(workload),
         number_(number),
         lock_(prefix + (workload == "contend" ? "contended" : std::to_string(number))),
         token_("token-" + std::to_string(number)),
-        redis_(redisConnect("127.0.0.1", port)) {
+        redis_(redisConnect("127.0.0.1", port)),
+        tls_(tls != nullptr ? SSL_new(tls) : nullptr, SSL_free) {
     if (redis_ == nullptr || redis_->err != 0) Die("no connection");
     const int on = 1;
     ::setsockopt(redis_->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    const Reply loaded(
-        static_cast<redisReply*>(redisCommand(redis_, "SCRIPT LOAD %s", kReleaseScript)),
-        freeReplyObject);
-    if (loaded == nullptr || loaded->type != REDIS_REPLY_STRING) Die("the script was not taken");
+    if (tls_ != nullptr && (SSL_set_fd(tls_.get(), fd()) != 1 || SSL_connect(tls_.get()) != 1))
+      Die("no TLS handshake");
+    redisAppendCommand(redis_, "SCRIPT LOAD %s", kReleaseScript);
+    Write();
+    Reply loaded = Read();
+    while (loaded == nullptr) loaded = Read();
+    if (loaded->type != REDIS_REPLY_STRING) Die("the script was not taken");
     release_ = loaded->str;
   }
   ~Client() { redisFree(redis_); }
@@ -50,6 +67,11 @@ class Client {
   Client& operator=(const Client&) = delete;
 
   [[nodiscard]] int fd() const { return redis_->fd; }
+
+  void Join(peers::ClosedLoop& loop) {
+    loop_ = &loop;
+    Begin();
+  }
 
   void Begin() {
     begun_ = Clock::now();
@@ -63,13 +85,35 @@ class Client {
   }
 
   void OnReadable() {
-    void* reply = nullptr;
-    if (redisBufferRead(redis_) != REDIS_OK) Die(redis_->errstr);
-    if (redisGetReplyFromReader(redis_, &reply) != REDIS_OK) Die(redis_->errstr);
-    if (reply != nullptr) OnReply(*Reply(static_cast<redisReply*>(reply), freeReplyObject));
+    if (const Reply reply = Read()) OnReply(*reply);
   }
 
  private:
+  // Null: the reply is not whole yet.
+  Reply Read() {
+    if (tls_ != nullptr) {
+      char bytes[16 * 1024];
+      std::size_t got = 0;
+      if (SSL_read_ex(tls_.get(), bytes, sizeof bytes, &got) != 1) Die("TLS has ended");
+      redisReaderFeed(redis_->reader, bytes, got);
+    } else if (redisBufferRead(redis_) != REDIS_OK) {
+      Die(redis_->errstr);
+    }
+    void* reply = nullptr;
+    if (redisGetReplyFromReader(redis_, &reply) != REDIS_OK) Die(redis_->errstr);
+    return {static_cast<redisReply*>(reply), freeReplyObject};
+  }
+
+  void Write() {
+    if (tls_ != nullptr) {
+      if (SSL_write(tls_.get(), redis_->obuf, static_cast<int>(sdslen(redis_->obuf))) <= 0)
+        Die("TLS has ended");
+      return sdssetlen(redis_->obuf, 0);
+    }
+    for (int is_written = 0; is_written == 0;)
+      if (redisBufferWrite(redis_, &is_written) != REDIS_OK) Die(redis_->errstr);
+  }
+
   [[nodiscard]] std::string KeyOf(long put) const {
     return "k/" + std::to_string(number_) + "/" + std::to_string(put);
   }
@@ -85,13 +129,12 @@ class Client {
     } else {
       redisAppendCommand(redis_, "SET %s %s NX PX 30000", lock_.c_str(), token_.c_str());
     }
-    for (int is_written = 0; is_written == 0;)
-      if (redisBufferWrite(redis_, &is_written) != REDIS_OK) Die(redis_->errstr);
+    Write();
   }
 
   void OnReply(const redisReply& reply) {
     if (reply.type == REDIS_REPLY_ERROR) {
-      loop_.NoteError();
+      loop_->NoteError();
       asks_again_at_ = Clock::now() + kAskAgainAfter;
       return;
     }
@@ -102,16 +145,17 @@ class Client {
     }
     if (is_lock) holds_ = !holds_;
     if (holds_) return Ask();
-    loop_.Note(number_, begun_);
+    loop_->Note(number_, begun_);
     Begin();
   }
 
-  peers::ClosedLoop& loop_;
+  peers::ClosedLoop* loop_ = nullptr;
   const std::string workload_;
   const std::size_t number_;
   const std::string lock_;
   const std::string token_;
   redisContext* const redis_;
+  const std::unique_ptr<SSL, decltype(&SSL_free)> tls_;
   std::string release_{};
   Clock::time_point begun_{};
   Clock::time_point asks_again_at_{};
@@ -122,19 +166,20 @@ class Client {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 6 && argc != 7)
-    Die("usage: redis_bench PORT WORKLOAD CLIENTS WARM_UP_S MEASURED_S [PREFIX_OF_LOCKS]");
-  const std::string prefix = argc == 7 ? argv[6] : "lock/";
+  if (argc < 6 || argc > 8)
+    Die("usage: redis_bench PORT WORKLOAD CLIENTS WARM_UP_S MEASURED_S [PREFIX_OF_LOCKS [CA]]");
+  const std::string prefix = argc >= 7 ? argv[6] : "lock/";
+  SSL_CTX* const tls = TlsTrusting(argc == 8 ? argv[7] : nullptr);
   const std::size_t count = std::stoul(argv[3]);
   const peers::Load load{"redis", argv[2], count, count, std::stod(argv[4]), std::stod(argv[5])};
-  peers::ClosedLoop loop(load);
   std::vector<std::unique_ptr<Client>> clients;
   std::vector<pollfd> sockets;
   for (std::size_t i = 0; i < count; ++i) {
-    clients.push_back(std::make_unique<Client>(loop, load.workload, i, std::stoi(argv[1]), prefix));
+    clients.push_back(std::make_unique<Client>(load.workload, i, std::stoi(argv[1]), prefix, tls));
     sockets.push_back({.fd = clients[i]->fd(), .events = POLLIN, .revents = 0});
   }
-  for (const auto& client : clients) client->Begin();
+  peers::ClosedLoop loop(load);  // its time begins behind the handshakes
+  for (const auto& client : clients) client->Join(loop);
   while (!loop.IsOver()) {
     ::poll(sockets.data(), sockets.size(), 1);
     for (std::size_t i = 0; i < count; ++i) {
