@@ -7,6 +7,9 @@
 //     | BackupRequest{snapshot, 0}   ->
 //     | <- BackupPart{snapshot, 0, ...}    and so on, from where the last part ended
 //
+// A backup says nothing of the members: its SnapshotInfo has at most kSnapshotLevel, whatever the
+// level of the log. A restored cluster has members of its own, and older programs can read it [U1].
+//
 // A server of a release before snapshots closes the connection.
 #pragma once
 

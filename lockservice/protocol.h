@@ -29,6 +29,7 @@
 #include "lockservice/objects/operation.h"
 #include "lockservice/objects/query.h"
 #include "paxos/codec/archive.h"
+#include "paxos/members/change.h"
 #include "paxos/session/protocol.h"
 #include "paxos/types.h"
 
@@ -85,9 +86,33 @@ struct LoginRequest : StatusRequest {
 };
 inline constexpr std::size_t kTokenBytesMax = 1024;
 
+// [M1] Like LoginRequest, the next three derive from StatusRequest so that older visitors compile.
+// client/members_io.h sends them.
+//
+// Any server answers at once with a MembersResult, from what its own log says.
+struct MembersRequest : StatusRequest {
+  static constexpr const char* kName = "Members";
+};
+// The leader answers these two at once with a ChangeResult, and others with NotLeader. Send the
+// same request again while the answer is "under way" (paxos/members/change.h).
+struct ChangeMembersRequest : StatusRequest {
+  static constexpr const char* kName = "ChangeMembers";
+  paxos::MemberChange change{};
+  friend bool operator==(const ChangeMembersRequest&, const ChangeMembersRequest&) = default;
+};
+struct HandOverRequest : StatusRequest {
+  static constexpr const char* kName = "HandOver";
+  paxos::NodeId to{};  // 0: the best of the other voters
+  // If `to` is 0: it is done when another one than this leads. 0: the leader that is asked.
+  paxos::NodeId from{};
+  friend bool operator==(const HandOverRequest&, const HandOverRequest&) = default;
+};
+
 // 1: StatusResult has `log_bytes_max` and `snapshot`. 2: what came with kObjectsLevel, and stale
-// reads. 3: what came with kLeasesLevel, logins, and StatusResult::has_details.
-inline constexpr std::uint32_t kClientLevel = 3;
+// reads. 3: what came with kLeasesLevel, logins, and StatusResult::has_details. 4: the requests
+// about members.
+inline constexpr std::uint32_t kMembersClientLevel = 4;
+inline constexpr std::uint32_t kClientLevel = kMembersClientLevel;
 // The version in which a value is described to whoever understands `level`.
 constexpr unsigned VersionFor(std::uint32_t level) { return paxos::kFormatVersion + level; }
 
@@ -97,7 +122,8 @@ inline constexpr std::uint32_t kRequestBytesMax = kNameBytesMax + kNoteBytesMax 
 
 using RequestBody =
     std::variant<OpenRequest, CallRequest, CancelRequest, KeepAliveRequest, CloseRequest,
-                 ReadRequest, StatusRequest, StaleReadRequest, LoginRequest>;
+                 ReadRequest, StatusRequest, StaleReadRequest, LoginRequest, MembersRequest,
+                 ChangeMembersRequest, HandOverRequest>;
 struct Request {
   static constexpr const char* kName = "Request";
   RequestId id{};
@@ -166,8 +192,28 @@ struct StatusResult {
   friend bool operator==(const StatusResult&, const StatusResult&) = default;
 };
 
-using ResponseBody = std::variant<CommandResult, Waiting, NotLeader, RetryReason, Refused,
-                                  ReadResult, StatusResult, StaleResult>;
+// The next two convert to Refused so that older visitors compile. They come only to newer requests.
+struct MembersResult {
+  static constexpr const char* kName = "MembersResult";
+  paxos::ClusterId cluster{};
+  paxos::MembersStatus members{};
+  bool has_details = true;  // false: the client may not administer, so each `chosen` is 0
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  operator Refused() const { return {"an answer that was not asked for"}; }
+  friend bool operator==(const MembersResult&, const MembersResult&) = default;
+};
+struct ChangeResult {
+  static constexpr const char* kName = "ChangeResult";
+  paxos::ChangeAnswer answer{};    // never kNotLeader
+  paxos::MembersStatus members{};  // as the leader sees them at that moment
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  operator Refused() const { return {"an answer that was not asked for"}; }
+  friend bool operator==(const ChangeResult&, const ChangeResult&) = default;
+};
+
+using ResponseBody =
+    std::variant<CommandResult, Waiting, NotLeader, RetryReason, Refused, ReadResult, StatusResult,
+                 StaleResult, MembersResult, ChangeResult>;
 struct Response {
   static constexpr const char* kName = "Response";
   RequestId id{};
@@ -194,6 +240,14 @@ void serialize(Archive& ar, LoginRequest& r, unsigned /*version*/) {
   ar& paxos::Named("token", r.token);
 }
 template <class Archive>
+void serialize(Archive& ar, ChangeMembersRequest& r, unsigned /*version*/) {
+  ar& paxos::Named("change", r.change);
+}
+template <class Archive>
+void serialize(Archive& ar, HandOverRequest& r, unsigned /*version*/) {
+  ar& paxos::Named("to", r.to) & paxos::Named("from", r.from);
+}
+template <class Archive>
 void serialize(Archive& ar, Request& r, unsigned /*version*/) {
   ar& paxos::Named("id", r.id) & paxos::Named("body", r.body);
 }
@@ -218,6 +272,15 @@ void serialize(Archive& ar, StatusResult& r, unsigned version) {
   if (version >= VersionFor(1))
     ar& paxos::Named("log_bytes_max", r.log_bytes_max) & paxos::Named("snapshot", r.snapshot);
   if (version >= VersionFor(3)) ar& paxos::Named("has_details", r.has_details);
+}
+template <class Archive>
+void serialize(Archive& ar, MembersResult& r, unsigned /*version*/) {
+  ar& paxos::Named("cluster", r.cluster) & paxos::Named("members", r.members) &
+      paxos::Named("has_details", r.has_details);
+}
+template <class Archive>
+void serialize(Archive& ar, ChangeResult& r, unsigned /*version*/) {
+  ar& paxos::Named("answer", r.answer) & paxos::Named("members", r.members);
 }
 template <class Archive>
 void serialize(Archive& ar, Response& r, unsigned /*version*/) {

@@ -40,6 +40,10 @@ class Access {
   void SetRules(Rules rules) { rules_ = std::move(rules); }
   [[nodiscard]] const std::optional<Rules>& rules() const { return rules_; }
 
+  // Replaces AccessOptions::members.
+  void SetMembers(std::set<paxos::NodeId> members) { options_.members = std::move(members); }
+  [[nodiscard]] bool IsMember(paxos::NodeId node) const { return options_.members.contains(node); }
+
   paxos::Result<Caller> Admit(const Credentials& credentials);
 
   paxos::Status Permit(const Caller& caller, Right right, std::string_view prefix);

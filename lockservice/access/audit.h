@@ -1,5 +1,5 @@
-// The audit log: one line of JSON for each refusal, break, backup and reload, and if wanted for
-// each take, release and write. README.md lists the fields.
+// The audit log: one line of JSON for each refusal, break, backup, reload and change of
+// members, and if wanted for each take, release and write. README.md lists the fields.
 #pragma once
 
 #include <cstdint>
@@ -71,6 +71,7 @@ class AuditedCall {
   AuditedCall& operator=(const AuditedCall&) = delete;
 
   void set_session(paxos::SessionId session) { entry_.session = session; }
+  void set_names(std::vector<std::string> names) { entry_.names = std::move(names); }
 
   // The first of these writes the line. An error is one of doors/gateway.h.
   void End(const paxos::Result<OperationReply>& reply);

@@ -12,6 +12,10 @@ namespace {
 constexpr Need kMayTakeSome{Right::kTake, Reach::kSome};
 constexpr Need kMayReadSome{Right::kRead, Reach::kSome};
 
+Demand OfAdministering(const char* action) {
+  return {action, Audited::kAlways, {{Right::kAdminister, Reach::kSome}}};
+}
+
 // S28: a tree claim also holds the ancestors of its name, where it keeps out whoever wants a whole
 // subtree. So it needs the right to the whole tree, and its topmost ancestor stands for all.
 void AddNeeds(const std::vector<Claim>& claims, std::vector<Need>& needs) {
@@ -139,6 +143,17 @@ struct DemandTable {
   // Every client must find the leader. Only administrators are told the details.
   Demand operator()(const StatusRequest&) const { return {"status"}; }
   Demand operator()(const LoginRequest&) const { return {"login"}; }
+  Demand operator()(const MembersRequest&) const { return {"members"}; }
+  Demand operator()(const ChangeMembersRequest& r) const { return std::visit(*this, r.change); }
+  Demand operator()(const HandOverRequest&) const { return OfAdministering("hand over"); }
+
+  // ---- changes of members
+  Demand operator()(const paxos::AddMember& add) const {
+    const bool replaces = add.member.replaces != paxos::NodeId{};
+    return OfAdministering(replaces ? "replace member" : "add member");
+  }
+  Demand operator()(const paxos::RemoveMember&) const { return OfAdministering("remove member"); }
+  Demand operator()(const paxos::UpdateMember&) const { return OfAdministering("set member"); }
 
   // ---- the checks and writes of a transaction
   struct Part {
@@ -160,9 +175,7 @@ Demand DemandOf(const Query& query) { return std::visit(DemandTable{}, query); }
 
 Demand DemandOf(const RequestBody& request) { return std::visit(DemandTable{}, request); }
 
-Demand DemandOf(const BackupRequest& /*request*/) {
-  return {"backup", Audited::kAlways, {{Right::kAdminister, Reach::kSome}}};
-}
+Demand DemandOf(const BackupRequest& /*request*/) { return OfAdministering("backup"); }
 
 bool IsMet(const Need& need, const Rights& rights) {
   if (need.right == Right::kAdminister) return rights.administers;

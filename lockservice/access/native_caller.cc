@@ -20,6 +20,14 @@ StatusResult WithoutDetails(const StatusResult& status) {
           .has_details = false};
 }
 
+void RemoveDetails(MembersResult& result) {
+  result.has_details = false;
+  result.members.chosen = {};
+  for (paxos::MemberStatus& member : result.members.members) {
+    if (member.health) member.health->chosen = {};
+  }
+}
+
 void EndWith(AuditedCall& call, const paxos::SessionResult& result) {
   if (const auto* error = std::get_if<paxos::SessionError>(&result))
     return call.End("failed", Name(*error));
@@ -43,11 +51,14 @@ paxos::Status NativeCaller::LogIn(std::string token) {
 
 // A client that was refused is judged again at its next request, since the rules may have changed.
 paxos::Status NativeCaller::Admit() {
+  if (server_ && !access_.IsMember(*server_))
+    return access_.Refuse(*caller_, {"login"}, "this server was removed from the cluster");
   if (caller_) return paxos::Status::Ok();
   may_log_in_ = false;
   paxos::Result<Caller> caller = access_.Admit(credentials_);
   if (!caller.has_value()) return caller.error();
   caller_ = *std::move(caller);
+  if (caller_->is_server) server_ = credentials_.certificate->node;
   credentials_ = {};
   if (access_.rules() || caller_->is_server) owner_ = OwnerFor(caller_->user);
   return paxos::Status::Ok();
@@ -59,6 +70,11 @@ Clearance NativeCaller::Clear(Request& request, Role role) {
   Clearance clearance =
       access_.rules() || caller_->is_server ? ClearByRules(request.body) : Clearance{};
   if (role == Role::kLeader && !clearance.refusal && !clearance.call_refusal) Follow(request);
+  if (ChangeAudit::IsFor(request.body)) {
+    clearance.on_change = [this, asked = request.body](const ChangeResult& result) {
+      changes_.OnResult(access_, *caller_, asked, result);
+    };
+  }
   return clearance;
 }
 
@@ -117,6 +133,10 @@ void NativeCaller::ReviewOwn(RequestId id, ResponseBody& body) {
   if (auto* stale = std::get_if<StaleResult>(&body)) return access_.Conceal(*caller_, stale->reply);
   if (auto* status = std::get_if<StatusResult>(&body)) {
     if (!access_.RightsOf(*caller_).administers) *status = WithoutDetails(*status);
+    return;
+  }
+  if (auto* members = std::get_if<MembersResult>(&body)) {
+    if (!access_.RightsOf(*caller_).administers) RemoveDetails(*members);
     return;
   }
   const auto audited = audited_.extract(id);

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "lockservice/access/access.h"
+#include "lockservice/access/change_audit.h"
 #include "lockservice/server/server.h"
 
 namespace lockservice {
@@ -43,11 +44,13 @@ class NativeCaller {
 
   Access& access_;
   Credentials credentials_;
-  std::optional<Caller> caller_;  // once it is admitted
-  SessionOwner owner_{};          // of its sessions, if there are rules
+  std::optional<Caller> caller_;         // once it is admitted
+  SessionOwner owner_{};                 // of its sessions, if there are rules
+  std::optional<paxos::NodeId> server_;  // that its certificate names
   bool may_log_in_ = true;
   bool has_begun_backup_ = false;
   std::map<RequestId, std::unique_ptr<AuditedCall>> audited_;
+  ChangeAudit changes_;
 };
 
 }  // namespace lockservice

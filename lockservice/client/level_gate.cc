@@ -13,6 +13,7 @@ std::uint32_t LevelOf(const RequestBody& body) {
     if (std::holds_alternative<LeaseCall>(call->operation)) return 3;
     return NeedsObjectsLevel(call->operation) ? 2 : 0;
   }
+  if (body.index() >= RequestBody(MembersRequest{}).index()) return kMembersClientLevel;
   const auto* stale = std::get_if<StaleReadRequest>(&body);
   const ReadRequest* read = stale != nullptr ? stale : std::get_if<ReadRequest>(&body);
   if (read == nullptr) return 0;
@@ -35,14 +36,15 @@ std::vector<Request> LevelGate::Admit(std::vector<Request> requests) {
 
 LevelGate::Opened LevelGate::OnResponse(const Response& response, std::uint32_t level) {
   level_ = level;
+  if (response.id != kGatesRequest) return {};
   // The answer may be a refusal, and so will those to the held requests be.
-  if (level_ >= kClientLevel && response.id == kGatesRequest) return {std::exchange(held_, {})};
   const auto* status = std::get_if<StatusResult>(&response.body);
-  if (status == nullptr || response.id != kGatesRequest) return {};
   Opened opened;
   for (Request& request : std::exchange(held_, {})) {
     if (LevelOf(request.body) <= level_) {
       opened.send.push_back(std::move(request));
+    } else if (status == nullptr) {
+      opened.answers.push_back({request.id, response.body});
     } else if (status->role == "leader") {
       opened.answers.push_back({request.id, Refused{std::string(kNotUpgraded)}});
     } else {

@@ -1,5 +1,6 @@
 #include "lockservice/server/backups.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -16,6 +17,14 @@ constexpr std::size_t kBackupsMax = 16;
 constexpr const char* kTooMany = "too many backups are being made at once: try again later";
 constexpr paxos::Duration kUpgradeTime = std::chrono::seconds{5};
 
+// [U1] See backup.h.
+paxos::SnapshotInfo WithoutMembers(paxos::SnapshotInfo snapshot) {
+  std::uint32_t& core = snapshot.position.levels.core;
+  core = std::min(core, paxos::kSnapshotLevel);
+  snapshot.members = {};
+  return snapshot;
+}
+
 }  // namespace
 
 void Backups::OnRequest(Instant now, ConnectionId from, const BackupRequest& request) {
@@ -27,7 +36,7 @@ void Backups::OnRequest(Instant now, ConnectionId from, const BackupRequest& req
   }
   if (answers_.size() >= kBackupsMax) return Refuse(from, kTooMany);
   paxos::Result<std::string> bytes =
-      calls_.node().ReadSnapshot(now, request.snapshot, request.offset, kPartBytes);
+      calls_.node().ReadSnapshot(now, AsStored(request.snapshot), request.offset, kPartBytes);
   if (!bytes.has_value()) return Refuse(from, bytes.error().message());
   answers_.emplace_back(from, BackupPart{request.snapshot, request.offset, *std::move(bytes), {}});
 }
@@ -36,6 +45,17 @@ void Backups::Await(ConnectionId from) {
   if (waiting_.size() >= kBackupsMax) return Refuse(from, kTooMany);
   waiting_.push_back({from, calls_.applied(), now_});
   calls_.node().AskForSnapshot();
+}
+
+void Backups::Offer(ConnectionId to, const paxos::SnapshotInfo& snapshot) {
+  if (offered_.empty() || offered_.back() != snapshot) offered_.push_back(snapshot);
+  if (offered_.size() > kBackupsMax) offered_.erase(offered_.begin());
+  answers_.emplace_back(to, BackupPart{WithoutMembers(snapshot), 0, {}, {}});
+}
+
+paxos::SnapshotInfo Backups::AsStored(const paxos::SnapshotInfo& offered) const {
+  const auto found = std::ranges::find(offered_, offered, WithoutMembers);
+  return found == offered_.end() ? offered : *found;
 }
 
 void Backups::Refuse(ConnectionId to, std::string why) {
@@ -57,7 +77,7 @@ Backups::Answers Backups::TakeAnswers(Instant now) {
     if (newest.mark != paxos::Slot{} && each.index <= newest.position.last_index) {
       // The read tells the node to keep this snapshot, although others wait for a later one.
       static_cast<void>(calls_.node().ReadSnapshot(now, newest, 0, 0));
-      answers_.emplace_back(each.from, BackupPart{newest, 0, {}, {}});
+      Offer(each.from, newest);
       return true;
     }
     if (replica.compaction().IsPausing(now)) {

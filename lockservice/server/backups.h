@@ -32,11 +32,14 @@ class Backups {
   };
 
   void Await(paxos::ConnectionId from);
+  void Offer(paxos::ConnectionId to, const paxos::SnapshotInfo& snapshot);
+  [[nodiscard]] paxos::SnapshotInfo AsStored(const paxos::SnapshotInfo& offered) const;
   void Refuse(paxos::ConnectionId to, std::string why);
 
   paxos::SessionServer& calls_;
   paxos::Instant now_{};
   std::vector<Waiting> waiting_;
+  std::vector<paxos::SnapshotInfo> offered_;  // the last few, as they are stored
   Answers answers_;
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "lockservice/member_rules.h"
 #include "paxos/check.h"
 #include "paxos/codec/archive.h"
 
@@ -80,6 +81,9 @@ struct Judge {
   Verdict operator()(const CloseRequest& /*close*/) const { return std::nullopt; }
   Verdict operator()(const ReadRequest& read) const { return std::visit(*this, read.query); }
   Verdict operator()(const StatusRequest& /*status*/) const { return std::nullopt; }
+  Verdict operator()(const ChangeMembersRequest& request) const {
+    return VerdictOf(ValidateChange(request.change));
+  }
 };
 
 }  // namespace

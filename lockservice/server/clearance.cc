@@ -12,6 +12,15 @@ namespace lockservice {
 // rules are behind does no harm.
 void Server::OnRequest(paxos::Instant now, ConnectionId from, Request request,
                        Clearance clearance) {
+  if (!clearance.refusal && clearance.on_change) {
+    const std::size_t before = responses_.size();
+    OnRequest(now, from, std::move(request));
+    if (responses_.size() == before) return;
+    const auto* result =
+        std::get_if<ChangeResult>(std::get_if<ResponseBody>(&responses_.back().body));
+    if (result != nullptr) clearance.on_change(*result);
+    return;
+  }
   if (!clearance.refusal && !clearance.owner && !clearance.call_refusal)
     return OnRequest(now, from, std::move(request));
   now_ = now;

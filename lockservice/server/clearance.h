@@ -12,6 +12,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string_view>
 
@@ -38,6 +39,9 @@ struct Clearance {
   std::optional<Refused> refusal{};       // the sender may not ask this at all
   std::optional<SessionOwner> owner{};    // it may not use the sessions of other owners
   std::optional<Refused> call_refusal{};  // it may make calls, but not this one
+  // Told within Server::OnRequest what a change of members is answered. So the audit log gets its
+  // line also if the sender leaves before the answer is sent.
+  std::function<void(const ChangeResult&)> on_change{};
 };
 
 }  // namespace lockservice

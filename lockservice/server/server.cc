@@ -31,9 +31,15 @@ bool AddsSomething(const Operation& operation) {
 
 paxos::SessionServerOptions SessionOptionsOf(const ServerOptions& options) {
   std::map<paxos::NodeId, std::string> addresses;
-  for (const auto& [node, identity] : options.nodes)
+  paxos::ReplicaOptions replica = options.replica;
+  std::vector<paxos::MemberInfo>& known = replica.known_members;
+  for (const auto& [node, identity] : options.nodes) {
     addresses.emplace(node, identity.client_address);
-  return {.replica = options.replica,
+    if (std::ranges::find(known, node, &paxos::MemberInfo::node) != known.end()) continue;
+    known.push_back(
+        {.node = node, .name = identity.name, .client_address = identity.client_address});
+  }
+  return {.replica = std::move(replica),
           .sessions = options.sessions,
           .keeper = options.keeper,
           .requests = options.requests,
@@ -161,8 +167,12 @@ StatusResult Server::DescribeNode() const {
   status.role = ShortText(state.role);
   status.leader = state.leader;
   if (status.leader) {
-    const auto leader = options_.nodes.find(*status.leader);
-    if (leader != options_.nodes.end()) status.leader_address = leader->second.client_address;
+    const paxos::Configuration members = replica.KnownMembers();
+    if (const paxos::MemberInfo* leader = members.Find(*status.leader)) {
+      status.leader_address = leader->client_address;
+    } else if (options_.nodes.contains(*status.leader)) {  // this node's log is behind
+      status.leader_address = options_.nodes.at(*status.leader).client_address;
+    }
   }
   status.promised = replica.acceptor().promised();
   status.chosen_prefix = replica.learner().prefix();

@@ -45,7 +45,8 @@ struct ServerOptions {
   paxos::SessionTableOptions sessions{};
   paxos::SessionKeeperOptions keeper{};
   LockTableOptions locks{};
-  std::map<paxos::NodeId, ServerIdentity> nodes{};  // every node of the cluster
+  // This node, and the others that are known at the start. The log has those that join later.
+  std::map<paxos::NodeId, ServerIdentity> nodes{};
   RequestTableOptions requests{};
   // S23: so often the server makes a linearizable read of its own, to know the age of its state.
   // None: it learns the age only from the reads of clients.
@@ -116,6 +117,7 @@ class Server final : private paxos::SessionServerEvents {
   [[nodiscard]] paxos::CommandIndex applied() const { return calls_.applied(); }
   [[nodiscard]] paxos::LogTime log_time() const { return calls_.log_time(); }
   [[nodiscard]] StatusResult DescribeNode() const;
+  [[nodiscard]] MembersResult DescribeMembers(paxos::Instant now) const;
   // As a StaleReadRequest would be answered, for code in the same process. `query` must be valid.
   [[nodiscard]] StaleResult Peek(paxos::Instant now, const Query& query) const;
   // As StaleResult::age.
@@ -124,6 +126,8 @@ class Server final : private paxos::SessionServerEvents {
   [[nodiscard]] std::size_t pending() const { return calls_.pending(); }
   // For StatusResult: the shell's count of client connections.
   void set_connections(std::size_t connections) { connections_ = connections; }
+  // For MembersResult.
+  void set_cluster(paxos::ClusterId cluster) { cluster_ = cluster; }
 
  private:
   // Asks the reads of CheckAge, and is sent nothing.
@@ -142,6 +146,9 @@ class Server final : private paxos::SessionServerEvents {
   void On(const Asker& asker, ReadRequest read);
   void On(const Asker& asker, StaleReadRequest read);
   void On(const Asker& asker, StatusRequest status);
+  void On(const Asker& asker, MembersRequest members);
+  void On(const Asker& asker, const ChangeMembersRequest& request);
+  void On(const Asker& asker, HandOverRequest request);
   // Whether the log takes this command of a user; a server that does not lead cannot tell.
   [[nodiscard]] bool HasRoomFor(const paxos::SessionCommand& command) const;
   [[nodiscard]] Refused LogIsFull() const;
@@ -152,6 +159,7 @@ class Server final : private paxos::SessionServerEvents {
   void AnswerWatch(const Asker& asker, ReadEvents read);
   // None: the asker has read too much in this turn, and is told so.
   std::optional<ReadResult> ResultFor(const Asker& asker, const Query& query);
+  void AnswerChange(const Asker& asker, paxos::ChangeAnswer answer);
   void CheckAge();
   void Reply(const Asker& asker, ResponseBody body);
   [[nodiscard]] QueryReply Answer(const Query& query) const;
@@ -165,6 +173,7 @@ class Server final : private paxos::SessionServerEvents {
   std::optional<paxos::Instant> current_at_;  // the state has all that was acknowledged before
   paxos::Instant next_age_check_ = options_.age_check_interval ? paxos::Instant{} : paxos::kNever;
   std::size_t connections_ = 0;
+  paxos::ClusterId cluster_{};
   std::vector<OutgoingResponse> responses_;
   std::map<ConnectionId, std::size_t> read_bytes_;  // in responses_, of answers to reads
   std::size_t searched_bytes_ = 0;                  // that were looked through for them

@@ -1,6 +1,7 @@
 #include "lockservice/server/server_io.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "lockservice/access/native_caller.h"
@@ -80,7 +81,9 @@ ServerLoop::ServerLoop(paxos::net::Runtime& runtime, paxos::net::TcpTransport& t
     : NodeLoop(runtime, transport, server.node()),
       runtime_(runtime),
       server_(server),
-      options_(options) {}
+      options_(options) {
+  server_.set_cluster(options.cluster);
+}
 
 ServerLoop::~ServerLoop() = default;
 
@@ -116,6 +119,7 @@ Status ServerLoop::OpenPorts() {
   if (!listener.has_value()) return listener.error().Annotate("open the client port");
   listener_ = std::move(*listener);
   is_serving_ = true;
+  TellAccessOfMembers();
   return Status::Ok();
 }
 
@@ -124,9 +128,20 @@ paxos::Instant ServerLoop::OnTurn(paxos::Instant now) {
   if (server_.next_wakeup() <= now) server_.OnTime(now);
   server_.set_connections(ports_.size());
   server_.Drain(now);
+  TellAccessOfMembers();
   SendResponses(now);
   asked_at_.reset();
   return server_.next_wakeup();
+}
+
+// [M1] The certificate of a server counts for as long as that is a member.
+void ServerLoop::TellAccessOfMembers() {
+  const paxos::Configuration& newest = server_.node().replica().configurations().newest();
+  if (options_.access == nullptr || newest.version == members_version_) return;
+  members_version_ = newest.version;
+  std::set<paxos::NodeId> members{server_.node().replica().options().self};
+  for (const paxos::MemberInfo& member : newest.members) members.insert(member.node);
+  options_.access->SetMembers(std::move(members));
 }
 
 void ServerLoop::SendResponses(paxos::Instant now) {

@@ -126,6 +126,11 @@ TEST(DemandsTest, OfRequests) {
       {StaleReadRequest{{GetLock{"a/x"}}}, kReaders},
       {StatusRequest{}, kEverybody},
       {LoginRequest{}, kEverybody},
+      {MembersRequest{}, kEverybody},
+      {ChangeMembersRequest{{}, paxos::AddMember{}}, "admin"},
+      {ChangeMembersRequest{{}, paxos::RemoveMember{}}, "admin"},
+      {ChangeMembersRequest{{}, paxos::UpdateMember{}}, "admin"},
+      {HandOverRequest{}, "admin"},
   });
   EXPECT_EQ(WhoMay(DemandOf(BackupRequest{})), "admin");
 }

@@ -1,0 +1,55 @@
+// A connection to one server, for one request about members at a time. It makes one attempt.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "lockservice/client/identity_io.h"
+#include "lockservice/protocol.h"
+#include "net/connection.h"
+#include "net/peers/dial.h"
+#include "net/runtime.h"
+
+namespace lockservice {
+
+class MembersLink final : private paxos::net::DialEvents, private paxos::net::ConnectionHandler {
+ public:
+  // Connects, and asks a MembersRequest. `runtime` must outlive it.
+  MembersLink(paxos::net::Runtime& runtime, std::string endpoint, ClientIdentity identity);
+
+  // Only after an answer.
+  void Ask(RequestBody request);
+
+  // It has an answer or a failure, which is so within seconds.
+  [[nodiscard]] bool is_done() const { return answer_ || !failure_.ok(); }
+  // Null: there is none of that type.
+  template <class Answer>
+  [[nodiscard]] const Answer* answer() const {
+    return answer_ ? std::get_if<Answer>(&*answer_) : nullptr;
+  }
+  // With the codes of members_io.h. A refusal is a failure too.
+  [[nodiscard]] const paxos::Status& failure() const { return failure_; }
+  [[nodiscard]] const std::string& endpoint() const { return endpoint_; }
+  // As its hello says; 0 before that.
+  [[nodiscard]] paxos::NodeId node() const { return node_; }
+
+ private:
+  void OnConnected(std::unique_ptr<paxos::net::Connection> connection,
+                   const paxos::net::Hello& theirs) override;
+  void OnDialFailed(paxos::net::DialFailure how, const paxos::Status& why) override;
+  paxos::Status OnFrame(paxos::net::Connection& connection, const paxos::Frame& frame) override;
+  void OnClosed(paxos::net::Connection& connection, const paxos::Status& why) override;
+
+  const std::string endpoint_;
+  const ClientIdentity identity_;
+  paxos::net::Timer silence_;
+  std::optional<paxos::net::Dial> dial_;
+  std::unique_ptr<paxos::net::Connection> connection_;
+  paxos::NodeId node_{};
+  RequestId asked_{};
+  std::optional<ResponseBody> answer_;
+  paxos::Status failure_{};
+};
+
+}  // namespace lockservice

@@ -1,0 +1,76 @@
+#include "lockservice/member_rules.h"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "lockservice/cluster_file/cluster_file.h"
+
+namespace lockservice {
+namespace {
+
+using paxos::Status;
+using paxos::net::Address;
+
+Status BadField(const std::string& field, const std::string& why) {
+  return {paxos::ErrorCode::kInvalidArgument, field + ": " + why};
+}
+
+bool MayStandInAnAddress(char c) {
+  return c > ' ' && c <= '~' && c != '"' && c != '\\' && c != ',';
+}
+
+// Members' addresses are compared as texts, so each has one spelling.
+paxos::Result<Address> MemberAddress(const std::string& field, const std::string& text) {
+  if (text.size() > paxos::kMemberAddressBytesMax)
+    return BadField(field,
+                    "has more than " + std::to_string(paxos::kMemberAddressBytesMax) + " bytes");
+  if (!std::ranges::all_of(text, MayStandInAnAddress))
+    return BadField(field, "has a character that no address has");
+  paxos::Result<Address> address = paxos::net::ParseAddress(text);
+  if (!address.has_value()) return address.error().Annotate(field);
+  if (address->port == 0) return BadField(field, "needs a port");
+  if (ShortText(*address) != text) return BadField(field, "write it as " + ShortText(*address));
+  return address;
+}
+
+Status ValidateAsInClusterFile(const ClusterNode& node) {
+  constexpr std::string_view kPath = "nodes[0].";
+  Status valid = Validate(ClusterFile{.cluster = paxos::ClusterId(1), .nodes = {node}});
+  if (!valid.message().starts_with(kPath)) return valid;
+  return {valid.code(), valid.message().substr(kPath.size())};
+}
+
+struct ChangeRules {
+  Status operator()(const paxos::AddMember& add) const {
+    const paxos::MemberInfo& member = add.member;
+    const paxos::Result<Address> peer = MemberAddress("peer", member.peer_address);
+    if (!peer.has_value()) return peer.error();
+    const paxos::Result<Address> client = MemberAddress("client", member.client_address);
+    if (!client.has_value()) return client.error();
+    if (*peer == *client) return BadField("client", "must differ from the peer address");
+    if (member.replaces == member.node && member.node != paxos::NodeId{})
+      return BadField("id", "is that of the member to be replaced: a replacement needs a new disk");
+    return ValidateAsInClusterFile({member.name, member.node, *peer, *client});
+  }
+  Status operator()(const paxos::RemoveMember& /*remove*/) const { return Status::Ok(); }
+  Status operator()(const paxos::UpdateMember& update) const {
+    const Status peer = IfGiven("peer", update.peer_address);
+    return peer.ok() ? IfGiven("client", update.client_address) : peer;
+  }
+
+  static Status IfGiven(const std::string& field, const std::optional<std::string>& text) {
+    if (!text) return Status::Ok();
+    const paxos::Result<Address> address = MemberAddress(field, *text);
+    return address.has_value() ? Status::Ok() : address.error();
+  }
+};
+
+}  // namespace
+
+Status ValidateChange(const paxos::MemberChange& change) {
+  return std::visit(ChangeRules{}, change);
+}
+
+}  // namespace lockservice
