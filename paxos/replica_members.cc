@@ -83,7 +83,9 @@ Situation Replica::Survey() const {
   return {.configurations = configurations(),
           .latest = Completed(latest, options_.known_members),
           .is_ready = [this](NodeId node) { return IsReady(node); },
-          .has_heard_all = HasHeardAll()};
+          .has_heard_all = HasHeardAll(),
+          .is_settled = latest.version == 0 ||
+                        learner_.prefix().next() >= configurations().FirstSlotToDropIn()};
 }
 
 bool Replica::IsReady(NodeId node) const {
@@ -152,8 +154,8 @@ void Replica::TendMembers() {
     HandOverIfDue();
 }
 
-// A change takes effect some slots later, and a leaving member waits for more. Nobody may have a
-// command for them.
+// A change takes effect some slots later, and it takes more until the new voters have stored that.
+// Nobody may have a command for them.
 void Replica::OpenSlots() {
   if (!IsLeading()) return;
   if (handover_) return TellSuccessor();
@@ -166,8 +168,9 @@ void Replica::OpenSlots() {
   proposer_.OpenSlots(now_, prefix);
   const Configuration& newest = configurations().newest();
   if (newest.version == 0) return;
-  const bool is_left = newest.FindAny(MemberRole::kLeaving) != nullptr;
-  proposer_.FillUpTo(now_, prefix, is_left ? configurations().FirstSlotToDropIn() : newest.from);
+  const bool is_first_step = newest.FindAny(MemberRole::kLearner) != nullptr;
+  proposer_.FillUpTo(now_, prefix,
+                     is_first_step ? newest.from : configurations().FirstSlotToDropIn());
 }
 
 // ---- what it is like ------------------------------------------------------------------------

@@ -75,8 +75,10 @@ std::string NotReady(const Configuration& configuration, const Situation& now) {
 Plan FollowAdding(const MemberInfo& wanted, const MemberInfo& listed, const Situation& now) {
   const Configuration& current = now.configurations.current();
   if (listed.role == MemberRole::kLeaving) return Decline(TitleOf(listed) + " is being removed");
-  if (current.IsVoter(wanted.node) && current.Find(wanted.replaces) == nullptr)
-    return Achieved(TitleOf(listed) + " votes");
+  if (current.IsVoter(wanted.node) && current.Find(wanted.replaces) == nullptr) {
+    if (now.is_settled) return Achieved(TitleOf(listed) + " votes");
+    return UnderWay("the voters are storing that " + TitleOf(listed) + " votes");
+  }
   if (now.latest.IsVoter(wanted.replaces) && listed.replaces != wanted.replaces)
     return Decline(TitleOf(listed) + " is a member already: a replacement needs a new disk");
   const std::optional<std::string> wait = WaitsFor(now);

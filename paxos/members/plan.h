@@ -19,6 +19,9 @@ struct Situation {
   std::function<bool(NodeId)> is_ready{};
   // Every member has had the time to answer this leader: whoever is not ready is in trouble.
   bool has_heard_all = true;
+  // A quorum of the newest voters knows for good that they are in force. Before that, a restart can
+  // take the cluster back to needing a quorum of the old ones.
+  bool is_settled = true;
 };
 
 struct Plan {
