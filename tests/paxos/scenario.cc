@@ -105,6 +105,8 @@ void Set(const std::string& setting, ReplicaOptions* options) {
   const std::string& value = Word(parts, 1);
   if (name == "alpha")
     options->alpha = static_cast<std::uint32_t>(Number(value));
+  else if (name == "level")
+    options->levels.core = static_cast<std::uint32_t>(Number(value));
   else if (name == "batch_commands_max")
     options->batch_commands_max = Number(value);
   else if (name == "fetch_bytes_max")
@@ -129,15 +131,30 @@ std::vector<Record> Past(const Words& words) {
   throw std::runtime_error("no such past: " + what);
 }
 
+// "n1 n4", or "n1 n4 for n3": the first node is the one that is asked
+AddMember AdditionOf(const Words& words) {
+  AddMember add{{.node = Node(Word(words, 1))}};
+  if (words.size() == 2) return add;
+  if (words[2] != "for") throw std::runtime_error("expected: for <node>");
+  add.member.replaces = Node(Word(words, 3));
+  return add;
+}
+
+Telling TellingOf(const std::string& word) {
+  if (word == "quietly") return Telling::kQuietly;
+  if (word == "briefly") return Telling::kBriefly;
+  return word == "silently" ? Telling::kSilently : Telling::kEverything;
+}
+
 class Player {
  public:
   std::string Do(const std::string& line) {
     Words words = Split(line, ' ');
-    const bool is_quiet = Word(words, 0) == "quietly";
-    if (is_quiet) words.erase(words.begin());
+    const Telling telling = TellingOf(Word(words, 0));
+    if (telling != Telling::kEverything) words.erase(words.begin());
     if (Word(words, 0) == "nodes") return Begin(words);
     if (!world_) throw std::runtime_error("a story begins with: nodes <count>");
-    world_->SetQuiet(is_quiet);
+    world_->SetTelling(telling);
     const auto command = Commands().find(Word(words, 0));
     if (command == Commands().end()) throw std::runtime_error("no such command: " + words[0]);
     words.erase(words.begin());
@@ -200,6 +217,21 @@ class Player {
         {"choose",
          [](World& w, const Words& a) { w.Choose(Node(Word(a, 0)), Word(a, 1), Nodes(a, 2)); }},
         {"settle", [](World& w, const Words& /*a*/) { w.Settle(); }},
+        {"join", [](World& w, const Words& a) { w.Join(Node(Word(a, 0))); }},
+        {"add", [](World& w, const Words& a) { w.ChangeMembers(Node(Word(a, 0)), AdditionOf(a)); }},
+        {"remove",
+         [](World& w, const Words& a) {
+           w.ChangeMembers(Node(Word(a, 0)), RemoveMember{Node(Word(a, 1))});
+         }},
+        {"hand-over",
+         [](World& w, const Words& a) { w.HandOver(Node(Word(a, 0)), Node(Word(a, 1))); }},
+        {"beat",
+         [](World& w, const Words& a) {
+           for (std::uint64_t left = a.size() > 1 ? Number(a[1]) : 1; left > 0; --left)
+             w.Beat(Node(Word(a, 0)));
+         }},
+        {"save", [](World& w, const Words& a) { w.Save(Node(Word(a, 0))); }},
+        {"members", [](World& w, const Words& a) { w.ShowMembers(Node(Word(a, 0))); }},
         {"show", [](World& w, const Words& a) { w.Show(Node(Word(a, 0))); }},
     };
     return commands;

@@ -13,6 +13,11 @@ void Disk::Write(std::vector<Record> batch, PersistSeq seq) {
   waiting_.push_back(Batch{std::move(batch), seq});
 }
 
+void Disk::Write(const SnapshotNaming& naming, PersistSeq seq) {
+  Write(std::vector<Record>{}, seq);
+  waiting_.back().naming = naming;
+}
+
 void Disk::Sync(std::size_t batches) {
   for (; batches > 0 && !waiting_.empty(); --batches) {
     Apply(waiting_.front());
@@ -27,6 +32,10 @@ void Disk::Crash(std::size_t kept) {
 
 void Disk::Apply(const Batch& batch) {
   for (const Record& record : batch.records) Put(record);
+  if (batch.naming) {
+    state_.snapshot = batch.naming->snapshot;
+    Forget(batch.naming->forgotten);
+  }
   state_.persisted = batch.seq;
   for (const Record& record : batch.records) {
     const auto* learned = std::get_if<LearnedRecord>(&record);

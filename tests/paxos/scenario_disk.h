@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "paxos/record.h"
@@ -15,6 +16,7 @@ namespace paxos::scenario {
 class Disk {
  public:
   void Write(std::vector<Record> batch, PersistSeq seq);
+  void Write(const SnapshotNaming& naming, PersistSeq seq);
 
   // The oldest batches that wait become durable.
   void Sync(std::size_t batches);
@@ -35,11 +37,13 @@ class Disk {
   // A past that the test invents. Before the replica starts.
   void Put(const Record& record);
   void Forget(Slot up_to);
+  void BeginAt(const Levels& levels) { state_.snapshot.position.levels = levels; }
 
  private:
   struct Batch {
     std::vector<Record> records{};
     PersistSeq seq{};
+    std::optional<SnapshotNaming> naming{};  // in place of records
   };
   void Apply(const Batch& batch);
 

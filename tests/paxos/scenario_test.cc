@@ -79,7 +79,8 @@ TEST(PlayTest, KeepsCommentsAndReplacesWhatWasSaid) {
 TEST(PlayTest, RefusesWhatItDoesNotUnderstand) {
   for (const char* bad :
        {"> campaign n1\n", "> nodes x\n", "> nodes 1\n> fly n1\n", "> nodes 1\n> campaign n2\n",
-        "> nodes 1\n> tick n1 5\n", "> nodes 1 wings=2\n"})
+        "> nodes 1\n> tick n1 5\n", "> nodes 1 wings=2\n", "> nodes 1\n> join n2\n",
+        "> nodes 1 level=3\n> join n1\n", "> nodes 1 level=3\n> add n1 n2 with n1\n"})
     EXPECT_THROW(Play(bad), std::runtime_error) << bad;
 }
 

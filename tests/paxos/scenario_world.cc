@@ -6,8 +6,6 @@
 namespace paxos::scenario {
 namespace {
 
-std::string Name(NodeId node) { return "n" + ToText(node); }
-
 std::string Kind(const Message& message) {
   return std::visit([](const auto& m) { return std::string(m.kName); }, message);
 }
@@ -16,10 +14,12 @@ std::string RoleOf(const Replica& replica) {
   const Proposer& proposer = replica.proposer();
   if (const Leading* leading = proposer.leading()) return "leads in " + ToText(leading->ballot);
   if (const Preparing* p = proposer.preparing()) return "prepares " + ToText(p->ballot);
-  return "follows";
+  return replica.is_removed() ? "is removed" : "follows";
 }
 
 }  // namespace
+
+std::string Name(NodeId node) { return "n" + ToText(node); }
 
 bool Pattern::Matches(const Envelope& envelope) const {
   if (from != NodeId{} && envelope.from != from) return false;
@@ -36,10 +36,15 @@ World::World(const ReplicaOptions& options, std::uint64_t count) : options_(opti
   for (std::uint64_t i = 1; i <= count; ++i) voters.push_back(NodeId{i});
   options_.membership = Membership(voters);
   options_.introductions_max = Duration{};
-  for (const NodeId voter : voters) {
-    members_[voter].id = voter;
-    Start(members_[voter]);
-  }
+  options_.covered_log_bytes = 0;
+  for (const NodeId voter : voters) Create(voter);
+}
+
+void World::Create(NodeId node) {
+  Member& member = members_[node];
+  member.id = node;
+  member.disk.BeginAt(options_.levels);
+  Start(member);
 }
 
 World::Member& World::At(NodeId node) {
@@ -59,6 +64,7 @@ void World::Start(Member& member) {
   options.self = member.id;
   options.seed = member.id.value();
   options.life = 100 * member.id.value() + ++member.life;
+  options.has_joined = !options.membership.Lists(member.id);
   member.role = "follows";
   member.proposals = 0;
   member.reads = 0;
@@ -126,7 +132,7 @@ void World::LinkDown(NodeId node, NodeId peer) {
 
 void World::Sync(NodeId node, std::size_t batches) {
   Member& member = At(node);
-  if (member.disk.waiting() == 0) return Say(Name(node) + " has nothing to sync");
+  if (member.disk.waiting() == 0) return Complain(Name(node) + " has nothing to sync");
   member.disk.Sync(batches);
   Detail(Name(node) + " disk holds #" + ToText(member.disk.durable()));
   Running(node).OnDurable(member.now, member.disk.durable());
@@ -156,6 +162,9 @@ void World::Drain(Member& member) {
     is_quiet = output.empty() && !opened;
     CarryOut(member, std::move(output));
     ReportRole(member);
+    if (!is_quiet || !member.saved) continue;
+    member.replica->OnSnapshotSaved(member.now, *std::exchange(member.saved, std::nullopt));
+    is_quiet = false;
   }
 }
 
@@ -170,11 +179,13 @@ bool World::OpenGate(Member& member) {
 
 void World::CarryOut(Member& member, Output output) {
   for (const Record& record : output.persist)
-    Detail(Name(member.id) + " writes #" + ToText(output.persist_seq) + " " + ToText(record));
+    Detail(Name(member.id) + " writes #" + ToText(output.persist_seq) + " " +
+           ToText(Readable(record)));
   if (!output.persist.empty()) member.disk.Write(std::move(output.persist), output.persist_seq);
   for (const ServeChosen& wish : output.serve)
     output.send.push_back(Outgoing{wish.to, {}, ReadChosen(member, wish)});
   Send(member, output.send);
+  CarryOut(member, output.snapshots);
   for (const Delivery& delivery : output.apply) Apply(member, delivery);
   for (const Done& done : output.done) Say(Name(member.id) + " answers " + ToText(done));
 }
@@ -191,7 +202,8 @@ void World::Send(Member& member, const std::vector<Outgoing>& send) {
     const bool has_more = i + 1 < send.size() && send[i + 1].message == send[i].message;
     link += Name(send[i].to) + (has_more ? "," : " ");
     if (has_more) continue;
-    Detail(link + ToText(send[i].message) + (waits ? " after #" + ToText(send[i].after) : ""));
+    Detail(link + ToText(Readable(send[i].message)) +
+           (waits ? " after #" + ToText(send[i].after) : ""));
     link = Name(member.id) + "->";
   }
   for (const Outgoing& outgoing : send) {
@@ -214,9 +226,12 @@ void World::Depart(Member& member, const Outgoing& outgoing) {
 
 void World::Apply(const Member& member, const Delivery& delivery) {
   const bool is_void = delivery.standing == EntryStanding::kVoid;
-  Say(Name(member.id) + " applies slot " + ToText(delivery.slot) + " " + ToText(*delivery.entry) +
-      (is_void ? " VOID" : "") + ", log time " + ToText(delivery.log_time));
-  const auto known = applied_.emplace(delivery.slot, delivery).first;
+  const auto [known, is_first] = applied_.emplace(delivery.slot, delivery);
+  if (is_first || telling_ < Telling::kBriefly) {
+    Say(Name(member.id) + " applies slot " + ToText(delivery.slot) + " " +
+        ToText(*Readable(delivery.entry)) + (is_void ? " VOID" : "") + ", log time " +
+        ToText(delivery.log_time));
+  }
   if (known->second != delivery)
     throw std::runtime_error("agreement is broken: elsewhere it was " + ToText(known->second));
 }
@@ -233,7 +248,7 @@ void World::ReportRole(Member& member) {
 std::vector<Envelope>::iterator World::Find(const Pattern& pattern) {
   const auto found = std::find_if(wire_.begin(), wire_.end(),
                                   [&](const Envelope& e) { return pattern.Matches(e); });
-  if (found == wire_.end()) Say("no such message is on its way");
+  if (found == wire_.end()) Complain("no such message is on its way");
   return found;
 }
 
@@ -241,6 +256,7 @@ void World::Arrive(const Envelope& envelope) {
   Member& to = At(envelope.to);
   Detail(Name(to.id) + " gets " + Kind(envelope.message) + " from " + Name(envelope.from));
   if (!to.replica) return Detail("  lost: " + Name(to.id) + " is down");
+  to.replica->OnPeerLevels(envelope.from, options_.levels);
   to.replica->Receive(to.now, envelope);
   Drain(to);
 }
@@ -284,7 +300,7 @@ void World::Hold(const Pattern& pattern) {
 void World::Release(const Pattern& pattern) {
   const auto found = std::find_if(held_.begin(), held_.end(),
                                   [&](const Envelope& e) { return pattern.Matches(e); });
-  if (found == held_.end()) return Say("no such message is held");
+  if (found == held_.end()) return Complain("no such message is held");
   wire_.push_back(*found);
   held_.erase(found);
 }
@@ -313,22 +329,22 @@ void World::Lose(NodeId from) {
 }
 
 void World::Elect(NodeId node, const std::vector<NodeId>& voters) {
-  const bool was_quiet = std::exchange(is_quiet_, true);
+  const Telling before = std::exchange(telling_, std::max(telling_, Telling::kQuietly));
   Campaign(node);
   SyncAll(node);
   Exchange(node, voters, "Prepare");
   if (Running(node).IsLeading()) Exchange(node, voters, "Heartbeat");
   Lose(node);
-  is_quiet_ = was_quiet;
+  telling_ = before;
 }
 
 void World::Choose(NodeId node, const std::string& command, const std::vector<NodeId>& voters) {
-  const bool was_quiet = std::exchange(is_quiet_, true);
+  const Telling before = std::exchange(telling_, std::max(telling_, Telling::kQuietly));
   Propose(node, {command});
   SyncAll(node);
   Exchange(node, voters, "Accept");
   Lose(node);
-  is_quiet_ = was_quiet;
+  telling_ = before;
 }
 
 void World::Settle() {
@@ -345,8 +361,12 @@ void World::Settle() {
 
 // ---- looking --------------------------------------------------------------------------------
 
+void World::Say(const std::string& line) {
+  if (telling_ != Telling::kSilently) transcript_ += line + "\n";
+}
+
 void World::Detail(const std::string& line) {
-  if (!is_quiet_) Say(line);
+  if (telling_ == Telling::kEverything) Say(line);
 }
 
 void World::Show(NodeId node) {

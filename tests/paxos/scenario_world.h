@@ -20,6 +20,9 @@
 
 namespace paxos::scenario {
 
+// "n1"
+std::string Name(NodeId node);
+
 // Messages that a command means: "n1->n2 Accept slot=5", "*->n3".
 struct Pattern {
   NodeId from{};                      // 0 = any
@@ -28,6 +31,19 @@ struct Pattern {
   std::vector<std::string> fields{};  // each stands in the message's text
   [[nodiscard]] bool Matches(const Envelope& envelope) const;
 };
+
+// How much of what happens is written down.
+enum class Telling : std::uint8_t {
+  kEverything,
+  kQuietly,  // what is applied and answered, and who leads
+  kBriefly,  // the same, but each slot only where it is applied first
+  kSilently,
+};
+
+// With a configuration in words, "v1: 1 2 3, 4 learns for 3", in place of its bytes.
+SharedEntry Readable(const SharedEntry& entry);
+Message Readable(Message message);
+Record Readable(Record record);
 
 class World {
  public:
@@ -70,10 +86,19 @@ class World {
   // Disks sync and messages arrive until nothing is left to do. Time stands still.
   void Settle();
 
+  // ---- members and snapshots (scenario_members.cc)
+  // One more node, with an empty disk, which waits to be added.
+  void Join(NodeId node);
+  void ChangeMembers(NodeId node, const MemberChange& change);
+  void HandOver(NodeId node, NodeId to);
+  // A heartbeat's time passes for all, `node` looks at its timers, and everything settles.
+  void Beat(NodeId node);
+  void Save(NodeId node);
+  void ShowMembers(NodeId node);
+
   void Show(NodeId node);
 
-  // Only what is applied, answered and who leads.
-  void SetQuiet(bool is_quiet) { is_quiet_ = is_quiet; }
+  void SetTelling(Telling telling) { telling_ = telling; }
   // The lines since the last call.
   std::string TakeTranscript() { return std::exchange(transcript_, {}); }
 
@@ -89,15 +114,18 @@ class World {
     std::string role{};
     std::uint64_t proposals = 0;  // a new life numbers from 1 again
     std::uint64_t reads = 0;
+    std::optional<SnapshotInfo> saved{};  // the replica is to be told of it
   };
 
   Member& At(NodeId node);
   Replica& Running(NodeId node);
+  void Create(NodeId node);
   void Start(Member& member);
   void StartSilently(Member& member);
   void Drain(Member& member);
   [[nodiscard]] bool OpenGate(Member& member);
   void CarryOut(Member& member, Output output);
+  void CarryOut(Member& member, const SnapshotWork& work);
   [[nodiscard]] ChosenRange ReadChosen(const Member& member, const ServeChosen& wish) const;
   void Send(Member& member, const std::vector<Outgoing>& send);
   void Depart(Member& member, const Outgoing& outgoing);
@@ -108,7 +136,8 @@ class World {
   void Exchange(NodeId node, const std::vector<NodeId>& voters, const char* question);
   void SyncAll(NodeId node);
   void Lose(NodeId from);
-  void Say(const std::string& line) { transcript_ += line + "\n"; }
+  void Complain(const std::string& line) { transcript_ += line + "\n"; }
+  void Say(const std::string& line);
   void Detail(const std::string& line);
 
   ReplicaOptions options_;
@@ -117,7 +146,7 @@ class World {
   std::vector<Envelope> held_;
   std::set<std::pair<NodeId, NodeId>> cut_;  // from, to
   std::map<Slot, Delivery> applied_;         // by anybody: no two may differ
-  bool is_quiet_ = false;
+  Telling telling_ = Telling::kEverything;
   std::string transcript_;
 };
 
