@@ -47,15 +47,18 @@ Status Genesis::ValidateForJoiner(NodeId self) const {
 }
 
 std::string ShortText(const Genesis& genesis) {
-  return "members " + ListOf(genesis.membership) + " with alpha " + std::to_string(genesis.alpha);
+  return "founders " + ListOf(genesis.membership) + " with alpha " + std::to_string(genesis.alpha);
 }
 
 Status RefuseGenesis(const std::string& found, const Genesis& given) {
-  return {ErrorCode::kForeign,
-          "it is for " + found + ", and the node was started with " + ShortText(given) +
-              ". Both are fixed once a cluster has begun: nodes that go by different members could "
-              "decide without each other, and acknowledged data would be lost [M1]. Start the node "
-              "with what its disk is for, or make a new cluster on new disks"};
+  return {
+      ErrorCode::kForeign,
+      "it is for " + found + ", and the node was started with " + ShortText(given) +
+          ". Both stay as they were when the cluster began, also after its members have changed: "
+          "nodes that go by different founders could decide without each other, and "
+          "acknowledged data would be lost [M1]. Start the node with what its disk is for. To "
+          "add, remove or replace a member, ask the running cluster (`lockctl member`, or "
+          "Node::ChangeMembers)"};
 }
 
 }  // namespace paxos

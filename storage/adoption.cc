@@ -11,9 +11,10 @@ std::string TitleOf(GenesisDigest digest) { return "genesis " + ShortText(digest
 std::string WhatItIsFor(const std::string& directory, GenesisDigest digest) {
   const std::string title = TitleOf(digest);
   const Result<std::string> text = ReadFile(MembersPath(directory));
-  if (text && text->starts_with(title) && text->ends_with('\n'))
-    return text->substr(title.size(), text->size() - title.size() - 1);
-  return "other members or another alpha (their digest is " + ShortText(digest) + ")";
+  const std::size_t end = text ? text->find('\n', title.size()) : std::string::npos;
+  if (end != std::string::npos && text->starts_with(title))
+    return text->substr(title.size(), end - title.size());
+  return "other founders or another alpha (their digest is " + ShortText(digest) + ")";
 }
 
 // Complete under another name first, so that the file is never there in part.
@@ -38,7 +39,9 @@ Status WriteIdentity(FileSystem& files, const std::string& directory, const Iden
 
 Status WriteMembers(FileSystem& files, const std::string& directory, const Genesis& genesis) {
   return Replace(files, MembersPath(directory),
-                 TitleOf(genesis.digest()) + ShortText(genesis) + "\n");
+                 TitleOf(genesis.digest()) + ShortText(genesis) +
+                     "\nThe cluster began with these. Its members are in the log: `lockctl member` "
+                     "lists and changes them.\n");
 }
 
 Status CheckGenesis(const std::string& directory, const Identity& identity, const Genesis& given) {
@@ -53,10 +56,11 @@ Status AdoptGenesis(FileSystem& files, const std::string& directory, const Genes
   if (identity->genesis == given.digest()) return Status::Ok();
   Identity complete = *identity;
   complete.genesis = given.digest();
+  if (!given.membership.Lists(identity->node)) complete.format = kMembersFormat;
   Status written = WriteMembers(files, directory, given);
   if (written.ok()) written = WriteIdentity(files, directory, complete);
   if (written.ok()) *identity = complete;
-  return written.Annotate("write down the members");
+  return written.Annotate("write down the founders");
 }
 
 }  // namespace paxos::storage

@@ -1,10 +1,12 @@
-// Which members and which alpha a data directory is for (rule M1).
+// Which founders and which alpha a data directory is for (rule M1). They never change: who the
+// members are today is in the log.
 //
 // The digest in the file `identity` decides. The file `members` says the same in words, so that a
 // refusal can name both sides; it is believed only while it names that digest:
 //
 //   genesis 6464849094
-//   members 1, 2, 3 with alpha 64
+//   founders 1, 2, 3 with alpha 64
+//   The cluster began with these. ...
 //
 // A directory that was made without them has digest 0, and takes what the first node that is
 // started on it was started with.

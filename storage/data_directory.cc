@@ -88,6 +88,14 @@ Status InitDirectory(const std::string& directory, const Identity& identity, con
   return Init(directory, identity, &genesis, group, files);
 }
 
+Status InitJoinerDirectory(const std::string& directory, const Identity& identity,
+                           const Genesis& genesis, GroupId group, FileSystem& files) {
+  if (Status s = genesis.ValidateForJoiner(identity.node); !s.ok()) return s;
+  Identity marked = identity;
+  marked.format = kMembersFormat;
+  return Init(directory, marked, &genesis, group, files);
+}
+
 Status InitDirectory(const std::string& directory, const Identity& identity, GroupId group,
                      FileSystem& files) {
   return Init(directory, identity, nullptr, group, files);
@@ -154,13 +162,22 @@ struct Wanted {
   const StorageOptions& options;
 };
 
+// A joiner's disk is of format 3 and has its genesis from the start. A founder's can look the same,
+// but its genesis lists it, and so differs from one that does not.
+Status CheckFounders(const std::string& directory, const Identity& identity, const Genesis& given) {
+  const bool may_have_joined =
+      identity.format >= kMembersFormat && identity.genesis != GenesisDigest{};
+  const Status is_listed = may_have_joined ? Status::Ok() : given.Validate(identity.node);
+  return is_listed.ok() ? CheckGenesis(directory, identity, given) : is_listed;
+}
+
 Status OpenIdentity(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   Result<Identity> identity = ReadIdentity(parts->directory);
   if (!identity) return identity.error();
   parts->identity = *std::move(identity);
   Status status = CheckOwner(parts->identity, wanted.cluster, wanted.node);
   if (status.ok() && wanted.genesis != nullptr)
-    status = CheckGenesis(parts->directory, parts->identity, *wanted.genesis);
+    status = CheckFounders(parts->directory, parts->identity, *wanted.genesis);
   return status;
 }
 
@@ -240,7 +257,9 @@ Result<std::unique_ptr<LevelDbStorage>> OpenStorage(const std::string& directory
                                                     NodeId node, const Genesis& genesis,
                                                     GroupId group, const StorageOptions& options,
                                                     Post post, FileSystem& files) {
-  if (Status s = genesis.Validate(node); !s.ok()) return s;
+  const bool is_founder = genesis.membership.Lists(node);
+  if (Status s = is_founder ? genesis.Validate(node) : genesis.ValidateForJoiner(node); !s.ok())
+    return s;
   auto storage = Open(directory, {cluster, node, &genesis, group, options}, std::move(post), files);
   if (!storage) return storage;
   if (Status adopted = (*storage)->Adopt(genesis); !adopted.ok()) return adopted;

@@ -2,7 +2,7 @@
 //
 //   DIR/            0700, locked while in use
 //     identity      whose disk this is; written last, so it also says that the rest is complete
-//     members       which members and alpha it is for, in words (adoption.h)
+//     members       which founders and alpha it is for, in words (adoption.h)
 //     anchor        how far the log had come a second ago
 //     snapshots/    states that stand for the beginning of the log (snapshots/snapshot_store.h)
 //     condemned     only if the node's state was found to be wrong (verdict.h)
@@ -31,6 +31,11 @@ namespace paxos::storage {
 // the identity makes no sense, or the members do not list it. kNotPermitted. kIo.
 Status InitDirectory(const std::string& directory, const Identity& identity, const Genesis& genesis,
                      GroupId group, FileSystem& files = FileSystem::Posix());
+// The same for a node that joins a running cluster (ReplicaOptions::has_joined). `genesis` is that
+// of the cluster. kInvalidArgument: it lists the node, which needs a new id.
+Status InitJoinerDirectory(const std::string& directory, const Identity& identity,
+                           const Genesis& genesis, GroupId group,
+                           FileSystem& files = FileSystem::Posix());
 // The same without members: the disk takes those that its first node is started with.
 Status InitDirectory(const std::string& directory, const Identity& identity, GroupId group,
                      FileSystem& files = FileSystem::Posix());
@@ -38,8 +43,8 @@ Status InitDirectory(const std::string& directory, const Identity& identity, Gro
 // Opens it and checks all of it. Errors, with a message that names the directory:
 //   kNotFound     no such directory, or an empty one: it was never initialised
 //   kForeign      the disk of another node or cluster, or of another format version, or for other
-//                 members or another alpha than `genesis`
-//   kInvalidArgument  `genesis` makes no sense, or does not list `node`
+//                 founders or another alpha than `genesis`
+//   kInvalidArgument  `genesis` makes no sense, or does not list `node`, whose disk is no joiner's
 //   kDamaged      something is missing or wrong, or the log ends before what the anchor remembers
 //   kUnavailable  in use by another process
 //   kNotPermitted another user's, or a file in it is

@@ -9,7 +9,7 @@ namespace paxos::storage {
 namespace {
 
 constexpr std::string_view kTitle = "quorate data directory, format ";
-constexpr std::uint32_t kNewestFormat = 2;
+constexpr std::uint32_t kNewestFormat = kMembersFormat;
 
 std::string Hexadecimal(std::uint32_t number) {
   std::string digits;

@@ -7,8 +7,8 @@
 //   genesis 7012345678
 //   checksum 5ad3c0e1
 //
-// The checksum is the CRC-32C, in hexadecimal, of the lines above it. Format 2 differs in the
-// number alone: programs that know no other than 1 refuse the directory.
+// The checksum is the CRC-32C, in hexadecimal, of the lines above it. Formats 2 and 3 differ in the
+// number alone: programs that do not know it refuse the directory.
 #pragma once
 
 #include <cstdint>
@@ -21,13 +21,17 @@
 
 namespace paxos::storage {
 
+// The log has an entry that raises its level [U1].
+inline constexpr std::uint32_t kRaisedFormat = 2;
+// It has an entry or a snapshot of kMembersLevel, or the node is no founder.
+inline constexpr std::uint32_t kMembersFormat = 3;
+
 struct Identity {
   ClusterId cluster{};
   NodeId node{};
-  std::string name{};       // for people: what the cluster file calls the node; one line
-  GenesisDigest genesis{};  // of the members and the window that it was made for; 0: not known
-  // 2 once the log has an entry that raises it [U1].
-  std::uint32_t format = 1;
+  std::string name{};        // for people: what the cluster file calls the node; one line
+  GenesisDigest genesis{};   // of the founders and the window that it was made for; 0: not known
+  std::uint32_t format = 1;  // it only grows
   friend bool operator==(const Identity&, const Identity&) = default;
 };
 

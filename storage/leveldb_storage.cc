@@ -31,16 +31,28 @@ std::uint64_t BytesOf(const std::vector<NumberedBatch>& group) {
   return bytes;
 }
 
-bool HasRaise(const std::vector<NumberedBatch>& group) {
-  const auto is_raise = [](const Record& record) {
-    const auto* accepted = std::get_if<AcceptedRecord>(&record);
-    const auto* learned = std::get_if<LearnedRecord>(&record);
-    return (accepted != nullptr && RaiseOf(*accepted->entry)) ||
-           (learned != nullptr && RaiseOf(*learned->entry));
-  };
-  return std::any_of(group.begin(), group.end(), [&](const NumberedBatch& batch) {
-    return batch.naming || std::any_of(batch.records.begin(), batch.records.end(), is_raise);
-  });
+std::uint32_t FormatAt(const Levels& levels) {
+  return levels.core >= kMembersLevel ? kMembersFormat : kRaisedFormat;
+}
+
+// A node may get a configuration before the entry that raised the log for it.
+std::uint32_t FormatFor(const Entry& entry) {
+  if (const auto levels = RaiseOf(entry)) return FormatAt(*levels);
+  return ConfigurationOf(entry) ? kMembersFormat : 1;
+}
+
+std::uint32_t FormatFor(const std::vector<NumberedBatch>& group) {
+  std::uint32_t format = 1;
+  for (const NumberedBatch& batch : group) {
+    if (batch.naming) format = std::max(format, FormatAt(batch.naming->snapshot.position.levels));
+    for (const Record& record : batch.records) {
+      if (const auto* accepted = std::get_if<AcceptedRecord>(&record))
+        format = std::max(format, FormatFor(*accepted->entry));
+      if (const auto* learned = std::get_if<LearnedRecord>(&record))
+        format = std::max(format, FormatFor(*learned->entry));
+    }
+  }
+  return format;
 }
 
 DurableState ToDurableState(const LogSummary& summary, const SnapshotNaming& naming,
@@ -66,7 +78,7 @@ LevelDbStorage::LevelDbStorage(Parts parts, const StorageOptions& options, Post 
       recovered_(ToDurableState(parts_.log->summary(), parts_.log->base().naming,
                                 parts_.log->TakeAccepted())),
       handed_over_(recovered_->persisted),
-      is_marked_(parts_.identity.format > 1),
+      format_(parts_.identity.format),
       announcer_(std::move(post)),
       persister_({.commit = [this](const auto& group) { return Commit(group); },
                   .tidy = [this] { return Tidy(); },
@@ -121,7 +133,9 @@ void LevelDbStorage::HandOver(NumberedBatch batch) {
 void LevelDbStorage::SaveSnapshot(const SnapshotInfo& snapshot,
                                   std::unique_ptr<FrozenState> state) {
   worker_.Do([this, snapshot, state = std::shared_ptr<FrozenState>(std::move(state))] {
-    const Result<SnapshotInfo> saved = parts_.snapshots->Save(snapshot, *state);
+    const Status marked = MarkFor(snapshot);
+    const Result<SnapshotInfo> saved =
+        marked.ok() ? parts_.snapshots->Save(snapshot, *state) : Result<SnapshotInfo>(marked);
     announcer_.Tell([mark = snapshot.mark, saved](StorageEvents& events) {
       if (saved)
         events.OnSnapshotSaved(*saved);
@@ -134,7 +148,10 @@ void LevelDbStorage::SaveSnapshot(const SnapshotInfo& snapshot,
 void LevelDbStorage::ReceiveSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
                                      std::string part) {
   worker_.Do([this, snapshot, offset, part = std::move(part)] {
-    const Result<std::uint64_t> bytes = parts_.snapshots->Receive(snapshot, offset, part);
+    const Status marked = MarkFor(snapshot);
+    const Result<std::uint64_t> bytes = marked.ok()
+                                            ? parts_.snapshots->Receive(snapshot, offset, part)
+                                            : Result<std::uint64_t>(marked);
     announcer_.Tell([snapshot, bytes](StorageEvents& events) {
       if (!bytes)
         events.OnSnapshotLost(snapshot.mark, bytes.error());
@@ -181,6 +198,27 @@ void LevelDbStorage::RemoveForgotten() {
     worker_.Do([this] { RemoveForgotten(); });
 }
 
+// ---- the format ---------------------------------------------------------------------------------
+
+// [U1] Before anything of that format is on the disk: an older program would apply what follows an
+// entry as something else, or take a snapshot for damaged.
+Status LevelDbStorage::MarkAs(std::uint32_t format) {
+  if (format == 1) return Status::Ok();
+  const std::lock_guard lock(format_mutex_);
+  if (format <= std::max(format_, parts_.identity.format)) return Status::Ok();
+  Identity identity = parts_.identity;
+  identity.format = format;
+  const Status marked = WriteIdentity(*parts_.files, parts_.directory, identity);
+  if (marked.ok()) format_ = format;
+  return marked.Annotate("mark the directory as format " + std::to_string(format));
+}
+
+// Programs of format 1 look at no snapshot file, so format 2 can wait until the log names one.
+Status LevelDbStorage::MarkFor(const SnapshotInfo& snapshot) {
+  const std::uint32_t format = FormatAt(snapshot.position.levels);
+  return format > kRaisedFormat ? MarkAs(format) : Status::Ok();
+}
+
 // ---- the persister's thread ---------------------------------------------------------------------
 
 // What has gathered behind a slow disk can be larger than what is kept free: it goes in parts, and
@@ -208,21 +246,10 @@ Status LevelDbStorage::WriteGroup(const std::vector<NumberedBatch>& group, std::
     space_checked_at_ = written;
     if (Status room = space_.CheckWriting(); !room.ok()) return room;
   }
-  if (Status marked = MarkIfRaised(group); !marked.ok()) return marked;
+  if (Status marked = MarkAs(FormatFor(group)); !marked.ok()) return marked;
   if (Status committed = parts_.log->Commit(group); !committed.ok()) return committed;
   const Status synced = parts_.env->failure();  // [D2] LevelDB is not told of a failed sync
   return synced.ok() ? synced : Status(ErrorCode::kIo, "IO error: " + synced.message());
-}
-
-// [U1] Before anything can depend on the entry: a program of before levels would apply what follows
-// it as something else.
-Status LevelDbStorage::MarkIfRaised(const std::vector<NumberedBatch>& group) {
-  if (is_marked_ || !HasRaise(group)) return Status::Ok();
-  Identity identity = parts_.identity;
-  identity.format = 2;
-  const Status marked = WriteIdentity(*parts_.files, parts_.directory, identity);
-  is_marked_ = marked.ok();
-  return marked.Annotate("mark the directory as format 2");
 }
 
 // Others may fill the disk while this node writes little, so space is looked at here, too.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -74,10 +75,13 @@ class LevelDbStorage final : public Storage {
   void RemoveCovered(const SnapshotInfo& snapshot);
   void RemoveForgotten();
 
+  // Both threads.
+  Status MarkAs(std::uint32_t format);
+  Status MarkFor(const SnapshotInfo& snapshot);
+
   // The persister's thread.
   Status Commit(const std::vector<NumberedBatch>& group);
   Status WriteGroup(const std::vector<NumberedBatch>& group, std::uint64_t bytes);
-  Status MarkIfRaised(const std::vector<NumberedBatch>& group);
   Status Tidy();
   Status RememberInAnchor();
 
@@ -87,7 +91,8 @@ class LevelDbStorage final : public Storage {
   std::optional<DurableState> recovered_;
   PersistSeq handed_over_;
   std::uint64_t space_checked_at_ = 0;  // bytes written
-  bool is_marked_;                      // as format 2
+  std::mutex format_mutex_;
+  std::uint32_t format_;  // that the directory was marked as
   Announcer announcer_;
   Worker worker_;        // for snapshots: its thread uses the above,
   Persister persister_;  // and this one's all of it

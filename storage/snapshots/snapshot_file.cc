@@ -1,8 +1,10 @@
 #include "storage/snapshots/snapshot_file.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
+#include "paxos/check.h"
 #include "paxos/codec/crc32c.h"
 #include "storage/seal.h"
 
@@ -10,37 +12,72 @@ namespace paxos::storage {
 namespace {
 
 constexpr std::string_view kName = "snapshot";
-constexpr std::size_t kHeaderBytes = 4096;
+constexpr std::size_t kPageBytes = 4096;
+constexpr std::size_t kHeaderBytesMax = std::size_t{1} << 20;  // the most members take 125 KiB
 constexpr std::size_t kLengthBytes = 2;
+constexpr std::size_t kLongLengthBytes = 4;
+constexpr std::uint32_t kLongLengthFollows = 0xffff;
 constexpr std::size_t kBlockBytes = 64 * 1024;
 constexpr std::size_t kCrcBytes = 4;
 
 // One sync at the end would keep the disk busy for long, and the log waiting.
 constexpr std::uint64_t kBytesPerSync = 8 * 1024 * 1024;
 
-std::uint64_t OffsetOfBlock(std::uint64_t block) {
-  return kHeaderBytes + block * (kCrcBytes + kBlockBytes);
+std::uint64_t OffsetOfBlock(std::size_t header_bytes, std::uint64_t block) {
+  return header_bytes + block * (kCrcBytes + kBlockBytes);
 }
 
-std::string ToBytes(std::uint32_t crc) {
+std::string ToBytes(std::uint32_t number, std::size_t count = kCrcBytes) {
   std::string bytes;
-  for (std::size_t i = 0; i < kCrcBytes; ++i) bytes += static_cast<char>(crc >> (8 * i));
+  for (std::size_t i = 0; i < count; ++i) bytes += static_cast<char>(number >> (8 * i));
   return bytes;
 }
 
+std::uint32_t FromBytes(std::string_view bytes) {
+  std::uint32_t number = 0;
+  for (std::size_t i = 0; i < bytes.size(); ++i)
+    number |= std::uint32_t{static_cast<std::uint8_t>(bytes[i])} << (8 * i);
+  return number;
+}
+
+// Without the zeros.
+std::string HeaderOf(const SnapshotInfo& snapshot) {
+  std::string sealed;
+  SealTo(kName, snapshot, &sealed);
+  const auto length = static_cast<std::uint32_t>(sealed.size());
+  if (length < kLongLengthFollows) return ToBytes(length, kLengthBytes) + sealed;
+  return ToBytes(kLongLengthFollows, kLengthBytes) + ToBytes(length, kLongLengthBytes) + sealed;
+}
+
+// It does not depend on the state, which is written before its size and checksum are known.
+std::size_t HeaderBytesOf(SnapshotInfo snapshot) {
+  snapshot.bytes = std::numeric_limits<std::uint64_t>::max();
+  snapshot.checksum = std::numeric_limits<std::uint32_t>::max();
+  return (HeaderOf(snapshot).size() + kPageBytes - 1) / kPageBytes * kPageBytes;
+}
+
 Result<SnapshotInfo> ReadHeader(FileReader& file) {
-  const Result<std::string_view> header = file.ReadAt(0, kHeaderBytes);
+  Result<std::string_view> header = file.ReadAt(0, kPageBytes);
   if (!header) return header.error();
-  if (header->size() < kHeaderBytes) return Status(ErrorCode::kDamaged, "the header is cut off");
-  const auto low = static_cast<std::uint8_t>((*header)[0]);
-  const auto high = static_cast<std::uint8_t>((*header)[1]);
-  const std::size_t length = low | (std::size_t{high} << 8);
-  return Unseal<SnapshotInfo>(kName, header->substr(kLengthBytes).substr(0, length));
+  if (header->size() < kPageBytes) return Status(ErrorCode::kDamaged, "the header is cut off");
+  std::size_t begin = kLengthBytes;
+  std::size_t length = FromBytes(header->substr(0, kLengthBytes));
+  if (length == kLongLengthFollows) {
+    length = FromBytes(header->substr(begin, kLongLengthBytes));
+    begin += kLongLengthBytes;
+  }
+  if (length > kHeaderBytesMax) return Status(ErrorCode::kDamaged, "the header is too long");
+  if (begin + length > kPageBytes) header = file.ReadAt(0, begin + length);
+  if (!header) return header.error();
+  if (header->size() < begin + length) return Status(ErrorCode::kDamaged, "the header is cut off");
+  return Unseal<SnapshotInfo>(kName, header->substr(begin, length));
 }
 
 // A block of `size` bytes. The view lasts until the next one is read.
-Result<std::string_view> ReadBlock(FileReader& file, std::uint64_t block, std::size_t size) {
-  const Result<std::string_view> stored = file.ReadAt(OffsetOfBlock(block), kCrcBytes + size);
+Result<std::string_view> ReadBlock(FileReader& file, std::size_t header_bytes, std::uint64_t block,
+                                   std::size_t size) {
+  const Result<std::string_view> stored =
+      file.ReadAt(OffsetOfBlock(header_bytes, block), kCrcBytes + size);
   if (!stored) return stored.error();
   const bool is_whole = stored->size() == kCrcBytes + size;
   const std::string_view state = is_whole ? stored->substr(kCrcBytes) : std::string_view();
@@ -52,6 +89,9 @@ Result<std::string_view> ReadBlock(FileReader& file, std::uint64_t block, std::s
 }  // namespace
 
 // ---- writing ------------------------------------------------------------------------------------
+
+SnapshotWriter::SnapshotWriter(std::unique_ptr<File> file)
+    : file_(std::move(file)), header_bytes_(kPageBytes) {}
 
 Result<std::unique_ptr<SnapshotWriter>> SnapshotWriter::Create(FileSystem& files,
                                                                const std::string& path) {
@@ -71,8 +111,10 @@ Result<std::unique_ptr<SnapshotWriter>> SnapshotWriter::Resume(FileSystem& files
   Result<std::unique_ptr<File>> file = files.OpenExisting(path);
   if (!file) return file.error();
   std::unique_ptr<SnapshotWriter> writer(new SnapshotWriter(*std::move(file)));
+  writer->LeaveRoomFor(snapshot);
   while (snapshot.bytes - writer->bytes_ >= kBlockBytes) {
-    const Result<std::string_view> block = ReadBlock(*found, writer->blocks_, kBlockBytes);
+    const Result<std::string_view> block =
+        ReadBlock(*found, writer->header_bytes_, writer->blocks_, kBlockBytes);
     if (!block) break;  // written in part, or not yet
     ++writer->blocks_;
     writer->bytes_ += block->size();
@@ -81,12 +123,18 @@ Result<std::unique_ptr<SnapshotWriter>> SnapshotWriter::Resume(FileSystem& files
   return writer;
 }
 
+void SnapshotWriter::LeaveRoomFor(const SnapshotInfo& snapshot) {
+  const std::size_t needed = HeaderBytesOf(snapshot);
+  PAXOS_CHECK("STORAGE", blocks_ == 0 || needed == header_bytes_, needed, header_bytes_);
+  header_bytes_ = needed;
+}
+
 Status SnapshotWriter::WriteHeader(const SnapshotInfo& snapshot) {
-  std::string sealed;
-  SealTo(kName, snapshot, &sealed);
-  std::string header{static_cast<char>(sealed.size()), static_cast<char>(sealed.size() >> 8)};
-  header += sealed;
-  header.resize(kHeaderBytes, '\0');
+  LeaveRoomFor(snapshot);
+  if (header_bytes_ > kHeaderBytesMax)
+    return {ErrorCode::kInvalidArgument, "the snapshot's list of members takes more than 1 MiB"};
+  std::string header = HeaderOf(snapshot);
+  header.resize(header_bytes_, '\0');
   return file_->WriteAt(0, header);
 }
 
@@ -105,7 +153,7 @@ Status SnapshotWriter::Append(std::string_view bytes) {
 
 Status SnapshotWriter::WriteBlock() {
   const std::string stored = ToBytes(Crc32c(block_)) + block_;
-  if (Status s = file_->WriteAt(OffsetOfBlock(blocks_), stored); !s.ok()) return s;
+  if (Status s = file_->WriteAt(OffsetOfBlock(header_bytes_, blocks_), stored); !s.ok()) return s;
   ++blocks_;
   block_.clear();
   unsynced_ += stored.size();
@@ -123,6 +171,9 @@ Status SnapshotWriter::Finish() {
 
 // ---- reading ------------------------------------------------------------------------------------
 
+SnapshotReader::SnapshotReader(FileReader file, const SnapshotInfo& snapshot)
+    : file_(std::move(file)), snapshot_(snapshot), header_bytes_(HeaderBytesOf(snapshot)) {}
+
 Result<SnapshotReader> SnapshotReader::Open(const std::string& path) {
   Result<FileReader> file = FileReader::Open(path);
   if (!file) return file.error();
@@ -139,7 +190,7 @@ Result<std::string> SnapshotReader::Read(std::uint64_t offset, std::size_t bytes
     const std::uint64_t block = offset / kBlockBytes;
     const std::uint64_t begin = block * kBlockBytes;
     const std::size_t size = std::min<std::uint64_t>(kBlockBytes, snapshot_.bytes - begin);
-    const Result<std::string_view> stored = ReadBlock(file_, block, size);
+    const Result<std::string_view> stored = ReadBlock(file_, header_bytes_, block, size);
     if (!stored) return stored.error();
     const std::string_view wanted = stored->substr(offset - begin, end - offset);
     state += wanted;

@@ -9,6 +9,9 @@
 // First comes the length of what follows (u16, little endian), a sealed SnapshotInfo (seal.h, its
 // name is "snapshot") and zeros. Each block of the state has its CRC-32C in front (u32, little
 // endian); the last block may be shorter. Equal states have equal files.
+//
+// A SnapshotInfo with many members needs more room. The header then takes a multiple of 4096 bytes,
+// and a length of 65535 or more is written as ff ff and a u32.
 #pragma once
 
 #include <cstdint>
@@ -31,6 +34,8 @@ class SnapshotWriter {
   static Result<std::unique_ptr<SnapshotWriter>> Resume(FileSystem& files, const std::string& path,
                                                         const SnapshotInfo& snapshot);
 
+  // Before Append, if WriteHeader comes after it. The size and checksum may be unknown yet.
+  void LeaveRoomFor(const SnapshotInfo& snapshot);
   // Says which snapshot it is; needed for Resume.
   Status WriteHeader(const SnapshotInfo& snapshot);
   // The next bytes of the state.
@@ -43,10 +48,11 @@ class SnapshotWriter {
   [[nodiscard]] std::uint32_t checksum() const { return checksum_; }
 
  private:
-  explicit SnapshotWriter(std::unique_ptr<File> file) : file_(std::move(file)) {}
+  explicit SnapshotWriter(std::unique_ptr<File> file);
   Status WriteBlock();
 
   std::unique_ptr<File> file_;
+  std::size_t header_bytes_;
   std::string block_;           // that is not written yet
   std::uint64_t blocks_ = 0;    // written
   std::uint64_t unsynced_ = 0;  // bytes
@@ -63,11 +69,11 @@ class SnapshotReader {
   Result<std::string> Read(std::uint64_t offset, std::size_t bytes_max);
 
  private:
-  SnapshotReader(FileReader file, const SnapshotInfo& snapshot)
-      : file_(std::move(file)), snapshot_(snapshot) {}
+  SnapshotReader(FileReader file, const SnapshotInfo& snapshot);
 
   FileReader file_;
   SnapshotInfo snapshot_;
+  std::size_t header_bytes_;
 };
 
 }  // namespace paxos::storage

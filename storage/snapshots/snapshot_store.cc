@@ -68,6 +68,7 @@ Result<SnapshotInfo> SnapshotStore::Write(const SnapshotInfo& snapshot, FrozenSt
   if (Status made = MakeDirectory(); !made.ok()) return made;
   auto writer = SnapshotWriter::Create(files_, PathOf(kSaving));
   if (!writer) return writer.error();
+  (*writer)->LeaveRoomFor(snapshot);
   const Status written = state.WriteTo([&](std::string_view piece) {
     while (!piece.empty()) {
       if (Status may = MayGrow(); !may.ok()) return may;

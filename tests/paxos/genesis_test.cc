@@ -24,14 +24,14 @@ TEST(GenesisTest, DiffersWithAnyMemberAndWithTheWindow) {
 }
 
 TEST(GenesisTest, NamesTheMembersAndTheWindow) {
-  EXPECT_EQ(ShortText(NodeOf(n1).genesis()), "members 1, 2, 3 with alpha 64");
+  EXPECT_EQ(ShortText(NodeOf(n1).genesis()), "founders 1, 2, 3 with alpha 64");
 }
 
 TEST(GenesisTest, ARefusalNamesBothSidesAndWhatToDo) {
   const Status refusal = RefuseGenesis("members 1, 2, 3 with alpha 64", {64, Membership({n4, n5})});
   EXPECT_EQ(refusal.code(), ErrorCode::kForeign);
   for (const char* part :
-       {"is for members 1, 2, 3 with alpha 64", "with members 4, 5 with alpha 64",
+       {"is for members 1, 2, 3 with alpha 64", "with founders 4, 5 with alpha 64",
         "Start the node with what its disk is for"}) {
     EXPECT_NE(refusal.message().find(part), std::string::npos) << part;
   }
