@@ -1,15 +1,45 @@
 #include "net/node_loop.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace paxos::net {
+namespace {
 
-NodeLoop::NodeLoop(Runtime& runtime, TcpTransport& transport, Node& node)
-    : runtime_(runtime), transport_(transport), node_(node) {
-  runtime_.AddTurnHandler(*this);
+constexpr Duration kDismissAgainAfter = std::chrono::seconds{1};
+
+// "a (node 1) at 10.0.0.1:7101, d (node 4) at 10.0.0.4:7101 as learner"
+std::string ListOf(const Configuration& configuration) {
+  std::string list;
+  for (const MemberInfo& member : configuration.members) {
+    list += (list.empty() ? "" : ", ") + TitleOf(member);
+    if (!member.peer_address.empty()) list += " at " + member.peer_address;
+    if (member.priority != 0) list += " with priority " + std::to_string(member.priority);
+    if (member.role == MemberRole::kLearner) list += " as learner";
+    if (member.role == MemberRole::kLeaving) list += " is leaving";
+  }
+  return list;
 }
 
-NodeLoop::~NodeLoop() { runtime_.RemoveTurnHandler(*this); }
+// Names and addresses come from users, and the texts of refusals from other processes.
+std::string WithoutControls(std::string line) {
+  std::ranges::replace_if(
+      line, [](unsigned char byte) { return byte < ' ' || byte == 0x7f; }, '?');
+  return line;
+}
+
+}  // namespace
+
+NodeLoop::NodeLoop(Runtime& runtime, TcpTransport& transport, Node& node)
+    : runtime_(runtime), transport_(transport), node_(node), requests_(node), dismissal_(runtime) {
+  runtime_.AddTurnHandler(*this);
+  runtime_.AddTurnHandler(after_turn_);
+}
+
+NodeLoop::~NodeLoop() {
+  runtime_.RemoveTurnHandler(after_turn_);
+  runtime_.RemoveTurnHandler(*this);
+}
 
 Status NodeLoop::Start() {
   if (Status started = node_.Start(Now()); !started.ok()) return started;
@@ -17,6 +47,7 @@ Status NodeLoop::Start() {
 }
 
 Status NodeLoop::OpenNetwork() {
+  FollowMembers();
   Status started = transport_.Start(*this);
   is_started_ = started.ok();
   return started;
@@ -25,6 +56,8 @@ Status NodeLoop::OpenNetwork() {
 void NodeLoop::WhenCastOut(std::function<void(const Status&)> function) {
   when_cast_out_ = std::move(function);
 }
+
+void NodeLoop::WhenRemoved(std::function<void()> function) { when_removed_ = std::move(function); }
 
 void NodeLoop::WhenLogging(std::function<void(const std::string&)> function) {
   when_logging_ = std::move(function);
@@ -52,6 +85,61 @@ void NodeLoop::OnResume(Instant now) {
   node_.Resign(now);
 }
 
+// ---- members --------------------------------------------------------------------------------
+
+void NodeLoop::ChangeMembers(MemberChange change, OnChangeDone on_done,
+                             OnChangeProgress on_progress) {
+  requests_.ChangeMembers(std::move(change), std::move(on_done), std::move(on_progress));
+  runtime_.Post([] {});  // for one more turn
+}
+
+void NodeLoop::HandOver(NodeId to, OnChangeDone on_done) {
+  requests_.HandOver(to, std::move(on_done));
+  runtime_.Post([] {});
+}
+
+Instant NodeLoop::TendMembers(Instant now) {
+  if (!is_started_) return kNever;
+  if (node_.replica().configurations().newest().version != members_.version) {
+    FollowMembers();
+    Log("members, version " + std::to_string(members_.version) + ": " + ListOf(members_));
+    dismissal_.SetAfter(kDismissAgainAfter, [this] { DismissGuests(); });
+  }
+  const Instant next = requests_.Ask(now);
+  if (node_.replica().is_removed() && !std::exchange(has_left_, true)) Leave();
+  return next;
+}
+
+void NodeLoop::FollowMembers() {
+  members_ = node_.replica().KnownMembers();
+  if (Understood().core < kMembersLevel) return;
+  const Roster roster = RosterOf(node_.replica(), transport_.given_addresses());
+  for (const auto& [id, entry] : roster.peers) {
+    if (entry.bad_address.ok()) continue;
+    Warn(NameOf(id) +
+         " cannot be dialed until its peer address is changed: " + entry.bad_address.message());
+  }
+  transport_.SetPeers(roster);
+}
+
+// A node is told of its removal when its link comes up. A full queue may drop that, and a learner
+// never speaks first, so it is told again for as long as it keeps the link.
+void NodeLoop::DismissGuests() {
+  for (const NodeId guest : transport_.Guests()) {
+    if (!node_.replica().configurations().WasRemoved(guest)) continue;
+    node_.OnLinkUp(Now(), guest);
+    dismissal_.SetAfter(kDismissAgainAfter, [this] { DismissGuests(); });
+  }
+}
+
+void NodeLoop::Leave() {
+  Log("the cluster has removed this node");
+  if (when_removed_) return when_removed_();
+  runtime_.Stop();
+}
+
+// ---- what the transport tells and asks ------------------------------------------------------
+
 void NodeLoop::OnEnvelope(const Envelope& envelope) { node_.Receive(Now(), envelope); }
 
 void NodeLoop::OnLinkUp(NodeId peer) {
@@ -73,6 +161,8 @@ Levels NodeLoop::Required() const { return node_.replica().upgrade().required();
 
 void NodeLoop::OnPeerLevels(NodeId peer, const Levels& levels) { node_.OnPeerLevels(peer, levels); }
 
+void NodeLoop::OnPeerVersion(std::uint64_t version) { node_.OnPeerVersion(version); }
+
 PersistSeq NodeLoop::Durable() const { return node_.durable(); }
 
 PersistSeq NodeLoop::Remembered(NodeId peer) const {
@@ -92,22 +182,25 @@ void NodeLoop::OnStranger(const std::string& remote, const Status& why) {
 }
 
 void NodeLoop::OnCastOut(const Status& why) {
+  if (node_.replica().is_removed()) return;  // which says more
   Log("this node cannot take part: " + why.ToString());
   if (when_cast_out_) return when_cast_out_(why);
   runtime_.Stop();
 }
 
 void NodeLoop::Log(const std::string& line) {
-  if (when_logging_) when_logging_(line);
+  if (when_logging_) when_logging_(WithoutControls(line));
 }
 
 void NodeLoop::Warn(const std::string& line) {
   if (!when_warning_) return Log(line);
-  when_warning_(line);
+  when_warning_(WithoutControls(line));
 }
 
 std::string NodeLoop::NameOf(NodeId node) const {
-  return name_of_ ? name_of_(node) : "node " + ShortText(node);
+  if (name_of_) return name_of_(node);
+  const MemberInfo* member = members_.Find(node);
+  return member != nullptr ? TitleOf(*member) : "node " + ShortText(node);
 }
 
 }  // namespace paxos::net

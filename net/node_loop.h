@@ -11,10 +11,15 @@
 //
 // If you have more to do in each turn, derive from this class and extend OnTurn, as the lock server
 // does.
+//
+// It keeps the transport's peers equal to the members that the node knows of [M1], also if OnTurn
+// is overridden.
 #pragma once
 
 #include <functional>
+#include <string>
 
+#include "net/members/requests.h"
 #include "net/runtime.h"
 #include "net/tcp_transport.h"
 #include "paxos/node.h"
@@ -37,12 +42,24 @@ class NodeLoop : public TurnHandler, public PeerEvents {
   // Called with why this node cannot be part of the cluster (PeerEvents::OnCastOut). Without it the
   // loop stops.
   void WhenCastOut(std::function<void(const Status&)> function);
+  // Called once, at the end of a turn, when the cluster has removed this node. Without it the loop
+  // stops. It must not destroy the loop.
+  void WhenRemoved(std::function<void()> function);
   // Called with one line for the operator's log.
   void WhenLogging(std::function<void(const std::string&)> function);
   // Called instead with a line about something that the operator may have to mend.
   void WhenWarning(std::function<void(const std::string&)> function);
-  // What those lines call a node; "node 7" otherwise.
+  // What those lines call a node; otherwise "c (node 7)", by the name that it has as a member.
   void NameNodes(std::function<std::string(NodeId)> function);
+
+  // [M1] Asks this node, which must lead, until the answer is final, and calls `on_done` with that.
+  // If the node loses the lead meanwhile, it follows the change in its own log. kNotLeader says
+  // that it cannot tell: ask the leader the same. `on_progress` gets each new text of the answers
+  // before. Both are called at the end of a turn, and must not destroy the loop. There is no time
+  // limit: adding a node that never starts ends when that node is removed.
+  void ChangeMembers(MemberChange change, OnChangeDone on_done, OnChangeProgress on_progress = {});
+  // The same for making `to` the leader; with 0, the best of the other voters.
+  void HandOver(NodeId to, OnChangeDone on_done);
 
   Instant OnTurn(Instant now) override;
   void OnResume(Instant now) override;
@@ -53,6 +70,7 @@ class NodeLoop : public TurnHandler, public PeerEvents {
   [[nodiscard]] Levels Understood() const override;
   [[nodiscard]] Levels Required() const override;
   void OnPeerLevels(NodeId peer, const Levels& levels) override;
+  void OnPeerVersion(std::uint64_t version) override;
   [[nodiscard]] PersistSeq Durable() const override;
   [[nodiscard]] PersistSeq Remembered(NodeId peer) const override;
   void OnHelloRefused(NodeId peer, const Status& why) override;
@@ -61,6 +79,17 @@ class NodeLoop : public TurnHandler, public PeerEvents {
   void OnCastOut(const Status& why) override;
 
  private:
+  // Comes after OnTurn, whatever a derived class has made of that.
+  struct AfterTurn final : TurnHandler {
+    explicit AfterTurn(NodeLoop& owner) : loop(owner) {}
+    Instant OnTurn(Instant now) override { return loop.TendMembers(now); }
+    NodeLoop& loop;
+  };
+
+  Instant TendMembers(Instant now);
+  void FollowMembers();
+  void DismissGuests();
+  void Leave();
   void Log(const std::string& line);
   void Warn(const std::string& line);
   [[nodiscard]] std::string NameOf(NodeId node) const;
@@ -69,6 +98,12 @@ class NodeLoop : public TurnHandler, public PeerEvents {
   TcpTransport& transport_;
   Node& node_;
   bool is_started_ = false;
+  bool has_left_ = false;
+  Configuration members_{};  // that the transport was told of
+  MemberRequests requests_;
+  AfterTurn after_turn_{*this};
+  Timer dismissal_;
+  std::function<void()> when_removed_{};
   std::function<void(const Status&)> when_cast_out_{};
   std::function<void(const std::string&)> when_logging_{};
   std::function<void(const std::string&)> when_warning_{};

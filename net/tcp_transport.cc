@@ -1,6 +1,5 @@
 #include "net/tcp_transport.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "net/tls/tls.h"
@@ -26,16 +25,14 @@ Status CheckOwnCertificate(const TcpTransportOptions& options) {
 }  // namespace
 
 TcpTransport::TcpTransport(Runtime& runtime, const TcpTransportOptions& options)
-    : runtime_(runtime), options_(options), first_look_(runtime) {
+    : runtime_(runtime),
+      options_(options),
+      first_look_(runtime),
+      second_opinion_(runtime),
+      arrivals_(runtime, options.greeting_time_max, *this) {
   if (options_.seed == 0) options_.seed = DrawFromSystem();
   if (options_.start_nonce == 0) options_.start_nonce = Mix(options_.seed, 0);
-  for (const auto& [id, address] : options_.peers) {
-    Peer& peer = peers_[id];
-    if (id < options_.self) continue;
-    peer.dialer =
-        std::make_unique<PeerDialer>(runtime_, id, address, MakeDialerOptions(), MakeGreeting(id),
-                                     Mix(options_.seed, id.value()), *this);
-  }
+  for (const auto& [id, address] : options_.peers) List(id, {.address = address, .votes = true});
 }
 
 ConnectionOptions TcpTransport::MakeConnectionOptions() const {
@@ -74,9 +71,7 @@ Status TcpTransport::Start(PeerEvents& events) {
   if (!opened.has_value()) return opened.error();
   listener_ = *std::move(opened);
   options_.listen = listener_->address();
-  for (auto& [id, peer] : peers_) {
-    if (peer.dialer != nullptr) peer.dialer->Begin();
-  }
+  for (const auto& [id, peer] : peers_) FitDialer(id);
   first_look_.SetAfter(kDialedByThen, [this] { NoteWhoHasNotDialed(); });
   return Status::Ok();
 }
@@ -100,94 +95,62 @@ void TcpTransport::OnEnvelope(const Envelope& envelope) {
   events_->OnEnvelope(envelope);
 }
 
-// ---- who may talk to us ---------------------------------------------------------------------
-
-Hello TcpTransport::Ours() const {
-  return {.role = Role::kPeer,
-          .protocol = kProtocolVersion,
-          .cluster = options_.cluster,
-          .node = options_.self,
-          .genesis = events_->Genesis(),
-          .start_nonce = options_.start_nonce,
-          .durable = events_->Durable(),
-          .levels = events_->Understood()};
-}
-
-PersistSeq TcpTransport::Durable() const { return events_->Durable(); }
-
-// By the hellos it said, and by what others told of it.
-PersistSeq TcpTransport::Remembered(NodeId id) const {
-  const auto peer = peers_.find(id);
-  if (peer == peers_.end()) return {};
-  return std::max(peer->second.known.durable, events_->Remembered(id));
-}
-
-Status TcpTransport::Check(const Hello& theirs, std::optional<NodeId> dialed) const {
-  std::map<NodeId, KnownNode> members;
-  for (const auto& [id, peer] : peers_) {
-    KnownNode& known = members[id] = peer.known;
-    known.Note(events_->Remembered(id));
-  }
-  return CheckHello(theirs, {.role = Role::kPeer,
-                             .cluster = options_.cluster,
-                             .self = options_.self,
-                             .node = dialed,
-                             .genesis = events_->Genesis(),
-                             .levels = events_->Required(),
-                             .members = std::move(members)});
-}
-
-// Never kForeign, which counts towards ending this process: only members have a say in that.
-Status TcpTransport::CheckCertified(const Certified& theirs, std::optional<NodeId> dialed) const {
-  const std::string shown = "the certificate of " + ShortText(theirs) + " was shown";
-  if (theirs.cluster != options_.cluster || !peers_.contains(theirs.node)) {
-    return {ErrorCode::kNotPermitted,
-            shown + ", which is no peer of node " + ShortText(options_.self) + " of cluster " +
-                ShortText(options_.cluster) + "; compare the cluster files"};
-  }
-  if (!dialed || theirs.node == *dialed) return Status::Ok();
-  return {ErrorCode::kNotPermitted, shown + " where node " + ShortText(*dialed) +
-                                        " was dialed; check the addresses in the cluster file"};
-}
-
-Greeting TcpTransport::MakeGreeting(std::optional<NodeId> dialed) const {
-  return {.ours = [this] { return Ours(); },
-          .check = [this, dialed](const Hello& theirs) { return Check(theirs, dialed); },
-          .limits = PeerLimits(options_.message_bytes_max),
-          .remembered = [this](NodeId id) { return Remembered(id); },
-          .check_certificate =
-              [this, dialed](const Certified& theirs) { return CheckCertified(theirs, dialed); }};
-}
-
 // ---- links ----------------------------------------------------------------------------------
 
 // It has not judged our hello yet: it may remember more of this disk than we do [N1], or be a
-// process that has ended long ago.
+// process that has ended long ago. Where members change, it may also have meant the member that had
+// this address before, and then its link to this node must stay.
 void TcpTransport::OnConnection(std::unique_ptr<Connection> connection, const Hello& theirs) {
+  if (MembersMayChange()) return arrivals_.Add(std::move(connection), theirs.node);
   Link(theirs.node, std::move(connection));
 }
 
-// It answered a hello that it has accepted; now it hears that we accept its own.
+void TcpTransport::OnArrived(std::unique_ptr<Connection> connection, const Hello& theirs) {
+  if (HasCrossedOurDial(theirs) || !CheckRoomFor(theirs.node).ok()) return;
+  Link(theirs.node, std::move(connection));
+  if (const auto& dialer = peers_.at(theirs.node).dialer) dialer->Stop();
+  OnConfirmed(theirs.node, theirs);
+}
+
+// If two nodes have dialed each other at once, both keep the connection of the lower id. The higher
+// one waits after it has lost a link, so what comes from it sooner was begun before this link.
+bool TcpTransport::HasCrossedOurDial(const Hello& theirs) const {
+  const auto found = peers_.find(theirs.node);
+  if (found == peers_.end() || theirs.node < options_.self) return false;
+  const Peer& peer = found->second;
+  return peer.dialed_at && Now() - *peer.dialed_at < options_.dial_lower_after &&
+         peer.known.start_nonce == theirs.start_nonce;
+}
+
+// It answered a hello that it has accepted; now it hears that we accept its own. If it is another
+// node than was dialed, that one is still looked for.
 void TcpTransport::OnDialed(NodeId id, std::unique_ptr<Connection> connection,
                             const Hello& theirs) {
   const Hello ours = Ours();
-  connection->Send(FrameType::kHello, ToGroup(ours.levels), ours);
-  Link(id, std::move(connection));
-  OnConfirmed(id, theirs);
+  connection->Send(FrameType::kHello, ToGroup(ours.levels),
+                   [&](std::string* out) { *out += PayloadOf(ours, theirs.levels); });
+  if (theirs.node != id) peers_.at(id).dialer->Begin();
+  Link(theirs.node, std::move(connection));
+  peers_.at(theirs.node).dialed_at = Now();
+  OnConfirmed(theirs.node, theirs);
 }
 
 void TcpTransport::OnConfirmed(NodeId id, const Hello& theirs) {
   Peer& peer = peers_.at(id);
   peer.known.Note(theirs);
+  peer.greeted = theirs;
   peer.refusal = Status::Ok();
   peer.troubles.Forget();
   events_->OnPeerLevels(id, theirs.levels);
+  if (theirs.version) events_->OnPeerVersion(*theirs.version);
   if (!std::exchange(peer.is_up, true)) events_->OnLinkUp(id);
 }
 
 // The newest connection of a peer replaces the one before, which may be half open for long.
 void TcpTransport::Link(NodeId id, std::unique_ptr<Connection> connection) {
-  peers_.at(id).link =
+  Peer& peer = peers_[id];
+  peer.dialed_at.reset();
+  peer.link =
       std::make_unique<PeerLink>(std::move(connection), id, options_.self, options_.group, *this);
   LinkDown(id);
 }
@@ -197,90 +160,23 @@ void TcpTransport::LinkDown(NodeId id) {
 }
 
 void TcpTransport::OnLinkEnds(NodeId id, const Status& why) {
-  if (peers_.at(id).is_up) NoteTrouble(id, why.Annotate("the link ended"));
+  if (peers_.at(id).is_up && IsListed(id)) NoteTrouble(id, why.Annotate("the link ended"));
 }
 
 void TcpTransport::OnLinkLost(NodeId id) {
   Peer& peer = peers_.at(id);
   peer.link.reset();
-  if (peer.dialer != nullptr) peer.dialer->Begin();
+  peer.dialed_at.reset();
+  BeginDialing(id);
   LinkDown(id);
-}
-
-void TcpTransport::SetPeerAddress(NodeId id, const Address& address) {
-  Peer& peer = peers_.at(id);
-  if (peer.dialer != nullptr) peer.dialer->SetAddress(address);
-}
-
-// ---- refusals -------------------------------------------------------------------------------
-
-// Whoever says a peer's name while that peer is linked is not news about it. Who says nothing and
-// goes checks whether the port is open.
-void TcpTransport::OnGreetingFailed(const std::string& remote, const Status& why) {
-  ++stats_.greetings_failed;
-  const std::string host = HostOf(remote);
-  const auto peer = peers_.find(std::exchange(refused_, NodeId{}));
-  if (peer != peers_.end() && peer->second.link == nullptr)
-    return NoteRefusal(peer->first, why.Annotate("its hello from " + host));
-  const bool is_port_check = why.code() == ErrorCode::kUnavailable;
-  if (!is_port_check && strangers_.Hear(Now(), host + ": " + why.ToString()))
-    events_->OnStranger(remote, why);
-}
-
-void TcpTransport::OnHelloRefused(const Hello& theirs, const Status& /*why*/) {
-  refused_ = theirs.node;
-}
-
-void TcpTransport::OnDialRefused(NodeId id, DialFailure how, const Status& why) {
-  if (how == DialFailure::kTheyRefused) return OnRefusedBy(id, why);
-  NoteRefusal(id, why);
-}
-
-void TcpTransport::OnDialUnanswered(NodeId id, const Status& why) { NoteTrouble(id, why); }
-
-void TcpTransport::NoteTrouble(NodeId id, const Status& why) {
-  if (peers_.at(id).troubles.Hear(Now(), why.ToString())) events_->OnUnreachable(id, why);
-}
-
-// Whom it does not dial itself, it cannot tell more about.
-void TcpTransport::NoteWhoHasNotDialed() {
-  for (const auto& [id, peer] : peers_) {
-    if (peer.dialer != nullptr || peer.is_up || !peer.refusal.ok()) continue;
-    NoteTrouble(id, {ErrorCode::kUnavailable,
-                     "it has not dialed this node: is it running, and does it reach " +
-                         ShortText(options_.listen) + "?"});
-  }
-}
-
-// [N1] One peer that remembers more than this disk holds, or saw another process with it, is
-// enough. That clusters differ is no news about who is wrong: then most peers must say so.
-void TcpTransport::OnRefusedBy(NodeId id, const Status& why) {
-  NoteRefusal(id, why);
-  if (why.code() == ErrorCode::kDamaged || why.code() == ErrorCode::kConflict) CastOut(why);
-}
-
-void TcpTransport::NoteRefusal(NodeId id, const Status& why) {
-  ++stats_.hellos_refused;
-  Peer& peer = peers_.at(id);
-  const bool is_news = peer.refusal != why;
-  peer.refusal = why;
-  if (is_news) events_->OnHelloRefused(id, why);
-  if (MostPeersAreForeign()) CastOut(why);
-}
-
-bool TcpTransport::MostPeersAreForeign() const {
-  const auto foreign = std::ranges::count_if(
-      peers_, [](const auto& item) { return item.second.refusal.code() == ErrorCode::kForeign; });
-  return static_cast<std::size_t>(foreign) > peers_.size() / 2;
-}
-
-void TcpTransport::CastOut(const Status& why) {
-  if (!std::exchange(is_cast_out_, true)) events_->OnCastOut(why);
+  if (!peer.listed) peers_.erase(id);
 }
 
 TcpTransportStats TcpTransport::stats() const {
   TcpTransportStats stats = stats_;
+  stats.guests = Guests().size();
   for (const auto& [id, peer] : peers_) {
+    if (!peer.listed) continue;
     stats.links_up += peer.link != nullptr ? 1 : 0;
     if (peer.link != nullptr && peer.link->connection().is_encrypted()) ++stats.links_encrypted;
     if (peer.dialer == nullptr) continue;

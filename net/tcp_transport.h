@@ -1,8 +1,11 @@
 // Transport over TCP: how the replicas of a cluster reach each other.
 //
 // One connection per pair: the node with the lower id dials, the other listens, both send on it.
-// So an answer carries the acknowledgement of what it answers, and no tie has to be broken when two
-// nodes dial each other at once (README: decisions).
+// So an answer carries the acknowledgement of what it answers (README: decisions).
+//
+// A program at kMembersLevel cannot know all its peers, nor they its address [M1]. So it also dials
+// lower ids that have not dialed it, and it links to *guests*: nodes of its cluster and genesis
+// that it does not list. They have joined while it was away, are about to, or were removed.
 //
 // A message is best effort: while the link is down, and beyond the queue's bound, it is dropped
 // (the newest, since what is queued is partly on its way); the protocol retransmits.
@@ -13,14 +16,17 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "net/address.h"
 #include "net/envelope_encoder.h"
 #include "net/listener.h"
+#include "net/peers/arrivals.h"
 #include "net/peers/dialer.h"
 #include "net/peers/hello.h"
 #include "net/peers/link.h"
 #include "net/peers/news.h"
+#include "net/peers/roster.h"
 #include "paxos/transport.h"
 
 namespace paxos::net {
@@ -43,6 +49,8 @@ class PeerEvents {
   [[nodiscard]] virtual Levels Required() const { return {}; }
   // What the program of `peer` understands: told before OnLinkUp.
   virtual void OnPeerLevels(NodeId /*peer*/, const Levels& /*levels*/) {}
+  // The version of the newest configuration that a peer knows, if it says so: told before OnLinkUp.
+  virtual void OnPeerVersion(std::uint64_t /*version*/) {}
   // What this node's disk holds now: goes into every hello.
   [[nodiscard]] virtual PersistSeq Durable() const = 0;
   // The most that `peer`'s disk was ever heard to hold (Replica::RememberedDurable, N1): a hello
@@ -70,7 +78,9 @@ struct TcpTransportOptions {
   ClusterId cluster{};
   GroupId group{};
   Address listen{};
-  std::map<NodeId, Address> peers{};  // all members but self; those below self dial us
+  // The other members, as far as they are known at the start. Under a NodeLoop these addresses
+  // count as those of ReplicaOptions::known_members do, but are not written into the log.
+  std::map<NodeId, Address> peers{};
 
   // Seeds the back-off and, if `start_nonce` is 0, the nonce of this process. 0: from the system.
   std::uint64_t seed = 0;
@@ -107,6 +117,12 @@ struct TcpTransportOptions {
   // With `tls`: plain peers are accepted too, and dialed plain if they do not answer in TLS. It
   // protects against nobody, and is for moving a running cluster to TLS node by node.
   bool admits_plain = false;
+
+  // From kMembersLevel on: how long a peer with a lower id has to dial, before this node dials it.
+  // More than `redial_last`, and less than ReplicaOptions::introductions_max.
+  Duration dial_lower_after = std::chrono::milliseconds{500};
+  // Links to nodes that are not listed; more are refused as kOverloaded.
+  std::size_t guests_max = 64;
 };
 
 struct TcpTransportStats {
@@ -118,20 +134,22 @@ struct TcpTransportStats {
   std::uint64_t dials_failed = 0;
   std::uint64_t hellos_refused = 0;    // of peers by us, or ours by peers
   std::uint64_t greetings_failed = 0;  // that came in: silence, garbage, hellos not accepted
-  std::uint64_t links_up = 0;          // now
+  std::uint64_t links_up = 0;          // now, to listed peers
   std::uint64_t links_encrypted = 0;   // of those
+  std::uint64_t guests = 0;            // links to others
 };
 
 class TcpTransport final : public Transport,
                            public ListenerEvents,
                            public PeerDialerEvents,
-                           public PeerLinkEvents {
+                           public PeerLinkEvents,
+                           public ArrivalEvents {
  public:
   TcpTransport(Runtime& runtime, const TcpTransportOptions& options);
   TcpTransport(const TcpTransport&) = delete;
   TcpTransport& operator=(const TcpTransport&) = delete;
 
-  // Listens, and dials the peers above self. kIo if the port cannot be had. `events` must outlive
+  // Listens, and dials its peers. kIo if the port cannot be had. `events` must outlive
   // the transport. Before this, Send drops.
   Status Start(PeerEvents& events);
 
@@ -140,7 +158,14 @@ class TcpTransport final : public Transport,
   // Where peers reach this node; with the port that was given, if 0 was asked for. After Start.
   [[nodiscard]] const Address& address() const { return options_.listen; }
   // `peer` moved; the next dial goes there. For tests and for clusters whose addresses change.
+  // It counts as if it stood in TcpTransportOptions::peers.
   void SetPeerAddress(NodeId peer, const Address& address);
+  [[nodiscard]] const std::map<NodeId, Address>& given_addresses() const { return options_.peers; }
+  // Whom it dials and expects from here on; NodeLoop calls it. Links stay, so that a node that was
+  // removed can be told so. Not from inside a call to PeerEvents.
+  void SetPeers(const Roster& roster);
+  // The nodes that have a link and are not listed.
+  [[nodiscard]] std::vector<NodeId> Guests() const;
 
   [[nodiscard]] TcpTransportStats stats() const;
 
@@ -148,6 +173,8 @@ class TcpTransport final : public Transport,
   void OnConnection(std::unique_ptr<Connection> connection, const Hello& theirs) override;
   void OnGreetingFailed(const std::string& remote, const Status& why) override;
   void OnHelloRefused(const Hello& theirs, const Status& why) override;
+  void OnArrived(std::unique_ptr<Connection> connection, const Hello& theirs) override;
+  void OnTurnedDown(const HelloRefused& refused) override;
   void OnDialed(NodeId peer, std::unique_ptr<Connection> connection, const Hello& theirs) override;
   void OnDialRefused(NodeId peer, DialFailure how, const Status& why) override;
   void OnDialUnanswered(NodeId peer, const Status& why) override;
@@ -164,27 +191,47 @@ class TcpTransport final : public Transport,
   static constexpr Duration kStrangerMemory = std::chrono::hours{1};
 
   struct Peer {
+    std::optional<RosterEntry> listed{};  // none: a guest, which is forgotten with its link
     KnownNode known{};
+    std::optional<Hello> greeted{};        // its last hello that both sides accepted
     std::unique_ptr<PeerDialer> dialer{};  // null: it dials us
     std::unique_ptr<PeerLink> link{};
+    std::optional<Instant> dialed_at{};  // when the link came about, if this node dialed it
     bool is_up = false;  // both sides have accepted each other's hello, and the owner knows
     Status refusal{};    // the last one since there was a link; ok = none
     News troubles{kTroubleMemory};  // told since there was a link
   };
 
-  [[nodiscard]] Hello Ours() const;
-  [[nodiscard]] PersistSeq Remembered(NodeId id) const;
-  [[nodiscard]] Status Check(const Hello& theirs, std::optional<NodeId> dialed) const;
-  [[nodiscard]] Status CheckCertified(const Certified& theirs, std::optional<NodeId> dialed) const;
-  [[nodiscard]] Greeting MakeGreeting(std::optional<NodeId> dialed) const;
+  [[nodiscard]] bool MembersMayChange() const {
+    return events_->Understood().core >= kMembersLevel;
+  }
   [[nodiscard]] PeerDialerOptions MakeDialerOptions() const;
   [[nodiscard]] ConnectionOptions MakeConnectionOptions() const;
   void Link(NodeId id, std::unique_ptr<Connection> connection);
   void LinkDown(NodeId id);
+  [[nodiscard]] bool HasCrossedOurDial(const Hello& theirs) const;
+
+  // ---- who is dialed (peers/transport_roster.cc)
+  void List(NodeId id, const RosterEntry& entry);
+  void Unlist(NodeId id);
+  void FitDialer(NodeId id);
+  void DropDialer(Peer& peer);
+  void BeginDialing(NodeId id);
+
+  // ---- who may talk to us, and refusals (peers/transport_hellos.cc)
+  [[nodiscard]] Hello Ours() const;
+  [[nodiscard]] PersistSeq Remembered(NodeId id) const;
+  [[nodiscard]] Status Check(const Hello& theirs, std::optional<NodeId> dialed) const;
+  [[nodiscard]] Status CheckForLink(const Hello& theirs, std::optional<NodeId> dialed) const;
+  [[nodiscard]] Status CheckRoomFor(NodeId id) const;
+  [[nodiscard]] Status CheckCertified(const Certified& theirs, std::optional<NodeId> dialed) const;
+  [[nodiscard]] Greeting MakeGreeting(std::optional<NodeId> dialed) const;
+  [[nodiscard]] bool IsListed(NodeId id) const;
   void NoteRefusal(NodeId id, const Status& why);
   void NoteTrouble(NodeId id, const Status& why);
   void NoteWhoHasNotDialed();
   void CastOut(const Status& why);
+  void CastOutIfForeign(const Status& why);
   [[nodiscard]] bool MostPeersAreForeign() const;
 
   Runtime& runtime_;
@@ -193,10 +240,13 @@ class TcpTransport final : public Transport,
   EnvelopeEncoder encoder_;
   TcpTransportStats stats_{};
   bool is_cast_out_ = false;
+  std::uint64_t version_ = 0;  // of the roster
   std::map<NodeId, Peer> peers_;
   NodeId refused_{};  // whose hello was refused, until OnGreetingFailed says where it came from
   News strangers_{kStrangerMemory};
   Timer first_look_;
+  Timer second_opinion_;  // on whether this node is foreign
+  Arrivals arrivals_;
   std::unique_ptr<Listener> listener_;
 };
 

@@ -24,15 +24,22 @@ PeerDialer::PeerDialer(Runtime& runtime, NodeId peer, const Address& address,
       events_(events),
       timer_(runtime) {}
 
-void PeerDialer::Begin() {
+void PeerDialer::Begin() { BeginAfter(Duration{0}); }
+
+void PeerDialer::BeginAfter(Duration delay) {
   const bool was_dialed = dialed_at_ != Instant{};
   const bool was_brief = was_dialed && Now() - dialed_at_ < kStable;
   failures_ = was_brief ? failures_ + 1 : 0;
-  Schedule();
+  Schedule(delay + NextDelay());
 }
 
-void PeerDialer::Schedule() {
-  timer_.SetAfter(NextDelay(), [this] {
+void PeerDialer::Stop() {
+  timer_.Cancel();
+  dial_.reset();
+}
+
+void PeerDialer::Schedule(Duration delay) {
+  timer_.SetAfter(delay, [this] {
     ++dials_;
     dial_ = std::make_unique<Dial>(runtime_, address_, options_.dial, greeting_, *this);
   });
@@ -57,7 +64,7 @@ void PeerDialer::OnDialFailed(DialFailure how, const Status& why) {
   dial_.reset();
   ++dials_failed_;
   ++failures_;
-  Schedule();
+  Schedule(NextDelay());
   if (how == DialFailure::kUnreachable) return events_.OnDialUnanswered(peer_, why);
   events_.OnDialRefused(peer_, how, why);
 }

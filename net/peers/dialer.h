@@ -39,6 +39,10 @@ class PeerDialer final : public DialEvents {
 
   // Until OnDialed. Again when the link that came of it is lost.
   void Begin();
+  // The same, but the first attempt waits for so long.
+  void BeginAfter(Duration delay);
+  // There is a link that did not come of this dialer. An attempt that is under way ends.
+  void Stop();
   void SetAddress(const Address& address) { address_ = address; }
 
   [[nodiscard]] std::uint64_t dials() const { return dials_; }
@@ -48,7 +52,7 @@ class PeerDialer final : public DialEvents {
   void OnDialFailed(DialFailure how, const Status& why) override;
 
  private:
-  void Schedule();
+  void Schedule(Duration delay);
   Duration NextDelay();
 
   Runtime& runtime_;

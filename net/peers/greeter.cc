@@ -39,7 +39,8 @@ Greeter::Greeter(std::unique_ptr<Connection> connection, Side side, const Greeti
 
 void Greeter::SayHello() {
   const Hello ours = greeting_.ours();
-  connection_->Send(FrameType::kHello, ToGroup(ours.levels), ours);
+  connection_->Send(FrameType::kHello, ToGroup(ours.levels),
+                    [&](std::string* out) { *out += PayloadOf(ours, TheirLevels()); });
 }
 
 Status Greeter::OnFrame(Connection& /*connection*/, const Frame& frame) {
@@ -92,7 +93,8 @@ Status Greeter::OnHello(const Hello& hello) {
 Status Greeter::OnRefused(const HelloRefused& refused) {
   if (refused.code == ErrorCode::kOk) return {ErrorCode::kDamaged, "a refusal that says ok"};
   Status judged = Authenticate(refused.by);
-  if (judged.ok()) judged = greeting_.check(refused.by);
+  const auto& check = greeting_.check_refuser ? greeting_.check_refuser : greeting_.check;
+  if (judged.ok()) judged = check(refused.by);
   if (!judged.ok()) {
     events_.OnGreetingFailed(*this, GreetingFailure::kWeRefused, judged);
   } else {
@@ -120,7 +122,8 @@ void Greeter::SayRefusal(const Status& why, PersistSeq remembered) {
                              .text = why.message().substr(0, kTextBytesMax),
                              .by = greeting_.ours(),
                              .remembered = remembered};
-  connection_->Send(FrameType::kHelloRefused, ToGroup(refusal.by.levels), refusal);
+  connection_->Send(FrameType::kHelloRefused, ToGroup(refusal.by.levels),
+                    [&](std::string* out) { *out += PayloadOf(refusal, TheirLevels()); });
   connection_->CloseAfterFlush(why);
 }
 

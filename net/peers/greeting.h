@@ -22,6 +22,8 @@ struct Greeting {
   // If set, whoever has TLS must show a server's certificate, and this says whether it is that of a
   // server to talk to. It is asked before `check` (peers only).
   std::function<Status(const Certified& theirs)> check_certificate{};
+  // If set, it is asked instead of `check` about whoever refuses our hello (peers only).
+  std::function<Status(const Hello& theirs)> check_refuser{};
 };
 
 }  // namespace paxos::net

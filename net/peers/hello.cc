@@ -1,6 +1,7 @@
 #include "net/peers/hello.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace paxos::net {
 namespace {
@@ -12,6 +13,28 @@ std::string NodeText(NodeId node) { return "node " + Text(node.value()); }
 Status Foreign(std::string text) { return {ErrorCode::kForeign, std::move(text)}; }
 
 Levels FromGroup(std::uint32_t group) { return {(group >> 16) + 1, (group & 0xffff) + 1}; }
+
+Hello& HelloIn(Hello& hello) { return hello; }
+Hello& HelloIn(HelloRefused& refused) { return refused.by; }
+
+template <class Said>
+Result<Said> ReadWithVersion(const Frame& frame) {
+  const Levels levels = FromGroup(frame.group);
+  Result<Said> said = Decode<Said>(frame.payload);
+  if (!said && levels.core >= kMembersLevel) {
+    auto longer = Decode<std::pair<Said, std::uint64_t>>(frame.payload);
+    if (!longer) return said;
+    HelloIn(longer->first).version = longer->second;
+    said = std::move(longer->first);
+  }
+  if (said) HelloIn(*said).levels = levels;
+  return said;
+}
+
+std::string VersionFor(const Hello& hello, const Levels& reader) {
+  const bool is_understood = Lower(hello.levels, reader).core >= kMembersLevel;
+  return hello.version && is_understood ? Encode(*hello.version) : std::string();
+}
 
 Status CheckRole(const Hello& hello, const HelloExpectations& expected) {
   if (hello.role == Role::kPeer && hello.node == NodeId{}) {
@@ -60,19 +83,22 @@ Status CheckNode(const Hello& hello, const HelloExpectations& expected) {
                    "differ [M1]");
   }
   const auto known = expected.members->find(hello.node);
-  if (known == expected.members->end()) return Foreign(NodeText(hello.node) + " is no member");
+  const bool is_listed = known != expected.members->end();
+  const bool may_be_guest = expected.admits_guests && hello.genesis == expected.genesis;
+  if (!is_listed && !may_be_guest) return Foreign(NodeText(hello.node) + " is no member");
   if (expected.node.has_value() && hello.node != *expected.node) {
     return {ErrorCode::kNotFound,
             NodeText(hello.node) + " answers where " + NodeText(*expected.node) + " was expected"};
   }
-  if (!hello.levels.Cover(expected.levels)) {
+  const Levels needed = Higher(expected.levels, {.core = is_listed ? 1 : kMembersLevel});
+  if (!hello.levels.Cover(needed)) {
     // Not foreign: nodes end when most peers are, and this one will be upgraded.
     return {ErrorCode::kNotPermitted, NodeText(hello.node) +
                                           " runs a version that is too old: it understands level " +
                                           ShortText(hello.levels) + ", and the log is at " +
-                                          ShortText(expected.levels) + "; upgrade it"};
+                                          ShortText(needed) + "; upgrade it"};
   }
-  return CheckMember(hello, known->second);
+  return is_listed ? CheckMember(hello, known->second) : Status::Ok();
 }
 
 }  // namespace
@@ -82,16 +108,18 @@ std::uint32_t ToGroup(const Levels& levels) {
   return std::min(levels.core - 1, kMost) << 16 | std::min(levels.machine - 1, kMost);
 }
 
-Result<Hello> ReadHello(const Frame& frame) {
-  Result<Hello> hello = Decode<Hello>(frame.payload);
-  if (hello) hello->levels = FromGroup(frame.group);
-  return hello;
-}
+Result<Hello> ReadHello(const Frame& frame) { return ReadWithVersion<Hello>(frame); }
 
 Result<HelloRefused> ReadRefusal(const Frame& frame) {
-  Result<HelloRefused> refused = Decode<HelloRefused>(frame.payload);
-  if (refused) refused->by.levels = FromGroup(frame.group);
-  return refused;
+  return ReadWithVersion<HelloRefused>(frame);
+}
+
+std::string PayloadOf(const Hello& hello, const Levels& reader) {
+  return Encode(hello) + VersionFor(hello, reader);
+}
+
+std::string PayloadOf(const HelloRefused& refused, const Levels& reader) {
+  return Encode(refused) + VersionFor(refused.by, reader);
 }
 
 bool IsKnown(Role role) { return role == Role::kPeer || role == Role::kClient; }

@@ -46,6 +46,9 @@ struct Hello {
   // What a peer's program understands [U1]. It stands in the group of the frame (ToGroup), and not
   // among the fields: earlier releases refuse a longer hello, and look at no hello's group.
   Levels levels{};
+  // Of the newest configuration that a peer knows [N1]. It follows the fields, and only for a
+  // reader that is known to understand kMembersLevel. So a dialer's first hello never has it.
+  std::optional<std::uint64_t> version{};
   friend bool operator==(const Hello&, const Hello&) = default;
 };
 
@@ -53,6 +56,8 @@ struct Hello {
 std::uint32_t ToGroup(const Levels& levels);
 // The hello of a frame of that type.
 Result<Hello> ReadHello(const Frame& frame);
+// The payload of such a frame, for a program that understands `reader`.
+std::string PayloadOf(const Hello& hello, const Levels& reader);
 
 // The answer to a hello that cannot be accepted. For the refused node, kForeign: wrong cluster,
 // version or node; kDamaged: its disk lost what it had promised (N1); kConflict: another process
@@ -69,6 +74,7 @@ struct HelloRefused {
 
 // The refusal of a frame of that type, whose group has the levels of `by`.
 Result<HelloRefused> ReadRefusal(const Frame& frame);
+std::string PayloadOf(const HelloRefused& refused, const Levels& reader);
 
 // A hello is a few dozen bytes, a refusal a sentence.
 inline constexpr std::uint32_t kHelloBytesMax = 1024;
@@ -96,6 +102,8 @@ struct HelloExpectations {
   Levels levels{};                     // that a peer must understand [U1]
   // The peers there are; nothing: any.
   std::optional<std::map<NodeId, KnownNode>> members{};
+  // Other nodes of this cluster and genesis are accepted too, from kMembersLevel on [M1].
+  bool admits_guests = false;
 };
 
 // What a refusal means to the node refused, whose disk holds `durable` by now. Only that node can

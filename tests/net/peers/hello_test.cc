@@ -45,6 +45,33 @@ TEST(HelloTest, RefusesAnotherProtocolVersion) {
             "foreign: protocol version 2, this is version 1");
 }
 
+// [U1] Programs below kMembersLevel refuse a longer hello.
+TEST(HelloTest, TheVersionFollowsTheFieldsForWhoUnderstandsIt) {
+  Hello hello = PeerHello();
+  hello.levels.core = kMembersLevel;
+  hello.version = 300;
+  EXPECT_EQ(PayloadOf(hello, {.core = kSnapshotLevel}), Encode(hello));
+  const std::string longer = PayloadOf(hello, hello.levels);
+  EXPECT_EQ(longer, Encode(hello) + "\xac\x02");
+  const auto read = [](const Levels& levels, const std::string& payload) {
+    return ReadHello({.type = FrameType::kHello, .group = ToGroup(levels), .payload = payload});
+  };
+  EXPECT_EQ(*read(hello.levels, longer), hello);
+  EXPECT_FALSE(read({.core = kSnapshotLevel}, longer).has_value());
+  EXPECT_FALSE(read(hello.levels, longer + "x").has_value());
+}
+
+TEST(HelloTest, AGuestMustSayTheGenesis) {
+  HelloExpectations expected = Expectations();
+  expected.admits_guests = true;
+  Hello guest = PeerHello();
+  guest.node = NodeId(9);
+  guest.levels.core = kMembersLevel;
+  EXPECT_TRUE(CheckHello(guest, expected).ok());
+  guest.genesis = {};
+  EXPECT_EQ(CheckHello(guest, expected).code(), ErrorCode::kForeign);
+}
+
 // [U1] Earlier releases send 0 as the group of a hello, and refuse a longer one.
 TEST(HelloTest, LevelsStandInTheFrameAndNotInTheHello) {
   EXPECT_EQ(ToGroup({}), 0U);

@@ -1,0 +1,41 @@
+#include "net/peers/roster.h"
+
+#include "paxos/replica.h"
+
+namespace paxos::net {
+namespace {
+
+RosterEntry EntryOf(const MemberInfo& member, const std::map<NodeId, Address>& given) {
+  const auto found = given.find(member.node);
+  if (found != given.end() && !member.has_moved) return {.address = found->second};
+  if (member.peer_address.empty()) return {};
+  const Result<Address> parsed = ParseAddress(member.peer_address);
+  return parsed ? RosterEntry{.address = *parsed} : RosterEntry{.bad_address = parsed.error()};
+}
+
+// Members first, since the first entry of a node counts.
+std::vector<MemberInfo> WhoIsKnown(const Replica& replica, const std::map<NodeId, Address>& given) {
+  std::vector<MemberInfo> known = replica.KnownMembers().members;
+  const std::vector<MemberInfo>& at_start = replica.options().known_members;
+  known.insert(known.end(), at_start.begin(), at_start.end());
+  for (const auto& [id, address] : given) known.push_back({.node = id});
+  return known;
+}
+
+}  // namespace
+
+Roster RosterOf(const Replica& replica, const std::map<NodeId, Address>& given) {
+  const Configurations& configurations = replica.configurations();
+  const NodeId self = replica.options().self;
+  Roster roster{.version = configurations.newest().version};
+  for (const MemberInfo& member : WhoIsKnown(replica, given)) {
+    if (configurations.WasRemoved(member.node)) continue;
+    RosterEntry entry = EntryOf(member, given);
+    entry.votes = configurations.newest().IsVoter(member.node);
+    roster.peers.try_emplace(member.node, entry);
+  }
+  roster.peers.erase(self);
+  return roster;
+}
+
+}  // namespace paxos::net
