@@ -118,11 +118,11 @@ Status SetIdentity(Settings& settings) {
 // ---- from words to deeds --------------------------------------------------------------------
 
 std::list<Command> AllCommands() {
-  return {RunCommand(),     AcquireCommand(), RenewCommand(),   ReleaseCommand(), BreakCommand(),
-          ElectCommand(),   SemCommand(),     BarrierCommand(), LatchCommand(),   ValueCommand(),
-          TxnCommand(),     GetCommand(),     ListCommand(),    QueueCommand(),   WhyCommand(),
-          HistoryCommand(), WatchCommand(),   CheckCommand(),   StatusCommand(),  GuardCommand(),
-          SnapshotCommand()};
+  return {RunCommand(),      AcquireCommand(), RenewCommand(),   ReleaseCommand(), BreakCommand(),
+          ElectCommand(),    SemCommand(),     BarrierCommand(), LatchCommand(),   ValueCommand(),
+          TxnCommand(),      GetCommand(),     ListCommand(),    QueueCommand(),   WhyCommand(),
+          HistoryCommand(),  WatchCommand(),   CheckCommand(),   StatusCommand(),  GuardCommand(),
+          SnapshotCommand(), MemberCommand(),  LeaderCommand()};
 }
 
 int Print(const std::string& text) {

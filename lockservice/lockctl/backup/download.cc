@@ -15,6 +15,7 @@
 
 #include "lockservice/backup.h"
 #include "lockservice/lockctl/lockctl.h"
+#include "lockservice/lockctl/members/roster.h"
 #include "lockservice/protocol.h"
 #include "net/address.h"
 #include "net/peers/dial.h"
@@ -39,8 +40,9 @@ constexpr paxos::Duration kSavingMax = std::chrono::minutes{10};
 constexpr paxos::Duration kQuietWait = std::chrono::seconds{2};
 constexpr std::chrono::milliseconds kPause{200};  // before the servers are asked once more
 
-paxos::net::Greeting GreetingOfAClient() {
+paxos::net::Greeting GreetingOfAClient(paxos::ClusterId cluster) {
   paxos::net::HelloExpectations expected;
+  if (cluster != paxos::ClusterId{}) expected.cluster = cluster;
   expected.role = paxos::net::Role::kPeer;
   paxos::FrameLimits limits;
   limits.cap.fill(0);
@@ -58,7 +60,7 @@ class Inquiry final : private paxos::net::DialEvents, private paxos::net::Connec
     paxos::net::DialOptions options;
     SetTls(identity_, options);
     paxos::net::DialEvents& self = *this;
-    dial_.emplace(runtime_, address, options, GreetingOfAClient(), self);
+    dial_.emplace(runtime_, address, options, GreetingOfAClient(identity_.cluster), self);
     Await([this] { return connection_ != nullptr; }, patience_);
   }
 
@@ -160,6 +162,23 @@ paxos::Result<SnapshotInfo> DownloadFromAny(
   return Status(is_refused ? ErrorCode::kNotPermitted : ErrorCode::kUnavailable, troubles);
 }
 
+// The servers that were named may have been removed, or be behind. The other members come after
+// them.
+Settings WithAllMembers(Settings settings) {
+  MembersCall call = MembersCallFor(settings);
+  call.patience = {};
+  const paxos::Result<MembersResult> result = AskMembers(call);
+  if (!result.has_value()) return settings;
+  settings.identity.cluster = result->cluster;
+  for (const paxos::MemberStatus& each : result->members.members) {
+    const std::string& address = each.member.client_address;
+    const bool is_new = std::ranges::find(settings.endpoints, address) == settings.endpoints.end();
+    if (is_new && paxos::net::ParseAddress(address).has_value())
+      settings.endpoints.push_back(address);
+  }
+  return settings;
+}
+
 // Two backups to the same name take turns, or they would write into each other. With a file for
 // each, those of interrupted backups would pile up.
 class FileClaim {
@@ -214,7 +233,7 @@ paxos::Result<SnapshotInfo> DownloadState(
   while (!snapshot.has_value() && snapshot.error().code() == ErrorCode::kUnavailable &&
          std::chrono::steady_clock::now() < end) {  // nobody may lead for a moment
     std::this_thread::sleep_for(kPause);
-    snapshot = DownloadFromAny(settings, unfinished, progress);
+    snapshot = DownloadFromAny(WithAllMembers(settings), unfinished, progress);
   }
   const Status placed =
       snapshot.has_value() ? PutInPlace(files, unfinished, path) : snapshot.error();

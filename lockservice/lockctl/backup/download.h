@@ -11,10 +11,10 @@
 
 namespace lockservice {
 
-// Asks one endpoint after the other, for the patience each to answer anything, and all of them
-// again for as long if none can give it. `progress` hears of each part. The file is new, whole and
-// durable, or there is none. Errors say what each server answered. kNotPermitted: none gave it, and
-// one has refused.
+// Asks one endpoint after the other, for the patience each to answer anything, and if none
+// gives it, all members of the cluster again and again for as long. `progress` hears of each part.
+// The file is new, whole and durable, or there is none. Errors say what each server answered.
+// kNotPermitted: none gave it, and one has refused.
 paxos::Result<paxos::SnapshotInfo> DownloadState(
     const Settings& settings, const std::string& path,
     const std::function<void(std::uint64_t at, std::uint64_t of)>& progress);

@@ -31,8 +31,7 @@ Exit codes: 0; 1 the lock is not free (-E), or a token not the newest; 64 usage;
 constexpr const char* kShortClosing =
     R"help(Examples: lockctl --endpoints 127.0.0.1:7201 run jobs/nightly -- ./backup.sh
 Durations: 30 or 30s is seconds; also 500ms, 5m, 2h, 1d.
-Exit codes: 0; 1 not free, or a stale token; 64 usage; 65 damaged file; 69 no server answers;
-74 output not written; 75 lock lost, or try later; 77 no permission; or those of CMD.
+Exit codes: 0; 1 not free; 64 usage; 69 no server answers; 75 lock lost, or try later; and more.
 )help";
 
 // `text` in lines that begin at column `indent` and end before kWidth.
@@ -84,8 +83,8 @@ std::string HelpOfAll(const Options& common, const std::list<Command>& commands)
   HelpRows rows;
   for (const Command& command : commands)
     rows.emplace_back(command.help().name, command.help().summary);
-  return "lockctl: Quorate's lock service on the command line\n"
-         "Usage: lockctl [OPTION...] COMMAND ...      lockctl COMMAND --help says more\n" +
+  return "Usage: lockctl [OPTION...] COMMAND ...    Quorate's lock service; COMMAND --help says "
+         "more\n" +
          Table("Commands", rows) + Table("Options of every command", RowsOf(common)) +
          kShortClosing;
 }

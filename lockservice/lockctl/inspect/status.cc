@@ -2,10 +2,13 @@
 #include <algorithm>
 #include <cstdio>
 #include <memory>
+#include <optional>
+#include <span>
 
 #include "lockservice/lockctl/cluster.h"
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
+#include "lockservice/lockctl/members/roster.h"
 #include "lockservice/server/log_share.h"
 
 namespace lockservice {
@@ -20,7 +23,8 @@ constexpr CommandHelp kStatusHelp = {
     .usage = "",
     .text =
         R"(Asks each of the servers by itself. It succeeds if one of them leads or knows who does, so that a
-server can be checked with its own address alone.
+server can be checked with its own address alone. Once the members of the cluster have changed,
+those that the endpoints lack are shown too, below them. They do not count for the exit code.
 CHOSEN is how far the server knows the log, and APPLIED the number of the last command that it has
 carried out. After a restore, these numbers begin high. LOG is the log's size, and its share of
 --log-max. Servers with an access file tell these numbers only to administrators.)",
@@ -32,6 +36,9 @@ lockctl --endpoints 127.0.0.1:7201 status >/dev/null || echo "this server is not
 };
 
 constexpr paxos::Duration kStatusPatience = std::chrono::seconds{2};
+constexpr const char* kNoMember = "no-member";
+
+enum class StatusScope : std::uint8_t { kMembersIfChanged, kMembers, kEndpoints };
 
 // One server, asked by a client that knows no other.
 class Probe final : private ClientEvents {
@@ -53,26 +60,43 @@ class Probe final : private ClientEvents {
     return status() != nullptr && (status()->role == "leader" || status()->leader.has_value());
   }
 
+  [[nodiscard]] bool Is(const paxos::MemberInfo& member) const {
+    return status() != nullptr ? status()->node == member.node : endpoint_ == member.client_address;
+  }
+  // What the cluster says of this server; null if it is no member.
+  void Compare(const paxos::MemberInfo* member) {
+    membership_ = member != nullptr ? ShortText(member->role) : kNoMember;
+    if (member != nullptr) name_ = member->name;
+  }
+
   [[nodiscard]] bool lacks_details() const { return status() != nullptr && !status()->has_details; }
 
   [[nodiscard]] std::vector<std::string> Row() const {
     const StatusResult* s = status();
     if (s == nullptr)
-      return {endpoint_, "-", is_refused() ? "refused" : "unreachable",
-              Printable(Trouble()) + PortHint(Trouble())};
+      return {Printable(endpoint_), name_.empty() ? "-" : Printable(name_),
+              is_refused() ? "refused" : "unreachable",
+              Printable(Trouble()) + PortHint(Trouble()) +
+                  (membership_ == kNoMember ? " (no member has this address)" : "")};
+    const bool is_plain = membership_.empty() || membership_ == "voter" || s->role != "follower";
+    const std::string role = is_plain ? Printable(s->role) : membership_;
     const std::string leader = s->leader_address.empty() ? "none" : Printable(s->leader_address);
     if (!s->has_details)
-      return {endpoint_, Printable(s->name), Printable(s->role), leader, "-", "-", "-", "-", "-"};
-    return {endpoint_, Printable(s->name),          Printable(s->role),
+      return {endpoint_, Printable(s->name), role, leader, "-", "-", "-", "-", "-"};
+    return {endpoint_, Printable(s->name),          role,
             leader,    ShortText(s->chosen_prefix), ShortText(s->applied),
             LogOf(*s), std::to_string(s->sessions), std::to_string(s->connections)};
   }
 
   [[nodiscard]] json::value ToJson() const {
     const StatusResult* s = status();
-    if (s == nullptr)
-      return json::object{{"endpoint", endpoint_}, {"reachable", false}, {"error", Trouble()}};
-    json::object object = {{"endpoint", endpoint_}, {"reachable", true}};
+    json::object object = {{"endpoint", endpoint_}, {"reachable", s != nullptr}};
+    if (!membership_.empty()) object["membership"] = membership_;
+    if (s == nullptr) {
+      if (!name_.empty()) AddText(object, "name", name_);
+      object["error"] = Trouble();
+      return object;
+    }
     AddId(object, "node", s->node.value());
     AddText(object, "name", s->name);
     AddText(object, "role", s->role);
@@ -108,6 +132,8 @@ class Probe final : private ClientEvents {
   void OnCompletion(const Completion& completion) override { result_ = completion.result; }
 
   std::string endpoint_;
+  std::string name_;        // as the cluster says, if it was asked
+  std::string membership_;  // the same
   std::optional<CallResult> result_;
   ClientLoop loop_;
 };
@@ -131,33 +157,76 @@ void Print(const Settings& settings, const Probes& probes) {
       "user's credentials with --auth-file or --tls");
 }
 
-int ShowStatus(const Settings& settings) {
+void AwaitProbes(paxos::net::Runtime& runtime, const Probes& probes) {
+  runtime.RunUntil([&] { return std::ranges::all_of(probes, &Probe::is_done); },
+                   2 * kStatusPatience);
+}
+
+// None: no server has answered, or they are too old to say, or the scope does not ask for them.
+std::optional<MembersResult> MembersToShow(const Settings& settings, const Probes& probes,
+                                           StatusScope scope) {
+  MembersCall call = MembersCallFor(settings);
+  call.patience = {};
+  call.endpoints.clear();
+  for (std::size_t i = 0; i < probes.size(); ++i) {
+    if (probes[i]->status() != nullptr) call.endpoints.push_back(settings.endpoints[i]);
+  }
+  if (scope == StatusScope::kEndpoints || call.endpoints.empty()) return std::nullopt;
+  const paxos::Result<MembersResult> first = AskServerForMembers(call);
+  if (!first.has_value()) return std::nullopt;
+  if (first->members.version == 0 && scope == StatusScope::kMembersIfChanged) return std::nullopt;
+  return AskMembers(call).value_or(*first);
+}
+
+void ProbeOtherMembers(paxos::net::Runtime& runtime, ClientIdentity identity,
+                       const MembersResult& cluster, Probes& probes) {
+  identity.cluster = cluster.cluster;
+  for (const auto& probe : probes) probe->Compare(nullptr);
+  for (const paxos::MemberStatus& each : cluster.members.members) {
+    const paxos::MemberInfo& member = each.member;
+    const auto is_it = [&](const auto& probe) { return probe->Is(member); };
+    if (std::ranges::none_of(probes, is_it) && !member.client_address.empty())
+      probes.push_back(std::make_unique<Probe>(runtime, member.client_address, identity));
+    for (const auto& probe : probes) {
+      if (is_it(probe)) probe->Compare(&member);
+    }
+  }
+  AwaitProbes(runtime, probes);
+}
+
+int JudgeStatus(std::span<const std::unique_ptr<Probe>> probes) {
+  if (std::ranges::none_of(probes, [](const auto& p) { return p->status() != nullptr; })) {
+    if (std::ranges::none_of(probes, &Probe::is_refused))
+      return Fail(ExitCode::kUnreachable, "no server answers");
+    return Fail(ExitCode::kNotPermitted, "not permitted: no server admits this client");
+  }
+  if (std::ranges::none_of(probes, &Probe::has_leader))
+    return Fail(ExitCode::kTryLater, "none of these servers leads or knows a leader");
+  return 0;
+}
+
+int ShowStatus(const Settings& settings, StatusScope scope) {
   paxos::net::Runtime runtime;
   Probes probes;
   for (const std::string& endpoint : settings.endpoints)
     probes.push_back(std::make_unique<Probe>(runtime, endpoint, settings.identity));
-  const auto all = [&probes](auto predicate) {
-    return std::all_of(probes.begin(), probes.end(),
-                       [&](const auto& probe) { return predicate(*probe); });
-  };
-  runtime.RunUntil([&] { return all([](const Probe& p) { return p.is_done(); }); },
-                   2 * kStatusPatience);
+  AwaitProbes(runtime, probes);
+  if (const std::optional<MembersResult> cluster = MembersToShow(settings, probes, scope))
+    ProbeOtherMembers(runtime, settings.identity, *cluster, probes);
   Print(settings, probes);
-  if (all([](const Probe& p) { return p.status() == nullptr; })) {
-    if (all([](const Probe& p) { return !p.is_refused(); }))
-      return Fail(ExitCode::kUnreachable, "no server answers");
-    return Fail(ExitCode::kNotPermitted, "not permitted: no server admits this client");
-  }
-  if (all([](const Probe& p) { return !p.has_leader(); }))
-    return Fail(ExitCode::kTryLater, "none of these servers leads or knows a leader");
-  return 0;
+  return JudgeStatus(std::span(probes).first(settings.endpoints.size()));
 }
 
 }  // namespace
 
 Command StatusCommand() {
   Command command(kStatusHelp);
-  command.Does(ShowStatus);
+  const auto scope = std::make_shared<StatusScope>(StatusScope::kMembersIfChanged);
+  command.options().AddFlag("--members", "Show all members, also if they have never changed",
+                            [scope] { *scope = StatusScope::kMembers; });
+  command.options().AddFlag("--no-members", "Ask and show only the endpoints",
+                            [scope] { *scope = StatusScope::kEndpoints; });
+  command.Does([scope](const Settings& settings) { return ShowStatus(settings, *scope); });
   return command;
 }
 
