@@ -142,6 +142,8 @@ class Client {
   // Or could not be connected.
   void OnDisconnected(paxos::Instant now, LinkId link);
   void OnResponse(paxos::Instant now, LinkId link, const Response& response);
+  // The client addresses of the cluster's members, whenever they are known to have changed.
+  void SetServers(const std::vector<std::string>& addresses) { calls_.SetServers(addresses); }
   void OnTime(paxos::Instant now);
   // The machine was suspended since the last input. Renews before it trusts what it believed.
   void OnResume(paxos::Instant now);

@@ -70,7 +70,8 @@ SessionClient::SessionClient(const SessionClientOptions& options, CalledService 
       service_(std::move(service)),
       random_(options.seed),
       link_(ClientLinkOptions{options.endpoints, options.connect_timeout, options.backoff_min,
-                              options.backoff_max, options.answer_timeout / 10},
+                              options.backoff_max, options.answer_timeout / 10,
+                              options.learns_endpoints},
             random_.Next()),
       validity_(options.drift, options.epsilon) {
   PAXOS_CHECK("CLIENT", options.Validate().ok(), options.Validate());

@@ -42,7 +42,8 @@
 namespace paxos {
 
 struct SessionClientOptions {
-  // Servers' client addresses, at least one; the shell knows what they mean.
+  // Servers' client addresses, at least one; the shell knows what they mean. They are never
+  // forgotten, since one may be that of a proxy.
   std::vector<std::string> endpoints{};
 
   // Nonces and back-off come from it: must differ between clients (draw it).
@@ -74,6 +75,10 @@ struct SessionClientOptions {
   std::uint64_t window = 1024;
   // Calls not completed; more complete at once as kOverloaded.
   std::size_t calls_max = 65'536;
+
+  // Whether it also looks for a server at the addresses that were named as the leader's, and at
+  // those of SetServers (client/endpoints.h). Otherwise it follows such a hint only once.
+  bool learns_endpoints = true;
 
   [[nodiscard]] Status Validate() const;
 };
@@ -194,6 +199,9 @@ class SessionClient {
   // Or could not be connected.
   void OnDisconnected(Instant now, LinkId link);
   void OnAnswer(Instant now, LinkId link, RequestId id, const SessionAnswer& answer);
+  // The client addresses of all servers, however your service makes them known. Say them whenever
+  // the members change, and the client finds its cluster also after all `endpoints` have gone.
+  void SetServers(const std::vector<std::string>& addresses) { link_.SetServers(addresses); }
   // The machine was suspended since the last input. Renews before it trusts what it believed.
   void OnResume(Instant now) { validity_.OnResume(now); }
 

@@ -12,13 +12,22 @@ namespace {
 // Two servers that point at each other are followed this often before the turn goes on.
 constexpr std::uint32_t kHintsFollowedMax = 2;
 
+// An election takes less. A longer search includes the addresses that were set aside.
+constexpr Duration kSearchPatience = std::chrono::seconds{2};
+
+std::vector<std::string> FromARandomOne(std::vector<std::string> endpoints, Random& random) {
+  PAXOS_CHECK("CLIENT", !endpoints.empty());
+  const auto first = static_cast<std::ptrdiff_t>(random.Below(endpoints.size()));
+  std::rotate(endpoints.begin(), endpoints.begin() + first, endpoints.end());
+  return endpoints;
+}
+
 }  // namespace
 
 ClientLink::ClientLink(ClientLinkOptions options, std::uint64_t seed)
-    : options_(std::move(options)), random_(seed) {
-  PAXOS_CHECK("CLIENT", !options_.endpoints.empty());
-  turn_ = random_.Below(options_.endpoints.size());
-}
+    : options_(std::move(options)),
+      random_(seed),
+      endpoints_(FromARandomOne(options_.endpoints, random_), kSearchPatience, Mix(seed, 1)) {}
 
 void ClientLink::OnConnected() {
   PAXOS_CHECK("CLIENT", stage_ == Stage::kConnecting);
@@ -44,27 +53,41 @@ void ClientLink::Open() {
 
 // The first trouble after progress moves on at once: another server may lead already.
 void ClientLink::Leave(Instant now) {
-  NextInTurn();
+  IsUp() ? endpoints_.OnReached() : endpoints_.OnUnreachable();
+  ForgetHints();
+  if (endpoints_.is_on_detour()) return GoDown(now);
   const Duration delay = failures_ == 0 ? Duration{0} : Backoff(failures_, options_.backoff_max);
   ++failures_;
   GoDown(now + delay);
 }
 
+// A follower may send the client to a leader that is just handing over, which sends it on. So a
+// second hint is followed at once too, unless it points back.
 void ClientLink::Redirect(Instant now, const std::string& address) {
+  endpoints_.OnReached();
   const bool follows = !address.empty() && hints_followed_ < kHintsFollowedMax;
-  const bool is_first_hint = follows && hints_followed_ == 0;
-  const Duration delay = is_first_hint ? Duration{0} : Backoff(failures_ + 1, options_.backoff_max);
+  const bool is_news = hints_followed_ == 0 || (address != hinted_by_ && address != endpoint_);
+  const Duration delay =
+      follows && is_news ? Duration{0} : Backoff(failures_ + 1, options_.backoff_max);
   ++failures_;
   if (follows) {
     ++hints_followed_;
     hint_ = address;
+    hinted_by_ = endpoint_;
   } else {
-    NextInTurn();
+    ForgetHints();
   }
   GoDown(now + delay);
 }
 
+void ClientLink::SetServers(const std::vector<std::string>& addresses) {
+  if (!options_.learns_endpoints) return;
+  if (IsUp()) endpoints_.OnReached();
+  endpoints_.SetListed(addresses);
+}
+
 void ClientLink::OnProgress() {
+  endpoints_.OnProgress();
   failures_ = 0;
   hints_followed_ = 0;
 }
@@ -77,7 +100,9 @@ std::optional<Connect> ClientLink::Attempt(Instant now) {
   if (stage_ != Stage::kDown || now < alarm_) return std::nullopt;
   stage_ = Stage::kConnecting;
   alarm_ = now + options_.connect_timeout;
-  return Connect{++link_, hint_.empty() ? options_.endpoints[turn_] : hint_};
+  endpoint_ = hint_.empty() ? endpoints_.TakeNext(now) : hint_;
+  if (!hint_.empty() && options_.learns_endpoints) endpoints_.TakeHint(hint_);
+  return Connect{++link_, endpoint_};
 }
 
 Instant ClientLink::next_wakeup() const { return alarm_; }
@@ -96,10 +121,9 @@ void ClientLink::GoDown(Instant not_before) {
 }
 
 // Where a hint led nowhere, the turn goes on after the server that gave it.
-void ClientLink::NextInTurn() {
+void ClientLink::ForgetHints() {
   hint_.clear();
   hints_followed_ = 0;
-  turn_ = (turn_ + 1) % options_.endpoints.size();
 }
 
 }  // namespace paxos

@@ -1,5 +1,5 @@
-// Decides which server a client talks to. It tries one after the other, and goes where a server
-// says that the leader is. While nobody leads, it asks more and more rarely.
+// Decides which server a client talks to. It tries one after the other (client/endpoints.h), and
+// goes where a server says that the leader is. While nobody leads, it asks more and more rarely.
 //
 //   down --(back-off over)--> connecting --OnConnected--> new --first call--> sounded --> open
 //     ^                           |                        |                    |          |
@@ -17,6 +17,7 @@
 
 #include "paxos/codec/archive.h"
 #include "paxos/random.h"
+#include "paxos/session/client/endpoints.h"
 #include "paxos/strong_id.h"
 #include "paxos/time.h"
 
@@ -43,6 +44,8 @@ struct ClientLinkOptions {
   Duration backoff_max{};
   // Who has not said by then that it does not lead will not say it.
   Duration refusal_max{};
+  // As in SessionClientOptions.
+  bool learns_endpoints = true;
 };
 
 class ClientLink {
@@ -62,6 +65,8 @@ class ClientLink {
   void Leave(Instant now);
   // The server does not lead; `address` does, or is empty.
   void Redirect(Instant now, const std::string& address);
+  // The addresses of the cluster's servers, for the attempts to come.
+  void SetServers(const std::vector<std::string>& addresses);
   // Whether the server may be sent a call now; say so with OnCall if one is.
   [[nodiscard]] bool TakesCall(Instant now);
   void OnCall(Instant now);
@@ -85,14 +90,16 @@ class ClientLink {
 
   void GoDown(Instant not_before);
   void Open();
-  void NextInTurn();
+  void ForgetHints();
 
   ClientLinkOptions options_;
   Random random_;
+  ClientEndpoints endpoints_;
   Stage stage_ = Stage::kDown;
   LinkId link_{};
-  std::size_t turn_ = 0;              // into endpoints
-  std::string hint_{};                // asked instead of endpoints[turn_], once
+  std::string endpoint_{};            // of the newest attempt
+  std::string hint_{};                // asked out of turn, once
+  std::string hinted_by_{};           // the server that gave it
   Instant alarm_{};                   // down: not before; connecting: give up; sounded: open
   std::uint32_t failures_ = 0;        // since the last progress
   std::uint32_t hints_followed_ = 0;  // in a row: two servers may point at each other
