@@ -1,5 +1,6 @@
 #include "lockservice/client/client_io.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "net/address.h"
@@ -90,6 +91,41 @@ void ClientLoop::CarryOut(ClientOutput output) {
 void ClientLoop::Send(const std::vector<Request>& requests) {
   for (const Request& request : requests)
     connection_->Send(FrameType::kClientRequest, kClientLevel, request);
+  if (wants_members_ && may_ask_for_members_) AskForMembers(requests);
+}
+
+// A client that only asks for the status means the servers that it was given, and learns no others.
+void ClientLoop::AskForMembers(const std::vector<Request>& sent) {
+  const auto is_status = [](const Request& request) {
+    return std::holds_alternative<StatusRequest>(request.body);
+  };
+  if (std::ranges::all_of(sent, is_status)) return;
+  may_ask_for_members_ = false;
+  connection_->Send(FrameType::kClientRequest, kClientLevel,
+                    Request{kStandingRequest, MembersRequest{}});
+}
+
+// A follower's log may be behind what the client has heard elsewhere. The server that answers is
+// left out if the user knows it by another address, or else its death would cost two attempts.
+void ClientLoop::OnMembers(const paxos::MembersStatus& members) {
+  if (!wants_members_ || members.version < members_version_) return;
+  members_version_ = members.version;
+  std::vector<std::string> addresses;
+  for (const paxos::MemberStatus& each : members.members) {
+    const std::string& address = each.member.client_address;
+    const bool has_alias = each.member.node == members.node && address != link_.endpoint;
+    if (!has_alias || !IsGiven(link_.endpoint)) addresses.push_back(address);
+  }
+  client_.SetServers(addresses);
+}
+
+void ClientLoop::SetServers(const std::vector<std::string>& addresses) {
+  wants_members_ = false;
+  client_.SetServers(addresses);
+}
+
+bool ClientLoop::IsGiven(const std::string& endpoint) const {
+  return std::ranges::find(options_.endpoints, endpoint) != options_.endpoints.end();
 }
 
 // The address may be what a server named as the leader's, so it need not make sense.
@@ -109,9 +145,13 @@ void ClientLoop::StartDial(const Connect& connect) {
   // A new server is sent all that waits there, at once.
   options.connection.write_bytes_max = 2 * options_.window * kRequestBytesMax;
   SetTls(identity_, options);
+  // A learned address may have gone to a server of another cluster since.
+  const bool is_free = identity_.cluster == paxos::ClusterId{};
+  const paxos::ClusterId cluster =
+      is_free && !IsGiven(connect.endpoint) ? cluster_ : identity_.cluster;
   paxos::net::DialEvents& self = *this;
-  dial_ = std::make_unique<paxos::net::Dial>(runtime_, *address, options,
-                                             ClientGreeting(identity_.cluster), self);
+  dial_ = std::make_unique<paxos::net::Dial>(runtime_, *address, options, ClientGreeting(cluster),
+                                             self);
 }
 
 void ClientLoop::OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) {
@@ -122,6 +162,8 @@ void ClientLoop::OnConnected(std::unique_ptr<Connection> connection, const Hello
   was_connected_ = true;
   connection_ = std::move(connection);
   gate_ = {};
+  may_ask_for_members_ = theirs.levels.machine >= kMembersClientLevel;
+  if (std::exchange(cluster_, theirs.cluster) != theirs.cluster) members_version_ = 0;
   connection_->SetHandler(*this);
   client_.OnConnected(Now(), link_.link);
 }
@@ -151,6 +193,10 @@ Status ClientLoop::OnFrame(Connection& /*connection*/, const Frame& frame) {
     return {ErrorCode::kDamaged, "a frame that is no response"};
   const auto response = paxos::Decode<Response>(frame.payload, VersionFor(frame.group));
   if (!response.has_value()) return response.error().Annotate("response");
+  if (response->id == kStandingRequest) {
+    if (const auto* got = std::get_if<MembersResult>(&response->body)) OnMembers(got->members);
+    return Status::Ok();
+  }
   client_.OnResponse(Now(), link_.link, *response);
   const LevelGate::Opened opened = gate_.OnResponse(*response, frame.group);
   Send(opened.send);

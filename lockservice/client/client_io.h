@@ -1,5 +1,6 @@
 // Connects a Client to its servers, on a Runtime: opens connections, carries requests and answers,
 // and tells the client the time. Everything happens on the thread that runs the runtime.
+// It also keeps the client told of the cluster's members (README.md, "Finding the servers").
 //
 //   paxos::net::Runtime runtime;
 //   ClientLoop loop(runtime, options, events);
@@ -11,6 +12,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "lockservice/client/client.h"
 #include "lockservice/client/identity_io.h"
@@ -43,6 +45,8 @@ class ClientLoop final : private paxos::net::TurnHandler,
 
   // Call it on the runtime's thread; what follows is done at the end of the turn.
   [[nodiscard]] Client& client() { return client_; }
+  // For an owner who knows the members itself. No server is asked for them from here on.
+  void SetServers(const std::vector<std::string>& addresses);
   // A server has taken the connection; it need not lead.
   [[nodiscard]] bool is_connected() const { return connection_ != nullptr; }
   // Why the last attempt to reach a server failed, for error messages; "" if none did.
@@ -54,6 +58,9 @@ class ClientLoop final : private paxos::net::TurnHandler,
   void OnResume(paxos::Instant now) override { client_.OnResume(now); }
   void CarryOut(ClientOutput output);
   void Send(const std::vector<Request>& requests);
+  void AskForMembers(const std::vector<Request>& sent);
+  void OnMembers(const paxos::MembersStatus& members);
+  [[nodiscard]] bool IsGiven(const std::string& endpoint) const;
   void StartDial(const Connect& connect);
   void OnConnected(std::unique_ptr<paxos::net::Connection> connection,
                    const paxos::net::Hello& theirs) override;
@@ -76,6 +83,10 @@ class ClientLoop final : private paxos::net::TurnHandler,
   std::set<std::string> forbidding_;    // endpoints that refused, since the last one that did not
   std::optional<std::string> refusal_;  // of every request of this turn, in place of a server
   bool was_connected_ = false;
+  bool wants_members_ = options_.learns_endpoints;
+  bool may_ask_for_members_ = false;  // this connection's server, which was not asked yet
+  paxos::ClusterId cluster_{};        // of the given endpoint that was reached last
+  std::uint64_t members_version_ = 0;
 };
 
 }  // namespace lockservice

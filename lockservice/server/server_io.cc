@@ -44,9 +44,13 @@ class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
   // Null: it may do everything.
   [[nodiscard]] NativeCaller* caller() { return caller_ ? &*caller_ : nullptr; }
 
+  [[nodiscard]] bool follows_members() const { return follows_members_; }
+
   // Whoever asks for more than it reads is told to come back, before it is cut off.
   void Send(const OutgoingResponse& response) {
     const auto* body = std::get_if<ResponseBody>(&response.body);
+    if (response.id == kStandingRequest && body != nullptr)
+      follows_members_ = std::holds_alternative<MembersResult>(*body);
     const bool is_read = body != nullptr && (std::holds_alternative<ReadResult>(*body) ||
                                              std::holds_alternative<StaleResult>(*body));
     if (is_read && connection_->queued_bytes() > loop_.options_.answer_bytes_max / 2)
@@ -74,6 +78,7 @@ class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
   std::unique_ptr<Connection> connection_;
   std::optional<NativeCaller> caller_;
   std::uint32_t level_ = 0;  // that the client understands
+  bool follows_members_ = false;
 };
 
 ServerLoop::ServerLoop(paxos::net::Runtime& runtime, paxos::net::TcpTransport& transport,
@@ -119,7 +124,7 @@ Status ServerLoop::OpenPorts() {
   if (!listener.has_value()) return listener.error().Annotate("open the client port");
   listener_ = std::move(*listener);
   is_serving_ = true;
-  TellAccessOfMembers();
+  FollowMembers(paxos::net::Now());
   return Status::Ok();
 }
 
@@ -128,17 +133,22 @@ paxos::Instant ServerLoop::OnTurn(paxos::Instant now) {
   if (server_.next_wakeup() <= now) server_.OnTime(now);
   server_.set_connections(ports_.size());
   server_.Drain(now);
-  TellAccessOfMembers();
+  FollowMembers(now);
   SendResponses(now);
   asked_at_.reset();
   return server_.next_wakeup();
 }
 
-// [M1] The certificate of a server counts for as long as that is a member.
-void ServerLoop::TellAccessOfMembers() {
+// [M1] The certificate of a server counts for as long as that is a member. Clients are told
+// at once, since this server may be the last one that they know.
+void ServerLoop::FollowMembers(paxos::Instant now) {
   const paxos::Configuration& newest = server_.node().replica().configurations().newest();
-  if (options_.access == nullptr || newest.version == members_version_) return;
+  if (newest.version == members_version_) return;
   members_version_ = newest.version;
+  for (const auto& [id, port] : ports_) {
+    if (port->follows_members()) server_.OnRequest(now, id, {kStandingRequest, MembersRequest{}});
+  }
+  if (options_.access == nullptr) return;
   std::set<paxos::NodeId> members{server_.node().replica().options().self};
   for (const paxos::MemberInfo& member : newest.members) members.insert(member.node);
   options_.access->SetMembers(std::move(members));

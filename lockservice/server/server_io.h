@@ -82,7 +82,7 @@ class ServerLoop final : public paxos::net::NodeLoop, private paxos::net::Listen
   paxos::Status OnRequest(ClientPort& from, std::string_view payload);
   paxos::Status OnBackup(ClientPort& from, std::string_view payload);
   void OnClosed(ConnectionId connection, const std::string& remote, const paxos::Status& why);
-  void TellAccessOfMembers();
+  void FollowMembers(paxos::Instant now);
   void SendResponses(paxos::Instant now);
   void CutOff(const std::string& remote, const paxos::Status& why);
 
@@ -95,7 +95,7 @@ class ServerLoop final : public paxos::net::NodeLoop, private paxos::net::Listen
   ConnectionId last_connection_{};
   std::map<ConnectionId, std::unique_ptr<ClientPort>> ports_;
   std::optional<paxos::Instant> asked_at_;  // by a client, in this turn
-  std::uint64_t members_version_ = 0;       // that the Access knows
+  std::uint64_t members_version_ = 0;       // that the Access and the clients know
   bool is_serving_ = false;
 };
 
