@@ -27,6 +27,24 @@ groups:
           summary: "{{ $labels.instance }} runs, but cannot serve locks while others can."
           description: Its /readyz gives the reason. Most often it cannot reach the other servers.
 
+      - alert: QuorateHasNoRedundancy
+        # Only the leader has the first metric, so the labels of its instance must go.
+        expr: min by (job) (quorate_spare_voters) <= 0 and max by (job) (quorate_voters) > 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "One more failure stops {{ $labels.job }}."
+          description: "`lockctl member ls` shows who is down or behind. Start it, or use `lockctl member replace`."
+
+      - alert: QuorateMemberChangeIsStuck
+        # A server that is cut off may never hear of the end of a change, so the leader's view counts.
+        expr: max by (job) (quorate_members_changing and quorate_is_leader == 1) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A server has been joining or leaving {{ $labels.job }} for 15 minutes, and other changes must wait."
+          description: "`lockctl member ls` shows which. Start a server that is to join, or use `lockctl member remove`."
+
       - alert: QuorateElectsOften
         expr: max by (job) (increase(quorate_leader_changes_total[15m])) > 4
         for: 1m

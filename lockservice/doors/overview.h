@@ -19,6 +19,8 @@ struct Member {
   // What it said last. None: it does not answer, and `trouble` says why.
   std::optional<StatusResult> status{};
   std::string trouble{};
+  paxos::MemberRole role = paxos::MemberRole::kVoter;
+  std::uint32_t priority = 0;
 };
 
 // Upper bounds of the buckets of waits; the last bucket has none.
@@ -47,7 +49,8 @@ struct ServerFacts {
   // Since this server last had its state confirmed by a quorum, which it tries once a second (S23).
   std::optional<paxos::Duration> age{};
   bool has_leases = false;  // the log has reached kLeasesLevel, so the doors can grant
-  std::uint64_t members = 0;
+  // Of this server. None: its log does not list it yet, or not any more.
+  std::optional<paxos::MemberRole> member_role = paxos::MemberRole::kVoter;
   std::uint64_t leader_changes = 0;  // that this server has seen since it started
   // Until this server's certificate expires. None: it has none.
   std::optional<std::chrono::seconds> certificate_left{};
@@ -60,6 +63,8 @@ class Overview {
   virtual ~Overview() = default;
   [[nodiscard]] virtual ServerFacts facts() const = 0;
   [[nodiscard]] virtual const DoorCounts& counts(Door door) const = 0;
+  // What this server's log says of the members. Only a leader knows their health.
+  [[nodiscard]] virtual paxos::MembersStatus membership() const = 0;
   // All servers, this one included. The others are asked once a second while somebody calls this,
   // so the first call finds neither their status nor trouble.
   virtual std::vector<Member> Members() = 0;

@@ -17,8 +17,6 @@ ClientOptions ClientOf(const ClusterFile& file) {
 
 doors::OverviewOptions OverviewOf(const ClusterFile& file, const Protection& protection) {
   doors::OverviewOptions options{file.cluster, QUORATE_VERSION};
-  for (const ClusterNode& node : file.nodes)
-    options.members.push_back({node.id, node.name, ShortText(node.client)});
   options.identity = protection.identity();
   if (protection.has_rules())
     options.has_current_rules = [&protection] { return protection.has_current_rules(); };

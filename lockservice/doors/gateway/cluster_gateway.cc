@@ -57,6 +57,7 @@ ClusterGateway::ClusterGateway(paxos::net::Runtime& runtime, const Server& serve
         runtime, cluster, identity,
         [this](std::uint64_t id, const CallResult& result) { OnResult(id, result); });
   }
+  FollowMembers();
   runtime_.AddTurnHandler(*this);
 }
 
@@ -195,6 +196,18 @@ Lane* ClusterGateway::LaneForAWait() {
   return nullptr;
 }
 
+// [M1]
+void ClusterGateway::FollowMembers() {
+  const paxos::Replica& replica = server_.node().replica();
+  const std::uint64_t version = replica.configurations().newest().version;
+  if (std::exchange(members_version_, version) == version) return;
+  const paxos::Configuration known = replica.KnownMembers();
+  std::vector<std::string> addresses;
+  addresses.reserve(known.members.size());
+  for (const paxos::MemberInfo& member : known.members) addresses.push_back(member.client_address);
+  for (Lane& lane : lanes_) lane.SetServers(addresses);
+}
+
 // It comes after the turns of the lanes. What a callback has given to a lane whose turn was over
 // leaves in the next turn, which then begins at once.
 paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
@@ -202,6 +215,7 @@ paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
   if (leader || leader_) led_at_ = now;
   if (leader && leader != leader_) ++leader_changes_;
   leader_ = leader;
+  FollowMembers();
   for (auto& [id, why] : std::exchange(refusals_, {})) Finish(id, std::move(why));
   return std::exchange(wants_turn_, false) ? now : paxos::kNever;
 }

@@ -25,7 +25,8 @@ namespace lockservice::doors {
 
 class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
  public:
-  // `cluster` names the client ports of all servers. The others must outlive the gateway.
+  // `cluster` names the client ports of some servers, and the log of `server`, which must have been
+  // started, has the rest. The others must outlive the gateway.
   ClusterGateway(paxos::net::Runtime& runtime, const Server& server, Access& access,
                  ClientOptions cluster, const ClientIdentity& identity = {});
   ~ClusterGateway() override;
@@ -77,6 +78,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
 
   void Forget(std::uint64_t id) override;
   paxos::Instant OnTurn(paxos::Instant now) override;
+  void FollowMembers();
 
   Pending Refuse(Asked asked, paxos::Status why);
   Pending Keep(Asked asked);
@@ -109,6 +111,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   std::optional<paxos::NodeId> leader_{};
   std::optional<paxos::Instant> led_at_{};  // when this server last knew a leader
   std::uint64_t leader_changes_ = 0;
+  std::optional<std::uint64_t> members_version_{};  // that the lanes know
   std::array<DoorCounts, static_cast<std::size_t>(Door::kConsul) + 1> counts_{};
 };
 

@@ -1,5 +1,6 @@
 #include "lockservice/doors/gateway/cluster_overview.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace lockservice::doors {
@@ -13,13 +14,18 @@ constexpr std::chrono::seconds kShownFor{10};
 
 ClusterOverview::ClusterOverview(paxos::net::Runtime& runtime, const Server& server,
                                  const ClusterGateway& gateway, OverviewOptions options)
-    : runtime_(runtime), server_(server), gateway_(gateway), options_(std::move(options)) {
-  for (const Member& member : options_.members)
-    askers_.emplace_back(runtime, member, options_.identity);
+    : runtime_(runtime),
+      server_(server),
+      gateway_(gateway),
+      options_(std::move(options)),
+      follow_(runtime) {
+  FollowMembers();
 }
 
 ServerFacts ClusterOverview::facts() const {
   const StaleResult totals = server_.Peek(paxos::net::Now(), GetTotals{});
+  const paxos::Replica& replica = server_.node().replica();
+  const paxos::MemberInfo* self = replica.configurations().newest().Find(replica.options().self);
   ServerFacts facts{.cluster = options_.cluster,
                     .version = options_.version,
                     .status = server_.DescribeNode(),
@@ -28,47 +34,84 @@ ServerFacts ClusterOverview::facts() const {
                     .values = server_.locks().value_count(),
                     .age = totals.age,
                     .has_leases = gateway_.has_leases(),
-                    .members = options_.members.size(),
+                    .member_role = self != nullptr ? std::optional(self->role) : std::nullopt,
                     .leader_changes = gateway_.leader_changes()};
   if (options_.certificate_left) facts.certificate_left = options_.certificate_left();
   if (options_.has_current_rules) facts.has_current_rules = options_.has_current_rules();
   return facts;
 }
 
+paxos::MembersStatus ClusterOverview::membership() const {
+  return server_.node().members(paxos::net::Now());
+}
+
+// By name, since the ids of servers that have joined are random.
 std::vector<Member> ClusterOverview::Members() {
   const paxos::Instant now = paxos::net::Now();
+  const paxos::Configuration known = server_.node().replica().KnownMembers();
+  if (known.version != members_version_) follow_.SetAfter({}, [this] { FollowMembers(); });
   const StatusResult own = server_.DescribeNode();
   std::vector<Member> members;
-  for (Asker& asker : askers_) {
-    if (asker.asked_at && now - *asker.asked_at > kShownFor) {
-      asker.member.status.reset();
-      asker.member.trouble.clear();
-    }
-    if (asker.member.node == own.node) {
-      asker.member.status = own;
-    } else if (!asker.is_asking && (!asker.asked_at || now - *asker.asked_at >= kAskEvery)) {
-      asker.is_asking = true;
-      asker.asked_at = now;
-      asker.loop.client().Status(now, kAskEvery);
-      runtime_.Post([] {});  // the turn of its loop may be over
-    }
-    members.push_back(asker.member);
+  for (const paxos::MemberInfo& info : known.members) {
+    Member& member = members.emplace_back(
+        Member{info.node, info.name, info.client_address, {}, {}, info.role, info.priority});
+    if (info.node == own.node) member.status = own;
+    const auto asker = askers_.find(info.node);
+    if (asker == askers_.end()) continue;
+    if (asker->second.Refresh(now)) runtime_.Post([] {});  // the turn of its loop may be over
+    member.status = asker->second.status;
+    member.trouble = asker->second.trouble;
   }
+  std::ranges::stable_sort(members, {}, &Member::name);
   return members;
 }
 
-ClusterOverview::Asker::Asker(paxos::net::Runtime& runtime, Member whom,
-                              const ClientIdentity& identity)
-    : member(std::move(whom)),
-      loop(runtime, {.endpoints = {member.client_address}, .seed = paxos::net::DrawFromSystem()},
-           *this, identity) {}
+void ClusterOverview::FollowMembers() {
+  const paxos::Replica& replica = server_.node().replica();
+  const paxos::Configuration known = replica.KnownMembers();
+  members_version_ = known.version;
+  std::erase_if(askers_, [&known](const auto& asker) {
+    const paxos::MemberInfo* member = known.Find(asker.first);
+    return member == nullptr || member->client_address != asker.second.address;
+  });
+  for (const paxos::MemberInfo& member : known.members) {
+    if (member.node != replica.options().self)
+      askers_.try_emplace(member.node, runtime_, member, options_.identity);
+  }
+}
 
+ClusterOverview::Asker::Asker(paxos::net::Runtime& runtime, const paxos::MemberInfo& whom,
+                              const ClientIdentity& identity)
+    : node(whom.node),
+      address(whom.client_address),
+      loop(runtime, {.endpoints = {address}, .seed = paxos::net::DrawFromSystem()}, *this,
+           identity) {}
+
+bool ClusterOverview::Asker::Refresh(paxos::Instant now) {
+  if (asked_at && now - *asked_at > kShownFor) {
+    status.reset();
+    trouble.clear();
+  }
+  if (is_asking || (asked_at && now - *asked_at < kAskEvery)) return false;
+  is_asking = true;
+  asked_at = now;
+  loop.client().Status(now, kAskEvery);
+  return true;
+}
+
+// A server with a new disk may have the address of the member that it replaces.
 void ClusterOverview::Asker::OnCompletion(const Completion& completion) {
   is_asking = false;
-  const auto* status = std::get_if<StatusResult>(&completion.result);
-  member.status = status != nullptr ? std::optional(*status) : std::nullopt;
-  member.trouble = status != nullptr ? "" : loop.last_trouble();
-  if (status == nullptr && member.trouble.empty()) member.trouble = "no answer within a second";
+  const auto* answer = std::get_if<StatusResult>(&completion.result);
+  status.reset();
+  if (answer == nullptr) {
+    trouble = loop.last_trouble().empty() ? "no answer within a second" : loop.last_trouble();
+  } else if (answer->node != node) {
+    trouble = "another server answers at its address";
+  } else {
+    status = *answer;
+    trouble.clear();
+  }
 }
 
 }  // namespace lockservice::doors

@@ -1,8 +1,8 @@
 // The overview of a server, from its own state, its gateway, and what the other servers answer.
 #pragma once
 
-#include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -14,7 +14,6 @@ namespace lockservice::doors {
 struct OverviewOptions {
   paxos::ClusterId cluster{};
   std::string version{};
-  std::vector<Member> members{};  // without status
   // Until this server's certificate expires; unset if it has none.
   std::function<std::chrono::seconds()> certificate_left{};
   ClientIdentity identity{};  // with which the other servers are asked
@@ -24,31 +23,42 @@ struct OverviewOptions {
 
 class ClusterOverview final : public Overview {
  public:
-  // All but the options must outlive it.
+  // All but the options must outlive it. `server` must have been started.
   ClusterOverview(paxos::net::Runtime& runtime, const Server& server, const ClusterGateway& gateway,
                   OverviewOptions options);
 
   [[nodiscard]] ServerFacts facts() const override;
   [[nodiscard]] const DoorCounts& counts(Door door) const override { return gateway_.counts(door); }
+  [[nodiscard]] paxos::MembersStatus membership() const override;
   std::vector<Member> Members() override;
 
  private:
   // Asks one other server.
   struct Asker final : ClientEvents {
-    Asker(paxos::net::Runtime& runtime, Member whom, const ClientIdentity& identity);
+    Asker(paxos::net::Runtime& runtime, const paxos::MemberInfo& whom,
+          const ClientIdentity& identity);
     void OnCompletion(const Completion& completion) override;
+    // Asks again if it is time to. False: it has not.
+    bool Refresh(paxos::Instant now);
 
-    Member member;
+    paxos::NodeId node;
+    std::string address;
     ClientLoop loop;
+    std::optional<StatusResult> status{};
+    std::string trouble{};
     bool is_asking = false;
     std::optional<paxos::Instant> asked_at{};
   };
+
+  void FollowMembers();
 
   paxos::net::Runtime& runtime_;
   const Server& server_;
   const ClusterGateway& gateway_;
   const OverviewOptions options_;
-  std::deque<Asker> askers_;  // in the order of the members
+  std::map<paxos::NodeId, Asker> askers_;
+  std::uint64_t members_version_ = 0;  // that they are for
+  paxos::net::Timer follow_;           // a loop cannot be added to the runtime during a turn
 };
 
 }  // namespace lockservice::doors

@@ -8,6 +8,8 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "lockservice/client/client_io.h"
 
@@ -24,6 +26,7 @@ class Lane final : private ClientEvents {
   CallId Call(paxos::Instant now, std::uint64_t number, Operation operation,
               std::optional<paxos::Duration> timeout);
   CallId Read(paxos::Instant now, std::uint64_t number, Query query, paxos::Duration timeout);
+  void SetServers(const std::vector<std::string>& addresses) { loop_.SetServers(addresses); }
   [[nodiscard]] Client& client() { return loop_.client(); }
   [[nodiscard]] std::size_t pending() const { return numbers_.size(); }
   // Otherwise a call is not sent yet.

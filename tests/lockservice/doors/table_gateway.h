@@ -50,6 +50,7 @@ class TableGateway final : public Gateway, public Overview {
   paxos::Status failure{};  // of every call and read, while it is not ok
   ServerFacts shown{.has_leases = true};
   std::vector<Member> members{};
+  paxos::MembersStatus listed{};
   paxos::Instant judged = paxos::kNever;
   DoorCounts counted{};  // only calls and reads are counted
 
@@ -101,6 +102,7 @@ class TableGateway final : public Gateway, public Overview {
   // ---- Overview
   [[nodiscard]] ServerFacts facts() const override { return shown; }
   [[nodiscard]] const DoorCounts& counts(Door /*door*/) const override { return counted; }
+  [[nodiscard]] paxos::MembersStatus membership() const override { return listed; }
   std::vector<Member> Members() override { return members; }
 
  private:

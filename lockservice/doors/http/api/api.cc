@@ -67,6 +67,8 @@ const std::vector<Route>& Routes() {
        "Streams the events of a name or a prefix as server-sent events."},
       {"GET", "/api/v1/cluster", ServeCluster, kPrivate, {},
        "Shows all servers, their health, and totals. It works without a quorum."},
+      {"GET", "/api/v1/members", ServeMembers, kPrivate, {},
+       "Lists the members with their roles and addresses. It works without a quorum."},
       {"GET", "/api/v1/whoami", ServeWhoami, kPrivate, {}, "Shows the caller's user and rights."},
       {"GET", "/api/v1/openapi.json", ServeOpenApi, kPublic, {},
        "Describes these calls in OpenAPI 3.1."},

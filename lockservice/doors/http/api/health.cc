@@ -24,6 +24,7 @@ std::string MemberJson(const Member& member, paxos::NodeId self, paxos::CommandI
   JsonObject json;
   json.Number("id", member.node.value()).Text("name", member.name);
   json.Text("address", member.client_address).Flag("self", member.node == self);
+  json.Text("member_role", ShortText(member.role)).Number("priority", member.priority);
   if (!member.status) {
     json.Text("health", member.trouble.empty() ? "unknown" : "down");
     if (!member.trouble.empty()) json.Text("trouble", member.trouble);
@@ -66,6 +67,10 @@ std::string TotalsJson(const ServerFacts& facts) {
 std::optional<std::string> WhyNotReady(const ServerFacts& facts) {
   const StatusResult& status = facts.status;
   if (status.role == "failed") return "this server has failed; its log says why";
+  if (!facts.member_role) return "this server is not a member yet, or not any more";
+  if (facts.member_role == paxos::MemberRole::kLearner)
+    return "this server is joining the cluster, and has not caught up yet";
+  if (facts.member_role == paxos::MemberRole::kLeaving) return "this server is leaving the cluster";
   if (!status.leader) return "this server knows no leader";
   if (!facts.age || *facts.age > kUnconfirmedMax)
     return "no quorum has confirmed this server's state in the last 3 seconds";

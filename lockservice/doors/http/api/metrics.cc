@@ -1,4 +1,5 @@
 // The metrics, in Prometheus' text format. No label has a name of a lock or of a user.
+#include <algorithm>
 #include <array>
 #include <charconv>
 
@@ -61,7 +62,6 @@ void AddServerMetrics(MetricsText& out, const ServerFacts& facts) {
   out.Gauge("ready", WhyNotReady(facts) ? 0 : 1, "1 if this server can serve locks.");
   out.Gauge("is_leader", status.role == "leader" ? 1 : 0, "1 if this server leads.");
   out.Gauge("has_leader", status.leader ? 1 : 0, "1 if this server knows a leader.");
-  out.Gauge("members", facts.members, "Servers in the cluster file.");
   out.Family("leader_changes_total", "counter", "New leaders that this server has seen.");
   out.Sample("", facts.leader_changes);
   out.Gauge("native_connections", status.connections, "Connections at the native port.");
@@ -73,6 +73,49 @@ void AddServerMetrics(MetricsText& out, const ServerFacts& facts) {
     out.Gauge("rules_last_reload_successful", *facts.has_current_rules ? 1 : 0,
               "0 if the access file is wrong, so that older rules are in use.");
   }
+}
+
+void AddMemberMetrics(MetricsText& out, const ServerFacts& facts, const paxos::MembersStatus& all) {
+  using enum paxos::MemberRole;
+  const auto count = [&all](paxos::MemberRole role) {
+    return std::ranges::count_if(all.members,
+                                 [role](const auto& one) { return one.member.role == role; });
+  };
+  out.Gauge("members", all.members.size(), "Members of the cluster, in any role.");
+  out.Gauge("voters", count(kVoter), "Members that vote.");
+  out.Gauge("learners", count(kLearner), "Members that are catching up, and do not vote yet.");
+  out.Gauge("configuration_version", all.version, "Grows with each step of a change of members.");
+  out.Gauge("members_changing", IsChanging(all) ? 1 : 0,
+            "1 while a change of members is under way.");
+  out.Family("member_role", "gauge", "1 for the role of this server, if it is a member.");
+  for (const paxos::MemberRole role : {kVoter, kLearner, kLeaving})
+    out.Sample("{" + Label("role", ShortText(role)) + "}", facts.member_role == role ? 1 : 0);
+}
+
+// A member may have the name of the one that it replaces.
+std::string LabelsOf(const paxos::MemberInfo& member) {
+  return "{" + Label("member", member.name) + "," +
+         Label("member_id", std::to_string(member.node.value())) + "}";
+}
+
+void AddLeaderMetrics(MetricsText& out, const paxos::MembersStatus& all) {
+  int voters = 0;
+  int keeping_up = 0;
+  out.Family("member_keeps_up", "gauge", "1 if a member answers the leader and is close behind.");
+  for (const paxos::MemberStatus& one : all.members) {
+    const int keeps_up = FollowingOf(all, one).value_or(Following{}).keeps_up ? 1 : 0;
+    out.Sample(LabelsOf(one.member), keeps_up);
+    if (one.member.role != paxos::MemberRole::kVoter) continue;
+    ++voters;
+    keeping_up += keeps_up;
+  }
+  out.Family("member_lag_slots", "gauge", "Slots of the leader's log that a member lacks.");
+  for (const paxos::MemberStatus& one : all.members) {
+    if (const auto lag = FollowingOf(all, one).value_or(Following{}).lag)
+      out.Sample(LabelsOf(one.member), *lag);
+  }
+  out.Gauge("spare_voters", keeping_up - (voters / 2 + 1),
+            "Voters that keep up, beyond the majority that is needed.");
 }
 
 void AddStateMetrics(MetricsText& out, const ServerFacts& facts) {
@@ -133,6 +176,9 @@ void ServeMetrics(Exchange& exchange, Parameters& /*given*/) {
   const ServerFacts facts = overview.facts();
   MetricsText out;
   AddServerMetrics(out, facts);
+  const paxos::MembersStatus members = overview.membership();
+  AddMemberMetrics(out, facts, members);
+  if (members.leader == members.node) AddLeaderMetrics(out, members);
   AddStateMetrics(out, facts);
   AddDoorMetrics(out, overview);
   AddWaitMetrics(out, overview);

@@ -6,7 +6,7 @@ const {takeUsualLocks} = require('./api.js');
 // What the page would say of a healthy cluster of three after `change`.
 async function findingsAfter(page, change) {
   const server = (id) => ({id, name: `n${id}`, self: id === 1, health: 'up', role: id === 1 ? 'leader' : 'follower',
-    leader: 1, log_bytes: 0, log_bytes_max: 1000});
+    member_role: 'voter', leader: 1, log_bytes: 0, log_bytes_max: 1000});
   const cluster = {ready: true, leader: 1, servers: [1, 2, 3].map(server)};
   change(cluster, ...cluster.servers);
   const findings = await page.evaluate(async (given) =>
@@ -30,6 +30,20 @@ exports.cases = {
     await says((all) => ([all.ready, all.reason] = [false, 'it is old']), /^bad: n1, the server of .* It is old\./);
     await says((all, n1, n2) => ([all.certificate_expires_in_seconds, n2.health] = [-1, 'down']),
       /^bad: .* has expired.*\nwarn: n2 is down/);
+  },
+
+  async 'only voters count for the majority, and the others are named'({tab, page}) {
+    await tab.go();
+    const says = async (change, pattern) => assert.match(await findingsAfter(page, change), pattern);
+    const add = (all, more) => all.servers.push({...all.servers[1], id: 4, name: 'n4', member_role: 'learner', ...more});
+    await says((all) => add(all, {lags: true}), /^warn: n4 is joining the cluster[^\n]*$/);
+    await says((all) => add(all, {health: 'down'}), /^warn: n4 is to join .* cannot be reached[^\n]*$/);
+    await says((all) => add(all, {member_role: 'leaving', health: 'down'}), /^warn: n4 is leaving[^\n]*$/);
+    await says((all, n1, n2) => ([n2.health] = ['down', add(all)]), /^warn: n2 is down; .* one more failure would stop/);
+    await says((all, n1) => ([all.ready, n1.member_role] = [false, 'learner']), /^bad: The server of this page is joining/);
+    const card = await page.evaluate(async () => (await import('./console/js/health/servers.js')).serverCard(
+      {id: 4, name: 'n4', address: 'a:1', health: 'up', member_role: 'learner', priority: 2, log_bytes: 0}, {}).textContent);
+    assert.match(card, /^n4Joining.*no vote.*priority 2/);
   },
 
   async 'a server is behind only if it does not reach where the others were'({tab, page}) {

@@ -10,6 +10,12 @@ tests:
       - {series: 'quorate_is_leader{job="quorate", instance="a"}', values: 1x30}
       - {series: 'quorate_is_leader{job="quorate", instance="b"}', values: 0x30}
       - {series: 'quorate_ready{job="quorate", instance="a"}', values: 1x30}
+      - {series: 'quorate_voters{job="quorate", instance="a"}', values: 3x30}
+      - {series: 'quorate_spare_voters{job="quorate", instance="a"}', values: 1x30}
+      - {series: 'quorate_members_changing{job="quorate", instance="a"}', values: 0x30}
+      - {series: 'quorate_members_changing{job="quorate", instance="b"}', values: 1x30}
+      - {series: 'quorate_voters{job="quorate-alone", instance="y"}', values: 1x30}
+      - {series: 'quorate_spare_voters{job="quorate-alone", instance="y"}', values: 0x30}
       - {series: 'quorate_leader_changes_total{job="quorate", instance="a"}', values: 1x19 2x10}
       - {series: 'quorate_log_bytes{job="quorate", instance="a"}', values: 79x30}
       - {series: 'quorate_log_limit_bytes{job="quorate", instance="a"}', values: 100x30}
@@ -22,6 +28,23 @@ tests:
       - {series: 'quorate_failures_total{job="quorate", instance="a", door="http"}', values: 0+4x30}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
+
+  - name: a replacement that does not end, while the lead moves
+    interval: 1m
+    input_series:
+      - {series: 'quorate_is_leader{job="quorate", instance="a"}', values: 1x26 0x3}
+      - {series: 'quorate_is_leader{job="quorate", instance="b"}', values: 0x26 1x3}
+      - {series: 'quorate_members_changing{job="quorate", instance="a"}', values: 1x30}
+      - {series: 'quorate_members_changing{job="quorate", instance="b"}', values: 1x30}
+      - {series: 'quorate_voters{job="quorate", instance="a"}', values: 3x30}
+      - {series: 'quorate_spare_voters{job="quorate", instance="a"}', values: 0x26 stale}
+      - {series: 'quorate_spare_voters{job="quorate", instance="b"}', values: _x27 0x3}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="QuorateHasNoRedundancy"}', value: 1}
+          - {labels: '{alertname="QuorateMemberChangeIsStuck"}', value: 1}
 
   - name: everything is wrong somewhere
     interval: 1m

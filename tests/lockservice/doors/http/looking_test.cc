@@ -202,6 +202,10 @@ TEST_F(HttpLookingTest, SaysWhyAServerIsNotReady) {
   EXPECT_TRUE(says("has failed", [](ServerFacts& facts) { facts.status.role = "failed"; }));
   EXPECT_TRUE(says("no quorum", [](ServerFacts& facts) { facts.age = 4s; }));
   EXPECT_TRUE(says("upgraded", [](ServerFacts& facts) { facts.has_leases = false; }));
+  using enum paxos::MemberRole;
+  EXPECT_TRUE(says("joining", [](ServerFacts& facts) { facts.member_role = kLearner; }));
+  EXPECT_TRUE(says("leaving", [](ServerFacts& facts) { facts.member_role = kLeaving; }));
+  EXPECT_TRUE(says("not a member", [](ServerFacts& facts) { facts.member_role.reset(); }));
   rig.gateway.shown = ready;
   rig.gateway.shown.status.log_bytes = rig.gateway.shown.status.log_bytes_max = 1 << 20;
   EXPECT_EQ(rig.Ask("GET", "/healthz").status, 200);
@@ -215,6 +219,49 @@ TEST_F(HttpLookingTest, MetricsAddBucketsUpAndEscapeLabels) {
   EXPECT_TRUE(metrics.Has(R"(server="a\"\n"} 1)"));
   EXPECT_TRUE(metrics.Has("quorate_wait_seconds_bucket{door=\"http\",le=\"0.025\"} 5\n"));
   EXPECT_TRUE(metrics.Has("quorate_wait_seconds_bucket{door=\"http\",le=\"+Inf\"} 6\n"));
+}
+
+// The leader is 1. Voter 2 keeps up, voter 3 has never answered, and learner 4 is to replace it.
+paxos::MembersStatus DuringAReplacement(std::uint32_t asked) {
+  using paxos::NodeId;
+  using paxos::Slot;
+  const paxos::MemberInfo learner{
+      .node = NodeId{4}, .name = "c\"", .role = paxos::MemberRole::kLearner, .replaces = NodeId{3}};
+  return {.node = NodeId{asked},
+          .leader = NodeId{1},
+          .chosen = Slot{100},
+          .version = 7,
+          .members = {{{NodeId{1}, "a", "a:1", "a:2", 5}},
+                      {{NodeId{2}, "b"}, paxos::MemberHealth{Slot{99}, {}, true}},
+                      {{NodeId{3}, "c\""}},
+                      {learner, paxos::MemberHealth{Slot{40}, {}, false}}}};
+}
+
+TEST_F(HttpLookingTest, ListsTheMembersAndOnlyALeaderSaysHowTheyFollow) {
+  rig.gateway.listed = DuringAReplacement(1);
+  const Received members = Get("members");
+  EXPECT_EQ(JsonColumn(members, "members", "role"), "voter voter voter learner");
+  EXPECT_TRUE(JsonAt<bool>(members, "/changing"));
+  EXPECT_EQ(JsonAt(members, "/members/0/address"), "a:2");
+  EXPECT_EQ(JsonAt<int>(members, "/members/0/priority"), 5);
+  EXPECT_FALSE(JsonAt<bool>(members, "/members/2/keeps_up"));
+  EXPECT_EQ(JsonAt<int>(members, "/members/3/replaces"), 3);
+  EXPECT_EQ(JsonAt<int>(members, "/members/3/lag"), 60);
+  rig.gateway.listed = DuringAReplacement(2);
+  EXPECT_FALSE(Get("members").Has("keeps_up"));
+}
+
+TEST_F(HttpLookingTest, MetricsShowAChangeOfMembersAndALeaderAddsEachOnesLag) {
+  rig.gateway.listed = DuringAReplacement(1);
+  const Received metrics = rig.Ask("GET", "/metrics");
+  for (const std::string sample :
+       {"members 4", "voters 3", "learners 1", "configuration_version 7", "members_changing 1",
+        "spare_voters 0", R"(member_role{role="voter"} 1)",
+        R"(member_keeps_up{member="c\"",member_id="3"} 0)",
+        R"(member_lag_slots{member="c\"",member_id="4"} 60)"})
+    EXPECT_TRUE(metrics.Has("\nquorate_" + sample + "\n")) << sample;
+  rig.gateway.listed = DuringAReplacement(2);
+  EXPECT_FALSE(rig.Ask("GET", "/metrics").Has("spare_voters"));
 }
 
 }  // namespace lockservice::doors::http::looking_test

@@ -1,12 +1,14 @@
 // The servers' cards.
 import {h} from '../dom.js';
 import {count, size, userText} from '../text.js';
-import {LOG_PERCENT_WARNED, isDown, logPercent} from './verdict.js';
+import {LOG_PERCENT_WARNED, isDown, logPercent, votes} from './verdict.js';
 
 function standingOf(server) {
   if (server.role === 'failed') return ['bad', 'Failed'];
   if (isDown(server)) return ['bad', 'Down'];
   if (server.health === 'unknown') return ['unknown', 'Asking…'];
+  if (server.member_role === 'learner') return ['warn', 'Joining'];
+  if (server.member_role === 'leaving') return ['warn', 'Leaving'];
   if (server.lags) return ['warn', 'Behind'];
   if (server.role === 'leader') return ['good', 'Leader'];
   return server.leader === undefined || server.role === 'candidate' ? ['warn', 'No leader'] : ['good', 'Follower'];
@@ -25,6 +27,11 @@ function detailOf(server) {
     `log ${size(server.log_bytes)}${share}`);
 }
 
+// Most servers vote and have no priority, so that goes without saying.
+const placeOf = (server) => [
+  !votes(server) && h('span', 'no vote'),
+  server.priority > 0 && h('span', `priority ${server.priority}`)];
+
 // Old data says nothing about health, so its cards have no colour.
 export function serverCard(server, {isOld}) {
   const [level, word] = standingOf(server);
@@ -33,5 +40,6 @@ export function serverCard(server, {isOld}) {
     h('strong', userText(server.name)),
     h('span.standing', isOld ? `Was: ${word.toLowerCase()}` : word),
     h('span.self', server.self && 'this page'),
-    h('span.detail', h(isDown(server) ? 'span' : 'span.routine', userText(server.address)), detailOf(server)));
+    h('span.detail', h(isDown(server) ? 'span' : 'span.routine', userText(server.address)), placeOf(server),
+      detailOf(server)));
 }

@@ -15,13 +15,14 @@ const oneOf = (servers) => namesOf(servers, 'disjunction');
 const are = (servers) => `${namesOf(servers)} ${servers.length === 1 ? 'is' : 'are'}`;
 
 export const isDown = (server) => server.health === 'down' || server.role === 'failed';
+export const votes = (server) => server.member_role === 'voter';
 export const logPercent = (server) =>
   (server.log_bytes_max ? Math.floor((100 * server.log_bytes) / server.log_bytes_max) : 0);
 
 // `cluster` is the answer of /api/v1/cluster, whose servers have `lags` (lag.js).
 export function judgeCluster(cluster) {
-  const findings = [service, fullLog, serversDown, serversBehind, certificate].map((judge) => judge(cluster))
-    .filter(Boolean);
+  const findings = [service, fullLog, serversDown, serversBehind, joining, leaving, certificate]
+    .map((judge) => judge(cluster)).filter(Boolean);
   if (findings.length === 0) return [well(cluster)];
   return ['bad', 'warn'].flatMap((level) => findings.filter((one) => one.level === level));
 }
@@ -52,14 +53,22 @@ function well({servers, leader}) {
   return good(`The cluster is well: all ${servers.length} servers are up, and ${leads} leads.`);
 }
 
-// How many more servers may fail. It is negative without a majority.
-const spareOf = (servers) =>
-  servers.filter((server) => !isDown(server)).length - (Math.floor(servers.length / 2) + 1);
+// How many more voters may fail. It is negative without a majority.
+function spareOf(servers) {
+  const voters = servers.filter(votes);
+  return voters.filter((server) => !isDown(server)).length - (Math.floor(voters.length / 2) + 1);
+}
 
 function service({ready, reason, servers}) {
   if (ready) return null;
-  const self = namesOf(servers.filter((server) => server.self));
-  const down = servers.filter(isDown);
+  const own = servers.find((server) => server.self);
+  // Until it has caught up, such a server may know only members that have long gone.
+  if (!own || !votes(own)) {
+    return bad('The server of this page is joining or leaving the cluster.',
+      'What it shows may be out of date. Use the console of another server.');
+  }
+  const self = namesOf([own]);
+  const down = servers.filter(votes).filter(isDown);
   if (spareOf(servers) < 0) {
     const needed = spareOf(servers) === -1 ? oneOf(down) : `at least ${-spareOf(servers)} of ${namesOf(down)}`;
     return bad(`No locks can be taken or renewed: ${are(down)} down, so there is no majority.`,
@@ -85,10 +94,11 @@ function fullLog({servers}) {
 }
 
 function serversDown({ready, servers}) {
-  const down = servers.filter(isDown);
+  const down = servers.filter(votes).filter(isDown);
   const spare = spareOf(servers);
   if (down.length === 0 || (!ready && spare < 0)) return null;
-  const advice = `Start lockd on ${namesOf(down)}. If it runs there, read its log and check the network.`;
+  const advice = `Start lockd on ${namesOf(down)}. If it runs there, read its log and check the network. ` +
+    'If a disk or a machine is lost, use lockctl member replace.';
   if (!ready) return warn(`${are(down)} down.`, advice);
   if (spare < 0) return warn(`${are(down)} not answering, though locks worked a moment ago.`, advice);
   if (spare > 0) {
@@ -99,10 +109,26 @@ function serversDown({ready, servers}) {
 }
 
 function serversBehind({ready, servers}) {
-  const behind = servers.filter((server) => server.lags);
+  const behind = servers.filter((server) => server.lags && votes(server));
   if (behind.length === 0 || !ready) return null;
   return warn(`${are(behind)} behind the other servers; locks still work.`,
     'After a restart this passes by itself. If it lasts, check the disk there, and the link to the leader.');
+}
+
+function joining({servers}) {
+  const learners = servers.filter((server) => server.member_role === 'learner');
+  if (learners.length === 0) return null;
+  if (learners.some(isDown)) {
+    return warn(`${are(learners)} to join the cluster, but cannot be reached.`,
+      'Start lockd there, or take the change back with lockctl member remove.');
+  }
+  return warn(`${are(learners)} joining the cluster.`, 'A server gets its vote by itself when it has caught up.');
+}
+
+function leaving({servers}) {
+  const leavers = servers.filter((server) => server.member_role === 'leaving');
+  if (leavers.length === 0) return null;
+  return warn(`${are(leavers)} leaving the cluster.`, 'A server that runs ends by itself when it is no longer needed.');
 }
 
 function certificate({certificate_expires_in_seconds: seconds, servers}) {
