@@ -98,12 +98,14 @@ void LedgerWorkload::Call() {
   if (!host.IsUp()) return;
   if (is_healed_) {
     // One proposal after the other until one is chosen: the proof that the cluster works.
-    if (proof_ && proposals_[*proof_].fate == Fate::kOpen) return;
+    if (proof_ && proposals_[*proof_].fate == Fate::kOpen && cluster_->IsUp(prover_)) return;
     if (proof_ && proposals_[*proof_].fate == Fate::kChosen) return;
     proof_ = proposals_.size();
+    prover_ = host.id();
     return Propose(host, random);
   }
   if (Happens(random.Next(), options_.reads)) return Read(host);
+  if (options_.skipped > 0 && Happens(random.Next(), options_.skipped)) return;
   Propose(host, random);
 }
 
@@ -111,7 +113,8 @@ void LedgerWorkload::Call() {
 Host& LedgerWorkload::PickNode(Random& random) {
   Host* leader = cluster_->Leader();
   if (leader != nullptr && (is_healed_ || random.Chance(3, 4))) return *leader;
-  return cluster_->host(NodeId{random.Between(1, cluster_->size())});
+  const std::vector<NodeId> nodes = cluster_->Present();
+  return cluster_->host(nodes[random.Below(nodes.size())]);
 }
 
 void LedgerWorkload::Propose(Host& host, Random& random) {

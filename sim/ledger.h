@@ -38,6 +38,7 @@ struct LedgerOptions {
   PerMillion reads = 300'000;
   Elections elections = Elections::kTimeouts;
   Duration flip_every = milliseconds{300};
+  PerMillion skipped = 0;  // of the proposals before the healing: the cluster is idle meanwhile
 };
 
 class LedgerWorkload final : public Workload {
@@ -46,6 +47,7 @@ class LedgerWorkload final : public Workload {
 
   std::unique_ptr<Program> Start(const Seams& seams) override;
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
+  [[nodiscard]] bool ChangesMembers() const override { return true; }
   void Begin(Cluster& cluster) override;
   void OnHeal() override { is_healed_ = true; }
   [[nodiscard]] std::string WhyNotSettled() const override;
@@ -91,6 +93,7 @@ class LedgerWorkload final : public Workload {
   std::uint64_t chosen_ = 0;
   std::uint64_t reads_ = 0;
   std::optional<std::size_t> proof_;  // a proposal made after the healing, to be chosen
+  NodeId prover_{};                   // who was given it
 };
 
 }  // namespace paxos::sim

@@ -70,6 +70,9 @@ class Workload {
   // Whether its state machine can be saved and restored, and its programs tell Seams::observer when
   // that happens (NodeEvents::OnRestored). Then logs are cut, and nodes that lag get snapshots.
   [[nodiscard]] virtual bool KeepsSnapshots() const { return false; }
+  // Whether members may change and leaders hand over; only if it keeps snapshots. Then the cluster
+  // has more machines than members, and the workload must find its nodes by Cluster::Present.
+  [[nodiscard]] virtual bool ChangesMembers() const { return false; }
   // What its newest program understands [U1].
   [[nodiscard]] virtual std::uint32_t MachineLevel() const { return 1; }
   // What the greeting comes to, as the node understands it: kDamaged says that its disk is not the

@@ -30,11 +30,23 @@ Duration TimeForDroppedAccepts(const ReplicaOptions& options) {
   return repeats * (wait_max + options.heartbeat_interval);
 }
 
+// A change is several windows of slots, and the node that joins may fetch the whole log entry by
+// entry. A leader that could not hand over waits for ten time-outs before it tries again.
+Duration TimeForChanges(const Cluster& cluster) {
+  if (!cluster.HasChanges()) return Duration{};
+  const Swarm& swarm = cluster.swarm();
+  const LinkOptions& link = swarm.network.link;
+  const Duration fetch = 2 * (link.latency_min + link.latency_mean) + swarm.disk.sync_min;
+  const auto slots = static_cast<std::int64_t>(cluster.members().prefix().value());
+  return 2 * swarm.healing_max + 12 * TimeForDroppedAccepts(swarm.replica) + 2 * slots * fetch;
+}
+
 // [INV-22] A leader that lasts within `healing_max`; all that lag behind, and the workload's
 // answers, within its SettleTime more. Then nobody has a reason to depose it.
 void AwaitSettlement(Cluster& cluster, const Swarm& swarm, Workload& workload) {
   const Time must_be_led_by = cluster.now() + swarm.healing_max;
   const Duration step = swarm.healing_max / 20;
+  const Duration for_consensus = TimeForDroppedAccepts(swarm.replica) + TimeForChanges(cluster);
   std::optional<Ballot> led;
   bool was_led = false;
   bool has_worked = false;
@@ -47,7 +59,7 @@ void AwaitSettlement(Cluster& cluster, const Swarm& swarm, Workload& workload) {
     why = is_led ? cluster.WhyNotSettled() : "no leader lasts";
     if (why.empty() && !std::exchange(has_worked, true)) workload.OnConsensus();
     if (why.empty()) why = workload.WhyNotSettled();
-    const Duration allowed = workload.SettleTime() + TimeForDroppedAccepts(swarm.replica);
+    const Duration allowed = workload.SettleTime() + for_consensus;
     const bool has_time = cluster.now() < must_be_led_by + allowed;
     PAXOS_CHECK("INV-22", why.empty() || has_time, Verbatim{why});
   }
@@ -63,7 +75,7 @@ void AwaitReturn(Cluster& cluster, const Swarm& swarm, Workload& workload) {
 // Too many disks are unfit. Whoever has one finds out and abstains, and the others cannot lead.
 void AwaitStandstill(Cluster& cluster, const Swarm& swarm) {
   RunUntil(cluster, cluster.now() + swarm.healing_max);
-  PAXOS_CHECK("INV-24", cluster.Leader() == nullptr);
+  PAXOS_CHECK("INV-24", cluster.Leader() == nullptr || !cluster.MustStandStill());
 }
 
 }  // namespace
@@ -89,6 +101,7 @@ RunReport Simulate(const Swarm& swarm, Workload& workload,
     } else {
       AwaitSettlement(cluster, swarm, workload);
       AwaitReturn(cluster, swarm, workload);
+      if (cluster.Repair()) AwaitSettlement(cluster, swarm, workload);
       workload.Conclude();
       cluster.Conclude();
     }

@@ -12,7 +12,7 @@ constexpr std::array<const char*, kFaultClasses> kNames = {
     "replay",     "client-cut",  "disk-full",      "late-reports", "strobe", "coarse",
     "suspend",    "bad-clock",   "minimal-quorum", "late-marks",   "echo",   "damage",
     "lost-disk",  "rollback",    "stale-answers",  "strangers",    "babble", "slew",
-    "upgrade",    "snapshots"};
+    "upgrade",    "snapshots",   "members",        "handover"};
 
 }  // namespace
 

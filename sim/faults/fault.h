@@ -53,8 +53,10 @@ enum class FaultClass : std::uint8_t {
   kSlew,           // time daemons that steer the kernel's clocks, far beyond what is assumed
   kUpgrade,        // processes that come back as another version of the program
   kSnapshots,      // the log is cut so often that whoever lags behind needs snapshots
+  kMembers,        // members are added, removed and replaced, and priorities change
+  kHandover,       // leaders are asked to hand over
 };
-inline constexpr std::size_t kFaultClasses = 38;
+inline constexpr std::size_t kFaultClasses = 40;
 bool IsKnown(FaultClass fault);
 std::string ShortText(FaultClass fault);
 

@@ -25,9 +25,9 @@ Mischief::Mischief(const Chance& chance, const FaultClasses& classes, NodeId sel
                    std::size_t nodes)
     : classes_(classes),
       self_(self),
-      nodes_(nodes),
       quorums_(chance.KeyOf(Subject::kMischief, self.value(), kQuorums)),
       echoes_(chance.KeyOf(Subject::kMischief, self.value(), kEchoes)) {
+  for (std::uint64_t i = 1; i <= nodes; ++i) voters_.push_back(NodeId{i});
   Random marks = chance.Of(Subject::kMischief, self.value(), kMarks);
   marks_late_by_ = LogUniform(marks, milliseconds{1}, milliseconds{500});
 }
@@ -52,11 +52,11 @@ bool Mischief::IsInMinimalQuorum(Time now, Slot slot, NodeId peer) const {
   const auto lot = [&](NodeId node) {
     return Mix(Mix(Mix(quorums_, slot.value()), epoch), node.value());
   };
-  std::size_t lower = 0;
-  for (std::uint64_t i = 1; i <= nodes_; ++i) {
-    if (NodeId{i} != self_ && lot(NodeId{i}) < lot(peer)) ++lower;
+  std::size_t before = 0;
+  for (const NodeId voter : voters_) {
+    if (voter == self_ || lot(voter) < lot(peer)) ++before;
   }
-  return lower < nodes_ / 2;
+  return before <= voters_.size() / 2;
 }
 
 Slot Mischief::HoldBack(Time now, const Ballot& ballot, Slot mark) {

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <vector>
 
 #include "paxos/message.h"
 #include "sim/faults/fault.h"
@@ -28,6 +29,9 @@ class Mischief {
   // How much later the node hears what it says to everybody here; none: not again.
   std::optional<Duration> EchoAfter(const Envelope& envelope);
 
+  // Quorums are of these from here on, in place of the nodes 1..`nodes`.
+  void SetVoters(const std::vector<NodeId>& voters) { voters_ = voters; }
+
   void Calm() { classes_ = {}; }
 
  private:
@@ -41,7 +45,7 @@ class Mischief {
   };
   FaultClasses classes_;
   NodeId self_;
-  std::size_t nodes_;
+  std::vector<NodeId> voters_;
   std::uint64_t quorums_;
   std::uint64_t echoes_;
   std::uint64_t said_to_all_ = 0;

@@ -1,5 +1,6 @@
 #include "sim/faults/partitions.h"
 
+#include <algorithm>
 #include <numeric>
 #include <utility>
 #include <vector>
@@ -19,6 +20,16 @@ std::vector<std::size_t> Shuffled(std::size_t size, Random& random) {
 
 }  // namespace
 
+Partitions::Partitions(EventQueue& queue, Network& network, std::size_t nodes)
+    : queue_(queue), network_(network) {
+  for (std::uint64_t i = 1; i <= nodes; ++i) circle_.push_back(NodeId{i});
+}
+
+NodeId Partitions::At(NodeId first, std::size_t i) const {
+  const auto place = static_cast<std::size_t>(std::ranges::find(circle_, first) - circle_.begin());
+  return circle_[(place + i) % circle_.size()];
+}
+
 void Partitions::CutFor(NodeId from, NodeId to, Duration lasts) {
   network_.Cut(from, to);
   queue_.After(lasts, [this, from, to] {
@@ -28,8 +39,8 @@ void Partitions::CutFor(NodeId from, NodeId to, Duration lasts) {
 
 template <class MaySend>
 void Partitions::CutUnless(NodeId first, Duration lasts, MaySend may_send) {
-  for (std::size_t from = 0; from < nodes_; ++from) {
-    for (std::size_t to = 0; to < nodes_; ++to) {
+  for (std::size_t from = 0; from < circle_.size(); ++from) {
+    for (std::size_t to = 0; to < circle_.size(); ++to) {
       if (from != to && !may_send(from, to)) CutFor(At(first, from), At(first, to), lasts);
     }
   }
@@ -38,8 +49,8 @@ void Partitions::CutUnless(NodeId first, Duration lasts, MaySend may_send) {
 void Partitions::Cut(const Fault& fault, NodeId first) {
   enum class Shape : std::uint8_t { kIsolate, kSplit, kBridge, kRing };
   const auto shape = static_cast<Shape>(fault.Pick(kShape, 4));
-  const std::size_t nodes = nodes_;
-  const std::size_t middle = nodes_ / 2;
+  const std::size_t nodes = circle_.size();
+  const std::size_t middle = circle_.size() / 2;
   CutUnless(first, fault.lasts, [=](std::size_t from, std::size_t to) {
     const bool is_same_half = (from < middle) == (to < middle);
     switch (shape) {
@@ -81,7 +92,7 @@ void Partitions::Estrange(NodeId node, Duration lasts) {
 }
 
 void Partitions::ClogFor(NodeId node, Duration after, Duration lasts) {
-  for (std::size_t i = 1; i < nodes_; ++i) {
+  for (std::size_t i = 1; i < circle_.size(); ++i) {
     const NodeId peer = At(node, i);
     queue_.After(after, [this, node, peer] {
       network_.Clog(node, peer);
@@ -95,7 +106,7 @@ void Partitions::ClogFor(NodeId node, Duration after, Duration lasts) {
 }
 
 void Partitions::Clog(const Fault& fault, NodeId first) {
-  const std::size_t clogged = fault.Pick(kHowMany, nodes_) + 1;
+  const std::size_t clogged = fault.Pick(kHowMany, circle_.size()) + 1;
   if (clogged == 1) return ClogFor(first, Duration{0}, fault.lasts);
   Random random(Mix(fault.choice, kOrder));
   const std::vector<std::size_t> begins = Shuffled(clogged, random);

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstddef>
+#include <utility>
+#include <vector>
 
 #include "sim/faults/fault.h"
 #include "sim/world/event_queue.h"
@@ -13,8 +15,10 @@ namespace paxos::sim {
 class Partitions {
  public:
   // Both must outlive the partitions.
-  Partitions(EventQueue& queue, Network& network, std::size_t nodes)
-      : queue_(queue), network_(network), nodes_(nodes) {}
+  Partitions(EventQueue& queue, Network& network, std::size_t nodes);
+
+  // The circle from here on, in place of the nodes 1..`nodes`.
+  void Arrange(std::vector<NodeId> circle) { circle_ = std::move(circle); }
 
   // One node alone, two halves, two halves and one node between that sees both, or a ring
   // (of three nodes: each hears one).
@@ -33,16 +37,14 @@ class Partitions {
   void CutFor(NodeId from, NodeId to, Duration lasts);
   void ClogFor(NodeId node, Duration after, Duration lasts);
   // The i-th node of the circle.
-  [[nodiscard]] NodeId At(NodeId first, std::size_t i) const {
-    return NodeId{(first.value() - 1 + i) % nodes_ + 1};
-  }
+  [[nodiscard]] NodeId At(NodeId first, std::size_t i) const;
   // Cuts every pair for which not `may_send(i, k)`.
   template <class MaySend>
   void CutUnless(NodeId first, Duration lasts, MaySend may_send);
 
   EventQueue& queue_;
   Network& network_;
-  std::size_t nodes_;
+  std::vector<NodeId> circle_;
 };
 
 }  // namespace paxos::sim

@@ -9,6 +9,13 @@ namespace paxos::sim {
 // What the newest understands: more than the first release, in both ways.
 inline constexpr Levels kNewestProgram{.core = 2, .machine = 2};
 
+// The newest core level of a workload whose members may change. A node of level 3 listens to nodes
+// that it does not know, so runs with strangers keep the lower one unless they need this.
+inline std::uint32_t NewestCore(const FaultClasses& classes) {
+  const bool is_needed = classes.Has(FaultClass::kMembers) || classes.Has(FaultClass::kHandover);
+  return is_needed || !classes.Has(FaultClass::kStrangers) ? kMembersLevel : kNewestProgram.core;
+}
+
 // Only streams end with the process at the other end: a datagram may reach an older program than
 // the one that it was sent to.
 inline bool HasUpgrades(const Swarm& swarm) {
@@ -21,7 +28,9 @@ inline Levels DrawProgram(const Chance& chance, NodeId node, std::uint64_t life,
                           const Levels& newest) {
   Random random = chance.Of(Subject::kProgram, node.value(), life);
   const std::uint64_t quarters = life == 1 ? 1 : 3;
-  const std::uint32_t core = random.Chance(quarters, 4) ? newest.core : 1;
+  std::uint32_t core = newest.core;
+  if (!random.Chance(quarters, 4))
+    core = core > 2 ? static_cast<std::uint32_t>(random.Between(1, core - 1)) : 1;
   if (random.Chance(quarters, 4)) return {.core = core, .machine = newest.machine};
   return {.core = core,
           .machine = static_cast<std::uint32_t>(random.Between(1, newest.machine - 1))};

@@ -64,6 +64,12 @@ Strangers::Strangers(const Chance& chance, const FaultClasses& classes, NodeId s
       nodes_(nodes),
       key_(chance.KeyOf(Subject::kStrangers, self.value())) {}
 
+bool Strangers::IsCounted(const Message& lie) {
+  return std::holds_alternative<PreVoteReply>(lie) || std::holds_alternative<Promise>(lie) ||
+         std::holds_alternative<Accepted>(lie) || std::holds_alternative<HeartbeatAck>(lie) ||
+         std::holds_alternative<ReplyCheck>(lie);
+}
+
 std::optional<Strangers::Lie> Strangers::Answer(const Envelope& envelope) {
   if (!are_about_) return std::nullopt;
   Random random(Mix(key_, heard_++));

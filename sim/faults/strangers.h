@@ -26,6 +26,10 @@ class Strangers {
   // What one of them has to say to what the node says to a peer, if anything.
   std::optional<Lie> Answer(const Envelope& envelope);
 
+  // A node of kMembersLevel takes whoever got past the hello for a member that it has not heard of
+  // yet. So it is only given what it must not count: votes, acks and checks of replies.
+  [[nodiscard]] static bool IsCounted(const Message& lie);
+
   void Calm() { are_about_ = false; }
 
  private:

@@ -44,6 +44,9 @@ std::uint64_t PercentOf(FaultClass fault) {
       return 12;
     case FaultClass::kBadClock:  // less is demanded of such runs
       return 12;
+    case FaultClass::kMembers:
+    case FaultClass::kHandover:
+      return 35;
     default:
       return 50;
   }
@@ -172,6 +175,8 @@ Swarm DrawSwarm(std::uint64_t seed, const SwarmOptions& options) {
   swarm.seed = seed;
   swarm.classes = Intersection(DrawClasses(seed), options.allowed);
   swarm.nodes = options.nodes.value_or(DrawNodes(Draws(seed, Part::kNodes)));
+  // Enough to replace all founders.
+  if (swarm.classes.Has(FaultClass::kMembers)) swarm.spares = 12;
 
   Random replica = Draws(seed, Part::kReplica);
   DrawTimes(replica, swarm.replica);
@@ -192,7 +197,7 @@ Swarm DrawSwarm(std::uint64_t seed, const SwarmOptions& options) {
   swarm.sockets = DrawSockets(Draws(seed, Part::kSockets), swarm.classes);
   swarm.disk = DrawDisk(Draws(seed, Part::kDisk), swarm.classes);
   swarm.drift = options.drift;
-  for (std::uint64_t node = 1; node <= swarm.nodes; ++node) {
+  for (std::uint64_t node = 1; node <= swarm.machines(); ++node) {
     swarm.clocks.push_back(
         DrawClock(Chance(seed).Of(Subject::kClock, node), options.drift, swarm.classes));
   }

@@ -38,6 +38,10 @@ struct Swarm {
   bool exceeds_atlas = false;
   // Of the faults that hit single messages only these happen; none: as chance has it.
   std::optional<std::vector<Fault>> strikes{};
+  // Machines that may join. Their ids follow those of the `nodes` founders.
+  std::size_t spares = 0;
+
+  [[nodiscard]] std::size_t machines() const { return nodes + spares; }
 };
 
 struct SwarmOptions {

@@ -42,6 +42,8 @@ std::vector<Habit> Habits(const Duration& election) {
       {FaultClass::kLostDisk, seconds{10}, seconds{120}, milliseconds{5}, seconds{5}},
       {FaultClass::kRollback, seconds{2}, seconds{60}, milliseconds{10}, seconds{10}},
       {FaultClass::kSlew, seconds{2}, seconds{60}, seconds{10}, seconds{300}},
+      {FaultClass::kMembers, seconds{1}, seconds{8}, Duration{1}, Duration{1}},
+      {FaultClass::kHandover, seconds{1}, seconds{20}, milliseconds{50}, seconds{5}},
   };
 }
 

@@ -74,8 +74,11 @@ void Bounds::CheckWindow(NodeId id, const Leading& leading) const {
   const bool is_recovering =
       !leading.window.empty() && leading.window.begin()->first <= leading.last_recovered;
   const std::size_t bytes_max = options_.window_bytes_max + EncodedSizeBound(Entry{});
-  PAXOS_CHECK("INV-23", is_recovering || leading.window_bytes <= bytes_max, id,
-              leading.window_bytes, bytes_max);
+  if (is_recovering || leading.window_bytes <= bytes_max) return;
+  std::size_t bytes = 0;
+  for (const auto& [slot, flight] : leading.window)
+    if (!flight.callers.empty()) bytes += EncodedSizeBound(*flight.entry);
+  PAXOS_CHECK("INV-23", bytes <= bytes_max, id, bytes, bytes_max);
 }
 
 }  // namespace paxos::sim

@@ -1,7 +1,6 @@
 #include "sim/judges/choices.h"
 
 #include <algorithm>
-#include <bit>
 
 #include "paxos/check.h"
 
@@ -44,11 +43,14 @@ void Choices::OnAccepted(NodeId node, Slot slot, const Ballot& ballot, const Sha
   PAXOS_CHECK("INV-2", proposed != nullptr, node, slot, ballot, entry);
   PAXOS_CHECK("INV-2", proposed->entry == entry, node, slot, ballot, proposed->entry, entry);
   proposed->durable_at |= BitOf(node);
-  if (IsQuorum(proposed->durable_at)) Choose(slot, history, *proposed);
+  if (!IsQuorum(slot, proposed->durable_at)) return;
+  Choose(slot, history, *proposed);
+  while (const Chosen* next = Find(members_.prefix().next())) members_.Append(*next->entry);
 }
 
-bool Choices::IsQuorum(std::uint64_t nodes) const {
-  return static_cast<std::size_t>(std::popcount(nodes)) * 2 > nodes_;
+bool Choices::IsQuorum(Slot slot, std::uint64_t nodes) const {
+  return IsTrueOfMost(members_.Deciding(slot).voters,
+                      [nodes](NodeId voter) { return (nodes & BitOf(voter)) != 0; });
 }
 
 void Choices::Choose(Slot slot, History& history, const Proposed& proposed) {

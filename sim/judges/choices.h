@@ -1,7 +1,7 @@
 // Which values were proposed, accepted and chosen, judged from outside: from what was sent and from
 // what disks ever held. Counts quorums by itself and shares no code with the core.
 //
-//   chosen(s, v) = some ballot b and a quorum have *ever* had (s, b, v) durable
+//   chosen(s, v) = some ballot b and a quorum of the voters of s have *ever* had (s, b, v) durable
 //
 // INV-1 one chosen value per slot. INV-2 one value per (slot, ballot). INV-6 a proposal in a higher
 // ballot than one that chose carries the chosen value, whichever of the two comes first.
@@ -11,14 +11,17 @@
 #include <vector>
 
 #include "paxos/types.h"
+#include "sim/members/member_log.h"
 #include "sim/world/true_time.h"
 
 namespace paxos::sim {
 
 class Choices {
  public:
-  // Nodes 1..`nodes` vote.
-  explicit Choices(std::size_t nodes) : nodes_(nodes) {}
+  // Nodes 1..`nodes` vote, until the chosen entries say otherwise.
+  explicit Choices(std::size_t nodes, std::uint64_t alpha = 1) : members_(nodes, alpha) {}
+
+  [[nodiscard]] const MemberLog& members() const { return members_; }
 
   // When a proposer may have stamped its entry: by its own clock, and truly.
   struct Stamped {
@@ -59,10 +62,10 @@ class Choices {
 
   History& HistoryOf(Slot slot);
   static Proposed* Find(History& history, const Ballot& ballot);
-  [[nodiscard]] bool IsQuorum(std::uint64_t nodes) const;
+  [[nodiscard]] bool IsQuorum(Slot slot, std::uint64_t nodes) const;
   static void Choose(Slot slot, History& history, const Proposed& proposed);
 
-  std::size_t nodes_;
+  MemberLog members_;
   std::vector<History> slots_;  // slot 1 first
 };
 

@@ -5,6 +5,7 @@
 
 #include "paxos/check.h"
 #include "paxos/codec/archive.h"
+#include "paxos/members/configuration.h"
 #include "sim/faults/clock_swarm.h"
 #include "sim/world/hash.h"
 
@@ -49,6 +50,7 @@ void GlobalLog::Append(Slot slot, const Choices::Chosen& chosen) {
     levels_ = Higher(levels_, *to);
     return;
   }
+  if (ConfigurationOf(entry)) return;  // [M1] nor this
   for (std::size_t position = 0; position < entry.commands.size(); ++position) {
     commands_.push_back(Numbered{slot, log_time_, chosen.entry, position, levels_});
     if (listener_) listener_(last_index(), commands_.back());

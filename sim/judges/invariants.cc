@@ -10,10 +10,10 @@ namespace paxos::sim {
 Invariants::Invariants(const Options& options, const NodeViews& views)
     : alpha_(options.alpha),
       views_(views),
-      choices_(options.nodes),
-      promises_(options.nodes, choices_),
-      log_(options.nodes, options.drift_max, choices_, views),
-      written_(options.nodes) {}
+      choices_(options.nodes, options.alpha),
+      promises_(options.nodes + options.spares, choices_),
+      log_(options.nodes + options.spares, options.drift_max, choices_, views),
+      written_(options.nodes + options.spares) {}
 
 void Invariants::Written::Store(Slot slot, const SharedEntry& entry) {
   if (slots.size() < slot.value()) slots.resize(slot.value());
@@ -55,7 +55,9 @@ void Invariants::OnTurnEnd(NodeId id, const Node& node) {
 }
 
 void Invariants::OnLead(NodeId node, const Ballot& ballot) {
-  promises_.OnLead(node, ballot, views_.image(node));
+  const Replica* replica = views_.replica(node);
+  const Slot first = replica != nullptr ? replica->proposer().leading()->first_slot : Slot{1};
+  promises_.OnLead(node, ballot, views_.image(node), first);
 }
 
 // A mark that runs ahead makes whoever believes it apply what is still open [C1].

@@ -26,6 +26,7 @@ class Invariants final : public Observer {
     std::uint64_t alpha = 0;
     // How much faster than true time a node's clock may run; none: by anything.
     std::optional<Clock::PartsPerMillion> drift_max{};
+    std::size_t spares = 0;  // machines that may join
   };
   // `views` must outlive the invariants.
   Invariants(const Options& options, const NodeViews& views);

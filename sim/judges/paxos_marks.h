@@ -1,4 +1,4 @@
-// Who hits the coverage marks of consensus: five spectators, one per group of the table. They ask
+// Who hits the coverage marks of consensus: six spectators, one per group of the table. They ask
 // the nodes' own state for what an event meets there, and remember only what nobody else does.
 #pragma once
 
@@ -185,6 +185,25 @@ class SnapshotMarks final : public PaxosMarkGroup {
   std::vector<std::optional<FetchSnapshot>> asked_;  // [node - 1]
 };
 
+// In members/marks.cc.
+class MemberMarks final : public PaxosMarkGroup {
+ public:
+  using PaxosMarkGroup::PaxosMarkGroup;
+  void OnBegin(const Cluster& cluster) override;
+  void OnSend(const Envelope& envelope) override;
+  void OnArrive(const Envelope& envelope) override;
+  void OnTurnEnd(NodeId id, const Node& node) override;
+  void OnStored(NodeId node, const std::vector<Record>& batch, PersistSeq seq) override;
+  void OnRestored(NodeId node, const SnapshotInfo& snapshot) override;
+  void OnLead(NodeId node, const Ballot& ballot) override;
+
+ private:
+  void OnChange(const MemberLog::Version& before, const MemberLog::Version& after);
+
+  std::vector<Ballot> preparing_;  // [node - 1], at the end of its last turn
+  std::size_t followed_ = 1;       // versions
+};
+
 // All of them.
 class PaxosMarks {
  public:
@@ -193,7 +212,7 @@ class PaxosMarks {
   PaxosMarks& operator=(const PaxosMarks&) = delete;
 
   [[nodiscard]] std::vector<Spectator*> spectators() {
-    return {&elections_, &votes_, &deaths_, &traffic_, &snapshots_};
+    return {&elections_, &votes_, &deaths_, &traffic_, &snapshots_, &members_};
   }
   [[nodiscard]] const MarkSet& hits() const { return hits_; }
 
@@ -204,6 +223,7 @@ class PaxosMarks {
   DeathMarks deaths_{hits_};
   TrafficMarks traffic_{hits_};
   SnapshotMarks snapshots_{hits_};
+  MemberMarks members_{hits_};
 };
 
 }  // namespace paxos::sim

@@ -46,12 +46,13 @@ void DeathMarks::OnCrash(NodeId node) {
 }
 
 void DeathMarks::OnStop(NodeId node) {
+  const NodeSet& voters = cluster().members().newest().voters;
   std::size_t up = 0;
-  for (std::uint64_t i = 1; i <= cluster().size(); ++i) {
-    if (NodeId{i} != node && cluster().IsUp(NodeId{i})) ++up;
+  for (const NodeId voter : voters) {
+    if (voter != node && cluster().IsUp(voter)) ++up;
   }
-  HitIf(up < cluster().size() / 2 + 1, PaxosMark::kQuorumDown);
-  HitIf(up == 0 && cluster().size() >= 3, PaxosMark::kAllDown);
+  HitIf(up < voters.size() / 2 + 1, PaxosMark::kQuorumDown);
+  HitIf(up == 0 && voters.size() >= 3, PaxosMark::kAllDown);
 }
 
 // By now the disk has kept what it keeps.

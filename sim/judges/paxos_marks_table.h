@@ -1,4 +1,4 @@
-// The coverage marks of consensus: what there is to hit, in five groups by who hits them.
+// The coverage marks of consensus: what there is to hit, in six groups by who hits them.
 #pragma once
 
 #include <cstdint>
@@ -101,6 +101,25 @@ enum class PaxosMark : std::uint8_t {
   kSnapshotPartLate,
   kSnapshotForCandidate,
   kSnapshotLost,
+  // ---- members: from here on, only a workload whose members change can hit them
+  kLearnerRemoved,
+  kDownToOne,
+  kUpFromOne,
+  kFoundersGone,
+  kDiskReplacedWithAnotherDown,
+  kChangeWithoutEffect,
+  kSnapshotPastChange,
+  kSnapshotWithinChange,
+  kElectedByTwoConfigurations,
+  kLeavingLeader,
+  kLeavingNodeElected,
+  kLatePromiseTellsMore,
+  kCandidateBelowLog,
+  kLeaderIsUnknown,
+  kRemovedNodeAsksForVotes,
+  kDismissed,
+  kRaisedWithoutMember,
+  kTakeOver,
 };
 
 // In the order of the enum.

@@ -18,10 +18,12 @@ void Promises::OnSend(const Envelope& envelope, const DiskImage& image) {
 }
 
 // Its own promise crosses no wire: its disk shows it.
-void Promises::OnLead(NodeId node, const Ballot& ballot, const DiskImage& image) {
+void Promises::OnLead(NodeId node, const Ballot& ballot, const DiskImage& image, Slot first) {
   std::set<NodeId> granted = granted_[ballot];
   if (image.promised() >= ballot) granted.insert(node);
-  PAXOS_CHECK("INV-21", granted.size() * 2 > used_.size(), node, ballot, granted.size());
+  const bool is_elected = IsTrueOfMost(choices_.members().Deciding(first).voters,
+                                       [&](NodeId voter) { return granted.contains(voter); });
+  PAXOS_CHECK("INV-21", is_elected, node, ballot, granted.size());
 }
 
 void Promises::CheckOwnership(NodeId from, const Ballot& ballot) {

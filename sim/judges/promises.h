@@ -24,8 +24,8 @@ class Promises {
   void OnStart(NodeId node);
   // `image` is D_i of the sender.
   void OnSend(const Envelope& envelope, const DiskImage& image);
-  // The node leads in `ballot` from here on.
-  void OnLead(NodeId node, const Ballot& ballot, const DiskImage& image);
+  // The node leads in `ballot` from here on, and begins with slot `first`.
+  void OnLead(NodeId node, const Ballot& ballot, const DiskImage& image, Slot first = Slot{1});
   // `image` is D_i without the batch.
   void OnStored(const std::vector<Record>& batch, const DiskImage& image);
 

@@ -24,13 +24,14 @@ Traffic::Talk& Traffic::TalkOf(NodeId node, NodeId peer) {
 // What an earlier life was asked is lost.
 void Traffic::OnStart(NodeId node, const DiskImage& /*image*/) {
   Process& process = processes_[node.value() - 1];
-  process = Process{std::vector<Talk>(nodes_), {}, {}, {}, {}};
+  process = Process{std::vector<Talk>(nodes_), {}, {}, {}, {}, {}};
 }
 
 void Traffic::OnConnected(NodeId node, NodeId peer) { ++TalkOf(node, peer).connections; }
 
 void Traffic::OnLead(NodeId node, const Ballot& /*ballot*/) {
   processes_[node.value() - 1].fetches = Pace{};
+  processes_[node.value() - 1].led_since = views_.told_before(node).local;
 }
 
 void Traffic::OnArrive(const Envelope& envelope) {
@@ -106,15 +107,29 @@ bool Traffic::MaySay(NodeId sender, std::uint64_t connections, Duration wait, Pa
   return pace.said <= 1 + kSlack + waits + (connections - pace.connections);
 }
 
+// A configuration is as large as its members make it.
 bool Traffic::IsOneBatch(const SharedEntry& entry) const {
+  if (ConfigurationOf(*entry)) return true;
   return entry->commands.size() <= options_.batch_commands_max &&
          EncodedSizeBound(*entry) <= options_.batch_bytes_max;
 }
 
+// [M1] A ballot asks again for each configuration, and while it leads once per wait.
 void Traffic::Say(const Envelope& envelope, const Prepare& prepare) {
   Talk& talk = TalkOf(envelope.from, envelope.to);
-  PAXOS_CHECK("INV-23", prepare.ballot > talk.prepared, envelope, talk.prepared);
-  talk.prepared = prepare.ballot;
+  if (prepare.ballot > talk.prepared) {
+    talk.prepared = prepare.ballot;
+    talk.prepared_again = 0;
+    return;
+  }
+  const Replica* replica = views_.replica(envelope.from);
+  const std::uint64_t version = replica != nullptr ? replica->configurations().newest().version : 0;
+  PAXOS_CHECK("INV-23", prepare.ballot == talk.prepared && version > 0, envelope, talk.prepared);
+  const Duration led =
+      views_.clock(envelope.from) - processes_[envelope.from.value() - 1].led_since;
+  const auto waits =
+      replica->IsLeading() ? static_cast<std::uint64_t>(led / options_.retransmit_interval) : 0;
+  PAXOS_CHECK("INV-23", ++talk.prepared_again <= version + waits, envelope, version, waits);
 }
 
 Traffic::Talk& Traffic::TalkIn(const Ballot& ballot, const Envelope& envelope) {
@@ -122,7 +137,7 @@ Traffic::Talk& Traffic::TalkIn(const Ballot& ballot, const Envelope& envelope) {
   if (talk.ballot == ballot) return talk;
   talk.ballot = ballot;
   talk.round = 0;
-  talk.beats = Pace{};
+  talk.beats = talk.take_overs = Pace{};
   talk.accepts.clear();
   return talk;
 }
@@ -145,6 +160,14 @@ void Traffic::Say(const Envelope& envelope, const Heartbeat& heartbeat) {
   if (!is_timed) return;
   const bool may_say = MaySay(envelope.from, 0, options_.heartbeat_interval, talk.beats);
   PAXOS_CHECK("INV-23", may_say, envelope, talk.beats.said);
+}
+
+// With each heartbeat, and at the beginning of a handover, which a new connection allows again.
+void Traffic::Say(const Envelope& envelope, const TakeOver& take_over) {
+  Talk& talk = TalkIn(take_over.ballot, envelope);
+  const bool may_say =
+      MaySay(envelope.from, talk.connections, options_.heartbeat_interval / 2, talk.take_overs);
+  PAXOS_CHECK("INV-23", may_say, envelope, talk.take_overs.said);
 }
 
 void Traffic::Say(const Envelope& envelope, const FetchSnapshot& fetch) {

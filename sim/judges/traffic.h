@@ -2,7 +2,8 @@
 // link or a peer that asks again cannot grow into a storm.
 //
 //  - an answer has its question: no more Accepted leave than Accepts came, and so on;
-//  - a question is asked once: a Prepare never again, an Accept once per wait for its answer (by
+//  - a question is asked once: a Prepare again only for new members, an Accept once per wait for
+//  its answer (by
 //    the sender's own clock) and per new connection, a fetch and a timed heartbeat once per wait;
 //  - its size is bounded: 2 alpha slots in a Promise, one batch in a slot, `fetch_bytes_max` in a
 //    ChosenRange, `snapshot_part_bytes` in a SnapshotPart.
@@ -55,9 +56,11 @@ class Traffic final : public Observer {
     std::uint64_t offered = 0;  // snapshots, in place of what was asked for
     std::uint64_t connections = 0;
     Ballot prepared{};
-    Ballot ballot{};  // in which the process leads: what follows is of it
+    std::uint64_t prepared_again = 0;  // in that ballot
+    Ballot ballot{};                   // in which the process leads: what follows is of it
     std::uint64_t round = 0;
     Pace beats{};
+    Pace take_overs{};
     std::map<Slot, Pace> accepts{};
   };
   struct Process {
@@ -66,6 +69,7 @@ class Traffic final : public Observer {
     Pace fetches{};  // from there on
     FetchSnapshot pulled{};
     Pace pulls{};  // of the same part
+    Instant led_since{};
   };
 
   [[nodiscard]] bool IsMember(NodeId node) const { return node.value() <= nodes_; }
@@ -94,7 +98,7 @@ class Traffic final : public Observer {
   void Say(const Envelope& envelope, const ReadIndex&) { Answer(envelope, kRead); }
   void Say(const Envelope& /*envelope*/, const PreVote&) {}
   void Say(const Envelope& /*envelope*/, const ReplyCheck&) {}
-  void Say(const Envelope& /*envelope*/, const TakeOver&) {}
+  void Say(const Envelope& envelope, const TakeOver& take_over);
   void Say(const Envelope& /*envelope*/, const Dismissed&) {}
   void Say(const Envelope& /*envelope*/, const AskReadIndex&) {}
 

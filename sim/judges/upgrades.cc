@@ -3,12 +3,17 @@
 namespace paxos::sim {
 namespace {
 
-Levels LevelsOf(const SharedEntry& entry) { return RaiseOf(*entry).value_or(Levels{}); }
+Levels LevelsOf(const SharedEntry& entry) {
+  if (ConfigurationOf(*entry)) return {.core = kMembersLevel};
+  return RaiseOf(*entry).value_or(Levels{});
+}
 
 }  // namespace
 
 Levels LevelsIn(const Message& message) {
   Levels needed;
+  if (std::holds_alternative<TakeOver>(message) || std::holds_alternative<Dismissed>(message))
+    needed.core = kMembersLevel;
   if (const auto* accept = std::get_if<Accept>(&message)) needed = LevelsOf(accept->entry);
   if (const auto* promise = std::get_if<Promise>(&message)) {
     for (const AcceptedEntry& told : promise->accepted)

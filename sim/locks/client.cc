@@ -174,7 +174,7 @@ void LockClient::CarryOut(lockservice::ClientOutput output) {
 }
 
 void LockClient::Connect(const lockservice::Connect& wish) {
-  const NodeId node = NodeAt(wish.endpoint);
+  const NodeId node = world_.resolve(wish.endpoint);
   const SocketId socket = world_.sockets.Connect(id_, node, *this);
   links_[socket] = wish.link;
   peers_[socket] = node;

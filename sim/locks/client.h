@@ -39,6 +39,7 @@ struct LockClientWorld {
   Trace& trace;
   Sockets& sockets;
   LockJudge& judge;
+  std::function<NodeId(const std::string& endpoint)> resolve;
 };
 
 class LockClient final : public Believer, private ClientSockets {

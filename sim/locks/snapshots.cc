@@ -12,7 +12,8 @@ void SnapshotProbe::Begin(Cluster& cluster) {
 }
 
 void SnapshotProbe::LookAtNext() {
-  LookAt(NodeId{looks_++ % cluster_->size() + 1});
+  const std::vector<NodeId> nodes = cluster_->Present();
+  LookAt(nodes[looks_++ % nodes.size()]);
   cluster_->queue().After(seconds{15}, [this] { LookAtNext(); });
 }
 

@@ -114,10 +114,11 @@ LockSwarm DrawLockSwarm(const Swarm& swarm) {
   DrawLeases(chance.Of(Subject::kWorkload, 6), swarm, world);
   Random tiny = chance.Of(Subject::kWorkload, 3);
   if (swarm.classes.Has(FaultClass::kTinyKnobs)) DrawTinyTables(tiny, world);
-  for (std::uint64_t i = 1; i <= swarm.nodes; ++i) {
+  for (std::uint64_t i = 1; i <= swarm.machines(); ++i) {
     world.server.nodes[NodeId{i}] = {EndpointOf(NodeId{i}), EndpointOf(NodeId{i})};
     world.client.endpoints.push_back(EndpointOf(NodeId{i}));
   }
+  if (swarm.spares > 0) world.client.endpoints = {kAnyEndpoint};
   return world;
 }
 

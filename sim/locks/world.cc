@@ -70,7 +70,8 @@ LockWorld::Seat::Seat(LockWorld& world, ClientId id)
     : writer(world.cluster_->queue(), world.UsesObjects(id) ? world.unjudged_ : world.history_, id),
       user(world.MakeUser(id, writer)),
       client({world.cluster_->queue(), world.cluster_->trace(), world.cluster_->sockets(),
-              world.judge_},
+              world.judge_,
+              [&world, id](const std::string& endpoint) { return world.Resolve(id, endpoint); }},
              id, ClockOf(*world.cluster_, id),
              OptionsOf(*world.cluster_, id, world.options_.client), writer, *user) {
   user->Attach(client);
@@ -106,6 +107,12 @@ void LockWorld::Begin(Cluster& cluster) {
   }
   MeasureIdleness(0);
   snapshots_.Begin(cluster);
+}
+
+NodeId LockWorld::Resolve(ClientId client, const std::string& endpoint) {
+  if (endpoint != kAnyEndpoint) return NodeAt(endpoint);
+  const std::vector<NodeId> nodes = cluster_->Present();
+  return nodes[(client.value() + lookups_[client]++) % nodes.size()];
 }
 
 void LockWorld::MeasureIdleness(std::uint64_t calls_before) {
@@ -175,6 +182,7 @@ void LockWorld::OnClientFault(std::uint64_t choice, Duration lasts) {
   Seat& seat = seats_[Mix(choice, 1) % seats_.size()];
   LockClient& client = seat.client;
   const ClientId id = client.id();
+  const std::vector<NodeId> nodes = cluster_->Present();
   switch (static_cast<Kind>(Mix(choice, 2) % 8)) {
     case Kind::kDieForGood:
       // Not the last ones: somebody has to do something.
@@ -195,7 +203,7 @@ void LockWorld::OnClientFault(std::uint64_t choice, Duration lasts) {
     case Kind::kReset:
       return cluster_->sockets().Reset(id);
     case Kind::kCutOne:
-      return CutFor(id, NodeId{Mix(choice, 4) % cluster_->size() + 1}, lasts);
+      return CutFor(id, nodes[Mix(choice, 4) % nodes.size()], lasts);
     case Kind::kCutAll:
       return CutFromAllFor(id, lasts);
     case Kind::kStall:
@@ -210,10 +218,11 @@ void LockWorld::OnClientsCut(std::uint64_t choice, Duration lasts) {
   const auto shape = static_cast<Shape>(Mix(choice, 1) % 3);
   const Host* leader = cluster_->Leader();
   const bool is_leader = leader != nullptr && Mix(choice, 2) % 2 == 0;
-  const NodeId one = is_leader ? leader->id() : NodeId{Mix(choice, 3) % cluster_->size() + 1};
+  const std::vector<NodeId> nodes = cluster_->Present();
+  const NodeId one = is_leader ? leader->id() : nodes[Mix(choice, 3) % nodes.size()];
   for (const Seat& seat : seats_) {
     const ClientId client = seat.client.id();
-    const NodeId reached{Mix(choice, 3 + client.value()) % cluster_->size() + 1};
+    const NodeId reached = nodes[Mix(choice, 3 + client.value()) % nodes.size()];
     for (std::uint64_t i = 1; i <= cluster_->size(); ++i) {
       const NodeId node{i};
       const bool is_cut = shape == Shape::kFromAll || (shape == Shape::kFromOne && node == one) ||

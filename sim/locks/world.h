@@ -3,6 +3,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -41,6 +42,7 @@ class LockWorld final : public Workload {
 
   std::unique_ptr<Program> Start(const Seams& seams) override;
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
+  [[nodiscard]] bool ChangesMembers() const override { return true; }
   [[nodiscard]] std::uint32_t MachineLevel() const override { return lockservice::kLeasesLevel; }
   void Begin(Cluster& cluster) override;
   void OnClientFault(std::uint64_t choice, Duration lasts) override;
@@ -84,6 +86,7 @@ class LockWorld final : public Workload {
   // Counts the last second as idle if it was.
   void MeasureIdleness(std::uint64_t calls_before);
   void JudgeTheHistory();
+  NodeId Resolve(ClientId client, const std::string& endpoint);
   void CutFor(ClientId client, NodeId node, Duration lasts);
   void CutFromAllFor(ClientId client, Duration lasts);
 
@@ -97,6 +100,7 @@ class LockWorld final : public Workload {
   OrderVerdict order_;
   Cluster* cluster_ = nullptr;
   std::deque<Seat> seats_;
+  std::map<ClientId, std::size_t> lookups_;  // of kAnyEndpoint
   LockMarks marks_;
   std::optional<LockPicture> picture_;
   Duration idle_{};  // no client waited for anything or had asked within a second

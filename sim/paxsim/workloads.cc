@@ -6,10 +6,20 @@
 namespace paxos::sim {
 namespace {
 
+// A change of members must end without the help of commands, so some of its runs have next to none.
+LedgerOptions LedgerOptionsOf(const Swarm& swarm) {
+  LedgerOptions options;
+  const bool is_idle = Chance(swarm.seed).Of(Subject::kMembers, 3).Chance(1, 3);
+  if (swarm.spares > 0 && is_idle) options.skipped = 990'000;
+  return options;
+}
+
 WorkloadKind LedgerKind() {
   WorkloadKind kind;
   kind.name = "ledger";
-  kind.make = [](const Swarm&) { return std::make_unique<LedgerWorkload>(LedgerOptions{}); };
+  kind.make = [](const Swarm& swarm) {
+    return std::make_unique<LedgerWorkload>(LedgerOptionsOf(swarm));
+  };
   kind.percent = 25;  // why so many: sim/README.md, Decisions
   kind.figures = {{"reads", "reads"}};
   return kind;

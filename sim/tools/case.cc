@@ -59,6 +59,8 @@ class Storyteller final : public Spectator {
       case EventKind::kResign:
       case EventKind::kFault:
       case EventKind::kHeal:
+      case EventKind::kMembers:
+      case EventKind::kRemoved:
         return true;
       default:
         return false;

@@ -74,6 +74,11 @@ class CommandLine {
         ->capture_default_str();
     command.add_option("--nodes", recipe_.nodes, "cluster size; 0: as the seed says")
         ->check(CLI::Range(0, 7));
+    command
+        .add_option_function<int>(
+            "--noise", [this](int length) { recipe_.noise = seconds{length}; },
+            "seconds until the faults end, in place of the 100 to 190 that the seed says")
+        ->check(CLI::Range(1, 86'400));
     command.add_option("--without", without_, "fault classes to leave out")
         ->check(CLI::Validator(CheckFaultName, "FAULT"));
   }

@@ -89,7 +89,7 @@ class Fuzzer {
                              [](const Figure& figure) { return figure.median_min > 0; });
         });
     return has_floor && options_.required.empty() && options_.recipe.nodes == whole.nodes &&
-           options_.recipe.allowed == whole.allowed;
+           options_.recipe.allowed == whole.allowed && !options_.recipe.noise;
   }
 
   bool ReportLoad() const {

@@ -12,7 +12,7 @@ Time Picture::now() const { return cluster_->now(); }
 
 void Picture::OnBegin(const Cluster& cluster) {
   cluster_ = &cluster;
-  for (std::uint64_t node = 1; node <= cluster.size(); ++node) lanes_[node] = true;
+  for (std::uint64_t node = 1; node <= cluster.swarm().nodes; ++node) lanes_[node] = true;
 }
 
 // ---- marks on the lanes ---------------------------------------------------------------------
@@ -94,6 +94,8 @@ void Picture::OnEvent(const EventView& event) {
     case EventKind::kClient:
       if (const Text* text = event.As<Text>()) OnClient(text->bytes);
       return;
+    case EventKind::kMembers:
+      return Add(lane, "members", 0, event.As<Text>()->bytes);
     case EventKind::kWake:
     case EventKind::kDurable:
     case EventKind::kSnapshot:
@@ -142,6 +144,7 @@ void Picture::OnStepDown(NodeId node) { Close(node.value(), "leads", ""); }
 
 void Picture::Send(const std::string& key, Arrow arrow) {
   lanes_[arrow.from] = true;
+  if (arrow.to != 0 && arrow.to <= cluster_->size()) lanes_[arrow.to] = true;
   in_flight_[key].push_back(arrows_.size());
   arrows_.push_back(std::move(arrow));
 }

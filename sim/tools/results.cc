@@ -22,10 +22,12 @@ namespace json = boost::json;
 std::int64_t MillisOf(Duration duration) { return duration.count() / 1'000'000; }
 
 json::object HeadOf(const Workloads& workloads, const Recipe& recipe) {
-  return {{"world", HexText(WorldHash(workloads))},
-          {"workload", recipe.workload},
-          {"nodes", recipe.nodes},
-          {"without", ShortText(recipe.allowed.Others())}};
+  json::object head{{"world", HexText(WorldHash(workloads))},
+                    {"workload", recipe.workload},
+                    {"nodes", recipe.nodes},
+                    {"without", ShortText(recipe.allowed.Others())}};
+  if (recipe.noise) head["noise_ms"] = MillisOf(*recipe.noise);
+  return head;
 }
 
 // But for the workload, which may be each seed's own.
@@ -55,6 +57,8 @@ json::object FieldsOf(const SeedResult& result, const json::array& new_marks) {
           {"simulated_ms", MillisOf(result.simulated)},
           {"events", result.events},
           {"leader_changes", result.leader_changes},
+          {"member_changes", result.member_changes},
+          {"handovers", result.handovers},
           {"crashes", result.crashes},
           {"commands", result.commands},
           {"void_entries", result.void_entries},

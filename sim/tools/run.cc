@@ -23,6 +23,8 @@ void Fill(const RunReport& report, SeedResult& result) {
   result.events = report.events;
   result.leader_changes = report.cluster.leader_changes;
   result.crashes = report.cluster.crashes;
+  result.member_changes = report.cluster.member_changes;
+  result.handovers = report.cluster.handovers;
   result.commands = report.commands;
   result.void_entries = report.void_entries;
   if (!report.violation) return;
@@ -105,6 +107,7 @@ std::string ReplayCommand(const Workloads& workloads, const Recipe& recipe, std:
   std::string command = fmt::format("{} replay --seed {} --workload {}", workloads.program(), seed,
                                     workloads.RecipeFor(recipe, seed).workload);
   if (recipe.nodes != 0) command += fmt::format(" --nodes {}", recipe.nodes);
+  if (recipe.noise) command += fmt::format(" --noise {}", *recipe.noise / seconds{1});
   if (recipe.allowed != FaultClasses::All())
     command += " --without " + ShortText(recipe.allowed.Others());
   return command;
@@ -116,6 +119,8 @@ std::string SummaryText(const Workloads& workloads, const SeedResult& result) {
       "{} crashes, {} commands",
       result.seed, HexText(result.hash), result.workload, SecondsOf(result.simulated),
       result.events, result.nodes, result.leader_changes, result.crashes, result.commands);
+  if (result.member_changes > 0)
+    text += fmt::format(", {} changes of members", result.member_changes);
   const std::vector<Figure>& figures = workloads.Find(result.workload)->figures;
   for (std::size_t i = 0; i < figures.size(); ++i)
     text += fmt::format(", {} {}", result.figures.at(i), figures[i].title);

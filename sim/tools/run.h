@@ -33,6 +33,8 @@ struct SeedResult {
   std::string tag{};                     // of the violation; empty if there is none
   std::string what{};
   Duration at{};
+  std::uint64_t member_changes = 0;  // that have come to their end
+  std::uint64_t handovers = 0;
   friend bool operator==(const SeedResult&, const SeedResult&) = default;
 };
 
@@ -43,7 +45,8 @@ void serialize(Archive& ar, SeedResult& r, unsigned /*version*/) {
       Named("events", r.events) & Named("leader_changes", r.leader_changes) &
       Named("crashes", r.crashes) & Named("commands", r.commands) &
       Named("void_entries", r.void_entries) & Named("figures", r.figures) &
-      Named("marks", r.marks) & Named("tag", r.tag) & Named("what", r.what) & Named("at", r.at);
+      Named("marks", r.marks) & Named("tag", r.tag) & Named("what", r.what) & Named("at", r.at) &
+      Named("member_changes", r.member_changes) & Named("handovers", r.handovers);
 }
 
 // Who else sees the run.

@@ -43,6 +43,8 @@ class FuzzTotals {
   Column simulated_;  // in milliseconds
   Column events_;
   Column leader_changes_;
+  Column member_changes_;
+  Column handovers_;
   Column crashes_;
   Column commands_;
   Column void_entries_;

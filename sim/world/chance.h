@@ -38,6 +38,7 @@ enum class Subject : std::uint8_t {
   kBabble,       // that a node hears
   kShare,        // which workload a seed runs
   kProgram,      // which version of the program a process runs
+  kMembers,      // what an operator does, and what becomes of a node that is removed
 };
 
 class Chance {

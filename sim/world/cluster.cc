@@ -7,6 +7,8 @@
 #include "paxos/check.h"
 #include "sim/faults/clock_swarm.h"
 #include "sim/judges/census.h"
+#include "sim/members/operator.h"
+#include "sim/members/swarm.h"
 
 namespace paxos::sim {
 namespace {
@@ -14,34 +16,40 @@ namespace {
 Invariants::Options AssumedOf(const Swarm& swarm) {
   Invariants::Options assumed{swarm.nodes, swarm.replica.alpha, DriftMax(swarm.drift)};
   if (swarm.classes.Has(FaultClass::kBadClock)) assumed.drift_max = std::nullopt;
+  assumed.spares = swarm.spares;
   return assumed;
 }
 
 }  // namespace
 
 Cluster::Cluster(const Swarm& swarm, Workload& workload, Trace& trace)
-    : swarm_(swarm),
+    : swarm_(FittedTo(workload, swarm)),
       chance_(swarm.seed, &strikes_),
       workload_(workload),
       trace_(trace),
       queue_(chance_.KeyOf(Subject::kTies)),
-      network_(queue_, chance_, swarm_.network, swarm_.nodes, *this),
+      network_(queue_, chance_, swarm_.network, swarm_.machines(), *this),
       partitions_(queue_, network_, swarm_.nodes),
       sockets_(queue_, chance_, swarm_.sockets, *this),
       invariants_(AssumedOf(swarm_), *this),
       probes_(queue_, chance_, swarm_.replica.election_timeout_max, invariants_.log(), *this),
       proposals_(queue_, chance_, swarm_.replica.election_timeout_max, invariants_.log(), workload,
                  *this),
-      compaction_(swarm_.nodes, invariants_.log()),
-      traffic_(swarm_.nodes, swarm_.replica, *this),
-      bounds_(swarm_.nodes, swarm_.replica),
+      compaction_(swarm_.machines(), invariants_.log()),
+      traffic_(swarm_.machines(), swarm_.replica, *this),
+      bounds_(swarm_.machines(), swarm_.replica),
       quiet_(swarm_, queue_),
-      observers_{&invariants_, &compaction_, &traffic_, &bounds_, &quiet_} {
+      members_judge_(swarm_.machines(), members(), *this),
+      operator_(std::make_unique<Operator>(*this)),
+      observers_{&invariants_, &members_judge_, &compaction_,        &traffic_,
+                 &bounds_,     &quiet_,         &operator_->ambush()} {
   if (swarm_.strikes) strikes_.Restrict(*swarm_.strikes);
   const HostWorld world{queue_,   chance_, swarm_,    trace_, network_,
                         sockets_, *this,   workload_, *this};
-  for (std::uint64_t i = 1; i <= swarm_.nodes; ++i) hosts_.emplace_back(world, NodeId{i});
+  for (std::uint64_t i = 1; i <= swarm_.machines(); ++i) hosts_.emplace_back(world, NodeId{i});
 }
+
+Cluster::~Cluster() = default;
 
 void Cluster::Begin() {
   for (Host& each : hosts_) {
@@ -68,6 +76,10 @@ const DiskImage& Cluster::image(NodeId node) const {
 }
 Instant Cluster::clock(NodeId node) const { return hosts_[node.value() - 1].clock().Read(now()); }
 Told Cluster::told_before(NodeId node) const { return hosts_[node.value() - 1].told_before(); }
+const Replica* Cluster::replica(NodeId node) const {
+  const Program* program = host(node).program();
+  return program == nullptr ? nullptr : &program->node().replica();
+}
 
 Host* Cluster::Leader() {
   Host* leader = nullptr;
@@ -93,7 +105,12 @@ void Cluster::OnStop(NodeId node) {
 }
 // [N1] A disk that was rolled back has forgotten what its node may say.
 void Cluster::OnSend(const Envelope& envelope) {
-  PAXOS_CHECK("N1", !host(envelope.from).disk().IsRolledBack(), envelope);
+  const bool is_no_vote = std::holds_alternative<Dismissed>(envelope.message);
+  PAXOS_CHECK("N1", is_no_vote || !host(envelope.from).disk().IsRolledBack(), envelope);
+  if (std::holds_alternative<TakeOver>(envelope.message)) {
+    successor_ = envelope.to;
+    followed_ = nullptr;
+  }
   for (Observer* each : observers_) each->OnSend(envelope);
 }
 void Cluster::NoteCampaign(const std::vector<Record>& batch) {
@@ -126,7 +143,11 @@ void Cluster::OnWrite(NodeId node, const std::vector<Record>& batch, PersistSeq 
   for (Observer* each : observers_) each->OnWrite(node, batch, seq);
 }
 void Cluster::OnStored(NodeId node, const std::vector<Record>& batch, PersistSeq seq) {
+  const std::size_t removed = members().newest().removed.size();
   for (Observer* each : observers_) each->OnStored(node, batch, seq);
+  totals_.member_changes = members().completed();
+  if (members().newest().removed.size() > removed)
+    queue_.After(Duration{0}, [this] { RetireForgotten(); });
   RollBackAtVote(node, batch);
 }
 void Cluster::OnSnapshotTaken(NodeId node, const SnapshotInfo& snapshot, const std::string& state) {
@@ -166,6 +187,7 @@ bool Cluster::AskProposal(NodeId node, ProposalId proposal, const Command& comma
 }
 void Cluster::OnLead(NodeId node, const Ballot& ballot) {
   ++totals_.leader_changes;
+  if (std::exchange(successor_, NodeId{}) == node) ++totals_.handovers;
   probes_.OnLead();
   proposals_.OnLead();
   for (Observer* each : observers_) each->OnLead(node, ballot);
@@ -173,19 +195,27 @@ void Cluster::OnLead(NodeId node, const Ballot& ballot) {
 void Cluster::OnStepDown(NodeId node) {
   for (Observer* each : observers_) each->OnStepDown(node);
 }
+void Cluster::OnRemoved(NodeId node) {
+  for (Observer* each : observers_) each->OnRemoved(node);
+}
 
 // ---- the end --------------------------------------------------------------------------------
 
 std::vector<NodeId> Cluster::Fit() const {
   std::vector<NodeId> nodes;
   for (const Host& each : hosts_) {
-    if (!unfit_.contains(each.id())) nodes.push_back(each.id());
+    if (IsFit(each.id()) && !each.IsAbsent() && !each.HasLeft()) nodes.push_back(each.id());
   }
   return nodes;
 }
 
+bool Cluster::IsBeyondRepair() const {
+  return is_healed_ && !KeepsQuorums([this](NodeId node) { return IsFit(node); });
+}
+
 // A random quorum of those that can be one; if there is none, everybody.
 std::vector<NodeId> Cluster::PickSurvivors() const {
+  if (HasChanges()) return PickSurvivorsOfChanges();
   std::vector<NodeId> nodes = Fit();
   const std::size_t quorum = size() / 2 + 1;
   if (nodes.size() < quorum) return nodes;
@@ -199,6 +229,7 @@ std::vector<NodeId> Cluster::PickSurvivors() const {
 void Cluster::Heal() {
   trace_.Add(now(), EventKind::kHeal, NodeId{});
   is_healed_ = true;
+  operator_->GiveUp();
   proposals_.Stop();
   network_.Calm();
   sockets_.Calm();
@@ -210,7 +241,7 @@ void Cluster::Heal() {
   survivors_ = PickSurvivors();
   PickStraggler();
   for (Host& each : hosts_) {
-    if (std::binary_search(survivors_.begin(), survivors_.end(), each.id())) {
+    if (Survives(each.id()) || each.IsAbsent()) {
       each.Calm();
       each.Start();
     } else if (IsBeyondRepair()) {
@@ -280,7 +311,9 @@ std::string Cluster::WhyNotSettled() {
   if (to_apply_ == CommandIndex{}) to_apply_ = log.last_index();
   Host* leader = Leader();
   if (leader == nullptr) return "no node leads";
+  if (std::string why = WhyMembersAreNotSettled(leader->id()); !why.empty()) return why;
   for (const NodeId node : survivors_) {
+    if (!members().newest().Lists(node)) continue;
     Host& each = host(node);
     const std::string name = "node " + std::to_string(each.id().value());
     if (!each.IsUp()) return name + " is down";

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -17,10 +18,13 @@
 #include "sim/judges/read_probes.h"
 #include "sim/judges/state_digests.h"
 #include "sim/judges/traffic.h"
+#include "sim/members/judge.h"
 #include "sim/world/host.h"
 #include "sim/world/quiet_world.h"
 
 namespace paxos::sim {
+
+class Operator;
 
 class Cluster final : private NetworkEvents,
                       private ServerSockets,
@@ -32,6 +36,7 @@ class Cluster final : private NetworkEvents,
  public:
   // All must outlive the cluster.
   Cluster(const Swarm& swarm, Workload& workload, Trace& trace);
+  ~Cluster() override;
 
   // Another who is told of everything.
   void AddObserver(Observer& observer) { observers_.push_back(&observer); }
@@ -54,12 +59,27 @@ class Cluster final : private NetworkEvents,
   [[nodiscard]] Invariants& invariants() { return invariants_; }
   [[nodiscard]] const Invariants& invariants() const { return invariants_; }
   [[nodiscard]] const QuietWorld& quiet() const { return quiet_; }
+  // Of machines. Where members change, some have not joined yet and some were removed.
   [[nodiscard]] std::size_t size() const override { return hosts_.size(); }
   [[nodiscard]] Host& host(NodeId node) { return hosts_[node.value() - 1]; }
   [[nodiscard]] const Host& host(NodeId node) const { return hosts_[node.value() - 1]; }
   [[nodiscard]] bool IsUp(NodeId node) const override;
   // The node that leads in the highest ballot; null if none does.
   [[nodiscard]] Host* Leader();
+
+  // ---- members (cluster_members.cc)
+  // Members may change in this run.
+  [[nodiscard]] bool HasChanges() const { return swarm_.spares > 0; }
+  // Who they are, by the chosen log.
+  [[nodiscard]] const MemberLog& members() const { return invariants_.choices().members(); }
+  // The founders and the machines that have joined, but for those that were removed and are down.
+  [[nodiscard]] std::vector<NodeId> Present() const;
+  // No fault has struck its disk.
+  [[nodiscard]] bool IsFit(NodeId node) const { return !unfit_.contains(node); }
+  // An absent machine gets a new disk, and starts after `delay`.
+  void Join(NodeId node, Duration delay);
+  // Carries out a fault that is not in the timeline, since it follows from one that is.
+  void Strike(const Fault& fault);
 
   // Asked again and again after Heal. Empty, or why not yet: no leader, or a node that has not
   // applied all that was chosen when it was asked first, or differs from another.
@@ -68,15 +88,21 @@ class Cluster final : private NetworkEvents,
   [[nodiscard]] bool MustResign() const { return must_resign_; }
   // The others have settled: a straggler that comes back does so. False if there is none.
   bool Return();
+  // They have settled again: an operator replaces a member. False if members do not change.
+  bool Repair();
   // The history is complete.
   void Conclude() const { proposals_.Conclude(); }
-  // Too many disks are unfit: nobody may lead any more, and nothing else is asked.
-  [[nodiscard]] bool IsBeyondRepair() const { return is_healed_ && Fit().size() <= size() / 2; }
+  // Too many disks are unfit, so nothing is asked of the cluster any more.
+  [[nodiscard]] bool IsBeyondRepair() const;
+  // Then nobody may lead, unless a change of members may have left a quorum.
+  [[nodiscard]] bool MustStandStill() const;
 
   struct Totals {
     std::uint64_t leader_changes = 0;
     std::uint64_t crashes = 0;
     std::uint64_t applied = 0;
+    std::uint64_t member_changes = 0;  // that have come to their end
+    std::uint64_t handovers = 0;       // leaders that were told to take over
   };
   [[nodiscard]] const Totals& totals() const { return totals_; }
   // The faults so far, those that hit single messages included.
@@ -87,9 +113,7 @@ class Cluster final : private NetworkEvents,
  private:
   // ---- NetworkEvents, ServerSockets
   void OnMessage(const Envelope& envelope) override { host(envelope.to).OnMessage(envelope); }
-  void OnLinkUp(NodeId node, NodeId peer) override {
-    host(node).OnLinkUp(peer, host(peer).levels());
-  }
+  void OnLinkUp(NodeId node, NodeId peer) override;
   void OnLinkDown(NodeId node, NodeId peer) override { host(node).OnLinkDown(peer); }
   [[nodiscard]] Introduction Introduce(NodeId node) const override;
   [[nodiscard]] bool MayConnect(const Introduction& a, const Introduction& b) override;
@@ -101,6 +125,7 @@ class Cluster final : private NetworkEvents,
   [[nodiscard]] const DiskImage& image(NodeId node) const override;
   [[nodiscard]] Instant clock(NodeId node) const override;
   [[nodiscard]] Told told_before(NodeId node) const override;
+  [[nodiscard]] const Replica* replica(NodeId node) const override;
   // ---- ReadTargets
   void AskRead(NodeId node, ReadId read) override;
   // ---- ProposalTargets
@@ -125,6 +150,7 @@ class Cluster final : private NetworkEvents,
   void OnRead(NodeId node, const Done& outcome) override;
   void OnLead(NodeId node, const Ballot& ballot) override;
   void OnStepDown(NodeId node) override;
+  void OnRemoved(NodeId node) override;
 
   // ---- faults
   void CarryFrom(std::vector<Fault>::const_iterator next);
@@ -148,6 +174,8 @@ class Cluster final : private NetworkEvents,
   [[nodiscard]] bool MayLose(NodeId node) const;
   [[nodiscard]] bool IsReachable(NodeId from, NodeId to) const;
   [[nodiscard]] PersistSeq Remembered(NodeId node) const;
+  [[nodiscard]] PersistSeq RememberedBy(NodeId peer, NodeId node) const;
+  [[nodiscard]] bool CanBeFoundOut(NodeId node, const DiskImage& old) const;
   // What `by` makes of the guest's hello, and the guest of a refusal.
   [[nodiscard]] Status GreetOne(const Introduction& guest, NodeId by) const;
   bool IsWelcome(const Introduction& guest, NodeId by);
@@ -161,6 +189,14 @@ class Cluster final : private NetworkEvents,
   void ResignOnceMore();
   void NoteCampaign(const std::vector<Record>& batch);
   void CheckReturned(const std::vector<Record>& batch);
+  // ---- members
+  void ArrangeForPartitions(const Fault& fault);
+  // Those that `lives` is true of are a quorum of all voters that the cluster may need.
+  [[nodiscard]] bool KeepsQuorums(const std::function<bool(NodeId)>& lives) const;
+  [[nodiscard]] std::vector<NodeId> PickSurvivorsOfChanges() const;
+  [[nodiscard]] bool Survives(NodeId node) const;
+  [[nodiscard]] bool CanBeDismissed(const Host& removed) const;
+  [[nodiscard]] std::string WhyMembersAreNotSettled(NodeId leader) const;
 
   Swarm swarm_;
   Strikes strikes_;
@@ -180,6 +216,8 @@ class Cluster final : private NetworkEvents,
   Bounds bounds_;
   QuietWorld quiet_;
   StateDigests digests_;
+  MembersJudge members_judge_;
+  std::unique_ptr<Operator> operator_;
   std::vector<Observer*> observers_;
   std::set<NodeId> unfit_;  // nodes whose disks were struck
   // Copies that come back after the next vote, by the choice of their faults.
@@ -191,6 +229,7 @@ class Cluster final : private NetworkEvents,
   Rest straggles_ = Rest::kIsDead;
   const Host* followed_ = nullptr;  // who led when the straggler came back
   CommandIndex to_apply_{};         // by every survivor
+  NodeId successor_{};              // who was told to take over, until somebody leads
   Totals totals_;
 };
 

@@ -24,7 +24,8 @@ bool IsVote(const Record& record) {
 
 bool Cluster::MayLose(NodeId node) const {
   if (unfit_.contains(node)) return false;
-  return swarm_.exceeds_atlas || unfit_.size() < (size() - 1) / 2;
+  return swarm_.exceeds_atlas ||
+         KeepsQuorums([&](NodeId each) { return each != node && IsFit(each); });
 }
 
 // It is found when the record is read: at a start, or by a peer that lags far behind.
@@ -68,7 +69,7 @@ void Cluster::RollBackAtVote(NodeId node, const std::vector<Record>& batch) {
 
 // As soon as anybody has heard the vote; and he cannot tell the others, who ask the node for votes.
 void Cluster::RollBackOnceHeard(NodeId node, Time until) {
-  if (Remembered(node) > host(node).disk().copy().persisted()) {
+  if (CanBeFoundOut(node, host(node).disk().copy())) {
     partitions_.Estrange(node, 2 * swarm_.replica.election_timeout_max);
     return RollBack(host(node));
   }
@@ -78,7 +79,7 @@ void Cluster::RollBackOnceHeard(NodeId node, Time until) {
 
 // An old copy is started while a peer in reach remembers more; the rest is outside the fault model.
 void Cluster::RollBack(Host& victim) {
-  const bool is_known = Remembered(victim.id()) > victim.disk().copy().persisted();
+  const bool is_known = CanBeFoundOut(victim.id(), victim.disk().copy());
   // Its own clock says how long it waits for whoever might find it out.
   const bool has_clock = !swarm_.classes.Has(FaultClass::kBadClock);
   if (is_healed_ || !is_known || !has_clock || !MayLose(victim.id())) return;
@@ -102,7 +103,7 @@ void Cluster::RetireUnlessFoundOut(Host& victim) {
 void Cluster::RetireForgotten() {
   for (Host& each : hosts_) {
     const bool may_be_found = !each.IsUp() || !each.disk().IsRolledBack() ||
-                              Remembered(each.id()) > each.disk().image().persisted();
+                              CanBeFoundOut(each.id(), each.disk().image());
     if (!may_be_found) each.Retire();
   }
 }
@@ -116,11 +117,25 @@ bool Cluster::IsReachable(NodeId from, NodeId to) const {
 PersistSeq Cluster::Remembered(NodeId node) const {
   PersistSeq most;
   for (const Host& each : hosts_) {
-    if (!IsReachable(node, each.id())) continue;
-    most = std::max(most, each.program()->node().replica().RememberedDurable(node));
-    most = std::max(most, each.HeardDurable(node));
+    if (IsReachable(node, each.id())) most = std::max(most, RememberedBy(each.id(), node));
   }
   return most;
+}
+
+PersistSeq Cluster::RememberedBy(NodeId peer, NodeId node) const {
+  return std::max(replica(peer)->RememberedDurable(node), host(peer).HeardDurable(node));
+}
+
+// A node waits for the members that its old disk names. One of them must remember more, or tell it
+// of newer members, for whom it waits then. Nobody remembers a node that was removed.
+bool Cluster::CanBeFoundOut(NodeId node, const DiskImage& old) const {
+  if (Remembered(node) <= old.persisted() || members().WasRemoved(node)) return false;
+  const MemberLog::Version& known = members().KnownAt(old.chosen_prefix());
+  return std::ranges::any_of(known.configuration.members, [&](const MemberInfo& peer) {
+    if (!IsReachable(node, peer.node)) return false;
+    return RememberedBy(peer.node, node) > old.persisted() ||
+           replica(peer.node)->configurations().newest().version > known.number();
+  });
 }
 
 // Datagrams have no connections: a node that starts greets everybody in reach at once. [N1]
@@ -152,6 +167,7 @@ bool Cluster::MayConnect(const Introduction& a, const Introduction& b) {
     const Host& one = host(each->node);
     if (one.lives() != each->life || one.IsPaused()) return false;
   }
+  if (!host(a.node).Dials(b.node) && !host(b.node).Dials(a.node)) return false;
   return IsWelcome(a, b.node) && IsWelcome(b, a.node);
 }
 

@@ -1,6 +1,7 @@
 // How the timeline's faults are carried out.
 #include <utility>
 
+#include "sim/members/operator.h"
 #include "sim/world/cluster.h"
 
 namespace paxos::sim {
@@ -21,13 +22,19 @@ std::uint64_t CallsToFailure(const Fault& fault) {
 Host& Cluster::PickVictim(const Fault& fault) {
   Host* leader = Leader();
   if (leader != nullptr && fault.Pick(kIsLeader, 2) == 0) return *leader;
-  return hosts_[fault.Pick(kWho, hosts_.size())];
+  const std::vector<NodeId> nodes = Present();
+  return host(nodes[fault.Pick(kWho, nodes.size())]);
 }
 
 void Cluster::Carry(const Fault& fault) {
+  if (!is_healed_) strikes_.Note(fault);
+  Strike(fault);
+}
+
+void Cluster::Strike(const Fault& fault) {
   if (is_healed_) return;
   trace_.Add(now(), EventKind::kFault, NodeId{}, fault);
-  strikes_.Note(fault);
+  if (HasChanges()) ArrangeForPartitions(fault);
   Host& victim = PickVictim(fault);
   // A peer that would have found it out may not have the time now (RetireUnlessFoundOut).
   if (victim.disk().IsRolledBack()) return victim.Retire();
@@ -71,6 +78,9 @@ void Cluster::Carry(const Fault& fault) {
       return workload_.OnClientFault(fault.choice, fault.lasts);
     case FaultClass::kClientCut:
       return workload_.OnClientsCut(fault.choice, fault.lasts);
+    case FaultClass::kMembers:
+    case FaultClass::kHandover:
+      return operator_->OnFault(fault);
     default:
       return;  // the classes that are no single events
   }

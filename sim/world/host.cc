@@ -6,6 +6,7 @@
 #include "paxos/check.h"
 #include "sim/faults/program_versions.h"
 #include "sim/judges/upgrades.h"
+#include "sim/members/wishes.h"
 
 namespace paxos::sim {
 namespace {
@@ -16,6 +17,10 @@ ReplicaOptions OptionsOf(const HostWorld& world, NodeId id) {
   for (std::uint64_t i = 1; i <= world.swarm.nodes; ++i) voters.push_back(NodeId{i});
   options.self = id;
   options.membership = Membership(std::move(voters));
+  options.has_joined = id.value() > world.swarm.nodes;
+  if (world.swarm.spares == 0) return options;
+  for (const NodeId founder : options.membership.voters())
+    options.known_members.push_back(SimulatedMember(founder));
   return options;
 }
 
@@ -29,7 +34,7 @@ Host::Host(const HostWorld& world, NodeId id)
       disk_(world.queue, world.chance.Of(Subject::kDisk, id.value()), world.swarm.disk, *this,
             *this),
       mischief_(world.chance, world.swarm.classes, id, world.swarm.nodes),
-      strangers_(world.chance, world.swarm.classes, id, world.swarm.nodes),
+      strangers_(world.chance, world.swarm.classes, id, world.swarm.machines()),
       babble_(world.chance, world.swarm.classes, id),
       options_(OptionsOf(world, id)) {
   options_.levels = Newest();  // peers may look before it starts
@@ -39,10 +44,23 @@ Host::~Host() = default;
 
 bool Host::IsLeading() const { return program_ && program_->node().replica().IsLeading(); }
 
+bool Host::Dials(NodeId peer) const {
+  const Configurations& known = program_->node().replica().configurations();
+  if (known.everyone().Lists(peer)) return true;
+  const auto& given = options_.known_members;
+  return std::ranges::find(given, peer, &MemberInfo::node) != given.end() &&
+         !known.WasRemoved(peer);
+}
+
 // ---- the process ----------------------------------------------------------------------------
 
+void Host::Join(std::vector<MemberInfo> known_members) {
+  is_absent_ = false;
+  options_.known_members = std::move(known_members);
+}
+
 void Host::Start() {
-  if (program_ != nullptr || is_retired_ || has_abstained_) return;
+  if (program_ != nullptr || is_retired_ || has_abstained_ || is_absent_ || has_left_) return;
   ++lives_;
   Note(EventKind::kStart, Number{lives_});
   clock_.StartProcess(world_.queue.now());
@@ -79,11 +97,14 @@ Status Host::OpenAndGreet() {
 void Host::ChooseProgram() {
   const bool is_newest = !HasUpgrades(world_.swarm) || is_calm_ || needs_newest_;
   options_.levels = is_newest ? Newest() : DrawProgram(world_.chance, id_, lives_, Newest());
+  if (options_.has_joined) options_.levels.core = Newest().core;  // no older program can join
 }
 
 // A workload without snapshots has only programs that keep the whole log.
 Levels Host::Newest() const {
-  const std::uint32_t core = world_.workload.KeepsSnapshots() ? kNewestProgram.core : 1;
+  std::uint32_t core = kNewestProgram.core;
+  if (world_.workload.ChangesMembers()) core = NewestCore(world_.swarm.classes);
+  if (!world_.workload.KeepsSnapshots()) core = 1;
   const std::uint32_t least = HasUpgrades(world_.swarm) ? kNewestProgram.machine : 1;
   return {.core = core, .machine = std::max(least, world_.workload.MachineLevel())};
 }
@@ -212,6 +233,7 @@ void Host::EndTurn() {
   told_before_ = last_told_;
   world_.observer.OnTurnEnd(id_, program_->node());
   StopIfFailed();
+  if (program_ != nullptr) StopIfRemoved();
   if (program_ != nullptr) ArmTimer();
 }
 
@@ -222,6 +244,18 @@ void Host::StopIfFailed() {
   Stop();
   LetGoOfAll();
   world_.queue.After(repair_, [this] { Start(); });
+}
+
+// [M1] Now and then something starts it again. Its disk may not show the removal.
+void Host::StopIfRemoved() {
+  if (!program_->node().replica().is_removed()) return;
+  Note(EventKind::kRemoved, Number{});
+  world_.observer.OnRemoved(id_);
+  Stop();
+  LetGoOfAll();
+  Random random = world_.chance.Of(Subject::kMembers, 1'000 + id_.value(), lives_);
+  has_left_ = is_calm_ || disk_.IsRolledBack() || random.Chance(2, 3);
+  world_.queue.After(LogUniform(random, milliseconds{10}, seconds{20}), [this] { Start(); });
 }
 
 void Host::OnTimer(std::uint64_t number) {
@@ -246,8 +280,10 @@ void Host::OnMessage(const Envelope& envelope) {
 void Host::Receive(Program& program, const Envelope& envelope) {
   PAXOS_CHECK("U1", options_.levels.Cover(LevelsIn(envelope.message)), id_, options_.levels,
               envelope);
-  PersistSeq& heard = heard_durable_[envelope.from];
-  heard = std::max(heard, envelope.durable);
+  if (program.node().replica().configurations().everyone().Lists(envelope.from)) {
+    PersistSeq& heard = heard_durable_[envelope.from];
+    heard = std::max(heard, envelope.durable);
+  }
   program.node().Receive(TellTime(), envelope);
 }
 
@@ -261,11 +297,12 @@ void Host::OnForged(const Envelope& envelope) {
   Input([this, envelope](Program& program) { program.node().Receive(TellTime(), envelope); });
 }
 
-void Host::OnLinkUp(NodeId peer, const Levels& levels) {
+void Host::OnLinkUp(NodeId peer, const Levels& levels, std::uint64_t version) {
   Note(EventKind::kLinkUp, Number{peer.value()});
   world_.observer.OnConnected(id_, peer);
-  Input([this, peer, levels](Program& program) {
+  Input([this, peer, levels, version](Program& program) {
     program.node().OnPeerLevels(peer, levels);
+    program.node().OnPeerVersion(version);
     program.node().OnLinkUp(TellTime(), peer);
   });
 }

@@ -53,6 +53,8 @@ class Host final : private StorageEvents,
 
   // ---- the process
   void Start();
+  // A machine that is no founder gets a new disk, and can be started from here on.
+  void Join(std::vector<MemberInfo> known_members);
   // Takes what its disk had not synced with it.
   void Crash(Death death);
   // The disk's `calls`-th write or sync from now on fails, which ends the process (D2); it starts
@@ -83,7 +85,7 @@ class Host final : private StorageEvents,
   void OnMessage(const Envelope& envelope);
   // That no node has sent.
   void OnForged(const Envelope& envelope);
-  void OnLinkUp(NodeId peer, const Levels& levels = {});
+  void OnLinkUp(NodeId peer, const Levels& levels = {}, std::uint64_t version = 0);
   void OnLinkDown(NodeId peer);
   void OnBytes(SocketId socket, std::string_view bytes);
   void OnClosed(SocketId socket);
@@ -99,7 +101,13 @@ class Host final : private StorageEvents,
   [[nodiscard]] bool IsUp() const { return program_ != nullptr; }
   [[nodiscard]] bool IsPaused() const { return is_paused_; }
   [[nodiscard]] bool IsRetired() const { return is_retired_; }
+  // It is no founder, and has not joined.
+  [[nodiscard]] bool IsAbsent() const { return is_absent_; }
+  // It was told that it is removed, and is not started again.
+  [[nodiscard]] bool HasLeft() const { return has_left_; }
   [[nodiscard]] bool IsLeading() const;
+  // Its process, which must run, has the address of `peer` and takes it for a member.
+  [[nodiscard]] bool Dials(NodeId peer) const;
   // Null while no process runs.
   [[nodiscard]] Program* program() { return program_.get(); }
   [[nodiscard]] const Program* program() const { return program_.get(); }
@@ -146,6 +154,7 @@ class Host final : private StorageEvents,
   void EndTurnSoon();
   void EndTurn();
   void StopIfFailed();
+  void StopIfRemoved();
   [[nodiscard]] Status OpenAndGreet();
   void ChooseProgram();
   [[nodiscard]] Levels Newest() const;
@@ -181,6 +190,8 @@ class Host final : private StorageEvents,
   Told last_told_{};
   Told told_before_{};
   Duration repair_{};
+  bool is_absent_ = options_.has_joined;
+  bool has_left_ = false;
   bool is_paused_ = false;
   bool is_retired_ = false;
   bool has_abstained_ = false;

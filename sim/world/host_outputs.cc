@@ -38,10 +38,15 @@ void Host::Send(Envelope envelope) {
     echo.to = id_;
     ArriveAfter(*delay, std::move(echo), &Host::OnMessage);
   }
-  if (auto lie = strangers_.Answer(envelope))
+  auto lie = strangers_.Answer(envelope);
+  if (lie && (options_.levels.core < kMembersLevel || Strangers::IsCounted(lie->envelope.message)))
     ArriveAfter(lie->delay, std::move(lie->envelope), &Host::OnForged);
   if (auto nonsense = babble_.Answer(envelope))
     ArriveAfter(Duration{1}, *std::move(nonsense), &Host::OnForged);
+  const auto* accept = std::get_if<Accept>(&envelope.message);
+  if (accept != nullptr && world_.swarm.spares > 0)
+    mischief_.SetVoters(
+        program_->node().replica().configurations().VotersOf(accept->slot).voters());
   if (auto altered = mischief_.Alter(world_.queue.now(), std::move(envelope)))
     world_.network.Send(*std::move(altered));
 }

@@ -52,6 +52,8 @@ class Observer {
   virtual void OnLead(NodeId /*node*/, const Ballot& /*ballot*/) {}
   // It leads no more, and lives.
   virtual void OnStepDown(NodeId /*node*/) {}
+  // It knows that it was removed from the cluster. Its process ends next.
+  virtual void OnRemoved(NodeId /*node*/) {}
 };
 
 // When a node was told the time: what its clock showed, and when that truly was.
@@ -71,6 +73,8 @@ class NodeViews {
   // seen for the first time now was made between the two.
   [[nodiscard]] virtual Instant clock(NodeId node) const = 0;
   [[nodiscard]] virtual Told told_before(NodeId node) const = 0;
+  // Null while no process runs there.
+  [[nodiscard]] virtual const Replica* replica(NodeId /*node*/) const { return nullptr; }
 };
 
 }  // namespace paxos::sim

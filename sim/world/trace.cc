@@ -5,10 +5,10 @@
 namespace paxos::sim {
 namespace {
 
-constexpr std::array<const char*, 21> kNames = {
-    "start",     "crash",  "stop",    "pause",        "resume",   "deliver", "link-up",
-    "link-down", "wake",   "durable", "write-failed", "campaign", "resign",  "fault",
-    "heal",      "socket", "client",  "store",        "clock",    "forged",  "snapshot"};
+constexpr std::array<const char*, 23> kNames = {
+    "start",  "crash",   "stop",         "pause",    "resume",   "deliver", "link-up", "link-down",
+    "wake",   "durable", "write-failed", "campaign", "resign",   "fault",   "heal",    "socket",
+    "client", "store",   "clock",        "forged",   "snapshot", "members", "removed"};
 
 }  // namespace
 

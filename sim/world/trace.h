@@ -37,6 +37,8 @@ enum class EventKind : std::uint8_t {
   kClock,     // a clock changes
   kForged,    // a message arrives that no node has sent
   kSnapshot,  // the disk tells of one
+  kMembers,   // a node answers an operator
+  kRemoved,   // a process ends, since its node was removed
 };
 bool IsKnown(EventKind kind);
 std::string ShortText(EventKind kind);

@@ -1,0 +1,110 @@
+#include "sim/members/judge.h"
+
+#include <algorithm>
+
+#include "paxos/check.h"
+
+namespace paxos::sim {
+
+// ---- leaders --------------------------------------------------------------------------------
+
+void MembersJudge::OnArrive(const Envelope& envelope) {
+  if (const auto* promise = std::get_if<Promise>(&envelope.message))
+    promised_[promise->ballot].insert(envelope.from);
+}
+
+void MembersJudge::OnSend(const Envelope& envelope) {
+  if (const auto* accept = std::get_if<Accept>(&envelope.message))
+    CheckPrepared(accept->ballot, accept->slot);
+  const auto* read = std::get_if<ReadIndex>(&envelope.message);
+  if (read != nullptr && read->slot) CheckRead(envelope.from, *read->slot);
+}
+
+void MembersJudge::OnRead(NodeId node, const Done& outcome) {
+  if (const auto* ready = std::get_if<ReadReady>(&outcome)) CheckRead(node, ready->slot);
+}
+
+// A read that was answered before its ballot began is another leader's.
+void MembersJudge::CheckRead(NodeId node, Slot slot) {
+  const Leading* leading = views_.replica(node)->proposer().leading();
+  if (leading != nullptr && slot.next() >= leading->first_slot)
+    CheckPrepared(leading->ballot, slot.next());
+}
+
+// The leader's own promise crosses no wire: its disk shows it. The founders are INV-21's.
+void MembersJudge::CheckPrepared(const Ballot& ballot, Slot slot) {
+  const MemberLog::Version& version = members_.Deciding(slot);
+  const std::pair prepared{ballot, version.number()};
+  if (version.number() == 0 || std::exchange(SeenOf(ballot.node).prepared, prepared) == prepared)
+    return;
+  const NodeSet& promised = promised_[ballot];
+  const bool is_prepared = IsTrueOfMost(version.voters, [&](NodeId voter) {
+    if (voter == ballot.node) return views_.image(voter).promised() >= ballot;
+    return promised.contains(voter);
+  });
+  PAXOS_CHECK("INV-27", is_prepared, ballot, slot, version.number(), promised.size());
+}
+
+// ---- what nodes know ------------------------------------------------------------------------
+
+void MembersJudge::OnTurnEnd(NodeId id, const Node& node) {
+  const Replica& replica = node.replica();
+  const bool has_changed = members_.newest().number() > 0;
+  if (node.failed() || (!has_changed && replica.configurations().newest().version == 0)) return;
+  CheckKnowledge(id, replica);
+  const Leading* leading = replica.proposer().leading();
+  if (leading != nullptr && !leading->window.empty())
+    CheckPrepared(leading->ballot, leading->window.rbegin()->first);
+}
+
+void MembersJudge::CheckKnowledge(NodeId node, const Replica& replica) {
+  const Slot prefix = replica.learner().prefix();
+  PAXOS_CHECK("INV-27", prefix <= members_.prefix(), node, prefix, members_.prefix());
+  const Configurations& known = replica.configurations();
+  const std::uint64_t newest = members_.KnownAt(prefix).number();
+  const MemberLog::Version& deciding = members_.Deciding(prefix.next());
+  PAXOS_CHECK("INV-27", known.newest().version == newest, node, prefix, known.newest(), newest);
+  PAXOS_CHECK("INV-27", known.current().version == deciding.number(), node, prefix,
+              known.current());
+  if (std::exchange(SeenOf(node).compared, newest) == newest) return;
+  PAXOS_CHECK("INV-27", known.Save() == members_.SavedAt(prefix), node, prefix, known.Save());
+}
+
+void MembersJudge::OnSnapshotTaken(NodeId node, const SnapshotInfo& snapshot,
+                                   const std::string& /*state*/) {
+  const SavedMembers members = members_.SavedAt(snapshot.mark);
+  PAXOS_CHECK("INV-27", snapshot.members == members, node, snapshot, members);
+}
+
+// ---- who is removed -------------------------------------------------------------------------
+
+void MembersJudge::OnStored(NodeId node, const std::vector<Record>& batch, PersistSeq /*seq*/) {
+  Slot& learned = SeenOf(node).learned;
+  learned = std::max(learned, views_.image(node).chosen_prefix());
+  for (const Record& record : batch) {
+    if (const auto* mark = std::get_if<ChosenMarkRecord>(&record))
+      learned = std::max(learned, mark->prefix);
+  }
+  const std::vector<MemberLog::Version>& versions = members_.versions();
+  for (; judged_ < versions.size(); ++judged_)
+    CheckDropped(versions[judged_ - 1], versions[judged_]);
+}
+
+void MembersJudge::CheckDropped(const MemberLog::Version& before, const MemberLog::Version& after) {
+  const MemberInfo* leaving = before.InRole(MemberRole::kLeaving);
+  if (leaving == nullptr || after.Lists(leaving->node)) return;
+  Slot last_voted_on;
+  for (std::uint64_t number = 0; number < after.number(); ++number) {
+    if (members_.versions()[number].voters.contains(leaving->node))
+      last_voted_on = members_.versions()[number + 1].configuration.from.prev();
+  }
+  const bool is_spared = IsTrueOfMost(
+      after.voters, [&](NodeId voter) { return SeenOf(voter).learned >= last_voted_on; });
+  PAXOS_CHECK("INV-27", is_spared, leaving->node, after.chosen_in, last_voted_on);
+}
+
+void MembersJudge::OnRemoved(NodeId node) {
+  PAXOS_CHECK("INV-27", members_.WasRemoved(node), node, members_.newest().configuration);
+}
+
+}  // namespace paxos::sim

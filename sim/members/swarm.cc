@@ -1,0 +1,42 @@
+#include "sim/members/swarm.h"
+
+#include <algorithm>
+
+namespace paxos::sim {
+namespace {
+
+// With a small alpha a change takes effect while the slots around it are still open.
+std::uint32_t DrawAlphaOfChanges(Random& random) {
+  const bool is_tiny = random.Chance(1, 2);
+  return static_cast<std::uint32_t>(is_tiny ? random.Between(1, 3) : LogUniform(random, 4, 64));
+}
+
+// A change needs a leader for a while, which the usual storms seldom leave. So most seeds keep only
+// some of their other faults. The changes bring more (ambush.h).
+void MakeRoomForChanges(Random& random, std::vector<Fault>& faults) {
+  const std::uint64_t one_in = std::uint64_t{1} << random.Below(5);
+  std::erase_if(faults, [one_in](const Fault& fault) {
+    if (fault.what == FaultClass::kMembers) return false;
+    const bool is_partition = fault.what == FaultClass::kPartition;
+    return fault.choice % (is_partition ? std::min<std::uint64_t>(one_in, 2) : one_in) != 0;
+  });
+}
+
+}  // namespace
+
+Swarm FittedTo(const Workload& workload, Swarm swarm) {
+  if (!workload.ChangesMembers() || !workload.KeepsSnapshots() || !swarm.has_timeouts) {
+    swarm.spares = 0;
+    std::erase_if(swarm.faults, [](const Fault& fault) {
+      return fault.what == FaultClass::kMembers || fault.what == FaultClass::kHandover;
+    });
+  }
+  if (swarm.spares == 0) return swarm;
+  Random random = Chance(swarm.seed).Of(Subject::kMembers, 4);
+  swarm.replica.alpha = std::min(swarm.replica.alpha, DrawAlphaOfChanges(random));
+  const bool are_faults_given = swarm.strikes.has_value();
+  if (!are_faults_given) MakeRoomForChanges(random, swarm.faults);
+  return swarm;
+}
+
+}  // namespace paxos::sim
