@@ -51,10 +51,10 @@ void Replica::OnMembersReplayed() {
 // next says something, or connects.
 void Replica::OnMembersChanged() {
   if (configurations().WasRemoved(options_.self)) return Leave();
-  std::erase_if(heard_durable_, [&](const auto& heard) {
-    DismissIfRemoved(heard.first);
-    return !everyone().Lists(heard.first);
-  });
+  // A learner says nothing unasked, so one that is connected may never have been heard.
+  for (const NodeId node : configurations().Save().removed)
+    if (heard_durable_.contains(node) || upgrade_.ToldBy(node)) DismissIfRemoved(node);
+  std::erase_if(heard_durable_, [&](const auto& heard) { return !everyone().Lists(heard.first); });
   if (IsLeading()) election_.Expect(everyone(), now_);
   if (!proposer_.IsIdle()) AskForPromises();
 }
