@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "paxos/random.h"
+
 namespace paxos {
 namespace {
 
@@ -16,7 +18,8 @@ constexpr Duration kPauseAfterLoss = std::chrono::seconds{30};
 std::uint64_t FirstShare(const ReplicaOptions& options, std::uint64_t interval) {
   const std::vector<NodeId>& voters = options.membership.voters();
   const auto self = std::find(voters.begin(), voters.end(), options.self);
-  if (self == voters.end()) return interval;
+  if (self == voters.end())  // it has joined, and does not know the others yet
+    return std::max<std::uint64_t>(1, interval / 16 * (1 + Mix(options.self.value(), 0) % 16));
   const auto rank = static_cast<std::uint64_t>(self - voters.begin()) + 1;
   return std::max<std::uint64_t>(1, interval / voters.size() * rank);
 }

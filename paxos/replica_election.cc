@@ -124,7 +124,10 @@ void Replica::On(NodeId from, const Heartbeat& message) {
   OnLeaderHeard(from);
   for (const auto& [node, seq] : message.durable) NoteDurable(node, seq);
   OnMark(message.ballot, message.chosen_prefix, from);
-  Send(from, HeartbeatAck{message.ballot, message.round, learner_.prefix()});
+  // A node whose disk stands still confirms reads, but must not be taken for one that can vote.
+  const bool is_of_no_use = !MayVote() && learner_.position().levels.core >= kMembersLevel;
+  Send(from,
+       HeartbeatAck{message.ballot, message.round, is_of_no_use ? Slot{} : learner_.prefix()});
 }
 
 void Replica::On(NodeId from, const HeartbeatAck& message) {
@@ -134,7 +137,8 @@ void Replica::On(NodeId from, const HeartbeatAck& message) {
   election_.OnAck(heartbeats_.WhenSent(message.round), from);
   if (learner_.position().levels.core >= kMembersLevel) {
     const std::optional<Slot> then = heartbeats_.PrefixAt(message.round);
-    const bool keeps_up = then && message.chosen_prefix + options_.alpha >= *then;
+    const bool keeps_up =
+        then && message.chosen_prefix != Slot{} && message.chosen_prefix + options_.alpha >= *then;
     followers_.OnAck(now_, from, message.chosen_prefix, keeps_up);
   }
   reads_.OnAck(from, message.round);
@@ -158,6 +162,7 @@ void Replica::StepDown() {
   heartbeats_.Stop();
   followers_.Clear();
   change_.reset();
+  next_handover_ = Instant{};
   for (const ProposalId id : remains.queued) RefuseProposal(id, Refusal::kNotLeader);
   const Instant give_up = now_ + options_.election_timeout_max;
   for (SlotCallers& slot : remains.proposed) {

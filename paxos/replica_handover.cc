@@ -50,6 +50,10 @@ std::optional<ChangeAnswer> Replica::ObjectToHandover(const Configuration& membe
   };
   if (learner_.position().levels.core < kMembersLevel)  // [U1]
     return refuse("a leader can hand over once all members have run this version together");
+  if (now_ < next_handover_)
+    return refuse(
+        "a handover has just failed: see whether the other voters' disks work, and ask "
+        "again in a few seconds");
   const auto not_ready = [&](const std::string& why) {
     return HasHeardAll() ? refuse(why) : ChangeAnswer{ChangeState::kUnderWay, why};
   };

@@ -7,6 +7,23 @@
 #include "paxos/replica.h"
 
 namespace paxos {
+namespace {
+
+// For a peer that is so far behind that it drops Accepts [P3]. If a distant one got only the slots
+// that it asks for, it would be as far behind again by the time that they arrive.
+std::vector<Message> AllUpToTheNextAccept(Slot first, const Learner& learner,
+                                          const Leading& leading) {
+  ChosenRange range{learner.Tail(first, learner.prefix())};
+  const bool is_whole = range.entries.back().slot == learner.prefix();
+  std::vector<Message> messages;
+  messages.emplace_back(std::move(range));
+  if (!is_whole) return messages;
+  for (const auto& [slot, flight] : leading.window)
+    messages.emplace_back(Accept{leading.ballot, slot, learner.prefix(), flight.entry});
+  return messages;
+}
+
+}  // namespace
 
 // ---- phase 2 --------------------------------------------------------------------------------
 
@@ -150,6 +167,14 @@ void Replica::SettleOrphans(const Delivery& delivery) {
 
 void Replica::On(NodeId from, const FetchChosen& message) {
   if (message.first > learner_.prefix()) return;
+  const Leading* leading = proposer_.leading();
+  const bool drops_accepts = leading != nullptr && learner_.HasInTail(message.first) &&
+                             leading->next_slot - message.first > std::uint64_t{2} * options_.alpha;
+  if (drops_accepts && learner_.position().levels.core >= kMembersLevel) {
+    for (Message& part : AllUpToTheNextAccept(message.first, learner_, *leading))
+      Send(from, std::move(part));
+    return;
+  }
   const Slot last = std::min(message.last, learner_.prefix());
   if (learner_.HasInTail(message.first))
     return Send(from, ChosenRange{learner_.Tail(message.first, last)});

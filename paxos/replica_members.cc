@@ -6,6 +6,22 @@
 #include "paxos/replica.h"
 
 namespace paxos {
+namespace {
+
+// Once a member has moved, both of its addresses come from the log. The one that is to stay may be
+// outdated there, if the nodes were started with another one.
+MemberChange WithBothAddresses(MemberChange change, const Configuration& known) {
+  auto* update = std::get_if<UpdateMember>(&change);
+  const MemberInfo* member = update == nullptr ? nullptr : known.Find(update->node);
+  if (member == nullptr || (!update->peer_address && !update->client_address)) return change;
+  if (!update->peer_address && !member->peer_address.empty())
+    update->peer_address = member->peer_address;
+  if (!update->client_address && !member->client_address.empty())
+    update->client_address = member->client_address;
+  return change;
+}
+
+}  // namespace
 
 // ---- who is talked to -----------------------------------------------------------------------
 
@@ -107,13 +123,14 @@ ChangeAnswer Replica::ChangeMembers(Instant now, const MemberChange& change) {
   if (!IsLeading()) return {ChangeState::kNotLeader, "this node does not lead"};
   if (!KnowsNewestMembers()) return {ChangeState::kUnderWay, "a new leader is taking over"};
   if (learner_.position().levels.core < kMembersLevel) return RaiseForChange(change);
-  Plan plan = PlanChange(change, Survey());
+  Plan plan = PlanChange(WithBothAddresses(change, KnownMembers()), Survey());
   if (plan.next) change_ = Change{*std::move(plan.next)};
   return plan.answer;
 }
 
 // [U1] A member whose disk is lost never reports a newer program, and must not keep the log from
-// being raised for its own removal. The others must be a quorum, since it is shut out by that.
+// being raised for its own removal, nor must others that are down. Those that are upgraded must be
+// a quorum, since older programs are shut out by that.
 ChangeAnswer Replica::RaiseForChange(const MemberChange& change) {
   if (options_.levels.core < kMembersLevel) {
     return {ChangeState::kRefused,
@@ -123,12 +140,14 @@ ChangeAnswer Replica::RaiseForChange(const MemberChange& change) {
   const auto is_upgraded = [&](NodeId node) {
     return upgrade_.LevelsOf(node).core >= kMembersLevel;
   };
-  const NodeId excused = voters().HasQuorum(is_upgraded) ? WhoGoes(change) : NodeId{};
+  const NodeId goes = WhoGoes(change);
+  const bool is_rescue =
+      voters().Lists(goes) && !is_upgraded(goes) && voters().HasQuorum(is_upgraded);
   std::vector<NodeId> upgraded;
   for (const MemberInfo& member : Survey().latest.members) {
     if (is_upgraded(member.node)) {
       upgraded.push_back(member.node);
-    } else if (member.node != excused) {
+    } else if (!is_rescue || (member.node != goes && upgrade_.ToldBy(member.node))) {
       return {ChangeState::kRefused,
               TitleOf(member) +
                   " is down or runs an older version: members can change once all "

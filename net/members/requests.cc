@@ -34,9 +34,12 @@ ChangeAnswer AnswerOfLog(const Replica& replica, const MemberChange& change) {
   if (replica.is_removed()) return AnswerOfRemoved(replica, change);
   const Configurations& configurations = replica.configurations();
   const Plan plan = PlanChange(
-      change, {.configurations = configurations,
-               .latest = Completed(configurations.newest(), replica.options().known_members),
-               .is_ready = [](NodeId /*node*/) { return false; }});
+      change,
+      {.configurations = configurations,
+       .latest = Completed(configurations.newest(), replica.options().known_members),
+       .is_ready = [](NodeId /*node*/) { return false; },
+       .is_settled = configurations.newest().version == 0 ||
+                     replica.learner().prefix().next() >= configurations.FirstSlotToDropIn()});
   return plan.next || plan.answer.state == ChangeState::kRefused ? AskTheLeader() : plan.answer;
 }
 

@@ -75,6 +75,10 @@ std::string NotReady(const Configuration& configuration, const Situation& now) {
 Plan FollowAdding(const MemberInfo& wanted, const MemberInfo& listed, const Situation& now) {
   const Configuration& current = now.configurations.current();
   if (listed.role == MemberRole::kLeaving) return Decline(TitleOf(listed) + " is being removed");
+  const bool differs =
+      wanted.peer_address != listed.peer_address || wanted.client_address != listed.client_address;
+  if (listed.role == MemberRole::kLearner && differs && !listed.has_moved)
+    return Decline(TitleOf(listed) + " was added with other addresses: update that member instead");
   if (current.IsVoter(wanted.node) && current.Find(wanted.replaces) == nullptr) {
     if (now.is_settled) return Achieved(TitleOf(listed) + " votes");
     return UnderWay("the voters are storing that " + TitleOf(listed) + " votes");
@@ -142,6 +146,8 @@ Plan PlanFor(const UpdateMember& update, const Situation& now) {
   Configuration next = now.latest;
   MemberInfo* member = next.Find(update.node);
   if (member == nullptr) return NoMember(update.node);
+  if (update.peer_address == "" || update.client_address == "")
+    return Decline("an address cannot be empty");
   member->peer_address = update.peer_address.value_or(member->peer_address);
   member->client_address = update.client_address.value_or(member->client_address);
   member->priority = update.priority.value_or(member->priority);
@@ -201,7 +207,7 @@ Configuration Completed(Configuration configuration, const std::vector<MemberInf
 Configuration AsGiven(Configuration configuration, const std::vector<MemberInfo>& given) {
   for (const MemberInfo& known : given) {
     MemberInfo* member = configuration.Find(known.node);
-    if (member == nullptr || member->has_moved) continue;
+    if (member == nullptr || (member->has_moved && !known.has_moved)) continue;
     if (!known.peer_address.empty()) member->peer_address = known.peer_address;
     if (!known.client_address.empty()) member->client_address = known.client_address;
   }

@@ -322,6 +322,8 @@ ServerAnswer SessionServer::WhyRefused(Refusal why, std::optional<NodeId> leader
 NotLeader SessionServer::WhereToAsk(std::optional<NodeId> leader) const {
   if (!leader || *leader == self_) return NotLeader{};
   const auto given = client_addresses_.find(*leader);
+  const bool is_as_given = node_.replica().configurations().newest().version == 0;
+  if (is_as_given && given != client_addresses_.end()) return NotLeader{leader, given->second};
   const Configuration members = node_.replica().KnownMembers();
   const MemberInfo* member = members.Find(*leader);
   if (member != nullptr && (member->has_moved || given == client_addresses_.end()))

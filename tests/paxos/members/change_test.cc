@@ -73,6 +73,72 @@ TEST_F(ChangeTest, ARemovalThatWouldLoseTheQuorumIsRefused) {
   EXPECT_EQ(Change(RemoveMember{n2}), "done: node 2 is removed");
 }
 
+TEST_F(ChangeTest, AVoterWhoseDiskStandsStillDoesNotCountForTheQuorumThatRemains) {
+  Found();
+  hanging_disk_ = n2;
+  Submit(n1);
+  Pass(3s);
+  EXPECT_TRUE(Change(RemoveMember{n3}).starts_with("refused: without node 3"));
+}
+
+TEST_F(ChangeTest, AnAdditionThatIsDoneOutlastsARestartWithoutTheOldQuorum) {
+  Found();
+  Change(RemoveMember{n3});
+  Start(OptionsOf(n4));
+  ASSERT_EQ(Change(Adding(n4)), "done: node 4 votes");
+  for (const NodeId node : {n1, n2, n4}) Stop(node);
+  for (const NodeId node : {n2, n4}) Start(OptionsOf(node));
+  EXPECT_TRUE(PassUntil([&] { return Leader() != NodeId{}; }));
+}
+
+TEST_F(ChangeTest, APeerThatDropsAcceptsIsSentAllUpToTheNextOne) {
+  Found();
+  is_lost_ = [](const Envelope& sent) { return sent.to == n3; };
+  for (int i = 0; i < 10; ++i, Settle()) Submit(n1);
+  is_lost_ = [](const Envelope& sent) { return sent.to != n1; };
+  Submit(n1);
+  Settle();
+  const Slot behind = NodeAt(n3).status().chosen.next();
+  const Slot in_flight = NodeAt(n1).status().chosen.next();
+  is_lost_ = nullptr;
+  NodeAt(n1).Receive(now_, {n3, n1, {}, FetchChosen{behind, behind}});
+  Settle();
+  EXPECT_EQ(NodeAt(n1).status().chosen, in_flight);
+}
+
+TEST_F(ChangeTest, AddingALearnerAgainWithOtherAddressesIsRefused) {
+  Found();
+  NodeAt(n1).ChangeMembers(now_, AddMember{{.node = n4, .peer_address = "typo:1"}});
+  EXPECT_EQ(Change(AddMember{{.node = n4, .peer_address = "d:1"}}),
+            "refused: node 4 was added with other addresses: update that member instead");
+  EXPECT_EQ(Change(UpdateMember{.node = n4, .peer_address = ""}),
+            "refused: an address cannot be empty");
+}
+
+TEST_F(ChangeTest, TheAddressThatAnUpdateLeavesAloneIsTheOneInUse) {
+  SessionServerOptions options = OptionsOf(n1);
+  options.replica.known_members = {{.node = n2, .peer_address = "old:1"}};
+  Start(options);
+  Found();
+  Change(UpdateMember{.node = n1, .priority = 1});
+  Stop(n1);
+  options.replica.known_members.front().peer_address = "new:1";
+  Start(options);
+  ASSERT_TRUE(PassUntil([&] { return Leader() == n1; }));
+  Change(UpdateMember{.node = n2, .client_address = "b:3"});
+  EXPECT_EQ(NodeAt(n3).members(now_).members.at(1).member.peer_address, "new:1");
+}
+
+TEST_F(ChangeTest, AnAddressThatIsGivenAsMovedCountsMoreThanTheLog) {
+  Found();
+  Change(UpdateMember{.node = n2, .peer_address = "moved:1"});
+  Stop(n3);
+  SessionServerOptions options = OptionsOf(n3);
+  options.replica.known_members = {{.node = n2, .peer_address = "again:1", .has_moved = true}};
+  Start(options);
+  EXPECT_EQ(NodeAt(n3).members(now_).members.at(1).member.peer_address, "again:1");
+}
+
 TEST_F(ChangeTest, ALearnerThatAnswersButGetsNoLogIsNotPromoted) {
   Found();
   for (int i = 0; i < 10; ++i, Settle()) Submit(n1);
@@ -155,6 +221,18 @@ TEST_F(ChangeTest, U1_TheLogIsRaisedWithoutADeadMemberThatIsReplaced) {
             "under way: the log is being raised to the level at which members change");
   EXPECT_EQ(Change(Adding(n4, n3)), "done: node 4 votes");
   EXPECT_EQ(Level(), kMembersLevel);
+}
+
+TEST_F(ChangeTest, U1_TwoOfFiveThatDiedBeforeTheRaiseAreRemoved) {
+  const NodeId fifth{5};
+  for (const NodeId node : {n1, n2, n3}) {
+    SessionServerOptions options = OptionsOf(node);
+    options.replica.membership = Membership({n1, n2, n3, n4, fifth});
+    Start(options);
+  }
+  Found();
+  EXPECT_EQ(Change(RemoveMember{n4}), "done: node 4 is removed");
+  EXPECT_EQ(Change(RemoveMember{fifth}), "done: node 5 is removed");
 }
 
 TEST_F(ChangeTest, U1_ARequestThatIsRefusedRaisesNothing) {

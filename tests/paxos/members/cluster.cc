@@ -44,7 +44,8 @@ void ClusterTest::Stop(NodeId node) {
 }
 
 void ClusterTest::Drain(Life& life) {
-  for (life.server.Drain(now_); life.disk.waiting() > 0; life.server.Drain(now_)) {
+  const bool hangs = life.server.node().status().node == hanging_disk_;
+  for (life.server.Drain(now_); life.disk.waiting() > 0 && !hangs; life.server.Drain(now_)) {
     life.disk.Sync(life.disk.waiting());
     life.server.node().OnDurable(life.disk.durable());
   }

@@ -78,6 +78,7 @@ class ClusterTest : public testing::Test, private Transport {
 
   Instant now_ = At(1h);
   std::function<bool(const Envelope&)> is_lost_;
+  NodeId hanging_disk_;  // of this node, which finishes no write
 
  private:
   void Send(Envelope envelope) override { wire_.push_back(std::move(envelope)); }

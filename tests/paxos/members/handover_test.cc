@@ -100,6 +100,16 @@ TEST_F(HandoverTest, CommandsWaitForAnElectionTimeOutAtMost) {
   EXPECT_EQ(LifeOf(n1).results, 1);
 }
 
+TEST_F(HandoverTest, OneThatFailedIsRefusedForAWhile) {
+  Lose<TakeOver>();
+  HandOver(n2);
+  Pass(500ms);
+  EXPECT_TRUE(HandOver(n2).starts_with("refused: a handover has just failed"));
+  is_lost_ = nullptr;
+  Pass(5s);
+  EXPECT_EQ(HandOver(n2), "under way: node 2 is taking over");
+}
+
 TEST_F(HandoverTest, EndsWhenTheSuccessorDies) {
   HandOver(n2);
   Submit(n1);
