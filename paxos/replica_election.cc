@@ -135,10 +135,10 @@ void Replica::On(NodeId from, const HeartbeatAck& message) {
   if (leading == nullptr || leading->ballot != message.ballot) return;
   if (!everyone().Lists(from)) return;
   election_.OnAck(heartbeats_.WhenSent(message.round), from);
-  if (learner_.position().levels.core >= kMembersLevel) {
+  if (options_.levels.core >= kMembersLevel) {
     const std::optional<Slot> then = heartbeats_.PrefixAt(message.round);
-    const bool keeps_up =
-        then && message.chosen_prefix != Slot{} && message.chosen_prefix + options_.alpha >= *then;
+    const bool can_vote = message.chosen_prefix != Slot{} || then == Slot{};
+    const bool keeps_up = then && can_vote && message.chosen_prefix + options_.alpha >= *then;
     followers_.OnAck(now_, from, message.chosen_prefix, keeps_up);
   }
   reads_.OnAck(from, message.round);
