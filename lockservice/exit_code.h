@@ -12,6 +12,7 @@ enum class ExitCode : int {
   kUsage = 64,        // the command line
   kDamaged = 65,      // data that breaks its format or checksum; the node must be replaced (N1)
   kNoInput = 66,      // no such directory or file
+  kRemoved = 68,      // the cluster has removed this server: do not start it again
   kUnreachable = 69,  // no server answers
   kBug = 70,          // a broken invariant
   kSystem = 71,       // the system refused: a port is taken

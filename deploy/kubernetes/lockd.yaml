@@ -43,7 +43,8 @@ kind: StatefulSet
 metadata:
   name: lockd
 spec:
-  # The members are fixed when the cluster is made. Do not scale this.
+  # Scaling this changes no members. A further pod needs a certificate below and `lockd join`, and one that is
+  # to go needs `lockctl member remove` first: see ../members.md.
   replicas: 3
   serviceName: lockd-peers
   # By default, the second pod would wait until the first is ready, which needs the second.
@@ -79,7 +80,7 @@ spec:
       initContainers:
         # A pod cannot tell a new volume from one that took the place of a lost one. With an empty disk under
         # its old id, a server would have forgotten its votes, and a lock could get two holders [N1]. So no pod
-        # makes its own disk: first-start does, in this container. `flock` waits until `lockd init` has ended.
+        # makes its own disk: first-start or `lockd join` does, in this container. `flock` waits until that has ended.
         - name: wait-for-disk
           image: quorate-lockd
           imagePullPolicy: IfNotPresent
@@ -88,10 +89,11 @@ spec:
             - -c
             - |
               trap 'exit 1' TERM
-              [ -e /var/lib/lockd/data/identity ] && exit
-              echo "This volume has no data. If the cluster is new, first-start will make it."
-              echo "If it is not, a disk was lost: do not run lockd init, and read deploy/README.md."
-              until [ -e /var/lib/lockd/data/identity ]; do sleep 1; done
+              has_disk() { [ -e /var/lib/lockd/data/identity ] && [ ! -e /var/lib/lockd/data/removed ]; }
+              has_disk && exit
+              echo "This volume has no disk of a member. If the cluster is new, first-start will make it."
+              echo "If not, a disk was lost or removed: do not run lockd init, and read deploy/members.md."
+              until has_disk; do sleep 1; done
               flock /var/lib/lockd/data sleep 1
           securityContext:
             allowPrivilegeEscalation: false
@@ -100,6 +102,7 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/lockd}
             - {name: config, mountPath: /etc/lockd/config, readOnly: true}
+            - {name: tls, mountPath: /etc/lockd/tls, readOnly: true}
       containers:
         - name: lockd
           image: quorate-lockd
@@ -115,6 +118,8 @@ spec:
             - --listen-client=0.0.0.0:7201
             - --redis=0.0.0.0:6379
             - --http=0.0.0.0:7280
+            # Kubernetes would start a process that ends again and again.
+            - --stay-if-removed
           env:
             - name: POD_NAME
               valueFrom:

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <cerrno>
 #include <cstring>
@@ -14,6 +15,7 @@
 
 #include "lockservice/cluster_file/json_file.h"
 #include "lockservice/cluster_file/json_text.h"
+#include "lockservice/cluster_file/node_json.h"
 #include "storage/files/error_code_of.h"
 
 namespace lockservice {
@@ -46,35 +48,6 @@ Address HostAndPort(ObjectReader& reader, std::string_view field) {
 }
 
 std::string PathOf(std::size_t node) { return "nodes[" + std::to_string(node) + "]"; }
-
-Result<ClusterNode> ParseNode(const json::value& value, std::size_t at) {
-  ObjectReader reader(value, PathOf(at), {"name", "id", "peer", "client"});
-  ClusterNode node;
-  node.name = reader.Text("name");
-  node.id = paxos::NodeId(reader.Number("id"));
-  node.peer = HostAndPort(reader, "peer");
-  node.client = HostAndPort(reader, "client");
-  if (!reader.status().ok()) return reader.status();
-  return node;
-}
-
-bool IsNodeName(const std::string& name) {
-  const auto is_fine = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
-  };
-  return !name.empty() && name.size() <= kNameBytesMaxOfNode &&
-         std::all_of(name.begin(), name.end(), is_fine);
-}
-
-Status ValidateNode(const ClusterNode& node, const std::string& path) {
-  if (!IsNodeName(node.name))
-    return Invalid(path + ".name", "must be 1 to 64 letters, digits, '-', '_' or '.'");
-  if (node.id.value() == 0 || node.id.value() >= kIdLimit)
-    return Invalid(path + ".id", "must be from 1 to 2^53 - 1");
-  if (node.peer.port == 0) return Invalid(path + ".peer", "needs a port");
-  if (node.client.port == 0) return Invalid(path + ".client", "needs a port");
-  return Status::Ok();
-}
 
 // Remembers what was seen where, and says so when it comes again.
 class Distinct {
@@ -111,6 +84,42 @@ Status SystemError(const std::string& what) {
 }
 
 }  // namespace
+
+Result<ClusterNode> ParseNode(const json::value& value, std::string path) {
+  ObjectReader reader(value, std::move(path), {"name", "id", "peer", "client"});
+  ClusterNode node;
+  node.name = reader.Text("name");
+  node.id = paxos::NodeId(reader.Number("id"));
+  node.peer = HostAndPort(reader, "peer");
+  node.client = HostAndPort(reader, "client");
+  if (!reader.status().ok()) return reader.status();
+  return node;
+}
+
+std::string ToJson(const ClusterNode& node) {
+  return R"({"name": )" + json::serialize(json::value(node.name)) + R"(, "id": )" +
+         std::to_string(node.id.value()) + R"(, "peer": )" +
+         json::serialize(json::value(ShortText(node.peer))) + R"(, "client": )" +
+         json::serialize(json::value(ShortText(node.client))) + "}";
+}
+
+bool IsNodeName(const std::string& name) {
+  const auto is_fine = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
+  };
+  return !name.empty() && name.size() <= kNameBytesMaxOfNode &&
+         std::all_of(name.begin(), name.end(), is_fine);
+}
+
+Status ValidateNode(const ClusterNode& node, const std::string& path) {
+  if (!IsNodeName(node.name))
+    return Invalid(path + ".name", "must be 1 to 64 letters, digits, '-', '_' or '.'");
+  if (node.id.value() == 0 || node.id.value() >= kIdLimit)
+    return Invalid(path + ".id", "must be from 1 to 2^53 - 1");
+  if (node.peer.port == 0) return Invalid(path + ".peer", "needs a port");
+  if (node.client.port == 0) return Invalid(path + ".client", "needs a port");
+  return Status::Ok();
+}
 
 const ClusterNode* ClusterFile::FindById(paxos::NodeId id) const {
   const auto found =
@@ -169,7 +178,7 @@ Result<ClusterFile> ParseClusterFile(std::string_view text) {
   const json::array* nodes = reader.Array("nodes");
   if (nodes == nullptr) return reader.status();
   for (std::size_t i = 0; i < nodes->size(); ++i) {
-    Result<ClusterNode> node = ParseNode((*nodes)[i], i);
+    Result<ClusterNode> node = ParseNode((*nodes)[i], PathOf(i));
     if (!node.has_value()) return node.error();
     file.nodes.push_back(*std::move(node));
   }
@@ -187,11 +196,8 @@ std::string ToJson(const ClusterFile& file) {
                     (file.backup != 0 ? ",\n  \"backup\": " + std::to_string(file.backup) : "") +
                     ",\n  \"nodes\": [";
   for (std::size_t i = 0; i < file.nodes.size(); ++i) {
-    const ClusterNode& node = file.nodes[i];
     out += i == 0 ? "\n" : ",\n";
-    out += R"(    {"name": ")" + node.name + R"(", "id": )" + std::to_string(node.id.value()) +
-           R"(, "peer": ")" + ShortText(node.peer) + R"(", "client": ")" + ShortText(node.client) +
-           "\"}";
+    out += "    " + ToJson(file.nodes[i]);
   }
   return out + "\n  ]\n}\n";
 }

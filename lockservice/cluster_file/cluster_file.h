@@ -1,5 +1,5 @@
-// The cluster file: who the nodes of a cluster are and where they are reached. Written once by
-// `lockd genesis`, the same on every node, read at each start.
+// The cluster file: who the founders of a cluster are and where they are reached. Written once by
+// `lockd genesis`, the same on each of them, read at each start. Later members stand in the log.
 //
 //   {
 //     "format": 1,
@@ -69,6 +69,10 @@ struct ClusterFile {
   // What may not differ between its copies, nor change [M1].
   [[nodiscard]] paxos::GenesisDigest genesis() const;
 };
+
+bool IsNodeName(const std::string& name);
+// kInvalidArgument names the field behind `path`.
+paxos::Status ValidateNode(const ClusterNode& node, const std::string& path);
 
 // kInvalidArgument names the field: "nodes[1].peer: ...".
 paxos::Status Validate(const ClusterFile& file);

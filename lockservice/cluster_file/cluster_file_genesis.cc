@@ -102,7 +102,7 @@ std::string WhyNotEven(std::size_t nodes) {
   const std::string lost = std::to_string((nodes - 1) / 2);
   return std::to_string(nodes) + " nodes bear the loss of " + lost + ", no more than " +
          std::to_string(nodes - 1) + " do, since a majority is " + std::to_string(nodes / 2 + 1) +
-         ". The number is fixed for ever: make the file anew with an odd one";
+         ". Make the file anew with an odd number, or add a server with `lockd join`";
 }
 
 }  // namespace

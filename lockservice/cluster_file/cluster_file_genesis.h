@@ -1,5 +1,5 @@
-// What a cluster that is about to be made must not get wrong, since its cluster file is fixed for
-// ever. Stricter than Validate, which existing files have to pass.
+// What a cluster that is about to be made or joined must not get wrong. Stricter than Validate,
+// which existing files have to pass.
 #pragma once
 
 #include <string>

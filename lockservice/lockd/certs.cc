@@ -2,11 +2,14 @@
 
 #include <cstdio>
 #include <set>
+#include <sstream>
 
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/lockd/certs_folder.h"
 #include "lockservice/lockd/lockd.h"
+#include "lockservice/lockd/new_disk.h"
 #include "lockservice/program.h"
+#include "storage/files/file_system.h"
 
 namespace lockservice {
 
@@ -23,6 +26,29 @@ struct CertifiedParty {
   std::set<std::string> hosts{};
 };
 
+// "n4=10.0.0.4,n4.example"
+struct JoinerOrder {
+  std::string name{};
+  std::vector<std::string> hosts{};
+};
+
+JoinerOrder ParseJoiner(const std::string& text) {
+  std::istringstream words(text);
+  JoinerOrder order;
+  std::getline(words, order.name, '=');
+  for (std::string host; std::getline(words, host, ',');) order.hosts.push_back(host);
+  return order;
+}
+
+Status CheckJoiner(const JoinerOrder& order) {
+  if (!IsNodeName(order.name) || order.name == "." || order.name == "..")
+    return {ErrorCode::kInvalidArgument, "a name has 1 to 64 letters, digits, '-', '_' or '.'"};
+  for (const std::string& host : order.hosts) {
+    if (const auto named = paxos::net::CertifiableHost(host); !named) return named.error();
+  }
+  return Status::Ok();
+}
+
 Status CheckNames(const CertsFlags& flags) {
   if (flags.out.empty())
     return {ErrorCode::kInvalidArgument, "--out is empty; is a variable unset?"};
@@ -31,6 +57,10 @@ Status CheckNames(const CertsFlags& flags) {
     return {ErrorCode::kInvalidArgument, "--user \"" + user +
                                              "\": a name has 1 to 64 letters, digits and the signs "
                                              ". _ - @, and begins with a letter or a digit"};
+  }
+  for (const std::string& joiner : flags.joiners) {
+    if (Status valid = CheckJoiner(ParseJoiner(joiner)); !valid.ok())
+      return valid.Annotate("--join " + joiner);
   }
   for (const std::string& host : flags.hosts) {
     if (const auto named = paxos::net::CertifiableHost(host); !named)
@@ -56,7 +86,17 @@ paxos::Result<CertifiedParty> PlanServer(const CertsFlags& flags, const CertsFol
   return server;
 }
 
-// Users of earlier runs are included, so that --renew forgets nobody.
+CertifiedParty JoinerParty(const CertsFlags& flags, const std::string& set,
+                           paxos::ClusterId cluster, paxos::NodeId node) {
+  CertifiedParty server{set,
+                        {.cluster = cluster, .role = Certified::Role::kServer, .node = node},
+                        {"localhost", "127.0.0.1", "::1"}};
+  for (const std::string& host : flags.hosts)
+    server.hosts.insert(*paxos::net::CertifiableHost(host));
+  return server;
+}
+
+// Users and joiners of earlier runs are included, so that --renew forgets nobody.
 paxos::Result<std::vector<CertifiedParty>> PlanParties(const CertsFlags& flags,
                                                        const CertsFolder& folder,
                                                        const ClusterFile& file) {
@@ -66,6 +106,8 @@ paxos::Result<std::vector<CertifiedParty>> PlanParties(const CertsFlags& flags,
     if (!server) return server.error();
     parties.push_back(*server);
   }
+  for (const auto& [set, node] : folder.ListJoiners())
+    parties.push_back(JoinerParty(flags, set, file.cluster, node));
   std::set<std::string> users(flags.users.begin(), flags.users.end());
   for (const std::string& user : folder.ListUsers()) users.insert(user);
   for (const std::string& user : users)
@@ -115,6 +157,39 @@ Status ProvideSet(const CertsFlags& flags, const CertsFolder& folder, CertifiedP
   return issued;
 }
 
+// [N1] Each disk has an id of its own, so this draws one whatever is there. A server that takes the
+// name of another keeps its hosts.
+Status ProvideJoiner(const CertsFlags& flags, const CertsFolder& folder, paxos::ClusterId cluster,
+                     const JoinerOrder& order) {
+  const paxos::NodeId node(DrawId());
+  CertifiedParty server = JoinerParty(flags, folder.joiner(order.name), cluster, node);
+  for (const std::string& host : order.hosts)
+    server.hosts.insert(*paxos::net::CertifiableHost(host));
+  const bool has_joined_before = CertsFolder::IsComplete(server.folder);
+  for (const std::string& host :
+       CertsFolder::HostsOf(has_joined_before ? server.folder : folder.server(order.name)))
+    server.hosts.insert(host);
+  if (Status begun = folder.BeginJoiner(order.name, node); !begun.ok()) return begun;
+  return ProvideSet(flags, folder, std::move(server));
+}
+
+// A new authority would sign certificates that the running servers refuse.
+Status CheckHasAuthority(const CertsFolder& folder) {
+  if (paxos::storage::Exists(folder.authority() + "/ca.crt").value_or(true)) return Status::Ok();
+  return {ErrorCode::kNotFound,
+          "--join: " + folder.authority() +
+              "/ca.crt is missing; give --out the folder that has the cluster's authority"};
+}
+
+void SayHowToJoin(const CertsFolder& folder, const std::string& name) {
+  std::printf(
+      "\nCopy %s to the new server. It is for one disk, whose id it names. Then:\n"
+      "  lockd join --dir DATA --name %s --peer HOST:PORT --client HOST:PORT --tls %s \\\n"
+      "      --endpoints HOST:PORT --auth-file ADMIN_TOKEN\n"
+      "In place of a member, say --replace and its name, and leave out what stays the same.\n",
+      folder.joiner(name).c_str(), name.c_str(), folder.joiner(name).c_str());
+}
+
 void SayWhatComesNext(const CertsFlags& flags, const CertsFolder& folder, const ClusterNode& node) {
   const std::string client =
       flags.users.empty() ? folder.trust() : folder.user(flags.users.front());
@@ -143,6 +218,8 @@ ExitCode Certs(const CertsFlags& flags) {
   const auto parties = PlanParties(flags, folder, *file);
   if (!parties) return Complain(parties.error());
   if (Status one = CheckOneAuthority(folder, *parties); !one.ok()) return Complain(one);
+  if (Status has = flags.joiners.empty() ? Status::Ok() : CheckHasAuthority(folder); !has.ok())
+    return Complain(has);
   const auto is_new = folder.Prepare();
   if (!is_new) return Complain(is_new.error());
   Report(*is_new ? "made" : "kept", folder.authority());
@@ -150,10 +227,18 @@ ExitCode Certs(const CertsFlags& flags) {
     if (Status provided = ProvideSet(flags, folder, party); !provided.ok())
       return Complain(provided);
   }
+  for (const std::string& joiner : flags.joiners) {
+    if (Status provided = ProvideJoiner(flags, folder, file->cluster, ParseJoiner(joiner));
+        !provided.ok())
+      return Complain(provided);
+  }
   const auto had_trust = folder.ProvideTrust(flags.renew);
   if (!had_trust) return Complain(had_trust.error());
   Report(*had_trust ? "kept" : "made", folder.trust());
-  SayWhatComesNext(flags, folder, file->nodes.front());
+  if (flags.joiners.empty())
+    SayWhatComesNext(flags, folder, file->nodes.front());
+  else
+    SayHowToJoin(folder, ParseJoiner(flags.joiners.front()).name);
   return ExitCode::kOk;
 }
 

@@ -13,8 +13,9 @@ struct CertsFlags {
   std::string cluster_file{};
   std::string out{};
   std::vector<std::string> users{};
-  std::vector<std::string> hosts{};  // of every server, beside its own
-  std::uint32_t days = 730;          // Apple's systems refuse more than 825
+  std::vector<std::string> joiners{};  // "n4", or "n4=10.0.0.4,n4.example"
+  std::vector<std::string> hosts{};    // of every server, beside its own
+  std::uint32_t days = 730;            // Apple's systems refuse more than 825
   bool renew = false;
 };
 

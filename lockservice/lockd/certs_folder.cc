@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <memory>
 
 #include "net/tls/tls.h"
@@ -121,6 +122,28 @@ std::vector<std::string> CertsFolder::ListUsers() const {
            !S_ISDIR(about.st_mode);
   });
   return users;
+}
+
+std::map<std::string, paxos::NodeId> CertsFolder::ListJoiners() const {
+  std::map<std::string, paxos::NodeId> joiners;
+  const auto names = paxos::storage::ListDirectory(path_ + "/joined");
+  if (!names) return joiners;
+  for (const std::string& name : *names) {
+    const std::string text = ReadFile(joiner(name) + "/node").value_or("");
+    const paxos::NodeId node(std::strtoull(text.c_str(), nullptr, 10));
+    if (node != paxos::NodeId{}) joiners.emplace(joiner(name), node);
+  }
+  return joiners;
+}
+
+Status CertsFolder::BeginJoiner(const std::string& name, paxos::NodeId node) const {
+  const std::string set = joiner(name);
+  if (IsThere(set + "/node") || IsThere(set + "/tls.crt")) {
+    const std::string aside = set + "~" + std::to_string(ListJoiners()[set].value());
+    if (Status renamed = FileSystem::Posix().Rename(set, aside); !renamed.ok()) return renamed;
+  }
+  if (Status made = MakeFolders(set); !made.ok()) return made;
+  return ReplaceFile(set + "/node", ShortText(node) + "\n", kCertificateMode);
 }
 
 bool CertsFolder::IsComplete(const std::string& set) {

@@ -4,9 +4,12 @@
 //   ca/            ca.crt, ca.key
 //   trust/         ca.crt
 //   servers/NAME/  ca.crt, tls.crt, tls.key
+//   joined/NAME/   the same for a server that joins, and `node` with its id
+//   joined/NAME~ID/  an earlier one of that name, which may still be in use
 //   users/NAME/    ca.crt, tls.crt, tls.key
 #pragma once
 
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,6 +28,9 @@ class CertsFolder {
   [[nodiscard]] std::string server(const std::string& name) const {
     return path_ + "/servers/" + name;
   }
+  [[nodiscard]] std::string joiner(const std::string& name) const {
+    return path_ + "/joined/" + name;
+  }
   [[nodiscard]] std::string user(const std::string& name) const { return path_ + "/users/" + name; }
 
   // Makes the folder and the authority, unless that is there. Says whether it made the authority.
@@ -34,6 +40,10 @@ class CertsFolder {
   [[nodiscard]] paxos::Result<bool> ProvideTrust(bool replaces) const;
   // The users that have a folder.
   [[nodiscard]] std::vector<std::string> ListUsers() const;
+  // The folders of the servers that have joined, with their ids.
+  [[nodiscard]] std::map<std::string, paxos::NodeId> ListJoiners() const;
+  // Gives joiner(name) to this node. An earlier one's is renamed.
+  [[nodiscard]] paxos::Status BeginJoiner(const std::string& name, paxos::NodeId node) const;
 
   // `set` is the folder of a server or a user.
   static bool IsComplete(const std::string& set);

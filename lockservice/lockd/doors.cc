@@ -9,14 +9,14 @@
 namespace lockservice {
 namespace {
 
-ClientOptions ClientOf(const ClusterFile& file) {
+ClientOptions ClientOf(const RunPlan& plan) {
   ClientOptions options;
-  for (const ClusterNode& node : file.nodes) options.endpoints.push_back(ShortText(node.client));
+  for (const ClusterNode& node : plan.nodes) options.endpoints.push_back(ShortText(node.client));
   return options;
 }
 
-doors::OverviewOptions OverviewOf(const ClusterFile& file, const Protection& protection) {
-  doors::OverviewOptions options{file.cluster, QUORATE_VERSION};
+doors::OverviewOptions OverviewOf(const RunPlan& plan, const Protection& protection) {
+  doors::OverviewOptions options{plan.cluster, QUORATE_VERSION};
   options.identity = protection.identity();
   if (protection.has_rules())
     options.has_current_rules = [&protection] { return protection.has_current_rules(); };
@@ -34,11 +34,11 @@ void Protect(paxos::net::StreamPortOptions& port, const Protection& protection) 
 
 }  // namespace
 
-Doors::Doors(paxos::net::Runtime& runtime, const ClusterFile& file, const Server& server,
+Doors::Doors(paxos::net::Runtime& runtime, const RunPlan& plan, const Server& server,
              Protection& protection)
     : protection_(protection),
-      gateway_(runtime, server, protection.access(), ClientOf(file), protection.identity()),
-      overview_(runtime, server, gateway_, OverviewOf(file, protection)),
+      gateway_(runtime, server, protection.access(), ClientOf(plan), protection.identity()),
+      overview_(runtime, server, gateway_, OverviewOf(plan, protection)),
       context_{runtime, gateway_, overview_, [this](const std::string& line) { Warn(line); }} {}
 
 paxos::Status Doors::Open(DoorPlan plan) {

@@ -5,7 +5,6 @@
 #include <optional>
 #include <string>
 
-#include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/doors/door.h"
 #include "lockservice/doors/gateway/cluster_overview.h"
 #include "net/peers/news.h"
@@ -13,6 +12,7 @@
 namespace lockservice {
 
 class Protection;
+struct RunPlan;
 
 // None: that door stays shut.
 struct DoorPlan {
@@ -23,7 +23,7 @@ struct DoorPlan {
 class Doors {
  public:
   // All must outlive it.
-  Doors(paxos::net::Runtime& runtime, const ClusterFile& file, const Server& server,
+  Doors(paxos::net::Runtime& runtime, const RunPlan& plan, const Server& server,
         Protection& protection);
 
   // kIo: a port cannot be had.

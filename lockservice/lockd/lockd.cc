@@ -2,7 +2,6 @@
 #include "lockservice/lockd/lockd.h"
 
 #include <CLI/CLI.hpp>
-#include <cctype>
 #include <chrono>
 #include <cstdint>
 #include <iostream>
@@ -10,10 +9,12 @@
 #include <tuple>
 
 #include "lockservice/access/rules.h"
-#include "lockservice/arguments.h"
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/lockd/certs.h"
 #include "lockservice/lockd/help/describe.h"
+#include "lockservice/lockd/options/members.h"
+#include "lockservice/lockd/options/serving.h"
+#include "lockservice/lockd/options/words.h"
 #include "lockservice/program.h"
 
 namespace lockservice {
@@ -36,37 +37,18 @@ The same step by step, as it is done on three machines:
   for n in n1 n2 n3; do lockd run --cluster cluster.json --dir data-$n & done
   lockctl --endpoints 127.0.0.1:7201,127.0.0.1:7202,127.0.0.1:7203 status
 
+Servers are added and replaced with `lockd join`, and removed with `lockctl member remove`.
+`lockd doctor DIR` says what to do about a server that does not start.
+
 Exit codes: 0 clean stop; 1 conflict: what is to be made is there already, or another process runs
-as this node; 64 usage; 65 damaged data; 66 no such directory or file; 70 broken invariant; 71 a
-port cannot be had; 74 the disk failed; 75 the directory is in use; 76 directory of another node,
-cluster or format, or made for other members; 77 no permission; 78 the configuration makes no
-sense.)";
-
-// CLI11 would read "010" as 8.
-std::string WithoutLeadingZeros(std::string word) {
-  const std::size_t at = word.find_first_not_of(" \t+");
-  if (at == std::string::npos) return word;
-  while (word[at] == '0' && std::isdigit(static_cast<unsigned char>(word[at + 1])) != 0)
-    word.erase(at, 1);
-  return word;
-}
-
-// As lockctl reads durations, but with a unit: a mistake here can give a lock two holders.
-std::string InMilliseconds(const std::string& word) {
-  if (word.find_first_of("smhd") == std::string::npos)
-    throw CLI::ValidationError("say a duration with its unit, such as 90s, 10m or 1h30m");
-  const auto duration = ParseDuration(word);
-  if (!duration.has_value()) throw CLI::ValidationError(duration.error().message());
-  return std::to_string(duration->count());
-}
+as this node; 64 usage; 65 damaged data; 66 no such directory or file; 68 the cluster has removed
+this server; 70 broken invariant; 71 a port cannot be had; 74 the disk failed; 75 the directory is
+in use; 76 directory of another node, cluster or format, or made for other founders; 77 no
+permission; 78 the configuration makes no sense.)";
 
 std::string WhyNoTtl(const std::string& ms) {
   const bool is_too_short = std::chrono::milliseconds{std::stoll(ms)} < std::chrono::seconds{1};
   return is_too_short ? "no session has a TTL below 1s" : "";
-}
-
-std::string WhyNoFile(const std::string& word) {
-  return word.empty() ? "is empty; is a variable unset?" : "";
 }
 
 CLI::App* AddDev(CLI::App& app, DevFlags& flags) {
@@ -151,6 +133,12 @@ CLI::App* AddCerts(CLI::App& app, CertsFlags& flags) {
   certs->add_option("--host", flags.hosts,
                     "A further name or IP address of all servers, such as that of a load balancer; "
                     "once for each");
+  certs
+      ->add_option(
+          "--join", flags.joiners,
+          "NAME or NAME=HOST,...: a new disk that `lockd join` is to make. Each time, this "
+          "draws a node id, and makes a certificate for it in joined/NAME/")
+      ->delimiter('\0');
   certs->add_option("--days", flags.days, "How long new certificates last")
       ->transform(WithoutLeadingZeros)
       ->check(CLI::Range(1, 3650))
@@ -180,7 +168,8 @@ Exit codes: those of lockd (lockd --help); 75 if it is too early.
       ->required();
   restore
       ->add_option("--from", flags.backup,
-                   "A backup of `lockctl snapshot save`, if there is one: the same as for "
+                   "A backup of `lockctl snapshot save` or `lockd salvage`, if there is one: the "
+                   "same as for "
                    "`genesis`. It is compared with the "
                    "epoch and the longest TTL")
       ->check(WhyNoFile);
@@ -221,69 +210,6 @@ CLI::App* AddCheck(CLI::App& app, std::string& access_file) {
   return check;
 }
 
-void AddProtection(CLI::App& run, ServeFlags& flags) {
-  run.add_option("--tls", flags.tls_directory,
-                 "Folder with this node's ca.crt, tls.crt and tls.key, as `lockd certs` makes it. "
-                 "Peers and other machines must then use TLS. It is read again when it changes")
-      ->check(WhyNoFile);
-  run.add_option("--access", flags.access_file,
-                 "Access file: the users, and what each may do. It is read again when it changes. "
-                 "Without it, other machines need a client certificate, and may do everything")
-      ->check(WhyNoFile)
-      ->needs("--tls");
-  run.add_option(
-         "--audit", flags.audit_file,
-         "File to which refusals, breaks, backups and reloads are appended as lines of JSON")
-      ->check(WhyNoFile);
-  run.add_flag("--audit-all", flags.audits_all, "Also append takes, releases and writes")
-      ->needs("--audit");
-}
-
-CLI::App* AddRun(CLI::App& app, ServeFlags& flags) {
-  CLI::App* run = app.add_subcommand(
-      "run",
-      "Serve until SIGTERM or SIGINT. SIGHUP opens the files of --tls, --access and --audit "
-      "anew");
-  run->add_option("--cluster", flags.cluster_file, "Cluster file")->required();
-  run->add_option("--dir", flags.directory, "The node's directory, as `lockd init` made it")
-      ->required();
-  run->add_option("--listen-peer", flags.listen_peer,
-                  "HOST:PORT to listen on for peers, if not the cluster file's");
-  run->add_option("--listen-client", flags.listen_client,
-                  "HOST:PORT to listen on for clients, if not the cluster file's");
-  run->add_option("--redis", flags.redis, "HOST:PORT to listen on for the lock libraries of Redis");
-  run->add_option("--redis-del", flags.redis_del,
-                  "Which locks DEL frees: those taken on its own connection, or any. With any, a "
-                  "client that is late frees its successor's lock")
-      ->check(CLI::IsMember({"own", "any"}))
-      ->needs("--redis")
-      ->capture_default_str();
-  run->add_option("--http", flags.http,
-                  "HOST:PORT to listen on for HTTP: the JSON API, the console, health checks, "
-                  "metrics, and the locks of etcd and Consul");
-  AddProtection(*run, flags);
-  run->add_flag(
-      "--insecure", flags.insecure,
-      "Serve other machines without encryption or passwords: whoever reaches the ports "
-      "may take every lock. With --tls, plain peers and clients are accepted too, so that a "
-      "cluster can move to TLS node by node");
-  run->add_option("--log-level", flags.log_level, "trace, debug, info, warn or error")
-      ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error"}))
-      ->capture_default_str();
-  run->add_option(
-         "--log-max", flags.log_bytes_max,
-         "How large the log may become, such as 16GiB. It is cut long before, unless a node has "
-         "never run this version or no snapshot can be written: then new locks are refused")
-      ->transform(CLI::AsSizeValue(false))
-      ->transform(WithoutLeadingZeros)  // the last one is applied first
-      ->default_str("16GiB");
-  run->add_option("--ready-fd", flags.ready_fd,
-                  "File descriptor for the one line that says where it serves")
-      ->transform(WithoutLeadingZeros)
-      ->capture_default_str();
-  return run;
-}
-
 ExitCode Print(const std::string& text) {
   if (std::cout << text << std::flush) return ExitCode::kOk;
   return Complain({paxos::ErrorCode::kIo, "the output could not be written"});
@@ -319,6 +245,9 @@ int Main(int argc, char** argv) {
   CertsFlags certs_flags;
   RestoreFlags restore_flags;
   ServeFlags run_flags;
+  JoinFlags join_flags;
+  DoctorFlags doctor_flags;
+  SalvageFlags salvage_flags;
   TokenFlags token_flags;
   std::string file_to_check;
   const CLI::App* dev = AddDev(app, dev_flags);
@@ -327,6 +256,9 @@ int Main(int argc, char** argv) {
   const CLI::App* certs = AddCerts(app, certs_flags);
   const CLI::App* restore = AddRestore(app, restore_flags);
   AddRun(app, run_flags);
+  const CLI::App* join = AddJoin(app, join_flags);
+  const CLI::App* doctor = AddDoctor(app, doctor_flags);
+  const CLI::App* salvage = AddSalvage(app, salvage_flags);
   const CLI::App* token = AddToken(app, token_flags);
   const CLI::App* check = AddCheck(app, file_to_check);
   const CLI::App* manual = app.add_subcommand("manual", "Print the manual page, for man(1)");
@@ -344,6 +276,9 @@ int Main(int argc, char** argv) {
   if (init->parsed()) return static_cast<int>(Init(init_flags));
   if (certs->parsed()) return static_cast<int>(Certs(certs_flags));
   if (restore->parsed()) return static_cast<int>(Restore(restore_flags));
+  if (join->parsed()) return static_cast<int>(Join(join_flags));
+  if (doctor->parsed()) return static_cast<int>(Doctor(doctor_flags));
+  if (salvage->parsed()) return static_cast<int>(Salvage(salvage_flags));
   if (token->parsed()) return static_cast<int>(MakeToken(token_flags));
   if (check->parsed()) return static_cast<int>(CheckAccessFile(file_to_check));
   return static_cast<int>(Run(run_flags));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -53,7 +54,7 @@ struct RestoreFlags {
 ExitCode Restore(const RestoreFlags& flags);
 
 struct ServeFlags {
-  std::string cluster_file{};
+  std::string cluster_file{};  // a server that has joined needs none
   std::string directory{};
   std::string listen_peer{};    // empty: as the cluster file says
   std::string listen_client{};  // empty: as the cluster file says
@@ -68,9 +69,52 @@ struct ServeFlags {
   bool insecure = false;
   std::uint64_t log_bytes_max = paxos::ReplicaOptions{}.log_bytes_max;
   int ready_fd = 1;
+  bool stays_if_removed = false;
 };
-// Serves until SIGTERM or SIGINT.
+// Serves until SIGTERM or SIGINT, or until the cluster removes it.
 ExitCode Run(const ServeFlags& flags);
+// Before anything is opened: a number that is free at the start may be a log's later.
+paxos::Status CheckReadyFd(int fd);
+
+// How a running cluster is reached. What is empty comes from lockctl's variables.
+struct ContactFlags {
+  std::string endpoints{};
+  std::string tls_directory{};
+  std::string token_file{};
+  std::uint64_t patience_ms = 10'000;
+};
+
+struct JoinFlags {
+  ServeFlags serve{};
+  ContactFlags contact{};
+  std::string name{};  // empty: that of the member that is replaced, as with the next two
+  std::string peer{};
+  std::string client{};
+  std::string replace{};  // a name or a node id; empty: nobody
+  std::optional<std::uint32_t> priority{};
+  std::uint64_t abandon = 0;  // the node whose disk may be moved aside although it looks healthy
+  bool no_add = false;
+  bool no_run = false;
+
+  [[nodiscard]] bool serves() const { return !no_add && !no_run; }
+};
+// Makes the disk of a new member, has the cluster add it, and serves.
+ExitCode Join(const JoinFlags& flags);
+
+struct DoctorFlags {
+  std::string directory{};
+  std::string cluster_file{};  // empty: there is none
+  ContactFlags contact{.patience_ms = 2'000};
+};
+// Explains a directory without changing it.
+ExitCode Doctor(const DoctorFlags& flags);
+
+struct SalvageFlags {
+  std::string directory{};
+  std::string out{};
+};
+// Writes the state in the directory of a stopped server as a backup.
+ExitCode Salvage(const SalvageFlags& flags);
 
 struct TokenFlags {
   std::string out{};  // empty: the token is printed

@@ -26,13 +26,14 @@ Protection::~Protection() {
 // ---- the start ------------------------------------------------------------------------------
 
 Status Protection::Open(const RunPlan& plan) {
-  cluster_ = plan.file.cluster;
+  cluster_ = plan.cluster;
   if (Status loaded = LoadCertificates(plan); !loaded.ok()) return loaded;
   if (Status opened = OpenAudit(); !opened.ok()) return opened;
-  AccessOptions options{.cluster = plan.file.cluster,
+  AccessOptions options{.cluster = plan.cluster,
                         .needs_certificate_from_afar = tls_ != nullptr && !flags_.insecure,
                         .audit = audit_ ? &*audit_ : nullptr};
-  for (const ClusterNode& node : plan.file.nodes) options.members.insert(node.id);
+  // The server's loop replaces these by the members that the log has.
+  for (const ClusterNode& node : plan.nodes) options.members.insert(node.id);
   access_ = Access(std::move(options));
   if (Status loaded = LoadRules(); !loaded.ok()) return loaded;
   if (tls_ != nullptr && flags_.insecure) {
@@ -48,14 +49,15 @@ Status Protection::LoadCertificates(const RunPlan& plan) {
   if (flags_.tls_directory.empty()) return Status::Ok();
   auto tls = paxos::net::Tls::Load(flags_.tls_directory);
   if (!tls.has_value()) return {ErrorCode::kInvalidArgument, "--tls: " + tls.error().message()};
-  const paxos::net::Certified own{plan.file.cluster, paxos::net::Certified::Role::kServer,
-                                  plan.self.id};
+  const paxos::net::Certified own{plan.cluster, paxos::net::Certified::Role::kServer, plan.self.id};
   const std::optional<paxos::net::Certified> named = (*tls)->identity();
   if (named != own) {
-    return {ErrorCode::kForeign,
-            "--tls: " + flags_.tls_directory + " has " +
-                (named ? "the certificate of " + ShortText(*named) : "no tls.crt") + ", and " +
-                plan.self.name + " needs that of " + ShortText(own) + "; `lockd certs` makes it"};
+    return {
+        ErrorCode::kForeign,
+        "--tls: " + flags_.tls_directory + " has " +
+            (named ? "the certificate of " + ShortText(*named) : "no tls.crt") + ", and " +
+            plan.self.name + " needs that of " + ShortText(own) +
+            (plan.has_joined ? "; `lockd certs --join` has made it" : "; `lockd certs` makes it")};
   }
   tls_ = *std::move(tls);
   return Status::Ok();

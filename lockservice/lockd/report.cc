@@ -37,8 +37,8 @@ std::string CauseOf(TurnPart part, std::uint64_t commands) {
 }  // namespace
 
 OperatorReport::OperatorReport(paxos::net::Runtime& runtime, const Server& server,
-                               const ClusterFile& file, std::uint64_t log_bytes_max)
-    : runtime_(runtime), server_(server), file_(file), log_share_(log_bytes_max) {
+                               std::uint64_t log_bytes_max)
+    : runtime_(runtime), server_(server), log_share_(log_bytes_max) {
   runtime_.AddTurnHandler(*this);
   runtime_.WhenSlow([this](const SlowTurn& turn) { TellSlowTurn(turn); });
 }
@@ -100,8 +100,13 @@ void OperatorReport::TellSlowTurn(const SlowTurn& turn) {
 }
 
 std::string OperatorReport::NameOf(NodeId node) const {
-  const ClusterNode* found = file_.FindById(node);
-  return found == nullptr ? "node " + ShortText(node) : found->name;
+  const paxos::Replica& replica = server_.node().replica();
+  const paxos::MemberInfo* member = replica.configurations().newest().Find(node);
+  if (member != nullptr && !member->name.empty()) return member->name;
+  for (const paxos::MemberInfo& known : replica.options().known_members) {
+    if (known.node == node) return known.name;
+  }
+  return "node " + ShortText(node);
 }
 
 }  // namespace lockservice

@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 
-#include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/server/log_share.h"
 #include "lockservice/server/server_io.h"
 #include "net/runtime.h"
@@ -17,8 +16,7 @@ namespace lockservice {
 class OperatorReport final : private paxos::net::TurnHandler {
  public:
   // All must outlive it.
-  OperatorReport(paxos::net::Runtime& runtime, const Server& server, const ClusterFile& file,
-                 std::uint64_t log_bytes_max);
+  OperatorReport(paxos::net::Runtime& runtime, const Server& server, std::uint64_t log_bytes_max);
   ~OperatorReport() override;
 
   // Also tells what the loop says of its connections.
@@ -33,7 +31,6 @@ class OperatorReport final : private paxos::net::TurnHandler {
 
   paxos::net::Runtime& runtime_;
   const Server& server_;
-  const ClusterFile& file_;
   LogShareWatch log_share_;
   std::optional<paxos::NodeId> told_leader_{};
   bool told_leading_ = false;

@@ -6,10 +6,14 @@
 #include <string>
 #include <utility>
 
+#include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/doors.h"
 #include "lockservice/lockd/forked_state.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/log.h"
+#include "lockservice/lockd/members/departure.h"
+#include "lockservice/lockd/members/listing.h"
+#include "lockservice/lockd/members/member_report.h"
 #include "lockservice/lockd/protection.h"
 #include "lockservice/lockd/report.h"
 #include "lockservice/lockd/run_plan.h"
@@ -34,13 +38,15 @@ ServerOptions OptionsOf(const RunPlan& plan, std::uint64_t log_bytes_max) {
   ServerOptions options;
   options.replica.log_bytes_max = log_bytes_max;
   options.replica.self = plan.self.id;
-  options.replica.membership = plan.file.membership();
-  options.replica.alpha = plan.file.alpha;
-  options.replica.levels = {paxos::kSnapshotLevel, kLeasesLevel};
+  options.replica.membership = plan.genesis.membership;
+  options.replica.alpha = plan.genesis.alpha;
+  options.replica.has_joined = plan.has_joined;
+  options.replica.known_members = MembersOf(plan.nodes);
+  options.replica.levels = {paxos::kCoreLevel, kLeasesLevel};
   options.age_check_interval = std::chrono::seconds{1};
   options.replica.seed = paxos::net::DrawFromSystem();
   options.replica.life = paxos::net::DrawFromSystem();
-  for (const ClusterNode& node : plan.file.nodes)
+  for (const ClusterNode& node : plan.nodes)
     options.nodes[node.id] = ServerIdentity{node.name, ShortText(node.client)};
   return options;
 }
@@ -48,18 +54,18 @@ ServerOptions OptionsOf(const RunPlan& plan, std::uint64_t log_bytes_max) {
 paxos::net::TcpTransportOptions TransportOf(const RunPlan& plan, const Protection& protection) {
   paxos::net::TcpTransportOptions options;
   options.self = plan.self.id;
-  options.cluster = plan.file.cluster;
+  options.cluster = plan.cluster;
   options.listen = plan.listen_peer;
   options.tls = protection.tls();
   options.admits_plain = protection.admits_plain();
-  for (const ClusterNode& node : plan.file.nodes) {
+  for (const ClusterNode& node : plan.nodes) {
     if (node.id != plan.self.id) options.peers[node.id] = node.peer;
   }
   return options;
 }
 
 ServerLoopOptions ClientPortOf(const RunPlan& plan, Protection& protection) {
-  return {.cluster = plan.file.cluster,
+  return {.cluster = plan.cluster,
           .client_listen = plan.listen_client,
           .connections_max = plan.clients_max,
           .tls = protection.tls(),
@@ -82,25 +88,30 @@ auto ProgressLines(const char* verb) {
 class Lockd final : private paxos::NodeEvents {
  public:
   Lockd(paxos::net::Runtime& runtime, const RunPlan& plan, Protection& protection,
-        std::uint64_t log_bytes_max, paxos::storage::LevelDbStorage& disk)
+        const ServeFlags& flags, paxos::storage::LevelDbStorage& disk)
       : runtime_(runtime),
         plan_(plan),
+        flags_(flags),
+        disk_(disk),
         protection_(protection),
         transport_(runtime, TransportOf(plan, protection)),
-        server_(OptionsOf(plan, log_bytes_max), disk, transport_, this),
+        server_(OptionsOf(plan, flags.log_bytes_max), disk, transport_, this),
         loop_(runtime, transport_, server_, ClientPortOf(plan, protection)),
-        report_(runtime, server_, plan.file, log_bytes_max) {
+        report_(runtime, server_, flags.log_bytes_max),
+        member_report_(runtime, server_.node(), plan),
+        departure_(runtime, server_.node()) {
     disk.Start(server_.node());
     server_.FreezeBy(ForkState);
     report_.Follow(loop_);
-    loop_.WhenCastOut([this](const Status& why) { End(ExitCodeOf(why), why); });
+    loop_.WhenCastOut([this](const Status& why) { OnCastOut(why); });
+    loop_.WhenRemoved([this] { Leave(); });
   }
 
   Status Recover() {
     Status recovered = loop_.Recover(ProgressLines("replayed"));
-    if (!recovered.ok()) return recovered;
+    if (!recovered.ok()) return WithAdvice(recovered, plan_.patient());
     const bool is_begun = server_.node().replica().compaction().newest().mark != paxos::Slot{};
-    if (plan_.file.epoch == 0 || is_begun) return recovered;
+    if (!plan_.begins_with_snapshot || is_begun) return recovered;
     return {ErrorCode::kDamaged,
             "the directory lacks the state that its cluster goes on from: `lockd restore` was not "
             "finished. Remove the directory, and restore it again"};
@@ -108,8 +119,10 @@ class Lockd final : private paxos::NodeEvents {
   Status OpenPorts() {
     Status opened = loop_.OpenPorts();
     if (!opened.ok() || (!plan_.doors.redis && !plan_.doors.http)) return opened;
-    return doors_.emplace(runtime_, plan_.file, server_, protection_).Open(plan_.doors);
+    return doors_.emplace(runtime_, plan_, server_, protection_).Open(plan_.doors);
   }
+
+  void OnStopSignal() { departure_.OnSignal(); }
 
   // What tests and scripts wait for.
   [[nodiscard]] std::string ReadyLine() const {
@@ -122,7 +135,7 @@ class Lockd final : private paxos::NodeEvents {
  private:
   void OnProposal(const paxos::Done& /*outcome*/,
                   const std::optional<std::string>& /*reply*/) override {}
-  void OnFailed(const Status& why) override { End(ExitCodeOf(why), why); }
+  void OnFailed(const Status& why) override { End(why); }
   void OnRestored(const paxos::SnapshotInfo& snapshot) override {
     spdlog::info("went on with the snapshot of slot {}, {}", snapshot.mark.value(),
                  SizeText(snapshot.bytes));
@@ -131,19 +144,38 @@ class Lockd final : private paxos::NodeEvents {
     spdlog::warn("no snapshot, and so the log grows until the next try: {}", why.ToString());
   }
 
-  void End(ExitCode code, const Status& why) {
-    spdlog::error("{}", why.ToString());
-    exit_code_ = code;
+  // [N1] The peers forget what they know of this disk when they restart, so the disk must keep it.
+  void OnCastOut(const Status& why) {
+    if (why.code() == ErrorCode::kDamaged) disk_.Condemn(why);
+    End(why);
+  }
+
+  void Leave() {
+    if (Status noted = NoteRemoved(plan_.directory); !noted.ok())
+      spdlog::warn("the removal is not noted: {}", noted.ToString());
+    spdlog::error("{}", RemovedText(plan_.directory));
+    if (flags_.stays_if_removed) return;
+    exit_code_ = ExitCode::kRemoved;
+    departure_.StopSoon();
+  }
+
+  void End(const Status& why) {
+    spdlog::error("{}", WithAdvice(why, plan_.patient()).ToString());
+    exit_code_ = ExitCodeOf(why);
     runtime_.Stop();
   }
 
   paxos::net::Runtime& runtime_;
   const RunPlan& plan_;
+  const ServeFlags& flags_;
+  paxos::Storage& disk_;
   Protection& protection_;
   paxos::net::TcpTransport transport_;
   Server server_;
   ServerLoop loop_;
   OperatorReport report_;
+  MemberReport member_report_;
+  Departure departure_;
   std::optional<Doors> doors_;
   paxos::net::ClockWarnings clock_warnings_{
       runtime_, [](const std::string& warning) { spdlog::warn("{}", warning); }};
@@ -169,21 +201,14 @@ void WarnIfUnreachable(const Address& address) {
 // How long the ready line may keep the loop from beginning.
 constexpr std::chrono::milliseconds kReadyLineMax{100};
 
-// Before anything is opened: a number that is free now may be a log's later.
-Status CheckReadyFd(int fd) {
-  if (fcntl(fd, F_GETFD) >= 0) return Status::Ok();
-  return {ErrorCode::kInvalidArgument,
-          "--ready-fd: nothing is open as file descriptor " + std::to_string(fd)};
-}
-
 // SIGHUP comes from a terminal that closes, and from whoever rotates logs.
-void OnSignal(paxos::net::Runtime& runtime, Protection& protection, int signal) {
+void OnSignal(Lockd& lockd, Protection& protection, int signal) {
   if (signal == SIGHUP) {
     spdlog::info("SIGHUP: serving on; the files of --tls, --access and --audit are opened anew");
     return protection.OpenFilesAgain();
   }
   spdlog::info("stopping: signal {}", signal);
-  runtime.Stop();
+  lockd.OnStopSignal();
 }
 
 ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
@@ -194,22 +219,23 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   spdlog::info("checking the log in {}", flags.directory);
   const paxos::storage::CheckProgress progress = ProgressLines("checked");
   auto disk = paxos::storage::OpenStorage(
-      flags.directory, plan.file.cluster, plan.self.id, {plan.file.alpha, plan.file.membership()},
-      paxos::GroupId{}, {.check_progress = &progress},
+      flags.directory, plan.cluster, plan.self.id, plan.genesis, paxos::GroupId{},
+      {.check_progress = &progress},
       [&runtime](std::function<void()> function) { runtime.Post(std::move(function)); });
-  if (!disk.has_value()) return CannotStart(ExitCodeOf(disk.error()), disk.error());
+  if (!disk.has_value())
+    return CannotStart(ExitCodeOf(disk.error()), WithAdvice(disk.error(), plan.patient()));
   spdlog::info("restoring the state");
-  Lockd lockd(runtime, plan, protection, flags.log_bytes_max, **disk);
+  Lockd lockd(runtime, plan, protection, flags, **disk);
   if (Status recovered = lockd.Recover(); !recovered.ok())
     return CannotStart(ExitCodeOf(recovered), recovered);
   // Not before: nobody would look while the log is replayed, and until then a signal may just end
   // it.
   runtime.OnSignals({SIGTERM, SIGINT, SIGHUP},
-                    [&](int signal) { OnSignal(runtime, protection, signal); });
+                    [&](int signal) { OnSignal(lockd, protection, signal); });
   if (Status opened = lockd.OpenPorts(); !opened.ok())
     return CannotStart(ExitCode::kSystem, opened);
   spdlog::info("node {} of cluster {}: peers on {}, clients on {}, {} commands applied",
-               plan.self.id.value(), plan.file.cluster.value(), ShortText(plan.listen_peer),
+               plan.self.id.value(), plan.cluster.value(), ShortText(plan.listen_peer),
                ShortText(plan.listen_client), lockd.server().applied().value());
   for (const Address& address : {plan.listen_peer, plan.listen_client}) WarnIfUnreachable(address);
   LineWriter ready(flags.ready_fd, "lockd");
@@ -223,9 +249,24 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
 
 }  // namespace
 
+Status CheckReadyFd(int fd) {
+  if (fcntl(fd, F_GETFD) >= 0) return Status::Ok();
+  return {ErrorCode::kInvalidArgument,
+          "--ready-fd: nothing is open as file descriptor " + std::to_string(fd)};
+}
+
 ExitCode Run(const ServeFlags& flags) {
   if (Status ready = CheckReadyFd(flags.ready_fd); !ready.ok()) {
     Complain(ready);
+    return ExitCode::kUsage;
+  }
+  if (IsNotedAsRemoved(flags.directory) && !flags.stays_if_removed) {
+    ErrorLines().Write("lockd: " + RemovedText(flags.directory));
+    return ExitCode::kRemoved;
+  }
+  if (LacksClusterFile(flags)) {
+    ErrorLines().Write("lockd: --cluster is required, since `lockd join` has not made " +
+                       flags.directory);
     return ExitCode::kUsage;
   }
   paxos::Result<RunPlan> plan = PlanRun(flags);

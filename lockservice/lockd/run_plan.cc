@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "lockservice/lockd/directory/notes.h"
+#include "lockservice/lockd/members/contact.h"
 #include "lockservice/server/server_io.h"
 #include "storage/data_directory.h"
 
@@ -13,6 +15,7 @@ namespace lockservice {
 using paxos::ErrorCode;
 using paxos::Status;
 using paxos::net::Address;
+using paxos::storage::Identity;
 
 namespace {
 
@@ -56,31 +59,10 @@ paxos::Result<DoorPlan> PlanDoors(const ServeFlags& flags) {
   return plan;
 }
 
-}  // namespace
-
-paxos::Result<RunPlan> PlanRun(const ServeFlags& flags) {
-  RunPlan plan;
-  paxos::Result<ClusterFile> file = ReadClusterFile(flags.cluster_file);
-  if (!file.has_value()) return file.error();
-  plan.file = *std::move(file);
-  const auto identity = paxos::storage::ReadIdentity(flags.directory);
-  if (!identity.has_value()) return identity.error().Annotate("data directory " + flags.directory);
-  const ClusterNode* self = plan.file.FindById(identity->node);
-  if (identity->cluster != plan.file.cluster || self == nullptr) {
-    return Status(ErrorCode::kForeign, flags.directory + " is the disk of " + ShortText(*identity) +
-                                           ", which " + flags.cluster_file + " does not list");
-  }
-  if (identity->genesis != plan.file.genesis()) {
-    return Status(
-        ErrorCode::kForeign,
-        flags.directory + " was made for other nodes or another alpha than " + flags.cluster_file +
-            " lists: they are fixed when the cluster is made, and the nodes that still go "
-            "by the old file could form a second quorum [M1]");
-  }
-  plan.self = *self;
-  const auto peer = ListenAddress("--listen-peer", flags.listen_peer, self->peer);
+paxos::Result<RunPlan> WithPorts(const ServeFlags& flags, RunPlan plan) {
+  const auto peer = ListenAddress("--listen-peer", flags.listen_peer, plan.self.peer);
   if (!peer.has_value()) return peer.error();
-  const auto client = ListenAddress("--listen-client", flags.listen_client, self->client);
+  const auto client = ListenAddress("--listen-client", flags.listen_client, plan.self.client);
   if (!client.has_value()) return client.error();
   plan.listen_peer = *peer;
   plan.listen_client = *client;
@@ -91,6 +73,98 @@ paxos::Result<RunPlan> PlanRun(const ServeFlags& flags) {
   if (!doors.has_value()) return doors.error();
   plan.doors = *doors;
   return plan;
+}
+
+RunPlan PlanOfJoiner(const ServeFlags& flags, const JoinFile& joiner) {
+  RunPlan plan{.directory = flags.directory,
+               .cluster = joiner.cluster,
+               .genesis = joiner.genesis,
+               .has_joined = true,
+               .nodes = joiner.others,
+               .self = joiner.self};
+  plan.nodes.push_back(joiner.self);
+  return plan;
+}
+
+Status CheckFileFits(const ServeFlags& flags, const ClusterFile& file, const Identity& identity) {
+  if (identity.cluster != file.cluster) {
+    return {ErrorCode::kForeign, flags.directory + " is the disk of " + ShortText(identity) +
+                                     ", which " + flags.cluster_file + " does not list"};
+  }
+  if (identity.genesis == file.genesis()) return Status::Ok();
+  return {ErrorCode::kForeign,
+          flags.directory + " was made for other nodes or another alpha than " +
+              flags.cluster_file +
+              " lists. The file names the founders for ever, since nodes that go by different ones "
+              "could form a second quorum [M1]. Put the old file back, and change members with "
+              "`lockd join` and `lockctl member`"};
+}
+
+Patient PatientOf(const ServeFlags& flags, const std::optional<ClusterFile>& file,
+                  const Identity& identity) {
+  Patient patient{flags.directory};
+  if (!identity.name.empty()) patient.name = identity.name;
+  if (file) patient.endpoints = EndpointsOf(file->nodes, identity.node);
+  return patient;
+}
+
+paxos::Result<RunPlan> PlanOfDisk(const ServeFlags& flags, const std::optional<ClusterFile>& file,
+                                  const Identity& identity) {
+  if (file) {
+    if (Status fits = CheckFileFits(flags, *file, identity); !fits.ok()) return fits;
+    if (const ClusterNode* founder = file->FindById(identity.node)) {
+      return RunPlan{.directory = flags.directory,
+                     .cluster = file->cluster,
+                     .genesis = {file->alpha, file->membership()},
+                     .begins_with_snapshot = file->epoch != 0,
+                     .nodes = file->nodes,
+                     .self = *founder};
+    }
+  }
+  const paxos::Result<JoinFile> joiner = ReadJoinFile(JoinedPath(flags.directory));
+  if (!joiner.has_value()) return joiner.error();
+  if (joiner->self.id != identity.node || joiner->cluster != identity.cluster)
+    return Status(ErrorCode::kDamaged, JoinedPath(flags.directory) + " is that of another disk");
+  RunPlan plan = PlanOfJoiner(flags, *joiner);
+  for (ClusterNode& node : plan.nodes) {  // the file may have newer addresses of the founders
+    if (const ClusterNode* founder = file ? file->FindById(node.id) : nullptr) node = *founder;
+  }
+  return plan;
+}
+
+bool HasFile(const std::string& path) { return paxos::storage::Exists(path).value_or(false); }
+
+Status ExplainNoPlan(const Status& why, const Patient& patient) {
+  if (!HasFile(PendingPath(patient.directory))) return WithAdvice(why, patient);
+  return {ErrorCode::kNotFound, "`lockd join` has not finished making " + patient.directory +
+                                    ": run it again, or see `lockd doctor " +
+                                    ShellWord(patient.directory) + "`"};
+}
+
+}  // namespace
+
+bool LacksClusterFile(const ServeFlags& flags) {
+  const std::string& directory = flags.directory;
+  return flags.cluster_file.empty() && HasFile(directory + "/identity") &&
+         !HasFile(JoinedPath(directory)) && !HasFile(PendingPath(directory));
+}
+
+paxos::Result<RunPlan> PlanRun(const ServeFlags& flags) {
+  const auto file = ReadClusterFileIfNamed(flags.cluster_file);
+  if (!file.has_value()) return file.error();
+  const auto identity = paxos::storage::ReadIdentity(flags.directory);
+  if (!identity.has_value()) {
+    return ExplainNoPlan(identity.error().Annotate("data directory " + flags.directory),
+                         PatientOf(flags, *file, {}));
+  }
+  paxos::Result<RunPlan> plan = PlanOfDisk(flags, *file, *identity);
+  if (!plan.has_value()) return ExplainNoPlan(plan.error(), PatientOf(flags, *file, *identity));
+  plan->self = WithNotedAddresses(flags.directory, plan->self);
+  return WithPorts(flags, *std::move(plan));
+}
+
+paxos::Result<RunPlan> PlanRunOfJoiner(const ServeFlags& flags, const JoinFile& joiner) {
+  return WithPorts(flags, PlanOfJoiner(flags, joiner));
 }
 
 Status ShareFiles(std::size_t files, RunPlan& plan) {

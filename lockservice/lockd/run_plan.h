@@ -2,23 +2,41 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
+#include <vector>
 
-#include "lockservice/cluster_file/cluster_file.h"
+#include "lockservice/cluster_file/join_file.h"
+#include "lockservice/lockd/directory/advice.h"
 #include "lockservice/lockd/doors.h"
 #include "lockservice/lockd/lockd.h"
 
 namespace lockservice {
 
 struct RunPlan {
-  ClusterFile file{};
+  std::string directory{};
+  paxos::ClusterId cluster{};
+  paxos::Genesis genesis{};
+  bool has_joined = false;
+  bool begins_with_snapshot = false;  // it is a founder of a restored cluster
+  // This one among them: the founders, or the members when it joined. The log has later ones.
+  std::vector<ClusterNode> nodes{};
   ClusterNode self{};
   paxos::net::Address listen_peer{};
   paxos::net::Address listen_client{};
   std::size_t clients_max = 0;  // connected at once; ShareFiles sets it
   DoorPlan doors{};
+
+  [[nodiscard]] Patient patient() const {
+    return {directory, self.name, EndpointsOf(nodes, self.id)};
+  }
 };
 
+// Whether it is a usage error that the flags name no cluster file.
+bool LacksClusterFile(const ServeFlags& flags);
+
 paxos::Result<RunPlan> PlanRun(const ServeFlags& flags);
+// For a disk that is not made yet.
+paxos::Result<RunPlan> PlanRunOfJoiner(const ServeFlags& flags, const JoinFile& joiner);
 
 // Gives the ports for clients equal shares of the `files` that the process may open.
 paxos::Status ShareFiles(std::size_t files, RunPlan& plan);

@@ -93,7 +93,7 @@ Status Folder::ReadOrDraw(std::uint32_t servers) {
     if (servers == 0 || servers == file_.nodes.size()) return Status::Ok();
     return {ErrorCode::kConflict, path_.string() + " holds a cluster of " +
                                       std::to_string(file_.nodes.size()) +
-                                      ", and members cannot be changed: leave out --servers, or "
+                                      ", and --servers is for a new one: leave out --servers, or "
                                       "name another folder with --dir"};
   }
   if (file.error().code() != ErrorCode::kNotFound) return file.error();

@@ -51,7 +51,7 @@ std::string LastLineOf(const std::string& path) {
 bool Death::is_final() const {
   constexpr std::array kFinal{ExitCode::kConflict, ExitCode::kUsage,   ExitCode::kDamaged,
                               ExitCode::kNoInput,  ExitCode::kForeign, ExitCode::kNotPermitted,
-                              ExitCode::kConfig};
+                              ExitCode::kConfig,   ExitCode::kRemoved};
   return std::ranges::find(kFinal, static_cast<ExitCode>(exit_code)) != kFinal.end();
 }
 

@@ -1,0 +1,50 @@
+// What a data directory is, found without changing it. `doctor`, `join` and `salvage` go by this.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "lockservice/cluster_file/join_file.h"
+#include "lockservice/lockd/directory/stored_state.h"
+
+namespace lockservice {
+
+enum class DiskState : std::uint8_t {
+  kMissing,
+  kEmpty,
+  kOtherFiles,  // none of them is lockd's
+  kHalfMade,    // `init` or `restore` did not finish
+  kInUse,
+  kHealthy,
+  kDamaged,
+  kCondemned,  // its files are whole, but its state is wrong or it was rolled back
+  kRemoved,
+  kTooNew,
+  kUnreadable,  // for a reason that says nothing about the data
+};
+
+struct Examination {
+  DiskState condition = DiskState::kMissing;
+  paxos::Status why{};  // of a condition that has a cause
+  std::optional<paxos::storage::Identity> identity{};
+  std::optional<JoinFile> joined{};
+  std::optional<JoinFile> pending{};  // of a `lockd join` that did not finish
+  std::optional<StoredState> stored{};
+  std::vector<ClusterNode> nodes{};  // that the join file or the cluster file names
+
+  // Whose disk it is; 0 if no file says so.
+  [[nodiscard]] paxos::NodeId node() const;
+  [[nodiscard]] paxos::ClusterId cluster() const;
+  [[nodiscard]] std::string name() const;
+};
+
+// `file` gives names and addresses, if it is that of the directory's cluster. A server cannot start
+// on the directory meanwhile.
+Examination Examine(const std::string& directory, const std::optional<ClusterFile>& file,
+                    Reading reading = Reading::kCheck);
+// The same for a caller that has locked the directory.
+Examination ExamineLocked(const std::string& directory, const std::optional<ClusterFile>& file,
+                          Reading reading = Reading::kCheck);
+
+}  // namespace lockservice

@@ -1,0 +1,228 @@
+#include "lockservice/lockd/directory/next_step.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "lockservice/lockd/directory/advice.h"
+#include "lockservice/lockd/members/contact.h"
+#include "lockservice/lockd/members/join_plan.h"
+#include "lockservice/lockd/members/listing.h"
+
+namespace lockservice {
+
+using paxos::NodeId;
+
+namespace {
+
+class Adviser {
+ public:
+  explicit Adviser(const Diagnosis& diagnosis)
+      : diagnosis_(diagnosis), found_(diagnosis.found), nodes_(KnownNodes()) {}
+
+  NextStep Advise() {
+    const ExitCode code = AdviseOnCondition();
+    return {code, std::move(lines_)};
+  }
+
+ private:
+  ExitCode AdviseOnCondition() {
+    const auto& cluster = diagnosis_.cluster;
+    if (cluster && found_.node() != NodeId{} && cluster->cluster != found_.cluster()) {
+      Say("Ask the servers of the directory's own cluster. If a restored cluster has taken its "
+          "place, never start this directory again.");
+      return ExitCode::kForeign;
+    }
+    if (found_.pending && found_.condition != DiskState::kInUse) return FinishJoining();
+    switch (found_.condition) {
+      case DiskState::kMissing:
+      case DiskState::kEmpty:
+      case DiskState::kOtherFiles:
+      case DiskState::kHalfMade:
+        return WithoutDisk();
+      case DiskState::kInUse:
+        Say("Nothing is to be done. To have its log checked, stop the server and ask again.");
+        return ExitCode::kOk;
+      case DiskState::kHealthy:
+        return Healthy();
+      case DiskState::kDamaged:
+      case DiskState::kCondemned:
+        return IsGone() ? JoinAnew() : Broken();
+      case DiskState::kRemoved:
+        return JoinAnew();
+      case DiskState::kTooNew:
+        Say("Install the version that wrote it, or a later one, and start that.");
+        return ExitCode::kForeign;
+      case DiskState::kUnreadable:
+        return Unreadable();
+    }
+    return ExitCode::kBug;
+  }
+
+  // ---- one for each condition
+
+  ExitCode FinishJoining() {
+    const JoinFile& pending = *found_.pending;
+    std::string command = JoinCommand(pending.self);
+    if (pending.replaces != NodeId{}) command += " --replace " + ShortText(pending.replaces);
+    Say("Run the `lockd join` again that did not finish, with the options that it had:");
+    Command(command + (pending.is_added ? "" : " --no-add") + ContactOptions());
+    return ExitCode::kNoInput;
+  }
+
+  ExitCode WithoutDisk() {
+    const bool is_half_made = found_.condition == DiskState::kHalfMade;
+    Say(is_half_made ? "If this server has never run, remove the directory and make it again."
+                     : "Check the path, and that its volume is mounted. The first disks of a new "
+                       "cluster are made by `lockd init`.");
+    Say("If the server has run and its disk is lost, never use `lockd init`. This brings it back "
+        "as a new member:");
+    if (found_.condition == DiskState::kOtherFiles) Say("(It needs an empty directory.)");
+    for (const std::string& name : Suspects()) Replace(name);
+    SayWhatItNeeds();
+    const bool has_files = is_half_made || found_.condition == DiskState::kOtherFiles;
+    return has_files ? ExitCode::kDamaged : ExitCode::kNoInput;
+  }
+
+  ExitCode Healthy() {
+    const bool may_be_new =
+        found_.joined && !found_.joined->is_added && found_.stored->end.mark == paxos::Slot{};
+    if (IsGone() && !may_be_new) return JoinAnew();
+    Say("Start it, with the options that its service has:");
+    const std::string& file = diagnosis_.flags.cluster_file;
+    const std::string cluster = " --cluster " + (file.empty() ? "FILE" : ShellWord(file));
+    Command("lockd run" + (found_.joined ? "" : cluster) + " --dir " + directory());
+    if (may_be_new && (!diagnosis_.cluster || IsGone())) {
+      Say("It was made with --no-add. If it has not been added yet:");
+      Command(AddCommand(*found_.joined));
+      return ExitCode::kOk;
+    }
+    Say("An older copy of a directory looks healthy too, and must not be started. If this is one:");
+    Replace(found_.name(), " --abandon " + ShortText(found_.node()));
+    if (HasNoLeader()) SayHowToSalvage(directory());
+    return ExitCode::kOk;
+  }
+
+  ExitCode Broken() {
+    Say("It cannot be repaired. This moves it aside, and brings the server back as a new member:");
+    for (const std::string& name : Suspects()) Replace(name);
+    SayWhatItNeeds();
+    return ExitCode::kDamaged;
+  }
+
+  ExitCode JoinAnew() {
+    Say("The cluster has no use for it: disable its service. If the machine is to be a member "
+        "again, this moves the disk aside and makes a new one:");
+    const auto self = std::ranges::find(found_.nodes, found_.node(), &ClusterNode::id);
+    const std::string command =
+        self != found_.nodes.end()
+            ? JoinCommand(*self)
+            : JoinCommand(found_.name(), " --peer HOST:PORT --client HOST:PORT");
+    Command(command + " --abandon " + ShortText(found_.node()) + ContactOptions());
+    SayWhatItNeeds();
+    return ExitCode::kRemoved;
+  }
+
+  ExitCode Unreadable() {
+    if (found_.why.code() == paxos::ErrorCode::kNotPermitted) {
+      Say("Ask again as the user who owns the directory and its files.");
+      return ExitCode::kNotPermitted;
+    }
+    Say("Mend that, and ask again. If the disk has failed, put in another one, and then:");
+    for (const std::string& name : Suspects()) Replace(name);
+    return ExitCodeOf(found_.why);
+  }
+
+  // ---- what they share
+
+  [[nodiscard]] std::vector<ClusterNode> KnownNodes() const {
+    if (diagnosis_.cluster) return NodesOf(diagnosis_.cluster->members);
+    if (!found_.stored || !found_.stored->members) return found_.nodes;
+    paxos::MembersStatus stored;
+    for (const paxos::MemberInfo& member : found_.stored->members->members)
+      stored.members.push_back({member});
+    return NodesOf(stored);
+  }
+
+  [[nodiscard]] bool HasNoLeader() const {
+    return diagnosis_.is_silent ||
+           (diagnosis_.cluster && !IsFromLeader(diagnosis_.cluster->members));
+  }
+
+  [[nodiscard]] bool IsGone() const {
+    return diagnosis_.cluster && !HasNoLeader() && found_.node() != NodeId{} &&
+           FindMember(diagnosis_.cluster->members, found_.node()) == nullptr;
+  }
+
+  // Whose disk it may have been.
+  [[nodiscard]] std::vector<std::string> Suspects() const {
+    if (found_.node() != NodeId{}) return {found_.name()};
+    std::vector<std::string> names;
+    if (const auto& cluster = diagnosis_.cluster; cluster && !HasNoLeader()) {
+      for (const paxos::MemberStatus& each : cluster->members.members) {
+        if (IsDown(cluster->members, each)) names.push_back(each.member.name);
+      }
+    }
+    if (names.empty()) names.push_back(Patient{}.name);
+    return names;
+  }
+
+  [[nodiscard]] std::string directory() const { return ShellWord(diagnosis_.flags.directory); }
+  [[nodiscard]] std::string endpoints() const {
+    const std::string& given = diagnosis_.flags.contact.endpoints;
+    return given.empty() ? EndpointsOf(nodes_, found_.node()) : given;
+  }
+
+  [[nodiscard]] std::string ContactOptions() const {
+    const ContactFlags& contact = diagnosis_.flags.contact;
+    std::string options = diagnosis_.uses_tls ? " --tls NEW_CERTIFICATE" : "";
+    if (!contact.tls_directory.empty())
+      options += " --client-tls " + ShellWord(contact.tls_directory);
+    if (!contact.token_file.empty()) options += " --auth-file " + ShellWord(contact.token_file);
+    return options;
+  }
+
+  [[nodiscard]] std::string JoinCommand(const std::string& name, const std::string& place) const {
+    return "lockd join --dir " + directory() + " --name " + ShellWord(name) + place +
+           " --endpoints " + ShellWord(endpoints());
+  }
+  [[nodiscard]] std::string JoinCommand(const ClusterNode& node) const {
+    return JoinCommand(node.name, " --peer " + ShellWord(ShortText(node.peer)) + " --client " +
+                                      ShellWord(ShortText(node.client)));
+  }
+
+  void Replace(const std::string& name, const std::string& more = "") {
+    Command(ReplaceCommand({diagnosis_.flags.directory, name, endpoints()}) + more +
+            ContactOptions());
+  }
+
+  void SayWhatItNeeds() {
+    Say("Add the options that the service has, or --no-run to let the service start it. With TLS, "
+        "first make a new certificate with `lockd certs --join NAME`.");
+    if (HasNoLeader()) SayHowToSalvage("DIR");
+  }
+
+  void SayHowToSalvage(const std::string& directory) {
+    Say("No leader answers, and members change only while a majority runs. If a majority is gone "
+        "for good, stop all servers, and get the state for a new cluster out of a healthy "
+        "directory:");
+    Command("lockd salvage --dir " + directory + " --out BACKUP");
+  }
+
+  void Say(std::string sentence) { lines_.push_back(std::move(sentence)); }
+  void Command(const std::string& command) { lines_.push_back("  " + command); }
+
+  const Diagnosis& diagnosis_;
+  const Examination& found_;
+  const std::vector<ClusterNode> nodes_;
+  std::vector<std::string> lines_;
+};
+
+}  // namespace
+
+bool IsDown(const paxos::MembersStatus& members, const paxos::MemberStatus& member) {
+  return member.member.node != members.node && !(member.health && member.health->is_ready);
+}
+
+NextStep NextStepOf(const Diagnosis& diagnosis) { return Adviser(diagnosis).Advise(); }
+
+}  // namespace lockservice

@@ -1,0 +1,99 @@
+#include "lockservice/lockd/directory/scratch_copy.h"
+
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <system_error>
+
+#include "lockservice/lockd/directory/notes.h"
+
+namespace lockservice {
+
+using paxos::ErrorCode;
+using paxos::Status;
+using paxos::storage::SystemFailure;
+
+ScratchCopy::~ScratchCopy() {
+  std::error_code ignored;
+  if (!path_.empty()) std::filesystem::remove_all(path_, ignored);  // it follows no link
+}
+
+Status ScratchCopy::Make(const std::string& directory) {
+  original_ = directory;
+  const char* const variable = std::getenv("TMPDIR");
+  const std::string parent = variable != nullptr && *variable != '\0' ? variable : "/tmp";
+  std::string path = parent + "/lockd-XXXXXX";
+  if (mkdtemp(path.data()) == nullptr) {
+    return {ErrorCode::kIo, SystemFailure("make a folder in", parent, errno).message() +
+                                "; name another place in TMPDIR"};
+  }
+  path_ = path;
+  for (const char* name : {"identity", "members", "anchor", "condemned"}) {
+    if (Status copied = Copy(name); !copied.ok()) return copied;
+  }
+  if (Status linked = LinkAllIn("db"); !linked.ok()) return linked;
+  return LinkAllIn("snapshots");
+}
+
+// What is missing stays so: the opening says what that means.
+Status ScratchCopy::Copy(const std::string& name) {
+  const auto bytes = paxos::storage::ReadFile(original_ + "/" + name);
+  if (bytes.has_value()) return WriteNote(path_ + "/" + name, *bytes);
+  return bytes.error().code() == ErrorCode::kNotFound ? Status::Ok() : bytes.error();
+}
+
+Status ScratchCopy::LinkAllIn(const std::string& folder) {
+  const auto names = paxos::storage::ListDirectory(original_ + "/" + folder);
+  if (!names) return names.error().code() == ErrorCode::kNotFound ? Status::Ok() : names.error();
+  const std::filesystem::path links = path_ + "/" + folder;
+  if (Status made = CreateDirectory(links); !made.ok()) return made;
+  std::error_code error;
+  const std::filesystem::path files = std::filesystem::absolute(original_, error) / folder;
+  for (const std::string& name : *names) {
+    // These are written to, and none of them says anything about the log.
+    if (name == "LOCK" || name.starts_with("LOG") || name == "receiving") continue;
+    if (!error) std::filesystem::create_symlink(files / name, links / name, error);
+  }
+  return error ? SystemFailure("make links in", links, error.value()) : Status::Ok();
+}
+
+Status ScratchCopy::OfOriginal(const Status& status) const {
+  if (status.ok() || path_.empty()) return status;
+  std::string text = status.message();
+  for (std::size_t at = text.find(path_); at != std::string::npos;
+       at = text.find(path_, at + original_.size()))
+    text.replace(at, path_.size(), original_);
+  return {status.code(), text};
+}
+
+// LevelDB may use the name of a table that a crash has left, and would write through its link.
+ScratchCopy::OpenFile ScratchCopy::Create(const std::string& path) {
+  if (unlink(path.c_str()) != 0 && errno != ENOENT) return SystemFailure("remove", path, errno);
+  return Posix().Create(path);
+}
+
+ScratchCopy::OpenFile ScratchCopy::OpenExisting(const std::string& path) {
+  if (std::error_code ignored; std::filesystem::is_symlink(path, ignored))
+    return Status(ErrorCode::kNotPermitted, path + " is not to be written to");
+  return Posix().OpenExisting(path);
+}
+
+Status ScratchCopy::Rename(const std::string& from, const std::string& to) {
+  return Posix().Rename(from, to);
+}
+
+Status ScratchCopy::Remove(const std::string& path) { return Posix().Remove(path); }
+
+Status ScratchCopy::CreateDirectory(const std::string& path) {
+  return Posix().CreateDirectory(path);
+}
+
+Status ScratchCopy::SyncDirectory(const std::string& /*path*/) { return Status::Ok(); }
+
+paxos::Result<std::uint64_t> ScratchCopy::FreeBytes(const std::string& path) {
+  return Posix().FreeBytes(path);
+}
+
+}  // namespace lockservice

@@ -1,0 +1,46 @@
+// A stand-in for a data directory that may be opened without changing the original. LevelDB cannot
+// open a database without writing to it.
+//
+// It is a folder in TMPDIR with a copy of each small file, and a link to each large one. The large
+// ones are tables, logs and snapshots, which an opening reads or removes, and never writes to.
+#pragma once
+
+#include <string>
+
+#include "paxos/result.h"
+#include "storage/files/file_system.h"
+
+namespace lockservice {
+
+class ScratchCopy final : public paxos::storage::FileSystem {
+ public:
+  ScratchCopy() = default;
+  ~ScratchCopy() override;
+  ScratchCopy(const ScratchCopy&) = delete;
+  ScratchCopy& operator=(const ScratchCopy&) = delete;
+
+  // Once. No process may write to `directory` while the copy is in use.
+  paxos::Status Make(const std::string& directory);
+  // Open it with this object as the file system.
+  [[nodiscard]] const std::string& path() const { return path_; }
+  // `status` with the paths of the original.
+  [[nodiscard]] paxos::Status OfOriginal(const paxos::Status& status) const;
+
+  using OpenFile = paxos::Result<std::unique_ptr<paxos::storage::File>>;
+  OpenFile Create(const std::string& path) override;
+  OpenFile OpenExisting(const std::string& path) override;
+  paxos::Status Rename(const std::string& from, const std::string& to) override;
+  paxos::Status Remove(const std::string& path) override;
+  paxos::Status CreateDirectory(const std::string& path) override;
+  paxos::Status SyncDirectory(const std::string& path) override;
+  paxos::Result<std::uint64_t> FreeBytes(const std::string& path) override;
+
+ private:
+  paxos::Status Copy(const std::string& name);
+  paxos::Status LinkAllIn(const std::string& folder);
+
+  std::string original_;
+  std::string path_;
+};
+
+}  // namespace lockservice

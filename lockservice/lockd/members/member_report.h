@@ -1,0 +1,39 @@
+// What lockd does about its members, beyond what the core does: it logs each change, says how far
+// a server that joins has come, and notes where to listen if the log moves this server.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "lockservice/lockd/run_plan.h"
+#include "net/runtime.h"
+#include "paxos/node.h"
+
+namespace lockservice {
+
+class MemberReport final : private paxos::net::TurnHandler {
+ public:
+  // All must outlive it. The node is started before the first turn.
+  MemberReport(paxos::net::Runtime& runtime, const paxos::Node& node, const RunPlan& plan);
+  ~MemberReport() override;
+  MemberReport(const MemberReport&) = delete;
+  MemberReport& operator=(const MemberReport&) = delete;
+
+ private:
+  paxos::Instant OnTurn(paxos::Instant now) override;
+  void TellChanges(const paxos::Configuration& members);
+  void FollowMove(const paxos::MemberInfo& self);
+  paxos::Instant TellProgress(paxos::Instant now);
+
+  paxos::net::Runtime& runtime_;
+  const paxos::Node& node_;
+  const RunPlan& plan_;
+  std::optional<paxos::Configuration> told_;
+  ClusterNode noted_;  // this server, as its next start finds it
+  bool has_voted_;
+  std::string progress_;  // the last such line
+  paxos::Instant next_progress_{};
+};
+
+}  // namespace lockservice

@@ -1,0 +1,83 @@
+// The options of `lockd run`, which `lockd join` has too.
+#pragma once
+
+#include <CLI/CLI.hpp>
+
+#include "lockservice/lockd/lockd.h"
+#include "lockservice/lockd/options/words.h"
+
+namespace lockservice {
+
+inline void AddProtection(CLI::App& run, ServeFlags& flags) {
+  run.add_option("--tls", flags.tls_directory,
+                 "Folder with this node's ca.crt, tls.crt and tls.key, as `lockd certs` makes it. "
+                 "Peers and other machines must then use TLS. It is read again when it changes")
+      ->check(WhyNoFile);
+  run.add_option("--access", flags.access_file,
+                 "Access file: the users, and what each may do. It is read again when it changes. "
+                 "Without it, other machines need a client certificate, and may do everything")
+      ->check(WhyNoFile)
+      ->needs("--tls");
+  run.add_option(
+         "--audit", flags.audit_file,
+         "File to which refusals, breaks, backups and reloads are appended as lines of JSON")
+      ->check(WhyNoFile);
+  run.add_flag("--audit-all", flags.audits_all, "Also append takes, releases and writes")
+      ->needs("--audit");
+}
+
+inline void AddServing(CLI::App& run, ServeFlags& flags) {
+  run.add_option("--listen-peer", flags.listen_peer,
+                 "HOST:PORT to listen on for peers, if not the member's own address");
+  run.add_option("--listen-client", flags.listen_client,
+                 "HOST:PORT to listen on for clients, if not the member's own address");
+  run.add_option("--redis", flags.redis, "HOST:PORT to listen on for the lock libraries of Redis");
+  run.add_option("--redis-del", flags.redis_del,
+                 "Which locks DEL frees: those taken on its own connection, or any. With any, a "
+                 "client that is late frees its successor's lock")
+      ->check(CLI::IsMember({"own", "any"}))
+      ->needs("--redis")
+      ->capture_default_str();
+  run.add_option("--http", flags.http,
+                 "HOST:PORT to listen on for HTTP: the JSON API, the console, health checks, "
+                 "metrics, and the locks of etcd and Consul");
+  AddProtection(run, flags);
+  run.add_flag(
+      "--insecure", flags.insecure,
+      "Serve other machines without encryption or passwords: whoever reaches the ports "
+      "may take every lock. With --tls, plain peers and clients are accepted too, so that a "
+      "cluster can move to TLS node by node");
+  run.add_option("--log-level", flags.log_level, "trace, debug, info, warn or error")
+      ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error"}))
+      ->capture_default_str();
+  run.add_option(
+         "--log-max", flags.log_bytes_max,
+         "How large the log may become, such as 16GiB. It is cut long before, unless a node has "
+         "never run this version or no snapshot can be written: then new locks are refused")
+      ->transform(CLI::AsSizeValue(false))
+      ->transform(WithoutLeadingZeros)  // the last one is applied first
+      ->default_str("16GiB");
+  run.add_option("--ready-fd", flags.ready_fd,
+                 "File descriptor for the one line that says where it serves")
+      ->transform(WithoutLeadingZeros)
+      ->capture_default_str();
+  run.add_flag("--stay-if-removed", flags.stays_if_removed,
+               "If the cluster removes this server, do not end, and send clients elsewhere. For "
+               "supervisors that restart whatever ends, such as Kubernetes");
+}
+
+inline CLI::App* AddRun(CLI::App& app, ServeFlags& flags) {
+  CLI::App* run = app.add_subcommand("run",
+                                     "Serve until SIGTERM or SIGINT; a leader then hands over "
+                                     "first. SIGHUP opens the files of --tls, --access and --audit "
+                                     "anew");
+  run->add_option("--cluster", flags.cluster_file,
+                  "Cluster file; a server that has joined later needs none");
+  run->add_option("--dir,--data", flags.directory,
+                  "The node's directory, as `lockd init` or `lockd join` made it")
+      ->required();
+  AddServing(*run, flags);
+  return run;
+}
+
+}  // namespace lockservice

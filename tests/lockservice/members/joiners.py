@@ -1,0 +1,107 @@
+"""Servers that join a cluster, for the tests of `lockd join`, `doctor` and `salvage`."""
+
+import hashlib
+import json
+import os
+import pathlib
+import re
+import shlex
+import subprocess
+import unittest
+from typing import Any
+
+from cluster import LOCKD, PATIENCE_S, Cluster, Server, spawn, wait_until
+
+REMOVED = 68
+
+for variable in [name for name in os.environ if name.startswith("LOCK_")]:
+    del os.environ[variable]
+
+
+def endpoints(*servers: Server) -> str:
+    return ",".join(each.address("client") for each in servers)
+
+
+def place(server: Server) -> list[str]:
+    return ["--name", server.name, "--peer", server.address("peer"), "--client", server.address("client")]
+
+
+def contents(directory: str) -> dict[str, str]:
+    """Each name below it, with a digest if it is a file."""
+    return {str(path.relative_to(directory)):
+            hashlib.sha256(path.read_bytes()).hexdigest() if path.is_file() else ""
+            for path in pathlib.Path(directory).rglob("*")}
+
+
+def node_of(directory: str) -> int:
+    return int(re.findall(r"^node (\d+)", pathlib.Path(directory, "identity").read_text(), re.M)[0])
+
+
+def command_in(text: str, begin: str) -> list[str]:
+    """The words behind `lockd` of the first command that a message ends a line with."""
+    return shlex.split(re.findall(rf"(?:^  |: )(lockd {begin} .*)$", text, re.M)[0])[1:]
+
+
+def serve(server: Server, *words: str) -> str:
+    """Starts `lockd WORDS` as that server. Returns the ready line."""
+    with open(server.log, "w", encoding="utf-8") as log:
+        server.process = spawn([LOCKD, *words], stdout=subprocess.PIPE, stderr=log, text=True)
+    assert server.process.stdout is not None
+    with server.process.stdout as output:
+        line = str(output.readline())
+    assert line.startswith("ready"), server.read_log()
+    return line
+
+
+def await_line(server: Server, text: str) -> None:
+    wait_until(lambda: text in server.read_log(), f"'{text}' in the log of {server.name}")
+
+
+def await_end(server: Server) -> int:
+    assert server.process is not None
+    code = server.process.wait(PATIENCE_S)
+    server.process = None
+    return code
+
+
+class ClusterTest(unittest.TestCase):
+    cluster: Cluster
+
+    def begin(self, cluster: Cluster) -> list[Server]:
+        self.cluster = self.enterContext(cluster)
+        return list(cluster.servers)
+
+    def lockd(self, code: int, *words: str) -> str:
+        """All that it says."""
+        done = subprocess.run([LOCKD, *words], capture_output=True, text=True, timeout=PATIENCE_S)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def lockctl(self, *words: str, at: Server | None = None) -> str:
+        done = self.cluster.lockctl("--patience=60", *words, at=at)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
+
+    def new_server(self, name: str) -> Server:
+        self.cluster.servers.append(Server(self.cluster.folder, name))
+        return self.cluster.servers[-1]
+
+    def join_words(self, server: Server, *words: str) -> list[str]:
+        others = [each for each in self.cluster.running() if each is not server]
+        return ["join", "--dir", server.directory, "--endpoints", endpoints(*others), *words]
+
+    def join(self, server: Server, *words: str) -> None:
+        serve(server, *self.join_words(server, *words))
+        self.await_vote(server)
+
+    def members(self) -> list[dict[str, Any]]:
+        return list(json.loads(self.lockctl("member", "ls", "-o", "json"))["members"])
+
+    def await_vote(self, server: Server) -> None:
+        """And until the member that it replaces is gone."""
+        await_line(server, "this server votes")
+        wait_until(lambda: self.is_settled(server), "the end of the change")
+
+    def is_settled(self, server: Server) -> bool:
+        listing = json.loads(self.lockctl("member", "ls", "-o", "json", at=server))
+        return all(each["role"] == "voter" for each in listing["members"])
