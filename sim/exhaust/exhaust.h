@@ -52,6 +52,7 @@ struct ExhaustBounds {
   ExhaustDisks disks = ExhaustDisks::kOfAnySpeed;
   ExhaustTraffic traffic = ExhaustTraffic::kDecisive;
   std::uint32_t snapshots = 0;  // saved states; if there are some, the log begins at that level
+  std::uint32_t joiners = 0;    // the last nodes, which are no founders; for changes.h alone
 
   [[nodiscard]] std::uint32_t alpha() const { return std::max(window == 0 ? slots : window, 1U); }
 };
@@ -59,8 +60,9 @@ struct ExhaustBounds {
 // Worlds that break what the core relies on: the search must find out.
 enum class Doctored : std::uint8_t {
   kNothing,
-  kForgetfulDisk,  // a crash takes the last durable batch with it
-  kEchoedVotes,    // each Accepted is heard a second time, in another node's name
+  kForgetfulDisk,      // a crash takes the last durable batch with it
+  kEchoedVotes,        // each Accepted is heard a second time, in another node's name
+  kBlankLatePromises,  // changes.h: a promise that reaches a leader tells of no entry
 };
 
 // What must happen somewhere, if the bounds allow it.

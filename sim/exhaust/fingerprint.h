@@ -35,11 +35,14 @@ class Relabelling {
 
 // Whose state it is, if it is a node's.
 enum class Campaigns : std::uint8_t { kToCome, kOver };
+// Whether the search lets time pass for long, and reads and changes members (changes.h).
+enum class Timers : std::uint8_t { kLeftOut, kCount };
 struct Viewpoint {
   NodeId self{};
   PersistSeq durable{};
   Slot prefix{};  // chosen
   Campaigns campaigns = Campaigns::kToCome;
+  Timers timers = Timers::kLeftOut;
 };
 
 class Fingerprinter {
@@ -149,13 +152,19 @@ class Fingerprinter {
   // Fields of Replica that decide only when somebody campaigns, what a read waits for, what callers
   // are told, when something is sent again and to whom, how much the disk may fall behind, and what
   // is remembered of the peers' disks; how much of the log is kept for peers, since here none is;
-  // and which ballot comes next, if none does.
+  // and which ballot comes next, if none does. The members never change, and their order would tell
+  // renamed nodes apart.
   [[nodiscard]] bool IsLeftOut(std::string_view name) const {
-    constexpr std::array<std::string_view, 16> kLeftOut = {
-        "election",      "vote_batch",      "reads",           "beats",
-        "heard_durable", "disk_busy_since", "unfinished",      "unfinished_bytes",
-        "orphans",       "resent",          "tries",           "due_at",
-        "milestones",    "delivered_bytes", "forgotten_bytes", "log_needed_until"};
+    if (from_.timers == Timers::kCount)  // but for those of elections, which never run out
+      return name == "random" || name == "deadline" || name == "heard" || name == "vote_batch" ||
+             name == "disk_busy_since" || name == "heard_durable" || name == "milestones";
+    constexpr std::array<std::string_view, 17> kLeftOut = {
+        "configurations",  "election",        "vote_batch",
+        "reads",           "beats",           "heard_durable",
+        "disk_busy_since", "unfinished",      "unfinished_bytes",
+        "orphans",         "resent",          "tries",
+        "due_at",          "milestones",      "delivered_bytes",
+        "forgotten_bytes", "log_needed_until"};
     if (name == "highest_seen") return from_.campaigns == Campaigns::kOver;
     return std::find(kLeftOut.begin(), kLeftOut.end(), name) != kLeftOut.end();
   }

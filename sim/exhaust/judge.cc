@@ -10,6 +10,8 @@ Command CommandOf(NodeId node, Slot slot) {
   return std::string(1, static_cast<char>('a' + node.value() - 1)) + std::to_string(slot.value());
 }
 
+ReadId ReadIdOf(Slot known) { return ReadId{known.value() + 1}; }
+
 // ---- one node -------------------------------------------------------------------------------
 
 namespace {
@@ -109,6 +111,10 @@ void JudgeAnswer(NodeId self, const Process& process, const ProposalChosen& answ
   PAXOS_CHECK("INV-11", is_applied, self, answer, wanted, applied);
 }
 
+void JudgeRead(NodeId self, const ReadReady& ready) {
+  PAXOS_CHECK("INV-20", ReadIdOf(ready.slot) >= ready.id, self, ready);
+}
+
 void JudgeWindow(const ReplicaOptions& options, const Process& process) {
   const Replica& replica = process.node->replica();
   const Leading* leading = replica.proposer().leading();
@@ -125,7 +131,7 @@ namespace {
 // What became of one slot in one ballot.
 struct Proposal {
   SharedEntry entry{};
-  std::size_t votes = 0;
+  NodeBits votes = 0;
 };
 using Proposals = std::map<Ballot, Proposal>;
 
@@ -134,17 +140,17 @@ struct Chosen {
   Ballot ballot{};  // the lowest that chose it
 };
 
-void Join(std::map<Slot, Proposals>& slots, const AcceptedEntry& named, std::size_t votes) {
+void Join(std::map<Slot, Proposals>& slots, const AcceptedEntry& named, NodeBits votes) {
   const auto [found, is_new] = slots[named.slot].emplace(named.ballot, Proposal{named.entry});
   Proposal& proposal = found->second;
   PAXOS_CHECK("INV-2", is_new || proposal.entry == named.entry, named, proposal.entry);
-  proposal.votes += votes;
+  proposal.votes |= votes;
 }
 
-std::optional<Chosen> ChosenOf(Slot slot, const Proposals& proposals, std::size_t nodes) {
+std::optional<Chosen> ChosenOf(Slot slot, const Proposals& proposals, NodeBits voters) {
   std::optional<Chosen> chosen;
   for (const auto& [ballot, proposal] : proposals) {
-    const bool is_chosen = proposal.votes * 2 > nodes;
+    const bool is_chosen = IsMajority(proposal.votes, voters);
     if (chosen) {
       const char* tag = is_chosen ? "INV-1" : "INV-6";
       PAXOS_CHECK(tag, proposal.entry == chosen->entry, slot, chosen->ballot, chosen->entry, ballot,
@@ -158,6 +164,7 @@ std::optional<Chosen> ChosenOf(Slot slot, const Proposals& proposals, std::size_
 
 // Only what somebody asked for, and no-ops.
 void CheckAskedFor(Slot slot, const Entry& entry) {
+  if (ConfigurationOf(entry)) return;
   for (const Command& command : entry.commands) {
     const Command wanted = CommandOf(entry.first_ballot.node, slot);
     PAXOS_CHECK("INV-7", command == wanted, slot, entry, wanted);
@@ -183,6 +190,7 @@ Applies ApplyAll(const std::vector<Chosen>& log) {
     if (is_void) continue;
     last_first = entry.first_ballot;
     time = std::max(time, entry.log_time);
+    if (!entry.commands.empty() && IsReserved(entry.commands.front())) continue;
     for (const Command& command : entry.commands) {
       applies.commands.push_back(command);
       applies.at.push_back(time);
@@ -209,26 +217,50 @@ void CheckNode(NodeId node, const Past& past, const std::vector<Chosen>& log,
   }
 }
 
-}  // namespace
-
-bool JudgeTogether(const std::vector<const Past*>& pasts) {
+// Moves `electorate` over the chosen prefix. True if a slot is chosen.
+bool JudgeSlots(const std::vector<const Past*>& pasts, Electorate& electorate) {
   std::map<Slot, Proposals> slots;
-  for (const Past* past : pasts) {
-    for (const AcceptedEntry& proposed : past->proposed) Join(slots, proposed, 0);
-    for (const AcceptedEntry& accepted : past->accepted) Join(slots, accepted, 1);
+  for (std::size_t i = 0; i < pasts.size(); ++i) {
+    for (const AcceptedEntry& proposed : pasts[i]->proposed) Join(slots, proposed, 0);
+    for (const AcceptedEntry& vote : pasts[i]->accepted) Join(slots, vote, NodeBit(NodeId{i + 1}));
   }
   bool is_any_chosen = false;
   std::vector<Chosen> log;  // the chosen prefix
   for (const auto& [slot, proposals] : slots) {
-    const std::optional<Chosen> chosen = ChosenOf(slot, proposals, pasts.size());
+    const std::optional<Chosen> chosen = ChosenOf(slot, proposals, electorate.VotersOf(slot));
     if (!chosen) continue;
     is_any_chosen = true;
     CheckAskedFor(slot, *chosen->entry);
-    if (slot.value() == log.size() + 1) log.push_back(*chosen);
+    if (slot.value() != log.size() + 1) continue;
+    log.push_back(*chosen);
+    electorate.Pass(*chosen->entry);
   }
   const Applies applies = ApplyAll(log);
   for (std::size_t i = 0; i < pasts.size(); ++i) CheckNode(NodeId{i + 1}, *pasts[i], log, applies);
   return is_any_chosen;
+}
+
+}  // namespace
+
+bool JudgeTogether(const std::vector<const Past*>& pasts) {
+  Electorate all(pasts.size(), std::nullopt);
+  return JudgeSlots(pasts, all);
+}
+
+void JudgeTogether(const std::vector<const Process*>& processes, Electorate electorate) {
+  std::vector<const Past*> pasts;
+  pasts.reserve(processes.size());
+  for (const Process* process : processes) pasts.push_back(&process->past);
+  JudgeSlots(pasts, electorate);
+  NodeBits informed = 0;
+  for (std::size_t i = 0; i < processes.size(); ++i) {
+    const NodeId node{i + 1};
+    if (processes[i]->disk.image.chosen_prefix() >= electorate.orphaned())
+      informed |= NodeBit(node);
+    const bool has_left = processes[i]->node->replica().is_removed();
+    PAXOS_CHECK("INV-21", !has_left || (electorate.dropped() & NodeBit(node)) != 0, node);
+  }
+  PAXOS_CHECK("INV-21", IsMajority(informed, electorate.newest_voters()), electorate.orphaned());
 }
 
 }  // namespace paxos::sim

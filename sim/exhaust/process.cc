@@ -32,9 +32,15 @@ Process::Process(const Process& other)
 
 std::uint64_t Process::Fingerprint(NodeId self, const Relabelling& relabel,
                                    const Membership& voters, Campaigns campaigns) const {
-  const Slot prefix = node->replica().learner().prefix();
-  Fingerprinter fingerprinter(relabel, voters, Viewpoint{self, node->durable(), prefix, campaigns});
-  fingerprinter.Write(self);
+  return Fingerprint({.self = self, .campaigns = campaigns}, relabel, voters);
+}
+
+std::uint64_t Process::Fingerprint(Viewpoint from, const Relabelling& relabel,
+                                   const Membership& voters) const {
+  from.durable = node->durable();
+  from.prefix = node->replica().learner().prefix();
+  Fingerprinter fingerprinter(relabel, voters, from);
+  fingerprinter.Write(from.self);
   fingerprinter.Write(*node);
   fingerprinter.Write(disk.image.ToDurableState());
   if (disk.before) fingerprinter.Write(disk.before->ToDurableState());

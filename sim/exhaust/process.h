@@ -73,6 +73,8 @@ struct Process {
 
   [[nodiscard]] std::uint64_t Fingerprint(NodeId self, const Relabelling& relabel,
                                           const Membership& voters, Campaigns campaigns) const;
+  [[nodiscard]] std::uint64_t Fingerprint(Viewpoint from, const Relabelling& relabel,
+                                          const Membership& voters) const;
 
   std::unique_ptr<Node> node{};
   Instant now{};

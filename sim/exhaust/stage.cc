@@ -36,19 +36,21 @@ ExhaustStage::ExhaustStage(const ExhaustBounds& bounds, Doctored doctored, NodeI
                            ExhaustWire& wire)
     : bounds_(bounds), doctored_(doctored), wire_(wire) {
   options_.self = self;
-  options_.membership = Voters(bounds.nodes);
+  options_.membership = Voters(bounds.nodes - bounds.joiners);
+  options_.has_joined = !options_.membership.Lists(self);
   options_.seed = self.value();
   options_.life = self.value();
   options_.introductions_max = Duration{};  // no disk forgets here
   options_.alpha = bounds.alpha();
   options_.covered_log_bytes = 0;  // nothing is kept for the sake of peers
   if (bounds.snapshots > 0) options_.levels.core = kSnapshotLevel;
+  if (bounds.joiners > 0) options_.levels.core = kMembersLevel;
 }
 
 Process ExhaustStage::First() {
   Process process;
   on_ = &process;
-  if (bounds_.snapshots > 0) BeginAtSnapshotLevel();
+  if (KeepsSnapshots()) BeginAtSnapshotLevel();
   Start();
   return process;
 }
@@ -63,8 +65,8 @@ void ExhaustStage::Start() {
   const Status started = on_->node->Start(on_->now);
   PAXOS_CHECK("INV-24", started.ok(), options_.self, started.ToString());
   is_starting_ = false;
-  if (bounds_.snapshots == 0) return;
-  for (const NodeId peer : options_.membership.voters())
+  if (!KeepsSnapshots()) return;
+  for (NodeId peer{1}; peer.value() <= bounds_.nodes; peer = NodeId{peer.value() + 1})
     if (peer != options_.self) on_->node->OnPeerLevels(peer, options_.levels);
 }
 
@@ -108,6 +110,15 @@ StepMarks ExhaustStage::Take(Process& process, const ExhaustStep& step, std::str
   JudgeWindow(options_, process);
   LookAtRole(led_before, was_idle || step.act != Act::kDeliver);
   return marks_;
+}
+
+void ExhaustStage::Give(Process& process, const std::function<void(Node&)>& input,
+                        std::string* story) {
+  on_ = &process;
+  story_ = story;
+  input(*process.node);
+  Finish({options_.self, Act::kBeat, {}});
+  JudgeWindow(options_, process);
 }
 
 void ExhaustStage::Do(const ExhaustStep& step) {
@@ -230,6 +241,7 @@ void ExhaustStage::Send(Envelope envelope) {
     past.round_now = std::max(past.round_now, on_->disk.image.ballot_used().round);
   if (const auto* accept = std::get_if<Accept>(&envelope.message))
     Past::Remember({accept->slot, accept->ballot, accept->entry}, &past.proposed);
+  if (bounds_.joiners > 0) return sent_.push_back(wire_.Intern(WithoutDisks(std::move(envelope))));
   if (bounds_.traffic == ExhaustTraffic::kAll) return PutOnTheWire(envelope);
   if (const auto decisive = Decisive(std::move(envelope))) PutOnTheWire(*decisive);
 }
@@ -265,6 +277,15 @@ void ExhaustStage::OnProposal(const Done& outcome, const std::optional<std::stri
     JudgeAnswer(options_.self, *on_, *chosen);
   }
   if (std::holds_alternative<Superseded>(outcome)) marks_.Add(Sometimes::kSuperseded);
+}
+
+void ExhaustStage::OnRead(const Done& outcome) {
+  Say([&] { return " answers " + ToText(outcome); });
+  if (const auto* ready = std::get_if<ReadReady>(&outcome)) JudgeRead(options_.self, *ready);
+}
+
+void ExhaustStage::OnRemoved() {
+  Say([] { return std::string(" is removed"); });
 }
 
 void ExhaustStage::OnRole() {

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "sim/exhaust/exhaust.h"
@@ -41,6 +42,11 @@ class ExhaustStage final : private Storage,
   // Carries out `step` on `process`. Writes what is seen to `story`, if there is one.
   StepMarks Take(Process& process, const ExhaustStep& step, std::string* story = nullptr);
 
+  // Like Take, for an input that is no step of exhaust.h.
+  void Give(Process& process, const std::function<void(Node&)>& input, std::string* story);
+  // Where members change: what was sent since the last call, in order. Process::sent stays empty.
+  std::vector<MessageId> TakeSent() { return std::exchange(sent_, {}); }
+
   // [INV-21] Votes and promises of a node that nobody lists leave `process` as it is.
   void JudgeStranger(const Process& process);
 
@@ -51,7 +57,9 @@ class ExhaustStage final : private Storage,
                                               std::size_t bytes_max) override;
   void Write(std::vector<Record> batch, PersistSeq seq) override;
   // ---- its snapshots (stage_snapshots.cc)
-  [[nodiscard]] bool KeepsSnapshots() const override { return bounds_.snapshots > 0; }
+  [[nodiscard]] bool KeepsSnapshots() const override {
+    return options_.levels.core >= kSnapshotLevel;
+  }
   void SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenState> state) override;
   void ReceiveSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
                        std::string part) override;
@@ -67,7 +75,9 @@ class ExhaustStage final : private Storage,
   Status Restore(std::string_view snapshot) override;
   // ---- NodeEvents
   void OnProposal(const Done& outcome, const std::optional<std::string>& reply) override;
+  void OnRead(const Done& outcome) override;
   void OnRole() override;
+  void OnRemoved() override;
   void OnFailed(const Status& why) override;
   void OnSnapshotLost(const Status& why) override { OnFailed(why); }
 
@@ -103,6 +113,7 @@ class ExhaustStage final : private Storage,
   StepMarks marks_;        // of the step
   bool is_starting_ = false;
   std::deque<std::function<void(Node&)>> files_;  // what is to be said of them
+  std::vector<MessageId> sent_;
   std::string* story_ = nullptr;
 };
 

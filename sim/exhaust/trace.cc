@@ -6,9 +6,7 @@
 #include "sim/exhaust/judge.h"
 
 namespace paxos::sim {
-namespace {
 
-// "Accept ballot=1.1 slot=1 prefix=0": the kind and the leading fields that are plain.
 std::string PatternOf(const Message& message) {
   const std::string text = ToText(message);
   std::string pattern = text.substr(0, text.find('{'));
@@ -22,6 +20,8 @@ std::string PatternOf(const Message& message) {
   }
   return pattern;
 }
+
+namespace {
 
 std::string NextCommandOf(const Process& leader, NodeId node) {
   return CommandOf(node, leader.node->replica().proposer().leading()->next_slot);
@@ -64,8 +64,9 @@ std::string TraceText(const ExhaustBounds& bounds, ExhaustNodes& nodes,
   std::vector<Process> cluster;
   for (std::size_t i = 1; i <= bounds.nodes; ++i)
     cluster.emplace_back(nodes.ProcessOf(nodes.First(NodeId{i})));
-  std::string text =
-      "> nodes " + std::to_string(bounds.nodes) + " alpha=" + std::to_string(bounds.alpha()) + "\n";
+  std::string text = "> nodes " + std::to_string(bounds.nodes) +
+                     " alpha=" + std::to_string(bounds.alpha()) +
+                     (bounds.snapshots > 0 ? " level=2\n" : "\n");
   for (std::size_t i = 0; i < path.size(); ++i) {
     Process& process = cluster[path[i].node.value() - 1];
     text += "> " + LineOf(nodes.wire(), process, path, i) + "\n";

@@ -1,18 +1,22 @@
 #include "sim/exhaust/wire.h"
 
+#include <utility>
+
 #include "paxos/check.h"
 #include "paxos/codec/archive.h"
 
 namespace paxos::sim {
 
+Envelope WithoutDisks(Envelope envelope) {
+  envelope.durable = PersistSeq{};
+  if (auto* heartbeat = std::get_if<Heartbeat>(&envelope.message)) heartbeat->durable.clear();
+  return envelope;
+}
+
 std::optional<Envelope> Decisive(Envelope envelope) {
   if (std::holds_alternative<HeartbeatAck>(envelope.message)) return std::nullopt;
-  envelope.durable = PersistSeq{};
-  if (auto* heartbeat = std::get_if<Heartbeat>(&envelope.message)) {
-    heartbeat->round = 1;
-    heartbeat->durable.clear();
-  }
-  return envelope;
+  if (auto* heartbeat = std::get_if<Heartbeat>(&envelope.message)) heartbeat->round = 1;
+  return WithoutDisks(std::move(envelope));
 }
 
 MessageId ExhaustWire::Intern(const Envelope& envelope) {

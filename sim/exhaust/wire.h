@@ -17,6 +17,8 @@ using MessageId = StrongId<struct ExhaustMessageTag, std::uint32_t>;
 // What ExhaustStep::Pack has room for.
 inline constexpr std::uint32_t kExhaustMessagesMax = std::uint32_t{1} << 26;
 
+// Without what it says about how far disks are.
+Envelope WithoutDisks(Envelope envelope);
 // What is decisive of a message (see ExhaustTraffic); none if nothing is.
 std::optional<Envelope> Decisive(Envelope envelope);
 

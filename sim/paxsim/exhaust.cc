@@ -64,8 +64,16 @@ std::vector<Planned> SearchesOf(const ExhaustCommand& command) {
       return OnDemand();
     case ExhaustSet::kGiven:
       return {{command.bounds}};
+    case ExhaustSet::kGivenChange:
+      break;
   }
   return {};
+}
+
+std::vector<ChangeBounds> ChangesOf(const ExhaustCommand& command) {
+  if (command.set == ExhaustSet::kGivenChange) return {command.change};
+  if (command.set != ExhaustSet::kPerChange) return {};
+  return {{.alpha = 2, .campaigns = 1, .splits = 1}};
 }
 
 std::string BoundsText(const ExhaustBounds& b) {
@@ -86,8 +94,9 @@ class Watch {
 
   Search Look(const ExhaustProgress& p) {
     if (line_.IsDue()) {
-      line_.Show(fmt::format("{:>12} states, {:>8}/s, depth {:>3}, {:>10} wide", p.states,
-                             PerSecond(p.states, elapsed()), p.depth, p.frontier));
+      line_.Show(fmt::format("{:>12} states, {:>8}/s, depth {:>3}{}", p.states,
+                             PerSecond(p.states, elapsed()), p.depth,
+                             p.frontier == 0 ? "" : fmt::format(", {:>10} wide", p.frontier)));
     }
     return SteadyClock::now() < end_ ? Search::kGoesOn : Search::kStops;
   }
@@ -143,6 +152,32 @@ bool Print(const ExhaustBounds& bounds, const ExhaustReport& report, millisecond
   return false;
 }
 
+bool Print(const ChangeBounds& b, const ChangeReport& report, milliseconds elapsed) {
+  fmt::print("{}, alpha {}, {} campaigns, {} splits, {} crashes, {} losses\n", ShortText(b.story),
+             b.alpha, b.campaigns, b.splits, b.crashes, b.losses);
+  fmt::print("  {}: {} states in {:.1f} s ({}/s), depth {}\n",
+             report.is_complete ? "complete" : "NOT complete", report.reached.states,
+             static_cast<double>(elapsed.count()) / 1000, PerSecond(report.reached.states, elapsed),
+             report.reached.depth);
+  for (const auto& [what, count] : report.seen) fmt::print("  {:>12} {}\n", count, ShortText(what));
+  if (!report.violation) return true;
+  fmt::print("FAILED [{}] after {} steps:\n{}", report.violation->tag, report.trace_steps,
+             report.trace);
+  return false;
+}
+
+bool RunChange(const ChangeBounds& bounds, std::uint64_t states_max, SteadyClock::time_point end) {
+  Watch watch(end);
+  const ChangeReport report =
+      ExhaustChange({.bounds = bounds,
+                     .states_max = states_max,
+                     .on_progress = [&watch](const ExhaustProgress& p) { return watch.Look(p); }});
+  watch.Clear();
+  const bool is_sound = Print(bounds, report, watch.elapsed());
+  std::fflush(stdout);
+  return is_sound;
+}
+
 }  // namespace
 
 bool RunExhaust(const ExhaustCommand& command) {
@@ -165,7 +200,9 @@ bool RunExhaust(const ExhaustCommand& command) {
     if (!Print(planned.bounds, report, watch.elapsed())) return false;
     std::fflush(stdout);
   }
-  return true;
+  return std::ranges::all_of(ChangesOf(command), [&](const ChangeBounds& bounds) {
+    return RunChange(bounds, command.states_max, end);
+  });
 }
 
 }  // namespace paxos::sim

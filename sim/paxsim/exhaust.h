@@ -4,6 +4,7 @@
 #include <chrono>
 #include <optional>
 
+#include "sim/exhaust/changes.h"
 #include "sim/exhaust/exhaust.h"
 
 namespace paxos::sim {
@@ -13,11 +14,13 @@ enum class ExhaustSet : std::uint8_t {
   kPerChange,  // what every change is checked against
   kLong,       // on demand: hours, and a few GiB
   kGiven,
+  kGivenChange,
 };
 
 struct ExhaustCommand {
   ExhaustSet set = ExhaustSet::kPerChange;
   ExhaustBounds bounds{};  // kGiven
+  ChangeBounds change{};   // kGivenChange
   std::uint64_t states_max = UINT64_MAX;
   std::optional<std::chrono::seconds> time_limit{};  // of all searches together
 };

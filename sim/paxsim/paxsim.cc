@@ -30,6 +30,7 @@ struct Arguments {
   std::string file{};
   std::uint64_t order_steps = kOrderStepsMax;
   ExhaustCommand exhaust{};
+  std::string change{};
   bool is_long = false;
   bool has_instant_disks = false;
   int time_limit = 0;
@@ -52,10 +53,31 @@ int RunExhaust(const CLI::App& exhaust, Arguments& arguments) {
                         0;
   if (arguments.is_long) arguments.exhaust.set = ExhaustSet::kLong;
   if (is_given) arguments.exhaust.set = ExhaustSet::kGiven;
+  if (!arguments.change.empty()) arguments.exhaust.set = ExhaustSet::kGivenChange;
+  if (arguments.change == "grow-and-shrink")
+    arguments.exhaust.change.story = ChangeStory::kGrowAndShrink;
   if (arguments.has_instant_disks) arguments.exhaust.bounds.disks = ExhaustDisks::kInstant;
   if (arguments.time_limit > 0)
     arguments.exhaust.time_limit = std::chrono::seconds{arguments.time_limit};
   return RunExhaust(arguments.exhaust) ? 0 : kFound;
+}
+
+void AddChangeOfMembers(CLI::App& exhaust, Arguments& arguments) {
+  CLI::Option* change =
+      exhaust.add_option("--change", arguments.change, "members change 3 -> 4 -> 3, in this way")
+          ->check(CLI::IsMember({"replace", "grow-and-shrink"}));
+  for (const char* other : {"--nodes", "--ballots", "--slots", "--crashes", "--beats",
+                            "--snapshots", "--window", "--instant-disks", "--long"})
+    change->excludes(other);
+  const auto add = [&](const char* name, std::uint32_t& bound, const char* help) {
+    return exhaust.add_option(name, bound, help)->capture_default_str()->needs(change);
+  };
+  ChangeBounds& bounds = arguments.exhaust.change;
+  add("--alpha", bounds.alpha, "slots until a configuration is in force")->check(CLI::Range(1, 8));
+  add("--campaigns", bounds.campaigns, "that nothing called for");
+  add("--splits", bounds.splits, "of the network into two sides");
+  add("--restarts", bounds.crashes, "crashes, after which the node starts again");
+  add("--losses", bounds.losses, "of single messages");
 }
 
 void AddExhaust(CLI::App& app, Arguments& arguments, Actions& actions) {
@@ -74,6 +96,7 @@ void AddExhaust(CLI::App& app, Arguments& arguments, Actions& actions) {
   exhaust.add_flag("--long", arguments.is_long, "the searches that take hours, instead of these");
   exhaust.add_option("--states", arguments.exhaust.states_max, "stop after so many states");
   exhaust.add_option("--time-limit", arguments.time_limit, "stop after so many seconds");
+  AddChangeOfMembers(exhaust, arguments);
   exhaust.footer("Without bounds: the searches that every change goes through.");
   actions[&exhaust] = [&exhaust, &arguments] { return RunExhaust(exhaust, arguments); };
 }

@@ -1,5 +1,6 @@
-// Bytes as the inputs of three nodes: which message arrives, is lost or comes twice, whose disk
-// finishes, who crashes, and how time passes. No two nodes may apply different commands [C1, C2].
+// Bytes as the inputs of three founders and a node that may join: which message arrives, is lost or
+// comes twice, whose disk finishes, who crashes, how time passes, and what an operator asks for. No
+// two nodes may apply different commands [C1, C2, M1].
 #include <array>
 #include <deque>
 #include <memory>
@@ -13,7 +14,8 @@ namespace {
 
 using namespace paxos;
 
-constexpr std::uint64_t kNodes = 3;
+constexpr std::uint64_t kNodes = 4;
+constexpr NodeId kJoiner{kNodes};
 
 struct Shared final : Transport {
   void Send(Envelope envelope) override { in_flight.push_back(std::move(envelope)); }
@@ -63,15 +65,20 @@ struct Process final : StateMachine, NodeEvents {
 
 enum class Act : std::uint8_t { kFlow, kDeliver, kRepeat, kLose, kWrite, kWait, kPropose, kCrash };
 constexpr std::uint8_t kActs = 8;
+// From this choice on, kPropose is an operator's request: see Operate.
+constexpr std::size_t kFirstRequest = 16;
 
-class Three {
+class Four {
  public:
-  Three() {
+  Four() {
     for (auto& disk : disks_) disk = std::make_shared<storage::MemoryDisk>();
     for (std::size_t i = 0; i < kNodes; ++i) Start(i);
   }
 
   [[nodiscard]] const std::string& longest() const { return shared_.longest; }
+  [[nodiscard]] bool IsRemoved(std::size_t i) const {
+    return processes_.at(i)->node.replica().is_removed();
+  }
 
   // `choice` picks the node or the message.
   void Do(Act act, std::size_t choice) {
@@ -84,6 +91,8 @@ class Three {
     } else if (act == Act::kWait) {
       shared_.now += std::chrono::milliseconds{choice * choice};
       process.node.OnTime(shared_.now);
+    } else if (act == Act::kPropose && choice >= kFirstRequest) {
+      for (const auto& each : processes_) Operate(each->node, choice - kFirstRequest);
     } else if (act == Act::kPropose) {
       ++count_;
       process.node.Propose(shared_.now, ProposalId{count_}, std::to_string(count_) + ",");
@@ -96,6 +105,18 @@ class Three {
   }
 
  private:
+  // Four requests about each node. Only a leader heeds them.
+  void Operate(Node& node, std::size_t request) const {
+    const NodeId about{request % kNodes + 1};
+    const NodeId replaced = about == kJoiner ? NodeId{} : about;
+    const std::array<MemberChange, 3> changes = {
+        AddMember{{.node = kJoiner, .replaces = replaced}}, RemoveMember{about},
+        UpdateMember{.node = about, .priority = static_cast<std::uint32_t>(count_ % 2)}};
+    if (request / kNodes < changes.size())
+      node.ChangeMembers(shared_.now, changes.at(request / kNodes));
+    else
+      node.HandOver(shared_.now, about);
+  }
   void Start(std::size_t i) {
     ReplicaOptions options{.self = NodeId{i + 1},
                            .membership = Membership({NodeId{1}, NodeId{2}, NodeId{3}}),
@@ -103,6 +124,7 @@ class Three {
                            .seed = ++count_,
                            .life = count_};
     options.alpha = 2;
+    options.has_joined = options.self == kJoiner;
     options.introductions_max = {};
     options.snapshot_log_bytes = 1;
     options.covered_log_bytes = 0;
@@ -126,36 +148,42 @@ class Three {
   std::uint64_t count_ = 0;
 };
 
-// Returns what was applied.
-std::string RunActs(std::string_view bytes) {
+std::unique_ptr<Four> RunActs(std::string_view bytes) {
   constexpr std::size_t kActsMax = 1000;
-  Three three;
+  auto four = std::make_unique<Four>();
   for (const char byte : bytes.substr(0, kActsMax)) {
     const auto bits = static_cast<std::uint8_t>(byte);
-    three.Do(static_cast<Act>(bits % kActs), bits / kActs);
+    four->Do(static_cast<Act>(bits % kActs), bits / kActs);
   }
-  return three.longest();
+  return four;
 }
 
-// Each node in turn is elected, and has commands chosen.
-Seeds Elections() {
-  const auto act = [](Act what, int choice) {
-    return static_cast<char>(static_cast<int>(what) + kActs * choice);
-  };
-  const std::string flow(12, act(Act::kFlow, 0));
-  std::string acts;
-  for (int node = 0; node < 3; ++node) {
-    acts += act(Act::kWait, 27 + node) + flow + act(Act::kWait, 9 + node) + flow;
-    acts += std::string(3, act(Act::kPropose, node)) + flow + act(Act::kCrash, node);
+char ByteOf(Act act, std::size_t choice) {
+  return static_cast<char>(static_cast<std::size_t>(act) + kActs * choice);
+}
+
+// In the first, each founder in turn is elected and has commands chosen. In the second, the leader
+// is replaced.
+Seeds Stories() {
+  const std::string flow(12, ByteOf(Act::kFlow, 0));
+  const auto elect = [&](std::size_t node) { return ByteOf(Act::kWait, 28 + node) + flow; };
+  const auto beat = [&](std::size_t node) { return ByteOf(Act::kWait, 8 + node) + flow; };
+  std::string elections;
+  for (std::size_t node = 0; node < 3; ++node) {
+    elections += elect(node) + beat(node) + std::string(3, ByteOf(Act::kPropose, node));
+    elections += flow + ByteOf(Act::kCrash, node);
   }
-  PAXOS_CHECK("FUZZ", !RunActs(acts).empty());
-  return {acts};
+  PAXOS_CHECK("FUZZ", !RunActs(elections)->longest().empty());
+  std::string replacement = elect(0) + beat(0) + beat(0) + ByteOf(Act::kPropose, kFirstRequest);
+  for (int i = 0; i < 8; ++i) replacement += beat(0) + beat(1);
+  PAXOS_CHECK("FUZZ", RunActs(replacement)->IsRemoved(0));
+  return {elections, replacement};
 }
 
 }  // namespace
 
 std::vector<Target> CoreTargets() {
-  return {{"core", [](std::string_view bytes) { RunActs(bytes); }, Elections}};
+  return {{"core", [](std::string_view bytes) { RunActs(bytes); }, Stories}};
 }
 
 }  // namespace fuzz

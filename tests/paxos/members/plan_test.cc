@@ -92,6 +92,14 @@ TEST_F(PlanTest, AReplacementThatIsAskedForAgainSaysHowFarItIs) {
   EXPECT_FALSE(proposed_);
 }
 
+TEST_F(PlanTest, M1_AnAdditionIsNotDoneBeforeTheNewVotersHaveStoredIt) {
+  Finish(Adding(n4));
+  Situation early = Now();
+  early.is_settled = false;
+  EXPECT_EQ(Said(PlanChange(Adding(n4), early).answer),
+            "under way: the voters are storing that node 4 votes");
+}
+
 TEST_F(PlanTest, AnAdditionStaysDoneDuringTheNextChange) {
   Finish(Adding(n4));
   Ask(Adding(n5));
