@@ -68,6 +68,7 @@ class LoadClient final : public ConnectionUser {
   // Closes the session, once idle.
   void Close();
   void OnTime();
+  void SetServers(const std::vector<std::string>& addresses) { client_.SetServers(addresses); }
   // What SIGSTOP and SIGCONT do to a process, for one of the clients that share this one: in
   // between it sends nothing, and what arrives for it waits.
   void Stop() { is_stopped_ = true; }

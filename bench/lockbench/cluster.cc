@@ -29,12 +29,6 @@ namespace {
 // Makes servers save their state whenever the log has grown by 512 KiB.
 constexpr const char* kLogMaxWithFaults = "4MiB";
 
-std::vector<std::string> FreeAddresses(std::size_t count) {
-  std::vector<std::string> addresses;
-  for (const int port : FreePorts(count)) addresses.push_back("127.0.0.1:" + std::to_string(port));
-  return addresses;
-}
-
 Result<std::string> MakeDirectory(const std::string& parent) {
   std::string path = parent + "/lockbench-XXXXXX";
   if (::mkdtemp(path.data()) == nullptr)
@@ -58,15 +52,8 @@ Result<Cluster> Cluster::Start(const ClusterOptions& options) {
   auto directory = MakeDirectory(options.parent_directory);
   if (!directory) return directory.error();
   Cluster cluster(options, *std::move(directory));
-  const auto addresses = FreeAddresses(3 * std::size_t{options.nodes});
-  if (addresses.size() < 3 * std::size_t{options.nodes})
-    return Status(ErrorCode::kIo, "no free ports on 127.0.0.1");
-  for (std::size_t i = 0; i < options.nodes; ++i) {
-    const std::string& reached_at = addresses[3 * i];
-    const std::string& listens_at = options.with_faults ? addresses[3 * i + 1] : reached_at;
-    cluster.nodes_.push_back(
-        {"n" + std::to_string(i + 1), reached_at, listens_at, addresses[3 * i + 2], {}});
-  }
+  for (std::size_t i = 0; i < options.nodes; ++i)
+    if (Status status = cluster.AddNode(); !status.ok()) return status;
   Status status = cluster.Create();
   for (std::size_t node = 0; status.ok() && node < cluster.size(); ++node)
     status =
@@ -82,6 +69,23 @@ Cluster::~Cluster() {
   if (!directory_.empty() && !is_kept_) std::filesystem::remove_all(directory_, ignored);
 }
 
+Status Cluster::AddNode() {
+  constexpr std::size_t kPortsAtOnce = 15;
+  if (spare_ports_.size() < 3) spare_ports_ = FreePorts(kPortsAtOnce);
+  if (spare_ports_.size() < 3) return {ErrorCode::kIo, "no free ports on 127.0.0.1"};
+  const auto take_address = [&] {
+    const int port = spare_ports_.back();
+    spare_ports_.pop_back();
+    return "127.0.0.1:" + std::to_string(port);
+  };
+  Node& node = nodes_.emplace_back();
+  node.member_name = node.name = "n" + std::to_string(nodes_.size());
+  node.peer_address = take_address();
+  node.peer_port = with_faults_ ? take_address() : node.peer_address;
+  node.client_address = take_address();
+  return Status::Ok();
+}
+
 Status Cluster::Create() {
   std::vector<std::string> genesis{"genesis", "--out", File("cluster.json")};
   for (const Node& node : nodes_) {
@@ -89,10 +93,12 @@ Status Cluster::Create() {
     genesis.push_back(node.name + "=" + node.peer_address + "," + node.client_address);
   }
   Status status = RunToEnd(genesis);
-  for (const Node& node : nodes_) {
+  for (Node& node : nodes_) {
     if (!status.ok()) break;
     status = RunToEnd(
         {"init", "--cluster", File("cluster.json"), "--name", node.name, "--dir", File(node.name)});
+    if (const auto identity = paxos::storage::ReadIdentity(File(node.name)))
+      node.id = identity->node;
   }
   return status;
 }
@@ -116,8 +122,8 @@ void Cluster::Kill(std::size_t node) {
 
 Status Cluster::Launch(std::size_t node, const std::string& lockd) {
   const std::string& name = nodes_[node].name;
-  std::vector<std::string> command{lockd,   "run",     "--cluster", File("cluster.json"),
-                                   "--dir", File(name)};
+  std::vector<std::string> command = WordsToStart(node);
+  command.insert(command.begin(), lockd);
   if (with_faults_) {
     SetDisk(node, DiskState::kFine);
     const std::vector<std::string> environment{
@@ -142,18 +148,12 @@ void Cluster::SetDisk(std::size_t node, DiskState state) const {
   file.put(static_cast<char>(state));
 }
 
-Result<std::vector<PeerProxy::Server>> Cluster::peers() const {
-  std::vector<PeerProxy::Server> servers;
-  for (const Node& node : nodes_) {
-    const auto identity = paxos::storage::ReadIdentity(File(node.name));
-    const auto reached_at = paxos::net::ParseAddress(node.peer_address);
-    const auto listens_at = paxos::net::ParseAddress(node.peer_port);
-    if (!identity) return identity.error();
-    if (!reached_at) return reached_at.error();
-    if (!listens_at) return listens_at.error();
-    servers.push_back({identity->node, *reached_at, *listens_at});
-  }
-  return servers;
+Result<PeerProxy::Server> Cluster::peer(std::size_t node) const {
+  const auto reached_at = paxos::net::ParseAddress(nodes_[node].peer_address);
+  const auto listens_at = paxos::net::ParseAddress(nodes_[node].peer_port);
+  if (!reached_at) return reached_at.error();
+  if (!listens_at) return listens_at.error();
+  return PeerProxy::Server{nodes_[node].id, *reached_at, *listens_at};
 }
 
 Status Cluster::StopAll() {
@@ -171,7 +171,8 @@ Status Cluster::StopAll() {
 
 std::vector<std::string> Cluster::endpoints() const {
   std::vector<std::string> endpoints;
-  for (const Node& node : nodes_) endpoints.push_back(node.client_address);
+  for (const Node& node : nodes_)
+    if (node.standing != Standing::kGone) endpoints.push_back(node.client_address);
   return endpoints;
 }
 
@@ -184,7 +185,10 @@ std::vector<std::string> Cluster::data_directories() const {
 std::string Cluster::Logs() const {
   std::string logs;
   for (const Node& node : nodes_)
-    logs += "---- " + node.name + "\n" + EndOfFile(File(node.name + ".log"));
+    if (node.standing != Standing::kGone)
+      logs += "---- " + node.name + "\n" + EndOfFile(File(node.name + ".log"));
+  if (const std::string said = EndOfFile(File("lockctl.log")); !said.empty())
+    logs += "---- lockctl\n" + said;
   return logs;
 }
 

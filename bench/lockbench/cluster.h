@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,17 @@ struct ClusterOptions {
   std::string first_lockd{};  // what each server runs until its first Restart; empty: `lockd`
 };
 
+// Where a server stands in a run that changes members.
+enum class Standing : std::uint8_t {
+  kMember,
+  kStarting,  // `lockd join` runs, and has not made its disk yet
+  kJoining,
+  kLeaving,  // it is being removed or replaced, and will end by itself
+  kDown,     // a member that is kept from running
+  kGone,
+};
+
+// Nodes are numbered in the order in which they came, and keep their numbers when others go.
 class Cluster {
  public:
   // Makes the cluster file and the disks, and starts the nodes; they need a moment to elect.
@@ -33,7 +45,10 @@ class Cluster {
   Cluster& operator=(Cluster&&) = delete;
 
   [[nodiscard]] std::size_t size() const { return nodes_.size(); }
-  // Clients' addresses, by node.
+  // The nodes that run, unless they are struck.
+  [[nodiscard]] std::vector<std::size_t> present() const;
+  [[nodiscard]] bool IsPresent(std::size_t node) const;
+  // Clients' addresses of the nodes that are not gone.
   [[nodiscard]] std::vector<std::string> endpoints() const;
   [[nodiscard]] const std::string& directory() const { return directory_; }
   void KeepDirectory() { is_kept_ = true; }
@@ -50,9 +65,31 @@ class Cluster {
   // SIGTERM to all; kInternal if one ends in another way than by its own will.
   paxos::Status StopAll();
   void SetDisk(std::size_t node, DiskState state) const;
-  [[nodiscard]] paxos::Result<std::vector<PeerProxy::Server>> peers() const;
+  [[nodiscard]] paxos::Result<PeerProxy::Server> peer(std::size_t node) const;
   // What went wrong, if nodes have ended that should run: the end of each one's log.
   [[nodiscard]] std::string Logs() const;
+
+  // ---- members that change (members/joining.cc)
+  // Starts a new node with `lockd join`, as node size() - 1. If the one that it replaces is gone,
+  // it takes that one's name and addresses, as a machine with a new disk does.
+  paxos::Status Join(std::optional<std::size_t> replaces);
+  // Whether a node that is starting has made its disk. Then it has an id, and is joining.
+  bool HasMadeItsDisk(std::size_t node);
+  void SetStanding(std::size_t node, Standing standing) { nodes_[node].standing = standing; }
+  [[nodiscard]] Standing standing(std::size_t node) const { return nodes_[node].standing; }
+  // Whether the change that it takes part in explains this exit code.
+  [[nodiscard]] bool MayEndWith(std::size_t node, int exit_code) const;
+  // What it says goes to the file `lockctl.log`, which Logs shows.
+  [[nodiscard]] paxos::Result<Process> StartLockctl(const std::vector<std::string>& words) const;
+  // "n4": of its directory and its log.
+  [[nodiscard]] const std::string& name(std::size_t node) const { return nodes_[node].name; }
+  [[nodiscard]] const std::string& member_name(std::size_t node) const {
+    return nodes_[node].member_name;
+  }
+  [[nodiscard]] paxos::NodeId id(std::size_t node) const { return nodes_[node].id; }
+  [[nodiscard]] const std::string& endpoint(std::size_t node) const {
+    return nodes_[node].client_address;
+  }
 
   [[nodiscard]] double cpu_seconds() const;
   [[nodiscard]] double cpu_seconds(std::size_t node) const {
@@ -69,11 +106,19 @@ class Cluster {
     std::string peer_address{};  // where others reach it
     std::string peer_port{};     // where it listens for them
     std::string client_address{};
+    std::string member_name{};
+    paxos::NodeId id{};
+    Standing standing = Standing::kMember;
+    bool is_founder = true;
+    std::optional<std::size_t> replaces{};
     Process process{};
   };
 
   Cluster(const ClusterOptions& options, std::string directory);
+  paxos::Status AddNode();
   paxos::Status Create();
+  [[nodiscard]] std::vector<std::string> WordsToStart(std::size_t node) const;
+  [[nodiscard]] std::string EndpointList() const;
   paxos::Status Launch(std::size_t node, const std::string& lockd);
   paxos::Status RunToEnd(const std::vector<std::string>& arguments) const;
   [[nodiscard]] std::string File(const std::string& name) const { return directory_ + "/" + name; }
@@ -82,6 +127,7 @@ class Cluster {
   bool with_faults_;
   std::string directory_;
   std::vector<Node> nodes_;
+  std::vector<int> spare_ports_;
   bool is_kept_ = false;
 };
 

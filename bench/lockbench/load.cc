@@ -17,7 +17,7 @@ Load::Load(paxos::net::Runtime& runtime, const LoadOptions& options, const MakeS
       alarm_of_(options.clients, paxos::kNever) {
   figures_.operations.resize(options.clients);
   LoadClient::Options client{
-      .number = 0, .client = {}, .ttl = options.ttl, .observer = options.observer};
+      .number = 0, .client = options.client, .ttl = options.ttl, .observer = options.observer};
   client.client.endpoints = options.endpoints;
   if (options.rate > 0)
     client.interval = std::chrono::duration_cast<Duration>(
@@ -70,6 +70,10 @@ bool Load::RunUntilAll(bool (LoadClient::*is_so)() const, Duration at_most) {
                        [&](const auto& client) { return (client.get()->*is_so)(); });
   };
   return runtime_.RunUntil(all_are, at_most);
+}
+
+void Load::SetServers(const std::vector<std::string>& addresses) {
+  for (const auto& client : clients_) client->SetServers(addresses);
 }
 
 LoadClient* Load::FindHolder() {

@@ -23,6 +23,7 @@ struct LoadOptions {
   std::uint64_t seed = 0;            // of the first client; the others' differ from it
   double rate = 0;                   // operations per second, of all clients; 0: as fast as it goes
   LoadObserver* observer = nullptr;  // or none
+  lockservice::ClientOptions client{};  // but for its endpoints and its seed
 };
 
 // What was done between StartMeasuring and StopMeasuring.
@@ -49,6 +50,9 @@ class Load final : public LoadEvents, public paxos::net::TurnHandler {
   void StopMeasuring();
   bool FinishOperations(paxos::Duration at_most);
   bool CloseSessions(paxos::Duration at_most);
+
+  // Tells the clients of new members. The shipped shell asks the servers for them instead.
+  void SetServers(const std::vector<std::string>& addresses);
 
   // A client that works under a lock at this moment, or null.
   [[nodiscard]] LoadClient* FindHolder();

@@ -6,6 +6,7 @@
 //   lockbench --spawn 3 --nemesis kill-leader          kills the leader 20 times, checks everything
 //   lockbench --spawn 3 --nemesis all                  the same with all that it can do to servers
 //   lockbench --spawn 3 --nemesis all --updates 100000 and counts the lost updates of a store
+//   lockbench --spawn 3 --members all --nemesis all    changes the members while it strikes
 //   lockbench --spawn 3 --mass sessions                what 100,000 sessions cost
 //
 // Exit codes: 0; 64 usage; 69 the cluster does not serve; 70 lockcheck found a violation, or a
@@ -68,6 +69,8 @@ struct Flags {
   std::uint32_t updater = 0;
   std::string mass{};
   std::uint32_t count = 100'000;
+  std::vector<std::string> members{};
+  std::uint32_t repeat = 1;
 };
 
 int g_interrupted_by = 0;  // a signal; set by the loop, not by a signal handler
@@ -129,7 +132,7 @@ int RunWorkloads(paxos::net::Runtime& runtime, const Flags& flags, const Cluster
   return 0;
 }
 
-int RunMass(paxos::net::Runtime& runtime, const Flags& flags, const Cluster& cluster) {
+int RunMass(paxos::net::Runtime& runtime, const Flags& flags, Cluster& cluster) {
   const LoadOptions load{.endpoints = cluster.endpoints(),
                          .conns = flags.conns,
                          .ttl = milliseconds{flags.ttl_ms},
@@ -137,8 +140,8 @@ int RunMass(paxos::net::Runtime& runtime, const Flags& flags, const Cluster& clu
                          .rate = flags.rate};
   const auto measured =
       std::chrono::ceil<milliseconds>(std::chrono::duration<double>(flags.seconds));
-  const auto line =
-      MeasureMass(runtime, cluster, {flags.mass, flags.count, load, measured, IsInterrupted});
+  const auto line = MeasureMass(
+      runtime, cluster, {flags.mass, flags.count, load, measured, IsInterrupted, flags.repeat});
   if (IsInterrupted()) return Fail(128 + g_interrupted_by, "interrupted");
   if (!line) return Fail(kUnreachable, line.error().message());
   std::cout << *line << std::endl;
@@ -160,6 +163,8 @@ int RunStrikes(paxos::net::Runtime& runtime, const Flags& flags, Cluster& cluste
   options.is_interrupted = IsInterrupted;
   options.updates = flags.updates;
   options.is_fenced = !flags.unfenced;
+  options.changes = ChangesOf(flags.members, flags.spawn);
+  options.repeat = flags.repeat;
   const auto report = RunNemesis(runtime, cluster, options);
   if (IsInterrupted()) return Fail(128 + g_interrupted_by, "interrupted");
   if (!report) return Fail(kUnreachable, report.error().message());
@@ -232,12 +237,24 @@ void DefineUpdatesAndMass(CLI::App& app, Flags& flags) {
       ->needs("--endpoints")
       ->group("");
   app.add_option("--mass", flags.mass, "measure what very many cost, instead of workloads")
-      ->check(CLI::IsMember({"sessions", "expiry", "locks"}))
+      ->check(CLI::IsMember({"sessions", "expiry", "locks", "replace"}))
       ->needs("--spawn")
       ->excludes("--nemesis");
   app.add_option("--count", flags.count, "how many")
       ->check(CLI::Range(1, 1'000'000))
       ->needs("--mass");
+}
+
+void DefineMembers(CLI::App& app, Flags& flags) {
+  app.add_option("--members", flags.members,
+                 "change the members so, instead of workloads; also with --nemesis")
+      ->delimiter(',')
+      ->check(CLI::IsMember(ScenarioNames()))
+      ->needs("--spawn")
+      ->excludes("--mass")
+      ->excludes("--upgrade-from");
+  app.add_option("--repeat", flags.repeat, "with --members or --mass replace: at least so often")
+      ->check(CLI::Range(1, 1000));
 }
 
 int RunOnOwnCluster(paxos::net::Runtime& runtime, const Flags& flags) {
@@ -253,8 +270,8 @@ int RunOnOwnCluster(paxos::net::Runtime& runtime, const Flags& flags) {
     std::cerr << "lockbench: files are in " << cluster->directory() << '\n';
   }
   if (!flags.mass.empty()) return RunMass(runtime, flags, *cluster);
-  return flags.nemesis.empty() ? RunWorkloads(runtime, flags, &*cluster)
-                               : RunStrikes(runtime, flags, *cluster);
+  return flags.nemesis.empty() && flags.members.empty() ? RunWorkloads(runtime, flags, &*cluster)
+                                                        : RunStrikes(runtime, flags, *cluster);
 }
 
 int Main(int argc, char** argv) {
@@ -263,6 +280,7 @@ int Main(int argc, char** argv) {
   app.option_defaults()->always_capture_default();
   Define(app, flags);
   DefineUpdatesAndMass(app, flags);
+  DefineMembers(app, flags);
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
@@ -273,6 +291,8 @@ int Main(int argc, char** argv) {
   if (!flags.nemesis.empty() && flags.spawn < 3)
     return Fail(kUsage,
                 "--nemesis needs --spawn 3 or more: with fewer, one server's end stops all");
+  if ((!flags.members.empty() || flags.mass == "replace") && (flags.spawn < 3 || flags.spawn > 7))
+    return Fail(kUsage, "changes of members need --spawn with 3 to 7 servers");
   for (const std::string& endpoint : flags.endpoints)
     if (const auto address = paxos::net::ParseAddress(endpoint); !address)
       return Fail(kUsage, address.error().message());

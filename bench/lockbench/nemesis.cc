@@ -8,6 +8,7 @@
 #include <iterator>
 #include <memory>
 #include <optional>
+#include <sstream>
 #include <utility>
 
 #include "bench/lockbench/history.h"
@@ -39,6 +40,9 @@ constexpr std::uint64_t kCalmMsMax = 900;
 
 // How long a strike goes on after others have taken over.
 constexpr std::uint64_t kStrikeMsMax = 500;
+
+// From the beginning of a change of members to the strike that comes with it, at random.
+constexpr std::uint64_t kIntoChangeMsMax = 250;
 
 // While most of the servers are up and connected.
 constexpr Duration kAnswerTimeMax = seconds{20};
@@ -111,7 +115,7 @@ class Nemesis {
         options_(options),
         random_(options.seed),
         history_(options.history),
-        watch_(runtime, cluster.endpoints(), random_.Next()),
+        watch_(runtime, cluster.endpoints()),
         striker_(runtime, cluster, watch_),
         load_(runtime, RivalsOf(cluster, options, history_), [&](UserNumber /*number*/) {
           return std::make_unique<RivalScript>(options.locks, random_.Next());
@@ -125,10 +129,17 @@ class Nemesis {
   [[nodiscard]] bool LacksUpdates() const {
     return updaters_ && updaters_->tally().written < options_.updates;
   }
+  Status StartChanges();
+  [[nodiscard]] bool GoesOnAfter(std::uint32_t turns) const;
+  Status TakeTurn(std::uint32_t turn, NemesisReport& report);
+  std::optional<std::size_t> WaitForLeader();
+  [[nodiscard]] bool HasMajority() const { return !series_ || series_->changer().HasMajority(); }
   Status Strike(const StrikeKind& kind, NemesisReport& report);
   Status PauseAHolder(const StrikeKind& kind, NemesisReport& report);
   Status StrikeOne(const StrikeKind& kind, std::size_t victim, NemesisReport& report);
   Status StrikeAllAtOnce(const StrikeKind& kind, NemesisReport& report);
+  Status EndOutage(const StrikeKind& kind, const std::vector<std::size_t>& victims,
+                   NemesisReport& report);
   Status WaitForTheNextGrant(const std::string& node, const StrikeKind& kind,
                              NemesisReport& report);
   StrikeKind DrawKind();
@@ -146,6 +157,7 @@ class Nemesis {
   std::uint32_t holders_paused_ = 0;
   Load load_;
   std::optional<Updaters> updaters_;
+  std::optional<ChangeSeries> series_;
   lockservice::LineWriter told_{STDERR_FILENO, "lockbench"};  // the load must not wait for readers
 };
 
@@ -153,14 +165,15 @@ Status Nemesis::Run(NemesisReport& report) {
   if (StrikesLinksOrDisks(options_.kinds))
     if (Status status = striker_.OpenProxy(); !status.ok()) return status;
   if (Status status = StartClients(); !status.ok()) return status;
-  for (std::uint32_t strike = 0; strike < options_.strikes || LacksUpdates(); ++strike) {
+  if (Status status = StartChanges(); !status.ok()) return status;
+  for (std::uint32_t turn = 0; GoesOnAfter(turn); ++turn) {
     RunFor(milliseconds{random_.Between(kCalmMsMin, kCalmMsMax)});
     if (options_.is_interrupted()) return {ErrorCode::kUnavailable, "interrupted"};
-    const StrikeKind kind = strike == 0 && options_.begins_with_upgrade ? kUpgrade : DrawKind();
-    if (Status status = Strike(kind, report); !status.ok()) return status;
+    if (Status status = TakeTurn(turn, report); !status.ok()) return status;
     if (updaters_)
       if (Status status = updaters_->WaitForAnUpdate(); !status.ok()) return status;
   }
+  if (series_) report.series = series_->report();
   report.operations = load_.figures().latency.count();
   if (updaters_) {
     if (Status status = updaters_->Finish(); !status.ok()) return status;
@@ -179,6 +192,47 @@ Status Nemesis::StartClients() {
       {cluster_.endpoints(), cluster_.directory(), options_.ttl, options_.is_fenced});
 }
 
+Status Nemesis::StartChanges() {
+  if (options_.changes.empty()) return Status::Ok();
+  watch_.Tell([this](const auto& addresses) { load_.SetServers(addresses); });
+  const SeriesOptions series{options_.changes, options_.repeat, random_.Next(),
+                             options_.is_interrupted};
+  return series_.emplace(runtime_, cluster_, watch_, striker_, series).Start();
+}
+
+bool Nemesis::GoesOnAfter(std::uint32_t turns) const {
+  const bool lacks_strikes = !options_.kinds.empty() && turns < options_.strikes;
+  return lacks_strikes || LacksUpdates() || (series_ && !series_->IsThrough());
+}
+
+// A change of members, a strike, or a strike in the middle of a change.
+Status Nemesis::TakeTurn(std::uint32_t turn, NemesisReport& report) {
+  if (series_)
+    if (Status status = series_->BeginNext(); !status.ok()) return status;
+  if (!options_.kinds.empty()) {
+    const StrikeKind kind = turn == 0 && options_.begins_with_upgrade ? kUpgrade : DrawKind();
+    if (series_) {
+      RunFor(milliseconds{random_.Below(kIntoChangeMsMax)});
+      series_->OnStrike(kind.name);
+    }
+    if (Status status = Strike(kind, report); !status.ok()) return status;
+  }
+  if (!series_) return Status::Ok();
+  const auto outcome = series_->FinishIt();
+  if (!outcome) return outcome.error();
+  told_.Write(*outcome);
+  return Status::Ok();
+}
+
+// One that is being stopped does not count.
+std::optional<std::size_t> Nemesis::WaitForLeader() {
+  for (const Instant end = Now() + kAnswerTimeMax; Now() < end;) {
+    const auto leader = watch_.WaitForLeader(kAnswerTimeMax);
+    if (!leader || cluster_.IsPresent(*leader)) return leader;
+  }
+  return std::nullopt;
+}
+
 StrikeKind Nemesis::DrawKind() {
   if (kinds_.empty()) kinds_ = options_.kinds;
   const auto drawn = kinds_.begin() + static_cast<std::ptrdiff_t>(random_.Below(kinds_.size()));
@@ -192,42 +246,51 @@ Status Nemesis::Strike(const StrikeKind& kind, NemesisReport& report) {
   if (kind.victims == Victims::kAll && kind.blow != Blow::kRestart)
     return StrikeAllAtOnce(kind, report);
   if (kind.victims == Victims::kAll) {  // as one upgrades a cluster
-    for (std::size_t node = 0; node < cluster_.size(); ++node)
+    for (const std::size_t node : cluster_.present())
       if (Status status = StrikeOne(kind, node, report); !status.ok()) return status;
     return Status::Ok();
   }
-  const auto leader = watch_.WaitForLeader(kAnswerTimeMax);
-  if (!leader) return {ErrorCode::kTimeout, "nobody leads"};
-  const std::size_t other = 1 + random_.Below(cluster_.size() - 1);
-  const std::size_t follower = (*leader + other) % cluster_.size();
-  return StrikeOne(kind, kind.victims == Victims::kLeader ? *leader : follower, report);
+  const auto leader = WaitForLeader();
+  if (!leader) return {ErrorCode::kTimeout, "nobody leads\n" + cluster_.Logs()};
+  if (kind.victims == Victims::kLeader) return StrikeOne(kind, *leader, report);
+  std::vector<std::size_t> followers = cluster_.present();
+  std::erase(followers, *leader);
+  return StrikeOne(kind, followers[random_.Below(followers.size())], report);
 }
 
-// The others serve meanwhile.
+// The others serve meanwhile, unless a change of members has taken too many of them down.
 Status Nemesis::StrikeOne(const StrikeKind& kind, std::size_t victim, NemesisReport& report) {
-  const auto leader = watch_.WaitForLeader(kAnswerTimeMax);
+  const auto leader = WaitForLeader();
+  if (!cluster_.IsPresent(victim)) return Status::Ok();  // it has left meanwhile
   const bool clients_move = leader == victim && kind.blow != Blow::kSlowDisk;
   history_.OnStrike(Now(), clients_move);
   if (Status status = striker_.Hit(kind.blow, victim); !status.ok()) return status;
-  if (Status status = WaitForTheNextGrant("n" + std::to_string(victim + 1), kind, report);
-      !status.ok())
+  if (!HasMajority()) return EndOutage(kind, {victim}, report);
+  if (Status status = WaitForTheNextGrant(cluster_.name(victim), kind, report); !status.ok())
     return status;
   RunFor(milliseconds{random_.Below(kStrikeMsMax)});
   if (Status status = striker_.Mend(kind.blow, victim); !status.ok()) return status;
   return striker_.WaitUntilServing(victim);
 }
 
-// Nobody serves until the strike is over. Some last longer than the clients' sessions.
 Status Nemesis::StrikeAllAtOnce(const StrikeKind& kind, NemesisReport& report) {
-  for (std::size_t node = 0; node < cluster_.size(); ++node)
+  const std::vector<std::size_t> victims = cluster_.present();
+  for (const std::size_t node : victims)
     if (Status status = striker_.Hit(kind.blow, node); !status.ok()) return status;
+  return EndOutage(kind, victims, report);
+}
+
+// Nobody serves until the strike is over. Some last longer than the clients' sessions.
+Status Nemesis::EndOutage(const StrikeKind& kind, const std::vector<std::size_t>& victims,
+                          NemesisReport& report) {
   const bool outlasts_sessions = random_.Below(4) == 0;
   RunFor(outlasts_sessions ? options_.ttl * 5 / 4 : milliseconds{random_.Below(kStrikeMsMax)});
   history_.OnStrike(Now(), false);
-  for (std::size_t node = 0; node < cluster_.size(); ++node)
+  for (const std::size_t node : victims)
     if (Status status = striker_.Mend(kind.blow, node); !status.ok()) return status;
-  if (Status status = WaitForTheNextGrant("all", kind, report); !status.ok()) return status;
-  for (std::size_t node = 0; node < cluster_.size(); ++node)
+  const std::string who = victims.size() == 1 ? cluster_.name(victims.front()) : "all";
+  if (Status status = WaitForTheNextGrant(who, kind, report); !status.ok()) return status;
+  for (const std::size_t node : victims)
     if (Status status = striker_.WaitUntilServing(node); !status.ok()) return status;
   return Status::Ok();
 }
@@ -276,6 +339,7 @@ Status Nemesis::CalmDown() {
 
 // lockcheck is a program of its own, so that a history can be judged again, or by someone else.
 Status Judge(const Cluster& cluster, const NemesisOptions& options, NemesisReport& report) {
+  constexpr int kWordsMax = 100;
   std::vector<std::string> command{options.lockcheck, "--history", options.history};
   for (const std::string& directory : cluster.data_directories()) {
     command.push_back("--data");
@@ -287,6 +351,11 @@ Status Judge(const Cluster& cluster, const NemesisOptions& options, NemesisRepor
   report.is_sound = judge->Wait() == 0;
   std::ifstream file(log);
   report.verdict.assign(std::istreambuf_iterator<char>(file), {});
+  const std::size_t counts = report.verdict.rfind("lost operations: ");
+  if (counts == std::string::npos) return {ErrorCode::kInternal, report.verdict};
+  std::istringstream line(report.verdict.substr(counts));
+  line.ignore(kWordsMax, ':') >> report.lost;
+  line.ignore(kWordsMax, ':') >> report.double_holders;
   return Status::Ok();
 }
 

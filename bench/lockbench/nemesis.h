@@ -1,5 +1,5 @@
-// Strikes the servers again and again while clients hand locks round, writes down what they lived
-// through, and has lockcheck judge it.
+// Strikes the servers or changes the members again and again while clients hand locks round, writes
+// down what they lived through, and has lockcheck judge it.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,7 @@
 
 #include "bench/lockbench/cluster.h"
 #include "bench/lockbench/fencing/updaters.h"
+#include "bench/lockbench/members/series.h"
 #include "bench/lockbench/strikes.h"
 #include "net/runtime.h"
 #include "paxos/result.h"
@@ -30,15 +31,21 @@ struct NemesisOptions {
   std::function<bool()> is_interrupted = [] { return false; };
   std::uint64_t updates = 0;  // strikes go on until updaters have made so many; 0: no updaters
   bool is_fenced = true;
+  std::vector<Change>
+      changes{};             // one with each strike; made again and again, and all equally often
+  std::uint32_t repeat = 1;  // at least so often
 };
 
 struct NemesisReport {
   // From each strike, or from its end if it left no majority.
   std::vector<paxos::Duration> next_grant{};
   std::uint64_t operations = 0;
-  std::string verdict{};  // lockcheck's words
-  bool is_sound = false;  // lockcheck found nothing
+  std::string verdict{};   // lockcheck's words
+  bool is_sound = false;   // lockcheck found nothing
+  std::uint64_t lost = 0;  // of what it found: acknowledged operations
+  std::uint64_t double_holders = 0;
   UpdateTally updates{};
+  SeriesReport series{};
 };
 
 // Ends with the cluster stopped. A Status: the run itself failed, nothing is known of the history.

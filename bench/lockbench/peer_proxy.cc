@@ -10,6 +10,7 @@
 #include <set>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "net/peers/hello.h"
 #include "paxos/codec/frame.h"
@@ -44,7 +45,8 @@ std::optional<NodeId> DialerIn(std::string_view bytes) {
 }  // namespace
 
 struct PeerProxy::Shared {
-  std::set<std::pair<NodeId, NodeId>> cuts{};
+  std::set<NodeId> mute{};
+  std::set<NodeId> deaf{};
   std::vector<std::shared_ptr<Port>> ports{};
   // They are owned here: no handler waits for a link that is cut in both directions.
   std::vector<std::shared_ptr<Link>> links{};
@@ -116,7 +118,8 @@ class PeerProxy::Link : public std::enable_shared_from_this<Link> {
   }
 
   void Forward(Direction& direction) {
-    direction.is_held = shared_->cuts.contains({direction.speaker, direction.hearer});
+    direction.is_held =
+        shared_->mute.contains(direction.speaker) || shared_->deaf.contains(direction.hearer);
     if (direction.is_held) return;
     boost::asio::async_write(
         direction.to, boost::asio::buffer(direction.bytes, direction.size),
@@ -166,36 +169,40 @@ class PeerProxy::Port : public std::enable_shared_from_this<Port> {
     acceptor_.close(ignored);
   }
 
+  Server& server() { return server_; }
+
  private:
   tcp::acceptor acceptor_;
   Server server_;
 };
 
-PeerProxy::PeerProxy(std::shared_ptr<Shared> shared) : shared_(std::move(shared)) {}
-PeerProxy::PeerProxy(PeerProxy&&) noexcept = default;
+PeerProxy::PeerProxy(paxos::net::Runtime& runtime)
+    : runtime_(runtime), shared_(std::make_shared<Shared>()) {}
 
 PeerProxy::~PeerProxy() {
-  if (shared_ == nullptr) return;  // moved from
   for (const auto& port : shared_->ports) port->Close();
   for (const auto& link : std::exchange(shared_->links, {})) link->Close();
 }
 
-paxos::Result<PeerProxy> PeerProxy::Open(paxos::net::Runtime& runtime,
-                                         const std::vector<Server>& servers) {
-  PeerProxy proxy(std::make_shared<Shared>());
-  for (const Server& server : servers) {
-    auto port = std::make_shared<Port>(runtime.io(), server);
-    if (paxos::Status status = port->Open(); !status.ok()) return status;
-    port->Accept(proxy.shared_);
-    proxy.shared_->ports.push_back(std::move(port));
+paxos::Status PeerProxy::Add(const Server& server) {
+  for (const auto& port : shared_->ports) {
+    if (port->server().reached_at.port != server.reached_at.port) continue;
+    port->server() = server;
+    return paxos::Status::Ok();
   }
-  return proxy;
+  auto port = std::make_shared<Port>(runtime_.io(), server);
+  if (paxos::Status status = port->Open(); !status.ok()) return status;
+  port->Accept(shared_);
+  shared_->ports.push_back(std::move(port));
+  return paxos::Status::Ok();
 }
 
-void PeerProxy::Cut(NodeId from, NodeId to) { shared_->cuts.emplace(from, to); }
+void PeerProxy::Mute(NodeId node) { shared_->mute.insert(node); }
+void PeerProxy::Deafen(NodeId node) { shared_->deaf.insert(node); }
 
 void PeerProxy::Mend() {
-  shared_->cuts.clear();
+  shared_->mute.clear();
+  shared_->deaf.clear();
   for (const auto& link : shared_->links) link->GoOn();
 }
 

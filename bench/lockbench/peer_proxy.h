@@ -3,7 +3,6 @@
 #pragma once
 
 #include <memory>
-#include <vector>
 
 #include "net/address.h"
 #include "net/runtime.h"
@@ -20,15 +19,19 @@ class PeerProxy {
     paxos::net::Address listens_at{};  // the real one
   };
 
-  // `runtime` must outlive it. kIo: a port cannot be had.
-  static paxos::Result<PeerProxy> Open(paxos::net::Runtime& runtime,
-                                       const std::vector<Server>& servers);
+  // `runtime` must outlive it.
+  explicit PeerProxy(paxos::net::Runtime& runtime);
   ~PeerProxy();
-  PeerProxy(PeerProxy&&) noexcept;
-  PeerProxy& operator=(PeerProxy&&) = delete;
+  PeerProxy(const PeerProxy&) = delete;
+  PeerProxy& operator=(const PeerProxy&) = delete;
 
-  // From now on, what `from` says does not reach `to`. It is held back, as TCP would do.
-  void Cut(paxos::NodeId from, paxos::NodeId to);
+  // A server may take the addresses of an earlier one. kIo: its port cannot be had.
+  paxos::Status Add(const Server& server);
+
+  // From now on nobody hears `node`, or it hears nobody. What is said is held back, as TCP would
+  // do.
+  void Mute(paxos::NodeId node);
+  void Deafen(paxos::NodeId node);
   // Ends all cuts. What was held back arrives.
   void Mend();
 
@@ -36,7 +39,7 @@ class PeerProxy {
   class Port;
   class Link;
   struct Shared;
-  explicit PeerProxy(std::shared_ptr<Shared> shared);
+  paxos::net::Runtime& runtime_;
   std::shared_ptr<Shared> shared_;
 };
 

@@ -50,7 +50,9 @@ std::string ToJsonLine(const LoadResult& result) {
 }
 
 std::string ToJsonLine(const NemesisReport& report, const NemesisOptions& options) {
-  const std::string_view name = options.kinds.size() > 1 ? "all" : options.kinds.front().name;
+  const std::string_view name = options.kinds.empty()      ? "members"
+                                : options.kinds.size() > 1 ? "all"
+                                                           : options.kinds.front().name;
   std::vector<double> waits;
   for (const paxos::Duration wait : report.next_grant) waits.push_back(Seconds(wait));
   std::vector<double> sorted = waits;
@@ -60,8 +62,9 @@ std::string ToJsonLine(const NemesisReport& report, const NemesisOptions& option
   return fmt::format(
       R"({{"system":"quorate","workload":"{}","c":{},"strikes":{},"ops":{},)"
       R"("next_grant_s":[{:.3f}],"next_grant_median_s":{:.3f},"next_grant_max_s":{:.3f},)"
-      R"({}"sound":{}}})",
+      R"({}"lost_operations":{},"double_holders":{},{}"sound":{}}})",
       name, options.clients, waits.size(), report.operations, fmt::join(waits, ","), median, worst,
+      SeriesKeys(report.series), report.lost, report.double_holders,
       UpdateKeys(report.updates, options), report.is_sound);
 }
 

@@ -58,16 +58,21 @@ bool StrikesLinksOrDisks(const std::vector<StrikeKind>& kinds) {
 // ---- blows ----------------------------------------------------------------------------------
 
 Status Striker::OpenProxy() {
-  auto peers = cluster_.peers();
-  if (!peers) return peers.error();
-  peers_ = *std::move(peers);
-  auto proxy = PeerProxy::Open(runtime_, peers_);
-  if (!proxy) return proxy.error();
-  proxy_.emplace(*std::move(proxy));
+  proxy_.emplace(runtime_);
+  for (const std::size_t node : cluster_.present())
+    if (Status status = Connect(node); !status.ok()) return status;
   return Status::Ok();
 }
 
+Status Striker::Connect(std::size_t node) {
+  if (!proxy_) return Status::Ok();
+  const auto peer = cluster_.peer(node);
+  return peer ? proxy_->Add(*peer) : peer.error();
+}
+
 Status Striker::Hit(Blow blow, std::size_t victim) {
+  struck_.insert(victim);
+  ++blows_;
   switch (blow) {
     case Blow::kKill:
       cluster_.Kill(victim);
@@ -79,13 +84,9 @@ Status Striker::Hit(Blow blow, std::size_t victim) {
       cluster_.Signal(victim, SIGTERM);
       return WaitForItsEnd(victim, kStopped);
     case Blow::kCut:
-      CutOff(victim, false, false);
-      return Status::Ok();
     case Blow::kMute:
-      CutOff(victim, true, false);
-      return Status::Ok();
     case Blow::kDeafen:
-      CutOff(victim, false, true);
+      CutOff(blow, victim);
       return Status::Ok();
     case Blow::kFillDisk:
       cluster_.SetDisk(victim, DiskState::kFull);
@@ -101,6 +102,7 @@ Status Striker::Hit(Blow blow, std::size_t victim) {
 }
 
 Status Striker::Mend(Blow blow, std::size_t victim) {
+  struck_.erase(victim);
   if (blow == Blow::kPause) cluster_.Signal(victim, SIGCONT);
   if (blow == Blow::kSlowDisk) cluster_.SetDisk(victim, DiskState::kFine);
   if (blow == Blow::kCut || blow == Blow::kMute || blow == Blow::kDeafen) proxy_->Mend();
@@ -114,12 +116,10 @@ Status Striker::WaitUntilServing(std::size_t victim) {
   return {ErrorCode::kTimeout, "a struck node does not catch up\n" + cluster_.Logs()};
 }
 
-void Striker::CutOff(std::size_t victim, bool hears, bool is_heard) {
-  for (const PeerProxy::Server& other : peers_) {
-    if (other.id == peers_[victim].id) continue;
-    if (!hears) proxy_->Cut(other.id, peers_[victim].id);
-    if (!is_heard) proxy_->Cut(peers_[victim].id, other.id);
-  }
+void Striker::CutOff(Blow blow, std::size_t victim) {
+  if (!proxy_) return;
+  if (blow != Blow::kDeafen) proxy_->Mute(cluster_.id(victim));
+  if (blow != Blow::kMute) proxy_->Deafen(cluster_.id(victim));
 }
 
 Status Striker::WaitForItsEnd(std::size_t victim, int exit_code) {
@@ -127,7 +127,7 @@ Status Striker::WaitForItsEnd(std::size_t victim, int exit_code) {
   if (!runtime_.RunUntil(has_ended, std::chrono::seconds{20}))
     return {ErrorCode::kTimeout, "a server does not end\n" + cluster_.Logs()};
   const int code = cluster_.ExitCodeOf(victim);
-  if (code == exit_code) return Status::Ok();
+  if (code == exit_code || cluster_.MayEndWith(victim, code)) return Status::Ok();
   return {ErrorCode::kInternal, "a server ended with exit code " + std::to_string(code) + ", and " +
                                     std::to_string(exit_code) + " was due\n" + cluster_.Logs()};
 }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -49,20 +50,27 @@ class Striker {
       : runtime_(runtime), cluster_(cluster), watch_(watch) {}
   // Before a blow to a link. The cluster must be one `with_faults`.
   paxos::Status OpenProxy();
+  // Lets the others reach a server that has come since, and has made its disk.
+  paxos::Status Connect(std::size_t node);
 
   paxos::Status Hit(Blow blow, std::size_t victim);
   paxos::Status Mend(Blow blow, std::size_t victim);
-  // Until the victim has caught up with the others.
+  // Until the victim has caught up with the others, or is gone.
   paxos::Status WaitUntilServing(std::size_t victim);
 
+  // From Hit to Mend.
+  [[nodiscard]] bool IsStruck(std::size_t node) const { return struck_.contains(node); }
+  [[nodiscard]] std::uint64_t blows() const { return blows_; }
+
  private:
-  void CutOff(std::size_t victim, bool hears, bool is_heard);
+  void CutOff(Blow blow, std::size_t victim);
   paxos::Status WaitForItsEnd(std::size_t victim, int exit_code);
 
   paxos::net::Runtime& runtime_;
   Cluster& cluster_;
   ClusterWatch& watch_;
-  std::vector<PeerProxy::Server> peers_{};
+  std::set<std::size_t> struck_{};
+  std::uint64_t blows_ = 0;
   std::optional<PeerProxy> proxy_{};
 };
 

@@ -1,53 +1,81 @@
 #include "bench/lockbench/watch.h"
 
 #include <algorithm>
-
-#include "paxos/random.h"
+#include <set>
+#include <utility>
 
 namespace bench {
 
-using lockservice::Client;
-using lockservice::Completion;
 using paxos::Duration;
 using paxos::Instant;
 using paxos::net::Now;
 
-namespace {
-
-constexpr Duration kBetweenQuestions = std::chrono::milliseconds{10};
-
-// One operation without an end.
-class StatusScript final : public Script {
+// Stays with its one server, where a lockservice::Client would look for another.
+class ClusterWatch::Asker final : public ConnectionUser {
  public:
-  explicit StatusScript(Sighting& sighting) : sighting_(sighting) {}
-
-  [[nodiscard]] bool needs_session() const override { return false; }
-  void Begin(Instant now, Client& client) override { client.Status(now); }
-  Next OnCompletion(Instant now, Client& /*client*/, const Completion& completion) override {
-    if (const auto* status = std::get_if<lockservice::StatusResult>(&completion.result))
-      sighting_ = Sighting{now, *status};
-    return {Next::Kind::kRest, kBetweenQuestions};
+  Asker(ClusterWatch& watch, UserNumber node, std::string endpoint)
+      : watch_(watch), node_(node), endpoint_(std::move(endpoint)), timer_(watch.runtime_) {
+    Connect();
   }
-  void OnRested(Instant now, Client& client) override { client.Status(now); }
+  ~Asker() override { watch_.connections_.Leave(node_); }
+  Asker(const Asker&) = delete;
+  Asker& operator=(const Asker&) = delete;
+
+  void OnConnected() override { Ask(); }
+  void OnDisconnected() override {
+    timer_.SetAfter(kBetweenQuestions, [this] { Connect(); });
+  }
+  void OnResponse(const lockservice::Response& response) override {
+    if (const auto* listed = std::get_if<lockservice::MembersResult>(&response.body))
+      return watch_.OnMembers(listed->members);
+    if (const auto* status = std::get_if<lockservice::StatusResult>(&response.body))
+      watch_.sightings_[node_] = Sighting{Now(), *status};
+    timer_.SetAfter(kBetweenQuestions, [this] { Ask(); });
+  }
 
  private:
-  Sighting& sighting_;
+  static constexpr Duration kBetweenQuestions = std::chrono::milliseconds{10};
+
+  void Connect() { watch_.connections_.Join(node_, *this, endpoint_); }
+  void Ask() {
+    watch_.connections_.Send(node_, {lockservice::RequestId{1}, lockservice::StatusRequest{}});
+    if (watch_.asks_for_members_)
+      watch_.connections_.Send(node_, {lockservice::RequestId{2}, lockservice::MembersRequest{}});
+  }
+
+  ClusterWatch& watch_;
+  const UserNumber node_;
+  const std::string endpoint_;
+  paxos::net::Timer timer_;
 };
 
-}  // namespace
+ClusterWatch::ClusterWatch(paxos::net::Runtime& runtime, const std::vector<std::string>& endpoints)
+    : runtime_(runtime), connections_(runtime, 1) {
+  for (const std::string& endpoint : endpoints) Add(endpoint);
+}
 
-ClusterWatch::ClusterWatch(paxos::net::Runtime& runtime, const std::vector<std::string>& endpoints,
-                           std::uint64_t seed)
-    : runtime_(runtime), sightings_(endpoints.size()) {
-  for (std::size_t node = 0; node < endpoints.size(); ++node) {
-    LoadOptions options;
-    options.endpoints = {endpoints[node]};
-    options.seed = paxos::Mix(seed, node);
-    askers_.push_back(std::make_unique<Load>(runtime, options, [&](UserNumber /*number*/) {
-      return std::make_unique<StatusScript>(sightings_[node]);
-    }));
-    askers_.back()->Run();
-  }
+ClusterWatch::~ClusterWatch() = default;
+
+void ClusterWatch::Add(const std::string& endpoint) {
+  sightings_.emplace_back();
+  askers_.push_back(
+      std::make_unique<Asker>(*this, static_cast<UserNumber>(askers_.size()), endpoint));
+}
+
+void ClusterWatch::Drop(std::size_t node) {
+  askers_[node].reset();
+  sightings_[node] = {};
+}
+
+void ClusterWatch::OnMembers(const paxos::MembersStatus& members) {
+  if (members.chosen < members_.chosen) return;
+  const bool has_changed = members.version != members_.version;
+  members_ = members;
+  if (!has_changed) return;
+  std::vector<std::string> addresses;
+  for (const paxos::MemberStatus& each : members.members)
+    addresses.push_back(each.member.client_address);
+  for (const OnServers& listener : listeners_) listener(addresses);
 }
 
 std::optional<std::size_t> ClusterWatch::WaitForLeader(Duration at_most) {
@@ -67,27 +95,31 @@ std::optional<std::size_t> ClusterWatch::LeaderSeenSince(Instant since) const {
   return leader;
 }
 
-bool ClusterWatch::WaitUntilCaughtUp(std::size_t node, Duration at_most) {
-  const Instant since = Now();
+std::function<bool()> ClusterWatch::CatchingUp(std::size_t node) const {
   paxos::CommandIndex goal{};
   for (const Sighting& seen : sightings_) goal = std::max(goal, seen.status.applied);
-  return runtime_.RunUntil(
-      [&] {
-        const Sighting& seen = sightings_[node];
-        return seen.at >= since && seen.status.applied >= goal;
-      },
-      at_most);
+  return [this, node, goal, since = Now()] {
+    const Sighting& seen = sightings_[node];
+    return askers_[node] == nullptr || (seen.at >= since && seen.status.applied >= goal);
+  };
+}
+
+bool ClusterWatch::WaitUntilCaughtUp(std::size_t node, Duration at_most) {
+  return runtime_.RunUntil(CatchingUp(node), at_most);
 }
 
 bool ClusterWatch::WaitUntilEqual(Duration at_most) {
   const Instant since = Now();
-  return runtime_.RunUntil(
-      [&] {
-        return std::all_of(sightings_.begin(), sightings_.end(), [&](const Sighting& seen) {
-          return seen.at >= since && seen.status.applied == sightings_.front().status.applied;
-        });
-      },
-      at_most);
+  const auto are_equal = [&] {
+    std::set<paxos::CommandIndex> applied;
+    for (std::size_t node = 0; node < sightings_.size(); ++node) {
+      if (askers_[node] == nullptr) continue;
+      if (sightings_[node].at < since) return false;
+      applied.insert(sightings_[node].status.applied);
+    }
+    return applied.size() == 1;
+  };
+  return runtime_.RunUntil(are_equal, at_most);
 }
 
 }  // namespace bench

@@ -4,6 +4,8 @@
 //
 //   lockcheck --history FILE --data DIR --data DIR --data DIR
 //
+// The directories may be of members that joined or were removed; the log says which still vote.
+//
 // Exit codes: 0; 64 usage; 65 a file cannot be read; 70 there are violations, each printed.
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -33,36 +35,53 @@ int FailToRead(const std::string& what, const paxos::Status& why) {
   return kUnreadable;
 }
 
-std::size_t Report(const Violations& violations) {
+// What was found, counted.
+struct Tally {
+  std::size_t all = 0;
+  std::size_t lost = 0;
+  std::size_t double_holders = 0;
+};
+
+void Report(const Violations& violations, Tally& tally) {
   for (std::size_t i = 0; i < std::min(violations.size(), kShownMax); ++i)
     std::cout << "VIOLATION " << violations[i] << '\n';
   if (violations.size() > kShownMax)
     std::cout << "... and " << violations.size() - kShownMax << " more of this kind\n";
-  return violations.size();
+  for (const std::string& violation : violations) {
+    ++tally.all;
+    if (violation.starts_with("acknowledged")) ++tally.lost;
+    if (violation.starts_with("two hold one lock")) ++tally.double_holders;
+  }
 }
 
-std::size_t JudgeBeliefs(const History& history) {
+void JudgeBeliefs(const History& history, Tally& tally) {
   std::set<std::string> locks;
   for (const Belief& belief : history.beliefs) locks.insert(belief.lock);
   std::cout << "lockcheck: " << history.beliefs.size() << " beliefs to hold one of " << locks.size()
             << " locks: disjoint, with growing tokens?\n";
-  return Report(CheckBeliefs(history.beliefs));
+  Report(CheckBeliefs(history.beliefs), tally);
 }
 
-std::size_t JudgeLogs(const History& history, const std::vector<ReplicaLog>& replicas,
-                      const LogReplay& replay) {
+void JudgeLogs(const History& history, const std::vector<ReplicaLog>& replicas,
+               const LogReplay& replay, Tally& tally) {
   const ReplicaLog& longest = Longest(replicas);
   std::cout << "lockcheck: " << replicas.size() << " replicas, " << longest.prefix().value()
             << " slots, " << replay.commands() << " commands: the same everywhere?\n";
-  std::size_t count = Report(CheckAgreement(replicas)) + Report(replay.violations());
+  Report(CheckAgreement(replicas), tally);
+  Report(replay.violations(), tally);
+  if (replay.members_version() > 0) {
+    const auto votes = [&](const ReplicaLog& replica) { return replay.Votes(replica.node); };
+    std::cout << "lockcheck: " << replay.members_version() << " configurations; "
+              << std::count_if(replicas.begin(), replicas.end(), votes)
+              << " of the replicas vote in the last\n";
+  }
   std::cout << "lockcheck: " << history.answers.size()
-            << " acknowledged commands: on every replica, with the reply that was given?\n";
+            << " acknowledged commands: on every voter, with the reply that was given?\n";
   std::size_t untold = 0;
-  count += Report(CheckAnswers(history.answers, replay, replicas, &untold));
+  Report(CheckAnswers(history.answers, replay, replicas, &untold), tally);
   if (untold > 0)
     std::cout << "lockcheck: " << untold << " of them cannot be judged: their sessions ended before"
               << " the oldest snapshot\n";
-  return count;
 }
 
 void DescribeStrikes(const History& history) {
@@ -90,10 +109,15 @@ int Judge(const std::string& path, const std::vector<std::string>& directories) 
   LogReplay replay;
   if (paxos::Status status = Replay(replicas, replay); !status.ok())
     return FailToRead("the servers' logs", status);
-  const std::size_t violations = JudgeBeliefs(*history) + JudgeLogs(*history, replicas, replay);
+  Tally tally;
+  JudgeBeliefs(*history, tally);
+  JudgeLogs(*history, replicas, replay, tally);
   DescribeStrikes(*history);
-  std::cout << "lockcheck: " << violations << " violations\n";
-  return violations == 0 ? 0 : kViolation;
+  // lockbench reads these two numbers.
+  std::cout << "lockcheck: lost operations: " << tally.lost
+            << ", double holders: " << tally.double_holders << '\n';
+  std::cout << "lockcheck: " << tally.all << " violations\n";
+  return tally.all == 0 ? 0 : kViolation;
 }
 
 int Main(int argc, char** argv) {

@@ -33,6 +33,34 @@ std::optional<SessionResult> FinalReply(const std::string& bytes) {
   return result && IsFinal(*result) ? std::optional(*result) : std::nullopt;
 }
 
+std::optional<paxos::Configuration> NewestMembersOf(const paxos::SnapshotInfo& snapshot) {
+  if (snapshot.members.configurations.empty()) return std::nullopt;
+  paxos::Configuration newest = snapshot.members.configurations.back();
+  newest.from = Slot{};  // as in its entry
+  return newest;
+}
+
+// The replica that says what is chosen in `slot`: the longest of those that have it. Null if none.
+const ReplicaLog* WitnessOf(Slot slot, const std::vector<ReplicaLog>& replicas) {
+  const ReplicaLog* witness = nullptr;
+  for (const ReplicaLog& replica : replicas) {
+    if (slot <= replica.forgotten || slot > replica.prefix()) continue;
+    if (witness == nullptr || replica.prefix() > witness->prefix()) witness = &replica;
+  }
+  return witness;
+}
+
+// The log of a removed member may end long before those of the others begin.
+const ReplicaLog& FirstToReplay(const std::vector<ReplicaLog>& replicas) {
+  const ReplicaLog* first = &Longest(replicas);
+  Slot missing = first->forgotten;
+  while (const ReplicaLog* earlier = WitnessOf(missing, replicas)) missing = earlier->forgotten;
+  for (const ReplicaLog& replica : replicas)
+    if (replica.snapshot.mark >= missing && replica.snapshot.mark < first->snapshot.mark)
+      first = &replica;
+  return *first;
+}
+
 }  // namespace
 
 // ---- replay ---------------------------------------------------------------------------------
@@ -47,12 +75,14 @@ Status LogReplay::BeginWith(const ReplicaLog& replica) {
   last_first_ballot_ = position.last_first_ballot;
   log_time_ = position.log_time;
   levels_ = position.levels;
+  members_ = NewestMembersOf(replica.snapshot);
   index_ = index_before_ = position.last_index;
   return sessions_.Restore(replica.state);
 }
 
 void LogReplay::Compare(const ReplicaLog& replica) {
-  if (sessions_.Snapshot() == replica.state) return;
+  if (sessions_.Snapshot() == replica.state && members_ == NewestMembersOf(replica.snapshot))
+    return;
   violations_.push_back("[F1] the snapshot of " + replica.name + " behind slot " +
                         ShortText(replica.snapshot.mark) + " is not the state that the log gives");
 }
@@ -63,6 +93,10 @@ void LogReplay::Apply(Slot slot, const Entry& entry) {
   log_time_ = std::max(log_time_, entry.log_time);  // [T1]
   if (const auto to = paxos::RaiseOf(entry)) {
     levels_ = paxos::Higher(levels_, *to);  // [U1]
+    return;
+  }
+  if (auto change = paxos::ConfigurationOf(entry)) {
+    if (change->version == members_version() + 1) members_ = std::move(change);  // [M1]
     return;
   }
   for (const Command& command : entry.commands) Apply(slot, command);
@@ -123,12 +157,11 @@ const ReplicaLog& Longest(const std::vector<ReplicaLog>& replicas) {
 // but then it does not have the chosen one.
 Violations CheckAgreement(const std::vector<ReplicaLog>& replicas) {
   Violations violations;
-  const ReplicaLog& longest = Longest(replicas);
   for (const ReplicaLog& replica : replicas) {
-    const Slot both_have = std::max(replica.forgotten, longest.forgotten);
-    for (Slot slot = both_have.next(); slot <= replica.prefix(); ++slot) {
-      if (*replica.Find(slot) == *longest.Find(slot)) continue;
-      violations.push_back("[C1] " + replica.name + " and " + longest.name +
+    for (Slot slot = replica.forgotten.next(); slot <= replica.prefix(); ++slot) {
+      const ReplicaLog& witness = *WitnessOf(slot, replicas);
+      if (*replica.Find(slot) == *witness.Find(slot)) continue;
+      violations.push_back("[C1] " + replica.name + " and " + witness.name +
                            " differ in chosen slot " + ShortText(slot));
       break;  // what follows is a consequence
     }
@@ -137,10 +170,7 @@ Violations CheckAgreement(const std::vector<ReplicaLog>& replicas) {
 }
 
 Status Replay(const std::vector<ReplicaLog>& replicas, LogReplay& replay) {
-  const auto has_less_behind_it = [](const ReplicaLog& a, const ReplicaLog& b) {
-    return a.snapshot.mark < b.snapshot.mark;
-  };
-  const ReplicaLog& first = *std::min_element(replicas.begin(), replicas.end(), has_less_behind_it);
+  const ReplicaLog& first = FirstToReplay(replicas);
   const ReplicaLog& longest = Longest(replicas);
   const auto compare_snapshots_of = [&](Slot slot) {
     for (const ReplicaLog& replica : replicas)
@@ -150,11 +180,10 @@ Status Replay(const std::vector<ReplicaLog>& replicas, LogReplay& replay) {
     if (Status status = replay.BeginWith(first); !status.ok()) return status;
   compare_snapshots_of(first.snapshot.mark);
   for (Slot slot = first.snapshot.mark.next(); slot <= longest.prefix(); ++slot) {
-    const paxos::SharedEntry* entry =
-        slot <= first.prefix() ? first.Find(slot) : longest.Find(slot);
-    if (entry == nullptr)
+    const ReplicaLog* witness = WitnessOf(slot, replicas);
+    if (witness == nullptr)
       return {paxos::ErrorCode::kNotFound, "no server has slot " + ShortText(slot) + " any more"};
-    replay.Apply(slot, **entry);
+    replay.Apply(slot, **witness->Find(slot));
     compare_snapshots_of(slot);
   }
   return Status::Ok();
@@ -176,8 +205,9 @@ std::string Contradiction(const Answer& answer, const Outcome& outcome) {
          ", but the log says " + outcome.request + ": " + outcome.reply;
 }
 
-void CheckAnswer(const Answer& answer, const Outcome* outcome,
+void CheckAnswer(const Answer& answer, const LogReplay& replay,
                  const std::vector<ReplicaLog>& replicas, Violations& violations) {
+  const Outcome* outcome = replay.Find(answer.session, answer.seq);
   const std::string name = NameOf(answer.session, answer.seq);
   if (outcome == nullptr || outcome->executed_at == Slot{}) {
     violations.push_back("acknowledged and lost: " + name + ", " + answer.request + ", was told " +
@@ -188,6 +218,7 @@ void CheckAnswer(const Answer& answer, const Outcome* outcome,
     return violations.push_back(Contradiction(answer, *outcome));
   const ReplicaLog& longest = Longest(replicas);
   for (const ReplicaLog& replica : replicas) {
+    if (!replay.Votes(replica.node)) continue;
     if (Has(replica, outcome->executed_at, longest) && Has(replica, outcome->answered_at, longest))
       continue;
     violations.push_back("acknowledged and not on " + replica.name + ": " + name + " of slot " +
@@ -201,6 +232,9 @@ Violations CheckAnswers(const std::vector<Answer>& answers, const LogReplay& rep
                         const std::vector<ReplicaLog>& replicas, std::size_t* untold) {
   Violations violations;
   *untold = 0;
+  const auto votes = [&](const ReplicaLog& replica) { return replay.Votes(replica.node); };
+  if (std::none_of(replicas.begin(), replicas.end(), votes))
+    violations.emplace_back("[M1] all of these disks are of removed members: name a voter's, too");
   for (const Answer& answer : answers) {
     const Outcome* outcome = replay.Find(answer.session, answer.seq);
     const auto before = replay.FindBefore(answer.session, answer.seq);
@@ -211,7 +245,7 @@ Violations CheckAnswers(const std::vector<Answer>& answers, const LogReplay& rep
     } else if (before == LogReplay::Before::kSessionEnded) {
       ++*untold;
     } else {
-      CheckAnswer(answer, outcome, replicas, violations);
+      CheckAnswer(answer, replay, replicas, violations);
     }
   }
   return violations;

@@ -1,13 +1,17 @@
 // The replicated log against what clients were told: replays the log through the shipped state
-// machines, but by its own reading of the log's rules (V1, T1, U1, X1).
+// machines, but by its own reading of the log's rules (V1, T1, U1, M1, X1).
 //
 // Servers cut their logs. Then the replay begins with the oldest snapshot that a server has, and
 // must come to the state of each later one. Of answers from before, only that they are not lost can
 // be said, and only while the session lives.
+//
+// Members come and go. The disk of one that was removed must agree with the others as far as it
+// goes, and need not have what came later.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -42,6 +46,11 @@ class LogReplay {
   // What the snapshot at the beginning knows of a call.
   enum class Before : std::uint8_t { kUnseen, kSeen, kSessionEnded };
   [[nodiscard]] Before FindBefore(paxos::SessionId session, std::uint64_t seq) const;
+  // Whether the log leaves it a voter. Until the first change, every node is taken for one.
+  [[nodiscard]] bool Votes(paxos::NodeId node) const {
+    return !members_ || members_->IsVoter(node);
+  }
+  [[nodiscard]] std::uint64_t members_version() const { return members_ ? members_->version : 0; }
   [[nodiscard]] std::uint64_t commands() const { return index_.value(); }
   [[nodiscard]] const Violations& violations() const { return violations_; }
 
@@ -60,19 +69,20 @@ class LogReplay {
   paxos::Ballot last_first_ballot_{};
   paxos::LogTime log_time_{};
   paxos::Levels levels_{};
+  std::optional<paxos::Configuration> members_;  // the newest; none: the genesis
   paxos::CommandIndex index_{};
   std::map<CallKey, Outcome> outcomes_;
   Violations violations_;
 };
 
-// One value per slot: what replicas have of a chosen slot is the same everywhere. The longest one
-// says what is chosen.
+// One value per slot: what replicas have of a chosen slot is the same everywhere.
 Violations CheckAgreement(const std::vector<ReplicaLog>& replicas);
 
-// Replays all that the replicas have between them.
+// Replays all that the replicas have between them, from the oldest snapshot behind which they lack
+// no slot.
 paxos::Status Replay(const std::vector<ReplicaLog>& replicas, LogReplay& replay);
 
-// Each answer is what the log says, and every replica's disk has the command that it answers and
+// Each answer is what the log says, and every voter's disk has the command that it answers and
 // the one that answered it. `untold`: so many answers are of sessions that ended before the replay
 // begins.
 Violations CheckAnswers(const std::vector<Answer>& answers, const LogReplay& replay,

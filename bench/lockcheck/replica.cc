@@ -50,6 +50,7 @@ Result<ReplicaLog> ReadReplica(const std::string& directory) {
   if (!durable) return durable.error().Annotate(directory);
   ReplicaLog log;
   log.name = identity->name;
+  log.node = identity->node;
   log.forgotten = durable->forgotten;
   log.snapshot = durable->snapshot;
   if (log.snapshot.mark != Slot{}) {

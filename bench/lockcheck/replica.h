@@ -18,6 +18,7 @@ struct ReplicaLog {
   paxos::Slot forgotten{};                               // slots up to here were cut off
   paxos::SnapshotInfo snapshot{};                        // its mark is 0 if there is none
   std::string state{};                                   // of the snapshot
+  paxos::NodeId node{};
 
   [[nodiscard]] paxos::Slot prefix() const {
     return paxos::Slot(forgotten.value() + chosen.size());

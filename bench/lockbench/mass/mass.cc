@@ -92,7 +92,7 @@ paxos::Result<std::string> Mass::KeepSessions() {
   const double before = cluster_.cpu_seconds(leader_);
   RunFor(options_.measured);
   const double share = (cluster_.cpu_seconds(leader_) - before) / (options_.measured / kOneSecond);
-  ClusterWatch watch(runtime_, cluster_.endpoints(), keepers.seed);
+  ClusterWatch watch(runtime_, cluster_.endpoints());
   if (watch.WaitForLeader(kMassPatience) != leader_) return Failure("the leader has changed");
   return fmt::format(R"("conns":{},"alive":{},"leader_cpu_percent":{:.1f},"rss_mb":[{:.1f}])",
                      load.conns(), watch.status(leader_).sessions, 100 * share,
@@ -123,7 +123,7 @@ paxos::Result<std::string> Mass::ExpireSessions() {
   if (!others.OpenSessions(kMassPatience)) return Failure("no sessions: " + others.last_trouble());
   const Instant deadline = Now() + options_.load.ttl;
   if (Status status = AbandonSessions(deadline); !status.ok()) return status;
-  const ClusterWatch watch(runtime_, cluster_.endpoints(), bystanders.seed);
+  const ClusterWatch watch(runtime_, cluster_.endpoints());
   others.Run();
   RunFor((deadline - Now()) / 3);
   others.StartMeasuring();
@@ -147,7 +147,7 @@ paxos::Result<std::string> Mass::HoldLocks() {
   const std::vector<double> before = cluster_.resident_megabytes();
   HeldLocks held(runtime_, options_.load, options_.count);
   if (Status status = held.Take(options_.is_interrupted); !status.ok()) return status;
-  ClusterWatch watch(runtime_, cluster_.endpoints(), options_.load.seed);
+  ClusterWatch watch(runtime_, cluster_.endpoints());
   if (!watch.WaitUntilEqual(kMassPatience) ||
       !runtime_.RunUntil([&] { return !cluster_.is_saving(); }, kMassPatience))
     return Failure("the servers do not come to rest");
@@ -161,15 +161,15 @@ paxos::Result<std::string> Mass::HoldLocks() {
 
 }  // namespace
 
-paxos::Result<std::string> MeasureMass(paxos::net::Runtime& runtime, const Cluster& cluster,
+paxos::Result<std::string> MeasureMass(paxos::net::Runtime& runtime, Cluster& cluster,
                                        const MassOptions& options) {
-  const auto leader =
-      ClusterWatch(runtime, cluster.endpoints(), options.load.seed).WaitForLeader(kMassPatience);
+  const auto leader = ClusterWatch(runtime, cluster.endpoints()).WaitForLeader(kMassPatience);
   if (!leader) return Status(paxos::ErrorCode::kTimeout, "nobody leads\n" + cluster.Logs());
   Mass mass(runtime, cluster, options, *leader);
   const auto fields = options.what == "sessions" ? mass.KeepSessions()
                       : options.what == "expiry" ? mass.ExpireSessions()
-                                                 : mass.HoldLocks();
+                      : options.what == "locks"  ? mass.HoldLocks()
+                                                 : MeasureReplacements(runtime, cluster, options);
   if (!fields) return fields.error();
   return fmt::format(R"({{"system":"quorate","workload":"mass-{}","count":{},{}}})", options.what,
                      options.count, *fields);

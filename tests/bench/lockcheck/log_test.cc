@@ -205,5 +205,70 @@ TEST(LockcheckLogTest, RejectsReplicasThatDifferInAChosenSlot) {
   EXPECT_EQ(CheckAgreement(replicas).size(), 1U);
 }
 
+// ---- members that change [M1]
+
+SharedEntry MembersEntry(std::uint64_t version, const std::vector<std::uint64_t>& voters) {
+  paxos::Configuration members{.version = version};
+  for (const std::uint64_t voter : voters) members.members.push_back({.node = NodeId{voter}});
+  return EntryOf(paxos::ConfigurationCommand(members));
+}
+
+// Node 3 replaces node 1 in slot 2, and the log of node 1 ends there.
+std::vector<ReplicaLog> ReplicasAfterAReplacement() {
+  std::vector<ReplicaLog> replicas = ThreeReplicas();
+  NodeId node{};
+  for (ReplicaLog& replica : replicas) {
+    replica.node = node = NodeId{node.value() + 1};
+    replica.chosen.insert(replica.chosen.begin() + 1, MembersEntry(1, {2, 3}));
+  }
+  replicas[0].chosen.erase(replicas[0].chosen.begin() + 2, replicas[0].chosen.end());
+  return replicas;
+}
+
+TEST(LockcheckLogTest, GivesAConfigurationNoIndex) {
+  LogReplay replay;
+  ASSERT_TRUE(Replay(ReplicasAfterAReplacement(), replay).ok());
+  EXPECT_EQ(replay.commands(), 3U);
+}
+
+TEST(LockcheckLogTest, ExpectsAnswersOfVotersOnly) {
+  std::vector<ReplicaLog> replicas = ReplicasAfterAReplacement();
+  EXPECT_EQ(Check({ReleaseAnswer()}, replicas), Violations{});
+  replicas[2].chosen.pop_back();
+  EXPECT_EQ(Check({ReleaseAnswer()}, replicas).size(), 1U);
+}
+
+TEST(LockcheckLogTest, IgnoresAConfigurationThatDoesNotFollowTheLastOne) {
+  std::vector<ReplicaLog> replicas = ReplicasAfterAReplacement();
+  replicas[1].chosen.push_back(MembersEntry(1, {1, 2}));
+  EXPECT_EQ(Check({ReleaseAnswer()}, replicas), Violations{});
+}
+
+TEST(LockcheckLogTest, RejectsARemovedReplicaThatDiffersInAChosenSlot) {
+  std::vector<ReplicaLog> replicas = ReplicasAfterAReplacement();
+  replicas[0].chosen[1] = MembersEntry(1, {1, 2});
+  EXPECT_EQ(CheckAgreement(replicas).size(), 1U);
+}
+
+TEST(LockcheckLogTest, DoesNotTakeRemovedReplicasAloneForProof) {
+  EXPECT_EQ(Check({}, {ReplicasAfterAReplacement().front()}).size(), 1U);
+}
+
+TEST(LockcheckLogTest, BeginsBehindSlotsThatNoReplicaHasAnyMore) {
+  std::vector<ReplicaLog> replicas = ThreeReplicas();
+  Cut(replicas[1], 2);
+  Cut(replicas[2], 2);
+  replicas[0].chosen.erase(replicas[0].chosen.begin() + 1, replicas[0].chosen.end());
+  LogReplay replay;
+  ASSERT_TRUE(Replay(replicas, replay).ok());
+  EXPECT_NE(replay.Find(kSession, 2), nullptr);
+}
+
+TEST(LockcheckLogTest, RejectsASnapshotWithOtherMembersThanTheLogGives) {
+  std::vector<ReplicaLog> replicas = CutReplicas(1, 1, 2);
+  replicas[2].snapshot.members.configurations.push_back({.version = 1});
+  EXPECT_EQ(Check({}, replicas).size(), 1U);
+}
+
 }  // namespace
 }  // namespace bench::lockcheck_log_test

@@ -1,0 +1,108 @@
+// What it costs to replace a server that holds very many locks.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "bench/lockbench/mass/mass.h"
+#include "bench/lockbench/measurement.h"
+#include "bench/lockbench/members/changer.h"
+
+namespace bench {
+namespace {
+
+using paxos::Result;
+using paxos::Status;
+
+constexpr std::uint32_t kOthers = 64;
+constexpr std::chrono::seconds kOthersPatience{60};
+
+std::string OthersKeys(const LatencyHistogram& latency) {
+  constexpr std::chrono::microseconds kUs{1};
+  return fmt::format(R"({{"ops":{},"p50_us":{},"p99_us":{},"max_us":{}}})", latency.count(),
+                     latency.Percentile(0.5) / kUs, latency.Percentile(0.99) / kUs,
+                     latency.max() / kUs);
+}
+
+double RatioOfP99(const LatencyHistogram& during, const LatencyHistogram& before) {
+  return static_cast<double>(during.Percentile(0.99).count()) /
+         static_cast<double>(std::max<std::int64_t>(before.Percentile(0.99).count(), 1));
+}
+
+LoadOptions OthersOf(LoadOptions load) {
+  load.clients = kOthers;
+  return load;
+}
+
+// Stretches without a replacement and replacements take turns, so that both meet the same machine.
+class Replacements {
+ public:
+  Replacements(paxos::net::Runtime& runtime, Cluster& cluster, const MassOptions& options)
+      : runtime_(runtime),
+        options_(options),
+        watch_(runtime, cluster.endpoints()),
+        striker_(runtime, cluster, watch_),
+        changer_(runtime, cluster, watch_, striker_, options.load.seed),
+        others_(runtime, OthersOf(options.load), [](UserNumber number) {
+          return MakeLockScript("bench/" + std::to_string(number));
+        }) {}
+
+  Result<std::string> Run() {
+    if (Status status = changer_.WaitUntilMembersCanChange(); !status.ok()) return status;
+    if (!others_.OpenSessions(kOthersPatience))
+      return Status(paxos::ErrorCode::kUnavailable, "no sessions: " + others_.last_trouble());
+    others_.Run();
+    for (std::uint32_t round = 0; round < options_.repeat; ++round)
+      if (Status status = RunARound(); !status.ok()) return status;
+    return fmt::format(R"("rate":{},"replacement_s":[{:.2f}],"without":{},"during":{},)"
+                       R"("p99_ratio":{:.2f},"p99_ratios":[{:.2f}],"errors":{})",
+                       options_.load.rate, fmt::join(seconds_, ","), OthersKeys(without_),
+                       OthersKeys(during_), RatioOfP99(during_, without_), fmt::join(ratios_, ","),
+                       errors_);
+  }
+
+ private:
+  Status RunARound() {
+    runtime_.RunUntil(options_.is_interrupted, options_.measured / 4);  // the servers come to rest
+    others_.StartMeasuring();
+    runtime_.RunUntil(options_.is_interrupted, options_.measured);
+    const LatencyHistogram without = TakeLatencies();
+    if (Status status = changer_.Begin(Change::kWipeFollower); !status.ok()) return status;
+    const auto took = changer_.Finish(options_.is_interrupted);
+    if (!took) return took.error();
+    const LatencyHistogram during = TakeLatencies();
+    seconds_.push_back(std::chrono::duration<double>(*took).count());
+    ratios_.push_back(RatioOfP99(during, without));
+    without_.Add(without);
+    during_.Add(during);
+    return Status::Ok();
+  }
+
+  LatencyHistogram TakeLatencies() {
+    const LoadFigures figures = others_.figures();
+    errors_ += figures.errors;
+    others_.StartMeasuring();
+    return figures.latency;
+  }
+
+  paxos::net::Runtime& runtime_;
+  const MassOptions& options_;
+  ClusterWatch watch_;
+  Striker striker_;
+  Changer changer_;
+  Load others_;
+  std::vector<double> seconds_;
+  std::vector<double> ratios_;
+  LatencyHistogram without_;
+  LatencyHistogram during_;
+  std::uint64_t errors_ = 0;
+};
+
+}  // namespace
+
+Result<std::string> MeasureReplacements(paxos::net::Runtime& runtime, Cluster& cluster,
+                                        const MassOptions& options) {
+  HeldLocks held(runtime, options.load, options.count);
+  if (Status status = held.Take(options.is_interrupted); !status.ok()) return status;
+  return Replacements(runtime, cluster, options).Run();
+}
+
+}  // namespace bench
