@@ -117,6 +117,7 @@ if(QUORATE_PROGRAMS)
   lockbench_test(KeepsManySessionsAlive "alive.:50," --spawn 1 --mass sessions --count 50 --ttl-ms 3000 --secs 0.1)
   lockbench_test(LetsManySessionsExpireAtOnce "expiry_s" --spawn 1 --mass expiry --count 50 --ttl-ms 2000 --rate 100)
   lockbench_test(WeighsManyLocks "bytes_per_lock" --spawn 1 --mass locks --count 100)
+  lockbench_test(TimesAReplacement "replacement_s" --spawn 3 --mass replace --count 100 --rate 100 --secs 0.2)
 
   # Python scripts with real servers: the doors, whose clients the long checks install, and changes
   # of members. Each script is a test.
@@ -141,6 +142,11 @@ if(QUORATE_PROGRAMS)
   add_test(NAME LockbenchTest.NothingIsLostWhateverServersSuffer
     COMMAND lockbench --spawn 3 --nemesis all --strikes 15 --dir ${CMAKE_CURRENT_BINARY_DIR})
   set_tests_properties(LockbenchTest.NothingIsLostWhateverServersSuffer PROPERTIES LABELS strikes)
+  # All three servers are replaced, and a leader is cut off during each replacement.
+  add_test(NAME LockbenchTest.M1_NothingIsLostWhileMembersChange
+    COMMAND lockbench --spawn 3 --members replace-all --nemesis cut-leader --strikes 1
+      --dir ${CMAKE_CURRENT_BINARY_DIR})
+  set_tests_properties(LockbenchTest.M1_NothingIsLostWhileMembersChange PROPERTIES LABELS strikes)
 endif()
 
 # libFuzzer's targets: tests/fuzz/README.md. The preset asan has what they need.
@@ -226,10 +232,10 @@ endif()
 # The first release's servers beside this build's. Its hash is in ./dev, too.
 if(QUORATE_PROGRAMS)
   add_test(NAME ReleasedServersTest.AClusterIsUpgradedNodeByNode
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released_servers_test
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/released_servers_test
       b7fad76822e1d18905187600786f3d34a5019d29 $<TARGET_FILE_DIR:lockd> ${CMAKE_CURRENT_BINARY_DIR}/released)
   set_tests_properties(ReleasedServersTest.AClusterIsUpgradedNodeByNode PROPERTIES
-    LABELS install SKIP_RETURN_CODE 77)
+    LABELS install SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endif()
 
 # Of the last commit, as a user would get it.
