@@ -5,7 +5,7 @@
 #include <tuple>
 #include <utility>
 
-#include "lockservice/client/members/link.h"
+#include "lockservice/client/members/link_io.h"
 #include "lockservice/member_rules.h"
 
 namespace lockservice {

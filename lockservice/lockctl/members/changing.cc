@@ -145,7 +145,9 @@ class ChangeWait {
   // Also with -w 0, the change gets the time to begin.
   [[nodiscard]] bool IsTimeOver() const {
     if (!changing_.wait) return false;
-    const auto limit = has_begun_ ? *changing_.wait : std::max(*changing_.wait, call_.patience);
+    const auto to_begin =
+        std::max({*changing_.wait, call_.patience, std::chrono::milliseconds{1000}});
+    const auto limit = has_begun_ ? *changing_.wait : to_begin;
     return std::chrono::floor<std::chrono::milliseconds>(steady_clock::now() - start_) >= limit;
   }
 

@@ -77,6 +77,17 @@ std::string ChangeOf(const MembersStatus& listing, const paxos::MemberInfo& memb
   return Printable(TitleOf(member) + " is replacing " + TitleOf(old->member));
 }
 
+// ", until n3 takes over", if a voter that is up has a higher priority than the leader.
+std::string UntilPreferredTakesOver(const MembersStatus& listing, const MemberStatus* leader) {
+  const MemberStatus* best = leader;
+  for (const MemberStatus& each : listing.members) {
+    const bool could =
+        each.member.role == MemberRole::kVoter && each.health && each.health->is_ready;
+    if (could && best != nullptr && each.member.priority > best->member.priority) best = &each;
+  }
+  return best == leader ? "" : ", until " + MemberName(best->member) + " takes over";
+}
+
 json::object MemberToJson(const MembersResult& result, const MemberStatus& each) {
   const paxos::MemberInfo& member = each.member;
   json::object object;
@@ -126,7 +137,7 @@ std::string MembersSummary(const MembersStatus& listing) {
   const std::string teller =
       MemberName(self != nullptr ? self->member : paxos::MemberInfo{listing.node});
   if (!IsByLeader(listing)) return Joined(parts, "; ") + ", as far as " + teller + " knows";
-  parts.push_back(teller + " leads");
+  parts.push_back(teller + " leads" + UntilPreferredTakesOver(listing, self));
   for (const MemberStatus& each : SortedByName(listing)) {
     if (each.levels && each.levels->core < paxos::kMembersLevel)
       parts.push_back(MemberName(each.member) + " runs an older version");

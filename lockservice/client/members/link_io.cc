@@ -1,4 +1,4 @@
-#include "lockservice/client/members/link.h"
+#include "lockservice/client/members/link_io.h"
 
 #include <utility>
 
