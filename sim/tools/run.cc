@@ -107,7 +107,9 @@ std::string ReplayCommand(const Workloads& workloads, const Recipe& recipe, std:
   std::string command = fmt::format("{} replay --seed {} --workload {}", workloads.program(), seed,
                                     workloads.RecipeFor(recipe, seed).workload);
   if (recipe.nodes != 0) command += fmt::format(" --nodes {}", recipe.nodes);
-  if (recipe.noise) command += fmt::format(" --noise {}", *recipe.noise / seconds{1});
+  // With a list of faults it was shortened for that list.
+  if (recipe.noise && !recipe.faults)
+    command += fmt::format(" --noise {}", *recipe.noise / seconds{1});
   if (recipe.allowed != FaultClasses::All())
     command += " --without " + ShortText(recipe.allowed.Others());
   return command;

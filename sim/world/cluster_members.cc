@@ -86,12 +86,14 @@ bool Cluster::Repair() {
   return true;
 }
 
-// It must know a member that lives. Without connections it must also have a reason to speak.
+// It must know a member that lives. A new connection brings the news; without connections, or if it
+// was deaf then, it must also have a reason to speak.
 bool Cluster::CanBeDismissed(const Host& removed) const {
   const Configurations& known = removed.program()->node().replica().configurations();
   return std::ranges::any_of(survivors_, [&](NodeId node) {
     if (!members().newest().Lists(node)) return false;
-    if (swarm_.network.style == LinkStyle::kStreams) return removed.Dials(node);
+    if (swarm_.network.style == LinkStyle::kStreams && removed.id() != straggler_)
+      return removed.Dials(node);
     return known.voters().Lists(removed.id()) && known.voters().Lists(node);
   });
 }
