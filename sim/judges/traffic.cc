@@ -147,7 +147,9 @@ void Traffic::Say(const Envelope& envelope, const Accept& accept) {
   talk.accepts.erase(talk.accepts.begin(), talk.accepts.upper_bound(accept.chosen_prefix));
   Pace& pace = talk.accepts[accept.slot];
   PAXOS_CHECK("INV-23", pace.said > 0 || IsOneBatch(accept.entry), envelope.from, accept);
-  const bool may_say = MaySay(envelope.from, talk.connections, options_.retransmit_interval, pace);
+  // A peer that is far behind gets the open slots again with what it fetches.
+  const std::uint64_t occasions = talk.connections + talk.asked[kFetch];
+  const bool may_say = MaySay(envelope.from, occasions, options_.retransmit_interval, pace);
   PAXOS_CHECK("INV-23", may_say, envelope, pace.said);
 }
 

@@ -46,7 +46,7 @@ bool Operator::PlanRepair(Step step, Errand& errand) {
   return false;
 }
 
-// [U1] The log is raised without one member, but not without two.
+// [U1] A second member that is silent may still be connected, and keep the log from being raised.
 bool Operator::PlanReplacement(Errand& errand) {
   const std::optional<NodeId> joiner = UnusedMachine(cluster_);
   if (!joiner) return false;
