@@ -40,9 +40,14 @@ ClientOptions ClientOptionsFor(std::vector<std::string> endpoints) {
   return options;
 }
 
+ClientOptions ClientOptionsOf(const Settings& settings) {
+  ClientOptions options = ClientOptionsFor(settings.endpoints);
+  options.learns_endpoints = settings.learns_endpoints;
+  return options;
+}
+
 Cluster::Cluster(const Settings& settings)
-    : settings_(settings),
-      loop_(runtime_, ClientOptionsFor(settings.endpoints), *this, settings.identity) {}
+    : settings_(settings), loop_(runtime_, ClientOptionsOf(settings), *this, settings.identity) {}
 
 std::optional<CallResult> Cluster::Wait(CallId call) {
   std::optional<CallResult> result = Wait(call, kSilence);

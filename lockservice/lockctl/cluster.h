@@ -92,5 +92,6 @@ std::string PortHint(const std::string& trouble);
 
 // How a client of this process is set up, over `endpoints`.
 ClientOptions ClientOptionsFor(std::vector<std::string> endpoints);
+ClientOptions ClientOptionsOf(const Settings& settings);
 
 }  // namespace lockservice

@@ -67,6 +67,8 @@ Options CommonOptions(Common& common) {
                 common.endpoints += "," + word;
                 return Status::Ok();
               });
+  options.AddFlag("--only-endpoints", "Do not learn the addresses of the other servers",
+                  [&common] { common.settings.learns_endpoints = false; });
   options.Add("-o,--output", "human or json", [&common](const std::string& word) {
     return ReadFormat(word, common.settings.format);
   });

@@ -21,6 +21,7 @@ enum class OutputFormat : std::uint8_t { kHuman, kJson };
 // What every command that talks to the cluster needs.
 struct Settings {
   std::vector<std::string> endpoints{};
+  bool learns_endpoints = true;  // the addresses of the other members
   OutputFormat format = OutputFormat::kHuman;
   std::chrono::milliseconds patience{10'000};  // to reach a server that answers
   bool reads_stale = false;                    // S23

@@ -102,7 +102,7 @@ void AddWaitWords(Options& options, WaitFlags& flags) {
 }
 
 SessionOptions SessionOptionsFor(const Settings& settings) {
-  return {.client = ClientOptionsFor(settings.endpoints),
+  return {.client = ClientOptionsOf(settings),
           .patience = settings.patience,
           .identity = settings.identity};
 }
