@@ -1,6 +1,7 @@
 #include "lockservice/member_rules.h"
 
 #include <algorithm>
+#include <cctype>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -17,8 +18,9 @@ Status BadField(const std::string& field, const std::string& why) {
   return {paxos::ErrorCode::kInvalidArgument, field + ": " + why};
 }
 
-bool MayStandInAnAddress(char c) {
-  return c > ' ' && c <= '~' && c != '"' && c != '\\' && c != ',';
+bool MayStandInAnAddress(unsigned char c) {
+  return std::isalnum(c) != 0 ||
+         std::string_view("-_.:%[]").find(static_cast<char>(c)) != std::string_view::npos;
 }
 
 // Members' addresses are compared as texts, so each has one spelling.
@@ -40,6 +42,34 @@ Status ValidateAsInClusterFile(const ClusterNode& node) {
   Status valid = Validate(ClusterFile{.cluster = paxos::ClusterId(1), .nodes = {node}});
   if (!valid.message().starts_with(kPath)) return valid;
   return {valid.code(), valid.message().substr(kPath.size())};
+}
+
+bool IsOfOneMachine(const std::string& text) {
+  const paxos::Result<Address> address = paxos::net::ParseAddress(text);
+  if (!address.has_value()) return true;  // it is not known
+  return IsLoopback(*address) || address->host == "0.0.0.0" || address->host == "::";
+}
+
+// Only if all the others are on a network, so that a cluster can move there one by one, and back.
+Status CheckOthersReach(const std::string& field, std::string paxos::MemberInfo::*address,
+                        const paxos::MemberInfo& member, const paxos::Configuration& members) {
+  if ((member.*address).empty() || !IsOfOneMachine(member.*address)) return Status::Ok();
+  bool has_others = false;
+  for (const paxos::MemberInfo& other : members.members) {
+    if (other.node == member.node) continue;
+    if (IsOfOneMachine(other.*address)) return Status::Ok();
+    has_others = true;
+  }
+  if (!has_others) return Status::Ok();
+  return BadField(
+      field,
+      member.*address + " is out of reach for other machines: name an address that they reach");
+}
+
+Status CheckOthersReach(const paxos::MemberInfo& member, const paxos::Configuration& members) {
+  const Status peer = CheckOthersReach("peer", &paxos::MemberInfo::peer_address, member, members);
+  return peer.ok() ? CheckOthersReach("client", &paxos::MemberInfo::client_address, member, members)
+                   : peer;
 }
 
 struct ChangeRules {
@@ -71,6 +101,22 @@ struct ChangeRules {
 
 Status ValidateChange(const paxos::MemberChange& change) {
   return std::visit(ChangeRules{}, change);
+}
+
+Status ValidateBeside(const paxos::MemberChange& change, const paxos::Configuration& members) {
+  if (const auto* add = std::get_if<paxos::AddMember>(&change))
+    return CheckOthersReach(add->member, members);
+  const auto* update = std::get_if<paxos::UpdateMember>(&change);
+  const paxos::MemberInfo* listed = update != nullptr ? members.Find(update->node) : nullptr;
+  if (listed == nullptr || (!update->peer_address && !update->client_address)) return Status::Ok();
+  if (update->peer_address.value_or(listed->peer_address) ==
+      update->client_address.value_or(listed->client_address))
+    return {paxos::ErrorCode::kInvalidArgument,
+            "the peer address and the client address must differ"};
+  return CheckOthersReach({.node = update->node,
+                           .peer_address = update->peer_address.value_or(""),
+                           .client_address = update->client_address.value_or("")},
+                          members);
 }
 
 }  // namespace lockservice

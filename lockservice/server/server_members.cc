@@ -1,26 +1,11 @@
 // How a server answers the requests about members [M1]. Each is answered at once: the client asks
 // again, so the server remembers nothing.
 #include <utility>
-#include <variant>
 
+#include "lockservice/member_rules.h"
 #include "lockservice/server/server.h"
 
 namespace lockservice {
-namespace {
-
-using paxos::ChangeState;
-
-// The core compares a member's addresses only with those of the others.
-bool MakesBothAddressesEqual(const paxos::MemberChange& change,
-                             const paxos::Configuration& members) {
-  const auto* update = std::get_if<paxos::UpdateMember>(&change);
-  const paxos::MemberInfo* member = update != nullptr ? members.Find(update->node) : nullptr;
-  if (member == nullptr || (!update->peer_address && !update->client_address)) return false;
-  return update->peer_address.value_or(member->peer_address) ==
-         update->client_address.value_or(member->client_address);
-}
-
-}  // namespace
 
 MembersResult Server::DescribeMembers(paxos::Instant now) const {
   MembersResult result{cluster_, node().members(now)};
@@ -34,8 +19,8 @@ void Server::On(const Asker& asker, MembersRequest /*members*/) {
 
 void Server::On(const Asker& asker, const ChangeMembersRequest& request) {
   if (!calls_.IsLeading()) return calls_.AnswerWhereToAsk(asker);
-  if (MakesBothAddressesEqual(request.change, node().replica().KnownMembers()))
-    return Reply(asker, Refused{"the peer address and the client address must differ"});
+  const paxos::Status valid = ValidateBeside(request.change, node().replica().KnownMembers());
+  if (!valid.ok()) return Reply(asker, Refused{valid.message()});
   AnswerChange(asker, node().ChangeMembers(now_, request.change));
 }
 
@@ -49,7 +34,7 @@ void Server::On(const Asker& asker, HandOverRequest request) {
 }
 
 void Server::AnswerChange(const Asker& asker, paxos::ChangeAnswer answer) {
-  if (answer.state == ChangeState::kNotLeader) return calls_.AnswerWhereToAsk(asker);
+  if (answer.state == paxos::ChangeState::kNotLeader) return calls_.AnswerWhereToAsk(asker);
   Reply(asker, ChangeResult{std::move(answer), node().members(now_)});
 }
 

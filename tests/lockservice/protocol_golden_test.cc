@@ -245,6 +245,29 @@ TEST(ProtocolGoldenTest, RequestsAndRepliesOfLevel3) {
   ExpectReadPinned("Lease", LeaseView{facts, true, SampleHolder(), false, kToken});
 }
 
+TEST(ProtocolGoldenTest, RequestsAndAnswersAboutMembers) {
+  using paxos::NodeId;
+  const paxos::MemberInfo member{NodeId(4), "n4", "h:1", "h:2", 5, paxos::MemberRole::kLearner,
+                                 NodeId(3), true};
+  ExpectRequestPinned("Members", MembersRequest{});
+  ExpectRequestPinned("Members.Add", ChangeMembersRequest{{}, paxos::AddMember{member}});
+  ExpectRequestPinned("Members.Remove", ChangeMembersRequest{{}, paxos::RemoveMember{NodeId(3)}});
+  ExpectRequestPinned("Members.Update",
+                      ChangeMembersRequest{{}, paxos::UpdateMember{NodeId(3), "h:3", {}, 7}});
+  ExpectRequestPinned("HandOver", HandOverRequest{{}, NodeId(2), NodeId(1)});
+  const paxos::MemberHealth health{paxos::Slot(19), milliseconds(4), true};
+  const paxos::MembersStatus listing{.node = NodeId(1),
+                                     .leader = NodeId(1),
+                                     .chosen = paxos::Slot(20),
+                                     .levels = {3, 2},
+                                     .version = 6,
+                                     .members = {{member, health, paxos::Levels{3, 3}}},
+                                     .alpha = 64,
+                                     .founders = {NodeId(1), NodeId(3)}};
+  ExpectResponsePinned("Members", MembersResult{paxos::ClusterId(9), listing});
+  ExpectResponsePinned("Change", ChangeResult{{paxos::ChangeState::kUnderWay, "why"}, listing});
+}
+
 TEST(ProtocolGoldenTest, TheStateOfLevel3) {
   LockLog log;
   log.RaiseLevel(kLeasesLevel);

@@ -26,6 +26,9 @@ std::vector<RequestBody> EveryRequest() {
       ReadRequest{ListLocks{"jobs/", "jobs/a", 10}},
       StatusRequest{},
       LoginRequest{{}, "token"},
+      MembersRequest{},
+      ChangeMembersRequest{{}, paxos::AddMember{{paxos::NodeId(4), "n4", "h:1", "h:2"}}},
+      HandOverRequest{{}, paxos::NodeId(2)},
   };
 }
 
@@ -38,6 +41,8 @@ std::vector<ResponseBody> EveryResponse() {
       Refused{"the lock name is empty"},
       ReadResult{LockView{"door", Holder{}, 2}, paxos::CommandIndex(9)},
       StatusResult{},
+      MembersResult{},
+      ChangeResult{},
   };
 }
 

@@ -51,7 +51,12 @@ int ListMembers(const Settings& settings) {
   PrintOutcome(settings, MembersToJson(*result), MembersTable(*result) + MembersSummary(listing));
   if (listing.leader == listing.node) return 0;
   std::fflush(stdout);
-  return Fail(ExitCode::kTryLater, "no leader answers, so this list may be out of date");
+  const paxos::MemberStatus* leader = FindMember(listing, listing.leader.value_or(paxos::NodeId{}));
+  const std::string why =
+      leader == nullptr ? "no leader answers"
+                        : MemberName(leader->member) +
+                              " is said to lead, but does not answer or runs an older version";
+  return Fail(ExitCode::kTryLater, why + ", so this list may be out of date");
 }
 
 Status CheckNewcomer(const MemberFlags& flags) {

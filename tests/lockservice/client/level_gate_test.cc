@@ -30,6 +30,14 @@ TEST_F(LevelGateTest, AServerThatRefusesItsStatusGetsEverythingToo) {
   EXPECT_TRUE(gate.OnResponse(refusal, kClientLevel).send == std::vector{newer});
 }
 
+TEST_F(LevelGateTest, U1_AnOlderServerThatRefusesItsStatusGetsWhatItKnows) {
+  const std::vector<Request> sent = gate.Admit({newer, {RequestId(3), MembersRequest{}}});
+  const Refused refused{std::string(kForbidden)};
+  const auto opened = gate.OnResponse({sent.at(0).id, refused}, 3);
+  EXPECT_TRUE(opened.send == std::vector{newer});
+  EXPECT_EQ(std::get<Refused>(opened.answers.at(0).body).why, refused.why);
+}
+
 TEST_F(LevelGateTest, U1_ANewServerGetsEverythingInOrder) {
   EXPECT_TRUE(Meet("follower", kClientLevel).send == (std::vector{newer, older}));
   EXPECT_TRUE(gate.Admit({newer}) == std::vector{newer});

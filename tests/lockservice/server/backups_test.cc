@@ -44,6 +44,17 @@ TEST_F(BackupsTest, ASecondBackupWaitsWhileTheFirstIsRead) {
   EXPECT_GT(server->backups().TakeAnswers(now).at(0).second.snapshot.mark, first.mark);
 }
 
+TEST_F(BackupsTest, U1_ABackupSaysNothingOfTheMembers) {
+  Ask(kAnn, ChangeMembersRequest{{}, paxos::UpdateMember{.node = paxos::NodeId(1), .priority = 1}});
+  Pass(seconds{1});
+  const paxos::SnapshotInfo offered = AskFor(kAnn, {}).at(0).second.snapshot;
+  ASSERT_FALSE(server->node().replica().compaction().newest().members.configurations.empty());
+  EXPECT_EQ(offered.position.levels.core, paxos::kSnapshotLevel);
+  EXPECT_TRUE(offered.members == paxos::SavedMembers{});
+  const BackupPart part = AskFor(kAnn, {offered, 0}).at(0).second;
+  EXPECT_TRUE(part.snapshot == offered && Describe(offered, part.bytes) == offered);
+}
+
 TEST_F(BackupsTest, AServerThatCannotSaveSaysWhyAndPauses) {
   int tries = 0;
   server->FreezeBy([&](const paxos::StateMachine& /*machine*/) {
