@@ -11,9 +11,6 @@ namespace {
 // Some answers change with time alone.
 constexpr Duration kAskAgainAfter = std::chrono::milliseconds{20};
 
-// Commands wait during each attempt.
-constexpr int kHandoverAttemptsMax = 3;
-
 ChangeAnswer AskTheLeader() {
   return {ChangeState::kNotLeader,
           "this node has lost the lead, and cannot tell how the change ends: ask the leader again"};
@@ -59,16 +56,8 @@ void MemberRequests::ChangeMembers(MemberChange change, OnChangeDone on_done,
 }
 
 void MemberRequests::HandOver(NodeId to, OnChangeDone on_done) {
-  auto ask = [this, to, attempts = 0](Instant now) mutable -> ChangeAnswer {
-    const Replica& replica = node_.replica();
-    const bool would_begin = replica.IsLeading() && !replica.IsHandingOver();
-    if (would_begin && attempts == kHandoverAttemptsMax)
-      return {ChangeState::kRefused, "the successor did not take over; this node still leads"};
-    ChangeAnswer answer = node_.HandOver(now, to);
-    if (would_begin && replica.IsHandingOver()) ++attempts;
-    return answer;
-  };
-  requests_.push_back({std::move(ask), std::move(on_done)});
+  const auto ask = [this, to](Instant now) { return node_.HandOver(now, to); };
+  requests_.push_back({ask, std::move(on_done)});
 }
 
 // After a new answer, the node or whoever was told may have something to send.

@@ -34,7 +34,11 @@ Roster RosterOf(const Replica& replica, const std::map<NodeId, Address>& given) 
     entry.votes = configurations.newest().IsVoter(member.node);
     roster.peers.try_emplace(member.node, entry);
   }
+  // Whoever has this node's address is the member that it replaces, and does not listen there.
+  const std::optional<Address> own = roster.peers[self].address;
   roster.peers.erase(self);
+  for (auto& [id, entry] : roster.peers)
+    if (entry.address == own) entry.address.reset();
   return roster;
 }
 
