@@ -13,6 +13,7 @@
 #include "storage/snapshots/snapshot_file.h"
 #include "test_paths.h"
 #include "tests/storage/temp_directory.h"
+#include "tests/storage/wrapped_file_system.h"
 
 namespace paxos::storage::format_test {
 namespace {
@@ -137,6 +138,35 @@ TEST(IdentityTest, RefusesAnyFlippedBit) {
     damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << (bit % 8)));
     EXPECT_FALSE(ParseIdentity(damaged)) << bit;
   }
+}
+
+// Around a length of 4096, where the header takes another page, and of 65535, where the length does
+// not fit its two bytes.
+TEST(FormatTest, ASnapshotsHeaderGrowsWithItsMembers) {
+  const TempDirectory temp;
+  const std::string state(70'000, 's');
+  for (const std::size_t around : {4096U, 65535U}) {
+    for (std::size_t bytes = around - 60; bytes < around; ++bytes) {
+      SnapshotInfo snapshot{Slot{9}};
+      snapshot.position.levels.core = kMembersLevel;
+      snapshot.members.removed.resize(bytes, NodeId{1});
+      const auto writer = *SnapshotWriter::Create(QuickFileSystem::Get(), temp / "file");
+      writer->LeaveRoomFor(snapshot);
+      ASSERT_TRUE(writer->Append(state).ok());
+      ASSERT_TRUE(writer->WriteHeader(Describe(snapshot, state)).ok());
+      ASSERT_TRUE(writer->Finish().ok());
+      auto reader = SnapshotReader::Open(temp / "file");
+      ASSERT_TRUE(reader.has_value()) << reader.error().ToString();
+      EXPECT_TRUE(reader->Read(0, state.size()).value_or("") == state) << bytes;
+    }
+  }
+}
+
+TEST(FormatTest, ASnapshotsHeaderWithAnImpossibleLengthIsDamaged) {
+  const TempDirectory temp;
+  const auto file = *QuickFileSystem::Get().Create(temp / "file");
+  ASSERT_TRUE(file->WriteAt(0, std::string(4096, '\xff')).ok());
+  EXPECT_EQ(SnapshotReader::Open(temp / "file").error().code(), ErrorCode::kDamaged);
 }
 
 TEST(FormatTest, ASnapshotFileIsWrittenAsThatOfFormat2Was) {

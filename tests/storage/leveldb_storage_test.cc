@@ -171,6 +171,50 @@ TEST_F(LevelDbStorageTest, WhatRaisesTheLogMakesItsDirectoryFormat2) {
   EXPECT_EQ(storage->Recover()->accepted.back().entry, raise);
 }
 
+TEST_F(LevelDbStorageTest, TheLevelOfMembersMakesItFormat3ForGood) {
+  const auto storage = Open(QuickFileSystem::Get());
+  std::uint64_t slot = 0;
+  for (const auto& [core, format] : {std::pair(2U, 2U), {3U, 3U}, {2U, 3U}}) {
+    const SharedEntry raise(Entry{{1, NodeId{1}}, {}, {RaiseCommand({core, 1})}});
+    ++slot;
+    storage->Write({AcceptedRecord{Slot{slot}, {1, NodeId{1}}, raise}}, PersistSeq{slot});
+    WaitFor(PersistSeq{slot});
+    EXPECT_EQ(ReadIdentity(directory_)->format, format);
+  }
+}
+
+TEST_F(LevelDbStorageTest, SoDoesAConfigurationThatComesBeforeTheRaise) {
+  const auto storage = Open(QuickFileSystem::Get());
+  const Configuration members{.version = 1, .members = {{.node = NodeId{1}}}};
+  storage->Write({AcceptedRecord{Slot{5}, BallotOf(1), EntryOf(ConfigurationCommand(members))}},
+                 PersistSeq{1});
+  WaitFor(PersistSeq{1});
+  EXPECT_EQ(ReadIdentity(directory_)->format, 3U);
+}
+
+TEST_F(LevelDbStorageTest, SoDoesTheFirstPartOfASnapshotOfThatLevel) {
+  const auto storage = Open(QuickFileSystem::Get());
+  SnapshotInfo snapshot = Describe(SnapshotInfo{Slot{9}}, "state");
+  snapshot.position.levels.core = kMembersLevel;
+  storage->ReceiveSnapshot(snapshot, 0, "st");
+  ASSERT_TRUE(loop_.RunUntil([&] { return !events_.received.empty(); }));
+  EXPECT_EQ(ReadIdentity(directory_)->format, 3U);
+}
+
+TEST_F(LevelDbStorageTest, ASnapshotOfThatLevelIsNotSavedWithoutTheMark) {
+  const auto storage = Open(QuickFileSystem::Get());
+  SnapshotInfo snapshot{Slot{9}};
+  snapshot.position.levels.core = kMembersLevel;
+  std::filesystem::create_directory(directory_ + "/identity.new");  // in the way
+  storage->SaveSnapshot(snapshot, FrozenCopy("state"));
+  ASSERT_TRUE(loop_.RunUntil([&] { return !events_.lost.empty(); }));
+  EXPECT_FALSE(std::filesystem::exists(directory_ + "/snapshots"));
+  std::filesystem::remove(directory_ + "/identity.new");
+  storage->SaveSnapshot(snapshot, FrozenCopy("state"));
+  ASSERT_TRUE(loop_.RunUntil([&] { return !events_.saved.empty(); }));
+  EXPECT_EQ(ReadIdentity(directory_)->format, 3U);
+}
+
 TEST_F(LevelDbStorageTest, TheEndWritesWhatWasHandedOverAndAnchorsIt) {
   {
     const auto storage = Open(QuickFileSystem::Get());

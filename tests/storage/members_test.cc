@@ -85,8 +85,8 @@ TEST_F(MembersTest, DisksOfThreeMembersRefuseToServeFive) {
     const Status refused = StartNode(OptionsOf(self, MembersUpTo(5)));
     EXPECT_EQ(refused.code(), ErrorCode::kForeign);
     for (const std::string& part :
-         {DirectoryOf(self), std::string("it is for members 1, 2, 3 with alpha 64"),
-          std::string("was started with members 1, 2, 3, 4, 5 with alpha 64")}) {
+         {DirectoryOf(self), std::string("it is for founders 1, 2, 3 with alpha 64"),
+          std::string("was started with founders 1, 2, 3, 4, 5 with alpha 64")}) {
       EXPECT_NE(refused.message().find(part), std::string::npos) << refused.ToString();
     }
     EXPECT_TRUE(StartNode(OptionsOf(self, three)).ok());
@@ -131,13 +131,43 @@ TEST_F(MembersTest, OpeningAndInitialisingCompareToo) {
   EXPECT_TRUE(OpenWith(three).ok());
 }
 
+TEST_F(MembersTest, AJoinersDiskIsForFoundersThatDoNotListIt) {
+  const Genesis others{64, Membership({NodeId{2}, NodeId{3}})};
+  const std::string directory = DirectoryOf(kNode);
+  EXPECT_EQ(InitJoinerDirectory(directory, IdentityOf(kNode), {64, MembersUpTo(3)}, kGroup).code(),
+            ErrorCode::kInvalidArgument);
+  ASSERT_EQ(InitJoinerDirectory(directory, IdentityOf(kNode), others, kGroup), Status::Ok());
+  EXPECT_EQ(ReadIdentity(directory)->format, kMembersFormat);
+  EXPECT_EQ(OpenWith(others), Status::Ok());
+  EXPECT_EQ(OpenWith({64, Membership({NodeId{2}})}).code(), ErrorCode::kForeign);
+  EXPECT_EQ(OpenWith({64, MembersUpTo(3)}).code(), ErrorCode::kForeign);
+}
+
+TEST_F(MembersTest, ADiskWithoutFoundersBecomesAJoinersOnlyByItsNode) {
+  MakeDisk(kNode);
+  ReplicaOptions options = OptionsOf(kNode, Membership({NodeId{2}, NodeId{3}}));
+  EXPECT_EQ(OpenWith(options.genesis()).code(), ErrorCode::kInvalidArgument);
+  options.has_joined = true;
+  options.levels.core = kCoreLevel;
+  EXPECT_EQ(StartNode(options), Status::Ok());
+  EXPECT_EQ(ReadIdentity(DirectoryOf(kNode))->format, kMembersFormat);
+  EXPECT_EQ(OpenWith(options.genesis()), Status::Ok());
+}
+
+TEST_F(MembersTest, AFounderOfFormat3CannotPassForAJoiner) {
+  Identity identity = IdentityOf(kNode);
+  identity.format = kMembersFormat;
+  ASSERT_TRUE(InitDirectory(DirectoryOf(kNode), identity, {64, MembersUpTo(3)}, kGroup).ok());
+  EXPECT_EQ(OpenWith({64, Membership({NodeId{2}, NodeId{3}})}).code(), ErrorCode::kForeign);
+}
+
 TEST_F(MembersTest, ARefusalDoesWithoutTheWordsIfTheyAreGone) {
   ASSERT_TRUE(
       InitDirectory(DirectoryOf(kNode), IdentityOf(kNode), {64, MembersUpTo(3)}, kGroup).ok());
   std::filesystem::remove(DirectoryOf(kNode) + "/members");
   const Status refused = OpenWith({64, MembersUpTo(5)});
   EXPECT_EQ(refused.code(), ErrorCode::kForeign);
-  EXPECT_NE(refused.message().find("other members or another alpha"), std::string::npos);
+  EXPECT_NE(refused.message().find("other founders or another alpha"), std::string::npos);
 }
 
 // Whichever call fails, the node has not started, and the disk is for nobody or for these members.

@@ -1,4 +1,4 @@
-// Directories that the program of commit b7fad76 wrote open unchanged, whole, and go on.
+// Directories that earlier programs wrote open unchanged, whole, and go on.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "paxos/members/configurations.h"
 #include "test_paths.h"
 #include "tests/storage/event_log.h"
 #include "tests/storage/leveldb_disk.h"
@@ -78,6 +79,36 @@ TEST_P(ReleasedDirectoryTest, KeepsToItsMembersFromNowOn) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Nodes, ReleasedDirectoryTest, testing::Values("n1", "n2"));
+
+// The lock server n2 joined a cluster of one, replaced its founder, and saved a snapshot. Then its
+// priority was set to 5.
+TEST(Format3DirectoryTest, HasTheMembersInItsSnapshotAndTheNextOnesInItsLog) {
+  const TempDirectory temp;
+  const std::string directory = temp / "n2";
+  std::filesystem::copy(std::string(QUORATE_SOURCE_DIR) + "/tests/storage/released/format3/n2",
+                        directory, std::filesystem::copy_options::recursive);
+  const Identity identity = ReadIdentity(directory).value_or(Identity{});
+  ASSERT_EQ(identity.format, 3U);
+  OwnerLoop loop;
+  const auto storage =
+      OpenStorage(directory, identity.cluster, identity.node, GroupId{}, {}, loop.post());
+  ASSERT_TRUE(storage.has_value()) << storage.error().ToString();
+  const DurableState state = *(*storage)->Recover();
+  const SnapshotInfo& snapshot = state.snapshot;
+  EXPECT_EQ(Describe(snapshot, (*storage)->ReadSnapshot(snapshot, 0, snapshot.bytes).value_or("")),
+            snapshot);
+
+  const Membership founders(snapshot.members.removed);
+  EXPECT_EQ((*storage)->Adopt({64, founders}), Status::Ok());
+  Configurations members(64, founders, snapshot.members);
+  EXPECT_EQ(members.voters().voters(), std::vector{identity.node});
+  const auto log = (*storage)->ReadChosen(snapshot.mark.next(), state.chosen_prefix, 1 << 20);
+  ASSERT_TRUE(log.has_value()) << log.error().ToString();
+  for (const ChosenEntry& chosen : *log) members.Pass(chosen.slot, ConfigurationOf(*chosen.entry));
+  ASSERT_EQ(members.newest().members.size(), 1U);
+  EXPECT_EQ(members.newest().members[0].name, "n2");
+  EXPECT_EQ(members.newest().members[0].priority, 5U);
+}
 
 }  // namespace
 }  // namespace paxos::storage::released_directory_test

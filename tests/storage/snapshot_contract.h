@@ -6,6 +6,25 @@
 
 namespace paxos::storage {
 
+// Of a cluster with `count` members that has removed as many nodes as it remembers, with everything
+// as long as it may be.
+inline SnapshotInfo SnapshotWithMembers(std::uint64_t mark, std::size_t count = kVotersMax) {
+  constexpr std::uint64_t kLarge = std::uint64_t{1} << 63;
+  Configuration configuration{.version = kLarge, .from = Slot{kLarge}};
+  for (std::uint64_t i = 0; i < count; ++i) {
+    configuration.members.push_back({.node = NodeId{kLarge + i},
+                                     .name = std::string(kMemberNameBytesMax, 'n'),
+                                     .peer_address = std::string(kMemberAddressBytesMax, 'p'),
+                                     .client_address = std::string(kMemberAddressBytesMax, 'c'),
+                                     .priority = ~std::uint32_t{0},
+                                     .replaces = NodeId{kLarge}});
+  }
+  SnapshotInfo snapshot{Slot{mark}};
+  snapshot.position.levels.core = kMembersLevel;
+  snapshot.members = {{configuration, configuration}, std::vector(1024, NodeId{kLarge})};
+  return snapshot;
+}
+
 template <class Disk>
 class SnapshotContract : public StorageContract<Disk> {
  protected:
@@ -19,6 +38,10 @@ class SnapshotContract : public StorageContract<Disk> {
     SnapshotInfo snapshot{Slot{mark}};
     snapshot.position.last_index = CommandIndex{mark};
     snapshot.replies = 7;
+    return Save(snapshot, state);
+  }
+
+  SnapshotInfo Save(const SnapshotInfo& snapshot, const std::string& state) {
     const std::size_t before = this->events_->saved.size();
     this->storage_->SaveSnapshot(snapshot, FrozenCopy(state));
     EXPECT_TRUE(this->loop_.RunUntil([&] { return this->events_->saved.size() > before; }));
@@ -153,10 +176,40 @@ TYPED_TEST_P(SnapshotContract, WhatHasAWrongChecksumIsLost) {
   EXPECT_EQ(this->events_->saved, std::vector<SnapshotInfo>{snapshot});
 }
 
+// M1
+TYPED_TEST_P(SnapshotContract, ASnapshotKeepsItsMembersHoweverManyTheyAre) {
+  this->WriteLog(99);
+  const std::string state(200'000, 's');
+  for (const std::size_t count : {std::size_t{1}, std::size_t{20}, kVotersMax}) {
+    const SnapshotInfo saved = this->Save(SnapshotWithMembers(count, count), state);
+    this->Name(saved, count);
+    this->LosePowerAndReopen();
+    EXPECT_TRUE(this->recovered_.snapshot == saved) << count;
+    EXPECT_TRUE(this->Read(saved) == state) << count;
+  }
+}
+
+TYPED_TEST_P(SnapshotContract, AJoinerReceivesASnapshotWithTheMostMembersAcrossARestart) {
+  const Genesis others{64, Membership({NodeId{7}, NodeId{8}})};
+  ASSERT_EQ(this->storage_->Adopt(others), Status::Ok());
+  const std::string state(300'000, 'x');
+  const SnapshotInfo snapshot = Describe(SnapshotWithMembers(10), state);
+  EXPECT_EQ(this->Receive(snapshot, 0, state.substr(0, 200'000)), 200'000U);
+  this->LosePowerAndReopen();
+  const std::uint64_t there = this->Receive(snapshot, 0, "").value_or(0);
+  EXPECT_EQ(this->Receive(snapshot, there, state.substr(there)), std::nullopt);
+  this->Name(snapshot, 10);
+  this->LosePowerAndReopen();
+  EXPECT_EQ(this->storage_->Adopt(others), Status::Ok());
+  EXPECT_TRUE(this->recovered_.snapshot == snapshot);
+  EXPECT_TRUE(this->Read(snapshot) == state);
+}
+
 REGISTER_TYPED_TEST_SUITE_P(SnapshotContract, ASavedSnapshotIsReadInParts,
                             ANamedSnapshotStandsForWhatIsForgotten,
                             ASnapshotWithoutANameDoesNotCount, TheNextNameTakesThePlaceOfTheFirst,
                             APeersSnapshotTakesThePlaceOfTheLog, ReceivingGoesOnAfterARestart,
-                            WhatHasAWrongChecksumIsLost);
+                            WhatHasAWrongChecksumIsLost, ASnapshotKeepsItsMembersHoweverManyTheyAre,
+                            AJoinerReceivesASnapshotWithTheMostMembersAcrossARestart);
 
 }  // namespace paxos::storage
