@@ -62,7 +62,7 @@ install(EXPORT quorate NAMESPACE quorate:: FILE quorate-targets.cmake
 set(doc_folder ${CMAKE_INSTALL_DATAROOTDIR}/doc)
 install(FILES LICENSE DESTINATION ${doc_folder}/libquorate-dev RENAME copyright COMPONENT devel)
 install(FILES
-  cmake/examples/CMakeLists.txt tests/embed/embed.cc tests/embed/sessions.cc
+  cmake/examples/CMakeLists.txt tests/embed/embed.cc tests/embed/sessions.cc tests/embed/members.cc
   sim/examples/bank.cc
   DESTINATION ${doc_folder}/libquorate-dev/examples COMPONENT devel)
 if(QUORATE_PROGRAMS)

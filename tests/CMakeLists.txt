@@ -189,11 +189,17 @@ target_link_libraries(sessions PRIVATE quorate::paxos quorate::storage quorate::
 add_test(NAME SessionsTest.EachCallOverTcpAddsOne COMMAND sessions)
 set_tests_properties(SessionsTest.EachCallOverTcpAddsOne PROPERTIES LABELS unit)
 
+# The same counter, whose members change.
+add_executable(members embed/members.cc)
+target_link_libraries(members PRIVATE quorate::paxos quorate::storage quorate::net)
+add_test(NAME EmbedTest.AllMembersAreReplacedAndTheLeadIsHandedOver COMMAND members)
+set_tests_properties(EmbedTest.AllMembersAreReplacedAndTheLeadIsHandedOver PROPERTIES LABELS unit)
+
 # The simulator with a state machine of one's own: sound, and with its planted bug.
 add_executable(bank ${PROJECT_SOURCE_DIR}/sim/examples/bank.cc)
 target_link_libraries(bank PRIVATE quorate::sim quorate::paxos)
 quorate_link_first(bank quorate_paxos quorate_sim)
-add_dependencies(quorate_tests embed sessions bank)
+add_dependencies(quorate_tests embed sessions members bank)
 add_test(NAME BankTest.EveryTransferIsMadeOnce COMMAND bank 15)
 add_test(NAME BankTest.ThePlantedBugIsFound COMMAND bank 40 --forgetful)
 set_tests_properties(BankTest.EveryTransferIsMadeOnce PROPERTIES LABELS unit)

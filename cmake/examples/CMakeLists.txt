@@ -13,6 +13,10 @@ target_link_libraries(embed PRIVATE quorate::storage quorate::net)
 add_executable(sessions sessions.cc)
 target_link_libraries(sessions PRIVATE quorate::storage quorate::net)
 
+# The same counter, whose members change.
+add_executable(members members.cc)
+target_link_libraries(members PRIVATE quorate::storage quorate::net)
+
 # A state machine of one's own under the simulator.
 if(TARGET quorate::sim)
   add_executable(bank bank.cc)
