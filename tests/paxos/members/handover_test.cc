@@ -110,6 +110,17 @@ TEST_F(HandoverTest, OneThatFailedIsRefusedForAWhile) {
   EXPECT_EQ(HandOver(n2), "under way: node 2 is taking over");
 }
 
+TEST_F(HandoverTest, IsRefusedForAWhileAfterOneHasFailed) {
+  Lose<TakeOver>();
+  HandOver(n2);
+  Pass(500ms);
+  EXPECT_EQ(HandOver(n2),
+            "refused: a handover has just failed: see whether the other voters' disks work, and "
+            "ask again in a few seconds");
+  Pass(4500ms);
+  EXPECT_EQ(HandOver(n2), "under way: node 2 is taking over");
+}
+
 TEST_F(HandoverTest, EndsWhenTheSuccessorDies) {
   HandOver(n2);
   Submit(n1);

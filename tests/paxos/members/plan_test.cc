@@ -123,6 +123,12 @@ TEST_F(PlanTest, N1_RefusesToAddANodeThatLeavesOrHasLeft) {
             "refused: node 3 was removed, and an id never comes back: make a new disk");
 }
 
+TEST_F(PlanTest, RefusesToAddALearnerAgainWithOtherAddresses) {
+  Ask(AddMember{{.node = n4, .peer_address = "d:1"}});
+  EXPECT_EQ(Ask(AddMember{{.node = n4, .peer_address = "e:1"}}),
+            "refused: node 4 was added with other addresses: update that member instead");
+}
+
 TEST_F(PlanTest, RefusesMoreMembersThanAClusterCanHave) {
   log_ = Configurations(2, NodeOf(n1, kVotersMax).membership);
   EXPECT_EQ(Ask(Adding(NodeId{100})), "refused: a cluster has at most 63 members");
@@ -235,7 +241,9 @@ TEST_F(PlanTest, AnUpdateChangesOnlyWhatItNamesAndOnlyOnce) {
   EXPECT_EQ(*log_.current().Find(n2), (MemberInfo{n2, "b", "b:1", "c:2", 0, {}, {}, true}));
 }
 
-TEST_F(PlanTest, RefusesToUpdateAStranger) {
+TEST_F(PlanTest, RefusesToUpdateAStrangerOrToTakeAnAddressAway) {
+  EXPECT_EQ(Ask(UpdateMember{.node = n2, .peer_address = ""}),
+            "refused: an address cannot be empty");
   EXPECT_EQ(Ask(UpdateMember{.node = kStranger, .priority = 1}), "refused: node 9 is no member");
 }
 
