@@ -42,6 +42,7 @@ ServerOptions OptionsOf(const RunPlan& plan, std::uint64_t log_bytes_max) {
   options.replica.alpha = plan.genesis.alpha;
   options.replica.has_joined = plan.has_joined;
   options.replica.known_members = MembersOf(plan.nodes);
+  for (const paxos::MemberInfo& moved : plan.moved) options.replica.known_members.push_back(moved);
   options.replica.levels = {paxos::kCoreLevel, kLeasesLevel};
   options.age_check_interval = std::chrono::seconds{1};
   options.replica.seed = paxos::net::DrawFromSystem();

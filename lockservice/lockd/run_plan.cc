@@ -1,6 +1,7 @@
 #include "lockservice/lockd/run_plan.h"
 
 #include <algorithm>
+#include <charconv>
 #include <optional>
 #include <string>
 #include <utility>
@@ -59,7 +60,35 @@ paxos::Result<DoorPlan> PlanDoors(const ServeFlags& flags) {
   return plan;
 }
 
+Status NoteMoved(const std::string& text, RunPlan& plan) {
+  const std::size_t equals = text.find('=');
+  const std::size_t comma = text.find(',', equals);
+  std::uint64_t id = 0;
+  const char* const id_end = std::from_chars(text.data(), text.data() + text.size(), id).ptr;
+  if (comma == std::string::npos || id == 0 || id_end != text.data() + equals) {
+    return {ErrorCode::kInvalidArgument,
+            "must be NODE_ID=PEER_ADDRESS,CLIENT_ADDRESS; `lockd doctor DIR` shows the ids"};
+  }
+  const auto peer = paxos::net::ParseAddress(text.substr(equals + 1, comma - equals - 1));
+  if (!peer.has_value()) return peer.error();
+  const auto client = paxos::net::ParseAddress(text.substr(comma + 1));
+  if (!client.has_value()) return client.error();
+  const auto move = [&](ClusterNode& node) {
+    if (node.id == paxos::NodeId{id}) node = ClusterNode{node.name, node.id, *peer, *client};
+  };
+  move(plan.self);
+  std::ranges::for_each(plan.nodes, move);
+  plan.moved.push_back({.node = paxos::NodeId{id},
+                        .peer_address = ShortText(*peer),
+                        .client_address = ShortText(*client),
+                        .has_moved = true});
+  return Status::Ok();
+}
+
 paxos::Result<RunPlan> WithPorts(const ServeFlags& flags, RunPlan plan) {
+  for (const std::string& text : flags.moved) {
+    if (Status noted = NoteMoved(text, plan); !noted.ok()) return noted.Annotate("--moved " + text);
+  }
   const auto peer = ListenAddress("--listen-peer", flags.listen_peer, plan.self.peer);
   if (!peer.has_value()) return peer.error();
   const auto client = ListenAddress("--listen-client", flags.listen_client, plan.self.client);

@@ -21,6 +21,7 @@ struct RunPlan {
   // This one among them: the founders, or the members when it joined. The log has later ones.
   std::vector<ClusterNode> nodes{};
   ClusterNode self{};
+  std::vector<paxos::MemberInfo> moved{};  // addresses that count more than those of the log
   paxos::net::Address listen_peer{};
   paxos::net::Address listen_client{};
   std::size_t clients_max = 0;  // connected at once; ShareFiles sets it

@@ -94,9 +94,9 @@ class ChangeProgress {
 
 // The core gives its reasons as text. These pass when a server comes back or a change ends.
 bool MayPassByItself(const std::string& refusal) {
-  constexpr std::array<std::string_view, 6> kPassing{"is under way",     "lose its quorum",
-                                                     "is down",          "is ready to lead",
-                                                     "run this version", "does not vote"};
+  constexpr std::array<std::string_view, 7> kPassing{
+      "is under way",     "lose its quorum", "is down",        "is ready to lead",
+      "run this version", "does not vote",   "has just failed"};
   return std::ranges::any_of(
       kPassing, [&](std::string_view words) { return refusal.find(words) != std::string::npos; });
 }

@@ -31,6 +31,9 @@ inline void AddServing(CLI::App& run, ServeFlags& flags) {
                  "HOST:PORT to listen on for peers, if not the member's own address");
   run.add_option("--listen-client", flags.listen_client,
                  "HOST:PORT to listen on for clients, if not the member's own address");
+  run.add_option("--moved", flags.moved,
+                 "NODE_ID=PEER,CLIENT: where a member is, whatever the log and the cluster file "
+                 "say. For a majority that has moved at once; may be repeated");
   run.add_option("--redis", flags.redis, "HOST:PORT to listen on for the lock libraries of Redis");
   run.add_option("--redis-del", flags.redis_del,
                  "Which locks DEL frees: those taken on its own connection, or any. With any, a "
