@@ -158,6 +158,7 @@ json::object MembersToJson(const MembersResult& result) {
   json::object object;
   AddId(object, "cluster", result.cluster.value());
   object["version"] = listing.version;
+  object["in_force"] = listing.is_in_force;
   object["levels"] = ShortText(listing.levels);
   object["voters"] = voters.names.size();
   object["leader"] = nullptr;

@@ -103,5 +103,8 @@ class ClusterTest(unittest.TestCase):
         wait_until(lambda: self.is_settled(server), "the end of the change")
 
     def is_settled(self, server: Server) -> bool:
-        listing = json.loads(self.lockctl("member", "ls", "-o", "json", at=server))
-        return all(each["role"] == "voter" for each in listing["members"])
+        done = self.cluster.lockctl("member", "ls", "-o", "json", at=server)
+        if done.returncode == 75:  # between two leaders
+            return False
+        listing = json.loads(done.stdout)
+        return listing["in_force"] and all(each["role"] == "voter" for each in listing["members"])
