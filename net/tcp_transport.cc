@@ -142,7 +142,7 @@ void TcpTransport::OnConfirmed(NodeId id, const Hello& theirs) {
   peer.refusal = Status::Ok();
   peer.troubles.Forget();
   events_->OnPeerLevels(id, theirs.levels);
-  if (theirs.version) events_->OnPeerVersion(*theirs.version);
+  if (theirs.version && !removed_.contains(id)) events_->OnPeerVersion(*theirs.version);
   if (!std::exchange(peer.is_up, true)) events_->OnLinkUp(id);
 }
 

@@ -16,6 +16,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "net/address.h"
@@ -241,6 +242,7 @@ class TcpTransport final : public Transport,
   TcpTransportStats stats_{};
   bool is_cast_out_ = false;
   std::uint64_t version_ = 0;  // of the roster
+  std::set<NodeId> removed_;   // likewise
   std::map<NodeId, Peer> peers_;
   NodeId refused_{};  // whose hello was refused, until OnGreetingFailed says where it came from
   News strangers_{kStrangerMemory};

@@ -129,6 +129,7 @@ std::map<std::string, paxos::NodeId> CertsFolder::ListJoiners() const {
   const auto names = paxos::storage::ListDirectory(path_ + "/joined");
   if (!names) return joiners;
   for (const std::string& name : *names) {
+    if (name.find('~') != std::string::npos) continue;
     const std::string text = ReadFile(joiner(name) + "/node").value_or("");
     const paxos::NodeId node(std::strtoull(text.c_str(), nullptr, 10));
     if (node != paxos::NodeId{}) joiners.emplace(joiner(name), node);

@@ -5,7 +5,7 @@
 //   trust/         ca.crt
 //   servers/NAME/  ca.crt, tls.crt, tls.key
 //   joined/NAME/   the same for a server that joins, and `node` with its id
-//   joined/NAME~ID/  an earlier one of that name, which may still be in use
+//   joined/NAME~ID/  an earlier one of that name, which is not renewed
 //   users/NAME/    ca.crt, tls.crt, tls.key
 #pragma once
 
@@ -40,7 +40,7 @@ class CertsFolder {
   [[nodiscard]] paxos::Result<bool> ProvideTrust(bool replaces) const;
   // The users that have a folder.
   [[nodiscard]] std::vector<std::string> ListUsers() const;
-  // The folders of the servers that have joined, with their ids.
+  // The folders of the servers that have joined, with their ids; the last one of each name.
   [[nodiscard]] std::map<std::string, paxos::NodeId> ListJoiners() const;
   // Gives joiner(name) to this node. An earlier one's is renamed.
   [[nodiscard]] paxos::Status BeginJoiner(const std::string& name, paxos::NodeId node) const;

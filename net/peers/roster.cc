@@ -28,6 +28,8 @@ Roster RosterOf(const Replica& replica, const std::map<NodeId, Address>& given) 
   const Configurations& configurations = replica.configurations();
   const NodeId self = replica.options().self;
   Roster roster{.version = configurations.newest().version};
+  const SavedMembers saved = configurations.Save();
+  roster.removed.insert(saved.removed.begin(), saved.removed.end());
   for (const MemberInfo& member : WhoIsKnown(replica, given)) {
     if (configurations.WasRemoved(member.node)) continue;
     RosterEntry entry = EntryOf(member, given);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "net/address.h"
 #include "paxos/result.h"
@@ -25,6 +26,7 @@ struct RosterEntry {
 struct Roster {
   std::uint64_t version = 0;  // of the configuration
   std::map<NodeId, RosterEntry> peers{};
+  std::set<NodeId> removed{};  // their refusals and versions count for nothing
 };
 
 // The other members of replica.KnownMembers(). An address in `given` counts more than theirs,

@@ -131,11 +131,12 @@ void TcpTransport::OnDialRefused(NodeId id, DialFailure how, const Status& why) 
 void TcpTransport::OnDialUnanswered(NodeId id, const Status& why) { NoteTrouble(id, why); }
 
 // [N1] A node that is not listed has a say only if it knows of newer members: this disk may have
-// been rolled back to before it joined. A peer that has a link has merely dialed for somebody else.
+// been rolled back to before it joined. One that was removed has none, whatever it claims to know.
+// A peer that has a link has merely dialed for somebody else.
 void TcpTransport::OnTurnedDown(const HelloRefused& refused) {
   const NodeId id = refused.by.node;
   const Status why = JudgeRefusal(refused, Durable());
-  if (why.ok()) return;
+  if (why.ok() || removed_.contains(id)) return;
   if (!IsListed(id)) {
     if (IsAboutOurDisk(why) && refused.by.version.value_or(0) > version_) CastOut(why);
   } else if (IsAboutOurDisk(why) || peers_.at(id).link == nullptr) {
@@ -186,6 +187,7 @@ bool TcpTransport::MostPeersAreForeign() const {
   std::size_t voters = 0;
   std::size_t foreign = 0;
   for (const auto& [id, peer] : peers_) {
+    if (removed_.contains(id)) continue;
     if (peer.is_up && peer.greeted && peer.greeted->version.value_or(0) > version_) return false;
     if (!peer.listed || !peer.listed->votes) continue;
     ++voters;

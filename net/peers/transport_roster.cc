@@ -14,6 +14,7 @@ constexpr Duration kDialOlderAfter = std::chrono::seconds{30};
 
 void TcpTransport::SetPeers(const Roster& roster) {
   version_ = roster.version;
+  removed_ = roster.removed;
   std::vector<NodeId> gone;
   for (const auto& [id, peer] : peers_)
     if (peer.listed && !roster.peers.contains(id)) gone.push_back(id);

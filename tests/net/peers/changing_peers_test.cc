@@ -247,6 +247,19 @@ TEST_P(ChangingPeersTest, OnlyAGuestThatKnowsNewerMembersCastsANodeOut) {
   EXPECT_EQ(node.cast_out.code(), ErrorCode::kDamaged);
 }
 
+TEST_P(ChangingPeersTest, ARemovedNodeCastsNobodyOutAndItsVersionIsNotTold) {
+  Host& node = Start(9);
+  node.transport.SetPeers({.version = 4, .removed = {NodeId(1)}});
+  Host& removed = Start(1);
+  removed.remembered = PersistSeq(11);
+  removed.List({&node}, 5);
+  ASSERT_TRUE(RunFailedDials(removed, 3));
+  EXPECT_EQ(node.cast_out, Status::Ok());
+  removed.remembered = {};
+  ASSERT_TRUE(Talk(node, removed));
+  EXPECT_EQ(node.told, std::vector<std::string>{"up 1"});
+}
+
 TEST_P(ChangingPeersTest, AStrangerAtAMembersAddressCastsNobodyOut) {
   Host& node = Start(1);
   Host& stranger = Start(7);
