@@ -103,6 +103,7 @@ spec:
             - {name: data, mountPath: /var/lib/lockd}
             - {name: config, mountPath: /etc/lockd/config, readOnly: true}
             - {name: tls, mountPath: /etc/lockd/tls, readOnly: true}
+            - {name: scratch, mountPath: /tmp}
       containers:
         - name: lockd
           image: quorate-lockd
@@ -160,7 +161,11 @@ spec:
             - {name: data, mountPath: /var/lib/lockd}
             - {name: config, mountPath: /etc/lockd/config, readOnly: true}
             - {name: tls, mountPath: /etc/lockd/tls, readOnly: true}
+            - {name: scratch, mountPath: /tmp}
       volumes:
+        # `lockd doctor`, `salvage` and `join` read the log through a folder in /tmp.
+        - name: scratch
+          emptyDir: {}
         - name: config
           configMap: {name: lockd}
         - name: tls

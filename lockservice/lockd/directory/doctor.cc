@@ -57,6 +57,8 @@ std::string InWords(const Examination& found) {
       return "is too new for this program: " + why;
     case DiskState::kUnreadable:
       return "cannot be read: " + why;
+    case DiskState::kUnchecked:
+      return "was not checked: " + why;
   }
   return "";
 }

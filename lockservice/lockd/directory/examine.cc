@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "lockservice/lockd/directory/notes.h"
+#include "lockservice/lockd/directory/scratch_copy.h"
 #include "storage/anchor.h"
 #include "storage/data_directory.h"
 #include "storage/files/directory_lock.h"
@@ -71,12 +72,6 @@ std::optional<paxos::Genesis> FindGenesis(const std::string& directory, const Ex
   return genesis && genesis->digest() == found.identity->genesis ? genesis : std::nullopt;
 }
 
-bool HasEverRun(const std::string& directory) {
-  const auto anchor =
-      paxos::storage::AnchorFile::Open(paxos::storage::FileSystem::Posix(), directory + "/anchor");
-  return anchor.has_value() && (*anchor)->newest().persisted != paxos::PersistSeq{};
-}
-
 Examination WithoutIdentity(const std::string& directory, Examination found) {
   const auto names = paxos::storage::ListDirectory(directory);
   if (!names) return ConcludeFrom(std::move(found), names.error());
@@ -124,6 +119,12 @@ std::string Examination::name() const {
   return identity ? identity->name : joined ? joined->self.name : "";
 }
 
+bool HasEverRun(const std::string& directory) {
+  const auto anchor =
+      paxos::storage::AnchorFile::Open(paxos::storage::FileSystem::Posix(), directory + "/anchor");
+  return anchor.has_value() && (*anchor)->newest().persisted != paxos::PersistSeq{};
+}
+
 Examination Examine(const std::string& directory, const std::optional<ClusterFile>& file,
                     Reading reading) {
   const auto lock = paxos::storage::DirectoryLock::Take(directory);
@@ -152,6 +153,8 @@ Examination ExamineLocked(const std::string& directory, const std::optional<Clus
     return ConcludeFrom(std::move(found), fits);
   auto stored = ReadStoredState({directory, *identity, genesis, found.nodes}, reading);
   if (!stored && is_removed) return Conclude(std::move(found), DiskState::kRemoved, stored.error());
+  if (!stored && stored.error().code() == ScratchCopy::kOwnFailure)
+    return Conclude(std::move(found), DiskState::kUnchecked, stored.error());
   if (!stored) return ConcludeFrom(std::move(found), stored.error());
   found.stored = *std::move(stored);
   if (is_removed || found.stored->is_removed)

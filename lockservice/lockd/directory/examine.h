@@ -22,6 +22,7 @@ enum class DiskState : std::uint8_t {
   kRemoved,
   kTooNew,
   kUnreadable,  // for a reason that says nothing about the data
+  kUnchecked,   // the scratch folder has failed, which says nothing about the disk
 };
 
 struct Examination {
@@ -38,6 +39,9 @@ struct Examination {
   [[nodiscard]] paxos::ClusterId cluster() const;
   [[nodiscard]] std::string name() const;
 };
+
+// Whether its anchor shows that a server has written to it. The log is not read.
+bool HasEverRun(const std::string& directory);
 
 // `file` gives names and addresses, if it is that of the directory's cluster. A server cannot start
 // on the directory meanwhile.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lockservice/lockd/directory/advice.h"
+#include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/members/contact.h"
 #include "lockservice/lockd/members/join_plan.h"
 #include "lockservice/lockd/members/listing.h"
@@ -40,8 +41,7 @@ class Adviser {
       case DiskState::kHalfMade:
         return WithoutDisk();
       case DiskState::kInUse:
-        Say("Nothing is to be done. To have its log checked, stop the server and ask again.");
-        return ExitCode::kOk;
+        return InUse();
       case DiskState::kHealthy:
         return Healthy();
       case DiskState::kDamaged:
@@ -54,6 +54,9 @@ class Adviser {
         return ExitCode::kForeign;
       case DiskState::kUnreadable:
         return Unreadable();
+      case DiskState::kUnchecked:
+        Say("That says nothing about the disk. Ask again with TMPDIR set to such a folder.");
+        return ExitCode::kTryLater;
     }
     return ExitCode::kBug;
   }
@@ -83,7 +86,35 @@ class Adviser {
     return has_files ? ExitCode::kDamaged : ExitCode::kNoInput;
   }
 
+  // With a pending join, the process is a `lockd join` that is moving this disk aside.
+  ExitCode InUse() {
+    const bool may_be_new = found_.joined && !found_.joined->is_added;
+    const bool is_removed =
+        IsNotedAsRemoved(diagnosis_.flags.directory) || (IsGone() && !may_be_new);
+    if (is_removed && !found_.pending) {
+      Say("This server was removed from its cluster, and its process still runs. Stop it.");
+      return JoinAnew();
+    }
+    if (may_be_new && IsGone() && !found_.pending) {
+      SayHowToAdd();
+    } else {
+      Say("Nothing is to be done. To have its log checked, stop the server and ask again.");
+    }
+    return ExitCode::kOk;
+  }
+
+  ExitCode SecondDisk() {
+    Say("Never start it. Its node has voted and its log is empty, so it is a second disk of that "
+        "node, or an older copy. If the disk that has voted still exists, remove this directory. "
+        "If that disk is lost:");
+    Replace(found_.name(), " --abandon " + ShortText(found_.node()));
+    SayWhatItNeeds();
+    return ExitCode::kDamaged;
+  }
+
   ExitCode Healthy() {
+    if (diagnosis_.cluster && IsSecondDisk(found_, diagnosis_.cluster->members))
+      return SecondDisk();
     const bool may_be_new =
         found_.joined && !found_.joined->is_added && found_.stored->end.mark == paxos::Slot{};
     if (IsGone() && !may_be_new) return JoinAnew();
@@ -92,8 +123,7 @@ class Adviser {
     const std::string cluster = " --cluster " + (file.empty() ? "FILE" : ShellWord(file));
     Command("lockd run" + (found_.joined ? "" : cluster) + " --dir " + directory());
     if (may_be_new && (!diagnosis_.cluster || IsGone())) {
-      Say("It was made with --no-add. If it has not been added yet:");
-      Command(AddCommand(*found_.joined));
+      SayHowToAdd();
       return ExitCode::kOk;
     }
     Say("An older copy of a directory looks healthy too, and must not be started. If this is one:");
@@ -193,6 +223,11 @@ class Adviser {
   void Replace(const std::string& name, const std::string& more = "") {
     Command(ReplaceCommand({diagnosis_.flags.directory, name, endpoints()}) + more +
             ContactOptions());
+  }
+
+  void SayHowToAdd() {
+    Say("It was made with --no-add. If it has not been added yet:");
+    Command(AddCommand(*found_.joined));
   }
 
   void SayWhatItNeeds() {

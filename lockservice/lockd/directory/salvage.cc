@@ -50,13 +50,19 @@ Status WriteNewBackup(const std::string& path, const StoredState& state) {
   return written;
 }
 
-void SayWhatComesNext(const SalvageFlags& flags, const SavedState& backup) {
+// The command alone would favor a deposed leader's long tail, which was never chosen.
+void SayWhatComesNext(const SalvageFlags& flags, const StoredState& state,
+                      const SavedState& backup) {
   const paxos::CommandIndex last = backup.snapshot.position.last_index;
   const std::string text =
       flags.out + ": the state after command " + ShortText(last) + ", with " +
-      backup.DurableInWords() +
-      "\nThis server may have been behind. Salvage every directory that is left, and use the file "
-      "with the highest command.\nMake sure that no server of the old cluster ever starts again. "
+      backup.DurableInWords() + "\nIts ballot is " + ShortText(state.ballot) +
+      ". It ends at slot " + ShortText(state.end.mark) + ", and is known to be chosen up to slot " +
+      ShortText(state.chosen) +
+      ".\nThis server may have been behind. Salvage every directory that is left. Use the file "
+      "with the highest ballot, and of those the one with the highest command. Pass over a file "
+      "that ends before a slot that another knows to be chosen.\nMake sure that no server of the "
+      "old cluster ever starts again. "
       "Then, with an epoch above that of every cluster before:\n  lockd genesis --epoch " +
       std::to_string(EpochOf(last.value()) + 1) + " --from " + ShellWord(flags.out) +
       " --out NEW.json --node NAME=PEER,CLIENT ...\n  lockd restore --cluster NEW.json --name NAME "
@@ -78,7 +84,7 @@ ExitCode Salvage(const SalvageFlags& flags) {
     return Complain(written);
   const paxos::Result<SavedState> backup = ReadBackup(flags.out);
   if (!backup.has_value()) return Complain(backup.error());
-  SayWhatComesNext(flags, *backup);
+  SayWhatComesNext(flags, *found.stored, *backup);
   return ExitCode::kOk;
 }
 

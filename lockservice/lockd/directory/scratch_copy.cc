@@ -15,6 +15,25 @@ using paxos::ErrorCode;
 using paxos::Status;
 using paxos::storage::SystemFailure;
 
+namespace {
+
+Status AsOwnFailure(const Status& status) {
+  if (status.ok()) return status;
+  return {ScratchCopy::kOwnFailure,
+          "the scratch folder for reading the log cannot be used: " + status.message() +
+              ". Set TMPDIR to a writable folder with free space"};
+}
+
+// Nothing is written to the original, so it is never the one that is full.
+bool IsLackOfSpace(const Status& status) {
+  const auto says = [&](int error) {
+    return status.message().find(std::generic_category().message(error)) != std::string::npos;
+  };
+  return says(ENOSPC) || says(EDQUOT);
+}
+
+}  // namespace
+
 ScratchCopy::~ScratchCopy() {
   std::error_code ignored;
   if (!path_.empty()) std::filesystem::remove_all(path_, ignored);  // it follows no link
@@ -25,10 +44,8 @@ Status ScratchCopy::Make(const std::string& directory) {
   const char* const variable = std::getenv("TMPDIR");
   const std::string parent = variable != nullptr && *variable != '\0' ? variable : "/tmp";
   std::string path = parent + "/lockd-XXXXXX";
-  if (mkdtemp(path.data()) == nullptr) {
-    return {ErrorCode::kIo, SystemFailure("make a folder in", parent, errno).message() +
-                                "; name another place in TMPDIR"};
-  }
+  if (mkdtemp(path.data()) == nullptr)
+    return AsOwnFailure(SystemFailure("make a folder in", parent, errno));
   path_ = path;
   for (const char* name : {"identity", "members", "anchor", "condemned"}) {
     if (Status copied = Copy(name); !copied.ok()) return copied;
@@ -40,7 +57,7 @@ Status ScratchCopy::Make(const std::string& directory) {
 // What is missing stays so: the opening says what that means.
 Status ScratchCopy::Copy(const std::string& name) {
   const auto bytes = paxos::storage::ReadFile(original_ + "/" + name);
-  if (bytes.has_value()) return WriteNote(path_ + "/" + name, *bytes);
+  if (bytes.has_value()) return AsOwnFailure(WriteNote(path_ + "/" + name, *bytes));
   return bytes.error().code() == ErrorCode::kNotFound ? Status::Ok() : bytes.error();
 }
 
@@ -48,7 +65,7 @@ Status ScratchCopy::LinkAllIn(const std::string& folder) {
   const auto names = paxos::storage::ListDirectory(original_ + "/" + folder);
   if (!names) return names.error().code() == ErrorCode::kNotFound ? Status::Ok() : names.error();
   const std::filesystem::path links = path_ + "/" + folder;
-  if (Status made = CreateDirectory(links); !made.ok()) return made;
+  if (Status made = CreateDirectory(links); !made.ok()) return AsOwnFailure(made);
   std::error_code error;
   const std::filesystem::path files = std::filesystem::absolute(original_, error) / folder;
   for (const std::string& name : *names) {
@@ -56,11 +73,12 @@ Status ScratchCopy::LinkAllIn(const std::string& folder) {
     if (name == "LOCK" || name.starts_with("LOG") || name == "receiving") continue;
     if (!error) std::filesystem::create_symlink(files / name, links / name, error);
   }
-  return error ? SystemFailure("make links in", links, error.value()) : Status::Ok();
+  return error ? AsOwnFailure(SystemFailure("make links in", links, error.value())) : Status::Ok();
 }
 
 Status ScratchCopy::OfOriginal(const Status& status) const {
-  if (status.ok() || path_.empty()) return status;
+  if (status.ok() || path_.empty() || status.code() == kOwnFailure) return status;
+  if (IsLackOfSpace(status)) return AsOwnFailure(status);
   std::string text = status.message();
   for (std::size_t at = text.find(path_); at != std::string::npos;
        at = text.find(path_, at + original_.size()))

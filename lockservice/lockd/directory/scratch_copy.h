@@ -14,6 +14,9 @@ namespace lockservice {
 
 class ScratchCopy final : public paxos::storage::FileSystem {
  public:
+  // The code of a failure of the scratch folder, as opposed to one of the original.
+  static constexpr paxos::ErrorCode kOwnFailure = paxos::ErrorCode::kOverloaded;
+
   ScratchCopy() = default;
   ~ScratchCopy() override;
   ScratchCopy(const ScratchCopy&) = delete;
@@ -23,7 +26,7 @@ class ScratchCopy final : public paxos::storage::FileSystem {
   paxos::Status Make(const std::string& directory);
   // Open it with this object as the file system.
   [[nodiscard]] const std::string& path() const { return path_; }
-  // `status` with the paths of the original.
+  // `status` with the paths of the original, unless the failure is the scratch folder's.
   [[nodiscard]] paxos::Status OfOriginal(const paxos::Status& status) const;
 
   using OpenFile = paxos::Result<std::unique_ptr<paxos::storage::File>>;

@@ -33,6 +33,7 @@ class Replayer final : private paxos::Storage, private paxos::Transport, private
     if (Status started = node.Start(paxos::Instant{}); !started.ok()) return started;
     const paxos::Replica& replica = node.replica();
     found_.end = {.mark = replica.learner().prefix(), .position = replica.learner().position()};
+    found_.ballot = std::max(found_.ballot, found_.end.position.last_first_ballot);
     found_.members = replica.KnownMembers();
     found_.is_removed = replica.is_removed();
     if (reading_ == Reading::kSalvage) {
@@ -49,7 +50,9 @@ class Replayer final : private paxos::Storage, private paxos::Transport, private
     found_.snapshot = durable->snapshot;
     found_.forgotten = durable->forgotten;
     found_.log_bytes = durable->log_bytes;
-    chosen_ = durable->chosen_prefix;
+    found_.chosen = durable->chosen_prefix;
+    for (const paxos::AcceptedEntry& accepted : durable->accepted)
+      found_.ballot = std::max({found_.ballot, accepted.ballot, accepted.entry->first_ballot});
     if (reading_ == Reading::kSalvage) TakeAcceptedAsChosen(*durable);
     return durable;
   }
@@ -69,8 +72,8 @@ class Replayer final : private paxos::Storage, private paxos::Transport, private
 
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last,
                                               std::size_t bytes_max) override {
-    if (first > chosen_) return tail_;
-    return disk_.ReadChosen(first, std::min(last, chosen_), bytes_max);
+    if (first > found_.chosen) return tail_;
+    return disk_.ReadChosen(first, std::min(last, found_.chosen), bytes_max);
   }
   Result<std::string> ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
                                    std::size_t bytes_max) override {
@@ -86,7 +89,6 @@ class Replayer final : private paxos::Storage, private paxos::Transport, private
   paxos::Storage& disk_;
   const Reading reading_;
   StoredState found_;
-  Slot chosen_;
   std::vector<ChosenEntry> tail_;
 };
 

@@ -32,13 +32,16 @@ struct StoredState {
   paxos::SnapshotInfo snapshot{};  // with which the replay began; mark 0: none
   paxos::Slot forgotten{};
   std::uint64_t log_bytes = 0;
-  paxos::SnapshotInfo end{};                      // where the replay ended
+  paxos::Slot chosen{};       // how far the server knew its log to be chosen
+  paxos::Ballot ballot{};     // the highest in which it has accepted or learned an entry
+  paxos::SnapshotInfo end{};  // where the replay ended
   std::optional<paxos::Configuration> members{};  // there; none without the genesis
   bool is_removed = false;
   std::string bytes{};
 };
 
-// No process may use the directory. kDamaged says where; kForeign: a later version wrote it.
+// No process may use the directory. kDamaged says where; kForeign: a later version wrote it;
+// ScratchCopy::kOwnFailure: nothing is known.
 paxos::Result<StoredState> ReadStoredState(const StoredDisk& disk, Reading reading);
 
 }  // namespace lockservice

@@ -109,8 +109,10 @@ class Joining {
         found.condition == DiskState::kDamaged || found.condition == DiskState::kCondemned;
     if (is_broken && flags_.replace == joined->self.name) return MakeNewMember(found);
     if (flags_.serves() || found.condition == DiskState::kHealthy) return GoOn(*joined);
-    return Status(ErrorCode::kConflict, "the disk that this command has made cannot be used: see " +
-                                            ("`lockd doctor " + ShellWord(path()) + "`"));
+    if (found.condition == DiskState::kUnchecked) return found.why;
+    const std::string why = found.why.ok() ? "" : ": " + found.why.message();
+    return Status(ErrorCode::kConflict, "the disk that this command has made cannot be used" + why +
+                                            ". See `lockd doctor " + ShellWord(path()) + "`");
   }
 
  private:
@@ -118,8 +120,9 @@ class Joining {
 
   // A restart must not depend on a leader, which may need this very server.
   paxos::Result<JoinFile> GoOn(const JoinFile& joiner) {
-    if (joiner.is_added || flags_.no_add || call_.endpoints.empty()) return joiner;
-    if (IsNotedAsRemoved(path())) return joiner;
+    if (call_.endpoints.empty() || IsNotedAsRemoved(path())) return joiner;
+    if (Status fine = CheckUnusedDisk(joiner); !fine.ok()) return fine;
+    if (joiner.is_added || flags_.no_add) return joiner;
     const paxos::Result<ChangeResult> result = AskToAdd(call_, joiner);
     if (!result.has_value() && !flags_.serves()) return result.error();
     if (!result.has_value())
@@ -127,6 +130,45 @@ class Joining {
     else if (result->answer.state == ChangeState::kRefused)
       return Status(ErrorCode::kConflict, result->answer.text);
     return joiner;
+  }
+
+  // Only for an empty log is the leader asked, and without its answer the server goes on.
+  Status CheckUnusedDisk(const JoinFile& joiner) const {
+    if (joiner.is_added && HasEverRun(path())) return Status::Ok();
+    const Examination found = ExamineLocked(path(), file_);
+    if (found.condition == DiskState::kUnchecked) Say("warning: " + found.why.message());
+    if (!HasEmptyJoinedLog(found)) return Status::Ok();
+    const paxos::Result<MembersResult> cluster = AskLeader();
+    if (!cluster.has_value() || cluster->cluster != joiner.cluster) return Status::Ok();
+    if (IsSecondDisk(found, cluster->members)) {
+      return {ErrorCode::kDamaged,
+              TitleOf(joiner) + " has voted, and the log in " + path() +
+                  " is empty: it is a second disk or an older copy, and must never be started. "
+                  "`lockd doctor " +
+                  ShellWord(path()) + "` with --endpoints says more"};
+    }
+    const bool is_listed = FindMember(cluster->members, joiner.self.id) != nullptr;
+    return is_listed ? Status::Ok() : CheckOustsNobody(joiner, cluster->members);
+  }
+
+  // The leader takes a moment to miss a server that has just ended.
+  Status CheckOustsNobody(const JoinFile& joiner, paxos::MembersStatus members) const {
+    constexpr std::chrono::seconds kNoticedWithin{3};
+    const auto end = std::chrono::steady_clock::now() + kNoticedWithin;
+    while (WouldOust(joiner, members)) {
+      if (std::chrono::steady_clock::now() >= end) {
+        return {ErrorCode::kConflict,
+                "--replace: " + paxos::TitleOf(FindMember(members, joiner.replaces)->member) +
+                    " is running at " + ShortText(joiner.self.peer) +
+                    ". Check the name. To replace that server, stop it first, or give the new "
+                    "member other addresses with --peer and --client"};
+      }
+      std::this_thread::sleep_for(std::chrono::milliseconds{100});
+      const paxos::Result<MembersResult> cluster = AskLeader();
+      if (!cluster.has_value()) return cluster.error();
+      members = cluster->members;
+    }
+    return Status::Ok();
   }
 
   paxos::Result<JoinFile> Resume(const JoinFile& pending) {
@@ -164,6 +206,7 @@ class Joining {
     paxos::Result<JoinFile> joiner = PlanNewMember(flags_, *cluster, begun);
     if (!joiner.has_value()) return joiner;
     if (Status fine = Check(found, *cluster, *joiner); !fine.ok()) return fine;
+    if (Status vacant = CheckOustsNobody(*joiner, cluster->members); !vacant.ok()) return vacant;
     if (Status noted = directory_.Begin(*joiner); !noted.ok()) return noted;
     return flags_.no_add ? MakeDisk(*joiner) : AddAndMakeDisk(*joiner);
   }

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <vector>
 
 #include "lockservice/access/rules.h"
@@ -159,8 +160,9 @@ Status CheckMayMakeWay(const JoinFlags& flags, const Examination& found,
                                      ShortText(cluster.cluster)};
   }
   const bool is_abandoned = flags.abandon != 0 && NodeId(flags.abandon) == found.node();
-  const bool is_unknown =
-      found.condition == DiskState::kTooNew || found.condition == DiskState::kUnreadable;
+  const bool is_unknown = found.condition == DiskState::kTooNew ||
+                          found.condition == DiskState::kUnreadable ||
+                          found.condition == DiskState::kUnchecked;
   if (is_unknown && !is_abandoned) return {found.why.code(), found.why.message() + doctor};
   if (found.node() == joiner.self.id)
     return Conflict("the certificate in --tls is that of the old disk: see `lockd certs --join`");
@@ -169,8 +171,34 @@ Status CheckMayMakeWay(const JoinFlags& flags, const Examination& found,
   // A supervisor that repeats the command must not replace the successor of this disk.
   if (found.joined && IsMadeBy(flags, *found.joined) && !is_abandoned)
     return Conflict("the node that this command has made is no member any more" + doctor);
+  const ClusterNode* old = ReplacedBy(joiner);
+  if (old != nullptr && found.name() == old->name && !is_abandoned) {
+    return Conflict(directory + " is the disk of an earlier " + old->name + " (node " +
+                    ShortText(found.node()) + "), and the name has gone to node " +
+                    ShortText(old->id) + ". If that one is to be replaced too, add --abandon " +
+                    ShortText(found.node()));
+  }
   if (found.node() != NodeId{} || joiner.replaces != NodeId{}) return Status::Ok();
   return Conflict(directory + " holds parts of a disk, and does not say whose" + doctor);
+}
+
+bool WouldOust(const JoinFile& joiner, const paxos::MembersStatus& members) {
+  constexpr std::chrono::milliseconds kSilenceMax{500};
+  const MemberStatus* old = FindMember(members, joiner.replaces);
+  if (old == nullptr || NodeOf(old->member).peer != joiner.self.peer) return false;
+  if (old->member.node == members.node) return true;
+  return old->health && (old->health->is_ready || old->health->silent_for < kSilenceMax);
+}
+
+bool HasEmptyJoinedLog(const Examination& found) {
+  return found.joined && found.stored && found.stored->end.mark == paxos::Slot{} &&
+         found.stored->log_bytes == 0;
+}
+
+bool IsSecondDisk(const Examination& found, const paxos::MembersStatus& members) {
+  const MemberStatus* listed = FindMember(members, found.node());
+  return HasEmptyJoinedLog(found) && listed != nullptr &&
+         listed->member.role != paxos::MemberRole::kLearner;
 }
 
 Status CheckCouldServe(const ServeFlags& flags, const JoinFile& joiner) {

@@ -23,6 +23,14 @@ paxos::Result<JoinFile> PlanNewMember(const JoinFlags& flags, const MembersResul
 paxos::Status CheckMayMakeWay(const JoinFlags& flags, const Examination& found,
                               const MembersResult& cluster, const JoinFile& joiner);
 
+// Whether `joiner` would take the peer address of a member that the leader shows as running.
+bool WouldOust(const JoinFile& joiner, const paxos::MembersStatus& members);
+
+// [N1] A node becomes a voter by catching up. So if a voter's disk has an empty log, the node has
+// voted with another disk, or with a later state of this one.
+bool HasEmptyJoinedLog(const Examination& found);
+bool IsSecondDisk(const Examination& found, const paxos::MembersStatus& members);
+
 // What would keep the server from starting, found before the cluster is changed.
 paxos::Status CheckCouldServe(const ServeFlags& flags, const JoinFile& joiner);
 

@@ -89,7 +89,8 @@ It makes all the checks of a start, in a folder of TMPDIR. With endpoints it als
 whether the server is still a member, and who leads.
 
 Exit codes: 0 healthy, or in use; 64 usage; 65 damaged, condemned or half made; 66 missing or empty;
-68 removed; 74 the disk failed; 76 too new, or of another cluster; 77 no permission.
+68 removed; 74 the disk failed; 75 TMPDIR cannot be used; 76 too new, or of another cluster; 77 no
+permission.
 )");
   doctor->add_option("DIR", flags.directory, "The directory")->required()->check(WhyNoFile);
   doctor->add_option("--cluster", flags.cluster_file,
@@ -105,9 +106,11 @@ inline CLI::App* AddSalvage(CLI::App& app, SalvageFlags& flags) {
       "is gone for good");
   salvage->footer(R"(
 The directory is not changed. The server may have been behind, so salvage each directory that is
-left, and give the file with the highest command to `lockd genesis --epoch` and `lockd restore`.
+left. Rank the files by the ballot that is printed, and then by the command. Give the best one to
+`lockd genesis --epoch` and `lockd restore`.
 
-Exit codes: those of lockd (lockd --help); 1 if the file exists; 75 if the server still runs.
+Exit codes: those of lockd (lockd --help); 1 if the file exists; 75 if the server still runs, or
+TMPDIR cannot be used.
 )");
   salvage->add_option("--dir,--data", flags.directory, "The directory")
       ->required()
