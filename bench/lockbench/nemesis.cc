@@ -41,9 +41,6 @@ constexpr std::uint64_t kCalmMsMax = 900;
 // How long a strike goes on after others have taken over.
 constexpr std::uint64_t kStrikeMsMax = 500;
 
-// From the beginning of a change of members to the strike that comes with it, at random.
-constexpr std::uint64_t kIntoChangeMsMax = 250;
-
 // While most of the servers are up and connected.
 constexpr Duration kAnswerTimeMax = seconds{20};
 
@@ -211,10 +208,7 @@ Status Nemesis::TakeTurn(std::uint32_t turn, NemesisReport& report) {
     if (Status status = series_->BeginNext(); !status.ok()) return status;
   if (!options_.kinds.empty()) {
     const StrikeKind kind = turn == 0 && options_.begins_with_upgrade ? kUpgrade : DrawKind();
-    if (series_) {
-      RunFor(milliseconds{random_.Below(kIntoChangeMsMax)});
-      series_->OnStrike(kind.name);
-    }
+    if (series_) series_->WaitForAMomentToStrike(kind.name);
     if (Status status = Strike(kind, report); !status.ok()) return status;
   }
   if (!series_) return Status::Ok();

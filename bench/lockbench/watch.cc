@@ -23,6 +23,8 @@ class ClusterWatch::Asker final : public ConnectionUser {
 
   void OnConnected() override { Ask(); }
   void OnDisconnected() override {
+    Sighting& seen = watch_.sightings_[node_];
+    seen.is_away = seen.at != Instant{};
     timer_.SetAfter(kBetweenQuestions, [this] { Connect(); });
   }
   void OnResponse(const lockservice::Response& response) override {

@@ -18,6 +18,7 @@ namespace bench {
 struct Sighting {
   paxos::Instant at{};
   lockservice::StatusResult status{};
+  bool is_away = false;  // its connection has ended since
 };
 
 class ClusterWatch {
@@ -51,6 +52,8 @@ class ClusterWatch {
   [[nodiscard]] const lockservice::StatusResult& status(std::size_t node) const {
     return sightings_[node].status;
   }
+  // It has answered before, has stopped, and has not answered since.
+  [[nodiscard]] bool IsAway(std::size_t node) const { return sightings_[node].is_away; }
   // As the server with the longest log has listed them.
   [[nodiscard]] const paxos::MembersStatus& members() const { return members_; }
 

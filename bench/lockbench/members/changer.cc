@@ -63,7 +63,7 @@ Result<paxos::Duration> Changer::Finish(const std::function<bool()>& is_interrup
 
 bool Changer::HasMajority() const {
   const auto is_up = [&](std::size_t node) {
-    return cluster_.IsRunning(node) && !striker_.IsStruck(node);
+    return cluster_.IsRunning(node) && !striker_.IsStruck(node) && !watch_.IsAway(node);
   };
   const auto most_are_up = [&](const std::set<std::size_t>& voters) {
     return 2 * static_cast<std::size_t>(std::ranges::count_if(voters, is_up)) > voters.size();

@@ -31,7 +31,7 @@ class Changer {
   paxos::Result<paxos::Duration> Finish(const std::function<bool()>& is_interrupted);
   [[nodiscard]] bool is_busy() const { return !steps_.empty(); }
 
-  // Most of the voters run and are not struck, of those before the change and of those after it.
+  // Most of the voters answer and are not struck, of those before the change and of those after it.
   [[nodiscard]] bool HasMajority() const;
   // The last change, in words: "replace n1".
   [[nodiscard]] const std::string& title() const { return title_; }

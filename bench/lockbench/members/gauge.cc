@@ -22,8 +22,8 @@ constexpr Duration kProbePatience = std::chrono::seconds{30};
 // One operation without an end.
 class ProbeScript final : public Script {
  public:
-  using OnServed = std::function<void(Instant begin, Instant now)>;
-  explicit ProbeScript(OnServed on_served) : on_served_(std::move(on_served)) {}
+  using Listener = std::function<void(Instant begin, Instant now)>;
+  explicit ProbeScript(Listener on_served) : on_served_(std::move(on_served)) {}
 
   void Begin(Instant now, lockservice::Client& client) override {
     begin_ = now;
@@ -39,7 +39,7 @@ class ProbeScript final : public Script {
   void OnRested(Instant now, lockservice::Client& client) override { Begin(now, client); }
 
  private:
-  OnServed on_served_;
+  Listener on_served_;
   Instant begin_{};
 };
 
@@ -49,7 +49,7 @@ LoadOptions OrdinaryProbes(const std::vector<std::string>& endpoints, std::uint6
 
 LoadOptions ImpatientProbes(const std::vector<std::string>& endpoints, std::uint64_t seed) {
   LoadOptions probes = OrdinaryProbes(endpoints, paxos::Mix(seed, kProbes));
-  probes.client.connect_timeout = probes.client.answer_timeout = std::chrono::milliseconds{50};
+  probes.client.connect_timeout = probes.client.answer_timeout = std::chrono::milliseconds{100};
   probes.client.backoff_min = probes.client.backoff_max = std::chrono::milliseconds{10};
   return probes;
 }
@@ -65,7 +65,7 @@ Gauge::Gauge(paxos::net::Runtime& runtime, const std::vector<std::string>& endpo
       impatient_(runtime, ImpatientProbes(endpoints, seed),
                  [this](UserNumber /*client*/) {
                    return std::make_unique<ProbeScript>(
-                       [this](Instant begin, Instant now) { OnImpatientServed(begin, now); });
+                       [this](Instant begin, Instant now) { OnServed(begin, now); });
                  }),
       ordinary_(runtime, OrdinaryProbes(endpoints, seed), [this](UserNumber client) {
         return std::make_unique<ProbeScript>(
@@ -103,13 +103,14 @@ paxos::Result<Reading> Gauge::Read() {
   return std::exchange(reading_, {});
 }
 
-void Gauge::OnImpatientServed(Instant begin, Instant now) {
+void Gauge::OnServed(Instant begin, Instant now) {
   NoteGapUntil(now);
   served_at_ = now;
   served_begin_ = std::max(served_begin_, begin);
 }
 
 void Gauge::OnOrdinaryServed(UserNumber client, Instant begin, Instant now) {
+  OnServed(begin, now);
   ordinary_served_at_[client] = now;
   if (majority_since_ <= now) reading_.waits.Add(now - std::max(begin, majority_since_));
 }

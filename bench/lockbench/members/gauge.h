@@ -1,7 +1,8 @@
 // Measures how long a cluster does not serve, with clients that commit every few milliseconds:
 //
-//   gap    the time in which no impatient client gets an answer. These leave a silent server after
-//          50 ms, so a gap is what the servers need to serve again.
+//   gap    the time in which none of them gets an answer. Some are impatient, and leave a silent
+//   server
+//          after 100 ms, so a gap is what the servers need to serve again.
 //   wait   the time until one client with the default options has its answer.
 //
 // Only the time in which a majority is up and connected counts.
@@ -35,7 +36,7 @@ class Gauge {
   paxos::Result<Reading> Read();
 
  private:
-  void OnImpatientServed(paxos::Instant begin, paxos::Instant now);
+  void OnServed(paxos::Instant begin, paxos::Instant now);
   void OnOrdinaryServed(UserNumber client, paxos::Instant begin, paxos::Instant now);
   void NoteGapUntil(paxos::Instant now);
   void WatchMajority();
@@ -44,8 +45,8 @@ class Gauge {
   std::function<bool()> has_majority_;
   paxos::net::Timer timer_;
   paxos::Instant majority_since_ = paxos::kNever;
-  paxos::Instant served_at_{};     // the last answer to an impatient client
-  paxos::Instant served_begin_{};  // when the latest of the commits that they have answers to began
+  paxos::Instant served_at_{};     // the last answer
+  paxos::Instant served_begin_{};  // when the latest answered commit began
   std::vector<paxos::Instant> ordinary_served_at_;
   Reading reading_;
   Load impatient_;

@@ -47,7 +47,8 @@ ChangeSeries::ChangeSeries(paxos::net::Runtime& runtime, Cluster& cluster, Clust
       watch_(watch),
       striker_(striker),
       options_(std::move(options)),
-      changer_(runtime, cluster, watch, striker, options_.seed),
+      random_(options_.seed),
+      changer_(runtime, cluster, watch, striker, random_.Next()),
       gauge_(runtime, cluster.endpoints(), options_.seed,
              [this] { return changer_.HasMajority(); }) {}
 
@@ -90,9 +91,13 @@ Status ChangeSeries::BeginNext() {
   return status;
 }
 
-void ChangeSeries::OnStrike(std::string_view name) {
+void ChangeSeries::WaitForAMomentToStrike(std::string_view strike) {
+  const std::uint64_t version = watch_.members().version + random_.Below(3);
+  const auto is_due = [&] { return watch_.members().version >= version || !changer_.is_busy(); };
+  runtime_.RunUntil(is_due, std::chrono::seconds{20});
+  runtime_.RunUntil(options_.is_interrupted, std::chrono::milliseconds{random_.Below(30)});
   ChangeReport& change = report_.changes.back();
-  change.title += " with " + std::string(name);
+  change.title += " with " + std::string(strike);
   change.was_struck = changer_.is_busy();
 }
 

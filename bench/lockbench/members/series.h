@@ -42,8 +42,8 @@ class ChangeSeries {
   // Measures what the changes are compared with: a calm second, and a few elections.
   paxos::Status Start();
   paxos::Status BeginNext();
-  // A server is about to be struck.
-  void OnStrike(std::string_view name);
+  // Runs the loop until just after the change has begun, or one of its first two entries is chosen.
+  void WaitForAMomentToStrike(std::string_view strike);
   // Runs the loop until the change is over. Says in a line what it did.
   paxos::Result<std::string> FinishIt();
 
@@ -59,6 +59,7 @@ class ChangeSeries {
   ClusterWatch& watch_;
   Striker& striker_;
   const SeriesOptions options_;
+  paxos::Random random_;
   Changer changer_;
   Gauge gauge_;
   SeriesReport report_;
