@@ -31,7 +31,7 @@ struct Genesis {
   friend bool operator==(const Genesis&, const Genesis&) = default;
 };
 
-// "members 1, 2, 3 with alpha 64"
+// "founders 1, 2, 3 with alpha 64"
 std::string ShortText(const Genesis& genesis);
 
 // kForeign: a disk that is for `found` was opened by a node that was started with `given`.

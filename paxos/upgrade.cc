@@ -11,6 +11,8 @@ Upgrade::Upgrade(const ReplicaOptions& options, const DurableState& durable)
 
 void Upgrade::Note(const Entry& entry) {
   if (const auto to = RaiseOf(entry)) Require(*to);
+  // It may have missed the raise, and accepted only what came behind it.
+  if (ConfigurationOf(entry)) Require({.core = kMembersLevel});
 }
 
 // Releases that know of no levels, and transports that tell none, say nothing.

@@ -119,8 +119,11 @@ void Cluster::NoteCampaign(const std::vector<Record>& batch) {
   }
 }
 
-// [INV-22] Whom the others follow is not deposed by one that comes back.
+// [INV-22] Whom the others follow is not deposed by one that comes back. One that takes itself for
+// the only voter has nobody to ask first.
 void Cluster::CheckReturned(const std::vector<Record>& batch) {
+  const Replica& returned = host(*straggler_).program()->node().replica();
+  if (returned.configurations().voters().quorum_size() == 1) return;
   for (const Record& record : batch) {
     const auto* taken = std::get_if<BallotUsedRecord>(&record);
     if (taken == nullptr) continue;

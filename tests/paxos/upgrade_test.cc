@@ -54,6 +54,13 @@ TEST(UpgradeTest, WhoHasARaiseTalksToNoOlderProgram) {
   EXPECT_FALSE(upgrade.MayTalkTo(n2));
 }
 
+TEST(UpgradeTest, WhoHasAConfigurationButMissedTheRaiseTalksToNoOlderProgram) {
+  Upgrade upgrade(NewProgram(), {});
+  upgrade.OnPeer(n1, kNew);
+  upgrade.Note(*E(B(1, 3), {ConfigurationCommand({.version = 1, .members = {{.node = n1}}})}));
+  EXPECT_FALSE(upgrade.MayTalkTo(n1));
+}
+
 TEST(UpgradeTest, ADiskRemembersWhatItHasAccepted) {
   DurableState durable;
   durable.promised = B(1, 1);
