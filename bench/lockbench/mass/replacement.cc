@@ -33,6 +33,7 @@ LoadOptions OthersOf(LoadOptions load) {
 }
 
 // Stretches without a replacement and replacements take turns, so that both meet the same machine.
+// The other clients only commit: with 1,000,000 locks the table has no room for another one.
 class Replacements {
  public:
   Replacements(paxos::net::Runtime& runtime, Cluster& cluster, const MassOptions& options)
@@ -41,9 +42,8 @@ class Replacements {
         watch_(runtime, cluster.endpoints()),
         striker_(runtime, cluster, watch_),
         changer_(runtime, cluster, watch_, striker_, options.load.seed),
-        others_(runtime, OthersOf(options.load), [](UserNumber number) {
-          return MakeLockScript("bench/" + std::to_string(number));
-        }) {}
+        others_(runtime, OthersOf(options.load),
+                [](UserNumber /*number*/) { return MakeCommitScript(); }) {}
 
   Result<std::string> Run() {
     if (Status status = changer_.WaitUntilMembersCanChange(); !status.ok()) return status;
@@ -65,6 +65,8 @@ class Replacements {
     others_.StartMeasuring();
     runtime_.RunUntil(options_.is_interrupted, options_.measured);
     const LatencyHistogram without = TakeLatencies();
+    if (without.count() == 0)
+      return {paxos::ErrorCode::kUnavailable, "no commit was answered: " + others_.last_trouble()};
     if (Status status = changer_.Begin(Change::kWipeFollower); !status.ok()) return status;
     const auto took = changer_.Finish(options_.is_interrupted);
     if (!took) return took.error();
