@@ -95,6 +95,11 @@ class Adviser {
       Say("This server was removed from its cluster, and its process still runs. Stop it.");
       return JoinAnew();
     }
+    if (diagnosis_.cluster && HasNoLeader()) {
+      Say("This server runs, but its cluster does not serve. Start the members that are down.");
+      SayHowToSalvage(directory());
+      return ExitCode::kTryLater;
+    }
     if (may_be_new && IsGone() && !found_.pending) {
       SayHowToAdd();
     } else {
@@ -143,10 +148,13 @@ class Adviser {
     Say("The cluster has no use for it: disable its service. If the machine is to be a member "
         "again, this moves the disk aside and makes a new one:");
     const auto self = std::ranges::find(found_.nodes, found_.node(), &ClusterNode::id);
-    const std::string command =
-        self != found_.nodes.end()
-            ? JoinCommand(*self)
-            : JoinCommand(found_.name(), " --peer HOST:PORT --client HOST:PORT");
+    const bool is_taken = std::ranges::any_of(nodes_, [&](const ClusterNode& other) {
+      return other.name == found_.name() && other.id != found_.node();
+    });
+    const std::string command = self != found_.nodes.end() && !is_taken
+                                    ? JoinCommand(*self)
+                                    : JoinCommand(is_taken ? "NAME" : found_.name(),
+                                                  " --peer HOST:PORT --client HOST:PORT");
     Command(command + " --abandon " + ShortText(found_.node()) + ContactOptions());
     SayWhatItNeeds();
     return ExitCode::kRemoved;

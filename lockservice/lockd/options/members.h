@@ -89,8 +89,8 @@ It makes all the checks of a start, in a folder of TMPDIR. With endpoints it als
 whether the server is still a member, and who leads.
 
 Exit codes: 0 healthy, or in use; 64 usage; 65 damaged, condemned or half made; 66 missing or empty;
-68 removed; 74 the disk failed; 75 TMPDIR cannot be used; 76 too new, or of another cluster; 77 no
-permission.
+68 removed; 74 the disk failed; 75 no leader, or TMPDIR cannot be used; 76 too new, or of another
+cluster; 77 no permission.
 )");
   doctor->add_option("DIR", flags.directory, "The directory")->required()->check(WhyNoFile);
   doctor->add_option("--cluster", flags.cluster_file,
