@@ -77,8 +77,10 @@ void Operator::Pursue(const ErrandPtr& errand) {
   cluster_.queue().After(errand->interval, [this, errand] { Pursue(errand); });
 }
 
-// Any node may be asked, and one that was deposed may not know it.
+// Any node may be asked, and one that was deposed may not know it. A successor that was asked to
+// hand over to any voter would do so as well.
 Host& Operator::WhomToAsk(Errand& errand) {
+  if (errand.gives_way != NodeId{}) return cluster_.host(errand.gives_way);
   Host* leader = cluster_.Leader();
   if (leader != nullptr && errand.random.Chance(3, 4)) return *leader;
   const std::vector<NodeId> nodes = cluster_.Present();
@@ -93,6 +95,8 @@ ChangeAnswer Operator::Ask(Host& host, Errand& errand) {
     answer = errand.change ? node.ChangeMembers(now, *errand.change)
                            : node.HandOver(now, errand.successor);
     if (answer.state == ChangeState::kNotLeader) return;
+    if (!errand.change && errand.successor == NodeId{} && node.replica().IsHandingOver())
+      errand.gives_way = host.id();
     if (answer.state == ChangeState::kUnderWay && errand.change) NoteTaken(*errand.change);
     const std::string words = errand.change ? WordsOf(*errand.change) : "hand over";
     const std::string text = words + ": " + ShortText(answer.state) + ": " + answer.text;

@@ -49,6 +49,7 @@ class Operator {
   struct Errand {
     std::optional<MemberChange> change{};  // none: a handover
     NodeId successor{};
+    NodeId gives_way{};  // who has begun to hand over to any voter
     Random random{0};
     Duration interval{};
     Time until = kEndOfTime;
