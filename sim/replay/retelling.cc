@@ -151,6 +151,11 @@ class Reteller {
 }  // namespace
 
 std::optional<Retelling> Retell(const Happenings& happenings, const RetellingOptions& options) {
+  // The nodes that do it again are the founders, and their members do not change.
+  const auto is_of_a_joiner = [&](const Happening& each) {
+    return each.node.value() > options.nodes;
+  };
+  if (std::ranges::any_of(happenings, is_of_a_joiner)) return std::nullopt;
   return Reteller(happenings, options).Run();
 }
 

@@ -149,11 +149,6 @@ std::optional<Retelling> RetellRun(const Workloads& workloads, const Shrunk& shr
   if (swarm.nodes > kExhaustNodesMax) return std::nullopt;
   Chronicle chronicle;
   RunRecipe(workloads, recipe, {{&chronicle}});
-  // The nodes that do it again are the founders, and their members do not change.
-  const auto is_of_a_joiner = [&](const Happening& each) {
-    return each.node.value() > swarm.nodes;
-  };
-  if (std::ranges::any_of(chronicle.happenings(), is_of_a_joiner)) return std::nullopt;
   const std::chrono::seconds limit{IsSeenByReplicas(shrunk.result.tag) ? 20 : 2};
   RetellingOptions options;
   options.nodes = static_cast<std::uint32_t>(swarm.nodes);

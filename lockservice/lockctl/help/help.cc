@@ -84,7 +84,7 @@ std::string HelpOfAll(const Options& common, const std::list<Command>& commands)
   for (const Command& command : commands)
     rows.emplace_back(command.help().name, command.help().summary);
   return "Usage: lockctl [OPTION...] COMMAND ...    Quorate's lock service; COMMAND --help says "
-         "more\n" +
+         "more" +
          Table("Commands", rows) + Table("Options of every command", RowsOf(common)) +
          kShortClosing;
 }

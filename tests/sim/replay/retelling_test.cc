@@ -18,6 +18,8 @@ Recipe Eventful() {
   recipe.workload = "ledger";
   recipe.nodes = 3;
   recipe.noise = seconds{10};
+  recipe.allowed.Remove(FaultClass::kMembers);
+  recipe.allowed.Remove(FaultClass::kHandover);
   return recipe;
 }
 
@@ -52,6 +54,11 @@ TEST(RetellingTest, TellsWhatBreaksInAStoryThatPlays) {
   ASSERT_NO_THROW(played = scenario::Play(file)) << file;  // the world is sound there
   EXPECT_EQ(CommandsIn(played), CommandsIn(file));
   EXPECT_EQ(played.find("no such message"), played.npos) << played;
+}
+
+TEST(RetellingTest, ARunInWhichANodeJoinedIsNotRetold) {
+  const Happening delivery{.node = NodeId{9}, .from = NodeId{1}};
+  EXPECT_FALSE(Retell({delivery}, In(Doctored::kForgetfulDisk, 10'000)));
 }
 
 TEST(RetellingTest, NothingBreaksWhereNothingIsWrong) {
