@@ -84,7 +84,8 @@ Status JoinDirectory::Finish(const JoinFile& file) {
   }
   auto names = paxos::storage::ListDirectory(DiskPath());
   if (!names) return names.error();
-  std::ranges::partition(*names, [](const std::string& name) { return name != "identity"; });
+  std::partition(names->begin(), names->end(),
+                 [](const std::string& name) { return name != "identity"; });
   if (Status moved = MoveEntries(*names, DiskPath(), path_); !moved.ok()) return moved;
   if (Status moved = MoveEntry(PendingPath(path_), JoinedPath(path_)); !moved.ok()) return moved;
   return RemoveFolder(JoiningPath(path_));
@@ -100,7 +101,8 @@ Status JoinDirectory::MoveOldDiskAside(const JoinFile& file) {
   if (!names) return names.error();
   std::erase_if(*names, [](const std::string& name) { return !IsPartOfDisk(name); });
   if (names->empty()) return Status::Ok();
-  std::ranges::partition(*names, [](const std::string& name) { return name == "identity"; });
+  std::partition(names->begin(), names->end(),
+                 [](const std::string& name) { return name == "identity"; });
   if (Status made = ProvideFolder(AsidePath(file)); !made.ok()) return made;
   return MoveEntries(*names, path_, AsidePath(file));
 }
