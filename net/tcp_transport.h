@@ -245,6 +245,7 @@ class TcpTransport final : public Transport,
   std::set<NodeId> removed_;   // likewise
   std::map<NodeId, Peer> peers_;
   NodeId refused_{};  // whose hello was refused, until OnGreetingFailed says where it came from
+  bool is_refused_outdated_ = false;  // that hello was overtaken by what its process said on a link
   News strangers_{kStrangerMemory};
   Timer first_look_;
   Timer second_opinion_;  // on whether this node is foreign

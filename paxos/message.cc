@@ -1,5 +1,7 @@
 #include "paxos/message.h"
 
+#include "paxos/quorum.h"
+
 namespace paxos {
 namespace {
 
@@ -67,6 +69,9 @@ struct WellFormed {
     return IsOwn(from, m.ballot) && m.chosen_prefix <= kSlotMax;
   }
   bool operator()(const Dismissed& /*m*/) const { return true; }
+  bool operator()(const MemberList& m) const {
+    return m.version > 0 && !m.members.empty() && m.members.size() <= kVotersMax;
+  }
 };
 
 }  // namespace

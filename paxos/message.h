@@ -10,6 +10,7 @@
 //   replies   ReplyCheck                    does this node's state differ from the others'?
 //   snapshots FetchSnapshot -> SnapshotPart in place of forgotten slots, part by part (rule F1)
 //   members   TakeOver, Dismissed           a leader hands over; a node was removed (rule M1)
+//   starting  MemberList                    whom a node must meet before it votes (rule N1)
 //
 // The chosen mark ("every slot up to here is chosen") rides on Accept and Heartbeat.
 #pragma once
@@ -180,12 +181,25 @@ struct Dismissed {
   friend bool operator==(const Dismissed&, const Dismissed&) = default;
 };
 
+// The members of the sender's newest configuration, on each new link once members have changed.
+struct MemberList {
+  static constexpr const char* kName = "MemberList";
+  std::uint64_t version = 0;
+  std::vector<NodeId> members{};
+  friend bool operator==(const MemberList&, const MemberList&) = default;
+};
+
 // From SnapshotOffer on only where the log is at kSnapshotLevel, and from TakeOver on only at
 // kMembersLevel: programs below a level do not know its messages.
 using Message =
     std::variant<PreVote, PreVoteReply, Prepare, Promise, Accept, Accepted, Preempted, Heartbeat,
                  HeartbeatAck, FetchChosen, ChosenRange, AskReadIndex, ReadIndex, SnapshotOffer,
-                 FetchSnapshot, SnapshotPart, ReplyCheck, TakeOver, Dismissed>;
+                 FetchSnapshot, SnapshotPart, ReplyCheck, TakeOver, Dismissed, MemberList>;
+
+// Whether a node may send and hear it while its disk may still turn out to be an old copy [N1].
+[[nodiscard]] inline bool NeedsNoVote(const Message& message) {
+  return std::holds_alternative<Dismissed>(message) || std::holds_alternative<MemberList>(message);
+}
 
 // A message on its way. `durable` is what the sender's disk holds as it leaves: receivers remember
 // the maximum, so that a disk that comes back with less is known for what it is (N1).
@@ -278,6 +292,10 @@ void serialize(Archive& ar, TakeOver& m, unsigned /*version*/) {
 }
 template <class Archive>
 void serialize(Archive& /*ar*/, Dismissed& /*m*/, unsigned /*version*/) {}
+template <class Archive>
+void serialize(Archive& ar, MemberList& m, unsigned /*version*/) {
+  ar& Named("version", m.version) & Named("members", m.members);
+}
 template <class Archive>
 void serialize(Archive& ar, Envelope& e, unsigned /*version*/) {
   ar& Named("from", e.from) & Named("to", e.to) & Named("durable", e.durable) &

@@ -46,8 +46,7 @@ void Replica::Receive(Instant now, const Envelope& envelope) {
   if (!upgrade_.MayTalkTo(envelope.from)) return;                         // [U1]
   if (!IsWellFormed(envelope.from, envelope.message)) return;
   NoteDurable(envelope.from, envelope.durable);
-  const bool needs_no_vote = std::holds_alternative<Dismissed>(envelope.message);
-  if (!introductions_.AreOver(now_) && !needs_no_vote) return;  // [N1]
+  if (!introductions_.AreOver(now_) && !NeedsNoVote(envelope.message)) return;  // [N1]
   std::visit([&](const auto& message) { On(envelope.from, message); }, envelope.message);
 }
 
@@ -106,6 +105,7 @@ void Replica::OnDurable(Instant now, PersistSeq seq) {
 void Replica::OnLinkUp(Instant now, NodeId peer) {
   Advance(now);
   introductions_.OnMet(peer);
+  ListMembersTo(peer);
   proposer_.SendAgainTo(configurations(), peer);
   DismissIfRemoved(peer);
 }

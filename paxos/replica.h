@@ -183,6 +183,8 @@ class Replica {
   void On(NodeId from, const ReplyCheck& message);
   void On(NodeId from, const TakeOver& message);
   void On(NodeId from, const Dismissed& message);
+  void On(NodeId from, const MemberList& message);
+  void ListMembersTo(NodeId peer);
 
   // ---- who leads (replica_election.cc)
   void AskForVotes();

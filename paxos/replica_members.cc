@@ -54,12 +54,21 @@ void Replica::Leave() {
   handover_.reset();
 }
 
-void Replica::OnPeerVersion(std::uint64_t version) {
-  if (version > configurations().newest().version) introductions_.OnNewerMembers();  // [N1]
+void Replica::OnPeerVersion(std::uint64_t version) { introductions_.OnVersion(version); }  // [N1]
+
+// The peer may have just started, with a log that lacks the last changes. [N1]
+void Replica::ListMembersTo(NodeId peer) {
+  const std::uint64_t version = configurations().newest().version;
+  if (version == 0 || is_removed_ || !everyone().Lists(peer)) return;
+  Send(peer, MemberList{version, everyone().voters()});
+}
+
+void Replica::On(NodeId /*from*/, const MemberList& message) {
+  introductions_.OnMembers(message.version, message.members);
 }
 
 void Replica::OnMembersReplayed() {
-  introductions_ = Introductions(options_, everyone());
+  introductions_ = Introductions(options_, everyone(), configurations().newest().version);
   is_removed_ = configurations().WasRemoved(options_.self);
 }
 
@@ -125,6 +134,8 @@ ChangeAnswer Replica::ChangeMembers(Instant now, const MemberChange& change) {
   if (learner_.position().levels.core < kMembersLevel) return RaiseForChange(change);
   Plan plan = PlanChange(WithBothAddresses(change, KnownMembers()), Survey());
   if (plan.next) change_ = Change{*std::move(plan.next)};
+  if (plan.needs_slots && !handover_)
+    proposer_.FillUpTo(now_, learner_.prefix(), configurations().FirstSlotToDropIn());
   return plan.answer;
 }
 

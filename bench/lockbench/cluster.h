@@ -55,6 +55,7 @@ class Cluster {
   [[nodiscard]] std::vector<std::string> data_directories() const;
 
   void Signal(std::size_t node, int signal) const { nodes_[node].process.Signal(signal); }
+  [[nodiscard]] const Process& process(std::size_t node) const { return nodes_[node].process; }
   // SIGKILL, and waits for the end.
   void Kill(std::size_t node);
   // Whether it ended by itself; ExitCodeOf then says how, once.

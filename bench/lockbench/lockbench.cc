@@ -71,6 +71,7 @@ struct Flags {
   std::uint32_t count = 100'000;
   std::vector<std::string> members{};
   std::uint32_t repeat = 1;
+  bool idle_joiner = false;
 };
 
 int g_interrupted_by = 0;  // a signal; set by the loop, not by a signal handler
@@ -141,7 +142,8 @@ int RunMass(paxos::net::Runtime& runtime, const Flags& flags, Cluster& cluster) 
   const auto measured =
       std::chrono::ceil<milliseconds>(std::chrono::duration<double>(flags.seconds));
   const auto line = MeasureMass(
-      runtime, cluster, {flags.mass, flags.count, load, measured, IsInterrupted, flags.repeat});
+      runtime, cluster,
+      {flags.mass, flags.count, load, measured, IsInterrupted, flags.repeat, flags.idle_joiner});
   if (IsInterrupted()) return Fail(128 + g_interrupted_by, "interrupted");
   if (!line) return Fail(kUnreachable, line.error().message());
   std::cout << *line << std::endl;
@@ -255,6 +257,9 @@ void DefineMembers(CLI::App& app, Flags& flags) {
       ->excludes("--upgrade-from");
   app.add_option("--repeat", flags.repeat, "with --members or --mass replace: at least so often")
       ->check(CLI::Range(1, 1000));
+  app.add_flag("--idle-joiner", flags.idle_joiner,
+               "with --mass replace: the new server gets only processor time that nobody wants")
+      ->needs("--mass");
 }
 
 int RunOnOwnCluster(paxos::net::Runtime& runtime, const Flags& flags) {

@@ -1,6 +1,7 @@
 #include "bench/lockbench/process.h"
 
 #include <fcntl.h>
+#include <sched.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -9,6 +10,7 @@
 #include <csignal>
 #include <cstring>
 #include <ctime>
+#include <filesystem>
 #include <fstream>
 #include <utility>
 
@@ -64,6 +66,18 @@ Process::Process(Process&& other) noexcept : pid_(std::exchange(other.pid_, 0)) 
 Process& Process::operator=(Process&& other) noexcept {
   std::swap(pid_, other.pid_);
   return *this;
+}
+
+paxos::Status Process::SetIdle(bool is_idle) const {
+  const sched_param none{};
+  std::error_code gone;
+  for (const auto& thread :
+       std::filesystem::directory_iterator("/proc/" + std::to_string(pid_) + "/task", gone)) {
+    const pid_t id = std::stoi(thread.path().filename().string());
+    if (sched_setscheduler(id, is_idle ? SCHED_IDLE : SCHED_OTHER, &none) != 0 && errno == EPERM)
+      return {paxos::ErrorCode::kNotPermitted, "only root may raise a server's priority again"};
+  }
+  return paxos::Status::Ok();
 }
 
 void Process::Signal(int signal) const {

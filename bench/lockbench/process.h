@@ -22,6 +22,9 @@ class Process {
   Process& operator=(Process&& other) noexcept;
 
   void Signal(int signal) const;
+  // While it is idle, it and its children get a processor only if nobody else wants one. To end
+  // that takes root.
+  paxos::Status SetIdle(bool is_idle) const;
   // Whether it has ended by itself; Wait then says how, at once.
   [[nodiscard]] bool has_ended() const;
   // Until it has ended; its exit code, or 128 + the signal that ended it.

@@ -114,13 +114,20 @@ void TcpTransport::OnGreetingFailed(const std::string& remote, const Status& why
   const auto peer = peers_.find(std::exchange(refused_, NodeId{}));
   if (peer != peers_.end() && peer->second.link == nullptr)
     return NoteRefusal(peer->first, why.Annotate("its hello from " + host));
+  if (std::exchange(is_refused_outdated_, false)) return;
   const bool is_port_check = why.code() == ErrorCode::kUnavailable;
   if (!is_port_check && strangers_.Hear(Now(), host + ": " + why.ToString()))
     events_->OnStranger(remote, why);
 }
 
-void TcpTransport::OnHelloRefused(const Hello& theirs, const Status& /*why*/) {
+// A linked peer still dials this address for the member that this node replaces. What it writes
+// meanwhile makes its hello look like that of an old disk.
+void TcpTransport::OnHelloRefused(const Hello& theirs, const Status& why) {
   refused_ = theirs.node;
+  const auto peer = peers_.find(theirs.node);
+  is_refused_outdated_ = why.code() == ErrorCode::kDamaged && peer != peers_.end() &&
+                         peer->second.link != nullptr && peer->second.greeted &&
+                         peer->second.greeted->start_nonce == theirs.start_nonce;
 }
 
 void TcpTransport::OnDialRefused(NodeId id, DialFailure how, const Status& why) {

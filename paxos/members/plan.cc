@@ -81,7 +81,9 @@ Plan FollowAdding(const MemberInfo& wanted, const MemberInfo& listed, const Situ
     return Decline(TitleOf(listed) + " was added with other addresses: update that member instead");
   if (current.IsVoter(wanted.node) && current.Find(wanted.replaces) == nullptr) {
     if (now.is_settled) return Achieved(TitleOf(listed) + " votes");
-    return UnderWay("the voters are storing that " + TitleOf(listed) + " votes");
+    Plan plan = UnderWay("the voters are storing that " + TitleOf(listed) + " votes");
+    plan.needs_slots = now.latest.FindAny(MemberRole::kLearner) != nullptr;
+    return plan;
   }
   if (now.latest.IsVoter(wanted.replaces) && listed.replaces != wanted.replaces)
     return Decline(TitleOf(listed) + " is a member already: a replacement needs a new disk");

@@ -27,6 +27,7 @@ struct Situation {
 struct Plan {
   ChangeAnswer answer{};
   std::optional<Configuration> next{};  // to be proposed
+  bool needs_slots = false;             // the answer waits for slots that nothing else would fill
 };
 
 Plan PlanChange(const MemberChange& change, const Situation& situation);

@@ -42,6 +42,7 @@ struct Tongue {
   Message operator()(const ReplyCheck& m) const { return ReplyCheck{m.index, m.replies + 1}; }
   Message operator()(const TakeOver& m) const { return TakeOver{Above(m.ballot), m.chosen_prefix}; }
   Message operator()(const Dismissed& m) const { return m; }
+  Message operator()(const MemberList& m) const { return m; }
   Message operator()(const SnapshotOffer& m) const { return FetchSnapshot{m.snapshot, 0}; }
   Message operator()(const FetchSnapshot& m) const {
     return SnapshotPart{m.snapshot, m.offset, "invented"};

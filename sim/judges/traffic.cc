@@ -24,12 +24,13 @@ Traffic::Talk& Traffic::TalkOf(NodeId node, NodeId peer) {
 // What an earlier life was asked is lost.
 void Traffic::OnStart(NodeId node, const DiskImage& /*image*/) {
   Process& process = processes_[node.value() - 1];
-  process = Process{std::vector<Talk>(nodes_), {}, {}, {}, {}, {}};
+  process = Process{std::vector<Talk>(nodes_), {}, {}, {}, {}, {}, {}};
 }
 
 void Traffic::OnConnected(NodeId node, NodeId peer) { ++TalkOf(node, peer).connections; }
 
-void Traffic::OnLead(NodeId node, const Ballot& /*ballot*/) {
+void Traffic::OnLead(NodeId node, const Ballot& ballot) {
+  processes_[node.value() - 1].led_in = ballot;
   processes_[node.value() - 1].fetches = Pace{};
   processes_[node.value() - 1].led_since = views_.told_before(node).local;
 }
@@ -114,7 +115,8 @@ bool Traffic::IsOneBatch(const SharedEntry& entry) const {
          EncodedSizeBound(*entry) <= options_.batch_bytes_max;
 }
 
-// [M1] A ballot asks again for each configuration, and while it leads once per wait.
+// [M1] A ballot asks again for each configuration, and while it leads once per wait. These wait
+// for the disk, and so may leave when the node no longer leads.
 void Traffic::Say(const Envelope& envelope, const Prepare& prepare) {
   Talk& talk = TalkOf(envelope.from, envelope.to);
   if (prepare.ballot > talk.prepared) {
@@ -125,10 +127,11 @@ void Traffic::Say(const Envelope& envelope, const Prepare& prepare) {
   const Replica* replica = views_.replica(envelope.from);
   const std::uint64_t version = replica != nullptr ? replica->configurations().newest().version : 0;
   PAXOS_CHECK("INV-23", prepare.ballot == talk.prepared && version > 0, envelope, talk.prepared);
-  const Duration led =
-      views_.clock(envelope.from) - processes_[envelope.from.value() - 1].led_since;
-  const auto waits =
-      replica->IsLeading() ? static_cast<std::uint64_t>(led / options_.retransmit_interval) : 0;
+  const Process& process = processes_[envelope.from.value() - 1];
+  const Duration led = process.led_in == prepare.ballot
+                           ? views_.clock(envelope.from) - process.led_since
+                           : Duration{};
+  const auto waits = static_cast<std::uint64_t>(led / options_.retransmit_interval);
   PAXOS_CHECK("INV-23", ++talk.prepared_again <= version + waits, envelope, version, waits);
 }
 
@@ -170,6 +173,11 @@ void Traffic::Say(const Envelope& envelope, const TakeOver& take_over) {
   const bool may_say =
       MaySay(envelope.from, talk.connections, options_.heartbeat_interval / 2, talk.take_overs);
   PAXOS_CHECK("INV-23", may_say, envelope, talk.take_overs.said);
+}
+
+void Traffic::Say(const Envelope& envelope, const MemberList& /*list*/) {
+  Talk& talk = TalkOf(envelope.from, envelope.to);
+  PAXOS_CHECK("INV-23", ++talk.member_lists <= talk.connections, envelope, talk.connections);
 }
 
 void Traffic::Say(const Envelope& envelope, const FetchSnapshot& fetch) {

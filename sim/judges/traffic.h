@@ -55,6 +55,7 @@ class Traffic final : public Observer {
     std::uint64_t refused = 0;  // Prepares, Accepts and Heartbeats, by a Preempted
     std::uint64_t offered = 0;  // snapshots, in place of what was asked for
     std::uint64_t connections = 0;
+    std::uint64_t member_lists = 0;
     Ballot prepared{};
     std::uint64_t prepared_again = 0;  // in that ballot
     Ballot ballot{};                   // in which the process leads: what follows is of it
@@ -69,6 +70,7 @@ class Traffic final : public Observer {
     Pace fetches{};  // from there on
     FetchSnapshot pulled{};
     Pace pulls{};  // of the same part
+    Ballot led_in{};
     Instant led_since{};
   };
 
@@ -100,6 +102,7 @@ class Traffic final : public Observer {
   void Say(const Envelope& /*envelope*/, const ReplyCheck&) {}
   void Say(const Envelope& envelope, const TakeOver& take_over);
   void Say(const Envelope& /*envelope*/, const Dismissed&) {}
+  void Say(const Envelope& envelope, const MemberList& list);
   void Say(const Envelope& /*envelope*/, const AskReadIndex&) {}
 
   std::size_t nodes_;

@@ -105,7 +105,7 @@ void Cluster::OnStop(NodeId node) {
 }
 // [N1] A disk that was rolled back has forgotten what its node may say.
 void Cluster::OnSend(const Envelope& envelope) {
-  const bool is_no_vote = std::holds_alternative<Dismissed>(envelope.message);
+  const bool is_no_vote = NeedsNoVote(envelope.message);
   PAXOS_CHECK("N1", is_no_vote || !host(envelope.from).disk().IsRolledBack(), envelope);
   if (std::holds_alternative<TakeOver>(envelope.message)) {
     successor_ = envelope.to;

@@ -126,15 +126,19 @@ PersistSeq Cluster::RememberedBy(NodeId peer, NodeId node) const {
   return std::max(replica(peer)->RememberedDurable(node), host(peer).HeardDurable(node));
 }
 
-// A node waits for the members that its old disk names. One of them must remember more, or tell it
-// of newer members, for whom it waits then. Nobody remembers a node that was removed.
+// A node waits for the members that its old disk names, or for those of a newer configuration that
+// a peer lists. In each of these, one must remember more or know of a still newer one. Nobody
+// remembers a node that was removed.
 bool Cluster::CanBeFoundOut(NodeId node, const DiskImage& old) const {
   if (Remembered(node) <= old.persisted() || members().WasRemoved(node)) return false;
-  const MemberLog::Version& known = members().KnownAt(old.chosen_prefix());
-  return std::ranges::any_of(known.configuration.members, [&](const MemberInfo& peer) {
-    if (!IsReachable(node, peer.node)) return false;
-    return RememberedBy(peer.node, node) > old.persisted() ||
-           replica(peer.node)->configurations().newest().version > known.number();
+  const std::uint64_t known = members().KnownAt(old.chosen_prefix()).number();
+  return std::ranges::all_of(members().versions(), [&](const MemberLog::Version& version) {
+    const auto stops_it = [&](const MemberInfo& peer) {
+      if (!IsReachable(node, peer.node)) return false;
+      return RememberedBy(peer.node, node) > old.persisted() ||
+             replica(peer.node)->configurations().newest().version > version.number();
+    };
+    return version.number() < known || std::ranges::any_of(version.configuration.members, stops_it);
   });
 }
 

@@ -113,6 +113,7 @@ TEST(GoldenTest, Snapshots) {
 TEST(GoldenTest, MessagesAboutMembers) {
   ExpectMessagePinned(TakeOver{kBallot, Slot(300)});
   ExpectMessagePinned(Dismissed{});
+  ExpectMessagePinned(MemberList{7, {NodeId(161), NodeId(178)}});
 }
 
 // A message that is added without a file here would fail this.

@@ -38,7 +38,8 @@ std::vector<Message> Samples() {
           SnapshotPart{kSnapshot, 100, "state"},
           ReplyCheck{CommandIndex{4096}, 12},
           TakeOver{B(2, 1), S(4)},
-          Dismissed{}};
+          Dismissed{},
+          MemberList{2, {NodeId{1}, NodeId{4}}}};
 }
 
 TEST(MessageTest, WhatReplicasSayIsWellFormed) {

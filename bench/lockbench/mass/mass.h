@@ -23,6 +23,8 @@ struct MassOptions {
   paxos::Duration measured{};  // by `sessions`, and before each replacement
   std::function<bool()> is_interrupted = [] { return false; };
   std::uint32_t repeat = 1;  // replacements
+  // The new server yields the processors until it votes, as if it had a machine of its own.
+  bool has_idle_joiner = false;
 };
 
 // The result line. The cluster must be new.

@@ -38,6 +38,7 @@ class Replacements {
  public:
   Replacements(paxos::net::Runtime& runtime, Cluster& cluster, const MassOptions& options)
       : runtime_(runtime),
+        cluster_(cluster),
         options_(options),
         watch_(runtime, cluster.endpoints()),
         striker_(runtime, cluster, watch_),
@@ -67,8 +68,7 @@ class Replacements {
     const LatencyHistogram without = TakeLatencies();
     if (without.count() == 0)
       return {paxos::ErrorCode::kUnavailable, "no commit was answered: " + others_.last_trouble()};
-    if (Status status = changer_.Begin(Change::kWipeFollower); !status.ok()) return status;
-    const auto took = changer_.Finish(options_.is_interrupted);
+    const auto took = Replace();
     if (!took) return took.error();
     const LatencyHistogram during = TakeLatencies();
     seconds_.push_back(std::chrono::duration<double>(*took).count());
@@ -76,6 +76,18 @@ class Replacements {
     without_.Add(without);
     during_.Add(during);
     return Status::Ok();
+  }
+
+  Result<paxos::Duration> Replace() {
+    const std::size_t joiner = cluster_.size();
+    if (Status status = changer_.Begin(Change::kWipeFollower); !status.ok()) return status;
+    if (!options_.has_idle_joiner) return changer_.Finish(options_.is_interrupted);
+    if (!runtime_.RunUntil([&] { return cluster_.size() > joiner; }, kOthersPatience))
+      return Status(paxos::ErrorCode::kTimeout, "no new server was started");
+    if (Status status = cluster_.process(joiner).SetIdle(true); !status.ok()) return status;
+    auto took = changer_.Finish(options_.is_interrupted);
+    if (Status status = cluster_.process(joiner).SetIdle(false); !status.ok()) return status;
+    return took;
   }
 
   LatencyHistogram TakeLatencies() {
@@ -86,6 +98,7 @@ class Replacements {
   }
 
   paxos::net::Runtime& runtime_;
+  Cluster& cluster_;
   const MassOptions& options_;
   ClusterWatch watch_;
   Striker striker_;

@@ -33,6 +33,7 @@ struct Host final : PeerEvents {
   PersistSeq Remembered(NodeId /*peer*/) const override { return remembered; }
   void OnHelloRefused(NodeId peer, const Status& why) override { refusals[peer] = why; }
   void OnCastOut(const Status& why) override { cast_out = why; }
+  void OnStranger(const std::string& /*remote*/, const Status& /*why*/) override { ++strangers; }
 
   // All of them as voters.
   void List(const std::vector<const Host*>& peers, std::uint64_t version = 0) {
@@ -57,6 +58,7 @@ struct Host final : PeerEvents {
   std::map<NodeId, Status> refusals;
   Status cast_out;
   int envelopes = 0;
+  int strangers = 0;
   TcpTransport transport;
 };
 
@@ -222,6 +224,17 @@ TEST_P(ChangingPeersTest, DialsForAReplacedMemberDoNotDisturbItsSuccessor) {
   EXPECT_EQ(member.Count("down", successor) + successor.Count("down", member), 0);
   EXPECT_TRUE(successor.refusals.empty());
   EXPECT_EQ(successor.transport.stats().dials, 0U);
+}
+
+TEST_P(ChangingPeersTest, AnOutdatedHelloOfALinkedPeerIsNotReportedAsAnOldDisk) {
+  Host& member = Start(1);
+  Host& successor = Start(4);
+  member.List({&successor});
+  ASSERT_TRUE(Talk(member, successor));
+  successor.remembered = PersistSeq(11);
+  member.transport.SetPeerAddress(NodeId(3), successor.address());
+  ASSERT_TRUE(Run([&] { return successor.transport.stats().greetings_failed > 0; }));
+  EXPECT_EQ(successor.strangers, 0);
 }
 
 TEST_P(ChangingPeersTest, WhoKnowsOnlyAReplacedMemberReachesItsSuccessor) {

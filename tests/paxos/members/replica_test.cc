@@ -226,7 +226,7 @@ TEST_F(ReplicaMembersTest, N1_WaitsToMeetTheMembersThatItsLogNames) {
   EXPECT_TRUE(Sent<Promise>(n2));
 }
 
-TEST_F(ReplicaMembersTest, N1_WaitsTheWholeTimeIfAPeerKnowsNewerMembers) {
+TEST_F(ReplicaMembersTest, N1_WaitsTheWholeTimeForNewerMembersThatNobodyLists) {
   Start(n1, {}, 1s);
   replica_->OnPeerVersion(1);
   for (const NodeId peer : {n2, n3}) replica_->OnLinkUp(now_, peer);
@@ -235,6 +235,38 @@ TEST_F(ReplicaMembersTest, N1_WaitsTheWholeTimeIfAPeerKnowsNewerMembers) {
   now_ += 1s;
   Hear(n2, Prepare{B(2, 2)});
   EXPECT_TRUE(Sent<Promise>(n2));
+}
+
+TEST_F(ReplicaMembersTest, N1_WaitsToMeetTheNewestMembersThatAPeerLists) {
+  Start(n1, {}, 1s);
+  replica_->OnPeerVersion(2);
+  replica_->OnLinkUp(now_, n2);
+  Hear(n2, MemberList{2, {n1, n2, n4}});
+  Hear(n2, MemberList{1, {n1, n2}});
+  Hear(n2, Prepare{B(2, 2)});
+  EXPECT_FALSE(Sent<Promise>(n2));
+  replica_->OnLinkUp(now_, n4);
+  Hear(n2, Prepare{B(2, 2)});
+  EXPECT_TRUE(Sent<Promise>(n2));
+}
+
+TEST_F(ReplicaMembersTest, N1_AListDoesNotEndTheWaitForAStillNewerOne) {
+  Start(n1, {}, 1s);
+  replica_->OnPeerVersion(2);
+  for (const NodeId peer : {n2, n3}) replica_->OnLinkUp(now_, peer);
+  Hear(n3, MemberList{1, {n1, n2, n3}});
+  Hear(n2, Prepare{B(2, 2)});
+  EXPECT_FALSE(Sent<Promise>(n2));
+}
+
+TEST_F(ReplicaMembersTest, ListsTheMembersOnANewLinkOnceTheyHaveChanged) {
+  replica_->OnLinkUp(now_, n2);
+  Turn();
+  EXPECT_FALSE(Sent<MemberList>(n2));
+  Start(n1, {kSwap, NoOp(B(1, 3)), kDrop});
+  replica_->OnLinkUp(now_, n2);
+  Turn();
+  EXPECT_EQ(sent_, (std::vector<Outgoing>{{n2, {}, MemberList{2, {n1, n2, n4}}}}));
 }
 
 TEST_F(ReplicaMembersTest, NewerMembersDoNotSilenceANodeThatHasMetAll) {
