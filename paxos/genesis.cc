@@ -31,8 +31,10 @@ Status Genesis::Validate(NodeId self) const {
   if (membership.voters().empty())
     return {ErrorCode::kInvalidArgument, "membership must list at least one voter"};
   if (!membership.Lists(self)) {
-    return {ErrorCode::kInvalidArgument, "membership must list the node itself: it has " +
-                                             ListOf(membership) + ", not " + ShortText(self)};
+    return {ErrorCode::kInvalidArgument,
+            "membership must list the node itself: it has " + ListOf(membership) + ", not " +
+                ShortText(self) +
+                ". List all founders, this one too. A node that joins later needs has_joined"};
   }
   if (alpha < 1 || alpha > 4096) return {ErrorCode::kInvalidArgument, "alpha must be 1..4096"};
   return Status::Ok();

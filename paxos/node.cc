@@ -284,7 +284,9 @@ void Node::StopIfAstray(const Output& output) {
                    "this node's state is wrong: up to command " +
                        ShortText(*output.is_astray_since) +
                        " it has replied something else than a majority of the nodes. Keep its "
-                       "directory, and report it: a bug or broken memory is the cause");
+                       "directory, and report it: a bug or broken memory is the cause. In a state "
+                       "machine of your own, look for an Apply that is not deterministic, and for "
+                       "state that Snapshot leaves out");
   storage_.Condemn(why);
   Fail(why);
 }
@@ -323,7 +325,9 @@ NodeRole Node::role() const {
 NodeStatus Node::status() const {
   NodeStatus status{
       .node = options().self, .role = role(), .applied = applied_, .durable = durable_};
-  if (failed()) status.failure = failure_->ToString();
+  if (replica_) status.health = replica_->health(now_);
+  if (!is_started_) status.health.no_progress = "it has not replayed its log yet";
+  if (failed()) status.health.no_progress = status.failure = failure_->ToString();
   if (!replica_) return status;
   // A failed node takes no input, so it would name the same leader for ever.
   if (!failed()) status.leader = replica_->IsLeading() ? options().self : replica_->leader_hint();

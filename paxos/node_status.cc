@@ -1,6 +1,29 @@
 #include "paxos/node_status.h"
 
 namespace paxos {
+namespace {
+
+std::string InMilliseconds(Duration time) {
+  return std::to_string(time / std::chrono::milliseconds{1}) + " ms";
+}
+
+std::string LineOf(const PeerStatus& peer) {
+  std::string line = "peer " + TitleOf({.node = peer.node, .name = peer.name}) + ": " +
+                     ShortText(peer.role) + (peer.is_connected ? ", connected" : ", not connected");
+  if (peer.lag) line += ", " + std::to_string(*peer.lag) + " slots behind";
+  if (peer.silent_for) line += ", heard " + InMilliseconds(*peer.silent_for) + " ago";
+  return line + "\n";
+}
+
+std::string LeaderOf(const NodeStatus& status) {
+  if (!status.leader || *status.leader == status.node) return "";
+  for (const PeerStatus& peer : status.health.peers)
+    if (peer.node == *status.leader)
+      return " of " + TitleOf({.node = peer.node, .name = peer.name});
+  return " of node " + ShortText(*status.leader);
+}
+
+}  // namespace
 
 bool IsKnown(NodeRole role) { return role <= NodeRole::kFailed; }
 
@@ -18,6 +41,34 @@ std::string ShortText(NodeRole role) {
       return "failed";
   }
   return "unknown";
+}
+
+double NodeStatus::log_share() const {
+  if (health.log_bytes_max == 0) return 0;
+  return static_cast<double>(log_bytes) / static_cast<double>(health.log_bytes_max);
+}
+
+std::string Describe(const NodeStatus& status) {
+  const NodeHealth& health = status.health;
+  std::string text =
+      "node " + ShortText(status.node) + ": " + ShortText(status.role) + LeaderOf(status) + "\n";
+  text += "log: chosen up to slot " + ShortText(status.chosen) + ", applied up to " +
+          ShortText(status.applied) + "; " + std::to_string(status.log_bytes) + " bytes, " +
+          std::to_string(static_cast<int>(100 * status.log_share())) + " % of its limit\n";
+  text += "disk: " + std::to_string(health.disk_batches) + " batches with " +
+          std::to_string(health.disk_bytes) + " bytes have waited for " +
+          InMilliseconds(health.disk_wait) + "\n";
+  for (const PeerStatus& peer : health.peers) text += LineOf(peer);
+  if (health.replies_differ_at) text += ExplainDifferingReplies(*health.replies_differ_at) + "\n";
+  if (!health.no_progress.empty()) text += "no progress: " + health.no_progress + "\n";
+  return text;
+}
+
+std::string ExplainDifferingReplies(CommandIndex at) {
+  return "the nodes have given different replies up to command " + ShortText(at) +
+         ". Apply must be deterministic: look for a clock, a random number, a file or an unordered "
+         "container in it, and for state that Snapshot leaves out. The simulator finds such bugs. "
+         "Broken memory can be the cause too";
 }
 
 }  // namespace paxos

@@ -1,11 +1,15 @@
-// What a node tells its operator: who leads, how far the log is, how far this node has come.
+// What a node tells its operator: who leads, how far the log is, how far this node has come,
+// and what it waits for.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "paxos/codec/named.h"
+#include "paxos/members/configuration.h"
+#include "paxos/time.h"
 #include "paxos/types.h"
 
 namespace paxos {
@@ -21,6 +25,33 @@ bool IsKnown(NodeRole role);
 // "starting", "follower", "candidate", "leader", "failed"
 std::string ShortText(NodeRole role);
 
+// Another member, as this node sees it.
+struct PeerStatus {
+  NodeId node{};
+  std::string name{};
+  MemberRole role = MemberRole::kVoter;
+  bool is_connected = false;
+  // Only a leader knows these two, and only of a peer that has answered it.
+  std::optional<std::uint64_t> lag{};  // chosen slots that the peer lacks
+  std::optional<Duration> silent_for{};
+  friend bool operator==(const PeerStatus&, const PeerStatus&) = default;
+};
+
+struct NodeHealth {
+  static constexpr const char* kName = "Health";
+  std::vector<PeerStatus> peers{};
+  std::uint64_t log_bytes_max = 0;
+  // What its disk was given and has not finished, and for how long it has finished nothing of that.
+  std::uint64_t disk_batches = 0;
+  std::uint64_t disk_bytes = 0;
+  Duration disk_wait{};
+  // Up to this command, some node's state machine has replied something else than this one's.
+  std::optional<CommandIndex> replies_differ_at{};
+  // For people: what keeps this node from serving, and what to do. Empty if nothing does.
+  std::string no_progress{};
+  friend bool operator==(const NodeHealth&, const NodeHealth&) = default;
+};
+
 // As of the last turn. ToText and ToJson write it (codec/text_writer.h, codec/archive.h).
 struct NodeStatus {
   static constexpr const char* kName = "Status";
@@ -33,9 +64,32 @@ struct NodeStatus {
   PersistSeq durable{};            // the newest batch on its disk
   std::uint64_t log_bytes = 0;     // the chosen entries; ReplicaOptions::log_bytes_max bounds them
   std::string failure{};           // why, with kFailed
+  // It is written and encoded by itself, so that the rest keeps the form of earlier releases.
+  NodeHealth health{};
+
+  // How full the log is, from 0 to 1. At 1, commands are refused.
+  [[nodiscard]] double log_share() const;
   friend bool operator==(const NodeStatus&, const NodeStatus&) = default;
 };
 
+// All of it in a few lines, for people.
+std::string Describe(const NodeStatus& status);
+// The cause of NodeHealth::replies_differ_at, and what to do.
+std::string ExplainDifferingReplies(CommandIndex at);
+
+template <class Archive>
+void serialize(Archive& ar, PeerStatus& p, unsigned /*version*/) {
+  ar& Named("node", p.node) & Named("name", p.name) & Named("role", p.role) &
+      Named("is_connected", p.is_connected) & Named("lag", p.lag) &
+      Named("silent_for", p.silent_for);
+}
+template <class Archive>
+void serialize(Archive& ar, NodeHealth& h, unsigned /*version*/) {
+  ar& Named("peers", h.peers) & Named("log_bytes_max", h.log_bytes_max) &
+      Named("disk_batches", h.disk_batches) & Named("disk_bytes", h.disk_bytes) &
+      Named("disk_wait", h.disk_wait) & Named("replies_differ_at", h.replies_differ_at) &
+      Named("no_progress", h.no_progress);
+}
 template <class Archive>
 void serialize(Archive& ar, NodeStatus& s, unsigned /*version*/) {
   ar& Named("node", s.node) & Named("role", s.role) & Named("leader", s.leader) &

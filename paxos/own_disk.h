@@ -47,6 +47,13 @@ class OwnDisk {
     return unfinished_.size() >= batches_max_ || unfinished_bytes_ >= bytes_max_;
   }
 
+  [[nodiscard]] std::size_t unfinished_batches() const { return unfinished_.size(); }
+  [[nodiscard]] std::size_t unfinished_bytes() const { return unfinished_bytes_; }
+  // For how long it has had work, and finished none.
+  [[nodiscard]] Duration WaitedFor(Instant now) const {
+    return now > busy_since_ ? now - busy_since_ : Duration{};
+  }
+
   friend bool operator==(const OwnDisk&, const OwnDisk&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, OwnDisk& d, unsigned /*version*/) {

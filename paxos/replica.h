@@ -23,6 +23,7 @@
 #include "paxos/members/change.h"
 #include "paxos/members/followers.h"
 #include "paxos/message.h"
+#include "paxos/node_status.h"
 #include "paxos/options.h"
 #include "paxos/orphans.h"
 #include "paxos/output.h"
@@ -101,6 +102,7 @@ class Replica {
   // The newest configuration, with the names and addresses of ReplicaOptions::known_members.
   [[nodiscard]] Configuration KnownMembers() const;
   [[nodiscard]] MembersStatus members(Instant now) const;
+  [[nodiscard]] NodeHealth health(Instant now) const;
   [[nodiscard]] const Acceptor& acceptor() const { return acceptor_; }
   [[nodiscard]] const Proposer& proposer() const { return proposer_; }
   [[nodiscard]] const Learner& learner() const { return learner_; }
@@ -185,6 +187,11 @@ class Replica {
   void On(NodeId from, const Dismissed& message);
   void On(NodeId from, const MemberList& message);
   void ListMembersTo(NodeId peer);
+
+  // ---- for operators (replica_health.cc)
+  [[nodiscard]] std::string WhyNoProgress(Instant now) const;
+  [[nodiscard]] std::string WhyLeaderIsStuck(Instant now) const;
+  [[nodiscard]] std::string WhyNoLeader() const;
 
   // ---- who leads (replica_election.cc)
   void AskForVotes();

@@ -22,4 +22,12 @@ std::optional<CommandIndex> ReplyChecks::WhereAstray(const Membership& members) 
   return std::nullopt;
 }
 
+std::optional<CommandIndex> ReplyChecks::WhereAnyDiffers() const {
+  for (const auto& [index, replies] : checks_) {
+    for (const auto& [node, each] : replies)
+      if (each != replies.begin()->second) return index;
+  }
+  return std::nullopt;
+}
+
 }  // namespace paxos

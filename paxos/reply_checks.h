@@ -29,6 +29,10 @@ class ReplyChecks {
   // node has replied.
   [[nodiscard]] std::optional<CommandIndex> WhereAstray(const Membership& members) const;
 
+  // The first comparison in which anybody has replied something else. If all nodes differ, none of
+  // them is astray, and only this tells.
+  [[nodiscard]] std::optional<CommandIndex> WhereAnyDiffers() const;
+
   friend bool operator==(const ReplyChecks&, const ReplyChecks&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, ReplyChecks& c, unsigned /*version*/) {

@@ -91,6 +91,9 @@ class [[nodiscard]] Status {
   std::string message_;
 };
 
+// The failed check of a program that takes the value of a Result which holds `error`.
+[[noreturn]] void FailOverUnreadError(const Status& error);
+
 // A T, or the Status that says why there is none. The members are std::expected's, which the
 // oldest compiler we build with lacks; asking for what is not there is a failed check.
 template <class T>
@@ -143,7 +146,7 @@ class [[nodiscard]] Result {
  private:
   template <class Self>
   static auto& Get(Self& self) {
-    PAXOS_CHECK("RESULT", self.has_value(), std::get<1>(self.content_));
+    if (!self.has_value()) FailOverUnreadError(*std::get_if<1>(&self.content_));
     return *std::get_if<0>(&self.content_);
   }
 

@@ -464,6 +464,50 @@ TEST_F(NodeTest, ItsStatusFollowsItsRole) {
   EXPECT_NE(node_->status().failure.find("no space"), std::string::npos);
 }
 
+TEST_F(NodeTest, ItsStatusSaysWhomItLacksForALeader) {
+  EXPECT_EQ(node_->status().health.no_progress,
+            "there is no leader, and it reaches no majority. Start these, or check their "
+            "addresses: node 2, node 3");
+  node_->OnPeerLevels(n2, {});
+  EXPECT_EQ(node_->status().health.no_progress, "there is no leader: an election is under way");
+  Receive(n2, Heartbeat{B(1, 2), 1, {}, {}});
+  EXPECT_EQ(node_->status().health.no_progress, "");
+  EXPECT_EQ(node_->status().health.peers,
+            (std::vector<PeerStatus>{{.node = n2, .is_connected = true}, {.node = n3}}));
+}
+
+TEST_F(NodeTest, ALeadersStatusSaysHowFarEachPeerIsBehind) {
+  node_->Campaign(now_);
+  SyncAll();
+  Receive(n2, Promise{B(1, 1), {}, {}, {}});
+  node_->Propose(now_, ProposalId{1}, "v");
+  SyncAll();
+  EXPECT_EQ(node_->status().health.no_progress,
+            "it leads, but no majority keeps up. Silent or behind: node 2, node 3");
+  Receive(n2, Accepted{B(1, 1), S(1)});
+  Receive(n2, HeartbeatAck{B(1, 1), 1, {}});
+  const NodeStatus status = node_->status();
+  EXPECT_EQ(status.health.peers.at(0).lag, 1U);
+  EXPECT_EQ(status.health.peers.at(1).lag, std::nullopt);
+  EXPECT_GT(status.log_share(), 0);
+  EXPECT_NE(Describe(status).find("peer node 2: voter, not connected, 1 slots behind"),
+            std::string::npos);
+}
+
+TEST_F(NodeTest, ItsStatusSaysWhatWaitsForTheDisk) {
+  Receive(n2, Accept{B(1, 2), S(1), {}, v});
+  node_->Drain(now_);
+  now_ += options_.own_disk_stall_max;
+  node_->Drain(now_);
+  const NodeHealth health = node_->status().health;
+  EXPECT_EQ(health.disk_batches, 1U);
+  EXPECT_GT(health.disk_bytes, 0U);
+  EXPECT_EQ(health.disk_wait, options_.own_disk_stall_max);
+  EXPECT_TRUE(health.no_progress.starts_with("its disk finishes no write"));
+  SyncAll();
+  EXPECT_EQ(node_->status().health.disk_wait, Duration{});
+}
+
 TEST_F(NodeTest, ANodeThatReplaysSaysHowFarItIs) {
   world_.recovered->chosen_prefix = S(2);
   world_.stored = {{S(1), v}, {S(2), w}};

@@ -44,7 +44,8 @@ TEST(OptionsTest, AClusterNeedsAVoter) {
 
 TEST(OptionsTest, ANodeIsAmongItsMembers) {
   EXPECT_EQ(Complaint([](ReplicaOptions& o) { o.self = kStranger; }),
-            "membership must list the node itself: it has 1, 2, 3, not 9");
+            "membership must list the node itself: it has 1, 2, 3, not 9. List all founders, this "
+            "one too. A node that joins later needs has_joined");
 }
 
 TEST(OptionsTest, TimesAreAboveZero) {

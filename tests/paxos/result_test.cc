@@ -82,6 +82,7 @@ TEST(ResultTest, ConvertsFromWhatItsValueConvertsFrom) {
 TEST(ResultDeathTest, AskingForWhatIsNotThereIsABug) {
   EXPECT_DEATH(static_cast<void>(*Half(7)), "RESULT.*invalid argument: odd");
   EXPECT_DEATH(static_cast<void>(Half(8).error()), "RESULT");
+  EXPECT_DEATH(static_cast<void>(*Half(7)), "holds an error: test the Result first");
   EXPECT_DEATH(static_cast<void>(Result<int>(Status::Ok())), "RESULT");
 }
 
