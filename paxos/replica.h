@@ -124,9 +124,11 @@ class Replica {
         Named("marked", r.marked_) & Named("heartbeats", r.heartbeats_) &
         Named("upgrade", r.upgrade_) & Named("compaction", r.compaction_) & Named("pull", r.pull_) &
         Named("next_pull", r.next_pull_) & Named("reply_checks", r.reply_checks_) &
-        Named("followers", r.followers_) & Named("change", r.change_) &
-        Named("handover", r.handover_) & Named("next_handover", r.next_handover_) &
-        Named("is_removed", r.is_removed_) & Named("now", r.now_) & Named("output", r.output_);
+        Named("change", r.change_) & Named("handover", r.handover_) &
+        Named("next_handover", r.next_handover_) & Named("is_removed", r.is_removed_) &
+        Named("now", r.now_) & Named("output", r.output_);
+    // Below that level only its status depends on them.
+    if (r.options_.levels.core >= kMembersLevel) ar& Named("followers", r.followers_);
   }
 
  private:

@@ -135,12 +135,10 @@ void Replica::On(NodeId from, const HeartbeatAck& message) {
   if (leading == nullptr || leading->ballot != message.ballot) return;
   if (!everyone().Lists(from)) return;
   election_.OnAck(heartbeats_.WhenSent(message.round), from);
-  if (options_.levels.core >= kMembersLevel) {
-    const std::optional<Slot> then = heartbeats_.PrefixAt(message.round);
-    const bool can_vote = message.chosen_prefix != Slot{} || then == Slot{};
-    const bool keeps_up = then && can_vote && message.chosen_prefix + options_.alpha >= *then;
-    followers_.OnAck(now_, from, message.chosen_prefix, keeps_up);
-  }
+  const std::optional<Slot> then = heartbeats_.PrefixAt(message.round);
+  const bool can_vote = message.chosen_prefix != Slot{} || then == Slot{};
+  const bool keeps_up = then && can_vote && message.chosen_prefix + options_.alpha >= *then;
+  followers_.OnAck(now_, from, message.chosen_prefix, keeps_up);
   reads_.OnAck(from, message.round);
   AnswerReads();
 }

@@ -497,12 +497,12 @@ TEST_F(NodeTest, ALeadersStatusSaysHowFarEachPeerIsBehind) {
 TEST_F(NodeTest, ItsStatusSaysWhatWaitsForTheDisk) {
   Receive(n2, Accept{B(1, 2), S(1), {}, v});
   node_->Drain(now_);
-  now_ += options_.own_disk_stall_max;
+  now_ += 2 * options_.own_disk_stall_max;
   node_->Drain(now_);
   const NodeHealth health = node_->status().health;
   EXPECT_EQ(health.disk_batches, 1U);
   EXPECT_GT(health.disk_bytes, 0U);
-  EXPECT_EQ(health.disk_wait, options_.own_disk_stall_max);
+  EXPECT_EQ(health.disk_wait, 2 * options_.own_disk_stall_max);
   EXPECT_TRUE(health.no_progress.starts_with("its disk finishes no write"));
   SyncAll();
   EXPECT_EQ(node_->status().health.disk_wait, Duration{});
