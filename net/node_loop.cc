@@ -1,6 +1,7 @@
 #include "net/node_loop.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <utility>
 
 namespace paxos::net {
@@ -26,6 +27,19 @@ std::string WithoutControls(std::string line) {
   std::ranges::replace_if(
       line, [](unsigned char byte) { return byte < ' ' || byte == 0x7f; }, '?');
   return line;
+}
+
+// For an owner who listens to nothing: without this, the loop would end without a word.
+void PrintWhyItStops(const Node& node, const std::string& why) {
+  std::fprintf(stderr, "quorate: node %s stops its loop: %s\n",
+               ShortText(node.replica().options().self).c_str(), WithoutControls(why).c_str());
+}
+
+std::string AdviceOnBeingCastOut(const Status& why) {
+  if (why.code() == ErrorCode::kDamaged)
+    return "Do not start this disk again: replace the node by a new member (Node::ChangeMembers)";
+  if (why.code() == ErrorCode::kConflict) return "Run only one process for each node";
+  return "Start it with the cluster id, the founders and the addresses that its peers have";
 }
 
 }  // namespace
@@ -135,6 +149,11 @@ void NodeLoop::DismissGuests() {
 void NodeLoop::Leave() {
   Log("the cluster has removed this node");
   if (when_removed_) return when_removed_();
+  if (!when_logging_) {
+    PrintWhyItStops(node_,
+                    "the cluster has removed it. Do not start it again; its machine can join with "
+                    "a new id and a new disk. To handle this yourself, call NodeLoop::WhenRemoved");
+  }
   runtime_.Stop();
 }
 
@@ -185,6 +204,11 @@ void NodeLoop::OnCastOut(const Status& why) {
   if (node_.replica().is_removed()) return;  // which says more
   Log("this node cannot take part: " + why.ToString());
   if (when_cast_out_) return when_cast_out_(why);
+  if (!when_logging_) {
+    PrintWhyItStops(node_, "it cannot take part: " + why.ToString() + ". " +
+                               AdviceOnBeingCastOut(why) +
+                               ". To handle this yourself, call NodeLoop::WhenCastOut");
+  }
   runtime_.Stop();
 }
 

@@ -40,10 +40,10 @@ class NodeLoop : public TurnHandler, public PeerEvents {
   Status OpenNetwork();
 
   // Called with why this node cannot be part of the cluster (PeerEvents::OnCastOut). Without it the
-  // loop stops.
+  // loop stops, and says why on stderr unless WhenLogging was called.
   void WhenCastOut(std::function<void(const Status&)> function);
   // Called once, at the end of a turn, when the cluster has removed this node. Without it the loop
-  // stops. It must not destroy the loop.
+  // stops in the same way. It must not destroy the loop.
   void WhenRemoved(std::function<void()> function);
   // Called with one line for the operator's log.
   void WhenLogging(std::function<void(const std::string&)> function);

@@ -59,8 +59,7 @@ Status RefuseGenesis(const std::string& found, const Genesis& given) {
           ". Both stay as they were when the cluster began, also after its members have changed: "
           "nodes that go by different founders could decide without each other, and "
           "acknowledged data would be lost [M1]. Start the node with what its disk is for. To "
-          "add, remove or replace a member, ask the running cluster (`lockctl member`, or "
-          "Node::ChangeMembers)"};
+          "add, remove or replace a member, ask the running cluster (Node::ChangeMembers)"};
 }
 
 }  // namespace paxos

@@ -40,8 +40,8 @@ Status WriteIdentity(FileSystem& files, const std::string& directory, const Iden
 Status WriteMembers(FileSystem& files, const std::string& directory, const Genesis& genesis) {
   return Replace(files, MembersPath(directory),
                  TitleOf(genesis.digest()) + ShortText(genesis) +
-                     "\nThe cluster began with these. Its members are in the log: `lockctl member` "
-                     "lists and changes them.\n");
+                     "\nThe cluster began with these. Its members are in the log: ask the running "
+                     "cluster to list or change them.\n");
 }
 
 Status CheckGenesis(const std::string& directory, const Identity& identity, const Genesis& given) {

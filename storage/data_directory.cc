@@ -148,8 +148,8 @@ Status ExplainMissingIdentity(const std::string& directory, const Status& status
   if (*is_empty)
     return {ErrorCode::kNotFound,
             "it is empty. If this node ever ran, its disk is missing (not mounted?) or lost: do "
-            "not initialise it again, it would forget its votes [N1]. A disk that was never "
-            "used is made by `lockd init`"};
+            "not initialise it again, it would forget its votes [N1]. A first disk is made when "
+            "the node is initialised"};
   return {ErrorCode::kDamaged, "it holds files, but no identity"};
 }
 
@@ -242,7 +242,8 @@ Result<std::unique_ptr<LevelDbStorage>> Open(const std::string& directory, const
     return Status(ErrorCode::kNotFound,
                   "data directory " + directory +
                       " does not exist. If this node ever ran, its disk is missing (not "
-                      "mounted?): do not make another [N1]. A first one is made by `lockd init`");
+                      "mounted?): do not make another [N1]. A first one is made when the node is "
+                      "initialised");
   }
   if (!lock) return lock.error();
   parts.lock = *std::move(lock);

@@ -29,7 +29,7 @@ inline constexpr std::uint32_t kMembersFormat = 3;
 struct Identity {
   ClusterId cluster{};
   NodeId node{};
-  std::string name{};        // for people: what the cluster file calls the node; one line
+  std::string name{};        // for people: what the operator calls the node; one line
   GenesisDigest genesis{};   // of the founders and the window that it was made for; 0: not known
   std::uint32_t format = 1;  // it only grows
   friend bool operator==(const Identity&, const Identity&) = default;

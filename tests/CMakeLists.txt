@@ -65,6 +65,10 @@ quorate_link_first(sim_test quorate_paxos quorate_sim quorate_lock_sim)
 add_dependencies(sim_test paxsim bank)
 target_sources(lockservice_test PRIVATE storage/power_loss.cc)
 
+# A foreign store under the contract suite, without the library storage.
+file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/storage/examples/file_store/*.cc)
+quorate_test(file_store_test LABEL unit SOURCES ${sources} LINK quorate::paxos)
+
 # The checkers of bench/ are parts of programs, so their tests compile them.
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS bench/*.cc)
 file(GLOB checkers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/bench/lockcheck/*.cc)

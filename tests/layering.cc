@@ -32,8 +32,13 @@ const std::vector<Part>& Parts() {
       {"paxos/codec/format", std::regex("paxos/codec/format\\.(h|cc)"),
        std::regex("\"paxos/.*|<fmt/.*|" + kStd)},
       {"paxos", std::regex("paxos/.*"), std::regex("\"paxos/.*|" + kIntrinsics + "|" + kStd)},
+      {"the contract suite", std::regex("storage/contract/.*"),
+       std::regex("\"(paxos/.*|storage/contract/.*|storage/post\\.h\")|<gtest/.*|" + kPosix + "|" +
+                  kStd)},
+      {"the example store", std::regex("storage/examples/.*"),
+       std::regex("\"(paxos/.*|storage/contract/.*|[a-z_]+\\.h\")|" + kPosix + "|" + kStd)},
       {"storage", std::regex("storage/.*"),
-       std::regex("\"(paxos|storage)/.*|<(leveldb|fmt)/.*|" + kPosix + "|" + kStd)},
+       std::regex("\"(paxos/|storage/(?!contract/)).*|<(leveldb|fmt)/.*|" + kPosix + "|" + kStd)},
       {"net/tls", std::regex("net/tls/.*"),
        std::regex("\"(paxos|net)/.*|<openssl/.*|" + kPosix + "|" + kStd)},
       {"net", std::regex("net/.*"),
@@ -157,6 +162,19 @@ void CheckWords(std::string_view path, std::string_view code, Strings& out) {
   }
 }
 
+// Whoever embeds the library has no lockd. Literals that follow each other are read as one.
+void CheckMessages(std::string_view path, const std::string& code, Strings& out) {
+  if (!path.starts_with("paxos/") && !path.starts_with("net/") && !path.starts_with("storage/"))
+    return;
+  static const std::regex seam("\"\\s*\"");
+  const std::string joined = std::regex_replace(code, seam, "");
+  for (const std::string word : {"lockd", "lockctl", "cluster file", "cluster files"}) {
+    if (HasWord(joined, word))
+      out.push_back("the library may not speak of " + word +
+                    ": see lockservice/lockd/help/own_words.h");
+  }
+}
+
 // ---- comments -----------------------------------------------------------------------------------
 
 // One pass over the text; each function moves `at_` past what it names.
@@ -231,6 +249,7 @@ std::vector<std::string> Violations(std::string_view path, std::string_view text
     CheckIncludes(path, includes, out);
     CheckOwnHeader(path, includes, out);
     CheckWords(path, code, out);
+    CheckMessages(path, code, out);
   }
   for (const std::string& word : kLeftForLater) {
     if (HasWord(text, word)) out.push_back("left for later: " + word);

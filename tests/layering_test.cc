@@ -108,6 +108,23 @@ TEST(LayeringTest, RefusesBannedWordsInCode) {
   }
 }
 
+TEST(LayeringTest, KeepsTheLockServiceOutOfTheLibrarysMessages) {
+  for (const char* code : {R"(f("run `lockd init`");)", R"(f("see lockctl");)",
+                           "f(\"their cluster \"\n  \"files differ\");"}) {
+    for (const char* path : {"paxos/node.cc", "net/tls/tls.cc", "storage/anchor.cc"})
+      EXPECT_FALSE(Passes(path, code)) << path << ": " << code;
+    EXPECT_TRUE(Passes("lockservice/lockd/run.cc", code)) << code;
+  }
+  EXPECT_TRUE(Passes("paxos/node.cc", "ClockDrift drift;  // as in lockd\n"));
+}
+
+TEST(LayeringTest, KeepsTheContractSuiteAndTheLibraryStorageApart) {
+  EXPECT_TRUE(Passes("storage/contract/fixture.h", "#include <gtest/gtest.h>"));
+  EXPECT_FALSE(Passes("storage/contract/fixture.h", "#include \"storage/memory_storage.h\""));
+  EXPECT_FALSE(Passes("storage/anchor.h", "#include <gtest/gtest.h>"));
+  EXPECT_FALSE(Passes("storage/anchor.h", "#include \"storage/contract/fixture.h\""));
+}
+
 TEST(LayeringTest, MatchesWholeWordsOnly) {
   EXPECT_TRUE(Passes("paxos/node.cc", "auto s = make_strand(x); Draw(operand(3));"));
   EXPECT_TRUE(Passes("paxos/node.cc", "int mutexes = 0; bool is_unordered = false;"));
@@ -164,6 +181,9 @@ int CountViolations(const fs::path& root, const fs::path& file) {
 void ExpectOwnHeaderIncluded(const fs::path& root, const fs::path& file) {
   fs::path header = file;
   if (file.extension() != ".cc" || !fs::exists(header.replace_extension(".h"))) return;
+  // An example is compiled outside the tree too, and finds its own header beside it.
+  if (Read(file).find("#include \"" + header.filename().string() + '"') != std::string::npos)
+    return;
   const std::string include = "#include \"" + fs::relative(header, root).generic_string() + '"';
   EXPECT_NE(Read(file).find(include), std::string::npos) << file << " has no " << include;
 }

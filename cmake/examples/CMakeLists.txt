@@ -22,3 +22,10 @@ if(TARGET quorate::sim)
   add_executable(bank bank.cc)
   target_link_libraries(bank PRIVATE quorate::sim)
 endif()
+
+# A storage of one's own under the contract suite.
+find_package(GTest)
+if(GTest_FOUND)
+  add_executable(file_store_test file_store/file_store.cc file_store/contract_test.cc)
+  target_link_libraries(file_store_test PRIVATE quorate::paxos GTest::gtest_main)
+endif()

@@ -5,6 +5,8 @@
 #include <chrono>
 #include <utility>
 
+#include "lockservice/lockd/help/own_words.h"
+
 namespace lockservice {
 
 using paxos::Instant;
@@ -49,8 +51,8 @@ OperatorReport::~OperatorReport() {
 }
 
 void OperatorReport::Follow(ServerLoop& loop) {
-  loop.WhenLogging([](const std::string& line) { spdlog::info("{}", line); });
-  loop.WhenWarning([](const std::string& line) { spdlog::warn("{}", line); });
+  loop.WhenLogging([](const std::string& line) { spdlog::info("{}", WithOwnWords(line)); });
+  loop.WhenWarning([](const std::string& line) { spdlog::warn("{}", WithOwnWords(line)); });
   loop.WhenCuttingOff([](const std::string& line) { spdlog::warn("client {}", line); });
   loop.NameNodes([this](NodeId node) { return NameOf(node); });
 }

@@ -61,7 +61,8 @@ Status CheckMember(const Hello& hello, const KnownNode& known) {
     return {ErrorCode::kDamaged, NodeText(hello.node) + "'s disk holds writes up to " +
                                      Text(hello.durable.value()) + ", but was seen to hold up to " +
                                      Text(known.durable.value()) +
-                                     ": it was rolled back or replaced [N1]"};
+                                     ": it was rolled back or replaced, or its storage reported "
+                                     "writes as durable before it had synced them [N1]"};
   }
   if (known.superseded.contains(hello.start_nonce)) {
     return {ErrorCode::kConflict,
@@ -79,8 +80,8 @@ Status CheckNode(const Hello& hello, const HelloExpectations& expected) {
   const bool is_known = hello.genesis != GenesisDigest{} && expected.genesis != GenesisDigest{};
   if (is_known && hello.genesis != expected.genesis) {
     return Foreign(NodeText(hello.node) +
-                   " goes by other members or another alpha than this node: their cluster files "
-                   "differ [M1]");
+                   " goes by other members or another alpha than this node: start both with the "
+                   "same founders and alpha [M1]");
   }
   const auto known = expected.members->find(hello.node);
   const bool is_listed = known != expected.members->end();

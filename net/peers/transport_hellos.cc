@@ -87,11 +87,11 @@ Status TcpTransport::CheckCertified(const Certified& theirs, std::optional<NodeI
   if (theirs.cluster != options_.cluster || !peers_.contains(theirs.node)) {
     return {ErrorCode::kNotPermitted,
             shown + ", which is no peer of node " + ShortText(options_.self) + " of cluster " +
-                ShortText(options_.cluster) + "; compare the cluster files"};
+                ShortText(options_.cluster) + "; compare the cluster ids and the peers of both"};
   }
   if (!dialed || theirs.node == *dialed) return Status::Ok();
   return {ErrorCode::kNotPermitted, shown + " where node " + ShortText(*dialed) +
-                                        " was dialed; check the addresses in the cluster file"};
+                                        " was dialed; check the addresses of the peers"};
 }
 
 Greeting TcpTransport::MakeGreeting(std::optional<NodeId> dialed) const {

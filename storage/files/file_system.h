@@ -4,7 +4,7 @@
 //
 // What POSIX gives, and no more, is assumed: bytes survive once Sync of their file has returned, a
 // name (created, renamed, removed) once SyncDirectory has. Errors name the call and the path,
-// "write /var/lib/lockd/db/000005.log: No space left on device"; error_code_of.h has their codes.
+// "write /var/lib/node/db/000005.log: No space left on device"; error_code_of.h has their codes.
 #pragma once
 
 #include <cstdint>

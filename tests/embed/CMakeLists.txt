@@ -8,6 +8,7 @@ add_subdirectory(${EXAMPLES} examples)
 add_test(NAME embed COMMAND embed)
 add_test(NAME sessions COMMAND sessions)
 add_test(NAME members COMMAND members)
+add_test(NAME file_store_test COMMAND file_store_test)
 add_test(NAME bank COMMAND bank 40)
 
 add_executable(released_store released_store.cc)

@@ -227,5 +227,26 @@ TEST_F(NodeLoopTest, StopsWhenItsDiskIsNotTheOneThatPeersKnow) {
   EXPECT_TRUE(Run([&] { return was_cast_out; }));
 }
 
+std::string StderrOfCastingOut(NodeLoop& loop) {
+  testing::internal::CaptureStderr();
+  loop.OnCastOut({ErrorCode::kDamaged, "rolled\nback"});
+  return testing::internal::GetCapturedStderr();
+}
+
+TEST_F(NodeLoopTest, SaysOnStderrWhyItStopsIfNobodyListens) {
+  members_[0]->loop.WhenLogging({});
+  EXPECT_EQ(StderrOfCastingOut(members_[0]->loop),
+            "quorate: node 1 stops its loop: it cannot take part: damaged: rolled?back. Do not "
+            "start this disk again: replace the node by a new member (Node::ChangeMembers). To "
+            "handle this yourself, call NodeLoop::WhenCastOut\n");
+}
+
+TEST_F(NodeLoopTest, LeavesStderrAloneIfItsOwnerHearsWhyItStops) {
+  EXPECT_EQ(StderrOfCastingOut(members_[0]->loop), "");
+  members_[1]->loop.WhenLogging({});
+  members_[1]->loop.WhenCastOut([](const Status& /*why*/) {});
+  EXPECT_EQ(StderrOfCastingOut(members_[1]->loop), "");
+}
+
 }  // namespace
 }  // namespace paxos::net::node_loop_test

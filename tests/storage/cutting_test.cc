@@ -9,8 +9,8 @@
 #include <string>
 #include <thread>
 
+#include "storage/contract/contract.h"
 #include "storage/leveldb_storage.h"
-#include "tests/storage/contract.h"
 #include "tests/storage/leveldb_disk.h"
 
 namespace paxos::storage::cutting_test {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/storage/contract.h"
+#include "storage/contract/contract.h"
 #include "tests/storage/leveldb_disk.h"
 
 namespace paxos::storage::damage_test {

@@ -12,9 +12,9 @@
 #include <memory>
 #include <string>
 
+#include "storage/contract/owner_loop.h"
 #include "storage/files/directory_lock.h"
 #include "tests/storage/leveldb_disk.h"
-#include "tests/storage/owner_loop.h"
 
 namespace paxos::storage::data_directory_test {
 namespace {
@@ -99,7 +99,7 @@ TEST_F(DataDirectoryTest, IsNotMadeByOpening) {
   const Status error = Open();
   EXPECT_EQ(error.code(), ErrorCode::kNotFound);
   EXPECT_NE(error.message().find(directory_), std::string::npos);
-  EXPECT_NE(error.message().find("lockd init"), std::string::npos);
+  EXPECT_NE(error.message().find("when the node is initialised"), std::string::npos);
   EXPECT_FALSE(fs::exists(directory_));
 }
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/storage/contract.h"
+#include "storage/contract/contract.h"
 #include "tests/storage/failing_file_system.h"
 #include "tests/storage/leveldb_disk.h"
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/storage/contract.h"
+#include "storage/contract/contract.h"
 #include "tests/storage/leveldb_disk.h"
 
 namespace paxos::storage::failing_reads_test {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/storage/contract.h"
+#include "storage/contract/contract.h"
 #include "tests/storage/leveldb_disk.h"
 #include "tests/storage/small_disk.h"
 #include "tests/storage/wrapped_file_system.h"

@@ -8,7 +8,7 @@
 #include <mutex>
 #include <string>
 
-#include "tests/storage/contract.h"
+#include "storage/contract/contract.h"
 #include "tests/storage/leveldb_disk.h"
 
 namespace paxos::storage::leveldb_storage_test {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "paxos/node.h"
-#include "tests/storage/contract.h"
+#include "storage/contract/contract.h"
 #include "tests/storage/leveldb_disk.h"
 
 namespace paxos::storage::members_test {

@@ -15,7 +15,9 @@
 #include <vector>
 
 #include "paxos/random.h"
-#include "tests/storage/contract.h"
+#include "storage/contract/contract.h"
+#include "storage/data_directory.h"
+#include "storage/memory_storage.h"
 #include "tests/storage/leveldb_disk.h"
 
 namespace paxos::storage::power_loss_test {

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "paxos/members/configurations.h"
+#include "storage/contract/event_log.h"
+#include "storage/contract/owner_loop.h"
 #include "test_paths.h"
-#include "tests/storage/event_log.h"
 #include "tests/storage/leveldb_disk.h"
-#include "tests/storage/owner_loop.h"
 
 namespace paxos::storage::released_directory_test {
 namespace {

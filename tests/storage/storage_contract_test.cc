@@ -1,6 +1,7 @@
+#include "storage/contract/file_disk.h"
+#include "storage/contract/snapshot_contract.h"
 #include "storage/memory_storage.h"
 #include "tests/storage/leveldb_disk.h"
-#include "tests/storage/snapshot_contract.h"
 
 namespace paxos::storage::storage_contract_test {
 namespace {
@@ -22,10 +23,25 @@ class MemoryDiskUnderTest {
   std::shared_ptr<MemoryDisk> disk_ = std::make_shared<MemoryDisk>();
 };
 
+// As a foreign storage is tested: on the real file system, of which only the syncs are seen.
+struct LevelDbOpener {
+  static Result<std::unique_ptr<LevelDbStorage>> Open(const std::string& directory, Post post,
+                                                      StorageEvents& events) {
+    if (std::filesystem::is_empty(directory)) {
+      if (Status made = InitDirectory(directory, kIdentity, kGroup); !made.ok()) return made;
+    }
+    auto storage = OpenNode(directory, std::move(post), FileSystem::Posix());
+    if (storage) (*storage)->Start(events);
+    return storage;
+  }
+};
+
 INSTANTIATE_TYPED_TEST_SUITE_P(Memory, StorageContract, MemoryDiskUnderTest);
 INSTANTIATE_TYPED_TEST_SUITE_P(LevelDb, StorageContract, LevelDbDisk);
 INSTANTIATE_TYPED_TEST_SUITE_P(Memory, SnapshotContract, MemoryDiskUnderTest);
 INSTANTIATE_TYPED_TEST_SUITE_P(LevelDb, SnapshotContract, LevelDbDisk);
+INSTANTIATE_TYPED_TEST_SUITE_P(LevelDbOnFiles, StorageContract, FileDisk<LevelDbOpener>);
+INSTANTIATE_TYPED_TEST_SUITE_P(LevelDbOnFiles, SnapshotContract, FileDisk<LevelDbOpener>);
 
 }  // namespace
 }  // namespace paxos::storage::storage_contract_test

@@ -4,6 +4,8 @@
 #include <cctype>
 #include <string_view>
 
+#include "lockservice/lockd/help/own_words.h"
+
 namespace lockservice {
 
 std::string ShellWord(const std::string& text) {
@@ -32,8 +34,10 @@ std::string ReplaceCommand(const Patient& patient) {
 
 paxos::Status WithAdvice(const paxos::Status& why, const Patient& patient) {
   const bool is_gone = why.code() == paxos::ErrorCode::kNotFound;
-  if (!is_gone && why.code() != paxos::ErrorCode::kDamaged) return why;
-  return {why.code(), why.message() + ". `lockd doctor " + ShellWord(patient.directory) +
+  if (why.ok()) return why;
+  const std::string message = WithOwnWords(why.message());
+  if (!is_gone && why.code() != paxos::ErrorCode::kDamaged) return {why.code(), message};
+  return {why.code(), message + ". `lockd doctor " + ShellWord(patient.directory) +
                           "` says more. " + (is_gone ? "If the disk is lost, this" : "This") +
                           " brings the server back as a new member: " + ReplaceCommand(patient)};
 }

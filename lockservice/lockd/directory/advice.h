@@ -25,7 +25,8 @@ struct Patient {
 // "lockd join --dir data --replace n3 --endpoints 10.0.0.1:7201"
 std::string ReplaceCommand(const Patient& patient);
 
-// If `why` says that the disk is lost, damaged or rolled back, it also says what to do then.
+// `why` with lockd's own words (help/own_words.h). If it says that the disk is lost, damaged or
+// rolled back, it also says what to do then.
 paxos::Status WithAdvice(const paxos::Status& why, const Patient& patient);
 
 // Why a server that was removed does not run.

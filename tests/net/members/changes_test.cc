@@ -77,6 +77,20 @@ TEST_P(MemberChangesTest, WithoutAFunctionTheLoopOfARemovedNodeStops) {
   EXPECT_TRUE(removed.HasLogged("the cluster has removed this node"));
 }
 
+TEST_P(MemberChangesTest, ARemovedNodeThatNobodyListensToSaysSoOnStderr) {
+  Member& removed = *members_[AFollower()];
+  removed.loop.WhenRemoved({});
+  removed.loop.WhenLogging({});
+  Leader().loop.ChangeMembers(RemoveMember{removed.self}, {});
+  Timer too_late(runtime_);
+  too_late.SetAfter(kLong, [&] { runtime_.Stop(); });
+  testing::internal::CaptureStderr();
+  runtime_.Run();
+  EXPECT_PRED_FORMAT2(testing::IsSubstring,
+                      "stops its loop: the cluster has removed it. Do not start it again",
+                      testing::internal::GetCapturedStderr());
+}
+
 // Nobody dials it any more, and its id is higher than that of the one member that it can reach.
 TEST_P(MemberChangesTest, ANodeThatWasRemovedWhileAwayIsToldSo) {
   members_.erase(3);

@@ -147,8 +147,8 @@ TEST(HelloTest, RefusesAPeerWithOtherMembersOrAnotherWindow) {
   Hello hello = PeerHello();
   hello.genesis = GenesisDigest(8);
   EXPECT_EQ(CheckHello(hello, Expectations()).ToString(),
-            "foreign: node 2 goes by other members or another alpha than this node: their cluster "
-            "files differ [M1]");
+            "foreign: node 2 goes by other members or another alpha than this node: start both "
+            "with the same founders and alpha [M1]");
   hello.genesis = GenesisDigest{};
   EXPECT_TRUE(CheckHello(hello, Expectations()).ok()) << "an embedder need not say";
 }
@@ -183,7 +183,8 @@ TEST(HelloTest, RefusesADiskThatHoldsLessThanItOnceSaid) {
   rolled_back.start_nonce = 6;
   EXPECT_EQ(CheckHello(rolled_back, AfterSeeing(PeerHello())).ToString(),
             "damaged: node 2's disk holds writes up to 99, but was seen to hold up to 100: it was "
-            "rolled back or replaced [N1]");
+            "rolled back or replaced, or its storage reported writes as durable before it had "
+            "synced them [N1]");
 }
 
 TEST(HelloTest, RefusesADiskThatHoldsLessThanOthersHeard) {

@@ -4,8 +4,8 @@
 
 #include <memory>
 
-#include "tests/storage/event_log.h"
-#include "tests/storage/owner_loop.h"
+#include "storage/contract/event_log.h"
+#include "storage/contract/owner_loop.h"
 
 namespace paxos::storage::log_announcer_test {
 namespace {

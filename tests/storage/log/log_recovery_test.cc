@@ -9,8 +9,8 @@
 #include <memory>
 #include <string>
 
+#include "storage/contract/contract.h"
 #include "storage/log/leveldb_terms.h"
-#include "tests/storage/contract.h"
 #include "tests/storage/leveldb_disk.h"
 
 namespace paxos::storage::log_log_recovery_test {

@@ -2,7 +2,7 @@
 // the same kind of disk.
 #pragma once
 
-#include "tests/storage/contract.h"
+#include "storage/contract/contract.h"
 
 namespace paxos::storage {
 
@@ -28,6 +28,11 @@ inline SnapshotInfo SnapshotWithMembers(std::uint64_t mark, std::size_t count = 
 template <class Disk>
 class SnapshotContract : public StorageContract<Disk> {
  protected:
+  void SetUp() override {
+    ASSERT_TRUE(this->storage_->KeepsSnapshots())
+        << "KeepsSnapshots is false: override it, or do not instantiate SnapshotContract";
+  }
+
   // Slots 1..last chosen, and one more accepted.
   void WriteLog(std::uint64_t last) {
     for (std::uint64_t slot = 1; slot <= last; ++slot) this->Write(AcceptSlots(slot, slot));
@@ -44,7 +49,7 @@ class SnapshotContract : public StorageContract<Disk> {
   SnapshotInfo Save(const SnapshotInfo& snapshot, const std::string& state) {
     const std::size_t before = this->events_->saved.size();
     this->storage_->SaveSnapshot(snapshot, FrozenCopy(state));
-    EXPECT_TRUE(this->loop_.RunUntil([&] { return this->events_->saved.size() > before; }));
+    this->WaitFor("OnSnapshotSaved", [&] { return this->events_->saved.size() > before; });
     EXPECT_EQ(this->events_->saved.back(), Describe(snapshot, state));
     return Describe(snapshot, state);
   }
@@ -59,7 +64,7 @@ class SnapshotContract : public StorageContract<Disk> {
     const std::size_t received = events.received.size();
     const std::size_t before = told();
     this->storage_->ReceiveSnapshot(snapshot, offset, part);
-    EXPECT_TRUE(this->loop_.RunUntil([&] { return told() > before; }));
+    this->WaitFor("an answer to ReceiveSnapshot", [&] { return told() > before; });
     if (events.received.size() == received) return std::nullopt;
     return events.received.back();
   }
@@ -79,6 +84,7 @@ class SnapshotContract : public StorageContract<Disk> {
 TYPED_TEST_SUITE_P(SnapshotContract);
 
 TYPED_TEST_P(SnapshotContract, ASavedSnapshotIsReadInParts) {
+  SCOPED_TRACE(rule::kSaveSnapshot);
   this->WriteLog(9);
   std::string state;
   for (int i = 0; i < 60'000; ++i) state += std::to_string(i);
@@ -92,6 +98,7 @@ TYPED_TEST_P(SnapshotContract, ASavedSnapshotIsReadInParts) {
 }
 
 TYPED_TEST_P(SnapshotContract, ANamedSnapshotStandsForWhatIsForgotten) {
+  SCOPED_TRACE(rule::kNameSnapshot);
   this->WriteLog(3000);
   const SnapshotInfo saved = this->Save(2900, "the state");
   this->Name(saved, 2100);
@@ -110,6 +117,7 @@ TYPED_TEST_P(SnapshotContract, ANamedSnapshotStandsForWhatIsForgotten) {
 }
 
 TYPED_TEST_P(SnapshotContract, ASnapshotWithoutANameDoesNotCount) {
+  SCOPED_TRACE(rule::kNameSnapshot);
   this->WriteLog(9);
   this->Save(5, "the state");
   this->LosePowerAndReopen();
@@ -118,6 +126,7 @@ TYPED_TEST_P(SnapshotContract, ASnapshotWithoutANameDoesNotCount) {
 }
 
 TYPED_TEST_P(SnapshotContract, TheNextNameTakesThePlaceOfTheFirst) {
+  SCOPED_TRACE(rule::kNameSnapshot);
   this->WriteLog(20);
   const SnapshotInfo first = this->Save(5, "first");
   this->Name(first, 3);
@@ -132,6 +141,7 @@ TYPED_TEST_P(SnapshotContract, TheNextNameTakesThePlaceOfTheFirst) {
 
 // F1
 TYPED_TEST_P(SnapshotContract, APeersSnapshotTakesThePlaceOfTheLog) {
+  SCOPED_TRACE(rule::kNameSnapshot);
   this->WriteLog(3);
   this->WriteDurably({AcceptedRecord{Slot{9}, BallotOf(8), EntryOf("nine")},
                       AcceptedRecord{Slot{11}, BallotOf(8), EntryOf("eleven")}});
@@ -157,6 +167,7 @@ TYPED_TEST_P(SnapshotContract, APeersSnapshotTakesThePlaceOfTheLog) {
 }
 
 TYPED_TEST_P(SnapshotContract, ReceivingGoesOnAfterARestart) {
+  SCOPED_TRACE(rule::kReceiveSnapshot);
   const std::string state(300'000, 'x');
   const SnapshotInfo snapshot = Describe(SnapshotInfo{Slot{10}}, state);
   EXPECT_EQ(this->Receive(snapshot, 0, state.substr(0, 200'000)), 200'000U);
@@ -169,6 +180,7 @@ TYPED_TEST_P(SnapshotContract, ReceivingGoesOnAfterARestart) {
 }
 
 TYPED_TEST_P(SnapshotContract, WhatHasAWrongChecksumIsLost) {
+  SCOPED_TRACE(rule::kReceiveSnapshot);
   const SnapshotInfo snapshot = Describe(SnapshotInfo{Slot{10}}, "right");
   EXPECT_EQ(this->Receive(snapshot, 0, "wrong"), std::nullopt);
   EXPECT_EQ(this->events_->lost, std::vector<Slot>{Slot{10}});
@@ -178,6 +190,7 @@ TYPED_TEST_P(SnapshotContract, WhatHasAWrongChecksumIsLost) {
 
 // M1
 TYPED_TEST_P(SnapshotContract, ASnapshotKeepsItsMembersHoweverManyTheyAre) {
+  SCOPED_TRACE(rule::kNameSnapshot);
   this->WriteLog(99);
   const std::string state(200'000, 's');
   for (const std::size_t count : {std::size_t{1}, std::size_t{20}, kVotersMax}) {
@@ -190,6 +203,7 @@ TYPED_TEST_P(SnapshotContract, ASnapshotKeepsItsMembersHoweverManyTheyAre) {
 }
 
 TYPED_TEST_P(SnapshotContract, AJoinerReceivesASnapshotWithTheMostMembersAcrossARestart) {
+  SCOPED_TRACE(rule::kReceiveSnapshot);
   const Genesis others{64, Membership({NodeId{7}, NodeId{8}})};
   ASSERT_EQ(this->storage_->Adopt(others), Status::Ok());
   const std::string state(300'000, 'x');

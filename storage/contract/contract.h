@@ -1,154 +1,42 @@
-// The contract of paxos/storage.h as a test suite. Run it against a storage of your own:
+// The contract of paxos/storage.h as a GoogleTest suite. It is all in headers, and needs only
+// quorate::paxos. For a storage on files, see file_disk.h; for any other, see fixture.h.
 //
-//   class MyDisk {  // one disk; storages come and go over it
-//    public:
-//     // Opens it; reports go to `events` through `post`, which may be called from any thread and
-//     // runs its argument later, on the thread that called Open.
-//     std::unique_ptr<paxos::Storage> Open(Post post, paxos::StorageEvents& events);
-//     // Ends the storage as a power failure would: what was not synced may be lost, the rest not.
-//     void LosePower(std::unique_ptr<paxos::Storage> storage);
-//     // From now on every write and sync fails, until power is lost.
-//     void FailWrites();
-//   };
 //   INSTANTIATE_TYPED_TEST_SUITE_P(MyStorage, StorageContract, MyDisk);
 //
-// Users get durability wrong more often than Paxos; a storage that only passes this is not proven
-// right, but one that does not loses data.
+// A storage that passes is not proven right, but one that does not loses data.
 #pragma once
 
 #include <gtest/gtest.h>
 
-#include <memory>
-#include <string>
-#include <utility>
-#include <vector>
-
-#include "paxos/storage.h"
-#include "storage/memory_storage.h"
-#include "tests/storage/event_log.h"
-#include "tests/storage/owner_loop.h"
+#include "storage/contract/fixture.h"
+#include "storage/contract/rules.h"
 
 namespace paxos::storage {
-
-using Batch = std::vector<Record>;
-
-inline constexpr NodeId kNode{1};
-
-inline Ballot BallotOf(std::uint64_t round) { return {round, kNode}; }
-
-inline SharedEntry EntryOf(std::string command) {
-  return SharedEntry(Entry{BallotOf(1), {}, {std::move(command)}});
-}
-
-// Accepts one entry per slot first..last, and marks everything below `first` as chosen.
-inline Batch AcceptSlots(std::uint64_t first, std::uint64_t last, std::size_t bytes = 10) {
-  Batch batch;
-  for (std::uint64_t slot = first; slot <= last; ++slot) {
-    std::string command = "command of slot " + std::to_string(slot);
-    if (command.size() < bytes) command.resize(bytes, '.');
-    batch.push_back(AcceptedRecord{Slot{slot}, BallotOf(1), EntryOf(std::move(command))});
-  }
-  if (first > 1) batch.push_back(ChosenMarkRecord{Slot{first - 1}});
-  return batch;
-}
-
-// What a disk holds: all of it, for comparison.
-struct Content {
-  DurableState state{};
-  std::vector<ChosenEntry> chosen{};
-  friend bool operator==(const Content&, const Content&) = default;
-};
-
-// A MemoryDisk's for what should be there, or a Storage's for what is.
-template <class Disk>
-Content ReadAll(Disk& disk, const DurableState& state) {
-  Content content{state, {}};
-  while (state.forgotten.value() + content.chosen.size() < state.chosen_prefix.value()) {
-    const Slot next{state.forgotten.value() + content.chosen.size() + 1};
-    const auto part = disk.ReadChosen(next, state.chosen_prefix, 64 * 1024);
-    if (!part) {
-      ADD_FAILURE() << part.error().ToString();
-      break;
-    }
-    content.chosen.insert(content.chosen.end(), part->begin(), part->end());
-  }
-  return content;
-}
-
-inline Content ExpectedAfter(const std::vector<Batch>& batches, PersistSeq last) {
-  MemoryDisk disk;
-  for (std::uint64_t i = 0; i < last.value(); ++i) disk.Apply(batches.at(i), PersistSeq{i + 1});
-  return ReadAll(disk, disk.Recover());
-}
-
-template <class Disk>
-class StorageContract : public testing::Test {
- protected:
-  StorageContract() { Reopen(); }
-
-  void Reopen() {
-    events_ = std::make_unique<EventLog>();
-    storage_ = disk_.Open(loop_.post(), *events_);
-    ASSERT_NE(storage_, nullptr);
-    auto state = storage_->Recover();
-    ASSERT_TRUE(state.has_value()) << state.error().ToString();
-    recovered_ = *std::move(state);
-  }
-
-  void LosePowerAndReopen() {
-    disk_.LosePower(std::move(storage_));
-    Reopen();
-    batches_.resize(recovered_.persisted.value());
-  }
-
-  // Hands it over, waits for nothing.
-  void Write(Batch batch) {
-    batches_.push_back(batch);
-    storage_->Write(std::move(batch), PersistSeq{batches_.size()});
-  }
-
-  void WaitUntilDurable() {
-    const PersistSeq last{batches_.size()};
-    ASSERT_TRUE(loop_.RunUntil([&] { return events_->durable() == last || events_->failed(); }));
-    ASSERT_FALSE(events_->failed()) << events_->failures.front().ToString();
-  }
-
-  void WriteDurably(Batch batch) {
-    Write(std::move(batch));
-    WaitUntilDurable();
-  }
-
-  Content Stored() { return ReadAll(*storage_, recovered_); }
-  Content Expected() { return ExpectedAfter(batches_, recovered_.persisted); }
-
-  Disk disk_;
-  OwnerLoop loop_;
-  std::unique_ptr<EventLog> events_;
-  std::unique_ptr<Storage> storage_;
-  DurableState recovered_;
-  std::vector<Batch> batches_;  // batch n at n - 1
-};
 
 TYPED_TEST_SUITE_P(StorageContract);
 
 TYPED_TEST_P(StorageContract, AFreshDiskRemembersNothing) {
+  SCOPED_TRACE(rule::kRecover);
   EXPECT_EQ(this->recovered_, DurableState{});
   EXPECT_FALSE(this->storage_->ReadChosen(Slot{1}, Slot{1}, 1024));
 }
 
 TYPED_TEST_P(StorageContract, ReportsNothingFromInsideWrite) {
+  SCOPED_TRACE(rule::kReports);
   this->Write({PromisedRecord{BallotOf(1)}});
   EXPECT_TRUE(this->events_->reports.empty());
   this->WaitUntilDurable();
 }
 
 TYPED_TEST_P(StorageContract, EveryBatchIsReportedAtLast) {
+  SCOPED_TRACE(rule::kReports);
   for (std::uint64_t slot = 1; slot <= 200; ++slot) this->Write(AcceptSlots(slot, slot));
   this->WaitUntilDurable();
   EXPECT_LE(this->events_->reports.size(), 200U);
 }
 
 TYPED_TEST_P(StorageContract, WhatWasReportedSurvivesPowerLoss) {
+  SCOPED_TRACE(rule::kDurable);
   this->Write({BallotUsedRecord{BallotOf(1)}});
   this->Write(AcceptSlots(1, 3));
   this->WriteDurably(AcceptSlots(4, 5));
@@ -163,16 +51,21 @@ TYPED_TEST_P(StorageContract, WhatWasReportedSurvivesPowerLoss) {
   EXPECT_EQ(this->Stored(), this->Expected());
 }
 
+TYPED_TEST_P(StorageContract, NothingIsReportedBeforeItIsSynced) {
+  SCOPED_TRACE(rule::kDurable);
+  this->LosePowerAtReports();
+}
+
 TYPED_TEST_P(StorageContract, PowerLossKeepsWholeBatchesInOrder) {
+  SCOPED_TRACE(rule::kAtomic);
   for (std::uint64_t slot = 1; slot < 400; slot += 4) this->Write(AcceptSlots(slot, slot + 3));
   this->loop_.RunUntil([&] { return this->events_->durable() >= PersistSeq{20}; });
-  const PersistSeq reported = this->events_->durable();
   this->LosePowerAndReopen();
-  EXPECT_GE(this->recovered_.persisted, reported);
   EXPECT_EQ(this->Stored(), this->Expected());
 }
 
 TYPED_TEST_P(StorageContract, AnOrderlyEndKeepsWholeBatchesInOrder) {
+  SCOPED_TRACE(rule::kAtomic);
   for (std::uint64_t slot = 1; slot < 400; slot += 4) this->Write(AcceptSlots(slot, slot + 3));
   this->storage_.reset();
   this->Reopen();
@@ -181,6 +74,7 @@ TYPED_TEST_P(StorageContract, AnOrderlyEndKeepsWholeBatchesInOrder) {
 }
 
 TYPED_TEST_P(StorageContract, AnEndedStorageReportsNothing) {
+  SCOPED_TRACE(rule::kEnded);
   this->Write(AcceptSlots(1, 1));
   this->storage_.reset();
   this->loop_.RunWaiting();
@@ -190,6 +84,7 @@ TYPED_TEST_P(StorageContract, AnEndedStorageReportsNothing) {
 
 // A2
 TYPED_TEST_P(StorageContract, AcceptingRaisesThePromise) {
+  SCOPED_TRACE(rule::kPromise);
   this->Write({PromisedRecord{BallotOf(2)}});
   this->WriteDurably({AcceptedRecord{Slot{1}, BallotOf(5), EntryOf("a")}});
   this->LosePowerAndReopen();
@@ -198,6 +93,7 @@ TYPED_TEST_P(StorageContract, AcceptingRaisesThePromise) {
 }
 
 TYPED_TEST_P(StorageContract, AHigherBallotReplacesWhatASlotHeld) {
+  SCOPED_TRACE(rule::kReplace);
   this->Write({AcceptedRecord{Slot{3}, BallotOf(1), EntryOf("old, and longer")}});
   this->WriteDurably({AcceptedRecord{Slot{3}, BallotOf(2), EntryOf("new")}});
   this->LosePowerAndReopen();
@@ -207,6 +103,7 @@ TYPED_TEST_P(StorageContract, AHigherBallotReplacesWhatASlotHeld) {
 }
 
 TYPED_TEST_P(StorageContract, TheLogsBytesAreThoseOfAllItsEntries) {
+  SCOPED_TRACE(rule::kLogBytes);
   this->Write({AcceptedRecord{Slot{1}, BallotOf(1), EntryOf("chosen")}, ChosenMarkRecord{Slot{1}}});
   this->WriteDurably({AcceptedRecord{Slot{2}, BallotOf(1), EntryOf("open")}});
   this->LosePowerAndReopen();
@@ -215,6 +112,7 @@ TYPED_TEST_P(StorageContract, TheLogsBytesAreThoseOfAllItsEntries) {
 }
 
 TYPED_TEST_P(StorageContract, ALearnedEntryReplacesAnAcceptedOne) {
+  SCOPED_TRACE(rule::kReplace);
   this->Write({AcceptedRecord{Slot{1}, BallotOf(1), EntryOf("lost")}});
   this->WriteDurably({LearnedRecord{Slot{1}, EntryOf("won")}, ChosenMarkRecord{Slot{1}}});
   this->LosePowerAndReopen();
@@ -223,6 +121,7 @@ TYPED_TEST_P(StorageContract, ALearnedEntryReplacesAnAcceptedOne) {
 }
 
 TYPED_TEST_P(StorageContract, AMarkMayStandBeforeTheEntriesItCovers) {
+  SCOPED_TRACE(rule::kRecover);
   this->WriteDurably({ChosenMarkRecord{Slot{1}}, LearnedRecord{Slot{1}, EntryOf("a")}});
   this->LosePowerAndReopen();
   EXPECT_EQ(this->Stored().chosen.at(0), (ChosenEntry{Slot{1}, EntryOf("a")}));
@@ -230,6 +129,7 @@ TYPED_TEST_P(StorageContract, AMarkMayStandBeforeTheEntriesItCovers) {
 
 // A late leader proposes what is chosen once more; only the promise is news.
 TYPED_TEST_P(StorageContract, AChosenSlotMayBeAcceptedAgain) {
+  SCOPED_TRACE(rule::kRecover);
   this->Write(AcceptSlots(1, 1));
   this->Write(AcceptSlots(2, 2));
   this->WriteDurably({AcceptedRecord{Slot{1}, BallotOf(7), EntryOf("command of slot 1")}});
@@ -239,6 +139,7 @@ TYPED_TEST_P(StorageContract, AChosenSlotMayBeAcceptedAgain) {
 }
 
 TYPED_TEST_P(StorageContract, AcceptedSlotsMayLeaveGaps) {
+  SCOPED_TRACE(rule::kRecover);
   this->Write({AcceptedRecord{Slot{9}, BallotOf(1), EntryOf("nine")}});
   this->WriteDurably({AcceptedRecord{Slot{4}, BallotOf(1), EntryOf("four")}});
   this->LosePowerAndReopen();
@@ -248,6 +149,7 @@ TYPED_TEST_P(StorageContract, AcceptedSlotsMayLeaveGaps) {
 }
 
 TYPED_TEST_P(StorageContract, ReadChosenStopsAtTheGivenSlot) {
+  SCOPED_TRACE(rule::kReadChosen);
   this->Write(AcceptSlots(1, 9));
   this->WriteDurably(AcceptSlots(10, 10));
   const auto read = this->storage_->ReadChosen(Slot{3}, Slot{5}, 1 << 20);
@@ -258,6 +160,7 @@ TYPED_TEST_P(StorageContract, ReadChosenStopsAtTheGivenSlot) {
 }
 
 TYPED_TEST_P(StorageContract, ReadChosenStopsAtTheChosenPrefix) {
+  SCOPED_TRACE(rule::kReadChosen);
   this->Write(AcceptSlots(1, 9));
   this->WriteDurably(AcceptSlots(10, 10));
   const auto read = this->storage_->ReadChosen(Slot{8}, Slot{100}, 1 << 20);
@@ -266,6 +169,7 @@ TYPED_TEST_P(StorageContract, ReadChosenStopsAtTheChosenPrefix) {
 }
 
 TYPED_TEST_P(StorageContract, ReadChosenKeepsToItsBytesButGivesOneSlotAtLeast) {
+  SCOPED_TRACE(rule::kReadChosen);
   this->Write(AcceptSlots(1, 9, 1000));
   this->WriteDurably(AcceptSlots(10, 10));
   const auto some = this->storage_->ReadChosen(Slot{1}, Slot{9}, 3500);
@@ -277,6 +181,7 @@ TYPED_TEST_P(StorageContract, ReadChosenKeepsToItsBytesButGivesOneSlotAtLeast) {
 }
 
 TYPED_TEST_P(StorageContract, ReadChosenRefusesWhatIsNotChosen) {
+  SCOPED_TRACE(rule::kReadChosen);
   this->Write(AcceptSlots(1, 2));
   this->WriteDurably(AcceptSlots(3, 3));
   EXPECT_FALSE(this->storage_->ReadChosen(Slot{0}, Slot{2}, 1024));
@@ -285,6 +190,7 @@ TYPED_TEST_P(StorageContract, ReadChosenRefusesWhatIsNotChosen) {
 }
 
 TYPED_TEST_P(StorageContract, BigEntriesComeBackWhole) {
+  SCOPED_TRACE(rule::kRecover);
   this->Write(AcceptSlots(1, 3, 300 * 1024));
   this->WriteDurably(AcceptSlots(4, 4, 1 << 20));
   this->LosePowerAndReopen();
@@ -292,6 +198,7 @@ TYPED_TEST_P(StorageContract, BigEntriesComeBackWhole) {
 }
 
 TYPED_TEST_P(StorageContract, ThousandsOfSlotsComeBackInOrder) {
+  SCOPED_TRACE(rule::kRecover);
   for (std::uint64_t slot = 1; slot < 5000; slot += 10) this->Write(AcceptSlots(slot, slot + 9));
   this->WaitUntilDurable();
   this->LosePowerAndReopen();
@@ -300,6 +207,7 @@ TYPED_TEST_P(StorageContract, ThousandsOfSlotsComeBackInOrder) {
 }
 
 TYPED_TEST_P(StorageContract, NumbersGoOnAfterEachRestart) {
+  SCOPED_TRACE(rule::kRecover);
   for (std::uint64_t life = 0; life < 3; ++life) {
     EXPECT_EQ(this->recovered_.persisted, PersistSeq{2 * life});
     this->Write(AcceptSlots(2 * life + 1, 2 * life + 1));
@@ -311,6 +219,7 @@ TYPED_TEST_P(StorageContract, NumbersGoOnAfterEachRestart) {
 
 // M1
 TYPED_TEST_P(StorageContract, KeepsToTheMembersOfItsFirstStart) {
+  SCOPED_TRACE(rule::kAdopt);
   const Genesis first{64, Membership({NodeId{1}, NodeId{2}, NodeId{3}})};
   EXPECT_TRUE(this->storage_->Adopt(first).ok());
   this->LosePowerAndReopen();
@@ -322,10 +231,11 @@ TYPED_TEST_P(StorageContract, KeepsToTheMembersOfItsFirstStart) {
 
 // D2
 TYPED_TEST_P(StorageContract, AFailedWriteIsFinal) {
+  SCOPED_TRACE(rule::kFailure);
   this->WriteDurably(AcceptSlots(1, 1));
-  this->disk_.FailWrites();
+  if (!this->FailWrites()) GTEST_SKIP() << "this disk has no FailWrites";
   this->Write(AcceptSlots(2, 2));
-  ASSERT_TRUE(this->loop_.RunUntil([&] { return this->events_->failed(); }));
+  this->WaitUntilFailed();
   this->Write(AcceptSlots(3, 3));
   this->Write(AcceptSlots(4, 4));
   this->loop_.RunWaiting();
@@ -337,13 +247,14 @@ TYPED_TEST_P(StorageContract, AFailedWriteIsFinal) {
 
 REGISTER_TYPED_TEST_SUITE_P(
     StorageContract, AFreshDiskRemembersNothing, ReportsNothingFromInsideWrite,
-    EveryBatchIsReportedAtLast, WhatWasReportedSurvivesPowerLoss, PowerLossKeepsWholeBatchesInOrder,
-    AnOrderlyEndKeepsWholeBatchesInOrder, AnEndedStorageReportsNothing, AcceptingRaisesThePromise,
-    AHigherBallotReplacesWhatASlotHeld, TheLogsBytesAreThoseOfAllItsEntries,
-    ALearnedEntryReplacesAnAcceptedOne, AMarkMayStandBeforeTheEntriesItCovers,
-    AChosenSlotMayBeAcceptedAgain, AcceptedSlotsMayLeaveGaps, ReadChosenStopsAtTheGivenSlot,
-    ReadChosenStopsAtTheChosenPrefix, ReadChosenKeepsToItsBytesButGivesOneSlotAtLeast,
-    ReadChosenRefusesWhatIsNotChosen, BigEntriesComeBackWhole, ThousandsOfSlotsComeBackInOrder,
-    NumbersGoOnAfterEachRestart, KeepsToTheMembersOfItsFirstStart, AFailedWriteIsFinal);
+    EveryBatchIsReportedAtLast, WhatWasReportedSurvivesPowerLoss, NothingIsReportedBeforeItIsSynced,
+    PowerLossKeepsWholeBatchesInOrder, AnOrderlyEndKeepsWholeBatchesInOrder,
+    AnEndedStorageReportsNothing, AcceptingRaisesThePromise, AHigherBallotReplacesWhatASlotHeld,
+    TheLogsBytesAreThoseOfAllItsEntries, ALearnedEntryReplacesAnAcceptedOne,
+    AMarkMayStandBeforeTheEntriesItCovers, AChosenSlotMayBeAcceptedAgain, AcceptedSlotsMayLeaveGaps,
+    ReadChosenStopsAtTheGivenSlot, ReadChosenStopsAtTheChosenPrefix,
+    ReadChosenKeepsToItsBytesButGivesOneSlotAtLeast, ReadChosenRefusesWhatIsNotChosen,
+    BigEntriesComeBackWhole, ThousandsOfSlotsComeBackInOrder, NumbersGoOnAfterEachRestart,
+    KeepsToTheMembersOfItsFirstStart, AFailedWriteIsFinal);
 
 }  // namespace paxos::storage

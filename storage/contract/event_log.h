@@ -2,10 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "paxos/storage.h"
+#include "storage/contract/rules.h"
 
 namespace paxos::storage {
 
@@ -13,21 +16,24 @@ namespace paxos::storage {
 class EventLog final : public StorageEvents {
  public:
   void OnDurable(PersistSeq seq) override {
-    EXPECT_EQ(std::this_thread::get_id(), owner_) << "reported on another thread";
-    EXPECT_TRUE(failures.empty()) << "batch " << seq.value() << " durable after a failure";
-    EXPECT_GT(seq, durable()) << "reports must grow";
+    EXPECT_EQ(std::this_thread::get_id(), owner_) << rule::kReports;
+    EXPECT_TRUE(failures.empty()) << "batch " << seq.value()
+                                  << " was reported as durable after a failure. " << rule::kFailure;
+    EXPECT_GT(seq, durable()) << "each OnDurable must name a later batch than the one before";
     reports.push_back(seq);
+    if (at_next_report) std::exchange(at_next_report, nullptr)();
   }
 
   void OnWriteFailed(const Status& why) override {
-    EXPECT_EQ(std::this_thread::get_id(), owner_) << "reported on another thread";
-    EXPECT_TRUE(failures.empty()) << "a second failure: " << why.ToString();
+    EXPECT_EQ(std::this_thread::get_id(), owner_) << rule::kReports;
+    EXPECT_TRUE(failures.empty()) << "a second failure: " << why.ToString() << ". "
+                                  << rule::kFailure;
     EXPECT_FALSE(why.ok());
     failures.push_back(why);
   }
 
   void OnSnapshotSaved(const SnapshotInfo& snapshot) override {
-    EXPECT_EQ(std::this_thread::get_id(), owner_) << "reported on another thread";
+    EXPECT_EQ(std::this_thread::get_id(), owner_) << rule::kReports;
     saved.push_back(snapshot);
   }
   void OnSnapshotReceived(const SnapshotInfo& /*snapshot*/, std::uint64_t bytes) override {
@@ -46,6 +52,7 @@ class EventLog final : public StorageEvents {
   std::vector<SnapshotInfo> saved{};
   std::vector<std::uint64_t> received{};  // how much was there
   std::vector<Slot> lost{};
+  std::function<void()> at_next_report{};  // called once, inside OnDurable
 
  private:
   std::thread::id owner_ = std::this_thread::get_id();
