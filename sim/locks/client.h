@@ -1,9 +1,7 @@
-// A client's machine: a clock that survives, and a process with the shipped Client that starts,
-// dies and stands still. Carries out what the Client wants over simulated sockets and tells its
-// user.
+// A client's process with the shipped Client. Carries out what the Client wants over simulated
+// sockets and tells its user.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -12,13 +10,10 @@
 #include <vector>
 
 #include "lockservice/client/client.h"
+#include "sim/clients/client_host.h"
 #include "sim/locks/client_judge.h"
 #include "sim/locks/history.h"
 #include "sim/locks/judge.h"
-#include "sim/world/clock_machine.h"
-#include "sim/world/event_queue.h"
-#include "sim/world/sockets.h"
-#include "sim/world/trace.h"
 
 namespace paxos::sim {
 
@@ -34,58 +29,27 @@ class LockUserEvents {
   virtual void OnState(const lockservice::StateChange& change) = 0;
 };
 
-struct LockClientWorld {
-  EventQueue& queue;
-  Trace& trace;
-  Sockets& sockets;
-  LockJudge& judge;
-  std::function<NodeId(const std::string& endpoint)> resolve;
-};
-
-class LockClient final : public Believer, private ClientSockets {
+class LockClient final : public Believer, public ClientHost {
  public:
-  // `options.seed` is mixed with the number of each life.
-  LockClient(const LockClientWorld& world, ClientId id, const ClockOptions& clock,
+  // Each life has a seed of its own in place of `options.seed`.
+  LockClient(Cluster& cluster, LockJudge& judge, ClientId id,
              const lockservice::ClientOptions& options, HistoryWriter& writer,
              LockUserEvents& user);
-
-  // ---- the process
-  void Start();
-  void Die();
-  void Pause();
-  void Resume();
-  // Like Pause, but the whole machine stands still; `error`: as Host has it.
-  void Suspend();
-  void WakeUp(Duration error);
-  // Timers and beliefs follow.
-  void ChangeClock(const ClockChange& change);
-  // It runs at its own rate again.
-  void CorrectClock() { ChangeClock(ClockChange{own_rate_, Duration{}}); }
-  void SteerClock(Clock::PartsPerMillion rate);
-  [[nodiscard]] bool IsUp() const { return client_.has_value(); }
-  [[nodiscard]] bool IsRunning() const { return IsUp() && !is_paused_; }
 
   // Calls the client, if there is one that runs, and carries out what it then wants.
   template <class Act>
   void Do(Act act) {
-    if (!IsRunning()) return;
-    act(*client_, Now());
-    if (!is_catching_up_) EndTurn();
-    Settle();
+    Turn([&](Instant now) { act(*client_, now); });
   }
   // This call of the client's is a read: its answer must see what was acknowledged before now.
-  void NoteRead(lockservice::CallId read) { reads_[read] = world_.judge.acknowledged(); }
+  void NoteRead(lockservice::CallId read) { reads_[read] = lock_judge_.acknowledged(); }
 
   // What this life of the client is told, and must make of it. Only while IsUp.
   [[nodiscard]] ClientJudge& judge() { return *judge_; }
   [[nodiscard]] const ClientJudge& judge() const { return *judge_; }
 
-  [[nodiscard]] Instant Now() const { return clock_.Read(world_.queue.now()); }
-  // Grows with each death and suspend. Readings of the clock compare only within one epoch.
-  [[nodiscard]] std::uint64_t clock_epoch() const { return clock_epoch_; }
   // A server has had no room to watch one of its waits, so it had to ask again and again.
   [[nodiscard]] bool has_polled() const { return has_polled_; }
-  [[nodiscard]] ClientId id() const { return id_; }
   // Only while IsUp.
   [[nodiscard]] const lockservice::Client& client() const { return *client_; }
   [[nodiscard]] std::size_t pending() const { return client_ ? client_->pending() : 0; }
@@ -99,53 +63,35 @@ class LockClient final : public Believer, private ClientSockets {
     CommandIndex asked{};  // what was acknowledged when it was sent first
   };
 
-  // ---- ClientSockets
-  void OnConnected(SocketId socket) override;
-  void OnBytes(SocketId socket, std::string_view bytes) override;
-  void OnDisconnected(SocketId socket) override;
+  // ---- ClientHost
+  void OnStart(std::uint64_t seed) override;
+  void OnDeath() override;
+  void OnPause() override { judge_->OnAway(); }
+  void OnClockChange() override;
+  void OnTime(Instant now) override { client_->OnTime(now); }
+  void OnWakeUp(Instant now) override;
+  void OnLinkUp(Instant now, LinkId link) override;
+  void OnLinkDown(Instant now, LinkId link) override { client_->OnDisconnected(now, link); }
+  void OnMessage(const Line& from, const std::string& bytes) override;
+  bool CarryOutWishes() override;
+  void OnSettled(std::size_t rounds) override;
+  [[nodiscard]] Instant next_wakeup() const override { return client_->next_wakeup(); }
 
-  // Now, or at the end of a pause.
-  void Input(std::function<void()> input);
-  void OnResponse(SocketId socket, const lockservice::Response& response);
+  void OnResponse(const Line& from, const lockservice::Response& response);
   void JudgeAnswer(const Sent& sent, lockservice::RequestId id,
                    const lockservice::ResponseBody& answer);
-  // A timer that follows a steered clock may be late: like the real loop, each turn looks at it.
-  void EndTurn();
-  // Carries out the client's wishes until it has none.
-  void Settle();
-  void CarryOut(lockservice::ClientOutput output);
-  void Connect(const lockservice::Connect& wish);
-  void Disconnect(lockservice::LinkId link);
   void Send(const lockservice::Request& request);
   void CheckBeliefs();
-  void OnClockChanged();
-  void ArmTimer();
 
-  LockClientWorld world_;
-  ClientId id_;
-  MachineClock clock_;
-  Clock::PartsPerMillion own_rate_;
+  LockJudge& lock_judge_;
   lockservice::ClientOptions options_;
   HistoryWriter& writer_;
   LockUserEvents& user_;
   std::optional<lockservice::Client> client_;
   std::optional<ClientJudge> judge_;  // as long as the client
-  std::uint64_t life_ = 0;
-  std::uint64_t clock_epoch_ = 0;
-  bool is_catching_up_ = false;  // many inputs in one turn
-  bool is_paused_ = false;
-  std::uint64_t pauses_ = 0;
-  bool is_settling_ = false;
   bool has_polled_ = false;
-  std::vector<std::function<void()>> held_;  // what came during a pause
-
-  std::map<SocketId, lockservice::LinkId> links_;
-  std::map<SocketId, NodeId> peers_;  // at the other ends, ever
-  std::optional<SocketId> up_;        // where requests go
   std::map<lockservice::RequestId, Sent> sent_;
   std::map<lockservice::CallId, CommandIndex> reads_;  // what was acknowledged when it was asked
-  Time armed_ = kEndOfTime;
-  std::uint64_t timer_ = 0;
 };
 
 }  // namespace paxos::sim

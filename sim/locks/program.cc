@@ -18,9 +18,6 @@ constexpr std::uint64_t kMessagesPerDamage = 64;
 
 }  // namespace
 
-std::string EndpointOf(NodeId node) { return "n" + std::to_string(node.value()); }
-NodeId NodeAt(const std::string& endpoint) { return NodeId{std::stoull(endpoint.substr(1))}; }
-
 LockProgram::LockProgram(const Seams& seams, lockservice::ServerOptions options,
                          const EventQueue& queue, LockJudge& judge)
     : queue_(queue),

@@ -12,13 +12,6 @@
 
 namespace paxos::sim {
 
-// "n2": how clients address a simulated node.
-std::string EndpointOf(NodeId node);
-NodeId NodeAt(const std::string& endpoint);
-// Where members change, clients know this one. It leads to each node that is there in turn, as a
-// name in the DNS would.
-inline constexpr const char* kAnyEndpoint = "any";
-
 class LockProgram final : public Program {
  public:
   LockProgram(const Seams& seams, lockservice::ServerOptions options, const EventQueue& queue,

@@ -28,13 +28,6 @@ void DrawTinyTables(Random& random, LockSwarm& world) {
   world.server.locks.note_bytes_max = LogUniform(random, 16, 4096);
 }
 
-Duration CommandTime(const Swarm& swarm) {
-  const LinkOptions& link = swarm.network.link;
-  const DiskOptions& disk = swarm.disk;
-  return 2 * (link.latency_min + 2 * link.latency_mean) + disk.sync_min + 2 * disk.sync_mean +
-         disk.report_max + 3 * swarm.turn_max;
-}
-
 void DrawLoad(Random load, const Swarm& swarm, LockSwarm& world) {
   world.clients = LogUniform(load, 2, swarm.classes.Has(FaultClass::kTinyKnobs) ? 12 : 32);
   world.user.hot_locks = load.Between(1, 4);
@@ -114,11 +107,9 @@ LockSwarm DrawLockSwarm(const Swarm& swarm) {
   DrawLeases(chance.Of(Subject::kWorkload, 6), swarm, world);
   Random tiny = chance.Of(Subject::kWorkload, 3);
   if (swarm.classes.Has(FaultClass::kTinyKnobs)) DrawTinyTables(tiny, world);
-  for (std::uint64_t i = 1; i <= swarm.machines(); ++i) {
+  for (std::uint64_t i = 1; i <= swarm.machines(); ++i)
     world.server.nodes[NodeId{i}] = {EndpointOf(NodeId{i}), EndpointOf(NodeId{i})};
-    world.client.endpoints.push_back(EndpointOf(NodeId{i}));
-  }
-  if (swarm.spares > 0) world.client.endpoints = {kAnyEndpoint};
+  world.client.endpoints = EndpointsOf(swarm);
   return world;
 }
 

@@ -50,30 +50,10 @@ LockWorld::LockWorld(const Swarm& swarm)
   judge_.AddSpectator(marks_);
 }
 
-namespace {
-
-ClockOptions ClockOf(const Cluster& cluster, ClientId id) {
-  const Swarm& swarm = cluster.swarm();
-  return DrawClock(cluster.chance().Of(Subject::kClock, 1'000 + id.value()), swarm.drift,
-                   swarm.classes);
-}
-
-lockservice::ClientOptions OptionsOf(const Cluster& cluster, ClientId id,
-                                     lockservice::ClientOptions options) {
-  options.seed = cluster.chance().KeyOf(Subject::kClient, id.value(), 1);
-  return options;
-}
-
-}  // namespace
-
 LockWorld::Seat::Seat(LockWorld& world, ClientId id)
     : writer(world.cluster_->queue(), world.UsesObjects(id) ? world.unjudged_ : world.history_, id),
       user(world.MakeUser(id, writer)),
-      client({world.cluster_->queue(), world.cluster_->trace(), world.cluster_->sockets(),
-              world.judge_,
-              [&world, id](const std::string& endpoint) { return world.Resolve(id, endpoint); }},
-             id, ClockOf(*world.cluster_, id),
-             OptionsOf(*world.cluster_, id, world.options_.client), writer, *user) {
+      client(*world.cluster_, world.judge_, id, world.options_.client, writer, *user) {
   user->Attach(client);
 }
 
@@ -103,16 +83,10 @@ void LockWorld::Begin(Cluster& cluster) {
   for (std::uint64_t i = 1; i <= options_.clients; ++i) {
     Seat& seat = seats_.emplace_back(*this, ClientId{i});
     judge_.AddBeliever(seat.client);
-    cluster.queue().At(Time{}, [&seat] { seat.client.Start(); });
+    AddClient(cluster, seat.client);
   }
   MeasureIdleness(0);
   snapshots_.Begin(cluster);
-}
-
-NodeId LockWorld::Resolve(ClientId client, const std::string& endpoint) {
-  if (endpoint != kAnyEndpoint) return NodeAt(endpoint);
-  const std::vector<NodeId> nodes = cluster_->Present();
-  return nodes[(client.value() + lookups_[client]++) % nodes.size()];
 }
 
 void LockWorld::MeasureIdleness(std::uint64_t calls_before) {
@@ -123,11 +97,6 @@ void LockWorld::MeasureIdleness(std::uint64_t calls_before) {
 }
 
 // ---- faults ---------------------------------------------------------------------------------
-
-void LockWorld::CutFor(ClientId client, NodeId node, Duration lasts) {
-  cluster_->sockets().Cut(client, node);
-  cluster_->queue().After(lasts, [this, client, node] { cluster_->sockets().Mend(client, node); });
-}
 
 Status LockWorld::Greet(const Greeting& greeting) const { return JudgeGreeting(greeting); }
 
@@ -146,100 +115,11 @@ void LockWorld::OnEnd(NodeId node, const Status& why) {
   PAXOS_CHECK("INV-25", is_listed, node, why, static_cast<int>(code));
 }
 
-void LockWorld::CutFromAllFor(ClientId client, Duration lasts) {
-  for (std::uint64_t i = 1; i <= cluster_->size(); ++i) CutFor(client, NodeId{i}, lasts);
-}
-
-void LockWorld::OnClientClock(std::uint64_t choice, const ClockChange& change, Duration lasts) {
-  LockClient& client = seats_[Mix(choice, 1) % seats_.size()].client;
-  client.ChangeClock(change);
-  // A virtual machine that is paused stands still together with its clock.
-  const bool is_paused = change.rate == Clock::kFrozen && Mix(choice, 2) % 2 == 0;
-  if (is_paused) client.Pause();
-  cluster_->queue().After(lasts, [&client, is_paused] {
-    client.CorrectClock();
-    if (is_paused) client.Resume();
-  });
-}
-
-void LockWorld::OnClientSteered(std::uint64_t choice, Clock::PartsPerMillion rate, Duration lasts) {
-  LockClient& client = seats_[Mix(choice, 1) % seats_.size()].client;
-  client.SteerClock(rate);
-  cluster_->queue().After(lasts, [&client] { client.SteerClock(0); });
-}
-
-void LockWorld::OnClientFault(std::uint64_t choice, Duration lasts) {
-  enum class Kind : std::uint8_t {
-    kDie,
-    kDieForGood,
-    kPause,
-    kSuspend,
-    kReset,
-    kCutOne,
-    kCutAll,
-    kStall
-  };
-  Seat& seat = seats_[Mix(choice, 1) % seats_.size()];
-  LockClient& client = seat.client;
-  const ClientId id = client.id();
-  const std::vector<NodeId> nodes = cluster_->Present();
-  switch (static_cast<Kind>(Mix(choice, 2) % 8)) {
-    case Kind::kDieForGood:
-      // Not the last ones: somebody has to do something.
-      if (Mix(choice, 3) % 4 == 0 && id.value() > 2) return client.Die();
-      [[fallthrough]];
-    case Kind::kDie:
-      client.Die();
-      return cluster_->queue().After(lasts, [&client] { client.Start(); });
-    case Kind::kSuspend:
-      CutFromAllFor(id, lasts);
-      client.Suspend();
-      return cluster_->queue().After(
-          lasts,
-          [&client, error = DrawResumeError({{}, {}, choice, lasts})] { client.WakeUp(error); });
-    case Kind::kPause:
-      client.Pause();
-      return cluster_->queue().After(lasts, [&client] { client.Resume(); });
-    case Kind::kReset:
-      return cluster_->sockets().Reset(id);
-    case Kind::kCutOne:
-      return CutFor(id, nodes[Mix(choice, 4) % nodes.size()], lasts);
-    case Kind::kCutAll:
-      return CutFromAllFor(id, lasts);
-    case Kind::kStall:
-      // Long enough for it to ask elsewhere meanwhile.
-      return cluster_->sockets().Stall(id, options_.client.answer_timeout + lasts);
-  }
-}
-
-// From one node (often the leader), from all, or each client from all but one.
-void LockWorld::OnClientsCut(std::uint64_t choice, Duration lasts) {
-  enum class Shape : std::uint8_t { kFromOne, kFromAll, kFromAllButOne };
-  const auto shape = static_cast<Shape>(Mix(choice, 1) % 3);
-  const Host* leader = cluster_->Leader();
-  const bool is_leader = leader != nullptr && Mix(choice, 2) % 2 == 0;
-  const std::vector<NodeId> nodes = cluster_->Present();
-  const NodeId one = is_leader ? leader->id() : nodes[Mix(choice, 3) % nodes.size()];
-  for (const Seat& seat : seats_) {
-    const ClientId client = seat.client.id();
-    const NodeId reached = nodes[Mix(choice, 3 + client.value()) % nodes.size()];
-    for (std::uint64_t i = 1; i <= cluster_->size(); ++i) {
-      const NodeId node{i};
-      const bool is_cut = shape == Shape::kFromAll || (shape == Shape::kFromOne && node == one) ||
-                          (shape == Shape::kFromAllButOne && node != reached);
-      if (is_cut) CutFor(client, node, lasts);
-    }
-  }
-}
-
 // ---- the end --------------------------------------------------------------------------------
 
 void LockWorld::OnHeal() {
   for (Seat& seat : seats_) {
-    seat.client.WakeUp(Duration{});
-    seat.client.CorrectClock();
-    seat.client.SteerClock(0);
-    seat.client.Resume();
+    seat.client.Calm();
     seat.user->WindDown();
   }
 }

@@ -3,11 +3,11 @@
 #pragma once
 
 #include <deque>
-#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
+#include "sim/clients/workload_with_clients.h"
 #include "sim/locks/client.h"
 #include "sim/locks/judge.h"
 #include "sim/locks/marks.h"
@@ -36,7 +36,7 @@ struct LockSwarm {
 };
 LockSwarm DrawLockSwarm(const Swarm& swarm);
 
-class LockWorld final : public Workload {
+class LockWorld final : public WorkloadWithClients {
  public:
   explicit LockWorld(const Swarm& swarm);
 
@@ -45,10 +45,6 @@ class LockWorld final : public Workload {
   [[nodiscard]] bool ChangesMembers() const override { return true; }
   [[nodiscard]] std::uint32_t MachineLevel() const override { return lockservice::kLeasesLevel; }
   void Begin(Cluster& cluster) override;
-  void OnClientFault(std::uint64_t choice, Duration lasts) override;
-  void OnClientsCut(std::uint64_t choice, Duration lasts) override;
-  void OnClientClock(std::uint64_t choice, const ClockChange& change, Duration lasts) override;
-  void OnClientSteered(std::uint64_t choice, Clock::PartsPerMillion rate, Duration lasts) override;
   [[nodiscard]] Status Greet(const Greeting& greeting) const override;
   [[nodiscard]] std::optional<Command> ProbeCommand(std::uint64_t number) const override;
   void OnEnd(NodeId node, const Status& why) override;
@@ -86,9 +82,7 @@ class LockWorld final : public Workload {
   // Counts the last second as idle if it was.
   void MeasureIdleness(std::uint64_t calls_before);
   void JudgeTheHistory();
-  NodeId Resolve(ClientId client, const std::string& endpoint);
-  void CutFor(ClientId client, NodeId node, Duration lasts);
-  void CutFromAllFor(ClientId client, Duration lasts);
+  [[nodiscard]] Duration AnswerTimeout() const override { return options_.client.answer_timeout; }
 
   LockSwarm options_;
   LockJudge judge_;
@@ -100,7 +94,6 @@ class LockWorld final : public Workload {
   OrderVerdict order_;
   Cluster* cluster_ = nullptr;
   std::deque<Seat> seats_;
-  std::map<ClientId, std::size_t> lookups_;  // of kAnyEndpoint
   LockMarks marks_;
   std::optional<LockPicture> picture_;
   Duration idle_{};  // no client waited for anything or had asked within a second
