@@ -48,6 +48,9 @@ class LedgerWorkload final : public Workload {
   std::unique_ptr<Program> Start(const Seams& seams) override;
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
   [[nodiscard]] bool ChangesMembers() const override { return true; }
+  [[nodiscard]] AuditedMachine audited() const override {
+    return {[] { return std::make_unique<LedgerMachine>(); }};
+  }
   void Begin(Cluster& cluster) override;
   void OnHeal() override { is_healed_ = true; }
   [[nodiscard]] std::string WhyNotSettled() const override;

@@ -1,5 +1,6 @@
 // What you write to simulate your own state machine: a Program, which runs on each machine, and a
 // Workload, which calls it and judges the answers. examples/bank.cc shows both in one file.
+// For a ServiceMachine both are ready made: machine/machine.h.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "paxos/node.h"
+#include "sim/audit/audited_machine.h"
 #include "sim/judges/marks.h"
 #include "sim/world/clock.h"
 #include "sim/world/sockets.h"
@@ -19,6 +21,7 @@ namespace paxos::sim {
 
 class Cluster;
 class Picture;
+struct CallHistory;
 struct History;
 
 // What a process gets from the machine it runs on. All outlive it.
@@ -73,6 +76,9 @@ class Workload {
   // Whether members may change and leaders hand over; only if it keeps snapshots. Then the cluster
   // has more machines than members, and the workload must find its nodes by Cluster::Present.
   [[nodiscard]] virtual bool ChangesMembers() const { return false; }
+  // How to make its state machine. If it says so, further copies of it get all chosen commands, to
+  // see that it is deterministic and that Snapshot and Restore lose nothing (audit/audit.h).
+  [[nodiscard]] virtual AuditedMachine audited() const { return {}; }
   // What its newest program understands [U1].
   [[nodiscard]] virtual std::uint32_t MachineLevel() const { return 1; }
   // What the greeting comes to, as the node understands it: kDamaged says that its disk is not the
@@ -113,7 +119,10 @@ class Workload {
   [[nodiscard]] virtual std::vector<std::uint64_t> figures() const { return {}; }
   // Rare events of the workload's own: their places in WorkloadKind::marks.
   [[nodiscard]] virtual MarkSet marks() const { return {}; }
-  // What its clients lived through (judges/history.h); null: nobody wrote it down.
+  // Before the run begins: the calls and replies of its clients are wanted, for `check`
+  // (history/call_history.h). `history` outlives the workload.
+  virtual void OnHistory(CallHistory& /*history*/) {}
+  // The same for clients of locks (judges/history.h); null: nobody wrote it down.
   [[nodiscard]] virtual const History* history() const { return nullptr; }
   // Before the run begins: it will be drawn. The picture shows the nodes; clients and what else
   // there is can be added to it (tools/picture.h). It outlives the workload.

@@ -1,10 +1,12 @@
 #include "sim/simulation.h"
 
 #include <algorithm>
+#include <exception>
 #include <optional>
 #include <utility>
 
 #include "paxos/check.h"
+#include "sim/audit/mistakes.h"
 #include "sim/judges/violation.h"
 
 namespace paxos::sim {
@@ -106,9 +108,12 @@ RunReport Simulate(const Swarm& swarm, Workload& workload,
       cluster.Conclude();
     }
   } catch (Violation& violation) {
-    violation.at = cluster.now();
     report.violation = std::move(violation);
+  } catch (const std::exception& error) {
+    const std::string what = EvidenceLine("it, or the workload", error.what());
+    report.violation = ViolationOf({Mistake::kThrows, what});
   }
+  if (report.violation) report.violation->at = cluster.now();
   report.hash = trace.hash();
   report.events = cluster.queue().events_run();
   report.end = cluster.now();

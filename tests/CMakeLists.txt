@@ -49,9 +49,11 @@ file(GLOB_RECURSE door_tests CONFIGURE_DEPENDS lockservice/doors/*.cc)
 list(REMOVE_ITEM door_tests ${process_tests})
 quorate_test(doors_test LABEL unit SOURCES ${door_tests} LINK quorate_doors)
 
+file(GLOB machine_tests CONFIGURE_DEPENDS sim/machine/*.cc)
+
 foreach(folder IN ITEMS paxos storage net lockservice sim)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cc)
-  list(REMOVE_ITEM sources ${process_tests} ${scenario_sources} ${door_tests})
+  list(REMOVE_ITEM sources ${process_tests} ${scenario_sources} ${door_tests} ${machine_tests})
   quorate_test(${folder}_test LABEL unit SOURCES ${sources}
     LINK quorate::${folder} quorate::paxos)
 endforeach()
@@ -209,6 +211,25 @@ add_test(NAME BankTest.ThePlantedBugIsFound COMMAND bank 40 --forgetful)
 set_tests_properties(BankTest.EveryTransferIsMadeOnce PROPERTIES LABELS unit)
 set_tests_properties(BankTest.ThePlantedBugIsFound PROPERTIES
   LABELS unit PASS_REGULAR_EXPRESSION "BANK-ONCE")
+
+# The example's store in the simulator, and the same with a planted bug. The tests of sim/machine/
+# link only what a user has.
+set(store_example ${PROJECT_SOURCE_DIR}/net/service/examples/store)
+add_executable(store_sim ${store_example}/simulate.cc)
+add_executable(faulty_store_sim sim/machine/faulty_store_sim.cc)
+list(FILTER machine_tests INCLUDE REGEX "_test.cc$")
+quorate_test(machine_test LABEL unit SOURCES ${machine_tests} LINK quorate::sim quorate::paxos)
+target_compile_definitions(machine_test PRIVATE STORE_SIM_PATH="$<TARGET_FILE:store_sim>"
+  FAULTY_STORE_SIM_PATH="$<TARGET_FILE:faulty_store_sim>")
+quorate_link_first(machine_test quorate_paxos quorate_sim)
+foreach(program IN ITEMS store_sim faulty_store_sim)
+  target_link_libraries(${program} PRIVATE quorate::sim quorate::paxos)
+  quorate_link_first(${program} quorate_paxos quorate_sim)
+  add_dependencies(machine_test ${program})
+endforeach()
+add_test(NAME StoreSimTest.TwoHundredSeedsPass COMMAND store_sim)
+set_tests_properties(StoreSimTest.TwoHundredSeedsPass PROPERTIES
+  LABELS install PASS_REGULAR_EXPRESSION "200 seeds, 0 violations")
 
 # As users get it: installed, as Debian packages, and from the repository.
 set(prefix ${CMAKE_CURRENT_BINARY_DIR}/prefix)

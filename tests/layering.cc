@@ -54,7 +54,7 @@ const std::vector<Part>& Parts() {
        std::regex("\"(paxos|sim|lockservice)/.*|\"net/peers/hello\\.h\"|"
                   "<(boost/(serialization|archive|mpl|json)|fmt|CLI)/.*|" +
                   kPosix + "|" + kStd)},
-      {"the commands of the simulator", std::regex("sim/tools/.*"),
+      {"the commands of the simulator", std::regex("sim/(tools|history)/.*"),
        std::regex("\"(paxos|sim)/.*|<(boost/json|fmt|CLI)/.*|" + kPosix + "|" + kStd)},
       {"the library sim", std::regex("sim/.*"),
        std::regex("\"(paxos|sim)/.*|<(boost/(serialization|archive|mpl)|fmt)/.*|" + kStd)},

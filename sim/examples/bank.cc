@@ -5,6 +5,7 @@
 //   bank fuzz --workload forgetful      one that does not: the planted bug, which is found
 //   bank shrink --seed 7 --workload forgetful --out x     which faults does it take?
 //   bank explain -o x.html x.case                         a picture of what is left
+//   bank run --seed 7 --history h; bank check h           is what callers saw linearizable?
 //
 // `bank --help` lists the other commands: all that paxsim has for any state machine.
 //
@@ -27,6 +28,7 @@
 #include "paxos/check.h"
 #include "paxos/codec/archive.h"
 #include "paxos/node.h"
+#include "sim/history/call_order.h"
 #include "sim/program.h"
 #include "sim/tools/command_line.h"
 #include "sim/world/cluster.h"
@@ -108,7 +110,7 @@ class Bank final : public StateMachine {
 class Teller {
  public:
   virtual ~Teller() = default;
-  virtual void OnOutcome(const Done& outcome) = 0;
+  virtual void OnOutcome(const Done& outcome, const std::optional<std::string>& reply) = 0;
 };
 
 // One life of a process: a node with its bank.
@@ -133,8 +135,8 @@ class BankProgram final : public sim::Program, private NodeEvents {
   void OnApplied(const ApplyContext& context, const Applied& applied) override {
     observer_.OnApplied(context, applied);
   }
-  void OnProposal(const Done& outcome, const std::optional<std::string>& /*reply*/) override {
-    teller_.OnOutcome(outcome);
+  void OnProposal(const Done& outcome, const std::optional<std::string>& reply) override {
+    teller_.OnOutcome(outcome, reply);
   }
   void OnRead(const Done& outcome) override { observer_.OnRead(outcome); }
   void OnRole() override { observer_.OnRole(); }
@@ -156,6 +158,11 @@ class BankWorkload final : public sim::Workload, public Teller {
     return std::make_unique<BankProgram>(seams, memory_, *this);
   }
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
+  // The simulator tries further banks: are they deterministic, and their snapshots complete?
+  [[nodiscard]] sim::AuditedMachine audited() const override {
+    return {[memory = memory_] { return std::make_unique<Bank>(memory); }, TextOfTransfer};
+  }
+  void OnHistory(sim::CallHistory& history) override { history_ = &history; }
   void Begin(sim::Cluster& cluster) override {
     cluster_ = &cluster;
     CallSoon();
@@ -176,7 +183,10 @@ class BankWorkload final : public sim::Workload, public Teller {
     const sim::GlobalLog& log = cluster_->invariants().log();
     for (CommandIndex index{1}; index <= log.last_index(); ++index) {
       const Command& command = log.Find(index).command();
-      if (!seen.insert(command).second) marks_.Hit(kRepeated);
+      const bool is_first = seen.insert(command).second;
+      if (!is_first) marks_.Hit(kRepeated);
+      if (is_first && history_ != nullptr)
+        history_->exchanges[Decode<Transfer>(command)->id - 1].context = CallContext{index};
       bank.Apply({index, {}}, command);
       auditor.Apply({index, {}}, command);
     }
@@ -206,6 +216,9 @@ class BankWorkload final : public sim::Workload, public Teller {
     const Transfer transfer{calls_, random.Below(kAccounts), random.Below(kAccounts),
                             random.Between(1, kAtFirst)};
     open_[transfer.id] = Encode(transfer);
+    if (history_ != nullptr)
+      history_->exchanges.push_back(
+          {.client = transfer.id, .asked = Encode(transfer), .invoked = cluster_->now()});
     Ask(transfer.id);
   }
 
@@ -228,13 +241,18 @@ class BankWorkload final : public sim::Workload, public Teller {
   }
 
   // Without effect, or unknown: it is asked again when patience ends.
-  void OnOutcome(const Done& outcome) override {
-    if (const auto* chosen = std::get_if<ProposalChosen>(&outcome))
-      open_.erase(transfers_.at(chosen->id));
+  void OnOutcome(const Done& outcome, const std::optional<std::string>& reply) override {
+    const auto* chosen = std::get_if<ProposalChosen>(&outcome);
+    if (chosen == nullptr) return;
+    const std::uint64_t transfer = transfers_.at(chosen->id);
+    if (open_.erase(transfer) == 0 || history_ == nullptr) return;
+    history_->exchanges[transfer - 1].returned = cluster_->now();
+    history_->exchanges[transfer - 1].told = reply.value_or("");
   }
 
   Memory memory_;
   sim::Cluster* cluster_ = nullptr;
+  sim::CallHistory* history_ = nullptr;  // null: nobody wants it
   bool is_healed_ = false;
   std::uint64_t calls_ = 0;
   std::uint64_t asked_ = 0;
@@ -251,6 +269,7 @@ sim::WorkloadKind KindOf(std::string name, Memory memory) {
   kind.figures = {{"transfers", "transfers"}, {"proposals", "proposals"}};
   kind.marks = {{"transfer-repeated", "a transfer stands in the log twice"}};
   kind.text_of_command = TextOfTransfer;
+  kind.model = sim::ModelOfCommands([memory] { return std::make_unique<Bank>(memory); });
   return kind;
 }
 

@@ -5,10 +5,12 @@
 
 #include <cstdint>
 #include <map>
+#include <string>
 #include <string_view>
 
-#include "paxos/check.h"
+#include "paxos/codec/text_writer.h"
 #include "paxos/types.h"
+#include "sim/audit/mistakes.h"
 #include "sim/world/hash.h"
 
 namespace paxos::sim {
@@ -18,10 +20,15 @@ class StateDigests {
   // Is the state after this command to be compared? Others are too many for their price.
   static bool IsCompared(CommandIndex index) { return index.value() % kCommandsApart == 0; }
 
-  void Compare(NodeId node, CommandIndex index, std::string_view snapshot) {
+  // `mistake` is what a difference means.
+  void Compare(NodeId node, CommandIndex index, std::string_view snapshot,
+               Mistake mistake = Mistake::kNodesDiffer) {
     const std::uint64_t digest = HashOf(snapshot);
     const auto [first, is_first] = digests_.emplace(index, Seen{node, digest});
-    PAXOS_CHECK("INV-9", first->second.digest == digest, node, index, first->second.node);
+    if (first->second.digest == digest) return;
+    const std::string which = "of node=" + ToText(node) + " at index=" + ToText(index) +
+                              " is not that of node " + ToText(first->second.node);
+    throw ViolationOf({mistake, EvidenceLine("the snapshot", which)});
   }
 
  private:

@@ -12,7 +12,7 @@ namespace paxos::sim {
 // A broken invariant of the simulator or of the code, with its witnesses.
 struct Violation {
   std::string tag{};   // "INV-1", or a rule's tag if the code caught itself
-  std::string what{};  // one line
+  std::string what{};  // one line, or several if it says what to do
   Time at{};
 };
 

@@ -138,7 +138,10 @@ std::vector<std::string> StoryOf(const Workloads& workloads, const Recipe& recip
 
 std::string CaseText(const Recipe& recipe, const std::vector<std::string>& comments) {
   std::string text;
-  for (const std::string& line : comments) text += "# " + line + "\n";
+  for (const std::string& comment : comments) {
+    std::istringstream lines(comment + "\n");
+    for (std::string line; std::getline(lines, line);) text += "# " + line + "\n";
+  }
   text +=
       fmt::format("workload {}\nseed {}\nnodes {}\n", recipe.workload, recipe.seed, recipe.nodes);
   if (recipe.allowed != FaultClasses::All())

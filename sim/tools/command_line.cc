@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "sim/history/call_order.h"
 #include "sim/tools/case.h"
 #include "sim/tools/commands.h"
 #include "sim/tools/fuzz.h"
@@ -45,6 +46,9 @@ class CommandLine {
     AddShrink();
     AddExplain();
     AddMarks();
+    if (std::any_of(workloads.kinds().begin(), workloads.kinds().end(),
+                    [](const WorkloadKind& kind) { return kind.model != nullptr; }))
+      AddCheck();
   }
 
   CLI::App& app() { return app_; }
@@ -122,6 +126,7 @@ class CommandLine {
     fuzz.add_option("--time-limit", time_limit_, "stop after so many seconds");
     fuzz.add_option("--failures", fuzz_.failures_max, "stop after so many violations")
         ->capture_default_str();
+    fuzz.add_flag("--brief", fuzz_.is_brief, "print only the failures, or that there were none");
     AddRecipe(fuzz);
     fuzz.add_option("--with", with_, "run only seeds that draw all of these fault classes")
         ->check(CLI::Validator(CheckFaultName, "FAULT"));
@@ -194,6 +199,14 @@ class CommandLine {
     };
   }
 
+  void AddCheck() {
+    CLI::App& check = *app_.add_subcommand("check", "whether a history is linearizable");
+    check.add_option("FILE", file_, "as run --history writes it")->required();
+    check.add_option("--steps", steps_max_, "after so many the result is unknown")
+        ->capture_default_str();
+    actions_[&check] = [this] { return commands_.Check(file_, steps_max_); };
+  }
+
   const Workloads& workloads_;
   Commands commands_;
   CLI::App app_;
@@ -209,6 +222,7 @@ class CommandLine {
   FuzzOptions fuzz_;
   int time_limit_ = 0;
   SurveyOptions survey_;
+  std::uint64_t steps_max_ = kCallOrderStepsMax;
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
-// The commands of paxsim for any workload: run, fuzz, replay, shrink, explain and marks. A program
-// of your own is a `main` that calls RunCommandLine (examples/bank.cc); `--help` lists the flags.
+// The commands of paxsim for any workload: run, fuzz, replay, shrink, explain and marks; and
+// check, if a workload has a model. A program of your own is a `main` that calls RunCommandLine
+// (examples/bank.cc); `--help` lists the flags.
 #pragma once
 
 #include <functional>

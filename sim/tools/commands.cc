@@ -8,11 +8,16 @@
 #include <memory>
 #include <vector>
 
+#include "sim/audit/mistakes.h"
+#include "sim/history/call_order.h"
 #include "sim/tools/case.h"
 #include "sim/tools/explain.h"
 
 namespace paxos::sim {
 namespace {
+
+constexpr const char* kWhyRunsDiffer =
+    "A seed is another run if the program has changed, or its state machine is not deterministic.";
 
 void PrintLine(const std::string& line) { std::puts(line.c_str()); }
 
@@ -77,23 +82,49 @@ int Commands::Run(const Recipe& recipe, const RunOutputs& outputs) const {
   std::optional<History> history;
   RunAudience audience;
   audience.history = &history;
+  CallHistory calls{workloads_.NameOf(recipe)};
+  if (!outputs.history.empty()) audience.calls = &calls;
   if (outputs.is_verbose) audience.spectators.push_back(transcript.get());
   if (!outputs.recording.empty()) audience.spectators.push_back(&recorder);
   const SeedResult result = RunRecipe(workloads_, recipe, audience);
-  if (!outputs.history.empty() && !history)
-    fmt::print(stderr, "the workload {} writes no history: {} has no calls\n", result.workload,
-               outputs.history);
   const Recording recording{recipe, result.hash, result.tag, recorder.Take()};
   if (!outputs.recording.empty() && !SaveTo(outputs.recording, recording)) return kSystem;
-  if (!outputs.history.empty() && !SaveTo(outputs.history, history.value_or(History{})))
-    return kSystem;
+  if (!outputs.history.empty() && !SaveHistory(outputs.history, history, calls)) return kSystem;
   return Judge(recipe, result);
+}
+
+bool Commands::SaveHistory(const std::string& name, const std::optional<History>& of_locks,
+                           const CallHistory& calls) const {
+  if (of_locks) return SaveTo(name, *of_locks);
+  if (!calls.exchanges.empty() || workloads_.Find(calls.workload)->model)
+    return SaveTo(name, calls);
+  fmt::print(stderr, "the workload {} writes no history (Workload::OnHistory): {} has no calls\n",
+             calls.workload, name);
+  return SaveTo(name, History{});
+}
+
+int Commands::Check(const std::string& name, std::uint64_t steps_max) const {
+  std::ifstream file(name);
+  const Result<CallHistory> history = LoadCallHistory(file);
+  if (!history.has_value()) return Complain(history.error().Annotate(name), kDamaged);
+  const WorkloadKind* kind = workloads_.Find(history->workload);
+  if (kind == nullptr || !kind->model)
+    return Complain({ErrorCode::kDamaged, name + ": there is no model of " + history->workload},
+                    kDamaged);
+  const CallOrder order = FindCallOrder(*history, kind->model, steps_max);
+  fmt::print("{} calls and questions, {} steps: ", history->exchanges.size(), order.steps);
+  if (order.verdict == Linearizable::kYes) {
+    PrintLine("linearizable");
+    return 0;
+  }
+  PrintLine((order.verdict == Linearizable::kNo ? "NOT linearizable: " : "unknown: ") + order.why);
+  return kFound;
 }
 
 int Commands::Replay(const Recipe& recipe, const std::string& hash) const {
   const SeedResult result = RunRecipe(workloads_, recipe);
   const bool is_same = hash.empty() || hash == HexText(result.hash);
-  if (!is_same) fmt::print("DIFFERS: the hash was {}\n", hash);
+  if (!is_same) fmt::print("DIFFERS: the hash was {}\n{}\n", hash, kWhyRunsDiffer);
   const int verdict = Judge(recipe, result);
   return is_same ? verdict : kFound;
 }
@@ -102,7 +133,8 @@ int Commands::ReplayRecording(const Recording& recording) const {
   Recorder recorder;
   const SeedResult result = RunRecipe(workloads_, recording.recipe, {{&recorder}});
   const std::string difference = FirstDifference(recording.events, recorder.Take());
-  if (!difference.empty()) fmt::print("DIFFERS from the recording: {}\n", difference);
+  if (!difference.empty())
+    fmt::print("DIFFERS from the recording: {}\n{}\n", difference, kWhyRunsDiffer);
   const int verdict = Judge(recording.recipe, result);
   return difference.empty() ? verdict : kFound;
 }
@@ -140,14 +172,16 @@ int Commands::Shrink(const Recipe& recipe, std::chrono::seconds time_limit,
   const std::optional<Shrunk> shrunk = sim::Shrink(RunnerForFaults(workloads_), recipe, options);
   if (options.on_progress) std::fputs("\r\033[K", stderr);
   if (!shrunk) {
-    fmt::print("seed {} does not fail: nothing to shrink\n", recipe.seed);
+    fmt::print("seed {} does not fail: nothing to shrink\n{}\n", recipe.seed, kWhyRunsDiffer);
     return 0;
   }
   PrintShrunk(*shrunk, std::chrono::steady_clock::now() - begin);
   const std::optional<Retelling> told = RetellRun(workloads_, *shrunk);
-  fmt::print("{}\n",
-             told ? fmt::format("as a scenario: {} steps to [{}]", told->steps, told->violation.tag)
-                  : "no scenario found: it may take clients, reads or clocks");
+  if (told) {
+    fmt::print("as a scenario: {} steps to [{}]\n", told->steps, told->violation.tag);
+  } else if (!IsTagOfMachine(shrunk->result.tag)) {
+    PrintLine("no scenario found: consensus alone does not show it");
+  }
   return name.empty() || SaveShrunk(name, recipe, *shrunk, told) ? kFound : kSystem;
 }
 
@@ -165,6 +199,7 @@ bool Commands::SaveShrunk(const std::string& name, const Recipe& recipe, const S
   if (!is_saved) return false;
   fmt::print("replay: {0} replay {1}.case, or {1}.recording (every event)\n", workloads_.program(),
              name);
+  fmt::print("draw:   {0} explain {1}.case -o {1}.html\n", workloads_.program(), name);
   if (told) fmt::print("keep: {}.txt in tests/scenarios of Quorate's source tree\n", name);
   return true;
 }

@@ -41,6 +41,8 @@ class Commands {
                            const std::string& name) const;
   [[nodiscard]] int Explain(const Recipe& recipe, const std::string& page) const;
   [[nodiscard]] int ExplainFile(const std::string& name, const std::string& page) const;
+  // A history of calls, by the model of the workload that it names.
+  [[nodiscard]] int Check(const std::string& name, std::uint64_t steps_max) const;
 
  private:
   int Complain(const Status& status, int exit_code) const;  // on standard error
@@ -50,6 +52,8 @@ class Commands {
   [[nodiscard]] Result<Recipe> Known(const std::string& name, Result<Recipe> recipe) const;
   [[nodiscard]] bool SaveShrunk(const std::string& name, const Recipe& recipe, const Shrunk& shrunk,
                                 const std::optional<Retelling>& told) const;
+  [[nodiscard]] bool SaveHistory(const std::string& name, const std::optional<History>& of_locks,
+                                 const CallHistory& calls) const;
   template <class Saved>
   [[nodiscard]] bool SaveTo(const std::string& name, const Saved& saved) const;
 

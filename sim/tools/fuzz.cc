@@ -69,8 +69,7 @@ class Fuzzer {
          [&](std::uint64_t seed, const std::string& of_what) { OnDeath(seed, of_what, workers); }});
     while (workers.ReadSome()) progress_.Show(totals_);
     progress_.Clear();
-    std::fputs(totals_.Table(CoreSecondsOfChildren()).c_str(), stdout);
-    std::fputs(totals_.marks().Summary().c_str(), stdout);
+    ReportTotals();
     if (!options_.corpus.empty()) ReportCorpus();
     if (results_ && !results_->good()) return FuzzVerdict::kCannotWrite;
     const bool has_load = IsWholeWorld() ? ReportLoad() : true;
@@ -90,6 +89,15 @@ class Fuzzer {
         });
     return has_floor && options_.required.empty() && options_.recipe.nodes == whole.nodes &&
            options_.recipe.allowed == whole.allowed && !options_.recipe.noise;
+  }
+
+  void ReportTotals() const {
+    if (!options_.is_brief) {
+      std::fputs(totals_.Table(CoreSecondsOfChildren()).c_str(), stdout);
+      std::fputs(totals_.marks().Summary().c_str(), stdout);
+    } else if (Failures() == 0) {
+      fmt::print("{} seeds, 0 violations\n", totals_.seeds());
+    }
   }
 
   bool ReportLoad() const {

@@ -25,6 +25,7 @@ struct FuzzOptions {
   std::string corpus{};             // a file of seeds to run first; empty: none
   // Seeds that do not draw all of these are passed over. The recipe must allow them.
   std::vector<FaultClass> required{};
+  bool is_brief = false;  // no tables at the end
 };
 
 enum class FuzzVerdict : std::uint8_t { kNothingFound, kFailures, kDamagedFile, kCannotWrite };

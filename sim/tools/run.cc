@@ -43,6 +43,18 @@ void CheckCounts(const WorkloadKind& kind, const Workload& workload) {
   PAXOS_CHECK("MARKS", marks.size() == named, kind.name, marks.size(), named);
 }
 
+std::string FlagsOf(const Workloads& workloads, const Recipe& recipe, std::uint64_t seed) {
+  std::string flags =
+      fmt::format("--seed {} --workload {}", seed, workloads.RecipeFor(recipe, seed).workload);
+  if (recipe.nodes != 0) flags += fmt::format(" --nodes {}", recipe.nodes);
+  // With a list of faults it was shortened for that list.
+  if (recipe.noise && !recipe.faults)
+    flags += fmt::format(" --noise {}", *recipe.noise / seconds{1});
+  if (recipe.allowed != FaultClasses::All())
+    flags += " --without " + ShortText(recipe.allowed.Others());
+  return flags;
+}
+
 }  // namespace
 
 Swarm SwarmOf(const Recipe& recipe) {
@@ -76,6 +88,7 @@ SeedResult RunRecipe(const Workloads& workloads, const Recipe& recipe,
     spectators.push_back(audience.picture);
     workload->OnPicture(*audience.picture);
   }
+  if (audience.calls != nullptr) workload->OnHistory(*audience.calls);
   const RunReport report = Simulate(swarm, *workload, spectators);
   Fill(report, result);
   CheckCounts(*kind, *workload);
@@ -99,20 +112,16 @@ std::string FailureText(const Workloads& workloads, const Recipe& recipe,
   const std::string what = fmt::format("FAILED {}\n  {} nodes, faults: {}\n", FailureLine(result),
                                        result.nodes, result.faults);
   if (recipe.faults) return what;
-  return what + fmt::format("  replay: {} --hash {}\n",
-                            ReplayCommand(workloads, recipe, result.seed), HexText(result.hash));
+  return what + fmt::format(
+                    "  replay: {0} replay {1} --hash {2}\n"
+                    "  shrink: {0} shrink {1} --out seed{3}\n"
+                    "  draw:   {0} explain seed{3}.case -o seed{3}.html\n",
+                    workloads.program(), FlagsOf(workloads, recipe, result.seed),
+                    HexText(result.hash), result.seed);
 }
 
 std::string ReplayCommand(const Workloads& workloads, const Recipe& recipe, std::uint64_t seed) {
-  std::string command = fmt::format("{} replay --seed {} --workload {}", workloads.program(), seed,
-                                    workloads.RecipeFor(recipe, seed).workload);
-  if (recipe.nodes != 0) command += fmt::format(" --nodes {}", recipe.nodes);
-  // With a list of faults it was shortened for that list.
-  if (recipe.noise && !recipe.faults)
-    command += fmt::format(" --noise {}", *recipe.noise / seconds{1});
-  if (recipe.allowed != FaultClasses::All())
-    command += " --without " + ShortText(recipe.allowed.Others());
-  return command;
+  return workloads.program() + " replay " + FlagsOf(workloads, recipe, seed);
 }
 
 std::string SummaryText(const Workloads& workloads, const SeedResult& result) {

@@ -56,6 +56,7 @@ struct RunAudience {
   // Receives what the clients lived through, if the workload writes it down.
   std::optional<History>* history = nullptr;
   std::vector<Fault>* faults = nullptr;  // receives those that happened
+  CallHistory* calls = nullptr;          // for Workload::OnHistory
 };
 
 // What the recipe makes of its seed.
@@ -67,7 +68,7 @@ SeedResult RunRecipe(const Workloads& workloads, const Recipe& recipe,
 
 // "[INV-1] at 12.345678 s: ...".
 std::string FailureLine(const SeedResult& result);
-// The lines that a failure prints: what broke, and how to see it again.
+// The lines that a failure prints: what broke, and how to replay, shrink and draw it.
 std::string FailureText(const Workloads& workloads, const Recipe& recipe, const SeedResult& result);
 // The command that plays the recipe with this seed. Its list of faults cannot be said in flags:
 // whoever has one has it from a file.

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "sim/audit/mistakes.h"
 #include "sim/replay/delta_debugging.h"
 
 namespace paxos::sim {
@@ -146,7 +147,7 @@ std::optional<Shrunk> Shrink(const Runner& run, const Recipe& recipe,
 std::optional<Retelling> RetellRun(const Workloads& workloads, const Shrunk& shrunk) {
   const Recipe& recipe = shrunk.recipe;
   const Swarm swarm = SwarmOf(recipe);
-  if (swarm.nodes > kExhaustNodesMax) return std::nullopt;
+  if (swarm.nodes > kExhaustNodesMax || IsTagOfMachine(shrunk.result.tag)) return std::nullopt;
   Chronicle chronicle;
   RunRecipe(workloads, recipe, {{&chronicle}});
   const std::chrono::seconds limit{IsSeenByReplicas(shrunk.result.tag) ? 20 : 2};

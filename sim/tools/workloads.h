@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "paxos/session/service_machine.h"
 #include "sim/faults/swarm.h"
 #include "sim/judges/marks.h"
 #include "sim/program.h"
@@ -37,6 +38,8 @@ struct WorkloadKind {
   std::vector<Mark> marks{};                 // rare events of its own: Workload::marks()
   CommandText text_of_command = TextAsItIs;  // for pictures
   std::function<std::unique_ptr<Transcript>(Transcript::Sink)> transcript = MakeTranscript;
+  // What `check` judges histories by (history/call_order.h), if Workload::OnHistory writes them.
+  std::function<std::unique_ptr<ServiceMachine>()> model{};
 };
 
 // As a recipe's workload: the one that its seed draws, the same wherever it is run: many seeds,

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "sim/audit/audit.h"
 #include "sim/faults/clock_swarm.h"
 #include "sim/judges/census.h"
 #include "sim/members/operator.h"
@@ -41,8 +42,9 @@ Cluster::Cluster(const Swarm& swarm, Workload& workload, Trace& trace)
       quiet_(swarm_, queue_),
       members_judge_(swarm_.machines(), members(), *this),
       operator_(std::make_unique<Operator>(*this)),
-      observers_{&invariants_, &members_judge_, &compaction_,        &traffic_,
-                 &bounds_,     &quiet_,         &operator_->ambush()} {
+      audit_(std::make_unique<MachineAudit>(workload, invariants_.log(), swarm.seed)),
+      observers_{audit_.get(), &invariants_, &members_judge_, &compaction_,
+                 &traffic_,    &bounds_,     &quiet_,         &operator_->ambush()} {
   if (swarm_.strikes) strikes_.Restrict(*swarm_.strikes);
   const HostWorld world{queue_,   chance_, swarm_,    trace_, network_,
                         sockets_, *this,   workload_, *this};
@@ -148,6 +150,7 @@ void Cluster::OnWrite(NodeId node, const std::vector<Record>& batch, PersistSeq 
 void Cluster::OnStored(NodeId node, const std::vector<Record>& batch, PersistSeq seq) {
   const std::size_t removed = members().newest().removed.size();
   for (Observer* each : observers_) each->OnStored(node, batch, seq);
+  audit_->CatchUp();
   totals_.member_changes = members().completed();
   if (members().newest().removed.size() > removed)
     queue_.After(Duration{0}, [this] { RetireForgotten(); });
@@ -162,7 +165,8 @@ void Cluster::OnNaming(NodeId node, const SnapshotNaming& naming) {
 }
 void Cluster::OnRestored(NodeId node, const SnapshotInfo& snapshot) {
   for (Observer* each : observers_) each->OnRestored(node, snapshot);
-  digests_.Compare(node, snapshot.position.last_index, host(node).program()->Snapshot());
+  digests_.Compare(node, snapshot.position.last_index, host(node).program()->Snapshot(),
+                   Mistake::kRestoredNodeDiffers);
 }
 void Cluster::OnApply(NodeId node, const ApplyContext& context, const Applied& applied) {
   ++totals_.applied;
@@ -203,6 +207,11 @@ void Cluster::OnRemoved(NodeId node) {
 }
 
 // ---- the end --------------------------------------------------------------------------------
+
+void Cluster::Conclude() const {
+  proposals_.Conclude();
+  audit_->Conclude();
+}
 
 std::vector<NodeId> Cluster::Fit() const {
   std::vector<NodeId> nodes;
@@ -323,7 +332,7 @@ std::string Cluster::WhyNotSettled() {
     if (log.applied(each.id()) < to_apply_) return name + " lags behind";
     const bool is_level = log.applied(each.id()) == log.applied(leader->id());
     if (is_level && each.program()->Snapshot() != leader->program()->Snapshot())
-      return name + " differs from the leader";
+      return name + " differs from the leader: is Apply deterministic, and Snapshot complete?";
     const Census census = Census::Of(each.program()->node());
     for (const auto& [field, count] : census.counts()) {
       const bool is_given_up_in_time = field == "remote_reads" || field == "orphans";

@@ -24,6 +24,7 @@
 
 namespace paxos::sim {
 
+class MachineAudit;
 class Operator;
 
 class Cluster final : private NetworkEvents,
@@ -91,7 +92,7 @@ class Cluster final : private NetworkEvents,
   // They have settled again: an operator replaces a member. False if members do not change.
   bool Repair();
   // The history is complete.
-  void Conclude() const { proposals_.Conclude(); }
+  void Conclude() const;
   // Too many disks are unfit, so nothing is asked of the cluster any more.
   [[nodiscard]] bool IsBeyondRepair() const;
   // Then nobody may lead, unless a change of members may have left a quorum.
@@ -218,6 +219,7 @@ class Cluster final : private NetworkEvents,
   StateDigests digests_;
   MembersJudge members_judge_;
   std::unique_ptr<Operator> operator_;
+  std::unique_ptr<MachineAudit> audit_;
   std::vector<Observer*> observers_;
   std::set<NodeId> unfit_;  // nodes whose disks were struck
   // Copies that come back after the next vote, by the choice of their faults.

@@ -89,10 +89,20 @@ TEST_F(CommandLineTest, ACaseThatNamesNoWorkloadRunsTheProgramsFirst) {
   EXPECT_TRUE(Has(replay.text, ": bank, ")) << replay.text;
 }
 
+TEST_F(CommandLineTest, TheHistoryOfAnOwnWorkloadIsWrittenAndChecked) {
+  const std::string name = folder_ + "/history";
+  EXPECT_EQ(ExecuteBank("bank run --seed 1 --noise 10 --history " + name).exit_code, 0);
+  const Finished check = ExecuteBank("bank check " + name);
+  EXPECT_EQ(check.exit_code, 0);
+  EXPECT_TRUE(Has(check.text, " steps: linearizable")) << check.text;
+  EXPECT_FALSE(check.text.starts_with("0 calls")) << check.text;
+}
+
 TEST_F(CommandLineTest, AHistoryThatNobodyWritesIsSaidToBeEmpty) {
-  const Finished run = ExecuteBank("bank run --seed 1 --history " + folder_ + "/history");
+  const Finished run = Execute(PAXSIM_PATH " run --seed 1 --noise 5 --workload ledger --history " +
+                               folder_ + "/history");
   EXPECT_EQ(run.exit_code, 0);
-  EXPECT_TRUE(Has(run.text, "the workload bank writes no history")) << run.text;
+  EXPECT_TRUE(Has(run.text, "the workload ledger writes no history")) << run.text;
 }
 
 }  // namespace

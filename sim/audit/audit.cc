@@ -1,0 +1,110 @@
+#include "sim/audit/audit.h"
+
+#include <fmt/format.h>
+
+namespace paxos::sim {
+
+MachineAudit::MachineAudit(const Workload& workload, const GlobalLog& log, std::uint64_t seed)
+    : machine_(workload.audited()),
+      restores_(workload.KeepsSnapshots() ? Restores::kInRounds : Restores::kNever),
+      log_(log),
+      seed_(seed) {}
+
+ApplyContext MachineAudit::ContextOf(CommandIndex index) const {
+  const GlobalLog::Numbered& command = log_.Find(index);
+  return {index, command.log_time, command.levels};
+}
+
+std::string MachineAudit::CommandLine(CommandIndex index) const {
+  return EvidenceLine(fmt::format("at index={}", index.value()),
+                      machine_.text_of_command(log_.Find(index).command()));
+}
+
+std::string MachineAudit::RepliesLine(std::string_view who, const Applied& applied) const {
+  return EvidenceLine(who, "replies " + machine_.text_of_replies(applied));
+}
+
+// ---- the trial ------------------------------------------------------------------------------
+
+void MachineAudit::CatchUp() {
+  if (!machine_.make) return;
+  if (!trial_) trial_.emplace(machine_, restores_, seed_);
+  while (replies_.size() < log_.last_index().value()) {
+    const CommandIndex index{replies_.size() + 1};
+    if (const std::optional<Flaw> flaw = Try(*trial_, index)) {
+      const bool is_chance = flaw->mistake != Mistake::kThrows && !ShowsAgain(*flaw, index);
+      throw ViolationOf({is_chance ? Mistake::kNotDeterministic : flaw->mistake,
+                         CommandLine(index) + flaw->evidence});
+    }
+    replies_.push_back(trial_->replies());
+  }
+}
+
+std::optional<Flaw> MachineAudit::Try(MachineTrial& trial, CommandIndex index) const {
+  try {
+    return trial.Take(ContextOf(index), log_.Find(index).command());
+  } catch (Violation& failed_check) {
+    failed_check.what += CommandLine(index);
+    throw;
+  }
+}
+
+// A machine that is only seldom random may be so in a restored copy first.
+bool MachineAudit::ShowsAgain(const Flaw& flaw, CommandIndex index) const {
+  MachineTrial again(machine_, restores_, seed_);
+  for (CommandIndex before{1}; before < index; ++before) {
+    if (Try(again, before)) return false;
+  }
+  return Try(again, index) == flaw;
+}
+
+void MachineAudit::Conclude() const {
+  if (!machine_.make) return;
+  const std::unique_ptr<StateMachine> later = machine_.make();
+  for (CommandIndex index{1}; index.value() <= replies_.size(); ++index) {
+    const Applied applied = later->Apply(ContextOf(index), log_.Find(index).command());
+    const Applied& first = replies_[index.value() - 1];
+    if (applied == first) continue;
+    throw ViolationOf({Mistake::kNotDeterministic, CommandLine(index) +
+                                                       RepliesLine("a plain copy", first) +
+                                                       RepliesLine("a copy, later", applied)});
+  }
+}
+
+// ---- the nodes ------------------------------------------------------------------------------
+
+void MachineAudit::OnRestored(NodeId node, const SnapshotInfo& snapshot) {
+  restored_[node] = snapshot.position.last_index;
+}
+
+// A node that cannot restore would only say that its disk is damaged.
+void MachineAudit::OnSnapshotTaken(NodeId /*node*/, const SnapshotInfo& snapshot,
+                                   const std::string& state) {
+  const CommandIndex index = snapshot.position.last_index;
+  if (!trial_ || index <= tried_snapshot_) return;
+  tried_snapshot_ = index;
+  if (const std::optional<Flaw> flaw = trial_->TrySnapshot(state))
+    throw ViolationOf({flaw->mistake, CommandLine(index) + flaw->evidence});
+}
+
+// What is applied out of turn is left to GlobalLog, which knows the rule for it.
+void MachineAudit::OnApply(NodeId node, const ApplyContext& context, const Applied& applied) {
+  const CommandIndex index = context.index;
+  if (index > log_.last_index() || index != log_.applied(node).next()) return;
+  const ApplyContext expected = ContextOf(index);
+  if (context.log_time != expected.log_time || context.levels != expected.levels) return;
+  if (index.value() > replies_.size()) return replies_.push_back(applied);
+  const Applied& first = replies_[index.value() - 1];
+  if (applied == first) return;
+  const auto restored = restored_.find(node);
+  const std::string past = restored == restored_.end()
+                               ? "was not restored"
+                               : fmt::format("was restored behind {}", restored->second.value());
+  throw ViolationOf(
+      {Mistake::kNodesDiffer, CommandLine(index) +
+                                  RepliesLine(trial_ ? "a plain copy" : "the first node", first) +
+                                  RepliesLine(fmt::format("node={}", node.value()), applied) +
+                                  EvidenceLine("this node", past)});
+}
+
+}  // namespace paxos::sim

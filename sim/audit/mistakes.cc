@@ -1,0 +1,106 @@
+#include "sim/audit/mistakes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <exception>
+
+#include "sim/audit/audited_machine.h"
+
+namespace paxos::sim {
+namespace {
+
+struct Wording {
+  std::string_view tag;
+  std::string_view what;
+  std::string_view advice;
+};
+
+// In the order of Mistake.
+constexpr std::array<Wording, 11> kWordings = {{
+    {"NOT-DETERMINISTIC",
+     "the state machine is not deterministic: two copies got the same calls, and differ.",
+     "Apply, Answer and Snapshot may depend only on the state and on their arguments. Look for\n"
+     "clocks (use context.log_time), random numbers (let the client send them), the order of\n"
+     "unordered containers, addresses, uninitialized fields, and static or global variables.\n"
+     "Mend this first: with such a machine a seed is not the same run twice, so the commands\n"
+     "below may say DIFFERS, fail at another call, or not fail."},
+    {"SNAPSHOT",
+     "Snapshot leaves something out: a machine that was restored from it behaves differently.",
+     "Let Snapshot write every field that Apply or Answer reads, and Restore read it back. "
+     "Restore\n"
+     "must also rebuild what is derived from them: counters, indexes and caches."},
+    {"SNAPSHOT", "a machine that was restored from a snapshot gives another snapshot.",
+     "Let Restore read all that Snapshot writes. Equal states must give equal bytes, so do not\n"
+     "write an unordered container in its own order: use std::map, or sort first."},
+    {"RESTORE", "Restore refuses what Snapshot wrote.",
+     "Restore must take every snapshot, also that of an empty machine. Compare the formats of the\n"
+     "two functions; Encode and Decode (paxos/codec/archive.h) keep them alike."},
+    {"RESTORE", "Restore does not replace the whole state: something of the state before is left.",
+     "A node that lags behind restores a snapshot into the machine that it has. Let Restore (and\n"
+     "Swap, if you have it) assign every field, not add to it, and clear every cache. A field "
+     "that\n"
+     "Snapshot leaves out shows in this way too."},
+    {"THROWS", "the state machine throws an exception.",
+     "A call that throws is in the log, and would end every node again at each start. Check a "
+     "call\n"
+     "before you change anything, and reply with an error."},
+    {"THROWS", "the state machine throws an exception at bytes that it does not expect.",
+     "The simulator damaged these bytes on purpose. Any client can send such bytes, and a call "
+     "that\n"
+     "throws would end every node again at each start. Reply with an error. If no client of yours\n"
+     "can do this, set damaged_percent to 0."},
+    {"CHECK", "your check of the state machine fails.", ""},
+    {"INV-9", "after the same commands, a node's state machine differs from another one.",
+     "If it was restored, look for state that Snapshot leaves out or Restore does not replace.\n"
+     "Otherwise Apply is not deterministic: look for clocks, random numbers, unordered containers\n"
+     "and static variables. Then a seed is not the same run twice, and a replay may differ."},
+    {"INV-9", "a node that has restored a snapshot gives another snapshot.",
+     "Restore must replace the whole state, and read all that Snapshot writes. Equal states must\n"
+     "give equal bytes, so do not write an unordered container in its own order."},
+    {"INV-20", "a question got an answer that no state gives between its asking and its answer.",
+     "Answer may depend only on the state and on the question. If it does, look for state that\n"
+     "Snapshot leaves out or Restore does not rebuild."},
+}};
+static_assert(kWordings.size() == static_cast<std::size_t>(Mistake::kAnswerOfNoState) + 1);
+
+}  // namespace
+
+std::string EvidenceLine(std::string_view label, std::string_view text) {
+  return fmt::format("\n    {:<22} {}", label.empty() ? "" : std::string(label) + ":", text);
+}
+
+std::string WhereItDiffers(std::string_view state, std::string_view other) {
+  constexpr std::size_t kBefore = 30;
+  const auto differs = std::mismatch(state.begin(), state.end(), other.begin(), other.end()).first;
+  const auto at = static_cast<std::size_t>(differs - state.begin());
+  if (at <= kBefore) return QuotedBytes(state);
+  return fmt::format("from byte {}: {}", at - kBefore, QuotedBytes(state.substr(at - kBefore)));
+}
+
+std::string TextOfException() {
+  try {
+    throw;
+  } catch (const std::exception& error) {
+    return error.what();
+  } catch (...) {
+    return "(no std::exception)";
+  }
+}
+
+Violation ViolationOf(const Flaw& flaw) {
+  const Wording& wording = kWordings.at(static_cast<std::size_t>(flaw.mistake));
+  std::string what = std::string(wording.what) + flaw.evidence;
+  if (!wording.advice.empty()) what += "\n  ";
+  for (const char each : wording.advice) what += each == '\n' ? "\n  " : std::string(1, each);
+  return Violation{std::string(wording.tag), what, {}};
+}
+
+bool IsTagOfMachine(std::string_view tag) {
+  return !tag.starts_with("INV-") &&
+         std::any_of(kWordings.begin(), kWordings.end(),
+                     [tag](const Wording& each) { return each.tag == tag; });
+}
+
+}  // namespace paxos::sim

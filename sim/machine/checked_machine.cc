@@ -1,0 +1,91 @@
+#include "sim/machine/checked_machine.h"
+
+#include <utility>
+
+#include "sim/replay/delta_debugging.h"
+
+namespace paxos::sim {
+namespace {
+
+// Of all tries together. A count and not a time, so that a seed always prints the same.
+constexpr std::size_t kCallsTriedMax = 200'000;
+
+// The calls up to the one that breaks `rule`; none if none does.
+std::vector<MadeCall> CallsUpToBreach(const MachineTest<>& test, const std::string& rule,
+                                      const std::vector<MadeCall>& calls) {
+  CheckedMachine machine(test);
+  try {
+    for (const MadeCall& call : calls) {
+      machine.BeforeCommand({call.context.index, call.context.log_time, call.context.levels});
+      machine.Apply(call.context, call.payload);
+      if (!machine.broken_rule().empty()) break;
+    }
+  } catch (...) {
+    return {};  // the machine needs a call that was left out
+  }
+  return machine.broken_rule() == rule ? machine.calls() : std::vector<MadeCall>{};
+}
+
+}  // namespace
+
+CallOutcome CheckedMachine::Apply(const CallContext& context, std::string_view payload) {
+  CallOutcome outcome = after_->Apply(context, payload);
+  calls_.push_back({context, std::string(payload), outcome.reply});
+  const std::string reply = outcome.reply.value_or("");
+  if (check_) check_({context, payload, reply, outcome, *before_, *after_, broken_rule_});
+  before_->Apply(context, payload);
+  return outcome;
+}
+
+std::vector<LateReply> CheckedMachine::OnCancel(const CallContext& context, std::uint64_t target) {
+  before_->OnCancel(context, target);
+  return after_->OnCancel(context, target);
+}
+
+std::vector<LateReply> CheckedMachine::OnSessionsEnd(const ApplyContext& context,
+                                                     const std::vector<SessionId>& ended) {
+  before_->OnSessionsEnd(context, ended);
+  return after_->OnSessionsEnd(context, ended);
+}
+
+std::vector<LateReply> CheckedMachine::OnSessionsExpire(const ApplyContext& context,
+                                                        const std::vector<SessionId>& ended) {
+  before_->OnSessionsExpire(context, ended);
+  return after_->OnSessionsExpire(context, ended);
+}
+
+void CheckedMachine::BeforeCommand(const ApplyContext& context) {
+  before_->BeforeCommand(context);
+  after_->BeforeCommand(context);
+}
+
+std::vector<LateReply> CheckedMachine::OnTick(const ApplyContext& context) {
+  before_->OnTick(context);
+  return after_->OnTick(context);
+}
+
+Status CheckedMachine::Restore(std::string_view snapshot) {
+  if (Status status = before_->Restore(snapshot); !status.ok()) return status;
+  return after_->Restore(snapshot);
+}
+
+std::vector<MadeCall> FewestCallsThatBreak(const MachineTest<>& test, const std::string& rule,
+                                           const std::vector<MadeCall>& calls) {
+  std::vector<MadeCall> fewest = CallsUpToBreach(test, rule, calls);
+  if (fewest.empty()) return fewest;
+  std::size_t tried = 0;
+  const auto drop = [&](std::size_t from, std::size_t count) {
+    std::vector<MadeCall> rest = fewest;
+    const auto begin = rest.begin() + static_cast<std::ptrdiff_t>(from);
+    rest.erase(begin, begin + static_cast<std::ptrdiff_t>(count));
+    tried += rest.size();
+    rest = CallsUpToBreach(test, rule, rest);
+    if (rest.empty()) return false;
+    fewest = std::move(rest);
+    return true;
+  };
+  Reduce({[&] { return fewest.size(); }, drop, [&] { return tried > kCallsTriedMax; }});
+  return fewest;
+}
+
+}  // namespace paxos::sim

@@ -1,0 +1,77 @@
+// A client's process: the shipped SessionClient, and a user who sends what the test draws. The user
+// has several calls and questions under way, loses patience with some, and now and then closes its
+// session. After the healing it makes a last call, asks a last question, and closes the session.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "paxos/session/client.h"
+#include "sim/clients/client_host.h"
+#include "sim/machine/drawing.h"
+#include "sim/machine/judge.h"
+
+namespace paxos::sim {
+
+struct MachineLoad {
+  SessionClientOptions client{};
+  Duration think_mean{};  // between two things that one client does
+  Duration patience_min{};
+  Duration patience_max{};
+  Duration ttl_min{};
+  Duration ttl_max{};
+  std::size_t pending_max = 1;
+};
+
+class MachineClient final : public ClientHost {
+ public:
+  // What all clients of a run share. It must outlive them.
+  struct Shared {
+    const MachineTest<>& test;
+    const MachineLoad& load;
+    MachineJudge& judge;
+    MachineDrawing& drawing;
+  };
+  MachineClient(Cluster& cluster, ClientId id, const Shared& shared);
+
+  void WindDown() { stage_ = IsUp() ? Stage::kLastCall : Stage::kDone; }
+  // After WindDown. Empty, or what it waits for.
+  [[nodiscard]] std::string WhyNotDone() const;
+
+ private:
+  enum class Stage : std::uint8_t { kWorking, kLastCall, kLastQuestion, kClosing, kDone };
+
+  // ---- ClientHost
+  void OnStart(std::uint64_t seed) override;
+  void OnDeath() override;
+  void OnTime(Instant now) override { client_->Advance(now); }
+  void OnWakeUp(Instant now) override { client_->OnResume(now); }
+  void OnLinkUp(Instant /*now*/, LinkId link) override { client_->OnConnected(link); }
+  void OnLinkDown(Instant now, LinkId link) override { client_->OnDisconnected(now, link); }
+  void OnMessage(const Line& from, const std::string& bytes) override;
+  bool CarryOutWishes() override;
+  [[nodiscard]] Instant next_wakeup() const override { return client_->next_wakeup(); }
+
+  // ---- the user
+  void ActSoon();
+  void Work(Instant now);
+  void Finish(Instant now);
+  void Open(Instant now);
+  CallId Call(Instant now, WhenLate when_late, std::optional<Duration> timeout);
+  CallId Ask(Instant now, std::optional<Duration> timeout);
+  void Send(const SessionRequest& request);
+  void OnEnded(const EndedCall& ended);
+  void OnAwaitedEnded(const CallEnd& end);
+
+  Shared shared_;
+  Random random_;
+  std::optional<SessionClient> client_;
+  Stage stage_ = Stage::kWorking;
+  std::optional<CallId> opening_or_closing_;
+  std::optional<CallId> awaited_;                   // the last call, or the last question
+  std::map<CallId, MachineJudge::Ticket> tickets_;  // of this life
+};
+
+}  // namespace paxos::sim

@@ -1,0 +1,179 @@
+#include "sim/machine/judge.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "paxos/check.h"
+#include "sim/audit/mistakes.h"
+#include "sim/faults/damage.h"
+
+namespace paxos::sim {
+
+MachineJudge::MachineJudge(const MachineTest<>& test, const SessionTableOptions& sessions)
+    : test_(test), words_(test), machine_(test), table_(sessions, machine_) {}
+
+// ---- from the clients -----------------------------------------------------------------------
+
+MachineJudge::Ticket MachineJudge::OnAsked(ClientId client, Exchange::Kind kind,
+                                           std::string payload) {
+  const Ticket ticket = fates_.size();
+  fates_.emplace_back();
+  if (kind == Exchange::Kind::kQuestion) answers_[ticket] = {machine_.machine().Answer(payload)};
+  history_->exchanges.push_back({kind, client.value(), std::move(payload), cluster_->now()});
+  return ticket;
+}
+
+void MachineJudge::OnTold(Ticket ticket, const std::string& told) {
+  Exchange& exchange = history_->exchanges[ticket];
+  exchange.returned = cluster_->now();
+  exchange.told = told;
+  if (exchange.kind == Exchange::Kind::kQuestion) return JudgeAnswer(ticket, told);
+  ++totals_.replies;
+  const std::optional<std::string>& reply = fates_[ticket].reply;
+  PAXOS_CHECK("INV-11", reply == told, exchange.client, exchange.asked, told, reply);
+}
+
+void MachineJudge::JudgeAnswer(Ticket question, const std::string& told) {
+  ++totals_.answers;
+  const std::set<std::string> possible = std::move(answers_.at(question));
+  answers_.erase(question);
+  if (possible.size() > 1) Hit(MachineMark::kQuestionMeetsChange);
+  if (possible.contains(told)) return;
+  const std::string& asked = history_->exchanges[question].asked;
+  std::string evidence = EvidenceLine("the question", words_.Of(Payload::kQuestion, asked)) +
+                         EvidenceLine("its answer", words_.Of(Payload::kAnswer, told));
+  for (const std::string& each : possible)
+    evidence += EvidenceLine("a state gives", words_.Of(Payload::kAnswer, each));
+  throw ViolationOf({Mistake::kAnswerOfNoState, evidence});
+}
+
+void MachineJudge::OnWithdrawn(Ticket call) {
+  Hit(MachineMark::kCallWithdrawn);
+  fates_[call].is_withdrawn = true;
+  PAXOS_CHECK("INV-11", !fates_[call].reply, history_->exchanges[call].asked, fates_[call].reply);
+}
+
+void MachineJudge::OnGivenUp(Ticket ticket) {
+  fates_[ticket].is_given_up = true;
+  answers_.erase(ticket);
+}
+
+// ---- the plain run --------------------------------------------------------------------------
+
+void MachineJudge::OnApply(NodeId /*node*/, const ApplyContext& context,
+                           const Applied& /*applied*/) {
+  if (context.index <= applied_) return;
+  applied_ = context.index;
+  const Command& command = cluster_->invariants().log().Find(context.index).command();
+  const bool watches_state = history_ != &own_history_ && history_->beyond_calls.empty();
+  const std::string state = watches_state ? machine_.Snapshot() : "";
+  const std::size_t calls = machine_.calls().size();
+
+  const Applied applied = table_.Apply(context, command);
+  if (machine_.calls().size() > calls) {
+    OnCallMade(machine_.calls().back());
+  } else {
+    OnOtherCommand(command, applied);
+    if (watches_state && machine_.Snapshot() != state)
+      history_->beyond_calls = "the state changes at " + words_.OfCommand(command);
+  }
+  for (const SessionReply& late : applied.session_replies) OnLateReply(late);
+  for (auto& [question, possible] : answers_)
+    possible.insert(machine_.machine().Answer(history_->exchanges[question].asked));
+}
+
+void MachineJudge::OnCallMade(const MadeCall& call) {
+  ++totals_.calls;
+  const CallContext& context = call.context;
+  const auto ticket = tickets_.find({context.session, context.seq});
+  PAXOS_CHECK("INV-7", ticket != tickets_.end(), context.index, call.payload);
+  Exchange& exchange = history_->exchanges[ticket->second];
+  PAXOS_CHECK("INV-7", exchange.asked == call.payload, context.index, call.payload);
+  PAXOS_CHECK("INV-11", !exchange.context, context.index, exchange.context->index);
+  exchange.context = context;
+  if (!machine_.broken_rule().empty())
+    throw ViolationOf({Mistake::kBreaksOwnRule, EvidenceOfBreach()});
+  if (fates_[ticket->second].is_given_up) Hit(MachineMark::kEffectAfterGivingUp);
+  call.reply ? KeepReply(ticket->second, *call.reply) : Hit(MachineMark::kCallWaits);
+  TryDamaged(call);
+}
+
+void MachineJudge::OnOtherCommand(const std::string& command, const Applied& applied) {
+  const SessionCommand decoded = *Decode<SessionCommand>(command);
+  if (const auto* call = std::get_if<SessionCall>(&decoded)) {
+    const auto ticket = tickets_.find({call->session, call->seq});
+    if (ticket != tickets_.end() && history_->exchanges[ticket->second].context)
+      Hit(MachineMark::kCallRepeated);
+  } else if (std::holds_alternative<Tick>(decoded)) {
+    if (applied.reply != EncodeResult(SessionsEnded{})) Hit(MachineMark::kSessionExpired);
+  }
+}
+
+void MachineJudge::OnLateReply(const SessionReply& late) {
+  const SessionResult result = *Decode<SessionResult>(late.reply);
+  const auto* answered = std::get_if<CallAnswered>(&result);
+  if (answered == nullptr) return;
+  Hit(MachineMark::kLateReply);
+  KeepReply(tickets_.at({late.session, late.seq}), answered->payload);
+}
+
+void MachineJudge::KeepReply(Ticket call, const std::string& reply) {
+  Fate& fate = fates_[call];
+  PAXOS_CHECK("INV-11", !fate.reply && !fate.is_withdrawn, history_->exchanges[call].asked, reply);
+  fate.reply = reply;
+}
+
+// ---- the user's mistakes --------------------------------------------------------------------
+
+std::string MachineJudge::TextOfCall(const MadeCall& call) const {
+  return words_.Of(Payload::kCall, call.payload) + " -> " +
+         (call.reply ? words_.Of(Payload::kReply, *call.reply) : "waits");
+}
+
+std::string MachineJudge::EvidenceOfBreach() const {
+  constexpr std::size_t kCallsShown = 20;
+  const MadeCall& last = machine_.calls().back();
+  std::string text =
+      EvidenceLine("the rule", machine_.broken_rule()) +
+      EvidenceLine(fmt::format("at index={}", last.context.index.value()), TextOfCall(last));
+  const std::vector<MadeCall> fewest =
+      FewestCallsThatBreak(test_, machine_.broken_rule(), machine_.calls());
+  if (fewest.empty()) return text + "\n  Calls alone do not show it: sessions or ticks take part.";
+  text += fmt::format("\n  A new machine breaks the rule with {} of the {} calls so far:",
+                      fewest.size(), machine_.calls().size());
+  const std::size_t first = fewest.size() > kCallsShown ? fewest.size() - kCallsShown : 0;
+  if (first > 0) text += "\n    ...";
+  for (std::size_t i = first; i < fewest.size(); ++i) text += "\n    " + TextOfCall(fewest[i]);
+  return text;
+}
+
+// A damaged call and a damaged question, in a spare machine with the present state.
+void MachineJudge::TryDamaged(const MadeCall& call) const {
+  Random random = cluster_->chance().Of(Subject::kWorkload, 3, call.context.index.value());
+  if (!random.Chance(test_.damaged_percent, 100)) return;
+  const std::unique_ptr<ServiceMachine> spare = test_.make();
+  if (!spare->Restore(machine_.Snapshot()).ok()) return;  // the audit tells of that
+  const auto damage = [&random](const std::string& bytes) {
+    return bytes.empty() ? std::string(1, '\xff') : Damaged(bytes, random.Next());
+  };
+  const std::string question = test_.draw_question ? damage(test_.draw_question(random)) : "";
+  const std::string payload = damage(call.payload);
+  CallContext context = call.context;
+  ++context.index;
+  context.seq += std::uint64_t{1} << 32;  // no call has it
+  std::string evidence = EvidenceLine("Answer gets", QuotedBytes(question));
+  try {
+    if (test_.draw_question) static_cast<void>(spare->Answer(question));
+    evidence = EvidenceLine("Apply gets", QuotedBytes(payload));
+    spare->Apply(context, payload);
+  } catch (const Violation& failed_check) {
+    throw ViolationOf(
+        {Mistake::kThrowsAtDamage, evidence + EvidenceLine("a check fails", failed_check.what)});
+  } catch (...) {
+    throw ViolationOf(
+        {Mistake::kThrowsAtDamage, evidence + EvidenceLine("it throws", TextOfException())});
+  }
+}
+
+}  // namespace paxos::sim

@@ -1,0 +1,90 @@
+// Runs the machine once, plainly, over the chosen log, and compares what clients are told with it.
+// It takes a command when the first node applies it.
+//
+// INV-7 each call that is applied was sent by a client. INV-11 it is applied once, its client is
+// told the reply of that one time, and a call that was withdrawn has none. INV-20 the answer to a
+// question is that of a state between its asking and its answer. CHECK the user's own rules.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "paxos/session/requests.h"
+#include "paxos/session/table.h"
+#include "sim/history/call_history.h"
+#include "sim/machine/checked_machine.h"
+#include "sim/machine/marks.h"
+#include "sim/machine/words.h"
+#include "sim/world/cluster.h"
+
+namespace paxos::sim {
+
+class MachineJudge final : public Observer {
+ public:
+  // Names a call or a question: its place in the history.
+  using Ticket = std::size_t;
+
+  // `test` must outlive it.
+  MachineJudge(const MachineTest<>& test, const SessionTableOptions& sessions);
+
+  // ---- before the run. Both must outlive it.
+  void Attach(const Cluster& cluster) { cluster_ = &cluster; }
+  void WriteInto(CallHistory& history) { history_ = &history; }
+
+  // ---- from the clients
+  Ticket OnAsked(ClientId client, Exchange::Kind kind, std::string payload);
+  void OnSent(Ticket call, const CallKey& key) { tickets_.emplace(key, call); }
+  void OnTold(Ticket ticket, const std::string& told);
+  // The client was told that the call has no effect.
+  void OnWithdrawn(Ticket call);
+  // The client has died, or was told that the outcome is unknown.
+  void OnGivenUp(Ticket ticket);
+
+  void OnApply(NodeId node, const ApplyContext& context, const Applied& applied) override;
+
+  struct Totals {
+    std::uint64_t calls = 0;  // that were applied
+    std::uint64_t replies = 0;
+    std::uint64_t answers = 0;
+  };
+  [[nodiscard]] const Totals& totals() const { return totals_; }
+  [[nodiscard]] const MarkSet& marks() const { return marks_; }
+  [[nodiscard]] std::size_t sessions() const { return table_.size(); }
+
+ private:
+  struct Fate {
+    std::optional<std::string> reply{};
+    bool is_withdrawn = false;
+    bool is_given_up = false;
+  };
+
+  void OnCallMade(const MadeCall& call);
+  void OnOtherCommand(const std::string& command, const Applied& applied);
+  void OnLateReply(const SessionReply& late);
+  void KeepReply(Ticket call, const std::string& reply);
+  void JudgeAnswer(Ticket question, const std::string& told);
+  void TryDamaged(const MadeCall& call) const;
+  [[nodiscard]] std::string EvidenceOfBreach() const;
+  [[nodiscard]] std::string TextOfCall(const MadeCall& call) const;
+  void Hit(MachineMark mark) { marks_.Hit(static_cast<std::size_t>(mark)); }
+
+  const MachineTest<>& test_;
+  MachineWords words_;
+  CheckedMachine machine_;
+  SessionTable table_;
+  const Cluster* cluster_ = nullptr;
+  CallHistory own_history_;
+  CallHistory* history_ = &own_history_;
+  CommandIndex applied_{};
+  std::vector<Fate> fates_;  // by ticket
+  std::map<CallKey, Ticket> tickets_;
+  std::map<Ticket, std::set<std::string>> answers_;  // that each open question may get
+  Totals totals_;
+  MarkSet marks_;
+};
+
+}  // namespace paxos::sim

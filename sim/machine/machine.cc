@@ -1,0 +1,39 @@
+#include "sim/machine/machine.h"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+#include <vector>
+
+#include "sim/machine/workload.h"
+#include "sim/tools/command_line.h"
+#include "sim/tools/commands.h"
+
+namespace paxos::sim {
+namespace {
+
+// Null: nothing.
+const char* WhatTheTestLacks(const MachineTest<>& test) {
+  if (test.name.empty() || test.name == kBothWorkloads ||
+      test.name.find_first_of(" \t\n#") != std::string::npos)
+    return "a `name` of one word, other than \"both\"";
+  if (!test.make) return "`make`, or a class with a default constructor: SimulateMachine<Yours>";
+  if (!test.draw_call) return "`draw_call`, which says what clients send";
+  return test.level == 0 ? "a `level` of at least 1" : nullptr;
+}
+
+}  // namespace
+
+int RunMachineCommandLine(const MachineTest<>& test, int argc, char** argv) {
+  // As it was typed, so that the commands which a failure prints can be pasted.
+  const std::string program = argc > 0 ? argv[0] : test.name;
+  if (const char* lacking = WhatTheTestLacks(test)) {
+    fmt::print(stderr, "{}: SimulateMachine needs {}\n", program, lacking);
+    return kUsage;
+  }
+  std::vector<std::string> words{"fuzz", "--seeds", "200", "--failures", "1", "--brief"};
+  if (argc > 1) words.assign(argv + 1, argv + argc);
+  return RunCommandLine(Workloads(program, {MachineKind(test)}), words);
+}
+
+}  // namespace paxos::sim

@@ -1,0 +1,96 @@
+// Runs a ServiceMachine in the simulator, with the shipped sessions, servers and clients around it
+// and under all faults. README.md beside this file is the manual.
+//
+//   int main(int argc, char** argv) {
+//     return paxos::sim::SimulateMachine<Counter>(
+//         {.name = "counter", .draw_call = [](paxos::Random&) { return "add"; }}, argc, argv);
+//   }
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "paxos/random.h"
+#include "paxos/session/service_machine.h"
+
+namespace paxos::sim {
+
+// A call that was just applied, for MachineTest::check. It is valid only while that runs.
+template <class Machine = ServiceMachine>
+struct CheckedCall {
+  const CallContext& context;
+  std::string_view call;
+  std::string_view reply;  // empty if the call waits
+  const CallOutcome& outcome;
+  const Machine& before;
+  const Machine& after;
+  std::string& broken_rule;
+
+  // The run fails unless `holds`. `rule` says in your words what should have held.
+  void Expect(bool holds, std::string_view rule) const {
+    if (!holds && broken_rule.empty()) broken_rule = rule.empty() ? "(no words)" : rule;
+  }
+};
+
+// What bytes are, for MachineTest::text_of.
+enum class Payload : std::uint8_t { kCall, kReply, kQuestion, kAnswer };
+
+template <class Machine = ServiceMachine>
+struct MachineTest {
+  std::string name = "machine";  // one word; files of cases and histories name it
+  // A new machine, as a node with an empty disk has it. Unset: Machine().
+  std::function<std::unique_ptr<Machine>()> make{};
+  // What a client sends next. Take all chance from `random`, and keep no state. Few keys and few
+  // values make calls meet.
+  std::function<std::string(Random& random)> draw_call{};
+
+  // ---- what may be left out
+  std::function<std::string(Random& random)> draw_question{};
+  // Is told each call once, in the order of the log. Only this can find a machine that does the
+  // wrong thing on all nodes alike. Each run has its own copy, so a mutable lambda may keep a
+  // model.
+  std::function<void(const CheckedCall<Machine>&)> check{};
+  // For messages and pictures. Unset, or where it returns "": the bytes in quotes.
+  std::function<std::string(Payload what, std::string_view bytes)> text_of{};
+  // So many of a hundred calls are also tried with damaged bytes, on a spare machine, which must
+  // not throw. `check` and `text_of` never see these.
+  std::uint64_t damaged_percent = 5;
+  // The highest CallContext::levels.machine that the machine understands [U1].
+  std::uint32_t level = 1;
+};
+
+// The same test for callers that do not know the class.
+template <class Machine>
+MachineTest<> WithoutClass(MachineTest<Machine> test) {
+  MachineTest<> plain{std::move(test.name),          {},        std::move(test.draw_call),
+                      std::move(test.draw_question), {},        std::move(test.text_of),
+                      test.damaged_percent,          test.level};
+  if constexpr (std::is_default_constructible_v<Machine>)
+    plain.make = [] { return std::make_unique<Machine>(); };
+  if (test.make) plain.make = std::move(test.make);
+  if (test.check) {
+    plain.check = [check = std::move(test.check)](const CheckedCall<>& made) {
+      check({made.context, made.call, made.reply, made.outcome,
+             static_cast<const Machine&>(made.before), static_cast<const Machine&>(made.after),
+             made.broken_rule});
+    };
+  }
+  return plain;
+}
+
+int RunMachineCommandLine(const MachineTest<>& test, int argc, char** argv);
+
+// A whole `main`, with the commands run, fuzz, replay, shrink, explain, marks and check. Without
+// arguments it runs 200 seeds, and stops at the first failure. Returns the exit code: 0 nothing was
+// found, 1 something was; the others are in tools/command_line.h.
+template <class Machine = ServiceMachine>
+int SimulateMachine(MachineTest<Machine> test, int argc, char** argv) {
+  return RunMachineCommandLine(WithoutClass(std::move(test)), argc, argv);
+}
+
+}  // namespace paxos::sim

@@ -1,0 +1,52 @@
+// One life of a server: the user's machine behind the shipped SessionServer. Requests and responses
+// travel as the bytes that a socket would carry.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "paxos/session/server.h"
+#include "sim/machine/drawing.h"
+#include "sim/program.h"
+
+namespace paxos::sim {
+
+class MachineServer final : public Program, private SessionServerEvents {
+ public:
+  // `drawing` must outlive it.
+  MachineServer(const Seams& seams, const SessionServerOptions& options,
+                std::unique_ptr<ServiceMachine> machine, MachineDrawing& drawing);
+
+  [[nodiscard]] Node& node() override { return server_.node(); }
+  [[nodiscard]] const Node& node() const override { return server_.node(); }
+  Status Start(Instant now) override { return server_.Start(now); }
+  void OnTime(Instant now) override { server_.OnTime(now); }
+  void Drain(Instant now) override;
+  [[nodiscard]] Instant next_wakeup() const override { return server_.next_wakeup(); }
+  [[nodiscard]] std::string Snapshot() const override { return server_.sessions().Snapshot(); }
+  [[nodiscard]] std::size_t owed() const override { return server_.pending(); }
+
+  void OnBytes(Instant now, SocketId from, std::string_view bytes) override;
+  void OnClosed(SocketId socket) override { server_.OnDisconnect(ConnectionId{socket.value()}); }
+
+ private:
+  void OnAnswer(const Asker& asker, ServerAnswer answer) override;
+  template <class Command>
+  void On(Instant now, const Asker& asker, const Command& command) {
+    server_.Submit(now, asker, command);
+  }
+  void On(Instant now, const Asker& asker, const KeepAlive& keep_alive);
+  void On(Instant now, const Asker& asker, const Question& question);
+
+  NodeId self_;
+  std::function<void(SocketId, std::string)> send_;
+  MachineDrawing& drawing_;
+  std::unique_ptr<ServiceMachine> machine_;
+  SessionServer server_;
+  std::vector<std::pair<ConnectionId, std::string>> responses_;  // of this turn
+};
+
+}  // namespace paxos::sim

@@ -1,0 +1,91 @@
+#include "sim/machine/words.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "paxos/codec/text_writer.h"
+#include "sim/audit/audited_machine.h"
+
+namespace paxos::sim {
+namespace {
+
+class MachineTranscript final : public Transcript {
+ public:
+  MachineTranscript(Sink sink, MachineWords words)
+      : Transcript(std::move(sink)), words_(std::move(words)) {}
+
+ private:
+  // Requests arrive at a node, responses at a client.
+  [[nodiscard]] std::string Describe(const Event& event) const override {
+    const auto* text = std::get_if<Text>(&event.body);
+    if (event.kind != EventKind::kSocket || text == nullptr) return Transcript::Describe(event);
+    if (event.node != NodeId{}) return words_.OfRequest(*Decode<SessionRequest>(text->bytes));
+    return words_.OfResponse(*Decode<SessionResponse>(text->bytes));
+  }
+  [[nodiscard]] std::string Describe(const Applied& applied) const override {
+    return words_.OfReplies(applied);
+  }
+
+  MachineWords words_;
+};
+
+}  // namespace
+
+std::string MachineWords::Of(Payload what, std::string_view bytes) const {
+  const std::string text = text_of_ ? text_of_(what, bytes) : "";
+  return text.empty() ? QuotedBytes(bytes) : text;
+}
+
+std::string MachineWords::OfCall(const SessionCall& call) const {
+  return fmt::format("call {} (session {}, seq {})", Of(Payload::kCall, call.payload),
+                     call.session.value(), call.seq);
+}
+
+std::string MachineWords::OfCommand(std::string_view command) const {
+  const Result<SessionCommand> decoded = Decode<SessionCommand>(command);
+  if (!decoded.has_value()) return QuotedBytes(command);
+  const auto* call = std::get_if<SessionCall>(&*decoded);
+  return call == nullptr ? ToText(*decoded) : OfCall(*call);
+}
+
+std::string MachineWords::OfResult(const SessionResult& result) const {
+  const auto* answered = std::get_if<CallAnswered>(&result);
+  return answered == nullptr ? ToText(result) : Of(Payload::kReply, answered->payload);
+}
+
+std::string MachineWords::OfEncodedResult(std::string_view bytes) const {
+  const Result<SessionResult> result = Decode<SessionResult>(bytes);
+  return result.has_value() ? OfResult(*result) : QuotedBytes(bytes);
+}
+
+std::string MachineWords::OfReplies(const Applied& applied) const {
+  std::string text = applied.reply ? OfEncodedResult(*applied.reply) : "nothing yet";
+  for (const SessionReply& late : applied.session_replies)
+    text += fmt::format("; to session {}, seq {}: {}", late.session.value(), late.seq,
+                        OfEncodedResult(late.reply));
+  return text;
+}
+
+std::string MachineWords::OfRequest(const SessionRequest& request) const {
+  const std::string id = fmt::format("#{} ", request.id.value());
+  if (const auto* call = std::get_if<SessionCall>(&request.body)) return id + OfCall(*call);
+  if (const auto* question = std::get_if<Question>(&request.body))
+    return id + "question " + Of(Payload::kQuestion, question->payload);
+  return id + ToText(request.body);
+}
+
+std::string MachineWords::OfResponse(const SessionResponse& response) const {
+  const std::string id = fmt::format("#{} ", response.id.value());
+  if (const auto* result = std::get_if<CommandResult>(&response.answer))
+    return id + "reply " + OfResult(result->result) + " index=" + ToText(result->index);
+  if (const auto* answered = std::get_if<QuestionAnswered>(&response.answer))
+    return id + "answer " + Of(Payload::kAnswer, answered->payload);
+  return id + ToText(response.answer);
+}
+
+std::unique_ptr<Transcript> MachineWords::NewTranscript(Transcript::Sink sink) const {
+  return std::make_unique<MachineTranscript>(std::move(sink), *this);
+}
+
+}  // namespace paxos::sim

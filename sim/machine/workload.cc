@@ -1,0 +1,149 @@
+#include "sim/machine/workload.h"
+
+#include <utility>
+
+#include "sim/machine/server.h"
+
+namespace paxos::sim {
+namespace {
+
+// What a node replicates: a session table with the user's machine in it.
+class MachineInSessions final : public StateMachine {
+ public:
+  MachineInSessions(const SessionTableOptions& options, std::unique_ptr<ServiceMachine> inner)
+      : inner_(std::move(inner)), table_(options, *inner_) {}
+
+  Applied Apply(const ApplyContext& context, std::string_view command) override {
+    return table_.Apply(context, command);
+  }
+  [[nodiscard]] std::string Snapshot() const override { return table_.Snapshot(); }
+  Status Restore(std::string_view snapshot) override { return table_.Restore(snapshot); }
+  [[nodiscard]] std::unique_ptr<StateMachine> MakeEmpty() const override {
+    return table_.MakeEmpty();
+  }
+  void Swap(StateMachine& other) override { table_.Swap(other); }
+
+  static const ServiceMachine& Inside(const StateMachine& machine) {
+    return *dynamic_cast<const MachineInSessions&>(machine).inner_;
+  }
+
+ private:
+  std::unique_ptr<ServiceMachine> inner_;
+  SessionTable table_;
+};
+
+MachineLoad DrawMachineLoad(const Swarm& swarm, std::size_t clients) {
+  Random random = Chance(swarm.seed).Of(Subject::kWorkload, 2);
+  const Duration election = swarm.replica.election_timeout_max;
+  MachineLoad load;
+  load.client.endpoints = EndpointsOf(swarm);
+  load.client.connect_timeout = LogUniform(random, milliseconds{50}, seconds{2});
+  load.client.answer_timeout =
+      4 * CommandTime(swarm) + LogUniform(random, milliseconds{100}, seconds{3});
+  // The more clients, the less each does: about ten things a second in all.
+  load.think_mean = milliseconds{100} * static_cast<int>(clients);
+  load.patience_min = CommandTime(swarm);
+  load.patience_max = 4 * load.client.answer_timeout + 4 * election;
+  load.ttl_min = 2 * election + load.client.answer_timeout;
+  load.ttl_max = 4 * load.ttl_min;
+  load.pending_max = LogUniform(random, 2, 8);
+  return load;
+}
+
+SessionServerOptions MachineServerOptions(const Swarm& swarm) {
+  SessionServerOptions options;
+  for (std::uint64_t i = 1; i <= swarm.machines(); ++i)
+    options.client_addresses[NodeId{i}] = EndpointOf(NodeId{i});
+  return options;
+}
+
+}  // namespace
+
+MachineWorkload::MachineWorkload(MachineTest<> test, const Swarm& swarm)
+    : test_(std::move(test)),
+      client_count_(Chance(swarm.seed).Of(Subject::kWorkload, 1).Between(2, 6)),
+      load_(DrawMachineLoad(swarm, client_count_)),
+      server_(MachineServerOptions(swarm)),
+      judge_(test_, server_.sessions),
+      drawing_(test_) {}
+
+std::unique_ptr<Program> MachineWorkload::Start(const Seams& seams) {
+  server_.replica = seams.options;
+  return std::make_unique<MachineServer>(seams, server_, test_.make(), drawing_);
+}
+
+AuditedMachine MachineWorkload::audited() const {
+  const MachineWords words(test_);
+  AuditedMachine machine{
+      [this] { return std::make_unique<MachineInSessions>(server_.sessions, test_.make()); },
+      [words](std::string_view command) { return words.OfCommand(command); },
+      [words](const Applied& applied) { return words.OfReplies(applied); },
+      [](const StateMachine& each) { return MachineInSessions::Inside(each).Snapshot(); }};
+  if (!test_.draw_question) return machine;
+  const auto question = [this](std::uint64_t draw) {
+    Random random(draw);
+    return test_.draw_question(random);
+  };
+  machine.answer = [question](const StateMachine& each, std::uint64_t draw) {
+    return MachineInSessions::Inside(each).Answer(question(draw));
+  };
+  machine.text_of_answer = [question, words](std::uint64_t draw, std::string_view answer) {
+    return "then answers " + words.Of(Payload::kQuestion, question(draw)) + " with " +
+           words.Of(Payload::kAnswer, answer);
+  };
+  return machine;
+}
+
+void MachineWorkload::Begin(Cluster& cluster) {
+  judge_.Attach(cluster);
+  cluster.AddObserver(judge_);
+  const MachineClient::Shared shared{test_, load_, judge_, drawing_};
+  for (std::uint64_t i = 1; i <= client_count_; ++i)
+    AddClient(cluster, clients_.emplace_back(cluster, ClientId{i}, shared));
+}
+
+// ---- the end --------------------------------------------------------------------------------
+
+void MachineWorkload::OnHeal() {
+  for (MachineClient& client : clients_) {
+    client.Calm();
+    client.WindDown();
+  }
+}
+
+// A client takes four steps, and may find a dead node or a deaf one first at each. Then the
+// sessions of dead clients must end. A run goes on only as long as it has to.
+Duration MachineWorkload::SettleTime() const {
+  return seconds{60} + 64 * load_.client.answer_timeout + 2 * load_.ttl_max;
+}
+
+std::string MachineWorkload::WhyNotSettled() const {
+  for (const MachineClient& client : clients_) {
+    const std::string why = client.WhyNotDone();
+    if (!why.empty()) return "client " + std::to_string(client.id().value()) + " " + why;
+  }
+  return judge_.sessions() == 0 ? "" : "a session that nobody keeps alive does not end";
+}
+
+// ---- for the commands -----------------------------------------------------------------------
+
+std::vector<std::uint64_t> MachineWorkload::figures() const {
+  const MachineJudge::Totals& totals = judge_.totals();
+  return {totals.calls, totals.replies, totals.answers};
+}
+
+WorkloadKind MachineKind(const MachineTest<>& test) {
+  const MachineWords words(test);
+  const auto marks = MarksOf(kMachineMarks);
+  WorkloadKind kind;
+  kind.name = test.name;
+  kind.make = [test](const Swarm& swarm) { return std::make_unique<MachineWorkload>(test, swarm); };
+  kind.figures = {{"calls", "calls applied"}, {"replies", "replies"}, {"answers", "answers"}};
+  kind.marks.assign(marks.begin(), marks.end());
+  kind.text_of_command = [words](std::string_view command) { return words.OfCommand(command); };
+  kind.transcript = [words](Transcript::Sink sink) { return words.NewTranscript(std::move(sink)); };
+  kind.model = test.make;
+  return kind;
+}
+
+}  // namespace paxos::sim

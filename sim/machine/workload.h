@@ -1,0 +1,53 @@
+// A ServiceMachine as a workload: servers on every node, clients with clocks of their own, and the
+// judge. machine.h makes a program of it; this header is for those who want it beside other
+// workloads, or in a unit test.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "paxos/session/server.h"
+#include "sim/clients/workload_with_clients.h"
+#include "sim/machine/client.h"
+#include "sim/tools/workloads.h"
+
+namespace paxos::sim {
+
+class MachineWorkload final : public WorkloadWithClients {
+ public:
+  // `test` needs `make` and `draw_call`.
+  MachineWorkload(MachineTest<> test, const Swarm& swarm);
+
+  std::unique_ptr<Program> Start(const Seams& seams) override;
+  [[nodiscard]] bool KeepsSnapshots() const override { return true; }
+  [[nodiscard]] bool ChangesMembers() const override { return true; }
+  [[nodiscard]] std::uint32_t MachineLevel() const override { return test_.level; }
+  [[nodiscard]] AuditedMachine audited() const override;
+  void Begin(Cluster& cluster) override;
+  void OnHeal() override;
+  [[nodiscard]] Duration SettleTime() const override;
+  [[nodiscard]] std::string WhyNotSettled() const override;
+
+  [[nodiscard]] std::vector<std::uint64_t> figures() const override;
+  [[nodiscard]] MarkSet marks() const override { return judge_.marks(); }
+  void OnHistory(CallHistory& history) override { judge_.WriteInto(history); }
+  void OnPicture(Picture& picture) override { drawing_.DrawInto(picture); }
+
+ private:
+  [[nodiscard]] Duration AnswerTimeout() const override { return load_.client.answer_timeout; }
+
+  MachineTest<> test_;
+  std::size_t client_count_;
+  MachineLoad load_;
+  SessionServerOptions server_;
+  MachineJudge judge_;
+  MachineDrawing drawing_;
+  std::deque<MachineClient> clients_;
+};
+
+// For tools/command_line.h and tools/run.h. WithoutClass gives such a test.
+WorkloadKind MachineKind(const MachineTest<>& test);
+
+}  // namespace paxos::sim
