@@ -113,6 +113,7 @@ void Cluster::OnSend(const Envelope& envelope) {
     successor_ = envelope.to;
     followed_ = nullptr;
   }
+  if (followed_ != nullptr && IsYesToStraggler(envelope)) is_straggler_told_yes_ = true;
   for (Observer* each : observers_) each->OnSend(envelope);
 }
 void Cluster::NoteCampaign(const std::vector<Record>& batch) {
@@ -133,7 +134,15 @@ void Cluster::CheckReturned(const std::vector<Record>& batch) {
   }
 }
 
+bool Cluster::IsYesToStraggler(const Envelope& envelope) const {
+  const auto* reply = std::get_if<PreVoteReply>(&envelope.message);
+  return reply != nullptr && reply->answer == PreVoteAnswer::kGranted &&
+         envelope.to == straggler_ && envelope.from != envelope.to;
+}
+
+// A yes from before the straggler came back looks like a new one, and may cost an election.
 void Cluster::OnArrive(const Envelope& envelope) {
+  if (!is_straggler_told_yes_ && IsYesToStraggler(envelope)) followed_ = nullptr;
   for (Observer* each : observers_) each->OnArrive(envelope);
 }
 void Cluster::OnConnected(NodeId node, NodeId peer) {

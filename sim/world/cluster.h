@@ -196,6 +196,7 @@ class Cluster final : private NetworkEvents,
   [[nodiscard]] bool KeepsQuorums(const std::function<bool(NodeId)>& lives) const;
   [[nodiscard]] std::vector<NodeId> PickSurvivorsOfChanges() const;
   [[nodiscard]] bool Survives(NodeId node) const;
+  [[nodiscard]] bool IsYesToStraggler(const Envelope& envelope) const;
   [[nodiscard]] bool CanBeDismissed(const Host& removed) const;
   [[nodiscard]] std::string WhyMembersAreNotSettled(NodeId leader) const;
 
@@ -229,9 +230,10 @@ class Cluster final : private NetworkEvents,
   std::vector<NodeId> survivors_;
   std::optional<NodeId> straggler_;
   Rest straggles_ = Rest::kIsDead;
-  const Host* followed_ = nullptr;  // who led when the straggler came back
-  CommandIndex to_apply_{};         // by every survivor
-  NodeId successor_{};              // who was told to take over, until somebody leads
+  const Host* followed_ = nullptr;      // who led when the straggler came back
+  bool is_straggler_told_yes_ = false;  // since then, when it asked whether it could win
+  CommandIndex to_apply_{};             // by every survivor
+  NodeId successor_{};                  // who was told to take over, until somebody leads
   Totals totals_;
 };
 
