@@ -46,7 +46,7 @@ include(GNUInstallDirs)
 include(cmake/pieces.cmake)
 include(cmake/moved_headers.cmake)
 
-# quorate_library(<folder> [WITHOUT <room>...] LINK <target>...): the library of a folder. It is made of
+# quorate_library(<name> [WITHOUT <room>...] LINK <target>...): the library of the current folder. It is made of
 # every .cc and .h there and in its rooms (subfolders), except those named behind WITHOUT.
 # A header includes as "<folder>/<room>/<name>.h" in the tree and after installation.
 function(quorate_library folder)
@@ -113,7 +113,8 @@ endfunction()
 add_custom_target(quorate_programs)
 
 foreach(component IN LISTS components)
-  add_subdirectory(${component})
+  string(REGEX REPLACE "^service$" "net/service" folder ${component})
+  add_subdirectory(${folder})
 endforeach()
 if(QUORATE_PROGRAMS AND "sim" IN_LIST components)
   add_subdirectory(bench)

@@ -3,11 +3,12 @@
 #   paxos        consensus: the log, sessions           fmt
 #   storage      its disk                               paxos, LevelDB
 #   net          its network                            paxos, Boost, OpenSSL
+#   service      all of these as one server and client  storage, net
 #   lockservice  the lock service and its client        storage, net, Boost.JSON
 #   sim          the simulator                          paxos, Boost.Serialization, Boost.JSON, CLI11
 #
 # Sets `components`, in the order in which they are built.
-set(components paxos storage net lockservice sim)
+set(components paxos storage net service lockservice sim)
 set(QUORATE_COMPONENTS ${components} CACHE STRING "Libraries to build: ${components}")
 string(REPLACE "," ";" wanted "${QUORATE_COMPONENTS}")
 set(unknown ${wanted})
@@ -17,8 +18,11 @@ if(unknown OR NOT wanted)
   message(FATAL_ERROR "QUORATE_COMPONENTS is \"${QUORATE_COMPONENTS}\"; it may name ${known}")
 endif()
 list(APPEND wanted paxos)
-if("lockservice" IN_LIST wanted)
+if("lockservice" IN_LIST wanted OR "service" IN_LIST wanted)
   list(APPEND wanted storage net)
+endif()
+if("storage" IN_LIST wanted AND "net" IN_LIST wanted)
+  list(APPEND wanted service)  # lists of earlier releases name all there is
 endif()
 set(left_out ${components})
 list(REMOVE_ITEM left_out ${wanted})

@@ -49,6 +49,8 @@ std::string Replica::WhyNoProgress(Instant now) const {
     return "it is no member yet, or is still to hear so: ask the leader to add it";
   if (!introductions_.AreOver(now)) return "it has just started, and waits to meet its peers";
   if (pull_.IsActive()) return "it is far behind, and fetches a snapshot from a peer";
+  if (!IsLeading() && catch_up_.IsBehind(learner_.prefix() + options_.alpha))
+    return "it is behind, and fetches the log from a peer";
   return IsLeading() ? WhyLeaderIsStuck(now) : WhyNoLeader();
 }
 
@@ -62,8 +64,10 @@ std::string Replica::WhyLeaderIsStuck(Instant now) const {
   }
   if (handover_) return "it hands the lead over";
   if (learner_.log_bytes() < options_.log_bytes_max) return "";
-  return "the log is full: set levels.core to kCoreLevel on all nodes, so that it is cut, or raise "
-         "log_bytes_max";
+  if (learner_.position().levels.core >= kSnapshotLevel)
+    return "the log is full: see why no snapshot is saved, or raise log_bytes_max";
+  return "the log is full, and is cut only once all nodes have run together with levels.core = "
+         "kCoreLevel";
 }
 
 std::string Replica::WhyNoLeader() const {

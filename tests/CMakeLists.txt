@@ -58,7 +58,7 @@ foreach(folder IN ITEMS paxos storage net lockservice sim)
     LINK quorate::${folder} quorate::paxos)
 endforeach()
 target_link_libraries(paxos_test PRIVATE quorate_scenario)
-target_link_libraries(net_test PRIVATE quorate::storage)
+target_link_libraries(net_test PRIVATE quorate::service)
 target_link_libraries(lockservice_test PRIVATE quorate_lock_sim)
 target_link_libraries(sim_test PRIVATE quorate_paxsim quorate_scenario)
 quorate_link_first(paxos_test quorate_paxos)
@@ -183,7 +183,18 @@ set_tests_properties(LintTest.FindsWhatIsWrongOnNewLines PROPERTIES LABELS insta
 add_test(NAME SqlGuardTest.S05_RefusesStaleTokens COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/guard/sql_test)
 set_tests_properties(SqlGuardTest.S05_RefusesStaleTokens PROPERTIES LABELS install)
 
-# README's embedding program, in the tree and, as a project of its own, against an installation.
+# The example store and the guide's tour: here in the tree, and further down as users get the library.
+set(examples ${PROJECT_SOURCE_DIR}/net/service/examples)
+add_executable(store ${examples}/store/main.cc)
+add_executable(tour ${examples}/tour.cc)
+target_link_libraries(store PRIVATE quorate::service)
+target_link_libraries(tour PRIVATE quorate::service)
+add_dependencies(quorate_tests store tour)
+add_test(NAME EmbedTest.TheStoreSurvivesItsLeaderAndTheTourRuns
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/service_test $<TARGET_FILE:store> $<TARGET_FILE:tour>)
+set_tests_properties(EmbedTest.TheStoreSurvivesItsLeaderAndTheTourRuns PROPERTIES LABELS process)
+
+# A node without sessions, in the tree and, as a project of its own, against an installation.
 add_executable(embed embed/embed.cc)
 target_link_libraries(embed PRIVATE quorate::paxos quorate::storage quorate::net)
 add_test(NAME EmbedTest.InTheTree COMMAND embed)
@@ -275,6 +286,6 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/.git)
     COMMAND ${CMAKE_CTEST_COMMAND}
       --build-and-test ${CMAKE_CURRENT_SOURCE_DIR}/embed/fetch ${CMAKE_CURRENT_BINARY_DIR}/fetch
       ${like_here} -DREPOSITORY=file://${PROJECT_SOURCE_DIR} -DCOMMIT=HEAD
-      --test-command fetch)
+      --test-command ${CMAKE_CTEST_COMMAND} --output-on-failure)
   set_tests_properties(EmbedTest.FromTheRepository PROPERTIES LABELS install)
 endif()

@@ -17,19 +17,39 @@ std::string ReadDocument(const std::string& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-std::string Between(const std::string& text, const std::string& begin, const std::string& end) {
-  const auto from = text.find(begin);
-  if (from == std::string::npos) return "";
-  const auto first = from + begin.size();
-  return text.substr(first, text.find(end, first) - first);
+// Each line without its indentation, and with a line break on both sides.
+std::string Unindented(const std::string& text) {
+  return "\n" + std::regex_replace(text, std::regex("(^|\n) +"), "$1");
 }
 
-TEST(ReadmeTest, ShowsTheEmbeddingProgramThatIsCompiled) {
-  const std::string shown = Between(ReadDocument("README.md"), "```cpp\n", "```");
-  const std::string compiled =
-      Between(ReadDocument("tests/embed/embed.cc"), "// [readme\n", "// readme]");
-  ASSERT_FALSE(shown.empty());
-  EXPECT_EQ(shown, compiled);
+// The line before a block names the compiled file that it is taken from. Returns how many there
+// are.
+int ExpectCodeIsFromCompiledFiles(const std::string& page) {
+  const std::string text = ReadDocument(page);
+  const std::string fence = "```cpp\n";
+  int blocks = 0;
+  for (auto at = text.find(fence); at != std::string::npos; at = text.find(fence, at + 1)) {
+    ++blocks;
+    const auto line = text.rfind('\n', at - 2) + 1;
+    const std::string before = text.substr(line, at - 1 - line);
+    const std::string code =
+        text.substr(at + fence.size(), text.find("```", at + 1) - at - fence.size());
+    std::smatch named;
+    if (!std::regex_match(before, named, std::regex("<!-- from (\\S+\\.(cc|h)) -->"))) {
+      ADD_FAILURE() << page << " does not say where this is from:\n" << code;
+      continue;
+    }
+    EXPECT_NE(Unindented(ReadDocument(named[1])).find(Unindented(code)), std::string::npos)
+        << page << " shows code that " << named[1] << " does not have:\n"
+        << code;
+  }
+  return blocks;
+}
+
+TEST(ReadmeTest, PagesForEmbeddersShowOnlyCodeThatIsCompiled) {
+  for (const char* page : {"README.md", "net/service/GUIDE.md", "net/service/README.md",
+                           "sim/machine/README.md", "storage/contract/README.md"})
+    EXPECT_GT(ExpectCodeIsFromCompiledFiles(page), 0) << page;
 }
 
 // A tag in README's table that nothing checks would be a promise nobody keeps.

@@ -1,11 +1,19 @@
-# Three programs against an installed Quorate:
+# The examples, against an installed Quorate:
 #
-#   cmake -B build && cmake --build build && build/embed && build/sessions && build/bank 40
+#   cmake -B build && cmake --build build && build/store/store --help
 cmake_minimum_required(VERSION 3.25)
 project(quorate_examples LANGUAGES CXX)
 
-# A replicated counter: three members in one process.
-find_package(quorate REQUIRED COMPONENTS storage net OPTIONAL_COMPONENTS sim)
+find_package(quorate REQUIRED COMPONENTS service OPTIONAL_COMPONENTS sim)
+
+# A replicated store, as a project to copy.
+add_subdirectory(store)
+
+# What the guide shows beyond that: callbacks, certificates, members, upgrades.
+add_executable(tour tour.cc)
+target_link_libraries(tour PRIVATE quorate::service)
+
+# The parts one by one. A replicated counter: three members in one process.
 add_executable(embed embed.cc)
 target_link_libraries(embed PRIVATE quorate::storage quorate::net)
 

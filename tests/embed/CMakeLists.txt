@@ -5,6 +5,8 @@ enable_testing()
 find_package(quorate REQUIRED)
 
 add_subdirectory(${EXAMPLES} examples)
+add_test(NAME service COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/service_test $<TARGET_FILE:store> $<TARGET_FILE:tour>)
+add_test(NAME store_sim COMMAND store_sim fuzz --seeds 10)
 add_test(NAME embed COMMAND embed)
 add_test(NAME sessions COMMAND sessions)
 add_test(NAME members COMMAND members)

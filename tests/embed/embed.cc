@@ -1,5 +1,5 @@
 // A replicated counter in one process: three replicas on one runtime, each with a disk, a port and
-// a state machine of its own. README.md shows the part between the two marks.
+// a state machine of its own. net/service/README.md shows its first part.
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
@@ -34,7 +34,6 @@ void OrDie(const Status& status) {
 
 const ClusterId kCluster{2026};
 
-// [readme
 struct Counter : StateMachine {  // each command adds one; the reply is the sum
   Applied Apply(const ApplyContext&, std::string_view) override {
     return {std::to_string(++sum), {}};
@@ -69,7 +68,6 @@ struct Member : NodeEvents {  // one disk, one port, one state machine
   net::NodeLoop loop;
   std::optional<std::string> last;  // reply
 };
-// readme]
 
 // A node's disk is made once, by name and for these members; a start never creates one.
 std::string MakeDisk(const std::filesystem::path& parent, const ReplicaOptions& replica) {

@@ -1,7 +1,6 @@
 // A counter that clients reach over TCP: three servers and a client in one process. Each call adds
-// one, exactly once, although the leader steps down in between. To write a service of your own,
-// begin with a copy. Replace Counter, and let CounterServer and CounterClient run in processes of
-// their own.
+// one, exactly once, although the leader steps down in between. It shows the parts that
+// net/service/ puts together, for a service that needs them one by one.
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>

@@ -1,0 +1,1 @@
+quorate_library(service WITHOUT examples LINK quorate::net quorate::storage)

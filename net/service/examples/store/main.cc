@@ -1,0 +1,75 @@
+// A replicated store: its server and its client. The guide (net/service/GUIDE.md) explains it.
+#include <iostream>
+#include <string>
+#include <vector>
+
+#include "net/service/service.h"
+#include "store.h"
+
+using paxos::Result;
+using paxos::service::Client;
+using paxos::service::Service;
+using Words = std::vector<std::string>;
+
+constexpr const char* kUsage = R"(usage: store COMMAND ...
+  init DIR NAME SERVER...        makes the data directory of the server NAME, once
+  run DIR                        runs that server until Ctrl-C
+  join DIR SERVER TO [REPLACED]  makes and runs a new server, perhaps in place of another
+  put TO KEY VALUE
+  get TO KEY
+  cas TO KEY EXPECTED VALUE      writes only if the key has the value EXPECTED
+  status TO
+A SERVER is NAME=ADDRESS_FOR_SERVERS,ADDRESS_FOR_CLIENTS, as in a=127.0.0.1:7101,127.0.0.1:7201.
+TO lists addresses for clients, with commas.
+)";
+
+int Report(const paxos::Status& status) {
+  if (!status.ok()) std::cerr << "store: " << status.message() << "\n";
+  return status.ok() ? 0 : 1;
+}
+
+int Print(const Result<std::string>& reply) {
+  if (!reply) return Report(reply.error());
+  std::cout << *reply << "\n";
+  return 0;
+}
+
+int Serve(const Result<std::unique_ptr<Service>>& service) {
+  return Report(service ? (*service)->Wait() : service.error());
+}
+
+int RunServer(const std::string& command, const Words& w) {
+  const paxos::service::ServiceOptions options{.directory = w[0], .stops_at_signals = true};
+  if (command == "init")
+    return Report(Service::Init(options, {"store", w[1], {w.begin() + 2, w.end()}}));
+  if (command == "run") return Serve(Service::Start(options, std::make_unique<Store>()));
+  const paxos::service::Joining joining{w[1], w[2], w.size() > 3 ? w[3] : ""};
+  return Serve(Service::Join(options, joining, std::make_unique<Store>()));
+}
+
+int RunClient(const std::string& command, const Words& w) {
+  const Result<std::unique_ptr<Client>> made = Client::Make({.servers = w[0]});
+  if (!made) return Report(made.error());
+  Client& client = **made;
+  if (command == "get") return Print(client.Ask(w[1]).get());
+  if (command == "status") {
+    const Result<paxos::NodeStatus> status = client.AskForStatus().get();
+    return status ? Print(Describe(*status)) : Report(status.error());
+  }
+  const Write write = command == "put" ? Write{w[1], w[2]} : Write{w[1], w[3], w[2]};
+  const Result<std::string> reply = client.Call(paxos::Encode(write)).get();
+  return Print(reply) == 0 && *reply == "ok" ? 0 : 1;
+}
+
+int main(int argc, char** argv) {
+  const std::string command = argc > 1 ? argv[1] : "";
+  const Words words(argv + std::min(argc, 2), argv + argc);
+  const auto is = [&](const char* name, std::size_t least, std::size_t most) {
+    return command == name && words.size() >= least && words.size() <= most;
+  };
+  if (is("init", 3, 65) || is("run", 1, 1) || is("join", 3, 4)) return RunServer(command, words);
+  if (is("put", 3, 3) || is("get", 2, 2) || is("cas", 4, 4) || is("status", 1, 1))
+    return RunClient(command, words);
+  (command == "--help" ? std::cout : std::cerr) << kUsage;
+  return command == "--help" ? 0 : 64;
+}

@@ -1,0 +1,29 @@
+#include "net/service/future.h"
+
+namespace paxos::service {
+namespace {
+
+thread_local bool is_loop_thread = false;
+
+}  // namespace
+
+LoopThread::LoopThread() : was_one_(std::exchange(is_loop_thread, true)) {}
+LoopThread::~LoopThread() { is_loop_thread = was_one_; }
+
+bool IsLoopThread() { return is_loop_thread; }
+
+Status WouldWaitForItself() {
+  return {ErrorCode::kInvalidArgument,
+          "Future::get was called in a callback or in the state machine, where it would keep the "
+          "answer from coming: pass a callback to the call instead. The call itself goes on"};
+}
+
+void ReportUnread(const Log& log, const Status& error) {
+  if (!log) return;
+  log(Severity::kWarning,
+      "a call failed, and its Future was dropped unread: call get() on it, or pass a callback. The "
+      "error was: " +
+          error.message());
+}
+
+}  // namespace paxos::service

@@ -1,0 +1,22 @@
+#include "net/service/log.h"
+
+#include <array>
+#include <chrono>
+#include <cstdio>
+#include <ctime>
+
+namespace paxos::service {
+
+void LogToStderr(Severity severity, const std::string& line) {
+  constexpr std::array<const char*, 3> kSeverities{"info", "warning", "error"};
+  const auto now = std::chrono::system_clock::now();
+  const std::time_t seconds = std::chrono::system_clock::to_time_t(now);
+  const auto millis = now.time_since_epoch() / std::chrono::milliseconds{1} % 1000;
+  std::tm utc{};
+  std::array<char, 32> time{};
+  static_cast<void>(std::strftime(time.data(), time.size(), "%FT%T", gmtime_r(&seconds, &utc)));
+  static_cast<void>(std::fprintf(stderr, "%s.%03dZ %s: %s\n", time.data(), static_cast<int>(millis),
+                                 kSeverities.at(static_cast<std::size_t>(severity)), line.c_str()));
+}
+
+}  // namespace paxos::service

@@ -1,0 +1,18 @@
+// Where a service and its clients say what happens.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+namespace paxos::service {
+
+enum class Severity : std::uint8_t { kInfo, kWarning, kError };
+
+// Gets one line at a time. It is called from several threads, and must not wait for the service.
+using Log = std::function<void(Severity severity, const std::string& line)>;
+
+// "2026-03-01T09:30:00.125Z warning: ..."
+void LogToStderr(Severity severity, const std::string& line);
+
+}  // namespace paxos::service

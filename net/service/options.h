@@ -1,0 +1,91 @@
+// How a service and its clients are set up. Only the first field of each has to be given.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "net/service/log.h"
+#include "paxos/session/server.h"
+#include "storage/storage_options.h"
+
+namespace paxos::service {
+
+struct ServiceOptions {
+  // The server's data directory. It holds all that the server knows, its addresses too.
+  std::string directory{};
+
+  // SIGINT and SIGTERM stop the service. Only one service of a process may ask for this.
+  bool stops_at_signals = false;
+
+  // A folder that IssueCertificate made for this server (certificates.h). All connections are
+  // encrypted then, and each side has to show a certificate. Changed files are read again.
+  std::string tls{};
+  // Without `tls`, whoever reaches the ports can read and write everything, and change the members.
+  // So a server refuses to listen beyond loopback, unless this says that the network is trusted.
+  bool trusts_network = false;
+
+  // Where it listens, if not at the addresses that its directory was made with: "0.0.0.0:7101"
+  // behind a NAT, for example, or new ones after an UpdateMember.
+  std::string peer_listen{};
+  std::string client_listen{};
+
+  // Raise it in a program whose calls or snapshots older programs would not understand, and use the
+  // new ones only where `context.levels.machine` has reached it. That happens once all servers run
+  // such a program [U1].
+  std::uint32_t machine_level = 1;
+
+  // As ClientOptions::timeout, for the calls of the service itself.
+  Duration call_timeout = std::chrono::seconds{10};
+
+  // Null: nothing is logged.
+  Log log = LogToStderr;
+
+  // Time-outs and bounds. The service itself sets who the node and its members are, its levels, and
+  // its seeds. `replica.alpha` counts only for Init. `sessions` and
+  // `replica.commands_per_reply_check` must be the same on all servers, and `sessions` for ever.
+  SessionServerOptions tuning{.replica = {.commands_per_reply_check = 64}};
+  storage::StorageOptions storage{};
+};
+
+// For Service::Init. Each founder is given the same `cluster` and `servers`.
+struct Founding {
+  // It keeps clusters apart. Give each one a name of its own, also one that you make anew.
+  std::string cluster{};
+  // The name of this server.
+  std::string self{};
+  // All founders, each as "NAME=ADDRESS_FOR_SERVERS,ADDRESS_FOR_CLIENTS".
+  std::vector<std::string> servers{};
+};
+
+// For Service::Join.
+struct Joining {
+  // The new server, as "NAME=ADDRESS_FOR_SERVERS,ADDRESS_FOR_CLIENTS".
+  std::string self{};
+  // Where clients reach the cluster, as in ClientOptions.
+  std::string servers{};
+  // The name of the server whose place it takes, dead or alive; empty: the cluster grows. The new
+  // server may have the same name and addresses.
+  std::string replaces{};
+};
+
+struct ClientOptions {
+  // The addresses for clients of some servers, with commas. It learns those of the others.
+  std::string servers{};
+
+  // A folder that IssueCertificate made for a user.
+  std::string tls{};
+  // The name that the cluster must have. Empty: it keeps to the first one that answers.
+  std::string cluster{};
+
+  // A call or a question fails if it has no answer after so long.
+  Duration timeout = std::chrono::seconds{10};
+  // How long the cluster keeps the session of a client that it no longer hears.
+  std::chrono::milliseconds session_ttl = std::chrono::seconds{30};
+
+  // Null: nothing is logged.
+  Log log = LogToStderr;
+};
+
+}  // namespace paxos::service

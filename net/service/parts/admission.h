@@ -1,0 +1,15 @@
+// How a server gets its data directory: as a founder, or from a running cluster.
+#pragma once
+
+#include "net/service/options.h"
+#include "net/service/parts/setup.h"
+
+namespace paxos::service {
+
+Status Found(const ServiceOptions& options, const Founding& founding);
+
+// Makes the directory, or reads the one that an earlier attempt made. `self.replaces` of the result
+// is the member whose place it takes.
+Result<Setup> PrepareToJoin(const ServiceOptions& options, const Joining& joining);
+
+}  // namespace paxos::service

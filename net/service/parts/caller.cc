@@ -1,0 +1,197 @@
+#include "net/service/parts/caller.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "net/service/parts/names.h"
+
+namespace paxos::service {
+namespace {
+
+constexpr Duration kClosingPatience = std::chrono::seconds{1};
+
+}  // namespace
+
+Result<std::unique_ptr<Caller>> Caller::Make(net::Runtime& runtime, const ClientOptions& options,
+                                             ClusterId cluster) {
+  const auto servers = ParseAddresses(options.servers);
+  if (!servers) return servers.error().Annotate("the servers' addresses, with commas");
+  if (options.timeout <= Duration{} || options.session_ttl.count() <= 0)
+    return Status(ErrorCode::kInvalidArgument, "timeout and session_ttl must be above 0");
+  const SessionClientOptions calls{.endpoints = *servers,
+                                   .seed = net::DrawFromSystem(),
+                                   .backoff_max = std::chrono::milliseconds{200}};
+  std::unique_ptr<Caller> caller(new Caller(runtime, options, calls));
+  caller->cluster_ = options.cluster.empty() ? cluster : ClusterIdOf(options.cluster);
+  if (options.tls.empty()) return caller;
+  auto tls = net::Tls::Load(options.tls);
+  if (!tls) return tls.error();
+  caller->tls_ = *std::move(tls);
+  const std::optional<net::Certified> identity = caller->tls_->identity();
+  if (identity && caller->cluster_ == ClusterId{}) caller->cluster_ = identity->cluster;
+  return caller;
+}
+
+Caller::Caller(net::Runtime& runtime, const ClientOptions& options,
+               const SessionClientOptions& calls)
+    : runtime_(runtime), options_(options), calls_(calls, {.payload_bytes_max = kRequestBytesMax}) {
+  runtime_.AddTurnHandler(*this);
+}
+
+Caller::~Caller() { runtime_.RemoveTurnHandler(*this); }
+
+// ---- calls ----------------------------------------------------------------------------------
+
+void Caller::Call(std::string call, Callback<std::string> on_end) {
+  if (is_closed_) return on_end(ClientIsClosed());
+  const Instant now = net::Now();
+  if (!calls_.validity().IsOpen() && !calls_.IsPending(opening_))
+    opening_ = calls_.Open(now, options_.session_ttl);
+  Await(calls_.Call(now, std::move(call), WhenLate::kGoOn, options_.timeout), std::move(on_end),
+        true);
+}
+
+void Caller::Ask(const Inquiry& inquiry, Callback<std::string> on_end, Duration after) {
+  if (is_closed_) return on_end(ClientIsClosed());
+  if (after == Duration{})
+    return Await(calls_.Ask(net::Now(), Encode(inquiry), options_.timeout), std::move(on_end),
+                 false);
+  delayed_.emplace(net::Now() + after, Delayed{inquiry, std::move(on_end)});
+}
+
+void Caller::Await(CallId call, Callback<std::string> on_end, bool is_call) {
+  awaited_[call] = {std::move(on_end), is_call};
+}
+
+void Caller::Close(std::function<void()> then) {
+  is_closed_ = true;
+  const Status closed(ErrorCode::kTimeout,
+                      "the client was closed before the answer came. A call may still take effect");
+  for (auto& [id, awaited] : std::exchange(awaited_, {})) awaited.on_end(closed);
+  for (auto& [when, delayed] : std::exchange(delayed_, {})) delayed.on_end(closed);
+  if (!calls_.validity().IsOpen() || connection_ == nullptr) return then();
+  const auto on_end = [then = std::move(then)](const Result<std::string>& /*closed*/) { then(); };
+  Await(calls_.Close(net::Now(), kClosingPatience), on_end, false);
+}
+
+// ---- a turn ---------------------------------------------------------------------------------
+
+Instant Caller::OnTurn(Instant now) {
+  AskWhatIsDue(now);
+  calls_.Advance(now);
+  const SessionClientOutput todo = calls_.TakeOutput();
+  if (todo.disconnect) {
+    dial_.reset();
+    connection_.reset();
+  }
+  if (todo.connect) Connect(*todo.connect);
+  for (const SessionRequest& request : todo.send)
+    connection_->Send(FrameType::kClientRequest, 0, request);
+  std::vector<EndedCall> ended = calls_.TakeEnded();
+  for (EndedCall& each : ended) Deliver(std::move(each));
+  if (!ended.empty()) return now;  // their callbacks may have called again
+  return std::min(calls_.next_wakeup(), delayed_.empty() ? kNever : delayed_.begin()->first);
+}
+
+void Caller::AskWhatIsDue(Instant now) {
+  while (!delayed_.empty() && delayed_.begin()->first <= now) {
+    Delayed due = std::move(delayed_.extract(delayed_.begin()).mapped());
+    Ask(due.inquiry, std::move(due.on_end));
+  }
+}
+
+void Caller::LearnServers(const std::string& report) {
+  const auto known = Decode<MembersReport>(report);
+  if (!known || known->members.version < members_version_) return;
+  members_version_ = known->members.version;
+  std::vector<std::string> addresses;
+  for (const MemberStatus& each : known->members.members)
+    if (!each.member.client_address.empty()) addresses.push_back(each.member.client_address);
+  calls_.SetServers(addresses);
+}
+
+void Caller::Deliver(EndedCall ended) {
+  auto awaited = awaited_.extract(ended.call);
+  if (awaited.empty()) return;
+  const Callback<std::string>& on_end = awaited.mapped().on_end;
+  if (auto* call = std::get_if<CallAnswered>(&ended.end)) return on_end(std::move(call->payload));
+  if (auto* question = std::get_if<QuestionAnswered>(&ended.end))
+    return on_end(std::move(question->payload));
+  const auto* error = std::get_if<CallError>(&ended.end);
+  if (error == nullptr) return on_end(std::string());
+  on_end(Explain(*error, awaited.mapped().is_call));
+}
+
+Status Caller::Explain(const CallError& error, bool is_call) const {
+  const std::string unsure = is_call ? ". The call may have taken effect, or may still do so" : "";
+  switch (error.why) {
+    case CallFailure::kRefused:
+      if (error.message.starts_with(kCallTookEffect)) return {ErrorCode::kInternal, error.message};
+      return {ErrorCode::kInvalidArgument, error.message};
+    case CallFailure::kOverloaded:
+      return {ErrorCode::kOverloaded, error.message + ". Nothing was done: try again later"};
+    case CallFailure::kUnreachable:
+      return {ErrorCode::kTimeout, "no answer within " +
+                                       std::to_string(options_.timeout / milliseconds{1}) + " ms" +
+                                       (trouble_.empty() ? "" : " (" + trouble_ + ")") +
+                                       ". A majority of the servers must be up" + unsure};
+    default:
+      return {ErrorCode::kTimeout, error.message + unsure};
+  }
+}
+
+// ---- the connection -------------------------------------------------------------------------
+
+void Caller::Connect(const paxos::Connect& wish) {
+  link_ = wish.link;
+  endpoint_ = wish.endpoint;
+  const auto address = net::ParseAddress(wish.endpoint);
+  if (!address) return Lose(address.error());  // a server has named it
+  // Files that cannot be used leave the old certificates in use.
+  if (tls_ != nullptr && tls_->HaveFilesChanged()) static_cast<void>(tls_->Reload());
+  net::DialOptions options{.connection = ClientConnectionOptions(), .tls = tls_};
+  options.connection.write_bytes_max =
+      std::numeric_limits<std::size_t>::max();  // calls are bounded
+  net::DialEvents& events = *this;
+  dial_ = std::make_unique<net::Dial>(runtime_, *address, options,
+                                      GreetingOf({.role = net::Role::kClient, .cluster = cluster_}),
+                                      events);
+}
+
+void Caller::OnConnected(std::unique_ptr<net::Connection> connection, const net::Hello& theirs) {
+  cluster_ = theirs.cluster;
+  connection_ = std::move(connection);
+  connection_->SetHandler(*this);
+  calls_.OnConnected(link_);
+  dial_.reset();
+}
+
+Status Caller::OnFrame(net::Connection& /*connection*/, const Frame& frame) {
+  const auto response = Decode<SessionResponse>(frame.payload);
+  if (!response) return response.error();
+  if (response->id == RequestId{}) {
+    if (const auto* news = std::get_if<QuestionAnswered>(&response->answer))
+      LearnServers(news->payload);
+    return Status::Ok();
+  }
+  const auto* not_leader = std::get_if<NotLeader>(&response->answer);
+  if (not_leader != nullptr && !not_leader->leader) trouble_ = endpoint_ + " knows no leader";
+  if (std::holds_alternative<CommandResult>(response->answer)) trouble_.clear();
+  calls_.OnAnswer(net::Now(), link_, response->id, response->answer);
+  return Status::Ok();
+}
+
+void Caller::Lose(const Status& why) {
+  const bool names_server = why.message().find(endpoint_) != std::string::npos;
+  trouble_ = names_server ? why.message() : endpoint_ + ": " + why.message();
+  calls_.OnDisconnected(net::Now(), link_);
+  dial_.reset();
+  connection_.reset();
+}
+
+Status ClientIsClosed() {
+  return {ErrorCode::kUnavailable, "the client is being destroyed. Nothing was done"};
+}
+
+}  // namespace paxos::service

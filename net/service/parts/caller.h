@@ -1,0 +1,85 @@
+// A client of a service on a loop: a SessionClient with its connection, which opens a session when
+// a call needs one, and learns the addresses of all servers. Client runs it on a thread of its own.
+// A program that has a net::Runtime can run it there.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "net/peers/dial.h"
+#include "net/runtime.h"
+#include "net/service/future.h"
+#include "net/service/options.h"
+#include "net/service/parts/protocol.h"
+#include "net/tls/tls.h"
+#include "paxos/session/client.h"
+
+namespace paxos::service {
+
+class Caller final : private net::TurnHandler,
+                     private net::DialEvents,
+                     private net::ConnectionHandler {
+ public:
+  // `runtime` must outlive it. `cluster`: the one to keep to; 0 leaves that to `options`.
+  static Result<std::unique_ptr<Caller>> Make(net::Runtime& runtime, const ClientOptions& options,
+                                              ClusterId cluster = {});
+  ~Caller() override;
+
+  // Each `on_end` is called once, at the end of a turn, and may call again.
+  void Call(std::string call, Callback<std::string> on_end);
+  void Ask(const Inquiry& inquiry, Callback<std::string> on_end, Duration after = {});
+
+  // Ends the session, and everything that has no answer yet. `then` is called within a second.
+  void Close(std::function<void()> then);
+  [[nodiscard]] bool is_closed() const { return is_closed_; }
+
+ private:
+  struct Delayed {
+    Inquiry inquiry{};
+    Callback<std::string> on_end{};
+  };
+
+  Caller(net::Runtime& runtime, const ClientOptions& options, const SessionClientOptions& calls);
+  void Await(CallId call, Callback<std::string> on_end, bool is_call);
+  void AskWhatIsDue(Instant now);
+  void LearnServers(const std::string& report);
+  void Deliver(EndedCall ended);
+  [[nodiscard]] Status Explain(const CallError& error, bool is_call) const;
+  void Connect(const paxos::Connect& wish);
+  void Lose(const Status& why);
+
+  Instant OnTurn(Instant now) override;
+  void OnResume(Instant now) override { calls_.OnResume(now); }
+  void OnConnected(std::unique_ptr<net::Connection> connection, const net::Hello& theirs) override;
+  void OnDialFailed(net::DialFailure /*how*/, const Status& why) override { Lose(why); }
+  Status OnFrame(net::Connection& connection, const Frame& frame) override;
+  void OnClosed(net::Connection& /*connection*/, const Status& why) override { Lose(why); }
+
+  struct Awaited {
+    Callback<std::string> on_end{};
+    bool is_call = false;
+  };
+
+  net::Runtime& runtime_;
+  const ClientOptions options_;
+  std::shared_ptr<net::Tls> tls_;
+  ClusterId cluster_{};
+  SessionClient calls_;
+  std::map<CallId, Awaited> awaited_;
+  std::multimap<Instant, Delayed> delayed_;
+  CallId opening_{};
+  bool is_closed_ = false;
+  LinkId link_{};
+  std::string endpoint_;
+  std::string trouble_;  // why the last server was of no use
+  std::uint64_t members_version_ = 0;
+  std::unique_ptr<net::Dial> dial_;
+  std::unique_ptr<net::Connection> connection_;
+};
+
+// What a call comes to that is made after Close.
+Status ClientIsClosed();
+
+}  // namespace paxos::service

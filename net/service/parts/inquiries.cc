@@ -1,0 +1,95 @@
+#include "net/service/parts/inquiries.h"
+
+#include <optional>
+#include <utility>
+
+namespace paxos::service {
+namespace {
+
+constexpr Duration kBetweenAsking = std::chrono::milliseconds{20};
+
+template <class T>
+Result<T> Decoded(const Result<std::string>& answer) {
+  return answer ? Decode<T>(*answer) : answer.error();
+}
+
+}  // namespace
+
+void AskForStatus(Caller& caller, Callback<NodeStatus> on_end) {
+  caller.Ask(StatusInquiry{}, [on_end = std::move(on_end)](const Result<std::string>& answer) {
+    const Result<StatusReport> report = Decoded<StatusReport>(answer);
+    on_end(report ? Result<NodeStatus>(report->status) : report.error());
+  });
+}
+
+void AskForMembers(Caller& caller, const MembersInquiry& inquiry, Callback<MembersReport> on_end) {
+  caller.Ask(inquiry, [on_end = std::move(on_end)](const Result<std::string>& answer) {
+    on_end(Decoded<MembersReport>(answer));
+  });
+}
+
+Result<NodeId> FindMember(const MembersStatus& members, const std::string& name,
+                          MemberRole preferred) {
+  std::optional<NodeId> found;
+  std::string names;
+  for (const MemberStatus& each : members.members) {
+    names += (names.empty() ? "" : ", ") + each.member.name;
+    if (each.member.name == name && (!found || each.member.role == preferred))
+      found = each.member.node;
+  }
+  if (found) return *found;
+  return Status(ErrorCode::kInvalidArgument,
+                "no server has the name \"" + name + "\": the cluster has " + names);
+}
+
+void Achieve(Caller& caller, const Inquiry& goal, const Log& log, Callback<std::string> on_end,
+             const std::string& last_step) {
+  const auto on_answer = [&caller, goal, log, on_end = std::move(on_end),
+                          last_step](const Result<std::string>& bytes) {
+    const Result<ChangeAnswer> answer = Decoded<ChangeAnswer>(bytes);
+    if (!answer && answer.error().code() != ErrorCode::kTimeout) return on_end(answer.error());
+    if (!answer && (last_step.empty() || caller.is_closed())) {
+      return on_end(Status(ErrorCode::kTimeout,
+                           answer.error().message() + ". The change may go on by itself"));
+    }
+    if (!answer) {
+      if (log) log(Severity::kWarning, "asking again, after " + answer.error().message());
+      return Achieve(caller, goal, log, on_end, last_step);
+    }
+    if (answer->state == ChangeState::kDone) return on_end(answer->text);
+    if (answer->state == ChangeState::kRefused)
+      return on_end(Status(ErrorCode::kInvalidArgument, answer->text));
+    if (log && answer->text != last_step) log(Severity::kInfo, answer->text);
+    Achieve(caller, goal, log, on_end, answer->text);
+  };
+  caller.Ask(goal, on_answer, last_step.empty() ? Duration{} : kBetweenAsking);
+}
+
+void AchieveFor(Caller& caller, const std::string& name, MemberRole preferred,
+                Inquiry (*goal)(NodeId), const Log& log, Callback<std::string> on_end) {
+  AskForMembers(caller, {},
+                [&caller, name, preferred, goal, log,
+                 on_end = std::move(on_end)](const Result<MembersReport>& report) {
+                  const auto node =
+                      report ? FindMember(report->members, name, preferred) : report.error();
+                  if (!node) return on_end(node.error());
+                  Achieve(caller, goal(*node), log, on_end);
+                });
+}
+
+Result<MembersReport> FetchMembers(const ClientOptions& options, const MembersInquiry& inquiry) {
+  net::Runtime runtime;
+  const auto caller = Caller::Make(runtime, options);
+  if (!caller) return caller.error();
+  Result<MembersReport> report = Status(ErrorCode::kTimeout, "the cluster does not answer");
+  runtime.Post([&] {
+    AskForMembers(**caller, inquiry, [&](Result<MembersReport> answer) {
+      report = std::move(answer);
+      runtime.Stop();
+    });
+  });
+  runtime.Run();
+  return report;
+}
+
+}  // namespace paxos::service

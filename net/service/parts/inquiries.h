@@ -1,0 +1,27 @@
+// Questions about a cluster and changes of its members, in terms of a Caller.
+#pragma once
+
+#include <string>
+
+#include "net/service/parts/caller.h"
+
+namespace paxos::service {
+
+void AskForStatus(Caller& caller, Callback<NodeStatus> on_end);
+void AskForMembers(Caller& caller, const MembersInquiry& inquiry, Callback<MembersReport> on_end);
+
+// The member with this name. Of two, of which one replaces the other, it is the one in that role.
+Result<NodeId> FindMember(const MembersStatus& members, const std::string& name,
+                          MemberRole preferred);
+
+// Asks for a change or a handover until it is done or refused, and logs each step.
+void Achieve(Caller& caller, const Inquiry& goal, const Log& log, Callback<std::string> on_end,
+             const std::string& last_step = {});
+// The same for a goal that needs the id of the member `name`.
+void AchieveFor(Caller& caller, const std::string& name, MemberRole preferred,
+                Inquiry (*goal)(NodeId), const Log& log, Callback<std::string> on_end);
+
+// Waits on this thread for one answer of the cluster.
+Result<MembersReport> FetchMembers(const ClientOptions& options, const MembersInquiry& inquiry);
+
+}  // namespace paxos::service

@@ -1,0 +1,32 @@
+#include "net/service/parts/protocol.h"
+
+namespace paxos::service {
+namespace {
+
+// A frame has a session and some numbers in it beside the payload.
+constexpr std::size_t kFrameMargin = std::size_t{16} << 10;
+
+}  // namespace
+
+net::Greeting GreetingOf(const net::Hello& ours) {
+  const bool is_client = ours.role == net::Role::kClient;
+  net::HelloExpectations expected{.role = is_client ? net::Role::kPeer : net::Role::kClient};
+  if (ours.cluster != ClusterId{}) expected.cluster = ours.cluster;
+  FrameLimits limits;
+  limits.cap.fill(0);
+  if (is_client) {
+    limits.SetCap(FrameType::kClientResponse, kReplyBytesMax + kFrameMargin);
+  } else {
+    limits.SetCap(FrameType::kClientRequest, kRequestBytesMax + kFrameMargin);
+  }
+  return {.ours = [ours] { return ours; },
+          .check = [expected](const net::Hello& theirs) { return CheckHello(theirs, expected); },
+          .limits = limits};
+}
+
+net::ConnectionOptions ClientConnectionOptions() {
+  return {.write_bytes_max = 16 * kReplyBytesMax,
+          .payload_bytes_max = kReplyBytesMax + kFrameMargin};
+}
+
+}  // namespace paxos::service

@@ -1,0 +1,79 @@
+// What a service's clients and servers say to each other: SessionRequest and SessionResponse
+// (paxos/session/protocol.h), one in each frame. The payload of a call is the user's own. That of a
+// question is an encoded Inquiry. A server also sends a MembersReport unasked, as the answer to
+// request 0: to each new client, and to all when the members change.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "net/connection.h"
+#include "net/peers/greeting.h"
+#include "paxos/codec/archive.h"
+#include "paxos/members/change.h"
+#include "paxos/node_status.h"
+#include "paxos/session/protocol.h"
+
+namespace paxos::service {
+
+// Of a call or a question, and of what answers it.
+inline constexpr std::size_t kRequestBytesMax = std::size_t{128} << 10;
+inline constexpr std::size_t kReplyBytesMax = std::size_t{4} << 20;
+
+// How the refusal begins that stands for a larger reply to a call.
+inline constexpr const char* kCallTookEffect = "the call has taken effect, but ";
+
+// Answered by a StatusReport of the server that is asked.
+struct StatusInquiry {
+  template <class Archive>
+  friend void serialize(Archive& /*ar*/, StatusInquiry& /*i*/, unsigned /*version*/) {}
+};
+
+struct StatusReport {
+  NodeStatus status{};
+  template <class Archive>
+  friend void serialize(Archive& ar, StatusReport& r, unsigned /*version*/) {
+    ar& Named("status", r.status) & Named("health", r.status.health);
+  }
+};
+
+// Answered by a MembersReport.
+struct MembersInquiry {
+  bool is_linearizable = true;  // otherwise the server says what it knows, also without a leader
+  template <class Archive>
+  friend void serialize(Archive& ar, MembersInquiry& i, unsigned /*version*/) {
+    ar& Named("is_linearizable", i.is_linearizable);
+  }
+};
+
+struct MembersReport {
+  ClusterId cluster{};
+  MembersStatus members{};
+  std::vector<NodeId> heard_of{};  // the founders whose disks this server knows to hold something
+  template <class Archive>
+  friend void serialize(Archive& ar, MembersReport& r, unsigned /*version*/) {
+    ar& Named("cluster", r.cluster) & Named("members", r.members) & Named("heard_of", r.heard_of);
+  }
+};
+
+// Like a MemberChange, it is answered by a ChangeAnswer, and asked again while that is under way.
+struct HandOverInquiry {
+  NodeId to{};
+  template <class Archive>
+  friend void serialize(Archive& ar, HandOverInquiry& i, unsigned /*version*/) {
+    ar& Named("to", i.to);
+  }
+};
+
+// A Question is for ServiceMachine::Answer.
+using Inquiry =
+    std::variant<Question, StatusInquiry, MembersInquiry, MemberChange, HandOverInquiry>;
+
+// How a connection begins, for the side that says `ours`. A client with cluster 0 takes any.
+net::Greeting GreetingOf(const net::Hello& ours);
+// A connection that may carry the largest reply.
+net::ConnectionOptions ClientConnectionOptions();
+
+}  // namespace paxos::service

@@ -1,0 +1,183 @@
+#include "net/service/parts/server.h"
+
+#include <utility>
+
+#include "storage/data_directory.h"
+
+namespace paxos::service {
+namespace {
+
+constexpr Duration kBetweenLooks = std::chrono::seconds{2};
+
+Result<net::Address> ListenAddress(const std::string& given, const std::string& known) {
+  return net::ParseAddress(given.empty() ? known : given);
+}
+
+SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup& setup) {
+  SessionServerOptions sessions = options.tuning;
+  ReplicaOptions& replica = sessions.replica;
+  replica.self = setup.self.node;
+  replica.membership = setup.genesis().membership;
+  replica.alpha = setup.alpha;
+  replica.has_joined = setup.has_joined();
+  replica.levels = {.core = kCoreLevel, .machine = options.machine_level};
+  replica.seed = net::DrawFromSystem();
+  replica.life = net::DrawFromSystem() | 1U;
+  replica.known_members = setup.others;
+  replica.known_members.push_back(setup.self);
+  for (const MemberInfo& member : replica.known_members)
+    sessions.client_addresses[member.node] = member.client_address;
+  return sessions;
+}
+
+// Says how far a long step of a start is, every few seconds.
+std::function<void(Slot, Slot)> ProgressOf(const char* step, const Log& log) {
+  return [step, log, next = net::Now() + kBetweenLooks](Slot at, Slot of) mutable {
+    if (net::Now() < next) return;
+    next = net::Now() + kBetweenLooks;
+    log(Severity::kInfo, std::string(step) + ": slot " + ShortText(at) + " of " + ShortText(of));
+  };
+}
+
+Result<std::unique_ptr<storage::LevelDbStorage>> OpenDisk(net::Runtime& runtime,
+                                                          const ServiceOptions& options,
+                                                          const Setup& setup) {
+  const storage::CheckProgress progress = ProgressOf("checking the log", options.log);
+  storage::StorageOptions disk = options.storage;
+  disk.check_progress = &progress;
+  return storage::OpenStorage(options.directory, setup.cluster, setup.self.node, setup.genesis(),
+                              GroupId{}, disk,
+                              [&runtime](auto done) { runtime.Post(std::move(done)); });
+}
+
+}  // namespace
+
+Status CheckAddresses(const ServiceOptions& options, const MemberInfo& self) {
+  for (const auto& address : {ListenAddress(options.peer_listen, self.peer_address),
+                              ListenAddress(options.client_listen, self.client_address)}) {
+    if (!address) return address.error().Annotate("where the server is to listen");
+    if (IsLoopback(*address) || !options.tls.empty() || options.trusts_network) continue;
+    return {ErrorCode::kNotPermitted,
+            "whoever reaches " + ShortText(*address) +
+                " could read and change everything. Set ServiceOptions::tls, or set "
+                "trusts_network if only your own programs reach it"};
+  }
+  return Status::Ok();
+}
+
+Result<std::shared_ptr<net::Tls>> LoadTlsOf(const ServiceOptions& options, const Setup& setup) {
+  if (options.tls.empty()) return std::shared_ptr<net::Tls>();
+  auto tls = net::Tls::Load(options.tls);
+  if (!tls) return tls;
+  const net::Certified wanted{setup.cluster, net::Certified::Role::kServer, setup.self.node};
+  if ((*tls)->identity() == wanted) return tls;
+  return Status(ErrorCode::kInvalidArgument,
+                options.tls + " does not have the certificate of this server, " + setup.self.name +
+                    " (" + ShortText(wanted) +
+                    "). Give each server the folder that was made for it");
+}
+
+Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const ServiceOptions& options,
+                                              const Setup& setup, ServiceMachine& machine,
+                                              OnEnd on_end) {
+  if (Status s = CheckAddresses(options, setup.self); !s.ok()) return s;
+  const SessionServerOptions sessions = SessionOptionsOf(options, setup);
+  if (Status s = sessions.Validate(); !s.ok()) return s.Annotate("ServiceOptions");
+  const auto tls = LoadTlsOf(options, setup);
+  if (!tls) return tls.error();
+  auto disk = OpenDisk(runtime, options, setup);
+  if (!disk) return disk.error();
+
+  const net::TcpTransportOptions tcp{
+      .self = setup.self.node,
+      .cluster = setup.cluster,
+      .listen = *ListenAddress(options.peer_listen, setup.self.peer_address),
+      .tls = *tls};
+  std::unique_ptr<Server> server(new Server(runtime, {sessions, tcp, *tls, *std::move(disk)},
+                                            machine, options.log, std::move(on_end)));
+  if (Status s = server->Replay(); !s.ok()) return s;
+  if (Status s = server->loop_.OpenNetwork(); !s.ok()) return s.Annotate("the address for servers");
+  const net::Address clients = *ListenAddress(options.client_listen, setup.self.client_address);
+  if (Status s = server->ports_.Open(runtime, clients, setup.cluster, tcp.self, *tls); !s.ok())
+    return s;
+  options.log(Severity::kInfo, TitleOf(setup.self) + " listens for servers at " +
+                                   ShortText(tcp.listen) + ", and for clients at " +
+                                   ShortText(clients));
+  return server;
+}
+
+Server::Server(net::Runtime& runtime, Opened opened, ServiceMachine& machine, Log log, OnEnd on_end)
+    : cluster_(opened.tcp.cluster),
+      log_(std::move(log)),
+      on_end_(std::move(on_end)),
+      machine_(machine),
+      tls_(std::move(opened.tls)),
+      disk_(std::move(opened.disk)),
+      transport_(runtime, opened.tcp),
+      sessions_(opened.sessions, machine, *disk_, transport_, *this, this),
+      loop_(runtime, transport_, sessions_),
+      ports_(*this, log_),
+      look_(runtime),
+      way_made_(runtime) {
+  loop_.WhenLogging([this](const std::string& line) { log_(Severity::kInfo, line); });
+  loop_.WhenWarning([this](const std::string& line) { log_(Severity::kWarning, line); });
+  loop_.WhenCastOut([this](const Status& why) {
+    const bool is_about_disk = why.code() == ErrorCode::kDamaged;
+    if (is_about_disk) disk_->Condemn(why);  // the others forget it when they restart [N1]
+    on_end_({why.code(), "the other servers refuse this one: " + why.message() +
+                             (is_about_disk ? ". Replace it by Join, with a new directory" : "")});
+  });
+  loop_.WhenRemoved([this] {
+    on_end_({ErrorCode::kNotFound,
+             "the cluster has removed this server. Its directory can be deleted"});
+  });
+  look_.SetAfter(kBetweenLooks, [this] { LookAround(); });
+}
+
+Status Server::Replay() {
+  disk_->Start(sessions_.node());
+  return sessions_.Start(net::Now(), ProgressOf("replaying the log", log_));
+}
+
+Instant Server::Loop::OnTurn(Instant now) {
+  if (sessions_.next_wakeup() <= now) sessions_.OnTime(now);
+  sessions_.Drain(now);
+  return sessions_.node().failed() ? kNever : sessions_.next_wakeup();
+}
+
+void Server::MakeWay(const std::function<void()>& then) {
+  if (!sessions_.IsLeading()) return then();
+  const ReplicaOptions& options = node().replica().options();
+  way_made_.SetAfter(2 * options.election_timeout_max, then);
+  // One more heartbeat lets its clients hear where to go.
+  loop_.HandOver(NodeId{}, [this, then, linger = options.heartbeat_interval](const auto& answer) {
+    way_made_.SetAfter(answer.state == ChangeState::kDone ? linger : Duration{}, then);
+  });
+}
+
+// Trouble is logged once it has lasted from one look to the next.
+void Server::LookAround() {
+  look_.SetAfter(kBetweenLooks, [this] { LookAround(); });
+  const NodeHealth health = node().status().health;
+  if (health.replies_differ_at && !std::exchange(is_difference_logged_, true))
+    log_(Severity::kError, ExplainDifferingReplies(*health.replies_differ_at));
+  if (std::exchange(trouble_, health.no_progress) != health.no_progress) {
+    is_trouble_logged_ = false;
+  } else if (!trouble_.empty() && !std::exchange(is_trouble_logged_, true)) {
+    log_(Severity::kWarning, "this server makes no progress: " + trouble_);
+  }
+  if (tls_ == nullptr || !tls_->HaveFilesChanged()) return;
+  const Status reloaded = tls_->Reload();
+  if (reloaded.ok()) return log_(Severity::kInfo, "the certificates were read again");
+  log_(Severity::kWarning, "the old certificates stay in use: " + reloaded.message());
+}
+
+void Server::OnRole() {
+  log_(Severity::kInfo, sessions_.IsLeading() ? "this server leads" : "this server leads no more");
+}
+
+void Server::OnSnapshotLost(const Status& why) {
+  log_(Severity::kWarning, "a snapshot failed, and will be tried again: " + why.message());
+}
+
+}  // namespace paxos::service

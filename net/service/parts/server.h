@@ -1,0 +1,102 @@
+// One server of a service on a loop: its disk, its two ports, the sessions and the state machine.
+// Service runs it on a thread of its own. A program that has a net::Runtime can run it there; it
+// must then catch MachineThrew, which comes out of the loop.
+#pragma once
+
+#include <functional>
+#include <memory>
+
+#include "net/node_loop.h"
+#include "net/service/options.h"
+#include "net/service/parts/client_ports.h"
+#include "net/service/parts/protocol.h"
+#include "net/service/parts/setup.h"
+#include "net/tls/tls.h"
+#include "paxos/session/service_machine.h"
+#include "storage/leveldb_storage.h"
+
+namespace paxos::service {
+
+class Server final : private ClientPortEvents, private SessionServerEvents, private NodeEvents {
+ public:
+  // Is told why the server cannot go on. It must not destroy the server.
+  using OnEnd = std::function<void(const Status& why)>;
+
+  // Opens the disk, replays the log and opens the ports. `runtime` and `machine` must outlive the
+  // server, and the loop must not run again once the server is destroyed. `options.log` is not
+  // null.
+  static Result<std::unique_ptr<Server>> Start(net::Runtime& runtime, const ServiceOptions& options,
+                                               const Setup& setup, ServiceMachine& machine,
+                                               OnEnd on_end);
+
+  [[nodiscard]] const Node& node() const { return sessions_.node(); }
+  // If it leads, another server takes over. `then` is called in any case, within a few seconds.
+  void MakeWay(const std::function<void()>& then);
+
+ private:
+  // Drains the sessions, which drain the node.
+  class Loop final : public net::NodeLoop {
+   public:
+    Loop(net::Runtime& runtime, net::TcpTransport& transport, SessionServer& sessions)
+        : NodeLoop(runtime, transport, sessions.node()), sessions_(sessions) {}
+    Instant OnTurn(Instant now) override;
+
+   private:
+    SessionServer& sessions_;
+  };
+  struct Opened {
+    SessionServerOptions sessions{};
+    net::TcpTransportOptions tcp{};
+    std::shared_ptr<net::Tls> tls{};
+    std::unique_ptr<storage::LevelDbStorage> disk{};
+  };
+
+  Server(net::Runtime& runtime, Opened opened, ServiceMachine& machine, Log log, OnEnd on_end);
+  Status Replay();
+  void LookAround();
+
+  // ---- what clients ask (server_requests.cc)
+  Status OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) override;
+  void OnClient(ConnectionId connection) override { ports_.Send({connection}, MembersNews()); }
+  [[nodiscard]] std::string EncodedMembers() const;
+  [[nodiscard]] std::string MembersNews() const;
+  void OnClientGone(ConnectionId connection) override { sessions_.OnDisconnect(connection); }
+  void OnAnswer(const Asker& asker, ServerAnswer answer) override;
+  void On(const Asker& asker, const Question& question);
+  void On(const Asker& asker, const StatusInquiry& inquiry);
+  void On(const Asker& asker, const MembersInquiry& inquiry);
+  void On(const Asker& asker, const MemberChange& change);
+  void On(const Asker& asker, const HandOverInquiry& inquiry);
+  void Tell(const Asker& asker, const ChangeAnswer& answer);
+  void Tell(const Asker& asker, std::string payload);
+
+  // ---- NodeEvents
+  void OnProposal(const Done& /*outcome*/, const std::optional<std::string>& /*reply*/) override {}
+  void OnRole() override;
+  void OnMembers() override { ports_.SendToAll(MembersNews()); }
+  void OnSnapshotLost(const Status& why) override;
+  void OnFailed(const Status& why) override { on_end_(why); }
+
+  const ClusterId cluster_;
+  const Log log_;
+  const OnEnd on_end_;
+  ServiceMachine& machine_;
+  const std::shared_ptr<net::Tls> tls_;
+  const std::unique_ptr<storage::LevelDbStorage> disk_;
+  net::TcpTransport transport_;
+  SessionServer sessions_;
+  Loop loop_;
+  ClientPorts ports_;
+  net::Timer look_;
+  net::Timer way_made_;
+  std::string trouble_;  // as of the last look
+  bool is_trouble_logged_ = false;
+  bool is_difference_logged_ = false;
+};
+
+// The certificates that `options` name, if they are those of this server; null if it names none.
+Result<std::shared_ptr<net::Tls>> LoadTlsOf(const ServiceOptions& options, const Setup& setup);
+// Whether the server may listen where it would.
+Status CheckAddresses(const ServiceOptions& options, const MemberInfo& self);
+
+}  // namespace paxos::service

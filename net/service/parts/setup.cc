@@ -1,0 +1,107 @@
+#include "net/service/parts/setup.h"
+
+#include <filesystem>
+#include <set>
+
+#include "net/service/parts/names.h"
+#include "storage/data_directory.h"
+#include "storage/seal.h"
+
+namespace paxos::service {
+namespace {
+
+constexpr const char* kSetupFile = "service";
+
+Status Invalid(std::string why) { return {ErrorCode::kInvalidArgument, std::move(why)}; }
+
+Status ExplainMissing(const std::string& directory) {
+  if (storage::ReadIdentity(directory)) {
+    return {ErrorCode::kDamaged,
+            directory +
+                " has no file `service`. If Init or Join was interrupted before the server first "
+                "ran, remove the directory and repeat that. Otherwise replace this server by Join"};
+  }
+  return {ErrorCode::kNotFound,
+          directory +
+              " is no data directory. A founder's first one is made by Init. If this server has "
+              "run before, see whether its disk is mounted; if the disk is lost, replace the "
+              "server by Join"};
+}
+
+}  // namespace
+
+std::string Setup::ClientAddressesOfOthers() const {
+  std::string list;
+  for (const MemberInfo& other : others) {
+    if (!other.client_address.empty()) list += (list.empty() ? "" : ",") + other.client_address;
+  }
+  return list;
+}
+
+Result<Setup> SetupOfFounder(const std::string& cluster, const std::string& self,
+                             const std::vector<std::string>& servers, std::uint32_t alpha) {
+  if (cluster.empty()) return Invalid("the cluster needs a name");
+  if (servers.empty() || servers.size() > kVotersMax)
+    return Invalid("a cluster has 1 to " + std::to_string(kVotersMax) + " servers; 3 are usual");
+  Setup setup{.cluster = ClusterIdOf(cluster), .alpha = alpha};
+  std::set<std::string> taken;
+  std::string names;
+  for (const std::string& text : servers) {
+    Result<MemberInfo> server = ParseServer(text);
+    if (!server) return server.error();
+    for (const std::string& word : {server->name, server->peer_address, server->client_address}) {
+      if (!taken.insert(word).second)
+        return Invalid("two servers have " + word + ": each needs its own name and addresses");
+    }
+    server->node = FounderIdOf(cluster, server->name);
+    setup.founders.push_back(server->node);
+    names += (names.empty() ? "" : ", ") + server->name;
+    if (server->name == self) {
+      setup.self = *server;
+    } else {
+      setup.others.push_back(*server);
+    }
+  }
+  if (setup.self.node != NodeId{}) return setup;
+  return Invalid("this server, \"" + self + "\", is not among the founders (" + names +
+                 "). List all of them, the same on each machine. A server that comes later uses "
+                 "Join");
+}
+
+Status MakeDirectory(const std::string& directory, const Setup& setup) {
+  std::error_code left_to_init;  // which says why it cannot make the directory
+  std::filesystem::path path = std::filesystem::absolute(directory, left_to_init);
+  if (!path.has_filename()) path = path.parent_path();
+  std::filesystem::create_directories(path.parent_path(), left_to_init);
+  const storage::Identity identity{setup.cluster, setup.self.node, setup.self.name};
+  Status made = setup.has_joined()
+                    ? storage::InitJoinerDirectory(directory, identity, setup.genesis(), GroupId{})
+                    : storage::InitDirectory(directory, identity, setup.genesis(), GroupId{});
+  if (!made.ok()) return made;
+  std::string sealed;
+  storage::SealTo(kSetupFile, setup, &sealed);
+  return ReplaceFile(directory, kSetupFile, sealed);
+}
+
+Result<Setup> ReadSetup(const std::string& directory) {
+  const std::string path = directory + "/" + kSetupFile;
+  const Result<std::string> sealed = storage::ReadFile(path);
+  if (!sealed && sealed.error().code() == ErrorCode::kNotFound) return ExplainMissing(directory);
+  if (!sealed) return sealed.error();
+  Result<Setup> setup = storage::Unseal<Setup>(kSetupFile, *sealed);
+  if (setup) return setup;
+  return setup.error().Annotate(path + " cannot be read, so replace this server by Join");
+}
+
+Status ReplaceFile(const std::string& directory, const std::string& name, std::string_view bytes) {
+  storage::FileSystem& files = storage::FileSystem::Posix();
+  const std::string path = directory + "/" + name;
+  const auto file = files.Create(path + ".new");
+  if (!file) return file.error();
+  if (Status s = (*file)->WriteAt(0, bytes); !s.ok()) return s;
+  if (Status s = (*file)->Sync(); !s.ok()) return s;
+  if (Status s = files.Rename(path + ".new", path); !s.ok()) return s;
+  return files.SyncDirectory(directory);
+}
+
+}  // namespace paxos::service

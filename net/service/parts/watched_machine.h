@@ -1,0 +1,83 @@
+// Stands between a node and the user's state machine, and says so when that blocks or throws. A
+// thread of its own looks, since a call that never returns could not report itself.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <memory>
+#include <mutex>
+#include <stdexcept>
+#include <string>
+#include <thread>
+
+#include "net/service/log.h"
+#include "paxos/session/service_machine.h"
+
+namespace paxos::service {
+
+// Takes the place of whatever the state machine threw, and says what to do.
+struct MachineThrew : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+class WatchedMachine final : public ServiceMachine {
+ public:
+  WatchedMachine(std::unique_ptr<ServiceMachine> machine, Log log);
+  ~WatchedMachine() override;
+
+  // From any thread: which function has been running for too long, and what to do. Empty if none.
+  [[nodiscard]] std::string Complaint() const;
+  // The node serves: from here on Restore has to be quick as well.
+  void OnStarted() { is_started_ = true; }
+
+  CallOutcome Apply(const CallContext& context, std::string_view call) override;
+  [[nodiscard]] std::string Answer(std::string_view question) const override;
+  [[nodiscard]] std::string Snapshot() const override;
+  Status Restore(std::string_view snapshot) override;
+  std::vector<LateReply> OnCancel(const CallContext& context, std::uint64_t target) override;
+  std::vector<LateReply> OnSessionsEnd(const ApplyContext& context,
+                                       const std::vector<SessionId>& ended) override;
+  std::vector<LateReply> OnSessionsExpire(const ApplyContext& context,
+                                          const std::vector<SessionId>& ended) override;
+  std::vector<LateReply> OnTick(const ApplyContext& context) override;
+
+  void BeforeCommand(const ApplyContext& context) override { machine_->BeforeCommand(context); }
+  [[nodiscard]] std::optional<LogTime> NextTickDue() const override {
+    return machine_->NextTickDue();
+  }
+  [[nodiscard]] bool IsRevoked(SessionId session) const override {
+    return machine_->IsRevoked(session);
+  }
+  [[nodiscard]] std::size_t WeightOf(SessionId session) const override {
+    return machine_->WeightOf(session);
+  }
+  [[nodiscard]] std::unique_ptr<SessionStateMachine> MakeEmpty() const override {
+    return machine_->MakeEmpty();
+  }
+  void Swap(SessionStateMachine& other) override { machine_->Swap(other); }
+
+ private:
+  // One of the user's functions, and what to do if it is slow or throws.
+  struct Function {
+    const char* name;
+    const char* if_slow;
+    const char* if_throwing;
+  };
+
+  template <class Body>
+  auto Run(const Function& function, const Body& body) const;
+  void Watch();
+
+  const std::unique_ptr<ServiceMachine> machine_;
+  const Log log_;
+  bool is_started_ = false;
+  mutable std::atomic<const Function*> running_{nullptr};
+  mutable std::atomic<std::uint64_t> runs_{0};
+  mutable std::mutex mutex_;
+  std::condition_variable wake_;
+  bool is_ending_ = false;
+  std::string complaint_;
+  std::thread watcher_;
+};
+
+}  // namespace paxos::service

@@ -1,0 +1,212 @@
+#include "net/service/service.h"
+
+#include <condition_variable>
+#include <csignal>
+#include <mutex>
+#include <thread>
+#include <utility>
+
+#include "net/service/parts/admission.h"
+#include "net/service/parts/server.h"
+#include "net/service/parts/watched_machine.h"
+
+namespace paxos::service {
+namespace {
+
+constexpr Duration kBetweenStatuses = std::chrono::milliseconds{100};
+
+ServiceOptions WithLog(ServiceOptions options) {
+  if (!options.log) options.log = [](Severity /*severity*/, const std::string& /*line*/) {};
+  return options;
+}
+
+Status CheckGiven(const ServiceOptions& options) {
+  if (!options.directory.empty()) return Status::Ok();
+  return {ErrorCode::kInvalidArgument, "ServiceOptions::directory must name the data directory"};
+}
+
+}  // namespace
+
+// A Server and the loop that it runs on.
+class Service::Thread {
+ public:
+  Thread(std::unique_ptr<ServiceMachine> machine, const Log& log)
+      : log_(log), machine_(std::move(machine), log) {}
+  ~Thread() {
+    const bool is_outside_its_state_machine = std::this_thread::get_id() != thread_.get_id();
+    PAXOS_CHECK("SERVICE", is_outside_its_state_machine);
+    Stop();
+    if (thread_.joinable()) thread_.join();
+  }
+  Thread(const Thread&) = delete;
+  Thread& operator=(const Thread&) = delete;
+
+  Status Start(const ServiceOptions& options, const Setup& setup) {
+    const LoopThread mark;  // for the replay
+    try {
+      auto server = Server::Start(*runtime_, options, setup, machine_,
+                                  [this](const Status& why) { End(why); });
+      if (!server) return server.error();
+      server_ = *std::move(server);
+    } catch (const MachineThrew& threw) {
+      return {ErrorCode::kInternal, threw.what()};
+    }
+    machine_.OnStarted();
+    if (options.stops_at_signals)
+      runtime_->OnSignals({SIGINT, SIGTERM}, [this](int /*signal*/) { MakeWay(); });
+    Publish();
+    thread_ = std::thread([this] { Run(); });
+    return Status::Ok();
+  }
+
+  void Stop() {
+    const std::lock_guard lock(mutex_);
+    if (runtime_) runtime_->Post([this] { MakeWay(); });
+  }
+
+  // None: it still runs after that time.
+  std::optional<Status> WaitFor(Duration time) {
+    std::unique_lock lock(mutex_);
+    has_ended_.wait_for(lock, time, [this] { return outcome_.has_value(); });
+    return outcome_;
+  }
+
+  NodeStatus status() const {
+    const std::lock_guard lock(mutex_);
+    NodeStatus status = status_;
+    if (std::string blocked = machine_.Complaint(); !blocked.empty())
+      status.health.no_progress = std::move(blocked);
+    return status;
+  }
+
+ private:
+  void Run() {
+    const LoopThread mark;
+    try {
+      runtime_->Run();
+    } catch (const MachineThrew& threw) {
+      End({ErrorCode::kInternal, threw.what()});
+    }
+    server_.reset();
+    publisher_.reset();
+    const std::lock_guard lock(mutex_);
+    runtime_.reset();  // which gives the signals back
+    outcome_ = why_;
+    status_.leader.reset();
+    status_.health.no_progress = why_.ok() ? "it was stopped" : why_.message();
+    status_.role = NodeRole::kFailed;
+    status_.failure = status_.health.no_progress;
+    has_ended_.notify_all();
+  }
+
+  void Publish() {
+    NodeStatus status = server_->node().status();
+    publisher_->SetAfter(kBetweenStatuses, [this] { Publish(); });
+    const std::lock_guard lock(mutex_);
+    status_ = std::move(status);
+  }
+
+  void MakeWay() {
+    if (!std::exchange(is_making_way_, true)) server_->MakeWay([this] { runtime_->Stop(); });
+  }
+
+  // The reason is logged, since the program may never call Wait.
+  void End(const Status& why) {
+    runtime_->Stop();
+    if (!why_.ok()) return;
+    why_ = why;
+    log_(why.code() == ErrorCode::kNotFound ? Severity::kInfo : Severity::kError,
+         "the service ends: " + why.message());
+  }
+
+  const Log log_;
+  WatchedMachine machine_;
+  std::optional<net::Runtime> runtime_{std::in_place};
+  std::optional<net::Timer> publisher_{std::in_place, *runtime_};
+  std::unique_ptr<Server> server_;
+  bool is_making_way_ = false;
+  Status why_;
+
+  mutable std::mutex mutex_;  // for the three below, and for the end of `runtime_`
+  std::condition_variable has_ended_;
+  NodeStatus status_;
+  std::optional<Status> outcome_;
+
+  std::thread thread_;
+};
+
+Status Service::Init(const ServiceOptions& options, const Founding& founding) {
+  if (Status given = CheckGiven(options); !given.ok()) return given;
+  return Found(options, founding);
+}
+
+Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options,
+                                                std::unique_ptr<ServiceMachine> machine) {
+  if (Status given = CheckGiven(options); !given.ok()) return given;
+  const Result<Setup> setup = ReadSetup(options.directory);
+  if (!setup) return setup.error();
+  return Start(WithLog(options), *setup, std::move(machine));
+}
+
+Result<std::unique_ptr<Service>> Service::Join(const ServiceOptions& options,
+                                               const Joining& joining,
+                                               std::unique_ptr<ServiceMachine> machine) {
+  if (Status given = CheckGiven(options); !given.ok()) return given;
+  const Result<Setup> setup = PrepareToJoin(options, joining);
+  if (!setup) return setup.error();
+  auto service = Start(WithLog(options), *setup, std::move(machine));
+  if (!service) return service;
+  if (Status added = (*service)->BecomeMember(*setup, WithLog(options).log); !added.ok())
+    return added;
+  return service;
+}
+
+Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options, const Setup& setup,
+                                                std::unique_ptr<ServiceMachine> machine) {
+  if (machine == nullptr) return Status(ErrorCode::kInvalidArgument, "the state machine is null");
+  std::unique_ptr<Service> service(new Service);
+  service->server_ = std::make_unique<Thread>(std::move(machine), options.log);
+  if (Status started = service->server_->Start(options, setup); !started.ok()) return started;
+  std::string servers = setup.self.client_address;
+  for (const std::string& more : {options.client_listen, setup.ClientAddressesOfOthers()})
+    if (!more.empty()) servers += "," + more;
+  const ClientOptions own{
+      .servers = servers, .tls = options.tls, .timeout = options.call_timeout, .log = options.log};
+  if (Status opened = service->Open(own, setup.cluster); !opened.ok()) return opened;
+  return service;
+}
+
+Status Service::BecomeMember(const Setup& setup, const Log& log) {
+  const Future<std::string> added = ChangeMembers(AddMember{setup.self});
+  while (!added.wait_for(kBetweenStatuses)) {
+    const std::optional<Status> end = server_->WaitFor(Duration{});
+    if (!end) continue;
+    Close();
+    static_cast<void>(added.get());
+    if (!end->ok()) return *end;
+    return {ErrorCode::kUnavailable, "the server was stopped before it had joined: Join it again"};
+  }
+  const Result<std::string> outcome = added.get();
+  if (!outcome) return outcome.error().Annotate("the server has not joined, and may Join again");
+  log(Severity::kInfo, *outcome);
+  return Status::Ok();
+}
+
+Service::Service() = default;
+
+// Its client goes first, since it needs a server to close its session.
+Service::~Service() { Close(); }
+
+NodeStatus Service::status() const { return server_->status(); }
+
+void Service::Stop() { server_->Stop(); }
+
+Status Service::Wait() {
+  if (IsLoopThread())
+    return {ErrorCode::kInvalidArgument, "Wait was called in a callback or in the state machine"};
+  std::optional<Status> outcome;
+  while (!outcome) outcome = server_->WaitFor(std::chrono::hours{1});
+  return *outcome;
+}
+
+}  // namespace paxos::service

@@ -1,0 +1,64 @@
+// One server of a replicated service: your state machine, its sessions, the TCP ports and the disk,
+// on a thread of their own. GUIDE.md begins with a whole program.
+//
+//   Service::Init({.directory = "data"}, {"shop", "a", {"a=...", "b=...", "c=..."}});    once
+//   auto service = Service::Start({.directory = "data"}, std::make_unique<Shop>());
+//   Result<std::string> reply = (*service)->Call("sell 1").get();
+//
+// A service is also a client of its cluster (client.h), so the program that runs it can call it on
+// any server, whichever leads. Any thread may call it. The state machine belongs to the service:
+// reach it only through Call and Ask.
+#pragma once
+
+#include <memory>
+
+#include "net/service/client.h"
+#include "net/service/options.h"
+#include "paxos/session/service_machine.h"
+
+namespace paxos::service {
+
+struct Setup;
+
+class Service final : public Client {
+ public:
+  // Makes the data directory of a founder, once. It is refused if another founder answers that this
+  // one has run before: a server that has lost its disk must come back by Join [N1].
+  static Status Init(const ServiceOptions& options, const Founding& founding);
+
+  // Returns once the log is replayed and the ports are open. `machine` is in its first state.
+  static Result<std::unique_ptr<Service>> Start(const ServiceOptions& options,
+                                                std::unique_ptr<ServiceMachine> machine);
+
+  // Makes the data directory of a new server, starts it, and has the cluster add it. Returns once
+  // it votes and the server that it replaces is removed. If it fails or is interrupted, call it
+  // again. From then on, Start will do.
+  static Result<std::unique_ptr<Service>> Join(const ServiceOptions& options,
+                                               const Joining& joining,
+                                               std::unique_ptr<ServiceMachine> machine);
+
+  // Stops it. Not from a callback or from the state machine.
+  ~Service() override;
+
+  // At most a tenth of a second old. It does not wait, also not for a state machine that hangs.
+  // Once the service has ended, for whatever reason, the role is kFailed.
+  [[nodiscard]] NodeStatus status() const;
+
+  // Asks it to end, and returns at once. A leader first hands over.
+  void Stop();
+  // Waits until it has ended, and its ports and its directory are free. Ok after Stop or a signal.
+  // kNotFound: the cluster has removed it. Any other error: it has failed. Both are logged too.
+  Status Wait();
+
+ private:
+  class Thread;
+
+  Service();
+  static Result<std::unique_ptr<Service>> Start(const ServiceOptions& options, const Setup& setup,
+                                                std::unique_ptr<ServiceMachine> machine);
+  Status BecomeMember(const Setup& setup, const Log& log);
+
+  std::unique_ptr<Thread> server_;
+};
+
+}  // namespace paxos::service

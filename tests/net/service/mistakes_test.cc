@@ -1,0 +1,113 @@
+// What a service says about the mistakes of the program that embeds it.
+#include <atomic>
+#include <fstream>
+#include <future>
+#include <stdexcept>
+
+#include "tests/net/service/cluster.h"
+
+namespace paxos::service::mistakes_test {
+namespace {
+
+using ServiceMistakesTest = ServiceCluster;
+
+TEST_F(ServiceMistakesTest, AnApplyThatBlocksIsNamedWhileItBlocks) {
+  std::promise<void> release;
+  other_ = [released = release.get_future().share()](std::string_view /*call*/) {
+    released.wait();
+    return "late";
+  };
+  Found("a");
+  const Future<std::string> reply = services_['a']->Call("block");
+  EXPECT_TRUE(lines_.Await("Apply has been running for"));
+  EXPECT_TRUE(Says(services_['a']->status().health.no_progress, "It must not sleep"));
+  release.set_value();
+  EXPECT_EQ(*reply.get(), "late");
+}
+
+TEST_F(ServiceMistakesTest, AnApplyThatRepliesDifferentlyOnEachServerIsNamed) {
+  other_ = [count = std::make_shared<std::atomic<int>>()](std::string_view /*call*/) {
+    return std::to_string(++*count);
+  };
+  Found("abc");
+  AwaitMembersLevel();
+  for (int i = 0; i < 64; ++i) ASSERT_TRUE(services_['a']->Call("draw").get());
+  EXPECT_TRUE(lines_.Await("Apply must be deterministic"));
+}
+
+TEST_F(ServiceMistakesTest, AnApplyThatThrowsEndsTheServiceAndAMendedOneGoesOn) {
+  other_ = [](std::string_view /*call*/) -> std::string { throw std::runtime_error("no number"); };
+  Found("a");
+  EXPECT_TRUE(Says(MessageOf(services_['a']->Ask("bad").get()), "Answer threw \"no number\""));
+  EXPECT_EQ(*services_['a']->Call("add").get(), "1");
+  const auto client = ClientOf('a');
+  const Future<std::string> reply = client->Call("bad");
+  EXPECT_TRUE(Says(services_['a']->Wait().message(), "Apply threw \"no number\". The command is"));
+  EXPECT_TRUE(lines_.Await("the service ends: the state machine's Apply threw"));
+  EXPECT_EQ(services_['a']->status().role, NodeRole::kFailed);
+  other_ = [](std::string_view /*call*/) { return "refused"; };
+  Start('a');
+  EXPECT_EQ(*reply.get(), "refused");
+}
+
+TEST_F(ServiceMistakesTest, AnErrorThatNobodyReadsIsLogged) {
+  const std::string too_large(1 << 20, 'x');
+  EXPECT_FALSE(ClientOf('a')->Call(too_large).get());
+  EXPECT_EQ(lines_.text(), "");
+  static_cast<void>(ClientOf('a')->Call(too_large));
+  EXPECT_TRUE(Says(lines_.text(), "its Future was dropped unread"));
+}
+
+TEST_F(ServiceMistakesTest, AWaitInACallbackIsRefused) {
+  Found("a");
+  Service& a = *services_['a'];
+  std::promise<std::string> inner;
+  a.Call("add", [&](const auto& /*reply*/) { inner.set_value(MessageOf(a.Call("add").get())); });
+  EXPECT_TRUE(Says(inner.get_future().get(), "pass a callback to the call instead"));
+}
+
+TEST_F(ServiceMistakesTest, WrongFoundersAreRefused) {
+  const auto init = [&](const Founding& founding) {
+    return Service::Init(OptionsOf('a'), founding).message();
+  };
+  EXPECT_TRUE(Says(init(FoundingOf('a', "bc")), "\"a\", is not among the founders (b, c)"));
+  EXPECT_TRUE(Says(init(FoundingOf('a', "aa")), "two servers have a"));
+  EXPECT_TRUE(Says(init(FoundingOf('a', "")), "a cluster has 1 to 63 servers"));
+  EXPECT_TRUE(Says(init({"", "a", {Server('a')}}), "the cluster needs a name"));
+  for (const char* server : {"a", "=127.0.0.1:1,127.0.0.1:2", "a=127.0.0.1:1", "a=127.0.0.1,x"})
+    EXPECT_TRUE(Says(init({"tally", "a", {server}}), "Write NAME=")) << server;
+  EXPECT_EQ(init(FoundingOf('a', "a")), "");
+  EXPECT_TRUE(Says(init(FoundingOf('a', "a")), "is a data directory already"));
+}
+
+TEST_F(ServiceMistakesTest, N1_AFounderGetsNoSecondDisk) {
+  Found("abc");
+  AwaitMembersLevel();
+  services_.erase('c');
+  Status again;
+  for (int i = 0; again.ok() && i < 100; ++i) {  // a busy machine may answer too late
+    ServiceOptions options = OptionsOf('c');
+    options.directory += std::to_string(i);
+    again = Service::Init(options, FoundingOf('c', "abc"));
+  }
+  EXPECT_TRUE(Says(again.message(), "bring the server back by Join, in place of c"));
+}
+
+TEST_F(ServiceMistakesTest, AStartSaysWhatIsWrongWithItsDirectoryOrAddresses) {
+  const auto start = [](const ServiceOptions& options) {
+    return MessageOf(Service::Start(options, std::make_unique<Tally>()));
+  };
+  ServiceOptions options = OptionsOf('a');
+  EXPECT_TRUE(Says(start({}), "must name the data directory"));
+  EXPECT_TRUE(Says(start(options), "A founder's first one is made by Init"));
+  Found("a");
+  EXPECT_TRUE(Says(start(options), "in use"));
+  services_.clear();
+  options.client_listen = "0.0.0.0:7201";
+  EXPECT_TRUE(Says(start(options), "Set ServiceOptions::tls, or set trusts_network"));
+  std::ofstream(options.directory + "/service", std::ios::app) << "x";
+  EXPECT_TRUE(Says(start(options), "service cannot be read"));
+}
+
+}  // namespace
+}  // namespace paxos::service::mistakes_test
