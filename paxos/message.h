@@ -181,7 +181,8 @@ struct Dismissed {
   friend bool operator==(const Dismissed&, const Dismissed&) = default;
 };
 
-// The members of the sender's newest configuration, on each new link once members have changed.
+// The members of the sender's newest configuration, without learners. It is sent on each new link
+// once members have changed.
 struct MemberList {
   static constexpr const char* kName = "MemberList";
   std::uint64_t version = 0;

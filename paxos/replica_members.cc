@@ -21,6 +21,14 @@ MemberChange WithBothAddresses(MemberChange change, const Configuration& known) 
   return change;
 }
 
+// [N1] A learner may never have started. Without it, a disk is as well watched as before it came.
+std::vector<NodeId> WhomToMeet(const Configuration& configuration) {
+  std::vector<NodeId> nodes;
+  for (const MemberInfo& member : configuration.members)
+    if (member.role != MemberRole::kLearner) nodes.push_back(member.node);
+  return nodes;
+}
+
 }  // namespace
 
 // ---- who is talked to -----------------------------------------------------------------------
@@ -60,7 +68,7 @@ void Replica::OnPeerVersion(std::uint64_t version) { introductions_.OnVersion(ve
 void Replica::ListMembersTo(NodeId peer) {
   const std::uint64_t version = configurations().newest().version;
   if (version == 0 || is_removed_ || !everyone().Lists(peer)) return;
-  Send(peer, MemberList{version, everyone().voters()});
+  Send(peer, MemberList{version, WhomToMeet(configurations().newest())});
 }
 
 void Replica::On(NodeId /*from*/, const MemberList& message) {
@@ -68,7 +76,8 @@ void Replica::On(NodeId /*from*/, const MemberList& message) {
 }
 
 void Replica::OnMembersReplayed() {
-  introductions_ = Introductions(options_, everyone(), configurations().newest().version);
+  const Configuration& newest = configurations().newest();
+  introductions_ = Introductions(options_, Membership(WhomToMeet(newest)), newest.version);
   is_removed_ = configurations().WasRemoved(options_.self);
 }
 

@@ -127,14 +127,14 @@ PersistSeq Cluster::RememberedBy(NodeId peer, NodeId node) const {
 }
 
 // A node waits for the members that its old disk names, or for those of a newer configuration that
-// a peer lists. In each of these, one must remember more or know of a still newer one. Nobody
-// remembers a node that was removed.
+// a peer lists, but for no learner. In each of these, one must remember more or know of a still
+// newer one. Nobody remembers a node that was removed.
 bool Cluster::CanBeFoundOut(NodeId node, const DiskImage& old) const {
   if (Remembered(node) <= old.persisted() || members().WasRemoved(node)) return false;
   const std::uint64_t known = members().KnownAt(old.chosen_prefix()).number();
   return std::ranges::all_of(members().versions(), [&](const MemberLog::Version& version) {
     const auto stops_it = [&](const MemberInfo& peer) {
-      if (!IsReachable(node, peer.node)) return false;
+      if (peer.role == MemberRole::kLearner || !IsReachable(node, peer.node)) return false;
       return RememberedBy(peer.node, node) > old.persisted() ||
              replica(peer.node)->configurations().newest().version > version.number();
     };

@@ -250,6 +250,15 @@ TEST_F(ReplicaMembersTest, N1_WaitsToMeetTheNewestMembersThatAPeerLists) {
   EXPECT_TRUE(Sent<Promise>(n2));
 }
 
+TEST_F(ReplicaMembersTest, N1_DoesNotWaitToMeetALearner) {
+  const MemberInfo learner{.node = n4, .role = MemberRole::kLearner};
+  const Configuration added = Version(1, {Voter(n1), Voter(n2), Voter(n3), learner});
+  Start(n1, {E(B(1, 3), {ConfigurationCommand(added)})}, 1s);
+  for (const NodeId peer : {n2, n3}) replica_->OnLinkUp(now_, peer);
+  Hear(n2, Prepare{B(2, 2)});
+  EXPECT_TRUE(Sent<Promise>(n2));
+}
+
 TEST_F(ReplicaMembersTest, N1_AListDoesNotEndTheWaitForAStillNewerOne) {
   Start(n1, {}, 1s);
   replica_->OnPeerVersion(2);
