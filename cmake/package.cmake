@@ -57,6 +57,13 @@ install(FILES
 install(EXPORT quorate NAMESPACE quorate:: FILE quorate-targets.cmake
   DESTINATION ${package_folder} COMPONENT devel)
 
+# ---- the contract of a storage -------------------------------------------------------------------
+
+# It is all in headers, and needs only the component paxos. Whoever uses it brings GoogleTest.
+install(DIRECTORY storage/contract DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/quorate/storage COMPONENT devel
+  PATTERN README.md EXCLUDE)
+install(FILES storage/post.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/quorate/storage COMPONENT devel)
+
 # ---- licence, examples and service, where Debian has them ----------------------------------------
 
 set(doc_folder ${CMAKE_INSTALL_DATAROOTDIR}/doc)
@@ -65,8 +72,14 @@ install(FILES
   cmake/examples/CMakeLists.txt tests/embed/embed.cc tests/embed/sessions.cc tests/embed/members.cc
   sim/examples/bank.cc
   DESTINATION ${doc_folder}/libquorate-dev/examples COMPONENT devel)
-install(DIRECTORY net/service/examples DESTINATION ${doc_folder}/libquorate-dev COMPONENT devel)
-install(FILES net/service/GUIDE.md DESTINATION ${doc_folder}/libquorate-dev COMPONENT devel)
+install(DIRECTORY net/service/examples/ storage/examples/
+  DESTINATION ${doc_folder}/libquorate-dev/examples COMPONENT devel)
+# The pages for embedders keep their places, so that their links to each other work.
+foreach(page IN ITEMS README.md net/service/GUIDE.md net/service/README.md sim/README.md sim/machine/README.md
+    paxos/README.md paxos/members/README.md storage/README.md storage/contract/README.md)
+  get_filename_component(place ${doc_folder}/libquorate-dev/${page} DIRECTORY)
+  install(FILES ${page} DESTINATION ${place} COMPONENT devel)
+endforeach()
 if(QUORATE_PROGRAMS)
   install(FILES LICENSE DESTINATION ${doc_folder}/quorate-lockd RENAME copyright COMPONENT lockd)
   install(FILES deploy/systemd/lockd.service deploy/systemd/lockd-user.service

@@ -262,6 +262,12 @@ add_test(NAME EmbedTest.WhatReleasesDeclaredIsThere
 set_tests_properties(EmbedTest.AgainstTheInstalledPackage EmbedTest.WhatReleasesDeclaredIsThere PROPERTIES
   LABELS install FIXTURES_REQUIRED installed ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}")
 
+foreach(wanted IN ITEMS paxos storage,net service,sim)
+  add_test(NAME EmbedTest.ConfiguresWith/${wanted} COMMAND ${CMAKE_COMMAND} -S ${PROJECT_SOURCE_DIR}
+    -B ${CMAKE_CURRENT_BINARY_DIR}/components/${wanted} -DQUORATE_COMPONENTS=${wanted} -DQUORATE_UNITY=OFF)
+  set_tests_properties(EmbedTest.ConfiguresWith/${wanted} PROPERTIES LABELS install)
+endforeach()
+
 find_program(DPKG_DEB dpkg-deb)
 if(DPKG_DEB AND QUORATE_PROGRAMS)
   add_test(NAME EmbedTest.AgainstTheDebianPackages
