@@ -81,6 +81,8 @@ class Workload {
   [[nodiscard]] virtual AuditedMachine audited() const { return {}; }
   // What its newest program understands [U1].
   [[nodiscard]] virtual std::uint32_t MachineLevel() const { return 1; }
+  // Whether upgrades may raise the log to machine level 2 even if MachineLevel is 1.
+  [[nodiscard]] virtual bool TakesHigherLevel() const { return true; }
   // What the greeting comes to, as the node understands it: kDamaged says that its disk is not the
   // one it was, kUnavailable that the hello was older than what the peer had heard meanwhile.
   [[nodiscard]] virtual Status Greet(const Greeting& greeting) const;

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <exception>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "paxos/check.h"
-#include "sim/audit/mistakes.h"
 #include "sim/judges/violation.h"
 
 namespace paxos::sim {
@@ -80,6 +80,16 @@ void AwaitStandstill(Cluster& cluster, const Swarm& swarm) {
   PAXOS_CHECK("INV-24", cluster.Leader() == nullptr || !cluster.MustStandStill());
 }
 
+// What the audit and the workload could not trace to a function.
+Violation ViolationOfStray(const std::exception& error) {
+  return {
+      "EXCEPTION",
+      std::string("an exception ends the run: ") + error.what() +
+          "\n  It may come from the state machine, the workload or Quorate. To see which, run the"
+          "\n  replay command in gdb, after `catch throw`.",
+      {}};
+}
+
 }  // namespace
 
 RunReport Simulate(const Swarm& swarm, Workload& workload,
@@ -110,8 +120,8 @@ RunReport Simulate(const Swarm& swarm, Workload& workload,
   } catch (Violation& violation) {
     report.violation = std::move(violation);
   } catch (const std::exception& error) {
-    const std::string what = EvidenceLine("it, or the workload", error.what());
-    report.violation = ViolationOf({Mistake::kThrows, what});
+    if (!workload.audited().make) throw;
+    report.violation = ViolationOfStray(error);
   }
   if (report.violation) report.violation->at = cluster.now();
   report.hash = trace.hash();

@@ -26,7 +26,8 @@ struct RunReport {
   std::optional<Violation> violation{};
 };
 
-// Runs `swarm` under `workload`, which must be fresh.
+// Runs `swarm` under `workload`, which must be fresh. An exception goes on to the caller; only with
+// Workload::audited is a std::exception reported as a violation.
 RunReport Simulate(const Swarm& swarm, Workload& workload,
                    const std::vector<Spectator*>& spectators = {});
 

@@ -31,6 +31,8 @@ void MachineAudit::CatchUp() {
   if (!trial_) trial_.emplace(machine_, restores_, seed_);
   while (replies_.size() < log_.last_index().value()) {
     const CommandIndex index{replies_.size() + 1};
+    Random random(Mix(seed_, index.value()));
+    questions_.push_back(machine_.draw_question ? machine_.draw_question(random) : "");
     if (const std::optional<Flaw> flaw = Try(*trial_, index)) {
       const bool is_chance = flaw->mistake != Mistake::kThrows && !ShowsAgain(*flaw, index);
       throw ViolationOf({is_chance ? Mistake::kNotDeterministic : flaw->mistake,
@@ -42,7 +44,7 @@ void MachineAudit::CatchUp() {
 
 std::optional<Flaw> MachineAudit::Try(MachineTrial& trial, CommandIndex index) const {
   try {
-    return trial.Take(ContextOf(index), log_.Find(index).command());
+    return trial.Take(ContextOf(index), log_.Find(index).command(), questions_[index.value() - 1]);
   } catch (Violation& failed_check) {
     failed_check.what += CommandLine(index);
     throw;

@@ -47,6 +47,7 @@ class MachineAudit final : public Observer {
   const std::uint64_t seed_;
   std::optional<MachineTrial> trial_;
   std::vector<Applied> replies_;             // the trial's or the first node's; index 1 first
+  std::vector<std::string> questions_;       // that the trial asks after each command
   std::map<NodeId, CommandIndex> restored_;  // in this life of the process
   CommandIndex tried_snapshot_{};
 };

@@ -1,12 +1,13 @@
 // What the audit (audit.h) needs to know of a workload's state machine. Only `make` is needed.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "paxos/random.h"
 #include "paxos/state_machine.h"
 
 namespace paxos::sim {
@@ -26,10 +27,14 @@ struct AuditedMachine {
   // The part of the snapshot that is shown. Unset: all of it.
   std::function<std::string(const StateMachine&)> shown_state{};
 
-  // For a machine that answers questions: the answer to the question that `draw` stands for, and
-  // both in words.
-  std::function<std::string(const StateMachine&, std::uint64_t draw)> answer{};
-  std::function<std::string(std::uint64_t draw, std::string_view answer)> text_of_answer{};
+  // For a machine with timers: when it wants its next tick.
+  std::function<std::optional<LogTime>(const StateMachine&)> next_tick_due{};
+
+  // For a machine that answers questions, all three: a question, which is drawn once for each
+  // command, the answer to it, and both in words.
+  std::function<std::string(Random&)> draw_question{};
+  std::function<std::string(const StateMachine&, std::string_view question)> answer{};
+  std::function<std::string(std::string_view question, std::string_view answer)> text_of_answer{};
 };
 
 }  // namespace paxos::sim

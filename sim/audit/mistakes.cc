@@ -18,7 +18,7 @@ struct Wording {
 };
 
 // In the order of Mistake.
-constexpr std::array<Wording, 11> kWordings = {{
+constexpr std::array<Wording, 12> kWordings = {{
     {"NOT-DETERMINISTIC",
      "the state machine is not deterministic: two copies got the same calls, and differ.",
      "Apply, Answer and Snapshot may depend only on the state and on their arguments. Look for\n"
@@ -28,9 +28,8 @@ constexpr std::array<Wording, 11> kWordings = {{
      "below may say DIFFERS, fail at another call, or not fail."},
     {"SNAPSHOT",
      "Snapshot leaves something out: a machine that was restored from it behaves differently.",
-     "Let Snapshot write every field that Apply or Answer reads, and Restore read it back. "
-     "Restore\n"
-     "must also rebuild what is derived from them: counters, indexes and caches."},
+     "Let Snapshot write every field that Apply, Answer or NextTickDue reads, and Restore read it\n"
+     "back. Restore must also rebuild what is derived from them: counters, indexes and caches."},
     {"SNAPSHOT", "a machine that was restored from a snapshot gives another snapshot.",
      "Let Restore read all that Snapshot writes. Equal states must give equal bytes, so do not\n"
      "write an unordered container in its own order: use std::map, or sort first."},
@@ -52,6 +51,8 @@ constexpr std::array<Wording, 11> kWordings = {{
      "throws would end every node again at each start. Reply with an error. If no client of yours\n"
      "can do this, set damaged_percent to 0."},
     {"CHECK", "your check of the state machine fails.", ""},
+    {"TEST-THROWS", "a function of your test throws an exception.",
+     "Mend that function, or what it calls. A check says with Expect that a rule is broken."},
     {"INV-9", "after the same commands, a node's state machine differs from another one.",
      "If it was restored, look for state that Snapshot leaves out or Restore does not replace.\n"
      "Otherwise Apply is not deterministic: look for clocks, random numbers, unordered containers\n"
@@ -84,6 +85,8 @@ std::string TextOfException() {
     throw;
   } catch (const std::exception& error) {
     return error.what();
+  } catch (const Violation& failed_check) {
+    return failed_check.what;
   } catch (...) {
     return "(no std::exception)";
   }

@@ -19,6 +19,7 @@ enum class Mistake : std::uint8_t {
   kThrows,
   kThrowsAtDamage,
   kBreaksOwnRule,
+  kTestThrows,
   // Between nodes, where the cause is not known.
   kNodesDiffer,
   kRestoredNodeDiffers,
@@ -35,7 +36,7 @@ struct Flaw {
 std::string EvidenceLine(std::string_view label, std::string_view text);
 // Of `state`, the bytes around the first place at which `other` differs.
 std::string WhereItDiffers(std::string_view state, std::string_view other);
-// What the exception that is being handled says.
+// What the exception that is being handled says. It may be a Violation.
 std::string TextOfException();
 
 Violation ViolationOf(const Flaw& flaw);

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/codec/text_writer.h"
 #include "paxos/random.h"
 
 namespace paxos::sim {
@@ -34,7 +35,8 @@ std::optional<Flaw> MachineTrial::Guarded(Act act) {
   }
 }
 
-std::optional<Flaw> MachineTrial::Take(const ApplyContext& context, std::string_view command) {
+std::optional<Flaw> MachineTrial::Take(const ApplyContext& context, std::string_view command,
+                                       std::string_view question) {
   std::vector<Copy*> copies{&twin_};
   if (restored_.machine) copies.push_back(&restored_);
   if (!is_reused_resting_) copies.push_back(&reused_);
@@ -44,10 +46,10 @@ std::optional<Flaw> MachineTrial::Take(const ApplyContext& context, std::string_
     for (Copy* copy : copies) CompareReplies(*copy, context, command);
     if (machine_.answer) {
       function_ = "Answer";
-      const std::uint64_t draw = Mix(seed_, context.index.value());
-      answer_ = machine_.answer(*plain_, draw);
-      for (const Copy* copy : copies) CompareAnswers(*copy, draw);
+      answer_ = machine_.answer(*plain_, question);
+      for (const Copy* copy : copies) CompareAnswers(*copy, question);
     }
+    for (const Copy* copy : copies) CompareTicks(*copy);
     if (context.index == round_end_) EndRound();
   });
 }
@@ -61,11 +63,21 @@ void MachineTrial::CompareReplies(Copy& copy, const ApplyContext& context,
                  EvidenceLine(copy.name, "replies " + machine_.text_of_replies(replies))};
 }
 
-void MachineTrial::CompareAnswers(const Copy& copy, std::uint64_t draw) {
-  const std::string answer = machine_.answer(*copy.machine, draw);
+void MachineTrial::CompareAnswers(const Copy& copy, std::string_view question) {
+  const std::string answer = machine_.answer(*copy.machine, question);
   if (answer == answer_) return;
-  throw Flaw{copy.mistake, EvidenceLine(kPlainCopy, machine_.text_of_answer(draw, answer_)) +
-                               EvidenceLine(copy.name, machine_.text_of_answer(draw, answer))};
+  throw Flaw{copy.mistake, EvidenceLine(kPlainCopy, machine_.text_of_answer(question, answer_)) +
+                               EvidenceLine(copy.name, machine_.text_of_answer(question, answer))};
+}
+
+void MachineTrial::CompareTicks(const Copy& copy) {
+  if (!machine_.next_tick_due) return;
+  function_ = "NextTickDue";
+  const std::optional<LogTime> wanted = machine_.next_tick_due(*plain_);
+  const std::optional<LogTime> found = machine_.next_tick_due(*copy.machine);
+  if (found == wanted) return;
+  throw Flaw{copy.mistake, EvidenceLine(kPlainCopy, "NextTickDue returns " + ToText(wanted)) +
+                               EvidenceLine(copy.name, "NextTickDue returns " + ToText(found))};
 }
 
 // ---- snapshots ------------------------------------------------------------------------------
@@ -84,6 +96,7 @@ void MachineTrial::EndRound() {
   Restore(*fresh.machine, snapshot);
   CompareStates(fresh, *plain_, snapshot);
   restored_.machine = std::move(fresh.machine);
+  CompareTicks(restored_);
   is_reused_resting_ = !is_reused_resting_;
   if (!is_reused_resting_) RestoreReused(snapshot);
 }
@@ -99,6 +112,7 @@ void MachineTrial::RestoreReused(const std::string& snapshot) {
   Restore(other ? *other : *reused_.machine, snapshot);
   if (other) reused_.machine->Swap(*other);
   CompareStates(reused_, *plain_, snapshot);
+  CompareTicks(reused_);
 }
 
 std::optional<Flaw> MachineTrial::TrySnapshot(const std::string& snapshot) {

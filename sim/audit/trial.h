@@ -6,7 +6,8 @@
 //   reused     rests for a round, and then restores an empty machine's snapshot and plain's: it
 //              differs if Restore leaves something of the state before
 //
-// Replies and answers are compared after each command, and snapshots at the end of each round.
+// Replies, answers and the time of the next tick are compared after each command, and snapshots at
+// the end of each round.
 // Rounds grow with the log, so all their snapshots together cost a small multiple of the last one.
 #pragma once
 
@@ -25,11 +26,13 @@ enum class Restores : std::uint8_t { kNever, kInRounds };
 
 class MachineTrial {
  public:
-  // `machine` must outlive it. The same seed gives the same rounds and questions.
+  // `machine` must outlive it. The same seed gives the same rounds.
   MachineTrial(const AuditedMachine& machine, Restores restores, std::uint64_t seed);
 
   // Commands come in the order of their indexes, from 1 on. After a flaw the trial is over.
-  [[nodiscard]] std::optional<Flaw> Take(const ApplyContext& context, std::string_view command);
+  // `question` is asked after the command, if the machine answers questions.
+  [[nodiscard]] std::optional<Flaw> Take(const ApplyContext& context, std::string_view command,
+                                         std::string_view question);
   // Restores a snapshot that a node took, in a new machine.
   [[nodiscard]] std::optional<Flaw> TrySnapshot(const std::string& snapshot);
   // Of the last command.
@@ -45,7 +48,8 @@ class MachineTrial {
   template <class Act>
   std::optional<Flaw> Guarded(Act act);
   void CompareReplies(Copy& copy, const ApplyContext& context, std::string_view command);
-  void CompareAnswers(const Copy& copy, std::uint64_t draw);
+  void CompareAnswers(const Copy& copy, std::string_view question);
+  void CompareTicks(const Copy& copy);
   void EndRound();
   void RestoreReused(const std::string& snapshot);
   void Restore(StateMachine& machine, const std::string& snapshot);

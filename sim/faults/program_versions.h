@@ -23,7 +23,7 @@ inline bool HasUpgrades(const Swarm& swarm) {
 }
 
 // Nodes begin with old programs, and mostly come back with newer ones. Sometimes an operator goes
-// back to an older one. A workload may have more machine levels than kNewestProgram.
+// back to an older one. A workload may have more or fewer machine levels than kNewestProgram.
 inline Levels DrawProgram(const Chance& chance, NodeId node, std::uint64_t life,
                           const Levels& newest) {
   Random random = chance.Of(Subject::kProgram, node.value(), life);
@@ -31,7 +31,8 @@ inline Levels DrawProgram(const Chance& chance, NodeId node, std::uint64_t life,
   std::uint32_t core = newest.core;
   if (!random.Chance(quarters, 4))
     core = core > 2 ? static_cast<std::uint32_t>(random.Between(1, core - 1)) : 1;
-  if (random.Chance(quarters, 4)) return {.core = core, .machine = newest.machine};
+  if (newest.machine == 1 || random.Chance(quarters, 4))
+    return {.core = core, .machine = newest.machine};
   return {.core = core,
           .machine = static_cast<std::uint32_t>(random.Between(1, newest.machine - 1))};
 }

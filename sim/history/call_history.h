@@ -8,6 +8,10 @@
 // The question got no answer. Bytes that are not printable ASCII are written as "asked_hex" and
 // "told_hex". A call may have a "context":
 // {"index":7,"log_time":900,"session":3,"seq":1,"level":1}.
+//
+// If the state also changed through something else than these calls, such as a tick or the end of a
+// session, the head must say so, in any words: "beyond_calls":"leases expire". A history for which
+// no order is found is then unknown, and not refuted.
 #pragma once
 
 #include <cstdint>

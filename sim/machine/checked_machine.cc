@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "sim/audit/mistakes.h"
 #include "sim/replay/delta_debugging.h"
 
 namespace paxos::sim {
@@ -32,7 +33,13 @@ CallOutcome CheckedMachine::Apply(const CallContext& context, std::string_view p
   CallOutcome outcome = after_->Apply(context, payload);
   calls_.push_back({context, std::string(payload), outcome.reply});
   const std::string reply = outcome.reply.value_or("");
-  if (check_) check_({context, payload, reply, outcome, *before_, *after_, broken_rule_});
+  try {
+    if (check_) check_({context, payload, reply, outcome, *before_, *after_, broken_rule_});
+  } catch (...) {
+    throw ViolationOf({Mistake::kTestThrows,
+                       EvidenceLine("your check throws", TextOfException()) +
+                           EvidenceLine("at the call", words_.Of(Payload::kCall, payload))});
+  }
   before_->Apply(context, payload);
   return outcome;
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sim/machine/machine.h"
+#include "sim/machine/words.h"
 
 namespace paxos::sim {
 
@@ -20,7 +21,7 @@ struct MadeCall {
 class CheckedMachine final : public SessionStateMachine {
  public:
   explicit CheckedMachine(const MachineTest<>& test)
-      : check_(test.check), before_(test.make()), after_(test.make()) {}
+      : check_(test.check), words_(test), before_(test.make()), after_(test.make()) {}
 
   [[nodiscard]] const ServiceMachine& machine() const { return *after_; }
   [[nodiscard]] const std::vector<MadeCall>& calls() const { return calls_; }
@@ -43,6 +44,7 @@ class CheckedMachine final : public SessionStateMachine {
 
  private:
   decltype(MachineTest<>::check) check_;
+  MachineWords words_;
   std::unique_ptr<ServiceMachine> before_;
   std::unique_ptr<ServiceMachine> after_;
   std::vector<MadeCall> calls_;

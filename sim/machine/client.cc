@@ -7,6 +7,9 @@
 namespace paxos::sim {
 namespace {
 
+// As the client of net/service has it.
+constexpr std::size_t kServicePayloadBytesMax = std::size_t{128} << 10;
+
 // A call that waits may wait for ever, so this is all that can be asked for it.
 bool SaysThatItWaits(const SessionAnswer& answer) {
   return std::holds_alternative<CallWaits>(answer) ||
@@ -25,7 +28,7 @@ MachineClient::MachineClient(Cluster& cluster, ClientId id, const Shared& shared
 void MachineClient::OnStart(std::uint64_t seed) {
   SessionClientOptions options = shared_.load.client;
   options.seed = seed;
-  client_.emplace(options, CalledService{});
+  client_.emplace(options, CalledService{.payload_bytes_max = kServicePayloadBytesMax});
 }
 
 void MachineClient::OnDeath() {

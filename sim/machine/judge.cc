@@ -19,7 +19,7 @@ MachineJudge::Ticket MachineJudge::OnAsked(ClientId client, Exchange::Kind kind,
                                            std::string payload) {
   const Ticket ticket = fates_.size();
   fates_.emplace_back();
-  if (kind == Exchange::Kind::kQuestion) answers_[ticket] = {machine_.machine().Answer(payload)};
+  if (kind == Exchange::Kind::kQuestion) answers_[ticket] = {AnswerTo(payload)};
   history_->exchanges.push_back({kind, client.value(), std::move(payload), cluster_->now()});
   return ticket;
 }
@@ -80,7 +80,7 @@ void MachineJudge::OnApply(NodeId /*node*/, const ApplyContext& context,
   }
   for (const SessionReply& late : applied.session_replies) OnLateReply(late);
   for (auto& [question, possible] : answers_)
-    possible.insert(machine_.machine().Answer(history_->exchanges[question].asked));
+    possible.insert(AnswerTo(history_->exchanges[question].asked));
 }
 
 void MachineJudge::OnCallMade(const MadeCall& call) {
@@ -126,6 +126,16 @@ void MachineJudge::KeepReply(Ticket call, const std::string& reply) {
 
 // ---- the user's mistakes --------------------------------------------------------------------
 
+std::string MachineJudge::AnswerTo(const std::string& question) const {
+  try {
+    return machine_.machine().Answer(question);
+  } catch (...) {
+    throw ViolationOf(
+        {Mistake::kThrows, EvidenceLine("the question", words_.Of(Payload::kQuestion, question)) +
+                               EvidenceLine("Answer throws", TextOfException())});
+  }
+}
+
 std::string MachineJudge::TextOfCall(const MadeCall& call) const {
   return words_.Of(Payload::kCall, call.payload) + " -> " +
          (call.reply ? words_.Of(Payload::kReply, *call.reply) : "waits");
@@ -166,6 +176,7 @@ void MachineJudge::TryDamaged(const MadeCall& call) const {
   try {
     if (test_.draw_question) static_cast<void>(spare->Answer(question));
     evidence = EvidenceLine("Apply gets", QuotedBytes(payload));
+    spare->BeforeCommand({context.index, context.log_time, context.levels});
     spare->Apply(context, payload);
   } catch (const Violation& failed_check) {
     throw ViolationOf(

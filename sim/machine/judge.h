@@ -68,6 +68,7 @@ class MachineJudge final : public Observer {
   void KeepReply(Ticket call, const std::string& reply);
   void JudgeAnswer(Ticket question, const std::string& told);
   void TryDamaged(const MadeCall& call) const;
+  [[nodiscard]] std::string AnswerTo(const std::string& question) const;
   [[nodiscard]] std::string EvidenceOfBreach() const;
   [[nodiscard]] std::string TextOfCall(const MadeCall& call) const;
   void Hit(MachineMark mark) { marks_.Hit(static_cast<std::size_t>(mark)); }

@@ -1,5 +1,6 @@
 // Runs a ServiceMachine in the simulator, with the shipped sessions, servers and clients around it
-// and under all faults. README.md beside this file is the manual.
+// and under all faults. The manual is sim/machine/README.md, which is installed as
+// share/doc/libquorate-dev/sim/machine/README.md.
 //
 //   int main(int argc, char** argv) {
 //     return paxos::sim::SimulateMachine<Counter>(
@@ -60,7 +61,8 @@ struct MachineTest {
   // So many of a hundred calls are also tried with damaged bytes, on a spare machine, which must
   // not throw. `check` and `text_of` never see these.
   std::uint64_t damaged_percent = 5;
-  // The highest CallContext::levels.machine that the machine understands [U1].
+  // The highest CallContext::levels.machine that the machine understands [U1]. It sees no higher
+  // one.
   std::uint32_t level = 1;
 };
 

@@ -6,6 +6,7 @@
 
 #include "paxos/codec/text_writer.h"
 #include "sim/audit/audited_machine.h"
+#include "sim/audit/mistakes.h"
 
 namespace paxos::sim {
 namespace {
@@ -32,9 +33,14 @@ class MachineTranscript final : public Transcript {
 
 }  // namespace
 
+// An exception must not hide the failure that is being described, or end a run that is drawn.
 std::string MachineWords::Of(Payload what, std::string_view bytes) const {
-  const std::string text = text_of_ ? text_of_(what, bytes) : "";
-  return text.empty() ? QuotedBytes(bytes) : text;
+  try {
+    const std::string text = text_of_ ? text_of_(what, bytes) : "";
+    return text.empty() ? QuotedBytes(bytes) : text;
+  } catch (...) {
+    return QuotedBytes(bytes) + " (your text_of throws: " + TextOfException() + ")";
+  }
 }
 
 std::string MachineWords::OfCall(const SessionCall& call) const {

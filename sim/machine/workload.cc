@@ -2,10 +2,16 @@
 
 #include <utility>
 
+#include "sim/audit/mistakes.h"
 #include "sim/machine/server.h"
 
 namespace paxos::sim {
 namespace {
+
+constexpr const char* kIfNoCall =
+    "no call was applied in any seed, so the state machine was not tested.\n"
+    "  Calls of more than 128 KiB are always refused, and some seeds refuse those of more than\n"
+    "  200 bytes. Let draw_call make smaller calls. If they are small, run more seeds.";
 
 // What a node replicates: a session table with the user's machine in it.
 class MachineInSessions final : public StateMachine {
@@ -31,6 +37,21 @@ class MachineInSessions final : public StateMachine {
   std::unique_ptr<ServiceMachine> inner_;
   SessionTable table_;
 };
+
+using PayloadSource = std::function<std::string(Random&)>;
+
+// The same source, whose exceptions are violations that name it.
+PayloadSource Blamed(const char* name, PayloadSource source) {
+  if (!source) return source;
+  return [name, source = std::move(source)](Random& random) {
+    try {
+      return source(random);
+    } catch (...) {
+      const std::string label = std::string("your ") + name + " throws";
+      throw ViolationOf({Mistake::kTestThrows, EvidenceLine(label, TextOfException())});
+    }
+  };
+}
 
 MachineLoad DrawMachineLoad(const Swarm& swarm, std::size_t clients) {
   Random random = Chance(swarm.seed).Of(Subject::kWorkload, 2);
@@ -65,7 +86,10 @@ MachineWorkload::MachineWorkload(MachineTest<> test, const Swarm& swarm)
       load_(DrawMachineLoad(swarm, client_count_)),
       server_(MachineServerOptions(swarm)),
       judge_(test_, server_.sessions),
-      drawing_(test_) {}
+      drawing_(test_) {
+  test_.draw_call = Blamed("draw_call", test_.draw_call);
+  test_.draw_question = Blamed("draw_question", test_.draw_question);
+}
 
 std::unique_ptr<Program> MachineWorkload::Start(const Seams& seams) {
   server_.replica = seams.options;
@@ -79,16 +103,16 @@ AuditedMachine MachineWorkload::audited() const {
       [words](std::string_view command) { return words.OfCommand(command); },
       [words](const Applied& applied) { return words.OfReplies(applied); },
       [](const StateMachine& each) { return MachineInSessions::Inside(each).Snapshot(); }};
+  machine.next_tick_due = [](const StateMachine& each) {
+    return MachineInSessions::Inside(each).NextTickDue();
+  };
   if (!test_.draw_question) return machine;
-  const auto question = [this](std::uint64_t draw) {
-    Random random(draw);
-    return test_.draw_question(random);
+  machine.draw_question = [this](Random& random) { return test_.draw_question(random); };
+  machine.answer = [](const StateMachine& each, std::string_view question) {
+    return MachineInSessions::Inside(each).Answer(question);
   };
-  machine.answer = [question](const StateMachine& each, std::uint64_t draw) {
-    return MachineInSessions::Inside(each).Answer(question(draw));
-  };
-  machine.text_of_answer = [question, words](std::uint64_t draw, std::string_view answer) {
-    return "then answers " + words.Of(Payload::kQuestion, question(draw)) + " with " +
+  machine.text_of_answer = [words](std::string_view question, std::string_view answer) {
+    return "then answers " + words.Of(Payload::kQuestion, question) + " with " +
            words.Of(Payload::kAnswer, answer);
   };
   return machine;
@@ -138,7 +162,8 @@ WorkloadKind MachineKind(const MachineTest<>& test) {
   WorkloadKind kind;
   kind.name = test.name;
   kind.make = [test](const Swarm& swarm) { return std::make_unique<MachineWorkload>(test, swarm); };
-  kind.figures = {{"calls", "calls applied"}, {"replies", "replies"}, {"answers", "answers"}};
+  kind.figures = {
+      {"calls", "calls applied", 0, kIfNoCall}, {"replies", "replies"}, {"answers", "answers"}};
   kind.marks.assign(marks.begin(), marks.end());
   kind.text_of_command = [words](std::string_view command) { return words.OfCommand(command); };
   kind.transcript = [words](Transcript::Sink sink) { return words.NewTranscript(std::move(sink)); };

@@ -24,6 +24,7 @@ class MachineWorkload final : public WorkloadWithClients {
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
   [[nodiscard]] bool ChangesMembers() const override { return true; }
   [[nodiscard]] std::uint32_t MachineLevel() const override { return test_.level; }
+  [[nodiscard]] bool TakesHigherLevel() const override { return false; }
   [[nodiscard]] AuditedMachine audited() const override;
   void Begin(Cluster& cluster) override;
   void OnHeal() override;

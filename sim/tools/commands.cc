@@ -118,6 +118,11 @@ int Commands::Check(const std::string& name, std::uint64_t steps_max) const {
     return 0;
   }
   PrintLine((order.verdict == Linearizable::kNo ? "NOT linearizable: " : "unknown: ") + order.why);
+  if (order.verdict == Linearizable::kNo) {
+    PrintLine(
+        "  This holds if only these calls changed the state. If ticks or the ends of sessions\n"
+        "  did too, say so in the head of the file, as in \"beyond_calls\":\"leases expire\".");
+  }
   return kFound;
 }
 

@@ -72,7 +72,7 @@ class Fuzzer {
     ReportTotals();
     if (!options_.corpus.empty()) ReportCorpus();
     if (results_ && !results_->good()) return FuzzVerdict::kCannotWrite;
-    const bool has_load = IsWholeWorld() ? ReportLoad() : true;
+    const bool has_load = ReportLoad();
     return Failures() == 0 && has_load ? FuzzVerdict::kNothingFound : FuzzVerdict::kFailures;
   }
 
@@ -95,13 +95,15 @@ class Fuzzer {
     if (!options_.is_brief) {
       std::fputs(totals_.Table(CoreSecondsOfChildren()).c_str(), stdout);
       std::fputs(totals_.marks().Summary().c_str(), stdout);
-    } else if (Failures() == 0) {
+    } else if (Failures() == 0 && totals_.WhyNothingWasTested().empty()) {
       fmt::print("{} seeds, 0 violations\n", totals_.seeds());
     }
   }
 
   bool ReportLoad() const {
-    const std::vector<std::string> shortfalls = totals_.Shortfalls();
+    std::vector<std::string> shortfalls;
+    if (Failures() == 0) shortfalls = totals_.WhyNothingWasTested();  // a failure ends a run early
+    if (shortfalls.empty() && IsWholeWorld()) shortfalls = totals_.Shortfalls();
     for (const std::string& each : shortfalls) fmt::print("FAILED [LOAD] {}\n", each);
     return shortfalls.empty();
   }

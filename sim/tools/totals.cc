@@ -108,6 +108,19 @@ std::vector<std::string> FuzzTotals::Shortfalls() const {
   return shortfalls;
 }
 
+std::vector<std::string> FuzzTotals::WhyNothingWasTested() const {
+  std::vector<std::string> reasons;
+  for (std::size_t kind = 0; kind < of_kinds_.size(); ++kind) {
+    if (seeds_of_kinds_[kind] == 0) continue;
+    const std::vector<Figure>& figures = workloads_.kinds()[kind].figures;
+    for (std::size_t i = 0; i < figures.size(); ++i) {
+      if (!figures[i].if_none.empty() && Sum(of_kinds_[kind][i]) == 0)
+        reasons.push_back(figures[i].if_none);
+    }
+  }
+  return reasons;
+}
+
 std::string FuzzTotals::Table(double core_seconds) const {
   std::string text = fmt::format("  {:<20}{:>14}{:>12}\n", "", "total", "median");
   text += RowOfSeconds("simulated seconds", simulated_);

@@ -26,6 +26,8 @@ class FuzzTotals {
   // marks that nobody hit. Workloads that no seed ran do not count. Empty if all is well, or if the
   // seeds are too few to tell (below 1,500).
   [[nodiscard]] std::vector<std::string> Shortfalls() const;
+  // Figure::if_none of each figure that the seeds of its workload have all left at 0.
+  [[nodiscard]] std::vector<std::string> WhyNothingWasTested() const;
 
   // A table: each figure's total and its median per seed, a workload's own among the seeds that ran
   // it; then speed, per second of one core.

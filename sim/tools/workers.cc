@@ -29,7 +29,11 @@ SeedResult RunAndCompare(const Workloads& workloads, const Recipe& recipe) {
   const SeedResult again = RunRecipe(workloads, recipe);
   if (again == result) return result;
   result.tag = "DETERMINISM";
-  result.what = "a second run gave hash " + HexText(again.hash);
+  result.what =
+      "a second run gave hash " + HexText(again.hash) +
+      "\n  The seed ran twice, and the runs differ. Look for static or global variables, clocks"
+      "\n  and random numbers, above all in what makes the calls: draw_call, draw_question or your"
+      "\n  Workload. Take all chance from the Random that you get. Until then a replay may differ.";
   return result;
 }
 

@@ -24,6 +24,9 @@ struct Figure {
   std::string title{};  // in tables: "idle milliseconds"
   // Many seeds with a lower median are too light a load to find much, which is said as a failure.
   std::uint64_t median_min = 0;
+  // If not empty: a fuzz in which no seed counts any has tested nothing, and fails with these
+  // words.
+  std::string if_none{};
 };
 
 struct WorkloadKind {

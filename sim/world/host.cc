@@ -105,7 +105,8 @@ Levels Host::Newest() const {
   std::uint32_t core = kNewestProgram.core;
   if (world_.workload.ChangesMembers()) core = NewestCore(world_.swarm.classes);
   if (!world_.workload.KeepsSnapshots()) core = 1;
-  const std::uint32_t least = HasUpgrades(world_.swarm) ? kNewestProgram.machine : 1;
+  const bool is_raised = HasUpgrades(world_.swarm) && world_.workload.TakesHigherLevel();
+  const std::uint32_t least = is_raised ? kNewestProgram.machine : 1;
   return {.core = core, .machine = std::max(least, world_.workload.MachineLevel())};
 }
 

@@ -7,65 +7,16 @@
 #include <string>
 
 #include "sim/history/call_order.h"
+#include "sim/ledger.h"
 #include "sim/machine/workload.h"
 #include "sim/simulation.h"
 #include "sim/tools/run.h"
+#include "tests/sim/machine/tally.h"
 
 namespace paxos::sim::machine_mistakes_test {
 namespace {
 
-bool Has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
-
-// Counts how often each call was made.
-struct Tally : ServiceMachine {
-  CallOutcome Apply(const CallContext& /*context*/, std::string_view call) override {
-    return {std::to_string(++counts[std::string(call)])};
-  }
-  [[nodiscard]] std::string Answer(std::string_view call) const override {
-    const auto found = counts.find(std::string(call));
-    return found == counts.end() ? "0" : std::to_string(found->second);
-  }
-  [[nodiscard]] std::string Snapshot() const override { return Encode(counts); }
-  Status Restore(std::string_view snapshot) override {
-    counts = *Decode<std::map<std::string, std::uint64_t>>(snapshot);
-    return Status::Ok();
-  }
-  std::map<std::string, std::uint64_t> counts;
-};
-
-std::string DrawDigit(Random& random) { return std::to_string(random.Below(3)); }
-
-template <class Machine>
-MachineTest<Machine> TestOf() {
-  return {.draw_call = DrawDigit, .draw_question = DrawDigit};
-}
-
-Recipe ShortRun(std::uint64_t seed) {
-  Recipe recipe{.workload = "machine", .seed = seed};
-  recipe.noise = seconds{15};
-  return recipe;
-}
-
-// Of the first seed that fails; empty if none of three does.
-template <class Machine>
-std::string FailureOf(const MachineTest<Machine>& test = TestOf<Machine>()) {
-  const Workloads workloads("tally", {MachineKind(WithoutClass(test))});
-  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
-    const SeedResult result = RunRecipe(workloads, ShortRun(seed));
-    if (!result.tag.empty()) return FailureText(workloads, ShortRun(seed), result);
-  }
-  return "";
-}
-
-testing::AssertionResult Says(const std::string& text, std::initializer_list<const char*> parts) {
-  for (const char* part : parts) {
-    if (!Has(text, part))
-      return testing::AssertionFailure() << "no \"" << part << "\" in\n" << text;
-  }
-  return testing::AssertionSuccess();
-}
+using namespace machine_testing;  // NOLINT: the helpers of these tests
 
 TEST(MistakesTest, ASoundMachinePasses) { EXPECT_EQ(FailureOf<Tally>(), ""); }
 
@@ -172,6 +123,15 @@ TEST(MistakesTest, AnApplyThatThrowsIsShownWithItsCall) {
                    {"[THROWS]", "call \"2\"", "Apply throws:", "no such account", "reply with"}));
 }
 
+TEST(MistakesTest, AnAnswerThatThrowsIsNamed) {
+  struct Throwing : Tally {
+    [[nodiscard]] std::string Answer(std::string_view call) const override {
+      return std::to_string(counts.at(std::string(call)));
+    }
+  };
+  EXPECT_TRUE(Says(FailureOf<Throwing>(), {"[THROWS]", "Answer throws:"}));
+}
+
 TEST(MistakesTest, AnApplyThatTrustsItsBytesIsFoundUnlessThatIsTurnedOff) {
   struct Trusting : Tally {
     CallOutcome Apply(const CallContext& /*context*/, std::string_view call) override {
@@ -258,7 +218,7 @@ TEST(MistakesTest, AHistoryWithCallsThatWaitIsUnknownAndNotRefuted) {
 
 // ---- a workload that cannot make a machine --------------------------------------------------
 
-class Unaudited final : public Workload {
+class Unaudited : public Workload {
  public:
   Unaudited(const MachineTest<>& test, const Swarm& swarm) : inner_(test, swarm) {}
   std::unique_ptr<Program> Start(const Seams& seams) override { return inner_.Start(seams); }
@@ -269,6 +229,25 @@ class Unaudited final : public Workload {
  private:
   MachineWorkload inner_;
 };
+
+TEST(MistakesTest, AnExceptionOfAWorkloadGoesToTheCallerUnlessItIsAudited) {
+  struct Throwing : Unaudited {
+    using Unaudited::Unaudited;
+    void Begin(Cluster& /*cluster*/) override { throw std::out_of_range("no such teller"); }
+  };
+  struct Audited : Throwing {
+    using Throwing::Throwing;
+    [[nodiscard]] AuditedMachine audited() const override { return LedgerWorkload({}).audited(); }
+  };
+  const Swarm swarm = DrawSwarm(1, {});
+  Throwing plain(WithoutClass(TestOf<Tally>()), swarm);
+  EXPECT_THROW(Simulate(swarm, plain), std::out_of_range);
+
+  Audited audited(WithoutClass(TestOf<Tally>()), swarm);
+  const Violation violation = Simulate(swarm, audited).violation.value();
+  EXPECT_EQ(violation.tag, "EXCEPTION");
+  EXPECT_TRUE(Says(violation.what, {"no such teller", "the workload or Quorate"}));
+}
 
 TEST(MistakesTest, WithoutAnAuditARestoredNodeThatDiffersIsStillExplained) {
   struct Forgetting : Tally {

@@ -1,6 +1,7 @@
 // The example's store through the real command line, sound and with a planted bug.
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -24,8 +25,14 @@ std::string Behind(const std::string& text, const std::string& label) {
 
 class StoreSimTest : public testing::Test {
  protected:
-  StoreSimTest() { std::filesystem::create_directory(folder_); }
-  ~StoreSimTest() override { std::filesystem::remove_all(folder_); }
+  void SetUp() override {
+    std::string name = testing::TempDir() + "quorate_store_sim_XXXXXX";
+    ASSERT_NE(::mkdtemp(name.data()), nullptr) << name;
+    folder_ = name;
+  }
+  void TearDown() override {
+    if (!folder_.empty()) std::filesystem::remove_all(folder_);
+  }
 
   [[nodiscard]] Finished Type(const std::string& command) const {
     return Execute("cd " + folder_ + " && " + command);
@@ -35,8 +42,7 @@ class StoreSimTest : public testing::Test {
     return {std::istreambuf_iterator<char>(file), {}};
   }
 
-  std::string folder_ = testing::TempDir() + "quorate_store_sim_" +
-                        testing::UnitTest::GetInstance()->current_test_info()->name();
+  std::string folder_;
 };
 
 TEST_F(StoreSimTest, SomeSeedsPass) {
@@ -78,7 +84,13 @@ TEST_F(StoreSimTest, AHistoryIsLinearizableUntilAReplyInItIsChanged) {
   std::ofstream(folder_ + "/h") << history;
   const Finished spoiled = Type(STORE_SIM_PATH " check h");
   EXPECT_TRUE(Has(spoiled.text, "NOT linearizable: no order explains line ")) << spoiled.text;
+  EXPECT_TRUE(Has(spoiled.text, "\"beyond_calls\"")) << spoiled.text;
   EXPECT_EQ(spoiled.exit_code, 1);
+
+  history.insert(history.find("\"version\""), R"("beyond_calls":"leases expire",)");
+  std::ofstream(folder_ + "/h") << history;
+  const Finished doubted = Type(STORE_SIM_PATH " check h");
+  EXPECT_TRUE(Has(doubted.text, "unknown: ") && Has(doubted.text, "leases expire")) << doubted.text;
 }
 
 TEST_F(StoreSimTest, AFileThatIsNoHistoryIsRefused) {
