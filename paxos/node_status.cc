@@ -43,18 +43,17 @@ std::string ShortText(NodeRole role) {
   return "unknown";
 }
 
-double NodeStatus::log_share() const {
-  if (health.log_bytes_max == 0) return 0;
-  return static_cast<double>(log_bytes) / static_cast<double>(health.log_bytes_max);
+std::uint64_t NodeStatus::log_percent() const {
+  return health.log_bytes_max == 0 ? 0 : 100 * log_bytes / health.log_bytes_max;
 }
 
 std::string Describe(const NodeStatus& status) {
   const NodeHealth& health = status.health;
-  std::string text =
-      "node " + ShortText(status.node) + ": " + ShortText(status.role) + LeaderOf(status) + "\n";
+  std::string text = TitleOf({.node = status.node, .name = health.name}) + ": " +
+                     ShortText(status.role) + LeaderOf(status) + "\n";
   text += "log: chosen up to slot " + ShortText(status.chosen) + ", applied up to " +
           ShortText(status.applied) + "; " + std::to_string(status.log_bytes) + " bytes, " +
-          std::to_string(static_cast<int>(100 * status.log_share())) + " % of its limit\n";
+          std::to_string(status.log_percent()) + " % of its limit\n";
   text += "disk: " + std::to_string(health.disk_batches) + " batches with " +
           std::to_string(health.disk_bytes) + " bytes have waited for " +
           InMilliseconds(health.disk_wait) + "\n";

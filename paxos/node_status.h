@@ -39,6 +39,7 @@ struct PeerStatus {
 
 struct NodeHealth {
   static constexpr const char* kName = "Health";
+  std::string name{};  // of this node as a member; may be empty
   std::vector<PeerStatus> peers{};
   std::uint64_t log_bytes_max = 0;
   // What its disk was given and has not finished, and for how long it has finished nothing of that.
@@ -67,8 +68,8 @@ struct NodeStatus {
   // It is written and encoded by itself, so that the rest keeps the form of earlier releases.
   NodeHealth health{};
 
-  // How full the log is, from 0 to 1. At 1, commands are refused.
-  [[nodiscard]] double log_share() const;
+  // How full the log is, in percent. At 100, commands are refused.
+  [[nodiscard]] std::uint64_t log_percent() const;
   friend bool operator==(const NodeStatus&, const NodeStatus&) = default;
 };
 
@@ -85,7 +86,7 @@ void serialize(Archive& ar, PeerStatus& p, unsigned /*version*/) {
 }
 template <class Archive>
 void serialize(Archive& ar, NodeHealth& h, unsigned /*version*/) {
-  ar& Named("peers", h.peers) & Named("log_bytes_max", h.log_bytes_max) &
+  ar& Named("name", h.name) & Named("peers", h.peers) & Named("log_bytes_max", h.log_bytes_max) &
       Named("disk_batches", h.disk_batches) & Named("disk_bytes", h.disk_bytes) &
       Named("disk_wait", h.disk_wait) & Named("replies_differ_at", h.replies_differ_at) &
       Named("no_progress", h.no_progress);

@@ -29,7 +29,10 @@ NodeHealth Replica::health(Instant now) const {
                     .replies_differ_at = reply_checks_.WhereAnyDiffers(),
                     .no_progress = WhyNoProgress(now)};
   for (const MemberInfo& member : KnownMembers().members) {
-    if (member.node == options_.self) continue;
+    if (member.node == options_.self) {
+      health.name = member.name;
+      continue;
+    }
     PeerStatus& peer = health.peers.emplace_back();
     peer = {member.node, member.name, member.role, upgrade_.ToldBy(member.node).has_value()};
     const auto heard = IsLeading() ? followers_.HealthOf(now, member.node) : std::nullopt;

@@ -100,7 +100,7 @@ class Service::Thread {
   }
 
   void Publish() {
-    NodeStatus status = server_->node().status();
+    NodeStatus status = server_->status();
     publisher_->SetAfter(kBetweenStatuses, [this] { Publish(); });
     const std::lock_guard lock(mutex_);
     status_ = std::move(status);

@@ -22,11 +22,12 @@ struct Setup;
 
 class Service final : public Client {
  public:
-  // Makes the data directory of a founder, once. It is refused if another founder answers that this
-  // one has run before: a server that has lost its disk must come back by Join [N1].
+  // Makes the data directory of a founder, once. A server that has lost its disk must come back by
+  // Join instead [N1].
   static Status Init(const ServiceOptions& options, const Founding& founding);
 
   // Returns once the log is replayed and the ports are open. `machine` is in its first state.
+  // A new founder takes part only once all founders run, and ends if they know of an earlier disk.
   static Result<std::unique_ptr<Service>> Start(const ServiceOptions& options,
                                                 std::unique_ptr<ServiceMachine> machine);
 

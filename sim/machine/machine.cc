@@ -33,6 +33,7 @@ int RunMachineCommandLine(const MachineTest<>& test, int argc, char** argv) {
   }
   std::vector<std::string> words{"fuzz", "--seeds", "200", "--failures", "1", "--brief"};
   if (argc > 1) words.assign(argv + 1, argv + argc);
+  if (words[0].starts_with("--") && words[0] != "--help") words.insert(words.begin(), "fuzz");
   return RunCommandLine(Workloads(program, {MachineKind(test)}), words);
 }
 

@@ -489,7 +489,7 @@ TEST_F(NodeTest, ALeadersStatusSaysHowFarEachPeerIsBehind) {
   const NodeStatus status = node_->status();
   EXPECT_EQ(status.health.peers.at(0).lag, 1U);
   EXPECT_EQ(status.health.peers.at(1).lag, std::nullopt);
-  EXPECT_GT(status.log_share(), 0);
+  EXPECT_EQ((NodeStatus{.log_bytes = 30, .health = {.log_bytes_max = 120}}).log_percent(), 25U);
   EXPECT_NE(Describe(status).find("peer node 2: voter, not connected, 1 slots behind"),
             std::string::npos);
 }

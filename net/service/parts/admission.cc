@@ -1,8 +1,6 @@
 #include "net/service/parts/admission.h"
 
 #include <algorithm>
-#include <future>
-#include <vector>
 
 #include "net/service/parts/inquiries.h"
 #include "net/service/parts/names.h"
@@ -10,35 +8,6 @@
 
 namespace paxos::service {
 namespace {
-
-// The other founders are usually not running yet, and each Init waits for so long then.
-constexpr Duration kFoundersPatience = std::chrono::milliseconds{500};
-
-// The log is raised to the level at which members change only once every founder has run.
-bool KnowsOfADisk(const ClientOptions& founder, NodeId self) {
-  const Result<MembersReport> report = FetchMembers(founder, {.is_linearizable = false});
-  return report && (report->members.levels.core >= kMembersLevel ||
-                    std::ranges::count(report->heard_of, self) > 0);
-}
-
-// [N1] A founder's id follows from its name, so a second disk would pass for the first.
-Status CheckIsFirstDisk(const ServiceOptions& options, const Founding& founding,
-                        const Setup& setup) {
-  std::vector<std::future<bool>> answers;
-  for (const MemberInfo& other : setup.others) {
-    const ClientOptions founder{.servers = other.client_address,
-                                .tls = options.tls,
-                                .cluster = founding.cluster,
-                                .timeout = kFoundersPatience};
-    answers.push_back(std::async(std::launch::async, KnowsOfADisk, founder, setup.self.node));
-  }
-  if (std::ranges::none_of(answers, &std::future<bool>::get)) return Status::Ok();
-  return {ErrorCode::kConflict,
-          "the cluster is running, and " + founding.self +
-              " has been part of it. An empty disk would have forgotten its votes: bring the "
-              "server back by Join, in place of " +
-              founding.self};
-}
 
 // With TLS, its certificate says which node it is.
 Result<NodeId> IdOfJoiner(const ServiceOptions& options, const MembersStatus& members) {
@@ -54,6 +23,18 @@ Result<NodeId> IdOfJoiner(const ServiceOptions& options, const MembersStatus& me
   return Status(ErrorCode::kInvalidArgument,
                 "a server that joins needs a certificate that no server has used, and " +
                     options.tls + " has none: issue one for Holder::kJoiner into a new folder");
+}
+
+Status CheckApart(const MemberInfo& self, const MemberInfo& other) {
+  std::string shared;
+  if (other.peer_address == self.peer_address) shared = "the address " + self.peer_address;
+  if (other.client_address == self.client_address) shared = "the address " + self.client_address;
+  if (other.name == self.name) shared = "that name";
+  if (shared.empty()) return Status::Ok();
+  const char* remedy = other.role == MemberRole::kLearner
+                           ? "it is still joining, so let it finish or Remove it"
+                           : "choose another, unless it is the server that you mean to replace";
+  return {ErrorCode::kInvalidArgument, TitleOf(other) + " has " + shared + ": " + remedy};
 }
 
 Result<Setup> SetupOfJoiner(const ServiceOptions& options, const Joining& joining,
@@ -72,14 +53,8 @@ Result<Setup> SetupOfJoiner(const ServiceOptions& options, const Joining& joinin
   }
   for (const MemberStatus& each : members.members) {
     const MemberInfo& other = each.member;
-    const bool clashes = other.name == self.name || other.peer_address == self.peer_address ||
-                         other.client_address == self.client_address;
-    if (clashes && other.node != setup.self.replaces) {
-      const char* remedy = other.role == MemberRole::kLearner
-                               ? "it is still joining, so let it finish or Remove it"
-                               : "choose others, or replace it";
-      return Status(ErrorCode::kInvalidArgument,
-                    TitleOf(other) + " has that name or address: " + remedy);
+    if (other.node != setup.self.replaces) {
+      if (Status apart = CheckApart(self, other); !apart.ok()) return apart;
     }
     setup.others.push_back({other.node, other.name, other.peer_address, other.client_address});
   }
@@ -103,7 +78,6 @@ Status Found(const ServiceOptions& options, const Founding& founding) {
   if (ReadSetup(options.directory))
     return {ErrorCode::kConflict, options.directory + " is a data directory already: start it"};
   if (const auto tls = LoadTlsOf(options, *setup); !tls) return tls.error();
-  if (Status s = CheckIsFirstDisk(options, founding, *setup); !s.ok()) return s;
   return MakeDirectory(options.directory, *setup);
 }
 

@@ -16,7 +16,7 @@ constexpr Duration kClosingPatience = std::chrono::seconds{1};
 Result<std::unique_ptr<Caller>> Caller::Make(net::Runtime& runtime, const ClientOptions& options,
                                              ClusterId cluster) {
   const auto servers = ParseAddresses(options.servers);
-  if (!servers) return servers.error().Annotate("the servers' addresses, with commas");
+  if (!servers) return servers.error().Annotate("the list of addresses for clients");
   if (options.timeout <= Duration{} || options.session_ttl.count() <= 0)
     return Status(ErrorCode::kInvalidArgument, "timeout and session_ttl must be above 0");
   const SessionClientOptions calls{.endpoints = *servers,
@@ -103,7 +103,7 @@ void Caller::AskWhatIsDue(Instant now) {
 
 void Caller::LearnServers(const std::string& report) {
   const auto known = Decode<MembersReport>(report);
-  if (!known || known->members.version < members_version_) return;
+  if (!learns_servers_ || !known || known->members.version < members_version_) return;
   members_version_ = known->members.version;
   std::vector<std::string> addresses;
   for (const MemberStatus& each : known->members.members)
@@ -132,10 +132,13 @@ Status Caller::Explain(const CallError& error, bool is_call) const {
     case CallFailure::kOverloaded:
       return {ErrorCode::kOverloaded, error.message + ". Nothing was done: try again later"};
     case CallFailure::kUnreachable:
-      return {ErrorCode::kTimeout, "no answer within " +
-                                       std::to_string(options_.timeout / milliseconds{1}) + " ms" +
-                                       (trouble_.empty() ? "" : " (" + trouble_ + ")") +
-                                       ". A majority of the servers must be up" + unsure};
+      return {ErrorCode::kTimeout,
+              "no answer within " + std::to_string(options_.timeout / milliseconds{1}) + " ms" +
+                  (trouble_.empty() ? "" : " (" + trouble_ + ")") +
+                  (has_connected_ ? ". A majority of the servers must be up"
+                                  : ". No server was reached: check that they run, and that these "
+                                    "are their addresses for clients") +
+                  unsure};
     default:
       return {ErrorCode::kTimeout, error.message + unsure};
   }
@@ -161,6 +164,7 @@ void Caller::Connect(const paxos::Connect& wish) {
 
 void Caller::OnConnected(std::unique_ptr<net::Connection> connection, const net::Hello& theirs) {
   cluster_ = theirs.cluster;
+  has_connected_ = true;
   connection_ = std::move(connection);
   connection_->SetHandler(*this);
   calls_.OnConnected(link_);

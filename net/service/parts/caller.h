@@ -33,6 +33,10 @@ class Caller final : private net::TurnHandler,
 
   // Ends the session, and everything that has no answer yet. `then` is called within a second.
   void Close(std::function<void()> then);
+  // It takes up no other addresses from the servers' lists of members.
+  void KeepToGivenServers() { learns_servers_ = false; }
+  // Why the last server was of no use; may be empty.
+  [[nodiscard]] const std::string& trouble() const { return trouble_; }
   [[nodiscard]] bool is_closed() const { return is_closed_; }
 
  private:
@@ -71,9 +75,11 @@ class Caller final : private net::TurnHandler,
   std::multimap<Instant, Delayed> delayed_;
   CallId opening_{};
   bool is_closed_ = false;
+  bool learns_servers_ = true;
+  bool has_connected_ = false;
   LinkId link_{};
   std::string endpoint_;
-  std::string trouble_;  // why the last server was of no use
+  std::string trouble_;
   std::uint64_t members_version_ = 0;
   std::unique_ptr<net::Dial> dial_;
   std::unique_ptr<net::Connection> connection_;

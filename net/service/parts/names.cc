@@ -31,6 +31,9 @@ Result<std::vector<std::string>> ParseAddresses(std::string_view text) {
     const std::size_t end = std::min(text.find(',', begin), text.size());
     std::string_view one = text.substr(begin, end - begin);
     while (one.starts_with(' ')) one.remove_prefix(1);
+    while (one.ends_with(' ')) one.remove_suffix(1);
+    if (one.find(' ') != std::string_view::npos)
+      return Status(ErrorCode::kInvalidArgument, "put commas between the addresses");
     const Result<net::Address> address = net::ParseAddress(one);
     if (!address) return address.error();
     if (address->port == 0)

@@ -96,7 +96,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   std::unique_ptr<Server> server(new Server(runtime, {sessions, tcp, *tls, *std::move(disk)},
                                             machine, options.log, std::move(on_end)));
   if (Status s = server->Replay(); !s.ok()) return s;
-  if (Status s = server->loop_.OpenNetwork(); !s.ok()) return s.Annotate("the address for servers");
+  if (Status s = server->TakePart(runtime, setup, options.tls); !s.ok()) return s;
   const net::Address clients = *ListenAddress(options.client_listen, setup.self.client_address);
   if (Status s = server->ports_.Open(runtime, clients, setup.cluster, tcp.self, *tls); !s.ok())
     return s;
@@ -139,6 +139,25 @@ Status Server::Replay() {
   return sessions_.Start(net::Now(), ProgressOf("replaying the log", log_));
 }
 
+// [N1]
+Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls) {
+  const auto open = [this] { return loop_.OpenNetwork().Annotate("the address for servers"); };
+  if (setup.has_joined() || setup.others.empty() || node().durable() > PersistSeq{}) return open();
+  auto begun = FirstStart::Begin(runtime, setup, tls, [this, open](const Status& verdict) {
+    first_start_.reset();
+    if (const Status opened = verdict.ok() ? open() : verdict; !opened.ok()) on_end_(opened);
+  });
+  if (!begun) return begun.error();
+  first_start_ = *std::move(begun);
+  return Status::Ok();
+}
+
+NodeStatus Server::status() const {
+  NodeStatus status = node().status();
+  if (first_start_ != nullptr) status.health.no_progress = first_start_->WhyItWaits();
+  return status;
+}
+
 Instant Server::Loop::OnTurn(Instant now) {
   if (sessions_.next_wakeup() <= now) sessions_.OnTime(now);
   sessions_.Drain(now);
@@ -158,7 +177,7 @@ void Server::MakeWay(const std::function<void()>& then) {
 // Trouble is logged once it has lasted from one look to the next.
 void Server::LookAround() {
   look_.SetAfter(kBetweenLooks, [this] { LookAround(); });
-  const NodeHealth health = node().status().health;
+  const NodeHealth health = status().health;
   if (health.replies_differ_at && !std::exchange(is_difference_logged_, true))
     log_(Severity::kError, ExplainDifferingReplies(*health.replies_differ_at));
   if (std::exchange(trouble_, health.no_progress) != health.no_progress) {

@@ -9,6 +9,7 @@
 #include "net/node_loop.h"
 #include "net/service/options.h"
 #include "net/service/parts/client_ports.h"
+#include "net/service/parts/first_start.h"
 #include "net/service/parts/protocol.h"
 #include "net/service/parts/setup.h"
 #include "net/tls/tls.h"
@@ -30,6 +31,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents, priv
                                                OnEnd on_end);
 
   [[nodiscard]] const Node& node() const { return sessions_.node(); }
+  [[nodiscard]] NodeStatus status() const;
   // If it leads, another server takes over. `then` is called in any case, within a few seconds.
   void MakeWay(const std::function<void()>& then);
 
@@ -53,6 +55,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents, priv
 
   Server(net::Runtime& runtime, Opened opened, ServiceMachine& machine, Log log, OnEnd on_end);
   Status Replay();
+  Status TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls);
   void LookAround();
 
   // ---- what clients ask (server_requests.cc)
@@ -87,6 +90,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents, priv
   SessionServer sessions_;
   Loop loop_;
   ClientPorts ports_;
+  std::unique_ptr<FirstStart> first_start_;  // until that has its verdict
   net::Timer look_;
   net::Timer way_made_;
   std::string trouble_;  // as of the last look

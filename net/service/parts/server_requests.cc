@@ -69,7 +69,7 @@ void Server::On(const Asker& asker, const Question& question) {
 }
 
 void Server::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {
-  Tell(asker, Encode(StatusReport{node().status()}));
+  Tell(asker, Encode(StatusReport{status()}));
 }
 
 void Server::On(const Asker& asker, const MembersInquiry& inquiry) {

@@ -95,13 +95,8 @@ class ServiceCluster : public testing::Test {
     return founding;
   }
   void Found(const std::string& names) {
-    std::vector<std::jthread> inits;
-    for (const char name : names) {
-      inits.emplace_back([this, name, &names] {
-        EXPECT_EQ(Service::Init(OptionsOf(name), FoundingOf(name, names)), Status::Ok());
-      });
-    }
-    inits.clear();
+    for (const char name : names)
+      EXPECT_EQ(Service::Init(OptionsOf(name), FoundingOf(name, names)), Status::Ok());
     for (const char name : names) Start(name);
   }
   void Start(char name) {
@@ -114,6 +109,13 @@ class ServiceCluster : public testing::Test {
   // Until all founders have run together, members cannot change.
   void AwaitMembersLevel() {
     while (services_.at('a')->AskForMembers().get()->levels.core < kMembersLevel) {
+    }
+  }
+  // A founder that is restarted with an empty log is taken for a second disk.
+  void AwaitAllHaveWritten() {
+    for (const auto& [name, service] : services_) {
+      const auto client = ClientOf(name);
+      while (client->AskForStatus().get()->chosen == Slot{}) std::this_thread::yield();
     }
   }
 

@@ -1,5 +1,6 @@
 // What a service says about the mistakes of the program that embeds it.
 #include <atomic>
+#include <filesystem>
 #include <fstream>
 #include <future>
 #include <stdexcept>
@@ -80,17 +81,22 @@ TEST_F(ServiceMistakesTest, WrongFoundersAreRefused) {
   EXPECT_TRUE(Says(init(FoundingOf('a', "a")), "is a data directory already"));
 }
 
-TEST_F(ServiceMistakesTest, N1_AFounderGetsNoSecondDisk) {
+// b and c have chosen an entry that a lacks. With an empty disk, c and a would choose another.
+TEST_F(ServiceMistakesTest, N1_AFounderWithASecondDiskNeverVotes) {
   Found("abc");
   AwaitMembersLevel();
-  services_.erase('c');
-  Status again;
-  for (int i = 0; again.ok() && i < 100; ++i) {  // a busy machine may answer too late
-    ServiceOptions options = OptionsOf('c');
-    options.directory += std::to_string(i);
-    again = Service::Init(options, FoundingOf('c', "abc"));
-  }
-  EXPECT_TRUE(Says(again.message(), "bring the server back by Join, in place of c"));
+  AwaitAllHaveWritten();
+  services_.erase('a');
+  ASSERT_EQ(*services_['b']->Call("add").get(), "1");
+  services_.clear();
+  std::filesystem::remove_all(OptionsOf('c').directory);
+  ASSERT_EQ(Service::Init(OptionsOf('c'), FoundingOf('c', "abc")), Status::Ok());
+  Start('c');
+  EXPECT_TRUE(Says(services_['c']->status().health.no_progress, "waits until all founders run"));
+  Start('b');
+  EXPECT_TRUE(Says(services_['c']->Wait().message(), "Join in place of c"));
+  Start('a');
+  EXPECT_EQ(*services_['a']->Ask("sum").get(), "1");
 }
 
 TEST_F(ServiceMistakesTest, AStartSaysWhatIsWrongWithItsDirectoryOrAddresses) {

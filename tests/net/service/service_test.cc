@@ -15,6 +15,7 @@ using ServiceTest = ServiceCluster;
 
 TEST_F(ServiceTest, X1_CallsOfManyThreadsTakeEffectOnceWhileServersComeAndGo) {
   Found("abc");
+  AwaitAllHaveWritten();
   const auto client = ClientOf('a');
   std::mutex mutex;
   std::multiset<std::string> replies;
@@ -64,16 +65,18 @@ TEST_F(ServiceTest, MembersAreNamedAndRefusalsSayWhy) {
   EXPECT_EQ(a.AskForMembers().get()->members.size(), 2U);
   const auto clash =
       Service::Join(OptionsOf('d'), {Server('b'), ClientAddress('a')}, std::make_unique<Tally>());
-  EXPECT_TRUE(Says(MessageOf(clash), "has that name or address"));
+  EXPECT_TRUE(Says(MessageOf(clash), "has that name: choose another"));
   EXPECT_FALSE(std::filesystem::exists(OptionsOf('d').directory));
 }
 
 TEST_F(ServiceTest, AServerWithoutAMajoritySaysWhomItLacks) {
-  options_.tuning.replica.introductions_max = {};
-  ASSERT_EQ(Service::Init(OptionsOf('a'), FoundingOf('a', "ab")), Status::Ok());
-  Start('a');
-  EXPECT_TRUE(Says(Describe(*ClientOf('a')->AskForStatus().get()), "check their addresses: b"));
+  Found("ab");
+  AwaitAllHaveWritten();
+  services_.erase('b');
   EXPECT_TRUE(lines_.Await("this server makes no progress: there is no leader"));
+  const std::string status = Describe(*ClientOf('a')->AskForStatus().get());
+  EXPECT_TRUE(status.starts_with("a (node ")) << status;
+  EXPECT_TRUE(Says(status, "check their addresses: b"));
   const auto hasty = *Client::Make({.servers = ClientAddress('a'), .timeout = milliseconds{200}});
   const Result<std::string> reply = hasty->Call("add").get();
   EXPECT_EQ(reply.error().code(), ErrorCode::kTimeout);
@@ -110,6 +113,7 @@ TEST_F(ServiceTest, MoreAnswersThanAConnectionHoldsAllArrive) {
 
 TEST_F(ServiceTest, N1_AnOldCopyOfADirectoryEndsAndNeverStartsAgain) {
   Found("abc");
+  AwaitAllHaveWritten();
   const std::string directory = OptionsOf('c').directory;
   services_.erase('c');
   std::filesystem::copy(directory, directory + "-old", std::filesystem::copy_options::recursive);

@@ -1,0 +1,71 @@
+#include "net/service/parts/first_start.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace paxos::service {
+namespace {
+
+constexpr Duration kAnswerPatience = std::chrono::seconds{2};
+constexpr Duration kAskAgainAfter = std::chrono::milliseconds{100};
+
+}  // namespace
+
+Result<std::unique_ptr<FirstStart>> FirstStart::Begin(net::Runtime& runtime, const Setup& setup,
+                                                      const std::string& tls,
+                                                      OnVerdict on_verdict) {
+  std::unique_ptr<FirstStart> start(new FirstStart(runtime, setup.self, std::move(on_verdict)));
+  for (const MemberInfo& other : setup.others) {
+    const ClientOptions options{
+        .servers = other.client_address, .tls = tls, .timeout = kAnswerPatience};
+    auto caller = Caller::Make(runtime, options, setup.cluster);
+    if (!caller) return caller.error();
+    (*caller)->KeepToGivenServers();
+    start->Ask(start->founders_.emplace_back(Founder{other, *std::move(caller)}));
+  }
+  return start;
+}
+
+FirstStart::FirstStart(net::Runtime& runtime, MemberInfo self, OnVerdict on_verdict)
+    : self_(std::move(self)), on_verdict_(std::move(on_verdict)), verdict_(runtime) {}
+
+std::string FirstStart::WhyItWaits() const {
+  std::string missing;
+  for (const Founder& founder : founders_) {
+    if (founder.has_answered) continue;
+    missing += (missing.empty() ? "" : ", ") + founder.member.name + " at " +
+               founder.member.client_address + founder.trouble;
+  }
+  return "its log is empty, so it waits until all founders run. Start " + missing +
+         ". If this server has lost its disk, replace it by Join instead";
+}
+
+void FirstStart::Ask(Founder& founder) {
+  const auto on_end = [this, &founder](const Result<std::string>& answer) {
+    OnAnswer(founder, answer ? Decode<MembersReport>(*answer) : answer.error());
+  };
+  founder.caller->Ask(MembersInquiry{.is_linearizable = false}, on_end, kAskAgainAfter);
+}
+
+// The log is raised to the level at which members change only once every founder has taken part.
+void FirstStart::OnAnswer(Founder& founder, const Result<MembersReport>& report) {
+  if (report && (report->members.levels.core >= kMembersLevel ||
+                 std::ranges::count(report->heard_of, self_.node) > 0)) {
+    return Decide({ErrorCode::kConflict,
+                   self_.name +
+                       " has been part of the cluster, and this empty disk would have forgotten "
+                       "its votes. Delete the directory, and Join in place of " +
+                       self_.name});
+  }
+  founder.has_answered = report && report->members.node == founder.member.node;
+  founder.trouble = " (" + (report ? "another server answers" : founder.caller->trouble()) + ")";
+  if (!founder.has_answered) return Ask(founder);
+  if (std::ranges::all_of(founders_, &Founder::has_answered)) Decide(Status::Ok());
+}
+
+// Not within the turn of a Caller, which could not be destroyed there.
+void FirstStart::Decide(const Status& verdict) {
+  verdict_.SetAfter(Duration{}, [tell = on_verdict_, verdict] { tell(verdict); });
+}
+
+}  // namespace paxos::service

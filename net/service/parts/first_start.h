@@ -1,0 +1,47 @@
+// Rule N1 for a founder whose log is empty. Its id follows from its name, so a second disk would
+// pass for the first, and would have forgotten that one's votes. Before it takes part, it asks each
+// of the other founders whether it has run before, and waits for all of their answers.
+#pragma once
+
+#include <functional>
+#include <list>
+#include <memory>
+#include <string>
+
+#include "net/service/parts/caller.h"
+#include "net/service/parts/setup.h"
+
+namespace paxos::service {
+
+class FirstStart {
+ public:
+  // Gets ok, or kConflict if the server has had another disk. It may destroy the FirstStart.
+  using OnVerdict = std::function<void(const Status& verdict)>;
+
+  // `runtime` must outlive it, and `setup` must have other founders.
+  static Result<std::unique_ptr<FirstStart>> Begin(net::Runtime& runtime, const Setup& setup,
+                                                   const std::string& tls, OnVerdict on_verdict);
+
+  // Whom it waits for, in words.
+  [[nodiscard]] std::string WhyItWaits() const;
+
+ private:
+  struct Founder {
+    MemberInfo member{};
+    std::unique_ptr<Caller> caller{};
+    bool has_answered = false;
+    std::string trouble{};
+  };
+
+  FirstStart(net::Runtime& runtime, MemberInfo self, OnVerdict on_verdict);
+  void Ask(Founder& founder);
+  void OnAnswer(Founder& founder, const Result<MembersReport>& report);
+  void Decide(const Status& verdict);
+
+  const MemberInfo self_;
+  const OnVerdict on_verdict_;
+  std::list<Founder> founders_;
+  net::Timer verdict_;
+};
+
+}  // namespace paxos::service
