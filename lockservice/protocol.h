@@ -110,11 +110,20 @@ struct HandOverRequest : StatusRequest {
   friend bool operator==(const HandOverRequest&, const HandOverRequest&) = default;
 };
 
+// S23: a stale read if the server's state is known to be younger than `max_age`, and a linearizable
+// one otherwise. Both are answered with a StaleResult, the second with the age 0.
+struct LocalReadRequest : StaleReadRequest {
+  static constexpr const char* kName = "LocalRead";
+  paxos::Duration max_age{};
+  friend bool operator==(const LocalReadRequest&, const LocalReadRequest&) = default;
+};
+
 // 1: StatusResult has `log_bytes_max` and `snapshot`. 2: what came with kObjectsLevel, and stale
 // reads. 3: what came with kLeasesLevel, logins, and StatusResult::has_details. 4: the requests
-// about members.
+// about members. 5: LocalReadRequest, and ages that allow for a slow clock.
 inline constexpr std::uint32_t kMembersClientLevel = 4;
-inline constexpr std::uint32_t kClientLevel = kMembersClientLevel;
+inline constexpr std::uint32_t kLocalReadsClientLevel = 5;
+inline constexpr std::uint32_t kClientLevel = kLocalReadsClientLevel;
 // The version in which a value is described to whoever understands `level`.
 constexpr unsigned VersionFor(std::uint32_t level) { return paxos::kFormatVersion + level; }
 
@@ -125,7 +134,7 @@ inline constexpr std::uint32_t kRequestBytesMax = kNameBytesMax + kNoteBytesMax 
 using RequestBody =
     std::variant<OpenRequest, CallRequest, CancelRequest, KeepAliveRequest, CloseRequest,
                  ReadRequest, StatusRequest, StaleReadRequest, LoginRequest, MembersRequest,
-                 ChangeMembersRequest, HandOverRequest>;
+                 ChangeMembersRequest, HandOverRequest, LocalReadRequest>;
 struct Request {
   static constexpr const char* kName = "Request";
   RequestId id{};
@@ -168,7 +177,8 @@ struct ReadResult {
 };
 struct StaleResult : ReadResult {
   static constexpr const char* kName = "StaleResult";
-  // The state has everything that was acknowledged longer ago. None: the server cannot tell.
+  // The state has everything that was acknowledged more than this before the server was asked [R2].
+  // None: the server cannot tell.
   std::optional<paxos::Duration> age{};
   friend bool operator==(const StaleResult&, const StaleResult&) = default;
 };
@@ -234,6 +244,10 @@ void serialize(Archive& ar, CallRequest& r, unsigned /*version*/) {
 template <class Archive>
 void serialize(Archive& ar, ReadRequest& r, unsigned /*version*/) {
   ar& paxos::Named("query", r.query);
+}
+template <class Archive>
+void serialize(Archive& ar, LocalReadRequest& r, unsigned /*version*/) {
+  ar& paxos::Named("query", r.query) & paxos::Named("max_age", r.max_age);
 }
 template <class Archive>
 void serialize(Archive& /*ar*/, StatusRequest& /*r*/, unsigned /*version*/) {}

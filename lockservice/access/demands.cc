@@ -140,6 +140,7 @@ struct DemandTable {
   }
   Demand operator()(const ReadRequest& read) const { return std::visit(*this, read.query); }
   Demand operator()(const StaleReadRequest& read) const { return std::visit(*this, read.query); }
+  Demand operator()(const LocalReadRequest& read) const { return std::visit(*this, read.query); }
   // Every client must find the leader. Only administrators are told the details.
   Demand operator()(const StatusRequest&) const { return {"status"}; }
   Demand operator()(const LoginRequest&) const { return {"login"}; }

@@ -152,6 +152,18 @@ CallId Client::Call(Instant now, Operation operation, std::optional<Duration> ti
   return id;
 }
 
+CallId Client::ReadLocal(Instant now, Query query, LocalReadOptions options,
+                         std::optional<Duration> timeout) {
+  if (std::holds_alternative<Check>(query)) options.max_age = Duration{0};  // [S05]
+  if (!options.max_age) return ReadStale(now, std::move(query), timeout);
+  if (auto* events = std::get_if<ReadEvents>(&query)) events->wait = {};
+  const RequestBody request = LocalReadRequest{{{std::move(query)}}, *options.max_age};
+  const CallId id = calls_.Ask(now, paxos::Encode(request), timeout);
+  bounded_reads_.insert(id);
+  Advance(now);
+  return id;
+}
+
 CallId Client::ReadStale(Instant now, Query query, std::optional<Duration> timeout) {
   const CallId id =
       calls_.Ask(now, paxos::Encode(RequestBody(StaleReadRequest{{std::move(query)}})), timeout);
@@ -325,7 +337,10 @@ void Client::OnRead(const paxos::EndedCall& call, const ResponseBody& answer) {
   Complete(call, Unreadable());
 }
 
+// An older server is asked a linearizable read in place of one with a greatest age (level_gate.h).
 void Client::Complete(const paxos::EndedCall& call, CallResult result) {
+  if (bounded_reads_.erase(call.call) > 0 && std::holds_alternative<ReadResult>(result))
+    result = StaleResult{std::get<ReadResult>(std::move(result)), Duration{0}};
   if (call.audience == paxos::Audience::kUser) done_.push_back({call.call, std::move(result)});
 }
 

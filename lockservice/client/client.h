@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -53,6 +54,12 @@ struct ReleaseOptions {
   // kRefused if it is one release more than the grant had acquires (S10), also while an earlier one
   // is still being tried: to ask again is not needed.
   std::optional<paxos::Duration> timeout{};
+};
+
+struct LocalReadOptions {
+  // A server whose state may be so old, or older, reads linearizably instead, which takes a quorum.
+  // None: any age will do, also an unknown one.
+  std::optional<paxos::Duration> max_age{};
 };
 
 // ---- what comes of it -----------------------------------------------------------------------
@@ -123,7 +130,12 @@ class Client {
   // whenever the session is safe.
   CallId Call(paxos::Instant now, Operation operation,
               std::optional<paxos::Duration> timeout = std::nullopt);
-  // S23: from whichever server is connected, also without a quorum. Completes with a StaleResult.
+  // S23: from whichever server is connected, also without a quorum. Completes with a StaleResult,
+  // which proves nothing about the session or about what it holds (S01). A Check is read
+  // linearizably all the same (S05), and a ReadEvents does not wait.
+  CallId ReadLocal(paxos::Instant now, Query query, LocalReadOptions options = {},
+                   std::optional<paxos::Duration> timeout = std::nullopt);
+  // As ReadLocal without a greatest age, but a Check is read locally too.
   CallId ReadStale(paxos::Instant now, Query query,
                    std::optional<paxos::Duration> timeout = std::nullopt);
   // The read completes as kCancelled: for a ReadEvents that waits.
@@ -182,6 +194,7 @@ class Client {
   paxos::SessionClient calls_;
   Holdings holdings_;
   std::vector<Completion> done_;
+  std::set<CallId> bounded_reads_;        // the pending local reads that have a greatest age
   std::string why_session_is_forbidden_;  // empty: it is not
 };
 

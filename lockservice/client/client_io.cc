@@ -191,12 +191,13 @@ void ClientLoop::OnNotPermitted(const Status& why) {
 Status ClientLoop::OnFrame(Connection& /*connection*/, const Frame& frame) {
   if (frame.type != FrameType::kClientResponse)
     return {ErrorCode::kDamaged, "a frame that is no response"};
-  const auto response = paxos::Decode<Response>(frame.payload, VersionFor(frame.group));
+  auto response = paxos::Decode<Response>(frame.payload, VersionFor(frame.group));
   if (!response.has_value()) return response.error().Annotate("response");
   if (response->id == kStandingRequest) {
     if (const auto* got = std::get_if<MembersResult>(&response->body)) OnMembers(got->members);
     return Status::Ok();
   }
+  AllowForSlowClock(*response, frame.group);
   client_.OnResponse(Now(), link_.link, *response);
   const LevelGate::Opened opened = gate_.OnResponse(*response, frame.group);
   Send(opened.send);

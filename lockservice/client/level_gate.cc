@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "paxos/session/state_age.h"
+
 namespace lockservice {
 namespace {
 
@@ -13,6 +15,7 @@ std::uint32_t LevelOf(const RequestBody& body) {
     if (std::holds_alternative<LeaseCall>(call->operation)) return 3;
     return NeedsObjectsLevel(call->operation) ? 2 : 0;
   }
+  if (std::holds_alternative<LocalReadRequest>(body)) return kLocalReadsClientLevel;
   if (body.index() >= RequestBody(MembersRequest{}).index()) return kMembersClientLevel;
   const auto* stale = std::get_if<StaleReadRequest>(&body);
   const ReadRequest* read = stale != nullptr ? stale : std::get_if<ReadRequest>(&body);
@@ -41,6 +44,9 @@ LevelGate::Opened LevelGate::OnResponse(const Response& response, std::uint32_t 
   const auto* status = std::get_if<StatusResult>(&response.body);
   Opened opened;
   for (Request& request : std::exchange(held_, {})) {
+    auto* local = std::get_if<LocalReadRequest>(&request.body);
+    if (local != nullptr && level_ < kLocalReadsClientLevel)
+      request.body = ReadRequest{std::move(local->query)};
     if (LevelOf(request.body) <= level_) {
       opened.send.push_back(std::move(request));
     } else if (status == nullptr) {
@@ -54,6 +60,12 @@ LevelGate::Opened LevelGate::OnResponse(const Response& response, std::uint32_t 
     }
   }
   return opened;
+}
+
+void AllowForSlowClock(Response& response, std::uint32_t level) {
+  auto* stale = std::get_if<StaleResult>(&response.body);
+  if (stale != nullptr && stale->age && level < kLocalReadsClientLevel)
+    stale->age = paxos::TrueSpanMax(*stale->age, paxos::ClockDrift{});
 }
 
 }  // namespace lockservice

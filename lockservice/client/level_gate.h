@@ -3,7 +3,8 @@
 //
 // Every response shows its server's level. Until that is known to be high enough, a newer request
 // and all behind it are held, and the server is asked for its status. If it is too old, the gate
-// answers in its place: with kNotUpgraded if it leads, else with NotLeader.
+// answers in its place: with kNotUpgraded if it leads, else with NotLeader. A server that knows
+// no greatest age is asked a linearizable read, which is young enough for any.
 #pragma once
 
 #include <cstdint>
@@ -29,5 +30,9 @@ class LevelGate {
   std::uint32_t level_ = 0;  // of the server, as far as it is known
   std::vector<Request> held_;
 };
+
+// Servers below kLocalReadsClientLevel say the age that their clock shows. This adds what a slow
+// one may have missed [R2].
+void AllowForSlowClock(Response& response, std::uint32_t level);
 
 }  // namespace lockservice

@@ -65,6 +65,12 @@ paxos::Result<ReadResult> Observer::ReadIndexed(Query query, const std::stop_tok
   return read_within(options.patience);
 }
 
+paxos::Result<StaleResult> Observer::ReadLocal(Query query, LocalReadOptions options) {
+  return ReplyAs<StaleResult>(thread_->CallOnceUpgraded([&](Client& client, Instant now) {
+    return client.ReadLocal(now, query, options, thread_->options().patience);
+  }));
+}
+
 paxos::Result<StaleResult> Observer::ReadStale(Query query) {
   return ReplyAs<StaleResult>(thread_->CallOnceUpgraded([&](Client& client, Instant now) {
     return client.ReadStale(now, query, thread_->options().patience);

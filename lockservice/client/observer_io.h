@@ -44,7 +44,11 @@ class Observer {
     if (reply == nullptr) return FailureOf(*std::move(read));
     return Indexed<Reply>{std::move(*reply), read->index};
   }
-  // S23: from whichever server is connected, also without a quorum. It says its index and its age.
+  // S23: from whichever server is connected, also without a quorum. It says its index and its age,
+  // and is never a reason to believe that a lock is held. A Check is read linearizably all the
+  // same.
+  paxos::Result<StaleResult> ReadLocal(Query query, LocalReadOptions options = {});
+  // As ReadLocal without a greatest age, but a Check is read locally too.
   paxos::Result<StaleResult> ReadStale(Query query);
 
   // Whether this process is a forked child of the one that opened it.

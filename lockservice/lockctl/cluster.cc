@@ -16,8 +16,10 @@ constexpr paxos::Duration kSilence = std::chrono::seconds{2};
 constexpr paxos::Duration kRetryPause = std::chrono::milliseconds{100};
 
 void TellStaleness(const StaleResult& stale) {
-  Say("stale read at index " + std::to_string(stale.index.value()) +
-      (stale.age ? ", at most " + HumanDuration(*stale.age) + " old" : ", of unknown age"));
+  const std::string index = std::to_string(stale.index.value());
+  if (stale.age == paxos::Duration{0}) return Say("linearizable read at index " + index);
+  Say("stale read at index " + index +
+      (stale.age ? ", at most " + HumanBound(*stale.age) + " old" : ", of unknown age"));
 }
 
 }  // namespace
@@ -106,6 +108,8 @@ std::optional<CallResult> Cluster::Peek(Query query, paxos::Duration at_most) {
 }
 
 CallId Cluster::StartRead(const Query& query) {
+  if (settings_.max_age)
+    return client().ReadLocal(Now(), query, {.max_age = *settings_.max_age}, settings_.patience);
   return settings_.reads_stale ? client().ReadStale(Now(), query, settings_.patience)
                                : client().Read(Now(), query, settings_.patience);
 }
@@ -136,8 +140,13 @@ std::optional<ReadResult> Cluster::AnswerIn(const std::optional<CallResult>& res
   if (const auto* read = std::get_if<ReadResult>(&*result)) return *read;
   const auto& error = std::get<CallError>(*result);
   *exit_code = Explain(error);
-  if (error.why == CallFailure::kUnreachable && settings_.offers_stale && !settings_.reads_stale)
-    Say("if some server is up, --stale reads what it knows, also without a majority");
+  if (error.why != CallFailure::kUnreachable || !settings_.offers_stale) return std::nullopt;
+  if (settings_.max_age) {
+    Say("if some server is up, its state may be too old; --local without --max-age reads it "
+        "anyway");
+  } else if (!settings_.reads_stale) {
+    Say("if some server is up, --local reads what it knows, also without a majority");
+  }
   return std::nullopt;
 }
 

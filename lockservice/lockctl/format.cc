@@ -39,6 +39,17 @@ std::string HumanDuration(Duration duration) {
   return std::to_string(seconds / 86400) + "d" + TwoDigits(seconds / 3600 % 24) + "h";
 }
 
+// The steps are the last units that HumanDuration shows.
+std::string HumanBound(Duration duration) {
+  using namespace std::chrono_literals;
+  Duration step = 1h;
+  if (duration < 24h) step = 1min;
+  if (duration < 1h) step = 1s;
+  if (duration < 10s) step = 100ms;
+  if (duration < 1s) step = 1ms;
+  return HumanDuration((duration + step - 1ns) / step * step);
+}
+
 std::string Table(const std::vector<std::vector<std::string>>& rows) {
   std::vector<std::size_t> widths;
   for (const auto& row : rows) {

@@ -18,6 +18,8 @@ namespace lockservice {
 
 // "350ms", "1.5s", "12s", "3m05s", "2h07m", "4d03h".
 std::string HumanDuration(paxos::Duration duration);
+// The same, rounded up: for what follows "at most".
+std::string HumanBound(paxos::Duration duration);
 
 // Columns as wide as their widest cell.
 std::string Table(const std::vector<std::vector<std::string>>& rows);

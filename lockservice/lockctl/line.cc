@@ -87,8 +87,13 @@ int Line::NextCode(int argc, char** argv) const {
   }
   // These abbreviations keep their meaning beside later options with the same first letter.
   for (const option& each : std::vector(long_names)) {
-    for (const auto& [name, letter] :
-         {std::pair{"patience", "p"}, {"output", "o"}, {"token", "t"}}) {
+    for (const auto& [name, letter] : {std::pair{"patience", "p"},
+                                       {"output", "o"},
+                                       {"token", "t"},
+                                       {"last", "l"},
+                                       {"lock", "l"},
+                                       {"lock", "lo"},
+                                       {"lock", "loc"}}) {
       if (std::string_view(each.name) == name)
         long_names.push_back({letter, each.has_arg, nullptr, each.val});
     }

@@ -25,9 +25,10 @@ struct Settings {
   OutputFormat format = OutputFormat::kHuman;
   std::chrono::milliseconds patience{10'000};  // to reach a server that answers
   bool reads_stale = false;                    // S23
-  bool offers_stale = false;                   // the command takes --stale
+  bool offers_stale = false;                   // the command takes --local
   IdentityFiles identity_files{};
-  ClientIdentity identity{};  // from those, or from LOCK_AUTH
+  ClientIdentity identity{};                           // from those, or from LOCK_AUTH
+  std::optional<std::chrono::milliseconds> max_age{};  // of a stale read; none: any will do
 };
 
 // How to take a lock, for `run` and `acquire`.

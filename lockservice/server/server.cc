@@ -43,7 +43,8 @@ paxos::SessionServerOptions SessionOptionsOf(const ServerOptions& options) {
           .sessions = options.sessions,
           .keeper = options.keeper,
           .requests = options.requests,
-          .client_addresses = std::move(addresses)};
+          .client_addresses = std::move(addresses),
+          .age_check_interval = options.age_check_interval};
 }
 
 }  // namespace
@@ -70,13 +71,12 @@ paxos::Status Server::Start(
 
 void Server::Drain(Instant now) {
   now_ = now;
-  CheckAge();
   calls_.Drain(now);
   for (const auto& due : watchers_.TakeDue(now, locks_.events())) AnswerRead(due.asker, due.read);
 }
 
 Instant Server::next_wakeup() const {
-  return std::min({calls_.next_wakeup(), watchers_.next_wakeup(), next_age_check_});
+  return std::min(calls_.next_wakeup(), watchers_.next_wakeup());
 }
 
 std::vector<OutgoingResponse> Server::TakeOutgoing() {
@@ -147,12 +147,10 @@ void Server::On(const Asker& asker, StatusRequest /*status*/) { Reply(asker, Des
 // ---- answers --------------------------------------------------------------------------------
 
 void Server::OnAnswer(const Asker& asker, paxos::ServerAnswer answer) {
-  if (asker.connection == kOwnConnection) return;
   responses_.push_back({asker.connection, asker.request, std::move(answer)});
 }
 
 void Server::Reply(const Asker& asker, ResponseBody body) {
-  if (asker.connection == kOwnConnection) return;
   responses_.push_back({asker.connection, asker.request, std::move(body)});
 }
 

@@ -48,8 +48,7 @@ struct ServerOptions {
   // This node, and the others that are known at the start. The log has those that join later.
   std::map<paxos::NodeId, ServerIdentity> nodes{};
   RequestTableOptions requests{};
-  // S23: so often the server makes a linearizable read of its own, to know the age of its state.
-  // None: it learns the age only from the reads of clients.
+  // S23: as in paxos::SessionServerOptions.
   std::optional<paxos::Duration> age_check_interval{};
 
   [[nodiscard]] paxos::Status Validate() const;
@@ -121,7 +120,9 @@ class Server final : private paxos::SessionServerEvents {
   // As a StaleReadRequest would be answered, for code in the same process. `query` must be valid.
   [[nodiscard]] StaleResult Peek(paxos::Instant now, const Query& query) const;
   // As StaleResult::age.
-  [[nodiscard]] std::optional<paxos::Duration> AgeAt(paxos::Instant now) const;
+  [[nodiscard]] std::optional<paxos::Duration> AgeAt(paxos::Instant now) const {
+    return calls_.AgeAt(now);
+  }
   // Requests that are owed an answer.
   [[nodiscard]] std::size_t pending() const { return calls_.pending(); }
   // For StatusResult: the shell's count of client connections.
@@ -130,9 +131,6 @@ class Server final : private paxos::SessionServerEvents {
   void set_cluster(paxos::ClusterId cluster) { cluster_ = cluster; }
 
  private:
-  // Asks the reads of CheckAge, and is sent nothing.
-  static constexpr ConnectionId kOwnConnection{~std::uint64_t{0}};
-
   // ---- permissions
   void OnSessionKnown(const Asker& asker, RequestBody body, Clearance clearance);
   void OnCleared(const Asker& asker, RequestBody body, std::optional<Refused> call_refusal);
@@ -145,6 +143,7 @@ class Server final : private paxos::SessionServerEvents {
   void On(const Asker& asker, CloseRequest close);
   void On(const Asker& asker, ReadRequest read);
   void On(const Asker& asker, StaleReadRequest read);
+  void On(const Asker& asker, LocalReadRequest read);
   void On(const Asker& asker, StatusRequest status);
   void On(const Asker& asker, MembersRequest members);
   void On(const Asker& asker, const ChangeMembersRequest& request);
@@ -156,11 +155,11 @@ class Server final : private paxos::SessionServerEvents {
   // ---- answers
   void OnAnswer(const Asker& asker, paxos::ServerAnswer answer) override;
   void AnswerRead(const Asker& asker, const Query& query);
+  void ReadLocal(const Asker& asker, Query query, std::optional<paxos::Duration> max_age);
   void AnswerWatch(const Asker& asker, ReadEvents read);
   // None: the asker has read too much in this turn, and is told so.
   std::optional<ReadResult> ResultFor(const Asker& asker, const Query& query);
   void AnswerChange(const Asker& asker, paxos::ChangeAnswer answer);
-  void CheckAge();
   void Reply(const Asker& asker, ResponseBody body);
   [[nodiscard]] QueryReply Answer(const Query& query) const;
 
@@ -170,8 +169,6 @@ class Server final : private paxos::SessionServerEvents {
   Backups backups_{calls_};
   Watchers watchers_{options_.requests};
   paxos::Instant now_{};
-  std::optional<paxos::Instant> current_at_;  // the state has all that was acknowledged before
-  paxos::Instant next_age_check_ = options_.age_check_interval ? paxos::Instant{} : paxos::kNever;
   std::size_t connections_ = 0;
   paxos::ClusterId cluster_{};
   std::vector<OutgoingResponse> responses_;

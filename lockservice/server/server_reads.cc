@@ -1,4 +1,4 @@
-// How a server answers reads: linearizable ones [R1], stale ones (S23), and watches (S13).
+// How a server answers reads: linearizable ones [R1], local ones [R2] (S23), and watches (S13).
 #include <algorithm>
 #include <utility>
 
@@ -19,8 +19,7 @@ constexpr std::size_t kSearchBytesPerTurnMax = 32 * 1024 * 1024;
 }  // namespace
 
 void Server::On(const Asker& asker, ReadRequest read) {
-  calls_.Read(now_, asker, [this, asked = now_, query = std::move(read.query)](const Asker& to) {
-    current_at_ = std::max(asked, current_at_.value_or(asked));
+  calls_.Read(now_, asker, [this, query = std::move(read.query)](const Asker& to) {
     if (const auto* events = std::get_if<ReadEvents>(&query)) return AnswerWatch(to, *events);
     // How long a lease has left depends on the log's time, which a follower knows only as of its
     // last entry.
@@ -31,25 +30,24 @@ void Server::On(const Asker& asker, ReadRequest read) {
 }
 
 void Server::On(const Asker& asker, StaleReadRequest read) {
-  if (node().failed()) return Reply(asker, NotLeader{});
-  std::optional<ReadResult> result = ResultFor(asker, read.query);
-  if (!result) return;
-  Reply(asker, StaleResult{*std::move(result), AgeAt(now_)});
+  ReadLocal(asker, std::move(read.query), std::nullopt);
+}
+
+void Server::On(const Asker& asker, LocalReadRequest read) {
+  ReadLocal(asker, std::move(read.query), read.max_age);
+}
+
+void Server::ReadLocal(const Asker& asker, Query query, std::optional<paxos::Duration> max_age) {
+  auto look = [this, query = std::move(query)](const Asker& to,
+                                               std::optional<paxos::Duration> age) {
+    if (std::optional<ReadResult> result = ResultFor(to, query))
+      Reply(to, StaleResult{*std::move(result), age});
+  };
+  calls_.ReadLocal(now_, asker, max_age, std::move(look));
 }
 
 StaleResult Server::Peek(paxos::Instant now, const Query& query) const {
   return {{Answer(query), applied(), calls_.LeaderLogTime().value_or(log_time())}, AgeAt(now)};
-}
-
-std::optional<paxos::Duration> Server::AgeAt(paxos::Instant now) const {
-  if (!current_at_) return std::nullopt;
-  return now - std::min(now, *current_at_);
-}
-
-void Server::CheckAge() {
-  if (now_ < next_age_check_) return;
-  next_age_check_ = now_ + *options_.age_check_interval;
-  On(Asker{kOwnConnection}, ReadRequest{GetTotals{}});
 }
 
 void Server::AnswerRead(const Asker& asker, const Query& query) {

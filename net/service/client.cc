@@ -98,6 +98,14 @@ void Client::Ask(std::string question, Callback<std::string> on_end) {
                                        Caller& caller, auto then) { caller.Ask(asked, then); });
 }
 
+void Client::AskLocal(std::string question, std::optional<Duration> max_age,
+                      Callback<LocalAnswer> on_end) {
+  thread_->Post(std::move(on_end),
+                [asked = LocalInquiry{std::move(question), max_age}](Caller& caller, auto then) {
+                  service::AskLocal(caller, asked, then);
+                });
+}
+
 void Client::AskForStatus(Callback<NodeStatus> on_end) {
   thread_->Post(std::move(on_end), service::AskForStatus);
 }
@@ -141,6 +149,12 @@ Future<std::string> Client::Call(std::string call) {
 Future<std::string> Client::Ask(std::string question) {
   Future<std::string> future(thread_->log());
   Ask(std::move(question), future.setter());
+  return future;
+}
+
+Future<LocalAnswer> Client::AskLocal(std::string question, std::optional<Duration> max_age) {
+  Future<LocalAnswer> future(thread_->log());
+  AskLocal(std::move(question), max_age, future.setter());
   return future;
 }
 

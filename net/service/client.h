@@ -17,9 +17,11 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "net/service/future.h"
+#include "net/service/local_answer.h"
 #include "net/service/options.h"
 #include "paxos/members/change.h"
 #include "paxos/node_status.h"
@@ -42,6 +44,13 @@ class Client {
   // What ServiceMachine::Answer says. It sees every call that was answered before [R1].
   Future<std::string> Ask(std::string question);
   void Ask(std::string question, Callback<std::string> on_end);
+
+  // The same from the state of the server that the client is connected to: at once, also without a
+  // majority, and with the age of that state [R2]. But unless this is known to be below `max_age`,
+  // the server reads as for Ask, and says the age 0.
+  Future<LocalAnswer> AskLocal(std::string question, std::optional<Duration> max_age = {});
+  void AskLocal(std::string question, std::optional<Duration> max_age,
+                Callback<LocalAnswer> on_end);
 
   // Of the server that the client is connected to, also if there is no leader. To ask a certain
   // server, make a new client with its address alone.

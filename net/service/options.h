@@ -45,7 +45,8 @@ struct ServiceOptions {
   // Time-outs and bounds. The service itself sets who the node and its members are, its levels, and
   // its seeds. `replica.alpha` counts only for Init. `sessions` and
   // `replica.commands_per_reply_check` must be the same on all servers, and `sessions` for ever.
-  SessionServerOptions tuning{.replica = {.commands_per_reply_check = 64}};
+  SessionServerOptions tuning{.replica = {.commands_per_reply_check = 64},
+                              .age_check_interval = std::chrono::seconds{1}};
   storage::StorageOptions storage{};
 };
 

@@ -4,9 +4,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <variant>
 
 #include "paxos/session/protocol.h"
+#include "paxos/time.h"
 
 namespace paxos {
 
@@ -46,12 +48,16 @@ struct CallKey {
 
 // Answers a read from the state as it is when this is called, which is when it may be read [R1].
 using Look = std::function<void(const Asker&)>;
+// The same for a local read. The state has everything that was acknowledged more than `age` before
+// the server was asked [R2]. None: the server cannot tell.
+using LocalLook = std::function<void(const Asker&, std::optional<Duration> age)>;
 
 struct PendingRequest {
   Asker asker{};
   // A call or cancel; a read; or one that only its id names (open, close, keep-alive).
   std::variant<std::monostate, CallKey, Look> subject{};
   bool waiting = false;  // applied without a reply yet: it comes through another command
+  Instant asked{};       // of a read
 
   [[nodiscard]] const CallKey* call() const { return std::get_if<CallKey>(&subject); }
   // Its connection closed, and its client has not come back for it.

@@ -46,6 +46,8 @@ Status SessionServerOptions::Validate() const {
   if (Status valid = sessions.Validate(); !valid.ok()) return valid;
   if (requests.requests_max < 2 || requests.requests_per_connection_max < 2)
     return {ErrorCode::kInvalidArgument, "requests: a bound below 2 lets nobody wait"};
+  if (age_check_interval && *age_check_interval <= Duration{0})
+    return {ErrorCode::kInvalidArgument, "age_check_interval: must be positive, or not set"};
   return Status::Ok();
 }
 
@@ -59,6 +61,7 @@ SessionServer::SessionServer(const SessionServerOptions& options, SessionStateMa
       sessions_(options.sessions, machine),
       keeper_(options.keeper),
       requests_(options.requests),
+      age_(options.age_check_interval, options.sessions.drift),
       node_(options.replica, storage, transport, sessions_, *this),
       held_back_max_(options.requests.requests_max) {}
 
@@ -123,7 +126,8 @@ void SessionServer::OnKeepAlive(Instant now, const Asker& asker, SessionId sessi
 void SessionServer::Read(Instant now, const Asker& asker, Look look) {
   now_ = now;
   if (node_.failed()) return Answer(asker, WhereToAsk(std::nullopt));
-  const std::optional<PendingId> id = requests_.Add(PendingRequest{asker, std::move(look)});
+  const std::optional<PendingId> id =
+      requests_.Add(PendingRequest{.asker = asker, .subject = std::move(look), .asked = now});
   if (!id) return Answer(asker, RetryReason::kOverloaded);
   node_.Read(now_, ReadId(id->value()));
 }
@@ -141,6 +145,7 @@ void SessionServer::OnTime(Instant now) {
 void SessionServer::Drain(Instant now) {
   now_ = now;
   ProposeDuties();
+  CheckAge();
   node_.Drain(now);
   AnswerKeepAlives();
   AnswerHeldBack();
@@ -184,6 +189,8 @@ void SessionServer::OnApplied(const ApplyContext& context, const Applied& applie
 
 // Nobody waits here for what was skipped: a node that does not lead has told everybody so.
 void SessionServer::OnRestored(const SnapshotInfo& snapshot) {
+  // The age is that of an earlier state, so the state must never go back.
+  PAXOS_CHECK("R2", snapshot.position.last_index >= applied_, snapshot, applied_);
   applied_ = snapshot.position.last_index;
   log_time_ = snapshot.position.log_time;
   if (observer_ != nullptr) observer_->OnRestored(snapshot);
@@ -209,12 +216,15 @@ void SessionServer::OnProposal(const Done& outcome, const std::optional<std::str
 
 void SessionServer::OnRead(const Done& outcome) {
   if (observer_ != nullptr) observer_->OnRead(outcome);
+  age_.OnOutcome(outcome);
   if (const auto* refused = std::get_if<ReadRefused>(&outcome))
     return AnswerNotDone(PendingId(refused->id.value()),
                          WhyRefused(refused->why, refused->leader_hint));
   const auto& ready = std::get<ReadReady>(outcome);
   const auto request = requests_.Take(PendingId(ready.id.value()));
-  if (request) std::get<Look>(request->subject)(request->asker);
+  if (!request) return;
+  age_.OnConfirmed(request->asked);  // [R2]
+  std::get<Look>(request->subject)(request->asker);
 }
 
 void SessionServer::OnRole() {

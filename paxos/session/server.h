@@ -6,6 +6,7 @@
 //                         │                            └─ no reply: ──> OnAnswer(asker, CallWaits)
 //                         │                  another command ends it ─> OnAnswer(asker, result)
 //   Read(look) ───────> pending ─> Node::Read ─────> may be read ────> look(asker)
+//   ReadLocal(look) ──> at once, if the state is young enough ────> look(asker, age)
 //
 // It reads no clock and opens no socket. The owner passes inputs in as they come, and calls Drain
 // at the end of each turn of its loop. Messages from other nodes, and what the disk and the links
@@ -31,6 +32,7 @@
 #include "paxos/node.h"
 #include "paxos/session/keeper.h"
 #include "paxos/session/request_table.h"
+#include "paxos/session/state_age.h"
 #include "paxos/session/table.h"
 
 namespace paxos {
@@ -43,6 +45,11 @@ struct SessionServerOptions {
   // Where clients reach the nodes, so that NotLeader can name the leader's address. May lack some.
   // The addresses of members that have joined or moved come from the log.
   std::map<NodeId, std::string> client_addresses{};
+  // If no client has asked a linearizable read for so long, the server asks one itself, to know the
+  // age of its state [R2]. It costs a round of heartbeats, and no write. While a quorum is up, ages
+  // then stay below about this time and one heartbeat. None: only the reads of clients tell the
+  // age.
+  std::optional<Duration> age_check_interval{};
 
   // The first option that makes no sense, and why.
   [[nodiscard]] Status Validate() const;
@@ -94,6 +101,9 @@ class SessionServer final : private NodeEvents {
   // [R1], and answers. If this node neither leads nor reaches a leader, the asker is told so
   // instead.
   void Read(Instant now, const Asker& asker, Look look);
+  // `look` is called at once, also if there is no leader, and is told the age of the state [R2].
+  // But unless that is known to be below `max_age`, this is a Read, and the age is 0.
+  void ReadLocal(Instant now, const Asker& asker, std::optional<Duration> max_age, LocalLook look);
   // With NotLeader, for a request that only the leader should judge.
   void AnswerWhereToAsk(const Asker& asker);
   // What it asked is forgotten, but for the calls that are on their way through the log.
@@ -118,12 +128,15 @@ class SessionServer final : private NodeEvents {
   [[nodiscard]] LogTime log_time() const { return log_time_; }
   // What the log's time would be by now; none if this node does not lead.
   [[nodiscard]] std::optional<LogTime> LeaderLogTime() const;
+  // The state has everything that was acknowledged longer ago [R2]. None: the server cannot tell.
+  [[nodiscard]] std::optional<Duration> AgeAt(Instant now) const { return age_.At(now); }
   // Requests that are owed an answer.
   [[nodiscard]] std::size_t pending() const { return requests_.size(); }
 
  private:
   bool Attach(const CallKey& call, const Asker& asker);
   void ProposeDuties();
+  void CheckAge();
 
   // ---- NodeEvents
   void OnApplied(const ApplyContext& context, const Applied& applied) override;
@@ -153,6 +166,7 @@ class SessionServer final : private NodeEvents {
   SessionTable sessions_;
   SessionKeeper keeper_;
   RequestTable requests_;
+  StateAge age_;
   Node node_;
   // Told where to ask once this node, which hands over, has heard its successor. If they were told
   // at once, they would find no leader and wait for longer.

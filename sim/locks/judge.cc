@@ -222,10 +222,8 @@ void LockJudge::OnAnswered(const lockservice::RequestBody& request, Time receive
   for (LockSpectator* each : spectators_) each->OnAnswer(request, answer);
   if (const auto* read = std::get_if<lockservice::ReadResult>(&answer))
     CheckWhole(std::get<lockservice::ReadRequest>(request).query, *read);
-  if (const auto* stale = std::get_if<lockservice::StaleResult>(&answer)) {
-    CheckWhole(std::get<lockservice::StaleReadRequest>(request).query, *stale);
-    CheckAge(*stale, received);
-  }
+  if (const auto* stale = std::get_if<lockservice::StaleResult>(&answer))
+    OnLocalResult(request, received, *stale);
   const auto renewal = RenewalOf(request);
   const auto* call = renewal ? std::get_if<LockSpec::Call>(&*renewal) : nullptr;
   if (call != nullptr && std::holds_alternative<lockservice::Waiting>(answer))

@@ -8,9 +8,9 @@
 // renewal was received, nor, while a leader works, much after it. INV-20 real-time order: whatever
 // is answered names a command after all that were acknowledged before it was asked; a read names a
 // state that includes them, and tells the truth about it. S08 whoever was told to wait is told of
-// the end by the server that applies it.
+// the end by the server that applies it. R2 a state is no older than the age that its server says.
 //
-// INV-15 and INV-17 depend on clocks (C). Where clocks keep no bound they are counted instead.
+// INV-15, INV-17 and R2 depend on clocks (C). Where clocks keep no bound they are counted instead.
 #pragma once
 
 #include <deque>
@@ -72,6 +72,8 @@ class LockJudge final : public Observer, private SessionListener {
   void OnReceived(const lockservice::RequestBody& request);
   void OnAnswered(const lockservice::RequestBody& request, Time received,
                   const lockservice::ResponseBody& answer);
+  // A server that has applied `state` says, or would say, this age to who asks at that time.
+  void CheckAge(CommandIndex state, std::optional<Duration> age, Time asked);
   // A client gets the result of its call or cancel.
   void OnResult(const LockSpec::Call& call, const lockservice::Result& result);
   // A client is told that a command answers a request that it first sent when `asked` was
@@ -161,7 +163,8 @@ class LockJudge final : public Observer, private SessionListener {
              const lockservice::SessionView& view) const;
   void CheckWhole(const lockservice::Query& query, const lockservice::ReadResult& result) const;
   void CheckPage(const lockservice::ReadEvents& read, const lockservice::ReadResult& result) const;
-  void CheckAge(const lockservice::StaleResult& result, Time received);
+  void OnLocalResult(const lockservice::RequestBody& request, Time received,
+                     const lockservice::StaleResult& result);
 
   // Who held an exclusive lock from a command on; none: nobody.
   struct Change {

@@ -105,16 +105,27 @@ void LockJudge::OnAcknowledged(CommandIndex index) {
   acknowledgements_.emplace_back(index, queue_->now());
 }
 
-// [S23] The server's clock may be slow, and may lose up to a second in each suspend.
-void LockJudge::CheckAge(const lockservice::StaleResult& result, Time received) {
-  const auto missed =
-      std::partition_point(acknowledgements_.begin(), acknowledgements_.end(),
-                           [&](const auto& each) { return each.first <= result.index; });
-  if (!result.age || missed == acknowledgements_.end()) return;
-  const Duration age = received - missed->second;
-  const Duration slack = *result.age / 8 + options_.clock_slack + options_.suspend_slack;
-  const bool is_honest = age <= *result.age + slack;
-  if (MustHold(is_honest)) PAXOS_CHECK("S23", is_honest, result.index, *result.age, age);
+// [R2] The first acknowledged command that the state lacks is no older than `age`. The only slack
+// is what clocks can hide; their drift is for the server to allow for.
+void LockJudge::CheckAge(CommandIndex state, std::optional<Duration> age, Time asked) {
+  if (!age || state >= acknowledged_) return;
+  const auto missed = std::partition_point(acknowledgements_.begin(), acknowledgements_.end(),
+                                           [&](const auto& each) { return each.first <= state; });
+  const Duration missed_for = asked - missed->second;
+  const bool is_bound = missed_for <= *age + options_.clock_slack + options_.suspend_slack;
+  if (MustHold(is_bound)) PAXOS_CHECK("R2", is_bound, state, *age, missed->first, missed_for);
+}
+
+void LockJudge::OnLocalResult(const lockservice::RequestBody& request, Time received,
+                              const lockservice::StaleResult& result) {
+  const auto* bounded = std::get_if<lockservice::LocalReadRequest>(&request);
+  const lockservice::ReadRequest& read =
+      bounded != nullptr ? *bounded : std::get<lockservice::StaleReadRequest>(request);
+  CheckWhole(read.query, result);
+  CheckAge(result.index, result.age, received);
+  if (bounded == nullptr) return;
+  const bool is_young_enough = result.age && *result.age <= bounded->max_age;
+  PAXOS_CHECK("S23", is_young_enough, request, result);
 }
 
 }  // namespace paxos::sim

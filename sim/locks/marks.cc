@@ -232,8 +232,12 @@ void LockMarks::OnAnswer(const lockservice::RequestBody& request,
   HitIf(std::holds_alternative<lockservice::ReadRequest>(request) &&
             std::holds_alternative<lockservice::Waiting>(answer),
         LockMark::kWatchWaits);
-  if (const auto* stale = std::get_if<lockservice::StaleResult>(&answer))
+  if (const auto* stale = std::get_if<lockservice::StaleResult>(&answer)) {
+    const auto* bounded = std::get_if<lockservice::LocalReadRequest>(&request);
     HitIf(stale->index < index_, LockMark::kStaleRead);
+    HitIf(bounded != nullptr && bounded->max_age > Duration{0} && stale->age == Duration{0},
+          LockMark::kTooOldForLocalRead);
+  }
   if (const auto* read = std::get_if<lockservice::ReadResult>(&answer)) {
     const auto* page = std::get_if<lockservice::EventPage>(&read->reply);
     HitIf(page != nullptr && page->compacted, LockMark::kCompacted);
@@ -246,6 +250,10 @@ void LockMarks::OnAnswer(const lockservice::RequestBody& request,
   if (why == nullptr) return;
   HitIf(*why == lockservice::RetryReason::kOverloaded, LockMark::kOverloaded);
   HitIf(*why == lockservice::RetryReason::kOutcomeUnknown, LockMark::kOutcomeUnknown);
+}
+
+void LockMarks::OnAnswerWhileCutOff(const lockservice::StaleResult& answer) {
+  HitIf(answer.age.has_value(), LockMark::kLocalReadCutOff);
 }
 
 void LockMarks::OnState(ClientId /*client*/, const lockservice::StateChange& change) {

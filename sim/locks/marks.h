@@ -25,6 +25,7 @@ class LockMarks final : public LockSpectator {
   void OnSessionEnded(SessionId session, SessionEnd how) override;
   void OnAnswer(const lockservice::RequestBody& request,
                 const lockservice::ResponseBody& answer) override;
+  void OnAnswerWhileCutOff(const lockservice::StaleResult& answer) override;
   void OnState(ClientId client, const lockservice::StateChange& change) override;
   void OnFenced(const std::string& name, lockservice::Token token) override;
 

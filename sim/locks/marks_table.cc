@@ -83,6 +83,10 @@ constexpr auto kTable = std::to_array<NamedMark<LockMark>>({
     {M::kWatchWaits, {"watch-waits", "a watch waits for an event (S13)"}},
     {M::kCompacted, {"compacted", "a watch has fallen behind what is kept (S13)"}},
     {M::kStaleRead, {"stale-read", "a stale read misses a command (S23)"}},
+    {M::kLocalReadCutOff,
+     {"local-read-cut-off", "a server that is cut off answers a local read with its age (R2)"}},
+    {M::kTooOldForLocalRead,
+     {"too-old-for-local-read", "a local read with a greatest age asks a quorum (S23)"}},
     {M::kNotUpgraded, {"not-upgraded", "an operation comes before its level (U1)"}},
 
     {M::kLeaseExpires, {"lease-expires", "a lease reaches its deadline (S32)"}},

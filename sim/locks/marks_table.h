@@ -82,6 +82,8 @@ enum class LockMark : std::uint8_t {
   kWatchWaits,
   kCompacted,
   kStaleRead,
+  kLocalReadCutOff,
+  kTooOldForLocalRead,
   kNotUpgraded,
   // ---- leases
   kLeaseExpires,

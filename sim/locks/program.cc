@@ -73,13 +73,22 @@ void LockProgram::Drain(Instant now) {
     judge_.OnAnswered(request->second.body, request->second.when, each.response.body);
     for (LockSpectator* spectator : judge_.spectators())
       spectator->OnResponseSent(node().replica().options().self, to, each.response);
+    NoteCutOff(each.response.body);
     NoteWait(request->first, each);
     const bool is_final = !std::holds_alternative<lockservice::Waiting>(each.response.body);
     if (is_final && --request->second.times == 0) received_.erase(request);
     send_(to, Encode(each.response));
   }
   closed_.clear();
+  // [R2] Few local reads come at the worst moment, so every turn is judged as if one had.
+  if (!node().failed()) judge_.CheckAge(server_.applied(), server_.AgeAt(now), queue_.now());
   if (std::exchange(checked_, server_.applied()) != server_.applied()) CheckNobodyWaitsInVain();
+}
+
+void LockProgram::NoteCutOff(const lockservice::ResponseBody& answer) const {
+  const auto* local = std::get_if<lockservice::StaleResult>(&answer);
+  if (local == nullptr || local->index >= judge_.acknowledged() || node().status().leader) return;
+  for (LockSpectator* spectator : judge_.spectators()) spectator->OnAnswerWhileCutOff(*local);
 }
 
 // Told anything else, it waits here no more.

@@ -39,6 +39,7 @@ class LockProgram final : public Program {
 
   void NoteAsker(const LockSpec::Call& call, const Key& asker);
   void NoteWait(const Key& asker, const lockservice::AddressedResponse& answer);
+  void NoteCutOff(const lockservice::ResponseBody& answer) const;
   void CheckNobodyWaitsInVain() const;
 
   const EventQueue& queue_;

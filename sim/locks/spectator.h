@@ -29,6 +29,8 @@ class LockSpectator {
   // A server answers.
   virtual void OnAnswer(const lockservice::RequestBody& /*request*/,
                         const lockservice::ResponseBody& /*answer*/) {}
+  // It answers a local read although it knows no leader, and the others have gone on without it.
+  virtual void OnAnswerWhileCutOff(const lockservice::StaleResult& /*answer*/) {}
   // On the wire between clients and nodes: a request leaves, a response leaves and arrives. (When a
   // request arrives is an event.)
   virtual void OnRequestSent(ClientId /*from*/, NodeId /*to*/,

@@ -95,6 +95,12 @@ void DrawLeases(Random random, const Swarm& swarm, LockSwarm& world) {
     world.server.locks.leases_max = LogUniform(random, 1, 16);
 }
 
+// In one seed of three, servers check the age of their state by themselves, as lockd does.
+void DrawAgeChecks(Random random, LockSwarm& world) {
+  if (random.Chance(1, 3))
+    world.server.age_check_interval = LogUniform(random, milliseconds{500}, seconds{5});
+}
+
 }  // namespace
 
 LockSwarm DrawLockSwarm(const Swarm& swarm) {
@@ -105,6 +111,7 @@ LockSwarm DrawLockSwarm(const Swarm& swarm) {
   DrawOddities(chance.Of(Subject::kWorkload, 4), swarm, world);
   DrawObjects(chance.Of(Subject::kWorkload, 5), swarm, world);
   DrawLeases(chance.Of(Subject::kWorkload, 6), swarm, world);
+  DrawAgeChecks(chance.Of(Subject::kWorkload, 23), world);
   Random tiny = chance.Of(Subject::kWorkload, 3);
   if (swarm.classes.Has(FaultClass::kTinyKnobs)) DrawTinyTables(tiny, world);
   for (std::uint64_t i = 1; i <= swarm.machines(); ++i)

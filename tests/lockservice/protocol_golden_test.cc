@@ -195,6 +195,10 @@ TEST(ProtocolGoldenTest, RequestsOfLevel2) {
   ExpectResponsePinned("Stale", StaleResult{{Totals{}, Version(9)}, milliseconds(4)});
 }
 
+TEST(ProtocolGoldenTest, AReadWithAGreatestAge) {
+  ExpectRequestPinned("LocalRead", LocalReadRequest{{{GetTotals{}}}, milliseconds(4)});
+}
+
 TEST(ProtocolGoldenTest, AListWithModes) {
   const LockModes modes{{{LockView{"x"}}, true}, {{Mode::kPermits, 2, 3, 4}}};
   golden::ExpectBytesPinned(

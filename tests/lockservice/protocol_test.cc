@@ -29,6 +29,7 @@ std::vector<RequestBody> EveryRequest() {
       MembersRequest{},
       ChangeMembersRequest{{}, paxos::AddMember{{paxos::NodeId(4), "n4", "h:1", "h:2"}}},
       HandOverRequest{{}, paxos::NodeId(2)},
+      LocalReadRequest{{{GetLock{"door"}}}, milliseconds{1500}},
   };
 }
 

@@ -65,7 +65,7 @@ Command CheckCommand() {
   // 0, which is no token, is UNKNOWN like others that nobody was granted.
   command.AddOperand("TOKEN", "The fencing token, LOCK_TOKEN of whoever took the lock",
                      NumberInto(flags->token));
-  DoesRead(command, [flags](const Settings& settings) {
+  DoesCheck(command, [flags](const Settings& settings) {
     return CheckToken(settings, Check{flags->name, Token(flags->token)});
   });
   return command;

@@ -20,9 +20,10 @@ constexpr CommandHelp kGetHelp = {
         "while\n"
         "there is no leader. Of a lock that was taken through a door it also says the door, the "
         "user, the\n"
-        "TTL and the time left, but not with --stale.",
+        "TTL and the time left, but not with --local or --max-age.",
     .examples =
         "lockctl get jobs/nightly\n"
+        "lockctl get --max-age 5s jobs/nightly\n"
         "lockctl -o json get jobs/nightly | jq -r .holder.session_id",
     .exit_codes = "0 answered, whether the lock is held or free; 64 usage; 69 no server answers",
 };

@@ -34,8 +34,10 @@ Answer<View> Ask(Cluster& cluster, const Query& query) {
   return answer;
 }
 
-// Command::Does, with the option --stale.
+// Command::Does, with the options --local (or --stale) and --max-age.
 void DoesRead(Command& command, std::function<int(const Settings&)> action);
+// The same for the check of a fencing token, which takes only --stale (S05).
+void DoesCheck(Command& command, std::function<int(const Settings&)> action);
 // Adds the field `stale` if the last read was.
 boost::json::object WithStaleness(const Cluster& cluster, boost::json::object object);
 

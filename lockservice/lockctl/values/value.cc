@@ -127,7 +127,8 @@ paxos::Status CheckValueWords(const Settings& settings, ValueFlags& flags) {
   const bool reads = flags.action == "get" || flags.action == "ls";
   if (reads && (flags.if_version || flags.token != 0))
     return BadWord("--if-version and --token are for set, delete and add");
-  if (!reads && settings.reads_stale) return BadWord("--stale is for get and ls");
+  if (!reads && settings.reads_stale)
+    return BadWord("--local, --stale and --max-age are for get and ls");
   if (!flags.lock.empty() && flags.token == 0) return BadWord("--lock needs --token");
   if (flags.action != "ls" && !IsName(flags.name)) return BadWord("say a NAME of 1 to 512 bytes");
   if (flags.action == "set")

@@ -15,6 +15,15 @@ Result<T> Decoded(const Result<std::string>& answer) {
 
 }  // namespace
 
+void AskLocal(Caller& caller, const LocalInquiry& inquiry, Callback<LocalAnswer> on_end) {
+  caller.Ask(inquiry, [on_end = std::move(on_end)](const Result<std::string>& answer) {
+    if (answer || answer.error().message() != kUnknownQuestion)
+      return on_end(Decoded<LocalAnswer>(answer));
+    on_end(Status(ErrorCode::kInvalidArgument,
+                  "this server is too old for local reads: upgrade it, or use Ask"));
+  });
+}
+
 void AskForStatus(Caller& caller, Callback<NodeStatus> on_end) {
   caller.Ask(StatusInquiry{}, [on_end = std::move(on_end)](const Result<std::string>& answer) {
     const Result<StatusReport> report = Decoded<StatusReport>(answer);

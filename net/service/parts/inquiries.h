@@ -7,6 +7,7 @@
 
 namespace paxos::service {
 
+void AskLocal(Caller& caller, const LocalInquiry& inquiry, Callback<LocalAnswer> on_end);
 void AskForStatus(Caller& caller, Callback<NodeStatus> on_end);
 void AskForMembers(Caller& caller, const MembersInquiry& inquiry, Callback<MembersReport> on_end);
 

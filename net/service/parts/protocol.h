@@ -5,12 +5,14 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "net/connection.h"
 #include "net/peers/greeting.h"
+#include "net/service/local_answer.h"
 #include "paxos/codec/archive.h"
 #include "paxos/members/change.h"
 #include "paxos/node_status.h"
@@ -21,6 +23,9 @@ namespace paxos::service {
 // Of a call or a question, and of what answers it.
 inline constexpr std::size_t kRequestBytesMax = std::size_t{128} << 10;
 inline constexpr std::size_t kReplyBytesMax = std::size_t{4} << 20;
+
+// How a server refuses an Inquiry that is newer than its program.
+inline constexpr const char* kUnknownQuestion = "this server does not know that question";
 
 // How the refusal begins that stands for a larger reply to a call.
 inline constexpr const char* kCallTookEffect = "the call has taken effect, but ";
@@ -67,9 +72,19 @@ struct HandOverInquiry {
   }
 };
 
+// Answered by a LocalAnswer [R2]. An older server refuses it, as it does all that it cannot read.
+struct LocalInquiry {
+  std::string question{};
+  std::optional<Duration> max_age{};
+  template <class Archive>
+  friend void serialize(Archive& ar, LocalInquiry& i, unsigned /*version*/) {
+    ar& Named("question", i.question) & Named("max_age", i.max_age);
+  }
+};
+
 // A Question is for ServiceMachine::Answer.
-using Inquiry =
-    std::variant<Question, StatusInquiry, MembersInquiry, MemberChange, HandOverInquiry>;
+using Inquiry = std::variant<Question, StatusInquiry, MembersInquiry, MemberChange, HandOverInquiry,
+                             LocalInquiry>;
 
 // How a connection begins, for the side that says `ours`. A client with cluster 0 takes any.
 net::Greeting GreetingOf(const net::Hello& ours);

@@ -66,10 +66,13 @@ class Server final : private ClientPortEvents, private SessionServerEvents, priv
   void OnClientGone(ConnectionId connection) override { sessions_.OnDisconnect(connection); }
   void OnAnswer(const Asker& asker, ServerAnswer answer) override;
   void On(const Asker& asker, const Question& question);
+  void On(const Asker& asker, const LocalInquiry& inquiry);
   void On(const Asker& asker, const StatusInquiry& inquiry);
   void On(const Asker& asker, const MembersInquiry& inquiry);
   void On(const Asker& asker, const MemberChange& change);
   void On(const Asker& asker, const HandOverInquiry& inquiry);
+  // None: the asker has been told why there is none.
+  std::optional<std::string> AnswerFor(const Asker& asker, const std::string& question);
   void Tell(const Asker& asker, const ChangeAnswer& answer);
   void Tell(const Asker& asker, std::string payload);
 

@@ -24,7 +24,7 @@ std::string TooLarge(const char* what) {
 Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) {
   const auto inquire = [&](const Question& question) {
     const Result<Inquiry> inquiry = Decode<Inquiry>(question.payload);
-    if (!inquiry) return OnAnswer(asker, Refused{"this server does not know that question"});
+    if (!inquiry) return OnAnswer(asker, Refused{kUnknownQuestion});
     const bool needs_admin = std::holds_alternative<MemberChange>(*inquiry) ||
                              std::holds_alternative<HandOverInquiry>(*inquiry);
     if (needs_admin && !is_admin)
@@ -59,13 +59,31 @@ void Server::OnAnswer(const Asker& asker, ServerAnswer answer) {
 
 void Server::On(const Asker& asker, const Question& question) {
   sessions_.Read(net::Now(), asker, [this, question](const Asker& to) {
-    if (!ports_.HasRoom(to.connection)) return OnAnswer(to, RetryReason::kOverloaded);
-    try {
-      Tell(to, machine_.Answer(question.payload));
-    } catch (const MachineThrew& threw) {
-      OnAnswer(to, Refused{threw.what()});
-    }
+    if (std::optional<std::string> answer = AnswerFor(to, question.payload))
+      Tell(to, *std::move(answer));
   });
+}
+
+void Server::On(const Asker& asker, const LocalInquiry& inquiry) {
+  const auto look = [this, question = inquiry.question](const Asker& to,
+                                                        std::optional<Duration> age) {
+    if (std::optional<std::string> answer = AnswerFor(to, question))
+      Tell(to, Encode(LocalAnswer{*std::move(answer), age}));
+  };
+  sessions_.ReadLocal(net::Now(), asker, inquiry.max_age, look);
+}
+
+std::optional<std::string> Server::AnswerFor(const Asker& asker, const std::string& question) {
+  if (!ports_.HasRoom(asker.connection)) {
+    OnAnswer(asker, RetryReason::kOverloaded);
+    return std::nullopt;
+  }
+  try {
+    return machine_.Answer(question);
+  } catch (const MachineThrew& threw) {
+    OnAnswer(asker, Refused{threw.what()});
+    return std::nullopt;
+  }
 }
 
 void Server::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {

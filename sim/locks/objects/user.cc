@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "sim/world/chance.h"
 
 namespace paxos::sim {
 
@@ -113,6 +114,10 @@ void ObjectUser::Read() {
   const lockservice::Query query = operations_.Query(*client_->client().session());
   Call({}, {}, [&](lockservice::Client& client, Instant now) {
     if (random_.Chance(1, 4)) return client.ReadStale(now, query);
+    if (random_.Chance(1, 4))
+      return client.ReadLocal(
+          now, query,
+          {LogUniform(random_, std::chrono::milliseconds{10}, std::chrono::seconds{30})});
     const lockservice::CallId id = client.Read(now, query);
     client_->NoteRead(id);
     return id;

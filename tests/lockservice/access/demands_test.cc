@@ -124,6 +124,7 @@ TEST(DemandsTest, OfRequests) {
       {CloseRequest{}, kWithSessions},
       {ReadRequest{GetLock{"a/x"}}, kReaders},
       {StaleReadRequest{{GetLock{"a/x"}}}, kReaders},
+      {LocalReadRequest{{{GetLock{"a/x"}}}}, kReaders},
       {StatusRequest{}, kEverybody},
       {LoginRequest{}, kEverybody},
       {MembersRequest{}, kEverybody},

@@ -287,6 +287,36 @@ TEST_F(ClientTest, AReadIsGivenUpAtItsDeadline) {
   EXPECT_EQ(client.pending(), 0U);
 }
 
+TEST_F(ClientTest, S01_ALocalReadProvesNothingAboutTheSessionOrItsLocks) {
+  OpenSession();
+  const paxos::Instant valid_until = client.valid_until();
+  Pass(seconds{1});
+  const CallId call = client.ReadLocal(now, GetLock{"door"});
+  Take();
+  EXPECT_TRUE(Last<StaleReadRequest>().query == Query(GetLock{"door"}));
+  const Holder own{.session = *client.session(), .owner = kOwner, .token = Token(4)};
+  Answer(LastId(), StaleResult{{LockView{"door", own}}, milliseconds{3}});
+  EXPECT_TRUE(ResultAs<StaleResult>(call).age == milliseconds{3});
+  EXPECT_EQ(client.valid_until(), valid_until);
+  EXPECT_EQ(client.Holds("door", kOwner, now), std::nullopt);
+}
+
+TEST_F(ClientTest, S05_ALocalReadOfATokenTakesNoAge) {
+  client.ReadLocal(now, Check{"door", Token(4)}, {.max_age = seconds{5}});
+  Connect();
+  EXPECT_TRUE(Last<LocalReadRequest>().max_age == seconds{0});
+}
+
+TEST_F(ClientTest, S23_TheLinearizableAnswerOfAnOlderServerHasTheAgeZero) {
+  const ReadEvents events{.name = "door", .wait = seconds{2}};
+  const CallId call = client.ReadLocal(now, events, {.max_age = seconds{5}});
+  Connect();
+  EXPECT_EQ(std::get<ReadEvents>(Last<LocalReadRequest>().query).wait.count(), 0);
+  Answer(LastId(), ReadResult{EventPage{}, paxos::CommandIndex(9)});
+  EXPECT_TRUE(ResultAs<StaleResult>(call) ==
+              (StaleResult{{EventPage{}, paxos::CommandIndex(9)}, seconds{0}}));
+}
+
 TEST_F(ClientTest, AReleaseWithoutAnswerGoesOnAfterItsDeadline) {
   OpenSession();
   const CallId call =

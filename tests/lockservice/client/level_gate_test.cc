@@ -58,6 +58,28 @@ TEST_F(LevelGateTest, U1_ALeaderThatKnowsNoLeasesGetsNone) {
   EXPECT_EQ(opened.answers.size(), 2U);
 }
 
+TEST_F(LevelGateTest, U1_AServerThatKnowsNoGreatestAgeIsAskedALinearizableRead) {
+  const Request local{RequestId(3), LocalReadRequest{{{GetValue{"v"}}}, std::chrono::seconds{5}}};
+  const Request linearizable{local.id, ReadRequest{GetValue{"v"}}};
+  const auto sent_to = [&](std::uint32_t level) {
+    gate = {};
+    return gate.OnResponse({gate.Admit({local}).at(0).id, StatusResult{}}, level).send;
+  };
+  EXPECT_TRUE(sent_to(kMembersClientLevel) == std::vector{linearizable});
+  EXPECT_TRUE(sent_to(kLocalReadsClientLevel) == std::vector{local});
+  EXPECT_TRUE(sent_to(1).empty()) << "it knows no values";
+}
+
+TEST_F(LevelGateTest, R2_TheAgeThatAnOlderServerSaysIsLengthened) {
+  const auto age_from = [](std::uint32_t level) {
+    Response response{RequestId(1), StaleResult{{}, std::chrono::seconds{99}}};
+    AllowForSlowClock(response, level);
+    return std::get<StaleResult>(response.body).age;
+  };
+  EXPECT_TRUE(age_from(kMembersClientLevel) == std::chrono::seconds{100});
+  EXPECT_TRUE(age_from(kLocalReadsClientLevel) == std::chrono::seconds{99});
+}
+
 TEST_F(LevelGateTest, U1_AnOldFollowerIsLeftForItsLeader) {
   const auto opened = Meet("follower", 0);
   EXPECT_TRUE(opened.send.empty());

@@ -47,6 +47,7 @@ class TableGateway final : public Gateway, public Overview {
 
   LockTable table{LockTableOptions{}};
   std::shared_ptr<Access> access = std::make_shared<Access>();
+  std::optional<paxos::Duration> age = paxos::Duration{};  // of the state that Peek reads
   paxos::Status failure{};  // of every call and read, while it is not ok
   ServerFacts shown{.has_leases = true};
   std::vector<Member> members{};
@@ -96,7 +97,7 @@ class TableGateway final : public Gateway, public Overview {
     if (const auto refused = RefuseMalformed(ReadRequest{query}))
       return paxos::Status(paxos::ErrorCode::kInvalidArgument, refused->why);
     if (paxos::Status may = access->Permit(caller, query); !may.ok()) return may;
-    return StaleResult{{table.Answer(query), index_, now_}, paxos::Duration{}};
+    return StaleResult{{table.Answer(query), index_, now_}, age};
   }
 
   // ---- Overview

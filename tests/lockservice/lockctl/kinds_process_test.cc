@@ -277,6 +277,8 @@ TEST_F(CtlKindsTest, WordsThatMakeNoSenseAreRefused) {
                                   "value put a 1",
                                   "value add a x",
                                   "value set --stale a 1",
+                                  "value set --max-age 1s a 1",
+                                  "get --max-age soon a",
                                   "watch --from x",
                                   "watch --from 99999",
                                   "watch --exact",

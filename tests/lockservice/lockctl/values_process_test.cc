@@ -148,11 +148,28 @@ TEST_F(CtlStaleTest, S23_AServerWithoutAMajorityAnswersWithIndexAndAge) {
   Expect("lockctl get a --endpoints " + endpoint(leader), 0);
   KillNode((leader + 1) % 3);
   KillNode((leader + 2) % 3);
-  Expect("lockctl --patience 0.2 value get a", 69, "--stale reads");
+  Expect("lockctl --patience 0.2 value get a", 69, "--local reads");
   Expect("lockctl value get --stale a", 0, "blue*stale read at index *, at most * old");
   for (const std::string read :
        {"get a", "ls", "queue a", "why a", "history a", "value ls", "check a $LOCK_TOKEN"})
     Expect(". ./1; lockctl -o json " + read + " --stale", 0, R"("stale":{"index":*"age_ms":)");
+}
+
+TEST_F(CtlStaleTest, R2_TheAgeGrowsOnceTheMajorityIsLost) {
+  const std::size_t survivor = (Leader() + 1) % 3;
+  const std::string ctl = "lockctl --endpoints " + endpoint(survivor);
+  const std::string age =
+      "$(" + ctl + R"( -o json get --local a | sed 's/.*"age_ms":\([0-9]*\).*/\1/'))";
+  Expect("lockctl acquire a", 0);
+  Expect(ctl + " get --max-age 0 a", 0, "held by*linearizable read at index");
+  KillNode((survivor + 1) % 3);
+  KillNode((survivor + 2) % 3);
+  Expect("echo " + age + " >first", 0);
+  Expect(ctl + " --patience 0.2 get a", 69, "--local reads");
+  Expect(ctl + " --patience 0.2 get --max-age 100ms a", 69, "its state may be too old");
+  Expect("first=$(<first); test $first -gt 0; test " + age + " -ge $((first + 400))", 0);
+  Expect(ctl + " get --max-age 1h a", 0, "held by*stale read at index *, at most * old");
+  Expect(ctl + " check --local a 1", 64, "is not for check");
 }
 
 }  // namespace

@@ -56,9 +56,20 @@ TEST_F(ServerObjectsTest, S23_AStaleReadIsAsOldAsTheQuestionOfTheLastConfirmedOn
   };
   EXPECT_FALSE(stale().age.has_value());
   Send(kBob, ReadRequest{GetTotals{}});
-  Pass(seconds{3});
-  EXPECT_TRUE(stale().age == seconds{3});
+  Pass(milliseconds{2970});
+  EXPECT_TRUE(stale().age == seconds{3}) << "its clock may be 1 % slow";
   EXPECT_EQ(stale().index, server->applied());
+}
+
+TEST_F(ServerObjectsTest, S23_ALocalReadIsLinearizableIfTheStateMayBeTooOld) {
+  const auto age_within = [&](paxos::Duration max_age) {
+    return ResponseTo<StaleResult>(Ask(kBob, LocalReadRequest{{{GetTotals{}}}, max_age})).age;
+  };
+  EXPECT_TRUE(age_within(seconds{2}) == seconds{0});
+  Pass(milliseconds{990});
+  EXPECT_TRUE(age_within(seconds{2}) == seconds{1});
+  EXPECT_TRUE(age_within(milliseconds{500}) == seconds{0});
+  ResponseTo<Refused>(Ask(kBob, LocalReadRequest{{{GetLock{""}}}, seconds{2}}));
 }
 
 TEST_F(ServerObjectsTest, S12_TheLeaderTicksForATimerWithoutAnySession) {

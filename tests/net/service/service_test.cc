@@ -69,6 +69,20 @@ TEST_F(ServiceTest, MembersAreNamedAndRefusalsSayWhy) {
   EXPECT_FALSE(std::filesystem::exists(OptionsOf('d').directory));
 }
 
+TEST_F(ServiceTest, R2_AServerWithoutAMajorityAnswersLocallyAndSaysTheAge) {
+  Found("ab");
+  const auto client = ClientOf('a');
+  while (!client->AskLocal("sum").get()->age) std::this_thread::yield();  // it finds out by itself
+  ASSERT_TRUE(services_['a']->Call("add").get());
+  const LocalAnswer confirmed = *client->AskLocal("sum", Duration{0}).get();
+  EXPECT_EQ(confirmed.answer, "1");
+  EXPECT_EQ(confirmed.age, Duration{0});
+  services_.erase('b');
+  const LocalAnswer alone = *client->AskLocal("sum", std::chrono::hours{1}).get();
+  EXPECT_EQ(alone.answer, "1");
+  EXPECT_GT(alone.age, Duration{0});
+}
+
 TEST_F(ServiceTest, AServerWithoutAMajoritySaysWhomItLacks) {
   Found("ab");
   AwaitAllHaveWritten();

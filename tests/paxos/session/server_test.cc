@@ -258,6 +258,63 @@ TEST_F(SessionServerTest, AReadOfAClosedConnectionIsNotMade) {
   EXPECT_FALSE(is_made);
 }
 
+class LocalReadTest : public SessionServerTest {
+ protected:
+  using Ages = std::vector<std::optional<Duration>>;
+
+  RequestId ReadLocal(std::optional<Duration> max_age) {
+    server->ReadLocal(now, Asker{kAnn, ++last_request}, max_age,
+                      [this](const Asker&, std::optional<Duration> age) { ages.push_back(age); });
+    return last_request;
+  }
+
+  Ages ages;  // of the reads that were answered
+};
+
+TEST_F(LocalReadTest, R2_AStateThatMayBeTooOldIsConfirmedFirst) {
+  ReadLocal(1h);
+  EXPECT_EQ(ages, Ages{}) << "its age is unknown";
+  Pass(990ms);
+  ReadLocal(1001ms);
+  ReadLocal(1000ms);
+  EXPECT_EQ(ages, (Ages{0s, 1s}));
+  Pass(100ms);
+  EXPECT_EQ(ages, (Ages{0s, 1s, 0s}));
+}
+
+TEST_F(LocalReadTest, R2_WithoutALeaderOnlyAReadThatTakesTheAgeIsAnswered) {
+  ReadLocal(std::nullopt);
+  server->Read(now, Asker{kAnn, ++last_request}, [](const Asker&) {});
+  Pass(99ms);
+  server->node().Resign(now);
+  ReadLocal(std::nullopt);
+  const RequestId too_old = ReadLocal(50ms);
+  Settle();
+  EXPECT_EQ(ages, (Ages{std::nullopt, 100ms}));
+  EXPECT_EQ(answers[too_old], Texts{kNowhere});
+}
+
+TEST_F(LocalReadTest, R2_AnIdleServerKeepsItsStateYoungWithoutWriting) {
+  SessionServerOptions options = Options();
+  options.age_check_interval = 1s;
+  StartServer(options);
+  Pass(100ms);
+  EXPECT_TRUE(server->AgeAt(now).has_value()) << "it asks as soon as there is a leader";
+  const PersistSeq written = disk.written;
+  for (const Instant until = now + 5s; now < until; now = server->next_wakeup()) {
+    Settle();
+    ASSERT_LT(server->AgeAt(now).value(), 1100ms);
+    ASSERT_EQ(server->pending(), 0U);
+  }
+  EXPECT_EQ(disk.written, written);
+}
+
+TEST_F(LocalReadTest, ChecksWithoutAPauseAreRefused) {
+  SessionServerOptions options = Options();
+  options.age_check_interval = 0s;
+  EXPECT_TRUE(options.Validate().message().starts_with("age_check_interval: "));
+}
+
 // A client that hears "refused" may well make a new call of it.
 TEST_F(SessionServerTest, X1_ACallIsRefusedOnlyIfNoEarlierSendingWasTaken) {
   const SessionId session = Open(kAnn);

@@ -30,8 +30,8 @@ class HistorySearch {
     page_.limit = kEventsOfASlice;
   }
 
-  void Begin(Consistency consistency) {
-    reading_.Begin(consistency, [this] {
+  void Begin(Freshness freshness) {
+    reading_.Begin(freshness, [this] {
       end_ = std::min(end_, EndOf(reading_.index()));
       OpenWindow();
     });
@@ -111,9 +111,9 @@ void ServeHistory(Exchange& exchange, Parameters& given) {
   const EventPosition before =
       id ? ReadEventId(given, "before", *id) : EndOf(paxos::CommandIndex{UINT64_MAX});
   const std::size_t limit = given.Limit();
-  const Consistency consistency = GivenConsistency(given);
+  const Freshness freshness = GivenFreshness(given);
   if (RefuseMistake(exchange, given)) return;
-  exchange.Keep<HistorySearch>(exchange, std::move(events), before, limit).Begin(consistency);
+  exchange.Keep<HistorySearch>(exchange, std::move(events), before, limit).Begin(freshness);
 }
 
 }  // namespace lockservice::doors::http

@@ -54,8 +54,8 @@ class LockSearch {
         slice_{{wanted_.prefix, wanted_.after, kLocksOfASlice}, true},
         reading_(exchange, ListModes{{wanted_.prefix, wanted_.after, 1}, true}) {}
 
-  void Begin(Consistency consistency) {
-    reading_.Begin(consistency, [this] { exchange_.Yield([this] { ReadSlice(); }); });
+  void Begin(Freshness freshness) {
+    reading_.Begin(freshness, [this] { exchange_.Yield([this] { ReadSlice(); }); });
   }
 
  private:
@@ -142,9 +142,9 @@ class LockSearch {
 
 void ServeLocks(Exchange& exchange, Parameters& given) {
   WantedLocks wanted(given);
-  const Consistency consistency = GivenConsistency(given);
+  const Freshness freshness = GivenFreshness(given);
   if (RefuseMistake(exchange, given)) return;
-  exchange.Keep<LockSearch>(exchange, std::move(wanted)).Begin(consistency);
+  exchange.Keep<LockSearch>(exchange, std::move(wanted)).Begin(freshness);
 }
 
 }  // namespace lockservice::doors::http

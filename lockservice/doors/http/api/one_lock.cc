@@ -70,10 +70,10 @@ void DescribeWith(Exchange& exchange, Parameters& given,
                   void (*add)(const LookedAt&, JsonObject&)) {
   const std::string name = given.LockName();
   const std::size_t limit = given.Limit();
-  const Consistency consistency = GivenConsistency(given);
+  const Freshness freshness = GivenFreshness(given);
   if (RefuseMistake(exchange, given)) return;
   auto& reading = exchange.Keep<Reading>(exchange, Check{name});
-  reading.Begin(consistency, [&exchange, &reading, name, limit, add] {
+  reading.Begin(freshness, [&exchange, &reading, name, limit, add] {
     const std::optional<LockDetail> detail = reading.Look<LockDetail>(DescribeLock{name});
     if (!detail) return;
     JsonObject json;

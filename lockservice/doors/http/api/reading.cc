@@ -16,9 +16,15 @@ constexpr std::chrono::milliseconds kCatchUpEvery{2};
 
 }  // namespace
 
-Consistency GivenConsistency(Parameters& given) {
+Freshness GivenFreshness(Parameters& given) {
   constexpr std::array<std::string_view, 3> kWords{"best", "linearizable", "stale"};
-  return static_cast<Consistency>(given.Choice("consistency", kWords).value_or(0));
+  const std::optional<std::size_t> word = given.Choice("consistency", kWords);
+  const auto consistency = static_cast<Consistency>(word.value_or(0));
+  const std::optional<std::chrono::milliseconds> max_age = given.Duration("max_age");
+  if (!max_age) return {consistency};
+  if (word && consistency != Consistency::kStale)
+    given.Refuse("max_age: is for stale reads, so leave consistency out");
+  return {Consistency::kStale, *max_age};
 }
 
 std::string LinearizableJson(paxos::CommandIndex index) {
@@ -28,24 +34,29 @@ std::string LinearizableJson(paxos::CommandIndex index) {
 std::string StaleJson(paxos::CommandIndex index, std::optional<paxos::Duration> age) {
   JsonObject json;
   json.Text("consistency", "stale").Number("index", index.value());
-  if (age) json.Seconds("age_seconds", *age);
+  if (age) json.Seconds("age_seconds", std::chrono::ceil<std::chrono::milliseconds>(*age));
   return json.Close();
 }
 
-void Reading::Begin(Consistency consistency, std::function<void()> then) {
-  consistency_ = consistency;
+void Reading::Begin(Freshness freshness, std::function<void()> then) {
+  freshness_ = freshness;
   then_ = std::move(then);
   const std::optional<StaleResult> state = PeekOrFail(probe_);
   if (!state) return;
-  if (consistency == Consistency::kStale) return Start(*state);
+  if (TakesAsItIs(*state)) return Start(*state);
   // Only the leader answers this query, and only the leader knows the time of an idle log.
   confirmation_ = exchange_.context().gateway.Read(exchange_.caller(), DescribeLease{},
                                                    [this](const auto& read) { OnConfirmed(read); });
-  exchange_.After(consistency == Consistency::kBest ? kBestPatience : kLinearizablePatience,
-                  [this] {
-                    GiveUp({paxos::ErrorCode::kUnavailable,
-                            "this server could not catch up with a leader in time"});
-                  });
+  exchange_.After(
+      freshness.consistency == Consistency::kBest ? kBestPatience : kLinearizablePatience, [this] {
+        GiveUp({paxos::ErrorCode::kUnavailable,
+                "this server could not catch up with a leader in time"});
+      });
+}
+
+bool Reading::TakesAsItIs(const StaleResult& state) const {
+  if (!freshness_.max_age) return freshness_.consistency == Consistency::kStale;
+  return state.age && *state.age < *freshness_.max_age;
 }
 
 void Reading::OnConfirmed(const paxos::Result<ReadResult>& read) {
@@ -66,7 +77,12 @@ void Reading::CatchUpWith(paxos::CommandIndex index) {
 void Reading::GiveUp(const paxos::Status& why) {
   if (!then_) return;
   confirmation_ = {};
-  if (consistency_ == Consistency::kLinearizable)
+  if (freshness_.max_age) {
+    return Fail(exchange_,
+                {why.code(), why.message() + "; this server's state may be older than max_age, and "
+                                             "consistency=stale without it needs no quorum"});
+  }
+  if (freshness_.consistency == Consistency::kLinearizable)
     return Fail(exchange_, {why.code(), why.message() + "; consistency=stale needs no quorum"});
   if (const std::optional<StaleResult> state = PeekOrFail(probe_)) Start(*state);
 }

@@ -13,7 +13,12 @@
 namespace lockservice::doors::http {
 
 enum class Consistency : std::uint8_t { kBest, kLinearizable, kStale };
-Consistency GivenConsistency(Parameters& given);
+struct Freshness {
+  Consistency consistency = Consistency::kBest;
+  // Only with kStale: the read is linearizable unless the state is known to be younger (S23).
+  std::optional<paxos::Duration> max_age{};
+};
+Freshness GivenFreshness(Parameters& given);
 
 // The `read` of an answer.
 std::string LinearizableJson(paxos::CommandIndex index);
@@ -26,7 +31,7 @@ class Reading {
   Reading(Exchange& exchange, Query probe) : exchange_(exchange), probe_(std::move(probe)) {}
 
   // Calls `then` when the looks may begin, or replies with an error.
-  void Begin(Consistency consistency, std::function<void()> then);
+  void Begin(Freshness freshness, std::function<void()> then);
 
   // None: it has replied with an error.
   template <class Answer>
@@ -44,6 +49,7 @@ class Reading {
 
  private:
   std::optional<StaleResult> PeekOrFail(const Query& query);
+  [[nodiscard]] bool TakesAsItIs(const StaleResult& state) const;
   void OnConfirmed(const paxos::Result<ReadResult>& read);
   void CatchUpWith(paxos::CommandIndex index);
   void GiveUp(const paxos::Status& why);
@@ -51,7 +57,7 @@ class Reading {
 
   Exchange& exchange_;
   Query probe_;
-  Consistency consistency_ = Consistency::kBest;
+  Freshness freshness_;
   std::function<void()> then_;  // empty once it was called
   Pending confirmation_;
   paxos::CommandIndex index_;

@@ -164,7 +164,11 @@ TEST_F(ReadsOfThreeTest, S23_AStaleReadNeedsNoQuorumAndSaysItsIndexAndAge) {
   const StaleResult stale = *(*Observer::Open(Options()))->ReadStale(GetValue{"a"});
   EXPECT_EQ(std::get<ValueView>(stale.reply).bytes, "1");
   EXPECT_GE(stale.index, version);
-  EXPECT_TRUE(stale.age.has_value());
+  ASSERT_TRUE(stale.age.has_value());
+  const auto observer = *Observer::Open(Options());
+  const auto later = observer->ReadLocal(GetValue{"a"}, {.max_age = std::chrono::hours{1}});
+  EXPECT_TRUE(later->reply == stale.reply);
+  EXPECT_TRUE(later->age > stale.age);
 }
 
 }  // namespace

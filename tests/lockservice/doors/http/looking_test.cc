@@ -48,6 +48,25 @@ TEST_F(HttpLookingTest, IsStaleWithoutAQuorumUnlessThatIsRefused) {
   EXPECT_EQ(Get("check?name=a&token=1").status, 503);
 }
 
+TEST_F(HttpLookingTest, S23_AsksAQuorumOnlyIfTheStateMayBeOlderThanMaxAge) {
+  rig.gateway.age = 1'999'001us;
+  for (const std::string call : {"lock?name=a", "queue?name=a", "locks?", "history?"}) {
+    EXPECT_EQ(JsonAt<double>(Get(call + "&max_age=3s"), "/read/age_seconds"), 2) << call;
+    EXPECT_EQ(JsonAt(Get(call + "&max_age=1s"), "/read/consistency"), "linearizable") << call;
+  }
+  rig.gateway.failure = {paxos::ErrorCode::kUnavailable, "no leader"};
+  EXPECT_EQ(Get("locks?max_age=3s&consistency=stale").status, 200);
+  EXPECT_EQ(Get("locks?max_age=1s").status, 503);
+  rig.gateway.age.reset();
+  EXPECT_EQ(Get("locks?max_age=1d").status, 503);
+}
+
+TEST_F(HttpLookingTest, RefusesAMaxAgeThatMakesNoSense) {
+  for (const char* call : {"locks?max_age=soon", "locks?max_age=1s&consistency=linearizable",
+                           "check?name=a&token=1&max_age=1s"})
+    EXPECT_EQ(Get(call).status, 400) << call;
+}
+
 TEST_F(HttpLookingTest, FiltersAndSortsLocks) {
   Hold("name=b/old&note=Nightly+run");
   rig.Advance(5s);

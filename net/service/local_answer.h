@@ -1,0 +1,25 @@
+// What a local read comes to (Client::AskLocal).
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "paxos/codec/archive.h"
+#include "paxos/time.h"
+
+namespace paxos::service {
+
+struct LocalAnswer {
+  // What ServiceMachine::Answer says.
+  std::string answer{};
+  // It reflects every call that was answered more than this before the question was asked [R2].
+  // None: the server cannot tell, since no majority has confirmed its state since it started.
+  std::optional<Duration> age{};
+
+  template <class Archive>
+  friend void serialize(Archive& ar, LocalAnswer& a, unsigned /*version*/) {
+    ar& Named("answer", a.answer) & Named("age", a.age);
+  }
+};
+
+}  // namespace paxos::service

@@ -1,0 +1,42 @@
+#include "paxos/session/state_age.h"
+
+#include <algorithm>
+#include <variant>
+
+namespace paxos {
+
+StateAge::StateAge(std::optional<Duration> check_interval, ClockDrift drift)
+    : check_interval_(check_interval),
+      drift_(drift),
+      next_check_(check_interval ? Instant::min() : kNever) {}
+
+std::optional<Duration> StateAge::At(Instant now) const {
+  if (!confirmed_) return std::nullopt;
+  return TrueSpanMax(now - std::min(now, *confirmed_), drift_);  // [R2]
+}
+
+void StateAge::OnConfirmed(Instant asked) {
+  confirmed_ = std::max(asked, confirmed_.value_or(asked));
+  Postpone(asked);
+}
+
+bool StateAge::IsCheckDue(Instant now) const { return now >= next_check_ && !check_; }
+
+void StateAge::OnCheckAsked(Instant now, ReadId id) {
+  check_ = Check{id, now};
+  Postpone(now);
+}
+
+void StateAge::OnOutcome(const Done& outcome) {
+  const auto* ready = std::get_if<ReadReady>(&outcome);
+  const ReadId id = ready != nullptr ? ready->id : std::get<ReadRefused>(outcome).id;
+  if (!check_ || check_->id != id) return;
+  if (ready != nullptr) OnConfirmed(check_->asked);
+  check_.reset();
+}
+
+void StateAge::Postpone(Instant asked) {
+  if (check_interval_) next_check_ = std::max(next_check_, asked + *check_interval_);
+}
+
+}  // namespace paxos
