@@ -71,6 +71,8 @@ struct ServeFlags {
   std::uint64_t log_bytes_max = paxos::ReplicaOptions{}.log_bytes_max;
   int ready_fd = 1;
   bool stays_if_removed = false;
+  std::uint32_t clients_max = 0;  // of each port; 0: the default, as with the next one
+  std::uint32_t clients_per_address_max = 0;
 };
 // Serves until SIGTERM or SIGINT, or until the cluster removes it.
 ExitCode Run(const ServeFlags& flags);

@@ -71,7 +71,8 @@ ServerLoopOptions ClientPortOf(const RunPlan& plan, Protection& protection) {
           .connections_max = plan.clients_max,
           .tls = protection.tls(),
           .admits_plain_from_afar = protection.admits_plain(),
-          .access = protection.is_open_to_all() ? nullptr : &protection.access()};
+          .access = protection.is_open_to_all() ? nullptr : &protection.access(),
+          .connections_per_address_max = plan.clients_per_address_max};
 }
 
 // Logs how far a pass over the log has come: once a second, and at its end.
@@ -276,7 +277,7 @@ ExitCode Run(const ServeFlags& flags) {
   std::signal(SIGXFSZ, SIG_IGN);  // a file beyond `ulimit -f` is a write that fails: exit code 74
   std::signal(SIGHUP, SIG_IGN);   // until RunNode catches it
   StartLog(plan->self.name, flags.log_level);
-  if (Status shared = ShareFiles(RaiseFileLimit(), *plan); !shared.ok())
+  if (Status shared = ShareFiles(flags, RaiseFileLimit(), *plan); !shared.ok())
     return CannotStart(ExitCode::kConfig, shared);
   return RunNode(flags, *plan);
 }

@@ -196,16 +196,27 @@ paxos::Result<RunPlan> PlanRunOfJoiner(const ServeFlags& flags, const JoinFile& 
   return WithPorts(flags, PlanOfJoiner(flags, joiner));
 }
 
-Status ShareFiles(std::size_t files, RunPlan& plan) {
+Status ShareFiles(const ServeFlags& flags, std::size_t files, RunPlan& plan) {
   const std::size_t ports = 1U + (plan.doors.redis ? 1U : 0U) + (plan.doors.http ? 1U : 0U);
-  const std::size_t rest = files - std::min(files, kFilesOfItsOwn);
-  plan.clients_max = std::min(rest / ports, ServerLoopOptions{}.connections_max);
-  if (plan.doors.redis) plan.doors.redis->port.connections_max = plan.clients_max;
-  if (plan.doors.http) plan.doors.http->port.connections_max = plan.clients_max;
-  if (plan.clients_max > 0) return Status::Ok();
-  return {
-      ErrorCode::kInvalidArgument,
-      "ulimit -n: at least " + std::to_string(kFilesOfItsOwn + ports) + " open files are needed"};
+  const std::size_t needed = kFilesOfItsOwn + ports * std::max<std::size_t>(flags.clients_max, 1);
+  if (files < needed) {
+    return {ErrorCode::kInvalidArgument,
+            "ulimit -n: at least " + std::to_string(needed) + " open files are needed" +
+                (flags.clients_max > 0 ? "; raise that limit, or lower --clients-max" : "")};
+  }
+  const ServerLoopOptions usual;
+  const std::size_t share = std::min((files - kFilesOfItsOwn) / ports, usual.connections_max);
+  plan.clients_max = flags.clients_max > 0 ? flags.clients_max : share;
+  plan.clients_per_address_max = flags.clients_per_address_max > 0
+                                     ? flags.clients_per_address_max
+                                     : usual.connections_per_address_max;
+  const auto bound = [&](auto& port) {
+    port.connections_max = plan.clients_max;
+    port.connections_per_address_max = plan.clients_per_address_max;
+  };
+  if (plan.doors.redis) bound(plan.doors.redis->port);
+  if (plan.doors.http) bound(plan.doors.http->port);
+  return Status::Ok();
 }
 
 }  // namespace lockservice

@@ -24,7 +24,8 @@ struct RunPlan {
   std::vector<paxos::MemberInfo> moved{};  // addresses that count more than those of the log
   paxos::net::Address listen_peer{};
   paxos::net::Address listen_client{};
-  std::size_t clients_max = 0;  // connected at once; ShareFiles sets it
+  std::size_t clients_max = 0;  // connected at once; ShareFiles sets it and the next
+  std::size_t clients_per_address_max = 0;
   DoorPlan doors{};
 
   [[nodiscard]] Patient patient() const {
@@ -39,7 +40,8 @@ paxos::Result<RunPlan> PlanRun(const ServeFlags& flags);
 // For a disk that is not made yet.
 paxos::Result<RunPlan> PlanRunOfJoiner(const ServeFlags& flags, const JoinFile& joiner);
 
-// Gives the ports for clients equal shares of the `files` that the process may open.
-paxos::Status ShareFiles(std::size_t files, RunPlan& plan);
+// Gives the ports for clients equal shares of the `files` that the process may open, or as many
+// as the flags ask for.
+paxos::Status ShareFiles(const ServeFlags& flags, std::size_t files, RunPlan& plan);
 
 }  // namespace lockservice

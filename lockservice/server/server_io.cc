@@ -106,6 +106,7 @@ Status ServerLoop::OpenPorts() {
   paxos::net::ListenerOptions listen;
   listen.address = options_.client_listen;
   listen.connections_max = options_.connections_max;
+  listen.connections_per_address_max = options_.connections_per_address_max;
   listen.tls = options_.tls;
   listen.admits_plain_from_afar = options_.admits_plain_from_afar;
   listen.connection.write_bytes_max = options_.answer_bytes_max;

@@ -48,6 +48,9 @@ struct ServerLoopOptions {
 
   // Who may do what; it must outlive the loop. Null: everybody may do everything.
   Access* access = nullptr;
+
+  // As `connections_max`, for those from one IP address.
+  std::size_t connections_per_address_max = 2048;
 };
 
 class ServerLoop final : public paxos::net::NodeLoop, private paxos::net::ListenerEvents {

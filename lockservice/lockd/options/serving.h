@@ -26,6 +26,20 @@ inline void AddProtection(CLI::App& run, ServeFlags& flags) {
       ->needs("--audit");
 }
 
+inline void AddConnectionBounds(CLI::App& run, ServeFlags& flags) {
+  const CLI::Range range(1, 1'000'000);
+  run.add_option("--clients-max", flags.clients_max,
+                 "Connections that the port for clients takes, and each door. Each needs an open "
+                 "file (ulimit -Hn). By default 4096, or as many as there are files for")
+      ->transform(WithoutLeadingZeros)
+      ->check(range);
+  run.add_option("--clients-per-address-max", flags.clients_per_address_max,
+                 "How many of those may come from one IP address; by default 2048. Raise it behind "
+                 "a balancer that hides its clients")
+      ->transform(WithoutLeadingZeros)
+      ->check(range);
+}
+
 inline void AddServing(CLI::App& run, ServeFlags& flags) {
   run.add_option("--listen-peer", flags.listen_peer,
                  "HOST:PORT to listen on for peers, if not the member's own address");
@@ -44,6 +58,7 @@ inline void AddServing(CLI::App& run, ServeFlags& flags) {
   run.add_option("--http", flags.http,
                  "HOST:PORT to listen on for HTTP: the JSON API, the console, health checks, "
                  "metrics, and the locks of etcd and Consul");
+  AddConnectionBounds(run, flags);
   AddProtection(run, flags);
   run.add_flag(
       "--insecure", flags.insecure,

@@ -86,6 +86,56 @@ TEST_F(LockdCommandLineTest, ItNeedsMoreOpenFilesThanClientsMayTake) {
   EXPECT_TRUE(Fails(RunToEnd("/bin/sh", {"-c", "ulimit -n 512; " + run}), 78, "ulimit -n"));
 }
 
+TEST_F(LockdCommandLineTest, ItDoesNotStartWithTooFewFilesForTheClientsThatWereAskedFor) {
+  const std::string run = "ulimit -n 1000; exec " LOCKD_PATH " run --cluster " + MakeNode("n1") +
+                          " --dir " + (dir() / "n1").string() + " --clients-max ";
+  EXPECT_TRUE(Fails(RunToEnd("/bin/sh", {"-c", run + "489"}), 78, "at least 1001 open files"));
+  EXPECT_TRUE(Fails(RunToEnd("/bin/sh", {"-c", run + "0"}), 64, "--clients-max"));
+}
+
+// Connections to a port of this machine, which stay open and say nothing.
+class Callers {
+ public:
+  Callers() = default;
+  Callers(const Callers&) = delete;
+  Callers& operator=(const Callers&) = delete;
+  ~Callers() { std::ranges::for_each(fds_, close); }
+
+  void Call(int port) {
+    const sockaddr_in address{.sin_family = AF_INET,
+                              .sin_port = htons(static_cast<std::uint16_t>(port)),
+                              .sin_addr = {htonl(INADDR_LOOPBACK)},
+                              .sin_zero = {}};
+    const int fd = fds_.emplace_back(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    ASSERT_EQ(connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
+  }
+  [[nodiscard]] bool WasAnswered(std::size_t caller) const {
+    char byte = 0;
+    return recv(fds_[caller], &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+  }
+
+ private:
+  std::vector<int> fds_;
+};
+
+TEST_F(LockdCommandLineTest, EachPortForClientsTakesAsManyConnectionsAsTheFlagsSay) {
+  const std::vector<int> ports = FreePorts(3);
+  const auto at = [&](std::size_t i) { return "127.0.0.1:" + std::to_string(ports[i]); };
+  const std::string file = MakeNode("n1");
+  for (const char* flag : {"--clients-max", "--clients-per-address-max"}) {
+    const auto server =
+        Start(LOCKD_PATH, {"run", "--cluster", file, "--dir", dir() / "n1", "--listen-client",
+                           at(0), "--redis", at(1), "--http", at(2), flag, "2"});
+    ASSERT_TRUE(server->AwaitOut("ready node=")) << server->Err();
+    for (const int port : ports) {
+      Callers callers;
+      for (int i = 0; i < 3; ++i) callers.Call(port);
+      ASSERT_TRUE(Eventually([&] { return callers.WasAnswered(2); })) << flag;
+      EXPECT_FALSE(callers.WasAnswered(1)) << flag;
+    }
+  }
+}
+
 TEST_F(LockdCommandLineTest, ADiskIsMadeOnce) {
   const std::string file = MakeNode("n1");
   const Ended again = Lockd({"init", "--cluster", file, "--name", "n1", "--dir", dir() / "n1"});
