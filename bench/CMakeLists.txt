@@ -10,6 +10,13 @@ foreach(name IN ITEMS core_bench floor lockbench lockcheck net_bench queue_bench
   endif()
 endforeach()
 
+# It links only what a program that embeds the library does.
+quorate_program(embedded_bench LINK quorate::net quorate::storage)
+target_sources(embedded_bench PRIVATE lockbench/latency.cc lockbench/process.cc)
+if(NOT QUORATE_TESTS)
+  set_target_properties(embedded_bench PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()
+
 # What lockbench --nemesis has servers start with.
 add_library(disk_faults MODULE disk_faults/disk_faults.cc)
 target_include_directories(disk_faults PRIVATE ${PROJECT_SOURCE_DIR})
@@ -20,4 +27,4 @@ endif()
 add_dependencies(lockbench disk_faults)
 
 # What `./dev bench` needs.
-add_custom_target(quorate_bench DEPENDS floor lockbench lockcheck lockctl lockd)
+add_custom_target(quorate_bench DEPENDS embedded_bench floor lockbench lockcheck lockctl lockd)

@@ -92,7 +92,7 @@ if(QUORATE_PROGRAMS)
   # They mostly wait, so ./dev runs more of them at once than there are cores.
   quorate_test(process_test LABEL process
     SOURCES ${process_tests} LINK quorate::lockservice)
-  add_dependencies(process_test lockd lockctl lockbench lockcheck paxsim)
+  add_dependencies(process_test lockd lockctl lockbench lockcheck embedded_bench paxsim)
 
   # README's first command, and a second of each workload of the bench.
   add_test(NAME DemoTest.ShowsWhatItSays COMMAND ${PROJECT_SOURCE_DIR}/lockservice/demo)
@@ -124,6 +124,14 @@ if(QUORATE_PROGRAMS)
   lockbench_test(LetsManySessionsExpireAtOnce "expiry_s" --spawn 1 --mass expiry --count 50 --ttl-ms 2000 --rate 100)
   lockbench_test(WeighsManyLocks "bytes_per_lock" --spawn 1 --mass locks --count 100)
   lockbench_test(TimesAReplacement "replacement_s" --spawn 3 --mass replace --count 100 --rate 100 --secs 0.2)
+  add_test(NAME BenchTest.EmbeddedNodesApplyTheSameCommands
+    COMMAND embedded_bench --c 16 --warm 0.1 --secs 0.3 --dir ${CMAKE_CURRENT_BINARY_DIR})
+  set_tests_properties(BenchTest.EmbeddedNodesApplyTheSameCommands PROPERTIES
+    LABELS process PASS_REGULAR_EXPRESSION "ops.:[1-9].*same_commands.:true")
+  add_test(NAME BenchTest.MeasuresHowCostGrows
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bench/scale_test ${CMAKE_CURRENT_BINARY_DIR})
+  set_tests_properties(BenchTest.MeasuresHowCostGrows PROPERTIES
+    LABELS process ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>")
 
   # Python scripts with real servers: the doors, whose clients the long checks install, and changes
   # of members. Each script is a test.

@@ -44,10 +44,10 @@ bool LoadClient::IsReady() const {
   return !script_->needs_session() || client_.session().has_value();
 }
 
-void LoadClient::Run() {
+void LoadClient::Run(Instant begin) {
   const Instant now = Now();
   is_running_ = true;
-  due_ = now + options_.first_after;
+  due_ = begin + options_.first_after;
   if (!operation_begin_ && rest_until_ == paxos::kNever) BeginNext(now);
   CarryOut(now);
 }

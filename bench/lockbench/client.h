@@ -62,8 +62,8 @@ class LoadClient final : public ConnectionUser {
 
   // Opens the session; IsReady tells when it is there.
   void Open();
-  // Begins operations, or no further ones.
-  void Run();
+  // Begins operations, or no further ones. At a fixed rate, their times count from `begin`.
+  void Run(paxos::Instant begin);
   void Pause() { is_running_ = false; }
   // Closes the session, once idle.
   void Close();

@@ -1,7 +1,5 @@
 #include "bench/lockbench/cluster.h"
 
-#include <linux/magic.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -46,7 +44,10 @@ std::string EndOfFile(const std::string& path) {
 }  // namespace
 
 Cluster::Cluster(const ClusterOptions& options, std::string directory)
-    : lockd_(options.lockd), with_faults_(options.with_faults), directory_(std::move(directory)) {}
+    : lockd_(options.lockd),
+      with_faults_(options.with_faults),
+      clients_max_(options.clients_max),
+      directory_(std::move(directory)) {}
 
 Result<Cluster> Cluster::Start(const ClusterOptions& options) {
   auto directory = MakeDirectory(options.parent_directory);
@@ -124,6 +125,10 @@ Status Cluster::Launch(std::size_t node, const std::string& lockd) {
   const std::string& name = nodes_[node].name;
   std::vector<std::string> command = WordsToStart(node);
   command.insert(command.begin(), lockd);
+  if (clients_max_ > 0) {
+    const std::string most = std::to_string(clients_max_);
+    command.insert(command.end(), {"--clients-max", most, "--clients-per-address-max", most});
+  }
   if (with_faults_) {
     SetDisk(node, DiskState::kFine);
     const std::vector<std::string> environment{
@@ -227,12 +232,6 @@ bool Cluster::is_saving() const {
     std::error_code ignored;
     return std::filesystem::exists(directory + "/snapshots/saving", ignored);
   });
-}
-
-bool IsInMemory(const std::string& directory) {
-  struct statfs info {};
-  if (::statfs(directory.c_str(), &info) != 0) return false;
-  return info.f_type == TMPFS_MAGIC || info.f_type == RAMFS_MAGIC;
 }
 
 }  // namespace bench

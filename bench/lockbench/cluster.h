@@ -21,7 +21,8 @@ struct ClusterOptions {
   // For a run that strikes more than processes: SetDisk works, and servers reach each other at
   // addresses where a PeerProxy must listen (peers). They also save their state every few seconds.
   bool with_faults = false;
-  std::string first_lockd{};  // what each server runs until its first Restart; empty: `lockd`
+  std::string first_lockd{};      // what each server runs until its first Restart; empty: `lockd`
+  std::uint32_t clients_max = 0;  // connections that a server takes; 0: its default
 };
 
 // Where a server stands in a run that changes members.
@@ -126,13 +127,11 @@ class Cluster {
 
   std::string lockd_;
   bool with_faults_;
+  std::uint32_t clients_max_;
   std::string directory_;
   std::vector<Node> nodes_;
   std::vector<int> spare_ports_;
   bool is_kept_ = false;
 };
-
-// True if files there live in memory: syncs cost nothing, and figures mean nothing.
-bool IsInMemory(const std::string& directory);
 
 }  // namespace bench

@@ -24,7 +24,7 @@ Load::Load(paxos::net::Runtime& runtime, const LoadOptions& options, const MakeS
         std::chrono::duration<double>(options.clients / options.rate));
   for (UserNumber number = 0; number < options.clients; ++number) {
     client.number = number;
-    client.first_after = client.interval * number / options.clients;
+    client.first_after = client.interval / options.clients * (number - number % options.burst);
     client.client.seed = paxos::Mix(options.seed, number);
     clients_.push_back(
         std::make_unique<LoadClient>(client, make_script(number), connections_, *this));
@@ -36,13 +36,28 @@ Load::~Load() { runtime_.RemoveTurnHandler(*this); }
 
 // ---- phases ---------------------------------------------------------------------------------
 
+// One thread needs longer to dial many thousand connections than a client waits for one. If all
+// began at once, all would give up and begin again, for ever.
 bool Load::OpenSessions(Duration at_most) {
-  for (const auto& client : clients_) client->Open();
-  return RunUntilAll(&LoadClient::IsReady, at_most);
+  constexpr std::size_t kOpeningMax = 100;
+  std::size_t begun = 0;
+  std::vector<LoadClient*> opening;
+  const auto open_more = [&] {
+    std::erase_if(opening, [](const LoadClient* client) { return client->IsReady(); });
+    while (opening.size() < kOpeningMax && begun < clients_.size())
+      opening.emplace_back(clients_[begun++].get())->Open();
+    return opening.empty();
+  };
+  // What Open queues leaves only at the end of a turn, with which each RunUntil begins.
+  const auto has_room = [&] { return std::ranges::any_of(opening, &LoadClient::IsReady); };
+  for (const Instant end = paxos::net::Now() + at_most; !open_more();)
+    if (!runtime_.RunUntil(has_room, end - paxos::net::Now())) return false;
+  return true;
 }
 
 void Load::Run() {
-  for (const auto& client : clients_) client->Run();
+  const Instant begin = paxos::net::Now();
+  for (const auto& client : clients_) client->Run(begin);
 }
 
 void Load::StartMeasuring() {
@@ -64,10 +79,15 @@ bool Load::CloseSessions(Duration at_most) {
   return RunUntilAll(&LoadClient::IsIdle, at_most);
 }
 
+// This is asked after each turn, so it begins with the client that was not so the last time.
 bool Load::RunUntilAll(bool (LoadClient::*is_so)() const, Duration at_most) {
+  std::size_t next = 0;
   const auto all_are = [&] {
-    return std::all_of(clients_.begin(), clients_.end(),
-                       [&](const auto& client) { return (client.get()->*is_so)(); });
+    for (std::size_t asked = 0; asked < clients_.size(); ++asked) {
+      if (!(clients_[next].get()->*is_so)()) return false;
+      next = (next + 1) % clients_.size();
+    }
+    return true;
   };
   return runtime_.RunUntil(all_are, at_most);
 }

@@ -24,6 +24,7 @@ struct LoadOptions {
   double rate = 0;                   // operations per second, of all clients; 0: as fast as it goes
   LoadObserver* observer = nullptr;  // or none
   lockservice::ClientOptions client{};  // but for its endpoints and its seed
+  std::uint32_t burst = 1;              // with a rate: so many clients begin together
 };
 
 // What was done between StartMeasuring and StopMeasuring.

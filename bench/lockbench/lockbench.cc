@@ -11,7 +11,7 @@
 //
 // Exit codes: 0; 64 usage; 69 the cluster does not serve; 70 lockcheck found a violation, or a
 // fenced update is lost; 71 the servers could not be started.
-#include <CLI/CLI.hpp>
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <fstream>
@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "bench/lockbench/cluster.h"
+#include "bench/lockbench/flags.h"
 #include "bench/lockbench/load.h"
 #include "bench/lockbench/mass/mass.h"
 #include "bench/lockbench/measurement.h"
@@ -43,37 +44,6 @@ constexpr int kSystem = 71;
 // As in bench/peers: enough to keep one lock busy, few enough to see each one's share.
 constexpr std::uint32_t kContenders = 8;
 
-struct Flags {
-  std::uint32_t spawn = 0;
-  std::vector<std::string> endpoints{};
-  std::vector<std::string> workloads{"commit", "lock", "contend", "read"};
-  std::vector<std::uint32_t> clients{1, 16, 64, 256};
-  std::uint32_t conns = 16;
-  double warm_up = 2;
-  double seconds = 10;
-  double every = 0;
-  double rate = 0;
-  std::uint64_t held = 0;
-  std::int64_t ttl_ms = 10'000;
-  std::uint64_t seed = 0;
-  std::uint32_t round = 0;
-  std::string directory = "/var/tmp";
-  std::string histogram{};
-  std::string nemesis{};
-  std::uint32_t strikes = 20;
-  std::string upgrade_from{};
-  std::string history{};
-  bool keep = false;
-  std::uint64_t updates = 0;
-  bool unfenced = false;
-  std::uint32_t updater = 0;
-  std::string mass{};
-  std::uint32_t count = 100'000;
-  std::vector<std::string> members{};
-  std::uint32_t repeat = 1;
-  bool idle_joiner = false;
-};
-
 int g_interrupted_by = 0;  // a signal; set by the loop, not by a signal handler
 
 bool IsInterrupted() { return g_interrupted_by != 0; }
@@ -89,6 +59,13 @@ std::string OwnDirectory() {
 
 // ---- workloads ------------------------------------------------------------------------------
 
+// Taking the locks has filled the log. The snapshot that follows is no cost of the workload.
+void AwaitSnapshots(paxos::net::Runtime& runtime, const Cluster& cluster) {
+  const paxos::Instant end = paxos::net::Now() + std::chrono::minutes{1};
+  while (cluster.is_saving() && !IsInterrupted() && paxos::net::Now() < end)
+    runtime.RunUntil(IsInterrupted, milliseconds{50});
+}
+
 // The cluster is null if its processes are not ours to look at.
 int RunWorkloads(paxos::net::Runtime& runtime, const Flags& flags, const Cluster* cluster) {
   LoadOptions load;
@@ -96,17 +73,25 @@ int RunWorkloads(paxos::net::Runtime& runtime, const Flags& flags, const Cluster
   load.conns = flags.conns;
   load.ttl = milliseconds{flags.ttl_ms};
   load.seed = flags.seed;
+  if (flags.idle > 0) {
+    std::cerr << "lockbench: opening " << flags.idle << " sessions\n";
+    if (const auto opened = OpenIdleSessions(runtime, load, flags.idle); !opened.ok())
+      return Fail(IsInterrupted() ? 128 + g_interrupted_by : kUnreachable, opened.message());
+  }
   std::optional<HeldLocks> held;
   if (flags.held > 0) {
     std::cerr << "lockbench: taking " << flags.held << " locks\n";
     held.emplace(runtime, load, flags.held);
     if (const auto taken = held->Take(IsInterrupted); !taken.ok())
       return Fail(kUnreachable, taken.message());
+    if (cluster != nullptr) AwaitSnapshots(runtime, *cluster);
   }
   load.rate = flags.rate;
+  load.burst = flags.burst;
   MeasurementOptions options;
   options.warm_up_s = flags.warm_up;
   options.measured_s = flags.seconds;
+  options.note_bytes = flags.note_bytes;
   options.round = flags.round;
   options.cluster = cluster;
   options.is_interrupted = IsInterrupted;
@@ -185,81 +170,15 @@ int RunAsUpdater(const Flags& flags) {
   return status.ok() ? 0 : Fail(kSystem, status.message());
 }
 
-// ---- flags ----------------------------------------------------------------------------------
+// ---- the whole run --------------------------------------------------------------------------
 
-void Define(CLI::App& app, Flags& flags) {
-  auto* spawn = app.add_option("--spawn", flags.spawn, "start so many lockd of the same folder")
-                    ->check(CLI::Range(1, 9));
-  auto* endpoints = app.add_option("--endpoints", flags.endpoints, "use a cluster that runs")
-                        ->delimiter(',')
-                        ->excludes(spawn);
-  app.add_option("--workload", flags.workloads,
-                 "commit, lock, contend, read, shared, semaphore, watch")
-      ->delimiter(',')
-      ->check(CLI::IsMember({"commit", "lock", "contend", "read", "shared", "semaphore", "watch"}));
-  app.add_option("--c", flags.clients, "closed-loop clients; contend has 8")
-      ->delimiter(',')
-      ->check(CLI::Range(1, 100'000));
-  app.add_option("--conns", flags.conns, "most connections, shared by the clients")
-      ->check(CLI::Range(1, 4096));
-  app.add_option("--warm", flags.warm_up, "warm-up seconds");
-  app.add_option("--secs", flags.seconds, "measured seconds");
-  app.add_option("--every", flags.every, "also a result for every so many seconds");
-  app.add_option(
-      "--rate", flags.rate,
-      "operations per second of all clients together, at fixed times; latencies count from "
-      "those (0: each client begins the next when one is done)");
-  app.add_option("--held", flags.held, "locks with notes that are held meanwhile")
-      ->check(CLI::Range(std::uint64_t{0}, std::uint64_t{1'000'000}));
-  app.add_option("--ttl-ms", flags.ttl_ms, "of the sessions");
-  app.add_option("--seed", flags.seed, "of everything drawn at random");
-  app.add_option("--round", flags.round, "a number for the results");
-  app.add_option("--dir", flags.directory, "where --spawn keeps its data; must be on a real disk")
-      ->check(CLI::ExistingDirectory);
-  app.add_option("--histogram", flags.histogram, "write all latencies to this file");
-  app.add_option("--nemesis", flags.nemesis, "strike the servers so, instead of workloads")
-      ->check(CLI::IsMember(StrikeNames()))
-      ->needs(spawn)
-      ->excludes(endpoints);
-  app.add_option("--strikes", flags.strikes, "how often");
-  app.add_option("--upgrade-from", flags.upgrade_from,
-                 "an older lockd to begin with; the first strike replaces it, server by server")
-      ->check(CLI::ExistingFile)
-      ->needs("--nemesis");
-  app.add_option("--history", flags.history, "where to keep the history of strikes");
-  app.add_flag("--keep", flags.keep, "leave the servers' logs and data behind")->needs(spawn);
-}
-
-void DefineUpdatesAndMass(CLI::App& app, Flags& flags) {
-  app.add_option("--updates", flags.updates,
-                 "strike on until processes have updated a store so often under locks")
-      ->needs("--nemesis");
-  app.add_flag("--unfenced", flags.unfenced, "with --updates: without guards, which loses updates");
-  app.add_option("--updater", flags.updater, "be one of the processes of --updates")
-      ->needs("--endpoints")
-      ->group("");
-  app.add_option("--mass", flags.mass, "measure what very many cost, instead of workloads")
-      ->check(CLI::IsMember({"sessions", "expiry", "locks", "replace"}))
-      ->needs("--spawn")
-      ->excludes("--nemesis");
-  app.add_option("--count", flags.count, "how many")
-      ->check(CLI::Range(1, 1'000'000))
-      ->needs("--mass");
-}
-
-void DefineMembers(CLI::App& app, Flags& flags) {
-  app.add_option("--members", flags.members,
-                 "change the members so, instead of workloads; also with --nemesis")
-      ->delimiter(',')
-      ->check(CLI::IsMember(ScenarioNames()))
-      ->needs("--spawn")
-      ->excludes("--mass")
-      ->excludes("--upgrade-from");
-  app.add_option("--repeat", flags.repeat, "with --members or --mass replace: at least so often")
-      ->check(CLI::Range(1, 1000));
-  app.add_flag("--idle-joiner", flags.idle_joiner,
-               "with --mass replace: the new server gets only processor time that nobody wants")
-      ->needs("--mass");
+// 0 if what a server takes from one address by default is enough.
+std::uint32_t ClientsMaxFor(const Flags& flags) {
+  constexpr std::uint32_t kEnough = 2000;
+  constexpr std::uint32_t kSpare = 400;  // for held locks, and those that are just closing
+  const std::uint32_t clients = flags.mass.empty() ? std::ranges::max(flags.clients) : flags.count;
+  const std::uint32_t conns = std::min(flags.conns, clients);
+  return conns > kEnough ? conns + kSpare : 0;
 }
 
 int RunOnOwnCluster(paxos::net::Runtime& runtime, const Flags& flags) {
@@ -267,8 +186,8 @@ int RunOnOwnCluster(paxos::net::Runtime& runtime, const Flags& flags) {
     std::cerr << "lockbench: " << flags.directory << " is in memory: syncs cost nothing there, and"
               << " the figures mean nothing; use --dir\n";
   const bool with_faults = StrikesLinksOrDisks(StrikesNamed(flags.nemesis));
-  auto cluster = Cluster::Start(
-      {OwnDirectory() + "/lockd", flags.directory, flags.spawn, with_faults, flags.upgrade_from});
+  auto cluster = Cluster::Start({OwnDirectory() + "/lockd", flags.directory, flags.spawn,
+                                 with_faults, flags.upgrade_from, ClientsMaxFor(flags)});
   if (!cluster) return Fail(kSystem, cluster.error().message());
   if (flags.keep) {
     cluster->KeepDirectory();
@@ -281,16 +200,7 @@ int RunOnOwnCluster(paxos::net::Runtime& runtime, const Flags& flags) {
 
 int Main(int argc, char** argv) {
   Flags flags;
-  CLI::App app{"Load on a real cluster; one JSON line per result."};
-  app.option_defaults()->always_capture_default();
-  Define(app, flags);
-  DefineUpdatesAndMass(app, flags);
-  DefineMembers(app, flags);
-  try {
-    app.parse(argc, argv);
-  } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : kUsage;
-  }
+  if (const std::optional<int> code = ReadFlags(argc, argv, flags)) return *code == 0 ? 0 : kUsage;
   if (flags.spawn == 0 && flags.endpoints.empty())
     return Fail(kUsage, "--spawn or --endpoints is needed; --help says more");
   if (!flags.nemesis.empty() && flags.spawn < 3)
@@ -301,8 +211,9 @@ int Main(int argc, char** argv) {
   for (const std::string& endpoint : flags.endpoints)
     if (const auto address = paxos::net::ParseAddress(endpoint); !address)
       return Fail(kUsage, address.error().message());
-  if (app.count("--updater") > 0) return RunAsUpdater(flags);
-  lockservice::RaiseFileLimit();
+  if (flags.is_updater) return RunAsUpdater(flags);
+  if (lockservice::RaiseFileLimit() < ClientsMaxFor(flags))
+    return Fail(kUsage, "--conns needs more open files than `ulimit -Hn` allows");
   paxos::net::Runtime runtime;
   runtime.OnSignals({SIGINT, SIGTERM}, [&](int signal) {
     g_interrupted_by = signal;

@@ -20,11 +20,20 @@ namespace {
 
 constexpr const char* kWatched = "bench/watched";
 
-std::unique_ptr<Script> MakeScript(const std::string& workload, UserNumber number) {
+// Letters at random, which the disk cannot compress.
+std::string NoteOf(std::size_t bytes) {
+  paxos::Random random(bytes);
+  std::string note(bytes, ' ');
+  for (char& letter : note) letter = static_cast<char>('a' + random.Below(26));
+  return note;
+}
+
+std::unique_ptr<Script> MakeScript(const std::string& workload, UserNumber number,
+                                   std::string_view note) {
   const std::string own_lock = "bench/" + std::to_string(number);
   if (workload == "commit") return MakeCommitScript();
-  if (workload == "lock") return MakeLockScript(own_lock);
-  if (workload == "contend") return MakeLockScript("bench/contended");
+  if (workload == "lock") return MakeLockScript(own_lock, note);
+  if (workload == "contend") return MakeLockScript("bench/contended", note);
   if (workload == "shared") return MakeClaimScript({"bench/shared", lockservice::Mode::kShared});
   if (workload == "semaphore")
     return MakeClaimScript(
@@ -46,6 +55,7 @@ LoadOptions HoldersOf(LoadOptions load, std::uint64_t count) {
   load.ttl = std::chrono::hours{1};
   load.seed = ~load.seed;  // equal clients would open equal sessions
   load.rate = 0;
+  load.conns = std::min(load.conns, LoadOptions{}.conns);
   load.observer = nullptr;
   return load;
 }
@@ -54,21 +64,30 @@ class Measurement {
  public:
   Measurement(paxos::net::Runtime& runtime, const LoadOptions& load,
               const MeasurementOptions& options)
-      : runtime_(runtime), options_(options), load_(runtime, load, [&](UserNumber number) {
-          return MakeScript(options.workload, number);
-        }) {
+      : runtime_(runtime),
+        options_(options),
+        note_(NoteOf(options.note_bytes)),
+        load_(runtime, load,
+              [&](UserNumber number) { return MakeScript(options.workload, number, note_); }) {
     if (options.workload != "watch") return;
     const LoadOptions one{.endpoints = load.endpoints, .seed = paxos::Mix(load.seed, load.clients)};
     writer_.emplace(runtime, one, [](UserNumber /*number*/) { return MakeStampScript(kWatched); });
   }
 
   Result<LoadResult> Run() {
-    if (!load_.OpenSessions(seconds{30})) return NotServed("no sessions within 30 s");
+    const paxos::Instant begin = Now();
+    // Once half of its ports are in use, the kernel needs milliseconds to find one for a
+    // connection.
+    const seconds patience{30 + load_.conns() / 200};
+    if (!load_.OpenSessions(patience))
+      return NotServed("no sessions within " + std::to_string(patience.count()) + " s");
+    const paxos::Duration opening = Now() - begin;
     load_.Run();
     if (writer_) writer_->Run();
     RunFor(options_.warm_up_s);
     LoadResult result =
         options_.window_s > 0 ? MeasureInWindows() : MeasureNow(options_.measured_s);
+    result.opening = opening;
     load_.FinishOperations(seconds{5});
     load_.CloseSessions(seconds{5});
     if (writer_ && writer_->FinishOperations(seconds{5})) writer_->CloseSessions(seconds{5});
@@ -125,6 +144,7 @@ class Measurement {
 
   paxos::net::Runtime& runtime_;
   const MeasurementOptions& options_;
+  const std::string note_;
   Load load_;
   std::optional<Load> writer_;  // of what watchers hear
 };
@@ -148,6 +168,20 @@ Status HeldLocks::Take(const std::function<bool()>& is_interrupted) {
   };
   if (!runtime_.RunUntil(is_done, std::chrono::minutes{30}) || !load_.FinishOperations(seconds{30}))
     return {paxos::ErrorCode::kUnavailable, "locks are not granted: " + load_.last_trouble()};
+  return Status::Ok();
+}
+
+Status OpenIdleSessions(paxos::net::Runtime& runtime, LoadOptions load, std::uint32_t count) {
+  constexpr std::uint32_t kOpenedAtOnce = 5000;
+  load.ttl = std::chrono::hours{1};
+  load.conns = 1;
+  for (std::uint32_t opened = 0; opened < count; opened += load.clients) {
+    load.clients = std::min(kOpenedAtOnce, count - opened);
+    load.seed = paxos::Mix(~load.seed, ~std::uint64_t{opened});  // or the sessions would be equal
+    Load wave(runtime, load, [](UserNumber /*number*/) { return MakeCommitScript(); });
+    if (!wave.OpenSessions(seconds{30}))
+      return {paxos::ErrorCode::kUnavailable, "no sessions within 30 s: " + wave.last_trouble()};
+  }
   return Status::Ok();
 }
 

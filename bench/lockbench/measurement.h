@@ -27,6 +27,7 @@ struct LoadResult {
   std::string workload{};
   std::uint32_t conns = 0;
   std::uint32_t round = 0;
+  paxos::Duration opening{0};  // until all clients had their sessions
   paxos::Duration wall{0};
   double client_cpu_s = 0;
   std::optional<ServerUse> servers{};  // none if they are not ours to look at
@@ -37,7 +38,8 @@ struct LoadResult {
 };
 
 struct MeasurementOptions {
-  std::string workload{};  // commit, lock, contend, read, shared, semaphore or watch
+  std::string workload{};      // commit, lock, contend, read, shared, semaphore or watch
+  std::size_t note_bytes = 0;  // of each acquire in lock and contend
   double warm_up_s = 2;
   double measured_s = 10;
   std::uint32_t round = 0;           // for the result line
@@ -60,6 +62,9 @@ class HeldLocks {
   std::uint64_t count_;
   Load load_;
 };
+
+// Opens sessions that last for an hour, and leaves them alone.
+paxos::Status OpenIdleSessions(paxos::net::Runtime& runtime, LoadOptions load, std::uint32_t count);
 
 // kUnavailable: the cluster did not serve; the message says how, with the ends of its logs.
 paxos::Result<LoadResult> Measure(paxos::net::Runtime& runtime, const LoadOptions& load,

@@ -1,8 +1,10 @@
 #include "bench/lockbench/process.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sched.h>
 #include <sys/prctl.h>
+#include <sys/vfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -12,6 +14,7 @@
 #include <ctime>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 #include <utility>
 
 namespace bench {
@@ -20,19 +23,30 @@ namespace {
 constexpr int kCannotRun = 127;
 
 // In the child: only calls that are safe between fork and exec.
-[[noreturn]] void RunIn(int log, pid_t parent, char* const* arguments) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (::getppid() != parent) ::_exit(kCannotRun);  // the parent ended before it could be noticed
+int RunIn(int log, char* const* arguments) {
   ::dup2(log, STDOUT_FILENO);
   ::dup2(log, STDERR_FILENO);
   ::execv(arguments[0], arguments);
-  ::_exit(kCannotRun);
+  return kCannotRun;
 }
 
 double Seconds(clockid_t clock) {
   timespec time{};
   if (::clock_gettime(clock, &time) != 0) return 0;
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) * 1e-9;
+}
+
+// The fields 16 and 17 of proc(5). The second field is a name in brackets, which may have spaces.
+double ChildrenCpuSeconds(pid_t pid) {
+  std::string line;
+  std::getline(std::ifstream("/proc/" + std::to_string(pid) + "/stat"), line);
+  std::istringstream fields(line.substr(line.rfind(')') + 1));
+  std::string skipped;
+  for (int field = 3; field < 16; ++field) fields >> skipped;
+  double user = 0;
+  double system = 0;
+  fields >> user >> system;
+  return (user + system) / static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
 }  // namespace
@@ -46,10 +60,18 @@ paxos::Result<Process> Process::Start(const std::vector<std::string>& command,
   const int file = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (file < 0)
     return paxos::Status(paxos::ErrorCode::kIo, "open " + log + ": " + std::strerror(errno));
+  paxos::Result<Process> process = Fork([&] { return RunIn(file, arguments.data()); });
+  ::close(file);
+  return process;
+}
+
+paxos::Result<Process> Process::Fork(const std::function<int()>& main) {
   const pid_t parent = ::getpid();
   const pid_t child = ::fork();
-  if (child == 0) RunIn(file, parent, arguments.data());
-  ::close(file);
+  if (child == 0) {
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    ::_exit(::getppid() == parent ? main() : kCannotRun);  // the parent may have ended already
+  }
   if (child < 0)
     return paxos::Status(paxos::ErrorCode::kIo, std::string("fork: ") + std::strerror(errno));
   return Process(child);
@@ -101,7 +123,7 @@ int Process::Wait() {
 
 double CpuSeconds(pid_t pid) {
   clockid_t clock{};
-  return ::clock_getcpuclockid(pid, &clock) == 0 ? Seconds(clock) : 0;
+  return ::clock_getcpuclockid(pid, &clock) == 0 ? Seconds(clock) + ChildrenCpuSeconds(pid) : 0;
 }
 
 double OwnCpuSeconds() { return Seconds(CLOCK_PROCESS_CPUTIME_ID); }
@@ -111,6 +133,12 @@ double ResidentMegabytes(pid_t pid) {
   for (std::string line; std::getline(status, line);)
     if (line.starts_with("VmRSS:")) return std::stod(line.substr(6)) / 1024;
   return 0;
+}
+
+bool IsInMemory(const std::string& directory) {
+  struct statfs info {};
+  if (::statfs(directory.c_str(), &info) != 0) return false;
+  return info.f_type == TMPFS_MAGIC || info.f_type == RAMFS_MAGIC;
 }
 
 }  // namespace bench

@@ -2,6 +2,7 @@
 
 #include <sys/types.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,8 @@ class Process {
   // What it says goes to the end of the file `log`.
   static paxos::Result<Process> Start(const std::vector<std::string>& command,
                                       const std::string& log);
+  // A copy of this process, which must have one thread. It ends with the code that `main` returns.
+  static paxos::Result<Process> Fork(const std::function<int()>& main);
   // Kills it if it runs.
   ~Process();
   Process(Process&& other) noexcept;
@@ -38,9 +41,13 @@ class Process {
   pid_t pid_ = 0;
 };
 
-// User and system time of all threads of a process that runs; 0 if it cannot be had.
+// User and system time of all threads of a process that runs, and of its children that have ended,
+// such as those that write a server's snapshots; 0 if it cannot be had.
 double CpuSeconds(pid_t pid);
 double OwnCpuSeconds();
 double ResidentMegabytes(pid_t pid);
+
+// True if files there live in memory: syncs cost nothing, and figures mean nothing.
+bool IsInMemory(const std::string& directory);
 
 }  // namespace bench

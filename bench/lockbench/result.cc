@@ -41,12 +41,12 @@ std::string ToJsonLine(const LoadResult& result) {
   return fmt::format(
       R"({{"system":"quorate","workload":"{}","c":{},"conns":{},"secs":{:.2f},"ops":{},)"
       R"("ops_per_s":{:.1f},{},"errors":{},"client_min":{},"client_max":{},)"
-      R"({}"client_cpu_s":{:.2f},"wall_s":{:.2f},"round":{}}})",
+      R"({}"client_cpu_s":{:.2f},"open_s":{:.2f},"wall_s":{:.2f},"round":{}}})",
       result.workload, figures.operations.size(), result.conns, Seconds(result.wall),
       figures.latency.count(), operations / Seconds(result.wall), LatencyKeys(figures.latency),
       figures.errors, *least, *most,
       result.servers ? ServerKeys(*result.servers, at_least_one) : "", result.client_cpu_s,
-      Seconds(result.wall), result.round);
+      Seconds(result.opening), Seconds(result.wall), result.round);
 }
 
 std::string ToJsonLine(const NemesisReport& report, const NemesisOptions& options) {

@@ -52,9 +52,13 @@ class CommitScript final : public Script {
 
 class LockScript final : public Script {
  public:
-  explicit LockScript(std::string lock) : lock_(std::move(lock)) {}
+  LockScript(std::string lock, std::string_view note) : lock_(std::move(lock)), note_(note) {}
 
-  void Begin(Instant now, Client& client) override { client.Acquire(now, AcquireOf(lock_)); }
+  void Begin(Instant now, Client& client) override {
+    lockservice::AcquireOptions acquire = AcquireOf(lock_);
+    acquire.note = note_;
+    client.Acquire(now, std::move(acquire));
+  }
   Next OnCompletion(Instant now, Client& client, const Completion& completion) override {
     if (Is<lockservice::Released>(completion)) return kDone;
     const auto* granted = std::get_if<Granted>(&completion.result);
@@ -65,6 +69,7 @@ class LockScript final : public Script {
 
  private:
   std::string lock_;
+  std::string_view note_;
 };
 
 class HoldScript final : public Script {
@@ -181,8 +186,8 @@ class WatchScript final : public Script {
 
 std::unique_ptr<Script> MakeCommitScript() { return std::make_unique<CommitScript>(); }
 
-std::unique_ptr<Script> MakeLockScript(const std::string& lock) {
-  return std::make_unique<LockScript>(lock);
+std::unique_ptr<Script> MakeLockScript(const std::string& lock, std::string_view note) {
+  return std::make_unique<LockScript>(lock, note);
 }
 
 std::unique_ptr<Script> MakeHoldScript(const std::string& prefix) {

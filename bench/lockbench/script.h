@@ -6,6 +6,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "lockservice/client/client.h"
 #include "paxos/time.h"
@@ -39,8 +40,8 @@ class Script {
 
 // A durable command without effect.
 std::unique_ptr<Script> MakeCommitScript();
-// Acquires `lock`, waiting if need be, and releases it.
-std::unique_ptr<Script> MakeLockScript(const std::string& lock);
+// Acquires `lock`, waiting if need be, and releases it. `note` must outlive the script.
+std::unique_ptr<Script> MakeLockScript(const std::string& lock, std::string_view note = {});
 // Acquires one lock after the other, with a note, and keeps them all.
 std::unique_ptr<Script> MakeHoldScript(const std::string& prefix);
 // A quorum read that checks the token of `lock`, which the client takes once and keeps.

@@ -1,0 +1,174 @@
+// How many commits does the library make without clients' sockets? Three processes with real disks
+// talk over loopback, and the leader's own program keeps proposals in flight. Prints one JSON line
+// with the keys of lockbench.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <getopt.h>
+#include <sys/mman.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <optional>
+
+#include "bench/embedded_bench/member.h"
+#include "bench/lockbench/free_ports.h"
+#include "bench/lockbench/process.h"
+#include "net/runtime.h"
+#include "paxos/options.h"
+
+namespace bench {
+namespace {
+
+constexpr const char* kHelp =
+    R"(Commits of the embedded library: three processes on loopback, every sync real.
+Usage: embedded_bench [OPTIONS]
+
+  --c N         proposals that the leader keeps in flight, 1 to 65536 (256)
+  --bytes N     of a command, 1 to 200000 (100)
+  --warm S      warm-up seconds (2)
+  --secs S      measured seconds (10)
+  --dir DIR     where the data is kept meanwhile; must be on a real disk (/var/tmp)
+  --help
+
+Exit codes: 0; 64 usage; 69 the nodes do not finish; 70 they applied different commands; 71 they
+could not be started, or one failed.
+)";
+
+constexpr int kUsage = 64;
+constexpr int kStalled = 69;
+constexpr int kViolation = 70;
+constexpr int kSystem = 71;
+
+using Reports = std::array<MemberReport, 3>;
+using RealSeconds = std::chrono::duration<double>;
+
+int Fail(int code, const std::string& why) {
+  fmt::print(stderr, "embedded_bench: {}\n", why);
+  return code;
+}
+
+// False: `word` is no number in the range of that flag.
+bool SetNumber(int flag, const char* word, EmbeddedRun& run) {
+  char* end = nullptr;
+  const double number = std::strtod(word, &end);
+  const double least = flag == 'w' ? 0 : flag == 's' ? 0.01 : 1;
+  const double most = flag == 'c' ? 65'536 : 200'000;
+  if (end == word || *end != '\0' || !(least <= number && number <= most)) return false;
+  const auto time = std::chrono::duration_cast<paxos::Duration>(RealSeconds(number));
+  if (flag == 'c') run.in_flight = static_cast<std::size_t>(number);
+  if (flag == 'b') run.command_bytes = static_cast<std::size_t>(number);
+  if (flag == 'w') run.warm_up = time;
+  if (flag == 's') run.measured = time;
+  return true;
+}
+
+// The exit code, if there is nothing to run.
+std::optional<int> ReadFlags(int argc, char** argv, EmbeddedRun& run) {
+  constexpr std::array<option, 7> kFlags{{{"c", required_argument, nullptr, 'c'},
+                                          {"bytes", required_argument, nullptr, 'b'},
+                                          {"warm", required_argument, nullptr, 'w'},
+                                          {"secs", required_argument, nullptr, 's'},
+                                          {"dir", required_argument, nullptr, 'd'},
+                                          {"help", no_argument, nullptr, 'h'},
+                                          {}}};
+  for (int flag = 0; (flag = ::getopt_long(argc, argv, "h", kFlags.data(), nullptr)) != -1;) {
+    if (flag == '?') return Fail(kUsage, "--help lists the flags");
+    if (flag == 'h') return std::fputs(kHelp, stdout) < 0 ? kSystem : 0;
+    if (flag == 'd') {
+      run.directory = optarg;
+    } else if (!SetNumber(flag, optarg, run)) {
+      return Fail(kUsage, fmt::format("{} is no number in the range that --help names", optarg));
+    }
+  }
+  if (optind < argc) return Fail(kUsage, fmt::format("{} is no flag; see --help", argv[optind]));
+  if (run.in_flight * run.command_bytes > paxos::ReplicaOptions{}.pending_bytes_max / 2)
+    return Fail(kUsage, "--c times --bytes must be at most 4 MiB, or the leader refuses commands");
+  return std::nullopt;
+}
+
+// Time and latencies are those of the member that led for longest.
+std::string JsonLineOf(const EmbeddedRun& run, const Reports& reports) {
+  const MemberReport& leader = *std::ranges::max_element(reports, {}, &MemberReport::chosen);
+  double cpu_s = 0;
+  std::uint64_t errors = 0;
+  std::vector<double> resident_mb;
+  for (const MemberReport& report : reports) {
+    cpu_s += report.cpu_s;
+    errors += report.errors;
+    resident_mb.push_back(report.resident_mb);
+  }
+  const double wall_s = RealSeconds(leader.wall).count();
+  const auto commands = static_cast<double>(leader.commands);
+  constexpr RealSeconds kUs{1e-6};
+  return fmt::format(
+      R"({{"system":"quorate","workload":"embedded","c":{},"bytes":{},"secs":{:.2f},"ops":{},)"
+      R"("ops_per_s":{:.1f},"p50_us":{:.1f},"p90_us":{:.1f},"p99_us":{:.1f},"max_us":{:.1f},)"
+      R"("errors":{},"server_cpu_s":{:.2f},"server_cpu_s_per_10k":{:.4f},"rss_mb":[{:.1f}],)"
+      R"("same_commands":true}})",
+      run.in_flight, run.command_bytes, wall_s, leader.commands, commands / wall_s,
+      leader.p50 / kUs, leader.p90 / kUs, leader.p99 / kUs, leader.slowest / kUs, errors, cpu_s,
+      1e4 * cpu_s / commands, fmt::join(resident_mb, ","));
+}
+
+// 0 when all reports are complete.
+int AwaitReports(const EmbeddedRun& run, const std::vector<Process>& members,
+                 const Reports& reports) {
+  paxos::net::Runtime runtime;
+  int signal = 0;
+  runtime.OnSignals({SIGINT, SIGTERM}, [&](int caught) { signal = caught; });
+  const auto deadline = paxos::net::Now() + run.warm_up + run.measured + std::chrono::minutes{1};
+  while (!std::ranges::all_of(reports, [](auto& report) { return report.is_complete.load(); })) {
+    if (runtime.RunUntil([&] { return signal != 0; }, std::chrono::milliseconds{100}))
+      return Fail(128 + signal, "interrupted");
+    if (std::ranges::any_of(members, &Process::has_ended)) return Fail(kSystem, "a node has ended");
+    if (paxos::net::Now() > deadline) return Fail(kStalled, "the nodes are a minute late");
+  }
+  return 0;
+}
+
+int MeasureEmbedded(const EmbeddedRun& run) {
+  void* const shared =
+      ::mmap(nullptr, sizeof(Reports), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (shared == MAP_FAILED) return Fail(kSystem, fmt::format("mmap: {}", std::strerror(errno)));
+  Reports& reports = *new (shared) Reports;
+  std::vector<Process> members;
+  for (std::size_t i = 0; i < reports.size(); ++i) {
+    auto member =
+        Process::Fork([&] { return Fail(kSystem, RunMember(run, i, reports[i]).message()); });
+    if (!member) return Fail(kSystem, member.error().message());
+    members.push_back(*std::move(member));
+  }
+  if (const int code = AwaitReports(run, members, reports); code != 0) return code;
+  for (const MemberReport& report : reports) {
+    if (report.commands != reports[0].commands || report.digest != reports[0].digest)
+      return Fail(kViolation, "the nodes have applied different commands");
+  }
+  fmt::print("{}\n", JsonLineOf(run, reports));
+  return 0;
+}
+
+int EmbeddedMain(int argc, char** argv) {
+  EmbeddedRun run{.directory = "/var/tmp", .ports = FreePorts(Reports{}.size())};
+  if (const std::optional<int> code = ReadFlags(argc, argv, run)) return *code;
+  if (run.ports.size() < Reports{}.size()) return Fail(kSystem, "no free ports on 127.0.0.1");
+  const std::string parent = run.directory;
+  run.directory += "/embedded-bench-XXXXXX";
+  if (::mkdtemp(run.directory.data()) == nullptr)
+    return Fail(kSystem, fmt::format("make a directory in {}: {}", parent, std::strerror(errno)));
+  if (IsInMemory(parent))
+    Fail(0, parent + " is in memory: syncs cost nothing there, and the figures mean nothing");
+  const int code = MeasureEmbedded(run);
+  std::error_code ignored;
+  std::filesystem::remove_all(run.directory, ignored);
+  return code;
+}
+
+}  // namespace
+}  // namespace bench
+
+int main(int argc, char** argv) { return bench::EmbeddedMain(argc, argv); }
