@@ -61,6 +61,7 @@ void Poller::Forget(int fd) {
   if (found.empty()) return;
   ::epoll_ctl(epoll_, EPOLL_CTL_DEL, fd, nullptr);
   found.mapped()->is_forgotten = true;
+  std::erase(preferred_, found.mapped());
 }
 
 void Poller::CallAgain() { Enlist(*called_, called_for_); }
@@ -68,6 +69,11 @@ void Poller::CallAgain() { Enlist(*called_, called_for_); }
 void Poller::CallToRead(int fd) {
   if (const auto found = watched_.find(fd); found != watched_.end())
     Enlist(*found->second, EPOLLIN);
+}
+
+void Poller::Prefer(int fd) {
+  if (const auto found = watched_.find(fd); found != watched_.end())
+    preferred_.push_back(found->second);
 }
 
 void Poller::Enlist(Watched& watched, std::uint32_t events) {
@@ -90,6 +96,7 @@ void Poller::Dispatch() {
   for (std::size_t left = events_.size(); left > 0 && !ready_.empty();) {
     const std::size_t calls = std::min(ready_.size(), left);
     for (std::size_t i = 0; i < calls; ++i) CallNext();
+    if (calls == left) CallPreferred();
     left -= calls;
     if (HasMore() || Now() - begin > kLookingMax) break;
     Collect(Wait::kNot);
@@ -102,6 +109,15 @@ void Poller::CallNext() {
   ready_.pop_front();
   called_for_ = std::exchange(called_->events, 0);
   if (!called_->is_forgotten) called_->function(ReadinessOf(called_for_));
+}
+
+// A copy, since a function may forget any of them.
+void Poller::CallPreferred() {
+  for (const std::shared_ptr<Watched>& watched : std::vector(preferred_)) {
+    called_ = watched;
+    called_for_ = EPOLLIN | EPOLLOUT;
+    if (!watched->is_forgotten) watched->function(ReadinessOf(called_for_));
+  }
 }
 
 void Poller::Clear() {

@@ -49,6 +49,10 @@ class Poller {
   // From anywhere: calls the function of `fd` as if bytes had come. Nothing happens if it is not
   // watched.
   void CallToRead(int fd);
+  // Also calls the function of `fd` at the end of each turn that had no room for all, as if it
+  // could read and write. The kernel names descriptors in the order in which they got ready, so
+  // without this, a leader would hear its followers only after thousands of clients.
+  void Prefer(int fd);
 
   // Finds out who is ready.
   void Collect(Wait wait);
@@ -74,6 +78,7 @@ class Poller {
 
   void Enlist(Watched& watched, std::uint32_t events);
   void CallNext();
+  void CallPreferred();
 
   const int epoll_;
   std::map<int, std::shared_ptr<Watched>> watched_;
@@ -81,6 +86,7 @@ class Poller {
   std::deque<std::shared_ptr<Watched>> ready_;  // each once, in the order of their calls
   std::shared_ptr<Watched> called_;             // lives until its function returns
   std::uint32_t called_for_ = 0;
+  std::vector<std::shared_ptr<Watched>> preferred_;
 };
 
 }  // namespace paxos::net

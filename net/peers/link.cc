@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "net/streams/socket_stream.h"
+
 namespace paxos::net {
 
 FrameLimits PeerLimits(std::uint32_t message_bytes_max) {
@@ -16,6 +18,7 @@ PeerLink::PeerLink(std::unique_ptr<Connection> connection, NodeId peer, NodeId s
                    PeerLinkEvents& events)
     : connection_(std::move(connection)), peer_(peer), self_(self), group_(group), events_(events) {
   connection_->SetHandler(*this);
+  connection_->socket().Prefer();
 }
 
 Status PeerLink::OnFrame(Connection& /*connection*/, const Frame& frame) {

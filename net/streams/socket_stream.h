@@ -43,6 +43,8 @@ class SocketStream final : public Flushable, public std::enable_shared_from_this
 
   // How much one read takes at most.
   void LimitReads(std::size_t bytes) { read_bytes_max_ = bytes; }
+  // It does not wait in line behind a crowd of other sockets (Poller::Prefer).
+  void Prefer() { runtime_.poller().Prefer(fd_); }
   void PauseReading() { is_paused_ = true; }
   void ResumeReading();
 

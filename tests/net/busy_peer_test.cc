@@ -4,10 +4,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <deque>
 #include <functional>
 #include <string>
 #include <utility>
 
+#include "net/peers/link.h"
 #include "tests/net/loopback.h"
 
 namespace paxos::net::busy_peer_test {
@@ -94,6 +96,30 @@ TEST_F(BusyPeerTest, IsReadWhileATimerIsAlwaysDue) {
   std::function<void()> again = [&] { timer.SetAfter(Duration{0}, again); };
   again();
   EXPECT_TRUE(runtime_.RunUntil([&] { return busy_turns_ == 100; }, kLong));
+}
+
+struct LinkRecorder final : PeerLinkEvents {
+  void OnEnvelope(const Envelope& /*envelope*/) override { has_heard = true; }
+  void OnConfirmed(NodeId /*peer*/, const Hello& /*theirs*/) override {}
+  void OnLinkLost(NodeId /*peer*/) override {}
+  [[nodiscard]] PersistSeq Durable() const override { return {}; }
+  void OnRefusedBy(NodeId /*peer*/, const Status& /*why*/) override {}
+  bool has_heard = false;
+};
+
+TEST(CrowdTest, APeerIsHeardBeforeTheClientsThatSpokeEarlier) {
+  Runtime runtime({.turn_events_max = 4});
+  std::deque<Ends> clients;
+  for (int i = 0; i < 40; ++i) {
+    Ends& client = clients.emplace_back(runtime, ConnectedUnixSockets());
+    client.a->Send(FrameType::kClientRequest, 0, Bytes("hello"));
+  }
+  Ends peers(runtime, ConnectedUnixSockets());
+  LinkRecorder events;
+  const PeerLink link(std::move(peers.b), NodeId{1}, NodeId{2}, GroupId{}, events);
+  peers.a->Send(FrameType::kPeerMessage, 0, Envelope{NodeId{1}, NodeId{2}, {}, AskReadIndex{}});
+  ASSERT_TRUE(runtime.RunUntil([&] { return events.has_heard; }, kLong));
+  EXPECT_TRUE(clients[4].at_b.frames.empty());
 }
 
 }  // namespace

@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -118,6 +120,27 @@ TEST(PollerTest, DoesNotCallWhoWasForgottenInTheSameTurn) {
   ASSERT_TRUE(poller.Watch(b.near, kBoth, forget_both));
   SendBytes(a.far, "1");
   SendBytes(b.far, "1");
+  Turn(poller);
+  EXPECT_EQ(calls, 1);
+}
+
+TEST(PollerTest, CallsWhoIsPreferredOnlyInFullTurnsAndUntilItIsForgotten) {
+  Poller poller(2);
+  const Pair preferred;
+  const std::array<Pair, 5> crowd;
+  int calls = 0;
+  ASSERT_TRUE(poller.Watch(preferred.near, Poller::Interest::kReading,
+                           [&](const Readiness& /*ready*/) { ++calls; }));
+  poller.Prefer(preferred.near);
+  const auto add = [&](const Pair& pair) { poller.WatchOrThrow(pair.near, [](auto&) {}); };
+  std::ranges::for_each(crowd, add);
+  SendBytes(crowd[0].far, "1");
+  Turn(poller);
+  EXPECT_EQ(calls, 0);
+  for (const Pair& pair : crowd) SendBytes(pair.far, "2");
+  Turn(poller);
+  EXPECT_EQ(calls, 1);
+  poller.Forget(preferred.near);
   Turn(poller);
   EXPECT_EQ(calls, 1);
 }
