@@ -92,11 +92,11 @@ Instant NodeLoop::OnTurn(Instant now) {
   return node_.failed() ? kNever : node_.next_wakeup();
 }
 
-// [T1] A leader's clock may have gained a second that never was: log time must not.
+// The clock may have gained a second that never was: log time must not [T1], nor a read lease [L1].
 void NodeLoop::OnResume(Instant now) {
-  if (!is_started_ || !node_.replica().IsLeading()) return;
-  Log("the machine was suspended: leading ends");
-  node_.Resign(now);
+  if (!is_started_) return;
+  if (node_.replica().IsLeading()) Log("the machine was suspended: leading ends");
+  node_.OnResume(now);
 }
 
 // ---- members --------------------------------------------------------------------------------
@@ -174,7 +174,7 @@ GenesisDigest NodeLoop::Genesis() const {
   return GenesisOf(options.alpha, options.membership);
 }
 
-Levels NodeLoop::Understood() const { return node_.replica().options().levels; }
+Levels NodeLoop::Understood() const { return node_.replica().options().announced_levels(); }
 
 Levels NodeLoop::Required() const { return node_.replica().upgrade().required(); }
 

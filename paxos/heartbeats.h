@@ -1,6 +1,7 @@
 // When a leader's heartbeats leave, and when those left that an ack may still answer. An ack says
 // that its sender followed when the heartbeat left, not when the ack arrived: after a stop of the
-// whole cluster, old acks must not keep a leader in office. Liveness only.
+// whole cluster, old acks must not keep a leader in office. Read leases count from WhenSent, so it
+// must never say too late a time [L1]; the rest is liveness only.
 #pragma once
 
 #include <cstdint>

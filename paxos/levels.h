@@ -38,6 +38,9 @@ inline constexpr std::uint32_t kSnapshotLevel = 2;
 // 3: members change, and leaders hand over [M1].
 inline constexpr std::uint32_t kMembersLevel = 3;
 inline constexpr std::uint32_t kCoreLevel = kMembersLevel;
+// 4: a node tells this to its peers while it has read leases on [L1]. No log is ever raised to it,
+// so that they can be switched off again.
+inline constexpr std::uint32_t kReadLeaseLevel = 4;
 
 // "2.1": core 2, machine 1.
 std::string ShortText(const Levels& levels);

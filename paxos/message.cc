@@ -1,5 +1,6 @@
 #include "paxos/message.h"
 
+#include "paxos/options.h"
 #include "paxos/quorum.h"
 
 namespace paxos {
@@ -72,6 +73,10 @@ struct WellFormed {
   bool operator()(const MemberList& m) const {
     return m.version > 0 && !m.members.empty() && m.members.size() <= kVotersMax;
   }
+  bool operator()(const ReadLeaseAck& m) const {
+    return (*this)(m.ack) && m.lease > Duration{} && m.lease <= kReadLeaseMax;
+  }
+  bool operator()(const ReadLeaseEnd& m) const { return IsOwn(from, m.ballot); }
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 //   phase 2   Accept -> Accepted            one slot, one entry, one ballot
 //   either    Preempted                     "I promised a higher ballot"
 //   leading   Heartbeat -> HeartbeatAck     leader lives; confirms its ballot for reads (rule R1)
+//   leases    ReadLeaseAck, ReadLeaseEnd    an ack that grants a read lease; its end (rule L1)
 //   learning  FetchChosen -> ChosenRange    values of chosen slots, bounded
 //   election  PreVote -> PreVoteReply       liveness only, changes no promise
 //   reading   AskReadIndex -> ReadIndex     a follower's linearizable read
@@ -190,12 +191,34 @@ struct MemberList {
   friend bool operator==(const MemberList&, const MemberList&) = default;
 };
 
-// From SnapshotOffer on only where the log is at kSnapshotLevel, and from TakeOver on only at
-// kMembersLevel: programs below a level do not know its messages.
-using Message =
-    std::variant<PreVote, PreVoteReply, Prepare, Promise, Accept, Accepted, Preempted, Heartbeat,
-                 HeartbeatAck, FetchChosen, ChosenRange, AskReadIndex, ReadIndex, SnapshotOffer,
-                 FetchSnapshot, SnapshotPart, ReplyCheck, TakeOver, Dismissed, MemberList>;
+// In place of a HeartbeatAck: for `lease` after it got that heartbeat, by its own clock, the sender
+// promises no higher ballot [L1].
+struct ReadLeaseAck {
+  static constexpr const char* kName = "ReadLeaseAck";
+  HeartbeatAck ack{};
+  Duration lease{};
+  friend bool operator==(const ReadLeaseAck&, const ReadLeaseAck&) = default;
+};
+
+// The sender has stopped leading in `ballot`: what was granted to it binds nobody any more.
+struct ReadLeaseEnd {
+  static constexpr const char* kName = "ReadLeaseEnd";
+  Ballot ballot{};
+  friend bool operator==(const ReadLeaseEnd&, const ReadLeaseEnd&) = default;
+};
+
+// From SnapshotOffer on only where the log is at kSnapshotLevel, from TakeOver on only at
+// kMembersLevel, and from ReadLeaseAck on only to peers that announce kReadLeaseLevel: programs
+// below a level do not know its messages.
+using Message = std::variant<PreVote, PreVoteReply, Prepare, Promise, Accept, Accepted, Preempted,
+                             Heartbeat, HeartbeatAck, FetchChosen, ChosenRange, AskReadIndex,
+                             ReadIndex, SnapshotOffer, FetchSnapshot, SnapshotPart, ReplyCheck,
+                             TakeOver, Dismissed, MemberList, ReadLeaseAck, ReadLeaseEnd>;
+
+[[nodiscard]] inline bool IsAboutReadLeases(const Message& message) {
+  return std::holds_alternative<ReadLeaseAck>(message) ||
+         std::holds_alternative<ReadLeaseEnd>(message);
+}
 
 // Whether a node may send and hear it while its disk may still turn out to be an old copy [N1].
 [[nodiscard]] inline bool NeedsNoVote(const Message& message) {
@@ -296,6 +319,14 @@ void serialize(Archive& /*ar*/, Dismissed& /*m*/, unsigned /*version*/) {}
 template <class Archive>
 void serialize(Archive& ar, MemberList& m, unsigned /*version*/) {
   ar& Named("version", m.version) & Named("members", m.members);
+}
+template <class Archive>
+void serialize(Archive& ar, ReadLeaseAck& m, unsigned /*version*/) {
+  ar& Named("ack", m.ack) & Named("lease", m.lease);
+}
+template <class Archive>
+void serialize(Archive& ar, ReadLeaseEnd& m, unsigned /*version*/) {
+  ar& Named("ballot", m.ballot);
 }
 template <class Archive>
 void serialize(Archive& ar, Envelope& e, unsigned /*version*/) {

@@ -28,6 +28,7 @@ Status Node::Start(Instant now, const std::function<void(Slot at, Slot of)>& rep
   if (Status same = storage_.Adopt(options.genesis()); !same.ok()) return same;  // [M1]
   Result<DurableState> durable = storage_.Recover();
   if (!durable.has_value()) return durable.error().Annotate("recover");
+  if (Status raised = RaiseStoredLease(options.read_lease, *durable); !raised.ok()) return raised;
   now_ = now;
   durable_ = durable->persisted;
   replica_.emplace(options, *durable, now);
@@ -81,7 +82,13 @@ void Node::Receive(Instant now, const Envelope& envelope) {
 
 void Node::OnTime(Instant now) {
   now_ = now;
+  if (TakesInput()) LowerStoredLeaseIfDue();
   if (TakesInput()) replica_->OnTime(now);
+}
+
+void Node::OnResume(Instant now) {
+  now_ = now;
+  if (TakesInput()) replica_->OnResume(now);
 }
 
 void Node::Propose(Instant now, ProposalId id, Command command, Urgency urgency) {
@@ -215,7 +222,7 @@ bool Node::IsGivenUp(const Outgoing& outgoing) const {
 
 // [U1] Asked as it leaves: the peer may have come back with another program since it was said.
 void Node::Depart(Outgoing outgoing) {
-  if (!replica_->upgrade().MayTalkTo(outgoing.to)) return;
+  if (!replica_->upgrade().MayTell(outgoing.to, outgoing.message)) return;
   Envelope envelope{options().self, outgoing.to, durable_, std::move(outgoing.message)};
   if (outgoing.to == options().self)
     to_self_.push_back(std::move(envelope));
@@ -334,9 +341,13 @@ NodeStatus Node::status() const {
   status.promised = replica_->acceptor().promised();
   status.chosen = replica_->learner().prefix();
   status.log_bytes = replica_->learner().log_bytes();
+  status.read_lease = {options().read_lease, !failed() && replica_->HoldsReadLease(now_),
+                       replica_->reads_by_lease()};
   return status;
 }
 
-Instant Node::next_wakeup() const { return TakesInput() ? replica_->next_wakeup() : kNever; }
+Instant Node::next_wakeup() const {
+  return TakesInput() ? std::min(replica_->next_wakeup(), NextLeaseLowering()) : kNever;
+}
 
 }  // namespace paxos

@@ -71,14 +71,17 @@ class Node final : public StorageEvents {
   Status Start(Instant now, const std::function<void(Slot at, Slot of)>& replay_progress = {});
 
   // ---- inputs; any number of them, then Drain. The storage calls without a time: what it says is
-  // taken in by Drain.
+  // taken in by Drain. With read leases, read the clock for Receive after the message has arrived,
+  // and for Read or the next Drain after the read was asked for [L1].
   void Receive(Instant now, const Envelope& envelope);
   void OnTime(Instant now);
   void Propose(Instant now, ProposalId id, Command command, Urgency urgency = Urgency::kUser);
   void Read(Instant now, ReadId id);
   void OnLinkUp(Instant now, NodeId peer);
   void OnLinkDown(Instant now, NodeId peer);
-  // What a peer's program understands, as it connects [U1].
+  // The machine was suspended: see Replica.
+  void OnResume(Instant now);
+  // What a peer's program understands, as it connects: its announced_levels() [U1].
   void OnPeerLevels(NodeId peer, const Levels& levels);
   // The version of the newest configuration that a peer knows, as it connects [N1].
   void OnPeerVersion(std::uint64_t version);
@@ -141,6 +144,10 @@ class Node final : public StorageEvents {
   bool TakeInSaved();  // whether there was one
   bool TakeInLoaded();
   void StopIfAstray(const Output& output);
+  // ---- read leases (node_read_lease.cc)
+  Status RaiseStoredLease(Duration wanted, DurableState& durable);
+  [[nodiscard]] Instant NextLeaseLowering() const;
+  void LowerStoredLeaseIfDue();
 
   Status Replay(const std::function<void(Slot at, Slot of)>& progress);
   [[nodiscard]] Status CheckLevels() const;
@@ -190,6 +197,7 @@ class Node final : public StorageEvents {
   std::optional<Ballot> reported_leading_;  // the ballot OnRole was told of; none = not leading
   std::uint64_t reported_version_ = 0;      // the one OnMembers was told of
   bool is_removal_reported_ = false;
+  bool is_stored_lease_too_long_ = false;  // longer than the options ask for [L1]
 };
 
 }  // namespace paxos

@@ -57,6 +57,11 @@ std::string Describe(const NodeStatus& status) {
   text += "disk: " + std::to_string(health.disk_batches) + " batches with " +
           std::to_string(health.disk_bytes) + " bytes have waited for " +
           InMilliseconds(health.disk_wait) + "\n";
+  if (const ReadLeaseStatus& lease = status.read_lease; lease.granted > Duration{}) {
+    text += "read lease: grants " + InMilliseconds(lease.granted) +
+            (lease.is_held ? ", holds one" : ", holds none") + ", has answered " +
+            std::to_string(lease.reads) + " reads by lease\n";
+  }
   for (const PeerStatus& peer : health.peers) text += LineOf(peer);
   if (health.replies_differ_at) text += ExplainDifferingReplies(*health.replies_differ_at) + "\n";
   if (!health.no_progress.empty()) text += "no progress: " + health.no_progress + "\n";

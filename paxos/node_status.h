@@ -53,6 +53,14 @@ struct NodeHealth {
   friend bool operator==(const NodeHealth&, const NodeHealth&) = default;
 };
 
+// [L1] See ReplicaOptions::read_lease.
+struct ReadLeaseStatus {
+  Duration granted{};       // with each ack; 0: leases are off on this node
+  bool is_held = false;     // it leads, and answers reads without a round of heartbeats
+  std::uint64_t reads = 0;  // that it has answered so since its start, for followers too
+  friend bool operator==(const ReadLeaseStatus&, const ReadLeaseStatus&) = default;
+};
+
 // As of the last turn. ToText and ToJson write it (codec/text_writer.h, codec/archive.h).
 struct NodeStatus {
   static constexpr const char* kName = "Status";
@@ -67,6 +75,7 @@ struct NodeStatus {
   std::string failure{};           // why, with kFailed
   // It is written and encoded by itself, so that the rest keeps the form of earlier releases.
   NodeHealth health{};
+  ReadLeaseStatus read_lease{};  // not encoded, for the same reason
 
   // How full the log is, in percent. At 100, commands are refused.
   [[nodiscard]] std::uint64_t log_percent() const;

@@ -1,5 +1,6 @@
 #include "paxos/options.h"
 
+#include <algorithm>
 #include <string>
 
 #include "paxos/genesis.h"
@@ -19,6 +20,25 @@ Status ValidateTimes(const ReplicaOptions& o) {
   if (o.introductions_max < Duration{0}) return Bad("introductions_max must not be negative");
   if (o.retransmit_interval <= Duration{0}) return Bad("retransmit_interval must be above 0");
   if (o.own_disk_stall_max <= Duration{0}) return Bad("own_disk_stall_max must be above 0");
+  return Status::Ok();
+}
+
+std::string Milliseconds(Duration time) { return std::to_string(time / milliseconds{1}) + " ms"; }
+
+Status ValidateReadLease(const ReplicaOptions& o) {
+  if (o.read_lease == Duration{}) return Status::Ok();
+  const Duration least = 2 * o.heartbeat_interval;
+  if (o.read_lease < least) {
+    return Bad("read_lease must be 0 or at least " + Milliseconds(least) +
+               ", twice heartbeat_interval: a shorter one would run out between heartbeats");
+  }
+  const Duration most = std::min(o.election_timeout_max, kReadLeaseMax);
+  if (o.read_lease > most) {
+    return Bad("read_lease must be at most " + Milliseconds(most) +
+               " (election_timeout_max, up to a minute): a longer one would only delay elections");
+  }
+  if (o.levels.core < kMembersLevel)
+    return Bad("read_lease needs levels.core = kCoreLevel, and a storage with snapshots");
   return Status::Ok();
 }
 
@@ -44,6 +64,10 @@ Status ValidateBounds(const ReplicaOptions& o) {
 
 Genesis ReplicaOptions::genesis() const { return {alpha, membership}; }
 
+Levels ReplicaOptions::announced_levels() const {
+  return read_lease > Duration{} ? Higher(levels, {.core = kReadLeaseLevel}) : levels;
+}
+
 Status ReplicaOptions::Validate() const {
   if (self == NodeId{}) return Bad("self must name a node (not 0)");
   if (life == 0) return Bad("life must be drawn at random at each start (not 0)");
@@ -53,6 +77,7 @@ Status ReplicaOptions::Validate() const {
   if (has_joined && levels.core < kMembersLevel)
     return Bad("a node that joins needs levels.core = kCoreLevel, and a storage with snapshots");
   if (Status times = ValidateTimes(*this); !times.ok()) return times;
+  if (Status lease = ValidateReadLease(*this); !lease.ok()) return lease;
   return ValidateBounds(*this);
 }
 

@@ -18,6 +18,8 @@ using std::chrono::milliseconds;
 
 struct Genesis;  // genesis.h
 
+inline constexpr Duration kReadLeaseMax = std::chrono::minutes{1};
+
 struct ReplicaOptions {
   NodeId self{};
   // The founders: the members that the cluster was made with. Like alpha they stay the same for
@@ -122,6 +124,17 @@ struct ReplicaOptions {
   // those of the founders into the log, for the nodes that join. An address that is given here
   // counts more than that in the log, until UpdateMember changes it.
   std::vector<MemberInfo> known_members{};
+
+  // [L1] 0: every read waits for a round of heartbeats. Otherwise this node, with each heartbeat
+  // that it acknowledges, undertakes to promise no higher ballot for so long, and a leader with
+  // such grants from a quorum answers reads at once. Reads then depend on clocks (read_lease.h),
+  // and replacing a dead leader can take so much longer. From two heartbeat intervals up to
+  // election_timeout_max; election_timeout_min is a good choice. Nodes may differ. Needs
+  // levels.core = kCoreLevel.
+  Duration read_lease{};
+
+  // What a transport tells the node's peers as it connects (Node::OnPeerLevels) [U1].
+  [[nodiscard]] Levels announced_levels() const;
 
   // The members and alpha: what all nodes of a cluster must have in common (M1).
   [[nodiscard]] Genesis genesis() const;

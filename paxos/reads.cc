@@ -46,17 +46,21 @@ std::vector<ReadAsked> Reads::TakeConfirmed(const Membership& members, bool may_
   return confirmed;
 }
 
-std::vector<ReadAsked> Reads::Abandon() {
-  std::vector<ReadAsked> abandoned;
-  for (const Round& round : tagged_)
-    abandoned.insert(abandoned.end(), round.reads.begin(), round.reads.end());
-  abandoned.insert(abandoned.end(), waiting_.begin(), waiting_.end());
-  round_ = 0;
-  acked_.clear();
+std::vector<ReadAsked> Reads::TakeAll() {
+  std::vector<ReadAsked> all;
+  all.reserve(count_);
+  for (const Round& round : tagged_) all.insert(all.end(), round.reads.begin(), round.reads.end());
+  all.insert(all.end(), waiting_.begin(), waiting_.end());
   waiting_.clear();
   tagged_.clear();
   count_ = 0;
-  return abandoned;
+  return all;
+}
+
+std::vector<ReadAsked> Reads::Abandon() {
+  round_ = 0;
+  acked_.clear();
+  return TakeAll();
 }
 
 }  // namespace paxos

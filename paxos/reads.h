@@ -47,6 +47,10 @@ class Reads {
   // what phase 1 recovered); once each.
   std::vector<ReadAsked> TakeConfirmed(const Membership& members, bool may_serve);
 
+  // All that wait, for a leader that needs no round [L1].
+  std::vector<ReadAsked> TakeAll();
+  [[nodiscard]] bool empty() const { return count_ == 0; }
+
   // Leadership ended: all that still wait.
   std::vector<ReadAsked> Abandon();
 

@@ -92,6 +92,9 @@ struct DurableState {
   PersistSeq persisted{};                 // the seq of the last batch that is stored
   std::uint64_t log_bytes = 0;            // EncodedSizeBound of all stored entries, chosen or not
   SnapshotInfo snapshot{};                // with which the replay begins [F1]
+  // What Storage::StoreReadLease was given last [L1]. It is not encoded with the rest, which keeps
+  // the form in which storages may have written it.
+  Duration read_lease{};
   friend bool operator==(const DurableState&, const DurableState&) = default;
 };
 

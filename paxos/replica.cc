@@ -24,6 +24,7 @@ Replica::Replica(const ReplicaOptions& options, const DurableState& durable, Ins
       compaction_(options, durable, learner_.log_bytes()),
       reply_checks_(options),
       followers_(options),
+      grants_(options, durable, now),
       now_(now) {
   OnMembersReplayed();
 }
@@ -59,6 +60,7 @@ void Replica::NoteDurable(NodeId node, PersistSeq seq) {
 void Replica::OnTime(Instant now) {
   Advance(now);
   GiveUpStale();
+  AnswerHeldBackPrepare();
   if (IsLeading() && MustGiveUpLeading()) StepDown();
   if (IsLeading() && now_ >= heartbeats_.next()) {
     Beat();
@@ -212,6 +214,7 @@ void Replica::NumberBatch() {
 Output Replica::TakeOutput() {
   OpenSlots();
   SendAccepts();
+  AnswerReadsByLease();
   if (IsLeading() && reads_.WantsRound(voters())) SendHeartbeat({});
   FetchIfBehind();
   TakeSnapshotIfDue();
@@ -221,7 +224,7 @@ Output Replica::TakeOutput() {
 
 Instant Replica::next_wakeup() const {
   Instant next = IsLeading() ? heartbeats_.next() : NextElection();
-  next = std::min(next, NextGiveUp());
+  next = std::min({next, NextGiveUp(), grants_.next_due()});
   if (own_disk_.IsFarBehind() || is_removed_) return next;  // nothing is fetched then
   if (pull_.IsActive()) return std::min(next, pull_.next_retry(options_.retransmit_interval));
   return std::min(next, catch_up_.next_retry(learner_.prefix(), options_.retransmit_interval));

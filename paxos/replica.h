@@ -29,6 +29,7 @@
 #include "paxos/output.h"
 #include "paxos/own_disk.h"
 #include "paxos/proposer.h"
+#include "paxos/read_lease.h"
 #include "paxos/reads.h"
 #include "paxos/record.h"
 #include "paxos/reply_checks.h"
@@ -47,7 +48,8 @@ class Replica {
   // The stored chosen entry of slot delivered() + 1.
   Delivery Replay(const ChosenEntry& chosen);
 
-  // ---- inputs. `now` never falls (a lower one is read as the last).
+  // ---- inputs. `now` never falls (a lower one is read as the last). With read leases, the clock
+  // must have been read after the message arrived, or the read was asked for [L1].
   void Receive(Instant now, const Envelope& envelope);
   void OnTime(Instant now);
   void Propose(Instant now, ProposalId id, Command command, Urgency urgency = Urgency::kUser);
@@ -56,6 +58,9 @@ class Replica {
   void OnDurable(Instant now, PersistSeq seq);
   void OnLinkUp(Instant now, NodeId peer);
   void OnLinkDown(Instant now, NodeId peer);
+  // The machine was suspended, so its clock may be off by kResumeErrorMax: a leader steps down, and
+  // a granted read lease lasts longer. Before any other input with such a time.
+  void OnResume(Instant now);
   // What the program of a peer understands that is connecting. Not told: the first levels. [U1]
   void OnPeerLevels(NodeId peer, const Levels& levels) { upgrade_.OnPeer(peer, levels); }
   // The version of the newest configuration that a peer knows which is connecting. [N1]
@@ -92,6 +97,11 @@ class Replica {
   [[nodiscard]] std::optional<NodeId> leader_hint() const { return election_.leader(); }
   // The log's time as this leader would stamp it now (T1); nothing unless leading.
   [[nodiscard]] std::optional<LogTime> LeaderLogTime(Instant now) const;
+  // It leads, and would answer a read at `now` without a round of heartbeats [L1].
+  [[nodiscard]] bool HoldsReadLease(Instant now) const;
+  // How many reads it has answered so, those of followers included.
+  [[nodiscard]] std::uint64_t reads_by_lease() const { return reads_by_lease_; }
+  [[nodiscard]] const ReadLeaseGrants& read_lease_grants() const { return grants_; }
   // The highest durable seq heard of a node (N1); 0 if never heard.
   [[nodiscard]] PersistSeq RememberedDurable(NodeId node) const;
   // This node has begun to hand over, and has not heard its successor lead yet.
@@ -126,7 +136,8 @@ class Replica {
         Named("next_pull", r.next_pull_) & Named("reply_checks", r.reply_checks_) &
         Named("change", r.change_) & Named("handover", r.handover_) &
         Named("next_handover", r.next_handover_) & Named("is_removed", r.is_removed_) &
-        Named("now", r.now_) & Named("output", r.output_);
+        Named("now", r.now_) & Named("output", r.output_) & Named("grants", r.grants_) &
+        Named("read_lease", r.read_lease_) & Named("reads_by_lease", r.reads_by_lease_);
     // Below that level only its status depends on them.
     if (r.options_.levels.core >= kMembersLevel) ar& Named("followers", r.followers_);
   }
@@ -188,6 +199,8 @@ class Replica {
   void On(NodeId from, const TakeOver& message);
   void On(NodeId from, const Dismissed& message);
   void On(NodeId from, const MemberList& message);
+  void On(NodeId from, const ReadLeaseAck& message);
+  void On(NodeId from, const ReadLeaseEnd& message);
   void ListMembersTo(NodeId peer);
 
   // ---- for operators (replica_health.cc)
@@ -259,11 +272,18 @@ class Replica {
   void PullSnapshot();
 
   // ---- reads (replica_reads.cc)
+  [[nodiscard]] bool MayServeReads() const;  // only while leading
   void AnswerReads();
   void AnswerRead(const ReadAsked& read, Slot slot);
   void RefuseRead(const ReadAsked& read, Refusal why);
   void RefuseOwnRead(ReadId id, Refusal why);
   void SettleFollowerReads();
+
+  // ---- read leases (replica_read_lease.cc)
+  void Acknowledge(NodeId leader, const HeartbeatAck& ack);
+  void AnswerHeldBackPrepare();
+  void AnswerReadsByLease();
+  void GiveUpReadLease();
 
   // ---- time and output (replica.cc)
   void GiveUpStale();
@@ -295,6 +315,9 @@ class Replica {
   Instant next_pull_{};  // after one that failed
   ReplyChecks reply_checks_;
   Followers followers_;
+  ReadLeaseGrants grants_;
+  ReadLease read_lease_;
+  std::uint64_t reads_by_lease_ = 0;
   std::optional<Change> change_;
   std::optional<Handover> handover_;
   Instant next_handover_{};  // that nobody asks for

@@ -35,15 +35,19 @@ void Replica::OnVoteDurable() {
 }
 
 // The disk may need longer for a vote than an election time-out. Until it is done, nothing that
-// this node could start would get ahead of it: the time-out begins only then.
+// this node could start would get ahead of it: the time-out begins only then. The same holds for a
+// vote that waits for a read lease to run out.
 Instant Replica::NextElection() const {
+  if (grants_.held_back()) return kNever;
   const Instant stuck = own_disk_.stuck_from();
   if (!own_disk_.IsVoteOnItsWay() || stuck == kNever) return election_.deadline();
   return std::max(election_.deadline(), stuck);
 }
 
 void Replica::On(NodeId from, const PreVote& message) {
-  const bool may_win = MayVote() && !acceptor_.HasPromisedAbove(message.ballot);
+  const bool is_anothers_turn = grants_.held_back() && grants_.held_back()->node != from;
+  const bool may_win =
+      MayVote() && !acceptor_.HasPromisedAbove(message.ballot) && !is_anothers_turn;
   const bool yes = may_win && election_.MissesLeader(now_);
   Send(from, PreVoteReply{message.ballot, acceptor_.promised(),
                           yes ? PreVoteAnswer::kGranted : PreVoteAnswer::kRefused});
@@ -62,6 +66,7 @@ void Replica::On(NodeId from, const Prepare& message) {
   if (!acceptor_.HasPromisedAbove(message.ballot)) {
     YieldTo(message.ballot);
     if (proposer_.IsIdle()) election_.Rearm(now_);
+    if (grants_.Forbid(now_, message.ballot)) return grants_.HoldBack(message.ballot);  // [L1]
     own_disk_.OnVote();
   }
   Answer(from, acceptor_.OnPrepare(message, learner_.prefix()));
@@ -126,8 +131,7 @@ void Replica::On(NodeId from, const Heartbeat& message) {
   OnMark(message.ballot, message.chosen_prefix, from);
   // A node whose disk stands still confirms reads, but must not be taken for one that can vote.
   const bool is_of_no_use = !MayVote() && learner_.position().levels.core >= kMembersLevel;
-  Send(from,
-       HeartbeatAck{message.ballot, message.round, is_of_no_use ? Slot{} : learner_.prefix()});
+  Acknowledge(from, {message.ballot, message.round, is_of_no_use ? Slot{} : learner_.prefix()});
 }
 
 void Replica::On(NodeId from, const HeartbeatAck& message) {
@@ -154,6 +158,7 @@ bool Replica::MayVote() const {
 }
 
 void Replica::StepDown() {
+  GiveUpReadLease();
   Proposer::Remains remains = proposer_.StepDown();
   learner_.ForgetAbovePrefix();
   election_.OnResigned(now_);

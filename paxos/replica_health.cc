@@ -75,6 +75,7 @@ std::string Replica::WhyLeaderIsStuck(Instant now) const {
 
 std::string Replica::WhyNoLeader() const {
   if (leader_hint()) return "";
+  if (grants_.held_back()) return "there is no leader: an election waits for a read lease to end";
   const auto is_linked = [&](NodeId node) {
     return node == options_.self || upgrade_.ToldBy(node).has_value();
   };

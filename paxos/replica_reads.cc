@@ -7,12 +7,16 @@ namespace paxos {
 
 // ---- reads ----------------------------------------------------------------------------------
 
-void Replica::AnswerReads() {
+bool Replica::MayServeReads() const {
   const Leading* leading = proposer_.leading();
-  if (leading == nullptr) return;
   const Slot prefix = learner_.prefix();
-  const bool may_serve =
-      prefix >= leading->last_recovered && proposer_.IsPreparedFor(prefix.next());  // [R1] [M1]
+  return prefix >= leading->last_recovered && proposer_.IsPreparedFor(prefix.next());  // [R1] [M1]
+}
+
+void Replica::AnswerReads() {
+  if (!IsLeading()) return;
+  const Slot prefix = learner_.prefix();
+  const bool may_serve = MayServeReads();
   for (const ReadAsked& read : reads_.TakeConfirmed(voters(), may_serve)) AnswerRead(read, prefix);
 }
 

@@ -106,6 +106,18 @@ class Storage {
   // The node's state is wrong, and so may be its snapshots: Recover must answer kDamaged from now
   // on, also after a restart, and name `why`. Returns once that is durable.
   virtual void Condemn(const Status& /*why*/) {}
+
+  // ---- read leases [L1]. A node with ReplicaOptions::read_lease starts only on a storage that
+  // keeps one.
+  [[nodiscard]] virtual bool KeepsReadLease() const { return false; }
+
+  // Recover says `lease` as DurableState::read_lease from now on. Returns once that is durable;
+  // after a crash or a failure on the way it says the old value or the new one. While the value is
+  // not 0, programs that do not know it must refuse the disk [U1]. Called at most once in a life of
+  // the process, after Recover, and only if the option has changed.
+  virtual Status StoreReadLease(Duration /*lease*/) {
+    return {ErrorCode::kInvalidArgument, "this storage keeps no read lease"};
+  }
 };
 
 }  // namespace paxos

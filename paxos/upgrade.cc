@@ -5,7 +5,10 @@
 namespace paxos {
 
 Upgrade::Upgrade(const ReplicaOptions& options, const DurableState& durable)
-    : self_(options.self), own_(options.levels), required_(durable.snapshot.position.levels) {
+    : self_(options.self),
+      own_(options.levels),
+      announced_(options.announced_levels()),
+      required_(durable.snapshot.position.levels) {
   for (const AcceptedEntry& accepted : durable.accepted) Note(*accepted.entry);
 }
 
@@ -17,7 +20,7 @@ void Upgrade::Note(const Entry& entry) {
 
 // Releases that know of no levels, and transports that tell none, say nothing.
 std::optional<Levels> Upgrade::ToldBy(NodeId node) const {
-  if (node == self_) return own_;
+  if (node == self_) return announced_;
   const auto found = peers_.find(node);
   return found == peers_.end() ? std::nullopt : std::optional(found->second);
 }

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "paxos/levels.h"
+#include "paxos/message.h"
 #include "paxos/options.h"
 #include "paxos/record.h"
 
@@ -41,6 +42,14 @@ class Upgrade {
   [[nodiscard]] bool MayTalkTo(NodeId peer) const;
   // What a program must understand for that.
   [[nodiscard]] const Levels& required() const { return required_; }
+  // Whether it may be told this: only a peer that has read leases on is sure to know their
+  // messages.
+  [[nodiscard]] bool MayTell(NodeId peer, const Message& message) const {
+    return MayTalkTo(peer) && (!IsAboutReadLeases(message) || TakesReadLeases(peer));
+  }
+  [[nodiscard]] bool TakesReadLeases(NodeId node) const {
+    return LevelsOf(node).core >= kReadLeaseLevel;
+  }
 
   // What the leader in `ballot` is to raise the log to: none unless all `members` are connected and
   // understand more than what is in force, or if it has done so.
@@ -58,6 +67,7 @@ class Upgrade {
  private:
   NodeId self_;
   Levels own_;
+  Levels announced_;
   std::map<NodeId, Levels> peers_;  // those that are connected
   Levels required_{};
   Levels raised_{};     // what was proposed last,

@@ -4,6 +4,7 @@
 
 #include "paxos/check.h"
 #include "paxos/codec/archive.h"
+#include "sim/faults/read_leases.h"
 #include "sim/world/hash.h"
 
 namespace paxos::sim {
@@ -80,6 +81,7 @@ std::unique_ptr<Program> LedgerWorkload::Start(const Seams& seams) {
 
 void LedgerWorkload::Begin(Cluster& cluster) {
   cluster_ = &cluster;
+  if (MayReadStale(cluster.swarm())) cluster.probes().CountStaleReadsIn(stale_reads_);
   CallSoon();
   if (options_.elections == Elections::kCoinFlips) FlipSoon();
 }
@@ -184,7 +186,9 @@ void LedgerWorkload::OnRead(NodeId node, const Done& outcome) {
   if (ready == nullptr) return;
   ++reads_;
   const CommandIndex sees = cluster_->invariants().log().applied(node);
-  PAXOS_CHECK("INV-20", sees >= must_see, node, outcome, sees, must_see);
+  if (sees < must_see) ++stale_reads_;
+  PAXOS_CHECK("INV-20", sees >= must_see || MayReadStale(cluster_->swarm()), node, outcome, sees,
+              must_see);
 }
 
 std::string LedgerWorkload::WhyNotSettled() const {

@@ -39,6 +39,7 @@ struct LedgerOptions {
   Elections elections = Elections::kTimeouts;
   Duration flip_every = milliseconds{300};
   PerMillion skipped = 0;  // of the proposals before the healing: the cluster is idle meanwhile
+  bool reports_stale_reads = false;  // as a second figure
 };
 
 class LedgerWorkload final : public Workload {
@@ -48,6 +49,9 @@ class LedgerWorkload final : public Workload {
   std::unique_ptr<Program> Start(const Seams& seams) override;
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
   [[nodiscard]] bool ChangesMembers() const override { return true; }
+  [[nodiscard]] ReadLeaseUse UsesReadLeases() const override {
+    return ReadLeaseUse::kWithAnyClocks;
+  }
   [[nodiscard]] AuditedMachine audited() const override {
     return {[] { return std::make_unique<LedgerMachine>(); }};
   }
@@ -55,11 +59,17 @@ class LedgerWorkload final : public Workload {
   void OnHeal() override { is_healed_ = true; }
   [[nodiscard]] std::string WhyNotSettled() const override;
   void Conclude() override;
-  // The reads that were answered.
-  [[nodiscard]] std::vector<std::uint64_t> figures() const override { return {reads_}; }
+  // The reads that were answered; if the options say so, also those that were stale.
+  [[nodiscard]] std::vector<std::uint64_t> figures() const override {
+    if (options_.reports_stale_reads) return {reads_, stale_reads_};
+    return {reads_};
+  }
 
   [[nodiscard]] std::uint64_t chosen() const { return chosen_; }
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
+  // Its own and the probes', where read leases meet clocks without bounds. Elsewhere one ends the
+  // run.
+  [[nodiscard]] std::uint64_t stale_reads() const { return stale_reads_; }
 
   // ---- from the programs
   void OnProposal(const Done& outcome);
@@ -95,6 +105,7 @@ class LedgerWorkload final : public Workload {
   ReadId last_read_{};
   std::uint64_t chosen_ = 0;
   std::uint64_t reads_ = 0;
+  std::uint64_t stale_reads_ = 0;
   std::optional<std::size_t> proof_;  // a proposal made after the healing, to be chosen
   NodeId prover_{};                   // who was given it
 };

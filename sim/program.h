@@ -66,6 +66,13 @@ struct Greeting {
   PersistSeq durable_by_now{};  // when the answer arrives
 };
 
+// In which runs of the class `read-leases` a workload has them on [L1].
+enum class ReadLeaseUse : std::uint8_t {
+  kNever,
+  kWithGoodClocks,
+  kWithAnyClocks,  // its judges bear stale reads where MayReadStale says so
+};
+
 class Workload {
  public:
   virtual ~Workload() = default;
@@ -129,6 +136,9 @@ class Workload {
   // Before the run begins: it will be drawn. The picture shows the nodes; clients and what else
   // there is can be added to it (tools/picture.h). It outlives the workload.
   virtual void OnPicture(Picture& /*picture*/) {}
+
+  // Only if its members may change, and its programs go by Seams::options.
+  [[nodiscard]] virtual ReadLeaseUse UsesReadLeases() const { return ReadLeaseUse::kNever; }
 };
 
 }  // namespace paxos::sim

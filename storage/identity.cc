@@ -4,12 +4,13 @@
 #include <cstdint>
 
 #include "paxos/codec/crc32c.h"
+#include "paxos/options.h"
 
 namespace paxos::storage {
 namespace {
 
 constexpr std::string_view kTitle = "quorate data directory, format ";
-constexpr std::uint32_t kNewestFormat = kMembersFormat;
+constexpr std::uint32_t kNewestFormat = kReadLeaseFormat;
 
 std::string Hexadecimal(std::uint32_t number) {
   std::string digits;
@@ -36,9 +37,31 @@ std::uint64_t ToNumber(std::string_view digits) {
 }
 
 std::string WithoutChecksum(const Identity& identity) {
-  return std::string(kTitle) + std::to_string(identity.format) + "\ncluster " +
-         ShortText(identity.cluster) + "\nnode " + ShortText(identity.node) + "\nname " +
-         identity.name + "\ngenesis " + ShortText(identity.genesis) + "\n";
+  const bool has_lease = identity.read_lease > Duration{};
+  const std::string text =
+      std::string(kTitle) + std::to_string(has_lease ? kReadLeaseFormat : identity.format) +
+      "\ncluster " + ShortText(identity.cluster) + "\nnode " + ShortText(identity.node) +
+      "\nname " + identity.name + "\ngenesis " + ShortText(identity.genesis) + "\n";
+  if (!has_lease) return text;
+  return text + "read lease " + std::to_string(identity.read_lease.count()) +
+         "\notherwise format " + std::to_string(identity.format) + "\n";
+}
+
+// The two lines that format 4 has more.
+Status TakeReadLease(std::string_view* text, Identity* identity) {
+  const auto lease = TakeLine("read lease ", text);
+  if (!lease) return lease.error();
+  const auto otherwise = TakeLine("otherwise format ", text);
+  if (!otherwise) return otherwise.error();
+  const std::uint64_t nanoseconds = ToNumber(*lease);
+  const std::uint64_t format = ToNumber(*otherwise);
+  if (nanoseconds == 0 || nanoseconds > static_cast<std::uint64_t>(kReadLeaseMax.count()))
+    return {ErrorCode::kDamaged, "no read lease is that long"};
+  if (format == 0 || format > kMembersFormat)
+    return {ErrorCode::kDamaged, "no such format besides the read lease"};
+  identity->read_lease = Duration{static_cast<std::int64_t>(nanoseconds)};
+  identity->format = static_cast<std::uint32_t>(format);
+  return Status::Ok();
 }
 
 std::string ChecksumLine(std::string_view lines) {
@@ -82,9 +105,11 @@ Result<Identity> ParseIdentity(std::string_view text) {
   if (!name) return name.error();
   const auto genesis = TakeLine("genesis ", &rest);
   if (!genesis) return genesis.error();
-  const Identity identity{ClusterId{ToNumber(*cluster)}, NodeId{ToNumber(*node)},
-                          std::string(*name), GenesisDigest{ToNumber(*genesis)},
-                          static_cast<std::uint32_t>(number)};
+  Identity identity{ClusterId{ToNumber(*cluster)}, NodeId{ToNumber(*node)}, std::string(*name),
+                    GenesisDigest{ToNumber(*genesis)}, static_cast<std::uint32_t>(number)};
+  if (number == kReadLeaseFormat) {
+    if (Status taken = TakeReadLease(&rest, &identity); !taken.ok()) return taken;
+  }
   if (ToFileText(identity) != text) return Status(ErrorCode::kDamaged, "not as it is written");
   return identity;
 }

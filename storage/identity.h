@@ -1,4 +1,4 @@
-// Whose disk this is (rule N1): the file `identity` of a data directory, written once.
+// Whose disk this is (rule N1): the file `identity` of a data directory.
 //
 //   quorate data directory, format 1
 //   cluster 1185913470238414
@@ -8,7 +8,11 @@
 //   checksum 5ad3c0e1
 //
 // The checksum is the CRC-32C, in hexadecimal, of the lines above it. Formats 2 and 3 differ in the
-// number alone: programs that do not know it refuse the directory.
+// number alone: programs that do not know it refuse the directory. While its node may have granted
+// a read lease, a directory is of format 4, and two more lines follow the genesis:
+//
+//   read lease 250000000       in nanoseconds
+//   otherwise format 3         which it is again once the lease is stored as 0
 #pragma once
 
 #include <cstdint>
@@ -25,6 +29,8 @@ namespace paxos::storage {
 inline constexpr std::uint32_t kRaisedFormat = 2;
 // It has an entry or a snapshot of kMembersLevel, or the node is no founder.
 inline constexpr std::uint32_t kMembersFormat = 3;
+// What the file says in place of Identity::format while Identity::read_lease is not 0 [L1] [U1].
+inline constexpr std::uint32_t kReadLeaseFormat = 4;
 
 struct Identity {
   ClusterId cluster{};
@@ -32,6 +38,7 @@ struct Identity {
   std::string name{};        // for people: what the operator calls the node; one line
   GenesisDigest genesis{};   // of the founders and the window that it was made for; 0: not known
   std::uint32_t format = 1;  // it only grows
+  Duration read_lease{};     // DurableState's
   friend bool operator==(const Identity&, const Identity&) = default;
 };
 

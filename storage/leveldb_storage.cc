@@ -79,11 +79,13 @@ LevelDbStorage::LevelDbStorage(Parts parts, const StorageOptions& options, Post 
                                 parts_.log->TakeAccepted())),
       handed_over_(recovered_->persisted),
       format_(parts_.identity.format),
+      read_lease_(parts_.identity.read_lease),
       announcer_(std::move(post)),
       persister_({.commit = [this](const auto& group) { return Commit(group); },
                   .tidy = [this] { return Tidy(); },
                   .fail = [this](Status why) { announcer_.Failed(std::move(why)); }},
                  options.anchor_interval) {
+  recovered_->read_lease = read_lease_;
   parts_.env->HideFailedLogSyncs();
   worker_.Do([this, snapshot = recovered_->snapshot] {
     static_cast<void>(parts_.snapshots->RemoveGarbage(snapshot));
@@ -206,11 +208,24 @@ Status LevelDbStorage::MarkAs(std::uint32_t format) {
   if (format == 1) return Status::Ok();
   const std::lock_guard lock(format_mutex_);
   if (format <= std::max(format_, parts_.identity.format)) return Status::Ok();
+  return RewriteIdentity(format, read_lease_)
+      .Annotate("mark the directory as format " + std::to_string(format));
+}
+
+// [L1] [U1] One rename stores the lease and shuts out the programs that would not wait for it.
+Status LevelDbStorage::StoreReadLease(Duration lease) {
+  const std::lock_guard lock(format_mutex_);
+  return RewriteIdentity(std::max(format_, parts_.identity.format), lease);
+}
+
+Status LevelDbStorage::RewriteIdentity(std::uint32_t format, Duration read_lease) {
   Identity identity = parts_.identity;
   identity.format = format;
-  const Status marked = WriteIdentity(*parts_.files, parts_.directory, identity);
-  if (marked.ok()) format_ = format;
-  return marked.Annotate("mark the directory as format " + std::to_string(format));
+  identity.read_lease = read_lease;
+  if (Status s = WriteIdentity(*parts_.files, parts_.directory, identity); !s.ok()) return s;
+  format_ = format;
+  read_lease_ = read_lease;
+  return Status::Ok();
 }
 
 // Programs of format 1 look at no snapshot file, so format 2 can wait until the log names one.

@@ -63,6 +63,8 @@ class LevelDbStorage final : public Storage {
                                    std::size_t bytes_max) override;
   void DoInBackground(std::function<void()> work) override;
   void Condemn(const Status& why) override;
+  [[nodiscard]] bool KeepsReadLease() const override { return true; }
+  Status StoreReadLease(Duration lease) override;
 
   // As it was opened, with the members that it has adopted.
   const Identity& identity() const { return parts_.identity; }
@@ -78,6 +80,7 @@ class LevelDbStorage final : public Storage {
   // Both threads.
   Status MarkAs(std::uint32_t format);
   Status MarkFor(const SnapshotInfo& snapshot);
+  Status RewriteIdentity(std::uint32_t format, Duration read_lease);  // with format_mutex_ held
 
   // The persister's thread.
   Status Commit(const std::vector<NumberedBatch>& group);
@@ -91,8 +94,9 @@ class LevelDbStorage final : public Storage {
   std::optional<DurableState> recovered_;
   PersistSeq handed_over_;
   std::uint64_t space_checked_at_ = 0;  // bytes written
-  std::mutex format_mutex_;
-  std::uint32_t format_;  // that the directory was marked as
+  std::mutex format_mutex_;             // for the file `identity`, and the next two
+  std::uint32_t format_;                // that the directory was marked as
+  Duration read_lease_;
   Announcer announcer_;
   Worker worker_;        // for snapshots: its thread uses the above,
   Persister persister_;  // and this one's all of it

@@ -40,6 +40,11 @@ Status MemoryDisk::Adopt(const Genesis& genesis) {
   return *genesis_ == genesis ? Status::Ok() : RefuseGenesis(ShortText(*genesis_), genesis);
 }
 
+Status MemoryDisk::StoreReadLease(Duration lease) {
+  if (failure_.ok()) read_lease_ = lease;
+  return failure_;
+}
+
 DurableState MemoryDisk::Recover() const {
   DurableState state;
   state.promised = promised_;
@@ -49,6 +54,7 @@ DurableState MemoryDisk::Recover() const {
   state.log_bytes = log_bytes_;
   state.forgotten = forgotten_;
   state.snapshot = named_;
+  state.read_lease = read_lease_;
   for (auto at = slots_.upper_bound(chosen_prefix_); at != slots_.end(); ++at) {
     state.accepted.push_back(at->second);
   }

@@ -29,6 +29,7 @@ class MemoryDisk {
   const Status& failure() const { return failure_; }
 
   Status Adopt(const Genesis& genesis);
+  Status StoreReadLease(Duration lease);
   DurableState Recover() const;
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last, std::size_t bytes_max) const;
 
@@ -49,6 +50,7 @@ class MemoryDisk {
   SnapshotInfo named_;
   Slot forgotten_;
   std::optional<Genesis> genesis_;
+  Duration read_lease_{};
   Status failure_;
 };
 
@@ -73,6 +75,8 @@ class MemoryStorage final : public Storage {
   void NameSnapshot(const SnapshotNaming& naming, PersistSeq seq) override;
   Result<std::string> ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
                                    std::size_t bytes_max) override;
+  [[nodiscard]] bool KeepsReadLease() const override { return true; }
+  Status StoreReadLease(Duration lease) override { return disk_->StoreReadLease(lease); }
 
  private:
   // One or the other.

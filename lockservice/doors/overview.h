@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "lockservice/protocol.h"
+#include "paxos/node_status.h"
 
 namespace lockservice::doors {
 
@@ -56,6 +57,7 @@ struct ServerFacts {
   std::optional<std::chrono::seconds> certificate_left{};
   // False while the access file is wrong, and older rules are in use. None: there is no such file.
   std::optional<bool> has_current_rules{};
+  paxos::ReadLeaseStatus read_lease{};
 };
 
 class Overview {

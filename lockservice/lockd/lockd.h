@@ -73,6 +73,7 @@ struct ServeFlags {
   bool stays_if_removed = false;
   std::uint32_t clients_max = 0;  // of each port; 0: the default, as with the next one
   std::uint32_t clients_per_address_max = 0;
+  std::uint32_t read_lease_ms = 0;  // 0: off
 };
 // Serves until SIGTERM or SIGINT, or until the cluster removes it.
 ExitCode Run(const ServeFlags& flags);

@@ -34,9 +34,10 @@ using paxos::net::Address;
 
 namespace {
 
-ServerOptions OptionsOf(const RunPlan& plan, std::uint64_t log_bytes_max) {
+ServerOptions OptionsOf(const RunPlan& plan, const ServeFlags& flags) {
   ServerOptions options;
-  options.replica.log_bytes_max = log_bytes_max;
+  options.replica.log_bytes_max = flags.log_bytes_max;
+  options.replica.read_lease = std::chrono::milliseconds{flags.read_lease_ms};
   options.replica.self = plan.self.id;
   options.replica.membership = plan.genesis.membership;
   options.replica.alpha = plan.genesis.alpha;
@@ -97,7 +98,7 @@ class Lockd final : private paxos::NodeEvents {
         disk_(disk),
         protection_(protection),
         transport_(runtime, TransportOf(plan, protection)),
-        server_(OptionsOf(plan, flags.log_bytes_max), disk, transport_, this),
+        server_(OptionsOf(plan, flags), disk, transport_, this),
         loop_(runtime, transport_, server_, ClientPortOf(plan, protection)),
         report_(runtime, server_, flags.log_bytes_max),
         member_report_(runtime, server_.node(), plan),

@@ -48,6 +48,10 @@ struct ServiceOptions {
   SessionServerOptions tuning{.replica = {.commands_per_reply_check = 64},
                               .age_check_interval = std::chrono::seconds{1}};
   storage::StorageOptions storage{};
+
+  // Above 0, such as 250 ms on all servers: the leader answers questions without asking the others.
+  // Answers then depend on clocks; see ReplicaOptions::read_lease, which this sets.
+  Duration read_lease{};
 };
 
 // For Service::Init. Each founder is given the same `cluster` and `servers`.

@@ -55,8 +55,9 @@ enum class FaultClass : std::uint8_t {
   kSnapshots,      // the log is cut so often that whoever lags behind needs snapshots
   kMembers,        // members are added, removed and replaced, and priorities change
   kHandover,       // leaders are asked to hand over
+  kReadLeases,     // no fault: read leases are on, and differ from process to process
 };
-inline constexpr std::size_t kFaultClasses = 40;
+inline constexpr std::size_t kFaultClasses = 41;
 bool IsKnown(FaultClass fault);
 std::string ShortText(FaultClass fault);
 

@@ -12,7 +12,8 @@ inline constexpr Levels kNewestProgram{.core = 2, .machine = 2};
 // The newest core level of a workload whose members may change. A node of level 3 listens to nodes
 // that it does not know, so runs with strangers keep the lower one unless they need this.
 inline std::uint32_t NewestCore(const FaultClasses& classes) {
-  const bool is_needed = classes.Has(FaultClass::kMembers) || classes.Has(FaultClass::kHandover);
+  const bool is_needed = classes.Has(FaultClass::kMembers) || classes.Has(FaultClass::kHandover) ||
+                         classes.Has(FaultClass::kReadLeases);
   return is_needed || !classes.Has(FaultClass::kStrangers) ? kMembersLevel : kNewestProgram.core;
 }
 

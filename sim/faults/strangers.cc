@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "paxos/options.h"
+
 namespace paxos::sim {
 namespace {
 
@@ -13,6 +15,7 @@ constexpr std::uint64_t kStrangers = 3;
 // What a stranger says to a message of the node's.
 struct Tongue {
   NodeId stranger{};
+  bool grants_leases = false;
 
   Message operator()(const PreVote& m) const {
     return PreVoteReply{m.ballot, Ballot{}, PreVoteAnswer::kGranted};
@@ -20,7 +23,9 @@ struct Tongue {
   Message operator()(const Prepare& m) const { return Promise{m.ballot, {}, {}, {}}; }
   Message operator()(const Accept& m) const { return Accepted{m.ballot, m.slot}; }
   Message operator()(const Heartbeat& m) const {
-    return HeartbeatAck{m.ballot, m.round, m.chosen_prefix};
+    const HeartbeatAck ack{m.ballot, m.round, m.chosen_prefix};
+    if (grants_leases) return ReadLeaseAck{ack, kReadLeaseMax};
+    return ack;
   }
   Message operator()(const AskReadIndex& m) const { return ReadIndex{m.read, Slot{}}; }
   Message operator()(const FetchChosen& m) const {
@@ -41,6 +46,8 @@ struct Tongue {
   Message operator()(const ReadIndex& m) const { return AskReadIndex{m.read}; }
   Message operator()(const ReplyCheck& m) const { return ReplyCheck{m.index, m.replies + 1}; }
   Message operator()(const TakeOver& m) const { return TakeOver{Above(m.ballot), m.chosen_prefix}; }
+  Message operator()(const ReadLeaseAck& m) const { return (*this)(m.ack); }
+  Message operator()(const ReadLeaseEnd& m) const { return ReadLeaseEnd{Above(m.ballot)}; }
   Message operator()(const Dismissed& m) const { return m; }
   Message operator()(const MemberList& m) const { return m; }
   Message operator()(const SnapshotOffer& m) const { return FetchSnapshot{m.snapshot, 0}; }
@@ -61,6 +68,7 @@ struct Tongue {
 Strangers::Strangers(const Chance& chance, const FaultClasses& classes, NodeId self,
                      std::size_t nodes)
     : are_about_(classes.Has(FaultClass::kStrangers)),
+      grant_leases_(classes.Has(FaultClass::kReadLeases)),
       self_(self),
       nodes_(nodes),
       key_(chance.KeyOf(Subject::kStrangers, self.value())) {}
@@ -68,7 +76,7 @@ Strangers::Strangers(const Chance& chance, const FaultClasses& classes, NodeId s
 bool Strangers::IsCounted(const Message& lie) {
   return std::holds_alternative<PreVoteReply>(lie) || std::holds_alternative<Promise>(lie) ||
          std::holds_alternative<Accepted>(lie) || std::holds_alternative<HeartbeatAck>(lie) ||
-         std::holds_alternative<ReplyCheck>(lie);
+         std::holds_alternative<ReplyCheck>(lie) || std::holds_alternative<ReadLeaseAck>(lie);
 }
 
 std::optional<Strangers::Lie> Strangers::Answer(const Envelope& envelope) {
@@ -78,7 +86,7 @@ std::optional<Strangers::Lie> Strangers::Answer(const Envelope& envelope) {
   const NodeId stranger{nodes_ + random.Between(1, kStrangers)};
   const Duration delay = LogUniform(random, microseconds{1}, milliseconds{10});
   return Lie{delay, Envelope{stranger, self_, PersistSeq{1},
-                             std::visit(Tongue{stranger}, envelope.message)}};
+                             std::visit(Tongue{stranger, grant_leases_}, envelope.message)}};
 }
 
 }  // namespace paxos::sim

@@ -34,6 +34,7 @@ class Strangers {
 
  private:
   bool are_about_;
+  bool grant_leases_;
   NodeId self_;
   std::size_t nodes_;
   std::uint64_t key_;

@@ -37,6 +37,7 @@ std::uint64_t PercentOf(FaultClass fault) {
     case FaultClass::kMinimalQuorum:  // slows everything down
     case FaultClass::kStrangers:
     case FaultClass::kBabble:
+    case FaultClass::kReadLeases:
       return 25;
     case FaultClass::kDamage:  // each may cost a node for good
     case FaultClass::kLostDisk:

@@ -59,6 +59,7 @@ class Invariants final : public Observer {
   void CheckSaid(NodeId from, const Accept& accept) const;
   void CheckSaid(NodeId from, const Heartbeat& heartbeat) const;
   void CheckSaid(NodeId from, const HeartbeatAck& ack) const;
+  void CheckSaid(NodeId from, const ReadLeaseAck& grant) const { CheckSaid(from, grant.ack); }
   void CheckSaid(NodeId from, const ChosenRange& range) const;
   void CheckSaid(NodeId from, const ReadIndex& read) const;
   template <class Other>

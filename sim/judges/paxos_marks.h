@@ -1,4 +1,4 @@
-// Who hits the coverage marks of consensus: six spectators, one per group of the table. They ask
+// Who hits the coverage marks of consensus: seven spectators, one per group of the table. They ask
 // the nodes' own state for what an event meets there, and remember only what nobody else does.
 #pragma once
 
@@ -204,6 +204,13 @@ class MemberMarks final : public PaxosMarkGroup {
   std::size_t followed_ = 1;       // versions
 };
 
+class ReadLeaseMarks final : public PaxosMarkGroup {
+ public:
+  using PaxosMarkGroup::PaxosMarkGroup;
+  void OnArrive(const Envelope& envelope) override;
+  void OnTurnEnd(NodeId id, const Node& node) override;
+};
+
 // All of them.
 class PaxosMarks {
  public:
@@ -212,7 +219,7 @@ class PaxosMarks {
   PaxosMarks& operator=(const PaxosMarks&) = delete;
 
   [[nodiscard]] std::vector<Spectator*> spectators() {
-    return {&elections_, &votes_, &deaths_, &traffic_, &snapshots_, &members_};
+    return {&elections_, &votes_, &deaths_, &traffic_, &snapshots_, &members_, &leases_};
   }
   [[nodiscard]] const MarkSet& hits() const { return hits_; }
 
@@ -224,6 +231,7 @@ class PaxosMarks {
   TrafficMarks traffic_{hits_};
   SnapshotMarks snapshots_{hits_};
   MemberMarks members_{hits_};
+  ReadLeaseMarks leases_{hits_};
 };
 
 }  // namespace paxos::sim

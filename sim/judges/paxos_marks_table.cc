@@ -162,6 +162,18 @@ constexpr auto kTable = std::to_array<NamedMark<PaxosMark>>({
     {M::kRaisedWithoutMember,
      {"raised-without-member", "the log is raised without the member that is to go (U1)"}},
     {M::kTakeOver, {"take-over", "a node is told to take over"}},
+
+    {M::kReadByLease, {"read-by-lease", "a leader answers a read without a round (L1)"}},
+    {M::kPromiseHeldBack, {"promise-held-back", "a Prepare waits for a read lease to run out"}},
+    {M::kLeaseWaitedOut,
+     {"read-lease-waited-out",
+      "a Prepare waits for what a node may have granted before a restart"}},
+    {M::kLongerLeaseWaitedOut,
+     {"longer-read-lease-waited-out", "the same, at a node that has a shorter lease now, or none"}},
+    {M::kLeaseEndedEarly,
+     {"read-lease-ended-early", "a node at which a Prepare waits hears that a lease has ended"}},
+    {M::kLeaseWithinChange,
+     {"read-lease-within-change", "a leader holds a read lease while a configuration is to come"}},
 });
 static_assert(IsInOrder(kTable));
 

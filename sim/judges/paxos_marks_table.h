@@ -1,4 +1,4 @@
-// The coverage marks of consensus: what there is to hit, in six groups by who hits them.
+// The coverage marks of consensus: what there is to hit, in seven groups by who hits them.
 #pragma once
 
 #include <cstdint>
@@ -120,6 +120,13 @@ enum class PaxosMark : std::uint8_t {
   kDismissed,
   kRaisedWithoutMember,
   kTakeOver,
+  // ---- read leases: only a workload that uses them can hit these
+  kReadByLease,
+  kPromiseHeldBack,
+  kLeaseWaitedOut,
+  kLongerLeaseWaitedOut,
+  kLeaseEndedEarly,
+  kLeaseWithinChange,
 };
 
 // In the order of the enum.

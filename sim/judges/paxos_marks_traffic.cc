@@ -28,7 +28,7 @@ void TrafficMarks::OnDeliver(const Envelope& envelope) {
   const NodeId to = envelope.to;
   if (const auto* heartbeat = std::get_if<Heartbeat>(&envelope.message)) {
     On(to, *heartbeat);
-  } else if (const auto* ack = std::get_if<HeartbeatAck>(&envelope.message)) {
+  } else if (const auto* ack = AckIn(envelope.message)) {
     On(to, *ack);
   } else if (const auto* accept = std::get_if<Accept>(&envelope.message)) {
     OnMark(to, accept->ballot, accept->chosen_prefix);

@@ -50,7 +50,9 @@ void ReadProbes::OnRead(NodeId node, const Done& outcome) {
   const auto* refused = std::get_if<ReadRefused>(&outcome);
   const auto asked = must_see_.find(ready != nullptr ? ready->id : refused->id);
   if (asked == must_see_.end()) return;
-  if (ready != nullptr)
+  if (ready != nullptr && stale_reads_ != nullptr)
+    *stale_reads_ += log_.applied(node) < asked->second ? 1 : 0;
+  else if (ready != nullptr)
     PAXOS_CHECK("INV-20", log_.applied(node) >= asked->second, node, outcome, log_.applied(node),
                 asked->second);
   must_see_.erase(asked);

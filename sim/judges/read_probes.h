@@ -33,6 +33,8 @@ class ReadProbes {
   void OnLead();
   // The outcome of any read of the node; those of others are ignored.
   void OnRead(NodeId node, const Done& outcome);
+  // A stale read is no violation, but adds to `count`, which must outlive the run.
+  void CountStaleReadsIn(std::uint64_t& count) { stale_reads_ = &count; }
 
  private:
   void AskSoon();
@@ -45,6 +47,7 @@ class ReadProbes {
   ReadTargets& targets_;
   ReadId last_id_;
   std::map<ReadId, CommandIndex> must_see_;
+  std::uint64_t* stale_reads_ = nullptr;
 };
 
 }  // namespace paxos::sim

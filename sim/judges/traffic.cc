@@ -175,6 +175,11 @@ void Traffic::Say(const Envelope& envelope, const TakeOver& take_over) {
   PAXOS_CHECK("INV-23", may_say, envelope, talk.take_overs.said);
 }
 
+void Traffic::Say(const Envelope& envelope, const ReadLeaseEnd& end) {
+  const Ballot before = std::exchange(TalkOf(envelope.from, envelope.to).lease_ended, end.ballot);
+  PAXOS_CHECK("INV-23", end.ballot > before, envelope, before);
+}
+
 void Traffic::Say(const Envelope& envelope, const MemberList& /*list*/) {
   Talk& talk = TalkOf(envelope.from, envelope.to);
   PAXOS_CHECK("INV-23", ++talk.member_lists <= talk.connections, envelope, talk.connections);

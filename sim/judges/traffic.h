@@ -56,6 +56,7 @@ class Traffic final : public Observer {
     std::uint64_t offered = 0;  // snapshots, in place of what was asked for
     std::uint64_t connections = 0;
     std::uint64_t member_lists = 0;
+    Ballot lease_ended{};
     Ballot prepared{};
     std::uint64_t prepared_again = 0;  // in that ballot
     Ballot ballot{};                   // in which the process leads: what follows is of it
@@ -97,6 +98,8 @@ class Traffic final : public Observer {
   void Say(const Envelope& envelope, const PreVoteReply&) { Answer(envelope, kPreVote); }
   void Say(const Envelope& envelope, const Accepted&) { Answer(envelope, kAccept); }
   void Say(const Envelope& envelope, const HeartbeatAck&) { Answer(envelope, kHeartbeat); }
+  void Say(const Envelope& envelope, const ReadLeaseAck&) { Answer(envelope, kHeartbeat); }
+  void Say(const Envelope& envelope, const ReadLeaseEnd& end);
   void Say(const Envelope& envelope, const ReadIndex&) { Answer(envelope, kRead); }
   void Say(const Envelope& /*envelope*/, const PreVote&) {}
   void Say(const Envelope& /*envelope*/, const ReplyCheck&) {}

@@ -12,7 +12,8 @@ Levels LevelsOf(const SharedEntry& entry) {
 
 Levels LevelsIn(const Message& message) {
   Levels needed;
-  if (std::holds_alternative<TakeOver>(message) || NeedsNoVote(message))
+  if (std::holds_alternative<TakeOver>(message) || NeedsNoVote(message) ||
+      IsAboutReadLeases(message))
     needed.core = kMembersLevel;
   if (const auto* accept = std::get_if<Accept>(&message)) needed = LevelsOf(accept->entry);
   if (const auto* promise = std::get_if<Promise>(&message)) {

@@ -42,6 +42,9 @@ class LockWorld final : public WorkloadWithClients {
 
   std::unique_ptr<Program> Start(const Seams& seams) override;
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
+  [[nodiscard]] ReadLeaseUse UsesReadLeases() const override {
+    return ReadLeaseUse::kWithGoodClocks;
+  }
   [[nodiscard]] bool ChangesMembers() const override { return true; }
   [[nodiscard]] std::uint32_t MachineLevel() const override { return lockservice::kLeasesLevel; }
   void Begin(Cluster& cluster) override;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/faults/read_leases.h"
+
 namespace paxos::sim {
 namespace {
 
@@ -25,6 +27,10 @@ void MakeRoomForChanges(Random& random, std::vector<Fault>& faults) {
 }  // namespace
 
 Swarm FittedTo(const Workload& workload, Swarm swarm) {
+  const ReadLeaseUse leases = workload.UsesReadLeases();
+  if (leases == ReadLeaseUse::kNever ||
+      (leases == ReadLeaseUse::kWithGoodClocks && MayReadStale(swarm)))
+    swarm.classes.Remove(FaultClass::kReadLeases);
   if (!workload.ChangesMembers() || !workload.KeepsSnapshots() || !swarm.has_timeouts) {
     swarm.spares = 0;
     std::erase_if(swarm.faults, [](const Fault& fault) {

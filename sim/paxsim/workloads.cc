@@ -8,7 +8,7 @@ namespace {
 
 // A change of members must end without the help of commands, so some of its runs have next to none.
 LedgerOptions LedgerOptionsOf(const Swarm& swarm) {
-  LedgerOptions options;
+  LedgerOptions options{.reports_stale_reads = true};
   const bool is_idle = Chance(swarm.seed).Of(Subject::kMembers, 3).Chance(1, 3);
   if (swarm.spares > 0 && is_idle) options.skipped = 990'000;
   return options;
@@ -21,7 +21,7 @@ WorkloadKind LedgerKind() {
     return std::make_unique<LedgerWorkload>(LedgerOptionsOf(swarm));
   };
   kind.percent = 25;  // why so many: sim/README.md, Decisions
-  kind.figures = {{"reads", "reads"}};
+  kind.figures = {{"reads", "reads"}, {"stale_reads", "stale reads"}};
   return kind;
 }
 

@@ -65,9 +65,13 @@ double FuzzTotals::simulated_seconds() const { return static_cast<double>(Sum(si
 std::size_t FuzzTotals::MissingMarks() const {
   MarkSet wanted;
   const bool has_changes = Sum(member_changes_) > 0;
+  const bool has_leases = marks_.seeds(static_cast<std::size_t>(PaxosMark::kReadByLease)) +
+                              marks_.seeds(static_cast<std::size_t>(PaxosMark::kPromiseHeldBack)) >
+                          0;
   for (std::size_t place = 0; place < PaxosMarkTable().size(); ++place) {
     const auto mark = static_cast<PaxosMark>(place);
     const bool is_too_rare = mark == PaxosMark::kCandidateBelowLog;  // for 1,500 mixed seeds
+    if (mark >= PaxosMark::kReadByLease && !has_leases) continue;
     if (mark < PaxosMark::kLearnerRemoved || (has_changes && !is_too_rare)) wanted.Hit(place);
   }
   for (std::size_t kind = 0; kind < of_kinds_.size(); ++kind) {

@@ -39,6 +39,7 @@ enum class Subject : std::uint8_t {
   kShare,        // which workload a seed runs
   kProgram,      // which version of the program a process runs
   kMembers,      // what an operator does, and what becomes of a node that is removed
+  kReadLease,    // that a process is started with
 };
 
 class Chance {

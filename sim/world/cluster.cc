@@ -41,10 +41,12 @@ Cluster::Cluster(const Swarm& swarm, Workload& workload, Trace& trace)
       bounds_(swarm_.machines(), swarm_.replica),
       quiet_(swarm_, queue_),
       members_judge_(swarm_.machines(), members(), *this),
+      lease_judge_(AssumedOf(swarm_).drift_max, *this),
       operator_(std::make_unique<Operator>(*this)),
       audit_(std::make_unique<MachineAudit>(workload, invariants_.log(), swarm.seed)),
       observers_{audit_.get(), &invariants_, &members_judge_, &compaction_,
                  &traffic_,    &bounds_,     &quiet_,         &operator_->ambush()} {
+  if (swarm_.classes.Has(FaultClass::kReadLeases)) observers_.push_back(&lease_judge_);
   if (swarm_.strikes) strikes_.Restrict(*swarm_.strikes);
   const HostWorld world{queue_,   chance_, swarm_,    trace_, network_,
                         sockets_, *this,   workload_, *this};

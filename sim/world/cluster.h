@@ -15,6 +15,7 @@
 #include "sim/judges/compaction.h"
 #include "sim/judges/invariants.h"
 #include "sim/judges/proposal_probes.h"
+#include "sim/judges/read_leases.h"
 #include "sim/judges/read_probes.h"
 #include "sim/judges/state_digests.h"
 #include "sim/judges/traffic.h"
@@ -59,6 +60,7 @@ class Cluster final : private NetworkEvents,
   [[nodiscard]] Sockets& sockets() { return sockets_; }
   [[nodiscard]] Invariants& invariants() { return invariants_; }
   [[nodiscard]] const Invariants& invariants() const { return invariants_; }
+  [[nodiscard]] ReadProbes& probes() { return probes_; }
   [[nodiscard]] const QuietWorld& quiet() const { return quiet_; }
   // Of machines. Where members change, some have not joined yet and some were removed.
   [[nodiscard]] std::size_t size() const override { return hosts_.size(); }
@@ -219,6 +221,7 @@ class Cluster final : private NetworkEvents,
   QuietWorld quiet_;
   StateDigests digests_;
   MembersJudge members_judge_;
+  ReadLeaseJudge lease_judge_;
   std::unique_ptr<Operator> operator_;
   std::unique_ptr<MachineAudit> audit_;
   std::vector<Observer*> observers_;

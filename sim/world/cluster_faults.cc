@@ -1,6 +1,7 @@
 // How the timeline's faults are carried out.
 #include <utility>
 
+#include "sim/faults/read_leases.h"
 #include "sim/members/operator.h"
 #include "sim/world/cluster.h"
 
@@ -111,8 +112,12 @@ void Cluster::ChangeClock(Host& victim, const Fault& fault) {
   const bool is_bad = fault.what == FaultClass::kBadClock;
   const ClockChange change = is_bad ? DrawBadClock(fault) : DrawStrobe(fault, swarm_.drift);
   const Duration lasts = is_bad ? fault.lasts : swarm_.noise;
-  if (fault.Pick(kHow, 2) == 0) return workload_.OnClientClock(fault.choice, change, lasts);
+  const bool tries_leases = is_bad && MayReadStale(swarm_);
+  if (!tries_leases && fault.Pick(kHow, 2) == 0)
+    return workload_.OnClientClock(fault.choice, change, lasts);
   victim.ChangeClock(change);
+  // [L1] A wrong clock harms a read lease only while its leader does not hear of its successor.
+  if (tries_leases && fault.Pick(kWhen, 4) != 0) partitions_.Isolate(victim.id(), lasts);
   if (is_bad) queue_.After(lasts, [&victim] { victim.CorrectClock(); });
 }
 

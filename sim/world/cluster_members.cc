@@ -36,7 +36,7 @@ void Cluster::Join(NodeId node, Duration delay) {
 void Cluster::OnLinkUp(NodeId node, NodeId peer) {
   const bool is_heard = swarm_.network.style == LinkStyle::kStreams || IsReachable(node, peer);
   const Replica* other = is_heard ? replica(peer) : nullptr;
-  host(node).OnLinkUp(peer, host(peer).levels(),
+  host(node).OnLinkUp(peer, host(peer).announced_levels(),
                       other != nullptr ? other->configurations().newest().version : 0);
 }
 

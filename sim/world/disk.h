@@ -72,6 +72,11 @@ class Disk final : public Storage {
   Result<std::string> ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
                                    std::size_t bytes_max) override;
   void DoInBackground(std::function<void()> work) override;
+  [[nodiscard]] bool KeepsReadLease() const override { return true; }
+  Status StoreReadLease(Duration lease) override {
+    image_.StoreReadLease(lease);
+    return Status::Ok();
+  }
 
   // The process died, or lost its power.
   void Crash();

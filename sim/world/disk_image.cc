@@ -63,6 +63,7 @@ DurableState DiskImage::ToDurableState() const {
   state.log_bytes = log_bytes_;
   state.forgotten = forgotten_;
   state.snapshot = snapshot_;
+  state.read_lease = read_lease_;
   for (Slot slot = chosen_prefix_.next(); slot <= last_slot(); ++slot) {
     const Stored* stored = Find(slot);
     if (stored != nullptr && stored->ballot != Ballot{}) {

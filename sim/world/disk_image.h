@@ -22,6 +22,7 @@ class DiskImage {
   // Batches come in the order of their seq.
   void Apply(const std::vector<Record>& batch, PersistSeq seq);
   void Apply(const SnapshotNaming& naming, PersistSeq seq);
+  void StoreReadLease(Duration lease) { read_lease_ = lease; }
 
   [[nodiscard]] const Ballot& promised() const { return promised_; }
   [[nodiscard]] const Ballot& ballot_used() const { return ballot_used_; }
@@ -30,6 +31,7 @@ class DiskImage {
   // With which a start begins; mark 0: none.
   [[nodiscard]] const SnapshotInfo& snapshot() const { return snapshot_; }
   [[nodiscard]] Slot forgotten() const { return forgotten_; }
+  [[nodiscard]] Duration read_lease() const { return read_lease_; }
   [[nodiscard]] Slot last_slot() const { return Slot{slots_.size()}; }
 
   // Null if nothing is stored for the slot.
@@ -51,6 +53,7 @@ class DiskImage {
   PersistSeq persisted_;
   SnapshotInfo snapshot_;
   Slot forgotten_;
+  Duration read_lease_{};
   std::uint64_t log_bytes_ = 0;
   std::vector<Stored> slots_;  // slot 1 first
 };

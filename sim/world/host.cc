@@ -5,6 +5,7 @@
 
 #include "paxos/check.h"
 #include "sim/faults/program_versions.h"
+#include "sim/faults/read_leases.h"
 #include "sim/judges/upgrades.h"
 #include "sim/members/wishes.h"
 
@@ -98,6 +99,8 @@ void Host::ChooseProgram() {
   const bool is_newest = !HasUpgrades(world_.swarm) || is_calm_ || needs_newest_;
   options_.levels = is_newest ? Newest() : DrawProgram(world_.chance, id_, lives_, Newest());
   if (options_.has_joined) options_.levels.core = Newest().core;  // no older program can join
+  if (world_.swarm.classes.Has(FaultClass::kReadLeases))
+    options_.read_lease = DrawReadLease(world_.chance, options_, id_, lives_);
 }
 
 // A workload without snapshots has only programs that keep the whole log.
@@ -281,6 +284,9 @@ void Host::OnMessage(const Envelope& envelope) {
 void Host::Receive(Program& program, const Envelope& envelope) {
   PAXOS_CHECK("U1", options_.levels.Cover(LevelsIn(envelope.message)), id_, options_.levels,
               envelope);
+  // A process without leases may be one of a release that does not know them.
+  const bool may_be_older = HasUpgrades(world_.swarm) && options_.read_lease == Duration{};
+  PAXOS_CHECK("U1", !may_be_older || !IsAboutReadLeases(envelope.message), id_, envelope);
   if (program.node().replica().configurations().everyone().Lists(envelope.from)) {
     PersistSeq& heard = heard_durable_[envelope.from];
     heard = std::max(heard, envelope.durable);

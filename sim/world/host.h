@@ -119,6 +119,7 @@ class Host final : private StorageEvents,
   [[nodiscard]] std::uint64_t lives() const { return lives_; }
   // What the program that runs understands [U1].
   [[nodiscard]] const Levels& levels() const { return options_.levels; }
+  [[nodiscard]] Levels announced_levels() const { return options_.announced_levels(); }
   // What this life of the process heard `peer` say about its disk, in so many words (N1).
   [[nodiscard]] PersistSeq HeardDurable(NodeId peer) const;
 

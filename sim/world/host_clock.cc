@@ -22,7 +22,7 @@ void Host::WakeUp(Duration error) {
   if (!clock_.IsSuspended()) return;
   clock_.Resume(world_.queue.now(), error);
   ArmTimerAnew();
-  if (IsLeading()) program_->node().Resign(TellTime());  // [T1] as NodeLoop does
+  program_->node().OnResume(TellTime());  // [T1] [L1] as NodeLoop does
   Resume();
 }
 

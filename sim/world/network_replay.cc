@@ -1,5 +1,6 @@
 // What arrives once more, long after it was sent: messages of any kind, whoever has restarted
 // since, and answers, while the same is asked again.
+#include "sim/judges/read_leases.h"
 #include "sim/judges/upgrades.h"
 #include "sim/world/network.h"
 
@@ -55,7 +56,7 @@ bool IsStaleAnswer(const Message& question, const Message& answer) {
            accepted->ballot != accept->ballot;
   }
   if (const auto* heartbeat = std::get_if<Heartbeat>(&question)) {
-    const auto* ack = std::get_if<HeartbeatAck>(&answer);
+    const auto* ack = AckIn(answer);
     return ack != nullptr && ack->ballot != heartbeat->ballot;
   }
   if (const auto* ask = std::get_if<AskReadIndex>(&question)) {
@@ -67,8 +68,7 @@ bool IsStaleAnswer(const Message& question, const Message& answer) {
 
 bool IsAnswer(const Message& message) {
   return std::holds_alternative<Promise>(message) || std::holds_alternative<Accepted>(message) ||
-         std::holds_alternative<HeartbeatAck>(message) ||
-         std::holds_alternative<ReadIndex>(message);
+         AckIn(message) != nullptr || std::holds_alternative<ReadIndex>(message);
 }
 
 }  // namespace
@@ -91,7 +91,7 @@ void Network::RepeatAnswers(const Envelope& question) {
       if (!IsStaleAnswer(question.message, answer.message)) continue;
       Random random(Mix(chance_.KeyOf(Subject::kReplay), repeats_++));
       // Heartbeats are many.
-      const bool is_ack = std::holds_alternative<HeartbeatAck>(answer.message);
+      const bool is_ack = AckIn(answer.message) != nullptr;
       if (is_ack && !random.Chance(1, 8)) continue;
       ++totals_.replayed;
       const LinkOptions& link = options_.link;

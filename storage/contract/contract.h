@@ -229,6 +229,23 @@ TYPED_TEST_P(StorageContract, KeepsToTheMembersOfItsFirstStart) {
   EXPECT_EQ(this->storage_->Adopt({32, first.membership}).code(), ErrorCode::kForeign);
 }
 
+TYPED_TEST_P(StorageContract, TheLastReadLeaseSurvivesPowerLoss) {
+  SCOPED_TRACE(rule::kReadLease);
+  if (!this->storage_->KeepsReadLease()) {
+    EXPECT_FALSE(this->storage_->StoreReadLease(std::chrono::seconds{1}).ok());
+    return;
+  }
+  for (const int lease_ms : {250, 500, 100, 0}) {
+    this->WriteDurably(AcceptSlots(this->batches_.size() + 1, this->batches_.size() + 1));
+    EXPECT_EQ(this->storage_->StoreReadLease(std::chrono::milliseconds{lease_ms}), Status::Ok());
+    this->LosePowerAndReopen();
+    Content expected = this->Expected();
+    expected.state.read_lease = std::chrono::milliseconds{lease_ms};
+    EXPECT_EQ(this->recovered_.read_lease, expected.state.read_lease);
+    EXPECT_EQ(this->Stored(), expected);
+  }
+}
+
 // D2
 TYPED_TEST_P(StorageContract, AFailedWriteIsFinal) {
   SCOPED_TRACE(rule::kFailure);
@@ -255,6 +272,6 @@ REGISTER_TYPED_TEST_SUITE_P(
     ReadChosenStopsAtTheGivenSlot, ReadChosenStopsAtTheChosenPrefix,
     ReadChosenKeepsToItsBytesButGivesOneSlotAtLeast, ReadChosenRefusesWhatIsNotChosen,
     BigEntriesComeBackWhole, ThousandsOfSlotsComeBackInOrder, NumbersGoOnAfterEachRestart,
-    KeepsToTheMembersOfItsFirstStart, AFailedWriteIsFinal);
+    KeepsToTheMembersOfItsFirstStart, TheLastReadLeaseSurvivesPowerLoss, AFailedWriteIsFinal);
 
 }  // namespace paxos::storage

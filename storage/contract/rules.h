@@ -33,6 +33,9 @@ inline constexpr const char* kLogBytes =
 inline constexpr const char* kReadChosen =
     "Rule of Storage::ReadChosen: it gives slots from `first` on, at least one, and stops at "
     "`last`, at the chosen prefix and at `bytes_max`. It fails if `first` is not chosen.";
+inline constexpr const char* kReadLease =
+    "Rule of Storage::StoreReadLease: the duration is durable before the call returns, whether it "
+    "is longer or shorter than before, and Recover gives it as `read_lease` [L1].";
 inline constexpr const char* kSaveSnapshot =
     "Rule of Storage::SaveSnapshot: after OnSnapshotSaved, ReadSnapshot gives any part of the "
     "state.";

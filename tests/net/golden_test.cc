@@ -116,6 +116,11 @@ TEST(GoldenTest, MessagesAboutMembers) {
   ExpectMessagePinned(MemberList{7, {NodeId(161), NodeId(178)}});
 }
 
+TEST(GoldenTest, MessagesAboutReadLeases) {
+  ExpectMessagePinned(ReadLeaseAck{{kBallot, 9, Slot(21)}, std::chrono::milliseconds{250}});
+  ExpectMessagePinned(ReadLeaseEnd{kBallot});
+}
+
 // A message that is added without a file here would fail this.
 TEST(GoldenTest, CoversEveryMessage) {
   std::set<std::string> missing;

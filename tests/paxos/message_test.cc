@@ -39,12 +39,22 @@ std::vector<Message> Samples() {
           ReplyCheck{CommandIndex{4096}, 12},
           TakeOver{B(2, 1), S(4)},
           Dismissed{},
-          MemberList{2, {NodeId{1}, NodeId{4}}}};
+          MemberList{2, {NodeId{1}, NodeId{4}}},
+          ReadLeaseAck{{B(2, 2), 7, S(4)}, 250ms},
+          ReadLeaseEnd{B(2, 1)}};
 }
 
 TEST(MessageTest, WhatReplicasSayIsWellFormed) {
   for (const Message& message : Samples())
     EXPECT_TRUE(IsWellFormed(n1, message)) << ToText(message);
+}
+
+TEST(MessageTest, AReadLeaseHasASensibleLengthAndIsEndedByItsLeaderAlone) {
+  EXPECT_FALSE(IsWellFormed(n1, ReadLeaseAck{{B(2, 2), 7, S(4)}, 0ms}));
+  EXPECT_FALSE(IsWellFormed(n1, ReadLeaseAck{{B(2, 2), 7, S(4)}, kReadLeaseMax + 1ns}));
+  EXPECT_FALSE(IsWellFormed(n1, ReadLeaseAck{{B(0, 2), 7, S(4)}, 250ms}));
+  EXPECT_FALSE(IsWellFormed(n1, ReadLeaseEnd{B(2, 2)}));
+  EXPECT_FALSE(IsWellFormed(n1, ReadLeaseEnd{B(0, 1)}));
 }
 
 TEST(MessageTest, TheSamplesAreOneOfEach) {

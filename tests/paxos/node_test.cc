@@ -29,6 +29,11 @@ class World : public Storage, public Transport, public StateMachine, public Node
   Result<DurableState> Recover() override { return recovered; }
   [[nodiscard]] bool KeepsSnapshots() const override { return keeps_snapshots; }
   void Condemn(const Status& why) override { verdict = why.message(); }
+  [[nodiscard]] bool KeepsReadLease() const override { return keeps_read_lease; }
+  Status StoreReadLease(Duration lease) override {
+    calls.push_back("store a lease of " + std::to_string(lease / 1ms) + " ms");
+    return lease_failure;
+  }
 
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last, std::size_t) override {
     calls.push_back("read slots " + ToText(first) + ".." + ToText(last));
@@ -70,6 +75,8 @@ class World : public Storage, public Transport, public StateMachine, public Node
   void OnFailed(const Status& why) override { calls.push_back("failed: " + why.message()); }
 
   bool keeps_snapshots = true;
+  bool keeps_read_lease = true;
+  Status lease_failure;  // ok = a lease can be stored
   std::string verdict;
   std::vector<Genesis> adopted;
   Status foreign;  // ok = the disk has the same members
@@ -615,6 +622,95 @@ TEST_F(NodeTest, ASnapshotThatTheLogOvertookWhileItWasLoadedIsDropped) {
   node.Drain(now_);
   EXPECT_EQ(world.swaps, 0);
   EXPECT_EQ(node.status().applied, S(2));
+}
+
+// ---- read leases
+
+class NodeReadLeaseTest : public NodeTest {
+ protected:
+  Status StartWith(Duration stored, Duration option) {
+    options_.levels.core = kCoreLevel;
+    options_.read_lease = option;
+    world_.recovered = DurableState{.read_lease = stored};
+    return Start();
+  }
+  Calls After(Duration time) {
+    now_ += time;
+    node_->OnTime(now_);
+    return Drain();
+  }
+};
+
+TEST_F(NodeReadLeaseTest, D1_ALongerLeaseIsStoredBeforeTheNodeStarts) {
+  ASSERT_EQ(StartWith(100ms, 200ms), Status::Ok());
+  EXPECT_EQ(world_.calls, Calls{"store a lease of 200 ms"});
+  now_ += 200ms;
+  node_->OnPeerLevels(n2, options_.announced_levels());
+  Receive(n2, Heartbeat{B(1, 2), 1, {}, {}});
+  Drain();
+  EXPECT_EQ(world_.sent.back().message, Message(ReadLeaseAck{{B(1, 2), 1, {}}, 200ms}));
+}
+
+TEST_F(NodeReadLeaseTest, AnUnchangedLeaseIsNotStoredAgain) {
+  for (const Duration lease : {0ms, 200ms}) {
+    ASSERT_EQ(StartWith(lease, lease), Status::Ok());
+    EXPECT_EQ(After(200ms), Calls{});
+  }
+}
+
+TEST_F(NodeReadLeaseTest, L1_AShorterLeaseIsStoredOnlyOnceTheOldOneIsWaitedOut) {
+  ASSERT_EQ(StartWith(200ms, 0ms), Status::Ok());
+  EXPECT_EQ(node_->next_wakeup(), now_ + 200ms);
+  EXPECT_EQ(After(200ms - 1ns), Calls{});
+  EXPECT_EQ(After(1ns), Calls{"store a lease of 0 ms"});
+  EXPECT_EQ(After(1ns), Calls{});
+  EXPECT_GT(node_->next_wakeup(), now_);
+}
+
+TEST_F(NodeReadLeaseTest, DoesNotStartIfTheLeaseCannotBeStored) {
+  world_.lease_failure = Status(ErrorCode::kIo, "no space");
+  EXPECT_EQ(StartWith(0ms, 200ms), Status(ErrorCode::kIo, "store the read lease: no space"));
+  world_.keeps_read_lease = false;
+  EXPECT_TRUE(StartWith(0ms, 200ms).message().starts_with("this storage cannot keep a read lease"));
+  EXPECT_EQ(StartWith(0ms, 0ms), Status::Ok());
+}
+
+TEST_F(NodeReadLeaseTest, D2_FailsIfTheShorterLeaseCannotBeStored) {
+  world_.lease_failure = Status(ErrorCode::kIo, "no space");
+  ASSERT_EQ(StartWith(200ms, 100ms), Status::Ok());
+  EXPECT_EQ(After(200ms).back(), "failed: store the read lease: no space");
+}
+
+TEST_F(NodeReadLeaseTest, U1_AGrantDoesNotLeaveForAPeerThatIsBackWithoutLeases) {
+  ASSERT_EQ(StartWith(200ms, 200ms), Status::Ok());
+  now_ += 200ms;
+  node_->OnPeerLevels(n2, options_.announced_levels());
+  Receive(n2, Heartbeat{B(1, 2), 1, {}, {}});
+  node_->OnPeerLevels(n2, options_.levels);
+  EXPECT_EQ(Drain(), Calls{});
+}
+
+TEST_F(NodeReadLeaseTest, L1_TheLeaseIsTestedAgainstTheTimeOfDrain) {
+  ASSERT_EQ(StartWith(200ms, 200ms), Status::Ok());
+  now_ += 200ms;
+  Lead();
+  Receive(n2, ReadLeaseAck{{B(1, 1), 1, {}}, 200ms});
+  node_->Read(now_, ReadId{1});
+  now_ += 200ms;
+  EXPECT_EQ(Drain(), (Calls{"send Heartbeat to 2", "send Heartbeat to 3"}));
+}
+
+TEST_F(NodeReadLeaseTest, ItsStatusSaysWhetherReadsGoByLease) {
+  ASSERT_EQ(StartWith(200ms, 200ms), Status::Ok());
+  now_ += 200ms;
+  Lead();
+  EXPECT_EQ(node_->status().read_lease, (ReadLeaseStatus{200ms, false, 0}));
+  Receive(n2, ReadLeaseAck{{B(1, 1), 1, {}}, 200ms});
+  node_->Read(now_, ReadId{1});
+  Drain();
+  EXPECT_EQ(node_->status().read_lease, (ReadLeaseStatus{200ms, true, 1}));
+  EXPECT_NE(Describe(node_->status()).find("read lease: grants 200 ms, holds one, has answered 1"),
+            std::string::npos);
 }
 
 }  // namespace

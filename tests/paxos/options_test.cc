@@ -29,6 +29,21 @@ TEST(OptionsTest, TheDefaultsServe) {
   EXPECT_EQ(Complaint([](ReplicaOptions&) {}), "");
 }
 
+TEST(OptionsTest, AReadLeaseLastsFromTwoHeartbeatsToTheLongestElectionTimeOut) {
+  const auto complaint = [](Duration lease, std::uint32_t level = kCoreLevel) {
+    return Complaint([=](ReplicaOptions& o) {
+      o.read_lease = lease;
+      o.levels.core = level;
+    });
+  };
+  EXPECT_EQ(complaint(100ms), "");
+  EXPECT_EQ(complaint(500ms), "");
+  EXPECT_TRUE(complaint(99ms).starts_with("read_lease must be 0 or at least 100 ms"));
+  EXPECT_TRUE(complaint(-1ms).starts_with("read_lease must be 0 or at least 100 ms"));
+  EXPECT_TRUE(complaint(501ms).starts_with("read_lease must be at most 500 ms"));
+  EXPECT_TRUE(complaint(250ms, kSnapshotLevel).starts_with("read_lease needs levels.core"));
+}
+
 TEST(OptionsTest, ANodeNeedsAName) {
   EXPECT_TRUE(Names(Complaint([](ReplicaOptions& o) { o.self = NodeId{}; }), "self"));
 }

@@ -113,6 +113,8 @@ void Set(const std::string& setting, ReplicaOptions* options) {
     options->fetch_bytes_max = Number(value);
   else if (name == "tail_bytes_max")
     options->tail_bytes_max = Number(value);
+  else if (name == "read_lease")
+    options->read_lease = Time(value);
   else if (name == "own_disk_stall_max")
     options->own_disk_stall_max = Time(value);
   else

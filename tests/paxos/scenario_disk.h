@@ -38,6 +38,7 @@ class Disk {
   void Put(const Record& record);
   void Forget(Slot up_to);
   void BeginAt(const Levels& levels) { state_.snapshot.position.levels = levels; }
+  void StoreReadLease(Duration lease) { state_.read_lease = lease; }
 
  private:
   struct Batch {

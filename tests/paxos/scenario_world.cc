@@ -44,6 +44,7 @@ void World::Create(NodeId node) {
   Member& member = members_[node];
   member.id = node;
   member.disk.BeginAt(options_.levels);
+  member.disk.StoreReadLease(options_.read_lease);
   Start(member);
 }
 
@@ -256,7 +257,7 @@ void World::Arrive(const Envelope& envelope) {
   Member& to = At(envelope.to);
   Detail(Name(to.id) + " gets " + Kind(envelope.message) + " from " + Name(envelope.from));
   if (!to.replica) return Detail("  lost: " + Name(to.id) + " is down");
-  to.replica->OnPeerLevels(envelope.from, options_.levels);
+  to.replica->OnPeerLevels(envelope.from, options_.announced_levels());
   to.replica->Receive(to.now, envelope);
   Drain(to);
 }

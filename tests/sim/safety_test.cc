@@ -28,7 +28,8 @@ Swarm WithoutTimeouts(Swarm swarm) {
 class SafetyTest : public testing::TestWithParam<std::uint64_t> {};
 
 TEST_P(SafetyTest, HoldsWhenACoinDecidesWhoCampaigns) {
-  const Swarm swarm = WithoutTimeouts(DrawSwarm(GetParam(), ShortRuns()));
+  Swarm swarm = WithoutTimeouts(DrawSwarm(GetParam(), ShortRuns()));
+  swarm.classes.Remove(FaultClass::kReadLeases);
   LedgerOptions options;
   options.elections = Elections::kCoinFlips;
   LedgerWorkload workload(options);
@@ -36,6 +37,16 @@ TEST_P(SafetyTest, HoldsWhenACoinDecidesWhoCampaigns) {
   ASSERT_FALSE(report.violation) << report.violation->what;
   EXPECT_GT(workload.chosen(), 0U);
   EXPECT_GT(report.cluster.leader_changes, 1U);
+}
+
+// The coin asks nobody first, so its campaigns meet leases in force. Fewer of them succeed.
+TEST_P(SafetyTest, HoldsWhenACoinCampaignsAgainstReadLeases) {
+  Swarm swarm = WithoutTimeouts(DrawSwarm(GetParam(), ShortRuns()));
+  swarm.classes.Add(FaultClass::kReadLeases);
+  LedgerWorkload workload({.elections = Elections::kCoinFlips});
+  const RunReport report = Simulate(swarm, workload);
+  ASSERT_FALSE(report.violation) << report.violation->what;
+  EXPECT_GT(report.cluster.leader_changes, 0U);
 }
 
 TEST_P(SafetyTest, HoldsWithTheElectionsOfTheCore) {

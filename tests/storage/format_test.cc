@@ -100,6 +100,20 @@ TEST(FormatTest, AnIdentityIsTextForPeople) {
             "checksum 8842040b\n");
 }
 
+TEST(FormatTest, AnIdentityWithAReadLeaseSaysFormat4AndWhatItIsOtherwise) {
+  Identity identity{ClusterId{1}, NodeId{2}, "a", GenesisDigest{7}, 3, Duration{250'000'000}};
+  EXPECT_TRUE(ToFileText(identity).starts_with(
+      "quorate data directory, format 4\ncluster 1\nnode 2\nname a\ngenesis 7\n"
+      "read lease 250000000\notherwise format 3\nchecksum "));
+  EXPECT_EQ(*ParseIdentity(ToFileText(identity)), identity);
+  identity.format = kReadLeaseFormat;
+  EXPECT_EQ(ParseIdentity(ToFileText(identity)).error().code(), ErrorCode::kDamaged);
+  identity = {ClusterId{1}, NodeId{2}, "a", GenesisDigest{7}, 3, std::chrono::hours{1}};
+  EXPECT_EQ(ParseIdentity(ToFileText(identity)).error().code(), ErrorCode::kDamaged);
+  identity = {ClusterId{1}, NodeId{2}, "a", GenesisDigest{7}, kReadLeaseFormat + 1};
+  EXPECT_EQ(ParseIdentity(ToFileText(identity)).error().code(), ErrorCode::kForeign);
+}
+
 TEST(SealTest, GivesBackWhatWasSealed) {
   const Key key = Key::OfSlot(GroupId{1}, Slot{300});
   std::string sealed;

@@ -215,6 +215,36 @@ TEST_F(LevelDbStorageTest, ASnapshotOfThatLevelIsNotSavedWithoutTheMark) {
   EXPECT_EQ(ReadIdentity(directory_)->format, 3U);
 }
 
+// [L1] [U1] Programs that would not wait for a lease know formats 1 to 3.
+TEST_F(LevelDbStorageTest, ItIsOfFormat4WhileItHasAReadLease) {
+  const auto says_format = [&](const std::string& number) {
+    return ReadFile(directory_ + "/identity")
+        ->starts_with("quorate data directory, format " + number + "\n");
+  };
+  const auto storage = Open(QuickFileSystem::Get());
+  ASSERT_EQ(storage->StoreReadLease(std::chrono::milliseconds{250}), Status::Ok());
+  EXPECT_TRUE(says_format("4"));
+  const SharedEntry raise(Entry{{1, NodeId{1}}, {}, {RaiseCommand({kMembersLevel, 1})}});
+  storage->Write({AcceptedRecord{Slot{1}, {1, NodeId{1}}, raise}}, PersistSeq{1});
+  WaitFor(PersistSeq{1});
+  EXPECT_TRUE(says_format("4"));
+  EXPECT_EQ(ReadIdentity(directory_)->read_lease, std::chrono::milliseconds{250});
+  ASSERT_EQ(storage->StoreReadLease(Duration{}), Status::Ok());
+  EXPECT_TRUE(says_format("3"));
+}
+
+TEST_F(LevelDbStorageTest, AReadLeaseThatCannotBeStoredLeavesTheOldOne) {
+  const auto storage = Open(QuickFileSystem::Get());
+  ASSERT_EQ(storage->StoreReadLease(std::chrono::milliseconds{250}), Status::Ok());
+  std::filesystem::create_directory(directory_ + "/identity.new");  // in the way
+  EXPECT_FALSE(storage->StoreReadLease(Duration{}).ok());
+  std::filesystem::remove(directory_ + "/identity.new");
+  const SharedEntry raise(Entry{{1, NodeId{1}}, {}, {RaiseCommand({2, 1})}});
+  storage->Write({AcceptedRecord{Slot{1}, {1, NodeId{1}}, raise}}, PersistSeq{1});
+  WaitFor(PersistSeq{1});
+  EXPECT_EQ(ReadIdentity(directory_)->read_lease, std::chrono::milliseconds{250});
+}
+
 TEST_F(LevelDbStorageTest, TheEndWritesWhatWasHandedOverAndAnchorsIt) {
   {
     const auto storage = Open(QuickFileSystem::Get());

@@ -110,5 +110,23 @@ TEST(Format3DirectoryTest, HasTheMembersInItsSnapshotAndTheNextOnesInItsLog) {
   EXPECT_EQ(members.newest().members[0].priority, 5U);
 }
 
+// The directory n2 from above, after a start with a read lease of 250 ms.
+TEST(Format4DirectoryTest, HasItsReadLeaseAndIsAsBeforeWithoutIt) {
+  const TempDirectory temp;
+  const std::string directory = temp / "n2";
+  const std::string released = std::string(QUORATE_SOURCE_DIR) + "/tests/storage/released/";
+  std::filesystem::copy(released + "format4/n2", directory,
+                        std::filesystem::copy_options::recursive);
+  OwnerLoop loop;
+  const auto storage =
+      OpenStorage(directory, ClusterId{2026}, NodeId{2}, GroupId{}, {}, loop.post());
+  ASSERT_TRUE(storage.has_value()) << storage.error().ToString();
+  const DurableState state = *(*storage)->Recover();
+  EXPECT_EQ(state.read_lease, std::chrono::milliseconds{250});
+  EXPECT_GT(state.chosen_prefix, Slot{});
+  ASSERT_EQ((*storage)->StoreReadLease(Duration{}), Status::Ok());
+  EXPECT_EQ(*ReadFile(directory + "/identity"), *ReadFile(released + "n2/identity"));
+}
+
 }  // namespace
 }  // namespace paxos::storage::released_directory_test

@@ -36,6 +36,7 @@ ServerFacts ClusterOverview::facts() const {
                     .has_leases = gateway_.has_leases(),
                     .member_role = self != nullptr ? std::optional(self->role) : std::nullopt,
                     .leader_changes = gateway_.leader_changes()};
+  facts.read_lease = server_.node().status().read_lease;
   if (options_.certificate_left) facts.certificate_left = options_.certificate_left();
   if (options_.has_current_rules) facts.has_current_rules = options_.has_current_rules();
   return facts;

@@ -80,13 +80,20 @@ void PrintStored(const StoredState& stored) {
                                       : "not known without --cluster");
 }
 
+std::string FormatOf(const paxos::storage::Identity& identity) {
+  if (identity.read_lease == paxos::Duration{}) return std::to_string(identity.format);
+  return std::to_string(paxos::storage::kReadLeaseFormat) + ", for a read lease of " +
+         std::to_string(identity.read_lease / std::chrono::milliseconds{1}) + " ms; " +
+         std::to_string(identity.format) + " again once it has run without --read-lease";
+}
+
 void PrintDirectory(const std::string& directory, const Examination& found) {
   PrintLine(directory + " " + InWords(found));
   if (found.node() == NodeId{}) return;
   PrintFact("cluster", ShortText(found.cluster()));
   PrintFact("node", found.name() + " (node " + ShortText(found.node()) + ")" +
                         (found.joined ? ", which joined later" : ""));
-  if (found.identity) PrintFact("format", std::to_string(found.identity->format));
+  if (found.identity) PrintFact("format", FormatOf(*found.identity));
   if (found.stored) PrintStored(*found.stored);
 }
 

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <CLI/CLI.hpp>
+#include <chrono>
+#include <string>
 
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/options/words.h"
@@ -40,6 +42,20 @@ inline void AddConnectionBounds(CLI::App& run, ServeFlags& flags) {
       ->check(range);
 }
 
+// The range is checked here, so that `lockd join` refuses it before it changes the cluster.
+inline std::string ReadLeaseInMilliseconds(const std::string& word) {
+  if (word == "0") return word;
+  const std::chrono::milliseconds lease{std::stoll(InMilliseconds(word))};
+  const paxos::ReplicaOptions times;
+  const auto least = std::chrono::floor<std::chrono::milliseconds>(2 * times.heartbeat_interval);
+  const auto most = std::chrono::floor<std::chrono::milliseconds>(times.election_timeout_max);
+  if (lease.count() == 0 || (least <= lease && lease <= most)) return std::to_string(lease.count());
+  throw CLI::ValidationError("must be 0, or from " + std::to_string(least.count()) + "ms to " +
+                             std::to_string(most.count()) +
+                             "ms: a shorter lease would run out between heartbeats, and a longer "
+                             "one would only delay elections");
+}
+
 inline void AddServing(CLI::App& run, ServeFlags& flags) {
   run.add_option("--listen-peer", flags.listen_peer,
                  "HOST:PORT to listen on for peers, if not the member's own address");
@@ -75,6 +91,13 @@ inline void AddServing(CLI::App& run, ServeFlags& flags) {
       ->transform(CLI::AsSizeValue(false))
       ->transform(WithoutLeadingZeros)  // the last one is applied first
       ->default_str("16GiB");
+  run.add_option("--read-lease", flags.read_lease_ms,
+                 "Let the leader answer reads without asking the others: 100ms to 500ms, such as "
+                 "250ms, on all servers. A failover can take so much longer, and a paused virtual "
+                 "machine or a clock that is off by more than 1 % can give a stale read. 0 is off")
+      ->transform(ReadLeaseInMilliseconds)
+      ->type_name("DURATION")
+      ->capture_default_str();
   run.add_option("--ready-fd", flags.ready_fd,
                  "File descriptor for the one line that says where it serves")
       ->transform(WithoutLeadingZeros)

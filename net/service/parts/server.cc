@@ -21,6 +21,7 @@ SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup
   replica.alpha = setup.alpha;
   replica.has_joined = setup.has_joined();
   replica.levels = {.core = kCoreLevel, .machine = options.machine_level};
+  if (options.read_lease != Duration{}) replica.read_lease = options.read_lease;
   replica.seed = net::DrawFromSystem();
   replica.life = net::DrawFromSystem() | 1U;
   replica.known_members = setup.others;

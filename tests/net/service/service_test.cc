@@ -5,6 +5,7 @@
 
 #include "net/service/certificates.h"
 #include "net/service/parts/names.h"
+#include "storage/data_directory.h"
 #include "test_paths.h"
 #include "tests/net/service/cluster.h"
 
@@ -54,6 +55,19 @@ TEST_F(ServiceTest, AServerThatJoinsGetsASnapshotAndItsClientsFollow) {
   services_.erase('b');
   services_['b'] = *Service::Join(OptionsOf('b'), joining, std::make_unique<Tally>());
   EXPECT_EQ(*services_['b']->Ask("sum").get(), "101");
+}
+
+TEST_F(ServiceTest, L1_AnswersQuestionsWithAReadLeaseAndRefusesOneThatIsTooLong) {
+  options_.read_lease = std::chrono::milliseconds{250};
+  Found("abc");
+  const auto client = ClientOf('a');
+  ASSERT_TRUE(client->Call("add").get());
+  EXPECT_EQ(*client->Ask("sum").get(), "1");
+  services_.erase('c');
+  EXPECT_EQ(storage::ReadIdentity(OptionsOf('c').directory)->read_lease, options_.read_lease);
+  options_.read_lease = std::chrono::seconds{1};
+  const auto refused = Service::Start(OptionsOf('c'), std::make_unique<Tally>());
+  EXPECT_TRUE(Says(MessageOf(refused), "read_lease must be at most 500 ms"));
 }
 
 TEST_F(ServiceTest, MembersAreNamedAndRefusalsSayWhy) {

@@ -65,6 +65,11 @@ void AddServerMetrics(MetricsText& out, const ServerFacts& facts) {
   out.Family("leader_changes_total", "counter", "New leaders that this server has seen.");
   out.Sample("", facts.leader_changes);
   out.Gauge("native_connections", status.connections, "Connections at the native port.");
+  out.Gauge("read_lease_held", facts.read_lease.is_held ? 1 : 0,
+            "1 if this server leads, and answers reads without asking the others.");
+  out.Family("read_lease_reads_total", "counter",
+             "Reads that this server has answered by its read lease, for others too.");
+  out.Sample("", facts.read_lease.reads);
   if (facts.certificate_left) {
     out.Gauge("certificate_left_seconds", facts.certificate_left->count(),
               "Time until this server's certificate expires.");

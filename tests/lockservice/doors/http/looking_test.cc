@@ -234,8 +234,11 @@ TEST_F(HttpLookingTest, SaysWhyAServerIsNotReady) {
 TEST_F(HttpLookingTest, MetricsAddBucketsUpAndEscapeLabels) {
   rig.gateway.shown.status.name = "a\"\n";
   rig.gateway.counted.waits = {2, 0, 3, 0, 0, 0, 0, 0, 1};
+  rig.gateway.shown.read_lease = {.is_held = true, .reads = 7};
   const Received metrics = rig.Ask("GET", "/metrics");
   EXPECT_TRUE(metrics.Has(R"(server="a\"\n"} 1)"));
+  EXPECT_TRUE(metrics.Has("quorate_read_lease_held 1\n"));
+  EXPECT_TRUE(metrics.Has("quorate_read_lease_reads_total 7\n"));
   EXPECT_TRUE(metrics.Has("quorate_wait_seconds_bucket{door=\"http\",le=\"0.025\"} 5\n"));
   EXPECT_TRUE(metrics.Has("quorate_wait_seconds_bucket{door=\"http\",le=\"+Inf\"} 6\n"));
 }
