@@ -39,12 +39,12 @@ Load::~Load() { runtime_.RemoveTurnHandler(*this); }
 // One thread needs longer to dial many thousand connections than a client waits for one. If all
 // began at once, all would give up and begin again, for ever.
 bool Load::OpenSessions(Duration at_most) {
-  constexpr std::size_t kOpeningMax = 100;
+  const std::size_t opening_max = conns_ > 2000 ? 16 : 100;
   std::size_t begun = 0;
   std::vector<LoadClient*> opening;
   const auto open_more = [&] {
     std::erase_if(opening, [](const LoadClient* client) { return client->IsReady(); });
-    while (opening.size() < kOpeningMax && begun < clients_.size())
+    while (opening.size() < opening_max && begun < clients_.size())
       opening.emplace_back(clients_[begun++].get())->Open();
     return opening.empty();
   };
