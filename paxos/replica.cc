@@ -174,6 +174,8 @@ void Replica::Send(NodeId to, Message message) {
 }
 
 void Replica::SendDurably(NodeId to, Message message) {
+  if (const auto* promise = std::get_if<Promise>(&message))
+    PAXOS_CHECK("L1", !grants_.Forbid(now_, promise->ballot), promise->ballot, grants_);
   output_.send.push_back(Outgoing{to, OwnDisk::kThisTurn, std::move(message)});
 }
 

@@ -110,7 +110,7 @@ TEST(Format3DirectoryTest, HasTheMembersInItsSnapshotAndTheNextOnesInItsLog) {
   EXPECT_EQ(members.newest().members[0].priority, 5U);
 }
 
-// The directory n2 from above, after a start with a read lease of 250 ms.
+// The directory n2 from above, with the identity that a read lease of 250 ms gives it.
 TEST(Format4DirectoryTest, HasItsReadLeaseAndIsAsBeforeWithoutIt) {
   const TempDirectory temp;
   const std::string directory = temp / "n2";
