@@ -2,7 +2,7 @@ find_package(benchmark)
 if(NOT benchmark_FOUND AND NOT QUORATE_TESTS)
   return()  # whoever only installs the programs needs none
 endif()
-foreach(name IN ITEMS core_bench floor lockbench lockcheck net_bench queue_bench snapshot_bench storage_bench)
+foreach(name IN ITEMS core_bench floor lockbench lockcheck net_bench path_bench queue_bench snapshot_bench storage_bench)
   quorate_program(${name}
     LINK quorate::lockservice quorate_lock_sim CLI11::CLI11 Boost::json benchmark::benchmark)
   if(NOT QUORATE_TESTS)
