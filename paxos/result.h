@@ -110,8 +110,17 @@ class [[nodiscard]] Result {
           !std::is_same_v<std::remove_cvref_t<U>, Result>)Result(U&& value)
       : content_(std::in_place_index<0>, std::forward<U>(value)) {}
 
+  // Holds T{}.
+  explicit Result(std::in_place_t /*tag*/) : content_(std::in_place_index<0>) {}
+
   Result(Status error) : content_(std::in_place_index<1>, std::move(error)) {
     PAXOS_CHECK("RESULT", !std::get<1>(content_).ok());
+  }
+
+  // The value goes. Unlike an assignment, this asks nothing of T.
+  void SetError(Status error) {
+    PAXOS_CHECK("RESULT", !error.ok());
+    content_.template emplace<1>(std::move(error));
   }
 
   bool has_value() const { return content_.index() == 0; }

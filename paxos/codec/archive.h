@@ -1,8 +1,12 @@
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
+#include <variant>
 
 #include "paxos/codec/binary_reader.h"
 #include "paxos/codec/binary_writer.h"
@@ -70,12 +74,28 @@ std::string Encode(const T& value) {
 // All of `bytes` must be one T; kDamaged otherwise.
 template <class T>
 Result<T> Decode(std::string_view bytes, unsigned version = kFormatVersion) {
-  T value{};
+  Result<T> result(std::in_place);  // read where it is returned, since moving a variant is slow
   BinaryReader reader(bytes, version);
-  reader.Read(value);
+  reader.Read(*result);
   reader.ExpectEnd();
-  if (!reader.ok()) return reader.status();
-  return value;
+  if (!reader.ok()) result.SetError(reader.status());
+  return result;
+}
+
+// The first byte of a Variant that holds a T. The bytes of the T follow.
+template <class T, class Variant, std::size_t kFrom = 0>
+constexpr std::uint8_t FirstByteOf() {
+  static_assert(kFrom < 0x80);
+  if constexpr (std::is_same_v<std::variant_alternative_t<kFrom, Variant>, T>) {
+    return kFrom;
+  } else {
+    return FirstByteOf<T, Variant, kFrom + 1>();
+  }
+}
+
+template <class T, class Variant>
+constexpr bool BeginsAs(std::string_view bytes) {
+  return bytes.starts_with(static_cast<char>(FirstByteOf<T, Variant>()));
 }
 
 template <class T>

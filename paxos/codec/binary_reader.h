@@ -36,7 +36,7 @@ class BinaryReader {
   explicit BinaryReader(std::string_view in, unsigned version = kFormatVersion)
       : next_(in.data()), end_(in.data() + in.size()), begin_(in.data()), version_(version) {}
 
-  bool ok() const { return reason_.empty(); }
+  bool ok() const { return failure_ == nullptr; }
 
   // kDamaged, as in "entry.commands[3] at byte 57: length 900 exceeds the 12 bytes that remain".
   Status status() const;
@@ -44,7 +44,9 @@ class BinaryReader {
   std::size_t remaining() const { return static_cast<std::size_t>(end_ - next_); }
 
   // Bytes after the value are an error: a format's next version needs a version, not a guess.
-  void ExpectEnd();
+  void ExpectEnd() {
+    if (remaining() > 0) FailLong();
+  }
 
   template <class T>
   BinaryReader& operator&(const NamedValue<T>& field) {
@@ -76,7 +78,7 @@ class BinaryReader {
     using Underlying = std::make_unsigned_t<std::underlying_type_t<T>>;
     const std::uint64_t number = ReadVarint(std::numeric_limits<Underlying>::max());
     value = static_cast<T>(number);
-    if (ok() && !IsKnown(value)) Fail("unknown value " + std::to_string(number));
+    if (ok() && !IsKnown(value)) Fail("unknown value", number);
     if (!ok()) value = T{};
   }
 
@@ -90,8 +92,8 @@ class BinaryReader {
   template <shape::Bytes T>
   void Read(T& value) {
     const std::size_t size = ReadSize("length");
-    value.assign(next_, size);
-    next_ += size;
+    if (size == 0) return value.clear();
+    ReadBytes(size, value);
   }
 
   template <shape::ByteArray T>
@@ -108,6 +110,7 @@ class BinaryReader {
     static_assert(!std::is_empty_v<Element>, "a count of elements without bytes has no bound");
     value.clear();
     const std::size_t count = ReadSize("count");
+    if (count == 0) return;
     if constexpr (shape::kIs<T, std::vector>) value.reserve(ReservedElements<Element>(count));
     for (std::size_t i = 0; i < count; ++i) {
       Read(value.emplace_back());
@@ -163,7 +166,7 @@ class BinaryReader {
   void Read(T& value) {
     constexpr std::size_t kSize = std::variant_size_v<T>;
     const std::uint64_t index = ReadVarint(std::numeric_limits<std::uint64_t>::max());
-    if (index >= kSize) Fail("unknown alternative " + std::to_string(index));
+    if (index >= kSize) Fail("unknown alternative", index);
     if (ok()) ReadAlternative(value, index, std::make_index_sequence<kSize>{});
     if (!ok()) value.template emplace<0>();
   }
@@ -203,6 +206,12 @@ class BinaryReader {
   }
 
  private:
+  struct Failure {
+    std::size_t at = 0;
+    std::string reason{};
+    std::string path{};  // built from the inside outwards as the failed read returns
+  };
+
   std::uint8_t ReadByte() {
     if (next_ == end_) {
       FailShort(1);
@@ -213,7 +222,7 @@ class BinaryReader {
 
   bool ReadFlag() {
     const std::uint8_t byte = ReadByte();
-    if (byte > 1) Fail("flag is " + std::to_string(byte));
+    if (byte > 1) Fail("flag is", byte);
     return byte == 1;
   }
 
@@ -227,7 +236,14 @@ class BinaryReader {
 
   // A length or a count: both are bounded by the bytes that remain, since an element takes a byte
   // or more. 0 after an error.
-  std::size_t ReadSize(const char* what);
+  std::size_t ReadSize(const char* what) {
+    const std::uint64_t size = ReadVarint(std::numeric_limits<std::uint64_t>::max());
+    if (size <= remaining()) return static_cast<std::size_t>(size);
+    FailSize(what, size);
+    return 0;
+  }
+
+  void ReadBytes(std::size_t size, std::string& value);
 
   template <class T>
   static T UnZigZag(std::uint64_t number) {
@@ -277,8 +293,12 @@ class BinaryReader {
 
   // After an error nothing remains, so that every read after it is a default without a branch of
   // its own.
-  [[gnu::cold]] void Fail(std::string reason);
+  [[gnu::cold]] void Fail(std::string_view reason);
+  [[gnu::cold]] void Fail(const char* reason, std::uint64_t number);
   [[gnu::cold]] void FailShort(std::size_t wanted);
+  [[gnu::cold]] void FailLong();
+  [[gnu::cold]] void FailSize(const char* what, std::uint64_t size);
+  [[gnu::cold]] void FailRange(std::uint64_t number, std::uint64_t max);
   [[gnu::cold]] void PrependName(const char* name);
   [[gnu::cold]] void PrependIndex(std::size_t index);
 
@@ -286,9 +306,7 @@ class BinaryReader {
   const char* end_;
   const char* begin_;
   unsigned version_;
-  std::size_t failed_at_ = 0;
-  std::string reason_;  // empty = no error yet
-  std::string path_;    // built from the inside outwards as the failed read returns
+  std::shared_ptr<Failure> failure_;  // null: no error yet
 };
 
 }  // namespace paxos

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <array>
 #include <concepts>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
@@ -15,8 +17,9 @@ namespace paxos {
 // The version of everything this build writes; it stands in each frame and each stored record.
 inline constexpr unsigned kFormatVersion = 1;
 
-// Appends values to a string in the format that archive.h draws. No virtual calls, no state but
-// the string: what a value encodes to depends on nothing but the value and the version.
+// Appends values to a string in the format that archive.h draws. What a value encodes to depends on
+// nothing but the value and the version. Its fields are gathered in a small buffer, so that the
+// string grows once for a short value. It has all of the value when the call returns.
 class BinaryWriter {
  public:
   using is_saving = std::true_type;
@@ -28,17 +31,25 @@ class BinaryWriter {
 
   template <class T>
   BinaryWriter& operator&(const NamedValue<T>& field) {
-    Write(field.value);
+    Put(field.value);
+    if (!is_inside_) Flush();
     return *this;
   }
 
-  template <shape::Boolean T>
+  template <class T>
   void Write(const T& value) {
+    Put(value);
+    Flush();
+  }
+
+ private:
+  template <shape::Boolean T>
+  void Put(const T& value) {
     WriteByte(value ? 1 : 0);
   }
 
   template <shape::Integer T>
-  void Write(const T& value) {
+  void Put(const T& value) {
     if constexpr (std::same_as<T, std::uint8_t>) {
       WriteByte(value);
     } else if constexpr (std::signed_integral<T>) {
@@ -49,92 +60,99 @@ class BinaryWriter {
   }
 
   template <shape::Enumeration T>
-  void Write(const T& value) {
+  void Put(const T& value) {
     using Underlying = std::make_unsigned_t<std::underlying_type_t<T>>;
     WriteVarint(static_cast<Underlying>(value));
   }
 
   template <shape::Id T>
-  void Write(const T& value) {
-    Write(value.value());
+  void Put(const T& value) {
+    Put(value.value());
   }
 
   template <shape::Bytes T>
-  void Write(const T& value) {
+  void Put(const T& value) {
     WriteVarint(value.size());
-    out_->append(value);
+    WriteBytes(value);
   }
 
   template <shape::ByteArray T>
-  void Write(const T& value) {
-    out_->append(reinterpret_cast<const char*>(value.data()), value.size());
+  void Put(const T& value) {
+    WriteBytes({reinterpret_cast<const char*>(value.data()), value.size()});
   }
 
   template <class T>
   requires shape::Sequence<T> || shape::Set<T> || shape::Map<T>
-  void Write(const T& value) {
+  void Put(const T& value) {
     WriteVarint(value.size());
-    const std::size_t begin = out_->size();
-    for (const auto& element : value) Write(element);
+    const std::size_t begin = written();
+    for (const auto& element : value) Put(element);
     // What lets the reader bound a count by the bytes that remain.
-    PAXOS_CHECK("ARCHIVE", out_->size() - begin >= value.size(), value.size());
+    PAXOS_CHECK("ARCHIVE", written() - begin >= value.size(), value.size());
   }
 
   template <shape::Pair T>
-  void Write(const T& value) {
-    Write(value.first);
-    Write(value.second);
+  void Put(const T& value) {
+    Put(value.first);
+    Put(value.second);
   }
 
   template <shape::Optional T>
-  void Write(const T& value) {
+  void Put(const T& value) {
     WriteByte(value.has_value() ? 1 : 0);
-    if (value.has_value()) Write(*value);
+    if (value.has_value()) Put(*value);
   }
 
   template <shape::Variant T>
-  void Write(const T& value) {
+  void Put(const T& value) {
     PAXOS_CHECK("ARCHIVE", !value.valueless_by_exception());
     WriteVarint(value.index());
-    std::visit([&](const auto& alternative) { Write(alternative); }, value);
+    std::visit([&](const auto& alternative) { Put(alternative); }, value);
   }
 
   template <shape::Monostate T>
-  void Write(const T& /*value*/) {}
+  void Put(const T& /*value*/) {}
 
   template <shape::Duration T>
-  void Write(const T& value) {
-    Write(value.count());
+  void Put(const T& value) {
+    Put(value.count());
   }
 
   template <shape::TimePoint T>
-  void Write(const T& value) {
-    Write(value.time_since_epoch());
+  void Put(const T& value) {
+    Put(value.time_since_epoch());
   }
 
   template <shape::Pointer T>
-  void Write(const T& value) {
+  void Put(const T& value) {
     PAXOS_CHECK("ARCHIVE", value != nullptr);
-    Write(*value);
+    Put(*value);
   }
 
   // A description takes its value mutable, since it also serves readers; a writer changes nothing.
   template <shape::Described T>
-  void Write(const T& value) {
+  void Put(const T& value) {
+    const bool was_inside = std::exchange(is_inside_, true);
     serialize(*this, const_cast<T&>(value), version_);
+    is_inside_ = was_inside;
   }
 
- private:
-  void WriteByte(std::uint8_t byte) { out_->push_back(static_cast<char>(byte)); }
+  void WriteByte(std::uint8_t byte) {
+    if (gathered_ == kBufferBytes) Flush();
+    buffer_[gathered_++] = static_cast<char>(byte);
+  }
 
   void WriteVarint(std::uint64_t value) {
-    if (value < 0x80) return WriteByte(static_cast<std::uint8_t>(value));
-    char bytes[kVarintBytesMax];
-    std::size_t size = 0;
-    for (; value >= 0x80; value >>= 7) bytes[size++] = static_cast<char>(value | 0x80);
-    bytes[size++] = static_cast<char>(value);
-    out_->append(bytes, size);
+    if (gathered_ > kBufferBytes - kVarintBytesMax) Flush();
+    std::size_t size = gathered_;
+    for (; value >= 0x80; value >>= 7) buffer_[size++] = static_cast<char>(value | 0x80);
+    buffer_[size] = static_cast<char>(value);
+    gathered_ = size + 1;
   }
+
+  void WriteBytes(std::string_view bytes);
+  void Flush();
+  [[nodiscard]] std::size_t written() const { return out_->size() + gathered_; }
 
   // 0, -1, 1, -2, ... become 0, 1, 2, 3, ...: numbers near zero stay short.
   template <class T>
@@ -144,9 +162,13 @@ class BinaryWriter {
   }
 
   static constexpr std::size_t kVarintBytesMax = 10;
+  static constexpr std::size_t kBufferBytes = 256;
 
   std::string* out_;
   unsigned version_;
+  bool is_inside_ = false;  // of a description, whose fields need not reach the string one by one
+  std::size_t gathered_ = 0;
+  std::array<char, kBufferBytes> buffer_;
 };
 
 }  // namespace paxos

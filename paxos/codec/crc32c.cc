@@ -82,6 +82,12 @@ __attribute__((target("sse4.2"))) std::uint32_t ByInstruction(std::string_view b
     bytes.remove_prefix(sizeof word);
   }
   auto narrow = static_cast<std::uint32_t>(crc);
+  if (bytes.size() >= sizeof(std::uint32_t)) {
+    std::uint32_t word = 0;
+    std::memcpy(&word, bytes.data(), sizeof word);
+    narrow = _mm_crc32_u32(narrow, word);
+    bytes.remove_prefix(sizeof word);
+  }
   for (const char byte : bytes) narrow = _mm_crc32_u8(narrow, static_cast<std::uint8_t>(byte));
   return ~narrow;
 }
@@ -100,8 +106,7 @@ std::uint32_t ByInstruction(std::string_view bytes, std::uint32_t seed) {
 
 std::uint32_t Crc32c(std::string_view bytes, std::uint32_t seed) {
   using namespace crc32c_internal;
-  static const auto compute = HasInstruction() ? ByInstruction : ByTable;
-  return compute(bytes, seed);
+  return HasInstruction() ? ByInstruction(bytes, seed) : ByTable(bytes, seed);
 }
 
 }  // namespace paxos

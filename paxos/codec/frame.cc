@@ -1,6 +1,7 @@
 #include "paxos/codec/frame.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
 
 #include "paxos/check.h"
@@ -17,12 +18,12 @@ constexpr std::size_t kGroupAt = 8;
 constexpr std::size_t kLengthAt = 12;
 constexpr std::size_t kCrcAt = 16;
 
-void AppendU32(std::uint32_t number, std::string* out) {
-  for (int shift = 0; shift < 32; shift += 8) out->push_back(static_cast<char>(number >> shift));
-}
-
+// Written out, so that the compiler makes one instruction of each.
 void StoreU32(std::uint32_t number, char* at) {
-  for (int shift = 0; shift < 32; shift += 8) *at++ = static_cast<char>(number >> shift);
+  at[0] = static_cast<char>(number);
+  at[1] = static_cast<char>(number >> 8);
+  at[2] = static_cast<char>(number >> 16);
+  at[3] = static_cast<char>(number >> 24);
 }
 
 std::uint8_t ByteAt(std::string_view bytes, std::size_t at) {
@@ -34,9 +35,8 @@ FrameType TypeOf(std::string_view header) {
 }
 
 std::uint32_t LoadU32(std::string_view bytes, std::size_t at) {
-  std::uint32_t number = 0;
-  for (std::size_t i = 4; i > 0; --i) number = (number << 8) | ByteAt(bytes, at + i - 1);
-  return number;
+  const auto byte = [&](std::size_t nth) { return std::uint32_t{ByteAt(bytes, at + nth)}; };
+  return byte(0) | byte(1) << 8 | byte(2) << 16 | byte(3) << 24;
 }
 
 // `frame` is a header and its payload, whole.
@@ -69,13 +69,18 @@ Status CheckPreamble(std::string_view buffer) {
   return Status::Ok();
 }
 
-// `header` is all there.
-Status CheckLength(std::string_view header, const FrameLimits& limits) {
-  const std::uint32_t length = LoadU32(header, kLengthAt);
-  const std::uint32_t cap = limits.CapOf(TypeOf(header));
-  if (length <= cap) return Status::Ok();
-  return Damaged("payload of " + std::to_string(length) + " bytes, at most " + std::to_string(cap) +
-                 " are taken");
+// The short way for most of all frames. CheckPreamble and TooLong say what is wrong with the
+// others.
+bool HasGoodHeader(std::string_view buffer, const FrameLimits& limits) {
+  return buffer.size() >= kFrameHeaderBytes && buffer.starts_with(kMagic) &&
+         ByteAt(buffer, kVersionAt) == kFormatVersion && IsKnown(TypeOf(buffer)) &&
+         ByteAt(buffer, kFlagsAt) == 0 && ByteAt(buffer, kFlagsAt + 1) == 0 &&
+         LoadU32(buffer, kLengthAt) <= limits.CapOf(TypeOf(buffer));
+}
+
+Status TooLong(std::string_view header, const FrameLimits& limits) {
+  return Damaged("payload of " + std::to_string(LoadU32(header, kLengthAt)) + " bytes, at most " +
+                 std::to_string(limits.CapOf(TypeOf(header))) + " are taken");
 }
 
 }  // namespace
@@ -84,12 +89,12 @@ namespace frame_internal {
 
 std::size_t BeginFrame(FrameType type, std::uint32_t group, std::string* out) {
   const std::size_t begin = out->size();
-  out->append(kMagic);
-  out->push_back(static_cast<char>(kFormatVersion));
-  out->push_back(static_cast<char>(type));
-  out->append(kGroupAt - kFlagsAt, '\0');
-  AppendU32(group, out);
-  out->append(kFrameHeaderBytes - kLengthAt, '\0');
+  std::array<char, kFrameHeaderBytes> header{};
+  kMagic.copy(header.data(), kMagic.size());
+  header[kVersionAt] = static_cast<char>(kFormatVersion);
+  header[kTypeAt] = static_cast<char>(type);
+  StoreU32(group, &header[kGroupAt]);
+  out->append(header.data(), header.size());
   return begin;
 }
 
@@ -105,9 +110,11 @@ void EndFrame(std::size_t begin, std::string* out) {
 Result<std::optional<Frame>> FrameReader::Next(std::string_view buffer,
                                                std::size_t* consumed) const {
   *consumed = 0;
-  if (Status preamble = CheckPreamble(buffer); !preamble.ok()) return preamble;
-  if (buffer.size() < kFrameHeaderBytes) return std::optional<Frame>();
-  if (Status length = CheckLength(buffer, limits_); !length.ok()) return length;
+  if (!HasGoodHeader(buffer, limits_)) {
+    if (Status preamble = CheckPreamble(buffer); !preamble.ok()) return preamble;
+    if (buffer.size() < kFrameHeaderBytes) return std::optional<Frame>();
+    return TooLong(buffer, limits_);
+  }
   const std::size_t size = kFrameHeaderBytes + LoadU32(buffer, kLengthAt);
   if (buffer.size() < size) return std::optional<Frame>();
   const std::string_view frame = buffer.substr(0, size);
