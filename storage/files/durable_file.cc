@@ -64,8 +64,16 @@ leveldb::Status DurableFile::Close() {
 
 void DurableFile::WriteOut() {
   if (buffer_.empty()) return;
-  Write(end_, buffer_);
+  const bool has_zeros = end_ + buffer_.size() <= zeroed_ / File::kBlockBytes * File::kBlockBytes;
+  if (!has_zeros) {
+    Write(end_, buffer_);
+  } else if (!all_.failed()) {
+    static_cast<void>(all_.Watch(file_->WriteIntoZeros(end_, buffer_, last_block_)));
+  }
   end_ += buffer_.size();
+  const std::size_t in_last_block = end_ % File::kBlockBytes;
+  if (buffer_.size() >= in_last_block) last_block_.clear();
+  last_block_.append(buffer_, buffer_.size() - (in_last_block - last_block_.size()));
   buffer_.clear();
   if (zeroed_step_ > 0 && end_ > zeroed_) {
     const std::uint64_t next = (end_ / zeroed_step_ + 1) * zeroed_step_;

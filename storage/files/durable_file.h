@@ -65,6 +65,7 @@ class DurableFile final : public leveldb::WritableFile {
   std::uint64_t zeroed_step_;
   DurableFiles& all_;
   std::string buffer_;
+  std::string last_block_;    // what is written out of the block that `end_` lies in
   std::uint64_t end_ = 0;     // of what is written out; the buffer comes next
   std::uint64_t zeroed_ = 0;  // the file's size, if it is filled with zeros
 };

@@ -8,8 +8,10 @@
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <optional>
 #include <system_error>
 
+#include "storage/files/direct_writer.h"
 #include "storage/files/error_code_of.h"
 
 namespace paxos::storage {
@@ -51,12 +53,21 @@ class PosixFile final : public File {
     return Status::Ok();
   }
 
+  Status WriteIntoZeros(std::uint64_t offset, std::string_view bytes,
+                        std::string_view before) override {
+    if (!direct_) direct_.emplace(path_);
+    const Result<bool> is_written = direct_->Write(offset, bytes, before);
+    if (!is_written) return is_written.error();
+    return *is_written ? Status::Ok() : WriteAt(offset, bytes);
+  }
+
   // Not tried again on EINTR or anything else: after a failed sync nobody knows what is on disk.
   Status Sync() override { return StatusOf(::fdatasync(fd_.get()), "sync", path_); }
 
  private:
   Descriptor fd_;
   std::string path_;
+  std::optional<DirectWriter> direct_;
 };
 
 class PosixFileSystem final : public FileSystem {

@@ -7,6 +7,7 @@
 // "write /var/lib/node/db/000005.log: No space left on device"; error_code_of.h has their codes.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -26,6 +27,15 @@ class File {
   virtual Status WriteAt(std::uint64_t offset, std::string_view bytes) = 0;
   // The bytes, and the size if it changed.
   virtual Status Sync() = 0;
+
+  // WriteAt for a caller who knows the whole blocks that `bytes` go into, which can be faster.
+  // `before` is what the file has from the beginning of the first block up to `offset`. Behind
+  // `bytes` it has zeros, up to the end of the last block.
+  static constexpr std::size_t kBlockBytes = 4096;
+  virtual Status WriteIntoZeros(std::uint64_t offset, std::string_view bytes,
+                                std::string_view /*before*/) {
+    return WriteAt(offset, bytes);
+  }
 };
 
 // Called from several threads; a File from one.

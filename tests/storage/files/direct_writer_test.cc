@@ -1,0 +1,49 @@
+#include "storage/files/direct_writer.h"
+
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <string>
+#include <utility>
+
+#include "paxos/random.h"
+#include "storage/files/durable_file.h"
+
+namespace paxos::storage::files_direct_writer_test {
+namespace {
+
+// Not in memory, where few systems take direct writes.
+class DirectWriterTest : public testing::Test {
+ protected:
+  ~DirectWriterTest() override { ::unlink(path_.c_str()); }
+
+  const std::string path_ = testing::TempDir() + "quorate-direct-" + std::to_string(::getpid());
+};
+
+// Short writes go past the cache. Long ones, the zeros and the reads go through it.
+TEST_F(DirectWriterTest, ALogHasEveryByteThatWasAppendedAndZerosBehind) {
+  DurableFiles all;
+  DurableFile log(*FileSystem::Posix().Create(path_), {.zeroed_step = 256 * 1024}, all);
+  Random random(1);
+  std::string appended;
+  for (int nth = 0; nth < 150; ++nth) {
+    const std::size_t to_next_block = File::kBlockBytes - appended.size() % File::kBlockBytes;
+    const std::size_t size =
+        nth % 9 == 0 ? to_next_block : 1 + random.Next() % (nth % 10 == 0 ? 100'000 : 3000);
+    const std::string record(size, static_cast<char>('a' + nth % 26));
+    ASSERT_TRUE(log.Append(record).ok() && log.Sync().ok());
+    appended += record;
+    if (nth % 7 != 0 && nth != 149) continue;
+    const std::string stored = *ReadFile(path_);
+    ASSERT_TRUE(stored.starts_with(appended)) << nth;
+    ASSERT_EQ(stored.find_first_not_of('\0', appended.size()), std::string::npos) << nth;
+  }
+}
+
+TEST_F(DirectWriterTest, LeavesTheWriteToItsCallerIfItCannotOpenTheFile) {
+  DirectWriter writer(path_);
+  EXPECT_FALSE(*writer.Write(0, "bytes", ""));
+}
+
+}  // namespace
+}  // namespace paxos::storage::files_direct_writer_test
