@@ -98,7 +98,8 @@ void Poller::Dispatch() {
     for (std::size_t i = 0; i < calls; ++i) CallNext();
     if (calls == left) CallPreferred();
     left -= calls;
-    if (HasMore() || Now() - begin > kLookingMax) break;
+    const bool is_calm = calls == 1;  // a second look would hardly ever find more
+    if (is_calm || HasMore() || Now() - begin > kLookingMax) break;
     Collect(Wait::kNot);
   }
   called_.reset();

@@ -58,7 +58,8 @@ class Poller {
   void Collect(Wait wait);
   // Calls each of them once. Then it looks again until nobody is ready, since a few turns with much
   // in each cost less than many: they share disk batches and messages to peers. It looks for a
-  // millisecond at most, and not while somebody wants to be called in the next turn.
+  // millisecond at most, not after it has found just one, and not while somebody wants to be called
+  // in the next turn.
   void Dispatch();
 
   // Somebody is to be called already: the next turn begins at once.

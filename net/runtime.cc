@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <deque>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -14,6 +15,7 @@
 #include <utility>
 
 #include "net/asio_guest.h"
+#include "net/deputy.h"
 #include "net/inbox.h"
 #include "net/poller.h"
 #include "net/signals.h"
@@ -54,6 +56,8 @@ struct Runtime::State {
 
   // Functions may own connections, which cancel timers, forget sockets and post when they go.
   ~State() {
+    deputy.reset();
+    errands.clear();
     while (!timers.empty()) timers.extract(timers.begin());
     to_flush.clear();
     signals.reset();
@@ -62,6 +66,7 @@ struct Runtime::State {
     ::close(boot_timer);
   }
 
+  void RunErrands();
   void RunTurn();
   void Sleep();
   void EndTurn();
@@ -96,9 +101,27 @@ struct Runtime::State {
   std::once_flag guest_made;
   std::unique_ptr<AsioGuest> made_guest;
   std::atomic<AsioGuest*> guest = nullptr;  // null until somebody brings Asio objects
+  std::deque<std::function<void()>> errands;
+  std::optional<Deputy> deputy;  // from the first errand on
 };
 
 // ---- turns ----------------------------------------------------------------------------------
+
+void Runtime::State::RunErrands() {
+  while (!errands.empty()) {
+    if (!deputy) {
+      const auto run_turn = [this] {
+        RunTurn();
+        return !stopped;
+      };
+      deputy.emplace(Deputy::Loop{run_turn, [this] { inbox.Post([] {}); }},
+                     options.errand_patience);
+    }
+    const std::function<void()> errand = std::move(errands.front());
+    errands.pop_front();
+    deputy->StandInDuring(errand);
+  }
+}
 
 // Timers wait for nobody: they are looked at in each turn, however much the sockets have.
 void Runtime::State::RunTurn() {
@@ -218,7 +241,10 @@ Runtime::~Runtime() = default;
 // What was queued outside of any turn leaves first.
 void Runtime::Run() {
   state_->EndTurn();
-  while (!state_->stopped) state_->RunTurn();
+  while (!state_->stopped) {
+    state_->RunErrands();
+    if (!state_->stopped) state_->RunTurn();
+  }
   state_->stopped = false;
 }
 
@@ -229,7 +255,8 @@ bool Runtime::RunUntil(const std::function<bool()>& done, Duration at_most) {
   state_->EndTurn();
   bool is_done = done();
   while (!is_done && !is_late && !state_->stopped) {
-    state_->RunTurn();
+    state_->RunErrands();
+    if (!is_late && !state_->stopped) state_->RunTurn();
     is_done = done();
   }
   state_->stopped = false;
@@ -242,6 +269,10 @@ void Runtime::Stop() {
 }
 
 void Runtime::Post(std::function<void()> function) { state_->inbox.Post(std::move(function)); }
+
+void Runtime::RunErrand(std::function<void()> errand) {
+  state_->errands.push_back(std::move(errand));
+}
 
 void Runtime::AddTurnHandler(TurnHandler& handler) { state_->handlers.push_back(&handler); }
 void Runtime::RemoveTurnHandler(TurnHandler& handler) { std::erase(state_->handlers, &handler); }

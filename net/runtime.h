@@ -7,8 +7,8 @@
 //
 //   wait -> sockets, timers, posted functions -> TurnHandler::OnTurn ... -> Flushable::Flush ...
 //
-// Everything happens on the thread that runs the loop, and nothing here may be called from another
-// one, but Post and Stop. Callbacks must not run the loop themselves.
+// Everything happens on the thread that runs the loop (but see RunErrand), and nothing here may be
+// called from another one, but Post and Stop. Callbacks must not run the loop themselves.
 #pragma once
 
 #include <cstddef>
@@ -61,6 +61,10 @@ struct RuntimeOptions {
 
   // One buffer that all connections read into: how much one turn takes off a socket.
   std::size_t read_bytes_max = 256 * 1024;
+
+  // An errand holds the loop up for at most twice this time. While there are errands, a thread
+  // wakes so often.
+  Duration errand_patience = std::chrono::milliseconds{10};
 };
 
 class Runtime {
@@ -82,6 +86,14 @@ class Runtime {
   // From any thread: runs `function` on the loop, in order of posting. One wake-up of the loop if
   // it sleeps, no system call otherwise. Threads that post must end before the runtime does.
   void Post(std::function<void()> function);
+
+  // Has the loop's own thread run `errand` before the next turn, when this turn's bytes have left.
+  // It is for work that blocks for a very short time, as LevelDbStorage::LendThread has it. The
+  // errand may touch only what another thread may. If it takes longer than `errand_patience`, a
+  // second thread runs the turns until it is over (deputy.h). So a program that calls this must not
+  // care which thread calls it back. Errands that wait when the loop stops are kept for its next
+  // run.
+  void RunErrand(std::function<void()> errand);
 
   // `handler` must outlive the runtime or be removed; not from inside OnTurn.
   void AddTurnHandler(TurnHandler& handler);

@@ -102,6 +102,10 @@ LevelDbStorage::~LevelDbStorage() {
 
 void LevelDbStorage::Start(StorageEvents& events) { announcer_.Listen(events); }
 
+void LevelDbStorage::LendThread(Lend lend) {
+  persister_.Borrow(std::move(lend), options_.quick_commit);
+}
+
 // ---- the owner's thread -------------------------------------------------------------------------
 
 Status LevelDbStorage::Adopt(const Genesis& genesis) {

@@ -49,6 +49,10 @@ class LevelDbStorage final : public Storage {
   // outlive the storage, or at least every function that was posted.
   void Start(StorageEvents& events);
 
+  // Lets the owner's own thread write and sync while the disk is fast, which saves two switches of
+  // threads for each batch. The storage must not be destroyed while a lent function runs.
+  void LendThread(Lend lend);
+
   Status Adopt(const Genesis& genesis) override;
   Result<DurableState> Recover() override;
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last,
@@ -82,7 +86,7 @@ class LevelDbStorage final : public Storage {
   Status MarkFor(const SnapshotInfo& snapshot);
   Status RewriteIdentity(std::uint32_t format, Duration read_lease);  // with format_mutex_ held
 
-  // The persister's thread.
+  // The persister's thread, or the lent one.
   Status Commit(const std::vector<NumberedBatch>& group);
   Status WriteGroup(const std::vector<NumberedBatch>& group, std::uint64_t bytes);
   Status Tidy();

@@ -9,4 +9,9 @@ namespace paxos::storage {
 // any thread, and never runs the function before it returns.
 using Post = std::function<void(std::function<void()>)>;
 
+// Runs a function on the owner's thread soon, when that has nothing better to do; the function then
+// blocks for as long as a sync takes. It is called on the owner's thread, and never runs the
+// function before it returns. net::Runtime::RunErrand is one.
+using Lend = std::function<void(std::function<void()>)>;
+
 }  // namespace paxos::storage

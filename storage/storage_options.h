@@ -32,6 +32,10 @@ struct StorageOptions {
   // Is told of each chosen slot that OpenStorage checks, and is not used afterwards. Null: nobody
   // wants to know. It is a pointer so that options can be constexpr.
   const CheckProgress* check_progress = nullptr;
+
+  // A lent thread (LevelDbStorage::LendThread) is used only if the last write and sync took less
+  // than this. Its other work, such as reads, waits for so long.
+  std::chrono::microseconds quick_commit{2000};
 };
 
 }  // namespace paxos::storage

@@ -227,6 +227,8 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
       [&runtime](std::function<void()> function) { runtime.Post(std::move(function)); });
   if (!disk.has_value())
     return CannotStart(ExitCodeOf(disk.error()), WithAdvice(disk.error(), plan.patient()));
+  (*disk)->LendThread(
+      [&runtime](std::function<void()> errand) { runtime.RunErrand(std::move(errand)); });
   spdlog::info("restoring the state");
   Lockd lockd(runtime, plan, protection, flags, **disk);
   if (Status recovered = lockd.Recover(); !recovered.ok())

@@ -16,48 +16,84 @@ Persister::~Persister() {
   thread_.join();
 }
 
+void Persister::Borrow(Lend lend, std::chrono::microseconds quick) {
+  lend_ = std::move(lend);
+  quick_ = quick;
+}
+
 void Persister::Add(NumberedBatch batch) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (is_closed_) return;
-    waiting_.push_back(std::move(batch));
-    if (!is_asleep_) return;
-    is_asleep_ = false;
-  }
+  std::unique_lock lock(mutex_);
+  if (is_closed_) return;
+  waiting_.push_back(std::move(batch));
+  if (!is_asleep_ || is_borrowing_) return;
+  is_borrowing_ = lend_ && last_commit_took_ < quick_;
+  is_asleep_ = is_borrowing_;
+  const bool borrows = is_borrowing_;
+  lock.unlock();
+  if (!borrows) return more_.notify_one();
+  lend_([weak = std::weak_ptr(self_)] {
+    if (const auto self = weak.lock()) (*self)->WorkOnLentThread();
+  });
+}
+
+// ---- the two threads that work ------------------------------------------------------------------
+
+// The persister's thread gets what has come meanwhile, and must know when to tidy up.
+void Persister::WorkOnLentThread() {
+  std::unique_lock lock(mutex_);
+  WorkOnWaiting(lock);
+  is_borrowing_ = false;
+  const bool tidies_in_time = is_tidy_ || wakes_at_ != Clock::time_point::max();
+  if (waiting_.empty() && tidies_in_time && !is_closed_) return;
+  is_asleep_ = false;
   more_.notify_one();
 }
 
 void Persister::Run() {
-  std::vector<NumberedBatch> group;
-  Status status;
-  while (status.ok() && TakeGroup(&group)) {
-    status = WorkOn(group);
-    group.clear();
+  std::unique_lock lock(mutex_);
+  while (!is_closed_ && !(is_stopping_ && waiting_.empty())) {
+    WaitForWork(lock);
+    if (!is_closed_) WorkOnWaiting(lock);
   }
-  if (status.ok()) status = Tidy();
-  if (status.ok()) return;
-  Close();
-  work_.fail(std::move(status));
+  if (is_closed_) return;
+  lock.unlock();
+  Status tidied = Tidy();
+  lock.lock();
+  if (!tidied.ok()) Close(lock, std::move(tidied));
 }
 
-// Waits for batches or until it is time to tidy up (an empty group). False at the end.
-bool Persister::TakeGroup(std::vector<NumberedBatch>* group) {
-  std::unique_lock lock(mutex_);
-  const auto is_due = [this] { return !waiting_.empty() || is_stopping_; };
-  is_asleep_ = true;
-  if (is_tidy_) {
-    more_.wait(lock, is_due);
-  } else {
-    more_.wait_until(lock, *tidied_at_ + tidy_interval_, is_due);
+// For batches, for the time to tidy up, or for the end. What is left to the lent thread is no work:
+// that thread wakes this one if there is more to do after it.
+void Persister::WaitForWork(std::unique_lock<std::mutex>& lock) {
+  while (!is_stopping_ && !is_closed_) {
+    wakes_at_ = Clock::time_point::max();
+    if (!is_borrowing_) {
+      if (!is_tidy_) wakes_at_ = *tidied_at_ + tidy_interval_;
+      if (!waiting_.empty() || Clock::now() >= wakes_at_) break;
+    }
+    is_asleep_ = true;
+    if (wakes_at_ == Clock::time_point::max())
+      more_.wait(lock);
+    else
+      more_.wait_until(lock, wakes_at_);
   }
   is_asleep_ = false;
-  group->swap(waiting_);
-  return !group->empty() || !is_stopping_;
+}
+
+void Persister::WorkOnWaiting(std::unique_lock<std::mutex>& lock) {
+  group_.swap(waiting_);
+  lock.unlock();
+  Status status = WorkOn(group_);
+  group_.clear();
+  lock.lock();
+  if (!status.ok()) Close(lock, std::move(status));
 }
 
 Status Persister::WorkOn(const std::vector<NumberedBatch>& group) {
   if (!group.empty()) {
+    const Clock::time_point begin = Clock::now();
     if (Status status = work_.commit(group); !status.ok()) return status;
+    last_commit_took_ = Clock::now() - begin;
     is_tidy_ = false;
   }
   const bool is_due = !tidied_at_ || Clock::now() >= *tidied_at_ + tidy_interval_;
@@ -72,10 +108,12 @@ Status Persister::Tidy() {
   return status;
 }
 
-void Persister::Close() {
-  const std::lock_guard lock(mutex_);
+void Persister::Close(std::unique_lock<std::mutex>& lock, Status why) {
   is_closed_ = true;
   waiting_.clear();
+  lock.unlock();
+  work_.fail(std::move(why));
+  lock.lock();
 }
 
 }  // namespace paxos::storage

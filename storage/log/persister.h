@@ -3,6 +3,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -10,6 +11,7 @@
 
 #include "paxos/result.h"
 #include "storage/log/leveldb_log.h"
+#include "storage/post.h"
 
 namespace paxos::storage {
 
@@ -17,10 +19,13 @@ namespace paxos::storage {
 // gathers, and goes as a whole: one sync for as many batches as came in during the one before
 // (group commit). No timer, nothing to tune.
 //
+// To wake the thread, and the owner again, can take half as long as the sync of a fast disk. So an
+// owner may lend its own thread. It is used while commits are quick and the persister is idle.
+//
 // The first failure ends its work (D2): batches that wait, and those still to come, are dropped.
 class Persister {
  public:
-  // Called on the persister's thread alone.
+  // Called by one thread at a time: the persister's, or the one that is lent.
   struct Work {
     std::function<Status(const std::vector<NumberedBatch>& group)> commit{};
     // At most `tidy_interval` after a commit, but not more often; and at the end.
@@ -30,7 +35,7 @@ class Persister {
   };
 
   Persister(Work work, std::chrono::milliseconds tidy_interval);
-  // Commits what waits, tidies up, and waits for the thread.
+  // Commits what waits, tidies up, and waits for the thread. Not while the lent thread works.
   ~Persister();
 
   Persister(const Persister&) = delete;
@@ -39,26 +44,39 @@ class Persister {
   // How much may wait is the caller's bound: a node has windows for what is not durable yet.
   void Add(NumberedBatch batch);
 
+  // From the thread that calls Add. It is borrowed only while commits take less than `quick`.
+  void Borrow(Lend lend, std::chrono::microseconds quick);
+
  private:
   using Clock = std::chrono::steady_clock;
 
+  void WorkOnLentThread();
   void Run();
-  bool TakeGroup(std::vector<NumberedBatch>* group);
+  void WaitForWork(std::unique_lock<std::mutex>& lock);
+  void WorkOnWaiting(std::unique_lock<std::mutex>& lock);
   Status WorkOn(const std::vector<NumberedBatch>& group);
   Status Tidy();
-  void Close();
+  void Close(std::unique_lock<std::mutex>& lock, Status why);
 
   const Work work_;
   const std::chrono::milliseconds tidy_interval_;
+  Lend lend_;
+  Clock::duration quick_{};
+  // Functions that were given to `lend_` hold it weakly: they may run after the persister is gone.
+  const std::shared_ptr<Persister*> self_ = std::make_shared<Persister*>(this);
 
-  std::mutex mutex_;  // guards the five
+  std::mutex mutex_;  // guards this group
   std::condition_variable more_;
   std::vector<NumberedBatch> waiting_;
-  bool is_asleep_ = false;  // only then is waking it worth a system call
+  bool is_asleep_ = false;     // only then is waking it worth a system call
+  bool is_borrowing_ = false;  // the lent thread is to work, or works
   bool is_closed_ = false;
   bool is_stopping_ = false;
+  Clock::time_point wakes_at_ = Clock::time_point::max();
 
-  // The thread's own.
+  // Of the thread that works; others read them under the mutex while none does.
+  std::vector<NumberedBatch> group_;
+  Clock::duration last_commit_took_ = Clock::duration::max();
   std::optional<Clock::time_point> tidied_at_;
   bool is_tidy_ = true;
 

@@ -37,7 +37,7 @@ namespace {
 
 constexpr FrameType kType = FrameType::kClientRequest;
 
-TEST(SystemCallsTest, AMessageCostsTwoWaitsAndNoRegistration) {
+TEST(SystemCallsTest, AMessageCostsOneWaitAndNoRegistration) {
   Runtime runtime;
   Ends ends(runtime, ConnectedTcpSockets());
   ends.at_b.when_frame = [](Connection& b, const Frame&) { b.Send(kType, 0, Bytes("pong")); };
@@ -48,7 +48,7 @@ TEST(SystemCallsTest, AMessageCostsTwoWaitsAndNoRegistration) {
   const int waits = g_waits;
   ASSERT_TRUE(runtime.RunUntil([&] { return ends.at_a.frames.size() == 110; }, kLong));
   EXPECT_EQ(g_registrations, registrations);
-  EXPECT_LE(g_waits - waits, 400);
+  EXPECT_LE(g_waits - waits, 200);
 }
 
 TEST(SystemCallsTest, AReaderThatFindsMoreAtOnceDoesNotSleep) {
