@@ -72,6 +72,11 @@ function(quorate_library folder)
     FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR} FILES ${headers}
     FILE_SET lone_headers TYPE HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR} FILES ${lone_headers})
   target_link_libraries(quorate_${folder} PUBLIC ${arg_LINK})
+  if(folder MATCHES "^(paxos|lockservice)$")
+    # A piece is large. By default g++ stops inlining in it before it comes to the moves of strings.
+    target_compile_options(quorate_${folder} PRIVATE
+      $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:--param=inline-unit-growth=200>)
+  endif()
   quorate_forward_moved_headers(${folder})
   quorate_in_pieces(quorate_${folder})
   if(NOT QUORATE_INSTALL)

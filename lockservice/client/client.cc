@@ -240,15 +240,16 @@ void Client::OnResume(Instant now) {
 Instant Client::next_wakeup() const { return calls_.next_wakeup(); }
 
 ClientOutput Client::TakeOutput() {
-  paxos::SessionClientOutput wanted = calls_.TakeOutput();
   ClientOutput output;
+  output.done.swap(done_);
+  if (!calls_.has_output()) return output;
+  paxos::SessionClientOutput wanted = calls_.TakeOutput();
   output.disconnect = wanted.disconnect;
   output.connect = std::move(wanted.connect);
   output.send.reserve(wanted.send.size());
   for (paxos::SessionRequest& request : wanted.send)
     output.send.push_back(Request{request.id, std::visit(InOwnWords{}, request.body)});
   output.states = std::move(wanted.states);
-  output.done = std::exchange(done_, {});
   return output;
 }
 

@@ -82,6 +82,24 @@ bool IsUnderstood(const Operation& operation, const paxos::Levels& levels) {
          ValidateOperation(operation).ok();  // [U1]
 }
 
+template <class Plain>
+std::optional<OperationReply> ExecutePlain(const Execute& execute, std::string_view payload) {
+  paxos::Result<Plain> operation = paxos::Decode<Plain>(payload.substr(1));
+  if (!operation) return LockError::kBadOperation;
+  return execute(*operation);
+}
+
+// The three operations of the first level are most of all. They are read without the variant, which
+// would cost as much as executing them.
+std::optional<OperationReply> ReadAndExecute(const Execute& execute, std::string_view payload) {
+  if (paxos::BeginsAs<Acquire, Operation>(payload)) return ExecutePlain<Acquire>(execute, payload);
+  if (paxos::BeginsAs<Release, Operation>(payload)) return ExecutePlain<Release>(execute, payload);
+  if (paxos::BeginsAs<Touch, Operation>(payload)) return ExecutePlain<Touch>(execute, payload);
+  paxos::Result<Operation> operation = paxos::Decode<Operation>(payload);
+  if (!operation || !IsUnderstood(*operation, execute.call.levels)) return LockError::kBadOperation;
+  return std::visit(execute, *operation);
+}
+
 const char* LoadParts(LockTableParts& table, std::uint32_t layout, paxos::BinaryReader& reader) {
   reader.Read(table.now.index);
   if (const char* flaw = table.locks.Load(reader)) return flaw;
@@ -117,11 +135,7 @@ void LockTable::BeforeCommand(const paxos::ApplyContext& context) {
 
 paxos::CallOutcome LockTable::Apply(const paxos::CallContext& context, std::string_view payload) {
   BeforeCommand({context.index, context.log_time, context.levels});
-  paxos::Result<Operation> operation = paxos::Decode<Operation>(payload);
-  const std::optional<OperationReply> reply =
-      operation && IsUnderstood(*operation, context.levels)
-          ? std::visit(Execute{*parts_, context}, *operation)
-          : LockError::kBadOperation;
+  const std::optional<OperationReply> reply = ReadAndExecute({*parts_, context}, payload);
   // A call that waits has made no lock freer, and must not be answered late by its own command.
   if (!reply) return {};
   return {paxos::Encode(*reply), Serve()};
@@ -169,6 +183,7 @@ std::vector<LateReply> LockTable::OnTick(const paxos::ApplyContext& context) {
 }
 
 std::vector<LateReply> LockTable::Serve() {
+  if (!parts_->locks.HasMoreToDo() && !parts_->leases.has_late()) return {};
   parts_->leases.EndBroken();
   parts_->locks.Serve();
   return parts_->leases.TakeLate();

@@ -82,7 +82,9 @@ Instant Server::next_wakeup() const {
 std::vector<OutgoingResponse> Server::TakeOutgoing() {
   read_bytes_.clear();
   searched_bytes_ = 0;
-  return std::exchange(responses_, {});
+  std::vector<OutgoingResponse> taken = std::exchange(responses_, {});
+  responses_.reserve(taken.size());
+  return taken;
 }
 
 std::vector<AddressedResponse> Server::TakeResponses() {

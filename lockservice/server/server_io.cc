@@ -186,10 +186,12 @@ Status ServerLoop::OnRequest(ClientPort& from, std::string_view payload) {
   NativeCaller* const caller = from.caller();
   if (auto* login = std::get_if<LoginRequest>(&request->body))
     return caller == nullptr ? Status::Ok() : caller->LogIn(std::move(login->token));
-  // The reads of a turn share one reading of the clocks, which would be 4 % of the cost of each. It
-  // only decides when a read is given up.
-  if (!asked_at_ || !std::holds_alternative<ReadRequest>(request->body))
-    asked_at_ = paxos::net::Now();
+  // The reads and calls of a turn share one reading of the clocks, which would be 4 % of the cost
+  // of each. It only decides when a read is given up: entries get their time at the end of the
+  // turn.
+  const bool may_share = std::holds_alternative<ReadRequest>(request->body) ||
+                         std::holds_alternative<CallRequest>(request->body);
+  if (!asked_at_ || !may_share) asked_at_ = paxos::net::Now();
   const auto role = server_.node().replica().IsLeading() ? NativeCaller::Role::kLeader
                                                          : NativeCaller::Role::kFollower;
   Clearance clearance = caller != nullptr ? caller->Clear(*request, role) : Clearance{};

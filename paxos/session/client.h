@@ -209,6 +209,11 @@ class SessionClient {
   void Advance(Instant now);
   [[nodiscard]] std::vector<EndedCall> TakeEnded();
   [[nodiscard]] SessionClientOutput TakeOutput();
+  // Whether TakeOutput would give anything.
+  [[nodiscard]] bool has_output() const {
+    return output_.disconnect || output_.connect || !output_.send.empty() ||
+           !output_.states.empty();
+  }
   // When Advance wants to be called; earlier calls do no harm.
   [[nodiscard]] Instant next_wakeup() const;
 

@@ -157,6 +157,7 @@ Duration SessionClient::PatienceFor(const ClientCall& call) const {
 // two may be an election's fault.
 void SessionClient::EndHopelessEnsures(Instant now) {
   constexpr std::uint32_t kRenewalsMax = 3;
+  if (ensures_.empty()) return;
   std::vector<CallId> hopeless;
   for (auto& [id, ensure] : ensures_) {
     const bool is_valid = validity_.valid_until() >= now + ensure.min_remaining;

@@ -109,7 +109,7 @@ void BasicCallTable<Call>::Remove(CallId id) {
   if (found == calls_.end()) return;
   Unindex(id, found->second);
   pending_.erase(found->second.seq());
-  waiting_.erase(found->second.seq());
+  if (!waiting_.empty()) waiting_.erase(found->second.seq());
   calls_.erase(found);
 }
 
@@ -212,9 +212,9 @@ void BasicCallTable<Call>::Index(CallId id, const Call& call) {
 
 template <class Call>
 void BasicCallTable<Call>::Unindex(CallId id, const Call& call) {
-  ready_.erase(id);
-  held_.erase(id);
-  alarms_.erase({AlarmOf(call), id});
+  if (call.stage == CallStage::kReady) ready_.erase(id);
+  if (call.stage == CallStage::kHeld) held_.erase(id);
+  if (AlarmOf(call) != kNever) alarms_.erase({AlarmOf(call), id});
 }
 
 template <class Call>

@@ -94,11 +94,10 @@ std::optional<LogTime> SessionKeeper::TickDue(const SessionTable& table) const {
 // Strictly past the earliest deadline, or when the log has stood still for a tenth of the shortest
 // TTL; a Renew on its way will move it. None: there are no sessions.
 std::optional<LogTime> SessionKeeper::TickDueForSessions(const SessionTable& table) const {
-  const std::optional<LogTime> deadline = table.earliest_deadline();
-  if (!deadline.has_value()) return std::nullopt;
-  const LogTime end = *deadline + Duration{1};
-  if (!renewing_.empty()) return end;
-  return std::min<LogTime>(end, table.log_time() + *table.shortest_ttl() / 10);
+  if (table.size() == 0) return std::nullopt;
+  if (!renewing_.empty()) return *table.earliest_deadline() + Duration{1};
+  const LogTime stood_still = table.log_time() + *table.shortest_ttl() / 10;
+  return std::min<LogTime>(table.EarliestDeadlineBefore(stood_still) + Duration{1}, stood_still);
 }
 
 // The ids ascend, and with them those in the reply.

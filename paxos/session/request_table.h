@@ -9,13 +9,13 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <map>
+#include <cstdint>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include "paxos/check.h"
+#include "paxos/hash_index.h"
 #include "paxos/session/requests.h"
 
 namespace paxos {
@@ -24,7 +24,9 @@ namespace paxos {
 template <class Request>
 class BasicRequestTable {
  public:
-  explicit BasicRequestTable(const RequestTableOptions& options) : options_(options) {}
+  // With a `seed` that clients do not know, they cannot choose calls that are slow to find.
+  explicit BasicRequestTable(const RequestTableOptions& options, std::uint64_t seed = 0)
+      : options_(options), by_call_(seed) {}
 
   // An id that no request has or will have.
   PendingId NextId() { return ++last_id_; }
@@ -54,11 +56,23 @@ class BasicRequestTable {
   // forgotten.
   void Drop(ConnectionId connection);
 
-  [[nodiscard]] std::size_t size() const { return requests_.size(); }
+  [[nodiscard]] std::size_t size() const { return by_id_.size(); }
 
  private:
+  // A place in `entries_`.
+  using At = std::uint32_t;
+  static constexpr At kNowhere = ~At{0};
+
+  // The entries of one connection form a list, and so do the free ones, whose id is 0.
+  struct Entry {
+    PendingId id{};
+    Request request{};
+    At previous = kNowhere;
+    At next = kNowhere;
+  };
   struct PerConnection {
-    std::set<PendingId> requests{};
+    At first = kNowhere;
+    std::size_t requests = 0;
     std::size_t waiting = 0;
   };
   // How many of so many may wait.
@@ -67,14 +81,18 @@ class BasicRequestTable {
   }
   [[nodiscard]] bool IsFull(ConnectionId connection) const;
   [[nodiscard]] bool HasRoomToWait(ConnectionId connection) const;
-  void Link(PendingId id, const Request& request);
-  void Unlink(PendingId id, const Request& request);
+  [[nodiscard]] At PlaceOf(PendingId id) const;
+  Request TakeAt(At at);
+  void Link(At at);
+  void Unlink(At at);
 
   RequestTableOptions options_;
   PendingId last_id_{};
-  std::map<PendingId, Request> requests_;
-  std::map<CallKey, PendingId> calls_;
-  std::map<ConnectionId, PerConnection> by_connection_;  // orphans have none
+  std::vector<Entry> entries_;
+  At first_free_ = kNowhere;
+  HashIndex<PendingId, At> by_id_;
+  HashIndex<CallKey, At> by_call_;
+  HashIndex<ConnectionId, PerConnection> by_connection_;  // orphans have none
   std::size_t waiting_ = 0;
 };
 
@@ -84,139 +102,172 @@ using RequestTable = BasicRequestTable<PendingRequest>;
 
 template <class Request>
 std::optional<PendingId> BasicRequestTable<Request>::Add(Request request) {
-  if (requests_.size() >= options_.requests_max || IsFull(request.asker.connection))
-    return std::nullopt;
-  const PendingId id = NextId();
-  if (const CallKey* call = request.call()) {
-    const bool is_new = calls_.emplace(*call, id).second;
-    PAXOS_CHECK("X1", is_new, call->session, call->seq);
+  if (size() >= options_.requests_max || IsFull(request.asker.connection)) return std::nullopt;
+  if (first_free_ == kNowhere) {
+    first_free_ = static_cast<At>(entries_.size());
+    entries_.emplace_back();
   }
-  Link(id, request);
-  requests_.emplace_hint(requests_.end(), id, std::move(request));
-  return id;
+  const At at = std::exchange(first_free_, entries_[first_free_].next);
+  Entry& entry = entries_[at];
+  entry.id = NextId();
+  entry.request = std::move(request);
+  by_id_[entry.id] = at;
+  if (const CallKey* call = entry.request.call()) {
+    const std::size_t before = by_call_.size();
+    by_call_[*call] = at;
+    PAXOS_CHECK("X1", by_call_.size() > before, call->session, call->seq);
+  }
+  Link(at);
+  return entry.id;
 }
 
 template <class Request>
 Request* BasicRequestTable<Request>::Find(PendingId id) {
-  const auto found = requests_.find(id);
-  return found == requests_.end() ? nullptr : &found->second;
+  const At* at = by_id_.Find(id);
+  return at == nullptr ? nullptr : &entries_[*at].request;
 }
 
 template <class Request>
 std::optional<PendingId> BasicRequestTable<Request>::FindCall(const CallKey& key) const {
-  const auto found = calls_.find(key);
-  return found == calls_.end() ? std::nullopt : std::optional(found->second);
+  const At* at = by_call_.Find(key);
+  return at == nullptr ? std::nullopt : std::optional(entries_[*at].id);
 }
 
 template <class Request>
 bool BasicRequestTable<Request>::Park(PendingId id) {
-  Request* request = Find(id);
-  PAXOS_CHECK("REQUESTS", request != nullptr && !request->waiting, id);
-  if (!HasRoomToWait(request->asker.connection)) {
-    Take(id);
+  const At at = PlaceOf(id);
+  Request& request = entries_[at].request;
+  PAXOS_CHECK("REQUESTS", !request.waiting, id);
+  if (!HasRoomToWait(request.asker.connection)) {
+    TakeAt(at);
     return false;
   }
-  Unlink(id, *request);
-  request->waiting = true;
-  Link(id, *request);
+  Unlink(at);
+  request.waiting = true;
+  Link(at);
   return true;
 }
 
 template <class Request>
 bool BasicRequestTable<Request>::Reattach(PendingId id, const Asker& asker) {
-  Request* request = Find(id);
-  PAXOS_CHECK("REQUESTS", request != nullptr, id);
-  if (asker.connection < request->asker.connection) return true;
-  if (request->asker.connection != asker.connection) {
+  const At at = PlaceOf(id);
+  Request& request = entries_[at].request;
+  if (asker.connection < request.asker.connection) return true;
+  if (request.asker.connection != asker.connection) {
     if (IsFull(asker.connection)) return false;
-    if (request->waiting && !HasRoomToWait(asker.connection)) return false;
+    if (request.waiting && !HasRoomToWait(asker.connection)) return false;
   }
-  Unlink(id, *request);
-  request->asker = asker;
-  Link(id, *request);
+  Unlink(at);
+  request.asker = asker;
+  Link(at);
   return true;
 }
 
 template <class Request>
 std::optional<Request> BasicRequestTable<Request>::Take(PendingId id) {
-  const auto found = requests_.find(id);
-  if (found == requests_.end()) return std::nullopt;
-  Request request = std::move(found->second);
-  requests_.erase(found);
-  if (const CallKey* call = request.call()) calls_.erase(*call);
-  Unlink(id, request);
-  return request;
+  const At* at = by_id_.Find(id);
+  if (at == nullptr) return std::nullopt;
+  return TakeAt(*at);
 }
 
 template <class Request>
 std::optional<Request> BasicRequestTable<Request>::TakeCall(const CallKey& key) {
-  const std::optional<PendingId> id = FindCall(key);
-  return id ? Take(*id) : std::nullopt;
+  const At* at = by_call_.Find(key);
+  if (at == nullptr) return std::nullopt;
+  return TakeAt(*at);
 }
 
 template <class Request>
 std::vector<Request> BasicRequestTable<Request>::TakeAll() {
+  std::vector<std::pair<PendingId, At>> pending;
+  for (At at = 0; at < entries_.size(); ++at) {
+    if (entries_[at].id != PendingId{}) pending.emplace_back(entries_[at].id, at);
+  }
+  std::sort(pending.begin(), pending.end());
   std::vector<Request> all;
-  all.reserve(requests_.size());
-  for (auto& [id, request] : requests_) all.push_back(std::move(request));
-  requests_.clear();
-  calls_.clear();
-  by_connection_.clear();
-  waiting_ = 0;
+  all.reserve(pending.size());
+  for (const auto& [id, at] : pending) all.push_back(TakeAt(at));
   return all;
 }
 
 template <class Request>
 void BasicRequestTable<Request>::Drop(ConnectionId connection) {
-  const auto found = by_connection_.find(connection);
-  if (found == by_connection_.end()) return;
-  const std::set<PendingId> ids = found->second.requests;
-  for (PendingId id : ids) {
-    Request& request = requests_.at(id);
+  while (const PerConnection* found = by_connection_.Find(connection)) {
+    const At at = found->first;
+    Request& request = entries_[at].request;
     const bool is_on_its_way = request.call() != nullptr && !request.waiting;
     if (!is_on_its_way) {
-      Take(id);
+      TakeAt(at);
       continue;
     }
-    Unlink(id, request);
+    Unlink(at);
     request.asker = Asker{};
   }
 }
 
 template <class Request>
 bool BasicRequestTable<Request>::IsFull(ConnectionId connection) const {
-  const auto found = by_connection_.find(connection);
-  return found != by_connection_.end() &&
-         found->second.requests.size() >= options_.requests_per_connection_max;
+  const PerConnection* found = by_connection_.Find(connection);
+  return found != nullptr && found->requests >= options_.requests_per_connection_max;
 }
 
 template <class Request>
 bool BasicRequestTable<Request>::HasRoomToWait(ConnectionId connection) const {
   if (waiting_ >= WaitsAmong(options_.requests_max)) return false;
-  const auto found = by_connection_.find(connection);
-  return found == by_connection_.end() ||
-         found->second.waiting < WaitsAmong(options_.requests_per_connection_max);
+  const PerConnection* found = by_connection_.Find(connection);
+  return found == nullptr || found->waiting < WaitsAmong(options_.requests_per_connection_max);
 }
 
 template <class Request>
-void BasicRequestTable<Request>::Link(PendingId id, const Request& request) {
-  PerConnection& connection = by_connection_[request.asker.connection];
-  connection.requests.insert(connection.requests.end(), id);
-  if (!request.waiting) return;
+typename BasicRequestTable<Request>::At BasicRequestTable<Request>::PlaceOf(PendingId id) const {
+  const At* at = by_id_.Find(id);
+  PAXOS_CHECK("REQUESTS", at != nullptr, id);
+  return *at;
+}
+
+// The memory of a burst is given back when the last request has gone.
+template <class Request>
+Request BasicRequestTable<Request>::TakeAt(At at) {
+  constexpr std::size_t kEntriesKept = 4096;
+  Unlink(at);
+  Entry& entry = entries_[at];
+  Request request = std::move(entry.request);
+  if (const CallKey* call = request.call()) by_call_.Erase(*call);
+  by_id_.Erase(std::exchange(entry.id, PendingId{}));
+  entry.next = std::exchange(first_free_, at);
+  if (size() == 0 && entries_.size() > kEntriesKept) {
+    entries_ = std::vector<Entry>();
+    first_free_ = kNowhere;
+  }
+  return request;
+}
+
+template <class Request>
+void BasicRequestTable<Request>::Link(At at) {
+  Entry& entry = entries_[at];
+  if (entry.request.IsOrphan()) return;
+  PerConnection& connection = by_connection_[entry.request.asker.connection];
+  entry.previous = kNowhere;
+  entry.next = std::exchange(connection.first, at);
+  if (entry.next != kNowhere) entries_[entry.next].previous = at;
+  ++connection.requests;
+  if (!entry.request.waiting) return;
   ++connection.waiting;
   ++waiting_;
 }
 
 template <class Request>
-void BasicRequestTable<Request>::Unlink(PendingId id, const Request& request) {
-  if (request.IsOrphan()) return;
-  const auto found = by_connection_.find(request.asker.connection);
-  found->second.requests.erase(id);
-  if (request.waiting) {
-    --found->second.waiting;
+void BasicRequestTable<Request>::Unlink(At at) {
+  const Entry& entry = entries_[at];
+  if (entry.request.IsOrphan()) return;
+  PerConnection& connection = *by_connection_.Find(entry.request.asker.connection);
+  (entry.previous == kNowhere ? connection.first : entries_[entry.previous].next) = entry.next;
+  if (entry.next != kNowhere) entries_[entry.next].previous = entry.previous;
+  if (entry.request.waiting) {
+    --connection.waiting;
     --waiting_;
   }
-  if (found->second.requests.empty()) by_connection_.erase(found);
+  if (--connection.requests == 0) by_connection_.Erase(entry.request.asker.connection);
 }
 
 }  // namespace paxos

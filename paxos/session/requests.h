@@ -7,6 +7,7 @@
 #include <optional>
 #include <variant>
 
+#include "paxos/hash_index.h"
 #include "paxos/session/protocol.h"
 #include "paxos/time.h"
 
@@ -45,6 +46,10 @@ struct CallKey {
   std::uint64_t seq = 0;
   friend auto operator<=>(const CallKey&, const CallKey&) = default;
 };
+
+constexpr std::uint64_t HashOf(std::uint64_t seed, const CallKey& key) {
+  return random_internal::Scramble(HashOf(seed, key.session) + key.seq);
+}
 
 // Answers a read from the state as it is when this is called, which is when it may be read [R1].
 using Look = std::function<void(const Asker&)>;

@@ -60,7 +60,7 @@ SessionServer::SessionServer(const SessionServerOptions& options, SessionStateMa
       observer_(observer),
       sessions_(options.sessions, machine),
       keeper_(options.keeper),
-      requests_(options.requests),
+      requests_(options.requests, options.replica.life),
       age_(options.age_check_interval, options.sessions.drift),
       node_(options.replica, storage, transport, sessions_, *this),
       held_back_max_(options.requests.requests_max) {}

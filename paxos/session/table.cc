@@ -7,10 +7,11 @@
 namespace paxos {
 namespace {
 
-// Snapshots of earlier releases have neither version nor time, and programs may have kept some.
-// They begin with a count, and no count is written as these two bytes.
-constexpr std::string_view kVersionFollows{"\x80\x00", 2};
-constexpr std::uint8_t kSnapshotVersion = 1;
+// The bytes of SessionResult(CallAnswered{payload}).
+std::string EncodeAnswered(const std::string& payload) {
+  constexpr std::uint8_t kIndex = FirstByteOf<CallAnswered, SessionResult>();
+  return Encode(std::pair<std::uint8_t, const std::string&>(kIndex, payload));
+}
 
 Applied Reply(const SessionResult& result) { return Applied{EncodeResult(result), {}}; }
 
@@ -38,6 +39,12 @@ SessionTable::SessionTable(const SessionTableOptions& options, SessionStateMachi
 Applied SessionTable::Apply(const ApplyContext& context, std::string_view command) {
   inner_.BeforeCommand(context);
   log_time_ = context.log_time;
+  if (BeginsAs<SessionCall, SessionCommand>(command)) {  // nearly all: no variant, no allocation
+    BinaryReader reader(command.substr(1));
+    reader.Read(call_);
+    reader.ExpectEnd();
+    return reader.ok() ? On(context, call_) : Reply(SessionError::kBadCommand);
+  }
   const Result<SessionCommand> decoded = Decode<SessionCommand>(command);
   if (!decoded) return Reply(SessionError::kBadCommand);
   return std::visit([&](const auto& alternative) { return On(context, alternative); }, *decoded);
@@ -63,33 +70,33 @@ Applied SessionTable::On(const ApplyContext& context, const OpenSession& open) {
 
 Applied SessionTable::On(const ApplyContext& context, const SessionCall& call) {
   if (inner_.IsRevoked(call.session)) return Reply(SessionError::kExpired);
-  const auto found = sessions_.find(call.session);
-  if (found == sessions_.end()) return Reply(SessionError::kExpired);
-  Session& session = found->second;
+  Session* const found = Find(call.session);
+  if (found == nullptr) return Reply(SessionError::kExpired);
+  Session& session = *found;
   DropAnswered(session, call);
-  if (auto seen = WithoutExecuting(session, call.seq, options_.calls_per_session_max)) {
-    return *std::move(seen);
+  if (auto answer = WithoutExecuting(session, call.seq, options_.calls_per_session_max)) {
+    return *std::move(answer);
   }
   Renew(session, context.log_time);
-  session.calls.emplace(call.seq, std::nullopt);
+  SeenCall& seen = See(session, call.seq);
   CallOutcome outcome = inner_.Apply(
       CallContext{context.index, context.log_time, call.session, call.seq, context.levels},
       call.payload);
   Applied applied;
   if (outcome.reply.has_value()) {
-    applied.reply = EncodeResult(CallAnswered{*std::move(outcome.reply)});
-    Keep(session, call.seq, *applied.reply);
+    applied.reply = EncodeAnswered(*outcome.reply);
+    Keep(session, seen, *applied.reply);
   }
-  AnswerLate(std::move(outcome.late), applied);
+  if (!outcome.late.empty()) AnswerLate(std::move(outcome.late), applied);
   return applied;
 }
 
 Applied SessionTable::On(const ApplyContext& context, const CancelCall& cancel) {
   if (cancel.target >= cancel.seq) return Reply(SessionError::kBadCommand);
   if (inner_.IsRevoked(cancel.session)) return Reply(SessionError::kExpired);
-  const auto found = sessions_.find(cancel.session);
-  if (found == sessions_.end()) return Reply(SessionError::kExpired);
-  Session& session = found->second;
+  Session* const found = Find(cancel.session);
+  if (found == nullptr) return Reply(SessionError::kExpired);
+  Session& session = *found;
   DropAnswered(session, cancel);
   if (auto seen = WithoutExecuting(session, cancel.seq, 2 * options_.calls_per_session_max)) {
     return *std::move(seen);
@@ -99,7 +106,7 @@ Applied SessionTable::On(const ApplyContext& context, const CancelCall& cancel) 
                          context.levels};
   Applied applied;
   applied.reply = EncodeResult(CallCancelled{CancelTarget(call, session, cancel.target, applied)});
-  Keep(session, cancel.seq, *applied.reply);
+  Keep(session, See(session, cancel.seq), *applied.reply);
   return applied;
 }
 
@@ -107,9 +114,9 @@ Applied SessionTable::On(const ApplyContext& context, const RenewSessions& renew
   SessionsRenewed renewed;
   for (const SessionId id : renew.sessions) {
     if (inner_.IsRevoked(id)) continue;
-    const auto session = sessions_.find(id);
-    if (session == sessions_.end()) continue;
-    Renew(session->second, context.log_time);
+    Session* const session = Find(id);
+    if (session == nullptr) continue;
+    Renew(*session, context.log_time);
     renewed.alive.push_back(id);
   }
   return Reply(std::move(renewed));
@@ -127,7 +134,9 @@ Applied SessionTable::On(const ApplyContext& context, const CloseSession& close)
 Applied SessionTable::On(const ApplyContext& context, const Tick& /*tick*/) {
   std::vector<SessionId> due;
   std::size_t weight = 0;
-  for (const auto& [deadline, id] : by_deadline_) {
+  auto at = FirstDueFrom(by_deadline_.begin(), context.log_time);
+  for (; at != by_deadline_.end(); at = FirstDueFrom(std::next(at), context.log_time)) {
+    const auto& [deadline, id] = *at;
     if (deadline >= context.log_time || due.size() == options_.ends_per_tick_max) break;
     if (weight >= options_.weight_per_tick_max) break;
     due.push_back(id);
@@ -141,6 +150,11 @@ Applied SessionTable::On(const ApplyContext& context, const Tick& /*tick*/) {
 }
 
 // ---- one session ----------------------------------------------------------------------------
+
+SessionTable::Session* SessionTable::Find(SessionId id) const {
+  Session* const* const found = by_id_.Find(id);
+  return found == nullptr ? nullptr : *found;
+}
 
 // What a command says was answered stays true for ever, so a delayed duplicate drops no more than
 // its client meant. A call that waits has no reply that the client could have: it stays.
@@ -157,7 +171,7 @@ void SessionTable::DropAnswered(Session& session, const Command& command) {
     } else {
       session.reply_bytes -= reply->size();
       reply_bytes_ -= reply->size();
-      call = session.calls.erase(call);
+      spare_call_ = session.calls.extract(call++);
     }
   }
   session.answered_below = std::max(session.answered_below, command.answered_below);
@@ -184,13 +198,20 @@ bool SessionTable::MayKeepMore(const Session& session) const {
   return session.reply_bytes < options_.reply_bytes_per_session_max;
 }
 
+// A call that was not seen before waits, until its reply is kept.
+SessionTable::SeenCall& SessionTable::See(Session& session, std::uint64_t seq) {
+  if (spare_call_.empty()) return session.calls[seq];
+  spare_call_.key() = seq;
+  spare_call_.mapped().reset();
+  return session.calls.insert(session.calls.end(), std::move(spare_call_))->second;
+}
+
 // A final reply: of a call that waits, or of one that was not seen before.
-void SessionTable::Keep(Session& session, std::uint64_t seq, std::string reply) {
-  SeenCall& call = session.calls[seq];
-  PAXOS_CHECK("X1", !call.has_value(), seq);
+void SessionTable::Keep(Session& session, SeenCall& call, const std::string& reply) {
+  PAXOS_CHECK("X1", !call.has_value(), reply);
   session.reply_bytes += reply.size();
   reply_bytes_ += reply.size();
-  call = std::move(reply);
+  call.emplace(reply);
 }
 
 // The target's final reply. One that was not seen gets its reply before it comes, so that a late
@@ -202,7 +223,7 @@ std::string SessionTable::CancelTarget(const CallContext& context, Session& sess
   if (!is_seen && target < session.answered_below) return EncodeResult(SessionError::kAnswered);
   if (is_seen && call->second.has_value()) return *call->second;
   const std::string cancelled = EncodeResult(SessionError::kCancelled);
-  Keep(session, target, cancelled);
+  Keep(session, session.calls[target], cancelled);
   if (is_seen) {
     applied.session_replies.push_back(SessionReply{context.session, target, cancelled});
     AnswerLate(inner_.OnCancel(context, target), applied);
@@ -210,27 +231,16 @@ std::string SessionTable::CancelTarget(const CallContext& context, Session& sess
   return cancelled;
 }
 
-// The log's time never falls, so among sessions of one TTL the one renewed last is due last: the
-// end is where to look first for its new place.
-void SessionTable::Renew(Session& session, LogTime log_time) {
-  const LogTime deadline = log_time + options_.drift.Lengthen(session.ttl);
-  if (deadline == session.deadline) return;
-  auto entry = by_deadline_.extract(session.indexed);
-  entry.value().first = deadline;
-  session.indexed = by_deadline_.insert(by_deadline_.end(), std::move(entry));
-  session.deadline = deadline;
-}
-
 // ---- many sessions --------------------------------------------------------------------------
 
 void SessionTable::AnswerLate(std::vector<LateReply> late, Applied& applied) {
   for (LateReply& answer : late) {
-    const auto session = sessions_.find(answer.session);
-    PAXOS_CHECK("X1", session != sessions_.end(), answer.session, answer.seq);
-    const auto call = session->second.calls.find(answer.seq);
-    PAXOS_CHECK("X1", call != session->second.calls.end(), answer.session, answer.seq);
-    std::string reply = EncodeResult(CallAnswered{std::move(answer.payload)});
-    Keep(session->second, answer.seq, reply);
+    Session* const session = Find(answer.session);
+    PAXOS_CHECK("X1", session != nullptr, answer.session, answer.seq);
+    const auto call = session->calls.find(answer.seq);
+    PAXOS_CHECK("X1", call != session->calls.end(), answer.session, answer.seq);
+    std::string reply = EncodeAnswered(answer.payload);
+    Keep(*session, call->second, reply);
     applied.session_replies.push_back(SessionReply{answer.session, answer.seq, std::move(reply)});
   }
 }
@@ -246,6 +256,7 @@ void SessionTable::Remove(const std::vector<SessionId>& ended, Applied& applied)
     }
     RemoveFromIndexes(session->second);
     reply_bytes_ -= session->second.reply_bytes;
+    by_id_.Erase(id);
     sessions_.erase(session);
   }
 }
@@ -254,6 +265,8 @@ void SessionTable::AddToIndexes(SessionId id, Session& session) {
   const bool is_new = by_nonce_.emplace(session.nonce, id).second;
   PAXOS_CHECK("X1", is_new, id, session.nonce);
   session.indexed = by_deadline_.emplace_hint(by_deadline_.end(), session.deadline, id);
+  session.indexed_at = session.deadline;
+  by_id_[id] = &session;
   ++ttls_[session.ttl];
 }
 
@@ -262,11 +275,6 @@ void SessionTable::RemoveFromIndexes(const Session& session) {
   by_deadline_.erase(session.indexed);
   const auto ttl = ttls_.find(session.ttl);
   if (--ttl->second == 0) ttls_.erase(ttl);
-}
-
-std::optional<LogTime> SessionTable::earliest_deadline() const {
-  if (by_deadline_.empty()) return std::nullopt;
-  return by_deadline_.begin()->first;
 }
 
 std::optional<std::chrono::milliseconds> SessionTable::shortest_ttl() const {
@@ -280,106 +288,20 @@ std::optional<std::chrono::milliseconds> SessionTable::longest_ttl() const {
 }
 
 std::optional<LogTime> SessionTable::deadline(SessionId session) const {
-  const auto found = sessions_.find(session);
-  if (found == sessions_.end()) return std::nullopt;
-  return found->second.deadline;
+  const Session* const found = Find(session);
+  return found == nullptr ? std::nullopt : std::optional(found->deadline);
 }
 
-bool SessionTable::IsAlive(SessionId session) const { return sessions_.contains(session); }
+bool SessionTable::IsAlive(SessionId session) const { return Find(session) != nullptr; }
 
 std::optional<Nonce> SessionTable::nonce(SessionId session) const {
-  const auto found = sessions_.find(session);
-  if (found == sessions_.end()) return std::nullopt;
-  return found->second.nonce;
+  const Session* const found = Find(session);
+  return found == nullptr ? std::nullopt : std::optional(found->nonce);
 }
 
 bool SessionTable::IsUnseen(SessionId session, std::uint64_t seq) const {
-  const auto found = sessions_.find(session);
-  return found != sessions_.end() && seq >= found->second.answered_below &&
-         !found->second.calls.contains(seq);
-}
-
-// ---- snapshots ------------------------------------------------------------------------------
-
-std::unique_ptr<FrozenState> SessionTable::Freeze() const {
-  return freezer_ ? freezer_(*this) : StateMachine::Freeze();
-}
-
-std::unique_ptr<StateMachine> SessionTable::MakeEmpty() const {
-  std::unique_ptr<SessionStateMachine> inner = inner_.MakeEmpty();
-  if (inner == nullptr) return nullptr;
-  auto table = std::make_unique<SessionTable>(options_, *inner);
-  table->owned_ = std::move(inner);
-  return table;
-}
-
-void SessionTable::Swap(StateMachine& other) {
-  auto& table = dynamic_cast<SessionTable&>(other);
-  std::swap(log_time_, table.log_time_);
-  sessions_.swap(table.sessions_);
-  by_nonce_.swap(table.by_nonce_);
-  by_deadline_.swap(table.by_deadline_);
-  ttls_.swap(table.ttls_);
-  std::swap(reply_bytes_, table.reply_bytes_);
-  inner_.Swap(table.inner_);
-}
-
-std::string SessionTable::Snapshot() const {
-  std::string bytes(kVersionFollows);
-  BinaryWriter writer(&bytes);
-  writer.Write(kSnapshotVersion);
-  writer.Write(log_time_);
-  writer.Write(sessions_);
-  std::string inner = inner_.Snapshot();
-  writer.Write(inner.size());
-  inner.insert(0, bytes);  // mostly in place, where a copy would double the memory
-  return inner;
-}
-
-Status SessionTable::Restore(std::string_view snapshot) {
-  LogTime log_time = log_time_;
-  Sessions sessions;
-  std::uint64_t inner_bytes = 0;  // they are the rest, and too many to copy
-  const bool has_version = snapshot.starts_with(kVersionFollows);
-  BinaryReader reader(snapshot.substr(has_version ? kVersionFollows.size() : 0));
-  if (has_version) {
-    std::uint8_t version = 0;
-    reader.Read(version);
-    if (reader.ok() && version != kSnapshotVersion)
-      return Status(ErrorCode::kForeign, "restore sessions: version " + std::to_string(version));
-    reader.Read(log_time);
-  }
-  reader.Read(sessions);
-  reader.Read(inner_bytes);
-  if (!reader.ok()) return reader.status().Annotate("restore sessions");
-  if (inner_bytes != reader.remaining())
-    return Status(ErrorCode::kDamaged, "restore sessions: the inner state has the wrong length");
-  const std::string_view inner = snapshot.substr(snapshot.size() - inner_bytes);
-  std::set<Nonce> nonces;
-  for (const auto& [id, session] : sessions) {
-    if (nonces.insert(session.nonce).second) continue;
-    return Status(ErrorCode::kDamaged, "restore sessions: two of one nonce");
-  }
-  if (Status restored = inner_.Restore(inner); !restored.ok()) return restored;
-  log_time_ = log_time;
-  sessions_ = std::move(sessions);
-  RebuildIndexes();
-  return Status::Ok();
-}
-
-void SessionTable::RebuildIndexes() {
-  by_nonce_.clear();
-  by_deadline_.clear();
-  ttls_.clear();
-  reply_bytes_ = 0;
-  for (auto& [id, session] : sessions_) {
-    AddToIndexes(id, session);
-    session.reply_bytes = 0;
-    for (const auto& [seq, reply] : session.calls) {
-      if (reply.has_value()) session.reply_bytes += reply->size();
-    }
-    reply_bytes_ += session.reply_bytes;
-  }
+  const Session* const found = Find(session);
+  return found != nullptr && seq >= found->answered_below && !found->calls.contains(seq);
 }
 
 }  // namespace paxos

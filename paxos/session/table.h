@@ -29,7 +29,7 @@
 // end together: first all their waiting calls are answered with kExpired, and then the user's state
 // machine gives away what they held (S07).
 //
-// A command costs O(log n) for n sessions, plus the work for the sessions that it ends.
+// A command costs at most O(log n) for n sessions, plus the work for the sessions that it ends.
 #pragma once
 
 #include <chrono>
@@ -43,6 +43,7 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/hash_index.h"
 #include "paxos/session/command.h"
 #include "paxos/session/state_machine.h"
 #include "paxos/time.h"
@@ -103,6 +104,8 @@ class SessionTable final : public StateMachine {
 
   // For the leader, which proposes a Tick when its log time has passed it.
   [[nodiscard]] std::optional<LogTime> earliest_deadline() const;
+  // The same if it is before `horizon`, and else `horizon`. This costs less.
+  [[nodiscard]] LogTime EarliestDeadlineBefore(LogTime horizon) const;
   [[nodiscard]] std::optional<LogTime> inner_tick_due() const { return inner_.NextTickDue(); }
   // The log's time at the last command, whatever it was.
   [[nodiscard]] LogTime log_time() const { return log_time_; }
@@ -123,6 +126,10 @@ class SessionTable final : public StateMachine {
   // A call that was seen: its final reply (an encoded SessionResult), or none while it waits.
   using SeenCall = std::optional<std::string>;
 
+  using SeenCalls = std::map<std::uint64_t, SeenCall>;
+
+  // A session may stand here with a deadline that it had up to a quarter of its TTL ago, so that a
+  // busy one need not move with each call. Whoever looks at the entry moves it then.
   using ByDeadline = std::set<std::pair<LogTime, SessionId>>;
 
   struct Session {
@@ -131,8 +138,9 @@ class SessionTable final : public StateMachine {
     LogTime deadline{};
     std::uint64_t answered_below = 1;
     std::size_t reply_bytes = 0;  // of `calls`
-    std::map<std::uint64_t, SeenCall> calls{};
-    ByDeadline::iterator indexed{};  // where it stands in by_deadline_
+    SeenCalls calls{};
+    ByDeadline::iterator indexed{};  // where it stands in by_deadline_,
+    LogTime indexed_at{};            // and with which deadline
 
     template <class Archive>
     friend void serialize(Archive& ar, Session& s, unsigned /*version*/) {
@@ -150,17 +158,21 @@ class SessionTable final : public StateMachine {
   Applied On(const ApplyContext& context, const Tick& tick);
 
   // ---- one session
+  [[nodiscard]] Session* Find(SessionId id) const;
   template <class Command>
   void DropAnswered(Session& session, const Command& command);
   [[nodiscard]] bool MayKeepMore(const Session& session) const;
   [[nodiscard]] std::optional<Applied> WithoutExecuting(const Session& session, std::uint64_t seq,
                                                         std::uint64_t window) const;
-  void Keep(Session& session, std::uint64_t seq, std::string reply);
+  SeenCall& See(Session& session, std::uint64_t seq);
+  void Keep(Session& session, SeenCall& call, const std::string& reply);
   std::string CancelTarget(const CallContext& context, Session& session, std::uint64_t target,
                            Applied& applied);
   void Renew(Session& session, LogTime log_time);
 
   // ---- many sessions
+  void MoveToDeadline(Session& session) const;
+  [[nodiscard]] ByDeadline::iterator FirstDueFrom(ByDeadline::iterator at, LogTime horizon) const;
   void AnswerLate(std::vector<LateReply> late, Applied& applied);
   void Remove(const std::vector<SessionId>& ended, Applied& applied);
   void AddToIndexes(SessionId id, Session& session);
@@ -175,9 +187,13 @@ class SessionTable final : public StateMachine {
   Sessions sessions_;
   // ---- derived from sessions_
   std::map<Nonce, SessionId> by_nonce_;
-  ByDeadline by_deadline_;
+  HashIndex<SessionId, Session*> by_id_;
+  mutable ByDeadline by_deadline_;
   std::map<std::chrono::milliseconds, std::size_t> ttls_;  // how many sessions have it
   std::size_t reply_bytes_ = 0;                            // of all sessions
+  // ---- kept from one command to the next, to save allocations
+  SessionCall call_;
+  SeenCalls::node_type spare_call_;
 };
 
 }  // namespace paxos

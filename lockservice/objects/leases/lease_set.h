@@ -35,6 +35,7 @@ class LeaseSet {
   void Expire();
   // The late replies of the locks, those to leases addressed to the calls that wait for them.
   [[nodiscard]] std::vector<paxos::LateReply> TakeLate();
+  [[nodiscard]] bool has_late() const { return !late_.empty(); }
 
   // ---- reads
   [[nodiscard]] LeaseView Answer(const DescribeLease& describe) const;

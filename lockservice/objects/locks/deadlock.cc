@@ -44,9 +44,9 @@ std::vector<CycleLink> LockSet::FindCycle(const LockRequest& start, std::size_t&
 // Spares most waiters the search. It does not look through the holds of a session that has many.
 bool LockSet::MayBeWaitedFor(const LockOwner& owner) const {
   constexpr std::size_t kLookedAtMax = 1024;
-  const auto holds = holds_.find(owner.session);
-  if (holds == holds_.end()) return false;
-  const std::vector<HoldRef>& list = holds->second;
+  const std::vector<HoldRef>* const holds = holds_.Find(owner.session);
+  if (holds == nullptr) return false;
+  const std::vector<HoldRef>& list = *holds;
   return list.size() > kLookedAtMax || std::any_of(list.begin(), list.end(), [&](HoldRef ref) {
            return ref.hold->owner() == owner && !ref.lock->second.queue().empty();
          });

@@ -82,9 +82,9 @@ void LockSet::Unindex(HoldRef ref) {
   if (const std::optional<Timer> timer = TimerOf(ref)) timers_.erase(*timer);
   if (ref.hold->IsDurable()) durable_.erase({ref.hold->holder.token, ref.lock->first});
   if (!ref.hold->HasSession()) return;
-  const auto holds = holds_.find(ref.hold->holder.session);
-  PAXOS_CHECK("S07", holds != holds_.end(), ref.hold->holder.session);
-  std::vector<HoldRef>& list = holds->second;
+  std::vector<HoldRef>* const holds = holds_.Find(ref.hold->holder.session);
+  PAXOS_CHECK("S07", holds != nullptr, ref.hold->holder.session);
+  std::vector<HoldRef>& list = *holds;
   const std::uint32_t nth = ref.hold->nth;
   list.at(nth) = list.back();
   list[nth].Edit().nth = nth;
@@ -119,12 +119,12 @@ void LockSet::Record(HoldRef ref, Change change, std::string_view data) {
 
 // The order of holds_ must not show: it is another one after a restore.
 std::vector<LockSet::HoldRef> LockSet::HoldsByName(paxos::SessionId session) const {
-  const auto holds = holds_.find(session);
-  if (holds == holds_.end()) return {};
+  const std::vector<HoldRef>* const holds = holds_.Find(session);
+  if (holds == nullptr) return {};
   const auto key = [](HoldRef ref) {
     return std::tie(ref.lock->first, ref.hold->holder.token, ref.hold->mode);
   };
-  std::vector<HoldRef> sorted = holds->second;
+  std::vector<HoldRef> sorted = *holds;
   std::sort(sorted.begin(), sorted.end(), [&](HoldRef a, HoldRef b) { return key(a) < key(b); });
   return sorted;
 }
@@ -229,8 +229,8 @@ bool LockSet::TableHasRoomFor(const LockRequest& request) const {
 }
 
 std::size_t LockSet::HoldCountOf(paxos::SessionId session) const {
-  const auto holds = holds_.find(session);
-  return holds == holds_.end() ? 0 : holds->second.size();
+  const std::vector<HoldRef>* const holds = holds_.Find(session);
+  return holds == nullptr ? 0 : holds->size();
 }
 
 std::size_t LockSet::WeightOf(paxos::SessionId session) const {

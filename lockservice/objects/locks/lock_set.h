@@ -23,6 +23,7 @@
 #include "lockservice/objects/event_log.h"
 #include "lockservice/objects/locks/lock_state.h"
 #include "lockservice/objects/query.h"
+#include "paxos/hash_index.h"
 #include "paxos/session/state_machine.h"
 
 namespace lockservice {
@@ -58,6 +59,11 @@ class LockSet {
   // Lets waiters go on. What they are answered stays here until TakeLate.
   void Serve();
   [[nodiscard]] std::vector<paxos::LateReply> TakeLate() { return std::exchange(late_, {}); }
+  // False for most commands: Serve, TakeLate and TakeRevoked would do and give nothing.
+  [[nodiscard]] bool HasMoreToDo() const {
+    return !dirty_.empty() || !put_off_.empty() || !left_by_.empty() || !late_.empty() ||
+           !newly_revoked_.empty();
+  }
   // The sessions that were revoked since the last call, in that order.
   [[nodiscard]] std::vector<paxos::SessionId> TakeRevoked() {
     return std::exchange(newly_revoked_, {});
@@ -205,7 +211,7 @@ class LockSet {
   // ---- derived from those
   // In no order: that would cost every grant a second search by name. An empty list stays until
   // its session ends.
-  std::map<paxos::SessionId, std::vector<HoldRef>> holds_;
+  paxos::HashIndex<paxos::SessionId, std::vector<HoldRef>> holds_;
   std::map<Timer, HoldRef> timers_;
   std::map<std::pair<Token, std::string_view>, HoldRef> durable_;  // by grant and name
   // The waiters that have a durable owner, by that and by their commands.

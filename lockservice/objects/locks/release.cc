@@ -75,7 +75,7 @@ void LockSet::EndSession(paxos::SessionId session, Change how) {
       End(ref, how);
     }
   }
-  holds_.erase(session);
+  holds_.Erase(session);
 }
 
 void LockSet::End(HoldRef ref, Change how) {

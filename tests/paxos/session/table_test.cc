@@ -2,10 +2,14 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
+#include <map>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "paxos/random.h"
 #include "tests/paxos/parking.h"
 
 namespace paxos::session_table_test {
@@ -582,6 +586,50 @@ TEST_F(SessionTableTest, AnEndedSessionsReplyBytesAreFreeAgain) {
     EXPECT_NE(append(SessionCall{session, 2, 1, "count", {}}), "seq too far") << i;
     append(CloseSession{session});
   }
+}
+
+// The index of deadlines lags behind for busy sessions, which nobody may notice.
+TEST_F(SessionTableTest, T1_BusySessionsEndInTheOrderOfTheirLastCalls) {
+  Random random(7);
+  std::map<SessionId, std::uint64_t> seqs;
+  for (int step = 0; step < 5000; ++step) {
+    if (seqs.size() < 20) seqs[Open(milliseconds(1000 + 500 * (random.Next() % 3)))] = 0;
+    log_time_ += milliseconds(random.Next() % (step % 100 == 0 ? 900 : 8));
+    auto& [caller, seq] = *std::next(seqs.begin(), static_cast<int>(random.Next() % seqs.size()));
+    answered_below_ = ++seq;
+    Call(caller, seq);
+    std::set<std::pair<LogTime, SessionId>> deadlines;
+    for (const auto& [id, last] : seqs) deadlines.emplace(*table_.deadline(id), id);
+    if (step % 7 == 0) {
+      ASSERT_EQ(table_.earliest_deadline(), deadlines.begin()->first) << step;
+    }
+    const LogTime horizon = log_time_ + 100ms;
+    if (step % 3 == 0) {
+      ASSERT_EQ(table_.EarliestDeadlineBefore(horizon),
+                std::min(horizon, deadlines.begin()->first));
+    }
+    if (step % 5 != 0) continue;
+    SessionsEnded due;
+    for (const auto& [deadline, id] : deadlines) {
+      if (deadline < log_time_) due.ended.push_back(id);
+    }
+    ASSERT_EQ(Ask(Tick{}), ToText(due)) << step;
+    for (const SessionId id : due.ended) seqs.erase(id);
+  }
+  EXPECT_GT(nonce_, 100U) << "sessions have ended, and others were opened";
+}
+
+TEST_F(SessionTableTest, ACallKeepsNothingOfTheOneBefore) {
+  const SessionId session = Open();
+  std::string cut_off = EncodeCommand(SessionCall{session, 1, 1, "count", {}});
+  cut_off.pop_back();
+  const Applied refused = table_.Apply({++index_, log_time_}, cut_off);
+  EXPECT_EQ(Decoded(*refused.reply), SessionResult(SessionError::kBadCommand));
+  EXPECT_TRUE(table_.IsUnseen(session, 1));
+  const std::string first = Call(session, 1);
+  answered_below_ = 2;
+  EXPECT_NE(Call(session, 2), first);
+  EXPECT_EQ(Call(session, 1), "answered");
 }
 
 }  // namespace
