@@ -1,7 +1,8 @@
 // Rule U1: a cluster is upgraded node by node, so old and new programs work on one log for a while.
 // A *level* says what a program understands, and the log has one in force: programs say, store and
 // reply nothing newer than that. When the programs of all members understand more, the leader
-// proposes an entry that raises the log to it.
+// proposes an entry that raises the log to it. Read leases are the exception: nodes that have them
+// switched on agree on them among themselves, whatever the level of the log.
 //
 // From the moment that a node has such an entry, it neither talks nor listens to peers whose
 // programs are older. They would apply newer commands as errors, and could then lead.

@@ -38,6 +38,9 @@ void Server::On(const Asker& asker, LocalReadRequest read) {
 }
 
 void Server::ReadLocal(const Asker& asker, Query query, std::optional<paxos::Duration> max_age) {
+  // As above: a follower's time left would be older than the age that it states.
+  if (max_age && std::holds_alternative<DescribeLease>(query) && !calls_.IsLeading())
+    return calls_.AnswerWhereToAsk(asker);
   auto look = [this, query = std::move(query)](const Asker& to,
                                                std::optional<paxos::Duration> age) {
     if (std::optional<ReadResult> result = ResultFor(to, query))

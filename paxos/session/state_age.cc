@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <variant>
 
+#include "paxos/kernel_clocks.h"
+
 namespace paxos {
 
 StateAge::StateAge(std::optional<Duration> check_interval, ClockDrift drift)
@@ -12,7 +14,8 @@ StateAge::StateAge(std::optional<Duration> check_interval, ClockDrift drift)
 
 std::optional<Duration> StateAge::At(Instant now) const {
   if (!confirmed_) return std::nullopt;
-  return TrueSpanMax(now - std::min(now, *confirmed_), drift_);  // [R2]
+  // [R2] A clock may show only whole milliseconds. So only a linearizable read has the age 0.
+  return TrueSpanMax(now - std::min(now, *confirmed_), drift_) + kReadingError;
 }
 
 void StateAge::OnConfirmed(Instant asked) {

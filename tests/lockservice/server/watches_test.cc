@@ -57,7 +57,7 @@ TEST_F(ServerObjectsTest, S23_AStaleReadIsAsOldAsTheQuestionOfTheLastConfirmedOn
   EXPECT_FALSE(stale().age.has_value());
   Send(kBob, ReadRequest{GetTotals{}});
   Pass(milliseconds{2970});
-  EXPECT_TRUE(stale().age == seconds{3}) << "its clock may be 1 % slow";
+  EXPECT_TRUE(stale().age == milliseconds{3001}) << "its clock may be 1 % slow, and coarse";
   EXPECT_EQ(stale().index, server->applied());
 }
 
@@ -67,9 +67,16 @@ TEST_F(ServerObjectsTest, S23_ALocalReadIsLinearizableIfTheStateMayBeTooOld) {
   };
   EXPECT_TRUE(age_within(seconds{2}) == seconds{0});
   Pass(milliseconds{990});
-  EXPECT_TRUE(age_within(seconds{2}) == seconds{1});
+  EXPECT_TRUE(age_within(seconds{2}) == milliseconds{1001});
   EXPECT_TRUE(age_within(milliseconds{500}) == seconds{0});
   ResponseTo<Refused>(Ask(kBob, LocalReadRequest{{{GetLock{""}}}, seconds{2}}));
+}
+
+TEST_F(ServerObjectsTest, S23_OnlyALeaderSaysHowLongALeaseHasLeftWithinAnAge) {
+  Send(kBob, ReadRequest{GetTotals{}});
+  Pass(milliseconds{10});
+  server->node().Resign(now);
+  ResponseTo<NotLeader>(Ask(kBob, LocalReadRequest{{{DescribeLease{}}}, seconds{2}}));
 }
 
 TEST_F(ServerObjectsTest, S12_TheLeaderTicksForATimerWithoutAnySession) {

@@ -275,11 +275,11 @@ TEST_F(LocalReadTest, R2_AStateThatMayBeTooOldIsConfirmedFirst) {
   ReadLocal(1h);
   EXPECT_EQ(ages, Ages{}) << "its age is unknown";
   Pass(990ms);
+  ReadLocal(1002ms);
   ReadLocal(1001ms);
-  ReadLocal(1000ms);
-  EXPECT_EQ(ages, (Ages{0s, 1s}));
+  EXPECT_EQ(ages, (Ages{0s, 1001ms}));
   Pass(100ms);
-  EXPECT_EQ(ages, (Ages{0s, 1s, 0s}));
+  EXPECT_EQ(ages, (Ages{0s, 1001ms, 0s}));
 }
 
 TEST_F(LocalReadTest, R2_WithoutALeaderOnlyAReadThatTakesTheAgeIsAnswered) {
@@ -290,7 +290,7 @@ TEST_F(LocalReadTest, R2_WithoutALeaderOnlyAReadThatTakesTheAgeIsAnswered) {
   ReadLocal(std::nullopt);
   const RequestId too_old = ReadLocal(50ms);
   Settle();
-  EXPECT_EQ(ages, (Ages{std::nullopt, 100ms}));
+  EXPECT_EQ(ages, (Ages{std::nullopt, 101ms}));
   EXPECT_EQ(answers[too_old], Texts{kNowhere});
 }
 

@@ -27,13 +27,13 @@ TEST_F(StateAgeTest, R2_IsUnknownUntilAReadHasCompleted) {
 TEST_F(StateAgeTest, R2_CountsFromTheQuestionAndAllowsForASlowClock) {
   age.OnCheckAsked(kStart, kCheck);
   age.OnOutcome(ReadReady{kCheck, Slot(1)});
-  EXPECT_EQ(age.At(kStart + 99s), 100s);
+  EXPECT_EQ(age.At(kStart + 99s), 100s + 1ms);
 }
 
 TEST_F(StateAgeTest, AnOlderQuestionThatCompletesLaterChangesNothing) {
   age.OnConfirmed(kStart + 5s);
   age.OnConfirmed(kStart);
-  EXPECT_EQ(age.At(kStart + 5s + 99ms), 100ms);
+  EXPECT_EQ(age.At(kStart + 5s + 99ms), 101ms);
 }
 
 TEST_F(StateAgeTest, TheReadsOfClientsSaveTheCheck) {
