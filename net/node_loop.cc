@@ -159,7 +159,10 @@ void NodeLoop::Leave() {
 
 // ---- what the transport tells and asks ------------------------------------------------------
 
-void NodeLoop::OnEnvelope(const Envelope& envelope) { node_.Receive(Now(), envelope); }
+// [L1] A Prepare must not find a grant over because of time that a suspend has made up.
+void NodeLoop::OnEnvelope(const Envelope& envelope) {
+  node_.Receive(runtime_.NowForInput(), envelope);
+}
 
 void NodeLoop::OnLinkUp(NodeId peer) {
   Log("link to " + NameOf(peer) + " is up");

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <csignal>
 #include <deque>
 #include <map>
 #include <mutex>
@@ -66,7 +67,9 @@ struct Runtime::State {
     ::close(boot_timer);
   }
 
+  void StartDeputy();
   void RunErrands();
+  void TellOfStop();
   void RunTurn();
   void Sleep();
   void EndTurn();
@@ -102,25 +105,34 @@ struct Runtime::State {
   std::unique_ptr<AsioGuest> made_guest;
   std::atomic<AsioGuest*> guest = nullptr;  // null until somebody brings Asio objects
   std::deque<std::function<void()>> errands;
-  std::optional<Deputy> deputy;  // from the first errand on
+  std::function<void()> at_stop;
+  std::optional<Deputy> deputy;
 };
 
 // ---- turns ----------------------------------------------------------------------------------
 
+void Runtime::State::StartDeputy() {
+  if (deputy) return;
+  const auto run_turn = [this] {
+    if (!stopped) RunTurn();
+    if (!stopped) return true;
+    TellOfStop();
+    return false;
+  };
+  deputy.emplace(Deputy::Loop{run_turn, [this] { inbox.Post([] {}); }}, options.errand_patience);
+}
+
 void Runtime::State::RunErrands() {
-  while (!errands.empty()) {
-    if (!deputy) {
-      const auto run_turn = [this] {
-        RunTurn();
-        return !stopped;
-      };
-      deputy.emplace(Deputy::Loop{run_turn, [this] { inbox.Post([] {}); }},
-                     options.errand_patience);
-    }
+  while (!errands.empty() && !stopped) {
+    StartDeputy();
     const std::function<void()> errand = std::move(errands.front());
     errands.pop_front();
     deputy->StandInDuring(errand);
   }
+}
+
+void Runtime::State::TellOfStop() {
+  if (at_stop) std::exchange(at_stop, {})();
 }
 
 // Timers wait for nobody: they are looked at in each turn, however much the sockets have.
@@ -239,12 +251,16 @@ Runtime::Runtime(const RuntimeOptions& options) : state_(std::make_unique<State>
 Runtime::~Runtime() = default;
 
 // What was queued outside of any turn leaves first.
-void Runtime::Run() {
+void Runtime::Run() { RunThen({}); }
+
+void Runtime::RunThen(std::function<void()> at_stop) {
+  state_->at_stop = std::move(at_stop);
   state_->EndTurn();
   while (!state_->stopped) {
     state_->RunErrands();
     if (!state_->stopped) state_->RunTurn();
   }
+  state_->TellOfStop();
   state_->stopped = false;
 }
 
@@ -255,8 +271,10 @@ bool Runtime::RunUntil(const std::function<bool()>& done, Duration at_most) {
   state_->EndTurn();
   bool is_done = done();
   while (!is_done && !is_late && !state_->stopped) {
-    state_->RunErrands();
-    if (!is_late && !state_->stopped) state_->RunTurn();
+    if (state_->errands.empty())
+      state_->RunTurn();
+    else
+      state_->RunErrands();
     is_done = done();
   }
   state_->stopped = false;
@@ -274,6 +292,14 @@ void Runtime::RunErrand(std::function<void()> errand) {
   state_->errands.push_back(std::move(errand));
 }
 
+void Runtime::PrepareForErrands(const std::vector<int>& signals) {
+  state_->StartDeputy();
+  sigset_t blocked;
+  ::sigemptyset(&blocked);
+  for (const int signal : signals) ::sigaddset(&blocked, signal);
+  ::pthread_sigmask(SIG_BLOCK, &blocked, nullptr);
+}
+
 void Runtime::AddTurnHandler(TurnHandler& handler) { state_->handlers.push_back(&handler); }
 void Runtime::RemoveTurnHandler(TurnHandler& handler) { std::erase(state_->handlers, &handler); }
 
@@ -284,6 +310,12 @@ void Runtime::OnSignals(const std::vector<int>& signals, std::function<void(int)
     state_->signals->SetHandler(std::move(handler));
   }
   for (const int signal : signals) state_->signals->Add(signal);
+}
+
+Instant Runtime::NowForInput() {
+  const KernelClocks clocks = ReadKernelClocks();
+  state_->TellOfSuspend(clocks);
+  return TimeOf(clocks);
 }
 
 Duration Runtime::time_in_suspend() const { return state_->in_suspend; }

@@ -78,6 +78,8 @@ class Runtime {
 
   // Runs turns until Stop. May be called again afterwards.
   void Run();
+  // The same, and calls `at_stop` after the last turn, even if an errand never ends.
+  void RunThen(std::function<void()> at_stop);
   // Runs turns until `done` (asked between turns) or until `at_most` has passed; says which.
   bool RunUntil(const std::function<bool()>& done, Duration at_most);
 
@@ -94,6 +96,11 @@ class Runtime {
   // care which thread calls it back. Errands that wait when the loop stops are kept for its next
   // run.
   void RunErrand(std::function<void()> errand);
+  // Starts that second thread, which the first errand does otherwise. A thread that waits for a
+  // disk takes no signal. So `signals` are blocked in the calling thread, and in those that it
+  // starts later, and the second thread takes them. Throws std::system_error if there can be no
+  // thread.
+  void PrepareForErrands(const std::vector<int>& signals);
 
   // `handler` must outlive the runtime or be removed; not from inside OnTurn.
   void AddTurnHandler(TurnHandler& handler);
@@ -106,6 +113,10 @@ class Runtime {
   // Calls `function` after each turn that took 200 ms or more: about what makes others elect
   // another leader.
   void WhenSlow(std::function<void(const SlowTurn&)> function);
+
+  // Now, for an input within a turn. If the machine has just been suspended, the handlers are told
+  // first.
+  Instant NowForInput();
 
   // TimeSuspended, as of the last turn that began with OnResume.
   [[nodiscard]] Duration time_in_suspend() const;

@@ -34,7 +34,7 @@ struct StorageOptions {
   const CheckProgress* check_progress = nullptr;
 
   // A lent thread (LevelDbStorage::LendThread) is used only if the last write and sync took less
-  // than this. Its other work, such as reads, waits for so long.
+  // than this. Its other work, such as reads, waits for each commit that it does.
   std::chrono::microseconds quick_commit{2000};
 };
 

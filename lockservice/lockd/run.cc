@@ -215,7 +215,9 @@ void OnSignal(Lockd& lockd, Protection& protection, int signal) {
 }
 
 ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
+  const std::vector<int> signals{SIGTERM, SIGINT, SIGHUP};
   paxos::net::Runtime runtime;
+  runtime.PrepareForErrands(signals);
   Protection protection(runtime, flags);
   if (Status opened = protection.Open(plan); !opened.ok())
     return CannotStart(ExitCodeOf(opened), opened);
@@ -230,26 +232,29 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   (*disk)->LendThread(
       [&runtime](std::function<void()> errand) { runtime.RunErrand(std::move(errand)); });
   spdlog::info("restoring the state");
-  Lockd lockd(runtime, plan, protection, flags, **disk);
-  if (Status recovered = lockd.Recover(); !recovered.ok())
+  std::optional<Lockd> lockd(std::in_place, runtime, plan, protection, flags, **disk);
+  if (Status recovered = lockd->Recover(); !recovered.ok())
     return CannotStart(ExitCodeOf(recovered), recovered);
   // Not before: nobody would look while the log is replayed, and until then a signal may just end
   // it.
-  runtime.OnSignals({SIGTERM, SIGINT, SIGHUP},
-                    [&](int signal) { OnSignal(lockd, protection, signal); });
-  if (Status opened = lockd.OpenPorts(); !opened.ok())
+  runtime.OnSignals(signals, [&](int signal) { OnSignal(*lockd, protection, signal); });
+  if (Status opened = lockd->OpenPorts(); !opened.ok())
     return CannotStart(ExitCode::kSystem, opened);
   spdlog::info("node {} of cluster {}: peers on {}, clients on {}, {} commands applied",
                plan.self.id.value(), plan.cluster.value(), ShortText(plan.listen_peer),
-               ShortText(plan.listen_client), lockd.server().applied().value());
+               ShortText(plan.listen_client), lockd->server().applied().value());
   for (const Address& address : {plan.listen_peer, plan.listen_client}) WarnIfUnreachable(address);
   LineWriter ready(flags.ready_fd, "lockd");
-  ready.Write(lockd.ReadyLine());
+  ready.Write(lockd->ReadyLine());
   if (!ready.Flush(kReadyLineMax))
     spdlog::warn("nobody reads the ready line on file descriptor {}", flags.ready_fd);
-  runtime.Run();
-  spdlog::info("stopped");
-  return lockd.exit_code();
+  ExitCode exit_code = ExitCode::kOk;
+  runtime.RunThen([&] {  // the ports close even if the disk hangs
+    spdlog::info("stopped");
+    exit_code = lockd->exit_code();
+    lockd.reset();
+  });
+  return exit_code;
 }
 
 }  // namespace

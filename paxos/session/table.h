@@ -104,7 +104,8 @@ class SessionTable final : public StateMachine {
 
   // For the leader, which proposes a Tick when its log time has passed it.
   [[nodiscard]] std::optional<LogTime> earliest_deadline() const;
-  // The same if it is before `horizon`, and else `horizon`. This costs less.
+  // The same if it is before `horizon`, and else `horizon`. This costs less. Both bring an index up
+  // to date, so two threads must not call them at once.
   [[nodiscard]] LogTime EarliestDeadlineBefore(LogTime horizon) const;
   [[nodiscard]] std::optional<LogTime> inner_tick_due() const { return inner_.NextTickDue(); }
   // The log's time at the last command, whatever it was.

@@ -1,6 +1,7 @@
 #include "storage/files/direct_writer.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,8 +12,14 @@
 
 namespace paxos::storage {
 
-DirectWriter::DirectWriter(std::string path)
-    : path_(std::move(path)), fd_(::open(path_.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC)) {}
+DirectWriter::DirectWriter(std::string path, int synced)
+    : path_(std::move(path)), fd_(::open(path_.c_str(), O_WRONLY | O_DIRECT | O_CLOEXEC)) {
+  struct ::stat mine = {};
+  struct ::stat theirs = {};
+  const bool is_same = ::fstat(fd_, &mine) == 0 && ::fstat(synced, &theirs) == 0 &&
+                       mine.st_dev == theirs.st_dev && mine.st_ino == theirs.st_ino;
+  if (!is_same) GiveUp();
+}
 
 DirectWriter::~DirectWriter() { GiveUp(); }
 

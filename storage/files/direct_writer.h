@@ -24,8 +24,9 @@ class DirectWriter {
   // Longer writes gain too little to be worth a copy.
   static constexpr std::size_t kBytesMax = 16 * File::kBlockBytes;
 
-  // Opens the file once more.
-  explicit DirectWriter(std::string path);
+  // Opens the file once more that `synced` has open. If `path` names another one by now, it writes
+  // nothing.
+  DirectWriter(std::string path, int synced);
   ~DirectWriter();
   DirectWriter(const DirectWriter&) = delete;
   DirectWriter& operator=(const DirectWriter&) = delete;

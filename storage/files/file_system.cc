@@ -55,7 +55,7 @@ class PosixFile final : public File {
 
   Status WriteIntoZeros(std::uint64_t offset, std::string_view bytes,
                         std::string_view before) override {
-    if (!direct_) direct_.emplace(path_);
+    if (!direct_) direct_.emplace(path_, fd_.get());
     const Result<bool> is_written = direct_->Write(offset, bytes, before);
     if (!is_written) return is_written.error();
     return *is_written ? Status::Ok() : WriteAt(offset, bytes);

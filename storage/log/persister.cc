@@ -38,10 +38,10 @@ void Persister::Add(NumberedBatch batch) {
 
 // ---- the two threads that work ------------------------------------------------------------------
 
-// The persister's thread gets what has come meanwhile, and must know when to tidy up.
+// The persister's thread gets what has come meanwhile, and does all tidying up.
 void Persister::WorkOnLentThread() {
   std::unique_lock lock(mutex_);
-  WorkOnWaiting(lock);
+  WorkOnWaiting(lock, &Persister::Commit);
   is_borrowing_ = false;
   const bool tidies_in_time = is_tidy_ || wakes_at_ != Clock::time_point::max();
   if (waiting_.empty() && tidies_in_time && !is_closed_) return;
@@ -53,7 +53,7 @@ void Persister::Run() {
   std::unique_lock lock(mutex_);
   while (!is_closed_ && !(is_stopping_ && waiting_.empty())) {
     WaitForWork(lock);
-    if (!is_closed_) WorkOnWaiting(lock);
+    if (!is_closed_) WorkOnWaiting(lock, &Persister::CommitAndTidy);
   }
   if (is_closed_) return;
   lock.unlock();
@@ -80,22 +80,26 @@ void Persister::WaitForWork(std::unique_lock<std::mutex>& lock) {
   is_asleep_ = false;
 }
 
-void Persister::WorkOnWaiting(std::unique_lock<std::mutex>& lock) {
+void Persister::WorkOnWaiting(std::unique_lock<std::mutex>& lock, Status (Persister::*work)()) {
   group_.swap(waiting_);
   lock.unlock();
-  Status status = WorkOn(group_);
+  Status status = (this->*work)();
   group_.clear();
   lock.lock();
   if (!status.ok()) Close(lock, std::move(status));
 }
 
-Status Persister::WorkOn(const std::vector<NumberedBatch>& group) {
-  if (!group.empty()) {
-    const Clock::time_point begin = Clock::now();
-    if (Status status = work_.commit(group); !status.ok()) return status;
-    last_commit_took_ = Clock::now() - begin;
-    is_tidy_ = false;
-  }
+Status Persister::Commit() {
+  if (group_.empty()) return Status::Ok();
+  const Clock::time_point begin = Clock::now();
+  Status status = work_.commit(group_);
+  last_commit_took_ = Clock::now() - begin;
+  is_tidy_ = false;
+  return status;
+}
+
+Status Persister::CommitAndTidy() {
+  if (Status committed = Commit(); !committed.ok()) return committed;
   const bool is_due = !tidied_at_ || Clock::now() >= *tidied_at_ + tidy_interval_;
   return is_due ? Tidy() : Status::Ok();
 }

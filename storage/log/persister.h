@@ -53,8 +53,9 @@ class Persister {
   void WorkOnLentThread();
   void Run();
   void WaitForWork(std::unique_lock<std::mutex>& lock);
-  void WorkOnWaiting(std::unique_lock<std::mutex>& lock);
-  Status WorkOn(const std::vector<NumberedBatch>& group);
+  void WorkOnWaiting(std::unique_lock<std::mutex>& lock, Status (Persister::*work)());
+  Status Commit();
+  Status CommitAndTidy();
   Status Tidy();
   void Close(std::unique_lock<std::mutex>& lock, Status why);
 

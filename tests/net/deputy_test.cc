@@ -1,8 +1,10 @@
 #include "net/deputy.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <chrono>
+#include <csignal>
 #include <future>
 #include <string>
 #include <thread>
@@ -48,20 +50,38 @@ TEST(DeputyTest, TurnsGoOnDuringALongErrandAndComeBackAfterIt) {
   }
 }
 
-TEST(DeputyTest, AStopDuringAnErrandEndsTheRunAfterIt) {
+TEST(DeputyTest, AStopIsToldDuringAnErrandAndEndsTheRunAfterIt) {
   Runtime runtime({.errand_patience = milliseconds{1}});
-  std::promise<void> stopped;
-  bool is_over = false;
+  std::promise<void> told;
+  int errands_over = 0;
   runtime.RunErrand([&] {
-    stopped.get_future().get();
-    is_over = true;
+    told.get_future().get();
+    ++errands_over;
   });
-  runtime.Post([&] {
-    runtime.Stop();
-    stopped.set_value();
-  });
-  runtime.Run();
-  EXPECT_TRUE(is_over);
+  runtime.RunErrand([&] { ++errands_over; });
+  runtime.Post([&] { runtime.Stop(); });
+  runtime.RunThen([&] { told.set_value(); });
+  EXPECT_EQ(errands_over, 1);
+  EXPECT_TRUE(runtime.RunUntil([&] { return errands_over == 2; }, kLong));
+}
+
+// In a thread of its own, since the signal stays blocked there.
+TEST(DeputyTest, ASignalIsLeftToTheDeputy) {
+  std::thread([] {
+    Runtime runtime({.errand_patience = milliseconds{1}});
+    runtime.PrepareForErrands({SIGUSR1});
+    std::promise<int> heard;
+    runtime.OnSignals({SIGUSR1}, [&](int signal) { heard.set_value(signal); });
+    runtime.RunErrand([&] {
+      sigset_t blocked;
+      ::pthread_sigmask(SIG_BLOCK, nullptr, &blocked);
+      EXPECT_EQ(::sigismember(&blocked, SIGUSR1), 1);
+      ::kill(::getpid(), SIGUSR1);
+      EXPECT_EQ(heard.get_future().get(), SIGUSR1);
+      runtime.Stop();
+    });
+    runtime.Run();
+  }).join();
 }
 
 }  // namespace

@@ -594,7 +594,7 @@ TEST_F(SessionTableTest, T1_BusySessionsEndInTheOrderOfTheirLastCalls) {
   std::map<SessionId, std::uint64_t> seqs;
   for (int step = 0; step < 5000; ++step) {
     if (seqs.size() < 20) seqs[Open(milliseconds(1000 + 500 * (random.Next() % 3)))] = 0;
-    log_time_ += milliseconds(random.Next() % (step % 100 == 0 ? 900 : 8));
+    log_time_ += milliseconds(random.Next() % (step % 100 == 0 ? 2500 : 8));
     auto& [caller, seq] = *std::next(seqs.begin(), static_cast<int>(random.Next() % seqs.size()));
     answered_below_ = ++seq;
     Call(caller, seq);

@@ -1,5 +1,6 @@
 #include "storage/files/direct_writer.h"
 
+#include <fcntl.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -40,9 +41,21 @@ TEST_F(DirectWriterTest, ALogHasEveryByteThatWasAppendedAndZerosBehind) {
   }
 }
 
-TEST_F(DirectWriterTest, LeavesTheWriteToItsCallerIfItCannotOpenTheFile) {
-  DirectWriter writer(path_);
-  EXPECT_FALSE(*writer.Write(0, "bytes", ""));
+TEST_F(DirectWriterTest, WritesWholeBlocksWhereTheFileSystemAllowsIt) {
+  const int fd = ::open(path_.c_str(), O_CREAT | O_WRONLY | O_DIRECT | O_CLOEXEC, 0600);
+  if (fd < 0) GTEST_SKIP() << "no direct writes in " << testing::TempDir();
+  DirectWriter writer(path_, fd);
+  EXPECT_TRUE(*writer.Write(3, "new", "old"));
+  EXPECT_EQ(*ReadFile(path_), "oldnew" + std::string(File::kBlockBytes - 6, '\0'));
+  ::close(fd);
+}
+
+TEST_F(DirectWriterTest, WritesNothingToAnotherFileThatHasTakenTheName) {
+  const auto file = FileSystem::Posix().Create(path_);
+  ::unlink(path_.c_str());
+  ASSERT_TRUE(FileSystem::Posix().Create(path_).has_value());
+  EXPECT_TRUE((*file)->WriteIntoZeros(0, "bytes", "").ok());
+  EXPECT_EQ(*ReadFile(path_), "");
 }
 
 }  // namespace
