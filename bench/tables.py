@@ -93,13 +93,15 @@ def comparisons() -> Iterator[tuple[str, Place, Place, str]]:
         return ("quorate", workload, clients, key)
 
     for log, name, aim in (("append", "growing", ""),
-                           ("preallocated", "preallocated", f"<= {COMMIT_RATIO_MAX:g}")):
+                           ("preallocated", "preallocated", f"<= 1.2; fails above {COMMIT_RATIO_MAX:g}")):
         yield (f"one client's commit p50 / floor, {name} file", ours("commit", 1, "p50_us"),
                ("floor", f"commit3_{log}", 1, "p50_us"), aim)
-    aims = {("etcd", "commit"): ">= 5", ("etcd", "lock"): ">= 6", ("etcd", "contend"): ">= 10"}
+    aims = {("etcd", "commit"): ">= 25", ("etcd", "lock"): ">= 6", ("etcd", "contend"): ">= 10",
+            ("redis", "lock"): ">= 2", ("redis", "contend"): ">= 1"}
     for system in ("etcd", "zookeeper", "redis"):
         for workload, clients, name in (("commit", 256, "commits/s"), ("lock", 64, "lock cycles/s"),
-                                        ("contend", 8, "hand-offs/s"), ("read", 64, "reads/s")):
+                                        ("lock", 256, "lock cycles/s"), ("contend", 8, "hand-offs/s"),
+                                        ("read", 64, "reads/s")):
             place = (system, THEIR_WORDS.get(workload, workload), clients, "ops_per_s")
             yield (f"{name}, {clients} clients: ours / {system}", ours(workload, clients, "ops_per_s"),
                    place, aims.get((system, workload), ""))
