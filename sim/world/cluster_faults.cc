@@ -104,7 +104,12 @@ void Cluster::Suspend(Host& victim, const Fault& fault) {
   victim.disk().StallUntil(now() + fault.lasts);
   partitions_.Isolate(victim.id(), fault.lasts);
   victim.Suspend();
-  queue_.After(fault.lasts, [&victim, fault] { victim.WakeUp(DrawResumeError(fault)); });
+  // [L1] Only a suspend that is shorter than a read lease, and is counted too long, can end it
+  // early.
+  const bool may_gain =
+      swarm_.classes.Has(FaultClass::kReadLeases) && fault.lasts < kResumeErrorMax;
+  const Duration error = may_gain ? kResumeErrorMax - fault.lasts : DrawResumeError(fault);
+  queue_.After(fault.lasts, [&victim, error] { victim.WakeUp(error); });
 }
 
 // A node's, or a client's.

@@ -11,12 +11,13 @@ namespace {
 
 using Id = StrongId<struct IdTag>;
 
-// All of these want the last place of the array, so their run wraps around its end.
+// By default it wants the last place of the array, so that a run wraps around the end.
 struct Colliding {
   int number = 0;
+  std::uint64_t hash = ~std::uint64_t{0};
   friend bool operator==(const Colliding&, const Colliding&) = default;
 };
-std::uint64_t HashOf(std::uint64_t /*seed*/, const Colliding& /*key*/) { return ~std::uint64_t{0}; }
+std::uint64_t HashOf(std::uint64_t /*seed*/, const Colliding& key) { return key.hash; }
 
 TEST(HashIndexTest, FindsNothingWhileItIsEmpty) {
   HashIndex<Id, int> index;
@@ -33,6 +34,15 @@ TEST(HashIndexTest, FindsWhatStoodBehindAnErasedEntry) {
   EXPECT_EQ(*index.Find({2}), 2);
   EXPECT_EQ(*index.Find({3}), 3);
   EXPECT_EQ(index[{1}], 0) << "a new entry has nothing of an old one";
+}
+
+TEST(HashIndexTest, AnEntryInTheFirstPlaceStaysThereWhenTheLastPlaceIsFreed) {
+  HashIndex<Colliding, int> index;
+  const Colliding first{.number = 2, .hash = 0};
+  index[{1}] = 1;
+  index[first] = 2;
+  index.Erase({1});
+  EXPECT_NE(index.Find(first), nullptr);
 }
 
 TEST(HashIndexTest, HoldsWhatAMapHoldsWhileItGrowsAndShrinks) {
