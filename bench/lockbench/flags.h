@@ -10,37 +10,37 @@
 namespace bench {
 
 struct Flags {
-  std::uint32_t spawn = 0;
   std::vector<std::string> endpoints{};
   std::vector<std::string> workloads{"commit", "lock", "contend", "read"};
   std::vector<std::uint32_t> clients{1, 16, 64, 256};
-  std::uint32_t conns = 16;
   double warm_up = 2;
   double seconds = 10;
   double every = 0;
   double rate = 0;
-  std::uint32_t burst = 1;
   std::uint64_t held = 0;
-  std::uint32_t idle = 0;
   std::size_t note_bytes = 0;
   std::int64_t ttl_ms = 10'000;
   std::uint64_t seed = 0;
-  std::uint32_t round = 0;
   std::string directory = "/var/tmp";
   std::string histogram{};
   std::string nemesis{};
-  std::uint32_t strikes = 20;
   std::string upgrade_from{};
   std::string history{};
-  bool keep = false;
   std::uint64_t updates = 0;
-  bool unfenced = false;
-  std::uint32_t updater = 0;
-  bool is_updater = false;
   std::string mass{};
-  std::uint32_t count = 100'000;
   std::vector<std::string> members{};
+  std::uint32_t spawn = 0;
+  std::uint32_t conns = 16;
+  std::uint32_t burst = 1;
+  std::uint32_t idle = 0;
+  std::uint32_t round = 0;
+  std::uint32_t strikes = 20;
+  std::uint32_t updater = 0;
+  std::uint32_t count = 100'000;
   std::uint32_t repeat = 1;
+  bool keep = false;
+  bool unfenced = false;
+  bool is_updater = false;
   bool idle_joiner = false;
 };
 
