@@ -2,7 +2,7 @@
 // in one thread, with disks in memory. Requests, answers and the servers' messages are put into
 // frames and read again. Time is made up, so each run executes the same instructions:
 //
-//   valgrind --tool=callgrind --toggle-collect='*RunServers*' path_bench lock 64 100000
+//   valgrind --tool=callgrind --toggle-collect='*RunServers*' path_bench lock 64 12800
 //
 // counts those of the three servers, and `*RunClients*` those of the clients.
 #include <chrono>
