@@ -201,6 +201,21 @@ void WarnIfUnreachable(const Address& address) {
       ShortText(address), ShortText(found->front()));
 }
 
+// A low `ulimit -n` lowers the bounds without a flag. The doors of all servers are clients too.
+void TellOfBounds(const ServeFlags& flags, const RunPlan& plan) {
+  constexpr std::size_t kRoomForDoors = 32;
+  spdlog::info("each port takes {} connections, {} from one address; read leases: {}",
+               plan.clients_max, plan.clients_per_address_max,
+               flags.read_lease_ms == 0 ? "off" : std::to_string(flags.read_lease_ms) + " ms");
+  const bool has_doors = plan.doors.redis || plan.doors.http;
+  if (!has_doors || std::min(plan.clients_max, plan.clients_per_address_max) >= kRoomForDoors)
+    return;
+  spdlog::warn(
+      "the doors of each server need up to six of these connections, and may find no room: raise "
+      "--clients-max and --clients-per-address-max to {} or more",
+      kRoomForDoors);
+}
+
 // How long the ready line may keep the loop from beginning.
 constexpr std::chrono::milliseconds kReadyLineMax{100};
 
@@ -243,6 +258,7 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   spdlog::info("node {} of cluster {}: peers on {}, clients on {}, {} commands applied",
                plan.self.id.value(), plan.cluster.value(), ShortText(plan.listen_peer),
                ShortText(plan.listen_client), lockd->server().applied().value());
+  TellOfBounds(flags, plan);
   for (const Address& address : {plan.listen_peer, plan.listen_client}) WarnIfUnreachable(address);
   LineWriter ready(flags.ready_fd, "lockd");
   ready.Write(lockd->ReadyLine());

@@ -16,9 +16,10 @@ constexpr CommandHelp kGetHelp = {
     .text =
         "Says who holds a lock, since when, the --note that it left, and how many wait for it. "
         "Ages\n"
-        "are counted by the log's time, which lags by up to a second or two and stands still "
-        "while\n"
-        "there is no leader. Of a lock that was taken through a door it also says the door, the "
+        "are counted by the log's time, which stands still while there is no leader. In an idle "
+        "cluster,\n"
+        "a follower or a new leader may lack up to a tenth of the shortest TTL.\n"
+        "Of a lock that was taken through a door it also says the door, the "
         "user, the\n"
         "TTL and the time left, but not with --local or --max-age.",
     .examples =

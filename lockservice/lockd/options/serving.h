@@ -45,6 +45,8 @@ inline void AddConnectionBounds(CLI::App& run, ServeFlags& flags) {
 // The range is checked here, so that `lockd join` refuses it before it changes the cluster.
 inline std::string ReadLeaseInMilliseconds(const std::string& word) {
   if (word == "0") return word;
+  if (word.find_first_of("smhd") == std::string::npos)
+    throw CLI::ValidationError("say 0, or a duration with its unit from 100ms to 500ms");
   const std::chrono::milliseconds lease{std::stoll(InMilliseconds(word))};
   const paxos::ReplicaOptions times;
   const auto least = std::chrono::floor<std::chrono::milliseconds>(2 * times.heartbeat_interval);

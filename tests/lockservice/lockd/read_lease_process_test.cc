@@ -61,7 +61,7 @@ TEST_F(ReadLeaseProcessTest, L1_ReadsGoByLeaseUnderEachLeaderAndLeasesCanBeSwitc
 class ReadLeaseFlagTest : public ProcessTest {};
 
 TEST_F(ReadLeaseFlagTest, ADurationOutOfRangeIsRefusedWithTheRange) {
-  for (const char* lease : {"99ms", "501ms"}) {
+  for (const char* lease : {"99ms", "501ms", "250"}) {
     const Ended ended = Lockd({"run", "--dir", dir() / "n1", "--read-lease", lease});
     EXPECT_EQ(ended.exit_code, 64);
     EXPECT_NE(ended.err.find("from 100ms to 500ms"), std::string::npos) << ended.err;
