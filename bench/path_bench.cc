@@ -2,9 +2,10 @@
 // in one thread, with disks in memory. Requests, answers and the servers' messages are put into
 // frames and read again. Time is made up, so each run executes the same instructions:
 //
-//   valgrind --tool=callgrind --toggle-collect='*RunServers*' path_bench lock 64 12800
+//   valgrind --tool=callgrind --toggle-collect='(*RunServers*' path_bench lock 64 12800
 //
-// counts those of the three servers, and `*RunClients*` those of the clients.
+// counts those of the three servers, and `(*RunClients*` those of the clients. The bracket leaves
+// out the templates that have these names in their arguments.
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
