@@ -56,7 +56,8 @@ struct SessionClientOptions {
   // A server that does not take the connection, or does not answer a call for this long, is left
   // for the next one. (A name may take longer to look up, and each of its addresses has this time.)
   // Smaller finds a hung server sooner, and leaves a merely slow one. A call that was left without
-  // an answer gets twice the time at the next sending, up to eight times.
+  // an answer gets twice the time at the next sending, up to eight times, and a long call gets the
+  // time once more for each 16 KiB, up to four.
   Duration connect_timeout = std::chrono::seconds{1};
   Duration answer_timeout = std::chrono::seconds{1};
 
@@ -66,7 +67,8 @@ struct SessionClientOptions {
   // its reply lie unnoticed.
   Duration wait_check_interval = std::chrono::seconds{10};
 
-  // Between attempts that lead nowhere: grows by half each time, and jitters.
+  // Between attempts that lead nowhere: grows by half each time, and jitters. A long call that a
+  // server had no room for waits longer: up to 4 backoff_max for each 16 KiB, and 16 in all.
   Duration backoff_min = std::chrono::milliseconds{20};
   Duration backoff_max = std::chrono::seconds{1};
 
@@ -274,7 +276,9 @@ class SessionClient {
   void OnCutOff(CallId id);
   void EndUnsureWait(std::uint64_t seq, const std::string& why);
   std::optional<CallId> FindWait(std::uint64_t seq);
-  void Rest(Instant now, CallId id, Duration longest);
+  void Rest(Instant now, CallId id, Duration longest, Duration more = {});
+  Duration RestForLength(Instant now, const ClientCall& call);
+  void EndLongRests();
 
   SessionClientOptions options_;
   CalledService service_;

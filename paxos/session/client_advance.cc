@@ -16,6 +16,7 @@ void SessionClient::OnConnected(LinkId link) {
 void SessionClient::OnDisconnected(Instant now, LinkId link) {
   if (!link_.IsCurrent(link)) return;
   link_.Leave(now);
+  EndLongRests();
   ForgetConnection();
 }
 
@@ -132,6 +133,7 @@ void SessionClient::SendOne(Instant now, CallId id) {
   if (auto* request = std::get_if<SessionCall>(&call.body)) fill_in(*request);
   if (auto* cancel = std::get_if<CancelCall>(&call.body)) fill_in(*cancel);
   if (!call.first_sent) call.first_sent = now;  // [S01]
+  if (!call.tried_since) call.tried_since = now;
   ++call.sendings;
   output_.send.push_back(SessionRequest{RequestId(id.value()), call.body});
   calls_.SetStage(id, CallStage::kSent, now + PatienceFor(call));
@@ -148,7 +150,7 @@ Duration SessionClient::PatienceFor(const ClientCall& call) const {
     return patience * (1 << std::min<std::uint32_t>(timeouts, 3));
   };
   if (!std::holds_alternative<KeepAlive>(call.body))
-    return doubled(options_.answer_timeout, call.timeouts);
+    return doubled((1 + call.length()) * options_.answer_timeout, call.timeouts);
   const Duration patience = doubled(kGathering + options_.answer_timeout, keep_alive_timeouts_);
   return may_call_ ? std::min<Duration>(validity_.ttl() / 3, patience) : patience;
 }

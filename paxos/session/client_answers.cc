@@ -1,4 +1,5 @@
 // What a client makes of a server's answers.
+#include <algorithm>
 #include <utility>
 
 #include "paxos/check.h"
@@ -38,6 +39,7 @@ void SessionClient::On(Instant now, CallId id, const CallWaits& /*waiting*/) {
   if (!call.MayWait() && !is_question) return LeaveServer(now);
   if (!is_question) NoteWaiting(id);
   call.rests = call.timeouts = 0;
+  call.tried_since.reset();
   const Instant ask_again = is_question ? now + options_.wait_check_interval : kNever;
   calls_.SetStage(id, CallStage::kWaiting, ask_again);
 }
@@ -52,6 +54,7 @@ void SessionClient::NoteWaiting(CallId id) {
 void SessionClient::On(Instant now, CallId /*id*/, const NotLeader& not_leader) {
   output_.disconnect = link_.id();
   link_.Redirect(now, not_leader.address);
+  EndLongRests();
   ForgetConnection();
 }
 
@@ -64,8 +67,13 @@ void SessionClient::On(Instant now, CallId id, const RetryReason& reason) {
   ClientCall& call = *calls_.Find(id);
   const bool is_unwatched = reason == RetryReason::kWaitsUnwatched && call.MayWait();
   if (std::exchange(call.is_unwatched, is_unwatched) != is_unwatched) call.rests = 0;
+  if (reason == RetryReason::kOverloaded) {
+    call.refused_on = link_.id();
+    return Rest(now, id, options_.backoff_max, RestForLength(now, call));
+  }
   if (!is_unwatched) return Rest(now, id, options_.backoff_max);
   NoteWaiting(id);
+  call.tried_since.reset();
   Rest(now, id, options_.wait_check_interval);  // each asking is a command of the log
 }
 
@@ -193,9 +201,29 @@ void SessionClient::EndUnsureWait(std::uint64_t seq, const std::string& why) {
     Complete(*wait, CallError{CallFailure::kUnreachable, why + ": it may yet be granted"});
 }
 
-void SessionClient::Rest(Instant now, CallId id, Duration longest) {
+void SessionClient::Rest(Instant now, CallId id, Duration longest, Duration more) {
   const std::uint32_t rests = ++calls_.Find(id)->rests;
-  calls_.SetStage(id, CallStage::kResting, now + link_.Backoff(rests, longest));
+  calls_.SetStage(id, CallStage::kResting, now + link_.Backoff(rests, longest) + more);
+}
+
+// A server has to read a call in order to refuse it. If long calls came back as soon as short ones,
+// a few thousand clients would leave it no time for anything else. How long the call has taken so
+// far shows how large the overload is. A caller that still waits gets further attempts.
+Duration SessionClient::RestForLength(Instant now, const ClientCall& call) {
+  if (call.length() == 0) return Duration{0};
+  Duration most = std::min(3 * (now - call.tried_since.value_or(now)),
+                           4 * call.length() * options_.backoff_max);
+  if (call.deadline != kNever) most = std::clamp((call.deadline - now) / 2, Duration{0}, most);
+  const auto whole = static_cast<std::uint64_t>(most.count());
+  return Duration{static_cast<Duration::rep>(random_.Between(whole / 2, whole))};
+}
+
+// The server that had no room has gone, or leads no more. One that was only slow is still loaded.
+void SessionClient::EndLongRests() {
+  for (const auto& [id, call] : calls_.all()) {
+    if (call.stage == CallStage::kResting && call.length() > 0 && call.refused_on == link_.id())
+      calls_.SetStage(id, CallStage::kReady);
+  }
 }
 
 }  // namespace paxos

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "paxos/check.h"
+#include "paxos/session/client/small_set.h"
 #include "paxos/session/client_calls.h"
 #include "paxos/time.h"
 
@@ -76,11 +77,11 @@ class BasicCallTable {
 
   CallId last_id_{};
   std::map<CallId, Call> calls_;
-  std::set<CallId> ready_;
-  std::set<CallId> held_;
-  std::set<std::pair<Instant, CallId>> alarms_;
+  SmallSet<CallId> ready_;
+  SmallSet<CallId> held_;
+  SmallSet<std::pair<Instant, CallId>> alarms_;
   std::uint64_t next_seq_ = 1;
-  std::set<std::uint64_t> pending_;  // without a final answer, and not known to wait
+  SmallSet<std::uint64_t> pending_;  // without a final answer, and not known to wait
   std::set<std::uint64_t> waiting_;
   std::uint64_t told_below_ = 0;  // the last `answered_below` that named every wait
   bool must_tell_ = false;        // it did not arrive
@@ -108,7 +109,7 @@ void BasicCallTable<Call>::Remove(CallId id) {
   const auto found = calls_.find(id);
   if (found == calls_.end()) return;
   Unindex(id, found->second);
-  pending_.erase(found->second.seq());
+  pending_.Erase(found->second.seq());
   if (!waiting_.empty()) waiting_.erase(found->second.seq());
   calls_.erase(found);
 }
@@ -132,12 +133,12 @@ void BasicCallTable<Call>::SetDeadline(CallId id, Instant deadline) {
 
 template <class Call>
 std::optional<CallId> BasicCallTable<Call>::FirstReady() const {
-  return ready_.empty() ? std::nullopt : std::optional(*ready_.begin());
+  return ready_.least();
 }
 
 template <class Call>
 std::optional<CallId> BasicCallTable<Call>::FirstHeld() const {
-  return held_.empty() ? std::nullopt : std::optional(*held_.begin());
+  return held_.least();
 }
 
 template <class Call>
@@ -158,7 +159,7 @@ void BasicCallTable<Call>::NoteTimeouts() {
 
 template <class Call>
 void BasicCallTable<Call>::Restart(std::uint64_t first_seq) {
-  PAXOS_CHECK("X1", pending_.empty() && waiting_.empty(), pending_, waiting_);
+  PAXOS_CHECK("X1", pending_.empty() && waiting_.empty(), pending_.least(), waiting_);
   next_seq_ = first_seq;
   told_below_ = 0;
   must_tell_ = false;
@@ -166,13 +167,13 @@ void BasicCallTable<Call>::Restart(std::uint64_t first_seq) {
 
 template <class Call>
 std::uint64_t BasicCallTable<Call>::TakeSeq() {
-  pending_.insert(next_seq_);
+  pending_.Insert(next_seq_);
   return next_seq_++;
 }
 
 template <class Call>
 void BasicCallTable<Call>::NoteWaiting(std::uint64_t seq) {
-  if (pending_.erase(seq) == 1) waiting_.insert(seq);
+  if (pending_.Erase(seq)) waiting_.insert(seq);
 }
 
 template <class Call>
@@ -189,32 +190,32 @@ typename BasicCallTable<Call>::Answered BasicCallTable<Call>::TakeAnswered(std::
 
 template <class Call>
 std::uint64_t BasicCallTable<Call>::answered_below() const {
-  return pending_.empty() ? next_seq_ : *pending_.begin();
+  return pending_.least().value_or(next_seq_);
 }
 
 template <class Call>
 std::optional<CallId> BasicCallTable<Call>::FirstDue(Instant now) const {
-  if (alarms_.empty() || alarms_.begin()->first > now) return std::nullopt;
-  return alarms_.begin()->second;
+  if (alarms_.empty() || alarms_.least()->first > now) return std::nullopt;
+  return alarms_.least()->second;
 }
 
 template <class Call>
 Instant BasicCallTable<Call>::next_alarm() const {
-  return alarms_.empty() ? kNever : alarms_.begin()->first;
+  return alarms_.empty() ? kNever : alarms_.least()->first;
 }
 
 template <class Call>
 void BasicCallTable<Call>::Index(CallId id, const Call& call) {
-  if (call.stage == CallStage::kReady) ready_.insert(id);
-  if (call.stage == CallStage::kHeld) held_.insert(id);
-  if (AlarmOf(call) != kNever) alarms_.emplace(AlarmOf(call), id);
+  if (call.stage == CallStage::kReady) ready_.Insert(id);
+  if (call.stage == CallStage::kHeld) held_.Insert(id);
+  if (AlarmOf(call) != kNever) alarms_.Insert({AlarmOf(call), id});
 }
 
 template <class Call>
 void BasicCallTable<Call>::Unindex(CallId id, const Call& call) {
-  if (call.stage == CallStage::kReady) ready_.erase(id);
-  if (call.stage == CallStage::kHeld) held_.erase(id);
-  if (AlarmOf(call) != kNever) alarms_.erase({AlarmOf(call), id});
+  if (call.stage == CallStage::kReady) ready_.Erase(id);
+  if (call.stage == CallStage::kHeld) held_.Erase(id);
+  if (AlarmOf(call) != kNever) alarms_.Erase({AlarmOf(call), id});
 }
 
 template <class Call>

@@ -9,6 +9,7 @@
 #include <optional>
 #include <variant>
 
+#include "paxos/session/client_link.h"
 #include "paxos/session/protocol.h"
 #include "paxos/time.h"
 
@@ -50,11 +51,15 @@ struct ClientCall {
   bool is_unwatched = false;  // the reason: it waits, and the server has no room to watch it
   std::uint32_t sendings = 0;
   std::uint32_t timeouts = 0;  // how often it was sent to a server that was then left in vain
+  std::optional<Instant> tried_since{};  // its first sending since a server last said that it waits
+  LinkId refused_on{};                   // by a server that had no room for it
 
   // For another command, which answers it.
   [[nodiscard]] bool MayWait() const { return std::holds_alternative<SessionCall>(body); }
   [[nodiscard]] bool MayBeWithdrawn() const { return when_late == WhenLate::kWithdraw; }
   [[nodiscard]] std::uint64_t seq() const;  // 0: none (yet)
+  // How costly it is to send again: 1 for each 16 KiB of a command's payload, and at most 4.
+  [[nodiscard]] int length() const;
 };
 
 // Waits for validity, not for a server.
