@@ -37,6 +37,11 @@ class HashIndex {
     return const_cast<Value*>(std::as_const(*this).Find(key));
   }
 
+  // Begins to load what Find will look at.
+  void Prefetch(const Key& key) const {
+    if (size_ > 0) __builtin_prefetch(&places_[HomeOf(key)]);
+  }
+
   // Adds an entry with Value{} if there is none.
   Value& operator[](const Key& key) {
     if (2 * size_ >= places_.size()) Resize(std::max(kPlacesMin, 2 * places_.size()));

@@ -54,9 +54,8 @@ Status Node::Replay(const std::function<void(Slot at, Slot of)>& progress) {
     for (const ChosenEntry& entry : *chosen) {
       const Delivery delivery = replica_->Replay(entry);
       if (Status understood = CheckLevels(); !understood.ok()) return understood;
-      ApplyDelivery(delivery);
+      ApplyDelivery(delivery, /*is_awaited=*/false);
     }
-    replies_.clear();
     if (progress) progress(replica_->learner().delivered(), prefix);
   }
   is_started_ = true;
@@ -247,22 +246,26 @@ void Node::Serve(const Output& output) {
 
 void Node::Apply(const Output& output) {
   replies_.clear();
-  for (const Delivery& delivery : output.apply) ApplyDelivery(delivery);
+  for (const Delivery& delivery : output.apply) ApplyDelivery(delivery, !output.done.empty());
 }
 
-void Node::ApplyDelivery(const Delivery& delivery) {
+void Node::ApplyDelivery(const Delivery& delivery, bool is_awaited) {
   applied_ = delivery.slot;
   if (delivery.standing == EntryStanding::kVoid) return;  // [V1]
   if (!IsForStateMachine(*delivery.entry)) return;        // [U1] [M1]
+  const std::span<const Command> commands = delivery.entry->commands;
   std::uint64_t nth = 0;
-  for (const Command& command : delivery.entry->commands) {
+  for (const Command& command : commands) {
+    constexpr std::size_t kAhead = StateMachine::kPrefetchCommands;
+    if (const std::size_t left = commands.size() - nth; nth % kAhead == 0 && left > 1)
+      machine_.Prefetch(commands.subspan(nth, std::min(left, kAhead)));
     const ApplyContext context{delivery.first_index + nth++, delivery.log_time, delivery.levels};
     Applied applied = machine_.Apply(context, command);
     reply_digest_.Add(applied);
     if (is_started_ && replica_->reply_checks().IsCompared(context.index))
       replica_->OnReplies(ReplyCheck{context.index, reply_digest_.value()});
     events_.OnApplied(context, applied);
-    replies_.push_back(Reply{context.index, std::move(applied.reply)});
+    if (is_awaited) replies_.push_back(Reply{context.index, std::move(applied.reply)});
   }
 }
 

@@ -151,7 +151,7 @@ class Node final : public StorageEvents {
 
   Status Replay(const std::function<void(Slot at, Slot of)>& progress);
   [[nodiscard]] Status CheckLevels() const;
-  void ApplyDelivery(const Delivery& delivery);
+  void ApplyDelivery(const Delivery& delivery, bool is_awaited);  // by Report
   void ReportOne(const Done& done);
   void Depart(Outgoing outgoing);
   void OpenGate();

@@ -20,6 +20,8 @@ Status ValidateTimes(const ReplicaOptions& o) {
   if (o.introductions_max < Duration{0}) return Bad("introductions_max must not be negative");
   if (o.retransmit_interval <= Duration{0}) return Bad("retransmit_interval must be above 0");
   if (o.own_disk_stall_max <= Duration{0}) return Bad("own_disk_stall_max must be above 0");
+  if (o.gather_max < Duration{0} || o.gather_max > o.heartbeat_interval)
+    return Bad("gather_max must be from 0 to heartbeat_interval");
   return Status::Ok();
 }
 

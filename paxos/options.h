@@ -133,6 +133,18 @@ struct ReplicaOptions {
   // levels.core = kCoreLevel.
   Duration read_lease{};
 
+  // After a slot with at least `gather_commands_min` commands, the next one waits for up to
+  // `gather_max` until it is nearly as full (gathering.h). With many clients, this saves about half
+  // of the syncs. 0: commands get a slot as soon as one is free. At most one heartbeat interval; a
+  // millisecond is a good choice.
+  Duration gather_max{};
+  std::size_t gather_commands_min = 8;
+
+  // An Accept also says that the slot before it is chosen. If that one has at least so many
+  // commands, a follower first syncs and sends its vote, and applies them in a turn of its own. So
+  // the leader does not wait for that work. 0: it always applies first. 16 is a good choice.
+  std::size_t vote_first_commands_min = 0;
+
   // What a transport tells the node's peers as it connects (Node::OnPeerLevels) [U1].
   [[nodiscard]] Levels announced_levels() const;
 

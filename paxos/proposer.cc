@@ -23,7 +23,8 @@ Proposer::Proposer(const ReplicaOptions& options, const DurableState& durable)
       pending_commands_max_(options.pending_commands_max),
       retransmit_first_(options.retransmit_interval),
       retransmit_last_(2 * options.election_timeout_max),
-      ballot_used_(durable.ballot_used) {}
+      ballot_used_(durable.ballot_used),
+      gathering_(options) {}
 
 std::optional<Ballot> Proposer::ballot() const {
   if (const Preparing* p = preparing()) return p->ballot;
@@ -135,6 +136,7 @@ void Proposer::OpenSlots(Instant now, Slot prefix) {
   while (lead->recovered.empty() && !queue_.empty() && HasRoom(*lead, prefix)) {
     const bool fits = lead->window_bytes + NextBatchBytes() <= window_bytes_max_;
     if (!fits && !lead->window.empty()) return;
+    if (NextBatchBytes() < batch_bytes_max_ && gathering_.Waits(now, queue_.size())) return;
     OpenNextBatch(now);
   }
 }
@@ -172,6 +174,9 @@ void Proposer::OpenNextBatch(Instant now) {
   const Leading& lead = std::get<Leading>(role_);
   Entry entry{lead.ballot, StampAt(now), {}};
   std::vector<ProposalId> callers;
+  const std::size_t count_max = std::min(queue_.size(), batch_commands_max_);
+  entry.commands.reserve(std::min(count_max, batch_bytes_max_ / (queue_bytes_ / queue_.size())));
+  callers.reserve(entry.commands.capacity());
   std::size_t bytes = kEmptyEntryBytes;
   while (!queue_.empty() && callers.size() < batch_commands_max_) {
     const std::size_t more = EncodedSizeBound(queue_.front().command);
@@ -182,6 +187,7 @@ void Proposer::OpenNextBatch(Instant now) {
     entry.commands.push_back(std::move(queue_.front().command));
     queue_.pop_front();
   }
+  gathering_.OnSlot(callers.size());
   Open(now, SharedEntry(std::move(entry)), std::move(callers));
 }
 
@@ -269,6 +275,7 @@ Proposer::Remains Proposer::StepDown() {
   for (const Queued& queued : queue_) remains.queued.push_back(queued.id);
   queue_.clear();
   queue_bytes_ = 0;
+  gathering_.OnSlot(0);
   sendings_.clear();
   role_ = Idle{};
   return remains;

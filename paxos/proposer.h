@@ -17,6 +17,7 @@
 #include <variant>
 #include <vector>
 
+#include "paxos/gathering.h"
 #include "paxos/learner.h"
 #include "paxos/message.h"
 #include "paxos/options.h"
@@ -149,6 +150,8 @@ class Proposer {
   // Proposes in free slots: first what was recovered, then what is queued, as far as the window
   // allows [M1]. Each slot once per ballot [P2].
   void OpenSlots(Instant now, Slot prefix);
+  // When queued commands stop waiting for more, or have stopped; kNever if they do not wait.
+  [[nodiscard]] Instant gathering_end() const { return gathering_.end(); }
 
   // A leader to whom nobody has given a command proposes a no-op, since its clock starts with its
   // first entry; without one, nothing would ever expire in an idle log. [T1]
@@ -223,6 +226,7 @@ class Proposer {
   friend void serialize(Archive& ar, Proposer& p, unsigned /*version*/) {
     ar& Named("ballot_used", p.ballot_used_) & Named("role", p.role_) & Named("queue", p.queue_) &
         Named("queue_bytes", p.queue_bytes_) & Named("sendings", p.sendings_);
+    if (p.gathering_.is_on()) ar& Named("gathering", p.gathering_);
   }
 
  private:
@@ -247,6 +251,7 @@ class Proposer {
   std::variant<Idle, Preparing, Leading> role_;
   std::deque<Queued> queue_;
   std::size_t queue_bytes_ = 0;
+  Gathering gathering_;
   std::vector<Sending> sendings_;
 };
 

@@ -59,6 +59,7 @@ void Replica::NoteDurable(NodeId node, PersistSeq seq) {
 
 void Replica::OnTime(Instant now) {
   Advance(now);
+  if (IsPostponedMarkDue()) TakePostponedMark();
   GiveUpStale();
   AnswerHeldBackPrepare();
   if (IsLeading() && MustGiveUpLeading()) StepDown();
@@ -225,8 +226,11 @@ Output Replica::TakeOutput() {
 }
 
 Instant Replica::next_wakeup() const {
+  if (IsPostponedMarkDue()) return now_;
   Instant next = IsLeading() ? heartbeats_.next() : NextElection();
   next = std::min({next, NextGiveUp(), grants_.next_due()});
+  // Commands whose wait is over lack a free slot, which time does not bring.
+  if (proposer_.gathering_end() > now_) next = std::min(next, proposer_.gathering_end());
   if (own_disk_.IsFarBehind() || is_removed_) return next;  // nothing is fetched then
   if (pull_.IsActive()) return std::min(next, pull_.next_retry(options_.retransmit_interval));
   return std::min(next, catch_up_.next_retry(learner_.prefix(), options_.retransmit_interval));

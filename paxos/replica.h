@@ -140,6 +140,7 @@ class Replica {
         Named("read_lease", r.read_lease_) & Named("reads_by_lease", r.reads_by_lease_);
     // Below that level only its status depends on them.
     if (r.options_.levels.core >= kMembersLevel) ar& Named("followers", r.followers_);
+    if (r.options_.vote_first_commands_min > 0) ar& Named("postponed_mark", r.postponed_mark_);
   }
 
  private:
@@ -230,6 +231,9 @@ class Replica {
   void SendAccepts();
   // A leader's word that everything up to `mark` is chosen [C1].
   void OnMark(const Ballot& ballot, Slot mark, NodeId leader);
+  [[nodiscard]] bool IsLongToApply(Slot mark) const;
+  [[nodiscard]] bool IsPostponedMarkDue() const;
+  void TakePostponedMark();
   void Learn(Slot slot, const SharedEntry& entry);
   void Settle(const Delivery& delivery, const std::vector<ProposalId>& callers);
   void SettleOrphans(const Delivery& delivery);
@@ -308,6 +312,8 @@ class Replica {
   Ballot highest_seen_;
   OwnDisk own_disk_;
   Slot marked_;  // the newest ChosenMark handed out
+  // The ballot and the mark of an Accept, until its vote has left (vote_first_commands_min).
+  std::optional<std::pair<Ballot, Slot>> postponed_mark_;
   Heartbeats heartbeats_;
   Upgrade upgrade_;
   Compaction compaction_;

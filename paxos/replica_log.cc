@@ -29,7 +29,8 @@ std::vector<Message> AllUpToTheNextAccept(Slot first, const Learner& learner,
 
 // The others may be a quorum without this disk: what they choose meanwhile must not pile up here.
 void Replica::On(NodeId from, const Accept& message) {
-  if (own_disk_.IsFarBehind() || IgnoresBallot(message.ballot)) return;
+  TakePostponedMark();
+  if (is_removed_ || own_disk_.IsFarBehind() || IgnoresBallot(message.ballot)) return;
   if (!upgrade_.Understands(*message.entry)) return;
   Acceptor::Answer answer = acceptor_.OnAccept(message, learner_.prefix());
   if (std::holds_alternative<Accepted>(answer.reply)) upgrade_.Note(*message.entry);
@@ -39,7 +40,9 @@ void Replica::On(NodeId from, const Accept& message) {
   if (is_refused) return;
   YieldTo(message.ballot);
   OnLeaderHeard(from);
-  OnMark(message.ballot, message.chosen_prefix, from);
+  if (!IsLongToApply(message.chosen_prefix))
+    return OnMark(message.ballot, message.chosen_prefix, from);
+  postponed_mark_.emplace(message.ballot, message.chosen_prefix);
 }
 
 // A vote repeated while the disk stands still would only wait behind the first one, and the next
@@ -116,6 +119,24 @@ void Replica::OnMark(const Ballot& ballot, Slot mark, NodeId leader) {
     Learn(accepted->slot, SharedEntry(accepted->entry));
   }
   if (learner_.prefix() < mark) catch_up_.Want(mark, leader);
+}
+
+bool Replica::IsLongToApply(Slot mark) const {
+  if (options_.vote_first_commands_min == 0 || mark <= learner_.prefix()) return false;
+  const AcceptedEntry* next = acceptor_.Find(learner_.prefix().next());
+  return next != nullptr && next->entry->commands.size() >= options_.vote_first_commands_min;
+}
+
+bool Replica::IsPostponedMarkDue() const {
+  return postponed_mark_ && output_.persist.empty() && own_disk_.unfinished_batches() == 0;
+}
+
+// [C1] It counts as a heartbeat that arrives now would, so not if a higher ballot came in between.
+void Replica::TakePostponedMark() {
+  if (!postponed_mark_) return;
+  const auto [ballot, mark] = *std::exchange(postponed_mark_, std::nullopt);
+  if (IgnoresBallot(ballot) || acceptor_.HasPromisedAbove(ballot)) return;
+  OnMark(ballot, mark, ballot.node);
 }
 
 void Replica::Learn(Slot slot, const SharedEntry& entry) {

@@ -1,9 +1,11 @@
 // The interface of a replicated state machine. A program that embeds the library implements it.
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -78,6 +80,11 @@ class StateMachine {
   [[nodiscard]] virtual std::unique_ptr<StateMachine> MakeEmpty() const { return nullptr; }
   // `other` came from MakeEmpty.
   virtual void Swap(StateMachine& /*other*/) {}
+
+  // A hint: Apply is called with these commands next, and they are at most kPrefetchCommands. A
+  // machine with a large state can begin to load what they touch into the processor's cache.
+  static constexpr std::size_t kPrefetchCommands = 32;
+  virtual void Prefetch(std::span<const Command> /*commands*/) const {}
 };
 
 }  // namespace paxos

@@ -29,9 +29,11 @@ std::optional<CallKey> CallIn(const SessionCommand& command) {
 
 }  // namespace
 
-// A variant is its index and its value; both variants have the same answers in the same order.
+// A variant is its index and its value; both variants have the same answers in the
+// same order.
 void AppendAnswer(const ServerAnswer& answer, std::string* out) {
-  EncodeTo(std::uint64_t{answer.index()}, out);
+  static_assert(std::variant_size_v<ServerAnswer> <= 0x80, "the index is a varint of one byte");
+  out->push_back(static_cast<char>(answer.index()));
   std::visit([out](const auto& body) { AppendBody(body, out); }, answer);
 }
 
@@ -309,7 +311,7 @@ void SessionServer::AnswerHeldBack() {
   for (const Asker& asker : std::exchange(held_back_, {})) AnswerWhereToAsk(asker);
 }
 
-void SessionServer::Answer(const Asker& asker, ServerAnswer answer) {
+void SessionServer::Answer(const Asker& asker, ServerAnswer&& answer) {
   if (asker.connection == ConnectionId{}) return;  // an orphan's
   const bool is_early = std::holds_alternative<NotLeader>(answer) && IsHandingOver();
   if (is_early && held_back_.size() < held_back_max_) return held_back_.push_back(asker);

@@ -155,7 +155,7 @@ class SessionServer final : private NodeEvents {
   void AnswerAllNotLeader();
   [[nodiscard]] bool IsHandingOver() const;
   void AnswerHeldBack();
-  void Answer(const Asker& asker, ServerAnswer answer);
+  void Answer(const Asker& asker, ServerAnswer&& answer);
   [[nodiscard]] ServerAnswer WhyRefused(Refusal why, std::optional<NodeId> leader) const;
   [[nodiscard]] NotLeader WhereToAsk(std::optional<NodeId> leader) const;
 

@@ -91,6 +91,7 @@ class SessionTable final : public StateMachine {
   SessionTable& operator=(const SessionTable&) = delete;
 
   Applied Apply(const ApplyContext& context, std::string_view command) override;
+  void Prefetch(std::span<const Command> commands) const override;
   // Of the table and of the machine inside.
   [[nodiscard]] std::string Snapshot() const override;
   // On failure nothing changes.

@@ -104,6 +104,10 @@ void DrawTinyKnobs(Random& random, ReplicaOptions& options) {
   options.tail_bytes_max = LogUniform(random, 1, 8192);
   options.disk_batches_max = LogUniform(random, 8, 256);
   options.disk_bytes_max = LogUniform(random, 16 * 1024, 1024 * 1024);
+  if (random.Chance(1, 2)) return;
+  options.vote_first_commands_min = 1;
+  options.gather_max = LogUniform(random, microseconds{100}, options.heartbeat_interval);
+  options.gather_commands_min = 2;
 }
 
 // Every few slots to every few hundred. What nodes keep in memory would help whoever lags.

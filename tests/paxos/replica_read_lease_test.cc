@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "paxos/replica.h"
+#include "tests/paxos/lone_replica.h"
 #include "tests/paxos/members/listing.h"
 
 namespace paxos::replica_read_lease_test {
@@ -16,7 +17,7 @@ const Levels kWithout{kMembersLevel, 1};
 const Levels kWith{kReadLeaseLevel, 1};
 
 // n1 of three, which has waited out its start.
-class ReplicaReadLeaseTest : public testing::Test {
+class ReplicaReadLeaseTest : public LoneReplicaTest {
  protected:
   ReplicaReadLeaseTest() {
     Start(kLease);
@@ -34,36 +35,6 @@ class ReplicaReadLeaseTest : public testing::Test {
     for (const NodeId peer : {n2, n3, n4}) replica_->OnPeerLevels(peer, kWith);
   }
 
-  // Its disk is instant, and it hears itself. Forgets what was sent before.
-  void Turn() {
-    sent_.clear();
-    for (Output out = replica_->TakeOutput(); !out.empty(); out = replica_->TakeOutput()) {
-      if (!out.persist.empty()) replica_->OnDurable(now_, out.persist_seq);
-      done_.insert(done_.end(), out.done.begin(), out.done.end());
-      sent_.insert(sent_.end(), out.send.begin(), out.send.end());
-      for (const Outgoing& outgoing : out.send)
-        if (outgoing.to == n1) replica_->Receive(now_, {n1, n1, {}, outgoing.message});
-    }
-  }
-  void Hear(NodeId from, Message message) {
-    replica_->Receive(now_, {from, n1, {}, std::move(message)});
-    Turn();
-  }
-  void Wait(Duration time) {
-    now_ += time;
-    replica_->OnTime(now_);
-    Turn();
-  }
-  template <class Kind>
-  [[nodiscard]] bool Sent(NodeId to) const {
-    return std::ranges::any_of(sent_, [&](const Outgoing& outgoing) {
-      return outgoing.to == to && std::holds_alternative<Kind>(outgoing.message);
-    });
-  }
-  void Campaign() {
-    replica_->Campaign(now_);
-    Turn();
-  }
   void Follow() { Hear(n3, Heartbeat{B(1, 3), 1, {}, {}}); }
   // In 2.1. Its first heartbeat has left, and it has its own grant.
   void Lead(std::vector<AcceptedEntry> recovered = {}) {
@@ -81,10 +52,6 @@ class ReplicaReadLeaseTest : public testing::Test {
     return std::ranges::count(done_, Done{ReadReady{id, replica_->learner().prefix()}}) == 1;
   }
 
-  Instant now_ = At(1h);
-  std::optional<Replica> replica_;
-  std::vector<Outgoing> sent_;
-  std::vector<Done> done_;
   ReadId last_read_{};
 };
 

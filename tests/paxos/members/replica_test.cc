@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "tests/paxos/lone_replica.h"
 #include "tests/paxos/members/listing.h"
 
 namespace paxos::members_replica_test {
@@ -20,7 +21,7 @@ const SharedEntry kSwap =
 const SharedEntry kDrop =
     E(B(1, 3), {ConfigurationCommand(Version(2, {Voter(n1), Voter(n2), Voter(n4)}))});
 
-class ReplicaMembersTest : public testing::Test {
+class ReplicaMembersTest : public LoneReplicaTest {
  protected:
   ReplicaMembersTest() { Start(n1); }
 
@@ -38,34 +39,6 @@ class ReplicaMembersTest : public testing::Test {
     for (const NodeId peer : {n1, n2, n3, n4, kStranger}) replica_->OnPeerLevels(peer, kNewest);
   }
 
-  // Its disk is instant, and it hears itself.
-  void Turn() {
-    const NodeId self = replica_->options().self;
-    for (Output out = replica_->TakeOutput(); !out.empty(); out = replica_->TakeOutput()) {
-      if (!out.persist.empty()) replica_->OnDurable(now_, out.persist_seq);
-      done_.insert(done_.end(), out.done.begin(), out.done.end());
-      sent_.insert(sent_.end(), out.send.begin(), out.send.end());
-      for (const Outgoing& outgoing : out.send)
-        if (outgoing.to == self) replica_->Receive(now_, {self, self, {}, outgoing.message});
-    }
-  }
-  // Forgets what was sent before.
-  void Hear(NodeId from, Message message) {
-    sent_.clear();
-    replica_->Receive(now_, {from, replica_->options().self, {}, std::move(message)});
-    Turn();
-  }
-  template <class Kind>
-  [[nodiscard]] bool Sent(NodeId to) const {
-    return std::ranges::any_of(sent_, [&](const Outgoing& outgoing) {
-      return outgoing.to == to && std::holds_alternative<Kind>(outgoing.message);
-    });
-  }
-  void Campaign() {
-    replica_->Campaign(now_);
-    Turn();
-  }
-
   // n1 leads in 2.1 by n3's promise, and has recovered and chosen the swap and slot 2.
   void LeadUpToTheSwap() {
     Campaign();
@@ -78,11 +51,6 @@ class ReplicaMembersTest : public testing::Test {
   [[nodiscard]] bool CampaignsAgain() const {
     return !replica_->IsLeading() && replica_->proposer().ballot() == B(3, 1);
   }
-
-  Instant now_ = At(1h);
-  std::optional<Replica> replica_;
-  std::vector<Outgoing> sent_;
-  std::vector<Done> done_;
 };
 
 // ---- late promises
@@ -202,6 +170,7 @@ TEST_F(ReplicaMembersTest, N1_ARemovedNodeIsOnlyToldSo) {
 TEST_F(ReplicaMembersTest, ADismissedNodeTakesNoPart) {
   Hear(n2, Dismissed{});
   Hear(n2, Prepare{B(2, 2)});
+  EXPECT_TRUE(sent_.empty());
   replica_->OnTime(now_ += 10s);
   Campaign();
   EXPECT_TRUE(replica_->is_removed());

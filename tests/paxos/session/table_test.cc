@@ -632,5 +632,20 @@ TEST_F(SessionTableTest, ACallKeepsNothingOfTheOneBefore) {
   EXPECT_EQ(Call(session, 1), "answered");
 }
 
+TEST_F(SessionTableTest, PrefetchTakesAnyCommandsAndChangesNothing) {
+  const std::string unknown = EncodeCommand(SessionCall{SessionId(99), 1, 1, "count"});
+  table_.Prefetch(std::vector{unknown});
+  const SessionId idle = Open();
+  const SessionId busy = Open();
+  Call(busy, 1);
+  const std::string before = table_.Snapshot();
+  std::vector<Command> commands{"", unknown, unknown.substr(0, 1), EncodeCommand(Tick{}),
+                                EncodeCommand(SessionCall{idle, 1, 1, "count"})};
+  commands.resize(2 * StateMachine::kPrefetchCommands,
+                  EncodeCommand(SessionCall{busy, 2, 2, "count"}));
+  table_.Prefetch(commands);
+  EXPECT_EQ(table_.Snapshot(), before);
+}
+
 }  // namespace
 }  // namespace paxos::session_table_test
