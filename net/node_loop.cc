@@ -187,6 +187,8 @@ void NodeLoop::OnPeerVersion(std::uint64_t version) { node_.OnPeerVersion(versio
 
 PersistSeq NodeLoop::Durable() const { return node_.durable(); }
 
+Slot NodeLoop::ChosenPrefix() const { return node_.replica().learner().prefix(); }
+
 PersistSeq NodeLoop::Remembered(NodeId peer) const {
   return node_.replica().RememberedDurable(peer);
 }

@@ -77,6 +77,7 @@ class NodeLoop : public TurnHandler, public PeerEvents {
   void OnUnreachable(NodeId peer, const Status& why) override;
   void OnStranger(const std::string& remote, const Status& why) override;
   void OnCastOut(const Status& why) override;
+  [[nodiscard]] Slot ChosenPrefix() const override;
 
  private:
   // Comes after OnTurn, whatever a derived class has made of that.

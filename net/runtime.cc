@@ -99,6 +99,7 @@ struct Runtime::State {
   Poller poller;
   const int boot_timer = OpenBootTimer();
   Instant armed_for = kNever;
+  bool is_turn_due = false;  // without the timer
   std::unique_ptr<Signals> signals;
   Inbox inbox{poller};
   std::once_flag guest_made;
@@ -154,7 +155,8 @@ void Runtime::State::RunTurn() {
 // Until something is ready. Whoever posts or stops after the first line wakes the loop.
 void Runtime::State::Sleep() {
   inbox.GoToSleep();
-  Poller::Wait wait = inbox.IsEmpty() && !stopped ? Poller::Wait::kUntilReady : Poller::Wait::kNot;
+  const bool is_idle = !std::exchange(is_turn_due, false) && inbox.IsEmpty() && !stopped;
+  Poller::Wait wait = is_idle ? Poller::Wait::kUntilReady : Poller::Wait::kNot;
   if (AsioGuest* const asio = guest) {
     asio->Run(poller.HasMore() ? Poller::Wait::kNot : wait, options.turn_events_max);
     wait = Poller::Wait::kNot;
@@ -216,8 +218,9 @@ void Runtime::State::RunDueTimers(Instant now) {
 void Runtime::State::Arm(Instant wakeup) {
   if (wakeup >= armed_for) return;
   const Instant now = Now();
-  const Duration span = wakeup <= now ? Duration{} : TimerSpan(wakeup - now);
-  const itimerspec when{.it_interval = {}, .it_value = ToTimespec(span)};
+  is_turn_due = wakeup <= now;
+  if (is_turn_due) return;
+  const itimerspec when{.it_interval = {}, .it_value = ToTimespec(TimerSpan(wakeup - now))};
   const int failed = ::timerfd_settime(boot_timer, 0, &when, nullptr);
   PAXOS_CHECK("RUNTIME", failed == 0, errno);
   armed_for = wakeup;

@@ -29,10 +29,13 @@ TcpTransport::TcpTransport(Runtime& runtime, const TcpTransportOptions& options)
       options_(options),
       first_look_(runtime),
       second_opinion_(runtime),
+      spares_(options.spare_delay),
+      hold_end_(runtime),
       arrivals_(runtime, options.greeting_time_max, *this) {
   if (options_.seed == 0) options_.seed = DrawFromSystem();
   if (options_.start_nonce == 0) options_.start_nonce = Mix(options_.seed, 0);
   for (const auto& [id, address] : options_.peers) List(id, {.address = address, .votes = true});
+  NoteVoters();
 }
 
 ConnectionOptions TcpTransport::MakeConnectionOptions() const {
@@ -74,25 +77,6 @@ Status TcpTransport::Start(PeerEvents& events) {
   for (const auto& [id, peer] : peers_) FitDialer(id);
   first_look_.SetAfter(kDialedByThen, [this] { NoteWhoHasNotDialed(); });
   return Status::Ok();
-}
-
-// ---- messages -------------------------------------------------------------------------------
-
-void TcpTransport::Send(Envelope envelope) {
-  const auto peer = peers_.find(envelope.to);
-  if (peer == peers_.end() || peer->second.link == nullptr) {
-    ++stats_.frames_dropped_down;
-    return;
-  }
-  const auto payload = [&](std::string* out) { encoder_.Append(envelope, out); };
-  const bool is_queued = peer->second.link->connection().Send(FrameType::kPeerMessage,
-                                                              options_.group.value(), payload);
-  ++(is_queued ? stats_.frames_sent : stats_.frames_dropped_full);
-}
-
-void TcpTransport::OnEnvelope(const Envelope& envelope) {
-  ++stats_.frames_received;
-  events_->OnEnvelope(envelope);
 }
 
 // ---- links ----------------------------------------------------------------------------------
@@ -141,6 +125,7 @@ void TcpTransport::OnConfirmed(NodeId id, const Hello& theirs) {
   peer.greeted = theirs;
   peer.refusal = Status::Ok();
   peer.troubles.Forget();
+  spares_.Reconsider();
   events_->OnPeerLevels(id, theirs.levels);
   if (theirs.version && !removed_.contains(id)) events_->OnPeerVersion(*theirs.version);
   if (!std::exchange(peer.is_up, true)) events_->OnLinkUp(id);
@@ -167,6 +152,7 @@ void TcpTransport::OnLinkLost(NodeId id) {
   Peer& peer = peers_.at(id);
   peer.link.reset();
   peer.dialed_at.reset();
+  spares_.Reconsider();
   BeginDialing(id);
   LinkDown(id);
   if (!peer.listed) peers_.erase(id);

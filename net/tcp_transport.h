@@ -28,6 +28,7 @@
 #include "net/peers/link.h"
 #include "net/peers/news.h"
 #include "net/peers/roster.h"
+#include "net/peers/spare_peers.h"
 #include "paxos/transport.h"
 
 namespace paxos::net {
@@ -72,6 +73,8 @@ class PeerEvents {
   // process runs as this node. kForeign: most peers belong to another cluster, speak another
   // version, go by other members, or do not know this node (exit code 76).
   virtual void OnCastOut(const Status& why) = 0;
+  // Up to which slot this node knows the log to be chosen; for TcpTransportOptions::spare_delay.
+  [[nodiscard]] virtual Slot ChosenPrefix() const { return {}; }
 };
 
 struct TcpTransportOptions {
@@ -124,6 +127,12 @@ struct TcpTransportOptions {
   Duration dial_lower_after = std::chrono::milliseconds{500};
   // Links to nodes that are not listed; more are refused as kOverloaded.
   std::size_t guests_max = 64;
+
+  // Under load, a leader's Accepts for the voters that its quorum does not need wait for up to this
+  // time, and leave together (peers/spare_peers.h). It saves those voters most of their syncs. When
+  // a disk or a link of the quorum stalls, the others step in up to this time later. 0: nothing
+  // waits. Keep it far below the heartbeat interval.
+  Duration spare_delay{};
 };
 
 struct TcpTransportStats {
@@ -138,6 +147,7 @@ struct TcpTransportStats {
   std::uint64_t links_up = 0;          // now, to listed peers
   std::uint64_t links_encrypted = 0;   // of those
   std::uint64_t guests = 0;            // links to others
+  std::uint64_t frames_held = 0;       // Accepts that waited, because of spare_delay
 };
 
 class TcpTransport final : public Transport,
@@ -169,6 +179,7 @@ class TcpTransport final : public Transport,
   [[nodiscard]] std::vector<NodeId> Guests() const;
 
   [[nodiscard]] TcpTransportStats stats() const;
+  [[nodiscard]] Duration spare_delay() const { return options_.spare_delay; }
 
   // What its listener, its dialers and its links tell it.
   void OnConnection(std::unique_ptr<Connection> connection, const Hello& theirs) override;
@@ -208,6 +219,10 @@ class TcpTransport final : public Transport,
   }
   [[nodiscard]] PeerDialerOptions MakeDialerOptions() const;
   [[nodiscard]] ConnectionOptions MakeConnectionOptions() const;
+  void Count(bool is_queued);
+  bool Hold(PeerLink& link, const Envelope& envelope);
+  void SendHeld(PeerLink& link);
+  void OnHeldForTooLong(Slot oldest);
   void Link(NodeId id, std::unique_ptr<Connection> connection);
   void LinkDown(NodeId id);
   [[nodiscard]] bool HasCrossedOurDial(const Hello& theirs) const;
@@ -215,6 +230,7 @@ class TcpTransport final : public Transport,
   // ---- who is dialed (peers/transport_roster.cc)
   void List(NodeId id, const RosterEntry& entry);
   void Unlist(NodeId id);
+  void NoteVoters();
   void FitDialer(NodeId id);
   void DropDialer(Peer& peer);
   void BeginDialing(NodeId id);
@@ -249,6 +265,8 @@ class TcpTransport final : public Transport,
   News strangers_{kStrangerMemory};
   Timer first_look_;
   Timer second_opinion_;  // on whether this node is foreign
+  SparePeers spares_;
+  Timer hold_end_;
   Arrivals arrivals_;
   std::unique_ptr<Listener> listener_;
 };

@@ -21,6 +21,16 @@ PeerLink::PeerLink(std::unique_ptr<Connection> connection, NodeId peer, NodeId s
   connection_->socket().Prefer();
 }
 
+void PeerLink::Hold(std::string payload) {
+  held_bytes_ += payload.size();
+  held_.push_back(std::move(payload));
+}
+
+std::vector<std::string> PeerLink::TakeHeld() {
+  held_bytes_ = 0;
+  return std::exchange(held_, {});
+}
+
 Status PeerLink::OnFrame(Connection& /*connection*/, const Frame& frame) {
   switch (frame.type) {
     case FrameType::kPeerMessage:

@@ -1,7 +1,10 @@
 // An established connection to a peer, whoever dialed it.
 #pragma once
 
+#include <cstddef>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "net/connection.h"
 #include "net/peers/hello.h"
@@ -33,6 +36,11 @@ class PeerLink final : public ConnectionHandler {
 
   [[nodiscard]] Connection& connection() { return *connection_; }
 
+  // Encoded messages that are to leave later. They are lost with the link, as all that it queues.
+  void Hold(std::string payload);
+  [[nodiscard]] std::vector<std::string> TakeHeld();
+  [[nodiscard]] std::size_t held_bytes() const { return held_bytes_; }
+
   Status OnFrame(Connection& connection, const Frame& frame) override;
   void OnClosed(Connection& connection, const Status& why) override;
 
@@ -46,6 +54,8 @@ class PeerLink final : public ConnectionHandler {
   const NodeId self_;
   const GroupId group_;
   PeerLinkEvents& events_;
+  std::vector<std::string> held_;
+  std::size_t held_bytes_ = 0;
 };
 
 // What a peer may send once its hello is accepted.

@@ -20,6 +20,14 @@ void TcpTransport::SetPeers(const Roster& roster) {
     if (peer.listed && !roster.peers.contains(id)) gone.push_back(id);
   for (const NodeId id : gone) Unlist(id);
   for (const auto& [id, entry] : roster.peers) List(id, entry);
+  NoteVoters();
+}
+
+void TcpTransport::NoteVoters() {
+  std::set<NodeId> voters;
+  for (const auto& [id, peer] : peers_)
+    if (peer.listed && peer.listed->votes) voters.insert(id);
+  spares_.SetVoters(voters);
 }
 
 void TcpTransport::SetPeerAddress(NodeId id, const Address& address) {

@@ -66,6 +66,7 @@ struct Member : NodeEvents {
     options.cluster = ClusterId(77);
     options.listen = {"127.0.0.1", 0};
     options.start_nonce = start_nonce;
+    options.spare_delay = std::chrono::milliseconds{20};
     for (const std::uint64_t peer : {1U, 2U, 3U}) {
       if (peer != id) options.peers[NodeId(peer)] = {"127.0.0.1", 1};
     }
@@ -126,6 +127,20 @@ class NodeLoopTest : public testing::Test {
   Runtime runtime_;
   std::vector<std::unique_ptr<Member>> members_;
 };
+
+TEST_F(NodeLoopTest, ABusyLeaderHoldsAcceptsForOnePeerAndAllNodesGetEveryCommand) {
+  ASSERT_TRUE(Run([&] { return Leader() != nullptr; }));
+  Member& leader = *Leader();
+  std::size_t proposed = 0;
+  while (leader.transport.stats().frames_held < 100 && proposed < 10'000) {
+    leader.node.Propose(Now(), ProposalId(++proposed), "c");
+    ASSERT_TRUE(Run([&] { return leader.replies.size() == proposed; }));
+  }
+  EXPECT_EQ(leader.transport.stats().frames_held, 100U);
+  EXPECT_EQ(leader.loop.ChosenPrefix(), leader.node.status().chosen);
+  for (const auto& member : members_)
+    EXPECT_TRUE(Run([&] { return member->journal.commands == leader.journal.commands; }));
+}
 
 // [U1] What peers' programs understand comes over the network.
 class UpgradedNodeLoopTest : public NodeLoopTest {

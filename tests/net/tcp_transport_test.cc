@@ -42,6 +42,7 @@ class Host : public PeerEvents {
   }
   void OnHelloRefused(NodeId peer, const Status& why) override { refusals[peer] = why; }
   void OnCastOut(const Status& why) override { cast_out = why; }
+  Slot ChosenPrefix() const override { return chosen; }
 
   void Tell(NodeId to, std::uint64_t round) {
     transport->Send({self, to, durable, Prepare{Ballot{round, self}}});
@@ -58,6 +59,7 @@ class Host : public PeerEvents {
   const NodeId self;
   GenesisDigest genesis{7};
   PersistSeq durable{10};
+  Slot chosen{1000};
   std::map<NodeId, PersistSeq> heard;
   std::vector<Envelope> envelopes;
   std::map<NodeId, bool> links;
@@ -442,6 +444,108 @@ TEST_F(RoguePeerTest, IsRefusedAsAStranger) {
   RoguePeer stranger(runtime_, one_.transport->address(), NodeId(4));
   EXPECT_TRUE(Run([&] { return stranger.failure.has_value(); }));
   EXPECT_EQ(stranger.failure->code(), ErrorCode::kForeign);
+}
+
+// ---- spare peers
+
+// Node 1 leads, and node 3 has lost the trial.
+class SparePeerTransportTest : public TcpTransportTest {
+ protected:
+  void Begin(Duration delay) {
+    for (const std::uint64_t self : {1U, 2U, 3U}) {
+      TcpTransportOptions options = OptionsOf(self);
+      options.spare_delay = delay;
+      Start(AddHost(options));
+    }
+    for (Host* follower : {&prompt(), &spare()}) {
+      Introduce(leader(), *follower);
+      ASSERT_TRUE(RunUntilUp(leader(), *follower));
+    }
+  }
+  Host& leader() { return *hosts_[0]; }
+  Host& prompt() { return *hosts_[1]; }
+  Host& spare() { return *hosts_[2]; }
+
+  void Propose(Host& to, std::size_t bytes = 1) {
+    const Ballot ballot{1, leader().self};
+    const SharedEntry entry(Entry{ballot, {}, {std::string(bytes, 'c')}});
+    leader().transport->Send({leader().self, to.self, {}, Accept{ballot, ++slot_, {}, entry}});
+  }
+  // Whether an Accept waits. It follows another one, however long this process stands still.
+  bool Waits(Host& to) {
+    const std::uint64_t before = held();
+    for (int i = 0; i < 3 && held() == before; ++i) Propose(to);
+    return held() > before;
+  }
+  void HoldATrial() {
+    for (std::uint64_t slot = 1; slot <= SparePeers::kTrialSlots; ++slot)
+      leader().transport->OnEnvelope({prompt().self, leader().self, {}, Accepted{{}, Slot{slot}}});
+  }
+  std::uint64_t held() { return leader().transport->stats().frames_held; }
+  // All Accepts went to this one.
+  bool GetsAllInOrder(Host& host) {
+    if (!Run([&] { return host.envelopes.size() >= slot_.value(); })) return false;
+    for (std::uint64_t i = 0; i < slot_.value(); ++i)
+      if (std::get<Accept>(host.envelopes[i].message).slot != Slot{i + 1}) return false;
+    return true;
+  }
+
+  Slot slot_{};
+};
+
+TEST_F(SparePeerTransportTest, NothingWaitsByDefault) {
+  Begin(TcpTransportOptions{}.spare_delay);
+  HoldATrial();
+  EXPECT_FALSE(Waits(spare()));
+}
+
+TEST_F(SparePeerTransportTest, AnotherMessageTakesTheAcceptsThatWaitAlongInTheirOrder) {
+  Begin(std::chrono::hours{1});
+  HoldATrial();
+  ASSERT_TRUE(Waits(spare()));
+  Propose(spare());
+  const TcpTransportStats stats = leader().transport->stats();
+  EXPECT_EQ(stats.frames_sent + stats.frames_held, slot_.value());
+  leader().Tell(spare().self, 7);
+  EXPECT_TRUE(GetsAllInOrder(spare()));
+  EXPECT_TRUE(Run([&] { return spare().envelopes.size() == slot_.value() + 1; }));
+  EXPECT_FALSE(Waits(prompt()));
+}
+
+TEST_F(SparePeerTransportTest, ManyBytesDoNotWait) {
+  Begin(std::chrono::hours{1});
+  HoldATrial();
+  ASSERT_TRUE(Waits(spare()));
+  for (int i = 0; i < 3; ++i) Propose(spare(), 100'000);
+  EXPECT_TRUE(GetsAllInOrder(spare()));
+}
+
+TEST_F(SparePeerTransportTest, AcceptsLeaveAfterTheDelayAndASlotThatIsNotChosenByThenBeginsATrial) {
+  Begin(milliseconds{20});
+  HoldATrial();
+  leader().chosen = Slot{};
+  ASSERT_TRUE(Waits(spare()));
+  EXPECT_TRUE(GetsAllInOrder(spare()));
+  EXPECT_FALSE(Waits(spare()));
+}
+
+TEST_F(SparePeerTransportTest, APeerStaysSpareWhileTheOthersChooseInTime) {
+  Begin(milliseconds{20});
+  const Instant begin = Now();
+  HoldATrial();
+  ASSERT_TRUE(Waits(spare()));
+  EXPECT_TRUE(GetsAllInOrder(spare()));
+  EXPECT_TRUE(Waits(spare()) || Now() - begin >= SparePeers::kTrialInterval);
+}
+
+TEST_F(SparePeerTransportTest, NothingWaitsOnceALinkIsLost) {
+  Begin(std::chrono::hours{1});
+  HoldATrial();
+  ASSERT_TRUE(Waits(spare()));
+  prompt().transport.reset();
+  ASSERT_TRUE(Run([&] { return !leader().IsUp(prompt().self); }));
+  EXPECT_FALSE(Waits(spare()));
+  EXPECT_TRUE(GetsAllInOrder(spare()));
 }
 
 }  // namespace
