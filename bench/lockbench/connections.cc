@@ -71,7 +71,8 @@ class SharedConnections::Shared final : public paxos::net::DialEvents,
   void Send(UserNumber number, const Request& request) {
     if (connection_ == nullptr) return;
     const std::uint64_t id = (std::uint64_t{number} << kOwnIdBits) | request.id.value();
-    const Request renamed{RequestId(id), request.body};
+    const std::pair<RequestId, const lockservice::RequestBody&> renamed(RequestId(id),
+                                                                        request.body);
     connection_->Send(FrameType::kClientRequest, kNoGroup, renamed);
   }
 
@@ -90,11 +91,12 @@ class SharedConnections::Shared final : public paxos::net::DialEvents,
     auto response = paxos::Decode<Response>(frame.payload);
     if (frame.type != FrameType::kClientResponse || !response.has_value())
       return {paxos::ErrorCode::kDamaged, "not a response"};
-    const auto user = users_.find(static_cast<UserNumber>(response->id.value() >> kOwnIdBits));
-    if (user == users_.end()) return Status::Ok();  // it has gone elsewhere
+    const std::uint64_t number = response->id.value() >> kOwnIdBits;
+    if (number >= owner_.users_.size()) return {paxos::ErrorCode::kDamaged, "an answer to nobody"};
+    const User user = owner_.users_[number];                 // which keeps this object alive
+    if (user.connection.get() != this) return Status::Ok();  // it has gone elsewhere
     response->id = RequestId(response->id.value() & kOwnIdMask);
-    const auto self = shared_from_this();
-    user->second->OnResponse(*response);
+    user.user->OnResponse(*response);
     return Status::Ok();
   }
 
@@ -114,7 +116,7 @@ class SharedConnections::Shared final : public paxos::net::DialEvents,
     owner_.Remove(place_);
     for (const UserNumber number : Numbers()) {
       const auto user = users_.extract(number);
-      owner_.of_user_.erase(number);
+      owner_.users_[number] = {};
       user.mapped()->OnDisconnected();
     }
   }
@@ -135,21 +137,22 @@ void SharedConnections::Join(UserNumber number, ConnectionUser& user, const std:
   const Place place{endpoint, number % lanes_};
   std::shared_ptr<Shared>& shared = connections_[place];
   if (shared == nullptr) shared = std::make_shared<Shared>(*this, place);
-  of_user_.emplace(number, shared);
+  if (number >= users_.size()) users_.resize(number + 1);
+  users_[number] = {shared, &user};
   shared->Add(number, user);
 }
 
 void SharedConnections::Leave(UserNumber number) {
-  const auto found = of_user_.extract(number);
-  if (found.empty()) return;
-  const std::shared_ptr<Shared>& shared = found.mapped();
+  if (number >= users_.size()) return;
+  const std::shared_ptr<Shared> shared = std::exchange(users_[number], {}).connection;
+  if (shared == nullptr) return;
   shared->Remove(number);
   if (shared->IsUnused()) Remove(shared->place());
 }
 
 void SharedConnections::Send(UserNumber number, const Request& request) {
-  const auto found = of_user_.find(number);
-  if (found != of_user_.end()) found->second->Send(number, request);
+  if (number < users_.size() && users_[number].connection != nullptr)
+    users_[number].connection->Send(number, request);
 }
 
 void SharedConnections::Remove(const Place& place) { connections_.erase(place); }

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "lockservice/protocol.h"
 #include "net/connection.h"
@@ -52,12 +52,17 @@ class SharedConnections {
   class Shared;
   using Place = std::pair<std::string, std::uint32_t>;  // endpoint, lane
 
+  struct User {
+    std::shared_ptr<Shared> connection{};  // null: it has joined none
+    ConnectionUser* user = nullptr;
+  };
+
   void Remove(const Place& place);
 
   paxos::net::Runtime& runtime_;
   std::uint32_t lanes_;
   std::map<Place, std::shared_ptr<Shared>> connections_;
-  std::map<UserNumber, std::shared_ptr<Shared>> of_user_;
+  std::vector<User> users_;  // by number
   std::string last_trouble_{};
 };
 

@@ -73,7 +73,9 @@ struct ServeFlags {
   bool stays_if_removed = false;
   std::uint32_t clients_max = 0;  // of each port; 0: the default, as with the next one
   std::uint32_t clients_per_address_max = 0;
-  std::uint32_t read_lease_ms = 0;  // 0: off
+  std::uint32_t read_lease_ms = 0;  // 0: off, as with the next two
+  std::uint32_t gather_ms = 1;
+  std::uint32_t spare_delay_ms = 4;
 };
 // Serves until SIGTERM or SIGINT, or until the cluster removes it.
 ExitCode Run(const ServeFlags& flags);

@@ -38,6 +38,8 @@ ServerOptions OptionsOf(const RunPlan& plan, const ServeFlags& flags) {
   ServerOptions options;
   options.replica.log_bytes_max = flags.log_bytes_max;
   options.replica.read_lease = std::chrono::milliseconds{flags.read_lease_ms};
+  options.replica.gather_max = std::chrono::milliseconds{flags.gather_ms};
+  options.replica.vote_first_commands_min = 16;
   options.replica.self = plan.self.id;
   options.replica.membership = plan.genesis.membership;
   options.replica.alpha = plan.genesis.alpha;
@@ -53,13 +55,15 @@ ServerOptions OptionsOf(const RunPlan& plan, const ServeFlags& flags) {
   return options;
 }
 
-paxos::net::TcpTransportOptions TransportOf(const RunPlan& plan, const Protection& protection) {
+paxos::net::TcpTransportOptions TransportOf(const RunPlan& plan, const Protection& protection,
+                                            const ServeFlags& flags) {
   paxos::net::TcpTransportOptions options;
   options.self = plan.self.id;
   options.cluster = plan.cluster;
   options.listen = plan.listen_peer;
   options.tls = protection.tls();
   options.admits_plain = protection.admits_plain();
+  options.spare_delay = std::chrono::milliseconds{flags.spare_delay_ms};
   for (const ClusterNode& node : plan.nodes) {
     if (node.id != plan.self.id) options.peers[node.id] = node.peer;
   }
@@ -97,7 +101,7 @@ class Lockd final : private paxos::NodeEvents {
         flags_(flags),
         disk_(disk),
         protection_(protection),
-        transport_(runtime, TransportOf(plan, protection)),
+        transport_(runtime, TransportOf(plan, protection, flags)),
         server_(OptionsOf(plan, flags), disk, transport_, this),
         loop_(runtime, transport_, server_, ClientPortOf(plan, protection)),
         report_(runtime, server_, flags.log_bytes_max),
@@ -118,6 +122,12 @@ class Lockd final : private paxos::NodeEvents {
     return {ErrorCode::kDamaged,
             "the directory lacks the state that its cluster goes on from: `lockd restore` was not "
             "finished. Remove the directory, and restore it again"};
+  }
+  void TellOfBatching() const {
+    constexpr std::chrono::milliseconds kUnit{1};
+    spdlog::info("under load, commands gather for up to {} ms, and spare servers wait up to {} ms",
+                 server_.node().replica().options().gather_max / kUnit,
+                 transport_.spare_delay() / kUnit);
   }
   Status OpenPorts() {
     Status opened = loop_.OpenPorts();
@@ -259,6 +269,7 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
                plan.self.id.value(), plan.cluster.value(), ShortText(plan.listen_peer),
                ShortText(plan.listen_client), lockd->server().applied().value());
   TellOfBounds(flags, plan);
+  lockd->TellOfBatching();
   for (const Address& address : {plan.listen_peer, plan.listen_client}) WarnIfUnreachable(address);
   LineWriter ready(flags.ready_fd, "lockd");
   ready.Write(lockd->ReadyLine());

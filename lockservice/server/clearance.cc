@@ -14,7 +14,7 @@ void Server::OnRequest(paxos::Instant now, ConnectionId from, Request request,
                        Clearance clearance) {
   if (!clearance.refusal && clearance.on_change) {
     const std::size_t before = responses_.size();
-    OnRequest(now, from, std::move(request));
+    Serve(now, from, std::move(request));
     if (responses_.size() == before) return;
     const auto* result =
         std::get_if<ChangeResult>(std::get_if<ResponseBody>(&responses_.back().body));
@@ -22,14 +22,14 @@ void Server::OnRequest(paxos::Instant now, ConnectionId from, Request request,
     return;
   }
   if (!clearance.refusal && !clearance.owner && !clearance.call_refusal)
-    return OnRequest(now, from, std::move(request));
+    return Serve(now, from, std::move(request));
   now_ = now;
   const Asker asker{from, request.id};
   const std::optional<paxos::SessionId> session = SessionUsedBy(request.body);
   if (session && !calls_.IsLeading()) return calls_.AnswerWhereToAsk(asker);
   if (!clearance.refusal) clearance.refusal = RefuseMalformed(request.body);
   if (clearance.refusal) return Reply(asker, *std::move(clearance.refusal));
-  if (!session) return OnRequest(now, from, std::move(request));
+  if (!session) return Serve(now, from, std::move(request));
   if (sessions().IsAlive(*session))
     return OnSessionKnown(asker, std::move(request.body), std::move(clearance));
   // A new leader may not have applied its Open yet.

@@ -110,6 +110,10 @@ void OutgoingResponse::AppendTo(std::string* out, std::uint32_t level) const {
 // ---- requests -------------------------------------------------------------------------------
 
 void Server::OnRequest(Instant now, ConnectionId from, Request request) {
+  Serve(now, from, std::move(request));
+}
+
+void Server::Serve(Instant now, ConnectionId from, Request&& request) {
   now_ = now;
   const Asker asker{from, request.id};
   if (std::optional<Refused> refused = RefuseMalformed(request.body))
@@ -122,7 +126,7 @@ void Server::On(const Asker& asker, OpenRequest open) {
   calls_.Submit(now_, asker, open);
 }
 
-void Server::On(const Asker& asker, CallRequest call) {
+void Server::On(const Asker& asker, CallRequest&& call) {
   const bool adds = AddsSomething(call.operation);
   const bool gives_back = !adds && !std::holds_alternative<Touch>(call.operation);
   paxos::SessionCommand command =

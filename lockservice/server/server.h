@@ -136,8 +136,9 @@ class Server final : private paxos::SessionServerEvents {
   void OnCleared(const Asker& asker, RequestBody body, std::optional<Refused> call_refusal);
 
   // ---- one per request type
+  void Serve(paxos::Instant now, ConnectionId from, Request&& request);
   void On(const Asker& asker, OpenRequest open);
-  void On(const Asker& asker, CallRequest call);
+  void On(const Asker& asker, CallRequest&& call);
   void On(const Asker& asker, CancelRequest cancel);
   void On(const Asker& asker, KeepAliveRequest keep_alive);
   void On(const Asker& asker, CloseRequest close);

@@ -58,6 +58,30 @@ inline std::string ReadLeaseInMilliseconds(const std::string& word) {
                              "one would only delay elections");
 }
 
+inline std::string ShortWaitInMilliseconds(const std::string& word) {
+  if (word == "0") return word;
+  const auto wait = ParseDuration(word);
+  if (!wait.has_value() || *wait > std::chrono::milliseconds{20})
+    throw CLI::ValidationError("say 0, or a duration with its unit from 1ms to 20ms");
+  return std::to_string(wait->count());
+}
+
+inline void AddBatching(CLI::App& run, ServeFlags& flags) {
+  run.add_option("--gather", flags.gather_ms,
+                 "With many clients, how long the leader waits for more commands to share one "
+                 "sync. 0 is off")
+      ->transform(ShortWaitInMilliseconds)
+      ->type_name("DURATION")
+      ->default_str("1ms");
+  run.add_option("--spare-delay", flags.spare_delay_ms,
+                 "Under load, how long the leader collects commands for the servers that its "
+                 "majority does not need, so that they sync less often. If a disk of the majority "
+                 "stalls, the others step in up to this time later. 0 is off")
+      ->transform(ShortWaitInMilliseconds)
+      ->type_name("DURATION")
+      ->default_str("4ms");
+}
+
 inline void AddServing(CLI::App& run, ServeFlags& flags) {
   run.add_option("--listen-peer", flags.listen_peer,
                  "HOST:PORT to listen on for peers, if not the member's own address");
@@ -100,6 +124,7 @@ inline void AddServing(CLI::App& run, ServeFlags& flags) {
       ->transform(ReadLeaseInMilliseconds)
       ->type_name("DURATION")
       ->capture_default_str();
+  AddBatching(run, flags);
   run.add_option("--ready-fd", flags.ready_fd,
                  "File descriptor for the one line that says where it serves")
       ->transform(WithoutLeadingZeros)
