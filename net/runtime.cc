@@ -138,10 +138,11 @@ void Runtime::State::TellOfStop() {
 
 // Timers wait for nobody: they are looked at in each turn, however much the sockets have.
 void Runtime::State::RunTurn() {
+  const bool was_due = is_turn_due;
   Sleep();
   const KernelClocks clocks = ReadKernelClocks();
   const Instant begin = TimeOf(clocks);
-  watch.Begin(begin, armed_for);
+  watch.Begin(begin, was_due ? Instant::min() : armed_for);
   TellOfSuspend(clocks);
   poller.Dispatch();
   RunDueTimers(begin);

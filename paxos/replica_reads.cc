@@ -51,7 +51,8 @@ void Replica::On(NodeId from, const ReadIndex& message) {
     if (follower_reads_.Forget(id)) RefuseOwnRead(id, Refusal::kNotLeader);
     return;
   }
-  if (!follower_reads_.OnAnswer(id, *message.slot)) return;
+  if (*message.slot > learner_.prefix()) TakePostponedMark();  // or it would fetch what it has
+  if (is_removed_ || !follower_reads_.OnAnswer(id, *message.slot)) return;
   if (*message.slot > learner_.prefix() && !IsLeading()) catch_up_.Want(*message.slot, from);
   SettleFollowerReads();
 }

@@ -23,7 +23,8 @@ void SparePeers::Reconsider() {
 }
 
 void SparePeers::OnProposal(const Accept& accept, PersistSeq durable) {
-  if (std::exchange(newest_proposed_, accept.slot) == accept.slot) return;  // to the next peer
+  if (accept.slot <= newest_proposed_) return;  // for the next peer, or sent again
+  newest_proposed_ = accept.slot;
   if (std::exchange(durable_, durable) != durable) not_on_disk_ = accept.slot;
   if (accept.chosen_prefix >= not_on_disk_) ++own_disk_late_;
 }

@@ -6,6 +6,17 @@
 #include "paxos/session/client.h"
 
 namespace paxos {
+namespace {
+
+// The window of seqs cannot move past a call that rests.
+void ShortenRestsOfLongCalls(CallTable& calls, Instant latest) {
+  for (const auto& [id, call] : calls.all()) {
+    if (call.stage == CallStage::kResting && call.length() > 0 && call.act_at > latest)
+      calls.SetStage(id, CallStage::kResting, latest);
+  }
+}
+
+}  // namespace
 
 // ---- time and connections -------------------------------------------------------------------
 
@@ -107,7 +118,10 @@ void SessionClient::SendReady(Instant now) {
   while (link_.TakesCall(now)) {
     const std::optional<CallId> next = NextToSend();
     if (!next) return;
+    const std::uint64_t seq = calls_.next_seq();
     SendOne(now, *next);
+    if (calls_.next_seq() != seq && seq % (options_.window / 2 + 1) == 0)
+      ShortenRestsOfLongCalls(calls_, now + options_.backoff_max);
     link_.OnCall(now);
   }
 }

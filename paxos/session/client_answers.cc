@@ -210,7 +210,8 @@ void SessionClient::Rest(Instant now, CallId id, Duration longest, Duration more
 // a few thousand clients would leave it no time for anything else. How long the call has taken so
 // far shows how large the overload is. A caller that still waits gets further attempts.
 Duration SessionClient::RestForLength(Instant now, const ClientCall& call) {
-  if (call.length() == 0) return Duration{0};
+  const bool holds_up_others = calls_.next_seq() - call.seq() > options_.window / 2;
+  if (call.length() == 0 || holds_up_others) return Duration{0};
   Duration most = std::min(3 * (now - call.tried_since.value_or(now)),
                            4 * call.length() * options_.backoff_max);
   if (call.deadline != kNever) most = std::clamp((call.deadline - now) / 2, Duration{0}, most);

@@ -523,8 +523,8 @@ TEST_F(SparePeerTransportTest, ManyBytesDoNotWait) {
 TEST_F(SparePeerTransportTest, AcceptsLeaveAfterTheDelayAndASlotThatIsNotChosenByThenBeginsATrial) {
   Begin(milliseconds{20});
   HoldATrial();
-  leader().chosen = Slot{};
   ASSERT_TRUE(Waits(spare()));
+  leader().chosen = slot_.prev();
   EXPECT_TRUE(GetsAllInOrder(spare()));
   EXPECT_FALSE(Waits(spare()));
 }
@@ -534,6 +534,7 @@ TEST_F(SparePeerTransportTest, APeerStaysSpareWhileTheOthersChooseInTime) {
   const Instant begin = Now();
   HoldATrial();
   ASSERT_TRUE(Waits(spare()));
+  leader().chosen = slot_;
   EXPECT_TRUE(GetsAllInOrder(spare()));
   EXPECT_TRUE(Waits(spare()) || Now() - begin >= SparePeers::kTrialInterval);
 }

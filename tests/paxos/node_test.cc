@@ -60,6 +60,10 @@ class World : public Storage, public Transport, public StateMachine, public Node
     calls.push_back("apply " + std::string(command) + " at " + ToText(context.index));
     return {"did " + std::string(command), {}};
   }
+  void Prefetch(std::span<const Command> commands) const override {
+    prefetched.push_back(commands.front() + " and " + std::to_string(commands.size() - 1) +
+                         " more");
+  }
   std::string Snapshot() const override { return ""; }
   Status Restore(std::string_view) override { return Status::Ok(); }
 
@@ -87,6 +91,7 @@ class World : public Storage, public Transport, public StateMachine, public Node
   std::vector<Envelope> sent;
   std::function<void()> on_proposal;
   Calls calls;
+  mutable Calls prefetched;
 };
 
 // n1 of three nodes; the test plays the others.
@@ -711,6 +716,14 @@ TEST_F(NodeReadLeaseTest, ItsStatusSaysWhetherReadsGoByLease) {
   EXPECT_EQ(node_->status().read_lease, (ReadLeaseStatus{200ms, true, 1}));
   EXPECT_NE(Describe(node_->status()).find("read lease: grants 200 ms, holds one, has answered 1"),
             std::string::npos);
+}
+
+TEST_F(NodeTest, TheMachineIsShownTheCommandsOfALargeSlotInGroups) {
+  Entry entry{B(1, 2), {}, {}};
+  for (int i = 0; i < 70; ++i) entry.commands.push_back(std::to_string(i));
+  Receive(n2, ChosenRange{{{S(1), SharedEntry(std::move(entry))}, {S(2), v}}});
+  Drain();
+  EXPECT_EQ(world_.prefetched, (Calls{"0 and 31 more", "32 and 31 more", "64 and 5 more"}));
 }
 
 }  // namespace

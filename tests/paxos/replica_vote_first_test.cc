@@ -65,6 +65,15 @@ TEST_F(ReplicaVoteFirstTest, AFollowerWhoseDiskIsNeverIdleLagsByOneAccept) {
   EXPECT_EQ(prefix(), S(198));
 }
 
+TEST_F(ReplicaVoteFirstTest, AReadThatNeedsThePostponedSlotFetchesNothing) {
+  Hear(n3, AcceptOf(1, kLong));
+  replica_->Read(now_, ReadId{1});
+  Hear(n3, AcceptOf(2, kLong));
+  Hear(n3, ReadIndex{{replica_->options().life, ReadId{1}}, S(1)});
+  EXPECT_EQ(done_, (std::vector<Done>{ReadReady{ReadId{1}, S(1)}}));
+  EXPECT_FALSE(Sent<FetchChosen>(n3));
+}
+
 TEST_F(ReplicaVoteFirstTest, C1_AMarkIsDroppedIfAHigherBallotComesInBetween) {
   for (const bool is_own : {false, true}) {
     Start(2);

@@ -109,6 +109,20 @@ TEST_F(ClientOverloadTest, ALongRestEndsWhenTheServerGoesButNotWhenItIsSlow) {
   EXPECT_FALSE(is_sent_on_the_next_connection());
 }
 
+TEST_F(ClientOverloadTest, ALongRestDoesNotHoldUpTheWindowOfOtherCalls) {
+  CallWith(64 * kKiB);
+  const RequestId id = LastId();
+  Pass(seconds{4});
+  Answer(id, RetryReason::kOverloaded);
+  for (std::uint64_t i = 0; i <= Options().window / 2; ++i) {
+    Call();
+    AnswerCall(LastId());
+  }
+  EXPECT_EQ(PassToNextWakeup(), Options().backoff_max);
+  ASSERT_EQ(LastId(), id);
+  EXPECT_LE(RestAfter(seconds{4}), Options().backoff_max);
+}
+
 TEST_F(ClientOverloadTest, AShortCallAndOneThatMetAnElectionRestAsUsual) {
   CallWith(16 * kKiB - 1);
   EXPECT_LE(RestAfter(milliseconds{900}), milliseconds{20});
