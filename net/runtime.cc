@@ -322,6 +322,8 @@ Instant Runtime::NowForInput() {
   return TimeOf(clocks);
 }
 
+void Runtime::Flush() { state_->FlushAll(); }
+
 Duration Runtime::time_in_suspend() const { return state_->in_suspend; }
 
 boost::asio::io_context& Runtime::io() {

@@ -118,6 +118,11 @@ class Runtime {
   // first.
   Instant NowForInput();
 
+  // Writes what connections have queued, without waiting for the end of the turn. It is for a
+  // TurnHandler that has much work left, and can cost a further system call per connection. Not
+  // from inside Flushable::Flush.
+  void Flush();
+
   // TimeSuspended, as of the last turn that began with OnResume.
   [[nodiscard]] Duration time_in_suspend() const;
 

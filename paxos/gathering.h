@@ -25,7 +25,7 @@ class Gathering {
     if (end_ == kNever) end_ = now + wait_max_;
     return now < end_;
   }
-  // A slot has got so many commands. Says 0 when the leadership is over.
+  // A slot has got so many commands. Pass 0 when the leadership is over.
   void OnSlot(std::size_t commands) {
     wanted_ = is_on() && commands >= commands_min_ ? commands - commands / 4 : 0;
     end_ = kNever;

@@ -54,7 +54,8 @@ Status Node::Replay(const std::function<void(Slot at, Slot of)>& progress) {
     for (const ChosenEntry& entry : *chosen) {
       const Delivery delivery = replica_->Replay(entry);
       if (Status understood = CheckLevels(); !understood.ok()) return understood;
-      ApplyDelivery(delivery, /*is_awaited=*/false);
+      std::span<const Done> no_outcomes;
+      ApplyDelivery(delivery, no_outcomes);
     }
     if (progress) progress(replica_->learner().delivered(), prefix);
   }
@@ -175,9 +176,9 @@ void Node::Drain(Instant now) {
     Send(output);
     Serve(output);
     if (ReportRole()) is_quiet = false;  // before the outcomes that follow from it
-    Apply(output);
+    const std::span<const Done> unreported = Apply(output);
     Save(output);
-    Report(output);
+    Report(unreported);
     if (ReportMembers()) is_quiet = false;
     if (!to_self_.empty()) is_quiet = false;
     if (is_quiet && TakeInSaved()) is_quiet = false;
@@ -244,12 +245,14 @@ void Node::Serve(const Output& output) {
   for (const ServeSnapshot& wish : output.snapshots.serve) Serve(wish);
 }
 
-void Node::Apply(const Output& output) {
+std::span<const Done> Node::Apply(const Output& output) {
   replies_.clear();
-  for (const Delivery& delivery : output.apply) ApplyDelivery(delivery, !output.done.empty());
+  std::span<const Done> unreported = output.done;
+  for (const Delivery& delivery : output.apply) ApplyDelivery(delivery, unreported);
+  return unreported;
 }
 
-void Node::ApplyDelivery(const Delivery& delivery, bool is_awaited) {
+void Node::ApplyDelivery(const Delivery& delivery, std::span<const Done>& unreported) {
   applied_ = delivery.slot;
   if (delivery.standing == EntryStanding::kVoid) return;  // [V1]
   if (!IsForStateMachine(*delivery.entry)) return;        // [U1] [M1]
@@ -265,12 +268,24 @@ void Node::ApplyDelivery(const Delivery& delivery, bool is_awaited) {
     if (is_started_ && replica_->reply_checks().IsCompared(context.index))
       replica_->OnReplies(ReplyCheck{context.index, reply_digest_.value()});
     events_.OnApplied(context, applied);
-    if (is_awaited) replies_.push_back(Reply{context.index, std::move(applied.reply)});
+    if (unreported.empty()) continue;
+    replies_.push_back(Reply{context.index, std::move(applied.reply)});
+    if (options().reports_while_applying) ReportReplied(unreported);
   }
 }
 
-void Node::Report(const Output& output) {
-  for (const Done& done : output.done) ReportOne(done);
+// Reports the next outcome if it is that of the command just applied. A command without a reply is
+// left to Report, with all behind it: a later command of this turn may yet end its wait.
+void Node::ReportReplied(std::span<const Done>& unreported) {
+  const auto* chosen = std::get_if<ProposalChosen>(&unreported.front());
+  const Reply& reply = replies_.back();
+  if (chosen == nullptr || chosen->index != reply.index || !reply.text) return;
+  events_.OnProposal(unreported.front(), reply.text);
+  unreported = unreported.subspan(1);
+}
+
+void Node::Report(std::span<const Done> outcomes) {
+  for (const Done& done : outcomes) ReportOne(done);
 }
 
 void Node::ReportOne(const Done& done) {

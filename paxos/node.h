@@ -1,6 +1,7 @@
 // Runs a replica: carries out what the replica asks for, in the one order that is safe. It writes
-// to the disk, then sends messages, then applies commands, then reports outcomes. It uses one
-// thread, no locks, and no clock of its own. lockd and the simulator run this same class.
+// to the disk, then sends messages, then applies commands, then reports outcomes (the last two
+// alternate with ReplicaOptions::reports_while_applying). It uses one thread, no locks, and no
+// clock of its own. lockd and the simulator run this same class.
 //
 // The owner passes in inputs as they come, and calls Drain(now) at the end of each turn of its
 // loop. Whatever came in during a turn shares a slot of the log, a batch for the disk, and a write
@@ -10,6 +11,7 @@
 #include <deque>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -134,8 +136,8 @@ class Node final : public StorageEvents {
   void Persist(Output& output);
   void Send(Output& output);
   void Serve(const Output& output);
-  void Apply(const Output& output);
-  void Report(const Output& output);
+  std::span<const Done> Apply(const Output& output);  // returns what is left to report
+  void Report(std::span<const Done> outcomes);
   // ---- snapshots (node_snapshots.cc)
   void Serve(const ServeSnapshot& wish);
   bool Restore(const Output& output);  // false: the node has failed at it
@@ -151,7 +153,8 @@ class Node final : public StorageEvents {
 
   Status Replay(const std::function<void(Slot at, Slot of)>& progress);
   [[nodiscard]] Status CheckLevels() const;
-  void ApplyDelivery(const Delivery& delivery, bool is_awaited);  // by Report
+  void ApplyDelivery(const Delivery& delivery, std::span<const Done>& unreported);
+  void ReportReplied(std::span<const Done>& unreported);
   void ReportOne(const Done& done);
   void Depart(Outgoing outgoing);
   void OpenGate();

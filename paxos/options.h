@@ -145,6 +145,12 @@ struct ReplicaOptions {
   // the leader does not wait for that work. 0: it always applies first. 16 is a good choice.
   std::size_t vote_first_commands_min = 0;
 
+  // NodeEvents::OnProposal is called right after its command is applied, so the owner can answer
+  // while the rest of the slot is applied. Outcomes keep their order: behind a read, a refusal or a
+  // command without a reply, they wait until all is applied. False: they always wait, and the
+  // callback never sees a slot half applied.
+  bool reports_while_applying = false;
+
   // What a transport tells the node's peers as it connects (Node::OnPeerLevels) [U1].
   [[nodiscard]] Levels announced_levels() const;
 

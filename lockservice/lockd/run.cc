@@ -40,6 +40,7 @@ ServerOptions OptionsOf(const RunPlan& plan, const ServeFlags& flags) {
   options.replica.read_lease = std::chrono::milliseconds{flags.read_lease_ms};
   options.replica.gather_max = std::chrono::milliseconds{flags.gather_ms};
   options.replica.vote_first_commands_min = 16;
+  options.replica.reports_while_applying = true;
   options.replica.self = plan.self.id;
   options.replica.membership = plan.genesis.membership;
   options.replica.alpha = plan.genesis.alpha;

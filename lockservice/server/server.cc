@@ -29,6 +29,15 @@ bool AddsSomething(const Operation& operation) {
   return std::holds_alternative<Acquire>(operation) || std::holds_alternative<Take>(operation);
 }
 
+// Answers that alternate between connections would cost a system call each.
+bool EndsRun(std::span<const OutgoingResponse> responses, ConnectionId next) {
+  constexpr std::size_t kRunMin = 3;
+  if (responses.size() < kRunMin || responses.back().to == next) return false;
+  return std::ranges::all_of(responses.last(kRunMin), [&](const OutgoingResponse& response) {
+    return response.to == responses.back().to;
+  });
+}
+
 paxos::SessionServerOptions SessionOptionsOf(const ServerOptions& options) {
   std::map<paxos::NodeId, std::string> addresses;
   paxos::ReplicaOptions replica = options.replica;
@@ -73,6 +82,12 @@ void Server::Drain(Instant now) {
   now_ = now;
   calls_.Drain(now);
   for (const auto& due : watchers_.TakeDue(now, locks_.events())) AnswerRead(due.asker, due.read);
+}
+
+void Server::Drain(Instant now, Sender send) {
+  if (options_.replica.reports_while_applying) send_ = std::move(send);
+  Drain(now);
+  send_ = nullptr;
 }
 
 Instant Server::next_wakeup() const {
@@ -153,6 +168,11 @@ void Server::On(const Asker& asker, StatusRequest /*status*/) { Reply(asker, Des
 // ---- answers --------------------------------------------------------------------------------
 
 void Server::OnAnswer(const Asker& asker, paxos::ServerAnswer answer) {
+  const bool is_applying = std::exchange(answered_at_, applied()) != applied();
+  if (send_ && is_applying && EndsRun(responses_, asker.connection)) {
+    send_(responses_);
+    responses_.clear();
+  }
   responses_.push_back({asker.connection, asker.request, std::move(answer)});
 }
 

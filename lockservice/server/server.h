@@ -18,6 +18,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <variant>
@@ -98,6 +99,12 @@ class Server final : private paxos::SessionServerEvents {
 
   // ---- the end of a turn
   void Drain(paxos::Instant now);
+  // The same for an owner that can send meanwhile, with ReplicaOptions::reports_while_applying.
+  // When one connection has got several answers in a row, and the next command that is applied is
+  // of another, `send` is given all responses so far, and TakeOutgoing does not have them. That
+  // client can then work while the rest of the slot is applied. `send` must not call the server.
+  using Sender = std::function<void(std::span<OutgoingResponse>)>;
+  void Drain(paxos::Instant now, Sender send);
   [[nodiscard]] std::vector<OutgoingResponse> TakeOutgoing();
   // The same, for who wants to read them.
   [[nodiscard]] std::vector<AddressedResponse> TakeResponses();
@@ -173,7 +180,9 @@ class Server final : private paxos::SessionServerEvents {
   std::size_t connections_ = 0;
   paxos::ClusterId cluster_{};
   std::vector<OutgoingResponse> responses_;
-  std::map<ConnectionId, std::size_t> read_bytes_;  // in responses_, of answers to reads
+  Sender send_;                                     // only during a Drain
+  paxos::CommandIndex answered_at_{};               // what was applied at the last answer
+  std::map<ConnectionId, std::size_t> read_bytes_;  // of this turn's answers to reads
   std::size_t searched_bytes_ = 0;                  // that were looked through for them
 };
 

@@ -133,7 +133,10 @@ paxos::Instant ServerLoop::OnTurn(paxos::Instant now) {
   if (!is_serving_) return paxos::kNever;
   if (server_.next_wakeup() <= now) server_.OnTime(now);
   server_.set_connections(ports_.size());
-  server_.Drain(now);
+  server_.Drain(now, [this](std::span<OutgoingResponse> responses) {
+    Send(responses);
+    runtime_.Flush();
+  });
   FollowMembers(now);
   SendResponses(now);
   asked_at_.reset();
@@ -160,7 +163,12 @@ void ServerLoop::SendResponses(paxos::Instant now) {
     const auto port = ports_.find(to);
     if (port != ports_.end()) port->second->Send(part);
   }
-  for (OutgoingResponse& response : server_.TakeOutgoing()) {
+  std::vector<OutgoingResponse> responses = server_.TakeOutgoing();
+  Send(responses);
+}
+
+void ServerLoop::Send(std::span<OutgoingResponse> responses) {
+  for (OutgoingResponse& response : responses) {
     const auto port = ports_.find(response.to);
     if (port == ports_.end()) continue;
     if (NativeCaller* caller = port->second->caller()) caller->Review(response);

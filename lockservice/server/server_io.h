@@ -1,9 +1,10 @@
 // A Server on the runtime: brings it clients' requests, peers' messages, disk events and time, and
-// sends what it answers; one write per connection and turn.
+// sends what it answers. It writes to connections at the end of a turn, and also while it applies
+// a large slot (Server::Drain).
 //
 //   clients --frames--> ServerLoop --OnRequest--> Server --Drain--> disk, peers
 //      ^                    |                       |
-//      '---- one flush -----'<---- TakeOutgoing ----'
+//      '------ flush -------'<---- TakeOutgoing ----'
 #pragma once
 
 #include <chrono>
@@ -12,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "lockservice/server/server.h"
@@ -87,6 +89,7 @@ class ServerLoop final : public paxos::net::NodeLoop, private paxos::net::Listen
   void OnClosed(ConnectionId connection, const std::string& remote, const paxos::Status& why);
   void FollowMembers(paxos::Instant now);
   void SendResponses(paxos::Instant now);
+  void Send(std::span<OutgoingResponse> responses);
   void CutOff(const std::string& remote, const paxos::Status& why);
 
   paxos::net::Runtime& runtime_;

@@ -16,6 +16,13 @@ namespace {
 // One message in so many is also tried as if a checksum had lied about it.
 constexpr std::uint64_t kMessagesPerDamage = 64;
 
+// lockd has both options. The swarm draws only the first, since the second changes what the
+// callbacks of a user's own program see.
+lockservice::ServerOptions ReportingAsLockd(lockservice::ServerOptions options) {
+  if (options.replica.vote_first_commands_min > 0) options.replica.reports_while_applying = true;
+  return options;
+}
+
 }  // namespace
 
 LockProgram::LockProgram(const Seams& seams, lockservice::ServerOptions options,
@@ -23,7 +30,7 @@ LockProgram::LockProgram(const Seams& seams, lockservice::ServerOptions options,
     : queue_(queue),
       judge_(judge),
       send_(seams.send),
-      options_(std::move(options)),
+      options_(ReportingAsLockd(std::move(options))),
       server_(options_, seams.storage, seams.transport, &seams.observer) {}
 
 void LockProgram::OnBytes(Instant now, SocketId from, std::string_view bytes) {

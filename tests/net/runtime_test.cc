@@ -42,6 +42,26 @@ class CountingTurns : public TurnHandler {
   Runtime& runtime_;
 };
 
+TEST(RuntimeTest, WhatWasFlushedEarlyIsNotFlushedAgainAtTheEndOfTheTurn) {
+  struct Writes final : Flushable {
+    void Flush() override { ++count; }
+    int count = 0;
+  };
+  Runtime runtime;
+  const std::vector early{std::make_shared<Writes>(), std::make_shared<Writes>()};
+  const auto late = std::make_shared<Writes>();
+  runtime.Post([&] {
+    for (const auto& writes : early) runtime.FlushAtTurnEnd(writes);
+    runtime.Flush();
+    for (const auto& writes : early) EXPECT_EQ(writes->count, 1);
+    runtime.FlushAtTurnEnd(late);
+    runtime.Stop();
+  });
+  runtime.Run();
+  for (const auto& writes : early) EXPECT_EQ(writes->count, 1);
+  EXPECT_EQ(late->count, 1);
+}
+
 TEST(RuntimeTest, NowNeverGoesBack) {
   Instant last = Now();
   for (int i = 0; i < 1000; ++i) {

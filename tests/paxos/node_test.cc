@@ -58,6 +58,7 @@ class World : public Storage, public Transport, public StateMachine, public Node
 
   Applied Apply(const ApplyContext& context, std::string_view command) override {
     calls.push_back("apply " + std::string(command) + " at " + ToText(context.index));
+    if (command == "wait") return {};
     return {"did " + std::string(command), {}};
   }
   void Prefetch(std::span<const Command> commands) const override {
@@ -68,7 +69,7 @@ class World : public Storage, public Transport, public StateMachine, public Node
   Status Restore(std::string_view) override { return Status::Ok(); }
 
   void OnApplied(const ApplyContext&, const Applied& applied) override {
-    calls.push_back("applied: " + *applied.reply);
+    calls.push_back("applied: " + applied.reply.value_or("nothing"));
   }
   void OnProposal(const Done& outcome, const std::optional<std::string>& reply) override {
     calls.push_back("proposal " + ToText(outcome) + (reply ? ": " + *reply : ""));
@@ -383,6 +384,87 @@ TEST_F(NodeTest, EachProposalGetsTheReplyOfItsOwnCommand) {
   EXPECT_EQ(Drain(), (Calls{"apply a at 1", "applied: did a", "apply b at 2", "applied: did b",
                             "proposal Chosen{id=1 slot=1 index=1}: did a",
                             "proposal Chosen{id=2 slot=1 index=2}: did b"}));
+}
+
+class NodeThatReportsEarlyTest : public NodeTest {
+ protected:
+  NodeThatReportsEarlyTest() {
+    options_.reports_while_applying = true;
+    EXPECT_TRUE(Start().ok());
+  }
+
+  // What is called in the turn in which these are chosen.
+  Calls Choose(const std::vector<Command>& commands) {
+    Lead();
+    std::uint64_t id = 0;
+    for (const Command& command : commands) node_->Propose(now_, P(++id), command);
+    SyncAll();
+    Drain();
+    Receive(n2, Accepted{B(1, 1), S(1)});
+    return Drain();
+  }
+};
+
+TEST_F(NodeThatReportsEarlyTest, AProposalIsReportedBeforeTheNextCommandIsApplied) {
+  EXPECT_EQ(
+      Choose({"a", "b"}),
+      (Calls{"apply a at 1", "applied: did a", "proposal Chosen{id=1 slot=1 index=1}: did a",
+             "apply b at 2", "applied: did b", "proposal Chosen{id=2 slot=1 index=2}: did b"}));
+}
+
+TEST_F(NodeThatReportsEarlyTest, ACommandWithoutAReplyHoldsBackItsOutcomeAndThoseBehindIt) {
+  EXPECT_EQ(Choose({"a", "wait", "c"}),
+            (Calls{"apply a at 1", "applied: did a", "proposal Chosen{id=1 slot=1 index=1}: did a",
+                   "apply wait at 2", "applied: nothing", "apply c at 3", "applied: did c",
+                   "proposal Chosen{id=2 slot=1 index=2}",
+                   "proposal Chosen{id=3 slot=1 index=3}: did c"}));
+}
+
+TEST_F(NodeThatReportsEarlyTest, WhatIsProposedMeanwhileGetsTheNextSlot) {
+  world_.on_proposal = [&, is_first = true]() mutable {
+    if (std::exchange(is_first, false)) node_->Propose(now_, P(3), "again");
+  };
+  const Calls calls = Choose({"a", "b"});
+  EXPECT_EQ(std::ranges::count(calls, "proposal Chosen{id=2 slot=1 index=2}: did b"), 1);
+  Receive(n2, Accepted{B(1, 1), S(2)});
+  Receive(n3, Accepted{B(1, 1), S(2)});
+  EXPECT_EQ(Drain(), (Calls{"apply again at 3", "applied: did again",
+                            "proposal Chosen{id=3 slot=2 index=3}: did again"}));
+}
+
+TEST_F(NodeThatReportsEarlyTest, R1_AReadWaitsForItsWholeSlot) {
+  Receive(n2, Heartbeat{B(1, 2), 1, {}, {}});
+  Receive(n2, Accept{B(1, 2), S(1), {}, E(B(1, 2), {"v", "w"})});
+  node_->Read(now_, ReadId{1});
+  SyncAll();
+  Drain();
+  Receive(n2, ReadIndex{{options_.life, ReadId{1}}, S(1)});
+  Receive(n2, Heartbeat{B(1, 2), 2, S(1), {}});
+  EXPECT_EQ(Drain(), (Calls{"send HeartbeatAck to 2", "apply v at 1", "applied: did v",
+                            "apply w at 2", "applied: did w", "read ReadReady{id=1 slot=1}"}));
+}
+
+TEST_F(NodeThatReportsEarlyTest, AnEarlierLeadersCommandInTheSameTurnTakesNobodysReply) {
+  Receive(n2, Accept{B(1, 2), S(1), {}, v});
+  SyncAll();
+  node_->Campaign(now_);
+  SyncAll();
+  Receive(n2, Promise{B(2, 1), {}, {}, {}});
+  SyncAll();
+  std::uint64_t id = 0;
+  for (const char* command : {"a", "wait", "c"}) node_->Propose(now_, P(++id), command);
+  SyncAll();
+  Drain();
+  for (const Envelope& envelope : std::exchange(world_.sent, {})) {
+    const auto* accept = std::get_if<Accept>(&envelope.message);
+    if (accept != nullptr) Receive(envelope.to, Accepted{accept->ballot, accept->slot});
+  }
+  Calls replies;
+  for (const std::string& call : Drain()) {
+    if (call.starts_with("apply v")) replies.push_back(call);
+    if (call.starts_with("proposal")) replies.push_back(call.substr(call.find("index=")));
+  }
+  EXPECT_EQ(replies, (Calls{"apply v at 1", "index=2}: did a", "index=3}", "index=4}: did c"}));
 }
 
 TEST_F(NodeTest, VoidEntriesAreNotApplied) {

@@ -17,12 +17,12 @@ namespace lockservice {
 
 class OwnServer {
  public:
-  OwnServer()
+  explicit OwnServer(Access* access = nullptr)
       : storage_(std::make_shared<paxos::storage::MemoryDisk>(),
                  [this](std::function<void()> done) { runtime_.Post(std::move(done)); }),
         transport_(runtime_, Transport()),
         server_(Options(), storage_, transport_),
-        loop_(runtime_, transport_, server_, Ports()) {
+        loop_(runtime_, transport_, server_, Ports(access)) {
     storage_.Start(server_.node());
     is_open_ = loop_.Recover().ok() && loop_.OpenPorts().ok();
     if (is_open_) endpoint_ = ShortText(loop_.client_address());
@@ -71,12 +71,14 @@ class OwnServer {
     ServerOptions options;
     options.replica.self = kSelf;
     options.replica.life = 1;
+    options.replica.reports_while_applying = true;
     options.replica.membership = paxos::Membership({kSelf});
     options.nodes = {{kSelf, {"n1", ""}}};
     return options;
   }
-  static ServerLoopOptions Ports() {
+  static ServerLoopOptions Ports(Access* access) {
     ServerLoopOptions options;
+    options.access = access;
     options.cluster = kCluster;
     options.client_listen = {"127.0.0.1", 0};
     return options;

@@ -1,9 +1,10 @@
-// The server's loop on real sockets: what is left of clients that have gone.
+// The server's loop on real sockets: what is left of clients that have gone, and early answers.
 #include "lockservice/server/server_io.h"
 
 #include <gtest/gtest.h>
 
 #include "lockservice/client/client_io.h"
+#include "tests/lockservice/access/users.h"
 #include "tests/lockservice/server/own_server.h"
 
 namespace lockservice::server_server_io_test {
@@ -15,7 +16,8 @@ using std::chrono::seconds;
 // A program with a client, which ends without closing its session.
 class Caller : public ClientEvents {
  public:
-  explicit Caller(const std::string& endpoint) : loop_(runtime_, OptionsFor(endpoint), *this) {
+  explicit Caller(const std::string& endpoint, const std::string& token = "")
+      : loop_(runtime_, OptionsFor(endpoint, token), *this, {.token = token}) {
     Call(loop_.client().Open(Now(), seconds{600}));
   }
 
@@ -28,6 +30,13 @@ class Caller : public ClientEvents {
   }
   CallId Acquire(std::uint64_t owner) {
     return loop_.client().Acquire(Now(), {.name = "door", .owner = OwnerId(owner)});
+  }
+  // They have left when this returns the last of them.
+  CallId SendBreaks(int count) {
+    CallId last;
+    for (int i = 0; i < count; ++i) last = loop_.client().Call(Now(), Break{"a/x", "why"});
+    runtime_.RunUntil([] { return true; }, seconds{30});
+    return last;
   }
   void AwaitConnections(std::uint64_t count) {
     while (std::get<StatusResult>(Call(loop_.client().Status(Now()))).connections != count) {
@@ -43,10 +52,10 @@ class Caller : public ClientEvents {
   }
 
  private:
-  static ClientOptions OptionsFor(const std::string& endpoint) {
+  static ClientOptions OptionsFor(const std::string& endpoint, const std::string& token) {
     ClientOptions options;
     options.endpoints = {endpoint};
-    options.seed = 5;
+    options.seed = 5 + token.size();
     return options;
   }
 
@@ -78,6 +87,22 @@ TEST(ServerLoopTest, OwesNothingToAClientThatHasGone) {
   }
   stays.AwaitConnections(1);
   EXPECT_EQ(owed(), 0U);
+}
+
+// Both connections' calls share a slot, so the answers for the first leave while it is applied.
+TEST(ServerLoopTest, AnswersThatLeaveEarlyAreAuditedAsTheOthersAre) {
+  TestUsers users;
+  OwnServer server(&users.access);
+  Caller ann(server.endpoint(), "admin");
+  Caller bob(server.endpoint(), "breaker");
+  const auto lines = [&] { return server.Ask([&](const Server&) { return users.lines.size(); }); };
+  const std::size_t before = lines();
+  const auto last_calls = server.Ask([&](const Server& /*is_held_up*/) {
+    return std::pair(ann.SendBreaks(3), bob.SendBreaks(3));
+  });
+  ann.Call(last_calls.first);
+  bob.Call(last_calls.second);
+  EXPECT_EQ(lines(), before + 6);
 }
 
 }  // namespace
