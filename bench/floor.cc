@@ -5,8 +5,9 @@
 //      ^                  │ └────request──> follower 2: write, sync, ack
 //      └──── reply <──────┘ own write and sync, meanwhile; done at the first ack after it
 //
-// Four processes over loopback TCP, each log a file of its own in the given directory. Prints one
-// JSON line with the keys of bench/peers.
+// Four processes over loopback TCP, each log a file of its own in the given directory. A request
+// may have many entries, which are spread over several connections as those of many clients are.
+// They share one write and one sync. Prints one JSON line with the keys of bench/peers.
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -23,6 +24,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -38,6 +40,7 @@ struct Options {
   double warm_up = 1;
   std::string log = "append";
   std::size_t batch = 1;
+  std::size_t conns = 1;  // divides `batch`
 };
 
 [[noreturn]] void Die(const char* what) {
@@ -76,7 +79,7 @@ SocketPair ConnectOverLoopback() {
   return pair;
 }
 
-void SendAll(int fd, const std::vector<char>& bytes) {
+void SendAll(int fd, std::span<const char> bytes) {
   for (std::size_t sent = 0; sent < bytes.size();) {
     const ssize_t n = send(fd, bytes.data() + sent, bytes.size() - sent, MSG_NOSIGNAL);
     if (n <= 0) std::_Exit(0);  // the other side has finished
@@ -85,13 +88,29 @@ void SendAll(int fd, const std::vector<char>& bytes) {
 }
 
 // False at the end of the stream.
-bool ReceiveAll(int fd, std::vector<char>* bytes) {
-  for (std::size_t got = 0; got < bytes->size();) {
-    const ssize_t n = recv(fd, bytes->data() + got, bytes->size() - got, 0);
+bool ReceiveAll(int fd, std::span<char> bytes) {
+  for (std::size_t got = 0; got < bytes.size();) {
+    const ssize_t n = recv(fd, bytes.data() + got, bytes.size() - got, 0);
     if (n <= 0) return false;
     got += static_cast<std::size_t>(n);
   }
   return true;
+}
+
+void SendToEach(const std::vector<int>& sockets, std::span<const char> bytes) {
+  for (const int fd : sockets) SendAll(fd, bytes);
+}
+
+// An equal part from each socket.
+bool ReceiveFromEach(const std::vector<int>& sockets, std::span<char> bytes) {
+  const std::size_t part = bytes.size() / sockets.size();
+  for (std::size_t i = 0; i < sockets.size(); ++i)
+    if (!ReceiveAll(sockets[i], bytes.subspan(i * part, part))) return false;
+  return true;
+}
+
+void CloseEach(const std::vector<int>& sockets) {
+  for (const int fd : sockets) close(fd);
 }
 
 // ---- log ------------------------------------------------------------------------------------
@@ -132,7 +151,7 @@ class Log {
   Log log(options, number);
   std::vector<char> request(options.batch * kEntryBytes);
   const std::vector<char> ack(kAckBytes);
-  while (ReceiveAll(leader, &request)) {
+  while (ReceiveAll(leader, request)) {
     log.WriteAndSync(request);
     SendAll(leader, ack);
   }
@@ -168,16 +187,17 @@ class Followers {
   std::array<std::size_t, 2> acked_{};
 };
 
-[[noreturn]] void RunLeader(const Options& options, int client, std::array<int, 2> sockets) {
+[[noreturn]] void RunLeader(const Options& options, const std::vector<int>& client,
+                            std::array<int, 2> sockets) {
   Log log(options, 0);
   Followers followers(sockets);
   std::vector<char> request(options.batch * kEntryBytes);
   const std::vector<char> reply(kAckBytes);
-  for (std::size_t commits = 1; ReceiveAll(client, &request); ++commits) {
+  for (std::size_t commits = 1; ReceiveFromEach(client, request); ++commits) {
     followers.Send(request);
     log.WriteAndSync(request);
     followers.WaitForOneAck(commits);
-    SendAll(client, reply);
+    SendToEach(client, reply);
   }
   std::_Exit(0);
 }
@@ -191,15 +211,15 @@ double SecondsBetween(Clock::time_point from, Clock::time_point to) {
 }
 
 // Latencies in seconds of the commits after the warm-up.
-std::vector<double> Commit(const Options& options, int leader) {
-  const std::vector<char> request(options.batch * kEntryBytes, 'c');
-  std::vector<char> reply(kAckBytes);
+std::vector<double> Commit(const Options& options, const std::vector<int>& leader) {
+  const std::vector<char> request(options.batch / options.conns * kEntryBytes, 'c');
+  std::vector<char> replies(options.conns * kAckBytes);
   std::vector<double> latencies;
   const auto begin = Clock::now();
   for (auto now = begin; SecondsBetween(begin, now) < options.warm_up + options.seconds;) {
     const auto sent = now;
-    SendAll(leader, request);
-    if (!ReceiveAll(leader, &reply)) Die("the leader went away");
+    SendToEach(leader, request);
+    if (!ReceiveFromEach(leader, replies)) Die("the leader went away");
     now = Clock::now();
     if (SecondsBetween(begin, sent) >= options.warm_up)
       latencies.push_back(SecondsBetween(sent, now));
@@ -222,13 +242,19 @@ void Print(const Options& options, std::vector<double> latencies) {
 }
 
 int Run(const Options& options) {
-  const SocketPair client = ConnectOverLoopback();
+  std::vector<int> of_client;
+  std::vector<int> of_leader;
+  while (of_client.size() < options.conns) {
+    const SocketPair pair = ConnectOverLoopback();
+    of_client.push_back(pair.near);
+    of_leader.push_back(pair.far);
+  }
   const std::array<SocketPair, 2> links{ConnectOverLoopback(), ConnectOverLoopback()};
   std::vector<pid_t> children;
   for (int number = 1; number <= 2; ++number) {
     const pid_t child = fork();
     if (child == 0) {
-      close(client.near);
+      CloseEach(of_client);
       for (const SocketPair& link : links) close(link.near);
       RunFollower(options, number, links[static_cast<std::size_t>(number - 1)].far);
     }
@@ -236,18 +262,18 @@ int Run(const Options& options) {
   }
   const pid_t leader = fork();
   if (leader == 0) {
-    close(client.near);
+    CloseEach(of_client);
     for (const SocketPair& link : links) close(link.far);
-    RunLeader(options, client.far, {links[0].near, links[1].near});
+    RunLeader(options, of_leader, {links[0].near, links[1].near});
   }
   children.push_back(leader);
-  close(client.far);
+  CloseEach(of_leader);
   for (const SocketPair& link : links) {
     close(link.near);
     close(link.far);
   }
-  std::vector<double> latencies = Commit(options, client.near);
-  close(client.near);
+  std::vector<double> latencies = Commit(options, of_client);
+  CloseEach(of_client);
   for (const pid_t child : children) waitpid(child, nullptr, 0);
   if (latencies.empty()) return 1;
   Print(options, std::move(latencies));
@@ -270,8 +296,13 @@ int main(int argc, char** argv) {
   app.add_option("-c,--batch", options.batch, "entries of 128 bytes per commit")
       ->capture_default_str()
       ->check(CLI::Range(1, 4096));
+  app.add_option("--conns", options.conns, "connections that the entries of a commit come over")
+      ->capture_default_str()
+      ->check(CLI::Range(1, 256));
   try {
     app.parse(argc, argv);
+    if (options.batch % options.conns != 0)
+      throw CLI::ValidationError("--batch must be a multiple of --conns");
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : 64;
   }

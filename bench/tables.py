@@ -11,6 +11,9 @@ THEIR_WORDS = {"commit": "put", "read": "get"}
 # A single client's durable commit may take so many times the floor's.
 COMMIT_RATIO_MAX = 2.0
 
+# The floor is measured just before these, with as many clients.
+WITH_FLOOR = (("commit", 1), ("commit", 256), ("lock", 64))
+
 # The names of two builds of this project, and how much more CPU per operation the first may take.
 THIS, THAT = "this build", "the other"
 CPU_RATIO_MAX = 1.05
@@ -112,6 +115,15 @@ def print_ratios(results: list[Result]) -> None:
     for what, above, below, aim in comparisons():
         if values := ratios(results, above, below):
             print(row((what, spread(values), aim)))
+    for clients in (64, 256):
+        if values := floor_over_redis(results, clients):
+            print(row((f"lock cycles/s, {clients} clients: floor / redis", spread(values), "")))
+
+
+def floor_over_redis(results: list[Result], clients: int) -> list[float]:
+    """The floor only sends, receives and syncs, with all clients in step. A cycle is two commits."""
+    return [ratio / 2 for ratio in ratios(results, ("floor", "commit3_preallocated", clients, "ops_per_s"),
+                                          ("redis", "lock", clients, "ops_per_s"))]
 
 
 def passes_gate(results: list[Result]) -> bool:

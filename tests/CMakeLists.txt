@@ -120,6 +120,15 @@ if(QUORATE_PROGRAMS)
   lockbench_test(S05_AStoppedHolderLosesUpdatesWithoutAGuard "lost.:[1-9].*sound.:true" ${stops_a_holder} --unfenced)
   lockbench_test(MeasuresSharedLocksSemaphoresAndWatches "workload.:.watch"
     --spawn 1 --workload shared,semaphore,watch --c 4 --warm 0 --secs 1)
+  add_test(NAME LockbenchTest.StopsItsServersCleanlyForAProfile
+    COMMAND lockbench --spawn 3 --workload lock --c 64 --warm 0 --secs 0.5 --clean-stop
+      --dir ${CMAKE_CURRENT_BINARY_DIR})
+  add_test(NAME BenchTest.TheFloorSpreadsEntriesOverConnections
+    COMMAND floor --batch 8 --conns 4 --warm 0 --secs 0.1 --dir ${CMAKE_CURRENT_BINARY_DIR})
+  add_dependencies(process_test floor)
+  set_tests_properties(BenchTest.TheFloorSpreadsEntriesOverConnections PROPERTIES
+    LABELS process PASS_REGULAR_EXPRESSION "c.:8,.ops.:[1-9]")
+  set_tests_properties(LockbenchTest.StopsItsServersCleanlyForAProfile PROPERTIES LABELS process)
   lockbench_test(KeepsManySessionsAlive "alive.:50," --spawn 1 --mass sessions --count 50 --ttl-ms 3000 --secs 0.1)
   lockbench_test(LetsManySessionsExpireAtOnce "expiry_s" --spawn 1 --mass expiry --count 50 --ttl-ms 2000 --rate 100)
   lockbench_test(WeighsManyLocks "bytes_per_lock" --spawn 1 --mass locks --count 100)

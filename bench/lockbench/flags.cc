@@ -48,6 +48,9 @@ void Define(CLI::App& app, Flags& flags) {
       ->needs("--nemesis");
   app.add_option("--history", flags.history, "where to keep the history of strikes");
   app.add_flag("--keep", flags.keep, "leave the servers' logs and data behind")->needs(spawn);
+  app.add_flag("--clean-stop", flags.stops_cleanly,
+               "end the servers with SIGTERM in place of SIGKILL")
+      ->needs(spawn);
 }
 
 void DefineUpdatesAndMass(CLI::App& app, Flags& flags) {

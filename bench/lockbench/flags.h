@@ -39,6 +39,7 @@ struct Flags {
   std::uint32_t count = 100'000;
   std::uint32_t repeat = 1;
   bool keep = false;
+  bool stops_cleanly = false;
   bool unfenced = false;
   bool is_updater = false;
   bool idle_joiner = false;

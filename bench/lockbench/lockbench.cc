@@ -10,7 +10,7 @@
 //   lockbench --spawn 3 --mass sessions                what 100,000 sessions cost
 //
 // Exit codes: 0; 64 usage; 69 the cluster does not serve; 70 lockcheck found a violation, or a
-// fenced update is lost; 71 the servers could not be started.
+// fenced update is lost; 71 the servers could not be started, or did not stop cleanly.
 #include <algorithm>
 #include <csignal>
 #include <filesystem>
@@ -193,9 +193,12 @@ int RunOnOwnCluster(paxos::net::Runtime& runtime, const Flags& flags) {
     cluster->KeepDirectory();
     std::cerr << "lockbench: files are in " << cluster->directory() << '\n';
   }
-  if (!flags.mass.empty()) return RunMass(runtime, flags, *cluster);
-  return flags.nemesis.empty() && flags.members.empty() ? RunWorkloads(runtime, flags, &*cluster)
-                                                        : RunStrikes(runtime, flags, *cluster);
+  if (!flags.nemesis.empty() || !flags.members.empty()) return RunStrikes(runtime, flags, *cluster);
+  const int code = flags.mass.empty() ? RunWorkloads(runtime, flags, &*cluster)
+                                      : RunMass(runtime, flags, *cluster);
+  if (code != 0 || !flags.stops_cleanly) return code;
+  const paxos::Status stopped = cluster->StopAll();
+  return stopped.ok() ? 0 : Fail(kSystem, stopped.message());
 }
 
 int Main(int argc, char** argv) {

@@ -346,7 +346,10 @@ Status Judge(const Cluster& cluster, const NemesisOptions& options, NemesisRepor
   std::ifstream file(log);
   report.verdict.assign(std::istreambuf_iterator<char>(file), {});
   const std::size_t counts = report.verdict.rfind("lost operations: ");
-  if (counts == std::string::npos) return {ErrorCode::kInternal, report.verdict};
+  if (counts == std::string::npos) {
+    return {ErrorCode::kInternal,
+            options.lockcheck + " gave no verdict; is it built? " + report.verdict};
+  }
   std::istringstream line(report.verdict.substr(counts));
   line.ignore(kWordsMax, ':') >> report.lost;
   line.ignore(kWordsMax, ':') >> report.double_holders;
