@@ -1,6 +1,6 @@
 // A stream of frames over one socket, for peers and clients alike.
 //
-// Out: Send appends a frame to a queue in memory; the end of the turn writes the whole queue with
+// Out: Send queues a frame; the end of the turn, or Runtime::Flush, writes the whole queue with
 // one system call. In: one system call reads whatever is there, and each whole frame in it goes to
 // the handler without being copied. A stream that breaks the frame format closes.
 //

@@ -2,8 +2,8 @@
 //
 // The loop runs in *turns*. A turn waits until something is ready (a socket, a timer, a function
 // posted by another thread), handles everything that is ready by then, calls each TurnHandler, and
-// at last writes what connections have queued: one system call per connection, however many frames.
-// So whatever arrives together shares a slot, a disk batch and a write, and an idle process sleeps.
+// at last writes what connections have queued, each with one system call (but see Flush). So
+// whatever arrives together shares a slot, a disk batch and a write, and an idle process sleeps.
 //
 //   wait -> sockets, timers, posted functions -> TurnHandler::OnTurn ... -> Flushable::Flush ...
 //

@@ -1,8 +1,8 @@
 // A stream of bytes over one socket, plain or with TLS (encryption). Frames (connection.h) and the
 // protocols of other clients travel on it.
 //
-// Out: Send appends to a queue in memory, and the end of the turn writes the whole queue with one
-// system call. In: one system call in a turn reads what is there.
+// Out: Send appends to a queue in memory, and the end of the turn, or Runtime::Flush, writes the
+// whole queue with one system call. In: one system call in a turn reads what is there.
 #pragma once
 
 #include <cstddef>
