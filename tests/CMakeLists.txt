@@ -7,16 +7,20 @@ if(QUORATE_UNITY)
 endif()
 
 # Where the tree and the programs are. A header, so that only the files that need it are compiled
-# anew for another folder, and ccache serves the others.
+# anew for another folder, and ccache serves the others. NAME_PATH is a program's path. NAME_WORD is the same
+# as one word of a shell's line, whatever the path contains.
+set(programs "")
+foreach(program IN ITEMS lockd lockctl paxsim bank store_sim faulty_store_sim)
+  string(TOUPPER ${program} name)
+  set(path ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/${program})
+  string(REGEX REPLACE "[] !$&'()*<>?[`{|}]" [[\\\\\0]] word "${path}")
+  string(APPEND programs "#define ${name}_PATH \"${path}\"\n#define ${name}_WORD \"${word}\"\n")
+endforeach()
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/test_paths.h @ONLY CONTENT [=[
 #pragma once
 
 #define QUORATE_SOURCE_DIR "@PROJECT_SOURCE_DIR@"
-#define LOCKD_PATH "@CMAKE_RUNTIME_OUTPUT_DIRECTORY@/lockd"
-#define LOCKCTL_PATH "@CMAKE_RUNTIME_OUTPUT_DIRECTORY@/lockctl"
-#define PAXSIM_PATH "@CMAKE_RUNTIME_OUTPUT_DIRECTORY@/paxsim"
-#define BANK_PATH "@CMAKE_RUNTIME_OUTPUT_DIRECTORY@/bank"
-]=])
+@programs@]=])
 
 # What `./dev test` needs.
 add_custom_target(quorate_tests)
@@ -247,8 +251,6 @@ add_executable(store_sim ${store_example}/simulate.cc)
 add_executable(faulty_store_sim sim/machine/faulty_store_sim.cc)
 list(FILTER machine_tests INCLUDE REGEX "_test.cc$")
 quorate_test(machine_test LABEL unit SOURCES ${machine_tests} LINK quorate::sim quorate::paxos)
-target_compile_definitions(machine_test PRIVATE STORE_SIM_PATH="$<TARGET_FILE:store_sim>"
-  FAULTY_STORE_SIM_PATH="$<TARGET_FILE:faulty_store_sim>")
 quorate_link_first(machine_test quorate_paxos quorate_sim)
 foreach(program IN ITEMS store_sim faulty_store_sim)
   target_link_libraries(${program} PRIVATE quorate::sim quorate::paxos)
@@ -294,7 +296,7 @@ if(DPKG_DEB AND QUORATE_PROGRAMS)
     LABELS install ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}")
 endif()
 
-# The first release's servers beside this build's. Its hash is in ./dev, too.
+# The first release's servers beside this build's.
 if(QUORATE_PROGRAMS)
   add_test(NAME ReleasedServersTest.AClusterIsUpgradedNodeByNode
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/released_servers_test

@@ -133,8 +133,8 @@ Status Cluster::Launch(std::size_t node, const std::string& lockd) {
     SetDisk(node, DiskState::kFine);
     const std::vector<std::string> environment{
         "/usr/bin/env", std::string(kDiskStateVariable) + "=" + File(name + ".disk"),
-        "LD_PRELOAD=" + std::filesystem::path(lockd_).parent_path().string() +
-            "/libdisk_faults.so"};
+        "LD_PRELOAD=libdisk_faults.so",  // a path here could have no space
+        "LD_LIBRARY_PATH=" + std::filesystem::path(lockd_).parent_path().string()};
     command.insert(command.begin(), environment.begin(), environment.end());
     command.insert(command.end(),
                    {"--listen-peer", nodes_[node].peer_port, "--log-max", kLogMaxWithFaults});

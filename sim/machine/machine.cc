@@ -22,11 +22,22 @@ const char* WhatTheTestLacks(const MachineTest<>& test) {
   return test.level == 0 ? "a `level` of at least 1" : nullptr;
 }
 
+// The commands that a failure prints begin with the program, and a shell must read them.
+std::string AsTyped(std::string_view program) {
+  std::string word;
+  for (const char each : program) {
+    if (std::string_view(" !\"#$&'()*;<>?[\\]`{|}").find(each) != std::string_view::npos)
+      word += '\\';
+    word += each;
+  }
+  return word;
+}
+
 }  // namespace
 
 int RunMachineCommandLine(const MachineTest<>& test, int argc, char** argv) {
   // As it was typed, so that the commands which a failure prints can be pasted.
-  const std::string program = argc > 0 ? argv[0] : test.name;
+  const std::string program = argc > 0 ? AsTyped(argv[0]) : test.name;
   if (const char* lacking = WhatTheTestLacks(test)) {
     fmt::print(stderr, "{}: SimulateMachine needs {}\n", program, lacking);
     return kUsage;

@@ -8,6 +8,7 @@
 #include <netinet/in.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -161,6 +162,9 @@ using bench::FreePorts;
 // A test with a directory of its own, in which it runs lockd and lockctl.
 class ProcessTest : public ::testing::Test {
  protected:
+  // Tests show files to other users, whatever the umask of whoever runs them.
+  ProcessTest() { umask(022); }
+
   // A program that each one here is started by, with its arguments.
   [[nodiscard]] virtual std::vector<std::string> StartedBy() const { return {}; }
 
@@ -250,7 +254,7 @@ class ClusterTest : public ProcessTest {
   boost::json::value CtlJson(std::vector<std::string> arguments) {
     arguments.insert(arguments.begin(), {"-o", "json"});
     const Ended ended = Ctl(std::move(arguments));
-    boost::json::error_code error;
+    boost::system::error_code error;
     boost::json::value value = boost::json::parse(ended.out, error);
     EXPECT_FALSE(error) << ended.out << ended.err;
     return value;

@@ -80,7 +80,7 @@ TEST_F(GuardProcessTest, TheCommandFindsBrokenPipesAsLockctlDid) {
   for (const std::string before : {"", "trap '' PIPE; "}) {
     const Ended alone = RunToEnd("/bin/sh", {"-c", before + "exec " + look});
     const Ended inside = RunToEnd(
-        "/bin/sh", {"-c", before + "exec " LOCKCTL_PATH " guard " + mark() + " 5 -- " + look});
+        "/bin/sh", {"-c", before + "exec " LOCKCTL_WORD " guard " + mark() + " 5 -- " + look});
     EXPECT_EQ(inside.out, alone.out) << before;
   }
 }

@@ -41,7 +41,7 @@ TEST_F(CtlBreaksTest, S19_ABreakThatLetsTheCommandEndIsNamed) {
   const auto expect_named = [&](std::vector<std::string> words, int status) {
     words.insert(
         words.end(),
-        {"a", "-c", LOCKCTL_PATH " break --reason late a; exit " + std::to_string(status)});
+        {"a", "-c", LOCKCTL_WORD " break --reason late a; exit " + std::to_string(status)});
     const Ended ended = Ctl(words);
     const bool was_first = ended.err.find("a was broken (late), but was held") != std::string::npos;
     const bool was_told = ended.err.find("lost a: it was broken (late)") != std::string::npos;

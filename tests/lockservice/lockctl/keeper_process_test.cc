@@ -63,7 +63,7 @@ TEST_F(KeeperTest, ASignalThatCameBeforeTheCommandDoesNotEndIt) {
 // The shell sends no SIGCONT: lockctl was running all the time.
 TEST_F(KeeperTest, ACommandThatWaitsForTheTerminalGetsItWithFg) {
   const Ended ended = RunOnTerminal(
-      "set -m\n" LOCKCTL_PATH
+      "set -m\n" LOCKCTL_WORD
       " run a -- sh -c 'echo $$ >pid; read said </dev/tty; echo got $said' &\n"
       "until grep -qs 'State:.T' /proc/$(cat pid)/status; do sleep 0.05; done 2>/dev/null\n"
       "fg\n",
@@ -72,7 +72,7 @@ TEST_F(KeeperTest, ACommandThatWaitsForTheTerminalGetsItWithFg) {
 }
 
 TEST_F(KeeperTest, TheCallerGetsTheTerminalBackEvenIfTheKeeperIsKilled) {
-  const Ended ended = RunOnTerminal(LOCKCTL_PATH
+  const Ended ended = RunOnTerminal(LOCKCTL_WORD
                                     " run a -- sh -c 'read said </dev/tty; kill -KILL $PPID; "
                                     "exec sleep 600'\n"
                                     "read said </dev/tty; echo got $said\n",
@@ -82,7 +82,7 @@ TEST_F(KeeperTest, TheCallerGetsTheTerminalBackEvenIfTheKeeperIsKilled) {
 
 // A shell gives it to each of its jobs, and may not be there to take it back.
 TEST_F(KeeperTest, TheCallerGetsTheTerminalBackFromAJobOfAShellThatWasKilled) {
-  const Ended ended = RunOnTerminal(LOCKCTL_PATH
+  const Ended ended = RunOnTerminal(LOCKCTL_WORD
                                     " run a -- bash -ic 'sh -c \"kill -KILL \\$PPID\"; true'\n"
                                     "read said </dev/tty; echo got $said\n",
                                     "hello\n");
@@ -92,7 +92,7 @@ TEST_F(KeeperTest, TheCallerGetsTheTerminalBackFromAJobOfAShellThatWasKilled) {
 // As bash does for its jobs. A command that ends by itself may have changed it on purpose.
 TEST_F(KeeperTest, ATerminalThatAKilledCommandLeftSilentShowsWhatIsTypedAgain) {
   const std::string look = "stty -a </dev/tty | grep -o -- '-*echo ' | sed 's/^/now /'\n";
-  const std::string silence = LOCKCTL_PATH " run a -- sh -c 'stty -echo </dev/tty; ";
+  const std::string silence = LOCKCTL_WORD " run a -- sh -c 'stty -echo </dev/tty; ";
   const Ended killed = RunOnTerminal(silence + "kill -KILL $$'\n" + look, "");
   EXPECT_NE(killed.out.find("now echo"), std::string::npos) << killed.out;
   const Ended ended = RunOnTerminal(silence + "true'\n" + look, "");
@@ -111,13 +111,14 @@ TEST_F(KeeperTest, ACommandEndsThoughProcTellsOfAnotherPidNamespace) {
   EXPECT_EQ(ended.exit_code, 0) << "it runs on " << ended.err;
 }
 
-// The limit has room for lockctl and its keeper.
+// The limit has room for lockctl and its keeper. setpriv comes last, since it still has the rights
+// to start lockctl from a folder that the user cannot enter.
 TEST_F(KeeperTest, WhyNoProcessCanBeMadeIsTold) {
   if (geteuid() != 0) GTEST_SKIP() << "only root can be a user without processes";
   const std::string user = std::to_string(1'000'000 + getpid());
-  const Ended ended = RunToEnd("/usr/bin/setpriv",
-                               {"--reuid=" + user, "--regid=" + user, "--clear-groups", "prlimit",
-                                "--nproc=2", LOCKCTL_PATH, "run", "a", "--", "true"},
+  const Ended ended = RunToEnd("/usr/bin/prlimit",
+                               {"--nproc=2", "setpriv", "--reuid=" + user, "--regid=" + user,
+                                "--clear-groups", LOCKCTL_PATH, "run", "a", "--", "true"},
                                {{"LOCK_ENDPOINTS", endpoints()}});
   EXPECT_EQ(ended.exit_code, 71);
   EXPECT_NE(ended.err.find("start a process: Resource temporarily unavailable"), std::string::npos)

@@ -106,7 +106,7 @@ TEST_F(LockctlTest, RunEndsAndAwaitsWhatHasAGroupOfItsOwn) {
 // They were there before: `> >(cat)` even waits for lockctl's end.
 TEST_F(LockctlTest, RunLeavesTheChildrenThatItWasStartedWithAlone) {
   const std::string script =
-      "sleep 600 & echo $!; exec " LOCKCTL_PATH " run a -- sh -c 'echo ready; exec sleep 600'";
+      "sleep 600 & echo $!; exec " LOCKCTL_WORD " run a -- sh -c 'echo ready; exec sleep 600'";
   const auto run = Start("/bin/sh", {"-c", script}, {{"LOCK_ENDPOINTS", endpoints()}});
   ASSERT_TRUE(run->AwaitOut("ready"));
   const pid_t before = std::stoi(run->Out());
@@ -151,7 +151,7 @@ TEST_F(LockctlTest, ASignalThatIsIgnoredAtTheStartIsIgnoredByTheCommandToo) {
   const std::string script =
       "trap 'echo usr1; exit 4' USR1; echo ready; while :; do sleep 0.05; done";
   const auto run =
-      Start("/bin/sh", {"-c", "trap '' HUP; exec " LOCKCTL_PATH " run a -- sh -c \"$0\"", script},
+      Start("/bin/sh", {"-c", "trap '' HUP; exec " LOCKCTL_WORD " run a -- sh -c \"$0\"", script},
             {{"LOCK_ENDPOINTS", endpoints()}});
   ASSERT_TRUE(run->AwaitOut("ready"));
   run->Signal(SIGHUP);
@@ -169,7 +169,7 @@ TEST_F(LockctlTest, ASignalReachesACommandThatIsStopped) {
 
 // A script(1) is a terminal; the command reads from it, behind a pipe that is its input.
 TEST_F(LockctlTest, ACommandGetsTheTerminalWhenItReadsFromIt) {
-  const std::string command = std::string("echo piped | " LOCKCTL_PATH " run a -- ") +
+  const std::string command = std::string("echo piped | " LOCKCTL_WORD " run a -- ") +
                               "sh -c 'read said < /dev/tty; echo got $said'";
   WriteAll(dir() / "typed", "hello\n");
   const Ended ended = RunToEnd("/usr/bin/script", {"-qec", command, "/dev/null"},
@@ -269,7 +269,7 @@ TEST_F(LockctlTest, ALockOutlivesAcquireUntilItIsReleased) {
 TEST_F(LockctlTest, AScriptDoesNotGoOnWithoutTheLock) {
   const auto held = Acquire("a", "60s");
   ASSERT_TRUE(held);
-  const std::string take = "eval \"$(" LOCKCTL_PATH " acquire -n a)\"";
+  const std::string take = "eval \"$(" LOCKCTL_WORD " acquire -n a)\"";
   const Environment servers = {{"LOCK_ENDPOINTS", endpoints()}};
   for (const std::string& script : {take + " || exit; echo in", "set -e; " + take + "; echo in"}) {
     const Ended ended = RunToEnd("/bin/sh", {"-c", script}, servers);
@@ -282,14 +282,14 @@ TEST_F(LockctlTest, AScriptDoesNotGoOnWithoutTheLock) {
 }
 
 TEST_F(LockctlTest, ALockThatNobodyCouldReleaseIsNotKept) {
-  const Ended ended = RunToEnd("/bin/sh", {"-c", "exec " LOCKCTL_PATH " acquire a >/dev/full"},
+  const Ended ended = RunToEnd("/bin/sh", {"-c", "exec " LOCKCTL_WORD " acquire a >/dev/full"},
                                {{"LOCK_ENDPOINTS", endpoints()}});
   EXPECT_EQ(ended.exit_code, 74) << ended.err;
   EXPECT_FALSE(IsHeld("a"));
 }
 
 TEST_F(LockctlTest, WithoutFileDescriptorsItSaysSo) {
-  const Ended ended = RunToEnd("/bin/sh", {"-c", "ulimit -n 5; exec " LOCKCTL_PATH " get a"},
+  const Ended ended = RunToEnd("/bin/sh", {"-c", "ulimit -n 5; exec " LOCKCTL_WORD " get a"},
                                {{"LOCK_ENDPOINTS", endpoints()}});
   EXPECT_EQ(ended.exit_code, 71) << ended.err;
   EXPECT_NE(ended.err.find("Too many open files"), std::string::npos) << ended.err;
@@ -424,7 +424,7 @@ TEST_F(LockctlTest, S05_TheGuardOutlivesTheGroupThatItWasStartedIn) {
       "for file in /proc/$$/fd/*; do fd=${file##*/}; [ $fd -gt 2 ] && eval \"exec $fd>&-\"; done; "
       "echo $$; exec sleep 600";
   const std::string guarded =
-      "echo $$; " LOCKCTL_PATH " guard " + mark + " 1 -- setsid bash -c \"$0\"; true";
+      "echo $$; " LOCKCTL_WORD " guard " + mark + " 1 -- setsid bash -c \"$0\"; true";
   const auto run = StartCtl({"run", "a", "--", "sh", "-c", guarded, script});
   pid_t group = 0;
   pid_t inside = 0;
@@ -448,7 +448,7 @@ TEST_F(LockctlTest, S05_AGuardHasOneMarkUnderAllItsNames) {
 }
 
 TEST_F(LockctlTest, S05_AGuardWorksHoweverItWasStarted) {
-  const std::string guard = std::string("exec " LOCKCTL_PATH " guard ") + (dir() / "mark").string();
+  const std::string guard = std::string("exec " LOCKCTL_WORD " guard ") + (dir() / "mark").string();
   for (const char* how : {">&- ", "<&- ", "<&- >&- 2>&- "}) {
     const auto start = [&](const std::string& rest) {
       return RunToEnd("/bin/sh", {"-c", guard + rest}).exit_code;

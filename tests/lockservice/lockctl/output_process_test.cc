@@ -61,7 +61,7 @@ TEST_F(OutputTest, PeopleSeeNoControlCharacterAndNoTwoNamesAlike) {
 // A script(1) is a terminal. What it shows can be pasted into a shell.
 TEST_F(OutputTest, ATerminalGetsTheNameOfAnAcquiredLockWithoutControlCharacters) {
   const Ended ended =
-      RunToEnd("/usr/bin/script", {"-qec", LOCKCTL_PATH " acquire \"$NAME\"", "/dev/null"},
+      RunToEnd("/usr/bin/script", {"-qec", LOCKCTL_WORD " acquire \"$NAME\"", "/dev/null"},
                {{"LOCK_ENDPOINTS", endpoints()}, {"NAME", "it's\x1b[2J"}});
   EXPECT_EQ(ended.out.find("LOCK_NAME=$'it\\'s\\033[2J'"), 0U) << ended.out;
 }
@@ -93,7 +93,7 @@ TEST_F(OutputTest, WhatCouldNotBeWrittenIsNoSuccess) {
 // With a little less memory than it needs, it ends in an exception that nothing catches.
 TEST_F(OutputTest, WhoeverRunsOutOfMemoryIsToldSo) {
   const auto run_with = [&](int kibibytes) {
-    return RunToEnd("/bin/sh", {"-c", "ulimit -v $0; exec " LOCKCTL_PATH " ls; exit 1",
+    return RunToEnd("/bin/sh", {"-c", "ulimit -v $0; exec " LOCKCTL_WORD " ls; exit 1",
                                 std::to_string(kibibytes)});
   };
   int enough = 1 << 20;

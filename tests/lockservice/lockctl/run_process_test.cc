@@ -251,7 +251,7 @@ TEST_F(RunTest, TheCommandFindsWhatLockctlFound) {
 
 TEST_F(RunTest, AStandardFileThatIsClosedIsClosedForTheCommandToo) {
   const std::string look = "[ -e /proc/$$/fd/0 ] || [ -e /proc/$$/fd/1 ] || exit 4";
-  const std::string run = "exec " LOCKCTL_PATH " run a -- sh -c \"$0\" <&- >&-";
+  const std::string run = "exec " LOCKCTL_WORD " run a -- sh -c \"$0\" <&- >&-";
   const Ended ended = RunToEnd("/bin/sh", {"-c", run, look}, {{"LOCK_ENDPOINTS", endpoints()}});
   EXPECT_EQ(ended.exit_code, 4) << ended.err;
 }

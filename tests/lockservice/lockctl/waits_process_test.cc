@@ -97,7 +97,7 @@ TEST_F(WaitsTest, AJobIsToldThatItWouldWaitForItself) {
 // As under su(1), sudo(8) and script(1).
 TEST_F(WaitsTest, SoIsAJobInASessionOfItsOwn) {
   const Ended ended = Ctl({"run", "a", "--", "setsid", "-w", "sh", "-c",
-                           std::string(LOCKCTL_PATH) + " run -E 9 a -- true; exit $?"});
+                           std::string(LOCKCTL_WORD) + " run -E 9 a -- true; exit $?"});
   EXPECT_EQ(ended.exit_code, 9);
   EXPECT_NE(ended.err.find("it would wait for itself"), std::string::npos) << ended.err;
 }
@@ -107,7 +107,7 @@ TEST_F(WaitsTest, SoIsAJobInASessionOfItsOwn) {
 TEST_F(WaitsTest, ADaemonMayWaitForTheLockOfTheJobThatStartedIt) {
   const std::string file = dir() / "ran";
   const std::string said = dir() / "said";
-  const std::string daemon = "setsid -f " LOCKCTL_PATH " run a -- touch " + file + " 2>" + said +
+  const std::string daemon = "setsid -f " LOCKCTL_WORD " run a -- touch " + file + " 2>" + said +
                              "; until grep -q 'a is held by' " + said + "; do sleep 0.05; done";
   EXPECT_EQ(Ctl({"run", "a", "--", "sh", "-c", daemon}).exit_code, 0);
   EXPECT_TRUE(Eventually([&] { return std::filesystem::exists(file); }));

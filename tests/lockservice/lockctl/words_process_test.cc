@@ -186,7 +186,7 @@ TEST_F(WordsTest, SaysItsVersion) { EXPECT_EQ(Ctl({"--version"}).out.find("lockc
 TEST_F(WordsTest, AScriptThatEvaluatesAnErrorFails) {
   const auto goes_on = [&](const std::string& words, const char* shell) {
     const std::string script =
-        "eval \"$(" LOCKCTL_PATH " --patience 0.1 " + words + ")\" || exit; echo went on";
+        "eval \"$(" LOCKCTL_WORD " --patience 0.1 " + words + ")\" || exit; echo went on";
     const Ended ended = RunToEnd(shell, {"-c", script}, {{"LOCK_ENDPOINTS", nobody_}});
     return ended.out.find("went on") != std::string::npos || ended.exit_code == 0;
   };

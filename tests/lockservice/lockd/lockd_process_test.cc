@@ -71,7 +71,7 @@ TEST_F(LockdCommandLineTest, AClusterIsMadeOnce) {
 }
 
 TEST_F(LockdCommandLineTest, AClusterFileThatCannotBeWrittenIsNotLeftBehind) {
-  const std::string genesis = "exec " LOCKD_PATH " genesis --out " + (dir() / "c").string() +
+  const std::string genesis = "exec " LOCKD_WORD " genesis --out " + (dir() / "c").string() +
                               " --node n1=127.0.0.1:7101,127.0.0.1:7201";
   const Ended ended = RunToEnd("/bin/bash", {"-c", "trap '' XFSZ; ulimit -f 0; " + genesis});
   EXPECT_EQ(ended.exit_code, 74);
@@ -82,12 +82,12 @@ TEST_F(LockdCommandLineTest, AClusterFileThatCannotBeWrittenIsNotLeftBehind) {
 TEST_F(LockdCommandLineTest, ItNeedsMoreOpenFilesThanClientsMayTake) {
   const std::string file = MakeNode("n1");
   const std::string run =
-      "exec " LOCKD_PATH " run --cluster " + file + " --dir " + (dir() / "n1").string();
+      "exec " LOCKD_WORD " run --cluster " + file + " --dir " + (dir() / "n1").string();
   EXPECT_TRUE(Fails(RunToEnd("/bin/sh", {"-c", "ulimit -n 512; " + run}), 78, "ulimit -n"));
 }
 
 TEST_F(LockdCommandLineTest, ItDoesNotStartWithTooFewFilesForTheClientsThatWereAskedFor) {
-  const std::string run = "ulimit -n 1000; exec " LOCKD_PATH " run --cluster " + MakeNode("n1") +
+  const std::string run = "ulimit -n 1000; exec " LOCKD_WORD " run --cluster " + MakeNode("n1") +
                           " --dir " + (dir() / "n1").string() + " --clients-max ";
   EXPECT_TRUE(Fails(RunToEnd("/bin/sh", {"-c", run + "489"}), 78, "at least 1001 open files"));
   EXPECT_TRUE(Fails(RunToEnd("/bin/sh", {"-c", run + "0"}), 64, "--clients-max"));

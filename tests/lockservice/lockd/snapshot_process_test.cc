@@ -101,9 +101,9 @@ class SnapshotKillTest : public SnapshotTest {
                                        std::vector<std::string> arguments) override {
     if (kill_step_ == 0) return SnapshotTest::StartServer(node, std::move(arguments));
     arguments.insert(arguments.end(), {"--log-max", "512KiB"});
-    const auto faults = std::filesystem::path(LOCKD_PATH).replace_filename("libdisk_faults.so");
     return Start(LOCKD_PATH, std::move(arguments),
-                 {{"LD_PRELOAD", faults},
+                 {{"LD_PRELOAD", "libdisk_faults.so"},  // a path here could have no space
+                  {"LD_LIBRARY_PATH", std::filesystem::path(LOCKD_PATH).parent_path()},
                   {"ASAN_OPTIONS", "verify_asan_link_order=0"},
                   {bench::kKillStepVariable, std::to_string(std::exchange(kill_step_, 0))}});
   }

@@ -7,6 +7,7 @@
 #include <iterator>
 #include <string>
 
+#include "test_paths.h"
 #include "tests/sim/execute.h"
 
 namespace paxos::sim::machine_store_sim_test {
@@ -46,13 +47,13 @@ class StoreSimTest : public testing::Test {
 };
 
 TEST_F(StoreSimTest, SomeSeedsPass) {
-  const Finished fuzz = Type(STORE_SIM_PATH " fuzz --seeds 6 --noise 30 --brief");
+  const Finished fuzz = Type(STORE_SIM_WORD " fuzz --seeds 6 --noise 30 --brief");
   EXPECT_EQ(fuzz.text, "6 seeds, 0 violations\n");
   EXPECT_EQ(fuzz.exit_code, 0);
 }
 
 TEST_F(StoreSimTest, APlantedBugIsFoundShrunkAndDrawnByTheCommandsThatItPrints) {
-  const Finished found = Type(FAULTY_STORE_SIM_PATH);
+  const Finished found = Type(FAULTY_STORE_SIM_WORD);
   EXPECT_EQ(found.exit_code, 1);
   EXPECT_TRUE(Has(found.text, "FAILED [CHECK]")) << found.text;
   EXPECT_TRUE(Has(found.text, "a swap succeeds only over the expected value")) << found.text;
@@ -74,29 +75,29 @@ TEST_F(StoreSimTest, APlantedBugIsFoundShrunkAndDrawnByTheCommandsThatItPrints) 
 }
 
 TEST_F(StoreSimTest, AHistoryIsLinearizableUntilAReplyInItIsChanged) {
-  EXPECT_EQ(Type(STORE_SIM_PATH " run --seed 2 --noise 10 --history h").exit_code, 0);
-  const Finished sound = Type(STORE_SIM_PATH " check h");
+  EXPECT_EQ(Type(STORE_SIM_WORD " run --seed 2 --noise 10 --history h").exit_code, 0);
+  const Finished sound = Type(STORE_SIM_WORD " check h");
   EXPECT_TRUE(Has(sound.text, " steps: linearizable")) << sound.text;
   EXPECT_EQ(sound.exit_code, 0);
 
   std::string history = Read("h");
   history.replace(history.find("\"ok\""), 4, "\"no\"");
   std::ofstream(folder_ + "/h") << history;
-  const Finished spoiled = Type(STORE_SIM_PATH " check h");
+  const Finished spoiled = Type(STORE_SIM_WORD " check h");
   EXPECT_TRUE(Has(spoiled.text, "NOT linearizable: no order explains line ")) << spoiled.text;
   EXPECT_TRUE(Has(spoiled.text, "\"beyond_calls\"")) << spoiled.text;
   EXPECT_EQ(spoiled.exit_code, 1);
 
   history.insert(history.find("\"version\""), R"("beyond_calls":"leases expire",)");
   std::ofstream(folder_ + "/h") << history;
-  const Finished doubted = Type(STORE_SIM_PATH " check h");
+  const Finished doubted = Type(STORE_SIM_WORD " check h");
   EXPECT_TRUE(Has(doubted.text, "unknown: ") && Has(doubted.text, "leases expire")) << doubted.text;
 }
 
 TEST_F(StoreSimTest, AFileThatIsNoHistoryIsRefused) {
-  EXPECT_EQ(Type(STORE_SIM_PATH " check nothing").exit_code, 65);
+  EXPECT_EQ(Type(STORE_SIM_WORD " check nothing").exit_code, 65);
   std::ofstream(folder_ + "/h") << R"({"CallHistory":{"version":1,"workload":"bank"}})";
-  EXPECT_TRUE(Has(Type(STORE_SIM_PATH " check h").text, "there is no model of bank"));
+  EXPECT_TRUE(Has(Type(STORE_SIM_WORD " check h").text, "there is no model of bank"));
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ TEST(FreshProcessTest, ASeedIsTheSameRunThere) {
   for (const std::uint64_t seed : {11U, 12U, 19U}) {  // 19 runs the ledger
     const std::string here =
         SummaryText(PaxsimWorkloads(), RunRecipe(PaxsimWorkloads(), RecipeOf(seed)));
-    const std::string there = OutputOf(PAXSIM_PATH " run --seed " + std::to_string(seed));
+    const std::string there = OutputOf(PAXSIM_WORD " run --seed " + std::to_string(seed));
     EXPECT_EQ(there, here + "\n");
   }
 }

@@ -15,7 +15,7 @@ namespace {
 
 // `command` as a failure prints it: it begins with "paxsim".
 Finished ExecutePaxsim(const std::string& command) {
-  return Execute(PAXSIM_PATH + command.substr(6));
+  return Execute(PAXSIM_WORD + command.substr(6));
 }
 
 class PaxsimTest : public testing::Test {

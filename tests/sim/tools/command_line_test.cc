@@ -30,7 +30,7 @@ class CommandLineTest : public testing::Test {
 
   // `words` as a failure prints them: they begin with "bank".
   static Finished ExecuteBank(const std::string& words) {
-    return Execute(BANK_PATH + words.substr(4));
+    return Execute(BANK_WORD + words.substr(4));
   }
 
   std::string folder_ = testing::TempDir() + "quorate_bank_" +
@@ -99,7 +99,7 @@ TEST_F(CommandLineTest, TheHistoryOfAnOwnWorkloadIsWrittenAndChecked) {
 }
 
 TEST_F(CommandLineTest, AHistoryThatNobodyWritesIsSaidToBeEmpty) {
-  const Finished run = Execute(PAXSIM_PATH " run --seed 1 --noise 5 --workload ledger --history " +
+  const Finished run = Execute(PAXSIM_WORD " run --seed 1 --noise 5 --workload ledger --history " +
                                folder_ + "/history");
   EXPECT_EQ(run.exit_code, 0);
   EXPECT_TRUE(Has(run.text, "the workload ledger writes no history")) << run.text;
