@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(quorate VERSION 0.1.0 LANGUAGES CXX
+project(quorate VERSION 0.3.0 LANGUAGES CXX
         DESCRIPTION "Multi-Paxos library, lock service and deterministic simulator")
 
 # QUORATE_COMPONENTS, QUORATE_PROGRAMS and QUORATE_TESTS: what is built.
@@ -33,6 +33,9 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # are changes with every flag. The sanitizers and clang++ look for what it looks for.
   add_compile_options(-Wno-maybe-uninitialized)
 endif()
+# The libraries are position-independent, so that they link into a shared object. With this, their
+# functions are inlined into each other all the same.
+add_compile_options(-fno-semantic-interposition)
 if(QUORATE_WERROR)
   add_compile_options(-Werror)
 endif()
@@ -43,7 +46,9 @@ if(QUORATE_CCACHE AND PROJECT_IS_TOP_LEVEL AND NOT DEFINED CMAKE_CXX_COMPILER_LA
 endif()
 
 include(GNUInstallDirs)
+include(cmake/hardening.cmake)
 include(cmake/pieces.cmake)
+include(cmake/precompiled.cmake)
 include(cmake/moved_headers.cmake)
 
 # quorate_library(<name> [WITHOUT <room>...] LINK <target>...): the library of the current folder. It is made of
@@ -62,6 +67,7 @@ function(quorate_library folder)
   add_library(quorate::${folder} ALIAS quorate_${folder})
   set_target_properties(quorate_${folder} PROPERTIES
     INTERFACE_HEADER_SETS_TO_VERIFY lone_headers
+    POSITION_INDEPENDENT_CODE ON
     EXPORT_NAME ${folder})
   target_compile_features(quorate_${folder} PUBLIC cxx_std_20)
   set(lone_headers ${headers})
@@ -79,6 +85,11 @@ function(quorate_library folder)
   endif()
   quorate_forward_moved_headers(${folder})
   quorate_in_pieces(quorate_${folder})
+  if(folder STREQUAL "lockservice")
+    quorate_precompile(quorate_${folder} lockservice)
+  else()
+    quorate_precompile(quorate_${folder} paxos)
+  endif()
   if(NOT QUORATE_INSTALL)
     # Part of another project: built if that links to it.
     set_target_properties(quorate_${folder} PROPERTIES EXCLUDE_FROM_ALL ON)
@@ -104,6 +115,7 @@ function(quorate_program name)
   target_compile_options(${name} PRIVATE ${QUORATE_TEST_OPTIONS})
   target_link_libraries(${name} PRIVATE ${arg_LINK})
   quorate_in_pieces(${name})
+  quorate_precompile(${name} lockservice)
 endfunction()
 
 # quorate_link_first(<program> <library>...): of an inline function, the linker keeps the first copy that it

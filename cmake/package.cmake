@@ -50,7 +50,7 @@ foreach(component IN LISTS quorate_FIND_COMPONENTS)
 endforeach()
 ]=])
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/quorate-config-version.cmake
-  COMPATIBILITY SameMinorVersion)
+  COMPATIBILITY AnyNewerVersion)
 install(FILES
   ${PROJECT_BINARY_DIR}/quorate-config.cmake ${PROJECT_BINARY_DIR}/quorate-config-version.cmake
   DESTINATION ${package_folder} COMPONENT devel)

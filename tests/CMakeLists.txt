@@ -61,6 +61,12 @@ foreach(folder IN ITEMS paxos storage net lockservice sim)
   quorate_test(${folder}_test LABEL unit SOURCES ${sources}
     LINK quorate::${folder} quorate::paxos)
 endforeach()
+foreach(binary IN ITEMS paxos_test storage_test net_test)
+  quorate_precompile(${binary} paxos)
+endforeach()
+foreach(binary IN ITEMS lockservice_test doors_test sim_test)
+  quorate_precompile(${binary} lockservice)
+endforeach()
 target_link_libraries(paxos_test PRIVATE quorate_scenario)
 target_link_libraries(net_test PRIVATE quorate::service)
 target_link_libraries(lockservice_test PRIVATE quorate_lock_sim)
@@ -82,6 +88,7 @@ list(APPEND sources ${checkers} ${PROJECT_SOURCE_DIR}/bench/lockbench/latency.cc
 list(REMOVE_ITEM sources ${process_tests} ${PROJECT_SOURCE_DIR}/bench/lockcheck/lockcheck.cc)
 quorate_test(bench_test LABEL unit SOURCES ${sources}
   LINK quorate::lockservice quorate::sim Boost::json)
+quorate_precompile(bench_test lockservice)
 add_test(NAME BenchTest.MakesTablesOfResults COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bench/tables_test)
 set_tests_properties(BenchTest.MakesTablesOfResults PROPERTIES LABELS unit)
 
@@ -96,6 +103,7 @@ if(QUORATE_PROGRAMS)
   # They mostly wait, so ./dev runs more of them at once than there are cores.
   quorate_test(process_test LABEL process
     SOURCES ${process_tests} LINK quorate::lockservice)
+  quorate_precompile(process_test lockservice)
   add_dependencies(process_test lockd lockctl lockbench lockcheck embedded_bench paxsim)
 
   # README's first command, and a second of each workload of the bench.
@@ -251,6 +259,7 @@ add_executable(store_sim ${store_example}/simulate.cc)
 add_executable(faulty_store_sim sim/machine/faulty_store_sim.cc)
 list(FILTER machine_tests INCLUDE REGEX "_test.cc$")
 quorate_test(machine_test LABEL unit SOURCES ${machine_tests} LINK quorate::sim quorate::paxos)
+quorate_precompile(machine_test paxos)
 quorate_link_first(machine_test quorate_paxos quorate_sim)
 foreach(program IN ITEMS store_sim faulty_store_sim)
   target_link_libraries(${program} PRIVATE quorate::sim quorate::paxos)
