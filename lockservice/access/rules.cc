@@ -34,8 +34,10 @@ Texts ReadTexts(ObjectReader& reader, std::string_view field) {
 Texts ReadPrefixes(ObjectReader& reader, std::string_view field) {
   Texts prefixes = ReadTexts(reader, field);
   for (std::size_t i = 0; i < prefixes.size(); ++i) {
-    if (prefixes[i].size() > kNameBytesMax)
-      reader.Fail(ElementOf(field, i), "is longer than any name");
+    if (prefixes[i].size() > kNameBytesMax) {
+      reader.Fail(ElementOf(field, i), "is longer than any name, which has at most " +
+                                           std::to_string(kNameBytesMax) + " bytes");
+    }
     if (prefixes[i].ends_with('*'))
       reader.Fail(ElementOf(field, i), R"(is a prefix, so leave the * out; "" means all names)");
   }

@@ -19,7 +19,7 @@ namespace {
 
 std::uint32_t SmallNumber(ObjectReader& reader, std::string_view field) {
   const std::uint64_t number = reader.Number(field);
-  if (number > UINT32_MAX) reader.Fail(field, "is too large");
+  if (number > UINT32_MAX) reader.Fail(field, "must be at most 4294967295");
   return static_cast<std::uint32_t>(number);
 }
 

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -12,4 +13,14 @@ namespace lockservice {
 // its first. `utf8` must be JSON as ParseJson takes it.
 std::map<std::string, std::size_t> PlacesOfFields(std::string_view utf8);
 
+namespace detail {
+
+struct RepeatedKey {
+  std::string key{};
+  std::size_t offset = 0;
+};
+// The first key that its object already has. Boost.JSON would keep only the last of the two.
+std::optional<RepeatedKey> FindRepeatedKey(std::string_view utf8);
+
+}  // namespace detail
 }  // namespace lockservice

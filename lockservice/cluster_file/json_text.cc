@@ -1,8 +1,12 @@
 #include "lockservice/cluster_file/json_text.h"
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 #include <boost/json/stream_parser.hpp>
 #include <boost/locale/encoding_utf.hpp>
+#include <boost/system/error_code.hpp>
+
+#include "lockservice/cluster_file/json_places.h"
 
 namespace lockservice {
 
@@ -31,6 +35,29 @@ paxos::Status Wrong(std::string_view text, std::size_t offset, const std::string
   return {paxos::ErrorCode::kInvalidArgument, PlaceOf(text, offset) + ": " + why};
 }
 
+// In quotes, and short enough for a message. A character that was cut in two is left out.
+std::string QuotedKey(const std::string& key) {
+  constexpr std::size_t kQuotedKeyBytesMax = 80;
+  const std::string shown =
+      boost::locale::conv::utf_to_utf<char>(key.substr(0, kQuotedKeyBytesMax));
+  return json::serialize(json::string_view(shown.data(), shown.size()));
+}
+
+paxos::Result<json::value> ParseWith(const json::parse_options& options, std::string_view utf8) {
+  json::stream_parser parser({}, options);
+  boost::system::error_code error;
+  const std::size_t read = parser.write_some(utf8.data(), utf8.size(), error);
+  if (error) return Wrong(utf8, read, error.message());
+  if (read < utf8.size()) return Wrong(utf8, read, "nothing may follow the closing bracket");
+  parser.finish(error);
+  if (error) return Wrong(utf8, utf8.size(), "the text ends too early");
+  if (const auto repeated = detail::FindRepeatedKey(utf8)) {
+    return Wrong(utf8, repeated->offset,
+                 "the key " + QuotedKey(repeated->key) + " stands twice in one object");
+  }
+  return parser.release();
+}
+
 }  // namespace
 
 std::string ToUtf8(std::string_view bytes) {
@@ -47,14 +74,11 @@ paxos::Result<json::value> ParseJson(std::string_view utf8) {
   json::parse_options options;
   options.allow_comments = true;
   options.allow_trailing_commas = true;
-  json::stream_parser parser({}, options);
-  json::error_code error;
-  const std::size_t read = parser.write_some(utf8.data(), utf8.size(), error);
-  if (error) return Wrong(utf8, read, error.message());
-  if (read < utf8.size()) return Wrong(utf8, read, "nothing may follow the closing bracket");
-  parser.finish(error);
-  if (error) return Wrong(utf8, utf8.size(), "the text ends too early");
-  return parser.release();
+  return ParseWith(options, utf8);
+}
+
+paxos::Result<json::value> detail::ParseStrictJson(std::string_view utf8) {
+  return ParseWith({}, utf8);
 }
 
 // A column is a character, of one byte or more.

@@ -15,10 +15,16 @@ namespace lockservice {
 // zero byte beside its first character.
 std::string ToUtf8(std::string_view bytes);
 
-// kInvalidArgument: "line 3, column 9: syntax error".
+// kInvalidArgument: "line 3, column 9: syntax error". So is a key that stands twice in one object.
 paxos::Result<boost::json::value> ParseJson(std::string_view utf8);
 
 // "line 3, column 9": where the byte at `offset` stands.
 std::string PlaceOf(std::string_view utf8, std::size_t offset);
 
+namespace detail {
+
+// ParseJson for what programs send: without comments and trailing commas.
+paxos::Result<boost::json::value> ParseStrictJson(std::string_view utf8);
+
+}  // namespace detail
 }  // namespace lockservice

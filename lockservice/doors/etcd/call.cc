@@ -1,6 +1,6 @@
 #include "lockservice/doors/etcd/call.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>

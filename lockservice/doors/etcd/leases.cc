@@ -55,6 +55,7 @@ void AnswerWithKeys(const Call& call, LeaseId lease, const http::JsonObject& ans
 void Grant(const Call& call, const Request& request) {
   if (request.id != 0) return call.Reply(Unimplemented("A client cannot choose a lease's ID"));
   const seconds ttl{std::max<std::int64_t>(request.ttl, 1)};
+  // etcd's clients know this error by its exact text, so it cannot name the limit.
   if (ttl > kAskedTtlMax)
     return call.Reply(Error(Code::kOutOfRange, "etcdserver: too large lease TTL"));
   call.Open(ttl, "", [call, ttl](LeaseId lease) {

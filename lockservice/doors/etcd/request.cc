@@ -1,11 +1,11 @@
 #include "lockservice/doors/etcd/request.h"
 
 #include <algorithm>
-#include <boost/json/parse.hpp>
 #include <charconv>
 #include <initializer_list>
 #include <optional>
 
+#include "lockservice/cluster_file/json_text.h"
 #include "lockservice/doors/http/message.h"
 
 namespace lockservice::doors::etcd {
@@ -99,7 +99,10 @@ class Message {
   [[nodiscard]] const json::value* Find(std::string_view name) const {
     if (object_ == nullptr) return nullptr;
     const json::value* field = object_->if_contains(std::string(name));
-    if (field == nullptr) field = object_->if_contains(CamelCase(name));
+    const json::value* in_camel_case = object_->if_contains(CamelCase(name));
+    if (field == nullptr) field = in_camel_case;
+    if (in_camel_case != nullptr && in_camel_case != field)
+      Expected(name, "given once, and not also as " + CamelCase(name));
     return field != nullptr && field->is_null() ? nullptr : field;
   }
 
@@ -156,14 +159,15 @@ KeyRequest ReadTxnPart(const Message& message) {
 
 paxos::Result<Request> ParseRequest(std::string_view body) {
   constexpr auto kInvalid = paxos::ErrorCode::kInvalidArgument;
-  if (body.size() > kBodyBytesMax)
-    return paxos::Status(kInvalid, "etcdserver: request is too large");
+  if (body.size() > kBodyBytesMax) {
+    return paxos::Status(kInvalid, "etcdserver: request is too large: the limit is " +
+                                       std::to_string(kBodyBytesMax) + " bytes");
+  }
   if (body.empty()) return Request{};
-  json::error_code error;
-  const json::value value = json::parse({body.data(), body.size()}, error);
-  if (error) return paxos::Status(kInvalid, "the body must be one JSON object: " + error.message());
+  const paxos::Result<json::value> value = lockservice::detail::ParseStrictJson(body);
+  if (!value.has_value()) return value.error().Annotate("the body must be one JSON object");
   std::string mistake;
-  const Message message(value, mistake);
+  const Message message(*value, mistake);
   Request request{ReadKeyRequest(message, KeyRequest::Kind::kOther),
                   message.Number("ID"),
                   message.Number("TTL"),

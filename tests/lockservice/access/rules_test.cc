@@ -65,6 +65,11 @@ TEST(RulesTest, AnErrorNamesItsField) {
   EXPECT_TRUE(WhyNot("").starts_with("the file: is not JSON"));
 }
 
+TEST(RulesTest, AKeyThatStandsTwiceIsRefused) {
+  const std::string why = WhyNot(WithUsers(R"({"name": "ci", "take": ["a/"], "take": ["b/"]})"));
+  EXPECT_TRUE(why.ends_with(R"(the key "take" stands twice in one object)")) << why;
+}
+
 TEST(RulesTest, APrefixIsNoPattern) {
   EXPECT_TRUE(WhyNot(R"({"anonymous": {"read": ["a/*"]}})").starts_with("anonymous.read[0]: is a"));
 }

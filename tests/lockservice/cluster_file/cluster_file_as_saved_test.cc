@@ -65,6 +65,14 @@ TEST(ClusterFileAsSavedTest, ASyntaxErrorSaysWhereItIs) {
   EXPECT_EQ(file.error().message(), "the file: is not JSON: line 4, column 11: syntax error");
 }
 
+TEST(ClusterFileAsSavedTest, AKeyThatStandsTwiceIsRefusedHoweverItIsSpelled) {
+  const auto file = ParseClusterFile(With("\"alpha\": 64,", R"("alpha": 64, "alpha": 8,)"));
+  ASSERT_FALSE(file.has_value());
+  EXPECT_TRUE(file.error().message().ends_with(
+      R"(line 4, column 16: the key "alpha" stands twice in one object)"));
+  EXPECT_FALSE(ParseClusterFile(With("\"id\": 102", R"("id": 103, "i\u0064": 102)")).has_value());
+}
+
 class ClusterFileErrorTest : public ::testing::Test {
  protected:
   ClusterFileErrorTest() {

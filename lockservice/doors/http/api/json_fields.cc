@@ -1,9 +1,9 @@
 // The only file of the API that includes Boost.JSON.
 #include <array>
-#include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 #include <charconv>
 
+#include "lockservice/cluster_file/json_text.h"
 #include "lockservice/doors/http/api/parameters.h"
 
 namespace lockservice::doors::http {
@@ -38,9 +38,9 @@ paxos::Status AddScalar(Fields& fields, const std::string& name, const boost::js
 }  // namespace
 
 paxos::Result<Fields> ParseJsonFields(std::string_view text) {
-  boost::json::error_code error;
-  const boost::json::value body = boost::json::parse({text.data(), text.size()}, error);
-  if (error) return BadJson("the JSON cannot be read: " + error.message());
+  const paxos::Result<boost::json::value> parsed = lockservice::detail::ParseStrictJson(text);
+  if (!parsed.has_value()) return parsed.error().Annotate("the JSON cannot be read");
+  const boost::json::value& body = *parsed;
   if (!body.is_object()) return BadJson(R"(the JSON must be an object, such as {"name": "a"})");
   Fields fields;
   for (const auto& member : body.get_object()) {

@@ -258,6 +258,13 @@ TEST_F(EtcdDoorTest, RefusesWhatIsMalformedOrTooLarge) {
   EXPECT_EQ(Post("kv/txn", TakeTxn(Lease(), std::string(kNoteBytesMax + 1, 'a'))).status, 400);
 }
 
+TEST_F(EtcdDoorTest, RefusesAKeyThatStandsTwice) {
+  for (const char* body : {R"({"TTL":5,"TTL":60})", R"({"compare":[{"key":"YQ==","key":"Yg=="}]})",
+                           R"({"range_end":"","rangeEnd":"Yg=="})"})
+    EXPECT_EQ(Post("lease/grant", body).status, 400) << body;
+  EXPECT_EQ(gateway_.table.lease_count(), 0U);
+}
+
 TEST_F(EtcdDoorTest, UnlocksTheLongestName) {
   const std::string name(kNameBytesMax, 'n');
   const std::string key = *http::DecodeBase64(ValueOf(Wait(Lease(), name).response.value(), "key"));

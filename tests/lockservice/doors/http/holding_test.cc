@@ -37,6 +37,7 @@ TEST_F(HttpHoldingTest, SaysWhichParameterIsWrong) {
            {"name=a&limit=2&mode=shared", "mode: "},
            {"name=a&tree=maybe", "tree: is true or false"},
            {"{\"name\":", "the JSON cannot be read"},
+           {R"({"name": "a", "name": "b"})", "stands twice"},
            {"[]", "must be an object"},
            {R"({"name":{}})", "name must be a string"}}) {
     const Received response = Post("acquire", body);
