@@ -71,6 +71,10 @@ std::optional<std::uint64_t> Call::Number(std::string_view name) const {
 }
 
 std::optional<Blocking> Call::ReadBlocking() const {
+  if (Parameter("stale") && Parameter("consistent")) {
+    Reply(Error(400, "Cannot specify ?stale with ?consistent, conflicting semantics."));
+    return std::nullopt;
+  }
   const std::optional<std::uint64_t> index = Number("index");
   if (!index) return std::nullopt;
   const std::string_view text = Parameter("wait").value_or("");

@@ -90,17 +90,37 @@ http::HttpResponse InvalidSession(const SessionUuid& uuid) {
   return Error(500, "invalid session \"" + uuid.Text() + "\"");
 }
 
+// Consul looks at the lock-delay before it looks at the session.
+void RefuseEndedSession(const Call& call, const std::string& key, const SessionUuid& uuid) {
+  call.LookAt(key, [call, uuid](const Sight& sight) {
+    const bool is_ending = sight.lease && sight.lease->ttl == leasing::kTtlOfEnded;
+    const bool is_delayed = !sight.is_free && (!sight.holder || is_ending);
+    call.Reply(is_delayed ? Verdict(false) : InvalidSession(uuid));
+  });
+}
+
+// Consul would store the holder's new value, but a grant's note never changes. The answer true
+// would lose the value in silence, and false would tell the holder that it has lost its lock.
+http::HttpResponse AnswerToHolder(const Call& call, const Holder& holder, OwnerId flags) {
+  if (holder.note == call.exchange().request().body && holder.owner == flags) return Verdict(true);
+  return Unimplemented(
+      "The session still holds the key, but the new value and flags are not stored: to change "
+      "them, release the key and acquire it again");
+}
+
 void AcquireKey(const Call& call, const std::string& key, const SessionUuid& uuid, OwnerId flags) {
   call.LookAtSession(uuid, [call, key, uuid, flags](const Sight& sight) {
     const std::optional<FoundSession> found = SessionIn(sight, uuid);
-    if (!found || sight.IsLost()) return call.Reply(InvalidSession(uuid));
+    if (!found || sight.IsLost()) return RefuseEndedSession(call, key, uuid);
     if (!call.MayActOn(*sight.lease)) return;
     const Take take{.claims = {Claim{key}},
                     .owner = flags,
                     .note = call.exchange().request().body,
                     .terms = {.lock_delay = found->session.LockDelay()}};
-    call.Try({uuid.lease, take}, [call, uuid](const leasing::Tried& tried) {
-      if (tried.busy) return call.Reply(Verdict(tried.busy->IsLive(uuid.lease)));
+    call.Try({uuid.lease, take}, [call, uuid, flags](const leasing::Tried& tried) {
+      if (tried.busy && tried.busy->holder && tried.busy->IsLive(uuid.lease))
+        return call.Reply(AnswerToHolder(call, *tried.busy->holder, flags));
+      if (tried.busy) return call.Reply(Verdict(false));
       call.Reply(tried.granted ? Verdict(true) : InvalidSession(uuid));
     });
   });
@@ -137,6 +157,7 @@ void PutKey(const Call& call, const std::string& key) {
   if (!acquire && !release) return call.Reply(Unimplemented("A key needs ?acquire or ?release"));
   if ((acquire && release) || call.Parameter("cas"))
     return call.Reply(Error(400, "Conflicting flags: give one of acquire, release and cas"));
+  if (acquire == "" || release == "") return call.Reply(Error(500, "missing session"));
   if (acquire) {
     if (const auto uuid = call.ReadUuid(*acquire)) AcquireKey(call, key, *uuid, OwnerId{*flags});
     return;
@@ -148,7 +169,7 @@ void PutKey(const Call& call, const std::string& key) {
 // It never frees a lock. Clients delete a key to tidy up after a release, when it may have a new
 // holder.
 void DeleteKey(const Call& call, const std::string& key) {
-  if (!IsOneKey(call, key)) return;
+  if (!IsOneKey(call, key) || !call.Number("cas")) return;
   call.LookAt(key, [call](const Sight& sight) {
     if (!ShowsASession(sight)) return call.Reply(Verdict(true));
     if (call.Parameter("cas")) return call.Reply(Verdict(false));

@@ -1,14 +1,15 @@
 #include "lockservice/doors/consul/session.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
-#include <boost/json/parse.hpp>
 #include <charconv>
 #include <cmath>
+#include <set>
 #include <utility>
 
+#include "lockservice/cluster_file/json_text.h"
 #include "lockservice/doors/http/message.h"
 #include "paxos/codec/archive.h"
 
@@ -57,16 +58,22 @@ Status Undecodable(const std::string& why) {
 
 Status Impossible(std::string why) { return {paxos::ErrorCode::kConflict, std::move(why)}; }
 
-paxos::Result<json::object> ParseObject(std::string_view body) {
-  if (body.size() > kJsonBytesMax) return Undecodable("the body has more than 16 KiB");
-  json::error_code error;
-  json::value value = json::parse({body.data(), body.size()}, error);
-  if (error || !value.is_object()) return Undecodable("the body must be a JSON object");
-  return std::move(value.get_object());
-}
-
 std::string KeyOf(const json::key_value_pair& field) {
   return http::LowerCase({field.key().data(), field.key().size()});
+}
+
+paxos::Result<json::object> ParseObject(std::string_view body) {
+  if (body.size() > kJsonBytesMax) return Undecodable("the body has more than 16 KiB");
+  paxos::Result<json::value> value = lockservice::detail::ParseStrictJson(body);
+  if (!value.has_value()) return Undecodable(value.error().message());
+  if (value->is_null()) return json::object();  // as Go writes a nil pointer
+  if (!value->is_object()) return Undecodable("the body must be a JSON object");
+  std::set<std::string> keys;
+  for (const json::key_value_pair& field : value->get_object()) {
+    if (!keys.insert(KeyOf(field)).second)
+      return Undecodable("the key \"" + KeyOf(field) + "\" stands twice, in upper and lower case");
+  }
+  return std::move(value->get_object());
 }
 
 Status ReadText(const std::string& key, const json::value& value, std::string& text) {
@@ -82,10 +89,10 @@ Status ReadLockDelay(const json::value& value, Session& session) {
   std::optional<paxos::Duration> delay;
   if (value.is_string())
     delay = ParseGoDuration({value.get_string().data(), value.get_string().size()});
-  if (value.is_int64() && value.get_int64() >= 0) {
-    const std::int64_t number = value.get_int64();
-    delay = number < 1000 ? std::chrono::seconds{number} : paxos::Duration{number};
-  }
+  std::int64_t number = value.is_int64() ? value.get_int64() : -1;
+  if (value.is_double() && value.get_double() >= 0 && value.get_double() <= kNanosecondsMax)
+    number = static_cast<std::int64_t>(value.get_double());
+  if (number >= 0) delay = number < 1000 ? std::chrono::seconds{number} : paxos::Duration{number};
   if (!delay) return Undecodable("lockdelay must be a duration such as \"15s\"");
   session.lock_delay_ns = static_cast<std::uint64_t>(delay->count());
   return Status::Ok();
@@ -180,6 +187,7 @@ paxos::Result<bool> IsBareNode(std::string_view body) {
 }
 
 std::optional<paxos::Duration> ParseGoDuration(std::string_view text) {
+  if (text.starts_with('+')) text.remove_prefix(1);
   if (text == "0") return paxos::Duration{};
   double nanoseconds = 0;
   do {

@@ -107,9 +107,11 @@ void CreateSession(const Call& call, const std::string& /*rest*/) {
   paxos::Result<NewSession> asked = ParseNewSession(call.exchange().request().body);
   if (!asked.has_value()) return call.Fail(asked.error());
   if (asked->ttl == kEndless &&
-      call.exchange().context().overview.facts().leases >= kLeasesForEndlessMax)
-    return call.Reply(
-        Error(500, "There are too many sessions for one without a TTL; give it a TTL"));
+      call.exchange().context().overview.facts().leases >= kLeasesForEndlessMax) {
+    return call.Reply(Error(500, "A session without a TTL is refused while there are " +
+                                     std::to_string(kLeasesForEndlessMax) +
+                                     " leases or more; give it a TTL"));
+  }
   const std::uint64_t nonce = std::max<std::uint64_t>(paxos::net::DrawFromSystem(), 1);
   asked->session.nonce = nonce;
   call.Open(

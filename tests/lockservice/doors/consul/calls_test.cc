@@ -91,9 +91,31 @@ TEST_F(ConsulDoorTest, WritesNothingForAPollOrAReleaseInVain) {
   const std::string other = Create();
   const std::uint64_t calls = gateway_.counted.calls;
   EXPECT_EQ(Put("a?acquire=" + other).body, "false");
-  EXPECT_EQ(Put("a?flags=3&acquire=" + holder).body, "true");
+  EXPECT_EQ(Put("a?acquire=" + holder).body, "true");
   EXPECT_EQ(Put("a?release=" + other).body, "false");
   EXPECT_EQ(gateway_.counted.calls, calls);
+}
+
+TEST_F(ConsulDoorTest, AHolderIsToldThatItsNewValueOrFlagsAreNotStoredAndKeepsItsLock) {
+  const std::string session = Create();
+  const std::string acquire = "/v1/kv/a?acquire=" + session;
+  EXPECT_EQ(Ask("PUT", acquire, "starting").body, "true");
+  EXPECT_EQ(Ask("PUT", acquire, "starting").body, "true");
+  for (const HttpResponse& refusal :
+       {Ask("PUT", acquire, "10.0.0.7:80"), Ask("PUT", acquire + "&flags=3", "starting")}) {
+    EXPECT_EQ(refusal.status, 501);
+    EXPECT_TRUE(refusal.body.starts_with("The session still holds the key")) << refusal.body;
+  }
+  EXPECT_EQ(Get("a?raw").body, "starting");
+  EXPECT_EQ(ValueOf(Get(), "Session"), session);
+}
+
+TEST_F(ConsulDoorTest, RefusesAKeyThatStandsTwiceInAnyCase) {
+  for (const char* body : {R"({"TTL":"10s","TTL":"20s"})", R"({"TTL":"10s","ttl":"20s"})"}) {
+    const HttpResponse refusal = Ask("PUT", "/v1/session/create", body);
+    EXPECT_EQ(refusal.status, 400);
+    EXPECT_NE(refusal.body.find("stands twice"), std::string::npos) << refusal.body;
+  }
 }
 
 TEST_F(ConsulDoorTest, ShowsANativeLockAsALockWithASessionThatNobodyCanUse) {
@@ -113,6 +135,7 @@ TEST_F(ConsulDoorTest, ADeleteNeverFreesALock) {
   Holder();
   EXPECT_EQ(Ask("DELETE", "/v1/kv/a?cas=" + ValueOf(Get(), "ModifyIndex")).body, "false");
   EXPECT_EQ(Ask("DELETE", "/v1/kv/a").status, 501);
+  EXPECT_EQ(Ask("DELETE", "/v1/kv/a?cas=x").status, 400);
   EXPECT_FALSE(ViewOf("a").is_free);
 }
 
