@@ -19,6 +19,45 @@ paxos::Result<std::int64_t> StepsMade(const std::string& name, const std::string
                        name + ": the value is not a number; give the latch another name");
 }
 
+// None: the latch's name leaves no room for it.
+std::optional<std::string> TallyName(const std::string& name) {
+  std::string tally = name + "/.latch";
+  return tally.size() <= kNameBytesMax ? std::optional(std::move(tally)) : std::nullopt;
+}
+
+// A value that CountDown has made was last written together with its tally, which is no less.
+// Clients before release 0.3 keep no tally, so their latches are known only by fitting the count.
+paxos::Status CheckIsLatch(const ValueView& value, const ValueView& tally, std::uint32_t count) {
+  if (value.version == Version{}) return paxos::Status::Ok();
+  const paxos::Result<std::int64_t> made = StepsMade(value.name, value.bytes);
+  if (!made.has_value()) return made.error();
+  const bool is_tallied =
+      tally.version == value.version && NumberInValue(tally.bytes).value_or(-1) >= *made;
+  if (is_tallied || (*made > 0 && *made <= count)) return paxos::Status::Ok();
+  return {paxos::ErrorCode::kInvalidArgument,
+          value.name + ": the value " + value.bytes +
+              " is not known to be a latch, and stays. For a latch of a client before release 0.3, "
+              "give its number of steps; `lockctl value delete` deletes any value"};
+}
+
+// A refusal is committed too, without writes: a step between the two reads would look foreign.
+Deniable<TransactionResult> TryReset(Session& session, const std::string& name,
+                                     std::uint32_t count) {
+  Transaction reset(session);
+  const paxos::Result<ValueView> value = reset.Get(name);
+  if (!value.has_value()) return value.error();
+  const std::optional<std::string> tally_name = TallyName(name);
+  paxos::Result<ValueView> tally = ValueView{};
+  if (tally_name) tally = reset.Get(*tally_name);
+  if (!tally.has_value()) return tally.error();
+  const paxos::Status is_latch = CheckIsLatch(*value, *tally, count);
+  if (is_latch.ok()) reset.Delete(name);
+  if (is_latch.ok() && tally_name) reset.Delete(*tally_name);
+  Deniable<TransactionResult> done = reset.Commit();
+  if (done.has_value() && !is_latch.ok()) return is_latch;
+  return done;
+}
+
 // Each content that the value had. So a reset hides no opening from those who wait.
 std::vector<std::string> ContentsIn(const WatchUpdate& update) {
   std::vector<std::string> contents;
@@ -33,9 +72,13 @@ std::vector<std::string> ContentsIn(const WatchUpdate& update) {
 }  // namespace
 
 paxos::Result<std::uint32_t> Latch::CountDown(std::uint32_t steps) {
-  const Deniable<std::int64_t> made = Value(session_, name_).Add(steps);
-  if (!made.has_value()) return made.error();
-  return StepsLeft(count_, *made);
+  Transaction down(session_);
+  down.Add(name_, steps);
+  if (const auto tally = TallyName(name_)) down.Add(*tally, steps);
+  const Deniable<TransactionResult> done = down.Commit();
+  if (!done.has_value()) return done.error();
+  if (done->sums.empty()) return paxos::Status(paxos::ErrorCode::kInternal, "no sum was answered");
+  return StepsLeft(count_, done->sums.front());
 }
 
 paxos::Result<std::uint32_t> Latch::Remaining() {
@@ -63,9 +106,11 @@ paxos::Status Latch::Wait(const WaitOptions& wait) {
 }
 
 paxos::Status Latch::Reset() {
-  if (const auto left = Remaining(); !left.has_value()) return left.error();
-  const Deniable<Version> deleted = Value(session_, name_).Delete();
-  return deleted.has_value() ? paxos::Status::Ok() : deleted.error();
+  for (;;) {
+    const Deniable<TransactionResult> done = TryReset(session_, name_, count_);
+    if (done.has_value()) return paxos::Status::Ok();
+    if (!done.IsDenied(Denial::kVersionDiffers)) return done.error();
+  }
 }
 
 }  // namespace lockservice

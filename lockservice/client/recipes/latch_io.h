@@ -1,7 +1,8 @@
 // A latch opens once it has been counted down so many times, and stays open until it is reset.
 //
 // It is a value that counts the steps made so far. So nobody has to create it first, and a step
-// outlasts the session that made it.
+// outlasts the session that made it. Each step is also added to the tally NAME/.latch, which tells
+// a latch from any other counter.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +24,8 @@ class Latch {
   paxos::Result<std::uint32_t> CountDown(std::uint32_t steps = 1);
   paxos::Result<std::uint32_t> Remaining();
   paxos::Status Wait(const WaitOptions& wait = {});
-  // Deletes the value. One that is no number belongs to no latch, and is refused.
+  // Deletes the value and its tally. kInvalidArgument: CountDown has not made the value, and it is
+  // not from 1 to `count` either, as a latch of a client before release 0.3 would be.
   paxos::Status Reset();
 
  private:

@@ -15,7 +15,8 @@ constexpr CommandHelp kLatchHelp = {
     .text =
         R"(A latch opens after N times `down`, and stays open until `reset`. `wait` ends when it is open, and
 `get` says how many steps are left. Nobody has to create it: it is the value NAME, which counts the
-steps made so far. `reset` deletes that value, and refuses one that is no number.)",
+steps made so far. `reset` deletes that value, and refuses one that `down` has not made. A latch that
+a client before release 0.3 has counted down is reset only with N, and if it has at most N steps.)",
     .examples = R"(./load-shard && lockctl latch down loaded 8
 lockctl latch wait -w 1h loaded 8 && ./build-index)",
     .exit_codes =

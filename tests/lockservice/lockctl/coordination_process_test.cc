@@ -39,6 +39,21 @@ TEST_F(CtlCoordinationTest, ALatchOpensAfterItsStepsUntilItIsReset) {
   Expect("lockctl value get v", 0, "blue");
 }
 
+TEST_F(CtlCoordinationTest, AResetLeavesACounterAloneThatNoLatchHasMade) {
+  Expect("lockctl value set stock 4711; lockctl latch reset stock", 64, "not known to be a latch");
+  Expect("lockctl latch down stock 8; lockctl latch reset stock 8", 64, "4712 is not known");
+  Expect("lockctl latch down l 2; lockctl value set l 1; lockctl latch reset l", 64, "1 is not");
+  Expect("lockctl value get stock; lockctl value get l", 0, "47121");
+}
+
+// Clients before release 0.3 count a latch down as `value add` does.
+TEST_F(CtlCoordinationTest, AResetTakesALatchWithoutATallyIfItFitsTheCount) {
+  Expect("lockctl value add old; lockctl latch down old 2; lockctl latch reset old", 64, "0.3");
+  Expect("lockctl latch reset old 2; lockctl latch reset old", 0);
+  EXPECT_TRUE(CtlJson({"value", "ls"}).as_array().empty());
+  Expect("n=$(printf %0512d 0); lockctl latch down $n 1; lockctl latch reset $n 1", 0, "reset");
+}
+
 // At full priority, so many processes would hold up the tests that run beside this one.
 TEST_F(CtlCoordinationTest, TheExampleRunsAHundredWorkersOnFivePlaces) {
   Expect("nice '" QUORATE_SOURCE_DIR "/lockservice/lockctl/examples/five_at_a_time' >out", 0);
