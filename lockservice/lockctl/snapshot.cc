@@ -1,6 +1,9 @@
 // snapshot: backups of the whole service, and what is in one.
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
@@ -8,6 +11,7 @@
 #include <system_error>
 
 #include "lockservice/cluster_file/cluster_file.h"
+#include "lockservice/guard/guard_file.h"
 #include "lockservice/lockctl/backup/download.h"
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
@@ -32,9 +36,11 @@ constexpr CommandHelp kSnapshotHelp = {
 before. One server saves its state for this, and serves on meanwhile. If FILE is an older backup,
 it is replaced once the new one is whole. `lockd restore` brings back the durable locks and the
 values of FILE, and checks that a new cluster's tokens go on above the old ones. Sessions are not
-brought back, nor the locks and values that end with them.
+brought back, nor the locks and values that end with them. FILE may be a pipe, and - is standard
+output; after a failure, what has gone there is no backup, so check the exit code.
 show says what is in FILE, and whether it is whole. It needs no server.)",
     .examples = R"(lockctl snapshot save /backup/locks-$(date +%F)
+set -o pipefail; lockctl snapshot save - | gzip >locks.gz
 lockctl snapshot show /backup/locks-2026-12-24)",
     .exit_codes =
         R"(0 done; 64 usage, or FILE is there and is no backup; 65 FILE is damaged, or no backup; 66 no such
@@ -57,15 +63,31 @@ class Progress {
       std::chrono::steady_clock::now() + std::chrono::seconds{2};
 };
 
+// Also by a name such as /dev/stdout.
+bool IsStandardOutput(const std::string& path) {
+  struct stat named {};
+  struct stat out {};
+  if (path == "-") return true;
+  if (lstat(path.c_str(), &named) != 0 || S_ISREG(named.st_mode)) return false;
+  return stat(path.c_str(), &named) == 0 && fstat(STDOUT_FILENO, &out) == 0 &&
+         named.st_dev == out.st_dev && named.st_ino == out.st_ino;
+}
+
+bool IsPipe(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::is_fifo(path, ignored);
+}
+
 // An older backup may be replaced, so that a job can always write to the same name.
 Status CheckMayWrite(const std::string& path) {
-  if (path == "-")
-    return {ErrorCode::kInvalidArgument, "a backup cannot go to stdout: name a file"};
+  if (IsStandardOutput(path) && isatty(STDOUT_FILENO) != 0)
+    return {ErrorCode::kInvalidArgument, "a backup cannot go to a terminal: name a file or a pipe"};
+  if (IsStandardOutput(path) || IsPipe(path)) return Status::Ok();
   std::error_code error;
   const auto kind = std::filesystem::symlink_status(path, error).type();
   if (kind == std::filesystem::file_type::not_found) return Status::Ok();
   if (kind != std::filesystem::file_type::regular)
-    return {ErrorCode::kInvalidArgument, path + " is there, and is not an ordinary file"};
+    return {ErrorCode::kInvalidArgument, path + " is there, and is not an ordinary file or a pipe"};
   if (std::filesystem::file_size(path, error) == 0) return Status::Ok();
   const auto there = paxos::storage::SnapshotReader::Open(path);
   if (there.has_value()) return Status::Ok();
@@ -73,32 +95,43 @@ Status CheckMayWrite(const std::string& path) {
           path + " is there, and is no backup: remove it first, or take another name"};
 }
 
+paxos::Result<SnapshotInfo> SaveTo(const Settings& settings, const std::string& path) {
+  if (IsStandardOutput(path)) return StreamState(settings, STDOUT_FILENO, "stdout", Progress());
+  if (!IsPipe(path)) return DownloadState(settings, path, Progress());
+  const Fd reader(open(path.c_str(), O_WRONLY | O_CLOEXEC));
+  if (reader.get() < 0) return paxos::storage::SystemFailure("open", path, errno);
+  return StreamState(settings, reader.get(), path, Progress());
+}
+
 int Save(const Settings& settings, const std::string& path) {
   if (settings.endpoints.empty())
     return Fail(ExitCode::kUsage,
                 "snapshot: which servers? Say --endpoints HOST:PORT,... or set LOCK_ENDPOINTS");
   if (Status may = CheckMayWrite(path); !may.ok()) return Fail(ExitCode::kUsage, may.message());
-  Progress progress;
-  const auto saved = DownloadState(
-      settings, path, [&progress](std::uint64_t at, std::uint64_t of) { progress(at, of); });
+  const auto saved = SaveTo(settings, path);
   if (!saved.has_value() && saved.error().code() == ErrorCode::kUnavailable)
     return Fail(ExitCode::kUnreachable, "no server gave its state: " + saved.error().message());
   if (!saved.has_value() && saved.error().code() == ErrorCode::kNotPermitted)
     return Fail(ExitCode::kNotPermitted, "nothing is saved: " + saved.error().ToString());
   if (!saved.has_value())
     return Fail(ExitCodeOf(saved.error()), "nothing is saved: " + saved.error().message());
-  if (settings.format == OutputFormat::kJson)
+  const std::string done = "saved after command " + ShortText(saved->position.last_index) + ", " +
+                           SizeText(saved->bytes) + " of state";
+  if (IsStandardOutput(path))
+    Say(done);
+  else if (settings.format == OutputFormat::kJson)
     PrintJson(json::object{
         {"file", path}, {"applied", saved->position.last_index.value()}, {"bytes", saved->bytes}});
   else
-    std::printf("%s: saved after command %s, %s of state\n", path.c_str(),
-                ShortText(saved->position.last_index).c_str(), SizeText(saved->bytes).c_str());
+    std::printf("%s: %s\n", path.c_str(), done.c_str());
   return 0;
 }
 
 int Show(const Settings& settings, const std::string& path) {
   if (std::error_code ignored; std::filesystem::is_directory(path, ignored))
     return Fail(ExitCode::kUsage, path + " is a directory: name the file of a backup");
+  if (path == "-" || IsPipe(path))
+    return Fail(ExitCode::kUsage, "a backup cannot be read from a pipe: write it to a file first");
   const auto saved = ReadBackup(path);
   if (!saved.has_value()) return Fail(ExitCodeOf(saved.error()), saved.error().message());
   const SnapshotInfo& snapshot = saved->snapshot;

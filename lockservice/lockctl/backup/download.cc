@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "lockservice/backup.h"
+#include "lockservice/lockctl/backup/stream.h"
 #include "lockservice/lockctl/lockctl.h"
 #include "lockservice/lockctl/members/roster.h"
 #include "lockservice/protocol.h"
@@ -124,6 +125,7 @@ paxos::Result<SnapshotInfo> Download(
   const paxos::Result<BackupPart> first = inquiry.Ask(BackupRequest{});
   if (!first.has_value()) return first.error();
   const SnapshotInfo& snapshot = first->snapshot;
+  if (Status s = file.WriteHeader(snapshot); !s.ok()) return s;
   while (file.bytes() < snapshot.bytes) {
     const paxos::Result<BackupPart> part = inquiry.Ask({snapshot, file.bytes()});
     if (!part.has_value()) return part.error();
@@ -135,21 +137,26 @@ paxos::Result<SnapshotInfo> Download(
   }
   if (file.bytes() != snapshot.bytes || file.checksum() != snapshot.checksum)
     return Status(ErrorCode::kDamaged, "what it sent has a wrong checksum");
-  if (Status s = file.WriteHeader(snapshot); !s.ok()) return s;
   if (Status s = file.Finish(); !s.ok()) return s;
   return snapshot;
 }
 
+struct BackupTarget {
+  paxos::storage::FileSystem& files;
+  std::string path;
+  std::function<bool()> can_begin_anew;
+};
+
 // From the first server that gives it.
 paxos::Result<SnapshotInfo> DownloadFromAny(
-    const Settings& settings, const std::string& path,
+    const Settings& settings, const BackupTarget& target,
     const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
   std::string troubles;
   bool is_refused = false;
   for (const std::string& endpoint : settings.endpoints) {
     const auto address = paxos::net::ParseAddress(endpoint);
     if (!address.has_value()) return address.error();
-    auto file = SnapshotWriter::Create(paxos::storage::FileSystem::Posix(), path);
+    auto file = SnapshotWriter::Create(target.files, target.path);
     if (!file.has_value()) return file.error();
     Inquiry inquiry(*address, settings);
     paxos::Result<SnapshotInfo> snapshot = Download(inquiry, **file, progress);
@@ -158,6 +165,7 @@ paxos::Result<SnapshotInfo> DownloadFromAny(
     const std::string& why = snapshot.error().message();
     troubles +=
         (troubles.empty() ? "" : "; ") + (why.starts_with(endpoint) ? "" : endpoint + ": ") + why;
+    if (!target.can_begin_anew()) break;
   }
   return Status(is_refused ? ErrorCode::kNotPermitted : ErrorCode::kUnavailable, troubles);
 }
@@ -177,6 +185,19 @@ Settings WithAllMembers(Settings settings) {
       settings.endpoints.push_back(address);
   }
   return settings;
+}
+
+paxos::Result<SnapshotInfo> DownloadPatiently(
+    const Settings& settings, const BackupTarget& target,
+    const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
+  const auto end = std::chrono::steady_clock::now() + settings.patience;
+  auto snapshot = DownloadFromAny(settings, target, progress);
+  while (!snapshot.has_value() && snapshot.error().code() == ErrorCode::kUnavailable &&
+         target.can_begin_anew() && std::chrono::steady_clock::now() < end) {
+    std::this_thread::sleep_for(kPause);  // nobody may lead for a moment
+    snapshot = DownloadFromAny(WithAllMembers(settings), target, progress);
+  }
+  return snapshot;
 }
 
 // Two backups to the same name take turns, or they would write into each other. With a file for
@@ -228,18 +249,22 @@ paxos::Result<SnapshotInfo> DownloadState(
   const std::string unfinished = path + ".part";
   FileClaim claim;
   if (Status taken = claim.Take(unfinished); !taken.ok()) return taken;
-  const auto end = std::chrono::steady_clock::now() + settings.patience;
-  auto snapshot = DownloadFromAny(settings, unfinished, progress);
-  while (!snapshot.has_value() && snapshot.error().code() == ErrorCode::kUnavailable &&
-         std::chrono::steady_clock::now() < end) {  // nobody may lead for a moment
-    std::this_thread::sleep_for(kPause);
-    snapshot = DownloadFromAny(WithAllMembers(settings), unfinished, progress);
-  }
+  auto snapshot = DownloadPatiently(settings, {files, unfinished, [] { return true; }}, progress);
   const Status placed =
       snapshot.has_value() ? PutInPlace(files, unfinished, path) : snapshot.error();
   if (placed.ok()) return snapshot;
   static_cast<void>(files.Remove(unfinished));
   return placed;
+}
+
+paxos::Result<SnapshotInfo> StreamState(
+    const Settings& settings, int fd, const std::string& name,
+    const std::function<void(std::uint64_t at, std::uint64_t of)>& progress) {
+  BackupStream stream(fd, name);
+  const auto is_untouched = [&stream] { return !stream.HasBegun(); };
+  auto snapshot = DownloadPatiently(settings, {stream, name, is_untouched}, progress);
+  if (snapshot.has_value() || is_untouched()) return snapshot;
+  return snapshot.error().Annotate("what went to " + name + " is cut off");
 }
 
 }  // namespace lockservice

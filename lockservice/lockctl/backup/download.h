@@ -19,4 +19,11 @@ paxos::Result<paxos::SnapshotInfo> DownloadState(
     const Settings& settings, const std::string& path,
     const std::function<void(std::uint64_t at, std::uint64_t of)>& progress);
 
+// The same bytes, as they come, into an open file that need not be able to seek. `name` is for
+// errors. Once a server has begun, no other is asked, and a failure leaves a backup that is cut
+// off.
+paxos::Result<paxos::SnapshotInfo> StreamState(
+    const Settings& settings, int fd, const std::string& name,
+    const std::function<void(std::uint64_t at, std::uint64_t of)>& progress);
+
 }  // namespace lockservice

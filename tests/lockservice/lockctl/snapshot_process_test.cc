@@ -49,7 +49,7 @@ TEST_F(BackupTest, TwoBackupsToOneNameTakeTurns) {
 }
 
 TEST_F(BackupTest, WhatIsNoBackupIsRefused) {
-  EXPECT_EQ(Ctl({"snapshot", "save", "-"}).exit_code, 64);
+  EXPECT_EQ(Ctl({"snapshot", "save", "/dev/null"}).exit_code, 64);
   EXPECT_EQ(Ctl({"snapshot", "show", dir()}).exit_code, 64);
   EXPECT_EQ(RunToEnd(LOCKCTL_PATH, {"snapshot", "show", file()}).exit_code, 66);
   WriteAll(file(), "something else");
