@@ -43,8 +43,10 @@ void EndWith(AuditedCall& call, const paxos::SessionResult& result) {
 paxos::Status NativeCaller::LogIn(std::string token) {
   if (!std::exchange(may_log_in_, false))
     return {paxos::ErrorCode::kDamaged, "a login that is not the first request"};
-  if (token.size() > kTokenBytesMax)
-    return {paxos::ErrorCode::kDamaged, "a token that is too long"};
+  if (token.size() > kTokenBytesMax) {
+    return {paxos::ErrorCode::kDamaged,
+            "a token of more than " + std::to_string(kTokenBytesMax) + " bytes"};
+  }
   credentials_.token = std::move(token);
   return paxos::Status::Ok();
 }

@@ -1,7 +1,7 @@
 #include "lockservice/client/identity_io.h"
 
+#include "lockservice/access/environment.h"
 #include "lockservice/cluster_file/json_file.h"
-#include "lockservice/cluster_file/json_text.h"
 #include "lockservice/protocol.h"
 #include "net/address.h"
 #include "net/connection.h"
@@ -16,11 +16,7 @@ constexpr std::uint32_t kLoginLevel = 3;
 paxos::Result<std::string> ReadToken(const std::string& path) {
   const paxos::Result<std::string> bytes = ReadSettingsFile(path);
   if (!bytes.has_value()) return bytes.error();
-  std::string token = ToUtf8(*bytes);
-  token.erase(token.find_last_not_of(" \t\r\n") + 1);
-  if (token.empty() || token.size() > kTokenBytesMax || token.find('\n') != std::string::npos)
-    return paxos::Status(paxos::ErrorCode::kInvalidArgument, "must have one line, with the token");
-  return token;
+  return detail::TokenIn(*bytes);
 }
 
 }  // namespace

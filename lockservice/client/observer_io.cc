@@ -26,7 +26,8 @@ std::chrono::milliseconds LongestWaitForEvents(const SessionOptions& options) {
 Status Observer::ValidateOptions(const SessionOptions& options) {
   if (Status valid = options.client.Validate(); !valid.ok()) return valid;
   if (options.identity.token.size() > kTokenBytesMax)
-    return {paxos::ErrorCode::kInvalidArgument, "identity: the token is too long"};
+    return {paxos::ErrorCode::kInvalidArgument,
+            "identity: a token has at most " + std::to_string(kTokenBytesMax) + " bytes"};
   for (const std::string& endpoint : options.client.endpoints) {
     const auto address = paxos::net::ParseAddress(endpoint);
     if (!address.has_value()) return address.error().Annotate("endpoints");

@@ -3,6 +3,7 @@
 #include <memory>
 #include <sstream>
 
+#include "lockservice/access/environment.h"
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
 #include "lockservice/program.h"
@@ -50,27 +51,22 @@ paxos::Status ReadGuardPlaces(const std::string& word, GuardEntry& entry) {
   return paxos::Status::Ok();
 }
 
-std::string FromEnvironment(const char* variable) {
-  const char* const value = std::getenv(variable);
-  return value == nullptr ? "" : value;
-}
-
 // A job enters as it holds its lock. The further names of a grant of permits are exclusive, and
 // FILE may be for one of those; to enter as a writer is safe for both. LOCK_TOKEN does not say
 // whose mode LOCK_MODE is, since a script may have overwritten it with the token of another lock.
 paxos::Status EnterAsJobHolds(GuardEntry& entry) {
-  const std::string mode = FromEnvironment("LOCK_MODE");
-  const auto own = ParseNumber(FromEnvironment("LOCK_MODE_TOKEN"));
+  const std::string mode = detail::Variable("LOCK_MODE");
+  const auto own = ParseNumber(detail::Variable("LOCK_MODE_TOKEN"));
   if (mode.empty() || !own.has_value() || Token(*own) != entry.token) return paxos::Status::Ok();
   if (mode != ModeWord(Mode::kPermits)) return ReadGuardMode(mode, entry).Annotate("LOCK_MODE");
-  if (!FromEnvironment("LOCK_ALSO").empty()) {
+  if (!detail::Variable("LOCK_ALSO").empty()) {
     Say("warning: this token holds permits and exclusive names, so it enters as a writer; say "
         "--places $LOCK_PLACES or --mode exclusive");
     ErrorLines().Flush(std::chrono::seconds{1});  // what still waits is lost when CMD begins
     return paxos::Status::Ok();
   }
   entry.mode = Mode::kPermits;
-  return ReadGuardPlaces(FromEnvironment("LOCK_PLACES"), entry).Annotate("LOCK_PLACES");
+  return ReadGuardPlaces(detail::Variable("LOCK_PLACES"), entry).Annotate("LOCK_PLACES");
 }
 
 struct GuardWords {

@@ -7,6 +7,7 @@
 #include <sstream>
 #include <utility>
 
+#include "lockservice/access/environment.h"
 #include "lockservice/lockctl/format.h"
 
 namespace lockservice {
@@ -47,6 +48,13 @@ std::optional<bool> ParseFlagValue(const char* value) {
   if (text == "true" || text == "yes" || text == "on" || text == "1") return true;
   if (text == "false" || text == "no" || text == "off" || text == "0") return false;
   return std::nullopt;
+}
+
+// A word from a variable may have a line end. Names, notes and values take any bytes, and keep it.
+Status ReadWord(const Reader& reader, const std::string& word) {
+  Status status = reader(word);
+  const std::string bare = detail::WithoutLineEnd(word);
+  return status.ok() || bare == word ? status : reader(bare);
 }
 
 }  // namespace
@@ -219,7 +227,7 @@ Status Line::ReadOptions() const {
     if (first.ok()) first = std::move(status);
   };
   for (const auto& [name, value] : found_) {
-    const Status status = name.option->reader(value);
+    const Status status = ReadWord(name.option->reader, value);
     if (!status.ok()) note(BadWord(name.text + ": " + status.message()));
   }
   if (command_ == nullptr) return first;
@@ -250,7 +258,7 @@ Status Line::ReadOperands() const {
     return BadWord("what is " + ShellWord(operands_[all.size()]) +
                    (all.empty() ? " ?" : " ? A name with spaces needs quotes") + usage);
   for (std::size_t i = 0; i < operands_.size(); ++i) {
-    if (Status status = all[i].reader(operands_[i]); !status.ok())
+    if (Status status = ReadWord(all[i].reader, operands_[i]); !status.ok())
       return BadWord(all[i].name + ": " + status.message());
   }
   return command_->program() == nullptr ? Status::Ok() : ReadProgram(usage);

@@ -9,13 +9,13 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "lockservice/access/environment.h"
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/help/help.h"
 #include "lockservice/lockctl/line.h"
 #include "lockservice/lockctl/signals.h"
 #include "lockservice/lockctl/text.h"
 #include "lockservice/program.h"
-#include "lockservice/protocol.h"
 
 namespace lockservice {
 
@@ -99,22 +99,12 @@ Status SetEndpoints(Common& common) {
   return Status::Ok();
 }
 
-std::string VariableOrNothing(const char* name) {
-  const char* const value = std::getenv(name);
-  return value == nullptr ? "" : value;
-}
-
-// No option takes the token itself: every user of the machine can read a command line.
 Status SetIdentity(Settings& settings) {
-  IdentityFiles& files = settings.identity_files;
-  if (files.tls_directory.empty()) files.tls_directory = VariableOrNothing("LOCK_TLS");
-  if (files.token_file.empty()) files.token_file = VariableOrNothing("LOCK_AUTH_FILE");
-  paxos::Result<ClientIdentity> identity = ReadIdentity(files);
+  settings.identity_files = detail::WithVariables(settings.identity_files);
+  paxos::Result<ClientIdentity> identity = detail::ReadIdentityOrVariable(settings.identity_files);
   if (!identity.has_value()) return identity.error();
   settings.identity = *std::move(identity);
-  if (files.token_file.empty()) settings.identity.token = VariableOrNothing("LOCK_AUTH");
-  if (settings.identity.token.size() <= kTokenBytesMax) return Status::Ok();
-  return {paxos::ErrorCode::kInvalidArgument, "LOCK_AUTH: it is too long for a token"};
+  return Status::Ok();
 }
 
 // ---- from words to deeds --------------------------------------------------------------------

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 
+#include "lockservice/access/environment.h"
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/inspect/lock_report.h"
 #include "lockservice/lockctl/taking/breakage.h"
@@ -243,8 +244,7 @@ int ReleaseLeft(Cluster& cluster, const ReleaseFlags& flags, const HoldView& hol
 int ReleaseInUse(Cluster& cluster, const ReleaseFlags& flags, const HoldView& hold,
                  paxos::LogTime now) {
   const std::string session = ShortText(hold.holder.session);
-  const char* const own = std::getenv("LOCK_SESSION");
-  if (flags.session != 0 || (own != nullptr && session == own))
+  if (flags.session != 0 || session == detail::Variable("LOCK_SESSION"))
     return ReleaseInSession(cluster,
                             {flags.lock, hold.holder.session.value(), hold.holder.token.value()});
   return Fail(ExitCode::kConflict,

@@ -8,6 +8,7 @@
 #include <string>
 #include <tuple>
 
+#include "lockservice/access/environment.h"
 #include "lockservice/access/rules.h"
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/lockd/certs.h"
@@ -265,7 +266,7 @@ int Main(int argc, char** argv) {
   const CLI::App* completion =
       app.add_subcommand("completion", "Print the script with which bash completes lockd");
   try {
-    app.parse(argc, argv);
+    app.parse(detail::DropLineEnds(argc, argv), argv);
   } catch (const CLI::ParseError& error) {
     return static_cast<int>(Explain(app, error));
   }

@@ -24,7 +24,8 @@ Verdict CheckName(const std::string& name) {
 
 Verdict CheckPrefix(const char* what, const std::string& prefix) {
   if (prefix.size() <= kNameBytesMax) return std::nullopt;
-  return Refused{std::string(what) + " is longer than any lock name"};
+  return Refused{std::string(what) + " is longer than any lock name, which has at most " +
+                 std::to_string(kNameBytesMax) + " bytes"};
 }
 
 Verdict CheckSeq(std::uint64_t seq) {

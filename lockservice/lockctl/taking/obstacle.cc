@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "lockservice/access/environment.h"
 #include "lockservice/lockctl/inspect/lock_report.h"
 #include "lockservice/lockctl/taking/nesting.h"
 
@@ -43,8 +44,7 @@ bool HasHoldOf(const LockDetail& lock, const std::string& session) {
 }
 
 std::string WhoseLock(const LockDetail& lock) {
-  const char* const own = std::getenv("LOCK_SESSION");
-  if (own == nullptr || !HasHoldOf(lock, own)) return "";
+  if (!HasHoldOf(lock, detail::Variable("LOCK_SESSION"))) return "";
   return std::string(lock.holding == 1 ? " (that" : " (one of them") +
          " is LOCK_SESSION: taken by the script that waits here)";
 }

@@ -68,7 +68,10 @@ std::optional<std::string> InputFile::ReadLine(const std::stop_token& cancel) {
     if (!unread_.empty() && std::exchange(follows_cr_, false) && unread_.front() == '\n')
       unread_.erase(0, 1);
     end = std::min({unread_.find('\r'), unread_.find('\n'), unread_.size()});
-    if (end > kScriptLineBytesMax) status_ = BadWord(Where() + ": the line is too long");
+    if (end > kScriptLineBytesMax) {
+      status_ = BadWord(Where() + ": the line is too long; a line has at most " +
+                        std::to_string(kScriptLineBytesMax) + " bytes");
+    }
   } while (end == unread_.size() && Fill(cancel));
   if (!status_.ok() || unread_.empty()) return std::nullopt;
   const std::size_t begin = unread_.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0;

@@ -5,9 +5,13 @@
 #include <vector>
 
 #include "lockservice/lockctl/text.h"
+#include "lockservice/protocol.h"
 
 namespace lockservice {
 namespace {
+
+// The client keeps 16 KiB of each request for what it says of other calls.
+constexpr std::size_t kCommitBytesMax = kRequestBytesMax - 16 * 1024;
 
 struct StatementForm {
   const char* word;
@@ -112,6 +116,34 @@ paxos::Result<Statement> StatementOf(const std::vector<std::string>& words) {
 
 }  // namespace
 
+paxos::Status CommitSize::Add(const Statement& statement) {
+  const Verb verb = statement.verb;
+  const auto first = writes_.lower_bound(statement.name);  // a set or delete precedes all adds
+  const bool reads_own_write = verb == Verb::kGet && first != writes_.end() &&
+                               first->first == statement.name && !first->second.is_add;
+  if (statement.name.empty() || reads_own_write) return paxos::Status::Ok();
+  const std::size_t bytes = statement.name.size() + statement.bytes.size();
+  if (verb == Verb::kSet || verb == Verb::kDelete) ForgetWrites(statement.name);
+  if (verb == Verb::kSet || verb == Verb::kDelete || verb == Verb::kAdd)
+    writes_.emplace(statement.name, Write{bytes, verb == Verb::kAdd});
+  ++parts_;
+  bytes_ += bytes;
+  if (parts_ > kTransactionPartsMax) {
+    return BadWord("a transaction has at most " + std::to_string(kTransactionPartsMax) +
+                   " parts, which are its locks, checks, reads and writes; commit sooner");
+  }
+  if (bytes_ <= kCommitBytesMax) return paxos::Status::Ok();
+  return BadWord("a transaction has at most " + std::to_string(kCommitBytesMax) +
+                 " bytes, and the names and values of this one have " + std::to_string(bytes_) +
+                 "; commit sooner");
+}
+
+void CommitSize::ForgetWrites(const std::string& name) {
+  for (auto [each, end] = writes_.equal_range(name); each != end; ++each)
+    bytes_ -= each->second.bytes;
+  parts_ -= writes_.erase(name);
+}
+
 paxos::Result<Statement> ScriptParser::Parse(std::string_view line) {
   const auto words = SplitScriptLine(line);
   if (!words.has_value()) return words.error();
@@ -122,6 +154,8 @@ paxos::Result<Statement> ScriptParser::Parse(std::string_view line) {
     return BadWord("say commit or discard before the next begin");
   is_open_ = statement->verb != Verb::kCommit && statement->verb != Verb::kDiscard;
   is_empty_ = false;
+  if (!is_open_) size_ = {};
+  if (paxos::Status fits = size_.Add(*statement); !fits.ok()) return fits;
   return statement;
 }
 

@@ -1,7 +1,9 @@
 // The statements of a `lockctl txn` script, one on each line. txn.cc lists them in its help.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -33,6 +35,25 @@ struct Statement {
   LockOptions lock{};
 };
 
+// The size of the open transaction's commit, counted as Transaction collects its parts. Of the
+// bytes it counts names and values, so the client may still refuse a commit just below the limit.
+class CommitSize {
+ public:
+  // kInvalidArgument: no server would take the commit.
+  paxos::Status Add(const Statement& statement);
+
+ private:
+  struct Write {
+    std::size_t bytes = 0;
+    bool is_add = false;
+  };
+  void ForgetWrites(const std::string& name);
+
+  std::multimap<std::string, Write> writes_;
+  std::size_t parts_ = 0;
+  std::size_t bytes_ = 0;
+};
+
 // Errors are kInvalidArgument.
 class ScriptParser {
  public:
@@ -43,6 +64,7 @@ class ScriptParser {
  private:
   bool is_empty_ = true;
   bool is_open_ = false;
+  CommitSize size_;
 };
 
 // A decimal number that may have a sign.

@@ -279,7 +279,7 @@ int ForEachStatement(InputFile& input, const std::stop_token& cancel,
 int RunWholeFile(const Settings& settings, const TxnFlags& flags, InputFile& input) {
   std::vector<Statement> script;
   const int unread = ForEachStatement(input, {}, [&](const Statement& statement) {
-    script.push_back(statement);
+    if (statement.verb != Verb::kNone) script.push_back(statement);
     return 0;
   });
   if (unread != 0) return unread;

@@ -1,9 +1,9 @@
 #include "lockservice/lockd/members/contact.h"
 
 #include <chrono>
-#include <cstdlib>
 #include <utility>
 
+#include "lockservice/access/environment.h"
 #include "lockservice/arguments.h"
 #include "lockservice/lockd/directory/advice.h"
 
@@ -14,21 +14,14 @@ using paxos::Status;
 
 namespace {
 
-std::string GivenOrVariable(const std::string& given, const char* variable) {
-  const char* const value = std::getenv(variable);
-  return given.empty() && value != nullptr ? value : given;
-}
-
 paxos::Result<ClientIdentity> CredentialsOf(const ContactFlags& flags,
                                             const std::string& tls_otherwise) {
-  IdentityFiles files{.tls_directory = GivenOrVariable(flags.tls_directory, "LOCK_TLS"),
-                      .token_file = GivenOrVariable(flags.token_file, "LOCK_AUTH_FILE")};
+  IdentityFiles files =
+      detail::WithVariables({.tls_directory = flags.tls_directory, .token_file = flags.token_file});
   if (files.tls_directory.empty()) files.tls_directory = tls_otherwise;
-  paxos::Result<ClientIdentity> identity = ReadIdentity(files);
+  paxos::Result<ClientIdentity> identity = detail::ReadIdentityOrVariable(files);
   if (!identity.has_value()) return Status(ErrorCode::kInvalidArgument, identity.error().message());
-  if (files.token_file.empty()) identity->token = GivenOrVariable("", "LOCK_AUTH");
-  if (identity->token.size() <= kTokenBytesMax) return identity;
-  return Status(ErrorCode::kInvalidArgument, "LOCK_AUTH: it is too long for a token");
+  return identity;
 }
 
 }  // namespace
@@ -43,9 +36,9 @@ paxos::Result<std::optional<ClusterFile>> ReadClusterFileIfNamed(const std::stri
 paxos::Result<MembersCall> CallOf(const ContactFlags& flags, const std::optional<ClusterFile>& file,
                                   const std::string& tls_otherwise) {
   MembersCall call{.patience = std::chrono::milliseconds{flags.patience_ms}};
-  const std::string text = flags.endpoints.empty() && file
-                               ? EndpointsOf(file->nodes, paxos::NodeId{})
-                               : GivenOrVariable(flags.endpoints, "LOCK_ENDPOINTS");
+  std::string text = flags.endpoints;
+  if (text.empty())
+    text = file ? EndpointsOf(file->nodes, paxos::NodeId{}) : detail::Variable("LOCK_ENDPOINTS");
   if (text.empty()) return call;
   auto endpoints = ParseEndpoints(text);
   if (!endpoints.has_value()) return endpoints.error().Annotate("endpoints");

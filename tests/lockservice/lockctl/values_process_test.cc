@@ -81,6 +81,39 @@ TEST_F(CtlValuesTest, S29_AScriptThatFailsWritesNothing) {
   Expect("lockctl value get a", 1);
 }
 
+TEST_F(CtlValuesTest, S29_AnEndlessTransactionIsRefusedAtTheLineThatPassesALimit) {
+  Expect("yes 'if-absent a' | lockctl txn -", 64, "stdin:1025: a transaction has at most 1024");
+  Expect(R"(for i in 1 2 3; do printf 'set k%s %060000d\n' $i 0; done | lockctl txn -)", 64,
+         "stdin:2: a transaction has at most 82432 bytes");
+  Expect("tr '\\0' a </dev/zero | lockctl txn -", 64, "a line has at most 262144 bytes");
+}
+
+TEST_F(CtlValuesTest, S29_TheLimitsCountWhatEachCommitCarries) {
+  Expect("(yes $'set a 1\\nget a' | head -n 2200; echo commit) | lockctl txn - >out", 0);
+  Expect("(seq -f 'delete %.0f' 1024; echo commit) >t; cat t t | lockctl txn -", 0);
+  Expect(R"(printf 'set a %065536d\nset b %016800d\ncommit\n' 0 0 | lockctl txn -)", 0);
+}
+
+TEST_F(CtlValuesTest, VariablesAndOptionsMayEndAsLinesDo) {
+  Expect(R"(printf 'secret\r\n' >token; printf 'LOCK_AUTH_FILE=token\r\nLOCK_TLS=\r\n' >env)", 0);
+  Expect(R"(set -a; . ./env; lockctl -o $'json\r' value set a 1)", 0, R"("version":)");
+  Expect(R"(lockctl --auth-file $'token\r\n' value get a)", 0, "1");
+  Expect(R"(LOCK_AUTH=$'one\ntwo' lockctl value get a)", 64, "LOCK_AUTH: must have one line");
+  Expect(R"(LOCK_AUTH=$(printf %01024d 0)$'\r\n' lockctl value get a)", 0, "1");
+}
+
+TEST_F(CtlValuesTest, S24_ABackupGoesToAPipe) {
+  Expect("for i in 1 2 3; do lockctl value set $i $(printf %060000d 0); done", 0);
+  Expect("set -o pipefail; lockctl snapshot save - | cat >piped", 0, "saved after command");
+  Expect("lockctl -o json snapshot save /dev/stdout >redirected", 0);
+  Expect("mkfifo fifo; cat fifo >named & lockctl snapshot save fifo; wait $!", 0, "fifo: saved");
+  for (const std::string file : {"piped", "redirected", "named"})
+    Expect("lockctl snapshot show " + file, 0, "whole*and 3 values");
+  Expect("set -o pipefail; lockctl snapshot save - | head -c 100000 >cut", 74, "is cut off");
+  Expect("lockctl snapshot show cut", 65);
+  Expect("lockctl snapshot show - <piped", 64, "write it to a file first");
+}
+
 // ZooKeeper's recipe: begin, acquire, commit, notify, discard.
 TEST_F(CtlValuesTest, S30_CommitFreesAndNotifiesOnceAndDiscardFreesWithoutEffect) {
   Expect("mkfifo in; lockctl value set data old >v", 0);
