@@ -141,7 +141,7 @@ CallId Client::Call(Instant now, Operation operation, std::optional<Duration> ti
     return Acquire(now, {acquire->name, acquire->owner, acquire->mode, acquire->note, timeout});
   if (const auto* release = std::get_if<lockservice::Release>(&operation))
     return Release(now, {release->name, release->owner, release->token, timeout});
-  const paxos::Status valid = ValidateOperation(operation);
+  const paxos::Status valid = ValidateNewOperation(operation);
   const auto* lease = std::get_if<LeaseCall>(&operation);
   const bool takes =
       lease != nullptr ? TakeOf(*lease) != nullptr : std::holds_alternative<Take>(operation);

@@ -101,6 +101,14 @@ paxos::Result<std::vector<Claim>> Flatten(std::vector<Claim> claims) {
   return flat;
 }
 
+paxos::Status ValidateTreeNames(const std::vector<Claim>& claims) {
+  for (const Claim& claim : claims) {
+    if (claim.tree && (claim.name.ends_with('/') || claim.name.find("//") != std::string::npos))
+      return Senseless("a name in a tree has no empty part, so no \"//\" and no \"/\" at its end");
+  }
+  return paxos::Status::Ok();
+}
+
 paxos::Status Validate(const Take& take) {
   if (!IsKnown(take.queueing)) return Senseless("an acquire either tries or waits");
   if (auto valid = ValidateSize("the note", take.note, kNoteBytesMax); !valid.ok()) return valid;

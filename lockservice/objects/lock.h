@@ -307,6 +307,10 @@ paxos::Status ValidateSize(const char* what, std::string_view bytes, std::size_t
 // each name once, in the mode that covers all of its claims.
 paxos::Result<std::vector<Claim>> Flatten(std::vector<Claim> claims);
 
+// S28: "db//t" and "db/t/" would be nodes of their own, which a lock on "db/t" or below it does not
+// exclude. This is no part of Validate, since older logs may have such claims.
+paxos::Status ValidateTreeNames(const std::vector<Claim>& claims);
+
 paxos::Status Validate(const Take& take);
 paxos::Status Validate(const Give& give);
 paxos::Status Validate(const Confirm& confirm);

@@ -40,4 +40,15 @@ inline paxos::Status ValidateOperation(const Operation& operation) {
   return paxos::Status::Ok();
 }
 
+// What clients and servers check before an operation goes into the log. It refuses more than the
+// table does, which must go on applying older logs as it did.
+inline paxos::Status ValidateNewOperation(const Operation& operation) {
+  if (paxos::Status valid = ValidateOperation(operation); !valid.ok()) return valid;
+  const Take* take = std::get_if<Take>(&operation);
+  if (const auto* lease = std::get_if<LeaseCall>(&operation)) take = TakeOf(*lease);
+  const auto* transact = std::get_if<Transact>(&operation);
+  if (transact != nullptr && transact->take) take = &*transact->take;
+  return take != nullptr ? ValidateTreeNames(take->claims) : paxos::Status::Ok();
+}
+
 }  // namespace lockservice

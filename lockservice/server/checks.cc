@@ -39,13 +39,6 @@ struct Judge {
     return verdict ? verdict : CheckName(acquire.name);
   }
   Verdict operator()(const Release& release) const { return CheckName(release.name); }
-  Verdict operator()(const Touch& /*touch*/) const { return std::nullopt; }
-  Verdict operator()(const Take& take) const { return VerdictOf(Validate(take)); }
-  Verdict operator()(const Give& give) const { return VerdictOf(Validate(give)); }
-  Verdict operator()(const Confirm& confirm) const { return VerdictOf(Validate(confirm)); }
-  Verdict operator()(const Break& breaking) const { return VerdictOf(Validate(breaking)); }
-  Verdict operator()(const Transact& transact) const { return VerdictOf(Validate(transact)); }
-  Verdict operator()(const LeaseCall& call) const { return VerdictOf(Validate(call)); }
 
   Verdict operator()(const Check& check) const { return CheckName(check.name); }
   Verdict operator()(const GetLock& get) const { return CheckName(get.name); }
@@ -74,8 +67,10 @@ struct Judge {
     return Refused{"a session needs a TTL above 0"};
   }
   Verdict operator()(const CallRequest& call) const {
-    const Verdict verdict = CheckSeq(call.seq);
-    return verdict ? verdict : std::visit(*this, call.operation);
+    if (Verdict verdict = CheckSeq(call.seq)) return verdict;
+    if (const auto* acquire = std::get_if<Acquire>(&call.operation)) return (*this)(*acquire);
+    if (const auto* release = std::get_if<Release>(&call.operation)) return (*this)(*release);
+    return VerdictOf(ValidateOperation(call.operation));
   }
   Verdict operator()(const CancelRequest& cancel) const { return CheckSeq(cancel.seq); }
   Verdict operator()(const KeepAliveRequest& /*keep_alive*/) const { return std::nullopt; }

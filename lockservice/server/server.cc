@@ -147,9 +147,13 @@ void Server::On(const Asker& asker, CallRequest&& call) {
   paxos::SessionCommand command =
       paxos::SessionCall{call.session, call.seq, call.answered_below, paxos::Encode(call.operation),
                          std::move(call.unanswered)};
-  if (adds && !HasRoomFor(command))
-    return calls_.Refuse(now_, asker, std::get<paxos::SessionCall>(std::move(command)),
-                         LogIsFull());
+  const auto refuse = [&](Refused why) {
+    calls_.Refuse(now_, asker, std::get<paxos::SessionCall>(std::move(command)), std::move(why));
+  };
+  // [X1] A leader of an older version may have taken an earlier sending.
+  if (const paxos::Status valid = ValidateNewOperation(call.operation); !valid.ok())
+    return refuse({valid.message()});
+  if (adds && !HasRoomFor(command)) return refuse(LogIsFull());
   calls_.Submit(now_, asker, command, gives_back ? Urgency::kGivesBack : Urgency::kUser);
 }
 

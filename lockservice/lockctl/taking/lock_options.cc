@@ -108,6 +108,11 @@ paxos::Status ValidateFlags(const AcquireFlags& flags) {
   return Validate(Take{.claims = ClaimsAsSaid(flags), .note = flags.note, .terms = flags.terms});
 }
 
+paxos::Status ValidateFlagsToTake(const AcquireFlags& flags) {
+  if (paxos::Status valid = ValidateFlags(flags); !valid.ok()) return valid;
+  return ValidateTreeNames(ClaimsAsSaid(flags));
+}
+
 std::vector<Claim> ClaimsOf(const AcquireFlags& flags) { return *Flatten(ClaimsAsSaid(flags)); }
 
 std::vector<std::string> NamesOf(const AcquireFlags& flags) {

@@ -21,6 +21,8 @@ int CheckAndRun(const Settings& settings, RunFlags flags);
 
 // kInvalidArgument: the words do not go together.
 paxos::Status ValidateFlags(const AcquireFlags& flags);
+// The same for flags that take a lock. A release may name what an older version has granted.
+paxos::Status ValidateFlagsToTake(const AcquireFlags& flags);
 // Of valid flags: all names, sorted, with their ancestors.
 std::vector<Claim> ClaimsOf(const AcquireFlags& flags);
 std::vector<std::string> NamesOf(const AcquireFlags& flags);

@@ -227,7 +227,7 @@ std::vector<std::uint32_t> PlacesOf(const Taken& taken) {
 }
 
 Acquisition OpenAndTakeLock(Cluster& cluster, AcquireFlags flags, const SignalDesk& desk) {
-  if (const auto valid = ValidateFlags(flags); !valid.ok())
+  if (const auto valid = ValidateFlagsToTake(flags); !valid.ok())
     return Ungranted(Fail(ExitCode::kUsage, valid.message()));
   flags.no_wait |= flags.wait && flags.wait->count() == 0;  // as flock(1) has it
   if (flags.no_wait) flags.wait.reset();

@@ -144,6 +144,11 @@ TEST_F(CtlKindsTest, S19_ABreakOrAMaxHoldEndsTheCommandAndSaysWhy) {
   ExpectEnd(*overdue, 75, "max-hold");
 }
 
+TEST_F(CtlKindsTest, S28_ATreeNameWithAnEmptyPartIsRefused) {
+  Expect("lockctl run --tree db//t -- true", 64, "no empty part");
+  Expect("lockctl acquire --tree --also db/t/ x", 64, "no empty part");
+}
+
 TEST_F(CtlKindsTest, ANestedLockIsRefusedOnlyIfItWouldWaitForItself) {
   Expect("lockctl run -s a -- lockctl run -s a -- true", 0);
   Expect("lockctl acquire -s a; lockctl run -s a -- lockctl run a -- true", 1, "for itself");
