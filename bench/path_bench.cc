@@ -50,7 +50,7 @@ class Servers final : private paxos::Transport {
     lockservice::ServerOptions options;
     options.replica.membership = paxos::Membership({NodeId{1}, NodeId{2}, NodeId{3}});
     options.replica.introductions_max = {};
-    options.replica.levels = {paxos::kCoreLevel, lockservice::kLeasesLevel};
+    options.replica.levels = {paxos::kCoreLevel, lockservice::kLockTableLevel};
     for (const NodeId id : options.replica.membership.voters()) options.nodes[id] = {};
     for (const NodeId id : options.replica.membership.voters()) {
       options.replica.self = id;

@@ -120,10 +120,11 @@ struct LocalReadRequest : StaleReadRequest {
 
 // 1: StatusResult has `log_bytes_max` and `snapshot`. 2: what came with kObjectsLevel, and stale
 // reads. 3: what came with kLeasesLevel, logins, and StatusResult::has_details. 4: the requests
-// about members. 5: LocalReadRequest, and ages that allow for a slow clock.
+// about members. 5: LocalReadRequest, and ages that allow for a slow clock. 6: what came with
+// kRenewalsLevel.
 inline constexpr std::uint32_t kMembersClientLevel = 4;
 inline constexpr std::uint32_t kLocalReadsClientLevel = 5;
-inline constexpr std::uint32_t kClientLevel = kLocalReadsClientLevel;
+inline constexpr std::uint32_t kClientLevel = kRenewalsClientLevel;
 // The version in which a value is described to whoever understands `level`.
 constexpr unsigned VersionFor(std::uint32_t level) { return paxos::kFormatVersion + level; }
 

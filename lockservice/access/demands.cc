@@ -94,6 +94,9 @@ struct DemandTable {
   Demand operator()(const KeepHeld& keep) const {
     return OfNames("renew", Audited::kNever, keep.names);
   }
+  Demand operator()(const RetimeHeld& retime) const {
+    return (*this)(static_cast<const KeepHeld&>(retime));
+  }
   Demand operator()(const FreeHeld& free) const {
     return OfNames("release", Audited::kWithAll, free.names);
   }

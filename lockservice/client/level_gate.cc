@@ -12,7 +12,8 @@ constexpr RequestId kGatesRequest{0};  // those of calls begin at 1
 // The kClientLevel from which on servers can read it.
 std::uint32_t LevelOf(const RequestBody& body) {
   if (const auto* call = std::get_if<CallRequest>(&body)) {
-    if (std::holds_alternative<LeaseCall>(call->operation)) return 3;
+    if (const auto* lease = std::get_if<LeaseCall>(&call->operation))
+      return std::holds_alternative<RetimeHeld>(lease->action) ? kRenewalsClientLevel : 3;
     return NeedsObjectsLevel(call->operation) ? 2 : 0;
   }
   if (std::holds_alternative<LocalReadRequest>(body)) return kLocalReadsClientLevel;

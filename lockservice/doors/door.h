@@ -8,6 +8,7 @@
 
 #include "lockservice/doors/gateway.h"
 #include "lockservice/doors/overview.h"
+#include "lockservice/doors/redis/del_rule.h"
 #include "net/runtime.h"
 #include "net/stream_port.h"
 
@@ -32,8 +33,7 @@ class OpenDoor {
 
 struct RedisOptions {
   paxos::net::StreamPortOptions port{};
-  // Whether DEL frees a lock that was taken on another connection. It may be a successor's by then.
-  bool deletes_any = false;
+  redis::DelRule del_rule = redis::DelRule::kUser;
   // While the port is more than half full, a client without any right is closed after this time, or
   // at most twice that.
   paxos::Duration login_time_max = std::chrono::seconds{10};

@@ -61,7 +61,7 @@ struct ServeFlags {
   std::vector<std::string> moved{};  // "77120983=10.0.1.2:7101,10.0.1.2:7201"
   std::string redis{};               // empty: that door stays shut
   std::string http{};
-  std::string redis_del = "own";
+  std::string redis_del = "user";
   std::string tls_directory{};  // empty: there is none, as with the next two
   std::string access_file{};
   std::string audit_file{};

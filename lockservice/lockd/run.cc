@@ -47,7 +47,7 @@ ServerOptions OptionsOf(const RunPlan& plan, const ServeFlags& flags) {
   options.replica.has_joined = plan.has_joined;
   options.replica.known_members = MembersOf(plan.nodes);
   for (const paxos::MemberInfo& moved : plan.moved) options.replica.known_members.push_back(moved);
-  options.replica.levels = {paxos::kCoreLevel, kLeasesLevel};
+  options.replica.levels = {paxos::kCoreLevel, kLockTableLevel};
   options.age_check_interval = std::chrono::seconds{1};
   options.replica.seed = paxos::net::DrawFromSystem();
   options.replica.life = paxos::net::DrawFromSystem();

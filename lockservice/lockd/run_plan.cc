@@ -56,7 +56,8 @@ paxos::Result<DoorPlan> PlanDoors(const ServeFlags& flags) {
   Status planned = PlanDoor(flags, "--redis", flags.redis, plan.redis);
   if (planned.ok()) planned = PlanDoor(flags, "--http", flags.http, plan.http);
   if (!planned.ok()) return planned;
-  if (plan.redis) plan.redis->deletes_any = flags.redis_del == "any";
+  if (plan.redis && flags.redis_del == "own") plan.redis->del_rule = doors::redis::DelRule::kOwn;
+  if (plan.redis && flags.redis_del == "any") plan.redis->del_rule = doors::redis::DelRule::kAny;
   return plan;
 }
 

@@ -32,6 +32,9 @@ struct ValidateAction {
     if (Status valid = ValidateTtl(keep.ttl.value_or(kEndless)); !valid.ok()) return valid;
     return ValidateHeld(keep.names, keep.proof);
   }
+  Status operator()(const RetimeHeld& retime) const {
+    return (*this)(static_cast<const KeepHeld&>(retime));
+  }
   Status operator()(const FreeHeld& free) const { return ValidateHeld(free.names, free.proof); }
   template <class ById>
   Status operator()(const ById& /*action*/) const {

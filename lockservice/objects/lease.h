@@ -20,6 +20,12 @@ namespace lockservice {
 
 // The machine level [U1] from which on there are leases.
 inline constexpr std::uint32_t kLeasesLevel = 3;
+// The one from which on a lease knows its last renewal, and whether it follows an expired grant.
+inline constexpr std::uint32_t kRenewalsLevel = 4;
+// The highest one that this program understands.
+inline constexpr std::uint32_t kLockTableLevel = kRenewalsLevel;
+// The level of the client protocol (protocol.h) that has what came with kRenewalsLevel.
+inline constexpr std::uint32_t kRenewalsClientLevel = 6;
 
 // The index of the command that opened it, and so never the id of a session. Holders, waiters and
 // events show it as their session.
@@ -133,7 +139,8 @@ struct KeepHeld {
   std::optional<std::chrono::milliseconds> ttl{};  // none: the lease's own; never kEndless
   bool adds = false;  // to what is left, up to kLeaseTtlMax; an endless lease gives kNotHeld
   // The deadline that the caller saw, or 0 if it saw none. With it, a lease whose deadline is
-  // another one by now is not shortened: a call that was delayed must not undo a later renewal.
+  // another one by now is not shortened. A renewal can leave the deadline as it was, so a call that
+  // must not undo any later renewal is a RetimeHeld.
   std::optional<paxos::LogTime> seen{};
   friend bool operator==(const KeepHeld&, const KeepHeld&) = default;
   template <class Archive>
@@ -156,8 +163,21 @@ struct FreeHeld {
   }
 };
 
+// A KeepHeld that does not shorten a lease which was renewed after the command `as_of`: a call that
+// was delayed must not undo a later renewal. It needs kRenewalsLevel.
+struct RetimeHeld : KeepHeld {
+  static constexpr const char* kName = "RetimeHeld";
+  paxos::CommandIndex as_of{};  // the index of a read that showed LeaseFacts::renewed
+  friend bool operator==(const RetimeHeld&, const RetimeHeld&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, RetimeHeld& r, unsigned version) {
+    serialize(ar, static_cast<KeepHeld&>(r), version);
+    ar& paxos::Named("as_of", r.as_of);
+  }
+};
+
 using LeaseAction =
-    std::variant<OpenLease, RenewLease, CloseLease, TakeInLease, KeepHeld, FreeHeld>;
+    std::variant<OpenLease, RenewLease, CloseLease, TakeInLease, KeepHeld, FreeHeld, RetimeHeld>;
 
 // The operation.
 struct LeaseCall {
@@ -212,12 +232,19 @@ struct LeaseFacts {
   // or its take waits.
   std::optional<paxos::LogTime> deadline{};
   bool is_for_one_grant = false;
+  // ---- These two stay as they are below kRenewalsLevel, and older servers do not say them.
+  paxos::CommandIndex renewed{};  // the last command that began its TTL, also an endless one
+  // It was opened with a grant at the Redis door, and the grant before it there has not expired on
+  // any of its names. So no late client is expected to take this lock for its own.
+  bool is_undisputed = false;
   friend bool operator==(const LeaseFacts&, const LeaseFacts&) = default;
   template <class Archive>
-  friend void serialize(Archive& ar, LeaseFacts& l, unsigned /*version*/) {
+  friend void serialize(Archive& ar, LeaseFacts& l, unsigned version) {
     ar& paxos::Named("id", l.id) & paxos::Named("tenant", l.tenant) & paxos::Named("ttl", l.ttl) &
         paxos::Named("label", l.label) & paxos::Named("deadline", l.deadline) &
         paxos::Named("is_for_one_grant", l.is_for_one_grant);
+    if (version >= paxos::kFormatVersion + kRenewalsClientLevel)
+      ar& paxos::Named("renewed", l.renewed) & paxos::Named("is_undisputed", l.is_undisputed);
   }
 };
 

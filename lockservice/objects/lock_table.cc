@@ -13,6 +13,11 @@ using paxos::LateReply;
 // The layout below kObjectsLevel begins with a token, and no number is written as these two bytes.
 constexpr std::string_view kLayoutFollows{"\x80\x00", 2};
 
+// From kRenewalsLevel on, a snapshot ends with numbered sections, in ascending order and each only
+// if it has something to say. So a new section leaves the bytes of the others as they are.
+constexpr std::uint32_t kEndOfSections = 0;
+constexpr std::uint32_t kRenewalsSection = 1;
+
 // One function for each operation. None: the call waits.
 struct Execute {
   LockTableParts& table;
@@ -46,6 +51,7 @@ struct Execute {
     return table.locks.Apply(call.session, operation);
   }
   std::optional<OperationReply> operator()(Break& breaking) const {
+    table.leases.BeforeBreak(breaking);
     return table.locks.Apply(breaking);
   }
   std::optional<OperationReply> operator()(Transact& transact) const {
@@ -100,12 +106,23 @@ std::optional<OperationReply> ReadAndExecute(const Execute& execute, std::string
   return std::visit(execute, *operation);
 }
 
+const char* LoadSections(LockTableParts& table, paxos::BinaryReader& reader) {
+  std::uint32_t section = kEndOfSections;
+  reader.Read(section);
+  if (section == kRenewalsSection) {
+    if (const char* flaw = table.leases.LoadRenewals(reader)) return flaw;
+    reader.Read(section);
+  }
+  return section == kEndOfSections ? nullptr : "a section that this version does not know";
+}
+
 const char* LoadParts(LockTableParts& table, std::uint32_t layout, paxos::BinaryReader& reader) {
   reader.Read(table.now.index);
   if (const char* flaw = table.locks.Load(reader)) return flaw;
-  if (const char* flaw = layout == kLeasesLevel ? table.leases.Load(reader) : nullptr) return flaw;
+  if (const char* flaw = layout >= kLeasesLevel ? table.leases.Load(reader) : nullptr) return flaw;
   table.values.Load(reader);
-  return table.events.Load(reader);
+  if (const char* flaw = table.events.Load(reader)) return flaw;
+  return layout >= kRenewalsLevel ? LoadSections(table, reader) : nullptr;
 }
 
 }  // namespace
@@ -245,13 +262,18 @@ std::string LockTable::Snapshot() const {
     return bytes;
   }
   bytes = kLayoutFollows;
-  const bool has_leases = parts_->leases.size() > 0;
-  writer.Write(has_leases ? kLeasesLevel : kObjectsLevel);
+  std::uint32_t layout = parts_->leases.size() > 0 ? kLeasesLevel : kObjectsLevel;
+  if (parts_->leases.HasRenewals()) layout = kRenewalsLevel;
+  writer.Write(layout);
   writer.Write(parts_->now.index);
   parts_->locks.Save(writer);
-  if (has_leases) parts_->leases.Save(writer);
+  if (layout >= kLeasesLevel) parts_->leases.Save(writer);
   parts_->values.Save(writer);
   parts_->events.Save(bytes);
+  if (layout < kRenewalsLevel) return bytes;
+  writer.Write(kRenewalsSection);
+  parts_->leases.SaveRenewals(writer);
+  writer.Write(kEndOfSections);
   return bytes;
 }
 
@@ -260,7 +282,7 @@ paxos::Status LockTable::Restore(std::string_view snapshot) {
   paxos::BinaryReader reader(snapshot.substr(has_layout ? kLayoutFollows.size() : 0));
   std::uint32_t layout = kObjectsLevel;
   if (has_layout) reader.Read(layout);
-  if (reader.ok() && layout != kObjectsLevel && layout != kLeasesLevel)
+  if (reader.ok() && (layout < kObjectsLevel || layout > kLockTableLevel))
     return {paxos::ErrorCode::kForeign, "restore locks: layout " + std::to_string(layout)};
   auto parts = std::make_unique<LockTableParts>(parts_->options);
   const char* flaw =

@@ -36,6 +36,8 @@ struct LockTableOptions {
   std::size_t leases_max = 750'000;
   // As SessionTableOptions::drift, for the deadlines of leases.
   paxos::ClockDrift drift{};
+  // Names whose last grant at the Redis door has expired. Beyond it, the oldest are forgotten.
+  std::size_t expiry_marks_max = 100'000;
 };
 
 }  // namespace lockservice

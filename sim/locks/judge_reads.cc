@@ -75,7 +75,8 @@ void LockJudge::CheckWhole(const lockservice::Query& query,
     if (read->wait.count() > 0) return;  // it may have kept up with what is forgotten by now
   }
   if (result.index != current_) return;
-  const lockservice::QueryReply expected = AnswerBy(spec_, query);
+  // The simulator's clients speak the oldest level of the protocol, which leaves some fields out.
+  const auto expected = *Decode<lockservice::QueryReply>(Encode(AnswerBy(spec_, query)));
   PAXOS_CHECK("INV-20", result.reply == expected, result.index, query, result.reply, expected);
 }
 

@@ -91,8 +91,9 @@ void DrawObjects(Random random, const Swarm& swarm, LockSwarm& world) {
 void DrawLeases(Random random, const Swarm& swarm, LockSwarm& world) {
   world.server.locks.drift = swarm.drift;
   if (random.Chance(2, 3)) world.object_user.lease_eighths = random.Between(1, 6);
-  if (swarm.classes.Has(FaultClass::kTinyKnobs))
-    world.server.locks.leases_max = LogUniform(random, 1, 16);
+  if (!swarm.classes.Has(FaultClass::kTinyKnobs)) return;
+  world.server.locks.leases_max = LogUniform(random, 1, 16);
+  world.server.locks.expiry_marks_max = LogUniform(random, 1, 4);
 }
 
 // In one seed of three, servers check the age of their state by themselves, as lockd does.

@@ -46,7 +46,7 @@ class LockWorld final : public WorkloadWithClients {
     return ReadLeaseUse::kWithGoodClocks;
   }
   [[nodiscard]] bool ChangesMembers() const override { return true; }
-  [[nodiscard]] std::uint32_t MachineLevel() const override { return lockservice::kLeasesLevel; }
+  [[nodiscard]] std::uint32_t MachineLevel() const override { return lockservice::kLockTableLevel; }
   void Begin(Cluster& cluster) override;
   [[nodiscard]] Status Greet(const Greeting& greeting) const override;
   [[nodiscard]] std::optional<Command> ProbeCommand(std::uint64_t number) const override;

@@ -42,7 +42,7 @@ paxos::SessionCommand CommandOf(Input& input, Step step, paxos::SessionId sessio
 std::string RunCommands(std::string_view bytes) {
   Machine steady;
   auto restored = std::make_unique<Machine>();
-  paxos::ApplyContext now{.levels = {paxos::kCoreLevel, kLeasesLevel}};
+  paxos::ApplyContext now{.levels = {paxos::kCoreLevel, kLockTableLevel}};
   const auto apply = [&](const paxos::SessionCommand& command) {
     const std::string encoded = paxos::EncodeCommand(command);
     PAXOS_CHECK("FUZZ",

@@ -289,5 +289,37 @@ TEST(ProtocolGoldenTest, TheStateOfLevel3) {
                             log.sessions().Snapshot());
 }
 
+TEST(ProtocolGoldenTest, WhatCameWithLevel4) {
+  const KeepHeld keep{{"x"}, {kToken}, milliseconds(5)};
+  const Operation retime = LeaseCall{{Door::kHttp}, RetimeHeld{keep, paxos::CommandIndex(99)}};
+  golden::ExpectBytesPinned("lockservice", "Operations.level4", "a RetimeHeld",
+                            paxos::Encode(retime));
+  std::string bytes;
+  paxos::BinaryWriter(&bytes, VersionFor(kRenewalsClientLevel))
+      .Write(LeaseFacts{.id = kSession, .renewed = paxos::CommandIndex(99), .is_undisputed = true});
+  golden::ExpectBytesPinned("lockservice", "LeaseFacts.level4", "as a client of level 6 gets them",
+                            bytes);
+}
+
+TEST(ProtocolGoldenTest, TheStateOfLevel4) {
+  LockLog log;
+  log.RaiseLevel(kRenewalsLevel);
+  const SessionId session = log.Open();
+  const auto take = [&](const char* name) {
+    const Take trying{{{name}}, kOwner, Queueing::kTry, "why"};
+    log.Call(session, LeaseCall{{Door::kRedis}, OpenLease{milliseconds(400), "", trying}});
+  };
+  for (const char* name : {"x", "y"}) take(name);
+  log.Pass(milliseconds(1500));
+  log.Tick();
+  for (const char* name : {"x", "z"}) take(name);
+  const std::string state = log.sessions().Snapshot();
+  golden::ExpectBytesPinned("lockservice", "Snapshot.level4",
+                            "x follows an expired grant, z does not, and y has a mark", state);
+  LockLog restored;
+  ASSERT_TRUE(restored.sessions().Restore(state).ok());
+  EXPECT_TRUE(restored.sessions().Snapshot() == state);
+}
+
 }  // namespace
 }  // namespace lockservice::protocol_golden_test

@@ -4,6 +4,7 @@
 
 #include "lockservice/doors/gateway/cluster_gateway.h"
 #include "lockservice/doors/gateway/outcomes.h"
+#include "lockservice/doors/leasing/new_ttl.h"
 
 namespace lockservice::doors {
 namespace {
@@ -56,8 +57,7 @@ void ClusterGateway::OnDeadline(std::uint64_t id, Asked& asked, const CallResult
   if (view == nullptr || !asked.on_reply)
     return Finish(id, StatusOf({CallFailure::kTimedOut}, asked.lane->trouble()));
   LeaseCall call = *std::exchange(asked.keeping, std::nullopt);
-  std::get<KeepHeld>(call.action).seen =
-      view->lease.value_or(LeaseFacts{}).deadline.value_or(paxos::LogTime{});
+  call.action = leasing::AfterRead(std::get<KeepHeld>(call.action), *view, read->index);
   asked.lane = &lanes_.front();
   asked.call = asked.lane->Call(paxos::net::Now(), id, std::move(call), kPatience);
   wants_turn_ = true;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lockservice/doors/leasing/new_ttl.h"
 #include "lockservice/server/checks.h"
 
 namespace lockservice::doors {
@@ -41,7 +42,7 @@ paxos::Status CheckOperation(const Operation& operation) {
                             std::holds_alternative<Break>(operation) ||
                             (transact != nullptr && !transact->take && transact->gives.empty());
   if (!is_for_doors) return {paxos::ErrorCode::kInvalidArgument, "this needs a session"};
-  return ValidateOperation(operation);
+  return ValidateNewOperation(operation);
 }
 
 }  // namespace
@@ -104,14 +105,14 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   return Keep(std::move(asked));
 }
 
-// A new TTL may shorten a lease, and so it names the deadline that it replaces (KeepHeld::seen).
+// A new TTL may shorten a lease, and so the lease is read first (leasing/new_ttl.h).
 void ClusterGateway::Send(std::uint64_t id, Asked& asked, Operation operation,
                           std::optional<paxos::Duration> wait_max) {
   auto* call = std::get_if<LeaseCall>(&operation);
-  const auto* keep = call != nullptr ? std::get_if<KeepHeld>(&call->action) : nullptr;
-  if (keep != nullptr && keep->ttl && !keep->adds) {
+  if (call != nullptr && leasing::NeedsReadFirst(*call)) {
+    const std::string& name = std::get<KeepHeld>(call->action).names.front();
     asked.lane = &lanes_.at(1);
-    asked.call = asked.lane->Read(asked.sent, id, DescribeLease{keep->names.front()}, kPatience);
+    asked.call = asked.lane->Read(asked.sent, id, DescribeLease{name}, kPatience);
     asked.keeping = std::move(*call);
     return;
   }

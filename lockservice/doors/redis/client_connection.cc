@@ -13,7 +13,8 @@ ClientConnection::ClientConnection(Commons& commons, paxos::net::Stream& stream,
       id_(id),
       on_closed_(std::move(on_closed)),
       runner_(commons.gateway,
-              {commons.deletes_any, [this](const LockRequest& request, const LockOutcome& outcome) {
+              {commons.del_rule, [this](const std::string& line) { commons_.warn(line); },
+               [this](const LockRequest& request, const LockOutcome& outcome) {
                  OnOutcome(request, outcome);
                }}) {
   stream_.SetHandler(*this);

@@ -25,7 +25,7 @@ namespace lockservice::doors::redis {
 struct Commons {
   Gateway& gateway;
   std::function<void(const std::string&)> warn{};  // as in DoorContext
-  bool deletes_any = false;                        // as in RedisOptions
+  DelRule del_rule = DelRule::kUser;               // as in RedisOptions
   Scripts scripts{};
 };
 

@@ -28,7 +28,7 @@ enum class Verb : std::uint8_t {
 // How a client shows that it holds a key.
 enum class Evidence : std::uint8_t {
   kValue,       // it knows the value
-  kConnection,  // it took the key on this connection
+  kConnection,  // it took the key on this connection, or the DelRule lets it pass
   kEither,
 };
 

@@ -13,7 +13,7 @@ namespace {
 class RedisDoor final : public OpenDoor {
  public:
   RedisDoor(const DoorContext& context, const RedisOptions& options)
-      : commons_{context.gateway, context.warn, options.deletes_any},
+      : commons_{context.gateway, context.warn, options.del_rule},
         crowd_(options.port.connections_max / 2),
         login_time_max_(options.login_time_max),
         look_(context.runtime) {}

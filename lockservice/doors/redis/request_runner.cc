@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "lockservice/doors/leasing/new_ttl.h"
+
 namespace lockservice::doors::redis {
 
 paxos::Status RequestRunner::Start(const Caller& caller, LockRequest request) {
@@ -81,10 +83,10 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
   outcome_.log_time = std::max(outcome_.log_time, result->log_time);
   if (!IsOwnGrant(place)) grants_.Remove(request_.names[place]);
   if (--reads_left_ > 0) return;
-  if (MeetsAnothersLock()) {
-    return Finish(
-        Wrong("this lock was not taken on this connection, so it may be another client's. Name its "
-              "value, as in DELEX key IFEQ value, or use lockctl break"));
+  if (const std::optional<std::string> why = WhyRefused()) {
+    // Lock libraries swallow the error.
+    options_.warn("a Redis client's DEL or EXPIRE was refused: " + *why);
+    return Finish(Wrong(*why));
   }
   Plan();
   calls_.empty() ? Finish() : CallNext();
@@ -129,9 +131,13 @@ void RequestRunner::PlanOnLease(std::vector<std::string> names, LeaseId lease) {
   if (request_.evidence == Evidence::kValue) proof.note = request_.value;
   if (frees()) {
     calls_.emplace_back(FreeHeld{std::move(names), std::move(proof)});
-  } else {
-    calls_.emplace_back(KeepHeld{std::move(names), std::move(proof), request_.ttl, request_.adds});
+    return;
   }
+  KeepHeld keep{std::move(names), std::move(proof), request_.ttl, request_.adds};
+  // The holder may set a later deadline before this call is applied.
+  if (request_.evidence == Evidence::kConnection && IsDisputed(0))
+    keep.seen = outcome_.views[0].lease->deadline ? leasing::kNeverShortens : paxos::LogTime{};
+  calls_.emplace_back(std::move(keep));
 }
 
 // By the client, and so that it can be kept or freed.
@@ -140,7 +146,7 @@ bool RequestRunner::IsHeld(std::size_t place) const {
   if (!IsOfTenant(view, *caller_)) return false;
   if (!frees() && (view.is_broken || (request_.needs_ttl && !view.lease->deadline))) return false;
   if (request_.evidence != Evidence::kValue && IsOwnGrant(place)) return true;
-  if (request_.evidence == Evidence::kConnection) return options_.deletes_any;
+  if (request_.evidence == Evidence::kConnection) return MayActWithoutValue(place);
   return view.holder->note == request_.value;
 }
 
@@ -150,14 +156,43 @@ bool RequestRunner::IsOwnGrant(std::size_t place) const {
   return grant != nullptr && view.lease && view.lease->id == grant->lease;
 }
 
-bool RequestRunner::MeetsAnothersLock() const {
-  if (request_.evidence != Evidence::kConnection) return false;
+// The client may be the late holder of the grant before this one.
+bool RequestRunner::IsDisputed(std::size_t place) const {
+  const std::optional<LeaseFacts>& lease = outcome_.views[place].lease;
+  return options_.del_rule == DelRule::kUser && lease && !lease->is_undisputed &&
+         !IsOwnGrant(place);
+}
+
+// For a lock of the client's tenant.
+bool RequestRunner::MayActWithoutValue(std::size_t place) const {
+  if (options_.del_rule == DelRule::kOwn) return IsOwnGrant(place);
+  if (!IsDisputed(place)) return true;
+  if (!has_read_) return false;  // this server's state may not show the lock's TTL yet
+  const std::optional<paxos::LogTime>& deadline = outcome_.views[place].lease->deadline;
+  if (!deadline) return true;  // a refusal would leave it for ever
+  return !frees() && outcome_.log_time + paxos::ClockDrift{}.Lengthen(request_.ttl) >= *deadline;
+}
+
+// It names no key, since each different line is logged.
+std::optional<std::string> RequestRunner::WhyRefused() const {
+  if (request_.evidence != Evidence::kConnection) return std::nullopt;
   for (std::size_t place = 0; place < request_.names.size(); ++place) {
     const LeaseView& view = outcome_.views[place];
-    const bool may = IsOfTenant(view, *caller_) && (options_.deletes_any || IsOwnGrant(place));
-    if (!view.is_free && !may) return true;
+    if (view.is_free) continue;
+    if (!IsOfTenant(view, *caller_)) {
+      return "this lock was not taken by this user through the Redis door, so no setting of "
+             "--redis-del allows this. Use lockctl break";
+    }
+    if (MayActWithoutValue(place)) continue;
+    const std::string why =
+        options_.del_rule == DelRule::kOwn
+            ? ", so it may be another client's (--redis-del own)"
+            : ", and the grant before it may have expired, so this client may be late "
+              "(--redis-del user)";
+    return "this lock was not taken on this connection" + why +
+           ". Name its value, as in DELEX key IFEQ value, or use lockctl break";
   }
-  return false;
+  return std::nullopt;
 }
 
 // ---- calling --------------------------------------------------------------------------------

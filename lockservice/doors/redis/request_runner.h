@@ -15,10 +15,13 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "lockservice/doors/gateway.h"
+#include "lockservice/doors/redis/del_rule.h"
 #include "lockservice/doors/redis/lock_request.h"
 #include "lockservice/doors/redis/outcome.h"
 #include "lockservice/doors/redis/own_grants.h"
@@ -28,7 +31,8 @@ namespace lockservice::doors::redis {
 class RequestRunner {
  public:
   struct Options {
-    bool deletes_any = false;  // as in RedisOptions
+    DelRule del_rule = DelRule::kUser;
+    std::function<void(const std::string&)> warn{};  // as in DoorContext
     // Never called from inside Start. It may call Start.
     std::function<void(const LockRequest&, const LockOutcome&)> on_outcome{};
   };
@@ -53,7 +57,9 @@ class RequestRunner {
   void PlanOnLease(std::vector<std::string> names, LeaseId lease);
   [[nodiscard]] bool IsHeld(std::size_t place) const;
   [[nodiscard]] bool IsOwnGrant(std::size_t place) const;
-  [[nodiscard]] bool MeetsAnothersLock() const;
+  [[nodiscard]] bool IsDisputed(std::size_t place) const;
+  [[nodiscard]] bool MayActWithoutValue(std::size_t place) const;
+  [[nodiscard]] std::optional<std::string> WhyRefused() const;
   [[nodiscard]] bool frees() const {
     return request_.verb == Verb::kFree || request_.verb == Verb::kFreeAll;
   }

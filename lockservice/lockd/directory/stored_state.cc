@@ -97,7 +97,7 @@ paxos::ReplicaOptions ReplayOptionsOf(const StoredDisk& disk) {
   paxos::ReplicaOptions options;
   options.self = disk.identity.node;
   options.life = 1;  // it sends nothing, so any will do
-  options.levels = {paxos::kCoreLevel, kLeasesLevel};
+  options.levels = {paxos::kCoreLevel, kLockTableLevel};
   options.membership = paxos::Membership(std::vector{options.self});
   if (!disk.genesis) return options;
   options.membership = disk.genesis->membership;

@@ -91,10 +91,13 @@ inline void AddServing(CLI::App& run, ServeFlags& flags) {
                  "NODE_ID=PEER,CLIENT: where a member is, whatever the log and the cluster file "
                  "say. For a majority that has moved at once; may be repeated");
   run.add_option("--redis", flags.redis, "HOST:PORT to listen on for the lock libraries of Redis");
-  run.add_option("--redis-del", flags.redis_del,
-                 "Which locks DEL frees: those taken on its own connection, or any. With any, a "
-                 "client that is late frees its successor's lock")
-      ->check(CLI::IsMember({"own", "any"}))
+  run.add_option(
+         "--redis-del", flags.redis_del,
+         "Which of a user's locks DEL and EXPIRE act on. own: those taken on the same "
+         "connection. user: all, but a lock with a TTL that follows an expired one is freed "
+         "or shortened only on its own connection. any: all, so a client that is late "
+         "frees its successor's lock")
+      ->check(CLI::IsMember({"own", "user", "any"}))
       ->needs("--redis")
       ->capture_default_str();
   run.add_option("--http", flags.http,

@@ -30,8 +30,18 @@ std::optional<OperationReply> LeaseSet::Do(const Asking& asking, OpenLease& open
       Add({id, asking.tenant, open.ttl, std::move(open.label), {}, open.take.has_value()});
   if (leased == nullptr) return std::nullopt;
   Prolong(lease, lease.ttl);
+  if (lease.is_for_one_grant && UsesMarks(lease)) TakeOverMarks(lease);
   leased->ttl = lease.ttl;
   return reply;
+}
+
+// [S32] The mark of a name passes to its next grant, and ends with that.
+void LeaseSet::TakeOverMarks(LeaseFacts& lease) {
+  lease.is_undisputed = true;
+  if (marks_.empty()) return;
+  for (const std::string& name : locks_.NamesHeldBy(lease.id)) {
+    if (marks_.Remove(name)) lease.is_undisputed = false;
+  }
 }
 
 std::optional<OperationReply> LeaseSet::Do(const Asking& asking, RenewLease& renew) {
@@ -94,6 +104,16 @@ bool LeaseSet::MayGoOn(const LeaseFacts& lease) const { return !locks_.IsRevoked
 // ---- by what it holds -----------------------------------------------------------------------
 
 std::optional<OperationReply> LeaseSet::Do(const Asking& asking, KeepHeld& keep) {
+  return Keep(asking, keep, std::nullopt);
+}
+
+std::optional<OperationReply> LeaseSet::Do(const Asking& asking, RetimeHeld& retime) {
+  if (now_.levels.machine < kRenewalsLevel) return LockError::kBadOperation;  // [U1]
+  return Keep(asking, retime, retime.as_of);
+}
+
+OperationReply LeaseSet::Keep(const Asking& asking, const KeepHeld& keep,
+                              std::optional<paxos::CommandIndex> as_of) {
   std::map<LeaseId, std::set<std::string_view>> kept;
   LeaseId first;
   for (const std::string& name : keep.names) {
@@ -103,7 +123,7 @@ std::optional<OperationReply> LeaseSet::Do(const Asking& asking, KeepHeld& keep)
     if (kept.empty()) first = found->lease->id;
     kept[found->lease->id].insert(name);
   }
-  for (const auto& [lease, names] : kept) Retime(leases_.at(lease), keep, names.size());
+  for (const auto& [lease, names] : kept) Retime(leases_.at(lease), keep, names.size(), as_of);
   const std::chrono::milliseconds own = leases_.at(first).ttl;
   return Leased{{},
                 first,
@@ -147,15 +167,17 @@ std::optional<LeaseSet::Found> LeaseSet::Find(const Tenant& tenant, const std::s
 
 // It never brings the deadline forward.
 void LeaseSet::Prolong(LeaseFacts& lease, std::chrono::milliseconds ttl) {
-  if (lease.ttl == kEndless) return;
+  if (lease.ttl == kEndless) return NoteRenewal(lease);
   SetDeadline(lease, std::max(DeadlineAfter(ttl), lease.deadline.value_or(paxos::LogTime{})));
 }
 
 // Somebody may believe in the holds that `keep` does not name, so theirs is never shortened.
-void LeaseSet::Retime(LeaseFacts& lease, const KeepHeld& keep, std::size_t names) {
+void LeaseSet::Retime(LeaseFacts& lease, const KeepHeld& keep, std::size_t names,
+                      std::optional<paxos::CommandIndex> as_of) {
   const std::chrono::milliseconds ttl = keep.ttl.value_or(lease.ttl);
   const bool holds_more = keep.proof.token == Token{} && locks_.WeightOf(lease.id) > names;
-  const bool is_outdated = keep.seen && *keep.seen != lease.deadline.value_or(paxos::LogTime{});
+  const bool is_outdated = (as_of && lease.renewed > *as_of) ||
+                           (keep.seen && *keep.seen != lease.deadline.value_or(paxos::LogTime{}));
   if (keep.adds && lease.deadline) {
     const paxos::LogTime sum =
         std::max(*lease.deadline, now_.log_time) + options_.drift.Lengthen(ttl);

@@ -18,7 +18,22 @@ LeaseFacts& LeaseSet::Add(LeaseFacts lease) {
   return leases_.emplace_hint(leases_.end(), id, std::move(lease))->second;
 }
 
+// Only Redis has commands that free a lock by its name alone.
+bool LeaseSet::UsesMarks(const LeaseFacts& lease) const {
+  return lease.tenant.door == Door::kRedis && now_.levels.machine >= kRenewalsLevel;  // [U1]
+}
+
+void LeaseSet::LeaveMarks(const LeaseFacts& lease) {
+  if (!UsesMarks(lease)) return;
+  for (std::string& name : locks_.NamesHeldBy(lease.id)) marks_.Add(std::move(name));
+}
+
+void LeaseSet::NoteRenewal(LeaseFacts& lease) const {
+  if (now_.levels.machine >= kRenewalsLevel) lease.renewed = now_.index;  // [U1]
+}
+
 void LeaseSet::SetDeadline(LeaseFacts& lease, paxos::LogTime deadline) {
+  NoteRenewal(lease);
   if (lease.deadline) by_deadline_.erase({*lease.deadline, lease.id});
   lease.deadline = deadline;
   by_deadline_.emplace_hint(by_deadline_.end(), deadline, lease.id);
@@ -93,6 +108,18 @@ OperationReply LeaseSet::AfterWait(LeaseId id, OperationReply reply) {
 
 // ---- ends -----------------------------------------------------------------------------------
 
+// [S19] Its holds are gone before its lease ends, and its client still believes in them.
+void LeaseSet::BeforeBreak(const Break& breaking) {
+  if (!breaking.at_once) return;
+  std::set<LeaseId> broken;
+  for (const LockHold* hold : locks_.Look(breaking.name).holds()) {
+    const bool is_meant = breaking.token == Token{} || breaking.token == hold->holder.token;
+    if (is_meant && hold->IsGranted() && IsAlive(hold->holder.session))
+      broken.insert(hold->holder.session);
+  }
+  for (const LeaseId id : broken) LeaveMarks(leases_.at(id));
+}
+
 // [S19] It would never end by itself.
 void LeaseSet::EndBroken() {
   std::vector<LeaseId> ended;
@@ -132,8 +159,9 @@ void LeaseSet::End(const std::vector<LeaseId>& ended, Change how) {
 
 // It waits for nothing.
 void LeaseSet::Remove(LeaseId id, Change how) {
-  locks_.EndSession(id, how);
   const auto lease = leases_.find(id);
+  if (how == Change::kExpired) LeaveMarks(lease->second);
+  locks_.EndSession(id, how);
   if (lease->second.deadline) by_deadline_.erase({*lease->second.deadline, id});
   text_bytes_ -= TextBytesOf(lease->second);
   leases_.erase(lease);
@@ -223,11 +251,35 @@ const char* LeaseSet::Load(paxos::BinaryReader& reader) {
   return nullptr;
 }
 
-// Their clients have no reason ever to stop believing in them.
+bool LeaseSet::HasRenewals() const {
+  return !marks_.empty() || std::any_of(leases_.begin(), leases_.end(), [](const auto& each) {
+    return each.second.renewed != paxos::CommandIndex{};
+  });
+}
+
+void LeaseSet::SaveRenewals(paxos::BinaryWriter& writer) const {
+  for (const auto& [id, lease] : leases_) {
+    writer.Write(lease.renewed);
+    writer.Write(lease.is_undisputed);
+  }
+  marks_.Save(writer);
+}
+
+const char* LeaseSet::LoadRenewals(paxos::BinaryReader& reader) {
+  for (auto& [id, lease] : leases_) {
+    reader.Read(lease.renewed);
+    reader.Read(lease.is_undisputed);
+    if (lease.renewed > now_.index) return "a lease that was renewed after the last command";
+  }
+  return marks_.Load(reader);
+}
+
+// Their clients have no reason ever to stop believing in them. [U1] The new log begins at
+// kLeasesLevel, so what came with a later level is left out.
 void LeaseSet::CopyEndless(const LeaseSet& from) {
   for (const auto& [id, lease] : from.leases_) {
     if (lease.ttl != kEndless || from.call_of_wait_.contains({id, id.value()})) continue;
-    Add(lease);
+    Add({id, lease.tenant, lease.ttl, lease.label, lease.deadline, lease.is_for_one_grant});
     locks_.CopyHolds(from.locks_, id);
   }
 }

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "lockservice/objects/leases/expiry_marks.h"
 #include "lockservice/objects/locks/lock_set.h"
 
 namespace lockservice {
@@ -22,13 +23,15 @@ class LeaseSet {
  public:
   // `now` is the command that is being applied. All must outlive the set.
   LeaseSet(const LockTableOptions& options, const paxos::ApplyContext& now, LockSet& locks)
-      : options_(options), now_(now), locks_(locks) {}
+      : options_(options), now_(now), locks_(locks), marks_(options.expiry_marks_max) {}
 
   // None: it waits.
   std::optional<OperationReply> Apply(const paxos::CallContext& call, LeaseCall lease_call);
   // False: that call is not a wait of a lease.
   bool Withdraw(paxos::SessionId session, std::uint64_t seq);
   void WithdrawAll(paxos::SessionId session);
+  // Before a break is applied. A grant that is broken at once leaves expiry marks.
+  void BeforeBreak(const Break& breaking);
   // Ends the endless leases that this command has broken.
   void EndBroken();
   // Ends leases whose deadline has come, the earliest first, as many as one command may serve.
@@ -50,6 +53,10 @@ class LeaseSet {
   // ---- snapshots. Load fills an empty set after the locks, and returns what is wrong, or null.
   void Save(paxos::BinaryWriter& writer) const;
   const char* Load(paxos::BinaryReader& reader);
+  // What came with kRenewalsLevel: the rest of LeaseFacts, and the expiry marks. It follows Load.
+  [[nodiscard]] bool HasRenewals() const;
+  void SaveRenewals(paxos::BinaryWriter& writer) const;
+  const char* LoadRenewals(paxos::BinaryReader& reader);
   // S24: the endless leases of `from`, with their holds under new tokens.
   void CopyEndless(const LeaseSet& from);
 
@@ -71,16 +78,24 @@ class LeaseSet {
   std::optional<OperationReply> Do(const Asking& asking, CloseLease& close);
   std::optional<OperationReply> Do(const Asking& asking, TakeInLease& in);
   std::optional<OperationReply> Do(const Asking& asking, KeepHeld& keep);
+  std::optional<OperationReply> Do(const Asking& asking, RetimeHeld& retime);
   std::optional<OperationReply> Do(const Asking& asking, FreeHeld& free);
+  OperationReply Keep(const Asking& asking, const KeepHeld& keep,
+                      std::optional<paxos::CommandIndex> as_of);
+  void TakeOverMarks(LeaseFacts& lease);
   std::optional<OperationReply> TakeFor(LeaseId lease, const WaitKey& call, Take take);
   [[nodiscard]] std::optional<LockError> WhyNot(const Tenant& tenant, LeaseId lease) const;
   [[nodiscard]] bool MayGoOn(const LeaseFacts& lease) const;
   std::optional<Found> Find(const Tenant& tenant, const std::string& name, const Proof& proof);
   void Prolong(LeaseFacts& lease, std::chrono::milliseconds ttl);
-  void Retime(LeaseFacts& lease, const KeepHeld& keep, std::size_t names);
+  void Retime(LeaseFacts& lease, const KeepHeld& keep, std::size_t names,
+              std::optional<paxos::CommandIndex> as_of);
 
   // ---- lease_set.cc
   LeaseFacts& Add(LeaseFacts lease);
+  [[nodiscard]] bool UsesMarks(const LeaseFacts& lease) const;
+  void LeaveMarks(const LeaseFacts& lease);
+  void NoteRenewal(LeaseFacts& lease) const;
   void SetDeadline(LeaseFacts& lease, paxos::LogTime deadline);
   [[nodiscard]] paxos::LogTime DeadlineAfter(std::chrono::milliseconds ttl) const;
   void AddWait(const WaitKey& wait, const WaitKey& call);
@@ -95,6 +110,7 @@ class LeaseSet {
   LockSet& locks_;
   std::map<LeaseId, LeaseFacts> leases_;
   std::map<WaitKey, WaitKey> call_of_wait_;
+  detail::ExpiryMarks marks_;
 
   // ---- derived from those
   std::map<paxos::SessionId, std::map<std::uint64_t, WaitKey>> waits_of_session_;  // by seq

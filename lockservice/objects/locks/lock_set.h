@@ -70,6 +70,7 @@ class LockSet {
   }
 
   // ---- reads
+  [[nodiscard]] std::vector<std::string> NamesHeldBy(paxos::SessionId session) const;  // sorted
   [[nodiscard]] TokenStanding Answer(const Check& check) const;
   [[nodiscard]] LockView Answer(const GetLock& get) const;
   [[nodiscard]] LockViews Answer(const ListLocks& list) const;

@@ -84,6 +84,12 @@ SessionView LockSet::Answer(const GetSession& get) const {
   return view;
 }
 
+std::vector<std::string> LockSet::NamesHeldBy(paxos::SessionId session) const {
+  std::vector<std::string> names;
+  for (const HoldRef ref : HoldsByName(session)) names.push_back(ref.lock->first);
+  return names;
+}
+
 Totals LockSet::Answer(const GetTotals& /*get*/) const {
   return {0, locks_held_, waiters_, last_token_};
 }

@@ -49,17 +49,22 @@ lockservice::FreeHeld ObjectOperations::SomeHeld(lockservice::LeaseId lease) {
 }
 
 // Sums stay small, so that a run can wait for its leases to end.
-lockservice::KeepHeld ObjectOperations::Keep(const lockservice::FreeHeld& held) {
+lockservice::LeaseAction ObjectOperations::Keep(const lockservice::FreeHeld& held) {
   const bool are_short = std::all_of(spec_.leases().begin(), spec_.leases().end(), [&](auto& each) {
     return each.second.deadline < spec_.log_time() + kLeaseTimeMax / 2;
   });
-  if (are_short && In16(4)) return {held.names, held.proof, milliseconds{200}, true};
+  if (are_short && In16(4))
+    return lockservice::KeepHeld{held.names, held.proof, milliseconds{200}, true};
   lockservice::KeepHeld keep{held.names, held.proof, In16(8) ? std::optional(Ttl()) : std::nullopt};
   // One name several times does not stand for the other holds of its lease.
   if (In16(4)) keep = {std::vector(4, held.names.front()), {}, milliseconds{50}};
   const auto lease = spec_.leases().find(held.proof.lease);
-  if (lease != spec_.leases().end() && In16(8))
-    keep.seen = lease->second.deadline.value_or(LogTime{});
+  if (lease == spec_.leases().end() || !In16(8)) return keep;
+  // As of a read just before the last renewal, or just after it.
+  const CommandIndex renewed = lease->second.renewed;
+  if (renewed != CommandIndex{} && In16(12))
+    return lockservice::RetimeHeld{keep, In16(6) ? renewed.prev() : renewed};
+  keep.seen = lease->second.deadline.value_or(LogTime{});
   return keep;
 }
 

@@ -46,7 +46,7 @@ class ObjectOperations {
   std::chrono::milliseconds Ttl();
   lockservice::Take LeaseTake();
   // With the names and the proof of `held`.
-  lockservice::KeepHeld Keep(const lockservice::FreeHeld& held);
+  lockservice::LeaseAction Keep(const lockservice::FreeHeld& held);
 
  private:
   lockservice::Claim Claim(std::string name);

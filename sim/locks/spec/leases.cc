@@ -28,6 +28,12 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
   Lease& lease = leases_[id] = {id, tenant, open.ttl, open.label, {}, open.take.has_value()};
   listener_.OnLease(lease, LeaseChange::kOpened, {});
   if (reply) std::get<Leased>(*reply).ttl = Renew(lease, open.ttl);
+  if (reply && open.take && tenant.door == lockservice::Door::kRedis && KnowsRenewals()) {
+    std::size_t marks = 0;
+    for (const Claim& claim : AllClaimsOf(open.take->claims))
+      marks += std::erase(expired_at_redis_, claim.name);
+    lease.is_undisputed = marks == 0;
+  }
   return reply;
 }
 
@@ -86,6 +92,7 @@ LockSpec::Reply LockSpec::AfterWaitOf(LeaseId id, const Reply& reply) {
   }
   if (!lease.is_for_one_grant) return Leased{{}, id, kEndless, *taken};
   const milliseconds ttl = std::min(lease.ttl, lockservice::kTtlAfterWaitMax);
+  if (KnowsRenewals()) lease.renewed = now_.index;
   if (ttl != kEndless) SetDeadline(lease, now_.log_time + Longer(ttl), LeaseChange::kServed, ttl);
   return Leased{{}, id, ttl, *taken};
 }
@@ -119,8 +126,15 @@ const LockSpec::Hold* LockSpec::Proved(const Tenant& tenant, const std::string& 
   return fits ? meant : nullptr;
 }
 
+std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& tenant,
+                                             const lockservice::RetimeHeld& retime) {
+  if (!KnowsRenewals()) return LockError::kBadOperation;
+  return Act(call, tenant, retime, retime.as_of);
+}
+
 std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
-                                             const lockservice::KeepHeld& keep) {
+                                             const lockservice::KeepHeld& keep,
+                                             std::optional<CommandIndex> as_of) {
   std::map<LeaseId, std::set<std::string>> kept;
   for (const std::string& name : keep.names) {
     const Hold* hold = Proved(tenant, name, keep.proof);
@@ -131,13 +145,14 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
   Leased leased{{}, Proved(tenant, keep.names.front(), keep.proof)->holder.session};
   leased.count = static_cast<std::uint32_t>(keep.names.size());
   for (const auto& [id, holds] : kept) {
-    const milliseconds begun = Keep(leases_.at(id), keep, holds.size());
+    const milliseconds begun = Keep(leases_.at(id), keep, holds.size(), as_of);
     if (id == leased.lease) leased.ttl = begun;
   }
   return leased;
 }
 
-milliseconds LockSpec::Keep(Lease& lease, const lockservice::KeepHeld& keep, std::size_t holds) {
+milliseconds LockSpec::Keep(Lease& lease, const lockservice::KeepHeld& keep, std::size_t holds,
+                            std::optional<CommandIndex> as_of) {
   const milliseconds ttl = keep.ttl.value_or(lease.ttl);
   if (keep.adds) {
     const Duration left = std::max(*lease.deadline - now_.log_time, Duration{});
@@ -145,6 +160,7 @@ milliseconds LockSpec::Keep(Lease& lease, const lockservice::KeepHeld& keep, std
     SetDeadline(lease, now_.log_time + sum, LeaseChange::kRenewed, ttl);
     return ttl;
   }
+  if (as_of && *as_of < lease.renewed) return Renew(lease, ttl);
   if (keep.seen && keep.seen != lease.deadline.value_or(LogTime{})) return Renew(lease, ttl);
   if (!keep.ttl || (keep.proof.token == Token{} && WeightOf(lease.id) > holds))
     return Renew(lease, ttl);
@@ -187,6 +203,7 @@ Duration LockSpec::Longer(milliseconds ttl) const {
 
 // Returns the TTL that has begun.
 milliseconds LockSpec::Renew(Lease& lease, milliseconds ttl) {
+  if (KnowsRenewals()) lease.renewed = now_.index;
   if (lease.ttl == kEndless) return kEndless;
   const LogTime deadline = now_.log_time + Longer(ttl);
   SetDeadline(lease, std::max(deadline, lease.deadline.value_or(deadline)), LeaseChange::kRenewed,
@@ -196,6 +213,7 @@ milliseconds LockSpec::Renew(Lease& lease, milliseconds ttl) {
 
 void LockSpec::SetDeadline(Lease& lease, LogTime deadline, LeaseChange why, milliseconds ttl) {
   lease.deadline = deadline;
+  if (KnowsRenewals()) lease.renewed = now_.index;
   listener_.OnLease(lease, why, ttl);
 }
 
@@ -222,6 +240,27 @@ void LockSpec::EndBrokenLeases() {
   EndLeases(ended, LeaseChange::kBroken);
 }
 
+void LockSpec::MarkNamesOf(LeaseId id) {
+  if (leases_.at(id).tenant.door != lockservice::Door::kRedis || !KnowsRenewals()) return;
+  for (const Hold* hold : HoldsOf(id)) {
+    std::erase(expired_at_redis_, hold->claim.name);
+    expired_at_redis_.push_back(hold->claim.name);
+    if (expired_at_redis_.size() > limits_.expiry_marks_max)
+      expired_at_redis_.erase(expired_at_redis_.begin());
+  }
+}
+
+void LockSpec::MarkIfBrokenAtOnce(const lockservice::Break& breaking) {
+  for (const auto& [id, lease] : leases_) {
+    bool is_hit = false;
+    for (const Hold* hold : HoldsOf(id)) {
+      is_hit |= hold->IsGranted() && hold->claim.name == breaking.name &&
+                (breaking.token == Token{} || breaking.token == hold->holder.token);
+    }
+    if (is_hit && breaking.at_once) MarkNamesOf(id);
+  }
+}
+
 // The call that waits for a lease is cancelled, or its session ends.
 void LockSpec::WithdrawForLease(Call wait) {
   Withdraw(wait);
@@ -241,6 +280,7 @@ void LockSpec::EndLeases(const std::vector<LeaseId>& ended, LeaseChange why) {
   }
   for (const LeaseId id : ended) {
     if (why != LeaseChange::kExpired) cut_short_[id] = now_.index;
+    if (why == LeaseChange::kExpired || why == LeaseChange::kBroken) MarkNamesOf(id);
     listener_.OnLease(leases_.extract(id).mapped(), why, {});
     for (const Hold* hold : HoldsOf(id))
       Finish(hold, why == LeaseChange::kClosed ? Change::kReleased : Change::kExpired);

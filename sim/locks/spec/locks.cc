@@ -54,6 +54,7 @@ std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
   } else if (const auto* confirm = std::get_if<lockservice::Confirm>(&operation)) {
     reply = Do(call.session, *confirm);
   } else if (const auto* breaking = std::get_if<lockservice::Break>(&operation)) {
+    MarkIfBrokenAtOnce(*breaking);
     reply = Do(*breaking);
     EndBrokenLeases();
   } else if (const auto* lease = std::get_if<lockservice::LeaseCall>(&operation)) {

@@ -227,7 +227,10 @@ class LockSpec {
   std::optional<Reply> Act(const Call& call, const Tenant& tenant,
                            const lockservice::TakeInLease& in);
   std::optional<Reply> Act(const Call& call, const Tenant& tenant,
-                           const lockservice::KeepHeld& keep);
+                           const lockservice::KeepHeld& keep,
+                           std::optional<CommandIndex> as_of = {});
+  std::optional<Reply> Act(const Call& call, const Tenant& tenant,
+                           const lockservice::RetimeHeld& retime);
   std::optional<Reply> Act(const Call& call, const Tenant& tenant,
                            const lockservice::FreeHeld& free);
   std::optional<Reply> TakeFor(LeaseId lease, const Call& call, const lockservice::Take& take);
@@ -235,12 +238,16 @@ class LockSpec {
   [[nodiscard]] std::optional<LockError> WhyNotFor(const Tenant& tenant, LeaseId id) const;
   [[nodiscard]] const Hold* Proved(const Tenant& tenant, const std::string& name,
                                    const lockservice::Proof& proof) const;
-  Ttl Keep(Lease& lease, const lockservice::KeepHeld& keep, std::size_t holds);
+  Ttl Keep(Lease& lease, const lockservice::KeepHeld& keep, std::size_t holds,
+           std::optional<CommandIndex> as_of);
+  [[nodiscard]] bool KnowsRenewals() const { return now_.levels.machine >= 4; }  // U1
   [[nodiscard]] Duration Longer(Ttl ttl) const;
   Ttl Renew(Lease& lease, Ttl ttl);
   void SetDeadline(Lease& lease, LogTime deadline, LeaseChange why, Ttl ttl);
   void ExpireLeases();
   void EndBrokenLeases();
+  void MarkNamesOf(LeaseId id);
+  void MarkIfBrokenAtOnce(const lockservice::Break& breaking);
   void WithdrawForLease(Call wait);
   void EndLeases(const std::vector<LeaseId>& ended, LeaseChange why);
 
@@ -255,6 +262,7 @@ class LockSpec {
   std::set<Token> seized_;
   std::map<LeaseId, Lease> leases_;
   std::map<LeaseId, CommandIndex> cut_short_;
+  std::vector<std::string> expired_at_redis_;  // the oldest first
   std::set<std::pair<std::string, Token>> freed_;
   Values values_;
   std::optional<lockservice::EventPosition> events_begin_;

@@ -82,6 +82,8 @@ TEST(DemandsTest, OfActionsOnLeases) {
       {TakeInLease{{}, Take{kOwn}}, kTakers},
       {KeepHeld{{"a/x"}}, kTakers},
       {KeepHeld{{"a/x", "b/x"}}, "admin"},
+      {RetimeHeld{{{"a/x"}}}, kTakers},
+      {RetimeHeld{{{"a/x", "b/x"}}}, "admin"},
       {FreeHeld{{"a/x"}}, kTakers},
       {FreeHeld{{"a/x", "b/x"}}, "admin"},
   });

@@ -24,7 +24,7 @@ class GatewayTest : public testing::Test {
  protected:
   using Reply = std::optional<paxos::Result<OperationReply>>;
 
-  explicit GatewayTest(std::uint32_t level = kLeasesLevel)
+  explicit GatewayTest(std::uint32_t level = kLockTableLevel)
       : storage_(std::make_shared<paxos::storage::MemoryDisk>(),
                  [this](std::function<void()> done) { runtime_.Post(std::move(done)); }),
         transport_(runtime_, Transport()),

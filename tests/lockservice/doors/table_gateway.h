@@ -69,7 +69,7 @@ class TableGateway final : public Gateway, public Overview {
     const std::uint64_t id = ++last_id_;
     auto* call = std::get_if<LeaseCall>(&operation);
     if (call != nullptr) call->tenant = TenantOf(caller, *call);
-    paxos::Status fit = ValidateOperation(operation);
+    paxos::Status fit = ValidateNewOperation(operation);
     if (fit.ok()) fit = access->Permit(caller, operation);
     if (fit.ok()) fit = failure;
     Asked& asked = asked_[id] = {std::move(on_reply), operation};
@@ -107,7 +107,7 @@ class TableGateway final : public Gateway, public Overview {
   std::vector<Member> Members() override { return members; }
 
  private:
-  static constexpr paxos::Levels kLevels{paxos::kCoreLevel, kLeasesLevel};
+  static constexpr paxos::Levels kLevels{paxos::kCoreLevel, kLockTableLevel};
   static constexpr paxos::SessionId kSession{2};
 
   struct Asked {

@@ -29,7 +29,8 @@ LockTableOptions BoundsFor(std::uint64_t seed) {
           .values_per_session_max = 1,
           .value_bytes_max = 40,
           .event_bytes_max = 900,
-          .leases_max = 4};
+          .leases_max = 4,
+          .expiry_marks_max = 2};
 }
 
 class BothVersions {
@@ -41,6 +42,7 @@ class BothVersions {
     if (random_.Chance(1, 6)) context_.log_time += 100ms * random_.Below(6);
     if (context_.index.value() > 40) context_.levels.machine = kObjectsLevel;
     if (context_.index.value() > 80) context_.levels.machine = kLeasesLevel;
+    if (context_.index.value() > 160) context_.levels.machine = kRenewalsLevel;
     const std::string command = paxos::EncodeCommand(NextCommand());
     const paxos::Applied expected = AppliedOf(spec_.Apply(context_, command));
     const paxos::Applied applied = sessions_.Apply(context_, command);

@@ -75,18 +75,92 @@ TEST_F(RedisLocksTest, ALateClientCannotTouchItsSuccessorsLock) {
 
 TEST_F(RedisLocksTest, DelOfSeveralKeysFreesNoneIfOneIsAnothers) {
   ann_.Ask("SETNX a 1\r\nSETNX b 2");
-  bob_.Ask("SETNX c 3");
+  bob_.Ask("AUTH of-bob\r\nSETNX c 3");
   EXPECT_EQ(CodeOf(ann_.Ask("DEL a b c")), "-ERR");
   EXPECT_EQ(ann_.Ask("EXISTS a b c c d\r\nDEL a b a d\r\nEXISTS a b"), ":4\r\n:2\r\n:0\r\n");
 }
 
 TEST_F(RedisLocksTest, DelFreesAnyLockOfThisDoorIfTheOperatorSaysSo) {
-  commons_.deletes_any = true;
+  commons_.del_rule = DelRule::kAny;
   FakeClient late(commons_, table_);
-  ann_.Ask("SETNX k a");
+  late.Ask("SET k late NX PX 1000");
+  table_.Advance(seconds{2});
+  ann_.Ask("SET k a NX PX 1000");
   table_.Native(Acquire{"native"});
   EXPECT_EQ(late.Ask("PEXPIRE k 100\r\nDEL k"), ":1\r\n:1\r\n");
   EXPECT_EQ(CodeOf(late.Ask("DEL native")), "-ERR");
+}
+
+TEST_F(RedisLocksTest, DelAndExpireActOnlyOnTheConnectionsLocksIfTheOperatorSaysSo) {
+  commons_.del_rule = DelRule::kOwn;
+  FakeClient strict(commons_, table_);
+  ann_.Ask("SETNX k a");
+  strict.Ask("SETNX own b");
+  for (const char* refused : {"DEL k", "EXPIRE k 5", "DEL own k"})
+    EXPECT_EQ(CodeOf(strict.Ask(refused)), "-ERR") << refused;
+  EXPECT_NE(warnings_.back().find("--redis-del own"), std::string::npos);
+  EXPECT_EQ(strict.Ask("DEL own"), kOne);
+}
+
+TEST_F(RedisLocksTest, DelAndExpireWorkOnAnotherConnectionOfTheSameUser) {
+  ann_.Ask("SETNX k a\r\nSET l b NX PX 9000");
+  EXPECT_EQ(bob_.Ask("EXPIRE k 5\r\nPEXPIRE k 1000\r\nPTTL k"), ":1\r\n:1\r\n:989\r\n");
+  EXPECT_EQ(bob_.Ask("DEL k l m"), ":2\r\n");
+}
+
+TEST_F(RedisLocksTest, DelAndExpireNeverReachTheLockOfAnotherUser) {
+  ann_.Ask("AUTH of-ann\r\nSETNX k a");
+  bob_.Ask("AUTH of-bob");
+  for (const char* refused : {"DEL k", "EXPIRE k 5"})
+    EXPECT_EQ(CodeOf(bob_.Ask(refused)), "-ERR") << refused;
+  EXPECT_NE(warnings_.back().find("--redis-del"), std::string::npos);
+}
+
+// The first grant of k has expired, and its holder is ann.
+class RedisSuccessorTest : public DoorFixture {
+ protected:
+  RedisSuccessorTest() {
+    ann_.Ask("SET k a NX PX 1000");
+    table_.Advance(seconds{2});
+  }
+};
+
+TEST_F(RedisSuccessorTest, ARefusalIsLoggedWithTheOptionAndLastsForOneGrant) {
+  bob_.Ask("SET k b NX PX 1000");
+  EXPECT_EQ(CodeOf(ann_.Ask("DEL k")), "-ERR");
+  ASSERT_EQ(warnings_.size(), 1);
+  EXPECT_NE(warnings_.back().find("--redis-del user"), std::string::npos);
+  bob_.Ask("DEL k\r\nSET k b NX PX 1000");
+  EXPECT_EQ(ann_.Ask("DEL k"), kOne);
+}
+
+TEST_F(RedisSuccessorTest, ALockWithoutATtlCanBeFreedByAnyConnection) {
+  bob_.Ask("SETNX k b");
+  EXPECT_EQ(ann_.Ask("DEL k"), kOne);
+}
+
+TEST_F(RedisSuccessorTest, AnyConnectionGivesAFirstOrALongerTtlButNoShorterOne) {
+  bob_.Ask("SETNX k b");
+  EXPECT_EQ(ann_.Ask("EXPIRE k 1\r\nEXPIRE k 1\r\nEXPIRE k 100"), ":1\r\n:1\r\n:1\r\n");
+  EXPECT_EQ(CodeOf(ann_.Ask("EXPIRE k 99")), "-ERR");
+  EXPECT_EQ(ann_.Ask("TTL k"), ":98\r\n");
+}
+
+TEST_F(RedisSuccessorTest, ADelayedExtensionDoesNotShortenWhatTheHolderHasSetSince) {
+  bob_.Ask("SET k b NX PX 1000");
+  ann_.Ask("EXPIRE k 2");
+  const Operation delayed = gateway_.last_call;
+  bob_.Ask("EXPIRE k 100");
+  const Pending pending = table_.Call({Door::kRedis}, delayed, std::nullopt, [](const auto&) {});
+  EXPECT_EQ(bob_.Ask("TTL k"), ":98\r\n");
+}
+
+TEST_F(RedisSuccessorTest, AServerThatHasNotSeenTheTtlYetRefusesToo) {
+  bob_.Ask("SETNX k b");
+  gateway_.stale = ViewOf("k");
+  bob_.Ask("EXPIRE k 100");
+  FakeClient other(commons_, table_);
+  EXPECT_EQ(CodeOf(other.Ask("DEL k")), "-ERR");
 }
 
 TEST(RedisOwnGrantsTest, ForgetsTheOldest) {
