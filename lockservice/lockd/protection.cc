@@ -6,6 +6,8 @@
 #include <chrono>
 #include <utility>
 
+#include "lockservice/lockd/early_certificate.h"
+
 namespace lockservice {
 
 using paxos::ErrorCode;
@@ -47,6 +49,7 @@ Status Protection::Open(const RunPlan& plan) {
 
 Status Protection::LoadCertificates(const RunPlan& plan) {
   if (flags_.tls_directory.empty()) return Status::Ok();
+  AwaitCertificate(flags_.tls_directory, [](const std::string& line) { spdlog::warn("{}", line); });
   auto tls = paxos::net::Tls::Load(flags_.tls_directory);
   if (!tls.has_value()) return {ErrorCode::kInvalidArgument, "--tls: " + tls.error().message()};
   const paxos::net::Certified own{plan.cluster, paxos::net::Certified::Role::kServer, plan.self.id};
@@ -57,7 +60,9 @@ Status Protection::LoadCertificates(const RunPlan& plan) {
         "--tls: " + flags_.tls_directory + " has " +
             (named ? "the certificate of " + ShortText(*named) : "no tls.crt") + ", and " +
             plan.self.name + " needs that of " + ShortText(own) +
-            (plan.has_joined ? "; `lockd certs --join` has made it" : "; `lockd certs` makes it")};
+            (plan.has_joined ? "; it is in joined/ of the folder of `lockd certs`, which makes it "
+                               "there when it is given the cluster's endpoints"
+                             : "; `lockd certs` makes it")};
   }
   tls_ = *std::move(tls);
   return Status::Ok();
@@ -119,7 +124,10 @@ void Protection::OpenFilesAgain() {
 }
 
 void Protection::ReloadCertificates() {
-  Tell("certificates", flags_.tls_directory, tls_->Reload());
+  const Status reloaded = tls_->Reload();
+  Tell("certificates", flags_.tls_directory, reloaded);
+  if (!reloaded.ok() && paxos::net::IsNotValidYet(paxos::net::TlsFiles::In(flags_.tls_directory)))
+    spdlog::info("the new certificate will be used as soon as it is valid");
   next_expiry_warning_ = {};
 }
 

@@ -112,7 +112,7 @@ void Dial::Attempt::OnConnected() {
   runtime_.poller().Forget(fd_);
   auto connection =
       std::make_unique<Connection>(runtime_, std::exchange(fd_, -1), options_.connection);
-  if (tls_ != nullptr) connection->socket().BeginTls(*tls_);
+  if (tls_ != nullptr) connection->socket().BeginTls(*tls_, address_.host);
   greeter_ = std::make_unique<Greeter>(std::move(connection), Side::kDialer, greeting_, *this);
 }
 

@@ -7,8 +7,9 @@
 
 namespace paxos::net {
 
-void SocketStream::BeginTls(const Tls& tls) {
+void SocketStream::BeginTls(const Tls& tls, const std::string& dialed_host) {
   tls_ = std::make_unique<TlsSession>(tls, TlsSession::End::kDialer, &sealed_);
+  tls_->AskFor(dialed_host);
   LimitHandshake();
   Decrypt({});
 }

@@ -57,8 +57,6 @@ std::string WhyNotValid(int error, const PemFile& authorities) {
   switch (error) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
       return "has expired, or its authority has; renew it, or set this machine's clock";
-    case X509_V_ERR_CERT_NOT_YET_VALID:
-      return "is not valid yet; check this machine's clock";
     case X509_V_ERR_INVALID_PURPOSE:
       return "lacks an extended key usage: a server's needs serverAuth and clientAuth, and a "
              "user's clientAuth";
@@ -68,8 +66,17 @@ std::string WhyNotValid(int error, const PemFile& authorities) {
   }
 }
 
+Status NotValidBefore(const PemFile& file, std::time_t begin) {
+  std::tm time{};
+  char text[32] = "";
+  if (::gmtime_r(&begin, &time) != nullptr) std::strftime(text, sizeof text, "%F %T", &time);
+  return Unusable(file, "is not valid yet, but from " + std::string(text) +
+                            " UTC on; if that has passed, set this machine's clock");
+}
+
 // Judges our certificate as the other side will, and notes when the first of its chain expires.
-Status Verify(const PemFiles& files, const Certificates& chain, int purpose, TlsContext* made) {
+Status Verify(const PemFiles& files, const Certificates& chain, int purpose, TlsContext* made,
+              std::optional<std::time_t>* begin) {
   const OpenSslPtr<STACK_OF(X509)> shown(sk_X509_new_null());
   for (const OpenSslPtr<X509>& each : chain) sk_X509_push(shown.get(), each.get());
   const OpenSslPtr<X509_STORE_CTX> check(X509_STORE_CTX_new());
@@ -80,8 +87,11 @@ Status Verify(const PemFiles& files, const Certificates& chain, int purpose, Tls
     return RefusedByOpenSsl(files.certificate);
   }
   if (X509_verify_cert(check.get()) != 1) {
-    return Unusable(files.certificate,
-                    WhyNotValid(X509_STORE_CTX_get_error(check.get()), files.authorities));
+    const int error = X509_STORE_CTX_get_error(check.get());
+    const X509* const culprit = X509_STORE_CTX_get_current_cert(check.get());
+    if (error == X509_V_ERR_CERT_NOT_YET_VALID && culprit != nullptr)
+      return NotValidBefore(files.certificate, begin->emplace(BeginOf(*culprit)));
+    return Unusable(files.certificate, WhyNotValid(error, files.authorities));
   }
   const STACK_OF(X509)* const verified = X509_STORE_CTX_get0_chain(check.get());
   for (int i = 0; i < sk_X509_num(verified); ++i)
@@ -89,7 +99,8 @@ Status Verify(const PemFiles& files, const Certificates& chain, int purpose, Tls
   return Status::Ok();
 }
 
-Status Identify(const PemFiles& files, const Certificates& chain, TlsContext* made) {
+Status Identify(const PemFiles& files, const Certificates& chain, TlsContext* made,
+                std::optional<std::time_t>* begin) {
   const std::optional<Certified> who = CertifiedBy(*chain.front());
   if (!who) {
     return Unusable(files.certificate,
@@ -97,12 +108,12 @@ Status Identify(const PemFiles& files, const Certificates& chain, TlsContext* ma
                     "quorate://cluster/ID/server/ID or quorate://cluster/ID/user/NAME");
   }
   made->identity = who;
-  Status as_dialer = Verify(files, chain, X509_PURPOSE_SSL_CLIENT, made);
+  Status as_dialer = Verify(files, chain, X509_PURPOSE_SSL_CLIENT, made, begin);
   if (!as_dialer.ok() || who->role == Certified::Role::kClient) return as_dialer;
-  return Verify(files, chain, X509_PURPOSE_SSL_SERVER, made);
+  return Verify(files, chain, X509_PURPOSE_SSL_SERVER, made, begin);
 }
 
-Status Show(const PemFiles& files, TlsContext* made) {
+Status Show(const PemFiles& files, TlsContext* made, std::optional<std::time_t>* begin) {
   const Result<Certificates> chain = ParseCertificates(files.certificate.text);
   if (!chain) return Unusable(files.certificate, chain.error().message());
   const Result<OpenSslPtr<EVP_PKEY>> key = ParseKey(files.key.text);
@@ -112,7 +123,7 @@ Status Show(const PemFiles& files, TlsContext* made) {
     return Unusable(files.key, "is not the key of " + files.certificate.path +
                                    "; copy both from the same place");
   }
-  if (Status named = Identify(files, *chain, made); !named.ok()) return named;
+  if (Status named = Identify(files, *chain, made, begin); !named.ok()) return named;
   SSL_CTX* const context = made->openssl.get();
   bool is_taken = SSL_CTX_use_certificate(context, chain->front().get()) == 1 &&
                   SSL_CTX_use_PrivateKey(context, key->get()) == 1;
@@ -123,13 +134,13 @@ Status Show(const PemFiles& files, TlsContext* made) {
 
 }  // namespace
 
-Result<TlsContext> MakeTlsContext(const PemFiles& files) {
+Result<TlsContext> MakeTlsContext(const PemFiles& files, std::optional<std::time_t>* begin) {
   TlsContext made{.openssl = OpenSslPtr<SSL_CTX>(SSL_CTX_new(TLS_method()))};
   if (made.openssl == nullptr || !Configure(made.openssl.get()))
     return Status(ErrorCode::kInternal, "set up OpenSSL: " + TakeOpenSslError());
   if (Status trusted = Trust(files.authorities, &made); !trusted.ok()) return trusted;
   if (files.certificate.path.empty()) return made;
-  if (Status shown = Show(files, &made); !shown.ok()) return shown;
+  if (Status shown = Show(files, &made, begin); !shown.ok()) return shown;
   return made;
 }
 

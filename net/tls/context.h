@@ -31,7 +31,12 @@ struct TlsContext {
   std::time_t expiry = 0;
 };
 
-// kInvalidArgument, as in Tls::Load.
-Result<TlsContext> MakeTlsContext(const PemFiles& files);
+// kInvalidArgument, as in Tls::Load. If the set is refused as not valid yet, `*begin` is told the
+// time of day from which it is worth another try.
+Result<TlsContext> MakeTlsContext(const PemFiles& files, std::optional<std::time_t>* begin);
+inline Result<TlsContext> MakeTlsContext(const PemFiles& files) {
+  std::optional<std::time_t> begin;
+  return MakeTlsContext(files, &begin);
+}
 
 }  // namespace paxos::net

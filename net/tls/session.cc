@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "net/address.h"
 #include "net/tls/context.h"
 #include "net/tls/failure.h"
 #include "net/tls/tls.h"
@@ -67,6 +68,13 @@ BIO* TlsSession::NewBio() {
   BIO_set_data(bio, this);
   BIO_set_init(bio, 1);
   return bio;
+}
+
+// OpenSSL refuses only a name that is too long for DNS. The handshake goes on without that one.
+void TlsSession::AskFor(std::string host) {
+  if (host.ends_with('.')) host.pop_back();
+  if (ssl_ == nullptr || host.empty() || IsNumeric({.host = host})) return;
+  if (SSL_set_tlsext_host_name(ssl_, host.c_str()) != 1) ERR_clear_error();
 }
 
 Status TlsSession::Decrypt(std::string_view bytes, std::string* plain) {

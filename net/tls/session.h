@@ -40,6 +40,10 @@ class TlsSession {
   TlsSession(const TlsSession&) = delete;
   TlsSession& operator=(const TlsSession&) = delete;
 
+  // A dialer tells the other side which name it has dialed (SNI), so that a proxy can route by it.
+  // Before the first Decrypt. An IP address is not told, as RFC 6066 has it.
+  void AskFor(std::string host);
+
   // Appends to `plain`, also what came before an error. Errors are final. kUnavailable: the other
   // side said goodbye, or NoTlsAnswer; kNotPermitted: TLS failed, and `wire` tells the other side.
   Status Decrypt(std::string_view bytes, std::string* plain);

@@ -65,12 +65,12 @@ Status ReadPem(PemFile* file) {
   return status;
 }
 
-Result<TlsContext> ReadContext(const TlsFiles& paths) {
+Result<TlsContext> ReadContext(const TlsFiles& paths, std::optional<std::time_t>* begin) {
   PemFiles files{{paths.authorities}, {paths.certificate}, {paths.key}};
   for (PemFile* file : {&files.authorities, &files.certificate, &files.key}) {
     if (Status status = ReadPem(file); !status.ok()) return status;
   }
-  return MakeTlsContext(files);
+  return MakeTlsContext(files, begin);
 }
 
 }  // namespace
@@ -88,6 +88,7 @@ struct Tls::State {
   TlsFiles files{};
   std::mutex mutex{};  // guards what follows
   FileStamps stamps{};
+  std::optional<std::time_t> begin{};  // of the files, if they were refused as not valid yet
   TlsContext context{};
 };
 
@@ -109,7 +110,8 @@ Tls::~Tls() = default;
 Status Tls::Reload() {
   const std::lock_guard lock(state_->mutex);
   state_->stamps = StampsOf(state_->files);
-  Result<TlsContext> fresh = ReadContext(state_->files);
+  state_->begin.reset();
+  Result<TlsContext> fresh = ReadContext(state_->files, &state_->begin);
   if (!fresh) return fresh.error();
   const std::optional<Certified>& before = state_->context.identity;
   if (before && before->role == Certified::Role::kServer && fresh->identity != before) {
@@ -123,7 +125,8 @@ Status Tls::Reload() {
 
 bool Tls::HaveFilesChanged() const {
   const std::lock_guard lock(state_->mutex);
-  return StampsOf(state_->files) != state_->stamps;
+  const bool has_begun = state_->begin && std::time(nullptr) >= *state_->begin;
+  return has_begun || StampsOf(state_->files) != state_->stamps;
 }
 
 Duration Tls::TimeUntilExpiry() const {
@@ -135,6 +138,11 @@ std::optional<Certified> Tls::identity() const { return context().identity; }
 TlsContext Tls::context() const {
   const std::lock_guard lock(state_->mutex);
   return state_->context;
+}
+
+bool IsNotValidYet(const TlsFiles& files) {
+  std::optional<std::time_t> begin;
+  return !ReadContext(files, &begin).has_value() && begin.has_value();
 }
 
 Status CheckCanListen(const Tls* tls) {

@@ -50,7 +50,8 @@ class Tls {
   // and if a server's certificate has come to name somebody else; then the old set stays in use.
   Status Reload();
   // Whether a file was written or replaced since Load or Reload last read it, with success or not.
-  // Costs one stat for each file.
+  // Files that were refused as not valid yet count as changed once their time has come. Costs one
+  // stat for each file.
   [[nodiscard]] bool HaveFilesChanged() const;
 
   // By the time of day, until our certificate or an authority above it expires; negative after
@@ -67,6 +68,9 @@ class Tls {
 
   const std::unique_ptr<State> state_;
 };
+
+// Whether Load refuses the files because their time has not come, which passes by itself.
+bool IsNotValidYet(const TlsFiles& files);
 
 // kInvalidArgument unless `tls` is null or has the certificate of a server.
 Status CheckCanListen(const Tls* tls);

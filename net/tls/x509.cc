@@ -32,6 +32,11 @@ std::vector<std::string> AlternativeNames(const X509& certificate, int wanted_ty
   return found;
 }
 
+std::time_t SecondsOf(const ASN1_TIME* moment) {
+  std::tm time{};
+  return ASN1_TIME_to_tm(moment, &time) == 1 ? ::timegm(&time) : 0;
+}
+
 }  // namespace
 
 Result<Certificates> ParseCertificates(std::string_view pem) {
@@ -79,9 +84,12 @@ std::vector<std::string> HostsNamedBy(const X509& certificate) {
   return hosts;
 }
 
+std::time_t BeginOf(const X509& certificate) {
+  return SecondsOf(X509_get0_notBefore(&certificate));
+}
+
 std::time_t ExpiryOf(const X509& certificate) {
-  std::tm time{};
-  return ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &time) == 1 ? ::timegm(&time) : 0;
+  return SecondsOf(X509_get0_notAfter(&certificate));
 }
 
 std::string TakeOpenSslError() {

@@ -39,6 +39,7 @@ Result<OpenSslPtr<EVP_PKEY>> ParseKey(std::string_view pem);
 std::optional<Certified> CertifiedBy(const X509& certificate);
 // The host names and IP addresses among its subject alternative names.
 std::vector<std::string> HostsNamedBy(const X509& certificate);
+std::time_t BeginOf(const X509& certificate);
 std::time_t ExpiryOf(const X509& certificate);
 
 // The reason of the first error that OpenSSL has noted on this thread. Forgets them all.

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <thread>
+
 #include "tests/net/tls/says.h"
 #include "tests/net/tls/secrets.h"
 
@@ -108,6 +110,32 @@ TEST(TlsFilesTest, AHalfWrittenSetLeavesTheOldOneInUseUntilItIsWhole) {
   Secrets::Put(directory + "/tls.key", next.key);
   EXPECT_TRUE(tls->HaveFilesChanged());
   EXPECT_EQ(tls->Reload(), Status::Ok());
+  EXPECT_GT(tls->TimeUntilExpiry(), days{8});
+}
+
+TEST(TlsFilesTest, ASetThatComesEarlyCountsAsChangedOnceItIsValid) {
+  Secrets secrets;
+  const std::string directory = secrets.Write(secrets.Issue(CertifiedNode(1), {.end = days{1}}));
+  const auto tls = Secrets::Load(directory);
+  const auto put = [&](const CertificateLife& life) {
+    const CertificateAndKey next = secrets.Issue(CertifiedNode(1), life);
+    Secrets::Put(directory + "/tls.crt", next.certificate);
+    Secrets::Put(directory + "/tls.key", next.key);
+    return tls->Reload();
+  };
+  EXPECT_FALSE(put({.end = hours{-1}}).ok());
+  EXPECT_FALSE(IsNotValidYet(TlsFiles::In(directory)));
+  EXPECT_TRUE(StatusSays(put({.begin = hours{1}}), kInvalid, "is not valid yet, but from"));
+  EXPECT_TRUE(IsNotValidYet(TlsFiles::In(directory)));
+  EXPECT_FALSE(tls->HaveFilesChanged());
+
+  const bool is_early = !put({.begin = std::chrono::seconds{2}, .end = days{9}}).ok();
+  for (int look = 0; is_early && !tls->HaveFilesChanged(); ++look) {
+    ASSERT_LT(look, 1000);
+    std::this_thread::sleep_for(std::chrono::milliseconds{50});
+  }
+  EXPECT_EQ(tls->Reload(), Status::Ok());
+  EXPECT_FALSE(tls->HaveFilesChanged());
   EXPECT_GT(tls->TimeUntilExpiry(), days{8});
 }
 
