@@ -1,12 +1,15 @@
 #include "lockservice/lockd/certs.h"
 
+#include <algorithm>
 #include <cstdio>
+#include <optional>
 #include <set>
 #include <sstream>
 
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/lockd/certs_folder.h"
-#include "lockservice/lockd/lockd.h"
+#include "lockservice/lockd/members/contact.h"
+#include "lockservice/lockd/members/listing.h"
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/program.h"
 #include "storage/files/file_system.h"
@@ -24,7 +27,12 @@ struct CertifiedParty {
   std::string folder{};
   Certified who{};
   std::set<std::string> hosts{};
+  std::string name{};  // of a server
+  bool has_joined = false;
 };
+
+// The members of today. None: no server was asked, or none has answered.
+using CertifiedMembers = std::optional<std::vector<ClusterNode>>;
 
 // "n4=10.0.0.4,n4.example"
 struct JoinerOrder {
@@ -69,45 +77,106 @@ Status CheckNames(const CertsFlags& flags) {
   return Status::Ok();
 }
 
-paxos::Result<CertifiedParty> PlanServer(const CertsFlags& flags, const CertsFolder& folder,
-                                         paxos::ClusterId cluster, const ClusterNode& node) {
-  if (node.name == "." || node.name == "..")
-    return Status(ErrorCode::kInvalidArgument, "no folder can have the name of node " + node.name);
-  CertifiedParty server{
-      .folder = folder.server(node.name),
-      .who = {.cluster = cluster, .role = Certified::Role::kServer, .node = node.id}};
-  std::vector<std::string> hosts = flags.hosts;
-  hosts.insert(hosts.end(), {node.peer.host, node.client.host, "localhost", "127.0.0.1", "::1"});
-  for (const std::string& host : hosts) {
+paxos::Result<CertifiedMembers> AskWhoIsMember(const ContactFlags& contact,
+                                               paxos::ClusterId cluster) {
+  paxos::Result<MembersCall> call = CallOf(contact, std::nullopt);
+  if (!call.has_value()) return call.error();
+  if (call->endpoints.empty()) return CertifiedMembers();
+  call->identity.cluster = cluster;
+  const paxos::Result<MembersResult> listing = AskMembers(*call);
+  if (!listing.has_value()) return listing.error();
+  std::vector<ClusterNode> nodes = NodesOf(listing->members);
+  if (nodes.size() != listing->members.members.size() || nodes.empty())
+    return Status(ErrorCode::kUnavailable, "the server does not know the addresses of all members");
+  return CertifiedMembers(std::move(nodes));
+}
+
+// LOCK_ENDPOINTS may be set before the cluster has ever run, or be that of another cluster.
+paxos::Result<CertifiedMembers> FindMembers(const CertsFlags& flags, paxos::ClusterId cluster) {
+  paxos::Result<CertifiedMembers> members = AskWhoIsMember(flags.contact, cluster);
+  if (members.has_value() || !flags.contact.endpoints.empty()) return members;
+  ErrorLines().Write(
+      "lockd: warning: going by the cluster file and --out alone, since the members "
+      "cannot be asked for at LOCK_ENDPOINTS: " +
+      members.error().message());
+  return CertifiedMembers();
+}
+
+Status AddHostsOf(const ClusterNode& node, CertifiedParty& server) {
+  if (!IsNodeName(node.name) || node.name == "." || node.name == "..")
+    return {ErrorCode::kInvalidArgument, "no folder can have the name of node " + node.name};
+  for (const std::string& host : {node.peer.host, node.client.host}) {
     const auto named = paxos::net::CertifiableHost(host);
     if (!named) return named.error().Annotate("node " + node.name);
     server.hosts.insert(*named);
   }
-  return server;
+  return Status::Ok();
 }
 
-CertifiedParty JoinerParty(const CertsFlags& flags, const std::string& set,
-                           paxos::ClusterId cluster, paxos::NodeId node) {
-  CertifiedParty server{set,
-                        {.cluster = cluster, .role = Certified::Role::kServer, .node = node},
-                        {"localhost", "127.0.0.1", "::1"}};
+CertifiedParty FounderParty(const CertsFlags& flags, const CertsFolder& folder,
+                            paxos::ClusterId cluster, const ClusterNode& node) {
+  CertifiedParty server{
+      .folder = folder.server(node.name),
+      .who = {.cluster = cluster, .role = Certified::Role::kServer, .node = node.id},
+      .hosts = {"localhost", "127.0.0.1", "::1"},
+      .name = node.name};
   for (const std::string& host : flags.hosts)
     server.hosts.insert(*paxos::net::CertifiableHost(host));
   return server;
 }
 
+// Clients that come through a load balancer must find its name at a new server too.
+CertifiedParty JoinerParty(const CertsFlags& flags, const CertsFolder& folder,
+                           paxos::ClusterId cluster, const ClusterNode& node) {
+  CertifiedParty server = FounderParty(flags, folder, cluster, node);
+  server.folder = folder.SetOfJoiner(node.name, node.id);
+  server.hosts.merge(folder.SharedHosts());
+  server.has_joined = true;
+  return server;
+}
+
+bool IsAmong(const std::vector<ClusterNode>& nodes, paxos::NodeId node) {
+  return std::ranges::find(nodes, node, &ClusterNode::id) != nodes.end();
+}
+
+// A joiner that is no member may be about to become one. A founder that is none never will.
+paxos::Result<std::vector<CertifiedParty>> PlanServers(const CertsFlags& flags,
+                                                       const CertsFolder& folder,
+                                                       const ClusterFile& file,
+                                                       const CertifiedMembers& members) {
+  std::vector<CertifiedParty> servers;
+  for (const ClusterNode& node : file.nodes) {
+    if (members && !IsAmong(*members, node.id)) continue;
+    servers.push_back(FounderParty(flags, folder, file.cluster, node));
+    if (Status added = AddHostsOf(node, servers.back()); !added.ok()) return added;
+  }
+  for (const auto& [set, node] : folder.ListJoiners()) {
+    const ClusterNode joiner{set.substr(set.rfind('/') + 1), node, {}, {}};
+    servers.push_back(JoinerParty(flags, folder, file.cluster, joiner));
+  }
+  for (const ClusterNode& member : members.value_or(std::vector<ClusterNode>{})) {
+    auto server = std::ranges::find_if(
+        servers, [&](const CertifiedParty& each) { return each.who.node == member.id; });
+    if (server == servers.end()) {
+      CertifiedParty joiner = JoinerParty(flags, folder, file.cluster, member);
+      // During a replacement, two members have one name.
+      if (std::ranges::count(servers, joiner.folder, &CertifiedParty::folder) > 0)
+        joiner.folder += "~" + ShortText(member.id);
+      server = servers.insert(servers.end(), std::move(joiner));
+    }
+    if (Status added = AddHostsOf(member, *server); !added.ok()) return added;
+  }
+  return servers;
+}
+
 // Users and joiners of earlier runs are included, so that --renew forgets nobody.
 paxos::Result<std::vector<CertifiedParty>> PlanParties(const CertsFlags& flags,
                                                        const CertsFolder& folder,
-                                                       const ClusterFile& file) {
-  std::vector<CertifiedParty> parties;
-  for (const ClusterNode& node : file.nodes) {
-    const auto server = PlanServer(flags, folder, file.cluster, node);
-    if (!server) return server.error();
-    parties.push_back(*server);
-  }
-  for (const auto& [set, node] : folder.ListJoiners())
-    parties.push_back(JoinerParty(flags, set, file.cluster, node));
+                                                       const ClusterFile& file,
+                                                       const CertifiedMembers& members) {
+  auto servers = PlanServers(flags, folder, file, members);
+  if (!servers) return servers;
+  std::vector<CertifiedParty> parties = *std::move(servers);
   std::set<std::string> users(flags.users.begin(), flags.users.end());
   for (const std::string& user : folder.ListUsers()) users.insert(user);
   for (const std::string& user : users)
@@ -150,6 +219,10 @@ Status ProvideSet(const CertsFlags& flags, const CertsFolder& folder, CertifiedP
   const bool is_complete = CertsFolder::IsComplete(party.folder);
   if (is_complete && !flags.renew) return KeepSet(folder, std::move(party));
   for (const std::string& host : CertsFolder::HostsOf(party.folder)) party.hosts.insert(host);
+  if (party.has_joined) {
+    if (Status noted = CertsFolder::NoteNode(party.folder, party.who.node); !noted.ok())
+      return noted;
+  }
   Status issued = folder.Issue(party.folder, {.who = party.who,
                                               .hosts = {party.hosts.begin(), party.hosts.end()},
                                               .life = {.end = std::chrono::days{flags.days}}});
@@ -162,7 +235,8 @@ Status ProvideSet(const CertsFlags& flags, const CertsFolder& folder, CertifiedP
 Status ProvideJoiner(const CertsFlags& flags, const CertsFolder& folder, paxos::ClusterId cluster,
                      const JoinerOrder& order) {
   const paxos::NodeId node(DrawId());
-  CertifiedParty server = JoinerParty(flags, folder.joiner(order.name), cluster, node);
+  CertifiedParty server = JoinerParty(flags, folder, cluster, {order.name, node, {}, {}});
+  server.folder = folder.joiner(order.name);
   for (const std::string& host : order.hosts)
     server.hosts.insert(*paxos::net::CertifiableHost(host));
   const bool has_joined_before = CertsFolder::IsComplete(server.folder);
@@ -190,7 +264,34 @@ void SayHowToJoin(const CertsFolder& folder, const std::string& name) {
       folder.joiner(name).c_str(), name.c_str(), folder.joiner(name).c_str());
 }
 
-void SayWhatComesNext(const CertsFlags& flags, const CertsFolder& folder, const ClusterNode& node) {
+// A server starts only with the certificate of its own node id, and a name may have had several.
+void SayWhoGetsWhich(const std::vector<CertifiedParty>& parties, const CertifiedMembers& members) {
+  if (std::ranges::none_of(parties, &CertifiedParty::has_joined)) return;
+  std::puts("");
+  for (const CertifiedParty& party : parties) {
+    if (party.name.empty()) continue;
+    const char* const name = party.name.c_str();
+    const std::string node = ShortText(party.who.node);
+    if (members && IsAmong(*members, party.who.node)) {
+      std::printf("%s (node %s) gets %s\n", name, node.c_str(), party.folder.c_str());
+    } else if (members) {
+      std::printf("No member gets %s: node %s is still to join, or was removed\n",
+                  party.folder.c_str(), node.c_str());
+    } else if (party.has_joined) {
+      std::printf("%s gets %s, and no other folder of its name, if it has joined as node %s\n",
+                  name, party.folder.c_str(), node.c_str());
+    }
+  }
+}
+
+void SayWhoMayBeMissing() {
+  std::puts(
+      "\nIf servers have been added, replaced or moved since `lockd genesis`, run this again with\n"
+      "--endpoints or LOCK_ENDPOINTS, so that each gets the certificate that it needs.");
+}
+
+void SayWhatComesNext(const CertsFlags& flags, const CertsFolder& folder, const ClusterNode& node,
+                      const std::string& set) {
   const std::string client =
       flags.users.empty() ? folder.trust() : folder.user(flags.users.front());
   std::printf(
@@ -200,9 +301,8 @@ void SayWhatComesNext(const CertsFlags& flags, const CertsFolder& folder, const 
       "  lockd run --cluster %s --dir DATA --tls %s\n"
       "Give each user that user's folder. A client without a certificate needs only %s. Then:\n"
       "  lockctl --endpoints %s --tls %s status\n",
-      flags.days, folder.authority().c_str(), flags.cluster_file.c_str(),
-      folder.server(node.name).c_str(), folder.trust().c_str(), ShortText(node.client).c_str(),
-      client.c_str());
+      flags.days, folder.authority().c_str(), flags.cluster_file.c_str(), set.c_str(),
+      folder.trust().c_str(), ShortText(node.client).c_str(), client.c_str());
 }
 
 }  // namespace
@@ -215,7 +315,9 @@ ExitCode Certs(const CertsFlags& flags) {
   const auto file = ReadClusterFile(flags.cluster_file);
   if (!file) return Complain(file.error());
   const CertsFolder folder(flags.out.substr(0, flags.out.find_last_not_of('/') + 1));
-  const auto parties = PlanParties(flags, folder, *file);
+  const auto members = FindMembers(flags, file->cluster);
+  if (!members) return Complain(members.error().Annotate("ask who the members are"));
+  const auto parties = PlanParties(flags, folder, *file, *members);
   if (!parties) return Complain(parties.error());
   if (Status one = CheckOneAuthority(folder, *parties); !one.ok()) return Complain(one);
   if (Status has = flags.joiners.empty() ? Status::Ok() : CheckHasAuthority(folder); !has.ok())
@@ -235,10 +337,13 @@ ExitCode Certs(const CertsFlags& flags) {
   const auto had_trust = folder.ProvideTrust(flags.renew);
   if (!had_trust) return Complain(had_trust.error());
   Report(*had_trust ? "kept" : "made", folder.trust());
-  if (flags.joiners.empty())
-    SayWhatComesNext(flags, folder, file->nodes.front());
-  else
+  if (!flags.joiners.empty()) {
     SayHowToJoin(folder, ParseJoiner(flags.joiners.front()).name);
+    return ExitCode::kOk;
+  }
+  SayWhoGetsWhich(*parties, *members);
+  if (*is_new && !members->has_value()) SayWhoMayBeMissing();
+  SayWhatComesNext(flags, folder, members->value_or(file->nodes).front(), parties->front().folder);
   return ExitCode::kOk;
 }
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "lockservice/exit_code.h"
+#include "lockservice/lockd/lockd.h"
 
 namespace lockservice {
 
@@ -17,6 +17,7 @@ struct CertsFlags {
   std::vector<std::string> hosts{};    // of every server, beside its own
   std::uint32_t days = 730;            // Apple's systems refuse more than 825
   bool renew = false;
+  ContactFlags contact{.patience_ms = 0};  // to ask who the members are
 };
 
 ExitCode Certs(const CertsFlags& flags);

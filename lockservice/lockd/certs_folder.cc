@@ -137,12 +137,46 @@ std::map<std::string, paxos::NodeId> CertsFolder::ListJoiners() const {
   return joiners;
 }
 
+std::string CertsFolder::SetOfJoiner(const std::string& name, paxos::NodeId node) const {
+  const std::string last = joiner(name);
+  const std::string earlier = last + "~" + ShortText(node);
+  const std::map<std::string, paxos::NodeId> joiners = ListJoiners();
+  const auto found = joiners.find(last);
+  if (found != joiners.end()) return found->second == node ? last : earlier;
+  return IsThere(earlier) ? earlier : last;
+}
+
+std::set<std::string> CertsFolder::SharedHosts() const {
+  std::map<std::string, std::set<std::string>> names_by_host;
+  std::set<std::string> names;
+  for (const std::string& kind : {path_ + "/servers/", path_ + "/joined/"}) {
+    const auto listed = paxos::storage::ListDirectory(kind);
+    if (!listed) continue;
+    for (const std::string& name : *listed) {
+      if (name.find('~') != std::string::npos) continue;
+      for (const std::string& host : HostsOf(kind + name)) {
+        names_by_host[host].insert(name);
+        names.insert(name);
+      }
+    }
+  }
+  std::set<std::string> shared;
+  for (const auto& [host, owners] : names_by_host) {
+    if (owners.size() > 1 || names.size() == 1) shared.insert(host);
+  }
+  return shared;
+}
+
 Status CertsFolder::BeginJoiner(const std::string& name, paxos::NodeId node) const {
   const std::string set = joiner(name);
   if (IsThere(set + "/node") || IsThere(set + "/tls.crt")) {
     const std::string aside = set + "~" + std::to_string(ListJoiners()[set].value());
     if (Status renamed = FileSystem::Posix().Rename(set, aside); !renamed.ok()) return renamed;
   }
+  return NoteNode(set, node);
+}
+
+Status CertsFolder::NoteNode(const std::string& set, paxos::NodeId node) {
   if (Status made = MakeFolders(set); !made.ok()) return made;
   return ReplaceFile(set + "/node", ShortText(node) + "\n", kCertificateMode);
 }

@@ -5,11 +5,12 @@
 //   trust/         ca.crt
 //   servers/NAME/  ca.crt, tls.crt, tls.key
 //   joined/NAME/   the same for a server that joins, and `node` with its id
-//   joined/NAME~ID/  an earlier one of that name, which is not renewed
+//   joined/NAME~ID/  an earlier one of that name, renewed only while it is known as a member
 //   users/NAME/    ca.crt, tls.crt, tls.key
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -42,10 +43,15 @@ class CertsFolder {
   [[nodiscard]] std::vector<std::string> ListUsers() const;
   // The folders of the servers that have joined, with their ids; the last one of each name.
   [[nodiscard]] std::map<std::string, paxos::NodeId> ListJoiners() const;
+  // The folder of a node that has joined, or where it belongs.
+  [[nodiscard]] std::string SetOfJoiner(const std::string& name, paxos::NodeId node) const;
+  // The hosts that the servers share: those of two or more names, or all if there is one server.
+  [[nodiscard]] std::set<std::string> SharedHosts() const;
   // Gives joiner(name) to this node. An earlier one's is renamed.
   [[nodiscard]] paxos::Status BeginJoiner(const std::string& name, paxos::NodeId node) const;
 
   // `set` is the folder of a server or a user.
+  static paxos::Status NoteNode(const std::string& set, paxos::NodeId node);
   static bool IsComplete(const std::string& set);
   static std::vector<std::string> HostsOf(const std::string& set);
   // Whether the set has a certificate, expired or not, that ca.key did not sign. False if either

@@ -146,6 +146,11 @@ CLI::App* AddCerts(CLI::App& app, CertsFlags& flags) {
       ->capture_default_str();
   certs->add_flag("--renew", flags.renew,
                   "Issue all certificates anew, with new keys. The authority stays");
+  AddContact(*certs, flags.contact, "--tls");
+  certs->footer(R"(
+The cluster file names only the founders. With endpoints, the running cluster is asked who its members
+are, so that servers that were added, replaced or moved get the certificates that they need.
+)");
   return certs;
 }
 
