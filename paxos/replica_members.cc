@@ -119,7 +119,8 @@ Situation Replica::Survey() const {
           .is_ready = [this](NodeId node) { return IsReady(node); },
           .has_heard_all = HasHeardAll(),
           .is_settled = latest.version == 0 ||
-                        learner_.prefix().next() >= configurations().FirstSlotToDropIn()};
+                        learner_.prefix().next() >= configurations().FirstSlotToDropIn(),
+          .given = options_.known_members};
 }
 
 bool Replica::IsReady(NodeId node) const {

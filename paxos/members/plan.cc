@@ -41,8 +41,10 @@ Plan RefuseAsBusy(const Situation& now) {
                  (can_be_undone ? ". Wait for it, or remove that learner" : ". Wait for it"));
 }
 
-// Why `member` cannot stand in `others` with this name and these addresses.
-std::optional<std::string> Objection(const MemberInfo& member, const Configuration& others) {
+// Why `member` cannot have this name and these addresses. The log may have outdated addresses of
+// the others: going by those, two members that have swapped theirs could never say so.
+std::optional<std::string> Objection(const MemberInfo& member, const Situation& now) {
+  const Configuration others = AsGiven(now.latest, now.given);
   if (member.name.size() > kMemberNameBytesMax)
     return "a name has at most " + std::to_string(kMemberNameBytesMax) + " bytes";
   if (std::max(member.peer_address.size(), member.client_address.size()) > kMemberAddressBytesMax)
@@ -103,7 +105,7 @@ Plan PlanFor(const AddMember& add, const Situation& now) {
     return NoMember(member.replaces);
   if (now.latest.members.size() == kVotersMax)
     return Decline("a cluster has at most " + std::to_string(kVotersMax) + " members");
-  if (const auto objection = Objection(member, now.latest)) return Decline(*objection);
+  if (const auto objection = Objection(member, now)) return Decline(*objection);
   member.role = MemberRole::kLearner;
   member.has_moved = false;
   Configuration next = now.latest;
@@ -153,12 +155,14 @@ Plan PlanFor(const UpdateMember& update, const Situation& now) {
   member->peer_address = update.peer_address.value_or(member->peer_address);
   member->client_address = update.client_address.value_or(member->client_address);
   member->priority = update.priority.value_or(member->priority);
-  if (update.peer_address || update.client_address) member->has_moved = true;
+  const bool moves = update.peer_address || update.client_address;
+  if (moves) member->has_moved = true;
   const std::string title = TitleOf(*member);
   if (next == now.latest)
     return IsInForce(now) ? Achieved(title + " is updated") : UnderWay(title + " is being updated");
   if (!IsInForce(now)) return RefuseAsBusy(now);
-  if (const auto objection = Objection(*member, next)) return Decline(*objection);
+  if (const auto objection = moves ? Objection(*member, now) : std::nullopt)
+    return Decline(*objection);
   return ProposeNext(std::move(next), title + " is being updated");
 }
 

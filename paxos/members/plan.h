@@ -22,6 +22,8 @@ struct Situation {
   // A quorum of the newest voters knows for good that they are in force. Before that, a restart can
   // take the cluster back to needing a quorum of the old ones.
   bool is_settled = true;
+  // ReplicaOptions::known_members. An address is taken only if a member is reached there.
+  std::vector<MemberInfo> given{};
 };
 
 struct Plan {

@@ -17,8 +17,11 @@ using Members = std::vector<MemberInfo>;
 class PlanTest : public testing::Test {
  protected:
   [[nodiscard]] Situation Now() const {
-    return {log_, Completed(proposed_.value_or(log_.newest()), known_),
-            [this](NodeId node) { return !down_.contains(node); }, has_heard_all_};
+    return {.configurations = log_,
+            .latest = Completed(proposed_.value_or(log_.newest()), known_),
+            .is_ready = [this](NodeId node) { return !down_.contains(node); },
+            .has_heard_all = has_heard_all_,
+            .given = known_};
   }
 
   // What is planned counts as proposed.
@@ -254,6 +257,19 @@ TEST_F(PlanTest, AGivenAddressCountsMoreThanTheLogsUntilTheMemberMoves) {
   EXPECT_EQ(AsGiven(log_.current(), given).Find(n2)->peer_address, "tunnel:1");
   Finish(UpdateMember{.node = n2, .peer_address = "c:1"});
   EXPECT_EQ(AsGiven(log_.current(), given).Find(n2)->peer_address, "c:1");
+}
+
+TEST_F(PlanTest, MembersThatHaveSwappedTheirAddressesCanSaySo) {
+  known_ = {{.node = n2, .peer_address = "b:1"}, {.node = n3, .peer_address = "c:1"}};
+  Finish(UpdateMember{.node = n1, .priority = 1});
+  known_ = {{.node = n2, .peer_address = "c:1", .has_moved = true},
+            {.node = n3, .peer_address = "b:1", .has_moved = true}};
+  Finish(UpdateMember{.node = n2, .priority = 1});
+  Finish(UpdateMember{.node = n2, .peer_address = "c:1"});
+  Finish(UpdateMember{.node = n3, .peer_address = "b:1"});
+  EXPECT_EQ(log_.current().Find(n2)->priority, 1U);
+  EXPECT_EQ(log_.current().Find(n2)->peer_address, "c:1");
+  EXPECT_EQ(log_.current().Find(n3)->peer_address, "b:1");
 }
 
 // ---- steps that nobody asks for
