@@ -133,6 +133,10 @@ struct TcpTransportOptions {
   // a disk or a link of the quorum stalls, the others step in up to this time later. 0: nothing
   // waits. Keep it far below the heartbeat interval.
   Duration spare_delay{};
+
+  // What the disks of other nodes were seen to hold before this process began, if its owner keeps
+  // that (Replica::RememberedDurable). A hello that brings less is refused [N1].
+  std::map<NodeId, PersistSeq> witnessed{};
 };
 
 struct TcpTransportStats {
@@ -237,6 +241,7 @@ class TcpTransport final : public Transport,
 
   // ---- who may talk to us, and refusals (peers/transport_hellos.cc)
   [[nodiscard]] Hello Ours() const;
+  [[nodiscard]] PersistSeq Witnessed(NodeId id) const;
   [[nodiscard]] PersistSeq Remembered(NodeId id) const;
   [[nodiscard]] Status Check(const Hello& theirs, std::optional<NodeId> dialed) const;
   [[nodiscard]] Status CheckForLink(const Hello& theirs, std::optional<NodeId> dialed) const;

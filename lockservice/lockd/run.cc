@@ -14,6 +14,7 @@
 #include "lockservice/lockd/members/departure.h"
 #include "lockservice/lockd/members/listing.h"
 #include "lockservice/lockd/members/member_report.h"
+#include "lockservice/lockd/members/witness.h"
 #include "lockservice/lockd/protection.h"
 #include "lockservice/lockd/report.h"
 #include "lockservice/lockd/run_plan.h"
@@ -64,6 +65,7 @@ paxos::net::TcpTransportOptions TransportOf(const RunPlan& plan, const Protectio
   options.listen = plan.listen_peer;
   options.tls = protection.tls();
   options.admits_plain = protection.admits_plain();
+  options.witnessed = ReadWitnessed(plan.directory);
   options.spare_delay = std::chrono::milliseconds{flags.spare_delay_ms};
   for (const ClusterNode& node : plan.nodes) {
     if (node.id != plan.self.id) options.peers[node.id] = node.peer;
@@ -158,7 +160,7 @@ class Lockd final : private paxos::NodeEvents {
     spdlog::warn("no snapshot, and so the log grows until the next try: {}", why.ToString());
   }
 
-  // [N1] The peers forget what they know of this disk when they restart, so the disk must keep it.
+  // [N1] The peers that know better may be down at the next start, so the disk must keep it.
   void OnCastOut(const Status& why) {
     if (why.code() == ErrorCode::kDamaged) disk_.Condemn(why);
     End(why);

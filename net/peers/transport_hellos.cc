@@ -34,20 +34,27 @@ Hello TcpTransport::Ours() const {
 
 PersistSeq TcpTransport::Durable() const { return events_->Durable(); }
 
-// By the hellos it said, and by what others told of it.
+// A node that was removed is to be told that, whatever its disk holds.
+PersistSeq TcpTransport::Witnessed(NodeId id) const {
+  const auto found = options_.witnessed.find(id);
+  return found == options_.witnessed.end() || removed_.contains(id) ? PersistSeq{} : found->second;
+}
+
+// By the hellos it said, by what others told of it, and by what earlier processes have heard.
 PersistSeq TcpTransport::Remembered(NodeId id) const {
   const auto peer = peers_.find(id);
-  if (peer == peers_.end()) return {};
-  return std::max(peer->second.known.durable, events_->Remembered(id));
+  if (peer == peers_.end()) return Witnessed(id);
+  return std::max({peer->second.known.durable, events_->Remembered(id), Witnessed(id)});
 }
 
 // With TLS, only the member that was dialed can count as foreign.
 Status TcpTransport::Check(const Hello& theirs, std::optional<NodeId> dialed) const {
   std::map<NodeId, KnownNode> members;
-  if (const auto peer = peers_.find(theirs.node); peer != peers_.end()) {
-    KnownNode& known = members[theirs.node] = peer->second.known;
-    known.Note(events_->Remembered(theirs.node));
-  }
+  if (const auto peer = peers_.find(theirs.node); peer != peers_.end())
+    members[theirs.node] = peer->second.known;
+  // After a restart, the log may not show a member yet that the process before has heard.
+  if (const PersistSeq seen = Remembered(theirs.node); seen != PersistSeq{})
+    members[theirs.node].Note(seen);
   Status status = CheckHello(theirs, {.role = Role::kPeer,
                                       .cluster = options_.cluster,
                                       .self = options_.self,

@@ -356,6 +356,19 @@ TEST_F(TcpTransportTest, CastsOutADiskThatOthersRememberWithMore) {
   }
 }
 
+TEST_F(TcpTransportTest, N1_CastsOutADiskThatAnEarlierProcessHasSeenWithMore) {
+  TcpTransportOptions restarted = OptionsOf(1, {1, 2});
+  restarted.witnessed[NodeId(2)] = PersistSeq(11);
+  Host& one = AddHost(restarted);
+  Host& two = AddHost(OptionsOf(2, {1, 2}));
+  Start(one);
+  Start(two);
+  Introduce(one, two);
+  ASSERT_TRUE(Run([&] { return two.cast_out.has_value(); }));
+  EXPECT_EQ(two.cast_out->code(), ErrorCode::kDamaged);
+  EXPECT_FALSE(one.IsUp(two.self));
+}
+
 TEST_F(TcpTransportTest, APortThatIsTakenIsAnError) {
   const auto [one, two] = Pair();
   TcpTransportOptions options = OptionsOf(3, {3});

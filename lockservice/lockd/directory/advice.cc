@@ -37,8 +37,15 @@ paxos::Status WithAdvice(const paxos::Status& why, const Patient& patient) {
   if (why.ok()) return why;
   const std::string message = WithOwnWords(why.message());
   if (!is_gone && why.code() != paxos::ErrorCode::kDamaged) return {why.code(), message};
+  // A peer has refused an empty disk.
+  const bool is_second = message.find("holds writes up to 0,") != std::string::npos;
+  const char* const when =
+      is_second ? "It is empty: check the path, and that its volume is mounted. If the disk that "
+                  "has voted is lost, this"
+      : is_gone ? "If the disk is lost, this"
+                : "This";
   return {why.code(), message + ". `lockd doctor " + ShellWord(patient.directory) +
-                          "` says more. " + (is_gone ? "If the disk is lost, this" : "This") +
+                          "` says more. " + when +
                           " brings the server back as a new member: " + ReplaceCommand(patient)};
 }
 

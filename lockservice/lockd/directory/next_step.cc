@@ -88,7 +88,8 @@ class Adviser {
 
   // With a pending join, the process is a `lockd join` that is moving this disk aside.
   ExitCode InUse() {
-    const bool may_be_new = found_.joined && !found_.joined->is_added;
+    const bool may_be_new =
+        found_.joined && !found_.joined->is_added && !HasEverRun(diagnosis_.flags.directory);
     const bool is_removed =
         IsNotedAsRemoved(diagnosis_.flags.directory) || (IsGone() && !may_be_new);
     if (is_removed && !found_.pending) {
@@ -151,10 +152,11 @@ class Adviser {
     const bool is_taken = std::ranges::any_of(nodes_, [&](const ClusterNode& other) {
       return other.name == found_.name() && other.id != found_.node();
     });
-    const std::string command = self != found_.nodes.end() && !is_taken
-                                    ? JoinCommand(*self)
-                                    : JoinCommand(is_taken ? "NAME" : found_.name(),
-                                                  " --peer HOST:PORT --client HOST:PORT");
+    const std::string command =
+        self != found_.nodes.end() && !is_taken
+            ? JoinCommand(WithNotedAddresses(diagnosis_.flags.directory, *self))
+            : JoinCommand(is_taken ? "NAME" : found_.name(),
+                          " --peer HOST:PORT --client HOST:PORT");
     Command(command + " --abandon " + ShortText(found_.node()) + ContactOptions());
     SayWhatItNeeds();
     return ExitCode::kRemoved;

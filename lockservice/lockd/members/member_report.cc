@@ -2,9 +2,11 @@
 
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
+#include "lockservice/lockd/directory/advice.h"
 #include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/members/listing.h"
 
@@ -18,6 +20,9 @@ using paxos::MemberRole;
 namespace {
 
 constexpr std::chrono::seconds kProgressEvery{1};
+// Many elections long.
+constexpr std::chrono::seconds kHintAfter{5};
+constexpr std::chrono::minutes kHintEvery{10};
 
 // Empty if nothing has changed.
 std::string NewsOf(const MemberInfo* before, const MemberInfo& member) {
@@ -36,7 +41,12 @@ std::string NewsOf(const MemberInfo* before, const MemberInfo& member) {
 
 MemberReport::MemberReport(paxos::net::Runtime& runtime, const paxos::Node& node,
                            const RunPlan& plan)
-    : runtime_(runtime), node_(node), plan_(plan), noted_(plan.self), has_voted_(!plan.has_joined) {
+    : runtime_(runtime),
+      node_(node),
+      plan_(plan),
+      witness_(plan.directory),
+      noted_(WithNotedAddresses(plan.directory, {})),
+      has_voted_(!plan.has_joined) {
   runtime_.AddTurnHandler(*this);
 }
 
@@ -50,7 +60,8 @@ Instant MemberReport::OnTurn(Instant now) {
     if (const MemberInfo* self = members.Find(plan_.self.id)) FollowMove(*self);
     told_ = std::move(members);
   }
-  return has_voted_ ? paxos::kNever : TellProgress(now);
+  witness_.Follow(node_.replica(), now);
+  return std::min(TellIfLeftAlone(now), has_voted_ ? paxos::kNever : TellProgress(now));
 }
 
 void MemberReport::TellChanges(const Configuration& members) {
@@ -64,7 +75,8 @@ void MemberReport::TellChanges(const Configuration& members) {
   }
 }
 
-// The ports are planned before the log is read, so the next start needs a note.
+// The ports are planned before the log is read, so the next start needs a note. It needs one also
+// if this start was given the addresses by --moved.
 void MemberReport::FollowMove(const MemberInfo& self) {
   const ClusterNode moved = NodeOf(self);
   if (!self.has_moved || moved.peer.port == 0 || moved.client.port == 0) return;
@@ -94,6 +106,26 @@ Instant MemberReport::TellProgress(Instant now) {
                                                    : "waiting for the leader to send the log";
   if (std::exchange(progress_, line) != line) spdlog::info("{}", line);
   return next_progress_;
+}
+
+// Only a member can tell a server of its removal, and those that it knows may all be gone. One that
+// is still to be added has a line of its own.
+Instant MemberReport::TellIfLeftAlone(Instant now) {
+  const paxos::Replica& replica = node_.replica();
+  const bool is_listed = replica.configurations().everyone().Lists(plan_.self.id);
+  if (replica.IsLeading() || replica.leader_hint() || !is_listed) {
+    next_hint_.reset();
+    return paxos::kNever;
+  }
+  if (!next_hint_) next_hint_ = now + kHintAfter;
+  if (now < *next_hint_) return *next_hint_;
+  spdlog::warn(
+      "this server finds no leader. If the cluster serves without it, the members may have moved, "
+      "or removed this server while it was away. To find out, ask with the addresses that clients "
+      "use today: lockd doctor {} --endpoints HOST:PORT",
+      ShellWord(plan_.directory));
+  next_hint_ = now + kHintEvery;
+  return *next_hint_;
 }
 
 }  // namespace lockservice

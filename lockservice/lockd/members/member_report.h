@@ -1,11 +1,13 @@
 // What lockd does about its members, beyond what the core does: it logs each change, says how far
-// a server that joins has come, and notes where to listen if the log moves this server.
+// a server that joins has come, and notes where to listen if the log moves this server. A server
+// that finds no leader says how to find out whether it was removed.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
 
+#include "lockservice/lockd/members/witness.h"
 #include "lockservice/lockd/run_plan.h"
 #include "net/runtime.h"
 #include "paxos/node.h"
@@ -25,15 +27,18 @@ class MemberReport final : private paxos::net::TurnHandler {
   void TellChanges(const paxos::Configuration& members);
   void FollowMove(const paxos::MemberInfo& self);
   paxos::Instant TellProgress(paxos::Instant now);
+  paxos::Instant TellIfLeftAlone(paxos::Instant now);
 
   paxos::net::Runtime& runtime_;
   const paxos::Node& node_;
   const RunPlan& plan_;
   std::optional<paxos::Configuration> told_;
-  ClusterNode noted_;  // this server, as its next start finds it
+  Witness witness_;
+  ClusterNode noted_;  // the addresses in the directory's note; none without a note
   bool has_voted_;
   std::string progress_;  // the last such line
   paxos::Instant next_progress_{};
+  std::optional<paxos::Instant> next_hint_;  // while there is no leader
 };
 
 }  // namespace lockservice
