@@ -58,6 +58,7 @@ void Compaction::OnDelivered(Slot slot, std::size_t bytes) {
 
 bool Compaction::IsDue(Instant now) const {
   if (taken_ || IsPausing(now)) return false;
+  if (is_newest_damaged_) return true;  // its readers wait for the next one
   if (is_asked_for_ && since_mark_ > 0 && now >= pulled_until_) return true;
   if (since_mark_ < due_at_) return false;
   return now >= log_needed_until_ || since_mark_ >= Patience();
@@ -78,8 +79,14 @@ void Compaction::OnLost(Instant now) {
   next_try_ = now + kPauseAfterLoss;
 }
 
+void Compaction::OnRewritten() {
+  is_newest_damaged_ = false;
+  taken_.reset();
+}
+
 std::uint64_t Compaction::OnSaved(const SnapshotInfo& snapshot) {
   newest_ = snapshot;
+  is_newest_damaged_ = false;
   since_mark_ -= taken_->since_mark;
   due_at_ = Interval();
   const std::uint64_t before = forgotten_bytes_;
@@ -99,6 +106,7 @@ std::uint64_t Compaction::OnSaved(const SnapshotInfo& snapshot) {
 
 void Compaction::OnInstalled(const SnapshotInfo& snapshot) {
   newest_ = snapshot;
+  is_newest_damaged_ = false;
   forgotten_ = snapshot.mark;
   since_mark_ = 0;
   due_at_ = Interval();

@@ -20,6 +20,8 @@ class Compaction {
 
   // The one that a start would begin with; mark 0: none.
   [[nodiscard]] const SnapshotInfo& newest() const { return newest_; }
+  // It cannot be read. The next one is due at once, even if it has the same mark.
+  [[nodiscard]] bool is_newest_damaged() const { return is_newest_damaged_; }
   // Slots up to here are no longer stored.
   [[nodiscard]] Slot forgotten() const { return forgotten_; }
 
@@ -33,6 +35,8 @@ class Compaction {
   [[nodiscard]] bool IsDue(Instant now) const;
   // A part of the newest snapshot was read.
   void OnPulled(Instant now);
+  // A part of it could not be read.
+  void OnDamaged() { is_newest_damaged_ = true; }
   // A peer fetched entries that only the disk still has.
   void OnFetched(Instant now);
   // Somebody wants a snapshot as soon as there is anything new. One that is being saved counts as
@@ -49,6 +53,10 @@ class Compaction {
   [[nodiscard]] bool IsTaking(Slot mark) const { return taken_ && taken_->mark == mark; }
   // It was not: it is tried again after a while.
   void OnLost(Instant now);
+  // The try itself took that long, so the next one need not wait.
+  void EndPause() { next_try_ = Instant{}; }
+  // It was, and equals the newest snapshot, whose damaged bytes it has replaced. The log stays.
+  void OnRewritten();
   // It was: `snapshot` is the newest from now on. Returns how many bytes of entries can go;
   // forgotten() says up to where.
   std::uint64_t OnSaved(const SnapshotInfo& snapshot);
@@ -63,7 +71,8 @@ class Compaction {
         Named("forgotten_bytes", c.forgotten_bytes_) & Named("since_mark", c.since_mark_) &
         Named("due_at", c.due_at_) & Named("taken", c.taken_) & Named("milestones", c.milestones_) &
         Named("pulled_until", c.pulled_until_) & Named("log_needed_until", c.log_needed_until_) &
-        Named("next_try", c.next_try_) & Named("is_asked_for", c.is_asked_for_);
+        Named("next_try", c.next_try_) & Named("is_asked_for", c.is_asked_for_) &
+        Named("is_newest_damaged", c.is_newest_damaged_);
   }
 
  private:
@@ -111,6 +120,7 @@ class Compaction {
   Instant log_needed_until_{};
   Instant next_try_{};
   bool is_asked_for_ = false;
+  bool is_newest_damaged_ = false;
 };
 
 }  // namespace paxos

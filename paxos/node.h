@@ -37,8 +37,8 @@ class NodeEvents {
   // The state machine was given a snapshot, and goes on behind it: at a start, or when its peers
   // had forgotten the commands that it lacked. Those are never told by OnApplied [F1].
   virtual void OnRestored(const SnapshotInfo& /*snapshot*/) {}
-  // The state could not be saved, or what came from a peer was of no use. The log grows until it
-  // can be cut; the node tries again by itself [F1].
+  // The state could not be saved, what came from a peer was of no use, or the newest snapshot
+  // cannot be read. The log grows until it can be cut; the node tries again by itself [F1].
   virtual void OnSnapshotLost(const Status& /*why*/) {}
   // The outcome of Propose. `reply` is what Apply returned for it, if it was chosen and has one.
   virtual void OnProposal(const Done& outcome, const std::optional<std::string>& reply) = 0;
@@ -140,6 +140,8 @@ class Node final : public StorageEvents {
   void Report(std::span<const Done> outcomes);
   // ---- snapshots (node_snapshots.cc)
   void Serve(const ServeSnapshot& wish);
+  Result<std::string> ReadOrReplace(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                    std::size_t bytes_max);
   bool Restore(const Output& output);  // false: the node has failed at it
   void Save(const Output& output);
   void GoOnBehind(const SnapshotInfo& snapshot);

@@ -17,6 +17,7 @@ void Node::OnSnapshotReceived(const SnapshotInfo& snapshot, std::uint64_t bytes)
 void Node::OnSnapshotLost(Slot mark, const Status& why) {
   if (!TakesInput()) return;
   replica_->OnSnapshotLost(now_, mark);
+  if (why.code() == ErrorCode::kTimeout) replica_->OnSnapshotTimedOut();
   snapshot_failure_ = why;
   is_loss_new_ = true;
 }
@@ -59,17 +60,35 @@ Result<std::string> Node::ReadSnapshot(Instant now, const SnapshotInfo& snapshot
                                        std::uint64_t offset, std::size_t bytes_max) {
   now_ = now;
   if (TakesInput()) replica_->OnSnapshotRead(now);
-  return storage_.ReadSnapshot(snapshot, offset, bytes_max);
+  return ReadOrReplace(snapshot, offset, bytes_max);
+}
+
+// [F1] The state in memory is whole, so a snapshot that is damaged, unreadable or gone is no reason
+// to stop: the cluster may need this node for its majority. Any other snapshot than the newest is
+// rightly gone, and a reader may name an offset that does not exist.
+Result<std::string> Node::ReadOrReplace(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                        std::size_t bytes_max) {
+  Result<std::string> bytes = storage_.ReadSnapshot(snapshot, offset, bytes_max);
+  if (bytes.has_value() || !TakesInput()) return bytes;
+  const Compaction& compaction = replica_->compaction();
+  const bool must_exist =
+      snapshot.mark != Slot{} && snapshot == compaction.newest() && offset <= snapshot.bytes;
+  if (!must_exist) return bytes;
+  const Status why = bytes.error().Annotate("the snapshot of slot " + ShortText(snapshot.mark) +
+                                            " cannot be read, so a new one is written from memory");
+  if (compaction.is_newest_damaged()) return why;
+  replica_->OnSnapshotDamaged();
+  snapshot_failure_ = why;
+  is_loss_new_ = true;
+  return why;
 }
 
 // ---- what the replica wants ------------------------------------------------------------------
 
 void Node::Serve(const ServeSnapshot& wish) {
   const auto& [snapshot, offset] = wish.part;
-  auto bytes = storage_.ReadSnapshot(snapshot, offset, options().snapshot_part_bytes);
-  if (!bytes.has_value() && bytes.error().code() != ErrorCode::kNotFound)
-    return Fail(bytes.error().Annotate("serve a snapshot to a peer"));
-  if (!bytes.has_value()) return;  // another one is being named; asked again
+  auto bytes = ReadOrReplace(snapshot, offset, options().snapshot_part_bytes);
+  if (!bytes.has_value()) return;  // another one takes its place; the peer asks again
   Depart(Outgoing{wish.to, {}, SnapshotPart{snapshot, offset, *std::move(bytes)}});
 }
 

@@ -72,6 +72,10 @@ class Replica {
   void OnSnapshotLost(Instant now, Slot mark);
   // Somebody reads the newest snapshot: the next one waits a little.
   void OnSnapshotRead(Instant now) { compaction_.OnPulled(now); }
+  // The newest snapshot cannot be read: the state is saved again at once.
+  void OnSnapshotDamaged() { compaction_.OnDamaged(); }
+  // After OnSnapshotLost, if the try took so long that the next one needs no pause.
+  void OnSnapshotTimedOut() { compaction_.EndPause(); }
   // Saves the state soon, whether it is time or not.
   void AskForSnapshot() { compaction_.Ask(); }
   // The state machine has replied so much up to there (reply_digest.h). For the commands at which

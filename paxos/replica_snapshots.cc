@@ -27,7 +27,8 @@ void Replica::OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot) {
   if (snapshot == pull_.wanted()) pull_ = SnapshotPull{};
   if (snapshot.mark > learner_.prefix()) return Install(snapshot);
   if (!compaction_.IsTaking(snapshot.mark)) return;  // a peer's, and the log was faster
-  PersistMark();                                     // that covers the snapshot's
+  if (snapshot == compaction_.newest()) return compaction_.OnRewritten();
+  PersistMark();  // that covers the snapshot's
   learner_.OnForgotten(compaction_.OnSaved(snapshot));
   acceptor_.OnForgotten(compaction_.forgotten());
   output_.snapshots.name = SnapshotNaming{snapshot, compaction_.forgotten()};

@@ -77,7 +77,8 @@ class Storage {
   // Whether the functions below do anything.
   [[nodiscard]] virtual bool KeepsSnapshots() const { return false; }
 
-  // Writes `state` as this snapshot, whose size and checksum are open. One at a time.
+  // Writes `state` as this snapshot, whose size and checksum are open. One at a time. It takes
+  // the place of a snapshot with the same mark: that is how a node repairs one that it cannot read.
   virtual void SaveSnapshot(const SnapshotInfo& /*snapshot*/,
                             std::unique_ptr<FrozenState> /*state*/) {}
 

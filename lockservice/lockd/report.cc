@@ -62,6 +62,7 @@ Instant OperatorReport::OnTurn(Instant /*now*/) {
   if (server_.node().failed()) return paxos::kNever;
   TellLeader();
   TellLogShare();
+  TellOfRepair();
   return paxos::kNever;
 }
 
@@ -85,6 +86,15 @@ void OperatorReport::TellLeader() {
 void OperatorReport::TellLogShare() {
   const auto line = log_share_.Notice(server_.node().replica().learner().log_bytes());
   if (line) spdlog::warn("{}", *line);
+}
+
+void OperatorReport::TellOfRepair() {
+  const paxos::Compaction& compaction = server_.node().replica().compaction();
+  const bool is_damaged = compaction.is_newest_damaged();
+  if (!std::exchange(was_snapshot_damaged_, is_damaged) || is_damaged) return;
+  spdlog::warn(
+      "the snapshot of slot {} has replaced the one that could not be read; check the disk",
+      compaction.newest().mark.value());
 }
 
 void OperatorReport::TellSlowTurn(const SlowTurn& turn) {

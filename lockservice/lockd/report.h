@@ -26,6 +26,7 @@ class OperatorReport final : private paxos::net::TurnHandler {
   paxos::Instant OnTurn(paxos::Instant now) override;
   void TellLeader();
   void TellLogShare();
+  void TellOfRepair();
   void TellSlowTurn(const paxos::net::SlowTurn& turn);
   [[nodiscard]] std::string NameOf(paxos::NodeId node) const;
 
@@ -34,6 +35,7 @@ class OperatorReport final : private paxos::net::TurnHandler {
   LogShareWatch log_share_;
   std::optional<paxos::NodeId> told_leader_{};
   bool told_leading_ = false;
+  bool was_snapshot_damaged_ = false;
   paxos::CommandIndex applied_{};         // at the end of this turn
   paxos::CommandIndex applied_before_{};  // at its beginning
   paxos::Instant next_slow_line_{};

@@ -74,7 +74,9 @@ Backups::Answers Backups::TakeAnswers(Instant now) {
   const paxos::SnapshotInfo& newest = replica.compaction().newest();
   const bool is_possible = replica.learner().position().levels.core >= paxos::kSnapshotLevel;
   std::erase_if(waiting_, [&](const Waiting& each) {
-    if (newest.mark != paxos::Slot{} && each.index <= newest.position.last_index) {
+    const bool is_usable =
+        newest.mark != paxos::Slot{} && !replica.compaction().is_newest_damaged();
+    if (is_usable && each.index <= newest.position.last_index) {
       // The read tells the node to keep this snapshot, although others wait for a later one.
       static_cast<void>(calls_.node().ReadSnapshot(now, newest, 0, 0));
       Offer(each.from, newest);

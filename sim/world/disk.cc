@@ -104,6 +104,7 @@ void Disk::SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenStat
     if (queue_.now() < full_until_ || SnapshotFails(100))
       return events_.OnSnapshotLost(saved.mark, {ErrorCode::kIo, "write: No space left on device"});
     snapshots_.Save(saved, *bytes);
+    if (saved.mark == bad_snapshot_) bad_snapshot_ = Slot{};
     events_.OnSnapshotSaved(saved);
   });
 }
@@ -130,6 +131,11 @@ void Disk::NameSnapshot(const SnapshotNaming& naming, PersistSeq seq) {
 Result<std::string> Disk::ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
                                        std::size_t bytes_max) {
   if (is_snapshot_unreadable_) return Status(ErrorCode::kIo, "read: Input/output error");
+  // A node that restores asks for exactly the whole state. What it finds is Damage's business.
+  const bool is_for_peer = offset > 0 || bytes_max != snapshot.bytes;
+  if (is_for_peer && SnapshotFails(12)) bad_snapshot_ = snapshot.mark;
+  if (is_for_peer && snapshot.mark == bad_snapshot_)
+    return Status(ErrorCode::kDamaged, "a block of the snapshot has a wrong checksum");
   return snapshots_.Read(snapshot, offset, bytes_max);
 }
 
@@ -224,6 +230,7 @@ void Disk::Crash() {
   Store(random_.Between(0, waiting_.size()));
   waiting_.clear();
   snapshots_.LoseSome(files_);
+  bad_snapshot_ = Slot{};
   work_.clear();
   ++worked_;
   is_syncing_ = has_failed_ = false;

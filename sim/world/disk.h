@@ -38,7 +38,8 @@ struct DiskOptions {
   // One report in eight takes up to this long; those of later syncs overtake it.
   Duration late_report_max{};
   // Now and then a snapshot cannot be saved, a part of one is damaged, or a read in the background
-  // fails. The log is not affected.
+  // fails. Or a peer finds a bad block in one, which stays until the snapshot is written again or
+  // the process ends. The log is not affected.
   bool snapshots_fail = false;
 };
 
@@ -145,6 +146,7 @@ class Disk final : public Storage {
   SnapshotsInMemory snapshots_;
   SnapshotsInMemory copied_snapshots_;
   std::set<Slot> damaged_;
+  Slot bad_snapshot_{};  // its mark
   bool is_snapshot_unreadable_ = false;
   bool is_head_damaged_ = false;
   bool is_lost_ = false;

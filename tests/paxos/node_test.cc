@@ -711,6 +711,111 @@ TEST_F(NodeTest, ASnapshotThatTheLogOvertookWhileItWasLoadedIsDropped) {
   EXPECT_EQ(node.status().applied, S(2));
 }
 
+// Has started from a snapshot of slot 5, which peers then find damaged.
+class DamagedSnapshotTest : public testing::Test {
+ protected:
+  struct Disk final : World {
+    Result<std::string> ReadSnapshot(const SnapshotInfo&, std::uint64_t, std::size_t) override {
+      if (!damage.ok()) return damage;
+      return std::string("state");
+    }
+    void SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenState>) override {
+      saving.push_back(Describe(snapshot, "state"));
+    }
+    void NameSnapshot(const SnapshotNaming& naming, PersistSeq) override {
+      named.push_back(naming.snapshot);
+    }
+    void OnSnapshotLost(const Status& why) override { losses.push_back(why.message()); }
+
+    Status damage;
+    std::vector<SnapshotInfo> saving;
+    std::vector<SnapshotInfo> named;
+    Calls losses;
+  };
+
+  void SetUp() override {
+    ReplicaOptions options = NodeOf(n1);
+    options.levels = stored_.position.levels = {kSnapshotLevel, 1};
+    disk_.recovered->snapshot = stored_;
+    disk_.recovered->chosen_prefix = disk_.recovered->forgotten = stored_.mark;
+    node_ = std::make_unique<Node>(options, disk_, disk_, disk_, disk_);
+    ASSERT_TRUE(node_->Start(now_).ok());
+    for (const NodeId peer : {n2, n3}) node_->OnPeerLevels(peer, options.levels);
+    disk_.damage = {ErrorCode::kDamaged, "block 0"};
+  }
+
+  void Receive(Message message) {
+    node_->Receive(now_, Envelope{n2, n1, {}, std::move(message)});
+    node_->Drain(now_);
+  }
+  void FinishSaving() {
+    disk_.damage = Status::Ok();
+    node_->OnSnapshotSaved(disk_.saving.back());
+    node_->Drain(now_);
+  }
+
+  SnapshotInfo stored_ = Describe(SnapshotInfo{S(5)}, "state");
+  Disk disk_;
+  std::unique_ptr<Node> node_;
+  Instant now_ = At(1h);
+};
+
+TEST_F(DamagedSnapshotTest, F1_AnIdleNodeWritesItAgainAndServesIt) {
+  Receive(FetchSnapshot{stored_, 0});
+  Receive(FetchSnapshot{stored_, 0});
+  ASSERT_EQ(disk_.saving, std::vector{stored_});
+  EXPECT_EQ(disk_.losses, Calls{"the snapshot of slot 5 cannot be read, so a new one is written "
+                                "from memory: block 0"});
+  FinishSaving();
+  Receive(FetchSnapshot{stored_, 0});
+  EXPECT_TRUE(std::holds_alternative<SnapshotPart>(disk_.sent.back().message));
+  EXPECT_EQ(disk_.saving.size(), 1U);
+  EXPECT_TRUE(disk_.named.empty());
+}
+
+TEST_F(DamagedSnapshotTest, F1_ANodeThatHasGoneOnOffersALaterOne) {
+  Receive(ChosenRange{{{S(6), v}}});
+  Receive(FetchSnapshot{stored_, 0});
+  ASSERT_EQ(disk_.saving.size(), 1U);
+  FinishSaving();
+  EXPECT_EQ(disk_.named, disk_.saving);
+  Receive(FetchSnapshot{stored_, 0});
+  EXPECT_EQ(std::get<SnapshotOffer>(disk_.sent.back().message).snapshot.mark, S(6));
+}
+
+TEST_F(DamagedSnapshotTest, ABackupFindsAFileThatIsGoneOrUnreadable) {
+  for (const ErrorCode code : {ErrorCode::kNotFound, ErrorCode::kIo}) {
+    disk_.damage = {code, "open"};
+    disk_.saving.clear();
+    EXPECT_FALSE(node_->ReadSnapshot(now_, stored_, 0, 1).has_value());
+    node_->Drain(now_);
+    ASSERT_EQ(disk_.saving.size(), 1U);
+    FinishSaving();
+  }
+}
+
+TEST_F(DamagedSnapshotTest, AskingForWhatNeverWasIsNoDamage) {
+  disk_.damage = {ErrorCode::kNotFound, "no such part"};
+  Receive(FetchSnapshot{stored_, stored_.bytes + 1});
+  EXPECT_FALSE(node_->ReadSnapshot(now_, SnapshotInfo{S(4)}, 0, 1).has_value());
+  node_->Drain(now_);
+  EXPECT_TRUE(disk_.saving.empty() && disk_.losses.empty());
+}
+
+TEST_F(DamagedSnapshotTest, ATryThatTimedOutIsRepeatedAtOnceAndAnyOtherAfterAPause) {
+  Receive(FetchSnapshot{stored_, 0});
+  node_->OnSnapshotLost(S(5), {ErrorCode::kTimeout, "it hangs"});
+  node_->Drain(now_);
+  EXPECT_EQ(disk_.saving.size(), 2U);
+  node_->OnSnapshotLost(S(5), {ErrorCode::kIo, "no room"});
+  node_->Drain(now_);
+  EXPECT_EQ(disk_.saving.size(), 2U);
+  now_ += 1min;
+  node_->OnTime(now_);
+  node_->Drain(now_);
+  EXPECT_EQ(disk_.saving.size(), 3U);
+}
+
 // ---- read leases
 
 class NodeReadLeaseTest : public NodeTest {
