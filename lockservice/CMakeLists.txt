@@ -20,6 +20,7 @@ if(QUORATE_PROGRAMS)
   find_library(QUORATE_MIMALLOC mimalloc)
   if(QUORATE_MIMALLOC AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
     target_link_libraries(lockd PRIVATE ${QUORATE_MIMALLOC})
+    target_compile_definitions(lockd PRIVATE QUORATE_FORKED_HEAP)  # see lockd/forked_heap.h
   endif()
 
   # The programs write these themselves, so a build for another machine has neither.

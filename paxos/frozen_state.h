@@ -12,11 +12,13 @@ namespace paxos {
 
 class FrozenState {
  public:
-  // Takes the next piece; a failure ends the writing.
+  // Takes the next piece; a failure ends the writing. A state that has to wait for its bytes passes
+  // an empty piece now and then, so that a storage that is closing can end the wait.
   using Sink = std::function<Status(std::string_view piece)>;
 
   virtual ~FrozenState() = default;
   // The bytes that StateMachine::Snapshot() would have given, in order. Once, on any thread.
+  // After a failure the node pauses before it tries again, except after kTimeout.
   virtual Status WriteTo(const Sink& sink) = 0;
 };
 

@@ -77,6 +77,14 @@ quorate_link_first(sim_test quorate_paxos quorate_sim quorate_lock_sim)
 add_dependencies(sim_test paxsim bank)
 target_sources(lockservice_test PRIVATE storage/power_loss.cc)
 
+# The process that writes lockd's snapshots, with lockd's heap where no sanitizer brings its own.
+set(forked ${PROJECT_SOURCE_DIR}/lockservice/lockd/forked)
+quorate_test(forked_state_test LABEL unit
+  SOURCES lockd/forked_state_test.cc ${forked}_state.cc ${forked}_heap.cc LINK quorate::paxos)
+if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+  target_compile_definitions(forked_state_test PRIVATE QUORATE_FORKED_HEAP)
+endif()
+
 # A foreign store under the contract suite, without the library storage.
 file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/storage/examples/file_store/*.cc)
 quorate_test(file_store_test LABEL unit SOURCES ${sources} LINK quorate::paxos)

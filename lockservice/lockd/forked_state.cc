@@ -1,7 +1,9 @@
 #include "lockservice/lockd/forked_state.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -11,8 +13,11 @@
 #include <csignal>
 #include <cstdint>
 #include <cstring>
+#include <fstream>
 #include <string>
 #include <string_view>
+
+#include "lockservice/lockd/forked_heap.h"
 
 namespace lockservice {
 
@@ -25,6 +30,17 @@ constexpr std::size_t kPieceBytes = 1024 * 1024;
 
 // The others need the processor more.
 constexpr int kNiceness = 10;
+
+// How often a reader that waits asks whether the state is still wanted.
+constexpr std::chrono::milliseconds kAskSinkEvery{100};
+
+// The copy is silent until it has the whole state, and on a busy machine it gets a tenth of a core.
+std::chrono::milliseconds UsualSilenceMax() {
+  constexpr long kKiBPerSecond = 4096;
+  rusage usage{};
+  getrusage(RUSAGE_SELF, &usage);
+  return std::chrono::seconds{30 + usage.ru_maxrss / kKiBPerSecond};
+}
 
 // ---- the copy -----------------------------------------------------------------------------------
 
@@ -58,13 +74,15 @@ void CloseAllBut(int kept) {
 
 // It has one thread, no file but the pipe, and ends with the process that it is a copy of. No
 // exception may leave: the destructors of the server would run in the copy.
-[[noreturn]] void WriteDown(const paxos::StateMachine& machine, int pipe, pid_t parent) noexcept {
+[[noreturn]] void WriteDown(const paxos::StateMachine& machine, const ForkOptions& options,
+                            int pipe, pid_t parent) noexcept {
+  UseForkedHeap();
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != parent) _exit(1);
   for (const int signal : {SIGTERM, SIGINT, SIGHUP}) std::signal(signal, SIG_IGN);
   CloseAllBut(pipe);
   static_cast<void>(nice(kNiceness));
-  BeFirstToGo();
+  if (options.is_first_to_go) BeFirstToGo();
   const std::string state = machine.Snapshot();
   const std::uint64_t size = state.size();
   std::array<char, sizeof(size)> header{};
@@ -77,7 +95,8 @@ void CloseAllBut(int kept) {
 
 class ForkedState final : public paxos::FrozenState {
  public:
-  ForkedState(pid_t writer, int pipe) : writer_(writer), pipe_(pipe) {}
+  ForkedState(pid_t writer, int pipe, std::chrono::milliseconds silence_max)
+      : writer_(writer), pipe_(pipe), silence_max_(silence_max) {}
   ForkedState(const ForkedState&) = delete;
   ForkedState& operator=(const ForkedState&) = delete;
 
@@ -91,12 +110,12 @@ class ForkedState final : public paxos::FrozenState {
   Status WriteTo(const Sink& sink) override {
     std::uint64_t left = 0;
     std::array<char, sizeof(left)> header{};
-    if (Read(header.data(), header.size()) != header.size()) return CutOff();
+    if (Status got = Read(header.data(), header.size(), sink); !got.ok()) return got;
     std::memcpy(&left, header.data(), sizeof(left));
     std::string piece;
     while (left > 0) {
       piece.resize(std::min<std::uint64_t>(left, kPieceBytes));
-      if (Read(piece.data(), piece.size()) != piece.size()) return CutOff();
+      if (Status got = Read(piece.data(), piece.size(), sink); !got.ok()) return got;
       if (Status taken = sink(piece); !taken.ok()) return taken;
       left -= piece.size();
     }
@@ -109,19 +128,32 @@ class ForkedState final : public paxos::FrozenState {
             "the process that writes the state down has ended too soon (out of memory?)"};
   }
 
-  [[nodiscard]] std::size_t Read(char* bytes, std::size_t count) const {
-    std::size_t done = 0;
-    while (done < count) {
+  // It counts its waits and reads no clock: a pause of the whole server is not the copy's fault.
+  Status AwaitBytes(const Sink& sink) const {
+    for (std::chrono::milliseconds waited{}; waited < silence_max_; waited += kAskSinkEvery) {
+      pollfd readable{pipe_, POLLIN, 0};
+      if (poll(&readable, 1, static_cast<int>(kAskSinkEvery.count())) > 0) return Status::Ok();
+      if (Status wanted = sink({}); !wanted.ok()) return wanted;
+    }
+    return {ErrorCode::kTimeout, "the process that writes the state down was silent for " +
+                                     std::to_string(silence_max_ / std::chrono::seconds{1}) +
+                                     " s, and is given up"};
+  }
+
+  Status Read(char* bytes, std::size_t count, const Sink& sink) const {
+    for (std::size_t done = 0; done < count;) {
+      if (Status ready = AwaitBytes(sink); !ready.ok()) return ready;
       const ssize_t more = read(pipe_, bytes + done, count - done);
       if (more < 0 && errno == EINTR) continue;
-      if (more <= 0) break;
+      if (more <= 0) return CutOff();
       done += static_cast<std::size_t>(more);
     }
-    return done;
+    return Status::Ok();
   }
 
   const pid_t writer_;
   const int pipe_;
+  const std::chrono::milliseconds silence_max_;
 };
 
 class NoState final : public paxos::FrozenState {
@@ -137,15 +169,31 @@ class NoState final : public paxos::FrozenState {
 
 }  // namespace
 
-std::unique_ptr<paxos::FrozenState> ForkState(const paxos::StateMachine& machine) {
+bool IsKilledAsAGroup(const std::string& root) {
+  constexpr std::string_view kUnified = "0::";
+  std::ifstream groups(root + "/proc/self/cgroup");
+  std::string group;
+  while (std::getline(groups, group) && !group.starts_with(kUnified)) {
+  }
+  if (!groups) return false;
+  for (group.erase(0, kUnified.size());; group.resize(group.rfind('/'))) {
+    if (std::ifstream(root + "/sys/fs/cgroup" + group + "/memory.oom.group").get() == '1')
+      return true;
+    if (group.find('/') == std::string::npos) return false;
+  }
+}
+
+std::unique_ptr<paxos::FrozenState> ForkState(const paxos::StateMachine& machine,
+                                              const ForkOptions& options) {
   std::array<int, 2> ends{};
   if (pipe2(ends.data(), O_CLOEXEC) != 0) return std::make_unique<NoState>(errno);
   const pid_t parent = getpid();
   const pid_t writer = fork();
   const int error = errno;
-  if (writer == 0) WriteDown(machine, ends[1], parent);
+  if (writer == 0) WriteDown(machine, options, ends[1], parent);
   close(ends[1]);
-  if (writer > 0) return std::make_unique<ForkedState>(writer, ends[0]);
+  const auto silence_max = options.silence_max.value_or(UsualSilenceMax());
+  if (writer > 0) return std::make_unique<ForkedState>(writer, ends[0], silence_max);
   close(ends[0]);
   return std::make_unique<NoState>(error);
 }

@@ -18,6 +18,7 @@
 #include "lockservice/lockd/protection.h"
 #include "lockservice/lockd/report.h"
 #include "lockservice/lockd/run_plan.h"
+#include "lockservice/lockd/service_manager.h"
 #include "lockservice/program.h"
 #include "lockservice/server/log_share.h"
 #include "lockservice/server/server_io.h"
@@ -111,7 +112,9 @@ class Lockd final : private paxos::NodeEvents {
         member_report_(runtime, server_.node(), plan),
         departure_(runtime, server_.node()) {
     disk.Start(server_.node());
-    server_.FreezeBy(ForkState);
+    const ForkOptions forking{.is_first_to_go = !IsKilledAsAGroup()};
+    server_.FreezeBy(
+        [forking](const paxos::StateMachine& machine) { return ForkState(machine, forking); });
     report_.Follow(loop_);
     loop_.WhenCastOut([this](const Status& why) { OnCastOut(why); });
     loop_.WhenRemoved([this] { Leave(); });
@@ -263,9 +266,10 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   std::optional<Lockd> lockd(std::in_place, runtime, plan, protection, flags, **disk);
   if (Status recovered = lockd->Recover(); !recovered.ok())
     return CannotStart(ExitCodeOf(recovered), recovered);
-  // Not before: nobody would look while the log is replayed, and until then a signal may just end
-  // it.
+  // Not before: nobody would look while the log is replayed, and until then SIGTERM may just end
+  // the process.
   runtime.OnSignals(signals, [&](int signal) { OnSignal(*lockd, protection, signal); });
+  if (HasEarlyReload()) OnSignal(*lockd, protection, SIGHUP);
   if (Status opened = lockd->OpenPorts(); !opened.ok())
     return CannotStart(ExitCode::kSystem, opened);
   spdlog::info("node {} of cluster {}: peers on {}, clients on {}, {} commands applied",
@@ -278,6 +282,7 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   ready.Write(lockd->ReadyLine());
   if (!ready.Flush(kReadyLineMax))
     spdlog::warn("nobody reads the ready line on file descriptor {}", flags.ready_fd);
+  if (Status told = NotifyReady(); !told.ok()) spdlog::warn("{}", told.message());
   ExitCode exit_code = ExitCode::kOk;
   runtime.RunThen([&] {  // the ports close even if the disk hangs
     spdlog::info("stopped");
@@ -313,11 +318,12 @@ ExitCode Run(const ServeFlags& flags) {
   if (!plan.has_value()) return Complain(plan.error());
   std::signal(SIGPIPE, SIG_IGN);
   std::signal(SIGXFSZ, SIG_IGN);  // a file beyond `ulimit -f` is a write that fails: exit code 74
-  std::signal(SIGHUP, SIG_IGN);   // until RunNode catches it
   StartLog(plan->self.name, flags.log_level);
   if (Status shared = ShareFiles(flags, RaiseFileLimit(), *plan); !shared.ok())
     return CannotStart(ExitCode::kConfig, shared);
-  return RunNode(flags, *plan);
+  const ExitCode code = RunNode(flags, *plan);
+  std::signal(SIGHUP, SIG_IGN);  // the runtime has restored the default, which would hide the code
+  return code;
 }
 
 }  // namespace lockservice

@@ -70,6 +70,7 @@ Result<SnapshotInfo> SnapshotStore::Write(const SnapshotInfo& snapshot, FrozenSt
   if (!writer) return writer.error();
   (*writer)->LeaveRoomFor(snapshot);
   const Status written = state.WriteTo([&](std::string_view piece) {
+    if (piece.empty()) return MayGrow();
     while (!piece.empty()) {
       if (Status may = MayGrow(); !may.ok()) return may;
       if (Status s = (*writer)->Append(piece.substr(0, kPieceBytes)); !s.ok()) return s;
