@@ -85,7 +85,7 @@ if(QUORATE_PROGRAMS)
   install(FILES deploy/systemd/lockd.service deploy/systemd/lockd-user.service
     DESTINATION lib/systemd/system COMPONENT lockd)
   install(DIRECTORY deploy DESTINATION ${doc_folder}/quorate-lockd COMPONENT lockd
-    PATTERN first-start PERMISSIONS
+    REGEX "/(first-start|roll-out)$" PERMISSIONS
       OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 endif()
 

@@ -1,5 +1,5 @@
 # Three lock servers. Put the name of your image (../container/Containerfile) in the two places below, and let
-# ./first-start make the cluster. Later changes take only `kubectl apply`.
+# ./first-start make the cluster. Later changes take `kubectl apply`, and then ./roll-out.
 #
 # The names by which the servers find each other. They must resolve before a server is ready, since none
 # becomes ready without the others.
@@ -49,7 +49,9 @@ spec:
   serviceName: lockd-peers
   # By default, the second pod would wait until the first is ready, which needs the second.
   podManagementPolicy: Parallel
-  minReadySeconds: 10
+  # With Parallel, a rolling update deletes a pod although another one is down, and heeds no disruption budget.
+  # ./roll-out replaces the pods instead.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}  # null removes what an earlier `apply` has left
   selector:
     matchLabels: {app.kubernetes.io/name: lockd}
   template:
@@ -115,10 +117,10 @@ spec:
             - --tls=/etc/lockd/tls/$(POD_NAME)
             - --access=/etc/lockd/config/access.json
             - --audit=/dev/stdout
-            - --listen-peer=0.0.0.0:7101
-            - --listen-client=0.0.0.0:7201
-            - --redis=0.0.0.0:6379
-            - --http=0.0.0.0:7280
+            - --listen-peer=[::]:7101
+            - --listen-client=[::]:7201
+            - --redis=[::]:6379
+            - --http=[::]:7280
             # Kubernetes would start a process that ends again and again.
             - --stay-if-removed
           env:
@@ -137,9 +139,19 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 300
-          # A port that is full of clients turns the probe away too, and a restart would only move them on.
+          # Any answer will do, and so will a connection that the server closes. httpGet would restart a server
+          # whose port is full of clients. tcpSocket would pass a frozen one, since the kernel accepts for it.
           livenessProbe:
-            tcpSocket: {port: client}
+            exec:
+              command:
+                - bash
+                - -c
+                - |
+                  trap '' PIPE
+                  exec 3<>/dev/tcp/127.0.0.1/7280 || exit 1
+                  printf 'GET /livez HTTP/1.0\r\n\r\n' >&3
+                  read -r -t 4 <&3
+                  [ $? -le 128 ]
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

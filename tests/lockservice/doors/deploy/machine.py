@@ -46,8 +46,11 @@ class Machine:
 
     def mapped(self, words: Sequence[str]) -> list[str]:
         def here(found: re.Match[str]) -> str:
+            if found[2]:
+                return f"127.0.0.1/{self.ports[int(found[2])]}"
             return self.address(int(found[1])) if found[1] else str(self.path(found[0]))
-        return [re.sub(r"0\.0\.0\.0:(\d+)|/(?:etc|var/lib|var/log)/lockd\b", here, word) for word in words]
+        places = r"\[::\]:(\d+)|127\.0\.0\.1/(\d+)|/(?:etc|var/lib|var/log)/lockd\b"
+        return [re.sub(places, here, word) for word in words]
 
     def start(self, words: Sequence[str], **options: Any) -> None:
         with self.log.open("a") as log:
