@@ -66,8 +66,9 @@ struct ConnectionOptions {
   // whose buffer stays full as silent: for slow ones, not less than `write_stall_max`.
   Duration unacknowledged_max = std::chrono::seconds{5};
 
-  // An other side that says nothing for so long is asked by the kernel whether it is still there,
-  // and has `unacknowledged_max` to answer. Shorter for whoever waits to be told something.
+  // An other side that says nothing for so long is asked by the kernel whether it is still there.
+  // Shorter for whoever waits to be told something. If `unacknowledged_max` is 3 s or more, it is
+  // asked after half of that at the latest, and each second until all of it has passed in silence.
   Duration probe_after = std::chrono::seconds{15};
 };
 

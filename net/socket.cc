@@ -18,7 +18,8 @@
 namespace paxos::net {
 namespace {
 
-constexpr int kProbeEverySecondsMax = 5;
+// The kernel probes in whole seconds. A shorter bound has no room for a second probe.
+constexpr int kTwoProbesSecondsMin = 3;
 
 void Set(int fd, int level, int name, int value) {
   // Best effort: a kernel that refuses one leaves a slower connection, not a wrong one.
@@ -120,14 +121,21 @@ void TuneSocket(int fd, Duration unacknowledged_max) {
   Set(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, static_cast<int>(milliseconds.count()));
 }
 
-// TCP_USER_TIMEOUT ends the connection at the next probe: Linux does not count them then.
+// With TCP_USER_TIMEOUT, Linux does not count probes. It gives up when the next probe is due, one
+// is unanswered, and the whole silence has reached the bound. So probes that began only after the
+// bound would end the connection for one lost packet.
 void ProbeSilence(int fd, Duration after) {
   if (FamilyOf(fd) == AF_UNIX) return;
   const auto whole = std::chrono::ceil<std::chrono::seconds>(after).count();
   const int seconds = static_cast<int>(std::max<std::int64_t>(whole, 1));
+  int bound_ms = 0;
+  socklen_t size = sizeof bound_ms;
+  static_cast<void>(::getsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &bound_ms, &size));
+  const int bound = bound_ms / 1000;
+  const bool repeats = bound >= kTwoProbesSecondsMin;
   Set(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
-  Set(fd, IPPROTO_TCP, TCP_KEEPIDLE, seconds);
-  Set(fd, IPPROTO_TCP, TCP_KEEPINTVL, std::min(seconds, kProbeEverySecondsMax));
+  Set(fd, IPPROTO_TCP, TCP_KEEPIDLE, repeats ? std::min(seconds, bound / 2) : seconds);
+  Set(fd, IPPROTO_TCP, TCP_KEEPINTVL, repeats ? 1 : std::min(seconds, kTwoProbesSecondsMin));
 }
 
 std::size_t UntakenBytes(int fd) {

@@ -45,7 +45,8 @@ bool IsSelfConnected(int fd);
 void TuneSocket(int fd, Duration unacknowledged_max);
 
 // Asks an other side that has been silent for so long (in whole seconds) whether it still exists.
-// The connection ends if it does not answer within the bound on unacknowledged data.
+// It is asked once a second, from half of TuneSocket's bound on at the latest, and the connection
+// ends when the silence reaches that bound. With a bound below 3 s it is asked only once.
 void ProbeSilence(int fd, Duration after);
 
 // Bytes written to the socket that the other side has not taken yet.

@@ -38,7 +38,7 @@ struct StreamOptions {
   std::size_t write_bytes_max = std::size_t{8} << 20;
   // As in ConnectionOptions.
   Duration write_stall_max = std::chrono::seconds{10};
-  Duration unacknowledged_max = std::chrono::seconds{10};
+  Duration unacknowledged_max = std::chrono::seconds{20};
   Duration probe_after = std::chrono::seconds{15};
   // From the first byte of a TLS handshake to its end. Where plain streams are not admitted, it
   // counts from the stream's beginning.

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "net/listener.h"
+#include "net/stream.h"
 #include "tests/net/loopback.h"
 
 namespace paxos::net::socket_test {
@@ -66,6 +67,27 @@ TEST(SocketTest, ASilentMachineIsAskedAndGivenUp) {
   EXPECT_EQ(::getsockopt(mine, SOL_SOCKET, SO_KEEPALIVE, &asks, &size), 0);
   EXPECT_EQ(asks, 1);
   ::close(theirs);
+}
+
+// How many probes the kernel sends before the silence reaches the bound.
+int ProbesOf(int fd) {
+  const int left = TcpOption(fd, TCP_USER_TIMEOUT) / 1000 - TcpOption(fd, TCP_KEEPIDLE);
+  return left / TcpOption(fd, TCP_KEEPINTVL);
+}
+
+TEST(SocketTest, AQuietConnectionOutlivesLostProbes) {
+  const auto [mine, theirs] = ConnectedTcpSockets();
+  const auto probes = [fd = mine](Duration unacknowledged_max, Duration probe_after) {
+    TuneSocket(fd, unacknowledged_max);
+    ProbeSilence(fd, probe_after);
+    return ProbesOf(fd);
+  };
+  EXPECT_EQ(probes(StreamOptions{}.unacknowledged_max, StreamOptions{}.probe_after), 10);
+  EXPECT_EQ(probes(ConnectionOptions{}.unacknowledged_max, ConnectionOptions{}.probe_after), 3);
+  EXPECT_EQ(probes(std::chrono::seconds{3}, std::chrono::seconds{15}), 2);
+  EXPECT_EQ(probes(std::chrono::seconds{20}, std::chrono::seconds{1}), 19);
+  ::close(theirs);
+  ::close(mine);
 }
 
 TEST(SocketTest, TellsWhatTheOtherSideHasNotTaken) {
