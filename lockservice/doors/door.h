@@ -29,6 +29,9 @@ class OpenDoor {
  public:
   virtual ~OpenDoor() = default;
   [[nodiscard]] virtual const paxos::net::Address& address() const = 0;
+  // For the moment when the server is cut off: ends the connections that the door has, so that
+  // their clients go to another server. Later ones it ends by itself (Gateway::is_cut_off).
+  virtual void SendClientsAway() = 0;
 };
 
 struct RedisOptions {

@@ -88,6 +88,12 @@ class Gateway {
   // From this server's own state, at once and also without a quorum. It may be behind (S23).
   virtual paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) = 0;
 
+  // kUnavailable while calls and reads are refused at once. In an election they wait, so it is ok.
+  [[nodiscard]] virtual paxos::Status CheckReady() const { return paxos::Status::Ok(); }
+  // As server/quorum_watch.h decides. Then the gateway is not ready, what was pending has failed,
+  // and a door closes each connection after its answer.
+  [[nodiscard]] virtual bool is_cut_off() const { return false; }
+
  protected:
   friend class Pending;
   // Does nothing if the request has ended.

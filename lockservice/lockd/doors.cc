@@ -39,7 +39,12 @@ Doors::Doors(paxos::net::Runtime& runtime, const RunPlan& plan, const Server& se
     : protection_(protection),
       gateway_(runtime, server, protection.access(), ClientOf(plan), protection.identity()),
       overview_(runtime, server, gateway_, OverviewOf(plan, protection)),
-      context_{runtime, gateway_, overview_, [this](const std::string& line) { Warn(line); }} {}
+      context_{runtime, gateway_, overview_, [this](const std::string& line) { Warn(line); }} {
+  gateway_.WhenCutOff([this] {
+    if (redis_) redis_->SendClientsAway();
+    if (http_) http_->SendClientsAway();
+  });
+}
 
 paxos::Status Doors::Open(DoorPlan plan) {
   if (plan.redis) {

@@ -28,6 +28,7 @@
 #include "lockservice/protocol.h"
 #include "lockservice/server/backups.h"
 #include "lockservice/server/clearance.h"
+#include "lockservice/server/quorum_watch.h"
 #include "lockservice/server/requests.h"
 #include "lockservice/server/watchers.h"
 #include "paxos/session/server.h"
@@ -130,6 +131,8 @@ class Server final : private paxos::SessionServerEvents {
   [[nodiscard]] std::optional<paxos::Duration> AgeAt(paxos::Instant now) const {
     return calls_.AgeAt(now);
   }
+  // Whether its clients should go elsewhere. ServerLoop keeps it up to date.
+  [[nodiscard]] const detail::QuorumWatch& quorum_watch() const { return quorum_watch_; }
   // Requests that are owed an answer.
   [[nodiscard]] std::size_t pending() const { return calls_.pending(); }
   // For StatusResult: the shell's count of client connections.
@@ -138,6 +141,8 @@ class Server final : private paxos::SessionServerEvents {
   void set_cluster(paxos::ClusterId cluster) { cluster_ = cluster; }
 
  private:
+  friend class ServerLoop;
+
   // ---- permissions
   void OnSessionKnown(const Asker& asker, RequestBody body, Clearance clearance);
   void OnCleared(const Asker& asker, RequestBody body, std::optional<Refused> call_refusal);
@@ -176,6 +181,7 @@ class Server final : private paxos::SessionServerEvents {
   paxos::SessionServer calls_;
   Backups backups_{calls_};
   Watchers watchers_{options_.requests};
+  detail::QuorumWatch quorum_watch_{options_.age_check_interval};
   paxos::Instant now_{};
   std::size_t connections_ = 0;
   paxos::ClusterId cluster_{};

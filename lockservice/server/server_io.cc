@@ -59,7 +59,16 @@ class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
                       [&](std::string* out) { response.AppendTo(out, level_); });
   }
 
-  void Send(const BackupPart& part) { connection_->Send(FrameType::kBackupPart, 0, part); }
+  void Send(const BackupPart& part) {
+    makes_backup_ = true;
+    connection_->Send(FrameType::kBackupPart, 0, part);
+  }
+
+  // The rest of a backup needs no majority, and no other server has it.
+  void SendAway() {
+    if (makes_backup_) return;
+    connection_->CloseAfterFlush({ErrorCode::kUnavailable, "this server is cut off"});
+  }
 
   Status OnFrame(Connection& /*connection*/, const Frame& frame) override {
     if (frame.type == FrameType::kBackupRequest) return loop_.OnBackup(*this, frame.payload);
@@ -79,6 +88,7 @@ class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
   std::optional<NativeCaller> caller_;
   std::uint32_t level_ = 0;  // that the client understands
   bool follows_members_ = false;
+  bool makes_backup_ = false;
 };
 
 ServerLoop::ServerLoop(paxos::net::Runtime& runtime, paxos::net::TcpTransport& transport,
@@ -111,7 +121,8 @@ Status ServerLoop::OpenPorts() {
   listen.admits_plain_from_afar = options_.admits_plain_from_afar;
   listen.connection.write_bytes_max = options_.answer_bytes_max;
   // The kernel counts a reader's full buffer as silence: a slow one has as long as one that hangs.
-  listen.connection.unacknowledged_max = listen.connection.write_stall_max;
+  // A quiet one has as long again, since the probes begin after half of the time.
+  listen.connection.unacknowledged_max = 2 * listen.connection.write_stall_max;
   Hello ours{paxos::net::Role::kPeer, paxos::net::kProtocolVersion, options_.cluster,
              server_.node().replica().options().self};
   ours.levels.machine = kClientLevel;
@@ -140,7 +151,26 @@ paxos::Instant ServerLoop::OnTurn(paxos::Instant now) {
   FollowMembers(now);
   SendResponses(now);
   asked_at_.reset();
-  return server_.next_wakeup();
+  return std::min(WatchQuorum(now), server_.next_wakeup());
+}
+
+// Clients that connect afterwards are served: they may want the status or a stale read, and for
+// anything else they are told to ask elsewhere.
+paxos::Instant ServerLoop::WatchQuorum(paxos::Instant now) {
+  const paxos::Replica& replica = server_.node().replica();
+  std::optional<detail::QuorumWatch::Leader> leader;
+  const std::optional<paxos::NodeId> node =
+      replica.IsLeading() ? replica.options().self : replica.leader_hint();
+  if (node) leader = detail::QuorumWatch::Leader{*node, replica.acceptor().promised()};
+  detail::QuorumWatch& watch = server_.quorum_watch_;
+  const bool was_cut_off = watch.is_cut_off();
+  const std::optional<paxos::Duration> age = server_.AgeAt(now);
+  const paxos::Instant next = watch.Observe(now, age, leader);
+  if (was_cut_off || !watch.is_cut_off()) return next;
+  for (const auto& [id, port] : ports_) port->SendAway();
+  if (age && when_cutting_off_)
+    when_cutting_off_("connections are closed, since this server is cut off from the majority");
+  return next;
 }
 
 // [M1] The certificate of a server counts for as long as that is a member. Clients are told

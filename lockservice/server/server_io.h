@@ -88,6 +88,7 @@ class ServerLoop final : public paxos::net::NodeLoop, private paxos::net::Listen
   paxos::Status OnBackup(ClientPort& from, std::string_view payload);
   void OnClosed(ConnectionId connection, const std::string& remote, const paxos::Status& why);
   void FollowMembers(paxos::Instant now);
+  paxos::Instant WatchQuorum(paxos::Instant now);
   void SendResponses(paxos::Instant now);
   void Send(std::span<OutgoingResponse> responses);
   void CutOff(const std::string& remote, const paxos::Status& why);

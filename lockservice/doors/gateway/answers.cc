@@ -127,6 +127,25 @@ void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply> repl
   is_calling_back_ = false;
 }
 
+// The client is told at once, while its lock may still be renewed at another server. For the lane
+// it is as if the client had gone.
+void ClusterGateway::GiveUp(std::uint64_t id) {
+  const auto found = asked_.find(id);
+  if (found == asked_.end()) return;
+  const Asked& asked = found->second;
+  const OnReply on_reply = asked.on_reply;
+  const OnRead on_read = asked.on_read;
+  if (!on_reply && !on_read) return;
+  const paxos::Status unknown{paxos::ErrorCode::kTimeout,
+                              "this server is cut off from the majority; the outcome is unknown"};
+  const paxos::Status why =
+      Count(asked.tenant.door, on_read || asked.keeping ? CheckReady() : unknown);
+  Forget(id);
+  is_calling_back_ = true;
+  on_reply ? on_reply(why) : on_read(why);
+  is_calling_back_ = false;
+}
+
 ClusterGateway::Asked ClusterGateway::Remove(std::uint64_t id) {
   Asked asked = std::move(asked_.extract(id).mapped());
   bytes_.at(static_cast<std::size_t>(asked.kind)) -= asked.bytes;

@@ -10,9 +10,6 @@
 namespace lockservice::doors {
 namespace {
 
-// An election takes less. Until then requests wait for it, and afterwards they are refused at once.
-constexpr std::chrono::seconds kLeaderlessMax{2};
-
 // Time for a lane to open its session, so that a short wait for a free lock does not fail.
 constexpr std::chrono::seconds kFirstWaitMin{1};
 
@@ -91,7 +88,7 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
     if (const auto* open = std::get_if<OpenLease>(&call->action)) asked.taking->ttl = open->ttl;
   }
   if (asked.taking && asked.taking->waits) asked.kind = Kind::kWait;
-  fit = CheckService(now, asked.kind, bytes);
+  fit = CheckService(asked.kind, bytes);
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
   asked.lane = asked.kind == Kind::kWait ? LaneForAWait() : &lanes_.front();
   if (asked.lane == nullptr) {
@@ -130,7 +127,7 @@ Pending ClusterGateway::Read(const Caller& caller, Query query, OnRead on_read) 
   Asked asked{.kind = Kind::kRead, .tenant = caller.tenant(), .on_read = std::move(on_read)};
   paxos::Status fit = CheckQuery(query);
   if (fit.ok()) fit = access_.Permit(caller, query);
-  if (fit.ok()) fit = CheckService(now, Kind::kRead, kBytesOfARequest);
+  if (fit.ok()) fit = CheckService(Kind::kRead, kBytesOfARequest);
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
   const bool may_wait = std::holds_alternative<ReadEvents>(query);
   asked.bytes = kBytesOfARequest;
@@ -155,6 +152,7 @@ void ClusterGateway::Forget(std::uint64_t id) {
   const auto found = asked_.find(id);
   if (found == asked_.end()) return;
   Asked& asked = found->second;
+  if (!asked.on_read && !asked.on_reply) return;
   const bool is_read = std::exchange(asked.on_read, nullptr) != nullptr || asked.keeping;
   asked.on_reply = nullptr;
   if (asked.lane == nullptr) return;
@@ -180,11 +178,19 @@ bool ClusterGateway::has_leases() const {
   return server_.node().replica().learner().position().levels.machine >= kLeasesLevel;
 }
 
-paxos::Status ClusterGateway::CheckService(paxos::Instant now, Kind kind, std::size_t bytes) const {
+paxos::Status ClusterGateway::CheckReady() const {
   using paxos::ErrorCode;
-  if (!leader_ && (!led_at_ || now - *led_at_ > kLeaderlessMax))
+  if (leader_changes_ == 0 || (is_cut_off_ && !leader_))
     return {ErrorCode::kUnavailable, "this server knows no leader; nothing was done"};
+  if (is_cut_off_)
+    return {ErrorCode::kUnavailable, "this server is cut off from the majority; nothing was done"};
   if (!has_leases()) return {ErrorCode::kUnavailable, std::string(kNotUpgraded)};
+  return paxos::Status::Ok();
+}
+
+paxos::Status ClusterGateway::CheckService(Kind kind, std::size_t bytes) const {
+  using paxos::ErrorCode;
+  if (paxos::Status ready = CheckReady(); !ready.ok()) return ready;
   if (bytes_.at(static_cast<std::size_t>(kind)) + bytes > kAskedBytesMax)
     return {ErrorCode::kOverloaded, "too many requests are pending at this server; try later"};
   return paxos::Status::Ok();
@@ -209,14 +215,25 @@ void ClusterGateway::FollowMembers() {
   for (Lane& lane : lanes_) lane.SetServers(addresses);
 }
 
+void ClusterGateway::FollowQuorum() {
+  const bool was_cut_off = std::exchange(is_cut_off_, server_.quorum_watch().is_cut_off());
+  if (was_cut_off || !is_cut_off_) return;
+  if (when_cut_off_) when_cut_off_();
+  std::vector<std::uint64_t> sent;
+  for (const auto& [id, asked] : asked_) {
+    if (asked.lane != nullptr) sent.push_back(id);
+  }
+  for (const std::uint64_t id : sent) GiveUp(id);
+}
+
 // It comes after the turns of the lanes. What a callback has given to a lane whose turn was over
 // leaves in the next turn, which then begins at once.
 paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
   const std::optional<paxos::NodeId> leader = server_.node().status().leader;
-  if (leader || leader_) led_at_ = now;
   if (leader && leader != leader_) ++leader_changes_;
   leader_ = leader;
   FollowMembers();
+  FollowQuorum();
   for (auto& [id, why] : std::exchange(refusals_, {})) Finish(id, std::move(why));
   return std::exchange(wants_turn_, false) ? now : paxos::kNever;
 }

@@ -10,9 +10,11 @@
 #include <array>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "lockservice/access/access.h"
@@ -39,6 +41,11 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   [[nodiscard]] paxos::Instant judged_at() const override { return judged_at_; }
   Pending Read(const Caller& caller, Query query, OnRead on_read) override;
   paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) override;
+  [[nodiscard]] paxos::Status CheckReady() const override;
+  [[nodiscard]] bool is_cut_off() const override { return is_cut_off_; }
+
+  // `function` is called each time that the server gets cut off, before pending requests fail.
+  void WhenCutOff(std::function<void()> function) { when_cut_off_ = std::move(function); }
 
   [[nodiscard]] const DoorCounts& counts(Door door) const {
     return counts_.at(static_cast<std::size_t>(door));
@@ -79,10 +86,11 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   void Forget(std::uint64_t id) override;
   paxos::Instant OnTurn(paxos::Instant now) override;
   void FollowMembers();
+  void FollowQuorum();
 
   Pending Refuse(Asked asked, paxos::Status why);
   Pending Keep(Asked asked);
-  [[nodiscard]] paxos::Status CheckService(paxos::Instant now, Kind kind, std::size_t bytes) const;
+  [[nodiscard]] paxos::Status CheckService(Kind kind, std::size_t bytes) const;
   void Send(std::uint64_t id, Asked& asked, Operation operation,
             std::optional<paxos::Duration> wait_max);
   Lane* LaneForAWait();
@@ -93,6 +101,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   void CloseUnheard(const Tenant& tenant, LeaseId lease);
   [[nodiscard]] Denied BusyAt(const std::string& name) const;
   void Finish(std::uint64_t id, paxos::Result<OperationReply> reply);
+  void GiveUp(std::uint64_t id);
   Asked Remove(std::uint64_t id);
   paxos::Status Count(Door door, paxos::Status status);
   DoorCounts& CountsOf(Door door) { return counts_.at(static_cast<std::size_t>(door)); }
@@ -109,7 +118,8 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   bool is_calling_back_ = false;
   bool wants_turn_ = false;  // a lane was given something, perhaps after its turn
   std::optional<paxos::NodeId> leader_{};
-  std::optional<paxos::Instant> led_at_{};  // when this server last knew a leader
+  bool is_cut_off_ = false;
+  std::function<void()> when_cut_off_{};
   std::uint64_t leader_changes_ = 0;
   std::optional<std::uint64_t> members_version_{};  // that the lanes know
   std::array<DoorCounts, static_cast<std::size_t>(Door::kConsul) + 1> counts_{};

@@ -33,6 +33,7 @@ class HttpDoor final : public OpenDoor, private http::AlarmClock {
   }
 
   [[nodiscard]] const paxos::net::Address& address() const override { return port_->address(); }
+  void SendClientsAway() override { server_.SendClientsAway(); }
 
  private:
   [[nodiscard]] paxos::Instant Now() const override { return paxos::net::Now(); }

@@ -102,7 +102,12 @@ void ClientConnection::OnOutcome(const LockRequest& request, const LockOutcome& 
         "until `lockctl break`; use SET with NX and PX");
   }
   WriteOutcome(Out(), *caller_, request, outcome);
+  CloseIfCutOff();
   ServeWaiting();
+}
+
+void ClientConnection::CloseIfCutOff() {
+  if (commons_.gateway.is_cut_off() && stream_.is_open()) Close("this server is cut off");
 }
 
 void ClientConnection::Close(const std::string& why) {

@@ -48,6 +48,7 @@ class ClientConnection final : public paxos::net::StreamHandler {
 
   // Whether it has spoken, and may do anything with locks.
   [[nodiscard]] bool HasRights() const;
+  void CloseIfCutOff();
 
  private:
   // ---- client_connection.cc: from bytes to commands, and commands about locks
@@ -75,6 +76,8 @@ class ClientConnection final : public paxos::net::StreamHandler {
   void Select(Words words);
   void Ping(Words words);
   void Info(Words words);
+  void Role(Words words);
+  bool RefuseIfNotReady();
   void DescribeNothing(Words words);
   void ReadOnly(Words words);
   void Quit(Words words);

@@ -11,12 +11,17 @@ constexpr std::size_t kClientNameBytesMax = 1024;
 constexpr std::string_view kWrongPassword =
     "WRONGPASS invalid username-password pair or user is disabled.";
 
-// Clients choose their commands by the version, and ioredis waits for "loading:0".
-constexpr std::string_view kInfoLines =
-    "# Server\r\nredis_version:7.0.0\r\nredis_mode:standalone\r\nserver_name:quorate\r\n\r\n"
+// Clients choose their commands by the version. ioredis waits for "loading:0", and load balancers
+// look for "role:master".
+constexpr std::string_view kInfoOfServer =
+    "# Server\r\nredis_version:7.0.0\r\nredis_mode:standalone\r\nserver_name:quorate\r\n\r\n";
+constexpr std::string_view kInfoIfReady =
     "# Persistence\r\nloading:0\r\n\r\n"
-    "# Replication\r\nrole:master\r\nconnected_slaves:0\r\n\r\n"
-    "# Cluster\r\ncluster_enabled:0\r\n";
+    "# Replication\r\nrole:master\r\nconnected_slaves:0\r\n\r\n";
+constexpr std::string_view kInfoIfNotReady =
+    "# Persistence\r\nloading:1\r\n\r\n"
+    "# Replication\r\nrole:slave\r\nmaster_link_status:down\r\nconnected_slaves:0\r\n\r\n";
+constexpr std::string_view kInfoOfCluster = "# Cluster\r\ncluster_enabled:0\r\n";
 
 void WriteHello(RespWriter out, Resp version, std::int64_t id) {
   out.Map(7);
@@ -49,6 +54,7 @@ bool ClientConnection::ExecuteOther(Words words) {
       {"client", 2, kWordsMax, &ClientConnection::ClientCommand},
       {"select", 2, 2, &ClientConnection::Select},
       {"info", 1, kWordsMax, &ClientConnection::Info},
+      {"role", 1, 1, &ClientConnection::Role},
       {"command", 1, kWordsMax, &ClientConnection::DescribeNothing},
       {"config", 2, kWordsMax, &ClientConnection::DescribeNothing},
       {"readonly", 1, 1, &ClientConnection::ReadOnly},
@@ -173,10 +179,35 @@ void ClientConnection::Select(Words words) {
 }
 
 void ClientConnection::Ping(Words words) {
+  if (RefuseIfNotReady()) return;
   words.size() == 1 ? Out().Simple("PONG") : Out().Bulk(words[1]);
 }
 
-void ClientConnection::Info(Words /*words*/) { Out().Text(kInfoLines); }
+void ClientConnection::Info(Words /*words*/) {
+  const bool is_ready = commons_.gateway.CheckReady().ok();
+  std::string lines(kInfoOfServer);
+  Out().Text(lines.append(is_ready ? kInfoIfReady : kInfoIfNotReady).append(kInfoOfCluster));
+  CloseIfCutOff();
+}
+
+// A master, with its offset of replication and its replicas.
+void ClientConnection::Role(Words /*words*/) {
+  if (RefuseIfNotReady()) return;
+  RespWriter out = Out();
+  out.Array(3);
+  out.Bulk("master");
+  out.Integer(0);
+  out.Array(0);
+}
+
+// A health check gets the error that a command about a lock would get.
+bool ClientConnection::RefuseIfNotReady() {
+  const paxos::Status ready = commons_.gateway.CheckReady();
+  if (ready.ok()) return false;
+  Refuse(ready);
+  CloseIfCutOff();
+  return true;
+}
 
 // COMMAND, COMMAND DOCS and CONFIG GET, with which redis-cli and redis-benchmark begin.
 void ClientConnection::DescribeNothing(Words words) {

@@ -53,6 +53,7 @@ class TableGateway final : public Gateway, public Overview {
   std::vector<Member> members{};
   paxos::MembersStatus listed{};
   paxos::Instant judged = paxos::kNever;
+  bool cut_off = false;
   DoorCounts counted{};  // only calls and reads are counted
 
   // ---- Gateway
@@ -63,6 +64,8 @@ class TableGateway final : public Gateway, public Overview {
     return access->Permit(caller, right, prefix);
   }
   Rights RightsOf(const Caller& caller) override { return access->RightsOf(caller); }
+  [[nodiscard]] paxos::Status CheckReady() const override { return failure; }
+  [[nodiscard]] bool is_cut_off() const override { return cut_off; }
   Pending Call(const Caller& caller, Operation operation, std::optional<paxos::Duration> wait_max,
                OnReply on_reply) override {
     ++counted.calls;

@@ -93,6 +93,10 @@ class EventStream {
       exchange_.Write(Notice("refused", "forbidden", why));
       return exchange_.EndStream();
     }
+    if (exchange_.context().gateway.is_cut_off()) {
+      exchange_.Write(Notice("unavailable", "unavailable", why));
+      return exchange_.EndStream();
+    }
     const bool is_news = std::exchange(told_, Told::kUnavailable) != Told::kUnavailable;
     SendThenAsk(is_news ? Notice("unavailable", "unavailable", why) : "", kRetryAfter);
   }

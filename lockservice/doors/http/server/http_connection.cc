@@ -30,6 +30,11 @@ void HttpConnection::OnBytes(std::string_view bytes) {
 // With the exchange go its calls, so a client that waits for a lock leaves the queue.
 void HttpConnection::OnClosed(const paxos::Status& /*why*/) { server_.Remove(*this); }
 
+void HttpConnection::SendAway() {
+  if (exchange_) return exchange_->MakeLast();
+  if (!reader_ && !is_closing_) Close();
+}
+
 void HttpConnection::Send(std::string_view bytes) {
   if (!bytes.empty()) stream_->Send(bytes);
   Book();
@@ -96,6 +101,7 @@ bool HttpConnection::BeginExchange(std::string_view& input) {
   exchange_.emplace(server_.context(), server_.schedule(), *this, reader_->TakeRequest(),
                     reader_->framing());
   reader_.reset();
+  if (server_.context().gateway.is_cut_off()) exchange_->MakeLast();
   server_.Dispatch(*exchange_, *stream_);
   return true;
 }

@@ -23,6 +23,9 @@ class HttpConnection final : public paxos::net::StreamHandler, public OpenExchan
   void OnDrained() override { Proceed(); }
   void OnClosed(const paxos::Status& why) override;
 
+  // Closes it, after the response to a request that has begun.
+  void SendAway();
+
   [[nodiscard]] bool HasRoomFor(std::size_t bytes) const override;
   void Send(std::string_view bytes) override;
 

@@ -31,6 +31,10 @@ void HttpServer::Accept(std::unique_ptr<paxos::net::Stream> stream) {
   connections_.emplace(key, std::move(connection));
 }
 
+void HttpServer::SendClientsAway() {
+  for (const auto& [key, connection] : connections_) connection->SendAway();
+}
+
 void HttpServer::Remove(HttpConnection& connection) { connections_.erase(&connection); }
 
 void HttpServer::Dispatch(OpenExchange& exchange, const paxos::net::Stream& stream) {

@@ -31,6 +31,8 @@ class HttpServer {
   ~HttpServer();
 
   void Accept(std::unique_ptr<paxos::net::Stream> stream);
+  // As OpenDoor::SendClientsAway.
+  void SendClientsAway();
   // When the clock wakes.
   void OnTime() { schedule_.Run(); }
 

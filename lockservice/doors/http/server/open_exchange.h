@@ -29,6 +29,7 @@ class OpenExchange final : public Exchange {
   // ---- for the connection
   void Admit(Credentials credentials, Caller caller);
   void OnDrained();
+  void MakeLast() { framing_.keeps_alive = false; }
   [[nodiscard]] bool has_ended() const { return stage_ == Stage::kEnded; }
   [[nodiscard]] bool keeps_alive() const { return framing_.keeps_alive; }
 

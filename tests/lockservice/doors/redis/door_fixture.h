@@ -52,6 +52,8 @@ class FollowerGateway final : public Gateway {
     if (stale) return StaleResult{{*stale}};
     return table_.Peek(caller, query);
   }
+  [[nodiscard]] paxos::Status CheckReady() const override { return table_.CheckReady(); }
+  [[nodiscard]] bool is_cut_off() const override { return table_.is_cut_off(); }
 
   bool has_rules = false;
   std::optional<LeaseView> stale{};  // what every Peek shows

@@ -50,6 +50,14 @@ class Client:
         raise ConnectionError(f"not an answer: {line!r}")
 
 
+def ask_anew(port: int, *words: object) -> object:
+    """On a connection of its own. It asks once more if the server sends its clients away just then."""
+    with contextlib.suppress(ConnectionError), Client(port) as client:
+        return client.ask(*words)
+    with Client(port) as client:
+        return client.ask(*words)
+
+
 @contextlib.contextmanager
 def real_redis() -> Iterator[int]:
     """Its port."""
