@@ -37,18 +37,27 @@ enum class Wording : std::uint8_t {
   kOkOrNil,
   kOneOrZero,
   kOneOrNil,
+  kOkOrZero,
+  kOkOrError,
   kKeysOrZero,
   kFreedCount,
-  kOneOrZeroOrGone,  // 0 if another holds the key, and -1 if nobody does
+  kOneOrZeroOrGone,          // 0 if another holds the key, and -1 if nobody does
+  kOneOrErrorOrGone,         // an error if another holds the key, and OK if nobody does
+  kCodeAndMillisecondsLeft,  // 1 and the new TTL, or -1 and what the key has left
+  kOneIfHeld,                // also if the client held the key before
   // ---- of kLook
   kValue,
   kExistingCount,
   kSecondsLeft,
   kMillisecondsLeft,
   kValueAndMillisecondsLeft,
-  kTokenOrNil,  // these three say yes if the client holds all keys
+  kValueAndMillisecondsLeftOrNil,
+  kTokenOrNil,  // the rest say yes if the client holds all keys
   kLeastLeftOrNil,
   kLeastLeftOrMinusThree,
+  kLeastLeftOrZero,
+  kSecondsLeftOrError,
+  kOneIfEndless,  // an error if the key has a TTL, since none can be removed
 };
 
 struct LockRequest {

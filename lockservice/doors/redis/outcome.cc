@@ -8,6 +8,8 @@ namespace {
 
 constexpr std::int64_t kHasNoTtl = -1;
 constexpr std::int64_t kHasNoKey = -2;
+// As Redis words the error with which a script says no.
+constexpr std::string_view kScriptSaysNo = "ERR ERROR";
 
 // [S01, S02] The deadline is the TTL (1 + rho) away, and a client may trust TTL (1 - rho).
 std::int64_t MillisecondsLeft(const LeaseView& view, paxos::LogTime now) {
@@ -39,13 +41,19 @@ void WriteLook(RespWriter out, const Caller& caller, const LockRequest& request,
   const bool holds_all = std::ranges::all_of(outcome.views, [&](const LeaseView& view) {
     return IsHeldWithValue(view, caller, request.value);
   });
+  const std::int64_t seconds_left = left < 0 ? left : left / 1000;
+  // For a script that stands for an extension, which a broken lock does not get.
+  const bool may_keep = holds_all && !first.is_broken && !(request.needs_ttl && left == kHasNoTtl);
   switch (request.wording) {
     case Wording::kExistingCount:
       return out.Integer(std::ranges::count(outcome.views, false, &LeaseView::is_free));
     case Wording::kSecondsLeft:
-      return out.Integer(left < 0 ? left : left / 1000);
+      return out.Integer(seconds_left);
     case Wording::kMillisecondsLeft:
       return out.Integer(left);
+    case Wording::kValueAndMillisecondsLeftOrNil:
+      if (first.is_free) return out.Nil();
+      [[fallthrough]];
     case Wording::kValueAndMillisecondsLeft:
       out.Array(2);
       WriteValue(out, first);
@@ -57,6 +65,16 @@ void WriteLook(RespWriter out, const Caller& caller, const LockRequest& request,
       return holds_all ? out.Integer(std::max<std::int64_t>(left, 0)) : out.Nil();
     case Wording::kLeastLeftOrMinusThree:
       return out.Integer(holds_all ? left : -3);
+    case Wording::kLeastLeftOrZero:
+      return out.Integer(holds_all ? std::max<std::int64_t>(left, 0) : 0);
+    case Wording::kSecondsLeftOrError:
+      return holds_all ? out.Integer(seconds_left) : out.Error(kScriptSaysNo);
+    case Wording::kOneIfEndless:
+      if (may_keep && left != kHasNoTtl)
+        return out.Error("ERR the TTL of a lock cannot be removed here; give it a longer one");
+      [[fallthrough]];
+    case Wording::kOneIfHeld:
+      return out.Integer(outcome.is_done || may_keep ? 1 : 0);
     default:
       return WriteValue(out, first);
   }
@@ -89,6 +107,10 @@ void WriteOutcome(RespWriter out, const Caller& caller, const LockRequest& reque
       return out.Integer(yes ? 1 : 0);
     case Wording::kOneOrNil:
       return yes ? out.Integer(1) : out.Nil();
+    case Wording::kOkOrZero:
+      return yes ? out.Ok() : out.Integer(0);
+    case Wording::kOkOrError:
+      return yes ? out.Ok() : out.Error(kScriptSaysNo);
     case Wording::kKeysOrZero:
       return out.Integer(yes ? static_cast<std::int64_t>(request.keys) : 0);
     case Wording::kFreedCount:
@@ -96,6 +118,17 @@ void WriteOutcome(RespWriter out, const Caller& caller, const LockRequest& reque
     case Wording::kOneOrZeroOrGone:
       if (yes) return out.Integer(1);
       return out.Integer(IsHeldByAnother(outcome.views.front(), caller, request.value) ? 0 : -1);
+    case Wording::kOneOrErrorOrGone:
+      if (yes) return out.Integer(1);
+      if (IsHeldByAnother(outcome.views.front(), caller, request.value))
+        return out.Error(kScriptSaysNo);
+      return out.Ok();
+    case Wording::kCodeAndMillisecondsLeft:
+      out.Array(2);
+      out.Integer(yes ? 1 : -1);
+      return out.Integer(yes ? paxos::ClockDrift{}.Shorten(request.ttl) /
+                                   std::chrono::milliseconds{1}
+                             : LeastLeft(outcome));
     default:
       return WriteLook(out, caller, request, outcome);
   }

@@ -9,13 +9,40 @@ namespace {
 
 // clang-format off
 constexpr auto kReleasedScripts = std::to_array<ReleasedScript>({
-    // redis-py 3.5 to 8.1: release, extend, reacquire
+    // redis-py 3.5 to 8.1, and valkey-py 6.2: release, extend, reacquire
     {"c3f8721cbb97f72bc19e972846bd7aaf91901658", "d83d374f9cdd19bdf3beb93447fdb9c4d12dd328",
      {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
     {"a4e8783852e6b949f9ef3a97212805108459a890", "b90d7dc401b6e7b68e719827657fd6064027caa0",
      {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtlReplaces}},
     {"1cac51482acf5858da00f6d685d68f886cd6b6b2", "28f066dd268fd23af4a66424b66175fb9bf75cb1",
      {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtl}},
+    // redis-py 8.2: extend, reacquire
+    {"f335028e570b0f7f958d558097d9857b8dd9b09b", "c163d143a57cee135a38286904fbb331b3abd4d8",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtlReplaces, KeyCount::kOne,
+      ZeroTtl::kChangesNothing}},
+    {"86adac77e1e4eac7090cbbe12386ad98a2b4124c", "40fce7e335377ee59d3184b215744968c6f9cf15",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtl, KeyCount::kOne, ZeroTtl::kChangesNothing}},
+    // Pottery 3.0: locked, extend, release
+    {"f5f7bd3a3aa4a63c507c1155c5ea1219b350d992", "e6c663d0800f0203b259943dcab1b3bb409d54a7",
+     {Verb::kLook, Wording::kLeastLeftOrZero, Argv::kValue}},
+    {"ba015a80261b616e7a62d35df0b8e3edbe6c9414", "8eb268dc02854f93658c8c5996f4f84e45440bd0",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtl}},
+    {"a4aada0b36710970eedaaaeec4a6b7d8c78c4f80", "8e6d12a9c56bc37d28a5ce3e62047dead63a3827",
+     {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    // Sherlock 0.4: acquire, renew, release
+    {"7bcdefae3714859f68f1f2377bddae74a1af9391", "4dca5da46e1260b98b65c1ce646e1392fa8f1e04",
+     {Verb::kTry, Wording::kOneOrZero, Argv::kValueSeconds, KeyCount::kOne, ZeroTtl::kIsEndless}},
+    {"8a7fdef25bdef981900f982f5773edaf35000372", "f34a74d6d6ece567bce2ca03fb66091f0c00f55a",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueSeconds}},
+    {"bfb9f817b2e860fe4fc58656b2bf657d3fdc2be1", "743eeb23a5930a7f644e7a6be89b9e8a4c3657bb",
+     {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    // aioredlock 0.7: set, unset, ttl
+    {"c75a9bf1538efcdb1f383acc3e273c5089d57e58", "d0aa2b73ba4f70bc72027b8e0135bf28b3232d10",
+     {Verb::kTryOrKeep, Wording::kOkOrError, Argv::kValueTtl}},
+    {"241e4ca540a1cc4ec1f32d9eb9f879e607d7e6e5", "9450e8d1f30e8ede8b990e500128d954ed16cb0c",
+     {Verb::kFree, Wording::kOneOrErrorOrGone, Argv::kValue}},
+    {"f908d3f43dbcabc68fc0c9ecaf1fa4a285ecdb0a", "1aefd51f6ba4368b00c887658dab3ad2b3183167",
+     {Verb::kLook, Wording::kSecondsLeftOrError, Argv::kValue}},
     // redlock 4.2: acquire, extend, release
     {"e5a322e2634ef59a516e8ea150cb085afafee684", "89f50b6eab3972cfdf0a81b6851b3f0872c353a8",
      {Verb::kTry, Wording::kKeysOrZero, Argv::kValueTtl, KeyCount::kMany}},
@@ -42,7 +69,38 @@ constexpr auto kReleasedScripts = std::to_array<ReleasedScript>({
      {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtl}},
     {"7157921a7cc7cfba979acf6d63f073151df17d12", "606264ca5457e0cb07068299289a4b4173889b80",
      {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
-    // redsync 4.12 to 4.17: release, touch, touch-or-set
+    // redlock-universal 0.8: release, extend, atomic extend, inspect
+    {"fd83166fb3d7235e3ace652b700c9e217c1adc1f", "8e6d12a9c56bc37d28a5ce3e62047dead63a3827",
+     {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    {"e218d686a8f90368e5cd45074f06ce766cad9987", "8eb268dc02854f93658c8c5996f4f84e45440bd0",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtl}},
+    {"c000e088bd4aca36ab429d3b7a16fc736f4cb6f1", "9fc559443041c0b5c3f8186f7f45992e0e56afc6",
+     {Verb::kKeep, Wording::kCodeAndMillisecondsLeft, Argv::kValueLeastTtl}},
+    {"994908155dadb1bed08a5af6dee7fedf956c4826", "2e3efd52d9e00a7dd51d064513637302eca50b81",
+     {Verb::kLook, Wording::kValueAndMillisecondsLeftOrNil, Argv::kNothing}},
+    // @redis-kit/lock 0.1: acquire, extend, release
+    {"6d3be821fec3ee441e2e0099186b83490d711fdd", "312ab60435cdfda172a868bed26fd7ececae1ef0",
+     {Verb::kTry, Wording::kOneOrZero, Argv::kValueTtl, KeyCount::kMany}},
+    {"c2b348917d23acc28b1c31a7efdb419eed04c7f7", "e7bdb70e50fe0d7511f64a9b7e69071a40c541ea",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtl, KeyCount::kMany}},
+    {"83ddeb8769fe02bdc67367192ee8a6f61e11a7a8", "03775ed309fdcc05e091277280d70454af85ac00",
+     {Verb::kFree, Wording::kFreedCount, Argv::kValue, KeyCount::kMany}},
+    // node-redis-warlock 1.0: unlock, touch
+    {"5cc368fb92acd8fee3a986dc8e971d6cf28c3b44", "63ce5ee3d2d1f0981aafcee84f7370b8c5db51a2",
+     {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    {"78d3bb55c589f1b2edf66f3527f5017f8dfcd6bb", "9395a7cb04ff6e7580f4fc54def0a667112720f2",
+     {Verb::kKeep, Wording::kOkOrZero, Argv::kTtlValue, KeyCount::kOneAndArgv}},
+    // MurLock 4.4: lock, unlock
+    {"4181d5af82ff00f12fe8f2952fed7db5774fc369", "72d4afd013a5b938635c37be62f80eb7abcff47a",
+     {Verb::kTry, Wording::kOneIfHeld, Argv::kValueTtl}},
+    {"36c51548bc94e82390cca93961e4cfcd20a2c1f7", "b163014b78a7f1ace4790064769a2bf0f6f19410",
+     {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    // go-zero 1.11: acquire, release
+    {"dbecad63894903ddf755d05d73a3eb7432ef75c0", "ac10274091a72f7fd76353e54bb4496775a4b2db",
+     {Verb::kTryOrKeep, Wording::kOkOrNil, Argv::kValueTtl}},
+    {"e04ea1352c46ae16a15753d4960bee821bf3b3fa", "8e6d12a9c56bc37d28a5ce3e62047dead63a3827",
+     {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    // redsync 4.12 to 4.18: release, touch, touch-or-set
     {"e950836ed1e694540c503ef9972b8de518044d3b", "c93418feaece3989eb65c3d9e15186759f596aad",
      {Verb::kFree, Wording::kOneOrZeroOrGone, Argv::kValue}},
     {"d75bb8b5bd13532ddedd17762e772346e39b321e", "8eb268dc02854f93658c8c5996f4f84e45440bd0",
@@ -73,6 +131,9 @@ constexpr auto kReleasedScripts = std::to_array<ReleasedScript>({
     // Laravel 8: release
     {"647c65a442733a1aa440f99908d249d13b4d6c4a", "8e6d12a9c56bc37d28a5ce3e62047dead63a3827",
      {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    // Laravel 13: refresh
+    {"d5f94f1848f0c54fff99d99dbc4d54184a157c02", "f4d9c24956c32e736f731c650aaec2cef933bd05",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueSeconds, KeyCount::kOne, ZeroTtl::kIsEndless}},
     // bsm/redislock 0.10: obtain, refresh, release, pttl
     {"eb0c00d98f6f33b4262419a509002884540f30be", "47f3736e55f69115f2b1ce0d8daee49a9ae7a66a",
      {Verb::kTryOrKeep, Wording::kOkOrNil, Argv::kValueLengthTtl, KeyCount::kMany}},

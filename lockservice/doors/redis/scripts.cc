@@ -75,7 +75,10 @@ Places PlacesOf(Argv argv) {
     case Argv::kValueTtlMayTake:
       return {3, 0, 1};
     case Argv::kValueLengthTtl:
+    case Argv::kValueLeastTtl:
       return {3, 0, 2};
+    case Argv::kTtlValue:
+      return {2, 1, 0};
     case Argv::kDatabaseValue:
       return {2, 1, -1, 0};
     case Argv::kDatabaseValueTtl:
@@ -94,7 +97,14 @@ paxos::Result<LockRequest> RequestOfScript(const Script& script, Words keys, Wor
     return Wrong("this script needs " + std::to_string(places.count) + " arguments after its keys");
   LockRequest request{script.verb, script.wording};
   if (places.value >= 0) request.value = at(places.value);
-  if (places.ttl >= 0) {
+  const bool has_zero_ttl = places.ttl >= 0 && IntegerOf(at(places.ttl)).value_or(1) <= 0;
+  if (has_zero_ttl && script.zero_ttl != ZeroTtl::kIsWrong) {
+    if (script.verb == Verb::kKeep) {
+      request.verb = Verb::kLook;
+      request.wording =
+          script.zero_ttl == ZeroTtl::kIsEndless ? Wording::kOneIfEndless : Wording::kOneIfHeld;
+    }
+  } else if (places.ttl >= 0) {
     const std::chrono::milliseconds unit{script.argv == Argv::kValueSeconds ? 1000 : 1};
     const auto ttl = ParseTtl(at(places.ttl), unit);
     if (!ttl.has_value()) return ttl.error();
@@ -157,7 +167,9 @@ paxos::Result<LockRequest> ParseScriptCall(const Script& script, Words call,
   if (*count < 0) return Wrong("Number of keys can't be negative");
   const auto keys = static_cast<std::size_t>(*count);
   if (keys >= call.size()) return Wrong("Number of keys can't be greater than number of args");
-  if (script.keys == KeyCount::kOne && keys != 1) return Wrong("this script needs one key");
+  if (script.keys == KeyCount::kOneAndArgv && keys > 0)
+    return RequestOfScript(script, call.subspan(1, 1), call.subspan(2), database);
+  if (script.keys != KeyCount::kMany && keys != 1) return Wrong("this script needs one key");
   return RequestOfScript(script, call.subspan(1, keys), call.subspan(1 + keys), database);
 }
 

@@ -23,12 +23,21 @@ enum class Argv : std::uint8_t {
   kValueTtlReplaces,  // "0" adds the TTL to what is left; a lock without a TTL is not kept
   kValueTtlMayTake,   // anything but "yes" only keeps
   kValueLengthTtl,    // the length of the part of the value that is compared; we compare all
+  kValueLeastTtl,     // the least time that must be left; we extend a lock with any time left
+  kTtlValue,
   kDatabaseValue,
   kDatabaseValueTtl,
   kNothing,
 };
 
-enum class KeyCount : std::uint8_t { kOne, kMany };
+enum class KeyCount : std::uint8_t {
+  kOne,
+  kMany,
+  kOneAndArgv,  // the arguments are sent as further keys
+};
+
+// What a TTL of 0 or less means.
+enum class ZeroTtl : std::uint8_t { kIsWrong, kChangesNothing, kIsEndless };
 
 // What a script does.
 struct Script {
@@ -36,6 +45,7 @@ struct Script {
   Wording wording = Wording::kValue;
   Argv argv = Argv::kNothing;
   KeyCount keys = KeyCount::kOne;
+  ZeroTtl zero_ttl = ZeroTtl::kIsWrong;
   friend bool operator==(const Script&, const Script&) = default;
 };
 

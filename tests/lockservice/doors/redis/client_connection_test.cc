@@ -139,6 +139,21 @@ TEST_F(RedisConnectionTest, RefusesAScriptThatOnlyLooksKnown) {
   EXPECT_EQ(warnings_.size(), 6);
 }
 
+TEST_F(RedisConnectionTest, AScriptTakesALockWithoutATtlButRemovesNone) {
+  const std::string sherlock_acquire = "EVALSHA 7bcdefae3714859f68f1f2377bddae74a1af9391 1 ";
+  const std::string laravel_refresh = "EVALSHA d5f94f1848f0c54fff99d99dbc4d54184a157c02 1 ";
+  EXPECT_EQ(ann_.Ask(sherlock_acquire + "k a -1\r\nTTL k"), ":1\r\n:-1\r\n");
+  EXPECT_EQ(ann_.Ask(laravel_refresh + "k a 100"), kOne);
+  EXPECT_EQ(CodeOf(ann_.Ask(laravel_refresh + "k a 0")), "-ERR");
+  EXPECT_EQ(ann_.Ask("TTL k"), ":98\r\n");
+}
+
+TEST_F(RedisConnectionTest, AScriptWithArgumentsAmongItsKeysNeedsThemAll) {
+  const std::string warlock_touch = "EVALSHA 78d3bb55c589f1b2edf66f3527f5017f8dfcd6bb ";
+  for (const char* call : {"0", "0 1000 a", "1 k", "2 k 1000"})
+    EXPECT_EQ(CodeOf(ann_.Ask(warlock_touch + call)), "-ERR") << call;
+}
+
 TEST(RedisScriptsTest, KeepsTheCaseOfStringsThatAreCompared) {
   EXPECT_EQ(Normalize("redis.pcall('SET', 'YES', 'Px')"),
             R"(redis . pcall ( "set" , "YES" , "px" ) )");
