@@ -6,9 +6,10 @@ if(QUORATE_PROGRAMS OR QUORATE_TESTS)
 endif()
 
 if(QUORATE_PROGRAMS)
+  include(${PROJECT_SOURCE_DIR}/cmake/version.cmake)
   foreach(program IN ITEMS lockd lockctl)
     quorate_program(${program}
-      LINK quorate::lockservice CLI11::CLI11 spdlog::spdlog)
+      LINK quorate::lockservice quorate_version CLI11::CLI11 spdlog::spdlog)
     target_compile_definitions(${program} PRIVATE QUORATE_VERSION="${PROJECT_VERSION}")
     install(TARGETS ${program} COMPONENT lockd)
     add_dependencies(quorate_programs ${program})

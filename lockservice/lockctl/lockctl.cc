@@ -16,6 +16,7 @@
 #include "lockservice/lockctl/signals.h"
 #include "lockservice/lockctl/text.h"
 #include "lockservice/program.h"
+#include "lockservice/version.h"
 
 namespace lockservice {
 
@@ -149,7 +150,7 @@ int Main(int argc, char** argv) {
   may_be_evaluated &= is_acquire && common.settings.format == OutputFormat::kHuman;
   if (line.Has("--help"))
     return Print(command == nullptr ? HelpOfAll(options, commands) : HelpOf(*command));
-  if (line.Has("--version")) return Print("lockctl " QUORATE_VERSION "\n");
+  if (line.Has("--version")) return Print(std::string("lockctl ") + VersionAndCommit() + "\n");
   const Status status = !split.ok() ? split : !read.ok() ? read : ReadRest(line, common);
   if (status.ok()) return command->Perform(common.settings);
   const std::string name = command == nullptr ? "" : std::string(command->help().name) + ": ";

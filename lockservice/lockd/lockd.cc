@@ -17,6 +17,7 @@
 #include "lockservice/lockd/options/serving.h"
 #include "lockservice/lockd/options/words.h"
 #include "lockservice/program.h"
+#include "lockservice/version.h"
 
 namespace lockservice {
 
@@ -243,7 +244,7 @@ ExitCode Explain(const CLI::App& app, const CLI::ParseError& error) {
 int Main(int argc, char** argv) {
   CLI::App app("lockd: a node of Quorate's lock service");
   app.footer(kFooter);
-  app.set_version_flag("-V,--version", "lockd " QUORATE_VERSION, "The version");
+  app.set_version_flag("-V,--version", std::string("lockd ") + VersionAndCommit(), "The version");
   app.require_subcommand(1);
   DevFlags dev_flags;
   GenesisFlags genesis_flags;

@@ -1,0 +1,32 @@
+# The library quorate_version has what `--version` says: the version, and the commit where that is known.
+# It is a file of its own, so that a new commit compiles nothing else.
+file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/archived_commit.txt commit REGEX "^[0-9a-f]+$")
+find_package(Git QUIET)
+if(GIT_FOUND AND EXISTS ${PROJECT_SOURCE_DIR}/.git)
+  set(git ${GIT_EXECUTABLE} -C ${PROJECT_SOURCE_DIR} rev-parse)
+  execute_process(COMMAND ${git} --short HEAD OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+  execute_process(COMMAND ${git} --absolute-git-dir
+    OUTPUT_VARIABLE git_folder OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+  if(EXISTS ${git_folder}/logs/HEAD)  # it grows with each commit and checkout
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${git_folder}/logs/HEAD)
+  endif()
+endif()
+if("${commit}" STREQUAL "")
+  set(commit unknown)
+endif()
+
+set(generated ${PROJECT_BINARY_DIR}/generated)
+file(CONFIGURE OUTPUT ${generated}/lockservice/version.h CONTENT [=[
+#pragma once
+
+namespace lockservice {
+const char* VersionAndCommit();
+}
+]=])
+file(CONFIGURE OUTPUT ${generated}/lockservice/version.cc @ONLY CONTENT [=[
+#include "lockservice/version.h"
+
+const char* lockservice::VersionAndCommit() { return "@PROJECT_VERSION@ (commit @commit@)"; }
+]=])
+add_library(quorate_version STATIC ${generated}/lockservice/version.cc)
+target_include_directories(quorate_version PUBLIC ${generated})
