@@ -304,6 +304,16 @@ foreach(wanted IN ITEMS paxos storage,net service,sim)
   set_tests_properties(EmbedTest.ConfiguresWith/${wanted} PROPERTIES LABELS install)
 endforeach()
 
+add_test(NAME EmbedTest.ALevelDbWithoutRttiIsRefusedWithTheReason
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/leveldb_without_rtti_test ${CMAKE_CURRENT_BINARY_DIR}/without_rtti)
+set_tests_properties(EmbedTest.ALevelDbWithoutRttiIsRefusedWithTheReason PROPERTIES LABELS install)
+
+add_test(NAME EmbedTest.PackagesAreHardened COMMAND sh -c [[
+  cmake -S "$0" --preset package -B "$1" -DQUORATE_COMPONENTS=paxos &&
+  grep -q "_FORTIFY_SOURCE.*-fstack-protector-strong" "$1/compile_commands.json"]]
+  ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/hardened)
+set_tests_properties(EmbedTest.PackagesAreHardened PROPERTIES LABELS install)
+
 find_program(DPKG_DEB dpkg-deb)
 if(DPKG_DEB AND QUORATE_PROGRAMS)
   add_test(NAME EmbedTest.AgainstTheDebianPackages

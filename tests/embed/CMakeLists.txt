@@ -2,7 +2,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(embed LANGUAGES CXX)
 enable_testing()
-find_package(quorate REQUIRED)
+find_package(quorate 0.1 REQUIRED)  # who asked for the first release gets any later one
 
 add_subdirectory(${EXAMPLES} examples)
 add_test(NAME service COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/service_test $<TARGET_FILE:store> $<TARGET_FILE:tour>)
@@ -12,6 +12,14 @@ add_test(NAME sessions COMMAND sessions)
 add_test(NAME members COMMAND members)
 add_test(NAME file_store_test COMMAND file_store_test)
 add_test(NAME bank COMMAND bank 40)
+
+# All of every library links into a shared object.
+file(CONFIGURE OUTPUT plugin.cc CONTENT "")
+add_library(plugin SHARED ${CMAKE_CURRENT_BINARY_DIR}/plugin.cc)
+set(libraries quorate::paxos quorate::storage quorate::net quorate::service quorate::lockservice quorate::sim)
+target_link_libraries(plugin PRIVATE ${libraries})
+list(JOIN libraries , libraries)
+set_property(TARGET plugin PROPERTY LINK_LIBRARY_OVERRIDE WHOLE_ARCHIVE,${libraries})
 
 add_executable(released_store released_store.cc)
 target_link_libraries(released_store PRIVATE quorate::sim quorate::storage quorate::net)
