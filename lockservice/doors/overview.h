@@ -2,6 +2,7 @@
 // door asks Gateway::Permit before it shows any of it.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -22,6 +23,8 @@ struct Member {
   std::string trouble{};
   paxos::MemberRole role = paxos::MemberRole::kVoter;
   std::uint32_t priority = 0;
+  // With `trouble`: for how long this server has known of it.
+  std::optional<paxos::Duration> down_for{};
 };
 
 // Upper bounds of the buckets of waits; the last bucket has none.
@@ -38,6 +41,39 @@ struct DoorCounts {
   // From each take to its grant. A wait counts in one bucket only.
   std::array<std::uint64_t, kWaitBucketSeconds.size() + 1> waits{};
   double wait_seconds = 0;
+};
+
+inline constexpr std::array kStepBucketSeconds{0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025,
+                                               0.05,    0.1,    0.25,  0.5,    1.0,   2.5,  10.0};
+
+// How long a step of the server took. Each time counts in one bucket only.
+struct StepTimes {
+  std::array<std::uint64_t, kStepBucketSeconds.size() + 1> counts{};
+  double seconds = 0;
+
+  void Add(paxos::Duration time) {
+    const double more = std::chrono::duration<double>(time).count();
+    const auto* bucket =
+        std::lower_bound(kStepBucketSeconds.begin(), kStepBucketSeconds.end(), more);
+    ++counts.at(static_cast<std::size_t>(bucket - kStepBucketSeconds.begin()));
+    seconds += more;
+  }
+};
+
+// What only the metrics show. Counts are since this server started. None: the system does not say.
+struct Measures {
+  StepTimes syncs{};
+  StepTimes commits{};
+  std::uint64_t expiries = 0;  // of holds, as are the breaks
+  std::uint64_t breaks = 0;
+  paxos::Duration oldest_wait{};
+  std::uint64_t refused_connections = 0;
+  std::optional<std::uint64_t> disk_free_bytes{};
+  std::optional<std::uint64_t> disk_bytes{};
+  std::optional<std::uint64_t> resident_bytes{};
+  std::optional<std::uint64_t> open_files{};
+  std::optional<std::uint64_t> open_files_max{};
+  double processor_seconds = 0;
 };
 
 struct ServerFacts {
@@ -67,6 +103,11 @@ class Overview {
   [[nodiscard]] virtual const DoorCounts& counts(Door door) const = 0;
   // What this server's log says of the members. Only a leader knows their health.
   [[nodiscard]] virtual paxos::MembersStatus membership() const = 0;
+  // When a native session ends unless it is renewed. None: there is no such session.
+  [[nodiscard]] virtual std::optional<paxos::LogTime> DeadlineOf(
+      paxos::SessionId /*session*/) const {
+    return std::nullopt;
+  }
   // All servers, this one included. The others are asked once a second while somebody calls this,
   // so the first call finds neither their status nor trouble.
   virtual std::vector<Member> Members() = 0;

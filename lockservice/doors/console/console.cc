@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "lockservice/doors/console/files.h"
+#include "lockservice/doors/http/api/calls.h"
 
 namespace lockservice::doors::console {
 namespace {
@@ -57,13 +58,15 @@ http::HttpResponse ConsoleResponse(const http::HttpRequest& request) {
   return ResponseWith(*file, request);
 }
 
+void ServeConsole(http::Exchange& exchange) {
+  if (exchange.request().path == "/" && http::AnswerCheckOfRoot(exchange)) return;
+  exchange.Reply(ConsoleResponse(exchange.request()));
+}
+
 }  // namespace
 
 http::Mount ConsoleMount() {
-  return {.paths = {"/", "/console", "/console/*"},
-          .serve =
-              [](http::Exchange& exchange) { exchange.Reply(ConsoleResponse(exchange.request())); },
-          .is_public = true};
+  return {.paths = {"/", "/console", "/console/*"}, .serve = ServeConsole, .is_public = true};
 }
 
 }  // namespace lockservice::doors::console

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::chrono::seconds kAskEvery{1};
 // An answer that is older is not shown: nobody has looked for a while.
-constexpr std::chrono::seconds kShownFor{10};
+constexpr std::chrono::seconds kShownFor{3};
 
 }  // namespace
 
@@ -18,8 +18,9 @@ ClusterOverview::ClusterOverview(paxos::net::Runtime& runtime, const Server& ser
       server_(server),
       gateway_(gateway),
       options_(std::move(options)),
-      follow_(runtime) {
-  FollowMembers();
+      follow_(runtime),
+      watch_(runtime) {
+  WatchLinks();
 }
 
 ServerFacts ClusterOverview::facts() const {
@@ -62,6 +63,9 @@ std::vector<Member> ClusterOverview::Members() {
     if (asker->second.Refresh(now)) runtime_.Post([] {});  // the turn of its loop may be over
     member.status = asker->second.status;
     member.trouble = asker->second.trouble;
+    if (member.trouble.empty()) continue;
+    member.down_for = now - std::min(asker->second.silent_since.value_or(now),
+                                     asker->second.unlinked_since.value_or(now));
   }
   std::ranges::stable_sort(members, {}, &Member::name);
   return members;
@@ -81,6 +85,20 @@ void ClusterOverview::FollowMembers() {
   }
 }
 
+// Nobody is asked while nobody looks, so only the links can tell since when a server is down.
+void ClusterOverview::WatchLinks() {
+  FollowMembers();
+  const paxos::NodeStatus status = server_.node().status();
+  for (const paxos::PeerStatus& peer : status.health.peers) {
+    const auto asker = askers_.find(peer.node);
+    if (asker == askers_.end()) continue;
+    std::optional<paxos::Instant>& since = asker->second.unlinked_since;
+    if (peer.is_connected) since.reset();
+    if (!peer.is_connected && !since) since = paxos::net::Now();
+  }
+  watch_.SetAfter(kAskEvery, [this] { WatchLinks(); });
+}
+
 ClusterOverview::Asker::Asker(paxos::net::Runtime& runtime, const paxos::MemberInfo& whom,
                               const ClientIdentity& identity)
     : node(whom.node),
@@ -92,6 +110,7 @@ bool ClusterOverview::Asker::Refresh(paxos::Instant now) {
   if (asked_at && now - *asked_at > kShownFor) {
     status.reset();
     trouble.clear();
+    silent_since.reset();
   }
   if (is_asking || (asked_at && now - *asked_at < kAskEvery)) return false;
   is_asking = true;
@@ -112,7 +131,9 @@ void ClusterOverview::Asker::OnCompletion(const Completion& completion) {
   } else {
     status = *answer;
     trouble.clear();
+    silent_since.reset();
   }
+  if (!status && !silent_since) silent_since = asked_at;
 }
 
 }  // namespace lockservice::doors

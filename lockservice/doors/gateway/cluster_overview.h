@@ -30,6 +30,9 @@ class ClusterOverview final : public Overview {
   [[nodiscard]] ServerFacts facts() const override;
   [[nodiscard]] const DoorCounts& counts(Door door) const override { return gateway_.counts(door); }
   [[nodiscard]] paxos::MembersStatus membership() const override;
+  [[nodiscard]] std::optional<paxos::LogTime> DeadlineOf(paxos::SessionId session) const override {
+    return server_.sessions().deadline(session);
+  }
   std::vector<Member> Members() override;
 
  private:
@@ -48,9 +51,12 @@ class ClusterOverview final : public Overview {
     std::string trouble{};
     bool is_asking = false;
     std::optional<paxos::Instant> asked_at{};
+    std::optional<paxos::Instant> silent_since{};    // it has answered no question from then on
+    std::optional<paxos::Instant> unlinked_since{};  // the peers' link to it is down
   };
 
   void FollowMembers();
+  void WatchLinks();
 
   paxos::net::Runtime& runtime_;
   const Server& server_;
@@ -59,6 +65,7 @@ class ClusterOverview final : public Overview {
   std::map<paxos::NodeId, Asker> askers_;
   std::uint64_t members_version_ = 0;  // that they are for
   paxos::net::Timer follow_;           // a loop cannot be added to the runtime during a turn
+  paxos::net::Timer watch_;
 };
 
 }  // namespace lockservice::doors

@@ -82,8 +82,8 @@ struct Mount {
   std::vector<std::string> paths{};
   Door door = Door::kHttp;  // of the Caller
   std::function<void(Exchange&)> serve{};
-  // It shows nothing secret and changes nothing. So credentials are not checked, and a link on
-  // another site may lead here.
+  // It shows nothing secret and changes nothing. So neither credentials nor Host are checked, and
+  // a link on another site may lead here.
   bool is_public = false;
   // The response to credentials that Gateway::Admit refuses. Unset: 401 with our own JSON.
   std::function<HttpResponse(const paxos::Status&)> refuse{};

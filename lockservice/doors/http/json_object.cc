@@ -33,6 +33,16 @@ bool IsUtf8(std::string_view bytes) {
   return true;
 }
 
+std::string AsUtf8(std::string_view bytes) {
+  std::string text;
+  while (!bytes.empty()) {
+    const std::size_t size = CharacterSize(bytes);
+    text += size == 0 ? "\xef\xbf\xbd" : bytes.substr(0, size);
+    bytes.remove_prefix(size == 0 ? 1 : size);
+  }
+  return text;
+}
+
 std::string JsonString(std::string_view bytes) {
   std::string json = "\"";
   while (!bytes.empty()) {

@@ -12,6 +12,8 @@
 namespace lockservice::doors::http {
 
 bool IsUtf8(std::string_view bytes);
+// What a client reads from JsonString(bytes).
+std::string AsUtf8(std::string_view bytes);
 // A JSON string. Each byte that is not part of UTF-8 becomes U+FFFD.
 std::string JsonString(std::string_view bytes);
 

@@ -12,7 +12,8 @@ namespace {
 // Each keeps up to a page of results in memory while it runs.
 constexpr int kSearchesMax = 128;
 
-enum class RouteKind : std::uint8_t { kPublic, kPrivate, kSearch };
+// A kHealth is public, and takes any method, since load balancers differ in that.
+enum class RouteKind : std::uint8_t { kHealth, kPublic, kPrivate, kSearch };
 
 struct Route {
   std::string_view method;
@@ -21,6 +22,8 @@ struct Route {
   RouteKind kind;
   std::vector<std::string_view> parameters;
   std::string_view summary;
+
+  [[nodiscard]] bool IsPublic() const { return kind <= RouteKind::kPublic; }
 };
 
 void ServeCalls(Exchange& exchange, Parameters& given);
@@ -41,10 +44,12 @@ const std::vector<Route>& Routes() {
         "permits", "limit", "tree"},
        "Takes a lock, or waits for it."},
       {"POST", "/api/v1/renew", ServeRenew, kPrivate,
-       {"name", "name_hex", "names", "names_hex", "token", "ttl"},
+       {"name", "name_hex", "names", "names_hex", "token", "ttl", "ttl_seconds",
+        "trust_seconds_from_send", "waited_seconds", "places"},
        "Begins the TTL of a grant anew, on all of its names."},
       {"POST", "/api/v1/release", ServeRelease, kPrivate,
-       {"name", "name_hex", "names", "names_hex", "token"},
+       {"name", "name_hex", "names", "names_hex", "token", "ttl_seconds",
+        "trust_seconds_from_send", "waited_seconds", "places"},
        "Gives a grant back, on all of its names."},
       {"POST", "/api/v1/break", ServeBreak, kPrivate,
        {"name", "name_hex", "reason", "reason_hex", "token", "at_once"},
@@ -56,11 +61,14 @@ const std::vector<Route>& Routes() {
        "Shows the holders and waiters of a lock."},
       {"GET", "/api/v1/locks", ServeLocks, kSearch,
        {"prefix", "prefix_hex", "search", "search_hex", "waiters", "mode", "older_than", "sort",
-        "after", "after_hex", "limit", "consistency", "max_age"},
+        "fold_trees", "after", "after_hex", "limit", "consistency", "max_age"},
        "Lists and searches locks."},
       {"GET", "/api/v1/queue", ServeQueue, kPrivate,
        {"name", "name_hex", "limit", "consistency", "max_age"},
        "Shows who waits for a lock."},
+      {"GET", "/api/v1/session", ServeSession, kSearch,
+       {"id", "after", "after_hex", "limit", "consistency", "max_age"},
+       "Shows a session or a lease with the locks that it holds."},
       {"GET", "/api/v1/history", ServeHistory, kSearch,
        {"name", "name_hex", "prefix", "prefix_hex", "before", "limit", "consistency", "max_age"},
        "Shows the newest events of a name or a prefix."},
@@ -76,10 +84,10 @@ const std::vector<Route>& Routes() {
        "Describes these calls in OpenAPI 3.1."},
       {"GET", "/api", ServeCalls, kPublic, {}, "Lists the calls."},
       {"GET", "/api/v1", ServeCalls, kPublic, {}, "Lists the calls."},
-      {"GET", "/livez", ServeLive, kPublic, {}, "Answers 200 as long as the process runs."},
-      {"GET", "/readyz", ServeReady, kPublic, {}, "Answers 200 if this server can serve locks."},
-      {"GET", "/healthz", ServeReady, kPublic, {}, "Is the same as /readyz."},
-      {"GET", "/leaderz", ServeLeader, kPublic, {},
+      {"GET", "/livez", ServeLive, kHealth, {}, "Answers 200 as long as the process runs."},
+      {"GET", "/readyz", ServeReady, kHealth, {}, "Answers 200 if this server can serve locks."},
+      {"GET", "/healthz", ServeReady, kHealth, {}, "Is the same as /readyz."},
+      {"GET", "/leaderz", ServeLeader, kHealth, {},
        "Answers 200 if this server is ready and leads."},
       {"GET", "/metrics", ServeMetrics, kPrivate, {},
        "Shows this server's metrics in Prometheus' text format."},
@@ -131,8 +139,9 @@ const Route* RouteOf(std::string_view path) {
 // Probes and scrapers add parameters of their own, so those calls look at none.
 void ServeRoute(Exchange& exchange, const Route* route) {
   if (route == nullptr) return exchange.Reply(NoSuchCall());
-  if (route->method != exchange.request().method) return exchange.Reply(OtherMethod(*route));
-  const bool ignores_them = route->kind == RouteKind::kPublic || route->path == "/metrics";
+  if (route->method != exchange.request().method && route->kind != RouteKind::kHealth)
+    return exchange.Reply(OtherMethod(*route));
+  const bool ignores_them = route->IsPublic() || route->path == "/metrics";
   Parameters given =
       ignores_them ? Parameters() : Parameters(exchange.request(), route->parameters);
   if (!RefuseMistake(exchange, given)) route->serve(exchange, given);
@@ -143,7 +152,7 @@ void ServeRoute(Exchange& exchange, const Route* route) {
 Mount PublicApiMount() {
   Mount mount{.paths = {"/api/", "/api/v1/"}, .is_public = true};
   for (const Route& route : Routes()) {
-    if (route.kind == RouteKind::kPublic) mount.paths.emplace_back(route.path);
+    if (route.IsPublic()) mount.paths.emplace_back(route.path);
   }
   mount.serve = [](Exchange& exchange) { ServeRoute(exchange, RouteOf(exchange.request().path)); };
   return mount;

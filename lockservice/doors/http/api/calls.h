@@ -22,6 +22,7 @@ void ServeQueue(Exchange& exchange, Parameters& given);
 
 // Each in the file of its name.
 void ServeLocks(Exchange& exchange, Parameters& given);
+void ServeSession(Exchange& exchange, Parameters& given);
 void ServeHistory(Exchange& exchange, Parameters& given);
 void ServeWatch(Exchange& exchange, Parameters& given);
 void ServeMetrics(Exchange& exchange, Parameters& given);
@@ -33,6 +34,10 @@ void ServeWhoami(Exchange& exchange, Parameters& given);
 void ServeLive(Exchange& exchange, Parameters& given);
 void ServeReady(Exchange& exchange, Parameters& given);
 void ServeLeader(Exchange& exchange, Parameters& given);
+
+// For a request for the console's page, which is where many load balancers check unless they are
+// given a path. True: it has replied as /readyz does.
+bool AnswerCheckOfRoot(Exchange& exchange);
 
 // Why this server cannot serve locks. None: it can.
 std::optional<std::string> WhyNotReady(const ServerFacts& facts);

@@ -11,6 +11,10 @@ namespace {
 // A server has its state confirmed once a second, and may miss a turn or two in an election.
 constexpr std::chrono::seconds kUnconfirmedMax{3};
 
+// Another server has a second to answer.
+constexpr std::chrono::milliseconds kAskingMax{1500};
+constexpr std::chrono::milliseconds kLookForAnswersEvery{10};
+
 std::vector<std::string> JsonStrings(std::vector<std::string> texts) {
   for (std::string& text : texts) text = JsonString(text);
   return texts;
@@ -28,6 +32,7 @@ std::string MemberJson(const Member& member, paxos::NodeId self, paxos::CommandI
   if (!member.status) {
     json.Text("health", member.trouble.empty() ? "unknown" : "down");
     if (!member.trouble.empty()) json.Text("trouble", member.trouble);
+    if (member.down_for) json.Seconds("down_seconds", *member.down_for);
     return json.Close();
   }
   const StatusResult& status = *member.status;
@@ -59,6 +64,29 @@ std::string TotalsJson(const ServerFacts& facts) {
       .Number("values", facts.values)
       .Number("last_token", facts.totals.last_token.value())
       .Close();
+}
+
+void ShowClusterOnceKnown(Exchange& exchange, paxos::Instant until) {
+  Overview& overview = exchange.context().overview;
+  const std::vector<Member> members = overview.Members();
+  const auto is_unknown = [](const Member& one) { return !one.status && one.trouble.empty(); };
+  if (std::ranges::any_of(members, is_unknown) && exchange.now() < until) {
+    return exchange.After(kLookForAnswersEvery,
+                          [&exchange, until] { ShowClusterOnceKnown(exchange, until); });
+  }
+  const ServerFacts facts = overview.facts();
+  const std::optional<std::string> why = WhyNotReady(facts);
+  JsonObject json;
+  json.Text("cluster", std::to_string(facts.cluster.value())).Text("version", facts.version);
+  json.Flag("ready", !why);
+  if (why) json.Text("reason", *why);
+  if (facts.status.leader) json.Number("leader", facts.status.leader->value());
+  json.Number("leader_changes", facts.leader_changes);
+  if (facts.certificate_left)
+    json.Seconds("certificate_expires_in_seconds", *facts.certificate_left);
+  json.List("servers", MembersJson(members, facts.status.node));
+  json.Json("totals", TotalsJson(facts)).Json("read", StaleJson(facts.status.applied, facts.age));
+  exchange.Reply({200, json.Line()});
 }
 
 }  // namespace
@@ -96,22 +124,22 @@ void ServeLeader(Exchange& exchange, Parameters& given) {
   exchange.Reply(ErrorResponse(503, "not_leader", "this server does not lead"));
 }
 
+// A browser gets the page in any case, since it says more than this.
+bool AnswerCheckOfRoot(Exchange& exchange) {
+  const HttpRequest& request = exchange.request();
+  const bool is_browser =
+      Find(request.headers, "accept").value_or("").find("text/html") != std::string_view::npos;
+  const bool fails =
+      request.method == "GET" && !is_browser && WhyNotReady(exchange.context().overview.facts());
+  if (request.method != "OPTIONS" && !fails) return false;
+  Parameters none;
+  ServeReady(exchange, none);
+  return true;
+}
+
 void ServeCluster(Exchange& exchange, Parameters& /*given*/) {
   if (const paxos::Status may = PermitOverview(exchange); !may.ok()) return Fail(exchange, may);
-  Overview& overview = exchange.context().overview;
-  const ServerFacts facts = overview.facts();
-  const std::optional<std::string> why = WhyNotReady(facts);
-  JsonObject json;
-  json.Text("cluster", std::to_string(facts.cluster.value())).Text("version", facts.version);
-  json.Flag("ready", !why);
-  if (why) json.Text("reason", *why);
-  if (facts.status.leader) json.Number("leader", facts.status.leader->value());
-  json.Number("leader_changes", facts.leader_changes);
-  if (facts.certificate_left)
-    json.Seconds("certificate_expires_in_seconds", *facts.certificate_left);
-  json.List("servers", MembersJson(overview.Members(), facts.status.node));
-  json.Json("totals", TotalsJson(facts)).Json("read", StaleJson(facts.status.applied, facts.age));
-  exchange.Reply({200, json.Line()});
+  ShowClusterOnceKnown(exchange, exchange.now() + kAskingMax);
 }
 
 void ServeWhoami(Exchange& exchange, Parameters& /*given*/) {

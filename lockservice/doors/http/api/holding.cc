@@ -14,7 +14,8 @@ constexpr std::chrono::milliseconds kLeastTtl{100};
 constexpr std::chrono::hours kLongestWait{24};
 
 std::optional<std::chrono::milliseconds> GivenTtl(Parameters& given) {
-  const std::optional<std::chrono::milliseconds> ttl = given.Duration("ttl");
+  std::optional<std::chrono::milliseconds> ttl = given.Duration("ttl");
+  if (!ttl) ttl = given.Duration("ttl_seconds");  // of a grant that is posted back
   if (ttl && (*ttl < kLeastTtl || *ttl > kLeaseTtlMax)) given.Refuse("ttl: is from 100ms to 366d");
   return ttl;
 }
@@ -133,7 +134,7 @@ void ServeAcquire(Exchange& exchange, Parameters& given) {
 }
 
 void ServeRenew(Exchange& exchange, Parameters& given) {
-  const KeepHeld keep{given.LockNames(), {given.GrantToken()}, GivenTtl(given)};
+  const KeepHeld keep{given.GrantNames(), {given.GrantToken()}, GivenTtl(given)};
   if (RefuseMistake(exchange, given)) return;
   CallThen(exchange, LeaseCall{.action = keep}, std::nullopt, [keep](const OperationReply& reply) {
     const auto* leased = std::get_if<Leased>(&reply);
@@ -143,7 +144,7 @@ void ServeRenew(Exchange& exchange, Parameters& given) {
 }
 
 void ServeRelease(Exchange& exchange, Parameters& given) {
-  const FreeHeld held{given.LockNames(), {given.GrantToken()}};
+  const FreeHeld held{given.GrantNames(), {given.GrantToken()}};
   if (RefuseMistake(exchange, given)) return;
   CallThen(exchange, LeaseCall{.action = held}, std::nullopt, [held](const OperationReply& reply) {
     const auto* leased = std::get_if<Leased>(&reply);

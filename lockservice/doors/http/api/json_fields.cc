@@ -22,9 +22,10 @@ std::optional<std::string> TextOfScalar(const boost::json::value& value) {
   if (const auto* number = value.if_uint64()) return std::to_string(*number);
   const double* const real = value.if_double();
   if (real == nullptr) return std::nullopt;
-  std::array<char, 32> digits{};
+  std::array<char, 400> digits{};  // any double fits, without an exponent
+  char* const end = digits.data() + digits.size();
   return std::string(digits.data(),
-                     std::to_chars(digits.data(), digits.data() + digits.size(), *real).ptr);
+                     std::to_chars(digits.data(), end, *real, std::chars_format::fixed).ptr);
 }
 
 paxos::Status AddScalar(Fields& fields, const std::string& name, const boost::json::value& value) {
@@ -51,7 +52,11 @@ paxos::Result<Fields> ParseJsonFields(std::string_view text) {
     for (const boost::json::value& each :
          list != nullptr ? std::span(list->data(), list->size()) : std::span(&member.value(), 1)) {
       if (paxos::Status added = AddScalar(fields, name, each); !added.ok()) return added;
+      // A grant that is posted back may have 1024 of them, and no call reads them.
+      if (name == "places") break;
     }
+    if (list != nullptr) continue;
+    if (paxos::Status apart = CheckNotJoined(fields.back()); !apart.ok()) return apart;
   }
   return fields;
 }

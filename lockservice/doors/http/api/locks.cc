@@ -1,10 +1,12 @@
 // Lists and searches locks. It walks through the names in slices, so that the loop stays free for
 // other work, and keeps only the locks that would be on the page.
+#include <algorithm>
 #include <cstring>
 #include <map>
 #include <tuple>
 #include <utility>
 
+#include "lockservice/access/rules.h"
 #include "lockservice/doors/http/api/calls.h"
 #include "lockservice/doors/http/api/reading.h"
 #include "lockservice/doors/http/api/views.h"
@@ -14,15 +16,16 @@ namespace {
 
 constexpr std::uint32_t kLocksOfASlice = 256;
 
-enum class LockOrder : std::uint8_t { kByName, kByWaiters, kByAge };
+enum class LockOrder : std::uint8_t { kByName, kByWaiters, kByAge, kStuckFirst };
 
 struct WantedLocks {
   explicit WantedLocks(Parameters& given) {
-    constexpr std::array<std::string_view, 3> kOrders{"name", "waiters", "age"};
+    constexpr std::array<std::string_view, 4> kOrders{"name", "waiters", "age", "stuck"};
     prefix = given.Bytes("prefix").value_or("");
     after = given.Bytes("after").value_or("");
     search = LowerCase(given.Bytes("search").value_or(""));
     needs_waiters = given.Flag("waiters");
+    folds_trees = given.Flag("fold_trees");
     if (const auto index = given.Choice("mode", kModeWords)) mode = kModes.at(*index);
     older_than = given.Duration("older_than");
     order = static_cast<LockOrder>(given.Choice("sort", kOrders).value_or(0));
@@ -34,6 +37,7 @@ struct WantedLocks {
   std::string after;
   std::string search;  // in lower case
   bool needs_waiters = false;
+  bool folds_trees = false;
   std::optional<Mode> mode;
   std::optional<paxos::Duration> older_than;
   LockOrder order = LockOrder::kByName;
@@ -51,6 +55,7 @@ class LockSearch {
   LockSearch(Exchange& exchange, WantedLocks wanted)
       : exchange_(exchange),
         wanted_(std::move(wanted)),
+        readable_(exchange.context().gateway.RightsOf(exchange.caller()).read),
         slice_{{wanted_.prefix, wanted_.after, kLocksOfASlice}, true},
         reading_(exchange, ListModes{{wanted_.prefix, wanted_.after, 1}, true}) {}
 
@@ -60,7 +65,7 @@ class LockSearch {
 
  private:
   // The lowest comes first.
-  using Rank = std::tuple<std::int64_t, std::int64_t, std::string>;
+  using Rank = std::tuple<bool, std::int64_t, std::int64_t, std::string>;
 
   void ReadSlice() {
     const std::optional<LockModes> slice = reading_.Look<LockModes>(slice_);
@@ -80,20 +85,62 @@ class LockSearch {
     if (wanted_.older_than &&
         (!lock.holder || reading_.now() - lock.holder->since < *wanted_.older_than))
       return false;
+    if (wanted_.folds_trees && IsOnlyAnAncestor(lock, occupancy)) return false;
     return wanted_.search.empty() || HasText(lock.name, wanted_.search) ||
            (lock.holder && HasText(lock.holder->note, wanted_.search));
   }
 
-  [[nodiscard]] Rank RankOf(const LockView& lock) const {
-    if (wanted_.order == LockOrder::kByName) return {0, 0, lock.name};
-    const std::uint64_t waiting = wanted_.order == LockOrder::kByWaiters ? lock.waiting : 0;
-    return {-static_cast<std::int64_t>(waiting),
+  // Of the slice's state, which has not changed since. None: the caller may not know.
+  template <class Answer>
+  [[nodiscard]] std::optional<Answer> Glance(const Query& query) const {
+    paxos::Result<StaleResult> read = exchange_.Peek(query);
+    if (!read.has_value()) return std::nullopt;
+    return std::get<Answer>(std::move(read->reply));
+  }
+
+  [[nodiscard]] LockModes FirstThatBeginsWith(const std::string& prefix) const {
+    return Glance<LockModes>(ListModes{{prefix, "", 1}, true}).value_or(LockModes{});
+  }
+
+  // A tree lock on "db/t" also holds "db", with an intention (S28).
+  [[nodiscard]] bool IsOnlyAnAncestor(const LockView& lock, const Occupancy& occupancy) const {
+    return lock.holder && lock.waiting == 0 && IsIntention(occupancy.mode) &&
+           lock.name.size() < kNameBytesMax && !FirstThatBeginsWith(lock.name + "/").locks.empty();
+  }
+
+  [[nodiscard]] bool IsInATree(const LockView& lock) const {
+    const std::string parent = lock.name.substr(0, lock.name.rfind('/'));
+    if (!lock.holder || parent.empty() || parent == lock.name || !LiesWithin(parent, readable_) ||
+        Glance<TokenStanding>(Check{parent, lock.holder->token}) != TokenStanding::kValid)
+      return false;
+    const LockModes above = FirstThatBeginsWith(parent);
+    return !above.locks.empty() && IsIntention(above.occupancies.front().mode);
+  }
+
+  // No timer runs for its oldest hold, and the end of no process frees it.
+  [[nodiscard]] bool IsEndless(const LockView& lock, const Occupancy& occupancy) const {
+    if (!lock.holder) return false;
+    if (occupancy.state == HoldState::kLeft) {
+      const LockDetail detail = Glance<LockDetail>(DescribeLock{lock.name}).value_or(LockDetail{});
+      return std::ranges::any_of(detail.holds, [](const HoldView& hold) {
+        return hold.state == HoldState::kLeft && hold.terms.max_hold.count() == 0;
+      });
+    }
+    const std::optional<LeaseView> view = Glance<LeaseView>(DescribeLease{lock.name});
+    return view && view->lease && view->lease->ttl == kEndless;
+  }
+
+  [[nodiscard]] Rank RankOf(const LockView& lock, const Occupancy& occupancy) const {
+    if (wanted_.order == LockOrder::kByName) return {false, 0, 0, lock.name};
+    const bool is_later = wanted_.order != LockOrder::kStuckFirst || !IsEndless(lock, occupancy);
+    const std::uint64_t waiting = wanted_.order == LockOrder::kByAge ? 0 : lock.waiting;
+    return {is_later, -static_cast<std::int64_t>(waiting),
             lock.holder ? lock.holder->since.time_since_epoch().count() : INT64_MAX, lock.name};
   }
 
   void Offer(const LockView& lock, const Occupancy& occupancy) {
     ++matched_;
-    Rank rank = RankOf(lock);
+    Rank rank = RankOf(lock, occupancy);
     if (cut_ && rank > *cut_) return;
     bytes_ += page_.emplace(std::move(rank), JsonOf(lock, occupancy)).first->second.size();
     while (page_.size() > wanted_.limit || bytes_ > kPageBytesMax) {
@@ -110,8 +157,12 @@ class LockSearch {
     json.Number("holding", occupancy.holds).Number("waiting", lock.waiting);
     if (occupancy.limit > 0)
       json.Number("places", occupancy.places).Number("limit", occupancy.limit);
-    if (lock.holder)
-      json.Json("holder", OldestHolderJson(exchange_, lock.name, *lock.holder, reading_.now()));
+    if (IsEndless(lock, occupancy)) json.Flag("endless", true);
+    if (wanted_.folds_trees && IsInATree(lock)) json.Flag("tree", true);
+    if (lock.holder) {
+      json.Json("holder",
+                HolderJson(exchange_, lock.name, *lock.holder, occupancy.state, reading_.now()));
+    }
     return json.Close();
   }
 
@@ -130,6 +181,7 @@ class LockSearch {
 
   Exchange& exchange_;
   WantedLocks wanted_;
+  std::vector<std::string> readable_;  // prefixes
   ListModes slice_;
   Reading reading_;
   std::map<Rank, std::string> page_;

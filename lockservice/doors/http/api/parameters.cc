@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "lockservice/arguments.h"
+#include "lockservice/doors/http/json_object.h"
 
 namespace lockservice::doors::http {
 namespace {
@@ -30,12 +31,29 @@ std::string JoinWords(std::span<const std::string_view> words) {
 
 }  // namespace
 
+paxos::Status CheckNotJoined(const Field& field) {
+  if (field.name != "names" || field.value.find(',') == std::string::npos)
+    return paxos::Status::Ok();
+  return {paxos::ErrorCode::kInvalidArgument,
+          "names: a comma does not separate names; repeat the parameter, as in names=a&names=b, or "
+          "send a JSON list. A name that has a comma goes in name, names_hex or a JSON list"};
+}
+
 Parameters::Parameters(const HttpRequest& request, std::span<const std::string_view> known)
     : fields_(request.query) {
   if (Find(request.headers, "content-type").value_or("").starts_with("multipart/"))
     Refuse("the body must be JSON or a plain form; with curl, use -d in place of -F");
-  Add(LooksLikeJson(request) ? ParseJsonFields(request.body) : ParseForm(request.body));
+  const bool is_json = LooksLikeJson(request);
+  if (!is_json) Add(ParseForm(request.body));
+  RefuseJoined();
+  if (is_json) Add(ParseJsonFields(request.body));
   RefuseUnknown(known);
+}
+
+void Parameters::RefuseJoined() {
+  for (const Field& field : fields_) {
+    if (const paxos::Status apart = CheckNotJoined(field); !apart.ok()) Refuse(apart.message());
+  }
 }
 
 void Parameters::Add(paxos::Result<Fields> fields) {
@@ -140,6 +158,29 @@ std::vector<std::string> Parameters::LockNames() {
   std::vector<std::string> names = AllBytes("names");
   if (names.empty()) return {LockName()};
   if (Bytes("name")) RefuseValue("name", "give it or names, but not both");
+  return names;
+}
+
+// The text has lost the bytes that are not UTF-8. If it says something else, AllBytes refuses both.
+void Parameters::DropTextBesideHex(const std::string& name) {
+  const std::string hex_name = name + "_hex";
+  std::vector<std::string> texts;
+  std::vector<std::string> decoded;
+  for (const Field& field : fields_) {
+    if (field.name == name) texts.push_back(AsUtf8(field.value));
+    if (field.name == hex_name) decoded.push_back(AsUtf8(DecodeHex(field.value).value_or("")));
+  }
+  if (texts == decoded)
+    std::erase_if(fields_, [&name](const Field& field) { return field.name == name; });
+}
+
+std::vector<std::string> Parameters::GrantNames() {
+  DropTextBesideHex("name");
+  DropTextBesideHex("names");
+  std::vector<std::string> names = AllBytes("names");
+  if (names.empty()) return {LockName()};
+  if (Bytes("name").value_or(names.front()) != names.front())
+    RefuseValue("name", "is not the first of names; give only one of the two");
   return names;
 }
 

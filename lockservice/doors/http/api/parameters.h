@@ -18,6 +18,8 @@ namespace lockservice::doors::http {
 // The members of a JSON object as a form would have them: a list repeats its name, and null is left
 // out. kInvalidArgument says what is wrong.
 paxos::Result<Fields> ParseJsonFields(std::string_view text);
+// For a field that is not part of a JSON list. Taken as one name, "ann,bob" would lock neither.
+paxos::Status CheckNotJoined(const Field& field);
 
 class Parameters {
  public:
@@ -44,6 +46,8 @@ class Parameters {
   // These are required.
   std::string LockName();
   std::vector<std::string> LockNames();  // from `name` or `names`; one at least
+  // The same, but it also takes all the ways in which a grant spells its names, if they agree.
+  std::vector<std::string> GrantNames();
   Token GrantToken();
 
   // Of a page.
@@ -51,6 +55,8 @@ class Parameters {
 
  private:
   void Add(paxos::Result<Fields> fields);
+  void RefuseJoined();
+  void DropTextBesideHex(const std::string& name);
   void RefuseUnknown(std::span<const std::string_view> known);
   std::vector<std::string> AllBytes(std::string_view name);
   void RefuseValue(std::string_view name, std::string_view why);

@@ -40,16 +40,39 @@ void AddTenant(JsonObject& json, const std::optional<LeaseView>& view) {
   if (!tenant.user.empty()) json.Text("user", tenant.user);
 }
 
+void AddLeaseTimes(JsonObject& json, const std::optional<LeaseView>& view, paxos::LogTime now) {
+  if (!view || !view->lease || !view->lease->deadline) return;
+  json.Seconds("ttl_seconds", view->lease->ttl);
+  json.Seconds("expires_in_seconds", TimeBetween(now, *view->lease->deadline));
+}
+
+void AddSessionTime(JsonObject& json, const Exchange& exchange, paxos::SessionId session,
+                    paxos::LogTime now) {
+  if (const auto deadline = exchange.context().overview.DeadlineOf(session))
+    json.Seconds("expires_in_seconds", TimeBetween(now, *deadline));
+}
+
 JsonObject HolderFields(const Holder& holder, const std::optional<LeaseView>& view,
                         paxos::LogTime now) {
   JsonObject json;
   json.Number("token", holder.token.value()).Number("session", holder.session.value());
   AddTenant(json, view);
   json.Seconds("age_seconds", TimeBetween(holder.since, now));
-  if (view && view->lease && view->lease->deadline) {
-    json.Seconds("ttl_seconds", view->lease->ttl);
-    json.Seconds("expires_in_seconds", TimeBetween(now, *view->lease->deadline));
-  }
+  AddLeaseTimes(json, view, now);
+  return json;
+}
+
+// A durable hold does not end with its session.
+JsonObject HolderFieldsIn(HoldState state, const Exchange& exchange, const std::string& name,
+                          const Holder& holder, paxos::LogTime now) {
+  if (state == HoldState::kLingering || state == HoldState::kLeft)
+    return HolderFields(holder, std::nullopt, now);
+  std::optional<LeaseView> view = LeaseIfOldest(exchange, name, holder);
+  if (!view) view = PeekLease(exchange, {.lease = holder.session});
+  JsonObject json = HolderFields(holder, view, now);
+  const bool is_native = view && !view->lease;
+  if (is_native && state != HoldState::kConfirmed)
+    AddSessionTime(json, exchange, holder.session, now);
   return json;
 }
 
@@ -57,6 +80,21 @@ JsonObject HolderFields(const Holder& holder, const std::optional<LeaseView>& vi
 
 paxos::Duration TimeBetween(paxos::LogTime since, paxos::LogTime now) {
   return std::max(now - since, paxos::Duration{});
+}
+
+void AddSessionFields(JsonObject& json, const Exchange& exchange, paxos::SessionId session,
+                      paxos::LogTime now) {
+  const std::optional<LeaseView> view = PeekLease(exchange, {.lease = session});
+  AddTenant(json, view);
+  AddLeaseTimes(json, view, now);
+  if (view && !view->lease) AddSessionTime(json, exchange, session, now);
+}
+
+std::string HolderJson(const Exchange& exchange, const std::string& name, const Holder& holder,
+                       HoldState state, paxos::LogTime now) {
+  JsonObject json = HolderFieldsIn(state, exchange, name, holder, now);
+  AddNote(json, holder.note, kListedNoteBytesMax);
+  return json.Close();
 }
 
 std::string OldestHolderJson(const Exchange& exchange, const std::string& name,
@@ -68,12 +106,7 @@ std::string OldestHolderJson(const Exchange& exchange, const std::string& name,
 
 std::string HoldJson(const Exchange& exchange, const std::string& name, const HoldView& hold,
                      paxos::LogTime now) {
-  std::optional<LeaseView> view;
-  if (hold.state != HoldState::kLingering && hold.state != HoldState::kLeft) {
-    view = LeaseIfOldest(exchange, name, hold.holder);
-    if (!view) view = PeekLease(exchange, {.lease = hold.holder.session});
-  }
-  JsonObject json = HolderFields(hold.holder, view, now);
+  JsonObject json = HolderFieldsIn(hold.state, exchange, name, hold.holder, now);
   if (hold.state == HoldState::kLingering)
     json.Seconds("expires_in_seconds", TimeBetween(now, hold.until));
   json.Text("mode", WordFor(hold.mode)).Text("state", Name(hold.state));

@@ -26,7 +26,14 @@ inline constexpr std::size_t kPageBytesMax = 512 * 1024;
 // From `since` to `now`, and 0 if that is less.
 paxos::Duration TimeBetween(paxos::LogTime since, paxos::LogTime now);
 
-// These look the lease up in this server's state. The first is for lists, and cuts the note.
+// Whose a session or a lease is, and when it ends unless it is renewed.
+void AddSessionFields(JsonObject& json, const Exchange& exchange, paxos::SessionId session,
+                      paxos::LogTime now);
+
+// These look the lease up in this server's state. The first two are for lists, and cut the note.
+std::string HolderJson(const Exchange& exchange, const std::string& name, const Holder& holder,
+                       HoldState state, paxos::LogTime now);
+// For a holder whose state is not known, and that this server may not have heard of yet.
 std::string OldestHolderJson(const Exchange& exchange, const std::string& name,
                              const Holder& holder, paxos::LogTime now);
 std::string HoldJson(const Exchange& exchange, const std::string& name, const HoldView& hold,

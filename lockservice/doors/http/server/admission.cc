@@ -5,15 +5,15 @@
 namespace lockservice::doors::http {
 namespace {
 
-// The browser sets these headers, and a page cannot. Sec-Fetch-Site comes first, since it is right
-// also behind a proxy that rewrites Host. Older browsers send only Origin.
-bool IsFromOtherSite(const Fields& headers) {
-  if (const auto site = Find(headers, "sec-fetch-site"))
-    return *site != "same-origin" && *site != "none";
-  const auto origin = Find(headers, "origin");
-  if (!origin) return false;
-  const std::string host = LowerCase(Find(headers, "host").value_or(""));
-  return *origin != "http://" + host && *origin != "https://" + host;
+// "locks.example" of "Locks.Example:8080".
+std::string HostNameOf(std::string_view authority) {
+  return LowerCase(authority.substr(0, authority.find(':')));
+}
+
+// Other ports of a host are other sites, so the port counts.
+bool IsOriginOf(std::string_view origin, std::string_view authority) {
+  const std::string lower = LowerCase(authority);
+  return origin == "http://" + lower || origin == "https://" + lower;
 }
 
 bool FollowsALink(const HttpRequest& request) {
@@ -46,23 +46,44 @@ paxos::Status ReadAuthorization(std::string_view header, Credentials& credential
 
 }  // namespace
 
-std::optional<HttpResponse> RefuseOtherSites(const HttpRequest& request, const Mount& mount) {
-  if (!IsFromOtherSite(request.headers) || (mount.is_public && FollowsALink(request)))
+// The browser sets these headers, and a page cannot. Sec-Fetch-Site comes first, since it is right
+// also behind a proxy that rewrites Host. Without TLS, browsers send only Origin.
+std::optional<HttpResponse> RefuseOtherSites(const HttpRequest& request, const Mount& mount,
+                                             std::span<const std::string> own_hosts) {
+  const std::string refusal =
+      "pages of other sites may not use this port; call it from a program, or open it in a tab of "
+      "its own";
+  if (const auto site = Find(request.headers, "sec-fetch-site")) {
+    if (*site == "same-origin" || *site == "none" || (mount.is_public && FollowsALink(request)))
+      return std::nullopt;
+    return ErrorResponse(403, "forbidden", refusal);
+  }
+  // A page's own modules come with its Origin. Another site gains nothing by this: it can send the
+  // same GET without an Origin, and may read neither answer.
+  const auto origin = Find(request.headers, "origin");
+  if (!origin || (mount.is_public && request.method == "GET")) return std::nullopt;
+  const auto is_origin = [&origin](std::string_view host) { return IsOriginOf(*origin, host); };
+  if (is_origin(Find(request.headers, "host").value_or("")) ||
+      std::ranges::any_of(own_hosts, is_origin))
     return std::nullopt;
   return ErrorResponse(403, "forbidden",
-                       "pages of other sites may not use this port; call it from a program, or "
-                       "open it in a tab of its own");
+                       refusal +
+                           ". If this is the console behind a proxy, start lockd with "
+                           "--http-host and the HOST[:PORT] of the page's address");
 }
 
-std::optional<HttpResponse> RefuseForeignHost(const HttpRequest& request) {
-  const std::string host = LowerCase(Find(request.headers, "host").value_or(""));
-  const std::string name = host.substr(0, host.find(':'));
+std::optional<HttpResponse> RefuseForeignHost(const HttpRequest& request,
+                                              std::span<const std::string> own_hosts) {
+  const std::string name = HostNameOf(Find(request.headers, "host").value_or(""));
   const bool is_address =
       name.starts_with('[') || name.find_first_not_of("0123456789.") == std::string::npos;
-  if (is_address || name == "localhost") return std::nullopt;
+  const auto is_named = [&name](const std::string& host) { return HostNameOf(host) == name; };
+  if (is_address || name == "localhost" || std::ranges::any_of(own_hosts, is_named))
+    return std::nullopt;
   return ErrorResponse(403, "forbidden",
                        "without TLS this port answers only to localhost and to addresses in "
-                       "numbers; a proxy in front of it must send \"Host: localhost\"");
+                       "numbers; start lockd with --http-host and the HOST[:PORT] of a proxy in "
+                       "front of it, or let that send \"Host: localhost\"");
 }
 
 paxos::Result<Credentials> CredentialsOf(const HttpRequest& request, Door door,

@@ -108,6 +108,7 @@ class RequestReader::Parser final : public beast::http::basic_parser<true> {
       std::erase_if(request.headers, [](const Field& each) { return each.name == "host"; });
       request.headers.push_back({"host", *std::move(host)});
     }
+    if (target_ == "*" && request.method == "OPTIONS") target_ = "/";  // a health check
     const std::string_view target = target_;
     const std::size_t mark = std::min(target.find('?'), target.size());
     std::optional<std::string> path = PercentDecode(target.substr(0, mark));

@@ -71,7 +71,7 @@ exports.cases = {
 
     await servers('kill', 'n3');
     await tab.sees('#findings[role=status]', /n3 is down; locks still work.*Start lockd on n3/);
-    await tab.sees('#servers li', /n3Down.*Connection refused/);
+    await tab.sees('#servers li', /n3Down.*since .*\d\d:\d\d:\d\d.*Connection refused/);
     assert.match(await page.title(), /^⚠/);
     await tab.inspect('server-down');
 

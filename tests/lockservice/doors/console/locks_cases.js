@@ -175,6 +175,42 @@ exports.cases = {
     tab.tolerate(/requires 'TrustedHTML'/);
   },
 
+  async 'a tree lock is one row with its time left, and its session has a page'({tab, page, api}) {
+    await api.call('acquire', {names: ['shop/eu/cart', 'shop/us/cart'], tree: true, ttl: '1h', note_hex: '00ff10'});
+    await tab.go('#/?search=shop*');
+    await tab.listsLocks(['shop/eu/cart', 'shop/us/cart']);
+    await tab.sees('tr', /eu\/cart.*as a tree.*hex 00ff10.* of 1 h, unless renewed/);
+    await page.getByRole('link', {name: 'session'}).first().click();
+    await tab.lists('#session a.name', ['shop/eu/cart', 'shop/us/cart']);
+    await tab.sees('#session-summary', /via HTTP · It ends in/);
+    await tab.inspect('session');
+    await page.getByRole('link', {name: 'shop/us/cart'}).click();
+    await tab.sees('#history tr', /granted.*hex 00ff10/);
+    await tab.go('#/session?id=999999');
+    await tab.sees('#session-summary', 'It has ended');
+  },
+
+  async 'a lock that never ends comes before one with a queue'({tab, api, consoles}) {
+    const put = async (path) => (await fetch(`${consoles.n1}v1/${path}`, {method: 'PUT'})).json();
+    await put(`kv/vote/forgotten?acquire=${(await put('session/create')).ID}`);
+    await api.take('vote/leader');
+    await api.queueFor('vote/leader', 'a candidate');
+    await tab.go('#/?search=vote/*');
+    await tab.listsLocks(['vote/forgotten', 'vote/leader']);
+    await tab.sees('tr', /forgotten.*never ends/);
+    await tab.inspect('endless');
+  },
+
+  async 'the page says why its scripts do not load'({tab, page}) {
+    tab.tolerate(/status of 403/);
+    await page.route(/main\.js/, (route) => route.fulfill({status: 403, json: {message: 'not from here'}}));
+    await tab.go();
+    await tab.sees('#unloaded', /main\.js gets HTTP status 403: not from here/);
+    await page.route(/\.js$/, (route) => route.fulfill({status: 403}));
+    await page.reload();
+    await tab.sees('#unloaded', 'scripts have not loaded');
+  },
+
   async 'the theme follows the system until it is switched'({tab, page}) {
     const hasTheme = (theme) => page.locator(`html[data-theme=${theme}]`).waitFor();
     await page.emulateMedia({colorScheme: 'dark'});

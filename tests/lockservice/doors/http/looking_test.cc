@@ -83,6 +83,58 @@ TEST_F(HttpLookingTest, FiltersAndSortsLocks) {
   EXPECT_EQ(JsonAt<int>(Get("locks?sort=age&limit=1"), "/matched"), 3);
 }
 
+TEST_F(HttpLookingTest, PutsLocksThatNeverEndBeforeAnElection) {
+  Hold("name=election");
+  const HttpRig::Client candidate = Begin("POST", "acquire?name=election&wait=9");
+  Hold("name=job");
+  rig.Advance(1s);
+  rig.gateway.Native(LeaseCall{{Door::kRedis}, OpenLease{kEndless, "", Take{{Claim{"setnx"}}}}});
+  const Take durable{.claims = {Claim{"upgrade"}}, .terms = {.durable_owner = "ops"}};
+  const OperationReply taken = rig.gateway.Native(durable).value_or(OperationReply{});
+  const Token token = std::get<Taken>(taken).token;
+  rig.gateway.Native(Confirm{durable.claims, {}, token});
+  EXPECT_EQ(Names("sort=stuck"), "setnx election job upgrade");
+  rig.gateway.Native(Give{durable.claims, {}, token, true});
+  EXPECT_EQ(Names("sort=stuck"), "setnx upgrade election job");
+  EXPECT_TRUE(JsonAt<bool>(Get("locks?prefix=upgrade"), "/locks/0/endless"));
+  EXPECT_FALSE(Get("locks?prefix=election").Has("endless"));
+}
+
+TEST_F(HttpLookingTest, FoldsATreeLockButNoAncestorThatIsWaitedFor) {
+  Hold("name=db/t/row&tree");
+  rig.gateway.Native(Take{{Claim{"alone", Mode::kIntentShared}}});
+  EXPECT_EQ(Names(""), "alone db db/t db/t/row");
+  EXPECT_EQ(Names("fold_trees"), "alone db/t/row");
+  EXPECT_TRUE(JsonAt<bool>(Get("locks?fold_trees"), "/locks/1/tree"));
+  const HttpRig::Client waiter = Begin("POST", "acquire?name=db&wait=9");
+  EXPECT_EQ(Names("fold_trees"), "alone db db/t/row");
+}
+
+TEST_F(HttpLookingTest, ShowsASessionsLocksPageByPageAlsoWhereItIsNotTheOldestHolder) {
+  Hold("name=b&mode=shared");
+  Hold("name=other");
+  rig.gateway.Native(Take{{Claim{"a"}, Claim{"b", Mode::kShared}, Claim{"c"}}});
+  const Received first = Get("session?id=1&limit=2");
+  EXPECT_EQ(JsonColumn(first, "locks", "name"), "a b");
+  EXPECT_EQ(JsonColumn(first, "locks", "mode"), "exclusive shared");
+  const Received second = Get("session?id=1&after=" + JsonAt(first, "/next"));
+  EXPECT_EQ(JsonColumn(second, "locks", "name"), "c");
+  EXPECT_FALSE(JsonAt<bool>(second, "/more"));
+  EXPECT_EQ(Get("session").status, 400);
+}
+
+TEST_F(HttpLookingTest, TheClusterIsShownOnceEveryServerWasAsked) {
+  rig.gateway.members = {{paxos::NodeId{2}, "n2"}};
+  HttpRig::Client first = Begin("GET", "cluster");
+  EXPECT_FALSE(first.Take().has_value());
+  rig.gateway.members.front().trouble = "no answer";
+  rig.gateway.members.front().down_for = 90s;
+  rig.Advance(100ms);
+  const Received cluster = first.Take().value_or(Received{});
+  EXPECT_EQ(JsonAt(cluster, "/servers/0/health"), "down");
+  EXPECT_EQ(JsonAt<double>(cluster, "/servers/0/down_seconds"), 90);
+}
+
 TEST_F(HttpLookingTest, PagesThroughLocks) {
   HoldMany(600);
   const Received first = Get("locks?limit=300");

@@ -53,7 +53,7 @@ async function send(path, {query = {}, body, signal, bearer = token}) {
   // An error without our JSON comes from a proxy that cannot reach the server.
   const said = await response.json().catch(() => null);
   if (typeof said?.message === 'string') throw new Failure(response.status, said.message);
-  throw new Failure(0, `the answer is HTTP status ${response.status}`);
+  throw Object.assign(new Failure(0, `the answer is HTTP status ${response.status}`), {isOfProxy: true});
 }
 
 const asFailure = (error) => (error instanceof Failure ? error : new Failure(0, 'the server does not answer'));

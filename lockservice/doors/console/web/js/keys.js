@@ -33,7 +33,7 @@ function escape() {
   } else if (box) {
     document.activeElement.blur();
   } else {
-    inView('#back')[0]?.click();
+    inView('.back a')[0]?.click();
   }
 }
 

@@ -10,12 +10,14 @@ import {plainText} from './text.js';
 import {showActivity} from './views/activity.js';
 import {showLock} from './views/lock.js';
 import {showLocks} from './views/locks.js';
+import {showSession} from './views/session.js';
 import {showAccount, showSignIn} from './views/sign_in.js';
 
 const PLACES_MAX = 100;
 const VIEWS = {
   'locks': {show: showLocks, title: () => 'Locks'},
   'lock': {show: showLock, title: ({name}) => plainText(name ?? 'Lock', 60)},
+  'session': {show: showSession, title: ({id}) => `Session ${id}`},
   'activity': {show: showActivity, title: () => 'Activity'},
   'sign-in': {show: showSignIn, title: () => 'Sign in'},
   'unknown': {show: () => {}, title: () => 'No such page'},
@@ -28,6 +30,7 @@ let shown = null;
 function viewOf({page, parameters}) {
   if (caller.mustSignIn()) return 'sign-in';
   if (page === 'lock' && !parameters.name && !parameters.name_hex) return 'unknown';
+  if (page === 'session' && !/^[1-9][0-9]*$/.test(parameters.id ?? '')) return 'unknown';
   return Object.hasOwn(VIEWS, page || 'locks') ? page || 'locks' : 'unknown';
 }
 
@@ -87,6 +90,7 @@ function openRow({target}) {
   link?.click();
 }
 
+byId('unloaded').remove();
 history.scrollRestoration = 'manual';
 addEventListener('hashchange', showPage);
 addEventListener('click', openRow);

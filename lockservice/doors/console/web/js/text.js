@@ -24,7 +24,12 @@ export function userText(text, most = 512) {
     (at % 2 === 0 ? part : h('span.escape', escaped(part)))));
 }
 
-// The same as a string, for titles, labels and sentences.
+// A note or a reason. One that is not UTF-8 is shown by its bytes.
+export function textOrHex(text, hex, most) {
+  return hex ? [h('span.muted', 'hex '), userText(hex, most)] : userText(text, most);
+}
+
+// As userText, but a string: for titles, labels and sentences.
 export function plainText(text, most = 512) {
   return split(text, most).map((part, at) => (at % 2 === 0 ? part : `<${escaped(part)}>`)).join('');
 }

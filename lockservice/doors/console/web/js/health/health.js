@@ -92,6 +92,7 @@ async function look() {
     if (failure.status === undefined) throw failure;
     const findings = judgeSilence(known);
     if (failure.status !== 0) findings[0].advice = `The server says: ${plainText(failure.message)}`;
+    if (failure.isOfProxy) findings[0].advice += ` A proxy is in between, and ${failure.message}.`;
     showFindings(findings);
     showCluster({isOld: true});
   }

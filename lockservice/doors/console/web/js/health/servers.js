@@ -1,5 +1,6 @@
 // The servers' cards.
 import {h} from '../dom.js';
+import {sinceShower} from '../since.js';
 import {count, size, userText} from '../text.js';
 import {LOG_PERCENT_WARNED, isDown, logPercent, votes} from './verdict.js';
 
@@ -18,8 +19,13 @@ function standingOf(server) {
 const troubleOf = ({trouble = 'no answer', address}) =>
   trouble.replaceAll(`${address}: `, '').replace('unavailable: ', '');
 
+const since = sinceShower();
+
 function detailOf(server) {
-  if (server.health === 'down') return h('span.trouble', userText(troubleOf(server), 200));
+  if (server.health === 'down') {
+    return [server.down_seconds !== undefined && h('span.trouble', since(server.id, server.down_seconds)),
+      h('span.trouble', userText(troubleOf(server), 200))];
+  }
   if (server.health === 'unknown') return null;
   if (server.lags) return h('span.trouble', `${count(server.behind, 'command')} behind`);
   const share = server.log_bytes_max ? ` (${logPercent(server)} %)` : '';

@@ -2,7 +2,7 @@
 // they are held back while that would move what the reader is looking at.
 import {h, isInUse, update} from '../dom.js';
 import {addressOf} from '../route.js';
-import {clock, duration, userText} from '../text.js';
+import {clock, duration, textOrHex} from '../text.js';
 import {follow} from './feed.js';
 import {badge, cell, empty, failureNotice, lockLink, modeName, table} from './parts.js';
 
@@ -26,8 +26,8 @@ const STATES = {
   past: ['unknown', 'Older events'],
 };
 
-function detailOf({change, mode, detail, held_seconds: held}) {
-  const text = detail && userText(detail, change === 'granted' ? 120 : 1024);
+function detailOf({change, mode, detail, detail_hex: hex, held_seconds: held}) {
+  const text = detail && textOrHex(detail, hex, change === 'granted' ? 120 : 1024);
   if (change === 'granted') return [text, mode !== 'exclusive' && h('span.muted', ` ${modeName(mode)}`)];
   const after = h('span.muted', `after ${held < 1 ? `${Math.round(held * 1000)} ms` : duration(held * 1000)}`);
   return text ? [change === 'left' ? 'Owner: ' : 'Reason: ', text, ' ', after] : after;

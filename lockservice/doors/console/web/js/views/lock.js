@@ -6,7 +6,7 @@ import {addressOfLock, nameOf} from '../route.js';
 import {count, duration, number, userText} from '../text.js';
 import {askToBreak} from './break.js';
 import {showEvents} from './events.js';
-import {ageShower, cell, empty, lockName, modeName, reader, stateBadge, table, who} from './parts.js';
+import {ageShower, cell, empty, lockName, modeName, reader, stateBadge, table, timeLeft, who} from './parts.js';
 
 const ROWS_MAX = 100;
 const REST_MS = 1000;
@@ -30,15 +30,6 @@ function summaryOf({free, holders, holding, waiting, waiters}) {
   return [`${held} `, h('strong', `${count(waiting, 'client is', 'clients are')} waiting${first}.`)];
 }
 
-function timeLeftOf({expires_in_seconds: left, ttl_seconds: ttl, state, door}) {
-  if (left === undefined) {
-    const hasSession = door === 'native' && ['held', 'broken', 'reserved'].includes(state);
-    return h('span.muted', hasSession ? 'while its session lasts' : 'no limit');
-  }
-  const isRenewable = ttl !== undefined && state === 'held';
-  return [duration(left * 1000), isRenewable && h('small.muted', ` of ${duration(ttl * 1000)}, unless renewed`)];
-}
-
 const keyOf = (hold) => `${hold.token} ${hold.session} ${hold.mode}`;
 
 function holdRow(hold, {lock, age}) {
@@ -51,7 +42,7 @@ function holdRow(hold, {lock, age}) {
     cell('mode', null, hold.places?.length ? count(hold.places.length, 'permit') : modeName(hold.mode),
       hold.count > 1 && h('small.muted', ` entered ${number(hold.count)} times`)),
     cell('age', 'held', age(keyOf(hold), hold.age_seconds)),
-    cell('left', 'time left', timeLeftOf(hold)),
+    cell('left', 'time left', timeLeft(hold, hold.state)),
     cell('token', 'token', hold.token !== 0 && String(hold.token)),
     cell('act', null, mayBreak && h('button.small', {'type': 'button', 'data-action': 'break', 'data-row': true,
       'aria-label': `Break grant ${hold.token}`}, 'Break…')));

@@ -3,15 +3,16 @@ import {announce, byId, h, update} from '../dom.js';
 import {poll} from '../poll.js';
 import {addressOf} from '../route.js';
 import {count, number, userText} from '../text.js';
-import {ageShower, badge, cell, empty, lockLink, modeName, reader, stateBadge, table, who} from './parts.js';
+import {ageShower, badge, cell, empty, lockLink, modeName, reader, stateBadge, table, timeLeft, who} from './parts.js';
 import {bindSearch, scopeOf} from './search.js';
 import {welcome} from './welcome.js';
 
 const PAGE_ROWS = 50;
 const REST_MS = 2000;
 const NOTE_LENGTH = 120;
-const ORDERS = {waiters: 'Stuck first', age: 'Longest held', name: 'By name'};
-const COLUMNS = {lock: 'Lock', mode: 'Mode', who: 'Held by', age: 'Held for', waiting: 'Waiting', token: 'Token'};
+const ORDERS = {stuck: 'Stuck first', age: 'Longest held', name: 'By name'};
+const COLUMNS = {lock: 'Lock', mode: 'Mode', who: 'Held by', age: 'Held for', left: 'Time left',
+  waiting: 'Waiting', token: 'Token'};
 
 function modeOf(lock) {
   if (lock.limit) return `${number(lock.places ?? 0)} of ${count(lock.limit, 'permit')}`;
@@ -23,9 +24,10 @@ function row(lock, age) {
   const key = lock.name_hex ? `x${lock.name_hex}` : `n${lock.name}`;
   return h(lock.waiting > 0 ? 'tr.contended' : 'tr', {'data-key': key},
     h('th.lock', {scope: 'row'}, lockLink(lock), ' ', stateBadge(lock.state)),
-    cell('mode', null, modeOf(lock)),
+    cell('mode', null, modeOf(lock), lock.tree && h('small.muted', ' as a tree')),
     cell('who', null, holder ? who(holder, NOTE_LENGTH) : h('span.muted', 'nobody')),
     cell('age', 'held', holder && age(holder.token, holder.age_seconds)),
+    cell('left', 'time left', lock.endless ? badge('warn', 'never ends') : holder && timeLeft(holder, lock.state)),
     cell('waiting', null, lock.waiting > 0 && badge('warn', `${number(lock.waiting)} waiting`)),
     cell('token', 'token', holder && String(holder.token)));
 }
@@ -63,7 +65,7 @@ function filterOf(search, scope) {
 function showTools({search, scope: chosenScope}, {sort, scope, signal}) {
   const address = (changes) => {
     const all = {search, scope: chosenScope, sort, ...changes};
-    return addressOf('', {...all, sort: all.sort === 'waiters' ? null : all.sort});
+    return addressOf('', {...all, sort: all.sort === 'stuck' ? null : all.sort});
   };
   bindSearch(byId('locks-search'), {text: search, scope, signal}, (to) => address({search: to.text, scope: to.scope}));
   update(byId('orders'), Object.entries(ORDERS).map(([order, text]) =>
@@ -72,13 +74,13 @@ function showTools({search, scope: chosenScope}, {sort, scope, signal}) {
 
 export function showLocks({parameters, signal, onShown}) {
   const list = byId('locks');
-  const sort = Object.hasOwn(ORDERS, parameters.sort) ? parameters.sort : 'waiters';
+  const sort = Object.hasOwn(ORDERS, parameters.sort) ? parameters.sort : 'stuck';
   const scope = scopeOf(parameters);
   showTools(parameters, {sort, scope, signal});
   if (scope === undefined) return update(list, empty('You may not read any locks.'));
 
   const page = sort === 'name' && {after: parameters.after, after_hex: parameters.after_hex};
-  const query = {...filterOf(parameters.search, scope), ...page, sort, limit: PAGE_ROWS};
+  const query = {...filterOf(parameters.search, scope), ...page, sort, fold_trees: true, limit: PAGE_ROWS};
   const read = reader('api/v1/locks', query, byId('locks-notice'));
   const age = ageShower();
   // The former rows stay until the answer comes, so that typing does not make the page jump.

@@ -3,11 +3,10 @@ import {call} from '../api.js';
 import {caller} from '../caller.js';
 import {h, update} from '../dom.js';
 import {doubtRights} from '../health/health.js';
-import {addressOfLock} from '../route.js';
-import {clock, duration, plainText, sentence, userText} from '../text.js';
+import {addressOfLock, addressOfSession} from '../route.js';
+import {sinceShower} from '../since.js';
+import {clock, duration, plainText, sentence, textOrHex, userText} from '../text.js';
 
-const CLOCK_SLACK_MS = 3000;
-const TIMES_MAX = 1000;
 const MODES = {
   intent_shared: 'intent shared',
   intent_exclusive: 'intent exclusive',
@@ -33,25 +32,37 @@ export function stateBadge(state) {
 export const lockName = (lock) => [userText(lock.name), lock.name_hex && h('small.muted', ` (hex ${lock.name_hex})`)];
 export const lockLink = (lock) => h('a.name', {'href': addressOfLock(lock), 'data-row': true}, lockName(lock));
 
-// Of a holder or a waiter: its note, and below it the user and the door.
-export function who({note, note_is_cut: isCut, user, door, session}, noteLength) {
-  const origin = [user && ['user ', userText(user)], door && (DOORS[door] ?? door), !user && `session ${session}`];
-  return [
-    note ? h('span.note', userText(isCut ? `${note}…` : note, noteLength)) : h('span.note.muted', 'no note'),
-    h('small.muted', origin.filter(Boolean).flatMap((part) => [' · ', part]).slice(1)),
-  ];
+const dotted = (parts) => parts.filter(Boolean).flatMap((part) => [' · ', part]).slice(1);
+const originParts = ({user, door}) => [user && ['user ', userText(user)], door && (DOORS[door] ?? door)];
+
+// Of a session or a lease: its user and its door.
+export const origin = (session) => dotted(originParts(session));
+
+export function noteOf({note, note_hex: hex, note_is_cut: isCut}, most) {
+  const end = isCut ? '…' : '';
+  return note ? h('span.note', textOrHex(note + end, hex && hex + end, most)) : h('span.note.muted', 'no note');
 }
 
-// Returns a function that shows an age, and the time at which it began. The server tells only ages, so
-// each time is kept while it stays near, or it would waver from one answer to the next.
+// Of a holder or a waiter: its note, and below it the user, the door and the session.
+export function who(holder, noteLength) {
+  const link = h('a', {href: addressOfSession(holder.session)}, `session ${holder.session}`);
+  return [noteOf(holder, noteLength), h('small.muted', dotted([...originParts(holder), link]))];
+}
+
+// Of a holder in this `state`.
+export function timeLeft({expires_in_seconds: left, ttl_seconds: ttl, door}, state) {
+  if (left === undefined) {
+    const hasSession = door === 'native' && ['held', 'broken', 'reserved'].includes(state);
+    return h('span.muted', hasSession ? 'while its session lasts' : 'no limit');
+  }
+  const whole = ttl === undefined ? '' : ` of ${duration(ttl * 1000)},`;
+  return [duration(left * 1000), state === 'held' && h('small.muted', `${whole} unless renewed`)];
+}
+
+// Returns a function that shows an age, and the time at which it began.
 export function ageShower() {
-  const times = new Map();
-  return (key, seconds) => {
-    const time = Date.now() - seconds * 1000;
-    if (times.size > TIMES_MAX) times.clear();
-    if (!(Math.abs(times.get(key) - time) < CLOCK_SLACK_MS)) times.set(key, time);
-    return [duration(seconds * 1000), h('small.muted', ` since ${clock(times.get(key))}`)];
-  };
+  const since = sinceShower();
+  return (key, seconds) => [duration(seconds * 1000), h('small.muted', ` ${since(key, seconds)}`)];
 }
 
 // `columns` maps the class of each column's cells to its heading.

@@ -1,0 +1,66 @@
+// One session or lease, with all the locks that it holds.
+import {byId, h, update} from '../dom.js';
+import {poll} from '../poll.js';
+import {addressOf} from '../route.js';
+import {duration, number} from '../text.js';
+import {
+  ageShower, badge, cell, empty, lockLink, modeName, noteOf, origin, reader, stateBadge, table,
+} from './parts.js';
+
+const PAGE_ROWS = 100;
+const REST_MS = 2000;
+const NOTE_LENGTH = 120;
+const COLUMNS = {lock: 'Lock', mode: 'Mode', who: 'Note', age: 'Held for', waiting: 'Waiting', token: 'Token'};
+
+function summaryOf(session) {
+  if (!session.alive) return 'It has ended, or there never was such a session.';
+  const left = session.expires_in_seconds;
+  return [origin(session), left === undefined ? ' · No timer runs for it.' :
+    ` · It ends in ${duration(left * 1000)}, unless it is renewed.`];
+}
+
+// A tree lock on "db/t" also holds "db", with an intention and under the same token.
+const isAncestor = (above, below) => above.mode?.startsWith('intent_') &&
+  above.holder.token === below.holder.token && below.name.startsWith(`${above.name}/`);
+
+function row(lock, {locks, age}) {
+  const {holder} = lock;
+  const isInTree = locks.some((other) => isAncestor(other, lock));
+  return h(lock.waiting > 0 ? 'tr.contended' : 'tr', {'data-key': `${holder.token} ${lock.name_hex ?? lock.name}`},
+    h('th.lock', {scope: 'row'}, lockLink(lock), ' ', lock.state && stateBadge(lock.state)),
+    cell('mode', null, modeName(lock.mode), isInTree && h('small.muted', ' as a tree')),
+    cell('who', null, noteOf(holder, NOTE_LENGTH)),
+    cell('age', 'held', age(holder.token, holder.age_seconds)),
+    cell('waiting', null, lock.waiting > 0 && badge('warn', `${number(lock.waiting)} waiting`)),
+    cell('token', 'token', String(holder.token)));
+}
+
+function pager({more, next, next_hex: nextHex}, {id, after, after_hex: afterHex}) {
+  const link = (text, page) => h('a.button', {href: addressOf('session', {id, ...page})}, text);
+  return (more || after || afterHex) && h('nav.pager', {'aria-label': 'Pages of locks'},
+    (after || afterHex) && link('First page'),
+    next && link('Next page', nextHex ? {after_hex: nextHex} : {after: next}),
+    more && !next && h('span.muted', 'It holds more locks than can be listed here.'));
+}
+
+export function showSession({parameters, signal, onShown}) {
+  const {id, after, after_hex: afterHex} = parameters;
+  const read = reader('api/v1/session', {id, after, after_hex: afterHex, limit: PAGE_ROWS}, byId('session-notice'));
+  const age = ageShower();
+  byId('session-name').replaceChildren(`Session ${id}`);
+  byId('session-summary').replaceChildren();
+  byId('session').replaceChildren();
+  poll(signal, REST_MS, async () => {
+    const session = await read(signal);
+    if (!session) return;
+    const {locks} = session;
+    const rows = locks.filter((lock) => lock.waiting > 0 || !locks.some((other) => isAncestor(lock, other)))
+      .map((lock) => row(lock, {locks, age}));
+    update(byId('session-summary'), summaryOf(session));
+    update(byId('session'),
+      rows.length > 0 ? table('locks', 'Locks of the session', COLUMNS, rows) :
+        session.alive && empty('It holds no lock that you may read.'),
+      pager(session, parameters));
+    onShown();
+  });
+}

@@ -1,0 +1,43 @@
+// What load balancers and proxies send.
+#include "tests/lockservice/doors/http/api_rig.h"
+
+namespace lockservice::doors::http::proxies_test {
+
+using namespace std::chrono_literals;
+
+int StatusOf(HttpRig& rig, const std::string& head) {
+  HttpRig::Client client = rig.Connect();
+  client.Send(head + "\r\n\r\n");
+  return std::stoi(client.wire().received.substr(9, 3));
+}
+
+ServerFacts Ready() {
+  return {.status = {.role = "leader", .leader = paxos::NodeId{1}}, .age = 0s, .has_leases = true};
+}
+
+TEST(HttpProxiesTest, AHealthCheckTellsReadinessWithAnyMethodAndWithoutAPath) {
+  HttpRig rig;
+  for (const std::string check :
+       {"OPTIONS /", "OPTIONS *", "GET /", "HEAD /", "OPTIONS /readyz", "HEAD /readyz",
+        "POST /healthz", "TRACE /leaderz", "OPTIONS /health"}) {
+    rig.gateway.shown = Ready();
+    EXPECT_EQ(StatusOf(rig, check + " HTTP/1.0"), 200) << check;
+    rig.gateway.shown.status.leader.reset();
+    EXPECT_EQ(StatusOf(rig, check + " HTTP/1.0"), 503) << check;
+  }
+  EXPECT_EQ(StatusOf(rig, "OPTIONS /livez HTTP/1.0"), 200);
+  EXPECT_EQ(StatusOf(rig, "GET / HTTP/1.0\r\nAccept: text/html,*/*"), 200);
+}
+
+TEST(HttpProxiesTest, TheConsolesFilesLoadWithTheOriginOfAProxyAndNothingElseDoes) {
+  HttpRig rig;
+  const std::string origin = "Origin: http://locks.example\r\n";
+  const std::string script = "/console/js/main.js";
+  EXPECT_EQ(rig.Ask("GET", script, "", origin).status, 200);
+  EXPECT_EQ(rig.Ask("GET", script, "", origin + "Sec-Fetch-Site: cross-site\r\n").status, 403);
+  EXPECT_EQ(rig.Ask("GET", "/api/v1/locks", "", origin).status, 403);
+  EXPECT_EQ(rig.Ask("POST", "/api/v1/acquire", "name=a", origin).status, 403);
+  EXPECT_EQ(rig.Ask("OPTIONS", "/readyz", "", origin).status, 403);
+}
+
+}  // namespace lockservice::doors::http::proxies_test
