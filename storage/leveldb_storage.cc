@@ -1,6 +1,7 @@
 #include "storage/leveldb_storage.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <utility>
 
@@ -266,7 +267,9 @@ Status LevelDbStorage::WriteGroup(const std::vector<NumberedBatch>& group, std::
     if (Status room = space_.CheckWriting(); !room.ok()) return room;
   }
   if (Status marked = MarkAs(FormatFor(group)); !marked.ok()) return marked;
+  const auto began = std::chrono::steady_clock::now();
   if (Status committed = parts_.log->Commit(group); !committed.ok()) return committed;
+  if (on_sync_) on_sync_(std::chrono::steady_clock::now() - began);
   const Status synced = parts_.env->failure();  // [D2] LevelDB is not told of a failed sync
   return synced.ok() ? synced : Status(ErrorCode::kIo, "IO error: " + synced.message());
 }

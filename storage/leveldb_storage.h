@@ -1,9 +1,11 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "paxos/storage.h"
@@ -53,6 +55,10 @@ class LevelDbStorage final : public Storage {
   // threads for each batch. The storage must not be destroyed while a lent function runs.
   void LendThread(Lend lend);
 
+  // `on_sync` is told how long each write to the log took, with its sync, on whichever thread has
+  // written. Before the first Write.
+  void TimeSyncs(std::function<void(Duration)> on_sync) { on_sync_ = std::move(on_sync); }
+
   Status Adopt(const Genesis& genesis) override;
   Result<DurableState> Recover() override;
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last,
@@ -101,6 +107,7 @@ class LevelDbStorage final : public Storage {
   std::mutex format_mutex_;             // for the file `identity`, and the next two
   std::uint32_t format_;                // that the directory was marked as
   Duration read_lease_;
+  std::function<void(Duration)> on_sync_;
   Announcer announcer_;
   Worker worker_;        // for snapshots: its thread uses the above,
   Persister persister_;  // and this one's all of it

@@ -95,3 +95,19 @@ groups:
         annotations:
           summary: "More than 5 % of the requests at the doors of {{ $labels.instance }} fail."
           description: They meet no leader, a bound or a timeout. The errors that clients get say which.
+
+      - alert: QuorateDiskIsNearlyFull
+        expr: quorate_disk_free_bytes / quorate_disk_size_bytes < 0.1 or quorate_disk_free_bytes < 2 ^ 29
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has less than 10 % or 512 MiB free."
+          description: Make room. A server ends when its disk is nearly full.
+
+      - alert: QuorateRefusesConnections
+        expr: increase(quorate_refused_connections_total[5m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A port of {{ $labels.instance }} is full, and turns clients away."
+          description: Find the client that leaks connections, or raise --clients-max and --clients-per-address-max.

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "lockservice/doors/gateway.h"
 #include "lockservice/doors/overview.h"
@@ -22,6 +23,8 @@ struct DoorContext {
   // A line for the operator. A line is logged once an hour at most, and control characters in it
   // are escaped.
   std::function<void(const std::string&)> warn;
+  // For the metrics. Unset: nothing is measured.
+  std::function<Measures()> measure{};
 };
 
 // Destruction closes the port and its connections.
@@ -44,6 +47,8 @@ struct RedisOptions {
 
 struct HttpOptions {
   paxos::net::StreamPortOptions port{};
+  // "locks.example:8080": where browsers and other clients reach this port through a plain proxy.
+  std::vector<std::string> hosts{};
 };
 
 // kIo: the port cannot be had.

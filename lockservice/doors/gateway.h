@@ -87,6 +87,8 @@ class Gateway {
   virtual Pending Read(const Caller& caller, Query query, OnRead on_read) = 0;
   // From this server's own state, at once and also without a quorum. It may be behind (S23).
   virtual paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) = 0;
+  // For the metrics: the door has denied a try after a read, without a Call.
+  virtual void CountBusy(Door /*door*/) {}
 
   // kUnavailable while calls and reads are refused at once. In an election they wait, so it is ok.
   [[nodiscard]] virtual paxos::Status CheckReady() const { return paxos::Status::Ok(); }

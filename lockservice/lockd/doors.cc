@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "lockservice/lockd/meters.h"
 #include "lockservice/lockd/protection.h"
 
 namespace lockservice {
@@ -35,11 +36,12 @@ void Protect(paxos::net::StreamPortOptions& port, const Protection& protection) 
 }  // namespace
 
 Doors::Doors(paxos::net::Runtime& runtime, const RunPlan& plan, const Server& server,
-             Protection& protection)
+             Protection& protection, const Meters& meters)
     : protection_(protection),
       gateway_(runtime, server, protection.access(), ClientOf(plan), protection.identity()),
       overview_(runtime, server, gateway_, OverviewOf(plan, protection)),
-      context_{runtime, gateway_, overview_, [this](const std::string& line) { Warn(line); }} {
+      context_{runtime, gateway_, overview_, [this](const std::string& line) { Warn(line); },
+               [&meters] { return meters.Read(); }} {
   gateway_.WhenCutOff([this] {
     if (redis_) redis_->SendClientsAway();
     if (http_) http_->SendClientsAway();

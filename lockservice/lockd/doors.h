@@ -11,6 +11,7 @@
 
 namespace lockservice {
 
+class Meters;
 class Protection;
 struct RunPlan;
 
@@ -24,7 +25,7 @@ class Doors {
  public:
   // All must outlive it.
   Doors(paxos::net::Runtime& runtime, const RunPlan& plan, const Server& server,
-        Protection& protection);
+        Protection& protection, const Meters& meters);
 
   // kIo: a port cannot be had.
   paxos::Status Open(DoorPlan plan);

@@ -56,8 +56,9 @@ ExitCode Restore(const RestoreFlags& flags);
 struct ServeFlags {
   std::string cluster_file{};  // a server that has joined needs none
   std::string directory{};
-  std::string listen_peer{};         // empty: as the cluster file says
-  std::string listen_client{};       // empty: as the cluster file says
+  std::string listen_peer{};    // empty: as the cluster file says
+  std::string listen_client{};  // empty: as the cluster file says
+  std::vector<std::string> http_hosts{};
   std::vector<std::string> moved{};  // "77120983=10.0.1.2:7101,10.0.1.2:7201"
   std::string redis{};               // empty: that door stays shut
   std::string http{};

@@ -15,6 +15,7 @@
 #include "lockservice/lockd/members/listing.h"
 #include "lockservice/lockd/members/member_report.h"
 #include "lockservice/lockd/members/witness.h"
+#include "lockservice/lockd/meters.h"
 #include "lockservice/lockd/protection.h"
 #include "lockservice/lockd/report.h"
 #include "lockservice/lockd/run_plan.h"
@@ -109,6 +110,7 @@ class Lockd final : private paxos::NodeEvents {
         server_(OptionsOf(plan, flags), disk, transport_, this),
         loop_(runtime, transport_, server_, ClientPortOf(plan, protection)),
         report_(runtime, server_, flags.log_bytes_max),
+        meters_(runtime, server_, disk, plan.directory),
         member_report_(runtime, server_.node(), plan),
         departure_(runtime, server_.node()) {
     disk.Start(server_.node());
@@ -138,7 +140,7 @@ class Lockd final : private paxos::NodeEvents {
   Status OpenPorts() {
     Status opened = loop_.OpenPorts();
     if (!opened.ok() || (!plan_.doors.redis && !plan_.doors.http)) return opened;
-    return doors_.emplace(runtime_, plan_, server_, protection_).Open(plan_.doors);
+    return doors_.emplace(runtime_, plan_, server_, protection_, meters_).Open(plan_.doors);
   }
 
   void OnStopSignal() { departure_.OnSignal(); }
@@ -193,6 +195,7 @@ class Lockd final : private paxos::NodeEvents {
   Server server_;
   ServerLoop loop_;
   OperatorReport report_;
+  Meters meters_;
   MemberReport member_report_;
   Departure departure_;
   std::optional<Doors> doors_;

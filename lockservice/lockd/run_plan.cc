@@ -41,6 +41,18 @@ Status CheckExposure(const ServeFlags& flags, const Address& address) {
               "(`lockd certs` makes one), or --insecure if the network is trusted"};
 }
 
+// A browser leaves the default port out of an Origin.
+Status PlanHttpHosts(const ServeFlags& flags, doors::HttpOptions& http) {
+  for (const std::string& host : flags.http_hosts) {
+    if (host.empty() || host.find_first_of("/*@, ") != std::string::npos) {
+      return {ErrorCode::kInvalidArgument,
+              "--http-host: \"" + host + "\" is not like locks.example or locks.example:8080"};
+    }
+    http.hosts.push_back(host.ends_with(":80") ? host.substr(0, host.size() - 3) : host);
+  }
+  return Status::Ok();
+}
+
 template <class Options>
 Status PlanDoor(const ServeFlags& flags, const char* flag, const std::string& text,
                 std::optional<Options>& door) {
@@ -55,6 +67,7 @@ paxos::Result<DoorPlan> PlanDoors(const ServeFlags& flags) {
   DoorPlan plan;
   Status planned = PlanDoor(flags, "--redis", flags.redis, plan.redis);
   if (planned.ok()) planned = PlanDoor(flags, "--http", flags.http, plan.http);
+  if (planned.ok() && plan.http) planned = PlanHttpHosts(flags, *plan.http);
   if (!planned.ok()) return planned;
   if (plan.redis && flags.redis_del == "own") plan.redis->del_rule = doors::redis::DelRule::kOwn;
   if (plan.redis && flags.redis_del == "any") plan.redis->del_rule = doors::redis::DelRule::kAny;

@@ -44,6 +44,7 @@ void EventLog::Start(EventPosition forgotten) {
 void EventLog::Append(Event& event) {
   if (!is_started_) return;
   event.position.number = event.position.index == newest_.index ? newest_.number + 1 : 0;
+  ++appended_.at(static_cast<std::size_t>(event.change));
   encoded_.clear();
   paxos::EncodeTo(event, &encoded_);
   Keep(event.position, encoded_);

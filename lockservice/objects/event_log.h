@@ -2,7 +2,9 @@
 // same ones. They are kept encoded, in chunks, at about 30 bytes each besides name and data.
 #pragma once
 
+#include <array>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <string>
@@ -33,6 +35,10 @@ class EventLog {
   void NamesAfter(EventPosition after, const std::function<void(std::string_view)>& each) const;
   [[nodiscard]] EventPosition forgotten() const { return forgotten_; }
   [[nodiscard]] EventPosition newest() const { return newest_; }
+  // For metrics: how many were appended to this object. A snapshot does not keep that.
+  [[nodiscard]] std::uint64_t appended(Change change) const {
+    return appended_.at(static_cast<std::size_t>(change));
+  }
 
   // Appends to `bytes`.
   void Save(std::string& bytes) const;
@@ -60,6 +66,7 @@ class EventLog {
   std::deque<Chunk> chunks_;
   std::size_t count_ = 0;
   std::size_t bytes_ = 0;
+  std::array<std::uint64_t, static_cast<std::size_t>(Change::kDeleted) + 1> appended_{};
   // ---- these save allocations
   std::string encoded_;
   std::string spare_;  // the memory of a forgotten chunk

@@ -240,6 +240,8 @@ Token LockTable::last_token() const { return parts_->locks.last_token(); }
 
 std::vector<LockView> LockTable::Held() const { return parts_->locks.Held(); }
 
+std::optional<paxos::LogTime> LockTable::OldestWait() const { return parts_->locks.OldestWait(); }
+
 std::size_t LockTable::value_count() const { return parts_->values.size(); }
 
 std::size_t LockTable::lease_count() const { return parts_->leases.size(); }

@@ -67,6 +67,8 @@ class LockTable final : public paxos::SessionStateMachine {
   // For whoever watches over the table (simulator, status): every lock that is held.
   [[nodiscard]] Token last_token() const;
   [[nodiscard]] std::vector<LockView> Held() const;
+  // When the request began that has waited longest. It goes through all that wait.
+  [[nodiscard]] std::optional<paxos::LogTime> OldestWait() const;
   [[nodiscard]] std::size_t value_count() const;
   [[nodiscard]] std::size_t lease_count() const;
   [[nodiscard]] bool IsLease(LeaseId lease) const;

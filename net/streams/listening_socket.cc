@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <atomic>
 #include <cerrno>
 #include <string_view>
 #include <utility>
@@ -19,7 +20,11 @@ constexpr int kBacklog = 1024;
 // So many in one turn; the others wait for the next.
 constexpr int kAcceptedAtOnce = 64;
 
+std::atomic<std::uint64_t> sockets_turned_away{0};
+
 }  // namespace
+
+std::uint64_t detail::SocketsTurnedAway() { return sockets_turned_away; }
 
 Result<std::shared_ptr<ListeningSocket>> ListeningSocket::Open(Runtime& runtime,
                                                                ListeningOptions options) {
@@ -71,6 +76,7 @@ void ListeningSocket::HandOver(int fd) {
 
 // Nothing is waited for: whoever is too many gets what its socket takes at once.
 void ListeningSocket::TurnAway(int fd) const {
+  ++sockets_turned_away;
   const std::string bytes = options_.when_full();
   static_cast<void>(::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT));
   ::close(fd);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -13,6 +14,11 @@
 #include "paxos/result.h"
 
 namespace paxos::net {
+
+namespace detail {
+// Sockets for which a port of this process had no room. From any thread.
+std::uint64_t SocketsTurnedAway();
+}  // namespace detail
 
 struct AcceptedSocket {
   int fd = -1;  // to be taken over

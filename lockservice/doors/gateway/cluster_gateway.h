@@ -41,6 +41,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   [[nodiscard]] paxos::Instant judged_at() const override { return judged_at_; }
   Pending Read(const Caller& caller, Query query, OnRead on_read) override;
   paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) override;
+  void CountBusy(Door door) override { ++CountsOf(door).busy; }
   [[nodiscard]] paxos::Status CheckReady() const override;
   [[nodiscard]] bool is_cut_off() const override { return is_cut_off_; }
 

@@ -17,7 +17,8 @@ class HttpDoor final : public OpenDoor, private http::AlarmClock {
  public:
   HttpDoor(const DoorContext& context, const HttpOptions& options)
       : timer_(context.runtime),
-        server_(context, *this, {http::AllMounts(), IsPlainOnlyOnLoopback(options.port)}) {}
+        server_(context, *this,
+                {http::AllMounts(), IsPlainOnlyOnLoopback(options.port), {}, options.hosts}) {}
 
   paxos::Status Listen(paxos::net::Runtime& runtime, paxos::net::StreamPortOptions options) {
     options.when_full = http::CannedResponse(

@@ -118,7 +118,11 @@ void Steps::Try(TakeInLease in, Then<Tried> then) const {
   const std::optional<Sight> glanced = Glance(name);
   if (!glanced || glanced->is_free) return TakeNow(in, std::move(then));
   LookAt(name, [*this, in = std::move(in), then = std::move(then)](const Sight& sight) {
-    sight.is_free ? TakeNow(in, then) : then({.busy = sight});
+    if (sight.is_free) return TakeNow(in, then);
+    // Consul tells a session that holds the key already that it has got it.
+    if (!sight.IsOf(Door::kConsul) || !sight.IsLive(in.lease))
+      exchange_->context().gateway.CountBusy(exchange_->caller().door);
+    then({.busy = sight});
   });
 }
 

@@ -13,6 +13,7 @@ paxos::Status RequestRunner::Start(const Caller& caller, LockRequest request) {
   outcome_.freed = 0;
   outcome_.views.assign(request_.names.size(), {});
   has_read_ = false;
+  has_tried_ = false;
   calls_.clear();
 
   paxos::Status fit;
@@ -89,6 +90,8 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
     return Finish(Wrong(*why));
   }
   Plan();
+  const bool is_try = request_.verb == Verb::kTry || request_.verb == Verb::kTryOrKeep;
+  if (is_try && calls_.empty() && !has_tried_) gateway_.CountBusy(caller_->door);
   calls_.empty() ? Finish() : CallNext();
 }
 
@@ -103,6 +106,7 @@ void RequestRunner::Plan() {
 }
 
 void RequestRunner::PlanTry() {
+  has_tried_ = true;
   Take take{.queueing = Queueing::kTry, .note = request_.value};
   for (const std::string& name : request_.names) take.claims.push_back({name});
   calls_.emplace_back(OpenLease{request_.ttl, "", std::move(take)});

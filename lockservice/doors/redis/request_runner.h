@@ -77,6 +77,7 @@ class RequestRunner {
   const Caller* caller_ = nullptr;  // null: there is no request
   LockRequest request_;
   LockOutcome outcome_;
+  bool has_tried_ = false;  // so the gateway counts a denial
   bool has_read_ = false;
   std::vector<LeaseAction> calls_;  // that are still to be made
   LeaseId called_on_{};             // the lease that the latest call names

@@ -103,6 +103,10 @@ inline void AddServing(CLI::App& run, ServeFlags& flags) {
   run.add_option("--http", flags.http,
                  "HOST:PORT to listen on for HTTP: the JSON API, the console, health checks, "
                  "metrics, and the locks of etcd and Consul");
+  run.add_option("--http-host", flags.http_hosts,
+                 "HOST[:PORT] at which browsers reach the HTTP port through a proxy without TLS; "
+                 "may be repeated")
+      ->needs("--http");
   AddConnectionBounds(run, flags);
   AddProtection(run, flags);
   run.add_flag(

@@ -80,6 +80,7 @@ class LockSet {
   [[nodiscard]] Totals Answer(const GetTotals& get) const;
   [[nodiscard]] LockDetail Answer(const DescribeLock& describe) const;
   [[nodiscard]] std::vector<LockView> Held() const;
+  [[nodiscard]] std::optional<paxos::LogTime> OldestWait() const;
   // An empty one if there is no such lock.
   [[nodiscard]] const LockState& Look(const std::string& name) const;
   [[nodiscard]] Denied Deny(Denial why, const std::string& name) const;

@@ -117,6 +117,16 @@ LockDetail LockSet::Answer(const DescribeLock& describe) const {
   return detail;
 }
 
+std::optional<paxos::LogTime> LockSet::OldestWait() const {
+  std::optional<paxos::LogTime> oldest;
+  for (const auto& [session, waits] : waits_) {
+    for (const auto& [seq, request] : waits) {
+      if (!oldest || request.since < *oldest) oldest = request.since;
+    }
+  }
+  return oldest;
+}
+
 std::vector<LockView> LockSet::Held() const {
   std::vector<LockView> held;
   for (const auto& [name, lock] : locks_) {

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <span>
 
 #include "lockservice/doors/http/api/calls.h"
 
@@ -28,8 +29,10 @@ std::string Label(std::string_view name, std::string_view value) {
 
 class MetricsText {
  public:
+  explicit MetricsText(std::string_view prefix) : prefix_(prefix) {}
+
   void Family(std::string_view name, std::string_view type, std::string_view help) {
-    name_ = "quorate_" + std::string(name);
+    name_ = prefix_ + std::string(name);
     text_.append("# HELP ").append(name_).append(" ").append(help);
     text_.append("\n# TYPE ").append(name_).append(" ").append(type).append("\n");
   }
@@ -43,10 +46,29 @@ class MetricsText {
     Family(name, "gauge", help);
     Sample("", value);
   }
+  template <class Number>
+  void Counter(std::string_view name, Number value, std::string_view help) {
+    Family(name, "counter", help);
+    Sample("", value);
+  }
+  // Of the last family. `label` may be empty, and `counts` has one more bucket, without a bound.
+  void Histogram(const std::string& label, std::span<const double> bounds,
+                 std::span<const std::uint64_t> counts, double sum) {
+    const std::string bucket = "_bucket{" + (label.empty() ? "" : label + ",");
+    std::uint64_t count = 0;
+    for (std::size_t i = 0; i < counts.size(); ++i) {
+      count += counts[i];
+      Sample(bucket + Label("le", i < bounds.size() ? Digits(bounds[i]) : "+Inf") + "}", count);
+    }
+    const std::string labels = label.empty() ? "" : "{" + label + "}";
+    Sample("_sum" + labels, sum);
+    Sample("_count" + labels, count);
+  }
 
   [[nodiscard]] const std::string& text() const { return text_; }
 
  private:
+  std::string prefix_;
   std::string name_;
   std::string text_;
 };
@@ -62,14 +84,13 @@ void AddServerMetrics(MetricsText& out, const ServerFacts& facts) {
   out.Gauge("ready", WhyNotReady(facts) ? 0 : 1, "1 if this server can serve locks.");
   out.Gauge("is_leader", status.role == "leader" ? 1 : 0, "1 if this server leads.");
   out.Gauge("has_leader", status.leader ? 1 : 0, "1 if this server knows a leader.");
-  out.Family("leader_changes_total", "counter", "New leaders that this server has seen.");
-  out.Sample("", facts.leader_changes);
+  out.Counter("leader_changes_total", facts.leader_changes,
+              "New leaders that this server has seen.");
   out.Gauge("native_connections", status.connections, "Connections at the native port.");
   out.Gauge("read_lease_held", facts.read_lease.is_held ? 1 : 0,
             "1 if this server leads, and answers reads without asking the others.");
-  out.Family("read_lease_reads_total", "counter",
-             "Reads that this server has answered by its read lease, for others too.");
-  out.Sample("", facts.read_lease.reads);
+  out.Counter("read_lease_reads_total", facts.read_lease.reads,
+              "Reads that this server has answered by its read lease, for others too.");
   if (facts.certificate_left) {
     out.Gauge("certificate_left_seconds", facts.certificate_left->count(),
               "Time until this server's certificate expires.");
@@ -137,8 +158,8 @@ void AddStateMetrics(MetricsText& out, const ServerFacts& facts) {
   out.Gauge("sessions", facts.totals.sessions, "Open sessions, with those of the servers' doors.");
   out.Gauge("leases", facts.leases, "Leases, which hold the locks that were taken at a door.");
   out.Gauge("values", facts.values, "Stored values.");
-  out.Family("tokens_total", "counter", "Grants of the whole cluster, native ones included.");
-  out.Sample("", facts.totals.last_token.value() % kTokensPerEpoch);
+  out.Counter("tokens_total", facts.totals.last_token.value() % kTokensPerEpoch,
+              "Grants of the whole cluster, native ones included.");
 }
 
 void AddDoorMetrics(MetricsText& out, const Overview& overview) {
@@ -160,17 +181,37 @@ void AddWaitMetrics(MetricsText& out, const Overview& overview) {
   out.Family("wait_seconds", "histogram", "Time from the request for a lock to its grant.");
   for (const Door door : kCountedDoors) {
     const DoorCounts& counts = overview.counts(door);
-    const std::string label = Label("door", Name(door));
-    std::uint64_t waits = 0;
-    for (std::size_t i = 0; i < counts.waits.size(); ++i) {
-      waits += counts.waits.at(i);
-      const bool is_last = i == kWaitBucketSeconds.size();
-      const std::string bound = is_last ? "+Inf" : Digits(kWaitBucketSeconds.at(i));
-      out.Sample("_bucket{" + label + "," + Label("le", bound) + "}", waits);
-    }
-    out.Sample("_sum{" + label + "}", counts.wait_seconds);
-    out.Sample("_count{" + label + "}", waits);
+    out.Histogram(Label("door", Name(door)), kWaitBucketSeconds, counts.waits, counts.wait_seconds);
   }
+}
+
+void AddMeasures(MetricsText& out, const Measures& measures) {
+  out.Family("sync_seconds", "histogram", "Time that a write to the log takes, with its sync.");
+  out.Histogram("", kStepBucketSeconds, measures.syncs.counts, measures.syncs.seconds);
+  out.Family("commit_seconds", "histogram",
+             "Time from this server's proposal of a slot until it is chosen and applied.");
+  out.Histogram("", kStepBucketSeconds, measures.commits.counts, measures.commits.seconds);
+  out.Counter("expiries_total", measures.expiries,
+              "Holds that have ended because their session or lease expired.");
+  out.Counter("breaks_total", measures.breaks, "Holds that were broken, also by their max-hold.");
+  out.Gauge("oldest_wait_seconds", std::chrono::duration<double>(measures.oldest_wait).count(),
+            "For how long the oldest request has waited for a lock; 0 if none waits.");
+  out.Counter("refused_connections_total", measures.refused_connections,
+              "Connections that were turned away because a port of this server was full.");
+  if (measures.disk_free_bytes)
+    out.Gauge("disk_free_bytes", *measures.disk_free_bytes, "Free space for the data directory.");
+  if (measures.disk_bytes)
+    out.Gauge("disk_size_bytes", *measures.disk_bytes, "Size of the data directory's file system.");
+}
+
+// Under the names that Prometheus' client libraries give them.
+void AddProcessMetrics(MetricsText& out, const Measures& measures) {
+  if (measures.resident_bytes)
+    out.Gauge("resident_memory_bytes", *measures.resident_bytes, "Resident memory.");
+  if (measures.open_files) out.Gauge("open_fds", *measures.open_files, "Open file descriptors.");
+  if (measures.open_files_max)
+    out.Gauge("max_fds", *measures.open_files_max, "The limit on open file descriptors.");
+  out.Counter("cpu_seconds_total", measures.processor_seconds, "User and system processor time.");
 }
 
 }  // namespace
@@ -179,7 +220,7 @@ void ServeMetrics(Exchange& exchange, Parameters& /*given*/) {
   if (const paxos::Status may = PermitOverview(exchange); !may.ok()) return Fail(exchange, may);
   const Overview& overview = exchange.context().overview;
   const ServerFacts facts = overview.facts();
-  MetricsText out;
+  MetricsText out("quorate_");
   AddServerMetrics(out, facts);
   const paxos::MembersStatus members = overview.membership();
   AddMemberMetrics(out, facts, members);
@@ -187,7 +228,13 @@ void ServeMetrics(Exchange& exchange, Parameters& /*given*/) {
   AddStateMetrics(out, facts);
   AddDoorMetrics(out, overview);
   AddWaitMetrics(out, overview);
-  exchange.Reply({200, out.text(), "text/plain; version=0.0.4; charset=utf-8"});
+  MetricsText process("process_");
+  if (exchange.context().measure) {
+    const Measures measures = exchange.context().measure();
+    AddMeasures(out, measures);
+    AddProcessMetrics(process, measures);
+  }
+  exchange.Reply({200, out.text() + process.text(), "text/plain; version=0.0.4; charset=utf-8"});
 }
 
 }  // namespace lockservice::doors::http

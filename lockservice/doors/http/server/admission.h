@@ -16,10 +16,10 @@ namespace lockservice::doors::http {
 
 // The 403 for a request that a page of another site has caused. `own_hosts` are as in HttpOptions.
 std::optional<HttpResponse> RefuseOtherSites(const HttpRequest& request, const Mount& mount,
-                                             std::span<const std::string> own_hosts = {});
+                                             std::span<const std::string> own_hosts);
 // The 403 for a Host that is neither an address in numbers nor localhost, nor an own one.
 std::optional<HttpResponse> RefuseForeignHost(const HttpRequest& request,
-                                              std::span<const std::string> own_hosts = {});
+                                              std::span<const std::string> own_hosts);
 
 // kNotPermitted: the Authorization header cannot be read.
 paxos::Result<Credentials> CredentialsOf(const HttpRequest& request, Door door,

@@ -39,15 +39,18 @@ void HttpServer::Remove(HttpConnection& connection) { connections_.erase(&connec
 
 void HttpServer::Dispatch(OpenExchange& exchange, const paxos::net::Stream& stream) {
   const HttpRequest& request = exchange.request();
-  if (options_.checks_host && !stream.is_encrypted()) {
-    if (auto refusal = RefuseForeignHost(request)) return exchange.Reply(*std::move(refusal));
-  }
   const Mount* const mount = MountOf(request.path);
+  // The health checks of load balancers send any Host, such as the name of their pool.
+  if (options_.checks_host && !stream.is_encrypted() && (mount == nullptr || !mount->is_public)) {
+    if (auto refusal = RefuseForeignHost(request, options_.hosts))
+      return exchange.Reply(*std::move(refusal));
+  }
   if (mount == nullptr) {
     return exchange.Reply(ErrorResponse(
         404, "not_found", "there is no such path; GET /api lists the calls, and / is the console"));
   }
-  if (auto refusal = RefuseOtherSites(request, *mount)) return exchange.Reply(*std::move(refusal));
+  if (auto refusal = RefuseOtherSites(request, *mount, options_.hosts))
+    return exchange.Reply(*std::move(refusal));
 
   const paxos::Result<Credentials> shown = CredentialsOf(request, mount->door, stream);
   paxos::Result<Caller> caller = Caller{mount->door, stream.remote()};

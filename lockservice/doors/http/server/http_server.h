@@ -22,6 +22,7 @@ struct HttpServerOptions {
   // Plain streams come only from loopback, and so must name this machine (admission.h).
   bool checks_host = true;
   HttpLimits limits{};
+  std::vector<std::string> hosts{};  // as in HttpOptions
 };
 
 class HttpServer {

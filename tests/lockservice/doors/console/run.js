@@ -1,5 +1,5 @@
-// Runs the cases for console_test. A file of cases exports {size, rules, prepare, cases}: it gets a new
-// cluster and a tab, which is emptied after each case. A case also fails if its page logs an error, breaks its
+// Runs the cases for console_test. A file of cases exports {size, rules, options, prepare, cases}: it gets
+// a new cluster and a tab, which is emptied after each case. A case also fails if its page logs an error, breaks its
 // content security policy, or asks another host. The files run side by side, since they mostly wait.
 'use strict';
 const assert = require('node:assert/strict');
@@ -11,7 +11,8 @@ const {Tab} = require('./tab.js');
 
 const settings = JSON.parse(process.argv[2]);
 const QUIET = ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
-  '--disable-component-update', '--disable-sync'];
+  '--disable-component-update', '--disable-sync', '--no-proxy-server',
+  '--host-resolver-rules=MAP *.example 127.0.0.1'];
 
 const socket = new net.Socket({fd: settings.socket});
 const answers = readline.createInterface({input: socket})[Symbol.asyncIterator]();
@@ -37,9 +38,9 @@ async function runCase(name, run, {tab, ...given}) {
 }
 
 async function runFile(browser, file) {
-  const {size = 1, rules = null, prepare, cases} = require(`./${file}`);
+  const {size = 1, rules = null, options, prepare, cases} = require(`./${file}`);
   const servers = (...call) => ask(file, ...call);
-  const consoles = await servers('open', size, rules);
+  const consoles = await servers('open', size, rules, await options?.() ?? []);
   const api = new Api(consoles.n1, rules && 'of-test');
   const context = await browser.newContext({viewport: Tab.DESKTOP});
   const [tab] = await Promise.all([Tab.open(context, consoles.n1, settings.screenshots), prepare?.({api, servers})]);

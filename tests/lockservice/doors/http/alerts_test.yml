@@ -26,6 +26,9 @@ tests:
       - {series: 'quorate_calls_total{job="quorate", instance="a", door="http"}', values: 0+50x30}
       - {series: 'quorate_reads_total{job="quorate", instance="a", door="http"}', values: 0+50x30}
       - {series: 'quorate_failures_total{job="quorate", instance="a", door="http"}', values: 0+4x30}
+      - {series: 'quorate_disk_free_bytes{job="quorate", instance="a"}', values: 1100000000x30}
+      - {series: 'quorate_disk_size_bytes{job="quorate", instance="a"}', values: 10000000000x30}
+      - {series: 'quorate_refused_connections_total{job="quorate", instance="a"}', values: 7x30}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
 
@@ -63,6 +66,9 @@ tests:
       - {series: 'quorate_calls_total{job="quorate", instance="a", door="http"}', values: 0+50x30}
       - {series: 'quorate_reads_total{job="quorate", instance="a", door="http"}', values: 0+50x30}
       - {series: 'quorate_failures_total{job="quorate", instance="a", door="http"}', values: 0+6x30}
+      - {series: 'quorate_disk_free_bytes{job="quorate", instance="a"}', values: 900000000x30}
+      - {series: 'quorate_disk_size_bytes{job="quorate", instance="a"}', values: 10000000000x30}
+      - {series: 'quorate_refused_connections_total{job="quorate", instance="a"}', values: 0+1x30}
     promql_expr_test:
       - expr: count by (alertname, job, instance) (ALERTS{alertstate="firing"})
         eval_time: 30m
@@ -77,3 +83,5 @@ tests:
           - {labels: '{alertname="QuorateCertificateExpires", job="quorate", instance="a"}', value: 1}
           - {labels: '{alertname="QuorateRulesAreStale", job="quorate", instance="a"}', value: 1}
           - {labels: '{alertname="QuorateRequestsFail", job="quorate", instance="a"}', value: 1}
+          - {labels: '{alertname="QuorateDiskIsNearlyFull", job="quorate", instance="a"}', value: 1}
+          - {labels: '{alertname="QuorateRefusesConnections", job="quorate", instance="a"}', value: 1}

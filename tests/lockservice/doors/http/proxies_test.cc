@@ -40,4 +40,27 @@ TEST(HttpProxiesTest, TheConsolesFilesLoadWithTheOriginOfAProxyAndNothingElseDoe
   EXPECT_EQ(rig.Ask("OPTIONS", "/readyz", "", origin).status, 403);
 }
 
+TEST(HttpProxiesTest, AHealthCheckMayNameAnyHostButACallMayNot) {
+  HttpRig rig;
+  rig.gateway.shown = Ready();
+  for (const std::string path : {"/", "/readyz", "/health"})
+    EXPECT_EQ(StatusOf(rig, "GET " + path + " HTTP/1.1\r\nHost: lockd_pool"), 200) << path;
+  for (const std::string path : {"/api/v1/locks", "/metrics", "/v1/kv/a", "/nowhere"})
+    EXPECT_EQ(StatusOf(rig, "GET " + path + " HTTP/1.1\r\nHost: lockd_pool"), 403) << path;
+}
+
+TEST(HttpProxiesTest, AnOwnHostMayCallWhetherItsProxyRewritesHostOrNot) {
+  HttpRig rig({.mounts = AllMounts(), .hosts = {"Locks.example:8080"}});
+  const auto status = [&rig](const std::string& host, const std::string& origin) {
+    return StatusOf(rig, "POST /api/v1/acquire?name=a&mode=shared HTTP/1.1\r\nHost: " + host +
+                             "\r\nOrigin: http://" + origin);
+  };
+  for (const char* host : {"localhost", "locks.example", "locks.example:8080"}) {
+    EXPECT_EQ(status(host, "locks.example:8080"), 200) << host;
+    EXPECT_EQ(status(host, "locks.example:9090"), 403) << host;
+    EXPECT_EQ(status(host, "other.example"), 403) << host;
+  }
+  EXPECT_EQ(status("other.example", "other.example"), 403);
+}
+
 }  // namespace lockservice::doors::http::proxies_test
