@@ -75,6 +75,7 @@ install(FILES
 install(DIRECTORY net/service/examples/ storage/examples/
   DESTINATION ${doc_folder}/libquorate-dev/examples COMPONENT devel)
 # The pages for embedders keep their places, so that their links to each other work.
+install(DIRECTORY docs DESTINATION ${doc_folder}/libquorate-dev COMPONENT devel)
 foreach(page IN ITEMS README.md net/service/GUIDE.md net/service/README.md sim/README.md sim/machine/README.md
     paxos/README.md paxos/members/README.md storage/README.md storage/contract/README.md)
   get_filename_component(place ${doc_folder}/libquorate-dev/${page} DIRECTORY)
