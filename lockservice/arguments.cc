@@ -12,7 +12,6 @@
 namespace lockservice {
 
 using paxos::ErrorCode;
-using paxos::Result;
 using paxos::Status;
 using std::chrono::milliseconds;
 
@@ -68,7 +67,7 @@ std::optional<double> TakePart(std::string_view& rest, bool* has_unit) {
 
 }  // namespace
 
-Result<milliseconds> ParseDuration(std::string_view text) {
+paxos::Result<milliseconds> ParseDuration(std::string_view text) {
   constexpr double kLongest = 1e12;  // ms: 30 years
   const Status bad =
       Bad(Quoted(text) + " is no duration; say 30 or 30s for seconds, or 500ms, 5m, 2h, 1h30m, 1d");
@@ -89,7 +88,7 @@ Result<milliseconds> ParseDuration(std::string_view text) {
 
 // ---- numbers --------------------------------------------------------------------------------
 
-Result<std::uint64_t> ParseNumber(std::string_view text, std::uint64_t max) {
+paxos::Result<std::uint64_t> ParseNumber(std::string_view text, std::uint64_t max) {
   std::string_view digits = WithoutBlanks(text);
   if (digits.empty()) return Bad("is empty; is a variable unset?");
   if (digits.starts_with('+')) digits.remove_prefix(1);
@@ -130,7 +129,7 @@ Status CheckEndpoint(std::string_view endpoint) {
 
 }  // namespace
 
-Result<std::vector<std::string>> ParseEndpoints(std::string_view text) {
+paxos::Result<std::vector<std::string>> ParseEndpoints(std::string_view text) {
   const std::string separators = "," + std::string(kBlanks);
   const std::string plain = WithPlainBlanks(std::string(text));
   std::vector<std::string> endpoints;

@@ -10,11 +10,10 @@ namespace lockservice {
 namespace {
 
 using paxos::ErrorCode;
-using paxos::Result;
 using paxos::Status;
 
-Result<SavedState> Read(paxos::storage::SnapshotReader& file) {
-  const Result<std::string> state = file.Read(0, file.snapshot().bytes);
+paxos::Result<SavedState> Read(paxos::storage::SnapshotReader& file) {
+  const paxos::Result<std::string> state = file.Read(0, file.snapshot().bytes);
   if (!state.has_value()) return state.error();
   if (Describe(file.snapshot(), *state) != file.snapshot())
     return Status(ErrorCode::kDamaged, "the checksum of the whole is wrong");
@@ -38,12 +37,12 @@ std::uint64_t LocksIn(const LockTable& table) {
 
 }  // namespace
 
-Result<SavedState> ReadBackup(const std::string& path) {
+paxos::Result<SavedState> ReadBackup(const std::string& path) {
   auto file = paxos::storage::SnapshotReader::Open(path);
   if (!file.has_value() && file.error().code() == ErrorCode::kDamaged)
     return Status(ErrorCode::kDamaged, path + " is no backup, or its beginning is damaged");
   if (!file.has_value()) return file.error();
-  Result<SavedState> saved = Read(*file);
+  paxos::Result<SavedState> saved = Read(*file);
   if (!saved.has_value()) return saved.error().Annotate(path);
   return saved;
 }

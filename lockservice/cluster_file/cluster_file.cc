@@ -22,7 +22,6 @@ namespace lockservice {
 
 namespace json = boost::json;
 using paxos::ErrorCode;
-using paxos::Result;
 using paxos::Status;
 using paxos::net::Address;
 
@@ -41,7 +40,7 @@ Status Invalid(std::string field, std::string_view why) {
 Address HostAndPort(ObjectReader& reader, std::string_view field) {
   const std::string text = reader.Text(field);
   if (!reader.status().ok()) return {};
-  Result<Address> address = paxos::net::ParseAddress(text);
+  paxos::Result<Address> address = paxos::net::ParseAddress(text);
   if (address.has_value()) return *address;
   reader.Fail(field, address.error().message());
   return {};
@@ -85,7 +84,7 @@ Status SystemError(const std::string& what) {
 
 }  // namespace
 
-Result<ClusterNode> ParseNode(const json::value& value, std::string path) {
+paxos::Result<ClusterNode> ParseNode(const json::value& value, std::string path) {
   ObjectReader reader(value, std::move(path), {"name", "id", "peer", "client"});
   ClusterNode node;
   node.name = reader.Text("name");
@@ -153,8 +152,8 @@ Status Validate(const ClusterFile& file) {
   return ValidateDistinct(file.nodes);
 }
 
-Result<ClusterFile> ParseClusterFile(std::string_view text) {
-  const Result<json::value> value = ParseJson(ToUtf8(text));
+paxos::Result<ClusterFile> ParseClusterFile(std::string_view text) {
+  const paxos::Result<json::value> value = ParseJson(ToUtf8(text));
   if (!value.has_value()) return Invalid("the file", "is not JSON: " + value.error().message());
   ObjectReader reader(*value, "", {"format", "cluster", "alpha", "epoch", "backup", "nodes"});
   const std::uint64_t format = reader.Number("format");
@@ -178,7 +177,7 @@ Result<ClusterFile> ParseClusterFile(std::string_view text) {
   const json::array* nodes = reader.Array("nodes");
   if (nodes == nullptr) return reader.status();
   for (std::size_t i = 0; i < nodes->size(); ++i) {
-    Result<ClusterNode> node = ParseNode((*nodes)[i], PathOf(i));
+    paxos::Result<ClusterNode> node = ParseNode((*nodes)[i], PathOf(i));
     if (!node.has_value()) return node.error();
     file.nodes.push_back(*std::move(node));
   }
@@ -202,10 +201,10 @@ std::string ToJson(const ClusterFile& file) {
   return out + "\n  ]\n}\n";
 }
 
-Result<ClusterFile> ReadClusterFile(const std::string& path) {
-  const Result<std::string> text = ReadSettingsFile(path);
+paxos::Result<ClusterFile> ReadClusterFile(const std::string& path) {
+  const paxos::Result<std::string> text = ReadSettingsFile(path);
   if (!text.has_value()) return text.error().Annotate("cluster file " + path);
-  Result<ClusterFile> file = ParseClusterFile(*text);
+  paxos::Result<ClusterFile> file = ParseClusterFile(*text);
   if (!file.has_value())
     return file.error().Annotate("cluster file " + path + PlaceOfError(*text, file.error()));
   return file;

@@ -12,7 +12,6 @@ namespace lockservice {
 
 using paxos::ErrorCode;
 using paxos::NodeId;
-using paxos::Result;
 using paxos::Status;
 
 namespace {
@@ -41,7 +40,7 @@ Status ParseNodes(ObjectReader& reader, JoinFile& file) {
   const boost::json::value* self = reader.Member("self");
   const boost::json::array* others = reader.Array("others");
   if (!reader.status().ok()) return reader.status();
-  Result<ClusterNode> node = ParseNode(*self, "self");
+  paxos::Result<ClusterNode> node = ParseNode(*self, "self");
   if (!node.has_value()) return node.error();
   file.self = *std::move(node);
   for (const boost::json::value& other : *others) {
@@ -70,8 +69,8 @@ std::string ToJson(const JoinFile& file) {
          others + "\n  ]\n}\n";
 }
 
-Result<JoinFile> ParseJoinFile(std::string_view text) {
-  const Result<boost::json::value> value = ParseJson(ToUtf8(text));
+paxos::Result<JoinFile> ParseJoinFile(std::string_view text) {
+  const paxos::Result<boost::json::value> value = ParseJson(ToUtf8(text));
   if (!value.has_value()) return value.error();
   ObjectReader reader(*value, "",
                       {"format", "cluster", "alpha", "founders", "self", "priority", "replaces",
@@ -89,9 +88,9 @@ Result<JoinFile> ParseJoinFile(std::string_view text) {
   return file;
 }
 
-Result<JoinFile> ReadJoinFile(const std::string& path) {
-  const Result<std::string> text = ReadSettingsFile(path);
-  Result<JoinFile> file = text.has_value() ? ParseJoinFile(*text) : text.error();
+paxos::Result<JoinFile> ReadJoinFile(const std::string& path) {
+  const paxos::Result<std::string> text = ReadSettingsFile(path);
+  paxos::Result<JoinFile> file = text.has_value() ? ParseJoinFile(*text) : text.error();
   if (file.has_value()) return file;
   const bool is_wrong = file.error().code() == ErrorCode::kInvalidArgument;
   return Status(is_wrong ? ErrorCode::kDamaged : file.error().code(), file.error().message())

@@ -22,7 +22,6 @@ namespace lockservice {
 
 using paxos::ErrorCode;
 using paxos::Instant;
-using paxos::Result;
 using paxos::Status;
 
 namespace {
@@ -50,9 +49,9 @@ class Entrance {
   Entrance(const GuardFile& file, Token token, Mode mode, Instant give_up)
       : file_(file), presence_(file), token_(token), mode_(mode), give_up_(give_up) {}
 
-  [[nodiscard]] Result<Fd> Pass() const {
+  [[nodiscard]] paxos::Result<Fd> Pass() const {
     for (;;) {
-      Result<Fd> inside = TryToPass();
+      paxos::Result<Fd> inside = TryToPass();
       if (!inside.has_value() || inside->get() >= 0) return inside;
       poll(nullptr, 0, kLookAgainMs);
     }
@@ -60,17 +59,17 @@ class Entrance {
 
  private:
   // The mark is raised before the wait, so stale readers cannot keep a writer out by taking turns.
-  [[nodiscard]] Result<Fd> TryToPass() const {
-    Result<Fd> present = LockFile();
+  [[nodiscard]] paxos::Result<Fd> TryToPass() const {
+    paxos::Result<Fd> present = LockFile();
     if (!present.has_value()) return present;
-    Result<GuardMarks> marks = present->get() < 0 ? GuardMarks{} : file_.ReadMarks(*present);
+    paxos::Result<GuardMarks> marks = present->get() < 0 ? GuardMarks{} : file_.ReadMarks(*present);
     if (!marks.has_value()) return marks.error();
     if (Status fresh = Compare(token_, MarkAgainst(*marks, mode_), file_); !fresh.ok())
       return fresh;
     const bool is_higher = token_ > (*marks)[mode_];
-    Result<Fd> marked = is_higher ? RaiseMark(*present, *marks) : std::move(present);
+    paxos::Result<Fd> marked = is_higher ? RaiseMark(*present, *marks) : std::move(present);
     if (!marked.has_value() || marked->get() < 0) return marked;
-    const Result<bool> is_excluded = presence_.Excludes(mode_);
+    const paxos::Result<bool> is_excluded = presence_.Excludes(mode_);
     if (!is_excluded.has_value()) return is_excluded.error();
     if (*is_excluded) return TryAgainIfInTime();
     // Whoever raised the mark may have died before the directory was safe.
@@ -79,11 +78,11 @@ class Entrance {
     return StepInside(std::move(*marked), *marks);
   }
 
-  [[nodiscard]] Result<Fd> LockFile() const {
+  [[nodiscard]] paxos::Result<Fd> LockFile() const {
     const Instant end = std::max(give_up_, paxos::net::Now());
     for (Instant until = give_up_;;
          until = paxos::net::Now() + std::chrono::milliseconds{kLookAgainMs}) {
-      Result<Fd> file = file_.OpenLocked(until);
+      paxos::Result<Fd> file = file_.OpenLocked(until);
       if (file.has_value() || file.error().code() != ErrorCode::kTimeout) return file;
       if (!IsLockedToDecide() || paxos::net::Now() - end >= kDecisionPatience) return file;
     }
@@ -94,24 +93,24 @@ class Entrance {
     return presence_.IsFormatChanging() || file_.HasFormat2();
   }
 
-  [[nodiscard]] Result<Fd> RaiseMark(const Fd& present, GuardMarks& marks) const {
+  [[nodiscard]] paxos::Result<Fd> RaiseMark(const Fd& present, GuardMarks& marks) const {
     marks[mode_] = token_;
     if (!IsOnlyExclusive(marks)) {
       if (Status made = presence_.Make(); !made.ok()) return made;
     }
     if (present.get() < 0) return file_.MakeWith(marks);
     if (IsOnlyExclusive(marks) || file_.HasFormat2()) return file_.RaiseTo(marks);
-    const Result<Fd> changing = presence_.BeginFormatChange();
+    const paxos::Result<Fd> changing = presence_.BeginFormatChange();
     if (!changing.has_value()) return changing.error();
     return file_.RaiseTo(marks);
   }
 
-  [[nodiscard]] Result<Fd> TryAgainIfInTime() const {
+  [[nodiscard]] paxos::Result<Fd> TryAgainIfInTime() const {
     if (paxos::net::Now() < give_up_) return Fd(-1);
     return Status(ErrorCode::kTimeout, file_.name() + ": another operation is inside");
   }
 
-  [[nodiscard]] Result<Fd> StepInside(Fd locked, const GuardMarks& marks) const {
+  [[nodiscard]] paxos::Result<Fd> StepInside(Fd locked, const GuardMarks& marks) const {
     if (IsOnlyExclusive(marks)) return locked;
     // It may have been removed, or lost in a crash.
     if (Status made = presence_.Make(); !made.ok()) return made;
@@ -133,8 +132,8 @@ Instant EndOfWait(std::optional<paxos::Duration> wait) {
 using GuardRoute = std::vector<std::pair<GuardFile, Mode>>;
 
 // Everybody enters in this order, so that nobody waits in a circle.
-Result<GuardRoute> RouteOfEntry(const GuardFile& own, const GuardEntry& entry,
-                                paxos::storage::FileSystem& files) {
+paxos::Result<GuardRoute> RouteOfEntry(const GuardFile& own, const GuardEntry& entry,
+                                       paxos::storage::FileSystem& files) {
   if (!IsKnown(entry.mode) || (entry.mode == Mode::kPermits) == entry.places.empty())
     return Status(ErrorCode::kInvalidArgument,
                   "a holder of permits must name its places, and other holders have none");
@@ -175,21 +174,22 @@ Result<GuardRoute> RouteOfEntry(const GuardFile& own, const GuardEntry& entry,
 
 }  // namespace
 
-Result<Guard> Guard::Enter(const std::string& name, Token token,
-                           std::optional<paxos::Duration> wait, paxos::storage::FileSystem& files) {
+paxos::Result<Guard> Guard::Enter(const std::string& name, Token token,
+                                  std::optional<paxos::Duration> wait,
+                                  paxos::storage::FileSystem& files) {
   return EnterAs(name, {.token = token}, wait, files);
 }
 
-Result<Guard> Guard::EnterAs(const std::string& name, const GuardEntry& entry,
-                             std::optional<paxos::Duration> wait,
-                             paxos::storage::FileSystem& files) {
+paxos::Result<Guard> Guard::EnterAs(const std::string& name, const GuardEntry& entry,
+                                    std::optional<paxos::Duration> wait,
+                                    paxos::storage::FileSystem& files) {
   if (Status checked = ValidateToken(entry.token); !checked.ok()) return checked;
-  const Result<GuardRoute> route = RouteOfEntry(GuardFile(name, files), entry, files);
+  const paxos::Result<GuardRoute> route = RouteOfEntry(GuardFile(name, files), entry, files);
   if (!route.has_value()) return route.error();
   const Instant give_up = EndOfWait(wait);
   std::vector<Fd> entered;
   for (const auto& [file, mode] : *route) {
-    Result<Fd> inside = Entrance(file, entry.token, mode, give_up).Pass();
+    paxos::Result<Fd> inside = Entrance(file, entry.token, mode, give_up).Pass();
     if (!inside.has_value()) return inside.error();
     entered.push_back(std::move(*inside));
   }

@@ -19,7 +19,6 @@ namespace lockservice {
 
 using paxos::ErrorCode;
 using paxos::Instant;
-using paxos::Result;
 using paxos::Status;
 using paxos::storage::File;
 
@@ -88,7 +87,7 @@ bool GuardFile::IsCurrent(const Fd& file) const {
          open_file.st_dev == named_file.st_dev && open_file.st_ino == named_file.st_ino;
 }
 
-Result<Fd> GuardFile::OpenLocked(Instant give_up) const {
+paxos::Result<Fd> GuardFile::OpenLocked(Instant give_up) const {
   for (;;) {
     Fd file(OpenToLock(name_));
     if (file.get() < 0 && errno == ENOENT) return file;
@@ -98,22 +97,22 @@ Result<Fd> GuardFile::OpenLocked(Instant give_up) const {
   }
 }
 
-Result<GuardMarks> GuardFile::ReadMarks(const Fd& file) const {
+paxos::Result<GuardMarks> GuardFile::ReadMarks(const Fd& file) const {
   char text[kFileBytesMax];
   const ssize_t size = pread(file.get(), text, sizeof text, 0);
   if (size < 0) return SystemError("read " + name_, errno);
-  Result<GuardMarks> marks = ParseGuardMarks({text, static_cast<std::size_t>(size)});
+  paxos::Result<GuardMarks> marks = ParseGuardMarks({text, static_cast<std::size_t>(size)});
   if (!marks.has_value()) return marks.error().Annotate(name_);
   return marks;
 }
 
 bool GuardFile::HasFormat2() const {
-  const Result<GuardMarks> marks = ReadMarks(Fd(open(name_.c_str(), O_RDONLY | O_CLOEXEC)));
+  const paxos::Result<GuardMarks> marks = ReadMarks(Fd(open(name_.c_str(), O_RDONLY | O_CLOEXEC)));
   return marks.has_value() && !IsOnlyExclusive(*marks);
 }
 
-Result<Token> GuardFile::ReadMark(const Fd& file) const {
-  const Result<GuardMarks> marks = ReadMarks(file);
+paxos::Result<Token> GuardFile::ReadMark(const Fd& file) const {
+  const paxos::Result<GuardMarks> marks = ReadMarks(file);
   if (!marks.has_value()) return marks.error();
   if (IsOnlyExclusive(*marks)) return marks->begin()->second;
   return Status(ErrorCode::kDamaged, name_ + " has format 2: use ReadMarks");
@@ -130,8 +129,8 @@ std::string GuardFile::DraftName() const {
 }
 
 // A new file of another name, locked, written and synced.
-Result<Fd> GuardFile::WriteDraft(const std::string& draft, const GuardMarks& marks) const {
-  const Result<std::unique_ptr<File>> writer = files_.Create(draft);
+paxos::Result<Fd> GuardFile::WriteDraft(const std::string& draft, const GuardMarks& marks) const {
+  const paxos::Result<std::unique_ptr<File>> writer = files_.Create(draft);
   if (!writer.has_value()) return writer.error();
   Fd file(open(draft.c_str(), O_RDWR | O_CLOEXEC));
   const bool is_ready =
@@ -145,9 +144,9 @@ Result<Fd> GuardFile::WriteDraft(const std::string& draft, const GuardMarks& mar
 }
 
 // A link fails if somebody else was first, where a rename would forget that one's token.
-Result<Fd> GuardFile::MakeWith(const GuardMarks& marks) const {
+paxos::Result<Fd> GuardFile::MakeWith(const GuardMarks& marks) const {
   const std::string draft = DraftName();
-  Result<Fd> file = WriteDraft(draft, marks);
+  paxos::Result<Fd> file = WriteDraft(draft, marks);
   if (!file.has_value()) return file.error();
   const int error = link(draft.c_str(), name_.c_str()) == 0 ? 0 : errno;
   (void)files_.Remove(draft);  // a name too many harms nobody
@@ -157,9 +156,9 @@ Result<Fd> GuardFile::MakeWith(const GuardMarks& marks) const {
   return file;
 }
 
-Result<Fd> GuardFile::RaiseTo(const GuardMarks& marks) const {
+paxos::Result<Fd> GuardFile::RaiseTo(const GuardMarks& marks) const {
   const std::string draft = DraftName();
-  Result<Fd> file = WriteDraft(draft, marks);
+  paxos::Result<Fd> file = WriteDraft(draft, marks);
   if (!file.has_value()) return file.error();
   if (Status renamed = files_.Rename(draft, name_); !renamed.ok()) {
     (void)files_.Remove(draft);

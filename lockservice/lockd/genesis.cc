@@ -11,12 +11,11 @@
 namespace lockservice {
 
 using paxos::ErrorCode;
-using paxos::Result;
 using paxos::Status;
 
 namespace {
 
-Result<ClusterNode> ParseNodeFlag(const std::string& text) {
+paxos::Result<ClusterNode> ParseNodeFlag(const std::string& text) {
   const std::size_t equals = text.find('=');
   const std::size_t comma = text.find(',', equals == std::string::npos ? 0 : equals);
   if (equals == std::string::npos || comma == std::string::npos)
@@ -37,12 +36,12 @@ ExitCode Genesis(const GenesisFlags& flags) {
   if (flags.alpha != 0) file.alpha = flags.alpha;
   file.epoch = flags.epoch;
   if (!flags.backup.empty()) {
-    const Result<SavedState> backup = ReadBackup(flags.backup);
+    const paxos::Result<SavedState> backup = ReadBackup(flags.backup);
     if (!backup.has_value()) return Complain(backup.error());
     file.backup = backup->id();
   }
   for (const std::string& text : flags.nodes) {
-    Result<ClusterNode> node = ParseNodeFlag(text);
+    paxos::Result<ClusterNode> node = ParseNodeFlag(text);
     if (!node.has_value()) {
       Complain(node.error());
       return ExitCode::kUsage;
@@ -65,7 +64,7 @@ ExitCode Genesis(const GenesisFlags& flags) {
 }
 
 ExitCode Init(const InitFlags& flags) {
-  const Result<NewDisk> disk = PlanDisk(flags.cluster_file, flags.name);
+  const paxos::Result<NewDisk> disk = PlanDisk(flags.cluster_file, flags.name);
   if (!disk.has_value()) return Complain(disk.error());
   if (disk->file.epoch != 0) {
     return Complain({ErrorCode::kInvalidArgument,

@@ -17,7 +17,6 @@
 namespace lockservice {
 
 using paxos::ErrorCode;
-using paxos::Result;
 using paxos::SnapshotInfo;
 using paxos::Status;
 using std::chrono::milliseconds;
@@ -136,7 +135,7 @@ Status MakeDirectory(const std::string& directory, const NewDisk& plan, const Sa
 }  // namespace
 
 ExitCode Restore(const RestoreFlags& flags) {
-  const Result<NewDisk> plan = PlanDisk(flags.cluster_file, flags.name);
+  const paxos::Result<NewDisk> plan = PlanDisk(flags.cluster_file, flags.name);
   if (!plan.has_value()) return Complain(plan.error());
   const std::uint32_t epoch = plan->file.epoch;
   if (epoch == 0) {
@@ -145,7 +144,8 @@ ExitCode Restore(const RestoreFlags& flags) {
          "cluster file " + flags.cluster_file +
              " is not for a restored cluster: make one with `lockd genesis --epoch N`"});
   }
-  const Result<SavedState> backup = flags.backup.empty() ? SavedState{} : ReadBackup(flags.backup);
+  const paxos::Result<SavedState> backup =
+      flags.backup.empty() ? SavedState{} : ReadBackup(flags.backup);
   if (!backup.has_value()) return Complain(backup.error());
   if (Status unfit = CheckBackup(flags, *backup, epoch); !unfit.ok()) return Complain(unfit);
   if (Status other = CheckIsTheNamedBackup(*backup, plan->file); !other.ok())

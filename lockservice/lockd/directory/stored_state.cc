@@ -14,7 +14,6 @@ namespace lockservice {
 
 using paxos::ChosenEntry;
 using paxos::DurableState;
-using paxos::Result;
 using paxos::Slot;
 using paxos::SnapshotInfo;
 using paxos::Status;
@@ -26,7 +25,7 @@ class Replayer final : private paxos::Storage, private paxos::Transport, private
  public:
   Replayer(paxos::Storage& disk, Reading reading) : disk_(disk), reading_(reading) {}
 
-  Result<StoredState> Replay(const paxos::ReplicaOptions& options) {
+  paxos::Result<StoredState> Replay(const paxos::ReplicaOptions& options) {
     LockTable locks(LockTableOptions{});
     paxos::SessionTable sessions(paxos::SessionTableOptions{}, locks);
     paxos::Node node(options, *this, *this, sessions, *this);
@@ -44,8 +43,8 @@ class Replayer final : private paxos::Storage, private paxos::Transport, private
   }
 
  private:
-  Result<DurableState> Recover() override {
-    Result<DurableState> durable = disk_.Recover();
+  paxos::Result<DurableState> Recover() override {
+    paxos::Result<DurableState> durable = disk_.Recover();
     if (!durable.has_value()) return durable;
     found_.snapshot = durable->snapshot;
     found_.forgotten = durable->forgotten;
@@ -70,13 +69,13 @@ class Replayer final : private paxos::Storage, private paxos::Transport, private
     }
   }
 
-  Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last,
-                                              std::size_t bytes_max) override {
+  paxos::Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last,
+                                                     std::size_t bytes_max) override {
     if (first > found_.chosen) return tail_;
     return disk_.ReadChosen(first, std::min(last, found_.chosen), bytes_max);
   }
-  Result<std::string> ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
-                                   std::size_t bytes_max) override {
+  paxos::Result<std::string> ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                          std::size_t bytes_max) override {
     return disk_.ReadSnapshot(snapshot, offset, bytes_max);
   }
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
@@ -107,7 +106,7 @@ paxos::ReplicaOptions ReplayOptionsOf(const StoredDisk& disk) {
   return options;
 }
 
-Result<StoredState> ReadCopy(ScratchCopy& copy, const StoredDisk& disk, Reading reading) {
+paxos::Result<StoredState> ReadCopy(ScratchCopy& copy, const StoredDisk& disk, Reading reading) {
   if (Status made = copy.Make(disk.directory); !made.ok()) return made;
   const auto storage = paxos::storage::OpenStorage(
       copy.path(), disk.identity.cluster, disk.identity.node, paxos::GroupId{},
@@ -118,9 +117,9 @@ Result<StoredState> ReadCopy(ScratchCopy& copy, const StoredDisk& disk, Reading 
 
 }  // namespace
 
-Result<StoredState> ReadStoredState(const StoredDisk& disk, Reading reading) {
+paxos::Result<StoredState> ReadStoredState(const StoredDisk& disk, Reading reading) {
   ScratchCopy copy;
-  Result<StoredState> state = ReadCopy(copy, disk, reading);
+  paxos::Result<StoredState> state = ReadCopy(copy, disk, reading);
   if (!state.has_value()) return copy.OfOriginal(state.error());
   if (!disk.genesis) state->members.reset();
   return state;
