@@ -38,7 +38,7 @@ struct CallOutcome {
 
 // Deterministic like StateMachine. What it answers late must be waiting: each waiting call is
 // answered once, by a LateReply, or withdrawn by OnCancel, or goes with its session. The table
-// checks that (X1).
+// checks that (X1); see DropsStrayReply.
 class SessionStateMachine {
  public:
   virtual ~SessionStateMachine() = default;
@@ -86,6 +86,10 @@ class SessionStateMachine {
   // For states that take long to restore: see StateMachine.
   [[nodiscard]] virtual std::unique_ptr<SessionStateMachine> MakeEmpty() const { return nullptr; }
   virtual void Swap(SessionStateMachine& /*other*/) {}
+
+  // The machine has given this reply to a call that does not wait. True: the reply is dropped.
+  // False: a check fails, on every node and again at each start. net/service drops such replies.
+  virtual bool DropsStrayReply(const LateReply& /*reply*/) { return false; }
 };
 
 }  // namespace paxos

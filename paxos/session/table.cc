@@ -236,9 +236,10 @@ std::string SessionTable::CancelTarget(const CallContext& context, Session& sess
 void SessionTable::AnswerLate(std::vector<LateReply> late, Applied& applied) {
   for (LateReply& answer : late) {
     Session* const session = Find(answer.session);
-    PAXOS_CHECK("X1", session != nullptr, answer.session, answer.seq);
-    const auto call = session->calls.find(answer.seq);
-    PAXOS_CHECK("X1", call != session->calls.end(), answer.session, answer.seq);
+    const auto call = session == nullptr ? SeenCalls::iterator() : session->calls.find(answer.seq);
+    const bool waits = session != nullptr && call != session->calls.end() && !call->second;
+    if (!waits && inner_.DropsStrayReply(answer)) continue;
+    PAXOS_CHECK("X1", waits, answer.session, answer.seq);
     std::string reply = EncodeAnswered(answer.payload);
     Keep(*session, call->second, reply);
     applied.session_replies.push_back(SessionReply{answer.session, answer.seq, std::move(reply)});

@@ -10,6 +10,7 @@ namespace paxos::service {
 namespace {
 
 constexpr Duration kClosingPatience = std::chrono::seconds{1};
+constexpr const char* kMayTakeEffect = ". The call may have taken effect, or may still do so";
 
 }  // namespace
 
@@ -120,11 +121,23 @@ void Caller::Deliver(EndedCall ended) {
     return on_end(std::move(question->payload));
   const auto* error = std::get_if<CallError>(&ended.end);
   if (error == nullptr) return on_end(std::string());
-  on_end(Explain(*error, awaited.mapped().is_call));
+  on_end(Explain(*error, awaited.mapped()));
 }
 
-Status Caller::Explain(const CallError& error, bool is_call) const {
-  const std::string unsure = is_call ? ". The call may have taken effect, or may still do so" : "";
+void Caller::NoteDelay(const SessionResponse& response) {
+  const auto found = awaited_.find(CallId(response.id.value()));
+  if (found == awaited_.end()) return;
+  Awaited& awaited = found->second;
+  const auto* retry = std::get_if<RetryReason>(&response.answer);
+  awaited.delay = Delay::kUnknown;
+  awaited.delay_told_on = link_;
+  if (std::holds_alternative<CallWaits>(response.answer)) awaited.delay = Delay::kWaits;
+  if (retry != nullptr && *retry == RetryReason::kWaitsUnwatched) awaited.delay = Delay::kWaits;
+  if (retry != nullptr && *retry == RetryReason::kOverloaded) awaited.delay = Delay::kOverloaded;
+}
+
+Status Caller::Explain(const CallError& error, const Awaited& awaited) const {
+  const std::string unsure = awaited.is_call ? kMayTakeEffect : "";
   switch (error.why) {
     case CallFailure::kRefused:
       if (error.message.starts_with(kCallTookEffect)) return {ErrorCode::kInternal, error.message};
@@ -132,16 +145,30 @@ Status Caller::Explain(const CallError& error, bool is_call) const {
     case CallFailure::kOverloaded:
       return {ErrorCode::kOverloaded, error.message + ". Nothing was done: try again later"};
     case CallFailure::kUnreachable:
-      return {ErrorCode::kTimeout,
-              "no answer within " + std::to_string(options_.timeout / milliseconds{1}) + " ms" +
-                  (trouble_.empty() ? "" : " (" + trouble_ + ")") +
-                  (has_connected_ ? ". A majority of the servers must be up"
-                                  : ". No server was reached: check that they run, and that these "
-                                    "are their addresses for clients") +
-                  unsure};
+      return {ErrorCode::kTimeout, "no answer within " +
+                                       std::to_string(options_.timeout / milliseconds{1}) + " ms" +
+                                       WhyUnanswered(awaited)};
     default:
       return {ErrorCode::kTimeout, error.message + unsure};
   }
+}
+
+// What a server has said counts only while the client is still connected to that server.
+std::string Caller::WhyUnanswered(const Awaited& awaited) const {
+  const bool is_current = connection_ != nullptr && awaited.delay_told_on == link_;
+  if (is_current && awaited.delay == Delay::kWaits) {
+    return ". The call was applied, and waits in the state machine for a late reply. It goes on "
+           "waiting until it gets one or the client is closed, but you will not be told of that "
+           "reply. Raise the time-out to wait longer";
+  }
+  const std::string unsure = awaited.is_call ? kMayTakeEffect : "";
+  if (is_current && awaited.delay == Delay::kOverloaded)
+    return ". " + endpoint_ + " is overloaded, or its log is full: see its status" + unsure;
+  return (trouble_.empty() ? "" : " (" + trouble_ + ")") +
+         (has_connected_ ? ". A majority of the servers must be up"
+                         : ". No server was reached: check that they run, and that these are their "
+                           "addresses for clients") +
+         unsure;
 }
 
 // ---- the connection -------------------------------------------------------------------------
@@ -182,6 +209,7 @@ Status Caller::OnFrame(net::Connection& /*connection*/, const Frame& frame) {
   const auto* not_leader = std::get_if<NotLeader>(&response->answer);
   if (not_leader != nullptr && !not_leader->leader) trouble_ = endpoint_ + " knows no leader";
   if (std::holds_alternative<CommandResult>(response->answer)) trouble_.clear();
+  NoteDelay(*response);
   calls_.OnAnswer(net::Now(), link_, response->id, response->answer);
   return Status::Ok();
 }

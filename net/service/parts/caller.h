@@ -3,6 +3,7 @@
 // A program that has a net::Runtime can run it there.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -40,6 +41,15 @@ class Caller final : private net::TurnHandler,
   [[nodiscard]] bool is_closed() const { return is_closed_; }
 
  private:
+  // Why a server that has heard a call has not answered it yet.
+  enum class Delay : std::uint8_t { kUnknown, kWaits, kOverloaded };
+
+  struct Awaited {
+    Callback<std::string> on_end{};
+    bool is_call = false;
+    Delay delay = Delay::kUnknown;
+    LinkId delay_told_on{};
+  };
   struct Delayed {
     Inquiry inquiry{};
     Callback<std::string> on_end{};
@@ -50,7 +60,9 @@ class Caller final : private net::TurnHandler,
   void AskWhatIsDue(Instant now);
   void LearnServers(const std::string& report);
   void Deliver(EndedCall ended);
-  [[nodiscard]] Status Explain(const CallError& error, bool is_call) const;
+  void NoteDelay(const SessionResponse& response);
+  [[nodiscard]] Status Explain(const CallError& error, const Awaited& awaited) const;
+  [[nodiscard]] std::string WhyUnanswered(const Awaited& awaited) const;
   void Connect(const paxos::Connect& wish);
   void Lose(const Status& why);
 
@@ -60,11 +72,6 @@ class Caller final : private net::TurnHandler,
   void OnDialFailed(net::DialFailure /*how*/, const Status& why) override { Lose(why); }
   Status OnFrame(net::Connection& connection, const Frame& frame) override;
   void OnClosed(net::Connection& /*connection*/, const Status& why) override { Lose(why); }
-
-  struct Awaited {
-    Callback<std::string> on_end{};
-    bool is_call = false;
-  };
 
   net::Runtime& runtime_;
   const ClientOptions options_;

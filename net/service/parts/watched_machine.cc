@@ -98,6 +98,19 @@ std::vector<LateReply> WatchedMachine::OnTick(const ApplyContext& context) {
   return Run(kOnTick, [&] { return machine_->OnTick(context); });
 }
 
+// Logs the first, the tenth, the hundredth and so on: a start may replay very many.
+bool WatchedMachine::DropsStrayReply(const LateReply& reply) {
+  if (++stray_replies_ < next_stray_logged_) return true;
+  next_stray_logged_ *= 10;
+  log_(Severity::kWarning,
+       "the state machine has answered call " + std::to_string(reply.seq) + " of session " +
+           std::to_string(reply.session.value()) + ", which does not wait. The reply is dropped (" +
+           std::to_string(stray_replies_) +
+           " so far). Answer each waiting call once, and override OnSessionsEnd and OnCancel to "
+           "forget the calls of clients that have left");
+  return true;
+}
+
 std::string WatchedMachine::Complaint() const {
   const std::lock_guard lock(mutex_);
   return complaint_;

@@ -1,5 +1,6 @@
-// Stands between a node and the user's state machine, and says so when that blocks or throws. A
-// thread of its own looks, since a call that never returns could not report itself.
+// Stands between a node and the user's state machine, and says so when that blocks, throws, or
+// answers a call that does not wait. A thread of its own looks for a function that blocks, since
+// one that never returns could not report itself.
 #pragma once
 
 #include <atomic>
@@ -40,6 +41,7 @@ class WatchedMachine final : public ServiceMachine {
   std::vector<LateReply> OnSessionsExpire(const ApplyContext& context,
                                           const std::vector<SessionId>& ended) override;
   std::vector<LateReply> OnTick(const ApplyContext& context) override;
+  bool DropsStrayReply(const LateReply& reply) override;
 
   void BeforeCommand(const ApplyContext& context) override { machine_->BeforeCommand(context); }
   [[nodiscard]] std::optional<LogTime> NextTickDue() const override {
@@ -71,6 +73,8 @@ class WatchedMachine final : public ServiceMachine {
   const std::unique_ptr<ServiceMachine> machine_;
   const Log log_;
   bool is_started_ = false;
+  std::uint64_t stray_replies_ = 0;
+  std::uint64_t next_stray_logged_ = 1;
   mutable std::atomic<const Function*> running_{nullptr};
   mutable std::atomic<std::uint64_t> runs_{0};
   mutable std::mutex mutex_;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "paxos/random.h"
+#include "paxos/session/service_machine.h"
 #include "tests/paxos/parking.h"
 
 namespace paxos::session_table_test {
@@ -568,6 +569,39 @@ TEST_F(SessionTableTest, AnsweringACallThatDoesNotWaitIsABug) {
   table.Apply({CommandIndex(1), {}}, EncodeCommand(OpenSession{Nonce{1, 1}, 1s}));
   const std::string call = EncodeCommand(SessionCall{SessionId(1), 1, 1, "", {}});
   EXPECT_DEATH(table.Apply({CommandIndex(2), {}}, call), "\\[X1\\]");
+}
+
+TEST_F(SessionTableTest, X1_RepliesToCallsThatDoNotWaitAreDroppedIfTheMachineSaysSo) {
+  class Answering final : public ServiceMachine {
+   public:
+    CallOutcome Apply(const CallContext& context, std::string_view payload) override {
+      if (payload == "park") return {};
+      return {"now",
+              {{context.session, 1, "woken"},
+               {context.session, 1, "twice"},
+               {context.session, context.seq, "answered"},
+               {context.session, 9, "unseen"},
+               {SessionId(7), 1, "gone"}}};
+    }
+    [[nodiscard]] std::string Answer(std::string_view /*question*/) const override { return ""; }
+    [[nodiscard]] std::string Snapshot() const override { return ""; }
+    Status Restore(std::string_view /*snapshot*/) override { return Status::Ok(); }
+    bool DropsStrayReply(const LateReply& reply) override {
+      dropped.push_back(reply.payload);
+      return true;
+    }
+
+    std::vector<std::string> dropped;
+  };
+  Answering inner;
+  SessionTable table(options_, inner);
+  table.Apply({CommandIndex(1), {}}, EncodeCommand(OpenSession{Nonce{1, 1}, 1s}));
+  table.Apply({CommandIndex(2), {}}, EncodeCommand(SessionCall{SessionId(1), 1, 1, "park", {}}));
+  const Applied applied = table.Apply({CommandIndex(3), {}},
+                                      EncodeCommand(SessionCall{SessionId(1), 2, 1, "wake", {}}));
+  const SessionReply woken{SessionId(1), 1, EncodeResult(CallAnswered{"woken"})};
+  EXPECT_EQ(applied.session_replies, std::vector{woken});
+  EXPECT_EQ(inner.dropped, (std::vector<std::string>{"twice", "answered", "unseen", "gone"}));
 }
 
 TEST_F(SessionTableTest, AnEndedSessionsReplyBytesAreFreeAgain) {
