@@ -93,12 +93,14 @@ void SessionServer::Submit(Instant now, const Asker& asker, const SessionCommand
 }
 
 // [X1] Another leader may have let the call in. Then it is repeated, which changes nothing and
-// brings its answer. Only the leader can tell: it knows of calls that are not chosen yet.
+// brings its answer. Only the leader can tell: it knows of calls that are not chosen yet, also of
+// one that came while the read was under way.
 void SessionServer::Refuse(Instant now, const Asker& asker, SessionCall call, Refused why) {
   now_ = now;
   if (!IsLeading()) return AnswerWhereToAsk(asker);
   if (Attach(CallKey{call.session, call.seq}, asker)) return;
   Read(now, asker, [this, call = std::move(call), why = std::move(why)](const Asker& to) {
+    if (Attach(CallKey{call.session, call.seq}, to)) return;
     if (sessions_.IsUnseen(call.session, call.seq)) return Answer(to, why);
     Submit(now_, to, call, Urgency::kGivesBack);
   });
@@ -137,6 +139,7 @@ void SessionServer::Read(Instant now, const Asker& asker, Look look) {
 void SessionServer::OnDisconnect(ConnectionId connection) {
   requests_.Drop(connection);
   std::erase_if(held_back_, [&](const Asker& asker) { return asker.connection == connection; });
+  std::erase_if(early_reads_, [&](PendingId id) { return requests_.Find(id) == nullptr; });
 }
 
 void SessionServer::OnTime(Instant now) {
@@ -149,6 +152,7 @@ void SessionServer::Drain(Instant now) {
   ProposeDuties();
   CheckAge();
   node_.Drain(now);
+  if (FinishEarlyReads()) node_.Drain(now);  // they may have proposed something
   AnswerKeepAlives();
   AnswerHeldBack();
 }
@@ -158,8 +162,30 @@ Instant SessionServer::next_wakeup() const {
 }
 
 std::optional<LogTime> SessionServer::LeaderLogTime() const {
-  if (node_.failed()) return std::nullopt;
-  return node_.replica().LeaderLogTime(now_);
+  if (!IsLeading()) return std::nullopt;
+  // Until its clock starts, a leader stamps a time from before the entries that it has recovered.
+  return std::max(node_.replica().LeaderLogTime(now_).value_or(log_time_), log_time_);
+}
+
+// [V1] [T1] A deposed leader may have entries that this leader's quorum did not report. Until an
+// entry of this leader is chosen, a third one can recover them: then a call takes effect that was
+// not seen here, and the log's time leaps. That entry is proposed with the next heartbeat at the
+// latest, and the clock of the stamps starts when it is chosen.
+bool SessionServer::AwaitsOwnEntry() const {
+  return IsLeading() && !node_.replica().proposer().leading()->since;
+}
+
+void SessionServer::FinishRead(PendingId id) {
+  const auto request = requests_.Take(id);
+  if (!request) return;
+  age_.OnConfirmed(request->asked);  // [R2]
+  std::get<Look>(request->subject)(request->asker);
+}
+
+bool SessionServer::FinishEarlyReads() {
+  if (early_reads_.empty() || AwaitsOwnEntry()) return false;
+  for (const PendingId id : std::exchange(early_reads_, {})) FinishRead(id);
+  return true;
 }
 
 // What must be proposed for the sessions' sake: Renew and Tick. Ids of requests and of duties come
@@ -222,11 +248,11 @@ void SessionServer::OnRead(const Done& outcome) {
   if (const auto* refused = std::get_if<ReadRefused>(&outcome))
     return AnswerNotDone(PendingId(refused->id.value()),
                          WhyRefused(refused->why, refused->leader_hint));
-  const auto& ready = std::get<ReadReady>(outcome);
-  const auto request = requests_.Take(PendingId(ready.id.value()));
-  if (!request) return;
-  age_.OnConfirmed(request->asked);  // [R2]
-  std::get<Look>(request->subject)(request->asker);
+  const PendingId id(std::get<ReadReady>(outcome).id.value());
+  if (requests_.Find(id) == nullptr) return;
+  // Also a read that was asked while this node followed: it is answered as a leader's.
+  if (AwaitsOwnEntry()) return early_reads_.push_back(id);
+  FinishRead(id);
 }
 
 void SessionServer::OnRole() {

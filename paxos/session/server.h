@@ -92,17 +92,19 @@ class SessionServer final : private NodeEvents {
   void Submit(Instant now, const Asker& asker, const SessionCommand& command,
               Urgency urgency = Urgency::kUser);
   // Instead of Submit, for a call that the service does not want to let in. The asker is told `why`
-  // only if no earlier sending of the call was taken, by whichever server: this costs a read. If
-  // one was, the asker gets what that call is owed.
+  // only if no server has taken an earlier sending of the call that can still take effect: this
+  // costs a read. If one has, the asker gets what that call is owed.
   void Refuse(Instant now, const Asker& asker, SessionCall call, Refused why);
   // Answered when a command has renewed it, with many others (S03).
   void OnKeepAlive(Instant now, const Asker& asker, SessionId session);
   // `look` is called, once, when the state includes everything that was acknowledged before now
   // [R1], and answers. If this node neither leads nor reaches a leader, the asker is told so
-  // instead.
+  // instead. A new leader first waits until an entry of its own is chosen. From then on, nothing
+  // that earlier leaders have left can take effect [V1], and LeaderLogTime can be relied on [T1].
   void Read(Instant now, const Asker& asker, Look look);
   // `look` is called at once, also if there is no leader, and is told the age of the state [R2].
-  // But unless that is known to be below `max_age`, this is a Read, and the age is 0.
+  // But unless that is known to be below `max_age`, this is a Read, and the age is 0. With a
+  // `max_age`, it is also a Read on a new leader whose reads wait.
   void ReadLocal(Instant now, const Asker& asker, std::optional<Duration> max_age, LocalLook look);
   // With NotLeader, for a request that only the leader should judge.
   void AnswerWhereToAsk(const Asker& asker);
@@ -126,7 +128,9 @@ class SessionServer final : private NodeEvents {
   // The last command that was applied, and the log's time then.
   [[nodiscard]] CommandIndex applied() const { return applied_; }
   [[nodiscard]] LogTime log_time() const { return log_time_; }
-  // What the log's time would be by now; none if this node does not lead.
+  // What the log's time would be by now; none if this node does not lead. In the `look` of a Read
+  // it is a bound: counted from the question, the log's time will not run ahead of it by more than
+  // the drift of clocks [T1]. Elsewhere a new leader's may be too early.
   [[nodiscard]] std::optional<LogTime> LeaderLogTime() const;
   // The state has everything that was acknowledged longer ago [R2]. None: the server cannot tell.
   [[nodiscard]] std::optional<Duration> AgeAt(Instant now) const { return age_.At(now); }
@@ -137,6 +141,9 @@ class SessionServer final : private NodeEvents {
   bool Attach(const CallKey& call, const Asker& asker);
   void ProposeDuties();
   void CheckAge();
+  [[nodiscard]] bool AwaitsOwnEntry() const;
+  void FinishRead(PendingId id);
+  bool FinishEarlyReads();  // whether there were any
 
   // ---- NodeEvents
   void OnApplied(const ApplyContext& context, const Applied& applied) override;
@@ -172,6 +179,7 @@ class SessionServer final : private NodeEvents {
   // at once, they would find no leader and wait for longer.
   std::vector<Asker> held_back_;
   const std::size_t held_back_max_;
+  std::vector<PendingId> early_reads_;  // confirmed while AwaitsOwnEntry
   Instant now_{};
   CommandIndex applied_{};
   LogTime log_time_{};

@@ -12,7 +12,8 @@ void SessionServer::ReadLocal(Instant now, const Asker& asker, std::optional<Dur
   now_ = now;
   if (node_.failed()) return AnswerWhereToAsk(asker);
   const std::optional<Duration> age = age_.At(now);
-  if (!max_age || (age && *age < *max_age)) return look(asker, age);
+  // [T1] A new leader's log time may lag by more than the age of its state.
+  if (!max_age || (age && *age < *max_age && !AwaitsOwnEntry())) return look(asker, age);
   Read(now, asker, [look = std::move(look)](const Asker& to) { look(to, Duration{0}); });
 }
 

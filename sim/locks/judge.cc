@@ -65,6 +65,7 @@ void LockJudge::Attach(GlobalLog& log, const EventQueue& queue) {
 
 void LockJudge::OnCommand(CommandIndex index, const GlobalLog::Numbered& command) {
   current_ = index;
+  CheckToldLogTime(command.log_time);
   const SessionSpec::Outcome outcome =
       spec_.Apply({index, command.log_time, command.levels}, command.command());
   for (LockSpectator* each : spectators_) each->OnCommand(index, command, outcome);

@@ -9,8 +9,10 @@
 // is answered names a command after all that were acknowledged before it was asked; a read names a
 // state that includes them, and tells the truth about it. S08 whoever was told to wait is told of
 // the end by the server that applies it. R2 a state is no older than the age that its server says.
+// T1 the log's time does not run ahead of what a leader has said to a read.
 //
-// INV-15, INV-17 and R2 depend on clocks (C). Where clocks keep no bound they are counted instead.
+// INV-15, INV-17, R2 and T1 depend on clocks (C). Where clocks keep no bound they are counted
+// instead.
 #pragma once
 
 #include <deque>
@@ -74,6 +76,8 @@ class LockJudge final : public Observer, private SessionListener {
                   const lockservice::ResponseBody& answer);
   // A server that has applied `state` says, or would say, this age to who asks at that time.
   void CheckAge(CommandIndex state, std::optional<Duration> age, Time asked);
+  // A leader says this log time to a linearizable read that it received at `received`.
+  void OnLogTimeTold(LogTime told, Time received);
   // A client gets the result of its call or cancel.
   void OnResult(const LockSpec::Call& call, const lockservice::Result& result);
   // A client is told that a command answers a request that it first sent when `asked` was
@@ -163,6 +167,7 @@ class LockJudge final : public Observer, private SessionListener {
              const lockservice::SessionView& view) const;
   void CheckWhole(const lockservice::Query& query, const lockservice::ReadResult& result) const;
   void CheckPage(const lockservice::ReadEvents& read, const lockservice::ReadResult& result) const;
+  void CheckToldLogTime(LogTime reached);
   void OnLocalResult(const lockservice::RequestBody& request, Time received,
                      const lockservice::StaleResult& result);
 
@@ -198,6 +203,15 @@ class LockJudge final : public Observer, private SessionListener {
   std::set<LockSpec::Call> disclaimed_;
   std::map<SessionId, KnownSession> sessions_;
   std::map<lockservice::LeaseId, Time> leases_owed_;  // none may expire earlier
+  // What a read has said, and when it was received. Clients count a lease's time left from it.
+  struct ToldLogTime {
+    LogTime told{};
+    Time received{};
+    [[nodiscard]] LogTime MostAt(Time now) const {
+      return told + ClockDrift{}.Lengthen(now - received);
+    }
+  };
+  std::optional<ToldLogTime> told_log_time_;  // the one that allows the least
   std::map<std::string, std::vector<Change>> changes_;
   std::vector<std::pair<CommandIndex, Grant>> grants_;  // token 1 first
   CommandIndex acknowledged_{};

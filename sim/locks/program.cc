@@ -70,7 +70,10 @@ void LockProgram::OnClosed(SocketId socket) {
 
 // [INV-23] No more is answered than was asked, but to whom has gone within this turn.
 void LockProgram::Drain(Instant now) {
+  const bool has_led = node().replica().IsLeading();
+  const std::optional<Ballot> ballot = node().replica().proposer().ballot();
   server_.Drain(now);
+  const bool leads = has_led && node().replica().proposer().ballot() == ballot;
   PAXOS_CHECK("INV-23", server_.pending() <= options_.requests.requests_max, server_.pending());
   for (const lockservice::AddressedResponse& each : server_.TakeResponses()) {
     const SocketId to{each.to.value()};
@@ -78,6 +81,11 @@ void LockProgram::Drain(Instant now) {
     if (closed_.contains(to)) continue;
     PAXOS_CHECK("INV-23", request != received_.end(), to, each.response);
     judge_.OnAnswered(request->second.body, request->second.when, each.response.body);
+    // [T1] Few reads are of leases, so all that a leader answers at once are judged as if they
+    // were.
+    const auto* read = std::get_if<lockservice::ReadResult>(&each.response.body);
+    if (leads && read != nullptr && !std::holds_alternative<lockservice::EventPage>(read->reply))
+      judge_.OnLogTimeTold(read->log_time, request->second.when);
     for (LockSpectator* spectator : judge_.spectators())
       spectator->OnResponseSent(node().replica().options().self, to, each.response);
     NoteCutOff(each.response.body);

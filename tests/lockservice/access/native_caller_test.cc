@@ -94,6 +94,7 @@ TEST_F(NativeCallerTest, ASessionIsNotClosedByGuessingItsIdBeforeItIsOpened) {
 }
 
 TEST_F(NativeCallerTest, ASessionThatHasEndedIsSaidToHaveExpired) {
+  OpenAs("rival");  // a new leader answers no read before its first entry
   const RequestId id = AskAs("taker", AcquireCall(SessionId(999), 1, "a/x"));
   EXPECT_EQ(ResultOf<paxos::SessionError>(id), paxos::SessionError::kExpired);
 }

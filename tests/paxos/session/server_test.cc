@@ -309,6 +309,18 @@ TEST_F(LocalReadTest, R2_AnIdleServerKeepsItsStateYoungWithoutWriting) {
   EXPECT_EQ(disk.written, written);
 }
 
+TEST_F(LocalReadTest, T1_ANewLeaderKeepsAGreatestAgeOnlyOnceItsClockRuns) {
+  server->Read(now, Asker{kAnn, ++last_request}, [](const Asker&) {});
+  Pass(100ms);
+  server->node().Resign(now);
+  while (!server->IsLeading()) Pass(10ms);
+  ReadLocal(1h);
+  Settle();
+  EXPECT_EQ(ages, Ages{});
+  Pass(100ms);
+  EXPECT_EQ(ages, Ages{0s});
+}
+
 TEST_F(LocalReadTest, ChecksWithoutAPauseAreRefused) {
   SessionServerOptions options = Options();
   options.age_check_interval = 0s;
@@ -331,6 +343,14 @@ TEST_F(SessionServerTest, X1_ACallIsRefusedOnlyIfNoEarlierSendingWasTaken) {
   EXPECT_EQ(refuse(2), Texts{kWaiting});
   EXPECT_EQ(refuse(3), Texts{ToText(Refused{"too many"})});
   EXPECT_EQ(answers[waiting], Texts{kWaiting});
+}
+
+TEST_F(SessionServerTest, X1_ACallIsNotRefusedIfAnEarlierSendingIsTakenMeanwhile) {
+  const SessionCall call = Call(Open(kAnn), 1, "count");
+  const RequestId repeated = ++last_request;
+  server->Refuse(now, Asker{kBob, repeated}, call, Refused{"too many"});
+  Ask(kAnn, call);
+  EXPECT_EQ(answers[repeated], Texts{"Answered{payload=\"applied 1\"}"});
 }
 
 TEST(ServerAnswerTest, HasTheBytesThatTheClientReads) {
@@ -441,6 +461,14 @@ TEST_F(SessionServerTest, S03_ALeaderThatComesBackRenewsNothingOfItsEarlierTerm)
   const CommandIndex before = server->applied();
   Pass(990ms);  // an idle log is told the time after that
   EXPECT_EQ(server->applied(), before);
+}
+
+TEST_F(SessionServerTest, ALeaderThatResignsBeforeItsFirstEntrySendsItsReadersAway) {
+  server->Read(now, Asker{kAnn, ++last_request}, [](const Asker&) { ADD_FAILURE(); });
+  Settle();
+  server->node().Resign(now);
+  Pass(2s);
+  EXPECT_EQ(answers[last_request], Texts{kNowhere});
 }
 
 TEST_F(SessionServerTest, ANodeThatDoesNotLeadSaysSo) {
