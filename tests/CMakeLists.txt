@@ -208,6 +208,9 @@ add_test(NAME MutantsTest.EveryPatchStillApplies
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run --check)
 set_tests_properties(MutantsTest.EveryPatchStillApplies PROPERTIES LABELS unit)
 
+add_test(NAME LinksTest.FindsNoDeadLink COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/links_test)
+set_tests_properties(LinksTest.FindsNoDeadLink PROPERTIES LABELS unit)
+
 # The progress line of `./dev test`.
 add_test(NAME ProgressTest.SaysWhatIsLeft COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/progress_test)
 set_tests_properties(ProgressTest.SaysWhatIsLeft PROPERTIES LABELS unit)

@@ -52,7 +52,7 @@ TEST(ReadmeTest, PagesForEmbeddersShowOnlyCodeThatIsCompiled) {
     EXPECT_GT(ExpectCodeIsFromCompiledFiles(page), 0) << page;
 }
 
-// A tag in README's table that nothing checks would be a promise nobody keeps.
+// A tag in the table of rules that nothing checks would be a promise nobody keeps.
 TEST(ReadmeTest, EachRuleIsCheckedWhereverItRuns) {
   const std::filesystem::path root = QUORATE_SOURCE_DIR;
   std::string code;
@@ -60,10 +60,10 @@ TEST(ReadmeTest, EachRuleIsCheckedWhereverItRuns) {
     for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder))
       if (entry.is_regular_file() && entry.path().extension() != ".md")
         code += ReadDocument(std::filesystem::relative(entry, root).string());
-  const std::string readme = ReadDocument("README.md");
+  const std::string page = ReadDocument("docs/guarantees.md");
   const std::regex row("\\| ([A-Z][0-9]) \\|");
   std::set<std::string> tags;
-  for (std::sregex_iterator it(readme.begin(), readme.end(), row), end; it != end; ++it)
+  for (std::sregex_iterator it(page.begin(), page.end(), row), end; it != end; ++it)
     tags.insert((*it)[1]);
   EXPECT_GE(tags.size(), 16u);
   for (const std::string& tag : tags)
