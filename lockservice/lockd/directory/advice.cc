@@ -45,8 +45,9 @@ paxos::Status WithAdvice(const paxos::Status& why, const Patient& patient) {
       : is_gone ? "If the disk is lost, this"
                 : "This";
   return {why.code(), message + ". `lockd doctor " + ShellWord(patient.directory) +
-                          "` says more. " + when +
-                          " brings the server back as a new member: " + ReplaceCommand(patient)};
+                          "` says more, also what to do if no majority runs. " + when +
+                          " brings the server back as a new member while a majority runs: " +
+                          ReplaceCommand(patient)};
 }
 
 std::string RemovedText(const std::string& directory) {

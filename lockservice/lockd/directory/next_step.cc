@@ -251,6 +251,7 @@ class Adviser {
         "for good, stop all servers, and get the state for a new cluster out of a healthy "
         "directory:");
     Command("lockd salvage --dir " + directory + " --out BACKUP");
+    Say("If no directory is healthy, take your last backup: see `lockd restore --help`.");
   }
 
   void Say(std::string sentence) { lines_.push_back(std::move(sentence)); }
