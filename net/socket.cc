@@ -13,6 +13,7 @@
 #include <charconv>
 #include <cstring>
 #include <memory>
+#include <string_view>
 #include <system_error>
 
 namespace paxos::net {
@@ -80,7 +81,12 @@ Result<int> Listen(const Address& address, int backlog) {
   const AddressList found = Find(address, AI_PASSIVE, &error);
   if (found == nullptr) return Status(ErrorCode::kIo, ::gai_strerror(error));
   const int fd = Open(*found);
+  // [::] means all addresses, whether the kernel lacks IPv6 or keeps it apart from IPv4 by default.
+  const bool is_everywhere = address.host == "::";
+  if (fd < 0 && errno == EAFNOSUPPORT && is_everywhere)
+    return Listen({.host = "0.0.0.0", .port = address.port}, backlog);
   if (fd < 0) return Failed(fd, ErrorCode::kIo);
+  if (is_everywhere) Set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
   Set(fd, SOL_SOCKET, SO_REUSEADDR, 1);
   if (::bind(fd, found->ai_addr, found->ai_addrlen) != 0 || ::listen(fd, backlog) != 0)
     return Failed(fd, ErrorCode::kIo);
@@ -157,7 +163,13 @@ std::uint16_t PortOf(int fd) {
 
 Address RemoteOf(int fd) {
   SocketName name;
-  return NameOf(fd, ::getpeername, &name) ? AddressOf(name) : Address{.host = "unknown", .port = 0};
+  if (!NameOf(fd, ::getpeername, &name)) return {.host = "unknown", .port = 0};
+  Address remote = AddressOf(name);
+  // A socket that listens on [::] shows 10.0.0.1 as ::ffff:10.0.0.1, which nobody would search for.
+  constexpr std::string_view kMapped = "::ffff:";
+  if (remote.host.starts_with(kMapped) && remote.host.find('.') != std::string::npos)
+    remote.host.erase(0, kMapped.size());
+  return remote;
 }
 
 }  // namespace paxos::net

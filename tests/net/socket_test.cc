@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -44,6 +45,16 @@ TEST(SocketTest, NoSocketIsInheritedByPrograms) {
                                        {.ours = [] { return Hello{}; }}, nobody);
   ASSERT_TRUE(listener.has_value());
   EXPECT_EQ(InheritedSockets(), before);
+}
+
+TEST(SocketTest, APortOnAllAddressesTakesIpv4ClientsUnderTheirUsualName) {
+  const int port = Listen({"::", 0}, 1).value();
+  const int client = BeginToConnect({"127.0.0.1", PortOf(port)}).value();
+  pollfd arrival{port, POLLIN, 0};
+  ASSERT_EQ(::poll(&arrival, 1, 60'000), 1);
+  const int accepted = ::accept(port, nullptr, nullptr);
+  EXPECT_EQ(RemoteOf(accepted), (Address{"127.0.0.1", PortOf(client)}));
+  for (const int fd : {accepted, client, port}) ::close(fd);
 }
 
 int TcpOption(int fd, int name) {
