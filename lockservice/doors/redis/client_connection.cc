@@ -91,6 +91,7 @@ void ClientConnection::Start(paxos::Result<LockRequest> request) {
   if (!request.has_value()) return Refuse(request.error());
   if (!caller_ && !certificate_refusal_.empty()) WarnOfRefusal(certificate_refusal_);
   if (!caller_) return Refuse({paxos::ErrorCode::kNotPermitted, ""});
+  names_no_value_ = request->evidence == Evidence::kConnection;
   if (const paxos::Status started = runner_.Start(*caller_, *std::move(request)); !started.ok())
     Refuse(started);
 }
@@ -104,6 +105,13 @@ void ClientConnection::OnOutcome(const LockRequest& request, const LockOutcome& 
   WriteOutcome(Out(), *caller_, request, outcome);
   CloseIfCutOff();
   ServeWaiting();
+}
+
+// Libraries pass an error on to the program, but many send an unanswered command again on a new
+// connection. That saves a renewal. A DEL may have taken effect, and a second one would free the
+// next holder's lock, so it gets the gateway's error first.
+void ClientConnection::SendAway() {
+  if (!runner_.is_busy() || !names_no_value_) CloseIfCutOff();
 }
 
 void ClientConnection::CloseIfCutOff() {

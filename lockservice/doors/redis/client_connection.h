@@ -48,7 +48,8 @@ class ClientConnection final : public paxos::net::StreamHandler {
 
   // Whether it has spoken, and may do anything with locks.
   [[nodiscard]] bool HasRights() const;
-  void CloseIfCutOff();
+  // As OpenDoor::SendClientsAway.
+  void SendAway();
 
  private:
   // ---- client_connection.cc: from bytes to commands, and commands about locks
@@ -58,6 +59,7 @@ class ClientConnection final : public paxos::net::StreamHandler {
   void Execute(Words words);
   void Start(paxos::Result<LockRequest> request);
   void OnOutcome(const LockRequest& request, const LockOutcome& outcome);
+  void CloseIfCutOff();
   void Close(const std::string& why);
   void WarnOfRefusal(const std::string& why) const;
   RespWriter Out();
@@ -97,6 +99,7 @@ class ClientConnection final : public paxos::net::StreamHandler {
   std::string unsendable_;  // answers to a stream that is closed
   bool has_spoken_ = false;
   bool is_paused_ = false;
+  bool names_no_value_ = false;  // the last command about locks, such as DEL
 
   std::optional<Caller> caller_;     // none: it is not admitted
   std::string certificate_refusal_;  // empty: it showed none, or a good one

@@ -98,6 +98,9 @@ bool IsHeldWithValue(const LeaseView& view, const Caller& caller, const std::str
 
 void WriteOutcome(RespWriter out, const Caller& caller, const LockRequest& request,
                   const LockOutcome& outcome) {
+  // A client must not send a DEL again that has freed some of its keys.
+  if (!outcome.failure.ok() && outcome.freed > 0)
+    return out.Error("ERR only some keys were freed for certain; the outcome is unknown");
   if (!outcome.failure.ok()) return WriteFailure(out, &caller, outcome.failure);
   const bool yes = outcome.is_done;
   switch (request.wording) {

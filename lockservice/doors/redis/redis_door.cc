@@ -30,11 +30,8 @@ class RedisDoor final : public OpenDoor {
   }
 
   [[nodiscard]] const paxos::net::Address& address() const override { return port_->address(); }
-
-  // A command that is under way gets no answer: libraries pass an error on to the program, but many
-  // send a command again on a new connection.
   void SendClientsAway() override {
-    for (const auto& [id, client] : clients_) client.connection->CloseIfCutOff();
+    for (const auto& [id, client] : clients_) client.connection->SendAway();
   }
 
  private:

@@ -33,4 +33,26 @@ TEST_F(RedisReadinessTest, AServerThatIsCutOffSaysSoOnceAndHangsUp) {
   }
 }
 
+TEST_F(RedisReadinessTest, ADelUnderWayIsAnsweredBeforeTheHangUpButARenewalIsNot) {
+  ASSERT_EQ(ann_.Ask("SET k a NX PX 1000"), kOk);
+  table_.failure = {paxos::ErrorCode::kTimeout, "the outcome is unknown"};
+  ann_.connection.OnBytes("DEL k\r\n");
+  bob_.connection.OnBytes("SET k a IFEQ a PX 1000\r\n");
+  table_.cut_off = true;
+  ann_.connection.SendAway();
+  bob_.connection.SendAway();
+  EXPECT_EQ(ann_.Receive(), "-ERR the outcome is unknown\r\n");
+  EXPECT_EQ(bob_.Receive(), "");
+  EXPECT_TRUE(ann_.stream.is_closed && bob_.stream.is_closed);
+}
+
+TEST_F(RedisReadinessTest, ADelThatHasFreedSomeKeysIsNotToldToTryAgain) {
+  LockOutcome outcome;
+  outcome.freed = 1;
+  outcome.failure = {paxos::ErrorCode::kUnavailable, "nothing was done"};
+  std::string answer;
+  WriteOutcome({answer, Resp::k2}, Caller{}, {Verb::kFree, Wording::kFreedCount}, outcome);
+  EXPECT_EQ(CodeOf(answer), "-ERR");
+}
+
 }  // namespace lockservice::doors::redis::readiness_test
