@@ -38,7 +38,8 @@ Status WithCredentialsHint(const Status& why) {
   if (why.code() != ErrorCode::kNotPermitted) return why;
   return {why.code(), why.message() +
                           ". Members are changed by a user who may administer: name that user's "
-                          "token with --auth-file, or certificate with --client-tls"};
+                          "token with --auth-file, or certificate with --client-tls. With "
+                          "--no-add, any user will do"};
 }
 
 // An earlier change that has no learner any more ends within moments.
