@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/error.hpp>
+#include <boost/version.hpp>
 #include <utility>
 
 namespace lockservice::doors::http {
@@ -136,6 +137,10 @@ class RequestReader::Parser final : public beast::http::basic_parser<true> {
     request.headers.push_back(
         {LowerCase({name.data(), name.size()}), {value.data(), value.size()}});
   }
+#if BOOST_VERSION >= 109000  // which gives trailers a call of their own
+  void on_trailer_field_impl(beast::http::field /*field*/, beast::string_view /*name*/,
+                             beast::string_view /*value*/, beast::error_code& /*error*/) override {}
+#endif
   void on_header_impl(beast::error_code& /*error*/) override { has_head_ = true; }
   std::size_t on_body_impl(beast::string_view bytes, beast::error_code& /*error*/) override {
     request.body.append(bytes.data(), bytes.size());
