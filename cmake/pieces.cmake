@@ -15,7 +15,7 @@ function(quorate_in_pieces target)
       continue()
     endif()
     quorate_read_names(${source})
-    set(piece ${first_piece})
+    set(piece 1)
     quorate_find_room(${piece})
     while(NOT has_room)
       math(EXPR piece "${piece} + 1")
@@ -30,11 +30,10 @@ function(quorate_in_pieces target)
 endfunction()
 
 # Sets `defined`, the names that <source> defines for itself alone: in its unnamed namespace, or as static
-# or with `using` outside; `used`, every name in it; and `first_piece`, the first one that it may go into.
+# or with `using` outside; and `used`, every name in it.
 function(quorate_read_names source)
   file(STRINGS ${source} lines REGEX "^([A-Za-z]|}  // namespace$)")
   set(defined "")
-  set(first_piece 1)
   set(is_unnamed FALSE)
   foreach(line IN LISTS lines)
     if(line MATCHES "^namespace .*_test {$")
@@ -43,8 +42,6 @@ function(quorate_read_names source)
       set(is_unnamed TRUE)
     elseif(line STREQUAL "}  // namespace")
       set(is_unnamed FALSE)
-    elseif(line MATCHES "^using paxos::Result")
-      set(first_piece 100)  # files of lower pieces mean lockservice::Result
     elseif(line MATCHES "^(using )?namespace" OR NOT (is_unnamed OR line MATCHES "^(using|static) "))
       continue()
     elseif(line MATCHES "^(struct|class|enum|enum class|using) ([A-Za-z0-9_]+)( |$)" OR
@@ -58,7 +55,6 @@ function(quorate_read_names source)
   list(REMOVE_DUPLICATES used)
   set(defined ${defined} PARENT_SCOPE)
   set(used ${used} PARENT_SCOPE)
-  set(first_piece ${first_piece} PARENT_SCOPE)
 endfunction()
 
 # Sets `has_room`: may the file whose names were read last go into this piece?

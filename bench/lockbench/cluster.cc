@@ -19,7 +19,6 @@
 namespace bench {
 
 using paxos::ErrorCode;
-using paxos::Result;
 using paxos::Status;
 
 namespace {
@@ -27,7 +26,7 @@ namespace {
 // Makes servers save their state whenever the log has grown by 512 KiB.
 constexpr const char* kLogMaxWithFaults = "4MiB";
 
-Result<std::string> MakeDirectory(const std::string& parent) {
+paxos::Result<std::string> MakeDirectory(const std::string& parent) {
   std::string path = parent + "/lockbench-XXXXXX";
   if (::mkdtemp(path.data()) == nullptr)
     return Status(ErrorCode::kIo, "make a directory in " + parent + ": " + std::strerror(errno));
@@ -49,7 +48,7 @@ Cluster::Cluster(const ClusterOptions& options, std::string directory)
       clients_max_(options.clients_max),
       directory_(std::move(directory)) {}
 
-Result<Cluster> Cluster::Start(const ClusterOptions& options) {
+paxos::Result<Cluster> Cluster::Start(const ClusterOptions& options) {
   auto directory = MakeDirectory(options.parent_directory);
   if (!directory) return directory.error();
   Cluster cluster(options, *std::move(directory));
@@ -108,7 +107,7 @@ Status Cluster::RunToEnd(const std::vector<std::string>& arguments) const {
   std::vector<std::string> command{lockd_};
   command.insert(command.end(), arguments.begin(), arguments.end());
   const std::string log = File(arguments.front() + ".log");
-  Result<Process> process = Process::Start(command, log);
+  paxos::Result<Process> process = Process::Start(command, log);
   if (!process) return process.error();
   const int code = process->Wait();
   if (code == 0) return Status::Ok();
@@ -139,7 +138,7 @@ Status Cluster::Launch(std::size_t node, const std::string& lockd) {
     command.insert(command.end(),
                    {"--listen-peer", nodes_[node].peer_port, "--log-max", kLogMaxWithFaults});
   }
-  Result<Process> process = Process::Start(command, File(name + ".log"));
+  paxos::Result<Process> process = Process::Start(command, File(name + ".log"));
   if (!process) return process.error();
   nodes_[node].process = *std::move(process);
   return Status::Ok();
@@ -153,7 +152,7 @@ void Cluster::SetDisk(std::size_t node, DiskState state) const {
   file.put(static_cast<char>(state));
 }
 
-Result<PeerProxy::Server> Cluster::peer(std::size_t node) const {
+paxos::Result<PeerProxy::Server> Cluster::peer(std::size_t node) const {
   const auto reached_at = paxos::net::ParseAddress(nodes_[node].peer_address);
   const auto listens_at = paxos::net::ParseAddress(nodes_[node].peer_port);
   if (!reached_at) return reached_at.error();

@@ -11,7 +11,6 @@
 
 namespace bench {
 
-using paxos::Result;
 using paxos::Status;
 using paxos::net::Now;
 using std::chrono::seconds;
@@ -74,7 +73,7 @@ class Measurement {
     writer_.emplace(runtime, one, [](UserNumber /*number*/) { return MakeStampScript(kWatched); });
   }
 
-  Result<LoadResult> Run() {
+  paxos::Result<LoadResult> Run() {
     const paxos::Instant begin = Now();
     // Once half of its ports are in use, the kernel needs milliseconds to find one for a
     // connection.
@@ -201,8 +200,8 @@ void LoadResult::Add(const LoadResult& next) {
   if (!next.figures.last_error.empty()) figures.last_error = next.figures.last_error;
 }
 
-Result<LoadResult> Measure(paxos::net::Runtime& runtime, const LoadOptions& load,
-                           const MeasurementOptions& options) {
+paxos::Result<LoadResult> Measure(paxos::net::Runtime& runtime, const LoadOptions& load,
+                                  const MeasurementOptions& options) {
   return Measurement(runtime, load, options).Run();
 }
 

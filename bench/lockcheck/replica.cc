@@ -7,7 +7,6 @@
 
 namespace bench {
 
-using paxos::Result;
 using paxos::SharedEntry;
 using paxos::Slot;
 using paxos::Status;
@@ -39,7 +38,7 @@ const SharedEntry* ReplicaLog::Find(Slot slot) const {
   return found == accepted.end() ? nullptr : &found->second;
 }
 
-Result<ReplicaLog> ReadReplica(const std::string& directory) {
+paxos::Result<ReplicaLog> ReadReplica(const std::string& directory) {
   const auto identity = paxos::storage::ReadIdentity(directory);
   if (!identity) return identity.error();
   const auto nothing_is_written = [](std::function<void()> /*done*/) {};

@@ -9,7 +9,6 @@
 namespace bench {
 namespace {
 
-using paxos::Result;
 using paxos::Status;
 
 constexpr std::uint32_t kOthers = 64;
@@ -46,7 +45,7 @@ class Replacements {
         others_(runtime, OthersOf(options.load),
                 [](UserNumber /*number*/) { return MakeCommitScript(); }) {}
 
-  Result<std::string> Run() {
+  paxos::Result<std::string> Run() {
     if (Status status = changer_.WaitUntilMembersCanChange(); !status.ok()) return status;
     if (!others_.OpenSessions(kOthersPatience))
       return Status(paxos::ErrorCode::kUnavailable, "no sessions: " + others_.last_trouble());
@@ -78,7 +77,7 @@ class Replacements {
     return Status::Ok();
   }
 
-  Result<paxos::Duration> Replace() {
+  paxos::Result<paxos::Duration> Replace() {
     const std::size_t joiner = cluster_.size();
     if (Status status = changer_.Begin(Change::kWipeFollower); !status.ok()) return status;
     if (!options_.has_idle_joiner) return changer_.Finish(options_.is_interrupted);
@@ -113,8 +112,8 @@ class Replacements {
 
 }  // namespace
 
-Result<std::string> MeasureReplacements(paxos::net::Runtime& runtime, Cluster& cluster,
-                                        const MassOptions& options) {
+paxos::Result<std::string> MeasureReplacements(paxos::net::Runtime& runtime, Cluster& cluster,
+                                               const MassOptions& options) {
   HeldLocks held(runtime, options.load, options.count);
   if (Status status = held.Take(options.is_interrupted); !status.ok()) return status;
   return Replacements(runtime, cluster, options).Run();

@@ -6,7 +6,6 @@
 
 namespace bench {
 
-using paxos::Result;
 using paxos::Status;
 using paxos::net::Now;
 
@@ -54,7 +53,7 @@ Status Changer::Begin(Change change) {
   return failure_;
 }
 
-Result<paxos::Duration> Changer::Finish(const std::function<bool()>& is_interrupted) {
+paxos::Result<paxos::Duration> Changer::Finish(const std::function<bool()>& is_interrupted) {
   runtime_.RunUntil([&] { return !is_busy() || is_interrupted(); }, kChangeTimeMax);
   if (is_busy()) return Failure("it does not come to an end");
   if (!failure_.ok()) return failure_;
@@ -119,7 +118,7 @@ Status Changer::Join(std::optional<std::size_t> replaces) {
   watch_.Add(cluster_.endpoint(node));
   voters_after_.insert(node);
   if (replaces) voters_after_.erase(*replaces);
-  steps_.emplace_back([this, node]() -> Result<bool> {
+  steps_.emplace_back([this, node]() -> paxos::Result<bool> {
     if (Status status = KeepJoining(node); !status.ok()) return status;
     if (!AreMembersAsPlanned()) return false;
     cluster_.SetStanding(node, Standing::kMember);
@@ -153,7 +152,7 @@ void Changer::HandOver(std::size_t to) {
 void Changer::TakeDown(std::size_t node, int signal) {
   cluster_.SetStanding(node, Standing::kDown);
   cluster_.Signal(node, signal);
-  steps_.emplace_back([this, node, signal]() -> Result<bool> {
+  steps_.emplace_back([this, node, signal]() -> paxos::Result<bool> {
     if (!cluster_.HasEnded(node)) return false;
     const int code = cluster_.ExitCodeOf(node);
     if (code != 0 && signal == SIGTERM) return EndedWith(cluster_.name(node), code);
@@ -162,20 +161,21 @@ void Changer::TakeDown(std::size_t node, int signal) {
 }
 
 void Changer::ThenBringBack(std::size_t node) {
-  steps_.emplace_back([this, node]() -> Result<bool> {
+  steps_.emplace_back([this, node]() -> paxos::Result<bool> {
     if (Status status = cluster_.Restart(node); !status.ok()) return status;
-    steps_.emplace_back([this, node, has_caught_up = watch_.CatchingUp(node)]() -> Result<bool> {
-      if (!has_caught_up()) return false;
-      cluster_.SetStanding(node, Standing::kMember);
-      return true;
-    });
+    steps_.emplace_back(
+        [this, node, has_caught_up = watch_.CatchingUp(node)]() -> paxos::Result<bool> {
+          if (!has_caught_up()) return false;
+          cluster_.SetStanding(node, Standing::kMember);
+          return true;
+        });
     return true;
   });
 }
 
 // A removed server must end by itself, also if it was away when it was removed.
 void Changer::ThenSeeOff(std::size_t node) {
-  steps_.emplace_back([this, node]() -> Result<bool> {
+  steps_.emplace_back([this, node]() -> paxos::Result<bool> {
     if (striker_.IsStruck(node) || !cluster_.HasEnded(node)) return false;
     const int code = cluster_.ExitCodeOf(node);
     if (!cluster_.MayEndWith(node, code)) return EndedWith(cluster_.name(node), code);
@@ -188,27 +188,28 @@ void Changer::ThenSeeOff(std::size_t node) {
 // Only a strike excuses a command that fails. It is then given again.
 void Changer::ThenCommand(const std::vector<std::string>& words,
                           const std::function<bool()>& is_done) {
-  steps_.emplace_back([this, words, is_done, has_succeeded = false]() mutable -> Result<bool> {
-    if (lockctl_.has_ended()) {
-      const int code = lockctl_.Wait();
-      has_succeeded = code == 0;
-      if (!has_succeeded && !WasDisturbed()) return EndedWith("lockctl", code);
-    }
-    if (lockctl_.is_running()) return false;
-    if (is_done()) return true;
-    if (has_succeeded) return false;
-    auto process = cluster_.StartLockctl(words);
-    if (!process) return process.error();
-    lockctl_ = *std::move(process);
-    return false;
-  });
+  steps_.emplace_back(
+      [this, words, is_done, has_succeeded = false]() mutable -> paxos::Result<bool> {
+        if (lockctl_.has_ended()) {
+          const int code = lockctl_.Wait();
+          has_succeeded = code == 0;
+          if (!has_succeeded && !WasDisturbed()) return EndedWith("lockctl", code);
+        }
+        if (lockctl_.is_running()) return false;
+        if (is_done()) return true;
+        if (has_succeeded) return false;
+        auto process = cluster_.StartLockctl(words);
+        if (!process) return process.error();
+        lockctl_ = *std::move(process);
+        return false;
+      });
 }
 
 // ---- going on -------------------------------------------------------------------------------
 
 void Changer::GoOn() {
   while (is_busy()) {
-    const Result<bool> is_done = steps_.front()();
+    const paxos::Result<bool> is_done = steps_.front()();
     if (!is_done.has_value()) {
       failure_ = is_done.error();
       return steps_.clear();
