@@ -8,9 +8,8 @@
 namespace lockservice::access_environment_test {
 
 TEST(EnvironmentTest, ATokenIsTheSameWithAnyLineEnd) {
-  for (const char* text : {"secret", "secret\n", "secret\r\n", "secret\r",
-                           "\xef\xbb\xbf"
-                           "secret \n\n"})
+  for (const char* text :
+       {"secret", "secret\n", "secret\r\n", "secret\r", "\xef\xbb\xbfsecret \n\n"})
     EXPECT_EQ(detail::TokenIn(text).value_or("refused"), "secret") << text;
 }
 
