@@ -61,7 +61,7 @@ class NemesisProcessTest : public ::testing::Test {
     std::string made = (fs::temp_directory_path() / "nemesis-XXXXXX").string();
     ASSERT_NE(::mkdtemp(made.data()), nullptr);
     directory_ = made;
-    bin_ = fs::path(LOCKD_PATH).parent_path().string();
+    bin_ = fs::path(LOCKD_WORD).parent_path().string();
     exit_code_ =
         ExitCodeOf(bin_ + "/lockbench --spawn 3 --nemesis kill-leader --strikes 2 --keep --dir " +
                    directory_ + " --history " + directory_ + "/history");

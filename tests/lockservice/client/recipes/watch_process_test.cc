@@ -51,7 +51,8 @@ TEST_F(ClientWatchTest, S13_AWatcherThatFellBehindIsToldGetsTheStateAndGoesOn) {
   Watch watch(*ann, {.name = "a", .after = EndOf(*value.Set("1"))});
   EXPECT_TRUE(value.Set("2"));
   // Each of these locks has 64 long names, and leaves 128 KiB of events.
-  const std::string name = std::string(448, 'n') + std::string(kClaimsMax - 1, '/');
+  std::string name(385, 'n');
+  for (std::size_t part = 1; part < kClaimsMax; ++part) name += "/n";
   const LockOptions wordy{.note = std::string(1024, 'n'), .mode = Mode::kShared, .tree = true};
   InParallel(8, [&](int) {
     for (int i = 0; i < 70; ++i) EXPECT_TRUE(bob->Acquire(name, wordy));
