@@ -1,4 +1,5 @@
-// Encodes envelopes, and an Accept's entry once for all the peers it goes to.
+// Encodes envelopes, and an Accept's entry once for all the peers it goes to. A whole frame
+// cannot be shared, because the receiver and the checksum differ.
 #pragma once
 
 #include <optional>

@@ -1,7 +1,7 @@
 // Transport over TCP: how the replicas of a cluster reach each other.
 //
 // One connection per pair: the node with the lower id dials, the other listens, both send on it.
-// So an answer carries the acknowledgement of what it answers (README: decisions).
+// So an answer carries the acknowledgement of what it answers (docs/internals/network.md).
 //
 // A program at kMembersLevel cannot know all its peers, nor they its address [M1]. So it also dials
 // lower ids that have not dialed it, and it links to *guests*: nodes of its cluster and genesis

@@ -1,5 +1,5 @@
 // The disk, as a Node uses it. If you write an implementation of your own, run the tests in
-// storage/contract/ against it; its README.md says how.
+// storage/contract/ against it; docs/embed/parts.md says how.
 //
 // An implementation promises:
 //  - A batch is atomic: after a crash, either all of it is there or nothing.

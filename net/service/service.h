@@ -1,5 +1,5 @@
 // One server of a replicated service: your state machine, its sessions, the TCP ports and the disk,
-// on a thread of their own. GUIDE.md begins with a whole program.
+// on a thread of their own. docs/embed/guide.md begins with a whole program.
 //
 //   Service::Init({.directory = "data"}, {"shop", "a", {"a=...", "b=...", "c=..."}});    once
 //   auto service = Service::Start({.directory = "data"}, std::make_unique<Shop>());

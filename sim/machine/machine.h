@@ -1,6 +1,5 @@
 // Runs a ServiceMachine in the simulator, with the shipped sessions, servers and clients around it
-// and under all faults. The manual is sim/machine/README.md, which is installed as
-// share/doc/libquorate-dev/sim/machine/README.md.
+// and under all faults. The manual is docs/embed/simulate.md.
 //
 //   int main(int argc, char** argv) {
 //     return paxos::sim::SimulateMachine<Counter>(

@@ -7,7 +7,10 @@
 //   };
 //   INSTANTIATE_TYPED_TEST_SUITE_P(MyStorage, StorageContract, FileDisk<MyOpener>);
 //
-// README.md in this folder says what the suite sees of a storage's syncs, and what it does not.
+// docs/embed/parts.md says what the suite sees of a storage's syncs, and what it does not.
+//
+// After a loss of power the storage is opened on what was synced. To demand a sync of every changed
+// file would be simpler, but a storage may have files that it can lose, such as LevelDB's LOG.
 #pragma once
 
 #include <gtest/gtest.h>

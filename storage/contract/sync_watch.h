@@ -3,6 +3,9 @@
 // A program that includes this header has its own fsync and fdatasync, which take the place of the
 // C library's, also in shared libraries. For files outside the directory they do what they always
 // do. So include it only in tests. It needs Linux and its /proc.
+//
+// `write` is not replaced: the C library's streams would not go through the replacement, and
+// sanitizers replace that function themselves.
 #pragma once
 
 #include <fcntl.h>

@@ -15,7 +15,7 @@
 namespace paxos::storage {
 
 // How a file grows. Every append past the end makes the next sync write the file system's journal
-// too, for the new size; overwriting zeros spares that. README.md has the figures.
+// too, for the new size; overwriting zeros spares that.
 struct FileGrowth {
   // Filled with zeros in steps of so many bytes; 0: grows with each write.
   std::uint64_t zeroed_step = 0;

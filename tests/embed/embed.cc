@@ -1,5 +1,5 @@
 // A replicated counter in one process: three replicas on one runtime, each with a disk, a port and
-// a state machine of its own. net/service/README.md shows its first part.
+// a state machine of its own. docs/embed/parts.md shows its first part.
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>

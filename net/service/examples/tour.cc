@@ -1,4 +1,4 @@
-// What the guide (net/service/GUIDE.md) shows beyond the store: certificates, callbacks, a status,
+// What the guide (docs/embed/guide.md) shows beyond the store: certificates, callbacks, a status,
 // an upgrade and changes of members. Here all servers share a process; yours each have their own.
 //
 //   tour FOLDER PORT PORT PORT PORT PORT PORT      an empty folder, and six free ports

@@ -1,4 +1,4 @@
-// A replicated store: its server and its client. The guide (net/service/GUIDE.md) explains it.
+// A replicated store: its server and its client. The guide (docs/embed/guide.md) explains it.
 #include <iostream>
 #include <string>
 #include <vector>

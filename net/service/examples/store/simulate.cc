@@ -1,4 +1,4 @@
-// Runs the store in the simulator: 200 seeds, or as --help says. See sim/machine/README.md.
+// Runs the store in the simulator: 200 seeds, or as --help says. See docs/embed/simulate.md.
 #include "sim/machine/machine.h"
 #include "store.h"
 
