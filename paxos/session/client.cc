@@ -192,7 +192,7 @@ void SessionClient::Withdraw(Instant now, CallId id, Withdrawal why) {
   call->withdrawal = why;
   calls_.SetDeadline(id, kNever);
   if (call->seq() == 0) return CompleteWithdrawn(id);
-  SubmitQuietly(CancelCall{{}, 0, 0, call->seq()}, CallStage::kReady);
+  if (!call->refusal) SubmitQuietly(CancelCall{{}, 0, 0, call->seq()}, CallStage::kReady);
   if (validity_.state(now) != SessionState::kSafe) CompleteUnsure(id);
 }
 
@@ -220,6 +220,8 @@ void SessionClient::CompleteAnswered(CallId id, const CallAnswered& answered) {
 }
 
 void SessionClient::CompleteWithdrawn(CallId id) {
+  if (const std::optional<std::string>& refusal = calls_.Find(id)->refusal)
+    return Complete(id, CallError{CallFailure::kRefused, *refusal});
   const bool timed_out = calls_.Find(id)->withdrawal == Withdrawal::kTimedOut;
   Complete(id, timed_out ? CallError{CallFailure::kTimedOut, "not granted in time"}
                          : CallError{CallFailure::kCancelled, "withdrawn"});

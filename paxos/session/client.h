@@ -13,7 +13,9 @@
 //  S01  The session is surely alive until valid_until. That is the first sending of a request,
 //       + TTL (1 - rho) - epsilon, for the newest request whose answer proves the session alive.
 //  S08  A call is sent with the same (session, seq) until it has its final answer, whatever
-//       happens to connections and leaders [X1].
+//       happens to connections and leaders [X1]. If a server refuses a call that was sent more than
+//       once, another sending may still be on its way. So the client cancels the call first, and
+//       reports the refusal only if the cancel came first in the log.
 //  S14  A call that may wait ends as exactly one of answered, timed out and cancelled. If no
 //       server answers, it ends as session lost at valid_until. An answer that comes after that
 //       is reported as one that nobody waits for.
@@ -266,6 +268,8 @@ class SessionClient {
   void On(Instant now, CallId id, const RetryReason& reason);
   void On(Instant now, CallId id, const Refused& refused);
   void On(Instant now, CallId id, const QuestionAnswered& answered);
+  void CancelRefused(CallId id, const std::string& why);
+  void OnCancelRefused(std::uint64_t target, const std::string& why);
   void OnOpened(CallId id, const SessionResult& result);
   void OnRenewed(CallId id, const SessionResult& result);
   void OnCallResult(Instant now, CallId id, const SessionResult& result);

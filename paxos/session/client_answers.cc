@@ -85,10 +85,34 @@ void SessionClient::On(Instant now, CallId id, const Refused& refused) {
     keep_alive_not_before_ = now + options_.backoff_max;
   }
   if (renewal_ == id) EndEnsures(CallError{CallFailure::kRefused, refused.why});
+  const ClientCall& call = *calls_.Find(id);
+  if (call.MayWait() && call.sendings > 1) return CancelRefused(id, refused.why);
+  if (const auto* cancel = std::get_if<CancelCall>(&call.body))
+    OnCancelRefused(cancel->target, refused.why);
   Complete(id, CallError{CallFailure::kRefused, refused.why});
   if (!was_opening) return;
   opening_.reset();
   EndSessionCalls(CallFailure::kNoSession, "no session could be opened: " + refused.why);
+}
+
+// [X1] An earlier sending may still be in the network, and whoever gets it judges it anew. The log
+// decides between that sending and the cancel, whose answer ends the call.
+void SessionClient::CancelRefused(CallId id, const std::string& why) {
+  ClientCall& call = *calls_.Find(id);
+  call.refusal = why;
+  calls_.SetStage(id, CallStage::kWaiting);
+  const bool has_cancel = std::ranges::any_of(calls_.all(), [seq = call.seq()](const auto& each) {
+    const auto* cancel = std::get_if<CancelCall>(&each.second.body);
+    return cancel != nullptr && cancel->target == seq;
+  });
+  if (!has_cancel) SubmitQuietly(CancelCall{{}, 0, 0, call.seq()}, CallStage::kReady);
+}
+
+// A call that waits still gets its answer, but a refused call has no other to come.
+void SessionClient::OnCancelRefused(std::uint64_t target, const std::string& why) {
+  const std::optional<CallId> id = FindWait(target);
+  if (id && calls_.Find(*id)->refusal)
+    Complete(*id, CallError{CallFailure::kUnreachable, why + ": the outcome is unknown"});
 }
 
 void SessionClient::On(Instant now, CallId id, const QuestionAnswered& answered) {
@@ -173,10 +197,10 @@ void SessionClient::ForgetAnswered(ClientCall& call) {
   if (auto* request = std::get_if<CancelCall>(&call.body)) request->answered_below = 0;
 }
 
-// The call that may wait and has taken this seq, as long as it is not completed.
+// The call that may be cancelled and has taken this seq, as long as it is not completed.
 std::optional<CallId> SessionClient::FindWait(std::uint64_t seq) {
   for (const auto& [id, call] : calls_.all())
-    if (call.MayBeWithdrawn() && call.seq() == seq) return id;
+    if ((call.MayBeWithdrawn() || call.refusal) && call.seq() == seq) return id;
   return std::nullopt;
 }
 

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <variant>
 
 #include "paxos/session/client_link.h"
@@ -53,6 +54,8 @@ struct ClientCall {
   std::uint32_t timeouts = 0;  // how often it was sent to a server that was then left in vain
   std::optional<Instant> tried_since{};  // its first sending since a server last said that it waits
   LinkId refused_on{};                   // by a server that had no room for it
+  // What a server has said, while a cancel makes sure that no other sending takes effect.
+  std::optional<std::string> refusal{};
 
   // For another command, which answers it.
   [[nodiscard]] bool MayWait() const { return std::holds_alternative<SessionCall>(body); }

@@ -84,7 +84,8 @@ inline std::string ShortText(RetryReason reason) { return Name(reason); }
 
 // Nothing was done, and asking again will not help. For people. A service may say so by itself only
 // for what the request says. If the reason lies in its state, an earlier sending may have been let
-// in: SessionServer::Refuse finds out.
+// in: SessionServer::Refuse finds out. No server knows of a sending that is still in the network:
+// a client that has sent the call more than once cancels it before it relies on the refusal.
 struct Refused {
   static constexpr const char* kName = "Refused";
   std::string why{};

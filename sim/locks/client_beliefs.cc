@@ -102,8 +102,9 @@ void ClientJudge::OnAnswer(Instant now, const lockservice::Response& response) {
                      (retry != nullptr && *retry == RetryReason::kWaitsUnwatched);
   if (waits && is_call) Prove(sent.first);
   if (retry != nullptr && is_keep_alive) asked_ = std::max(asked_, now + options_.backoff_min);
-  const bool is_final = std::holds_alternative<lockservice::Refused>(response.body) ||
-                        (retry != nullptr && is_keep_alive);
+  const bool is_refused = std::holds_alternative<lockservice::Refused>(response.body);
+  if (is_refused) sent_.at(response.id).was_refused = true;
+  const bool is_final = (is_refused && !is_call) || (retry != nullptr && is_keep_alive);
   if (is_final) open_.erase(response.id);
 }
 

@@ -65,6 +65,7 @@ class ClientJudge {
     Instant first{};
     bool is_given_up = false;  // its user was told something else meanwhile
     bool was_too_far = false;  // says its last answer
+    bool was_refused = false;  // the client may be done with it, or may cancel it
   };
   struct Pending {
     Asked asked{};

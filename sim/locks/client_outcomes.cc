@@ -131,7 +131,7 @@ void ClientJudge::CheckRepeated(const lockservice::Request& request, Sent& earli
 void ClientJudge::CheckAnswered(std::uint64_t below,
                                 const std::vector<std::uint64_t>& unanswered) const {
   for (const auto& [id, seq] : open_) {
-    if (seq == 0 || seq >= below) continue;
+    if (seq == 0 || seq >= below || sent_.at(id).was_refused) continue;
     const bool is_named = std::find(unanswered.begin(), unanswered.end(), seq) != unanswered.end();
     PAXOS_CHECK("X1", is_named, session_, seq, below);
   }
