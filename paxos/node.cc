@@ -109,6 +109,10 @@ void Node::OnPeerVersion(std::uint64_t version) {
   if (TakesInput()) replica_->OnPeerVersion(version);
 }
 
+void Node::OnWitnessed(NodeId node, PersistSeq seq) {
+  if (TakesInput()) replica_->OnWitnessed(node, seq);
+}
+
 void Node::OnLinkUp(Instant now, NodeId peer) {
   now_ = now;
   if (TakesInput()) replica_->OnLinkUp(now, peer);

@@ -87,6 +87,8 @@ class Node final : public StorageEvents {
   void OnPeerLevels(NodeId peer, const Levels& levels);
   // The version of the newest configuration that a peer knows, as it connects [N1].
   void OnPeerVersion(std::uint64_t version);
+  // An earlier process has seen so much on the disk of a member: see Replica.
+  void OnWitnessed(NodeId node, PersistSeq seq);
   void OnDurable(PersistSeq seq) override;
   void OnWriteFailed(const Status& why) override;
   void OnSnapshotSaved(const SnapshotInfo& snapshot) override;

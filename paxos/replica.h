@@ -65,6 +65,8 @@ class Replica {
   void OnPeerLevels(NodeId peer, const Levels& levels) { upgrade_.OnPeer(peer, levels); }
   // The version of the newest configuration that a peer knows which is connecting. [N1]
   void OnPeerVersion(std::uint64_t version);
+  // An earlier process has seen so much on the disk of a member. A leader passes it on. [N1]
+  void OnWitnessed(NodeId node, PersistSeq seq) { NoteDurable(node, seq); }
   // What the storage tells of snapshots [F1]. OnSnapshotSaved only right after TakeOutput gave
   // nothing: where the state jumps, nothing of before may wait to be applied.
   void OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot);
