@@ -44,7 +44,7 @@ metadata:
   name: lockd
 spec:
   # Scaling this changes no members. A further pod needs a certificate below and `lockd join`, and one that is
-  # to go needs `lockctl member remove` first: see ../members.md.
+  # to go needs `lockctl member remove` first: see docs/operate/members.md.
   replicas: 3
   serviceName: lockd-peers
   # By default, the second pod would wait until the first is ready, which needs the second.
@@ -94,7 +94,7 @@ spec:
               has_disk() { [ -e /var/lib/lockd/data/identity ] && [ ! -e /var/lib/lockd/data/removed ]; }
               has_disk && exit
               echo "This volume has no disk of a member. If the cluster is new, first-start will make it."
-              echo "If not, a disk was lost or removed: do not run lockd init, and read deploy/members.md."
+              echo "If not, a disk was lost or removed: do not run lockd init, and read docs/operate/members.md."
               until has_disk; do sleep 1; done
               flock /var/lib/lockd/data sleep 1
           securityContext:

@@ -18,6 +18,7 @@ from typing import Any
 from cluster import LOCKD, free_port, spawn, wait_until
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[4] / "deploy"
+MANUAL = DEPLOY.parent / "docs/operate"
 PEER, CLIENT, REDIS, HTTP = 7101, 7201, 6379, 7280
 ENVIRONMENT = {**os.environ, "PATH": os.path.dirname(LOCKD) + os.pathsep + os.environ["PATH"]}
 
@@ -27,6 +28,12 @@ def run(*words: object, **options: Any) -> str:
     done = subprocess.run(command, capture_output=True, text=True, env=ENVIRONMENT, **options)
     assert done.returncode == 0, f"{words}: {done.stdout}{done.stderr}"
     return str(done.stdout)
+
+
+def blocks(page: str, heading: str) -> list[str]:
+    """The code blocks between a heading of a page for operators and the next heading."""
+    section = re.split(r"^#+ ", (MANUAL / page).read_text().partition(f"# {heading}\n")[2], flags=re.M)[0]
+    return re.findall(r"^```\n(.*?)^```", section, re.S | re.M)
 
 
 class Machine:
@@ -81,13 +88,20 @@ class DeployTest(unittest.TestCase):
         self.authority = self.setup / "certs/trust/ca.crt"
         self.token = self.setup / "admin.token"
 
+    def on_loopback(self, commands: str) -> str:
+        """Commands of the manual, with the names and addresses of these machines."""
+        for number, machine in enumerate(self.machines, start=1):
+            commands = commands.replace(f"--node n{number}=", f"--node {machine.name}=")
+            for port in machine.ports:
+                commands = commands.replace(f"10.0.0.{number}:{port}", machine.address(port))
+        assert set(re.findall(r"(\d+(?:\.\d+){3})", commands)) <= {"127.0.0.1"}, commands
+        return commands
+
     def make_cluster(self) -> None:
-        """The cluster file, certificates and access file, made and copied as deploy/README.md says."""
+        """The cluster file, certificates and access file, made and copied as install.md says."""
         self.setup.mkdir()
-        nodes = [f"--node={each.name}={each.address(PEER)},{each.address(CLIENT)}" for each in self.machines]
-        run("lockd", "genesis", "--out", "cluster.json", *nodes, cwd=self.setup)
-        for block in re.findall(r"```\n(lockd certs .*?)```", (DEPLOY / "README.md").read_text(), re.S)[:1]:
-            run("sh", "-ec", block, cwd=self.setup)
+        (commands,) = blocks("install.md", "Make the cluster")
+        run("sh", "-ec", self.on_loopback(commands), cwd=self.setup)
         for machine in self.machines:
             etc = machine.path("/etc/lockd")
             etc.mkdir(parents=True)
