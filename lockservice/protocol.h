@@ -76,9 +76,9 @@ struct StatusRequest {
   friend bool operator==(const StatusRequest&, const StatusRequest&) = default;
 };
 
-// Says who sends the requests that follow on this connection (access/README.md). It comes first, at
-// most once, and gets no answer: if the token is wrong, those requests are refused. A server that
-// can read it says so in its hello, where Levels::machine is its kClientLevel.
+// Says who sends the requests that follow on this connection (docs/operate/security.md). It comes
+// first, at most once, and gets no answer: if the token is wrong, those requests are refused. A
+// server that can read it says so in its hello, where Levels::machine is its kClientLevel.
 struct LoginRequest : StatusRequest {
   static constexpr const char* kName = "Login";
   std::string token{};  // a secret: never log it

@@ -1,5 +1,6 @@
 // The audit log: one line of JSON for each refusal, break, backup, reload and change of
-// members, and if wanted for each take, release and write. README.md lists the fields.
+// members, and if wanted for each take, release and write. docs/operate/security.md lists
+// the fields.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The access file: who the users are, and what each may do. README.md describes it.
+// The access file: who the users are, and what each may do. See docs/operate/security.md.
 //
 //   {
 //     "anonymous": {"read": ["public/"]},

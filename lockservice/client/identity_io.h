@@ -1,4 +1,4 @@
-// How a client shows who it is to servers that have TLS or rules (access/README.md).
+// How a client shows who it is to servers that have TLS or rules (docs/operate/security.md).
 //
 //   auto identity = ReadIdentity({.tls_directory = "/etc/quorate/tls", .token_file = "ci.token"});
 //   if (!identity.has_value()) return identity.error();

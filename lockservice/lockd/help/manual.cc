@@ -55,7 +55,7 @@ std::string ManualOf(const CommandDescription& lockd) {
   for (const OptionDescription& option : lockd.options) page += RoffOption(option);
   page += ".SH COMMANDS\n" + RoffCommands("lockd", lockd);
   return page + ".SH SEE ALSO\n.BR lockctl (1),\n" +
-         RoffText("/usr/share/doc/quorate-lockd/deploy/README.md");
+         RoffText("/usr/share/doc/quorate-lockd/docs/operate/install.md");
 }
 
 }  // namespace lockservice
