@@ -192,7 +192,7 @@ if(QUORATE_PROGRAMS)
   set_tests_properties(LockbenchTest.M1_NothingIsLostWhileMembersChange PROPERTIES LABELS strikes)
 endif()
 
-# libFuzzer's targets: tests/fuzz/README.md. The preset asan has what they need.
+# libFuzzer's targets: docs/internals/testing.md. The preset asan has what they need.
 if(CMAKE_CXX_FLAGS MATCHES "-fsanitize-coverage")
   file(GLOB sources CONFIGURE_DEPENDS fuzz/*.cc)
   set(lockctl ${PROJECT_SOURCE_DIR}/lockservice/lockctl)

@@ -1,4 +1,4 @@
-// The table of tests/scenarios/README.md names transcripts and tests; all of them must exist.
+// tests/scenarios/situations.tsv names transcripts and tests; all of them must exist.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -20,14 +20,12 @@ std::string ReadStory(const std::filesystem::path& path) {
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-// What the last cell of each row says, by row; headings of groups say nothing.
+// What the last cell of each row says, by row. Comments and empty lines are no rows.
 std::vector<std::string> ShownBy(const std::string& document) {
   std::vector<std::string> cells;
-  const std::regex row(R"(\| ([^|]+) \| ([^|]+) \| ([^|]+) \|)");
   std::istringstream lines(document);
   for (std::string line; std::getline(lines, line);) {
-    std::smatch found;
-    if (std::regex_match(line, found, row) && found[3] != "shown by") cells.push_back(found[3]);
+    if (!line.empty() && !line.starts_with('#')) cells.push_back(line.substr(line.rfind('\t') + 1));
   }
   return cells;
 }
@@ -49,7 +47,7 @@ bool Defines(const std::string& source, const std::string& test) {
 }
 
 TEST(ScenarioTableTest, NamesTranscriptsAndTestsThatExist) {
-  for (const std::string& cell : ShownBy(ReadStory("tests/scenarios/README.md"))) {
+  for (const std::string& cell : ShownBy(ReadStory("tests/scenarios/situations.tsv"))) {
     std::string source;
     for (const std::string& name : Names(cell)) {
       const bool is_transcript = name.ends_with(".txt");
@@ -64,14 +62,13 @@ TEST(ScenarioTableTest, NamesTranscriptsAndTestsThatExist) {
 }
 
 TEST(ScenarioTableTest, ShowsEachSituationSomewhere) {
-  const std::vector<std::string> cells = ShownBy(ReadStory("tests/scenarios/README.md"));
+  const std::vector<std::string> cells = ShownBy(ReadStory("tests/scenarios/situations.tsv"));
   EXPECT_GE(cells.size(), 40U);
   for (const std::string& cell : cells) EXPECT_FALSE(Names(cell).empty()) << cell;
 }
 
 TEST(ScenarioTableTest, TakesTheLastCellOfARow) {
-  EXPECT_EQ(ShownBy("| situation | what happens | shown by |\n|---|---|---|\n| **Group** | | |\n"
-                    "| a | b | `c.txt`, `d.cc` `E.F` |\n"),
+  EXPECT_EQ(ShownBy("# Group\n\na\tb\t`c.txt`, `d.cc` `E.F`\n"),
             std::vector<std::string>{"`c.txt`, `d.cc` `E.F`"});
   EXPECT_EQ(Names("`c.txt`, `d.cc` `E.F`"), (std::vector<std::string>{"c.txt", "d.cc", "E.F"}));
   EXPECT_TRUE(Defines("TEST_P(E,\n       F) {", "E.F"));

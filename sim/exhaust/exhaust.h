@@ -16,9 +16,23 @@
 // With instant disks, whatever a step writes is durable, and heard of, before the next one: there
 // is no `sync`, nothing waits for a gate, and the steps that are left reach further.
 //
-// Judged in every state, with the tags of sim/README.md: INV-1 to INV-8, INV-10, INV-11, INV-18,
-// INV-21, INV-23, INV-24, P3, and every check of the core. Whatever can never happen is suspicious
-// as well: a list of things must happen somewhere ("sometimes").
+// What keeps the search small:
+//  - Each state of a node is kept once, and each step from it is worked out once (nodes.h). Some
+//    10^5 steps of real Nodes give 10^7 states of the cluster.
+//  - States count as one if they differ only in time-outs, rounds of heartbeats, the callers of
+//    proposals, the absolute numbers of batches, or the next ballot once no campaign is left
+//    (fingerprint.h).
+//  - A crash that loses only a part of what waits for the disk needs no step. It equals syncing the
+//    other part first, and losing the messages that then leave.
+//  - Answers to a candidate that has given up are forgotten once no campaign is left. That a node
+//    ignores such answers is checked wherever it gets one.
+//  - The window can be smaller than the number of slots. While it is full, one command waits.
+//  - Only the first nodes campaign, since any other choice differs only in names. The nodes that
+//    never campaign are interchangeable. The others are not, since ballots are ordered by node.
+//
+// Judged in every state, with the tags of docs/internals/simulator.md: INV-1 to INV-8, INV-10,
+// INV-11, INV-18, INV-21, INV-23, INV-24, P3, and every check of the core. Whatever can never
+// happen is suspicious as well: a list of things must happen somewhere ("sometimes").
 #pragma once
 
 #include <algorithm>
@@ -113,7 +127,7 @@ struct ExhaustReport {
   bool is_complete = false;                           // no state within the bounds is left out
   std::array<std::uint64_t, kSometimes> sometimes{};  // steps that did it
   std::optional<Violation> violation{};
-  // From the start to the violation: commands of tests/README.md, and what was seen.
+  // From the start to the violation: commands of tests/paxos/scenario.h, and what was seen.
   std::uint32_t trace_steps = 0;
   std::string trace{};
 

@@ -1,4 +1,4 @@
-// A path of the exhaustive search as a transcript (tests/README.md): commands that
+// A path of the exhaustive search as a transcript (tests/paxos/scenario.h): commands that
 // tests/scenarios understands, and what was seen.
 #pragma once
 

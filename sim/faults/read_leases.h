@@ -1,4 +1,8 @@
 // Which read lease a process is started with, in a run that has them [L1].
+//
+// One seed in four has them. With bad clocks only the ledger does, and it counts stale reads
+// instead of failing, so that the rest of the run is judged too. A workload of your own has no
+// leases unless it overrides UsesReadLeases.
 #pragma once
 
 #include <algorithm>

@@ -2,6 +2,9 @@
 // would like it: they grant every vote, accept every proposal, report nothing, confirm every read,
 // and tell of entries that nobody chose. Some also campaign. Real ones are refused by their hello;
 // a node must not count or heed them even if one gets through (INV-21).
+//
+// At core level 3 a node listens to unknown nodes of its cluster, so it gets only their votes and
+// acks.
 #pragma once
 
 #include <cstdint>

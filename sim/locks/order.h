@@ -1,6 +1,13 @@
 // Checker C: is each lock linearizable? Locks are independent, so each is searched by itself
 // (linearizability.h) against what a lock means (model.h). Finds what no pairwise rule finds;
 // history.h's checker is faster and knows no bound.
+//
+// The service does not tell the order of a queue reliably, so the history keeps when a client was
+// told that it waits. If an acquire were a single step, overtaking would not show. An acquire
+// without an answer is taken to have had an effect only where a later answer cannot be explained
+// otherwise: to try all combinations would take 2^n steps for n dead clients. A session ends
+// between its last sign of life and the moment at which a client was told. If it could end at any
+// time, a lost release would look like an expired session.
 #pragma once
 
 #include <cstdint>

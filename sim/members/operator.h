@@ -4,6 +4,19 @@
 //
 // The answers are judged as well: what is called done is true of the chosen log (INV-27), and after
 // the healing a repair must not be refused (INV-22).
+//
+// Members change in two seeds of five. Twelve machines wait beside the founders, and each joins
+// with a new disk and a new id, late or never. The operator prefers to remove or replace the
+// leader, the oldest member, or one whose disk is unfit, and may ask a removed id to come back. A
+// removed node is sometimes started again. The lock service's clients have one address, which leads
+// to each node in turn.
+//
+// At the healing, as few nodes survive as leave a quorum of each set of voters that may still be
+// needed; the voters before an addition that was reported done are not. The cluster must end what
+// it has begun, and gets 40 election time-outs more for that, and the time to fetch the whole log.
+// The voter with the highest priority must lead, and a removed node that reaches a member must end.
+// Then the operator removes a dead non-voting member, perhaps tries to remove any voter, and
+// replaces a dead one.
 #pragma once
 
 #include <deque>

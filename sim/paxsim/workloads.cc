@@ -20,7 +20,7 @@ WorkloadKind LedgerKind() {
   kind.make = [](const Swarm& swarm) {
     return std::make_unique<LedgerWorkload>(LedgerOptionsOf(swarm));
   };
-  kind.percent = 25;  // why so many: sim/README.md, Decisions
+  kind.percent = 25;  // which takes a twelfth of the time; why: docs/internals/simulator.md
   kind.figures = {{"reads", "reads"}, {"stale_reads", "stale reads"}};
   return kind;
 }

@@ -1,5 +1,5 @@
-// A failing run told again as a transcript that `tests/scenarios` plays (tests/README.md): commands
-// to a few replicas, as few as the failure takes, and what was seen.
+// A failing run told again as a transcript that `tests/scenarios` plays: commands to a few
+// replicas, as few as the failure takes, and what was seen.
 //
 // What happened is done again to the real nodes of the exhaustive search (exhaust/stage.h), step by
 // step and judged by its judges; steps that cannot be taken are passed over. Once a rule breaks,

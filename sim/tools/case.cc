@@ -167,7 +167,8 @@ std::string ScenarioText(const Workloads& workloads, const Recipe& recipe, const
   return fmt::format(
       "# What seed {} found, in {} steps.\n"
       "#\n"
-      "# Rule: {} (sim/README.md). When this was written down, the last step broke it:\n"
+      "# Rule: {} (docs/internals/simulator.md).\n"
+      "# When this was written down, the last step broke it:\n"
       "#   {}\n"
       "# See: {}\n"
       "\n{}",

@@ -31,9 +31,9 @@ std::string CaseText(const Recipe& recipe, const std::vector<std::string>& comme
 // `workload`: what runs if no line says it.
 Result<Recipe> LoadCase(std::istream& in, const std::string& workload = Recipe{}.workload);
 
-// What was told of the recipe's run, as a file of tests/scenarios (tests/README.md): with a head
-// whose first line waits for the story in a person's words. `recipe`: as it was before shrinking,
-// so that flags can say it.
+// What was told of the recipe's run, as a file of tests/scenarios: with a head whose first line
+// waits for the story in a person's words. `recipe`: as it was before shrinking, so that flags can
+// say it.
 std::string ScenarioText(const Workloads& workloads, const Recipe& recipe, const Retelling& told);
 
 // The class of this name; none if there is none.

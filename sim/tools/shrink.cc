@@ -120,7 +120,7 @@ class Shrinker {
   Shrunk shrunk_;
 };
 
-// The rules that the judges of the exhaustive search know (sim/README.md), and those of the core.
+// The rules that the judges of the exhaustive search know (exhaust.h), and those of the core.
 bool IsSeenByReplicas(const std::string& tag) {
   static const std::set<std::string> seen = {
       "INV-1",  "INV-2",  "INV-3",  "INV-4",  "INV-5",  "INV-6", "INV-7", "INV-8",
