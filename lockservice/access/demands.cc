@@ -100,6 +100,12 @@ struct DemandTable {
   Demand operator()(const FreeHeld& free) const {
     return OfNames("release", Audited::kWithAll, free.names);
   }
+  Demand operator()(const RewriteHeld& rewrite) const {
+    const bool releases = rewrite.sequel == Sequel::kHoldIsReleased;
+    return {releases ? "release" : "write",
+            Audited::kWithAll,
+            {{Right::kTake, Reach::kName, rewrite.name}}};
+  }
 
   // ---- queries. Access::Conceal takes other names out of their answers.
   Demand operator()(const Check& q) const { return OfReading("read", Reach::kRoot, q.name); }

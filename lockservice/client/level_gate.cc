@@ -13,7 +13,7 @@ constexpr RequestId kGatesRequest{0};  // those of calls begin at 1
 std::uint32_t LevelOf(const RequestBody& body) {
   if (const auto* call = std::get_if<CallRequest>(&body)) {
     if (const auto* lease = std::get_if<LeaseCall>(&call->operation))
-      return std::holds_alternative<RetimeHeld>(lease->action) ? kRenewalsClientLevel : 3;
+      return lease->action.index() > LeaseAction(FreeHeld{}).index() ? kRenewalsClientLevel : 3;
     return NeedsObjectsLevel(call->operation) ? 2 : 0;
   }
   if (std::holds_alternative<LocalReadRequest>(body)) return kLocalReadsClientLevel;

@@ -36,6 +36,11 @@ struct ValidateAction {
     return (*this)(static_cast<const KeepHeld&>(retime));
   }
   Status operator()(const FreeHeld& free) const { return ValidateHeld(free.names, free.proof); }
+  Status operator()(const RewriteHeld& rewrite) const {
+    if (rewrite.token == Token{}) return Mistake("a rewrite needs the token of its hold");
+    if (!IsKnown(rewrite.sequel)) return Mistake("there is no such sequel of a rewrite");
+    return ValidateHeld({rewrite.name}, {.note = rewrite.note});
+  }
   template <class ById>
   Status operator()(const ById& /*action*/) const {
     return Status::Ok();
@@ -47,6 +52,11 @@ struct ValidateAction {
 const char* Name(Door door) {
   constexpr std::array kNames{"native", "redis", "http", "etcd", "consul"};
   return IsKnown(door) ? kNames.at(static_cast<std::size_t>(door)) : "?";
+}
+
+const char* Name(Sequel sequel) {
+  constexpr std::array kNames{"value-stays", "value-ends-with-lease", "hold-is-released"};
+  return IsKnown(sequel) ? kNames.at(static_cast<std::size_t>(sequel)) : "?";
 }
 
 const Take* TakeOf(const LeaseCall& call) {

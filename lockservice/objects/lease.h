@@ -21,6 +21,7 @@ namespace lockservice {
 // The machine level [U1] from which on there are leases.
 inline constexpr std::uint32_t kLeasesLevel = 3;
 // The one from which on a lease knows its last renewal, and whether it follows an expired grant.
+// RewriteHeld came with it too.
 inline constexpr std::uint32_t kRenewalsLevel = 4;
 // The highest one that this program understands.
 inline constexpr std::uint32_t kLockTableLevel = kRenewalsLevel;
@@ -176,8 +177,43 @@ struct RetimeHeld : KeepHeld {
   }
 };
 
-using LeaseAction =
-    std::variant<OpenLease, RenewLease, CloseLease, TakeInLease, KeepHeld, FreeHeld, RetimeHeld>;
+// What becomes of the hold and the value of a RewriteHeld.
+enum class Sequel : std::uint8_t {
+  kValueStays,
+  kValueEndsWithLease,
+  kHoldIsReleased,  // and the value stays
+};
+constexpr bool IsKnown(Sequel sequel) { return sequel <= Sequel::kHoldIsReleased; }
+const char* Name(Sequel sequel);
+inline std::string ShortText(Sequel sequel) { return Name(sequel); }
+
+// Replaces the note and the owner id of a hold, and writes the note as the value of the same name
+// (SavedNote), which can outlast the hold. Watches see a Change::kPut. The token stays, and the
+// lease is not renewed. It needs kRenewalsLevel, and gets Leased with only `lease` set, or:
+//   kNotHeld                 no lease of the tenant holds the name with this token
+//   Denial::kHeldOtherwise   the hold is not in X, its name or its grant has another hold, or its
+//                            lease waits. A new owner id would change who excludes whom.
+//   Denial::kVersionDiffers  the name has a value that a transaction has written
+//   Denial::kFull            there is no room for the note or the value
+struct RewriteHeld {
+  static constexpr const char* kName = "RewriteHeld";
+  std::string name{};
+  Token token{};
+  OwnerId owner{};
+  std::string note{};
+  Sequel sequel = Sequel::kValueStays;
+  operator KeepHeld() const { return {{name}, {token}}; }  // for older visitors
+  friend bool operator==(const RewriteHeld&, const RewriteHeld&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, RewriteHeld& r, unsigned /*version*/) {
+    ar& paxos::Named("name", r.name) & paxos::Named("token", r.token) &
+        paxos::Named("owner", r.owner) & paxos::Named("note", r.note) &
+        paxos::Named("sequel", r.sequel);
+  }
+};
+
+using LeaseAction = std::variant<OpenLease, RenewLease, CloseLease, TakeInLease, KeepHeld, FreeHeld,
+                                 RetimeHeld, RewriteHeld>;
 
 // The operation.
 struct LeaseCall {
@@ -248,6 +284,22 @@ struct LeaseFacts {
   }
 };
 
+// A value that a RewriteHeld has written, and no transaction since.
+struct SavedNote {
+  std::string note{};
+  OwnerId owner{};
+  Token token{};
+  paxos::CommandIndex version{};
+  LeaseId ends_with{};  // 0: it stays
+  friend bool operator==(const SavedNote&, const SavedNote&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, SavedNote& s, unsigned /*version*/) {
+    ar& paxos::Named("note", s.note) & paxos::Named("owner", s.owner) &
+        paxos::Named("token", s.token) & paxos::Named("version", s.version) &
+        paxos::Named("ends_with", s.ends_with);
+  }
+};
+
 struct LeaseView {
   static constexpr const char* kName = "LeaseView";
   std::optional<LeaseFacts> lease{};  // none: it has ended, or no lease holds the name
@@ -255,13 +307,15 @@ struct LeaseView {
   std::optional<Holder> holder{};     // of the name: the oldest, be it a lease or a session
   bool is_free = true;                // the name has no hold of any state, and no waiter
   Token last_token{};                 // of the cluster
+  std::optional<SavedNote> saved{};   // of the name; older servers do not say it
   operator Totals() const;            // for older visitors
   friend bool operator==(const LeaseView&, const LeaseView&) = default;
   template <class Archive>
-  friend void serialize(Archive& ar, LeaseView& l, unsigned /*version*/) {
+  friend void serialize(Archive& ar, LeaseView& l, unsigned version) {
     ar& paxos::Named("lease", l.lease) & paxos::Named("is_broken", l.is_broken) &
         paxos::Named("holder", l.holder) & paxos::Named("is_free", l.is_free) &
         paxos::Named("last_token", l.last_token);
+    if (version >= paxos::kFormatVersion + kRenewalsClientLevel) ar& paxos::Named("saved", l.saved);
   }
 };
 

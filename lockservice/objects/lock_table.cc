@@ -17,6 +17,7 @@ constexpr std::string_view kLayoutFollows{"\x80\x00", 2};
 // if it has something to say. So a new section leaves the bytes of the others as they are.
 constexpr std::uint32_t kEndOfSections = 0;
 constexpr std::uint32_t kRenewalsSection = 1;
+constexpr std::uint32_t kAuthorsSection = 2;
 
 // One function for each operation. None: the call waits.
 struct Execute {
@@ -111,6 +112,10 @@ const char* LoadSections(LockTableParts& table, paxos::BinaryReader& reader) {
   reader.Read(section);
   if (section == kRenewalsSection) {
     if (const char* flaw = table.leases.LoadRenewals(reader)) return flaw;
+    reader.Read(section);
+  }
+  if (section == kAuthorsSection) {
+    if (const char* flaw = table.values.LoadAuthors(reader)) return flaw;
     reader.Read(section);
   }
   return section == kEndOfSections ? nullptr : "a section that this version does not know";
@@ -265,7 +270,8 @@ std::string LockTable::Snapshot() const {
   }
   bytes = kLayoutFollows;
   std::uint32_t layout = parts_->leases.size() > 0 ? kLeasesLevel : kObjectsLevel;
-  if (parts_->leases.HasRenewals()) layout = kRenewalsLevel;
+  const bool has_renewals = parts_->leases.HasRenewals();
+  if (has_renewals || parts_->values.has_authors()) layout = kRenewalsLevel;
   writer.Write(layout);
   writer.Write(parts_->now.index);
   parts_->locks.Save(writer);
@@ -273,8 +279,14 @@ std::string LockTable::Snapshot() const {
   parts_->values.Save(writer);
   parts_->events.Save(bytes);
   if (layout < kRenewalsLevel) return bytes;
-  writer.Write(kRenewalsSection);
-  parts_->leases.SaveRenewals(writer);
+  if (has_renewals) {
+    writer.Write(kRenewalsSection);
+    parts_->leases.SaveRenewals(writer);
+  }
+  if (parts_->values.has_authors()) {
+    writer.Write(kAuthorsSection);
+    parts_->values.SaveAuthors(writer);
+  }
   writer.Write(kEndOfSections);
   return bytes;
 }

@@ -18,8 +18,8 @@ struct LockTableParts {
   paxos::ApplyContext now{};  // the command that is being applied, or the last one
   EventLog events{options};
   LockSet locks{options, now, events};
-  LeaseSet leases{options, now, locks};
   ValueStore values{options, now, events};
+  LeaseSet leases{options, now, locks, values};
 };
 
 // Both take what is valid.

@@ -54,6 +54,7 @@ std::size_t SizeBound(const QueryReply& reply) {
   if (const auto* page = std::get_if<EventPage>(&reply)) return SizeOfAll(page->events);
   if (const auto* view = std::get_if<LeaseView>(&reply)) {
     return 2 * kNumberBytesMax + (view->holder ? view->holder->note.size() : 0) +
+           (view->saved ? kNumberBytesMax + view->saved->note.size() : 0) +
            (view->lease ? view->lease->tenant.user.size() + view->lease->label.size() : 0);
   }
   return kNumberBytesMax;

@@ -65,6 +65,12 @@ void ValueStore::Write(paxos::SessionId writer, const ValueWrite& write) {
   }
 }
 
+void ValueStore::WriteNote(const Holder& holder, const PutValue& put) {
+  static_assert(kNoteBytesMax <= kValueBytesMax);
+  Write(holder.session, put);
+  authors_[put.name] = {holder.owner, holder.token};
+}
+
 void ValueStore::EndSession(paxos::SessionId session) {
   while (CountOf(session) > 0) Write(session, DeleteValue{*of_session_.at(session).begin()});
 }
@@ -77,6 +83,7 @@ void ValueStore::Index(const std::string& name, const Stored& value) {
 bool ValueStore::Erase(const std::string& name) {
   const auto erased = values_.extract(name);
   if (erased.empty()) return false;
+  authors_.erase(name);
   bytes_ -= name.size() + erased.mapped().bytes.size();
   if (const auto own = of_session_.find(erased.mapped().session); own != of_session_.end()) {
     own->second.erase(name);
@@ -95,6 +102,14 @@ std::size_t ValueStore::CountOf(paxos::SessionId session) const {
 Version ValueStore::VersionOf(const std::string& name) const {
   const Stored* value = Find(name);
   return value == nullptr ? Version{} : value->version;
+}
+
+std::optional<SavedNote> ValueStore::NoteOf(const std::string& name) const {
+  const auto author = authors_.find(name);
+  if (author == authors_.end()) return std::nullopt;
+  const Stored& value = values_.at(name);
+  return SavedNote{value.bytes, author->second.owner, author->second.token, value.version,
+                   value.session};
 }
 
 ValueView ValueStore::Answer(const GetValue& get) const {
@@ -121,11 +136,23 @@ void ValueStore::Load(paxos::BinaryReader& reader) {
   for (const auto& [name, value] : values_) Index(name, value);
 }
 
+const char* ValueStore::LoadAuthors(paxos::BinaryReader& reader) {
+  reader.Read(authors_);
+  for (const auto& [name, author] : authors_) {
+    if (!values_.contains(name)) return "a saved note without its value";
+  }
+  return nullptr;
+}
+
+// The authors are copied although the new log begins below kRenewalsLevel. Without them, no
+// RewriteHeld could write these names again.
 void ValueStore::CopyDurable(const ValueStore& from) {
   for (const auto& [name, value] : from.values_) {
     if (value.session != paxos::SessionId{}) continue;
     values_.emplace_hint(values_.end(), name, value);
     Index(name, value);
+    if (const auto author = from.authors_.find(name); author != from.authors_.end())
+      authors_.insert(*author);
   }
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "lockservice/objects/event_log.h"
+#include "lockservice/objects/lease.h"
 #include "lockservice/objects/value.h"
 #include "paxos/state_machine.h"
 
@@ -26,12 +27,15 @@ class ValueStore {
   [[nodiscard]] bool HasRoomFor(paxos::SessionId writer,
                                 const std::vector<ValueWrite>& writes) const;
   void Write(paxos::SessionId writer, const ValueWrite& write);
+  // As Write, and the value is a SavedNote of `holder` until the next write.
+  void WriteNote(const Holder& holder, const PutValue& put);
   // Deletes the values that end with it, in order of their names.
   void EndSession(paxos::SessionId session);
 
   [[nodiscard]] std::size_t size() const { return values_.size(); }
   [[nodiscard]] std::size_t CountOf(paxos::SessionId session) const;
   [[nodiscard]] Version VersionOf(const std::string& name) const;
+  [[nodiscard]] std::optional<SavedNote> NoteOf(const std::string& name) const;
   [[nodiscard]] ValueView Answer(const GetValue& get) const;
   [[nodiscard]] ValueViews Answer(const ListValues& list) const;
 
@@ -39,6 +43,11 @@ class ValueStore {
   // These two fill an empty store.
   void Load(paxos::BinaryReader& reader);
   void CopyDurable(const ValueStore& from);
+  // What came with kRenewalsLevel: which values are notes. LoadAuthors follows Load, and returns
+  // what is wrong, or null.
+  [[nodiscard]] bool has_authors() const { return !authors_.empty(); }
+  void SaveAuthors(paxos::BinaryWriter& writer) const { writer.Write(authors_); }
+  const char* LoadAuthors(paxos::BinaryReader& reader);
 
  private:
   struct Stored {
@@ -49,6 +58,16 @@ class ValueStore {
     friend void serialize(Archive& ar, Stored& s, unsigned /*version*/) {
       ar& paxos::Named("bytes", s.bytes) & paxos::Named("version", s.version) &
           paxos::Named("session", s.session);
+    }
+  };
+
+  // The hold whose note a value is.
+  struct Author {
+    OwnerId owner{};
+    Token token{};
+    template <class Archive>
+    friend void serialize(Archive& ar, Author& a, unsigned /*version*/) {
+      ar& paxos::Named("owner", a.owner) & paxos::Named("token", a.token);
     }
   };
 
@@ -63,6 +82,7 @@ class ValueStore {
   const paxos::ApplyContext& now_;
   EventLog& events_;
   std::map<std::string, Stored> values_;
+  std::map<std::string, Author> authors_;
   // ---- derived from values_
   std::map<paxos::SessionId, std::set<std::string>> of_session_;
   std::size_t bytes_ = 0;

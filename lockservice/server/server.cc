@@ -24,8 +24,11 @@ static_assert(
 bool AddsSomething(const Operation& operation) {
   if (const auto* transact = std::get_if<Transact>(&operation))
     return transact->take || !transact->writes.empty() || transact->gives.empty();
-  if (const auto* call = std::get_if<LeaseCall>(&operation))
+  if (const auto* call = std::get_if<LeaseCall>(&operation)) {
+    if (const auto* rewrite = std::get_if<RewriteHeld>(&call->action))
+      return rewrite->sequel != Sequel::kHoldIsReleased;
     return TakeOf(*call) != nullptr || std::holds_alternative<OpenLease>(call->action);
+  }
   return std::holds_alternative<Acquire>(operation) || std::holds_alternative<Take>(operation);
 }
 

@@ -188,6 +188,8 @@ void LockMarks::OnLeaseCall(const SessionCall& call, const lockservice::Operatio
   const auto* leased = std::get_if<lockservice::Leased>(&reply);
   if (leased != nullptr && std::holds_alternative<lockservice::OpenLease>(lease->action))
     openers_[leased->lease] = call.session;
+  HitIf(leased != nullptr && std::holds_alternative<lockservice::RewriteHeld>(lease->action),
+        LockMark::kHoldRewritten);
   const auto* error = std::get_if<lockservice::LockError>(&reply);
   if (error == nullptr || TakeOf(*lease) != nullptr) return;
   HitIf(*error == lockservice::LockError::kTooManyLocks, LockMark::kLeasesFull);

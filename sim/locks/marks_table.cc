@@ -91,6 +91,7 @@ constexpr auto kTable = std::to_array<NamedMark<LockMark>>({
 
     {M::kLeaseExpires, {"lease-expires", "a lease reaches its deadline (S32)"}},
     {M::kLeaseShortened, {"lease-shortened", "a new TTL brings a deadline forward (S32)"}},
+    {M::kHoldRewritten, {"hold-rewritten", "a lease replaces the note of a hold (S32)"}},
     {M::kLeaseServed,
      {"lease-served", "the take that opens a lease is granted after a wait (S32)"}},
     {M::kTtlAfterWaitCut,

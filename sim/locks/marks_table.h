@@ -88,6 +88,7 @@ enum class LockMark : std::uint8_t {
   // ---- leases
   kLeaseExpires,
   kLeaseShortened,
+  kHoldRewritten,
   kLeaseServed,
   kTtlAfterWaitCut,
   kLeaseAbandoned,

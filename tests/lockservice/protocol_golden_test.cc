@@ -301,6 +301,26 @@ TEST(ProtocolGoldenTest, WhatCameWithLevel4) {
                             bytes);
 }
 
+TEST(ProtocolGoldenTest, TheRewritesOfLevel4) {
+  LockLog log;
+  log.RaiseLevel(kRenewalsLevel);
+  const SessionId session = log.Open();
+  const Take trying{{{"x"}}, kOwner, Queueing::kTry, "old"};
+  log.Call(session, LeaseCall{{Door::kConsul}, OpenLease{milliseconds(400), "", trying}});
+  const Operation rewrite = LeaseCall{
+      {Door::kConsul}, RewriteHeld{"x", Token{1}, OwnerId{9}, "new", Sequel::kValueEndsWithLease}};
+  golden::ExpectBytesPinned("lockservice", "Rewrite.level4", "a RewriteHeld",
+                            paxos::Encode(rewrite));
+  log.Call(session, rewrite);
+  golden::ExpectBytesPinned("lockservice", "SnapshotOfRewrite.level4", "x has a saved note",
+                            log.sessions().Snapshot());
+  std::string bytes;
+  paxos::BinaryWriter(&bytes, VersionFor(kRenewalsClientLevel))
+      .Write(LeaseView{.saved = log.Ask<LeaseView>(DescribeLease{"x"}).saved});
+  golden::ExpectBytesPinned("lockservice", "LeaseView.level4", "as a client of level 6 gets it",
+                            bytes);
+}
+
 TEST(ProtocolGoldenTest, TheStateOfLevel4) {
   LockLog log;
   log.RaiseLevel(kRenewalsLevel);

@@ -35,6 +35,7 @@ ServerFacts ClusterOverview::facts() const {
                     .values = server_.locks().value_count(),
                     .age = totals.age,
                     .has_leases = gateway_.has_leases(),
+                    .has_rewrites = replica.learner().position().levels.machine >= kRenewalsLevel,
                     .member_role = self != nullptr ? std::optional(self->role) : std::nullopt,
                     .leader_changes = gateway_.leader_changes()};
   facts.read_lease = server_.node().status().read_lease;

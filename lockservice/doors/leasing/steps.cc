@@ -143,6 +143,17 @@ void Steps::TakeNow(const TakeInLease& in, Then<Tried> then) const {
   });
 }
 
+void Steps::Rewrite(const RewriteHeld& rewrite, Then<OperationReply> then) const {
+  Act(rewrite, [*this, name = rewrite.name, token = rewrite.token, sent = exchange_->now(),
+                then = std::move(then)](const OperationReply& reply) {
+    if (!IsLate(sent, {})) return then(reply);
+    LookAt(name, [then, token, reply](const Sight& sight) {
+      const bool is_held = sight.holder && sight.holder->token == token && !sight.IsLost();
+      then(is_held ? reply : OperationReply(LockError::kNotHeld));
+    });
+  });
+}
+
 // Clients use a value or a lease for one grant after another. Without the token, a call that is
 // held up on its way to the leader could free a later one.
 void Steps::Free(const std::string& name, const Sight& seen, Then<bool> then) const {

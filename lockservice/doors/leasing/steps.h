@@ -74,6 +74,8 @@ class Steps {
 
   // For a take of one name. If the name is not free, nothing is written to the log.
   void Try(TakeInLease in, Then<Tried> then) const;
+  // Of a hold that goes on. Unless the reply is LockError::kNotHeld, the client may believe in it.
+  void Rewrite(const RewriteHeld& rewrite, Then<OperationReply> then) const;
   // Frees the very grant that `seen` shows, and says whether its client still had it.
   void Free(const std::string& name, const Sight& seen, Then<bool> then) const;
 

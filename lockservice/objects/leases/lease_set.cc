@@ -137,7 +137,7 @@ void LeaseSet::Expire() {
   for (const auto& [deadline, id] : by_deadline_) {
     if (deadline > now_.log_time || weight >= options_.serves_per_command_max) break;
     due.push_back(id);
-    weight += 1 + locks_.WeightOf(id);
+    weight += 1 + locks_.WeightOf(id) + values_.CountOf(id);
   }
   End(due, Change::kExpired);
 }
@@ -161,6 +161,7 @@ void LeaseSet::End(const std::vector<LeaseId>& ended, Change how) {
 void LeaseSet::Remove(LeaseId id, Change how) {
   const auto lease = leases_.find(id);
   if (how == Change::kExpired) LeaveMarks(lease->second);
+  values_.EndSession(id);
   locks_.EndSession(id, how);
   if (lease->second.deadline) by_deadline_.erase({*lease->second.deadline, id});
   text_bytes_ -= TextBytesOf(lease->second);
@@ -173,7 +174,8 @@ LeaseView LeaseSet::Answer(const DescribeLease& describe) const {
   const LockState& lock = locks_.Look(describe.name);
   LeaseView view{.holder = lock.OldestHolder(),
                  .is_free = lock.hold_count() == 0 && lock.queue().empty(),
-                 .last_token = locks_.last_token()};
+                 .last_token = locks_.last_token(),
+                 .saved = values_.NoteOf(describe.name)};
   LeaseId id = describe.name.empty() ? describe.lease : LeaseId{};
   if (view.holder) id = view.holder->session;
   const auto lease = leases_.find(id);

@@ -16,14 +16,20 @@
 
 #include "lockservice/objects/leases/expiry_marks.h"
 #include "lockservice/objects/locks/lock_set.h"
+#include "lockservice/objects/value_store.h"
 
 namespace lockservice {
 
 class LeaseSet {
  public:
   // `now` is the command that is being applied. All must outlive the set.
-  LeaseSet(const LockTableOptions& options, const paxos::ApplyContext& now, LockSet& locks)
-      : options_(options), now_(now), locks_(locks), marks_(options.expiry_marks_max) {}
+  LeaseSet(const LockTableOptions& options, const paxos::ApplyContext& now, LockSet& locks,
+           ValueStore& values)
+      : options_(options),
+        now_(now),
+        locks_(locks),
+        values_(values),
+        marks_(options.expiry_marks_max) {}
 
   // None: it waits.
   std::optional<OperationReply> Apply(const paxos::CallContext& call, LeaseCall lease_call);
@@ -80,6 +86,7 @@ class LeaseSet {
   std::optional<OperationReply> Do(const Asking& asking, KeepHeld& keep);
   std::optional<OperationReply> Do(const Asking& asking, RetimeHeld& retime);
   std::optional<OperationReply> Do(const Asking& asking, FreeHeld& free);
+  std::optional<OperationReply> Do(const Asking& asking, RewriteHeld& rewrite);
   OperationReply Keep(const Asking& asking, const KeepHeld& keep,
                       std::optional<paxos::CommandIndex> as_of);
   void TakeOverMarks(LeaseFacts& lease);
@@ -108,6 +115,7 @@ class LeaseSet {
   const LockTableOptions& options_;
   const paxos::ApplyContext& now_;
   LockSet& locks_;
+  ValueStore& values_;
   std::map<LeaseId, LeaseFacts> leases_;
   std::map<WaitKey, WaitKey> call_of_wait_;
   detail::ExpiryMarks marks_;

@@ -55,6 +55,26 @@ void LockSet::SetState(HoldRef ref, HoldState state, paxos::LogTime until) {
   Index(ref);
 }
 
+bool LockSet::StandsAlone(const std::string& name, LockState::HoldAt hold) const {
+  const Holder& holder = hold->holder;
+  if (hold->mode != Mode::kExclusive || Look(name).hold_count() > 1) return false;
+  const std::vector<HoldRef>* const holds = holds_.Find(holder.session);
+  PAXOS_CHECK("S07", holds != nullptr, holder.session);
+  return !waits_.contains(holder.session) &&
+         std::none_of(holds->begin(), holds->end(), [&](HoldRef other) {
+           return other.hold != hold && other.hold->holder.token == holder.token;
+         });
+}
+
+void LockSet::Rewrite(const std::string& name, LockState::HoldAt hold, OwnerId owner,
+                      std::string note) {
+  const HoldRef ref{locks_.find(name), hold};
+  Unindex(ref);
+  ref.Edit().holder.owner = owner;
+  ref.Edit().holder.note = std::move(note);
+  Index(ref);
+}
+
 void LockSet::Index(HoldRef ref) {
   LockState& lock = ref.lock->second;
   lock.Index(ref.hold);
@@ -204,6 +224,10 @@ bool LockSet::MayWait(paxos::SessionId session, const LockState& lock) const {
 
 bool LockSet::HasBytesFor(const LockRequest& request) const {
   return note_bytes_ + NoteBytesOf(request) <= options_.note_bytes_max;
+}
+
+bool LockSet::HasBytesFor(LockState::HoldAt hold, const std::string& note) const {
+  return note_bytes_ - hold->holder.note.size() + note.size() <= options_.note_bytes_max;
 }
 
 bool LockSet::HasRoomForOne(paxos::SessionId session, std::size_t note_bytes) const {

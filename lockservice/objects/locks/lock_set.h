@@ -51,6 +51,8 @@ class LockSet {
   // These two release granted holds that have a session, however often they were entered.
   void Free(const std::string& name, LockState::HoldAt hold);
   void FreeGrant(paxos::SessionId session, Token token);
+  // The hold must stand alone, and there must be bytes for the note.
+  void Rewrite(const std::string& name, LockState::HoldAt hold, OwnerId owner, std::string note);
   // `how` is kReleased or kExpired. The session's waits were withdrawn before.
   void EndSession(paxos::SessionId session, Change how);
   // Ends lock-delays and min-holds, and breaks holds at their max-hold.
@@ -85,6 +87,11 @@ class LockSet {
   [[nodiscard]] const LockState& Look(const std::string& name) const;
   [[nodiscard]] Denied Deny(Denial why, const std::string& name) const;
   [[nodiscard]] std::size_t WeightOf(paxos::SessionId session) const;
+  // Of a granted hold that has a session: it is in X, it is the only hold of its name and of its
+  // grant, and its session waits for nothing. So nothing depends on its owner id.
+  [[nodiscard]] bool StandsAlone(const std::string& name, LockState::HoldAt hold) const;
+  // For `note` in place of the hold's own.
+  [[nodiscard]] bool HasBytesFor(LockState::HoldAt hold, const std::string& note) const;
   [[nodiscard]] bool IsWaiting(paxos::SessionId session, std::uint64_t seq) const {
     return WaitsOfSession(session).contains(seq);
   }

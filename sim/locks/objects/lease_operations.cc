@@ -68,6 +68,17 @@ lockservice::LeaseAction ObjectOperations::Keep(const lockservice::FreeHeld& hel
   return keep;
 }
 
+std::optional<lockservice::RewriteHeld> ObjectOperations::Rewrite(
+    const lockservice::FreeHeld& held) {
+  const auto lease = spec_.leases().find(held.proof.lease);
+  if (lease == spec_.leases().end() || lease->second.renewed == CommandIndex{} ||
+      held.proof.token == lockservice::Token{})
+    return std::nullopt;
+  return lockservice::RewriteHeld{held.names.front(), held.proof.token, Owner(),
+                                  std::string(random_.Below(In16(2) ? 40 : 3), '7'),
+                                  static_cast<lockservice::Sequel>(random_.Below(3))};
+}
+
 lockservice::LeaseCall ObjectOperations::Lease() {
   const std::uint64_t dice = random_.Below(16);
   if (dice < 4) {
@@ -79,6 +90,12 @@ lockservice::LeaseCall ObjectOperations::Lease() {
   const lockservice::Tenant tenant = In16(2) ? Tenant() : lease.tenant;
   if (dice < 5) return {tenant, lockservice::RenewLease{lease.id}};
   if (dice < 7) return {tenant, lockservice::CloseLease{lease.id}};
+  if (const auto holds = spec_.HoldsOf(lease.id); !holds.empty() && In16(4)) {
+    const LockSpec::Hold& hold = *holds[random_.Below(holds.size())];
+    const lockservice::Token token = In16(2) ? TokenOn(hold.claim.name) : hold.holder.token;
+    if (auto rewrite = Rewrite({{hold.claim.name}, {.token = token, .lease = lease.id}}))
+      return {tenant, *std::move(rewrite)};
+  }
   if (dice < 11) return {tenant, lockservice::TakeInLease{lease.id, LeaseTake()}};
   if (dice < 14) return {tenant, Keep(SomeHeld(lease.id))};
   return {tenant, SomeHeld(lease.id)};

@@ -73,6 +73,9 @@ lockservice::LeaseAction LeaseUser::KeepOrFree(LeaseId id, Known& lease) {
   }
   if (HasManyLocks(lease.tenant.door)) {
     held.proof.lease = id;
+    const bool rewrites = lease.tenant.door == Door::kConsul && random_.Chance(2, 3);
+    if (auto rewrite = rewrites ? operations_.Rewrite(held) : std::nullopt)
+      return *std::move(rewrite);
   } else if (random_.Chance(1, 2)) {
     return operations_.Keep(held);
   }
@@ -92,6 +95,7 @@ void LeaseUser::OnCompletion(const Asking& asked, const lockservice::Completion&
                        (frees && !HasManyLocks(asked.call.tenant.door));
   if (is_over) leases_.erase(asked.about);
   if (is_over || frees || leased == nullptr) return;
+  if (std::holds_alternative<lockservice::RewriteHeld>(action)) return;  // it renews nothing
   Known& lease = leases_[leased->lease];
   lease.tenant = asked.call.tenant;
   if (leased->taken) lease.grants[leased->taken->token] = *TakeOf(asked.call);
@@ -130,7 +134,11 @@ bool LeaseUser::Believes(LeaseId lease, const std::string& name, lockservice::To
 void LeaseUser::CheckBeliefs(LeaseId id) const {
   for (const auto& [token, take] : leases_.at(id).grants) {
     for (const lockservice::Claim& claim : AllClaimsOf(take.claims)) {
-      if (Believes(id, claim.name, token)) judge_.CheckBelief(id, claim.name, take.owner, token);
+      if (!Believes(id, claim.name, token)) continue;
+      const LockSpec& spec = judge_.spec().locks();
+      const auto* rewritten = spec.WasRewritten(token) ? spec.Find(claim.name, token) : nullptr;
+      const auto owner = rewritten != nullptr ? rewritten->holder.owner : take.owner;
+      judge_.CheckBelief(id, claim.name, owner, token);
     }
   }
 }

@@ -47,6 +47,8 @@ class ObjectOperations {
   lockservice::Take LeaseTake();
   // With the names and the proof of `held`.
   lockservice::LeaseAction Keep(const lockservice::FreeHeld& held);
+  // Of the first name of `held`. None: its lease is from below the level that has rewrites.
+  std::optional<lockservice::RewriteHeld> Rewrite(const lockservice::FreeHeld& held);
 
  private:
   lockservice::Claim Claim(std::string name);

@@ -80,11 +80,7 @@ void LockSpec::End(const std::vector<SessionId>& ended, Change how) {
     holds_.remove_if([&](const Hold& hold) { return hold.reserved_for.session == session; });
   }
   for (const SessionId session : ended) {
-    for (const auto& [name, value] : Values(values_)) {
-      if (value.session != session) continue;
-      values_.erase(name);
-      Record({.name = name, .change = Change::kDeleted, .session = session});
-    }
+    EndValuesOf(session);
     for (const Hold* hold : HoldsOf(session)) {
       const bool stays = hold->state == HoldState::kConfirmed;
       if (stays && how == Change::kExpired && hold->terms.lock_delay.count() > 0)

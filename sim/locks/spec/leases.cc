@@ -162,8 +162,9 @@ milliseconds LockSpec::Keep(Lease& lease, const lockservice::KeepHeld& keep, std
   }
   if (as_of && *as_of < lease.renewed) return Renew(lease, ttl);
   if (keep.seen && keep.seen != lease.deadline.value_or(LogTime{})) return Renew(lease, ttl);
-  if (!keep.ttl || (keep.proof.token == Token{} && WeightOf(lease.id) > holds))
-    return Renew(lease, ttl);
+  bool has_more = HoldsOf(lease.id).size() > holds;
+  for (const Wait& wait : waits_) has_more |= wait.call.session == lease.id;
+  if (!keep.ttl || (keep.proof.token == Token{} && has_more)) return Renew(lease, ttl);
   const LogTime deadline = now_.log_time + Longer(ttl);
   const bool shortens = !lease.deadline || deadline < *lease.deadline;
   if (shortens) cut_short_[lease.id] = now_.index;
@@ -190,6 +191,38 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
       EndLeases({id}, LeaseChange::kClosed);
   }
   return leased;
+}
+
+std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& tenant,
+                                             const lockservice::RewriteHeld& rewrite) {
+  if (!KnowsRenewals()) return LockError::kBadOperation;
+  const std::string& name = rewrite.name;
+  const Hold* hold = Proved(tenant, name, {rewrite.token});
+  if (hold == nullptr || IsRevoked(hold->holder.session)) return LockError::kNotHeld;
+  const LeaseId id = hold->holder.session;
+  bool is_alone = hold->mode == Mode::kExclusive && HoldsOn(name).size() == 1;
+  for (const Hold* own : HoldsOf(id)) is_alone &= own == hold || own->holder.token != rewrite.token;
+  for (const Wait& wait : waits_) is_alone &= wait.call.session != id;
+  if (!is_alone) return Deny(Denial::kHeldOtherwise, name);
+  if (const auto failure = NoteOf(name) ? std::nullopt : Failure(lockservice::VersionIs{name}))
+    return failure;
+  const LeaseId ends_with =
+      rewrite.sequel == lockservice::Sequel::kValueEndsWithLease ? id : LeaseId{};
+  Values after = values_;
+  after[name] = {name, rewrite.note, now_.index, ends_with};
+  if (!IsWithinBounds(after, id) ||
+      NoteBytes() + rewrite.note.size() > limits_.note_bytes_max + hold->holder.note.size())
+    return Deny(Denial::kFull, name);
+
+  Edit(hold).holder.owner = rewrite.owner;
+  Edit(hold).holder.note = rewrite.note;
+  rewritten_.insert(rewrite.token);
+  values_ = after;
+  notes_[name] = {rewrite.note, rewrite.owner, rewrite.token, now_.index, ends_with};
+  Record({.name = name, .change = Change::kPut, .session = id, .data = rewrite.note});
+  if (rewrite.sequel == lockservice::Sequel::kHoldIsReleased)
+    Act(call, tenant, lockservice::FreeHeld{{name}, {rewrite.token}});
+  return Leased{{}, id};
 }
 
 // ---- deadlines and ends ---------------------------------------------------------------------
@@ -282,6 +315,7 @@ void LockSpec::EndLeases(const std::vector<LeaseId>& ended, LeaseChange why) {
     if (why != LeaseChange::kExpired) cut_short_[id] = now_.index;
     if (why == LeaseChange::kExpired || why == LeaseChange::kBroken) MarkNamesOf(id);
     listener_.OnLease(leases_.extract(id).mapped(), why, {});
+    EndValuesOf(id);
     for (const Hold* hold : HoldsOf(id))
       Finish(hold, why == LeaseChange::kClosed ? Change::kReleased : Change::kExpired);
   }

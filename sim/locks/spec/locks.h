@@ -149,6 +149,9 @@ class LockSpec {
     return freed_.contains({name, token});
   }
 
+  [[nodiscard]] bool WasRewritten(Token token) const { return rewritten_.contains(token); }
+  [[nodiscard]] std::optional<lockservice::SavedNote> NoteOf(const std::string& name) const;
+
   using Values = std::map<std::string, lockservice::ValueView>;
   [[nodiscard]] const Values& values() const { return values_; }
   // All that there ever were behind events_begin, which is none below the level that has events.
@@ -195,6 +198,8 @@ class LockSpec {
   // Those there are, and those that waiters will add.
   [[nodiscard]] std::size_t HoldsToCome() const;
   [[nodiscard]] bool HasBytesFor(const Wait& wait) const;
+  // Of all holds and waits, and of one more take.
+  [[nodiscard]] std::size_t NoteBytes(const lockservice::Take& more = {}) const;
   static Hold& Edit(const Hold* hold) { return const_cast<Hold&>(*hold); }
 
   // ---- ends.cc
@@ -211,6 +216,8 @@ class LockSpec {
   [[nodiscard]] std::optional<Reply> Failure(const lockservice::Condition& check) const;
   std::optional<Reply> WriteInto(Values& after, SessionId session,
                                  const lockservice::Transact& transact) const;
+  [[nodiscard]] bool IsWithinBounds(const Values& values, SessionId writer) const;
+  void EndValuesOf(SessionId session);
   void Record(const Hold& hold, Change change, const std::string& data = "");
   void Record(lockservice::Event event);
 
@@ -233,6 +240,8 @@ class LockSpec {
                            const lockservice::RetimeHeld& retime);
   std::optional<Reply> Act(const Call& call, const Tenant& tenant,
                            const lockservice::FreeHeld& free);
+  std::optional<Reply> Act(const Call& call, const Tenant& tenant,
+                           const lockservice::RewriteHeld& rewrite);
   std::optional<Reply> TakeFor(LeaseId lease, const Call& call, const lockservice::Take& take);
   Reply AfterWaitOf(LeaseId id, const Reply& reply);
   [[nodiscard]] std::optional<LockError> WhyNotFor(const Tenant& tenant, LeaseId id) const;
@@ -264,7 +273,9 @@ class LockSpec {
   std::map<LeaseId, CommandIndex> cut_short_;
   std::vector<std::string> expired_at_redis_;  // the oldest first
   std::set<std::pair<std::string, Token>> freed_;
+  std::set<Token> rewritten_;
   Values values_;
+  std::map<std::string, lockservice::SavedNote> notes_;  // the last ones, which may be gone
   std::optional<lockservice::EventPosition> events_begin_;
   std::vector<lockservice::Event> events_;
   std::size_t events_forgotten_ = 0;

@@ -146,6 +146,10 @@ std::size_t LockSpec::HoldsToCome() const {
 }
 
 bool LockSpec::HasBytesFor(const Wait& wait) const {
+  return NoteBytes(wait.take) <= limits_.note_bytes_max;
+}
+
+std::size_t LockSpec::NoteBytes(const lockservice::Take& more) const {
   std::size_t bytes = 0;
   const auto add = [&](const lockservice::Take& take) {
     for (const Claim& claim : take.claims) {
@@ -153,11 +157,11 @@ bool LockSpec::HasBytesFor(const Wait& wait) const {
       if (&claim != &take.claims.front()) bytes += claim.name.size();
     }
   };
-  add(wait.take);
+  add(more);
   for (const Wait& other : waits_) add(other.take);
   for (const Hold& hold : holds_)
     bytes += hold.holder.note.size() + hold.terms.durable_owner.size() + 4 * hold.places.size();
-  return bytes <= limits_.note_bytes_max;
+  return bytes;
 }
 
 // S21. No simulated state is large enough for the bounds of the real search.

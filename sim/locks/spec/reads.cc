@@ -138,6 +138,7 @@ struct Answers {
       const bool holds = view.holder && view.holder->session == id;
       if (describe.name.empty() ? id == describe.lease : holds) view.lease = lease;
     }
+    view.saved = locks.NoteOf(describe.name);
     view.is_broken = view.lease && locks.IsRevoked(view.lease->id);
     return view;
   }

@@ -60,16 +60,33 @@ std::optional<LockSpec::Reply> LockSpec::WriteInto(Values& after, SessionId sess
       after.erase(name);
     }
   }
+  if (IsWithinBounds(after, session)) return std::nullopt;
+  return Deny(Denial::kFull, NameOf(transact.writes.front()));
+}
+
+bool LockSpec::IsWithinBounds(const Values& values, SessionId writer) const {
   std::size_t own = 0;
   std::size_t bytes = 0;
-  for (const auto& [name, value] : after) {
-    own += value.session == session ? 1U : 0U;
+  for (const auto& [name, value] : values) {
+    own += value.session == writer ? 1U : 0U;
     bytes += name.size() + value.bytes.size();
   }
-  if (after.size() <= limits_.values_max && own <= limits_.values_per_session_max &&
-      bytes <= limits_.value_bytes_max)
-    return std::nullopt;
-  return Deny(Denial::kFull, NameOf(transact.writes.front()));
+  return values.size() <= limits_.values_max && own <= limits_.values_per_session_max &&
+         bytes <= limits_.value_bytes_max;
+}
+
+void LockSpec::EndValuesOf(SessionId session) {
+  for (const auto& [name, value] : Values(values_)) {
+    if (value.session != session) continue;
+    values_.erase(name);
+    Record({.name = name, .change = Change::kDeleted, .session = session});
+  }
+}
+
+std::optional<lockservice::SavedNote> LockSpec::NoteOf(const std::string& name) const {
+  if (!notes_.contains(name) || !values_.contains(name)) return std::nullopt;
+  const lockservice::SavedNote& last = notes_.at(name);
+  return last.version == values_.at(name).version ? std::optional(last) : std::nullopt;
 }
 
 LockSpec::Reply LockSpec::Do(const Call& call, const lockservice::Transact& transact) {

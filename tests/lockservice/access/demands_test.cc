@@ -84,6 +84,8 @@ TEST(DemandsTest, OfActionsOnLeases) {
       {KeepHeld{{"a/x", "b/x"}}, "admin"},
       {RetimeHeld{{{"a/x"}}}, kTakers},
       {RetimeHeld{{{"a/x", "b/x"}}}, "admin"},
+      {RewriteHeld{"a/x"}, kTakers},
+      {RewriteHeld{"b/x"}, "other admin"},
       {FreeHeld{{"a/x"}}, kTakers},
       {FreeHeld{{"a/x", "b/x"}}, "admin"},
   });

@@ -36,7 +36,7 @@ class TableGateway final : public Gateway, public Overview {
   }
   void Advance(paxos::Duration by) {
     now_ += by;
-    Hear(table.OnTick({++index_, now_, kLevels}));
+    Hear(table.OnTick({++index_, now_, levels}));
     Deliver();
   }
   // As a native client with session 1 would. None: it waits, and nobody hears of its grant.
@@ -49,7 +49,8 @@ class TableGateway final : public Gateway, public Overview {
   std::shared_ptr<Access> access = std::make_shared<Access>();
   std::optional<paxos::Duration> age = paxos::Duration{};  // of the state that Peek reads
   paxos::Status failure{};  // of every call and read, while it is not ok
-  ServerFacts shown{.has_leases = true};
+  paxos::Levels levels{paxos::kCoreLevel, kLockTableLevel};
+  ServerFacts shown{.has_leases = true, .has_rewrites = true};
   std::vector<Member> members{};
   paxos::MembersStatus listed{};
   paxos::Instant judged = paxos::kNever;
@@ -110,7 +111,6 @@ class TableGateway final : public Gateway, public Overview {
   std::vector<Member> Members() override { return members; }
 
  private:
-  static constexpr paxos::Levels kLevels{paxos::kCoreLevel, kLockTableLevel};
   static constexpr paxos::SessionId kSession{2};
 
   struct Asked {
@@ -129,12 +129,12 @@ class TableGateway final : public Gateway, public Overview {
 
   std::optional<std::string> Apply(paxos::SessionId session, std::uint64_t seq,
                                    const Operation& operation) {
-    auto outcome = table.Apply({++index_, now_, session, seq, kLevels}, paxos::Encode(operation));
+    auto outcome = table.Apply({++index_, now_, session, seq, levels}, paxos::Encode(operation));
     Hear(outcome.late);
     return outcome.reply;
   }
   void Cancel(std::uint64_t id) {
-    Hear(table.OnCancel({++index_, now_, kSession, ++last_id_, kLevels}, id));
+    Hear(table.OnCancel({++index_, now_, kSession, ++last_id_, levels}, id));
   }
   void Hear(const std::vector<paxos::LateReply>& replies) {
     for (const paxos::LateReply& late : replies) {

@@ -51,6 +51,7 @@ class BothVersions {
     ASSERT_TRUE(restored_sessions_.Apply(context_, command) == expected);
     for (const Query& query :
          {operations_.Query(SessionId{}), Query(DescribeLock{operations_.Name()}),
+          Query(DescribeLease{operations_.Name()}),
           Query(DescribeLease{.lease = operations_.SomeLease().id})}) {
       ASSERT_TRUE(Answer(query) == AnswerBy(spec_, query))
           << paxos::ToText(Answer(query)) << ", not " << paxos::ToText(AnswerBy(spec_, query));

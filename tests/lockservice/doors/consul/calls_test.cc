@@ -27,7 +27,10 @@ class ConsulDoorTest : public leasing::MountFixture {
     EXPECT_EQ(Put(key + "?acquire=" + session).body, "true");
     return session;
   }
-  HttpResponse Put(const std::string& target) { return Ask("PUT", "/v1/kv/" + target); }
+  HttpResponse Put(const std::string& target, const std::string& value = "") {
+    return Ask("PUT", "/v1/kv/" + target, value);
+  }
+  HttpResponse Delete(const std::string& target) { return Ask("DELETE", "/v1/kv/" + target); }
   HttpResponse Get(const std::string& target = "a") { return Ask("GET", "/v1/kv/" + target); }
   HttpResponse Renew(const std::string& id) { return Ask("PUT", "/v1/session/renew/" + id); }
   HttpResponse Destroy(const std::string& id) { return Ask("PUT", "/v1/session/destroy/" + id); }
@@ -57,7 +60,7 @@ TEST_F(ConsulDoorTest, KeepsALockForMoreThanTheTtlAndThenForTheLockDelay) {
   EXPECT_EQ(ValueOf(Get(), "Session"), "");
   EXPECT_EQ(Put("a?acquire=" + Create()).body, "false");
   Pass(seconds{6});
-  EXPECT_EQ(Get().status, 404);
+  EXPECT_EQ(Put("a?acquire=" + Create()).body, "true");
 }
 
 TEST_F(ConsulDoorTest, ADestroyedSessionLooksEndedAtOnceAndItsLocksGetTheLockDelay) {
@@ -96,18 +99,107 @@ TEST_F(ConsulDoorTest, WritesNothingForAPollOrAReleaseInVain) {
   EXPECT_EQ(gateway_.counted.calls, calls);
 }
 
-TEST_F(ConsulDoorTest, AHolderIsToldThatItsNewValueOrFlagsAreNotStoredAndKeepsItsLock) {
-  const std::string session = Create();
-  const std::string acquire = "/v1/kv/a?acquire=" + session;
-  EXPECT_EQ(Ask("PUT", acquire, "starting").body, "true");
-  EXPECT_EQ(Ask("PUT", acquire, "starting").body, "true");
-  for (const HttpResponse& refusal :
-       {Ask("PUT", acquire, "10.0.0.7:80"), Ask("PUT", acquire + "&flags=3", "starting")}) {
-    EXPECT_EQ(refusal.status, 501);
-    EXPECT_TRUE(refusal.body.starts_with("The session still holds the key")) << refusal.body;
+TEST_F(ConsulDoorTest, AHoldersNewValueAndFlagsKeepItsTokenAndWakeABlockingQuery) {
+  const std::string session = Holder();
+  const HttpResponse before = Get();
+  const auto& watch = Watch();
+  EXPECT_EQ(Put("a?flags=3&acquire=" + session, "new").body, "true");
+  const HttpResponse after = watch.response.value_or(HttpResponse{});
+  EXPECT_EQ(ValueOf(after, "Value"), "bmV3");
+  EXPECT_EQ(ValueOf(after, "Flags"), "3");
+  EXPECT_EQ(ValueOf(after, "Session"), session);
+  EXPECT_EQ(ValueOf(after, "LockIndex"), ValueOf(before, "LockIndex"));
+  EXPECT_GT(std::stoull(ValueOf(after, "ModifyIndex")),
+            std::stoull(ValueOf(before, "ModifyIndex")));
+}
+
+TEST_F(ConsulDoorTest, AnExpiredSessionLeavesItsKeyOrDeletesItAsItsBehaviorSays) {
+  for (const std::string behavior : {"release", "delete"}) {
+    const std::string session = Create(R"({"TTL":"10s","Behavior":")" + behavior + "\"}");
+    Put(std::string(behavior).append("?flags=7&acquire=").append(session), "mine");
   }
-  EXPECT_EQ(Get("a?raw").body, "starting");
+  const auto& watch = Watch("delete");
+  Pass(seconds{13});
+  EXPECT_EQ(watch.response.value_or(HttpResponse{}).status, 404);
+  EXPECT_EQ(Put("delete?acquire=" + Create()).body, "false");
+  Pass(seconds{16});
+  EXPECT_EQ(Get("release?raw").body, "mine");
+  EXPECT_EQ(ValueOf(Get("release"), "Flags"), "7");
+  EXPECT_EQ(ValueOf(Get("release"), "Session"), "");
+  EXPECT_EQ(gateway_.table.value_count(), 1U);
+}
+
+TEST_F(ConsulDoorTest, TheKeysOfADestroyedSessionAreGoneBeforeItsLeaseHasExpired) {
+  const std::string deleting = Create(R"({"TTL":"10s","Behavior":"delete"})");
+  Put("b?acquire=" + deleting);
+  Destroy(deleting);
+  EXPECT_EQ(Get("b").status, 404);
+  Destroy(Holder());
+  EXPECT_EQ(Get().status, 200);
+  EXPECT_EQ(Delete("a").body, "true");
+  EXPECT_EQ(Get().status, 404);
+  EXPECT_FALSE(ViewOf("a").is_free);
+}
+
+TEST_F(ConsulDoorTest, ADeleteWithCasSparesAKeyThatWasWrittenSinceItWasRead) {
+  const std::string session = Holder();
+  const std::string held = ValueOf(Get(), "ModifyIndex");
+  Put("a?release=" + session, "last");
+  for (const std::string& cas : {held, std::string("0"), std::string("999999")})
+    EXPECT_EQ(Delete("a?cas=" + cas).body, "false") << cas;
+  const std::string released = ValueOf(Get(), "ModifyIndex");
+  Holder("other");
+  EXPECT_EQ(Delete("a?cas=" + released).body, "true");
+  EXPECT_EQ(Get().status, 404);
+}
+
+TEST_F(ConsulDoorTest, LocksANameThatHasANativeValueButNeverChangesThatValue) {
+  gateway_.Native(Transact{.writes = {PutValue{"a", "native"}}});
+  const std::string session = Holder();
+  EXPECT_EQ(warnings_.size(), 1);
+  EXPECT_EQ(Put("a?acquire=" + session, "new").status, 409);
   EXPECT_EQ(ValueOf(Get(), "Session"), session);
+  EXPECT_TRUE(Put("a?release=" + session, "last").body.starts_with("The key is released, but"));
+  EXPECT_TRUE(ViewOf("a").is_free);
+  EXPECT_EQ(Put("a?release=" + Holder()).body, "true");
+  EXPECT_EQ(Get().status, 404);
+  Delete("a");
+  EXPECT_EQ(std::get<ValueView>(gateway_.table.Answer(GetValue{"a"})).bytes, "native");
+}
+
+TEST_F(ConsulDoorTest, WithoutRoomForValuesRefusesAnAcquireButNeverKeepsALock) {
+  LockTable small({.values_max = 1, .value_bytes_max = 4});
+  gateway_.table.Swap(small);
+  const std::string session = Holder();
+  EXPECT_EQ(Put("b?acquire=" + session).status, 429);
+  EXPECT_TRUE(ViewOf("b").is_free);
+  EXPECT_EQ(Put("a?acquire=" + session, "too long").status, 429);
+  EXPECT_FALSE(ViewOf("a").is_free);
+  EXPECT_EQ(Put("a?release=" + session, "too long").status, 429);
+  EXPECT_TRUE(ViewOf("a").is_free);
+}
+
+TEST_F(ConsulDoorTest, U1_BelowTheLevelAKeyLastsAsLongAsItsLockAndKeepsItsValue) {
+  gateway_.levels.machine = kLeasesLevel;
+  gateway_.shown.has_rewrites = false;
+  const std::string session = Holder();
+  EXPECT_EQ(Put("a?acquire=" + session).body, "true");
+  const HttpResponse refusal = Put("a?acquire=" + session, "new");
+  EXPECT_EQ(refusal.status, 501);
+  EXPECT_TRUE(refusal.body.starts_with("The session still holds the key")) << refusal.body;
+  EXPECT_EQ(Put("a?release=" + session, "last").body, "true");
+  EXPECT_EQ(Get().status, 404);
+}
+
+TEST_F(ConsulDoorTest, U1_AHoldFromBelowTheLevelGetsANewValueAfterTheUpgrade) {
+  gateway_.levels.machine = kLeasesLevel;
+  gateway_.shown.has_rewrites = false;
+  const std::string session = Holder();
+  gateway_.levels.machine = kRenewalsLevel;
+  gateway_.shown.has_rewrites = true;
+  EXPECT_EQ(Put("a?acquire=" + session, "new").body, "true");
+  Destroy(session);
+  EXPECT_EQ(Get("a?raw").body, "new");
 }
 
 TEST_F(ConsulDoorTest, RefusesAKeyThatStandsTwiceInAnyCase) {
