@@ -5,7 +5,7 @@
 //   owner: OnConnected, OnResponse, ...  ->          ->  next_wakeup
 //
 // paxos::SessionClient finds the leader, repeats calls, and knows how long the session is surely
-// alive (S01, S08, S15). This class adds what is about locks, by the numbers of README.md:
+// alive (S01, S08, S15). This class adds what is about locks, by the tags of docs/locks/README.md:
 //  S10  It counts what is held, and refuses a release more than there were acquires.
 //  S14  A timed wait ends as exactly one of granted, timed out and cancelled. If no server
 //       answers, it ends as session lost at valid_until. A grant that comes after that is given

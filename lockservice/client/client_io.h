@@ -1,6 +1,6 @@
 // Connects a Client to its servers, on a Runtime: opens connections, carries requests and answers,
 // and tells the client the time. Everything happens on the thread that runs the runtime.
-// It also keeps the client told of the cluster's members (README.md, "Finding the servers").
+// It also keeps the client told of the cluster's members (docs/locks/cpp.md).
 //
 //   paxos::net::Runtime runtime;
 //   ClientLoop loop(runtime, options, events);

@@ -1,4 +1,4 @@
-// The doors that a server can open besides its native port. README.md says what each one speaks.
+// The doors that a server can open besides its native port. docs/locks/ has a page for each one.
 #pragma once
 
 #include <chrono>

@@ -1,5 +1,5 @@
 // Locks of every kind, as clients ask for them: with modes or permits, several names at once, bound
-// to a session or durable. README.md in this folder says what they promise, and locks/ grants them.
+// to a session or durable. docs/locks/README.md says what they promise, and locks/ grants them.
 //
 // An owner is (session, owner id). What one grant gives it on one name is a *hold*. A hold keeps
 // its token and its mode until it is given back, and an owner's holds never exclude each other.

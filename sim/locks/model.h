@@ -1,5 +1,5 @@
 // One lock as an outsider can know it: the sequential specification that histories are searched
-// against. Written from lockservice/README.md, a third time and differently: it is
+// against. Written from docs/locks/README.md, a third time and differently: it is
 // nondeterministic, for it does not know what nobody was told.
 //
 //   free ── acquire, try ─> held by (session, owner) under a token, count times

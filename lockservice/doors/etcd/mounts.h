@@ -1,4 +1,4 @@
-// etcd's v3 JSON calls for leases and locks, on the HTTP port. README.md lists them.
+// etcd's v3 JSON calls for leases and locks, on the HTTP port. docs/locks/etcd.md lists them.
 #pragma once
 
 #include "lockservice/doors/http/exchange.h"

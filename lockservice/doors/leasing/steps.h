@@ -1,5 +1,6 @@
 // What the doors of etcd and Consul have in common. Their clients open a lease, take locks in it,
-// and count its TTL (time to live) from the answer that they get. README.md gives the reasons.
+// and count its TTL (time to live) from the answer that they get. The reasons for the steps are in
+// docs/internals/lock-service.md.
 #pragma once
 
 #include <chrono>

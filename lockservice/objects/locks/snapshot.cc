@@ -1,5 +1,5 @@
-// Locks as bytes, and back. ../README.md draws both layouts. What is loaded is checked for what no
-// sequence of commands leads to.
+// Locks as bytes, and back. docs/internals/lock-service.md draws the layouts. What is loaded is
+// checked for what no sequence of commands leads to.
 #include <algorithm>
 #include <utility>
 

@@ -1,4 +1,4 @@
-// What locks, values and events mean (lockservice/objects/README.md), written a second time and
+// What locks, values and events mean (docs/locks/README.md), written a second time and
 // differently: one list of all holds and one of all waits, searched from front to back. Nothing is
 // indexed or counted, and no lock is remembered as one to be served. The judge runs it over G
 // beside the real tables; where the two differ, one of them is wrong.

@@ -1,4 +1,4 @@
-// What the lock client promises, by the numbers of lockservice/README.md: S08, S10, S15, S16. S14
+// What the lock client promises, by the tags of docs/locks/README.md: S08, S10, S15, S16. S14
 // has a file of its own. What it shares with every session client, S01 among it, is tested in
 // tests/paxos/session/client_test.cc.
 #include "lockservice/client/client.h"

@@ -1,4 +1,4 @@
-// What a lock means (lockservice/README.md), statement by statement, as far as it is decided in the
+// What a lock means (docs/locks/README.md), statement by statement, as far as it is decided in the
 // state machine. Clients' and servers' parts have files of their own.
 #include <gtest/gtest.h>
 

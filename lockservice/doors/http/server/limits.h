@@ -1,4 +1,4 @@
-// The bounds of the HTTP server. README.md says what a client sees when it meets one.
+// The bounds of the HTTP server. docs/reference/limits.md says what a client sees at each one.
 #pragma once
 
 #include <chrono>
