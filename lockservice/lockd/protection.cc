@@ -6,7 +6,7 @@
 #include <chrono>
 #include <utility>
 
-#include "lockservice/lockd/early_certificate.h"
+#include "net/tls/early_certificate.h"
 
 namespace lockservice {
 
@@ -49,7 +49,8 @@ Status Protection::Open(const RunPlan& plan) {
 
 Status Protection::LoadCertificates(const RunPlan& plan) {
   if (flags_.tls_directory.empty()) return Status::Ok();
-  AwaitCertificate(flags_.tls_directory, [](const std::string& line) { spdlog::warn("{}", line); });
+  paxos::net::AwaitCertificate(flags_.tls_directory,
+                               [](const std::string& line) { spdlog::warn("{}", line); });
   auto tls = paxos::net::Tls::Load(flags_.tls_directory);
   if (!tls.has_value()) return {ErrorCode::kInvalidArgument, "--tls: " + tls.error().message()};
   const paxos::net::Certified own{plan.cluster, paxos::net::Certified::Role::kServer, plan.self.id};

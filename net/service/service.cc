@@ -9,6 +9,7 @@
 #include "net/service/parts/admission.h"
 #include "net/service/parts/server.h"
 #include "net/service/parts/watched_machine.h"
+#include "net/tls/early_certificate.h"
 
 namespace paxos::service {
 namespace {
@@ -23,6 +24,12 @@ ServiceOptions WithLog(ServiceOptions options) {
 Status CheckGiven(const ServiceOptions& options) {
   if (!options.directory.empty()) return Status::Ok();
   return {ErrorCode::kInvalidArgument, "ServiceOptions::directory must name the data directory"};
+}
+
+void AwaitCertificateOf(const ServiceOptions& options) {
+  net::AwaitCertificate(options.tls, [log = WithLog(options).log](const std::string& line) {
+    log(Severity::kWarning, line);
+  });
 }
 
 }  // namespace
@@ -137,6 +144,7 @@ class Service::Thread {
 
 Status Service::Init(const ServiceOptions& options, const Founding& founding) {
   if (Status given = CheckGiven(options); !given.ok()) return given;
+  AwaitCertificateOf(options);
   return Found(options, founding);
 }
 
@@ -145,6 +153,7 @@ Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options,
   if (Status given = CheckGiven(options); !given.ok()) return given;
   const Result<Setup> setup = ReadSetup(options.directory);
   if (!setup) return setup.error();
+  AwaitCertificateOf(options);
   return Start(WithLog(options), *setup, std::move(machine));
 }
 
@@ -152,6 +161,7 @@ Result<std::unique_ptr<Service>> Service::Join(const ServiceOptions& options,
                                                const Joining& joining,
                                                std::unique_ptr<ServiceMachine> machine) {
   if (Status given = CheckGiven(options); !given.ok()) return given;
+  AwaitCertificateOf(options);
   const Result<Setup> setup = PrepareToJoin(options, joining);
   if (!setup) return setup.error();
   auto service = Start(WithLog(options), *setup, std::move(machine));

@@ -22,6 +22,9 @@ struct Setup;
 
 class Service final : public Client {
  public:
+  // Init, Start and Join wait for as long as the certificate in ServiceOptions::tls is not valid
+  // yet, and log why.
+
   // Makes the data directory of a founder, once. A server that has lost its disk must come back by
   // Join instead [N1].
   static Status Init(const ServiceOptions& options, const Founding& founding);

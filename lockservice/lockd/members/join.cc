@@ -13,12 +13,12 @@
 
 #include "lockservice/lockd/directory/advice.h"
 #include "lockservice/lockd/directory/notes.h"
-#include "lockservice/lockd/early_certificate.h"
 #include "lockservice/lockd/members/contact.h"
 #include "lockservice/lockd/members/join_directory.h"
 #include "lockservice/lockd/members/join_plan.h"
 #include "lockservice/lockd/members/listing.h"
 #include "lockservice/program.h"
+#include "net/tls/early_certificate.h"
 #include "storage/files/file_system.h"
 
 namespace lockservice {
@@ -267,7 +267,7 @@ class Joining {
 paxos::Result<JoinFile> ProvideDisk(const JoinFlags& flags) {
   auto file = ReadClusterFileIfNamed(flags.serve.cluster_file);
   if (!file.has_value()) return file.error();
-  AwaitCertificate(flags.serve.tls_directory, Say);
+  paxos::net::AwaitCertificate(flags.serve.tls_directory, Say);
   paxos::Result<MembersCall> call = CallOf(flags.contact, *file, flags.serve.tls_directory);
   if (!call.has_value()) return call.error();
   call->identity.falls_back_to_plain = flags.serve.insecure;

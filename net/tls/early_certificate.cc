@@ -1,4 +1,4 @@
-#include "lockservice/lockd/early_certificate.h"
+#include "net/tls/early_certificate.h"
 
 #include <chrono>
 #include <thread>
@@ -6,14 +6,14 @@
 
 #include "net/tls/tls.h"
 
-namespace lockservice {
+namespace paxos::net {
 
 void AwaitCertificate(const std::string& folder,
                       const std::function<void(const std::string&)>& say) {
   constexpr std::chrono::milliseconds kLookEvery{500};
   std::string said;
-  while (!folder.empty() && paxos::net::IsNotValidYet(paxos::net::TlsFiles::In(folder))) {
-    const auto tls = paxos::net::Tls::Load(folder);
+  while (!folder.empty() && IsNotValidYet(TlsFiles::In(folder))) {
+    const auto tls = Tls::Load(folder);
     if (tls.has_value()) return;
     const std::string line = "waiting for the certificate: " + tls.error().message();
     if (std::exchange(said, line) != line) say(line);
@@ -21,4 +21,4 @@ void AwaitCertificate(const std::string& folder,
   }
 }
 
-}  // namespace lockservice
+}  // namespace paxos::net
