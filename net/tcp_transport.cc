@@ -34,6 +34,8 @@ TcpTransport::TcpTransport(Runtime& runtime, const TcpTransportOptions& options)
       arrivals_(runtime, options.greeting_time_max, *this) {
   if (options_.seed == 0) options_.seed = DrawFromSystem();
   if (options_.start_nonce == 0) options_.start_nonce = Mix(options_.seed, 0);
+  if (options_.serials_from)
+    options_.start_nonce = std::uint64_t{options_.serial} << 32 | options_.start_nonce >> 32;
   for (const auto& [id, address] : options_.peers) List(id, {.address = address, .votes = true});
   NoteVoters();
 }
@@ -123,6 +125,7 @@ void TcpTransport::OnConfirmed(NodeId id, const Hello& theirs) {
   Peer& peer = peers_.at(id);
   peer.known.Note(theirs);
   peer.greeted = theirs;
+  NoteSerial(id, theirs.durable);
   peer.refusal = Status::Ok();
   peer.troubles.Forget();
   spares_.Reconsider();

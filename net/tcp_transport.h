@@ -137,6 +137,15 @@ struct TcpTransportOptions {
   // What the disks of other nodes were seen to hold before this process began, if its owner keeps
   // that (Replica::RememberedDurable). A hello that brings less is refused [N1].
   std::map<NodeId, PersistSeq> witnessed{};
+
+  // Internal. A serial number tells two disks of one node apart, however much they hold [N1]. It
+  // is the upper half of the start nonce, since earlier releases refuse a longer hello. Their
+  // nonces are random throughout, so only those of programs that understand `serials_from` are read
+  // in this way. None: serials are neither said nor compared.
+  std::optional<Levels> serials_from{};
+  std::uint32_t serial = 0;  // of this node's disk; 0: not known
+  // What witnessed_serials() gave before this process began. A hello with another one is refused.
+  std::map<NodeId, std::uint32_t> witnessed_serials{};
 };
 
 struct TcpTransportStats {
@@ -181,6 +190,11 @@ class TcpTransport final : public Transport,
   void SetPeers(const Roster& roster);
   // The nodes that have a link and are not listed.
   [[nodiscard]] std::vector<NodeId> Guests() const;
+
+  // For each peer, the serial of the first disk that has said that it holds anything.
+  [[nodiscard]] const std::map<NodeId, std::uint32_t>& witnessed_serials() const {
+    return options_.witnessed_serials;
+  }
 
   [[nodiscard]] TcpTransportStats stats() const;
   [[nodiscard]] Duration spare_delay() const { return options_.spare_delay; }
@@ -243,6 +257,9 @@ class TcpTransport final : public Transport,
   [[nodiscard]] Hello Ours() const;
   [[nodiscard]] PersistSeq Witnessed(NodeId id) const;
   [[nodiscard]] PersistSeq Remembered(NodeId id) const;
+  [[nodiscard]] std::uint32_t SerialIn(const Hello& theirs) const;
+  void NoteSerial(NodeId id, PersistSeq durable);
+  [[nodiscard]] Status CheckSerial(const Hello& theirs) const;
   [[nodiscard]] Status Check(const Hello& theirs, std::optional<NodeId> dialed) const;
   [[nodiscard]] Status CheckForLink(const Hello& theirs, std::optional<NodeId> dialed) const;
   [[nodiscard]] Status CheckRoomFor(NodeId id) const;

@@ -2,6 +2,7 @@
 
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/cluster_file/cluster_file_genesis.h"
+#include "lockservice/lockd/directory/serial.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/program.h"
@@ -71,9 +72,12 @@ ExitCode Init(const InitFlags& flags) {
                      flags.cluster_file + " is that of a cluster in place of a lost one: make its "
                                           "directories with `lockd restore`"});
   }
+  const Status is_first = CheckIsFirstDisk(flags.cluster_file, *disk, flags.directory);
+  if (!is_first.ok() && !flags.again) return Complain(is_first);
   const Status made = paxos::storage::InitDirectory(flags.directory, disk->identity, disk->genesis,
                                                     paxos::GroupId{});
   if (!made.ok()) return Complain(made);
+  NoteNewDisk(flags.cluster_file, *disk, flags.directory);
   std::printf("%s is the disk of %s\n", flags.directory.c_str(), ShortText(disk->identity).c_str());
   return ExitCode::kOk;
 }

@@ -113,6 +113,12 @@ CLI::App* AddGenesis(CLI::App& app, GenesisFlags& flags) {
   return genesis;
 }
 
+void AddAgain(CLI::App& command, bool& again) {
+  command.add_flag("--again", again,
+                   "Make the disk although a note beside the cluster file says that the node has "
+                   "got one before. Only if no server has ever run on that one");
+}
+
 CLI::App* AddInit(CLI::App& app, InitFlags& flags) {
   CLI::App* init =
       app.add_subcommand("init", "Make a directory the disk of one of the cluster's nodes, once");
@@ -120,6 +126,7 @@ CLI::App* AddInit(CLI::App& app, InitFlags& flags) {
   init->add_option("--name", flags.name, "Which node of it")->required();
   init->add_option("--dir", flags.directory, "Directory to make; must not exist, or be empty")
       ->required();
+  AddAgain(*init, flags.again);
   return init;
 }
 
@@ -193,6 +200,7 @@ Exit codes: those of lockd (lockd --help); 75 if it is too early.
       ->transform(InMilliseconds)
       ->check(WhyNoTtl)
       ->default_str("24h");
+  AddAgain(*restore, flags.again);
   return restore;
 }
 

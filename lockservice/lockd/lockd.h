@@ -38,6 +38,7 @@ struct InitFlags {
   std::string cluster_file{};
   std::string name{};
   std::string directory{};
+  bool again = false;  // although a disk was made for the node before
 };
 // Makes a directory the disk of one of the cluster's nodes.
 ExitCode Init(const InitFlags& flags);
@@ -49,6 +50,7 @@ struct RestoreFlags {
   std::string backup{};  // empty: there is none
   std::uint64_t stopped_for_ms = 0;
   std::uint64_t longest_ttl_ms = 24 * 60 * 60 * 1000;
+  bool again = false;  // as in InitFlags
 };
 // The same for a cluster that takes the place of one that is lost (S24).
 ExitCode Restore(const RestoreFlags& flags);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "lockservice/cluster_file/cluster_file.h"
+#include "lockservice/lockd/directory/serial.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/saved_state.h"
@@ -151,8 +152,11 @@ ExitCode Restore(const RestoreFlags& flags) {
   if (Status other = CheckIsTheNamedBackup(*backup, plan->file); !other.ok())
     return Complain(other);
   if (Status late = CheckNobodyBelieves(flags); !late.ok()) return Complain(late);
+  const Status is_first = CheckIsFirstDisk(flags.cluster_file, *plan, flags.directory);
+  if (!is_first.ok() && !flags.again) return Complain(is_first);
   if (Status made = MakeDirectory(flags.directory, *plan, *backup); !made.ok())
     return Complain(made);
+  NoteNewDisk(flags.cluster_file, *plan, flags.directory);
   const std::string kept =
       backup->id() == 0 ? "no lock is held" : "it begins with " + backup->DurableInWords();
   std::printf(

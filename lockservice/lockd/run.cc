@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "lockservice/lockd/directory/notes.h"
+#include "lockservice/lockd/directory/serial.h"
 #include "lockservice/lockd/doors.h"
 #include "lockservice/lockd/forked_state.h"
 #include "lockservice/lockd/lockd.h"
@@ -14,7 +15,6 @@
 #include "lockservice/lockd/members/departure.h"
 #include "lockservice/lockd/members/listing.h"
 #include "lockservice/lockd/members/member_report.h"
-#include "lockservice/lockd/members/witness.h"
 #include "lockservice/lockd/meters.h"
 #include "lockservice/lockd/protection.h"
 #include "lockservice/lockd/report.h"
@@ -27,6 +27,7 @@
 #include "net/runtime.h"
 #include "net/tcp_transport.h"
 #include "storage/data_directory.h"
+#include "storage/witness.h"
 
 namespace lockservice {
 
@@ -60,14 +61,19 @@ ServerOptions OptionsOf(const RunPlan& plan, const ServeFlags& flags) {
 }
 
 paxos::net::TcpTransportOptions TransportOf(const RunPlan& plan, const Protection& protection,
-                                            const ServeFlags& flags) {
+                                            const ServeFlags& flags, std::uint32_t serial) {
   paxos::net::TcpTransportOptions options;
   options.self = plan.self.id;
   options.cluster = plan.cluster;
   options.listen = plan.listen_peer;
   options.tls = protection.tls();
   options.admits_plain = protection.admits_plain();
-  options.witnessed = ReadWitnessed(plan.directory);
+  paxos::storage::Witnessed witnessed = paxos::storage::ReadWitnessed(plan.directory);
+  options.witnessed = std::move(witnessed.durable);
+  options.witnessed_serials = std::move(witnessed.serials);
+  options.serial = serial;
+  // The programs that understand this level are those that have serials.
+  options.serials_from = paxos::Levels{.core = paxos::kMembersLevel, .machine = kRenewalsLevel};
   options.spare_delay = std::chrono::milliseconds{flags.spare_delay_ms};
   for (const ClusterNode& node : plan.nodes) {
     if (node.id != plan.self.id) options.peers[node.id] = node.peer;
@@ -100,18 +106,18 @@ auto ProgressLines(const char* verb) {
 class Lockd final : private paxos::NodeEvents {
  public:
   Lockd(paxos::net::Runtime& runtime, const RunPlan& plan, Protection& protection,
-        const ServeFlags& flags, paxos::storage::LevelDbStorage& disk)
+        const ServeFlags& flags, paxos::storage::LevelDbStorage& disk, std::uint32_t serial)
       : runtime_(runtime),
         plan_(plan),
         flags_(flags),
         disk_(disk),
         protection_(protection),
-        transport_(runtime, TransportOf(plan, protection, flags)),
+        transport_(runtime, TransportOf(plan, protection, flags, serial)),
         server_(OptionsOf(plan, flags), disk, transport_, this),
         loop_(runtime, transport_, server_, ClientPortOf(plan, protection)),
         report_(runtime, server_, flags.log_bytes_max),
         meters_(runtime, server_, disk, plan.directory),
-        member_report_(runtime, server_.node(), plan),
+        member_report_(runtime, server_.node(), transport_, plan),
         departure_(runtime, server_.node()) {
     disk.Start(server_.node());
     const ForkOptions forking{.is_first_to_go = !IsKilledAsAGroup()};
@@ -263,10 +269,13 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
       [&runtime](std::function<void()> function) { runtime.Post(std::move(function)); });
   if (!disk.has_value())
     return CannotStart(ExitCodeOf(disk.error()), WithAdvice(disk.error(), plan.patient()));
+  const std::uint32_t serial = ProvideSerial(flags.directory);
+  if (Status claimed = ClaimDiskNote(flags.cluster_file, plan, serial); !claimed.ok())
+    return CannotStart(ExitCodeOf(claimed), claimed);
   (*disk)->LendThread(
       [&runtime](std::function<void()> errand) { runtime.RunErrand(std::move(errand)); });
   spdlog::info("restoring the state");
-  std::optional<Lockd> lockd(std::in_place, runtime, plan, protection, flags, **disk);
+  std::optional<Lockd> lockd(std::in_place, runtime, plan, protection, flags, **disk, serial);
   if (Status recovered = lockd->Recover(); !recovered.ok())
     return CannotStart(ExitCodeOf(recovered), recovered);
   // Not before: nobody would look while the log is replayed, and until then SIGTERM may just end

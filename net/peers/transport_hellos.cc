@@ -47,6 +47,35 @@ PersistSeq TcpTransport::Remembered(NodeId id) const {
   return std::max({peer->second.known.durable, events_->Remembered(id), Witnessed(id)});
 }
 
+// 0: it says none.
+std::uint32_t TcpTransport::SerialIn(const Hello& theirs) const {
+  const bool says_one = options_.serials_from && theirs.levels.Cover(*options_.serials_from);
+  return says_one ? static_cast<std::uint32_t>(theirs.start_nonce >> 32) : 0;
+}
+
+// Only by the peer's own word: what others tell of the node may be about another disk. An empty
+// disk has not voted, so any other may still take its place.
+void TcpTransport::NoteSerial(NodeId id, PersistSeq durable) {
+  if (!options_.serials_from || durable == PersistSeq{} || witnessed_serials().contains(id)) return;
+  const auto peer = peers_.find(id);
+  if (peer == peers_.end()) return;
+  const std::uint32_t serial = SerialIn(peer->second.greeted.value_or(Hello{}));
+  if (serial != 0) options_.witnessed_serials.emplace(id, serial);
+}
+
+// [N1] Not kDamaged, which condemns the disk: only an operator can tell which one is to be kept.
+Status TcpTransport::CheckSerial(const Hello& theirs) const {
+  const std::uint32_t serial = SerialIn(theirs);
+  const auto seen = witnessed_serials().find(theirs.node);
+  const bool is_another =
+      serial != 0 && seen != witnessed_serials().end() && seen->second != serial;
+  if (!is_another || removed_.contains(theirs.node)) return Status::Ok();
+  return {ErrorCode::kConflict,
+          "node " + ShortText(theirs.node) +
+              " has taken part with another disk, whose votes this disk does not know. Start it "
+              "with that disk, or replace the node [N1]"};
+}
+
 // With TLS, only the member that was dialed can count as foreign.
 Status TcpTransport::Check(const Hello& theirs, std::optional<NodeId> dialed) const {
   std::map<NodeId, KnownNode> members;
@@ -66,7 +95,7 @@ Status TcpTransport::Check(const Hello& theirs, std::optional<NodeId> dialed) co
   const bool is_another = options_.tls != nullptr && dialed && theirs.node != *dialed;
   if (is_another && status.code() == ErrorCode::kForeign && MembersMayChange())
     return {ErrorCode::kNotPermitted, status.message()};
-  return status;
+  return status.ok() ? CheckSerial(theirs) : status;
 }
 
 // A node that answers in place of the dialed one may have replaced it, and be the only one that

@@ -33,6 +33,7 @@ void TcpTransport::Count(bool is_queued) {
 
 void TcpTransport::OnEnvelope(const Envelope& envelope) {
   ++stats_.frames_received;
+  NoteSerial(envelope.from, envelope.durable);
   const auto* const vote = std::get_if<Accepted>(&envelope.message);
   if (vote != nullptr && options_.spare_delay > Duration{0})
     spares_.OnVote(Now(), envelope.from, vote->slot);

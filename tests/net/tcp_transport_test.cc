@@ -369,6 +369,57 @@ TEST_F(TcpTransportTest, N1_CastsOutADiskThatAnEarlierProcessHasSeenWithMore) {
   EXPECT_FALSE(one.IsUp(two.self));
 }
 
+class TcpTransportSerialTest : public TcpTransportTest {
+ protected:
+  // Node 1 remembers `seen`, and the disk of node 2 has `serial`.
+  std::pair<Host*, Host*> Meet(std::uint32_t serial, const Levels& serials_from,
+                               const std::map<NodeId, std::uint32_t>& seen) {
+    TcpTransportOptions first = OptionsOf(1, {1, 2});
+    first.serials_from = serials_from;
+    first.witnessed_serials = seen;
+    TcpTransportOptions second = OptionsOf(2, {1, 2});
+    second.serials_from = serials_from;
+    second.serial = serial;
+    Host& one = AddHost(first);
+    Host& two = AddHost(second);
+    Start(one);
+    Start(two);
+    Introduce(one, two);
+    return {&one, &two};
+  }
+
+  const std::map<NodeId, std::uint32_t> seven{{NodeId(2), 7U}};
+};
+
+TEST_F(TcpTransportSerialTest, N1_CastsOutAnotherDiskHoweverMuchItHolds) {
+  const auto hosts = Meet(8, Levels{}, seven);
+  hosts.second->durable = PersistSeq(1'000'000);
+  ASSERT_TRUE(Run([&] { return hosts.second->cast_out.has_value(); }));
+  EXPECT_EQ(hosts.second->cast_out.value_or(Status::Ok()).code(), ErrorCode::kConflict);
+  EXPECT_FALSE(hosts.first->IsUp(NodeId(2)));
+}
+
+TEST_F(TcpTransportSerialTest, AdmitsTheSameDiskOneWithoutASerialAndAnOlderProgram) {
+  for (const auto& hosts :
+       {Meet(7, Levels{}, seven), Meet(0, Levels{}, seven), Meet(8, Levels{.machine = 2}, seven)}) {
+    EXPECT_TRUE(RunUntilUp(*hosts.first, *hosts.second));
+    EXPECT_EQ(hosts.first->transport->witnessed_serials(), seven);
+  }
+}
+
+TEST_F(TcpTransportSerialTest, NotesASerialOnceItsDiskSaysThatItHoldsSomething) {
+  const auto hosts = Meet(7, Levels{}, {});
+  Host& one = *hosts.first;
+  Host& two = *hosts.second;
+  two.durable = PersistSeq{};
+  ASSERT_TRUE(RunUntilUp(one, two));
+  EXPECT_TRUE(one.transport->witnessed_serials().empty());
+  two.durable = PersistSeq(1);
+  two.Tell(one.self, 1);
+  ASSERT_TRUE(Run([&] { return !one.envelopes.empty(); }));
+  EXPECT_EQ(one.transport->witnessed_serials(), seven);
+}
+
 TEST_F(TcpTransportTest, APortThatIsTakenIsAnError) {
   const auto [one, two] = Pair();
   TcpTransportOptions options = OptionsOf(3, {3});

@@ -6,15 +6,16 @@
 #include <string_view>
 
 #include "storage/files/file_system.h"
+#include "storage/files/replace_file.h"
 
 namespace lockservice {
 
 using paxos::Status;
 
 bool IsPartOfDisk(const std::string& name) {
-  constexpr std::array<std::string_view, 10> kParts{
-      "identity",  "members",     "anchor",  "db",        "moved",
-      "snapshots", "joined.json", "removed", "condemned", "witnessed"};
+  constexpr std::array<std::string_view, 11> kParts{
+      "identity",    "members", "anchor",    "db",        "moved", "snapshots",
+      "joined.json", "removed", "condemned", "witnessed", "serial"};
   std::string_view whole = name;
   if (whole.ends_with(".new")) whole.remove_suffix(4);
   return std::ranges::find(kParts, whole) != kParts.end();
@@ -25,14 +26,7 @@ bool IsBesideDisk(const std::string& name) {
 }
 
 Status WriteNote(const std::string& path, const std::string& text) {
-  paxos::storage::FileSystem& files = paxos::storage::FileSystem::Posix();
-  const std::string draft = path + ".new";
-  const auto file = files.Create(draft);
-  if (!file) return file.error();
-  if (Status written = (*file)->WriteAt(0, text); !written.ok()) return written;
-  if (Status synced = (*file)->Sync(); !synced.ok()) return synced;
-  if (Status renamed = files.Rename(draft, path); !renamed.ok()) return renamed;
-  return files.SyncDirectory(paxos::storage::DirectoryOf(path));
+  return paxos::storage::ReplaceFile(path, text);
 }
 
 Status NoteRemoved(const std::string& directory) {

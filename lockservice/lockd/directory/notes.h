@@ -3,7 +3,8 @@
 //   joined.json   of a server that joined: what it goes by (cluster_file/join_file.h)
 //   moved         where it listens, once the log has changed its addresses
 //   removed       the cluster has removed it. It may have heard so from a peer, and not in its log
-//   witnessed     how much the disks of the other servers were seen to hold (members/witness.h)
+//   serial        a number that tells this disk from another one of the same node (serial.h)
+//   witnessed     what was seen of the disks of the other servers (storage/witness.h)
 //   joining/      `lockd join` is making a new disk (members/join_directory.h)
 //   before-ID/    what the directory held before node ID joined
 #pragma once

@@ -39,12 +39,13 @@ std::string NewsOf(const MemberInfo* before, const MemberInfo& member) {
 
 }  // namespace
 
-MemberReport::MemberReport(paxos::net::Runtime& runtime, const paxos::Node& node,
-                           const RunPlan& plan)
+MemberReport::MemberReport(paxos::net::Runtime& runtime, paxos::Node& node,
+                           const paxos::net::TcpTransport& transport, const RunPlan& plan)
     : runtime_(runtime),
       node_(node),
+      transport_(transport),
       plan_(plan),
-      witness_(plan.directory),
+      witness_(plan.directory, [](const std::string& line) { spdlog::warn("{}", line); }),
       noted_(WithNotedAddresses(plan.directory, {})),
       has_voted_(!plan.has_joined) {
   runtime_.AddTurnHandler(*this);
@@ -60,7 +61,7 @@ Instant MemberReport::OnTurn(Instant now) {
     if (const MemberInfo* self = members.Find(plan_.self.id)) FollowMove(*self);
     told_ = std::move(members);
   }
-  witness_.Follow(node_.replica(), now);
+  witness_.Follow(node_, transport_.witnessed_serials(), now);
   return std::min(TellIfLeftAlone(now), has_voted_ ? paxos::kNever : TellProgress(now));
 }
 

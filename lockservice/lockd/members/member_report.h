@@ -7,17 +7,19 @@
 #include <optional>
 #include <string>
 
-#include "lockservice/lockd/members/witness.h"
 #include "lockservice/lockd/run_plan.h"
 #include "net/runtime.h"
+#include "net/tcp_transport.h"
 #include "paxos/node.h"
+#include "storage/witness.h"
 
 namespace lockservice {
 
 class MemberReport final : private paxos::net::TurnHandler {
  public:
   // All must outlive it. The node is started before the first turn.
-  MemberReport(paxos::net::Runtime& runtime, const paxos::Node& node, const RunPlan& plan);
+  MemberReport(paxos::net::Runtime& runtime, paxos::Node& node,
+               const paxos::net::TcpTransport& transport, const RunPlan& plan);
   ~MemberReport() override;
   MemberReport(const MemberReport&) = delete;
   MemberReport& operator=(const MemberReport&) = delete;
@@ -30,10 +32,11 @@ class MemberReport final : private paxos::net::TurnHandler {
   paxos::Instant TellIfLeftAlone(paxos::Instant now);
 
   paxos::net::Runtime& runtime_;
-  const paxos::Node& node_;
+  paxos::Node& node_;
+  const paxos::net::TcpTransport& transport_;
   const RunPlan& plan_;
   std::optional<paxos::Configuration> told_;
-  Witness witness_;
+  paxos::storage::Witness witness_;
   ClusterNode noted_;  // the addresses in the directory's note; none without a note
   bool has_voted_;
   std::string progress_;  // the last such line

@@ -93,9 +93,11 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
       .self = setup.self.node,
       .cluster = setup.cluster,
       .listen = *ListenAddress(options.peer_listen, setup.self.peer_address),
-      .tls = *tls};
-  std::unique_ptr<Server> server(new Server(runtime, {sessions, tcp, *tls, *std::move(disk)},
-                                            machine, options.log, std::move(on_end)));
+      .tls = *tls,
+      .witnessed = storage::ReadWitnessed(options.directory).durable};
+  std::unique_ptr<Server> server(
+      new Server(runtime, {sessions, tcp, *tls, *std::move(disk), options.directory}, machine,
+                 options.log, std::move(on_end)));
   if (Status s = server->Replay(); !s.ok()) return s;
   if (Status s = server->TakePart(runtime, setup, options.tls); !s.ok()) return s;
   const net::Address clients = *ListenAddress(options.client_listen, setup.self.client_address);
@@ -116,7 +118,9 @@ Server::Server(net::Runtime& runtime, Opened opened, ServiceMachine& machine, Lo
       disk_(std::move(opened.disk)),
       transport_(runtime, opened.tcp),
       sessions_(opened.sessions, machine, *disk_, transport_, *this, this),
-      loop_(runtime, transport_, sessions_),
+      witness_(opened.directory,
+               [this](const std::string& line) { log_(Severity::kWarning, line); }),
+      loop_(runtime, transport_, sessions_, witness_),
       ports_(*this, log_),
       look_(runtime),
       way_made_(runtime) {
@@ -124,7 +128,7 @@ Server::Server(net::Runtime& runtime, Opened opened, ServiceMachine& machine, Lo
   loop_.WhenWarning([this](const std::string& line) { log_(Severity::kWarning, line); });
   loop_.WhenCastOut([this](const Status& why) {
     const bool is_about_disk = why.code() == ErrorCode::kDamaged;
-    if (is_about_disk) disk_->Condemn(why);  // the others forget it when they restart [N1]
+    if (is_about_disk) disk_->Condemn(why);  // the others may be down at the next start [N1]
     on_end_({why.code(), "the other servers refuse this one: " + why.message() +
                              (is_about_disk ? ". Replace it by Join, with a new directory" : "")});
   });
@@ -137,7 +141,10 @@ Server::Server(net::Runtime& runtime, Opened opened, ServiceMachine& machine, Lo
 
 Status Server::Replay() {
   disk_->Start(sessions_.node());
-  return sessions_.Start(net::Now(), ProgressOf("replaying the log", log_));
+  Status replayed = sessions_.Start(net::Now(), ProgressOf("replaying the log", log_));
+  // Before a founder can ask whether it has run before (first_start.h).
+  if (replayed.ok()) witness_.Follow(sessions_.node(), {}, net::Now());
+  return replayed;
 }
 
 // [N1]
@@ -162,6 +169,7 @@ NodeStatus Server::status() const {
 Instant Server::Loop::OnTurn(Instant now) {
   if (sessions_.next_wakeup() <= now) sessions_.OnTime(now);
   sessions_.Drain(now);
+  witness_.Follow(sessions_.node(), {}, now);
   return sessions_.node().failed() ? kNever : sessions_.next_wakeup();
 }
 

@@ -15,6 +15,7 @@
 #include "net/tls/tls.h"
 #include "paxos/session/service_machine.h"
 #include "storage/leveldb_storage.h"
+#include "storage/witness.h"
 
 namespace paxos::service {
 
@@ -36,21 +37,24 @@ class Server final : private ClientPortEvents, private SessionServerEvents, priv
   void MakeWay(const std::function<void()>& then);
 
  private:
-  // Drains the sessions, which drain the node.
+  // Drains the sessions, which drain the node, and notes what was seen of other disks.
   class Loop final : public net::NodeLoop {
    public:
-    Loop(net::Runtime& runtime, net::TcpTransport& transport, SessionServer& sessions)
-        : NodeLoop(runtime, transport, sessions.node()), sessions_(sessions) {}
+    Loop(net::Runtime& runtime, net::TcpTransport& transport, SessionServer& sessions,
+         storage::Witness& witness)
+        : NodeLoop(runtime, transport, sessions.node()), sessions_(sessions), witness_(witness) {}
     Instant OnTurn(Instant now) override;
 
    private:
     SessionServer& sessions_;
+    storage::Witness& witness_;
   };
   struct Opened {
     SessionServerOptions sessions{};
     net::TcpTransportOptions tcp{};
     std::shared_ptr<net::Tls> tls{};
     std::unique_ptr<storage::LevelDbStorage> disk{};
+    std::string directory{};
   };
 
   Server(net::Runtime& runtime, Opened opened, ServiceMachine& machine, Log log, OnEnd on_end);
@@ -91,6 +95,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents, priv
   const std::unique_ptr<storage::LevelDbStorage> disk_;
   net::TcpTransport transport_;
   SessionServer sessions_;
+  storage::Witness witness_;
   Loop loop_;
   ClientPorts ports_;
   std::unique_ptr<FirstStart> first_start_;  // until that has its verdict

@@ -5,6 +5,7 @@
 
 #include "net/service/parts/names.h"
 #include "storage/data_directory.h"
+#include "storage/files/replace_file.h"
 #include "storage/seal.h"
 
 namespace paxos::service {
@@ -94,14 +95,7 @@ Result<Setup> ReadSetup(const std::string& directory) {
 }
 
 Status ReplaceFile(const std::string& directory, const std::string& name, std::string_view bytes) {
-  storage::FileSystem& files = storage::FileSystem::Posix();
-  const std::string path = directory + "/" + name;
-  const auto file = files.Create(path + ".new");
-  if (!file) return file.error();
-  if (Status s = (*file)->WriteAt(0, bytes); !s.ok()) return s;
-  if (Status s = (*file)->Sync(); !s.ok()) return s;
-  if (Status s = files.Rename(path + ".new", path); !s.ok()) return s;
-  return files.SyncDirectory(directory);
+  return storage::ReplaceFile(directory + "/" + name, bytes);
 }
 
 }  // namespace paxos::service

@@ -57,14 +57,17 @@ def await_line(server: Server, text: str) -> None:
     wait_until(lambda: text in server.read_log(), f"'{text}' in the log of {server.name}")
 
 
-def await_witnesses(*servers: Server) -> None:
-    """Until each of them has written down that it has seen the disks of all the others."""
+def has_seen(server: Server, other: Server) -> bool:
+    """Whether the server has written down that it has seen the disk of the other."""
     def varint(number: int) -> bytes:
         return bytes([number]) if number < 128 else bytes([number % 128 + 128]) + varint(number // 128)
 
-    def has_seen(server: Server, other: Server) -> bool:
-        note = pathlib.Path(server.directory, "witnessed")
-        return note.exists() and varint(node_of(other.directory)) in note.read_bytes()
+    note = pathlib.Path(server.directory, "witnessed")
+    return note.exists() and varint(node_of(other.directory)) in note.read_bytes()
+
+
+def await_witnesses(*servers: Server) -> None:
+    """Until each of them has seen the disks of all the others."""
     wait_until(lambda: all(has_seen(one, other) for one in servers for other in servers if other is not one),
                "the notes of what was witnessed")
 

@@ -5,7 +5,10 @@
 
 #include "net/service/certificates.h"
 #include "net/service/parts/names.h"
+#include "net/tls/authority.h"
 #include "storage/data_directory.h"
+#include "storage/files/replace_file.h"
+#include "storage/witness.h"
 #include "test_paths.h"
 #include "tests/net/service/cluster.h"
 
@@ -156,6 +159,51 @@ TEST_F(ServiceTest, N1_AnOldCopyOfADirectoryEndsAndNeverStartsAgain) {
   services_.clear();
   EXPECT_EQ(Service::Start(OptionsOf('c'), std::make_unique<Tally>()).error().code(),
             ErrorCode::kDamaged);
+}
+
+TEST_F(ServiceTest, N1_AnOldCopyOfADirectoryEndsAlsoAfterAllServersHaveRestarted) {
+  Found("abc");
+  AwaitAllHaveWritten();
+  const std::string directory = OptionsOf('c').directory;
+  services_.erase('c');
+  std::filesystem::copy(directory, directory + "-old", std::filesystem::copy_options::recursive);
+  Start('c');
+  services_.erase('b');
+  const auto witnessed = [&] {
+    return storage::ReadWitnessed(OptionsOf('a').directory).durable[FounderIdOf("tally", "c")];
+  };
+  const std::uint64_t enough = 4 * witnessed().value() + 32;  // more than the copy holds
+  while (witnessed().value() < enough) ASSERT_TRUE(services_['a']->Call("add").get());
+  services_.clear();
+  std::filesystem::remove_all(directory);
+  std::filesystem::rename(directory + "-old", directory);
+  Start('a');
+  Start('c');
+  ASSERT_TRUE(lines_.Await("the other servers refuse this one"));
+  EXPECT_EQ(services_['c']->Wait().code(), ErrorCode::kDamaged);
+}
+
+TEST_F(ServiceTest, AStartWaitsForACertificateThatIsNotValidYet) {
+  has_tls_ = true;
+  const std::string tls = OptionsOf('a').tls;
+  const CertificateRequest request{folder_ / "ca", "tally", Holder::kFounder, "a", tls};
+  ASSERT_EQ(IssueCertificate(request), Status::Ok());
+  ASSERT_EQ(Service::Init(OptionsOf('a'), FoundingOf('a', "a")), Status::Ok());
+  const net::Certified who{ClusterIdOf("tally"), net::Certified::Role::kServer,
+                           FounderIdOf("tally", "a")};
+  const auto put = [&](const net::CertificateLife& life) {
+    const auto issued = net::IssueCertificate(
+        {*storage::ReadFile(folder_ / "ca/ca.crt"), *storage::ReadFile(folder_ / "ca/ca.key")},
+        {.who = who, .life = life});
+    EXPECT_EQ(storage::ReplaceFile(tls + "/tls.key", issued->key), Status::Ok());
+    EXPECT_EQ(storage::ReplaceFile(tls + "/tls.crt", issued->certificate), Status::Ok());
+  };
+  put({.begin = std::chrono::hours{1}});
+  std::jthread start([this] { Start('a'); });
+  EXPECT_TRUE(lines_.Await("waiting for the certificate"));
+  put({});
+  start.join();
+  EXPECT_EQ(*services_['a']->Call("add").get(), "1");
 }
 
 TEST_F(ServiceTest, WithCertificatesOnlyUsersCallAndOnlyTheAdminChangesMembers) {

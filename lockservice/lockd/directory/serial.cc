@@ -1,0 +1,121 @@
+#include "lockservice/lockd/directory/serial.h"
+
+#include <filesystem>
+#include <optional>
+#include <sstream>
+#include <system_error>
+
+#include "lockservice/program.h"
+#include "net/runtime.h"
+#include "storage/anchor.h"
+#include "storage/files/file_system.h"
+#include "storage/files/replace_file.h"
+#include "storage/seal.h"
+
+namespace lockservice {
+
+using paxos::ErrorCode;
+using paxos::Status;
+
+namespace {
+
+constexpr const char* kSerialName = "serial";
+
+struct DiskNote {
+  std::string path{};  // of the note
+  std::uint32_t serial = 0;
+  std::string directory{};
+};
+
+// Empty if the cluster file is a pipe or the like.
+std::string DiskNotePath(const std::string& cluster_file, paxos::NodeId node) {
+  std::error_code error;
+  const std::filesystem::path file = std::filesystem::canonical(cluster_file, error);
+  if (error || !std::filesystem::is_regular_file(file, error)) return "";
+  return file.string() + ".disk-" + ShortText(node);
+}
+
+std::optional<DiskNote> ReadDiskNote(const std::string& cluster_file, paxos::NodeId node) {
+  DiskNote note{.path = DiskNotePath(cluster_file, node)};
+  const paxos::Result<std::string> text = paxos::storage::ReadFile(note.path);
+  if (!text.has_value()) return std::nullopt;
+  std::istringstream line(*text);
+  std::getline(line >> note.serial >> std::ws, note.directory);
+  return note;
+}
+
+Status WriteDiskNote(const std::string& cluster_file, paxos::NodeId node, std::uint32_t serial,
+                     const std::string& directory) {
+  const std::string path = DiskNotePath(cluster_file, node);
+  if (path.empty()) return {ErrorCode::kInvalidArgument, cluster_file + " is no regular file"};
+  std::error_code error;
+  const std::string absolute = std::filesystem::absolute(directory, error).string();
+  return paxos::storage::ReplaceFile(path, std::to_string(serial) + " " + absolute + "\n");
+}
+
+// `lockd restore` writes the first batch itself.
+bool IsAsItWasMade(const RunPlan& plan) {
+  const auto anchor = paxos::storage::AnchorFile::Open(paxos::storage::FileSystem::Posix(),
+                                                       plan.directory + "/anchor");
+  const paxos::PersistSeq made{plan.begins_with_snapshot ? 1U : 0U};
+  return anchor.has_value() && (*anchor)->newest().persisted <= made;
+}
+
+}  // namespace
+
+// It has a checksum, since the peers would refuse a healthy disk with a wrong number.
+std::uint32_t ProvideSerial(const std::string& directory) {
+  const std::string path = directory + "/" + kSerialName;
+  const paxos::Result<std::string> stored = paxos::storage::ReadFile(path);
+  if (stored.has_value())
+    return paxos::storage::Unseal<std::uint32_t>(kSerialName, *stored).value_or(0U);
+  if (stored.error().code() != ErrorCode::kNotFound) return 0;
+  const std::uint32_t serial = static_cast<std::uint32_t>(paxos::net::DrawFromSystem()) | 1U;
+  std::string sealed;
+  paxos::storage::SealTo(kSerialName, serial, &sealed);
+  return paxos::storage::ReplaceFile(path, sealed).ok() ? serial : 0;
+}
+
+// A directory that is a disk already is refused by whoever would make it.
+Status CheckIsFirstDisk(const std::string& cluster_file, const NewDisk& disk,
+                        const std::string& directory) {
+  const std::optional<DiskNote> note = ReadDiskNote(cluster_file, disk.identity.node);
+  if (!note || paxos::storage::Exists(directory + "/identity").value_or(false)) return Status::Ok();
+  return {ErrorCode::kConflict,
+          disk.identity.name + " has got a disk before, in " + note->directory + " (says " +
+              note->path +
+              "). A second disk would not know its votes, and a lock could get two holders. Check "
+              "the path, and that its volume is mounted. If that disk is lost, see `lockd join "
+              "--help` for --replace. For a new cluster, make a new cluster file. Only if no "
+              "server has ever run on that disk, say --again"};
+}
+
+void NoteNewDisk(const std::string& cluster_file, const NewDisk& disk,
+                 const std::string& directory) {
+  const Status noted =
+      WriteDiskNote(cluster_file, disk.identity.node, ProvideSerial(directory), directory);
+  if (noted.ok()) return;
+  ErrorLines().Write("lockd: warning: never make a second disk for " + disk.identity.name +
+                     ". It would not be refused, since this one cannot be noted beside the "
+                     "cluster file: " +
+                     noted.message());
+}
+
+Status ClaimDiskNote(const std::string& cluster_file, const RunPlan& plan, std::uint32_t serial) {
+  if (plan.has_joined || serial == 0) return Status::Ok();
+  const std::optional<DiskNote> note = ReadDiskNote(cluster_file, plan.self.id);
+  if (note && note->serial == serial) return Status::Ok();
+  if (note && note->serial != 0 && IsAsItWasMade(plan)) {
+    return {ErrorCode::kConflict,
+            plan.directory + " has never run, and " + plan.self.name + " has another disk, in " +
+                note->directory +
+                ". Check the path, and that its volume is mounted. Only if no server has ever run "
+                "on that other disk, delete " +
+                note->path};
+  }
+  // For a disk of an earlier release. Under a service manager the place is often read-only.
+  static_cast<void>(WriteDiskNote(cluster_file, plan.self.id, serial, plan.directory));
+  return Status::Ok();
+}
+
+}  // namespace lockservice

@@ -1,0 +1,87 @@
+#include "storage/witness.h"
+
+#include <chrono>
+#include <system_error>
+#include <thread>
+#include <utility>
+
+#include "paxos/node.h"
+#include "storage/files/file_system.h"
+#include "storage/files/replace_file.h"
+#include "storage/seal.h"
+
+namespace paxos::storage {
+namespace {
+
+constexpr const char* kWitnessedName = "witnessed";
+constexpr std::chrono::seconds kWitnessRetryAfter{10};
+constexpr std::chrono::seconds kLastWitnessWriteMax{1};
+
+std::string WitnessedPath(const std::string& directory) { return directory + "/" + kWitnessedName; }
+
+}  // namespace
+
+// It has a checksum, since a wrong figure would condemn a healthy peer.
+Witnessed ReadWitnessed(const std::string& directory) {
+  const std::string sealed = ReadFile(WitnessedPath(directory)).value_or("");
+  return Unseal<Witnessed>(kWitnessedName, sealed).value_or(Witnessed{});
+}
+
+Witness::Witness(const std::string& directory, Warn warn)
+    : directory_(directory), warn_(std::move(warn)), seen_(ReadWitnessed(directory)) {}
+
+Witness::~Witness() {
+  if (write_.valid()) write_.wait_for(kLastWitnessWriteMax);
+}
+
+void Witness::Follow(Node& node, const std::map<NodeId, std::uint32_t>& serials, Instant now) {
+  const Configurations& log = node.replica().configurations();
+  for (const NodeId peer : log.everyone().voters()) {
+    if (peer == node.replica().options().self) continue;
+    CompareDurable(node, peer);
+    const auto serial = serials.find(peer);
+    if (serial != serials.end() && seen_.serials.insert(*serial).second) has_news_ = true;
+  }
+  if (write_.valid() && write_.wait_for(std::chrono::seconds{0}) == std::future_status::ready)
+    EndWrite(write_.get(), now);
+  if (!has_news_ || write_.valid() || now < next_write_) return;
+  const auto is_removed = [&](const auto& each) { return log.WasRemoved(each.first); };
+  std::erase_if(seen_.durable, is_removed);
+  std::erase_if(seen_.serials, is_removed);
+  BeginWrite();
+}
+
+// As a leader, the node passes on what it is told here, also to members that come later.
+void Witness::CompareDurable(Node& node, NodeId peer) {
+  const PersistSeq heard = node.replica().RememberedDurable(peer);
+  const auto noted = seen_.durable.find(peer);
+  const PersistSeq seen = noted == seen_.durable.end() ? PersistSeq{} : noted->second;
+  if (heard < seen) return node.OnWitnessed(peer, seen);
+  if (heard == PersistSeq{} || heard.value() / 2 < seen.value()) return;
+  seen_.durable[peer] = heard;
+  has_news_ = true;
+}
+
+void Witness::BeginWrite() {
+  std::string sealed;
+  SealTo(kWitnessedName, seen_, &sealed);
+  std::packaged_task<Status()> write(
+      [path = WitnessedPath(directory_), sealed] { return ReplaceFile(path, sealed); });
+  std::future<Status> written = write.get_future();
+  try {
+    std::thread(std::move(write)).detach();
+  } catch (const std::system_error&) {
+    return;  // the next turn tries again
+  }
+  write_ = std::move(written);
+  has_news_ = false;
+}
+
+void Witness::EndWrite(const Status& written, Instant now) {
+  if (written.ok()) return;
+  warn_("what the disks of the other servers hold is not noted: " + written.ToString());
+  has_news_ = true;
+  next_write_ = now + kWitnessRetryAfter;
+}
+
+}  // namespace paxos::storage

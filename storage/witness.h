@@ -1,0 +1,71 @@
+// Rule N1 across restarts. A server refuses a peer whose disk holds less than it was seen to hold,
+// or has another serial number, but the core and the transport keep what they have seen in memory.
+// After a power failure, a second disk of a node would pass for the first. So each server also
+// writes down what it has seen, in the file `witnessed` of its directory.
+//
+// It does so when it first hears that a disk holds anything, and whenever that has doubled. So the
+// file is written a few dozen times for each peer, and never claims more than is true.
+//
+// Internal: lockd and Service use it, and it may change in any release.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <future>
+#include <map>
+#include <string>
+
+#include "paxos/codec/named.h"
+#include "paxos/result.h"
+#include "paxos/time.h"
+#include "paxos/types.h"
+
+namespace paxos {
+class Node;
+}
+
+namespace paxos::storage {
+
+struct Witnessed {
+  static constexpr const char* kName = "Witnessed";
+  std::map<NodeId, PersistSeq> durable{};
+  std::map<NodeId, std::uint32_t> serials{};
+};
+
+template <class Archive>
+void serialize(Archive& ar, Witnessed& w, unsigned /*version*/) {
+  ar& Named("durable", w.durable) & Named("serials", w.serials);
+}
+
+// Empty if there is no such file. One that is damaged counts for nothing, and is written anew.
+Witnessed ReadWitnessed(const std::string& directory);
+
+class Witness {
+ public:
+  using Warn = std::function<void(const std::string& line)>;
+
+  Witness(const std::string& directory, Warn warn);
+  // Waits for a write that is under way, unless the disk hangs.
+  ~Witness();
+  Witness(const Witness&) = delete;
+  Witness& operator=(const Witness&) = delete;
+
+  // In each turn. It tells `node` what earlier processes have seen, and notes what is new. It
+  // writes on a thread of its own, so that a slow disk does not stop the loop. `serials` are those
+  // that the transport has seen.
+  void Follow(Node& node, const std::map<NodeId, std::uint32_t>& serials, Instant now);
+
+ private:
+  void CompareDurable(Node& node, NodeId peer);
+  void BeginWrite();
+  void EndWrite(const Status& written, Instant now);
+
+  const std::string directory_;
+  const Warn warn_;
+  Witnessed seen_;
+  bool has_news_ = false;  // that no write has taken yet
+  std::future<Status> write_;
+  Instant next_write_{};  // after one that failed
+};
+
+}  // namespace paxos::storage
