@@ -64,7 +64,7 @@ install(DIRECTORY storage/contract DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/quora
   PATTERN README.md EXCLUDE)
 install(FILES storage/post.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/quorate/storage COMPONENT devel)
 
-# ---- licence, examples and service, where Debian has them ----------------------------------------
+# ---- licence, manual, examples and service, where Debian has them --------------------------------
 
 set(doc_folder ${CMAKE_INSTALL_DATAROOTDIR}/doc)
 install(FILES LICENSE DESTINATION ${doc_folder}/libquorate-dev RENAME copyright COMPONENT devel)
@@ -74,14 +74,12 @@ install(FILES
   DESTINATION ${doc_folder}/libquorate-dev/examples COMPONENT devel)
 install(DIRECTORY net/service/examples/ storage/examples/
   DESTINATION ${doc_folder}/libquorate-dev/examples COMPONENT devel)
-# The pages for embedders keep their places, so that their links to each other work.
-install(DIRECTORY docs DESTINATION ${doc_folder}/libquorate-dev COMPONENT devel)
-foreach(page IN ITEMS README.md net/service/GUIDE.md net/service/README.md sim/README.md sim/machine/README.md
-    paxos/README.md paxos/members/README.md storage/README.md storage/contract/README.md)
-  get_filename_component(place ${doc_folder}/libquorate-dev/${page} DIRECTORY)
-  install(FILES ${page} DESTINATION ${place} COMPONENT devel)
-endforeach()
+include(cmake/manual.cmake)
+quorate_manual_files(manual)
+quorate_install_manual(${doc_folder}/libquorate-dev devel ${manual})
 if(QUORATE_PROGRAMS)
+  list(FILTER manual EXCLUDE REGEX "^deploy/")  # all of it follows, with the rights of its scripts
+  quorate_install_manual(${doc_folder}/quorate-lockd lockd ${manual})
   install(FILES LICENSE DESTINATION ${doc_folder}/quorate-lockd RENAME copyright COMPONENT lockd)
   install(FILES deploy/systemd/lockd.service deploy/systemd/lockd-user.service
     DESTINATION lib/systemd/system COMPONENT lockd)

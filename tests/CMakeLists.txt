@@ -98,7 +98,8 @@ quorate_test(bench_test LABEL unit SOURCES ${sources}
   LINK quorate::lockservice quorate::sim Boost::json)
 quorate_precompile(bench_test lockservice)
 add_test(NAME BenchTest.MakesTablesOfResults COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bench/tables_test)
-set_tests_properties(BenchTest.MakesTablesOfResults PROPERTIES LABELS unit)
+add_test(NAME BenchTest.MakesTheHeadlineOfResults COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bench/headline_test)
+set_tests_properties(BenchTest.MakesTablesOfResults BenchTest.MakesTheHeadlineOfResults PROPERTIES LABELS unit)
 
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 list(REMOVE_ITEM sources ${process_tests} "")
@@ -286,8 +287,9 @@ set(prefix ${CMAKE_CURRENT_BINARY_DIR}/prefix)
 set(like_here --build-generator ${CMAKE_GENERATOR} --build-options
   -DCMAKE_CXX_COMPILER=${CMAKE_CXX_COMPILER} -DCMAKE_CXX_FLAGS=${CMAKE_CXX_FLAGS}
   -DCMAKE_CXX_COMPILER_LAUNCHER=${CMAKE_CXX_COMPILER_LAUNCHER})
-add_test(NAME EmbedTest.Installs
-  COMMAND ${CMAKE_COMMAND} --install ${PROJECT_BINARY_DIR} --prefix ${prefix})
+# What an earlier run has installed would hide a file that is missing.
+add_test(NAME EmbedTest.Installs COMMAND sh -c [[rm -rf "$2" && "$0" --install "$1" --prefix "$2"]]
+  ${CMAKE_COMMAND} ${PROJECT_BINARY_DIR} ${prefix})
 add_test(NAME EmbedTest.AgainstTheInstalledPackage
   COMMAND ${CMAKE_CTEST_COMMAND}
     --build-and-test ${CMAKE_CURRENT_SOURCE_DIR}/embed ${CMAKE_CURRENT_BINARY_DIR}/embed
@@ -300,6 +302,10 @@ add_test(NAME EmbedTest.WhatReleasesDeclaredIsThere
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/headers_test ${prefix})
 set_tests_properties(EmbedTest.AgainstTheInstalledPackage EmbedTest.WhatReleasesDeclaredIsThere PROPERTIES
   LABELS install FIXTURES_REQUIRED installed ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}")
+add_test(NAME EmbedTest.TheInstalledManualIsWholeAndHasNoDeadLink
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/manual_test ${prefix}/${CMAKE_INSTALL_DATAROOTDIR}/doc)
+set_tests_properties(EmbedTest.TheInstalledManualIsWholeAndHasNoDeadLink PROPERTIES
+  LABELS install FIXTURES_REQUIRED installed)
 
 foreach(wanted IN ITEMS paxos storage,net service,sim)
   add_test(NAME EmbedTest.ConfiguresWith/${wanted} COMMAND ${CMAKE_COMMAND} -S ${PROJECT_SOURCE_DIR}
