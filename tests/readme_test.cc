@@ -1,4 +1,4 @@
-// README.md shows code and tags; both must be what the tree has.
+// The manual shows code and tags; both must be what the tree has.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -7,6 +7,7 @@
 #include <regex>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "test_paths.h"
 
@@ -22,34 +23,62 @@ std::string Unindented(const std::string& text) {
   return "\n" + std::regex_replace(text, std::regex("(^|\n) +"), "$1");
 }
 
-// The line before a block names the compiled file that it is taken from. Returns how many there
-// are.
-int ExpectCodeIsFromCompiledFiles(const std::string& page) {
+// The pages at the root, and all those in the folders of sources.
+std::vector<std::string> PagesOfTheManual() {
+  const std::filesystem::path root = QUORATE_SOURCE_DIR;
+  std::vector<std::string> pages{"README.md", "CONTRIBUTING.md", "SECURITY.md"};
+  for (const char* folder :
+       {"bench", "deploy", "docs", "lockservice", "net", "paxos", "sim", "storage", "tests"})
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(root / folder))
+      if (entry.path().extension() == ".md")
+        pages.push_back(entry.path().lexically_relative(root).string());
+  return pages;
+}
+
+struct PageSnippet {
+  std::string source;  // the compiled file that the line before the block names, if any
+  std::string code;
+};
+
+std::vector<PageSnippet> SnippetsOfPage(const std::string& page) {
   const std::string text = ReadDocument(page);
   const std::string fence = "```cpp\n";
-  int blocks = 0;
+  const std::regex from(R"( *<!-- from (\S+\.(cc|h)) -->\s*)");
+  std::vector<PageSnippet> snippets;
   for (auto at = text.find(fence); at != std::string::npos; at = text.find(fence, at + 1)) {
-    ++blocks;
-    const auto line = text.rfind('\n', at - 2) + 1;
-    const std::string before = text.substr(line, at - 1 - line);
-    const std::string code =
-        text.substr(at + fence.size(), text.find("```", at + 1) - at - fence.size());
+    const auto line = text.rfind('\n', text.rfind('\n', at) - 1) + 1;
+    const std::string before = text.substr(line, at - line);
+    const auto begin = at + fence.size();
     std::smatch named;
-    if (!std::regex_match(before, named, std::regex("<!-- from (\\S+\\.(cc|h)) -->"))) {
-      ADD_FAILURE() << page << " does not say where this is from:\n" << code;
-      continue;
-    }
-    EXPECT_NE(Unindented(ReadDocument(named[1])).find(Unindented(code)), std::string::npos)
-        << page << " shows code that " << named[1] << " does not have:\n"
-        << code;
+    snippets.push_back({.source = std::regex_match(before, named, from) ? named.str(1) : "",
+                        .code = text.substr(begin, text.find("```", begin) - begin)});
   }
-  return blocks;
+  return snippets;
+}
+
+TEST(ReadmeTest, EachSnippetIsInTheFileThatItNames) {
+  for (const std::string& page : PagesOfTheManual()) {
+    for (const auto& [source, code] : SnippetsOfPage(page)) {
+      if (source.empty()) continue;
+      EXPECT_NE(Unindented(ReadDocument(source)).find(Unindented(code)), std::string::npos)
+          << page << " shows code that " << source << " does not have:\n"
+          << code;
+    }
+  }
 }
 
 TEST(ReadmeTest, PagesForEmbeddersShowOnlyCodeThatIsCompiled) {
-  for (const char* page : {"README.md", "net/service/GUIDE.md", "net/service/README.md",
-                           "sim/machine/README.md", "storage/contract/README.md"})
-    EXPECT_GT(ExpectCodeIsFromCompiledFiles(page), 0) << page;
+  std::set<std::string> with_code;
+  for (const std::string& page : PagesOfTheManual()) {
+    if (page != "README.md" && !page.starts_with("docs/embed/")) continue;
+    for (const auto& [source, code] : SnippetsOfPage(page)) {
+      EXPECT_NE(source, "") << page << " does not say where this is from:\n" << code;
+      with_code.insert(page);
+    }
+  }
+  for (const char* page :
+       {"README.md", "docs/embed/guide.md", "docs/embed/parts.md", "docs/embed/simulate.md"})
+    EXPECT_TRUE(with_code.contains(page)) << page;
 }
 
 // A tag in the table of rules that nothing checks would be a promise nobody keeps.
