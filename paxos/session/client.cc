@@ -1,5 +1,6 @@
 #include "paxos/session/client.h"
 
+#include <string>
 #include <utility>
 
 #include "paxos/check.h"
@@ -146,8 +147,11 @@ void SessionClient::Cancel(Instant now, CallId call) {
 }
 
 CallId SessionClient::Submit(Instant now, ClientCall call, std::optional<Duration> timeout) {
-  if (PayloadBytes(call.body) > service_.payload_bytes_max)
-    return Fail(CallFailure::kRefused, "the call is larger than any server reads");
+  if (const std::size_t bytes = PayloadBytes(call.body); bytes > service_.payload_bytes_max) {
+    return Fail(CallFailure::kRefused, "the call is larger than any server reads: it has " +
+                                           std::to_string(bytes) + " bytes, and the limit is " +
+                                           std::to_string(service_.payload_bytes_max));
+  }
   if (calls_.size() >= options_.calls_max)
     return Fail(CallFailure::kOverloaded, "this client has too many calls pending");
   return Enqueue(now, std::move(call), timeout);

@@ -888,7 +888,9 @@ TEST_F(SessionClientTest, APayloadThatNoServerReadsIsRefusedAtOnce) {
   OpenSessionFor(kTtl);
   const CallId call = client.Call(now, std::string(1001, 'x'), WhenLate::kGoOn);
   Take();
-  EXPECT_EQ(FailureOf(call), CallFailure::kRefused);
+  const CallError error = EndAs<CallError>(call);
+  EXPECT_EQ(error.why, CallFailure::kRefused);
+  EXPECT_TRUE(error.message.ends_with("it has 1001 bytes, and the limit is 1000")) << error.message;
   EXPECT_TRUE(sent.empty());
 }
 
