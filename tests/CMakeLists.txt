@@ -332,12 +332,16 @@ if(DPKG_DEB AND QUORATE_PROGRAMS)
     LABELS install ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}")
 endif()
 
-# The first release's servers beside this build's.
+# The servers of each release beside this build's.
 if(QUORATE_PROGRAMS)
   add_test(NAME ReleasedServersTest.AClusterIsUpgradedNodeByNode
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/released_servers_test
       b7fad76822e1d18905187600786f3d34a5019d29 $<TARGET_FILE_DIR:lockd> ${CMAKE_CURRENT_BINARY_DIR}/released)
-  set_tests_properties(ReleasedServersTest.AClusterIsUpgradedNodeByNode PROPERTIES
+  add_test(NAME ReleasedServersTest.AClusterOfTheSecondReleaseIsUpgradedNodeByNode
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/released_servers_test
+      51a09808393d1495a7668f75aef2ed38ca34ad63 $<TARGET_FILE_DIR:lockd> ${CMAKE_CURRENT_BINARY_DIR}/released-0.2)
+  set_tests_properties(ReleasedServersTest.AClusterIsUpgradedNodeByNode
+    ReleasedServersTest.AClusterOfTheSecondReleaseIsUpgradedNodeByNode PROPERTIES
     LABELS install SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endif()
 
