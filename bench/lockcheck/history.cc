@@ -1,9 +1,10 @@
 #include "bench/lockcheck/history.h"
 
-#include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 #include <boost/system/system_error.hpp>
 #include <stdexcept>
+
+#include "lockservice/cluster_file/json_text.h"
 
 namespace bench {
 namespace {
@@ -49,8 +50,10 @@ void ReadInto(const boost::json::value& json, std::vector<Line>& lines) {
 }
 
 void ReadLine(const std::string& line, History& history) {
-  const boost::json::value json = boost::json::parse(line);
-  const auto& [kind, content] = *json.as_object().begin();
+  const paxos::Result<boost::json::value> json = lockservice::detail::ParseStrictJson(line);
+  if (!json.has_value()) throw std::invalid_argument("its JSON, at " + json.error().message());
+  if (json->as_object().empty()) throw std::invalid_argument("an empty object");
+  const auto& [kind, content] = *json->as_object().begin();
   if (kind == Belief::kName) return ReadInto(content, history.beliefs);
   if (kind == Answer::kName) return ReadInto(content, history.answers);
   if (kind == Strike::kName) return ReadInto(content, history.strikes);

@@ -3,13 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <charconv>
 #include <istream>
 #include <ostream>
 #include <stdexcept>
+
+#include "sim/history/json_line.h"
 
 namespace paxos::sim {
 namespace {
@@ -149,9 +150,9 @@ Result<CallHistory> LoadCallHistory(std::istream& in) {
   if (!std::getline(in, text)) return Status(ErrorCode::kDamaged, "missing, or an empty file");
   std::size_t number = 1;
   try {
-    CallHistory history = HistoryOfHead(boost::json::parse(text));
+    CallHistory history = HistoryOfHead(detail::ParseJsonLine(text));
     for (++number; std::getline(in, text); ++number)
-      history.exchanges.push_back(ExchangeOfLine(boost::json::parse(text)));
+      history.exchanges.push_back(ExchangeOfLine(detail::ParseJsonLine(text)));
     return history;
   } catch (const std::exception& error) {  // also Boost.JSON's, of several kinds
     return Status(ErrorCode::kDamaged, fmt::format("line {}: {}", number, error.what()));

@@ -1,11 +1,11 @@
 #include "sim/paxsim/history.h"
 
-#include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 #include <stdexcept>
 #include <string>
 #include <utility>
 
+#include "lockservice/cluster_file/json_text.h"
 #include "paxos/codec/shape.h"
 
 namespace paxos::sim {
@@ -61,8 +61,9 @@ Line LineOf(const boost::json::value& content) {
 }
 
 void ReadLine(const std::string& text, bool is_first, History& history) {
-  const boost::json::value json = boost::json::parse(text);
-  const boost::json::object& object = json.as_object();
+  const Result<boost::json::value> json = lockservice::detail::ParseStrictJson(text);
+  if (!json.has_value()) throw std::invalid_argument("its JSON, at " + json.error().message());
+  const boost::json::object& object = json->as_object();
   if (object.empty()) throw std::invalid_argument("an empty object");
   const auto& line = *object.begin();
   if (is_first) {

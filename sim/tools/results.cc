@@ -2,7 +2,6 @@
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <boost/json/value_to.hpp>
@@ -11,6 +10,7 @@
 #include <optional>
 #include <system_error>
 
+#include "sim/history/json_line.h"
 #include "sim/tools/marks.h"
 #include "sim/world/hash.h"
 
@@ -101,7 +101,7 @@ void AddLines(const Workloads& workloads, std::istream& in, const json::object& 
   json::object head;  // of the run that the line belongs to
   for (std::string text; std::getline(in, text);) {
     if (in.eof()) return;  // no end of line: the writer was stopped here
-    const json::object line = json::parse(text).as_object();
+    const json::object line = detail::ParseJsonLine(text).as_object();
     if (line.contains("world")) {
       head = line;
       continue;

@@ -41,7 +41,7 @@ TEST(LockcheckHistoryTest, ReadsWhatLockbenchWrites) {
 
 TEST(LockcheckHistoryTest, NamesTheLineThatIsDamaged) {
   for (const char* damaged : {"{\"Belief\":{\"client\":3}}", "{\"Rumour\":{}}", "{}", "[]", "", "{",
-                              "{\"Answer\":{\"session\":-1}}"}) {
+                              "{\"Answer\":{\"session\":-1}}", R"({"Deal":{},"Deal":{}})"}) {
     std::istringstream file(LineOf(kBelief) + damaged + "\n");
     const auto history = ReadHistory(file);
     ASSERT_FALSE(history.has_value()) << damaged;

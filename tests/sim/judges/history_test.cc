@@ -173,6 +173,7 @@ TEST(HistoryTest, NamesTheLineThatIsNoHistory) {
       {"{\"Deal\":{}}\n", "line 1"},
       {head + "{\"Deal\":{\"client\":3}}\n", "line 2"},
       {head + "{}\n", "line 2"},
+      {R"({"History":{"version":1,"version":2}})", "stands twice"},
       {head + "{\"Belief\":7}\n", "line 2"},
       {head + "{", "line 2"}};
   for (const auto& [text, complaint] : damaged) {

@@ -90,6 +90,7 @@ TEST(CallHistoryTest, AFileKeepsAnyBytes) {
 TEST(CallHistoryTest, AWrongLineIsNamed) {
   for (const char* line :
        {"", "7", R"({"Call":{"client":1,"asked":"a"}})",
+        R"({"Call":{"client":1,"asked":"a:\"\\","invoked":1,"invoked":2}})",
         R"({"Call":{"client":1,"asked_hex":"f","invoked":1}})",
         R"({"Call":{"client":1,"asked":"","invoked":2,"returned":1,"told":""}})"}) {
     std::stringstream file;

@@ -76,6 +76,13 @@ TEST_F(FuzzResultsTest, ADamagedFileIsRefused) {
   EXPECT_FALSE(LoadResults(PaxsimWorkloads(), name_, recipe_).has_value());
 }
 
+TEST_F(FuzzResultsTest, AKeyThatStandsTwiceIsRefused) {
+  std::ofstream(name_) << R"({"world": [{"a": ":\":\\"}]})" << '\n';
+  EXPECT_TRUE(LoadResults(PaxsimWorkloads(), name_, recipe_).has_value());
+  std::ofstream(name_) << R"({"world": [{"a": 1, "a": 2}]})" << '\n';
+  EXPECT_FALSE(LoadResults(PaxsimWorkloads(), name_, recipe_).has_value());
+}
+
 TEST_F(FuzzResultsTest, AMarkIsNewOnce) {
   Append({ResultOf(7), ResultOf(14)});
   std::ifstream file(name_);
