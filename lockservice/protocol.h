@@ -118,10 +118,21 @@ struct LocalReadRequest : StaleReadRequest {
   friend bool operator==(const LocalReadRequest&, const LocalReadRequest&) = default;
 };
 
+// Says which process sends the calls that follow on this connection, for the origins of its
+// sessions (objects/origin.h). It gets no answer, and counts only before the first call. A server
+// that can read it says kOriginsClientLevel in its hello.
+struct IntroduceRequest : StatusRequest {
+  static constexpr const char* kName = "Introduce";
+  std::string program{};
+  std::string host{};
+  std::uint32_t pid = 0;
+  friend bool operator==(const IntroduceRequest&, const IntroduceRequest&) = default;
+};
+
 // 1: StatusResult has `log_bytes_max` and `snapshot`. 2: what came with kObjectsLevel, and stale
 // reads. 3: what came with kLeasesLevel, logins, and StatusResult::has_details. 4: the requests
 // about members. 5: LocalReadRequest, and ages that allow for a slow clock. 6: what came with
-// kRenewalsLevel.
+// kRenewalsLevel and kOriginsLevel.
 inline constexpr std::uint32_t kMembersClientLevel = 4;
 inline constexpr std::uint32_t kLocalReadsClientLevel = 5;
 inline constexpr std::uint32_t kClientLevel = kRenewalsClientLevel;
@@ -135,7 +146,7 @@ inline constexpr std::uint32_t kRequestBytesMax = kNameBytesMax + kNoteBytesMax 
 using RequestBody =
     std::variant<OpenRequest, CallRequest, CancelRequest, KeepAliveRequest, CloseRequest,
                  ReadRequest, StatusRequest, StaleReadRequest, LoginRequest, MembersRequest,
-                 ChangeMembersRequest, HandOverRequest, LocalReadRequest>;
+                 ChangeMembersRequest, HandOverRequest, LocalReadRequest, IntroduceRequest>;
 struct Request {
   static constexpr const char* kName = "Request";
   RequestId id{};
@@ -255,6 +266,11 @@ void serialize(Archive& /*ar*/, StatusRequest& /*r*/, unsigned /*version*/) {}
 template <class Archive>
 void serialize(Archive& ar, LoginRequest& r, unsigned /*version*/) {
   ar& paxos::Named("token", r.token);
+}
+template <class Archive>
+void serialize(Archive& ar, IntroduceRequest& r, unsigned /*version*/) {
+  ar& paxos::Named("program", r.program) & paxos::Named("host", r.host) &
+      paxos::Named("pid", r.pid);
 }
 template <class Archive>
 void serialize(Archive& ar, ChangeMembersRequest& r, unsigned /*version*/) {

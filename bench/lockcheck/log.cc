@@ -24,7 +24,7 @@ std::string NameOf(SessionId session, std::uint64_t seq) {
 
 std::string PayloadText(const std::string& payload) {
   const auto operation = paxos::Decode<lockservice::Operation>(payload);
-  return operation ? RequestText(*operation) : "unreadable";
+  return operation ? RequestText(lockservice::detail::WithoutOrigin(*operation)) : "unreadable";
 }
 
 // Null if the reply is none that a client may count on, or cannot be read.

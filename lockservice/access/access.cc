@@ -162,6 +162,8 @@ paxos::Status Access::Permit(const Caller& caller, Right right, std::string_view
 
 paxos::Status Access::Permit(const Caller& caller, const Operation& operation) {
   if (!Restricts(caller)) return paxos::Status::Ok();
+  if (std::holds_alternative<Traced>(operation))
+    return Refuse(caller, DemandOf(operation), "only servers may say where a call comes from");
   if (ClosesConsulSessionOfAnother(caller, operation)) return Permit(caller, DemandOfRemoval());
   const auto* call = std::get_if<LeaseCall>(&operation);
   if (call != nullptr && call->tenant != caller.tenant()) {

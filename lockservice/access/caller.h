@@ -44,6 +44,9 @@ struct Caller {
   std::string user{};          // empty: anonymous
   bool is_server = false;      // it has the certificate of a member, and may do everything
   std::string token_digest{};  // empty: it showed no token
+  // What it has said of itself in the protocol of its door, as in Origin.
+  std::string name{};
+  std::string program{};
 
   [[nodiscard]] Tenant tenant() const { return {door, user}; }
 };

@@ -32,8 +32,12 @@ struct Concealer {
       denied = Denied{{}, denied.why, std::string(kConcealed), 0, {}, denied.cycle};
   }
   void operator()(LockDetail& lock) const { Hide(lock.cycle); }
+  // Session ids can be guessed, so the origin shows only beside a lock, or to its own user.
   void operator()(SessionView& session) const {
     std::erase_if(session.holds, [this](const LockView& lock) { return !MayRead(lock.name); });
+    std::erase_if(session.waits, [this](const AwaitedLock& lock) { return !MayRead(lock.name); });
+    const bool is_own = !user.empty() && session.origin.user == user;
+    if (session.holds.empty() && session.waits.empty() && !is_own) session.origin = {};
   }
   // With a holder, it was asked for by a name that the caller may read.
   void operator()(LeaseView& view) const {

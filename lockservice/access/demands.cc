@@ -81,6 +81,7 @@ struct DemandTable {
     return demand;
   }
   Demand operator()(const LeaseCall& call) const { return std::visit(*this, call.action); }
+  Demand operator()(const Traced& traced) const { return std::visit(*this, traced.operation); }
 
   // ---- actions on leases. Whose the lease is, is checked when they are applied.
   Demand operator()(const OpenLease& open) const {
@@ -153,6 +154,7 @@ struct DemandTable {
   // Every client must find the leader. Only administrators are told the details.
   Demand operator()(const StatusRequest&) const { return {"status"}; }
   Demand operator()(const LoginRequest&) const { return {"login"}; }
+  Demand operator()(const IntroduceRequest&) const { return {"introduce"}; }
   Demand operator()(const MembersRequest&) const { return {"members"}; }
   Demand operator()(const ChangeMembersRequest& r) const { return std::visit(*this, r.change); }
   Demand operator()(const HandOverRequest&) const { return OfAdministering("hand over"); }

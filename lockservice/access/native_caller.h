@@ -31,6 +31,9 @@ class NativeCaller {
   Clearance Clear(Request& request, Role role);
   paxos::Status Permit(const BackupRequest& request);
 
+  // Empty: it is anonymous, or not admitted yet.
+  [[nodiscard]] std::string user() const { return caller_ ? caller_->user : ""; }
+
   // Takes out what the caller may not see, and tells the audit log the outcome.
   void Review(OutgoingResponse& response);
 

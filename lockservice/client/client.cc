@@ -142,9 +142,11 @@ CallId Client::Call(Instant now, Operation operation, std::optional<Duration> ti
   if (const auto* release = std::get_if<lockservice::Release>(&operation))
     return Release(now, {release->name, release->owner, release->token, timeout});
   const paxos::Status valid = ValidateNewOperation(operation);
-  const auto* lease = std::get_if<LeaseCall>(&operation);
-  const bool takes =
-      lease != nullptr ? TakeOf(*lease) != nullptr : std::holds_alternative<Take>(operation);
+  const auto* lease = detail::Find<LeaseCall>(operation);
+  const bool takes = lease != nullptr
+                         ? TakeOf(*lease) != nullptr
+                         : detail::Find<Take>(operation) != nullptr ||
+                               detail::Find<lockservice::Acquire>(operation) != nullptr;
   const auto when_late = takes ? WhenLate::kWithdraw : WhenLate::kGoOn;
   const CallId id = valid.ok() ? Submit(now, operation, when_late, timeout)
                                : calls_.Fail(CallFailure::kRefused, valid.message());
@@ -292,7 +294,7 @@ void Client::OnReply(const paxos::EndedCall& call, const std::string& payload) {
     return Complete(call, CallError{CallFailure::kOverloaded, std::string(kNotUpgraded)});
   if (call.audience == paxos::Audience::kNobody) GiveBackTaken(asked, *reply);
   const auto* granted = std::get_if<Granted>(&*reply);
-  const auto* acquire = std::get_if<lockservice::Acquire>(&asked);
+  const auto* acquire = detail::Find<lockservice::Acquire>(asked);
   const auto* release = std::get_if<lockservice::Release>(&asked);
   if (granted != nullptr && acquire != nullptr) OnGranted(call, *acquire, granted->token);
   if (release != nullptr) OnReleased(*release, *reply);
@@ -311,9 +313,9 @@ void Client::OnGranted(const paxos::EndedCall& call, const lockservice::Acquire&
 // [S14] A durable lock that was taken over is left behind again, and not freed. What a lease has
 // taken stays with it: its client may have learned of the grant in another way.
 void Client::GiveBackTaken(const Operation& asked, const OperationReply& reply) {
-  const auto* take = std::get_if<Take>(&asked);
+  const auto* take = detail::Find<Take>(asked);
   const auto* taken = std::get_if<Taken>(&reply);
-  const auto* transact = std::get_if<Transact>(&asked);
+  const auto* transact = detail::Find<Transact>(asked);
   const auto* committed = std::get_if<Committed>(&reply);
   if (transact != nullptr && transact->take) take = &*transact->take;
   if (committed != nullptr && committed->taken) taken = &*committed->taken;

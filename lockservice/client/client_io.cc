@@ -1,6 +1,10 @@
 #include "lockservice/client/client_io.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
+#include <filesystem>
 #include <utility>
 
 #include "net/address.h"
@@ -42,6 +46,18 @@ constexpr paxos::Duration kSilenceMax = std::chrono::seconds{1};
 ClientOptions WithTimeForNames(ClientOptions options) {
   options.connect_timeout = kLookupTimeMax + 2 * options.connect_timeout;
   return options;
+}
+
+// A command line may hold secrets, and so may argv[0] of a program that sets its title.
+IntroduceRequest ThisProcess(const ClientIdentity& identity) {
+  Origin origin{.program = identity.program};
+  std::error_code ignored;
+  if (origin.program.empty())
+    origin.program = std::filesystem::read_symlink("/proc/self/exe", ignored).filename();
+  std::array<char, kOriginTextBytesMax + 1> host{};
+  if (gethostname(host.data(), host.size() - 1) == 0) origin.host = host.data();
+  origin.Shorten();
+  return {{}, origin.program, origin.host, static_cast<std::uint32_t>(getpid())};
 }
 
 }  // namespace
@@ -89,8 +105,12 @@ void ClientLoop::CarryOut(ClientOutput output) {
 }
 
 void ClientLoop::Send(const std::vector<Request>& requests) {
-  for (const Request& request : requests)
+  for (const Request& request : requests) {
+    if (std::holds_alternative<CallRequest>(request.body) && std::exchange(may_introduce_, false))
+      connection_->Send(FrameType::kClientRequest, kClientLevel,
+                        Request{{}, ThisProcess(identity_)});
     connection_->Send(FrameType::kClientRequest, kClientLevel, request);
+  }
   if (wants_members_ && may_ask_for_members_) AskForMembers(requests);
 }
 
@@ -162,6 +182,7 @@ void ClientLoop::OnConnected(std::unique_ptr<Connection> connection, const Hello
   was_connected_ = true;
   connection_ = std::move(connection);
   gate_ = {};
+  may_introduce_ = theirs.levels.machine >= kOriginsClientLevel;
   may_ask_for_members_ = theirs.levels.machine >= kMembersClientLevel;
   if (std::exchange(cluster_, theirs.cluster) != theirs.cluster) members_version_ = 0;
   connection_->SetHandler(*this);

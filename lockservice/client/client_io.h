@@ -83,6 +83,7 @@ class ClientLoop final : private paxos::net::TurnHandler,
   std::set<std::string> forbidding_;    // endpoints that refused, since the last one that did not
   std::optional<std::string> refusal_;  // of every request of this turn, in place of a server
   bool was_connected_ = false;
+  bool may_introduce_ = false;  // to this connection's server, which has not been told yet
   bool wants_members_ = options_.learns_endpoints;
   bool may_ask_for_members_ = false;  // this connection's server, which was not asked yet
   paxos::ClusterId cluster_{};        // of the given endpoint that was reached last

@@ -34,6 +34,9 @@ struct ClientIdentity {
   bool falls_back_to_plain = false;
   // The cluster whose servers are accepted; 0: any. One authority may have signed for several.
   paxos::ClusterId cluster{};
+  // What its holds and waits show beside the host and the pid, to all who may read their locks.
+  // Empty: the name of the executable file.
+  std::string program{};
 };
 
 // Empty: there is none.

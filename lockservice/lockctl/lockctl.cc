@@ -100,11 +100,22 @@ Status SetEndpoints(Common& common) {
   return Status::Ok();
 }
 
-Status SetIdentity(Settings& settings) {
+// "lockctl run backup.sh". Whoever may read a lock sees this, so the program's arguments are left
+// out, also those that a mistake has put into its name.
+std::string TitleOf(const Command& command) {
+  std::string title = std::string("lockctl ") + command.help().name;
+  if (command.program() == nullptr || command.program()->empty()) return title;
+  const std::string& word = command.program()->front();
+  const std::string path = word.substr(0, word.find_first_of(" \t\n="));
+  return title + ' ' + path.substr(path.rfind('/') + 1);
+}
+
+Status SetIdentity(Settings& settings, const Command& command) {
   settings.identity_files = detail::WithVariables(settings.identity_files);
   paxos::Result<ClientIdentity> identity = detail::ReadIdentityOrVariable(settings.identity_files);
   if (!identity.has_value()) return identity.error();
   settings.identity = *std::move(identity);
+  settings.identity.program = TitleOf(command);
   return Status::Ok();
 }
 
@@ -133,7 +144,7 @@ Status ReadRest(const Line& line, Common& common) {
   const bool is_needed = servers == Servers::kNeeded || (servers == Servers::kPerhaps && is_said);
   if (!is_needed) return Status::Ok();
   if (Status set = SetEndpoints(common); !set.ok()) return set;
-  return SetIdentity(common.settings);
+  return SetIdentity(common.settings, *line.command());
 }
 
 int Main(int argc, char** argv) {

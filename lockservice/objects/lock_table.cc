@@ -18,6 +18,7 @@ constexpr std::string_view kLayoutFollows{"\x80\x00", 2};
 constexpr std::uint32_t kEndOfSections = 0;
 constexpr std::uint32_t kRenewalsSection = 1;
 constexpr std::uint32_t kAuthorsSection = 2;
+constexpr std::uint32_t kOriginsSection = 3;
 
 // One function for each operation. None: the call waits.
 struct Execute {
@@ -61,6 +62,14 @@ struct Execute {
   std::optional<OperationReply> operator()(LeaseCall& lease_call) const {
     return table.leases.Apply(call, std::move(lease_call));
   }
+  std::optional<OperationReply> operator()(Traced& traced) const {
+    const bool is_of_lease = std::holds_alternative<LeaseCall>(traced.operation);
+    const paxos::SessionId session = is_of_lease ? LeaseId{call.index.value()} : call.session;
+    table.locks.origins().Add(session, std::move(traced.origin));
+    std::optional<OperationReply> reply = std::visit(*this, traced.operation);
+    if (is_of_lease && !table.leases.IsAlive(session)) table.locks.origins().OnSessionEnd(session);
+    return reply;
+  }
 };
 
 struct LookUp {
@@ -84,6 +93,7 @@ struct LookUp {
 
 bool IsUnderstood(const Operation& operation, const paxos::Levels& levels) {
   if (!NeedsObjectsLevel(operation)) return true;
+  if (std::holds_alternative<Traced>(operation) && levels.machine < kOriginsLevel) return false;
   const bool is_of_lease = std::holds_alternative<LeaseCall>(operation);
   return levels.machine >= (is_of_lease ? kLeasesLevel : kObjectsLevel) &&
          ValidateOperation(operation).ok();  // [U1]
@@ -116,6 +126,10 @@ const char* LoadSections(LockTableParts& table, paxos::BinaryReader& reader) {
   }
   if (section == kAuthorsSection) {
     if (const char* flaw = table.values.LoadAuthors(reader)) return flaw;
+    reader.Read(section);
+  }
+  if (section == kOriginsSection) {
+    if (const char* flaw = table.locks.origins().Load(reader)) return flaw;
     reader.Read(section);
   }
   return section == kEndOfSections ? nullptr : "a section that this version does not know";
@@ -253,6 +267,10 @@ std::size_t LockTable::lease_count() const { return parts_->leases.size(); }
 
 bool LockTable::IsLease(LeaseId lease) const { return parts_->leases.IsAlive(lease); }
 
+bool LockTable::HasOrigin(paxos::SessionId session) const {
+  return !parts_->locks.origins().Of(session).empty();
+}
+
 std::chrono::milliseconds LockTable::LongestLeaseTtl(paxos::LogTime log_time) const {
   return parts_->leases.longest_ttl(log_time);
 }
@@ -271,7 +289,8 @@ std::string LockTable::Snapshot() const {
   bytes = kLayoutFollows;
   std::uint32_t layout = parts_->leases.size() > 0 ? kLeasesLevel : kObjectsLevel;
   const bool has_renewals = parts_->leases.HasRenewals();
-  if (has_renewals || parts_->values.has_authors()) layout = kRenewalsLevel;
+  const detail::OriginSet& origins = parts_->locks.origins();
+  if (has_renewals || parts_->values.has_authors() || !origins.empty()) layout = kRenewalsLevel;
   writer.Write(layout);
   writer.Write(parts_->now.index);
   parts_->locks.Save(writer);
@@ -286,6 +305,10 @@ std::string LockTable::Snapshot() const {
   if (parts_->values.has_authors()) {
     writer.Write(kAuthorsSection);
     parts_->values.SaveAuthors(writer);
+  }
+  if (!origins.empty()) {
+    writer.Write(kOriginsSection);
+    origins.Save(writer);
   }
   writer.Write(kEndOfSections);
   return bytes;

@@ -72,6 +72,7 @@ class LockTable final : public paxos::SessionStateMachine {
   [[nodiscard]] std::size_t value_count() const;
   [[nodiscard]] std::size_t lease_count() const;
   [[nodiscard]] bool IsLease(LeaseId lease) const;
+  [[nodiscard]] bool HasOrigin(paxos::SessionId session) const;
   // For how long from `log_time` on a client may believe in a lease that is not endless.
   [[nodiscard]] std::chrono::milliseconds LongestLeaseTtl(paxos::LogTime log_time) const;
   // Valid until the next Restore or Swap.

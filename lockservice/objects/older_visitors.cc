@@ -10,6 +10,7 @@ Confirm::operator Touch() const { return {}; }
 Break::operator Touch() const { return {}; }
 Transact::operator Touch() const { return {}; }
 LeaseCall::operator Touch() const { return {}; }
+Traced::operator Touch() const { return {}; }
 
 DescribeLock::operator GetTotals() const { return {}; }
 GetValue::operator GetTotals() const { return {}; }

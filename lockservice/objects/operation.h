@@ -4,6 +4,8 @@
 #pragma once
 
 #include <cstdint>
+#include <type_traits>
+#include <utility>
 #include <variant>
 
 #include "lockservice/objects/exclusive.h"
@@ -17,8 +19,53 @@ namespace lockservice {
 // operations get LockError::kBadOperation, and no events are kept.
 inline constexpr std::uint32_t kObjectsLevel = 2;
 
+// An operation that also records where its caller comes from: for the lease that it opens if it is
+// a LeaseCall, and else for the calling session. It needs kOriginsLevel. Servers make it of what
+// clients ask, and under access rules only servers may send it.
+struct Traced {
+  static constexpr const char* kName = "Traced";
+  using Inner = std::variant<Acquire, Take, Transact, LeaseCall>;
+  Origin origin{};
+  Inner operation{};
+  operator Touch() const;  // for older visitors
+  friend bool operator==(const Traced&, const Traced&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Traced& t, unsigned /*version*/) {
+    ar& paxos::Named("origin", t.origin) & paxos::Named("operation", t.operation);
+  }
+};
+
 using Operation =
-    std::variant<Acquire, Release, Touch, Take, Give, Confirm, Break, Transact, LeaseCall>;
+    std::variant<Acquire, Release, Touch, Take, Give, Confirm, Break, Transact, LeaseCall, Traced>;
+
+namespace detail {
+
+// As std::get_if, but it also looks into a Traced.
+template <class T>
+const T* Find(const Operation& operation) {
+  const auto* traced = std::get_if<Traced>(&operation);
+  return traced != nullptr ? std::get_if<T>(&traced->operation) : std::get_if<T>(&operation);
+}
+
+// An operation that a Traced cannot hold stays as it is.
+inline Operation WithOrigin(Operation operation, Origin origin) {
+  const auto wrap = [&origin]<class T>(T& each) -> Operation {
+    if constexpr (std::is_constructible_v<Traced::Inner, std::in_place_type_t<T>, T>) {
+      return Traced{std::move(origin), std::move(each)};
+    } else {
+      return std::move(each);
+    }
+  };
+  return std::visit(wrap, operation);
+}
+
+inline Operation WithoutOrigin(Operation operation) {
+  auto* traced = std::get_if<Traced>(&operation);
+  if (traced == nullptr) return operation;
+  return std::visit([](auto& each) { return Operation(std::move(each)); }, traced->operation);
+}
+
+}  // namespace detail
 
 // Each of the last four derives from an earlier one, so a visitor of those takes them too.
 using OperationReply =
@@ -31,12 +78,15 @@ inline bool NeedsObjectsLevel(const Operation& operation) {
 
 // Of those that need kObjectsLevel; the others have a LockError for what is wrong with them.
 inline paxos::Status ValidateOperation(const Operation& operation) {
-  if (const auto* take = std::get_if<Take>(&operation)) return Validate(*take);
+  if (const auto* traced = std::get_if<Traced>(&operation)) {
+    if (paxos::Status valid = Validate(traced->origin); !valid.ok()) return valid;
+  }
+  if (const auto* take = detail::Find<Take>(operation)) return Validate(*take);
   if (const auto* give = std::get_if<Give>(&operation)) return Validate(*give);
   if (const auto* confirm = std::get_if<Confirm>(&operation)) return Validate(*confirm);
   if (const auto* breaking = std::get_if<Break>(&operation)) return Validate(*breaking);
-  if (const auto* transact = std::get_if<Transact>(&operation)) return Validate(*transact);
-  if (const auto* lease = std::get_if<LeaseCall>(&operation)) return Validate(*lease);
+  if (const auto* transact = detail::Find<Transact>(operation)) return Validate(*transact);
+  if (const auto* lease = detail::Find<LeaseCall>(operation)) return Validate(*lease);
   return paxos::Status::Ok();
 }
 
@@ -44,9 +94,9 @@ inline paxos::Status ValidateOperation(const Operation& operation) {
 // table does, which must go on applying older logs as it did.
 inline paxos::Status ValidateNewOperation(const Operation& operation) {
   if (paxos::Status valid = ValidateOperation(operation); !valid.ok()) return valid;
-  const Take* take = std::get_if<Take>(&operation);
-  if (const auto* lease = std::get_if<LeaseCall>(&operation)) take = TakeOf(*lease);
-  const auto* transact = std::get_if<Transact>(&operation);
+  const Take* take = detail::Find<Take>(operation);
+  if (const auto* lease = detail::Find<LeaseCall>(operation)) take = TakeOf(*lease);
+  const auto* transact = detail::Find<Transact>(operation);
   if (transact != nullptr && transact->take) take = &*transact->take;
   return take != nullptr ? ValidateTreeNames(take->claims) : paxos::Status::Ok();
 }

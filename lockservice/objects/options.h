@@ -38,6 +38,8 @@ struct LockTableOptions {
   paxos::ClockDrift drift{};
   // Names whose last grant at the Redis door has expired. Beyond it, the oldest are forgotten.
   std::size_t expiry_marks_max = 100'000;
+  // Of the texts of all origins. Beyond it, new sessions and leases have none.
+  std::size_t origin_bytes_max = std::size_t{128} * 1024 * 1024;
 };
 
 }  // namespace lockservice

@@ -24,10 +24,19 @@ std::size_t SizeBound(const Waiter& waiter) { return kNumberBytesMax + waiter.no
 
 std::size_t SizeBound(const HoldView& hold) {
   return 2 * kNumberBytesMax + hold.holder.note.size() + hold.terms.durable_owner.size() +
-         sizeof(std::uint32_t) * hold.places.size();
+         sizeof(std::uint32_t) * hold.places.size() + hold.origin.text_bytes();
 }
 
-std::size_t SizeBound(const WaitView& wait) { return kNumberBytesMax + wait.note.size(); }
+std::size_t SizeBound(const WaitView& wait) {
+  return kNumberBytesMax + wait.note.size() + wait.origin.text_bytes();
+}
+
+std::size_t SizeBound(const AwaitedLock& wait) { return kNumberBytesMax + wait.name.size(); }
+
+std::size_t SizeBound(const Origin& origin) {
+  constexpr std::size_t kLengthsAndPidBytesMax = 15;
+  return kLengthsAndPidBytesMax + origin.text_bytes();
+}
 
 std::size_t SizeBound(const CycleLink& link) { return kNumberBytesMax + link.name.size(); }
 
@@ -43,10 +52,12 @@ std::size_t SizeBound(const QueryReply& reply) {
   if (const auto* view = std::get_if<LockView>(&reply)) return SizeBound(*view);
   if (const auto* views = std::get_if<LockViews>(&reply)) return SizeOfAll(views->locks);
   if (const auto* modes = std::get_if<LockModes>(&reply))
-    return SizeOfAll(modes->locks) + modes->locks.size() * sizeof(Occupancy);
+    return SizeOfAll(modes->locks) + modes->locks.size() * sizeof(Occupancy) +
+           SizeOfAll(modes->origins);
   if (const auto* queue = std::get_if<QueueView>(&reply))
     return SizeOfAll(queue->waiters) + (queue->holder ? queue->holder->note.size() : 0);
-  if (const auto* session = std::get_if<SessionView>(&reply)) return SizeOfAll(session->holds);
+  if (const auto* session = std::get_if<SessionView>(&reply))
+    return SizeOfAll(session->holds) + SizeOfAll(session->waits) + SizeBound(session->origin);
   if (const auto* lock = std::get_if<LockDetail>(&reply))
     return SizeOfAll(lock->holds) + SizeOfAll(lock->waiters) + SizeOfAll(lock->cycle);
   if (const auto* value = std::get_if<ValueView>(&reply)) return SizeBound(*value);

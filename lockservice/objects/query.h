@@ -103,6 +103,7 @@ struct LockViews {
 struct LockModes : LockViews {
   static constexpr const char* kName = "LockModes";
   std::vector<Occupancy> occupancies{};  // one for each of `locks`
+  std::vector<Origin> origins{};         // of their holders, likewise; older servers say none
   friend bool operator==(const LockModes&, const LockModes&) = default;
 };
 struct Waiter {
@@ -121,11 +122,22 @@ struct QueueView {
   std::uint64_t waiting = 0;      // all of them, listed or not
   friend bool operator==(const QueueView&, const QueueView&) = default;
 };
+// The name at which a request of a session waits.
+struct AwaitedLock {
+  std::string name{};
+  Mode mode = Mode::kExclusive;
+  paxos::LogTime since{};
+  friend bool operator==(const AwaitedLock&, const AwaitedLock&) = default;
+};
 struct SessionView {
   static constexpr const char* kName = "SessionView";
   bool alive = false;
   std::vector<LockView> holds{};  // in order of names
   bool more = false;              // it holds others too
+  // ---- Older servers do not say these.
+  Origin origin{};
+  std::vector<AwaitedLock> waits{};  // in the order in which it asked
+  bool more_waits = false;
   friend bool operator==(const SessionView&, const SessionView&) = default;
 };
 struct Totals {
@@ -145,6 +157,8 @@ std::size_t SizeBound(const LockView& view);
 std::size_t SizeBound(const Waiter& waiter);
 std::size_t SizeBound(const HoldView& hold);
 std::size_t SizeBound(const WaitView& wait);
+std::size_t SizeBound(const AwaitedLock& wait);
+std::size_t SizeBound(const Origin& origin);
 std::size_t SizeBound(const CycleLink& link);
 std::size_t SizeBound(const ValueView& value);
 std::size_t SizeBound(const Event& event);
@@ -194,6 +208,7 @@ template <class Archive>
 void serialize(Archive& ar, LockModes& m, unsigned version) {
   serialize(ar, static_cast<LockViews&>(m), version);
   ar& paxos::Named("occupancies", m.occupancies);
+  if (HasOrigins(version)) ar& paxos::Named("origins", m.origins);
 }
 template <class Archive>
 void serialize(Archive& ar, Waiter& w, unsigned /*version*/) {
@@ -207,9 +222,16 @@ void serialize(Archive& ar, QueueView& v, unsigned /*version*/) {
       paxos::Named("waiting", v.waiting);
 }
 template <class Archive>
-void serialize(Archive& ar, SessionView& v, unsigned /*version*/) {
+void serialize(Archive& ar, AwaitedLock& w, unsigned /*version*/) {
+  ar& paxos::Named("name", w.name) & paxos::Named("mode", w.mode) & paxos::Named("since", w.since);
+}
+template <class Archive>
+void serialize(Archive& ar, SessionView& v, unsigned version) {
   ar& paxos::Named("alive", v.alive) & paxos::Named("holds", v.holds) &
       paxos::Named("more", v.more);
+  if (!HasOrigins(version)) return;
+  ar& paxos::Named("origin", v.origin) & paxos::Named("waits", v.waits) &
+      paxos::Named("more_waits", v.more_waits);
 }
 template <class Archive>
 void serialize(Archive& ar, Totals& t, unsigned /*version*/) {

@@ -22,14 +22,26 @@ static_assert(
 
 // A full log takes no such operation.
 bool AddsSomething(const Operation& operation) {
-  if (const auto* transact = std::get_if<Transact>(&operation))
+  if (const auto* transact = detail::Find<Transact>(operation))
     return transact->take || !transact->writes.empty() || transact->gives.empty();
-  if (const auto* call = std::get_if<LeaseCall>(&operation)) {
+  if (const auto* call = detail::Find<LeaseCall>(operation)) {
     if (const auto* rewrite = std::get_if<RewriteHeld>(&call->action))
       return rewrite->sequel != Sequel::kHoldIsReleased;
     return TakeOf(*call) != nullptr || std::holds_alternative<OpenLease>(call->action);
   }
+  return detail::Find<Acquire>(operation) != nullptr || detail::Find<Take>(operation) != nullptr;
+}
+
+bool TakesForItsSession(const Operation& operation) {
+  if (const auto* transact = std::get_if<Transact>(&operation)) return transact->take.has_value();
   return std::holds_alternative<Acquire>(operation) || std::holds_alternative<Take>(operation);
+}
+
+// The connection that opens a lease for another door is a server's, which names the origin itself.
+bool OpensNativeLease(const Operation& operation) {
+  const auto* call = std::get_if<LeaseCall>(&operation);
+  return call != nullptr && call->tenant.door == Door::kNative &&
+         std::holds_alternative<OpenLease>(call->action);
 }
 
 // Answers that alternate between connections would cost a system call each.
@@ -131,6 +143,11 @@ void Server::OnRequest(Instant now, ConnectionId from, Request request) {
   Serve(now, from, std::move(request));
 }
 
+void Server::SetOrigin(ConnectionId connection, Origin origin) {
+  origin.Shorten();
+  origins_.insert_or_assign(connection, std::move(origin));
+}
+
 void Server::Serve(Instant now, ConnectionId from, Request&& request) {
   now_ = now;
   const Asker asker{from, request.id};
@@ -144,7 +161,18 @@ void Server::On(const Asker& asker, OpenRequest open) {
   calls_.Submit(now_, asker, open);
 }
 
+// [U1] Levels only rise, so the command is applied at this level or a higher one. [X1] Sendings of
+// one call may differ in their origins, and the first in the log counts.
+void Server::AddOrigin(ConnectionId connection, CallRequest& call) const {
+  const bool needs_origin = TakesForItsSession(call.operation) ? !locks_.HasOrigin(call.session)
+                                                               : OpensNativeLease(call.operation);
+  if (!needs_origin || node().replica().learner().position().levels.machine < kOriginsLevel) return;
+  if (const auto origin = origins_.find(connection); origin != origins_.end())
+    call.operation = detail::WithOrigin(std::move(call.operation), origin->second);
+}
+
 void Server::On(const Asker& asker, CallRequest&& call) {
+  AddOrigin(asker.connection, call);
   const bool adds = AddsSomething(call.operation);
   const bool gives_back = !adds && !std::holds_alternative<Touch>(call.operation);
   paxos::SessionCommand command =

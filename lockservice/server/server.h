@@ -89,7 +89,11 @@ class Server final : private paxos::SessionServerEvents {
   void OnRequest(paxos::Instant now, ConnectionId from, Request request);
   // The same from a client that may not do everything.
   void OnRequest(paxos::Instant now, ConnectionId from, Request request, Clearance clearance);
+  // Where the client on this connection comes from. The log gets it with the first call of each
+  // session that takes a lock, so an origin costs no command of its own.
+  void SetOrigin(ConnectionId connection, Origin origin);
   void OnDisconnect(ConnectionId connection) {
+    origins_.erase(connection);
     calls_.OnDisconnect(connection);
     backups_.OnDisconnect(connection);
     watchers_.OnDisconnect(connection);
@@ -161,6 +165,7 @@ class Server final : private paxos::SessionServerEvents {
   void On(const Asker& asker, MembersRequest members);
   void On(const Asker& asker, const ChangeMembersRequest& request);
   void On(const Asker& asker, HandOverRequest request);
+  void AddOrigin(ConnectionId connection, CallRequest& call) const;
   // Whether the log takes this command of a user; a server that does not lead cannot tell.
   [[nodiscard]] bool HasRoomFor(const paxos::SessionCommand& command) const;
   [[nodiscard]] Refused LogIsFull() const;
@@ -185,6 +190,7 @@ class Server final : private paxos::SessionServerEvents {
   paxos::Instant now_{};
   std::size_t connections_ = 0;
   paxos::ClusterId cluster_{};
+  std::map<ConnectionId, Origin> origins_;
   std::vector<OutgoingResponse> responses_;
   Sender send_;                                     // only during a Drain
   paxos::CommandIndex answered_at_{};               // what was applied at the last answer

@@ -46,6 +46,23 @@ class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
 
   [[nodiscard]] bool follows_members() const { return follows_members_; }
 
+  void Introduce(IntroduceRequest process) {
+    if (!origin_) return;
+    origin_->program = std::move(process.program);
+    origin_->host = std::move(process.host);
+    origin_->pid = process.pid;
+    origin_->Shorten();
+  }
+
+  // Before a call that is not refused, when the user is known.
+  void TellOriginOnce() {
+    if (!origin_) return;
+    origin_->address = connection_->remote();
+    if (caller_) origin_->user = caller_->user();
+    loop_.server_.SetOrigin(id_, std::move(*origin_));
+    origin_.reset();
+  }
+
   // Whoever asks for more than it reads is told to come back, before it is cut off.
   void Send(const OutgoingResponse& response) {
     const auto* body = std::get_if<ResponseBody>(&response.body);
@@ -86,7 +103,8 @@ class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
   ConnectionId id_;
   std::unique_ptr<Connection> connection_;
   std::optional<NativeCaller> caller_;
-  std::uint32_t level_ = 0;  // that the client understands
+  std::optional<Origin> origin_ = Origin{};  // until the server is told
+  std::uint32_t level_ = 0;                  // that the client understands
   bool follows_members_ = false;
   bool makes_backup_ = false;
 };
@@ -224,6 +242,10 @@ Status ServerLoop::OnRequest(ClientPort& from, std::string_view payload) {
   NativeCaller* const caller = from.caller();
   if (auto* login = std::get_if<LoginRequest>(&request->body))
     return caller == nullptr ? Status::Ok() : caller->LogIn(std::move(login->token));
+  if (auto* process = std::get_if<IntroduceRequest>(&request->body)) {
+    from.Introduce(std::move(*process));
+    return Status::Ok();
+  }
   // The reads and calls of a turn share one reading of the clocks, which would be 4 % of the cost
   // of each. It only decides when a read is given up: entries get their time at the end of the
   // turn.
@@ -233,6 +255,8 @@ Status ServerLoop::OnRequest(ClientPort& from, std::string_view payload) {
   const auto role = server_.node().replica().IsLeading() ? NativeCaller::Role::kLeader
                                                          : NativeCaller::Role::kFollower;
   Clearance clearance = caller != nullptr ? caller->Clear(*request, role) : Clearance{};
+  if (std::holds_alternative<CallRequest>(request->body) && !clearance.refusal)
+    from.TellOriginOnce();
   server_.OnRequest(*asked_at_, from.id(), *std::move(request), std::move(clearance));
   return Status::Ok();
 }

@@ -183,7 +183,7 @@ void LockMarks::OnChange(const lockservice::Event& event) {
 
 void LockMarks::OnLeaseCall(const SessionCall& call, const lockservice::OperationReply& reply) {
   const auto operation = Decode<lockservice::Operation>(call.payload);
-  const auto* lease = std::get_if<lockservice::LeaseCall>(&*operation);
+  const auto* lease = lockservice::detail::Find<lockservice::LeaseCall>(*operation);
   if (lease == nullptr) return;
   const auto* leased = std::get_if<lockservice::Leased>(&reply);
   if (leased != nullptr && std::holds_alternative<lockservice::OpenLease>(lease->action))

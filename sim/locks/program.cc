@@ -23,6 +23,17 @@ lockservice::ServerOptions ReportingAsLockd(lockservice::ServerOptions options) 
   return options;
 }
 
+// As lockd does: the server is told of each connection, and a door names the origin of a lease. The
+// judge has seen the request as its client sent it.
+void TraceAsLockd(lockservice::Server& server, SocketId from, lockservice::CallRequest& call) {
+  const lockservice::Origin origin{.address = std::to_string(from.value())};
+  server.SetOrigin(ConnectionId{from.value()}, origin);
+  const auto* lease = std::get_if<lockservice::LeaseCall>(&call.operation);
+  if (lease != nullptr && std::holds_alternative<lockservice::OpenLease>(lease->action) &&
+      server.node().replica().learner().position().levels.machine >= lockservice::kOriginsLevel)
+    call.operation = lockservice::detail::WithOrigin(call.operation, origin);
+}
+
 }  // namespace
 
 LockProgram::LockProgram(const Seams& seams, lockservice::ServerOptions options,
@@ -42,8 +53,10 @@ void LockProgram::OnBytes(Instant now, SocketId from, std::string_view bytes) {
   const Key asker{from, request->id};
   Received& received = received_[asker];
   received = Received{request->body, queue_.now(), received.times + 1};
-  if (const auto* call = std::get_if<lockservice::CallRequest>(&request->body))
+  if (auto* call = std::get_if<lockservice::CallRequest>(&request->body)) {
     NoteAsker(LockSpec::Call{call->session, call->seq}, asker);
+    TraceAsLockd(server_, from, *call);
+  }
   server_.OnRequest(now, ConnectionId{from.value()}, *std::move(request));
 }
 

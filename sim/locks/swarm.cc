@@ -26,6 +26,7 @@ void DrawTinyTables(Random& random, LockSwarm& world) {
   sessions.reply_bytes_max = LogUniform(random, 2048, 65536);
   world.server.locks.waiters_max = LogUniform(random, 2, 64);
   world.server.locks.note_bytes_max = LogUniform(random, 16, 4096);
+  world.server.locks.origin_bytes_max = world.server.locks.note_bytes_max / 4;
 }
 
 void DrawLoad(Random load, const Swarm& swarm, LockSwarm& world) {

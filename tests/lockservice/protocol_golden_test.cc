@@ -321,6 +321,27 @@ TEST(ProtocolGoldenTest, TheRewritesOfLevel4) {
                             bytes);
 }
 
+TEST(ProtocolGoldenTest, TheOriginsOfLevel4) {
+  const Origin origin{"10.0.0.9:40312", "user", "name", "program", "host", 300};
+  const Operation traced = Traced{origin, Acquire{"x", kOwner}};
+  LockLog log;
+  log.RaiseLevel(kOriginsLevel);
+  const SessionId waiter = log.Open();
+  log.Call(log.Open(), traced);
+  log.Call(waiter, traced);
+  std::string bytes = paxos::Encode(traced);
+  paxos::BinaryWriter writer(&bytes, VersionFor(kOriginsClientLevel));
+  writer.Write(RequestBody(IntroduceRequest{{}, "program", "host", 300}));
+  for (const Query& query :
+       {Query(DescribeLock{"x"}), Query(ListModes{}), Query(GetSession{waiter})})
+    writer.Write(log.locks().Answer(query));
+  golden::ExpectBytesPinned("lockservice", "Origins.level4",
+                            "a Traced, an Introduce, and the three answers that have origins",
+                            bytes);
+  golden::ExpectBytesPinned("lockservice", "Snapshot.origins.level4",
+                            "a holder and a waiter with their origins", log.sessions().Snapshot());
+}
+
 TEST(ProtocolGoldenTest, TheStateOfLevel4) {
   LockLog log;
   log.RaiseLevel(kRenewalsLevel);

@@ -114,6 +114,7 @@ void CreateSession(const Call& call, const std::string& /*rest*/) {
   }
   const std::uint64_t nonce = std::max<std::uint64_t>(paxos::net::DrawFromSystem(), 1);
   asked->session.nonce = nonce;
+  call.exchange().NameCaller(asked->session.name);
   call.Open(
       asked->ttl, paxos::Encode(asked->session), [call, nonce, ttl = asked->ttl](LeaseId lease) {
         if (ttl == kEndless) {

@@ -42,6 +42,12 @@ paxos::Status CheckOperation(const Operation& operation) {
   return ValidateNewOperation(operation);
 }
 
+Origin OriginOfCaller(const Caller& caller) {
+  Origin origin{caller.remote, caller.user, caller.name, caller.program};
+  origin.Shorten();
+  return origin;
+}
+
 }  // namespace
 
 ClusterGateway::ClusterGateway(paxos::net::Runtime& runtime, const Server& server, Access& access,
@@ -98,6 +104,9 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   asked.bytes = bytes;
   asked.audited = access_.Follow(caller, operation);
   if (!access_.ReadsAll(caller)) asked.restricted = caller;
+  if (call != nullptr && std::holds_alternative<OpenLease>(call->action) &&
+      server_.node().replica().learner().position().levels.machine >= kOriginsLevel)  // [U1]
+    operation = Traced{OriginOfCaller(caller), std::move(*call)};
   Send(last_id_ + 1, asked, std::move(operation), wait_max);
   return Keep(std::move(asked));
 }

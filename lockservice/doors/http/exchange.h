@@ -35,6 +35,8 @@ class Exchange {
   // What the client has shown, and who it is. On a public mount the caller is anonymous.
   [[nodiscard]] virtual const Credentials& credentials() const = 0;
   [[nodiscard]] virtual const Caller& caller() const = 0;
+  // Sets Caller::name, for a protocol that has the name in the request's body.
+  virtual void NameCaller(std::string name) = 0;
   [[nodiscard]] virtual const DoorContext& context() const = 0;
   // The clock of After, which tests move.
   [[nodiscard]] virtual paxos::Instant now() const = 0;

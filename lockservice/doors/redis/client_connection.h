@@ -75,6 +75,7 @@ class ClientConnection final : public paxos::net::StreamHandler {
   void Auth(Words words);
   paxos::Status Admit(std::string_view user, std::string_view token);
   void ClientCommand(Words words);
+  void NameCaller();
   void Select(Words words);
   void Ping(Words words);
   void Info(Words words);
@@ -106,6 +107,8 @@ class ClientConnection final : public paxos::net::StreamHandler {
   Resp version_ = Resp::k2;
   std::int64_t database_ = 0;
   std::string name_;
+  std::string library_;  // these two are of CLIENT SETINFO
+  std::string library_version_;
   bool is_in_transaction_ = false;
   RequestRunner runner_;
 };

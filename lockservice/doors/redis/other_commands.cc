@@ -136,6 +136,7 @@ void ClientConnection::Hello(Words words) {
   }
   if (!auth.empty() && !Admit(auth[0], auth[1]).ok()) return Out().Error(kWrongPassword);
   name_ = std::move(name);
+  NameCaller();
   version_ = static_cast<Resp>(*version);
   WriteHello(Out(), version_, id_);
 }
@@ -155,18 +156,33 @@ paxos::Status ClientConnection::Admit(std::string_view user, std::string_view to
                               .certificate = stream_.certified()});
   if (!caller.has_value()) return caller.error();
   caller_ = *std::move(caller);
+  NameCaller();
   return paxos::Status::Ok();
 }
 
 void ClientConnection::ClientCommand(Words words) {
   if (IsWord(words[1], "setname") && words.size() == 3) {
     name_ = words[2].substr(0, kClientNameBytesMax);
+    NameCaller();
     return Out().Ok();
   }
-  if (IsWord(words[1], "setinfo") && words.size() == 4) return Out().Ok();
+  if (IsWord(words[1], "setinfo") && words.size() == 4) {
+    if (IsWord(words[2], "lib-name")) library_ = words[3].substr(0, kClientNameBytesMax);
+    if (IsWord(words[2], "lib-ver")) library_version_ = words[3].substr(0, kClientNameBytesMax);
+    NameCaller();
+    return Out().Ok();
+  }
   if (IsWord(words[1], "getname")) return name_.empty() ? Out().Nil() : Out().Bulk(name_);
   if (IsWord(words[1], "id")) return Out().Integer(id_);
   RefuseSubcommand(words);
+}
+
+// For the origins of the locks that it takes from here on.
+void ClientConnection::NameCaller() {
+  if (!caller_) return;
+  caller_->name = name_;
+  caller_->program = library_;
+  if (!library_.empty() && !library_version_.empty()) caller_->program += '/' + library_version_;
 }
 
 // ---- the connection -------------------------------------------------------------------------

@@ -21,7 +21,10 @@ constexpr CommandHelp kGetHelp = {
         "a follower or a new leader may lack up to a tenth of the shortest TTL.\n"
         "Of a lock that was taken through a door it also says the door, the "
         "user, the\n"
-        "TTL and the time left, but not with --local or --max-age.",
+        "TTL and the time left, but not with --local or --max-age.\n"
+        "A line for each holder says where it is from: its address and its user, and the name, "
+        "host, pid\n"
+        "and program that its client has given.",
     .examples =
         "lockctl get jobs/nightly\n"
         "lockctl get --max-age 5s jobs/nightly\n"
@@ -38,6 +41,7 @@ int ShowLock(const Settings& settings, const std::string& name) {
     PrintJson(WithStaleness(cluster, LockToJson(name, *answer.view, answer.log_time, leases)));
   } else {
     std::fputs(Headline(name, *answer.view, answer.log_time, leases).c_str(), stdout);
+    std::fputs(HeadlineOrigins(*answer.view).c_str(), stdout);
   }
   return 0;
 }

@@ -45,6 +45,7 @@ boost::json::value HoldToJson(const HoldView& hold, paxos::LogTime now) {
   object["min_hold_ms"] = hold.terms.min_hold.count();
   object["max_hold_ms"] = hold.terms.max_hold.count();
   if (hold.until != paxos::LogTime{}) object["remaining_ms"] = WholeMs(hold.until - now);
+  AddOrigin(object, hold.origin);
   return object;
 }
 
@@ -118,6 +119,12 @@ std::string Headline(const std::string& name, const LockDetail& lock, paxos::Log
          std::to_string(lock.waiting) + " waiting\n";
 }
 
+std::string HeadlineOrigins(const LockDetail& lock) {
+  LockDetail shown{lock.holds};
+  shown.holds.resize(std::min(lock.holds.size(), kHoldsPerLine));
+  return OriginLines(shown);
+}
+
 std::string QueueTable(const LockDetail& lock, paxos::LogTime now) {
   std::vector<std::vector<std::string>> rows = {{"PLACE", "SESSION", "WAITING", "WANTS", "NOTE"}};
   bool all_are_exclusive = true;
@@ -146,13 +153,20 @@ boost::json::object LockToJson(const std::string& name, const LockDetail& lock, 
                                const SeenLeases& leases) {
   LockView view{.name = name, .waiting = lock.waiting};
   boost::json::array holds;
+  Origin origin;
   for (const HoldView& hold : lock.holds) {
-    if (!view.holder && IsGranted(hold.state)) view.holder = hold.holder;
+    if (!view.holder && IsGranted(hold.state)) {
+      view.holder = hold.holder;
+      origin = hold.origin;
+    }
     holds.push_back(HoldToJson(hold, now));
     AddLease(holds.back().as_object(), leases, hold.holder);
   }
   boost::json::object object = ToJson(view, now);
-  if (view.holder) AddLease(object["holder"].as_object(), leases, *view.holder);
+  if (view.holder) {
+    AddLease(object["holder"].as_object(), leases, *view.holder);
+    AddOrigin(object["holder"].as_object(), origin);
+  }
   object["holding"] = lock.holding;
   object["limit"] = lock.limit;
   object["holds"] = std::move(holds);
@@ -169,6 +183,7 @@ boost::json::array WaitersToJson(const LockDetail& lock, paxos::LogTime now) {
     AddText(object, "note", waiter.note);
     object["mode"] = ModeWord(waiter.mode);
     object["permits"] = waiter.permits;
+    AddOrigin(object, waiter.origin);
     waiters.push_back(std::move(object));
   }
   return waiters;

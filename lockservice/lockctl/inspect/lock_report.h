@@ -6,6 +6,7 @@
 
 #include "lockservice/lockctl/format.h"
 #include "lockservice/lockctl/inspect/lease_report.h"
+#include "lockservice/lockctl/inspect/origin_report.h"
 #include "lockservice/lockctl/inspect/query.h"
 
 namespace lockservice {
@@ -27,6 +28,8 @@ std::string HumanHolds(const LockDetail& lock, paxos::LogTime now, const SeenLea
 // "jobs/a: free; 0 waiting", with the end of the line.
 std::string Headline(const std::string& name, const LockDetail& lock, paxos::LogTime now,
                      const SeenLeases& leases = {});
+// OriginLines of the holds that the headline shows.
+std::string HeadlineOrigins(const LockDetail& lock);
 // Empty if nobody waits.
 std::string QueueTable(const LockDetail& lock, paxos::LogTime now);
 std::string HumanCycle(const std::vector<CycleLink>& cycle);

@@ -56,10 +56,10 @@ int ShowQueue(const Settings& settings, const std::string& name) {
     object["ancestors"] = AncestorsToJson(*ancestors.view);
     PrintJson(WithStaleness(cluster, std::move(object)));
   } else {
-    std::fputs(
-        (Headline(name, *lock, now) + QueueTable(*lock, now) + AncestorsInWords(*ancestors.view))
-            .c_str(),
-        stdout);
+    std::fputs((Headline(name, *lock, now) + QueueTable(*lock, now) + OriginLines(*lock) +
+                AncestorsInWords(*ancestors.view))
+                   .c_str(),
+               stdout);
   }
   return 0;
 }

@@ -84,7 +84,8 @@ std::string WhyInWords(const WhyFlags& flags, const LockDetail& lock, paxos::Log
                      "; " + std::to_string(lock.waiting) + " waiting\n";
   for (const HoldView& hold : lock.holds)
     text += "  " + HumanHold(hold, now, leases) + TermsPhrase(hold.terms) + '\n';
-  text += QueueTable(lock, now) + PlaceSentence(lock, paxos::SessionId(flags.session));
+  text += QueueTable(lock, now) + OriginLines(lock) +
+          PlaceSentence(lock, paxos::SessionId(flags.session));
   if (lock.cycle.empty()) return text;
   return text + "Deadlock: " + HumanCycle(lock.cycle) +
          ". End one of them, or use lockctl break.\n";

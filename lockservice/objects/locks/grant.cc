@@ -243,6 +243,7 @@ Holder LockSet::NewHolder(const LockOwner& owner, std::string note) {
 void LockSet::Regrant(HoldRef ref, const Holder& holder, HoldState state, const Terms& terms) {
   Unindex(ref);
   LockHold& hold = ref.Edit();
+  if (!hold.HasSession()) origins_.ForgetIfUnused(hold.holder.session);
   hold.holder = holder;
   hold.state = state;
   hold.set_extras({terms, hold.extras().places, hold.extras().limit});

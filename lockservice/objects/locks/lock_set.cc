@@ -43,6 +43,7 @@ LockSet::HoldRef LockSet::Add(LockAt lock, LockHold hold) {
 
 void LockSet::Remove(HoldRef ref) {
   Unindex(ref);
+  if (!ref.hold->HasSession()) origins_.ForgetIfUnused(ref.hold->holder.session);
   ref.lock->second.Erase(ref.hold);
   Loosen(ref.lock);
 }
@@ -85,7 +86,7 @@ void LockSet::Index(HoldRef ref) {
   if (const std::optional<Timer> timer = TimerOf(ref)) timers_.emplace(*timer, ref);
   if (ref.hold->IsDurable() && ref.hold->state != HoldState::kReserved)
     durable_[{ref.hold->holder.token, ref.lock->first}] = ref;
-  if (!ref.hold->HasSession()) return;
+  if (!ref.hold->HasSession()) return origins_.CountIn(ref.hold->holder.session);
   std::vector<HoldRef>& list = holds_[ref.hold->holder.session];
   ref.Edit().nth = static_cast<std::uint32_t>(list.size());
   if (list.size() == list.capacity()) list.reserve(list.size() + list.size() / 8 + 1);
@@ -101,7 +102,7 @@ void LockSet::Unindex(HoldRef ref) {
   note_bytes_ -= NoteBytesOf(*ref.hold);
   if (const std::optional<Timer> timer = TimerOf(ref)) timers_.erase(*timer);
   if (ref.hold->IsDurable()) durable_.erase({ref.hold->holder.token, ref.lock->first});
-  if (!ref.hold->HasSession()) return;
+  if (!ref.hold->HasSession()) return origins_.CountOut(ref.hold->holder.session);
   std::vector<HoldRef>* const holds = holds_.Find(ref.hold->holder.session);
   PAXOS_CHECK("S07", holds != nullptr, ref.hold->holder.session);
   std::vector<HoldRef>& list = *holds;

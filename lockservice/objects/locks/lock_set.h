@@ -22,6 +22,7 @@
 
 #include "lockservice/objects/event_log.h"
 #include "lockservice/objects/locks/lock_state.h"
+#include "lockservice/objects/locks/origin_set.h"
 #include "lockservice/objects/query.h"
 #include "paxos/hash_index.h"
 #include "paxos/session/state_machine.h"
@@ -32,7 +33,7 @@ class LockSet {
  public:
   // `now` is the command that is being applied. All must outlive the set.
   LockSet(const LockTableOptions& options, const paxos::ApplyContext& now, EventLog& events)
-      : options_(options), now_(now), events_(events) {}
+      : options_(options), now_(now), events_(events), origins_(options.origin_bytes_max) {}
 
   // The short way for most of all requests. None: it is not that simple, and `acquire` is as it
   // was.
@@ -70,6 +71,9 @@ class LockSet {
   [[nodiscard]] std::vector<paxos::SessionId> TakeRevoked() {
     return std::exchange(newly_revoked_, {});
   }
+
+  // The set forgets them as sessions end and holds go. It neither adds nor saves them.
+  [[nodiscard]] detail::OriginSet& origins() { return origins_; }
 
   // ---- reads
   [[nodiscard]] std::vector<std::string> NamesHeldBy(paxos::SessionId session) const;  // sorted
@@ -216,6 +220,7 @@ class LockSet {
   Locks locks_;
   std::map<paxos::SessionId, WaitsOf> waits_;
   std::set<paxos::SessionId> revoked_;  // S19
+  detail::OriginSet origins_;
 
   // ---- derived from those
   // In no order: that would cost every grant a second search by name. An empty list stays until

@@ -55,10 +55,17 @@ LockViews LockSet::Answer(const ListLocks& list) const {
   return List(list, [](const LockState& lock) { return lock.IsHeld(); });
 }
 
-// At most 8,192 views fit an answer, and their occupancies fit what the frame has to spare.
+// At most 8,192 views fit an answer, and their occupancies and origins fit what the frame has to
+// spare. The page ends early where the origins would not.
 LockModes LockSet::Answer(const ListModes& list) const {
   LockModes modes{List(list, [&](const LockState& lock) { return list.all || lock.IsHeld(); })};
-  for (const LockView& view : modes.locks) modes.occupancies.push_back(Look(view.name).occupancy());
+  BoundedList<Origin> origins(modes.origins, 0, kAnswerBytesMax / 2);
+  for (const LockView& view : modes.locks) {
+    if (!origins.Add(view.holder ? origins_.Of(view.holder->session) : Origin{})) break;
+    modes.occupancies.push_back(Look(view.name).occupancy());
+  }
+  modes.more = modes.more || modes.origins.size() < modes.locks.size();
+  modes.locks.resize(modes.origins.size());
   return modes;
 }
 
@@ -74,7 +81,12 @@ QueueView LockSet::Answer(const GetQueue& get) const {
 }
 
 SessionView LockSet::Answer(const GetSession& get) const {
-  SessionView view;
+  SessionView view{.origin = origins_.Of(get.session)};
+  BoundedList<AwaitedLock> waits(view.waits, 0, kAnswerBytesMax / 2);
+  for (const auto& [seq, request] : WaitsOfSession(get.session)) {
+    view.more_waits = !waits.Add({request.claim().name, request.claim().mode, request.since});
+    if (view.more_waits) break;
+  }
   BoundedList<LockView> bounded(view.holds);
   for (const auto& [lock, hold] : HoldsByName(get.session)) {
     view.more =
@@ -101,8 +113,8 @@ LockDetail LockSet::Answer(const DescribeLock& describe) const {
   BoundedList<HoldView> holds(detail.holds, 0, kAnswerBytesMax / 4);
   for (const LockHold* hold : lock.holds(kAnswerBytesMax / SizeBound(HoldView{}))) {
     const HoldExtras& extras = hold->extras();
-    if (!holds.Add(
-            {hold->holder, hold->mode, hold->state, extras.places, extras.terms, extras.until}))
+    if (!holds.Add({hold->holder, hold->mode, hold->state, extras.places, extras.terms,
+                    extras.until, origins_.Of(hold->holder.session)}))
       break;
   }
   std::size_t steps = 0;
@@ -111,7 +123,8 @@ LockDetail LockSet::Answer(const DescribeLock& describe) const {
     if (detail.cycle.empty() && detail.waiters.size() < kCycleSearchesMax)
       detail.cycle = FindCycle(*each, steps);
     if (!waiters.Add({each->session, each->take.owner, each->claim().mode, each->claim().permits,
-                      position == kUpgraderPosition, each->since, each->take.note}))
+                      position == kUpgraderPosition, each->since, each->take.note,
+                      origins_.Of(each->session)}))
       break;
   }
   return detail;

@@ -76,6 +76,7 @@ void LockSet::EndSession(paxos::SessionId session, Change how) {
     }
   }
   holds_.Erase(session);
+  origins_.OnSessionEnd(session);
 }
 
 void LockSet::End(HoldRef ref, Change how) {

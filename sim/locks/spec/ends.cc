@@ -71,6 +71,7 @@ void LockSpec::Finish(const Hold* hold, Change how) {
 // S07: none of them stands in a queue any more when the first lock is handed on.
 void LockSpec::End(const std::vector<SessionId>& ended, Change how) {
   for (const SessionId session : ended) {
+    traced_sessions_.erase(session);
     std::vector<Call> for_leases;
     for (const Wait& wait : waits_) {
       if (wait.asker.session == session) for_leases.push_back(wait.call);

@@ -30,6 +30,7 @@ void LockSpec::Begin(const ApplyContext& context) {
 
 std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
                                                const lockservice::Operation& operation) {
+  if (const auto* traced = std::get_if<lockservice::Traced>(&operation)) return Do(call, *traced);
   const auto is_name = [](const std::string& name) {
     return !name.empty() && name.size() <= 512;
   };  // S25

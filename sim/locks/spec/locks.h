@@ -4,7 +4,7 @@
 // beside the real tables; where the two differ, one of them is wrong.
 //
 // locks.cc grants, durable.cc takes over, ends.cc ends holds, looks.cc searches the lists,
-// values.cc has values, transactions and events, and leases.cc has leases.
+// values.cc has values, transactions and events, leases.cc has leases, and origins.cc origins.
 #pragma once
 
 #include <chrono>
@@ -152,6 +152,9 @@ class LockSpec {
   [[nodiscard]] bool WasRewritten(Token token) const { return rewritten_.contains(token); }
   [[nodiscard]] std::optional<lockservice::SavedNote> NoteOf(const std::string& name) const;
 
+  // Empty if none is kept.
+  [[nodiscard]] lockservice::Origin OriginOf(SessionId session) const;
+
   using Values = std::map<std::string, lockservice::ValueView>;
   [[nodiscard]] const Values& values() const { return values_; }
   // All that there ever were behind events_begin, which is none below the level that has events.
@@ -221,6 +224,10 @@ class LockSpec {
   void Record(const Hold& hold, Change change, const std::string& data = "");
   void Record(lockservice::Event event);
 
+  // ---- origins.cc
+  std::optional<Reply> Do(const Call& call, const lockservice::Traced& traced);
+  [[nodiscard]] bool NeedsOrigin(SessionId session) const;
+
   // ---- leases.cc
   using Tenant = lockservice::Tenant;
   using Ttl = std::chrono::milliseconds;
@@ -274,6 +281,8 @@ class LockSpec {
   std::vector<std::string> expired_at_redis_;  // the oldest first
   std::set<std::pair<std::string, Token>> freed_;
   std::set<Token> rewritten_;
+  std::map<SessionId, lockservice::Origin> origins_;  // also some that nothing needs any more
+  std::set<SessionId> traced_sessions_;               // that live
   Values values_;
   std::map<std::string, lockservice::SavedNote> notes_;  // the last ones, which may be gone
   std::optional<lockservice::EventPosition> events_begin_;

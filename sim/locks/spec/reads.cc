@@ -94,6 +94,7 @@ struct Answers {
       modes.occupancies.push_back({has_permits ? Mode::kPermits : AllClaimsOf(granted).front().mode,
                                    granted.size() - 1, static_cast<std::uint32_t>(places.size()),
                                    locks.LimitOf(view.name), state});
+      modes.origins.push_back(locks.OriginOf(view.holder ? view.holder->session : SessionId{}));
     }
     return modes;
   }
@@ -111,6 +112,13 @@ struct Answers {
     for (const LockSpec::Hold* hold : locks.HoldsOf(get.session)) {
       if (hold->IsGranted()) view.holds.emplace_back(View(hold->claim.name)).holder = hold->holder;
     }
+    view.origin = locks.OriginOf(get.session);
+    std::map<std::uint64_t, lockservice::AwaitedLock> by_seq;
+    for (const LockSpec::Wait& wait : locks.waits()) {
+      if (wait.call.session == get.session)
+        by_seq[wait.call.seq] = {wait.claim().name, wait.claim().mode, wait.came.log_time};
+    }
+    for (const auto& [seq, wait] : by_seq) view.waits.push_back(wait);
     return view;
   }
   lockservice::QueryReply operator()(const lockservice::GetTotals& /*get*/) const {
@@ -119,11 +127,12 @@ struct Answers {
   }
   lockservice::QueryReply operator()(const lockservice::DescribeLock& describe) const {
     lockservice::LockDetail detail{.limit = locks.LimitOf(describe.name)};
-    for (const LockSpec::Hold* hold : locks.HoldsOn(describe.name)) detail.holds.push_back(*hold);
+    for (const LockSpec::Hold* hold : locks.HoldsOn(describe.name))
+      detail.holds.emplace_back(*hold).origin = locks.OriginOf(hold->holder.session);
     for (const LockSpec::Wait* wait : locks.QueueOf(describe.name)) {
       detail.waiters.push_back({wait->call.session, wait->take.owner, wait->claim().mode,
                                 wait->claim().permits, wait->upgrades, wait->came.log_time,
-                                wait->take.note});
+                                wait->take.note, locks.OriginOf(wait->call.session)});
       if (++detail.waiting <= 8 && detail.cycle.empty()) detail.cycle = locks.CycleThrough(*wait);
     }
     detail.holding = detail.holds.size();

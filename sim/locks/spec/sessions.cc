@@ -64,9 +64,9 @@ SessionSpec::Outcome SessionSpec::On(const SessionCall& call) {
   const LockSpec::Call id{call.session, call.seq};
   Prolong(call.session);
   found->second.calls[call.seq] = std::nullopt;
-  listener_.OnExecuted(id, call.payload);
   const auto operation = Decode<lockservice::Operation>(call.payload);
   PAXOS_CHECK("SPEC", operation.has_value(), call);
+  listener_.OnExecuted(id, Encode(lockservice::detail::WithoutOrigin(*operation)));
   Outcome outcome;
   if (const auto reply = locks_.Apply(id, *operation)) {
     outcome.reply = ResultOf(*reply);

@@ -137,6 +137,18 @@ TEST_F(AccessTest, ASessionShowsOnlyTheLocksThatTheCallerMayRead) {
   EXPECT_EQ(reply, QueryReply(SessionView{true, {{"a"}, {"a/x"}}}));
 }
 
+TEST_F(AccessTest, ASessionShowsItsOriginOnlyBesideALockOrToItsOwnUser) {
+  const Origin origin{"10.0.0.9:40312", "taker"};
+  const auto shown_to = [&](const char* user, const std::vector<AwaitedLock>& waits) {
+    QueryReply reply = SessionView{.origin = origin, .waits = waits};
+    access.Conceal(As(user), reply);
+    return std::get<SessionView>(reply);
+  };
+  EXPECT_EQ(shown_to("reader", {{"b/x"}}), SessionView{});
+  EXPECT_EQ(shown_to("reader", {{"a/x"}}).origin, origin);
+  EXPECT_EQ(shown_to("taker", {}).origin, origin);
+}
+
 TEST_F(AccessTest, ALeaseThatIsAskedForByItsIdHidesItsUserAndLabelFromOthers) {
   const LeaseFacts lease{LeaseId(5), {Door::kConsul, "taker"}, {}, "label"};
   QueryReply reply = LeaseView{lease};

@@ -70,6 +70,7 @@ TEST(DemandsTest, OfOperations) {
       {Transact{.take = Take{kOwn}}, kTakers},
       {Transact{.gives = {Give{kOwn}, Give{kMixed}}}, "admin"},
       {LeaseCall{}, kWithSessions},
+      {Traced{{}, Acquire{"a/x"}}, ""},  // only servers
   });
 }
 
@@ -131,6 +132,7 @@ TEST(DemandsTest, OfRequests) {
       {LocalReadRequest{{{GetLock{"a/x"}}}}, kReaders},
       {StatusRequest{}, kEverybody},
       {LoginRequest{}, kEverybody},
+      {IntroduceRequest{}, kEverybody},
       {MembersRequest{}, kEverybody},
       {ChangeMembersRequest{{}, paxos::AddMember{}}, "admin"},
       {ChangeMembersRequest{{}, paxos::RemoveMember{}}, "admin"},

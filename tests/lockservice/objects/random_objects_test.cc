@@ -30,7 +30,8 @@ LockTableOptions BoundsFor(std::uint64_t seed) {
           .value_bytes_max = 40,
           .event_bytes_max = 900,
           .leases_max = 4,
-          .expiry_marks_max = 2};
+          .expiry_marks_max = 2,
+          .origin_bytes_max = 15};
 }
 
 class BothVersions {
@@ -51,6 +52,7 @@ class BothVersions {
     ASSERT_TRUE(restored_sessions_.Apply(context_, command) == expected);
     for (const Query& query :
          {operations_.Query(SessionId{}), Query(DescribeLock{operations_.Name()}),
+          Query(GetSession{SessionId{random_.Below(context_.index.value())}}),
           Query(DescribeLease{operations_.Name()}),
           Query(DescribeLease{.lease = operations_.SomeLease().id})}) {
       ASSERT_TRUE(Answer(query) == AnswerBy(spec_, query))
@@ -102,7 +104,10 @@ class BothVersions {
       const auto call = wait.is_of_lease() ? wait.asker : wait.call;
       return paxos::CancelCall{call.session, seq, seq, call.seq};
     }
-    return paxos::SessionCall{session, seq, seq, paxos::Encode(NextOperation(session))};
+    Operation operation = NextOperation(session);
+    if (random_.Chance(1, seq > 150 ? 2 : 20))
+      operation = detail::WithOrigin(operation, {.address = std::to_string(seq)});
+    return paxos::SessionCall{session, seq, seq, paxos::Encode(operation)};
   }
 
   Give SomeGive(SessionId session) {

@@ -72,7 +72,7 @@ class LockSearch {
     if (!slice) return;
     for (std::size_t i = 0; i < slice->locks.size(); ++i) {
       if (Matches(slice->locks[i], slice->occupancies[i]))
-        Offer(slice->locks[i], slice->occupancies[i]);
+        Offer(slice->locks[i], slice->occupancies[i], slice->origins.at(i));
     }
     if (!slice->more || (cut_ && wanted_.order == LockOrder::kByName)) return Finish();
     slice_.after = slice->locks.back().name;
@@ -138,11 +138,11 @@ class LockSearch {
             lock.holder ? lock.holder->since.time_since_epoch().count() : INT64_MAX, lock.name};
   }
 
-  void Offer(const LockView& lock, const Occupancy& occupancy) {
+  void Offer(const LockView& lock, const Occupancy& occupancy, const Origin& origin) {
     ++matched_;
     Rank rank = RankOf(lock, occupancy);
     if (cut_ && rank > *cut_) return;
-    bytes_ += page_.emplace(std::move(rank), JsonOf(lock, occupancy)).first->second.size();
+    bytes_ += page_.emplace(std::move(rank), JsonOf(lock, occupancy, origin)).first->second.size();
     while (page_.size() > wanted_.limit || bytes_ > kPageBytesMax) {
       auto last = page_.extract(std::prev(page_.end()));
       bytes_ -= last.mapped().size();
@@ -150,7 +150,8 @@ class LockSearch {
     }
   }
 
-  [[nodiscard]] std::string JsonOf(const LockView& lock, const Occupancy& occupancy) const {
+  [[nodiscard]] std::string JsonOf(const LockView& lock, const Occupancy& occupancy,
+                                   const Origin& origin) const {
     JsonObject json;
     json.Bytes("name", lock.name).Text("mode", WordFor(occupancy.mode));
     json.Text("state", Name(occupancy.state));
@@ -160,8 +161,8 @@ class LockSearch {
     if (IsEndless(lock, occupancy)) json.Flag("endless", true);
     if (wanted_.folds_trees && IsInATree(lock)) json.Flag("tree", true);
     if (lock.holder) {
-      json.Json("holder",
-                HolderJson(exchange_, lock.name, *lock.holder, occupancy.state, reading_.now()));
+      json.Json("holder", HolderJson(exchange_, lock.name, *lock.holder, origin, occupancy.state,
+                                     reading_.now()));
     }
     return json.Close();
   }

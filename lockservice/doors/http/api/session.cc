@@ -1,5 +1,5 @@
-// Shows one session or lease with its locks. Each lock is a slice of its own, since it may have
-// many holders.
+// Shows one session or lease with its locks and its waits. Each lock is a slice of its own, since
+// it may have many holders.
 #include <algorithm>
 #include <utility>
 
@@ -55,8 +55,21 @@ class SessionPage {
     json.Bytes("name", lock.name).Number("waiting", lock.waiting);
     if (is_listed) json.Text("mode", WordFor(hold->mode)).Text("state", Name(hold->state));
     const HoldState state = is_listed ? hold->state : HoldState::kHeld;
-    return json.Json("holder", HolderJson(exchange_, lock.name, holder, state, reading_.now()))
+    return json
+        .Json("holder",
+              HolderJson(exchange_, lock.name, holder, view_.origin, state, reading_.now()))
         .Close();
+  }
+
+  [[nodiscard]] std::vector<std::string> Waits() const {
+    std::vector<std::string> waits;
+    for (const AwaitedLock& wait : view_.waits) {
+      if (waits.size() == limit_) break;
+      JsonObject json;
+      json.Bytes("name", wait.name).Text("mode", WordFor(wait.mode));
+      waits.push_back(json.Seconds("age_seconds", TimeBetween(wait.since, reading_.now())).Close());
+    }
+    return waits;
   }
 
   void Finish() {
@@ -64,6 +77,9 @@ class SessionPage {
     JsonObject json;
     json.Number("session", session_.value()).Flag("alive", view_.alive);
     if (view_.alive) AddSessionFields(json, exchange_, session_, reading_.now());
+    AddOrigin(json, view_.origin);
+    json.List("waits", Waits());
+    if (view_.more_waits || view_.waits.size() > limit_) json.Flag("more_waits", true);
     json.List("locks", locks_).Flag("more", has_next || view_.more);
     if (has_next) json.Bytes("next", view_.holds[locks_.size() - 1].name);
     exchange_.Reply({200, json.Json("read", reading_.Json()).Line()});

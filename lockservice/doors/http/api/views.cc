@@ -82,6 +82,21 @@ paxos::Duration TimeBetween(paxos::LogTime since, paxos::LogTime now) {
   return std::max(now - since, paxos::Duration{});
 }
 
+void AddOrigin(JsonObject& json, const Origin& origin) {
+  if (origin.empty()) return;
+  JsonObject fields;
+  const auto add = [&fields](std::string_view key, const std::string& text) {
+    if (!text.empty()) fields.Text(key, text);
+  };
+  add("address", origin.address);
+  add("user", origin.user);
+  add("name", origin.name);
+  add("program", origin.program);
+  add("host", origin.host);
+  if (origin.pid != 0) fields.Number("pid", origin.pid);
+  json.Json("origin", fields.Close());
+}
+
 void AddSessionFields(JsonObject& json, const Exchange& exchange, paxos::SessionId session,
                       paxos::LogTime now) {
   const std::optional<LeaseView> view = PeekLease(exchange, {.lease = session});
@@ -91,8 +106,9 @@ void AddSessionFields(JsonObject& json, const Exchange& exchange, paxos::Session
 }
 
 std::string HolderJson(const Exchange& exchange, const std::string& name, const Holder& holder,
-                       HoldState state, paxos::LogTime now) {
+                       const Origin& origin, HoldState state, paxos::LogTime now) {
   JsonObject json = HolderFieldsIn(state, exchange, name, holder, now);
+  AddOrigin(json, origin);
   AddNote(json, holder.note, kListedNoteBytesMax);
   return json.Close();
 }
@@ -107,6 +123,7 @@ std::string OldestHolderJson(const Exchange& exchange, const std::string& name,
 std::string HoldJson(const Exchange& exchange, const std::string& name, const HoldView& hold,
                      paxos::LogTime now) {
   JsonObject json = HolderFieldsIn(hold.state, exchange, name, hold.holder, now);
+  AddOrigin(json, hold.origin);
   if (hold.state == HoldState::kLingering)
     json.Seconds("expires_in_seconds", TimeBetween(now, hold.until));
   json.Text("mode", WordFor(hold.mode)).Text("state", Name(hold.state));
@@ -122,6 +139,7 @@ std::string WaiterJson(const Exchange& exchange, const WaitView& wait, paxos::Lo
   JsonObject json;
   json.Number("session", wait.session.value());
   AddTenant(json, PeekLease(exchange, {.lease = wait.session}));
+  AddOrigin(json, wait.origin);
   json.Text("mode", WordFor(wait.mode));
   if (wait.mode == Mode::kPermits) json.Number("permits", wait.permits);
   json.Flag("upgrades", wait.upgrades).Seconds("age_seconds", TimeBetween(wait.since, now));

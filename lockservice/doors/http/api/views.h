@@ -30,9 +30,12 @@ paxos::Duration TimeBetween(paxos::LogTime since, paxos::LogTime now);
 void AddSessionFields(JsonObject& json, const Exchange& exchange, paxos::SessionId session,
                       paxos::LogTime now);
 
+// Adds nothing if the origin is not known.
+void AddOrigin(JsonObject& json, const Origin& origin);
+
 // These look the lease up in this server's state. The first two are for lists, and cut the note.
 std::string HolderJson(const Exchange& exchange, const std::string& name, const Holder& holder,
-                       HoldState state, paxos::LogTime now);
+                       const Origin& origin, HoldState state, paxos::LogTime now);
 // For a holder whose state is not known, and that this server may not have heard of yet.
 std::string OldestHolderJson(const Exchange& exchange, const std::string& name,
                              const Holder& holder, paxos::LogTime now);

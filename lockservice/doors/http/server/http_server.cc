@@ -58,6 +58,7 @@ void HttpServer::Dispatch(OpenExchange& exchange, const paxos::net::Stream& stre
     if (!shown.has_value()) return exchange.Reply(Unadmitted(*mount, shown.error()));
     caller = context_.gateway.Admit(*shown);
     if (!caller.has_value()) return exchange.Reply(Unadmitted(*mount, caller.error()));
+    caller->program = Find(request.headers, "user-agent").value_or("");
   }
   exchange.Admit(shown.value_or(Credentials{mount->door, stream.remote()}), *std::move(caller));
   mount->serve(exchange);

@@ -37,6 +37,7 @@ class OpenExchange final : public Exchange {
   [[nodiscard]] const HttpRequest& request() const override { return request_; }
   [[nodiscard]] const Credentials& credentials() const override { return credentials_; }
   [[nodiscard]] const Caller& caller() const override { return caller_; }
+  void NameCaller(std::string name) override { caller_.name = std::move(name); }
   [[nodiscard]] const DoorContext& context() const override { return context_; }
   [[nodiscard]] paxos::Instant now() const override { return schedule_.now(); }
   void Reply(HttpResponse response) override;

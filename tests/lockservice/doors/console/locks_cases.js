@@ -190,6 +190,19 @@ exports.cases = {
     await tab.sees('#session-summary', 'It has ended');
   },
 
+  async 'holders and waiters show where they are from, and a session shows its waits'({tab, page, api}) {
+    await api.take('traced/job');
+    await api.queueFor('traced/job', 'the next one');
+    await tab.go('#/?search=traced/*');
+    await tab.sees('tr', /traced\/job.*from 127\.0\.0\.1:\d+/);
+    await page.getByRole('link', {name: 'traced/job'}).click();
+    await tab.sees('tr', /the next one.*from 127\.0\.0\.1:\d+/);
+    await tab.go(`#/session?id=${(await api.lock('traced/job')).waiters[0].session}`);
+    await tab.lists('#session-waits a.name', ['traced/job']);
+    await tab.sees('#session-summary', /from 127\.0\.0\.1:\d+.*via HTTP/);
+    await tab.inspect('session-waits');
+  },
+
   async 'a lock that never ends comes before one with a queue'({tab, api, consoles}) {
     const put = async (path) => (await fetch(`${consoles.n1}v1/${path}`, {method: 'PUT'})).json();
     await put(`kv/vote/forgotten?acquire=${(await put('session/create')).ID}`);

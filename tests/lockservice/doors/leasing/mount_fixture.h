@@ -36,6 +36,7 @@ class FakeExchange final : public http::Exchange {
   [[nodiscard]] const http::HttpRequest& request() const override { return request_; }
   [[nodiscard]] const Credentials& credentials() const override { return credentials_; }
   [[nodiscard]] const Caller& caller() const override { return caller_; }
+  void NameCaller(std::string name) override { caller_.name = std::move(name); }
   [[nodiscard]] const DoorContext& context() const override { return context_; }
   [[nodiscard]] paxos::Instant now() const override { return now_; }
   void Reply(http::HttpResponse reply) override {

@@ -33,20 +33,24 @@ export const lockName = (lock) => [userText(lock.name), lock.name_hex && h('smal
 export const lockLink = (lock) => h('a.name', {'href': addressOfLock(lock), 'data-row': true}, lockName(lock));
 
 const dotted = (parts) => parts.filter(Boolean).flatMap((part) => [' · ', part]).slice(1);
-const originParts = ({user, door}) => [user && ['user ', userText(user)], door && (DOORS[door] ?? door)];
+const labelled = (label, text) => text && [label, userText(String(text))];
+const userAndDoor = ({user, door, origin: from}) => [labelled('user ', user ?? from?.user), door && (DOORS[door] ?? door)];
+const placeOf = ({origin: from = {}}) => [labelled('from ', from.address), labelled('name ', from.name),
+  labelled('host ', from.host), labelled('pid ', from.pid), labelled('', from.program)];
 
-// Of a session or a lease: its user and its door.
-export const origin = (session) => dotted(originParts(session));
+// Of a session or a lease: where it is from, its user and its door.
+export const origin = (session) => dotted([...placeOf(session), ...userAndDoor(session)]);
 
 export function noteOf({note, note_hex: hex, note_is_cut: isCut}, most) {
   const end = isCut ? '…' : '';
   return note ? h('span.note', textOrHex(note + end, hex && hex + end, most)) : h('span.note.muted', 'no note');
 }
 
-// Of a holder or a waiter: its note, and below it the user, the door and the session.
+// Of a holder or a waiter: its note, and below it the user, the door, the session, and where it is from.
 export function who(holder, noteLength) {
   const link = h('a', {href: addressOfSession(holder.session)}, `session ${holder.session}`);
-  return [noteOf(holder, noteLength), h('small.muted', dotted([...originParts(holder), link]))];
+  return [noteOf(holder, noteLength), h('small.muted', dotted([...userAndDoor(holder), link])),
+    holder.origin && h('small.muted.origin', dotted(placeOf(holder)))];
 }
 
 // Of a holder in this `state`.

@@ -1,4 +1,4 @@
-// One session or lease, with all the locks that it holds.
+// One session or lease, with all the locks that it holds or waits for.
 import {byId, h, update} from '../dom.js';
 import {poll} from '../poll.js';
 import {addressOf} from '../route.js';
@@ -11,6 +11,7 @@ const PAGE_ROWS = 100;
 const REST_MS = 2000;
 const NOTE_LENGTH = 120;
 const COLUMNS = {lock: 'Lock', mode: 'Mode', who: 'Note', age: 'Held for', waiting: 'Waiting', token: 'Token'};
+const WAIT_COLUMNS = {lock: 'Waits for', mode: 'Mode', age: 'Waiting for'};
 
 function summaryOf(session) {
   if (!session.alive) return 'It has ended, or there never was such a session.';
@@ -35,6 +36,14 @@ function row(lock, {locks, age}) {
     cell('token', 'token', String(holder.token)));
 }
 
+function waitRow(wait, place, age) {
+  const key = `wait ${place} ${wait.name_hex ?? wait.name}`;
+  return h('tr', {'data-key': key},
+    h('th.lock', {scope: 'row'}, lockLink(wait)),
+    cell('mode', null, modeName(wait.mode)),
+    cell('age', 'waiting', age(key, wait.age_seconds)));
+}
+
 function pager({more, next, next_hex: nextHex}, {id, after, after_hex: afterHex}) {
   const link = (text, page) => h('a.button', {href: addressOf('session', {id, ...page})}, text);
   return (more || after || afterHex) && h('nav.pager', {'aria-label': 'Pages of locks'},
@@ -50,10 +59,11 @@ export function showSession({parameters, signal, onShown}) {
   byId('session-name').replaceChildren(`Session ${id}`);
   byId('session-summary').replaceChildren();
   byId('session').replaceChildren();
+  byId('session-waits').replaceChildren();
   poll(signal, REST_MS, async () => {
     const session = await read(signal);
     if (!session) return;
-    const {locks} = session;
+    const {locks, waits} = session;
     const rows = locks.filter((lock) => lock.waiting > 0 || !locks.some((other) => isAncestor(lock, other)))
       .map((lock) => row(lock, {locks, age}));
     update(byId('session-summary'), summaryOf(session));
@@ -61,6 +71,10 @@ export function showSession({parameters, signal, onShown}) {
       rows.length > 0 ? table('locks', 'Locks of the session', COLUMNS, rows) :
         session.alive && empty('It holds no lock that you may read.'),
       pager(session, parameters));
+    update(byId('session-waits'),
+      waits.length > 0 && h('section', h('div.title', h('h2', 'Waits')),
+        table('locks', 'Waits of the session', WAIT_COLUMNS, waits.map((wait, place) => waitRow(wait, place, age)))),
+      session.more_waits && h('p.muted', 'It waits for more locks than are listed here.'));
     onShown();
   });
 }

@@ -1,0 +1,55 @@
+// Where a session or a lease comes from, so that an operator can find who holds a lock. The table
+// keeps one origin for each (locks/origin_set.h), and shows it with every hold and waiter to those
+// who may read the lock. An origin decides nothing.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "paxos/codec/archive.h"
+#include "paxos/result.h"
+
+namespace lockservice {
+
+// The machine level [U1] from which on the table keeps origins.
+inline constexpr std::uint32_t kOriginsLevel = 4;
+// The level of the client protocol (protocol.h) that has them.
+inline constexpr std::uint32_t kOriginsClientLevel = 6;
+constexpr bool HasOrigins(unsigned version) {
+  return version >= paxos::kFormatVersion + kOriginsClientLevel;
+}
+
+inline constexpr std::size_t kOriginTextBytesMax = 128;  // of each text
+
+// What is empty or 0 is not known.
+struct Origin {
+  // ---- what the server saw
+  std::string address{};  // "10.0.0.9:40312"; behind a proxy, the proxy's
+  std::string user{};
+  // ---- what the client said of itself, which nobody checks
+  std::string name{};     // of a Redis connection or a Consul session
+  std::string program{};  // "backup", or a library: "curl/7.88.1". Never a program's arguments
+  std::string host{};
+  std::uint32_t pid = 0;
+
+  [[nodiscard]] std::size_t text_bytes() const {
+    return address.size() + user.size() + name.size() + program.size() + host.size();
+  }
+  [[nodiscard]] bool empty() const { return text_bytes() == 0 && pid == 0; }
+  // Cuts each text to kOriginTextBytesMax, but not inside a character of UTF-8.
+  void Shorten();
+
+  friend bool operator==(const Origin&, const Origin&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Origin& o, unsigned /*version*/) {
+    ar& paxos::Named("address", o.address) & paxos::Named("user", o.user) &
+        paxos::Named("name", o.name) & paxos::Named("program", o.program) &
+        paxos::Named("host", o.host) & paxos::Named("pid", o.pid);
+  }
+};
+
+// kInvalidArgument: a text is too long.
+paxos::Status Validate(const Origin& origin);
+
+}  // namespace lockservice
