@@ -91,6 +91,9 @@ struct DemandTable {
   Demand operator()(const CloseLease&) const {
     return {"close", Audited::kWithAll, {kMayTakeSome}};
   }
+  Demand operator()(const ContestLease&) const {
+    return {"contest", Audited::kNever, {kMayTakeSome}};
+  }
   Demand operator()(const TakeInLease& in) const { return (*this)(in.take); }
   Demand operator()(const KeepHeld& keep) const {
     return OfNames("renew", Audited::kNever, keep.names);

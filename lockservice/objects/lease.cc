@@ -33,6 +33,7 @@ struct ValidateAction {
     return ValidateHeld(keep.names, keep.proof);
   }
   Status operator()(const RetimeHeld& retime) const {
+    if (retime.ttl == kEndless && !retime.adds) return ValidateHeld(retime.names, retime.proof);
     return (*this)(static_cast<const KeepHeld&>(retime));
   }
   Status operator()(const FreeHeld& free) const { return ValidateHeld(free.names, free.proof); }

@@ -21,7 +21,7 @@ namespace lockservice {
 // The machine level [U1] from which on there are leases.
 inline constexpr std::uint32_t kLeasesLevel = 3;
 // The one from which on a lease knows its last renewal, and whether it follows an expired grant.
-// RewriteHeld came with it too.
+// RewriteHeld and ContestLease came with it too.
 inline constexpr std::uint32_t kRenewalsLevel = 4;
 // The highest one that this program understands.
 inline constexpr std::uint32_t kLockTableLevel = kRenewalsLevel;
@@ -137,7 +137,7 @@ struct KeepHeld {
   static constexpr const char* kName = "KeepHeld";
   std::vector<std::string> names{};  // 1 to kClaimsMax
   Proof proof{};
-  std::optional<std::chrono::milliseconds> ttl{};  // none: the lease's own; never kEndless
+  std::optional<std::chrono::milliseconds> ttl{};  // none: the lease's own; kEndless: RetimeHeld
   bool adds = false;  // to what is left, up to kLeaseTtlMax; an endless lease gives kNotHeld
   // The deadline that the caller saw, or 0 if it saw none. With it, a lease whose deadline is
   // another one by now is not shortened. A renewal can leave the deadline as it was, so a call that
@@ -166,6 +166,7 @@ struct FreeHeld {
 
 // A KeepHeld that does not shorten a lease which was renewed after the command `as_of`: a call that
 // was delayed must not undo a later renewal. It needs kRenewalsLevel.
+// With a `ttl` of kEndless it removes the TTL, or gets kNotHeld after such a renewal.
 struct RetimeHeld : KeepHeld {
   static constexpr const char* kName = "RetimeHeld";
   paxos::CommandIndex as_of{};  // the index of a read that showed LeaseFacts::renewed
@@ -212,8 +213,20 @@ struct RewriteHeld {
   }
 };
 
+// Records that the Redis door has refused to free a hold of the lease. The refused client was
+// probably its holder, who will not come late. So the lease leaves no expiry marks, unless it is
+// renewed after this. It renews nothing, needs kRenewalsLevel, and gets Leased with only `lease`.
+struct ContestLease : RenewLease {
+  static constexpr const char* kName = "ContestLease";
+  friend bool operator==(const ContestLease&, const ContestLease&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, ContestLease& c, unsigned version) {
+    serialize(ar, static_cast<RenewLease&>(c), version);
+  }
+};
+
 using LeaseAction = std::variant<OpenLease, RenewLease, CloseLease, TakeInLease, KeepHeld, FreeHeld,
-                                 RetimeHeld, RewriteHeld>;
+                                 RetimeHeld, RewriteHeld, ContestLease>;
 
 // The operation.
 struct LeaseCall {
@@ -270,8 +283,8 @@ struct LeaseFacts {
   bool is_for_one_grant = false;
   // ---- These two stay as they are below kRenewalsLevel, and older servers do not say them.
   paxos::CommandIndex renewed{};  // the last command that began its TTL, also an endless one
-  // It was opened with a grant at the Redis door, and the grant before it there has not expired on
-  // any of its names. So no late client is expected to take this lock for its own.
+  // It was opened with a grant at the Redis door, and the grant before it there has left no expiry
+  // mark on any of its names. So no late client is expected to take this lock for its own.
   bool is_undisputed = false;
   friend bool operator==(const LeaseFacts&, const LeaseFacts&) = default;
   template <class Archive>

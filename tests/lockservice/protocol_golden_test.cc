@@ -294,6 +294,9 @@ TEST(ProtocolGoldenTest, WhatCameWithLevel4) {
   const Operation retime = LeaseCall{{Door::kHttp}, RetimeHeld{keep, paxos::CommandIndex(99)}};
   golden::ExpectBytesPinned("lockservice", "Operations.level4", "a RetimeHeld",
                             paxos::Encode(retime));
+  const Operation contest = LeaseCall{{Door::kRedis}, ContestLease{{LeaseId{99}}}};
+  golden::ExpectBytesPinned("lockservice", "Contest.level4", "a ContestLease",
+                            paxos::Encode(contest));
   std::string bytes;
   paxos::BinaryWriter(&bytes, VersionFor(kRenewalsClientLevel))
       .Write(LeaseFacts{.id = kSession, .renewed = paxos::CommandIndex(99), .is_undisputed = true});

@@ -58,6 +58,13 @@ std::optional<OperationReply> LeaseSet::Do(const Asking& asking, CloseLease& clo
   return Leased{{}, close.lease};
 }
 
+std::optional<OperationReply> LeaseSet::Do(const Asking& asking, ContestLease& contest) {
+  if (now_.levels.machine < kRenewalsLevel) return LockError::kBadOperation;  // [U1]
+  if (const auto error = WhyNot(asking.tenant, contest.lease)) return *error;
+  contested_.insert(contest.lease);
+  return Leased{{}, contest.lease};
+}
+
 // Two threads may share a lease, and a try of one must not succeed on the other's hold.
 std::optional<OperationReply> LeaseSet::Do(const Asking& asking, TakeInLease& in) {
   if (const auto error = WhyNot(asking.tenant, in.lease)) return *error;
@@ -120,6 +127,7 @@ OperationReply LeaseSet::Keep(const Asking& asking, const KeepHeld& keep,
     const std::optional<Found> found = Find(asking.tenant, name, keep.proof);
     if (!found || !MayGoOn(*found->lease)) return LockError::kNotHeld;
     if (keep.adds && !found->lease->deadline) return LockError::kNotHeld;
+    if (keep.ttl == kEndless && found->lease->renewed > as_of) return LockError::kNotHeld;
     if (kept.empty()) first = found->lease->id;
     kept[found->lease->id].insert(name);
   }
@@ -199,6 +207,7 @@ void LeaseSet::Prolong(LeaseFacts& lease, std::chrono::milliseconds ttl) {
 // Somebody may believe in the holds that `keep` does not name, so theirs is never shortened.
 void LeaseSet::Retime(LeaseFacts& lease, const KeepHeld& keep, std::size_t names,
                       std::optional<paxos::CommandIndex> as_of) {
+  if (keep.ttl == kEndless) return MakeEndless(lease);
   const std::chrono::milliseconds ttl = keep.ttl.value_or(lease.ttl);
   const bool holds_more = keep.proof.token == Token{} && locks_.WeightOf(lease.id) > names;
   const bool is_outdated = (as_of && lease.renewed > *as_of) ||

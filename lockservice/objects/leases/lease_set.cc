@@ -9,6 +9,10 @@ std::size_t TextBytesOf(const LeaseFacts& lease) {
   return lease.tenant.user.size() + lease.label.size();
 }
 
+// The bits that a snapshot has for each lease from kRenewalsLevel on.
+constexpr unsigned kSavedUndisputed = 1;
+constexpr unsigned kSavedContested = 2;
+
 }  // namespace
 
 LeaseFacts& LeaseSet::Add(LeaseFacts lease) {
@@ -24,11 +28,12 @@ bool LeaseSet::UsesMarks(const LeaseFacts& lease) const {
 }
 
 void LeaseSet::LeaveMarks(const LeaseFacts& lease) {
-  if (!UsesMarks(lease)) return;
+  if (!UsesMarks(lease) || contested_.contains(lease.id)) return;
   for (std::string& name : locks_.NamesHeldBy(lease.id)) marks_.Add(std::move(name));
 }
 
-void LeaseSet::NoteRenewal(LeaseFacts& lease) const {
+void LeaseSet::NoteRenewal(LeaseFacts& lease) {
+  contested_.erase(lease.id);
   if (now_.levels.machine >= kRenewalsLevel) lease.renewed = now_.index;  // [U1]
 }
 
@@ -37,6 +42,13 @@ void LeaseSet::SetDeadline(LeaseFacts& lease, paxos::LogTime deadline) {
   if (lease.deadline) by_deadline_.erase({*lease.deadline, lease.id});
   lease.deadline = deadline;
   by_deadline_.emplace_hint(by_deadline_.end(), deadline, lease.id);
+}
+
+void LeaseSet::MakeEndless(LeaseFacts& lease) {
+  NoteRenewal(lease);
+  if (lease.deadline) by_deadline_.erase({*lease.deadline, lease.id});
+  lease.deadline.reset();
+  lease.ttl = kEndless;
 }
 
 // [S32] As a session's (S02).
@@ -161,6 +173,7 @@ void LeaseSet::End(const std::vector<LeaseId>& ended, Change how) {
 void LeaseSet::Remove(LeaseId id, Change how) {
   const auto lease = leases_.find(id);
   if (how == Change::kExpired) LeaveMarks(lease->second);
+  contested_.erase(id);
   values_.EndSession(id);
   locks_.EndSession(id, how);
   if (lease->second.deadline) by_deadline_.erase({*lease->second.deadline, id});
@@ -254,15 +267,16 @@ const char* LeaseSet::Load(paxos::BinaryReader& reader) {
 }
 
 bool LeaseSet::HasRenewals() const {
-  return !marks_.empty() || std::any_of(leases_.begin(), leases_.end(), [](const auto& each) {
-    return each.second.renewed != paxos::CommandIndex{};
-  });
+  return !marks_.empty() || !contested_.empty() ||
+         std::any_of(leases_.begin(), leases_.end(),
+                     [](const auto& each) { return each.second.renewed != paxos::CommandIndex{}; });
 }
 
 void LeaseSet::SaveRenewals(paxos::BinaryWriter& writer) const {
   for (const auto& [id, lease] : leases_) {
     writer.Write(lease.renewed);
-    writer.Write(lease.is_undisputed);
+    writer.Write((lease.is_undisputed ? kSavedUndisputed : 0U) |
+                 (contested_.contains(id) ? kSavedContested : 0U));
   }
   marks_.Save(writer);
 }
@@ -270,7 +284,11 @@ void LeaseSet::SaveRenewals(paxos::BinaryWriter& writer) const {
 const char* LeaseSet::LoadRenewals(paxos::BinaryReader& reader) {
   for (auto& [id, lease] : leases_) {
     reader.Read(lease.renewed);
-    reader.Read(lease.is_undisputed);
+    unsigned bits = 0;
+    reader.Read(bits);
+    if (bits > (kSavedUndisputed | kSavedContested)) return "a lease in an unknown state";
+    lease.is_undisputed = (bits & kSavedUndisputed) != 0;
+    if ((bits & kSavedContested) != 0) contested_.insert(id);
     if (lease.renewed > now_.index) return "a lease that was renewed after the last command";
   }
   return marks_.Load(reader);

@@ -87,6 +87,7 @@ class LeaseSet {
   std::optional<OperationReply> Do(const Asking& asking, RetimeHeld& retime);
   std::optional<OperationReply> Do(const Asking& asking, FreeHeld& free);
   std::optional<OperationReply> Do(const Asking& asking, RewriteHeld& rewrite);
+  std::optional<OperationReply> Do(const Asking& asking, ContestLease& contest);
   OperationReply Keep(const Asking& asking, const KeepHeld& keep,
                       std::optional<paxos::CommandIndex> as_of);
   void TakeOverMarks(LeaseFacts& lease);
@@ -102,7 +103,8 @@ class LeaseSet {
   LeaseFacts& Add(LeaseFacts lease);
   [[nodiscard]] bool UsesMarks(const LeaseFacts& lease) const;
   void LeaveMarks(const LeaseFacts& lease);
-  void NoteRenewal(LeaseFacts& lease) const;
+  void NoteRenewal(LeaseFacts& lease);
+  void MakeEndless(LeaseFacts& lease);
   void SetDeadline(LeaseFacts& lease, paxos::LogTime deadline);
   [[nodiscard]] paxos::LogTime DeadlineAfter(std::chrono::milliseconds ttl) const;
   void AddWait(const WaitKey& wait, const WaitKey& call);
@@ -119,6 +121,7 @@ class LeaseSet {
   std::map<LeaseId, LeaseFacts> leases_;
   std::map<WaitKey, WaitKey> call_of_wait_;
   detail::ExpiryMarks marks_;
+  std::set<LeaseId> contested_;  // since their last renewal
 
   // ---- derived from those
   std::map<paxos::SessionId, std::map<std::uint64_t, WaitKey>> waits_of_session_;  // by seq

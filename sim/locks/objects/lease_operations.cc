@@ -62,8 +62,10 @@ lockservice::LeaseAction ObjectOperations::Keep(const lockservice::FreeHeld& hel
   if (lease == spec_.leases().end() || !In16(8)) return keep;
   // As of a read just before the last renewal, or just after it.
   const CommandIndex renewed = lease->second.renewed;
-  if (renewed != CommandIndex{} && In16(12))
+  if (renewed != CommandIndex{} && In16(12)) {
+    if (In16(3)) keep.ttl = lockservice::kEndless;
     return lockservice::RetimeHeld{keep, In16(6) ? renewed.prev() : renewed};
+  }
   keep.seen = lease->second.deadline.value_or(LogTime{});
   return keep;
 }
@@ -90,6 +92,8 @@ lockservice::LeaseCall ObjectOperations::Lease() {
   const lockservice::Tenant tenant = In16(2) ? Tenant() : lease.tenant;
   if (dice < 5) return {tenant, lockservice::RenewLease{lease.id}};
   if (dice < 7) return {tenant, lockservice::CloseLease{lease.id}};
+  if (lease.tenant.door == lockservice::Door::kRedis && lease.renewed != CommandIndex{} && In16(3))
+    return {tenant, lockservice::ContestLease{{lease.id}}};
   if (const auto holds = spec_.HoldsOf(lease.id); !holds.empty() && In16(4)) {
     const LockSpec::Hold& hold = *holds[random_.Below(holds.size())];
     const lockservice::Token token = In16(2) ? TokenOn(hold.claim.name) : hold.holder.token;

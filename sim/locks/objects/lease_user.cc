@@ -95,7 +95,9 @@ void LeaseUser::OnCompletion(const Asking& asked, const lockservice::Completion&
                        (frees && !HasManyLocks(asked.call.tenant.door));
   if (is_over) leases_.erase(asked.about);
   if (is_over || frees || leased == nullptr) return;
-  if (std::holds_alternative<lockservice::RewriteHeld>(action)) return;  // it renews nothing
+  if (std::holds_alternative<lockservice::RewriteHeld>(action) ||
+      std::holds_alternative<lockservice::ContestLease>(action))
+    return;  // they renew nothing
   Known& lease = leases_[leased->lease];
   lease.tenant = asked.call.tenant;
   if (leased->taken) lease.grants[leased->taken->token] = *TakeOf(asked.call);

@@ -65,6 +65,14 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
   return TakeFor(in.lease, call, in.take);
 }
 
+std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
+                                             const lockservice::ContestLease& contest) {
+  if (!KnowsRenewals()) return LockError::kBadOperation;
+  if (const auto error = WhyNotFor(tenant, contest.lease)) return *error;
+  contested_[contest.lease] = leases_.at(contest.lease).renewed;
+  return Leased{{}, contest.lease};
+}
+
 // A session that has begun as many waits for leases as it may gets only what is free.
 std::optional<LockSpec::Reply> LockSpec::TakeFor(LeaseId lease, const Call& call,
                                                  const lockservice::Take& take) {
@@ -140,6 +148,8 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
     const Hold* hold = Proved(tenant, name, keep.proof);
     if (hold == nullptr || IsRevoked(hold->holder.session)) return LockError::kNotHeld;
     if (keep.adds && leases_.at(hold->holder.session).ttl == kEndless) return LockError::kNotHeld;
+    if (keep.ttl == kEndless && as_of < leases_.at(hold->holder.session).renewed)
+      return LockError::kNotHeld;
     kept[hold->holder.session].insert(name);
   }
   Leased leased{{}, Proved(tenant, keep.names.front(), keep.proof)->holder.session};
@@ -154,6 +164,11 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
 milliseconds LockSpec::Keep(Lease& lease, const lockservice::KeepHeld& keep, std::size_t holds,
                             std::optional<CommandIndex> as_of) {
   const milliseconds ttl = keep.ttl.value_or(lease.ttl);
+  if (keep.ttl == kEndless) {
+    lease.ttl = kEndless;
+    lease.deadline.reset();
+    return Renew(lease, kEndless);
+  }
   if (keep.adds) {
     const Duration left = std::max(*lease.deadline - now_.log_time, Duration{});
     const Duration sum = std::min(left + Longer(ttl), Longer(lockservice::kLeaseTtlMax));
@@ -275,6 +290,7 @@ void LockSpec::EndBrokenLeases() {
 
 void LockSpec::MarkNamesOf(LeaseId id) {
   if (leases_.at(id).tenant.door != lockservice::Door::kRedis || !KnowsRenewals()) return;
+  if (contested_.contains(id) && contested_.at(id) == leases_.at(id).renewed) return;
   for (const Hold* hold : HoldsOf(id)) {
     std::erase(expired_at_redis_, hold->claim.name);
     expired_at_redis_.push_back(hold->claim.name);

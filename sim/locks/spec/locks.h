@@ -249,6 +249,8 @@ class LockSpec {
                            const lockservice::FreeHeld& free);
   std::optional<Reply> Act(const Call& call, const Tenant& tenant,
                            const lockservice::RewriteHeld& rewrite);
+  std::optional<Reply> Act(const Call& call, const Tenant& tenant,
+                           const lockservice::ContestLease& contest);
   std::optional<Reply> TakeFor(LeaseId lease, const Call& call, const lockservice::Take& take);
   Reply AfterWaitOf(LeaseId id, const Reply& reply);
   [[nodiscard]] std::optional<LockError> WhyNotFor(const Tenant& tenant, LeaseId id) const;
@@ -278,6 +280,7 @@ class LockSpec {
   std::set<Token> seized_;
   std::map<LeaseId, Lease> leases_;
   std::map<LeaseId, CommandIndex> cut_short_;
+  std::map<LeaseId, CommandIndex> contested_;  // with the last renewal before that
   std::vector<std::string> expired_at_redis_;  // the oldest first
   std::set<std::pair<std::string, Token>> freed_;
   std::set<Token> rewritten_;

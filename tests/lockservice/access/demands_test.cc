@@ -80,6 +80,7 @@ TEST(DemandsTest, OfActionsOnLeases) {
       {OpenLease{.take = Take{kOwn}}, kTakers},
       {RenewLease{}, kWithSessions},
       {CloseLease{}, kWithSessions},
+      {ContestLease{}, kWithSessions},
       {TakeInLease{{}, Take{kOwn}}, kTakers},
       {KeepHeld{{"a/x"}}, kTakers},
       {KeepHeld{{"a/x", "b/x"}}, "admin"},

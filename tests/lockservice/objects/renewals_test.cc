@@ -54,8 +54,32 @@ TEST_F(RenewalsTest, S32_ADelayedTtlDoesNotEndALeaseThatWasRenewedAsEndless) {
 
 TEST_F(RenewalsTest, S32_ARetimeIsCheckedAsAKeepIs) {
   Open(1s, Trying({X("x")}));
-  Act(RetimeHeld{{{"x"}, {}, kEndless}, log.index()});
+  Act(RetimeHeld{{{"x"}, {}, kEndless, true}, log.index()});
   EXPECT_TRUE(reply == OperationReply(LockError::kBadOperation));
+}
+
+TEST_F(RenewalsTest, S32_ARetimeRemovesTheTtlUnlessTheLeaseWasRenewedSince) {
+  const LeaseId lease = Open(1s, Trying({X("x")}));
+  const RetimeHeld delayed{{{"x"}, {}, kEndless}, log.index()};
+  Act(RenewLease{lease});
+  Act(delayed);
+  EXPECT_TRUE(reply == OperationReply(LockError::kNotHeld));
+  Act(RetimeHeld{{{"x"}, {}, kEndless}, log.index()});
+  TickAfter(2s);
+  SaveAndRestore();
+  EXPECT_TRUE(log.Ask<LeaseView>(DescribeLease{"x"}).lease.has_value());
+  EXPECT_EQ(Left(lease), -1);
+}
+
+TEST_F(RenewalsTest, S32_AContestedLeaseLeavesNoMarkUnlessItIsRenewedAfterwards) {
+  Act(ContestLease{{Open(1s, Trying({X("x")}))}});
+  const LeaseId renewed = Open(1s, Trying({X("y")}));
+  Act(ContestLease{{renewed}});
+  SaveAndRestore();
+  Act(RenewLease{renewed});
+  TickAfter(2s);
+  EXPECT_TRUE(IsNextGrantUndisputed("x"));
+  EXPECT_FALSE(IsNextGrantUndisputed("y"));
 }
 
 TEST_F(RenewalsTest, S32_OnlyTheNextGrantAfterAnExpiryIsDisputed) {
@@ -91,7 +115,8 @@ TEST_F(RenewalsTest, U1_BelowTheLevelNothingOfItIsDoneOrSaved) {
   log.RaiseLevel(kLeasesLevel);
   LetExpire("y");
   EXPECT_FALSE(IsNextGrantUndisputed("x"));
-  Open(30s, Trying({X("x")}));
+  Act(ContestLease{{Open(30s, Trying({X("x")}))}});
+  EXPECT_TRUE(reply == OperationReply(LockError::kBadOperation));
   Act(RetimeHeld{{{"x"}, {}, 1s}, log.index()});
   EXPECT_TRUE(reply == OperationReply(LockError::kBadOperation));
   EXPECT_EQ(log.locks().Snapshot().at(2), 3);
