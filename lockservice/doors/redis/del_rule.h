@@ -9,7 +9,8 @@ namespace lockservice::doors::redis {
 enum class DelRule : std::uint8_t {
   kOwn,  // those that were taken on the same connection
   // All. But after a grant has expired, only the holder's connection may free or shorten the next
-  // grant of that key, if that has a TTL (time to live).
+  // grant of that key, if that has a TTL (time to live). A refused DEL keeps this from going on for
+  // ever: see ContestLease.
   kUser,
   kAny,  // all
 };

@@ -173,20 +173,29 @@ paxos::Result<std::chrono::milliseconds> ParseTtl(std::string_view word,
 
 paxos::Result<LockRequest> WithKeys(LockRequest request, Words keys, std::int64_t database) {
   if (keys.empty() || keys.size() > kClaimsMax) return Wrong("a command has 1 to 64 keys");
-  if (paxos::Status fit = ValidateSize("the value", request.value, kNoteBytesMax); !fit.ok())
-    return fit;
+  std::string_view longest = request.value;
+  for (const std::string& value : request.values) {
+    if (value.size() > longest.size()) longest = value;
+  }
+  if (paxos::Status fit = ValidateSize("the value", longest, kNoteBytesMax); !fit.ok()) return fit;
   request.keys = keys.size();
   std::vector<std::string>& names = request.names;
   for (const std::string_view key : keys) {
     paxos::Result<std::string> name = NameOfKey(key, database);
     if (!name.has_value()) return name.error();
+    if (request.verb == Verb::kTryEach && std::ranges::count(names, *name) > 0)
+      return Wrong("this script needs different keys");
     names.push_back(*std::move(name));
   }
-  if (request.verb != Verb::kLook) {
+  if (request.verb != Verb::kLook && request.verb != Verb::kTryEach) {
     std::sort(names.begin(), names.end());
     names.erase(std::unique(names.begin(), names.end()), names.end());
   }
   return request;
+}
+
+std::string_view KeyOfName(std::string_view name) {
+  return IsOfAnotherDatabase(name) ? name.substr(name.find('/') + 1) : name;
 }
 
 paxos::Status Wrong(std::string why) {

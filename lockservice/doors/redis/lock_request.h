@@ -18,7 +18,8 @@ inline constexpr std::int64_t kDatabases = 16;
 
 enum class Verb : std::uint8_t {
   kTry,        // takes all keys, if all are free
-  kKeep,       // gives all keys a new TTL (time to live), if the client holds all
+  kTryEach,    // the same with a value for each key: one grant after the other, undone on a no
+  kKeep,       // gives all keys a new TTL (time to live) or none, if the client holds all
   kTryOrKeep,  // whichever of the two is possible
   kFree,       // frees those that the client holds
   kFreeAll,    // frees all, if the client holds all
@@ -44,6 +45,7 @@ enum class Wording : std::uint8_t {
   kOneOrZeroOrGone,          // 0 if another holds the key, and -1 if nobody does
   kOneOrErrorOrGone,         // an error if another holds the key, and OK if nobody does
   kCodeAndMillisecondsLeft,  // 1 and the new TTL, or -1 and what the key has left
+  kCountOrBusyKey,           // 1 and the number of keys, or 0 and the place and name of a taken key
   kOneIfHeld,                // also if the client held the key before
   // ---- of kLook
   kValue,
@@ -57,19 +59,19 @@ enum class Wording : std::uint8_t {
   kLeastLeftOrMinusThree,
   kLeastLeftOrZero,
   kSecondsLeftOrError,
-  kOneIfEndless,  // an error if the key has a TTL, since none can be removed
 };
 
 struct LockRequest {
   Verb verb = Verb::kLook;
   Wording wording = Wording::kValue;
   Evidence evidence = Evidence::kValue;
-  std::vector<std::string> names{};  // of the locks; sorted and each once, except with kLook
+  std::vector<std::string> names{};  // of the locks; see WithKeys
   std::size_t keys = 0;              // as the client counts them
   std::string value{};
-  std::chrono::milliseconds ttl{};  // 0: none
-  bool adds = false;                // to what is left
-  bool needs_ttl = false;           // a lock without a TTL is not kept
+  std::vector<std::string> values{};  // of kTryEach: one for each name
+  std::chrono::milliseconds ttl{};    // 0: none
+  bool adds = false;                  // to what is left
+  bool needs_ttl = false;             // a lock without a TTL is not kept
 };
 
 // The errors of these are kInvalidArgument, and their messages follow "ERR ".
@@ -80,8 +82,10 @@ paxos::Result<std::int64_t> ParseDatabase(std::string_view word);
 // At least 1 ms.
 paxos::Result<std::chrono::milliseconds> ParseTtl(std::string_view word,
                                                   std::chrono::milliseconds unit);
-// `request` with the names of `keys`.
+// `request` with the names of `keys`: sorted and each once, but as given with kLook and kTryEach.
 paxos::Result<LockRequest> WithKeys(LockRequest request, Words keys, std::int64_t database);
+// The key that a lock has in its database.
+std::string_view KeyOfName(std::string_view name);
 paxos::Status Wrong(std::string why);
 paxos::Status WrongArity(std::string_view command);
 

@@ -69,15 +69,21 @@ void WriteLook(RespWriter out, const Caller& caller, const LockRequest& request,
       return out.Integer(holds_all ? std::max<std::int64_t>(left, 0) : 0);
     case Wording::kSecondsLeftOrError:
       return holds_all ? out.Integer(seconds_left) : out.Error(kScriptSaysNo);
-    case Wording::kOneIfEndless:
-      if (may_keep && left != kHasNoTtl)
-        return out.Error("ERR the TTL of a lock cannot be removed here; give it a longer one");
-      [[fallthrough]];
     case Wording::kOneIfHeld:
       return out.Integer(outcome.is_done || may_keep ? 1 : 0);
     default:
       return WriteValue(out, first);
   }
+}
+
+void WriteCountOrBusyKey(RespWriter out, const LockRequest& request, const LockOutcome& outcome) {
+  const auto busy = std::ranges::find(outcome.views, false, &LeaseView::is_free);
+  const std::int64_t place = busy - outcome.views.begin();
+  out.Array(outcome.is_done ? 2 : 3);
+  out.Integer(outcome.is_done ? 1 : 0);
+  if (outcome.is_done) return out.Integer(static_cast<std::int64_t>(request.keys));
+  out.Integer(place + 1);
+  out.Bulk(KeyOfName(request.names.at(static_cast<std::size_t>(place))));
 }
 
 // A client that held the key when it was read, and not when it was to be freed, has lost it.
@@ -116,6 +122,8 @@ void WriteOutcome(RespWriter out, const Caller& caller, const LockRequest& reque
       return yes ? out.Ok() : out.Error(kScriptSaysNo);
     case Wording::kKeysOrZero:
       return out.Integer(yes ? static_cast<std::int64_t>(request.keys) : 0);
+    case Wording::kCountOrBusyKey:
+      return WriteCountOrBusyKey(out, request, outcome);
     case Wording::kFreedCount:
       return out.Integer(static_cast<std::int64_t>(outcome.freed));
     case Wording::kOneOrZeroOrGone:

@@ -69,7 +69,7 @@ constexpr auto kReleasedScripts = std::to_array<ReleasedScript>({
      {Verb::kKeep, Wording::kOneOrZero, Argv::kValueTtl}},
     {"7157921a7cc7cfba979acf6d63f073151df17d12", "606264ca5457e0cb07068299289a4b4173889b80",
      {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
-    // redlock-universal 0.8: release, extend, atomic extend, inspect
+    // redlock-universal 0.8: release, extend, atomic extend, inspect, batch
     {"fd83166fb3d7235e3ace652b700c9e217c1adc1f", "8e6d12a9c56bc37d28a5ce3e62047dead63a3827",
      {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
     {"e218d686a8f90368e5cd45074f06ce766cad9987", "8eb268dc02854f93658c8c5996f4f84e45440bd0",
@@ -78,6 +78,8 @@ constexpr auto kReleasedScripts = std::to_array<ReleasedScript>({
      {Verb::kKeep, Wording::kCodeAndMillisecondsLeft, Argv::kValueLeastTtl}},
     {"994908155dadb1bed08a5af6dee7fedf956c4826", "2e3efd52d9e00a7dd51d064513637302eca50b81",
      {Verb::kLook, Wording::kValueAndMillisecondsLeftOrNil, Argv::kNothing}},
+    {"514d8d1b08387624661da2a9098d3949b633eb3a", "64838a0910b290b270cf52e4e5462c16e56eecb8",
+     {Verb::kTryEach, Wording::kCountOrBusyKey, Argv::kValuesTtl, KeyCount::kMany}},
     // @redis-kit/lock 0.1: acquire, extend, release
     {"6d3be821fec3ee441e2e0099186b83490d711fdd", "312ab60435cdfda172a868bed26fd7ececae1ef0",
      {Verb::kTry, Wording::kOneOrZero, Argv::kValueTtl, KeyCount::kMany}},

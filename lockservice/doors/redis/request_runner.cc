@@ -5,6 +5,16 @@
 #include "lockservice/doors/leasing/new_ttl.h"
 
 namespace lockservice::doors::redis {
+namespace {
+
+// [U1] If so, all servers know the actions of kRenewalsLevel.
+bool IsOfRenewalsLevel(const LeaseView& view) {
+  return view.lease && view.lease->renewed != paxos::CommandIndex{};
+}
+
+bool HasDeadline(const LeaseView& view) { return view.lease && view.lease->deadline; }
+
+}  // namespace
 
 paxos::Status RequestRunner::Start(const Caller& caller, LockRequest request) {
   caller_ = &caller;
@@ -15,12 +25,14 @@ paxos::Status RequestRunner::Start(const Caller& caller, LockRequest request) {
   has_read_ = false;
   has_tried_ = false;
   calls_.clear();
+  taken_.clear();
+  verdict_.reset();
 
   paxos::Status fit;
   if (request_.verb != Verb::kLook && !PlanFromOwnGrant()) {
     fit = Peek();
     if (fit.ok()) Plan();
-    if (fit.ok() && calls_.empty()) fit = Permit();
+    if (fit.ok() && (calls_.empty() || request_.verb == Verb::kTryEach)) fit = Permit();
   }
   if (!fit.ok()) {
     caller_ = nullptr;
@@ -87,10 +99,16 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
   if (const std::optional<std::string> why = WhyRefused()) {
     // Lock libraries swallow the error.
     options_.warn("a Redis client's DEL or EXPIRE was refused: " + *why);
-    return Finish(Wrong(*why));
+    PlanContests();
+    return FinishAfterCalls(Wrong(*why));
   }
+  const LeaseView& first = outcome_.views.front();
+  if (removes_ttl() && IsHeld(0) && HasDeadline(first) && !IsOfRenewalsLevel(first))
+    return Finish(
+        Wrong("a TTL can be removed once all servers are upgraded and the lock was "
+              "extended since"));
   Plan();
-  const bool is_try = request_.verb == Verb::kTry || request_.verb == Verb::kTryOrKeep;
+  const bool is_try = takes() || request_.verb == Verb::kTryOrKeep;
   if (is_try && calls_.empty() && !has_tried_) gateway_.CountBusy(caller_->door);
   calls_.empty() ? Finish() : CallNext();
 }
@@ -100,16 +118,33 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
 // Adds the calls that would succeed, going by the views.
 void RequestRunner::Plan() {
   if (request_.verb == Verb::kLook) return;
-  const bool may_take = request_.verb == Verb::kTry || request_.verb == Verb::kTryOrKeep;
+  const bool may_take = takes() || request_.verb == Verb::kTryOrKeep;
   if (may_take && std::ranges::all_of(outcome_.views, &LeaseView::is_free)) return PlanTry();
-  if (request_.verb != Verb::kTry) PlanForHeld();
+  if (!takes()) PlanForHeld();
 }
 
 void RequestRunner::PlanTry() {
   has_tried_ = true;
+  // A grant has one note. The calls are made from the back.
+  for (std::size_t place = request_.values.size(); place-- > 0;) {
+    Take one{.queueing = Queueing::kTry, .note = request_.values[place]};
+    one.claims.push_back({request_.names[place]});
+    calls_.emplace_back(OpenLease{request_.ttl, "", std::move(one)});
+  }
+  if (request_.verb == Verb::kTryEach) return;
   Take take{.queueing = Queueing::kTry, .note = request_.value};
   for (const std::string& name : request_.names) take.claims.push_back({name});
   calls_.emplace_back(OpenLease{request_.ttl, "", std::move(take)});
+}
+
+// A refused DEL leaves all its keys to expire. Without this, their next grants would be disputed,
+// and so on for ever.
+void RequestRunner::PlanContests() {
+  if (!frees() || options_.del_rule != DelRule::kUser) return;
+  for (const LeaseView& view : outcome_.views) {
+    if (view.lease && IsOfTenant(view, *caller_) && IsOfRenewalsLevel(view))
+      calls_.emplace_back(ContestLease{{view.lease->id}});
+  }
 }
 
 void RequestRunner::PlanForHeld() {
@@ -138,6 +173,12 @@ void RequestRunner::PlanOnLease(std::vector<std::string> names, LeaseId lease) {
     return;
   }
   KeepHeld keep{std::move(names), std::move(proof), request_.ttl, request_.adds};
+  const LeaseView& first = outcome_.views.front();
+  if (removes_ttl() && first.lease && IsOfRenewalsLevel(first)) {
+    calls_.emplace_back(RetimeHeld{std::move(keep), first.lease->renewed});
+    return;
+  }
+  if (removes_ttl()) keep.ttl.reset();  // a linearizable read has shown that it has none
   // The holder may set a later deadline before this call is applied.
   if (request_.evidence == Evidence::kConnection && IsDisputed(0))
     keep.seen = outcome_.views[0].lease->deadline ? leasing::kNeverShortens : paxos::LogTime{};
@@ -149,6 +190,7 @@ bool RequestRunner::IsHeld(std::size_t place) const {
   const LeaseView& view = outcome_.views[place];
   if (!IsOfTenant(view, *caller_)) return false;
   if (!frees() && (view.is_broken || (request_.needs_ttl && !view.lease->deadline))) return false;
+  if (removes_ttl() && !has_read_ && !IsOfRenewalsLevel(view)) return false;
   if (request_.evidence != Evidence::kValue && IsOwnGrant(place)) return true;
   if (request_.evidence == Evidence::kConnection) return MayActWithoutValue(place);
   return view.holder->note == request_.value;
@@ -212,12 +254,38 @@ void RequestRunner::CallNext() {
 }
 
 void RequestRunner::OnReply(paxos::Result<OperationReply> reply) {
+  if (verdict_) {
+    if (reply.has_value()) return FinishAfterCalls(*verdict_);
+    if (taken_.empty()) return Finish(*verdict_);
+    return Finish({paxos::ErrorCode::kTimeout, "some keys may stay taken; the outcome is unknown"});
+  }
+  if (request_.verb == Verb::kTryEach) return OnReplyForOneKey(reply);
   if (!reply.has_value()) return Finish(reply.error());
   freed_last_ = {};
   if (const auto* leased = std::get_if<Leased>(&*reply)) Note(*leased);
   if (!calls_.empty()) return CallNext();
   const bool is_final = outcome_.is_done || has_read_ || request_.verb == Verb::kTry;
   is_final ? Finish() : Read();
+}
+
+void RequestRunner::OnReplyForOneKey(const paxos::Result<OperationReply>& reply) {
+  const std::size_t place = taken_.size();
+  if (const auto* leased = reply.has_value() ? std::get_if<Leased>(&*reply) : nullptr) {
+    taken_.push_back(leased->lease);
+    grants_.Add(request_.names[place], request_.values[place], leased->lease);
+    outcome_.is_done = calls_.empty();
+    return calls_.empty() ? Finish() : CallNext();
+  }
+  outcome_.views[place].is_free = false;
+  calls_.clear();
+  for (const LeaseId lease : taken_) calls_.emplace_back(CloseLease{lease});
+  FinishAfterCalls(reply.has_value() ? paxos::Status::Ok() : reply.error());
+}
+
+void RequestRunner::FinishAfterCalls(paxos::Status failure) {
+  if (calls_.empty()) return Finish(std::move(failure));
+  verdict_ = std::move(failure);
+  CallNext();
 }
 
 void RequestRunner::Note(const Leased& leased) {

@@ -53,6 +53,7 @@ class RequestRunner {
 
   void Plan();
   void PlanTry();
+  void PlanContests();
   void PlanForHeld();
   void PlanOnLease(std::vector<std::string> names, LeaseId lease);
   [[nodiscard]] bool IsHeld(std::size_t place) const;
@@ -60,12 +61,20 @@ class RequestRunner {
   [[nodiscard]] bool IsDisputed(std::size_t place) const;
   [[nodiscard]] bool MayActWithoutValue(std::size_t place) const;
   [[nodiscard]] std::optional<std::string> WhyRefused() const;
+  [[nodiscard]] bool takes() const {
+    return request_.verb == Verb::kTry || request_.verb == Verb::kTryEach;
+  }
+  [[nodiscard]] bool removes_ttl() const {
+    return request_.verb == Verb::kKeep && request_.ttl == kEndless;
+  }
   [[nodiscard]] bool frees() const {
     return request_.verb == Verb::kFree || request_.verb == Verb::kFreeAll;
   }
 
   void CallNext();
   void OnReply(paxos::Result<OperationReply> reply);
+  void OnReplyForOneKey(const paxos::Result<OperationReply>& reply);
+  void FinishAfterCalls(paxos::Status failure);
   void Note(const Leased& leased);
   void Finish(paxos::Status failure = {});
 
@@ -79,8 +88,10 @@ class RequestRunner {
   LockOutcome outcome_;
   bool has_tried_ = false;  // so the gateway counts a denial
   bool has_read_ = false;
-  std::vector<LeaseAction> calls_;  // that are still to be made
-  LeaseId called_on_{};             // the lease that the latest call names
+  std::vector<LeaseAction> calls_;        // that are still to be made
+  LeaseId called_on_{};                   // the lease that the latest call names
+  std::vector<LeaseId> taken_;            // by kTryEach so far
+  std::optional<paxos::Status> verdict_;  // of a request whose remaining calls only tidy up
   std::size_t reads_left_ = 0;
   std::vector<Pending> pending_;
 };

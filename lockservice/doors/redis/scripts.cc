@@ -64,7 +64,7 @@ struct Places {
   int database = -1;
 };
 
-Places PlacesOf(Argv argv) {
+Places PlacesOf(Argv argv, int keys) {
   switch (argv) {
     case Argv::kValue:
       return {1, 0};
@@ -77,6 +77,8 @@ Places PlacesOf(Argv argv) {
     case Argv::kValueLengthTtl:
     case Argv::kValueLeastTtl:
       return {3, 0, 2};
+    case Argv::kValuesTtl:
+      return {keys + 1, -1, keys};
     case Argv::kTtlValue:
       return {2, 1, 0};
     case Argv::kDatabaseValue:
@@ -91,18 +93,20 @@ Places PlacesOf(Argv argv) {
 
 paxos::Result<LockRequest> RequestOfScript(const Script& script, Words keys, Words argv,
                                            std::int64_t database) {
-  const Places places = PlacesOf(script.argv);
+  const Places places = PlacesOf(script.argv, static_cast<int>(keys.size()));
   const auto at = [argv](int place) { return argv[static_cast<std::size_t>(place)]; };
   if (std::ssize(argv) < places.count)
     return Wrong("this script needs " + std::to_string(places.count) + " arguments after its keys");
   LockRequest request{script.verb, script.wording};
   if (places.value >= 0) request.value = at(places.value);
+  if (script.argv == Argv::kValuesTtl) {
+    for (const std::string_view value : argv.first(keys.size())) request.values.emplace_back(value);
+  }
   const bool has_zero_ttl = places.ttl >= 0 && IntegerOf(at(places.ttl)).value_or(1) <= 0;
   if (has_zero_ttl && script.zero_ttl != ZeroTtl::kIsWrong) {
-    if (script.verb == Verb::kKeep) {
+    if (script.zero_ttl == ZeroTtl::kChangesNothing) {
       request.verb = Verb::kLook;
-      request.wording =
-          script.zero_ttl == ZeroTtl::kIsEndless ? Wording::kOneIfEndless : Wording::kOneIfHeld;
+      request.wording = Wording::kOneIfHeld;
     }
   } else if (places.ttl >= 0) {
     const std::chrono::milliseconds unit{script.argv == Argv::kValueSeconds ? 1000 : 1};

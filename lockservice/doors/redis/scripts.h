@@ -24,6 +24,7 @@ enum class Argv : std::uint8_t {
   kValueTtlMayTake,   // anything but "yes" only keeps
   kValueLengthTtl,    // the length of the part of the value that is compared; we compare all
   kValueLeastTtl,     // the least time that must be left; we extend a lock with any time left
+  kValuesTtl,         // a value for each key
   kTtlValue,
   kDatabaseValue,
   kDatabaseValueTtl,

@@ -11,6 +11,8 @@ const std::string kExtend = "EVALSHA ce46f80993d5dac20dd066eb301a4e37994bdbed ";
 const std::string kRelease = "EVALSHA 0f0f23b9048b36752b5be114f357ba083449f908 ";
 const std::string kRedisPyExtend = "EVALSHA a4e8783852e6b949f9ef3a97212805108459a890 1 ";
 const std::string kSpringObtain = "EVALSHA 175897a4e379e99e79a54937be09226f76cdcfe5 1 ";
+const std::string kLaravelRefresh = "EVALSHA d5f94f1848f0c54fff99d99dbc4d54184a157c02 1 ";
+const std::string kBatch = "EVALSHA 514d8d1b08387624661da2a9098d3949b633eb3a ";
 
 using RedisLocksTest = DoorFixture;
 
@@ -134,6 +136,31 @@ TEST_F(RedisSuccessorTest, ARefusalIsLoggedWithTheOptionAndLastsForOneGrant) {
   EXPECT_EQ(ann_.Ask("DEL k"), kOne);
 }
 
+TEST_F(RedisSuccessorTest, ALockThatExpiresAfterARefusedDelMakesNoOtherDisputed) {
+  bob_.Ask("SET k b NX PX 1000\r\nSET l b NX PX 1000");
+  EXPECT_EQ(CodeOf(ann_.Ask("DEL k l")), "-ERR");
+  EXPECT_EQ(ann_.Ask("PTTL k"), ":989\r\n");
+  table_.Advance(seconds{2});
+  bob_.Ask("SET k c NX PX 1000\r\nSET l c NX PX 1000");
+  EXPECT_EQ(ann_.Ask("DEL k l"), ":2\r\n");
+}
+
+TEST_F(RedisSuccessorTest, ALateClientIsRefusedAlsoIfItsOwnLockWasDisputed) {
+  bob_.Ask("SET k b NX PX 1000");
+  table_.Advance(seconds{2});
+  ann_.Ask("SET k c NX PX 1000");
+  EXPECT_EQ(CodeOf(bob_.Ask("DEL k")), "-ERR");
+}
+
+TEST_F(RedisSuccessorTest, ALateClientIsRefusedIfItHasExtendedItsLockSinceTheLastRefusal) {
+  bob_.Ask("SET k b NX PX 1000");
+  ann_.Ask("DEL k");
+  bob_.Ask("PEXPIRE k 1000");
+  table_.Advance(seconds{2});
+  ann_.Ask("SET k c NX PX 1000");
+  EXPECT_EQ(CodeOf(bob_.Ask("DEL k")), "-ERR");
+}
+
 TEST_F(RedisSuccessorTest, ALockWithoutATtlCanBeFreedByAnyConnection) {
   bob_.Ask("SETNX k b");
   EXPECT_EQ(ann_.Ask("DEL k"), kOne);
@@ -217,6 +244,37 @@ TEST_F(RedisLocksTest, TakesAllKeysOrNone) {
   EXPECT_EQ(bob_.Ask(kAcquire + "3 a c a v 1000\r\n" + kRelease + "4 a b c a v"), ":3\r\n:2\r\n");
 }
 
+TEST_F(RedisLocksTest, ABatchGivesEachKeyItsOwnValue) {
+  EXPECT_EQ(ann_.Ask("SELECT 1\r\n" + kBatch + "2 b a x y 1000"), "+OK\r\n*2\r\n:1\r\n:2\r\n");
+  EXPECT_EQ(ann_.Ask(kBatch + "2 c a x y 1000"), "*3\r\n:0\r\n:2\r\n$1\r\na\r\n");
+  EXPECT_EQ(ann_.Ask("DELIFEQ a x\r\nDELIFEQ a y\r\nGET b"), ":0\r\n:1\r\n$1\r\nx\r\n");
+}
+
+TEST_F(RedisLocksTest, ABatchThatMeetsATakenKeyHalfwayGivesBackWhatItHasTaken) {
+  gateway_.stale = LeaseView{};
+  ann_.Ask("SETNX c a");
+  EXPECT_EQ(bob_.Ask(kBatch + "4 a b c d w x y z 1000"), "*3\r\n:0\r\n:3\r\n$1\r\nc\r\n");
+  EXPECT_EQ(bob_.Ask("EXISTS a b d"), kZero);
+}
+
+TEST_F(RedisLocksTest, OnlyTheValueRemovesATtlAlsoOnAServerThatIsBehind) {
+  ann_.Ask("SET k a NX PX 1000");
+  gateway_.stale = ViewOf("k");
+  ann_.Ask("PEXPIRE k 2000");
+  EXPECT_EQ(bob_.Ask(kLaravelRefresh + "k b 0\r\n" + kLaravelRefresh + "k a 0"), ":0\r\n:1\r\n");
+  table_.Advance(seconds{9});
+  EXPECT_EQ(bob_.Ask("TTL k"), ":-1\r\n");
+}
+
+TEST_F(RedisLocksTest, U1_NoTtlIsRemovedAndNoLockContestedBeforeAllServersAreUpgraded) {
+  table_.levels.machine = kLeasesLevel;
+  ann_.Ask("SET k a NX PX 1000\r\nSETNX endless a");
+  EXPECT_EQ(CodeOf(ann_.Ask(kLaravelRefresh + "k a 0")), "-ERR");
+  EXPECT_EQ(CodeOf(bob_.Ask("DEL k")), "-ERR");
+  EXPECT_EQ(table_.counted.calls, 2);
+  EXPECT_EQ(ann_.Ask(kLaravelRefresh + "endless a 0"), kOne);
+}
+
 TEST_F(RedisLocksTest, FreeingOrShorteningOneKeyOfAGrantLeavesTheOthers) {
   ann_.Ask(kAcquire + "3 a b c v 9000");
   EXPECT_EQ(ann_.Ask("PEXPIRE a 1\r\nDEL b\r\n" + kExtend + "1 a v 1"), ":1\r\n:1\r\n:1\r\n");
@@ -263,6 +321,8 @@ TEST_F(RedisLocksTest, RefusesWhatIsNoLockOrTooLargeAndChangesNothing) {
                                                            kAcquire + "9 k",
                                                            kAcquire + "-1 k",
                                                            kAcquire + "1 k v 0",
+                                                           kBatch + "2 k k v w 1",
+                                                           kBatch + "2 k l v 1",
                                                            "INCR k"})
     EXPECT_EQ(CodeOf(ann_.Ask(wrong)), "-ERR") << wrong;
   EXPECT_EQ(CodeOf(ann_.AskWords({"SETNX", "k", std::string(kNoteBytesMax + 1, 'v')})), "-ERR");

@@ -45,6 +45,7 @@ SCRIPTS = {
     "sherlock.acquire": "7bcdefae3714859f68f1f2377bddae74a1af9391",
     "sherlock.release": "bfb9f817b2e860fe4fc58656b2bf657d3fdc2be1",
     "sherlock.renew": "8a7fdef25bdef981900f982f5773edaf35000372",
+    "universal.batch": "514d8d1b08387624661da2a9098d3949b633eb3a",
     "universal.extend": "e218d686a8f90368e5cd45074f06ce766cad9987",
     "universal.inspect": "994908155dadb1bed08a5af6dee7fedf956c4826",
     "universal.prolong": "c000e088bd4aca36ab429d3b7a16fc736f4cb6f1",
@@ -156,7 +157,8 @@ REPLAYS: dict[str, list[tuple[str, object]]] = {
         ("SET k a EX 300 NX", OK), ("laravel.refresh 1 k b 900", 0), ("laravel.refresh 1 k a 900", 1),
         ("PTTL k", Left(900000)), ("DEL k", 1), ("laravel.refresh 1 k a 900", 0), ("SETNX k a", 1),
         ("laravel.refresh 1 k a 0", 1), ("laravel.refresh 1 k b 0", 0), ("TTL k", -1),
-        ("laravel.refresh 1 k a 300", 1), ("PTTL k", Left(300000)), ("DEL k", 1),
+        ("laravel.refresh 1 k a 300", 1), ("PTTL k", Left(300000)), ("laravel.refresh 1 k a 0", 1),
+        ("TTL k", -1), ("DEL k", 1),
     ],
     "Pottery": [
         ("pottery.locked 1 k a", 0), ("SET k a NX PX 300000", OK), ("pottery.locked 1 k b", 0),
@@ -179,6 +181,9 @@ REPLAYS: dict[str, list[tuple[str, object]]] = {
         ("SET k a PX 300000 NX", OK), ("universal.prolong 1 k b 100 900000", [-1, Left(300000)]),
         ("universal.prolong 1 k a 100 300000", [1, Left(300000)]), ("universal.extend 1 k a 900000", 1),
         ("universal.inspect 1 k", ["a", Left(900000)]), ("universal.release 1 k a", 1),
+        ("universal.batch 2 l m a b 300000", [1, 2]), ("universal.batch 2 k m c d 300000", [0, 2, "m"]),
+        ("universal.inspect 1 k", None), ("universal.inspect 1 m", ["b", Left(300000)]),
+        ("universal.release 1 l b", 0), ("universal.release 1 l a", 1), ("universal.release 1 m b", 1),
     ],
     "@redis-kit/lock": [
         ("redis-kit.acquire 2 k l a 300000", 1), ("redis-kit.acquire 2 l m b 300000", 0),
