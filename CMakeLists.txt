@@ -7,7 +7,7 @@ include(cmake/components.cmake)
 option(QUORATE_INSTALL "Install what is built" ${PROJECT_IS_TOP_LEVEL})
 option(QUORATE_WERROR "Treat warnings as errors" OFF)
 # Many files in one compilation: a full build is quicker, one after a small change not.
-option(QUORATE_UNITY "Compile in few pieces" ON)
+option(QUORATE_UNITY "Compile each target as one unit" ON)
 set(QUORATE_APART "" CACHE STRING "Files that change often and so stay out of the pieces: whole paths")
 # Where the optimizer takes longer than it saves: command lines are read once, tests run once.
 set(QUORATE_TEST_OPTIONS "" CACHE STRING "Compiler options for the files of tests and programs")

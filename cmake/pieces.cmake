@@ -1,78 +1,12 @@
-# quorate_in_pieces(<target>): with QUORATE_UNITY, compiles the target's files up to 48 at a time,
-# so that a build from nothing reads each header a few times instead of hundreds.
+# quorate_in_pieces(<target>): with QUORATE_UNITY, compiles the target's files as one unit. Most of the time goes
+# into the templates that files share, above all the large variants, and each unit instantiates these again.
 #
-# Files of one piece see what the others define for themselves. So a file goes into the first piece
-# where no other uses a name that it defines, nor defines one that it uses. A test file has a
-# namespace of its own, whose name ends in _test, so that it fits into any piece.
+# So the files of a target see what the others define for themselves, and need different names for it. A test
+# file has a namespace of its own, whose name ends in _test.
 function(quorate_in_pieces target)
   if(NOT QUORATE_UNITY)
     return()
   endif()
-  get_target_property(sources ${target} SOURCES)
-  list(FILTER sources INCLUDE REGEX "\\.cc$")
-  foreach(source IN LISTS sources)
-    if(source IN_LIST QUORATE_APART)
-      continue()
-    endif()
-    quorate_read_names(${source})
-    set(piece 1)
-    quorate_find_room(${piece})
-    while(NOT has_room)
-      math(EXPR piece "${piece} + 1")
-      quorate_find_room(${piece})
-    endwhile()
-    list(APPEND files_${piece} ${source})
-    list(APPEND defined_${piece} ${defined})
-    list(APPEND used_${piece} ${used})
-    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${piece})
-  endforeach()
-  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
-endfunction()
-
-# Sets `defined`, the names that <source> defines for itself alone: in its unnamed namespace, or as static
-# or with `using` outside; and `used`, every name in it.
-function(quorate_read_names source)
-  file(STRINGS ${source} lines REGEX "^([A-Za-z]|}  // namespace$)")
-  set(defined "")
-  set(is_unnamed FALSE)
-  foreach(line IN LISTS lines)
-    if(line MATCHES "^namespace .*_test {$")
-      break()
-    elseif(line STREQUAL "namespace {")
-      set(is_unnamed TRUE)
-    elseif(line STREQUAL "}  // namespace")
-      set(is_unnamed FALSE)
-    elseif(line MATCHES "^(using )?namespace" OR NOT (is_unnamed OR line MATCHES "^(using|static) "))
-      continue()
-    elseif(line MATCHES "^(struct|class|enum|enum class|using) ([A-Za-z0-9_]+)( |$)" OR
-           line MATCHES "^([^(=]*[ *&])([A-Za-z0-9_]+)( =|{|\\(|\\[)")
-      list(APPEND defined ${CMAKE_MATCH_2})
-    endif()
-  endforeach()
-  file(READ ${source} text)
-  string(REGEX REPLACE "//[^\n]*" "" text "${text}")
-  string(REGEX MATCHALL "[A-Za-z_][A-Za-z0-9_]*" used "${text}")
-  list(REMOVE_DUPLICATES used)
-  set(defined ${defined} PARENT_SCOPE)
-  set(used ${used} PARENT_SCOPE)
-endfunction()
-
-# Sets `has_room`: may the file whose names were read last go into this piece?
-function(quorate_find_room piece)
-  list(LENGTH files_${piece} size)
-  set(has_room TRUE)
-  if(size GREATER_EQUAL 48)
-    set(has_room FALSE)
-  endif()
-  foreach(name IN LISTS defined)
-    if(name IN_LIST used_${piece})
-      set(has_room FALSE)
-    endif()
-  endforeach()
-  foreach(name IN LISTS defined_${piece})
-    if(name IN_LIST used)
-      set(has_room FALSE)
-    endif()
-  endforeach()
-  set(has_room ${has_room} PARENT_SCOPE)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+  set_source_files_properties(${QUORATE_APART} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()

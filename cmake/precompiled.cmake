@@ -1,9 +1,11 @@
-# quorate_precompile(<target> <layer>): with QUORATE_UNITY, the target begins from the precompiled headers of
-# <layer>, which is paxos or lockservice. Most of their time goes into the large variants of messages, which
-# every piece would else instantiate again.
+# quorate_precompile(<target> <layer>): with QUORATE_UNITY and clang++, the target begins from the precompiled
+# headers of <layer>, which is paxos or lockservice. Most of their time goes into the large variants of messages,
+# which every unit would else instantiate again. g++ instantiates them again all the same, and needs longer to
+# write a precompiled header than the units save.
 #
 # A compiler takes a precompiled header only if it was made with the same options. So there is one for
-# libraries, and one for programs and tests. The presets dev and clang use none, and so find a missing #include.
+# libraries, and one for programs and tests. The presets dev and clang compile file by file, and so find a missing
+# #include.
 set(precompiled_paxos
   <algorithm> <array> <atomic> <chrono> <condition_variable> <deque> <filesystem> <fstream> <functional> <map>
   <memory> <mutex> <set> <sstream> <thread> <fmt/format.h>
@@ -15,7 +17,8 @@ set(precompiled_lockservice ${precompiled_paxos}
 set(CMAKE_PCH_PROLOGUE "")
 
 set(precompiles FALSE)
-if(QUORATE_UNITY AND PROJECT_IS_TOP_LEVEL AND NOT QUORATE_TUNING AND NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
+if(QUORATE_UNITY AND PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND
+   NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
   set(precompiles TRUE)
 endif()
 

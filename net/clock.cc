@@ -7,7 +7,7 @@
 namespace paxos::net {
 namespace {
 
-Duration Show(clockid_t clock) {
+Duration TimeOn(clockid_t clock) {
   timespec time{};
   ::clock_gettime(clock, &time);
   return std::chrono::seconds{time.tv_sec} + std::chrono::nanoseconds{time.tv_nsec};
@@ -16,9 +16,9 @@ Duration Show(clockid_t clock) {
 // In this order: see KernelClocks.
 KernelClocks ReadInOrder() {
   KernelClocks clocks;
-  clocks.raw = Show(CLOCK_MONOTONIC_RAW);
-  clocks.monotonic = Show(CLOCK_MONOTONIC);
-  clocks.boottime = Show(CLOCK_BOOTTIME);
+  clocks.raw = TimeOn(CLOCK_MONOTONIC_RAW);
+  clocks.monotonic = TimeOn(CLOCK_MONOTONIC);
+  clocks.boottime = TimeOn(CLOCK_BOOTTIME);
   return clocks;
 }
 

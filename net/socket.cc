@@ -22,7 +22,7 @@ namespace {
 // The kernel probes in whole seconds. A shorter bound has no room for a second probe.
 constexpr int kTwoProbesSecondsMin = 3;
 
-void Set(int fd, int level, int name, int value) {
+void SetSocketOption(int fd, int level, int name, int value) {
   // Best effort: a kernel that refuses one leaves a slower connection, not a wrong one.
   static_cast<void>(::setsockopt(fd, level, name, &value, sizeof value));
 }
@@ -40,7 +40,7 @@ AddressList Find(const Address& address, int flags, int* error) {
   return {*error == 0 ? list : nullptr, ::freeaddrinfo};
 }
 
-int Open(const addrinfo& address) {
+int OpenSocket(const addrinfo& address) {
   return ::socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 }
 
@@ -54,7 +54,7 @@ Status Failed(int fd, ErrorCode code) {
 // Both ends as the kernel has them.
 using SocketName = std::pair<sockaddr_storage, socklen_t>;
 
-bool NameOf(int fd, int (*which)(int, sockaddr*, socklen_t*), SocketName* name) {
+bool GetSocketName(int fd, int (*which)(int, sockaddr*, socklen_t*), SocketName* name) {
   *name = {sockaddr_storage{}, socklen_t{sizeof name->first}};
   return which(fd, reinterpret_cast<sockaddr*>(&name->first), &name->second) == 0;
 }
@@ -80,14 +80,14 @@ Result<int> Listen(const Address& address, int backlog) {
   int error = 0;
   const AddressList found = Find(address, AI_PASSIVE, &error);
   if (found == nullptr) return Status(ErrorCode::kIo, ::gai_strerror(error));
-  const int fd = Open(*found);
+  const int fd = OpenSocket(*found);
   // [::] means all addresses, whether the kernel lacks IPv6 or keeps it apart from IPv4 by default.
   const bool is_everywhere = address.host == "::";
   if (fd < 0 && errno == EAFNOSUPPORT && is_everywhere)
     return Listen({.host = "0.0.0.0", .port = address.port}, backlog);
   if (fd < 0) return Failed(fd, ErrorCode::kIo);
-  if (is_everywhere) Set(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
-  Set(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+  if (is_everywhere) SetSocketOption(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
+  SetSocketOption(fd, SOL_SOCKET, SO_REUSEADDR, 1);
   if (::bind(fd, found->ai_addr, found->ai_addrlen) != 0 || ::listen(fd, backlog) != 0)
     return Failed(fd, ErrorCode::kIo);
   return fd;
@@ -97,7 +97,7 @@ Result<int> BeginToConnect(const Address& address) {
   int error = 0;
   const AddressList found = Find(address, AI_NUMERICHOST, &error);
   if (found == nullptr) return Status(ErrorCode::kUnavailable, ::gai_strerror(error));
-  const int fd = Open(*found);
+  const int fd = OpenSocket(*found);
   if (fd < 0) return Failed(fd, ErrorCode::kUnavailable);
   if (::connect(fd, found->ai_addr, found->ai_addrlen) != 0 && errno != EINPROGRESS)
     return Failed(fd, ErrorCode::kUnavailable);
@@ -113,7 +113,7 @@ int ErrorOf(int fd) {
 bool IsSelfConnected(int fd) {
   SocketName local;
   SocketName remote;
-  return NameOf(fd, ::getsockname, &local) && NameOf(fd, ::getpeername, &remote) &&
+  return GetSocketName(fd, ::getsockname, &local) && GetSocketName(fd, ::getpeername, &remote) &&
          AddressOf(local) == AddressOf(remote);
 }
 
@@ -123,8 +123,8 @@ void TuneSocket(int fd, Duration unacknowledged_max) {
   if (FamilyOf(fd) == AF_UNIX) return;
   const auto milliseconds =
       std::chrono::duration_cast<std::chrono::milliseconds>(unacknowledged_max);
-  Set(fd, IPPROTO_TCP, TCP_NODELAY, 1);
-  Set(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, static_cast<int>(milliseconds.count()));
+  SetSocketOption(fd, IPPROTO_TCP, TCP_NODELAY, 1);
+  SetSocketOption(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, static_cast<int>(milliseconds.count()));
 }
 
 // With TCP_USER_TIMEOUT, Linux does not count probes. It gives up when the next probe is due, one
@@ -139,9 +139,10 @@ void ProbeSilence(int fd, Duration after) {
   static_cast<void>(::getsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &bound_ms, &size));
   const int bound = bound_ms / 1000;
   const bool repeats = bound >= kTwoProbesSecondsMin;
-  Set(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
-  Set(fd, IPPROTO_TCP, TCP_KEEPIDLE, repeats ? std::min(seconds, bound / 2) : seconds);
-  Set(fd, IPPROTO_TCP, TCP_KEEPINTVL, repeats ? 1 : std::min(seconds, kTwoProbesSecondsMin));
+  SetSocketOption(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
+  SetSocketOption(fd, IPPROTO_TCP, TCP_KEEPIDLE, repeats ? std::min(seconds, bound / 2) : seconds);
+  SetSocketOption(fd, IPPROTO_TCP, TCP_KEEPINTVL,
+                  repeats ? 1 : std::min(seconds, kTwoProbesSecondsMin));
 }
 
 std::size_t UntakenBytes(int fd) {
@@ -158,12 +159,12 @@ int FamilyOf(int fd) {
 
 std::uint16_t PortOf(int fd) {
   SocketName name;
-  return NameOf(fd, ::getsockname, &name) ? AddressOf(name).port : std::uint16_t{0};
+  return GetSocketName(fd, ::getsockname, &name) ? AddressOf(name).port : std::uint16_t{0};
 }
 
 Address RemoteOf(int fd) {
   SocketName name;
-  if (!NameOf(fd, ::getpeername, &name)) return {.host = "unknown", .port = 0};
+  if (!GetSocketName(fd, ::getpeername, &name)) return {.host = "unknown", .port = 0};
   Address remote = AddressOf(name);
   // A socket that listens on [::] shows 10.0.0.1 as ::ffff:10.0.0.1, which nobody would search for.
   constexpr std::string_view kMapped = "::ffff:";

@@ -8,27 +8,27 @@
 namespace paxos::storage {
 namespace {
 
-constexpr std::string_view kName = "anchor";
+constexpr std::string_view kAnchorName = "anchor";
 constexpr std::size_t kPlaceBytes = 4096;
-constexpr std::size_t kLengthBytes = 2;
+constexpr std::size_t kAnchorLengthBytes = 2;
 
 std::uint64_t OffsetOf(std::uint64_t writing) { return (writing % 2) * kPlaceBytes; }
 
 // Short enough for one sector of 512 bytes, which a disk writes whole or not at all.
 std::string ToPlace(const Anchor& anchor) {
   std::string sealed;
-  SealTo(kName, anchor, &sealed);
+  SealTo(kAnchorName, anchor, &sealed);
   PAXOS_CHECK("N1", sealed.size() <= 255, sealed.size());
   std::string place{static_cast<char>(sealed.size()), '\0'};
   return place + sealed;
 }
 
 Result<Anchor> FromPlace(std::string_view place) {
-  if (place.size() < kLengthBytes) return Status(ErrorCode::kDamaged, "missing");
+  if (place.size() < kAnchorLengthBytes) return Status(ErrorCode::kDamaged, "missing");
   const auto low = static_cast<std::uint8_t>(place[0]);
   const auto high = static_cast<std::uint8_t>(place[1]);
   const std::size_t length = low | (std::size_t{high} << 8);
-  return Unseal<Anchor>(kName, place.substr(kLengthBytes).substr(0, length));
+  return Unseal<Anchor>(kAnchorName, place.substr(kAnchorLengthBytes).substr(0, length));
 }
 
 // The one that was written last, if both are good.

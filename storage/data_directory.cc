@@ -232,8 +232,9 @@ Status OpenParts(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   return CheckAnchor(parts->anchor->newest(), parts->identity, *parts->log);
 }
 
-Result<std::unique_ptr<LevelDbStorage>> Open(const std::string& directory, const Wanted& wanted,
-                                             Post post, FileSystem& files) {
+Result<std::unique_ptr<LevelDbStorage>> OpenAsWanted(const std::string& directory,
+                                                     const Wanted& wanted, Post post,
+                                                     FileSystem& files) {
   LevelDbStorage::Parts parts;
   parts.directory = directory;
   parts.files = &files;
@@ -261,7 +262,8 @@ Result<std::unique_ptr<LevelDbStorage>> OpenStorage(const std::string& directory
   const bool is_founder = genesis.membership.Lists(node);
   if (Status s = is_founder ? genesis.Validate(node) : genesis.ValidateForJoiner(node); !s.ok())
     return s;
-  auto storage = Open(directory, {cluster, node, &genesis, group, options}, std::move(post), files);
+  auto storage =
+      OpenAsWanted(directory, {cluster, node, &genesis, group, options}, std::move(post), files);
   if (!storage) return storage;
   if (Status adopted = (*storage)->Adopt(genesis); !adopted.ok()) return adopted;
   return storage;
@@ -271,7 +273,7 @@ Result<std::unique_ptr<LevelDbStorage>> OpenStorage(const std::string& directory
                                                     NodeId node, GroupId group,
                                                     const StorageOptions& options, Post post,
                                                     FileSystem& files) {
-  return Open(directory, {cluster, node, nullptr, group, options}, std::move(post), files);
+  return OpenAsWanted(directory, {cluster, node, nullptr, group, options}, std::move(post), files);
 }
 
 Result<Identity> ReadIdentity(const std::string& directory) {

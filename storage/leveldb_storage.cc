@@ -19,7 +19,7 @@ constexpr std::uint64_t PartBytes(const StorageOptions& options) {
   return options.write_buffer_bytes / 8;
 }
 
-std::string Name(const std::vector<NumberedBatch>& group) {
+std::string NameOfGroup(const std::vector<NumberedBatch>& group) {
   const std::string first = ShortText(group.front().seq);
   if (group.size() == 1) return "write batch " + first;
   return "write batch " + first + ".." + ShortText(group.back().seq);
@@ -253,7 +253,7 @@ Status LevelDbStorage::Commit(const std::vector<NumberedBatch>& group) {
     return first.ok() ? Commit({middle, group.end()}) : first;
   }
   const Status status = WriteGroup(group, bytes);
-  if (!status.ok()) return space_.Explain(status.Annotate(Name(group)));
+  if (!status.ok()) return space_.Explain(status.Annotate(NameOfGroup(group)));
   announcer_.Durable(group.back().seq);
   if (has_naming)
     worker_.Do([this, named = group.front().naming->snapshot] { RemoveCovered(named); });

@@ -17,7 +17,7 @@ using paxos::sim::Deal;
 namespace {
 
 // As all times in a history.
-paxos::sim::Time Now() { return paxos::sim::Time{paxos::net::Now().time_since_epoch()}; }
+paxos::sim::Time HistoryTime() { return paxos::sim::Time{paxos::net::Now().time_since_epoch()}; }
 
 std::optional<Answer> AnswerTo(const lockservice::RequestBody& request,
                                const paxos::SessionResult& result) {
@@ -62,14 +62,15 @@ void HistoryRecorder::OnRequest(const LoadClient& client, const lockservice::Req
   auto deal = paxos::sim::DealOf(request.body);
   if (!deal) return;
   deal->client = client.number();
-  deal->invoked = Now();
+  deal->invoked = HistoryTime();
   deals_.try_emplace(key, *std::move(deal));  // sent again, it is the same call
 }
 
 void HistoryRecorder::OnResponse(const LoadClient& client, const lockservice::Response& response) {
   const auto deal = deals_.find({client.number(), response.id});
   const bool is_queued = std::holds_alternative<lockservice::Waiting>(response.body);
-  if (is_queued && deal != deals_.end() && !deal->second.queued) deal->second.queued = Now();
+  if (is_queued && deal != deals_.end() && !deal->second.queued)
+    deal->second.queued = HistoryTime();
   const auto* result = std::get_if<lockservice::Result>(&response.body);
   if (result == nullptr) return;
   const auto request = requests_.extract({client.number(), response.id});
@@ -81,7 +82,7 @@ void HistoryRecorder::OnCompletion(const LoadClient& client,
                                    const lockservice::Completion& completion) {
   auto deal = deals_.extract({client.number(), lockservice::RequestId(completion.call.value())});
   if (deal.empty()) return;
-  deal.mapped().returned = Now();
+  deal.mapped().returned = HistoryTime();
   NoteResult(completion.result, deal.mapped());
   Write(deal.mapped());
 }
@@ -92,7 +93,7 @@ void HistoryRecorder::OnState(const LoadClient& client, const lockservice::State
   end.client = client.number();
   end.session = change.session.value();
   end.deed = paxos::sim::Deed::kEnd;
-  end.invoked = end.returned = Now();
+  end.invoked = end.returned = HistoryTime();
   end.outcome = paxos::sim::Outcome::kEnded;
   Write(end);
 }

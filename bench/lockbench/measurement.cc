@@ -27,8 +27,8 @@ std::string NoteOf(std::size_t bytes) {
   return note;
 }
 
-std::unique_ptr<Script> MakeScript(const std::string& workload, UserNumber number,
-                                   std::string_view note) {
+std::unique_ptr<Script> ScriptOfWorkload(const std::string& workload, UserNumber number,
+                                         std::string_view note) {
   const std::string own_lock = "bench/" + std::to_string(number);
   if (workload == "commit") return MakeCommitScript();
   if (workload == "lock") return MakeLockScript(own_lock, note);
@@ -66,8 +66,9 @@ class Measurement {
       : runtime_(runtime),
         options_(options),
         note_(NoteOf(options.note_bytes)),
-        load_(runtime, load,
-              [&](UserNumber number) { return MakeScript(options.workload, number, note_); }) {
+        load_(runtime, load, [&](UserNumber number) {
+          return ScriptOfWorkload(options.workload, number, note_);
+        }) {
     if (options.workload != "watch") return;
     const LoadOptions one{.endpoints = load.endpoints, .seed = paxos::Mix(load.seed, load.clients)};
     writer_.emplace(runtime, one, [](UserNumber /*number*/) { return MakeStampScript(kWatched); });

@@ -29,7 +29,7 @@ using std::chrono::seconds;
 
 namespace {
 
-constexpr lockservice::OwnerId kOwner{1};
+constexpr lockservice::OwnerId kStruckOwner{1};
 
 // A holder works this long at most, and a timed wait gives up after as long.
 constexpr std::uint64_t kWorkUsMax = 5000;
@@ -55,7 +55,7 @@ class RivalScript final : public Script {
     lock_ = "hot/" + std::to_string(random_.Below(locks_));
     lockservice::AcquireOptions acquire;
     acquire.name = lock_;
-    acquire.owner = kOwner;
+    acquire.owner = kStruckOwner;
     const std::uint64_t way = random_.Below(4);
     if (way == 0) acquire.mode = lockservice::AcquireMode::kTry;
     if (way == 1) acquire.timeout = Work();
@@ -78,7 +78,7 @@ class RivalScript final : public Script {
   void OnRested(Instant now, lockservice::Client& client) override {
     lockservice::ReleaseOptions release;
     release.name = lock_;
-    release.owner = kOwner;
+    release.owner = kStruckOwner;
     release.token = token_;
     client.Release(now, std::move(release));
   }

@@ -23,14 +23,14 @@ namespace {
 constexpr int kCannotRun = 127;
 
 // In the child: only calls that are safe between fork and exec.
-int RunIn(int log, char* const* arguments) {
+int RunInChild(int log, char* const* arguments) {
   ::dup2(log, STDOUT_FILENO);
   ::dup2(log, STDERR_FILENO);
   ::execv(arguments[0], arguments);
   return kCannotRun;
 }
 
-double Seconds(clockid_t clock) {
+double SecondsOnClock(clockid_t clock) {
   timespec time{};
   if (::clock_gettime(clock, &time) != 0) return 0;
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) * 1e-9;
@@ -60,7 +60,7 @@ paxos::Result<Process> Process::Start(const std::vector<std::string>& command,
   const int file = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (file < 0)
     return paxos::Status(paxos::ErrorCode::kIo, "open " + log + ": " + std::strerror(errno));
-  paxos::Result<Process> process = Fork([&] { return RunIn(file, arguments.data()); });
+  paxos::Result<Process> process = Fork([&] { return RunInChild(file, arguments.data()); });
   ::close(file);
   return process;
 }
@@ -123,10 +123,11 @@ int Process::Wait() {
 
 double CpuSeconds(pid_t pid) {
   clockid_t clock{};
-  return ::clock_getcpuclockid(pid, &clock) == 0 ? Seconds(clock) + ChildrenCpuSeconds(pid) : 0;
+  return ::clock_getcpuclockid(pid, &clock) == 0 ? SecondsOnClock(clock) + ChildrenCpuSeconds(pid)
+                                                 : 0;
 }
 
-double OwnCpuSeconds() { return Seconds(CLOCK_PROCESS_CPUTIME_ID); }
+double OwnCpuSeconds() { return SecondsOnClock(CLOCK_PROCESS_CPUTIME_ID); }
 
 double ResidentMegabytes(pid_t pid) {
   std::ifstream status("/proc/" + std::to_string(pid) + "/status");

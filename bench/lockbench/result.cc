@@ -8,8 +8,10 @@
 namespace bench {
 namespace {
 
-double Seconds(paxos::Duration duration) { return std::chrono::duration<double>(duration).count(); }
-double Microseconds(paxos::Duration duration) { return 1e6 * Seconds(duration); }
+double InSeconds(paxos::Duration duration) {
+  return std::chrono::duration<double>(duration).count();
+}
+double Microseconds(paxos::Duration duration) { return 1e6 * InSeconds(duration); }
 
 std::string LatencyKeys(const LatencyHistogram& latency) {
   return fmt::format(R"("p50_us":{:.1f},"p90_us":{:.1f},"p99_us":{:.1f},"max_us":{:.1f})",
@@ -42,11 +44,11 @@ std::string ToJsonLine(const LoadResult& result) {
       R"({{"system":"quorate","workload":"{}","c":{},"conns":{},"secs":{:.2f},"ops":{},)"
       R"("ops_per_s":{:.1f},{},"errors":{},"client_min":{},"client_max":{},)"
       R"({}"client_cpu_s":{:.2f},"open_s":{:.2f},"wall_s":{:.2f},"round":{}}})",
-      result.workload, figures.operations.size(), result.conns, Seconds(result.wall),
-      figures.latency.count(), operations / Seconds(result.wall), LatencyKeys(figures.latency),
+      result.workload, figures.operations.size(), result.conns, InSeconds(result.wall),
+      figures.latency.count(), operations / InSeconds(result.wall), LatencyKeys(figures.latency),
       figures.errors, *least, *most,
       result.servers ? ServerKeys(*result.servers, at_least_one) : "", result.client_cpu_s,
-      Seconds(result.opening), Seconds(result.wall), result.round);
+      InSeconds(result.opening), InSeconds(result.wall), result.round);
 }
 
 std::string ToJsonLine(const NemesisReport& report, const NemesisOptions& options) {
@@ -54,7 +56,7 @@ std::string ToJsonLine(const NemesisReport& report, const NemesisOptions& option
                                 : options.kinds.size() > 1 ? "all"
                                                            : options.kinds.front().name;
   std::vector<double> waits;
-  for (const paxos::Duration wait : report.next_grant) waits.push_back(Seconds(wait));
+  for (const paxos::Duration wait : report.next_grant) waits.push_back(InSeconds(wait));
   std::vector<double> sorted = waits;
   std::sort(sorted.begin(), sorted.end());
   const double median = sorted.empty() ? 0 : sorted[sorted.size() / 2];

@@ -24,11 +24,11 @@ struct Column {
 constexpr Column kColumns[] = {{"peer address", &ClusterNode::peer},
                                {"client address", &ClusterNode::client}};
 
-std::string Describe(const ClusterNode& node, const Column& column) {
+std::string DescribeColumn(const ClusterNode& node, const Column& column) {
   return "node " + node.name + ": " + column.what + " " + ShortText(node.*column.address);
 }
 
-Status Invalid(const std::string& text) { return {ErrorCode::kInvalidArgument, text}; }
+Status InvalidGenesis(const std::string& text) { return {ErrorCode::kInvalidArgument, text}; }
 
 // One spelling for each host, as far as can be told without looking names up.
 std::string CanonicalHost(const std::string& host) {
@@ -63,8 +63,8 @@ Status CheckHosts(const ClusterFile& file) {
   for (const ClusterNode& node : file.nodes) {
     for (const Column& column : kColumns) {
       if (!IsHost((node.*column.address).host))
-        return Invalid(Describe(node, column) +
-                       ": a host has letters, digits, '-', '_' and '.', and no spaces");
+        return InvalidGenesis(DescribeColumn(node, column) +
+                              ": a host has letters, digits, '-', '_' and '.', and no spaces");
     }
   }
   return Status::Ok();
@@ -75,15 +75,15 @@ Status CheckDistinct(const ClusterFile& file) {
   for (const ClusterNode& node : file.nodes) {
     for (const Column& column : kColumns) {
       const Address& address = node.*column.address;
-      const std::string described = Describe(node, column);
+      const std::string described = DescribeColumn(node, column);
       const auto [first, is_new] =
           seen.emplace(Address{CanonicalHost(address.host), address.port}, described);
-      if (!is_new) return Invalid(described + " is the same as " + first->second);
+      if (!is_new) return InvalidGenesis(described + " is the same as " + first->second);
     }
     const bool has_wildcard = IsWildcard(node.peer) || IsWildcard(node.client);
     if (has_wildcard && node.peer.port == node.client.port)
-      return Invalid("node " + node.name + ": port " + std::to_string(node.peer.port) +
-                     " can serve peers or clients, not both");
+      return InvalidGenesis("node " + node.name + ": port " + std::to_string(node.peer.port) +
+                            " can serve peers or clients, not both");
   }
   return Status::Ok();
 }
@@ -93,9 +93,9 @@ Status CheckReach(const ClusterFile& file, const Column& column) {
   const auto local = std::find_if(file.nodes.begin(), file.nodes.end(), is_local);
   const auto far = std::find_if_not(file.nodes.begin(), file.nodes.end(), is_local);
   if (local == file.nodes.end() || far == file.nodes.end()) return Status::Ok();
-  return Invalid(Describe(*local, column) +
-                 " is out of reach for other machines, such as that of " + far->name + " (" +
-                 ShortText((*far).*column.address) + "): name an address that they reach");
+  return InvalidGenesis(DescribeColumn(*local, column) +
+                        " is out of reach for other machines, such as that of " + far->name + " (" +
+                        ShortText((*far).*column.address) + "): name an address that they reach");
 }
 
 std::string WhyNotEven(std::size_t nodes) {
@@ -122,7 +122,7 @@ std::vector<std::string> WarningsAboutNewCluster(const ClusterFile& file) {
   for (const ClusterNode& node : file.nodes) {
     for (const Column& column : kColumns) {
       if (IsWildcard(node.*column.address))
-        warnings.push_back(Describe(node, column) +
+        warnings.push_back(DescribeColumn(node, column) +
                            " is one to listen on, which only this machine reaches; name the "
                            "machine's own, and say --listen-peer and --listen-client to `run`");
     }

@@ -40,7 +40,7 @@ int OpenToLock(const std::string& name) {
   return may_be_readable ? open(name.c_str(), O_RDONLY | O_CLOEXEC) : fd;
 }
 
-Status Lock(const Fd& file, const std::string& name, Instant give_up) {
+Status LockFile(const Fd& file, const std::string& name, Instant give_up) {
   while (flock(file.get(), LOCK_EX | LOCK_NB) != 0) {
     const int error = errno;
     if (error == EBADF)
@@ -92,7 +92,7 @@ paxos::Result<Fd> GuardFile::OpenLocked(Instant give_up) const {
     Fd file(OpenToLock(name_));
     if (file.get() < 0 && errno == ENOENT) return file;
     if (file.get() < 0) return SystemError("open " + name_, errno);
-    if (Status locked = Lock(file, name_, give_up); !locked.ok()) return locked;
+    if (Status locked = LockFile(file, name_, give_up); !locked.ok()) return locked;
     if (IsCurrent(file)) return file;
   }
 }

@@ -129,7 +129,7 @@ std::list<Command> AllCommands() {
           SnapshotCommand(), MemberCommand(),  LeaderCommand()};
 }
 
-int Print(const std::string& text) {
+int PrintText(const std::string& text) {
   std::fputs(text.c_str(), stdout);
   return 0;
 }
@@ -160,8 +160,8 @@ int Main(int argc, char** argv) {
   const bool is_acquire = command == nullptr || std::strcmp(command->help().name, "acquire") == 0;
   may_be_evaluated &= is_acquire && common.settings.format == OutputFormat::kHuman;
   if (line.Has("--help"))
-    return Print(command == nullptr ? HelpOfAll(options, commands) : HelpOf(*command));
-  if (line.Has("--version")) return Print(std::string("lockctl ") + VersionAndCommit() + "\n");
+    return PrintText(command == nullptr ? HelpOfAll(options, commands) : HelpOf(*command));
+  if (line.Has("--version")) return PrintText(std::string("lockctl ") + VersionAndCommit() + "\n");
   const Status status = !split.ok() ? split : !read.ok() ? read : ReadRest(line, common);
   if (status.ok()) return command->Perform(common.settings);
   const std::string name = command == nullptr ? "" : std::string(command->help().name) + ": ";

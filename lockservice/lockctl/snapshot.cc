@@ -49,7 +49,7 @@ file or directory; 69 no server gave its state; 74 the disk failed; 76 FILE is o
 };
 
 // People see how far a long copy is; a log file need not.
-class Progress {
+class TransferProgress {
  public:
   void operator()(std::uint64_t at, std::uint64_t of) {
     const auto now = std::chrono::steady_clock::now();
@@ -96,11 +96,12 @@ Status CheckMayWrite(const std::string& path) {
 }
 
 paxos::Result<SnapshotInfo> SaveTo(const Settings& settings, const std::string& path) {
-  if (IsStandardOutput(path)) return StreamState(settings, STDOUT_FILENO, "stdout", Progress());
-  if (!IsPipe(path)) return DownloadState(settings, path, Progress());
+  if (IsStandardOutput(path))
+    return StreamState(settings, STDOUT_FILENO, "stdout", TransferProgress());
+  if (!IsPipe(path)) return DownloadState(settings, path, TransferProgress());
   const Fd reader(open(path.c_str(), O_WRONLY | O_CLOEXEC));
   if (reader.get() < 0) return paxos::storage::SystemFailure("open", path, errno);
-  return StreamState(settings, reader.get(), path, Progress());
+  return StreamState(settings, reader.get(), path, TransferProgress());
 }
 
 int Save(const Settings& settings, const std::string& path) {
@@ -127,7 +128,7 @@ int Save(const Settings& settings, const std::string& path) {
   return 0;
 }
 
-int Show(const Settings& settings, const std::string& path) {
+int ShowBackup(const Settings& settings, const std::string& path) {
   if (std::error_code ignored; std::filesystem::is_directory(path, ignored))
     return Fail(ExitCode::kUsage, path + " is a directory: name the file of a backup");
   if (path == "-" || IsPipe(path))
@@ -185,7 +186,8 @@ Command SnapshotCommand() {
   command.AddOperand("FILE", "The backup", FileInto(words->file));
   command.MayNeedServer();
   command.Does([words](const Settings& settings) {
-    return words->action == "save" ? Save(settings, words->file) : Show(settings, words->file);
+    return words->action == "save" ? Save(settings, words->file)
+                                   : ShowBackup(settings, words->file);
   });
   return command;
 }

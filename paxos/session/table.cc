@@ -13,7 +13,7 @@ std::string EncodeAnswered(const std::string& payload) {
   return Encode(std::pair<std::uint8_t, const std::string&>(kIndex, payload));
 }
 
-Applied Reply(const SessionResult& result) { return Applied{EncodeResult(result), {}}; }
+Applied AppliedWith(const SessionResult& result) { return Applied{EncodeResult(result), {}}; }
 
 }  // namespace
 
@@ -43,10 +43,10 @@ Applied SessionTable::Apply(const ApplyContext& context, std::string_view comman
     BinaryReader reader(command.substr(1));
     reader.Read(call_);
     reader.ExpectEnd();
-    return reader.ok() ? On(context, call_) : Reply(SessionError::kBadCommand);
+    return reader.ok() ? On(context, call_) : AppliedWith(SessionError::kBadCommand);
   }
   const Result<SessionCommand> decoded = Decode<SessionCommand>(command);
-  if (!decoded) return Reply(SessionError::kBadCommand);
+  if (!decoded) return AppliedWith(SessionError::kBadCommand);
   return std::visit([&](const auto& alternative) { return On(context, alternative); }, *decoded);
 }
 
@@ -55,9 +55,9 @@ Applied SessionTable::Apply(const ApplyContext& context, std::string_view comman
 Applied SessionTable::On(const ApplyContext& context, const OpenSession& open) {
   const auto opened = by_nonce_.find(open.nonce);
   if (opened != by_nonce_.end()) {
-    return Reply(SessionOpened{opened->second, sessions_.at(opened->second).ttl});
+    return AppliedWith(SessionOpened{opened->second, sessions_.at(opened->second).ttl});
   }
-  if (sessions_.size() >= options_.sessions_max) return Reply(SessionError::kTableFull);
+  if (sessions_.size() >= options_.sessions_max) return AppliedWith(SessionError::kTableFull);
   const SessionId id(context.index.value());
   PAXOS_CHECK("X1", sessions_.empty() || sessions_.rbegin()->first < id, id);
   Session& session = sessions_.emplace_hint(sessions_.end(), id, Session{})->second;
@@ -65,13 +65,13 @@ Applied SessionTable::On(const ApplyContext& context, const OpenSession& open) {
   session.ttl = std::clamp(open.ttl, options_.ttl_min, options_.ttl_max);  // S17
   session.deadline = context.log_time + options_.drift.Lengthen(session.ttl);
   AddToIndexes(id, session);
-  return Reply(SessionOpened{id, session.ttl});
+  return AppliedWith(SessionOpened{id, session.ttl});
 }
 
 Applied SessionTable::On(const ApplyContext& context, const SessionCall& call) {
-  if (inner_.IsRevoked(call.session)) return Reply(SessionError::kExpired);
+  if (inner_.IsRevoked(call.session)) return AppliedWith(SessionError::kExpired);
   Session* const found = Find(call.session);
-  if (found == nullptr) return Reply(SessionError::kExpired);
+  if (found == nullptr) return AppliedWith(SessionError::kExpired);
   Session& session = *found;
   DropAnswered(session, call);
   if (auto answer = WithoutExecuting(session, call.seq, options_.calls_per_session_max)) {
@@ -92,10 +92,10 @@ Applied SessionTable::On(const ApplyContext& context, const SessionCall& call) {
 }
 
 Applied SessionTable::On(const ApplyContext& context, const CancelCall& cancel) {
-  if (cancel.target >= cancel.seq) return Reply(SessionError::kBadCommand);
-  if (inner_.IsRevoked(cancel.session)) return Reply(SessionError::kExpired);
+  if (cancel.target >= cancel.seq) return AppliedWith(SessionError::kBadCommand);
+  if (inner_.IsRevoked(cancel.session)) return AppliedWith(SessionError::kExpired);
   Session* const found = Find(cancel.session);
-  if (found == nullptr) return Reply(SessionError::kExpired);
+  if (found == nullptr) return AppliedWith(SessionError::kExpired);
   Session& session = *found;
   DropAnswered(session, cancel);
   if (auto seen = WithoutExecuting(session, cancel.seq, 2 * options_.calls_per_session_max)) {
@@ -119,12 +119,12 @@ Applied SessionTable::On(const ApplyContext& context, const RenewSessions& renew
     Renew(*session, context.log_time);
     renewed.alive.push_back(id);
   }
-  return Reply(std::move(renewed));
+  return AppliedWith(std::move(renewed));
 }
 
 Applied SessionTable::On(const ApplyContext& context, const CloseSession& close) {
-  if (!IsAlive(close.session)) return Reply(SessionError::kExpired);
-  Applied applied = Reply(SessionClosed{});
+  if (!IsAlive(close.session)) return AppliedWith(SessionError::kExpired);
+  Applied applied = AppliedWith(SessionClosed{});
   Remove({close.session}, applied);
   AnswerLate(inner_.OnSessionsEnd(context, {close.session}), applied);
   return applied;
@@ -142,7 +142,7 @@ Applied SessionTable::On(const ApplyContext& context, const Tick& /*tick*/) {
     due.push_back(id);
     weight += inner_.WeightOf(id);
   }
-  Applied applied = Reply(SessionsEnded{due});
+  Applied applied = AppliedWith(SessionsEnded{due});
   Remove(due, applied);
   if (!due.empty()) AnswerLate(inner_.OnSessionsExpire(context, due), applied);
   AnswerLate(inner_.OnTick(context), applied);
@@ -182,12 +182,12 @@ std::optional<Applied> SessionTable::WithoutExecuting(const Session& session, st
                                                       std::uint64_t window) const {
   const auto call = session.calls.find(seq);
   if (call != session.calls.end()) return Applied{call->second, {}};
-  if (seq < session.answered_below) return Reply(SessionError::kAnswered);
+  if (seq < session.answered_below) return AppliedWith(SessionError::kAnswered);
   // A seq below one that was executed always has room: its answer is what lets the rest be dropped.
   const bool fills_gap = !session.calls.empty() && seq < session.calls.rbegin()->first;
   const bool has_bytes = fills_gap || MayKeepMore(session);
   const bool has_room = seq - session.answered_below < window && has_bytes;
-  if (!has_room) return Reply(SessionError::kSeqTooFar);
+  if (!has_room) return AppliedWith(SessionError::kSeqTooFar);
   return std::nullopt;
 }
 

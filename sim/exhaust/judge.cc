@@ -129,26 +129,26 @@ void JudgeWindow(const ReplicaOptions& options, const Process& process) {
 namespace {
 
 // What became of one slot in one ballot.
-struct Proposal {
+struct JudgedProposal {
   SharedEntry entry{};
   NodeBits votes = 0;
 };
-using Proposals = std::map<Ballot, Proposal>;
+using Proposals = std::map<Ballot, JudgedProposal>;
 
-struct Chosen {
+struct JudgedChoice {
   SharedEntry entry{};
   Ballot ballot{};  // the lowest that chose it
 };
 
 void Join(std::map<Slot, Proposals>& slots, const AcceptedEntry& named, NodeBits votes) {
-  const auto [found, is_new] = slots[named.slot].emplace(named.ballot, Proposal{named.entry});
-  Proposal& proposal = found->second;
+  const auto [found, is_new] = slots[named.slot].emplace(named.ballot, JudgedProposal{named.entry});
+  JudgedProposal& proposal = found->second;
   PAXOS_CHECK("INV-2", is_new || proposal.entry == named.entry, named, proposal.entry);
   proposal.votes |= votes;
 }
 
-std::optional<Chosen> ChosenOf(Slot slot, const Proposals& proposals, NodeBits voters) {
-  std::optional<Chosen> chosen;
+std::optional<JudgedChoice> ChosenOf(Slot slot, const Proposals& proposals, NodeBits voters) {
+  std::optional<JudgedChoice> chosen;
   for (const auto& [ballot, proposal] : proposals) {
     const bool is_chosen = IsMajority(proposal.votes, voters);
     if (chosen) {
@@ -156,7 +156,7 @@ std::optional<Chosen> ChosenOf(Slot slot, const Proposals& proposals, NodeBits v
       PAXOS_CHECK(tag, proposal.entry == chosen->entry, slot, chosen->ballot, chosen->entry, ballot,
                   proposal.entry);
     } else if (is_chosen) {
-      chosen = Chosen{proposal.entry, ballot};
+      chosen = JudgedChoice{proposal.entry, ballot};
     }
   }
   return chosen;
@@ -178,12 +178,12 @@ struct Applies {
   std::vector<bool> follows_void{};
 };
 
-Applies ApplyAll(const std::vector<Chosen>& log) {
+Applies ApplyAll(const std::vector<JudgedChoice>& log) {
   Applies applies;
   Ballot last_first;
   LogTime time{};
   bool follows_void = false;
-  for (const Chosen& chosen : log) {
+  for (const JudgedChoice& chosen : log) {
     const Entry& entry = *chosen.entry;
     const bool is_void = entry.first_ballot < last_first;
     follows_void |= is_void;
@@ -200,7 +200,7 @@ Applies ApplyAll(const std::vector<Chosen>& log) {
   return applies;
 }
 
-void CheckNode(NodeId node, const Past& past, const std::vector<Chosen>& log,
+void CheckNode(NodeId node, const Past& past, const std::vector<JudgedChoice>& log,
                const Applies& applies) {
   for (const ChosenEntry& learned : past.learned) {
     const std::size_t place = learned.slot.value() - 1;
@@ -225,9 +225,9 @@ bool JudgeSlots(const std::vector<const Past*>& pasts, Electorate& electorate) {
     for (const AcceptedEntry& vote : pasts[i]->accepted) Join(slots, vote, NodeBit(NodeId{i + 1}));
   }
   bool is_any_chosen = false;
-  std::vector<Chosen> log;  // the chosen prefix
+  std::vector<JudgedChoice> log;  // the chosen prefix
   for (const auto& [slot, proposals] : slots) {
-    const std::optional<Chosen> chosen = ChosenOf(slot, proposals, electorate.VotersOf(slot));
+    const std::optional<JudgedChoice> chosen = ChosenOf(slot, proposals, electorate.VotersOf(slot));
     if (!chosen) continue;
     is_any_chosen = true;
     CheckAskedFor(slot, *chosen->entry);

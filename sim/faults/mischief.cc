@@ -12,7 +12,7 @@ using std::chrono::seconds;
 // How long the same nodes stay out of a slot's quorum.
 constexpr Duration kQuorumLasts = milliseconds{300};
 
-enum Kind : std::uint64_t { kQuorums, kMarks, kEchoes };
+enum MischiefKind : std::uint64_t { kQuorums, kMarks, kEchoes };
 
 bool IsForEverybody(const Message& message) {
   return std::holds_alternative<PreVote>(message) || std::holds_alternative<Prepare>(message) ||

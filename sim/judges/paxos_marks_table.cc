@@ -177,12 +177,12 @@ constexpr auto kTable = std::to_array<NamedMark<PaxosMark>>({
 });
 static_assert(IsInOrder(kTable));
 
-constexpr auto kMarks = MarksOf(kTable);
+constexpr auto kPaxosMarks = MarksOf(kTable);
 
 }  // namespace
 
 const std::vector<Mark>& PaxosMarkTable() {
-  static const std::vector<Mark> marks(kMarks.begin(), kMarks.end());
+  static const std::vector<Mark> marks(kPaxosMarks.begin(), kPaxosMarks.end());
   return marks;
 }
 

@@ -14,7 +14,7 @@ using lockservice::ConnectionId;
 namespace {
 
 // One message in so many is also tried as if a checksum had lied about it.
-constexpr std::uint64_t kMessagesPerDamage = 64;
+constexpr std::uint64_t kProgramMessagesPerDamage = 64;
 
 // lockd has both options. The swarm draws only the first, since the second changes what the
 // callbacks of a user's own program see.
@@ -47,7 +47,7 @@ LockProgram::LockProgram(const Seams& seams, lockservice::ServerOptions options,
 void LockProgram::OnBytes(Instant now, SocketId from, std::string_view bytes) {
   auto request = Decode<lockservice::Request>(bytes);
   PAXOS_CHECK("CODEC", request.has_value(), from, bytes);
-  if (const std::uint64_t draw = queue_.events_run(); draw % kMessagesPerDamage == 0)
+  if (const std::uint64_t draw = queue_.events_run(); draw % kProgramMessagesPerDamage == 0)
     PAXOS_CHECK("CODEC", IsReadOrRefused(*request, draw), from, bytes);
   judge_.OnReceived(request->body);
   const Key asker{from, request->id};

@@ -10,7 +10,7 @@
 namespace paxos::sim {
 namespace {
 
-std::uint64_t MillisOf(Duration duration) {
+std::uint64_t WholeMillisOf(Duration duration) {
   return static_cast<std::uint64_t>(duration.count() / 1'000'000);
 }
 
@@ -44,7 +44,7 @@ FuzzTotals::FuzzTotals(const Workloads& workloads)
 void FuzzTotals::Add(const SeedResult& result) {
   if (!result.tag.empty()) ++failures_;
   marks_.Add(result);
-  simulated_.push_back(MillisOf(result.simulated));
+  simulated_.push_back(WholeMillisOf(result.simulated));
   events_.push_back(result.events);
   leader_changes_.push_back(result.leader_changes);
   member_changes_.push_back(result.member_changes);

@@ -10,7 +10,7 @@
 namespace paxos::storage {
 namespace {
 
-constexpr std::size_t kBlockBytes = 32 * 1024;
+constexpr std::size_t kLogBlockBytes = 32 * 1024;
 constexpr std::size_t kHeaderBytes = 7;
 
 enum class FragmentType : std::uint8_t { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
@@ -152,7 +152,7 @@ Result<std::uint64_t> FindLogEnd(const std::string& path, LogKind kind) {
   if (!file) return file.error();
   EndFinder finder(kind);
   while (true) {
-    const Result<std::string_view> block = file->Read(kBlockBytes);
+    const Result<std::string_view> block = file->Read(kLogBlockBytes);
     if (!block) return block.error();
     if (block->empty()) return finder.end();
     if (!finder.Take(*block)) {

@@ -14,7 +14,7 @@ namespace {
 
 Status Damaged(std::string message) { return {ErrorCode::kDamaged, std::move(message)}; }
 
-std::string Name(Slot slot) { return "slot " + std::to_string(slot.value()); }
+std::string NameOfSlot(Slot slot) { return "slot " + std::to_string(slot.value()); }
 
 // Takes the stored slots in their order and sums them up again.
 class Recount {
@@ -28,7 +28,7 @@ class Recount {
   Status Take(Slot slot, std::string_view key, std::string_view value) {
     if (slot <= forgotten_) return Status::Ok();  // [F1] garbage that was not removed yet
     const Result<Seal> seal = CheckSeal(key, value);
-    if (!seal) return seal.error().Annotate(Name(slot));
+    if (!seal) return seal.error().Annotate(NameOfSlot(slot));
     if (slot > expected_.chosen_prefix) return TakeAccepted(slot, key, value, *seal);
     if (slot != found_.chosen_prefix.next()) return Missing();
     found_.chosen_prefix = slot;
@@ -57,9 +57,9 @@ class Recount {
  private:
   Status TakeAccepted(Slot slot, std::string_view key, std::string_view value, Seal seal) {
     Result<AcceptedEntry> accepted = Unseal<AcceptedEntry>(key, value);
-    if (!accepted) return accepted.error().Annotate(Name(slot));
+    if (!accepted) return accepted.error().Annotate(NameOfSlot(slot));
     if (accepted->ballot > expected_.promised) {
-      return Damaged(Name(slot) + ": accepted in " + ShortText(accepted->ballot) +
+      return Damaged(NameOfSlot(slot) + ": accepted in " + ShortText(accepted->ballot) +
                      " above the promise " + ShortText(expected_.promised));
     }
     ++found_.above_count;
@@ -70,7 +70,7 @@ class Recount {
   }
 
   Status Missing() const {
-    return Damaged(Name(found_.chosen_prefix.next()) + " is missing; slots up to " +
+    return Damaged(NameOfSlot(found_.chosen_prefix.next()) + " is missing; slots up to " +
                    std::to_string(expected_.chosen_prefix.value()) + " are chosen");
   }
 

@@ -45,7 +45,7 @@ std::string Wrapped(std::string_view text, std::size_t indent) {
   return out + std::string(text);
 }
 
-std::string Table(const std::string& title, const HelpRows& rows) {
+std::string HelpTable(const std::string& title, const HelpRows& rows) {
   if (rows.empty()) return "";
   std::size_t width = 0;
   for (const auto& [left, right] : rows) width = std::max(width, left.size());
@@ -85,7 +85,7 @@ std::string HelpOfAll(const Options& common, const std::list<Command>& commands)
     rows.emplace_back(command.help().name, command.help().summary);
   return "Usage: lockctl [OPTION...] COMMAND ...    Quorate's lock service; COMMAND --help says "
          "more" +
-         Table("Commands", rows) + Table("Options of every command", RowsOf(common)) +
+         HelpTable("Commands", rows) + HelpTable("Options of every command", RowsOf(common)) +
          kShortClosing;
 }
 
@@ -94,8 +94,8 @@ std::string HelpOf(const Command& command) {
   HelpRows operands;
   for (const Operand& operand : command.operands())
     operands.emplace_back(operand.name, operand.help);
-  return "Usage: " + command.Usage() + "\n\n" + help.text + '\n' + Table("Operands", operands) +
-         Table("Options", RowsOf(command.options())) +
+  return "Usage: " + command.Usage() + "\n\n" + help.text + '\n' + HelpTable("Operands", operands) +
+         HelpTable("Options", RowsOf(command.options())) +
          "\nOptions of every command, such as --endpoints and -o json: lockctl --help\n" +
          Indented("Examples", help.examples) + Indented("Exit codes", help.exit_codes);
 }

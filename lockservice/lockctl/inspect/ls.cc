@@ -55,8 +55,8 @@ std::string StateCell(const Occupancy& occupancy) {
   return occupancy.state == HoldState::kHeld ? "" : Name(occupancy.state);
 }
 
-std::vector<std::string> Row(const LockView& lock, const Occupancy& occupancy, const Origin& origin,
-                             paxos::LogTime now) {
+std::vector<std::string> RowOfLock(const LockView& lock, const Occupancy& occupancy,
+                                   const Origin& origin, paxos::LogTime now) {
   if (!lock.holder)
     return {Printable(lock.name), "-", "-", "-", std::to_string(lock.waiting), "",
             StateCell(occupancy), "",  ""};
@@ -119,7 +119,8 @@ int ListAllLocks(const Settings& settings, const LsFlags& flags) {
     for (std::size_t i = 0; i < page->locks.size(); ++i) {
       const LockView& lock = page->locks[i];
       const Origin& origin = page->origins[i];
-      rows.push_back(Row(lock, page->occupancies[i], flags.shows_origins ? origin : Origin{}, now));
+      rows.push_back(
+          RowOfLock(lock, page->occupancies[i], flags.shows_origins ? origin : Origin{}, now));
       locks.push_back(
           WithStaleness(cluster, ListedToJson(lock, page->occupancies[i], origin, now)));
       list.after = lock.name;

@@ -34,7 +34,7 @@ std::optional<Process> Parse(const std::string& stat) {
 
 // Reading fails if the process ends after the file was opened. Unlike stream iterators, getline
 // does not throw then.
-std::optional<Process> Read(const std::filesystem::path& directory) {
+std::optional<Process> ReadProcess(const std::filesystem::path& directory) {
   std::ifstream file(directory / "stat");
   std::string stat;
   std::getline(file, stat, '\0');
@@ -60,7 +60,7 @@ std::optional<Processes> AllProcesses() {
        each.increment(error)) {
     const pid_t pid = std::atoi(each->path().filename().c_str());
     if (pid <= 0) continue;
-    if (const auto process = Read(each->path())) all.emplace(pid, *process);
+    if (const auto process = ReadProcess(each->path())) all.emplace(pid, *process);
   }
   if (error) return std::nullopt;
   return all;
@@ -77,7 +77,7 @@ std::set<pid_t> Children() {
 bool SendSignal(pid_t pid, const Process& process, int signal) {
   const int descriptor = static_cast<int>(syscall(SYS_pidfd_open, pid, 0));
   if (descriptor < 0 && errno != ENOSYS) return true;
-  const auto present = Read("/proc/" + std::to_string(pid));
+  const auto present = ReadProcess("/proc/" + std::to_string(pid));
   const bool is_same = present && present->began == process.began;
   const long sent = !is_same         ? 0
                     : descriptor < 0 ? kill(pid, signal)

@@ -12,7 +12,7 @@ namespace {
 
 constexpr const char* kVariable = "LOCK_RUNS";
 
-std::string Runs() {
+std::string EnclosingRuns() {
   const char* const runs = std::getenv(kVariable);
   return runs == nullptr ? "" : runs;
 }
@@ -32,15 +32,15 @@ bool DescendsFromCommandOf(pid_t run) {
 }  // namespace
 
 std::string RunsWith(paxos::SessionId session) {
-  const std::string outer = Runs();
+  const std::string outer = EnclosingRuns();
   return outer + (outer.empty() ? "" : ",") + std::to_string(session.value()) + ':' +
          std::to_string(getpid());
 }
 
-bool IsUnderRun() { return !Runs().empty(); }
+bool IsUnderRun() { return !EnclosingRuns().empty(); }
 
 bool IsAwaitedByHolder(paxos::SessionId holder) {
-  std::istringstream runs(Runs());
+  std::istringstream runs(EnclosingRuns());
   std::uint64_t session = 0;
   pid_t process = 0;
   for (char colon = 0; runs >> session >> colon >> process; runs.ignore())

@@ -65,7 +65,7 @@ Acquisition ExplainDenied(Cluster& cluster, AcquireFlags flags, const Denied& de
   return NotGranted(cluster, flags, "not granted (" + why + ")");
 }
 
-Acquisition Explain(Cluster& cluster, const AcquireFlags& flags, const CallResult& result) {
+Acquisition ExplainAcquire(Cluster& cluster, const AcquireFlags& flags, const CallResult& result) {
   if (IsNotUpgraded(result)) return {.is_too_early = true};
   if (const auto* denied = std::get_if<Denied>(&result))
     return ExplainDenied(cluster, flags, *denied);
@@ -105,7 +105,7 @@ class LockWait {
     if (!result) return Unanswered();
     if (const auto* granted = std::get_if<Granted>(&*result)) return {Taken{*granted}};
     if (const auto* taken = std::get_if<Taken>(&*result)) return {*taken};
-    return Explain(cluster_, flags_, *result);
+    return ExplainAcquire(cluster_, flags_, *result);
   }
 
  private:
@@ -177,7 +177,7 @@ Acquisition MakeDurable(Cluster& cluster, const AcquireFlags& flags, const Taken
   const CallResult result = cluster.Call(Confirm{ClaimsOf(flags), kCommandLineOwner, taken.token});
   if (std::holds_alternative<Touched>(result)) return {taken};
   Say(Printable(flags.name) + " may have become durable: take or release it with the same --owner");
-  return Explain(cluster, flags, result);
+  return ExplainAcquire(cluster, flags, result);
 }
 
 void TellOtherTtl(milliseconds asked, milliseconds given) {

@@ -27,7 +27,7 @@ constexpr std::chrono::seconds kRestartAfter{3};
 constexpr std::chrono::seconds kStopMax{5};
 constexpr std::chrono::seconds kSlowStart{15};
 
-void Tell(const std::string& text) {
+void TellUser(const std::string& text) {
   std::puts(text.c_str());
   std::fflush(stdout);
 }
@@ -65,7 +65,7 @@ class Supervisor {
   ExitCode Run() {
     std::optional<ExitCode> end = StartAll();
     if (!end) end = AwaitService();
-    if (!end) Tell(Welcome(program_, folder_, servers_));
+    if (!end) TellUser(Welcome(program_, folder_, servers_));
     const ExitCode code = end ? *end : KeepRunning();
     StopAll();
     return code;
@@ -92,7 +92,7 @@ class Supervisor {
         if (const auto death = server.Reap()) return FailToStart(server, *death);
       }
       if (Clock::now() < remark_at) continue;
-      Tell("The servers are not ready yet. Their logs are in " + folder_.path().string() + ".");
+      TellUser("The servers are not ready yet. Their logs are in " + folder_.path().string() + ".");
       remark_at = Clock::time_point::max();
     } while (!std::ranges::all_of(servers_, is_ready));
     return std::nullopt;
@@ -121,8 +121,8 @@ class Supervisor {
 
   void OnDeath(const ServerProcess& server, const Death& death) {
     const std::string what = server.Describe(death) + (death.exit_code == 0 ? " " : "\n");
-    if (death.is_final()) return Tell(what + "It stays down, since a restart would not help.");
-    Tell(what + "It starts again in " + std::to_string(kRestartAfter.count()) + " s.");
+    if (death.is_final()) return TellUser(what + "It stays down, since a restart would not help.");
+    TellUser(what + "It starts again in " + std::to_string(kRestartAfter.count()) + " s.");
     restarts_[server.place().name] = Clock::now() + kRestartAfter;
   }
 
@@ -135,7 +135,7 @@ class Supervisor {
       return;
     }
     restarts_.erase(restart);
-    Tell(server.place().name + " runs again, with pid " + std::to_string(server.pid()) + ".");
+    TellUser(server.place().name + " runs again, with pid " + std::to_string(server.pid()) + ".");
   }
 
   // Those that take too long are killed by their destructors, and at a second Ctrl-C at once.
@@ -178,7 +178,7 @@ ExitCode Dev(const DevFlags& flags) {
   }
   if (const paxos::Status prepared = folder.Prepare(*places); !prepared.ok())
     return Complain(prepared);
-  for (const std::string& note : ports.notes()) dev::Tell(note);
+  for (const std::string& note : ports.notes()) dev::TellUser(note);
   return dev::Supervisor(signals, folder, *places).Run();
 }
 

@@ -30,7 +30,7 @@ using paxos::Status;
 
 namespace {
 
-void Say(const std::string& line) { ErrorLines().Write("lockd: " + line); }
+void SayOfJoining(const std::string& line) { ErrorLines().Write("lockd: " + line); }
 
 std::string TitleOf(const JoinFile& joiner) { return paxos::TitleOf(MemberOf(joiner.self)); }
 
@@ -67,7 +67,7 @@ paxos::Result<ChangeResult> AskToAdd(MembersCall call, const JoinFile& joiner) {
     if (FindMember(result.members, member.node) != nullptr)
       listed = result;
     else if (std::exchange(said, result.answer.text) != result.answer.text)
-      Say(result.answer.text);
+      SayOfJoining(result.answer.text);
   };
   const auto end = std::chrono::steady_clock::now() + call.patience;
   paxos::Result<ChangeResult> result = ChangeMembers(call, paxos::AddMember{member});
@@ -128,7 +128,8 @@ class Joining {
     const paxos::Result<ChangeResult> result = AskToAdd(call_, joiner);
     if (!result.has_value() && !flags_.serves()) return result.error();
     if (!result.has_value())
-      Say("warning: it is not known whether this server was added: " + result.error().message());
+      SayOfJoining("warning: it is not known whether this server was added: " +
+                   result.error().message());
     else if (result->answer.state == ChangeState::kRefused)
       return Status(ErrorCode::kConflict, result->answer.text);
     return joiner;
@@ -138,7 +139,7 @@ class Joining {
   Status CheckUnusedDisk(const JoinFile& joiner) const {
     if (joiner.is_added && HasEverRun(path())) return Status::Ok();
     const Examination found = ExamineLocked(path(), file_);
-    if (found.condition == DiskState::kUnchecked) Say("warning: " + found.why.message());
+    if (found.condition == DiskState::kUnchecked) SayOfJoining("warning: " + found.why.message());
     if (!HasEmptyJoinedLog(found)) return Status::Ok();
     const paxos::Result<MembersResult> cluster = AskLeader();
     if (!cluster.has_value() || cluster->cluster != joiner.cluster) return Status::Ok();
@@ -239,12 +240,13 @@ class Joining {
       return GiveUp({ErrorCode::kConflict, "the cluster refuses: " + result->answer.text});
     if (Status is_new = CheckHasNeverVoted(result->members, joiner); !is_new.ok())
       return GiveUp(is_new);
-    Say("the cluster has added " + TitleOf(joiner) + " as a learner");
+    SayOfJoining("the cluster has added " + TitleOf(joiner) + " as a learner");
     return MakeDisk(joiner);
   }
 
   paxos::Result<JoinFile> GiveUp(const Status& why) {
-    if (Status cleared = directory_.GiveUp(); !cleared.ok()) Say("warning: " + cleared.message());
+    if (Status cleared = directory_.GiveUp(); !cleared.ok())
+      SayOfJoining("warning: " + cleared.message());
     return why;
   }
 
@@ -253,8 +255,10 @@ class Joining {
       return Status(made.code(), made.message() + ". Mend that, and run the same command again");
     const std::string aside = directory_.AsidePath(joiner);
     if (paxos::storage::Exists(aside).value_or(false))
-      Say("the old disk is in " + aside + ". No server needs it; delete it when you do not either");
-    Say(path() + " is the disk of " + TitleOf(joiner) + " of cluster " + ShortText(joiner.cluster));
+      SayOfJoining("the old disk is in " + aside +
+                   ". No server needs it; delete it when you do not either");
+    SayOfJoining(path() + " is the disk of " + TitleOf(joiner) + " of cluster " +
+                 ShortText(joiner.cluster));
     return joiner;
   }
 
@@ -267,7 +271,7 @@ class Joining {
 paxos::Result<JoinFile> ProvideDisk(const JoinFlags& flags) {
   auto file = ReadClusterFileIfNamed(flags.serve.cluster_file);
   if (!file.has_value()) return file.error();
-  paxos::net::AwaitCertificate(flags.serve.tls_directory, Say);
+  paxos::net::AwaitCertificate(flags.serve.tls_directory, SayOfJoining);
   paxos::Result<MembersCall> call = CallOf(flags.contact, *file, flags.serve.tls_directory);
   if (!call.has_value()) return call.error();
   call->identity.falls_back_to_plain = flags.serve.insecure;
@@ -278,7 +282,8 @@ paxos::Result<JoinFile> ProvideDisk(const JoinFlags& flags) {
 
 ExitCode Join(const JoinFlags& flags) {
   if (flags.replace.empty() && (flags.name.empty() || flags.peer.empty() || flags.client.empty())) {
-    Say("a new member needs --name, --peer and --client, or --replace to take those of another");
+    SayOfJoining(
+        "a new member needs --name, --peer and --client, or --replace to take those of another");
     return ExitCode::kUsage;
   }
   if (Status ready = CheckReadyFd(flags.serve.ready_fd); !ready.ok()) {
@@ -288,7 +293,8 @@ ExitCode Join(const JoinFlags& flags) {
   const paxos::Result<JoinFile> joiner = ProvideDisk(flags);
   if (!joiner.has_value()) return Complain(joiner.error());
   if (flags.serves()) return Run(flags.serve);
-  Say("start it with `lockd run --dir " + ShellWord(flags.serve.directory) + "`" +
+  SayOfJoining(
+      "start it with `lockd run --dir " + ShellWord(flags.serve.directory) + "`" +
       (flags.no_add ? ", and add it with this command" : ". It votes once it has caught up"));
   if (flags.no_add) std::puts(AddCommand(*joiner).c_str());
   return ExitCode::kOk;

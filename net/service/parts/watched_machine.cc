@@ -7,7 +7,7 @@ namespace paxos::service {
 namespace {
 
 // Looks are counted, not timed, so a process that was paused blames nobody.
-constexpr std::chrono::milliseconds kBetweenLooks{100};
+constexpr std::chrono::milliseconds kBetweenMachineLooks{100};
 constexpr std::uint64_t kLooksTooLong = 2;
 constexpr std::uint64_t kLooksBetweenWarnings = 100;
 
@@ -121,7 +121,7 @@ void WatchedMachine::Watch() {
   std::uint64_t looks = 0;  // that found this run again
   std::uint64_t looks_until_warning = 0;
   std::unique_lock lock(mutex_);
-  while (!wake_.wait_for(lock, kBetweenLooks, [this] { return is_ending_; })) {
+  while (!wake_.wait_for(lock, kBetweenMachineLooks, [this] { return is_ending_; })) {
     const Function* function = running_.load(std::memory_order_relaxed);
     const std::uint64_t before = std::exchange(run, runs_.load(std::memory_order_relaxed));
     looks = function != nullptr && run == before ? looks + 1 : 0;
@@ -129,7 +129,7 @@ void WatchedMachine::Watch() {
     complaint_.clear();
     if (looks < kLooksTooLong || function->if_slow == nullptr) continue;
     complaint_ = std::string("the state machine's ") + function->name + " has been running for " +
-                 std::to_string(looks * kBetweenLooks.count()) +
+                 std::to_string(looks * kBetweenMachineLooks.count()) +
                  " ms. This server does nothing else meanwhile, and the others take it for dead. " +
                  function->if_slow;
     if (looks_until_warning > 0) continue;
