@@ -25,6 +25,12 @@ lockservice::Take ObjectOperations::LeaseTake() {
   return take;
 }
 
+lockservice::Take ObjectOperations::KeyTake() {
+  return {{{In16(4) ? Name() : "okey" + std::to_string(random_.Below(2))}},
+          Owner(),
+          lockservice::Queueing::kTry};
+}
+
 // Mostly one that there is.
 lockservice::LeaseFacts ObjectOperations::SomeLease() {
   const auto& leases = spec_.leases();
@@ -100,7 +106,8 @@ lockservice::LeaseCall ObjectOperations::Lease() {
     if (auto rewrite = Rewrite({{hold.claim.name}, {.token = token, .lease = lease.id}}))
       return {tenant, *std::move(rewrite)};
   }
-  if (dice < 11) return {tenant, lockservice::TakeInLease{lease.id, LeaseTake()}};
+  if (dice < 11)
+    return {tenant, lockservice::TakeInLease{lease.id, In16(5) ? KeyTake() : LeaseTake()}};
   if (dice < 14) return {tenant, Keep(SomeHeld(lease.id))};
   return {tenant, SomeHeld(lease.id)};
 }

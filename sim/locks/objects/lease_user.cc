@@ -56,7 +56,8 @@ lockservice::LeaseAction LeaseUser::Tend(LeaseId id, Known& lease) {
   if (!lease.grants.empty() && (dice < 3 || !HasManyLocks(lease.tenant.door)))
     return KeepOrFree(id, lease);
   if (dice < 6 && HasManyLocks(lease.tenant.door)) {
-    lockservice::Take take = operations_.LeaseTake();
+    const bool takes_key = lease.tenant.door == Door::kConsul && random_.Chance(3, 4);
+    lockservice::Take take = takes_key ? operations_.KeyTake() : operations_.LeaseTake();
     if (lease.tenant.door == Door::kConsul) take.terms.lock_delay = kTermMax / 4;
     return lockservice::TakeInLease{id, take};
   }

@@ -45,6 +45,9 @@ class ObjectOperations {
   // Never kEndless.
   std::chrono::milliseconds Ttl();
   lockservice::Take LeaseTake();
+  // As the Consul door takes a key: one name in X. Mostly no other operation uses that name, since
+  // few holds of the crowded names can be rewritten.
+  lockservice::Take KeyTake();
   // With the names and the proof of `held`.
   lockservice::LeaseAction Keep(const lockservice::FreeHeld& held);
   // Of the first name of `held`. None: its lease is from below the level that has rewrites.

@@ -53,7 +53,7 @@ class BothVersions {
     for (const Query& query :
          {operations_.Query(SessionId{}), Query(DescribeLock{operations_.Name()}),
           Query(GetSession{SessionId{random_.Below(context_.index.value())}}),
-          Query(DescribeLease{operations_.Name()}),
+          Query(DescribeLease{operations_.KeyTake().claims.front().name}),
           Query(DescribeLease{.lease = operations_.SomeLease().id})}) {
       ASSERT_TRUE(Answer(query) == AnswerBy(spec_, query))
           << paxos::ToText(Answer(query)) << ", not " << paxos::ToText(AnswerBy(spec_, query));
