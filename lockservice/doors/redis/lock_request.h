@@ -72,6 +72,9 @@ struct LockRequest {
   std::chrono::milliseconds ttl{};    // 0: none
   bool adds = false;                  // to what is left
   bool needs_ttl = false;             // a lock without a TTL is not kept
+  // Unless 0: a lock whose value begins with these first bytes of `value` is held, and gets
+  // `value`.
+  std::size_t token_bytes = 0;
 };
 
 // The errors of these are kInvalidArgument, and their messages follow "ERR ".

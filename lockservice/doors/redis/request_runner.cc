@@ -183,6 +183,12 @@ void RequestRunner::PlanOnLease(std::vector<std::string> names, LeaseId lease) {
   if (request_.evidence == Evidence::kConnection && IsDisputed(0))
     keep.seen = outcome_.views[0].lease->deadline ? leasing::kNeverShortens : paxos::LogTime{};
   calls_.emplace_back(std::move(keep));
+  // This call is made first, and the other one fails without it.
+  if (first.holder && GetsNewValue(first)) {
+    calls_.emplace_back(RewriteHeld{request_.names.front(), first.holder->token,
+                                    first.holder->owner, request_.value,
+                                    Sequel::kValueEndsWithLease});
+  }
 }
 
 // By the client, and so that it can be kept or freed.
@@ -193,7 +199,14 @@ bool RequestRunner::IsHeld(std::size_t place) const {
   if (removes_ttl() && !has_read_ && !IsOfRenewalsLevel(view)) return false;
   if (request_.evidence != Evidence::kValue && IsOwnGrant(place)) return true;
   if (request_.evidence == Evidence::kConnection) return MayActWithoutValue(place);
-  return view.holder->note == request_.value;
+  return view.holder->note == request_.value || GetsNewValue(view);
+}
+
+// A rewrite does not compare the note, so this server's state will not do.
+bool RequestRunner::GetsNewValue(const LeaseView& view) const {
+  return request_.token_bytes > 0 && has_read_ && IsOfRenewalsLevel(view) && view.holder &&
+         view.holder->note != request_.value &&
+         view.holder->note.starts_with(request_.value.substr(0, request_.token_bytes));
 }
 
 bool RequestRunner::IsOwnGrant(std::size_t place) const {
@@ -262,6 +275,7 @@ void RequestRunner::OnReply(paxos::Result<OperationReply> reply) {
   if (request_.verb == Verb::kTryEach) return OnReplyForOneKey(reply);
   if (!reply.has_value()) return Finish(reply.error());
   freed_last_ = {};
+  if (!frees()) outcome_.is_done = false;  // the last call decides
   if (const auto* leased = std::get_if<Leased>(&*reply)) Note(*leased);
   if (!calls_.empty()) return CallNext();
   const bool is_final = outcome_.is_done || has_read_ || request_.verb == Verb::kTry;

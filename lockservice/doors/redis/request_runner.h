@@ -57,6 +57,7 @@ class RequestRunner {
   void PlanForHeld();
   void PlanOnLease(std::vector<std::string> names, LeaseId lease);
   [[nodiscard]] bool IsHeld(std::size_t place) const;
+  [[nodiscard]] bool GetsNewValue(const LeaseView& view) const;
   [[nodiscard]] bool IsOwnGrant(std::size_t place) const;
   [[nodiscard]] bool IsDisputed(std::size_t place) const;
   [[nodiscard]] bool MayActWithoutValue(std::size_t place) const;

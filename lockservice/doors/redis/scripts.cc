@@ -114,6 +114,11 @@ paxos::Result<LockRequest> RequestOfScript(const Script& script, Words keys, Wor
     if (!ttl.has_value()) return ttl.error();
     request.ttl = *ttl;
   }
+  if (script.argv == Argv::kValueLengthTtl && keys.size() == 1) {
+    const std::int64_t length = IntegerOf(argv[1]).value_or(0);
+    if (length > 0 && length <= std::ssize(request.value))
+      request.token_bytes = static_cast<std::size_t>(length);
+  }
   request.needs_ttl = script.argv == Argv::kValueTtlReplaces;
   request.adds = request.needs_ttl && argv[2] == "0";
   if (script.argv == Argv::kValueTtlMayTake && argv[2] != "yes") request.verb = Verb::kKeep;

@@ -22,7 +22,7 @@ enum class Argv : std::uint8_t {
   kValueSeconds,
   kValueTtlReplaces,  // "0" adds the TTL to what is left; a lock without a TTL is not kept
   kValueTtlMayTake,   // anything but "yes" only keeps
-  kValueLengthTtl,    // the length of the part of the value that is compared; we compare all
+  kValueLengthTtl,    // how much of the value is compared; with several keys we compare all
   kValueLeastTtl,     // the least time that must be left; we extend a lock with any time left
   kValuesTtl,         // a value for each key
   kTtlValue,

@@ -257,6 +257,17 @@ TEST_F(RedisLocksTest, ABatchThatMeetsATakenKeyHalfwayGivesBackWhatItHasTaken) {
   EXPECT_EQ(bob_.Ask("EXISTS a b d"), kZero);
 }
 
+TEST_F(RedisLocksTest, ObtainingALockAgainWithItsTokenChangesTheRestOfItsValue) {
+  const std::string obtain = "EVALSHA eb0c00d98f6f33b4262419a509002884540f30be 1 k ";
+  ann_.Ask(obtain + "ab-old 2 1000");
+  for (const char* other : {"ac-new 2 9000", "ab-new 0 9000", "ab 3 9000"})
+    EXPECT_EQ(bob_.Ask(obtain + other), kNil) << other;
+  EXPECT_EQ(bob_.Ask(obtain + "ab-new 2 9000"), kOk);
+  table_.Advance(seconds{8});
+  EXPECT_EQ(ann_.Ask("DELIFEQ k ab-old\r\nDELIFEQ k ab-new"), ":0\r\n:1\r\n");
+  EXPECT_FALSE(ViewOf("k").saved.has_value());
+}
+
 TEST_F(RedisLocksTest, OnlyTheValueRemovesATtlAlsoOnAServerThatIsBehind) {
   ann_.Ask("SET k a NX PX 1000");
   gateway_.stale = ViewOf("k");

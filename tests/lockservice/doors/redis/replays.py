@@ -130,6 +130,9 @@ REPLAYS: dict[str, list[tuple[str, object]]] = {
         ("redislock10.refresh 2 k l a-meta 900000", OK), ("redislock10.pttl 2 k l a-meta", Left(900000)),
         ("redislock10.release 2 k m a-meta", None), ("exists k l", 2),
         ("redislock10.release 2 k l a-meta", OK), ("redislock10.release 2 k l a-meta", None),
+        ("redislock10.obtain 1 k a-old 1 300000", OK), ("redislock10.obtain 1 k b-new 1 600000", None),
+        ("redislock10.obtain 1 k a-new 1 600000", OK), ("redislock10.pttl 1 k a-new", Left(600000)),
+        ("redislock10.release 1 k a-old", None), ("redislock10.release 1 k a-new", OK),
     ],
     "bsm/redislock 0.9": [
         ("redislock9.obtain 1 k a 1 300000", OK), ("redislock9.obtain 1 k b 1 300000", None),
