@@ -94,12 +94,18 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
     std::string(view->holder->note, 0, request_.value.size() + 1).swap(view->holder->note);
   outcome_.views[place] = std::move(*view);
   outcome_.log_time = std::max(outcome_.log_time, result->log_time);
-  if (!IsOwnGrant(place)) grants_.Remove(request_.names[place]);
   if (--reads_left_ > 0) return;
+  // Whether this connection took an earlier grant of a key. A look or a try does not forget that.
+  bool is_late = false;
+  for (std::size_t each = 0; each < request_.names.size(); ++each) {
+    if (IsOwnGrant(each) || grants_.Find(request_.names[each]) == nullptr) continue;
+    is_late = true;
+    if (frees() || request_.evidence != Evidence::kValue) grants_.Remove(request_.names[each]);
+  }
   if (const std::optional<std::string> why = WhyRefused()) {
     // Lock libraries swallow the error.
     options_.warn("a Redis client's DEL or EXPIRE was refused: " + *why);
-    PlanContests();
+    if (!is_late) PlanContests();  // otherwise the holder is another, and may be late too
     return FinishAfterCalls(Wrong(*why));
   }
   const LeaseView& first = outcome_.views.front();

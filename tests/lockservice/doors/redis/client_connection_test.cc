@@ -139,13 +139,13 @@ TEST_F(RedisConnectionTest, RefusesAScriptThatOnlyLooksKnown) {
   EXPECT_EQ(warnings_.size(), 6);
 }
 
-TEST_F(RedisConnectionTest, AScriptTakesALockWithoutATtlButRemovesNone) {
+TEST_F(RedisConnectionTest, AScriptTakesALockWithoutATtlOrRemovesIt) {
   const std::string sherlock_acquire = "EVALSHA 7bcdefae3714859f68f1f2377bddae74a1af9391 1 ";
   const std::string laravel_refresh = "EVALSHA d5f94f1848f0c54fff99d99dbc4d54184a157c02 1 ";
   EXPECT_EQ(ann_.Ask(sherlock_acquire + "k a -1\r\nTTL k"), ":1\r\n:-1\r\n");
   EXPECT_EQ(ann_.Ask(laravel_refresh + "k a 100"), kOne);
-  EXPECT_EQ(CodeOf(ann_.Ask(laravel_refresh + "k a 0")), "-ERR");
-  EXPECT_EQ(ann_.Ask("TTL k"), ":98\r\n");
+  EXPECT_EQ(ann_.Ask(laravel_refresh + "k a 0"), kOne);
+  EXPECT_EQ(ann_.Ask("TTL k"), ":-1\r\n");
 }
 
 TEST_F(RedisConnectionTest, AScriptWithArgumentsAmongItsKeysNeedsThemAll) {

@@ -138,15 +138,18 @@ TEST_F(RedisSuccessorTest, ARefusalIsLoggedWithTheOptionAndLastsForOneGrant) {
 
 TEST_F(RedisSuccessorTest, ALockThatExpiresAfterARefusedDelMakesNoOtherDisputed) {
   bob_.Ask("SET k b NX PX 1000\r\nSET l b NX PX 1000");
-  EXPECT_EQ(CodeOf(ann_.Ask("DEL k l")), "-ERR");
+  FakeClient worker(commons_, table_);
+  EXPECT_EQ(CodeOf(worker.Ask("DEL k l")), "-ERR");
   EXPECT_EQ(ann_.Ask("PTTL k"), ":989\r\n");
   table_.Advance(seconds{2});
   bob_.Ask("SET k c NX PX 1000\r\nSET l c NX PX 1000");
-  EXPECT_EQ(ann_.Ask("DEL k l"), ":2\r\n");
+  EXPECT_EQ(worker.Ask("DEL k l"), ":2\r\n");
 }
 
-TEST_F(RedisSuccessorTest, ALateClientIsRefusedAlsoIfItsOwnLockWasDisputed) {
+TEST_F(RedisSuccessorTest, ALateClientIsRefusedAlsoIfTheOneBeforeItWasLate) {
   bob_.Ask("SET k b NX PX 1000");
+  ann_.Ask("GET k");
+  EXPECT_EQ(CodeOf(ann_.Ask("DEL k")), "-ERR");
   table_.Advance(seconds{2});
   ann_.Ask("SET k c NX PX 1000");
   EXPECT_EQ(CodeOf(bob_.Ask("DEL k")), "-ERR");
@@ -154,7 +157,8 @@ TEST_F(RedisSuccessorTest, ALateClientIsRefusedAlsoIfItsOwnLockWasDisputed) {
 
 TEST_F(RedisSuccessorTest, ALateClientIsRefusedIfItHasExtendedItsLockSinceTheLastRefusal) {
   bob_.Ask("SET k b NX PX 1000");
-  ann_.Ask("DEL k");
+  FakeClient worker(commons_, table_);
+  worker.Ask("DEL k");
   bob_.Ask("PEXPIRE k 1000");
   table_.Advance(seconds{2});
   ann_.Ask("SET k c NX PX 1000");
