@@ -25,6 +25,7 @@ struct DiskNote {
   std::string path{};  // of the note
   std::uint32_t serial = 0;
   std::string directory{};
+  bool is_readable = false;
 };
 
 // Empty if the cluster file is a pipe or the like.
@@ -38,7 +39,12 @@ std::string DiskNotePath(const std::string& cluster_file, paxos::NodeId node) {
 std::optional<DiskNote> ReadDiskNote(const std::string& cluster_file, paxos::NodeId node) {
   DiskNote note{.path = DiskNotePath(cluster_file, node)};
   const paxos::Result<std::string> text = paxos::storage::ReadFile(note.path);
-  if (!text.has_value()) return std::nullopt;
+  if (!text.has_value()) {
+    if (note.path.empty() || text.error().code() == ErrorCode::kNotFound) return std::nullopt;
+    note.directory = "a directory whose name cannot be read";
+    return note;
+  }
+  note.is_readable = true;
   std::istringstream line(*text);
   std::getline(line >> note.serial >> std::ws, note.directory);
   return note;
@@ -50,7 +56,13 @@ Status WriteDiskNote(const std::string& cluster_file, paxos::NodeId node, std::u
   if (path.empty()) return {ErrorCode::kInvalidArgument, cluster_file + " is no regular file"};
   std::error_code error;
   const std::string absolute = std::filesystem::absolute(directory, error).string();
-  return paxos::storage::ReplaceFile(path, std::to_string(serial) + " " + absolute + "\n");
+  Status written =
+      paxos::storage::ReplaceFile(path, std::to_string(serial) + " " + absolute + "\n");
+  // The server often runs as another user than `lockd init`.
+  using std::filesystem::perms;
+  std::filesystem::permissions(path, perms::group_read | perms::others_read,
+                               std::filesystem::perm_options::add, error);
+  return written;
 }
 
 // `lockd restore` writes the first batch itself.
@@ -104,7 +116,7 @@ void NoteNewDisk(const std::string& cluster_file, const NewDisk& disk,
 Status ClaimDiskNote(const std::string& cluster_file, const RunPlan& plan, std::uint32_t serial) {
   if (plan.has_joined || serial == 0) return Status::Ok();
   const std::optional<DiskNote> note = ReadDiskNote(cluster_file, plan.self.id);
-  if (note && note->serial == serial) return Status::Ok();
+  if (note && (note->serial == serial || !note->is_readable)) return Status::Ok();
   if (note && note->serial != 0 && IsAsItWasMade(plan)) {
     return {ErrorCode::kConflict,
             plan.directory + " has never run, and " + plan.self.name + " has another disk, in " +
