@@ -65,10 +65,21 @@ void ValueStore::Write(paxos::SessionId writer, const ValueWrite& write) {
   }
 }
 
+bool ValueStore::HasRoomForNote(paxos::SessionId writer, const PutValue& put) const {
+  const Stored* before = Find(put.name);
+  const std::size_t count = authors_.size() + (before == nullptr ? 1U : 0U);
+  const std::size_t bytes =
+      before == nullptr ? note_bytes_ + put.name.size() : note_bytes_ - before->bytes.size();
+  return count <= options_.values_max - options_.values_max / 2 &&
+         bytes + put.bytes.size() <= options_.value_bytes_max - options_.value_bytes_max / 2 &&
+         HasRoomFor(writer, {put});
+}
+
 void ValueStore::WriteNote(const Holder& holder, const PutValue& put) {
   static_assert(kNoteBytesMax <= kValueBytesMax);
   Write(holder.session, put);
   authors_[put.name] = {holder.owner, holder.token};
+  note_bytes_ += put.name.size() + put.bytes.size();
 }
 
 void ValueStore::EndSession(paxos::SessionId session) {
@@ -83,7 +94,7 @@ void ValueStore::Index(const std::string& name, const Stored& value) {
 bool ValueStore::Erase(const std::string& name) {
   const auto erased = values_.extract(name);
   if (erased.empty()) return false;
-  authors_.erase(name);
+  if (authors_.erase(name) > 0) note_bytes_ -= name.size() + erased.mapped().bytes.size();
   bytes_ -= name.size() + erased.mapped().bytes.size();
   if (const auto own = of_session_.find(erased.mapped().session); own != of_session_.end()) {
     own->second.erase(name);
@@ -140,6 +151,7 @@ const char* ValueStore::LoadAuthors(paxos::BinaryReader& reader) {
   reader.Read(authors_);
   for (const auto& [name, author] : authors_) {
     if (!values_.contains(name)) return "a saved note without its value";
+    note_bytes_ += name.size() + values_.at(name).bytes.size();
   }
   return nullptr;
 }
@@ -151,8 +163,10 @@ void ValueStore::CopyDurable(const ValueStore& from) {
     if (value.session != paxos::SessionId{}) continue;
     values_.emplace_hint(values_.end(), name, value);
     Index(name, value);
-    if (const auto author = from.authors_.find(name); author != from.authors_.end())
-      authors_.insert(*author);
+    const auto author = from.authors_.find(name);
+    if (author == from.authors_.end()) continue;
+    authors_.insert(*author);
+    note_bytes_ += name.size() + value.bytes.size();
   }
 }
 

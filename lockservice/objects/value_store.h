@@ -27,6 +27,9 @@ class ValueStore {
   [[nodiscard]] bool HasRoomFor(paxos::SessionId writer,
                                 const std::vector<ValueWrite>& writes) const;
   void Write(paxos::SessionId writer, const ValueWrite& write);
+  // Of a name that has no other value. Saved notes get half of the store, rounded up: clients that
+  // lock ever new names leave them behind, and must not keep transactions from writing.
+  [[nodiscard]] bool HasRoomForNote(paxos::SessionId writer, const PutValue& put) const;
   // As Write, and the value is a SavedNote of `holder` until the next write.
   void WriteNote(const Holder& holder, const PutValue& put);
   // Deletes the values that end with it, in order of their names.
@@ -86,6 +89,7 @@ class ValueStore {
   // ---- derived from values_
   std::map<paxos::SessionId, std::set<std::string>> of_session_;
   std::size_t bytes_ = 0;
+  std::size_t note_bytes_ = 0;  // of those that have an author
 };
 
 }  // namespace lockservice

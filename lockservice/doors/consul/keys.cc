@@ -133,7 +133,7 @@ http::HttpResponse NotSaved(const std::string& outcome, std::optional<Denial> de
   const std::string what = outcome + ", but the value and flags are not stored: ";
   if (!denial) return Error(501, what + "that needs all servers of the cluster to be upgraded");
   if (*denial == Denial::kFull)
-    return Error(429, what + "the cluster has no room for more values; delete unused keys");
+    return Error(429, what + "the cluster has no room for more keys; delete unused ones");
   if (*denial == Denial::kVersionDiffers)
     return Error(409, what + "the key's name has a value that was not written at this door");
   return Error(409, what + "the session has other holds or waits that depend on the key's flags");
@@ -142,28 +142,20 @@ http::HttpResponse NotSaved(const std::string& outcome, std::optional<Denial> de
 // A lock works without its saved note, so its client is not refused.
 void WarnOfUnsavedKey(const Call& call) {
   call.exchange().context().warn(
-      "a Consul key lasts only as long as its lock, since not all servers are upgraded, or its "
-      "name has a value that was not written at the Consul door");
+      "a Consul key is not saved beyond its lock: not all servers are upgraded, or there is no "
+      "room "
+      "for more keys, or its name has a value that was not written at the Consul door");
 }
 
 // A session holds the key, and has asked for `rewrite`.
 struct Acquired {
   RewriteHeld rewrite{};
-  bool is_new = false;    // the same call has taken the lock
   bool has_note = false;  // the hold has that note and owner number already
 };
 
 // If a holder's new value is not stored, the answer true would lose the value in silence, and false
 // would tell the holder that it has lost its lock.
 void AnswerUnsaved(const Call& call, const Acquired& acquired, std::optional<Denial> denial) {
-  if (acquired.is_new && denial == Denial::kFull) {
-    return call.Act(FreeHeld{{acquired.rewrite.name}, {acquired.rewrite.token}},
-                    [call](const OperationReply& /*reply*/) {
-                      call.Reply(Error(429,
-                                       "The key is not acquired: the cluster has no room for more "
-                                       "values; delete unused keys"));
-                    });
-  }
   if (!acquired.has_note) return call.Reply(NotSaved("The session still holds the key", denial));
   WarnOfUnsavedKey(call);
   call.Reply(Verdict(true));
@@ -199,16 +191,16 @@ void AcquireKey(const Call& call, const std::string& key, const SessionUuid& uui
                     .terms = {.lock_delay = found->session.LockDelay()}};
     const Sequel sequel =
         found->session.behavior == "delete" ? Sequel::kValueEndsWithLease : Sequel::kValueStays;
-    call.Try({uuid.lease, take}, [call, key, uuid, flags, sight,
-                                  sequel](const leasing::Tried& tried) {
-      const RewriteHeld rewrite{key, tried.granted.value_or(Token{}), flags,
-                                call.exchange().request().body, sequel};
-      if (tried.granted)
-        return SaveAcquired(call, sight, {.rewrite = rewrite, .is_new = true, .has_note = true});
-      if (!tried.busy) return call.Reply(InvalidSession(uuid));
-      if (!tried.busy->IsLive(uuid.lease)) return call.Reply(Verdict(false));
-      AcquireAgain(call, *tried.busy, rewrite);
-    });
+    call.Try({uuid.lease, take},
+             [call, key, uuid, flags, sight, sequel](const leasing::Tried& tried) {
+               const RewriteHeld rewrite{key, tried.granted.value_or(Token{}), flags,
+                                         call.exchange().request().body, sequel};
+               if (tried.granted)
+                 return SaveAcquired(call, sight, {.rewrite = rewrite, .has_note = true});
+               if (!tried.busy) return call.Reply(InvalidSession(uuid));
+               if (!tried.busy->IsLive(uuid.lease)) return call.Reply(Verdict(false));
+               AcquireAgain(call, *tried.busy, rewrite);
+             });
   });
 }
 
@@ -216,9 +208,10 @@ void AcquireKey(const Call& call, const std::string& key, const SessionUuid& uui
 // and they must go on working during an upgrade.
 void ReleaseUnsaved(const Call& call, const std::string& key, const Sight& sight,
                     std::optional<Denial> denial) {
-  call.Free(key, sight, [call, denial](bool was_held) {
-    if (!was_held || call.exchange().request().body.empty()) return call.Reply(Verdict(was_held));
-    if (denial) return call.Reply(NotSaved("The key is released", denial));
+  call.Free(key, sight, [call, denial, note = sight.holder.value_or(Holder{}).note](bool was_held) {
+    const std::string& value = call.exchange().request().body;
+    if (!was_held || value.empty()) return call.Reply(Verdict(was_held));
+    if (denial && value != note) return call.Reply(NotSaved("The key is released", denial));
     WarnOfUnsavedKey(call);
     call.Reply(Verdict(true));
   });

@@ -170,7 +170,7 @@ std::optional<OperationReply> LeaseSet::Do(const Asking& asking, RewriteHeld& re
     return denied;
   }
   const PutValue put{name, rewrite.note, rewrite.sequel == Sequel::kValueEndsWithLease};
-  if (!values_.HasRoomFor(id, {put}) || !locks_.HasBytesFor(found->hold, rewrite.note))
+  if (!values_.HasRoomForNote(id, put) || !locks_.HasBytesFor(found->hold, rewrite.note))
     return locks_.Deny(Denial::kFull, name);
 
   locks_.Rewrite(name, found->hold, rewrite.owner, std::move(rewrite.note));

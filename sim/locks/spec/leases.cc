@@ -225,7 +225,16 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
       rewrite.sequel == lockservice::Sequel::kValueEndsWithLease ? id : LeaseId{};
   Values after = values_;
   after[name] = {name, rewrite.note, now_.index, ends_with};
-  if (!IsWithinBounds(after, id) ||
+  std::size_t saved = 0;
+  std::size_t saved_bytes = 0;
+  for (const auto& [each, value] : after) {
+    if (each != name && !NoteOf(each)) continue;
+    ++saved;
+    saved_bytes += each.size() + value.bytes.size();
+  }
+  const bool is_within_half =
+      2 * saved - 1 <= limits_.values_max && 2 * saved_bytes - 1 <= limits_.value_bytes_max;
+  if (!is_within_half || !IsWithinBounds(after, id) ||
       NoteBytes() + rewrite.note.size() > limits_.note_bytes_max + hold->holder.note.size())
     return Deny(Denial::kFull, name);
 

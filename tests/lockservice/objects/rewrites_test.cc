@@ -7,7 +7,7 @@ using namespace std::chrono_literals;
 
 class RewritesTest : public LeasesFixture {
  protected:
-  RewritesTest() : LeasesFixture({.values_max = 2}) { log.RaiseLevel(kRenewalsLevel); }
+  RewritesTest() : LeasesFixture({.values_max = 4}) { log.RaiseLevel(kRenewalsLevel); }
 
   // In the grant with token 1.
   std::string Rewrite(const std::string& name, Sequel sequel = Sequel::kValueStays) {
@@ -82,10 +82,20 @@ TEST_F(RewritesTest, S27_AValueThatATransactionHasWrittenIsNoNoteAndIsNotReplace
 }
 
 TEST_F(RewritesTest, S27_WithoutRoomForTheValueNothingChanges) {
-  Do(c, Transact{.writes = {PutValue{"v"}, PutValue{"w"}}});
+  Do(c, Transact{.writes = {PutValue{"t"}, PutValue{"u"}, PutValue{"v"}, PutValue{"w"}}});
   Open(10s, Trying({X("x")}));
   EXPECT_EQ(Rewrite("x", Sequel::kHoldIsReleased), Name(Denial::kFull));
   EXPECT_EQ(HolderOf("x").note, "note");
+}
+
+TEST_F(RewritesTest, S27_SavedNotesLeaveHalfOfTheStoreToTransactions) {
+  const LeaseId lease = Open(10s);
+  for (const char* name : {"x", "y", "z"}) Act(TakeInLease{lease, Trying({X(name)})});
+  Rewrite("x");
+  Act(RewriteHeld{"y", Token{2}});
+  EXPECT_EQ(Act(RewriteHeld{"z", Token{3}}), Name(Denial::kFull));
+  EXPECT_EQ(Rewrite("x"), "leased");
+  EXPECT_EQ(Do(c, Transact{.writes = {PutValue{"v"}, PutValue{"w"}}}), "committed");
 }
 
 TEST_F(RewritesTest, S24_ARestoredClusterKeepsTheSavedNotes) {

@@ -167,12 +167,14 @@ TEST_F(ConsulDoorTest, LocksANameThatHasANativeValueButNeverChangesThatValue) {
   EXPECT_EQ(std::get<ValueView>(gateway_.table.Answer(GetValue{"a"})).bytes, "native");
 }
 
-TEST_F(ConsulDoorTest, WithoutRoomForValuesRefusesAnAcquireButNeverKeepsALock) {
+TEST_F(ConsulDoorTest, WithoutRoomForKeysLocksWorkAndNewValuesAreRefused) {
   LockTable small({.values_max = 1, .value_bytes_max = 4});
   gateway_.table.Swap(small);
   const std::string session = Holder();
-  EXPECT_EQ(Put("b?acquire=" + session).status, 429);
-  EXPECT_TRUE(ViewOf("b").is_free);
+  EXPECT_EQ(Put("b?acquire=" + session, "mine").body, "true");
+  EXPECT_EQ(Get("b?raw").body, "mine");
+  EXPECT_EQ(Put("b?release=" + session, "mine").body, "true");
+  EXPECT_EQ(warnings_.size(), 2);
   EXPECT_EQ(Put("a?acquire=" + session, "too long").status, 429);
   EXPECT_FALSE(ViewOf("a").is_free);
   EXPECT_EQ(Put("a?release=" + session, "too long").status, 429);
