@@ -126,6 +126,7 @@ void TcpTransport::OnConfirmed(NodeId id, const Hello& theirs) {
   peer.known.Note(theirs);
   peer.greeted = theirs;
   NoteSerial(id, theirs.durable);
+  if (!peer.is_up && SerialIn(theirs) != 0) to_greet_again_.insert(id);
   peer.refusal = Status::Ok();
   peer.troubles.Forget();
   spares_.Reconsider();

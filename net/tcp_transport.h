@@ -259,6 +259,7 @@ class TcpTransport final : public Transport,
   [[nodiscard]] PersistSeq Remembered(NodeId id) const;
   [[nodiscard]] std::uint32_t SerialIn(const Hello& theirs) const;
   void NoteSerial(NodeId id, PersistSeq durable);
+  void GreetAgain();
   [[nodiscard]] Status CheckSerial(const Hello& theirs) const;
   [[nodiscard]] Status Check(const Hello& theirs, std::optional<NodeId> dialed) const;
   [[nodiscard]] Status CheckForLink(const Hello& theirs, std::optional<NodeId> dialed) const;
@@ -282,6 +283,7 @@ class TcpTransport final : public Transport,
   std::uint64_t version_ = 0;  // of the roster
   std::set<NodeId> removed_;   // likewise
   std::map<NodeId, Peer> peers_;
+  std::set<NodeId> to_greet_again_;  // linked peers that may have seen this disk only empty
   NodeId refused_{};  // whose hello was refused, until OnGreetingFailed says where it came from
   bool is_refused_outdated_ = false;  // that hello was overtaken by what its process said on a link
   News strangers_{kStrangerMemory};

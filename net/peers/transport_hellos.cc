@@ -63,6 +63,20 @@ void TcpTransport::NoteSerial(NodeId id, PersistSeq durable) {
   if (serial != 0) options_.witnessed_serials.emplace(id, serial);
 }
 
+// Two followers send each other no messages. Without another hello, those that have met with empty
+// disks would not note each other's serials.
+void TcpTransport::GreetAgain() {
+  const Hello ours = Ours();
+  for (const NodeId id : std::exchange(to_greet_again_, {})) {
+    const auto peer = peers_.find(id);
+    if (peer == peers_.end() || !peer->second.is_up || peer->second.link == nullptr) continue;
+    const Levels reader = peer->second.greeted.value_or(Hello{}).levels;
+    peer->second.link->connection().Send(
+        FrameType::kHello, ToGroup(ours.levels),
+        [&](std::string* out) { *out += PayloadOf(ours, reader); });
+  }
+}
+
 // [N1] Not kDamaged, which condemns the disk: only an operator can tell which one is to be kept.
 Status TcpTransport::CheckSerial(const Hello& theirs) const {
   const std::uint32_t serial = SerialIn(theirs);

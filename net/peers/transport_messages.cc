@@ -15,6 +15,7 @@ constexpr std::size_t kHeldBytesMax = 256 * 1024;
 
 // Whatever does not wait takes along what does, so a link keeps the order.
 void TcpTransport::Send(Envelope envelope) {
+  if (!to_greet_again_.empty() && envelope.durable != PersistSeq{}) GreetAgain();
   const auto peer = peers_.find(envelope.to);
   if (peer == peers_.end() || peer->second.link == nullptr) {
     ++stats_.frames_dropped_down;

@@ -376,6 +376,7 @@ class TcpTransportSerialTest : public TcpTransportTest {
                                const std::map<NodeId, std::uint32_t>& seen) {
     TcpTransportOptions first = OptionsOf(1, {1, 2});
     first.serials_from = serials_from;
+    first.serial = 1;
     first.witnessed_serials = seen;
     TcpTransportOptions second = OptionsOf(2, {1, 2});
     second.serials_from = serials_from;
@@ -418,6 +419,18 @@ TEST_F(TcpTransportSerialTest, NotesASerialOnceItsDiskSaysThatItHoldsSomething) 
   two.Tell(one.self, 1);
   ASSERT_TRUE(Run([&] { return !one.envelopes.empty(); }));
   EXPECT_EQ(one.transport->witnessed_serials(), seven);
+}
+
+TEST_F(TcpTransportSerialTest, NotesTheSerialOfAPeerThatSendsOnlyToOthers) {
+  const auto hosts = Meet(7, Levels{}, {});
+  Host& one = *hosts.first;
+  Host& two = *hosts.second;
+  two.durable = PersistSeq{};
+  ASSERT_TRUE(RunUntilUp(one, two));
+  two.durable = PersistSeq(1);
+  two.Tell(NodeId(3), 1);
+  EXPECT_TRUE(Run([&] { return one.transport->witnessed_serials() == seven; }));
+  EXPECT_EQ(one.links_lost, 0);
 }
 
 TEST_F(TcpTransportTest, APortThatIsTakenIsAnError) {
