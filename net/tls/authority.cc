@@ -43,12 +43,14 @@ std::uint64_t DrawSerial() {
 bool Describe(const Draft& draft, X509* certificate) {
   const auto* name = reinterpret_cast<const unsigned char*>(draft.common_name.c_str());
   const std::uint64_t serial = DrawSerial();
-  return serial != 0 && X509_set_version(certificate, X509_VERSION_3) == 1 &&
+  const OpenSslPtr<X509_NAME> subject(X509_NAME_new());
+  return serial != 0 && subject != nullptr && X509_set_version(certificate, X509_VERSION_3) == 1 &&
          ASN1_INTEGER_set_uint64(X509_get_serialNumber(certificate), serial) == 1 &&
          X509_gmtime_adj(X509_getm_notBefore(certificate), draft.life.begin.count()) != nullptr &&
          X509_gmtime_adj(X509_getm_notAfter(certificate), draft.life.end.count()) != nullptr &&
-         X509_NAME_add_entry_by_NID(X509_get_subject_name(certificate), NID_commonName,
-                                    MBSTRING_ASC, name, -1, -1, 0) == 1;
+         X509_NAME_add_entry_by_NID(subject.get(), NID_commonName, MBSTRING_ASC, name, -1, -1, 0) ==
+             1 &&
+         X509_set_subject_name(certificate, subject.get()) == 1;
 }
 
 bool Sign(const Extensions& extensions, const Signer& signer, X509* certificate) {

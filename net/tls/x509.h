@@ -24,6 +24,7 @@ struct OpenSslFree {
   void operator()(STACK_OF(X509) * borrowed) const { sk_X509_free(borrowed); }
   void operator()(X509* certificate) const { X509_free(certificate); }
   void operator()(X509_EXTENSION* extension) const { X509_EXTENSION_free(extension); }
+  void operator()(X509_NAME* name) const { X509_NAME_free(name); }
   void operator()(X509_STORE_CTX* context) const { X509_STORE_CTX_free(context); }
 };
 
