@@ -7,11 +7,8 @@
 
 namespace paxos::net {
 
-using std::chrono::hours;
-using std::chrono::seconds;
-
 std::optional<std::string> ClockWatch::Look(const KernelClocks& clocks) {
-  if (clocks.raw - then_.raw < hours{1}) return std::nullopt;
+  if (clocks.raw - then_.raw < std::chrono::hours{1}) return std::nullopt;
   const Duration passed = clocks.monotonic - then_.monotonic;
   const Duration gained = clocks.raw - then_.raw - passed;
   then_ = clocks;
@@ -32,7 +29,7 @@ ClockWarnings::ClockWarnings(Runtime& runtime, std::function<void(const std::str
 
 void ClockWarnings::LookLater() {
   // Now() may be a thousandth ahead of the clock that the watch goes by.
-  timer_.SetAfter(hours{1} + seconds{5}, [this] {
+  timer_.SetAfter(std::chrono::hours{1} + std::chrono::seconds{5}, [this] {
     if (const auto warning = watch_.Look(ReadKernelClocks())) warn_(*warning);
     LookLater();
   });

@@ -12,8 +12,6 @@ namespace {
 
 using http::JsonObject;
 using leasing::Sight;
-using Kind = KeyRequest::Kind;
-using Target = Compare::Target;
 
 constexpr std::chrono::seconds kTtlWithoutLease{60};
 
@@ -96,8 +94,9 @@ std::string ResponseTo(const KeyRequest& part, const Call& call, const Key& key,
   JsonObject header;
   AddNumber(header, "revision", std::max<std::int64_t>(RevisionOf(key.sight.last_token), 1));
   JsonObject response = JsonObject().Json("header", header.Close());
-  if (part.kind == Kind::kPut) return JsonObject().Json("response_put", response.Close()).Close();
-  if (part.kind == Kind::kDelete) {
+  if (part.kind == KeyRequest::Kind::kPut)
+    return JsonObject().Json("response_put", response.Close()).Close();
+  if (part.kind == KeyRequest::Kind::kDelete) {
     AddDeleted(response, call, key, part);
     return JsonObject().Json("response_delete_range", response.Close()).Close();
   }
@@ -115,30 +114,30 @@ void AnswerTxn(const Call& call, const Request& txn, const Key& key, Outcome out
   call.Answer(answer);
 }
 
-bool Has(const std::vector<KeyRequest>& parts, std::initializer_list<Kind> kinds,
+bool Has(const std::vector<KeyRequest>& parts, std::initializer_list<KeyRequest::Kind> kinds,
          const std::string& key) {
   return std::equal(parts.begin(), parts.end(), kinds.begin(), kinds.end(),
-                    [&key](const KeyRequest& part, Kind kind) {
+                    [&key](const KeyRequest& part, KeyRequest::Kind kind) {
                       return part.kind == kind && part.key == key && !part.needs_store;
                     });
 }
 
 bool AsksIfAbsent(const Compare& compare) {
-  return compare.target <= Target::kMod && compare.number == 0;
+  return compare.target <= Compare::Target::kMod && compare.number == 0;
 }
 
 // Every holder has version 1, so a version proves nothing.
 bool NamesAHolder(const Compare& compare) {
-  return compare.target == Target::kValue ||
-         (compare.target != Target::kVersion && compare.number != 0);
+  return compare.target == Compare::Target::kValue ||
+         (compare.target != Compare::Target::kVersion && compare.number != 0);
 }
 
 bool Matches(const Call& call, const Compare& compare, const Key& key) {
   if (!key.sight.holder) return false;
   const Holder& holder = *key.sight.holder;
-  if (compare.target == Target::kValue)
+  if (compare.target == Compare::Target::kValue)
     return compare.value == (key.IsOwnerKey() ? "" : holder.note);
-  if (compare.target == Target::kLease) return compare.number == call.IdOf(holder.session);
+  if (compare.target == Compare::Target::kLease) return compare.number == call.IdOf(holder.session);
   return compare.number == RevisionOf(holder.token);
 }
 
@@ -234,12 +233,14 @@ void Txn(const Call& call, const Request& request) {
     const Compare& compare = request.compare.front();
     const std::string& key = compare.key;
     if (key.empty()) return call.Reply(Error(Code::kInvalidArgument, kNoKey));
-    const bool is_simple = compare.asks_equal && !compare.is_range &&
-                           (request.failure.empty() || Has(request.failure, {Kind::kRange}, key));
-    const bool puts = Has(request.success, {Kind::kPut}, key) ||
-                      Has(request.success, {Kind::kPut, Kind::kRange}, key);
+    const bool is_simple =
+        compare.asks_equal && !compare.is_range &&
+        (request.failure.empty() || Has(request.failure, {KeyRequest::Kind::kRange}, key));
+    const bool puts = Has(request.success, {KeyRequest::Kind::kPut}, key) ||
+                      Has(request.success, {KeyRequest::Kind::kPut, KeyRequest::Kind::kRange}, key);
     if (is_simple && puts && AsksIfAbsent(compare)) return TakeByTxn(call, request);
-    if (is_simple && Has(request.success, {Kind::kDelete}, key) && NamesAHolder(compare))
+    if (is_simple && Has(request.success, {KeyRequest::Kind::kDelete}, key) &&
+        NamesAHolder(compare))
       return FreeByTxn(call, request);
   }
   call.Reply(Unimplemented(
