@@ -139,6 +139,10 @@ class Adviser {
   }
 
   ExitCode Broken() {
+    if (found_.condition == DiskState::kCondemned) {
+      Say("Check the path, and that its volume is mounted: if the server's real directory is "
+          "elsewhere, start that directory, and do nothing with this one.");
+    }
     Say("It cannot be repaired. This moves it aside, and brings the server back as a new member:");
     for (const std::string& name : Suspects()) Replace(name);
     SayWhatItNeeds();
