@@ -78,6 +78,7 @@ class DeployTest(unittest.TestCase):
     NAMES: tuple[str, ...] = ("n1", "n2", "n3")
 
     def setUp(self) -> None:
+        self.addCleanup(os.umask, os.umask(0o022))  # every user can enter a machine's / and /etc
         scratch = tempfile.TemporaryDirectory(prefix="quorate-deploy-")
         self.addCleanup(scratch.cleanup)
         self.folder = pathlib.Path(scratch.name).resolve()
