@@ -5,14 +5,15 @@
 namespace paxos::sim {
 namespace {
 
-constexpr std::int64_t kMillion = 1'000'000;
+constexpr std::int64_t kPpmOfWhole = 1'000'000;
 
 // floor(elapsed * rate / 10^6), in two parts: the product alone would overflow after hours.
 std::int64_t Gain(std::int64_t elapsed, std::int64_t rate) {
   if (rate == 0) return 0;  // most clocks, and each is read several times per event
-  const std::int64_t rest = elapsed % kMillion * rate;
-  const std::int64_t floored = rest >= 0 ? rest / kMillion : -((-rest + kMillion - 1) / kMillion);
-  return elapsed / kMillion * rate + floored;
+  const std::int64_t rest = elapsed % kPpmOfWhole * rate;
+  const std::int64_t floored =
+      rest >= 0 ? rest / kPpmOfWhole : -((-rest + kPpmOfWhole - 1) / kPpmOfWhole);
+  return elapsed / kPpmOfWhole * rate + floored;
 }
 
 // Instants are not negative: a run begins at 0 or later on every clock.
@@ -46,15 +47,15 @@ Time Clock::WhenShows(Instant local) const {
   if (rate_ == kFrozen) return kEndOfTime;
   if (rate_ == 0) return then_ + Duration{wanted};
   // wanted * 10^6 / (10^6 + rate), again in two parts; off by rounding only, which the loops mend.
-  const std::int64_t per = kMillion + rate_;
-  Time at = then_ + Duration{wanted / per * kMillion + wanted % per * kMillion / per};
+  const std::int64_t per = kPpmOfWhole + rate_;
+  Time at = then_ + Duration{wanted / per * kPpmOfWhole + wanted % per * kPpmOfWhole / per};
   while (Read(at) < local) at += Duration{1};
   while (at > then_ && Read(at - Duration{1}) >= local) at -= Duration{1};
   return at;
 }
 
 void Clock::Change(Time now, const ClockChange& change) {
-  const bool is_sane = -kMillion / 2 <= change.rate && change.rate <= kMillion / 2;
+  const bool is_sane = -kPpmOfWhole / 2 <= change.rate && change.rate <= kPpmOfWhole / 2;
   PAXOS_CHECK("CLOCK", is_sane || change.rate == kFrozen, change.rate);
   PAXOS_CHECK("CLOCK", change.step >= Duration{}, change.step);
   local_then_ = Exactly(now) + change.step;
