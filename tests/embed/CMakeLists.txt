@@ -18,8 +18,9 @@ file(CONFIGURE OUTPUT plugin.cc CONTENT "")
 add_library(plugin SHARED ${CMAKE_CURRENT_BINARY_DIR}/plugin.cc)
 set(libraries quorate::paxos quorate::storage quorate::net quorate::service quorate::lockservice quorate::sim)
 target_link_libraries(plugin PRIVATE ${libraries})
-list(JOIN libraries , libraries)
-set_property(TARGET plugin PROPERTY LINK_LIBRARY_OVERRIDE WHOLE_ARCHIVE,${libraries})
+# CMake's own WHOLE_ARCHIVE names a library again behind each one that needs it.
+list(TRANSFORM libraries REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE files)
+target_link_options(plugin PRIVATE LINKER:--whole-archive ${files} LINKER:--no-whole-archive)
 
 add_executable(released_store released_store.cc)
 target_link_libraries(released_store PRIVATE quorate::sim quorate::storage quorate::net)
