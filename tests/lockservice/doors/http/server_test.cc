@@ -173,7 +173,9 @@ TEST_F(HttpServerTest, BoundsEveryPartOfARequest) {
   EXPECT_EQ(RefusalOf(kPost + headers + "\r\n"), 431);
   EXPECT_EQ(RefusalOf("GET /" + filler), 431);
   EXPECT_EQ(RefusalOf(kPost + "A: " + filler + "\r\n\r\n"), 431);
-  EXPECT_EQ(RefusalOf(kChunked + "1;" + filler), 431);
+  // A newer Beast has a bound of its own on a chunk's header, and calls a longer one malformed.
+  const auto long_chunk_header = RefusalOf(kChunked + "1;" + filler);
+  EXPECT_TRUE(long_chunk_header == 431 || long_chunk_header == 400) << long_chunk_header;
   EXPECT_EQ(RefusalOf(kChunked + "0\r\nA: " + filler), 431);
   EXPECT_EQ(RefusalOf(kChunked + "80001\r\n"), 413);
   EXPECT_EQ(RefusalOf(kChunked + "80000\r\n" + std::string(0x80000, 'x') + "\r\n1\r\n"), 413);
