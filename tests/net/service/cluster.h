@@ -111,6 +111,18 @@ class ServiceCluster : public testing::Test {
     while (services_.at('a')->AskForMembers().get()->levels.core < kMembersLevel) {
     }
   }
+  // Returns c's directory, whose copy ends in "-old". Then b stops, so c has to vote for each call.
+  std::string FoundAndCopyC() {
+    Found("abc");
+    AwaitAllHaveWritten();
+    std::string directory = OptionsOf('c').directory;
+    services_.erase('c');
+    std::filesystem::copy(directory, directory + "-old", std::filesystem::copy_options::recursive);
+    Start('c');
+    services_.erase('b');
+    return directory;
+  }
+
   // A founder that is restarted with an empty log is taken for a second disk.
   void AwaitAllHaveWritten() {
     for (const auto& [name, service] : services_) {

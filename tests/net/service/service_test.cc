@@ -143,13 +143,7 @@ TEST_F(ServiceTest, MoreAnswersThanAConnectionHoldsAllArrive) {
 }
 
 TEST_F(ServiceTest, N1_AnOldCopyOfADirectoryEndsAndNeverStartsAgain) {
-  Found("abc");
-  AwaitAllHaveWritten();
-  const std::string directory = OptionsOf('c').directory;
-  services_.erase('c');
-  std::filesystem::copy(directory, directory + "-old", std::filesystem::copy_options::recursive);
-  Start('c');
-  services_.erase('b');
+  const std::string directory = FoundAndCopyC();
   for (int i = 0; i < 5; ++i) ASSERT_TRUE(services_['a']->Call("add").get());
   services_.erase('c');
   std::filesystem::remove_all(directory);
@@ -162,13 +156,7 @@ TEST_F(ServiceTest, N1_AnOldCopyOfADirectoryEndsAndNeverStartsAgain) {
 }
 
 TEST_F(ServiceTest, N1_AnOldCopyOfADirectoryEndsAlsoAfterAllServersHaveRestarted) {
-  Found("abc");
-  AwaitAllHaveWritten();
-  const std::string directory = OptionsOf('c').directory;
-  services_.erase('c');
-  std::filesystem::copy(directory, directory + "-old", std::filesystem::copy_options::recursive);
-  Start('c');
-  services_.erase('b');
+  const std::string directory = FoundAndCopyC();
   const auto witnessed = [&] {
     return storage::ReadWitnessed(OptionsOf('a').directory).durable[FounderIdOf("tally", "c")];
   };
