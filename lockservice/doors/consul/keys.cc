@@ -143,8 +143,7 @@ http::HttpResponse NotSaved(const std::string& outcome, std::optional<Denial> de
 void WarnOfUnsavedKey(const Call& call) {
   call.exchange().context().warn(
       "a Consul key is not saved beyond its lock: not all servers are upgraded, or there is no "
-      "room "
-      "for more keys, or its name has a value that was not written at the Consul door");
+      "room for more keys, or its name has a value that was not written at the Consul door");
 }
 
 // A session holds the key, and has asked for `rewrite`.
