@@ -8,6 +8,7 @@
 
 #include "paxos/check.h"
 #include "sim/judges/violation.h"
+#include "sim/judges/wakeups.h"
 
 namespace paxos::sim {
 namespace {
@@ -97,7 +98,9 @@ RunReport Simulate(const Swarm& swarm, Workload& workload,
   const ThrowingChecks throwing;
   RunReport report;
   report.swarm = swarm;
+  detail::Wakeups wakeups;
   Trace trace;
+  trace.AddListener(wakeups);
   Cluster cluster(swarm, workload, trace);
   for (Spectator* each : spectators) {
     trace.AddListener(*each);

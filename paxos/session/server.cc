@@ -157,8 +157,12 @@ void SessionServer::Drain(Instant now) {
   AnswerHeldBack();
 }
 
+// [T1] While log time stands still, waiting brings no Tick nearer, and a timer for it would spin.
+// Each heartbeat makes a turn, and so does the entry that starts the clock.
 Instant SessionServer::next_wakeup() const {
-  return std::min(node_.next_wakeup(), keeper_.NextWakeup(now_, LeaderLogTime(), sessions_));
+  const Instant duty = keeper_.NextWakeup(now_, LeaderLogTime(), sessions_);
+  if (duty > now_ && AwaitsOwnEntry()) return node_.next_wakeup();
+  return std::min(node_.next_wakeup(), duty);
 }
 
 std::optional<LogTime> SessionServer::LeaderLogTime() const {

@@ -463,6 +463,19 @@ TEST_F(SessionServerTest, S03_ALeaderThatComesBackRenewsNothingOfItsEarlierTerm)
   EXPECT_EQ(server->applied(), before);
 }
 
+// The next Tick is a millisecond away on a clock that does not run.
+TEST_F(SessionServerTest, T1_ALeaderWhoseClockStandsStillDoesNotWakeForATick) {
+  Ask(kAnn, OpenSession{{1, 1}, 10s});
+  Pass(10'099ms);  // the session ends after 10.1 s
+  Ask(kAnn, Tick{});
+  ASSERT_LT(server->next_wakeup(), now + 2ms);
+  server->node().Resign(now);
+  Settle();
+  while (!server->IsLeading()) Pass(10ms);
+  ASSERT_FALSE(server->node().replica().proposer().leading()->since);
+  EXPECT_EQ(server->next_wakeup(), server->node().next_wakeup());
+}
+
 TEST_F(SessionServerTest, ALeaderThatResignsBeforeItsFirstEntrySendsItsReadersAway) {
   server->Read(now, Asker{kAnn, ++last_request}, [](const Asker&) { ADD_FAILURE(); });
   Settle();
