@@ -95,12 +95,12 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
   outcome_.views[place] = std::move(*view);
   outcome_.log_time = std::max(outcome_.log_time, result->log_time);
   if (--reads_left_ > 0) return;
-  // Whether this connection took an earlier grant of a key. A look or a try does not forget that.
+  // Whether this connection took an earlier grant of a key. Only a DEL forgets that.
   bool is_late = false;
   for (std::size_t each = 0; each < request_.names.size(); ++each) {
     if (IsOwnGrant(each) || grants_.Find(request_.names[each]) == nullptr) continue;
     is_late = true;
-    if (frees() || request_.evidence != Evidence::kValue) grants_.Remove(request_.names[each]);
+    if (frees() && request_.evidence == Evidence::kConnection) grants_.Remove(request_.names[each]);
   }
   if (const std::optional<std::string> why = WhyRefused()) {
     // Lock libraries swallow the error.
@@ -290,16 +290,28 @@ void RequestRunner::OnReply(paxos::Result<OperationReply> reply) {
 
 void RequestRunner::OnReplyForOneKey(const paxos::Result<OperationReply>& reply) {
   const std::size_t place = taken_.size();
-  if (const auto* leased = reply.has_value() ? std::get_if<Leased>(&*reply) : nullptr) {
-    taken_.push_back(leased->lease);
-    grants_.Add(request_.names[place], request_.values[place], leased->lease);
-    outcome_.is_done = calls_.empty();
-    return calls_.empty() ? Finish() : CallNext();
+  const auto* leased = reply.has_value() ? std::get_if<Leased>(&*reply) : nullptr;
+  if (leased == nullptr) {
+    outcome_.views[place].is_free = false;
+    return GiveBack(reply.has_value() ? paxos::Status::Ok() : reply.error());
   }
-  outcome_.views[place].is_free = false;
+  taken_.push_back(leased->lease);
+  // The gateway keeps each grant fresh, but the first one ages while the others are taken.
+  if (place == 0) first_taken_at_ = gateway_.judged_at();
+  if (request_.ttl != kEndless &&
+      gateway_.judged_at() - first_taken_at_ > LatenessMax(request_.ttl))
+    return GiveBack({paxos::ErrorCode::kOverloaded,
+                     "taking the keys took more than a tenth of their TTL, so none is held; try "
+                     "again with a longer TTL or fewer keys"});
+  grants_.Add(request_.names[place], request_.values[place], leased->lease);
+  outcome_.is_done = calls_.empty();
+  calls_.empty() ? Finish() : CallNext();
+}
+
+void RequestRunner::GiveBack(paxos::Status failure) {
   calls_.clear();
   for (const LeaseId lease : taken_) calls_.emplace_back(CloseLease{lease});
-  FinishAfterCalls(reply.has_value() ? paxos::Status::Ok() : reply.error());
+  FinishAfterCalls(std::move(failure));
 }
 
 void RequestRunner::FinishAfterCalls(paxos::Status failure) {

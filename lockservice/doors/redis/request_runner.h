@@ -75,6 +75,7 @@ class RequestRunner {
   void CallNext();
   void OnReply(paxos::Result<OperationReply> reply);
   void OnReplyForOneKey(const paxos::Result<OperationReply>& reply);
+  void GiveBack(paxos::Status failure);
   void FinishAfterCalls(paxos::Status failure);
   void Note(const Leased& leased);
   void Finish(paxos::Status failure = {});
@@ -92,6 +93,7 @@ class RequestRunner {
   std::vector<LeaseAction> calls_;        // that are still to be made
   LeaseId called_on_{};                   // the lease that the latest call names
   std::vector<LeaseId> taken_;            // by kTryEach so far
+  paxos::Instant first_taken_at_{};       // of these
   std::optional<paxos::Status> verdict_;  // of a request whose remaining calls only tidy up
   std::size_t reads_left_ = 0;
   std::vector<Pending> pending_;

@@ -54,6 +54,7 @@ class TableGateway final : public Gateway, public Overview {
   std::vector<Member> members{};
   paxos::MembersStatus listed{};
   paxos::Instant judged = paxos::kNever;
+  paxos::Duration judged_later{};  // with each call
   bool cut_off = false;
   DoorCounts counted{};  // only calls and reads are counted
 
@@ -70,6 +71,7 @@ class TableGateway final : public Gateway, public Overview {
   Pending Call(const Caller& caller, Operation operation, std::optional<paxos::Duration> wait_max,
                OnReply on_reply) override {
     ++counted.calls;
+    judged += judged_later;
     const std::uint64_t id = ++last_id_;
     auto* call = std::get_if<LeaseCall>(&operation);
     if (call != nullptr) call->tenant = TenantOf(caller, *call);

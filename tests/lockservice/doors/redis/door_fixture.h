@@ -53,6 +53,7 @@ class FollowerGateway final : public Gateway {
     return table_.Peek(caller, query);
   }
   [[nodiscard]] paxos::Status CheckReady() const override { return table_.CheckReady(); }
+  [[nodiscard]] paxos::Instant judged_at() const override { return table_.judged_at(); }
   [[nodiscard]] bool is_cut_off() const override { return table_.is_cut_off(); }
 
   bool has_rules = false;

@@ -155,6 +155,15 @@ TEST_F(RedisSuccessorTest, ALateClientIsRefusedAlsoIfTheOneBeforeItWasLate) {
   EXPECT_EQ(CodeOf(bob_.Ask("DEL k")), "-ERR");
 }
 
+TEST_F(RedisSuccessorTest, AClientIsStillKnownToBeLateAfterItHasTriedToExtendOrToFreeByValue) {
+  bob_.Ask("SET k b NX PX 1000");
+  ann_.Ask("PEXPIRE k 10\r\nSET k a XX PX 1000\r\nDELIFEQ k a");
+  EXPECT_EQ(CodeOf(ann_.Ask("DEL k")), "-ERR");
+  table_.Advance(seconds{2});
+  ann_.Ask("SET k c NX PX 1000");
+  EXPECT_EQ(CodeOf(bob_.Ask("DEL k")), "-ERR");
+}
+
 TEST_F(RedisSuccessorTest, ALateClientIsRefusedIfItHasExtendedItsLockSinceTheLastRefusal) {
   bob_.Ask("SET k b NX PX 1000");
   FakeClient worker(commons_, table_);
@@ -259,6 +268,14 @@ TEST_F(RedisLocksTest, ABatchThatMeetsATakenKeyHalfwayGivesBackWhatItHasTaken) {
   ann_.Ask("SETNX c a");
   EXPECT_EQ(bob_.Ask(kBatch + "4 a b c d w x y z 1000"), "*3\r\n:0\r\n:3\r\n$1\r\nc\r\n");
   EXPECT_EQ(bob_.Ask("EXISTS a b d"), kZero);
+}
+
+TEST_F(RedisLocksTest, ABatchThatTakesMoreThanATenthOfItsTtlHoldsNothing) {
+  table_.judged = {};
+  table_.judged_later = milliseconds{60};
+  EXPECT_EQ(ann_.Ask(kBatch + "2 a b x y 1000"), "*2\r\n:1\r\n:2\r\n");
+  EXPECT_NE(ann_.Ask(kBatch + "3 c d e x y z 1000").find("a tenth"), std::string::npos);
+  EXPECT_EQ(ann_.Ask("EXISTS c d e"), kZero);
 }
 
 TEST_F(RedisLocksTest, ObtainingALockAgainWithItsTokenChangesTheRestOfItsValue) {
