@@ -207,7 +207,8 @@ void AcquireKey(const Call& call, const std::string& key, const SessionUuid& uui
 // and they must go on working during an upgrade.
 void ReleaseUnsaved(const Call& call, const std::string& key, const Sight& sight,
                     std::optional<Denial> denial) {
-  call.Free(key, sight, [call, denial, note = sight.holder.value_or(Holder{}).note](bool was_held) {
+  const std::string note = sight.saved ? sight.saved->note : sight.holder.value_or(Holder{}).note;
+  call.Free(key, sight, [call, denial, note](bool was_held) {
     const std::string& value = call.exchange().request().body;
     if (!was_held || value.empty()) return call.Reply(Verdict(was_held));
     if (denial && value != note) return call.Reply(NotSaved("The key is released", denial));

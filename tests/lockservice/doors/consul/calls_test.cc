@@ -181,6 +181,16 @@ TEST_F(ConsulDoorTest, WithoutRoomForKeysLocksWorkAndNewValuesAreRefused) {
   EXPECT_TRUE(ViewOf("a").is_free);
 }
 
+TEST_F(ConsulDoorTest, AReleaseSaysThatItsValueIsNotSavedAlsoIfTheAcquireHadThatValue) {
+  LockTable small({.value_bytes_max = 8});
+  gateway_.table.Swap(small);
+  const std::string session = Holder();
+  EXPECT_EQ(Put("a?release=" + session, "v").body, "true");
+  EXPECT_EQ(Put("a?acquire=" + session, "much too long").body, "true");
+  EXPECT_EQ(Put("a?release=" + session, "much too long").status, 429);
+  EXPECT_EQ(Get("a?raw").body, "v");
+}
+
 TEST_F(ConsulDoorTest, U1_BelowTheLevelAKeyLastsAsLongAsItsLockAndKeepsItsValue) {
   gateway_.levels.machine = kLeasesLevel;
   gateway_.shown.has_rewrites = false;
