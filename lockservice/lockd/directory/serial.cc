@@ -1,5 +1,7 @@
 #include "lockservice/lockd/directory/serial.h"
 
+#include <spdlog/spdlog.h>
+
 #include <filesystem>
 #include <optional>
 #include <sstream>
@@ -126,7 +128,14 @@ Status ClaimDiskNote(const std::string& cluster_file, const RunPlan& plan, std::
                 note->path};
   }
   // For a disk of an earlier release. Under a service manager the place is often read-only.
-  static_cast<void>(WriteDiskNote(cluster_file, plan.self.id, serial, plan.directory));
+  const bool is_noted = WriteDiskNote(cluster_file, plan.self.id, serial, plan.directory).ok();
+  const std::string path = DiskNotePath(cluster_file, plan.self.id);
+  if (!is_noted && !note && !path.empty()) {
+    spdlog::warn(
+        "`lockd init` would not refuse a second disk for {}, since this server cannot write {}. "
+        "Make that file with this line: {} {}",
+        plan.self.name, path, serial, plan.directory);
+  }
   return Status::Ok();
 }
 

@@ -30,7 +30,7 @@ void NoteNewDisk(const std::string& cluster_file, const NewDisk& disk,
                  const std::string& directory);
 
 // At a start. kConflict: the disk has never run, and another one is noted. Otherwise the note names
-// this disk from here on, if it can be written.
+// this disk from here on, if it can be written. If there is none, a warning says how to make it.
 paxos::Status ClaimDiskNote(const std::string& cluster_file, const RunPlan& plan,
                             std::uint32_t serial);
 
