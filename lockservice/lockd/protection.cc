@@ -57,7 +57,7 @@ Status Protection::LoadCertificates(const RunPlan& plan) {
   const std::optional<paxos::net::Certified> named = (*tls)->identity();
   if (named != own) {
     return {
-        ErrorCode::kForeign,
+        named ? ErrorCode::kForeign : ErrorCode::kInvalidArgument,  // a copy may be under way
         "--tls: " + flags_.tls_directory + " has " +
             (named ? "the certificate of " + ShortText(*named) : "no tls.crt") + ", and " +
             plan.self.name + " needs that of " + ShortText(own) +
