@@ -1,11 +1,18 @@
 #include "lockservice/client/denial.h"
 
+#include <fmt/format.h>
+
+#include "lockservice/objects/options.h"
+
 namespace lockservice {
 
 using paxos::ErrorCode;
 using paxos::Status;
 
 namespace {
+
+constexpr LockTableOptions kDefaults{};
+constexpr std::size_t kMiB = std::size_t{1024} * 1024;
 
 std::string WhoHolds(const Busy& busy) {
   std::string who = busy.waiting > 0
@@ -54,7 +61,10 @@ std::string WhyDenied(const Denied& denied) {
     case Denial::kNotANumber:
       return "the value is not a decimal number, or the sum does not fit 64 bits";
     case Denial::kFull:
-      return "the servers have no room for more values; delete some";
+      return fmt::format(
+          "the servers have no room for more values; delete some. By default they keep {} values "
+          "with {} MiB, of which {} may end with one session",
+          kDefaults.values_max, kDefaults.value_bytes_max / kMiB, kDefaults.values_per_session_max);
   }
   return Name(denied.why);
 }
@@ -87,9 +97,25 @@ Status ToStatus(const CallError& error) {
   return {ErrorCode::kInternal, error.message};
 }
 
+// The reply does not say which of the bounds was reached.
 Status ToStatus(LockError error) {
-  const bool is_bound = error == LockError::kTooManyLocks || error == LockError::kTooManyWaiters;
-  return {is_bound ? ErrorCode::kOverloaded : ErrorCode::kInvalidArgument, Name(error)};
+  if (error == LockError::kTooManyLocks) {
+    return {ErrorCode::kOverloaded,
+            fmt::format("{} (by default at most {} for a session or lease, {} in all, {} leases, "
+                        "and {} MiB of notes)",
+                        Name(error), kDefaults.locks_per_session_max, kDefaults.locks_max,
+                        kDefaults.leases_max, kDefaults.note_bytes_max / kMiB)};
+  }
+  if (error == LockError::kTooManyWaiters) {
+    return {ErrorCode::kOverloaded,
+            fmt::format("{} (by default at most {} for a session or lease, {} for a lock, and {} "
+                        "in all)",
+                        Name(error), kDefaults.waits_per_session_max,
+                        kDefaults.waiters_per_lock_max, kDefaults.waiters_max)};
+  }
+  if (error == LockError::kTooManyReentries)
+    return {ErrorCode::kInvalidArgument, fmt::format("{} (at most {})", Name(error), kReentryMax)};
+  return {ErrorCode::kInvalidArgument, Name(error)};
 }
 
 }  // namespace

@@ -98,8 +98,10 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
   asked.lane = asked.kind == Kind::kWait ? LaneForAWait() : &lanes_.front();
   if (asked.lane == nullptr) {
-    return Refuse(std::move(asked), {paxos::ErrorCode::kOverloaded,
-                                     "too many clients wait at this server; try later"});
+    return Refuse(std::move(asked),
+                  {paxos::ErrorCode::kOverloaded,
+                   "too many clients wait at this server (at most " +
+                       std::to_string(kWaitLanes * kWaitsPerLaneMax) + "); try later"});
   }
   asked.bytes = bytes;
   asked.audited = access_.Follow(caller, operation);
@@ -201,7 +203,8 @@ paxos::Status ClusterGateway::CheckService(Kind kind, std::size_t bytes) const {
   using paxos::ErrorCode;
   if (paxos::Status ready = CheckReady(); !ready.ok()) return ready;
   if (bytes_.at(static_cast<std::size_t>(kind)) + bytes > kAskedBytesMax)
-    return {ErrorCode::kOverloaded, "too many requests are pending at this server; try later"};
+    return {ErrorCode::kOverloaded, "too many requests are pending at this server (at most " +
+                                        std::to_string(kAskedBytesMax >> 20) + " MiB); try later"};
   return paxos::Status::Ok();
 }
 

@@ -2,6 +2,8 @@
 
 #include <type_traits>
 
+#include "lockservice/client/denial.h"
+
 namespace lockservice::doors {
 
 paxos::Status StatusOf(const CallError& error, const std::string& trouble) {
@@ -27,11 +29,11 @@ paxos::Status StatusOf(const CallError& error, const std::string& trouble) {
 
 paxos::Result<OperationReply> ReplyOf(const CallResult& result, const std::string& trouble) {
   if (const auto* error = std::get_if<CallError>(&result)) return StatusOf(*error, trouble);
-  const auto* refused = std::get_if<LockError>(&result);
-  if (refused != nullptr &&
-      (*refused == LockError::kTooManyLocks || *refused == LockError::kTooManyWaiters))
-    return paxos::Status(paxos::ErrorCode::kOverloaded,
-                         std::string(Name(*refused)) + "; try later");
+  if (std::holds_alternative<LockError>(result)) {
+    const paxos::Status why = FailureOf(result);
+    if (why.code() == paxos::ErrorCode::kOverloaded)
+      return paxos::Status(why.code(), why.message() + "; try later");
+  }
   return std::visit(
       [](const auto& each) -> paxos::Result<OperationReply> {
         if constexpr (std::is_constructible_v<OperationReply, decltype(each)>) {

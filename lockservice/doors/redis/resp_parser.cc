@@ -92,7 +92,7 @@ void RespParser::Begin() {
 }
 
 void RespParser::ReadInline(std::string_view& input) {
-  if (!ReadLine(input, kInlineBytesMax, "too big inline request")) return;
+  if (!ReadLine(input, kInlineBytesMax, "too big inline request: at most 64 KiB")) return;
   for (std::string_view rest = line_; error_.empty();) {
     rest.remove_prefix(std::min(rest.find_first_not_of(kInlineSpaces), rest.size()));
     if (rest.empty()) return End();

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "lockservice/client/denial.h"
 #include "lockservice/lockctl/inspect/lock_report.h"
 #include "lockservice/lockctl/recipes/time_limit.h"
 #include "lockservice/lockctl/taking/left_grant.h"
@@ -70,11 +71,11 @@ Acquisition ExplainAcquire(Cluster& cluster, const AcquireFlags& flags, const Ca
   if (const auto* denied = std::get_if<Denied>(&result))
     return ExplainDenied(cluster, flags, *denied);
   if (std::holds_alternative<Busy>(result)) return NotGranted(cluster, flags, "not granted");
-  if (const auto* refused = std::get_if<LockError>(&result)) {
-    const bool is_bound =
-        *refused == LockError::kTooManyLocks || *refused == LockError::kTooManyWaiters;
+  if (std::holds_alternative<LockError>(result)) {
+    const paxos::Status why = FailureOf(result);
+    const bool is_bound = why.code() == paxos::ErrorCode::kOverloaded;
     return Ungranted(Fail(is_bound ? ExitCode::kTryLater : ExitCode::kUsage,
-                          Printable(flags.name) + ": " + Name(*refused)));
+                          Printable(flags.name) + ": " + why.message()));
   }
   const auto& error = std::get<CallError>(result);
   if (error.why != CallFailure::kTimedOut) return Ungranted(cluster.Explain(error));

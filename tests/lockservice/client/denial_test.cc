@@ -26,6 +26,16 @@ TEST(DenialTest, S21_NamesTheWholeCycle) {
             "for b behind the first; release your locks, and try again");
 }
 
+TEST(DenialTest, ARefusalAtABoundGivesItInFigures) {
+  EXPECT_NE(FailureOf(LockError::kTooManyLocks).message().find("10000 for a session"),
+            std::string::npos);
+  EXPECT_NE(FailureOf(LockError::kTooManyWaiters).message().find("100000 for a lock"),
+            std::string::npos);
+  EXPECT_EQ(FailureOf(LockError::kTooManyReentries).message(),
+            "too many re-entries (at most 65535)");
+  EXPECT_NE(Explain({{}, Denial::kFull}).find("1000000 values with 256 MiB"), std::string::npos);
+}
+
 TEST(DenialTest, TheCodeSaysWhetherToTryAgain) {
   EXPECT_EQ(FailureOf(Denied{{}, Denial::kDeadlock}).code(), paxos::ErrorCode::kConflict);
   EXPECT_EQ(FailureOf(Denied{{}, Denial::kFull}).code(), paxos::ErrorCode::kOverloaded);

@@ -65,7 +65,8 @@ TEST(RespParserTest, RefusesWhatIsTooLargeBeforeItComes) {
   EXPECT_EQ(Parse("*1\r\n$131073\r\n"), "!a command has at most 128 KiB");
   EXPECT_EQ(Parse("*2\r\n$1\r\na\r\n$131072\r\n"), "!a command has at most 128 KiB");
   EXPECT_EQ(Parse("*" + std::string(40, '0')), "!invalid multibulk length");
-  EXPECT_EQ(Parse(std::string(kInlineBytesMax, 'a'), 1000), "!too big inline request");
+  EXPECT_EQ(Parse(std::string(kInlineBytesMax, 'a'), 1000),
+            "!too big inline request: at most 64 KiB");
 }
 
 TEST(RespParserTest, BoundsTheWordsOfAnInlineCommand) {
