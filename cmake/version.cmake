@@ -12,6 +12,9 @@ if(GIT_FOUND AND EXISTS ${PROJECT_SOURCE_DIR}/.git)
   endif()
 endif()
 if("${commit}" STREQUAL "")
+  set(commit "$ENV{QUORATE_COMMIT}")  # for a copy of the sources without git, as in the Containerfile
+endif()
+if("${commit}" STREQUAL "")
   set(commit unknown)
 endif()
 
