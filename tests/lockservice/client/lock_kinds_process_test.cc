@@ -1,4 +1,7 @@
 // Every kind of lock through the blocking client.
+#include <unistd.h>
+
+#include <filesystem>
 #include <shared_mutex>
 
 #include "lockservice/client/mutex_io.h"
@@ -10,6 +13,22 @@ namespace {
 
 using paxos::ErrorCode;
 using LockKindsTest = SessionsFixture;
+
+TEST_F(LockKindsTest, AHoldShowsTheProcessOfItsClient) {
+  const auto origin_with = [this](const std::string& program) {
+    SessionOptions options = Options();
+    options.identity.program = program;
+    const std::unique_ptr<Session> session = *Session::Open(options);
+    const Lock lock = *session->Acquire("a");
+    return Describe("a").holds.at(0).origin;
+  };
+  // A new cluster keeps origins once it has raised its level.
+  ASSERT_TRUE(process::Eventually([&] { return origin_with("backup").program == "backup"; }));
+  const Origin origin = origin_with("");
+  EXPECT_EQ(origin.program, std::filesystem::read_symlink("/proc/self/exe").filename().string());
+  EXPECT_EQ(origin.pid, static_cast<std::uint32_t>(getpid()));
+  EXPECT_FALSE(origin.host.empty());
+}
 
 TEST_F(LockKindsTest, S11_TheFirstUpgraderGetsANewTokenAndTheSecondAConflict) {
   Lock first = *ann->Acquire("a", {.mode = Mode::kShared});
