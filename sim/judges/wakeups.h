@@ -2,6 +2,7 @@
 // again for almost at once. A real one would use a whole processor, and a seed would take hours.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <utility>
@@ -14,7 +15,7 @@ class Wakeups final : public TraceListener {
  public:
   // Of one process. A thousand times what heartbeats and retries need.
   static constexpr std::uint64_t kMaxPerWindow = 10'000;
-  static constexpr Duration kWindow = milliseconds{100};
+  static constexpr Duration kWindow = std::chrono::milliseconds{100};
 
   void OnEvent(const EventView& event) override;
 
