@@ -159,22 +159,23 @@ std::optional<OperationReply> LeaseSet::Do(const Asking& asking, FreeHeld& free)
 
 std::optional<OperationReply> LeaseSet::Do(const Asking& asking, RewriteHeld& rewrite) {
   if (now_.levels.machine < kRenewalsLevel) return LockError::kBadOperation;  // [U1]
+  if (values_ == nullptr) return LockError::kBadOperation;
   const std::string& name = rewrite.name;
   const std::optional<Found> found = Find(asking.tenant, name, {rewrite.token});
   if (!found || !MayGoOn(*found->lease)) return LockError::kNotHeld;
   const LeaseId id = found->lease->id;
   if (!locks_.StandsAlone(name, found->hold)) return locks_.Deny(Denial::kHeldOtherwise, name);
-  if (values_.VersionOf(name) != Version{} && !values_.NoteOf(name)) {
+  if (values_->VersionOf(name) != Version{} && !values_->NoteOf(name)) {
     Denied denied = locks_.Deny(Denial::kVersionDiffers, name);
-    denied.version = values_.VersionOf(name);
+    denied.version = values_->VersionOf(name);
     return denied;
   }
   const PutValue put{name, rewrite.note, rewrite.sequel == Sequel::kValueEndsWithLease};
-  if (!values_.HasRoomForNote(id, put) || !locks_.HasBytesFor(found->hold, rewrite.note))
+  if (!values_->HasRoomForNote(id, put) || !locks_.HasBytesFor(found->hold, rewrite.note))
     return locks_.Deny(Denial::kFull, name);
 
   locks_.Rewrite(name, found->hold, rewrite.owner, std::move(rewrite.note));
-  values_.WriteNote(found->hold->holder, put);
+  values_->WriteNote(found->hold->holder, put);
   if (rewrite.sequel == Sequel::kHoldIsReleased) {
     FreeHeld free{{name}, {rewrite.token}};
     Do(asking, free);

@@ -149,7 +149,7 @@ void LeaseSet::Expire() {
   for (const auto& [deadline, id] : by_deadline_) {
     if (deadline > now_.log_time || weight >= options_.serves_per_command_max) break;
     due.push_back(id);
-    weight += 1 + locks_.WeightOf(id) + values_.CountOf(id);
+    weight += 1 + locks_.WeightOf(id) + (values_ != nullptr ? values_->CountOf(id) : 0);
   }
   End(due, Change::kExpired);
 }
@@ -174,7 +174,7 @@ void LeaseSet::Remove(LeaseId id, Change how) {
   const auto lease = leases_.find(id);
   if (how == Change::kExpired) LeaveMarks(lease->second);
   contested_.erase(id);
-  values_.EndSession(id);
+  if (values_ != nullptr) values_->EndSession(id);
   locks_.EndSession(id, how);
   if (lease->second.deadline) by_deadline_.erase({*lease->second.deadline, id});
   text_bytes_ -= TextBytesOf(lease->second);
@@ -188,7 +188,7 @@ LeaseView LeaseSet::Answer(const DescribeLease& describe) const {
   LeaseView view{.holder = lock.OldestHolder(),
                  .is_free = lock.hold_count() == 0 && lock.queue().empty(),
                  .last_token = locks_.last_token(),
-                 .saved = values_.NoteOf(describe.name)};
+                 .saved = values_ != nullptr ? values_->NoteOf(describe.name) : std::nullopt};
   LeaseId id = describe.name.empty() ? describe.lease : LeaseId{};
   if (view.holder) id = view.holder->session;
   const auto lease = leases_.find(id);

@@ -25,11 +25,12 @@ class LeaseSet {
   // `now` is the command that is being applied. All must outlive the set.
   LeaseSet(const LockTableOptions& options, const paxos::ApplyContext& now, LockSet& locks,
            ValueStore& values)
-      : options_(options),
-        now_(now),
-        locks_(locks),
-        values_(values),
-        marks_(options.expiry_marks_max) {}
+      : LeaseSet(options, now, locks) {
+    values_ = &values;
+  }
+  // Without values to save a note in, RewriteHeld is a bad operation.
+  LeaseSet(const LockTableOptions& options, const paxos::ApplyContext& now, LockSet& locks)
+      : options_(options), now_(now), locks_(locks), marks_(options.expiry_marks_max) {}
 
   // None: it waits.
   std::optional<OperationReply> Apply(const paxos::CallContext& call, LeaseCall lease_call);
@@ -117,7 +118,7 @@ class LeaseSet {
   const LockTableOptions& options_;
   const paxos::ApplyContext& now_;
   LockSet& locks_;
-  ValueStore& values_;
+  ValueStore* values_ = nullptr;
   std::map<LeaseId, LeaseFacts> leases_;
   std::map<WaitKey, WaitKey> call_of_wait_;
   detail::ExpiryMarks marks_;

@@ -1,4 +1,5 @@
 // RewriteHeld: a lease replaces the note and owner id of a hold, and saves the note as a value.
+#include "lockservice/objects/leases/lease_set.h"
 #include "tests/lockservice/objects/leases_fixture.h"
 
 namespace lockservice::objects_rewrites_test {
@@ -17,6 +18,23 @@ class RewritesTest : public LeasesFixture {
   Holder HolderOf(const std::string& name) { return Describe(name).holder.value_or(Holder{}); }
   void SaveAndRestore() { ASSERT_TRUE(log.sessions().Restore(log.sessions().Snapshot()).ok()); }
 };
+
+TEST(LeaseSetTest, WithoutValuesLeasesWorkAndNoNoteIsSaved) {
+  const LockTableOptions options;
+  paxos::ApplyContext now{.index = paxos::CommandIndex{1}};
+  now.levels.machine = kRenewalsLevel;
+  EventLog events(options);
+  LockSet locks(options, now, events);
+  LeaseSet leases(options, now, locks);
+  const auto act = [&](LeaseAction action) {
+    return leases.Apply({}, LeaseCall{.action = std::move(action)}).value_or(Touched{});
+  };
+  const LeaseId lease =
+      std::get<Leased>(act(OpenLease{10s, "", Take{.claims = {Claim{"x"}}}})).lease;
+  EXPECT_EQ(std::get<LockError>(act(RewriteHeld{"x", Token{1}})), LockError::kBadOperation);
+  EXPECT_TRUE(std::holds_alternative<Leased>(act(CloseLease{lease})));
+  EXPECT_EQ(leases.size(), 0U);
+}
 
 TEST_F(RewritesTest, S32_ReplacesNoteAndOwnerButNeitherTokenNorDeadline) {
   const LeaseId lease = Open(10s, Trying({X("x")}));
