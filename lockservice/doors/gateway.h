@@ -85,6 +85,8 @@ class Gateway {
   // In the callback of such a grant: when its lateness was judged. The process may have been
   // stopped since then.
   [[nodiscard]] virtual paxos::Instant judged_at() const { return paxos::kNever; }
+  // Likewise: when the call that began its TTL was first sent.
+  [[nodiscard]] virtual paxos::Instant sent_at() const { return judged_at(); }
   // Linearizable [R1]. A ReadEvents may wait, as objects/watch.h says.
   virtual Pending Read(const Caller& caller, Query query, OnRead on_read) = 0;
   // From this server's own state, at once and also without a quorum. It may be behind (S23).

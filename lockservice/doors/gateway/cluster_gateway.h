@@ -39,6 +39,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   Pending Call(const Caller& caller, Operation operation, std::optional<paxos::Duration> wait_max,
                OnReply on_reply) override;
   [[nodiscard]] paxos::Instant judged_at() const override { return judged_at_; }
+  [[nodiscard]] paxos::Instant sent_at() const override { return sent_at_; }
   Pending Read(const Caller& caller, Query query, OnRead on_read) override;
   paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) override;
   void CountBusy(Door door) override { ++CountsOf(door).busy; }
@@ -116,6 +117,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   std::uint64_t last_id_ = 0;
   std::array<std::size_t, 3> bytes_{};  // of `asked_`, by kind
   paxos::Instant judged_at_{};
+  paxos::Instant sent_at_{};
   bool is_calling_back_ = false;
   bool wants_turn_ = false;  // a lane was given something, perhaps after its turn
   std::optional<paxos::NodeId> leader_{};

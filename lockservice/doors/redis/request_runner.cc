@@ -297,7 +297,7 @@ void RequestRunner::OnReplyForOneKey(const paxos::Result<OperationReply>& reply)
   }
   taken_.push_back(leased->lease);
   // The gateway keeps each grant fresh, but the first one ages while the others are taken.
-  if (place == 0) first_taken_at_ = gateway_.judged_at();
+  if (place == 0) first_taken_at_ = gateway_.sent_at();
   if (request_.ttl != kEndless &&
       gateway_.judged_at() - first_taken_at_ > LatenessMax(request_.ttl))
     return GiveBack({paxos::ErrorCode::kOverloaded,

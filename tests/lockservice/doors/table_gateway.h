@@ -88,6 +88,7 @@ class TableGateway final : public Gateway, public Overview {
     return {*this, id};
   }
   [[nodiscard]] paxos::Instant judged_at() const override { return judged; }
+  [[nodiscard]] paxos::Instant sent_at() const override { return judged - judged_later; }
   Pending Read(const Caller& caller, Query query, OnRead on_read) override {
     ++counted.reads;
     const std::uint64_t id = ++last_id_;

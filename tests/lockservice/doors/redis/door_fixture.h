@@ -54,6 +54,7 @@ class FollowerGateway final : public Gateway {
   }
   [[nodiscard]] paxos::Status CheckReady() const override { return table_.CheckReady(); }
   [[nodiscard]] paxos::Instant judged_at() const override { return table_.judged_at(); }
+  [[nodiscard]] paxos::Instant sent_at() const override { return table_.sent_at(); }
   [[nodiscard]] bool is_cut_off() const override { return table_.is_cut_off(); }
 
   bool has_rules = false;

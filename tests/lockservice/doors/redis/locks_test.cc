@@ -272,7 +272,7 @@ TEST_F(RedisLocksTest, ABatchThatMeetsATakenKeyHalfwayGivesBackWhatItHasTaken) {
 
 TEST_F(RedisLocksTest, ABatchThatTakesMoreThanATenthOfItsTtlHoldsNothing) {
   table_.judged = {};
-  table_.judged_later = milliseconds{60};
+  table_.judged_later = milliseconds{40};
   EXPECT_EQ(ann_.Ask(kBatch + "2 a b x y 1000"), "*2\r\n:1\r\n:2\r\n");
   EXPECT_NE(ann_.Ask(kBatch + "3 c d e x y z 1000").find("a tenth"), std::string::npos);
   EXPECT_EQ(ann_.Ask("EXISTS c d e"), kZero);
