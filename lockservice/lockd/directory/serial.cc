@@ -52,14 +52,17 @@ std::optional<DiskNote> ReadDiskNote(const std::string& cluster_file, paxos::Nod
   return note;
 }
 
+std::string LineOfDiskNote(std::uint32_t serial, const std::string& directory) {
+  std::error_code error;
+  return std::to_string(serial) + " " + std::filesystem::absolute(directory, error).string();
+}
+
 Status WriteDiskNote(const std::string& cluster_file, paxos::NodeId node, std::uint32_t serial,
                      const std::string& directory) {
   const std::string path = DiskNotePath(cluster_file, node);
   if (path.empty()) return {ErrorCode::kInvalidArgument, cluster_file + " is no regular file"};
+  Status written = paxos::storage::ReplaceFile(path, LineOfDiskNote(serial, directory) + "\n");
   std::error_code error;
-  const std::string absolute = std::filesystem::absolute(directory, error).string();
-  Status written =
-      paxos::storage::ReplaceFile(path, std::to_string(serial) + " " + absolute + "\n");
   // The server often runs as another user than `lockd init`.
   using std::filesystem::perms;
   std::filesystem::permissions(path, perms::group_read | perms::others_read,
@@ -133,8 +136,8 @@ Status ClaimDiskNote(const std::string& cluster_file, const RunPlan& plan, std::
   if (!is_noted && !note && !path.empty()) {
     spdlog::warn(
         "`lockd init` would not refuse a second disk for {}, since this server cannot write {}. "
-        "Make that file with this line: {} {}",
-        plan.self.name, path, serial, plan.directory);
+        "Make that file with this line: {}",
+        plan.self.name, path, LineOfDiskNote(serial, plan.directory));
   }
   return Status::Ok();
 }
