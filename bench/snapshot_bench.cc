@@ -15,12 +15,12 @@
 #include <string>
 #include <vector>
 
-#include "bench/lockbench/free_ports.h"
 #include "net/node_loop.h"
 #include "net/runtime.h"
 #include "net/tcp_transport.h"
 #include "paxos/node.h"
 #include "storage/data_directory.h"
+#include "tests/rig/free_ports.h"
 
 namespace paxos {
 namespace {
@@ -235,7 +235,7 @@ class SnapshotBench final : private NodeEvents {
   const std::string directory_;
   const std::size_t values_;
   const Membership voters_{{NodeId{1}, NodeId{2}, NodeId{3}}};
-  const std::vector<int> ports_ = bench::FreePorts(3);
+  const std::vector<int> ports_ = rig::FreePorts(3);
   net::Runtime runtime_;
   net::Timer timer_{runtime_};
   std::vector<std::unique_ptr<Member>> members_;

@@ -89,14 +89,13 @@ endif()
 file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/storage/examples/file_store/*.cc)
 quorate_test(file_store_test LABEL unit SOURCES ${sources} LINK quorate::paxos)
 
-# The checkers of bench/ are parts of programs, so their tests compile them.
-file(GLOB_RECURSE sources CONFIGURE_DEPENDS bench/*.cc)
-file(GLOB checkers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/bench/lockcheck/*.cc)
-list(APPEND sources ${checkers} ${PROJECT_SOURCE_DIR}/bench/lockbench/latency.cc)
-list(REMOVE_ITEM sources ${process_tests} ${PROJECT_SOURCE_DIR}/bench/lockcheck/lockcheck.cc)
-quorate_test(bench_test LABEL unit SOURCES ${sources}
+# The rig's checkers are parts of programs, so their tests compile them.
+file(GLOB sources CONFIGURE_DEPENDS rig/tests/*.cc rig/lockcheck/*.cc rig/load/latency.cc)
+list(REMOVE_ITEM sources ${process_tests} ${CMAKE_CURRENT_SOURCE_DIR}/rig/lockcheck/lockcheck.cc)
+quorate_test(rig_test LABEL unit SOURCES ${sources}
   LINK quorate::lockservice quorate::sim Boost::json)
-quorate_precompile(bench_test lockservice)
+quorate_precompile(rig_test lockservice)
+
 add_test(NAME BenchTest.MakesTablesOfResults COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bench/tables_test)
 add_test(NAME BenchTest.MakesTheHeadlineOfResults COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bench/headline_test)
 set_tests_properties(BenchTest.MakesTablesOfResults BenchTest.MakesTheHeadlineOfResults PROPERTIES LABELS unit)
@@ -111,7 +110,7 @@ target_compile_options(root_test PRIVATE -O1)
 if(QUORATE_PROGRAMS)
   # They mostly wait, so ./dev runs more of them at once than there are cores.
   quorate_test(process_test LABEL process
-    SOURCES ${process_tests} LINK quorate::lockservice)
+    SOURCES ${process_tests} LINK quorate_rig quorate::lockservice)
   quorate_precompile(process_test lockservice)
   add_dependencies(process_test lockd lockctl lockbench lockcheck embedded_bench paxsim)
 
@@ -173,7 +172,7 @@ if(QUORATE_PROGRAMS)
     foreach(script IN LISTS scripts)
       add_test(NAME ${title}.${script} COMMAND ${folder}/${script})
       set_tests_properties(${title}.${script} PROPERTIES LABELS ${label} TIMEOUT 900 ENVIRONMENT
-        "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONPATH=${doors};PYTHONDONTWRITEBYTECODE=1;NODE_PATH=${PROJECT_SOURCE_DIR}/build/npm/node_modules")
+        "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/rig:${doors};PYTHONDONTWRITEBYTECODE=1;NODE_PATH=${PROJECT_SOURCE_DIR}/build/npm/node_modules")
     endforeach()
   endforeach()
 

@@ -16,10 +16,10 @@
 #include <optional>
 
 #include "bench/embedded_bench/member.h"
-#include "bench/lockbench/free_ports.h"
-#include "bench/lockbench/process.h"
 #include "net/runtime.h"
 #include "paxos/options.h"
+#include "tests/rig/free_ports.h"
+#include "tests/rig/process.h"
 
 namespace bench {
 namespace {
@@ -116,7 +116,7 @@ std::string JsonLineOf(const EmbeddedRun& run, const Reports& reports) {
 }
 
 // 0 when all reports are complete.
-int AwaitReports(const EmbeddedRun& run, const std::vector<Process>& members,
+int AwaitReports(const EmbeddedRun& run, const std::vector<rig::Process>& members,
                  const Reports& reports) {
   paxos::net::Runtime runtime;
   int signal = 0;
@@ -125,7 +125,8 @@ int AwaitReports(const EmbeddedRun& run, const std::vector<Process>& members,
   while (!std::ranges::all_of(reports, [](auto& report) { return report.is_complete.load(); })) {
     if (runtime.RunUntil([&] { return signal != 0; }, std::chrono::milliseconds{100}))
       return Fail(128 + signal, "interrupted");
-    if (std::ranges::any_of(members, &Process::has_ended)) return Fail(kSystem, "a node has ended");
+    if (std::ranges::any_of(members, &rig::Process::HasEnded))
+      return Fail(kSystem, "a node has ended");
     if (paxos::net::Now() > deadline) return Fail(kStalled, "the nodes are a minute late");
   }
   return 0;
@@ -136,10 +137,10 @@ int MeasureEmbedded(const EmbeddedRun& run) {
       ::mmap(nullptr, sizeof(Reports), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (shared == MAP_FAILED) return Fail(kSystem, fmt::format("mmap: {}", std::strerror(errno)));
   Reports& reports = *new (shared) Reports;
-  std::vector<Process> members;
+  std::vector<rig::Process> members;
   for (std::size_t i = 0; i < reports.size(); ++i) {
     auto member =
-        Process::Fork([&] { return Fail(kSystem, RunMember(run, i, reports[i]).message()); });
+        rig::Process::Fork([&] { return Fail(kSystem, RunMember(run, i, reports[i]).message()); });
     if (!member) return Fail(kSystem, member.error().message());
     members.push_back(*std::move(member));
   }
@@ -153,14 +154,14 @@ int MeasureEmbedded(const EmbeddedRun& run) {
 }
 
 int EmbeddedMain(int argc, char** argv) {
-  EmbeddedRun run{.directory = "/var/tmp", .ports = FreePorts(Reports{}.size())};
+  EmbeddedRun run{.directory = "/var/tmp", .ports = rig::FreePorts(Reports{}.size())};
   if (const std::optional<int> code = ReadFlags(argc, argv, run)) return *code;
   if (run.ports.size() < Reports{}.size()) return Fail(kSystem, "no free ports on 127.0.0.1");
   const std::string parent = run.directory;
   run.directory += "/embedded-bench-XXXXXX";
   if (::mkdtemp(run.directory.data()) == nullptr)
     return Fail(kSystem, fmt::format("make a directory in {}: {}", parent, std::strerror(errno)));
-  if (IsInMemory(parent))
+  if (rig::IsInMemory(parent))
     Fail(0, parent + " is in memory: syncs cost nothing there, and the figures mean nothing");
   const int code = MeasureEmbedded(run);
   std::error_code ignored;

@@ -9,8 +9,6 @@
 #include <string_view>
 #include <utility>
 
-#include "bench/lockbench/latency.h"
-#include "bench/lockbench/process.h"
 #include "net/node_loop.h"
 #include "net/runtime.h"
 #include "net/tcp_transport.h"
@@ -18,6 +16,8 @@
 #include "paxos/node.h"
 #include "paxos/random.h"
 #include "storage/data_directory.h"
+#include "tests/rig/load/latency.h"
+#include "tests/rig/process.h"
 
 namespace bench {
 namespace {
@@ -142,7 +142,7 @@ class EmbeddedMember final : private paxos::NodeEvents {
   void OnPhase() {
     if (machine_.tally().phase == Phase::kOver) return Report();
     phase_begin_ = Now();
-    cpu_before_s_ = OwnCpuSeconds();
+    cpu_before_s_ = rig::OwnCpuSeconds();
     phase_end_ =
         phase_begin_ + (machine_.tally().phase == Phase::kWarmUp ? run_.warm_up : run_.measured);
   }
@@ -151,8 +151,8 @@ class EmbeddedMember final : private paxos::NodeEvents {
     report_.commands = machine_.tally().measured;
     report_.digest = machine_.tally().digest;
     report_.wall = Now() - phase_begin_;
-    report_.cpu_s = OwnCpuSeconds() - cpu_before_s_;
-    report_.resident_mb = ResidentMegabytes(::getpid());
+    report_.cpu_s = rig::OwnCpuSeconds() - cpu_before_s_;
+    report_.resident_mb = rig::ResidentMegabytes(::getpid());
     report_.chosen = latency_.count();
     report_.p50 = latency_.Percentile(0.5);
     report_.p90 = latency_.Percentile(0.9);
@@ -172,7 +172,7 @@ class EmbeddedMember final : private paxos::NodeEvents {
   std::vector<Instant> proposed_at_;  // by lane
   std::vector<std::uint64_t> idle_;   // the next ids of the lanes that have nothing in flight
   std::uint64_t filler_;
-  LatencyHistogram latency_;
+  rig::LatencyHistogram latency_;
   paxos::Slot last_slot_{};
   Instant now_{};
   Instant phase_begin_{};

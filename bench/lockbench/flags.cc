@@ -2,7 +2,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "bench/lockbench/nemesis.h"
+#include "tests/rig/nemesis/nemesis.h"
 
 namespace bench {
 namespace {
@@ -38,7 +38,7 @@ void Define(CLI::App& app, Flags& flags) {
       ->check(CLI::ExistingDirectory);
   app.add_option("--histogram", flags.histogram, "write all latencies to this file");
   app.add_option("--nemesis", flags.nemesis, "strike the servers so, instead of workloads")
-      ->check(CLI::IsMember(StrikeNames()))
+      ->check(CLI::IsMember(rig::StrikeNames()))
       ->needs(spawn)
       ->excludes(endpoints);
   app.add_option("--strikes", flags.strikes, "how often");
@@ -74,7 +74,7 @@ void DefineMembers(CLI::App& app, Flags& flags) {
   app.add_option("--members", flags.members,
                  "change the members so, instead of workloads; also with --nemesis")
       ->delimiter(',')
-      ->check(CLI::IsMember(ScenarioNames()))
+      ->check(CLI::IsMember(rig::ScenarioNames()))
       ->needs("--spawn")
       ->excludes("--mass")
       ->excludes("--upgrade-from");

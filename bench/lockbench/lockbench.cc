@@ -20,16 +20,16 @@
 #include <string>
 #include <vector>
 
-#include "bench/lockbench/cluster.h"
 #include "bench/lockbench/flags.h"
-#include "bench/lockbench/load.h"
 #include "bench/lockbench/mass/mass.h"
 #include "bench/lockbench/measurement.h"
-#include "bench/lockbench/nemesis.h"
 #include "bench/lockbench/result.h"
 #include "lockservice/program.h"
 #include "net/address.h"
 #include "net/runtime.h"
+#include "tests/rig/cluster.h"
+#include "tests/rig/load/load.h"
+#include "tests/rig/nemesis/nemesis.h"
 
 namespace bench {
 namespace {
@@ -60,15 +60,15 @@ std::string OwnDirectory() {
 // ---- workloads ------------------------------------------------------------------------------
 
 // Taking the locks has filled the log. The snapshot that follows is no cost of the workload.
-void AwaitSnapshots(paxos::net::Runtime& runtime, const Cluster& cluster) {
+void AwaitSnapshots(paxos::net::Runtime& runtime, const rig::Cluster& cluster) {
   const paxos::Instant end = paxos::net::Now() + std::chrono::minutes{1};
   while (cluster.is_saving() && !IsInterrupted() && paxos::net::Now() < end)
     runtime.RunUntil(IsInterrupted, milliseconds{50});
 }
 
 // The cluster is null if its processes are not ours to look at.
-int RunWorkloads(paxos::net::Runtime& runtime, const Flags& flags, const Cluster* cluster) {
-  LoadOptions load;
+int RunWorkloads(paxos::net::Runtime& runtime, const Flags& flags, const rig::Cluster* cluster) {
+  rig::LoadOptions load;
   load.endpoints = cluster != nullptr ? cluster->endpoints() : flags.endpoints;
   load.conns = flags.conns;
   load.ttl = milliseconds{flags.ttl_ms};
@@ -118,12 +118,12 @@ int RunWorkloads(paxos::net::Runtime& runtime, const Flags& flags, const Cluster
   return 0;
 }
 
-int RunMass(paxos::net::Runtime& runtime, const Flags& flags, Cluster& cluster) {
-  const LoadOptions load{.endpoints = cluster.endpoints(),
-                         .conns = flags.conns,
-                         .ttl = milliseconds{flags.ttl_ms},
-                         .seed = flags.seed,
-                         .rate = flags.rate};
+int RunMass(paxos::net::Runtime& runtime, const Flags& flags, rig::Cluster& cluster) {
+  const rig::LoadOptions load{.endpoints = cluster.endpoints(),
+                              .conns = flags.conns,
+                              .ttl = milliseconds{flags.ttl_ms},
+                              .seed = flags.seed,
+                              .rate = flags.rate};
   const auto measured =
       std::chrono::ceil<milliseconds>(std::chrono::duration<double>(flags.seconds));
   const auto line = MeasureMass(
@@ -137,9 +137,9 @@ int RunMass(paxos::net::Runtime& runtime, const Flags& flags, Cluster& cluster) 
 
 // ---- strikes --------------------------------------------------------------------------------
 
-int RunStrikes(paxos::net::Runtime& runtime, const Flags& flags, Cluster& cluster) {
-  NemesisOptions options;
-  options.kinds = StrikesNamed(flags.nemesis);
+int RunStrikes(paxos::net::Runtime& runtime, const Flags& flags, rig::Cluster& cluster) {
+  rig::NemesisOptions options;
+  options.kinds = rig::StrikesNamed(flags.nemesis);
   options.strikes = flags.strikes;
   options.begins_with_upgrade = !flags.upgrade_from.empty();
   options.conns = flags.conns;
@@ -150,9 +150,9 @@ int RunStrikes(paxos::net::Runtime& runtime, const Flags& flags, Cluster& cluste
   options.is_interrupted = IsInterrupted;
   options.updates = flags.updates;
   options.is_fenced = !flags.unfenced;
-  options.changes = ChangesOf(flags.members, flags.spawn);
+  options.changes = rig::ChangesOf(flags.members, flags.spawn);
   options.repeat = flags.repeat;
-  const auto report = RunNemesis(runtime, cluster, options);
+  const auto report = rig::RunNemesis(runtime, cluster, options);
   if (IsInterrupted()) return Fail(128 + g_interrupted_by, "interrupted");
   if (!report) return Fail(kUnreachable, report.error().message());
   std::cerr << report->verdict;
@@ -164,9 +164,9 @@ int RunStrikes(paxos::net::Runtime& runtime, const Flags& flags, Cluster& cluste
 }
 
 int RunAsUpdater(const Flags& flags) {
-  const paxos::Status status =
-      RunUpdater({flags.endpoints, flags.directory, milliseconds{flags.ttl_ms}, !flags.unfenced},
-                 flags.updater);
+  const paxos::Status status = rig::RunUpdater(
+      {flags.endpoints, flags.directory, milliseconds{flags.ttl_ms}, !flags.unfenced},
+      flags.updater);
   return status.ok() ? 0 : Fail(kSystem, status.message());
 }
 
@@ -182,13 +182,16 @@ std::uint32_t ClientsMaxFor(const Flags& flags) {
 }
 
 int RunOnOwnCluster(paxos::net::Runtime& runtime, const Flags& flags) {
-  if (IsInMemory(flags.directory))
+  if (rig::IsInMemory(flags.directory))
     std::cerr << "lockbench: " << flags.directory << " is in memory: syncs cost nothing there, and"
               << " the figures mean nothing; use --dir\n";
-  const bool with_faults = StrikesLinksOrDisks(StrikesNamed(flags.nemesis));
-  auto cluster = Cluster::Start({OwnDirectory() + "/lockd", flags.directory, flags.spawn,
-                                 with_faults, flags.upgrade_from, ClientsMaxFor(flags)});
+  const bool with_faults = rig::StrikesLinksOrDisks(rig::StrikesNamed(flags.nemesis));
+  const std::string lockd = OwnDirectory() + "/lockd";
+  auto cluster =
+      rig::Cluster::Make({lockd, flags.directory, flags.spawn, with_faults, ClientsMaxFor(flags)});
   if (!cluster) return Fail(kSystem, cluster.error().message());
+  const auto started = cluster->StartAll(flags.upgrade_from.empty() ? lockd : flags.upgrade_from);
+  if (!started.ok()) return Fail(kSystem, started.message());
   if (flags.keep) {
     cluster->KeepDirectory();
     std::cerr << "lockbench: files are in " << cluster->directory() << '\n';

@@ -5,9 +5,9 @@
 #include <memory>
 #include <utility>
 
-#include "bench/lockbench/process.h"
-#include "bench/lockbench/script.h"
 #include "paxos/random.h"
+#include "tests/rig/load/script.h"
+#include "tests/rig/process.h"
 
 namespace bench {
 
@@ -27,18 +27,19 @@ std::string NoteOf(std::size_t bytes) {
   return note;
 }
 
-std::unique_ptr<Script> ScriptOfWorkload(const std::string& workload, UserNumber number,
-                                         std::string_view note) {
+std::unique_ptr<rig::Script> ScriptOfWorkload(const std::string& workload, rig::UserNumber number,
+                                              std::string_view note) {
   const std::string own_lock = "bench/" + std::to_string(number);
-  if (workload == "commit") return MakeCommitScript();
-  if (workload == "lock") return MakeLockScript(own_lock, note);
-  if (workload == "contend") return MakeLockScript("bench/contended", note);
-  if (workload == "shared") return MakeClaimScript({"bench/shared", lockservice::Mode::kShared});
+  if (workload == "commit") return rig::MakeCommitScript();
+  if (workload == "lock") return rig::MakeLockScript(own_lock, note);
+  if (workload == "contend") return rig::MakeLockScript("bench/contended", note);
+  if (workload == "shared")
+    return rig::MakeClaimScript({"bench/shared", lockservice::Mode::kShared});
   if (workload == "semaphore")
-    return MakeClaimScript(
+    return rig::MakeClaimScript(
         {.name = "bench/semaphore", .mode = lockservice::Mode::kPermits, .permits = 1, .limit = 3});
-  if (workload == "watch") return MakeWatchScript(kWatched);
-  return MakeReadScript(own_lock);
+  if (workload == "watch") return rig::MakeWatchScript(kWatched);
+  return rig::MakeReadScript(own_lock);
 }
 
 paxos::Duration FromSeconds(double time) {
@@ -49,29 +50,31 @@ double Seconds(paxos::Duration time) { return std::chrono::duration<double>(time
 // A session may hold 10,000.
 constexpr std::uint64_t kHeldPerClient = 4000;
 
-LoadOptions HoldersOf(LoadOptions load, std::uint64_t count) {
+rig::LoadOptions HoldersOf(rig::LoadOptions load, std::uint64_t count) {
   load.clients = static_cast<std::uint32_t>(std::max<std::uint64_t>(64, count / kHeldPerClient));
   load.ttl = std::chrono::hours{1};
   load.seed = ~load.seed;  // equal clients would open equal sessions
   load.rate = 0;
-  load.conns = std::min(load.conns, LoadOptions{}.conns);
+  load.conns = std::min(load.conns, rig::LoadOptions{}.conns);
   load.observer = nullptr;
   return load;
 }
 
 class Measurement {
  public:
-  Measurement(paxos::net::Runtime& runtime, const LoadOptions& load,
+  Measurement(paxos::net::Runtime& runtime, const rig::LoadOptions& load,
               const MeasurementOptions& options)
       : runtime_(runtime),
         options_(options),
         note_(NoteOf(options.note_bytes)),
-        load_(runtime, load, [&](UserNumber number) {
+        load_(runtime, load, [&](rig::UserNumber number) {
           return ScriptOfWorkload(options.workload, number, note_);
         }) {
     if (options.workload != "watch") return;
-    const LoadOptions one{.endpoints = load.endpoints, .seed = paxos::Mix(load.seed, load.clients)};
-    writer_.emplace(runtime, one, [](UserNumber /*number*/) { return MakeStampScript(kWatched); });
+    const rig::LoadOptions one{.endpoints = load.endpoints,
+                               .seed = paxos::Mix(load.seed, load.clients)};
+    writer_.emplace(runtime, one,
+                    [](rig::UserNumber /*number*/) { return rig::MakeStampScript(kWatched); });
   }
 
   paxos::Result<LoadResult> Run() {
@@ -111,7 +114,7 @@ class Measurement {
   }
 
   LoadResult MeasureNow(double seconds) {
-    const double own_before = OwnCpuSeconds();
+    const double own_before = rig::OwnCpuSeconds();
     const double servers_before = options_.cluster ? options_.cluster->cpu_seconds() : 0;
     const paxos::Instant begin = Now();
     load_.StartMeasuring();
@@ -128,7 +131,7 @@ class Measurement {
     result.conns = load_.conns();
     result.round = options_.round;
     result.wall = Now() - begin;
-    result.client_cpu_s = OwnCpuSeconds() - own_before;
+    result.client_cpu_s = rig::OwnCpuSeconds() - own_before;
     if (options_.cluster != nullptr)
       result.servers = {options_.cluster->cpu_seconds() - servers_before,
                         options_.cluster->resident_megabytes(),
@@ -145,17 +148,17 @@ class Measurement {
   paxos::net::Runtime& runtime_;
   const MeasurementOptions& options_;
   const std::string note_;
-  Load load_;
-  std::optional<Load> writer_;  // of what watchers hear
+  rig::Load load_;
+  std::optional<rig::Load> writer_;  // of what watchers hear
 };
 
 }  // namespace
 
-HeldLocks::HeldLocks(paxos::net::Runtime& runtime, LoadOptions load, std::uint64_t count)
+HeldLocks::HeldLocks(paxos::net::Runtime& runtime, rig::LoadOptions load, std::uint64_t count)
     : runtime_(runtime),
       count_(count),
-      load_(runtime, HoldersOf(std::move(load), count), [](UserNumber number) {
-        return MakeHoldScript("held/" + std::to_string(number) + "/");
+      load_(runtime, HoldersOf(std::move(load), count), [](rig::UserNumber number) {
+        return rig::MakeHoldScript("held/" + std::to_string(number) + "/");
       }) {}
 
 Status HeldLocks::Take(const std::function<bool()>& is_interrupted) {
@@ -171,14 +174,15 @@ Status HeldLocks::Take(const std::function<bool()>& is_interrupted) {
   return Status::Ok();
 }
 
-Status OpenIdleSessions(paxos::net::Runtime& runtime, LoadOptions load, std::uint32_t count) {
+Status OpenIdleSessions(paxos::net::Runtime& runtime, rig::LoadOptions load, std::uint32_t count) {
   constexpr std::uint32_t kOpenedAtOnce = 5000;
   load.ttl = std::chrono::hours{1};
   load.conns = 1;
   for (std::uint32_t opened = 0; opened < count; opened += load.clients) {
     load.clients = std::min(kOpenedAtOnce, count - opened);
     load.seed = paxos::Mix(~load.seed, ~std::uint64_t{opened});  // or the sessions would be equal
-    Load wave(runtime, load, [](UserNumber /*number*/) { return MakeCommitScript(); });
+    rig::Load wave(runtime, load,
+                   [](rig::UserNumber /*number*/) { return rig::MakeCommitScript(); });
     if (!wave.OpenSessions(seconds{30}))
       return {paxos::ErrorCode::kUnavailable, "no sessions within 30 s: " + wave.last_trouble()};
   }
@@ -201,7 +205,7 @@ void LoadResult::Add(const LoadResult& next) {
   if (!next.figures.last_error.empty()) figures.last_error = next.figures.last_error;
 }
 
-paxos::Result<LoadResult> Measure(paxos::net::Runtime& runtime, const LoadOptions& load,
+paxos::Result<LoadResult> Measure(paxos::net::Runtime& runtime, const rig::LoadOptions& load,
                                   const MeasurementOptions& options) {
   return Measurement(runtime, load, options).Run();
 }

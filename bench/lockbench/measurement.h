@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "bench/lockbench/cluster.h"
-#include "bench/lockbench/load.h"
 #include "net/runtime.h"
 #include "paxos/result.h"
 #include "paxos/time.h"
+#include "tests/rig/cluster.h"
+#include "tests/rig/load/load.h"
 
 namespace bench {
 
@@ -31,7 +31,7 @@ struct LoadResult {
   paxos::Duration wall{0};
   double client_cpu_s = 0;
   std::optional<ServerUse> servers{};  // none if they are not ours to look at
-  LoadFigures figures{};
+  rig::LoadFigures figures{};
 
   // What came after it, too.
   void Add(const LoadResult& next);
@@ -42,8 +42,8 @@ struct MeasurementOptions {
   std::size_t note_bytes = 0;  // of each acquire in lock and contend
   double warm_up_s = 2;
   double measured_s = 10;
-  std::uint32_t round = 0;           // for the result line
-  const Cluster* cluster = nullptr;  // null: the servers are not ours to look at
+  std::uint32_t round = 0;                // for the result line
+  const rig::Cluster* cluster = nullptr;  // null: the servers are not ours to look at
   std::function<bool()> is_interrupted = [] { return false; };
   // Also a result for every so many seconds within; 0: none.
   double window_s = 0;
@@ -53,21 +53,22 @@ struct MeasurementOptions {
 // Locks that are held while other things are measured, so that the servers have state.
 class HeldLocks {
  public:
-  HeldLocks(paxos::net::Runtime& runtime, LoadOptions load, std::uint64_t count);
+  HeldLocks(paxos::net::Runtime& runtime, rig::LoadOptions load, std::uint64_t count);
   // Takes them all; kUnavailable: it did not come to that.
   paxos::Status Take(const std::function<bool()>& is_interrupted);
 
  private:
   paxos::net::Runtime& runtime_;
   std::uint64_t count_;
-  Load load_;
+  rig::Load load_;
 };
 
 // Opens sessions that last for an hour, and leaves them alone.
-paxos::Status OpenIdleSessions(paxos::net::Runtime& runtime, LoadOptions load, std::uint32_t count);
+paxos::Status OpenIdleSessions(paxos::net::Runtime& runtime, rig::LoadOptions load,
+                               std::uint32_t count);
 
 // kUnavailable: the cluster did not serve; the message says how, with the ends of its logs.
-paxos::Result<LoadResult> Measure(paxos::net::Runtime& runtime, const LoadOptions& load,
+paxos::Result<LoadResult> Measure(paxos::net::Runtime& runtime, const rig::LoadOptions& load,
                                   const MeasurementOptions& options);
 
 }  // namespace bench

@@ -13,7 +13,7 @@ double InSeconds(paxos::Duration duration) {
 }
 double Microseconds(paxos::Duration duration) { return 1e6 * InSeconds(duration); }
 
-std::string LatencyKeys(const LatencyHistogram& latency) {
+std::string LatencyKeys(const rig::LatencyHistogram& latency) {
   return fmt::format(R"("p50_us":{:.1f},"p90_us":{:.1f},"p99_us":{:.1f},"max_us":{:.1f})",
                      Microseconds(latency.Percentile(0.5)), Microseconds(latency.Percentile(0.9)),
                      Microseconds(latency.Percentile(0.99)), Microseconds(latency.max()));
@@ -26,7 +26,7 @@ std::string ServerKeys(const ServerUse& use, double operations) {
                      fmt::join(use.directory_mb, ","), use.was_saving);
 }
 
-std::string UpdateKeys(const UpdateTally& tally, const NemesisOptions& options) {
+std::string UpdateKeys(const rig::UpdateTally& tally, const rig::NemesisOptions& options) {
   if (options.updates == 0) return "";
   return fmt::format(R"("fenced":{},"updates":{},"overtaken":{},"refused":{},"lost":{},)",
                      options.is_fenced, tally.written, tally.overtaken, tally.refused, tally.lost);
@@ -35,7 +35,7 @@ std::string UpdateKeys(const UpdateTally& tally, const NemesisOptions& options) 
 }  // namespace
 
 std::string ToJsonLine(const LoadResult& result) {
-  const LoadFigures& figures = result.figures;
+  const rig::LoadFigures& figures = result.figures;
   const auto operations = static_cast<double>(figures.latency.count());
   const double at_least_one = std::max(operations, 1.0);
   const auto [least, most] =
@@ -51,7 +51,7 @@ std::string ToJsonLine(const LoadResult& result) {
       InSeconds(result.opening), InSeconds(result.wall), result.round);
 }
 
-std::string ToJsonLine(const NemesisReport& report, const NemesisOptions& options) {
+std::string ToJsonLine(const rig::NemesisReport& report, const rig::NemesisOptions& options) {
   const std::string_view name = options.kinds.empty()      ? "members"
                                 : options.kinds.size() > 1 ? "all"
                                                            : options.kinds.front().name;
@@ -66,7 +66,7 @@ std::string ToJsonLine(const NemesisReport& report, const NemesisOptions& option
       R"("next_grant_s":[{:.3f}],"next_grant_median_s":{:.3f},"next_grant_max_s":{:.3f},)"
       R"({}"lost_operations":{},"double_holders":{},{}"sound":{}}})",
       name, options.clients, waits.size(), report.operations, fmt::join(waits, ","), median, worst,
-      SeriesKeys(report.series), report.lost, report.double_holders,
+      rig::SeriesKeys(report.series), report.lost, report.double_holders,
       UpdateKeys(report.updates, options), report.is_sound);
 }
 

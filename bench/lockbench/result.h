@@ -4,11 +4,11 @@
 #include <string>
 
 #include "bench/lockbench/measurement.h"
-#include "bench/lockbench/nemesis.h"
+#include "tests/rig/nemesis/nemesis.h"
 
 namespace bench {
 
 std::string ToJsonLine(const LoadResult& result);
-std::string ToJsonLine(const NemesisReport& report, const NemesisOptions& options);
+std::string ToJsonLine(const rig::NemesisReport& report, const rig::NemesisOptions& options);
 
 }  // namespace bench

@@ -1,4 +1,4 @@
-"""What every peer's script needs: free ports, servers stopped by pid, what they use, result lines."""
+"""What every peer's script needs: tests/rig, servers stopped by pid, what they use, result lines."""
 
 import argparse
 import json
@@ -6,12 +6,15 @@ import os
 import resource
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import time
 from collections.abc import Iterable
 from typing import Any
+
+sys.path.append(os.path.realpath(f"{__file__}/../../../tests/rig"))
+
+from cluster import is_listening, wait_until  # noqa: E402
 
 Result = dict[str, Any]
 
@@ -42,21 +45,6 @@ def parser_for(description: str | None) -> argparse.ArgumentParser:
 
 
 # ---- processes ----------------------------------------------------------------------------------
-
-def free_ports(count: int) -> list[int]:
-    """Of the loopback address, below those that the kernel picks for outgoing connections."""
-    ports = []
-    for port in range(20_000 + os.getpid() % 1_000 * 10, 32_000):
-        with socket.socket() as probe:
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        ports.append(port)
-        if len(ports) == count:
-            return ports
-    sys.exit("no free ports on 127.0.0.1")
-
 
 def new_folder(parent: str, name: str) -> str:
     folder = os.path.join(os.path.abspath(parent), name)
@@ -104,15 +92,8 @@ def rss_mb(pid: int) -> float:
     return round(kilobytes / 1024, 1)
 
 
-def wait_for_port(port: int, seconds: float = 30) -> None:
-    end = time.time() + seconds
-    while time.time() < end:
-        try:
-            socket.create_connection(("127.0.0.1", port), 0.3).close()
-            return
-        except OSError:
-            time.sleep(0.1)
-    sys.exit(f"nothing listens on port {port} after {seconds} s")
+def wait_for_port(port: int) -> None:
+    wait_until(lambda: is_listening(port), f"a listener on port {port}")
 
 
 def stop(processes: Iterable[subprocess.Popen[Any]]) -> None:

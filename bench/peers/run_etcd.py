@@ -14,6 +14,7 @@ import time
 import urllib.request
 
 import peerlib
+from cluster import free_port
 
 NUMBERS = (1, 2, 3)
 
@@ -32,7 +33,7 @@ def parse_arguments() -> argparse.Namespace:
 class Cluster:
     def __init__(self, directory: str) -> None:
         self.directory = peerlib.new_folder(directory, "etcd")
-        ports = peerlib.free_ports(2 * len(NUMBERS))
+        ports = [free_port() for _ in range(2 * len(NUMBERS))]
         self.client_addresses = {i: f"127.0.0.1:{ports[i - 1]}" for i in NUMBERS}
         self.peer_urls = {i: f"http://127.0.0.1:{ports[i + 2]}" for i in NUMBERS}
         self.processes: dict[int, subprocess.Popen[bytes]] = {}

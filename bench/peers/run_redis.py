@@ -10,6 +10,7 @@ import shutil
 import subprocess
 
 import peerlib
+from cluster import free_port
 
 
 def main() -> None:
@@ -17,7 +18,7 @@ def main() -> None:
     parser.add_argument("--what", default="put,lock,contend,get")
     arguments = parser.parse_args()
     folder = peerlib.new_folder(arguments.dir, "redis")
-    [port] = peerlib.free_ports(1)
+    port = free_port()
     server = subprocess.Popen(
         ["redis-server", "--bind", "127.0.0.1", "--port", str(port), "--dir", folder,
          "--appendonly", "yes", "--appendfsync", "always", "--auto-aof-rewrite-percentage", "0",

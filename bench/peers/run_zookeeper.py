@@ -14,6 +14,7 @@ import sys
 import time
 
 import peerlib
+from cluster import free_port
 
 JARS = "/usr/share/java/zookeeper.jar:/usr/share/java/*"
 COUNT = 3
@@ -28,7 +29,7 @@ log4j.appender.out.layout.ConversionPattern=%d %p %m%n
 class Ensemble:
     def __init__(self, parent: str) -> None:
         self.folder = peerlib.new_folder(parent, "zookeeper")
-        ports = peerlib.free_ports(3 * COUNT)
+        ports = [free_port() for _ in range(3 * COUNT)]
         self.client_ports = ports[:COUNT]
         members = "".join(
             f"server.{i + 1}=127.0.0.1:{ports[COUNT + i]}:{ports[2 * COUNT + i]}\n"

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "bench/lockbench/measurement.h"
-#include "bench/lockbench/watch.h"
 #include "paxos/random.h"
+#include "tests/rig/load/watch.h"
 
 namespace bench {
 namespace {
@@ -23,7 +23,7 @@ constexpr std::uint32_t kBystanders = 64;
 constexpr std::chrono::duration<double> kOneSecond{1};
 
 // Takes a lock, counts it, and from then on only keeps its session alive.
-class KeepScript final : public Script {
+class KeepScript final : public rig::Script {
  public:
   KeepScript(std::uint32_t number, std::uint32_t& held) : number_(number), held_(held) {}
 
@@ -31,12 +31,12 @@ class KeepScript final : public Script {
     client.Acquire(now,
                    {.name = "mass/" + std::to_string(number_), .owner = lockservice::OwnerId{1}});
   }
-  Next OnCompletion(Instant /*now*/, lockservice::Client& /*client*/,
-                    const lockservice::Completion& completion) override {
+  rig::Next OnCompletion(Instant /*now*/, lockservice::Client& /*client*/,
+                         const lockservice::Completion& completion) override {
     if (!std::holds_alternative<lockservice::Granted>(completion.result))
-      return {Next::Kind::kFailed};
+      return {rig::Next::Kind::kFailed};
     ++held_;
-    return {Next::Kind::kGoOn};
+    return {rig::Next::Kind::kGoOn};
   }
 
  private:
@@ -47,7 +47,7 @@ class KeepScript final : public Script {
 // Its three measurements return their fields of the result line.
 class Mass {
  public:
-  Mass(paxos::net::Runtime& runtime, const Cluster& cluster, MassOptions options,
+  Mass(paxos::net::Runtime& runtime, const rig::Cluster& cluster, MassOptions options,
        std::size_t leader)
       : runtime_(runtime), cluster_(cluster), options_(std::move(options)), leader_(leader) {
     std::swap(options_.load.endpoints[0], options_.load.endpoints[leader]);
@@ -59,22 +59,23 @@ class Mass {
 
  private:
   Status AbandonSessions(Instant deadline);
-  Status WaitUntilHeld(std::uint32_t count, Load& load);
-  Load::MakeScript Keepers() {
-    return
-        [this](UserNumber number) { return std::make_unique<KeepScript>(held_ + number, held_); };
+  Status WaitUntilHeld(std::uint32_t count, rig::Load& load);
+  rig::Load::MakeScript Keepers() {
+    return [this](rig::UserNumber number) {
+      return std::make_unique<KeepScript>(held_ + number, held_);
+    };
   }
   void RunFor(paxos::Duration time) { runtime_.RunUntil(options_.is_interrupted, time); }
   static Status Failure(const std::string& why) { return {paxos::ErrorCode::kUnavailable, why}; }
 
   paxos::net::Runtime& runtime_;
-  const Cluster& cluster_;
+  const rig::Cluster& cluster_;
   MassOptions options_;
   const std::size_t leader_;
   std::uint32_t held_ = 0;
 };
 
-Status Mass::WaitUntilHeld(std::uint32_t count, Load& load) {
+Status Mass::WaitUntilHeld(std::uint32_t count, rig::Load& load) {
   load.Run();
   if (runtime_.RunUntil([&] { return held_ >= count; }, options_.load.ttl + kMassPatience))
     return Status::Ok();
@@ -84,15 +85,15 @@ Status Mass::WaitUntilHeld(std::uint32_t count, Load& load) {
 // The sessions open evenly over one period of their keep-alives, so these arrive one by one, as
 // those of independent clients do. In bursts they would cost the leader less.
 paxos::Result<std::string> Mass::KeepSessions() {
-  LoadOptions keepers = options_.load;
+  rig::LoadOptions keepers = options_.load;
   keepers.clients = options_.count;
   keepers.rate = 3.0 * options_.count / (keepers.ttl / kOneSecond);
-  Load load(runtime_, keepers, Keepers());
+  rig::Load load(runtime_, keepers, Keepers());
   if (Status status = WaitUntilHeld(options_.count, load); !status.ok()) return status;
   const double before = cluster_.cpu_seconds(leader_);
   RunFor(options_.measured);
   const double share = (cluster_.cpu_seconds(leader_) - before) / (options_.measured / kOneSecond);
-  ClusterWatch watch(runtime_, cluster_.endpoints());
+  rig::ClusterWatch watch(runtime_, cluster_.endpoints());
   if (watch.WaitForLeader(kMassPatience) != leader_) return Failure("the leader has changed");
   return fmt::format(R"("conns":{},"alive":{},"leader_cpu_percent":{:.1f},"rss_mb":[{:.1f}])",
                      load.conns(), watch.status(leader_).sessions, 100 * share,
@@ -101,7 +102,7 @@ paxos::Result<std::string> Mass::KeepSessions() {
 
 // Each wave asks for the TTL that is left until the deadline, and goes away without a word.
 Status Mass::AbandonSessions(Instant deadline) {
-  LoadOptions wave = options_.load;
+  rig::LoadOptions wave = options_.load;
   wave.rate = 0;
   while (held_ < options_.count) {
     wave.clients = std::min(kSessionsPerWave, options_.count - held_);
@@ -109,31 +110,32 @@ Status Mass::AbandonSessions(Instant deadline) {
     wave.ttl = std::chrono::ceil<std::chrono::milliseconds>(deadline - Now());
     if (wave.ttl < std::chrono::seconds{1})
       return Failure("the sessions would expire before all are open; raise --ttl-ms");
-    Load load(runtime_, wave, Keepers());
+    rig::Load load(runtime_, wave, Keepers());
     if (Status status = WaitUntilHeld(held_ + wave.clients, load); !status.ok()) return status;
   }
   return Status::Ok();
 }
 
 paxos::Result<std::string> Mass::ExpireSessions() {
-  LoadOptions bystanders = options_.load;
+  rig::LoadOptions bystanders = options_.load;
   bystanders.clients = kBystanders;
-  Load others(runtime_, bystanders,
-              [](UserNumber number) { return MakeLockScript("bench/" + std::to_string(number)); });
+  rig::Load others(runtime_, bystanders, [](rig::UserNumber number) {
+    return rig::MakeLockScript("bench/" + std::to_string(number));
+  });
   if (!others.OpenSessions(kMassPatience)) return Failure("no sessions: " + others.last_trouble());
   const Instant deadline = Now() + options_.load.ttl;
   if (Status status = AbandonSessions(deadline); !status.ok()) return status;
-  const ClusterWatch watch(runtime_, cluster_.endpoints());
+  const rig::ClusterWatch watch(runtime_, cluster_.endpoints());
   others.Run();
   RunFor((deadline - Now()) / 3);
   others.StartMeasuring();
   RunFor(deadline - Now());
-  const LatencyHistogram before = others.figures().latency;
+  const rig::LatencyHistogram before = others.figures().latency;
   others.StartMeasuring();
   if (!runtime_.RunUntil([&] { return watch.status(leader_).sessions == kBystanders; },
                          kMassPatience))
     return Failure("the sessions do not expire");
-  const LatencyHistogram& during = others.figures().latency;
+  const rig::LatencyHistogram& during = others.figures().latency;
   constexpr std::chrono::microseconds kUs{1};
   return fmt::format(
       R"("rate":{},"expiry_s":{:.2f},"p50_before_us":{},"p99_before_us":{},"p50_us":{},"p99_us":{},)"
@@ -147,7 +149,7 @@ paxos::Result<std::string> Mass::HoldLocks() {
   const std::vector<double> before = cluster_.resident_megabytes();
   HeldLocks held(runtime_, options_.load, options_.count);
   if (Status status = held.Take(options_.is_interrupted); !status.ok()) return status;
-  ClusterWatch watch(runtime_, cluster_.endpoints());
+  rig::ClusterWatch watch(runtime_, cluster_.endpoints());
   if (!watch.WaitUntilEqual(kMassPatience) ||
       !runtime_.RunUntil([&] { return !cluster_.is_saving(); }, kMassPatience))
     return Failure("the servers do not come to rest");
@@ -161,9 +163,9 @@ paxos::Result<std::string> Mass::HoldLocks() {
 
 }  // namespace
 
-paxos::Result<std::string> MeasureMass(paxos::net::Runtime& runtime, Cluster& cluster,
+paxos::Result<std::string> MeasureMass(paxos::net::Runtime& runtime, rig::Cluster& cluster,
                                        const MassOptions& options) {
-  const auto leader = ClusterWatch(runtime, cluster.endpoints()).WaitForLeader(kMassPatience);
+  const auto leader = rig::ClusterWatch(runtime, cluster.endpoints()).WaitForLeader(kMassPatience);
   if (!leader) return Status(paxos::ErrorCode::kTimeout, "nobody leads\n" + cluster.Logs());
   Mass mass(runtime, cluster, options, *leader);
   const auto fields = options.what == "sessions" ? mass.KeepSessions()

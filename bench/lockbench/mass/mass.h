@@ -11,15 +11,15 @@
 #include <functional>
 #include <string>
 
-#include "bench/lockbench/cluster.h"
-#include "bench/lockbench/load.h"
+#include "tests/rig/cluster.h"
+#include "tests/rig/load/load.h"
 
 namespace bench {
 
 struct MassOptions {
   std::string what{};
   std::uint32_t count = 0;
-  LoadOptions load{};          // its rate is that of the other clients of `expiry` and `replace`
+  rig::LoadOptions load{};     // its rate is that of the other clients of `expiry` and `replace`
   paxos::Duration measured{};  // by `sessions`, and before each replacement
   std::function<bool()> is_interrupted = [] { return false; };
   std::uint32_t repeat = 1;  // replacements
@@ -28,10 +28,10 @@ struct MassOptions {
 };
 
 // The result line. The cluster must be new.
-paxos::Result<std::string> MeasureMass(paxos::net::Runtime& runtime, Cluster& cluster,
+paxos::Result<std::string> MeasureMass(paxos::net::Runtime& runtime, rig::Cluster& cluster,
                                        const MassOptions& options);
 // The fields of that line for `replace`.
-paxos::Result<std::string> MeasureReplacements(paxos::net::Runtime& runtime, Cluster& cluster,
+paxos::Result<std::string> MeasureReplacements(paxos::net::Runtime& runtime, rig::Cluster& cluster,
                                                const MassOptions& options);
 
 }  // namespace bench

@@ -2,7 +2,7 @@
 
 import subprocess
 
-from cluster import LOCKD, PATIENCE_S, Cluster, Server, wait_until
+from cluster import LOCKD, Cluster, Server, wait_until
 from secured import CertifiedCluster
 
 
@@ -19,8 +19,7 @@ def add_learner(cluster: Cluster, name: str, *options: str) -> Server:
                        check=True, capture_output=True)
         server.options = ["--tls", cluster.path(f"certs/joined/{name}")]
         options += ("--client-tls", cluster.path("certs/users/ops"))
-    command = [LOCKD, "join", "--no-run", "--dir", server.directory, "--name", name,
-               "--peer", server.address("peer"), "--client", server.address("client"),
+    command = [LOCKD, "join", "--no-run", "--dir", server.directory, *server.place(),
                "--endpoints", cluster.leader().address("client"), *server.options, *options]
 
     def joins() -> bool:
@@ -35,8 +34,7 @@ def add_learner(cluster: Cluster, name: str, *options: str) -> Server:
 
 def see_off(cluster: Cluster, server: Server) -> None:
     """Waits until a server that is being removed has ended."""
-    assert server.process is not None
-    server.process.wait(PATIENCE_S)
+    server.await_end()
     cluster.servers.remove(server)
 
 

@@ -10,11 +10,11 @@ import ssl
 import subprocess
 from typing import Any
 
-from cluster import LOCKCTL, LOCKD, PATIENCE_S, Cluster, Server
+from cluster import LOCKCTL, LOCKD, PATIENCE_S, Cluster, Server, run
 
 
 def lockd(*arguments: str) -> str:
-    return subprocess.run([LOCKD, *arguments], check=True, capture_output=True, text=True).stdout
+    return run([LOCKD, *arguments])
 
 
 def draw_token() -> tuple[str, str]:

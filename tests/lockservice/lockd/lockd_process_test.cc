@@ -246,7 +246,8 @@ class LockdAloneTest : public ClusterTest {
 };
 
 TEST_F(LockdAloneTest, AWriteThatFailsIsTheLast) {
-  node(0).LimitFiles(16 * 1024);
+  const rlimit limit{16 * 1024, 16 * 1024};  // as `ulimit -f`, which limits the log file as well
+  ASSERT_EQ(prlimit(node(0).pid(), RLIMIT_FSIZE, &limit, nullptr), 0);
   const std::string note(500, 'x');
   EXPECT_TRUE(Eventually([&] {
     const auto ctl = StartCtl({"acquire", "-n", "--note", note, "--ttl", "1s", "door"});

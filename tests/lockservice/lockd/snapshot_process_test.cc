@@ -7,8 +7,8 @@
 #include <map>
 #include <string>
 
-#include "bench/disk_faults/disk_faults.h"
 #include "tests/lockservice/process_cluster.h"
+#include "tests/rig/disk_faults.h"
 
 namespace process {
 namespace {
@@ -105,7 +105,7 @@ class SnapshotKillTest : public SnapshotTest {
                  {{"LD_PRELOAD", "libdisk_faults.so"},  // a path here could have no space
                   {"LD_LIBRARY_PATH", std::filesystem::path(LOCKD_PATH).parent_path()},
                   {"ASAN_OPTIONS", "verify_asan_link_order=0"},
-                  {bench::kKillStepVariable, std::to_string(std::exchange(kill_step_, 0))}});
+                  {rig::kKillStepVariable, std::to_string(std::exchange(kill_step_, 0))}});
   }
 
   // Its mark; 0 if the node has none, or anything else beside it.

@@ -10,7 +10,7 @@ import subprocess
 import unittest
 from typing import Any
 
-from cluster import LOCKD, PATIENCE_S, Cluster, Server, spawn, wait_until
+from cluster import LOCKD, PATIENCE_S, Cluster, Server, wait_until
 
 REMOVED = 68
 
@@ -20,10 +20,6 @@ for variable in [name for name in os.environ if name.startswith("LOCK_")]:
 
 def endpoints(*servers: Server) -> str:
     return ",".join(each.address("client") for each in servers)
-
-
-def place(server: Server) -> list[str]:
-    return ["--name", server.name, "--peer", server.address("peer"), "--client", server.address("client")]
 
 
 def contents(directory: str) -> dict[str, str]:
@@ -43,14 +39,9 @@ def command_in(text: str, begin: str) -> list[str]:
 
 
 def serve(server: Server, *words: str) -> str:
-    """Starts `lockd WORDS` as that server. Returns the ready line."""
-    with open(server.log, "w", encoding="utf-8") as log:
-        server.process = spawn([LOCKD, *words], stdout=subprocess.PIPE, stderr=log, text=True)
-    assert server.process.stdout is not None
-    with server.process.stdout as output:
-        line = str(output.readline())
-    assert line.startswith("ready"), server.read_log()
-    return line
+    """As Server.start, with an empty log."""
+    pathlib.Path(server.log).write_text("")
+    return server.start(*words)
 
 
 def await_line(server: Server, text: str) -> None:
@@ -70,13 +61,6 @@ def await_witnesses(*servers: Server) -> None:
     """Until each of them has seen the disks of all the others."""
     wait_until(lambda: all(has_seen(one, other) for one in servers for other in servers if other is not one),
                "the notes of what was witnessed")
-
-
-def await_end(server: Server) -> int:
-    assert server.process is not None
-    code = server.process.wait(PATIENCE_S)
-    server.process = None
-    return code
 
 
 class ClusterTest(unittest.TestCase):

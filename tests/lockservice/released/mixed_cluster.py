@@ -2,92 +2,51 @@
 import contextlib
 import json
 import os
-import random
 import re
 import shutil
-import socket
+import signal
 import subprocess
-import sys
 import threading
-import time
 from collections.abc import Callable, Iterator
 
-NAMES = ["a", "b", "c"]
+from cluster import Cluster, Server, wait_until
+
+NAMES = ["n1", "n2", "n3"]
 PATIENCE_S = 300
 
 
-def run(command: list[str], cwd: str) -> str:
-    done = subprocess.run(command, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False,
-                          cwd=cwd)
-    if done.returncode != 0:
-        sys.exit(f"{' '.join(command)} ended with exit code {done.returncode}:\n{done.stdout[-4000:]}")
-    return done.stdout
-
-
-def free_ports(count: int) -> list[int]:
-    """Below those of outgoing connections and of other tests: a restarted server must find them free."""
-    ports: list[int] = []
-    for port in random.sample(range(10000, 12000), 2000):
-        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
-            ports.append(port)
-        if len(ports) == count:
-            break
-    return ports
-
-
-class Cluster:
+class MixedCluster(Cluster):
     """Three servers that `programs` makes and starts. Each can be started anew with other programs.
-    Servers are named by their directories. Clients are only ever given the first three addresses."""
+    Clients are only ever given the first three addresses."""
 
     def __init__(self, programs: str, folder: str) -> None:
         shutil.rmtree(folder, ignore_errors=True)
         os.makedirs(folder)
-        self.folder = folder
-        self.programs = programs
-        self.servers: dict[str, subprocess.Popen[bytes]] = {}
-        addresses = [f"127.0.0.1:{port}" for port in free_ports(8)]
-        self.addresses = dict(zip([*NAMES, "d"], zip(addresses[::2], addresses[1::2])))
-        self.endpoints = ",".join(self.addresses[name][1] for name in NAMES)
-        nodes = [f"--node={name}={','.join(self.addresses[name])}" for name in NAMES]
-        run([f"{programs}/lockd", "genesis", "--out", "cluster.json", *nodes], folder)
-        for name in NAMES:
-            run([f"{programs}/lockd", "init", "--cluster", "cluster.json", "--name", name, "--dir", name],
-                folder)
+        super().__init__(lockd=f"{programs}/lockd", doors=[], parent=folder)
+        self.named = {each.name: each for each in [*self.servers, Server(self.folder, "n4")]}
 
-    def __enter__(self) -> "Cluster":
-        for name in NAMES:
-            self.start(name, self.programs)
-        return self
+    def endpoints(self) -> str:
+        return ",".join(self.named[name].address("client") for name in NAMES)
 
-    def __exit__(self, *failure: object) -> None:
-        for name in list(self.servers):
-            self.stop(name)
-
-    def start(self, name: str, programs: str) -> None:
-        self._launch(name, [f"{programs}/lockd", "run", "--cluster", "cluster.json", "--dir", name])
-
-    def join(self, directory: str, programs: str, *, name: str, replaces: str) -> None:
-        peer, client = self.addresses[name]
-        self._launch(directory, [f"{programs}/lockd", "join", "--data", directory, "--name", name,
-                                 "--peer", peer, "--client", client, "--endpoints", self.endpoints,
-                                 "--replace", replaces])
-
-    def _launch(self, name: str, command: list[str]) -> None:
+    def start(self, name: str, programs: str, *words: str) -> None:
         self.stop(name)
-        with open(os.path.join(self.folder, f"{name}.log"), "ab") as log:
-            self.servers[name] = subprocess.Popen(command, cwd=self.folder, stdout=log, stderr=log)
+        self.named[name].lockd = f"{programs}/lockd"
+        self.named[name].launch(*words)
+
+    def join(self, name: str, programs: str, *, replaces: str) -> None:
+        server = self.named[name]
+        if server not in self.servers:
+            self.servers.append(server)
+        self.start(name, programs, "join", "--data", server.directory, *server.place(),
+                   "--endpoints", self.endpoints(), "--replace", replaces)
 
     def stop(self, name: str) -> None:
-        server = self.servers.pop(name, None)
-        if server is not None:
-            server.terminate()
-            server.wait()
+        self.named[name].kill(signal.SIGTERM)
 
     def wait_for_end(self, name: str) -> tuple[int, str]:
         """The exit code of a server that ends by itself, and the last lines of its log."""
-        code = self.servers[name].wait(PATIENCE_S)
-        del self.servers[name]
-        return code, "\n".join(self.read(f"{name}.log").splitlines()[-3:])
+        server = self.named[name]
+        return server.await_end(PATIENCE_S), "\n".join(server.read_log().splitlines()[-3:])
 
     def read(self, path: str) -> str:
         with open(os.path.join(self.folder, path), encoding="utf-8") as file:
@@ -98,30 +57,29 @@ class Cluster:
             file.write(text)
 
     def wait_until(self, what: str, condition: Callable[[], object]) -> None:
-        deadline = time.monotonic() + PATIENCE_S
-        while not condition():
-            for name, server in self.servers.items():
-                assert server.poll() is None, f"{name} ended before {what}: {self.read(name + '.log')}"
-            assert time.monotonic() < deadline, f"waited in vain until {what}; see {self.folder}"
-            time.sleep(0.05)
+        def holds() -> object:
+            for each in self.running():
+                assert each.process and each.process.poll() is None, f"{each.name} ended: {each.read_log()}"
+            return condition()
+        wait_until(holds, f"this: {what}; see {self.folder}", PATIENCE_S)
 
     def command(self, programs: str, *words: str) -> list[str]:
-        return [f"{programs}/lockctl", "--endpoints", self.endpoints, *words]
+        return [f"{programs}/lockctl", "--endpoints", self.endpoints(), *words]
 
-    def lockctl(self, programs: str, *words: str) -> subprocess.CompletedProcess[str]:
+    def ask(self, programs: str, *words: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(self.command(programs, *words), cwd=self.folder, capture_output=True, text=True,
                               check=False)
 
     def roles(self, programs: str) -> dict[str, str]:
         """Of the servers whose status this client has understood."""
-        statuses = json.loads(self.lockctl(programs, "-o", "json", "status").stdout or "[]")
+        statuses = json.loads(self.ask(programs, "-o", "json", "status").stdout or "[]")
         return {each["name"]: each["role"] for each in statuses if each.get("role") in ("leader", "follower")}
 
 
 class Worker(threading.Thread):
     """Adds one to a counter in a file again and again, under a lock."""
 
-    def __init__(self, cluster: Cluster, programs: str) -> None:
+    def __init__(self, cluster: MixedCluster, programs: str) -> None:
         super().__init__()
         self.cluster, self.programs = cluster, programs
         self.rounds = 0
@@ -144,14 +102,14 @@ class Worker(threading.Thread):
         self._lockctl("release", "--session", grant["SESSION"], "--token", grant["TOKEN"], "counter")
 
     def _lockctl(self, *words: str) -> str:
-        done = self.cluster.lockctl(self.programs, "--patience", "120", *words)
+        done = self.cluster.ask(self.programs, "--patience", "120", *words)
         if done.returncode != 0:
             self.failures.append(done)
         return done.stdout
 
 
 @contextlib.contextmanager
-def clients_at_work(cluster: Cluster, versions: list[str]) -> Iterator[Callable[[str], None]]:
+def clients_at_work(cluster: MixedCluster, versions: list[str]) -> Iterator[Callable[[str], None]]:
     """Of each version, one client counts, and another holds a lock all the time. None may fail.
     Gives a function that waits until each has counted once more, and prints its argument."""
     cluster.write("counter", "0")
@@ -179,7 +137,7 @@ def clients_at_work(cluster: Cluster, versions: list[str]) -> Iterator[Callable[
 
 
 @contextlib.contextmanager
-def _holder(cluster: Cluster, programs: str, lock: str) -> Iterator[None]:
+def _holder(cluster: MixedCluster, programs: str, lock: str) -> Iterator[None]:
     """Holds the lock meanwhile, over a connection that stays."""
     command = cluster.command(programs, "--patience", "120", "run", "--ttl", "120", lock, "--",
                               "sh", "-c", "echo held; cat")

@@ -10,8 +10,8 @@
 #include <thread>
 #include <vector>
 
-#include "bench/lockbench/free_ports.h"
 #include "net/service/service.h"
+#include "tests/rig/free_ports.h"
 #include "tests/storage/temp_directory.h"
 
 namespace paxos::service {
@@ -144,7 +144,7 @@ class ServiceCluster : public testing::Test {
     return "127.0.0.1:" + std::to_string(ports_.at(port));
   }
 
-  std::vector<int> ports_ = bench::FreePorts(8);
+  std::vector<int> ports_ = rig::FreePorts(8);
 };
 
 }  // namespace paxos::service
