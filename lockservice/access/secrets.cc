@@ -9,6 +9,7 @@
 #include <cctype>
 
 #include "paxos/check.h"
+#include "paxos/codec/text_writer.h"
 
 namespace lockservice {
 namespace {
@@ -28,7 +29,7 @@ Sha256 Sha256Of(std::string_view bytes) {
 
 std::string InHexadecimal(const Sha256& bytes) {
   std::string text;
-  for (const unsigned char byte : bytes) text += {kHexadecimal[byte >> 4], kHexadecimal[byte & 15]};
+  paxos::AppendHex(bytes.data(), bytes.size(), &text);
   return text;
 }
 

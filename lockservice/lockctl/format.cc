@@ -4,6 +4,8 @@
 #include <boost/json/serialize.hpp>
 #include <cstdio>
 
+#include "lockservice/text/encodings.h"
+
 namespace lockservice {
 
 namespace json = boost::json;
@@ -90,7 +92,7 @@ std::int64_t WholeMs(Duration duration) {
 
 void AddText(json::object& object, const std::string& field, std::string_view text) {
   object[field] = AsUtf8(text);
-  if (!IsUtf8(text)) object[field + "_base64"] = Base64(text);
+  if (!IsUtf8(text)) object[field + "_base64"] = EncodeBase64(text);
 }
 
 void AddId(json::object& object, const std::string& field, std::uint64_t id) {

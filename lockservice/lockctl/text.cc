@@ -1,40 +1,12 @@
 #include "lockservice/lockctl/text.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <cstdio>
 
+#include "lockservice/text/encodings.h"
+
 namespace lockservice {
 namespace {
-
-struct Character {
-  std::uint32_t point = 0;
-  std::size_t bytes = 0;  // 0: this is no UTF-8
-};
-
-std::size_t BytesAfter(unsigned char first) {
-  if (first < 0x80) return 1;
-  if (first < 0xc2) return 0;
-  if (first < 0xe0) return 2;
-  if (first < 0xf0) return 3;
-  return first < 0xf5 ? 4 : 0;
-}
-
-// The first character of `text`. None of it is overlong, a surrogate or beyond Unicode.
-Character FirstOf(std::string_view text) {
-  const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
-  const std::size_t bytes = BytesAfter(byte(0));
-  if (bytes <= 1) return {byte(0), bytes};
-  if (text.size() < bytes) return {};
-  std::uint32_t point = byte(0) & (0xffU >> (bytes + 1));
-  for (std::size_t i = 1; i < bytes; ++i) {
-    if ((byte(i) & 0xc0) != 0x80) return {};
-    point = point << 6 | (byte(i) & 0x3fU);
-  }
-  const bool is_overlong = (bytes == 3 && point < 0x800) || (bytes == 4 && point < 0x10000);
-  const bool is_surrogate = point >= 0xd800 && point < 0xe000;
-  return is_overlong || is_surrogate || point > 0x10ffff ? Character{} : Character{point, bytes};
-}
 
 // It moves the cursor, turns the direction of writing, or cannot be seen. (Joiners can: they change
 // their neighbours, in Persian and in emoji.)
@@ -61,11 +33,9 @@ std::string Escaped(std::string_view bytes, const char* format) {
 std::string EscapeControls(std::string_view text, const char* format) {
   std::string out;
   while (!text.empty()) {
-    const Character first = FirstOf(text);
-    const std::string_view bytes = text.substr(0, std::max<std::size_t>(first.bytes, 1));
-    const bool is_shown = first.bytes > 0 && !IsControl(first.point);
-    out += is_shown ? std::string(bytes) : Escaped(bytes, format);
-    text.remove_prefix(bytes.size());
+    const Character next = TakeCharacter(text);
+    const bool is_shown = next.point && !IsControl(*next.point);
+    out += is_shown ? std::string(next.bytes) : Escaped(next.bytes, format);
   }
   return out;
 }
@@ -97,37 +67,11 @@ std::string Joined(const std::vector<std::string>& words, std::string_view betwe
   return all;
 }
 
-bool IsUtf8(std::string_view text) {
-  while (!text.empty()) {
-    const std::size_t bytes = FirstOf(text).bytes;
-    if (bytes == 0) return false;
-    text.remove_prefix(bytes);
-  }
-  return true;
-}
-
 std::string AsUtf8(std::string_view text) {
   std::string out;
   while (!text.empty()) {
-    const std::size_t bytes = FirstOf(text).bytes;
-    const std::string_view first = text.substr(0, std::max<std::size_t>(bytes, 1));
-    out += bytes > 0 ? std::string(first) : Escaped(first, "\xef\xbf\xbd%02x");
-    text.remove_prefix(first.size());
-  }
-  return out;
-}
-
-// RFC 4648, with padding.
-std::string Base64(std::string_view bytes) {
-  constexpr std::string_view kDigits =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string out;
-  for (; !bytes.empty(); bytes.remove_prefix(std::min<std::size_t>(bytes.size(), 3))) {
-    std::uint32_t group = 0;
-    for (std::size_t i = 0; i < 3; ++i)
-      group = group << 8 | (i < bytes.size() ? static_cast<unsigned char>(bytes[i]) : 0U);
-    for (std::size_t i = 0; i < 4; ++i)
-      out += i <= bytes.size() ? kDigits[group >> (18 - 6 * i) & 0x3f] : '=';
+    const Character next = TakeCharacter(text);
+    out += next.point ? std::string(next.bytes) : "\xef\xbf\xbd" + EncodeHex(next.bytes);
   }
   return out;
 }

@@ -20,9 +20,7 @@ std::string ShellQuotedForTerminal(std::string_view text);
 // "a, b, c", if `between` is ", ".
 std::string Joined(const std::vector<std::string>& words, std::string_view between);
 
-bool IsUtf8(std::string_view text);
 // Each byte that is no part of UTF-8 as U+FFFD and its two hexadecimal digits.
 std::string AsUtf8(std::string_view text);
-std::string Base64(std::string_view bytes);
 
 }  // namespace lockservice

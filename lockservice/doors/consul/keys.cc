@@ -5,6 +5,7 @@
 
 #include "lockservice/doors/consul/call.h"
 #include "lockservice/doors/http/json_object.h"
+#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::consul {
 namespace {
@@ -68,8 +69,7 @@ http::HttpResponse EntryOf(const Call& call, const std::string& key, const Sight
   http::JsonObject entry;
   entry.Number("LockIndex", author.token.value()).Text("Key", key);
   entry.Number("Flags", author.owner.value());
-  entry.Json("Value",
-             author.note.empty() ? "null" : http::JsonString(http::EncodeBase64(author.note)));
+  entry.Json("Value", author.note.empty() ? "null" : http::JsonString(EncodeBase64(author.note)));
   if (ShowsASession(sight)) {
     const std::optional<FoundSession> found = SessionIn(sight);
     entry.Text("Session", (found ? found->uuid : SessionUuid{0, author.session}).Text());

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "lockservice/text/encodings.h"
+
 namespace lockservice::doors::etcd {
 namespace {
 
@@ -73,7 +75,7 @@ void AddNumber(http::JsonObject& object, std::string_view key, std::int64_t numb
 }
 
 void AddBytes(http::JsonObject& object, std::string_view key, std::string_view bytes) {
-  if (!bytes.empty()) object.Text(key, http::EncodeBase64(bytes));
+  if (!bytes.empty()) object.Text(key, EncodeBase64(bytes));
 }
 
 std::optional<OwnerKey> OwnerKey::Parse(std::string_view key) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "lockservice/doors/etcd/call.h"
+#include "lockservice/text/encodings.h"
 #include "paxos/codec/crc32c.h"
 
 namespace lockservice::doors::etcd {
@@ -249,7 +250,7 @@ void Txn(const Call& call, const Request& request) {
 }
 
 void Lock(const Call& call, const Request& request) {
-  const std::optional<std::string> name = http::DecodeBase64(request.name);
+  const std::optional<std::string> name = DecodeBase64(request.name);
   if (!name) return call.Reply(Error(Code::kInvalidArgument, "name must be Base64"));
   const Take take = TakeOfName(*name, kLockNote);
   const LeaseId lease = call.LeaseOf(request.lease);

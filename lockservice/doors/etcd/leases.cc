@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "lockservice/doors/etcd/call.h"
+#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::etcd {
 namespace {
@@ -38,7 +39,7 @@ std::vector<std::string> KeysOf(const SessionView& session, std::int64_t id) {
   for (const LockView& lock : session.holds) {
     const bool has_owner_key = lock.holder && lock.holder->note == kLockNote;
     const std::string key = has_owner_key ? OwnerKey{lock.name, id}.Text() : lock.name;
-    keys.push_back(http::JsonString(http::EncodeBase64(key)));
+    keys.push_back(http::JsonString(EncodeBase64(key)));
   }
   return keys;
 }

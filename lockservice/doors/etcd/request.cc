@@ -7,6 +7,7 @@
 
 #include "lockservice/cluster_file/json_text.h"
 #include "lockservice/doors/http/message.h"
+#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::etcd {
 namespace {
@@ -37,7 +38,7 @@ class Message {
   }
 
   [[nodiscard]] std::string Bytes(std::string_view name) const {
-    const std::optional<std::string> bytes = http::DecodeBase64(Text(name));
+    const std::optional<std::string> bytes = DecodeBase64(Text(name));
     if (!bytes) Expected(name, "Base64");
     return bytes.value_or("");
   }

@@ -1,44 +1,14 @@
 #include "lockservice/doors/http/json_object.h"
 
-#include "lockservice/doors/http/message.h"
+#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::http {
-namespace {
-
-// The length of the character with which `bytes` begin, or 0 if that is none (RFC 3629, section 4).
-std::size_t CharacterSize(std::string_view bytes) {
-  const auto at = [bytes](std::size_t i) { return static_cast<unsigned char>(bytes[i]); };
-  const unsigned first = at(0);
-  if (first < 0x80) return 1;
-  const std::size_t size = first >= 0xf0 ? 4 : first >= 0xe0 ? 3 : 2;
-  if (first < 0xc2 || first > 0xf4 || bytes.size() < size) return 0;
-  // These bounds exclude overlong forms, surrogates, and what lies beyond U+10FFFF.
-  const unsigned least = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
-  const unsigned most = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
-  if (at(1) < least || at(1) > most) return 0;
-  for (std::size_t i = 2; i < size; ++i) {
-    if ((at(i) & 0xc0U) != 0x80) return 0;
-  }
-  return size;
-}
-
-}  // namespace
-
-bool IsUtf8(std::string_view bytes) {
-  while (!bytes.empty()) {
-    const std::size_t size = CharacterSize(bytes);
-    if (size == 0) return false;
-    bytes.remove_prefix(size);
-  }
-  return true;
-}
 
 std::string AsUtf8(std::string_view bytes) {
   std::string text;
   while (!bytes.empty()) {
-    const std::size_t size = CharacterSize(bytes);
-    text += size == 0 ? "\xef\xbf\xbd" : bytes.substr(0, size);
-    bytes.remove_prefix(size == 0 ? 1 : size);
+    const Character next = TakeCharacter(bytes);
+    text += next.point ? next.bytes : "\xef\xbf\xbd";
   }
   return text;
 }
@@ -46,17 +16,15 @@ std::string AsUtf8(std::string_view bytes) {
 std::string JsonString(std::string_view bytes) {
   std::string json = "\"";
   while (!bytes.empty()) {
-    const std::size_t size = CharacterSize(bytes);
-    const auto first = static_cast<unsigned char>(bytes.front());
-    if (size == 0) {
+    const Character next = TakeCharacter(bytes);
+    if (!next.point) {
       json += "\\ufffd";
-    } else if (first < 0x20 || first == 0x7f) {
-      json += "\\u00" + EncodeHex(bytes.substr(0, 1));
+    } else if (*next.point < 0x20 || *next.point == 0x7f) {
+      json += "\\u00" + EncodeHex(next.bytes);
     } else {
-      if (first == '"' || first == '\\') json += '\\';
-      json += bytes.substr(0, size);
+      if (*next.point == '"' || *next.point == '\\') json += '\\';
+      json += next.bytes;
     }
-    bytes.remove_prefix(size == 0 ? 1 : size);
   }
   return json += '"';
 }

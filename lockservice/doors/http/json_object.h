@@ -1,5 +1,5 @@
 // Writes a JSON object straight into text, which is valid whatever bytes it is given. Boost.JSON
-// would pass bytes on that are not UTF-8.
+// would pass bytes on that are not UTF-8, and it writes 1.5 seconds as 1.5E0.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,6 @@
 
 namespace lockservice::doors::http {
 
-bool IsUtf8(std::string_view bytes);
 // What a client reads from JsonString(bytes).
 std::string AsUtf8(std::string_view bytes);
 // A JSON string. Each byte that is not part of UTF-8 becomes U+FFFD.

@@ -47,14 +47,6 @@ paxos::Result<Fields> ParseForm(std::string_view text);
 // None: a '%' without two hexadecimal digits. A '+' stays.
 std::optional<std::string> PercentDecode(std::string_view text);
 
-// With padding.
-std::string EncodeBase64(std::string_view bytes);
-// Takes both alphabets, with padding or without. None: it is no Base64.
-std::optional<std::string> DecodeBase64(std::string_view text);
-
-std::string EncodeHex(std::string_view bytes);
-std::optional<std::string> DecodeHex(std::string_view text);
-
 // Of ASCII letters.
 std::string LowerCase(std::string_view text);
 

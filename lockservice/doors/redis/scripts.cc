@@ -6,6 +6,8 @@
 #include <array>
 #include <utility>
 
+#include "lockservice/text/encodings.h"
+
 namespace lockservice::doors::redis {
 namespace {
 
@@ -202,18 +204,11 @@ std::optional<std::string> Normalize(std::string_view text) {
 }
 
 std::string Sha1Of(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
   if (EVP_Digest(text.data(), text.size(), digest.data(), &size, EVP_sha1(), nullptr) != 1)
     return "";
-  std::string hex;
-  hex.reserve(std::size_t{2} * size);
-  for (const unsigned byte : std::span(digest).first(size)) {
-    hex += kDigits[byte / 16];
-    hex += kDigits[byte % 16];
-  }
-  return hex;
+  return EncodeHex({reinterpret_cast<const char*>(digest.data()), size});
 }
 
 }  // namespace lockservice::doors::redis

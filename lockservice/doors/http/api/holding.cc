@@ -5,6 +5,7 @@
 
 #include "lockservice/doors/http/api/calls.h"
 #include "lockservice/doors/http/api/views.h"
+#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::http {
 namespace {

@@ -6,6 +6,7 @@
 
 #include "lockservice/arguments.h"
 #include "lockservice/doors/http/json_object.h"
+#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::http {
 namespace {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "lockservice/text/encodings.h"
+
 namespace lockservice::doors::http {
 namespace {
 

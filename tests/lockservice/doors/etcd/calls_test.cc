@@ -2,6 +2,7 @@
 // scripts in this folder compare the shapes of the answers with etcd's.
 #include "lockservice/doors/etcd/mounts.h"
 #include "lockservice/doors/etcd/request.h"
+#include "lockservice/text/encodings.h"
 #include "tests/lockservice/doors/leasing/mount_fixture.h"
 
 namespace lockservice::doors::etcd::calls_test {
@@ -10,7 +11,7 @@ using http::HttpResponse;
 using leasing::ValueOf;
 using std::chrono::seconds;
 
-std::string Bytes(const std::string& bytes) { return '"' + http::EncodeBase64(bytes) + '"'; }
+std::string Bytes(const std::string& bytes) { return '"' + EncodeBase64(bytes) + '"'; }
 std::string KeyField(const std::string& key) { return R"("key":)" + Bytes(key); }
 std::string IdOnly(const std::string& id) { return R"({"ID":")" + id + R"("})"; }
 
@@ -49,7 +50,7 @@ class EtcdDoorTest : public leasing::MountFixture {
                 R"({"name":)" + Bytes(name) + R"(,"lease":)" + lease + "}");
   }
   std::string LockKey(const std::string& lease) {
-    return *http::DecodeBase64(ValueOf(Wait(lease).response.value(), "key"));
+    return *DecodeBase64(ValueOf(Wait(lease).response.value(), "key"));
   }
   HttpResponse Unlock(const std::string& key) {
     return Post("lock/unlock", "{" + KeyField(key) + "}");
@@ -110,7 +111,7 @@ TEST_F(EtcdDoorTest, WritesNothingForAPollOrAReleaseInVain) {
 
 TEST_F(EtcdDoorTest, ShowsANativeLockAsHeldAndDoesNotFreeItForItsNote) {
   gateway_.Native(Acquire{.name = "a", .note = "theirs"});
-  EXPECT_EQ(ValueOf(Get("a"), "value"), http::EncodeBase64("theirs"));
+  EXPECT_EQ(ValueOf(Get("a"), "value"), EncodeBase64("theirs"));
   EXPECT_FALSE(Succeeds(TakeTxn(Lease(), "v")));
   EXPECT_FALSE(Succeeds(FreeTxn(ValueIs("theirs"))));
   EXPECT_EQ(Post("kv/deleterange", "{" + KeyField("a") + "}").status, 501);
@@ -267,7 +268,7 @@ TEST_F(EtcdDoorTest, RefusesAKeyThatStandsTwice) {
 
 TEST_F(EtcdDoorTest, UnlocksTheLongestName) {
   const std::string name(kNameBytesMax, 'n');
-  const std::string key = *http::DecodeBase64(ValueOf(Wait(Lease(), name).response.value(), "key"));
+  const std::string key = *DecodeBase64(ValueOf(Wait(Lease(), name).response.value(), "key"));
   Unlock(key);
   EXPECT_TRUE(ViewOf(name).is_free);
   EXPECT_EQ(Unlock(key).status, 200);

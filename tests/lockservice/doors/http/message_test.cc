@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "lockservice/doors/http/json_object.h"
+#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::http::message_test {
 
@@ -27,7 +28,8 @@ TEST(HttpMessageTest, Base64KeepsBytesOfEveryLength) {
 TEST(HttpMessageTest, HexNeedsWholeBytes) {
   EXPECT_EQ(DecodeHex("4aFf"), "J\xff");
   EXPECT_FALSE(DecodeHex("4af"));
-  EXPECT_FALSE(DecodeHex("4g"));
+  for (const char* text : {"4g", "-1", "+1", " 1", "0x"}) EXPECT_FALSE(DecodeHex(text)) << text;
+  for (const char* text : {"a%", "a%4"}) EXPECT_FALSE(PercentDecode(text)) << text;
 }
 
 TEST(JsonObjectTest, KnowsTheEdgesOfUtf8) {

@@ -1,0 +1,81 @@
+#include "lockservice/text/encodings.h"
+
+#include <boost/locale/utf.hpp>
+#include <charconv>
+
+#include "paxos/codec/text_writer.h"
+
+namespace lockservice {
+namespace {
+
+constexpr std::string_view kBase64Digits =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+
+}  // namespace
+
+Character TakeCharacter(std::string_view& text) {
+  namespace utf = boost::locale::utf;
+  auto end = text.begin();
+  const utf::code_point point = utf::utf_traits<char>::decode(end, text.end());
+  const Character first = utf::is_valid_codepoint(point) ? Character{{text.begin(), end}, point}
+                                                         : Character{text.substr(0, 1)};
+  text.remove_prefix(first.bytes.size());
+  return first;
+}
+
+bool IsUtf8(std::string_view bytes) {
+  while (!bytes.empty()) {
+    if (!TakeCharacter(bytes).point) return false;
+  }
+  return true;
+}
+
+std::string EncodeHex(std::string_view bytes) {
+  std::string text;
+  paxos::AppendHex(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size(), &text);
+  return text;
+}
+
+std::optional<std::string> DecodeHex(std::string_view text) {
+  if (text.size() % 2 != 0) return std::nullopt;
+  std::string bytes;
+  for (; !text.empty(); text.remove_prefix(2)) {
+    std::uint8_t byte = 0;
+    const char* const end = text.data() + 2;
+    if (std::from_chars(text.data(), end, byte, 16).ptr != end) return std::nullopt;
+    bytes += static_cast<char>(byte);
+  }
+  return bytes;
+}
+
+std::string EncodeBase64(std::string_view bytes) {
+  std::string text;
+  std::uint32_t bits = 0;
+  int count = 0;
+  for (const char byte : bytes) {
+    bits = bits << 8 | static_cast<unsigned char>(byte);
+    for (count += 8; count >= 6; count -= 6) text += kBase64Digits[bits >> (count - 6) & 63];
+  }
+  if (count > 0) text += kBase64Digits[bits << (6 - count) & 63];
+  return text.append((4 - text.size() % 4) % 4, '=');
+}
+
+std::optional<std::string> DecodeBase64(std::string_view text) {
+  for (int i = 0; i < 2 && text.ends_with('='); ++i) text.remove_suffix(1);
+  if (text.size() % 4 == 1) return std::nullopt;
+  std::string bytes;
+  std::uint32_t bits = 0;
+  int count = 0;
+  for (const char c : text) {
+    const std::size_t digit = c == '-' ? 62 : c == '_' ? 63 : kBase64Digits.find(c);
+    if (digit == std::string_view::npos) return std::nullopt;
+    bits = bits << 6 | static_cast<std::uint32_t>(digit);
+    count += 6;
+    if (count < 8) continue;
+    count -= 8;
+    bytes += static_cast<char>(bits >> count & 255);
+  }
+  return bytes;
+}
+
+}  // namespace lockservice

@@ -1,0 +1,31 @@
+// Names and notes are any bytes. These functions bring them into text, and back.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace lockservice {
+
+struct Character {
+  std::string_view bytes{};
+  std::optional<std::uint32_t> point{};  // none: `bytes` is one byte that is no part of UTF-8
+};
+
+// Removes the first character from `text`, which must not be empty. Overlong forms, surrogates and
+// what lies beyond U+10FFFF are no UTF-8.
+Character TakeCharacter(std::string_view& text);
+bool IsUtf8(std::string_view bytes);
+
+// In lower case.
+std::string EncodeHex(std::string_view bytes);
+// Takes both cases. None: the text is not two hexadecimal digits for each byte.
+std::optional<std::string> DecodeHex(std::string_view text);
+
+// With padding.
+std::string EncodeBase64(std::string_view bytes);
+// Takes both alphabets, with padding or without. None: it is no Base64.
+std::optional<std::string> DecodeBase64(std::string_view text);
+
+}  // namespace lockservice
