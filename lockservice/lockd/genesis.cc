@@ -7,6 +7,7 @@
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/program.h"
 #include "lockservice/saved_state.h"
+#include "net/service/parts/names.h"
 #include "storage/data_directory.h"
 
 namespace lockservice {
@@ -17,16 +18,15 @@ using paxos::Status;
 namespace {
 
 paxos::Result<ClusterNode> ParseNodeFlag(const std::string& text) {
-  const std::size_t equals = text.find('=');
-  const std::size_t comma = text.find(',', equals == std::string::npos ? 0 : equals);
-  if (equals == std::string::npos || comma == std::string::npos)
+  const auto [name, addresses] = paxos::service::detail::SplitServer(text);
+  if (addresses.size() != 2)
     return Status(ErrorCode::kInvalidArgument,
                   "--node " + text + ": must be NAME=PEER_ADDRESS,CLIENT_ADDRESS");
-  const auto peer = paxos::net::ParseAddress(text.substr(equals + 1, comma - equals - 1));
+  const auto peer = paxos::net::ParseAddress(addresses[0]);
   if (!peer.has_value()) return peer.error().Annotate("--node " + text + ": peer address");
-  const auto client = paxos::net::ParseAddress(text.substr(comma + 1));
+  const auto client = paxos::net::ParseAddress(addresses[1]);
   if (!client.has_value()) return client.error().Annotate("--node " + text + ": client address");
-  return ClusterNode{text.substr(0, equals), paxos::NodeId(DrawId()), *peer, *client};
+  return ClusterNode{std::string(name), paxos::NodeId(DrawId()), *peer, *client};
 }
 
 }  // namespace

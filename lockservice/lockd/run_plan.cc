@@ -9,6 +9,7 @@
 #include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/members/contact.h"
 #include "lockservice/server/server_io.h"
+#include "net/service/parts/names.h"
 #include "storage/data_directory.h"
 
 namespace lockservice {
@@ -75,17 +76,16 @@ paxos::Result<DoorPlan> PlanDoors(const ServeFlags& flags) {
 }
 
 Status NoteMoved(const std::string& text, RunPlan& plan) {
-  const std::size_t equals = text.find('=');
-  const std::size_t comma = text.find(',', equals);
+  const auto [name, addresses] = paxos::service::detail::SplitServer(text);
   std::uint64_t id = 0;
   const char* const id_end = std::from_chars(text.data(), text.data() + text.size(), id).ptr;
-  if (comma == std::string::npos || id == 0 || id_end != text.data() + equals) {
+  if (addresses.size() != 2 || id == 0 || id_end != text.data() + name.size()) {
     return {ErrorCode::kInvalidArgument,
             "must be NODE_ID=PEER_ADDRESS,CLIENT_ADDRESS; `lockd doctor DIR` shows the ids"};
   }
-  const auto peer = paxos::net::ParseAddress(text.substr(equals + 1, comma - equals - 1));
+  const auto peer = paxos::net::ParseAddress(addresses[0]);
   if (!peer.has_value()) return peer.error();
-  const auto client = paxos::net::ParseAddress(text.substr(comma + 1));
+  const auto client = paxos::net::ParseAddress(addresses[1]);
   if (!client.has_value()) return client.error();
   const auto move = [&](ClusterNode& node) {
     if (node.id == paxos::NodeId{id}) node = ClusterNode{node.name, node.id, *peer, *client};

@@ -23,13 +23,9 @@ bool IsName(std::string_view name) {
          std::ranges::all_of(name, is_visible);
 }
 
-}  // namespace
-
-Result<std::vector<std::string>> ParseAddresses(std::string_view text) {
+Result<std::vector<std::string>> ParseEachAddress(const std::vector<std::string_view>& words) {
   std::vector<std::string> addresses;
-  for (std::size_t begin = 0; begin <= text.size();) {
-    const std::size_t end = std::min(text.find(',', begin), text.size());
-    std::string_view one = text.substr(begin, end - begin);
+  for (std::string_view one : words) {
     while (one.starts_with(' ')) one.remove_prefix(1);
     while (one.ends_with(' ')) one.remove_suffix(1);
     if (one.find(' ') != std::string_view::npos)
@@ -39,9 +35,14 @@ Result<std::vector<std::string>> ParseAddresses(std::string_view text) {
     if (address->port == 0)
       return Status(ErrorCode::kInvalidArgument, std::string(one) + " needs a port above 0");
     addresses.push_back(ShortText(*address));
-    begin = end + 1;
   }
   return addresses;
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> ParseAddresses(std::string_view text) {
+  return ParseEachAddress(detail::SplitAtCommas(text));
 }
 
 Result<MemberInfo> ParseServer(std::string_view text) {
@@ -51,14 +52,13 @@ Result<MemberInfo> ParseServer(std::string_view text) {
                       ". Write NAME=ADDRESS_FOR_SERVERS,ADDRESS_FOR_CLIENTS, as in "
                       "a=10.0.0.1:7101,10.0.0.1:7201");
   };
-  const std::size_t equals = text.find('=');
-  if (equals == std::string_view::npos || !IsName(text.substr(0, equals)))
-    return wrong("it needs a name of at most 255 bytes, without spaces");
-  const auto addresses = ParseAddresses(text.substr(equals + 1));
+  const auto [name, words] = detail::SplitServer(text);
+  if (!IsName(name)) return wrong("it needs a name of at most 255 bytes, without spaces");
+  const auto addresses = ParseEachAddress(words);
   if (!addresses) return wrong(addresses.error().message());
   if (addresses->size() != 2 || addresses->front() == addresses->back())
     return wrong("it needs two different addresses");
-  return MemberInfo{.name = std::string(text.substr(0, equals)),
+  return MemberInfo{.name = std::string(name),
                     .peer_address = addresses->front(),
                     .client_address = addresses->back()};
 }

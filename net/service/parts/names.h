@@ -21,4 +21,26 @@ NodeId FounderIdOf(std::string_view cluster, std::string_view name);
 // For a server that joins.
 NodeId DrawNodeId();
 
+namespace detail {
+
+inline std::vector<std::string_view> SplitAtCommas(std::string_view text) {
+  std::vector<std::string_view> words;
+  for (std::size_t begin = 0; begin <= text.size(); begin += words.back().size() + 1)
+    words.push_back(text.substr(begin, text.find(',', begin) - begin));
+  return words;
+}
+
+// The parts of "NAME=PEER_ADDRESS,CLIENT_ADDRESS", unchecked. Without a '=', both are empty.
+struct ServerWords {
+  std::string_view name{};
+  std::vector<std::string_view> addresses{};
+};
+
+inline ServerWords SplitServer(std::string_view text) {
+  const std::size_t equals = text.find('=');
+  if (equals == std::string_view::npos) return {};
+  return {text.substr(0, equals), SplitAtCommas(text.substr(equals + 1))};
+}
+
+}  // namespace detail
 }  // namespace paxos::service
