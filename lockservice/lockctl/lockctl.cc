@@ -11,7 +11,7 @@
 
 #include "lockservice/access/environment.h"
 #include "lockservice/lockctl/command.h"
-#include "lockservice/lockctl/help/help.h"
+#include "lockservice/lockctl/help.h"
 #include "lockservice/lockctl/line.h"
 #include "lockservice/lockctl/signals.h"
 #include "lockservice/lockctl/text.h"

@@ -4,8 +4,6 @@
 
 #include <list>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "lockservice/lockctl/command.h"
 
@@ -19,13 +17,5 @@ std::string HelpOf(const Command& command);
 // Commands that describe all commands. Both arguments must outlive them.
 Command ManualCommand(const Options& common, const std::list<Command>& commands);
 Command CompletionCommand(const Options& common, const std::list<Command>& commands);
-
-// ---- what the help and the manual share
-
-// What to type, and what it means.
-using HelpRows = std::vector<std::pair<std::string, std::string>>;
-HelpRows RowsOf(const Options& options);
-// Examples, durations and exit codes, at more length than --help has room for.
-std::string ClosingHelp();
 
 }  // namespace lockservice
