@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "lockservice/lockctl/format.h"
+#include "lockservice/reason.h"
 
 namespace lockservice {
 
@@ -26,12 +27,11 @@ void TellStaleness(const StaleResult& stale) {
 
 bool IsNotUpgraded(const std::optional<CallResult>& result) {
   const auto* error = result ? std::get_if<CallError>(&*result) : nullptr;
-  return error != nullptr && error->message == kNotUpgraded;
+  return error != nullptr && detail::ReasonIn(error->message) == detail::Reason::kOldServers;
 }
 
 std::string PortHint(const std::string& trouble) {
-  if (!trouble.ends_with("does not begin with QRT1") && !trouble.ends_with("no hello in time"))
-    return "";
+  if (detail::ReasonIn(trouble) != detail::Reason::kOtherProtocol) return "";
   return "; this may be another port than the one for lockctl, such as that of --http or --redis";
 }
 

@@ -26,7 +26,7 @@ std::string RefusalText(const GuardFlags& flags, const paxos::Status& why) {
   text << std::ifstream(flags.file).rdbuf();
   const auto marks = ParseGuardMarks(text.str());
   const bool is_by_writer = marks.has_value() && marks->contains(Mode::kExclusive) &&
-                            why.message().ends_with(' ' + ShortText(marks->at(Mode::kExclusive)));
+                            marks->at(Mode::kExclusive) == MarkAgainst(*marks, Mode::kShared);
   return why.message() +
          (is_by_writer ? " as a writer; a holder that only reads must enter with -s" : "");
 }

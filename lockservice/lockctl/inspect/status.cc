@@ -9,6 +9,7 @@
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
 #include "lockservice/lockctl/members/roster.h"
+#include "lockservice/reason.h"
 #include "lockservice/server/log_share.h"
 
 namespace lockservice {
@@ -54,7 +55,7 @@ class Probe final : private ClientEvents {
     return result_ ? std::get_if<StatusResult>(&*result_) : nullptr;
   }
   [[nodiscard]] bool is_refused() const {
-    return status() == nullptr && Trouble().find(kForbidden) != std::string::npos;
+    return status() == nullptr && detail::ReasonIn(Trouble()) == detail::Reason::kNoPermission;
   }
   [[nodiscard]] bool has_leader() const {
     return status() != nullptr && (status()->role == "leader" || status()->leader.has_value());

@@ -12,6 +12,7 @@
 #include "lockservice/lockctl/inspect/lock_report.h"
 #include "lockservice/lockctl/signals.h"
 #include "lockservice/program.h"
+#include "lockservice/reason.h"
 
 namespace lockservice {
 namespace {
@@ -142,7 +143,7 @@ int FailWith(const Settings& settings, const paxos::Status& why) {
         "cluster unreachable at " + Joined(settings.endpoints, ", ") + ": " + why.message());
   if (why.code() == paxos::ErrorCode::kTimeout) return Fail(ExitCode::kConflict, why.message());
   if (why.code() == paxos::ErrorCode::kNotPermitted) return Fail(ExitCodeOf(why), why.ToString());
-  if (why.message().find(kSessionForbidden) != std::string::npos)
+  if (detail::ReasonIn(why.message()) == detail::Reason::kUnusableSession)
     return Fail(ExitCode::kNotPermitted, why.message());
   const bool is_mistake = why.code() == paxos::ErrorCode::kInvalidArgument;
   return Fail(is_mistake ? ExitCode::kUsage : ExitCodeOf(why), why.message());

@@ -6,6 +6,7 @@
 #include "lockservice/access/environment.h"
 #include "lockservice/arguments.h"
 #include "lockservice/lockd/directory/advice.h"
+#include "lockservice/reason.h"
 
 namespace lockservice {
 
@@ -52,7 +53,8 @@ paxos::Result<MembersCall> CallOf(const ContactFlags& flags, const std::optional
 
 paxos::Result<MembersResult> AskPreferablyLeader(const MembersCall& call) {
   paxos::Result<MembersResult> listing = AskLeaderForMembers(call);
-  if (listing.has_value() || !listing.error().message().starts_with(kNoLeaderAnswers))
+  if (listing.has_value() ||
+      detail::ReasonIn(listing.error().message()) != detail::Reason::kNoLeader)
     return listing;
   return AskMembers(call);
 }

@@ -18,6 +18,7 @@
 #include "lockservice/lockd/members/join_plan.h"
 #include "lockservice/lockd/members/listing.h"
 #include "lockservice/program.h"
+#include "lockservice/reason.h"
 #include "net/tls/early_certificate.h"
 #include "storage/files/file_system.h"
 
@@ -48,7 +49,7 @@ bool WaitsForLastStep(const ChangeResult& result) {
     return each.member.role == paxos::MemberRole::kLearner;
   };
   return result.answer.state == ChangeState::kRefused &&
-         result.answer.text.starts_with("an earlier change") &&
+         detail::ReasonIn(result.answer.text) == detail::Reason::kEarlierChange &&
          std::ranges::none_of(result.members.members, is_learner);
 }
 
