@@ -110,7 +110,7 @@ target_compile_options(root_test PRIVATE -O1)
 if(QUORATE_PROGRAMS)
   # They mostly wait, so ./dev runs more of them at once than there are cores.
   quorate_test(process_test LABEL process
-    SOURCES ${process_tests} LINK quorate_rig quorate::lockservice)
+    SOURCES ${process_tests} LINK quorate_rig quorate::lockservice quorate::service)
   quorate_precompile(process_test lockservice)
   add_dependencies(process_test lockd lockctl lockbench lockcheck embedded_bench paxsim)
 

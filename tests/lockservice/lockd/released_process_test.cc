@@ -110,5 +110,30 @@ TEST_F(ReleasedLeasesTest, MachineLevel3OpensWholeAndGoesOn) {
   StopServer();
 }
 
+class SecondReleaseTest : public ReleasedTest {
+ protected:
+  SecondReleaseTest() : ReleasedTest("0.2/lockd") {}
+};
+
+// The snapshot has the locks "export" and "book", the Redis key "cache", and the value "colour".
+// Behind it come the lock "report", the Consul key "leader", and the counter "visits".
+TEST_F(SecondReleaseTest, ItsDirectoryOpensWholeAndGoesOn) {
+  for (int start = 0; start < 2; ++start) {
+    const std::string endpoint = StartServer();
+    EXPECT_TRUE(server().AwaitErr("went on with the snapshot")) << server().Err();
+    int token = 0;
+    for (const std::string name : {"export", "book", "cache", "report", "leader"}) {
+      const auto lock = boost::json::parse(Ctl(endpoint, {"-o", "json", "get", name}));
+      EXPECT_EQ(lock.at("holder").at("token"), ++token) << name;
+      EXPECT_EQ(lock.at("holder").at("note").as_string(), "note of " + name);
+    }
+    EXPECT_EQ(Ctl(endpoint, {"value", "get", "colour"}), "blue");
+    EXPECT_EQ(std::stoi(Ctl(endpoint, {"value", "add", "visits"})), 2 + start);
+    EXPECT_GT(std::stoi(Ctl(endpoint, {"run", "-n", "-s", "book", "-c", "echo $LOCK_TOKEN"})),
+              token);
+    StopServer();
+  }
+}
+
 }  // namespace
 }  // namespace process
