@@ -149,6 +149,22 @@ exports.cases = {
     assert.equal((await api.lock('handover')).holders[0].state, 'held');
   },
 
+  async 'a dialog that is cancelled and opened again within one frame breaks once'({tab, page, api}) {
+    await api.take('reopened', {note: 'hung'});
+    await tab.go('#/lock?name=reopened');
+    await page.getByRole('button', {name: 'Break grant'}).click();
+    await page.evaluate(() => new Promise((resolve) => {
+      document.getElementById('break').addEventListener('close', () => resolve(), {once: true});
+      document.getElementById('break-cancel').click();
+      document.querySelector('#lock [data-action=break]').click();
+    }));
+    await page.getByLabel('Reason').fill('second thoughts');
+    await page.getByLabel('At once').check();
+    await page.getByRole('button', {name: 'Break at once'}).click();
+    await tab.sees('#lock-outcome', 'is broken. It has ended.');
+    assert.equal(tab.requests.filter((url) => url.endsWith('v1/break')).length, 1);
+  },
+
   async 'odd names, notes and reasons stay text'({tab, page, api}) {
     const markup = '<img src=x onerror=alert(1)>';
     const name = `odd/../${markup}"&#?%41+\u202Egpj\n${'w'.repeat(300)} `;

@@ -69,10 +69,15 @@ function fill(lock, hold) {
   describe(lock, hold);
 }
 
+// The dialog's latest use. A browser fires "close" a frame late, when quick keys may have opened the dialog again.
+let latestUse = null;
+
 // Gives a sentence about the outcome, or null if the reader has cancelled.
 export function askToBreak(lock, hold) {
   const dialog = byId('break');
   const ended = new AbortController();
+  latestUse?.abort();
+  latestUse = ended;
   const on = (id, type, listener) => byId(id).addEventListener(type, listener, {signal: ended.signal});
   let outcome = null;
   let isSending = false;
@@ -102,9 +107,7 @@ export function askToBreak(lock, hold) {
   on('break-reason', 'input', () => update(byId('break-error')));
   on('break-at-once', 'change', () => describe(lock, hold));
   on('break-cancel', 'click', () => dialog.close());
+  on('break', 'close', () => dialog.open || ended.abort());
   dialog.showModal();
-  return new Promise((resolve) => on('break', 'close', () => {
-    ended.abort();
-    resolve(outcome);
-  }));
+  return new Promise((resolve) => ended.signal.addEventListener('abort', () => resolve(outcome)));
 }
