@@ -16,7 +16,7 @@
 #include <cstdint>
 #include <string>
 
-#include "paxos/snapshot.h"
+#include "paxos/snapshots/snapshot.h"
 
 namespace lockservice {
 

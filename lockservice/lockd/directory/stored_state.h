@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "lockservice/cluster_file/cluster_file.h"
-#include "paxos/genesis.h"
-#include "paxos/snapshot.h"
+#include "paxos/members/genesis.h"
+#include "paxos/snapshots/snapshot.h"
 #include "storage/identity.h"
 
 namespace lockservice {
