@@ -1,7 +1,6 @@
 #include "net/inbox.h"
 
 #include <sys/eventfd.h>
-#include <unistd.h>
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/io_context.hpp>
@@ -10,8 +9,6 @@
 #include <cstdint>
 #include <system_error>
 #include <utility>
-
-#include "net/poller.h"
 
 namespace paxos::net {
 namespace {
@@ -22,35 +19,39 @@ int OpenEvent() {
   return fd;
 }
 
-}  // namespace
-
-struct Inbox::AsioWaiter {
-  AsioWaiter(boost::asio::io_context& io, int fd) : event(io, fd) { Wait(); }
-
-  void Wait() {
-    event.async_read_some(boost::asio::buffer(&wakes, sizeof wakes),
-                          [this](const boost::system::error_code& error, std::size_t /*bytes*/) {
-                            if (error != boost::asio::error::operation_aborted) Wait();
-                          });
+// An eventfd that Asio reads for ever.
+class Doorbell : public std::enable_shared_from_this<Doorbell> {
+ public:
+  explicit Doorbell(boost::asio::io_context& io) : event_(io), fd_(OpenEvent()) {
+    event_.assign(fd_);
   }
 
-  boost::asio::posix::stream_descriptor event;  // closes it
-  std::uint64_t wakes = 0;                      // of no interest
+  void Listen() {
+    event_.async_read_some(boost::asio::buffer(&rings_, sizeof rings_),
+                           [weak = weak_from_this()](const auto& /*error*/, std::size_t /*bytes*/) {
+                             if (const auto self = weak.lock()) self->Listen();
+                           });
+  }
+  // A counter that is full wakes as well, so a failed write is none.
+  void Ring() const { ::eventfd_write(fd_, 1); }
+
+ private:
+  boost::asio::posix::stream_descriptor event_;  // closes `fd_`
+  const int fd_;
+  std::uint64_t rings_ = 0;  // of no interest
 };
 
-// Each write wakes the loop, so the counter need not be read.
-Inbox::Inbox(Poller& poller) : event_(OpenEvent()), poller_(&poller) {
-  poller.WatchOrThrow(event_, [](const Readiness& /*ready*/) {});
+std::function<void()> WakerOf(boost::asio::io_context& io) {
+  auto bell = std::make_shared<Doorbell>(io);
+  bell->Listen();
+  return [bell] { bell->Ring(); };
 }
 
-Inbox::Inbox(boost::asio::io_context& io)
-    : event_(OpenEvent()), asio_waiter_(std::make_unique<AsioWaiter>(io, event_)) {}
+}  // namespace
 
-Inbox::~Inbox() {
-  if (poller_ == nullptr) return;
-  poller_->Forget(event_);
-  ::close(event_);
-}
+Inbox::Inbox(boost::asio::io_context& io) : Inbox(WakerOf(io)) {}
+Inbox::Inbox(std::function<void()> wake) : wake_(std::move(wake)) {}
+Inbox::~Inbox() = default;
 
 void Inbox::Post(std::function<void()> function) {
   {
@@ -60,11 +61,8 @@ void Inbox::Post(std::function<void()> function) {
   Wake();
 }
 
-// A counter that is full wakes as well, so a failed write is none.
 void Inbox::Wake() {
-  if (!is_asleep_.exchange(false)) return;
-  const std::uint64_t one = 1;
-  static_cast<void>(::write(event_, &one, sizeof one));
+  if (is_asleep_.exchange(false)) wake_();
 }
 
 bool Inbox::IsEmpty() {

@@ -2,7 +2,8 @@
 //
 // A busy loop is not woken: it looks here once per turn. Only one that is about to sleep says so,
 // and the first to post then writes to an eventfd, outside of any lock. (Waking the loop while
-// holding the lock that it needs next would cost two needless switches of threads.)
+// holding the lock that it needs next would cost two needless switches of threads. Asio's `post`
+// does so.)
 #pragma once
 
 #include <atomic>
@@ -22,10 +23,12 @@ class Poller;
 
 class Inbox {
  public:
-  // Throws std::system_error if the process is out of file descriptors.
-  explicit Inbox(Poller& poller);
-  // For a program that runs a loop of Asio itself, in place of a Runtime.
+  // For a loop that sleeps in `io`. Throws if the process is out of file descriptors.
   explicit Inbox(boost::asio::io_context& io);
+  // For a loop that is woken in another way. `wake` is called from any thread, once for each sleep.
+  explicit Inbox(std::function<void()> wake);
+  // In compat/poller.cc.
+  explicit Inbox(Poller& poller);
   ~Inbox();
   Inbox(const Inbox&) = delete;
   Inbox& operator=(const Inbox&) = delete;
@@ -46,11 +49,7 @@ class Inbox {
   void Clear();
 
  private:
-  struct AsioWaiter;
-
-  const int event_;
-  Poller* const poller_ = nullptr;
-  const std::unique_ptr<AsioWaiter> asio_waiter_;
+  const std::function<void()> wake_;
   std::atomic<bool> is_asleep_ = false;
   std::mutex mutex_;
   std::deque<std::function<void()>> posted_;   // guarded by mutex_

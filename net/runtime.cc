@@ -5,21 +5,26 @@
 
 #include <algorithm>
 #include <atomic>
+#include <boost/asio/any_io_executor.hpp>
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/signal_set.hpp>
 #include <cerrno>
 #include <csignal>
 #include <deque>
+#include <limits>
 #include <map>
 #include <mutex>
 #include <optional>
 #include <random>
 #include <system_error>
+#include <thread>
 #include <utility>
 
-#include "net/asio_guest.h"
 #include "net/deputy.h"
+#include "net/descriptors.h"
 #include "net/inbox.h"
-#include "net/poller.h"
-#include "net/signals.h"
 #include "net/turn_watch.h"
 #include "paxos/check.h"
 
@@ -41,6 +46,16 @@ timespec ToTimespec(Duration span) {
   return {.tv_sec = count / kPerSecond, .tv_nsec = count % kPerSecond};
 }
 
+// Asio's exceptions are not the standard's, which the header promises.
+template <class Function>
+auto WithStandardErrors(Function function) {
+  try {
+    return function();
+  } catch (const boost::system::system_error& error) {
+    throw std::system_error(error.code().value(), std::system_category(), "event loop");
+  }
+}
+
 }  // namespace
 
 std::uint64_t DrawFromSystem() {
@@ -49,29 +64,84 @@ std::uint64_t DrawFromSystem() {
   return high << 32 | device();
 }
 
+// Runs the turns of a hosted runtime as handlers, which may outlive the runtime.
+class Runtime::Hosting : public std::enable_shared_from_this<Hosting> {
+ public:
+  void Start(State& state, const boost::asio::any_io_executor& executor, AtStop at_stop);
+  // From any thread.
+  void PostTurn();
+  void Finish();
+  // No turn runs after this.
+  void Leave();
+
+ private:
+  void Run(void (State::*turn)());
+
+  boost::asio::any_io_executor executor_;
+  std::recursive_mutex mutex_;  // held during a turn and `at_stop_`, which may call Leave
+  State* state_ = nullptr;      // from the start to the stop
+  bool is_in_turn_ = false;
+  Instant turn_ended_at_{};
+  AtStop at_stop_;
+};
+
 struct Runtime::State {
+  // Can drop the program's handlers while the runtime, which they may refer to, is still there.
+  struct OwnContext : boost::asio::io_context {
+    using io_context::io_context;
+    using io_context::shutdown;
+  };
+
+  // The hint says that one thread runs it at a time. Others may still post.
   explicit State(const RuntimeOptions& limits)
-      : options(limits), read_buffer(limits.read_bytes_max), poller(limits.turn_events_max) {
-    poller.WatchOrThrow(boot_timer, [this](const Readiness& /*ready*/) { armed_for = kNever; });
+      : options(limits),
+        own_io(std::in_place, BOOST_ASIO_CONCURRENCY_HINT_1),
+        io(*own_io),
+        inbox(std::make_shared<Inbox>(io)),
+        descriptors(io, [] {}) {
+    WatchBootTimer();
+  }
+
+  State(boost::asio::io_context& host, const RuntimeOptions& limits)
+      : options(limits),
+        io(host),
+        hosting(std::make_shared<Hosting>()),
+        inbox(std::make_shared<Inbox>([turns = hosting] { turns->PostTurn(); })),
+        descriptors(io, [woken = inbox] { woken->Wake(); }) {
+    WatchBootTimer();
   }
 
   // Functions may own connections, which cancel timers, forget sockets and post when they go.
   ~State() {
+    if (hosting != nullptr) hosting->Leave();
     deputy.reset();
     errands.clear();
     while (!timers.empty()) timers.extract(timers.begin());
     to_flush.clear();
     signals.reset();
-    poller.Clear();
-    inbox.Clear();
+    on_signal = nullptr;
+    descriptors.Clear();
+    if (own_io) own_io->shutdown();
+    inbox->Clear();
     ::close(boot_timer);
   }
 
+  // For a call that may come between the turns of a hosted runtime.
+  void WantTurn() const {
+    if (hosting != nullptr) inbox->Wake();
+  }
+
+  void WatchBootTimer();
+  void AwaitSignal();
   void StartDeputy();
   void RunErrands();
   void TellOfStop();
+  void WaitAndRunTurn();
+  void RunHostedTurn();
+  void RunLastTurn();
+  bool PrepareToSleep();
   void RunTurn();
-  void Sleep();
+  void ServeDescriptors();
   void EndTurn();
   void TellOfSuspend(const KernelClocks& clocks);
   void TellIfSlow();
@@ -85,7 +155,7 @@ struct Runtime::State {
   };
 
   const RuntimeOptions options;
-  std::vector<char> read_buffer;
+  std::vector<char> read_buffer = std::vector<char>(options.read_bytes_max);
   std::vector<TurnHandler*> handlers;
   std::vector<std::shared_ptr<Flushable>> to_flush;
   std::map<std::pair<Instant, std::uint64_t>, Alarm> timers;
@@ -96,15 +166,18 @@ struct Runtime::State {
   std::atomic<bool> stopped = false;
 
   // Below what functions that are dropped with them still refer to.
-  Poller poller;
-  const int boot_timer = OpenBootTimer();
+  std::optional<OwnContext> own_io;  // this or `hosting`
+  boost::asio::io_context& io;
+  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work{io.get_executor()};
+  const std::shared_ptr<Hosting> hosting;
+  const std::shared_ptr<Inbox> inbox;
+  detail::Descriptors descriptors;
+  const int boot_timer = OpenBootTimer();  // Asio's timers do not count a suspend
+  detail::Descriptor boot_timer_wait;
   Instant armed_for = kNever;
   bool is_turn_due = false;  // without the timer
-  std::unique_ptr<Signals> signals;
-  Inbox inbox{poller};
-  std::once_flag guest_made;
-  std::unique_ptr<AsioGuest> made_guest;
-  std::atomic<AsioGuest*> guest = nullptr;  // null until somebody brings Asio objects
+  std::optional<boost::asio::signal_set> signals;
+  std::function<void(int)> on_signal;
   std::deque<std::function<void()>> errands;
   std::function<void()> at_stop;
   std::optional<Deputy> deputy;
@@ -115,12 +188,12 @@ struct Runtime::State {
 void Runtime::State::StartDeputy() {
   if (deputy) return;
   const auto run_turn = [this] {
-    if (!stopped) RunTurn();
+    if (!stopped) WaitAndRunTurn();
     if (!stopped) return true;
     TellOfStop();
     return false;
   };
-  deputy.emplace(Deputy::Loop{run_turn, [this] { inbox.Post([] {}); }}, options.errand_patience);
+  deputy.emplace(Deputy::Loop{run_turn, [this] { inbox->Post([] {}); }}, options.errand_patience);
 }
 
 void Runtime::State::RunErrands() {
@@ -136,34 +209,46 @@ void Runtime::State::TellOfStop() {
   if (at_stop) std::exchange(at_stop, {})();
 }
 
+void Runtime::State::WaitAndRunTurn() {
+  if (io.stopped()) io.restart();  // only Stop ends the turns
+  if (PrepareToSleep()) io.run_one();
+  inbox->Awake();
+  RunTurn();
+}
+
+// Says whether there is nothing to do. Whoever posts or stops after GoToSleep wakes the loop.
+bool Runtime::State::PrepareToSleep() {
+  descriptors.BeginWaits();
+  inbox->GoToSleep();
+  return !is_turn_due && !descriptors.HasReady() && inbox->IsEmpty() && !stopped;
+}
+
 // Timers wait for nobody: they are looked at in each turn, however much the sockets have.
 void Runtime::State::RunTurn() {
-  const bool was_due = is_turn_due;
-  Sleep();
+  const bool was_due = std::exchange(is_turn_due, false);
   const KernelClocks clocks = ReadKernelClocks();
   const Instant begin = TimeOf(clocks);
   watch.Begin(begin, was_due ? Instant::min() : armed_for);
   TellOfSuspend(clocks);
-  poller.Dispatch();
+  ServeDescriptors();
   RunDueTimers(begin);
   const KernelClocks later = ReadKernelClocks();
   watch.EndPart(TurnPart::kCallbacks, TimeOf(later));
   TellOfSuspend(later);
-  inbox.Run(options.turn_events_max);
+  inbox->Run(options.turn_events_max);
   EndTurn();
 }
 
-// Until something is ready. Whoever posts or stops after the first line wakes the loop.
-void Runtime::State::Sleep() {
-  inbox.GoToSleep();
-  const bool is_idle = !std::exchange(is_turn_due, false) && inbox.IsEmpty() && !stopped;
-  Poller::Wait wait = is_idle ? Poller::Wait::kUntilReady : Poller::Wait::kNot;
-  if (AsioGuest* const asio = guest) {
-    asio->Run(poller.HasMore() ? Poller::Wait::kNot : wait, options.turn_events_max);
-    wait = Poller::Wait::kNot;
-  }
-  poller.Collect(wait);
-  inbox.Awake();
+// It also takes what gets ready meanwhile, since a few turns with much in each cost less than many:
+// they share disk batches and messages to peers.
+void Runtime::State::ServeDescriptors() {
+  std::size_t served = 0;
+  do {
+    descriptors.CallNext();
+    const bool has_news = own_io && io.poll_one() > 0;
+    if (!has_news && !descriptors.HasReady()) return;
+  } while (++served < options.turn_events_max);
+  descriptors.CallPreferred();
 }
 
 void Runtime::State::EndTurn() {
@@ -200,7 +285,84 @@ void Runtime::State::FlushAll() {
   to_flush.clear();
 }
 
+void Runtime::State::AwaitSignal() {
+  signals->async_wait([this, weak = std::weak_ptr(inbox)](const auto& error, int signal) {
+    const std::shared_ptr<Inbox> alive = weak.lock();
+    if (error || alive == nullptr) return;
+    alive->Post([this, signal] {
+      AwaitSignal();
+      const auto handler = on_signal;  // which may set another one
+      handler(signal);
+    });
+  });
+}
+
+// ---- on the program's io_context ------------------------------------------------------------
+
+void Runtime::State::RunHostedTurn() {
+  if (!stopped) RunTurn();
+  if (!PrepareToSleep()) inbox->Wake();
+}
+
+// The first pass may only get the rest of what an earlier turn began.
+void Runtime::State::RunLastTurn() {
+  if (stopped.exchange(true)) return;
+  for (int pass = 0; pass < 2; ++pass) inbox->Run(std::numeric_limits<std::size_t>::max());
+  EndTurn();
+}
+
+void Runtime::Hosting::Start(State& state, const boost::asio::any_io_executor& executor,
+                             AtStop at_stop) {
+  const std::lock_guard lock(mutex_);
+  const bool is_first_start = !executor_;
+  PAXOS_CHECK("RUNTIME", is_first_start);
+  state_ = &state;
+  executor_ = executor;
+  at_stop_ = std::move(at_stop);
+  PostTurn();
+}
+
+void Runtime::Hosting::PostTurn() {
+  boost::asio::post(executor_, [self = shared_from_this()] { self->Run(&State::RunHostedTurn); });
+}
+
+void Runtime::Hosting::Finish() { shared_from_this()->Run(&State::RunLastTurn); }
+
+void Runtime::Hosting::Leave() {
+  const std::lock_guard lock(mutex_);
+  PAXOS_CHECK("RUNTIME", !is_in_turn_);
+  state_ = nullptr;
+  at_stop_ = nullptr;
+}
+
+void Runtime::Hosting::Run(void (State::*turn)()) {
+  const std::lock_guard lock(mutex_);
+  if (state_ == nullptr) return;
+  PAXOS_CHECK("RUNTIME", !is_in_turn_);
+  is_in_turn_ = true;
+  // Two threads' readings of the clock may differ a little, and the loop's time must not fall.
+  while (Now() < turn_ended_at_) std::this_thread::yield();
+  std::exception_ptr thrown;
+  try {
+    (state_->*turn)();
+  } catch (...) {
+    thrown = std::current_exception();
+  }
+  turn_ended_at_ = Now();
+  is_in_turn_ = false;
+  if (!thrown && !state_->stopped) return;
+  state_ = nullptr;
+  if (at_stop_) return std::exchange(at_stop_, {})(thrown);
+  if (thrown) std::rethrow_exception(thrown);
+}
+
 // ---- time -----------------------------------------------------------------------------------
+
+// Setting the timer clears it, so it is never read.
+void Runtime::State::WatchBootTimer() {
+  boot_timer_wait.WatchOrThrow(descriptors, boot_timer,
+                               [this](detail::Ready /*ready*/) { armed_for = kNever; });
+}
 
 // A function that sets its timer again to a time that has passed runs in the next turn.
 void Runtime::State::RunDueTimers(Instant now) {
@@ -225,6 +387,7 @@ void Runtime::State::Arm(Instant wakeup) {
   const int failed = ::timerfd_settime(boot_timer, 0, &when, nullptr);
   PAXOS_CHECK("RUNTIME", failed == 0, errno);
   armed_for = wakeup;
+  boot_timer_wait.Await(detail::Ready::kToRead);
 }
 
 Timer::Timer(Runtime& runtime) : state_(*runtime.state_) {}
@@ -235,6 +398,7 @@ void Timer::Set(Instant when, std::function<void()> function) {
   when_ = when;
   id_ = ++state_.last_timer_id;
   state_.timers.emplace(std::pair(when_, id_), Runtime::State::Alarm{this, std::move(function)});
+  state_.WantTurn();
 }
 
 void Timer::SetAfter(Duration delay, std::function<void()> function) {
@@ -251,24 +415,29 @@ void Timer::Cancel() {
 
 // ---- the public face ------------------------------------------------------------------------
 
-Runtime::Runtime(const RuntimeOptions& options) : state_(std::make_unique<State>(options)) {}
+Runtime::Runtime(const RuntimeOptions& options)
+    : state_(WithStandardErrors([&] { return std::make_unique<State>(options); })) {}
+Runtime::Runtime(boost::asio::io_context& io, const RuntimeOptions& options)
+    : state_(WithStandardErrors([&] { return std::make_unique<State>(io, options); })) {}
 Runtime::~Runtime() = default;
 
 // What was queued outside of any turn leaves first.
 void Runtime::Run() { RunThen({}); }
 
 void Runtime::RunThen(std::function<void()> at_stop) {
+  PAXOS_CHECK("RUNTIME", state_->hosting == nullptr);
   state_->at_stop = std::move(at_stop);
   state_->EndTurn();
   while (!state_->stopped) {
     state_->RunErrands();
-    if (!state_->stopped) state_->RunTurn();
+    if (!state_->stopped) state_->WaitAndRunTurn();
   }
   state_->TellOfStop();
   state_->stopped = false;
 }
 
 bool Runtime::RunUntil(const std::function<bool()>& done, Duration at_most) {
+  PAXOS_CHECK("RUNTIME", state_->hosting == nullptr);
   bool is_late = false;
   Timer deadline(*this);
   deadline.SetAfter(at_most, [&is_late] { is_late = true; });
@@ -276,7 +445,7 @@ bool Runtime::RunUntil(const std::function<bool()>& done, Duration at_most) {
   bool is_done = done();
   while (!is_done && !is_late && !state_->stopped) {
     if (state_->errands.empty())
-      state_->RunTurn();
+      state_->WaitAndRunTurn();
     else
       state_->RunErrands();
     is_done = done();
@@ -285,18 +454,33 @@ bool Runtime::RunUntil(const std::function<bool()>& done, Duration at_most) {
   return is_done;
 }
 
-void Runtime::Stop() {
-  state_->stopped = true;
-  state_->inbox.Wake();
+void Runtime::Start(AtStop at_stop) { StartOn(state_->io.get_executor(), std::move(at_stop)); }
+
+void Runtime::StartOn(const boost::asio::any_io_executor& strand, AtStop at_stop) {
+  PAXOS_CHECK("RUNTIME", state_->hosting != nullptr);
+  state_->hosting->Start(*state_, strand, std::move(at_stop));
 }
 
-void Runtime::Post(std::function<void()> function) { state_->inbox.Post(std::move(function)); }
+void Runtime::Finish() {
+  PAXOS_CHECK("RUNTIME", state_->hosting != nullptr);
+  state_->hosting->Finish();
+}
+
+void Runtime::Stop() {
+  const std::shared_ptr<Inbox> inbox = state_->inbox;  // an AtStop may destroy the runtime at once
+  state_->stopped = true;
+  inbox->Wake();
+}
+
+void Runtime::Post(std::function<void()> function) { state_->inbox->Post(std::move(function)); }
 
 void Runtime::RunErrand(std::function<void()> errand) {
+  PAXOS_CHECK("RUNTIME", state_->hosting == nullptr);
   state_->errands.push_back(std::move(errand));
 }
 
 void Runtime::PrepareForErrands(const std::vector<int>& signals) {
+  PAXOS_CHECK("RUNTIME", state_->hosting == nullptr);
   state_->StartDeputy();
   sigset_t blocked;
   ::sigemptyset(&blocked);
@@ -304,19 +488,25 @@ void Runtime::PrepareForErrands(const std::vector<int>& signals) {
   ::pthread_sigmask(SIG_BLOCK, &blocked, nullptr);
 }
 
-void Runtime::AddTurnHandler(TurnHandler& handler) { state_->handlers.push_back(&handler); }
+void Runtime::AddTurnHandler(TurnHandler& handler) {
+  state_->handlers.push_back(&handler);
+  state_->WantTurn();
+}
+
 void Runtime::RemoveTurnHandler(TurnHandler& handler) { std::erase(state_->handlers, &handler); }
 
 void Runtime::OnSignals(const std::vector<int>& signals, std::function<void(int)> handler) {
-  if (state_->signals == nullptr) {
-    state_->signals = std::make_unique<Signals>(state_->poller, std::move(handler));
-  } else {
-    state_->signals->SetHandler(std::move(handler));
+  state_->on_signal = std::move(handler);
+  if (!state_->signals) {
+    WithStandardErrors([this] { state_->signals.emplace(state_->io); });
+    state_->AwaitSignal();
   }
-  for (const int signal : signals) state_->signals->Add(signal);
+  boost::system::error_code cannot_be_caught;
+  for (const int signal : signals) state_->signals->add(signal, cannot_be_caught);
 }
 
 Instant Runtime::NowForInput() {
+  state_->WantTurn();
   const KernelClocks clocks = ReadKernelClocks();
   state_->TellOfSuspend(clocks);
   return TimeOf(clocks);
@@ -326,19 +516,15 @@ void Runtime::Flush() { state_->FlushAll(); }
 
 Duration Runtime::time_in_suspend() const { return state_->in_suspend; }
 
-boost::asio::io_context& Runtime::io() {
-  std::call_once(state_->guest_made, [state = state_.get()] {
-    state->made_guest = std::make_unique<AsioGuest>(state->poller);
-    state->guest = state->made_guest.get();
-    state->inbox.Wake();  // it may sleep without looking at Asio
-  });
-  return state_->guest.load()->io();
-}
+boost::asio::io_context& Runtime::io() { return state_->io; }
 
-Poller& Runtime::poller() { return state_->poller; }
+detail::Descriptors& Runtime::descriptors() { return state_->descriptors; }
+
+const RuntimeOptions& Runtime::options() const { return state_->options; }
 
 void Runtime::FlushAtTurnEnd(std::shared_ptr<Flushable> flushable) {
   state_->to_flush.push_back(std::move(flushable));
+  state_->WantTurn();
 }
 
 std::span<char> Runtime::read_buffer() { return state_->read_buffer; }

@@ -1,4 +1,4 @@
-// The event loop of a process.
+// The event loop of a process, on Boost.Asio.
 //
 // The loop runs in *turns*. A turn waits until something is ready (a socket, a timer, a function
 // posted by another thread), handles everything that is ready by then, calls each TurnHandler, and
@@ -9,10 +9,16 @@
 //
 // Everything happens on the thread that runs the loop (but see RunErrand), and nothing here may be
 // called from another one, but Post and Stop. Callbacks must not run the loop themselves.
+//
+// A runtime has an io_context of its own, and a thread calls Run. Or it is *hosted* on the
+// program's io_context, where each turn is one handler:
+//
+//   Runtime runtime(io);   ...build on it...   runtime.Start();   io.run();
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <memory>
 #include <span>
@@ -22,12 +28,16 @@
 #include "paxos/time.h"
 
 namespace boost::asio {
+class any_io_executor;
 class io_context;
-}
+}  // namespace boost::asio
 
 namespace paxos::net {
 
 class Poller;
+namespace detail {
+class Descriptors;
+}
 
 // 64 bits of chance from the system: the one place where a process gets any.
 std::uint64_t DrawFromSystem();
@@ -71,17 +81,33 @@ class Runtime {
  public:
   // Throws std::system_error if the process is out of file descriptors.
   explicit Runtime(const RuntimeOptions& options = {});
+  // A hosted runtime. `io` must outlive it, and does not run out of work while it exists.
+  explicit Runtime(boost::asio::io_context& io, const RuntimeOptions& options = {});
   // Must outlive whatever was built on it. Functions posted and not run yet are dropped.
   ~Runtime();
   Runtime(const Runtime&) = delete;
   Runtime& operator=(const Runtime&) = delete;
 
-  // Runs turns until Stop. May be called again afterwards.
+  // Runs turns until Stop. May be called again afterwards. Not for a hosted runtime.
   void Run();
   // The same, and calls `at_stop` after the last turn, even if an errand never ends.
   void RunThen(std::function<void()> at_stop);
   // Runs turns until `done` (asked between turns) or until `at_most` has passed; says which.
   bool RunUntil(const std::function<bool()>& done, Duration at_most);
+
+  // Is called after the last turn of a hosted runtime, and may destroy it. An exception from a
+  // callback stops the runtime too, and is given here; without an AtStop it comes out of `io.run`.
+  using AtStop = std::function<void(std::exception_ptr thrown)>;
+  // Lets the turns of a hosted runtime begin, once, and returns. Until then, the runtime belongs to
+  // the thread that made it. Turns never overlap, however many threads run the io_context. If only
+  // one does, the program's handlers may use timers and connections directly. A TurnHandler learns
+  // of such a handler's work only in the next turn, which Post and NowForInput bring about.
+  void Start(AtStop at_stop = {});
+  // The same with the turns on `strand`, whose other handlers may then use the runtime.
+  void StartOn(const boost::asio::any_io_executor& strand, AtStop at_stop = {});
+  // Stops a hosted runtime whether or not the io_context runs: waits for the turn that is under
+  // way, and runs a last one with all that was posted. From any thread, but not from a callback.
+  void Finish();
 
   // From any thread, also from a callback: the turn that runs is the last one.
   void Stop();
@@ -94,7 +120,7 @@ class Runtime {
   // errand may touch only what another thread may. If it takes longer than `errand_patience`, a
   // second thread runs the turns until it is over (deputy.h). So a program that calls this must not
   // care which thread calls it back. Errands that wait when the loop stops are kept for its next
-  // run.
+  // run. Not for a hosted runtime.
   void RunErrand(std::function<void()> errand);
   // Starts that second thread, which the first errand does otherwise. A thread that waits for a
   // disk takes no signal. So `signals` are blocked in the calling thread, and in those that it
@@ -126,12 +152,15 @@ class Runtime {
   // TimeSuspended, as of the last turn that began with OnResume.
   [[nodiscard]] Duration time_in_suspend() const;
 
-  // For shells that bring their own Asio objects to the loop. Once it was called, each turn costs
-  // two or three system calls more.
+  // For the program's own Asio objects. Unless the runtime is hosted, a turn follows their
+  // handlers.
   boost::asio::io_context& io();
 
-  // For net/: who waits for a socket.
+  // For programs of release 0.2; it is made at the first call (compat/poller.h).
   Poller& poller();
+
+  // For net/.
+  detail::Descriptors& descriptors();
   void FlushAtTurnEnd(std::shared_ptr<Flushable> flushable);
   // Scratch for one read: what it holds is dead once the callback that filled it returns.
   std::span<char> read_buffer();
@@ -139,6 +168,11 @@ class Runtime {
  private:
   friend class Timer;
   struct State;
+  class Hosting;
+
+  [[nodiscard]] const RuntimeOptions& options() const;
+
+  std::shared_ptr<Poller> poller_;  // outlives the functions that the state drops
   std::unique_ptr<State> state_;
 };
 

@@ -4,6 +4,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -70,7 +71,12 @@ Address AddressOf(const SocketName& name) {
   return address;
 }
 
+bool Shows(pollfd wanted) { return Uninterrupted(::poll, &wanted, nfds_t{1}, 0) == 1; }
+
 }  // namespace
+
+bool detail::IsWritable(int fd) { return Shows({fd, POLLOUT, 0}); }
+bool detail::HasEnded(int fd) { return Shows({fd, POLLRDHUP, 0}); }
 
 void CloseOnExec(int fd) { static_cast<void>(::fcntl(fd, F_SETFD, FD_CLOEXEC)); }
 

@@ -61,4 +61,11 @@ std::uint16_t PortOf(int fd);
 // The other end; its host is "local" for a Unix socket and "unknown" for one that is gone.
 Address RemoteOf(int fd);
 
+namespace detail {
+// Neither waits. A socket that has failed counts for both.
+bool IsWritable(int fd);
+// Whether the other side has closed, also if bytes before that are unread.
+bool HasEnded(int fd);
+}  // namespace detail
+
 }  // namespace paxos::net

@@ -2,21 +2,20 @@
 
 #include <unistd.h>
 
-#include <cerrno>
 #include <deque>
 #include <string>
 #include <utility>
 
+#include "net/descriptors.h"
 #include "net/lookup.h"
 #include "net/peers/greeter.h"
-#include "net/poller.h"
 #include "net/runtime.h"
 #include "net/socket.h"
 #include "net/streams/socket_stream.h"
 
 namespace paxos::net {
 
-// The poller holds it while it connects; once `events_` is null it is silent and lets go of
+// The loop holds it while it connects; once `events_` is null it is silent and lets go of
 // everything.
 class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from_this<Attempt> {
  public:
@@ -59,6 +58,7 @@ class Dial::Attempt final : public GreeterEvents, public std::enable_shared_from
   Address tried_{};  // last
   std::deque<Address> untried_;
   int fd_ = -1;
+  detail::Descriptor descriptor_;
   Timer deadline_;
   std::unique_ptr<Greeter> greeter_;
 };
@@ -89,12 +89,11 @@ void Dial::Attempt::TryNext() {
   const Result<int> begun = BeginToConnect(tried_);
   if (!begun.has_value()) return fail_after(Duration{0}, begun.error().message());
   fd_ = *begun;
-  const bool is_watched =
-      runtime_.poller().Watch(fd_, Poller::Interest::kReadingAndWriting,
-                              [self = shared_from_this()](const Readiness& ready) {
-                                if (ready.can_write) self->OnConnected();
-                              });
-  if (!is_watched) return fail_after(Duration{0}, TextOf(errno));
+  const Status watched = descriptor_.Watch(
+      runtime_.descriptors(), fd_,
+      [self = shared_from_this()](detail::Ready /*ready*/) { self->OnConnected(); });
+  if (!watched.ok()) return fail_after(Duration{0}, watched.message());
+  descriptor_.Await(detail::Ready::kToWrite);
   fail_after(options_.connect_time_max, "no answer in time");
 }
 
@@ -106,10 +105,11 @@ void Dial::Attempt::OnNoAnswer(const std::string& why) {
 // Dialing a free port of this machine, the kernel may pick that very port as ours and connect the
 // socket to itself; while that lasts, the server that is dialed could not bind it.
 void Dial::Attempt::OnConnected() {
+  if (!detail::IsWritable(fd_)) return descriptor_.Await(detail::Ready::kToWrite);
   if (const int error = ErrorOf(fd_); error != 0) return OnNoAnswer(TextOf(error));
   if (IsSelfConnected(fd_)) return FailToConnect("nobody there");
   deadline_.Cancel();
-  runtime_.poller().Forget(fd_);
+  descriptor_.Forget();
   auto connection =
       std::make_unique<Connection>(runtime_, std::exchange(fd_, -1), options_.connection);
   if (tls_ != nullptr) connection->socket().BeginTls(*tls_, address_.host);
@@ -125,7 +125,7 @@ void Dial::Attempt::FallBackToPlain() {
 void Dial::Attempt::CloseSocket() {
   const int fd = std::exchange(fd_, -1);
   if (fd < 0) return;
-  runtime_.poller().Forget(fd);
+  descriptor_.Forget();
   ::close(fd);
 }
 

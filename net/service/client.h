@@ -30,9 +30,10 @@ namespace paxos::service {
 
 class Client {
  public:
-  // Starts the client's thread. It connects when it is first used.
+  // Starts the client. It connects when it is first used.
   static Result<std::unique_ptr<Client>> Make(const ClientOptions& options);
-  // Ends what has no answer yet with kTimeout, and closes the session. Not from a callback.
+  // Ends what has no answer yet with kTimeout, and closes the session. Not from a callback. On
+  // the program's io_context, it calls those callbacks itself, and does not wait for the cluster.
   virtual ~Client();
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
@@ -79,10 +80,12 @@ class Client {
   Status Open(const ClientOptions& options, ClusterId cluster);
   // From any thread but the client's own; more than once does no harm.
   void Close();
+  // The same without waiting, from any thread.
+  void BeginToClose();
 
  private:
-  class Thread;
-  std::unique_ptr<Thread> thread_;
+  class Running;
+  std::unique_ptr<Running> running_;
 };
 
 }  // namespace paxos::service

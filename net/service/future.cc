@@ -1,5 +1,7 @@
 #include "net/service/future.h"
 
+#include "net/service/parts/loop.h"
+
 namespace paxos::service {
 namespace {
 
@@ -10,11 +12,12 @@ thread_local bool is_loop_thread = false;
 LoopThread::LoopThread() : was_one_(std::exchange(is_loop_thread, true)) {}
 LoopThread::~LoopThread() { is_loop_thread = was_one_; }
 
-bool IsLoopThread() { return is_loop_thread; }
+bool IsLoopThread() { return is_loop_thread || detail::Loop::IsHostedByThisThread(); }
 
 Status WouldWaitForItself() {
   return {ErrorCode::kInvalidArgument,
-          "Future::get was called in a callback or in the state machine, where it would keep the "
+          "Future::get was called in a callback or in the state machine, or in a handler of their "
+          "io_context, where it would keep the "
           "answer from coming: pass a callback to the call instead. The call itself goes on"};
 }
 

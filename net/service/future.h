@@ -15,7 +15,7 @@
 
 namespace paxos::service {
 
-// Is called once, on the client's thread. It must not wait or throw.
+// Is called once, on the client's thread or io_context. It must not wait or throw.
 template <class T>
 using Callback = std::function<void(Result<T> result)>;
 
@@ -31,7 +31,7 @@ class LoopThread {
   bool was_one_;
 };
 
-// Whether this thread runs the loop of a service or of a client.
+// Whether this thread runs the loop of a service or of a client, or the io_context of either.
 bool IsLoopThread();
 Status WouldWaitForItself();
 void ReportUnread(const Log& log, const Status& error);
@@ -42,7 +42,7 @@ class [[nodiscard]] Future {
   // An error that nobody has read goes to `log`.
   explicit Future(Log log) : state_(std::make_shared<State>(std::move(log))) {}
 
-  // Waits for the result. In a callback or in a state machine it does not wait, and gives an error.
+  // Waits for the result. Where IsLoopThread, it does not wait, and gives an error.
   Result<T> get() const {
     std::unique_lock lock(state_->mutex);
     if (!state_->result && IsLoopThread()) return WouldWaitForItself();

@@ -3,12 +3,17 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "net/service/log.h"
 #include "paxos/session/server.h"
 #include "storage/storage_options.h"
+
+namespace boost::asio {
+class io_context;
+}
 
 namespace paxos::service {
 
@@ -52,6 +57,14 @@ struct ServiceOptions {
   // Above 0, such as 250 ms on all servers: the leader answers questions without asking the others.
   // Answers then depend on clocks; see ReplicaOptions::read_lease, which this sets.
   Duration read_lease{};
+
+  // The program's own io_context, which must outlive the service. Null: it has threads of its own.
+  // Any number of threads may run `io`, and no handler there may block for long, or the other
+  // servers take this one for dead. A service that has ended leaves no work on `io`, and takes no
+  // more calls.
+  boost::asio::io_context* io = nullptr;
+  // Is told what Service::Wait will return, like a Callback. It must not destroy the service.
+  std::function<void(const Status& why)> on_end{};
 };
 
 // For Service::Init. Each founder is given the same `cluster` and `servers`.
@@ -91,6 +104,10 @@ struct ClientOptions {
 
   // Null: nothing is logged.
   Log log = LogToStderr;
+
+  // The program's own io_context, which must outlive the client, and has work while that exists.
+  // Callbacks run there, one at a time. Null: the client has a thread of its own.
+  boost::asio::io_context* io = nullptr;
 };
 
 }  // namespace paxos::service

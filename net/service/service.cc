@@ -1,12 +1,15 @@
 #include "net/service/service.h"
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
 #include <condition_variable>
 #include <csignal>
+#include <future>
 #include <mutex>
-#include <thread>
 #include <utility>
 
 #include "net/service/parts/admission.h"
+#include "net/service/parts/loop.h"
 #include "net/service/parts/server.h"
 #include "net/service/parts/watched_machine.h"
 #include "net/tls/early_certificate.h"
@@ -32,26 +35,38 @@ void AwaitCertificateOf(const ServiceOptions& options) {
   });
 }
 
+// Join waits for the new server, which gets nowhere unless its io_context runs.
+Status CheckRunsElsewhere(const ServiceOptions& options) {
+  if (options.io == nullptr) return Status::Ok();
+  if (!options.io->get_executor().running_in_this_thread()) {
+    const auto ran = std::make_shared<std::promise<void>>();
+    const std::future<void> has_run = ran->get_future();
+    boost::asio::post(*options.io, [ran] { ran->set_value(); });
+    if (has_run.wait_for(options.call_timeout) == std::future_status::ready) return Status::Ok();
+  }
+  return {ErrorCode::kInvalidArgument,
+          "Join waits, so another thread must run ServiceOptions::io meanwhile, with a work guard. "
+          "Or Join without `io`, destroy that service, and Start it with `io`"};
+}
+
 }  // namespace
 
 // A Server and the loop that it runs on.
-class Service::Thread {
+class Service::Running {
  public:
-  Thread(std::unique_ptr<ServiceMachine> machine, const Log& log)
-      : log_(log), machine_(std::move(machine), log) {}
-  ~Thread() {
-    const bool is_outside_its_state_machine = std::this_thread::get_id() != thread_.get_id();
-    PAXOS_CHECK("SERVICE", is_outside_its_state_machine);
+  Running(std::unique_ptr<ServiceMachine> machine, const ServiceOptions& options)
+      : log_(options.log), machine_(std::move(machine), options.log), loop_(options.io) {}
+  ~Running() {
     Stop();
-    if (thread_.joinable()) thread_.join();
+    loop_.Join();
   }
-  Thread(const Thread&) = delete;
-  Thread& operator=(const Thread&) = delete;
+  Running(const Running&) = delete;
+  Running& operator=(const Running&) = delete;
 
-  Status Start(const ServiceOptions& options, const Setup& setup) {
+  Status Open(const ServiceOptions& options, const Setup& setup) {
     const LoopThread mark;  // for the replay
     try {
-      auto server = Server::Start(*runtime_, options, setup, machine_,
+      auto server = Server::Start(loop_.runtime(), options, setup, machine_,
                                   [this](const Status& why) { End(why); });
       if (!server) return server.error();
       server_ = *std::move(server);
@@ -60,15 +75,18 @@ class Service::Thread {
     }
     machine_.OnStarted();
     if (options.stops_at_signals)
-      runtime_->OnSignals({SIGINT, SIGTERM}, [this](int /*signal*/) { MakeWay(); });
+      loop_.runtime().OnSignals({SIGINT, SIGTERM}, [this](int /*signal*/) { MakeWay(); });
     Publish();
-    thread_ = std::thread([this] { Run(); });
     return Status::Ok();
   }
 
+  void Start(const Server::OnEnd& on_end) {
+    loop_.Start([this](const std::exception_ptr& thrown) { TearDown(thrown); },
+                [this, on_end] { Conclude(on_end); });
+  }
+
   void Stop() {
-    const std::lock_guard lock(mutex_);
-    if (runtime_) runtime_->Post([this] { MakeWay(); });
+    loop_.Post([this] { MakeWay(); });
   }
 
   // None: it still runs after that time.
@@ -87,22 +105,26 @@ class Service::Thread {
   }
 
  private:
-  void Run() {
-    const LoopThread mark;
+  void TearDown(const std::exception_ptr& thrown) {
     try {
-      runtime_->Run();
+      if (thrown) std::rethrow_exception(thrown);
     } catch (const MachineThrew& threw) {
       End({ErrorCode::kInternal, threw.what()});
     }
     server_.reset();
     publisher_.reset();
-    const std::lock_guard lock(mutex_);
-    runtime_.reset();  // which gives the signals back
-    outcome_ = why_;
+  }
+
+  void Conclude(const Server::OnEnd& on_end) {
+    std::unique_lock lock(mutex_);
     status_.leader.reset();
     status_.health.no_progress = why_.ok() ? "it was stopped" : why_.message();
     status_.role = NodeRole::kFailed;
     status_.failure = status_.health.no_progress;
+    lock.unlock();
+    on_end(why_);
+    lock.lock();
+    outcome_ = why_;
     has_ended_.notify_all();
   }
 
@@ -114,12 +136,12 @@ class Service::Thread {
   }
 
   void MakeWay() {
-    if (!std::exchange(is_making_way_, true)) server_->MakeWay([this] { runtime_->Stop(); });
+    if (!std::exchange(is_making_way_, true)) server_->MakeWay([this] { loop_.runtime().Stop(); });
   }
 
   // The reason is logged, since the program may never call Wait.
   void End(const Status& why) {
-    runtime_->Stop();
+    loop_.runtime().Stop();
     if (!why_.ok()) return;
     why_ = why;
     log_(why.code() == ErrorCode::kNotFound ? Severity::kInfo : Severity::kError,
@@ -128,18 +150,16 @@ class Service::Thread {
 
   const Log log_;
   WatchedMachine machine_;
-  std::optional<net::Runtime> runtime_{std::in_place};
-  std::optional<net::Timer> publisher_{std::in_place, *runtime_};
+  detail::Loop loop_;
+  std::optional<net::Timer> publisher_{std::in_place, loop_.runtime()};
   std::unique_ptr<Server> server_;
   bool is_making_way_ = false;
   Status why_;
 
-  mutable std::mutex mutex_;  // for the three below, and for the end of `runtime_`
+  mutable std::mutex mutex_;  // for the three below
   std::condition_variable has_ended_;
   NodeStatus status_;
   std::optional<Status> outcome_;
-
-  std::thread thread_;
 };
 
 Status Service::Init(const ServiceOptions& options, const Founding& founding) {
@@ -161,6 +181,7 @@ Result<std::unique_ptr<Service>> Service::Join(const ServiceOptions& options,
                                                const Joining& joining,
                                                std::unique_ptr<ServiceMachine> machine) {
   if (Status given = CheckGiven(options); !given.ok()) return given;
+  if (Status runs = CheckRunsElsewhere(options); !runs.ok()) return runs;
   AwaitCertificateOf(options);
   const Result<Setup> setup = PrepareToJoin(options, joining);
   if (!setup) return setup.error();
@@ -175,14 +196,22 @@ Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options, c
                                                 std::unique_ptr<ServiceMachine> machine) {
   if (machine == nullptr) return Status(ErrorCode::kInvalidArgument, "the state machine is null");
   std::unique_ptr<Service> service(new Service);
-  service->server_ = std::make_unique<Thread>(std::move(machine), options.log);
-  if (Status started = service->server_->Start(options, setup); !started.ok()) return started;
+  service->server_ = std::make_unique<Running>(std::move(machine), options);
+  if (Status opened = service->server_->Open(options, setup); !opened.ok()) return opened;
   std::string servers = setup.self.client_address;
   for (const std::string& more : {options.client_listen, setup.ClientAddressesOfOthers()})
     if (!more.empty()) servers += "," + more;
-  const ClientOptions own{
-      .servers = servers, .tls = options.tls, .timeout = options.call_timeout, .log = options.log};
+  const ClientOptions own{.servers = servers,
+                          .tls = options.tls,
+                          .timeout = options.call_timeout,
+                          .log = options.log,
+                          .io = options.io};
   if (Status opened = service->Open(own, setup.cluster); !opened.ok()) return opened;
+  service->server_->Start(
+      [self = service.get(), io = options.io, tell = options.on_end](const Status& why) {
+        if (io != nullptr) self->BeginToClose();
+        if (tell) tell(why);
+      });
   return service;
 }
 

@@ -1,5 +1,5 @@
 // One server of a replicated service: your state machine, its sessions, the TCP ports and the disk,
-// on a thread of their own. docs/embed/guide.md begins with a whole program.
+// on a thread of their own or on your io_context. docs/embed/guide.md begins with a whole program.
 //
 //   Service::Init({.directory = "data"}, {"shop", "a", {"a=...", "b=...", "c=..."}});    once
 //   auto service = Service::Start({.directory = "data"}, std::make_unique<Shop>());
@@ -36,12 +36,13 @@ class Service final : public Client {
 
   // Makes the data directory of a new server, starts it, and has the cluster add it. Returns once
   // it votes and the server that it replaces is removed. If it fails or is interrupted, call it
-  // again. From then on, Start will do.
+  // again. From then on, Start will do. With ServiceOptions::io, another thread must run that.
   static Result<std::unique_ptr<Service>> Join(const ServiceOptions& options,
                                                const Joining& joining,
                                                std::unique_ptr<ServiceMachine> machine);
 
-  // Stops it. Not from a callback or from the state machine.
+  // Stops it. Not from a callback or from the state machine. On the program's io_context it
+  // ends at once: for a leader to hand over, call Stop first, and let the service end.
   ~Service() override;
 
   // At most a tenth of a second old. It does not wait, also not for a state machine that hangs.
@@ -55,14 +56,14 @@ class Service final : public Client {
   Status Wait();
 
  private:
-  class Thread;
+  class Running;
 
   Service();
   static Result<std::unique_ptr<Service>> Start(const ServiceOptions& options, const Setup& setup,
                                                 std::unique_ptr<ServiceMachine> machine);
   Status BecomeMember(const Setup& setup, const Log& log);
 
-  std::unique_ptr<Thread> server_;
+  std::unique_ptr<Running> server_;
 };
 
 }  // namespace paxos::service

@@ -8,7 +8,6 @@
 #include <string_view>
 #include <utility>
 
-#include "net/poller.h"
 #include "net/socket.h"
 
 namespace paxos::net {
@@ -42,17 +41,19 @@ Status ListeningSocket::Bind() {
     return opened.error().Annotate("listen on " + ShortText(options_.address));
   fd_ = *opened;
   options_.address.port = PortOf(fd_);
-  const bool is_watched = runtime_.poller().Watch(
-      fd_, Poller::Interest::kReading, [self = shared_from_this()](const Readiness& /*ready*/) {
-        if (!self->pause_.is_set()) self->Accept();
-      });
-  return is_watched ? Status::Ok() : Status(ErrorCode::kIo, "listen: " + TextOf(errno));
+  const Status watched = descriptor_.Watch(runtime_.descriptors(), fd_,
+                                           [self = shared_from_this()](detail::Ready /*ready*/) {
+                                             if (!self->pause_.is_set()) self->Accept();
+                                           });
+  descriptor_.Await(detail::Ready::kToRead);
+  return watched.Annotate("listen");
 }
 
 // An error is the process' (no descriptors, no memory) or that of one connection that is gone
 // again. Neither is a reason to stop, and both would come again at once: hence the pause.
 void ListeningSocket::Accept() {
   const auto self = shared_from_this();  // who is handed a socket may close this one
+  descriptor_.Await(detail::Ready::kToRead);
   for (int accepted = 0; fd_ >= 0 && accepted < kAcceptedAtOnce; ++accepted) {
     const int fd = ::accept4(fd_, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) return;
@@ -60,7 +61,6 @@ void ListeningSocket::Accept() {
     if (fd < 0) return pause_.SetAfter(options_.accept_pause, [this] { Accept(); });
     HandOver(fd);
   }
-  if (fd_ >= 0) pause_.SetAfter(Duration{0}, [this] { Accept(); });
 }
 
 void ListeningSocket::HandOver(int fd) {
@@ -97,7 +97,7 @@ void ListeningSocket::Leave(const std::string& host) {
 void ListeningSocket::CloseSocket() {
   const int fd = std::exchange(fd_, -1);
   if (fd < 0) return;
-  runtime_.poller().Forget(fd);
+  descriptor_.Forget();
   ::close(fd);
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "net/address.h"
+#include "net/descriptors.h"
 #include "net/runtime.h"
 #include "paxos/result.h"
 
@@ -63,6 +64,7 @@ class ListeningSocket final : public std::enable_shared_from_this<ListeningSocke
   Runtime& runtime_;
   ListeningOptions options_;
   int fd_ = -1;
+  detail::Descriptor descriptor_;
   Timer pause_;
   std::map<std::string, std::size_t> connections_from_;
   std::size_t connections_ = 0;

@@ -21,7 +21,8 @@ constexpr int kLooksAtAStall = 4;
 // How long a stream whose last byte has left waits for the other side to close.
 constexpr Duration kLingerMax = std::chrono::seconds{1};
 
-// Until the poller names the socket again.
+constexpr Duration kBetweenLooksForEnd = std::chrono::milliseconds{100};
+
 bool MustWait(int error) { return error == EAGAIN || error == EWOULDBLOCK; }
 
 Status Gone(int error) { return {ErrorCode::kUnavailable, TextOf(error)}; }
@@ -38,43 +39,49 @@ std::shared_ptr<SocketStream> SocketStream::Open(Runtime& runtime, int fd,
 }
 
 SocketStream::SocketStream(Runtime& runtime, const StreamOptions& options)
-    : runtime_(runtime), options_(options), deadline_(runtime), write_timer_(runtime) {}
+    : runtime_(runtime),
+      options_(options),
+      deadline_(runtime),
+      write_timer_(runtime),
+      look_for_end_(runtime) {}
 
 void SocketStream::Begin(int fd) {
   remote_ = ShortText(RemoteOf(fd));
   TuneSocket(fd, options_.unacknowledged_max);
   ProbeSilence(fd, options_.probe_after);
   fd_ = fd;
-  // The poller holds the stream: it lives while its socket is open.
-  const bool is_watched = runtime_.poller().Watch(
-      fd, Poller::Interest::kReadingAndWriting,
-      [self = shared_from_this()](const Readiness& ready) { self->OnReady(ready); });
-  if (!is_watched) Close({ErrorCode::kIo, "socket: " + TextOf(errno)});
+  // The loop holds the stream: it lives while its socket is open.
+  const Status watched =
+      descriptor_.Watch(runtime_.descriptors(), fd,
+                        [self = shared_from_this()](detail::Ready ready) { self->OnReady(ready); });
+  if (!watched.ok()) return Close(watched.Annotate("socket"));
+  descriptor_.Await(detail::Ready::kToRead);
 }
 
 // ---- in -------------------------------------------------------------------------------------
 
-void SocketStream::OnReady(const Readiness& ready) {
-  if (ready.can_read && is_paused_ && stage_ == Stage::kOpen) {
-    has_unread_ = true;
-    if (ready.has_ended) Close(Ended());
-  } else if (ready.can_read) {
-    Read(ready);
-  }
-  if (ready.can_write && awaits_socket_ && stage_ != Stage::kClosed) Write();
+void SocketStream::OnReady(detail::Ready ready) {
+  if (ready == detail::Ready::kToWrite) return Write();
+  if (is_paused_ && stage_ == Stage::kOpen) return LookForEnd();
+  Read();
 }
 
-// Once in a turn: whoever sends more than the buffer holds must leave time for others. A read that
-// gets less than it asked for has taken all there was; the socket is named again when more comes,
-// but not for an end that it has shown already.
-void SocketStream::Read(const Readiness& ready) {
+// Asio cannot wait for an end that lies behind unread bytes.
+void SocketStream::LookForEnd() {
+  if (detail::HasEnded(fd_)) return Close(Ended());
+  look_for_end_.SetAfter(kBetweenLooksForEnd, [this] { LookForEnd(); });
+}
+
+// Once in a turn: whoever sends more than the buffer holds must leave time for others.
+void SocketStream::Read() {
+  descriptor_.Await(detail::Ready::kToRead);
   std::span<char> buffer = runtime_.read_buffer();
   buffer = buffer.first(std::min(buffer.size(), read_bytes_max_));
   const ssize_t got = Uninterrupted(::recv, fd_, buffer.data(), buffer.size(), 0);
   if (got < 0 && MustWait(errno)) return;
   if (got <= 0) return OnGone(got < 0 ? Gone(errno) : Ended());
   const auto bytes = static_cast<std::size_t>(got);
-  if (bytes == buffer.size() || ready.has_ended) runtime_.poller().CallAgain();
+  if (bytes == buffer.size()) descriptor_.ReadAgain();
   const std::string_view received(buffer.data(), bytes);
   if (offered_ != nullptr) OnFirstBytes(received);
   if (tls_ != nullptr) return Decrypt(received);
@@ -87,7 +94,9 @@ void SocketStream::Deliver(std::string_view bytes) {
 
 void SocketStream::ResumeReading() {
   is_paused_ = false;
-  if (std::exchange(has_unread_, false)) runtime_.poller().CallToRead(fd_);
+  if (!look_for_end_.is_set()) return;
+  look_for_end_.Cancel();
+  descriptor_.ReadAgain();
 }
 
 // ---- out ------------------------------------------------------------------------------------
@@ -157,6 +166,7 @@ void SocketStream::Empty(std::string* queue) {
 }
 
 void SocketStream::WaitToWrite() {
+  descriptor_.Await(detail::Ready::kToWrite);
   if (std::exchange(awaits_socket_, true)) return;
   last_progress_ = Now();
   if (!write_timer_.is_set()) OnWriteStall();
@@ -182,10 +192,11 @@ void SocketStream::OnWriteStall() {
 
 void SocketStream::Close(Status why) {
   if (stage_ == Stage::kClosed) return;
-  const auto self = shared_from_this();  // the poller lets go of it
+  const auto self = shared_from_this();  // the loop lets go of it
   stage_ = Stage::kClosed;
   deadline_.Cancel();
   write_timer_.Cancel();
+  look_for_end_.Cancel();
   CloseSocket();
   if (on_closed_) std::exchange(on_closed_, {})();
   Tell(std::move(why));
@@ -199,7 +210,7 @@ void SocketStream::OnGone(Status why) {
 void SocketStream::CloseSocket() {
   const int fd = std::exchange(fd_, -1);
   if (fd < 0) return;
-  runtime_.poller().Forget(fd);
+  descriptor_.Forget();
   ::close(fd);
 }
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include "net/poller.h"
+#include "net/descriptors.h"
 #include "net/runtime.h"
 #include "net/stream.h"
 #include "net/tls/session.h"
@@ -43,8 +43,8 @@ class SocketStream final : public Flushable, public std::enable_shared_from_this
 
   // How much one read takes at most.
   void LimitReads(std::size_t bytes) { read_bytes_max_ = bytes; }
-  // It does not wait in line behind a crowd of other sockets (Poller::Prefer).
-  void Prefer() { runtime_.poller().Prefer(fd_); }
+  // It does not wait in line behind a crowd of other sockets (Descriptor::Prefer).
+  void Prefer() { descriptor_.Prefer(); }
   void PauseReading() { is_paused_ = true; }
   void ResumeReading();
 
@@ -68,8 +68,9 @@ class SocketStream final : public Flushable, public std::enable_shared_from_this
   enum class Stage : std::uint8_t { kOpen, kDraining, kClosed };
 
   void Begin(int fd);
-  void OnReady(const Readiness& ready);
-  void Read(const Readiness& ready);
+  void OnReady(detail::Ready ready);
+  void Read();
+  void LookForEnd();
   void Deliver(std::string_view bytes);
   void FlushAtTurnEnd();
   void Write();
@@ -95,6 +96,7 @@ class SocketStream final : public Flushable, public std::enable_shared_from_this
   StreamHandler* handler_ = nullptr;
   const StreamOptions options_;
   int fd_ = -1;
+  detail::Descriptor descriptor_;
   Timer deadline_;  // of the TLS handshake, or of the linger
   Timer write_timer_;
   std::string remote_{};
@@ -105,7 +107,7 @@ class SocketStream final : public Flushable, public std::enable_shared_from_this
 
   std::size_t read_bytes_max_ = kUnlimited;
   bool is_paused_ = false;
-  bool has_unread_ = false;  // the poller named the socket during a pause, and will not again
+  Timer look_for_end_;  // set while bytes wait for the end of a pause
 
   std::string queue_{};
   std::string sealed_{};     // encrypted

@@ -1,4 +1,4 @@
-#include "net/poller.h"
+#include "net/compat/poller.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>

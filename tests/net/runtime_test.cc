@@ -4,19 +4,23 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/asio/strand.hpp>
 #include <csignal>
 #include <memory>
+#include <optional>
+#include <stdexcept>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "net/compat/poller.h"
 #include "net/inbox.h"
-#include "net/poller.h"
 #include "tests/net/loopback.h"
 
 namespace paxos::net::runtime_test {
@@ -277,6 +281,114 @@ TEST(RuntimeTest, DropsWhatIsPendingWhenDestroyed) {
     runtime.Post([kept = std::move(owned)] { FAIL(); });
   }
   EXPECT_TRUE(watched.expired());
+}
+
+TEST(RuntimeTest, ItsPollerCallsAgainWithoutNewsFromTheKernel) {
+  Runtime runtime;
+  const auto [near, far] = ConnectedUnixSockets();
+  int calls = 0;
+  runtime.poller().WatchOrThrow(near, [&](const Readiness&) {
+    if (++calls < 3) runtime.poller().CallAgain();
+  });
+  runtime.poller().CallToRead(near);
+  EXPECT_TRUE(runtime.RunUntil([&] { return calls == 3; }, kLong));
+  runtime.poller().Forget(near);
+  for (const int fd : {near, far}) ::close(fd);
+}
+
+TEST(InboxTest, WakesAPoller) {
+  Poller poller(1);
+  Inbox inbox(poller);
+  inbox.GoToSleep();
+  inbox.Post([] {});
+  poller.Collect(Poller::Wait::kNot);
+  EXPECT_TRUE(poller.HasMore());
+}
+
+TEST(HostedRuntimeTest, DoesNothingUntilItIsStarted) {
+  boost::asio::io_context io;
+  Runtime runtime(io);
+  bool has_run = false;
+  runtime.Post([&] { has_run = true; });
+  io.poll();
+  EXPECT_FALSE(has_run);
+  runtime.Start();
+  io.poll();
+  EXPECT_TRUE(has_run);
+}
+
+TEST(HostedRuntimeTest, TheProgramsHandlersMaySendAndSetTimers) {
+  boost::asio::io_context io;
+  Runtime runtime(io);
+  Ends ends(runtime, ConnectedTcpSockets());
+  runtime.Start();
+  io.poll();
+  boost::asio::post(io, [&] { ends.a->Send(FrameType::kClientRequest, 0, Bytes("go")); });
+  while (ends.at_b.frames.empty()) ASSERT_EQ(io.run_one_for(kLong), 1U);
+  io.poll();
+  Timer timer(runtime);
+  bool has_fired = false;
+  boost::asio::post(io, [&] { timer.SetAfter(milliseconds(2), [&] { has_fired = true; }); });
+  while (!has_fired) ASSERT_EQ(io.run_one_for(kLong), 1U);
+}
+
+TEST(HostedRuntimeTest, TurnsKeepToTheStrandWhileManyThreadsRun) {
+  boost::asio::io_context io;
+  const auto strand = boost::asio::make_strand(io);
+  std::optional<Runtime> runtime(std::in_place, io);
+  std::optional<Ends> ends(std::in_place, *runtime, ConnectedTcpSockets());
+  int frames = 0;
+  ends->at_a.when_frame = ends->at_b.when_frame = [&](Connection& at, const Frame&) {
+    EXPECT_TRUE(strand.running_in_this_thread());
+    if (++frames == 1000) return runtime->Stop();
+    at.Send(FrameType::kClientRequest, 0, Bytes("again"));
+  };
+  ends->a->Send(FrameType::kClientRequest, 0, Bytes("go"));
+  runtime->StartOn(strand, [&](const std::exception_ptr& /*thrown*/) {
+    ends.reset();
+    runtime.reset();
+  });
+  std::vector<std::thread> threads(4);
+  for (std::thread& thread : threads) thread = std::thread([&] { io.run(); });
+  for (std::thread& thread : threads) thread.join();  // it has left no work
+  EXPECT_EQ(frames, 1000);
+}
+
+TEST(HostedRuntimeTest, AnExceptionStopsItAndComesOutOfRun) {
+  boost::asio::io_context io;
+  Runtime runtime(io);
+  runtime.Start();
+  runtime.Post([] { throw std::runtime_error("no"); });
+  runtime.Post([] { FAIL(); });
+  EXPECT_THROW(io.run(), std::runtime_error);
+  io.poll();
+}
+
+TEST(HostedRuntimeTest, FinishRunsAllThatWasPostedWithoutTheContext) {
+  boost::asio::io_context io;
+  Runtime runtime(io, {.turn_events_max = 2});
+  int ran = 0;
+  int ran_at_stop = 0;
+  runtime.Start([&](const std::exception_ptr& /*thrown*/) { ran_at_stop = ran; });
+  for (int i = 0; i < 5; ++i) runtime.Post([&] { ++ran; });
+  io.poll_one();
+  for (int i = 0; i < 5; ++i) runtime.Post([&] { ++ran; });
+  runtime.Finish();
+  EXPECT_EQ(ran_at_stop, 10);
+}
+
+TEST(HostedRuntimeTest, HandlersThatOutliveItDoNothing) {
+  boost::asio::io_context io;
+  {
+    Runtime runtime(io);
+    Ends ends(runtime, ConnectedTcpSockets());
+    runtime.OnSignals({SIGUSR1}, [](int /*signal*/) { FAIL(); });
+    runtime.Start();
+    io.poll();
+    ASSERT_EQ(::raise(SIGUSR1), 0);
+    runtime.Post([] { FAIL(); });
+  }
+  EXPECT_GT(io.run(), 0U);
 }
 
 }  // namespace

@@ -37,7 +37,8 @@ namespace {
 
 constexpr FrameType kType = FrameType::kClientRequest;
 
-TEST(SystemCallsTest, AMessageCostsOneWaitAndNoRegistration) {
+// Asio registers before each wait, and a turn ends when it finds nothing more.
+TEST(SystemCallsTest, AMessageCostsOneRegistrationOneSleepAndOneLook) {
   Runtime runtime;
   Ends ends(runtime, ConnectedTcpSockets());
   ends.at_b.when_frame = [](Connection& b, const Frame&) { b.Send(kType, 0, Bytes("pong")); };
@@ -46,9 +47,29 @@ TEST(SystemCallsTest, AMessageCostsOneWaitAndNoRegistration) {
   ASSERT_TRUE(runtime.RunUntil([&] { return ends.at_a.frames.size() == 10; }, kLong));
   const int registrations = g_registrations;
   const int waits = g_waits;
+  const int sleeps = g_sleeps;
   ASSERT_TRUE(runtime.RunUntil([&] { return ends.at_a.frames.size() == 110; }, kLong));
-  EXPECT_EQ(g_registrations, registrations);
-  EXPECT_LE(g_waits - waits, 200);
+  EXPECT_LE(g_registrations - registrations, 200);
+  EXPECT_LE(g_sleeps - sleeps, 200);
+  EXPECT_LE(g_waits - waits, 400);
+}
+
+TEST(SystemCallsTest, ASocketThatOnceWasFullCostsNoMore) {
+  Runtime runtime;
+  Ends ends(runtime, ConnectedUnixSockets());
+  for (int i = 0; i < 30; ++i) ends.a->Send(kType, 0, Bytes(std::string(60'000, 'x')));
+  runtime.Flush();
+  ASSERT_GT(ends.a->queued_bytes(), 0U);
+  ASSERT_TRUE(runtime.RunUntil([&] { return ends.at_b.frames.size() == 30; }, kLong));
+  const int waits = g_waits;
+  for (std::size_t sent = 1; sent <= 100; ++sent) {
+    ends.b->Send(kType, 0, Bytes("ping"));
+    ASSERT_TRUE(runtime.RunUntil([&] { return ends.at_a.frames.size() == sent; }, kLong));
+    bool has_run = false;
+    runtime.Post([&] { has_run = true; });
+    ASSERT_TRUE(runtime.RunUntil([&] { return has_run; }, kLong));
+  }
+  EXPECT_LE(g_waits - waits, 320);
 }
 
 TEST(SystemCallsTest, AReaderThatFindsMoreAtOnceDoesNotSleep) {

@@ -2,6 +2,7 @@
 // an upgrade and changes of members. Here all servers share a process; yours each have their own.
 //
 //   tour FOLDER PORT PORT PORT PORT PORT PORT      an empty folder, and six free ports
+#include <boost/asio/io_context.hpp>
 #include <cstdlib>
 #include <future>
 #include <iostream>
@@ -75,6 +76,16 @@ void CallWithACallback(Client& client) {
   answered.get_future().wait();
 }
 
+void AskOnAnIoContext(const std::string& servers, const std::string& tls) {
+  boost::asio::io_context io;
+  auto client = OrExit(Client::Make({.servers = servers, .tls = tls, .io = &io}));
+  client->Ask("", [&](const Result<std::string>& answer) {
+    std::cout << "on the io_context: " << OrExit(answer) << "\n";
+    io.stop();
+  });
+  io.run();
+}
+
 void Tour(const std::string& folder, const std::vector<std::string>& ports) {
   const auto server = [&](const std::string& name, std::size_t place) {
     return name + "=127.0.0.1:" + ports[2 * place] + ",127.0.0.1:" + ports[2 * place + 1];
@@ -96,6 +107,7 @@ void Tour(const std::string& folder, const std::vector<std::string>& ports) {
                                            .tls = Certify(folder, Holder::kUser, "admin"),
                                            .cluster = "counter"}));
   CallWithACallback(*client);
+  AskOnAnIoContext(addresses, Certify(folder, Holder::kUser, "reader"));
   while (OrExit(client->Call("double").get()) == "unknown call") {
     // The log reaches level 2 once the leader has met all servers.
   }

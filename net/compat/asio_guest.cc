@@ -1,15 +1,11 @@
-#include "net/asio_guest.h"
+#include "net/compat/asio_guest.h"
 
 namespace paxos::net {
-namespace {
-
-// Tells Asio that one thread runs the loop: it saves wake-ups and allocations.
-constexpr int kOneThread = 1;
-
-}  // namespace
 
 AsioGuest::AsioGuest(const Poller& poller)
-    : io_(kOneThread), work_(boost::asio::make_work_guard(io_)), poller_(io_, poller.fd()) {}
+    : io_(BOOST_ASIO_CONCURRENCY_HINT_1),
+      work_(boost::asio::make_work_guard(io_)),
+      poller_(io_, poller.fd()) {}
 
 // Not ours to close.
 AsioGuest::~AsioGuest() { poller_.release(); }

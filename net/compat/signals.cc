@@ -1,4 +1,4 @@
-#include "net/signals.h"
+#include "net/compat/signals.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -8,7 +8,7 @@
 #include <csignal>
 #include <system_error>
 
-#include "net/poller.h"
+#include "net/compat/poller.h"
 
 namespace paxos::net {
 namespace {

@@ -1,5 +1,6 @@
-#include "net/poller.h"
+#include "net/compat/poller.h"
 
+#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,6 +9,9 @@
 #include <utility>
 
 #include "net/clock.h"
+#include "net/descriptors.h"
+#include "net/inbox.h"
+#include "net/runtime.h"
 
 namespace paxos::net {
 namespace {
@@ -28,7 +32,57 @@ Readiness ReadinessOf(std::uint32_t events) {
           .has_ended = has_ended};
 }
 
+// Each write wakes the poller, so the counter need not be read.
+std::function<void()> WakerOf(Poller& poller) {
+  const int fd = ::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
+  if (fd < 0) throw std::system_error(errno, std::system_category(), "eventfd");
+  const std::shared_ptr<Poller> until_dropped(&poller, [fd](Poller* watching) {
+    watching->Forget(fd);
+    ::close(fd);
+  });
+  poller.WatchOrThrow(fd, [](const Readiness& /*ready*/) {});
+  return [fd, until_dropped] { ::eventfd_write(fd, 1); };
+}
+
+// A poller as one descriptor of a loop.
+struct NestedPoller {
+  NestedPoller(Runtime& runtime, Poller& nested) : poller(nested), soon(runtime) {}
+  ~NestedPoller() { poller.Clear(); }
+
+  void Serve() {
+    descriptor.Await(detail::Ready::kToRead);
+    ServeSoon();  // in case a function throws
+    poller.Collect(Poller::Wait::kNot);
+    poller.Dispatch();
+    if (!poller.HasMore()) soon.Cancel();
+  }
+  void ServeSoon() {
+    soon.SetAfter(Duration{1}, [this] { Serve(); });
+  }
+
+  Poller& poller;
+  detail::Descriptor descriptor;
+  Timer soon;
+};
+
 }  // namespace
+
+Inbox::Inbox(Poller& poller) : Inbox(WakerOf(poller)) {}
+
+Poller& Runtime::poller() {
+  if (poller_ != nullptr) return *poller_;
+  auto made = std::make_shared<Poller>(options().turn_events_max);
+  const auto nested = std::make_shared<NestedPoller>(*this, *made);
+  nested->descriptor.WatchOrThrow(descriptors(), made->fd(),
+                                  [nested](detail::Ready /*ready*/) { nested->Serve(); });
+  nested->descriptor.Await(detail::Ready::kToRead);
+  nested->descriptor.Prefer();
+  made->when_asked_ = [weak = std::weak_ptr(nested)] {
+    if (const auto alive = weak.lock()) alive->ServeSoon();
+  };
+  poller_ = std::move(made);
+  return *poller_;
+}
 
 Poller::Poller(std::size_t calls_max)
     : epoll_(OpenEpoll()), events_(std::max<std::size_t>(calls_max, 1)) {}
@@ -69,6 +123,7 @@ void Poller::CallAgain() { Enlist(*called_, called_for_); }
 void Poller::CallToRead(int fd) {
   if (const auto found = watched_.find(fd); found != watched_.end())
     Enlist(*found->second, EPOLLIN);
+  if (when_asked_) when_asked_();
 }
 
 void Poller::Prefer(int fd) {

@@ -1,4 +1,4 @@
-// Lets objects of Boost.Asio live on the loop, for shells that bring some. net/ itself uses none.
+// For programs of release 0.2: objects of Boost.Asio beside a Poller. Use Runtime::io instead.
 #pragma once
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -6,7 +6,7 @@
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <cstddef>
 
-#include "net/poller.h"
+#include "net/compat/poller.h"
 
 namespace paxos::net {
 

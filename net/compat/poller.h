@@ -1,3 +1,5 @@
+// For programs of release 0.2. The library itself waits through Asio (net/descriptors.h).
+//
 // Who has something to read, or room to write: epoll, told once about each file descriptor.
 //
 // It names a descriptor when bytes come, not for as long as there are some (edge-triggered), so
@@ -71,6 +73,8 @@ class Poller {
   [[nodiscard]] int fd() const { return epoll_; }
 
  private:
+  friend class Runtime;
+
   struct Watched : std::enable_shared_from_this<Watched> {
     Function function{};
     std::uint32_t events = 0;  // to be told; 0 = not in `ready_`
@@ -88,6 +92,7 @@ class Poller {
   std::shared_ptr<Watched> called_;             // lives until its function returns
   std::uint32_t called_for_ = 0;
   std::vector<std::shared_ptr<Watched>> preferred_;
+  std::function<void()> when_asked_;  // for a call of which the kernel knows nothing
 };
 
 }  // namespace paxos::net

@@ -1,4 +1,4 @@
-// Brings signals of the process to the loop.
+// For programs of release 0.2: brings signals to a Poller. Use Runtime::OnSignals instead.
 #pragma once
 
 #include <functional>

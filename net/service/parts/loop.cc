@@ -1,0 +1,97 @@
+#include "net/service/parts/loop.h"
+
+#include <algorithm>
+#include <boost/asio/io_context.hpp>
+#include <set>
+#include <utility>
+
+#include "net/service/future.h"
+#include "paxos/check.h"
+
+namespace paxos::service::detail {
+namespace {
+
+struct Hosts {
+  std::mutex mutex;
+  std::multiset<boost::asio::io_context*> contexts;
+};
+
+// Never destroyed, since a client may be a global.
+Hosts& AllHosts() {
+  static auto* const hosts = new Hosts;
+  return *hosts;
+}
+
+}  // namespace
+
+Loop::Loop(boost::asio::io_context* io)
+    : io_(io),
+      runtime_(io == nullptr ? std::make_shared<net::Runtime>()
+                             : std::make_shared<net::Runtime>(*io)) {
+  if (io_ == nullptr) return;
+  const std::lock_guard lock(AllHosts().mutex);
+  AllHosts().contexts.insert(io_);
+}
+
+Loop::~Loop() {
+  if (io_ == nullptr) return;
+  const std::lock_guard lock(AllHosts().mutex);
+  AllHosts().contexts.extract(io_);
+}
+
+bool Loop::IsHostedByThisThread() {
+  const std::lock_guard lock(AllHosts().mutex);
+  return std::ranges::any_of(AllHosts().contexts, [](boost::asio::io_context* io) {
+    return io->get_executor().running_in_this_thread();
+  });
+}
+
+void Loop::Start(net::Runtime::AtStop tear_down, std::function<void()> when_gone) {
+  const auto gone = std::make_shared<std::promise<void>>();
+  gone_ = gone->get_future();
+  auto end = [this, gone, tear_down = std::move(tear_down),
+              when_gone = std::move(when_gone)](const std::exception_ptr& thrown) noexcept {
+    must_not_join_ = std::this_thread::get_id();
+    tear_down(thrown);
+    {
+      const std::lock_guard lock(mutex_);
+      runtime_.reset();
+    }
+    if (when_gone) when_gone();
+    must_not_join_ = std::thread::id{};
+    gone->set_value();
+  };
+  if (io_ != nullptr) return std::shared_ptr(runtime_)->Start(std::move(end));
+  thread_ = std::thread([this, end = std::move(end)] {
+    const LoopThread mark;
+    must_not_join_ = std::this_thread::get_id();
+    try {
+      runtime_->Run();
+    } catch (...) {
+      return end(std::current_exception());
+    }
+    end(nullptr);
+  });
+}
+
+void Loop::Post(std::function<void()> function) {
+  const std::lock_guard lock(mutex_);
+  if (runtime_ != nullptr) runtime_->Post(std::move(function));
+}
+
+void Loop::Join() {
+  const bool is_outside_its_callbacks = std::this_thread::get_id() != must_not_join_;
+  PAXOS_CHECK("SERVICE", is_outside_its_callbacks);
+  std::call_once(joined_, [this] {
+    if (thread_.joinable()) return thread_.join();
+    if (!gone_.valid()) return;
+    std::unique_lock lock(mutex_);
+    const std::shared_ptr<net::Runtime> hosted = runtime_;
+    lock.unlock();
+    const LoopThread mark;
+    if (hosted != nullptr) hosted->Finish();
+    gone_.wait();
+  });
+}
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,52 @@
+// Where a server or a client runs: a Runtime on a thread of its own, or on the program's
+// io_context.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <future>
+#include <memory>
+#include <mutex>
+#include <thread>
+
+#include "net/runtime.h"
+
+namespace paxos::service::detail {
+
+class Loop {
+ public:
+  // Null: a thread of its own. Once it is started, Join must be called before it is destroyed.
+  explicit Loop(boost::asio::io_context* io);
+  ~Loop();
+  Loop(const Loop&) = delete;
+  Loop& operator=(const Loop&) = delete;
+
+  // Before Start, and on the loop.
+  net::Runtime& runtime() { return *runtime_; }
+  // When the runtime has stopped, `tear_down` destroys what was built on it. The runtime goes next,
+  // with its sockets and signals, and then `when_gone` is called. If either throws, the process
+  // ends.
+  void Start(net::Runtime::AtStop tear_down, std::function<void()> when_gone = {});
+
+  // ---- from any thread
+  // Does nothing once the runtime is gone.
+  void Post(std::function<void()> function);
+  // Returns once the runtime is gone. A thread of its own runs until somebody stops the runtime.
+  // The program's io_context may never run again, so there the runtime is stopped at once, after
+  // what was posted. Not from the loop.
+  void Join();
+
+  // Whether this thread runs an io_context on which there is a Loop.
+  static bool IsHostedByThisThread();
+
+ private:
+  boost::asio::io_context* const io_;
+  std::mutex mutex_;  // for the end of `runtime_`
+  std::shared_ptr<net::Runtime> runtime_;
+  std::future<void> gone_;
+  std::once_flag joined_;
+  std::thread thread_;
+  std::atomic<std::thread::id> must_not_join_{};
+};
+
+}  // namespace paxos::service::detail
