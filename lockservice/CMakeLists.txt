@@ -10,7 +10,7 @@ if(QUORATE_PROGRAMS)
   include(${PROJECT_SOURCE_DIR}/cmake/version.cmake)
   foreach(program IN ITEMS lockd lockctl)
     quorate_program(${program}
-      LINK quorate::lockservice quorate_text quorate_version CLI11::CLI11 spdlog::spdlog)
+      LINK quorate::lockservice quorate::service quorate_text quorate_version CLI11::CLI11 spdlog::spdlog)
     target_compile_definitions(${program} PRIVATE QUORATE_VERSION="${PROJECT_VERSION}")
     install(TARGETS ${program} COMPONENT lockd)
     add_dependencies(quorate_programs ${program})

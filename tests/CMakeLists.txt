@@ -78,9 +78,8 @@ add_dependencies(sim_test paxsim bank)
 target_sources(lockservice_test PRIVATE storage/power_loss.cc)
 
 # The process that writes lockd's snapshots, with lockd's heap where no sanitizer brings its own.
-set(forked ${PROJECT_SOURCE_DIR}/lockservice/lockd/forked)
 quorate_test(forked_state_test LABEL unit
-  SOURCES lockd/forked_state_test.cc ${forked}_state.cc ${forked}_heap.cc LINK quorate::paxos)
+  SOURCES lockd/forked_state_test.cc ${PROJECT_SOURCE_DIR}/lockservice/lockd/forked_heap.cc LINK quorate::service)
 if(NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize")
   target_compile_definitions(forked_state_test PRIVATE QUORATE_FORKED_HEAP)
 endif()

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "lockservice/protocol.h"
+#include "net/service/admin/metrics.h"
 #include "paxos/node_status.h"
 
 namespace lockservice::doors {
@@ -43,37 +44,12 @@ struct DoorCounts {
   double wait_seconds = 0;
 };
 
-inline constexpr std::array kStepBucketSeconds{0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025,
-                                               0.05,    0.1,    0.25,  0.5,    1.0,   2.5,  10.0};
-
-// How long a step of the server took. Each time counts in one bucket only.
-struct StepTimes {
-  std::array<std::uint64_t, kStepBucketSeconds.size() + 1> counts{};
-  double seconds = 0;
-
-  void Add(paxos::Duration time) {
-    const double more = std::chrono::duration<double>(time).count();
-    const auto* bucket =
-        std::lower_bound(kStepBucketSeconds.begin(), kStepBucketSeconds.end(), more);
-    ++counts.at(static_cast<std::size_t>(bucket - kStepBucketSeconds.begin()));
-    seconds += more;
-  }
-};
-
-// What only the metrics show. Counts are since this server started. None: the system does not say.
+// What only the metrics show. Counts are since this server started.
 struct Measures {
-  StepTimes syncs{};
-  StepTimes commits{};
+  paxos::service::detail::NodeMeasures node{};
   std::uint64_t expiries = 0;  // of holds, as are the breaks
   std::uint64_t breaks = 0;
   paxos::Duration oldest_wait{};
-  std::uint64_t refused_connections = 0;
-  std::optional<std::uint64_t> disk_free_bytes{};
-  std::optional<std::uint64_t> disk_bytes{};
-  std::optional<std::uint64_t> resident_bytes{};
-  std::optional<std::uint64_t> open_files{};
-  std::optional<std::uint64_t> open_files_max{};
-  double processor_seconds = 0;
 };
 
 struct ServerFacts {

@@ -1,15 +1,14 @@
-// Measures a server's disk, log and process for /metrics.
+// Measures a server's locks for /metrics, beside what is measured of every node.
 #pragma once
 
 #include <cstdint>
-#include <deque>
-#include <memory>
 #include <optional>
 #include <string>
 
 #include "lockservice/doors/overview.h"
 #include "lockservice/server/server.h"
 #include "net/runtime.h"
+#include "net/service/admin/metrics.h"
 #include "storage/leveldb_storage.h"
 
 namespace lockservice {
@@ -24,11 +23,6 @@ class Meters final : private paxos::net::TurnHandler {
   [[nodiscard]] doors::Measures Read() const;
 
  private:
-  struct Syncs;
-  struct Proposed {
-    paxos::Slot slot{};
-    paxos::Instant at{};
-  };
   // Adds up how a count grows that begins anew with each snapshot that is loaded.
   struct Growth {
     void Follow(std::uint64_t count);
@@ -38,16 +32,10 @@ class Meters final : private paxos::net::TurnHandler {
   };
 
   paxos::Instant OnTurn(paxos::Instant now) override;
-  void TimeCommits(paxos::Instant turn_began);
 
   paxos::net::Runtime& runtime_;
   const Server& server_;
-  const std::string directory_;
-  const std::shared_ptr<Syncs> syncs_;  // the disk goes on writing when this object is gone
-  doors::StepTimes commits_;
-  std::deque<Proposed> proposed_;  // and not chosen yet
-  paxos::Ballot ballot_{};         // in which they were proposed
-  paxos::Slot next_slot_{};
+  paxos::service::detail::NodeMeters node_;
   Growth expiries_;
   Growth breaks_;
 };

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <functional>
 #include <string>
 #include <utility>
 
@@ -11,7 +10,7 @@
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/saved_state.h"
-#include "net/runtime.h"
+#include "net/service/admin/stored_state.h"
 #include "paxos/session/table.h"
 #include "storage/data_directory.h"
 
@@ -83,38 +82,6 @@ SnapshotInfo FirstSnapshot(std::uint32_t epoch, const SavedState& backup) {
   return first;
 }
 
-// Puts it into a new directory, as if a peer had sent it.
-class Installer final : private paxos::StorageEvents {
- public:
-  explicit Installer(paxos::net::Runtime& runtime) : runtime_(runtime) {}
-
-  Status Install(paxos::storage::LevelDbStorage& disk, const SnapshotInfo& snapshot,
-                 const std::string& state) {
-    disk.Start(*this);
-    disk.ReceiveSnapshot(snapshot, 0, state);
-    Await([this] { return is_saved_; });
-    if (!failure_.ok()) return failure_;
-    disk.NameSnapshot({snapshot, snapshot.mark}, paxos::PersistSeq{1});
-    Await([this] { return is_durable_; });
-    return failure_;
-  }
-
- private:
-  void Await(const std::function<bool()>& is_done) {
-    runtime_.RunUntil([&] { return is_done() || !failure_.ok(); }, std::chrono::hours{24});
-  }
-
-  void OnDurable(paxos::PersistSeq /*seq*/) override { is_durable_ = true; }
-  void OnWriteFailed(const Status& why) override { failure_ = why; }
-  void OnSnapshotSaved(const SnapshotInfo& /*snapshot*/) override { is_saved_ = true; }
-  void OnSnapshotLost(paxos::Slot /*mark*/, const Status& why) override { failure_ = why; }
-
-  paxos::net::Runtime& runtime_;
-  bool is_saved_ = false;
-  bool is_durable_ = false;
-  Status failure_{};
-};
-
 Status MakeDirectory(const std::string& directory, const NewDisk& plan, const SavedState& backup) {
   const std::uint32_t epoch = plan.file.epoch;
   const std::uint64_t last = FirstOfEpoch(epoch);
@@ -125,12 +92,7 @@ Status MakeDirectory(const std::string& directory, const NewDisk& plan, const Sa
   const paxos::storage::Identity& identity = plan.identity;
   Status made = paxos::storage::InitDirectory(directory, identity, plan.genesis, paxos::GroupId{});
   if (!made.ok()) return made;
-  paxos::net::Runtime runtime;
-  auto disk = paxos::storage::OpenStorage(
-      directory, identity.cluster, identity.node, plan.genesis, paxos::GroupId{}, {},
-      [&runtime](std::function<void()> function) { runtime.Post(std::move(function)); });
-  if (!disk.has_value()) return disk.error();
-  return Installer(runtime).Install(**disk, first, state).Annotate(directory);
+  return paxos::service::detail::StoreFirstState(directory, identity, first, state);
 }
 
 }  // namespace

@@ -9,7 +9,7 @@
 #include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/directory/serial.h"
 #include "lockservice/lockd/doors.h"
-#include "lockservice/lockd/forked_state.h"
+#include "lockservice/lockd/forked_heap.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/log.h"
 #include "lockservice/lockd/members/departure.h"
@@ -25,6 +25,7 @@
 #include "lockservice/server/server_io.h"
 #include "net/clock_watch.h"
 #include "net/runtime.h"
+#include "net/service/admin/forked_state.h"
 #include "net/tcp_transport.h"
 #include "storage/data_directory.h"
 #include "storage/witness.h"
@@ -35,6 +36,8 @@ using paxos::ErrorCode;
 using paxos::Instant;
 using paxos::Status;
 using paxos::net::Address;
+using paxos::service::detail::ForkOptions;
+using paxos::service::detail::IsKilledAsAGroup;
 
 namespace {
 
@@ -120,7 +123,7 @@ class Lockd final : private paxos::NodeEvents {
         member_report_(runtime, server_.node(), transport_, plan),
         departure_(runtime, server_.node()) {
     disk.Start(server_.node());
-    const ForkOptions forking{.is_first_to_go = !IsKilledAsAGroup()};
+    const ForkOptions forking{.is_first_to_go = !IsKilledAsAGroup(), .prepare_copy = UseForkedHeap};
     server_.FreezeBy(
         [forking](const paxos::StateMachine& machine) { return ForkState(machine, forking); });
     report_.Follow(loop_);

@@ -24,9 +24,9 @@
 #include <variant>
 #include <vector>
 
+#include "lockservice/backup.h"
 #include "lockservice/objects/lock_table.h"
 #include "lockservice/protocol.h"
-#include "lockservice/server/backups.h"
 #include "lockservice/server/clearance.h"
 #include "lockservice/server/quorum_watch.h"
 #include "lockservice/server/requests.h"

@@ -1,5 +1,5 @@
 // A program of its own, since it runs with lockd's operators new and delete.
-#include "lockservice/lockd/forked_state.h"
+#include "net/service/admin/forked_state.h"
 
 #include <gtest/gtest.h>
 #include <malloc.h>
@@ -14,6 +14,7 @@
 #include <string>
 #include <utility>
 
+#include "lockservice/lockd/forked_heap.h"
 #include "tests/storage/temp_directory.h"
 
 namespace lockservice::forked_state_test {
@@ -21,6 +22,9 @@ namespace {
 
 using paxos::ErrorCode;
 using paxos::Status;
+using paxos::service::detail::ForkOptions;
+using paxos::service::detail::ForkState;
+using paxos::service::detail::IsKilledAsAGroup;
 using Writing = std::function<std::string()>;
 
 class Machine final : public paxos::StateMachine {
@@ -34,7 +38,8 @@ class Machine final : public paxos::StateMachine {
   Writing write_;
 };
 
-paxos::Result<std::string> WrittenByACopy(const Writing& write, const ForkOptions& options = {}) {
+paxos::Result<std::string> WrittenByACopy(const Writing& write, ForkOptions options = {}) {
+  options.prepare_copy = UseForkedHeap;
   return paxos::ReadAll(*ForkState(Machine(write), options));
 }
 

@@ -6,7 +6,10 @@
 #include <utility>
 
 #include "lockservice/lockd/directory/notes.h"
-#include "lockservice/lockd/directory/scratch_copy.h"
+#include "lockservice/lockd/members/listing.h"
+#include "lockservice/objects/lock_table.h"
+#include "net/service/admin/scratch_copy.h"
+#include "paxos/session/table.h"
 #include "storage/anchor.h"
 #include "storage/data_directory.h"
 #include "storage/files/directory_lock.h"
@@ -17,6 +20,7 @@ namespace lockservice {
 using paxos::ErrorCode;
 using paxos::NodeId;
 using paxos::Status;
+using paxos::service::detail::ScratchCopy;
 
 namespace {
 
@@ -151,7 +155,10 @@ Examination ExamineLocked(const std::string& directory, const std::optional<Clus
   const std::optional<paxos::Genesis> genesis = FindGenesis(directory, found, file);
   if (Status fits = CheckJoinFile(directory, found, genesis); !fits.ok())
     return ConcludeFrom(std::move(found), fits);
-  auto stored = ReadStoredState({directory, *identity, genesis, found.nodes}, reading);
+  LockTable locks(LockTableOptions{});
+  paxos::SessionTable sessions(paxos::SessionTableOptions{}, locks);
+  auto stored = ReadStoredState(
+      {directory, *identity, genesis, MembersOf(found.nodes), kLockTableLevel}, reading, sessions);
   if (!stored && is_removed) return Conclude(std::move(found), DiskState::kRemoved, stored.error());
   if (!stored && stored.error().code() == ScratchCopy::kOwnFailure)
     return Conclude(std::move(found), DiskState::kUnchecked, stored.error());

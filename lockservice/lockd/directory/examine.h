@@ -5,10 +5,14 @@
 #include <optional>
 #include <string>
 
+#include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/cluster_file/join_file.h"
-#include "lockservice/lockd/directory/stored_state.h"
+#include "net/service/admin/stored_state.h"
 
 namespace lockservice {
+
+using paxos::service::detail::Reading;
+using paxos::service::detail::StoredState;
 
 enum class DiskState : std::uint8_t {
   kMissing,

@@ -1,10 +1,9 @@
-#include "lockservice/server/backups.h"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <memory>
 
+#include "lockservice/backup.h"
 #include "tests/lockservice/server/server_fixture.h"
 
 namespace lockservice::server_backups_test {

@@ -44,17 +44,6 @@ std::optional<std::string> WhyNotReady(const ServerFacts& facts);
 // Whether the caller may see the servers and the totals.
 paxos::Status PermitOverview(const Exchange& exchange);
 
-// A server is joining or leaving, or the newest configuration is not in force yet.
-bool IsChanging(const paxos::MembersStatus& all);
-// How a member follows the leader.
-struct Following {
-  bool keeps_up = false;
-  std::optional<std::uint64_t> lag{};  // in slots; none: it has never answered this leader
-};
-// None: this server does not lead, and so it cannot tell.
-std::optional<Following> FollowingOf(const paxos::MembersStatus& all,
-                                     const paxos::MemberStatus& one);
-
 // Replies with the status code that stands for an error of the gateway.
 void Fail(Exchange& exchange, const paxos::Status& why);
 // Replies 400, and says so, if something was wrong with the parameters that were read.

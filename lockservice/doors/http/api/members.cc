@@ -3,9 +3,14 @@
 
 #include "lockservice/doors/http/api/calls.h"
 #include "lockservice/doors/http/json_object.h"
+#include "net/service/admin/metrics.h"
 
 namespace lockservice::doors::http {
 namespace {
+
+using paxos::service::detail::Following;
+using paxos::service::detail::FollowingOf;
+using paxos::service::detail::IsChanging;
 
 std::string MemberStatusJson(const paxos::MembersStatus& all, const paxos::MemberStatus& one) {
   const paxos::MemberInfo& member = one.member;
@@ -23,21 +28,6 @@ std::string MemberStatusJson(const paxos::MembersStatus& all, const paxos::Membe
 }
 
 }  // namespace
-
-bool IsChanging(const paxos::MembersStatus& all) {
-  return !all.is_in_force || std::ranges::any_of(all.members, [](const paxos::MemberStatus& one) {
-    return one.member.role != paxos::MemberRole::kVoter;
-  });
-}
-
-std::optional<Following> FollowingOf(const paxos::MembersStatus& all,
-                                     const paxos::MemberStatus& one) {
-  if (all.leader != all.node) return std::nullopt;
-  if (one.member.node == all.node) return Following{true, 0};
-  if (!one.health) return Following{};
-  return Following{one.health->is_ready,
-                   all.chosen.value() - std::min(all.chosen, one.health->chosen).value()};
-}
 
 void ServeMembers(Exchange& exchange, Parameters& /*given*/) {
   if (const paxos::Status may = PermitOverview(exchange); !may.ok()) return Fail(exchange, may);

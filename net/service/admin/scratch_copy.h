@@ -10,12 +10,12 @@
 #include "paxos/result.h"
 #include "storage/files/file_system.h"
 
-namespace lockservice {
+namespace paxos::service::detail {
 
-class ScratchCopy final : public paxos::storage::FileSystem {
+class ScratchCopy final : public storage::FileSystem {
  public:
   // The code of a failure of the scratch folder, as opposed to one of the original.
-  static constexpr paxos::ErrorCode kOwnFailure = paxos::ErrorCode::kOverloaded;
+  static constexpr ErrorCode kOwnFailure = ErrorCode::kOverloaded;
 
   ScratchCopy() = default;
   ~ScratchCopy() override;
@@ -23,27 +23,27 @@ class ScratchCopy final : public paxos::storage::FileSystem {
   ScratchCopy& operator=(const ScratchCopy&) = delete;
 
   // Once. No process may write to `directory` while the copy is in use.
-  paxos::Status Make(const std::string& directory);
+  Status Make(const std::string& directory);
   // Open it with this object as the file system.
   [[nodiscard]] const std::string& path() const { return path_; }
   // `status` with the paths of the original, unless the failure is the scratch folder's.
-  [[nodiscard]] paxos::Status OfOriginal(const paxos::Status& status) const;
+  [[nodiscard]] Status OfOriginal(const Status& status) const;
 
-  using OpenFile = paxos::Result<std::unique_ptr<paxos::storage::File>>;
+  using OpenFile = Result<std::unique_ptr<storage::File>>;
   OpenFile Create(const std::string& path) override;
   OpenFile OpenExisting(const std::string& path) override;
-  paxos::Status Rename(const std::string& from, const std::string& to) override;
-  paxos::Status Remove(const std::string& path) override;
-  paxos::Status CreateDirectory(const std::string& path) override;
-  paxos::Status SyncDirectory(const std::string& path) override;
-  paxos::Result<std::uint64_t> FreeBytes(const std::string& path) override;
+  Status Rename(const std::string& from, const std::string& to) override;
+  Status Remove(const std::string& path) override;
+  Status CreateDirectory(const std::string& path) override;
+  Status SyncDirectory(const std::string& path) override;
+  Result<std::uint64_t> FreeBytes(const std::string& path) override;
 
  private:
-  paxos::Status Copy(const std::string& name);
-  paxos::Status LinkAllIn(const std::string& folder);
+  Status Copy(const std::string& name);
+  Status LinkAllIn(const std::string& folder);
 
   std::string original_;
   std::string path_;
 };
 
-}  // namespace lockservice
+}  // namespace paxos::service::detail

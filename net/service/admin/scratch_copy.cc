@@ -1,4 +1,4 @@
-#include "lockservice/lockd/directory/scratch_copy.h"
+#include "net/service/admin/scratch_copy.h"
 
 #include <unistd.h>
 
@@ -7,13 +7,11 @@
 #include <filesystem>
 #include <system_error>
 
-#include "lockservice/lockd/directory/notes.h"
+#include "storage/files/replace_file.h"
 
-namespace lockservice {
+namespace paxos::service::detail {
 
-using paxos::ErrorCode;
-using paxos::Status;
-using paxos::storage::SystemFailure;
+using storage::SystemFailure;
 
 namespace {
 
@@ -43,7 +41,7 @@ Status ScratchCopy::Make(const std::string& directory) {
   original_ = directory;
   const char* const variable = std::getenv("TMPDIR");
   const std::string parent = variable != nullptr && *variable != '\0' ? variable : "/tmp";
-  std::string path = parent + "/lockd-XXXXXX";
+  std::string path = parent + "/quorate-XXXXXX";
   if (mkdtemp(path.data()) == nullptr)
     return AsOwnFailure(SystemFailure("make a folder in", parent, errno));
   path_ = path;
@@ -56,13 +54,13 @@ Status ScratchCopy::Make(const std::string& directory) {
 
 // What is missing stays so: the opening says what that means.
 Status ScratchCopy::Copy(const std::string& name) {
-  const auto bytes = paxos::storage::ReadFile(original_ + "/" + name);
-  if (bytes.has_value()) return AsOwnFailure(WriteNote(path_ + "/" + name, *bytes));
+  const auto bytes = storage::ReadFile(original_ + "/" + name);
+  if (bytes.has_value()) return AsOwnFailure(storage::ReplaceFile(path_ + "/" + name, *bytes));
   return bytes.error().code() == ErrorCode::kNotFound ? Status::Ok() : bytes.error();
 }
 
 Status ScratchCopy::LinkAllIn(const std::string& folder) {
-  const auto names = paxos::storage::ListDirectory(original_ + "/" + folder);
+  const auto names = storage::ListDirectory(original_ + "/" + folder);
   if (!names) return names.error().code() == ErrorCode::kNotFound ? Status::Ok() : names.error();
   const std::filesystem::path links = path_ + "/" + folder;
   if (Status made = CreateDirectory(links); !made.ok()) return AsOwnFailure(made);
@@ -110,8 +108,8 @@ Status ScratchCopy::CreateDirectory(const std::string& path) {
 
 Status ScratchCopy::SyncDirectory(const std::string& /*path*/) { return Status::Ok(); }
 
-paxos::Result<std::uint64_t> ScratchCopy::FreeBytes(const std::string& path) {
+Result<std::uint64_t> ScratchCopy::FreeBytes(const std::string& path) {
   return Posix().FreeBytes(path);
 }
 
-}  // namespace lockservice
+}  // namespace paxos::service::detail

@@ -1,26 +1,23 @@
-#include "lockservice/server/backups.h"
+#include "paxos/session/backups.h"
 
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
-namespace lockservice {
-
-using paxos::ConnectionId;
-using paxos::Instant;
+namespace paxos::detail {
 
 namespace {
 
-constexpr std::size_t kPartBytes = 512 * 1024;
+constexpr std::size_t kBackupPartBytes = 512 * 1024;
 // Parts are read on the node's thread, and a client that follows the protocol wants one at a time.
 constexpr std::size_t kBackupsMax = 16;
 constexpr const char* kTooMany = "too many backups are being made at once: try again later";
-constexpr paxos::Duration kUpgradeTime = std::chrono::seconds{5};
+constexpr Duration kUpgradeTime = std::chrono::seconds{5};
 
-// [U1] See backup.h.
-paxos::SnapshotInfo WithoutMembers(paxos::SnapshotInfo snapshot) {
+// [U1] See backups.h.
+SnapshotInfo WithoutMembers(SnapshotInfo snapshot) {
   std::uint32_t& core = snapshot.position.levels.core;
-  core = std::min(core, paxos::kSnapshotLevel);
+  core = std::min(core, kSnapshotLevel);
   snapshot.members = {};
   return snapshot;
 }
@@ -29,14 +26,14 @@ paxos::SnapshotInfo WithoutMembers(paxos::SnapshotInfo snapshot) {
 
 void Backups::OnRequest(Instant now, ConnectionId from, const BackupRequest& request) {
   now_ = now;
-  if (request.snapshot.mark == paxos::Slot{}) {
+  if (request.snapshot.mark == Slot{}) {
     // [R1] What was acknowledged before now is to be in it.
-    return calls_.Read(now, paxos::Asker{from, paxos::RequestId{}},
-                       [this](const paxos::Asker& to) { Await(to.connection); });
+    return calls_.Read(now, Asker{from, RequestId{}},
+                       [this](const Asker& to) { Await(to.connection); });
   }
   if (answers_.size() >= kBackupsMax) return Refuse(from, kTooMany);
-  paxos::Result<std::string> bytes =
-      calls_.node().ReadSnapshot(now, AsStored(request.snapshot), request.offset, kPartBytes);
+  Result<std::string> bytes =
+      calls_.node().ReadSnapshot(now, AsStored(request.snapshot), request.offset, kBackupPartBytes);
   if (!bytes.has_value()) return Refuse(from, bytes.error().message());
   answers_.emplace_back(from, BackupPart{request.snapshot, request.offset, *std::move(bytes), {}});
 }
@@ -47,13 +44,13 @@ void Backups::Await(ConnectionId from) {
   calls_.node().AskForSnapshot();
 }
 
-void Backups::Offer(ConnectionId to, const paxos::SnapshotInfo& snapshot) {
+void Backups::Offer(ConnectionId to, const SnapshotInfo& snapshot) {
   if (offered_.empty() || offered_.back() != snapshot) offered_.push_back(snapshot);
   if (offered_.size() > kBackupsMax) offered_.erase(offered_.begin());
   answers_.emplace_back(to, BackupPart{WithoutMembers(snapshot), 0, {}, {}});
 }
 
-paxos::SnapshotInfo Backups::AsStored(const paxos::SnapshotInfo& offered) const {
+SnapshotInfo Backups::AsStored(const SnapshotInfo& offered) const {
   const auto found = std::ranges::find(offered_, offered, WithoutMembers);
   return found == offered_.end() ? offered : *found;
 }
@@ -70,12 +67,11 @@ void Backups::OnDisconnect(ConnectionId connection) {
 Backups::Answers Backups::TakeAnswers(Instant now) {
   now_ = now;
   if (waiting_.empty()) return std::exchange(answers_, {});
-  const paxos::Replica& replica = calls_.node().replica();
-  const paxos::SnapshotInfo& newest = replica.compaction().newest();
-  const bool is_possible = replica.learner().position().levels.core >= paxos::kSnapshotLevel;
+  const Replica& replica = calls_.node().replica();
+  const SnapshotInfo& newest = replica.compaction().newest();
+  const bool is_possible = replica.learner().position().levels.core >= kSnapshotLevel;
   std::erase_if(waiting_, [&](const Waiting& each) {
-    const bool is_usable =
-        newest.mark != paxos::Slot{} && !replica.compaction().is_newest_damaged();
+    const bool is_usable = newest.mark != Slot{} && !replica.compaction().is_newest_damaged();
     if (is_usable && each.index <= newest.position.last_index) {
       // The read tells the node to keep this snapshot, although others wait for a later one.
       static_cast<void>(calls_.node().ReadSnapshot(now, newest, 0, 0));
@@ -96,4 +92,4 @@ Backups::Answers Backups::TakeAnswers(Instant now) {
   return std::exchange(answers_, {});
 }
 
-}  // namespace lockservice
+}  // namespace paxos::detail

@@ -1,4 +1,4 @@
-#include "lockservice/lockd/forked_state.h"
+#include "net/service/admin/forked_state.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -17,12 +17,7 @@
 #include <string>
 #include <string_view>
 
-#include "lockservice/lockd/forked_heap.h"
-
-namespace lockservice {
-
-using paxos::ErrorCode;
-using paxos::Status;
+namespace paxos::service::detail {
 
 namespace {
 
@@ -74,9 +69,9 @@ void CloseAllBut(int kept) {
 
 // It has one thread, no file but the pipe, and ends with the process that it is a copy of. No
 // exception may leave: the destructors of the server would run in the copy.
-[[noreturn]] void WriteDown(const paxos::StateMachine& machine, const ForkOptions& options,
-                            int pipe, pid_t parent) noexcept {
-  UseForkedHeap();
+[[noreturn]] void WriteDown(const StateMachine& machine, const ForkOptions& options, int pipe,
+                            pid_t parent) noexcept {
+  if (options.prepare_copy != nullptr) options.prepare_copy();
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != parent) _exit(1);
   for (const int signal : {SIGTERM, SIGINT, SIGHUP}) std::signal(signal, SIG_IGN);
@@ -93,7 +88,7 @@ void CloseAllBut(int kept) {
 
 // ---- who reads it -------------------------------------------------------------------------------
 
-class ForkedState final : public paxos::FrozenState {
+class ForkedState final : public FrozenState {
  public:
   ForkedState(pid_t writer, int pipe, std::chrono::milliseconds silence_max)
       : writer_(writer), pipe_(pipe), silence_max_(silence_max) {}
@@ -156,7 +151,7 @@ class ForkedState final : public paxos::FrozenState {
   const std::chrono::milliseconds silence_max_;
 };
 
-class NoState final : public paxos::FrozenState {
+class NoState final : public FrozenState {
  public:
   explicit NoState(int error)
       : why_(ErrorCode::kUnavailable,
@@ -183,8 +178,7 @@ bool IsKilledAsAGroup(const std::string& root) {
   }
 }
 
-std::unique_ptr<paxos::FrozenState> ForkState(const paxos::StateMachine& machine,
-                                              const ForkOptions& options) {
+std::unique_ptr<FrozenState> ForkState(const StateMachine& machine, const ForkOptions& options) {
   std::array<int, 2> ends{};
   if (pipe2(ends.data(), O_CLOEXEC) != 0) return std::make_unique<NoState>(errno);
   const pid_t parent = getpid();
@@ -198,4 +192,4 @@ std::unique_ptr<paxos::FrozenState> ForkState(const paxos::StateMachine& machine
   return std::make_unique<NoState>(error);
 }
 
-}  // namespace lockservice
+}  // namespace paxos::service::detail

@@ -10,7 +10,7 @@
 
 #include "paxos/state_machine.h"
 
-namespace lockservice {
+namespace paxos::service::detail {
 
 struct ForkOptions {
   // Whether the system is to kill the copy before any other process if memory runs out.
@@ -18,6 +18,8 @@ struct ForkOptions {
   // A copy that gives no byte for so long is killed, and its state fails with kTimeout. By default
   // 30 s, and a second more for each 4 MiB of this process's memory.
   std::optional<std::chrono::milliseconds> silence_max{};
+  // Is called in the copy before it allocates anything.
+  void (*prepare_copy)() = nullptr;
 };
 
 // Whether the system kills all processes of this one's control group if it kills any for lack of
@@ -27,7 +29,6 @@ bool IsKilledAsAGroup(const std::string& root = "");
 
 // If no process can be made, the state that this returns cannot be written: the node tries again
 // later.
-std::unique_ptr<paxos::FrozenState> ForkState(const paxos::StateMachine& machine,
-                                              const ForkOptions& options);
+std::unique_ptr<FrozenState> ForkState(const StateMachine& machine, const ForkOptions& options);
 
-}  // namespace lockservice
+}  // namespace paxos::service::detail

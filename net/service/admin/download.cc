@@ -1,0 +1,221 @@
+#include "net/service/admin/download.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "net/address.h"
+#include "net/peers/dial.h"
+#include "net/runtime.h"
+#include "paxos/session/backups.h"
+#include "storage/files/file_system.h"
+#include "storage/snapshots/snapshot_file.h"
+
+namespace paxos::service::detail {
+
+using net::Connection;
+using net::Hello;
+using paxos::detail::BackupPart;
+using paxos::detail::BackupRequest;
+using storage::SnapshotWriter;
+
+namespace {
+
+// A server with much state needs long to write it down.
+constexpr Duration kSavingMax = std::chrono::minutes{10};
+constexpr Duration kQuietWait = std::chrono::seconds{2};
+constexpr std::chrono::milliseconds kPause{200};  // before the servers are asked once more
+
+net::Greeting GreetingOfAClient(ClusterId cluster) {
+  net::HelloExpectations expected;
+  if (cluster != ClusterId{}) expected.cluster = cluster;
+  expected.role = net::Role::kPeer;
+  FrameLimits limits;
+  limits.cap.fill(0);
+  limits.SetCap(FrameType::kBackupPart, kFramePayloadBytesMax);
+  limits.SetCap(FrameType::kClientResponse, kFramePayloadBytesMax);
+  return {[] { return Hello{}; },
+          [expected](const Hello& theirs) { return CheckHello(theirs, expected); }, limits};
+}
+
+// One question at a time to one server.
+class BackupLink final : private net::DialEvents, private net::ConnectionHandler {
+ public:
+  BackupLink(const net::Address& address, const BackupSource& source) : source_(source) {
+    net::DialEvents& self = *this;
+    dial_.emplace(runtime_, address, source.dial, GreetingOfAClient(source.cluster), self);
+    Await([this] { return connection_ != nullptr; }, source_.patience);
+  }
+
+  Result<BackupPart> Ask(const BackupRequest& request) {
+    if (!failure_.ok()) return failure_;
+    answer_.reset();
+    connection_->Send(FrameType::kBackupRequest, 0, request);
+    const auto is_answered = [this] { return answer_.has_value() || !failure_.ok(); };
+    if (!runtime_.RunUntil(is_answered, std::min(source_.patience, kQuietWait)) &&
+        request == BackupRequest{})
+      source_.say("waiting: the server writes its state down");
+    Await(is_answered, request == BackupRequest{} ? kSavingMax : source_.patience);
+    if (!failure_.ok()) return failure_;
+    if (answer_->refusal.starts_with(kBackupForbidden))
+      return Status(ErrorCode::kNotPermitted, answer_->refusal.substr(kBackupForbidden.size()));
+    if (!answer_->refusal.empty()) return Status(ErrorCode::kUnavailable, answer_->refusal);
+    return *answer_;
+  }
+
+ private:
+  void Await(const std::function<bool()>& is_there, Duration at_most) {
+    const auto is_over = [&] { return is_there() || !failure_.ok(); };
+    if (!runtime_.RunUntil(is_over, at_most))
+      failure_ = {ErrorCode::kUnavailable, "it does not answer"};
+  }
+
+  void OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) override {
+    if (source_.log_in) failure_ = source_.log_in(*connection, theirs);
+    connection_ = std::move(connection);
+    connection_->SetHandler(*this);
+  }
+  void OnDialFailed(net::DialFailure /*how*/, const Status& why) override { failure_ = why; }
+
+  // An ordinary response: the server cannot say what was acknowledged, since nobody leads.
+  Status OnFrame(Connection& /*connection*/, const Frame& frame) override {
+    if (frame.type != FrameType::kBackupPart) {
+      if (source_.is_news && source_.is_news(frame.payload)) return Status::Ok();
+      failure_ = {ErrorCode::kUnavailable, "it knows no leader now"};
+      return Status::Ok();
+    }
+    Result<BackupPart> part = Decode<BackupPart>(frame.payload);
+    if (!part.has_value()) return part.error();
+    answer_ = *std::move(part);
+    return Status::Ok();
+  }
+  void OnClosed(Connection& /*connection*/, const Status& why) override {
+    failure_ = why.Annotate("it closed the connection (a version before snapshots?)");
+  }
+
+  net::Runtime runtime_;
+  const BackupSource& source_;
+  std::optional<net::Dial> dial_;
+  std::unique_ptr<Connection> connection_;
+  std::optional<BackupPart> answer_;
+  Status failure_{};
+};
+
+Result<SnapshotInfo> Download(BackupLink& link, SnapshotWriter& file, const BackupSource& source) {
+  const Result<BackupPart> first = link.Ask(BackupRequest{});
+  if (!first.has_value()) return first.error();
+  const SnapshotInfo& snapshot = first->snapshot;
+  if (Status s = file.WriteHeader(snapshot); !s.ok()) return s;
+  while (file.bytes() < snapshot.bytes) {
+    const Result<BackupPart> part = link.Ask({snapshot, file.bytes()});
+    if (!part.has_value()) return part.error();
+    const bool is_next = part->snapshot == snapshot && part->offset == file.bytes();
+    if (!is_next || part->bytes.empty())
+      return Status(ErrorCode::kForeign, "it sent something else than was asked for");
+    if (Status s = file.Append(part->bytes); !s.ok()) return s;
+    if (source.progress) source.progress(file.bytes(), snapshot.bytes);
+  }
+  if (file.bytes() != snapshot.bytes || file.checksum() != snapshot.checksum)
+    return Status(ErrorCode::kDamaged, "what it sent has a wrong checksum");
+  if (Status s = file.Finish(); !s.ok()) return s;
+  return snapshot;
+}
+
+// From the first server that gives it.
+Result<SnapshotInfo> DownloadFromAny(const BackupSource& source, const BackupTarget& target) {
+  std::string troubles;
+  bool is_refused = false;
+  for (const std::string& endpoint : source.endpoints) {
+    const auto address = net::ParseAddress(endpoint);
+    if (!address.has_value()) return address.error();
+    auto file = SnapshotWriter::Create(target.files, target.path);
+    if (!file.has_value()) return file.error();
+    BackupLink link(*address, source);
+    Result<SnapshotInfo> snapshot = Download(link, **file, source);
+    if (snapshot.has_value() || snapshot.error().code() == ErrorCode::kIo) return snapshot;
+    is_refused |= snapshot.error().code() == ErrorCode::kNotPermitted;
+    const std::string& why = snapshot.error().message();
+    troubles +=
+        (troubles.empty() ? "" : "; ") + (why.starts_with(endpoint) ? "" : endpoint + ": ") + why;
+    if (!target.can_begin_anew()) break;
+  }
+  return Status(is_refused ? ErrorCode::kNotPermitted : ErrorCode::kUnavailable, troubles);
+}
+
+// Two backups to the same name take turns, or they would write into each other. With a file for
+// each, those of interrupted backups would pile up.
+class FileClaim {
+ public:
+  FileClaim() = default;
+  FileClaim(const FileClaim&) = delete;
+  FileClaim& operator=(const FileClaim&) = delete;
+  ~FileClaim() { Close(); }
+
+  Status Take(const std::string& path, const BackupSource& source) {
+    do {
+      Close();
+      fd_ = open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+      if (fd_ < 0) return storage::SystemFailure("create", path, errno);
+      if (flock(fd_, LOCK_EX | LOCK_NB) == 0) continue;
+      if (errno == EWOULDBLOCK) source.say("waiting: another backup writes " + path);
+      if (flock(fd_, LOCK_EX) != 0) return storage::SystemFailure("lock", path, errno);
+    } while (!IsAt(path));  // the other one has renamed or removed it
+    return Status::Ok();
+  }
+
+ private:
+  [[nodiscard]] bool IsAt(const std::string& path) const {
+    struct stat held {};
+    struct stat named {};
+    return fstat(fd_, &held) == 0 && stat(path.c_str(), &named) == 0 && held.st_ino == named.st_ino;
+  }
+  void Close() {
+    if (fd_ >= 0) close(std::exchange(fd_, -1));
+  }
+
+  int fd_ = -1;
+};
+
+Status PutInPlace(storage::FileSystem& files, const std::string& from, const std::string& to) {
+  if (Status s = files.Rename(from, to); !s.ok()) return s;
+  return files.SyncDirectory(storage::DirectoryOf(to));
+}
+
+}  // namespace
+
+Result<SnapshotInfo> DownloadBackup(const BackupSource& source, const BackupTarget& target) {
+  const auto end = std::chrono::steady_clock::now() + source.patience;
+  auto snapshot = DownloadFromAny(source, target);
+  while (!snapshot.has_value() && snapshot.error().code() == ErrorCode::kUnavailable &&
+         target.can_begin_anew() && std::chrono::steady_clock::now() < end) {
+    std::this_thread::sleep_for(kPause);  // nobody may lead for a moment
+    BackupSource all = source;
+    if (source.add_members) source.add_members(all);
+    snapshot = DownloadFromAny(all, target);
+  }
+  return snapshot;
+}
+
+Result<SnapshotInfo> SaveBackup(const BackupSource& source, const std::string& path) {
+  storage::FileSystem& files = storage::FileSystem::Posix();
+  const std::string unfinished = path + ".part";
+  FileClaim claim;
+  if (Status taken = claim.Take(unfinished, source); !taken.ok()) return taken;
+  auto snapshot = DownloadBackup(source, {files, unfinished, [] { return true; }});
+  const Status placed =
+      snapshot.has_value() ? PutInPlace(files, unfinished, path) : snapshot.error();
+  if (placed.ok()) return snapshot;
+  static_cast<void>(files.Remove(unfinished));
+  return placed;
+}
+
+}  // namespace paxos::service::detail

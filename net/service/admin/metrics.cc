@@ -1,0 +1,192 @@
+#include "net/service/admin/metrics.h"
+
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <ctime>
+#include <filesystem>
+#include <fstream>
+#include <mutex>
+#include <utility>
+
+#include "net/streams/listening_socket.h"
+#include "paxos/node.h"
+#include "storage/leveldb_storage.h"
+
+namespace paxos::service::detail {
+namespace {
+
+void AddMemberMetrics(MetricsText& out, const NodeFacts& facts) {
+  const MembersStatus& all = facts.members;
+  using enum MemberRole;
+  const auto count = [&all](MemberRole role) {
+    return std::ranges::count_if(all.members,
+                                 [role](const auto& one) { return one.member.role == role; });
+  };
+  out.Gauge("members", all.members.size(), "Members of the cluster, in any role.");
+  out.Gauge("voters", count(kVoter), "Members that vote.");
+  out.Gauge("learners", count(kLearner), "Members that are catching up, and do not vote yet.");
+  out.Gauge("configuration_version", all.version, "Grows with each step of a change of members.");
+  out.Gauge("members_changing", IsChanging(all) ? 1 : 0,
+            "1 while a change of members is under way.");
+  out.Family("member_role", "gauge", "1 for the role of this server, if it is a member.");
+  for (const MemberRole role : {kVoter, kLearner, kLeaving})
+    out.Sample("{" + Label("role", ShortText(role)) + "}", facts.member_role == role ? 1 : 0);
+}
+
+// A member may have the name of the one that it replaces.
+std::string LabelsOf(const MemberInfo& member) {
+  return "{" + Label("member", member.name) + "," +
+         Label("member_id", std::to_string(member.node.value())) + "}";
+}
+
+void AddLeaderMetrics(MetricsText& out, const MembersStatus& all) {
+  int voters = 0;
+  int keeping_up = 0;
+  out.Family("member_keeps_up", "gauge", "1 if a member answers the leader and is close behind.");
+  for (const MemberStatus& one : all.members) {
+    const int keeps_up = FollowingOf(all, one).value_or(Following{}).keeps_up ? 1 : 0;
+    out.Sample(LabelsOf(one.member), keeps_up);
+    if (one.member.role != MemberRole::kVoter) continue;
+    ++voters;
+    keeping_up += keeps_up;
+  }
+  out.Family("member_lag_slots", "gauge", "Slots of the leader's log that a member lacks.");
+  for (const MemberStatus& one : all.members) {
+    if (const auto lag = FollowingOf(all, one).value_or(Following{}).lag)
+      out.Sample(LabelsOf(one.member), *lag);
+  }
+  out.Gauge("spare_voters", keeping_up - (voters / 2 + 1),
+            "Voters that keep up, beyond the majority that is needed.");
+}
+
+std::optional<std::uint64_t> CountOpenFiles() {
+  std::error_code error;
+  std::uint64_t count = 0;
+  std::filesystem::directory_iterator at("/proc/self/fd", error);
+  for (; !error && at != std::filesystem::directory_iterator(); at.increment(error)) ++count;
+  if (error) return std::nullopt;
+  return count - 1;  // the listing itself had one
+}
+
+}  // namespace
+
+std::string Label(std::string_view name, std::string_view value) {
+  std::string label = std::string(name) + "=\"";
+  for (const char c : value) {
+    if (c == '\\' || c == '"' || c == '\n') label += '\\';
+    label += c == '\n' ? 'n' : c;
+  }
+  return label + '"';
+}
+
+bool IsChanging(const MembersStatus& all) {
+  return !all.is_in_force || std::ranges::any_of(all.members, [](const MemberStatus& one) {
+    return one.member.role != MemberRole::kVoter;
+  });
+}
+
+std::optional<Following> FollowingOf(const MembersStatus& all, const MemberStatus& one) {
+  if (all.leader != all.node) return std::nullopt;
+  if (one.member.node == all.node) return Following{true, 0};
+  if (!one.health) return Following{};
+  return Following{one.health->is_ready,
+                   all.chosen.value() - std::min(all.chosen, one.health->chosen).value()};
+}
+
+void AddNodeFacts(MetricsText& out, const NodeFacts& facts) {
+  out.Family("server_info", "gauge", "Always 1. The labels name this server and its cluster.");
+  out.Sample("{" + Label("cluster_id", std::to_string(facts.cluster.value())) + "," +
+                 Label("server", facts.name) + "}",
+             1);
+  out.Gauge("ready", facts.is_ready ? 1 : 0, "1 if this server can serve.");
+  out.Gauge("is_leader", facts.is_leader ? 1 : 0, "1 if this server leads.");
+  out.Gauge("has_leader", facts.has_leader ? 1 : 0, "1 if this server knows a leader.");
+  out.Gauge("read_lease_held", facts.read_lease.is_held ? 1 : 0,
+            "1 if this server leads, and answers reads without asking the others.");
+  out.Counter("read_lease_reads_total", facts.read_lease.reads,
+              "Reads that this server has answered by its read lease, for others too.");
+  out.Gauge("applied_index", facts.applied.value(), "The last command that was applied.");
+  if (facts.age) {
+    out.Gauge("state_age_seconds", std::chrono::duration<double>(*facts.age).count(),
+              "Time since a quorum confirmed this server's state.");
+  }
+  out.Gauge("log_bytes", facts.log_bytes, "Size of the log.");
+  out.Gauge("log_limit_bytes", facts.log_bytes_max, "Size at which the log is full.");
+  AddMemberMetrics(out, facts);
+  if (facts.members.leader == facts.members.node) AddLeaderMetrics(out, facts.members);
+}
+
+void AddNodeMeasures(MetricsText& out, const NodeMeasures& measures) {
+  out.Family("sync_seconds", "histogram", "Time that a write to the log takes, with its sync.");
+  out.Histogram("", kStepBucketSeconds, measures.syncs.counts, measures.syncs.seconds);
+  out.Family("commit_seconds", "histogram",
+             "Time from this server's proposal of a slot until it is chosen and applied.");
+  out.Histogram("", kStepBucketSeconds, measures.commits.counts, measures.commits.seconds);
+  out.Counter("refused_connections_total", net::detail::SocketsTurnedAway(),
+              "Connections that were turned away because a port of this server was full.");
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(measures.directory, error);
+  if (error) return;
+  out.Gauge("disk_free_bytes", space.available, "Free space for the data directory.");
+  out.Gauge("disk_size_bytes", space.capacity, "Size of the data directory's file system.");
+}
+
+// Under the names that Prometheus' client libraries give them.
+void AddProcessMetrics(MetricsText& out) {
+  const auto page_bytes = static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+  std::uint64_t pages = 0;
+  std::uint64_t resident_pages = 0;
+  if (std::ifstream statm("/proc/self/statm"); statm >> pages >> resident_pages)
+    out.Gauge("resident_memory_bytes", resident_pages * page_bytes, "Resident memory.");
+  if (const auto open = CountOpenFiles()) out.Gauge("open_fds", *open, "Open file descriptors.");
+  if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0)
+    out.Gauge("max_fds", files.rlim_cur, "The limit on open file descriptors.");
+  out.Counter("cpu_seconds_total", static_cast<double>(std::clock()) / CLOCKS_PER_SEC,
+              "User and system processor time.");
+}
+
+struct NodeMeters::Syncs {
+  std::mutex mutex;
+  StepTimes times;
+};
+
+NodeMeters::NodeMeters(net::Runtime& runtime, const Node& node, storage::LevelDbStorage& disk,
+                       std::string directory)
+    : runtime_(runtime),
+      node_(node),
+      directory_(std::move(directory)),
+      syncs_(std::make_shared<Syncs>()) {
+  disk.TimeSyncs([syncs = syncs_](Duration time) {
+    const std::lock_guard lock(syncs->mutex);
+    syncs->times.Add(time);
+  });
+  runtime_.AddTurnHandler(*this);
+}
+
+NodeMeters::~NodeMeters() { runtime_.RemoveTurnHandler(*this); }
+
+// From the turn that proposes a slot to the end of the turn that applies it.
+Instant NodeMeters::OnTurn(Instant turn_began) {
+  const Replica& replica = node_.replica();
+  const Leading* const leading = replica.proposer().leading();
+  if (leading == nullptr) return kNever;
+  if (std::exchange(ballot_, leading->ballot) != leading->ballot) {
+    proposed_.clear();
+    next_slot_ = leading->first_slot;
+  }
+  for (; next_slot_ < leading->next_slot; ++next_slot_)
+    proposed_.push_back({next_slot_, turn_began});
+  while (!proposed_.empty() && proposed_.front().slot <= replica.learner().prefix()) {
+    commits_.Add(net::Now() - proposed_.front().at);
+    proposed_.pop_front();
+  }
+  return kNever;
+}
+
+NodeMeasures NodeMeters::Read() const {
+  const std::lock_guard lock(syncs_->mutex);
+  return {.syncs = syncs_->times, .commits = commits_, .directory = directory_};
+}
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,165 @@
+// The metrics that every server has, in Prometheus' text format.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "net/runtime.h"
+#include "paxos/members/change.h"
+#include "paxos/node_status.h"
+
+namespace paxos {
+class Node;
+namespace storage {
+class LevelDbStorage;
+}
+}  // namespace paxos
+
+namespace paxos::service::detail {
+
+// name="value"
+std::string Label(std::string_view name, std::string_view value);
+
+class MetricsText {
+ public:
+  explicit MetricsText(std::string_view prefix) : prefix_(prefix) {}
+
+  void Family(std::string_view name, std::string_view type, std::string_view help) {
+    name_ = prefix_ + std::string(name);
+    text_.append("# HELP ").append(name_).append(" ").append(help);
+    text_.append("\n# TYPE ").append(name_).append(" ").append(type).append("\n");
+  }
+  // Of the last family. `rest` follows its name.
+  template <class Number>
+  void Sample(std::string_view rest, Number value) {
+    text_.append(name_).append(rest).append(" ").append(Digits(value)).append("\n");
+  }
+  template <class Number>
+  void Gauge(std::string_view name, Number value, std::string_view help) {
+    Family(name, "gauge", help);
+    Sample("", value);
+  }
+  template <class Number>
+  void Counter(std::string_view name, Number value, std::string_view help) {
+    Family(name, "counter", help);
+    Sample("", value);
+  }
+  // Of the last family. `label` may be empty, and `counts` has one more bucket, without a bound.
+  void Histogram(const std::string& label, std::span<const double> bounds,
+                 std::span<const std::uint64_t> counts, double sum) {
+    const std::string bucket = "_bucket{" + (label.empty() ? "" : label + ",");
+    std::uint64_t count = 0;
+    for (std::size_t i = 0; i < counts.size(); ++i) {
+      count += counts[i];
+      Sample(bucket + Label("le", i < bounds.size() ? Digits(bounds[i]) : "+Inf") + "}", count);
+    }
+    const std::string labels = label.empty() ? "" : "{" + label + "}";
+    Sample("_sum" + labels, sum);
+    Sample("_count" + labels, count);
+  }
+
+  [[nodiscard]] const std::string& text() const { return text_; }
+
+ private:
+  template <class Number>
+  static std::string Digits(Number number) {
+    std::array<char, 32> digits{};
+    return {digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), number).ptr};
+  }
+
+  std::string prefix_;
+  std::string name_;
+  std::string text_;
+};
+
+// A server is joining or leaving, or the newest configuration is not in force yet.
+bool IsChanging(const MembersStatus& all);
+// How a member follows the leader.
+struct Following {
+  bool keeps_up = false;
+  std::optional<std::uint64_t> lag{};  // in slots; none: it has never answered this leader
+};
+// None: this server does not lead, and so it cannot tell.
+std::optional<Following> FollowingOf(const MembersStatus& all, const MemberStatus& one);
+
+struct NodeFacts {
+  ClusterId cluster{};
+  std::string name{};
+  bool is_ready = false;
+  bool is_leader = false;
+  bool has_leader = false;
+  ReadLeaseStatus read_lease{};
+  CommandIndex applied{};
+  std::optional<Duration> age{};  // of the state [R2]
+  std::uint64_t log_bytes = 0;
+  std::uint64_t log_bytes_max = 0;
+  std::optional<MemberRole> member_role{};
+  MembersStatus members{};
+};
+
+inline constexpr std::array kStepBucketSeconds{0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025,
+                                               0.05,    0.1,    0.25,  0.5,    1.0,   2.5,  10.0};
+
+// How long a step of the server took. Each time counts in one bucket only.
+struct StepTimes {
+  std::array<std::uint64_t, kStepBucketSeconds.size() + 1> counts{};
+  double seconds = 0;
+
+  void Add(Duration time) {
+    const double more = std::chrono::duration<double>(time).count();
+    const auto* bucket =
+        std::lower_bound(kStepBucketSeconds.begin(), kStepBucketSeconds.end(), more);
+    ++counts.at(static_cast<std::size_t>(bucket - kStepBucketSeconds.begin()));
+    seconds += more;
+  }
+};
+
+// Since the server started.
+struct NodeMeasures {
+  StepTimes syncs{};
+  StepTimes commits{};
+  std::string directory{};
+};
+
+void AddNodeFacts(MetricsText& out, const NodeFacts& facts);
+// These two also ask the system, and leave out what it does not say.
+void AddNodeMeasures(MetricsText& out, const NodeMeasures& measures);
+void AddProcessMetrics(MetricsText& out);
+
+class NodeMeters final : private net::TurnHandler {
+ public:
+  // After the node's loop was made, and before the disk's first write. All must outlive it.
+  NodeMeters(net::Runtime& runtime, const Node& node, storage::LevelDbStorage& disk,
+             std::string directory);
+  ~NodeMeters() override;
+
+  [[nodiscard]] NodeMeasures Read() const;
+
+ private:
+  struct Syncs;
+  struct Proposed {
+    Slot slot{};
+    Instant at{};
+  };
+
+  Instant OnTurn(Instant turn_began) override;
+
+  net::Runtime& runtime_;
+  const Node& node_;
+  const std::string directory_;
+  const std::shared_ptr<Syncs> syncs_;  // the disk goes on writing when this object is gone
+  StepTimes commits_;
+  std::deque<Proposed> proposed_;  // and not chosen yet
+  Ballot ballot_{};                // in which they were proposed
+  Slot next_slot_{};
+};
+
+}  // namespace paxos::service::detail
