@@ -9,20 +9,15 @@
 namespace lockservice {
 namespace {
 
-using paxos::ErrorCode;
 using paxos::Status;
 
-paxos::Result<SavedState> Read(paxos::storage::SnapshotReader& file) {
-  const paxos::Result<std::string> state = file.Read(0, file.snapshot().bytes);
-  if (!state.has_value()) return state.error();
-  if (Describe(file.snapshot(), *state) != file.snapshot())
-    return Status(ErrorCode::kDamaged, "the checksum of the whole is wrong");
+paxos::Result<SavedState> Read(const paxos::storage::detail::BackupFile& file) {
   LockTable locks(LockTableOptions{});
   paxos::SessionTable sessions(paxos::SessionTableOptions{}, locks);
-  if (Status restored = sessions.Restore(*state); !restored.ok()) return restored;
-  SavedState saved{file.snapshot(), std::get<Totals>(locks.Answer(GetTotals{})),
+  if (Status restored = sessions.Restore(file.state); !restored.ok()) return restored;
+  SavedState saved{file.snapshot, std::get<Totals>(locks.Answer(GetTotals{})),
                    std::max(sessions.longest_ttl().value_or(std::chrono::milliseconds{}),
-                            locks.LongestLeaseTtl(file.snapshot().position.log_time))};
+                            locks.LongestLeaseTtl(file.snapshot.position.log_time))};
   saved.totals.sessions = sessions.size();
   const auto durable = std::make_shared<LockTable>(LockTableOptions{});
   durable->GoOnFrom(locks.last_token());
@@ -38,9 +33,7 @@ std::uint64_t LocksIn(const LockTable& table) {
 }  // namespace
 
 paxos::Result<SavedState> ReadBackup(const std::string& path) {
-  auto file = paxos::storage::SnapshotReader::Open(path);
-  if (!file.has_value() && file.error().code() == ErrorCode::kDamaged)
-    return Status(ErrorCode::kDamaged, path + " is no backup, or its beginning is damaged");
+  const auto file = paxos::storage::detail::ReadBackupFile(path);
   if (!file.has_value()) return file.error();
   paxos::Result<SavedState> saved = Read(*file);
   if (!saved.has_value()) return saved.error().Annotate(path);

@@ -50,7 +50,9 @@ struct ServiceOptions {
   // Time-outs and bounds. The service itself sets who the node and its members are, its levels, and
   // its seeds. `replica.alpha` counts only for Init. `sessions` and
   // `replica.commands_per_reply_check` must be the same on all servers, and `sessions` for ever.
-  SessionServerOptions tuning{.replica = {.commands_per_reply_check = 64},
+  SessionServerOptions tuning{.replica = {.commands_per_reply_check = 64,
+                                          .gather_max = std::chrono::milliseconds{1},
+                                          .vote_first_commands_min = 16},
                               .age_check_interval = std::chrono::seconds{1}};
   storage::StorageOptions storage{};
 
@@ -65,6 +67,20 @@ struct ServiceOptions {
   boost::asio::io_context* io = nullptr;
   // Is told what Service::Wait will return, like a Callback. It must not destroy the service.
   std::function<void(const Status& why)> on_end{};
+
+  // For Service::Start, when so many servers have new addresses that no majority could agree on an
+  // UpdateMember. Each is "NAME=ADDRESS_FOR_SERVERS,ADDRESS_FOR_CLIENTS", or has the node's id for
+  // its name, and counts more than what the log says. The start reads the log twice.
+  std::vector<std::string> moved{};
+
+  // A forked copy of the process calls Snapshot(), while the server goes on. So the state may be
+  // large. The copy has one thread and no open files: Snapshot() must take no lock, the allocator
+  // must bear a fork, as glibc's does, and the program must not reap children that it did not make.
+  bool forks_for_snapshots = false;
+
+  // Servers that the quorum does not need get their entries up to this time later, and sync them
+  // together (TcpTransportOptions::spare_delay). At most a quarter of a heartbeat interval is used.
+  Duration spare_delay = std::chrono::milliseconds{4};
 };
 
 // For Service::Init. Each founder is given the same `cluster` and `servers`.

@@ -8,6 +8,7 @@
 #include <mutex>
 #include <utility>
 
+#include "net/service/admin.h"
 #include "net/service/parts/admission.h"
 #include "net/service/parts/loop.h"
 #include "net/service/parts/server.h"
@@ -22,11 +23,6 @@ constexpr Duration kBetweenStatuses = std::chrono::milliseconds{100};
 ServiceOptions WithLog(ServiceOptions options) {
   if (!options.log) options.log = [](Severity /*severity*/, const std::string& /*line*/) {};
   return options;
-}
-
-Status CheckGiven(const ServiceOptions& options) {
-  if (!options.directory.empty()) return Status::Ok();
-  return {ErrorCode::kInvalidArgument, "ServiceOptions::directory must name the data directory"};
 }
 
 void AwaitCertificateOf(const ServiceOptions& options) {
@@ -104,6 +100,17 @@ class Service::Running {
     return status;
   }
 
+  std::string metrics() const {
+    std::unique_lock lock(mutex_);
+    detail::ServerMetrics metrics = metrics_;
+    lock.unlock();
+    const NodeStatus current = status();
+    metrics.facts.is_ready &= current.health.no_progress.empty();
+    metrics.facts.is_leader = current.role == NodeRole::kLeader;
+    metrics.facts.has_leader = current.leader.has_value();
+    return metrics.Text();
+  }
+
  private:
   void TearDown(const std::exception_ptr& thrown) {
     try {
@@ -130,9 +137,11 @@ class Service::Running {
 
   void Publish() {
     NodeStatus status = server_->status();
+    detail::ServerMetrics metrics = server_->Measure();
     publisher_->SetAfter(kBetweenStatuses, [this] { Publish(); });
     const std::lock_guard lock(mutex_);
     status_ = std::move(status);
+    metrics_ = std::move(metrics);
   }
 
   void MakeWay() {
@@ -156,31 +165,34 @@ class Service::Running {
   bool is_making_way_ = false;
   Status why_;
 
-  mutable std::mutex mutex_;  // for the three below
+  mutable std::mutex mutex_;  // for all below
   std::condition_variable has_ended_;
   NodeStatus status_;
+  detail::ServerMetrics metrics_;
   std::optional<Status> outcome_;
 };
 
 Status Service::Init(const ServiceOptions& options, const Founding& founding) {
-  if (Status given = CheckGiven(options); !given.ok()) return given;
+  if (Status given = detail::CheckGiven(options); !given.ok()) return given;
   AwaitCertificateOf(options);
   return Found(options, founding);
 }
 
 Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options,
                                                 std::unique_ptr<ServiceMachine> machine) {
-  if (Status given = CheckGiven(options); !given.ok()) return given;
+  if (Status given = detail::CheckGiven(options); !given.ok()) return given;
   const Result<Setup> setup = ReadSetup(options.directory);
   if (!setup) return setup.error();
+  const Result<Setup> moved = detail::WithMoves(options, *setup);
+  if (!moved) return moved.error();
   AwaitCertificateOf(options);
-  return Start(WithLog(options), *setup, std::move(machine));
+  return Start(WithLog(options), *moved, std::move(machine));
 }
 
 Result<std::unique_ptr<Service>> Service::Join(const ServiceOptions& options,
                                                const Joining& joining,
                                                std::unique_ptr<ServiceMachine> machine) {
-  if (Status given = CheckGiven(options); !given.ok()) return given;
+  if (Status given = detail::CheckGiven(options); !given.ok()) return given;
   if (Status runs = CheckRunsElsewhere(options); !runs.ok()) return runs;
   AwaitCertificateOf(options);
   const Result<Setup> setup = PrepareToJoin(options, joining);
@@ -237,6 +249,8 @@ Service::Service() = default;
 Service::~Service() { Close(); }
 
 NodeStatus Service::status() const { return server_->status(); }
+
+std::string Service::metrics() const { return server_->metrics(); }
 
 void Service::Stop() { server_->Stop(); }
 

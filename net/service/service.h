@@ -48,6 +48,8 @@ class Service final : public Client {
   // At most a tenth of a second old. It does not wait, also not for a state machine that hangs.
   // Once the service has ended, for whatever reason, the role is kFailed.
   [[nodiscard]] NodeStatus status() const;
+  // As fresh, in Prometheus' text format, for the program's own /metrics.
+  [[nodiscard]] std::string metrics() const;
 
   // Asks it to end, and returns at once. A leader first hands over.
   void Stop();

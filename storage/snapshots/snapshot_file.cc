@@ -199,4 +199,16 @@ Result<std::string> SnapshotReader::Read(std::uint64_t offset, std::size_t bytes
   return state;
 }
 
+Result<detail::BackupFile> detail::ReadBackupFile(const std::string& path) {
+  Result<SnapshotReader> file = SnapshotReader::Open(path);
+  if (!file && file.error().code() == ErrorCode::kDamaged)
+    return Status(ErrorCode::kDamaged, path + " is no backup, or its beginning is damaged");
+  if (!file) return file.error();
+  Result<std::string> state = file->Read(0, file->snapshot().bytes);
+  if (!state) return state.error().Annotate(path);
+  if (Describe(file->snapshot(), *state) != file->snapshot())
+    return Status(ErrorCode::kDamaged, path + ": the checksum of the whole is wrong");
+  return BackupFile{file->snapshot(), *std::move(state)};
+}
+
 }  // namespace paxos::storage

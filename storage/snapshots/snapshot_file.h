@@ -76,4 +76,16 @@ class SnapshotReader {
   std::size_t header_bytes_;
 };
 
+namespace detail {
+
+struct BackupFile {
+  SnapshotInfo snapshot{};
+  std::string state{};
+};
+
+// Reads and checks all of a snapshot file that was made as a backup. Errors name the file.
+Result<BackupFile> ReadBackupFile(const std::string& path);
+
+}  // namespace detail
+
 }  // namespace paxos::storage

@@ -99,7 +99,7 @@ class BackupLink final : private net::DialEvents, private net::ConnectionHandler
     return Status::Ok();
   }
   void OnClosed(Connection& /*connection*/, const Status& why) override {
-    failure_ = why.Annotate("it closed the connection (a version before snapshots?)");
+    failure_ = why.Annotate("it closed the connection (a version without backups?)");
   }
 
   net::Runtime runtime_;

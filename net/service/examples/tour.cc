@@ -112,6 +112,7 @@ void Tour(const std::string& folder, const std::vector<std::string>& ports) {
     // The log reaches level 2 once the leader has met all servers.
   }
   std::cout << Describe(services["a"]->status());
+  std::cout << services["a"]->metrics();
   std::cout << OrExit(client->HandOver("b").get()) << "\n";
 
   services.erase("c");  // its disk has died

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "net/service/admin.h"
 #include "net/service/parts/inquiries.h"
 #include "net/service/parts/names.h"
 #include "net/service/parts/server.h"
@@ -71,14 +72,29 @@ bool IsSetupFor(const Setup& setup, const Joining& joining, const MemberInfo& se
 
 }  // namespace
 
-Status Found(const ServiceOptions& options, const Founding& founding) {
-  const Result<Setup> setup = SetupOfFounder(founding.cluster, founding.self, founding.servers,
-                                             options.tuning.replica.alpha);
+Status detail::CheckGiven(const ServiceOptions& options) {
+  if (!options.directory.empty()) return Status::Ok();
+  return {ErrorCode::kInvalidArgument, "ServiceOptions::directory must name the data directory"};
+}
+
+Result<Setup> detail::PrepareToFound(const ServiceOptions& options, const Founding& founding) {
+  if (Status given = CheckGiven(options); !given.ok()) return given;
+  Result<Setup> setup = SetupOfFounder(founding.cluster, founding.self, founding.servers,
+                                       options.tuning.replica.alpha);
   if (!setup) return setup.error();
   if (ReadSetup(options.directory))
-    return {ErrorCode::kConflict, options.directory + " is a data directory already: start it"};
+    return Status(ErrorCode::kConflict,
+                  options.directory + " is a data directory already: start it");
   if (const auto tls = LoadTlsOf(options, *setup); !tls) return tls.error();
-  return MakeDirectory(options.directory, *setup);
+  return setup;
+}
+
+Status Found(const ServiceOptions& options, const Founding& founding) {
+  if (detail::EndsInBackupTag(founding.cluster))
+    return {ErrorCode::kInvalidArgument,
+            "every founder of " + founding.cluster + " is made by Restore"};
+  const Result<Setup> setup = detail::PrepareToFound(options, founding);
+  return setup ? MakeDirectory(options.directory, *setup) : setup.error();
 }
 
 Result<Setup> PrepareToJoin(const ServiceOptions& options, const Joining& joining) {

@@ -12,4 +12,10 @@ Status Found(const ServiceOptions& options, const Founding& founding);
 // is the member whose place it takes.
 Result<Setup> PrepareToJoin(const ServiceOptions& options, const Joining& joining);
 
+namespace detail {
+Status CheckGiven(const ServiceOptions& options);
+// The checks before a founder's directory is made.
+Result<Setup> PrepareToFound(const ServiceOptions& options, const Founding& founding);
+}  // namespace detail
+
 }  // namespace paxos::service

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "net/runtime.h"
+#include "net/service/admin/download.h"
 #include "net/service/certificates.h"
 #include "net/service/parts/protocol.h"
 
@@ -35,11 +36,22 @@ class ClientPorts::Port final : public net::ConnectionHandler {
 
  private:
   Status OnFrame(net::Connection& /*connection*/, const Frame& frame) override {
+    if (frame.type == FrameType::kBackupRequest) return OnBackup(frame.payload);
     const auto request = Decode<SessionRequest>(frame.payload);
     if (!request) return request.error();
     if (is_known_) return owner_.events_.OnRequest({id_, request->id}, request->body, is_admin_);
     const Refused refused{"this cluster serves only clients that show one of its certificates"};
     connection_->Send(FrameType::kClientResponse, 0, SessionResponse{request->id, refused});
+    return Status::Ok();
+  }
+
+  Status OnBackup(std::string_view payload) {
+    const auto request = Decode<paxos::detail::BackupRequest>(payload);
+    if (!request) return request.error();
+    if (is_known_ && is_admin_) return owner_.events_.OnBackup(id_, *request);
+    owner_.SendBackup(id_,
+                      {.refusal = std::string(detail::kBackupForbidden) +
+                                  "a backup takes the certificate of a server, or of user admin"});
     return Status::Ok();
   }
 
@@ -95,6 +107,11 @@ bool ClientPorts::HasRoom(ConnectionId connection) const {
 void ClientPorts::SendToAll(const std::string& response) {
   for (const auto& [id, port] : ports_)
     if (port->is_known()) Send({id}, response);
+}
+
+void ClientPorts::SendBackup(ConnectionId to, const paxos::detail::BackupPart& part) {
+  const auto port = ports_.find(to);
+  if (port != ports_.end()) port->second->connection().Send(FrameType::kBackupPart, 0, part);
 }
 
 void ClientPorts::OnConnection(std::unique_ptr<net::Connection> connection,

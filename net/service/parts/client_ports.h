@@ -7,6 +7,7 @@
 
 #include "net/listener.h"
 #include "net/service/log.h"
+#include "paxos/session/backups.h"
 #include "paxos/session/requests.h"
 
 namespace paxos::service {
@@ -18,6 +19,10 @@ class ClientPortEvents {
   virtual Status OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) = 0;
   virtual void OnClient(ConnectionId connection) = 0;
   virtual void OnClientGone(ConnectionId connection) = 0;
+  // Only from a client that may change the members.
+  virtual Status OnBackup(ConnectionId /*from*/, const paxos::detail::BackupRequest& /*request*/) {
+    return {ErrorCode::kInvalidArgument, "this server makes no backups"};
+  }
 };
 
 class ClientPorts final : private net::ListenerEvents {
@@ -34,6 +39,7 @@ class ClientPorts final : private net::ListenerEvents {
   // Whether the connection is open, and has room for the largest reply.
   [[nodiscard]] bool HasRoom(ConnectionId connection) const;
   void SendToAll(const std::string& response);
+  void SendBackup(ConnectionId to, const paxos::detail::BackupPart& part);
 
  private:
   class Port;

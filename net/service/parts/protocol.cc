@@ -18,6 +18,7 @@ net::Greeting GreetingOf(const net::Hello& ours) {
     limits.SetCap(FrameType::kClientResponse, kReplyBytesMax + kFrameMargin);
   } else {
     limits.SetCap(FrameType::kClientRequest, kRequestBytesMax + kFrameMargin);
+    limits.SetCap(FrameType::kBackupRequest, kFrameMargin);
   }
   return {.ours = [ours] { return ours; },
           .check = [expected](const net::Hello& theirs) { return CheckHello(theirs, expected); },

@@ -1,13 +1,17 @@
 #include "net/service/parts/server.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "net/service/admin/forked_state.h"
 #include "storage/data_directory.h"
 
 namespace paxos::service {
 namespace {
 
 constexpr Duration kBetweenLooks = std::chrono::seconds{2};
+// So many checks of its age in a row may fail before a server is not ready.
+constexpr int kAgeChecksMissedMax = 3;
 
 Result<net::Address> ListenAddress(const std::string& given, const std::string& known) {
   return net::ParseAddress(given.empty() ? known : given);
@@ -22,6 +26,7 @@ SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup
   replica.has_joined = setup.has_joined();
   replica.levels = {.core = kCoreLevel, .machine = options.machine_level};
   if (options.read_lease != Duration{}) replica.read_lease = options.read_lease;
+  replica.gather_max = std::min(replica.gather_max, replica.heartbeat_interval);
   replica.seed = net::DrawFromSystem();
   replica.life = net::DrawFromSystem() | 1U;
   replica.known_members = setup.others;
@@ -94,10 +99,17 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
       .cluster = setup.cluster,
       .listen = *ListenAddress(options.peer_listen, setup.self.peer_address),
       .tls = *tls,
+      .spare_delay =
+          std::clamp(options.spare_delay, Duration{}, sessions.replica.heartbeat_interval / 4),
       .witnessed = storage::ReadWitnessed(options.directory).durable};
   std::unique_ptr<Server> server(
       new Server(runtime, {sessions, tcp, *tls, *std::move(disk), options.directory}, machine,
                  options.log, std::move(on_end)));
+  if (options.forks_for_snapshots) {
+    const detail::ForkOptions forking{.is_first_to_go = !detail::IsKilledAsAGroup()};
+    server->sessions_.FreezeBy(
+        [forking](const StateMachine& state) { return ForkState(state, forking); });
+  }
   if (Status s = server->Replay(); !s.ok()) return s;
   if (Status s = server->TakePart(runtime, setup, options.tls); !s.ok()) return s;
   const net::Address clients = *ListenAddress(options.client_listen, setup.self.client_address);
@@ -111,6 +123,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
 
 Server::Server(net::Runtime& runtime, Opened opened, ServiceMachine& machine, Log log, OnEnd on_end)
     : cluster_(opened.tcp.cluster),
+      age_check_interval_(opened.sessions.age_check_interval),
       log_(std::move(log)),
       on_end_(std::move(on_end)),
       machine_(machine),
@@ -120,7 +133,9 @@ Server::Server(net::Runtime& runtime, Opened opened, ServiceMachine& machine, Lo
       sessions_(opened.sessions, machine, *disk_, transport_, *this, this),
       witness_(opened.directory,
                [this](const std::string& line) { log_(Severity::kWarning, line); }),
-      loop_(runtime, transport_, sessions_, witness_),
+      loop_(runtime, *this),
+      meters_(runtime, sessions_.node(), *disk_, opened.directory),
+      clock_warnings_(runtime, [this](const std::string& line) { log_(Severity::kWarning, line); }),
       ports_(*this, log_),
       look_(runtime),
       way_made_(runtime) {
@@ -150,7 +165,7 @@ Status Server::Replay() {
 // [N1]
 Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls) {
   const auto open = [this] { return loop_.OpenNetwork().Annotate("the address for servers"); };
-  if (setup.has_joined() || setup.others.empty() || node().durable() > PersistSeq{}) return open();
+  if (setup.has_joined() || setup.others.empty() || HasEverRun()) return open();
   auto begun = FirstStart::Begin(runtime, setup, tls, [this, open](const Status& verdict) {
     first_start_.reset();
     if (const Status opened = verdict.ok() ? open() : verdict; !opened.ok()) on_end_(opened);
@@ -160,15 +175,53 @@ Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const std::st
   return Status::Ok();
 }
 
+// Restore writes the first batch itself. A service's own snapshots have a higher level.
+bool Server::HasEverRun() const {
+  const SnapshotInfo& snapshot = node().replica().compaction().newest();
+  const bool is_restored =
+      snapshot.mark == Slot{1} && snapshot.position.levels.core == kSnapshotLevel;
+  return node().durable() > PersistSeq{is_restored ? 1U : 0U};
+}
+
 NodeStatus Server::status() const {
   NodeStatus status = node().status();
   if (first_start_ != nullptr) status.health.no_progress = first_start_->WhyItWaits();
   return status;
 }
 
-Instant Server::Loop::OnTurn(Instant now) {
+detail::ServerMetrics Server::Measure() const {
+  const Instant now = net::Now();
+  const NodeStatus current = status();
+  detail::NodeFacts facts{.cluster = cluster_,
+                          .name = current.health.name,
+                          .is_leader = sessions_.IsLeading(),
+                          .has_leader = current.leader.has_value(),
+                          .read_lease = current.read_lease,
+                          .applied = sessions_.applied(),
+                          .age = sessions_.AgeAt(now),
+                          .log_bytes = current.log_bytes,
+                          .log_bytes_max = current.health.log_bytes_max,
+                          .members = node().members(now)};
+  for (const MemberStatus& each : facts.members.members)
+    if (each.member.node == current.node) facts.member_role = each.member.role;
+  const bool is_confirmed = !age_check_interval_ ||
+                            (facts.age && *facts.age / kAgeChecksMissedMax <= *age_check_interval_);
+  facts.is_ready =
+      is_confirmed && facts.member_role == MemberRole::kVoter && current.health.no_progress.empty();
+  return {std::move(facts), meters_.Read()};
+}
+
+std::string detail::ServerMetrics::Text() const {
+  MetricsText out("quorate_");
+  AddNodeFacts(out, facts);
+  AddNodeMeasures(out, measures);
+  return out.text();
+}
+
+Instant Server::EndTurn(Instant now) {
   if (sessions_.next_wakeup() <= now) sessions_.OnTime(now);
   sessions_.Drain(now);
+  for (const auto& [to, part] : backups_.TakeAnswers(now)) ports_.SendBackup(to, part);
   witness_.Follow(sessions_.node(), {}, now);
   return sessions_.node().failed() ? kNever : sessions_.next_wakeup();
 }

@@ -6,7 +6,9 @@
 #include <functional>
 #include <memory>
 
+#include "net/clock_watch.h"
 #include "net/node_loop.h"
+#include "net/service/admin/metrics.h"
 #include "net/service/options.h"
 #include "net/service/parts/client_ports.h"
 #include "net/service/parts/first_start.h"
@@ -18,6 +20,14 @@
 #include "storage/witness.h"
 
 namespace paxos::service {
+
+namespace detail {
+struct ServerMetrics {
+  NodeFacts facts{};
+  NodeMeasures measures{};
+  [[nodiscard]] std::string Text() const;
+};
+}  // namespace detail
 
 class Server final : private ClientPortEvents, private SessionServerEvents, private NodeEvents {
  public:
@@ -33,21 +43,19 @@ class Server final : private ClientPortEvents, private SessionServerEvents, priv
 
   [[nodiscard]] const Node& node() const { return sessions_.node(); }
   [[nodiscard]] NodeStatus status() const;
+  [[nodiscard]] detail::ServerMetrics Measure() const;
   // If it leads, another server takes over. `then` is called in any case, within a few seconds.
   void MakeWay(const std::function<void()>& then);
 
  private:
-  // Drains the sessions, which drain the node, and notes what was seen of other disks.
   class Loop final : public net::NodeLoop {
    public:
-    Loop(net::Runtime& runtime, net::TcpTransport& transport, SessionServer& sessions,
-         storage::Witness& witness)
-        : NodeLoop(runtime, transport, sessions.node()), sessions_(sessions), witness_(witness) {}
-    Instant OnTurn(Instant now) override;
+    Loop(net::Runtime& runtime, Server& server)
+        : NodeLoop(runtime, server.transport_, server.sessions_.node()), server_(server) {}
+    Instant OnTurn(Instant now) override { return server_.EndTurn(now); }
 
    private:
-    SessionServer& sessions_;
-    storage::Witness& witness_;
+    Server& server_;
   };
   struct Opened {
     SessionServerOptions sessions{};
@@ -60,6 +68,8 @@ class Server final : private ClientPortEvents, private SessionServerEvents, priv
   Server(net::Runtime& runtime, Opened opened, ServiceMachine& machine, Log log, OnEnd on_end);
   Status Replay();
   Status TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls);
+  [[nodiscard]] bool HasEverRun() const;
+  Instant EndTurn(Instant now);
   void LookAround();
 
   // ---- what clients ask (server_requests.cc)
@@ -67,7 +77,8 @@ class Server final : private ClientPortEvents, private SessionServerEvents, priv
   void OnClient(ConnectionId connection) override { ports_.Send({connection}, MembersNews()); }
   [[nodiscard]] std::string EncodedMembers() const;
   [[nodiscard]] std::string MembersNews() const;
-  void OnClientGone(ConnectionId connection) override { sessions_.OnDisconnect(connection); }
+  void OnClientGone(ConnectionId connection) override;
+  Status OnBackup(ConnectionId from, const paxos::detail::BackupRequest& request) override;
   void OnAnswer(const Asker& asker, ServerAnswer answer) override;
   void On(const Asker& asker, const Question& question);
   void On(const Asker& asker, const LocalInquiry& inquiry);
@@ -88,6 +99,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents, priv
   void OnFailed(const Status& why) override { on_end_(why); }
 
   const ClusterId cluster_;
+  const std::optional<Duration> age_check_interval_;
   const Log log_;
   const OnEnd on_end_;
   ServiceMachine& machine_;
@@ -97,6 +109,9 @@ class Server final : private ClientPortEvents, private SessionServerEvents, priv
   SessionServer sessions_;
   storage::Witness witness_;
   Loop loop_;
+  paxos::detail::Backups backups_{sessions_};
+  detail::NodeMeters meters_;
+  net::ClockWarnings clock_warnings_;
   ClientPorts ports_;
   std::unique_ptr<FirstStart> first_start_;  // until that has its verdict
   net::Timer look_;

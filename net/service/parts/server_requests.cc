@@ -39,6 +39,16 @@ Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, boo
   return Status::Ok();
 }
 
+Status Server::OnBackup(ConnectionId from, const paxos::detail::BackupRequest& request) {
+  backups_.OnRequest(net::Now(), from, request);
+  return Status::Ok();
+}
+
+void Server::OnClientGone(ConnectionId connection) {
+  sessions_.OnDisconnect(connection);
+  backups_.OnDisconnect(connection);
+}
+
 std::string Server::EncodedMembers() const {
   MembersReport report{cluster_, node().members(net::Now())};
   for (const NodeId founder : report.members.founders)

@@ -19,8 +19,9 @@ Status ExplainMissing(const std::string& directory) {
   if (storage::ReadIdentity(directory)) {
     return {ErrorCode::kDamaged,
             directory +
-                " has no file `service`. If Init or Join was interrupted before the server first "
-                "ran, remove the directory and repeat that. Otherwise replace this server by Join"};
+                " has no file `service`. If Init, Restore or Join was interrupted before the "
+                "server first ran, remove the directory and repeat that. Otherwise replace this "
+                "server by Join"};
   }
   return {ErrorCode::kNotFound,
           directory +
@@ -70,6 +71,12 @@ Result<Setup> SetupOfFounder(const std::string& cluster, const std::string& self
 }
 
 Status MakeDirectory(const std::string& directory, const Setup& setup) {
+  return detail::MakeDirectory(directory, setup,
+                               [](const auto& /*identity*/) { return Status::Ok(); });
+}
+
+Status detail::MakeDirectory(const std::string& directory, const Setup& setup,
+                             const std::function<Status(const storage::Identity&)>& fill) {
   std::error_code left_to_init;  // which says why it cannot make the directory
   std::filesystem::path path = std::filesystem::absolute(directory, left_to_init);
   if (!path.has_filename()) path = path.parent_path();
@@ -78,6 +85,7 @@ Status MakeDirectory(const std::string& directory, const Setup& setup) {
   Status made = setup.has_joined()
                     ? storage::InitJoinerDirectory(directory, identity, setup.genesis(), GroupId{})
                     : storage::InitDirectory(directory, identity, setup.genesis(), GroupId{});
+  if (made.ok()) made = fill(identity);
   if (!made.ok()) return made;
   std::string sealed;
   storage::SealTo(kSetupFile, setup, &sealed);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "paxos/genesis.h"
 #include "paxos/members/configuration.h"
 #include "paxos/result.h"
+#include "storage/identity.h"
 
 namespace paxos::service {
 
@@ -43,5 +45,11 @@ Result<Setup> ReadSetup(const std::string& directory);
 
 // Writes a file durably, whole or not at all, for its owner alone.
 Status ReplaceFile(const std::string& directory, const std::string& name, std::string_view bytes);
+
+namespace detail {
+// As above. No server starts on the directory unless `fill` has succeeded.
+Status MakeDirectory(const std::string& directory, const Setup& setup,
+                     const std::function<Status(const storage::Identity&)>& fill);
+}  // namespace detail
 
 }  // namespace paxos::service

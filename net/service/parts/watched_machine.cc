@@ -62,9 +62,10 @@ std::string WatchedMachine::Answer(std::string_view question) const {
 }
 
 std::string WatchedMachine::Snapshot() const {
-  static constexpr Function kSnapshot{
-      "Snapshot", "Keep the state smaller, or raise the election time-outs of all servers",
-      "Mend it, and start the server again"};
+  static constexpr Function kSnapshot{"Snapshot",
+                                      "Keep the state smaller, set forks_for_snapshots, or raise "
+                                      "the election time-outs of all servers",
+                                      "Mend it, and start the server again"};
   return Run(kSnapshot, [&] { return machine_->Snapshot(); });
 }
 

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "net/service/admin.h"
 #include "net/service/service.h"
 #include "store.h"
 
@@ -13,12 +14,15 @@ using Words = std::vector<std::string>;
 
 constexpr const char* kUsage = R"(usage: store COMMAND ...
   init DIR NAME SERVER...        makes the data directory of the server NAME, once
-  run DIR                        runs that server until Ctrl-C
+  run DIR [SERVER...]            runs that server until Ctrl-C; each SERVER has new addresses
   join DIR SERVER TO [REPLACED]  makes and runs a new server, perhaps in place of another
   put TO KEY VALUE
   get TO KEY
   cas TO KEY EXPECTED VALUE      writes only if the key has the value EXPECTED
   status TO
+  backup TO FILE
+  restore DIR FILE NAME SERVER...  as init, for a new cluster that begins with the backup
+  doctor DIR                     checks the directory of a stopped server
 A SERVER is NAME=ADDRESS_FOR_SERVERS,ADDRESS_FOR_CLIENTS, as in a=127.0.0.1:7101,127.0.0.1:7201.
 TO lists addresses for clients, with commas.
 )";
@@ -38,8 +42,27 @@ int Serve(const Result<std::unique_ptr<Service>>& service) {
   return Report(service ? (*service)->Wait() : service.error());
 }
 
+int Restore(const Words& w) {
+  const auto backup = paxos::service::CheckBackup(w[1]);
+  if (!backup) return Report(backup.error());
+  const paxos::service::Founding founding{"store" + backup->tag, w[2], {w.begin() + 3, w.end()}};
+  return Report(Restore({.directory = w[0]}, founding, w[1], std::make_unique<Store>()));
+}
+
+int Backup(const Words& w) {
+  const auto backup = paxos::service::Backup({.servers = w[0]}, w[1]);
+  return backup ? Print(std::to_string(backup->bytes) + " bytes saved") : Report(backup.error());
+}
+
+int Doctor(const Words& w) {
+  const auto found = paxos::service::Examine({.directory = w[0]}, std::make_unique<Store>());
+  return found ? Print(Describe(*found)) : Report(found.error());
+}
+
 int RunServer(const std::string& command, const Words& w) {
-  const paxos::service::ServiceOptions options{.directory = w[0], .stops_at_signals = true};
+  paxos::service::ServiceOptions options{.directory = w[0], .stops_at_signals = true};
+  options.forks_for_snapshots = true;
+  if (command == "run") options.moved.assign(w.begin() + 1, w.end());
   if (command == "init")
     return Report(Service::Init(options, {"store", w[1], {w.begin() + 2, w.end()}}));
   if (command == "run") return Serve(Service::Start(options, std::make_unique<Store>()));
@@ -67,9 +90,12 @@ int main(int argc, char** argv) {
   const auto is = [&](const char* name, std::size_t least, std::size_t most) {
     return command == name && words.size() >= least && words.size() <= most;
   };
-  if (is("init", 3, 65) || is("run", 1, 1) || is("join", 3, 4)) return RunServer(command, words);
+  if (is("init", 3, 65) || is("run", 1, 65) || is("join", 3, 4)) return RunServer(command, words);
   if (is("put", 3, 3) || is("get", 2, 2) || is("cas", 4, 4) || is("status", 1, 1))
     return RunClient(command, words);
+  if (is("backup", 2, 2)) return Backup(words);
+  if (is("restore", 4, 66)) return Restore(words);
+  if (is("doctor", 1, 1)) return Doctor(words);
   (command == "--help" ? std::cout : std::cerr) << kUsage;
   return command == "--help" ? 0 : 64;
 }

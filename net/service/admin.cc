@@ -1,0 +1,215 @@
+#include "net/service/admin.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "net/service/admin/download.h"
+#include "net/service/admin/stored_state.h"
+#include "net/service/future.h"
+#include "net/service/parts/admission.h"
+#include "net/service/parts/names.h"
+#include "net/service/parts/protocol.h"
+#include "net/service/parts/setup.h"
+#include "net/service/parts/watched_machine.h"
+#include "net/tls/tls.h"
+#include "paxos/codec/crc32c.h"
+#include "storage/files/directory_lock.h"
+#include "storage/snapshots/snapshot_file.h"
+
+namespace paxos::service {
+namespace {
+
+constexpr std::string_view kTagBegin = "+backup-";
+
+BackupInfo InfoOf(const SnapshotInfo& snapshot) {
+  const CommandIndex last = snapshot.position.last_index;
+  return {.last_index = last,
+          .bytes = snapshot.bytes,
+          .tag = std::string(kTagBegin) + std::to_string(last.value()) + "-" +
+                 std::to_string(Crc32c(Encode(snapshot)))};
+}
+
+bool IsNewsOfMembers(std::string_view bytes) {
+  const Result<SessionResponse> response = Decode<SessionResponse>(bytes);
+  return response && std::holds_alternative<QuestionAnswered>(response->answer);
+}
+
+// Gives `use` the machine inside its sessions, as a server has it.
+template <class Use>
+auto InSessions(const ServiceOptions& options, std::unique_ptr<ServiceMachine> machine, Use use)
+    -> decltype(use(std::declval<SessionTable&>())) {
+  if (machine == nullptr) return Status(ErrorCode::kInvalidArgument, "the state machine is null");
+  if (Status valid = options.tuning.sessions.Validate(); !valid.ok()) return valid;
+  WatchedMachine watched(std::move(machine),
+                         [](Severity /*severity*/, const std::string& /*line*/) {});
+  SessionTable sessions(options.tuning.sessions, watched);
+  try {
+    return use(sessions);
+  } catch (const MachineThrew& threw) {
+    return Status(ErrorCode::kInternal, threw.what());
+  }
+}
+
+Result<DirectoryInfo> ReadDirectory(const ServiceOptions& options, const Setup& setup,
+                                    StateMachine& machine) {
+  const auto lock = storage::DirectoryLock::Take(options.directory);
+  if (!lock) return lock.error();
+  std::vector<MemberInfo> known = setup.others;
+  known.push_back(setup.self);
+  const detail::StoredDisk disk{.directory = options.directory,
+                                .identity = {setup.cluster, setup.self.node, setup.self.name},
+                                .genesis = setup.genesis(),
+                                .members = known,
+                                .machine_level = options.machine_level};
+  const auto stored = ReadStoredState(disk, detail::Reading::kCheck, machine);
+  if (!stored) return stored.error();
+  return DirectoryInfo{.self = setup.self,
+                       .members = stored->members->members,
+                       .snapshot = stored->snapshot.mark,
+                       .chosen = stored->chosen,
+                       .log_bytes = stored->log_bytes,
+                       .is_removed = stored->is_removed};
+}
+
+// For reading only the members out of a log.
+struct NoMachine final : StateMachine {
+  Applied Apply(const ApplyContext& /*context*/, std::string_view /*command*/) override {
+    return {};
+  }
+  [[nodiscard]] std::string Snapshot() const override { return {}; }
+  Status Restore(std::string_view /*snapshot*/) override { return Status::Ok(); }
+};
+
+// A server that replaces another may have its name.
+Result<MemberInfo> MovedMember(const std::vector<MemberInfo>& members, const std::string& text) {
+  const Result<MemberInfo> given = ParseServer(text);
+  if (!given) return given.error();
+  const auto is_meant = [&](const MemberInfo& member) {
+    return member.name == given->name || std::to_string(member.node.value()) == given->name;
+  };
+  if (std::ranges::count_if(members, is_meant) != 1) {
+    std::string titles;
+    for (const MemberInfo& member : members)
+      titles += (titles.empty() ? "" : ", ") + TitleOf(member);
+    return Status(ErrorCode::kInvalidArgument,
+                  "\"" + given->name + "\" must be the name or the id of exactly one of " + titles);
+  }
+  const MemberInfo& member = *std::ranges::find_if(members, is_meant);
+  return MemberInfo{.node = member.node,
+                    .name = member.name,
+                    .peer_address = given->peer_address,
+                    .client_address = given->client_address,
+                    .has_moved = true};
+}
+
+}  // namespace
+
+Result<BackupInfo> Backup(const ClientOptions& options, const std::string& path) {
+  if (IsLoopThread())
+    return Status(ErrorCode::kInvalidArgument, "Backup waits, so call it on a thread of your own");
+  if (path.empty()) return Status(ErrorCode::kInvalidArgument, "the backup needs a file name");
+  const auto servers = ParseAddresses(options.servers);
+  if (!servers) return servers.error().Annotate("the list of addresses for clients");
+  detail::BackupSource source{
+      .endpoints = *servers, .patience = options.timeout, .is_news = IsNewsOfMembers};
+  source.say = [&options](const std::string& line) {
+    if (options.log) options.log(Severity::kInfo, line);
+  };
+  if (!options.tls.empty()) {
+    const auto tls = net::Tls::Load(options.tls);
+    if (!tls) return tls.error();
+    source.dial.tls = *tls;
+    source.cluster = (*tls)->identity().value_or(net::Certified{}).cluster;
+  }
+  if (!options.cluster.empty()) source.cluster = ClusterIdOf(options.cluster);
+  const Result<SnapshotInfo> saved = SaveBackup(source, path);
+  if (!saved) return saved.error();
+  return InfoOf(*saved);
+}
+
+Result<BackupInfo> CheckBackup(const std::string& path) {
+  const auto backup = storage::detail::ReadBackupFile(path);
+  if (!backup) return backup.error();
+  return InfoOf(backup->snapshot);
+}
+
+Status Restore(const ServiceOptions& options, const Founding& founding, const std::string& path,
+               std::unique_ptr<ServiceMachine> machine) {
+  const auto backup = storage::detail::ReadBackupFile(path);
+  if (!backup) return backup.error();
+  const std::string tag = InfoOf(backup->snapshot).tag;
+  if (!founding.cluster.ends_with(tag)) {
+    return {ErrorCode::kInvalidArgument, "the name of a cluster that begins with " + path +
+                                             " must end in " + tag +
+                                             ". Give all founders the same backup"};
+  }
+  // The log begins behind slot 1, for which the state stands, and has ballots of its own.
+  SnapshotInfo first{.mark = Slot{1}, .position = backup->snapshot.position};
+  first.position.last_first_ballot = {};
+  first.position.levels.core = kSnapshotLevel;
+  if (first.position.levels.machine > options.machine_level) {
+    return {ErrorCode::kForeign, path + " needs a program with machine_level " +
+                                     std::to_string(first.position.levels.machine)};
+  }
+  const Status is_read = InSessions(options, std::move(machine), [&](SessionTable& sessions) {
+    return sessions.Restore(backup->state);
+  });
+  if (!is_read.ok()) return is_read.Annotate("the state machine cannot read " + path);
+  const Result<Setup> setup = detail::PrepareToFound(options, founding);
+  if (!setup) return setup.error();
+  return detail::MakeDirectory(options.directory, *setup, [&](const storage::Identity& identity) {
+    return detail::StoreFirstState(options.directory, identity, Describe(first, backup->state),
+                                   backup->state, options.storage);
+  });
+}
+
+Result<DirectoryInfo> Examine(const ServiceOptions& options,
+                              std::unique_ptr<ServiceMachine> machine) {
+  const Result<Setup> setup = ReadSetup(options.directory);
+  if (!setup) return setup.error();
+  auto info = InSessions(options, std::move(machine), [&](SessionTable& sessions) {
+    return ReadDirectory(options, *setup, sessions);
+  });
+  if (info || info.error().code() != ErrorCode::kDamaged) return info;
+  return Status(ErrorCode::kDamaged, info.error().message() +
+                                         ". If a majority of the servers is well, replace this one "
+                                         "by Join. Otherwise Restore a backup");
+}
+
+std::string Describe(const DirectoryInfo& info) {
+  std::string text = "the directory of " + TitleOf(info.self) + " is whole" +
+                     (info.is_removed ? ", but the cluster has removed this server" : "") +
+                     "\nchosen up to slot " + ShortText(info.chosen) + ", snapshot at slot " +
+                     ShortText(info.snapshot) + ", " + std::to_string(info.log_bytes) +
+                     " bytes of log\n";
+  for (const MemberInfo& member : info.members)
+    text += TitleOf(member) + ": " + member.peer_address + "," + member.client_address + "\n";
+  return text;
+}
+
+bool detail::EndsInBackupTag(const std::string& cluster) {
+  const std::size_t begin = cluster.rfind(kTagBegin);
+  if (begin == std::string::npos) return false;
+  const std::string numbers = cluster.substr(begin + kTagBegin.size());
+  return numbers.find_first_not_of("0123456789-") == std::string::npos &&
+         std::ranges::count(numbers, '-') == 1;
+}
+
+// Only the log knows the servers that have joined after this one.
+Result<Setup> detail::WithMoves(const ServiceOptions& options, Setup setup) {
+  if (options.moved.empty()) return setup;
+  NoMachine none;
+  Result<DirectoryInfo> info = ReadDirectory(options, setup, none);
+  if (!info) return info.error();
+  if (std::ranges::count(info->members, setup.self.node, &MemberInfo::node) == 0)
+    info->members.push_back(setup.self);
+  for (const std::string& text : options.moved) {
+    const Result<MemberInfo> moved = MovedMember(info->members, text);
+    if (!moved) return moved.error().Annotate("ServiceOptions::moved");
+    std::erase_if(setup.others, [&](const MemberInfo& other) { return other.node == moved->node; });
+    (moved->node == setup.self.node ? setup.self : setup.others.emplace_back()) = *moved;
+  }
+  return setup;
+}
+
+}  // namespace paxos::service

@@ -1,0 +1,68 @@
+// What an operator does beside a running service: backing it up, restoring it, and examining the
+// directory of a stopped server. Each function waits on the calling thread.
+//
+//   Result<BackupInfo> backup = Backup({.servers = "10.0.0.1:7201"}, "shop.backup");
+//   Restore({.directory = "new"}, {"shop" + backup->tag, "a", servers}, "shop.backup", machine);
+//
+// `machine` is always a state machine in its first state, which is used up for a check.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "net/service/options.h"
+#include "paxos/session/service_machine.h"
+
+namespace paxos::service {
+
+struct BackupInfo {
+  CommandIndex last_index{};  // of the commands that it includes
+  std::uint64_t bytes = 0;    // of the state
+  // How the name of a cluster must end that is restored from it, as in "+backup-812-3735928559".
+  std::string tag{};
+};
+
+// Saves a state with every call that was answered before, from the first of `options.servers` that
+// gives it. The cluster serves meanwhile, and needs a majority. The file is whole and durable, or
+// `path` is as it was. With TLS it takes the certificate of a server, or of the user admin.
+Result<BackupInfo> Backup(const ClientOptions& options, const std::string& path);
+// Checks all of the file. kDamaged: it is not whole, or no backup.
+Result<BackupInfo> CheckBackup(const std::string& path);
+
+// In place of Service::Init: makes the directory of a founder of a new cluster, which begins with
+// the backup's state. The cluster's name must end in BackupInfo::tag. So founders with different
+// backups refuse each other, as do the servers and clients of the old cluster [N1].
+//
+// The backup's sessions expire after their TTLs. Log time and command indexes go on from the
+// backup's, so the new cluster repeats those that the old one has reached since.
+Status Restore(const ServiceOptions& options, const Founding& founding, const std::string& path,
+               std::unique_ptr<ServiceMachine> machine);
+
+struct DirectoryInfo {
+  MemberInfo self{};
+  std::vector<MemberInfo> members{};  // as far as its log knows
+  Slot snapshot{};                    // 0: it has none
+  Slot chosen{};
+  std::uint64_t log_bytes = 0;
+  bool is_removed = false;  // from the cluster
+};
+
+// Makes all checks of a start and replays the log, without changing the directory. The error is
+// what a start would meet, with advice. kUnavailable: a server runs on it. kOverloaded: the scratch
+// folder in TMPDIR has failed, which says nothing about the directory.
+Result<DirectoryInfo> Examine(const ServiceOptions& options,
+                              std::unique_ptr<ServiceMachine> machine);
+// In a few lines, for people.
+std::string Describe(const DirectoryInfo& info);
+
+struct Setup;
+
+namespace detail {
+bool EndsInBackupTag(const std::string& cluster);
+// With the addresses of ServiceOptions::moved.
+Result<Setup> WithMoves(const ServiceOptions& options, Setup setup);
+}  // namespace detail
+
+}  // namespace paxos::service
