@@ -7,8 +7,9 @@
 namespace paxos::net {
 namespace {
 
-// Peers that were started together have dialed each other long before.
-constexpr Duration kDialedByThen = std::chrono::seconds{3};
+// An older program takes any new connection in place of its link, even one that crossed its own
+// dial. It is dialed only when it has been away for so long that its successor may not know us.
+constexpr Duration kDialOlderAfter = std::chrono::seconds{30};
 
 Status CheckOwnCertificate(const TcpTransportOptions& options) {
   if (options.tls == nullptr) return Status::Ok();
@@ -27,10 +28,9 @@ Status CheckOwnCertificate(const TcpTransportOptions& options) {
 TcpTransport::TcpTransport(Runtime& runtime, const TcpTransportOptions& options)
     : runtime_(runtime),
       options_(options),
-      first_look_(runtime),
-      second_opinion_(runtime),
-      spares_(options.spare_delay),
-      hold_end_(runtime),
+      hellos_(options_, table_),
+      refusals_(runtime, table_, stats_),
+      outbox_(runtime, options_, table_, stats_),
       arrivals_(runtime, options.greeting_time_max, *this) {
   if (options_.seed == 0) options_.seed = DrawFromSystem();
   if (options_.start_nonce == 0) options_.start_nonce = Mix(options_.seed, 0);
@@ -63,7 +63,7 @@ PeerDialerOptions TcpTransport::MakeDialerOptions() const {
 
 Status TcpTransport::Start(PeerEvents& events) {
   if (Status own = CheckOwnCertificate(options_); !own.ok()) return own;
-  events_ = &events;
+  table_.events = &events;
   ListenerOptions listen;
   listen.address = options_.listen;
   listen.connections_max = options_.connections_max;
@@ -72,14 +72,102 @@ Status TcpTransport::Start(PeerEvents& events) {
   listen.tls = options_.tls;
   listen.admits_plain_from_afar = options_.admits_plain;
   listen.admits_plain_from_loopback = options_.admits_plain;
-  auto opened = Listener::Open(runtime_, listen, MakeGreeting(std::nullopt), *this);
+  auto opened = Listener::Open(runtime_, listen, hellos_.MakeGreeting(std::nullopt), *this);
   if (!opened.has_value()) return opened.error();
   listener_ = *std::move(opened);
   options_.listen = listener_->address();
-  for (const auto& [id, peer] : peers_) FitDialer(id);
-  first_look_.SetAfter(kDialedByThen, [this] { NoteWhoHasNotDialed(); });
+  for (const auto& [id, peer] : table_.peers) FitDialer(id);
+  refusals_.OnListening(options_.listen);
   return Status::Ok();
 }
+
+void TcpTransport::Send(Envelope envelope) {
+  hellos_.BeforeSending(envelope.durable);
+  outbox_.Send(envelope);
+}
+
+void TcpTransport::OnEnvelope(const Envelope& envelope) {
+  ++stats_.frames_received;
+  hellos_.NoteSerial(envelope.from, envelope.durable);
+  outbox_.OnReceived(envelope);
+  table_.events->OnEnvelope(envelope);
+}
+
+PersistSeq TcpTransport::Durable() const { return table_.events->Durable(); }
+
+// ---- who is dialed --------------------------------------------------------------------------
+
+void TcpTransport::SetPeers(const Roster& roster) {
+  table_.version = roster.version;
+  table_.removed = roster.removed;
+  std::vector<NodeId> gone;
+  for (const auto& [id, peer] : table_.peers)
+    if (peer.listed && !roster.peers.contains(id)) gone.push_back(id);
+  for (const NodeId id : gone) Unlist(id);
+  for (const auto& [id, entry] : roster.peers) List(id, entry);
+  NoteVoters();
+}
+
+void TcpTransport::NoteVoters() {
+  std::set<NodeId> voters;
+  for (const auto& [id, peer] : table_.peers)
+    if (peer.listed && peer.listed->votes) voters.insert(id);
+  outbox_.spares().SetVoters(voters);
+}
+
+void TcpTransport::SetPeerAddress(NodeId id, const Address& address) {
+  options_.peers[id] = address;
+  const auto peer = table_.peers.find(id);
+  const bool votes =
+      peer != table_.peers.end() && peer->second.listed.value_or(RosterEntry{}).votes;
+  List(id, {.address = address, .votes = votes});
+}
+
+void TcpTransport::List(NodeId id, const RosterEntry& entry) {
+  Peer& peer = table_.peers[id];
+  if (peer.listed && peer.listed->address != entry.address) peer.refusal = Status::Ok();
+  peer.listed = entry;
+  if (listener_ != nullptr) FitDialer(id);
+}
+
+void TcpTransport::Unlist(NodeId id) {
+  Peer& peer = table_.peers.at(id);
+  DropDialer(peer);
+  peer.listed.reset();
+  if (peer.link == nullptr) table_.peers.erase(id);
+}
+
+// A peer that is listed with this node's own address is the one that this node replaces.
+void TcpTransport::FitDialer(NodeId id) {
+  Peer& peer = table_.peers.at(id);
+  const std::optional<Address> address = peer.listed ? peer.listed->address : std::nullopt;
+  if (!address) return DropDialer(peer);
+  const bool is_dialed =
+      table_.MembersMayChange() ? *address != options_.listen : id > options_.self;
+  if (!is_dialed) return DropDialer(peer);
+  if (peer.dialer != nullptr) return peer.dialer->SetAddress(*address);
+  peer.dialer =
+      std::make_unique<PeerDialer>(runtime_, id, *address, MakeDialerOptions(),
+                                   hellos_.MakeGreeting(id), Mix(options_.seed, id.value()), *this);
+  if (peer.link == nullptr) BeginDialing(id);
+}
+
+void TcpTransport::DropDialer(Peer& peer) {
+  if (peer.dialer == nullptr) return;
+  stats_.dials += peer.dialer->dials();
+  stats_.dials_failed += peer.dialer->dials_failed();
+  peer.dialer.reset();
+}
+
+void TcpTransport::BeginDialing(NodeId id) {
+  const Peer& peer = table_.peers.at(id);
+  if (peer.dialer == nullptr) return;
+  if (id > options_.self) return peer.dialer->Begin();
+  const bool is_older = peer.greeted && peer.greeted->levels.core < kMembersLevel;
+  peer.dialer->BeginAfter(is_older ? kDialOlderAfter : options_.dial_lower_after);
+}
+
+std::vector<NodeId> TcpTransport::Guests() const { return table_.Guests(); }
 
 // ---- links ----------------------------------------------------------------------------------
 
@@ -87,22 +175,22 @@ Status TcpTransport::Start(PeerEvents& events) {
 // process that has ended long ago. Where members change, it may also have meant the member that had
 // this address before, and then its link to this node must stay.
 void TcpTransport::OnConnection(std::unique_ptr<Connection> connection, const Hello& theirs) {
-  if (MembersMayChange()) return arrivals_.Add(std::move(connection), theirs.node);
+  if (table_.MembersMayChange()) return arrivals_.Add(std::move(connection), theirs.node);
   Link(theirs.node, std::move(connection));
 }
 
 void TcpTransport::OnArrived(std::unique_ptr<Connection> connection, const Hello& theirs) {
-  if (HasCrossedOurDial(theirs) || !CheckRoomFor(theirs.node).ok()) return;
+  if (HasCrossedOurDial(theirs) || !hellos_.CheckRoomFor(theirs.node).ok()) return;
   Link(theirs.node, std::move(connection));
-  if (const auto& dialer = peers_.at(theirs.node).dialer) dialer->Stop();
+  if (const auto& dialer = table_.peers.at(theirs.node).dialer) dialer->Stop();
   OnConfirmed(theirs.node, theirs);
 }
 
 // If two nodes have dialed each other at once, both keep the connection of the lower id. The higher
 // one waits after it has lost a link, so what comes from it sooner was begun before this link.
 bool TcpTransport::HasCrossedOurDial(const Hello& theirs) const {
-  const auto found = peers_.find(theirs.node);
-  if (found == peers_.end() || theirs.node < options_.self) return false;
+  const auto found = table_.peers.find(theirs.node);
+  if (found == table_.peers.end() || theirs.node < options_.self) return false;
   const Peer& peer = found->second;
   return peer.dialed_at && Now() - *peer.dialed_at < options_.dial_lower_after &&
          peer.known.start_nonce == theirs.start_nonce;
@@ -112,32 +200,29 @@ bool TcpTransport::HasCrossedOurDial(const Hello& theirs) const {
 // node than was dialed, that one is still looked for.
 void TcpTransport::OnDialed(NodeId id, std::unique_ptr<Connection> connection,
                             const Hello& theirs) {
-  const Hello ours = Ours();
-  connection->Send(FrameType::kHello, ToGroup(ours.levels),
-                   [&](std::string* out) { *out += PayloadOf(ours, theirs.levels); });
-  if (theirs.node != id) peers_.at(id).dialer->Begin();
+  hellos_.SendOurs(*connection, theirs.levels);
+  if (theirs.node != id) table_.peers.at(id).dialer->Begin();
   Link(theirs.node, std::move(connection));
-  peers_.at(theirs.node).dialed_at = Now();
+  table_.peers.at(theirs.node).dialed_at = Now();
   OnConfirmed(theirs.node, theirs);
 }
 
 void TcpTransport::OnConfirmed(NodeId id, const Hello& theirs) {
-  Peer& peer = peers_.at(id);
+  Peer& peer = table_.peers.at(id);
   peer.known.Note(theirs);
   peer.greeted = theirs;
-  NoteSerial(id, theirs.durable);
-  if (!peer.is_up && SerialIn(theirs) != 0) to_greet_again_.insert(id);
+  hellos_.OnConfirmed(id, theirs);
   peer.refusal = Status::Ok();
   peer.troubles.Forget();
-  spares_.Reconsider();
-  events_->OnPeerLevels(id, theirs.levels);
-  if (theirs.version && !removed_.contains(id)) events_->OnPeerVersion(*theirs.version);
-  if (!std::exchange(peer.is_up, true)) events_->OnLinkUp(id);
+  outbox_.spares().Reconsider();
+  table_.events->OnPeerLevels(id, theirs.levels);
+  if (theirs.version && !table_.removed.contains(id)) table_.events->OnPeerVersion(*theirs.version);
+  if (!std::exchange(peer.is_up, true)) table_.events->OnLinkUp(id);
 }
 
 // The newest connection of a peer replaces the one before, which may be half open for long.
 void TcpTransport::Link(NodeId id, std::unique_ptr<Connection> connection) {
-  Peer& peer = peers_[id];
+  Peer& peer = table_.peers[id];
   peer.dialed_at.reset();
   peer.link =
       std::make_unique<PeerLink>(std::move(connection), id, options_.self, options_.group, *this);
@@ -145,27 +230,43 @@ void TcpTransport::Link(NodeId id, std::unique_ptr<Connection> connection) {
 }
 
 void TcpTransport::LinkDown(NodeId id) {
-  if (std::exchange(peers_.at(id).is_up, false)) events_->OnLinkDown(id);
+  if (std::exchange(table_.peers.at(id).is_up, false)) table_.events->OnLinkDown(id);
 }
 
 void TcpTransport::OnLinkEnds(NodeId id, const Status& why) {
-  if (peers_.at(id).is_up && IsListed(id)) NoteTrouble(id, why.Annotate("the link ended"));
+  if (table_.peers.at(id).is_up && table_.IsListed(id))
+    refusals_.NoteTrouble(id, why.Annotate("the link ended"));
 }
 
 void TcpTransport::OnLinkLost(NodeId id) {
-  Peer& peer = peers_.at(id);
+  Peer& peer = table_.peers.at(id);
   peer.link.reset();
   peer.dialed_at.reset();
-  spares_.Reconsider();
+  outbox_.spares().Reconsider();
   BeginDialing(id);
   LinkDown(id);
-  if (!peer.listed) peers_.erase(id);
+  if (!peer.listed) table_.peers.erase(id);
 }
+
+void TcpTransport::OnGreetingFailed(const std::string& remote, const Status& why) {
+  refusals_.OnGreetingFailed(remote, why);
+}
+void TcpTransport::OnHelloRefused(const Hello& theirs, const Status& why) {
+  refusals_.OnHelloRefused(theirs, why);
+}
+void TcpTransport::OnDialRefused(NodeId id, DialFailure how, const Status& why) {
+  refusals_.OnDialRefused(id, how, why);
+}
+void TcpTransport::OnDialUnanswered(NodeId id, const Status& why) {
+  refusals_.NoteTrouble(id, why);
+}
+void TcpTransport::OnTurnedDown(const HelloRefused& refused) { refusals_.OnTurnedDown(refused); }
+void TcpTransport::OnRefusedBy(NodeId id, const Status& why) { refusals_.OnRefusedBy(id, why); }
 
 TcpTransportStats TcpTransport::stats() const {
   TcpTransportStats stats = stats_;
-  stats.guests = Guests().size();
-  for (const auto& [id, peer] : peers_) {
+  stats.guests = table_.Guests().size();
+  for (const auto& [id, peer] : table_.peers) {
     if (!peer.listed) continue;
     stats.links_up += peer.link != nullptr ? 1 : 0;
     if (peer.link != nullptr && peer.link->connection().is_encrypted()) ++stats.links_encrypted;

@@ -20,15 +20,15 @@
 #include <vector>
 
 #include "net/address.h"
-#include "net/envelope_encoder.h"
 #include "net/listener.h"
 #include "net/peers/arrivals.h"
 #include "net/peers/dialer.h"
 #include "net/peers/hello.h"
+#include "net/peers/hello_checks.h"
 #include "net/peers/link.h"
-#include "net/peers/news.h"
+#include "net/peers/outbox.h"
+#include "net/peers/refusals.h"
 #include "net/peers/roster.h"
-#include "net/peers/spare_peers.h"
 #include "paxos/transport.h"
 
 namespace paxos::net {
@@ -193,7 +193,7 @@ class TcpTransport final : public Transport,
 
   // For each peer, the serial of the first disk that has said that it holds anything.
   [[nodiscard]] const std::map<NodeId, std::uint32_t>& witnessed_serials() const {
-    return options_.witnessed_serials;
+    return hellos_.witnessed_serials();
   }
 
   [[nodiscard]] TcpTransportStats stats() const;
@@ -216,36 +216,15 @@ class TcpTransport final : public Transport,
   [[nodiscard]] PersistSeq Durable() const override;
 
  private:
-  // Longer than a name that is not found takes. Of two reasons that alternate, each is told once.
-  static constexpr Duration kTroubleMemory = std::chrono::seconds{30};
-  static constexpr Duration kStrangerMemory = std::chrono::hours{1};
+  using Peer = detail::Peer;
 
-  struct Peer {
-    std::optional<RosterEntry> listed{};  // none: a guest, which is forgotten with its link
-    KnownNode known{};
-    std::optional<Hello> greeted{};        // its last hello that both sides accepted
-    std::unique_ptr<PeerDialer> dialer{};  // null: it dials us
-    std::unique_ptr<PeerLink> link{};
-    std::optional<Instant> dialed_at{};  // when the link came about, if this node dialed it
-    bool is_up = false;  // both sides have accepted each other's hello, and the owner knows
-    Status refusal{};    // the last one since there was a link; ok = none
-    News troubles{kTroubleMemory};  // told since there was a link
-  };
-
-  [[nodiscard]] bool MembersMayChange() const {
-    return events_->Understood().core >= kMembersLevel;
-  }
   [[nodiscard]] PeerDialerOptions MakeDialerOptions() const;
   [[nodiscard]] ConnectionOptions MakeConnectionOptions() const;
-  void Count(bool is_queued);
-  bool Hold(PeerLink& link, const Envelope& envelope);
-  void SendHeld(PeerLink& link);
-  void OnHeldForTooLong(Slot oldest);
   void Link(NodeId id, std::unique_ptr<Connection> connection);
   void LinkDown(NodeId id);
   [[nodiscard]] bool HasCrossedOurDial(const Hello& theirs) const;
 
-  // ---- who is dialed (peers/transport_roster.cc)
+  // ---- who is dialed
   void List(NodeId id, const RosterEntry& entry);
   void Unlist(NodeId id);
   void NoteVoters();
@@ -253,44 +232,13 @@ class TcpTransport final : public Transport,
   void DropDialer(Peer& peer);
   void BeginDialing(NodeId id);
 
-  // ---- who may talk to us, and refusals (peers/transport_hellos.cc)
-  [[nodiscard]] Hello Ours() const;
-  [[nodiscard]] PersistSeq Witnessed(NodeId id) const;
-  [[nodiscard]] PersistSeq Remembered(NodeId id) const;
-  [[nodiscard]] std::uint32_t SerialIn(const Hello& theirs) const;
-  void NoteSerial(NodeId id, PersistSeq durable);
-  void GreetAgain();
-  [[nodiscard]] Status CheckSerial(const Hello& theirs) const;
-  [[nodiscard]] Status Check(const Hello& theirs, std::optional<NodeId> dialed) const;
-  [[nodiscard]] Status CheckForLink(const Hello& theirs, std::optional<NodeId> dialed) const;
-  [[nodiscard]] Status CheckRoomFor(NodeId id) const;
-  [[nodiscard]] Status CheckCertified(const Certified& theirs, std::optional<NodeId> dialed) const;
-  [[nodiscard]] Greeting MakeGreeting(std::optional<NodeId> dialed) const;
-  [[nodiscard]] bool IsListed(NodeId id) const;
-  void NoteRefusal(NodeId id, const Status& why);
-  void NoteTrouble(NodeId id, const Status& why);
-  void NoteWhoHasNotDialed();
-  void CastOut(const Status& why);
-  void CastOutIfForeign(const Status& why);
-  [[nodiscard]] bool MostPeersAreForeign() const;
-
   Runtime& runtime_;
   TcpTransportOptions options_;
-  PeerEvents* events_ = nullptr;
-  EnvelopeEncoder encoder_;
   TcpTransportStats stats_{};
-  bool is_cast_out_ = false;
-  std::uint64_t version_ = 0;  // of the roster
-  std::set<NodeId> removed_;   // likewise
-  std::map<NodeId, Peer> peers_;
-  std::set<NodeId> to_greet_again_;  // linked peers that may have seen this disk only empty
-  NodeId refused_{};  // whose hello was refused, until OnGreetingFailed says where it came from
-  bool is_refused_outdated_ = false;  // that hello was overtaken by what its process said on a link
-  News strangers_{kStrangerMemory};
-  Timer first_look_;
-  Timer second_opinion_;  // on whether this node is foreign
-  SparePeers spares_;
-  Timer hold_end_;
+  detail::PeerTable table_;
+  detail::HelloChecks hellos_;
+  detail::Refusals refusals_;
+  detail::Outbox outbox_;
   Arrivals arrivals_;
   std::unique_ptr<Listener> listener_;
 };

@@ -1,11 +1,12 @@
-// How a TcpTransport sends and receives messages.
+#include "net/peers/outbox.h"
+
 #include <string>
 #include <utility>
 #include <variant>
 
 #include "net/tcp_transport.h"
 
-namespace paxos::net {
+namespace paxos::net::detail {
 namespace {
 
 // To bundle more would save next to nothing, and could overflow the link's queue.
@@ -13,11 +14,18 @@ constexpr std::size_t kHeldBytesMax = 256 * 1024;
 
 }  // namespace
 
+Outbox::Outbox(Runtime& runtime, const TcpTransportOptions& options, const PeerTable& table,
+               TcpTransportStats& stats)
+    : options_(options),
+      table_(table),
+      stats_(stats),
+      spares_(options.spare_delay),
+      hold_end_(runtime) {}
+
 // Whatever does not wait takes along what does, so a link keeps the order.
-void TcpTransport::Send(Envelope envelope) {
-  if (!to_greet_again_.empty() && envelope.durable != PersistSeq{}) GreetAgain();
-  const auto peer = peers_.find(envelope.to);
-  if (peer == peers_.end() || peer->second.link == nullptr) {
+void Outbox::Send(const Envelope& envelope) {
+  const auto peer = table_.peers.find(envelope.to);
+  if (peer == table_.peers.end() || peer->second.link == nullptr) {
     ++stats_.frames_dropped_down;
     return;
   }
@@ -28,22 +36,19 @@ void TcpTransport::Send(Envelope envelope) {
   Count(link.connection().Send(FrameType::kPeerMessage, options_.group.value(), payload));
 }
 
-void TcpTransport::Count(bool is_queued) {
+void Outbox::Count(bool is_queued) {
   ++(is_queued ? stats_.frames_sent : stats_.frames_dropped_full);
 }
 
-void TcpTransport::OnEnvelope(const Envelope& envelope) {
-  ++stats_.frames_received;
-  NoteSerial(envelope.from, envelope.durable);
+void Outbox::OnReceived(const Envelope& envelope) {
   const auto* const vote = std::get_if<Accepted>(&envelope.message);
   if (vote != nullptr && options_.spare_delay > Duration{0})
     spares_.OnVote(Now(), envelope.from, vote->slot);
-  events_->OnEnvelope(envelope);
 }
 
 // ---- Accepts for spare peers ------------------------------------------------------------------
 
-bool TcpTransport::Hold(PeerLink& link, const Envelope& envelope) {
+bool Outbox::Hold(PeerLink& link, const Envelope& envelope) {
   const auto* const accept = std::get_if<Accept>(&envelope.message);
   if (accept == nullptr || options_.spare_delay <= Duration{0}) return false;
   const Instant now = Now();
@@ -60,17 +65,17 @@ bool TcpTransport::Hold(PeerLink& link, const Envelope& envelope) {
   return true;
 }
 
-void TcpTransport::SendHeld(PeerLink& link) {
+void Outbox::SendHeld(PeerLink& link) {
   for (const std::string& held : link.TakeHeld()) {
     const auto payload = [&](std::string* out) { out->append(held); };
     Count(link.connection().Send(FrameType::kPeerMessage, options_.group.value(), payload));
   }
 }
 
-void TcpTransport::OnHeldForTooLong(Slot oldest) {
-  if (events_->ChosenPrefix() < oldest) spares_.Reconsider();
-  for (auto& [id, peer] : peers_)
+void Outbox::OnHeldForTooLong(Slot oldest) {
+  if (table_.events->ChosenPrefix() < oldest) spares_.Reconsider();
+  for (auto& [id, peer] : table_.peers)
     if (peer.link != nullptr) SendHeld(*peer.link);
 }
 
-}  // namespace paxos::net
+}  // namespace paxos::net::detail

@@ -1,0 +1,53 @@
+// Whose hello a TcpTransport accepts, and what it remembers of their disks to decide that [N1].
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+
+#include "net/peers/greeting.h"
+#include "net/peers/peer_table.h"
+
+namespace paxos::net::detail {
+
+class HelloChecks {
+ public:
+  // Both must outlive it.
+  HelloChecks(const TcpTransportOptions& options, const PeerTable& table);
+
+  // For the listener, or for the dialer of a peer.
+  [[nodiscard]] Greeting MakeGreeting(std::optional<NodeId> dialed) const;
+  [[nodiscard]] Status CheckRoomFor(NodeId id) const;
+  void SendOurs(Connection& connection, const Levels& reader) const;
+
+  // Both sides have accepted each other, and the table has `theirs`. Before the peer is up.
+  void OnConfirmed(NodeId id, const Hello& theirs);
+  // The peer has said how much its disk holds.
+  void NoteSerial(NodeId id, PersistSeq durable);
+  // Before a message that says how much this node's disk holds.
+  void BeforeSending(PersistSeq durable) {
+    if (!to_greet_again_.empty() && durable != PersistSeq{}) GreetAgain();
+  }
+  [[nodiscard]] const std::map<NodeId, std::uint32_t>& witnessed_serials() const {
+    return witnessed_serials_;
+  }
+
+ private:
+  [[nodiscard]] Hello Ours() const;
+  [[nodiscard]] PersistSeq Witnessed(NodeId id) const;
+  [[nodiscard]] PersistSeq Remembered(NodeId id) const;
+  [[nodiscard]] std::uint32_t SerialIn(const Hello& theirs) const;
+  void GreetAgain();
+  [[nodiscard]] Status CheckSerial(const Hello& theirs) const;
+  [[nodiscard]] Status Check(const Hello& theirs, std::optional<NodeId> dialed) const;
+  [[nodiscard]] Status CheckForLink(const Hello& theirs, std::optional<NodeId> dialed) const;
+  [[nodiscard]] Status CheckCertified(const Certified& theirs, std::optional<NodeId> dialed) const;
+
+  const TcpTransportOptions& options_;
+  const PeerTable& table_;
+  std::map<NodeId, std::uint32_t> witnessed_serials_;
+  std::set<NodeId> to_greet_again_;  // linked peers that may have seen this disk only empty
+};
+
+}  // namespace paxos::net::detail

@@ -1,0 +1,36 @@
+// When the messages of a TcpTransport leave: at once, or for spare voters together (spare_peers.h).
+#pragma once
+
+#include "net/envelope_encoder.h"
+#include "net/peers/peer_table.h"
+#include "net/peers/spare_peers.h"
+#include "net/runtime.h"
+
+namespace paxos::net::detail {
+
+class Outbox {
+ public:
+  // All must outlive it.
+  Outbox(Runtime& runtime, const TcpTransportOptions& options, const PeerTable& table,
+         TcpTransportStats& stats);
+
+  void Send(const Envelope& envelope);
+  // The votes that come back tell which voters the quorum needs.
+  void OnReceived(const Envelope& envelope);
+  [[nodiscard]] SparePeers& spares() { return spares_; }
+
+ private:
+  void Count(bool is_queued);
+  bool Hold(PeerLink& link, const Envelope& envelope);
+  void SendHeld(PeerLink& link);
+  void OnHeldForTooLong(Slot oldest);
+
+  const TcpTransportOptions& options_;
+  const PeerTable& table_;
+  TcpTransportStats& stats_;
+  EnvelopeEncoder encoder_;
+  SparePeers spares_;
+  Timer hold_end_;
+};
+
+}  // namespace paxos::net::detail

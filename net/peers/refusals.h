@@ -1,0 +1,49 @@
+// What a TcpTransport makes of links that do not come about: a line for the log, once for each
+// reason, or the verdict that this node cannot be part of the cluster (PeerEvents::OnCastOut).
+#pragma once
+
+#include <string>
+
+#include "net/peers/news.h"
+#include "net/peers/peer_table.h"
+#include "net/runtime.h"
+
+namespace paxos::net::detail {
+
+class Refusals {
+ public:
+  // All must outlive it.
+  Refusals(Runtime& runtime, PeerTable& table, TcpTransportStats& stats)
+      : table_(table), stats_(stats), first_look_(runtime), second_opinion_(runtime) {}
+
+  // The transport has begun to listen there.
+  void OnListening(const Address& address);
+  // As the transport is told by its listener, its dialers and its links.
+  void OnGreetingFailed(const std::string& remote, const Status& why);
+  void OnHelloRefused(const Hello& theirs, const Status& why);
+  void OnDialRefused(NodeId id, DialFailure how, const Status& why);
+  void OnTurnedDown(const HelloRefused& refused);
+  void OnRefusedBy(NodeId id, const Status& why);
+  // There is no link for another reason than a refusal.
+  void NoteTrouble(NodeId id, const Status& why);
+
+ private:
+  static constexpr Duration kStrangerMemory = std::chrono::hours{1};
+
+  void NoteRefusal(NodeId id, const Status& why);
+  void NoteWhoHasNotDialed(const Address& address);
+  void CastOut(const Status& why);
+  void CastOutIfForeign(const Status& why);
+  [[nodiscard]] bool MostPeersAreForeign() const;
+
+  PeerTable& table_;
+  TcpTransportStats& stats_;
+  bool is_cast_out_ = false;
+  NodeId refused_{};  // whose hello was refused, until OnGreetingFailed says where it came from
+  bool is_refused_outdated_ = false;  // that hello was overtaken by what its process said on a link
+  News strangers_{kStrangerMemory};
+  Timer first_look_;
+  Timer second_opinion_;  // on whether this node is foreign
+};
+
+}  // namespace paxos::net::detail
