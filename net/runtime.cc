@@ -9,7 +9,6 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/signal_set.hpp>
 #include <cerrno>
 #include <csignal>
 #include <deque>
@@ -25,6 +24,7 @@
 #include "net/deputy.h"
 #include "net/descriptors.h"
 #include "net/inbox.h"
+#include "net/signals.h"
 #include "net/turn_watch.h"
 #include "paxos/check.h"
 
@@ -32,6 +32,10 @@ namespace paxos::net {
 namespace {
 
 constexpr Duration kSlowTurn = std::chrono::milliseconds{200};
+
+// A hosted turn cannot ask Asio for more, and Asio takes at most 128 events from the kernel at a
+// time, the program's own among them. So from this many on, a crowd may still be waiting.
+constexpr std::size_t kHostedCrowd = 16;
 
 int OpenBootTimer() {
   const int fd = ::timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
@@ -119,7 +123,6 @@ struct Runtime::State {
     while (!timers.empty()) timers.extract(timers.begin());
     to_flush.clear();
     signals.reset();
-    on_signal = nullptr;
     descriptors.Clear();
     if (own_io) own_io->shutdown();
     inbox->Clear();
@@ -132,7 +135,6 @@ struct Runtime::State {
   }
 
   void WatchBootTimer();
-  void AwaitSignal();
   void StartDeputy();
   void RunErrands();
   void TellOfStop();
@@ -176,8 +178,7 @@ struct Runtime::State {
   detail::Descriptor boot_timer_wait;
   Instant armed_for = kNever;
   bool is_turn_due = false;  // without the timer
-  std::optional<boost::asio::signal_set> signals;
-  std::function<void(int)> on_signal;
+  std::optional<Signals> signals;
   std::deque<std::function<void()>> errands;
   std::function<void()> at_stop;
   std::optional<Deputy> deputy;
@@ -243,12 +244,12 @@ void Runtime::State::RunTurn() {
 // they share disk batches and messages to peers.
 void Runtime::State::ServeDescriptors() {
   std::size_t served = 0;
+  bool has_more = true;
   do {
     descriptors.CallNext();
-    const bool has_news = own_io && io.poll_one() > 0;
-    if (!has_news && !descriptors.HasReady()) return;
-  } while (++served < options.turn_events_max);
-  descriptors.CallPreferred();
+    has_more = (own_io && io.poll_one() > 0) || descriptors.HasReady();
+  } while (++served < options.turn_events_max && has_more);
+  if (has_more || (!own_io && served >= kHostedCrowd)) descriptors.CallPreferred();
 }
 
 void Runtime::State::EndTurn() {
@@ -283,18 +284,6 @@ void Runtime::State::TellOfSuspend(const KernelClocks& clocks) {
 void Runtime::State::FlushAll() {
   for (std::size_t i = 0; i < to_flush.size(); ++i) to_flush[i]->Flush();
   to_flush.clear();
-}
-
-void Runtime::State::AwaitSignal() {
-  signals->async_wait([this, weak = std::weak_ptr(inbox)](const auto& error, int signal) {
-    const std::shared_ptr<Inbox> alive = weak.lock();
-    if (error || alive == nullptr) return;
-    alive->Post([this, signal] {
-      AwaitSignal();
-      const auto handler = on_signal;  // which may set another one
-      handler(signal);
-    });
-  });
 }
 
 // ---- on the program's io_context ------------------------------------------------------------
@@ -496,13 +485,12 @@ void Runtime::AddTurnHandler(TurnHandler& handler) {
 void Runtime::RemoveTurnHandler(TurnHandler& handler) { std::erase(state_->handlers, &handler); }
 
 void Runtime::OnSignals(const std::vector<int>& signals, std::function<void(int)> handler) {
-  state_->on_signal = std::move(handler);
-  if (!state_->signals) {
-    WithStandardErrors([this] { state_->signals.emplace(state_->io); });
-    state_->AwaitSignal();
+  if (state_->signals) {
+    state_->signals->SetHandler(std::move(handler));
+  } else {
+    state_->signals.emplace(state_->descriptors, std::move(handler));
   }
-  boost::system::error_code cannot_be_caught;
-  for (const int signal : signals) state_->signals->add(signal, cannot_be_caught);
+  for (const int signal : signals) state_->signals->Add(signal);
 }
 
 Instant Runtime::NowForInput() {

@@ -12,6 +12,7 @@
 #include "net/descriptors.h"
 #include "net/inbox.h"
 #include "net/runtime.h"
+#include "net/signals.h"
 
 namespace paxos::net {
 namespace {
@@ -68,6 +69,11 @@ struct NestedPoller {
 }  // namespace
 
 Inbox::Inbox(Poller& poller) : Inbox(WakerOf(poller)) {}
+
+Signals::Signals(Poller& poller, std::function<void(int)> handler) : Signals(std::move(handler)) {
+  poller.WatchOrThrow(read_end_, [this](const Readiness& /*ready*/) { Read(); });
+  stop_watching_ = [this, &poller] { poller.Forget(read_end_); };
+}
 
 Poller& Runtime::poller() {
   if (poller_ != nullptr) return *poller_;

@@ -71,7 +71,7 @@ Result<DirectoryInfo> ReadDirectory(const ServiceOptions& options, const Setup& 
                        .is_removed = stored->is_removed};
 }
 
-// For reading only the members out of a log.
+// For reading a log without its state.
 struct NoMachine final : StateMachine {
   Applied Apply(const ApplyContext& /*context*/, std::string_view /*command*/) override {
     return {};
@@ -87,11 +87,11 @@ Result<MemberInfo> MovedMember(const std::vector<MemberInfo>& members, const std
   const auto is_meant = [&](const MemberInfo& member) {
     return member.name == given->name || std::to_string(member.node.value()) == given->name;
   };
-  if (std::ranges::count_if(members, is_meant) != 1) {
+  if (const auto meant = std::ranges::count_if(members, is_meant); meant != 1) {
     std::string titles;
     for (const MemberInfo& member : members)
       titles += (titles.empty() ? "" : ", ") + TitleOf(member);
-    return Status(ErrorCode::kInvalidArgument,
+    return Status(meant == 0 ? ErrorCode::kNotFound : ErrorCode::kInvalidArgument,
                   "\"" + given->name + "\" must be the name or the id of exactly one of " + titles);
   }
   const MemberInfo& member = *std::ranges::find_if(members, is_meant);
@@ -171,6 +171,11 @@ Result<DirectoryInfo> Examine(const ServiceOptions& options,
     return ReadDirectory(options, *setup, sessions);
   });
   if (info || info.error().code() != ErrorCode::kDamaged) return info;
+  if (NoMachine none; ReadDirectory(options, *setup, none)) {
+    return Status(ErrorCode::kForeign,
+                  "the directory is whole, so keep it, but this program cannot read its state: " +
+                      info.error().message());
+  }
   return Status(ErrorCode::kDamaged, info.error().message() +
                                          ". If a majority of the servers is well, replace this one "
                                          "by Join. Otherwise Restore a backup");
@@ -205,6 +210,12 @@ Result<Setup> detail::WithMoves(const ServiceOptions& options, Setup setup) {
     info->members.push_back(setup.self);
   for (const std::string& text : options.moved) {
     const Result<MemberInfo> moved = MovedMember(info->members, text);
+    if (!moved && moved.error().code() == ErrorCode::kNotFound) {  // the members may have changed
+      if (options.log)
+        options.log(Severity::kWarning,
+                    "an entry of ServiceOptions::moved is left out: " + moved.error().message());
+      continue;
+    }
     if (!moved) return moved.error().Annotate("ServiceOptions::moved");
     std::erase_if(setup.others, [&](const MemberInfo& other) { return other.node == moved->node; });
     (moved->node == setup.self.node ? setup.self : setup.others.emplace_back()) = *moved;

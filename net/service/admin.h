@@ -27,6 +27,7 @@ struct BackupInfo {
 // Saves a state with every call that was answered before, from the first of `options.servers` that
 // gives it. The cluster serves meanwhile, and needs a majority. The file is whole and durable, or
 // `path` is as it was. With TLS it takes the certificate of a server, or of the user admin.
+// A server has ten minutes to write its state down, and `options.timeout` for each other answer.
 Result<BackupInfo> Backup(const ClientOptions& options, const std::string& path);
 // Checks all of the file. kDamaged: it is not whole, or no backup.
 Result<BackupInfo> CheckBackup(const std::string& path);
@@ -49,9 +50,9 @@ struct DirectoryInfo {
   bool is_removed = false;  // from the cluster
 };
 
-// Makes all checks of a start and replays the log, without changing the directory. The error is
-// what a start would meet, with advice. kUnavailable: a server runs on it. kOverloaded: the scratch
-// folder in TMPDIR has failed, which says nothing about the directory.
+// Checks all data and replays the log as a start does, without changing the directory. Errors have
+// advice. kForeign: it takes another program. kUnavailable: a server runs on it. kOverloaded: the
+// scratch folder in TMPDIR has failed, which says nothing about the directory.
 Result<DirectoryInfo> Examine(const ServiceOptions& options,
                               std::unique_ptr<ServiceMachine> machine);
 // In a few lines, for people.

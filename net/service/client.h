@@ -9,8 +9,10 @@
 //   kOverloaded       A bound was reached. Nothing was done; try again later.
 //   kInvalidArgument  It was refused, and the message says why. Nothing was done.
 //   kInternal         The call has taken effect, but its reply was too large to be sent.
-//   kUnavailable      The client is being destroyed. The callback is called at once, on the
-//                     caller's thread, and must not try again.
+//   kUnavailable      The client is being destroyed, or is a Service that has ended on the
+//   program's
+//                     io_context. The callback is called at once, on the caller's thread, and must
+//                     not try again.
 //
 // Calls that are under way together may take effect in any order.
 #pragma once

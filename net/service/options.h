@@ -65,12 +65,14 @@ struct ServiceOptions {
   // servers take this one for dead. A service that has ended leaves no work on `io`, and takes no
   // more calls.
   boost::asio::io_context* io = nullptr;
-  // Is told what Service::Wait will return, like a Callback. It must not destroy the service.
+  // Is told what Service::Wait will return, like a Callback. It must not destroy the service. It
+  // may be called before Start or Join has returned, and by the destructor.
   std::function<void(const Status& why)> on_end{};
 
   // For Service::Start, when so many servers have new addresses that no majority could agree on an
   // UpdateMember. Each is "NAME=ADDRESS_FOR_SERVERS,ADDRESS_FOR_CLIENTS", or has the node's id for
-  // its name, and counts more than what the log says. The start reads the log twice.
+  // its name, and counts more than what the log says. The start reads the log twice, and needs a
+  // writable TMPDIR. Never start a copy of a directory that was left behind [N1].
   std::vector<std::string> moved{};
 
   // A forked copy of the process calls Snapshot(), while the server goes on. So the state may be

@@ -1,5 +1,6 @@
 #include "net/service/service.h"
 
+#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <condition_variable>
@@ -197,10 +198,17 @@ Result<std::unique_ptr<Service>> Service::Join(const ServiceOptions& options,
   AwaitCertificateOf(options);
   const Result<Setup> setup = PrepareToJoin(options, joining);
   if (!setup) return setup.error();
-  auto service = Start(WithLog(options), *setup, std::move(machine));
+  const auto is_given_up = std::make_shared<std::atomic<bool>>(false);
+  ServiceOptions joiner = WithLog(options);
+  joiner.on_end = [is_given_up, tell = options.on_end](const Status& why) {
+    if (tell && !*is_given_up) tell(why);
+  };
+  auto service = Start(joiner, *setup, std::move(machine));
   if (!service) return service;
-  if (Status added = (*service)->BecomeMember(*setup, WithLog(options).log); !added.ok())
+  if (Status added = (*service)->BecomeMember(*setup, joiner.log); !added.ok()) {
+    *is_given_up = true;
     return added;
+  }
   return service;
 }
 

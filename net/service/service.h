@@ -42,7 +42,8 @@ class Service final : public Client {
                                                std::unique_ptr<ServiceMachine> machine);
 
   // Stops it. Not from a callback or from the state machine. On the program's io_context it
-  // ends at once: for a leader to hand over, call Stop first, and let the service end.
+  // ends at once, and its own session may last until it expires. For a leader to hand over, call
+  // Stop first, and let the service end.
   ~Service() override;
 
   // At most a tenth of a second old. It does not wait, also not for a state machine that hangs.

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <array>
 #include <atomic>
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/buffer.hpp>
@@ -20,6 +21,7 @@
 #include <vector>
 
 #include "net/compat/poller.h"
+#include "net/descriptors.h"
 #include "net/inbox.h"
 #include "tests/net/loopback.h"
 
@@ -191,6 +193,16 @@ TEST(RuntimeTest, HandsSignalsToTheLoop) {
   EXPECT_TRUE(runtime.RunUntil([&] { return received == SIGUSR1; }, kLong));
 }
 
+TEST(RuntimeTest, SignalsKeepTheirOrder) {
+  Runtime runtime;
+  const std::vector sent{SIGWINCH, SIGUSR2, SIGUSR1};
+  std::vector<int> received;
+  runtime.OnSignals(sent, [&](int signal) { received.push_back(signal); });
+  for (const int signal : sent) ASSERT_EQ(::raise(signal), 0);
+  ASSERT_TRUE(runtime.RunUntil([&] { return received.size() == sent.size(); }, kLong));
+  EXPECT_EQ(received, sent);
+}
+
 // A shell may bring timers and sockets of Boost.Asio; what is the loop's own goes on beside them.
 TEST(RuntimeTest, RunsAsioObjectsOfOthers) {
   Runtime runtime;
@@ -352,6 +364,30 @@ TEST(HostedRuntimeTest, TurnsKeepToTheStrandWhileManyThreadsRun) {
   for (std::thread& thread : threads) thread = std::thread([&] { io.run(); });
   for (std::thread& thread : threads) thread.join();  // it has left no work
   EXPECT_EQ(frames, 1000);
+}
+
+TEST(HostedRuntimeTest, APreferredSocketDoesNotWaitBehindACrowd) {
+  boost::asio::io_context io;
+  Runtime runtime(io);
+  std::array<detail::Descriptor, 200> sockets;
+  std::vector<int> fds;
+  std::vector<const detail::Descriptor*> served;
+  for (detail::Descriptor& socket : sockets) {
+    const auto [near, far] = ConnectedUnixSockets();
+    fds.insert(fds.end(), {near, far});
+    socket.WatchOrThrow(runtime.descriptors(), near,
+                        [&](detail::Ready) { served.push_back(&socket); });
+    socket.Await(detail::Ready::kToRead);
+  }
+  sockets.back().Prefer();
+  runtime.Start();
+  io.poll();
+  for (std::size_t far = 1; far < fds.size(); far += 2) SendBytes(fds[far], "x");
+  io.poll();
+  ASSERT_EQ(served.size(), sockets.size());
+  EXPECT_NE(served.back(), &sockets.back());
+  for (detail::Descriptor& socket : sockets) socket.Forget();
+  for (const int fd : fds) ::close(fd);
 }
 
 TEST(HostedRuntimeTest, AnExceptionStopsItAndComesOutOfRun) {

@@ -13,6 +13,7 @@
 #include <csignal>
 #include <cstdint>
 #include <cstring>
+#include <exception>
 #include <fstream>
 #include <string>
 #include <string_view>
@@ -67,6 +68,16 @@ void CloseAllBut(int kept) {
     if (fd != kept) close(fd);
 }
 
+// An abort would run the program's handlers for a crash.
+std::string SnapshotOrExit(const StateMachine& machine) {
+  try {
+    return machine.Snapshot();
+  } catch (const std::exception& error) {
+    if (WriteAll(STDERR_FILENO, error.what())) WriteAll(STDERR_FILENO, "\n");
+  }
+  _exit(1);
+}
+
 // It has one thread, no file but the pipe, and ends with the process that it is a copy of. No
 // exception may leave: the destructors of the server would run in the copy.
 [[noreturn]] void WriteDown(const StateMachine& machine, const ForkOptions& options, int pipe,
@@ -78,7 +89,7 @@ void CloseAllBut(int kept) {
   CloseAllBut(pipe);
   static_cast<void>(nice(kNiceness));
   if (options.is_first_to_go) BeFirstToGo();
-  const std::string state = machine.Snapshot();
+  const std::string state = SnapshotOrExit(machine);
   const std::uint64_t size = state.size();
   std::array<char, sizeof(size)> header{};
   std::memcpy(header.data(), &size, sizeof(size));

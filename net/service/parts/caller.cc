@@ -223,7 +223,8 @@ void Caller::Lose(const Status& why) {
 }
 
 Status ClientIsClosed() {
-  return {ErrorCode::kUnavailable, "the client is being destroyed. Nothing was done"};
+  return {ErrorCode::kUnavailable,
+          "the client is being destroyed, or its service has ended. Nothing was done"};
 }
 
 }  // namespace paxos::service

@@ -165,7 +165,8 @@ Status Server::Replay() {
 // [N1]
 Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls) {
   const auto open = [this] { return loop_.OpenNetwork().Annotate("the address for servers"); };
-  if (setup.has_joined() || setup.others.empty() || HasEverRun()) return open();
+  if (setup.has_joined() || setup.others.empty() || node().durable() > DurableAtFounding())
+    return open();
   auto begun = FirstStart::Begin(runtime, setup, tls, [this, open](const Status& verdict) {
     first_start_.reset();
     if (const Status opened = verdict.ok() ? open() : verdict; !opened.ok()) on_end_(opened);
@@ -175,12 +176,13 @@ Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const std::st
   return Status::Ok();
 }
 
-// Restore writes the first batch itself. A service's own snapshots have a higher level.
-bool Server::HasEverRun() const {
+// A founder's disk that holds no more has never voted. Restore writes the first batch itself, with
+// a snapshot whose level is lower than that of any later one.
+PersistSeq Server::DurableAtFounding() const {
   const SnapshotInfo& snapshot = node().replica().compaction().newest();
   const bool is_restored =
       snapshot.mark == Slot{1} && snapshot.position.levels.core == kSnapshotLevel;
-  return node().durable() > PersistSeq{is_restored ? 1U : 0U};
+  return PersistSeq{is_restored ? 1U : 0U};
 }
 
 NodeStatus Server::status() const {

@@ -68,7 +68,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents, priv
   Server(net::Runtime& runtime, Opened opened, ServiceMachine& machine, Log log, OnEnd on_end);
   Status Replay();
   Status TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls);
-  [[nodiscard]] bool HasEverRun() const;
+  [[nodiscard]] PersistSeq DurableAtFounding() const;
   Instant EndTurn(Instant now);
   void LookAround();
 

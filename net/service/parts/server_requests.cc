@@ -52,7 +52,7 @@ void Server::OnClientGone(ConnectionId connection) {
 std::string Server::EncodedMembers() const {
   MembersReport report{cluster_, node().members(net::Now())};
   for (const NodeId founder : report.members.founders)
-    if (node().replica().RememberedDurable(founder) > PersistSeq{})
+    if (node().replica().RememberedDurable(founder) > DurableAtFounding())
       report.heard_of.push_back(founder);
   return Encode(report);
 }

@@ -13,6 +13,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
+struct Other : Tally {
+  Status Restore(std::string_view /*snapshot*/) override {
+    return {ErrorCode::kDamaged, "not mine"};
+  }
+};
+
 class ServiceAdminTest : public ServiceCluster {
  protected:
   Result<BackupInfo> BackUp(const std::string& tls = {}) {
@@ -95,11 +101,6 @@ TEST_F(ServiceAdminTest, N1_AllFoundersMustBeginWithTheSameBackup) {
 }
 
 TEST_F(ServiceAdminTest, RestoreRefusesWhatItCannotUseAndMakesNothing) {
-  struct Other : Tally {
-    Status Restore(std::string_view /*snapshot*/) override {
-      return {ErrorCode::kDamaged, "not mine"};
-    }
-  };
   options_.machine_level = 2;
   BackUpAndLose("a");
   EXPECT_TRUE(
@@ -168,20 +169,24 @@ TEST_F(ServiceAdminTest, ExamineReadsAStoppedServersDirectoryAndChangesNothing) 
   EXPECT_TRUE(Says(MessageOf(ExamineA()), "replace this one by Join"));
 }
 
+TEST_F(ServiceAdminTest, ExamineDoesNotBlameTheDirectoryForAWrongProgram) {
+  BackUpAndLose("a");
+  ASSERT_EQ(RestoreOne('a', "a"), Status::Ok());
+  EXPECT_TRUE(Says(MessageOf(Examine(OptionsOf('a'), std::make_unique<Other>())), "so keep it"));
+}
+
 TEST_F(ServiceAdminTest, AFounderAndAJoinedServerStartAtNewAddresses) {
   Found("a");
   AwaitMembersLevel();
   Join('b', "");
   for (int i = 0; i < 2; ++i) ASSERT_TRUE(services_['a']->Call("add").get());
   services_.clear();
-  options_.moved = {Server('c')};
-  EXPECT_TRUE(
-      Says(MessageOf(Service::Start(OptionsOf('a'), std::make_unique<Tally>())), "exactly one of"));
-  options_.moved = {"a" + Server('c').substr(1), "b" + Server('d').substr(1)};
+  options_.moved = {"a" + Server('c').substr(1), "b" + Server('d').substr(1), Server('c')};
   Start('a');
   Start('b');
   EXPECT_EQ(*ClientOf('c')->Call("add").get(), "3");
   EXPECT_EQ(*ClientOf('d')->Call("add").get(), "4");
+  EXPECT_TRUE(lines_.Await("left out: \"c\""));
 }
 
 TEST_F(ServiceAdminTest, MetricsSayWhetherItIsReady) {

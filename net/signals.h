@@ -1,9 +1,12 @@
-// For programs of release 0.2: brings signals to a Poller. Use Runtime::OnSignals instead.
+// Brings signals of the process to the loop, in the order in which they came. Asio's signal_set
+// would give SIGCONT before an earlier SIGTSTP, and shares its pipe with forked processes.
 #pragma once
 
 #include <functional>
 #include <set>
 #include <utility>
+
+#include "net/descriptors.h"
 
 namespace paxos::net {
 
@@ -14,6 +17,8 @@ class Signals {
  public:
   // `handler` is called from the loop with the number of each signal that came. Throws
   // std::system_error if the process is out of file descriptors.
+  Signals(detail::Descriptors& loop, std::function<void(int)> handler);
+  // In compat/poller.cc.
   Signals(Poller& poller, std::function<void(int)> handler);
   // The signals do again what they do by default.
   ~Signals();
@@ -24,9 +29,11 @@ class Signals {
   void SetHandler(std::function<void(int)> handler) { handler_ = std::move(handler); }
 
  private:
+  explicit Signals(std::function<void(int)> handler);
   void Read();
 
-  Poller& poller_;
+  detail::Descriptor descriptor_;
+  std::function<void()> stop_watching_ = [this] { descriptor_.Forget(); };
   std::function<void(int)> handler_;
   std::set<int> signals_;
   int read_end_ = -1;

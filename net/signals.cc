@@ -1,4 +1,4 @@
-#include "net/compat/signals.h"
+#include "net/signals.h"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -7,8 +7,6 @@
 #include <cerrno>
 #include <csignal>
 #include <system_error>
-
-#include "net/compat/poller.h"
 
 namespace paxos::net {
 namespace {
@@ -26,21 +24,28 @@ extern "C" void WriteSignal(int signal) {
 
 }  // namespace
 
-Signals::Signals(Poller& poller, std::function<void(int)> handler)
-    : poller_(poller), handler_(std::move(handler)) {
+Signals::Signals(std::function<void(int)> handler) : handler_(std::move(handler)) {
   int ends[2];
   if (::pipe2(ends, O_NONBLOCK | O_CLOEXEC) != 0)
     throw std::system_error(errno, std::system_category(), "pipe2");
   read_end_ = ends[0];
   write_end_ = ends[1];
   g_write_end = write_end_;
-  poller_.WatchOrThrow(read_end_, [this](const Readiness& /*ready*/) { Read(); });
+}
+
+Signals::Signals(detail::Descriptors& loop, std::function<void(int)> handler)
+    : Signals(std::move(handler)) {
+  descriptor_.WatchOrThrow(loop, read_end_, [this](detail::Ready ready) {
+    descriptor_.Await(ready);
+    Read();
+  });
+  descriptor_.Await(detail::Ready::kToRead);
 }
 
 Signals::~Signals() {
   for (const int signal : signals_) std::signal(signal, SIG_DFL);
   g_write_end = -1;
-  poller_.Forget(read_end_);
+  stop_watching_();
   ::close(read_end_);
   ::close(write_end_);
 }
