@@ -232,6 +232,9 @@ add_dependencies(quorate_tests store tour)
 add_test(NAME EmbedTest.TheStoreSurvivesItsLeaderAndTheTourRuns
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/service_test $<TARGET_FILE:store> $<TARGET_FILE:tour>)
 set_tests_properties(EmbedTest.TheStoreSurvivesItsLeaderAndTheTourRuns PROPERTIES LABELS process)
+add_test(NAME EmbedTest.TheStoreLosesNothingUnderFaults
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/service_test $<TARGET_FILE:store> --faults 3)
+set_tests_properties(EmbedTest.TheStoreLosesNothingUnderFaults PROPERTIES LABELS strikes TIMEOUT 900)
 
 # A node without sessions, in the tree and, as a project of its own, against an installation.
 add_executable(embed embed/embed.cc)
