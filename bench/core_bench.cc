@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "paxos/codec/archive.h"
-#include "paxos/replica.h"
+#include "paxos/core/replica.h"
 
 namespace {
 

@@ -7,7 +7,7 @@
 
 #include "lockservice/objects/lock_table.h"
 #include "paxos/result.h"
-#include "paxos/snapshot.h"
+#include "paxos/snapshots/snapshot.h"
 
 namespace lockservice {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "paxos/message.h"
+#include "paxos/core/message.h"
 
 namespace paxos::net {
 

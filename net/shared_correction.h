@@ -12,7 +12,7 @@
 #include <atomic>
 #include <cstdint>
 
-#include "paxos/slow_correction.h"
+#include "paxos/kernel_clocks.h"
 
 namespace paxos::net {
 

@@ -11,7 +11,7 @@
 //
 // A failure is a bug, never the world's fault (that is a Status). It prints one line
 //
-//   paxos/acceptor.cc:41: check [A1] failed: ballot >= promised_ (ballot=5.1 promised_=5.2)
+//   paxos/core/acceptor.cc:41: check [A1] failed: ballot >= promised_ (ballot=5.1 promised_=5.2)
 //
 // to stderr and aborts: a replica that has broken a rule must not say another word. `tag` is the
 // rule's tag, or a word naming the contract. The values are evaluated and turned into text only on

@@ -15,12 +15,12 @@
 #include <string>
 #include <vector>
 
+#include "paxos/core/replica.h"
 #include "paxos/node_status.h"
 #include "paxos/options.h"
-#include "paxos/replica.h"
-#include "paxos/reply_digest.h"
+#include "paxos/reply_checks.h"
 #include "paxos/result.h"
-#include "paxos/snapshot_loader.h"
+#include "paxos/snapshots/snapshot_loader.h"
 #include "paxos/state_machine.h"
 #include "paxos/storage.h"
 #include "paxos/transport.h"

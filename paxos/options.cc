@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "paxos/genesis.h"
+#include "paxos/members/genesis.h"
 
 namespace paxos {
 namespace {

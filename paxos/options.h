@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <vector>
 
+#include "paxos/core/quorum.h"
 #include "paxos/levels.h"
 #include "paxos/members/configuration.h"
-#include "paxos/quorum.h"
 #include "paxos/result.h"
 #include "paxos/time.h"
 #include "paxos/types.h"

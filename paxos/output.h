@@ -6,11 +6,11 @@
 #include <variant>
 #include <vector>
 
+#include "paxos/core/log_position.h"
+#include "paxos/core/message.h"
+#include "paxos/core/record.h"
 #include "paxos/levels.h"
-#include "paxos/log_position.h"
-#include "paxos/message.h"
-#include "paxos/record.h"
-#include "paxos/snapshot.h"
+#include "paxos/snapshots/snapshot.h"
 #include "paxos/types.h"
 
 namespace paxos {

@@ -5,7 +5,7 @@
 //   successor:                                       └─> Prepare ──┘    └─> leads ──┘
 #include <tuple>
 
-#include "paxos/replica.h"
+#include "paxos/core/replica.h"
 
 namespace paxos {
 

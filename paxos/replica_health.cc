@@ -2,7 +2,7 @@
 // keeps it from serving. Nothing here changes anything.
 #include <algorithm>
 
-#include "paxos/replica.h"
+#include "paxos/core/replica.h"
 
 namespace paxos {
 namespace {

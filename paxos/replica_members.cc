@@ -2,8 +2,8 @@
 // promises that it needs for it, and how it takes a change to its end.
 #include <utility>
 
+#include "paxos/core/replica.h"
 #include "paxos/members/plan.h"
-#include "paxos/replica.h"
 
 namespace paxos {
 namespace {

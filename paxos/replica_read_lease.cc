@@ -2,7 +2,7 @@
 //
 // A handover needs nothing of its own. The successor's Prepare makes the leader step down, and its
 // ReadLeaseEnd lets the voters answer that Prepare.
-#include "paxos/replica.h"
+#include "paxos/core/replica.h"
 
 namespace paxos {
 

@@ -1,7 +1,7 @@
 // Linearizable reads, asked here or by followers (R1).
 #include <utility>
 
-#include "paxos/replica.h"
+#include "paxos/core/replica.h"
 
 namespace paxos {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "paxos/check.h"
-#include "paxos/replica.h"
+#include "paxos/core/replica.h"
 
 namespace paxos {
 

@@ -1,6 +1,6 @@
 #include "paxos/reply_checks.h"
 
-#include "paxos/quorum.h"
+#include "paxos/core/quorum.h"
 
 namespace paxos {
 

@@ -3,14 +3,50 @@
 // or its memory has lost a bit. It must not go on.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
 
-#include "paxos/message.h"
+#include "paxos/codec/crc32c.h"
+#include "paxos/core/message.h"
 #include "paxos/options.h"
+#include "paxos/state_machine.h"
 
 namespace paxos {
+
+// One number for everything that a state machine has ever replied. Nodes that have applied equally
+// much have equal ones; if not, one of them has gone astray: a bug that makes replies differ from
+// node to node, or a memory that forgot a bit.
+class ReplyDigest {
+ public:
+  ReplyDigest() = default;
+  // Goes on from there.
+  explicit ReplyDigest(std::uint32_t value) : value_(value) {}
+
+  void Add(const Applied& applied) {
+    const char has_reply = applied.reply ? 1 : 0;
+    value_ = Crc32c({&has_reply, 1}, value_);
+    if (applied.reply) value_ = Crc32c(*applied.reply, value_);
+    for (const SessionReply& each : applied.session_replies) {
+      Add(each.session.value());  // the same reply to another client is another outcome
+      Add(each.seq);
+      value_ = Crc32c(each.reply, value_);
+    }
+  }
+
+  [[nodiscard]] std::uint32_t value() const { return value_; }
+  friend bool operator==(const ReplyDigest&, const ReplyDigest&) = default;
+
+ private:
+  void Add(std::uint64_t number) {
+    std::array<char, sizeof number> bytes{};
+    for (std::size_t i = 0; i < bytes.size(); ++i) bytes[i] = static_cast<char>(number >> (8 * i));
+    value_ = Crc32c({bytes.data(), bytes.size()}, value_);
+  }
+
+  std::uint32_t value_ = 0;
+};
 
 class ReplyChecks {
  public:

@@ -17,11 +17,11 @@
 #include <string>
 #include <vector>
 
+#include "paxos/core/record.h"
 #include "paxos/frozen_state.h"
-#include "paxos/genesis.h"
-#include "paxos/record.h"
+#include "paxos/members/genesis.h"
 #include "paxos/result.h"
-#include "paxos/snapshot.h"
+#include "paxos/snapshots/snapshot.h"
 
 namespace paxos {
 

@@ -2,7 +2,7 @@
 // them, nor name another sender than the real one. It never calls back from inside Send.
 #pragma once
 
-#include "paxos/message.h"
+#include "paxos/core/message.h"
 
 namespace paxos {
 

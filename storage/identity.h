@@ -19,7 +19,7 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/genesis.h"
+#include "paxos/members/genesis.h"
 #include "paxos/result.h"
 #include "paxos/types.h"
 

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/snapshots_in_memory.h"
+#include "paxos/snapshots/snapshots_in_memory.h"
 #include "paxos/storage.h"
 #include "storage/post.h"
 

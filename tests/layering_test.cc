@@ -30,7 +30,7 @@ TEST(WithoutCommentsTest, DoesNotTakeADigitSeparatorForAQuote) {
 }
 
 TEST(LayeringTest, IncludesPointInward) {
-  EXPECT_TRUE(Passes("paxos/node.h", "#include \"paxos/replica.h\"\n#include <vector>\n"));
+  EXPECT_TRUE(Passes("paxos/node.h", "#include \"paxos/core/replica.h\"\n#include <vector>\n"));
   EXPECT_TRUE(Passes("storage/log/keys.h", "#include \"paxos/types.h\"\n#include <leveldb/env.h>"));
   EXPECT_TRUE(Passes("net/wire.cc", "#include <boost/asio/ip/tcp.hpp>\n#include <sys/timerfd.h>"));
   EXPECT_TRUE(Passes("lockservice/server/server_io.h", "#include \"net/tcp_transport.h\""));
@@ -67,7 +67,8 @@ TEST(LayeringTest, KeepsThirdPartiesInTheirFolders) {
 TEST(LayeringTest, WantsTheHeaderOfAFilesNameFirst) {
   EXPECT_TRUE(Passes("paxos/node.cc", "#include \"paxos/node.h\"\n#include <vector>\n"));
   EXPECT_FALSE(Passes("paxos/node.cc", "#include <vector>\n#include \"paxos/node.h\"\n"));
-  EXPECT_TRUE(Passes("paxos/replica_log.cc", "#include <vector>\n#include \"paxos/replica.h\""));
+  EXPECT_TRUE(
+      Passes("paxos/replica_log.cc", "#include <vector>\n#include \"paxos/core/replica.h\""));
 }
 
 TEST(LayeringTest, AllowsFmtInOneFileOfTheCore) {

@@ -28,9 +28,9 @@
 #include <vector>
 
 #include "net/address.h"
-#include "paxos/genesis.h"
+#include "paxos/core/quorum.h"
+#include "paxos/members/genesis.h"
 #include "paxos/options.h"
-#include "paxos/quorum.h"
 #include "paxos/result.h"
 #include "paxos/types.h"
 

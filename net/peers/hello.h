@@ -20,8 +20,8 @@
 #include <string>
 
 #include "paxos/codec/frame.h"
-#include "paxos/genesis.h"
 #include "paxos/levels.h"
+#include "paxos/members/genesis.h"
 #include "paxos/result.h"
 #include "paxos/types.h"
 

@@ -8,7 +8,7 @@
 
 #include "net/connection.h"
 #include "net/peers/hello.h"
-#include "paxos/message.h"
+#include "paxos/core/message.h"
 
 namespace paxos::net {
 

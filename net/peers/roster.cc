@@ -1,6 +1,6 @@
 #include "net/peers/roster.h"
 
-#include "paxos/replica.h"
+#include "paxos/core/replica.h"
 
 namespace paxos::net {
 namespace {

@@ -13,7 +13,7 @@
 #include <map>
 #include <set>
 
-#include "paxos/message.h"
+#include "paxos/core/message.h"
 #include "paxos/time.h"
 #include "paxos/types.h"
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "paxos/codec/named.h"
-#include "paxos/quorum.h"
+#include "paxos/core/quorum.h"
 #include "paxos/types.h"
 
 namespace paxos {

@@ -1,6 +1,10 @@
 #include "paxos/session/table.h"
 
 #include <algorithm>
+#include <array>
+#include <iterator>
+#include <set>
+#include <utility>
 
 #include "paxos/check.h"
 
@@ -303,6 +307,166 @@ std::optional<Nonce> SessionTable::nonce(SessionId session) const {
 bool SessionTable::IsUnseen(SessionId session, std::uint64_t seq) const {
   const Session* const found = Find(session);
   return found != nullptr && seq >= found->answered_below && !found->calls.contains(seq);
+}
+
+// How a SessionTable renews sessions, and finds those that are due first [T1].
+
+void SessionTable::Renew(Session& session, LogTime log_time) {
+  session.deadline = log_time + options_.drift.Lengthen(session.ttl);
+  const Duration later_by = session.deadline - session.indexed_at;
+  if (later_by < Duration{} || later_by > session.ttl / 4) MoveToDeadline(session);
+}
+
+// The log's time never falls, so among sessions of one TTL the one renewed last is due last: the
+// end is where to look first for its new place.
+void SessionTable::MoveToDeadline(Session& session) const {
+  auto entry = by_deadline_.extract(session.indexed);
+  entry.value().first = session.indexed_at = session.deadline;
+  session.indexed = by_deadline_.insert(by_deadline_.end(), std::move(entry));
+}
+
+// The first entry from `at` on that has its session's deadline, or is not before `horizon`. The
+// outdated ones before it are moved to their places, of which some may be before it again.
+SessionTable::ByDeadline::iterator SessionTable::FirstDueFrom(ByDeadline::iterator at,
+                                                              LogTime horizon) const {
+  while (at != by_deadline_.end() && at->first < horizon) {
+    Session& session = *Find(at->second);
+    if (session.deadline == at->first) break;
+    const auto next = std::next(at);
+    MoveToDeadline(session);
+    at = next != by_deadline_.end() && *next < *session.indexed ? next : session.indexed;
+  }
+  return at;
+}
+
+std::optional<LogTime> SessionTable::earliest_deadline() const {
+  if (by_deadline_.empty()) return std::nullopt;
+  return EarliestDeadlineBefore(LogTime::max());
+}
+
+LogTime SessionTable::EarliestDeadlineBefore(LogTime horizon) const {
+  const auto first = FirstDueFrom(by_deadline_.begin(), horizon);
+  return first == by_deadline_.end() ? horizon : std::min(first->first, horizon);
+}
+
+// How a SessionTable gets the sessions of the next commands into the processor's cache.
+
+// A call touches its place in the index, its session, and the session's last reply. Each address is
+// known only from the one before, so Apply would wait for memory three times. Here the waits of all
+// the commands overlap.
+void SessionTable::Prefetch(std::span<const Command> commands) const {
+  std::array<SessionId, kPrefetchCommands> ids{};
+  std::size_t calls = 0;
+  for (const std::string_view command : commands.first(std::min(commands.size(), ids.size()))) {
+    if (!BeginsAs<SessionCall, SessionCommand>(command)) continue;
+    BinaryReader(command.substr(1)).Read(ids[calls]);
+    by_id_.Prefetch(ids[calls++]);
+  }
+  std::array<const Session*, kPrefetchCommands> sessions{};
+  for (std::size_t i = 0; i < calls; ++i) {
+    sessions[i] = Find(ids[i]);
+    if (sessions[i] == nullptr) continue;
+    __builtin_prefetch(&sessions[i]->ttl);
+    __builtin_prefetch(&sessions[i]->calls);
+    __builtin_prefetch(&sessions[i]->indexed_at);
+  }
+  for (const Session* session : std::span(sessions).first(calls)) {
+    if (session != nullptr && !session->calls.empty()) __builtin_prefetch(&*session->calls.begin());
+  }
+}
+
+// How a SessionTable is saved and restored [F1].
+
+namespace {
+
+// Snapshots of earlier releases have neither version nor time, and programs may have kept some.
+// They begin with a count, and no count is written as these two bytes.
+constexpr std::string_view kVersionFollows{"\x80\x00", 2};
+constexpr std::uint8_t kSnapshotVersion = 1;
+
+}  // namespace
+
+std::unique_ptr<FrozenState> SessionTable::Freeze() const {
+  return freezer_ ? freezer_(*this) : StateMachine::Freeze();
+}
+
+std::unique_ptr<StateMachine> SessionTable::MakeEmpty() const {
+  std::unique_ptr<SessionStateMachine> inner = inner_.MakeEmpty();
+  if (inner == nullptr) return nullptr;
+  auto table = std::make_unique<SessionTable>(options_, *inner);
+  table->owned_ = std::move(inner);
+  return table;
+}
+
+void SessionTable::Swap(StateMachine& other) {
+  auto& table = dynamic_cast<SessionTable&>(other);
+  std::swap(log_time_, table.log_time_);
+  sessions_.swap(table.sessions_);
+  by_nonce_.swap(table.by_nonce_);
+  std::swap(by_id_, table.by_id_);
+  by_deadline_.swap(table.by_deadline_);
+  ttls_.swap(table.ttls_);
+  std::swap(reply_bytes_, table.reply_bytes_);
+  inner_.Swap(table.inner_);
+}
+
+std::string SessionTable::Snapshot() const {
+  std::string bytes(kVersionFollows);
+  BinaryWriter writer(&bytes);
+  writer.Write(kSnapshotVersion);
+  writer.Write(log_time_);
+  writer.Write(sessions_);
+  std::string inner = inner_.Snapshot();
+  writer.Write(inner.size());
+  inner.insert(0, bytes);  // mostly in place, where a copy would double the memory
+  return inner;
+}
+
+Status SessionTable::Restore(std::string_view snapshot) {
+  LogTime log_time = log_time_;
+  Sessions sessions;
+  std::uint64_t inner_bytes = 0;  // they are the rest, and too many to copy
+  const bool has_version = snapshot.starts_with(kVersionFollows);
+  BinaryReader reader(snapshot.substr(has_version ? kVersionFollows.size() : 0));
+  if (has_version) {
+    std::uint8_t version = 0;
+    reader.Read(version);
+    if (reader.ok() && version != kSnapshotVersion)
+      return Status(ErrorCode::kForeign, "restore sessions: version " + std::to_string(version));
+    reader.Read(log_time);
+  }
+  reader.Read(sessions);
+  reader.Read(inner_bytes);
+  if (!reader.ok()) return reader.status().Annotate("restore sessions");
+  if (inner_bytes != reader.remaining())
+    return Status(ErrorCode::kDamaged, "restore sessions: the inner state has the wrong length");
+  const std::string_view inner = snapshot.substr(snapshot.size() - inner_bytes);
+  std::set<Nonce> nonces;
+  for (const auto& [id, session] : sessions) {
+    if (nonces.insert(session.nonce).second) continue;
+    return Status(ErrorCode::kDamaged, "restore sessions: two of one nonce");
+  }
+  if (Status restored = inner_.Restore(inner); !restored.ok()) return restored;
+  log_time_ = log_time;
+  sessions_ = std::move(sessions);
+  RebuildIndexes();
+  return Status::Ok();
+}
+
+void SessionTable::RebuildIndexes() {
+  by_nonce_.clear();
+  by_id_.Clear();
+  by_deadline_.clear();
+  ttls_.clear();
+  reply_bytes_ = 0;
+  for (auto& [id, session] : sessions_) {
+    AddToIndexes(id, session);
+    session.reply_bytes = 0;
+    for (const auto& [seq, reply] : session.calls) {
+      if (reply.has_value()) session.reply_bytes += reply->size();
+    }
+    reply_bytes_ += session.reply_bytes;
+  }
 }
 
 }  // namespace paxos

@@ -10,10 +10,10 @@
 #include <string_view>
 #include <vector>
 
-#include "paxos/catch_up.h"
 #include "paxos/codec/shape.h"
+#include "paxos/core/quorum.h"
+#include "paxos/liveness/catch_up.h"
 #include "paxos/output.h"
-#include "paxos/quorum.h"
 #include "sim/world/hash.h"
 
 namespace paxos::sim {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "paxos/node.h"
-#include "paxos/snapshots_in_memory.h"
+#include "paxos/snapshots/snapshots_in_memory.h"
 #include "sim/exhaust/wire.h"
 #include "sim/world/disk_image.h"
 

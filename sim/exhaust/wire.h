@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "paxos/message.h"
+#include "paxos/core/message.h"
 #include "sim/exhaust/fingerprint.h"
 
 namespace paxos::sim {

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "paxos/message.h"
+#include "paxos/core/message.h"
 #include "sim/faults/fault.h"
 #include "sim/world/chance.h"
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "paxos/kernel_clocks.h"
-#include "paxos/slow_correction.h"
 #include "sim/world/chance.h"
 
 namespace paxos::sim {

@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-#include "paxos/message.h"
+#include "paxos/core/message.h"
 #include "sim/faults/fault.h"
 #include "sim/world/chance.h"
 #include "sim/world/true_time.h"

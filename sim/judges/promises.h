@@ -10,8 +10,8 @@
 #include <set>
 #include <vector>
 
-#include "paxos/message.h"
-#include "paxos/record.h"
+#include "paxos/core/message.h"
+#include "paxos/core/record.h"
 #include "sim/judges/choices.h"
 #include "sim/world/disk_image.h"
 

@@ -2,8 +2,8 @@
 // that raises the log beyond what it understands, neither by a peer nor by its own disk.
 #pragma once
 
+#include "paxos/core/message.h"
 #include "paxos/levels.h"
-#include "paxos/message.h"
 #include "sim/world/disk_image.h"
 
 namespace paxos::sim {

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "paxos/message.h"
-#include "paxos/record.h"
+#include "paxos/core/message.h"
+#include "paxos/core/record.h"
 
 namespace paxos::sim {
 

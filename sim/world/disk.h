@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "paxos/random.h"
-#include "paxos/snapshots_in_memory.h"
+#include "paxos/snapshots/snapshots_in_memory.h"
 #include "paxos/storage.h"
 #include "sim/world/chance.h"
 #include "sim/world/disk_image.h"

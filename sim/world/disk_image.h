@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "paxos/record.h"
+#include "paxos/core/record.h"
 #include "paxos/result.h"
 
 namespace paxos::sim {

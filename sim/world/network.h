@@ -17,7 +17,7 @@
 #include <map>
 #include <vector>
 
-#include "paxos/message.h"
+#include "paxos/core/message.h"
 #include "sim/world/chance.h"
 #include "sim/world/event_queue.h"
 #include "sim/world/link.h"

@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "paxos/message.h"
+#include "paxos/core/message.h"
+#include "paxos/core/record.h"
 #include "paxos/node.h"
 #include "paxos/output.h"
-#include "paxos/record.h"
 #include "paxos/state_machine.h"
 #include "sim/world/disk_image.h"
 #include "sim/world/true_time.h"

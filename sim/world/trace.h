@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "paxos/codec/archive.h"
-#include "paxos/message.h"
+#include "paxos/core/message.h"
 #include "sim/faults/fault.h"
 #include "sim/world/hash.h"
 #include "sim/world/true_time.h"

@@ -23,7 +23,7 @@ inline constexpr const char* kAdopt =
     "is kForeign [M1]. Override it: the default takes any.";
 inline constexpr const char* kRecover =
     "Rule of Storage::Recover: it gives what all stored batches add up to, and the seq of the last "
-    "one. See DurableState in paxos/record.h.";
+    "one. See DurableState in paxos/core/record.h.";
 inline constexpr const char* kPromise =
     "Rule of Storage::Recover: an AcceptedRecord raises `promised` to its ballot too [A2].";
 inline constexpr const char* kReplace =

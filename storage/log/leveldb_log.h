@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/record.h"
+#include "paxos/core/record.h"
 #include "paxos/result.h"
 #include "storage/log/keys.h"
 #include "storage/log/log_recovery.h"

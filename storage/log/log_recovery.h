@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "paxos/record.h"
+#include "paxos/core/record.h"
 #include "paxos/result.h"
 #include "storage/log/log_state.h"
 #include "storage/storage_options.h"

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "paxos/codec/archive.h"
-#include "paxos/snapshot.h"
+#include "paxos/snapshots/snapshot.h"
 #include "paxos/types.h"
 #include "storage/seal.h"
 

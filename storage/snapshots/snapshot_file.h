@@ -20,7 +20,7 @@
 #include <string_view>
 
 #include "paxos/result.h"
-#include "paxos/snapshot.h"
+#include "paxos/snapshots/snapshot.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::storage {

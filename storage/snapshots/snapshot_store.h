@@ -17,7 +17,7 @@
 
 #include "paxos/frozen_state.h"
 #include "paxos/result.h"
-#include "paxos/snapshot.h"
+#include "paxos/snapshots/snapshot.h"
 #include "storage/files/file_system.h"
 #include "storage/snapshots/snapshot_file.h"
 

@@ -4,7 +4,7 @@
 #include "lockservice/server/checks.h"
 #include "net/frame_input.h"
 #include "net/peers/hello.h"
-#include "paxos/message.h"
+#include "paxos/core/message.h"
 #include "tests/fuzz/target.h"
 
 namespace fuzz {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "net/hello.h"
-#include "paxos/message.h"
+#include "paxos/core/message.h"
 #include "test_paths.h"
 
 namespace paxos::net::golden_test {

@@ -11,10 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/acceptor.h"
-#include "paxos/learner.h"
-#include "paxos/proposer.h"
-#include "paxos/replica.h"
+#include "paxos/core/acceptor.h"
+#include "paxos/core/learner.h"
+#include "paxos/core/proposer.h"
+#include "paxos/core/replica.h"
 #include "tests/paxos/scenario_world.h"
 #include "tests/paxos/values.h"
 

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "paxos/reply_digest.h"
+#include "paxos/reply_checks.h"
 #include "tests/paxos/values.h"
 
 namespace paxos::reply_checks_test {

@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "paxos/record.h"
+#include "paxos/core/record.h"
 
 namespace paxos::scenario {
 

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/replica.h"
+#include "paxos/core/replica.h"
 #include "tests/paxos/scenario_disk.h"
 
 namespace paxos::scenario {

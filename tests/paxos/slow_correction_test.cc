@@ -1,7 +1,6 @@
-#include "paxos/slow_correction.h"
-
 #include <gtest/gtest.h>
 
+#include "paxos/kernel_clocks.h"
 #include "paxos/random.h"
 
 namespace paxos::slow_correction_test {

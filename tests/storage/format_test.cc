@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "paxos/record.h"
+#include "paxos/core/record.h"
 #include "storage/anchor.h"
 #include "storage/identity.h"
 #include "storage/log/keys.h"

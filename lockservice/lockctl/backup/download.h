@@ -7,7 +7,7 @@
 #include "lockservice/lockctl/lockctl.h"
 #include "net/runtime.h"
 #include "paxos/result.h"
-#include "paxos/snapshot.h"
+#include "paxos/snapshots/snapshot.h"
 
 namespace lockservice {
 

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "paxos/genesis.h"
 #include "paxos/members/configuration.h"
+#include "paxos/members/genesis.h"
 #include "paxos/result.h"
 #include "storage/identity.h"
 

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "paxos/genesis.h"
+#include "paxos/members/genesis.h"
 #include "storage/data_directory.h"
 #include "tests/storage/temp_directory.h"
 

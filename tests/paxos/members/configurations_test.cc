@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
-#include "paxos/learner.h"
-#include "paxos/message.h"
-#include "paxos/snapshot.h"
+#include "paxos/core/learner.h"
+#include "paxos/core/message.h"
+#include "paxos/snapshots/snapshot.h"
 #include "tests/paxos/members/listing.h"
 
 namespace paxos::members_configurations_test {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "paxos/result.h"
-#include "paxos/snapshot.h"
+#include "paxos/snapshots/snapshot.h"
 #include "paxos/types.h"
 
 namespace rig {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "paxos/message.h"
+#include "paxos/core/message.h"
 
 namespace paxos::sim::faults_damage_test {
 namespace {

@@ -1,0 +1,126 @@
+// When the state is to be saved, and how much of the log can go once it is [F1]. Liveness only:
+// what may be forgotten at all is for the snapshot's mark to say.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+
+#include "paxos/core/record.h"
+#include "paxos/options.h"
+#include "paxos/snapshots/snapshot.h"
+#include "paxos/time.h"
+
+namespace paxos {
+
+class Compaction {
+ public:
+  // `log_bytes`: of the chosen entries that are stored.
+  Compaction(const ReplicaOptions& options, const DurableState& durable, std::uint64_t log_bytes);
+
+  // The one that a start would begin with; mark 0: none.
+  [[nodiscard]] const SnapshotInfo& newest() const { return newest_; }
+  // It cannot be read. The next one is due at once, even if it has the same mark.
+  [[nodiscard]] bool is_newest_damaged() const { return is_newest_damaged_; }
+  // Slots up to here are no longer stored.
+  [[nodiscard]] Slot forgotten() const { return forgotten_; }
+
+  // An entry behind the newest snapshot was replayed, or delivered for the first time.
+  void OnReplayed(std::size_t bytes) { since_mark_ += bytes; }
+  void OnDelivered(Slot slot, std::size_t bytes);
+
+  // Whether the state should be saved now. Nodes take turns, so that a quorum is undisturbed. The
+  // next snapshot replaces the newest one and the log behind it, so it waits for whoever reads
+  // them.
+  [[nodiscard]] bool IsDue(Instant now) const;
+  // A part of the newest snapshot was read.
+  void OnPulled(Instant now);
+  // A part of it could not be read.
+  void OnDamaged() { is_newest_damaged_ = true; }
+  // A peer fetched entries that only the disk still has.
+  void OnFetched(Instant now);
+  // Somebody wants a snapshot as soon as there is anything new. One that is being saved counts as
+  // the answer: whoever needs a later one asks again after it.
+  void Ask() { is_asked_for_ = !taken_; }
+  // The last one could not be saved, and it is too early for the next try.
+  [[nodiscard]] bool IsPausing(Instant now) const { return now < next_try_; }
+
+  // The state behind `mark`, the slot delivered last, is being saved.
+  void OnTaken(Slot mark) {
+    taken_ = Taken{mark, delivered_bytes_, since_mark_};
+    is_asked_for_ = false;
+  }
+  [[nodiscard]] bool IsTaking(Slot mark) const { return taken_ && taken_->mark == mark; }
+  // It was not: it is tried again after a while.
+  void OnLost(Instant now);
+  // The try itself took that long, so the next one need not wait.
+  void EndPause() { next_try_ = Instant{}; }
+  // It was, and equals the newest snapshot, whose damaged bytes it has replaced. The log stays.
+  void OnRewritten();
+  // It was: `snapshot` is the newest from now on. Returns how many bytes of entries can go;
+  // forgotten() says up to where.
+  std::uint64_t OnSaved(const SnapshotInfo& snapshot);
+  // One of a peer's has taken the place of the log up to its mark.
+  void OnInstalled(const SnapshotInfo& snapshot);
+
+  friend bool operator==(const Compaction&, const Compaction&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Compaction& c, unsigned /*version*/) {
+    ar& Named("newest", c.newest_) & Named("forgotten", c.forgotten_) &
+        Named("delivered_bytes", c.delivered_bytes_) &
+        Named("forgotten_bytes", c.forgotten_bytes_) & Named("since_mark", c.since_mark_) &
+        Named("due_at", c.due_at_) & Named("taken", c.taken_) & Named("milestones", c.milestones_) &
+        Named("pulled_until", c.pulled_until_) & Named("log_needed_until", c.log_needed_until_) &
+        Named("next_try", c.next_try_) & Named("is_asked_for", c.is_asked_for_) &
+        Named("is_newest_damaged", c.is_newest_damaged_);
+  }
+
+ private:
+  struct Taken {
+    Slot mark{};
+    std::uint64_t delivered_bytes = 0;  // then
+    std::uint64_t since_mark = 0;
+    friend bool operator==(const Taken&, const Taken&) = default;
+    template <class Archive>
+    friend void serialize(Archive& ar, Taken& t, unsigned /*version*/) {
+      ar& Named("mark", t.mark) & Named("delivered_bytes", t.delivered_bytes) &
+          Named("since_mark", t.since_mark);
+    }
+  };
+  // A slot where the log can be cut, and how many bytes lie before it.
+  struct Milestone {
+    Slot slot{};
+    std::uint64_t delivered_bytes = 0;
+    friend bool operator==(const Milestone&, const Milestone&) = default;
+    template <class Archive>
+    friend void serialize(Archive& ar, Milestone& m, unsigned /*version*/) {
+      ar& Named("slot", m.slot) & Named("delivered_bytes", m.delivered_bytes);
+    }
+  };
+
+  // How much log is worth a snapshot.
+  [[nodiscard]] std::uint64_t Interval() const;
+  // How much log may gather while a snapshot waits for readers.
+  [[nodiscard]] std::uint64_t Patience() const;
+
+  std::uint64_t log_bytes_min_;
+  std::uint64_t log_bytes_max_;
+  std::uint64_t covered_bytes_;
+  Duration pull_pause_max_;
+
+  SnapshotInfo newest_;
+  Slot forgotten_;
+  std::uint64_t delivered_bytes_;      // of all entries, counted from some slot on
+  std::uint64_t forgotten_bytes_ = 0;  // those of them that are forgotten
+  std::uint64_t since_mark_ = 0;       // those behind the newest snapshot
+  std::uint64_t due_at_ = 0;           // when so many are
+  std::optional<Taken> taken_;         // the state that is being saved
+  std::deque<Milestone> milestones_;   // behind forgotten_
+  Instant pulled_until_{};
+  Instant log_needed_until_{};
+  Instant next_try_{};
+  bool is_asked_for_ = false;
+  bool is_newest_damaged_ = false;
+};
+
+}  // namespace paxos

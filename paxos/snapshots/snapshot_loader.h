@@ -1,0 +1,47 @@
+// Restores a state machine from a snapshot without a pause: another machine like it is restored in
+// the background, and takes its place when both the state and the log are ready for that. Machines
+// that cannot do this (StateMachine::MakeEmpty) are restored at that moment.
+#pragma once
+
+#include <atomic>
+#include <memory>
+
+#include "paxos/snapshots/snapshot.h"
+#include "paxos/state_machine.h"
+#include "paxos/storage.h"
+
+namespace paxos {
+
+class SnapshotLoader {
+ public:
+  // At once, in the caller's time.
+  static Status Restore(const SnapshotInfo& snapshot, StateMachine& machine, Storage& storage);
+
+  [[nodiscard]] bool IsIdle() const { return job_ == nullptr; }
+
+  // `like` stays as it is. While idle.
+  void Begin(const SnapshotInfo& snapshot, const StateMachine& like, Storage& storage);
+
+  // Not while idle.
+  [[nodiscard]] const SnapshotInfo& snapshot() const { return job_->snapshot; }
+  [[nodiscard]] bool IsReady() const { return job_->is_ready; }
+  // Once it is ready: what came of it.
+  [[nodiscard]] const Status& status() const { return job_->status; }
+
+  // `machine` goes on with the state. Ends the job.
+  Status PutInto(StateMachine& machine, Storage& storage);
+  // It is of no use. Ends the job.
+  void Drop(Storage& storage);
+
+ private:
+  // The background has its share: who comes last frees it.
+  struct Job {
+    SnapshotInfo snapshot{};
+    std::unique_ptr<StateMachine> machine{};
+    Status status{};
+    std::atomic<bool> is_ready = false;
+  };
+  std::shared_ptr<Job> job_;
+};
+
+}  // namespace paxos
