@@ -1,6 +1,7 @@
 #include "paxos/node.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "paxos/check.h"
@@ -17,8 +18,9 @@ Node::Node(const ReplicaOptions& options, Storage& storage, Transport& transport
     : given_(options),
       storage_(storage),
       transport_(transport),
-      machine_(machine),
-      events_(events) {}
+      events_(events),
+      applier_(machine, events),
+      snapshots_(storage, machine) {}
 
 Status Node::Start(Instant now, const std::function<void(Slot at, Slot of)>& replay_progress) {
   ReplicaOptions options = this->options();
@@ -34,11 +36,10 @@ Status Node::Start(Instant now, const std::function<void(Slot at, Slot of)>& rep
   replica_.emplace(options, *durable, now);
   given_.reset();
   if (Status understood = CheckLevels(); !understood.ok()) return understood;
-  applied_ = replica_->learner().delivered();
+  applier_.BeginReplay(replica_->learner().delivered());
   if (durable->snapshot.mark != Slot{}) {
-    const Status restored = SnapshotLoader::Restore(durable->snapshot, machine_, storage_);
+    const Status restored = snapshots_.RestoreStored(applier_, durable->snapshot);
     if (!restored.ok()) return restored;
-    GoOnBehind(durable->snapshot);
   }
   return Replay(replay_progress);
 }
@@ -54,12 +55,11 @@ Status Node::Replay(const std::function<void(Slot at, Slot of)>& progress) {
     for (const ChosenEntry& entry : *chosen) {
       const Delivery delivery = replica_->Replay(entry);
       if (Status understood = CheckLevels(); !understood.ok()) return understood;
-      std::span<const Done> no_outcomes;
-      ApplyDelivery(delivery, no_outcomes);
+      applier_.Replay(*replica_, delivery);
     }
     if (progress) progress(replica_->learner().delivered(), prefix);
   }
-  is_started_ = true;
+  applier_.EndReplay();
   reported_version_ = replica_->configurations().newest().version;
   return Status::Ok();
 }
@@ -71,6 +71,33 @@ Status Node::CheckLevels() const {
   return {ErrorCode::kForeign, "the log is at level " + ShortText(needed) +
                                    ", and this program understands " + ShortText(options().levels) +
                                    ": start a newer version"};
+}
+
+// [D1] Before the replica exists, which grants no more than `durable` says.
+Status Node::RaiseStoredLease(Duration wanted, DurableState& durable) {
+  is_stored_lease_too_long_ = durable.read_lease > wanted && storage_.KeepsReadLease();
+  if (wanted <= durable.read_lease) return Status::Ok();
+  if (!storage_.KeepsReadLease()) {
+    return {ErrorCode::kInvalidArgument,
+            "this storage cannot keep a read lease: set read_lease to 0, or give the storage "
+            "KeepsReadLease and StoreReadLease"};
+  }
+  const Status stored = storage_.StoreReadLease(wanted);
+  if (stored.ok()) durable.read_lease = wanted;
+  return stored.Annotate("store the read lease");
+}
+
+Instant Node::NextLeaseLowering() const {
+  if (!is_stored_lease_too_long_) return kNever;
+  return std::max(now_, replica_->read_lease_grants().waited_out_at());
+}
+
+// Later starts need not wait so long, and with 0 older programs can use the disk again.
+void Node::LowerStoredLeaseIfDue() {
+  if (now_ < NextLeaseLowering()) return;
+  is_stored_lease_too_long_ = false;
+  const Status stored = storage_.StoreReadLease(options().read_lease);
+  if (!stored.ok()) Fail(stored.Annotate("store the read lease"));  // [D2]
 }
 
 // ---- inputs ---------------------------------------------------------------------------------
@@ -150,6 +177,33 @@ void Node::OnDurable(PersistSeq seq) {
   durable_ = seq;
 }
 
+void Node::OnSnapshotSaved(const SnapshotInfo& snapshot) { snapshots_.OnSaved(snapshot); }
+
+void Node::OnSnapshotReceived(const SnapshotInfo& snapshot, std::uint64_t bytes) {
+  if (TakesInput()) replica_->OnSnapshotReceived(now_, snapshot, bytes);
+}
+
+void Node::OnSnapshotLost(Slot mark, const Status& why) {
+  if (TakesInput()) snapshots_.OnLost(*replica_, now_, mark, why);
+}
+
+void Node::AskForSnapshot() {
+  if (TakesInput()) replica_->AskForSnapshot();
+}
+
+Result<std::string> Node::ReadSnapshot(Instant now, const SnapshotInfo& snapshot,
+                                       std::uint64_t offset, std::size_t bytes_max) {
+  now_ = now;
+  if (TakesInput()) replica_->OnSnapshotRead(now);
+  return ReadOrReplace(snapshot, offset, bytes_max);
+}
+
+Result<std::string> Node::ReadOrReplace(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                        std::size_t bytes_max) {
+  if (!TakesInput()) return storage_.ReadSnapshot(snapshot, offset, bytes_max);
+  return snapshots_.Read(*replica_, snapshot, offset, bytes_max);
+}
+
 void Node::OnWriteFailed(const Status& why) { Fail(why); }
 
 // [D2] Final: what waits for the disk never leaves, and nothing is written again.
@@ -180,15 +234,22 @@ void Node::Drain(Instant now) {
     Send(output);
     Serve(output);
     if (ReportRole()) is_quiet = false;  // before the outcomes that follow from it
-    const std::span<const Done> unreported = Apply(output);
-    Save(output);
-    Report(unreported);
+    const std::span<const Done> unreported = applier_.Apply(*replica_, output);
+    if (output.snapshots.take && !failed()) snapshots_.Save(applier_, *output.snapshots.take);
+    for (const Done& outcome : unreported) applier_.Report(outcome);
     if (ReportMembers()) is_quiet = false;
     if (!to_self_.empty()) is_quiet = false;
-    if (is_quiet && TakeInSaved()) is_quiet = false;
+    if (is_quiet && !failed() && snapshots_.TakeInSaved(*replica_, now_)) is_quiet = false;
   }
-  if (std::exchange(is_loss_new_, false)) events_.OnSnapshotLost(snapshot_failure_);
+  if (snapshots_.TakeNewLoss()) events_.OnSnapshotLost(snapshots_.failure());
   ReportFailure();
+}
+
+bool Node::Restore(const Output& output) {
+  if (!snapshots_.AwaitsDecision()) return true;
+  const Status restored = snapshots_.RestoreOrDrop(applier_, output.snapshots);
+  if (!restored.ok()) Fail(restored);
+  return restored.ok();
 }
 
 void Node::Persist(Output& output) {
@@ -246,65 +307,12 @@ void Node::Serve(const Output& output) {
     if (!chosen.has_value() || chosen->empty()) continue;    // its mark is on the way; asked again
     Depart(Outgoing{wish.to, {}, ChosenRange{std::move(*chosen)}});
   }
-  for (const ServeSnapshot& wish : output.snapshots.serve) Serve(wish);
-}
-
-std::span<const Done> Node::Apply(const Output& output) {
-  replies_.clear();
-  std::span<const Done> unreported = output.done;
-  for (const Delivery& delivery : output.apply) ApplyDelivery(delivery, unreported);
-  return unreported;
-}
-
-void Node::ApplyDelivery(const Delivery& delivery, std::span<const Done>& unreported) {
-  applied_ = delivery.slot;
-  if (delivery.standing == EntryStanding::kVoid) return;  // [V1]
-  if (!IsForStateMachine(*delivery.entry)) return;        // [U1] [M1]
-  const std::span<const Command> commands = delivery.entry->commands;
-  std::uint64_t nth = 0;
-  for (const Command& command : commands) {
-    constexpr std::size_t kAhead = StateMachine::kPrefetchCommands;
-    if (const std::size_t left = commands.size() - nth; nth % kAhead == 0 && left > 1)
-      machine_.Prefetch(commands.subspan(nth, std::min(left, kAhead)));
-    const ApplyContext context{delivery.first_index + nth++, delivery.log_time, delivery.levels};
-    Applied applied = machine_.Apply(context, command);
-    reply_digest_.Add(applied);
-    if (is_started_ && replica_->reply_checks().IsCompared(context.index))
-      replica_->OnReplies(ReplyCheck{context.index, reply_digest_.value()});
-    events_.OnApplied(context, applied);
-    if (unreported.empty()) continue;
-    replies_.push_back(Reply{context.index, std::move(applied.reply)});
-    if (options().reports_while_applying) ReportReplied(unreported);
+  for (const ServeSnapshot& wish : output.snapshots.serve) {
+    const auto& [snapshot, offset] = wish.part;
+    auto bytes = ReadOrReplace(snapshot, offset, options().snapshot_part_bytes);
+    if (!bytes.has_value()) continue;  // another one takes its place; the peer asks again
+    Depart(Outgoing{wish.to, {}, SnapshotPart{snapshot, offset, *std::move(bytes)}});
   }
-}
-
-// Reports the next outcome if it is that of the command just applied. A command without a reply is
-// left to Report, with all behind it: a later command of this turn may yet end its wait.
-void Node::ReportReplied(std::span<const Done>& unreported) {
-  const auto* chosen = std::get_if<ProposalChosen>(&unreported.front());
-  const Reply& reply = replies_.back();
-  if (chosen == nullptr || chosen->index != reply.index || !reply.text) return;
-  events_.OnProposal(unreported.front(), reply.text);
-  unreported = unreported.subspan(1);
-}
-
-void Node::Report(std::span<const Done> outcomes) {
-  for (const Done& done : outcomes) ReportOne(done);
-}
-
-void Node::ReportOne(const Done& done) {
-  if (const auto* read = std::get_if<ReadReady>(&done)) {
-    PAXOS_CHECK("R1", read->slot <= applied_, *read, applied_);
-    return events_.OnRead(done);
-  }
-  if (std::holds_alternative<ReadRefused>(done)) return events_.OnRead(done);
-  const auto* chosen = std::get_if<ProposalChosen>(&done);
-  if (chosen == nullptr) return events_.OnProposal(done, std::nullopt);
-  const CommandIndex first = replies_.empty() ? CommandIndex{} : replies_.front().index;
-  const bool is_of_this_turn = chosen->index >= first && chosen->index - first < replies_.size();
-  PAXOS_CHECK("C2", is_of_this_turn, done, first);
-  const Reply& reply = replies_[chosen->index - first];
-  events_.OnProposal(done, reply.text);
 }
 
 void Node::StopIfAstray(const Output& output) {
@@ -346,16 +354,16 @@ void Node::ReportFailure() {
 
 NodeRole Node::role() const {
   if (failed()) return NodeRole::kFailed;
-  if (!is_started_) return NodeRole::kStarting;
+  if (!applier_.has_replayed()) return NodeRole::kStarting;
   if (replica_->IsLeading()) return NodeRole::kLeader;
   return replica_->proposer().preparing() != nullptr ? NodeRole::kCandidate : NodeRole::kFollower;
 }
 
 NodeStatus Node::status() const {
   NodeStatus status{
-      .node = options().self, .role = role(), .applied = applied_, .durable = durable_};
+      .node = options().self, .role = role(), .applied = applier_.applied(), .durable = durable_};
   if (replica_) status.health = replica_->health(now_);
-  if (!is_started_) status.health.no_progress = "it has not replayed its log yet";
+  if (!applier_.has_replayed()) status.health.no_progress = "it has not replayed its log yet";
   if (failed()) status.health.no_progress = status.failure = failure_->ToString();
   if (!replica_) return status;
   // A failed node takes no input, so it would name the same leader for ever.

@@ -11,16 +11,14 @@
 #include <deque>
 #include <functional>
 #include <optional>
-#include <span>
 #include <string>
-#include <vector>
 
+#include "paxos/core/applier.h"
 #include "paxos/core/replica.h"
 #include "paxos/node_status.h"
 #include "paxos/options.h"
-#include "paxos/reply_checks.h"
 #include "paxos/result.h"
-#include "paxos/snapshots/snapshot_loader.h"
+#include "paxos/snapshots/snapshot_carrier.h"
 #include "paxos/state_machine.h"
 #include "paxos/storage.h"
 #include "paxos/transport.h"
@@ -101,7 +99,7 @@ class Node final : public StorageEvents {
   [[nodiscard]] Result<std::string> ReadSnapshot(Instant now, const SnapshotInfo& snapshot,
                                                  std::uint64_t offset, std::size_t bytes_max);
   // Why a snapshot was lost last; ok if none ever was.
-  [[nodiscard]] const Status& snapshot_failure() const { return snapshot_failure_; }
+  [[nodiscard]] const Status& snapshot_failure() const { return snapshots_.failure(); }
   // For tests and operators: see Replica.
   void Campaign(Instant now);
   void Resign(Instant now);
@@ -135,31 +133,20 @@ class Node final : public StorageEvents {
   }
 
  private:
-  void Persist(Output& output);
-  void Send(Output& output);
-  void Serve(const Output& output);
-  std::span<const Done> Apply(const Output& output);  // returns what is left to report
-  void Report(std::span<const Done> outcomes);
-  // ---- snapshots (node_snapshots.cc)
-  void Serve(const ServeSnapshot& wish);
-  Result<std::string> ReadOrReplace(const SnapshotInfo& snapshot, std::uint64_t offset,
-                                    std::size_t bytes_max);
-  bool Restore(const Output& output);  // false: the node has failed at it
-  void Save(const Output& output);
-  void GoOnBehind(const SnapshotInfo& snapshot);
-  bool TakeInSaved();  // whether there was one
-  bool TakeInLoaded();
-  void StopIfAstray(const Output& output);
-  // ---- read leases (node_read_lease.cc)
+  Status Replay(const std::function<void(Slot at, Slot of)>& progress);
+  [[nodiscard]] Status CheckLevels() const;
+  // [L1] The disk never says less than a read lease in force may last.
   Status RaiseStoredLease(Duration wanted, DurableState& durable);
   [[nodiscard]] Instant NextLeaseLowering() const;
   void LowerStoredLeaseIfDue();
 
-  Status Replay(const std::function<void(Slot at, Slot of)>& progress);
-  [[nodiscard]] Status CheckLevels() const;
-  void ApplyDelivery(const Delivery& delivery, std::span<const Done>& unreported);
-  void ReportReplied(std::span<const Done>& unreported);
-  void ReportOne(const Done& done);
+  void StopIfAstray(const Output& output);
+  bool Restore(const Output& output);  // false: the node has failed at it
+  void Persist(Output& output);
+  void Send(Output& output);
+  void Serve(const Output& output);
+  Result<std::string> ReadOrReplace(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                    std::size_t bytes_max);
   void Depart(Outgoing outgoing);
   void OpenGate();
   [[nodiscard]] bool IsGivenUp(const Outgoing& outgoing) const;
@@ -174,33 +161,19 @@ class Node final : public StorageEvents {
   [[nodiscard]] NodeRole role() const;
   [[nodiscard]] bool TakesInput() const { return replica_.has_value() && !failed(); }
 
-  // The replies of one round of Apply, so that Report finds them by index.
-  struct Reply {
-    CommandIndex index{};
-    std::optional<std::string> text{};
-  };
-
   std::optional<ReplicaOptions> given_;  // until Start hands them to the replica
   Storage& storage_;
   Transport& transport_;
-  StateMachine& machine_;
   NodeEvents& events_;
   std::optional<Replica> replica_;
-  bool is_started_ = false;
+  detail::Applier applier_;
+  detail::SnapshotCarrier snapshots_;
   Instant now_{};
   PersistSeq durable_;            // as the storage said
   std::deque<Outgoing> gated_;    // waiting for durable_ to reach their `after`, which never falls
   std::deque<Envelope> to_self_;  // sent by this node to itself
-  Slot applied_;                  // the state machine reflects everything up to here
-  ReplyDigest reply_digest_;      // over all that it replied up to there
-  std::vector<Reply> replies_;
   std::optional<Status> failure_;
   bool is_failure_reported_ = false;
-  std::deque<SnapshotInfo> saved_;  // snapshots that the replica is to be told of
-  Status snapshot_failure_;
-  bool is_loss_new_ = false;                // the owner is to be told of it
-  SnapshotLoader loader_;                   // of one that came from a peer
-  bool is_loaded_told_ = false;             // to the replica, which says what becomes of it
   std::optional<Ballot> reported_leading_;  // the ballot OnRole was told of; none = not leading
   std::uint64_t reported_version_ = 0;      // the one OnMembers was told of
   bool is_removal_reported_ = false;

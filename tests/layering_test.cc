@@ -68,7 +68,7 @@ TEST(LayeringTest, WantsTheHeaderOfAFilesNameFirst) {
   EXPECT_TRUE(Passes("paxos/node.cc", "#include \"paxos/node.h\"\n#include <vector>\n"));
   EXPECT_FALSE(Passes("paxos/node.cc", "#include <vector>\n#include \"paxos/node.h\"\n"));
   EXPECT_TRUE(
-      Passes("paxos/replica_log.cc", "#include <vector>\n#include \"paxos/core/replica.h\""));
+      Passes("paxos/health.cc", "#include <vector>\n#include \"paxos/core/replica.h\""));
 }
 
 TEST(LayeringTest, AllowsFmtInOneFileOfTheCore) {

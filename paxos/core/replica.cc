@@ -2,77 +2,87 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
+#include <vector>
 
 #include "paxos/check.h"
+#include "paxos/health.h"
 
 namespace paxos {
+namespace {
+
+template <class... Handlers>
+struct MessageHandlers : Handlers... {
+  using Handlers::operator()...;
+};
+template <class... Handlers>
+MessageHandlers(Handlers...) -> MessageHandlers<Handlers...>;
+
+}  // namespace
 
 Replica::Replica(const ReplicaOptions& options, const DurableState& durable, Instant now)
     : options_(options),
       acceptor_(options, durable),
       proposer_(options, durable),
       learner_(options, durable),
-      election_(options, now),
-      introductions_(options),
-      reads_(options),
-      follower_reads_(options),
       highest_seen_(std::max(durable.promised, durable.ballot_used)),
-      own_disk_(options, durable),
-      marked_(durable.chosen_prefix),
-      heartbeats_(options),
-      upgrade_(options, durable),
-      compaction_(options, durable, learner_.log_bytes()),
-      reply_checks_(options),
-      followers_(options),
+      now_(now),
+      outbox_(options, durable),
+      election_(options, now),
+      peers_(options),
+      log_(options, durable, learner_.log_bytes()),
+      forwarded_reads_(options),
       grants_(options, durable, now),
-      now_(now) {
-  OnMembersReplayed();
+      upgrade_(options, durable),
+      reply_checks_(options) {
+  peers_.OnMembersReplayed(view());
 }
 
 Delivery Replica::Replay(const ChosenEntry& chosen) {
   upgrade_.Note(*chosen.entry);
-  compaction_.OnReplayed(EncodedSizeBound(*chosen.entry));
+  log_.compaction().OnReplayed(EncodedSizeBound(*chosen.entry));
   const std::uint64_t version = configurations().newest().version;
   Delivery delivery = learner_.Replay(chosen);
-  if (configurations().newest().version != version) OnMembersReplayed();
+  if (configurations().newest().version != version) peers_.OnMembersReplayed(view());
   return delivery;
 }
 
-// ---- inputs ---------------------------------------------------------------------------------
-
 void Replica::Receive(Instant now, const Envelope& envelope) {
   Advance(now);
-  if (is_removed_) return;
-  if (!ListensTo(envelope.from)) return DismissIfRemoved(envelope.from);  // [N1]
-  if (!upgrade_.MayTalkTo(envelope.from)) return;                         // [U1]
-  if (!IsWellFormed(envelope.from, envelope.message)) return;
-  NoteDurable(envelope.from, envelope.durable);
-  if (!introductions_.AreOver(now_) && !NeedsNoVote(envelope.message)) return;  // [N1]
-  std::visit([&](const auto& message) { On(envelope.from, message); }, envelope.message);
+  if (!peers_.Admit(view(), outbox_, envelope)) return;  // [N1] [U1]
+  const NodeId from = envelope.from;
+  const MessageHandlers handlers{
+      [&](const auto& message) { On(from, message); },
+      [&](const HeartbeatAck& ack) { OnAck(from, ack, std::nullopt); },
+      [&](const ReadLeaseAck& grant) { OnAck(from, grant.ack, grant.lease); },
+      [&](const ChosenRange& range) { OnFetched(upgrade_.UnderstoodPart(range)); },
+      [&](const FetchChosen& fetch) { log_.On(view(), outbox_, from, fetch); },
+      [&](const FetchSnapshot& fetch) { log_.On(view(), outbox_, from, fetch); },
+      [&](const SnapshotOffer& offer) { fetcher_.On(view(), outbox_, from, offer); },
+      [&](const SnapshotPart& part) { fetcher_.On(outbox_, part); },
+      [&](const MemberList& list) { peers_.On(list); },
+      [&](const Dismissed& /*message*/) { Leave(); },
+  };
+  std::visit(handlers, envelope.message);
 }
 
-void Replica::NoteDurable(NodeId node, PersistSeq seq) {
-  if (!everyone().Lists(node)) return;
-  PersistSeq& heard = heard_durable_[node];
-  heard = std::max(heard, seq);
-}
-
-void Replica::OnTime(Instant now) {
-  Advance(now);
-  if (IsPostponedMarkDue()) TakePostponedMark();
-  GiveUpStale();
-  AnswerHeldBackPrepare();
-  if (IsLeading() && MustGiveUpLeading()) StepDown();
-  if (IsLeading() && now_ >= heartbeats_.next()) {
-    Beat();
-    proposer_.BeginIfIdle(now_, learner_.prefix());
-    RaiseIfUnderstoodBy(everyone());
-    proposer_.Retransmit(configurations(), now_);
-    if (handover_) handover_->is_told = false;  // it may have been lost
-    TendMembers();
+Output Replica::TakeOutput() {
+  if (IsLeading()) {
+    OpenSlots();
+    SendAccepts();
+    if (detail::LeaderReads& reads = leadership_->reads; !reads.empty()) {
+      reads_by_lease_ += reads.AnswerByLease(view(), outbox_);
+      if (reads.WantsRound(view())) leadership_->SendHeartbeat(view(), outbox_, {});
+    }
   }
-  if (!IsLeading() && now_ >= NextElection()) AskForVotes();
+  if (!is_removed()) fetcher_.Fetch(view(), outbox_);
+  // [N1] Peers tell a disk that was rolled back by how many batches it holds. It must not get new
+  // batches before they have seen it.
+  if (peers_.AreMet(now_)) log_.TakeSnapshotIfDue(view(), outbox_);
+  return outbox_.Take(now_, learner_.prefix());
 }
+
+// ---- phase 2 --------------------------------------------------------------------------------
 
 void Replica::Propose(Instant now, ProposalId id, Command command, Urgency urgency) {
   Advance(now);
@@ -85,52 +95,290 @@ void Replica::Propose(Instant now, ProposalId id, Command command, Urgency urgen
     RefuseProposal(id, *refusal);
 }
 
-void Replica::Read(Instant now, ReadId id) {
-  Advance(now);
-  const ReadTag tag{options_.life, id};
-  if (IsLeading()) {
-    if (const auto refusal = reads_.Ask({options_.self, tag})) RefuseOwnRead(id, *refusal);
-    return;
+void Replica::RefuseProposal(ProposalId id, Refusal why) {
+  outbox_.Report(NeverProposed{id, why, leader_hint()});
+}
+
+void Replica::OpenSlots() {
+  if (handover_.IsUnderWay()) return handover_.TellSuccessor(view(), outbox_);
+  detail::Reconfiguration& change = leadership_->reconfiguration;
+  if (change.WantsSlot()) change.OpenSlot(view(), proposer_);
+  proposer_.OpenSlots(now_, learner_.prefix());
+  if (configurations().newest().version == 0) return;
+  const Slot end = detail::Reconfiguration::EndOfSlotsNeeded(configurations());
+  proposer_.FillUpTo(now_, learner_.prefix(), end);
+}
+
+void Replica::SendAccepts() {
+  for (Proposer::Sending& sending : proposer_.TakeSendings()) {
+    const Ballot ballot = proposer_.leading()->ballot;
+    upgrade_.Note(*sending.entry);
+    const Accept accept{ballot, sending.slot, learner_.prefix(), std::move(sending.entry)};
+    if (sending.to == NodeId{})
+      outbox_.SendToAll(everyone(), accept);
+    else
+      outbox_.Send(sending.to, accept);
   }
-  const auto leader = leader_hint();
-  if (!leader) return RefuseOwnRead(id, Refusal::kNotLeader);
-  const Instant give_up = now_ + options_.election_timeout_max;
-  if (const auto refusal = follower_reads_.Ask(id, give_up)) return RefuseOwnRead(id, *refusal);
-  Send(*leader, AskReadIndex{tag});
 }
 
-void Replica::OnDurable(Instant now, PersistSeq seq) {
-  Advance(now);
-  if (own_disk_.OnDurable(now_, seq)) OnVoteDurable();
+// The others may be a quorum without this disk: what they choose meanwhile must not pile up here.
+void Replica::On(NodeId from, const Accept& message) {
+  TakePostponedMark();
+  if (is_removed() || outbox_.disk().IsFarBehind() || IgnoresBallot(message.ballot)) return;
+  Acceptor::Answer answer = acceptor_.OnAccept(message, learner_.prefix());
+  if (std::holds_alternative<Accepted>(answer.reply)) upgrade_.Note(*message.entry);
+  const bool is_refused = acceptor_.HasPromisedAbove(message.ballot);
+  if (message.slot <= learner_.prefix()) outbox_.PersistMark(learner_.prefix());
+  Answer(from, std::move(answer));
+  if (is_refused) return;
+  YieldTo(message.ballot);
+  OnLeaderHeard(from);
+  if (!IsLongToApply(message.chosen_prefix))
+    return OnMark(message.ballot, message.chosen_prefix, from);
+  postponed_mark_.emplace(message.ballot, message.chosen_prefix);
 }
 
-// A peer that is back may be behind, or may be a leader that waits for acks: its own messages say.
-void Replica::OnLinkUp(Instant now, NodeId peer) {
-  Advance(now);
-  introductions_.OnMet(peer);
-  ListMembersTo(peer);
-  proposer_.SendAgainTo(configurations(), peer);
-  DismissIfRemoved(peer);
+// A vote repeated while the disk stands still would only wait behind the first one, and the next
+// behind it; the leader asks again.
+void Replica::Answer(NodeId to, Acceptor::Answer answer) {
+  const bool is_repeated_in_vain = !answer.record && outbox_.disk().IsStuck(now_);
+  if (answer.record) outbox_.Persist(std::move(*answer.record));
+  if (auto* promise = std::get_if<Promise>(&answer.reply)) {
+    PAXOS_CHECK("L1", !grants_.Forbid(now_, promise->ballot), promise->ballot, grants_);
+    outbox_.SendDurably(to, std::move(*promise));
+  }
+  if (auto* accepted = std::get_if<Accepted>(&answer.reply); accepted && !is_repeated_in_vain)
+    outbox_.SendDurably(to, *accepted);
+  if (auto* preempted = std::get_if<Preempted>(&answer.reply)) outbox_.Send(to, *preempted);
 }
 
-void Replica::OnLinkDown(Instant now, NodeId peer) {
-  Advance(now);
-  upgrade_.OnPeerGone(peer);
-  pull_.OnLinkDown(peer);
-  followers_.OnGone(peer);
-  if (handover_ && handover_->to == peer) handover_.reset();
-  if (!IsLeading()) election_.OnLinkDown(now_, peer);
+// On a slow link, acks of heartbeats wait behind the Accepts: whoever votes follows as well.
+void Replica::On(NodeId from, const Accepted& message) {
+  if (proposer_.Misses(from, message)) election_.OnAck(now_, from);
+  const Membership& voters = configurations().VotersOf(message.slot);  // [M1]
+  if (const auto chosen = proposer_.OnAccepted(voters, from, message))
+    Learn(chosen->slot, chosen->entry);
 }
+
+// ---- learning -------------------------------------------------------------------------------
+
+void Replica::Learn(Slot slot, const SharedEntry& entry) {
+  upgrade_.Note(*entry);
+  const std::uint64_t version = configurations().newest().version;
+  for (const ChosenEntry& grown : learner_.OnChosen(slot, entry)) {
+    const AcceptedEntry* accepted = acceptor_.Find(grown.slot);
+    const bool is_stored = accepted != nullptr && accepted->entry == grown.entry;
+    if (!is_stored) outbox_.Persist(LearnedRecord{grown.slot, grown.entry});
+  }
+  acceptor_.DropChosen(learner_.prefix());
+  proposer_.StartClock(now_, learner_.prefix(), learner_.position().log_time);
+  std::vector<SlotCallers> finished = proposer_.Finish(learner_.prefix());
+  auto callers = finished.begin();
+  for (Delivery& delivery : learner_.TakeDeliveries()) {
+    if (callers != finished.end() && callers->slot == delivery.slot)
+      detail::Outcomes::ReportChosen(outbox_, delivery, (callers++)->callers);
+    outcomes_.OnDelivered(outbox_, delivery);
+    log_.compaction().OnDelivered(delivery.slot, EncodedSizeBound(*delivery.entry));
+    outbox_.Apply(std::move(delivery));
+  }
+  if (IsLeading()) leadership_->reconfiguration.OnChosenUpTo(learner_.prefix());
+  if (configurations().newest().version != version) OnMembersChanged();
+  forwarded_reads_.OnDelivered(outbox_, learner_.delivered());
+  if (IsLeading()) leadership_->reads.AnswerConfirmed(view(), outbox_);
+}
+
+// [C1] A mark speaks of the leader's own ballot: only what was accepted in that ballot is known to
+// be what was chosen. The rest is fetched.
+void Replica::OnMark(const Ballot& ballot, Slot mark, NodeId leader) {
+  while (learner_.prefix() < mark && !is_removed()) {
+    const AcceptedEntry* accepted = acceptor_.Find(learner_.prefix().next());
+    if (accepted == nullptr || accepted->ballot != ballot) break;
+    Learn(accepted->slot, SharedEntry(accepted->entry));
+  }
+  if (learner_.prefix() < mark) fetcher_.Want(mark, leader);
+}
+
+bool Replica::IsLongToApply(Slot mark) const {
+  if (options_.vote_first_commands_min == 0 || mark <= learner_.prefix()) return false;
+  const AcceptedEntry* next = acceptor_.Find(learner_.prefix().next());
+  return next != nullptr && next->entry->commands.size() >= options_.vote_first_commands_min;
+}
+
+// [C1] It counts as a heartbeat that arrives now would, so not if a higher ballot came in between.
+void Replica::TakePostponedMark() {
+  if (!postponed_mark_) return;
+  const auto [ballot, mark] = *std::exchange(postponed_mark_, std::nullopt);
+  if (IgnoresBallot(ballot) || acceptor_.HasPromisedAbove(ballot)) return;
+  OnMark(ballot, mark, ballot.node);
+}
+
+void Replica::OnFetched(std::span<const ChosenEntry> entries) {
+  const Slot before = learner_.prefix();
+  for (const ChosenEntry& chosen : entries) {
+    if (chosen.slot != learner_.prefix().next()) continue;
+    if (IsLeading()) StepDown();  // [C1] another ballot chose above where this one began
+    Learn(chosen.slot, chosen.entry);
+  }
+  if (learner_.prefix() == before) return;
+  if (proposer_.preparing() != nullptr) election_.Rearm(now_);
+  LeadIfReady();
+}
+
+// ---- phase 1 --------------------------------------------------------------------------------
 
 void Replica::Campaign(Instant now) {
   Advance(now);
   if (!proposer_.IsIdle()) StepDown();
-  if (!MayCampaign()) return;
+  if (!peers_.MayCampaign(view())) return;
   PAXOS_CHECK("A1", acceptor_.promised() <= highest_seen_, acceptor_.promised(), highest_seen_);
-  Persist(proposer_.StartCampaign(highest_seen_));
-  own_disk_.OnVote();
+  outbox_.Persist(proposer_.StartCampaign(highest_seen_));
+  outbox_.OnVote();
   election_.AwaitPromises(now_);
   AskForPromises();
+}
+
+// [M1] A leader asks anew for each configuration, in the ballot that it has.
+void Replica::AskForPromises() {
+  const Prepare prepare{*proposer_.ballot()};
+  for (const NodeId voter : proposer_.AskForPromises(configurations(), now_))
+    outbox_.SendDurably(voter, prepare);  // [P0]
+}
+
+// A vote of a disk that does not answer is worth nothing, and candidates go on asking for it: each
+// Promise would wait here, with all that it reports.
+bool Replica::MayVote() const {
+  return peers_.AreMet(now_) && !outbox_.disk().IsStuck(now_) && !outbox_.disk().IsFarBehind();
+}
+
+void Replica::On(NodeId from, const Prepare& message) {
+  if (!MayVote()) return;
+  if (!acceptor_.HasPromisedAbove(message.ballot)) {
+    YieldTo(message.ballot);
+    if (proposer_.IsIdle()) election_.Rearm(now_);
+    if (grants_.Forbid(now_, message.ballot)) return grants_.HoldBack(message.ballot);  // [L1]
+    outbox_.OnVote();
+  }
+  Answer(from, acceptor_.OnPrepare(message, learner_.prefix()));
+}
+
+// As if it arrived only now. A promise to a campaign that this node has given up would only depose
+// whoever leads.
+void Replica::AnswerHeldBackPrepare() {
+  const std::optional<Ballot> ballot = grants_.TakeDue(now_);
+  if (!ballot || is_removed()) return;
+  if (ballot->node == options_.self && proposer_.ballot() != ballot) return;
+  if (proposer_.preparing() != nullptr) election_.AwaitPromises(now_);
+  On(ballot->node, Prepare{*ballot});
+}
+
+void Replica::On(NodeId from, const Promise& message) {
+  const Slot farthest = message.chosen_prefix + std::uint64_t{2} * options_.alpha;
+  if (!message.accepted.empty() && message.accepted.back().slot > farthest) return;  // [P3]
+  if (!IsLeading()) {
+    proposer_.OnPromise(everyone(), from, message);
+    return LeadIfReady();
+  }
+  // [M1] [P1] New voters may have followed an older ballot that this one has not heard of. A
+  // campaign, in both configurations, finds out what that may have chosen.
+  if (!proposer_.OnLatePromise(configurations(), learner_.prefix(), from, message))
+    return Campaign(now_);
+  leadership_->reads.AnswerConfirmed(view(), outbox_);
+}
+
+void Replica::LeadIfReady() {
+  if (!proposer_.HasPromiseQuorum(voters())) return;
+  const Slot target = proposer_.PrefixToLearn();
+  if (learner_.prefix() < target) {  // [P3] first learn what is chosen, then propose above it
+    if (const auto source = proposer_.WhoKnowsBeyond(learner_.prefix()))
+      fetcher_.Want(target, *source);
+    return;
+  }
+  if (!proposer_.HasPromiseQuorum(configurations().newest_voters())) return;  // [M1]
+  // New voters may never have heard of a higher ballot that the old ones followed. Behind its
+  // entries, those of this one would be void [V1].
+  const Ballot& last_first = learner_.position().last_first_ballot;
+  if (configurations().newest().version > 0 && proposer_.ballot() < last_first) {
+    highest_seen_ = std::max(highest_seen_, last_first);
+    return Campaign(now_);
+  }
+  PAXOS_CHECK("C2", learner_.delivered() == learner_.prefix(), learner_.delivered());
+  proposer_.Lead(voters(), learner_.prefix(), learner_.position().log_time);
+  leadership_.emplace(options_);
+  election_.OnLeading(everyone(), now_);
+  handover_ = {};
+  fetcher_.Stop();  // what it lacks it proposes again; a late answer would depose it (C1)
+  leadership_->Beat(view(), outbox_, peers_.heard_durable());
+}
+
+// ---- leading and following ------------------------------------------------------------------
+
+void Replica::OnHeartbeatDue() {
+  detail::Leadership& leader = *leadership_;
+  leader.Beat(view(), outbox_, peers_.heard_durable());
+  proposer_.BeginIfIdle(now_, learner_.prefix());
+  RaiseIfUnderstoodBy(everyone());
+  proposer_.Retransmit(configurations(), now_);
+  handover_.TellAgain();
+  if (view().level() < kMembersLevel) return;
+  if (proposer_.IsPromiseOverdue(now_)) AskForPromises();
+  if (leader.reconfiguration.Settle(view(), leader.followers) && !handover_.IsUnderWay())
+    handover_ = leader.succession.BeginIfDue(view(), leader.followers);
+}
+
+void Replica::On(NodeId from, const Heartbeat& message) {
+  if (IgnoresBallot(message.ballot)) return;
+  if (acceptor_.HasPromisedAbove(message.ballot))
+    return outbox_.Send(from, Preempted{message.ballot, acceptor_.promised()});
+  YieldTo(message.ballot);
+  OnLeaderHeard(from);
+  for (const auto& [node, seq] : message.durable) peers_.NoteDurable(view(), node, seq);
+  OnMark(message.ballot, message.chosen_prefix, from);
+  // A node whose disk stands still confirms reads, but must not be taken for one that can vote.
+  const bool is_of_no_use = !MayVote() && view().level() >= kMembersLevel;
+  const HeartbeatAck ack{message.ballot, message.round, is_of_no_use ? Slot{} : learner_.prefix()};
+  const auto lease =
+      upgrade_.TakesReadLeases(from) ? grants_.Grant(now_, ack.ballot) : std::nullopt;  // [U1]
+  if (lease) return outbox_.Send(from, ReadLeaseAck{ack, *lease});
+  outbox_.Send(from, ack);
+}
+
+void Replica::OnLeaderHeard(NodeId leader) {
+  election_.OnLeaderHeard(now_, leader);
+  if (leader != options_.self) handover_ = {};
+}
+
+void Replica::OnAck(NodeId from, const HeartbeatAck& ack, std::optional<Duration> lease) {
+  if (!IsLeading() || proposer_.ballot() != ack.ballot || !everyone().Lists(from)) return;
+  const Instant sent = leadership_->heartbeats.WhenSent(ack.round);
+  if (lease) leadership_->reads.OnGrant(from, sent, *lease);  // [L1]
+  election_.OnAck(sent, from);
+  leadership_->OnAck(view(), outbox_, from, ack);
+}
+
+void Replica::On(NodeId /*from*/, const Preempted& message) {
+  highest_seen_ = std::max(highest_seen_, message.promised);
+  const bool is_mine = proposer_.ballot() == message.ballot;
+  if (is_mine && message.promised > message.ballot) StepDown();
+}
+
+void Replica::YieldTo(const Ballot& ballot) {
+  highest_seen_ = std::max(highest_seen_, ballot);
+  const std::optional<Ballot> own = proposer_.ballot();
+  const bool is_deposed = own && *own < ballot;
+  if (is_deposed) StepDown();
+}
+
+// This node leads or prepares a higher ballot, or led this one itself and no longer does. Its own
+// acceptor may not have heard of that yet; following the old leader's marks meanwhile would move
+// the prefix under the new one's feet [C1].
+bool Replica::IgnoresBallot(const Ballot& ballot) const {
+  const Leading* leading = proposer_.leading();
+  if (ballot.node == options_.self) return leading == nullptr || leading->ballot != ballot;
+  return proposer_.ballot() > ballot;  // none is below all
+}
+
+bool Replica::MustGiveUpLeading() const {
+  return election_.HasLostQuorum(voters(), now_) || outbox_.disk().IsStuck(now_);
 }
 
 void Replica::Resign(Instant now) {
@@ -138,112 +386,296 @@ void Replica::Resign(Instant now) {
   if (!proposer_.IsIdle()) StepDown();
 }
 
-// ---- what the state machine replies -------------------------------------------------------------
+void Replica::OnResume(Instant now) {
+  Advance(now);
+  grants_.OnResume(now_);
+  if (IsLeading()) StepDown();  // [T1] [L1]
+}
+
+void Replica::StepDown() {
+  Proposer::Remains remains = proposer_.StepDown();
+  const Ballot ballot = remains.ballot;
+  learner_.ForgetAbovePrefix();
+  election_.OnResigned(now_);
+  for (const ProposalId id : remains.queued) RefuseProposal(id, Refusal::kNotLeader);
+  outcomes_.Follow(outbox_, std::move(remains), now_ + options_.election_timeout_max);
+  if (leadership_) leadership_->reads.Abandon(view(), outbox_, ballot);
+  leadership_.reset();
+}
+
+// ---- time, and when to campaign -------------------------------------------------------------
+
+void Replica::OnTime(Instant now) {
+  Advance(now);
+  if (IsPostponedMarkDue()) TakePostponedMark();
+  if (now_ >= NextGiveUp()) {
+    if (now_ >= handover_.until()) handover_ = {};
+    outcomes_.GiveUp(outbox_, now_);
+    forwarded_reads_.GiveUp(view(), outbox_);
+  }
+  AnswerHeldBackPrepare();
+  if (IsLeading() && MustGiveUpLeading()) StepDown();
+  if (IsLeading() && now_ >= leadership_->heartbeats.next()) OnHeartbeatDue();
+  if (!IsLeading() && now_ >= NextElection()) AskForVotes();
+}
+
+Instant Replica::next_wakeup() const {
+  if (IsPostponedMarkDue()) return now_;
+  Instant next = IsLeading() ? leadership_->heartbeats.next() : NextElection();
+  next = std::min({next, NextGiveUp(), grants_.next_due()});
+  // Commands whose wait is over lack a free slot, which time does not bring.
+  if (proposer_.gathering_end() > now_) next = std::min(next, proposer_.gathering_end());
+  if (outbox_.disk().IsFarBehind() || is_removed()) return next;  // nothing is fetched then
+  return std::min(next, fetcher_.next_retry(view()));
+}
+
+Instant Replica::NextGiveUp() const {
+  return std::min({outcomes_.next_give_up(), forwarded_reads_.next_give_up(), handover_.until()});
+}
+
+// The disk may need longer for a vote than an election time-out. Until it is done, nothing that
+// this node could start would get ahead of it: the time-out begins only then. The same holds for a
+// vote that waits for a read lease to run out.
+Instant Replica::NextElection() const {
+  if (grants_.held_back()) return kNever;
+  const Instant stuck = outbox_.disk().stuck_from();
+  if (!outbox_.disk().IsVoteOnItsWay() || stuck == kNever) return election_.deadline();
+  return std::max(election_.deadline(), stuck);
+}
+
+void Replica::OnDurable(Instant now, PersistSeq seq) {
+  Advance(now);
+  const bool was_vote = outbox_.OnDurable(now_, seq);
+  if (!was_vote) return;
+  if (proposer_.preparing() != nullptr) return election_.AwaitPromises(now_);
+  if (!IsLeading()) election_.Rearm(now_);
+}
+
+void Replica::AskForVotes() {
+  if (!proposer_.IsIdle()) {
+    // [F1] Nobody could tell what is forgotten: it needs a snapshot, and others can lead meanwhile.
+    const bool lags =
+        proposer_.HasPromiseQuorum(voters()) && proposer_.PrefixToLearn() > learner_.prefix();
+    const bool needs_snapshot = lags && !proposer_.WhoKnowsBeyond(learner_.prefix());
+    if (lags) fetcher_.Want(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
+    StepDown();
+    election_.OnCampaignTimedOut();
+    if (needs_snapshot) return election_.Rearm(now_);
+  }
+  // A pull that waits for its sender must not hold it back: that may be the leader who is gone.
+  if (!peers_.MayCampaign(view()) || !MayVote() || fetcher_.IsStoringAPart(view()))
+    return election_.Rearm(now_);
+  const Ballot wanted = proposer_.NextBallot(highest_seen_);
+  election_.StartPreVote(now_, wanted);
+  outbox_.SendToAll(voters(), PreVote{wanted});
+}
+
+void Replica::On(NodeId from, const PreVote& message) {
+  const bool is_anothers_turn = grants_.held_back() && grants_.held_back()->node != from;
+  const bool may_win =
+      MayVote() && !acceptor_.HasPromisedAbove(message.ballot) && !is_anothers_turn;
+  const bool yes = may_win && election_.MissesLeader(now_);
+  outbox_.Send(from, PreVoteReply{message.ballot, acceptor_.promised(),
+                                  yes ? PreVoteAnswer::kGranted : PreVoteAnswer::kRefused});
+}
+
+void Replica::On(NodeId from, const PreVoteReply& message) {
+  highest_seen_ = std::max(highest_seen_, message.promised);
+  if (!proposer_.IsIdle()) return;
+  if (election_.OnPreVoteReply(voters(), from, message)) Campaign(now_);
+}
+
+void Replica::On(NodeId from, const TakeOver& message) {
+  if (!proposer_.IsIdle() || acceptor_.HasPromisedAbove(message.ballot) || !MayVote()) return;
+  YieldTo(message.ballot);
+  OnMark(message.ballot, message.chosen_prefix, from);
+  if (peers_.MayCampaign(view())) Campaign(now_);
+}
+
+// ---- links ----------------------------------------------------------------------------------
+
+// A peer that is back may be behind, or may be a leader that waits for acks: its own messages say.
+void Replica::OnLinkUp(Instant now, NodeId peer) {
+  Advance(now);
+  peers_.OnLinkUp(view(), outbox_, peer);
+  proposer_.SendAgainTo(configurations(), peer);
+}
+
+void Replica::OnLinkDown(Instant now, NodeId peer) {
+  Advance(now);
+  upgrade_.OnPeerGone(peer);
+  fetcher_.OnLinkDown(peer);
+  if (handover_.to() == peer) handover_ = {};
+  if (IsLeading())
+    leadership_->followers.OnGone(peer);
+  else
+    election_.OnLinkDown(now_, peer);
+}
+
+// ---- reads ----------------------------------------------------------------------------------
+
+void Replica::Read(Instant now, ReadId id) {
+  Advance(now);
+  if (!IsLeading()) return forwarded_reads_.Ask(view(), outbox_, id);
+  leadership_->reads.Ask(view(), outbox_, {options_.self, ReadTag{options_.life, id}});
+}
+
+void Replica::On(NodeId from, const AskReadIndex& message) {
+  const ReadAsked read{from, message.read};
+  if (!IsLeading()) return detail::RefuseRead(view(), outbox_, read, Refusal::kNotLeader);
+  leadership_->reads.Ask(view(), outbox_, read);
+}
+
+void Replica::On(NodeId from, const ReadIndex& message) {
+  if (message.read.life != options_.life) return;  // asked by an earlier life of this node
+  const Slot slot = message.slot.value_or(Slot{});
+  if (slot > learner_.prefix()) TakePostponedMark();  // or it would fetch what it has
+  if (is_removed() || !forwarded_reads_.OnAnswer(view(), outbox_, message)) return;
+  if (slot > learner_.prefix() && !IsLeading()) fetcher_.Want(slot, from);
+  forwarded_reads_.OnDelivered(outbox_, learner_.delivered());
+}
+
+void Replica::On(NodeId /*from*/, const ReadLeaseEnd& message) {
+  grants_.OnEnded(message.ballot);
+  AnswerHeldBackPrepare();
+}
+
+// ---- levels and members ---------------------------------------------------------------------
+
+// [U1] In a slot of its own, since a state machine is not given it.
+void Replica::RaiseIfUnderstoodBy(const Membership& nodes) {
+  const Ballot ballot = proposer_.leading()->ballot;
+  const auto to = upgrade_.Next(nodes, learner_.position().levels, ballot);
+  if (to && proposer_.ProposeAlone(now_, learner_.prefix(), RaiseCommand(*to)))
+    upgrade_.OnRaised(*to, ballot);
+}
+
+ChangeAnswer Replica::ChangeMembers(Instant now, const MemberChange& change) {
+  Advance(now);
+  if (!IsLeading()) return {ChangeState::kNotLeader, "this node does not lead"};
+  const auto progress = leadership_->reconfiguration.Ask(view(), leadership_->followers, change);
+  if (progress.raise_with) RaiseIfUnderstoodBy(*progress.raise_with);
+  if (progress.needs_slots && !handover_.IsUnderWay())
+    proposer_.FillUpTo(now_, learner_.prefix(), configurations().FirstSlotToDropIn());
+  return progress.answer;
+}
+
+ChangeAnswer Replica::HandOver(Instant now, NodeId to) {
+  Advance(now);
+  if (const auto answer = handover_.Answer(view(), to)) return *answer;
+  detail::Leadership& leader = *leadership_;
+  if (const auto why_not = leader.succession.Objection(view(), leader.followers, to))
+    return *why_not;
+  handover_ = leader.succession.Begin(view(), leader.followers, to);
+  return *handover_.Answer(view(), to);
+}
+
+// The prefix has moved over a configuration.
+void Replica::OnMembersChanged() {
+  if (configurations().WasRemoved(options_.self)) return Leave();
+  peers_.OnMembersChanged(view(), outbox_);
+  if (IsLeading()) election_.Expect(everyone(), now_);
+  if (!proposer_.IsIdle()) AskForPromises();
+}
+
+void Replica::Leave() {
+  if (!proposer_.IsIdle()) StepDown();
+  peers_.Leave();
+  fetcher_.Stop();
+  handover_ = {};
+}
+
+// ---- snapshots ------------------------------------------------------------------------------
+
+void Replica::OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot) {
+  Advance(now);
+  PAXOS_CHECK("F1", outbox_.output().empty(), snapshot);
+  fetcher_.OnSaved(snapshot);
+  if (snapshot.mark > learner_.prefix()) return Install(snapshot);
+  const std::optional<std::uint64_t> bytes_cut = log_.OnSaved(view(), outbox_, snapshot);
+  if (!bytes_cut) return;
+  learner_.OnForgotten(*bytes_cut);
+  acceptor_.OnForgotten(compaction().forgotten());
+}
+
+// The log up to the mark is as if it had never been here: nothing of it is delivered, and callers
+// that wait for it will not learn what became of their commands. Promises stay, and so does what
+// was accepted behind the mark.
+void Replica::Install(const SnapshotInfo& snapshot) {
+  if (IsLeading()) return;  // it proposes all that again [P1]
+  if (!proposer_.IsIdle()) StepDown();
+  upgrade_.Require(snapshot.position.levels);
+  learner_.Install(snapshot);
+  OnMembersChanged();
+  acceptor_.DropChosen(snapshot.mark);
+  acceptor_.OnForgotten(snapshot.mark);
+  log_.compaction().OnInstalled(snapshot);
+  outbox_.Install(snapshot);
+  outcomes_.OnSkipped(outbox_, snapshot.mark);
+  forwarded_reads_.OnDelivered(outbox_, learner_.delivered());
+}
+
+void Replica::OnSnapshotReceived(Instant now, const SnapshotInfo& snapshot, std::uint64_t bytes) {
+  Advance(now);
+  fetcher_.OnStored(snapshot, bytes);
+  // The sender is there and knows more, so it is the better candidate.
+  if (fetcher_.IsPulling(snapshot) && proposer_.IsIdle()) election_.Rearm(now_);
+}
+
+void Replica::OnSnapshotLost(Instant now, Slot mark) {
+  Advance(now);
+  log_.OnLost(now_, mark);
+  fetcher_.OnLost(view(), mark);
+}
+
+// ---- what the state machine replies ---------------------------------------------------------
 
 // Programs below the level do not know the message [U1].
 void Replica::OnReplies(const ReplyCheck& own) {
-  if (learner_.position().levels.core < kSnapshotLevel) return;
+  if (view().level() < kSnapshotLevel) return;
   for (const NodeId member : everyone().voters())
-    if (member != options_.self) Send(member, own);
+    if (member != options_.self) outbox_.Send(member, own);
   On(options_.self, own);
 }
 
 void Replica::On(NodeId from, const ReplyCheck& message) {
   if (from != options_.self && !everyone().Lists(from)) return;
   reply_checks_.OnCheck(from, message);
-  if (!output_.is_astray_since) output_.is_astray_since = reply_checks_.WhereAstray(voters());
+  if (const auto since = reply_checks_.WhereAstray(voters())) outbox_.ReportDivergence(*since);
 }
 
-// ---- what is given up with time -----------------------------------------------------------------
-
-Instant Replica::NextGiveUp() const {
-  return std::min({orphans_.next_give_up(), follower_reads_.next_give_up(),
-                   handover_ ? handover_->until : kNever});
-}
-
-void Replica::GiveUpStale() {
-  if (now_ < NextGiveUp()) return;
-  if (handover_ && now_ >= handover_->until) handover_.reset();
-  for (const ProposalId id : orphans_.GiveUp(now_)) output_.done.push_back(OutcomeUnknown{id});
-  for (const ReadId id : follower_reads_.GiveUp(now_)) RefuseOwnRead(id, Refusal::kNotLeader);
-}
-
-// ---- output ---------------------------------------------------------------------------------
-
-void Replica::Send(NodeId to, Message message) {
-  output_.send.push_back(Outgoing{to, PersistSeq{}, std::move(message)});
-}
-
-void Replica::SendDurably(NodeId to, Message message) {
-  if (const auto* promise = std::get_if<Promise>(&message))
-    PAXOS_CHECK("L1", !grants_.Forbid(now_, promise->ballot), promise->ballot, grants_);
-  output_.send.push_back(Outgoing{to, OwnDisk::kThisTurn, std::move(message)});
-}
-
-// Peers first: their disks work while this node's does.
-void Replica::SendToAll(const Membership& nodes, const Message& message) {
-  for (const NodeId node : nodes.voters())
-    if (node != options_.self) Send(node, message);
-  if (nodes.Lists(options_.self)) Send(options_.self, message);
-}
-
-void Replica::RefuseProposal(ProposalId id, Refusal why) {
-  output_.done.push_back(NeverProposed{id, why, leader_hint()});
-}
-
-// The mark is lazy: it rides on whatever batch comes next. It has to be in *this* batch, or in one
-// of its own, where something relies on it: a vote for a slot that is chosen here (which attests
-// the mark in place of the entry), a read from the disk, and an entry that was learned, which is
-// always in one batch with a mark that covers it.
-void Replica::PersistMark() {
-  if (learner_.prefix() == marked_) return;
-  marked_ = learner_.prefix();
-  Persist(ChosenMarkRecord{marked_});
-}
-
-// Numbers the batch and the messages that wait for it. [D1] A repeated answer has no record of its
-// own; it waits for the newest batch, since the one that recorded it may still be on its way.
-void Replica::NumberBatch() {
-  if (!output_.persist.empty()) PersistMark();
-  const PersistSeq newest = own_disk_.Write(now_, output_.persist);
-  if (!output_.persist.empty()) output_.persist_seq = newest;
-  SnapshotWork& snapshots = output_.snapshots;
-  if (snapshots.name) snapshots.name_seq = own_disk_.WriteNaming(now_);
-  const PersistSeq last = snapshots.name ? snapshots.name_seq : newest;
-  for (Outgoing& outgoing : output_.send)
-    if (outgoing.after == OwnDisk::kThisTurn) outgoing.after = last;
-}
-
-Output Replica::TakeOutput() {
-  OpenSlots();
-  SendAccepts();
-  AnswerReadsByLease();
-  if (IsLeading() && reads_.WantsRound(voters())) SendHeartbeat({});
-  FetchIfBehind();
-  TakeSnapshotIfDue();
-  NumberBatch();
-  return std::exchange(output_, {});
-}
-
-Instant Replica::next_wakeup() const {
-  if (IsPostponedMarkDue()) return now_;
-  Instant next = IsLeading() ? heartbeats_.next() : NextElection();
-  next = std::min({next, NextGiveUp(), grants_.next_due()});
-  // Commands whose wait is over lack a free slot, which time does not bring.
-  if (proposer_.gathering_end() > now_) next = std::min(next, proposer_.gathering_end());
-  if (own_disk_.IsFarBehind() || is_removed_) return next;  // nothing is fetched then
-  if (pull_.IsActive()) return std::min(next, pull_.next_retry(options_.retransmit_interval));
-  return std::min(next, catch_up_.next_retry(learner_.prefix(), options_.retransmit_interval));
-}
+// ---- what it is like ------------------------------------------------------------------------
 
 std::optional<LogTime> Replica::LeaderLogTime(Instant now) const {
   if (!IsLeading()) return std::nullopt;
   return proposer_.StampAt(std::max(now, now_));
 }
 
+bool Replica::HoldsReadLease(Instant now) const {
+  return IsLeading() && leadership_->reads.HoldsLease(view(now));
+}
+
 PersistSeq Replica::RememberedDurable(NodeId node) const {
-  const auto found = heard_durable_.find(node);
-  return found == heard_durable_.end() ? PersistSeq{} : found->second;
+  const auto found = peers_.heard_durable().find(node);
+  return found == peers_.heard_durable().end() ? PersistSeq{} : found->second;
+}
+
+MembersStatus Replica::members(Instant now) const {
+  return detail::MembersOf(view(now), IsLeading() ? &leadership_->followers : nullptr);
+}
+
+NodeHealth Replica::health(Instant now) const {
+  const detail::Condition condition{
+      .disk = outbox_.disk(),
+      .followers = IsLeading() ? &leadership_->followers : nullptr,
+      .replies_differ_at = reply_checks_.WhereAnyDiffers(),
+      .is_removed = is_removed(),
+      .has_met_peers = peers_.AreMet(std::max(now, now_)),
+      .fetches_snapshot = fetcher_.IsPulling(),
+      .fetches_log = fetcher_.WantsSlotsAbove(learner_.prefix() + options_.alpha),
+      .hands_over = IsHandingOver(),
+      .waits_for_read_lease = grants_.held_back().has_value()};
+  return detail::HealthOf(view(now), condition);
 }
 
 }  // namespace paxos

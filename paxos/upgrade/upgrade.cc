@@ -1,5 +1,7 @@
 #include "paxos/upgrade/upgrade.h"
 
+#include <algorithm>
+
 #include "paxos/check.h"
 
 namespace paxos {
@@ -16,6 +18,23 @@ void Upgrade::Note(const Entry& entry) {
   if (const auto to = RaiseOf(entry)) Require(*to);
   // It may have missed the raise, and accepted only what came behind it.
   if (ConfigurationOf(entry)) Require({.core = kMembersLevel});
+}
+
+bool Upgrade::MayTakeIn(const Message& message) const {
+  if (const auto* accept = std::get_if<Accept>(&message)) return Understands(*accept->entry);
+  if (const auto* promise = std::get_if<Promise>(&message)) {
+    const auto is_understood = [&](const auto& told) { return Understands(*told.entry); };
+    return std::all_of(promise->accepted.begin(), promise->accepted.end(), is_understood);
+  }
+  if (const auto* offer = std::get_if<SnapshotOffer>(&message))
+    return own_.Cover(offer->snapshot.position.levels);
+  return own_.core >= kMembersLevel || !std::holds_alternative<Dismissed>(message);
+}
+
+std::span<const ChosenEntry> Upgrade::UnderstoodPart(const ChosenRange& range) const {
+  std::size_t count = 0;
+  while (count < range.entries.size() && Understands(*range.entries[count].entry)) ++count;
+  return {range.entries.data(), count};
 }
 
 // Releases that know of no levels, and transports that tell none, say nothing.

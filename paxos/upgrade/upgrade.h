@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <span>
 
 #include "paxos/core/message.h"
 #include "paxos/core/record.h"
@@ -29,6 +30,11 @@ class Upgrade {
   [[nodiscard]] bool Understands(const Entry& entry) const {
     return own_.Cover(RaiseOf(entry).value_or(Levels{}));
   }
+
+  // Whether this program understands the entries or the snapshot in a message that arrives. A range
+  // of chosen entries always passes, and counts up to the first entry that is not understood.
+  [[nodiscard]] bool MayTakeIn(const Message& message) const;
+  [[nodiscard]] std::span<const ChosenEntry> UnderstoodPart(const ChosenRange& range) const;
 
   // The log is known to be at these levels.
   void Require(const Levels& levels) { required_ = Higher(required_, levels); }

@@ -1,4 +1,4 @@
-#include "paxos/reads/reads.h"
+#include "paxos/compat/reads.h"
 
 #include <gtest/gtest.h>
 

@@ -29,10 +29,11 @@ void serialize(Archive& ar, ReadAsked& r, unsigned /*version*/) {
   ar& Named("by", r.by) & Named("tag", r.tag);
 }
 
-class Reads {
+namespace detail {
+
+class ReadRounds {
  public:
-  explicit Reads(const ReplicaOptions& options)
-      : members_(options.membership), reads_max_(options.reads_max) {}
+  explicit ReadRounds(const ReplicaOptions& options) : reads_max_(options.reads_max) {}
 
   std::optional<Refusal> Ask(const ReadAsked& read);
 
@@ -47,24 +48,22 @@ class Reads {
   // what phase 1 recovered); once each.
   std::vector<ReadAsked> TakeConfirmed(const Membership& members, bool may_serve);
 
-  // All that wait, for a leader that needs no round [L1].
+  // All that wait, for a leader that needs no round [L1], or that steps down.
   std::vector<ReadAsked> TakeAll();
   [[nodiscard]] bool empty() const { return count_ == 0; }
 
-  // Leadership ended: all that still wait.
-  std::vector<ReadAsked> Abandon();
-
-  // ---- as in earlier releases: by the members that the options named
-  [[nodiscard]] bool WantsRound() const { return WantsRound(members_); }
-  std::vector<ReadAsked> TakeConfirmed(bool may_serve) {
-    return TakeConfirmed(members_, may_serve);
-  }
-
-  friend bool operator==(const Reads&, const Reads&) = default;
+  friend bool operator==(const ReadRounds&, const ReadRounds&) = default;
   template <class Archive>
-  friend void serialize(Archive& ar, Reads& r, unsigned /*version*/) {
+  friend void serialize(Archive& ar, ReadRounds& r, unsigned /*version*/) {
     ar& Named("round", r.round_) & Named("acked", r.acked_) & Named("waiting", r.waiting_) &
         Named("tagged", r.tagged_) & Named("count", r.count_);
+  }
+
+ protected:
+  // Rounds are counted from the beginning again.
+  void ForgetAcks() {
+    round_ = 0;
+    acked_.clear();
   }
 
  private:
@@ -79,7 +78,6 @@ class Reads {
   };
   [[nodiscard]] bool IsConfirmed(const Membership& members, std::uint64_t round) const;
 
-  Membership members_;  // for the functions of earlier releases alone: Replica passes its own list
   std::size_t reads_max_;
   std::uint64_t round_ = 0;
   std::map<NodeId, std::uint64_t> acked_;  // the highest round each node acknowledged
@@ -88,4 +86,5 @@ class Reads {
   std::size_t count_ = 0;                  // of both
 };
 
+}  // namespace detail
 }  // namespace paxos

@@ -1,0 +1,34 @@
+#include "paxos/core/leadership.h"
+
+#include <optional>
+#include <utility>
+
+namespace paxos::detail {
+
+void Leadership::Beat(const ReplicaView& view, Outbox& outbox,
+                      std::map<NodeId, PersistSeq> gossip) {
+  heartbeats.OnSent(view.now, SendHeartbeat(view, outbox, std::move(gossip)), view.prefix());
+}
+
+// A heartbeat is three things: a sign of life, a round that acks confirm for reads (R1), and, when
+// it is a timed one, the gossip of what disks hold (N1). Rounds for reads in between carry none:
+// they can be thousands a second, and it has not changed much.
+std::uint64_t Leadership::SendHeartbeat(const ReplicaView& view, Outbox& outbox,
+                                        std::map<NodeId, PersistSeq> gossip) {
+  const std::uint64_t round = reads.BeginRound();
+  outbox.SendToAll(view.everyone(), Heartbeat{view.proposer.leading()->ballot, round, view.prefix(),
+                                              std::move(gossip)});
+  return round;
+}
+
+void Leadership::OnAck(const ReplicaView& view, Outbox& outbox, NodeId from,
+                       const HeartbeatAck& message) {
+  const std::optional<Slot> then = heartbeats.PrefixAt(message.round);
+  const bool can_vote = message.chosen_prefix != Slot{} || then == Slot{};
+  const bool keeps_up = then && can_vote && message.chosen_prefix + view.options.alpha >= *then;
+  followers.OnAck(view.now, from, message.chosen_prefix, keeps_up);
+  reads.OnAck(from, message.round);
+  reads.AnswerConfirmed(view, outbox);
+}
+
+}  // namespace paxos::detail

@@ -1,0 +1,45 @@
+// What only a leader has, beside its proposer's slots. It is made when a ballot begins to lead and
+// dropped when the node steps down, so that no ack, lease or plan reaches the next ballot.
+#pragma once
+
+#include <cstdint>
+#include <map>
+
+#include "paxos/core/outbox.h"
+#include "paxos/core/replica_view.h"
+#include "paxos/liveness/heartbeats.h"
+#include "paxos/members/followers.h"
+#include "paxos/members/handover.h"
+#include "paxos/members/reconfiguration.h"
+#include "paxos/reads/read_index.h"
+
+namespace paxos::detail {
+
+struct Leadership {
+  explicit Leadership(const ReplicaOptions& options)
+      : heartbeats(options), followers(options), reads(options) {}
+
+  // Sends the heartbeat that is due, with what is known of the members' disks [N1].
+  void Beat(const ReplicaView& view, Outbox& outbox, std::map<NodeId, PersistSeq> gossip);
+  // Begins a round of heartbeats, and returns its number.
+  std::uint64_t SendHeartbeat(const ReplicaView& view, Outbox& outbox,
+                              std::map<NodeId, PersistSeq> gossip);
+  // A member has acknowledged a heartbeat of this ballot.
+  void OnAck(const ReplicaView& view, Outbox& outbox, NodeId from, const HeartbeatAck& message);
+
+  // Replica adds the followers where they matter.
+  friend bool operator==(const Leadership&, const Leadership&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Leadership& l, unsigned /*version*/) {
+    ar& Named("heartbeats", l.heartbeats) & Named("leader_reads", l.reads) &
+        Named("reconfiguration", l.reconfiguration) & Named("succession", l.succession);
+  }
+
+  Heartbeats heartbeats;
+  Followers followers;
+  LeaderReads reads;
+  Reconfiguration reconfiguration;
+  Succession succession;
+};
+
+}  // namespace paxos::detail

@@ -1,0 +1,38 @@
+// Tells the callers of Propose what became of their commands. It follows the slots of a deposed
+// leader until they are delivered, or until their time is over.
+#pragma once
+
+#include <vector>
+
+#include "paxos/core/outbox.h"
+#include "paxos/core/proposer.h"
+#include "paxos/liveness/orphans.h"
+
+namespace paxos::detail {
+
+class Outcomes {
+ public:
+  // The commands of `callers` are those of the delivered slot.
+  static void ReportChosen(Outbox& outbox, const Delivery& delivery,
+                           const std::vector<ProposalId>& callers);
+
+  // The leader has stepped down with these slots undecided.
+  void Follow(Outbox& outbox, Proposer::Remains remains, Instant give_up);
+  void OnDelivered(Outbox& outbox, const Delivery& delivery);
+  // A snapshot stands for the slots up to `last`, so they are never delivered.
+  void OnSkipped(Outbox& outbox, Slot last);
+
+  void GiveUp(Outbox& outbox, Instant now);
+  [[nodiscard]] Instant next_give_up() const { return orphans_.next_give_up(); }
+
+  friend bool operator==(const Outcomes&, const Outcomes&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Outcomes& o, unsigned /*version*/) {
+    ar& Named("undecided", o.orphans_);
+  }
+
+ private:
+  Orphans orphans_;
+};
+
+}  // namespace paxos::detail

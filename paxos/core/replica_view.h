@@ -1,0 +1,48 @@
+// What the parts of a replica may read of it. A part changes only its own state and the Outbox, so
+// it cannot promise, accept or learn anything. Parts are given a view with each call and keep none,
+// which leaves a replica a plain value that can be copied.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "paxos/core/learner.h"
+#include "paxos/core/proposer.h"
+#include "paxos/liveness/election.h"
+#include "paxos/members/plan.h"
+#include "paxos/options.h"
+#include "paxos/upgrade/upgrade.h"
+
+namespace paxos::detail {
+
+struct ReplicaView {
+  const ReplicaOptions& options;
+  const Proposer& proposer;
+  const Learner& learner;
+  const Election& election;
+  const Upgrade& upgrade;
+  Instant now;
+
+  [[nodiscard]] NodeId self() const { return options.self; }
+  [[nodiscard]] Slot prefix() const { return learner.prefix(); }
+  // The core level that is in force in the log [U1].
+  [[nodiscard]] std::uint32_t level() const { return learner.position().levels.core; }
+
+  [[nodiscard]] const Configurations& configurations() const { return learner.configurations(); }
+  // Who votes on the next slot, and who gets the log [M1].
+  [[nodiscard]] const Membership& voters() const { return configurations().voters(); }
+  [[nodiscard]] const Membership& everyone() const { return configurations().everyone(); }
+  [[nodiscard]] Configuration KnownMembers() const {
+    return AsGiven(configurations().newest(), options.known_members);
+  }
+
+  [[nodiscard]] bool IsLeading() const { return proposer.leading() != nullptr; }
+  [[nodiscard]] std::optional<NodeId> leader_hint() const { return election.leader(); }
+  // Every member has had the time to answer this leader. Only while leading.
+  [[nodiscard]] bool HasHeardAll() const {
+    const std::optional<Instant>& since = proposer.leading()->since;
+    return since && now - *since >= options.election_timeout_max;
+  }
+};
+
+}  // namespace paxos::detail

@@ -1,0 +1,71 @@
+#include "paxos/liveness/fetcher.h"
+
+#include <algorithm>
+#include <vector>
+
+namespace paxos::detail {
+
+void Fetcher::Stop() {
+  catch_up_ = CatchUp{};
+  pull_ = SnapshotPull{};
+}
+
+void Fetcher::Fetch(const ReplicaView& view, Outbox& outbox) {
+  if (pull_.IsActive()) {
+    PullSnapshot(view, outbox);
+    const bool looks_elsewhere = pull_.IsStalled() || view.proposer.preparing() != nullptr;
+    if (!looks_elsewhere || catch_up_.at() == pull_.at()) return;
+  }
+  if (!catch_up_.IsBehind(view.prefix()) || catch_up_.at() == view.self()) return;
+  if (outbox.disk().IsFarBehind()) return;
+  const auto fetch = catch_up_.NextFetch(view.now, view.prefix(), view.options.retransmit_interval);
+  if (fetch) outbox.Send(WhomToFetchFrom(view), *fetch);
+}
+
+// The own place in the list stands for the source, of which the log may not know yet.
+NodeId Fetcher::WhomToFetchFrom(const ReplicaView& view) const {
+  std::vector<NodeId> nodes = view.everyone().voters();
+  if (!view.everyone().Lists(view.self())) nodes.push_back(view.self());
+  return catch_up_.Whom(nodes, view.self());
+}
+
+void Fetcher::PullSnapshot(const ReplicaView& view, Outbox& outbox) {
+  if (pull_.wanted().mark <= view.prefix()) {  // the log was faster
+    pull_ = SnapshotPull{};
+    return;
+  }
+  if (outbox.disk().IsFarBehind()) return;
+  if (const auto fetch = pull_.NextFetch(view.now, view.options.retransmit_interval))
+    outbox.Send(pull_.at(), *fetch);
+}
+
+Instant Fetcher::next_retry(const ReplicaView& view) const {
+  const Duration interval = view.options.retransmit_interval;
+  return IsPulling() ? pull_.next_retry(interval) : catch_up_.next_retry(view.prefix(), interval);
+}
+
+void Fetcher::On(const ReplicaView& view, Outbox& outbox, NodeId from,
+                 const SnapshotOffer& message) {
+  const SnapshotInfo& offered = message.snapshot;
+  if (view.IsLeading() || offered.mark <= view.prefix() || view.now < next_pull_) return;
+  if (pull_.OnOffer(offered, from))
+    outbox.snapshots().store.push_back(SnapshotPart{offered, 0, {}});
+}
+
+void Fetcher::On(Outbox& outbox, const SnapshotPart& message) {
+  if (pull_.Takes(message)) outbox.snapshots().store.push_back(message);
+}
+
+void Fetcher::OnSaved(const SnapshotInfo& snapshot) {
+  if (IsPulling(snapshot)) pull_ = SnapshotPull{};
+}
+
+void Fetcher::OnLost(const ReplicaView& view, Slot mark) {
+  if (pull_.wanted().mark != mark) return;
+  // Without a pause, a full disk would keep the sender busy.
+  next_pull_ =
+      view.now + std::max(TimeToHandle(pull_.wanted()), 2 * view.options.retransmit_interval);
+  pull_ = SnapshotPull{};
+}
+
+}  // namespace paxos::detail

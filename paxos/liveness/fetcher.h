@@ -1,0 +1,59 @@
+// Gets from the peers what this node lacks: chosen slots, or a snapshot if the peers have forgotten
+// these slots [F1]. It only asks. The replica learns the slots and installs the snapshot.
+#pragma once
+
+#include <cstdint>
+
+#include "paxos/core/outbox.h"
+#include "paxos/core/replica_view.h"
+#include "paxos/liveness/catch_up.h"
+#include "paxos/snapshots/snapshot_pull.h"
+
+namespace paxos::detail {
+
+class Fetcher {
+ public:
+  // `source` knows that every slot up to `target` is chosen.
+  void Want(Slot target, NodeId source) { catch_up_.Want(target, source); }
+  void Stop();
+  // At the end of a turn: sends the questions that are due.
+  void Fetch(const ReplicaView& view, Outbox& outbox);
+  [[nodiscard]] Instant next_retry(const ReplicaView& view) const;
+
+  void On(const ReplicaView& view, Outbox& outbox, NodeId from, const SnapshotOffer& message);
+  void On(Outbox& outbox, const SnapshotPart& message);
+  void OnLinkDown(NodeId peer) { pull_.OnLinkDown(peer); }
+
+  // What the storage tells, of any snapshot.
+  void OnStored(const SnapshotInfo& snapshot, std::uint64_t bytes) {
+    pull_.OnStored(snapshot, bytes);
+  }
+  void OnSaved(const SnapshotInfo& snapshot);
+  void OnLost(const ReplicaView& view, Slot mark);
+
+  [[nodiscard]] bool WantsSlotsAbove(Slot slot) const { return catch_up_.IsBehind(slot); }
+  [[nodiscard]] bool IsPulling() const { return pull_.IsActive(); }
+  [[nodiscard]] bool IsPulling(const SnapshotInfo& snapshot) const {
+    return snapshot == pull_.wanted();
+  }
+  // A pull waits for this node's disk, and not for its sender.
+  [[nodiscard]] bool IsStoringAPart(const ReplicaView& view) const {
+    return IsPulling() && next_retry(view) == kNever;
+  }
+
+  friend bool operator==(const Fetcher&, const Fetcher&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Fetcher& f, unsigned /*version*/) {
+    ar& Named("catch_up", f.catch_up_) & Named("pull", f.pull_) & Named("next_pull", f.next_pull_);
+  }
+
+ private:
+  void PullSnapshot(const ReplicaView& view, Outbox& outbox);
+  [[nodiscard]] NodeId WhomToFetchFrom(const ReplicaView& view) const;
+
+  CatchUp catch_up_;
+  SnapshotPull pull_;
+  Instant next_pull_{};  // after one that failed
+};
+
+}  // namespace paxos::detail

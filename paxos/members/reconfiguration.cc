@@ -1,0 +1,109 @@
+#include "paxos/members/reconfiguration.h"
+
+#include <utility>
+#include <vector>
+
+namespace paxos::detail {
+namespace {
+
+// Once a member has moved, both of its addresses come from the log. The one that is to stay may be
+// outdated there, if the nodes were started with another one.
+MemberChange WithBothAddresses(MemberChange change, const Configuration& known) {
+  auto* update = std::get_if<UpdateMember>(&change);
+  const MemberInfo* member = update == nullptr ? nullptr : known.Find(update->node);
+  if (member == nullptr || (!update->peer_address && !update->client_address)) return change;
+  if (!update->peer_address && !member->peer_address.empty())
+    update->peer_address = member->peer_address;
+  if (!update->client_address && !member->client_address.empty())
+    update->client_address = member->client_address;
+  return change;
+}
+
+// Until then, a change of an earlier leader may yet be chosen.
+bool KnowsNewestMembers(const ReplicaView& view) {
+  return view.prefix() >= view.proposer.leading()->last_recovered;
+}
+
+// [U1] A member whose disk is lost never reports a newer program, and must not keep the log from
+// being raised for its own removal, nor must others that are down. Those that are upgraded must be
+// a quorum, since older programs are shut out by that.
+Reconfiguration::Progress RaiseForChange(const ReplicaView& view, Situation situation,
+                                         const MemberChange& change) {
+  if (view.options.levels.core < kMembersLevel) {
+    return {{ChangeState::kRefused,
+             "members are fixed in this program: set levels.core to kCoreLevel, and use a storage "
+             "that keeps snapshots"}};
+  }
+  const auto is_upgraded = [&](NodeId node) {
+    return view.upgrade.LevelsOf(node).core >= kMembersLevel;
+  };
+  const NodeId goes = WhoGoes(change);
+  const bool is_rescue =
+      view.voters().Lists(goes) && !is_upgraded(goes) && view.voters().HasQuorum(is_upgraded);
+  std::vector<NodeId> upgraded;
+  for (const MemberInfo& member : situation.latest.members) {
+    if (is_upgraded(member.node)) {
+      upgraded.push_back(member.node);
+    } else if (!is_rescue || (member.node != goes && view.upgrade.ToldBy(member.node))) {
+      return {{ChangeState::kRefused,
+               TitleOf(member) + " is down or runs an older version: members can change once all "
+                                 "that stay have run this version together"}};
+    }
+  }
+  situation.is_ready = is_upgraded;
+  const ChangeAnswer answer = PlanChange(change, situation).answer;
+  if (answer.state != ChangeState::kUnderWay) return {answer};
+  return {{ChangeState::kUnderWay, "the log is being raised to the level at which members change"},
+          Membership(std::move(upgraded))};
+}
+
+}  // namespace
+
+Reconfiguration::Progress Reconfiguration::Ask(const ReplicaView& view, const Followers& followers,
+                                               const MemberChange& change) {
+  if (!KnowsNewestMembers(view)) return {{ChangeState::kUnderWay, "a new leader is taking over"}};
+  if (view.level() < kMembersLevel) return RaiseForChange(view, Survey(view, followers), change);
+  Plan plan = PlanChange(WithBothAddresses(change, view.KnownMembers()), Survey(view, followers));
+  if (plan.next) Want(*std::move(plan.next));
+  return {.answer = plan.answer, .needs_slots = plan.needs_slots};
+}
+
+bool Reconfiguration::Settle(const ReplicaView& view, const Followers& followers) {
+  if (view.configurations().newest().version == 0 || next_ || !KnowsNewestMembers(view))
+    return false;
+  next_ = PlanStep(Survey(view, followers), view.self(), view.proposer.leading()->next_slot);
+  return !next_;
+}
+
+void Reconfiguration::Want(Configuration next) {
+  next_ = std::move(next);
+  slot_.reset();
+}
+
+void Reconfiguration::OpenSlot(const ReplicaView& view, Proposer& proposer) {
+  const Slot slot = proposer.leading()->next_slot;
+  if (proposer.ProposeAlone(view.now, view.prefix(), ConfigurationCommand(*next_))) slot_ = slot;
+}
+
+// A change takes effect some slots later, and it takes more until the new voters have stored that.
+Slot Reconfiguration::EndOfSlotsNeeded(const Configurations& configurations) {
+  const Configuration& newest = configurations.newest();
+  const bool is_first_step = newest.FindAny(MemberRole::kLearner) != nullptr;
+  return is_first_step ? newest.from : configurations.FirstSlotToDropIn();
+}
+
+Situation Reconfiguration::Survey(const ReplicaView& view, const Followers& followers) const {
+  const Configuration& latest = next_ ? *next_ : view.configurations().newest();
+  const auto is_ready = [view, &followers](NodeId node) {
+    return node == view.self() || followers.IsReady(view.now, node);
+  };
+  return {.configurations = view.configurations(),
+          .latest = Completed(latest, view.options.known_members),
+          .is_ready = is_ready,
+          .has_heard_all = view.HasHeardAll(),
+          .is_settled = latest.version == 0 ||
+                        view.prefix().next() >= view.configurations().FirstSlotToDropIn(),
+          .given = view.options.known_members};
+}
+
+}  // namespace paxos::detail

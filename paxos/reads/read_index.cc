@@ -1,0 +1,92 @@
+#include "paxos/reads/read_index.h"
+
+#include <optional>
+#include <vector>
+
+namespace paxos::detail {
+namespace {
+
+bool MayServeReads(const ReplicaView& view) {
+  const Leading* leading = view.proposer.leading();
+  const Slot prefix = view.prefix();
+  return prefix >= leading->last_recovered &&
+         view.proposer.IsPreparedFor(prefix.next());  // [R1] [M1]
+}
+
+void AnswerRead(const ReplicaView& view, Outbox& outbox, const ReadAsked& read) {
+  if (read.by == view.self())
+    outbox.Report(ReadReady{read.tag.id, view.prefix()});
+  else
+    outbox.Send(read.by, ReadIndex{read.tag, view.prefix()});
+}
+
+void RefuseOwnRead(const ReplicaView& view, Outbox& outbox, ReadId id, Refusal why) {
+  outbox.Report(ReadRefused{id, why, view.leader_hint()});
+}
+
+}  // namespace
+
+void RefuseRead(const ReplicaView& view, Outbox& outbox, const ReadAsked& read, Refusal why) {
+  if (read.by == view.self())
+    RefuseOwnRead(view, outbox, read.tag.id, why);
+  else
+    outbox.Send(read.by, ReadIndex{read.tag, std::nullopt});
+}
+
+void LeaderReads::Ask(const ReplicaView& view, Outbox& outbox, const ReadAsked& read) {
+  if (const auto refusal = rounds_.Ask(read)) RefuseRead(view, outbox, read, *refusal);
+}
+
+void LeaderReads::AnswerConfirmed(const ReplicaView& view, Outbox& outbox) {
+  for (const ReadAsked& read : rounds_.TakeConfirmed(view.voters(), MayServeReads(view)))
+    AnswerRead(view, outbox, read);
+}
+
+bool LeaderReads::HoldsLease(const ReplicaView& view) const {
+  return lease_.IsHeld(view.voters(), view.now) && MayServeReads(view);
+}
+
+std::size_t LeaderReads::AnswerByLease(const ReplicaView& view, Outbox& outbox) {
+  if (!HoldsLease(view)) return 0;
+  const std::vector<ReadAsked> reads = rounds_.TakeAll();
+  for (const ReadAsked& read : reads) AnswerRead(view, outbox, read);
+  return reads.size();
+}
+
+// Grants may be on their way, so everybody is told who could have given one. In a handover, this
+// lets the voters answer the successor's Prepare at once.
+void LeaderReads::Abandon(const ReplicaView& view, Outbox& outbox, const Ballot& ballot) {
+  if (view.options.read_lease != Duration{}) {
+    for (const NodeId node : view.everyone().voters())
+      if (view.upgrade.TakesReadLeases(node)) outbox.Send(node, ReadLeaseEnd{ballot});
+  }
+  for (const ReadAsked& read : rounds_.TakeAll())
+    RefuseRead(view, outbox, read, Refusal::kNotLeader);
+}
+
+void ForwardedReads::Ask(const ReplicaView& view, Outbox& outbox, ReadId id) {
+  const auto leader = view.leader_hint();
+  if (!leader) return RefuseOwnRead(view, outbox, id, Refusal::kNotLeader);
+  const Instant give_up = view.now + view.options.election_timeout_max;
+  if (const auto refusal = waiting_.Ask(id, give_up))
+    return RefuseOwnRead(view, outbox, id, *refusal);
+  outbox.Send(*leader, AskReadIndex{ReadTag{view.options.life, id}});
+}
+
+bool ForwardedReads::OnAnswer(const ReplicaView& view, Outbox& outbox, const ReadIndex& answer) {
+  const ReadId id = answer.read.id;
+  if (answer.slot) return waiting_.OnAnswer(id, *answer.slot);
+  if (waiting_.Forget(id)) RefuseOwnRead(view, outbox, id, Refusal::kNotLeader);
+  return false;
+}
+
+void ForwardedReads::OnDelivered(Outbox& outbox, Slot delivered) {
+  for (const ReadReady& read : waiting_.TakeReady(delivered)) outbox.Report(read);
+}
+
+void ForwardedReads::GiveUp(const ReplicaView& view, Outbox& outbox) {
+  for (const ReadId id : waiting_.GiveUp(view.now))
+    RefuseOwnRead(view, outbox, id, Refusal::kNotLeader);
+}
+
+}  // namespace paxos::detail

@@ -1,0 +1,77 @@
+// The two ends of a linearizable read [R1]. The leader names a slot that the read must see, after a
+// round of heartbeats (read_rounds.h) or at once under a lease (read_lease.h). Any other node asks
+// the leader for that slot, and waits until it has delivered it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "paxos/core/outbox.h"
+#include "paxos/core/replica_view.h"
+#include "paxos/reads/follower_reads.h"
+#include "paxos/reads/read_lease.h"
+#include "paxos/reads/read_rounds.h"
+
+namespace paxos::detail {
+
+void RefuseRead(const ReplicaView& view, Outbox& outbox, const ReadAsked& read, Refusal why);
+
+// The leader's end. It lives for one ballot.
+class LeaderReads {
+ public:
+  explicit LeaderReads(const ReplicaOptions& options) : rounds_(options) {}
+
+  void Ask(const ReplicaView& view, Outbox& outbox, const ReadAsked& read);
+  [[nodiscard]] bool empty() const { return rounds_.empty(); }
+
+  [[nodiscard]] bool WantsRound(const ReplicaView& view) const {
+    return rounds_.WantsRound(view.voters());
+  }
+  std::uint64_t BeginRound() { return rounds_.BeginRound(); }
+  void OnAck(NodeId from, std::uint64_t round) { rounds_.OnAck(from, round); }
+  void AnswerConfirmed(const ReplicaView& view, Outbox& outbox);
+
+  // [L1] `from` has granted `lease` in answer to a heartbeat that left at `sent` or later.
+  void OnGrant(NodeId from, Instant sent, Duration lease) { lease_.OnGrant(from, sent, lease); }
+  [[nodiscard]] bool HoldsLease(const ReplicaView& view) const;
+  // Returns how many reads it has answered. `view.now` must be no older than any read that waits.
+  std::size_t AnswerByLease(const ReplicaView& view, Outbox& outbox);
+
+  // The leader in `ballot` has stepped down. Frees the voters, and refuses the reads that wait.
+  void Abandon(const ReplicaView& view, Outbox& outbox, const Ballot& ballot);
+
+  friend bool operator==(const LeaderReads&, const LeaderReads&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, LeaderReads& l, unsigned /*version*/) {
+    ar& Named("reads", l.rounds_) & Named("read_lease", l.lease_);
+  }
+
+ private:
+  ReadRounds rounds_;
+  ReadLease lease_;
+};
+
+// The end of a node that does not lead.
+class ForwardedReads {
+ public:
+  explicit ForwardedReads(const ReplicaOptions& options) : waiting_(options) {}
+
+  void Ask(const ReplicaView& view, Outbox& outbox, ReadId id);
+  // The leader's answer to a question of this process. True: a read waits for the slot in it.
+  bool OnAnswer(const ReplicaView& view, Outbox& outbox, const ReadIndex& answer);
+  void OnDelivered(Outbox& outbox, Slot delivered);
+
+  void GiveUp(const ReplicaView& view, Outbox& outbox);
+  [[nodiscard]] Instant next_give_up() const { return waiting_.next_give_up(); }
+
+  friend bool operator==(const ForwardedReads&, const ForwardedReads&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, ForwardedReads& f, unsigned /*version*/) {
+    ar& Named("follower_reads", f.waiting_);
+  }
+
+ private:
+  FollowerReads waiting_;
+};
+
+}  // namespace paxos::detail

@@ -1,0 +1,55 @@
+// The part of a node that carries snapshots between its state machine and its storage [F1]. The
+// replica hears of a saved snapshot only at the end of a turn, and of a peer's only once it is
+// loaded.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <utility>
+
+#include "paxos/core/applier.h"
+#include "paxos/core/replica.h"
+#include "paxos/snapshots/snapshot_loader.h"
+
+namespace paxos::detail {
+
+class SnapshotCarrier {
+ public:
+  SnapshotCarrier(Storage& storage, StateMachine& machine) : storage_(storage), machine_(machine) {}
+
+  // At a start.
+  Status RestoreStored(Applier& applier, const SnapshotInfo& snapshot);
+  void Save(const Applier& applier, SnapshotInfo snapshot);
+  // As Storage::ReadSnapshot, but has the newest snapshot replaced if it cannot be read.
+  Result<std::string> Read(Replica& replica, const SnapshotInfo& snapshot, std::uint64_t offset,
+                           std::size_t bytes_max);
+
+  // What the storage tells.
+  void OnSaved(const SnapshotInfo& snapshot) { saved_.push_back(snapshot); }
+  void OnLost(Replica& replica, Instant now, Slot mark, const Status& why);
+
+  // Only when nothing is left to apply. True: the replica was told something.
+  bool TakeInSaved(Replica& replica, Instant now);
+  // The replica was told of a loaded snapshot, and its next output says what becomes of it.
+  [[nodiscard]] bool AwaitsDecision() const { return is_loaded_told_; }
+  Status RestoreOrDrop(Applier& applier, const SnapshotWork& decision);
+
+  // Why a snapshot was lost last, and whether that has happened since the last question.
+  [[nodiscard]] const Status& failure() const { return failure_; }
+  bool TakeNewLoss() { return std::exchange(is_loss_new_, false); }
+
+ private:
+  bool TakeInLoaded(Replica& replica, Instant now);
+
+  Storage& storage_;
+  StateMachine& machine_;
+  std::deque<SnapshotInfo> saved_;  // that the replica is to be told of
+  SnapshotLoader loader_;           // of one that came from a peer
+  bool is_loaded_told_ = false;
+  Status failure_;
+  bool is_loss_new_ = false;
+};
+
+}  // namespace paxos::detail

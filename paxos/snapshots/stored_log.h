@@ -1,0 +1,44 @@
+// The chosen log as this node stores it: a snapshot, and the entries behind it [F1]. This class has
+// the state saved and the log cut when Compaction says so, and serves both to peers that lag.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "paxos/core/outbox.h"
+#include "paxos/core/replica_view.h"
+#include "paxos/snapshots/compaction.h"
+
+namespace paxos::detail {
+
+class StoredLog {
+ public:
+  StoredLog(const ReplicaOptions& options, const DurableState& durable, std::uint64_t log_bytes)
+      : compaction_(options, durable, log_bytes) {}
+
+  void TakeSnapshotIfDue(const ReplicaView& view, Outbox& outbox);
+  // A snapshot at or below the prefix is on the disk. Returns how many bytes of entries go, if the
+  // log is cut behind this snapshot.
+  std::optional<std::uint64_t> OnSaved(const ReplicaView& view, Outbox& outbox,
+                                       const SnapshotInfo& snapshot);
+  void OnLost(Instant now, Slot mark);
+
+  void On(const ReplicaView& view, Outbox& outbox, NodeId from, const FetchChosen& message);
+  void On(const ReplicaView& view, Outbox& outbox, NodeId from, const FetchSnapshot& message);
+
+  Compaction& compaction() { return compaction_; }
+  [[nodiscard]] const Compaction& compaction() const { return compaction_; }
+
+  friend bool operator==(const StoredLog&, const StoredLog&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, StoredLog& s, unsigned /*version*/) {
+    ar& Named("compaction", s.compaction_);
+  }
+
+ private:
+  void OfferSnapshot(Outbox& outbox, NodeId to) const;
+
+  Compaction compaction_;
+};
+
+}  // namespace paxos::detail
