@@ -4,10 +4,8 @@
 
 #include <cstdint>
 #include <deque>
-#include <functional>
-#include <map>
 #include <memory>
-#include <set>
+#include <string>
 #include <vector>
 
 #include "sim/faults/partitions.h"
@@ -27,6 +25,11 @@ namespace paxos::sim {
 
 class MachineAudit;
 class Operator;
+namespace detail {
+class FaultInjector;
+class Healing;
+class UnfitDisks;
+}  // namespace detail
 
 class Cluster final : private NetworkEvents,
                       private ServerSockets,
@@ -70,7 +73,7 @@ class Cluster final : private NetworkEvents,
   // The node that leads in the highest ballot; null if none does.
   [[nodiscard]] Host* Leader();
 
-  // ---- members (cluster_members.cc)
+  // ---- members
   // Members may change in this run.
   [[nodiscard]] bool HasChanges() const { return swarm_.spares > 0; }
   // Who they are, by the chosen log.
@@ -78,7 +81,7 @@ class Cluster final : private NetworkEvents,
   // The founders and the machines that have joined, but for those that were removed and are down.
   [[nodiscard]] std::vector<NodeId> Present() const;
   // No fault has struck its disk.
-  [[nodiscard]] bool IsFit(NodeId node) const { return !unfit_.contains(node); }
+  [[nodiscard]] bool IsFit(NodeId node) const;
   // An absent machine gets a new disk, and starts after `delay`.
   void Join(NodeId node, Duration delay);
   // Carries out a fault that is not in the timeline, since it follows from one that is.
@@ -88,7 +91,7 @@ class Cluster final : private NetworkEvents,
   // applied all that was chosen when it was asked first, or differs from another.
   [[nodiscard]] std::string WhyNotSettled();
   // The healing has one more resignation in store.
-  [[nodiscard]] bool MustResign() const { return must_resign_; }
+  [[nodiscard]] bool MustResign() const;
   // The others have settled: a straggler that comes back does so. False if there is none.
   bool Return();
   // They have settled again: an operator replaces a member. False if members do not change.
@@ -155,52 +158,8 @@ class Cluster final : private NetworkEvents,
   void OnStepDown(NodeId node) override;
   void OnRemoved(NodeId node) override;
 
-  // ---- faults
   void CarryFrom(std::vector<Fault>::const_iterator next);
-  void Carry(const Fault& fault);
-  void CrashAndRestart(Host& victim, const Fault& fault);
-  void RestartAfter(Host& victim, Duration delay);
-  void Replay(const Fault& fault);
-  void Suspend(Host& victim, const Fault& fault);
-  void ChangeClock(Host& victim, const Fault& fault);
-  void SteerClock(Host& victim, const Fault& fault);
-  Host& PickVictim(const Fault& fault);
-  // ---- disks that become unfit
-  void Damage(Host& victim, const Fault& fault);
-  void LoseDisk(Host& victim, const Fault& fault);
-  void CopyDisk(Host& victim, const Fault& fault);
-  void RollBack(Host& victim);
-  void RetireUnlessFoundOut(Host& victim);
-  void RetireForgotten();
-  void RollBackAtVote(NodeId node, const std::vector<Record>& batch);
-  void RollBackOnceHeard(NodeId node, Time until);
-  [[nodiscard]] bool MayLose(NodeId node) const;
-  [[nodiscard]] bool IsReachable(NodeId from, NodeId to) const;
-  [[nodiscard]] PersistSeq Remembered(NodeId node) const;
-  [[nodiscard]] PersistSeq RememberedBy(NodeId peer, NodeId node) const;
-  [[nodiscard]] bool CanBeFoundOut(NodeId node, const DiskImage& old) const;
-  // What `by` makes of the guest's hello, and the guest of a refusal.
-  [[nodiscard]] Status GreetOne(const Introduction& guest, NodeId by) const;
-  bool IsWelcome(const Introduction& guest, NodeId by);
-  // Nodes whose disks are what they should be.
-  [[nodiscard]] std::vector<NodeId> Fit() const;
-  std::vector<NodeId> PickSurvivors() const;
-  // What becomes of a node that does not survive.
-  enum class Rest : std::uint8_t { kIsDead, kIsDeaf, kReturns };
-  void PickStraggler();
-  void LetRest(Host& host);
-  void ResignOnceMore();
   void NoteCampaign(const std::vector<Record>& batch);
-  void CheckReturned(const std::vector<Record>& batch);
-  // ---- members
-  void ArrangeForPartitions(const Fault& fault);
-  // Those that `lives` is true of are a quorum of all voters that the cluster may need.
-  [[nodiscard]] bool KeepsQuorums(const std::function<bool(NodeId)>& lives) const;
-  [[nodiscard]] std::vector<NodeId> PickSurvivorsOfChanges() const;
-  [[nodiscard]] bool Survives(NodeId node) const;
-  [[nodiscard]] bool IsYesToStraggler(const Envelope& envelope) const;
-  [[nodiscard]] bool CanBeDismissed(const Host& removed) const;
-  [[nodiscard]] std::string WhyMembersAreNotSettled(NodeId leader) const;
 
   Swarm swarm_;
   Strikes strikes_;
@@ -225,19 +184,11 @@ class Cluster final : private NetworkEvents,
   std::unique_ptr<Operator> operator_;
   std::unique_ptr<MachineAudit> audit_;
   std::vector<Observer*> observers_;
-  std::set<NodeId> unfit_;  // nodes whose disks were struck
-  // Copies that come back after the next vote, by the choice of their faults.
-  std::map<NodeId, std::uint64_t> rolled_back_at_vote_;
-  bool is_healed_ = false;
-  bool must_resign_ = false;
-  std::vector<NodeId> survivors_;
-  std::optional<NodeId> straggler_;
-  Rest straggles_ = Rest::kIsDead;
-  const Host* followed_ = nullptr;      // who led when the straggler came back
-  bool is_straggler_told_yes_ = false;  // since then, when it asked whether it could win
-  CommandIndex to_apply_{};             // by every survivor
-  NodeId successor_{};                  // who was told to take over, until somebody leads
+  NodeId successor_{};  // who was told to take over, until somebody leads
   Totals totals_;
+  std::unique_ptr<detail::UnfitDisks> disks_;
+  std::unique_ptr<detail::FaultInjector> injector_;
+  std::unique_ptr<detail::Healing> healing_;
 };
 
 }  // namespace paxos::sim

@@ -1,6 +1,7 @@
 #include "sim/world/host.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "paxos/check.h"
@@ -32,11 +33,9 @@ Host::Host(const HostWorld& world, NodeId id)
       id_(id),
       turns_(world.chance.Of(Subject::kTurn, id.value())),
       clock_(world.swarm.clocks[id.value() - 1]),
-      disk_(world.queue, world.chance.Of(Subject::kDisk, id.value()), world.swarm.disk, *this,
+      outputs_(world_, *this, id),
+      disk_(world.queue, world.chance.Of(Subject::kDisk, id.value()), world.swarm.disk, outputs_,
             *this),
-      mischief_(world.chance, world.swarm.classes, id, world.swarm.nodes),
-      strangers_(world.chance, world.swarm.classes, id, world.swarm.machines()),
-      babble_(world.chance, world.swarm.classes, id),
       options_(OptionsOf(world, id)) {
   options_.levels = Newest();  // peers may look before it starts
 }
@@ -72,7 +71,7 @@ void Host::Start() {
   ChooseProgram();
   world_.observer.OnStart(id_, disk_.image());
   program_ = world_.workload.Start(
-      Seams{options_, disk_, *this, *this, [this](SocketId to, std::string bytes) {
+      Seams{options_, disk_, outputs_, outputs_, [this](SocketId to, std::string bytes) {
               world_.sockets.SendToClient(to, std::move(bytes));
             }});
   const Status fit = OpenAndGreet();
@@ -148,7 +147,8 @@ void Host::Stop() {
   program_.reset();
   held_.clear();
   heard_durable_.clear();
-  is_paused_ = turn_ends_soon_ = knows_of_failure_ = false;
+  is_paused_ = turn_ends_soon_ = false;
+  outputs_.OnStop();
   if (clock_.IsSuspended()) clock_.Resume(world_.queue.now(), Duration{});
   DisarmTimer();
 }
@@ -201,9 +201,7 @@ void Host::Calm() {
   WakeUp(Duration{});
   CorrectClock();
   if (clock_.IsSteered()) SteerClock(0);
-  mischief_.Calm();
-  strangers_.Calm();
-  babble_.Calm();
+  outputs_.Calm();
   disk_.Calm();
   Resume();
   if (options_.levels != Newest()) Crash(Death::kSocketsClosed);
@@ -358,7 +356,7 @@ void Host::OnDurable(PersistSeq seq) {
 void Host::OnWriteFailed(const Status& why) {
   Note(EventKind::kWriteFailed, Number{});
   Input([this, why](Program& program) {
-    knows_of_failure_ = true;
+    outputs_.OnToldOfFailure();
     program.node().OnWriteFailed(why);
   });
 }
@@ -382,6 +380,66 @@ void Host::OnSnapshotLost(Slot mark, const Status& why) {
 void Host::OnWorkDone() {
   Note(EventKind::kSnapshot, Text{"work done"});
   Input([](Program& program) { program.node().OnWorkDone(); });
+}
+
+// ---- the clock ------------------------------------------------------------------------------
+
+Instant Host::Clock() const { return clock_.Read(world_.queue.now()); }
+Instant Host::TellTime() {
+  last_told_ = Told{Clock(), world_.queue.now()};
+  return last_told_.local;
+}
+
+void Host::Suspend() {
+  Pause();
+  if (is_paused_ && !clock_.IsSuspended()) clock_.Suspend(world_.queue.now());
+}
+
+void Host::WakeUp(Duration error) {
+  if (!clock_.IsSuspended()) return;
+  clock_.Resume(world_.queue.now(), error);
+  ArmTimerAnew();
+  program_->node().OnResume(TellTime());  // [T1] [L1] as NodeLoop does
+  Resume();
+}
+
+void Host::ChangeClock(const ClockChange& change) {
+  Note(EventKind::kClock, Number{static_cast<std::uint64_t>(change.rate)});
+  clock_.Change(world_.queue.now(), change);
+  ArmTimerAnew();
+}
+
+void Host::CorrectClock() {
+  ChangeClock(ClockChange{world_.swarm.clocks[id_.value() - 1].rate, Duration{}});
+}
+
+void Host::SteerClock(sim::Clock::PartsPerMillion rate) {
+  Note(EventKind::kClock, Text{"steered by " + std::to_string(rate) + " ppm"});
+  clock_.Steer(world_.queue.now(), rate);
+  ArmTimerAnew();
+}
+
+// ---- the timer ------------------------------------------------------------------------------
+
+// A timer that is set already is not set again for later: it looks when it fires.
+void Host::ArmTimer() {
+  const Instant wanted = program_->next_wakeup();
+  if (wanted == kNever) return;
+  Time when = clock_.WhenTimerFires(world_.queue.now(), wanted);
+  if (when >= armed_) return;
+  armed_ = when;
+  if (!is_calm_) when += DurationBetween(turns_, Duration{0}, world_.swarm.timer_late_max);
+  world_.queue.At(when, [this, number = ++timer_] { OnTimer(number); });
+}
+
+void Host::ArmTimerAnew() {
+  DisarmTimer();
+  if (program_ != nullptr) ArmTimer();
+}
+
+void Host::DisarmTimer() {
+  armed_ = kEndOfTime;
+  ++timer_;
 }
 
 }  // namespace paxos::sim

@@ -8,14 +8,12 @@
 #include <set>
 #include <vector>
 
-#include "sim/faults/babble.h"
-#include "sim/faults/mischief.h"
-#include "sim/faults/strangers.h"
 #include "sim/faults/swarm.h"
 #include "sim/program.h"
 #include "sim/world/clock_machine.h"
 #include "sim/world/disk.h"
 #include "sim/world/event_queue.h"
+#include "sim/world/host_outputs.h"
 #include "sim/world/network.h"
 #include "sim/world/observer.h"
 #include "sim/world/trace.h"
@@ -43,10 +41,7 @@ struct HostWorld {
   Greeter& greeter;
 };
 
-class Host final : private StorageEvents,
-                   private DiskWatcher,
-                   private NodeEvents,
-                   private Transport {
+class Host final : private StorageEvents {
  public:
   Host(const HostWorld& world, NodeId id);
   ~Host() override;
@@ -111,6 +106,9 @@ class Host final : private StorageEvents,
   // Null while no process runs.
   [[nodiscard]] Program* program() { return program_.get(); }
   [[nodiscard]] const Program* program() const { return program_.get(); }
+  [[nodiscard]] const Replica* replica() const {
+    return program_ ? &program_->node().replica() : nullptr;
+  }
   [[nodiscard]] Disk& disk() { return disk_; }
   [[nodiscard]] const Disk& disk() const { return disk_; }
   [[nodiscard]] const MachineClock& clock() const { return clock_; }
@@ -127,23 +125,10 @@ class Host final : private StorageEvents,
   // ---- from the disk
   void OnDurable(PersistSeq seq) override;
   void OnWriteFailed(const Status& why) override;
-  void OnWrite(const std::vector<Record>& batch, PersistSeq seq) override;
-  void OnStored(const std::vector<Record>& batch, PersistSeq seq) override;
-  void OnSnapshotTaken(const SnapshotInfo& snapshot, const std::string& state) override;
-  void OnNaming(const SnapshotNaming& naming) override;
   void OnSnapshotSaved(const SnapshotInfo& snapshot) override;
   void OnSnapshotReceived(const SnapshotInfo& snapshot, std::uint64_t bytes) override;
   void OnSnapshotLost(Slot mark, const Status& why) override;
-  using NodeEvents::OnSnapshotLost;  // the node's own event has the same name
   void OnWorkDone() override;
-  // ---- from the node
-  void Send(Envelope envelope) override;
-  void OnApplied(const ApplyContext& context, const Applied& applied) override;
-  void OnRestored(const SnapshotInfo& snapshot) override;
-  void OnProposal(const Done& outcome, const std::optional<std::string>& reply) override;
-  void OnRead(const Done& outcome) override;
-  void OnRole() override;
-  void OnFailed(const Status& why) override;
 
   template <class Body>
   void Note(EventKind kind, const Body& body) {
@@ -161,8 +146,6 @@ class Host final : private StorageEvents,
   [[nodiscard]] Levels Newest() const;
   void StartNewest();
   void Abstain(const Status& why);
-  using Arrival = void (Host::*)(const Envelope&);
-  void ArriveAfter(Duration delay, Envelope envelope, Arrival arrive);
   void ArmTimer();
   void ArmTimerAnew();
   void DisarmTimer();
@@ -179,10 +162,8 @@ class Host final : private StorageEvents,
   NodeId id_;
   Random turns_;
   MachineClock clock_;
+  detail::HostOutputs outputs_;
   Disk disk_;
-  Mischief mischief_;
-  Strangers strangers_;
-  Babble babble_;
   ReplicaOptions options_;
   std::unique_ptr<Program> program_;
   std::uint64_t lives_ = 0;
@@ -196,7 +177,6 @@ class Host final : private StorageEvents,
   bool is_paused_ = false;
   bool is_retired_ = false;
   bool has_abstained_ = false;
-  bool knows_of_failure_ = false;  // of its disk, in this life
   bool is_calm_ = false;
   bool needs_newest_ = false;  // program: an older one was refused by the disk
   std::vector<std::function<void(Program&)>> held_;  // inputs that came during a pause

@@ -1,15 +1,23 @@
-// How the timeline's faults are carried out.
+#include "sim/world/fault_injector.h"
+
 #include <utility>
 
+#include "sim/faults/clock_swarm.h"
 #include "sim/faults/read_leases.h"
 #include "sim/members/operator.h"
-#include "sim/world/cluster.h"
 
-namespace paxos::sim {
+namespace paxos::sim::detail {
 namespace {
 
 // What a fault's choice is asked.
-enum FaultQuestion : std::uint64_t { kIsLeader = 1, kWho, kHow, kWhen };
+enum FaultQuestion : std::uint64_t {
+  kIsLeader = 1,
+  kWho,
+  kHow,
+  kWhen,
+  kWhere = 40,
+  kIsFoundAtOnce
+};
 
 // Mostly soon.
 std::uint64_t CallsToFailure(const Fault& fault) {
@@ -19,23 +27,9 @@ std::uint64_t CallsToFailure(const Fault& fault) {
 
 }  // namespace
 
-// In half of the cases the leader: what hits anybody else is seldom seen.
-Host& Cluster::PickVictim(const Fault& fault) {
-  Host* leader = Leader();
-  if (leader != nullptr && fault.Pick(kIsLeader, 2) == 0) return *leader;
-  const std::vector<NodeId> nodes = Present();
-  return host(nodes[fault.Pick(kWho, nodes.size())]);
-}
-
-void Cluster::Carry(const Fault& fault) {
-  if (!is_healed_) strikes_.Note(fault);
-  Strike(fault);
-}
-
-void Cluster::Strike(const Fault& fault) {
-  if (is_healed_) return;
-  trace_.Add(now(), EventKind::kFault, NodeId{}, fault);
-  if (HasChanges()) ArrangeForPartitions(fault);
+void FaultInjector::Inject(const Fault& fault) {
+  cluster_.trace().Add(cluster_.now(), EventKind::kFault, NodeId{}, fault);
+  if (cluster_.HasChanges()) ArrangeForPartitions(fault);
   Host& victim = PickVictim(fault);
   // A peer that would have found it out may not have the time now (RetireUnlessFoundOut).
   if (victim.disk().IsRolledBack()) return victim.Retire();
@@ -53,9 +47,9 @@ void Cluster::Strike(const Fault& fault) {
       return Replay(fault);
     case FaultClass::kPause:
       victim.Pause();
-      return queue_.After(fault.lasts, [&victim] { victim.Resume(); });
+      return cluster_.queue().After(fault.lasts, [&victim] { victim.Resume(); });
     case FaultClass::kDiskStall:
-      return victim.disk().StallUntil(now() + fault.lasts);
+      return victim.disk().StallUntil(cluster_.now() + fault.lasts);
     case FaultClass::kDiskFailure:
       return victim.FailDisk(CallsToFailure(fault), fault.lasts);
     case FaultClass::kDiskFull:
@@ -72,7 +66,7 @@ void Cluster::Strike(const Fault& fault) {
     case FaultClass::kLostDisk:
       return LoseDisk(victim, fault);
     case FaultClass::kRollback:
-      return CopyDisk(victim, fault);
+      return disks_.CopyDisk(victim, fault);
     case FaultClass::kResign:
       return fault.Pick(kHow, 2) == 0 ? victim.Resign() : victim.Campaign();
     case FaultClass::kClients:
@@ -81,68 +75,93 @@ void Cluster::Strike(const Fault& fault) {
       return workload_.OnClientsCut(fault.choice, fault.lasts);
     case FaultClass::kMembers:
     case FaultClass::kHandover:
-      return operator_->OnFault(fault);
+      return operator_.OnFault(fault);
     default:
       return;  // the classes that are no single events
   }
 }
 
-void Cluster::CrashAndRestart(Host& victim, const Fault& fault) {
-  const bool is_silent = fault.Pick(kHow, 2) == 0;
-  if (victim.IsUp()) ++totals_.crashes;
-  victim.Crash(is_silent ? Death::kSilent : Death::kSocketsClosed);
-  RestartAfter(victim, fault.lasts);
+// A split puts any nodes together, since old and new members differ by their ids.
+void FaultInjector::ArrangeForPartitions(const Fault& fault) {
+  std::vector<NodeId> nodes = cluster_.Present();
+  Random random(Mix(fault.choice, nodes.size()));
+  for (std::size_t i = nodes.size(); i > 1; --i) std::swap(nodes[i - 1], nodes[random.Below(i)]);
+  partitions_.Arrange(std::move(nodes));
 }
 
-// Starting a process that runs does nothing.
-void Cluster::RestartAfter(Host& victim, Duration delay) {
-  queue_.After(delay, [&victim] { victim.Start(); });
+// In half of the cases the leader: what hits anybody else is seldom seen.
+Host& FaultInjector::PickVictim(const Fault& fault) {
+  Host* leader = cluster_.Leader();
+  if (leader != nullptr && fault.Pick(kIsLeader, 2) == 0) return *leader;
+  const std::vector<NodeId> nodes = cluster_.Present();
+  return cluster_.host(nodes[fault.Pick(kWho, nodes.size())]);
+}
+
+void FaultInjector::CrashAndRestart(Host& victim, const Fault& fault) {
+  const bool is_silent = fault.Pick(kHow, 2) == 0;
+  if (victim.IsUp()) ++crashes_;
+  victim.Crash(is_silent ? Death::kSilent : Death::kSocketsClosed);
+  cluster_.queue().After(fault.lasts, [&victim] { victim.Start(); });  // unless it runs by then
+}
+
+// It is found when the record is read: at a start, or by a peer that lags far behind.
+void FaultInjector::Damage(Host& victim, const Fault& fault) {
+  if (!disks_.MarkUnfit(victim.id())) return;
+  victim.disk().Damage(Mix(fault.choice, kWhere));
+  if (fault.Pick(kIsFoundAtOnce, 2) == 0) CrashAndRestart(victim, fault);
+}
+
+void FaultInjector::LoseDisk(Host& victim, const Fault& fault) {
+  if (!disks_.MarkUnfit(victim.id())) return;
+  CrashAndRestart(victim, fault);
+  victim.disk().Lose();
 }
 
 // Its disk, its process and its network card stand still.
-void Cluster::Suspend(Host& victim, const Fault& fault) {
-  victim.disk().StallUntil(now() + fault.lasts);
+void FaultInjector::Suspend(Host& victim, const Fault& fault) {
+  victim.disk().StallUntil(cluster_.now() + fault.lasts);
   partitions_.Isolate(victim.id(), fault.lasts);
   victim.Suspend();
   // [L1] Only a suspend that is shorter than a read lease, and is counted too long, can end it
   // early.
   const bool may_gain =
-      swarm_.classes.Has(FaultClass::kReadLeases) && fault.lasts < kResumeErrorMax;
+      cluster_.swarm().classes.Has(FaultClass::kReadLeases) && fault.lasts < kResumeErrorMax;
   const Duration error = may_gain ? kResumeErrorMax - fault.lasts : DrawResumeError(fault);
-  queue_.After(fault.lasts, [&victim, error] { victim.WakeUp(error); });
+  cluster_.queue().After(fault.lasts, [&victim, error] { victim.WakeUp(error); });
 }
 
 // A node's, or a client's.
-void Cluster::ChangeClock(Host& victim, const Fault& fault) {
+void FaultInjector::ChangeClock(Host& victim, const Fault& fault) {
   const bool is_bad = fault.what == FaultClass::kBadClock;
-  const ClockChange change = is_bad ? DrawBadClock(fault) : DrawStrobe(fault, swarm_.drift);
-  const Duration lasts = is_bad ? fault.lasts : swarm_.noise;
-  const bool tries_leases = is_bad && MayReadStale(swarm_);
+  const ClockChange change =
+      is_bad ? DrawBadClock(fault) : DrawStrobe(fault, cluster_.swarm().drift);
+  const Duration lasts = is_bad ? fault.lasts : cluster_.swarm().noise;
+  const bool tries_leases = is_bad && MayReadStale(cluster_.swarm());
   if (!tries_leases && fault.Pick(kHow, 2) == 0)
     return workload_.OnClientClock(fault.choice, change, lasts);
   victim.ChangeClock(change);
   // [L1] A wrong clock harms a read lease only while its leader does not hear of its successor.
   if (tries_leases && fault.Pick(kWhen, 4) != 0) partitions_.Isolate(victim.id(), lasts);
-  if (is_bad) queue_.After(lasts, [&victim] { victim.CorrectClock(); });
+  if (is_bad) cluster_.queue().After(lasts, [&victim] { victim.CorrectClock(); });
 }
 
 // A daemon on a node's machine, or on a client's. In half of the runs on clients' alone: what
 // they do wrong then is not hidden by what a leader does wrong before.
-void Cluster::SteerClock(Host& victim, const Fault& fault) {
-  const bool is_about_clients = chance_.KeyOf(Subject::kClock) % 2 == 0;
+void FaultInjector::SteerClock(Host& victim, const Fault& fault) {
+  const bool is_about_clients = cluster_.chance().KeyOf(Subject::kClock) % 2 == 0;
   const Clock::PartsPerMillion rate = DrawSlew(fault);
   if (is_about_clients || fault.Pick(kHow, 2) == 0)
     return workload_.OnClientSteered(fault.choice, rate, fault.lasts);
   victim.SteerClock(rate);
-  queue_.After(fault.lasts, [&victim] { victim.SteerClock(0); });
+  cluster_.queue().After(fault.lasts, [&victim] { victim.SteerClock(0); });
 }
 
 // Datagrams of one node, to all others.
-void Cluster::Replay(const Fault& fault) {
+void FaultInjector::Replay(const Fault& fault) {
   const NodeId from = PickVictim(fault).id();
-  for (std::uint64_t to = 1; to <= hosts_.size(); ++to) {
+  for (std::uint64_t to = 1; to <= cluster_.size(); ++to) {
     if (NodeId{to} != from) network_.Replay(from, NodeId{to}, Mix(fault.choice, to));
   }
 }
 
-}  // namespace paxos::sim
+}  // namespace paxos::sim::detail

@@ -1,0 +1,66 @@
+// The end of a run: who survives once the faults stop, what the straggler does, and what the
+// cluster owes then (INV-22). Cluster describes the steps.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/world/unfit_disks.h"
+
+namespace paxos::sim::detail {
+
+class Healing {
+ public:
+  // All must outlive it.
+  Healing(Cluster& cluster, std::deque<Host>& hosts, Operator& the_operator,
+          const UnfitDisks& disks)
+      : cluster_(cluster), hosts_(hosts), operator_(the_operator), disks_(disks) {}
+
+  void Begin();
+  void ResignOnceMore();
+  bool Return();
+  bool Repair();
+  [[nodiscard]] std::string WhyNotSettled();
+  [[nodiscard]] bool has_begun() const { return has_begun_; }
+  [[nodiscard]] bool must_resign() const { return must_resign_; }
+  [[nodiscard]] bool IsBeyondRepair() const;
+
+  void OnJoined(NodeId node) {
+    if (has_begun_) survivors_.push_back(node);
+  }
+  // These watch a straggler that has come back.
+  void OnSend(const Envelope& envelope);
+  void OnArrive(const Envelope& envelope);
+  void OnWrite(NodeId node, const std::vector<Record>& batch);
+
+ private:
+  // What becomes of a node that does not survive.
+  enum class Rest : std::uint8_t { kIsDead, kIsDeaf, kReturns };
+
+  [[nodiscard]] std::vector<NodeId> PickSurvivors() const;
+  [[nodiscard]] std::vector<NodeId> PickSurvivorsOfChanges() const;
+  [[nodiscard]] bool Survives(NodeId node) const;
+  void PickStraggler();
+  void LetRest(Host& host);
+  [[nodiscard]] bool IsYesToStraggler(const Envelope& envelope) const;
+  [[nodiscard]] std::string WhyMembersAreNotSettled(NodeId leader) const;
+  [[nodiscard]] bool CanBeDismissed(const Host& removed) const;
+
+  Cluster& cluster_;
+  std::deque<Host>& hosts_;
+  Operator& operator_;
+  const UnfitDisks& disks_;
+  bool has_begun_ = false;
+  bool must_resign_ = false;
+  std::vector<NodeId> survivors_;
+  std::optional<NodeId> straggler_;
+  Rest straggles_ = Rest::kIsDead;
+  const Host* followed_ = nullptr;      // who led when the straggler came back
+  bool is_straggler_told_yes_ = false;  // since then, when it asked whether it could win
+  CommandIndex to_apply_{};             // by every survivor
+};
+
+}  // namespace paxos::sim::detail
