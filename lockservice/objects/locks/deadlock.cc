@@ -1,16 +1,9 @@
-// The search for a cycle of waits (S21): breadth first, so it finds a shortest one.
-//
-// A waiter waits for the owners of the holds that exclude it, and so for whatever these wait for.
-// It also waits for the waiters before it, compatible or not, since it may not pass them. Those of
-// one mode wait for the same holds, so the first of them stands for all, however long the queue.
-// Holders of permits do not exclude one another, and holds without a session wait for nothing.
+#include "lockservice/objects/locks/deadlock.h"
+
 #include <algorithm>
 #include <deque>
-#include <iterator>
 
-#include "lockservice/objects/locks/lock_set.h"
-
-namespace lockservice {
+namespace lockservice::detail {
 namespace {
 
 constexpr std::size_t kSearchStepsMax = 10'000;
@@ -27,42 +20,17 @@ std::vector<CycleLink> PathTo(const LockRequest* last, const ReachedFrom& from) 
   return path;
 }
 
-}  // namespace
-
-std::vector<CycleLink> LockSet::FindCycle(const LockRequest& start, std::size_t& steps) const {
-  ReachedFrom from{{&start, nullptr}};
-  steps = 0;
-  for (std::deque open{&start}; !open.empty() && steps < kSearchStepsMax; open.pop_front()) {
-    for (const LockRequest* next : WaitedForBy(*open.front(), steps)) {
-      if (next == &start) return PathTo(open.front(), from);
-      if (from.emplace(next, open.front()).second) open.push_back(next);
-    }
-  }
-  return {};
-}
-
-// Spares most waiters the search. It does not look through the holds of a session that has many.
-bool LockSet::MayBeWaitedFor(const LockOwner& owner) const {
-  constexpr std::size_t kLookedAtMax = 1024;
-  const std::vector<HoldRef>* const holds = holds_.Find(owner.session);
-  if (holds == nullptr) return false;
-  const std::vector<HoldRef>& list = *holds;
-  return list.size() > kLookedAtMax || std::any_of(list.begin(), list.end(), [&](HoldRef ref) {
-           return ref.hold->owner() == owner && !ref.lock->second.queue().empty();
-         });
-}
-
-std::vector<const LockRequest*> LockSet::WaitedForBy(const LockRequest& request,
-                                                     std::size_t& steps) const {
+std::vector<const LockRequest*> WaitedForBy(const LockStore& store, const LockRequest& request,
+                                            std::size_t& steps) {
   std::vector<const LockRequest*> next;
-  const LockState& lock = Look(request.claim().name);
+  const LockState& lock = store.Look(request.claim().name);
   const Mode mode = request.claim().mode;
   ++steps;
   for (const LockHold* hold : lock.holds(kSearchStepsMax)) {
     if (++steps > kSearchStepsMax) return next;
     if (!hold->HasSession() || hold->owner() == request.owner() || AreCompatible(hold->mode, mode))
       continue;
-    for (const auto& [seq, waiter] : WaitsOfSession(hold->holder.session)) {
+    for (const auto& [seq, waiter] : store.WaitsOfSession(hold->holder.session)) {
       ++steps;
       if (waiter.owner() == hold->owner()) next.push_back(&waiter);
     }
@@ -75,4 +43,28 @@ std::vector<const LockRequest*> LockSet::WaitedForBy(const LockRequest& request,
   return next;
 }
 
-}  // namespace lockservice
+}  // namespace
+
+std::vector<CycleLink> FindCycle(const LockStore& store, const LockRequest& start,
+                                 std::size_t& steps) {
+  ReachedFrom from{{&start, nullptr}};
+  steps = 0;
+  for (std::deque open{&start}; !open.empty() && steps < kSearchStepsMax; open.pop_front()) {
+    for (const LockRequest* next : WaitedForBy(store, *open.front(), steps)) {
+      if (next == &start) return PathTo(open.front(), from);
+      if (from.emplace(next, open.front()).second) open.push_back(next);
+    }
+  }
+  return {};
+}
+
+// Spares most waiters the search. It does not look through the holds of a session that has many.
+bool MayBeWaitedFor(const LockStore& store, const LockOwner& owner) {
+  constexpr std::size_t kLookedAtMax = 1024;
+  const std::span<const HoldRef> list = store.HoldsOf(owner.session);
+  return list.size() > kLookedAtMax || std::any_of(list.begin(), list.end(), [&](HoldRef ref) {
+           return ref.hold->owner() == owner && !ref.lock->second.queue().empty();
+         });
+}
+
+}  // namespace lockservice::detail

@@ -1,16 +1,15 @@
-// How holds end: by a release (S09), with their session (S07), by a break or a max-hold (S19), and
-// how they go on excluding afterwards (S12, S20).
+#include "lockservice/objects/locks/release.h"
+
 #include <algorithm>
+#include <variant>
 
-#include "lockservice/objects/locks/lock_set.h"
+namespace lockservice::detail {
+namespace {
 
-namespace lockservice {
-
-std::variant<LockError, LockSet::HoldRef> LockSet::FindHold(const LockOwner& owner,
-                                                            const std::string& name, Mode mode,
-                                                            Token token) {
-  const auto lock = locks_.find(name);
-  if (lock == locks_.end() || !lock->second.IsHeld()) return LockError::kNotHeld;
+std::variant<LockError, HoldRef> FindHold(LockStore& store, const LockOwner& owner,
+                                          const std::string& name, Mode mode, Token token) {
+  const auto lock = store.Find(name);
+  if (lock == store.locks().end() || !lock->second.IsHeld()) return LockError::kNotHeld;
   if (!lock->second.FindOwn(owner, [](const LockHold& own) { return own.IsGranted(); }))
     return LockError::kNotOwner;
   const auto hold = lock->second.FindGranted(token, mode);
@@ -18,104 +17,42 @@ std::variant<LockError, LockSet::HoldRef> LockSet::FindHold(const LockOwner& own
   return HoldRef{lock, *hold};
 }
 
-std::variant<LockError, std::vector<LockSet::HoldRef>> LockSet::FindHolds(
-    const LockOwner& owner, const std::vector<Claim>& claims, Token token) {
+std::variant<LockError, std::vector<HoldRef>> FindHolds(LockStore& store, const LockOwner& owner,
+                                                        const std::vector<Claim>& claims,
+                                                        Token token) {
   std::vector<HoldRef> holds;
   for (const Claim& claim : claims) {
-    const auto found = FindHold(owner, claim.name, claim.mode, token);
+    const auto found = FindHold(store, owner, claim.name, claim.mode, token);
     if (const auto* error = std::get_if<LockError>(&found)) return *error;
     holds.push_back(std::get<HoldRef>(found));
   }
   return holds;
 }
 
-OperationReply LockSet::Apply(paxos::SessionId session, const Release& release) {
-  const auto found =
-      FindHold({session, release.owner}, release.name, Mode::kExclusive, release.token);
-  if (const auto* error = std::get_if<LockError>(&found)) return *error;
-  const HoldRef ref = std::get<HoldRef>(found);
-  if (ref.hold->holder.count > 1) return Released{--ref.Edit().holder.count};
-  End(ref, Change::kReleased);
-  return Released{};
-}
-
-OperationReply LockSet::Apply(paxos::SessionId session, const Give& give) {
-  const auto found = FindHolds({session, give.owner}, give.claims, give.token);
-  if (const auto* error = std::get_if<LockError>(&found)) return *error;
-  const auto& holds = std::get<std::vector<HoldRef>>(found);
-  const Released released{holds.front().hold->holder.count - 1};
-  for (const HoldRef ref : holds) {
-    if (ref.hold->holder.count > 1) {
-      --ref.Edit().holder.count;
-    } else if (give.keep_durable && ref.hold->state == HoldState::kConfirmed) {
-      Leave(ref, Change::kReleased);
-    } else {
-      End(ref, Change::kReleased);
-    }
-  }
-  return released;
-}
-
-void LockSet::Free(const std::string& name, LockState::HoldAt hold) {
-  End({locks_.find(name), hold}, Change::kReleased);
-}
-
-void LockSet::FreeGrant(paxos::SessionId session, Token token) {
-  for (const HoldRef ref : HoldsByName(session)) {
-    if (ref.hold->holder.token == token) End(ref, Change::kReleased);
-  }
-}
-
-void LockSet::EndSession(paxos::SessionId session, Change how) {
-  revoked_.erase(session);
-  for (const HoldRef ref : HoldsByName(session)) {
-    if (ref.hold->state == HoldState::kConfirmed) {
-      Leave(ref, how);
-    } else {
-      End(ref, how);
-    }
-  }
-  holds_.Erase(session);
-  origins_.OnSessionEnd(session);
-}
-
-void LockSet::End(HoldRef ref, Change how) {
-  Record(ref, how);
+// [S12] What an expired session has sent may still be on its way, so the lock-delay keeps out the
+// durable owner too.
+void Leave(LockStore& store, HoldRef ref, Change how) {
   const Terms& terms = ref.hold->terms();
-  paxos::LogTime until = now_.log_time;
-  if (how == Change::kExpired) until += terms.lock_delay;  // [S12]
-  if (ref.hold->state != HoldState::kBroken && terms.min_hold.count() > 0)
-    until = std::max<paxos::LogTime>(until, ref.hold->holder.since + terms.min_hold);  // [S20]
-  if (until == now_.log_time) return Remove(ref);
-  SetState(ref, HoldState::kLingering, until);
+  const bool is_delayed = how == Change::kExpired && terms.lock_delay.count() > 0;
+  store.SetState(ref, HoldState::kLeft,
+                 is_delayed ? store.now().log_time + terms.lock_delay : paxos::LogTime{});
+  store.Record(ref, Change::kLeft, terms.durable_owner);
+  store.left_by().insert(terms.durable_owner);
 }
 
-void LockSet::Clear(HoldRef ref) {
-  Record(ref, ref.hold->state == HoldState::kLingering ? Change::kCleared : Change::kRemoved);
-  Remove(ref);
+void EndDelayOfLeft(LockStore& store, HoldRef ref) {
+  store.SetState(ref, HoldState::kLeft);
+  store.left_by().insert(ref.hold->terms().durable_owner);
 }
 
-// ---- breaks and timers ----------------------------------------------------------------------
-
-OperationReply LockSet::Apply(const Break& breaking) {
-  const auto lock = locks_.find(breaking.name);
-  if (lock == locks_.end()) return LockError::kNotHeld;
-  std::vector<HoldRef> holds;
-  for (const LockHold* hold : lock->second.holds()) {
-    const bool is_meant = breaking.token == Token{} || breaking.token == hold->holder.token;
-    if (is_meant && hold->state != HoldState::kReserved) holds.push_back({lock, hold});
-  }
-  if (holds.empty()) return LockError::kNotHeld;
-  Released released;
-  for (const HoldRef ref : holds)
-    released.count += ref.hold->HasSession() && !breaking.at_once ? 1U : 0U;
-  for (const HoldRef ref : WholeGrantsOf(holds)) BreakHold(ref, breaking);
-  return released;
+void Clear(LockStore& store, HoldRef ref) {
+  store.Record(ref, ref.hold->state == HoldState::kLingering ? Change::kCleared : Change::kRemoved);
+  store.Remove(ref);
 }
 
 // With the other holds of their grants, by token, name and mode. A row must not stay valid when the
 // intention on its table is gone.
-std::vector<LockSet::HoldRef> LockSet::WholeGrantsOf(const std::vector<HoldRef>& holds) const {
+std::vector<HoldRef> WholeGrantsOf(const LockStore& store, const std::vector<HoldRef>& holds) {
   std::map<std::tuple<Token, std::string_view, Mode>, HoldRef> found;
   const auto add = [&](HoldRef ref) {
     found[{ref.hold->holder.token, ref.lock->first, ref.hold->mode}] = ref;
@@ -124,10 +61,10 @@ std::vector<LockSet::HoldRef> LockSet::WholeGrantsOf(const std::vector<HoldRef>&
   for (const HoldRef ref : holds) {
     add(ref);
     tokens[ref.hold->holder.session].insert(ref.hold->holder.token);
-    for (const HoldRef other : DurableGrant(ref.hold->holder.token)) add(other);
+    for (const HoldRef other : store.DurableGrant(ref.hold->holder.token)) add(other);
   }
   for (const auto& [session, broken] : tokens) {
-    for (const HoldRef own : HoldsByName(session)) {
+    for (const HoldRef own : store.HoldsByName(session)) {
       if (broken.contains(own.hold->holder.token)) add(own);
     }
   }
@@ -138,27 +75,103 @@ std::vector<LockSet::HoldRef> LockSet::WholeGrantsOf(const std::vector<HoldRef>&
 }
 
 // [S19] Its client believes in the hold until its session would have ended.
-void LockSet::BreakHold(HoldRef ref, const Break& breaking) {
-  Record(ref, Change::kBroken, breaking.reason);
-  if (ref.hold->HasSession() && revoked_.insert(ref.hold->holder.session).second)
-    newly_revoked_.push_back(ref.hold->holder.session);
-  if (ref.hold->HasSession() && !breaking.at_once) return SetState(ref, HoldState::kBroken);
-  Clear(ref);
+void BreakHold(LockStore& store, HoldRef ref, const Break& breaking) {
+  store.Record(ref, Change::kBroken, breaking.reason);
+  if (ref.hold->HasSession()) store.Revoke(ref.hold->holder.session);
+  if (ref.hold->HasSession() && !breaking.at_once) return store.SetState(ref, HoldState::kBroken);
+  Clear(store, ref);
 }
 
-void LockSet::FireTimers() {
-  for (std::size_t fired = 0; fired < options_.serves_per_command_max && !timers_.empty();
-       ++fired) {
-    const auto [timer, ref] = *timers_.begin();
-    if (std::get<paxos::LogTime>(timer) > now_.log_time) return;
-    if (ref.hold->state == HoldState::kLingering) {
-      Clear(ref);
-    } else if (ref.hold->extras().until != paxos::LogTime{}) {
-      EndDelayOfLeft(ref);
+}  // namespace
+
+OperationReply Apply(LockStore& store, paxos::SessionId session, const Release& release) {
+  const auto found =
+      FindHold(store, {session, release.owner}, release.name, Mode::kExclusive, release.token);
+  if (const auto* error = std::get_if<LockError>(&found)) return *error;
+  const HoldRef ref = std::get<HoldRef>(found);
+  if (ref.hold->holder.count > 1) return Released{--ref.Edit().holder.count};
+  End(store, ref, Change::kReleased);
+  return Released{};
+}
+
+OperationReply Apply(LockStore& store, paxos::SessionId session, const Give& give) {
+  const auto found = FindHolds(store, {session, give.owner}, give.claims, give.token);
+  if (const auto* error = std::get_if<LockError>(&found)) return *error;
+  const auto& holds = std::get<std::vector<HoldRef>>(found);
+  const Released released{holds.front().hold->holder.count - 1};
+  for (const HoldRef ref : holds) {
+    if (ref.hold->holder.count > 1) {
+      --ref.Edit().holder.count;
+    } else if (give.keep_durable && ref.hold->state == HoldState::kConfirmed) {
+      Leave(store, ref, Change::kReleased);
     } else {
-      BreakHold(ref, Break{.reason = "max-hold"});
+      End(store, ref, Change::kReleased);
+    }
+  }
+  return released;
+}
+
+OperationReply Apply(LockStore& store, paxos::SessionId session, const Confirm& confirm) {
+  const auto found = FindHolds(store, {session, confirm.owner}, confirm.claims, confirm.token);
+  if (const auto* error = std::get_if<LockError>(&found)) return *error;
+  for (const HoldRef ref : std::get<std::vector<HoldRef>>(found)) {
+    if (ref.hold->state == HoldState::kHeld && !ref.hold->terms().durable_owner.empty())
+      store.SetState(ref, HoldState::kConfirmed);
+  }
+  return Touched{};
+}
+
+OperationReply Apply(LockStore& store, const Break& breaking) {
+  const auto lock = store.Find(breaking.name);
+  if (lock == store.locks().end()) return LockError::kNotHeld;
+  std::vector<HoldRef> holds;
+  for (const LockHold* hold : lock->second.holds()) {
+    const bool is_meant = breaking.token == Token{} || breaking.token == hold->holder.token;
+    if (is_meant && hold->state != HoldState::kReserved) holds.push_back({lock, hold});
+  }
+  if (holds.empty()) return LockError::kNotHeld;
+  Released released;
+  for (const HoldRef ref : holds)
+    released.count += ref.hold->HasSession() && !breaking.at_once ? 1U : 0U;
+  for (const HoldRef ref : WholeGrantsOf(store, holds)) BreakHold(store, ref, breaking);
+  return released;
+}
+
+void End(LockStore& store, HoldRef ref, Change how) {
+  store.Record(ref, how);
+  const Terms& terms = ref.hold->terms();
+  paxos::LogTime until = store.now().log_time;
+  if (how == Change::kExpired) until += terms.lock_delay;  // [S12]
+  if (ref.hold->state != HoldState::kBroken && terms.min_hold.count() > 0)
+    until = std::max<paxos::LogTime>(until, ref.hold->holder.since + terms.min_hold);  // [S20]
+  if (until == store.now().log_time) return store.Remove(ref);
+  store.SetState(ref, HoldState::kLingering, until);
+}
+
+void EndSession(LockStore& store, paxos::SessionId session, Change how) {
+  for (const HoldRef ref : store.HoldsByName(session)) {
+    if (ref.hold->state == HoldState::kConfirmed) {
+      Leave(store, ref, how);
+    } else {
+      End(store, ref, how);
+    }
+  }
+  store.ForgetSession(session);
+}
+
+void FireTimers(LockStore& store) {
+  for (std::size_t fired = 0;
+       fired < store.options().serves_per_command_max && !store.timers().empty(); ++fired) {
+    const auto [timer, ref] = *store.timers().begin();
+    if (std::get<paxos::LogTime>(timer) > store.now().log_time) return;
+    if (ref.hold->state == HoldState::kLingering) {
+      Clear(store, ref);
+    } else if (ref.hold->extras().until != paxos::LogTime{}) {
+      EndDelayOfLeft(store, ref);
+    } else {
+      BreakHold(store, ref, Break{.reason = "max-hold"});
     }
   }
 }
 
-}  // namespace lockservice
+}  // namespace lockservice::detail

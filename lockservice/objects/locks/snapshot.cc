@@ -1,12 +1,11 @@
-// Locks as bytes, and back. docs/internals/lock-service.md draws the layouts. What is loaded is
-// checked for what no sequence of commands leads to.
+#include "lockservice/objects/locks/snapshot.h"
+
 #include <algorithm>
 #include <utility>
 
-#include "lockservice/objects/locks/lock_set.h"
 #include "paxos/check.h"
 
-namespace lockservice {
+namespace lockservice::detail {
 namespace {
 
 template <class T>
@@ -35,13 +34,81 @@ bool CouldBeGranted(const std::string& name, const LockHold& hold) {
          std::all_of(places.begin(), places.end(), [&](auto place) { return place < claim.limit; });
 }
 
+bool IsNextName(const LockStore& store, const std::string& name) {
+  return IsName(name) && (store.locks().empty() || store.locks().rbegin()->first < name);
+}
+
+const char* LoadHold(LockStore& store, LockAt lock, LockHold hold) {
+  const Token token = hold.holder.token;
+  if (hold.holder.count == 0) return "a holder without an acquire";
+  if ((token == Token{}) != (hold.state == HoldState::kReserved) || token > store.last_token())
+    return "a token never granted";
+  if (hold.IsGranted() && lock->second.FindGranted(token, hold.mode))
+    return "a token granted twice";
+  if (!CouldBeGranted(lock->first, hold)) return "a hold that no request leads to";
+  store.Add(lock, std::move(hold));
+  return nullptr;
+}
+
+// What it has reserved has smaller names, and so is there already.
+const char* LoadWaiter(LockStore& store, LockAt lock, LockRequest request) {
+  const std::vector<Claim>& claims = request.take.claims;
+  if (!Validate(request.take).ok() || *Flatten(claims) != claims || request.at >= claims.size() ||
+      request.claim().name != lock->first)
+    return "a request that makes no sense";
+  if (store.WaitsOfSession(request.session).contains(request.seq)) return "a call that waits twice";
+  if (lock->second.queue().contains(request.position)) return "two waiters in one place";
+  for (std::size_t i = 0; i < request.at; ++i) {
+    if (!store.Look(claims[i].name).FindReserved(request.owner(), claims[i].mode, request.seq))
+      return "a request without its reservations";
+  }
+  store.Enqueue(lock, std::move(request));
+  return nullptr;
+}
+
+const char* LoadLock(LockStore& store, paxos::BinaryReader& reader) {
+  auto name = ReadA<std::string>(reader);
+  if (!IsNextName(store, name)) return "a name that is none, or out of order";
+  const auto lock = store.MakeLast(std::move(name));
+  lock->second.set_newest(ReadA<Token>(reader));
+  const char* flaw = LoadEach(reader, [&] {
+    LockHold hold{ReadA<Holder>(reader), ReadA<Mode>(reader), ReadA<HoldState>(reader)};
+    if (ReadA<bool>(reader)) hold.set_extras(ReadA<HoldExtras>(reader));
+    return LoadHold(store, lock, std::move(hold));
+  });
+  if (flaw != nullptr) return flaw;
+  flaw = LoadEach(reader, [&] { return LoadWaiter(store, lock, ReadA<LockRequest>(reader)); });
+  if (lock->second.FirstWaiterFits()) store.dirty().insert(lock->first);
+  return flaw;
+}
+
+const char* LoadExclusiveLock(LockStore& store, paxos::BinaryReader& reader) {
+  const auto name = ReadA<std::string>(reader);
+  if (!IsNextName(store, name)) return "a name that is none, or out of order";
+  const auto lock = store.MakeLast(name);
+  if (const char* flaw = LoadHold(store, lock, {ReadA<Holder>(reader)})) return flaw;
+  return LoadEach(reader, [&] {
+    const auto index = ReadA<paxos::CommandIndex>(reader);
+    auto waiter = ReadA<Waiter>(reader);
+    return LoadWaiter(
+        store, lock,
+        {.session = waiter.session,
+         .seq = waiter.seq,
+         .take = {.claims = {Claim{name}}, .owner = waiter.owner, .note = std::move(waiter.note)},
+         .is_acquire = true,
+         .index = index,
+         .since = waiter.since,
+         .position = index.value()});
+  });
+}
+
 }  // namespace
 
-void LockSet::Save(paxos::BinaryWriter& writer) const {
-  writer.Write(last_token_);
-  writer.Write(revoked_);
-  writer.Write(locks_.size());
-  for (const auto& [name, lock] : locks_) {
+void Save(const LockStore& store, paxos::BinaryWriter& writer) {
+  writer.Write(store.last_token());
+  writer.Write(store.revoked());
+  writer.Write(store.locks().size());
+  for (const auto& [name, lock] : store.locks()) {
     writer.Write(name);
     writer.Write(lock.newest());
     writer.Write(lock.hold_count());
@@ -57,66 +124,16 @@ void LockSet::Save(paxos::BinaryWriter& writer) const {
   }
 }
 
-const char* LockSet::Load(paxos::BinaryReader& reader) {
-  reader.Read(last_token_);
-  reader.Read(revoked_);
-  return LoadEach(reader, [&] { return LoadLock(reader); });
+const char* Load(LockStore& store, paxos::BinaryReader& reader) {
+  store.set_last_token(ReadA<Token>(reader));
+  store.set_revoked(ReadA<std::set<paxos::SessionId>>(reader));
+  return LoadEach(reader, [&] { return LoadLock(store, reader); });
 }
 
-const char* LockSet::LoadLock(paxos::BinaryReader& reader) {
-  auto name = ReadA<std::string>(reader);
-  if (!IsNextName(name)) return "a name that is none, or out of order";
-  const auto lock = locks_.try_emplace(locks_.end(), std::move(name));
-  lock->second.set_newest(ReadA<Token>(reader));
-  const char* flaw = LoadEach(reader, [&] {
-    LockHold hold{ReadA<Holder>(reader), ReadA<Mode>(reader), ReadA<HoldState>(reader)};
-    if (ReadA<bool>(reader)) hold.set_extras(ReadA<HoldExtras>(reader));
-    return LoadHold(lock, std::move(hold));
-  });
-  if (flaw != nullptr) return flaw;
-  flaw = LoadEach(reader, [&] { return LoadWaiter(lock, ReadA<LockRequest>(reader)); });
-  if (lock->second.FirstWaiterFits()) dirty_.insert(lock->first);
-  return flaw;
-}
-
-bool LockSet::IsNextName(const std::string& name) const {
-  return IsName(name) && (locks_.empty() || locks_.rbegin()->first < name);
-}
-
-const char* LockSet::LoadHold(LockAt lock, LockHold hold) {
-  const Token token = hold.holder.token;
-  if (hold.holder.count == 0) return "a holder without an acquire";
-  if ((token == Token{}) != (hold.state == HoldState::kReserved) || token > last_token_)
-    return "a token never granted";
-  if (hold.IsGranted() && lock->second.FindGranted(token, hold.mode))
-    return "a token granted twice";
-  if (!CouldBeGranted(lock->first, hold)) return "a hold that no request leads to";
-  Add(lock, std::move(hold));
-  return nullptr;
-}
-
-// What it has reserved has smaller names, and so is there already.
-const char* LockSet::LoadWaiter(LockAt lock, LockRequest request) {
-  const std::vector<Claim>& claims = request.take.claims;
-  if (!Validate(request.take).ok() || *Flatten(claims) != claims || request.at >= claims.size() ||
-      request.claim().name != lock->first)
-    return "a request that makes no sense";
-  if (WaitsOfSession(request.session).contains(request.seq)) return "a call that waits twice";
-  if (lock->second.queue().contains(request.position)) return "two waiters in one place";
-  for (std::size_t i = 0; i < request.at; ++i) {
-    if (!Look(claims[i].name).FindReserved(request.owner(), claims[i].mode, request.seq))
-      return "a request without its reservations";
-  }
-  Enqueue(lock, std::move(request));
-  return nullptr;
-}
-
-// ---- below kObjectsLevel: each lock has one holder, and each request is an Acquire -----------
-
-void LockSet::SaveExclusive(paxos::BinaryWriter& writer) const {
-  writer.Write(last_token_);
-  writer.Write(locks_.size());
-  for (const auto& [name, lock] : locks_) {
+void SaveExclusive(const LockStore& store, paxos::BinaryWriter& writer) {
+  writer.Write(store.last_token());
+  writer.Write(store.locks().size());
+  for (const auto& [name, lock] : store.locks()) {
     PAXOS_CHECK("U1", lock.hold_count() == 1, name);
     writer.Write(name);
     writer.Write(lock.holds().front()->holder);
@@ -129,69 +146,49 @@ void LockSet::SaveExclusive(paxos::BinaryWriter& writer) const {
   }
 }
 
-const char* LockSet::LoadExclusive(paxos::BinaryReader& reader) {
-  reader.Read(last_token_);
-  if (const char* flaw = LoadEach(reader, [&] { return LoadExclusiveLock(reader); })) return flaw;
+const char* LoadExclusive(LockStore& store, paxos::BinaryReader& reader) {
+  store.set_last_token(ReadA<Token>(reader));
+  if (const char* flaw = LoadEach(reader, [&] { return LoadExclusiveLock(store, reader); }))
+    return flaw;
   std::vector<Token> tokens;
-  for (const auto& [name, lock] : locks_) tokens.push_back(lock.newest());
+  for (const auto& [name, lock] : store.locks()) tokens.push_back(lock.newest());
   std::sort(tokens.begin(), tokens.end());
   const bool repeat = std::adjacent_find(tokens.begin(), tokens.end()) != tokens.end();
   return repeat ? "a token granted twice" : nullptr;
 }
 
-const char* LockSet::LoadExclusiveLock(paxos::BinaryReader& reader) {
-  const auto name = ReadA<std::string>(reader);
-  if (!IsNextName(name)) return "a name that is none, or out of order";
-  const auto lock = locks_.try_emplace(locks_.end(), name);
-  if (const char* flaw = LoadHold(lock, {ReadA<Holder>(reader)})) return flaw;
-  return LoadEach(reader, [&] {
-    const auto index = ReadA<paxos::CommandIndex>(reader);
-    auto waiter = ReadA<Waiter>(reader);
-    return LoadWaiter(
-        lock,
-        {.session = waiter.session,
-         .seq = waiter.seq,
-         .take = {.claims = {Claim{name}}, .owner = waiter.owner, .note = std::move(waiter.note)},
-         .is_acquire = true,
-         .index = index,
-         .since = waiter.since,
-         .position = index.value()});
-  });
-}
-
-// ---- a restored cluster (S24) ---------------------------------------------------------------
-
-void LockSet::GoOnFrom(Token last) {
-  PAXOS_CHECK("S24", locks_.empty() && last >= last_token_, last, last_token_);
-  last_token_ = last;
+void GoOnFrom(LockStore& store, Token last) {
+  PAXOS_CHECK("S24", store.locks().empty() && last >= store.last_token(), last, store.last_token());
+  store.set_last_token(last);
 }
 
 // Each grant gets a new token: its old one may have become stale since the backup.
-void LockSet::CopyDurable(const LockSet& from) {
+void CopyDurable(LockStore& store, const LockStore& from) {
   Token copied;
-  for (const auto& [key, ref] : from.durable_) {
+  for (const auto& [key, ref] : from.durable()) {
     const auto& [lock, hold] = ref;
     if (hold->state != HoldState::kConfirmed && hold->state != HoldState::kLeft) continue;
-    if (std::exchange(copied, hold->holder.token) != hold->holder.token) ++last_token_;
+    if (std::exchange(copied, hold->holder.token) != hold->holder.token)
+      store.set_last_token(store.last_token().next());
     LockHold left{hold->holder, hold->mode, HoldState::kLeft};
-    left.holder.token = last_token_;
+    left.holder.token = store.last_token();
     left.set_extras({hold->terms(), hold->extras().places, hold->extras().limit});
-    Add(locks_.try_emplace(lock->first).first, std::move(left));
+    store.Add(store.FindOrMake(lock->first), std::move(left));
   }
 }
 
 // The granted ones, with a new token for each grant.
-void LockSet::CopyHolds(const LockSet& from, paxos::SessionId session) {
+void CopyHolds(LockStore& store, const LockStore& from, paxos::SessionId session) {
   std::map<Token, Token> tokens;
   for (const auto& [lock, hold] : from.HoldsByName(session)) {
     if (!hold->IsGranted()) continue;
-    const auto [token, is_new] = tokens.try_emplace(hold->holder.token, last_token_.next());
-    if (is_new) ++last_token_;
+    const auto [token, is_new] = tokens.try_emplace(hold->holder.token, store.last_token().next());
+    if (is_new) store.set_last_token(token->second);
     LockHold copy{hold->holder, hold->mode};
     copy.holder.token = token->second;
     copy.set_extras(hold->extras());
-    Add(locks_.try_emplace(lock->first).first, std::move(copy));
+    store.Add(store.FindOrMake(lock->first), std::move(copy));
   }
 }
 
-}  // namespace lockservice
+}  // namespace lockservice::detail
