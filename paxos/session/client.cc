@@ -1,9 +1,12 @@
 #include "paxos/session/client.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "paxos/check.h"
+#include "paxos/codec/archive.h"
 
 namespace paxos {
 namespace {
@@ -29,6 +32,28 @@ std::size_t PayloadBytes(const SessionRequestBody& body) {
 
 Status Invalid(const char* option, const char* why) {
   return {ErrorCode::kInvalidArgument, std::string(option) + ": " + why};
+}
+
+// It was not executed, so it may be sent with other news.
+void ForgetAnswered(ClientCall& call) {
+  if (auto* request = std::get_if<SessionCall>(&call.body)) request->answered_below = 0;
+  if (auto* request = std::get_if<CancelCall>(&call.body)) request->answered_below = 0;
+}
+
+// The window of seqs cannot move past a call that rests.
+void ShortenRestsOfLongCalls(CallTable& calls, Instant latest) {
+  for (const auto& [id, call] : calls.all()) {
+    if (call.stage == CallStage::kResting && call.length() > 0 && call.act_at > latest)
+      calls.SetStage(id, CallStage::kResting, latest);
+  }
+}
+
+// The server that had no room has gone, or leads no more. One that was only slow is still loaded.
+void EndLongRests(CallTable& calls, LinkId link) {
+  for (const auto& [id, call] : calls.all()) {
+    if (call.stage == CallStage::kResting && call.length() > 0 && call.refused_on == link)
+      calls.SetStage(id, CallStage::kReady);
+  }
 }
 
 }  // namespace
@@ -138,7 +163,7 @@ CallId SessionClient::Ensure(Instant now, Duration min_remaining, std::optional<
   if (min_remaining > validity_.Span() / 10 * kEnsurableTenths)
     return Fail(CallFailure::kRefused, "the session's TTL is too short for that");
   const CallId id = calls_.NextId();
-  ensures_.emplace(id, EnsureCall{min_remaining, DeadlineAfter(now, timeout)});
+  ensures_.Add(id, EnsureCall{min_remaining, DeadlineAfter(now, timeout)});
   return id;
 }
 
@@ -250,13 +275,413 @@ void SessionClient::EndSessionCalls(CallFailure why, const std::string& message)
     if (IsOfSession(call.body)) ended.push_back(id);
   }
   for (CallId id : ended) Complete(id, CallError{why, message});
-  EndEnsures(CallError{why, message});
-  keep_alive_.reset();
+  ensures_.EndAll(CallError{why, message}, ended_);
+  keep_alives_.Abandon();
   renewal_.reset();
 }
 
-void SessionClient::EndEnsures(const CallError& why) {
-  for (const auto& [id, ensure] : std::exchange(ensures_, {})) ended_.push_back({id, why});
+// ---- time and connections -------------------------------------------------------------------
+
+void SessionClient::OnConnected(LinkId link) {
+  if (link_.IsCurrent(link) && !link_.IsUp()) link_.OnConnected();
+}
+
+void SessionClient::OnDisconnected(Instant now, LinkId link) {
+  if (!link_.IsCurrent(link)) return;
+  link_.Leave(now);
+  EndLongRests(calls_, link_.id());
+  ForgetConnection();
+}
+
+SessionClientOutput SessionClient::TakeOutput() { return std::exchange(output_, {}); }
+
+Instant SessionClient::next_wakeup() const {
+  Instant next = std::min({calls_.next_alarm(), validity_.next_change(), ensures_.next_deadline()});
+  if (WantsServer()) next = std::min(next, link_.next_wakeup());
+  if (link_.IsUp()) next = std::min(next, NextKeepAlive());
+  return next;
+}
+
+void SessionClient::Advance(Instant now) {
+  if (link_.HasTimedOut(now)) LeaveServer(now);
+  while (const std::optional<CallId> due = calls_.FirstDue(now)) OnAlarm(now, *due);
+  ReportState(now);
+  ensures_.EndHopeless(now, validity_, ended_);
+  RenewIfDue(now);
+  if (WantsServer()) {
+    if (std::optional<Connect> connect = link_.Attempt(now)) output_.connect = *std::move(connect);
+  }
+  if (link_.IsUp()) SendReady(now);
+  ensures_.EndDue(now, validity_, ended_);
+}
+
+bool SessionClient::WantsServer() const {
+  return calls_.size() > 0 || validity_.IsOpen() || !ensures_.empty();
+}
+
+// It hangs, or talks nonsense.
+void SessionClient::LeaveServer(Instant now) {
+  output_.disconnect = link_.id();
+  link_.Leave(now);
+  ForgetConnection();
+}
+
+// [X1] What was sent is sent again as it is, wherever the next connection leads. Only a keep-alive
+// has no identity: the next one is a new one, with a sending of its own (S01).
+void SessionClient::ForgetConnection() {
+  output_.send.clear();
+  if (const std::optional<CallId> keep_alive = keep_alives_.Abandon()) calls_.Remove(*keep_alive);
+  calls_.SendAllAgain();
+}
+
+// Within the turn in which validity passes (S15). From then on nobody can tell whether a wait that
+// is being withdrawn was granted (S14).
+void SessionClient::ReportState(Instant now) {
+  const std::optional<StateChange> change = validity_.TakeChange(now);
+  if (!change) return;
+  output_.states.push_back(*change);
+  if (change->to != SessionState::kJeopardy) return;
+  std::vector<CallId> unsure;
+  for (const auto& [id, call] : calls_.all()) {
+    if (call.withdrawal != Withdrawal::kNone && call.audience == Audience::kUser)
+      unsure.push_back(id);
+  }
+  for (CallId id : unsure) CompleteUnsure(id);
+}
+
+Instant SessionClient::NextKeepAlive() const {
+  if (!validity_.IsOpen()) return kNever;
+  Duration interval = validity_.ttl() / 3;
+  if (calls_.HasWaits()) interval = std::min(interval, options_.wait_check_interval);
+  return std::max(validity_.acknowledged() + interval, keep_alives_.earliest());
+}
+
+// Any answered command renews (S01); an idle session needs a keep-alive every TTL / 3. Validity
+// that is wanted at once comes from a command of no effect, since keep-alives are gathered; they
+// serve where another process makes the calls.
+void SessionClient::RenewIfDue(Instant now) {
+  if (!validity_.IsOpen()) return;
+  const bool lacks = ensures_.NeedRenewal(now, validity_);
+  const bool asks_early = lacks && !may_call_ && now >= keep_alives_.earliest();
+  if (link_.IsUp() && (asks_early || now >= NextKeepAlive()))
+    keep_alives_.OnMade(SubmitQuietly(KeepAlive{*validity_.id()}, CallStage::kReady));
+  if (lacks && may_call_ && !renewal_)
+    renewal_ = SubmitQuietly(SessionCall{{}, 0, 0, service_.no_effect}, CallStage::kHeld);
+}
+
+// Keep-alives go at any time: their answers are gathered, so they tell little about a server, and a
+// session must not end over a question.
+void SessionClient::SendReady(Instant now) {
+  const std::optional<CallId> keep_alive = keep_alives_.call();
+  if (keep_alive && calls_.Find(*keep_alive)->stage == CallStage::kReady) SendOne(now, *keep_alive);
+  while (link_.TakesCall(now)) {
+    const std::optional<CallId> next = NextToSend();
+    if (!next) return;
+    const std::uint64_t seq = calls_.next_seq();
+    SendOne(now, *next);
+    if (calls_.next_seq() != seq && seq % (options_.window / 2 + 1) == 0)
+      ShortenRestsOfLongCalls(calls_, now + options_.backoff_max);
+    link_.OnCall(now);
+  }
+}
+
+std::optional<CallId> SessionClient::NextToSend() const {
+  if (const std::optional<CallId> ready = calls_.FirstReady()) return ready;
+  const bool has_room = calls_.next_seq() < calls_.answered_below() + options_.window;
+  return validity_.IsOpen() && has_room ? calls_.FirstHeld() : std::nullopt;
+}
+
+// A call that is sent again is the same to the byte: were it larger, a server could refuse now what
+// another has let in. What it says of earlier calls is still true then.
+void SessionClient::SendOne(Instant now, CallId id) {
+  ClientCall& call = *calls_.Find(id);
+  const auto fill_in = [&](auto& request) {
+    if (request.answered_below > 0) return;
+    if (request.seq == 0) request.seq = calls_.TakeSeq();
+    request.session = *validity_.id();
+    CallTable::Answered answered = calls_.TakeAnswered(request.seq, options_.window);
+    request.answered_below = answered.answered_below;
+    request.unanswered = std::move(answered.unanswered);
+  };
+  if (auto* request = std::get_if<SessionCall>(&call.body)) fill_in(*request);
+  if (auto* cancel = std::get_if<CancelCall>(&call.body)) fill_in(*cancel);
+  if (!call.first_sent) call.first_sent = now;  // [S01]
+  if (!call.tried_since) call.tried_since = now;
+  ++call.sendings;
+  output_.send.push_back(SessionRequest{RequestId(id.value()), call.body});
+  calls_.SetStage(id, CallStage::kSent, now + PatienceFor(call));
+}
+
+// A server with a queue that is longer than this would never answer anybody if it did not grow.
+// Keep-alives are gathered for up to a second, perhaps behind a round that is on its way. A session
+// that this client keeps alive has no more than a third of its TTL for one; one that another
+// process calls through is asked about when the user wants to know, and the answer may take its
+// time.
+Duration SessionClient::PatienceFor(const ClientCall& call) const {
+  constexpr Duration kGathering = std::chrono::seconds{2};
+  const auto doubled = [](Duration patience, std::uint32_t timeouts) {
+    return patience * (1 << std::min<std::uint32_t>(timeouts, 3));
+  };
+  if (!std::holds_alternative<KeepAlive>(call.body))
+    return doubled((1 + call.length()) * options_.answer_timeout, call.timeouts);
+  const Duration patience = doubled(kGathering + options_.answer_timeout, keep_alives_.timeouts());
+  return may_call_ ? std::min<Duration>(validity_.ttl() / 3, patience) : patience;
+}
+
+// ---- alarms ---------------------------------------------------------------------------------
+
+void SessionClient::OnAlarm(Instant now, CallId id) {
+  const ClientCall& call = *calls_.Find(id);
+  if (now >= call.deadline) return OnDeadline(now, id);
+  const bool is_on_its_way = call.stage == CallStage::kSent;
+  if (!is_on_its_way) return calls_.SetStage(id, CallStage::kReady);
+  calls_.NoteTimeouts();
+  if (keep_alives_.call() == id) keep_alives_.OnTimedOut();
+  LeaveServer(now);
+}
+
+// What has an effect goes on in the background, so that "unreachable" says no more than it knows.
+void SessionClient::OnDeadline(Instant now, CallId id) {
+  ClientCall& call = *calls_.Find(id);
+  if (call.MayBeWithdrawn()) return Withdraw(now, id, Withdrawal::kTimedOut);
+  const bool goes_on = std::holds_alternative<SessionCall>(call.body);
+  const bool was_opening = opening_ == id;
+  calls_.SetDeadline(id, kNever);
+  Tell(id, CallError{CallFailure::kUnreachable, "no answer in time"});
+  if (goes_on) {
+    call.audience = Audience::kNobody;
+    return;
+  }
+  calls_.Remove(id);
+  if (!was_opening) return;
+  opening_.reset();
+  EndSessionCalls(CallFailure::kNoSession, "no session could be opened in time");
+}
+
+// ---- answers --------------------------------------------------------------------------------
+
+void SessionClient::OnAnswer(Instant now, LinkId link, RequestId request,
+                             const SessionAnswer& answer) {
+  if (!link_.IsUp() || !link_.IsCurrent(link)) return;
+  if (!std::holds_alternative<NotLeader>(answer)) link_.OnAnswer();
+  const CallId id(request.value());
+  const ClientCall* asked = calls_.Find(id);
+  if (asked == nullptr || asked->sendings == 0) return;
+  std::visit([&](const auto& each) { On(now, id, each); }, answer);
+}
+
+void SessionClient::On(Instant now, CallId id, const CommandResult& result) {
+  link_.OnProgress();
+  const SessionRequestBody& body = calls_.Find(id)->body;
+  if (std::holds_alternative<OpenSession>(body)) return OnOpened(id, result.result);
+  if (std::holds_alternative<KeepAlive>(body)) return OnRenewed(id, result.result);
+  if (std::holds_alternative<SessionCall>(body)) return OnCallResult(now, id, result.result);
+  if (std::holds_alternative<CancelCall>(body)) return OnCancelResult(now, id, result.result);
+  // It was closed by this request, an earlier sending of it, or time: there is no more to do.
+  if (std::holds_alternative<CloseSession>(body)) return Complete(id, SessionClosed{});
+  LeaveServer(now);
+}
+
+// No time-out from now on: keep-alives watch over the connection. A question may have no session to
+// keep alive, so it is asked again itself.
+void SessionClient::On(Instant now, CallId id, const CallWaits& /*waiting*/) {
+  link_.OnProgress();
+  ClientCall& call = *calls_.Find(id);
+  const bool is_question = std::holds_alternative<Question>(call.body);
+  if (!call.MayWait() && !is_question) return LeaveServer(now);
+  if (!is_question) NoteWaiting(id);
+  call.rests = call.timeouts = 0;
+  call.tried_since.reset();
+  const Instant ask_again = is_question ? now + options_.wait_check_interval : kNever;
+  calls_.SetStage(id, CallStage::kWaiting, ask_again);
+}
+
+// The command was applied, so the session lives (S01).
+void SessionClient::NoteWaiting(CallId id) {
+  const ClientCall& call = *calls_.Find(id);
+  validity_.Acknowledge(*call.first_sent);
+  calls_.NoteWaiting(call.seq());
+}
+
+void SessionClient::On(Instant now, CallId /*id*/, const NotLeader& not_leader) {
+  output_.disconnect = link_.id();
+  link_.Redirect(now, not_leader.address);
+  EndLongRests(calls_, link_.id());
+  ForgetConnection();
+}
+
+void SessionClient::On(Instant now, CallId id, const RetryReason& reason) {
+  if (keep_alives_.call() == id) {
+    keep_alives_.OnRefused(now + link_.Backoff(1, options_.backoff_max));
+    return calls_.Remove(id);
+  }
+  ClientCall& call = *calls_.Find(id);
+  const bool is_unwatched = reason == RetryReason::kWaitsUnwatched && call.MayWait();
+  if (std::exchange(call.is_unwatched, is_unwatched) != is_unwatched) call.rests = 0;
+  if (reason == RetryReason::kOverloaded) {
+    call.refused_on = link_.id();
+    return Rest(now, id, options_.backoff_max, RestForLength(now, call));
+  }
+  if (!is_unwatched) return Rest(now, id, options_.backoff_max);
+  NoteWaiting(id);
+  call.tried_since.reset();
+  Rest(now, id, options_.wait_check_interval);  // each asking is a command of the log
+}
+
+void SessionClient::On(Instant now, CallId id, const Refused& refused) {
+  link_.OnProgress();
+  const bool was_opening = opening_ == id;
+  if (keep_alives_.call() == id) keep_alives_.OnRefused(now + options_.backoff_max);
+  if (renewal_ == id) ensures_.EndAll(CallError{CallFailure::kRefused, refused.why}, ended_);
+  const ClientCall& call = *calls_.Find(id);
+  if (call.MayWait() && call.sendings > 1) return CancelRefused(id, refused.why);
+  if (const auto* cancel = std::get_if<CancelCall>(&call.body))
+    OnCancelRefused(cancel->target, refused.why);
+  Complete(id, CallError{CallFailure::kRefused, refused.why});
+  if (!was_opening) return;
+  opening_.reset();
+  EndSessionCalls(CallFailure::kNoSession, "no session could be opened: " + refused.why);
+}
+
+// [X1] An earlier sending may still be in the network, and whoever gets it judges it anew. The log
+// decides between that sending and the cancel, whose answer ends the call.
+void SessionClient::CancelRefused(CallId id, const std::string& why) {
+  ClientCall& call = *calls_.Find(id);
+  call.refusal = why;
+  calls_.SetStage(id, CallStage::kWaiting);
+  const bool has_cancel = std::ranges::any_of(calls_.all(), [seq = call.seq()](const auto& each) {
+    const auto* cancel = std::get_if<CancelCall>(&each.second.body);
+    return cancel != nullptr && cancel->target == seq;
+  });
+  if (!has_cancel) SubmitQuietly(CancelCall{{}, 0, 0, call.seq()}, CallStage::kReady);
+}
+
+// A call that waits still gets its answer, but a refused call has no other to come.
+void SessionClient::OnCancelRefused(std::uint64_t target, const std::string& why) {
+  const std::optional<CallId> id = FindWait(target);
+  if (id && calls_.Find(*id)->refusal)
+    Complete(*id, CallError{CallFailure::kUnreachable, why + ": the outcome is unknown"});
+}
+
+void SessionClient::On(Instant now, CallId id, const QuestionAnswered& answered) {
+  link_.OnProgress();
+  auto* question = std::get_if<Question>(&calls_.Find(id)->body);
+  if (question == nullptr) return LeaveServer(now);
+  ended_.push_back({id, answered, Audience::kUser, std::move(question->payload)});
+  calls_.Remove(id);
+}
+
+// ---- results --------------------------------------------------------------------------------
+
+void SessionClient::OnOpened(CallId id, const SessionResult& result) {
+  opening_.reset();
+  if (const auto* opened = std::get_if<SessionOpened>(&result)) {
+    validity_.Begin(opened->session, opened->ttl);
+    validity_.Acknowledge(*calls_.Find(id)->first_sent);
+    return Complete(id, *opened);
+  }
+  const std::string why = "the cluster has no room for another session";
+  Complete(id, CallError{CallFailure::kOverloaded, why});
+  EndSessionCalls(CallFailure::kNoSession, why);
+}
+
+void SessionClient::OnRenewed(CallId id, const SessionResult& result) {
+  const Instant sent = *calls_.Find(id)->first_sent;
+  keep_alives_.OnAnswered();
+  calls_.Remove(id);
+  const auto* renewed = std::get_if<SessionsRenewed>(&result);
+  const bool is_alive = renewed != nullptr && renewed->alive == std::vector{*validity_.id()};
+  if (!is_alive) return LoseSession();
+  validity_.Acknowledge(sent);
+}
+
+void SessionClient::OnCallResult(Instant now, CallId id, const SessionResult& result) {
+  if (const auto* error = std::get_if<SessionError>(&result))
+    return OnSessionError(now, id, *error);
+  const auto* answered = std::get_if<CallAnswered>(&result);
+  if (answered == nullptr) return LeaveServer(now);
+  validity_.Acknowledge(*calls_.Find(id)->first_sent);
+  CompleteAnswered(id, *answered);
+}
+
+// Brings the final reply of the call it withdrew, which may have come by itself meanwhile.
+void SessionClient::OnCancelResult(Instant now, CallId id, const SessionResult& result) {
+  if (const auto* error = std::get_if<SessionError>(&result))
+    return OnSessionError(now, id, *error);
+  const auto* cancelled = std::get_if<CallCancelled>(&result);
+  if (cancelled == nullptr) return LeaveServer(now);
+  const auto target_result = Decode<SessionResult>(cancelled->target_reply);
+  if (!target_result.has_value()) return LeaveServer(now);
+  const std::uint64_t target = std::get<CancelCall>(calls_.Find(id)->body).target;
+  validity_.Acknowledge(*calls_.Find(id)->first_sent);
+  calls_.Remove(id);
+  if (const std::optional<CallId> wait = FindWait(target)) OnCallResult(now, *wait, *target_result);
+}
+
+// None of these proves that the session lives (S01).
+void SessionClient::OnSessionError(Instant now, CallId id, SessionError error) {
+  switch (error) {
+    case SessionError::kExpired:
+      return LoseSession();
+    case SessionError::kSeqTooFar:
+      calls_.TellAnsweredAgain();
+      ForgetAnswered(*calls_.Find(id));
+      return Rest(now, id, options_.backoff_max);
+    case SessionError::kTableFull:
+      return Rest(now, id, options_.backoff_max);
+    case SessionError::kCancelled:
+      return CompleteWithdrawn(id);
+    case SessionError::kAnswered:
+      return OnCutOff(id);
+    case SessionError::kBadCommand:
+      return Complete(id, CallError{CallFailure::kRefused, "the servers cannot read this call"});
+  }
+}
+
+// The call that may be cancelled and has taken this seq, as long as it is not completed.
+std::optional<CallId> SessionClient::FindWait(std::uint64_t seq) {
+  for (const auto& [id, call] : calls_.all())
+    if ((call.MayBeWithdrawn() || call.refusal) && call.seq() == seq) return id;
+  return std::nullopt;
+}
+
+// Another process adopted the session. A call that was sent once cannot have been executed and then
+// forgotten: while it waits the servers keep it, and only another sending asks again. An earlier
+// sending may have been executed, and its answer is gone. The session can still be kept alive.
+void SessionClient::OnCutOff(CallId id) {
+  may_call_ = false;
+  const std::string why = "another process made later calls in this session";
+  if (const auto* cancel = std::get_if<CancelCall>(&calls_.Find(id)->body))
+    EndUnsureWait(cancel->target, why);
+  const bool was_sent_before = calls_.Find(id)->sendings > 1;
+  if (was_sent_before)
+    return Complete(id, CallError{CallFailure::kUnreachable, why + ": the outcome is unknown"});
+  Complete(id, CallError{CallFailure::kRefused, why});
+}
+
+// S14: the cancel was answered, with a no. The wait goes on in the cluster and is the other
+// process' by now: here nobody could give back what it may bring.
+void SessionClient::EndUnsureWait(std::uint64_t seq, const std::string& why) {
+  if (const std::optional<CallId> wait = FindWait(seq))
+    Complete(*wait, CallError{CallFailure::kUnreachable, why + ": it may yet be granted"});
+}
+
+void SessionClient::Rest(Instant now, CallId id, Duration longest, Duration more) {
+  const std::uint32_t rests = ++calls_.Find(id)->rests;
+  calls_.SetStage(id, CallStage::kResting, now + link_.Backoff(rests, longest) + more);
+}
+
+// A server has to read a call in order to refuse it. If long calls came back as soon as short ones,
+// a few thousand clients would leave it no time for anything else. How long the call has taken so
+// far shows how large the overload is. A caller that still waits gets further attempts.
+Duration SessionClient::RestForLength(Instant now, const ClientCall& call) {
+  const bool holds_up_others = calls_.next_seq() - call.seq() > options_.window / 2;
+  if (call.length() == 0 || holds_up_others) return Duration{0};
+  Duration most = std::min(3 * (now - call.tried_since.value_or(now)),
+                           4 * call.length() * options_.backoff_max);
+  if (call.deadline != kNever) most = std::clamp((call.deadline - now) / 2, Duration{0}, most);
+  const auto whole = static_cast<std::uint64_t>(most.count());
+  return Duration{static_cast<Duration::rep>(random_.Between(whole / 2, whole))};
 }
 
 }  // namespace paxos

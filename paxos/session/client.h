@@ -29,13 +29,13 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "paxos/random.h"
+#include "paxos/session/client/renewals.h"
 #include "paxos/session/client_call_table.h"
 #include "paxos/session/client_link.h"
 #include "paxos/session/client_validity.h"
@@ -238,8 +238,6 @@ class SessionClient {
   void SendReady(Instant now);
   [[nodiscard]] std::optional<CallId> NextToSend() const;
   void SendOne(Instant now, CallId id);
-  void EndHopelessEnsures(Instant now);
-  void CompleteEnsured(Instant now);
   [[nodiscard]] bool WantsServer() const;
   [[nodiscard]] Instant NextKeepAlive() const;
   [[nodiscard]] Duration PatienceFor(const ClientCall& call) const;
@@ -259,7 +257,6 @@ class SessionClient {
   void CompleteUnsure(CallId id);
   void LoseSession();
   void EndSessionCalls(CallFailure why, const std::string& message);
-  void EndEnsures(const CallError& why);
 
   // ---- answers. A call is gone once it is completed.
   void On(Instant now, CallId id, const CommandResult& result);
@@ -276,13 +273,11 @@ class SessionClient {
   void OnCancelResult(Instant now, CallId id, const SessionResult& result);
   void OnSessionError(Instant now, CallId id, SessionError error);
   void NoteWaiting(CallId id);
-  static void ForgetAnswered(ClientCall& call);
   void OnCutOff(CallId id);
   void EndUnsureWait(std::uint64_t seq, const std::string& why);
   std::optional<CallId> FindWait(std::uint64_t seq);
   void Rest(Instant now, CallId id, Duration longest, Duration more = {});
   Duration RestForLength(Instant now, const ClientCall& call);
-  void EndLongRests();
 
   SessionClientOptions options_;
   CalledService service_;
@@ -290,13 +285,11 @@ class SessionClient {
   ClientLink link_;
   ClientValidity validity_;
   CallTable calls_;
-  std::map<CallId, EnsureCall> ensures_;
+  detail::KeepAlives keep_alives_;
+  detail::Ensures ensures_;
   std::optional<CallId> opening_;
-  std::optional<CallId> keep_alive_;       // not answered yet
-  std::uint32_t keep_alive_timeouts_ = 0;  // in a row
-  std::optional<CallId> renewal_;          // a call without effect, on behalf of ensures_
-  bool may_call_ = true;                   // no other process has adopted the session
-  Instant keep_alive_not_before_ = Instant::min();
+  std::optional<CallId> renewal_;  // a call without effect, on behalf of ensures_
+  bool may_call_ = true;           // no other process has adopted the session
   std::vector<EndedCall> ended_;
   SessionClientOutput output_;
 };
