@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lockservice/objects/query.h"
 #include "paxos/check.h"
 
 namespace lockservice::detail {
