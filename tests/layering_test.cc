@@ -67,8 +67,7 @@ TEST(LayeringTest, KeepsThirdPartiesInTheirFolders) {
 TEST(LayeringTest, WantsTheHeaderOfAFilesNameFirst) {
   EXPECT_TRUE(Passes("paxos/node.cc", "#include \"paxos/node.h\"\n#include <vector>\n"));
   EXPECT_FALSE(Passes("paxos/node.cc", "#include <vector>\n#include \"paxos/node.h\"\n"));
-  EXPECT_TRUE(
-      Passes("paxos/health.cc", "#include <vector>\n#include \"paxos/core/replica.h\""));
+  EXPECT_TRUE(Passes("paxos/health.cc", "#include <vector>\n#include \"paxos/core/replica.h\""));
 }
 
 TEST(LayeringTest, AllowsFmtInOneFileOfTheCore) {

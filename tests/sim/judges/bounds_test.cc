@@ -42,7 +42,11 @@ TEST(BoundsTest, EveryLimitIsOfAFieldThatThereIs) {
   ReplicaOptions options;
   options.self = NodeId{1};
   options.membership = Membership({NodeId{1}});
-  const Replica replica(options, DurableState{}, Instant{});
+  Replica replica(options, DurableState{}, Instant{});
+  replica.Campaign(Instant{});
+  const Promise promise{*replica.proposer().ballot()};
+  replica.Receive(Instant{}, Envelope{options.self, options.self, {}, promise});
+  ASSERT_TRUE(replica.IsLeading()) << "only a leader has all the fields";
   std::set<std::string_view> names;
   const auto add = [&names](const Census& census) {
     for (const auto& [name, number] : census.counts()) names.insert(name);
