@@ -2,7 +2,7 @@
 # in the build folder, includes the new one, and is installed beside it. This keeps the folders of the tree
 # free of files that only forward.
 #
-# A line for each: <old path> <new path>.
+# A line for each: <old path> <new path>, and then any header that the old one brought in and the new one does not.
 set(QUORATE_MOVED_HEADERS ${CMAKE_CURRENT_LIST_DIR}/moved_headers.txt)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${QUORATE_MOVED_HEADERS})
 
@@ -14,13 +14,14 @@ function(quorate_forward_moved_headers folder)
   file(STRINGS ${QUORATE_MOVED_HEADERS} lines REGEX "^${folder}/")
   foreach(line IN LISTS lines)
     string(REPLACE " " ";" paths "${line}")
-    list(GET paths 0 old)
-    list(GET paths 1 new)
+    list(POP_FRONT paths old)
+    list(GET paths 0 new)
+    list(JOIN paths "\"\n#include \"" includes)
     file(CONFIGURE OUTPUT ${made}/${old} @ONLY CONTENT [=[
 // Moved: include "@new@" instead.
 #pragma once
 
-#include "@new@"
+#include "@includes@"
 ]=])
     list(APPEND headers ${made}/${old})
   endforeach()

@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "paxos/session/server.h"
-#include "paxos/snapshot.h"
+#include "paxos/snapshots/snapshot.h"
 
 namespace paxos::detail {
 

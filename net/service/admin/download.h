@@ -10,7 +10,7 @@
 
 #include "net/peers/dial.h"
 #include "paxos/result.h"
-#include "paxos/snapshot.h"
+#include "paxos/snapshots/snapshot.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::service::detail {

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "paxos/genesis.h"
-#include "paxos/snapshot.h"
+#include "paxos/members/genesis.h"
+#include "paxos/snapshots/snapshot.h"
 #include "paxos/state_machine.h"
 #include "storage/identity.h"
 #include "storage/storage_options.h"
