@@ -1,20 +1,28 @@
 #include "lockservice/reason.h"
 
-#include "lockservice/client/members_io.h"
 #include "lockservice/protocol.h"
 
 namespace lockservice::detail {
 
-// A message may quote others, so its beginning counts first.
-Reason ReasonIn(std::string_view message) {
-  if (message == kNotUpgraded) return Reason::kOldServers;
-  if (message.starts_with(kNoLeaderAnswers)) return Reason::kNoLeader;
-  if (message.starts_with("an earlier change")) return Reason::kEarlierChange;
-  if (message.ends_with("does not begin with QRT1") || message.ends_with("no hello in time"))
-    return Reason::kOtherProtocol;
-  if (message.find(kSessionForbidden) != std::string_view::npos) return Reason::kUnusableSession;
-  if (message.find(kForbidden) != std::string_view::npos) return Reason::kNoPermission;
-  return Reason::kOther;
+using paxos::ErrorCode;
+using paxos::ErrorReason;
+using paxos::Status;
+
+// A refusal may quote what the client has sent, so only its beginning counts.
+Status ReadRefusal(const std::string& why) {
+  if (why == kNotUpgraded)
+    return Status(ErrorCode::kOverloaded, why).WithReason(ErrorReason::kOldServers);
+  if (why.starts_with(kLogIsFull))
+    return Status(ErrorCode::kOverloaded, why).WithReason(ErrorReason::kLogFull);
+  if (!why.starts_with(kForbidden)) return {ErrorCode::kInvalidArgument, why};
+  const Status forbidden(ErrorCode::kNotPermitted, why.substr(kForbidden.size()));
+  return why.starts_with(kSessionForbidden) ? forbidden.WithReason(ErrorReason::kSessionForbidden)
+                                            : forbidden;
+}
+
+Status ReadVerdict(const Status& why) {
+  const bool is_empty = why.message().find("holds writes up to 0,") != std::string::npos;
+  return is_empty ? why.WithReason(ErrorReason::kEmptyDisk) : why;
 }
 
 }  // namespace lockservice::detail

@@ -1,23 +1,21 @@
-// Why something was refused, where the error's code does not tell. The wire and paxos::Status carry
-// such a reason only as fixed words in a message, and released servers send these words.
-// ReasonIn reads them for lockd and lockctl.
+// Where the lock service reads words. Released servers say why they refuse something only by fixed
+// words in a text. These functions turn such a text into a code and a reason, and other code looks
+// only at those. paxos/members/change.h does the same for changes of the members.
 #pragma once
 
-#include <cstdint>
-#include <string_view>
+#include <string>
+
+#include "paxos/result.h"
 
 namespace lockservice::detail {
 
-enum class Reason : std::uint8_t {
-  kOther,
-  kOldServers,       // not all servers know the request [U1]
-  kNoLeader,         // servers answer, but none leads
-  kEarlierChange,    // another change of the members is under way
-  kOtherProtocol,    // whatever listens at the port is no lock server
-  kUnusableSession,  // the caller may not use its session any more
-  kNoPermission,
-};
+// Of Refused::why, with the words of protocol.h. The code is kNotPermitted, and then the message
+// lacks kForbidden; or kOverloaded; or kInvalidArgument. Whether an earlier sending has taken
+// effect is for the caller to know.
+paxos::Status ReadRefusal(const std::string& why);
 
-Reason ReasonIn(std::string_view message);
+// `why` with its reason, if it quotes a peer that has refused this node's disk. Those words come
+// from the wire, or after a restart from the file that marks the disk as damaged.
+paxos::Status ReadVerdict(const paxos::Status& why);
 
 }  // namespace lockservice::detail

@@ -73,7 +73,9 @@ Connection::Connection(Runtime& runtime, int fd, const ConnectionOptions& option
   socket().SetHandler(*frames_);
   socket().LimitReads(kGreetingReadBytes);
   frames_->greeting_end.SetAfter(options.greeting_time_max, [this] {
-    if (is_open()) Close({ErrorCode::kTimeout, "no hello in time"});
+    if (is_open())
+      Close(
+          Status(ErrorCode::kTimeout, "no hello in time").WithReason(ErrorReason::kOtherProtocol));
   });
 }
 

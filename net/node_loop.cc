@@ -22,17 +22,11 @@ std::string ListOf(const Configuration& configuration) {
   return list;
 }
 
-// Names and addresses come from users, and the texts of refusals from other processes.
-std::string WithoutControls(std::string line) {
-  std::ranges::replace_if(
-      line, [](unsigned char byte) { return byte < ' ' || byte == 0x7f; }, '?');
-  return line;
-}
-
 // For an owner who listens to nothing: without this, the loop would end without a word.
 void PrintWhyItStops(const Node& node, const std::string& why) {
   std::fprintf(stderr, "quorate: node %s stops its loop: %s\n",
-               ShortText(node.replica().options().self).c_str(), WithoutControls(why).c_str());
+               ShortText(node.replica().options().self).c_str(),
+               detail::WithoutControls(why).c_str());
 }
 
 std::string AdviceOnBeingCastOut(const Status& why) {
@@ -43,6 +37,12 @@ std::string AdviceOnBeingCastOut(const Status& why) {
 }
 
 }  // namespace
+
+std::string detail::WithoutControls(std::string line) {
+  std::ranges::replace_if(
+      line, [](unsigned char byte) { return byte < ' ' || byte == 0x7f; }, '?');
+  return line;
+}
 
 NodeLoop::NodeLoop(Runtime& runtime, TcpTransport& transport, Node& node)
     : runtime_(runtime), transport_(transport), node_(node), requests_(node), dismissal_(runtime) {
@@ -218,12 +218,12 @@ void NodeLoop::OnCastOut(const Status& why) {
 }
 
 void NodeLoop::Log(const std::string& line) {
-  if (when_logging_) when_logging_(WithoutControls(line));
+  if (when_logging_) when_logging_(detail::WithoutControls(line));
 }
 
 void NodeLoop::Warn(const std::string& line) {
   if (!when_warning_) return Log(line);
-  when_warning_(WithoutControls(line));
+  when_warning_(detail::WithoutControls(line));
 }
 
 std::string NodeLoop::NameOf(NodeId node) const {

@@ -26,6 +26,11 @@
 
 namespace paxos::net {
 
+namespace detail {
+// For a log: names and addresses come from users, and the texts of refusals from other processes.
+std::string WithoutControls(std::string line);
+}  // namespace detail
+
 class NodeLoop : public TurnHandler, public PeerEvents {
  public:
   // All three must outlive it.

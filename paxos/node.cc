@@ -218,6 +218,8 @@ void Node::Fail(const Status& why) {
 
 // The one place where a replica's wishes are carried out, in the one order that is safe.
 // [D1] A message that attests something leaves through OpenGate, once the disk holds it.
+// A command needs Persist, Send, Apply and Report. Restore and `snapshots_` act only when a
+// snapshot is taken or installed, and Serve when a peer catches up.
 void Node::Drain(Instant now) {
   if (!replica_) return;
   now_ = now;

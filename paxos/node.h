@@ -13,6 +13,7 @@
 #include <optional>
 #include <string>
 
+#include "paxos/compat/reads.h"  // not used here: releases 0.1 and 0.2 declared Reads with a node
 #include "paxos/core/applier.h"
 #include "paxos/core/replica.h"
 #include "paxos/node_status.h"

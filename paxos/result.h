@@ -10,7 +10,8 @@
 #include "paxos/check.h"
 
 // How the world's failures are reported. A Status says what was attempted, on what, and why it
-// failed ("write slots 12..40: IO error: No space left"); its code says what the caller can do.
+// failed ("write slots 12..40: IO error: No space left"). That message is for people. A program
+// reads the code and the reason, or only asks IsSafeToRetry (docs/reference/errors.md).
 namespace paxos {
 
 enum class ErrorCode : std::uint8_t {
@@ -62,16 +63,52 @@ constexpr const char* Name(ErrorCode code) {
 
 inline std::string ShortText(ErrorCode code) { return Name(code); }
 
+// Why a call failed, where its code does not tell. Reasons are never sent or stored, and later
+// releases may add more.
+enum class ErrorReason : std::uint8_t {
+  kUnspecified,
+
+  // ---- These can pass by themselves.
+  kNoAnswer,         // no server answered in time
+  kNoLeader,         // servers answer, but none leads
+  kOldServers,       // not all servers know the request yet [U1]
+  kEarlierChange,    // another change of the members is under way
+  kMembersNotReady,  // a member that the change needs is down, behind, or does not vote yet
+
+  // ---- With these, the same call does not help.
+  kCancelled,         // the caller has withdrawn the call
+  kGoesOn,            // the call goes on in the background
+  kClientClosed,      // the client is being destroyed, or its service has ended
+  kSessionEnded,      // open another session
+  kSessionForbidden,  // the servers do not let this client use its session any more
+  kOutdated,          // the version or token that the call names is not the current one
+  kDeadlock,          // others wait for the caller's locks, so release those first
+  kReplyTooLarge,     // the call has taken effect, but its reply cannot be sent
+  kOtherProtocol,     // whatever listens at the port does not speak Quorate's protocol
+  kLogFull,           // an operator must allow the log more room
+  kDiskFull,          // an operator must make room on the disk
+  kEmptyDisk,         // this node's disk is empty, but its peers have seen it hold writes
+};
+
 class [[nodiscard]] Status {
  public:
   Status() = default;  // ok
+  // It has no reason, and the call may have taken effect.
   Status(ErrorCode code, std::string message) : code_(code), message_(std::move(message)) {}
 
   static Status Ok() { return {}; }
 
   bool ok() const { return code_ == ErrorCode::kOk; }
   ErrorCode code() const { return code_; }
+  ErrorReason reason() const { return reason_; }
   const std::string& message() const { return message_; }
+
+  // False: the call has changed nothing, and never will. True is the cautious answer.
+  bool MayHaveTakenEffect() const { return may_have_taken_effect_; }
+  // Whether the same call can succeed later, although nobody mends anything.
+  bool RetryCanHelp() const;
+  // Whether to make the same call again, if that call must not take effect twice.
+  bool IsSafeToRetry() const { return RetryCanHelp() && !MayHaveTakenEffect(); }
 
   // "damaged: frame of 900 bytes: checksum mismatch", or "ok".
   std::string ToString() const {
@@ -80,14 +117,27 @@ class [[nodiscard]] Status {
 
   // The same failure seen one level further out: "`prefix`: message". Ok stays ok.
   Status Annotate(std::string_view prefix) const {
-    return ok() ? *this : Status(code_, std::string(prefix) + ": " + message_);
+    return ok() ? *this : WithMessage(std::string(prefix) + ": " + message_);
   }
 
-  friend bool operator==(const Status&, const Status&) = default;
+  // The same failure with one thing changed. Ok stays ok.
+  Status WithMessage(std::string message) const;
+  Status WithReason(ErrorReason reason) const;
+  // Only for code that knows this of the whole call: a caller may repeat the call because of it.
+  Status WithoutEffect() const;
+  // For the failure of one step of a call whose earlier steps may have taken effect.
+  Status WithUnknownEffect() const;
+
+  // Compares the codes and the messages, so an expected failure can be written with these two.
+  friend bool operator==(const Status& a, const Status& b) {
+    return a.code_ == b.code_ && a.message_ == b.message_;
+  }
   friend std::string ShortText(const Status& status) { return status.ToString(); }
 
  private:
   ErrorCode code_ = ErrorCode::kOk;
+  ErrorReason reason_ = ErrorReason::kUnspecified;
+  bool may_have_taken_effect_ = true;
   std::string message_;
 };
 

@@ -271,7 +271,9 @@ Status LevelDbStorage::WriteGroup(const std::vector<NumberedBatch>& group, std::
   if (Status committed = parts_.log->Commit(group); !committed.ok()) return committed;
   if (on_sync_) on_sync_(std::chrono::steady_clock::now() - began);
   const Status synced = parts_.env->failure();  // [D2] LevelDB is not told of a failed sync
-  return synced.ok() ? synced : Status(ErrorCode::kIo, "IO error: " + synced.message());
+  return synced.ok()
+             ? synced
+             : Status(ErrorCode::kIo, "IO error: " + synced.message()).WithReason(synced.reason());
 }
 
 // Others may fill the disk while this node writes little, so space is looked at here, too.

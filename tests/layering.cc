@@ -131,6 +131,12 @@ bool Matches(std::string_view text, const std::regex& pattern) {
   return std::regex_match(text.begin(), text.end(), pattern);
 }
 
+// Programs that include these two headers may name a class of compat/, since releases declared it.
+bool MayIncludeCompat(std::string_view path) {
+  return path.starts_with("tests/") || path.find("/compat/") != std::string_view::npos ||
+         path == "paxos/node.h" || path == "net/streams/socket_stream.h";
+}
+
 void CheckIncludes(std::string_view path, const Strings& includes, Strings& out) {
   const auto part = std::ranges::find_if(
       Parts(), [path](const Part& candidate) { return Matches(path, candidate.files); });
@@ -140,6 +146,9 @@ void CheckIncludes(std::string_view path, const Strings& includes, Strings& out)
     }
     if (path.starts_with("paxos/") && Matches(name, kImpureHeader)) {
       out.push_back("the core is pure and may not include " + name);
+    }
+    if (name.find("/compat/") != std::string::npos && !MayIncludeCompat(path)) {
+      out.push_back("only programs of earlier releases may include " + name);
     }
     if (Matches(name, kUmbrellaHeader)) {
       out.push_back("include the specific headers instead of " + name);

@@ -48,6 +48,13 @@ TEST(LayeringTest, RefusesIncludesThatPointOutward) {
   EXPECT_FALSE(Passes("sim/world/cluster.h", "#include \"tests/layering.h\""));
 }
 
+TEST(LayeringTest, KeepsWhatOnlyEarlierReleasesUseOutOfTheProduct) {
+  EXPECT_FALSE(Passes("paxos/core/replica.h", "#include \"paxos/compat/reads.h\""));
+  EXPECT_FALSE(Passes("lockservice/lockd/run.cc", "#include \"net/compat/poller.h\""));
+  EXPECT_TRUE(Passes("net/compat/asio_guest.h", "#include \"net/compat/poller.h\""));
+  EXPECT_TRUE(Passes("tests/net/poller_test.cc", "#include \"net/compat/poller.h\""));
+}
+
 TEST(LayeringTest, RefusesAnIncludeWithUnusualSpacing) {
   EXPECT_FALSE(Passes("paxos/node.h", "int x;\n  #  include\t\"net/wire.h\"\n"));
 }

@@ -21,7 +21,6 @@ struct Concealer {
     }
   }
 
-  // As in the table of demands, a new kind of answer without a row does not compile.
   template <class Other>
   void operator()(Other&) const = delete;
 
@@ -46,23 +45,11 @@ struct Concealer {
     view.lease->label.clear();
   }
 
-  void operator()(LockError&) const {}
-  void operator()(Granted&) const {}
-  void operator()(Busy&) const {}
-  void operator()(Released&) const {}
-  void operator()(Touched&) const {}
-  void operator()(Taken&) const {}
-  void operator()(Committed&) const {}
-  void operator()(Leased&) const {}
-  void operator()(TokenStanding&) const {}
-  void operator()(LockView&) const {}
-  void operator()(LockViews&) const {}
-  void operator()(LockModes&) const {}
-  void operator()(QueueView&) const {}
-  void operator()(Totals&) const {}
-  void operator()(ValueView&) const {}
-  void operator()(ValueViews&) const {}
-  void operator()(EventPage&) const {}
+  template <detail::OneOf<LockError, Granted, Busy, Released, Touched, Taken, Committed, Leased,
+                          TokenStanding, LockView, LockViews, LockModes, QueueView, Totals,
+                          ValueView, ValueViews, EventPage>
+                OfNamesAsked>
+  void operator()(OfNamesAsked& /*reply*/) const {}
 };
 
 }  // namespace

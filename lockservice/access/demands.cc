@@ -45,8 +45,6 @@ Demand OfReading(const char* action, Reach reach, std::string_view name) {
 }
 
 struct DemandTable {
-  // Newer alternatives derive from older ones or convert to them (objects/older_visitors.h). This
-  // fits them better than those do, so one without a row of its own does not compile.
   template <class Other>
   Demand operator()(const Other&) const = delete;
 

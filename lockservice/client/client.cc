@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "lockservice/reason.h"
 #include "paxos/codec/archive.h"
 
 namespace lockservice {
@@ -43,7 +44,7 @@ CallError Unreadable() {
 }
 
 CallError AsUsersHearIt(CallError error, const std::string& why_session_is_forbidden) {
-  if (error.message.starts_with(kLogIsFull) || error.message == kNotUpgraded)
+  if (detail::ReadRefusal(error.message).code() == paxos::ErrorCode::kOverloaded)
     error.why = CallFailure::kOverloaded;
   if (error.why == CallFailure::kSessionLost && !why_session_is_forbidden.empty())
     error.message = why_session_is_forbidden;
@@ -52,18 +53,21 @@ CallError AsUsersHearIt(CallError error, const std::string& why_session_is_forbi
 
 // An answer to a read stays where it is: Client::Hear gets it.
 struct ForSessions {
-  paxos::SessionAnswer operator()(const ReadResult& /*read*/) const {
+  template <class Other>
+  paxos::SessionAnswer operator()(const Other&) const = delete;
+
+  template <detail::OneOf<ReadResult, StaleResult, StatusResult> Result>
+  paxos::SessionAnswer operator()(const Result& /*result*/) const {
     return paxos::QuestionAnswered{};
   }
-  paxos::SessionAnswer operator()(const StaleResult& /*read*/) const {
-    return paxos::QuestionAnswered{};
-  }
-  paxos::SessionAnswer operator()(const StatusResult& /*status*/) const {
-    return paxos::QuestionAnswered{};
-  }
-  template <class Answer>
+  template <detail::OneOf<CommandResult, Waiting, NotLeader, RetryReason, Refused> Answer>
   paxos::SessionAnswer operator()(const Answer& answer) const {
     return answer;
+  }
+  // No call of this client asks for these.
+  template <detail::OneOf<MembersResult, ChangeResult> AboutMembers>
+  paxos::SessionAnswer operator()(const AboutMembers& result) const {
+    return Refused(result);
   }
 };
 
@@ -220,7 +224,8 @@ void Client::OnDisconnected(Instant now, LinkId link) {
 
 void Client::OnResponse(Instant now, LinkId link, const Response& response) {
   const auto* refused = std::get_if<Refused>(&response.body);
-  if (refused != nullptr && refused->why.starts_with(kSessionForbidden) &&
+  if (refused != nullptr &&
+      detail::ReadRefusal(refused->why).reason() == paxos::ErrorReason::kSessionForbidden &&
       calls_.validity().IsOpen()) {
     // An earlier sending may have taken a lock. Only the end of the session surely gives it back.
     const CommandResult expired{paxos::SessionError::kExpired};

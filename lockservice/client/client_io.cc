@@ -7,14 +7,12 @@
 #include <filesystem>
 #include <utility>
 
-#include "net/address.h"
-#include "paxos/codec/archive.h"
+#include "lockservice/client/wire_io.h"
 
 namespace lockservice {
 
 using paxos::ErrorCode;
 using paxos::Frame;
-using paxos::FrameLimits;
 using paxos::FrameType;
 using paxos::Instant;
 using paxos::Status;
@@ -24,27 +22,13 @@ using paxos::net::Now;
 
 namespace {
 
-paxos::net::Greeting ClientGreeting(paxos::ClusterId cluster) {
-  paxos::net::HelloExpectations expected;
-  if (cluster != paxos::ClusterId{}) expected.cluster = cluster;
-  expected.role = paxos::net::Role::kPeer;
-  FrameLimits limits;
-  limits.cap.fill(0);
-  limits.SetCap(FrameType::kClientResponse, paxos::kFramePayloadBytesMax);
-  return {[] { return Hello{}; },
-          [expected](const Hello& theirs) { return CheckHello(theirs, expected); }, limits};
-}
-
-// One name server that does not answer costs a look-up five seconds. More would cost sessions.
-constexpr paxos::Duration kLookupTimeMax = std::chrono::seconds{6};
-
 // Who waits for a lock may be told nothing for hours. After so long the kernel asks whether the
 // server's machine is still there, which costs the cluster nothing.
 constexpr paxos::Duration kSilenceMax = std::chrono::seconds{1};
 
 // The dial knows better than the client when to give up.
 ClientOptions WithTimeForNames(ClientOptions options) {
-  options.connect_timeout = kLookupTimeMax + 2 * options.connect_timeout;
+  options.connect_timeout = detail::kLookupTimeMax + 2 * options.connect_timeout;
   return options;
 }
 
@@ -89,12 +73,9 @@ void ClientLoop::CarryOutAll() {
 }
 
 void ClientLoop::CarryOut(ClientOutput output) {
-  if (output.disconnect == link_.link) {
-    dial_.reset();
-    connection_.reset();
-  }
+  if (output.disconnect == link_.link) connection_.Close();
   if (output.connect) StartDial(*output.connect);
-  if (connection_ != nullptr) {
+  if (connection_.is_connected()) {
     Send(gate_.Admit(std::move(output.send)));
   } else if (refusal_) {
     for (const Request& request : output.send)
@@ -107,9 +88,9 @@ void ClientLoop::CarryOut(ClientOutput output) {
 void ClientLoop::Send(const std::vector<Request>& requests) {
   for (const Request& request : requests) {
     if (std::holds_alternative<CallRequest>(request.body) && std::exchange(may_introduce_, false))
-      connection_->Send(FrameType::kClientRequest, kClientLevel,
-                        Request{{}, ThisProcess(identity_)});
-    connection_->Send(FrameType::kClientRequest, kClientLevel, request);
+      connection_.Send(FrameType::kClientRequest, kClientLevel,
+                       Request{{}, ThisProcess(identity_)});
+    connection_.Send(FrameType::kClientRequest, kClientLevel, request);
   }
   if (wants_members_ && may_ask_for_members_) AskForMembers(requests);
 }
@@ -121,8 +102,8 @@ void ClientLoop::AskForMembers(const std::vector<Request>& sent) {
   };
   if (std::ranges::all_of(sent, is_status)) return;
   may_ask_for_members_ = false;
-  connection_->Send(FrameType::kClientRequest, kClientLevel,
-                    Request{kStandingRequest, MembersRequest{}});
+  connection_.Send(FrameType::kClientRequest, kClientLevel,
+                   Request{kStandingRequest, MembersRequest{}});
 }
 
 // A follower's log may be behind what the client has heard elsewhere. The server that answers is
@@ -148,15 +129,14 @@ bool ClientLoop::IsGiven(const std::string& endpoint) const {
   return std::ranges::find(options_.endpoints, endpoint) != options_.endpoints.end();
 }
 
-// The address may be what a server named as the leader's, so it need not make sense.
 void ClientLoop::StartDial(const Connect& connect) {
-  dial_.reset();
-  connection_.reset();
   link_ = connect;
-  const auto address = paxos::net::ParseAddress(connect.endpoint);
-  if (!address.has_value()) return GiveUpLink(address.error());
-  paxos::net::DialOptions options;
-  options.lookup_time_max = kLookupTimeMax;
+  // A learned address may have gone to a server of another cluster since.
+  const bool is_free = identity_.cluster == paxos::ClusterId{};
+  const paxos::ClusterId cluster =
+      is_free && !IsGiven(connect.endpoint) ? cluster_ : identity_.cluster;
+  auto protocol = detail::ProtocolFor(identity_, cluster, paxos::kFramePayloadBytesMax);
+  paxos::net::DialOptions& options = protocol.dial;
   options.connect_time_max = options_.connect_timeout;
   options.connection.greeting_time_max = options_.connect_timeout;
   // A machine that was cut off says nothing, as does one whose lock is not free yet.
@@ -164,32 +144,22 @@ void ClientLoop::StartDial(const Connect& connect) {
   options.connection.unacknowledged_max = 2 * options_.answer_timeout;
   // A new server is sent all that waits there, at once.
   options.connection.write_bytes_max = 2 * options_.window * kRequestBytesMax;
-  SetTls(identity_, options);
-  // A learned address may have gone to a server of another cluster since.
-  const bool is_free = identity_.cluster == paxos::ClusterId{};
-  const paxos::ClusterId cluster =
-      is_free && !IsGiven(connect.endpoint) ? cluster_ : identity_.cluster;
-  paxos::net::DialEvents& self = *this;
-  dial_ = std::make_unique<paxos::net::Dial>(runtime_, *address, options, ClientGreeting(cluster),
-                                             self);
+  connection_.Open(connect.endpoint, protocol);
 }
 
-void ClientLoop::OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) {
-  if (Status shown = ShowToken(identity_, *connection, theirs); !shown.ok())
-    return OnNotPermitted(shown);
-  dial_.reset();
+Status ClientLoop::OnConnected(Connection& connection, const Hello& theirs) {
+  if (Status shown = ShowToken(identity_, connection, theirs); !shown.ok()) return shown;
   forbidding_.clear();
   was_connected_ = true;
-  connection_ = std::move(connection);
   gate_ = {};
   may_introduce_ = theirs.levels.machine >= kOriginsClientLevel;
   may_ask_for_members_ = theirs.levels.machine >= kMembersClientLevel;
   if (std::exchange(cluster_, theirs.cluster) != theirs.cluster) members_version_ = 0;
-  connection_->SetHandler(*this);
   client_.OnConnected(Now(), link_.link);
+  return Status::Ok();
 }
 
-void ClientLoop::OnDialFailed(paxos::net::DialFailure /*how*/, const Status& why) {
+void ClientLoop::OnNotConnected(const Status& why) {
   if (why.code() == ErrorCode::kNotPermitted) return OnNotPermitted(why);
   GiveUpLink(why);
 }
@@ -203,17 +173,15 @@ void ClientLoop::OnNotPermitted(const Status& why) {
   const bool has_session = state == SessionState::kSafe || state == SessionState::kJeopardy;
   if (!has_tried_all || (was_connected_ && has_session)) return GiveUpLink(why);
   last_trouble_ = link_.endpoint + ": " + why.ToString();
+  last_failure_ = why;
   refusal_ = why.message();
   forbidding_.clear();
-  dial_.reset();
   client_.OnConnected(Now(), link_.link);
 }
 
-Status ClientLoop::OnFrame(Connection& /*connection*/, const Frame& frame) {
-  if (frame.type != FrameType::kClientResponse)
-    return {ErrorCode::kDamaged, "a frame that is no response"};
-  auto response = paxos::Decode<Response>(frame.payload, VersionFor(frame.group));
-  if (!response.has_value()) return response.error().Annotate("response");
+Status ClientLoop::OnFrame(const Frame& frame) {
+  auto response = detail::ResponseIn(frame);
+  if (!response.has_value()) return response.error();
   if (response->id == kStandingRequest) {
     if (const auto* got = std::get_if<MembersResult>(&response->body)) OnMembers(got->members);
     return Status::Ok();
@@ -226,12 +194,9 @@ Status ClientLoop::OnFrame(Connection& /*connection*/, const Frame& frame) {
   return Status::Ok();
 }
 
-void ClientLoop::OnClosed(Connection& /*connection*/, const Status& why) { GiveUpLink(why); }
-
 void ClientLoop::GiveUpLink(const Status& why) {
   last_trouble_ = link_.endpoint + ": " + why.ToString();
-  dial_.reset();
-  connection_.reset();
+  last_failure_ = why;
   client_.OnDisconnected(Now(), link_.link);
 }
 

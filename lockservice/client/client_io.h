@@ -17,9 +17,8 @@
 #include "lockservice/client/client.h"
 #include "lockservice/client/identity_io.h"
 #include "lockservice/client/level_gate.h"
-#include "net/connection.h"
-#include "net/peers/dial.h"
 #include "net/runtime.h"
+#include "net/server_connection.h"
 
 namespace lockservice {
 
@@ -35,8 +34,7 @@ class ClientEvents {
 };
 
 class ClientLoop final : private paxos::net::TurnHandler,
-                         private paxos::net::DialEvents,
-                         private paxos::net::ConnectionHandler {
+                         private paxos::net::detail::ServerConnectionEvents {
  public:
   // `options` must be valid; `runtime` and `events` must outlive the loop.
   ClientLoop(paxos::net::Runtime& runtime, const ClientOptions& options, ClientEvents& events,
@@ -48,9 +46,11 @@ class ClientLoop final : private paxos::net::TurnHandler,
   // For an owner who knows the members itself. No server is asked for them from here on.
   void SetServers(const std::vector<std::string>& addresses);
   // A server has taken the connection; it need not lead.
-  [[nodiscard]] bool is_connected() const { return connection_ != nullptr; }
+  [[nodiscard]] bool is_connected() const { return connection_.is_connected(); }
   // Why the last attempt to reach a server failed, for error messages; "" if none did.
   [[nodiscard]] const std::string& last_trouble() const { return last_trouble_; }
+  // The same for programs; ok if no attempt failed.
+  [[nodiscard]] const paxos::Status& last_failure() const { return last_failure_; }
 
  private:
   paxos::Instant OnTurn(paxos::Instant now) override;
@@ -62,11 +62,11 @@ class ClientLoop final : private paxos::net::TurnHandler,
   void OnMembers(const paxos::MembersStatus& members);
   [[nodiscard]] bool IsGiven(const std::string& endpoint) const;
   void StartDial(const Connect& connect);
-  void OnConnected(std::unique_ptr<paxos::net::Connection> connection,
-                   const paxos::net::Hello& theirs) override;
-  void OnDialFailed(paxos::net::DialFailure how, const paxos::Status& why) override;
-  paxos::Status OnFrame(paxos::net::Connection& connection, const paxos::Frame& frame) override;
-  void OnClosed(paxos::net::Connection& connection, const paxos::Status& why) override;
+  paxos::Status OnConnected(paxos::net::Connection& connection,
+                            const paxos::net::Hello& theirs) override;
+  void OnNotConnected(const paxos::Status& why) override;
+  paxos::Status OnFrame(const paxos::Frame& frame) override;
+  void OnClosed(const paxos::Status& why) override { GiveUpLink(why); }
   void GiveUpLink(const paxos::Status& why);
   void OnNotPermitted(const paxos::Status& why);
 
@@ -76,10 +76,10 @@ class ClientLoop final : private paxos::net::TurnHandler,
   const ClientOptions options_;
   ClientIdentity identity_;
   Connect link_{};  // the newest attempt
-  std::unique_ptr<paxos::net::Dial> dial_;
-  std::unique_ptr<paxos::net::Connection> connection_;
+  paxos::net::detail::ServerConnection connection_{runtime_, *this};
   LevelGate gate_;  // of that connection
   std::string last_trouble_;
+  paxos::Status last_failure_;
   std::set<std::string> forbidding_;    // endpoints that refused, since the last one that did not
   std::optional<std::string> refusal_;  // of every request of this turn, in place of a server
   bool was_connected_ = false;

@@ -3,10 +3,12 @@
 #include <fmt/format.h>
 
 #include "lockservice/objects/options.h"
+#include "lockservice/reason.h"
 
 namespace lockservice {
 
 using paxos::ErrorCode;
+using paxos::ErrorReason;
 using paxos::Status;
 
 namespace {
@@ -76,23 +78,37 @@ ErrorCode CodeOfDenial(Denial why) {
   return is_mistake ? ErrorCode::kInvalidArgument : ErrorCode::kConflict;
 }
 
+ErrorReason ReasonOfDenial(Denial why) {
+  if (why == Denial::kVersionDiffers || why == Denial::kNotHolder) return ErrorReason::kOutdated;
+  if (why == Denial::kDeadlock || why == Denial::kUpgradeConflict) return ErrorReason::kDeadlock;
+  return ErrorReason::kUnspecified;
+}
+
+// [X1] The session client reports a time-out, a withdrawal or a refusal only once no sending of the
+// call can take effect any more. The end of a session leaves open what became of its calls.
 Status ToStatus(const CallError& error) {
+  const Status refusal = detail::ReadRefusal(error.message);
+  const bool is_session_forbidden = refusal.reason() == ErrorReason::kSessionForbidden;
   switch (error.why) {
     case CallFailure::kTimedOut:
-      return {ErrorCode::kTimeout, error.message};
+      return Status(ErrorCode::kTimeout, error.message).WithoutEffect();
     case CallFailure::kCancelled:
-      return {ErrorCode::kConflict, "the wait was withdrawn"};
+      return Status(ErrorCode::kConflict, "the wait was withdrawn")
+          .WithReason(ErrorReason::kCancelled)
+          .WithoutEffect();
     case CallFailure::kSessionLost:
     case CallFailure::kNoSession:
-      return {ErrorCode::kUnavailable, error.message + "; open another session"};
+      return Status(ErrorCode::kUnavailable, error.message + "; open another session")
+          .WithReason(is_session_forbidden ? refusal.reason() : ErrorReason::kSessionEnded);
     case CallFailure::kUnreachable:
-      return {ErrorCode::kNotFound, "no leader answers: " + error.message};
+      return Status(ErrorCode::kNotFound, "no leader answers: " + error.message)
+          .WithReason(ErrorReason::kNoAnswer);
     case CallFailure::kOverloaded:
-      return {ErrorCode::kOverloaded, error.message};
+      return Status(ErrorCode::kOverloaded, error.message)
+          .WithReason(refusal.reason())
+          .WithoutEffect();
     case CallFailure::kRefused:
-      if (IsForbidden(error))
-        return {ErrorCode::kNotPermitted, error.message.substr(kForbidden.size())};
-      return {ErrorCode::kInvalidArgument, error.message};
+      return is_session_forbidden ? refusal : refusal.WithoutEffect();
   }
   return {ErrorCode::kInternal, error.message};
 }
@@ -122,12 +138,18 @@ Status ToStatus(LockError error) {
 
 std::string Explain(const Denied& denied) { return denied.name + ": " + WhyDenied(denied); }
 
+// [S09] What the lock table denies or refuses changes no state.
 Status FailureOf(const CallResult& result) {
   if (const auto* error = std::get_if<CallError>(&result)) return ToStatus(*error);
-  if (const auto* busy = std::get_if<Busy>(&result)) return {ErrorCode::kConflict, WhoHolds(*busy)};
-  if (const auto* denied = std::get_if<Denied>(&result))
-    return {CodeOfDenial(denied->why), Explain(*denied)};
-  if (const auto* refused = std::get_if<LockError>(&result)) return ToStatus(*refused);
+  if (const auto* busy = std::get_if<Busy>(&result))
+    return Status(ErrorCode::kConflict, WhoHolds(*busy)).WithoutEffect();
+  if (const auto* denied = std::get_if<Denied>(&result)) {
+    return Status(CodeOfDenial(denied->why), Explain(*denied))
+        .WithReason(ReasonOfDenial(denied->why))
+        .WithoutEffect();
+  }
+  if (const auto* refused = std::get_if<LockError>(&result))
+    return ToStatus(*refused).WithoutEffect();
   return {ErrorCode::kInternal, "an answer of another kind"};
 }
 

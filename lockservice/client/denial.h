@@ -17,8 +17,17 @@ std::string Explain(const Denied& denied);
 
 // For a result that is not the one that was hoped for. session_io.h says what the codes mean. A
 // Denied is kConflict, except that kFull is kOverloaded, and that kLimitDiffers, kHeldOtherwise and
-// kNotANumber are kInvalidArgument.
+// kNotANumber are kInvalidArgument. What it says about the effect is of this one call.
 paxos::Status FailureOf(const CallResult& result);
+
+namespace detail {
+
+// For a call that the client itself turns down, before it has changed anything.
+inline paxos::Status Mistake(std::string message) {
+  return paxos::Status(paxos::ErrorCode::kInvalidArgument, std::move(message)).WithoutEffect();
+}
+
+}  // namespace detail
 
 // A Result that also keeps the servers' denial, if that is why it has no value.
 //

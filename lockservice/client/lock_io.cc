@@ -8,6 +8,7 @@
 namespace lockservice {
 
 using paxos::ErrorCode;
+using paxos::ErrorReason;
 using paxos::Instant;
 using paxos::Status;
 
@@ -23,7 +24,7 @@ CallResult AcquirePlainly(SessionThread& thread, const Take& take, const WaitOpt
 }
 
 Status NotHeldByHandle(const std::string& name) {
-  return {ErrorCode::kInvalidArgument, name + ": not held by this handle"};
+  return detail::Mistake(name + ": not held by this handle");
 }
 
 }  // namespace
@@ -56,7 +57,7 @@ Deniable<Lock> Lock::Accept(const std::shared_ptr<SessionThread>& thread, Take t
   if (std::holds_alternative<Touched>(result)) return lock;
   // The Confirm may still take effect, and the destructor would then leave the lock behind.
   lock.GiveUnheard(lock.AsGive());
-  return FailureOf(result).Annotate(lock.name_ + ": confirm the durable lock");
+  return FailureOf(result).Annotate(lock.name_ + ": confirm the durable lock").WithUnknownEffect();
 }
 
 Lock::Lock(std::shared_ptr<SessionThread> thread, Take take, Taken taken, Wording wording)
@@ -110,7 +111,7 @@ paxos::Result<Take> Lock::Converted(Mode to) const {
     if (claim.mode == from) claim.mode = to;
   }
   if (take.claims != take_.claims) return take;
-  return Status(ErrorCode::kInvalidArgument, name_ + ": not held in mode " + Name(from));
+  return detail::Mistake(name_ + ": not held in mode " + Name(from));
 }
 
 Deniable<Token> Lock::Upgrade(const WaitOptions& wait) {
@@ -140,9 +141,10 @@ Status Lock::Downgrade() {
     return Status::Ok();
   }
   Status failure = FailureOf(result).Annotate("downgrade " + name_);
+  if (failure.reason() != ErrorReason::kNoAnswer) return failure;
   // The command goes on, and the client gives back what it takes (S14).
-  if (failure.code() == ErrorCode::kNotFound) Abandon();
-  return failure;
+  Abandon();
+  return failure.WithReason(ErrorReason::kGoesOn);
 }
 
 // ---- giving back ----------------------------------------------------------------------------
@@ -152,13 +154,17 @@ Status Lock::Release() {
   if (thread_->IsInherited()) stop_token_ = stop_token();  // it stays stopped
   if (thread_->IsCurrent()) {
     GiveUnheard(AsGive());
-    return {ErrorCode::kUnavailable,
-            name_ + ": given back, but a callback cannot wait for the answer"};
+    return Status(ErrorCode::kUnavailable,
+                  name_ + ": given back, but a callback cannot wait for the answer")
+        .WithReason(ErrorReason::kGoesOn);
   }
   const CallResult result =
       std::exchange(thread_, nullptr)->Perform(Worded(AsGive()), {}, {.is_always_made = true});
-  return std::holds_alternative<Released>(result) ? Status::Ok()
-                                                  : FailureOf(result).Annotate(name_);
+  if (std::holds_alternative<Released>(result)) return Status::Ok();
+  const Status failure = FailureOf(result).Annotate(name_);
+  // The handle is empty, so only the client can go on asking, and it does.
+  return failure.reason() == ErrorReason::kNoAnswer ? failure.WithReason(ErrorReason::kGoesOn)
+                                                    : failure;
 }
 
 Operation Lock::Worded(Give give) const {

@@ -12,6 +12,7 @@ namespace lockservice {
 namespace {
 
 using paxos::ErrorCode;
+using paxos::ErrorReason;
 using paxos::Instant;
 using paxos::Status;
 using paxos::net::Now;
@@ -49,9 +50,9 @@ class LeaderSearch {
   }
 
   paxos::Result<ChangeResult> Repeat(RequestBody request) {
-    while (!IsOver()) {
+    for (bool has_asked = false; !IsOver(); has_asked = true) {
       const paxos::Result<MembersLink*> leader = Find(Whom::kLeader);
-      if (!leader.has_value()) return leader.error();
+      if (!leader.has_value()) return has_asked ? leader.error() : leader.error().WithoutEffect();
       auto* hand_over = std::get_if<HandOverRequest>(&request);
       if (hand_over != nullptr && hand_over->from == paxos::NodeId{})
         hand_over->from = (*leader)->node();
@@ -138,10 +139,12 @@ class LeaderSearch {
       if (decides && !failure.ok() && code == ErrorCode::kUnavailable) code = failure.code();
     }
     if (code == ErrorCode::kForeign)
-      return {code, "upgrade lockd on all servers first (" + troubles + ")"};
+      return Status(code, "upgrade lockd on all servers first (" + troubles + ")")
+          .WithReason(ErrorReason::kOldServers);
     if (code != ErrorCode::kUnavailable) return {code, troubles};
     const std::string_view what = newest == nullptr ? "no server answers" : kNoLeaderAnswers;
-    return {code, std::string(what) + " (" + troubles + ")"};
+    return Status(code, std::string(what) + " (" + troubles + ")")
+        .WithReason(newest == nullptr ? ErrorReason::kNoAnswer : ErrorReason::kNoLeader);
   }
 
   void Learn(const paxos::MembersStatus& members) {
@@ -160,7 +163,8 @@ class LeaderSearch {
     return Now() >= end_ || (call_.is_interrupted && call_.is_interrupted());
   }
   [[nodiscard]] Status Over() const {
-    return {ErrorCode::kTimeout, Now() >= end_ ? "timed out" : "interrupted"};
+    if (Now() >= end_) return {ErrorCode::kTimeout, "timed out"};
+    return Status(ErrorCode::kTimeout, "interrupted").WithReason(ErrorReason::kCancelled);
   }
   void RunUntil(const std::function<bool()>& is_there) {
     while (!is_there() && !IsOver()) runtime_.RunUntil(is_there, kAskingPause);
@@ -180,7 +184,7 @@ class LeaderSearch {
 paxos::Result<MembersResult> ListingBy(const MembersCall& call, LeaderSearch::Whom whom) {
   LeaderSearch search(call);
   const paxos::Result<MembersLink*> link = search.Find(whom);
-  if (!link.has_value()) return link.error();
+  if (!link.has_value()) return link.error().WithoutEffect();
   return *(*link)->answer<MembersResult>();
 }
 
@@ -200,7 +204,7 @@ paxos::Result<MembersResult> AskServerForMembers(const MembersCall& call) {
 
 paxos::Result<ChangeResult> ChangeMembers(const MembersCall& call,
                                           const paxos::MemberChange& change) {
-  if (Status valid = ValidateChange(change); !valid.ok()) return valid;
+  if (Status valid = ValidateChange(change); !valid.ok()) return valid.WithoutEffect();
   return LeaderSearch(call).Repeat(ChangeMembersRequest{{}, change});
 }
 

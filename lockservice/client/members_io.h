@@ -4,7 +4,7 @@
 //   const MembersCall call{.endpoints = {"10.0.0.1:7201", "10.0.0.2:7201"}};
 //   const auto result = ChangeMembers(call, paxos::RemoveMember{node});
 //   if (!result.has_value()) return result.error();              // it may or may not have begun
-//   if (result->answer.state == paxos::ChangeState::kRefused) ...  // answer.text says why
+//   if (result->answer.state == paxos::ChangeState::kRefused) ...  // paxos::ReasonOf says why
 //
 // One endpoint that answers is enough, since it names the other members.
 //
@@ -43,7 +43,8 @@ struct MembersCall {
 // As the leader sees them. If no leader answers, as the server with the newest log does: then
 // `members.leader` is not `members.node`, and no member has a health.
 paxos::Result<MembersResult> AskMembers(const MembersCall& call);
-// Waits for a leader. If servers answer but none leads, the error begins with kNoLeaderAnswers.
+// Waits for a leader. If servers answer but none leads, the error has the reason kNoLeader, and
+// begins with kNoLeaderAnswers.
 paxos::Result<MembersResult> AskLeaderForMembers(const MembersCall& call);
 inline constexpr std::string_view kNoLeaderAnswers = "no leader answers";
 // As the first of the endpoints to answer sees them. No other server is asked.

@@ -27,8 +27,11 @@ paxos::Status DistributedMutex::Acquire(Mode mode,
   if (!granted.has_value()) return granted.error();
   const std::lock_guard guard(mutex_);
   // A break at once (S19) passes the lock on while its holder is still inside.
-  if (!held_.empty() && !AreCompatible(held_.front().mode(), mode))
-    return {paxos::ErrorCode::kUnavailable, name_ + ": the lock was broken; open another session"};
+  if (!held_.empty() && !AreCompatible(held_.front().mode(), mode)) {
+    return paxos::Status(paxos::ErrorCode::kUnavailable,
+                         name_ + ": the lock was broken; open another session")
+        .WithReason(paxos::ErrorReason::kSessionEnded);
+  }
   held_.push_back(std::move(*granted));
   return paxos::Status::Ok();
 }

@@ -21,6 +21,13 @@ std::chrono::milliseconds LongestWaitForEvents(const SessionOptions& options) {
   return std::min({kWatchWaitMax, options.patience / 2, unrepeated});
 }
 
+// A read changes nothing, whatever has become of it.
+template <class Reply>
+paxos::Result<Reply> ReadReply(CallResult result) {
+  if (auto* reply = std::get_if<Reply>(&result)) return std::move(*reply);
+  return FailureOf(result).WithoutEffect();
+}
+
 }  // namespace
 
 Status Observer::ValidateOptions(const SessionOptions& options) {
@@ -36,7 +43,7 @@ Status Observer::ValidateOptions(const SessionOptions& options) {
 }
 
 paxos::Result<std::unique_ptr<Observer>> Observer::Open(SessionOptions options) {
-  if (Status valid = ValidateOptions(options); !valid.ok()) return valid;
+  if (Status valid = ValidateOptions(options); !valid.ok()) return valid.WithoutEffect();
   return std::unique_ptr<Observer>(new Observer(SessionThread::Make(std::move(options))));
 }
 
@@ -51,14 +58,14 @@ paxos::Result<QueryReply> Observer::Read(Query query) {
 paxos::Result<ReadResult> Observer::ReadIndexed(Query query, const std::stop_token& cancel) {
   const SessionOptions& options = thread_->options();
   const auto read_within = [&](paxos::Duration timeout) {
-    return ReplyAs<ReadResult>(thread_->CallOnceUpgraded(
+    return ReadReply<ReadResult>(thread_->CallOnceUpgraded(
         [&](Client& client, Instant now) { return client.Read(now, query, timeout); }, cancel));
   };
   auto* events = std::get_if<ReadEvents>(&query);
   if (events != nullptr && events->wait.count() > 0) {
     events->wait = BoundedWait(std::min(events->wait, LongestWaitForEvents(options)));
     paxos::Result<ReadResult> page = read_within(events->wait + options.client.answer_timeout);
-    if (page.has_value() || page.error().code() != paxos::ErrorCode::kNotFound) return page;
+    if (page.has_value() || page.error().reason() != paxos::ErrorReason::kNoAnswer) return page;
     // A late page does not show that no server answers: the next server waits anew, and a frozen
     // one is left only when it is asked again. A read that does not wait shows it.
     events->wait = {};
@@ -67,13 +74,13 @@ paxos::Result<ReadResult> Observer::ReadIndexed(Query query, const std::stop_tok
 }
 
 paxos::Result<StaleResult> Observer::ReadLocal(Query query, LocalReadOptions options) {
-  return ReplyAs<StaleResult>(thread_->CallOnceUpgraded([&](Client& client, Instant now) {
+  return ReadReply<StaleResult>(thread_->CallOnceUpgraded([&](Client& client, Instant now) {
     return client.ReadLocal(now, query, options, thread_->options().patience);
   }));
 }
 
 paxos::Result<StaleResult> Observer::ReadStale(Query query) {
-  return ReplyAs<StaleResult>(thread_->CallOnceUpgraded([&](Client& client, Instant now) {
+  return ReadReply<StaleResult>(thread_->CallOnceUpgraded([&](Client& client, Instant now) {
     return client.ReadStale(now, query, thread_->options().patience);
   }));
 }

@@ -41,7 +41,7 @@ class Observer {
     paxos::Result<ReadResult> read = ReadIndexed(std::move(query), cancel);
     if (!read.has_value()) return read.error();
     auto* reply = std::get_if<Reply>(&read->reply);
-    if (reply == nullptr) return FailureOf(*std::move(read));
+    if (reply == nullptr) return FailureOf(*std::move(read)).WithoutEffect();
     return Indexed<Reply>{std::move(*reply), read->index};
   }
   // S23: from whichever server is connected, also without a quorum. It says its index and its age,

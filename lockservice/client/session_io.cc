@@ -12,7 +12,7 @@ using paxos::Instant;
 using paxos::Status;
 
 paxos::Result<std::unique_ptr<Session>> Session::Open(SessionOptions options) {
-  if (Status valid = ValidateOptions(options); !valid.ok()) return valid;
+  if (Status valid = ValidateOptions(options); !valid.ok()) return valid.WithoutEffect();
   const auto thread = SessionThread::Make(std::move(options));
   const CallResult opened = thread->Call([&](Client& client, Instant now) {
     return client.Open(now, thread->options().ttl, thread->options().patience);
@@ -21,8 +21,9 @@ paxos::Result<std::unique_ptr<Session>> Session::Open(SessionOptions options) {
     return std::unique_ptr<Session>(new Session(thread, session->session));
   thread->Stop();
   const std::string trouble = thread->last_trouble();
-  return FailureOf(opened).Annotate("open a session" +
-                                    (trouble.empty() ? "" : " (last: " + trouble + ")"));
+  // If a session was opened after all, it holds nothing, and ends with its TTL.
+  return FailureOf(opened).WithoutEffect().Annotate(
+      "open a session" + (trouble.empty() ? "" : " (last: " + trouble + ")"));
 }
 
 Session::~Session() { thread_->Close(); }
@@ -57,7 +58,7 @@ Status Session::Ensure(std::chrono::milliseconds min_remaining) {
     return client.Ensure(now, min_remaining, thread_->options().patience);
   };
   const CallResult result = thread_->Call(ensure, {}, {.is_always_made = true});
-  return std::holds_alternative<Ensured>(result) ? Status::Ok() : FailureOf(result);
+  return std::holds_alternative<Ensured>(result) ? Status::Ok() : FailureOf(result).WithoutEffect();
 }
 
 paxos::Duration Session::remaining() const {

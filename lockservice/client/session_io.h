@@ -14,7 +14,7 @@
 // session of its own. A stop token that was copied before the fork never fires in the child. A
 // program that calls daemon(3) opens its session afterwards.
 //
-// The code of an error says what to do:
+// Status::IsSafeToRetry says whether to make a call again. The code of an error says more:
 //   kConflict, kTimeout   somebody else holds the lock; the message says who
 //   kUnavailable          the session has ended, and its locks are gone: open another session
 //   kOverloaded           nothing was done: try again later

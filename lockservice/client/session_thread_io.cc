@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "lockservice/client/deadline_io.h"
+#include "lockservice/reason.h"
 #include "paxos/check.h"
 
 namespace lockservice {
@@ -47,6 +48,12 @@ ClientOptions WithoutCallsMax(ClientOptions options) {
 bool IsUnanswered(const CallResult& result) {
   const auto* error = std::get_if<CallError>(&result);
   return error != nullptr && error->why == CallFailure::kUnreachable;
+}
+
+bool WaitsForUpgrade(const CallResult& result) {
+  const auto* error = std::get_if<CallError>(&result);
+  return error != nullptr &&
+         detail::ReadRefusal(error->message).reason() == paxos::ErrorReason::kOldServers;
 }
 
 bool IsBusy(const CallResult& result) {
@@ -130,8 +137,7 @@ CallResult SessionThread::CallOnceUpgraded(const std::function<CallId(Client&, I
   const WaitDeadline patience({options_.patience});
   for (auto pause = kUpgradePauseMin;; pause = std::min(2 * pause, kUpgradePauseMax)) {
     CallResult result = Call(begin, cancel, terms);
-    const auto* error = std::get_if<CallError>(&result);
-    if (error == nullptr || error->message != kNotUpgraded || patience.HasPassed()) return result;
+    if (!WaitsForUpgrade(result) || patience.HasPassed()) return result;
     if (!PauseFor(std::min(pause, patience.left()), cancel))
       return CallError{CallFailure::kCancelled, "withdrawn"};
   }

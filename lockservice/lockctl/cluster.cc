@@ -27,11 +27,12 @@ void TellStaleness(const StaleResult& stale) {
 
 bool IsNotUpgraded(const std::optional<CallResult>& result) {
   const auto* error = result ? std::get_if<CallError>(&*result) : nullptr;
-  return error != nullptr && detail::ReasonIn(error->message) == detail::Reason::kOldServers;
+  return error != nullptr &&
+         detail::ReadRefusal(error->message).reason() == paxos::ErrorReason::kOldServers;
 }
 
-std::string PortHint(const std::string& trouble) {
-  if (detail::ReasonIn(trouble) != detail::Reason::kOtherProtocol) return "";
+std::string PortHint(const paxos::Status& trouble) {
+  if (trouble.reason() != paxos::ErrorReason::kOtherProtocol) return "";
   return "; this may be another port than the one for lockctl, such as that of --http or --redis";
 }
 
@@ -172,7 +173,7 @@ int Cluster::Explain(const CallError& error) {
 std::string Cluster::Unreachable() const {
   const std::string& trouble = loop_.last_trouble();
   return "no leader answers at " + Joined(settings_.endpoints, ", ") +
-         (trouble.empty() ? "" : " (last: " + trouble + PortHint(trouble) + ")");
+         (trouble.empty() ? "" : " (last: " + trouble + PortHint(loop_.last_failure()) + ")");
 }
 
 void Cluster::OnCompletion(const Completion& completion) {

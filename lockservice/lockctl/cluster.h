@@ -88,7 +88,7 @@ class Cluster final : private ClientEvents {
 
 // What to tell a user whose connection failed with `trouble`, if a port that speaks another
 // protocol fails so. Otherwise empty.
-std::string PortHint(const std::string& trouble);
+std::string PortHint(const paxos::Status& trouble);
 
 // How a client of this process is set up, over `endpoints`.
 ClientOptions ClientOptionsFor(std::vector<std::string> endpoints);

@@ -12,13 +12,13 @@
 #include "lockservice/lockd/members/listing.h"
 #include "lockservice/lockd/new_disk.h"
 #include "lockservice/program.h"
-#include "storage/files/file_system.h"
 
 namespace lockservice {
 
 using paxos::ErrorCode;
 using paxos::Status;
 using paxos::net::Certified;
+using paxos::service::detail::HostsIn;
 
 namespace {
 
@@ -188,9 +188,10 @@ paxos::Result<std::vector<CertifiedParty>> PlanParties(const CertsFlags& flags,
 // Renewing such a certificate would bring back an authority that has been replaced.
 Status CheckOneAuthority(const CertsFolder& folder, const std::vector<CertifiedParty>& parties) {
   for (const CertifiedParty& party : parties) {
-    if (!folder.IsOfAnotherAuthority(party.folder)) continue;
+    if (!folder.authority().IsForeign(party.folder)) continue;
     return {ErrorCode::kInvalidArgument,
-            party.folder + "/tls.crt was not signed by the authority in " + folder.authority() +
+            party.folder + "/tls.crt was not signed by the authority in " +
+                folder.authority().path() +
                 ", so nothing was changed. If that authority has been replaced, give --out the "
                 "folder of the new one, and copy the files from there. To go back to this "
                 "authority, remove that tls.crt first"};
@@ -203,9 +204,9 @@ void Report(const char* done, const std::string& folder) {
 }
 
 Status KeepSet(const CertsFolder& folder, CertifiedParty party) {
-  if (Status works = folder.Check(party.folder, party.who); !works.ok())
+  if (Status works = folder.authority().Check(party.folder, party.who); !works.ok())
     return {works.code(), works.message() + ". With --renew, all certificates are issued anew"};
-  for (const std::string& host : CertsFolder::HostsOf(party.folder)) party.hosts.erase(host);
+  for (const std::string& host : HostsIn(party.folder)) party.hosts.erase(host);
   for (const std::string& host : party.hosts) {
     ErrorLines().Write("lockd: warning: " + party.folder + "/tls.crt does not name " + host +
                        "; add --renew to change that");
@@ -218,12 +219,13 @@ Status KeepSet(const CertsFolder& folder, CertifiedParty party) {
 Status ProvideSet(const CertsFlags& flags, const CertsFolder& folder, CertifiedParty party) {
   const bool is_complete = CertsFolder::IsComplete(party.folder);
   if (is_complete && !flags.renew) return KeepSet(folder, std::move(party));
-  for (const std::string& host : CertsFolder::HostsOf(party.folder)) party.hosts.insert(host);
+  for (const std::string& host : HostsIn(party.folder)) party.hosts.insert(host);
   if (party.has_joined) {
     if (Status noted = CertsFolder::NoteNode(party.folder, party.who.node); !noted.ok())
       return noted;
   }
-  Status issued = folder.Issue(party.folder, {.who = party.who,
+  Status issued =
+      folder.authority().Issue(party.folder, {.who = party.who,
                                               .hosts = {party.hosts.begin(), party.hosts.end()},
                                               .life = {.end = std::chrono::days{flags.days}}});
   if (issued.ok()) Report(is_complete ? "renewed" : "made", party.folder);
@@ -241,7 +243,7 @@ Status ProvideJoiner(const CertsFlags& flags, const CertsFolder& folder, paxos::
     server.hosts.insert(*paxos::net::CertifiableHost(host));
   const bool has_joined_before = CertsFolder::IsComplete(server.folder);
   for (const std::string& host :
-       CertsFolder::HostsOf(has_joined_before ? server.folder : folder.server(order.name)))
+       HostsIn(has_joined_before ? server.folder : folder.server(order.name)))
     server.hosts.insert(host);
   if (Status begun = folder.BeginJoiner(order.name, node); !begun.ok()) return begun;
   return ProvideSet(flags, folder, std::move(server));
@@ -249,9 +251,9 @@ Status ProvideJoiner(const CertsFlags& flags, const CertsFolder& folder, paxos::
 
 // A new authority would sign certificates that the running servers refuse.
 Status CheckHasAuthority(const CertsFolder& folder) {
-  if (paxos::storage::Exists(folder.authority() + "/ca.crt").value_or(true)) return Status::Ok();
+  if (folder.authority().Exists()) return Status::Ok();
   return {ErrorCode::kNotFound,
-          "--join: " + folder.authority() +
+          "--join: " + folder.authority().path() +
               "/ca.crt is missing; give --out the folder that has the cluster's authority"};
 }
 
@@ -301,7 +303,7 @@ void SayWhatComesNext(const CertsFlags& flags, const CertsFolder& folder, const 
       "  lockd run --cluster %s --dir DATA --tls %s\n"
       "Give each user that user's folder. A client without a certificate needs only %s. Then:\n"
       "  lockctl --endpoints %s --tls %s status\n",
-      flags.days, folder.authority().c_str(), flags.cluster_file.c_str(), set.c_str(),
+      flags.days, folder.authority().path().c_str(), flags.cluster_file.c_str(), set.c_str(),
       folder.trust().c_str(), ShortText(node.client).c_str(), client.c_str());
 }
 
@@ -324,7 +326,7 @@ ExitCode Certs(const CertsFlags& flags) {
     return Complain(has);
   const auto is_new = folder.Prepare();
   if (!is_new) return Complain(is_new.error());
-  Report(*is_new ? "made" : "kept", folder.authority());
+  Report(*is_new ? "made" : "kept", folder.authority().path());
   for (const CertifiedParty& party : *parties) {
     if (Status provided = ProvideSet(flags, folder, party); !provided.ok())
       return Complain(provided);

@@ -1,5 +1,5 @@
-// The folder that `lockd certs` fills. Keys and folders are for their owner alone, and each file
-// is replaced whole.
+// The folder that `lockd certs` fills: which authority and holders
+// (net/service/admin/authority_folder.h) it has, and where. Its folders are for their owner alone.
 //
 //   ca/            ca.crt, ca.key
 //   trust/         ca.crt
@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/tls/authority.h"
+#include "net/service/admin/authority_folder.h"
 #include "paxos/result.h"
 
 namespace lockservice {
@@ -24,7 +24,7 @@ class CertsFolder {
  public:
   explicit CertsFolder(std::string path) : path_(std::move(path)) {}
 
-  [[nodiscard]] std::string authority() const { return path_ + "/ca"; }
+  [[nodiscard]] paxos::service::detail::AuthorityFolder authority() const;
   [[nodiscard]] std::string trust() const { return path_ + "/trust"; }
   [[nodiscard]] std::string server(const std::string& name) const {
     return path_ + "/servers/" + name;
@@ -53,14 +53,6 @@ class CertsFolder {
   // `set` is the folder of a server or a user.
   static paxos::Status NoteNode(const std::string& set, paxos::NodeId node);
   static bool IsComplete(const std::string& set);
-  static std::vector<std::string> HostsOf(const std::string& set);
-  // Whether the set has a certificate, expired or not, that ca.key did not sign. False if either
-  // cannot be read.
-  [[nodiscard]] bool IsOfAnotherAuthority(const std::string& set) const;
-  // Not ok: the set does not work with this folder's authority, or names somebody else.
-  [[nodiscard]] paxos::Status Check(const std::string& set, const paxos::net::Certified& who) const;
-  [[nodiscard]] paxos::Status Issue(const std::string& set,
-                                    const paxos::net::CertificateOrder& order) const;
 
  private:
   const std::string path_;

@@ -8,6 +8,7 @@
 #include <mutex>
 #include <utility>
 
+#include "lockservice/lockd/help/own_words.h"
 #include "lockservice/program.h"
 
 namespace lockservice {
@@ -39,6 +40,14 @@ void StartLog(const std::string& name, const std::string& level) {
       kPattern, spdlog::pattern_time_type::local, std::string()));
   spdlog::set_default_logger(std::move(logger));
   spdlog::set_level(spdlog::level::from_str(level));
+}
+
+void LogForLibrary(paxos::service::Severity severity, const std::string& line) {
+  using paxos::service::Severity;
+  const spdlog::level::level_enum level = severity == Severity::kInfo      ? spdlog::level::info
+                                          : severity == Severity::kWarning ? spdlog::level::warn
+                                                                           : spdlog::level::err;
+  spdlog::log(level, "{}", WithOwnWords(line));
 }
 
 }  // namespace lockservice

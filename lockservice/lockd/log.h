@@ -3,9 +3,14 @@
 
 #include <string>
 
+#include "net/service/log.h"
+
 namespace lockservice {
 
 // `name`: the node's, in each line. `level`: the least important one that is written.
 void StartLog(const std::string& name, const std::string& level);
+
+// The paxos::service::Log of lockd.
+void LogForLibrary(paxos::service::Severity severity, const std::string& line);
 
 }  // namespace lockservice

@@ -1,15 +1,12 @@
 #include "lockservice/lockd/meters.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace lockservice {
 
 Meters::Meters(paxos::net::Runtime& runtime, const Server& server,
-               paxos::storage::LevelDbStorage& disk, std::string directory)
-    : runtime_(runtime),
-      server_(server),
-      node_(runtime, server.node(), disk, std::move(directory)) {
+               const paxos::service::Shell& shell)
+    : runtime_(runtime), server_(server), shell_(shell) {
   runtime_.AddTurnHandler(*this);
 }
 
@@ -28,7 +25,7 @@ paxos::Instant Meters::OnTurn(paxos::Instant /*now*/) {
 
 doors::Measures Meters::Read() const {
   doors::Measures measures{
-      .node = node_.Read(), .expiries = expiries_.total, .breaks = breaks_.total};
+      .node = shell_.measures(), .expiries = expiries_.total, .breaks = breaks_.total};
   if (const std::optional<paxos::LogTime> since = server_.locks().OldestWait()) {
     const paxos::LogTime now = server_.Peek(paxos::net::Now(), GetTotals{}).log_time;
     measures.oldest_wait = std::max(now - *since, paxos::Duration{});

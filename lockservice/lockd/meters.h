@@ -3,21 +3,18 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
 
 #include "lockservice/doors/overview.h"
 #include "lockservice/server/server.h"
 #include "net/runtime.h"
-#include "net/service/admin/metrics.h"
-#include "storage/leveldb_storage.h"
+#include "net/service/shell.h"
 
 namespace lockservice {
 
 class Meters final : private paxos::net::TurnHandler {
  public:
-  // After the server's loop was made, and before the disk's first write. All must outlive it.
-  Meters(paxos::net::Runtime& runtime, const Server& server, paxos::storage::LevelDbStorage& disk,
-         std::string directory);
+  // After the server's loop was made. All must outlive it.
+  Meters(paxos::net::Runtime& runtime, const Server& server, const paxos::service::Shell& shell);
   ~Meters() override;
 
   [[nodiscard]] doors::Measures Read() const;
@@ -35,7 +32,7 @@ class Meters final : private paxos::net::TurnHandler {
 
   paxos::net::Runtime& runtime_;
   const Server& server_;
-  paxos::service::detail::NodeMeters node_;
+  const paxos::service::Shell& shell_;
   Growth expiries_;
   Growth breaks_;
 };

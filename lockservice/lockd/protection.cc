@@ -17,7 +17,6 @@ namespace {
 
 constexpr std::chrono::seconds kLookAtFilesEvery{1};
 constexpr std::chrono::seconds kCountRefusalsFor{10};
-constexpr std::chrono::days kWarnBeforeExpiry{30};
 
 }  // namespace
 
@@ -106,9 +105,7 @@ Protection::FileVersion Protection::VersionOf(const std::string& path) {
 
 void Protection::OnSecond() {
   each_second_.SetAfter(kLookAtFilesEvery, [this] { OnSecond(); });
-  if (tls_ != nullptr && tls_->HaveFilesChanged()) ReloadCertificates();
   if (access_.rules() && VersionOf(flags_.access_file) != rules_version_) ReloadRules();
-  if (tls_ != nullptr) WarnOfExpiry();
   const paxos::Instant now = paxos::net::Now();
   if (!audit_ || now < next_summary_) return;
   next_summary_ = now + kCountRefusalsFor;
@@ -120,16 +117,7 @@ void Protection::OpenFilesAgain() {
     audit_->Summarize();
     Tell("audit file", flags_.audit_file, audit_file_->Open());
   }
-  if (tls_ != nullptr) ReloadCertificates();
   if (access_.rules()) ReloadRules();
-}
-
-void Protection::ReloadCertificates() {
-  const Status reloaded = tls_->Reload();
-  Tell("certificates", flags_.tls_directory, reloaded);
-  if (!reloaded.ok() && paxos::net::IsNotValidYet(paxos::net::TlsFiles::In(flags_.tls_directory)))
-    spdlog::info("the new certificate will be used as soon as it is valid");
-  next_expiry_warning_ = {};
 }
 
 void Protection::ReloadRules() {
@@ -144,26 +132,15 @@ void Protection::Tell(const char* what, const std::string& path, const Status& r
   } else {
     spdlog::error("going on with the old {}: {}", what, reloaded.message());
   }
+  AuditReload(path, reloaded);
+}
+
+void Protection::AuditReload(const std::string& path, const Status& reloaded) {
   if (!audit_) return;
   audit_->Record({.action = "reload",
                   .names = {path},
                   .outcome = reloaded.ok() ? "done" : "failed",
                   .why = reloaded.message()});
-}
-
-void Protection::WarnOfExpiry() {
-  const paxos::Instant now = paxos::net::Now();
-  const paxos::Duration left = tls_->TimeUntilExpiry();
-  if (left > kWarnBeforeExpiry || now < next_expiry_warning_) return;
-  next_expiry_warning_ = now + std::chrono::days{1};
-  const auto hours = std::chrono::floor<std::chrono::hours>(left).count();
-  const std::string when = hours < 0    ? "has expired"
-                           : hours < 48 ? fmt::format("expires in {} h", hours)
-                                        : fmt::format("expires in {} days", hours / 24);
-  spdlog::warn(
-      "the certificate in {} or its authority {}, and no new connection can be made without it. "
-      "Put a new one there; the server reads it without a restart",
-      flags_.tls_directory, when);
 }
 
 }  // namespace lockservice

@@ -1,5 +1,6 @@
 // The certificates, the rules and the audit log of a lockd: --tls, --access and --audit. It follows
-// their files while the server runs. A file that is wrong leaves what was read before in use.
+// the rules' file while the server runs, as the shell follows the certificates. A file that is
+// wrong leaves what was read before in use.
 #pragma once
 
 #include <array>
@@ -30,8 +31,10 @@ class Protection {
   paxos::Status Open(const RunPlan& plan);
   // At SIGHUP: whether or not they have changed.
   void OpenFilesAgain();
+  // Notes in the audit log that a file was read again.
+  void AuditReload(const std::string& path, const paxos::Status& reloaded);
 
-  [[nodiscard]] std::shared_ptr<const paxos::net::Tls> tls() const { return tls_; }
+  [[nodiscard]] std::shared_ptr<paxos::net::Tls> tls() const { return tls_; }
   [[nodiscard]] bool admits_plain() const { return flags_.insecure; }
   [[nodiscard]] Access& access() { return access_; }
   [[nodiscard]] bool has_rules() const { return access_.rules().has_value(); }
@@ -51,10 +54,8 @@ class Protection {
   paxos::Status LoadCertificates(const RunPlan& plan);
   paxos::Status LoadRules();
   void OnSecond();
-  void ReloadCertificates();
   void ReloadRules();
   void Tell(const char* what, const std::string& path, const paxos::Status& reloaded);
-  void WarnOfExpiry();
 
   const ServeFlags& flags_;
   std::optional<AuditFile> audit_file_;
@@ -66,7 +67,6 @@ class Protection {
   bool has_current_rules_ = true;
   paxos::net::Timer each_second_;
   paxos::Instant next_summary_{};
-  paxos::Instant next_expiry_warning_{};
 };
 
 }  // namespace lockservice

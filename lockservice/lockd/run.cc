@@ -12,34 +12,29 @@
 #include "lockservice/lockd/forked_heap.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/log.h"
-#include "lockservice/lockd/members/departure.h"
 #include "lockservice/lockd/members/listing.h"
-#include "lockservice/lockd/members/member_report.h"
 #include "lockservice/lockd/meters.h"
 #include "lockservice/lockd/protection.h"
-#include "lockservice/lockd/report.h"
 #include "lockservice/lockd/run_plan.h"
 #include "lockservice/lockd/service_manager.h"
+#include "lockservice/lockd/upkeep.h"
 #include "lockservice/program.h"
-#include "lockservice/server/log_share.h"
 #include "lockservice/server/server_io.h"
-#include "net/clock_watch.h"
 #include "net/runtime.h"
-#include "net/service/admin/forked_state.h"
-#include "net/tcp_transport.h"
-#include "storage/data_directory.h"
-#include "storage/witness.h"
+#include "net/service/shell.h"
 
 namespace lockservice {
 
 using paxos::ErrorCode;
-using paxos::Instant;
 using paxos::Status;
 using paxos::net::Address;
-using paxos::service::detail::ForkOptions;
-using paxos::service::detail::IsKilledAsAGroup;
+using paxos::service::Ending;
+using paxos::service::Shell;
+using paxos::service::ShellOptions;
 
 namespace {
+
+constexpr std::chrono::seconds kAgeCheckInterval{1};
 
 ServerOptions OptionsOf(const RunPlan& plan, const ServeFlags& flags) {
   ServerOptions options;
@@ -55,7 +50,7 @@ ServerOptions OptionsOf(const RunPlan& plan, const ServeFlags& flags) {
   options.replica.known_members = MembersOf(plan.nodes);
   for (const paxos::MemberInfo& moved : plan.moved) options.replica.known_members.push_back(moved);
   options.replica.levels = {paxos::kCoreLevel, kLockTableLevel};
-  options.age_check_interval = std::chrono::seconds{1};
+  options.age_check_interval = kAgeCheckInterval;
   options.replica.seed = paxos::net::DrawFromSystem();
   options.replica.life = paxos::net::DrawFromSystem();
   for (const ClusterNode& node : plan.nodes)
@@ -63,25 +58,32 @@ ServerOptions OptionsOf(const RunPlan& plan, const ServeFlags& flags) {
   return options;
 }
 
-paxos::net::TcpTransportOptions TransportOf(const RunPlan& plan, const Protection& protection,
-                                            const ServeFlags& flags, std::uint32_t serial) {
-  paxos::net::TcpTransportOptions options;
-  options.self = plan.self.id;
-  options.cluster = plan.cluster;
-  options.listen = plan.listen_peer;
-  options.tls = protection.tls();
-  options.admits_plain = protection.admits_plain();
-  paxos::storage::Witnessed witnessed = paxos::storage::ReadWitnessed(plan.directory);
-  options.witnessed = std::move(witnessed.durable);
-  options.witnessed_serials = std::move(witnessed.serials);
-  options.serial = serial;
-  // The programs that understand this level are those that have serials.
-  options.serials_from = paxos::Levels{.core = paxos::kMembersLevel, .machine = kRenewalsLevel};
-  options.spare_delay = std::chrono::milliseconds{flags.spare_delay_ms};
+ShellOptions ShellOf(const RunPlan& plan, Protection& protection, const ServeFlags& flags) {
+  paxos::net::TcpTransportOptions transport{
+      .self = plan.self.id,
+      .cluster = plan.cluster,
+      .listen = plan.listen_peer,
+      .admits_plain = protection.admits_plain(),
+      .spare_delay = std::chrono::milliseconds{flags.spare_delay_ms},
+      // The programs that understand this level are those that have serials.
+      .serials_from = paxos::Levels{.core = paxos::kMembersLevel, .machine = kRenewalsLevel}};
   for (const ClusterNode& node : plan.nodes) {
-    if (node.id != plan.self.id) options.peers[node.id] = node.peer;
+    if (node.id != plan.self.id) transport.peers[node.id] = node.peer;
   }
-  return options;
+  const auto audit = [&protection, &flags](const Status& reloaded) {
+    protection.AuditReload(flags.tls_directory, reloaded);
+  };
+  return {.directory = flags.directory,
+          .genesis = plan.genesis,
+          .transport = std::move(transport),
+          .tls = protection.tls(),
+          .tls_folder = flags.tls_directory,
+          .on_tls_reload = audit,
+          .forks_for_snapshots = true,
+          .prepare_fork = UseForkedHeap,
+          .writes_on_the_loop = true,
+          .age_check_interval = kAgeCheckInterval,
+          .log = LogForLibrary};
 }
 
 ServerLoopOptions ClientPortOf(const RunPlan& plan, Protection& protection) {
@@ -94,45 +96,27 @@ ServerLoopOptions ClientPortOf(const RunPlan& plan, Protection& protection) {
           .connections_per_address_max = plan.clients_per_address_max};
 }
 
-// Logs how far a pass over the log has come: once a second, and at its end.
-auto ProgressLines(const char* verb) {
-  constexpr std::chrono::seconds kEvery{1};
-  return [=, next = paxos::net::Now() + kEvery](paxos::Slot at, paxos::Slot of) mutable {
-    const Instant now = paxos::net::Now();
-    if (at != of && now < next) return;
-    next = now + kEvery;
-    spdlog::info("{} the log up to slot {} of {}", verb, at.value(), of.value());
-  };
-}
-
-// A node of the cluster, from its disk to its ports.
-class Lockd final : private paxos::NodeEvents {
+// The lock table and its doors, in the library's shell.
+class Lockd final {
  public:
   Lockd(paxos::net::Runtime& runtime, const RunPlan& plan, Protection& protection,
-        const ServeFlags& flags, paxos::storage::LevelDbStorage& disk, std::uint32_t serial)
+        const ServeFlags& flags, ShellOptions shell, paxos::storage::LevelDbStorage& disk)
       : runtime_(runtime),
         plan_(plan),
         flags_(flags),
-        disk_(disk),
         protection_(protection),
-        transport_(runtime, TransportOf(plan, protection, flags, serial)),
-        server_(OptionsOf(plan, flags), disk, transport_, this),
-        loop_(runtime, transport_, server_, ClientPortOf(plan, protection)),
-        report_(runtime, server_, flags.log_bytes_max),
-        meters_(runtime, server_, disk, plan.directory),
-        member_report_(runtime, server_.node(), transport_, plan),
-        departure_(runtime, server_.node()) {
-    disk.Start(server_.node());
-    const ForkOptions forking{.is_first_to_go = !IsKilledAsAGroup(), .prepare_copy = UseForkedHeap};
-    server_.FreezeBy(
-        [forking](const paxos::StateMachine& machine) { return ForkState(machine, forking); });
-    report_.Follow(loop_);
-    loop_.WhenCastOut([this](const Status& why) { OnCastOut(why); });
-    loop_.WhenRemoved([this] { Leave(); });
+        shell_(runtime, WithEnd(std::move(shell)), disk),
+        server_(OptionsOf(plan, flags), disk, shell_.transport(), &shell_.events()),
+        loop_(runtime, shell_.transport(), server_, ClientPortOf(plan, protection)),
+        meters_(runtime, server_, shell_),
+        upkeep_(runtime, server_.node(), plan, flags.log_bytes_max) {
+    loop_.WhenCuttingOff([](const std::string& line) { spdlog::warn("client {}", line); });
+    loop_.NameNodes([this](paxos::NodeId node) { return shell_.NameOf(node); });
   }
 
   Status Recover() {
-    Status recovered = loop_.Recover(ProgressLines("replayed"));
+    Status recovered = shell_.Start(server_.session_server(), loop_);
+    shell_.LogSlowTurns();
     if (!recovered.ok()) return WithAdvice(recovered, plan_.patient());
     const bool is_begun = server_.node().replica().compaction().newest().mark != paxos::Slot{};
     if (!plan_.begins_with_snapshot || is_begun) return recovered;
@@ -140,11 +124,11 @@ class Lockd final : private paxos::NodeEvents {
             "the directory lacks the state that its cluster goes on from: `lockd restore` was not "
             "finished. Remove the directory, and restore it again"};
   }
-  void TellOfBatching() const {
+  void TellOfBatching() {
     constexpr std::chrono::milliseconds kUnit{1};
     spdlog::info("under load, commands gather for up to {} ms, and spare servers wait up to {} ms",
                  server_.node().replica().options().gather_max / kUnit,
-                 transport_.spare_delay() / kUnit);
+                 shell_.transport().spare_delay() / kUnit);
   }
   Status OpenPorts() {
     Status opened = loop_.OpenPorts();
@@ -152,32 +136,33 @@ class Lockd final : private paxos::NodeEvents {
     return doors_.emplace(runtime_, plan_, server_, protection_, meters_).Open(plan_.doors);
   }
 
-  void OnStopSignal() { departure_.OnSignal(); }
+  // SIGHUP comes from a terminal that closes, and from whoever rotates logs. The second of the
+  // other signals stops the loop at once.
+  void OnSignal(int signal) {
+    if (signal == SIGHUP) {
+      spdlog::info("SIGHUP: serving on; the files of --tls, --access and --audit are opened anew");
+      protection_.OpenFilesAgain();
+      return shell_.ReloadCertificates();
+    }
+    spdlog::info("stopping: signal {}", signal);
+    if (std::exchange(is_stopping_, true)) return runtime_.Stop();
+    shell_.MakeWay([this] { runtime_.Stop(); });
+  }
 
   // What tests and scripts wait for.
-  [[nodiscard]] std::string ReadyLine() const {
-    return "ready node=" + plan_.self.name + " peer=" + ShortText(transport_.address()) +
+  [[nodiscard]] std::string ReadyLine() {
+    return "ready node=" + plan_.self.name + " peer=" + ShortText(shell_.transport().address()) +
            " client=" + ShortText(loop_.client_address()) + (doors_ ? doors_->Addresses() : "");
   }
   [[nodiscard]] const Server& server() const { return server_; }
   [[nodiscard]] ExitCode exit_code() const { return exit_code_; }
 
  private:
-  void OnProposal(const paxos::Done& /*outcome*/,
-                  const std::optional<std::string>& /*reply*/) override {}
-  void OnFailed(const Status& why) override { End(why); }
-  void OnRestored(const paxos::SnapshotInfo& snapshot) override {
-    spdlog::info("went on with the snapshot of slot {}, {}", snapshot.mark.value(),
-                 SizeText(snapshot.bytes));
-  }
-  void OnSnapshotLost(const Status& why) override {
-    spdlog::warn("no snapshot, and so the log grows until the next try: {}", why.ToString());
-  }
-
-  // [N1] The peers that know better may be down at the next start, so the disk must keep it.
-  void OnCastOut(const Status& why) {
-    if (why.code() == ErrorCode::kDamaged) disk_.Condemn(why);
-    End(why);
+  ShellOptions WithEnd(ShellOptions shell) {
+    shell.on_end = [this](Ending ending, const Status& why) {
+      return ending == Ending::kRemoved ? Leave() : End(why);
+    };
+    return shell;
   }
 
   void Leave() {
@@ -186,7 +171,8 @@ class Lockd final : private paxos::NodeEvents {
     spdlog::error("{}", RemovedText(plan_.directory));
     if (flags_.stays_if_removed) return;
     exit_code_ = ExitCode::kRemoved;
-    departure_.StopSoon();
+    is_stopping_ = true;
+    shell_.AfterLastAnswers([this] { runtime_.Stop(); });
   }
 
   void End(const Status& why) {
@@ -198,18 +184,14 @@ class Lockd final : private paxos::NodeEvents {
   paxos::net::Runtime& runtime_;
   const RunPlan& plan_;
   const ServeFlags& flags_;
-  paxos::Storage& disk_;
   Protection& protection_;
-  paxos::net::TcpTransport transport_;
+  Shell shell_;
   Server server_;
   ServerLoop loop_;
-  OperatorReport report_;
   Meters meters_;
-  MemberReport member_report_;
-  Departure departure_;
+  Upkeep upkeep_;
   std::optional<Doors> doors_;
-  paxos::net::ClockWarnings clock_warnings_{
-      runtime_, [](const std::string& warning) { spdlog::warn("{}", warning); }};
+  bool is_stopping_ = false;
   ExitCode exit_code_ = ExitCode::kOk;
 };
 
@@ -247,16 +229,6 @@ void TellOfBounds(const ServeFlags& flags, const RunPlan& plan) {
 // How long the ready line may keep the loop from beginning.
 constexpr std::chrono::milliseconds kReadyLineMax{100};
 
-// SIGHUP comes from a terminal that closes, and from whoever rotates logs.
-void OnSignal(Lockd& lockd, Protection& protection, int signal) {
-  if (signal == SIGHUP) {
-    spdlog::info("SIGHUP: serving on; the files of --tls, --access and --audit are opened anew");
-    return protection.OpenFilesAgain();
-  }
-  spdlog::info("stopping: signal {}", signal);
-  lockd.OnStopSignal();
-}
-
 ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   const std::vector<int> signals{SIGTERM, SIGINT, SIGHUP};
   paxos::net::Runtime runtime;
@@ -264,27 +236,21 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   Protection protection(runtime, flags);
   if (Status opened = protection.Open(plan); !opened.ok())
     return CannotStart(ExitCodeOf(opened), opened);
-  spdlog::info("checking the log in {}", flags.directory);
-  const paxos::storage::CheckProgress progress = ProgressLines("checked");
-  auto disk = paxos::storage::OpenStorage(
-      flags.directory, plan.cluster, plan.self.id, plan.genesis, paxos::GroupId{},
-      {.check_progress = &progress},
-      [&runtime](std::function<void()> function) { runtime.Post(std::move(function)); });
+  ShellOptions shell = ShellOf(plan, protection, flags);
+  auto disk = Shell::OpenDisk(runtime, shell);
   if (!disk.has_value())
     return CannotStart(ExitCodeOf(disk.error()), WithAdvice(disk.error(), plan.patient()));
   const std::uint32_t serial = ProvideSerial(flags.directory);
   if (Status claimed = ClaimDiskNote(flags.cluster_file, plan, serial); !claimed.ok())
     return CannotStart(ExitCodeOf(claimed), claimed);
-  (*disk)->LendThread(
-      [&runtime](std::function<void()> errand) { runtime.RunErrand(std::move(errand)); });
-  spdlog::info("restoring the state");
-  std::optional<Lockd> lockd(std::in_place, runtime, plan, protection, flags, **disk, serial);
+  shell.transport.serial = serial;
+  std::optional<Lockd> lockd(std::in_place, runtime, plan, protection, flags, shell, **disk);
   if (Status recovered = lockd->Recover(); !recovered.ok())
     return CannotStart(ExitCodeOf(recovered), recovered);
   // Not before: nobody would look while the log is replayed, and until then SIGTERM may just end
   // the process.
-  runtime.OnSignals(signals, [&](int signal) { OnSignal(*lockd, protection, signal); });
-  if (HasEarlyReload()) OnSignal(*lockd, protection, SIGHUP);
+  runtime.OnSignals(signals, [&](int signal) { lockd->OnSignal(signal); });
+  if (HasEarlyReload()) lockd->OnSignal(SIGHUP);
   if (Status opened = lockd->OpenPorts(); !opened.ok())
     return CannotStart(ExitCode::kSystem, opened);
   spdlog::info("node {} of cluster {}: peers on {}, clients on {}, {} commands applied",

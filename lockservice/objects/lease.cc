@@ -23,6 +23,9 @@ Status ValidateHeld(const std::vector<std::string>& names, const Proof& proof) {
 }
 
 struct ValidateAction {
+  template <class Other>
+  Status operator()(const Other&) const = delete;
+
   Status operator()(const OpenLease& open) const {
     if (Status valid = ValidateTtl(open.ttl); !valid.ok()) return valid;
     return ValidateSize("the label", open.label, kLabelBytesMax);
@@ -42,7 +45,7 @@ struct ValidateAction {
     if (!IsKnown(rewrite.sequel)) return Mistake("there is no such sequel of a rewrite");
     return ValidateHeld({rewrite.name}, {.note = rewrite.note});
   }
-  template <class ById>
+  template <detail::OneOf<RenewLease, CloseLease, TakeInLease, ContestLease> ById>
   Status operator()(const ById& /*action*/) const {
     return Status::Ok();
   }

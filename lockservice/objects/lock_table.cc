@@ -25,19 +25,14 @@ struct Execute {
   LockTableParts& table;
   const paxos::CallContext& call;
 
+  template <class Other>
+  std::optional<OperationReply> operator()(const Other&) const = delete;
+
   std::optional<OperationReply> operator()(Acquire& acquire) const {
     if (!IsName(acquire.name)) return LockError::kBadName;  // S25
     if (acquire.note.size() > kNoteBytesMax) return LockError::kNoteTooLong;
     if (const auto granted = table.locks.GrantIfFree(call.session, acquire)) return *granted;
-    return table.locks.Acquire({.session = call.session,
-                                .seq = call.seq,
-                                .take = {{Claim{std::move(acquire.name)}},
-                                         acquire.owner,
-                                         acquire.mode,
-                                         std::move(acquire.note)},
-                                .is_acquire = true,
-                                .index = call.index,
-                                .since = call.log_time});
+    return table.locks.Acquire(detail::RequestForAcquire(call, std::move(acquire)));
   }
   std::optional<OperationReply> operator()(Release& release) const {
     if (!IsName(release.name)) return LockError::kBadName;
@@ -47,7 +42,7 @@ struct Execute {
   std::optional<OperationReply> operator()(Take& take) const {
     return table.locks.Acquire(RequestFor(call, std::move(take)));
   }
-  template <class GiveOrConfirm>
+  template <detail::OneOf<Give, Confirm> GiveOrConfirm>
   std::optional<OperationReply> operator()(GiveOrConfirm& operation) const {
     operation.claims = *Flatten(std::move(operation.claims));
     return table.locks.Apply(call.session, operation);
@@ -75,6 +70,9 @@ struct Execute {
 struct LookUp {
   const LockTableParts& table;
 
+  template <class Other>
+  QueryReply operator()(const Other&) const = delete;
+
   QueryReply operator()(const GetValue& get) const { return table.values.Answer(get); }
   QueryReply operator()(const ListValues& list) const { return table.values.Answer(list); }
   QueryReply operator()(const DescribeLease& describe) const {
@@ -85,7 +83,9 @@ struct LookUp {
     if (!table.events.is_started()) return EventPage{.through = read.after};
     return table.events.Read(read, table.now.index);
   }
-  template <class AboutLocks>
+  template <detail::OneOf<Check, GetLock, ListLocks, ListModes, GetQueue, GetSession, GetTotals,
+                          DescribeLock>
+                AboutLocks>
   QueryReply operator()(const AboutLocks& query) const {
     return table.locks.Answer(query);
   }
@@ -145,15 +145,6 @@ const char* LoadParts(LockTableParts& table, std::uint32_t layout, paxos::Binary
 }
 
 }  // namespace
-
-LockRequest RequestFor(const paxos::CallContext& call, Take take) {
-  take.claims = *Flatten(std::move(take.claims));
-  return {.session = call.session,
-          .seq = call.seq,
-          .take = std::move(take),
-          .index = call.index,
-          .since = call.log_time};
-}
 
 LockTable::LockTable(const LockTableOptions& options)
     : parts_(std::make_unique<LockTableParts>(options)) {}

@@ -22,8 +22,7 @@ struct LockTableParts {
   LeaseSet leases{options, now, locks, values};
 };
 
-// Both take what is valid.
-LockRequest RequestFor(const paxos::CallContext& call, Take take);
+// The transaction must be valid.
 OperationReply ApplyTransaction(LockTableParts& table, const paxos::CallContext& call,
                                 Transact transact);
 

@@ -77,28 +77,10 @@ inline bool NeedsObjectsLevel(const Operation& operation) {
 }
 
 // Of those that need kObjectsLevel; the others have a LockError for what is wrong with them.
-inline paxos::Status ValidateOperation(const Operation& operation) {
-  if (const auto* traced = std::get_if<Traced>(&operation)) {
-    if (paxos::Status valid = Validate(traced->origin); !valid.ok()) return valid;
-  }
-  if (const auto* take = detail::Find<Take>(operation)) return Validate(*take);
-  if (const auto* give = std::get_if<Give>(&operation)) return Validate(*give);
-  if (const auto* confirm = std::get_if<Confirm>(&operation)) return Validate(*confirm);
-  if (const auto* breaking = std::get_if<Break>(&operation)) return Validate(*breaking);
-  if (const auto* transact = detail::Find<Transact>(operation)) return Validate(*transact);
-  if (const auto* lease = detail::Find<LeaseCall>(operation)) return Validate(*lease);
-  return paxos::Status::Ok();
-}
+paxos::Status ValidateOperation(const Operation& operation);
 
 // What clients and servers check before an operation goes into the log. It refuses more than the
 // table does, which must go on applying older logs as it did.
-inline paxos::Status ValidateNewOperation(const Operation& operation) {
-  if (paxos::Status valid = ValidateOperation(operation); !valid.ok()) return valid;
-  const Take* take = detail::Find<Take>(operation);
-  if (const auto* lease = detail::Find<LeaseCall>(operation)) take = TakeOf(*lease);
-  const auto* transact = detail::Find<Transact>(operation);
-  if (transact != nullptr && transact->take) take = &*transact->take;
-  return take != nullptr ? ValidateTreeNames(take->claims) : paxos::Status::Ok();
-}
+paxos::Status ValidateNewOperation(const Operation& operation);
 
 }  // namespace lockservice

@@ -14,6 +14,39 @@ std::size_t SizeOfAll(const std::vector<Thing>& things) {
       [](std::size_t sum, const Thing& thing) { return sum + SizeBound(thing); });
 }
 
+struct SizeOfReply {
+  template <class Other>
+  std::size_t operator()(const Other&) const = delete;
+
+  template <detail::OneOf<TokenStanding, Totals> Numbers>
+  std::size_t operator()(const Numbers& /*reply*/) const {
+    return kNumberBytesMax;
+  }
+  std::size_t operator()(const LockView& view) const { return SizeBound(view); }
+  std::size_t operator()(const LockViews& views) const { return SizeOfAll(views.locks); }
+  std::size_t operator()(const LockModes& modes) const {
+    return SizeOfAll(modes.locks) + modes.locks.size() * sizeof(Occupancy) +
+           SizeOfAll(modes.origins);
+  }
+  std::size_t operator()(const QueueView& queue) const {
+    return SizeOfAll(queue.waiters) + (queue.holder ? queue.holder->note.size() : 0);
+  }
+  std::size_t operator()(const SessionView& session) const {
+    return SizeOfAll(session.holds) + SizeOfAll(session.waits) + SizeBound(session.origin);
+  }
+  std::size_t operator()(const LockDetail& lock) const {
+    return SizeOfAll(lock.holds) + SizeOfAll(lock.waiters) + SizeOfAll(lock.cycle);
+  }
+  std::size_t operator()(const ValueView& value) const { return SizeBound(value); }
+  std::size_t operator()(const ValueViews& views) const { return SizeOfAll(views.values); }
+  std::size_t operator()(const EventPage& page) const { return SizeOfAll(page.events); }
+  std::size_t operator()(const LeaseView& view) const {
+    return 2 * kNumberBytesMax + (view.holder ? view.holder->note.size() : 0) +
+           (view.saved ? kNumberBytesMax + view.saved->note.size() : 0) +
+           (view.lease ? view.lease->tenant.user.size() + view.lease->label.size() : 0);
+  }
+};
+
 }  // namespace
 
 std::size_t SizeBound(const LockView& view) {
@@ -48,28 +81,7 @@ std::size_t SizeBound(const Event& event) {
   return kNumberBytesMax + event.name.size() + event.data.size();
 }
 
-std::size_t SizeBound(const QueryReply& reply) {
-  if (const auto* view = std::get_if<LockView>(&reply)) return SizeBound(*view);
-  if (const auto* views = std::get_if<LockViews>(&reply)) return SizeOfAll(views->locks);
-  if (const auto* modes = std::get_if<LockModes>(&reply))
-    return SizeOfAll(modes->locks) + modes->locks.size() * sizeof(Occupancy) +
-           SizeOfAll(modes->origins);
-  if (const auto* queue = std::get_if<QueueView>(&reply))
-    return SizeOfAll(queue->waiters) + (queue->holder ? queue->holder->note.size() : 0);
-  if (const auto* session = std::get_if<SessionView>(&reply))
-    return SizeOfAll(session->holds) + SizeOfAll(session->waits) + SizeBound(session->origin);
-  if (const auto* lock = std::get_if<LockDetail>(&reply))
-    return SizeOfAll(lock->holds) + SizeOfAll(lock->waiters) + SizeOfAll(lock->cycle);
-  if (const auto* value = std::get_if<ValueView>(&reply)) return SizeBound(*value);
-  if (const auto* views = std::get_if<ValueViews>(&reply)) return SizeOfAll(views->values);
-  if (const auto* page = std::get_if<EventPage>(&reply)) return SizeOfAll(page->events);
-  if (const auto* view = std::get_if<LeaseView>(&reply)) {
-    return 2 * kNumberBytesMax + (view->holder ? view->holder->note.size() : 0) +
-           (view->saved ? kNumberBytesMax + view->saved->note.size() : 0) +
-           (view->lease ? view->lease->tenant.user.size() + view->lease->label.size() : 0);
-  }
-  return kNumberBytesMax;
-}
+std::size_t SizeBound(const QueryReply& reply) { return std::visit(SizeOfReply{}, reply); }
 
 const char* Name(TokenStanding standing) {
   switch (standing) {

@@ -34,6 +34,9 @@ Verdict CheckSeq(std::uint64_t seq) {
 
 // One opinion for each thing that can be asked.
 struct Judge {
+  template <class Other>
+  Verdict operator()(const Other&) const = delete;
+
   Verdict operator()(const Acquire& acquire) const {
     const Verdict verdict = VerdictOf(ValidateSize("the note", acquire.note, kNoteBytesMax));
     return verdict ? verdict : CheckName(acquire.name);
@@ -42,7 +45,8 @@ struct Judge {
 
   Verdict operator()(const Check& check) const { return CheckName(check.name); }
   Verdict operator()(const GetLock& get) const { return CheckName(get.name); }
-  Verdict operator()(const ListLocks& list) const {
+  template <detail::OneOf<ListLocks, ListModes, ListValues> List>
+  Verdict operator()(const List& list) const {
     const Verdict verdict = CheckPrefix("the prefix", list.prefix);
     return verdict ? verdict : CheckPrefix("the name to list from", list.after);
   }
@@ -54,9 +58,6 @@ struct Judge {
     return CheckPrefix("the name", describe.name);
   }
   Verdict operator()(const GetValue& get) const { return VerdictOf(ValidateName(get.name)); }
-  Verdict operator()(const ListValues& list) const {
-    return (*this)(ListLocks{list.prefix, list.after});
-  }
   Verdict operator()(const ReadEvents& read) const {
     return read.is_prefix ? CheckPrefix("the prefix", read.name)
                           : VerdictOf(ValidateName(read.name));
@@ -73,10 +74,16 @@ struct Judge {
     return VerdictOf(ValidateOperation(call.operation));
   }
   Verdict operator()(const CancelRequest& cancel) const { return CheckSeq(cancel.seq); }
-  Verdict operator()(const KeepAliveRequest& /*keep_alive*/) const { return std::nullopt; }
-  Verdict operator()(const CloseRequest& /*close*/) const { return std::nullopt; }
-  Verdict operator()(const ReadRequest& read) const { return std::visit(*this, read.query); }
-  Verdict operator()(const StatusRequest& /*status*/) const { return std::nullopt; }
+  template <detail::OneOf<ReadRequest, StaleReadRequest, LocalReadRequest> Read>
+  Verdict operator()(const Read& read) const {
+    return std::visit(*this, read.query);
+  }
+  template <detail::OneOf<KeepAliveRequest, CloseRequest, StatusRequest, LoginRequest,
+                          IntroduceRequest, MembersRequest, HandOverRequest>
+                WellFormed>
+  Verdict operator()(const WellFormed& /*request*/) const {
+    return std::nullopt;
+  }
   Verdict operator()(const ChangeMembersRequest& request) const {
     return VerdictOf(ValidateChange(request.change));
   }

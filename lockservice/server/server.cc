@@ -21,16 +21,29 @@ static_assert(
     BeginsAsSessionAnswer(std::make_index_sequence<std::variant_size_v<paxos::ServerAnswer>>()));
 
 // A full log takes no such operation.
-bool AddsSomething(const Operation& operation) {
-  if (const auto* transact = detail::Find<Transact>(operation))
-    return transact->take || !transact->writes.empty() || transact->gives.empty();
-  if (const auto* call = detail::Find<LeaseCall>(operation)) {
-    if (const auto* rewrite = std::get_if<RewriteHeld>(&call->action))
-      return rewrite->sequel != Sequel::kHoldIsReleased;
-    return TakeOf(*call) != nullptr || std::holds_alternative<OpenLease>(call->action);
+struct AddsSomething {
+  template <class Other>
+  bool operator()(const Other&) const = delete;
+
+  template <detail::OneOf<Acquire, Take, OpenLease, TakeInLease> Adding>
+  bool operator()(const Adding& /*operation*/) const {
+    return true;
   }
-  return detail::Find<Acquire>(operation) != nullptr || detail::Find<Take>(operation) != nullptr;
-}
+  template <detail::OneOf<Release, Touch, Give, Confirm, Break, RenewLease, CloseLease, KeepHeld,
+                          FreeHeld, RetimeHeld, ContestLease>
+                NotAdding>
+  bool operator()(const NotAdding& /*operation*/) const {
+    return false;
+  }
+  bool operator()(const Transact& transact) const {
+    return transact.take || !transact.writes.empty() || transact.gives.empty();
+  }
+  bool operator()(const RewriteHeld& rewrite) const {
+    return rewrite.sequel != Sequel::kHoldIsReleased;
+  }
+  bool operator()(const LeaseCall& call) const { return std::visit(*this, call.action); }
+  bool operator()(const Traced& traced) const { return std::visit(*this, traced.operation); }
+};
 
 bool TakesForItsSession(const Operation& operation) {
   if (const auto* transact = std::get_if<Transact>(&operation)) return transact->take.has_value();
@@ -173,7 +186,7 @@ void Server::AddOrigin(ConnectionId connection, CallRequest& call) const {
 
 void Server::On(const Asker& asker, CallRequest&& call) {
   AddOrigin(asker.connection, call);
-  const bool adds = AddsSomething(call.operation);
+  const bool adds = std::visit(AddsSomething{}, call.operation);
   const bool gives_back = !adds && !std::holds_alternative<Touch>(call.operation);
   paxos::SessionCommand command =
       paxos::SessionCall{call.session, call.seq, call.answered_below, paxos::Encode(call.operation),

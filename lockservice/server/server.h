@@ -118,6 +118,9 @@ class Server final : private paxos::SessionServerEvents {
   // For whoever makes a backup; its requests and answers have frames of their own.
   [[nodiscard]] Backups& backups() { return backups_; }
 
+  // For a paxos::service::Shell.
+  [[nodiscard]] paxos::SessionServer& session_server() { return calls_; }
+
   // How the state is frozen for a snapshot; before Start.
   void FreezeBy(paxos::Freezer freezer) { calls_.FreezeBy(std::move(freezer)); }
 
@@ -153,6 +156,8 @@ class Server final : private paxos::SessionServerEvents {
 
   // ---- one per request type
   void Serve(paxos::Instant now, ConnectionId from, Request&& request);
+  template <class Other>
+  void On(const Asker&, const Other&) = delete;
   void On(const Asker& asker, OpenRequest open);
   void On(const Asker& asker, CallRequest&& call);
   void On(const Asker& asker, CancelRequest cancel);
@@ -162,6 +167,9 @@ class Server final : private paxos::SessionServerEvents {
   void On(const Asker& asker, StaleReadRequest read);
   void On(const Asker& asker, LocalReadRequest read);
   void On(const Asker& asker, StatusRequest status);
+  // These two are for the server's owner. One that passes them on gets a status for them.
+  void On(const Asker& asker, const LoginRequest& /*login*/) { On(asker, StatusRequest{}); }
+  void On(const Asker& asker, const IntroduceRequest& /*introduce*/) { On(asker, StatusRequest{}); }
   void On(const Asker& asker, MembersRequest members);
   void On(const Asker& asker, const ChangeMembersRequest& request);
   void On(const Asker& asker, HandOverRequest request);

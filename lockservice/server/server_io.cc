@@ -14,7 +14,6 @@ using paxos::Frame;
 using paxos::FrameLimits;
 using paxos::FrameType;
 using paxos::Status;
-using paxos::net::Connection;
 using paxos::net::Hello;
 
 namespace {
@@ -29,18 +28,11 @@ FrameLimits RequestLimits() {
 
 }  // namespace
 
-// One client's connection, as its handler.
-class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
+// One client's connection.
+class ServerLoop::ClientPort final : public paxos::net::detail::ClientListener::Client {
  public:
-  ClientPort(ServerLoop& loop, ConnectionId id, std::unique_ptr<Connection> connection)
-      : loop_(loop), id_(id), connection_(std::move(connection)) {
-    connection_->SetHandler(*this);
-    if (loop.options_.access == nullptr) return;
-    caller_.emplace(*loop.options_.access, Credentials{.remote = connection_->remote(),
-                                                       .certificate = connection_->certified()});
-  }
+  explicit ClientPort(ServerLoop& loop) : loop_(loop) {}
 
-  [[nodiscard]] ConnectionId id() const { return id_; }
   // Null: it may do everything.
   [[nodiscard]] NativeCaller* caller() { return caller_ ? &*caller_ : nullptr; }
 
@@ -57,9 +49,9 @@ class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
   // Before a call that is not refused, when the user is known.
   void TellOriginOnce() {
     if (!origin_) return;
-    origin_->address = connection_->remote();
+    origin_->address = connection().remote();
     if (caller_) origin_->user = caller_->user();
-    loop_.server_.SetOrigin(id_, std::move(*origin_));
+    loop_.server_.SetOrigin(id(), std::move(*origin_));
     origin_.reset();
   }
 
@@ -70,43 +62,39 @@ class ServerLoop::ClientPort final : public paxos::net::ConnectionHandler {
       follows_members_ = std::holds_alternative<MembersResult>(*body);
     const bool is_read = body != nullptr && (std::holds_alternative<ReadResult>(*body) ||
                                              std::holds_alternative<StaleResult>(*body));
-    if (is_read && connection_->queued_bytes() > loop_.options_.answer_bytes_max / 2)
-      return Send({id_, response.id, ResponseBody(RetryReason::kOverloaded)});
-    connection_->Send(FrameType::kClientResponse, level_,
+    if (is_read && connection().queued_bytes() > loop_.options_.answer_bytes_max / 2)
+      return Send({id(), response.id, ResponseBody(RetryReason::kOverloaded)});
+    connection().Send(FrameType::kClientResponse, level_,
                       [&](std::string* out) { response.AppendTo(out, level_); });
-  }
-
-  void Send(const BackupPart& part) {
-    makes_backup_ = true;
-    connection_->Send(FrameType::kBackupPart, 0, part);
   }
 
   // The rest of a backup needs no majority, and no other server has it.
   void SendAway() {
-    if (makes_backup_) return;
-    connection_->CloseAfterFlush({ErrorCode::kUnavailable, "this server is cut off"});
-  }
-
-  Status OnFrame(Connection& /*connection*/, const Frame& frame) override {
-    if (frame.type == FrameType::kBackupRequest) return loop_.OnBackup(*this, frame.payload);
-    if (frame.type != FrameType::kClientRequest)
-      return {ErrorCode::kDamaged, "a frame that is no request"};
-    level_ = std::min(frame.group, kClientLevel);
-    return loop_.OnRequest(*this, frame.payload);
-  }
-  void OnClosed(Connection& connection, const Status& why) override {
-    loop_.OnClosed(id_, connection.remote(), why);
+    if (makes_backup()) return;
+    connection().CloseAfterFlush({ErrorCode::kUnavailable, "this server is cut off"});
   }
 
  private:
+  void OnOpened() override {
+    if (loop_.options_.access == nullptr) return;
+    caller_.emplace(*loop_.options_.access, Credentials{.remote = connection().remote(),
+                                                        .certificate = connection().certified()});
+  }
+  Status OnRequest(const Frame& frame) override {
+    level_ = std::min(frame.group, kClientLevel);
+    return loop_.OnRequest(*this, frame.payload);
+  }
+  Status MayBackUp(const BackupRequest& request) override {
+    const Status may = caller_ ? caller_->Permit(request) : Status::Ok();
+    return may.ok() ? may : Status(may.code(), std::string(kForbidden) + may.message());
+  }
+  void OnGone() override { loop_.server_.OnDisconnect(id()); }
+
   ServerLoop& loop_;
-  ConnectionId id_;
-  std::unique_ptr<Connection> connection_;
   std::optional<NativeCaller> caller_;
   std::optional<Origin> origin_ = Origin{};  // until the server is told
   std::uint32_t level_ = 0;                  // that the client understands
   bool follows_members_ = false;
-  bool makes_backup_ = false;
 };
 
 ServerLoop::ServerLoop(paxos::net::Runtime& runtime, paxos::net::TcpTransport& transport,
@@ -114,7 +102,12 @@ ServerLoop::ServerLoop(paxos::net::Runtime& runtime, paxos::net::TcpTransport& t
     : NodeLoop(runtime, transport, server.node()),
       runtime_(runtime),
       server_(server),
-      options_(options) {
+      options_(options),
+      clients_([this] { return std::make_unique<ClientPort>(*this); },
+               [this](const std::string& remote, const Status& why) {
+                 if (when_cutting_off_) when_cutting_off_(remote + ": " + why.ToString());
+               },
+               &server.backups()) {
   server_.set_cluster(options.cluster);
 }
 
@@ -150,9 +143,8 @@ Status ServerLoop::OpenPorts() {
   const paxos::net::Greeting greeting{
       [ours] { return ours; },
       [expected](const Hello& theirs) { return CheckHello(theirs, expected); }, RequestLimits()};
-  auto listener = paxos::net::Listener::Open(runtime_, listen, greeting, *this);
-  if (!listener.has_value()) return listener.error().Annotate("open the client port");
-  listener_ = std::move(*listener);
+  if (Status opened = clients_.Open(runtime_, listen, greeting); !opened.ok())
+    return opened.Annotate("open the client port");
   is_serving_ = true;
   FollowMembers(paxos::net::Now());
   return Status::Ok();
@@ -161,13 +153,15 @@ Status ServerLoop::OpenPorts() {
 paxos::Instant ServerLoop::OnTurn(paxos::Instant now) {
   if (!is_serving_) return paxos::kNever;
   if (server_.next_wakeup() <= now) server_.OnTime(now);
-  server_.set_connections(ports_.size());
-  server_.Drain(now, [this](std::span<OutgoingResponse> responses) {
-    Send(responses);
+  server_.set_connections(clients_.size());
+  server_.Drain(now, [this](std::span<OutgoingResponse> early) {
+    Send(early);
     runtime_.Flush();
   });
   FollowMembers(now);
-  SendResponses(now);
+  clients_.SendBackups(now);
+  std::vector<OutgoingResponse> responses = server_.TakeOutgoing();
+  Send(responses);
   asked_at_.reset();
   return std::min(WatchQuorum(now), server_.next_wakeup());
 }
@@ -185,7 +179,7 @@ paxos::Instant ServerLoop::WatchQuorum(paxos::Instant now) {
   const std::optional<paxos::Duration> age = server_.AgeAt(now);
   const paxos::Instant next = watch.Observe(now, age, leader);
   if (was_cut_off || !watch.is_cut_off()) return next;
-  for (const auto& [id, port] : ports_) port->SendAway();
+  clients_.ForEach<ClientPort>([](ClientPort& port) { port.SendAway(); });
   if (age && when_cutting_off_)
     when_cutting_off_("connections are closed, since this server is cut off from the majority");
   return next;
@@ -197,43 +191,23 @@ void ServerLoop::FollowMembers(paxos::Instant now) {
   const paxos::Configuration& newest = server_.node().replica().configurations().newest();
   if (newest.version == members_version_) return;
   members_version_ = newest.version;
-  for (const auto& [id, port] : ports_) {
-    if (port->follows_members()) server_.OnRequest(now, id, {kStandingRequest, MembersRequest{}});
-  }
+  clients_.ForEach<ClientPort>([&](const ClientPort& port) {
+    if (port.follows_members())
+      server_.OnRequest(now, port.id(), {kStandingRequest, MembersRequest{}});
+  });
   if (options_.access == nullptr) return;
   std::set<paxos::NodeId> members{server_.node().replica().options().self};
   for (const paxos::MemberInfo& member : newest.members) members.insert(member.node);
   options_.access->SetMembers(std::move(members));
 }
 
-void ServerLoop::SendResponses(paxos::Instant now) {
-  for (const auto& [to, part] : server_.backups().TakeAnswers(now)) {
-    const auto port = ports_.find(to);
-    if (port != ports_.end()) port->second->Send(part);
-  }
-  std::vector<OutgoingResponse> responses = server_.TakeOutgoing();
-  Send(responses);
-}
-
 void ServerLoop::Send(std::span<OutgoingResponse> responses) {
   for (OutgoingResponse& response : responses) {
-    const auto port = ports_.find(response.to);
-    if (port == ports_.end()) continue;
-    if (NativeCaller* caller = port->second->caller()) caller->Review(response);
-    port->second->Send(response);
+    auto* const port = clients_.Find<ClientPort>(response.to);
+    if (port == nullptr) continue;
+    if (NativeCaller* caller = port->caller()) caller->Review(response);
+    port->Send(response);
   }
-}
-
-// ---- connections ----------------------------------------------------------------------------
-
-void ServerLoop::OnConnection(std::unique_ptr<Connection> connection, const Hello& /*theirs*/) {
-  const ConnectionId id = ++last_connection_;
-  ports_.emplace(id, std::make_unique<ClientPort>(*this, id, std::move(connection)));
-}
-
-void ServerLoop::OnGreetingFailed(const std::string& remote, const Status& why) {
-  const bool just_went = why.code() == ErrorCode::kUnavailable;
-  if (!just_went) CutOff(remote, why);
 }
 
 Status ServerLoop::OnRequest(ClientPort& from, std::string_view payload) {
@@ -259,30 +233,6 @@ Status ServerLoop::OnRequest(ClientPort& from, std::string_view payload) {
     from.TellOriginOnce();
   server_.OnRequest(*asked_at_, from.id(), *std::move(request), std::move(clearance));
   return Status::Ok();
-}
-
-Status ServerLoop::OnBackup(ClientPort& from, std::string_view payload) {
-  const auto request = paxos::Decode<BackupRequest>(payload);
-  if (!request.has_value()) return request.error().Annotate("backup request");
-  const Status may = from.caller() == nullptr ? Status::Ok() : from.caller()->Permit(*request);
-  if (may.ok()) {
-    server_.backups().OnRequest(paxos::net::Now(), from.id(), *request);
-  } else {
-    from.Send(BackupPart{.refusal = std::string(kForbidden) + may.message()});
-  }
-  return Status::Ok();
-}
-
-void ServerLoop::OnClosed(ConnectionId connection, const std::string& remote, const Status& why) {
-  if (why.code() != ErrorCode::kUnavailable) CutOff(remote, why);
-  server_.OnDisconnect(connection);
-  ports_.erase(connection);
-}
-
-void ServerLoop::CutOff(const std::string& remote, const Status& why) {
-  const std::string kind = paxos::net::HostOf(remote) + " " + paxos::Name(why.code());
-  const bool is_news = cut_off_.Hear(paxos::net::Now(), kind);
-  if (is_news && when_cutting_off_) when_cutting_off_(remote + ": " + why.ToString());
 }
 
 }  // namespace lockservice

@@ -18,6 +18,7 @@
 
 #include "lockservice/server/server.h"
 #include "net/address.h"
+#include "net/client_listener.h"
 #include "net/connection.h"
 #include "net/listener.h"
 #include "net/node_loop.h"
@@ -55,7 +56,7 @@ struct ServerLoopOptions {
   std::size_t connections_per_address_max = 2048;
 };
 
-class ServerLoop final : public paxos::net::NodeLoop, private paxos::net::ListenerEvents {
+class ServerLoop final : public paxos::net::NodeLoop {
  public:
   // All must outlive the loop.
   ServerLoop(paxos::net::Runtime& runtime, paxos::net::TcpTransport& transport, Server& server,
@@ -69,7 +70,7 @@ class ServerLoop final : public paxos::net::NodeLoop, private paxos::net::Listen
   paxos::Status OpenPorts();
 
   // Where clients reach it, with the port that was given. After OpenPorts.
-  [[nodiscard]] const paxos::net::Address& client_address() const { return listener_->address(); }
+  [[nodiscard]] const paxos::net::Address& client_address() const { return clients_.address(); }
 
   // One line for the operator about connections that were cut off: the first of each host for each
   // kind of reason, and again when an hour went by without. Who merely connects and goes, as health
@@ -81,26 +82,16 @@ class ServerLoop final : public paxos::net::NodeLoop, private paxos::net::Listen
  private:
   class ClientPort;
 
-  void OnConnection(std::unique_ptr<paxos::net::Connection> connection,
-                    const paxos::net::Hello& theirs) override;
-  void OnGreetingFailed(const std::string& remote, const paxos::Status& why) override;
   paxos::Status OnRequest(ClientPort& from, std::string_view payload);
-  paxos::Status OnBackup(ClientPort& from, std::string_view payload);
-  void OnClosed(ConnectionId connection, const std::string& remote, const paxos::Status& why);
   void FollowMembers(paxos::Instant now);
   paxos::Instant WatchQuorum(paxos::Instant now);
-  void SendResponses(paxos::Instant now);
   void Send(std::span<OutgoingResponse> responses);
-  void CutOff(const std::string& remote, const paxos::Status& why);
 
   paxos::net::Runtime& runtime_;
   Server& server_;
   ServerLoopOptions options_;
   std::function<void(const std::string&)> when_cutting_off_{};
-  paxos::net::News cut_off_{std::chrono::hours{1}};
-  std::unique_ptr<paxos::net::Listener> listener_;
-  ConnectionId last_connection_{};
-  std::map<ConnectionId, std::unique_ptr<ClientPort>> ports_;
+  paxos::net::detail::ClientListener clients_;
   std::optional<paxos::Instant> asked_at_;  // by a client, in this turn
   std::uint64_t members_version_ = 0;       // that the Access and the clients know
   bool is_serving_ = false;

@@ -4,15 +4,15 @@
 //   auto client = Client::Make({.servers = "10.0.0.1:7201,10.0.0.2:7201"});
 //   Result<std::string> reply = (*client)->Call("add one").get();
 //
-// Each function comes with a future and with a callback. These are the errors:
+// Each function comes with a future and with a callback. Status::IsSafeToRetry says whether to make
+// a call again. These are the errors:
 //   kTimeout          No answer came in time. A call may have taken effect, or may still do so.
 //   kOverloaded       A bound was reached. Nothing was done; try again later.
 //   kInvalidArgument  It was refused, and the message says why. Nothing was done.
 //   kInternal         The call has taken effect, but its reply was too large to be sent.
 //   kUnavailable      The client is being destroyed, or is a Service that has ended on the
-//   program's
-//                     io_context. The callback is called at once, on the caller's thread, and must
-//                     not try again.
+//                     program's io_context. The callback is called at once, on the caller's
+//                     thread, and must not try again.
 //
 // Calls that are under way together may take effect in any order.
 #pragma once

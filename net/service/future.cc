@@ -15,10 +15,11 @@ LoopThread::~LoopThread() { is_loop_thread = was_one_; }
 bool IsLoopThread() { return is_loop_thread || detail::Loop::IsHostedByThisThread(); }
 
 Status WouldWaitForItself() {
-  return {ErrorCode::kInvalidArgument,
-          "Future::get was called in a callback or in the state machine, or in a handler of their "
-          "io_context, where it would keep the "
-          "answer from coming: pass a callback to the call instead. The call itself goes on"};
+  return Status(ErrorCode::kInvalidArgument,
+                "Future::get was called in a callback or in the state machine, or in a handler of "
+                "their io_context, where it would keep the answer from coming: pass a callback to "
+                "the call instead. The call itself goes on")
+      .WithReason(ErrorReason::kGoesOn);
 }
 
 void ReportUnread(const Log& log, const Status& error) {

@@ -71,6 +71,7 @@ class Service::Running {
       return {ErrorCode::kInternal, threw.what()};
     }
     machine_.OnStarted();
+    server_->shell().LogSlowTurns();
     if (options.stops_at_signals)
       loop_.runtime().OnSignals({SIGINT, SIGTERM}, [this](int /*signal*/) { MakeWay(); });
     Publish();
@@ -138,7 +139,7 @@ class Service::Running {
 
   void Publish() {
     NodeStatus status = server_->status();
-    detail::ServerMetrics metrics = server_->Measure();
+    detail::ServerMetrics metrics = server_->shell().Measure();
     publisher_->SetAfter(kBetweenStatuses, [this] { Publish(); });
     const std::lock_guard lock(mutex_);
     status_ = std::move(status);

@@ -1,6 +1,7 @@
 #include "net/tls/authority.h"
 
 #include <arpa/inet.h>
+#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 
@@ -168,6 +169,22 @@ Result<std::string> CertifiableHost(const std::string& host) {
 std::vector<std::string> HostsInCertificate(const std::string& pem) {
   const Result<Certificates> certificates = ParseCertificates(pem);
   return certificates ? HostsNamedBy(*certificates->front()) : std::vector<std::string>{};
+}
+
+std::optional<Certified> detail::CertifiedInCertificate(const std::string& pem) {
+  const Result<Certificates> certificates = ParseCertificates(pem);
+  return certificates ? CertifiedBy(*certificates->front()) : std::nullopt;
+}
+
+// Damage behind the first certificate must not hide who signed it.
+bool detail::IsSignedByAnother(const CertificateAndKey& pair) {
+  const std::string_view pem = pair.certificate;
+  const Result<Certificates> first =
+      ParseCertificates(pem.substr(0, pem.find("-----BEGIN", pem.find("-----END CERTIFICATE"))));
+  const Result<OpenSslPtr<EVP_PKEY>> key = ParseKey(pair.key);
+  const bool is_foreign = first && key && X509_verify(first->front().get(), key->get()) != 1;
+  ERR_clear_error();
+  return is_foreign;
 }
 
 }  // namespace paxos::net

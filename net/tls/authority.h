@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -42,5 +43,12 @@ Result<CertificateAndKey> IssueCertificate(const CertificateAndKey& authority,
 Result<std::string> CertifiableHost(const std::string& host);
 // The hosts that the first certificate of a text names. None if the text has no certificate.
 std::vector<std::string> HostsInCertificate(const std::string& pem);
+
+namespace detail {
+// Whom the first certificate of a text names, also if it has expired.
+std::optional<Certified> CertifiedInCertificate(const std::string& pem);
+// Whether the first certificate was signed with another key. False if either cannot be read.
+bool IsSignedByAnother(const CertificateAndKey& pair);
+}  // namespace detail
 
 }  // namespace paxos::net

@@ -55,7 +55,8 @@ Status Foreign(unsigned version) {
 Status CheckPreamble(std::string_view buffer) {
   const std::size_t magic_size = std::min(buffer.size(), kMagic.size());
   if (buffer.substr(0, magic_size) != kMagic.substr(0, magic_size)) {
-    return Damaged("does not begin with " + std::string(kMagic));
+    return Damaged("does not begin with " + std::string(kMagic))
+        .WithReason(ErrorReason::kOtherProtocol);
   }
   if (buffer.size() > kVersionAt && ByteAt(buffer, kVersionAt) != kFormatVersion) {
     return Foreign(ByteAt(buffer, kVersionAt));

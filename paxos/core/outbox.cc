@@ -33,8 +33,10 @@ void Outbox::Install(const SnapshotInfo& snapshot) {
   output_.snapshots.restore = snapshot;
 }
 
-// Numbers the batch and the messages that wait for it. [D1] A repeated answer has no record of its
-// own; it waits for the newest batch, since the one that recorded it may still be on its way.
+// Numbers the batch and the messages that wait for it. OwnDisk writes nothing: it counts the
+// batches that are not empty, and returns the newest number. [D1] A repeated answer has no record
+// of its own; it waits for the newest batch, since the one that recorded it may still be on its
+// way.
 Output Outbox::Take(Instant now, Slot prefix) {
   if (!output_.persist.empty()) PersistMark(prefix);
   const PersistSeq newest = disk_.Write(now, output_.persist);

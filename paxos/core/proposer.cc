@@ -14,7 +14,7 @@ const std::size_t kEmptyEntryBytes = EncodedSizeBound(Entry{});
 }  // namespace
 
 Proposer::Proposer(const ReplicaOptions& options, const DurableState& durable)
-    : members_(options.membership),
+    : founders_(options.membership),
       self_(options.self),
       alpha_(options.alpha),
       batch_bytes_max_(options.batch_bytes_max),

@@ -207,19 +207,15 @@ class Proposer {
   // Encoded bytes that wait or are in flight.
   [[nodiscard]] std::size_t bytes_held() const;
 
-  // ---- as in earlier releases: by the members that the options named
-  void OnPromise(NodeId from, const Promise& promise) { OnPromise(members_, from, promise); }
-  [[nodiscard]] bool HasPromiseQuorum() const { return HasPromiseQuorum(members_); }
-  void Lead(Slot prefix, LogTime log_time) { Lead(members_, prefix, log_time); }
-  std::optional<ChosenEntry> OnAccepted(NodeId from, const Accepted& accepted) {
-    return OnAccepted(members_, from, accepted);
-  }
-  void Retransmit(const Membership& members, Instant now) { Retransmit({alpha_, members}, now); }
-  void SendAgainTo(const Membership& members, NodeId voter) {
-    SendAgainTo({alpha_, members}, voter);
-  }
-  void Retransmit(Instant now) { Retransmit(members_, now); }
-  void SendAgainTo(NodeId voter) { SendAgainTo(members_, voter); }
+  // ---- for programs of earlier releases, in compat/fixed_members.cc
+  void OnPromise(NodeId from, const Promise& promise);
+  [[nodiscard]] bool HasPromiseQuorum() const;
+  void Lead(Slot prefix, LogTime log_time);
+  std::optional<ChosenEntry> OnAccepted(NodeId from, const Accepted& accepted);
+  void Retransmit(const Membership& members, Instant now);
+  void Retransmit(Instant now);
+  void SendAgainTo(const Membership& members, NodeId voter);
+  void SendAgainTo(NodeId voter);
 
   friend bool operator==(const Proposer&, const Proposer&) = default;
   template <class Archive>
@@ -236,7 +232,7 @@ class Proposer {
   void OpenNextBatch(Instant now);
   [[nodiscard]] Duration RetransmitWait(const InFlight& flight) const;
 
-  Membership members_;  // for the functions of earlier releases alone: Replica passes its own list
+  Membership founders_;  // only for compat/fixed_members.cc: no decision of a replica rests on it
   NodeId self_;
   std::uint32_t alpha_;
   std::size_t batch_bytes_max_;

@@ -17,8 +17,8 @@ inline constexpr std::size_t kVotersMax = 63;
 class Membership {
  public:
   Membership() = default;
-  // Ids in any order; must be distinct, non-zero and 1..kVotersMax of them (Validate of the
-  // cluster file has seen to it).
+  // Ids in any order; they must be distinct and not 0, and there must be 1..kVotersMax of them. A
+  // check fails otherwise.
   explicit Membership(std::vector<NodeId> voters);
 
   [[nodiscard]] const std::vector<NodeId>& voters() const { return voters_; }  // ascending

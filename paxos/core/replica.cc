@@ -47,6 +47,9 @@ Delivery Replica::Replay(const ChosenEntry& chosen) {
   return delivery;
 }
 
+// A message gets past Admit only if it is well formed, comes from a node that was not removed, and
+// holds nothing that this program does not understand (of a ChosenRange, that part is cut off). So
+// no handler has to ask that again.
 void Replica::Receive(Instant now, const Envelope& envelope) {
   Advance(now);
   if (!peers_.Admit(view(), outbox_, envelope)) return;  // [N1] [U1]
@@ -70,10 +73,7 @@ Output Replica::TakeOutput() {
   if (IsLeading()) {
     OpenSlots();
     SendAccepts();
-    if (detail::LeaderReads& reads = leadership_->reads; !reads.empty()) {
-      reads_by_lease_ += reads.AnswerByLease(view(), outbox_);
-      if (reads.WantsRound(view())) leadership_->SendHeartbeat(view(), outbox_, {});
-    }
+    if (!leadership_->reads.empty()) ServeReads();
   }
   if (!is_removed()) fetcher_.Fetch(view(), outbox_);
   // [N1] Peers tell a disk that was rolled back by how many batches it holds. It must not get new
@@ -83,6 +83,8 @@ Output Replica::TakeOutput() {
 }
 
 // ---- phase 2 --------------------------------------------------------------------------------
+// With Learn, this is a command's whole path. The calls of `upgrade_`, `election_` and `log_` on
+// the way only keep those parts informed, and decide nothing about the command.
 
 void Replica::Propose(Instant now, ProposalId id, Command command, Urgency urgency) {
   Advance(now);
@@ -100,13 +102,8 @@ void Replica::RefuseProposal(ProposalId id, Refusal why) {
 }
 
 void Replica::OpenSlots() {
-  if (handover_.IsUnderWay()) return handover_.TellSuccessor(view(), outbox_);
-  detail::Reconfiguration& change = leadership_->reconfiguration;
-  if (change.WantsSlot()) change.OpenSlot(view(), proposer_);
+  if (IsChangingLeaderOrMembers()) return OpenSlotsDuringChange();
   proposer_.OpenSlots(now_, learner_.prefix());
-  if (configurations().newest().version == 0) return;
-  const Slot end = detail::Reconfiguration::EndOfSlotsNeeded(configurations());
-  proposer_.FillUpTo(now_, learner_.prefix(), end);
 }
 
 void Replica::SendAccepts() {
@@ -162,6 +159,8 @@ void Replica::On(NodeId from, const Accepted& message) {
 
 // ---- learning -------------------------------------------------------------------------------
 
+// `slot` is chosen. Each entry by which the prefix grows is stored, unless this node's vote has
+// stored it already, and is then applied, and its callers are told.
 void Replica::Learn(Slot slot, const SharedEntry& entry) {
   upgrade_.Note(*entry);
   const std::uint64_t version = configurations().newest().version;
@@ -183,8 +182,7 @@ void Replica::Learn(Slot slot, const SharedEntry& entry) {
   }
   if (IsLeading()) leadership_->reconfiguration.OnChosenUpTo(learner_.prefix());
   if (configurations().newest().version != version) OnMembersChanged();
-  forwarded_reads_.OnDelivered(outbox_, learner_.delivered());
-  if (IsLeading()) leadership_->reads.AnswerConfirmed(view(), outbox_);
+  AnswerReadsUpToPrefix();
 }
 
 // [C1] A mark speaks of the leader's own ballot: only what was accepted in that ballot is known to
@@ -198,6 +196,7 @@ void Replica::OnMark(const Ballot& ballot, Slot mark, NodeId leader) {
   if (learner_.prefix() < mark) fetcher_.Want(mark, leader);
 }
 
+// Applying a large entry first would delay this node's vote for the next slot.
 bool Replica::IsLongToApply(Slot mark) const {
   if (options_.vote_first_commands_min == 0 || mark <= learner_.prefix()) return false;
   const AcceptedEntry* next = acceptor_.Find(learner_.prefix().next());
@@ -520,6 +519,17 @@ void Replica::Read(Instant now, ReadId id) {
   leadership_->reads.Ask(view(), outbox_, {options_.self, ReadTag{options_.life, id}});
 }
 
+// At the end of a leader's turn, when `now_` is no older than any read that waits [L1].
+void Replica::ServeReads() {
+  reads_by_lease_ += leadership_->reads.AnswerByLease(view(), outbox_);
+  if (leadership_->reads.WantsRound(view())) leadership_->SendHeartbeat(view(), outbox_, {});
+}
+
+void Replica::AnswerReadsUpToPrefix() {
+  forwarded_reads_.OnDelivered(outbox_, learner_.delivered());
+  if (IsLeading()) leadership_->reads.AnswerConfirmed(view(), outbox_);
+}
+
 void Replica::On(NodeId from, const AskReadIndex& message) {
   const ReadAsked read{from, message.read};
   if (!IsLeading()) return detail::RefuseRead(view(), outbox_, read, Refusal::kNotLeader);
@@ -568,6 +578,27 @@ ChangeAnswer Replica::HandOver(Instant now, NodeId to) {
     return *why_not;
   handover_ = leader.succession.Begin(view(), leader.followers, to);
   return *handover_.Answer(view(), to);
+}
+
+// A change of members concerns the slots up to the one in which a leaving member may be dropped.
+bool Replica::IsChangingLeaderOrMembers() const {
+  if (handover_.IsUnderWay() || leadership_->reconfiguration.WantsSlot()) return true;
+  return configurations().newest().version != 0 &&
+         proposer_.leading()->next_slot < configurations().FirstSlotToDropIn();
+}
+
+// Commands wait during a handover. A configuration goes ahead of them, and no-ops fill the slots
+// that a change needs and that no command takes.
+void Replica::OpenSlotsDuringChange() {
+  if (handover_.IsUnderWay()) return handover_.TellSuccessor(view(), outbox_);
+  const Slot prefix = learner_.prefix();
+  if (detail::Reconfiguration& change = leadership_->reconfiguration; change.WantsSlot()) {
+    const Slot slot = proposer_.leading()->next_slot;
+    if (proposer_.ProposeAlone(now_, prefix, change.NextCommand())) change.OnProposed(slot);
+  }
+  proposer_.OpenSlots(now_, prefix);
+  if (configurations().newest().version == 0) return;
+  proposer_.FillUpTo(now_, prefix, detail::Reconfiguration::EndOfSlotsNeeded(configurations()));
 }
 
 // The prefix has moved over a configuration.

@@ -6,8 +6,9 @@
 // talks to itself by message: its own promise and its own acceptance wait for its disk like
 // anyone's, so its vote never counts before it is durable (D1).
 //
-// This class does Paxos: it alone promises, accepts, learns and changes the role. Members, reads,
-// snapshots and catching up are the work of its parts, which see it through a ReplicaView.
+// This class does Paxos: it alone proposes, promises, accepts, learns and changes the role.
+// Members, reads, snapshots and catching up are the work of its parts, which see it through a
+// ReplicaView.
 #pragma once
 
 #include <algorithm>
@@ -212,10 +213,14 @@ class Replica {
   void On(NodeId from, const TakeOver& message);
 
   // ---- where the parts meet the protocol
+  void ServeReads();
+  void AnswerReadsUpToPrefix();
   void On(NodeId from, const AskReadIndex& message);
   void On(NodeId from, const ReadIndex& message);
   void On(NodeId from, const ReadLeaseEnd& message);
   void RaiseIfUnderstoodBy(const Membership& nodes);
+  [[nodiscard]] bool IsChangingLeaderOrMembers() const;  // only while leading
+  void OpenSlotsDuringChange();
   void OnMembersChanged();
   void Leave();
   void Install(const SnapshotInfo& snapshot);

@@ -1,6 +1,6 @@
 // What the parts of a replica may read of it. A part changes only its own state and the Outbox, so
-// it cannot promise, accept or learn anything. Parts are given a view with each call and keep none,
-// which leaves a replica a plain value that can be copied.
+// it cannot propose, promise, accept or learn anything. Parts are given a view with each call and
+// keep none, which leaves a replica a plain value that can be copied.
 #pragma once
 
 #include <cstdint>

@@ -57,12 +57,10 @@ class Election {
   // Fewer than a quorum of `members` acknowledged within the longest election time-out.
   [[nodiscard]] bool HasLostQuorum(const Membership& members, Instant now) const;
 
-  // ---- as in earlier releases: by the members that the options named
-  bool OnPreVoteReply(NodeId from, const PreVoteReply& reply) {
-    return OnPreVoteReply(members_, from, reply);
-  }
-  void OnLeading(Instant now) { OnLeading(members_, now); }
-  [[nodiscard]] bool HasLostQuorum(Instant now) const { return HasLostQuorum(members_, now); }
+  // ---- for programs of earlier releases, in compat/fixed_members.cc
+  bool OnPreVoteReply(NodeId from, const PreVoteReply& reply);
+  void OnLeading(Instant now);
+  [[nodiscard]] bool HasLostQuorum(Instant now) const;
 
   friend bool operator==(const Election&, const Election&) = default;
   template <class Archive>
@@ -75,7 +73,7 @@ class Election {
  private:
   Duration RandomTimeout();
 
-  Membership members_;  // for the functions of earlier releases alone: Replica passes its own list
+  Membership founders_;  // only for compat/fixed_members.cc: no decision of a replica rests on it
   NodeId self_;
   Duration timeout_min_;
   Duration timeout_max_;

@@ -19,7 +19,7 @@ class Heartbeats {
   explicit Heartbeats(const ReplicaOptions& options)
       : interval_(options.heartbeat_interval), memory_(2 * options.election_timeout_max) {}
 
-  // When the next one has to leave; kNever unless leading.
+  // When the next one has to leave; kNever before the first.
   [[nodiscard]] Instant next() const { return next_; }
 
   // The one that `next` asked for leaves as `round`, which is higher than those before.
@@ -46,7 +46,7 @@ class Heartbeats {
     return prefix;
   }
 
-  // The leadership is over.
+  // For programs of earlier releases. A replica drops the whole object with its leadership.
   void Stop() {
     next_ = kNever;
     sent_.clear();

@@ -13,6 +13,7 @@
 
 #include "paxos/levels.h"
 #include "paxos/members/configuration.h"
+#include "paxos/result.h"
 #include "paxos/time.h"
 
 namespace paxos {
@@ -61,6 +62,24 @@ struct ChangeAnswer {
   std::string text{};  // for people: what is true, what is waited for, or why not
   friend bool operator==(const ChangeAnswer&, const ChangeAnswer&) = default;
 };
+
+// Why a request was refused, if that can pass by itself: kEarlierChange, kOldServers or
+// kMembersNotReady. Otherwise kUnspecified.
+ErrorReason ReasonOf(const ChangeAnswer& answer);
+
+namespace detail {
+
+// The wire has only a refusal's text, so these words in it stand for its reason. Released servers
+// send them, and released clients look for them.
+inline constexpr const char* kEarlierChangeWords = "an earlier change is under way";
+inline constexpr const char* kOldMembersWords = "run this version together";
+inline constexpr const char* kQuorumLostWords = "would lose its quorum";
+inline constexpr const char* kMemberDownWords = "is down or behind";
+inline constexpr const char* kNoSuccessorWords = "no other voter is ready to lead";
+inline constexpr const char* kNoVoterWords = "does not vote";
+inline constexpr const char* kHandOverFailedWords = "a handover has just failed";
+
+}  // namespace detail
 
 // What a leader has heard from a member. Other nodes know none of this.
 struct MemberHealth {

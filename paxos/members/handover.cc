@@ -55,11 +55,11 @@ std::optional<ChangeAnswer> Succession::Objection(const ReplicaView& view,
     return ChangeAnswer{ChangeState::kRefused, std::move(why)};
   };
   if (view.level() < kMembersLevel)  // [U1]
-    return refuse("a leader can hand over once all members have run this version together");
+    return refuse(std::string("a leader can hand over once all members have ") +
+                  detail::kOldMembersWords);
   if (view.now < next_handover_)
-    return refuse(
-        "a handover has just failed: see whether the other voters' disks work, and ask "
-        "again in a few seconds");
+    return refuse(std::string(detail::kHandOverFailedWords) +
+                  ": see whether the other voters' disks work, and ask again in a few seconds");
   const auto not_ready = [&](const std::string& why) {
     return view.HasHeardAll() ? refuse(why) : ChangeAnswer{ChangeState::kUnderWay, why};
   };
@@ -67,13 +67,15 @@ std::optional<ChangeAnswer> Succession::Objection(const ReplicaView& view,
     if (BestSuccessor(view, followers) != nullptr) return std::nullopt;
     if (view.voters().voters() == std::vector{view.self()})
       return refuse("there is no other voter");
-    return not_ready("no other voter is ready to lead");
+    return not_ready(detail::kNoSuccessorWords);
   }
   const Configuration members = view.KnownMembers();
   const MemberInfo* successor = members.Find(to);
   if (successor == nullptr) return refuse("node " + ShortText(to) + " is no member");
-  if (successor->role != MemberRole::kVoter) return refuse(TitleOf(*successor) + " does not vote");
-  if (!CouldLead(view, followers, to)) return not_ready(TitleOf(*successor) + " is down or behind");
+  if (successor->role != MemberRole::kVoter)
+    return refuse(TitleOf(*successor) + " " + detail::kNoVoterWords);
+  if (!CouldLead(view, followers, to))
+    return not_ready(TitleOf(*successor) + " " + detail::kMemberDownWords);
   for (const MemberInfo& other : members.members) {
     if (other.priority <= successor->priority || !CouldLead(view, followers, other.node)) continue;
     return refuse(TitleOf(other) + " has a higher priority than " + TitleOf(*successor) +

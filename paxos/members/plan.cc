@@ -37,7 +37,7 @@ std::optional<std::string> WaitsFor(const Situation& now) {
 
 Plan RefuseAsBusy(const Situation& now) {
   const bool can_be_undone = now.latest.FindAny(MemberRole::kLearner) != nullptr;
-  return Decline("an earlier change is under way: " + WaitsFor(now).value_or("") +
+  return Decline(detail::kEarlierChangeWords + std::string(": ") + WaitsFor(now).value_or("") +
                  (can_be_undone ? ". Wait for it, or remove that learner" : ". Wait for it"));
 }
 
@@ -127,8 +127,8 @@ Plan PlanRemovalOfVoter(const MemberInfo& voter, const Situation& now) {
   if (next.voters().HasQuorum(now.is_ready))
     return ProposeNext(std::move(next), TitleOf(voter) + " is leaving");
   if (!now.has_heard_all) return UnderWay("the leader waits to hear from the other voters");
-  return Decline("without " + TitleOf(voter) +
-                 " the cluster would lose its quorum. Down or behind: " + NotReady(next, now) +
+  return Decline("without " + TitleOf(voter) + " the cluster " + detail::kQuorumLostWords +
+                 ". Down or behind: " + NotReady(next, now) +
                  ". Bring that back, or remove or replace it first");
 }
 

@@ -46,8 +46,10 @@ Reconfiguration::Progress RaiseForChange(const ReplicaView& view, Situation situ
       upgraded.push_back(member.node);
     } else if (!is_rescue || (member.node != goes && view.upgrade.ToldBy(member.node))) {
       return {{ChangeState::kRefused,
-               TitleOf(member) + " is down or runs an older version: members can change once all "
-                                 "that stay have run this version together"}};
+               TitleOf(member) +
+                   " is down or runs an older version: members can change once all "
+                   "that stay have " +
+                   detail::kOldMembersWords}};
     }
   }
   situation.is_ready = is_upgraded;
@@ -78,11 +80,6 @@ bool Reconfiguration::Settle(const ReplicaView& view, const Followers& followers
 void Reconfiguration::Want(Configuration next) {
   next_ = std::move(next);
   slot_.reset();
-}
-
-void Reconfiguration::OpenSlot(const ReplicaView& view, Proposer& proposer) {
-  const Slot slot = proposer.leading()->next_slot;
-  if (proposer.ProposeAlone(view.now, view.prefix(), ConfigurationCommand(*next_))) slot_ = slot;
 }
 
 // A change takes effect some slots later, and it takes more until the new voters have stored that.

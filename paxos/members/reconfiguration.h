@@ -1,5 +1,6 @@
 // A leader takes a change of members to its end, one configuration at a time [M1]. plan.h says
-// which configuration comes next, and this class gets it into the log. It lives for one ballot.
+// which configuration comes next, and this class follows it until it is chosen. It lives for one
+// ballot.
 #pragma once
 
 #include <optional>
@@ -27,7 +28,8 @@ class Reconfiguration {
 
   // A configuration goes ahead of the commands that wait.
   [[nodiscard]] bool WantsSlot() const { return next_ && !slot_; }
-  void OpenSlot(const ReplicaView& view, Proposer& proposer);
+  [[nodiscard]] Command NextCommand() const { return ConfigurationCommand(*next_); }
+  void OnProposed(Slot slot) { slot_ = slot; }
   void OnChosenUpTo(Slot prefix) {
     if (slot_ && *slot_ <= prefix) *this = {};
   }

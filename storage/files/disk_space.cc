@@ -52,7 +52,8 @@ Result<std::uint64_t> DiskSpace::KeptByOpening() const {
   if (!logs) return logs.error();
   const std::uint64_t tables = *logs + *logs / 8 + kTableBytesMin;  // they have an index, too
   if (*free >= tables) return std::min(reserve_, *free - tables);
-  return Explain({ErrorCode::kIo, "the disk is too full to open the log"});
+  return Explain(Status(ErrorCode::kIo, "the disk is too full to open the log")
+                     .WithReason(ErrorReason::kDiskFull));
 }
 
 // A table is young if it is clearly larger than a merge makes them. One that is clearly larger than
@@ -109,8 +110,8 @@ Status DiskSpace::Explain(const Status& failure) const {
   if (failure.ok()) return failure;
   const Result<std::uint64_t> needed = NeededToStart();
   if (!needed || CheckFreeSpace(files_, directory_, *needed).ok()) return failure;
-  return {failure.code(), failure.message() + "; to start again, at least " +
-                              RoundedUpMiB(*needed) + " must be free on its disk"};
+  return failure.WithMessage(failure.message() + "; to start again, at least " +
+                             RoundedUpMiB(*needed) + " must be free on its disk");
 }
 
 }  // namespace paxos::storage

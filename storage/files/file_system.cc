@@ -115,8 +115,9 @@ class PosixFileSystem final : public FileSystem {
 }  // namespace
 
 Status SystemFailure(const char* call, const std::string& path, int code) {
-  return {ErrorCodeOf(code),
-          std::string(call) + " " + path + ": " + std::generic_category().message(code)};
+  const Status failure(ErrorCodeOf(code), std::string(call) + " " + path + ": " +
+                                              std::generic_category().message(code));
+  return code == ENOSPC || code == EDQUOT ? failure.WithReason(ErrorReason::kDiskFull) : failure;
 }
 
 FileSystem& FileSystem::Posix() {
@@ -213,8 +214,10 @@ Status CheckFreeSpace(FileSystem& files, const std::string& path, std::uint64_t 
   const Result<std::uint64_t> free = files.FreeBytes(path);
   if (!free) return free.error();
   if (*free >= bytes_min) return Status::Ok();
-  return {ErrorCode::kIo, "only " + std::to_string(*free / kMiB) + " MiB are free on the disk of " +
-                              path + ", at least " + RoundedUpMiB(bytes_min) + " must be"};
+  return Status(ErrorCode::kIo, "only " + std::to_string(*free / kMiB) +
+                                    " MiB are free on the disk of " + path + ", at least " +
+                                    RoundedUpMiB(bytes_min) + " must be")
+      .WithReason(ErrorReason::kDiskFull);
 }
 
 }  // namespace paxos::storage

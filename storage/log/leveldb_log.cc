@@ -91,7 +91,7 @@ Status LevelDbLog::Write() {
   writes_.Put(SliceOf(meta.view()), sealed_);
   bytes_written_ += writes_.ApproximateSize();
   if (leveldb::Status s = db_->Write(Synced(), &writes_); !s.ok()) {
-    return {ErrorCode::kIo, s.ToString()};
+    return Status(ErrorCode::kIo, s.ToString()).WithReason(FromLevelDb(s).reason());
   }
   forgotten_.store(base().naming.forgotten.value(), std::memory_order_release);
   readable_.store(state_.summary().chosen_prefix.value(), std::memory_order_release);

@@ -1,5 +1,9 @@
 #include "storage/log/leveldb_terms.h"
 
+#include <cerrno>
+#include <string>
+#include <system_error>
+
 namespace paxos::storage {
 
 leveldb::Status ToLevelDb(const Status& status) {
@@ -18,7 +22,12 @@ leveldb::Status ToLevelDb(const Status& status) {
 Status FromLevelDb(const leveldb::Status& status) {
   if (status.ok()) return Status::Ok();
   const bool is_damage = status.IsCorruption() || status.IsNotFound();
-  return {is_damage ? ErrorCode::kDamaged : ErrorCode::kIo, status.ToString()};
+  const Status failure(is_damage ? ErrorCode::kDamaged : ErrorCode::kIo, status.ToString());
+  // Of an errno, LevelDB keeps only the system's words for it.
+  const auto says = [&](int error) {
+    return failure.message().find(std::generic_category().message(error)) != std::string::npos;
+  };
+  return says(ENOSPC) || says(EDQUOT) ? failure.WithReason(ErrorReason::kDiskFull) : failure;
 }
 
 leveldb::ReadOptions CarefulReads() {

@@ -16,7 +16,7 @@ inline std::string_view ViewOf(const leveldb::Slice& slice) { return {slice.data
 
 leveldb::Status ToLevelDb(const Status& status);
 
-// kDamaged for what is corrupt or missing, kIo for the rest.
+// kDamaged for what is corrupt or missing, kIo for the rest. Lack of room has the reason kDiskFull.
 Status FromLevelDb(const leveldb::Status& status);
 
 // Checks LevelDB's own checksums, and leaves its cache to others: a log is read once, in order.

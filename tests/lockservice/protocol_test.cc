@@ -108,5 +108,21 @@ TEST(ProtocolTest, S31_VisitorsOfTheFirstReleaseGoOnWorking) {
   EXPECT_EQ(std::visit(OlderVisitor{}, QueryReply(LockModes{})), 3);
 }
 
+// As the product writes them (objects/older_visitors.h).
+struct StrictVisitor {
+  template <class Other>
+  void operator()(const Other&) const = delete;
+  void operator()(const Touch& /*operation*/) const {}
+  template <detail::OneOf<StatusRequest, LoginRequest> Listed>
+  void operator()(const Listed& /*request*/) const {}
+};
+
+TEST(ProtocolTest, AStrictVisitorTakesNoAlternativeForAnother) {
+  EXPECT_TRUE((std::is_invocable_v<StrictVisitor, Touch>));
+  EXPECT_TRUE((std::is_invocable_v<StrictVisitor, LoginRequest>));
+  EXPECT_FALSE((std::is_invocable_v<StrictVisitor, Break>));
+  EXPECT_FALSE((std::is_invocable_v<StrictVisitor, ChangeMembersRequest>));
+}
+
 }  // namespace
 }  // namespace lockservice::protocol_test

@@ -35,6 +35,35 @@ TEST(StatusTest, GathersWhatWasAttemptedOnItsWayOut) {
   EXPECT_TRUE(Status::Ok().Annotate("write").ok());
 }
 
+TEST(StatusTest, IsNotSafeToRetryUntilSomebodyKnowsThatNothingWasDone) {
+  const Status timeout(ErrorCode::kTimeout, "late");
+  EXPECT_TRUE(timeout.MayHaveTakenEffect() && timeout.RetryCanHelp());
+  EXPECT_FALSE(timeout.IsSafeToRetry());
+  EXPECT_TRUE(timeout.WithoutEffect().IsSafeToRetry());
+  EXPECT_FALSE(timeout.WithoutEffect().WithUnknownEffect().IsSafeToRetry());
+  EXPECT_FALSE(NoSpace().WithoutEffect().IsSafeToRetry());
+}
+
+TEST(StatusTest, TheReasonOverrulesTheCodeOnWhetherARetryHelps) {
+  EXPECT_TRUE(Status(ErrorCode::kNotFound, "").WithReason(ErrorReason::kNoAnswer).RetryCanHelp());
+  const Status unavailable(ErrorCode::kUnavailable, "");
+  EXPECT_FALSE(unavailable.WithReason(ErrorReason::kSessionEnded).RetryCanHelp());
+}
+
+TEST(StatusTest, KeepsItsFactsOnItsWayOutAndIsComparedWithoutThem) {
+  const Status status = NoSpace().WithReason(ErrorReason::kDiskFull).WithoutEffect().Annotate("a");
+  EXPECT_EQ(status.reason(), ErrorReason::kDiskFull);
+  EXPECT_FALSE(status.MayHaveTakenEffect());
+  EXPECT_EQ(status, Status(ErrorCode::kIo, "a: No space left"));
+}
+
+TEST(StatusTest, OkStaysOkAndIsNeverToBeRetried) {
+  const Status ok = Status::Ok().WithReason(ErrorReason::kNoAnswer).WithoutEffect();
+  EXPECT_EQ(ok.WithMessage("late"), Status::Ok());
+  EXPECT_TRUE(ok.MayHaveTakenEffect());
+  EXPECT_FALSE(ok.RetryCanHelp());
+}
+
 TEST(StatusTest, NamesEveryCode) {
   std::set<std::string> names;
   for (std::uint8_t code = 0; IsKnown(static_cast<ErrorCode>(code)); ++code) {

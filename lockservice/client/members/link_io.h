@@ -7,13 +7,12 @@
 
 #include "lockservice/client/identity_io.h"
 #include "lockservice/protocol.h"
-#include "net/connection.h"
-#include "net/peers/dial.h"
 #include "net/runtime.h"
+#include "net/server_connection.h"
 
 namespace lockservice {
 
-class MembersLink final : private paxos::net::DialEvents, private paxos::net::ConnectionHandler {
+class MembersLink final : private paxos::net::detail::ServerConnectionEvents {
  public:
   // Connects, and asks a MembersRequest. `runtime` must outlive it.
   MembersLink(paxos::net::Runtime& runtime, std::string endpoint, ClientIdentity identity);
@@ -35,17 +34,16 @@ class MembersLink final : private paxos::net::DialEvents, private paxos::net::Co
   [[nodiscard]] paxos::NodeId node() const { return node_; }
 
  private:
-  void OnConnected(std::unique_ptr<paxos::net::Connection> connection,
-                   const paxos::net::Hello& theirs) override;
-  void OnDialFailed(paxos::net::DialFailure how, const paxos::Status& why) override;
-  paxos::Status OnFrame(paxos::net::Connection& connection, const paxos::Frame& frame) override;
-  void OnClosed(paxos::net::Connection& connection, const paxos::Status& why) override;
+  paxos::Status OnConnected(paxos::net::Connection& connection,
+                            const paxos::net::Hello& theirs) override;
+  void OnNotConnected(const paxos::Status& why) override;
+  paxos::Status OnFrame(const paxos::Frame& frame) override;
+  void OnClosed(const paxos::Status& why) override;
 
   const std::string endpoint_;
   const ClientIdentity identity_;
   paxos::net::Timer silence_;
-  std::optional<paxos::net::Dial> dial_;
-  std::unique_ptr<paxos::net::Connection> connection_;
+  paxos::net::detail::ServerConnection connection_;
   paxos::NodeId node_{};
   RequestId asked_{};
   std::optional<ResponseBody> answer_;

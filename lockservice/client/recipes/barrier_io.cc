@@ -54,8 +54,10 @@ void FollowRound(Version round, const WatchUpdate& update, std::set<std::string>
 }
 
 Status PartyIsGone() {
-  return {ErrorCode::kUnavailable,
-          "the party's value has ended with its session, or was deleted; open another session"};
+  return Status(
+             ErrorCode::kUnavailable,
+             "the party's value has ended with its session, or was deleted; open another session")
+      .WithReason(paxos::ErrorReason::kSessionEnded);
 }
 
 }  // namespace
@@ -72,7 +74,8 @@ DoubleBarrier::~DoubleBarrier() { static_cast<void>(RemoveOwn()); }
 // ---- entering -------------------------------------------------------------------------------
 
 paxos::Result<Version> DoubleBarrier::Enter(const WaitOptions& wait) {
-  if (const Status valid = ValidateEntry(); !valid.ok()) return valid.Annotate(name_);
+  if (const Status valid = ValidateEntry(); !valid.ok())
+    return valid.Annotate(name_).WithoutEffect();
   round_ = {};
   if (const Status removed = RemoveOwn(); !removed.ok()) return removed.Annotate(name_);
   // A delete of the name before may still be on its way.
@@ -149,7 +152,7 @@ paxos::Result<Version> DoubleBarrier::Withdraw(Version arrival, const Status& wh
     has_value_ = false;
     return why;
   }
-  if (!deleted.IsDenied(Denial::kVersionDiffers)) return deleted.error();
+  if (!deleted.IsDenied(Denial::kVersionDiffers)) return deleted.error().WithUnknownEffect();
   if (deleted.denied()->version == Version{}) return PartyIsGone();
   return deleted.denied()->version;
 }
@@ -157,14 +160,14 @@ paxos::Result<Version> DoubleBarrier::Withdraw(Version arrival, const Status& wh
 // ---- leaving --------------------------------------------------------------------------------
 
 Status DoubleBarrier::Leave(const WaitOptions& wait) {
-  if (round_ == Version{}) return {ErrorCode::kInvalidArgument, name_ + ": enter before you leave"};
+  if (round_ == Version{}) return detail::Mistake(name_ + ": enter before you leave");
   const WaitDeadline deadline(wait);
   if (const Status removed = RemoveOwn(); !removed.ok()) return removed.Annotate(name_);
   Watch watch(session_, {.name = prefix_, .is_prefix = true});
   std::set<std::string> inside;
   do {
     const paxos::Result<WatchUpdate> update = watch.Next(deadline.Rest());
-    if (!update.has_value()) return update.error().Annotate(name_);
+    if (!update.has_value()) return update.error().Annotate(name_).WithUnknownEffect();
     FollowRound(round_, *update, inside);
   } while (!inside.empty() && !deadline.HasPassed());
   return inside.empty() ? Status::Ok() : WaitTimedOut().Annotate(name_);
@@ -179,7 +182,7 @@ Status DoubleBarrier::RemoveOwn() {
   if (!has_value_) return Status::Ok();
   const auto deleted =
       ReplyAs<Committed>(session_.thread_->Perform(DeletionOfOwn(), {}, {.is_always_made = true}));
-  has_value_ = !deleted.has_value() && deleted.error().code() != ErrorCode::kNotFound;
+  has_value_ = !deleted.has_value() && deleted.error().reason() != paxos::ErrorReason::kNoAnswer;
   return deleted.has_value() ? Status::Ok() : deleted.error();
 }
 

@@ -24,7 +24,7 @@ paxos::Result<std::optional<Elected>> LeaderWatch::Next(const WaitOptions& wait)
     } else if (!reads_rest || update.error().code() != paxos::ErrorCode::kTimeout) {
       return update.error();
     }
-    if (untold_.empty() && deadline.HasPassed()) return WaitTimedOut();
+    if (untold_.empty() && deadline.HasPassed()) return WaitTimedOut().WithoutEffect();
   }
   std::optional<Elected> next = std::move(untold_.front());
   untold_.pop_front();
@@ -57,7 +57,8 @@ void LeaderWatch::Note(const std::optional<Elected>& leader) {
 }
 
 paxos::Result<Lock> Election::Campaign(std::string note, const WaitOptions& wait) {
-  if (auto valid = ValidateSize("the note", note, kBusyNoteBytesMax); !valid.ok()) return valid;
+  if (auto valid = ValidateSize("the note", note, kBusyNoteBytesMax); !valid.ok())
+    return valid.WithoutEffect();
   return session_.Acquire(name_, {std::move(note), wait.timeout, wait.cancel});
 }
 

@@ -15,8 +15,7 @@ std::uint32_t StepsLeft(std::uint32_t count, std::int64_t made) {
 
 paxos::Result<std::int64_t> StepsMade(const std::string& name, const std::string& bytes) {
   if (const std::optional<std::int64_t> made = NumberInValue(bytes)) return *made;
-  return paxos::Status(paxos::ErrorCode::kInvalidArgument,
-                       name + ": the value is not a number; give the latch another name");
+  return detail::Mistake(name + ": the value is not a number; give the latch another name");
 }
 
 // None: the latch's name leaves no room for it.
@@ -54,7 +53,7 @@ Deniable<TransactionResult> TryReset(Session& session, const std::string& name,
   if (is_latch.ok()) reset.Delete(name);
   if (is_latch.ok() && tally_name) reset.Delete(*tally_name);
   Deniable<TransactionResult> done = reset.Commit();
-  if (done.has_value() && !is_latch.ok()) return is_latch;
+  if (done.has_value() && !is_latch.ok()) return is_latch.WithoutEffect();
   return done;
 }
 
@@ -102,7 +101,7 @@ paxos::Status Latch::Wait(const WaitOptions& wait) {
       if (*made >= count_) return paxos::Status::Ok();
     }
   } while (!deadline.HasPassed());
-  return WaitTimedOut().Annotate(name_);
+  return WaitTimedOut().Annotate(name_).WithoutEffect();
 }
 
 paxos::Status Latch::Reset() {

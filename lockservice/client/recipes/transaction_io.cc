@@ -12,10 +12,9 @@ Transaction::Transaction(Session& session)
 
 Deniable<Token> Transaction::Acquire(const std::string& name, const LockOptions& options) {
   if (!options.terms.durable_owner.empty())
-    return paxos::Status(paxos::ErrorCode::kInvalidArgument,
-                         name +
-                             ": the locks of a transaction end with it, so none is durable; "
-                             "take it with Session::Acquire, and pass it to Release");
+    return detail::Mistake(name +
+                           ": the locks of a transaction end with it, so none is durable; "
+                           "take it with Session::Acquire, and pass it to Release");
   Deniable<Lock> lock = Lock::Obtain(session_.thread_, Lock::TakeFor(name, options, parts_.owner),
                                      {options.timeout, options.cancel}, Lock::Wording::kTake);
   if (!lock.has_value()) return {lock.error(), lock.denied()};
@@ -121,8 +120,7 @@ Deniable<Committed> Transaction::Send(Transact transact) {
     for (Lock& lock : held_) lock.Forget();
     for (Lock* lock : to_release_) lock->Forget();
     held_.clear();
-  } else if (done.error().code() == paxos::ErrorCode::kNotFound ||
-             done.error().code() == paxos::ErrorCode::kUnavailable) {
+  } else if (done.error().MayHaveTakenEffect()) {
     for (Lock* lock : to_release_) lock->Abandon();
     held_.clear();
   }

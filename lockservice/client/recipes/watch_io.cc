@@ -48,7 +48,7 @@ paxos::Result<WatchedState> StateOfName(Observer& observer, const std::string& n
 
 paxos::Result<WatchUpdate> Watch::Next(const WaitOptions& wait) {
   const bool is_of_all = options_.is_prefix && options_.name.empty();
-  if (!is_of_all && !IsName(options_.name)) return ValidateName(options_.name);
+  if (!is_of_all && !IsName(options_.name)) return ValidateName(options_.name).WithoutEffect();
   if (!options_.after) return StartOver(wait.cancel);
   for (const WaitDeadline deadline(wait); !wait.cancel.stop_requested();) {
     const ReadEvents read{options_.name, options_.is_prefix, *options_.after,
@@ -58,7 +58,7 @@ paxos::Result<WatchUpdate> Watch::Next(const WaitOptions& wait) {
     if (page->compacted) return StartOver(wait.cancel);
     options_.after = page->through;
     if (!page->events.empty()) return WatchUpdate{.events = std::move(page->events)};
-    if (!page->more && deadline.HasPassed()) return WaitTimedOut();
+    if (!page->more && deadline.HasPassed()) return WaitTimedOut().WithoutEffect();
   }
   return FailureOf(CallError{CallFailure::kCancelled});
 }

@@ -1,10 +1,31 @@
 #include "lockservice/doors/gateway/outcomes.h"
 
-#include <type_traits>
+#include <variant>
 
 #include "lockservice/client/denial.h"
 
 namespace lockservice::doors {
+namespace {
+
+struct ResultAsReply {
+  template <class Other>
+  paxos::Result<OperationReply> operator()(const Other&) const = delete;
+
+  template <lockservice::detail::OneOf<LockError, Granted, Busy, Released, Touched, Taken, Denied,
+                                       Committed, Leased>
+                Reply>
+  paxos::Result<OperationReply> operator()(const Reply& reply) const {
+    return OperationReply(reply);
+  }
+  template <lockservice::detail::OneOf<CallError, paxos::SessionOpened, paxos::SessionClosed,
+                                       ReadResult, StaleResult, StatusResult, Ensured>
+                NoReply>
+  paxos::Result<OperationReply> operator()(const NoReply& /*result*/) const {
+    return paxos::Status(paxos::ErrorCode::kTimeout, "an answer of another kind");
+  }
+};
+
+}  // namespace
 
 paxos::Status StatusOf(const CallError& error, const std::string& trouble) {
   using paxos::ErrorCode;
@@ -18,7 +39,8 @@ paxos::Status StatusOf(const CallError& error, const std::string& trouble) {
     case CallFailure::kUnreachable:
       return {ErrorCode::kTimeout, "no leader answered in time; the outcome is unknown" + why};
     case CallFailure::kOverloaded:
-      return {error.message == kNotUpgraded ? ErrorCode::kUnavailable : ErrorCode::kOverloaded,
+      return {FailureOf(error).reason() == paxos::ErrorReason::kOldServers ? ErrorCode::kUnavailable
+                                                                           : ErrorCode::kOverloaded,
               error.message};
     case CallFailure::kRefused:
       if (!IsForbidden(error)) break;
@@ -34,14 +56,7 @@ paxos::Result<OperationReply> ReplyOf(const CallResult& result, const std::strin
     if (why.code() == paxos::ErrorCode::kOverloaded)
       return paxos::Status(why.code(), why.message() + "; try later");
   }
-  return std::visit(
-      [](const auto& each) -> paxos::Result<OperationReply> {
-        if constexpr (std::is_constructible_v<OperationReply, decltype(each)>) {
-          return OperationReply(each);
-        }
-        return paxos::Status(paxos::ErrorCode::kTimeout, "an answer of another kind");
-      },
-      result);
+  return std::visit(ResultAsReply{}, result);
 }
 
 }  // namespace lockservice::doors

@@ -9,7 +9,6 @@
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
 #include "lockservice/lockctl/members/roster.h"
-#include "lockservice/reason.h"
 #include "lockservice/server/log_share.h"
 
 namespace lockservice {
@@ -55,7 +54,9 @@ class Probe final : private ClientEvents {
     return result_ ? std::get_if<StatusResult>(&*result_) : nullptr;
   }
   [[nodiscard]] bool is_refused() const {
-    return status() == nullptr && detail::ReasonIn(Trouble()) == detail::Reason::kNoPermission;
+    const auto* error = result_ ? std::get_if<CallError>(&*result_) : nullptr;
+    if (error != nullptr && IsForbidden(*error)) return true;
+    return status() == nullptr && loop_.last_failure().code() == paxos::ErrorCode::kNotPermitted;
   }
   [[nodiscard]] bool has_leader() const {
     return status() != nullptr && (status()->role == "leader" || status()->leader.has_value());
@@ -77,7 +78,7 @@ class Probe final : private ClientEvents {
     if (s == nullptr)
       return {Printable(endpoint_), name_.empty() ? "-" : Printable(name_),
               is_refused() ? "refused" : "unreachable",
-              Printable(Trouble()) + PortHint(Trouble()) +
+              Printable(Trouble()) + PortHint(loop_.last_failure()) +
                   (membership_ == kNoMember ? " (no member has this address)" : "")};
     const bool is_plain = membership_.empty() || membership_ == "voter" || s->role != "follower";
     const std::string role = is_plain ? Printable(s->role) : membership_;

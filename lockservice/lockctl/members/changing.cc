@@ -1,10 +1,8 @@
 #include "lockservice/lockctl/members/changing.h"
 
 #include <algorithm>
-#include <array>
 #include <csignal>
 #include <cstdio>
-#include <string_view>
 #include <utility>
 #include <variant>
 
@@ -92,13 +90,10 @@ class ChangeProgress {
   steady_clock::time_point next_{};
 };
 
-// The core gives its reasons as text. These pass when a server comes back or a change ends.
-bool MayPassByItself(const std::string& refusal) {
-  constexpr std::array<std::string_view, 7> kPassing{
-      "is under way",     "lose its quorum", "is down",        "is ready to lead",
-      "run this version", "does not vote",   "has just failed"};
-  return std::ranges::any_of(
-      kPassing, [&](std::string_view words) { return refusal.find(words) != std::string::npos; });
+// A reason is given for what passes when a server comes back or a change ends.
+ExitCode ExitCodeOfRefusedChange(const paxos::ChangeAnswer& answer) {
+  const bool is_for_good = paxos::ReasonOf(answer) == paxos::ErrorReason::kUnspecified;
+  return is_for_good ? ExitCode::kConfig : ExitCode::kTryLater;
 }
 
 class ChangeWait {
@@ -125,10 +120,8 @@ class ChangeWait {
   [[nodiscard]] int End(const paxos::Result<ChangeResult>& result,
                         const std::string& outcome) const {
     if (!result.has_value()) return GiveUp(result.error());
-    const std::string& text = result->answer.text;
     if (result->answer.state == paxos::ChangeState::kRefused)
-      return Fail(MayPassByItself(text) ? ExitCode::kTryLater : ExitCode::kConfig,
-                  "refused: " + text);
+      return Fail(ExitCodeOfRefusedChange(result->answer), "refused: " + result->answer.text);
     const MembersResult after{changing_.before.cluster, Settled(call_, result->members)};
     if (change_ != nullptr) WarnOfEvenVoters(after.members);
     return PrintOutcome(changing_.settings, MembersToJson(after),

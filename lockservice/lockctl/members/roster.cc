@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "lockservice/lockctl/text.h"
-#include "lockservice/reason.h"
 
 namespace lockservice {
 namespace {
@@ -49,7 +48,7 @@ int FailToAsk(const paxos::Status& why) {
     return Fail(ExitCode::kNotPermitted, std::string(kForbidden) + why.message());
   if (why.code() == ErrorCode::kInvalidArgument) return Fail(ExitCode::kUsage, why.message());
   if (why.code() != ErrorCode::kUnavailable) return Fail(ExitCodeOf(why), why.message());
-  if (detail::ReasonIn(why.message()) != detail::Reason::kNoLeader)
+  if (why.reason() != paxos::ErrorReason::kNoLeader)
     return Fail(ExitCode::kUnreachable, why.message());
   return Fail(ExitCode::kTryLater,
               why.message() + "; a majority of the voters must be up, see `lockctl member ls`");

@@ -12,7 +12,6 @@
 #include "lockservice/lockctl/inspect/lock_report.h"
 #include "lockservice/lockctl/signals.h"
 #include "lockservice/program.h"
-#include "lockservice/reason.h"
 
 namespace lockservice {
 namespace {
@@ -143,7 +142,7 @@ int FailWith(const Settings& settings, const paxos::Status& why) {
         "cluster unreachable at " + Joined(settings.endpoints, ", ") + ": " + why.message());
   if (why.code() == paxos::ErrorCode::kTimeout) return Fail(ExitCode::kConflict, why.message());
   if (why.code() == paxos::ErrorCode::kNotPermitted) return Fail(ExitCodeOf(why), why.ToString());
-  if (detail::ReasonIn(why.message()) == detail::Reason::kUnusableSession)
+  if (why.reason() == paxos::ErrorReason::kSessionForbidden)
     return Fail(ExitCode::kNotPermitted, why.message());
   const bool is_mistake = why.code() == paxos::ErrorCode::kInvalidArgument;
   return Fail(is_mistake ? ExitCode::kUsage : ExitCodeOf(why), why.message());
@@ -151,9 +150,8 @@ int FailWith(const Settings& settings, const paxos::Status& why) {
 
 int FailToCommit(const Settings& settings, const paxos::Status& why,
                  const std::optional<Denied>& denied) {
-  const bool is_unknown =
-      why.code() == paxos::ErrorCode::kNotFound || why.code() == paxos::ErrorCode::kUnavailable;
-  if (is_unknown) return FailWith(settings, why.Annotate("it may or may not have been written"));
+  if (why.MayHaveTakenEffect())
+    return FailWith(settings, why.Annotate("it may or may not have been written"));
   if (denied && (denied->why == Denial::kWriteLocked || denied->why == Denial::kNotHolder)) {
     Cluster cluster(settings);
     const auto lock = PeekAtLock(cluster, denied->name, settings.patience);

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "lockservice/lockd/help/own_words.h"
+#include "lockservice/reason.h"
 
 namespace lockservice {
 
@@ -36,18 +37,17 @@ paxos::Status WithAdvice(const paxos::Status& why, const Patient& patient) {
   const bool is_gone = why.code() == paxos::ErrorCode::kNotFound;
   if (why.ok()) return why;
   const std::string message = WithOwnWords(why.message());
-  if (!is_gone && why.code() != paxos::ErrorCode::kDamaged) return {why.code(), message};
-  // A peer has refused an empty disk.
-  const bool is_second = message.find("holds writes up to 0,") != std::string::npos;
+  if (!is_gone && why.code() != paxos::ErrorCode::kDamaged) return why.WithMessage(message);
+  const bool is_second = detail::ReadVerdict(why).reason() == paxos::ErrorReason::kEmptyDisk;
   const char* const when =
       is_second ? "It is empty: check the path, and that its volume is mounted. If the disk that "
                   "has voted is lost, this"
       : is_gone ? "If the disk is lost, this"
                 : "This";
-  return {why.code(), message + ". `lockd doctor " + ShellWord(patient.directory) +
-                          "` says more, also what to do if no majority runs. " + when +
-                          " brings the server back as a new member while a majority runs: " +
-                          ReplaceCommand(patient)};
+  return why.WithMessage(
+      message + ". `lockd doctor " + ShellWord(patient.directory) +
+      "` says more, also what to do if no majority runs. " + when +
+      " brings the server back as a new member while a majority runs: " + ReplaceCommand(patient));
 }
 
 std::string RemovedText(const std::string& directory) {

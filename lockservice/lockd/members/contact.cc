@@ -6,7 +6,6 @@
 #include "lockservice/access/environment.h"
 #include "lockservice/arguments.h"
 #include "lockservice/lockd/directory/advice.h"
-#include "lockservice/reason.h"
 
 namespace lockservice {
 
@@ -53,8 +52,7 @@ paxos::Result<MembersCall> CallOf(const ContactFlags& flags, const std::optional
 
 paxos::Result<MembersResult> AskPreferablyLeader(const MembersCall& call) {
   paxos::Result<MembersResult> listing = AskLeaderForMembers(call);
-  if (listing.has_value() ||
-      detail::ReasonIn(listing.error().message()) != detail::Reason::kNoLeader)
+  if (listing.has_value() || listing.error().reason() != paxos::ErrorReason::kNoLeader)
     return listing;
   return AskMembers(call);
 }

@@ -18,7 +18,6 @@
 #include "lockservice/lockd/members/join_plan.h"
 #include "lockservice/lockd/members/listing.h"
 #include "lockservice/program.h"
-#include "lockservice/reason.h"
 #include "net/tls/early_certificate.h"
 #include "storage/files/file_system.h"
 
@@ -37,10 +36,10 @@ std::string TitleOf(const JoinFile& joiner) { return paxos::TitleOf(MemberOf(joi
 
 Status WithCredentialsHint(const Status& why) {
   if (why.code() != ErrorCode::kNotPermitted) return why;
-  return {why.code(), why.message() +
-                          ". Members are changed by a user who may administer: name that user's "
-                          "token with --auth-file, or certificate with --client-tls. With "
-                          "--no-add, any user will do"};
+  return why.WithMessage(why.message() +
+                         ". Members are changed by a user who may administer: name that user's "
+                         "token with --auth-file, or certificate with --client-tls. With "
+                         "--no-add, any user will do");
 }
 
 // An earlier change that has no learner any more ends within moments.
@@ -48,8 +47,7 @@ bool WaitsForLastStep(const ChangeResult& result) {
   const auto is_learner = [](const paxos::MemberStatus& each) {
     return each.member.role == paxos::MemberRole::kLearner;
   };
-  return result.answer.state == ChangeState::kRefused &&
-         detail::ReasonIn(result.answer.text) == detail::Reason::kEarlierChange &&
+  return paxos::ReasonOf(result.answer) == paxos::ErrorReason::kEarlierChange &&
          std::ranges::none_of(result.members.members, is_learner);
 }
 

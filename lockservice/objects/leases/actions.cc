@@ -20,7 +20,8 @@ std::optional<OperationReply> LeaseSet::Do(const Asking& asking, OpenLease& open
     return LockError::kTooManyLocks;
   const LeaseId id{now_.index.value()};
   std::optional<OperationReply> reply = Leased{{}, id};
-  if (open.take) reply = TakeFor(id, asking.call, *std::move(open.take));
+  if (open.take)
+    reply = TakeFor(asking.call, detail::RequestForLease(id, now_, *std::move(open.take)));
   auto* leased = reply ? std::get_if<Leased>(&*reply) : nullptr;
   if (reply && leased == nullptr) {
     locks_.EndSession(id, Change::kReleased);  // it may have had reservations
@@ -70,32 +71,30 @@ std::optional<OperationReply> LeaseSet::Do(const Asking& asking, TakeInLease& in
   if (const auto error = WhyNot(asking.tenant, in.lease)) return *error;
   if (!MayGoOn(leases_.at(in.lease))) return LockError::kNotHeld;
   if (leases_.at(in.lease).is_for_one_grant) return LockError::kNotOwner;
-  in.take.claims = *Flatten(std::move(in.take.claims));
-  for (const Claim& claim : in.take.claims) {
-    const bool is_own = locks_.Look(claim.name).AnyOwn({in.lease, in.take.owner}).has_value();
-    if (is_own && in.take.queueing == Queueing::kTry) return locks_.Deny(Denial::kBusy, claim.name);
+  LockRequest request = detail::RequestForLease(in.lease, now_, std::move(in.take));
+  const bool tries = request.take.queueing == Queueing::kTry;
+  for (const Claim& claim : request.take.claims) {
+    if (tries && locks_.Look(claim.name).AnyOwn(request.owner()))
+      return locks_.Deny(Denial::kBusy, claim.name);
   }
-  return TakeFor(in.lease, asking.call, std::move(in.take));
+  return TakeFor(asking.call, std::move(request));
 }
 
-std::optional<OperationReply> LeaseSet::TakeFor(LeaseId lease, const WaitKey& call, Take take) {
+std::optional<OperationReply> LeaseSet::TakeFor(const WaitKey& call, LockRequest request) {
   // Many clients share the calling session, and those whose locks are free must not be refused.
-  const bool is_full =
-      take.queueing == Queueing::kWait && WeightOf(call.first) >= options_.waits_per_session_max;
-  if (is_full) take.queueing = Queueing::kTry;
-  take.claims = *Flatten(std::move(take.claims));
-  std::optional<OperationReply> reply = locks_.Acquire({.session = lease,
-                                                        .seq = now_.index.value(),
-                                                        .take = std::move(take),
-                                                        .index = now_.index,
-                                                        .since = now_.log_time});
-  if (!reply) AddWait({lease, now_.index.value()}, call);
-  auto* taken = reply ? std::get_if<Taken>(&*reply) : nullptr;
-  if (taken != nullptr) return Leased{{}, lease, kEndless, std::move(*taken)};
-  const auto* denied = reply ? std::get_if<Denied>(&*reply) : nullptr;
+  const bool is_full = request.take.queueing == Queueing::kWait &&
+                       WeightOf(call.first) >= options_.waits_per_session_max;
+  if (is_full) request.take.queueing = Queueing::kTry;
+  const WaitKey wait{request.session, request.seq};
+  std::optional<detail::TakeOutcome> outcome = locks_.Admit(std::move(request));
+  if (!outcome) {
+    AddWait(wait, call);
+    return std::nullopt;
+  }
+  const auto* denied = std::get_if<Denied>(&*outcome);
   if (is_full && denied != nullptr && denied->why == Denial::kBusy)
     return LockError::kTooManyWaiters;
-  return reply;
+  return detail::ReplyToLease(wait.first, *std::move(outcome));
 }
 
 std::optional<LockError> LeaseSet::WhyNot(const Tenant& tenant, LeaseId lease) const {

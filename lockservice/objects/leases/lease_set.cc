@@ -93,29 +93,28 @@ std::vector<paxos::LateReply> LeaseSet::TakeLate() {
 }
 
 void LeaseSet::Readdress() {
-  for (paxos::LateReply& late : locks_.TakeLate()) {
+  for (detail::LateOutcome& late : locks_.TakeOutcomes()) {
     if (call_of_wait_.contains({late.session, late.seq})) {
       const auto [session, seq] = RemoveWait({late.session, late.seq});
-      const auto reply = AfterWait(late.session, *paxos::Decode<OperationReply>(late.payload));
-      late = {session, seq, paxos::Encode(reply)};
+      const OperationReply reply = AfterWait(late.session, std::move(late.outcome));
+      late_.push_back({session, seq, paxos::Encode(reply)});
+    } else {
+      late_.push_back(detail::LateReplyOf(std::move(late)));
     }
-    late_.push_back(std::move(late));
   }
 }
 
-OperationReply LeaseSet::AfterWait(LeaseId id, OperationReply reply) {
+OperationReply LeaseSet::AfterWait(LeaseId id, detail::TakeOutcome outcome) {
+  OperationReply reply = detail::ReplyToLease(id, std::move(outcome));
   LeaseFacts& lease = leases_.at(id);
-  auto* taken = std::get_if<Taken>(&reply);
-  if (taken == nullptr) {
-    if (lease.is_for_one_grant) Remove(id, Change::kReleased);
-    return reply;
+  if (!lease.is_for_one_grant) return reply;
+  if (auto* leased = std::get_if<Leased>(&reply)) {
+    leased->ttl = std::min(lease.ttl, kTtlAfterWaitMax);
+    Prolong(lease, leased->ttl);
+  } else {
+    Remove(id, Change::kReleased);
   }
-  Leased leased{{}, id, kEndless, std::move(*taken)};
-  if (lease.is_for_one_grant) {
-    leased.ttl = std::min(lease.ttl, kTtlAfterWaitMax);
-    Prolong(lease, leased.ttl);
-  }
-  return leased;
+  return reply;
 }
 
 // ---- ends -----------------------------------------------------------------------------------

@@ -80,6 +80,8 @@ class LeaseSet {
   };
 
   // ---- actions.cc
+  template <class Other>
+  std::optional<OperationReply> Do(const Asking&, const Other&) = delete;
   std::optional<OperationReply> Do(const Asking& asking, OpenLease& open);
   std::optional<OperationReply> Do(const Asking& asking, RenewLease& renew);
   std::optional<OperationReply> Do(const Asking& asking, CloseLease& close);
@@ -92,7 +94,7 @@ class LeaseSet {
   OperationReply Keep(const Asking& asking, const KeepHeld& keep,
                       std::optional<paxos::CommandIndex> as_of);
   void TakeOverMarks(LeaseFacts& lease);
-  std::optional<OperationReply> TakeFor(LeaseId lease, const WaitKey& call, Take take);
+  std::optional<OperationReply> TakeFor(const WaitKey& call, LockRequest request);
   [[nodiscard]] std::optional<LockError> WhyNot(const Tenant& tenant, LeaseId lease) const;
   [[nodiscard]] bool MayGoOn(const LeaseFacts& lease) const;
   std::optional<Found> Find(const Tenant& tenant, const std::string& name, const Proof& proof);
@@ -111,7 +113,7 @@ class LeaseSet {
   void AddWait(const WaitKey& wait, const WaitKey& call);
   WaitKey RemoveWait(WaitKey wait);
   void Readdress();
-  OperationReply AfterWait(LeaseId id, OperationReply reply);
+  OperationReply AfterWait(LeaseId id, detail::TakeOutcome outcome);
   void End(const std::vector<LeaseId>& ended, Change how);
   void Remove(LeaseId id, Change how);
 

@@ -57,14 +57,6 @@ HoldExtras ExtrasAt(const LockState& lock, const LockRequest& request) {
   return extras;
 }
 
-// [S31]
-OperationReply ForAcquire(OperationReply reply) {
-  if (const auto* taken = std::get_if<Taken>(&reply)) return Granted{taken->token, taken->count};
-  if (const auto* denied = std::get_if<Denied>(&reply))
-    return Busy{denied->holder, denied->waiting};
-  return reply;
-}
-
 // The name of the first of `claims` that `others` lacks.
 std::optional<std::string> FirstMissing(const std::vector<Claim>& claims,
                                         const std::vector<Claim>& others) {
@@ -123,8 +115,7 @@ std::optional<std::string> DifferenceToLeft(const LockStore& store, const LockRe
 
 // ---- a new request --------------------------------------------------------------------------
 
-std::optional<Granted> Grants::GrantIfFree(paxos::SessionId session,
-                                           lockservice::Acquire& acquire) {
+std::optional<Granted> Grants::GrantIfFree(paxos::SessionId session, Acquire& acquire) {
   if (!store_.HasRoomForOne(session, acquire.note.size())) return std::nullopt;
   const auto [lock, is_free] = store_.Make(std::move(acquire.name));
   if (!is_free) return std::nullopt;
@@ -134,29 +125,22 @@ std::optional<Granted> Grants::GrantIfFree(paxos::SessionId session,
   return Granted{store_.last_token(), 1};
 }
 
-std::optional<OperationReply> Grants::Acquire(LockRequest request) {
-  const bool is_acquire = request.is_acquire;
-  std::optional<OperationReply> reply = Admit(std::move(request));
-  if (reply && is_acquire) return ForAcquire(*std::move(reply));
-  return reply;
-}
-
-std::optional<OperationReply> Grants::Admit(LockRequest request) {
+std::optional<TakeOutcome> Grants::Admit(LockRequest request) {
   if (const std::optional<Token> own = ReentryOf(request)) return Reenter(request, *own);
   if (const std::optional<Token> left = InheritanceOf(store_, request))
     return TakeOver(request, *left);
-  if (std::optional<OperationReply> refusal = RefusalOfNew(request)) return refusal;
+  if (std::optional<TakeOutcome> refusal = RefusalOfNew(request)) return refusal;
   return Step(std::move(request));
 }
 
-std::optional<OperationReply> Grants::Refusal(const LockRequest& request) const {
+std::optional<TakeOutcome> Grants::Refusal(const LockRequest& request) const {
   if (const std::optional<Token> own = ReentryOf(request)) {
     return RefusalOfReentry(request, *own);
   }
   return InheritanceOf(store_, request) ? std::nullopt : RefusalOfNew(request);
 }
 
-std::optional<OperationReply> Grants::RefusalOfNew(const LockRequest& request) const {
+std::optional<TakeOutcome> Grants::RefusalOfNew(const LockRequest& request) const {
   if (const auto name = DifferenceToLeft(store_, request))
     return store_.Deny(Denial::kHeldOtherwise, *name);
   bool adds_holds = true;
@@ -192,8 +176,7 @@ std::optional<Token> Grants::ReentryOf(const LockRequest& request) const {
 }
 
 // In a weaker mode it adds a hold.
-std::optional<OperationReply> Grants::RefusalOfReentry(const LockRequest& request,
-                                                       Token token) const {
+std::optional<TakeOutcome> Grants::RefusalOfReentry(const LockRequest& request, Token token) const {
   for (const Claim& claim : request.take.claims) {
     const auto hold = store_.Look(claim.name).FindGranted(token, claim.mode);
     if (hold && (*hold)->holder.count >= kReentryMax) return LockError::kTooManyReentries;
@@ -202,7 +185,7 @@ std::optional<OperationReply> Grants::RefusalOfReentry(const LockRequest& reques
   return std::nullopt;
 }
 
-OperationReply Grants::Reenter(const LockRequest& request, Token token) {
+TakeOutcome Grants::Reenter(const LockRequest& request, Token token) {
   if (auto refusal = RefusalOfReentry(request, token)) return *std::move(refusal);
   Taken taken{{token, 0}};
   for (const Claim& claim : request.take.claims) {
@@ -230,7 +213,7 @@ HoldRef Grants::AddWeaker(HoldRef cover, Mode mode) {
 
 // ---- from name to name ----------------------------------------------------------------------
 
-std::optional<OperationReply> Grants::Step(LockRequest request) {
+std::optional<TakeOutcome> Grants::Step(LockRequest request) {
   const auto lock = store_.FindOrMake(request.claim().name);
   const WayOrDenial way = WayAt(lock->second, request, request.claim());
   if (const auto* denial = std::get_if<Denial>(&way)) {
@@ -245,7 +228,7 @@ std::optional<OperationReply> Grants::Step(LockRequest request) {
   return Wait(lock, std::move(request));
 }
 
-std::optional<OperationReply> Grants::Pass(LockAt lock, LockRequest request) {
+std::optional<TakeOutcome> Grants::Pass(LockAt lock, LockRequest request) {
   if (request.at + 1 == request.take.claims.size()) return Grant(lock, request);
   LockHold hold{{request.session, request.take.owner, Token{}, 1, store_.now().log_time},
                 request.claim().mode,
@@ -258,7 +241,7 @@ std::optional<OperationReply> Grants::Pass(LockAt lock, LockRequest request) {
   return Step(std::move(request));
 }
 
-std::optional<OperationReply> Grants::Wait(LockAt lock, LockRequest request) {
+std::optional<TakeOutcome> Grants::Wait(LockAt lock, LockRequest request) {
   const LockRequest& waiter = store_.Enqueue(lock, std::move(request));
   if (waiter.is_acquire) return std::nullopt;  // [S31]
   if (!MayBeWaitedFor(store_, waiter.owner())) return std::nullopt;
@@ -322,9 +305,8 @@ template <class GoOn>
 void Grants::Resume(paxos::SessionId session, std::uint64_t seq, GoOn go_on) {
   LockRequest request = store_.Dequeue(session, seq);
   const bool is_acquire = request.is_acquire;
-  const std::optional<OperationReply> reply = go_on(std::move(request));
-  if (reply)
-    late_.push_back({session, seq, paxos::Encode(is_acquire ? ForAcquire(*reply) : *reply)});
+  if (std::optional<TakeOutcome> outcome = go_on(std::move(request)))
+    late_.push_back({session, seq, is_acquire, *std::move(outcome)});
 }
 
 void Grants::ServeFirst(LockAt lock) {
@@ -346,7 +328,7 @@ void Grants::ResumeOwnWaits(const std::string& name, const LockOwner& owner) {
   if (again.empty() || !store_.Look(name).AnyOwn(owner)) return;
   store_.dirty().insert(name);
   for (const std::uint64_t seq : again) {
-    Resume(owner.session, seq, [&](LockRequest request) -> std::optional<OperationReply> {
+    Resume(owner.session, seq, [&](LockRequest request) -> std::optional<TakeOutcome> {
       const std::optional<Token> own = request.at == 0 ? ReentryOf(request) : std::nullopt;
       if (own) return Reenter(request, *own);
       return Step(std::move(request));
@@ -394,10 +376,9 @@ void Grants::ServeHeir(const LockRequest& waiter) {
   if (!left && !difference) return;
   const LockRequest request = waiter;
   store_.Withdraw(request.session, request.seq);
-  const OperationReply reply =
-      left ? OperationReply(TakeOver(request, *left))
-           : OperationReply(store_.Deny(Denial::kHeldOtherwise, *difference));
-  late_.push_back({request.session, request.seq, paxos::Encode(reply)});
+  TakeOutcome outcome = left ? TakeOutcome(TakeOver(request, *left))
+                             : TakeOutcome(store_.Deny(Denial::kHeldOtherwise, *difference));
+  late_.push_back({request.session, request.seq, request.is_acquire, std::move(outcome)});
 }
 
 }  // namespace lockservice::detail

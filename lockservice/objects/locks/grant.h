@@ -14,8 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include "lockservice/objects/locks/forms.h"
 #include "lockservice/objects/locks/lock_store.h"
-#include "lockservice/objects/operation.h"
 
 namespace lockservice::detail {
 
@@ -24,27 +24,26 @@ class Grants {
  public:
   explicit Grants(LockStore& store) : store_(store) {}
 
-  std::optional<Granted> GrantIfFree(paxos::SessionId session, lockservice::Acquire& acquire);
-  std::optional<OperationReply> Acquire(LockRequest request);
-  [[nodiscard]] std::optional<OperationReply> Refusal(const LockRequest& request) const;
+  std::optional<Granted> GrantIfFree(paxos::SessionId session, Acquire& acquire);
+  std::optional<TakeOutcome> Admit(LockRequest request);
+  [[nodiscard]] std::optional<TakeOutcome> Refusal(const LockRequest& request) const;
 
   void Serve();
-  std::vector<paxos::LateReply> TakeLate() { return std::exchange(late_, {}); }
+  std::vector<LateOutcome> TakeLate() { return std::exchange(late_, {}); }
   [[nodiscard]] bool has_late() const { return !late_.empty(); }
   [[nodiscard]] bool has_put_off() const { return !put_off_.empty(); }
 
  private:
-  std::optional<OperationReply> Admit(LockRequest request);
-  [[nodiscard]] std::optional<OperationReply> RefusalOfNew(const LockRequest& request) const;
+  [[nodiscard]] std::optional<TakeOutcome> RefusalOfNew(const LockRequest& request) const;
   [[nodiscard]] std::optional<Token> ReentryOf(const LockRequest& request) const;
-  [[nodiscard]] std::optional<OperationReply> RefusalOfReentry(const LockRequest& request,
-                                                               Token token) const;
-  OperationReply Reenter(const LockRequest& request, Token token);
+  [[nodiscard]] std::optional<TakeOutcome> RefusalOfReentry(const LockRequest& request,
+                                                            Token token) const;
+  TakeOutcome Reenter(const LockRequest& request, Token token);
   HoldRef AddWeaker(HoldRef cover, Mode mode);
 
-  std::optional<OperationReply> Step(LockRequest request);
-  std::optional<OperationReply> Pass(LockAt lock, LockRequest request);
-  std::optional<OperationReply> Wait(LockAt lock, LockRequest request);
+  std::optional<TakeOutcome> Step(LockRequest request);
+  std::optional<TakeOutcome> Pass(LockAt lock, LockRequest request);
+  std::optional<TakeOutcome> Wait(LockAt lock, LockRequest request);
   Taken Grant(LockAt last, const LockRequest& request);
   void NoteGranted(HoldRef ref, Taken& taken);
 
@@ -61,7 +60,7 @@ class Grants {
   // Until the next command. Every lock whose first waiter fits is here or in LockStore::dirty.
   std::set<std::string> put_off_;
   // ---- within one command
-  std::vector<paxos::LateReply> late_;
+  std::vector<LateOutcome> late_;
   paxos::CommandIndex serving_{};
   std::size_t served_ = 0;
 };

@@ -32,13 +32,34 @@ LockViews ViewsOf(const LockStore& store, const ListLocks& list, Predicate is_li
 
 }  // namespace
 
+std::optional<OperationReply> LockSet::Acquire(LockRequest request) {
+  const auto reply_to = request.is_acquire ? detail::ReplyToAcquire : detail::ReplyToTake;
+  std::optional<detail::TakeOutcome> outcome = grants_.Admit(std::move(request));
+  if (!outcome) return std::nullopt;
+  return reply_to(*std::move(outcome));
+}
+
+std::optional<OperationReply> LockSet::Refusal(const LockRequest& request) const {
+  std::optional<detail::TakeOutcome> refusal = grants_.Refusal(request);
+  if (!refusal) return std::nullopt;
+  return detail::ReplyToTake(*std::move(refusal));
+}
+
+std::vector<paxos::LateReply> LockSet::TakeLate() {
+  std::vector<paxos::LateReply> replies;
+  for (detail::LateOutcome& late : TakeOutcomes())
+    replies.push_back(detail::LateReplyOf(std::move(late)));
+  return replies;
+}
+
 void LockSet::Free(const std::string& name, LockState::HoldAt hold) {
-  detail::End(*store_, {store_->Find(name), hold}, Change::kReleased);
+  detail::GiveBack(*store_, {store_->Find(name), hold}, detail::Giving::kAllEntries);
 }
 
 void LockSet::FreeGrant(paxos::SessionId session, Token token) {
   for (const HoldRef ref : store_->HoldsByName(session)) {
-    if (ref.hold->holder.token == token) detail::End(*store_, ref, Change::kReleased);
+    if (ref.hold->holder.token == token)
+      detail::GiveBack(*store_, ref, detail::Giving::kAllEntries);
   }
 }
 

@@ -1,6 +1,7 @@
 // All locks of the table. This class answers the queries, and passes the commands on:
 //
 //   lock_store.h  the holds and waiters, with the indexes and bounds
+//   forms.h       the five ways to ask for a lock as one request, and their replies
 //   grant.h       the grant rule: who gets a lock, who waits, and who is served next
 //   release.h     how holds end: by a release, with their session, by a break, by time
 //   deadlock.h    the search for a cycle of waits
@@ -35,14 +36,14 @@ class LockSet {
   std::optional<Granted> GrantIfFree(paxos::SessionId session, lockservice::Acquire& acquire) {
     return grants_.GrantIfFree(session, acquire);
   }
-  // None: it waits.
-  std::optional<OperationReply> Acquire(LockRequest request) {
-    return grants_.Acquire(std::move(request));
+  // Every form of taking a lock comes here. None: it waits.
+  std::optional<detail::TakeOutcome> Admit(LockRequest request) {
+    return grants_.Admit(std::move(request));
   }
+  // The same, with the reply to an Acquire or a Take.
+  std::optional<OperationReply> Acquire(LockRequest request);
   // What Acquire would refuse the request with at once. A try that is not refused is granted.
-  [[nodiscard]] std::optional<OperationReply> Refusal(const LockRequest& request) const {
-    return grants_.Refusal(request);
-  }
+  [[nodiscard]] std::optional<OperationReply> Refusal(const LockRequest& request) const;
   void Withdraw(paxos::SessionId session, std::uint64_t seq) { store_->Withdraw(session, seq); }
   void WithdrawAll(paxos::SessionId session) { store_->WithdrawAll(session); }
 
@@ -70,10 +71,12 @@ class LockSet {
   // Ends lock-delays and min-holds, and breaks holds at their max-hold.
   void FireTimers() { detail::FireTimers(*store_); }
 
-  // Lets waiters go on. What they are answered stays here until TakeLate.
+  // Lets waiters go on. What becomes of them stays here until TakeOutcomes.
   void Serve() { grants_.Serve(); }
-  [[nodiscard]] std::vector<paxos::LateReply> TakeLate() { return grants_.TakeLate(); }
-  // False for most commands: Serve, TakeLate and TakeRevoked would do and give nothing.
+  [[nodiscard]] std::vector<detail::LateOutcome> TakeOutcomes() { return grants_.TakeLate(); }
+  // The same as replies, for a set without leases.
+  [[nodiscard]] std::vector<paxos::LateReply> TakeLate();
+  // False for most commands: Serve, TakeOutcomes and TakeRevoked would do and give nothing.
   [[nodiscard]] bool HasMoreToDo() const {
     return store_->HasNews() || grants_.has_put_off() || grants_.has_late();
   }

@@ -1,6 +1,7 @@
 #include "lockservice/objects/locks/release.h"
 
 #include <algorithm>
+#include <span>
 #include <variant>
 
 namespace lockservice::detail {
@@ -27,6 +28,18 @@ std::variant<LockError, std::vector<HoldRef>> FindHolds(LockStore& store, const 
     holds.push_back(std::get<HoldRef>(found));
   }
   return holds;
+}
+
+// The hold goes, or lingers for its lock-delay or min-hold. `how` is kReleased or kExpired.
+void End(LockStore& store, HoldRef ref, Change how) {
+  store.Record(ref, how);
+  const Terms& terms = ref.hold->terms();
+  paxos::LogTime until = store.now().log_time;
+  if (how == Change::kExpired) until += terms.lock_delay;  // [S12]
+  if (ref.hold->state != HoldState::kBroken && terms.min_hold.count() > 0)
+    until = std::max<paxos::LogTime>(until, ref.hold->holder.since + terms.min_hold);  // [S20]
+  if (until == store.now().log_time) return store.Remove(ref);
+  store.SetState(ref, HoldState::kLingering, until);
 }
 
 // [S12] What an expired session has sent may still be on its way, so the lock-delay keeps out the
@@ -84,30 +97,31 @@ void BreakHold(LockStore& store, HoldRef ref, const Break& breaking) {
 
 }  // namespace
 
+Released GiveBack(LockStore& store, HoldRef ref, Giving giving) {
+  if (giving != Giving::kAllEntries && ref.hold->holder.count > 1)
+    return {--ref.Edit().holder.count};
+  if (giving == Giving::kOneEntryKeepingDurable && ref.hold->state == HoldState::kConfirmed) {
+    Leave(store, ref, Change::kReleased);
+  } else {
+    End(store, ref, Change::kReleased);
+  }
+  return {};
+}
+
 OperationReply Apply(LockStore& store, paxos::SessionId session, const Release& release) {
   const auto found =
       FindHold(store, {session, release.owner}, release.name, Mode::kExclusive, release.token);
   if (const auto* error = std::get_if<LockError>(&found)) return *error;
-  const HoldRef ref = std::get<HoldRef>(found);
-  if (ref.hold->holder.count > 1) return Released{--ref.Edit().holder.count};
-  End(store, ref, Change::kReleased);
-  return Released{};
+  return GiveBack(store, std::get<HoldRef>(found), Giving::kOneEntry);
 }
 
 OperationReply Apply(LockStore& store, paxos::SessionId session, const Give& give) {
   const auto found = FindHolds(store, {session, give.owner}, give.claims, give.token);
   if (const auto* error = std::get_if<LockError>(&found)) return *error;
   const auto& holds = std::get<std::vector<HoldRef>>(found);
-  const Released released{holds.front().hold->holder.count - 1};
-  for (const HoldRef ref : holds) {
-    if (ref.hold->holder.count > 1) {
-      --ref.Edit().holder.count;
-    } else if (give.keep_durable && ref.hold->state == HoldState::kConfirmed) {
-      Leave(store, ref, Change::kReleased);
-    } else {
-      End(store, ref, Change::kReleased);
-    }
-  }
+  const Giving giving = give.keep_durable ? Giving::kOneEntryKeepingDurable : Giving::kOneEntry;
+  const Released released = GiveBack(store, holds.front(), giving);
+  for (const HoldRef ref : std::span(holds).subspan(1)) GiveBack(store, ref, giving);
   return released;
 }
 
@@ -135,17 +149,6 @@ OperationReply Apply(LockStore& store, const Break& breaking) {
     released.count += ref.hold->HasSession() && !breaking.at_once ? 1U : 0U;
   for (const HoldRef ref : WholeGrantsOf(store, holds)) BreakHold(store, ref, breaking);
   return released;
-}
-
-void End(LockStore& store, HoldRef ref, Change how) {
-  store.Record(ref, how);
-  const Terms& terms = ref.hold->terms();
-  paxos::LogTime until = store.now().log_time;
-  if (how == Change::kExpired) until += terms.lock_delay;  // [S12]
-  if (ref.hold->state != HoldState::kBroken && terms.min_hold.count() > 0)
-    until = std::max<paxos::LogTime>(until, ref.hold->holder.since + terms.min_hold);  // [S20]
-  if (until == store.now().log_time) return store.Remove(ref);
-  store.SetState(ref, HoldState::kLingering, until);
 }
 
 void EndSession(LockStore& store, paxos::SessionId session, Change how) {

@@ -6,18 +6,29 @@
 //                          '--its durable owner takes it over, with a new token
 #pragma once
 
+#include <cstdint>
+
 #include "lockservice/objects/locks/lock_store.h"
 #include "lockservice/objects/operation.h"
 
 namespace lockservice::detail {
+
+enum class Giving : std::uint8_t {
+  kOneEntry,                // Release, Give
+  kOneEntryKeepingDurable,  // Give::keep_durable
+  kAllEntries,              // FreeHeld
+};
+
+// Every form of freeing a lock finds its holds by its own proof, and then comes here. Says how many
+// entries are left.
+Released GiveBack(LockStore& store, HoldRef ref, Giving giving);
 
 OperationReply Apply(LockStore& store, paxos::SessionId session, const Release& release);
 OperationReply Apply(LockStore& store, paxos::SessionId session, const Give& give);
 OperationReply Apply(LockStore& store, paxos::SessionId session, const Confirm& confirm);
 OperationReply Apply(LockStore& store, const Break& breaking);
 
-// The hold goes, or lingers for its lock-delay or min-hold. `how` is kReleased or kExpired.
-void End(LockStore& store, HoldRef ref, Change how);
+// `how` is kReleased or kExpired.
 void EndSession(LockStore& store, paxos::SessionId session, Change how);
 void FireTimers(LockStore& store);
 

@@ -8,14 +8,13 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
-#include <memory>
 #include <optional>
 #include <thread>
 #include <utility>
 
 #include "net/address.h"
-#include "net/peers/dial.h"
 #include "net/runtime.h"
+#include "net/server_connection.h"
 #include "paxos/session/backups.h"
 #include "storage/files/file_system.h"
 #include "storage/snapshots/snapshot_file.h"
@@ -35,31 +34,21 @@ constexpr Duration kSavingMax = std::chrono::minutes{10};
 constexpr Duration kQuietWait = std::chrono::seconds{2};
 constexpr std::chrono::milliseconds kPause{200};  // before the servers are asked once more
 
-net::Greeting GreetingOfAClient(ClusterId cluster) {
-  net::HelloExpectations expected;
-  if (cluster != ClusterId{}) expected.cluster = cluster;
-  expected.role = net::Role::kPeer;
-  FrameLimits limits;
-  limits.cap.fill(0);
-  limits.SetCap(FrameType::kBackupPart, kFramePayloadBytesMax);
-  limits.SetCap(FrameType::kClientResponse, kFramePayloadBytesMax);
-  return {[] { return Hello{}; },
-          [expected](const Hello& theirs) { return CheckHello(theirs, expected); }, limits};
-}
-
 // One question at a time to one server.
-class BackupLink final : private net::DialEvents, private net::ConnectionHandler {
+class BackupLink final : private net::detail::ServerConnectionEvents {
  public:
-  BackupLink(const net::Address& address, const BackupSource& source) : source_(source) {
-    net::DialEvents& self = *this;
-    dial_.emplace(runtime_, address, source.dial, GreetingOfAClient(source.cluster), self);
-    Await([this] { return connection_ != nullptr; }, source_.patience);
+  BackupLink(const std::string& endpoint, const BackupSource& source) : source_(source) {
+    const net::Greeting greeting = net::detail::GreetingOfClient(
+        source.cluster, {{FrameType::kBackupPart, kFramePayloadBytesMax},
+                         {FrameType::kClientResponse, kFramePayloadBytesMax}});
+    connection_.Open(endpoint, {greeting, source.dial});
+    Await([this] { return connection_.is_connected(); }, source_.patience);
   }
 
   Result<BackupPart> Ask(const BackupRequest& request) {
     if (!failure_.ok()) return failure_;
     answer_.reset();
-    connection_->Send(FrameType::kBackupRequest, 0, request);
+    connection_.Send(FrameType::kBackupRequest, 0, request);
     const auto is_answered = [this] { return answer_.has_value() || !failure_.ok(); };
     if (!runtime_.RunUntil(is_answered, std::min(source_.patience, kQuietWait)) &&
         request == BackupRequest{})
@@ -79,15 +68,13 @@ class BackupLink final : private net::DialEvents, private net::ConnectionHandler
       failure_ = {ErrorCode::kUnavailable, "it does not answer"};
   }
 
-  void OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) override {
-    if (source_.log_in) failure_ = source_.log_in(*connection, theirs);
-    connection_ = std::move(connection);
-    connection_->SetHandler(*this);
+  Status OnConnected(Connection& connection, const Hello& theirs) override {
+    return source_.log_in ? source_.log_in(connection, theirs) : Status::Ok();
   }
-  void OnDialFailed(net::DialFailure /*how*/, const Status& why) override { failure_ = why; }
+  void OnNotConnected(const Status& why) override { failure_ = why; }
 
   // An ordinary response: the server cannot say what was acknowledged, since nobody leads.
-  Status OnFrame(Connection& /*connection*/, const Frame& frame) override {
+  Status OnFrame(const Frame& frame) override {
     if (frame.type != FrameType::kBackupPart) {
       if (source_.is_news && source_.is_news(frame.payload)) return Status::Ok();
       failure_ = {ErrorCode::kUnavailable, "it knows no leader now"};
@@ -98,14 +85,13 @@ class BackupLink final : private net::DialEvents, private net::ConnectionHandler
     answer_ = *std::move(part);
     return Status::Ok();
   }
-  void OnClosed(Connection& /*connection*/, const Status& why) override {
+  void OnClosed(const Status& why) override {
     failure_ = why.Annotate("it closed the connection (a version without backups?)");
   }
 
   net::Runtime runtime_;
   const BackupSource& source_;
-  std::optional<net::Dial> dial_;
-  std::unique_ptr<Connection> connection_;
+  net::detail::ServerConnection connection_{runtime_, *this};
   std::optional<BackupPart> answer_;
   Status failure_{};
 };
@@ -135,11 +121,10 @@ Result<SnapshotInfo> DownloadFromAny(const BackupSource& source, const BackupTar
   std::string troubles;
   bool is_refused = false;
   for (const std::string& endpoint : source.endpoints) {
-    const auto address = net::ParseAddress(endpoint);
-    if (!address.has_value()) return address.error();
+    if (const auto address = net::ParseAddress(endpoint); !address) return address.error();
     auto file = SnapshotWriter::Create(target.files, target.path);
     if (!file.has_value()) return file.error();
-    BackupLink link(*address, source);
+    BackupLink link(endpoint, source);
     Result<SnapshotInfo> snapshot = Download(link, **file, source);
     if (snapshot.has_value() || snapshot.error().code() == ErrorCode::kIo) return snapshot;
     is_refused |= snapshot.error().code() == ErrorCode::kNotPermitted;

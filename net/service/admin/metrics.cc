@@ -132,6 +132,13 @@ void AddNodeMeasures(MetricsText& out, const NodeMeasures& measures) {
   out.Gauge("disk_size_bytes", space.capacity, "Size of the data directory's file system.");
 }
 
+std::string ServerMetrics::Text() const {
+  MetricsText out("quorate_");
+  AddNodeFacts(out, facts);
+  AddNodeMeasures(out, measures);
+  return out.text();
+}
+
 // Under the names that Prometheus' client libraries give them.
 void AddProcessMetrics(MetricsText& out) {
   const auto page_bytes = static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));

@@ -134,6 +134,12 @@ void AddNodeFacts(MetricsText& out, const NodeFacts& facts);
 void AddNodeMeasures(MetricsText& out, const NodeMeasures& measures);
 void AddProcessMetrics(MetricsText& out);
 
+struct ServerMetrics {
+  NodeFacts facts{};
+  NodeMeasures measures{};
+  [[nodiscard]] std::string Text() const;
+};
+
 class NodeMeters final : private net::TurnHandler {
  public:
   // After the node's loop was made, and before the disk's first write. All must outlive it.

@@ -22,14 +22,6 @@ Status AsOwnFailure(const Status& status) {
               ". Set TMPDIR to a writable folder with free space"};
 }
 
-// Nothing is written to the original, so it is never the one that is full.
-bool IsLackOfSpace(const Status& status) {
-  const auto says = [&](int error) {
-    return status.message().find(std::generic_category().message(error)) != std::string::npos;
-  };
-  return says(ENOSPC) || says(EDQUOT);
-}
-
 }  // namespace
 
 ScratchCopy::~ScratchCopy() {
@@ -76,12 +68,13 @@ Status ScratchCopy::LinkAllIn(const std::string& folder) {
 
 Status ScratchCopy::OfOriginal(const Status& status) const {
   if (status.ok() || path_.empty() || status.code() == kOwnFailure) return status;
-  if (IsLackOfSpace(status)) return AsOwnFailure(status);
+  // Nothing is written to the original, so it is never the one that is full.
+  if (status.reason() == ErrorReason::kDiskFull) return AsOwnFailure(status);
   std::string text = status.message();
   for (std::size_t at = text.find(path_); at != std::string::npos;
        at = text.find(path_, at + original_.size()))
     text.replace(at, path_.size(), original_);
-  return {status.code(), text};
+  return status.WithMessage(text);
 }
 
 // LevelDB may use the name of a table that a crash has left, and would write through its link.

@@ -12,6 +12,15 @@ namespace {
 constexpr Duration kClosingPatience = std::chrono::seconds{1};
 constexpr const char* kMayTakeEffect = ". The call may have taken effect, or may still do so";
 
+// The one place that reads the words of protocol.h, which are all that released servers send.
+// [X1] The session client reports a refusal only once no sending of a call can take effect.
+Status ReadServiceRefusal(const std::string& why) {
+  if (why.starts_with(kCallTookEffect))
+    return Status(ErrorCode::kInternal, why).WithReason(ErrorReason::kReplyTooLarge);
+  const Status refusal = Status(ErrorCode::kInvalidArgument, why).WithoutEffect();
+  return why == kUnknownQuestion ? refusal.WithReason(ErrorReason::kOldServers) : refusal;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Caller>> Caller::Make(net::Runtime& runtime, const ClientOptions& options,
@@ -50,30 +59,47 @@ void Caller::Call(std::string call, Callback<std::string> on_end) {
   if (!calls_.validity().IsOpen() && !calls_.IsPending(opening_))
     opening_ = calls_.Open(now, options_.session_ttl);
   Await(calls_.Call(now, std::move(call), WhenLate::kGoOn, options_.timeout), std::move(on_end),
-        true);
+        Kind::kCall);
 }
 
 void Caller::Ask(const Inquiry& inquiry, Callback<std::string> on_end, Duration after) {
-  if (is_closed_) return on_end(ClientIsClosed());
+  if (is_closed_) return on_end(WithEffectOf(KindOf(inquiry), ClientIsClosed()));
   if (after == Duration{})
     return Await(calls_.Ask(net::Now(), Encode(inquiry), options_.timeout), std::move(on_end),
-                 false);
+                 KindOf(inquiry));
   delayed_.emplace(net::Now() + after, Delayed{inquiry, std::move(on_end)});
 }
 
-void Caller::Await(CallId call, Callback<std::string> on_end, bool is_call) {
-  awaited_[call] = {std::move(on_end), is_call};
+Caller::Kind Caller::KindOf(const Inquiry& inquiry) {
+  const bool is_change = std::holds_alternative<MemberChange>(inquiry) ||
+                         std::holds_alternative<HandOverInquiry>(inquiry);
+  return is_change ? Kind::kChange : Kind::kQuestion;
+}
+
+// A change is asked for again and again, outside any session, and an earlier asking may have begun
+// it.
+Status Caller::WithEffectOf(Kind kind, const Status& failure) {
+  if (kind == Kind::kCall) return failure;
+  return kind == Kind::kQuestion ? failure.WithoutEffect() : failure.WithUnknownEffect();
+}
+
+void Caller::Await(CallId call, Callback<std::string> on_end, Kind kind) {
+  awaited_[call] = {std::move(on_end), kind};
 }
 
 void Caller::Close(std::function<void()> then) {
   is_closed_ = true;
-  const Status closed(ErrorCode::kTimeout,
-                      "the client was closed before the answer came. A call may still take effect");
-  for (auto& [id, awaited] : std::exchange(awaited_, {})) awaited.on_end(closed);
-  for (auto& [when, delayed] : std::exchange(delayed_, {})) delayed.on_end(closed);
-  if (!calls_.validity().IsOpen() || connection_ == nullptr) return then();
+  const Status closed =
+      Status(ErrorCode::kTimeout,
+             "the client was closed before the answer came. A call may still take effect")
+          .WithReason(ErrorReason::kClientClosed);
+  for (auto& [id, awaited] : std::exchange(awaited_, {}))
+    awaited.on_end(WithEffectOf(awaited.kind, closed));
+  for (auto& [when, delayed] : std::exchange(delayed_, {}))
+    delayed.on_end(WithEffectOf(KindOf(delayed.inquiry), closed));
+  if (!calls_.validity().IsOpen() || !connection_.is_connected()) return then();
   const auto on_end = [then = std::move(then)](const Result<std::string>& /*closed*/) { then(); };
-  Await(calls_.Close(net::Now(), kClosingPatience), on_end, false);
+  Await(calls_.Close(net::Now(), kClosingPatience), on_end, Kind::kCall);
 }
 
 // ---- a turn ---------------------------------------------------------------------------------
@@ -82,13 +108,10 @@ Instant Caller::OnTurn(Instant now) {
   AskWhatIsDue(now);
   calls_.Advance(now);
   const SessionClientOutput todo = calls_.TakeOutput();
-  if (todo.disconnect) {
-    dial_.reset();
-    connection_.reset();
-  }
+  if (todo.disconnect) connection_.Close();
   if (todo.connect) Connect(*todo.connect);
   for (const SessionRequest& request : todo.send)
-    connection_->Send(FrameType::kClientRequest, 0, request);
+    connection_.Send(FrameType::kClientRequest, 0, request);
   std::vector<EndedCall> ended = calls_.TakeEnded();
   for (EndedCall& each : ended) Deliver(std::move(each));
   if (!ended.empty()) return now;  // their callbacks may have called again
@@ -121,7 +144,7 @@ void Caller::Deliver(EndedCall ended) {
     return on_end(std::move(question->payload));
   const auto* error = std::get_if<CallError>(&ended.end);
   if (error == nullptr) return on_end(std::string());
-  on_end(Explain(*error, awaited.mapped()));
+  on_end(WithEffectOf(awaited.mapped().kind, Explain(*error, awaited.mapped())));
 }
 
 void Caller::NoteDelay(const SessionResponse& response) {
@@ -137,17 +160,18 @@ void Caller::NoteDelay(const SessionResponse& response) {
 }
 
 Status Caller::Explain(const CallError& error, const Awaited& awaited) const {
-  const std::string unsure = awaited.is_call ? kMayTakeEffect : "";
+  const std::string unsure = awaited.kind == Kind::kCall ? kMayTakeEffect : "";
   switch (error.why) {
     case CallFailure::kRefused:
-      if (error.message.starts_with(kCallTookEffect)) return {ErrorCode::kInternal, error.message};
-      return {ErrorCode::kInvalidArgument, error.message};
+      return ReadServiceRefusal(error.message);
     case CallFailure::kOverloaded:
-      return {ErrorCode::kOverloaded, error.message + ". Nothing was done: try again later"};
+      return Status(ErrorCode::kOverloaded, error.message + ". Nothing was done: try again later")
+          .WithoutEffect();
     case CallFailure::kUnreachable:
-      return {ErrorCode::kTimeout, "no answer within " +
-                                       std::to_string(options_.timeout / milliseconds{1}) + " ms" +
-                                       WhyUnanswered(awaited)};
+      return Status(ErrorCode::kTimeout, "no answer within " +
+                                             std::to_string(options_.timeout / milliseconds{1}) +
+                                             " ms" + WhyUnanswered(awaited))
+          .WithReason(ErrorReason::kNoAnswer);
     default:
       return {ErrorCode::kTimeout, error.message + unsure};
   }
@@ -155,13 +179,13 @@ Status Caller::Explain(const CallError& error, const Awaited& awaited) const {
 
 // What a server has said counts only while the client is still connected to that server.
 std::string Caller::WhyUnanswered(const Awaited& awaited) const {
-  const bool is_current = connection_ != nullptr && awaited.delay_told_on == link_;
+  const bool is_current = connection_.is_connected() && awaited.delay_told_on == link_;
   if (is_current && awaited.delay == Delay::kWaits) {
     return ". The call was applied, and waits in the state machine for a late reply. It goes on "
            "waiting until it gets one or the client is closed, but you will not be told of that "
            "reply. Raise the time-out to wait longer";
   }
-  const std::string unsure = awaited.is_call ? kMayTakeEffect : "";
+  const std::string unsure = awaited.kind == Kind::kCall ? kMayTakeEffect : "";
   if (is_current && awaited.delay == Delay::kOverloaded)
     return ". " + endpoint_ + " is overloaded, or its log is full: see its status" + unsure;
   return (trouble_.empty() ? "" : " (" + trouble_ + ")") +
@@ -176,29 +200,23 @@ std::string Caller::WhyUnanswered(const Awaited& awaited) const {
 void Caller::Connect(const paxos::Connect& wish) {
   link_ = wish.link;
   endpoint_ = wish.endpoint;
-  const auto address = net::ParseAddress(wish.endpoint);
-  if (!address) return Lose(address.error());  // a server has named it
   // Files that cannot be used leave the old certificates in use.
   if (tls_ != nullptr && tls_->HaveFilesChanged()) static_cast<void>(tls_->Reload());
   net::DialOptions options{.connection = ClientConnectionOptions(), .tls = tls_};
   options.connection.write_bytes_max =
       std::numeric_limits<std::size_t>::max();  // calls are bounded
-  net::DialEvents& events = *this;
-  dial_ = std::make_unique<net::Dial>(runtime_, *address, options,
-                                      GreetingOf({.role = net::Role::kClient, .cluster = cluster_}),
-                                      events);
+  connection_.Open(endpoint_,
+                   {GreetingOf({.role = net::Role::kClient, .cluster = cluster_}), options});
 }
 
-void Caller::OnConnected(std::unique_ptr<net::Connection> connection, const net::Hello& theirs) {
+Status Caller::OnConnected(net::Connection& /*connection*/, const net::Hello& theirs) {
   cluster_ = theirs.cluster;
   has_connected_ = true;
-  connection_ = std::move(connection);
-  connection_->SetHandler(*this);
   calls_.OnConnected(link_);
-  dial_.reset();
+  return Status::Ok();
 }
 
-Status Caller::OnFrame(net::Connection& /*connection*/, const Frame& frame) {
+Status Caller::OnFrame(const Frame& frame) {
   const auto response = Decode<SessionResponse>(frame.payload);
   if (!response) return response.error();
   if (response->id == RequestId{}) {
@@ -218,13 +236,13 @@ void Caller::Lose(const Status& why) {
   const bool names_server = why.message().find(endpoint_) != std::string::npos;
   trouble_ = names_server ? why.message() : endpoint_ + ": " + why.message();
   calls_.OnDisconnected(net::Now(), link_);
-  dial_.reset();
-  connection_.reset();
 }
 
 Status ClientIsClosed() {
-  return {ErrorCode::kUnavailable,
-          "the client is being destroyed, or its service has ended. Nothing was done"};
+  return Status(ErrorCode::kUnavailable,
+                "the client is being destroyed, or its service has ended. Nothing was done")
+      .WithReason(ErrorReason::kClientClosed)
+      .WithoutEffect();
 }
 
 }  // namespace paxos::service

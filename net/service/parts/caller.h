@@ -9,8 +9,8 @@
 #include <memory>
 #include <string>
 
-#include "net/peers/dial.h"
 #include "net/runtime.h"
+#include "net/server_connection.h"
 #include "net/service/future.h"
 #include "net/service/options.h"
 #include "net/service/parts/protocol.h"
@@ -19,9 +19,7 @@
 
 namespace paxos::service {
 
-class Caller final : private net::TurnHandler,
-                     private net::DialEvents,
-                     private net::ConnectionHandler {
+class Caller final : private net::TurnHandler, private net::detail::ServerConnectionEvents {
  public:
   // `runtime` must outlive it. `cluster`: the one to keep to; 0 leaves that to `options`.
   static Result<std::unique_ptr<Caller>> Make(net::Runtime& runtime, const ClientOptions& options,
@@ -44,9 +42,11 @@ class Caller final : private net::TurnHandler,
   // Why a server that has heard a call has not answered it yet.
   enum class Delay : std::uint8_t { kUnknown, kWaits, kOverloaded };
 
+  enum class Kind : std::uint8_t { kQuestion, kCall, kChange };  // the last: of members or leader
+
   struct Awaited {
     Callback<std::string> on_end{};
-    bool is_call = false;
+    Kind kind = Kind::kCall;
     Delay delay = Delay::kUnknown;
     LinkId delay_told_on{};
   };
@@ -56,7 +56,9 @@ class Caller final : private net::TurnHandler,
   };
 
   Caller(net::Runtime& runtime, const ClientOptions& options, const SessionClientOptions& calls);
-  void Await(CallId call, Callback<std::string> on_end, bool is_call);
+  static Kind KindOf(const Inquiry& inquiry);
+  static Status WithEffectOf(Kind kind, const Status& failure);
+  void Await(CallId call, Callback<std::string> on_end, Kind kind);
   void AskWhatIsDue(Instant now);
   void LearnServers(const std::string& report);
   void Deliver(EndedCall ended);
@@ -68,10 +70,10 @@ class Caller final : private net::TurnHandler,
 
   Instant OnTurn(Instant now) override;
   void OnResume(Instant now) override { calls_.OnResume(now); }
-  void OnConnected(std::unique_ptr<net::Connection> connection, const net::Hello& theirs) override;
-  void OnDialFailed(net::DialFailure /*how*/, const Status& why) override { Lose(why); }
-  Status OnFrame(net::Connection& connection, const Frame& frame) override;
-  void OnClosed(net::Connection& /*connection*/, const Status& why) override { Lose(why); }
+  Status OnConnected(net::Connection& connection, const net::Hello& theirs) override;
+  void OnNotConnected(const Status& why) override { Lose(why); }
+  Status OnFrame(const Frame& frame) override;
+  void OnClosed(const Status& why) override { Lose(why); }
 
   net::Runtime& runtime_;
   const ClientOptions options_;
@@ -88,8 +90,7 @@ class Caller final : private net::TurnHandler,
   std::string endpoint_;
   std::string trouble_;
   std::uint64_t members_version_ = 0;
-  std::unique_ptr<net::Dial> dial_;
-  std::unique_ptr<net::Connection> connection_;
+  net::detail::ServerConnection connection_{runtime_, *this};
 };
 
 // What a call comes to that is made after Close.

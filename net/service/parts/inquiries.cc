@@ -3,6 +3,8 @@
 #include <optional>
 #include <utility>
 
+#include "net/node_loop.h"
+
 namespace paxos::service {
 namespace {
 
@@ -17,10 +19,10 @@ Result<T> Decoded(const Result<std::string>& answer) {
 
 void AskLocal(Caller& caller, const LocalInquiry& inquiry, Callback<LocalAnswer> on_end) {
   caller.Ask(inquiry, [on_end = std::move(on_end)](const Result<std::string>& answer) {
-    if (answer || answer.error().message() != kUnknownQuestion)
+    if (answer || answer.error().reason() != ErrorReason::kOldServers)
       return on_end(Decoded<LocalAnswer>(answer));
-    on_end(Status(ErrorCode::kInvalidArgument,
-                  "this server is too old for local reads: upgrade it, or use Ask"));
+    on_end(answer.error().WithMessage(
+        "this server is too old for local reads: upgrade it, or use Ask"));
   });
 }
 
@@ -48,7 +50,8 @@ Result<NodeId> FindMember(const MembersStatus& members, const std::string& name,
   }
   if (found) return *found;
   return Status(ErrorCode::kInvalidArgument,
-                "no server has the name \"" + name + "\": the cluster has " + names);
+                "no server has the name \"" + name + "\": the cluster has " + names)
+      .WithoutEffect();
 }
 
 void Achieve(Caller& caller, const Inquiry& goal, const Log& log, Callback<std::string> on_end,
@@ -58,8 +61,8 @@ void Achieve(Caller& caller, const Inquiry& goal, const Log& log, Callback<std::
     const Result<ChangeAnswer> answer = Decoded<ChangeAnswer>(bytes);
     if (!answer && answer.error().code() != ErrorCode::kTimeout) return on_end(answer.error());
     if (!answer && (last_step.empty() || caller.is_closed())) {
-      return on_end(Status(ErrorCode::kTimeout,
-                           answer.error().message() + ". The change may go on by itself"));
+      return on_end(answer.error().WithMessage(answer.error().message() +
+                                               ". The change may go on by itself"));
     }
     if (!answer) {
       if (log) log(Severity::kWarning, "asking again, after " + answer.error().message());
@@ -67,8 +70,10 @@ void Achieve(Caller& caller, const Inquiry& goal, const Log& log, Callback<std::
     }
     if (answer->state == ChangeState::kDone) return on_end(answer->text);
     if (answer->state == ChangeState::kRefused)
-      return on_end(Status(ErrorCode::kInvalidArgument, answer->text));
-    if (log && answer->text != last_step) log(Severity::kInfo, answer->text);
+      return on_end(
+          Status(ErrorCode::kInvalidArgument, answer->text).WithReason(ReasonOf(*answer)));
+    if (log && answer->text != last_step)
+      log(Severity::kInfo, net::detail::WithoutControls(answer->text));
     Achieve(caller, goal, log, on_end, answer->text);
   };
   caller.Ask(goal, on_answer, last_step.empty() ? Duration{} : kBetweenAsking);

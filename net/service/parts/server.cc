@@ -3,15 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "net/service/admin/forked_state.h"
-#include "storage/data_directory.h"
+#include "net/service/parts/watched_machine.h"
 
 namespace paxos::service {
 namespace {
-
-constexpr Duration kBetweenLooks = std::chrono::seconds{2};
-// So many checks of its age in a row may fail before a server is not ready.
-constexpr int kAgeChecksMissedMax = 3;
 
 Result<net::Address> ListenAddress(const std::string& given, const std::string& known) {
   return net::ParseAddress(given.empty() ? known : given);
@@ -36,24 +31,40 @@ SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup
   return sessions;
 }
 
-// Says how far a long step of a start is, every few seconds.
-std::function<void(Slot, Slot)> ProgressOf(const char* step, const Log& log) {
-  return [step, log, next = net::Now() + kBetweenLooks](Slot at, Slot of) mutable {
-    if (net::Now() < next) return;
-    next = net::Now() + kBetweenLooks;
-    log(Severity::kInfo, std::string(step) + ": slot " + ShortText(at) + " of " + ShortText(of));
-  };
+ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
+                            std::shared_ptr<net::Tls> tls, const Server::OnEnd& on_end) {
+  const Duration spare_delay_max = options.tuning.replica.heartbeat_interval / 4;
+  return {.directory = options.directory,
+          .genesis = setup.genesis(),
+          .storage = options.storage,
+          .transport = {.self = setup.self.node,
+                        .cluster = setup.cluster,
+                        .listen = *ListenAddress(options.peer_listen, setup.self.peer_address),
+                        .spare_delay = std::clamp(options.spare_delay, {}, spare_delay_max)},
+          .tls = std::move(tls),
+          .tls_folder = options.tls,
+          .forks_for_snapshots = options.forks_for_snapshots,
+          .age_check_interval = options.tuning.age_check_interval,
+          .log = options.log,
+          .on_end = [on_end](Ending ending, const Status& why) {
+            if (ending != Ending::kCastOut) return on_end(why);
+            const bool is_about_disk = why.code() == ErrorCode::kDamaged;
+            on_end({why.code(),
+                    "the other servers refuse this one: " + why.message() +
+                        (is_about_disk ? ". Replace it by Join, with a new directory" : "")});
+          }};
 }
 
-Result<std::unique_ptr<storage::LevelDbStorage>> OpenDisk(net::Runtime& runtime,
-                                                          const ServiceOptions& options,
-                                                          const Setup& setup) {
-  const storage::CheckProgress progress = ProgressOf("checking the log", options.log);
-  storage::StorageOptions disk = options.storage;
-  disk.check_progress = &progress;
-  return storage::OpenStorage(options.directory, setup.cluster, setup.self.node, setup.genesis(),
-                              GroupId{}, disk,
-                              [&runtime](auto done) { runtime.Post(std::move(done)); });
+template <class... Cases>
+struct Each : Cases... {
+  using Cases::operator()...;
+};
+template <class... Cases>
+Each(Cases...) -> Each<Cases...>;
+
+std::string TooLarge(const char* what) {
+  return std::string(what) + " is larger than " + std::to_string(kReplyBytesMax >> 20) +
+         " MiB, and cannot be sent: let clients ask for it in parts";
 }
 
 }  // namespace
@@ -91,76 +102,35 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   if (Status s = sessions.Validate(); !s.ok()) return s.Annotate("ServiceOptions");
   const auto tls = LoadTlsOf(options, setup);
   if (!tls) return tls.error();
-  auto disk = OpenDisk(runtime, options, setup);
+  const ShellOptions shell = ShellOptionsOf(options, setup, *tls, on_end);
+  auto disk = Shell::OpenDisk(runtime, shell);
   if (!disk) return disk.error();
 
-  const net::TcpTransportOptions tcp{
-      .self = setup.self.node,
-      .cluster = setup.cluster,
-      .listen = *ListenAddress(options.peer_listen, setup.self.peer_address),
-      .tls = *tls,
-      .spare_delay =
-          std::clamp(options.spare_delay, Duration{}, sessions.replica.heartbeat_interval / 4),
-      .witnessed = storage::ReadWitnessed(options.directory).durable};
   std::unique_ptr<Server> server(
-      new Server(runtime, {sessions, tcp, *tls, *std::move(disk), options.directory}, machine,
-                 options.log, std::move(on_end)));
-  if (options.forks_for_snapshots) {
-    const detail::ForkOptions forking{.is_first_to_go = !detail::IsKilledAsAGroup()};
-    server->sessions_.FreezeBy(
-        [forking](const StateMachine& state) { return ForkState(state, forking); });
-  }
-  if (Status s = server->Replay(); !s.ok()) return s;
+      new Server(runtime, shell, *std::move(disk), sessions, machine, std::move(on_end)));
+  if (Status s = server->shell_.Start(server->sessions_, server->loop_); !s.ok()) return s;
   if (Status s = server->TakePart(runtime, setup, options.tls); !s.ok()) return s;
   const net::Address clients = *ListenAddress(options.client_listen, setup.self.client_address);
-  if (Status s = server->ports_.Open(runtime, clients, setup.cluster, tcp.self, *tls); !s.ok())
+  if (Status s = server->ports_.Open(runtime, clients, setup.cluster, setup.self.node, *tls);
+      !s.ok())
     return s;
   options.log(Severity::kInfo, TitleOf(setup.self) + " listens for servers at " +
-                                   ShortText(tcp.listen) + ", and for clients at " +
+                                   ShortText(shell.transport.listen) + ", and for clients at " +
                                    ShortText(clients));
   return server;
 }
 
-Server::Server(net::Runtime& runtime, Opened opened, ServiceMachine& machine, Log log, OnEnd on_end)
-    : cluster_(opened.tcp.cluster),
-      age_check_interval_(opened.sessions.age_check_interval),
-      log_(std::move(log)),
+Server::Server(net::Runtime& runtime, const ShellOptions& shell,
+               std::unique_ptr<storage::LevelDbStorage> disk, const SessionServerOptions& sessions,
+               ServiceMachine& machine, OnEnd on_end)
+    : cluster_(shell.transport.cluster),
       on_end_(std::move(on_end)),
       machine_(machine),
-      tls_(std::move(opened.tls)),
-      disk_(std::move(opened.disk)),
-      transport_(runtime, opened.tcp),
-      sessions_(opened.sessions, machine, *disk_, transport_, *this, this),
-      witness_(opened.directory,
-               [this](const std::string& line) { log_(Severity::kWarning, line); }),
+      disk_(std::move(disk)),
+      shell_(runtime, shell, *disk_),
+      sessions_(sessions, machine, *disk_, shell_.transport(), *this, &shell_.events()),
       loop_(runtime, *this),
-      meters_(runtime, sessions_.node(), *disk_, opened.directory),
-      clock_warnings_(runtime, [this](const std::string& line) { log_(Severity::kWarning, line); }),
-      ports_(*this, log_),
-      look_(runtime),
-      way_made_(runtime) {
-  loop_.WhenLogging([this](const std::string& line) { log_(Severity::kInfo, line); });
-  loop_.WhenWarning([this](const std::string& line) { log_(Severity::kWarning, line); });
-  loop_.WhenCastOut([this](const Status& why) {
-    const bool is_about_disk = why.code() == ErrorCode::kDamaged;
-    if (is_about_disk) disk_->Condemn(why);  // the others may be down at the next start [N1]
-    on_end_({why.code(), "the other servers refuse this one: " + why.message() +
-                             (is_about_disk ? ". Replace it by Join, with a new directory" : "")});
-  });
-  loop_.WhenRemoved([this] {
-    on_end_({ErrorCode::kNotFound,
-             "the cluster has removed this server. Its directory can be deleted"});
-  });
-  look_.SetAfter(kBetweenLooks, [this] { LookAround(); });
-}
-
-Status Server::Replay() {
-  disk_->Start(sessions_.node());
-  Status replayed = sessions_.Start(net::Now(), ProgressOf("replaying the log", log_));
-  // Before a founder can ask whether it has run before (first_start.h).
-  if (replayed.ok()) witness_.Follow(sessions_.node(), {}, net::Now());
-  return replayed;
-}
+      ports_(*this, shell.log, &backups_) {}
 
 // [N1]
 Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls) {
@@ -173,6 +143,7 @@ Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const std::st
   });
   if (!begun) return begun.error();
   first_start_ = *std::move(begun);
+  shell_.WaitFor([this] { return first_start_ ? first_start_->WhyItWaits() : ""; });
   return Status::Ok();
 }
 
@@ -185,82 +156,115 @@ PersistSeq Server::DurableAtFounding() const {
   return PersistSeq{is_restored ? 1U : 0U};
 }
 
-NodeStatus Server::status() const {
-  NodeStatus status = node().status();
-  if (first_start_ != nullptr) status.health.no_progress = first_start_->WhyItWaits();
-  return status;
-}
-
-detail::ServerMetrics Server::Measure() const {
-  const Instant now = net::Now();
-  const NodeStatus current = status();
-  detail::NodeFacts facts{.cluster = cluster_,
-                          .name = current.health.name,
-                          .is_leader = sessions_.IsLeading(),
-                          .has_leader = current.leader.has_value(),
-                          .read_lease = current.read_lease,
-                          .applied = sessions_.applied(),
-                          .age = sessions_.AgeAt(now),
-                          .log_bytes = current.log_bytes,
-                          .log_bytes_max = current.health.log_bytes_max,
-                          .members = node().members(now)};
-  for (const MemberStatus& each : facts.members.members)
-    if (each.member.node == current.node) facts.member_role = each.member.role;
-  const bool is_confirmed = !age_check_interval_ ||
-                            (facts.age && *facts.age / kAgeChecksMissedMax <= *age_check_interval_);
-  facts.is_ready =
-      is_confirmed && facts.member_role == MemberRole::kVoter && current.health.no_progress.empty();
-  return {std::move(facts), meters_.Read()};
-}
-
-std::string detail::ServerMetrics::Text() const {
-  MetricsText out("quorate_");
-  AddNodeFacts(out, facts);
-  AddNodeMeasures(out, measures);
-  return out.text();
-}
-
 Instant Server::EndTurn(Instant now) {
   if (sessions_.next_wakeup() <= now) sessions_.OnTime(now);
   sessions_.Drain(now);
-  for (const auto& [to, part] : backups_.TakeAnswers(now)) ports_.SendBackup(to, part);
-  witness_.Follow(sessions_.node(), {}, now);
+  ports_.SendBackups(now);
+  const std::uint64_t version = node().replica().configurations().newest().version;
+  if (std::exchange(members_version_, version) != version) ports_.SendToAll(MembersNews());
   return sessions_.node().failed() ? kNever : sessions_.next_wakeup();
 }
 
-void Server::MakeWay(const std::function<void()>& then) {
-  if (!sessions_.IsLeading()) return then();
-  const ReplicaOptions& options = node().replica().options();
-  way_made_.SetAfter(2 * options.election_timeout_max, then);
-  // One more heartbeat lets its clients hear where to go.
-  loop_.HandOver(NodeId{}, [this, then, linger = options.heartbeat_interval](const auto& answer) {
-    way_made_.SetAfter(answer.state == ChangeState::kDone ? linger : Duration{}, then);
+// ---- what clients ask ----------------------------------------------------------------------
+
+Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) {
+  const auto inquire = [&](const Question& question) {
+    const Result<Inquiry> inquiry = Decode<Inquiry>(question.payload);
+    if (!inquiry) return OnAnswer(asker, Refused{kUnknownQuestion});
+    const bool needs_admin = std::holds_alternative<MemberChange>(*inquiry) ||
+                             std::holds_alternative<HandOverInquiry>(*inquiry);
+    if (needs_admin && !is_admin)
+      return OnAnswer(asker, Refused{"this takes the certificate of a server, or of user admin"});
+    std::visit([&](const auto& asked) { On(asker, asked); }, *inquiry);
+  };
+  const auto keep_alive = [&](const KeepAlive& alive) {
+    sessions_.OnKeepAlive(net::Now(), asker, alive.session);
+  };
+  const auto submit = [&](const auto& command) { sessions_.Submit(net::Now(), asker, command); };
+  std::visit(Each{inquire, keep_alive, submit}, body);
+  return Status::Ok();
+}
+
+void Server::OnClientGone(ConnectionId connection) {
+  sessions_.OnDisconnect(connection);
+  backups_.OnDisconnect(connection);
+}
+
+std::string Server::EncodedMembers() const {
+  MembersReport report{cluster_, node().members(net::Now())};
+  for (const NodeId founder : report.members.founders)
+    if (node().replica().RememberedDurable(founder) > DurableAtFounding())
+      report.heard_of.push_back(founder);
+  return Encode(report);
+}
+
+std::string Server::MembersNews() const {
+  return Encode(SessionResponse{RequestId{}, QuestionAnswered{EncodedMembers()}});
+}
+
+void Server::OnAnswer(const Asker& asker, ServerAnswer answer) {
+  if (ports_.Send(asker, EncodeResponse(asker.request, answer))) return;
+  const Refused refused{kCallTookEffect + TooLarge("its reply")};
+  ports_.Send(asker, EncodeResponse(asker.request, refused));
+}
+
+void Server::On(const Asker& asker, const Question& question) {
+  sessions_.Read(net::Now(), asker, [this, question](const Asker& to) {
+    if (std::optional<std::string> answer = AnswerFor(to, question.payload))
+      Tell(to, *std::move(answer));
   });
 }
 
-// Trouble is logged once it has lasted from one look to the next.
-void Server::LookAround() {
-  look_.SetAfter(kBetweenLooks, [this] { LookAround(); });
-  const NodeHealth health = status().health;
-  if (health.replies_differ_at && !std::exchange(is_difference_logged_, true))
-    log_(Severity::kError, ExplainDifferingReplies(*health.replies_differ_at));
-  if (std::exchange(trouble_, health.no_progress) != health.no_progress) {
-    is_trouble_logged_ = false;
-  } else if (!trouble_.empty() && !std::exchange(is_trouble_logged_, true)) {
-    log_(Severity::kWarning, "this server makes no progress: " + trouble_);
+void Server::On(const Asker& asker, const LocalInquiry& inquiry) {
+  const auto look = [this, question = inquiry.question](const Asker& to,
+                                                        std::optional<Duration> age) {
+    if (std::optional<std::string> answer = AnswerFor(to, question))
+      Tell(to, Encode(LocalAnswer{*std::move(answer), age}));
+  };
+  sessions_.ReadLocal(net::Now(), asker, inquiry.max_age, look);
+}
+
+std::optional<std::string> Server::AnswerFor(const Asker& asker, const std::string& question) {
+  if (!ports_.HasRoom(asker.connection)) {
+    OnAnswer(asker, RetryReason::kOverloaded);
+    return std::nullopt;
   }
-  if (tls_ == nullptr || !tls_->HaveFilesChanged()) return;
-  const Status reloaded = tls_->Reload();
-  if (reloaded.ok()) return log_(Severity::kInfo, "the certificates were read again");
-  log_(Severity::kWarning, "the old certificates stay in use: " + reloaded.message());
+  try {
+    return machine_.Answer(question);
+  } catch (const MachineThrew& threw) {
+    OnAnswer(asker, Refused{threw.what()});
+    return std::nullopt;
+  }
 }
 
-void Server::OnRole() {
-  log_(Severity::kInfo, sessions_.IsLeading() ? "this server leads" : "this server leads no more");
+void Server::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {
+  Tell(asker, Encode(StatusReport{status()}));
 }
 
-void Server::OnSnapshotLost(const Status& why) {
-  log_(Severity::kWarning, "a snapshot failed, and will be tried again: " + why.message());
+void Server::On(const Asker& asker, const MembersInquiry& inquiry) {
+  const auto look = [this](const Asker& to) { Tell(to, EncodedMembers()); };
+  if (!inquiry.is_linearizable) return look(asker);
+  sessions_.Read(net::Now(), asker, look);
+}
+
+void Server::On(const Asker& asker, const MemberChange& change) {
+  Tell(asker, sessions_.node().ChangeMembers(net::Now(), change));
+}
+
+// A successor that was asked for "anybody else" would hand over as well.
+void Server::On(const Asker& asker, const HandOverInquiry& inquiry) {
+  if (inquiry.to == NodeId{}) return OnAnswer(asker, Refused{"name the server that is to lead"});
+  Tell(asker, sessions_.node().HandOver(net::Now(), inquiry.to));
+}
+
+void Server::Tell(const Asker& asker, const ChangeAnswer& answer) {
+  if (answer.state == ChangeState::kNotLeader) return sessions_.AnswerWhereToAsk(asker);
+  Tell(asker, Encode(answer));
+}
+
+void Server::Tell(const Asker& asker, std::string payload) {
+  const SessionResponse response{asker.request, QuestionAnswered{std::move(payload)}};
+  if (!ports_.Send(asker, Encode(response))) OnAnswer(asker, Refused{TooLarge("the answer")});
 }
 
 }  // namespace paxos::service

@@ -232,6 +232,8 @@ class LockSpec {
   using Tenant = lockservice::Tenant;
   using Ttl = std::chrono::milliseconds;
   std::optional<Reply> Do(const Call& call, const lockservice::LeaseCall& asked);
+  template <class Other>
+  std::optional<Reply> Act(const Call&, const Tenant&, const Other&) = delete;
   std::optional<Reply> Act(const Call& call, const Tenant& tenant,
                            const lockservice::OpenLease& open);
   std::optional<Reply> Act(const Call& call, const Tenant& tenant,

@@ -48,6 +48,9 @@ struct Answers {
     return names;
   }
 
+  template <class Other>
+  lockservice::QueryReply operator()(const Other&) const = delete;
+
   lockservice::QueryReply operator()(const lockservice::Check& check) const {
     if (locks.Find(check.name, check.token) != nullptr) return TokenStanding::kValid;
     if (check.token == Token{} || !locks.OldestOn(check.name))

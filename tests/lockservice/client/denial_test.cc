@@ -42,5 +42,34 @@ TEST(DenialTest, TheCodeSaysWhetherToTryAgain) {
   EXPECT_EQ(FailureOf(Denied{{}, Denial::kNotANumber}).code(), paxos::ErrorCode::kInvalidArgument);
 }
 
+TEST(DenialTest, X1_OnlyACallThatTheLogHasSettledIsWithoutEffect) {
+  for (const CallFailure why :
+       {CallFailure::kSessionLost, CallFailure::kNoSession, CallFailure::kUnreachable})
+    EXPECT_TRUE(FailureOf(CallError{why}).MayHaveTakenEffect()) << Name(why);
+  for (const CallFailure why : {CallFailure::kTimedOut, CallFailure::kCancelled,
+                                CallFailure::kOverloaded, CallFailure::kRefused})
+    EXPECT_FALSE(FailureOf(CallError{why}).MayHaveTakenEffect()) << Name(why);
+  EXPECT_TRUE(FailureOf(Touched{}).MayHaveTakenEffect());
+}
+
+TEST(DenialTest, ARetryHelpsOnlyWithWhatCanPass) {
+  EXPECT_TRUE(FailureOf(Busy{}).IsSafeToRetry());
+  EXPECT_TRUE(FailureOf(LockError::kTooManyWaiters).IsSafeToRetry());
+  EXPECT_TRUE(FailureOf(CallError{CallFailure::kUnreachable}).RetryCanHelp());
+  EXPECT_FALSE(FailureOf(CallError{CallFailure::kSessionLost}).RetryCanHelp());
+  EXPECT_FALSE(FailureOf(CallError{CallFailure::kCancelled}).RetryCanHelp());
+  EXPECT_FALSE(FailureOf(Denied{{}, Denial::kVersionDiffers}).RetryCanHelp());
+  EXPECT_FALSE(FailureOf(Denied{{}, Denial::kDeadlock}).RetryCanHelp());
+}
+
+TEST(DenialTest, AForbiddenSessionLeavesOpenWhatBecameOfItsCalls) {
+  const Refused refused = Forbid(CloseRequest{}, "wrong token");
+  for (const CallFailure why : {CallFailure::kSessionLost, CallFailure::kRefused}) {
+    const paxos::Status failure = FailureOf(CallError{why, refused.why});
+    EXPECT_EQ(failure.reason(), paxos::ErrorReason::kSessionForbidden);
+    EXPECT_TRUE(failure.MayHaveTakenEffect());
+  }
+}
+
 }  // namespace
 }  // namespace lockservice::client_denial_test

@@ -3,6 +3,7 @@
 #include <mutex>
 #include <thread>
 
+#include "lockservice/client/members_io.h"
 #include "lockservice/client/mutex_io.h"
 #include "lockservice/client/session_io.h"
 #include "net/runtime.h"
@@ -155,6 +156,7 @@ TEST_F(SessionTest, S14_AWaitEndsAtItsTimeoutOrWhenItIsCancelled) {
   const auto timed_out = session->Acquire("door", {.timeout = milliseconds{100}});
   ASSERT_FALSE(timed_out.has_value());
   EXPECT_EQ(timed_out.error().code(), ErrorCode::kTimeout);
+  EXPECT_TRUE(timed_out.error().IsSafeToRetry());
 
   std::stop_source stop;
   std::thread canceller([&] {
@@ -244,6 +246,29 @@ TEST_F(SessionTest, S14_ATryEndsAlthoughNobodyAnswers) {
   EXPECT_NE(lock.error().code(), ErrorCode::kConflict) << lock.error().ToString();
 }
 
+TEST_F(SessionTest, WithoutAnAnswerOnlyAReadIsSafeToRetry) {
+  SessionOptions options = Options();
+  options.patience = seconds{2};
+  Leader();
+  const auto session = Open(options);
+  auto lock = session->Acquire("door");
+  ASSERT_TRUE(lock.has_value());
+  for (std::size_t i = 0; i < NodeCount(); ++i) KillNode(i);
+  const std::jthread reads(
+      [&] { EXPECT_TRUE(session->Read(lockservice::GetLock{"door"}).error().IsSafeToRetry()); });
+  const paxos::Status released = lock->Release();
+  EXPECT_TRUE(released.MayHaveTakenEffect());
+  EXPECT_EQ(released.reason(), paxos::ErrorReason::kGoesOn);
+}
+
+TEST(SessionWithoutClusterTest, AChangeOfMembersThatWasNeverSentIsSafeToRetry) {
+  const lockservice::MembersCall call{.endpoints = {"127.0.0.1:" + std::to_string(FreePorts(1)[0])},
+                                      .patience = {}};
+  const auto result = lockservice::ChangeMembers(call, paxos::RemoveMember{paxos::NodeId(1)});
+  EXPECT_EQ(result.error().reason(), paxos::ErrorReason::kNoAnswer);
+  EXPECT_TRUE(result.error().IsSafeToRetry());
+}
+
 TEST(SessionWithoutClusterTest, SaysThatNobodyAnswers) {
   SessionOptions options;
   options.client.endpoints = {"127.0.0.1:" + std::to_string(FreePorts(1)[0])};
@@ -251,6 +276,7 @@ TEST(SessionWithoutClusterTest, SaysThatNobodyAnswers) {
   const auto session = Session::Open(options);
   ASSERT_FALSE(session.has_value());
   EXPECT_EQ(session.error().code(), ErrorCode::kNotFound);
+  EXPECT_TRUE(session.error().IsSafeToRetry());
   options.client.endpoints.clear();
   EXPECT_EQ(Session::Open(options).error().code(), ErrorCode::kInvalidArgument);
 }

@@ -102,7 +102,9 @@ TEST_F(OutputTest, WhoeverRunsOutOfMemoryIsToldSo) {
     const int middle = (enough + too_little) / 2;
     (run_with(middle).exit_code == 64 ? enough : too_little) = middle;
   }
-  const Ended ended = run_with(too_little);
+  // Addresses are drawn at random, so what one run lacked may be enough for the next.
+  Ended ended = run_with(too_little);
+  while (ended.exit_code == 64) ended = run_with(too_little -= 16);
   EXPECT_EQ(ended.exit_code, 128 + SIGABRT);
   EXPECT_NE(ended.err.find("terminate called"), std::string::npos) << ended.err;
   EXPECT_EQ(ended.out, "(exit 70)\n");

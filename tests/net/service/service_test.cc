@@ -114,11 +114,21 @@ TEST_F(ServiceTest, AServerWithoutAMajoritySaysWhomItLacks) {
   EXPECT_TRUE(Says(MessageOf(reply), "The call may have taken effect"));
 }
 
+TEST_F(ServiceTest, WithoutAnAnswerOnlyAQuestionIsSafeToRetry) {
+  const auto hasty = *Client::Make({.servers = ClientAddress('a'), .timeout = milliseconds{20}});
+  const Status unanswered = hasty->Call("add").get().error();
+  EXPECT_TRUE(unanswered.MayHaveTakenEffect() && unanswered.RetryCanHelp());
+  EXPECT_TRUE(hasty->ChangeMembers(RemoveMember{NodeId(1)}).get().error().MayHaveTakenEffect());
+  EXPECT_TRUE(hasty->Ask("sum").get().error().IsSafeToRetry());
+}
+
 TEST_F(ServiceTest, AClientThatIsDestroyedEndsItsCalls) {
   std::optional<Result<std::string>> end;
   ClientOf('a')->Call("add", [&](Result<std::string> reply) { end = std::move(reply); });
   ASSERT_TRUE(end);
   EXPECT_EQ(end->error().code(), ErrorCode::kTimeout);
+  EXPECT_EQ(end->error().reason(), ErrorReason::kClientClosed);
+  EXPECT_TRUE(end->error().MayHaveTakenEffect());
 }
 
 TEST_F(ServiceTest, WhatIsTooLargeIsRefusedAndTheServiceGoesOn) {
@@ -130,7 +140,11 @@ TEST_F(ServiceTest, WhatIsTooLargeIsRefusedAndTheServiceGoesOn) {
   EXPECT_EQ(a.Call(std::string(128 << 10, 'x')).get()->size(), 4U << 20);
   EXPECT_TRUE(Says(MessageOf(a.Call(std::string(129 << 10, 'x')).get()), "larger than"));
   EXPECT_TRUE(Says(MessageOf(a.Ask("huge").get()), "the answer is larger than 4 MiB"));
-  EXPECT_EQ(a.Call("huge").get().error().code(), ErrorCode::kInternal);
+  EXPECT_FALSE(a.Call(std::string(129 << 10, 'x')).get().error().MayHaveTakenEffect());
+  const Status unsent = a.Call("huge").get().error();
+  EXPECT_EQ(unsent.code(), ErrorCode::kInternal);
+  EXPECT_EQ(unsent.reason(), ErrorReason::kReplyTooLarge);
+  EXPECT_TRUE(unsent.MayHaveTakenEffect());
   EXPECT_EQ(*a.Call("add").get(), "1");
 }
 

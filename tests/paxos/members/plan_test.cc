@@ -181,6 +181,31 @@ TEST_F(PlanTest, M1_RefusesOtherChangesWhileALearnerWaits) {
   EXPECT_EQ(Ask(RemoveMember{n3}), busy);
 }
 
+TEST_F(PlanTest, ARefusalThatCanPassHasAReason) {
+  const auto reason_for = [this](NodeId node) {
+    return ReasonOf(PlanChange(RemoveMember{node}, Now()).answer);
+  };
+  EXPECT_EQ(reason_for(n5), ErrorReason::kUnspecified);
+  down_ = {n2};
+  EXPECT_EQ(reason_for(n3), ErrorReason::kMembersNotReady);
+  Ask(RemoveMember{n2});
+  EXPECT_EQ(reason_for(n3), ErrorReason::kEarlierChange);
+}
+
+TEST(ChangeReasonTest, KnowsTheWordsOfReleasedServers) {
+  const auto reason_in = [](const char* text) { return ReasonOf({ChangeState::kRefused, text}); };
+  EXPECT_EQ(reason_in("an earlier change is under way: n1 is leaving"),
+            ErrorReason::kEarlierChange);
+  EXPECT_EQ(reason_in("n2 is down or runs an older version: members can change once all that stay "
+                      "have run this version together"),
+            ErrorReason::kOldServers);
+  for (const char* text :
+       {"no other voter is ready to lead", "n2 does not vote", "n2 is down or behind",
+        "a handover has just failed: see whether the other voters' disks work"})
+    EXPECT_EQ(reason_in(text), ErrorReason::kMembersNotReady) << text;
+  EXPECT_EQ(reason_in("n1 is the last voter"), ErrorReason::kUnspecified);
+}
+
 TEST_F(PlanTest, M1_RefusesOtherChangesWhileAMemberLeaves) {
   Ask(RemoveMember{n3});
   const std::string busy =

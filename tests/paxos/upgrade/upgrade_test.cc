@@ -68,6 +68,33 @@ TEST(UpgradeTest, ADiskRemembersWhatItHasAccepted) {
   EXPECT_EQ(Upgrade(NewProgram(), durable).required(), kNew);
 }
 
+TEST(UpgradeTest, U1_TakesInNoMessageWithWhatItDoesNotUnderstand) {
+  const Upgrade upgrade(NewProgram(), {});
+  for (const Levels& to : {kNew, Levels{3, 1}, Levels{2, 2}}) {
+    const SharedEntry raise = E(B(1, 1), {RaiseCommand(to)});
+    const Promise promise{
+        B(2, 3), {}, {}, {{S(1), B(1, 1), NoOp(B(1, 1))}, {S(2), B(1, 1), raise}}};
+    SnapshotOffer offer;
+    offer.snapshot.position.levels = to;
+    EXPECT_EQ(upgrade.MayTakeIn(Accept{B(1, 1), S(1), {}, raise}), to == kNew);
+    EXPECT_EQ(upgrade.MayTakeIn(promise), to == kNew);
+    EXPECT_EQ(upgrade.MayTakeIn(offer), to == kNew);
+  }
+}
+
+TEST(UpgradeTest, U1_ARangeCountsUpToTheFirstEntryThatIsNotUnderstood) {
+  const SharedEntry raise = E(B(1, 1), {RaiseCommand({3, 1})});
+  const ChosenRange range{{{S(1), NoOp(B(1, 1))}, {S(2), raise}, {S(3), NoOp(B(1, 1))}}};
+  EXPECT_EQ(Upgrade(NewProgram(), {}).UnderstoodPart(range).size(), 1U);
+}
+
+TEST(UpgradeTest, U1_OnlyAProgramWhoseMembersChangeCanBeDismissed) {
+  ReplicaOptions options = NewProgram();
+  EXPECT_FALSE(Upgrade(options, {}).MayTakeIn(Dismissed{}));
+  options.levels.core = kMembersLevel;
+  EXPECT_TRUE(Upgrade(options, {}).MayTakeIn(Dismissed{}));
+}
+
 class RaisingTest : public testing::Test {
  protected:
   // Of n3 in 1.3, after its first heartbeat but one.

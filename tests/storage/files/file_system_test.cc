@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "storage/log/leveldb_terms.h"
 #include "tests/storage/temp_directory.h"
 
 namespace paxos::storage::files_file_system_test {
@@ -33,6 +34,8 @@ TEST(FileSystemTest, NamesCallPathAndReason) {
   const Status status = (*full)->WriteAt(0, "x");
   EXPECT_EQ(status.code(), ErrorCode::kIo);
   EXPECT_EQ(status.message(), "write /dev/full: No space left on device");
+  EXPECT_EQ(status.reason(), ErrorReason::kDiskFull);
+  EXPECT_EQ(FromLevelDb(ToLevelDb(status)).reason(), ErrorReason::kDiskFull);
 }
 
 TEST(FileSystemTest, TellsWhatIsMissingFromWhatFails) {

@@ -43,6 +43,7 @@ TEST_F(ClientBarrierTest, S07_APartyThatDiedOrTimedOutDoesNotCount) {
   Barrier barrier(*ann, "b", 2);
   EXPECT_EQ(barrier.Wait({kBriefly}).error().code(), ErrorCode::kTimeout);
   EXPECT_EQ(barrier.Wait({kNoWait}).error().code(), ErrorCode::kTimeout);
+  EXPECT_TRUE(barrier.Wait({kNoWait}).error().IsSafeToRetry());
   InParallel(2, [&](int) { EXPECT_TRUE(barrier.Wait()); });
 }
 
@@ -82,7 +83,9 @@ TEST_F(ClientBarrierTest, S13_ADoubleBarrierIsLeftTogetherThoughTheNextRoundHasB
   DoubleBarrier slow(*ann, "b", 2);
   DoubleBarrier fast(*bob, "b", 2);
   InParallel(2, [&](int i) { EXPECT_TRUE((i == 0 ? slow : fast).Enter()); });
-  EXPECT_EQ(slow.Leave({kBriefly}).code(), ErrorCode::kTimeout);
+  const paxos::Status early = slow.Leave({kBriefly});
+  EXPECT_EQ(early.code(), ErrorCode::kTimeout);
+  EXPECT_TRUE(early.MayHaveTakenEffect()) << "it has left";
   EXPECT_TRUE(fast.Leave().ok());
   const std::jthread again([&] { EXPECT_TRUE(fast.Enter() && fast.Leave().ok()); });
   EXPECT_TRUE(AwaitParties(*ann, 1));

@@ -1,0 +1,75 @@
+#include "net/client_listener.h"
+
+#include <utility>
+
+#include "net/clock.h"
+#include "paxos/codec/archive.h"
+
+namespace paxos::net::detail {
+
+Status ClientListener::Client::OnFrame(Connection& /*connection*/, const Frame& frame) {
+  if (frame.type == FrameType::kClientRequest) return OnRequest(frame);
+  if (frame.type == FrameType::kBackupRequest) return OnBackup(frame.payload);
+  return {ErrorCode::kDamaged, "a frame that is no request"};
+}
+
+Status ClientListener::Client::OnBackup(std::string_view payload) {
+  if (listener_->backups_ == nullptr)
+    return {ErrorCode::kInvalidArgument, "this server makes no backups"};
+  const auto request = Decode<paxos::detail::BackupRequest>(payload);
+  if (!request) return request.error().Annotate("backup request");
+  if (const Status may = MayBackUp(*request); may.ok()) {
+    listener_->backups_->OnRequest(Now(), id_, *request);
+  } else {
+    Send({.refusal = may.message()});
+  }
+  return Status::Ok();
+}
+
+void ClientListener::Client::Send(const paxos::detail::BackupPart& part) {
+  makes_backup_ = true;
+  connection_->Send(FrameType::kBackupPart, 0, part);
+}
+
+void ClientListener::Client::OnClosed(Connection& connection, const Status& why) {
+  listener_->TellIfCutOff(connection.remote(), why);
+  OnGone();
+  listener_->clients_.erase(ConnectionId{id_});  // this object
+}
+
+ClientListener::ClientListener(MakeClient make_client, OnCutOff on_cut_off,
+                               paxos::detail::Backups* backups)
+    : make_client_(std::move(make_client)), on_cut_off_(std::move(on_cut_off)), backups_(backups) {}
+
+Status ClientListener::Open(Runtime& runtime, const ListenerOptions& options, Greeting greeting) {
+  auto listener = Listener::Open(runtime, options, std::move(greeting), *this);
+  if (!listener) return listener.error();
+  listener_ = *std::move(listener);
+  return Status::Ok();
+}
+
+void ClientListener::SendBackups(Instant now) {
+  if (backups_ == nullptr) return;
+  for (const auto& [to, part] : backups_->TakeAnswers(now))
+    if (auto* client = Find<Client>(to)) client->Send(part);
+}
+
+void ClientListener::OnConnection(std::unique_ptr<Connection> connection, const Hello& /*theirs*/) {
+  Client& client = *clients_.emplace(++last_connection_, make_client_()).first->second;
+  client.listener_ = this;
+  client.id_ = last_connection_;
+  client.connection_ = std::move(connection);
+  client.connection_->SetHandler(client);
+  client.OnOpened();
+}
+
+void ClientListener::OnGreetingFailed(const std::string& remote, const Status& why) {
+  TellIfCutOff(remote, why);
+}
+
+void ClientListener::TellIfCutOff(const std::string& remote, const Status& why) {
+  if (why.code() == ErrorCode::kUnavailable) return;  // it just went
+  if (cut_off_.Hear(Now(), HostOf(remote) + " " + Name(why.code()))) on_cut_off_(remote, why);
+}
+
+}  // namespace paxos::net::detail

@@ -1,0 +1,52 @@
+#include "net/server_connection.h"
+
+namespace paxos::net::detail {
+
+Greeting GreetingOfClient(ClusterId cluster,
+                          std::initializer_list<std::pair<FrameType, std::uint32_t>> caps) {
+  HelloExpectations expected{.role = Role::kPeer};
+  if (cluster != ClusterId{}) expected.cluster = cluster;
+  FrameLimits limits;
+  limits.cap.fill(0);
+  for (const auto& [type, bytes] : caps) limits.SetCap(type, bytes);
+  return {.ours = [] { return Hello{}; },
+          .check = [expected](const Hello& theirs) { return CheckHello(theirs, expected); },
+          .limits = limits};
+}
+
+void ServerConnection::Open(const std::string& endpoint, const ClientProtocol& protocol) {
+  Close();
+  const Result<Address> address = ParseAddress(endpoint);
+  if (!address) return events_.OnNotConnected(address.error());
+  DialEvents& self = *this;
+  dial_ = std::make_unique<Dial>(runtime_, *address, protocol.dial, protocol.greeting, self);
+}
+
+void ServerConnection::Close() {
+  dial_.reset();
+  connection_.reset();
+}
+
+void ServerConnection::OnConnected(std::unique_ptr<Connection> connection, const Hello& theirs) {
+  dial_.reset();
+  connection_ = std::move(connection);
+  connection_->SetHandler(*this);
+  const Status accepted = events_.OnConnected(*connection_, theirs);
+  if (!accepted.ok()) OnDialFailed(DialFailure::kWeRefused, accepted);
+}
+
+void ServerConnection::OnDialFailed(DialFailure /*how*/, const Status& why) {
+  Close();
+  events_.OnNotConnected(why);
+}
+
+Status ServerConnection::OnFrame(Connection& /*connection*/, const Frame& frame) {
+  return events_.OnFrame(frame);
+}
+
+void ServerConnection::OnClosed(Connection& /*connection*/, const Status& why) {
+  Close();
+  events_.OnClosed(why);
+}
+
+}  // namespace paxos::net::detail

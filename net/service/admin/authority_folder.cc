@@ -1,0 +1,101 @@
+#include "net/service/admin/authority_folder.h"
+
+#include <sys/stat.h>
+
+#include <cerrno>
+
+#include "net/tls/tls.h"
+#include "storage/files/file_system.h"
+
+namespace paxos::service::detail {
+namespace {
+
+// Twice the longest life of a certificate.
+constexpr std::chrono::days kAuthorityLife{2 * 3650};
+
+constexpr mode_t kKeyMode = 0600;
+
+Status MakeFolders(const std::string& path, mode_t mode) {
+  if (IsThere(path)) return Status::Ok();
+  const std::string parent = storage::DirectoryOf(path);
+  if (Status made = parent == path ? Status::Ok() : MakeFolders(parent, mode); !made.ok())
+    return made;
+  // It is there by now if it ends in "/." or the like.
+  if (::mkdir(path.c_str(), mode) != 0 && errno != EEXIST)
+    return storage::SystemFailure("create directory", path, errno);
+  return storage::FileSystem::Posix().SyncDirectory(parent);
+}
+
+// Empty if there is none to be read.
+std::string CertificateIn(const std::string& holder) {
+  return storage::ReadFile(holder + "/tls.crt").value_or("");
+}
+
+}  // namespace
+
+bool IsThere(const std::string& path) { return storage::Exists(path).value_or(true); }
+
+// The mode is set before anything is written, since a draft that was left behind keeps its own.
+Status PutFile(const std::string& path, const std::string& text, FolderModes modes) {
+  const std::string folder = storage::DirectoryOf(path);
+  if (Status made = MakeFolders(folder, modes.folder); !made.ok()) return made;
+  storage::FileSystem& files = storage::FileSystem::Posix();
+  const std::string draft = path + ".new";
+  const auto file = files.Create(draft);
+  if (!file) return file.error();
+  if (::chmod(draft.c_str(), modes.file) != 0) return storage::SystemFailure("chmod", draft, errno);
+  if (Status written = (*file)->WriteAt(0, text); !written.ok()) return written;
+  if (Status synced = (*file)->Sync(); !synced.ok()) return synced;
+  if (Status renamed = files.Rename(draft, path); !renamed.ok()) return renamed;
+  return files.SyncDirectory(folder);
+}
+
+std::optional<net::Certified> CertifiedIn(const std::string& holder) {
+  return net::detail::CertifiedInCertificate(CertificateIn(holder));
+}
+
+std::vector<std::string> HostsIn(const std::string& holder) {
+  return net::HostsInCertificate(CertificateIn(holder));
+}
+
+Result<std::string> AuthorityFolder::ReadCertificate() const {
+  return storage::ReadFile(path_ + "/ca.crt");
+}
+
+Status AuthorityFolder::Make() const {
+  const auto made = net::MakeAuthority({.end = kAuthorityLife});
+  return made ? PutPair(path_ + "/ca", *made) : made.error();
+}
+
+Status AuthorityFolder::Issue(const std::string& holder, const net::CertificateOrder& order) const {
+  const auto certificate = ReadCertificate();
+  if (!certificate) return certificate.error();
+  const auto key = storage::ReadFile(path_ + "/ca.key");
+  if (!key) return key.error().Annotate("a new certificate needs the authority's key");
+  const auto issued = net::IssueCertificate({*certificate, *key}, order);
+  if (!issued) return issued.error().Annotate(path_);
+  if (Status put = PutFile(holder + "/ca.crt", *certificate, modes_); !put.ok()) return put;
+  if (Status put = PutPair(holder + "/tls", *issued); !put.ok()) return put;
+  return Check(holder, order.who);  // the authority may have expired
+}
+
+Status AuthorityFolder::Check(const std::string& holder, const net::Certified& who) const {
+  const auto tls =
+      net::Tls::Load(net::TlsFiles{path_ + "/ca.crt", holder + "/tls.crt", holder + "/tls.key"});
+  if (!tls) return tls.error();
+  if ((*tls)->identity() == who) return Status::Ok();
+  return {ErrorCode::kInvalidArgument, holder + "/tls.crt is not that of " + ShortText(who)};
+}
+
+bool AuthorityFolder::IsForeign(const std::string& holder) const {
+  return net::detail::IsSignedByAnother({.certificate = CertificateIn(holder),
+                                         .key = storage::ReadFile(path_ + "/ca.key").value_or("")});
+}
+
+Status AuthorityFolder::PutPair(const std::string& stem, const net::CertificateAndKey& pair) const {
+  if (Status put = PutFile(stem + ".key", pair.key, {modes_.folder, kKeyMode}); !put.ok())
+    return put;
+  return PutFile(stem + ".crt", pair.certificate, modes_);
+}
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,173 @@
+#include "net/service/admin/report.h"
+
+#include <chrono>
+#include <utility>
+
+namespace paxos::service::detail {
+namespace {
+
+constexpr Duration kBetweenLooks = std::chrono::seconds{2};
+constexpr Duration kBetweenCatchUpLines = std::chrono::seconds{1};
+// A machine that is slow for long has one line in so much time.
+constexpr Duration kBetweenSlowLines = std::chrono::seconds{10};
+
+std::string CauseOf(net::TurnPart part, std::uint64_t commands) {
+  switch (part) {
+    case net::TurnPart::kWaking:
+      return "waiting for the processor: the process was stopped, or the machine suspended or busy";
+    case net::TurnPart::kCallbacks:
+      return "taking in requests and peers' messages";
+    case net::TurnPart::kPosted:
+      return "taking in what the disk's and other threads had done";
+    case net::TurnPart::kHandlers:
+      return "deciding, reading the disk and applying " + std::to_string(commands) + " commands";
+    case net::TurnPart::kFlushing:
+      return "writing to sockets";
+  }
+  return "";
+}
+
+// Empty if nothing has changed.
+std::string NewsOf(const MemberInfo* before, const MemberInfo& member) {
+  const std::string place =
+      "peers reach it at " + member.peer_address + ", clients at " + member.client_address;
+  if (before == nullptr) return "has joined as a " + ShortText(member.role) + ": " + place;
+  if (before->role != member.role)
+    return member.role == MemberRole::kVoter ? "is a voter" : "is " + ShortText(member.role);
+  if (before->priority != member.priority) return "has priority " + std::to_string(member.priority);
+  const bool has_moved = before->peer_address != member.peer_address ||
+                         before->client_address != member.client_address;
+  return has_moved && member.has_moved ? "has moved: " + place : "";
+}
+
+std::string InMilliseconds(Duration time) {
+  return std::to_string(time / std::chrono::milliseconds{1}) + " ms";
+}
+
+}  // namespace
+
+OperatorReport::OperatorReport(net::Runtime& runtime, const SessionServer& sessions, Log log,
+                               std::function<NodeHealth()> health)
+    : runtime_(runtime),
+      sessions_(sessions),
+      log_(std::move(log)),
+      health_(std::move(health)),
+      look_(runtime) {
+  runtime_.AddTurnHandler(*this);
+  look_.SetAfter(kBetweenLooks, [this] { TellTrouble(); });
+}
+
+OperatorReport::~OperatorReport() {
+  if (logs_slow_turns_) runtime_.WhenSlow({});
+  runtime_.RemoveTurnHandler(*this);
+}
+
+void OperatorReport::LogSlowTurns() {
+  logs_slow_turns_ = true;
+  runtime_.WhenSlow([this](const net::SlowTurn& turn) { TellSlowTurn(turn); });
+}
+
+Instant OperatorReport::OnTurn(Instant now) {
+  applied_before_ = std::exchange(applied_, sessions_.applied());
+  if (sessions_.node().failed()) return kNever;
+  TellLeader();
+  TellOfRepair();
+  if (replica().is_removed()) return kNever;
+  TellMembers();
+  return replica().options().has_joined && !has_voted_ ? TellCatchingUp(now) : kNever;
+}
+
+// Whom it takes for the leader, told when that changes.
+void OperatorReport::TellLeader() {
+  const bool is_leading = replica().IsLeading();
+  const NodeId self = replica().options().self;
+  const std::optional<NodeId> leader = is_leading ? std::optional(self) : replica().leader_hint();
+  if (leader == told_leader_ && is_leading == told_leading_) return;
+  told_leader_ = leader;
+  told_leading_ = is_leading;
+  if (is_leading)
+    log_(Severity::kInfo, "leading in ballot " + ShortText(replica().proposer().leading()->ballot));
+  else if (leader && *leader != self)
+    log_(Severity::kInfo, NameOf(*leader) + " leads");
+  else
+    log_(Severity::kInfo, "no leader");
+}
+
+void OperatorReport::TellOfRepair() {
+  const Compaction& compaction = replica().compaction();
+  const bool is_damaged = compaction.is_newest_damaged();
+  if (!std::exchange(was_snapshot_damaged_, is_damaged) || is_damaged) return;
+  log_(Severity::kWarning, "the snapshot of slot " + ShortText(compaction.newest().mark) +
+                               " has replaced the one that could not be read; check the disk");
+}
+
+void OperatorReport::TellMembers() {
+  if (told_members_ && told_members_->version == replica().configurations().newest().version)
+    return;
+  const Configuration members = replica().KnownMembers();
+  const std::optional<Configuration> before = std::exchange(told_members_, members);
+  if (!before) return;
+  for (const MemberInfo& member : members.members) {
+    const std::string news = NewsOf(before->Find(member.node), member);
+    if (!news.empty()) log_(Severity::kInfo, TitleOf(member) + " " + news);
+  }
+  for (const MemberInfo& member : before->members) {
+    if (members.Find(member.node) == nullptr)
+      log_(Severity::kInfo, TitleOf(member) + " is removed");
+  }
+}
+
+Instant OperatorReport::TellCatchingUp(Instant now) {
+  const Slot slot = replica().learner().prefix();
+  if (replica().configurations().current().IsVoter(replica().options().self)) {
+    log_(Severity::kInfo, "this server votes; its log is at slot " + ShortText(slot));
+    has_voted_ = true;
+    return kNever;
+  }
+  if (now < next_progress_) return next_progress_;
+  next_progress_ = now + kBetweenCatchUpLines;
+  const std::string line = slot != Slot{}            ? "catching up: at slot " + ShortText(slot)
+                           : replica().leader_hint() ? "catching up: fetching the state"
+                                                     : "waiting for the leader to send the log";
+  if (std::exchange(progress_, line) != line) log_(Severity::kInfo, line);
+  return next_progress_;
+}
+
+// Trouble is logged once it has lasted from one look to the next.
+void OperatorReport::TellTrouble() {
+  look_.SetAfter(kBetweenLooks, [this] { TellTrouble(); });
+  const NodeHealth health = health_();
+  if (health.replies_differ_at && !std::exchange(is_difference_told_, true))
+    log_(Severity::kError, ExplainDifferingReplies(*health.replies_differ_at));
+  if (std::exchange(trouble_, health.no_progress) != health.no_progress) {
+    is_trouble_told_ = false;
+  } else if (!trouble_.empty() && !std::exchange(is_trouble_told_, true)) {
+    log_(Severity::kWarning, "this server makes no progress: " + trouble_);
+  }
+}
+
+void OperatorReport::TellSlowTurn(const net::SlowTurn& turn) {
+  const Instant now = net::Now();
+  if (now < next_slow_line_) {
+    ++slow_untold_;
+    return;
+  }
+  next_slow_line_ = now + kBetweenSlowLines;
+  const std::uint64_t untold = std::exchange(slow_untold_, 0);
+  log_(Severity::kWarning,
+       "nobody was answered for " + InMilliseconds(turn.whole) + "; " +
+           InMilliseconds(turn.slowest_took) + " of it went into " +
+           CauseOf(turn.slowest, applied_ - applied_before_) +
+           (untold == 0 ? "" : " (" + std::to_string(untold) + " such turns before this one)"));
+}
+
+std::string OperatorReport::NameOf(NodeId node) const {
+  const MemberInfo* member = replica().configurations().newest().Find(node);
+  if (member != nullptr && !member->name.empty()) return member->name;
+  for (const MemberInfo& known : replica().options().known_members) {
+    if (known.node == node) return known.name;
+  }
+  return "node " + ShortText(node);
+}
+
+}  // namespace paxos::service::detail

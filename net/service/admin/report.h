@@ -1,0 +1,65 @@
+// What a server tells its operator while it runs: who leads, how the members change, how far it has
+// caught up after joining, and what keeps it from its work.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "net/runtime.h"
+#include "net/service/log.h"
+#include "net/turn_watch.h"
+#include "paxos/session/server.h"
+
+namespace paxos::service::detail {
+
+class OperatorReport final : private net::TurnHandler {
+ public:
+  // `sessions` is started before the first turn.
+  OperatorReport(net::Runtime& runtime, const SessionServer& sessions, Log log,
+                 std::function<NodeHealth()> health);
+  ~OperatorReport() override;
+  OperatorReport(const OperatorReport&) = delete;
+  OperatorReport& operator=(const OperatorReport&) = delete;
+
+  void LogSlowTurns();
+  [[nodiscard]] std::string NameOf(NodeId node) const;
+
+ private:
+  Instant OnTurn(Instant now) override;
+  void TellLeader();
+  void TellOfRepair();
+  void TellMembers();
+  Instant TellCatchingUp(Instant now);
+  void TellTrouble();
+  void TellSlowTurn(const net::SlowTurn& turn);
+  [[nodiscard]] const Replica& replica() const { return sessions_.node().replica(); }
+
+  net::Runtime& runtime_;
+  const SessionServer& sessions_;
+  const Log log_;
+  const std::function<NodeHealth()> health_;
+
+  std::optional<NodeId> told_leader_{};
+  bool told_leading_ = false;
+  bool was_snapshot_damaged_ = false;
+  std::optional<Configuration> told_members_;
+
+  bool has_voted_ = false;
+  std::string progress_;  // the last line about catching up
+  Instant next_progress_{};
+
+  net::Timer look_;
+  std::string trouble_;  // as of the last look
+  bool is_trouble_told_ = false;
+  bool is_difference_told_ = false;
+
+  bool logs_slow_turns_ = false;
+  CommandIndex applied_{};         // at the end of this turn
+  CommandIndex applied_before_{};  // at its beginning
+  Instant next_slow_line_{};
+  std::uint64_t slow_untold_ = 0;
+};
+
+}  // namespace paxos::service::detail

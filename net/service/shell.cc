@@ -1,0 +1,210 @@
+#include "net/service/shell.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "net/service/admin/forked_state.h"
+#include "storage/data_directory.h"
+
+namespace paxos::service {
+namespace {
+
+constexpr Duration kBetweenProgressLines = std::chrono::seconds{1};
+// With slow elections, a handover gets two of their time-outs.
+constexpr Duration kHandOverTime = std::chrono::seconds{2};
+// Whoever passes calls on, as a proxy does, needs a few round trips to find the successor.
+constexpr Duration kLastAnswersTime = std::chrono::milliseconds{100};
+// So many checks of its age in a row may fail before a server is not ready.
+constexpr int kAgeChecksMissedMax = 3;
+
+std::function<void(const std::string&)> LinesOf(Severity severity, const Log& log) {
+  return [severity, log](const std::string& line) { log(severity, line); };
+}
+
+// Logs how far a pass over the log has come: now and then, and at its end.
+std::function<void(Slot, Slot)> ProgressOf(const char* verb, const Log& log) {
+  return [verb, log, next = net::Now() + kBetweenProgressLines](Slot at, Slot of) mutable {
+    if (at != of && net::Now() < next) return;
+    next = net::Now() + kBetweenProgressLines;
+    log(Severity::kInfo,
+        std::string(verb) + " the log up to slot " + ShortText(at) + " of " + ShortText(of));
+  };
+}
+
+// Names and addresses of members come from users, and must make no lines of their own.
+Log OneLineEach(Log log) {
+  return [log = std::move(log)](Severity severity, const std::string& line) {
+    log(severity, net::detail::WithoutControls(line));
+  };
+}
+
+net::TcpTransportOptions TransportOf(const ShellOptions& options) {
+  net::TcpTransportOptions transport = options.transport;
+  transport.tls = options.tls;
+  storage::Witnessed witnessed = storage::ReadWitnessed(options.directory);
+  transport.witnessed = std::move(witnessed.durable);
+  transport.witnessed_serials = std::move(witnessed.serials);
+  return transport;
+}
+
+}  // namespace
+
+Result<std::unique_ptr<storage::LevelDbStorage>> Shell::OpenDisk(net::Runtime& runtime,
+                                                                 const ShellOptions& options) {
+  options.log(Severity::kInfo, "checking the log in " + options.directory);
+  const storage::CheckProgress progress = ProgressOf("checked", options.log);
+  storage::StorageOptions disk = options.storage;
+  disk.check_progress = &progress;
+  return storage::OpenStorage(options.directory, options.transport.cluster, options.transport.self,
+                              options.genesis, options.transport.group, disk,
+                              [&runtime](auto done) { runtime.Post(std::move(done)); });
+}
+
+Shell::Shell(net::Runtime& runtime, ShellOptions options, storage::LevelDbStorage& disk)
+    : runtime_(runtime),
+      options_(std::move(options)),
+      disk_(disk),
+      transport_(runtime, TransportOf(options_)),
+      witness_(options_.directory, LinesOf(Severity::kWarning, options_.log)),
+      clock_warnings_(runtime, LinesOf(Severity::kWarning, options_.log)),
+      departure_(runtime) {
+  PAXOS_CHECK("SHELL", options_.log && options_.on_end);
+  if (options_.tls == nullptr) return;
+  certificates_.emplace(runtime, options_.tls, options_.tls_folder, options_.log,
+                        options_.on_tls_reload);
+}
+
+Shell::~Shell() {
+  if (sessions_ != nullptr) runtime_.RemoveTurnHandler(*this);
+}
+
+Status Shell::Start(SessionServer& sessions, net::NodeLoop& loop) {
+  PAXOS_CHECK("SHELL", sessions_ == nullptr);
+  sessions_ = &sessions;
+  loop_ = &loop;
+  runtime_.AddTurnHandler(*this);
+  FollowLoop();
+  meters_.emplace(runtime_, sessions.node(), disk_, options_.directory);
+  report_.emplace(runtime_, sessions, OneLineEach(options_.log),
+                  [this] { return status().health; });
+  if (options_.forks_for_snapshots) {
+    const detail::ForkOptions forking{.is_first_to_go = !detail::IsKilledAsAGroup(),
+                                      .prepare_copy = options_.prepare_fork};
+    sessions.FreezeBy([forking](const StateMachine& state) { return ForkState(state, forking); });
+  }
+  if (options_.writes_on_the_loop) {
+    disk_.LendThread([&runtime = runtime_](auto write) { runtime.RunErrand(std::move(write)); });
+  }
+  disk_.Start(sessions.node());
+
+  options_.log(Severity::kInfo, "restoring the state");
+  Status replayed = sessions.Start(net::Now(), ProgressOf("replayed", options_.log));
+  // The node must know what was witnessed before a founder can ask whether it has run before.
+  if (replayed.ok()) OnTurn(net::Now());
+  return replayed;
+}
+
+void Shell::FollowLoop() {
+  loop_->WhenLogging(LinesOf(Severity::kInfo, options_.log));
+  loop_->WhenWarning(LinesOf(Severity::kWarning, options_.log));
+  loop_->WhenCastOut([this](const Status& why) {
+    // [N1] The peers that know better may be down at the next start, so the disk must keep it.
+    if (why.code() == ErrorCode::kDamaged) disk_.Condemn(why);
+    options_.on_end(Ending::kCastOut, why);
+  });
+  loop_->WhenRemoved([this] {
+    options_.on_end(Ending::kRemoved,
+                    {ErrorCode::kNotFound,
+                     "the cluster has removed this server. Its directory can be deleted"});
+  });
+}
+
+Instant Shell::OnTurn(Instant now) {
+  Node& node = sessions_->node();
+  if (!node.failed() && !node.replica().is_removed())
+    witness_.Follow(node, transport_.witnessed_serials(), now);
+  return kNever;
+}
+
+void Shell::OnRestored(const SnapshotInfo& snapshot) {
+  options_.log(Severity::kInfo, "went on with the snapshot of slot " + ShortText(snapshot.mark) +
+                                    ", " + std::to_string(snapshot.bytes) + " bytes");
+}
+
+void Shell::OnSnapshotLost(const Status& why) {
+  options_.log(Severity::kWarning,
+               "no snapshot, and so the log grows until the next try: " + why.ToString());
+}
+
+void Shell::ReloadCertificates() {
+  if (certificates_) certificates_->Reload();
+}
+
+// ---- the end --------------------------------------------------------------------------------
+
+void Shell::MakeWay(std::function<void()> then) {
+  Node& node = sessions_->node();
+  if (node.failed() || !(node.replica().IsLeading() || node.replica().IsHandingOver()))
+    return then();
+  const ChangeAnswer answer = node.HandOver(net::Now());
+  if (answer.state != ChangeState::kUnderWay) {
+    options_.log(Severity::kInfo, "not handing over: " + answer.text);
+    return then();
+  }
+  options_.log(Severity::kInfo, "handing over: " + answer.text);
+  after_hand_over_ = std::move(then);
+  departure_.SetAfter(std::max(kHandOverTime, 2 * node.replica().options().election_timeout_max),
+                      [this] { EndHandOver(sessions_->node().HandOver(net::Now())); });
+  loop_->HandOver(NodeId{}, [this](const ChangeAnswer& last) { EndHandOver(last); });
+}
+
+void Shell::EndHandOver(const ChangeAnswer& answer) {
+  if (!after_hand_over_) return;
+  if (answer.state == ChangeState::kDone) {
+    options_.log(Severity::kInfo, "handed over: " + answer.text);
+  } else {
+    options_.log(Severity::kWarning, "stopping without a successor: " + answer.text);
+  }
+  AfterLastAnswers(std::exchange(after_hand_over_, nullptr));
+}
+
+// One more heartbeat lets the clients hear where to go.
+void Shell::AfterLastAnswers(std::function<void()> then) {
+  after_hand_over_ = nullptr;
+  const Duration heartbeat = sessions_->node().replica().options().heartbeat_interval;
+  departure_.SetAfter(std::max(kLastAnswersTime, heartbeat), std::move(then));
+}
+
+// ---- what it is like ------------------------------------------------------------------------
+
+NodeStatus Shell::status() const {
+  NodeStatus status = sessions_->node().status();
+  if (!why_it_waits_) return status;
+  if (std::string why = why_it_waits_(); !why.empty()) status.health.no_progress = std::move(why);
+  return status;
+}
+
+detail::ServerMetrics Shell::Measure() const {
+  const Instant now = net::Now();
+  const NodeStatus current = status();
+  detail::NodeFacts facts{.cluster = options_.transport.cluster,
+                          .name = current.health.name,
+                          .is_leader = sessions_->IsLeading(),
+                          .has_leader = current.leader.has_value(),
+                          .read_lease = current.read_lease,
+                          .applied = sessions_->applied(),
+                          .age = sessions_->AgeAt(now),
+                          .log_bytes = current.log_bytes,
+                          .log_bytes_max = current.health.log_bytes_max,
+                          .members = sessions_->node().members(now)};
+  for (const MemberStatus& each : facts.members.members)
+    if (each.member.node == current.node) facts.member_role = each.member.role;
+  const std::optional<Duration> interval = options_.age_check_interval;
+  const bool is_confirmed =
+      !interval || (facts.age && *facts.age / kAgeChecksMissedMax <= *interval);
+  facts.is_ready =
+      is_confirmed && facts.member_role == MemberRole::kVoter && current.health.no_progress.empty();
+  return {std::move(facts), measures()};
+}
+
+}  // namespace paxos::service

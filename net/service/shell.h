@@ -1,0 +1,148 @@
+// All of a server but its state machine and its clients' protocol: the disk, the links to the other
+// servers, the certificates, the operator's log, the metrics, and an orderly end. Service and lockd
+// both run in it. Use it yourself if your clients speak a protocol of your own.
+//
+//   auto disk = Shell::OpenDisk(runtime, options);
+//   Shell shell(runtime, options, **disk);
+//   SessionServer sessions(tuning, machine, **disk, shell.transport(), answers, &shell.events());
+//   MyLoop loop(runtime, shell.transport(), sessions.node());    // a NodeLoop that drains sessions
+//   shell.Start(sessions, loop);
+//   loop.OpenNetwork();                                          // and open your own ports
+//   runtime.Run();
+//
+// Everything is called on the runtime's loop, which must not run again once any of these objects is
+// destroyed.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "net/clock_watch.h"
+#include "net/node_loop.h"
+#include "net/service/admin/certificate_watch.h"
+#include "net/service/admin/metrics.h"
+#include "net/service/admin/report.h"
+#include "net/service/log.h"
+#include "paxos/session/server.h"
+#include "storage/leveldb_storage.h"
+#include "storage/witness.h"
+
+namespace paxos::service {
+
+// Why a server cannot go on.
+enum class Ending : std::uint8_t {
+  kFailed,   // its disk has failed
+  kCastOut,  // the other servers refuse it; see net::PeerEvents::OnCastOut
+  kRemoved,  // the cluster has removed it
+};
+
+struct ShellOptions {
+  // A data directory (storage/data_directory.h), and the founders that it was made with.
+  std::string directory{};
+  Genesis genesis{};
+  storage::StorageOptions storage{};
+
+  // Who this server is, and where it listens for the others. The shell sets `tls` and what was
+  // witnessed of other disks [N1].
+  net::TcpTransportOptions transport{};
+
+  // The certificates, loaded from `tls_folder`; null for plain links. The shell reads them again
+  // when they change, and warns before they expire. `on_tls_reload`, if any, is told each outcome.
+  std::shared_ptr<net::Tls> tls{};
+  std::string tls_folder{};
+  std::function<void(const Status& outcome)> on_tls_reload{};
+
+  // As in ServiceOptions. `prepare_fork`, if any, is called in the copy before it allocates.
+  bool forks_for_snapshots = false;
+  void (*prepare_fork)() = nullptr;
+  // Short writes are synced on the loop's thread, which saves two switches of threads for each.
+  // The program must meet the terms of net::Runtime::RunErrand.
+  bool writes_on_the_loop = false;
+
+  // That of the SessionServer. A server that misses three checks in a row is not ready.
+  std::optional<Duration> age_check_interval{};
+
+  Log log = LogToStderr;  // not null
+  // Not null. It should stop the runtime, and must not destroy the shell.
+  std::function<void(Ending ending, const Status& why)> on_end{};
+};
+
+class Shell final : private NodeEvents, private net::TurnHandler {
+ public:
+  // Opens the directory and checks its log. The disk is not part of the shell, so that a program
+  // can close its ports while the disk hangs.
+  static Result<std::unique_ptr<storage::LevelDbStorage>> OpenDisk(net::Runtime& runtime,
+                                                                   const ShellOptions& options);
+
+  // `runtime` and `disk` must outlive it.
+  Shell(net::Runtime& runtime, ShellOptions options, storage::LevelDbStorage& disk);
+  ~Shell() override;
+  Shell(const Shell&) = delete;
+  Shell& operator=(const Shell&) = delete;
+
+  // What the SessionServer and its loop are built on.
+  [[nodiscard]] net::TcpTransport& transport() { return transport_; }
+  [[nodiscard]] NodeEvents& events() { return *this; }
+
+  // Restores the state and replays the log; once. It takes the loop's WhenLogging, WhenWarning,
+  // WhenCastOut and WhenRemoved.
+  Status Start(SessionServer& sessions, net::NodeLoop& loop);
+
+  // ---- after Start
+  // Logs turns that took too long, and with what. It takes the runtime's WhenSlow.
+  void LogSlowTurns() { report_->LogSlowTurns(); }
+  // While `why` returns something, that is why the server makes no progress.
+  void WaitFor(std::function<std::string()> why) { why_it_waits_ = std::move(why); }
+  // Whether or not the files have changed.
+  void ReloadCertificates();
+
+  // A leader hands over, so that its clients wait for a round trip and not for an election. `then`
+  // is called once, within a few seconds, when the last answers have left. A server that has
+  // nothing to hand over, or nobody to hand it to, calls it at once.
+  void MakeWay(std::function<void()> then);
+  // Calls `then` when the answers that are on their way have left. Both calls lead to one end, so
+  // the `then` of a later call of either takes the place of one that still waits.
+  void AfterLastAnswers(std::function<void()> then);
+
+  [[nodiscard]] NodeStatus status() const;
+  // In Prometheus' text format.
+  [[nodiscard]] std::string metrics() const { return Measure().Text(); }
+  // Its name as a member, or "node 7".
+  [[nodiscard]] std::string NameOf(NodeId node) const { return report_->NameOf(node); }
+
+  // ---- internal
+  [[nodiscard]] detail::ServerMetrics Measure() const;
+  [[nodiscard]] detail::NodeMeasures measures() const { return meters_->Read(); }
+
+ private:
+  void FollowLoop();
+  void EndHandOver(const ChangeAnswer& answer);
+
+  Instant OnTurn(Instant now) override;
+  void OnProposal(const Done& /*outcome*/, const std::optional<std::string>& /*reply*/) override {}
+  void OnRestored(const SnapshotInfo& snapshot) override;
+  void OnSnapshotLost(const Status& why) override;
+  void OnFailed(const Status& why) override { options_.on_end(Ending::kFailed, why); }
+
+  net::Runtime& runtime_;
+  const ShellOptions options_;
+  storage::LevelDbStorage& disk_;
+  net::TcpTransport transport_;
+  storage::Witness witness_;
+  net::ClockWarnings clock_warnings_;
+  std::optional<detail::CertificateWatch> certificates_;
+  std::function<std::string()> why_it_waits_;
+  std::function<void()> after_hand_over_;  // while one is under way
+  net::Timer departure_;
+
+  // From Start on.
+  SessionServer* sessions_ = nullptr;
+  net::NodeLoop* loop_ = nullptr;
+  std::optional<detail::NodeMeters> meters_;
+  std::optional<detail::OperatorReport> report_;
+};
+
+}  // namespace paxos::service
