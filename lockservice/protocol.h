@@ -247,48 +247,16 @@ struct Response {
 
 // ---- descriptions ---------------------------------------------------------------------------
 
-template <class Archive>
-void serialize(Archive& ar, CallRequest& r, unsigned /*version*/) {
-  ar& paxos::Named("session", r.session) & paxos::Named("seq", r.seq) &
-      paxos::Named("answered_below", r.answered_below) & paxos::Named("operation", r.operation) &
-      paxos::Named("unanswered", r.unanswered);
-}
-template <class Archive>
-void serialize(Archive& ar, ReadRequest& r, unsigned /*version*/) {
-  ar& paxos::Named("query", r.query);
-}
-template <class Archive>
-void serialize(Archive& ar, LocalReadRequest& r, unsigned /*version*/) {
-  ar& paxos::Named("query", r.query) & paxos::Named("max_age", r.max_age);
-}
-template <class Archive>
-void serialize(Archive& /*ar*/, StatusRequest& /*r*/, unsigned /*version*/) {}
-template <class Archive>
-void serialize(Archive& ar, LoginRequest& r, unsigned /*version*/) {
-  ar& paxos::Named("token", r.token);
-}
-template <class Archive>
-void serialize(Archive& ar, IntroduceRequest& r, unsigned /*version*/) {
-  ar& paxos::Named("program", r.program) & paxos::Named("host", r.host) &
-      paxos::Named("pid", r.pid);
-}
-template <class Archive>
-void serialize(Archive& ar, ChangeMembersRequest& r, unsigned /*version*/) {
-  ar& paxos::Named("change", r.change);
-}
-template <class Archive>
-void serialize(Archive& ar, HandOverRequest& r, unsigned /*version*/) {
-  ar& paxos::Named("to", r.to) & paxos::Named("from", r.from);
-}
-template <class Archive>
-void serialize(Archive& ar, Request& r, unsigned /*version*/) {
-  ar& paxos::Named("id", r.id) & paxos::Named("body", r.body);
-}
-template <class Archive>
-void serialize(Archive& ar, ReadResult& r, unsigned /*version*/) {
-  ar& paxos::Named("reply", r.reply) & paxos::Named("index", r.index) &
-      paxos::Named("log_time", r.log_time);
-}
+PAXOS_SERIALIZE(CallRequest, session, seq, answered_below, operation, unanswered);
+PAXOS_SERIALIZE(ReadRequest, query);
+PAXOS_SERIALIZE(LocalReadRequest, query, max_age);
+PAXOS_SERIALIZE(StatusRequest);
+PAXOS_SERIALIZE(LoginRequest, token);
+PAXOS_SERIALIZE(IntroduceRequest, program, host, pid);
+PAXOS_SERIALIZE(ChangeMembersRequest, change);
+PAXOS_SERIALIZE(HandOverRequest, to, from);
+PAXOS_SERIALIZE(Request, id, body);
+PAXOS_SERIALIZE(ReadResult, reply, index, log_time);
 template <class Archive>
 void serialize(Archive& ar, StaleResult& r, unsigned version) {
   serialize(ar, static_cast<ReadResult&>(r), version);
@@ -306,18 +274,8 @@ void serialize(Archive& ar, StatusResult& r, unsigned version) {
     ar& paxos::Named("log_bytes_max", r.log_bytes_max) & paxos::Named("snapshot", r.snapshot);
   if (version >= VersionFor(3)) ar& paxos::Named("has_details", r.has_details);
 }
-template <class Archive>
-void serialize(Archive& ar, MembersResult& r, unsigned /*version*/) {
-  ar& paxos::Named("cluster", r.cluster) & paxos::Named("members", r.members) &
-      paxos::Named("has_details", r.has_details);
-}
-template <class Archive>
-void serialize(Archive& ar, ChangeResult& r, unsigned /*version*/) {
-  ar& paxos::Named("answer", r.answer) & paxos::Named("members", r.members);
-}
-template <class Archive>
-void serialize(Archive& ar, Response& r, unsigned /*version*/) {
-  ar& paxos::Named("id", r.id) & paxos::Named("body", r.body);
-}
+PAXOS_SERIALIZE(MembersResult, cluster, members, has_details);
+PAXOS_SERIALIZE(ChangeResult, answer, members);
+PAXOS_SERIALIZE(Response, id, body);
 
 }  // namespace lockservice

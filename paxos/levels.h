@@ -29,10 +29,7 @@ struct Levels {
   friend bool operator==(const Levels&, const Levels&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, Levels& l, unsigned /*version*/) {
-  ar& Named("core", l.core) & Named("machine", l.machine);
-}
+PAXOS_SERIALIZE(Levels, core, machine);
 
 // 2: nodes forget what snapshots cover, and send these instead [F1].
 inline constexpr std::uint32_t kSnapshotLevel = 2;

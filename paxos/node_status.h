@@ -87,24 +87,10 @@ std::string Describe(const NodeStatus& status);
 // The cause of NodeHealth::replies_differ_at, and what to do.
 std::string ExplainDifferingReplies(CommandIndex at);
 
-template <class Archive>
-void serialize(Archive& ar, PeerStatus& p, unsigned /*version*/) {
-  ar& Named("node", p.node) & Named("name", p.name) & Named("role", p.role) &
-      Named("is_connected", p.is_connected) & Named("lag", p.lag) &
-      Named("silent_for", p.silent_for);
-}
-template <class Archive>
-void serialize(Archive& ar, NodeHealth& h, unsigned /*version*/) {
-  ar& Named("name", h.name) & Named("peers", h.peers) & Named("log_bytes_max", h.log_bytes_max) &
-      Named("disk_batches", h.disk_batches) & Named("disk_bytes", h.disk_bytes) &
-      Named("disk_wait", h.disk_wait) & Named("replies_differ_at", h.replies_differ_at) &
-      Named("no_progress", h.no_progress);
-}
-template <class Archive>
-void serialize(Archive& ar, NodeStatus& s, unsigned /*version*/) {
-  ar& Named("node", s.node) & Named("role", s.role) & Named("leader", s.leader) &
-      Named("promised", s.promised) & Named("chosen", s.chosen) & Named("applied", s.applied) &
-      Named("durable", s.durable) & Named("log_bytes", s.log_bytes) & Named("failure", s.failure);
-}
+PAXOS_SERIALIZE(PeerStatus, node, name, role, is_connected, lag, silent_for);
+PAXOS_SERIALIZE(NodeHealth, name, peers, log_bytes_max, disk_batches, disk_bytes, disk_wait,
+                replies_differ_at, no_progress);
+PAXOS_SERIALIZE(NodeStatus, node, role, leader, promised, chosen, applied, durable, log_bytes,
+                failure);
 
 }  // namespace paxos

@@ -148,48 +148,23 @@ struct Output {
   }
 };
 
-template <class Archive>
-void serialize(Archive& ar, Outgoing& o, unsigned /*version*/) {
-  ar& Named("to", o.to) & Named("after", o.after) & Named("message", o.message);
-}
+PAXOS_SERIALIZE(Outgoing, to, after, message);
 template <class Archive>
 void serialize(Archive& ar, Delivery& d, unsigned /*version*/) {
   ar& Named("slot", d.slot) & Named("index", d.first_index) & Named("log_time", d.log_time) &
       Named("standing", d.standing) & Named("entry", d.entry);
 }
-template <class Archive>
-void serialize(Archive& ar, ServeChosen& s, unsigned /*version*/) {
-  ar& Named("to", s.to) & Named("first", s.first) & Named("last", s.last);
-}
-template <class Archive>
-void serialize(Archive& ar, ServeSnapshot& s, unsigned /*version*/) {
-  ar& Named("to", s.to) & Named("part", s.part);
-}
-template <class Archive>
-void serialize(Archive& ar, SnapshotWork& w, unsigned /*version*/) {
-  ar& Named("name", w.name) & Named("name_seq", w.name_seq) & Named("store", w.store) &
-      Named("serve", w.serve) & Named("restore", w.restore) & Named("take", w.take);
-}
-template <class Archive>
-void serialize(Archive& ar, ProposalChosen& d, unsigned /*version*/) {
-  ar& Named("id", d.id) & Named("slot", d.slot) & Named("index", d.index);
-}
+PAXOS_SERIALIZE(ServeChosen, to, first, last);
+PAXOS_SERIALIZE(ServeSnapshot, to, part);
+PAXOS_SERIALIZE(SnapshotWork, name, name_seq, store, serve, restore, take);
+PAXOS_SERIALIZE(ProposalChosen, id, slot, index);
 template <class Archive>
 void serialize(Archive& ar, NeverProposed& d, unsigned /*version*/) {
   ar& Named("id", d.id) & Named("why", d.why) & Named("hint", d.leader_hint);
 }
-template <class Archive>
-void serialize(Archive& ar, Superseded& d, unsigned /*version*/) {
-  ar& Named("id", d.id);
-}
-template <class Archive>
-void serialize(Archive& ar, OutcomeUnknown& d, unsigned /*version*/) {
-  ar& Named("id", d.id);
-}
-template <class Archive>
-void serialize(Archive& ar, ReadReady& d, unsigned /*version*/) {
-  ar& Named("id", d.id) & Named("slot", d.slot);
-}
+PAXOS_SERIALIZE(Superseded, id);
+PAXOS_SERIALIZE(OutcomeUnknown, id);
+PAXOS_SERIALIZE(ReadReady, id, slot);
 template <class Archive>
 void serialize(Archive& ar, ReadRefused& d, unsigned /*version*/) {
   ar& Named("id", d.id) & Named("why", d.why) & Named("hint", d.leader_hint);

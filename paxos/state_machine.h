@@ -36,10 +36,7 @@ struct SessionReply {
   friend bool operator==(const SessionReply&, const SessionReply&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, SessionReply& r, unsigned /*version*/) {
-  ar& Named("session", r.session) & Named("seq", r.seq) & Named("reply", r.reply);
-}
+PAXOS_SERIALIZE(SessionReply, session, seq, reply);
 
 // What applying a command gave: a reply to whoever proposed it (nothing yet = it waits), and
 // replies that became final through it.
@@ -49,10 +46,7 @@ struct Applied {
   friend bool operator==(const Applied&, const Applied&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, Applied& a, unsigned /*version*/) {
-  ar& Named("reply", a.reply) & Named("session_replies", a.session_replies);
-}
+PAXOS_SERIALIZE(Applied, reply, session_replies);
 
 class StateMachine;
 

@@ -46,10 +46,7 @@ struct ReadTag {
   friend constexpr auto operator<=>(const ReadTag&, const ReadTag&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, ReadTag& r, unsigned /*version*/) {
-  ar& Named("life", r.life) & Named("id", r.id);
-}
+PAXOS_SERIALIZE(ReadTag, life, id);
 
 // A ballot orders attempts to lead; ties between nodes are broken by the node. Round 0 is below
 // every ballot that is ever used ("nothing promised yet"). PMS 2.2 calls it the proposal number.
@@ -60,10 +57,7 @@ struct Ballot {
   friend constexpr auto operator<=>(const Ballot&, const Ballot&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, Ballot& b, unsigned /*version*/) {
-  ar& Named("round", b.round) & Named("node", b.node);
-}
+PAXOS_SERIALIZE(Ballot, round, node);
 
 // "5.2": round 5 of node 2.
 std::string ShortText(const Ballot& ballot);
@@ -131,10 +125,7 @@ struct AcceptedEntry {
   friend bool operator==(const AcceptedEntry&, const AcceptedEntry&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, AcceptedEntry& a, unsigned /*version*/) {
-  ar& Named("slot", a.slot) & Named("ballot", a.ballot) & Named("entry", a.entry);
-}
+PAXOS_SERIALIZE(AcceptedEntry, slot, ballot, entry);
 
 // A slot known to be chosen, with its value.
 struct ChosenEntry {
@@ -144,9 +135,6 @@ struct ChosenEntry {
   friend bool operator==(const ChosenEntry&, const ChosenEntry&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, ChosenEntry& c, unsigned /*version*/) {
-  ar& Named("slot", c.slot) & Named("entry", c.entry);
-}
+PAXOS_SERIALIZE(ChosenEntry, slot, entry);
 
 }  // namespace paxos

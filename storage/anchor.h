@@ -30,11 +30,7 @@ struct Anchor {
   friend bool operator==(const Anchor&, const Anchor&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, Anchor& a, unsigned /*version*/) {
-  ar& Named("writing", a.writing) & Named("cluster", a.cluster) & Named("node", a.node) &
-      Named("promised", a.promised) & Named("persisted", a.persisted) & Named("meta", a.meta);
-}
+PAXOS_SERIALIZE(Anchor, writing, cluster, node, promised, persisted, meta);
 
 class AnchorFile {
  public:

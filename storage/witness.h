@@ -32,10 +32,7 @@ struct Witnessed {
   std::map<NodeId, std::uint32_t> serials{};
 };
 
-template <class Archive>
-void serialize(Archive& ar, Witnessed& w, unsigned /*version*/) {
-  ar& Named("durable", w.durable) & Named("serials", w.serials);
-}
+PAXOS_SERIALIZE(Witnessed, durable, serials);
 
 // Empty if there is no such file. One that is damaged counts for nothing, and is written anew.
 Witnessed ReadWitnessed(const std::string& directory);

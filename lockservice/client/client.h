@@ -200,9 +200,6 @@ class Client {
 
 // ---- descriptions ---------------------------------------------------------------------------
 
-template <class Archive>
-void serialize(Archive& ar, Completion& c, unsigned /*version*/) {
-  ar& paxos::Named("call", c.call) & paxos::Named("result", c.result);
-}
+PAXOS_SERIALIZE(Completion, call, result);
 
 }  // namespace lockservice

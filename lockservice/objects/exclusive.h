@@ -127,38 +127,13 @@ inline std::string ShortText(LockError error) { return Name(error); }
 
 // ---- descriptions ---------------------------------------------------------------------------
 
-template <class Archive>
-void serialize(Archive& ar, Acquire& a, unsigned /*version*/) {
-  ar& paxos::Named("name", a.name) & paxos::Named("owner", a.owner) & paxos::Named("mode", a.mode) &
-      paxos::Named("note", a.note);
-}
-template <class Archive>
-void serialize(Archive& ar, Release& r, unsigned /*version*/) {
-  ar& paxos::Named("name", r.name) & paxos::Named("owner", r.owner) &
-      paxos::Named("token", r.token);
-}
-template <class Archive>
-void serialize(Archive& /*ar*/, Touch& /*t*/, unsigned /*version*/) {}
-
-template <class Archive>
-void serialize(Archive& ar, Granted& g, unsigned /*version*/) {
-  ar& paxos::Named("token", g.token) & paxos::Named("count", g.count);
-}
-template <class Archive>
-void serialize(Archive& ar, Holder& h, unsigned /*version*/) {
-  ar& paxos::Named("session", h.session) & paxos::Named("owner", h.owner) &
-      paxos::Named("token", h.token) & paxos::Named("count", h.count) &
-      paxos::Named("since", h.since) & paxos::Named("note", h.note);
-}
-template <class Archive>
-void serialize(Archive& ar, Busy& b, unsigned /*version*/) {
-  ar& paxos::Named("holder", b.holder) & paxos::Named("waiting", b.waiting);
-}
-template <class Archive>
-void serialize(Archive& ar, Released& r, unsigned /*version*/) {
-  ar& paxos::Named("count", r.count);
-}
-template <class Archive>
-void serialize(Archive& /*ar*/, Touched& /*t*/, unsigned /*version*/) {}
+PAXOS_SERIALIZE(Acquire, name, owner, mode, note);
+PAXOS_SERIALIZE(Release, name, owner, token);
+PAXOS_SERIALIZE(Touch);
+PAXOS_SERIALIZE(Granted, token, count);
+PAXOS_SERIALIZE(Holder, session, owner, token, count, since, note);
+PAXOS_SERIALIZE(Busy, holder, waiting);
+PAXOS_SERIALIZE(Released, count);
+PAXOS_SERIALIZE(Touched);
 
 }  // namespace lockservice

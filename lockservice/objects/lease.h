@@ -51,10 +51,7 @@ struct Tenant {
   Door door = Door::kNative;
   std::string user{};  // empty: anonymous
   friend bool operator==(const Tenant&, const Tenant&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Tenant& t, unsigned /*version*/) {
-    ar& paxos::Named("door", t.door) & paxos::Named("user", t.user);
-  }
+  friend PAXOS_SERIALIZE(Tenant, door, user);
 };
 
 // Which hold of a name is meant: the one with `token`, or without a token the one in X. Each other
@@ -64,11 +61,7 @@ struct Proof {
   std::optional<std::string> note{};
   LeaseId lease{};
   friend bool operator==(const Proof&, const Proof&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Proof& p, unsigned /*version*/) {
-    ar& paxos::Named("token", p.token) & paxos::Named("note", p.note) &
-        paxos::Named("lease", p.lease);
-  }
+  friend PAXOS_SERIALIZE(Proof, token, note, lease);
 };
 
 // ---- actions. Each gets Leased, or what its comment says; the others change nothing.
@@ -87,10 +80,7 @@ struct OpenLease {
   std::string label{};  // for the door's own use
   std::optional<Take> take{};
   friend bool operator==(const OpenLease&, const OpenLease&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, OpenLease& o, unsigned /*version*/) {
-    ar& paxos::Named("ttl", o.ttl) & paxos::Named("label", o.label) & paxos::Named("take", o.take);
-  }
+  friend PAXOS_SERIALIZE(OpenLease, ttl, label, take);
 };
 
 // Its TTL begins anew, unless more is left. One whose take still waits is kNotHeld, here and in the
@@ -99,10 +89,7 @@ struct RenewLease {
   static constexpr const char* kName = "RenewLease";
   LeaseId lease{};
   friend bool operator==(const RenewLease&, const RenewLease&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, RenewLease& r, unsigned /*version*/) {
-    ar& paxos::Named("lease", r.lease);
-  }
+  friend PAXOS_SERIALIZE(RenewLease, lease);
 };
 
 // Ends its waits, and releases its holds.
@@ -110,10 +97,7 @@ struct CloseLease {
   static constexpr const char* kName = "CloseLease";
   LeaseId lease{};
   friend bool operator==(const CloseLease&, const CloseLease&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, CloseLease& c, unsigned /*version*/) {
-    ar& paxos::Named("lease", c.lease);
-  }
+  friend PAXOS_SERIALIZE(CloseLease, lease);
 };
 
 // As a Take of a session, but it renews nothing, and a try never re-enters: if its owner has a hold
@@ -124,10 +108,7 @@ struct TakeInLease {
   LeaseId lease{};
   Take take{};
   friend bool operator==(const TakeInLease&, const TakeInLease&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, TakeInLease& t, unsigned /*version*/) {
-    ar& paxos::Named("lease", t.lease) & paxos::Named("take", t.take);
-  }
+  friend PAXOS_SERIALIZE(TakeInLease, lease, take);
 };
 
 // Renews the leases that hold `names`, if the proof fits every name; otherwise it gets kNotHeld. A
@@ -144,11 +125,7 @@ struct KeepHeld {
   // must not undo any later renewal is a RetimeHeld.
   std::optional<paxos::LogTime> seen{};
   friend bool operator==(const KeepHeld&, const KeepHeld&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, KeepHeld& k, unsigned /*version*/) {
-    ar& paxos::Named("names", k.names) & paxos::Named("proof", k.proof) &
-        paxos::Named("ttl", k.ttl) & paxos::Named("adds", k.adds) & paxos::Named("seen", k.seen);
-  }
+  friend PAXOS_SERIALIZE(KeepHeld, names, proof, ttl, adds, seen);
 };
 
 // Releases those of `names` that the proof fits, one after the other and however often they were
@@ -158,10 +135,7 @@ struct FreeHeld {
   std::vector<std::string> names{};  // 1 to kClaimsMax
   Proof proof{};
   friend bool operator==(const FreeHeld&, const FreeHeld&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, FreeHeld& f, unsigned /*version*/) {
-    ar& paxos::Named("names", f.names) & paxos::Named("proof", f.proof);
-  }
+  friend PAXOS_SERIALIZE(FreeHeld, names, proof);
 };
 
 // A KeepHeld that does not shorten a lease which was renewed after the command `as_of`: a call that
@@ -205,12 +179,7 @@ struct RewriteHeld {
   Sequel sequel = Sequel::kValueStays;
   operator KeepHeld() const { return {{name}, {token}}; }  // for older visitors
   friend bool operator==(const RewriteHeld&, const RewriteHeld&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, RewriteHeld& r, unsigned /*version*/) {
-    ar& paxos::Named("name", r.name) & paxos::Named("token", r.token) &
-        paxos::Named("owner", r.owner) & paxos::Named("note", r.note) &
-        paxos::Named("sequel", r.sequel);
-  }
+  friend PAXOS_SERIALIZE(RewriteHeld, name, token, owner, note, sequel);
 };
 
 // Records that the Redis door has refused to free a hold of the lease. The refused client was
@@ -235,10 +204,7 @@ struct LeaseCall {
   LeaseAction action{};
   operator Touch() const;  // for older visitors
   friend bool operator==(const LeaseCall&, const LeaseCall&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, LeaseCall& l, unsigned /*version*/) {
-    ar& paxos::Named("tenant", l.tenant) & paxos::Named("action", l.action);
-  }
+  friend PAXOS_SERIALIZE(LeaseCall, tenant, action);
 };
 
 struct Leased : Touched {
@@ -249,11 +215,7 @@ struct Leased : Touched {
   std::optional<Taken> taken{};
   std::uint32_t count = 0;  // of KeepHeld and FreeHeld: the names that were kept or freed
   friend bool operator==(const Leased&, const Leased&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Leased& l, unsigned /*version*/) {
-    ar& paxos::Named("lease", l.lease) & paxos::Named("ttl", l.ttl) &
-        paxos::Named("taken", l.taken) & paxos::Named("count", l.count);
-  }
+  friend PAXOS_SERIALIZE(Leased, lease, ttl, taken, count);
 };
 
 // ---- reading
@@ -266,10 +228,7 @@ struct DescribeLease {
   LeaseId lease{};
   operator GetTotals() const;  // for older visitors
   friend bool operator==(const DescribeLease&, const DescribeLease&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, DescribeLease& d, unsigned /*version*/) {
-    ar& paxos::Named("name", d.name) & paxos::Named("lease", d.lease);
-  }
+  friend PAXOS_SERIALIZE(DescribeLease, name, lease);
 };
 
 struct LeaseFacts {
@@ -305,12 +264,7 @@ struct SavedNote {
   paxos::CommandIndex version{};
   LeaseId ends_with{};  // 0: it stays
   friend bool operator==(const SavedNote&, const SavedNote&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, SavedNote& s, unsigned /*version*/) {
-    ar& paxos::Named("note", s.note) & paxos::Named("owner", s.owner) &
-        paxos::Named("token", s.token) & paxos::Named("version", s.version) &
-        paxos::Named("ends_with", s.ends_with);
-  }
+  friend PAXOS_SERIALIZE(SavedNote, note, owner, token, version, ends_with);
 };
 
 struct LeaseView {

@@ -38,12 +38,7 @@ struct Claim {
   std::uint32_t limit = 0;    // of so many
   bool tree = false;          // S28: "db/t/row" also claims "db" and "db/t", as IS or IX
   friend bool operator==(const Claim&, const Claim&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Claim& c, unsigned /*version*/) {
-    ar& paxos::Named("name", c.name) & paxos::Named("mode", c.mode) &
-        paxos::Named("permits", c.permits) & paxos::Named("limit", c.limit) &
-        paxos::Named("tree", c.tree);
-  }
+  friend PAXOS_SERIALIZE(Claim, name, mode, permits, limit, tree);
 };
 
 // How long a hold lasts. Times are log time, and 0 means none.
@@ -53,11 +48,7 @@ struct Terms {
   std::chrono::milliseconds min_hold{};    // S20: excludes at least so long after the grant
   std::chrono::milliseconds max_hold{};    // S19: is broken so long after the grant
   friend bool operator==(const Terms&, const Terms&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Terms& t, unsigned /*version*/) {
-    ar& paxos::Named("durable_owner", t.durable_owner) & paxos::Named("lock_delay", t.lock_delay) &
-        paxos::Named("min_hold", t.min_hold) & paxos::Named("max_hold", t.max_hold);
-  }
+  friend PAXOS_SERIALIZE(Terms, durable_owner, lock_delay, min_hold, max_hold);
 };
 
 // ---- operations. Each may also get a LockError, which changes nothing.
@@ -77,12 +68,7 @@ struct Take {
   Terms terms{};
   operator Touch() const;  // for older visitors
   friend bool operator==(const Take&, const Take&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Take& t, unsigned /*version*/) {
-    ar& paxos::Named("claims", t.claims) & paxos::Named("owner", t.owner) &
-        paxos::Named("queueing", t.queueing) & paxos::Named("note", t.note) &
-        paxos::Named("terms", t.terms);
-  }
+  friend PAXOS_SERIALIZE(Take, claims, owner, queueing, note, terms);
 };
 
 // Gives back one Take of these claims. Gets Released, with the count of the first name, or the
@@ -95,11 +81,7 @@ struct Give {
   bool keep_durable = false;  // a confirmed hold stays, as it does when its session ends
   operator Touch() const;     // for older visitors
   friend bool operator==(const Give&, const Give&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Give& g, unsigned /*version*/) {
-    ar& paxos::Named("claims", g.claims) & paxos::Named("owner", g.owner) &
-        paxos::Named("token", g.token) & paxos::Named("keep_durable", g.keep_durable);
-  }
+  friend PAXOS_SERIALIZE(Give, claims, owner, token, keep_durable);
 };
 
 // S18: the client has heard of its grant, which is durable from here on. Gets Touched, or the
@@ -111,11 +93,7 @@ struct Confirm {
   Token token{};
   operator Touch() const;  // for older visitors
   friend bool operator==(const Confirm&, const Confirm&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Confirm& c, unsigned /*version*/) {
-    ar& paxos::Named("claims", c.claims) & paxos::Named("owner", c.owner) &
-        paxos::Named("token", c.token);
-  }
+  friend PAXOS_SERIALIZE(Confirm, claims, owner, token);
 };
 
 // S19: the holders' sessions are renewed no more, and their holds end with them. Holds without a
@@ -129,11 +107,7 @@ struct Break {
   bool at_once = false;    // does not wait for the sessions, so two may believe that they hold it
   operator Touch() const;  // for older visitors
   friend bool operator==(const Break&, const Break&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Break& b, unsigned /*version*/) {
-    ar& paxos::Named("name", b.name) & paxos::Named("reason", b.reason) &
-        paxos::Named("token", b.token) & paxos::Named("at_once", b.at_once);
-  }
+  friend PAXOS_SERIALIZE(Break, name, reason, token, at_once);
 };
 
 // ---- replies
@@ -144,11 +118,7 @@ struct Taken : Granted {
   std::map<std::string, std::vector<std::uint32_t>> places{};  // 0..limit-1, of claims of permits
   bool taken_over = false;  // the durable owner had left it behind; it needs no Confirm
   friend bool operator==(const Taken&, const Taken&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Taken& t, unsigned /*version*/) {
-    ar& paxos::Named("token", t.token) & paxos::Named("count", t.count) &
-        paxos::Named("places", t.places) & paxos::Named("taken_over", t.taken_over);
-  }
+  friend PAXOS_SERIALIZE(Taken, token, count, places, taken_over);
 };
 
 enum class Denial : std::uint8_t {
@@ -174,11 +144,7 @@ struct CycleLink {
   OwnerId owner{};
   std::string name{};
   friend bool operator==(const CycleLink&, const CycleLink&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, CycleLink& c, unsigned /*version*/) {
-    ar& paxos::Named("session", c.session) & paxos::Named("owner", c.owner) &
-        paxos::Named("name", c.name);
-  }
+  friend PAXOS_SERIALIZE(CycleLink, session, owner, name);
 };
 
 // Nothing was changed. `holder`, the oldest one, and `waiting` are those of the lock `name`.
@@ -190,13 +156,7 @@ struct Denied : Busy {
   paxos::CommandIndex version{};   // with kVersionDiffers: the value's; 0: there is none
   std::vector<CycleLink> cycle{};  // with kDeadlock; it begins with the caller
   friend bool operator==(const Denied&, const Denied&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Denied& d, unsigned /*version*/) {
-    ar& paxos::Named("why", d.why) & paxos::Named("name", d.name) &
-        paxos::Named("holder", d.holder) & paxos::Named("waiting", d.waiting) &
-        paxos::Named("limit", d.limit) & paxos::Named("version", d.version) &
-        paxos::Named("cycle", d.cycle);
-  }
+  friend PAXOS_SERIALIZE(Denied, why, name, holder, waiting, limit, version, cycle);
 };
 
 // ---- reading
@@ -264,12 +224,7 @@ struct Occupancy {
   // Of the oldest holder; without one, of the hold that came first; without any, kReserved.
   HoldState state = HoldState::kHeld;
   friend bool operator==(const Occupancy&, const Occupancy&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Occupancy& o, unsigned /*version*/) {
-    ar& paxos::Named("mode", o.mode) & paxos::Named("holds", o.holds) &
-        paxos::Named("places", o.places) & paxos::Named("limit", o.limit) &
-        paxos::Named("state", o.state);
-  }
+  friend PAXOS_SERIALIZE(Occupancy, mode, holds, places, limit, state);
 };
 
 // Answered by a LockDetail.
@@ -278,10 +233,7 @@ struct DescribeLock {
   std::string name{};
   operator GetTotals() const;  // for older visitors
   friend bool operator==(const DescribeLock&, const DescribeLock&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, DescribeLock& d, unsigned /*version*/) {
-    ar& paxos::Named("name", d.name);
-  }
+  friend PAXOS_SERIALIZE(DescribeLock, name);
 };
 
 struct LockDetail {
@@ -294,12 +246,7 @@ struct LockDetail {
   std::vector<CycleLink> cycle{};  // through one of the first waiters; an Acquire can close one
   operator Totals() const;         // for older visitors
   friend bool operator==(const LockDetail&, const LockDetail&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, LockDetail& l, unsigned /*version*/) {
-    ar& paxos::Named("holds", l.holds) & paxos::Named("waiters", l.waiters) &
-        paxos::Named("holding", l.holding) & paxos::Named("waiting", l.waiting) &
-        paxos::Named("limit", l.limit) & paxos::Named("cycle", l.cycle);
-  }
+  friend PAXOS_SERIALIZE(LockDetail, holds, waiters, holding, waiting, limit, cycle);
 };
 
 // ---- what makes sense. Errors are kInvalidArgument, and say what is wrong.

@@ -29,10 +29,7 @@ struct Traced {
   Inner operation{};
   operator Touch() const;  // for older visitors
   friend bool operator==(const Traced&, const Traced&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Traced& t, unsigned /*version*/) {
-    ar& paxos::Named("origin", t.origin) & paxos::Named("operation", t.operation);
-  }
+  friend PAXOS_SERIALIZE(Traced, origin, operation);
 };
 
 using Operation =

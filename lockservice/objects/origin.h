@@ -41,12 +41,7 @@ struct Origin {
   void Shorten();
 
   friend bool operator==(const Origin&, const Origin&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Origin& o, unsigned /*version*/) {
-    ar& paxos::Named("address", o.address) & paxos::Named("user", o.user) &
-        paxos::Named("name", o.name) & paxos::Named("program", o.program) &
-        paxos::Named("host", o.host) & paxos::Named("pid", o.pid);
-  }
+  friend PAXOS_SERIALIZE(Origin, address, user, name, program, host, pid);
 };
 
 // kInvalidArgument: a text is too long.

@@ -166,65 +166,28 @@ std::size_t SizeBound(const QueryReply& reply);
 
 // ---- descriptions ---------------------------------------------------------------------------
 
-template <class Archive>
-void serialize(Archive& ar, Check& q, unsigned /*version*/) {
-  ar& paxos::Named("name", q.name) & paxos::Named("token", q.token);
-}
-template <class Archive>
-void serialize(Archive& ar, GetLock& q, unsigned /*version*/) {
-  ar& paxos::Named("name", q.name);
-}
-template <class Archive>
-void serialize(Archive& ar, ListLocks& q, unsigned /*version*/) {
-  ar& paxos::Named("prefix", q.prefix) & paxos::Named("after", q.after) &
-      paxos::Named("limit", q.limit);
-}
+PAXOS_SERIALIZE(Check, name, token);
+PAXOS_SERIALIZE(GetLock, name);
+PAXOS_SERIALIZE(ListLocks, prefix, after, limit);
 template <class Archive>
 void serialize(Archive& ar, ListModes& q, unsigned version) {
   serialize(ar, static_cast<ListLocks&>(q), version);
   ar& paxos::Named("all", q.all);
 }
-template <class Archive>
-void serialize(Archive& ar, GetQueue& q, unsigned /*version*/) {
-  ar& paxos::Named("name", q.name);
-}
-template <class Archive>
-void serialize(Archive& ar, GetSession& q, unsigned /*version*/) {
-  ar& paxos::Named("session", q.session);
-}
-template <class Archive>
-void serialize(Archive& /*ar*/, GetTotals& /*q*/, unsigned /*version*/) {}
-
-template <class Archive>
-void serialize(Archive& ar, LockView& v, unsigned /*version*/) {
-  ar& paxos::Named("name", v.name) & paxos::Named("holder", v.holder) &
-      paxos::Named("waiting", v.waiting);
-}
-template <class Archive>
-void serialize(Archive& ar, LockViews& v, unsigned /*version*/) {
-  ar& paxos::Named("locks", v.locks) & paxos::Named("more", v.more);
-}
+PAXOS_SERIALIZE(GetQueue, name);
+PAXOS_SERIALIZE(GetSession, session);
+PAXOS_SERIALIZE(GetTotals);
+PAXOS_SERIALIZE(LockView, name, holder, waiting);
+PAXOS_SERIALIZE(LockViews, locks, more);
 template <class Archive>
 void serialize(Archive& ar, LockModes& m, unsigned version) {
   serialize(ar, static_cast<LockViews&>(m), version);
   ar& paxos::Named("occupancies", m.occupancies);
   if (HasOrigins(version)) ar& paxos::Named("origins", m.origins);
 }
-template <class Archive>
-void serialize(Archive& ar, Waiter& w, unsigned /*version*/) {
-  ar& paxos::Named("session", w.session) & paxos::Named("seq", w.seq) &
-      paxos::Named("owner", w.owner) & paxos::Named("since", w.since) &
-      paxos::Named("note", w.note);
-}
-template <class Archive>
-void serialize(Archive& ar, QueueView& v, unsigned /*version*/) {
-  ar& paxos::Named("holder", v.holder) & paxos::Named("waiters", v.waiters) &
-      paxos::Named("waiting", v.waiting);
-}
-template <class Archive>
-void serialize(Archive& ar, AwaitedLock& w, unsigned /*version*/) {
-  ar& paxos::Named("name", w.name) & paxos::Named("mode", w.mode) & paxos::Named("since", w.since);
-}
+PAXOS_SERIALIZE(Waiter, session, seq, owner, since, note);
+PAXOS_SERIALIZE(QueueView, holder, waiters, waiting);
+PAXOS_SERIALIZE(AwaitedLock, name, mode, since);
 template <class Archive>
 void serialize(Archive& ar, SessionView& v, unsigned version) {
   ar& paxos::Named("alive", v.alive) & paxos::Named("holds", v.holds) &
@@ -233,10 +196,6 @@ void serialize(Archive& ar, SessionView& v, unsigned version) {
   ar& paxos::Named("origin", v.origin) & paxos::Named("waits", v.waits) &
       paxos::Named("more_waits", v.more_waits);
 }
-template <class Archive>
-void serialize(Archive& ar, Totals& t, unsigned /*version*/) {
-  ar& paxos::Named("sessions", t.sessions) & paxos::Named("locks_held", t.locks_held) &
-      paxos::Named("waiting", t.waiting) & paxos::Named("last_token", t.last_token);
-}
+PAXOS_SERIALIZE(Totals, sessions, locks_held, waiting, last_token);
 
 }  // namespace lockservice

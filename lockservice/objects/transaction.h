@@ -23,10 +23,7 @@ struct VersionIs {
   std::string name{};
   Version version{};
   friend bool operator==(const VersionIs&, const VersionIs&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, VersionIs& v, unsigned /*version*/) {
-    ar& paxos::Named("name", v.name) & paxos::Named("version", v.version);
-  }
+  friend PAXOS_SERIALIZE(VersionIs, name, version);
 };
 
 // The grant with this token holds the lock. Whoever shows the token acts for the holder, as a job
@@ -36,10 +33,7 @@ struct HeldWith {
   std::string name{};
   Token token{};
   friend bool operator==(const HeldWith&, const HeldWith&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, HeldWith& h, unsigned /*version*/) {
-    ar& paxos::Named("name", h.name) & paxos::Named("token", h.token);
-  }
+  friend PAXOS_SERIALIZE(HeldWith, name, token);
 };
 
 using Condition = std::variant<VersionIs, HeldWith>;
@@ -55,12 +49,7 @@ struct Transact {
   std::vector<Give> gives{};
   operator Touch() const;  // for older visitors
   friend bool operator==(const Transact&, const Transact&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Transact& t, unsigned /*version*/) {
-    ar& paxos::Named("owner", t.owner) & paxos::Named("checks", t.checks) &
-        paxos::Named("writes", t.writes) & paxos::Named("take", t.take) &
-        paxos::Named("gives", t.gives);
-  }
+  friend PAXOS_SERIALIZE(Transact, owner, checks, writes, take, gives);
 };
 
 struct Committed : Touched {
@@ -69,11 +58,7 @@ struct Committed : Touched {
   std::vector<std::int64_t> sums{};  // one for each AddToValue
   std::optional<Taken> taken{};
   friend bool operator==(const Committed&, const Committed&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Committed& c, unsigned /*version*/) {
-    ar& paxos::Named("version", c.version) & paxos::Named("sums", c.sums) &
-        paxos::Named("taken", c.taken);
-  }
+  friend PAXOS_SERIALIZE(Committed, version, sums, taken);
 };
 
 // kInvalidArgument, with what is wrong.

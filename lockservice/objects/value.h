@@ -29,11 +29,7 @@ struct PutValue {
   std::string bytes{};
   bool ends_with_session = false;
   friend bool operator==(const PutValue&, const PutValue&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, PutValue& p, unsigned /*version*/) {
-    ar& paxos::Named("name", p.name) & paxos::Named("bytes", p.bytes) &
-        paxos::Named("ends_with_session", p.ends_with_session);
-  }
+  friend PAXOS_SERIALIZE(PutValue, name, bytes, ends_with_session);
 };
 
 // Does nothing if there is no such value.
@@ -41,10 +37,7 @@ struct DeleteValue {
   static constexpr const char* kName = "Delete";
   std::string name{};
   friend bool operator==(const DeleteValue&, const DeleteValue&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, DeleteValue& d, unsigned /*version*/) {
-    ar& paxos::Named("name", d.name);
-  }
+  friend PAXOS_SERIALIZE(DeleteValue, name);
 };
 
 // None: it is no number, as AddToValue means it.
@@ -62,10 +55,7 @@ struct AddToValue {
   std::string name{};
   std::int64_t amount = 1;
   friend bool operator==(const AddToValue&, const AddToValue&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, AddToValue& a, unsigned /*version*/) {
-    ar& paxos::Named("name", a.name) & paxos::Named("amount", a.amount);
-  }
+  friend PAXOS_SERIALIZE(AddToValue, name, amount);
 };
 
 using ValueWrite = std::variant<PutValue, DeleteValue, AddToValue>;
@@ -82,10 +72,7 @@ struct GetValue {
   std::string name{};
   operator GetTotals() const;  // for older visitors
   friend bool operator==(const GetValue&, const GetValue&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, GetValue& g, unsigned /*version*/) {
-    ar& paxos::Named("name", g.name);
-  }
+  friend PAXOS_SERIALIZE(GetValue, name);
 };
 
 // As ListLocks. Answered by ValueViews.
@@ -96,11 +83,7 @@ struct ListValues {
   std::uint32_t limit = 1000;
   operator GetTotals() const;  // for older visitors
   friend bool operator==(const ListValues&, const ListValues&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, ListValues& l, unsigned /*version*/) {
-    ar& paxos::Named("prefix", l.prefix) & paxos::Named("after", l.after) &
-        paxos::Named("limit", l.limit);
-  }
+  friend PAXOS_SERIALIZE(ListValues, prefix, after, limit);
 };
 
 struct ValueView {
@@ -111,11 +94,7 @@ struct ValueView {
   paxos::SessionId session{};  // with which it ends; 0: none
   operator Totals() const;     // for older visitors
   friend bool operator==(const ValueView&, const ValueView&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, ValueView& v, unsigned /*version*/) {
-    ar& paxos::Named("name", v.name) & paxos::Named("bytes", v.bytes) &
-        paxos::Named("version", v.version) & paxos::Named("session", v.session);
-  }
+  friend PAXOS_SERIALIZE(ValueView, name, bytes, version, session);
 };
 
 struct ValueViews {
@@ -124,10 +103,7 @@ struct ValueViews {
   bool more = false;        // ask again with `after` = the last name
   operator Totals() const;  // for older visitors
   friend bool operator==(const ValueViews&, const ValueViews&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, ValueViews& v, unsigned /*version*/) {
-    ar& paxos::Named("values", v.values) & paxos::Named("more", v.more);
-  }
+  friend PAXOS_SERIALIZE(ValueViews, values, more);
 };
 
 }  // namespace lockservice

@@ -57,21 +57,14 @@ class ValueStore {
     std::string bytes{};
     Version version{};
     paxos::SessionId session{};
-    template <class Archive>
-    friend void serialize(Archive& ar, Stored& s, unsigned /*version*/) {
-      ar& paxos::Named("bytes", s.bytes) & paxos::Named("version", s.version) &
-          paxos::Named("session", s.session);
-    }
+    friend PAXOS_SERIALIZE(Stored, bytes, version, session);
   };
 
   // The hold whose note a value is.
   struct Author {
     OwnerId owner{};
     Token token{};
-    template <class Archive>
-    friend void serialize(Archive& ar, Author& a, unsigned /*version*/) {
-      ar& paxos::Named("owner", a.owner) & paxos::Named("token", a.token);
-    }
+    friend PAXOS_SERIALIZE(Author, owner, token);
   };
 
   [[nodiscard]] const Stored* Find(const std::string& name) const;

@@ -25,10 +25,7 @@ struct EventPosition {
   paxos::CommandIndex index{};
   std::uint32_t number = 0;
   friend auto operator<=>(const EventPosition&, const EventPosition&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, EventPosition& e, unsigned /*version*/) {
-    ar& paxos::Named("index", e.index) & paxos::Named("number", e.number);
-  }
+  friend PAXOS_SERIALIZE(EventPosition, index, number);
 };
 
 // Behind all events of the command.
@@ -70,14 +67,7 @@ struct Event {
   Mode mode = Mode::kExclusive;
   std::chrono::milliseconds held{};  // since the grant
   friend bool operator==(const Event&, const Event&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, Event& e, unsigned /*version*/) {
-    ar& paxos::Named("position", e.position) & paxos::Named("name", e.name) &
-        paxos::Named("change", e.change) & paxos::Named("time", e.time) &
-        paxos::Named("session", e.session) & paxos::Named("data", e.data) &
-        paxos::Named("token", e.token) & paxos::Named("mode", e.mode) &
-        paxos::Named("held", e.held);
-  }
+  friend PAXOS_SERIALIZE(Event, position, name, change, time, session, data, token, mode, held);
 };
 
 inline constexpr std::chrono::milliseconds kWatchWaitMax{5000};
@@ -93,12 +83,7 @@ struct ReadEvents {
   std::uint32_t limit = 0;     // 0: as many as one answer takes
   operator GetTotals() const;  // for older visitors
   friend bool operator==(const ReadEvents&, const ReadEvents&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, ReadEvents& r, unsigned /*version*/) {
-    ar& paxos::Named("name", r.name) & paxos::Named("is_prefix", r.is_prefix) &
-        paxos::Named("after", r.after) & paxos::Named("wait", r.wait) &
-        paxos::Named("limit", r.limit);
-  }
+  friend PAXOS_SERIALIZE(ReadEvents, name, is_prefix, after, wait, limit);
 };
 
 struct EventPage {
@@ -111,11 +96,7 @@ struct EventPage {
   bool compacted = false;
   operator Totals() const;  // for older visitors
   friend bool operator==(const EventPage&, const EventPage&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, EventPage& e, unsigned /*version*/) {
-    ar& paxos::Named("events", e.events) & paxos::Named("through", e.through) &
-        paxos::Named("more", e.more) & paxos::Named("compacted", e.compacted);
-  }
+  friend PAXOS_SERIALIZE(EventPage, events, through, more, compacted);
 };
 
 }  // namespace lockservice

@@ -115,16 +115,7 @@ Status JudgeRefusal(const HelloRefused& refused, PersistSeq durable);
 // Whether to talk to whoever says `hello`. Pure. The Status's code is what HelloRefused carries.
 Status CheckHello(const Hello& hello, const HelloExpectations& expectations);
 
-template <class Archive>
-void serialize(Archive& ar, Hello& h, unsigned /*version*/) {
-  ar& Named("role", h.role) & Named("protocol", h.protocol) & Named("cluster", h.cluster) &
-      Named("node", h.node) & Named("genesis", h.genesis) & Named("start_nonce", h.start_nonce) &
-      Named("durable", h.durable);
-}
-template <class Archive>
-void serialize(Archive& ar, HelloRefused& r, unsigned /*version*/) {
-  ar& Named("code", r.code) & Named("text", r.text) & Named("by", r.by) &
-      Named("remembered", r.remembered);
-}
+PAXOS_SERIALIZE(Hello, role, protocol, cluster, node, genesis, start_nonce, durable);
+PAXOS_SERIALIZE(HelloRefused, code, text, by, remembered);
 
 }  // namespace paxos::net

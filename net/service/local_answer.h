@@ -16,10 +16,7 @@ struct LocalAnswer {
   // None: the server cannot tell, since no majority has confirmed its state since it started.
   std::optional<Duration> age{};
 
-  template <class Archive>
-  friend void serialize(Archive& ar, LocalAnswer& a, unsigned /*version*/) {
-    ar& Named("answer", a.answer) & Named("age", a.age);
-  }
+  friend PAXOS_SERIALIZE(LocalAnswer, answer, age);
 };
 
 }  // namespace paxos::service

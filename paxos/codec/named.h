@@ -26,3 +26,28 @@ constexpr const NamedValue<T> Named(const char* name, T& value) {
 }
 
 }  // namespace paxos
+
+// The same in one line, for a type whose members have the names that archives show. Inside the
+// type, write `friend` before it. It takes up to 40 members.
+//
+//   PAXOS_SERIALIZE(Ballot, round, node);
+// clang-format off
+// NOLINTBEGIN(bugprone-macro-parentheses): the arguments are a type and names
+#define PAXOS_SERIALIZE(Type, ...)                                                                \
+  void serialize([[maybe_unused]] auto& archive, [[maybe_unused]] Type& described, unsigned) {    \
+    __VA_OPT__(archive PAXOS_DETAIL_SCAN(PAXOS_DETAIL_MEMBERS(__VA_ARGS__));)                     \
+  }                                                                                               \
+  static_assert(true)
+
+// A macro cannot call itself, but it can leave a call for the next scan of its result.
+#define PAXOS_DETAIL_MEMBERS(member, ...)    \
+  & ::paxos::Named(#member, described.member) \
+  __VA_OPT__(PAXOS_DETAIL_LATER PAXOS_DETAIL_PARENTHESES (__VA_ARGS__))
+#define PAXOS_DETAIL_LATER() PAXOS_DETAIL_MEMBERS
+#define PAXOS_DETAIL_PARENTHESES ()
+#define PAXOS_DETAIL_SCAN(...) PAXOS_DETAIL_13(PAXOS_DETAIL_13(PAXOS_DETAIL_13(__VA_ARGS__)))
+#define PAXOS_DETAIL_13(...) PAXOS_DETAIL_4(PAXOS_DETAIL_4(PAXOS_DETAIL_4(__VA_ARGS__)))
+#define PAXOS_DETAIL_4(...) PAXOS_DETAIL_1(PAXOS_DETAIL_1(PAXOS_DETAIL_1(__VA_ARGS__)))
+#define PAXOS_DETAIL_1(...) __VA_ARGS__
+// NOLINTEND(bugprone-macro-parentheses)
+// clang-format on

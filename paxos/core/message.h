@@ -239,18 +239,9 @@ struct Envelope {
 // numbers that no cluster reaches. Dropped on arrival, so that a confused peer crashes nobody.
 bool IsWellFormed(NodeId from, const Message& message);
 
-template <class Archive>
-void serialize(Archive& ar, PreVote& m, unsigned /*version*/) {
-  ar& Named("ballot", m.ballot);
-}
-template <class Archive>
-void serialize(Archive& ar, PreVoteReply& m, unsigned /*version*/) {
-  ar& Named("ballot", m.ballot) & Named("promised", m.promised) & Named("answer", m.answer);
-}
-template <class Archive>
-void serialize(Archive& ar, Prepare& m, unsigned /*version*/) {
-  ar& Named("ballot", m.ballot);
-}
+PAXOS_SERIALIZE(PreVote, ballot);
+PAXOS_SERIALIZE(PreVoteReply, ballot, promised, answer);
+PAXOS_SERIALIZE(Prepare, ballot);
 template <class Archive>
 void serialize(Archive& ar, Promise& m, unsigned /*version*/) {
   ar& Named("ballot", m.ballot) & Named("prefix", m.chosen_prefix) &
@@ -261,14 +252,8 @@ void serialize(Archive& ar, Accept& m, unsigned /*version*/) {
   ar& Named("ballot", m.ballot) & Named("slot", m.slot) & Named("prefix", m.chosen_prefix) &
       Named("entry", m.entry);
 }
-template <class Archive>
-void serialize(Archive& ar, Accepted& m, unsigned /*version*/) {
-  ar& Named("ballot", m.ballot) & Named("slot", m.slot);
-}
-template <class Archive>
-void serialize(Archive& ar, Preempted& m, unsigned /*version*/) {
-  ar& Named("ballot", m.ballot) & Named("promised", m.promised);
-}
+PAXOS_SERIALIZE(Accepted, ballot, slot);
+PAXOS_SERIALIZE(Preempted, ballot, promised);
 template <class Archive>
 void serialize(Archive& ar, Heartbeat& m, unsigned /*version*/) {
   ar& Named("ballot", m.ballot) & Named("round", m.round) & Named("prefix", m.chosen_prefix) &
@@ -278,60 +263,22 @@ template <class Archive>
 void serialize(Archive& ar, HeartbeatAck& m, unsigned /*version*/) {
   ar& Named("ballot", m.ballot) & Named("round", m.round) & Named("prefix", m.chosen_prefix);
 }
-template <class Archive>
-void serialize(Archive& ar, FetchChosen& m, unsigned /*version*/) {
-  ar& Named("first", m.first) & Named("last", m.last);
-}
-template <class Archive>
-void serialize(Archive& ar, ChosenRange& m, unsigned /*version*/) {
-  ar& Named("entries", m.entries);
-}
-template <class Archive>
-void serialize(Archive& ar, AskReadIndex& m, unsigned /*version*/) {
-  ar& Named("read", m.read);
-}
-template <class Archive>
-void serialize(Archive& ar, ReadIndex& m, unsigned /*version*/) {
-  ar& Named("read", m.read) & Named("slot", m.slot);
-}
-template <class Archive>
-void serialize(Archive& ar, SnapshotOffer& m, unsigned /*version*/) {
-  ar& Named("snapshot", m.snapshot);
-}
-template <class Archive>
-void serialize(Archive& ar, FetchSnapshot& m, unsigned /*version*/) {
-  ar& Named("snapshot", m.snapshot) & Named("offset", m.offset);
-}
-template <class Archive>
-void serialize(Archive& ar, SnapshotPart& m, unsigned /*version*/) {
-  ar& Named("snapshot", m.snapshot) & Named("offset", m.offset) & Named("bytes", m.bytes);
-}
-template <class Archive>
-void serialize(Archive& ar, ReplyCheck& m, unsigned /*version*/) {
-  ar& Named("index", m.index) & Named("replies", m.replies);
-}
+PAXOS_SERIALIZE(FetchChosen, first, last);
+PAXOS_SERIALIZE(ChosenRange, entries);
+PAXOS_SERIALIZE(AskReadIndex, read);
+PAXOS_SERIALIZE(ReadIndex, read, slot);
+PAXOS_SERIALIZE(SnapshotOffer, snapshot);
+PAXOS_SERIALIZE(FetchSnapshot, snapshot, offset);
+PAXOS_SERIALIZE(SnapshotPart, snapshot, offset, bytes);
+PAXOS_SERIALIZE(ReplyCheck, index, replies);
 template <class Archive>
 void serialize(Archive& ar, TakeOver& m, unsigned /*version*/) {
   ar& Named("ballot", m.ballot) & Named("prefix", m.chosen_prefix);
 }
-template <class Archive>
-void serialize(Archive& /*ar*/, Dismissed& /*m*/, unsigned /*version*/) {}
-template <class Archive>
-void serialize(Archive& ar, MemberList& m, unsigned /*version*/) {
-  ar& Named("version", m.version) & Named("members", m.members);
-}
-template <class Archive>
-void serialize(Archive& ar, ReadLeaseAck& m, unsigned /*version*/) {
-  ar& Named("ack", m.ack) & Named("lease", m.lease);
-}
-template <class Archive>
-void serialize(Archive& ar, ReadLeaseEnd& m, unsigned /*version*/) {
-  ar& Named("ballot", m.ballot);
-}
-template <class Archive>
-void serialize(Archive& ar, Envelope& e, unsigned /*version*/) {
-  ar& Named("from", e.from) & Named("to", e.to) & Named("durable", e.durable) &
-      Named("message", e.message);
-}
+PAXOS_SERIALIZE(Dismissed);
+PAXOS_SERIALIZE(MemberList, version, members);
+PAXOS_SERIALIZE(ReadLeaseAck, ack, lease);
+PAXOS_SERIALIZE(ReadLeaseEnd, ballot);
+PAXOS_SERIALIZE(Envelope, from, to, durable, message);
 
 }  // namespace paxos

@@ -192,10 +192,7 @@ class Proposer {
     Slot slot{};
     SharedEntry entry{};
     friend bool operator==(const Sending&, const Sending&) = default;
-    template <class Archive>
-    friend void serialize(Archive& ar, Sending& s, unsigned /*version*/) {
-      ar& Named("to", s.to) & Named("slot", s.slot) & Named("entry", s.entry);
-    }
+    friend PAXOS_SERIALIZE(Sending, to, slot, entry);
   };
   std::vector<Sending> TakeSendings();
 
@@ -251,42 +248,14 @@ class Proposer {
   std::vector<Sending> sendings_;
 };
 
-template <class Archive>
-void serialize(Archive& /*ar*/, Idle& /*idle*/, unsigned /*version*/) {}
-template <class Archive>
-void serialize(Archive& ar, KnownChosen& k, unsigned /*version*/) {
-  ar& Named("prefix", k.prefix) & Named("forgotten", k.forgotten);
-}
-template <class Archive>
-void serialize(Archive& ar, Preparing& p, unsigned /*version*/) {
-  ar& Named("ballot", p.ballot) & Named("promises", p.promises) & Named("recovered", p.recovered) &
-      Named("known_chosen", p.known_chosen);
-}
-template <class Archive>
-void serialize(Archive& ar, Unprepared& u, unsigned /*version*/) {
-  ar& Named("from", u.from) & Named("promises", u.promises) & Named("asked", u.asked) &
-      Named("tries", u.tries);
-}
-template <class Archive>
-void serialize(Archive& ar, InFlight& f, unsigned /*version*/) {
-  ar& Named("entry", f.entry) & Named("votes", f.votes) & Named("sent", f.sent) &
-      Named("resent", f.resent) & Named("callers", f.callers);
-}
-template <class Archive>
-void serialize(Archive& ar, Leading& l, unsigned /*version*/) {
-  ar& Named("ballot", l.ballot) & Named("first_slot", l.first_slot) &
-      Named("last_recovered", l.last_recovered) & Named("next_slot", l.next_slot) &
-      Named("recovered", l.recovered) & Named("window", l.window) &
-      Named("window_bytes", l.window_bytes) & Named("log_time_then", l.log_time_then) &
-      Named("since", l.since) & Named("unprepared", l.unprepared);
-}
-template <class Archive>
-void serialize(Archive& ar, Queued& q, unsigned /*version*/) {
-  ar& Named("id", q.id) & Named("command", q.command);
-}
-template <class Archive>
-void serialize(Archive& ar, SlotCallers& s, unsigned /*version*/) {
-  ar& Named("slot", s.slot) & Named("callers", s.callers);
-}
+PAXOS_SERIALIZE(Idle);
+PAXOS_SERIALIZE(KnownChosen, prefix, forgotten);
+PAXOS_SERIALIZE(Preparing, ballot, promises, recovered, known_chosen);
+PAXOS_SERIALIZE(Unprepared, from, promises, asked, tries);
+PAXOS_SERIALIZE(InFlight, entry, votes, sent, resent, callers);
+PAXOS_SERIALIZE(Leading, ballot, first_slot, last_recovered, next_slot, recovered, window,
+                window_bytes, log_time_then, since, unprepared);
+PAXOS_SERIALIZE(Queued, id, command);
+PAXOS_SERIALIZE(SlotCallers, slot, callers);
 
 }  // namespace paxos

@@ -51,26 +51,11 @@ struct ChosenMarkRecord {
 using Record =
     std::variant<PromisedRecord, BallotUsedRecord, AcceptedRecord, LearnedRecord, ChosenMarkRecord>;
 
-template <class Archive>
-void serialize(Archive& ar, PromisedRecord& r, unsigned /*version*/) {
-  ar& Named("ballot", r.ballot);
-}
-template <class Archive>
-void serialize(Archive& ar, BallotUsedRecord& r, unsigned /*version*/) {
-  ar& Named("ballot", r.ballot);
-}
-template <class Archive>
-void serialize(Archive& ar, AcceptedRecord& r, unsigned /*version*/) {
-  ar& Named("slot", r.slot) & Named("ballot", r.ballot) & Named("entry", r.entry);
-}
-template <class Archive>
-void serialize(Archive& ar, LearnedRecord& r, unsigned /*version*/) {
-  ar& Named("slot", r.slot) & Named("entry", r.entry);
-}
-template <class Archive>
-void serialize(Archive& ar, ChosenMarkRecord& r, unsigned /*version*/) {
-  ar& Named("prefix", r.prefix);
-}
+PAXOS_SERIALIZE(PromisedRecord, ballot);
+PAXOS_SERIALIZE(BallotUsedRecord, ballot);
+PAXOS_SERIALIZE(AcceptedRecord, slot, ballot, entry);
+PAXOS_SERIALIZE(LearnedRecord, slot, entry);
+PAXOS_SERIALIZE(ChosenMarkRecord, prefix);
 
 // About what a record takes on its way to the disk.
 inline std::size_t RecordBytes(const Record& record) {

@@ -64,10 +64,7 @@ class Heartbeats {
     Instant when{};
     Slot prefix{};
     friend bool operator==(const Sent&, const Sent&) = default;
-    template <class Archive>
-    friend void serialize(Archive& ar, Sent& s, unsigned /*version*/) {
-      ar& Named("round", s.round) & Named("when", s.when) & Named("prefix", s.prefix);
-    }
+    friend PAXOS_SERIALIZE(Sent, round, when, prefix);
   };
 
   Duration interval_;

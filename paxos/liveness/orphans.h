@@ -19,10 +19,7 @@ class Orphans {
     Ballot ballot{};
     std::vector<ProposalId> callers{};
     friend bool operator==(const Proposed&, const Proposed&) = default;
-    template <class Archive>
-    friend void serialize(Archive& ar, Proposed& p, unsigned /*version*/) {
-      ar& Named("ballot", p.ballot) & Named("callers", p.callers);
-    }
+    friend PAXOS_SERIALIZE(Proposed, ballot, callers);
   };
 
   // Returns the callers that an earlier leadership of this node left in the slot: it is followed
@@ -51,10 +48,7 @@ class Orphans {
     Proposed proposed{};
     Instant give_up{};
     friend bool operator==(const Orphan&, const Orphan&) = default;
-    template <class Archive>
-    friend void serialize(Archive& ar, Orphan& o, unsigned /*version*/) {
-      ar& Named("proposed", o.proposed) & Named("give_up", o.give_up);
-    }
+    friend PAXOS_SERIALIZE(Orphan, proposed, give_up);
   };
 
   std::map<Slot, Orphan> by_slot_;

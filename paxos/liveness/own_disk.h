@@ -67,10 +67,7 @@ class OwnDisk {
     PersistSeq seq{};
     std::size_t bytes = 0;
     friend bool operator==(const Batch&, const Batch&) = default;
-    template <class Archive>
-    friend void serialize(Archive& ar, Batch& b, unsigned /*version*/) {
-      ar& Named("seq", b.seq) & Named("bytes", b.bytes);
-    }
+    friend PAXOS_SERIALIZE(Batch, seq, bytes);
   };
 
   void Issue(Instant now, std::size_t bytes);

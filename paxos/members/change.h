@@ -112,37 +112,13 @@ struct MembersStatus {
   friend bool operator==(const MembersStatus&, const MembersStatus&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, AddMember& a, unsigned /*version*/) {
-  ar& Named("member", a.member);
-}
-template <class Archive>
-void serialize(Archive& ar, RemoveMember& r, unsigned /*version*/) {
-  ar& Named("node", r.node);
-}
-template <class Archive>
-void serialize(Archive& ar, UpdateMember& u, unsigned /*version*/) {
-  ar& Named("node", u.node) & Named("peer_address", u.peer_address) &
-      Named("client_address", u.client_address) & Named("priority", u.priority);
-}
-template <class Archive>
-void serialize(Archive& ar, ChangeAnswer& a, unsigned /*version*/) {
-  ar& Named("state", a.state) & Named("text", a.text);
-}
-template <class Archive>
-void serialize(Archive& ar, MemberHealth& h, unsigned /*version*/) {
-  ar& Named("chosen", h.chosen) & Named("silent_for", h.silent_for) & Named("is_ready", h.is_ready);
-}
-template <class Archive>
-void serialize(Archive& ar, MemberStatus& s, unsigned /*version*/) {
-  ar& Named("member", s.member) & Named("health", s.health) & Named("levels", s.levels);
-}
-template <class Archive>
-void serialize(Archive& ar, MembersStatus& s, unsigned /*version*/) {
-  ar& Named("node", s.node) & Named("leader", s.leader) & Named("chosen", s.chosen) &
-      Named("levels", s.levels) & Named("version", s.version) &
-      Named("is_in_force", s.is_in_force) & Named("members", s.members) & Named("alpha", s.alpha) &
-      Named("founders", s.founders);
-}
+PAXOS_SERIALIZE(AddMember, member);
+PAXOS_SERIALIZE(RemoveMember, node);
+PAXOS_SERIALIZE(UpdateMember, node, peer_address, client_address, priority);
+PAXOS_SERIALIZE(ChangeAnswer, state, text);
+PAXOS_SERIALIZE(MemberHealth, chosen, silent_for, is_ready);
+PAXOS_SERIALIZE(MemberStatus, member, health, levels);
+PAXOS_SERIALIZE(MembersStatus, node, leader, chosen, levels, version, is_in_force, members, alpha,
+                founders);
 
 }  // namespace paxos

@@ -79,19 +79,9 @@ struct SavedMembers {
   friend bool operator==(const SavedMembers&, const SavedMembers&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, MemberInfo& m, unsigned /*version*/) {
-  ar& Named("node", m.node) & Named("name", m.name) & Named("peer_address", m.peer_address) &
-      Named("client_address", m.client_address) & Named("priority", m.priority) &
-      Named("role", m.role) & Named("replaces", m.replaces) & Named("has_moved", m.has_moved);
-}
-template <class Archive>
-void serialize(Archive& ar, Configuration& c, unsigned /*version*/) {
-  ar& Named("version", c.version) & Named("from", c.from) & Named("members", c.members);
-}
-template <class Archive>
-void serialize(Archive& ar, SavedMembers& s, unsigned /*version*/) {
-  ar& Named("configurations", s.configurations) & Named("removed", s.removed);
-}
+PAXOS_SERIALIZE(MemberInfo, node, name, peer_address, client_address, priority, role, replaces,
+                has_moved);
+PAXOS_SERIALIZE(Configuration, version, from, members);
+PAXOS_SERIALIZE(SavedMembers, configurations, removed);
 
 }  // namespace paxos

@@ -57,11 +57,7 @@ class Followers {
     Instant ready_since{};
     bool keeps_up = false;
     friend bool operator==(const Seen&, const Seen&) = default;
-    template <class Archive>
-    friend void serialize(Archive& ar, Seen& s, unsigned /*version*/) {
-      ar& Named("chosen", s.chosen) & Named("heard", s.heard) &
-          Named("ready_since", s.ready_since) & Named("keeps_up", s.keeps_up);
-    }
+    friend PAXOS_SERIALIZE(Seen, chosen, heard, ready_since, keeps_up);
   };
 
   Duration silence_max_;

@@ -50,10 +50,7 @@ class FollowerReads {
     Instant give_up{};
     std::optional<Slot> slot{};  // once the leader has named it
     friend bool operator==(const Read&, const Read&) = default;
-    template <class Archive>
-    friend void serialize(Archive& ar, Read& r, unsigned /*version*/) {
-      ar& Named("give_up", r.give_up) & Named("slot", r.slot);
-    }
+    friend PAXOS_SERIALIZE(Read, give_up, slot);
   };
   using Place = std::map<ReadId, Read>::iterator;
   Place Erase(Place read);

@@ -24,10 +24,7 @@ struct ReadAsked {
   ReadTag tag{};
   friend bool operator==(const ReadAsked&, const ReadAsked&) = default;
 };
-template <class Archive>
-void serialize(Archive& ar, ReadAsked& r, unsigned /*version*/) {
-  ar& Named("by", r.by) & Named("tag", r.tag);
-}
+PAXOS_SERIALIZE(ReadAsked, by, tag);
 
 namespace detail {
 
@@ -71,10 +68,7 @@ class ReadRounds {
     std::uint64_t number = 0;
     std::vector<ReadAsked> reads{};
     friend bool operator==(const Round&, const Round&) = default;
-    template <class Archive>
-    friend void serialize(Archive& ar, Round& r, unsigned /*version*/) {
-      ar& Named("number", r.number) & Named("reads", r.reads);
-    }
+    friend PAXOS_SERIALIZE(Round, number, reads);
   };
   [[nodiscard]] bool IsConfirmed(const Membership& members, std::uint64_t round) const;
 

@@ -40,15 +40,8 @@ struct BackupPart {
   friend bool operator==(const BackupPart&, const BackupPart&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, BackupRequest& r, unsigned /*version*/) {
-  ar& Named("snapshot", r.snapshot) & Named("offset", r.offset);
-}
-template <class Archive>
-void serialize(Archive& ar, BackupPart& p, unsigned /*version*/) {
-  ar& Named("snapshot", p.snapshot) & Named("offset", p.offset) & Named("bytes", p.bytes) &
-      Named("refusal", p.refusal);
-}
+PAXOS_SERIALIZE(BackupRequest, snapshot, offset);
+PAXOS_SERIALIZE(BackupPart, snapshot, offset, bytes, refusal);
 
 // The server's side: asks the node to save its state, and reads it out part by part.
 class Backups {

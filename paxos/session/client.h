@@ -296,13 +296,7 @@ class SessionClient {
 
 // ---- descriptions ---------------------------------------------------------------------------
 
-template <class Archive>
-void serialize(Archive& ar, CallError& e, unsigned /*version*/) {
-  ar& Named("why", e.why) & Named("message", e.message);
-}
-template <class Archive>
-void serialize(Archive& ar, Ensured& e, unsigned /*version*/) {
-  ar& Named("valid_until", e.valid_until);
-}
+PAXOS_SERIALIZE(CallError, why, message);
+PAXOS_SERIALIZE(Ensured, valid_until);
 
 }  // namespace paxos

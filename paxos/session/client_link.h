@@ -32,10 +32,7 @@ struct Connect {
   friend bool operator==(const Connect&, const Connect&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, Connect& c, unsigned /*version*/) {
-  ar& Named("link", c.link) & Named("endpoint", c.endpoint);
-}
+PAXOS_SERIALIZE(Connect, link, endpoint);
 
 struct ClientLinkOptions {
   std::vector<std::string> endpoints{};

@@ -37,10 +37,7 @@ struct StateChange {
   friend bool operator==(const StateChange&, const StateChange&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, StateChange& c, unsigned /*version*/) {
-  ar& Named("session", c.session) & Named("from", c.from) & Named("to", c.to);
-}
+PAXOS_SERIALIZE(StateChange, session, from, to);
 
 class ClientValidity {
  public:

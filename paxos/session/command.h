@@ -145,58 +145,18 @@ std::string EncodeResult(const SessionResult& result);
 
 // ---- descriptions ---------------------------------------------------------------------------
 
-template <class Archive>
-void serialize(Archive& ar, Nonce& n, unsigned /*version*/) {
-  ar& Named("high", n.high) & Named("low", n.low);
-}
-template <class Archive>
-void serialize(Archive& ar, OpenSession& c, unsigned /*version*/) {
-  ar& Named("nonce", c.nonce) & Named("ttl", c.ttl);
-}
-template <class Archive>
-void serialize(Archive& ar, SessionCall& c, unsigned /*version*/) {
-  ar& Named("session", c.session) & Named("seq", c.seq) &
-      Named("answered_below", c.answered_below) & Named("payload", c.payload) &
-      Named("unanswered", c.unanswered);
-}
-template <class Archive>
-void serialize(Archive& ar, CancelCall& c, unsigned /*version*/) {
-  ar& Named("session", c.session) & Named("seq", c.seq) &
-      Named("answered_below", c.answered_below) & Named("target", c.target) &
-      Named("unanswered", c.unanswered);
-}
-template <class Archive>
-void serialize(Archive& ar, RenewSessions& c, unsigned /*version*/) {
-  ar& Named("sessions", c.sessions);
-}
-template <class Archive>
-void serialize(Archive& ar, CloseSession& c, unsigned /*version*/) {
-  ar& Named("session", c.session);
-}
-template <class Archive>
-void serialize(Archive& /*ar*/, Tick& /*c*/, unsigned /*version*/) {}
-
-template <class Archive>
-void serialize(Archive& ar, SessionOpened& r, unsigned /*version*/) {
-  ar& Named("session", r.session) & Named("ttl", r.ttl);
-}
-template <class Archive>
-void serialize(Archive& ar, SessionsRenewed& r, unsigned /*version*/) {
-  ar& Named("alive", r.alive);
-}
-template <class Archive>
-void serialize(Archive& /*ar*/, SessionClosed& /*r*/, unsigned /*version*/) {}
-template <class Archive>
-void serialize(Archive& ar, CallCancelled& r, unsigned /*version*/) {
-  ar& Named("target_reply", r.target_reply);
-}
-template <class Archive>
-void serialize(Archive& ar, CallAnswered& r, unsigned /*version*/) {
-  ar& Named("payload", r.payload);
-}
-template <class Archive>
-void serialize(Archive& ar, SessionsEnded& r, unsigned /*version*/) {
-  ar& Named("ended", r.ended);
-}
+PAXOS_SERIALIZE(Nonce, high, low);
+PAXOS_SERIALIZE(OpenSession, nonce, ttl);
+PAXOS_SERIALIZE(SessionCall, session, seq, answered_below, payload, unanswered);
+PAXOS_SERIALIZE(CancelCall, session, seq, answered_below, target, unanswered);
+PAXOS_SERIALIZE(RenewSessions, sessions);
+PAXOS_SERIALIZE(CloseSession, session);
+PAXOS_SERIALIZE(Tick);
+PAXOS_SERIALIZE(SessionOpened, session, ttl);
+PAXOS_SERIALIZE(SessionsRenewed, alive);
+PAXOS_SERIALIZE(SessionClosed);
+PAXOS_SERIALIZE(CallCancelled, target_reply);
+PAXOS_SERIALIZE(CallAnswered, payload);
+PAXOS_SERIALIZE(SessionsEnded, ended);
 
 }  // namespace paxos

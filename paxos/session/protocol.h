@@ -111,39 +111,14 @@ struct SessionResponse {
 
 // ---- descriptions ---------------------------------------------------------------------------
 
-template <class Archive>
-void serialize(Archive& ar, KeepAlive& k, unsigned /*version*/) {
-  ar& Named("session", k.session);
-}
-template <class Archive>
-void serialize(Archive& ar, Question& q, unsigned /*version*/) {
-  ar& Named("payload", q.payload);
-}
-template <class Archive>
-void serialize(Archive& ar, SessionRequest& r, unsigned /*version*/) {
-  ar& Named("id", r.id) & Named("body", r.body);
-}
-template <class Archive>
-void serialize(Archive& ar, CommandResult& r, unsigned /*version*/) {
-  ar& Named("result", r.result) & Named("index", r.index);
-}
-template <class Archive>
-void serialize(Archive& /*ar*/, CallWaits& /*w*/, unsigned /*version*/) {}
-template <class Archive>
-void serialize(Archive& ar, NotLeader& n, unsigned /*version*/) {
-  ar& Named("leader", n.leader) & Named("address", n.address);
-}
-template <class Archive>
-void serialize(Archive& ar, Refused& r, unsigned /*version*/) {
-  ar& Named("why", r.why);
-}
-template <class Archive>
-void serialize(Archive& ar, QuestionAnswered& a, unsigned /*version*/) {
-  ar& Named("payload", a.payload);
-}
-template <class Archive>
-void serialize(Archive& ar, SessionResponse& r, unsigned /*version*/) {
-  ar& Named("id", r.id) & Named("answer", r.answer);
-}
+PAXOS_SERIALIZE(KeepAlive, session);
+PAXOS_SERIALIZE(Question, payload);
+PAXOS_SERIALIZE(SessionRequest, id, body);
+PAXOS_SERIALIZE(CommandResult, result, index);
+PAXOS_SERIALIZE(CallWaits);
+PAXOS_SERIALIZE(NotLeader, leader, address);
+PAXOS_SERIALIZE(Refused, why);
+PAXOS_SERIALIZE(QuestionAnswered, payload);
+PAXOS_SERIALIZE(SessionResponse, id, answer);
 
 }  // namespace paxos

@@ -144,11 +144,7 @@ class SessionTable final : public StateMachine {
     ByDeadline::iterator indexed{};  // where it stands in by_deadline_,
     LogTime indexed_at{};            // and with which deadline
 
-    template <class Archive>
-    friend void serialize(Archive& ar, Session& s, unsigned /*version*/) {
-      ar& Named("nonce", s.nonce) & Named("ttl", s.ttl) & Named("deadline", s.deadline) &
-          Named("answered_below", s.answered_below) & Named("calls", s.calls);
-    }
+    friend PAXOS_SERIALIZE(Session, nonce, ttl, deadline, answered_below, calls);
   };
   using Sessions = std::map<SessionId, Session>;
 

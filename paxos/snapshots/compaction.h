@@ -81,21 +81,14 @@ class Compaction {
     std::uint64_t delivered_bytes = 0;  // then
     std::uint64_t since_mark = 0;
     friend bool operator==(const Taken&, const Taken&) = default;
-    template <class Archive>
-    friend void serialize(Archive& ar, Taken& t, unsigned /*version*/) {
-      ar& Named("mark", t.mark) & Named("delivered_bytes", t.delivered_bytes) &
-          Named("since_mark", t.since_mark);
-    }
+    friend PAXOS_SERIALIZE(Taken, mark, delivered_bytes, since_mark);
   };
   // A slot where the log can be cut, and how many bytes lie before it.
   struct Milestone {
     Slot slot{};
     std::uint64_t delivered_bytes = 0;
     friend bool operator==(const Milestone&, const Milestone&) = default;
-    template <class Archive>
-    friend void serialize(Archive& ar, Milestone& m, unsigned /*version*/) {
-      ar& Named("slot", m.slot) & Named("delivered_bytes", m.delivered_bytes);
-    }
+    friend PAXOS_SERIALIZE(Milestone, slot, delivered_bytes);
   };
 
   // How much log is worth a snapshot.

@@ -51,9 +51,6 @@ void serialize(Archive& ar, SnapshotInfo& s, unsigned /*version*/) {
       Named("bytes", s.bytes) & Named("checksum", s.checksum);
   if (s.position.levels.core >= kMembersLevel) ar& Named("members", s.members);  // [U1]
 }
-template <class Archive>
-void serialize(Archive& ar, SnapshotNaming& n, unsigned /*version*/) {
-  ar& Named("snapshot", n.snapshot) & Named("forgotten", n.forgotten);
-}
+PAXOS_SERIALIZE(SnapshotNaming, snapshot, forgotten);
 
 }  // namespace paxos

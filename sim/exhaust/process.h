@@ -37,14 +37,8 @@ struct Past {
   static void Remember(const AcceptedEntry& entry, std::vector<AcceptedEntry>* among);
 };
 
-template <class Archive>
-void serialize(Archive& ar, Past& p, unsigned /*version*/) {
-  ar& Named("accepted", p.accepted) & Named("proposed", p.proposed) & Named("learned", p.learned) &
-      Named("applied", p.applied) & Named("applied_at", p.applied_at) &
-      Named("promised", p.promised) & Named("round_now", p.round_now) &
-      Named("round_before", p.round_before) & Named("campaigns", p.campaigns) &
-      Named("crashes", p.crashes) & Named("beaten", p.beaten) & Named("saves", p.saves);
-}
+PAXOS_SERIALIZE(Past, accepted, proposed, learned, applied, applied_at, promised, round_now,
+                round_before, campaigns, crashes, beaten, saves);
 
 // A disk under control: a batch waits until the search says that it is durable.
 struct ExhaustDisk {
@@ -52,10 +46,7 @@ struct ExhaustDisk {
     std::vector<Record> records{};
     PersistSeq seq{};
     std::optional<SnapshotNaming> naming{};  // in place of records
-    template <class Archive>
-    friend void serialize(Archive& ar, Batch& b, unsigned /*version*/) {
-      ar& Named("records", b.records) & Named("seq", b.seq) & Named("naming", b.naming);
-    }
+    friend PAXOS_SERIALIZE(Batch, records, seq, naming);
   };
   DiskImage image{};
   std::optional<DiskImage> before{};  // without its last batch, if that may be forgotten

@@ -14,11 +14,7 @@ struct SavedPast {
   std::vector<ChosenEntry> learned{};
   std::vector<Command> applied{};
   std::vector<LogTime> applied_at{};
-  template <class Archive>
-  friend void serialize(Archive& ar, SavedPast& p, unsigned /*version*/) {
-    ar& Named("learned", p.learned) & Named("applied", p.applied) &
-        Named("applied_at", p.applied_at);
-  }
+  friend PAXOS_SERIALIZE(SavedPast, learned, applied, applied_at);
 };
 
 }  // namespace

@@ -103,10 +103,6 @@ struct Fault {
 
 inline bool HitsOneMessage(const Fault& fault) { return fault.lasts == Duration{}; }
 
-template <class Archive>
-void serialize(Archive& ar, Fault& f, unsigned /*version*/) {
-  ar& Named("at", f.at) & Named("what", f.what) & Named("choice", f.choice) &
-      Named("lasts", f.lasts);
-}
+PAXOS_SERIALIZE(Fault, at, what, choice, lasts);
 
 }  // namespace paxos::sim

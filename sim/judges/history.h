@@ -93,23 +93,10 @@ struct HistoryHead {
   std::uint32_t version = kHistoryVersion;
 };
 
-template <class Archive>
-void serialize(Archive& ar, Deal& d, unsigned /*version*/) {
-  ar& Named("client", d.client) & Named("session", d.session) & Named("owner", d.owner) &
-      Named("lock", d.lock) & Named("deed", d.deed) & Named("asked", d.asked) &
-      Named("invoked", d.invoked) & Named("queued", d.queued) & Named("returned", d.returned) &
-      Named("outcome", d.outcome) & Named("told", d.told) & Named("count", d.count) &
-      Named("holder_session", d.holder_session) & Named("holder_owner", d.holder_owner);
-}
-template <class Archive>
-void serialize(Archive& ar, Belief& b, unsigned /*version*/) {
-  ar& Named("client", b.client) & Named("lock", b.lock) & Named("token", b.token) &
-      Named("begin", b.begin) & Named("end", b.end);
-}
-template <class Archive>
-void serialize(Archive& ar, HistoryHead& h, unsigned /*version*/) {
-  ar& Named("version", h.version);
-}
+PAXOS_SERIALIZE(Deal, client, session, owner, lock, deed, asked, invoked, queued, returned, outcome,
+                told, count, holder_session, holder_owner);
+PAXOS_SERIALIZE(Belief, client, lock, token, begin, end);
+PAXOS_SERIALIZE(HistoryHead, version);
 
 Status Save(const History& history, std::ostream& out);
 // `paxsim check` reads and judges such a file.

@@ -27,11 +27,7 @@ struct Recipe {
   std::optional<std::vector<Fault>> faults{};
   friend bool operator==(const Recipe&, const Recipe&) = default;
 };
-template <class Archive>
-void serialize(Archive& ar, Recipe& r, unsigned /*version*/) {
-  ar& Named("workload", r.workload) & Named("seed", r.seed) & Named("allowed", r.allowed) &
-      Named("nodes", r.nodes) & Named("noise", r.noise) & Named("faults", r.faults);
-}
+PAXOS_SERIALIZE(Recipe, workload, seed, allowed, nodes, noise, faults);
 
 struct Recording {
   Recipe recipe{};
@@ -40,11 +36,7 @@ struct Recording {
   std::vector<Event> events{};
   friend bool operator==(const Recording&, const Recording&) = default;
 };
-template <class Archive>
-void serialize(Archive& ar, Recording& r, unsigned /*version*/) {
-  ar& Named("recipe", r.recipe) & Named("hash", r.hash) & Named("verdict", r.verdict) &
-      Named("events", r.events);
-}
+PAXOS_SERIALIZE(Recording, recipe, hash, verdict, events);
 
 Status Save(const Recording& recording, std::ostream& out);
 Result<Recording> LoadRecording(std::istream& in);

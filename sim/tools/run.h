@@ -38,16 +38,9 @@ struct SeedResult {
   friend bool operator==(const SeedResult&, const SeedResult&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, SeedResult& r, unsigned /*version*/) {
-  ar& Named("seed", r.seed) & Named("workload", r.workload) & Named("hash", r.hash) &
-      Named("faults", r.faults) & Named("nodes", r.nodes) & Named("simulated", r.simulated) &
-      Named("events", r.events) & Named("leader_changes", r.leader_changes) &
-      Named("crashes", r.crashes) & Named("commands", r.commands) &
-      Named("void_entries", r.void_entries) & Named("figures", r.figures) &
-      Named("marks", r.marks) & Named("tag", r.tag) & Named("what", r.what) & Named("at", r.at) &
-      Named("member_changes", r.member_changes) & Named("handovers", r.handovers);
-}
+PAXOS_SERIALIZE(SeedResult, seed, workload, hash, faults, nodes, simulated, events, leader_changes,
+                crashes, commands, void_entries, figures, marks, tag, what, at, member_changes,
+                handovers);
 
 // Who else sees the run.
 struct RunAudience {

@@ -49,19 +49,13 @@ struct Number {
   friend bool operator==(const Number&, const Number&) = default;
   friend std::string ShortText(const Number& number) { return std::to_string(number.value); }
 };
-template <class Archive>
-void serialize(Archive& ar, Number& n, unsigned /*version*/) {
-  ar& Named("value", n.value);
-}
+PAXOS_SERIALIZE(Number, value);
 
 struct Text {
   std::string bytes{};
   friend bool operator==(const Text&, const Text&) = default;
 };
-template <class Archive>
-void serialize(Archive& ar, Text& t, unsigned /*version*/) {
-  ar& Named("bytes", t.bytes);
-}
+PAXOS_SERIALIZE(Text, bytes);
 
 using EventBody = std::variant<Number, Text, Envelope, Fault>;
 
@@ -72,10 +66,7 @@ struct Event {
   EventBody body{};
   friend bool operator==(const Event&, const Event&) = default;
 };
-template <class Archive>
-void serialize(Archive& ar, Event& e, unsigned /*version*/) {
-  ar& Named("at", e.at) & Named("kind", e.kind) & Named("node", e.node) & Named("body", e.body);
-}
+PAXOS_SERIALIZE(Event, at, kind, node, body);
 
 // An event while it happens: the body belongs to whoever tells of it.
 struct EventView {

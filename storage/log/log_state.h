@@ -50,10 +50,7 @@ struct LogBase {
   friend bool operator==(const LogBase&, const LogBase&) = default;
 };
 
-template <class Archive>
-void serialize(Archive& ar, LogBase& b, unsigned /*version*/) {
-  ar& Named("naming", b.naming) & Named("chain", b.chain);
-}
+PAXOS_SERIALIZE(LogBase, naming, chain);
 
 Seal ExtendChain(Seal chain, Seal next_slot);
 

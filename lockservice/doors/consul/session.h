@@ -35,12 +35,7 @@ struct Session {
   std::uint64_t lock_delay_ns = 15'000'000'000;
   std::string behavior = "release";
 
-  template <class Archive>
-  friend void serialize(Archive& ar, Session& s, unsigned /*version*/) {
-    ar& paxos::Named("nonce", s.nonce) & paxos::Named("name", s.name) &
-        paxos::Named("node", s.node) & paxos::Named("ttl", s.ttl) &
-        paxos::Named("lock_delay_ns", s.lock_delay_ns) & paxos::Named("behavior", s.behavior);
-  }
+  friend PAXOS_SERIALIZE(Session, nonce, name, node, ttl, lock_delay_ns, behavior);
 
   // The one in force: Consul too cuts it to a minute.
   [[nodiscard]] std::chrono::milliseconds LockDelay() const;

@@ -24,12 +24,7 @@ struct HoldExtras {
   paxos::LogTime until{};  // with kLingering, and with kLeft during its lock-delay; else 0
   std::uint64_t seq = 0;   // with kReserved: of its request
   friend bool operator==(const HoldExtras&, const HoldExtras&) = default;
-  template <class Archive>
-  friend void serialize(Archive& ar, HoldExtras& h, unsigned /*version*/) {
-    ar& paxos::Named("terms", h.terms) & paxos::Named("places", h.places) &
-        paxos::Named("limit", h.limit) & paxos::Named("until", h.until) &
-        paxos::Named("seq", h.seq);
-  }
+  friend PAXOS_SERIALIZE(HoldExtras, terms, places, limit, until, seq);
 };
 inline const HoldExtras kNoExtras{};
 
@@ -80,13 +75,7 @@ struct LockRequest {
   [[nodiscard]] bool ReplacesAHold() const {
     return take.claims.size() == 1 && take.claims.front().mode == Mode::kExclusive;
   }
-  template <class Archive>
-  friend void serialize(Archive& ar, LockRequest& l, unsigned /*version*/) {
-    ar& paxos::Named("session", l.session) & paxos::Named("seq", l.seq) &
-        paxos::Named("take", l.take) & paxos::Named("is_acquire", l.is_acquire) &
-        paxos::Named("index", l.index) & paxos::Named("since", l.since) & paxos::Named("at", l.at) &
-        paxos::Named("position", l.position);
-  }
+  friend PAXOS_SERIALIZE(LockRequest, session, seq, take, is_acquire, index, since, at, position);
 };
 
 // [S18] Whether a durable owner's hold keeps the same durable owner's claim out, although it might

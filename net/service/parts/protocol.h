@@ -33,8 +33,7 @@ inline constexpr const char* kCallTookEffect = "the call has taken effect, but "
 
 // Answered by a StatusReport of the server that is asked.
 struct StatusInquiry {
-  template <class Archive>
-  friend void serialize(Archive& /*ar*/, StatusInquiry& /*i*/, unsigned /*version*/) {}
+  friend PAXOS_SERIALIZE(StatusInquiry);
 };
 
 struct StatusReport {
@@ -48,39 +47,27 @@ struct StatusReport {
 // Answered by a MembersReport.
 struct MembersInquiry {
   bool is_linearizable = true;  // otherwise the server says what it knows, also without a leader
-  template <class Archive>
-  friend void serialize(Archive& ar, MembersInquiry& i, unsigned /*version*/) {
-    ar& Named("is_linearizable", i.is_linearizable);
-  }
+  friend PAXOS_SERIALIZE(MembersInquiry, is_linearizable);
 };
 
 struct MembersReport {
   ClusterId cluster{};
   MembersStatus members{};
   std::vector<NodeId> heard_of{};  // the founders whose disks this server knows to hold something
-  template <class Archive>
-  friend void serialize(Archive& ar, MembersReport& r, unsigned /*version*/) {
-    ar& Named("cluster", r.cluster) & Named("members", r.members) & Named("heard_of", r.heard_of);
-  }
+  friend PAXOS_SERIALIZE(MembersReport, cluster, members, heard_of);
 };
 
 // Like a MemberChange, it is answered by a ChangeAnswer, and asked again while that is under way.
 struct HandOverInquiry {
   NodeId to{};
-  template <class Archive>
-  friend void serialize(Archive& ar, HandOverInquiry& i, unsigned /*version*/) {
-    ar& Named("to", i.to);
-  }
+  friend PAXOS_SERIALIZE(HandOverInquiry, to);
 };
 
 // Answered by a LocalAnswer [R2]. An older server refuses it, as it does all that it cannot read.
 struct LocalInquiry {
   std::string question{};
   std::optional<Duration> max_age{};
-  template <class Archive>
-  friend void serialize(Archive& ar, LocalInquiry& i, unsigned /*version*/) {
-    ar& Named("question", i.question) & Named("max_age", i.max_age);
-  }
+  friend PAXOS_SERIALIZE(LocalInquiry, question, max_age);
 };
 
 // A Question is for ServiceMachine::Answer.

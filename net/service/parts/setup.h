@@ -27,11 +27,7 @@ struct Setup {
   // With commas.
   [[nodiscard]] std::string ClientAddressesOfOthers() const;
 
-  template <class Archive>
-  friend void serialize(Archive& ar, Setup& s, unsigned /*version*/) {
-    ar& Named("cluster", s.cluster) & Named("self", s.self) & Named("alpha", s.alpha) &
-        Named("founders", s.founders) & Named("others", s.others);
-  }
+  friend PAXOS_SERIALIZE(Setup, cluster, self, alpha, founders, others);
 };
 
 // `servers` as ParseServer reads them; `self` is the name of one.
