@@ -17,6 +17,12 @@ constexpr Duration kLastAnswersTime = std::chrono::milliseconds{100};
 // So many checks of its age in a row may fail before a server is not ready.
 constexpr int kAgeChecksMissedMax = 3;
 
+// Turns come at least this often, so that a loop that hangs differs from one that is idle.
+constexpr Duration kBetweenTurnsMax = std::chrono::seconds{1};
+constexpr detail::HangWatch::Work kNextTurn{
+    "turn", "Something blocks its thread: a debugger shows what. A restart loses nothing",
+    std::chrono::seconds{3}};
+
 std::function<void(const std::string&)> LinesOf(Severity severity, const Log& log) {
   return [severity, log](const std::string& line) { log(severity, line); };
 }
@@ -67,7 +73,8 @@ Shell::Shell(net::Runtime& runtime, ShellOptions options, storage::LevelDbStorag
       transport_(runtime, TransportOf(options_)),
       witness_(options_.directory, LinesOf(Severity::kWarning, options_.log)),
       clock_warnings_(runtime, LinesOf(Severity::kWarning, options_.log)),
-      departure_(runtime) {
+      departure_(runtime),
+      hangs_("the loop", options_.log) {
   PAXOS_CHECK("SHELL", options_.log && options_.on_end);
   if (options_.tls == nullptr) return;
   certificates_.emplace(runtime, options_.tls, options_.tls_folder, options_.log,
@@ -100,7 +107,7 @@ Status Shell::Start(SessionServer& sessions, net::NodeLoop& loop) {
   options_.log(Severity::kInfo, "restoring the state");
   Status replayed = sessions.Start(net::Now(), ProgressOf("replayed", options_.log));
   // The node must know what was witnessed before a founder can ask whether it has run before.
-  if (replayed.ok()) OnTurn(net::Now());
+  if (replayed.ok()) FollowWitness(net::Now());
   return replayed;
 }
 
@@ -120,10 +127,15 @@ void Shell::FollowLoop() {
 }
 
 Instant Shell::OnTurn(Instant now) {
+  hangs_.Begin(kNextTurn);
+  FollowWitness(now);
+  return now + kBetweenTurnsMax;
+}
+
+void Shell::FollowWitness(Instant now) {
   Node& node = sessions_->node();
   if (!node.failed() && !node.replica().is_removed())
     witness_.Follow(node, transport_.witnessed_serials(), now);
-  return kNever;
 }
 
 void Shell::OnRestored(const SnapshotInfo& snapshot) {

@@ -23,6 +23,7 @@
 #include "net/clock_watch.h"
 #include "net/node_loop.h"
 #include "net/service/admin/certificate_watch.h"
+#include "net/service/admin/hang_watch.h"
 #include "net/service/admin/metrics.h"
 #include "net/service/admin/report.h"
 #include "net/service/log.h"
@@ -119,6 +120,7 @@ class Shell final : private NodeEvents, private net::TurnHandler {
 
  private:
   void FollowLoop();
+  void FollowWitness(Instant now);
   void EndHandOver(const ChangeAnswer& answer);
 
   Instant OnTurn(Instant now) override;
@@ -137,6 +139,7 @@ class Shell final : private NodeEvents, private net::TurnHandler {
   std::function<std::string()> why_it_waits_;
   std::function<void()> after_hand_over_;  // while one is under way
   net::Timer departure_;
+  detail::HangWatch hangs_;
 
   // From Start on.
   SessionServer* sessions_ = nullptr;

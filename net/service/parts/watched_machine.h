@@ -1,16 +1,12 @@
 // Stands between a node and the user's state machine, and says so when that blocks, throws, or
-// answers a call that does not wait. A thread of its own looks for a function that blocks, since
-// one that never returns could not report itself.
+// answers a call that does not wait.
 #pragma once
 
-#include <atomic>
-#include <condition_variable>
 #include <memory>
-#include <mutex>
 #include <stdexcept>
 #include <string>
-#include <thread>
 
+#include "net/service/admin/hang_watch.h"
 #include "net/service/log.h"
 #include "paxos/session/service_machine.h"
 
@@ -27,7 +23,7 @@ class WatchedMachine final : public ServiceMachine {
   ~WatchedMachine() override;
 
   // From any thread: which function has been running for too long, and what to do. Empty if none.
-  [[nodiscard]] std::string Complaint() const;
+  [[nodiscard]] std::string Complaint() const { return hangs_.Complaint(); }
   // The node serves: from here on Restore has to be quick as well.
   void OnStarted() { is_started_ = true; }
 
@@ -61,27 +57,19 @@ class WatchedMachine final : public ServiceMachine {
  private:
   // One of the user's functions, and what to do if it is slow or throws.
   struct Function {
-    const char* name;
-    const char* if_slow;
+    detail::HangWatch::Work work;
     const char* if_throwing;
   };
 
   template <class Body>
   auto Run(const Function& function, const Body& body) const;
-  void Watch();
 
   const std::unique_ptr<ServiceMachine> machine_;
   const Log log_;
   bool is_started_ = false;
   std::uint64_t stray_replies_ = 0;
   std::uint64_t next_stray_logged_ = 1;
-  mutable std::atomic<const Function*> running_{nullptr};
-  mutable std::atomic<std::uint64_t> runs_{0};
-  mutable std::mutex mutex_;
-  std::condition_variable wake_;
-  bool is_ending_ = false;
-  std::string complaint_;
-  std::thread watcher_;
+  mutable detail::HangWatch hangs_;
 };
 
 }  // namespace paxos::service

@@ -111,6 +111,15 @@ TEST_F(ShellTest, WhatItWaitsForIsWhyItMakesNoProgress) {
   EXPECT_EQ(server.shell().status().health.no_progress, "");
 }
 
+TEST_F(ShellTest, ALoopThatHangsIsLoggedWhileItHangs) {
+  StartAndLead();
+  std::optional<bool> was_logged;
+  runtime_.Post(
+      [&] { was_logged = static_cast<bool>(lines_.Await("the loop's turn has been running")); });
+  runtime_.RunUntil([&] { return was_logged.has_value(); }, kPatience);
+  EXPECT_EQ(was_logged, true);
+}
+
 TEST_F(ShellTest, ALeaderWithoutASuccessorMakesWayAtOnce) {
   bool has_made_way = false;
   StartAndLead().shell().MakeWay([&] { has_made_way = true; });
