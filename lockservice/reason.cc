@@ -1,6 +1,7 @@
 #include "lockservice/reason.h"
 
 #include "lockservice/protocol.h"
+#include "lockservice/server/clearance.h"
 
 namespace lockservice::detail {
 
@@ -20,9 +21,10 @@ Status ReadRefusal(const std::string& why) {
                                             : forbidden;
 }
 
-Status ReadVerdict(const Status& why) {
-  const bool is_empty = why.message().find("holds writes up to 0,") != std::string::npos;
-  return is_empty ? why.WithReason(ErrorReason::kEmptyDisk) : why;
+bool IsOfAnotherUser(const std::string& why) { return why.ends_with(kOfAnotherUser); }
+
+bool IsAboutEmptyDisk(const Status& verdict) {
+  return verdict.message().find("holds writes up to 0,") != std::string::npos;
 }
 
 }  // namespace lockservice::detail

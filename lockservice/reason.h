@@ -14,8 +14,11 @@ namespace lockservice::detail {
 // effect is for the caller to know.
 paxos::Status ReadRefusal(const std::string& why);
 
-// `why` with its reason, if it quotes a peer that has refused this node's disk. Those words come
-// from the wire, or after a restart from the file that marks the disk as damaged.
-paxos::Status ReadVerdict(const paxos::Status& why);
+// Whether Refused::why says that the session belongs to another user.
+bool IsOfAnotherUser(const std::string& why);
+
+// Whether `verdict` quotes a peer that has refused this node's disk as empty. Those words come from
+// the wire, or after a restart from the file that marks the disk as damaged.
+bool IsAboutEmptyDisk(const paxos::Status& verdict);
 
 }  // namespace lockservice::detail

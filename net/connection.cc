@@ -74,8 +74,7 @@ Connection::Connection(Runtime& runtime, int fd, const ConnectionOptions& option
   socket().LimitReads(kGreetingReadBytes);
   frames_->greeting_end.SetAfter(options.greeting_time_max, [this] {
     if (is_open())
-      Close(
-          Status(ErrorCode::kTimeout, "no hello in time").WithReason(ErrorReason::kOtherProtocol));
+      Close(Status(ErrorCode::kTimeout, "no hello in time").WithReason(ErrorReason::kNoAnswer));
   });
 }
 

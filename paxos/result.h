@@ -87,7 +87,6 @@ enum class ErrorReason : std::uint8_t {
   kOtherProtocol,     // whatever listens at the port does not speak Quorate's protocol
   kLogFull,           // an operator must allow the log more room
   kDiskFull,          // an operator must make room on the disk
-  kEmptyDisk,         // this node's disk is empty, but its peers have seen it hold writes
 };
 
 class [[nodiscard]] Status {

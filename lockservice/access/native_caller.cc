@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "lockservice/access/secrets.h"
+#include "lockservice/reason.h"
 
 namespace lockservice {
 namespace {
@@ -143,7 +144,7 @@ void NativeCaller::ReviewOwn(RequestId id, ResponseBody& body) {
   }
   const auto audited = audited_.extract(id);
   const auto* refused = std::get_if<Refused>(&body);
-  if (refused != nullptr && refused->why.ends_with(kOfAnotherUser))
+  if (refused != nullptr && detail::IsOfAnotherUser(refused->why))
     static_cast<void>(access_.Refuse(*caller_, {"use session"}, std::string(kOfAnotherUser)));
   if (audited.empty()) return;
   if (refused != nullptr) audited.mapped()->End("failed", refused->why);

@@ -44,7 +44,8 @@ CallError Unreadable() {
 }
 
 CallError AsUsersHearIt(CallError error, const std::string& why_session_is_forbidden) {
-  if (detail::ReadRefusal(error.message).code() == paxos::ErrorCode::kOverloaded)
+  if (error.why == CallFailure::kRefused &&
+      detail::ReadRefusal(error.message).code() == paxos::ErrorCode::kOverloaded)
     error.why = CallFailure::kOverloaded;
   if (error.why == CallFailure::kSessionLost && !why_session_is_forbidden.empty())
     error.message = why_session_is_forbidden;

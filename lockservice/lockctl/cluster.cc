@@ -32,7 +32,8 @@ bool IsNotUpgraded(const std::optional<CallResult>& result) {
 }
 
 std::string PortHint(const paxos::Status& trouble) {
-  if (trouble.reason() != paxos::ErrorReason::kOtherProtocol) return "";
+  const bool is_silent = trouble.reason() == paxos::ErrorReason::kNoAnswer;
+  if (!is_silent && trouble.reason() != paxos::ErrorReason::kOtherProtocol) return "";
   return "; this may be another port than the one for lockctl, such as that of --http or --redis";
 }
 

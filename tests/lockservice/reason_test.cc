@@ -28,7 +28,7 @@ TEST(ReasonTest, AQuotedMessageDoesNotCount) {
 }
 
 TEST(ReasonTest, TellsAnEmptyDiskFromOneThatWasRolledBack) {
-  const auto reason_with = [](std::uint64_t durable) {
+  const auto is_empty_with = [](std::uint64_t durable) {
     const paxos::NodeId node(2);
     paxos::net::HelloExpectations expected;
     expected.members.emplace()[node].durable = paxos::PersistSeq(100);
@@ -36,10 +36,10 @@ TEST(ReasonTest, TellsAnEmptyDiskFromOneThatWasRolledBack) {
     hello.role = paxos::net::Role::kPeer;
     hello.node = node;
     hello.durable = paxos::PersistSeq(durable);
-    return ReadVerdict(CheckHello(hello, expected)).reason();
+    return IsAboutEmptyDisk(CheckHello(hello, expected));
   };
-  EXPECT_EQ(reason_with(0), ErrorReason::kEmptyDisk);
-  EXPECT_EQ(reason_with(10), ErrorReason::kUnspecified);
+  EXPECT_TRUE(is_empty_with(0));
+  EXPECT_FALSE(is_empty_with(10));
 }
 
 }  // namespace lockservice::detail::reason_test

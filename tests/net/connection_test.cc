@@ -278,6 +278,7 @@ TEST_F(ConnectionTest, ClosesOnAStrangerThatSaysNothing) {
   const auto connection = Greeting(mine, {.greeting_time_max = milliseconds(10)});
   EXPECT_TRUE(Run([&] { return !recorder_.closed.empty(); }));
   EXPECT_EQ(recorder_.closed[0].ToString(), "timeout: no hello in time");
+  EXPECT_TRUE(recorder_.closed[0].RetryCanHelp());  // a server that is paused looks the same
   ::close(theirs);
 }
 

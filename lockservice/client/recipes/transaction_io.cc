@@ -92,10 +92,14 @@ Transaction& Transaction::Release(Lock& lock) {
 // ---- the end --------------------------------------------------------------------------------
 
 Deniable<TransactionResult> Transaction::Commit() {
+  // It would succeed, and the caller would believe in writes that are lost.
+  if (has_commit_failed_ && held_.empty() && parts_ == Transact{.owner = parts_.owner})
+    return detail::Mistake("the transaction is empty since its commit failed: begin it again");
   std::optional<Take> take = parts_.take;
   Deniable<Committed> done = Send(std::exchange(parts_, {}));
   // If this fails, the session has ended or goes on trying.
   static_cast<void>(Discard());
+  has_commit_failed_ = !done.has_value();
   if (!done.has_value()) return {done.error(), done.denied()};
   return ResultOf(std::move(take), std::move(*done));
 }
@@ -104,6 +108,7 @@ Deniable<TransactionResult> Transaction::Commit() {
 paxos::Status Transaction::Discard() {
   parts_ = {.owner = session_.NewOwner()};
   to_release_.clear();
+  has_commit_failed_ = false;
   if (held_.empty()) return paxos::Status::Ok();
   const Deniable<Committed> done = Send({});
   held_.clear();

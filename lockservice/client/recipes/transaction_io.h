@@ -76,8 +76,9 @@ class Transaction {
   // ---- Both give back the locks of Acquire, whatever they return.
 
   // After kNotFound or kUnavailable the outcome is unknown, and the locks of Release are given back
-  // too, after their stop tokens have been stopped. After other errors nothing was written, unless
-  // the message begins with "committed".
+  // too, after their stop tokens have been stopped. MayHaveTakenEffect says whether anything may
+  // have been written. To try again, begin with the first step: a failed Commit that is only
+  // repeated fails with kInvalidArgument.
   Deniable<TransactionResult> Commit();
   paxos::Status Discard();
 
@@ -90,6 +91,7 @@ class Transaction {
   Transact parts_;
   std::vector<Lock> held_;
   std::vector<Lock*> to_release_;
+  bool has_commit_failed_ = false;  // the last one
 };
 
 }  // namespace lockservice

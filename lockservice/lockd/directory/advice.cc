@@ -38,7 +38,7 @@ paxos::Status WithAdvice(const paxos::Status& why, const Patient& patient) {
   if (why.ok()) return why;
   const std::string message = WithOwnWords(why.message());
   if (!is_gone && why.code() != paxos::ErrorCode::kDamaged) return why.WithMessage(message);
-  const bool is_second = detail::ReadVerdict(why).reason() == paxos::ErrorReason::kEmptyDisk;
+  const bool is_second = detail::IsAboutEmptyDisk(why);
   const char* const when =
       is_second ? "It is empty: check the path, and that its volume is mounted. If the disk that "
                   "has voted is lost, this"

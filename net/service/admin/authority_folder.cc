@@ -6,6 +6,7 @@
 
 #include "net/tls/tls.h"
 #include "storage/files/file_system.h"
+#include "storage/files/replace_file.h"
 
 namespace paxos::service::detail {
 namespace {
@@ -35,19 +36,9 @@ std::string CertificateIn(const std::string& holder) {
 
 bool IsThere(const std::string& path) { return storage::Exists(path).value_or(true); }
 
-// The mode is set before anything is written, since a draft that was left behind keeps its own.
 Status PutFile(const std::string& path, const std::string& text, FolderModes modes) {
-  const std::string folder = storage::DirectoryOf(path);
-  if (Status made = MakeFolders(folder, modes.folder); !made.ok()) return made;
-  storage::FileSystem& files = storage::FileSystem::Posix();
-  const std::string draft = path + ".new";
-  const auto file = files.Create(draft);
-  if (!file) return file.error();
-  if (::chmod(draft.c_str(), modes.file) != 0) return storage::SystemFailure("chmod", draft, errno);
-  if (Status written = (*file)->WriteAt(0, text); !written.ok()) return written;
-  if (Status synced = (*file)->Sync(); !synced.ok()) return synced;
-  if (Status renamed = files.Rename(draft, path); !renamed.ok()) return renamed;
-  return files.SyncDirectory(folder);
+  if (Status made = MakeFolders(storage::DirectoryOf(path), modes.folder); !made.ok()) return made;
+  return storage::ReplaceFile(path, text, modes.file);
 }
 
 std::optional<net::Certified> CertifiedIn(const std::string& holder) {

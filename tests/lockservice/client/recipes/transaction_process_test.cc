@@ -46,6 +46,17 @@ TEST_F(ClientTransactionTest, S29_AllPartsTakeEffectOrNone) {
   EXPECT_TRUE(done.lock->valid() && !IsFree("x") && !IsFree("y"));
 }
 
+TEST_F(ClientTransactionTest, S29_AFailedCommitThatIsOnlyRepeatedDoesNotPassForDone) {
+  Lock in_the_way = *bob->Acquire("a");
+  Transaction transaction(*ann);
+  EXPECT_TRUE(transaction.Put("a", "1").Commit().error().IsSafeToRetry());
+  EXPECT_TRUE(in_the_way.Release().ok());
+  EXPECT_EQ(transaction.Commit().error().code(), paxos::ErrorCode::kInvalidArgument);
+  EXPECT_TRUE(transaction.Put("a", "1").Commit());
+  EXPECT_EQ(BytesOf("a"), "1");
+  EXPECT_TRUE(transaction.Commit());
+}
+
 TEST_F(ClientTransactionTest, S29_ACommitWithoutAnAnswerStopsTheLockThatItReleases) {
   const auto hasty = *Session::Open(HastyOptions());
   Lock lock = *hasty->Acquire("a");
