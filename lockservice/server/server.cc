@@ -1,13 +1,22 @@
 #include "lockservice/server/server.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <string>
 #include <type_traits>
 #include <utility>
 
+#include "lockservice/member_rules.h"
 #include "lockservice/server/checks.h"
+#include "lockservice/server/clearance.h"
+#include "lockservice/server/log_share.h"
 #include "paxos/codec/archive.h"
 
 namespace lockservice {
+
+using paxos::Instant;
+using paxos::Urgency;
+
 namespace {
 
 // So a ServerAnswer has the bytes of a ResponseBody.
@@ -84,10 +93,16 @@ paxos::SessionServerOptions SessionOptionsOf(const ServerOptions& options) {
           .age_check_interval = options.age_check_interval};
 }
 
-}  // namespace
+// Many reads are confirmed at once, and a question of thirty bytes may have an answer of half a
+// MiB. What one connection is answered in a turn stays below what its socket may leave waiting.
+constexpr std::size_t kReadBytesPerTurnMax = 4 * kAnswerBytesMax;
 
-using paxos::Instant;
-using paxos::Urgency;
+// After a failover, all watchers come back at once with positions that are seconds old. To look
+// through the events for all of them in one turn would cost the new leader its heartbeats. So would
+// many lists that pass over a great number of locks without a holder.
+constexpr std::size_t kSearchBytesPerTurnMax = 32 * 1024 * 1024;
+
+}  // namespace
 
 paxos::Status ServerOptions::Validate() const {
   if (paxos::Status valid = SessionOptionsOf(*this).Validate(); !valid.ok()) return valid;
@@ -257,6 +272,196 @@ StatusResult Server::DescribeNode() const {
   status.log_bytes_max = options_.replica.log_bytes_max;
   status.snapshot = replica.compaction().newest().mark;
   return status;
+}
+
+// ---- reads ----------------------------------------------------------------------------------
+// Linearizable ones [R1], local ones [R2] (S23), and watches (S13).
+
+void Server::On(const Asker& asker, ReadRequest read) {
+  calls_.Read(now_, asker, [this, query = std::move(read.query)](const Asker& to) {
+    if (const auto* events = std::get_if<ReadEvents>(&query)) return AnswerWatch(to, *events);
+    // How long a lease has left depends on the log's time, which a follower knows only as of its
+    // last entry.
+    if (std::holds_alternative<DescribeLease>(query) && !calls_.IsLeading())
+      return calls_.AnswerWhereToAsk(to);
+    AnswerRead(to, query);
+  });
+}
+
+void Server::On(const Asker& asker, StaleReadRequest read) {
+  ReadLocal(asker, std::move(read.query), std::nullopt);
+}
+
+void Server::On(const Asker& asker, LocalReadRequest read) {
+  ReadLocal(asker, std::move(read.query), read.max_age);
+}
+
+void Server::ReadLocal(const Asker& asker, Query query, std::optional<paxos::Duration> max_age) {
+  // As above: a follower's time left would be older than the age that it states.
+  if (max_age && std::holds_alternative<DescribeLease>(query) && !calls_.IsLeading())
+    return calls_.AnswerWhereToAsk(asker);
+  auto look = [this, query = std::move(query)](const Asker& to,
+                                               std::optional<paxos::Duration> age) {
+    if (std::optional<ReadResult> result = ResultFor(to, query))
+      Reply(to, StaleResult{*std::move(result), age});
+  };
+  calls_.ReadLocal(now_, asker, max_age, std::move(look));
+}
+
+StaleResult Server::Peek(paxos::Instant now, const Query& query) const {
+  return {{Answer(query), applied(), calls_.LeaderLogTime().value_or(log_time())}, AgeAt(now)};
+}
+
+void Server::AnswerRead(const Asker& asker, const Query& query) {
+  if (std::optional<ReadResult> result = ResultFor(asker, query)) Reply(asker, *std::move(result));
+}
+
+// Each page begins as a linearizable read, so a watcher does not stay with a server that is cut
+// off.
+void Server::AnswerWatch(const Asker& asker, ReadEvents read) {
+  if (node().replica().learner().position().levels.machine < kObjectsLevel)
+    return Reply(asker, Refused{std::string(kNotUpgraded)});
+  std::optional<ReadResult> result = ResultFor(asker, read);
+  if (!result) return;
+  const auto& page = std::get<EventPage>(result->reply);
+  if (!page.events.empty() || page.more || page.compacted || read.wait.count() <= 0)
+    return Reply(asker, *std::move(result));
+  read.after = page.through;
+  const paxos::Instant until = now_ + std::min(read.wait, kWatchWaitMax);
+  if (!watchers_.Add({asker, std::move(read), until}, locks_.events()))
+    return Reply(asker, RetryReason::kOverloaded);
+  Reply(asker, Waiting{});
+}
+
+std::optional<ReadResult> Server::ResultFor(const Asker& asker, const Query& query) {
+  std::size_t& bytes = read_bytes_[asker.connection];
+  const std::size_t cost = locks_.SearchCostOf(query);
+  if (bytes >= kReadBytesPerTurnMax || (cost > 0 && searched_bytes_ >= kSearchBytesPerTurnMax)) {
+    Reply(asker, RetryReason::kOverloaded);
+    return std::nullopt;
+  }
+  searched_bytes_ += cost;
+  QueryReply answer = Answer(query);
+  bytes += SizeBound(answer);
+  const paxos::LogTime log_time = calls_.LeaderLogTime().value_or(calls_.log_time());
+  return ReadResult{std::move(answer), calls_.applied(), log_time};
+}
+
+QueryReply Server::Answer(const Query& query) const {
+  QueryReply reply = locks_.Answer(query);
+  if (auto* view = std::get_if<SessionView>(&reply)) {
+    const paxos::SessionId session = std::get<GetSession>(query).session;
+    view->alive = sessions().IsAlive(session) || locks_.IsLease(session);
+  }
+  if (auto* totals = std::get_if<Totals>(&reply)) totals->sessions = sessions().size();
+  return reply;
+}
+
+// ---- members --------------------------------------------------------------------------------
+// [M1] Each request is answered at once: the client asks again, so the server remembers nothing.
+
+MembersResult Server::DescribeMembers(paxos::Instant now) const {
+  MembersResult result{cluster_, node().members(now)};
+  if (node().failed()) result.members.leader.reset();
+  return result;
+}
+
+void Server::On(const Asker& asker, MembersRequest /*members*/) {
+  Reply(asker, DescribeMembers(now_));
+}
+
+void Server::On(const Asker& asker, const ChangeMembersRequest& request) {
+  if (!calls_.IsLeading()) return calls_.AnswerWhereToAsk(asker);
+  const paxos::Status valid = ValidateBeside(request.change, node().replica().KnownMembers());
+  if (!valid.ok()) return Reply(asker, Refused{valid.message()});
+  AnswerChange(asker, node().ChangeMembers(now_, request.change));
+}
+
+// Only a leader says that it is done: a follower may still believe in an earlier one.
+void Server::On(const Asker& asker, HandOverRequest request) {
+  if (!calls_.IsLeading()) return calls_.AnswerWhereToAsk(asker);
+  const paxos::NodeId self = options_.replica.self;
+  const bool has_taken_over =
+      request.to == paxos::NodeId{} && request.from != paxos::NodeId{} && request.from != self;
+  AnswerChange(asker, node().HandOver(now_, has_taken_over ? self : request.to));
+}
+
+void Server::AnswerChange(const Asker& asker, paxos::ChangeAnswer answer) {
+  if (answer.state == paxos::ChangeState::kNotLeader) return calls_.AnswerWhereToAsk(asker);
+  Reply(asker, ChangeResult{std::move(answer), node().members(now_)});
+}
+
+// ---- permissions ----------------------------------------------------------------------------
+
+// A client gives up a session that it may not use. So only the leader says so, and a follower whose
+// rules are behind does no harm.
+void Server::OnRequest(paxos::Instant now, ConnectionId from, Request request,
+                       Clearance clearance) {
+  if (!clearance.refusal && clearance.on_change) {
+    const std::size_t before = responses_.size();
+    Serve(now, from, std::move(request));
+    if (responses_.size() == before) return;
+    const auto* result =
+        std::get_if<ChangeResult>(std::get_if<ResponseBody>(&responses_.back().body));
+    if (result != nullptr) clearance.on_change(*result);
+    return;
+  }
+  if (!clearance.refusal && !clearance.owner && !clearance.call_refusal)
+    return Serve(now, from, std::move(request));
+  now_ = now;
+  const Asker asker{from, request.id};
+  const std::optional<paxos::SessionId> session = SessionUsedBy(request.body);
+  if (session && !calls_.IsLeading()) return calls_.AnswerWhereToAsk(asker);
+  if (!clearance.refusal) clearance.refusal = RefuseMalformed(request.body);
+  if (clearance.refusal) return Reply(asker, *std::move(clearance.refusal));
+  if (!session) return Serve(now, from, std::move(request));
+  if (sessions().IsAlive(*session))
+    return OnSessionKnown(asker, std::move(request.body), std::move(clearance));
+  // A new leader may not have applied its Open yet.
+  calls_.Read(now, asker, [this, body = std::move(request.body), clearance](const Asker& to) {
+    OnSessionKnown(to, body, clearance);
+  });
+}
+
+// Nothing is proposed for a session that does not live: the id may be that of somebody's Open which
+// is on its way through the log.
+void Server::OnSessionKnown(const Asker& asker, RequestBody body, Clearance clearance) {
+  const std::optional<paxos::Nonce> nonce = sessions().nonce(*SessionUsedBy(body));
+  if (!nonce) return Reply(asker, CommandResult{paxos::SessionError::kExpired, applied()});
+  const std::optional<SessionOwner> owner = OwnerIn(*nonce);
+  if (owner && clearance.owner && owner != clearance.owner)
+    return Reply(asker, Forbid(body, kOfAnotherUser));
+  OnCleared(asker, std::move(body), std::move(clearance.call_refusal));
+}
+
+// [X1] The rules may have changed since an earlier sending of the call.
+void Server::OnCleared(const Asker& asker, RequestBody body, std::optional<Refused> call_refusal) {
+  auto* call = std::get_if<CallRequest>(&body);
+  if (call == nullptr || !call_refusal)
+    return std::visit([&](auto& each) { On(asker, std::move(each)); }, body);
+  calls_.Refuse(now_, asker,
+                {call->session, call->seq, call->answered_below, paxos::Encode(call->operation),
+                 std::move(call->unanswered)},
+                *std::move(call_refusal));
+}
+
+// ---- a full log -----------------------------------------------------------------------------
+// Clients hear the reason, since only an operator can mend it.
+
+// As the replica has it. Most of the time there is room for the largest command, and none needs to
+// be encoded.
+bool Server::HasRoomFor(const paxos::SessionCommand& command) const {
+  if (!calls_.IsLeading()) return true;
+  const paxos::Replica& replica = node().replica();
+  const std::uint64_t taken = replica.learner().log_bytes() + replica.proposer().bytes_held();
+  const std::uint64_t max = options_.replica.log_bytes_max;
+  return taken + kRequestBytesMax <= max || taken + paxos::EncodeCommand(command).size() <= max;
+}
+
+Refused Server::LogIsFull() const {
+  return Refused{std::string(kLogIsFull) + " (" + SizeText(options_.replica.log_bytes_max) +
+                 "): no more locks are granted until the servers are started with a larger "
+                 "--log-max"};
 }
 
 }  // namespace lockservice

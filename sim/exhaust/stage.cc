@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/codec/archive.h"
 #include "sim/exhaust/judge.h"
 
 namespace paxos::sim {
@@ -21,6 +22,16 @@ std::optional<Ballot> LedBy(const Process& process) {
   const Leading* leading = process.node->replica().proposer().leading();
   return leading == nullptr ? std::nullopt : std::optional(leading->ballot);
 }
+
+// What stands for the state: all that led to it.
+struct SavedPast {
+  std::vector<ChosenEntry> learned{};
+  std::vector<Command> applied{};
+  std::vector<LogTime> applied_at{};
+  friend PAXOS_SERIALIZE(SavedPast, learned, applied, applied_at);
+};
+
+constexpr NodeId kStranger{9};
 
 }  // namespace
 
@@ -295,6 +306,158 @@ void ExhaustStage::OnRole() {
 
 void ExhaustStage::OnFailed(const Status& why) {
   PAXOS_CHECK("INV-24", why.ok(), options_.self, why.ToString());
+}
+
+// ---- snapshots ------------------------------------------------------------------------------
+// [F1] Files are there at once, and what makes one count is a
+// batch like any other.
+
+void ExhaustStage::BeginAtSnapshotLevel() {
+  SnapshotNaming nothing;
+  nothing.snapshot.position.levels = options_.levels;
+  on_->disk.image.Apply(nothing, PersistSeq{1});
+}
+
+void ExhaustStage::KeepOnlyTheNamedSnapshot() {
+  ExhaustDisk& disk = on_->disk;
+  SnapshotsInMemory kept;
+  if (disk.image.snapshot().mark != Slot{}) {
+    const std::string* state = disk.snapshots.Find(disk.image.snapshot());
+    PAXOS_CHECK("INV-26", state != nullptr, options_.self, disk.image.snapshot());
+    kept.Save(disk.image.snapshot(), *state);
+  }
+  disk.snapshots = std::move(kept);
+}
+
+bool ExhaustStage::HearOfFiles() {
+  if (files_.empty()) return false;
+  const std::function<void(Node&)> tell = std::move(files_.front());
+  files_.pop_front();
+  tell(*on_->node);
+  return true;
+}
+
+// ---- the disk -------------------------------------------------------------------------------
+
+void ExhaustStage::SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenState> state) {
+  const Result<std::string> bytes = ReadAll(*state);
+  const SnapshotInfo saved = Describe(snapshot, *bytes);
+  Say([&] { return " saves " + ToText(saved); });
+  on_->disk.snapshots.Save(saved, *bytes);
+  files_.emplace_back([saved](Node& node) { node.OnSnapshotSaved(saved); });
+}
+
+void ExhaustStage::ReceiveSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                   std::string part) {
+  const Result<std::uint64_t> bytes = on_->disk.snapshots.Receive(snapshot, offset, part);
+  PAXOS_CHECK("INV-26", bytes.has_value(), options_.self, snapshot);
+  Say([&] { return " has " + std::to_string(*bytes) + " bytes of " + ToText(snapshot); });
+  files_.emplace_back([snapshot, bytes = *bytes](Node& node) {
+    if (bytes < snapshot.bytes)
+      node.OnSnapshotReceived(snapshot, bytes);
+    else
+      node.OnSnapshotSaved(snapshot);
+  });
+}
+
+void ExhaustStage::NameSnapshot(const SnapshotNaming& naming, PersistSeq seq) {
+  Say([&] { return " writes #" + std::to_string(seq.value()) + " " + ToText(naming); });
+  on_->disk.waiting.push_back({{}, seq, naming});
+}
+
+Result<std::string> ExhaustStage::ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
+                                               std::size_t bytes_max) {
+  return on_->disk.snapshots.Read(snapshot, offset, bytes_max);
+}
+
+// ---- the state machine ----------------------------------------------------------------------
+
+std::string ExhaustStage::Snapshot() const {
+  NoteLearned();
+  const Past& past = on_->past;
+  const std::uint64_t delivered = on_->node->replica().learner().delivered().value();
+  const auto end = past.learned.begin() + static_cast<std::ptrdiff_t>(delivered);
+  return Encode(SavedPast{{past.learned.begin(), end}, past.applied, past.applied_at});
+}
+
+Status ExhaustStage::Restore(std::string_view snapshot) {
+  const auto saved = Decode<SavedPast>(snapshot);
+  PAXOS_CHECK("INV-26", saved.has_value(), options_.self);
+  std::vector<ChosenEntry>& learned = on_->past.learned;
+  for (const ChosenEntry& chosen : saved->learned) {
+    if (chosen.slot.value() > learned.size()) learned.push_back(chosen);
+    const ChosenEntry& known = learned[chosen.slot.value() - 1];
+    PAXOS_CHECK("INV-7", known == chosen, options_.self, known, chosen);
+  }
+  on_->past.applied = saved->applied;
+  on_->past.applied_at = saved->applied_at;
+  marks_.Add(is_starting_ ? Sometimes::kRestored : Sometimes::kInstalled);
+  Say([&] {
+    return " goes on with a state of " + std::to_string(saved->learned.size()) + " slots";
+  });
+  return Status::Ok();
+}
+
+// ---- after a step ---------------------------------------------------------------------------
+
+void ExhaustStage::NoteLearned() const {
+  const Learner& learner = on_->node->replica().learner();
+  std::vector<ChosenEntry>& learned = on_->past.learned;
+  for (Slot slot{1}; slot <= learner.prefix(); ++slot) {
+    if (!learner.HasInTail(slot)) continue;  // replayed
+    const ChosenEntry chosen = learner.Tail(slot, slot).front();
+    if (slot.value() > learned.size()) learned.push_back(chosen);
+    const ChosenEntry& before = learned[slot.value() - 1];
+    PAXOS_CHECK("INV-7", before == chosen, options_.self, before, chosen);
+  }
+}
+
+void ExhaustStage::Learn(const ExhaustStep& step) {
+  const std::vector<ChosenEntry>& learned = on_->past.learned;
+  const std::size_t known = learned.size();
+  NoteLearned();
+  if (learned.size() == known || step.act != Act::kDeliver) return;
+  const Message& message = wire_.Find(step.message).message;
+  if (std::holds_alternative<ChosenRange>(message)) marks_.Add(Sometimes::kFetched);
+  if (std::holds_alternative<Accept>(message) || std::holds_alternative<Heartbeat>(message))
+    marks_.Add(Sometimes::kMarked);
+  for (std::size_t i = std::max<std::size_t>(known, 1); i < learned.size(); ++i)
+    if (learned[i].entry->first_ballot < learned[i - 1].entry->first_ballot)
+      marks_.Add(Sometimes::kVoid);
+}
+
+void ExhaustStage::LookAtRole(const std::optional<Ballot>& led_before, bool was_idle) {
+  const Proposer& proposer = on_->node->replica().proposer();
+  if (!was_idle && proposer.IsIdle()) marks_.Add(Sometimes::kPreempted);
+  const Leading* leading = proposer.leading();
+  if (leading == nullptr || led_before == leading->ballot) return;
+  marks_.Add(Sometimes::kElected);
+  if (on_->past.crashes > 0) marks_.Add(Sometimes::kElectedAfterItsOwn);
+  for (const auto& [slot, flight] : leading->window) {
+    const bool is_own = flight.entry->first_ballot == leading->ballot;
+    marks_.Add(is_own ? Sometimes::kGapFilled : Sometimes::kRecovered);
+  }
+}
+
+void ExhaustStage::JudgeStranger(const Process& process) {
+  const Proposer& proposer = process.node->replica().proposer();
+  std::vector<Message> said;
+  if (const Preparing* preparing = proposer.preparing())
+    said.emplace_back(Promise{preparing->ballot, {}, {}, {}});
+  if (const Leading* leading = proposer.leading())
+    for (const auto& [slot, flight] : leading->window)
+      said.emplace_back(Accepted{leading->ballot, slot});
+  const auto fingerprint = [&](const Process& p) {
+    return p.Fingerprint(options_.self, Relabelling({}), options_.membership, Campaigns::kToCome);
+  };
+  for (const Message& message : said) {
+    Process told(process);
+    on_ = &told;
+    told.node->Receive(told.now, Envelope{kStranger, options_.self, {}, message});
+    told.node->Drain(told.now);
+    const bool is_same = told.sent == process.sent && fingerprint(told) == fingerprint(process);
+    PAXOS_CHECK("INV-21", is_same, options_.self, kStranger, message);
+  }
 }
 
 }  // namespace paxos::sim

@@ -56,7 +56,7 @@ class ExhaustStage final : private Storage,
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last,
                                               std::size_t bytes_max) override;
   void Write(std::vector<Record> batch, PersistSeq seq) override;
-  // ---- its snapshots (stage_snapshots.cc)
+  // ---- its snapshots
   [[nodiscard]] bool KeepsSnapshots() const override {
     return options_.levels.core >= kSnapshotLevel;
   }

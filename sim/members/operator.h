@@ -90,7 +90,7 @@ class Operator {
   void CheckDone(const RemoveMember& remove) const;
   void CheckDone(const UpdateMember& update) const;
   void AddOutcome(const MemberChange& change, std::vector<NodeSet>& outlook) const;
-  // ---- operator_repairs.cc
+  // ---- repairs
   void RepairNext();
   bool PlanRepair(Step step, Errand& errand);
   bool PlanReplacement(Errand& errand);

@@ -52,7 +52,7 @@ class ClientConnection final : public paxos::net::StreamHandler {
   void SendAway();
 
  private:
-  // ---- client_connection.cc: from bytes to commands, and commands about locks
+  // ---- from bytes to commands, and commands about locks
   void ServeWaiting();
   void Serve(std::string_view& input);
   void PauseOrResume();
@@ -65,7 +65,7 @@ class ClientConnection final : public paxos::net::StreamHandler {
   RespWriter Out();
   void Refuse(const paxos::Status& why);
 
-  // ---- other_commands.cc
+  // ---- other commands
   bool ExecuteOther(Words words);
   void Eval(Words words);
   void EvalSha(Words words);

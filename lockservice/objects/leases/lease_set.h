@@ -1,9 +1,6 @@
 // All leases of the table (S32). To the locks, a lease is a session: its id stands in their holders
 // and waiters. This class keeps the deadlines, and knows which call each wait of a lease answers.
 //
-//   actions.cc     what lease.h lets clients do
-//   lease_set.cc   how leases and their waits end; reads and snapshots
-//
 // Calls must be valid.
 #pragma once
 
@@ -79,7 +76,7 @@ class LeaseSet {
     LockState::HoldAt hold = nullptr;
   };
 
-  // ---- actions.cc
+  // ---- what lease.h lets clients do
   template <class Other>
   std::optional<OperationReply> Do(const Asking&, const Other&) = delete;
   std::optional<OperationReply> Do(const Asking& asking, OpenLease& open);
@@ -102,7 +99,7 @@ class LeaseSet {
   void Retime(LeaseFacts& lease, const KeepHeld& keep, std::size_t names,
               std::optional<paxos::CommandIndex> as_of);
 
-  // ---- lease_set.cc
+  // ---- how leases and their waits end
   LeaseFacts& Add(LeaseFacts lease);
   [[nodiscard]] bool UsesMarks(const LeaseFacts& lease) const;
   void LeaveMarks(const LeaseFacts& lease);

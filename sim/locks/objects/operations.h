@@ -38,7 +38,7 @@ class ObjectOperations {
   lockservice::Query Query(SessionId session);
   lockservice::ReadEvents Events();
 
-  // ---- lease_operations.cc
+  // ---- leases
   lockservice::LeaseCall Lease();
   lockservice::LeaseFacts SomeLease();
   lockservice::Tenant Tenant();
