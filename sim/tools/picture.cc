@@ -1,9 +1,10 @@
 #include "sim/tools/picture.h"
 
 #include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value.hpp>
 #include <regex>
 
-#include "paxos/codec/json_writer.h"
 #include "sim/world/cluster.h"
 
 namespace paxos::sim {
@@ -241,68 +242,50 @@ std::vector<Picture::Point> Picture::Witnesses(const SeedResult& result) const {
 
 namespace {
 
-class Json {
- public:
-  Json& Raw(std::string_view text) {
-    out_ += text;
-    return *this;
-  }
-  Json& Str(std::string_view text) {
-    std::string quoted;
-    AppendJsonString(text, &quoted);
-    // So that no text can end the script that holds it.
-    for (std::size_t at = 0; (at = quoted.find('<', at)) != std::string::npos;)
-      quoted.replace(at, 1, "\\u003c");
-    out_ += quoted;
-    return *this;
-  }
-  Json& Num(std::uint64_t number) { return Raw(std::to_string(number)); }
-  // In nanoseconds; -1: none.
-  Json& When(const std::optional<Time>& time) {
-    return Raw(time ? std::to_string(time->time_since_epoch().count()) : "-1");
-  }
-  // [each, each, ...]
-  template <class List, class Write>
-  Json& Array(const List& list, Write write) {
-    out_ += '[';
-    const char* separator = "";
-    for (const auto& each : list) {
-      out_ += std::exchange(separator, ",\n");
-      write(each);
-    }
-    out_ += ']';
-    return *this;
-  }
-  [[nodiscard]] std::string Take() { return std::move(out_); }
+// -1: none.
+std::int64_t NanosecondsOf(const std::optional<Time>& time) {
+  return time ? time->time_since_epoch().count() : -1;
+}
 
- private:
-  std::string out_;
-};
+// So that no text can end the script that holds it.
+std::string WithoutTags(std::string_view json) {
+  std::string safe;
+  for (const char c : json) safe += c == '<' ? "\\u003c" : std::string_view(&c, 1);
+  return safe;
+}
 
 }  // namespace
 
 std::string Picture::ToJson(const std::string& title, const SeedResult& result) const {
-  Json json;
-  const auto point = [&](const Point& each) {
-    json.Raw("[").When(each.at).Raw(",").Num(each.lane).Raw(",").Str(each.kind).Raw(",");
-    json.Num(each.slot).Raw(",").Str(each.text).Raw("]");
+  using Row = boost::json::array;
+  const auto rows_of = [](const auto& points) {
+    Row rows;
+    for (const Point& each : points)
+      rows.push_back(Row{NanosecondsOf(each.at), each.lane, each.kind, each.slot, each.text});
+    return rows;
   };
-  json.Raw("{\"title\":").Str(title).Raw(",\n\"tag\":").Str(result.tag);
-  json.Raw(",\"what\":").Str(result.what).Raw(",\"end\":").When(Time{result.simulated});
-  json.Raw(",\n\"lanes\":").Array(lanes_, [&](const auto& lane) { json.Num(lane.first); });
-  json.Raw(",\n\"arrows\":").Array(arrows_, [&](const Arrow& each) {
-    json.Raw("[").When(each.sent).Raw(",").Num(each.from).Raw(",").When(each.arrived).Raw(",");
-    json.Num(each.to).Raw(",").Str(each.type).Raw(",").Num(each.slot).Raw(",").Str(each.text).Raw(
-        "]");
-  });
-  json.Raw(",\n\"spans\":").Array(spans_, [&](const Span& each) {
-    json.Raw("[").Num(each.lane).Raw(",").Str(each.kind).Raw(",").When(each.from).Raw(",");
-    json.When(each.to).Raw(",").Str(each.text).Raw("]");
-  });
-  json.Raw(",\n\"points\":").Array(points_, point);
-  json.Raw(",\n\"witnesses\":").Array(Witnesses(result), point);
-  json.Raw("}\n");
-  return json.Take();
+  Row lanes;
+  for (const auto& lane : lanes_) lanes.push_back(lane.first);
+  Row arrows;
+  for (const Arrow& each : arrows_) {
+    arrows.push_back(Row{NanosecondsOf(each.sent), each.from, NanosecondsOf(each.arrived), each.to,
+                         each.type, each.slot, each.text});
+  }
+  Row spans;
+  for (const Span& each : spans_) {
+    spans.push_back(
+        Row{each.lane, each.kind, NanosecondsOf(each.from), NanosecondsOf(each.to), each.text});
+  }
+  const boost::json::object all{{"title", title},
+                                {"tag", result.tag},
+                                {"what", result.what},
+                                {"end", NanosecondsOf(Time{result.simulated})},
+                                {"lanes", std::move(lanes)},
+                                {"arrows", std::move(arrows)},
+                                {"spans", std::move(spans)},
+                                {"points", rows_of(points_)},
+                                {"witnesses", rows_of(Witnesses(result))}};
+  return WithoutTags(boost::json::serialize(all)) + "\n";
 }
 
 }  // namespace paxos::sim
