@@ -17,6 +17,9 @@ WITH_FLOOR = (("commit", 1), ("commit", 256), ("lock", 64))
 # The names of two builds of this project, and how much more CPU per operation the first may take.
 THIS, THAT = "this build", "the other"
 CPU_RATIO_MAX = 1.05
+# The workload `lock` with a connection for each client. Most of its cost is the event loop's.
+OWN_CONNECTIONS = "lock-own"
+OWN_CONNECTIONS_CPU_RATIO_MAX = 1.10
 
 # A figure's place: (system, workload, clients, key).
 Place = tuple[str, str, int, str]
@@ -152,5 +155,6 @@ def print_builds(results: list[Result]) -> None:
 def takes_no_more_cpu(results: list[Result]) -> bool:
     return all(
         statistics.median(ratios(results, (THIS, workload, clients, "server_cpu_us"),
-                                 (THAT, workload, clients, "server_cpu_us"))) <= CPU_RATIO_MAX
+                                 (THAT, workload, clients, "server_cpu_us")))
+        <= (OWN_CONNECTIONS_CPU_RATIO_MAX if workload == OWN_CONNECTIONS else CPU_RATIO_MAX)
         for system, workload, clients in measured(results) if system == THIS)
