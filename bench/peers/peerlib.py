@@ -137,8 +137,9 @@ class CallCounter:
         seconds = time.monotonic() - self.begun
         self.perf.send_signal(signal.SIGINT)
         _, text = self.perf.communicate()
-        counted = text.split(",")[0]
-        return int(counted) / seconds if counted.isdigit() else sys.exit(f"perf stat: {text}")
+        # A thread that ended before the count began gets a warning, on a line of its own.
+        counted = [first for line in text.splitlines() if (first := line.split(",")[0]).isdigit()]
+        return int(counted[0]) / seconds if counted else sys.exit(f"perf stat: {text}")
 
 
 def only_calls(result: Result, calls_per_s: float) -> Result:
