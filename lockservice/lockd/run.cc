@@ -83,6 +83,7 @@ ShellOptions ShellOf(const RunPlan& plan, Protection& protection, const ServeFla
           .prepare_fork = UseForkedHeap,
           .writes_on_the_loop = true,
           .age_check_interval = kAgeCheckInterval,
+          .log_limit_name = "--log-max",
           .log = LogForLibrary};
 }
 
@@ -109,7 +110,7 @@ class Lockd final {
         server_(OptionsOf(plan, flags), disk, shell_.transport(), &shell_.events()),
         loop_(runtime, shell_.transport(), server_, ClientPortOf(plan, protection)),
         meters_(runtime, server_, shell_),
-        upkeep_(runtime, server_.node(), plan, flags.log_bytes_max) {
+        upkeep_(runtime, server_.node(), plan) {
     loop_.WhenCuttingOff([](const std::string& line) { spdlog::warn("client {}", line); });
     loop_.NameNodes([this](paxos::NodeId node) { return shell_.NameOf(node); });
   }

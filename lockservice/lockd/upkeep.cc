@@ -22,13 +22,8 @@ constexpr std::chrono::minutes kHintEvery{10};
 
 }  // namespace
 
-Upkeep::Upkeep(paxos::net::Runtime& runtime, const paxos::Node& node, const RunPlan& plan,
-               std::uint64_t log_bytes_max)
-    : runtime_(runtime),
-      node_(node),
-      plan_(plan),
-      log_share_(log_bytes_max),
-      noted_(WithNotedAddresses(plan.directory, {})) {
+Upkeep::Upkeep(paxos::net::Runtime& runtime, const paxos::Node& node, const RunPlan& plan)
+    : runtime_(runtime), node_(node), plan_(plan), noted_(WithNotedAddresses(plan.directory, {})) {
   runtime_.AddTurnHandler(*this);
 }
 
@@ -37,7 +32,6 @@ Upkeep::~Upkeep() { runtime_.RemoveTurnHandler(*this); }
 Instant Upkeep::OnTurn(Instant now) {
   if (node_.failed() || node_.replica().is_removed()) return paxos::kNever;
   const paxos::Replica& replica = node_.replica();
-  if (const auto line = log_share_.Notice(replica.learner().log_bytes())) spdlog::warn("{}", *line);
   const std::uint64_t version = replica.configurations().newest().version;
   if (std::exchange(members_version_, version) != version) {
     const paxos::Configuration members = replica.KnownMembers();

@@ -92,7 +92,7 @@ Status Shell::Start(SessionServer& sessions, net::NodeLoop& loop) {
   runtime_.AddTurnHandler(*this);
   FollowLoop();
   meters_.emplace(runtime_, sessions.node(), disk_, options_.directory);
-  report_.emplace(runtime_, sessions, OneLineEach(options_.log),
+  report_.emplace(runtime_, sessions, OneLineEach(options_.log), options_.log_limit_name,
                   [this] { return status().health; });
   if (options_.forks_for_snapshots) {
     const detail::ForkOptions forking{.is_first_to_go = !detail::IsKilledAsAGroup(),

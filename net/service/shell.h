@@ -65,6 +65,8 @@ struct ShellOptions {
 
   // That of the SessionServer. A server that misses three checks in a row is not ready.
   std::optional<Duration> age_check_interval{};
+  // The warning of a log that fills gives ReplicaOptions::log_bytes_max this name.
+  std::string log_limit_name = "tuning.replica.log_bytes_max";
 
   Log log = LogToStderr;  // not null
   // Not null. It should stop the runtime, and must not destroy the shell.

@@ -47,11 +47,12 @@ std::string InMilliseconds(Duration time) {
 }  // namespace
 
 OperatorReport::OperatorReport(net::Runtime& runtime, const SessionServer& sessions, Log log,
-                               std::function<NodeHealth()> health)
+                               std::string log_limit_name, std::function<NodeHealth()> health)
     : runtime_(runtime),
       sessions_(sessions),
       log_(std::move(log)),
       health_(std::move(health)),
+      log_limit_name_(std::move(log_limit_name)),
       look_(runtime) {
   runtime_.AddTurnHandler(*this);
   look_.SetAfter(kBetweenLooks, [this] { TellTrouble(); });
@@ -73,6 +74,7 @@ Instant OperatorReport::OnTurn(Instant now) {
   TellLeader();
   TellOfRepair();
   if (replica().is_removed()) return kNever;
+  TellOfFillingLog();
   TellMembers();
   return replica().options().has_joined && !has_voted_ ? TellCatchingUp(now) : kNever;
 }
@@ -99,6 +101,12 @@ void OperatorReport::TellOfRepair() {
   if (!std::exchange(was_snapshot_damaged_, is_damaged) || is_damaged) return;
   log_(Severity::kWarning, "the snapshot of slot " + ShortText(compaction.newest().mark) +
                                " has replaced the one that could not be read; check the disk");
+}
+
+void OperatorReport::TellOfFillingLog() {
+  if (!log_fill_) log_fill_.emplace(replica().options().log_bytes_max, log_limit_name_);
+  if (const auto line = log_fill_->Notice(replica().learner().log_bytes()))
+    log_(Severity::kWarning, *line);
 }
 
 void OperatorReport::TellMembers() {

@@ -1,5 +1,5 @@
 // What a server tells its operator while it runs: who leads, how the members change, how far it has
-// caught up after joining, and what keeps it from its work.
+// caught up after joining, how full its log is, and what keeps it from its work.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 #include "net/runtime.h"
 #include "net/service/log.h"
 #include "net/turn_watch.h"
+#include "paxos/log_fill.h"
 #include "paxos/session/server.h"
 
 namespace paxos::service::detail {
@@ -18,7 +19,7 @@ class OperatorReport final : private net::TurnHandler {
  public:
   // `sessions` is started before the first turn.
   OperatorReport(net::Runtime& runtime, const SessionServer& sessions, Log log,
-                 std::function<NodeHealth()> health);
+                 std::string log_limit_name, std::function<NodeHealth()> health);
   ~OperatorReport() override;
   OperatorReport(const OperatorReport&) = delete;
   OperatorReport& operator=(const OperatorReport&) = delete;
@@ -30,6 +31,7 @@ class OperatorReport final : private net::TurnHandler {
   Instant OnTurn(Instant now) override;
   void TellLeader();
   void TellOfRepair();
+  void TellOfFillingLog();
   void TellMembers();
   Instant TellCatchingUp(Instant now);
   void TellTrouble();
@@ -40,6 +42,8 @@ class OperatorReport final : private net::TurnHandler {
   const SessionServer& sessions_;
   const Log log_;
   const std::function<NodeHealth()> health_;
+  const std::string log_limit_name_;
+  std::optional<paxos::detail::LogFill> log_fill_;  // from the first turn on
 
   std::optional<NodeId> told_leader_{};
   bool told_leading_ = false;

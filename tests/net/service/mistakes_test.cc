@@ -51,6 +51,15 @@ TEST_F(ServiceMistakesTest, AnApplyThatThrowsEndsTheServiceAndAMendedOneGoesOn) 
   EXPECT_EQ(*reply.get(), "refused");
 }
 
+TEST_F(ServiceMistakesTest, ALogThatFillsIsNamedBeforeItIsFull) {
+  options_.tuning.replica.log_bytes_max = 100'000;
+  other_ = [](std::string_view /*call*/) { return "ok"; };
+  Found("a");
+  ASSERT_TRUE(services_['a']->Call(std::string(85'000, 'x')).get());
+  EXPECT_TRUE(lines_.Await("the log is 85 % full"));
+  EXPECT_TRUE(Says(lines_.text(), "a larger tuning.replica.log_bytes_max"));
+}
+
 TEST_F(ServiceMistakesTest, AnErrorThatNobodyReadsIsLogged) {
   const std::string too_large(1 << 20, 'x');
   EXPECT_FALSE(ClientOf('a')->Call(too_large).get());

@@ -1,8 +1,8 @@
-#include "lockservice/server/log_share.h"
+#include "paxos/log_fill.h"
 
-#include <algorithm>
+#include <utility>
 
-namespace lockservice {
+namespace paxos::detail {
 namespace {
 
 constexpr std::uint64_t kFirstPercent = 80;
@@ -26,7 +26,10 @@ std::string SizeText(std::uint64_t bytes) {
          units[unit];
 }
 
-std::optional<std::string> LogShareWatch::Notice(std::uint64_t bytes) {
+LogFill::LogFill(std::uint64_t bytes_max, std::string limit_name)
+    : bytes_max_(bytes_max), limit_name_(std::move(limit_name)) {}
+
+std::optional<std::string> LogFill::Notice(std::uint64_t bytes) {
   const std::uint64_t percent = PercentOf(bytes, bytes_max_) / kStep * kStep;
   if (percent < kFirstPercent) told_percent_ = 0;
   if (percent < kFirstPercent || percent <= told_percent_) return std::nullopt;
@@ -35,9 +38,9 @@ std::optional<std::string> LogShareWatch::Notice(std::uint64_t bytes) {
                             SizeText(bytes_max_) + "): ";
   return "the log is " + share +
          "it is not cut while a node has never run this version or no snapshot can be written. "
-         "Once "
-         "it is full, no more locks are granted: mend that, or start every server anew with a "
-         "larger --log-max, one after the other";
+         "Once it is full, new calls are refused: mend that, or start every server anew with a "
+         "larger " +
+         limit_name_ + ", one after the other";
 }
 
-}  // namespace lockservice
+}  // namespace paxos::detail
