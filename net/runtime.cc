@@ -327,7 +327,8 @@ void Runtime::Hosting::Leave() {
 void Runtime::Hosting::Run(void (State::*turn)()) {
   const std::lock_guard lock(mutex_);
   if (state_ == nullptr) return;
-  PAXOS_CHECK("RUNTIME", !is_in_turn_);
+  const bool is_ended_from_outside_its_callbacks = !is_in_turn_;
+  PAXOS_CHECK("RUNTIME", is_ended_from_outside_its_callbacks);
   is_in_turn_ = true;
   // Two threads' readings of the clock may differ a little, and the loop's time must not fall.
   while (Now() < turn_ended_at_) std::this_thread::yield();

@@ -87,6 +87,7 @@ enum class ErrorReason : std::uint8_t {
   kOtherProtocol,     // whatever listens at the port does not speak Quorate's protocol
   kLogFull,           // an operator must allow the log more room
   kDiskFull,          // an operator must make room on the disk
+  kExists,            // a directory that is to be made is there already, and not empty
 };
 
 class [[nodiscard]] Status {

@@ -46,9 +46,12 @@ Status PrepareEmptyDirectory(const std::string& directory, FileSystem& files) {
   const Result<bool> is_empty = IsEmpty(directory);
   if (!is_empty) return is_empty.error();
   if (!*is_empty) {
-    return {ErrorCode::kConflict, "data directory " + directory +
-                                      " is not empty; an initialised one is never made anew, a "
-                                      "half-made one has no identity file and can be removed"};
+    return Status(ErrorCode::kConflict,
+                  "data directory " + directory +
+                      " is not empty: name a new or empty one. Remove it only if it was left by "
+                      "an interrupted attempt to make it, and has no identity file")
+        .WithReason(ErrorReason::kExists)
+        .WithoutEffect();
   }
   if (::chmod(directory.c_str(), 0700) != 0)
     return SystemFailure("set mode 0700 of", directory, errno);

@@ -8,7 +8,8 @@
 // a call again. These are the errors:
 //   kTimeout          No answer came in time. A call may have taken effect, or may still do so.
 //   kOverloaded       A bound was reached. Nothing was done; try again later.
-//   kInvalidArgument  It was refused, and the message says why. Nothing was done.
+//   kInvalidArgument  It was refused, and the message says why. Nothing was done. (Future::get also
+//                     gives this code where it must not wait. The call goes on then.)
 //   kInternal         The call has taken effect, but its reply was too large to be sent.
 //   kUnavailable      The client is being destroyed, or is a Service that has ended on the
 //                     program's io_context. The callback is called at once, on the caller's

@@ -182,13 +182,14 @@ Status Service::Init(const ServiceOptions& options, const Founding& founding) {
 
 Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options,
                                                 std::unique_ptr<ServiceMachine> machine) {
-  if (Status given = detail::CheckGiven(options); !given.ok()) return given;
-  const Result<Setup> setup = ReadSetup(options.directory);
-  if (!setup) return setup.error();
-  const Result<Setup> moved = detail::WithMoves(options, *setup);
-  if (!moved) return moved.error();
+  if (Status given = detail::CheckGiven(options); !given.ok()) return given.WithoutEffect();
+  Result<Setup> setup = ReadSetup(options.directory);
+  if (setup) setup = detail::WithMoves(options, *setup);
+  if (!setup) return setup.error().WithoutEffect();
   AwaitCertificateOf(options);
-  return Start(WithLog(options), *moved, std::move(machine));
+  auto service = Start(WithLog(options), *setup, std::move(machine));
+  if (!service) return service.error().WithoutEffect();
+  return service;
 }
 
 Result<std::unique_ptr<Service>> Service::Join(const ServiceOptions& options,

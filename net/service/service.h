@@ -56,6 +56,7 @@ class Service final : public Client {
   void Stop();
   // Waits until it has ended, and its ports and its directory are free. Ok after Stop or a signal.
   // kNotFound: the cluster has removed it. Any other error: it has failed. Both are logged too.
+  // With ServiceOptions::io, another thread must run that.
   Status Wait();
 
  private:

@@ -20,7 +20,9 @@ constexpr int kAgeChecksMissedMax = 3;
 // Turns come at least this often, so that a loop that hangs differs from one that is idle.
 constexpr Duration kBetweenTurnsMax = std::chrono::seconds{1};
 constexpr detail::HangWatch::Work kNextTurn{
-    "turn", "Something blocks its thread: a debugger shows what. A restart loses nothing",
+    "turn",
+    "Something blocks its thread, or nobody runs its io_context: a debugger shows which. A restart "
+    "loses nothing",
     std::chrono::seconds{3}};
 
 std::function<void(const std::string&)> LinesOf(Severity severity, const Log& log) {

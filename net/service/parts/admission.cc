@@ -82,9 +82,14 @@ Result<Setup> detail::PrepareToFound(const ServiceOptions& options, const Foundi
   Result<Setup> setup = SetupOfFounder(founding.cluster, founding.self, founding.servers,
                                        options.tuning.replica.alpha);
   if (!setup) return setup.error();
-  if (ReadSetup(options.directory))
+  if (ReadSetup(options.directory)) {
+    const bool is_restore = EndsInBackupTag(founding.cluster);
     return Status(ErrorCode::kConflict,
-                  options.directory + " is a data directory already: start it");
+                  options.directory + " is a data directory already: " +
+                      (is_restore ? "restore into a new directory" : "start it"))
+        .WithReason(ErrorReason::kExists)
+        .WithoutEffect();
+  }
   if (const auto tls = LoadTlsOf(options, *setup); !tls) return tls.error();
   return setup;
 }

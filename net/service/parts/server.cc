@@ -55,6 +55,20 @@ ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
           }};
 }
 
+// It does not listen there by itself: an address that others dial may be that of a NAT.
+void WarnIfLeftBehind(const ServiceOptions& options, const MemberInfo& self,
+                      const Configuration& members) {
+  const MemberInfo* logged = members.Find(self.node);
+  if (logged == nullptr || !logged->has_moved || self.has_moved) return;
+  if ((logged->peer_address == self.peer_address || !options.peer_listen.empty()) &&
+      (logged->client_address == self.client_address || !options.client_listen.empty()))
+    return;
+  options.log(Severity::kWarning,
+              "the others look for this server at " + logged->peer_address + " and " +
+                  logged->client_address +
+                  ". To listen there, give them as ServiceOptions::peer_listen and client_listen");
+}
+
 template <class... Cases>
 struct Each : Cases... {
   using Cases::operator()...;
@@ -117,6 +131,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   options.log(Severity::kInfo, TitleOf(setup.self) + " listens for servers at " +
                                    ShortText(shell.transport.listen) + ", and for clients at " +
                                    ShortText(clients));
+  WarnIfLeftBehind(options, setup.self, server->node().replica().KnownMembers());
   return server;
 }
 

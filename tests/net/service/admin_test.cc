@@ -189,6 +189,26 @@ TEST_F(ServiceAdminTest, AFounderAndAJoinedServerStartAtNewAddresses) {
   EXPECT_TRUE(lines_.Await("left out: \"c\""));
 }
 
+TEST_F(ServiceAdminTest, AServerThatListensAtItsOldAddressesSaysSo) {
+  Found("a");
+  AwaitMembersLevel();
+  const NodeId self = services_['a']->status().node;
+  ASSERT_TRUE(services_['a']
+                  ->ChangeMembers(UpdateMember{.node = self, .client_address = ClientAddress('b')})
+                  .get());
+  ASSERT_TRUE(services_['a']->Call("add").get());
+  services_.clear();
+  Start('a');
+  EXPECT_TRUE(Says(lines_.text(), ClientAddress('b') + ". To listen there"));
+}
+
+TEST_F(ServiceAdminTest, OnlyABusyDirectoryIsWorthAnotherTry) {
+  Found("a");
+  EXPECT_TRUE(Service::Start(OptionsOf('a'), std::make_unique<Tally>()).error().IsSafeToRetry());
+  EXPECT_FALSE(Service::Init(OptionsOf('a'), FoundingOf('a', "a")).RetryCanHelp());
+  EXPECT_FALSE(Service::Start(OptionsOf('b'), std::make_unique<Tally>()).error().RetryCanHelp());
+}
+
 TEST_F(ServiceAdminTest, MetricsSayWhetherItIsReady) {
   Found("ab");
   const auto await = [&](const std::string& line) {

@@ -51,7 +51,8 @@ int Restore(const Words& w) {
 
 int Backup(const Words& w) {
   const auto backup = paxos::service::Backup({.servers = w[0]}, w[1]);
-  return backup ? Print(std::to_string(backup->bytes) + " bytes saved") : Report(backup.error());
+  if (!backup) return Report(backup.error());
+  return Print("saved a state of " + std::to_string(backup->bytes) + " bytes");
 }
 
 int Doctor(const Words& w) {
