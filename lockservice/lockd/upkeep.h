@@ -1,6 +1,6 @@
 // What lockd looks after in each turn, beyond what the shell does, since it needs lockd's own files
-// and commands: it notes where to listen if the log moves this server, and says how a server that finds
-// no leader can find out whether it was removed.
+// and commands: it notes where to listen if the log moves this server, and says how a server that
+// finds no leader can find out whether it was removed.
 #pragma once
 
 #include <cstdint>
