@@ -3,7 +3,7 @@
 #   paxos        consensus: the log, sessions           fmt
 #   storage      its disk                               paxos, LevelDB
 #   net          its network                            paxos, Boost, OpenSSL
-#   service      all of these as one server and client  storage, net
+#   service      all of these as one server and client  storage, net, Boost.Serialization
 #   lockservice  the lock service and its client        storage, net, Boost.JSON
 #   sim          the simulator                          paxos, Boost.Serialization, Boost.JSON, CLI11
 #
@@ -47,6 +47,9 @@ if("net" IN_LIST components)
   find_package(OpenSSL 3 REQUIRED)
 endif()
 set(boost_libraries "")
+if("service" IN_LIST components)
+  list(APPEND boost_libraries serialization)
+endif()
 if("lockservice" IN_LIST components)
   list(APPEND boost_libraries json)
 endif()

@@ -21,8 +21,12 @@ std::unique_ptr<FrozenState> FrozenCopy(std::string state) {
 }
 
 Result<std::string> ReadAll(FrozenState& state) {
+  return ReadAll([&state](const FrozenState::Sink& sink) { return state.WriteTo(sink); });
+}
+
+Result<std::string> ReadAll(const std::function<Status(const FrozenState::Sink& sink)>& write_to) {
   std::string bytes;
-  const Status read = state.WriteTo([&bytes](std::string_view piece) {
+  const Status read = write_to([&bytes](std::string_view piece) {
     bytes += piece;
     return Status::Ok();
   });

@@ -27,5 +27,6 @@ std::unique_ptr<FrozenState> FrozenCopy(std::string state);
 
 // All of its bytes at once, or why they cannot be had.
 Result<std::string> ReadAll(FrozenState& state);
+Result<std::string> ReadAll(const std::function<Status(const FrozenState::Sink& sink)>& write_to);
 
 }  // namespace paxos

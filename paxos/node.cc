@@ -31,16 +31,14 @@ Status Node::Start(Instant now, const std::function<void(Slot at, Slot of)>& rep
   Result<DurableState> durable = storage_.Recover();
   if (!durable.has_value()) return durable.error().Annotate("recover");
   if (Status raised = RaiseStoredLease(options.read_lease, *durable); !raised.ok()) return raised;
+  if (Status found = snapshots_.FindCheckpoint(options, *durable); !found.ok()) return found;
   now_ = now;
   durable_ = durable->persisted;
   replica_.emplace(options, *durable, now);
   given_.reset();
   if (Status understood = CheckLevels(); !understood.ok()) return understood;
   applier_.BeginReplay(replica_->learner().delivered());
-  if (durable->snapshot.mark != Slot{}) {
-    const Status restored = snapshots_.RestoreStored(applier_, durable->snapshot);
-    if (!restored.ok()) return restored;
-  }
+  if (Status s = snapshots_.RestoreStored(applier_, durable->start()); !s.ok()) return s;
   return Replay(replay_progress);
 }
 
@@ -56,6 +54,7 @@ Status Node::Replay(const std::function<void(Slot at, Slot of)>& progress) {
       const Delivery delivery = replica_->Replay(entry);
       if (Status understood = CheckLevels(); !understood.ok()) return understood;
       applier_.Replay(*replica_, delivery);
+      if (applier_.HasFailed()) return applier_.failure();
     }
     if (progress) progress(replica_->learner().delivered(), prefix);
   }
@@ -218,8 +217,8 @@ void Node::Fail(const Status& why) {
 
 // The one place where a replica's wishes are carried out, in the one order that is safe.
 // [D1] A message that attests something leaves through OpenGate, once the disk holds it.
-// A command needs Persist, Send, Apply and Report. Restore and `snapshots_` act only when a
-// snapshot is taken or installed, and Serve when a peer catches up.
+// A command needs Persist, Send, Apply and Report. Restore, Checkpoint and `snapshots_` act only
+// when a state is saved or installed, and Serve when a peer catches up.
 void Node::Drain(Instant now) {
   if (!replica_) return;
   now_ = now;
@@ -230,14 +229,16 @@ void Node::Drain(Instant now) {
     Output output = replica_->TakeOutput();
     is_quiet = output.empty();
     StopIfAstray(output);
+    StopIfDatabaseFailed();
     if (failed()) break;
     if (!Restore(output)) break;  // before the disk is told to go on with that state
     Persist(output);
     Send(output);
     Serve(output);
+    if (!Checkpoint(output)) break;
     if (ReportRole()) is_quiet = false;  // before the outcomes that follow from it
     const std::span<const Done> unreported = applier_.Apply(*replica_, output);
-    if (output.snapshots.take && !failed()) snapshots_.Save(applier_, *output.snapshots.take);
+    if (!failed()) snapshots_.Save(applier_, output.snapshots);
     for (const Done& outcome : unreported) applier_.Report(outcome);
     if (ReportMembers()) is_quiet = false;
     if (!to_self_.empty()) is_quiet = false;
@@ -248,10 +249,20 @@ void Node::Drain(Instant now) {
 }
 
 bool Node::Restore(const Output& output) {
-  if (!snapshots_.AwaitsDecision()) return true;
+  if (!snapshots_.AwaitsDecision() || replica_->IsPausingMachine()) return true;
   const Status restored = snapshots_.RestoreOrDrop(applier_, output.snapshots);
   if (!restored.ok()) Fail(restored);
   return restored.ok();
+}
+
+bool Node::Checkpoint(const Output& output) {
+  const Status committed = snapshots_.Checkpoint(applier_, output.snapshots);
+  if (!committed.ok()) Fail(committed);
+  return committed.ok();
+}
+
+void Node::StopIfDatabaseFailed() {
+  if (applier_.HasFailed()) Fail(applier_.failure());  // [K3]
 }
 
 void Node::Persist(Output& output) {

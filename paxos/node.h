@@ -34,7 +34,8 @@ class NodeEvents {
   // A command was applied: in log order, on every node, and again during a replay.
   virtual void OnApplied(const ApplyContext& /*context*/, const Applied& /*applied*/) {}
   // The state machine was given a snapshot, and goes on behind it: at a start, or when its peers
-  // had forgotten the commands that it lacked. Those are never told by OnApplied [F1].
+  // had forgotten the commands that it lacked. Those are never told by OnApplied [F1]. A machine on
+  // disk starts behind its checkpoint, which is told as a snapshot without bytes.
   virtual void OnRestored(const SnapshotInfo& /*snapshot*/) {}
   // The state could not be saved, what came from a peer was of no use, or the newest snapshot
   // cannot be read. The log grows until it can be cut; the node tries again by itself [F1].
@@ -142,7 +143,9 @@ class Node final : public StorageEvents {
   void LowerStoredLeaseIfDue();
 
   void StopIfAstray(const Output& output);
-  bool Restore(const Output& output);  // false: the node has failed at it
+  void StopIfDatabaseFailed();
+  bool Restore(const Output& output);     // false: the node has failed at it
+  bool Checkpoint(const Output& output);  // the same
   void Persist(Output& output);
   void Send(Output& output);
   void Serve(const Output& output);

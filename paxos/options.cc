@@ -58,6 +58,8 @@ Status ValidateBounds(const ReplicaOptions& o) {
   if (o.fetch_bytes_max < 1) return Bad("fetch_bytes_max must be above 0");
   if (o.commands_per_reply_check < 1) return Bad("commands_per_reply_check must be above 0");
   if (o.snapshot_log_bytes < 1) return Bad("snapshot_log_bytes must be above 0");
+  if (o.checkpoint_commands < 1) return Bad("checkpoint_commands must be above 0");
+  if (o.checkpoint_bytes < 1) return Bad("checkpoint_bytes must be above 0");
   if (o.snapshot_part_bytes < 1) return Bad("snapshot_part_bytes must be above 0");
   return Status::Ok();
 }

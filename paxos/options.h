@@ -151,6 +151,14 @@ struct ReplicaOptions {
   // callback never sees a slot half applied.
   bool reports_while_applying = false;
 
+  // [K1] A machine on disk (disk_state.h) commits once it has applied so many commands, or so many
+  // bytes of entries. More means fewer syncs, but longer pauses for them, and a longer replay.
+  std::uint64_t checkpoint_commands = 1024;
+  std::uint64_t checkpoint_bytes = std::uint64_t{1} << 20;
+  // It stands in each checkpoint beside the founders, so that another cluster's database is
+  // refused.
+  ClusterId cluster{};
+
   // What a transport tells the node's peers as it connects (Node::OnPeerLevels) [U1].
   [[nodiscard]] Levels announced_levels() const;
 

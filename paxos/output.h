@@ -61,10 +61,16 @@ struct SnapshotWork {
   std::optional<SnapshotInfo> restore{};
   // After `apply`: the state is to be saved as this one. What the state decides is open.
   std::optional<SnapshotInfo> take{};
+  // ---- for a machine on disk [K1]; not encoded, so that the rest keeps its form
+  // Before `apply`, it commits as this one. Only then is there a `take`, which is of that commit.
+  std::optional<SnapshotInfo> checkpoint{};
+  // An earlier checkpoint, which is to be saved as a snapshot without bytes (snapshot.h).
+  std::optional<SnapshotInfo> take_hollow{};
   friend bool operator==(const SnapshotWork&, const SnapshotWork&) = default;
 
   [[nodiscard]] bool empty() const {
-    return !name && store.empty() && serve.empty() && !restore && !take;
+    return !name && store.empty() && serve.empty() && !restore && !take && !checkpoint &&
+           !take_hollow;
   }
 };
 

@@ -88,6 +88,7 @@ enum class ErrorReason : std::uint8_t {
   kLogFull,           // an operator must allow the log more room
   kDiskFull,          // an operator must make room on the disk
   kExists,            // a directory that is to be made is there already, and not empty
+  kFellBehind,        // the servers have forgotten events that a subscriber has not read
 };
 
 class [[nodiscard]] Status {

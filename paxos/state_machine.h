@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "paxos/disk_state.h"
 #include "paxos/frozen_state.h"
 #include "paxos/levels.h"
 #include "paxos/result.h"
@@ -62,6 +63,17 @@ class StateMachine {
   // The whole state as bytes, equal on equal states.
   [[nodiscard]] virtual std::string Snapshot() const = 0;
   virtual Status Restore(std::string_view snapshot) = 0;
+
+  // The same two as streams. A node restores only through RestoreFrom, and a forked copy of the
+  // process saves through SaveTo. Override them if the bytes should not be in memory all at once.
+  virtual Status SaveTo(const FrozenState::Sink& sink) const { return sink(Snapshot()); }
+  virtual Status RestoreFrom(StateSource& snapshot) {
+    const Result<std::string> bytes = snapshot.ReadRest();
+    return bytes ? Restore(*bytes) : bytes.error();
+  }
+
+  // Not null if the state is in a database. A node then saves and restores it only through this.
+  [[nodiscard]] virtual DiskState* disk_state() { return nullptr; }
 
   // The same state as Snapshot() gives, to be written down while commands go on. Override it if
   // Snapshot() takes longer than a heartbeat: the node does nothing else until this returns.

@@ -139,6 +139,11 @@ class Workload {
 
   // Only if its members may change, and its programs go by Seams::options.
   [[nodiscard]] virtual ReadLeaseUse UsesReadLeases() const { return ReadLeaseUse::kNever; }
+
+  // Whether its machines have a DiskState, whose folders and rules are then its own business.
+  [[nodiscard]] virtual bool IsOnDisk() const { return false; }
+  // Whether equal states give equal snapshots, to the byte.
+  [[nodiscard]] virtual bool HasEqualSnapshots() const { return true; }
 };
 
 }  // namespace paxos::sim

@@ -1,5 +1,6 @@
 include(GoogleTest)
 find_package(GTest REQUIRED)
+find_package(SQLite3 3.37 REQUIRED)
 add_compile_options(${QUORATE_TEST_OPTIONS})
 if(QUORATE_UNITY)
   # Tests give short names to what they share, and others of their piece to locals.
@@ -67,8 +68,9 @@ endforeach()
 foreach(binary IN ITEMS lockservice_test doors_test sim_test)
   quorate_precompile(${binary} lockservice)
 endforeach()
-target_link_libraries(paxos_test PRIVATE quorate_scenario)
-target_link_libraries(net_test PRIVATE quorate::service)
+target_link_libraries(paxos_test PRIVATE quorate_scenario Boost::serialization)
+target_link_libraries(storage_test PRIVATE SQLite::SQLite3)
+target_link_libraries(net_test PRIVATE quorate::service SQLite::SQLite3)
 target_link_libraries(lockservice_test PRIVATE quorate_lock_sim)
 target_link_libraries(sim_test PRIVATE quorate_paxsim quorate_scenario)
 quorate_link_first(paxos_test quorate_paxos)
@@ -197,7 +199,7 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize-coverage")
   set(lockctl ${PROJECT_SOURCE_DIR}/lockservice/lockctl)
   add_executable(fuzz ${sources} ${lockctl}/values/script.cc ${lockctl}/command.cc ${lockctl}/text.cc)
   target_include_directories(fuzz PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}/generated)
-  target_link_libraries(fuzz PRIVATE quorate_doors OpenSSL::Crypto)
+  target_link_libraries(fuzz PRIVATE quorate_doors OpenSSL::Crypto Boost::serialization)
   target_link_options(fuzz PRIVATE -fsanitize=fuzzer)
   quorate_in_pieces(fuzz)
 endif()
@@ -270,11 +272,12 @@ set_tests_properties(BankTest.ThePlantedBugIsFound PROPERTIES
 set(store_example ${PROJECT_SOURCE_DIR}/net/service/examples/store)
 add_executable(store_sim ${store_example}/simulate.cc)
 add_executable(faulty_store_sim sim/machine/faulty_store_sim.cc)
+add_executable(disk_sim sim/machine/disk_sim.cc)
 list(FILTER machine_tests INCLUDE REGEX "_test.cc$")
 quorate_test(machine_test LABEL unit SOURCES ${machine_tests} LINK quorate::sim quorate::paxos)
 quorate_precompile(machine_test paxos)
 quorate_link_first(machine_test quorate_paxos quorate_sim)
-foreach(program IN ITEMS store_sim faulty_store_sim)
+foreach(program IN ITEMS store_sim faulty_store_sim disk_sim)
   target_link_libraries(${program} PRIVATE quorate::sim quorate::paxos)
   quorate_link_first(${program} quorate_paxos quorate_sim)
   add_dependencies(machine_test ${program})
@@ -282,6 +285,17 @@ endforeach()
 add_test(NAME StoreSimTest.TwoHundredSeedsPass COMMAND store_sim)
 set_tests_properties(StoreSimTest.TwoHundredSeedsPass PROPERTIES
   LABELS install PASS_REGULAR_EXPRESSION "200 seeds, 0 violations")
+
+# The job queue on SQLite: as real processes that are killed, and in the simulator.
+add_executable(jobs ${examples}/jobs/main.cc)
+add_executable(jobs_sim ${examples}/jobs/simulate.cc)
+target_link_libraries(jobs PRIVATE quorate::service SQLite::SQLite3)
+target_link_libraries(jobs_sim PRIVATE quorate::sim quorate::paxos SQLite::SQLite3)
+quorate_link_first(jobs_sim quorate_paxos quorate_sim)
+add_dependencies(quorate_tests jobs jobs_sim)
+add_test(NAME JobsSimTest.SomeSeedsPass COMMAND jobs_sim fuzz --seeds 20 --jobs 1 --noise 30)
+set_tests_properties(JobsSimTest.SomeSeedsPass PROPERTIES
+  LABELS unit PASS_REGULAR_EXPRESSION "20 seeds, 0 violations")
 
 # As users get it: installed, as Debian packages, and from the repository.
 set(prefix ${CMAKE_CURRENT_BINARY_DIR}/prefix)
@@ -301,7 +315,10 @@ set_tests_properties(EmbedTest.Installs PROPERTIES
   LABELS install FIXTURES_SETUP installed)
 add_test(NAME EmbedTest.WhatReleasesDeclaredIsThere
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/headers_test ${prefix})
-set_tests_properties(EmbedTest.AgainstTheInstalledPackage EmbedTest.WhatReleasesDeclaredIsThere PROPERTIES
+add_test(NAME EmbedTest.AMistakeInATypedMachineGivesOneClearError
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/typed_errors_test ${prefix})
+set_tests_properties(EmbedTest.AgainstTheInstalledPackage EmbedTest.WhatReleasesDeclaredIsThere
+  EmbedTest.AMistakeInATypedMachineGivesOneClearError PROPERTIES
   LABELS install FIXTURES_REQUIRED installed ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}")
 add_test(NAME EmbedTest.TheInstalledManualIsWholeAndHasNoDeadLink
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/manual_test ${prefix}/${CMAKE_INSTALL_DATAROOTDIR}/doc)

@@ -40,8 +40,11 @@ const std::vector<Leak>& AllLeaks() {
 }  // namespace
 
 bool MustBeDeterministic(std::string_view path) {
+  // The archives of typed machines name the types that users may have, and compute with none. Where
+  // the simulator's folders are does not reach a run.
   static const std::regex files(
-      "(paxos/.*|sim/(?!paxsim/|tools/).*|"
+      "(paxos/(?!typed/(call_archive|state_archive|standard_types)).*|"
+      "sim/(?!paxsim/|tools/|machine/folders).*|"
       "lockservice/(protocol|(objects|client|server)/(?![a-z_]*_io\\.)[a-z_]*))"
       "\\.(h|cc)");
   return std::regex_match(path.begin(), path.end(), files);

@@ -31,6 +31,8 @@ const std::vector<Part>& Parts() {
   static const std::vector<Part> parts = {
       {"paxos/codec/format", std::regex("paxos/codec/format\\.(h|cc)"),
        std::regex("\"paxos/.*|<fmt/.*|" + kStd)},
+      {"paxos/typed", std::regex("paxos/typed/.*"),
+       std::regex("\"paxos/.*|<boost/(serialization|archive)/.*|" + kStd)},
       {"paxos", std::regex("paxos/.*"), std::regex("\"paxos/.*|" + kIntrinsics + "|" + kStd)},
       {"the contract suite", std::regex("storage/contract/.*"),
        std::regex("\"(paxos/.*|storage/contract/.*|storage/post\\.h\")|<gtest/.*|" + kPosix + "|" +
@@ -42,7 +44,9 @@ const std::vector<Part>& Parts() {
       {"net/tls", std::regex("net/tls/.*"),
        std::regex("\"(paxos|net)/.*|<openssl/.*|" + kPosix + "|" + kStd)},
       {"the examples of a service", std::regex("net/service/examples/.*"),
-       std::regex("\"(paxos|net/service|sim/machine)/.*|\"store\\.h\"|<boost/asio/.*|" + kStd)},
+       std::regex("\"(paxos|net/service|sim/machine)/.*|\"(store|jobs|storage/"
+                  "sqlite_state)\\.h\"|<boost/asio/.*|" +
+                  kStd)},
       {"net/service", std::regex("net/service/.*"),
        std::regex("\"(paxos|storage|net)/.*|<boost/asio/.*|" + kPosix + "|" + kStd)},
       {"net", std::regex("net/.*"),
@@ -86,7 +90,7 @@ struct Ban {
 // A word that ends in '_' or '(' is a beginning: "unordered_" bans every unordered container.
 const std::vector<Ban>& Bans() {
   static const std::vector<Ban> bans = {
-      {std::regex("paxos/.*|sim/(?!locks/|paxsim/).*"),
+      {std::regex("paxos/(?!typed/standard_types\\.h).*|sim/(?!locks/|paxsim/).*"),
        {"system_clock", "rand(", "srand(", "random_device", "sleep_for", "sleep_until",
         "unordered_", "mutex", "shared_mutex", "thread", "jthread"}},
       {std::regex("paxos/.*"), {"steady_clock", "clock_gettime", "getenv("}},

@@ -9,6 +9,12 @@ find_package(quorate REQUIRED COMPONENTS service OPTIONAL_COMPONENTS sim)
 # A replicated store, as a project to copy.
 add_subdirectory(store)
 
+# A job queue on SQLite, with coroutines.
+find_package(SQLite3 3.37)
+if(SQLite3_FOUND)
+  add_subdirectory(jobs)
+endif()
+
 # What the guide shows beyond that: callbacks, certificates, members, upgrades.
 add_executable(tour tour.cc)
 target_link_libraries(tour PRIVATE quorate::service)

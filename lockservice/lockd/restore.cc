@@ -92,7 +92,8 @@ Status MakeDirectory(const std::string& directory, const NewDisk& plan, const Sa
   const paxos::storage::Identity& identity = plan.identity;
   Status made = paxos::storage::InitDirectory(directory, identity, plan.genesis, paxos::GroupId{});
   if (!made.ok()) return made;
-  return paxos::service::detail::StoreFirstState(directory, identity, first, state);
+  return paxos::service::detail::StoreFirstState(directory, identity, first,
+                                                 paxos::StateSource(state));
 }
 
 }  // namespace

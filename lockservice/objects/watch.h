@@ -1,7 +1,5 @@
-// Watches and history (S13). The servers keep the newest changes of locks and values as events. A
-// watch reads them page by page, each time from where the last page ended, and a server holds the
-// answer back while there is nothing new. So a watch may go on at any server, and a slow reader
-// costs the servers no memory.
+// Watches and history (S13). The servers keep the newest changes of locks and values as events,
+// which a watch reads as paxos/session/events.h describes.
 //
 //   state = read(ListValues{"jobs/"});                 after = EndOf(state.index)
 //   page = read(ReadEvents{"jobs/", true, after, ..});   after = page.through, and again
@@ -16,22 +14,13 @@
 #include "lockservice/objects/exclusive.h"
 #include "lockservice/objects/mode.h"
 #include "lockservice/objects/older_visitors.h"
+#include "paxos/session/events.h"
 #include "paxos/types.h"
 
 namespace lockservice {
 
-// The `number`th event, from 0, of the command `index`.
-struct EventPosition {
-  paxos::CommandIndex index{};
-  std::uint32_t number = 0;
-  friend auto operator<=>(const EventPosition&, const EventPosition&) = default;
-  friend PAXOS_SERIALIZE(EventPosition, index, number);
-};
-
-// Behind all events of the command.
-constexpr EventPosition EndOf(paxos::CommandIndex index) {
-  return {index, std::numeric_limits<std::uint32_t>::max()};
-}
+using paxos::EndOf;
+using paxos::EventPosition;
 
 // A hold begins with kGranted, and ends with one of the four kinds that follow it.
 enum class Change : std::uint8_t {

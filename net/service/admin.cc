@@ -9,10 +9,12 @@
 #include "net/service/parts/admission.h"
 #include "net/service/parts/names.h"
 #include "net/service/parts/protocol.h"
+#include "net/service/parts/server.h"
 #include "net/service/parts/setup.h"
 #include "net/service/parts/watched_machine.h"
 #include "net/tls/tls.h"
 #include "paxos/codec/crc32c.h"
+#include "paxos/snapshots/notes.h"
 #include "storage/files/directory_lock.h"
 #include "storage/snapshots/snapshot_file.h"
 
@@ -37,23 +39,26 @@ bool IsNewsOfMembers(std::string_view bytes) {
 // Gives `use` the machine inside its sessions, as a server has it.
 template <class Use>
 auto InSessions(const ServiceOptions& options, std::unique_ptr<ServiceMachine> machine, Use use)
-    -> decltype(use(std::declval<SessionTable&>())) {
+    -> decltype(use(std::declval<SessionTable&>(), *machine)) {
   if (machine == nullptr) return Status(ErrorCode::kInvalidArgument, "the state machine is null");
   if (Status valid = options.tuning.sessions.Validate(); !valid.ok()) return valid;
   WatchedMachine watched(std::move(machine),
                          [](Severity /*severity*/, const std::string& /*line*/) {});
   SessionTable sessions(options.tuning.sessions, watched);
   try {
-    return use(sessions);
+    return use(sessions, watched);
   } catch (const MachineThrew& threw) {
     return Status(ErrorCode::kInternal, threw.what());
   }
 }
 
 Result<DirectoryInfo> ReadDirectory(const ServiceOptions& options, const Setup& setup,
-                                    StateMachine& machine) {
+                                    StateMachine& machine, ServiceMachine* inside = nullptr) {
   const auto lock = storage::DirectoryLock::Take(options.directory);
   if (!lock) return lock.error();
+  if (inside != nullptr) {
+    if (Status s = detail::OpenDatabase(*inside, options.directory); !s.ok()) return s;
+  }
   std::vector<MemberInfo> known = setup.others;
   known.push_back(setup.self);
   const detail::StoredDisk disk{.directory = options.directory,
@@ -78,7 +83,43 @@ struct NoMachine final : StateMachine {
   }
   [[nodiscard]] std::string Snapshot() const override { return {}; }
   Status Restore(std::string_view /*snapshot*/) override { return Status::Ok(); }
+  // Reading it checks it.
+  Status RestoreFrom(StateSource& snapshot) override {
+    constexpr std::size_t kPartBytes = 1024 * 1024;
+    while (snapshot.remaining() > 0) {
+      if (const auto part = snapshot.Read(kPartBytes); !part) return part.error();
+    }
+    return Status::Ok();
+  }
 };
+
+// The first start would load it too, but a backup that cannot be read is to show here.
+Status LoadDatabase(const std::string& directory, const Setup& setup, const SnapshotInfo& first,
+                    StateSource state, SessionTable& sessions, ServiceMachine& inside) {
+  if (Status opened = detail::OpenDatabase(inside, directory); !opened.ok()) return opened;
+  DiskState& database = *sessions.disk_state();
+  const std::unique_ptr<LoadedState> loaded = database.PrepareLoad();
+  Status status = loaded->Load(state);
+  const paxos::detail::NoteOwner owner{setup.cluster, setup.genesis().digest()};
+  if (status.ok()) status = loaded->Commit(NoteOf(owner, first));
+  return status.ok() ? database.SwitchTo(*loaded) : status;
+}
+
+// The log begins behind slot 1, for which the state stands, and has ballots of its own.
+SnapshotInfo FirstSnapshotOf(const SnapshotInfo& backup) {
+  SnapshotInfo first{.mark = Slot{1},
+                     .position = backup.position,
+                     .bytes = backup.bytes,
+                     .checksum = backup.checksum};
+  first.position.last_first_ballot = {};
+  first.position.levels.core = kSnapshotLevel;
+  return first;
+}
+
+ServiceOptions WithLevelOf(ServiceOptions options, const ServiceMachine* machine) {
+  if (machine != nullptr) options.machine_level = detail::LevelOf(options, *machine);
+  return options;
+}
 
 // A server that replaces another may have its name.
 Result<MemberInfo> MovedMember(const std::vector<MemberInfo>& members, const std::string& text) {
@@ -128,50 +169,60 @@ Result<BackupInfo> Backup(const ClientOptions& options, const std::string& path)
 }
 
 Result<BackupInfo> CheckBackup(const std::string& path) {
-  const auto backup = storage::detail::ReadBackupFile(path);
+  const auto backup = storage::detail::OpenBackupFile(path);
   if (!backup) return backup.error();
-  return InfoOf(backup->snapshot);
+  return InfoOf(backup->snapshot());
 }
 
 Status Restore(const ServiceOptions& options, const Founding& founding, const std::string& path,
                std::unique_ptr<ServiceMachine> machine) {
-  const auto backup = storage::detail::ReadBackupFile(path);
+  auto backup = storage::detail::OpenBackupFile(path);
   if (!backup) return backup.error();
-  const std::string tag = InfoOf(backup->snapshot).tag;
+  const std::string tag = InfoOf(backup->snapshot()).tag;
   if (!founding.cluster.ends_with(tag)) {
     return {ErrorCode::kInvalidArgument, "the name of a cluster that begins with " + path +
                                              " must end in " + tag +
                                              ". Give all founders the same backup"};
   }
-  // The log begins behind slot 1, for which the state stands, and has ballots of its own.
-  SnapshotInfo first{.mark = Slot{1}, .position = backup->snapshot.position};
-  first.position.last_first_ballot = {};
-  first.position.levels.core = kSnapshotLevel;
-  if (first.position.levels.machine > options.machine_level) {
+  const SnapshotInfo first = FirstSnapshotOf(backup->snapshot());
+  if (first.position.levels.machine > WithLevelOf(options, machine.get()).machine_level) {
     return {ErrorCode::kForeign, path + " needs a program with machine_level " +
                                      std::to_string(first.position.levels.machine)};
   }
-  const Status is_read = InSessions(options, std::move(machine), [&](SessionTable& sessions) {
-    return sessions.Restore(backup->state);
-  });
-  if (!is_read.ok()) return is_read.Annotate("the state machine cannot read " + path);
-  const Result<Setup> setup = detail::PrepareToFound(options, founding);
-  if (!setup) return setup.error();
-  return detail::MakeDirectory(options.directory, *setup, [&](const storage::Identity& identity) {
-    return detail::StoreFirstState(options.directory, identity, Describe(first, backup->state),
-                                   backup->state, options.storage);
+  const auto state = [&] { return storage::detail::SourceOf(*backup); };
+  const std::string unreadable = "the state machine cannot read " + path;
+  return InSessions(options, std::move(machine), [&](SessionTable& table, ServiceMachine& inside) {
+    const bool is_on_disk = table.disk_state() != nullptr;
+    if (StateSource source = state(); !is_on_disk) {
+      if (Status s = table.RestoreFrom(source); !s.ok()) return s.Annotate(unreadable);
+    }
+    const Result<Setup> setup = detail::PrepareToFound(options, founding);
+    if (!setup) return setup.error();
+    const std::string& directory = options.directory;
+    return detail::MakeDirectory(directory, *setup, [&](const storage::Identity& identity) {
+      if (is_on_disk) {
+        const Status loaded = LoadDatabase(directory, *setup, first, state(), table, inside);
+        if (!loaded.ok())
+          return loaded.Annotate(unreadable + ". Remove " + directory + " before you try again");
+      }
+      return detail::StoreFirstState(directory, identity, first, state(), options.storage);
+    });
   });
 }
 
-Result<DirectoryInfo> Examine(const ServiceOptions& options,
+Result<DirectoryInfo> Examine(const ServiceOptions& given,
                               std::unique_ptr<ServiceMachine> machine) {
+  const ServiceOptions options = WithLevelOf(given, machine.get());
+  const bool is_on_disk = machine != nullptr && machine->disk_state() != nullptr;
   const Result<Setup> setup = ReadSetup(options.directory);
   if (!setup) return setup.error();
-  auto info = InSessions(options, std::move(machine), [&](SessionTable& sessions) {
-    return ReadDirectory(options, *setup, sessions);
-  });
+  auto info =
+      InSessions(options, std::move(machine), [&](SessionTable& table, ServiceMachine& inside) {
+        return ReadDirectory(options, *setup, table, &inside);
+      });
   if (info || info.error().code() != ErrorCode::kDamaged) return info;
   if (NoMachine none; ReadDirectory(options, *setup, none)) {
+    if (is_on_disk) return info.error().Annotate("the log is whole");
     return Status(ErrorCode::kForeign,
                   "the directory is whole, so keep it, but this program cannot read its state: " +
                       info.error().message());

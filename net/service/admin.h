@@ -52,7 +52,8 @@ struct DirectoryInfo {
 
 // Checks all data and replays the log as a start does, without changing the directory. Errors have
 // advice. kForeign: it takes another program. kUnavailable: a server runs on it. kOverloaded: the
-// scratch folder in TMPDIR has failed, which says nothing about the directory.
+// scratch folder in TMPDIR has failed, which says nothing about the directory. A machine on disk
+// opens its database, and may finish a load that was interrupted. What it replays is not committed.
 Result<DirectoryInfo> Examine(const ServiceOptions& options,
                               std::unique_ptr<ServiceMachine> machine);
 // In a few lines, for people.

@@ -10,12 +10,13 @@
 namespace paxos::service {
 
 // A Caller and the loop that it runs on.
-class Client::Running {
+class Client::Running : public std::enable_shared_from_this<Running> {
  public:
   Status Open(const ClientOptions& options, ClusterId cluster) {
     auto caller = Caller::Make(loop_.emplace(options.io).runtime(), options, cluster);
     if (!caller) return caller.error();
     log_ = options.log;
+    timeout_ = options.timeout;
     caller_ = *std::move(caller);
     is_open_ = true;
     loop_->Start([this](const std::exception_ptr& thrown) {
@@ -51,11 +52,48 @@ class Client::Running {
     });
   }
 
+  net::Cancel Begin(std::function<net::Cancel(Caller* caller)> begin) {
+    const auto cancel = std::make_shared<net::Cancel>();
+    std::unique_lock lock(mutex_);
+    if (!is_open_) {
+      lock.unlock();
+      begin(nullptr);
+      return [] {};
+    }
+    loop_->Post([this, cancel, begin = std::move(begin)] { *cancel = begin(caller_.get()); });
+    return [client = weak_from_this(), cancel] {
+      if (const std::shared_ptr<Running> running = client.lock()) running->PostCancel(cancel);
+    };
+  }
+
+  // `start(caller, limit, on_end)` returns the id of a call or question.
+  template <class Start>
+  net::Cancel BeginLimited(TimeLimit limit, Callback<std::string> on_end, Start start) {
+    if (!on_end) on_end = Future<std::string>(log_).setter();
+    return Begin([limit = limit.value_or(timeout_), on_end = std::move(on_end),
+                  start = std::move(start)](Caller* caller) mutable -> net::Cancel {
+      if (caller != nullptr)
+        return [caller, id = start(*caller, limit, std::move(on_end))] { caller->Cancel(id); };
+      on_end(ClientIsClosed());
+      return {};
+    });
+  }
+
   [[nodiscard]] const Log& log() const { return log_; }
 
  private:
+  // Closing ends every operation anyway.
+  void PostCancel(const std::shared_ptr<net::Cancel>& cancel) {
+    const std::lock_guard lock(mutex_);
+    if (!is_open_) return;
+    loop_->Post([cancel] {
+      if (*cancel) (*cancel)();
+    });
+  }
+
   std::optional<detail::Loop> loop_;
   Log log_;
+  Duration timeout_{};
   std::unique_ptr<Caller> caller_;
   std::mutex mutex_;
   bool is_open_ = false;
@@ -67,7 +105,7 @@ Result<std::unique_ptr<Client>> Client::Make(const ClientOptions& options) {
   return client;
 }
 
-Client::Client() : running_(std::make_unique<Running>()) {}
+Client::Client() : running_(std::make_shared<Running>()) {}
 
 Client::~Client() { Close(); }
 
@@ -78,6 +116,17 @@ Status Client::Open(const ClientOptions& options, ClusterId cluster) {
 void Client::Close() { running_->Close(); }
 
 void Client::BeginToClose() { running_->BeginToClose(); }
+
+const Log& Client::log() const { return running_->log(); }
+
+net::Cancel Client::Begin(std::function<net::Cancel(Caller* caller)> begin) {
+  return running_->Begin(std::move(begin));
+}
+
+Status Client::Abandoned(Effect effect) {
+  if (effect == Effect::kNone) return detail::Cancelled("it was cancelled").WithoutEffect();
+  return detail::Cancelled("the wait was cancelled. The change may go on");
+}
 
 // ---- with callbacks -------------------------------------------------------------------------
 
@@ -90,6 +139,31 @@ void Client::Call(std::string call, Callback<std::string> on_end) {
 void Client::Ask(std::string question, Callback<std::string> on_end) {
   running_->Post(std::move(on_end), [asked = Question{std::move(question)}](
                                         Caller& caller, auto then) { caller.Ask(asked, then); });
+}
+
+net::Cancel Client::Call(std::string call, TimeLimit limit, Callback<std::string> on_end) {
+  return running_->BeginLimited(
+      limit, std::move(on_end),
+      [call = std::move(call)](Caller& caller, Duration time, auto then) mutable {
+        return caller.Call(std::move(call), time, std::move(then));
+      });
+}
+
+net::Cancel Client::Ask(std::string question, TimeLimit limit, Callback<std::string> on_end) {
+  return running_->BeginLimited(
+      limit, std::move(on_end),
+      [asked = Question{std::move(question)}](Caller& caller, Duration time, auto then) {
+        return caller.Ask(asked, time, std::move(then));
+      });
+}
+
+void Client::AskForEventPosition(Callback<EventPosition> on_end) {
+  running_->Post(std::move(on_end), [](Caller& caller, auto then) {
+    caller.Ask(ReadEmitted{.is_from_now = true}, [then](const Result<std::string>& bytes) {
+      const Result<EmittedPage> page = bytes ? Decode<EmittedPage>(*bytes) : bytes.error();
+      then(page ? Result<EventPosition>(page->through) : page.error());
+    });
+  });
 }
 
 void Client::AskLocal(std::string question, std::optional<Duration> max_age,
@@ -143,6 +217,12 @@ Future<std::string> Client::Call(std::string call) {
 Future<std::string> Client::Ask(std::string question) {
   Future<std::string> future(running_->log());
   Ask(std::move(question), future.setter());
+  return future;
+}
+
+Future<EventPosition> Client::AskForEventPosition() {
+  Future<EventPosition> future(running_->log());
+  AskForEventPosition(future.setter());
   return future;
 }
 

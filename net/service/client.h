@@ -4,9 +4,10 @@
 //   auto client = Client::Make({.servers = "10.0.0.1:7201,10.0.0.2:7201"});
 //   Result<std::string> reply = (*client)->Call("add one").get();
 //
-// Each function comes with a future and with a callback. Status::IsSafeToRetry says whether to make
-// a call again. These are the errors:
-//   kTimeout          No answer came in time. A call may have taken effect, or may still do so.
+// Each function comes with a future, with a callback, and as Async... with any completion token of
+// Asio (net/completion.h). Status::IsSafeToRetry says whether to make a call again, and
+// MayHaveTakenEffect whether it is known to have had no effect. These are the errors:
+//   kTimeout          No answer came in time, or it was cancelled (ErrorReason::kCancelled).
 //   kOverloaded       A bound was reached. Nothing was done; try again later.
 //   kInvalidArgument  It was refused, and the message says why. Nothing was done. (Future::get also
 //                     gives this code where it must not wait. The call goes on then.)
@@ -15,21 +16,33 @@
 //                     program's io_context. The callback is called at once, on the caller's
 //                     thread, and must not try again.
 //
-// Calls that are under way together may take effect in any order.
+// Calls that are under way together may take effect in any order. One that waits in the state
+// machine holds up no other.
 #pragma once
 
+#include <atomic>
+#include <chrono>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
+#include "net/completion.h"
 #include "net/service/future.h"
 #include "net/service/local_answer.h"
 #include "net/service/options.h"
 #include "paxos/members/change.h"
 #include "paxos/node_status.h"
+#include "paxos/session/events.h"
 
 namespace paxos::service {
+
+class Caller;
+
+// How long one call may take, or kNoTimeLimit. None: ClientOptions::timeout.
+using TimeLimit = std::optional<Duration>;
 
 class Client {
  public:
@@ -41,13 +54,33 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
-  // What ServiceMachine::Apply replies. A call has at most 128 KiB, and a reply 4 MiB.
+  // What ServiceMachine::Apply replies. A call has at most 128 KiB, and a reply 4 MiB. After
+  // ClientOptions::timeout its outcome is unknown: the client goes on sending it.
   Future<std::string> Call(std::string call);
   void Call(std::string call, Callback<std::string> on_end);
+
+  // A call that is withdrawn when its limit has passed, or when it is cancelled. The log decides
+  // which came first. So you get the reply after all, or an error without effect: the call was
+  // never applied, or it waited and the machine's OnCancel has dropped it. Only if the cluster does
+  // not tell within another second is the outcome unknown.
+  template <class Rep, class Period>
+  Future<std::string> Call(std::string call, std::chrono::duration<Rep, Period> limit) {
+    Future<std::string> future = MakeFuture<std::string>();
+    Call(std::move(call), limit, future.setter());
+    return future;
+  }
+  net::Cancel Call(std::string call, TimeLimit limit, Callback<std::string> on_end);
 
   // What ServiceMachine::Answer says. It sees every call that was answered before [R1].
   Future<std::string> Ask(std::string question);
   void Ask(std::string question, Callback<std::string> on_end);
+  template <class Rep, class Period>
+  Future<std::string> Ask(std::string question, std::chrono::duration<Rep, Period> limit) {
+    Future<std::string> future = MakeFuture<std::string>();
+    Ask(std::move(question), limit, future.setter());
+    return future;
+  }
+  net::Cancel Ask(std::string question, TimeLimit limit, Callback<std::string> on_end);
 
   // The same from the state of the server that the client is connected to: at once, also without a
   // majority, and with the age of that state [R2]. But unless this is known to be below `max_age`,
@@ -55,6 +88,10 @@ class Client {
   Future<LocalAnswer> AskLocal(std::string question, std::optional<Duration> max_age = {});
   void AskLocal(std::string question, std::optional<Duration> max_age,
                 Callback<LocalAnswer> on_end);
+
+  // Behind the events of all calls that were answered before: where a Subscription may begin.
+  Future<EventPosition> AskForEventPosition();
+  void AskForEventPosition(Callback<EventPosition> on_end);
 
   // Of the server that the client is connected to, also if there is no leader. To ask a certain
   // server, make a new client with its address alone.
@@ -77,6 +114,78 @@ class Client {
   Future<std::string> ChangeMembers(MemberChange change);
   void ChangeMembers(MemberChange change, Callback<std::string> on_end);
 
+  // ---- with completion tokens. The client must outlive the start of the operation.
+  template <class Token>
+  auto AsyncCall(std::string call, TimeLimit limit, Token&& token) {
+    return net::CompleteWith<std::string>(
+        std::forward<Token>(token), [this, call = std::move(call), limit](auto on_end) mutable {
+          return Call(std::move(call), limit, std::move(on_end));
+        });
+  }
+  template <class Token>
+  auto AsyncCall(std::string call, Token&& token) {
+    return AsyncCall(std::move(call), {}, std::forward<Token>(token));
+  }
+  template <class Token>
+  auto AsyncAsk(std::string question, TimeLimit limit, Token&& token) {
+    return net::CompleteWith<std::string>(
+        std::forward<Token>(token),
+        [this, asked = std::move(question), limit](auto on_end) mutable {
+          return Ask(std::move(asked), limit, std::move(on_end));
+        });
+  }
+  template <class Token>
+  auto AsyncAsk(std::string question, Token&& token) {
+    return AsyncAsk(std::move(question), {}, std::forward<Token>(token));
+  }
+
+  // A cancellation ends the wait for these at once, but a change of members may go on.
+  template <class Token>
+  auto AsyncAskLocal(std::string question, std::optional<Duration> max_age, Token&& token) {
+    return Awaiting<LocalAnswer>(std::forward<Token>(token), Effect::kNone,
+                                 [this, asked = std::move(question), max_age](auto then) {
+                                   AskLocal(asked, max_age, then);
+                                 });
+  }
+  template <class Token>
+  auto AsyncAskForEventPosition(Token&& token) {
+    return Awaiting<EventPosition>(std::forward<Token>(token), Effect::kNone,
+                                   [this](auto then) { AskForEventPosition(then); });
+  }
+  template <class Token>
+  auto AsyncAskForStatus(Token&& token) {
+    return Awaiting<NodeStatus>(std::forward<Token>(token), Effect::kNone,
+                                [this](auto then) { AskForStatus(then); });
+  }
+  template <class Token>
+  auto AsyncAskForMembers(Token&& token) {
+    return Awaiting<MembersStatus>(std::forward<Token>(token), Effect::kNone,
+                                   [this](auto then) { AskForMembers(then); });
+  }
+  template <class Token>
+  auto AsyncRemove(std::string name, Token&& token) {
+    return Awaiting<std::string>(std::forward<Token>(token), Effect::kMayGoOn,
+                                 [this, name = std::move(name)](auto then) { Remove(name, then); });
+  }
+  template <class Token>
+  auto AsyncHandOver(std::string name, Token&& token) {
+    return Awaiting<std::string>(
+        std::forward<Token>(token), Effect::kMayGoOn,
+        [this, name = std::move(name)](auto then) { HandOver(name, then); });
+  }
+  template <class Token>
+  auto AsyncChangeMembers(MemberChange change, Token&& token) {
+    return Awaiting<std::string>(
+        std::forward<Token>(token), Effect::kMayGoOn,
+        [this, change = std::move(change)](auto then) { ChangeMembers(change, then); });
+  }
+
+  // One whose unread error goes to this client's log.
+  template <class T>
+  Future<T> MakeFuture() const {
+    return Future<T>(log());
+  }
+
  protected:
   Client();
   // `cluster`: the one to keep to; 0 leaves that to `options`.
@@ -87,8 +196,32 @@ class Client {
   void BeginToClose();
 
  private:
+  friend class Subscription;
   class Running;
-  std::unique_ptr<Running> running_;
+  enum class Effect : std::uint8_t { kNone, kMayGoOn };
+
+  [[nodiscard]] const Log& log() const;
+  // Runs `begin` on the loop, and there too the Cancel that it returns, if any. If the client is
+  // closed, it gets null at once.
+  net::Cancel Begin(std::function<net::Cancel(Caller* caller)> begin);
+  static Status Abandoned(Effect effect);
+
+  // For an operation that cannot be stopped.
+  template <class T, class Token, class Start>
+  auto Awaiting(Token&& token, Effect effect, Start start) {
+    return net::CompleteWith<T>(std::forward<Token>(token), [this, effect, start](auto on_end) {
+      const Callback<T> once = [on_end,
+                                is_told = std::make_shared<std::atomic<bool>>()](Result<T> result) {
+        if (!is_told->exchange(true)) on_end(std::move(result));
+      };
+      start(once);
+      return Begin([once, effect](Caller* /*caller*/) -> net::Cancel {
+        return [once, effect] { once(Abandoned(effect)); };
+      });
+    });
+  }
+
+  std::shared_ptr<Running> running_;
 };
 
 }  // namespace paxos::service

@@ -4,10 +4,12 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "net/service/log.h"
+#include "paxos/session/client_validity.h"
 #include "paxos/session/server.h"
 #include "storage/storage_options.h"
 
@@ -16,6 +18,9 @@ class io_context;
 }
 
 namespace paxos::service {
+
+// For a call that may wait for ever.
+inline constexpr Duration kNoTimeLimit = Duration::max();
 
 struct ServiceOptions {
   // The server's data directory. It holds all that the server knows, its addresses too.
@@ -83,6 +88,16 @@ struct ServiceOptions {
   // Servers that the quorum does not need get their entries up to this time later, and sync them
   // together (TcpTransportOptions::spare_delay). At most a quarter of a heartbeat interval is used.
   Duration spare_delay = std::chrono::milliseconds{4};
+
+  // ---- These are called on the service's loop, like a Callback, perhaps before Start returns.
+  // This server has begun to lead, and its state has all that earlier leaders did. `fence` is above
+  // that of every earlier leader of the cluster. It may have been deposed without knowing it, so
+  // let whatever it writes to refuse lower fences. None: it has ceased to lead, or ends.
+  std::function<void(std::optional<std::uint64_t> fence)> on_lead{};
+  // The members, once at the start, and after each change that this server learns of.
+  std::function<void(const MembersStatus& members)> on_members{};
+  // As in ClientOptions, for the calls of the service itself, and on the loop of these calls.
+  std::function<void(const StateChange& change)> on_session{};
 };
 
 // For Service::Init. Each founder is given the same `cluster` and `servers`.
@@ -126,6 +141,11 @@ struct ClientOptions {
   // The program's own io_context, which must outlive the client, and has work while that exists.
   // Callbacks run there, one at a time. Null: the client has a thread of its own.
   boost::asio::io_context* io = nullptr;
+
+  // Is told, like a Callback, what becomes of the session, which the first call opens. From
+  // kJeopardy on, the state machine may have been told that it has ended (OnSessionsEnd), so stop
+  // using what you hold in it. kSafe or kLost follows. After kLost, the next call opens another.
+  std::function<void(const StateChange& change)> on_session{};
 };
 
 }  // namespace paxos::service

@@ -184,7 +184,11 @@ Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options,
                                                 std::unique_ptr<ServiceMachine> machine) {
   if (Status given = detail::CheckGiven(options); !given.ok()) return given.WithoutEffect();
   Result<Setup> setup = ReadSetup(options.directory);
-  if (setup) setup = detail::WithMoves(options, *setup);
+  if (setup && machine != nullptr) {
+    ServiceOptions reading = options;
+    reading.machine_level = detail::LevelOf(options, *machine);
+    setup = detail::WithMoves(reading, *setup);
+  }
   if (!setup) return setup.error().WithoutEffect();
   AwaitCertificateOf(options);
   auto service = Start(WithLog(options), *setup, std::move(machine));
@@ -227,7 +231,8 @@ Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options, c
                           .tls = options.tls,
                           .timeout = options.call_timeout,
                           .log = options.log,
-                          .io = options.io};
+                          .io = options.io,
+                          .on_session = options.on_session};
   if (Status opened = service->Open(own, setup.cluster); !opened.ok()) return opened;
   service->server_->Start(
       [self = service.get(), io = options.io, tell = options.on_end](const Status& why) {

@@ -141,6 +141,10 @@ void Shell::FollowWitness(Instant now) {
 }
 
 void Shell::OnRestored(const SnapshotInfo& snapshot) {
+  if (snapshot.bytes == 0) {
+    return options_.log(Severity::kInfo,
+                        "went on with the checkpoint of slot " + ShortText(snapshot.mark));
+  }
   options_.log(Severity::kInfo, "went on with the snapshot of slot " + ShortText(snapshot.mark) +
                                     ", " + std::to_string(snapshot.bytes) + " bytes");
 }

@@ -28,6 +28,7 @@ std::span<const Done> Applier::Apply(Replica& replica, const Output& output) {
 
 void Applier::ApplyDelivery(Replica& replica, const Delivery& delivery,
                             std::span<const Done>& unreported) {
+  if (HasFailed()) return;
   applied_ = delivery.slot;
   if (delivery.standing == EntryStanding::kVoid) return;  // [V1]
   if (!IsForStateMachine(*delivery.entry)) return;        // [U1] [M1]
@@ -39,6 +40,7 @@ void Applier::ApplyDelivery(Replica& replica, const Delivery& delivery,
       machine_.Prefetch(commands.subspan(nth, std::min(left, kAhead)));
     const ApplyContext context{delivery.first_index + nth++, delivery.log_time, delivery.levels};
     Applied applied = machine_.Apply(context, command);
+    if (HasFailed()) return;  // [K3]
     reply_digest_.Add(applied);
     if (has_replayed_ && replica.reply_checks().IsCompared(context.index))
       replica.OnReplies(ReplyCheck{context.index, reply_digest_.value()});
@@ -59,7 +61,16 @@ void Applier::ReportReplied(std::span<const Done>& unreported) {
   unreported = unreported.subspan(1);
 }
 
+Status Applier::failure() const {
+  if (!HasFailed()) return Status::Ok();
+  const Status why = disk_->failure();
+  return why.WithMessage("the state machine's database has failed: " + why.message() +
+                         ". No reply was given from it. Mend the cause and start the server again, "
+                         "which goes on from its last checkpoint");
+}
+
 void Applier::Report(const Done& done) {
+  if (HasFailed()) return;
   if (const auto* read = std::get_if<ReadReady>(&done)) {
     PAXOS_CHECK("R1", read->slot <= applied_, *read, applied_);
     return events_.OnRead(done);

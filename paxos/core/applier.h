@@ -20,7 +20,8 @@ namespace paxos::detail {
 
 class Applier {
  public:
-  Applier(StateMachine& machine, NodeEvents& events) : machine_(machine), events_(events) {}
+  Applier(StateMachine& machine, NodeEvents& events)
+      : machine_(machine), disk_(machine.disk_state()), events_(events) {}
 
   // The state machine has been restored from `snapshot`.
   void GoOnBehind(const SnapshotInfo& snapshot);
@@ -33,6 +34,10 @@ class Applier {
   // ReplicaOptions::reports_while_applying.
   std::span<const Done> Apply(Replica& replica, const Output& output);
   void Report(const Done& done);
+
+  // [K3] The machine's database has failed. Nothing is applied or reported from then on.
+  [[nodiscard]] bool HasFailed() const { return disk_ != nullptr && !disk_->failure().ok(); }
+  [[nodiscard]] Status failure() const;
 
   [[nodiscard]] bool has_replayed() const { return has_replayed_; }
   // The state machine reflects everything up to here, and the digest covers all that it replied.
@@ -49,6 +54,7 @@ class Applier {
   void ReportReplied(std::span<const Done>& unreported);
 
   StateMachine& machine_;
+  const DiskState* disk_;  // null: the state is in memory
   NodeEvents& events_;
   bool has_replayed_ = false;
   Slot applied_;

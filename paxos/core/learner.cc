@@ -9,9 +9,9 @@ namespace paxos {
 
 Learner::Learner(const ReplicaOptions& options, const DurableState& durable)
     : prefix_(durable.chosen_prefix),
-      delivered_(std::max(durable.snapshot.mark, durable.forgotten)),
-      position_(durable.snapshot.position),
-      configurations_(options.alpha, options.membership, durable.snapshot.members),
+      delivered_(std::max(durable.start().mark, durable.forgotten)),
+      position_(durable.start().position),
+      configurations_(options.alpha, options.membership, durable.start().members),
       tail_first_(durable.chosen_prefix.next()),
       log_bytes_(durable.log_bytes),
       fetch_bytes_max_(options.fetch_bytes_max),

@@ -58,7 +58,9 @@ struct WellFormed {
   bool operator()(const AskReadIndex& /*m*/) const { return true; }
   bool operator()(const ReadIndex& m) const { return !m.slot || *m.slot <= kSlotMax; }
   bool operator()(const ReplyCheck& m) const { return m.index > CommandIndex{}; }
-  bool operator()(const SnapshotOffer& m) const { return IsSnapshot(m.snapshot); }
+  bool operator()(const SnapshotOffer& m) const {
+    return IsSnapshot(m.snapshot) || m == SnapshotOffer{};
+  }
   bool operator()(const FetchSnapshot& m) const {
     return IsSnapshot(m.snapshot) && m.offset <= m.snapshot.bytes;
   }

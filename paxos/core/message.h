@@ -136,7 +136,8 @@ struct ReadIndex {
 };
 
 // The answer to who asks for slots that are forgotten, or for a snapshot that is gone: this one
-// stands for them.
+// stands for them. An empty one says that it is being written; releases without machines on disk
+// drop that.
 struct SnapshotOffer {
   static constexpr const char* kName = "SnapshotOffer";
   SnapshotInfo snapshot{};

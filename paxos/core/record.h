@@ -1,6 +1,7 @@
 // What a replica writes to its disk, and what it gets back after a restart.
 #pragma once
 
+#include <optional>
 #include <variant>
 #include <vector>
 
@@ -80,6 +81,10 @@ struct DurableState {
   // What Storage::StoreReadLease was given last [L1]. It is not encoded with the rest, which keeps
   // the form in which storages may have written it.
   Duration read_lease{};
+  // [K1] For a machine on disk, the node puts here where its replay begins, in place of `snapshot`.
+  std::optional<SnapshotInfo> checkpoint{};
+
+  [[nodiscard]] const SnapshotInfo& start() const { return checkpoint ? *checkpoint : snapshot; }
   friend bool operator==(const DurableState&, const DurableState&) = default;
 };
 

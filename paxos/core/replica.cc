@@ -40,7 +40,7 @@ Replica::Replica(const ReplicaOptions& options, const DurableState& durable, Ins
 
 Delivery Replica::Replay(const ChosenEntry& chosen) {
   upgrade_.Note(*chosen.entry);
-  log_.compaction().OnReplayed(EncodedSizeBound(*chosen.entry));
+  log_.OnReplayed(*chosen.entry);
   const std::uint64_t version = configurations().newest().version;
   Delivery delivery = learner_.Replay(chosen);
   if (configurations().newest().version != version) peers_.OnMembersReplayed(view());
@@ -78,8 +78,12 @@ Output Replica::TakeOutput() {
   if (!is_removed()) fetcher_.Fetch(view(), outbox_);
   // [N1] Peers tell a disk that was rolled back by how many batches it holds. It must not get new
   // batches before they have seen it.
-  if (peers_.AreMet(now_)) log_.TakeSnapshotIfDue(view(), outbox_);
-  return outbox_.Take(now_, learner_.prefix());
+  // [F1] The storage could not tell an own snapshot from a peer's with the same mark.
+  if (peers_.AreMet(now_) && !fetcher_.MayCompleteUpTo(learner_.delivered()))
+    log_.TakeSnapshotIfDue(view(), outbox_);
+  Output output = outbox_.Take(now_, learner_.prefix());
+  log_.Pass(output, outbox_.disk());
+  return output;
 }
 
 // ---- phase 2 --------------------------------------------------------------------------------
@@ -177,7 +181,7 @@ void Replica::Learn(Slot slot, const SharedEntry& entry) {
     if (callers != finished.end() && callers->slot == delivery.slot)
       detail::Outcomes::ReportChosen(outbox_, delivery, (callers++)->callers);
     outcomes_.OnDelivered(outbox_, delivery);
-    log_.compaction().OnDelivered(delivery.slot, EncodedSizeBound(*delivery.entry));
+    log_.OnDelivered(delivery.slot, *delivery.entry);
     outbox_.Apply(std::move(delivery));
   }
   if (IsLeading()) leadership_->reconfiguration.OnChosenUpTo(learner_.prefix());
@@ -620,7 +624,7 @@ void Replica::Leave() {
 
 void Replica::OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot) {
   Advance(now);
-  PAXOS_CHECK("F1", outbox_.output().empty(), snapshot);
+  PAXOS_CHECK("F1", outbox_.output().empty() && !IsPausingMachine(), snapshot);
   fetcher_.OnSaved(snapshot);
   if (snapshot.mark > learner_.prefix()) return Install(snapshot);
   const std::optional<std::uint64_t> bytes_cut = log_.OnSaved(view(), outbox_, snapshot);

@@ -69,7 +69,8 @@ class Replica {
   // An earlier process has seen so much on the disk of a member. A leader passes it on. [N1]
   void OnWitnessed(NodeId node, PersistSeq seq) { peers_.NoteDurable(view(), node, seq); }
   // What the storage tells of snapshots [F1]. OnSnapshotSaved only right after TakeOutput gave
-  // nothing: where the state jumps, nothing of before may wait to be applied.
+  // nothing, and unless IsPausingMachine: where the state jumps, nothing of before may wait to be
+  // applied.
   void OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot);
   void OnSnapshotReceived(Instant now, const SnapshotInfo& snapshot, std::uint64_t bytes);
   void OnSnapshotLost(Instant now, Slot mark);
@@ -113,6 +114,8 @@ class Replica {
   [[nodiscard]] PersistSeq RememberedDurable(NodeId node) const;
   // This node has begun to hand over, and has not heard its successor lead yet.
   [[nodiscard]] bool IsHandingOver() const { return handover_.IsUnderWay(); }
+  // [K2] A machine on disk is behind the learner, until the log's disk has caught up.
+  [[nodiscard]] bool IsPausingMachine() const { return log_.IsPausing(); }
   // The cluster has removed this node and needs it no more. It takes no part from then on.
   [[nodiscard]] bool is_removed() const { return peers_.is_removed(); }
   [[nodiscard]] const Configurations& configurations() const { return learner_.configurations(); }

@@ -40,6 +40,11 @@ class CatchUp {
     return next == self ? at_ : next;
   }
 
+  // `peer` will have an answer later, and it is costly to make: nobody else is to be asked.
+  void WaitFor(NodeId peer) {
+    if (peer == at_) tries_ = std::min<std::size_t>(tries_, 1);
+  }
+
   [[nodiscard]] NodeId at() const { return at_; }
   [[nodiscard]] bool IsBehind(Slot prefix) const { return target_ > prefix; }
   // When to try again, if the answer does not come.

@@ -47,20 +47,37 @@ Instant Fetcher::next_retry(const ReplicaView& view) const {
 void Fetcher::On(const ReplicaView& view, Outbox& outbox, NodeId from,
                  const SnapshotOffer& message) {
   const SnapshotInfo& offered = message.snapshot;
+  if (offered.mark == Slot{}) {  // it has none, and is writing one
+    if (pull_.at() == from) pull_ = SnapshotPull{};
+    return catch_up_.WaitFor(from);
+  }
   if (view.IsLeading() || offered.mark <= view.prefix() || view.now < next_pull_) return;
-  if (pull_.OnOffer(offered, from))
-    outbox.snapshots().store.push_back(SnapshotPart{offered, 0, {}});
+  if (pull_.OnOffer(offered, from)) Store(outbox, SnapshotPart{offered, 0, {}});
 }
 
 void Fetcher::On(Outbox& outbox, const SnapshotPart& message) {
-  if (pull_.Takes(message)) outbox.snapshots().store.push_back(message);
+  if (pull_.Takes(message)) Store(outbox, message);
+}
+
+void Fetcher::Store(Outbox& outbox, const SnapshotPart& part) {
+  const bool may_be_last =
+      part.bytes.empty() || part.offset + part.bytes.size() >= part.snapshot.bytes;
+  if (may_be_last) completing_ = part.snapshot.mark;
+  outbox.snapshots().store.push_back(part);
+}
+
+void Fetcher::OnStored(const SnapshotInfo& snapshot, std::uint64_t bytes) {
+  if (completing_ == snapshot.mark) completing_ = Slot{};
+  pull_.OnStored(snapshot, bytes);
 }
 
 void Fetcher::OnSaved(const SnapshotInfo& snapshot) {
+  if (completing_ == snapshot.mark) completing_ = Slot{};
   if (IsPulling(snapshot)) pull_ = SnapshotPull{};
 }
 
 void Fetcher::OnLost(const ReplicaView& view, Slot mark) {
+  if (completing_ == mark) completing_ = Slot{};
   if (pull_.wanted().mark != mark) return;
   // Without a pause, a full disk would keep the sender busy.
   next_pull_ =

@@ -25,9 +25,7 @@ class Fetcher {
   void OnLinkDown(NodeId peer) { pull_.OnLinkDown(peer); }
 
   // What the storage tells, of any snapshot.
-  void OnStored(const SnapshotInfo& snapshot, std::uint64_t bytes) {
-    pull_.OnStored(snapshot, bytes);
-  }
+  void OnStored(const SnapshotInfo& snapshot, std::uint64_t bytes);
   void OnSaved(const SnapshotInfo& snapshot);
   void OnLost(const ReplicaView& view, Slot mark);
 
@@ -35,6 +33,10 @@ class Fetcher {
   [[nodiscard]] bool IsPulling() const { return pull_.IsActive(); }
   [[nodiscard]] bool IsPulling(const SnapshotInfo& snapshot) const {
     return snapshot == pull_.wanted();
+  }
+  // The disk may be about to complete a peer's snapshot, whose mark is at most `slot`.
+  [[nodiscard]] bool MayCompleteUpTo(Slot slot) const {
+    return completing_ != Slot{} && completing_ <= slot;
   }
   // A pull waits for this node's disk, and not for its sender.
   [[nodiscard]] bool IsStoringAPart(const ReplicaView& view) const {
@@ -44,16 +46,19 @@ class Fetcher {
   friend bool operator==(const Fetcher&, const Fetcher&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Fetcher& f, unsigned /*version*/) {
-    ar& Named("catch_up", f.catch_up_) & Named("pull", f.pull_) & Named("next_pull", f.next_pull_);
+    ar& Named("catch_up", f.catch_up_) & Named("pull", f.pull_) & Named("next_pull", f.next_pull_) &
+        Named("completing", f.completing_);
   }
 
  private:
+  void Store(Outbox& outbox, const SnapshotPart& part);
   void PullSnapshot(const ReplicaView& view, Outbox& outbox);
   [[nodiscard]] NodeId WhomToFetchFrom(const ReplicaView& view) const;
 
   CatchUp catch_up_;
   SnapshotPull pull_;
   Instant next_pull_{};  // after one that failed
+  Slot completing_{};
 };
 
 }  // namespace paxos::detail

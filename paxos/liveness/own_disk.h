@@ -35,6 +35,8 @@ class OwnDisk {
   // Batches up to `seq` are durable. True if the newest vote has become durable by this.
   bool OnDurable(Instant now, PersistSeq seq);
 
+  [[nodiscard]] PersistSeq issued() const { return issued_; }
+  [[nodiscard]] PersistSeq durable() const { return durable_; }
   [[nodiscard]] bool IsVoteOnItsWay() const { return vote_batch_ > durable_; }
 
   // The disk has finished nothing for longer than `own_disk_stall_max`, though it has work.

@@ -71,7 +71,8 @@ Backups::Answers Backups::TakeAnswers(Instant now) {
   const SnapshotInfo& newest = replica.compaction().newest();
   const bool is_possible = replica.learner().position().levels.core >= kSnapshotLevel;
   std::erase_if(waiting_, [&](const Waiting& each) {
-    const bool is_usable = newest.mark != Slot{} && !replica.compaction().is_newest_damaged();
+    const bool is_usable =
+        replica.compaction().HasState() && !replica.compaction().is_newest_damaged();
     if (is_usable && each.index <= newest.position.last_index) {
       // The read tells the node to keep this snapshot, although others wait for a later one.
       static_cast<void>(calls_.node().ReadSnapshot(now, newest, 0, 0));

@@ -24,4 +24,11 @@ std::string EncodeCommand(const SessionCommand& command) { return Encode(command
 
 std::string EncodeResult(const SessionResult& result) { return Encode(result); }
 
+std::string EncodeCallOf(const std::string& user, const SessionCall& call) {
+  std::string bytes(1, kCallOfUser);
+  EncodeTo(user, &bytes);
+  EncodeTo(call, &bytes);
+  return bytes;
+}
+
 }  // namespace paxos

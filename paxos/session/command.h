@@ -143,6 +143,11 @@ using SessionResult = std::variant<SessionError, SessionOpened, SessionsRenewed,
 std::string EncodeCommand(const SessionCommand& command);
 std::string EncodeResult(const SessionResult& result);
 
+// In the log, a call with a CallContext::user is this byte, the user, and the SessionCall. It is no
+// SessionCommand, so that no client can send it.
+inline constexpr char kCallOfUser = 0x40;
+std::string EncodeCallOf(const std::string& user, const SessionCall& call);
+
 // ---- descriptions ---------------------------------------------------------------------------
 
 PAXOS_SERIALIZE(Nonce, high, low);

@@ -45,6 +45,7 @@ struct CallKey {
   SessionId session{};
   std::uint64_t seq = 0;
   friend auto operator<=>(const CallKey&, const CallKey&) = default;
+  friend PAXOS_SERIALIZE(CallKey, session, seq);
 };
 
 constexpr std::uint64_t HashOf(std::uint64_t seed, const CallKey& key) {

@@ -77,19 +77,36 @@ Status SessionServer::Start(Instant now,
 
 void SessionServer::Submit(Instant now, const Asker& asker, const SessionCommand& command,
                            Urgency urgency) {
-  now_ = now;
-  if (node_.failed()) return Answer(asker, WhereToAsk(std::nullopt));
-  PendingRequest request{asker};
-  if (const std::optional<CallKey> call = CallIn(command)) {
-    if (Attach(*call, asker)) return;
-    request.subject = *call;
-  }
-  const std::optional<PendingId> id = requests_.Add(std::move(request));
-  if (!id) return Answer(asker, RetryReason::kOverloaded);
+  const std::optional<ProposalId> id = Admit(now, asker, CallIn(command));
+  if (!id) return;
   const bool gives_back =
       std::holds_alternative<CancelCall>(command) || std::holds_alternative<CloseSession>(command);
-  node_.Propose(now_, ProposalId(id->value()), EncodeCommand(command),
-                gives_back ? Urgency::kGivesBack : urgency);
+  node_.Propose(now_, *id, EncodeCommand(command), gives_back ? Urgency::kGivesBack : urgency);
+}
+
+void SessionServer::SubmitAs(Instant now, const Asker& asker, const std::string& user,
+                             const SessionCall& call) {
+  const std::optional<ProposalId> id = Admit(now, asker, CallKey{call.session, call.seq});
+  if (id) node_.Propose(now_, *id, EncodeCallOf(user, call));
+}
+
+// None: the command need not be proposed, or cannot be.
+std::optional<ProposalId> SessionServer::Admit(Instant now, const Asker& asker,
+                                               std::optional<CallKey> call) {
+  now_ = now;
+  if (node_.failed()) {
+    Answer(asker, WhereToAsk(std::nullopt));
+    return std::nullopt;
+  }
+  PendingRequest request{asker};
+  if (call) {
+    if (Attach(*call, asker)) return std::nullopt;
+    request.subject = *call;
+  }
+  if (const std::optional<PendingId> id = requests_.Add(std::move(request)))
+    return ProposalId(id->value());
+  Answer(asker, RetryReason::kOverloaded);
+  return std::nullopt;
 }
 
 // [X1] Another leader may have let the call in. Then it is repeated, which changes nothing and

@@ -91,6 +91,8 @@ class SessionServer final : private NodeEvents {
   // for: then it is taken when the log has no room for anything new. Cancel and Close always are.
   void Submit(Instant now, const Asker& asker, const SessionCommand& command,
               Urgency urgency = Urgency::kUser);
+  // The same for a call whose Apply is to be told CallContext::user.
+  void SubmitAs(Instant now, const Asker& asker, const std::string& user, const SessionCall& call);
   // Instead of Submit, for a call that the service does not want to let in. The asker is told `why`
   // only if no server has taken an earlier sending of the call that can still take effect: this
   // costs a read. If one has, the asker gets what that call is owed.
@@ -134,10 +136,19 @@ class SessionServer final : private NodeEvents {
   [[nodiscard]] std::optional<LogTime> LeaderLogTime() const;
   // The state has everything that was acknowledged longer ago [R2]. None: the server cannot tell.
   [[nodiscard]] std::optional<Duration> AgeAt(Instant now) const { return age_.At(now); }
+  // It leads, and an entry of its own is applied. So nothing that earlier leaders have left can
+  // take effect any more [V1].
+  [[nodiscard]] bool IsEstablished() const {
+    return IsLeading() && !AwaitsOwnEntry() && !node_.replica().IsPausingMachine();
+  }
+  // [K3] The node ends with this turn. A `look` must ask after it has read a machine on disk, and
+  // must not tell what it has read then.
+  [[nodiscard]] bool HasDatabaseFailed() const { return database_ && !database_->failure().ok(); }
   // Requests that are owed an answer.
   [[nodiscard]] std::size_t pending() const { return requests_.size(); }
 
  private:
+  std::optional<ProposalId> Admit(Instant now, const Asker& asker, std::optional<CallKey> call);
   bool Attach(const CallKey& call, const Asker& asker);
   void ProposeDuties();
   void CheckAge();
@@ -171,6 +182,7 @@ class SessionServer final : private NodeEvents {
   SessionServerEvents& events_;
   NodeEvents* const observer_;
   SessionTable sessions_;
+  const DiskState* const database_ = sessions_.disk_state();
   SessionKeeper keeper_;
   RequestTable requests_;
   StateAge age_;

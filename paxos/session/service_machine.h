@@ -1,5 +1,6 @@
-// The state machine of a service: the one class that you write. net/service/service.h runs it on
-// several machines, and sim/machine/machine.h in the simulator.
+// The state machine of a service, in terms of bytes. net/service/service.h runs it on several
+// machines, and sim/machine/machine.h in the simulator. paxos/typed/machine.h makes one from a
+// class that takes structs.
 //
 //   struct Counter : paxos::ServiceMachine {
 //     CallOutcome Apply(const CallContext&, std::string_view) override { ... }
@@ -11,13 +12,15 @@
 // Apply is called once for each call of a client, in the same order on every node. What it does
 // and replies may depend only on the state and its arguments: not on a clock, a random number, a
 // file, an address or the order of an unordered container. Use `context.log_time` as the time.
-// It must not wait for anything, since the node does nothing else until it returns. It must take
-// any bytes: a command that makes it throw or crash is in the log, and does so on every node.
+// It must wait for nothing but its own database, since the node does nothing else until it returns.
+// It must take any bytes: a command that makes it throw or crash is in the log, and does so on
+// every node.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "paxos/session/state_machine.h"
@@ -39,6 +42,27 @@ class ServiceMachine : public SessionStateMachine {
                                        const std::vector<SessionId>& /*ended*/) override {
     return {};
   }
+
+  // Whether calls carry CallContext::user while the log is at these levels. Programs in which this
+  // is false may not understand such calls, so in an upgrade say so only from a new level on [U1].
+  [[nodiscard]] virtual bool NeedsUsers(const Levels& /*levels*/) const { return false; }
+  // The machine level that this program understands, if it is above ServiceOptions::machine_level.
+  [[nodiscard]] virtual std::uint32_t UnderstoodLevel() const { return 1; }
+
+  void TakeEvents(std::vector<EmittedEvent>& events) override {
+    for (EmittedEvent& event : emitted_events_) events.push_back(std::move(event));
+    emitted_events_.clear();
+  }
+
+ protected:
+  // Tells subscribers of something, from Apply or any other function that may change the state
+  // [E1]. Events are part of the state, so in an upgrade emit new ones only from a new level on.
+  void Emit(std::string name, std::string data) {
+    emitted_events_.push_back({.name = std::move(name), .data = std::move(data)});
+  }
+
+ private:
+  std::vector<EmittedEvent> emitted_events_;
 };
 
 }  // namespace paxos

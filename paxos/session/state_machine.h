@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "paxos/session/events.h"
 #include "paxos/session/id.h"
 #include "paxos/state_machine.h"
 
@@ -21,6 +22,9 @@ struct CallContext {
   SessionId session{};
   std::uint64_t seq = 0;
   Levels levels{};  // as in ApplyContext [U1]
+  // Whom the caller's certificate names: a user, or "server:" and the id of a node. Empty without
+  // TLS, and unless the machine NeedsUsers. The bytes last only during Apply.
+  std::string_view user{};
 };
 
 // The final answer to a call that was left waiting.
@@ -90,6 +94,19 @@ class SessionStateMachine {
   // The machine has given this reply to a call that does not wait. True: the reply is dropped.
   // False: a check fails, on every node and again at each start. net/service drops such replies.
   virtual bool DropsStrayReply(const LateReply& /*reply*/) { return false; }
+
+  // Moves the events of the last command to the end of `events` [E1]. The table sets `position`.
+  virtual void TakeEvents(std::vector<EmittedEvent>& /*events*/) {}
+
+  // See StateMachine. Say StreamsState if you override the next two. Programs in which it is false
+  // may not be able to read the snapshots then [U1].
+  [[nodiscard]] virtual bool StreamsState() const { return false; }
+  virtual Status SaveTo(const FrozenState::Sink& sink) const { return sink(Snapshot()); }
+  virtual Status RestoreFrom(StateSource& snapshot) {
+    const Result<std::string> bytes = snapshot.ReadRest();
+    return bytes ? Restore(*bytes) : bytes.error();
+  }
+  [[nodiscard]] virtual DiskState* disk_state() { return nullptr; }
 };
 
 }  // namespace paxos

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/session/table_on_disk.h"
 
 namespace paxos {
 namespace {
@@ -32,22 +33,40 @@ Status SessionTableOptions::Validate() const {
   if (reply_bytes_max == 0) return wrong("reply_bytes_max: 0");
   if (ends_per_tick_max == 0) return wrong("ends_per_tick_max: 0");
   if (weight_per_tick_max == 0) return wrong("weight_per_tick_max: 0");
+  if (event_bytes_max == 0) return wrong("event_bytes_max: 0");
   return Status::Ok();
 }
 
 SessionTable::SessionTable(const SessionTableOptions& options, SessionStateMachine& inner)
     : options_(options), inner_(inner) {
   PAXOS_CHECK("OPTIONS", options_.Validate().ok(), options_.Validate());
+  if (DiskState* database = inner.disk_state())
+    disk_ = std::make_unique<detail::TableOnDisk>(*this, *database);
 }
 
 Applied SessionTable::Apply(const ApplyContext& context, std::string_view command) {
   inner_.BeforeCommand(context);
   log_time_ = context.log_time;
-  if (BeginsAs<SessionCall, SessionCommand>(command)) {  // nearly all: no variant, no allocation
+  Applied applied = Execute(context, command);
+  inner_.TakeEvents(emitted_);
+  for (EmittedEvent& event : emitted_) {  // [E1]
+    event.position.index = context.index;
+    events_.Keep(event, {.count = options_.event_bytes_max, .bytes = options_.event_bytes_max});
+  }
+  emitted_.clear();
+  return applied;
+}
+
+Applied SessionTable::Execute(const ApplyContext& context, std::string_view command) {
+  const bool has_user = command.starts_with(kCallOfUser);
+  // Nearly all are calls, which need no variant and no allocation.
+  if (has_user || BeginsAs<SessionCall, SessionCommand>(command)) {
     BinaryReader reader(command.substr(1));
+    user_.clear();
+    if (has_user) reader.Read(user_);
     reader.Read(call_);
     reader.ExpectEnd();
-    return reader.ok() ? On(context, call_) : AppliedWith(SessionError::kBadCommand);
+    return reader.ok() ? On(context, call_, user_) : AppliedWith(SessionError::kBadCommand);
   }
   const Result<SessionCommand> decoded = Decode<SessionCommand>(command);
   if (!decoded) return AppliedWith(SessionError::kBadCommand);
@@ -72,7 +91,8 @@ Applied SessionTable::On(const ApplyContext& context, const OpenSession& open) {
   return AppliedWith(SessionOpened{id, session.ttl});
 }
 
-Applied SessionTable::On(const ApplyContext& context, const SessionCall& call) {
+Applied SessionTable::On(const ApplyContext& context, const SessionCall& call,
+                         std::string_view user) {
   if (inner_.IsRevoked(call.session)) return AppliedWith(SessionError::kExpired);
   Session* const found = Find(call.session);
   if (found == nullptr) return AppliedWith(SessionError::kExpired);
@@ -84,7 +104,7 @@ Applied SessionTable::On(const ApplyContext& context, const SessionCall& call) {
   Renew(session, context.log_time);
   SeenCall& seen = See(session, call.seq);
   CallOutcome outcome = inner_.Apply(
-      CallContext{context.index, context.log_time, call.session, call.seq, context.levels},
+      CallContext{context.index, context.log_time, call.session, call.seq, context.levels, user},
       call.payload);
   Applied applied;
   if (outcome.reply.has_value()) {
@@ -382,7 +402,21 @@ namespace {
 // Snapshots of earlier releases have neither version nor time, and programs may have kept some.
 // They begin with a count, and no count is written as these two bytes.
 constexpr std::string_view kVersionFollows{"\x80\x00", 2};
+// Version 1 goes on with the log time, the sessions, and the inner state as a string. Version 2 has
+// a record with log time, sessions and events, and then the inner state up to the end. Machines
+// that neither stream nor emit keep version 1, which their older programs can read [U1].
 constexpr std::uint8_t kSnapshotVersion = 1;
+constexpr std::string_view kStreamFollows{"\x80\x00\x02", 3};
+
+template <class Sessions>
+Status CheckNonces(const Sessions& sessions) {
+  std::set<Nonce> nonces;
+  for (const auto& [id, session] : sessions) {
+    if (nonces.insert(session.nonce).second) continue;
+    return Status(ErrorCode::kDamaged, "restore sessions: two of one nonce");
+  }
+  return Status::Ok();
+}
 
 }  // namespace
 
@@ -407,10 +441,16 @@ void SessionTable::Swap(StateMachine& other) {
   by_deadline_.swap(table.by_deadline_);
   ttls_.swap(table.ttls_);
   std::swap(reply_bytes_, table.reply_bytes_);
+  std::swap(events_, table.events_);
   inner_.Swap(table.inner_);
 }
 
+bool SessionTable::IsSavedAsStream() const {
+  return inner_.StreamsState() || disk_ != nullptr || events_.newest() != EventPosition{};
+}
+
 std::string SessionTable::Snapshot() const {
+  if (IsSavedAsStream()) return *ReadAll([this](const auto& sink) { return SaveTo(sink); });
   std::string bytes(kVersionFollows);
   BinaryWriter writer(&bytes);
   writer.Write(kSnapshotVersion);
@@ -422,10 +462,90 @@ std::string SessionTable::Snapshot() const {
   return inner;
 }
 
+Status SessionTable::SaveTo(const FrozenState::Sink& sink) const {
+  if (!IsSavedAsStream()) return sink(Snapshot());
+  const Status written = WriteHead(sink, EncodeOwn());
+  return written.ok() ? inner_.SaveTo(sink) : written;
+}
+
+Status SessionTable::WriteHead(const FrozenState::Sink& sink, std::string_view own) {
+  const Status written = sink(kStreamFollows);
+  return written.ok() ? WriteRecord(sink, own) : written;
+}
+
+std::string SessionTable::EncodeOwn(LogTime log_time, const Sessions& sessions,
+                                    const detail::KeptEvents& events) {
+  std::string bytes = Encode(log_time);
+  EncodeTo(sessions, &bytes);
+  events.Save(bytes);
+  return bytes;
+}
+
+Result<SessionTable::Own> SessionTable::DecodeOwn(std::string_view bytes) {
+  Own own;
+  BinaryReader reader(bytes);
+  reader.Read(own.log_time);
+  reader.Read(own.sessions);
+  const char* wrong = own.events.LoadAs<EmittedEvent>(reader);
+  if (wrong != nullptr) return Status(ErrorCode::kDamaged, wrong).Annotate("restore sessions");
+  reader.ExpectEnd();
+  if (!reader.ok()) return reader.status().Annotate("restore sessions");
+  if (Status distinct = CheckNonces(own.sessions); !distinct.ok()) return distinct;
+  return own;
+}
+
 Status SessionTable::Restore(std::string_view snapshot) {
-  LogTime log_time = log_time_;
-  Sessions sessions;
-  std::uint64_t inner_bytes = 0;  // they are the rest, and too many to copy
+  if (snapshot.starts_with(kStreamFollows)) {
+    StateSource source(snapshot);
+    return RestoreFrom(source);
+  }
+  std::string_view inner;
+  Result<Own> own = ReadWhole(snapshot, inner);
+  if (!own) return own.error();
+  if (!snapshot.starts_with(kVersionFollows)) own->log_time = log_time_;
+  if (Status restored = inner_.Restore(inner); !restored.ok()) return restored;
+  Adopt(*std::move(own));
+  return Status::Ok();
+}
+
+Status SessionTable::RestoreFrom(StateSource& snapshot) {
+  const Result<std::string> head = snapshot.Peek(kStreamFollows.size());
+  if (!head) return head.error();
+  if (*head != kStreamFollows) return StateMachine::RestoreFrom(snapshot);
+  Result<Own> own =
+      ReadSnapshot(snapshot, [this](StateSource& rest) { return inner_.RestoreFrom(rest); });
+  if (!own) return own.error();
+  Adopt(*std::move(own));
+  return Status::Ok();
+}
+
+Result<SessionTable::Own> SessionTable::ReadSnapshot(
+    StateSource& snapshot, const std::function<Status(StateSource&)>& restore_inner) {
+  const auto with_inner = [&](Result<Own> own, StateSource& inner) -> Result<Own> {
+    if (!own) return own;
+    if (Status restored = restore_inner(inner); !restored.ok()) return restored;
+    return own;
+  };
+  const Result<std::string> head = snapshot.Peek(kStreamFollows.size());
+  if (!head) return head.error();
+  if (*head == kStreamFollows) {
+    static_cast<void>(snapshot.Read(kStreamFollows.size()));
+    const Result<std::string> record = snapshot.ReadRecord();
+    return with_inner(record ? DecodeOwn(*record) : record.error(), snapshot);
+  }
+  const Result<std::string> whole = snapshot.ReadRest();
+  if (!whole) return whole.error();
+  std::string_view inner;
+  Result<Own> own = ReadWhole(*whole, inner);
+  StateSource rest(inner);
+  return with_inner(std::move(own), rest);
+}
+
+// Of version 1 or older. `inner` becomes the rest, which is too much to copy.
+Result<SessionTable::Own> SessionTable::ReadWhole(std::string_view snapshot,
+                                                  std::string_view& inner) {
+  Own own;
+  std::uint64_t inner_bytes = 0;
   const bool has_version = snapshot.starts_with(kVersionFollows);
   BinaryReader reader(snapshot.substr(has_version ? kVersionFollows.size() : 0));
   if (has_version) {
@@ -433,24 +553,23 @@ Status SessionTable::Restore(std::string_view snapshot) {
     reader.Read(version);
     if (reader.ok() && version != kSnapshotVersion)
       return Status(ErrorCode::kForeign, "restore sessions: version " + std::to_string(version));
-    reader.Read(log_time);
+    reader.Read(own.log_time);
   }
-  reader.Read(sessions);
+  reader.Read(own.sessions);
   reader.Read(inner_bytes);
   if (!reader.ok()) return reader.status().Annotate("restore sessions");
   if (inner_bytes != reader.remaining())
     return Status(ErrorCode::kDamaged, "restore sessions: the inner state has the wrong length");
-  const std::string_view inner = snapshot.substr(snapshot.size() - inner_bytes);
-  std::set<Nonce> nonces;
-  for (const auto& [id, session] : sessions) {
-    if (nonces.insert(session.nonce).second) continue;
-    return Status(ErrorCode::kDamaged, "restore sessions: two of one nonce");
-  }
-  if (Status restored = inner_.Restore(inner); !restored.ok()) return restored;
-  log_time_ = log_time;
-  sessions_ = std::move(sessions);
+  inner = snapshot.substr(snapshot.size() - inner_bytes);
+  if (Status distinct = CheckNonces(own.sessions); !distinct.ok()) return distinct;
+  return own;
+}
+
+void SessionTable::Adopt(Own own) {
+  log_time_ = own.log_time;
+  sessions_ = std::move(own.sessions);
+  events_ = std::move(own.events);
   RebuildIndexes();
-  return Status::Ok();
 }
 
 void SessionTable::RebuildIndexes() {

@@ -36,6 +36,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -45,6 +46,7 @@
 
 #include "paxos/hash_index.h"
 #include "paxos/session/command.h"
+#include "paxos/session/kept_events.h"
 #include "paxos/session/state_machine.h"
 #include "paxos/time.h"
 
@@ -79,9 +81,17 @@ struct SessionTableOptions {
   std::size_t ends_per_tick_max = 500;
   std::size_t weight_per_tick_max = 2000;
 
+  // The newest events that are kept for subscribers, in encoded bytes [E1]. Whoever lags by more is
+  // told so. A machine on disk writes all of them at each checkpoint.
+  std::size_t event_bytes_max = 1024 * 1024;
+
   // The first option that makes no sense, and why.
   [[nodiscard]] Status Validate() const;
 };
+
+namespace detail {
+class TableOnDisk;
+}
 
 class SessionTable final : public StateMachine {
  public:
@@ -96,6 +106,10 @@ class SessionTable final : public StateMachine {
   [[nodiscard]] std::string Snapshot() const override;
   // On failure nothing changes.
   Status Restore(std::string_view snapshot) override;
+  Status SaveTo(const FrozenState::Sink& sink) const override;
+  Status RestoreFrom(StateSource& snapshot) override;
+  // If the machine inside is on disk, the table is kept in its notes (table_on_disk.h).
+  [[nodiscard]] DiskState* disk_state() override { return disk_.get(); }
   [[nodiscard]] std::unique_ptr<FrozenState> Freeze() const override;
   // In place of a copy, which takes long if there is much state.
   void FreezeBy(Freezer freezer) { freezer_ = std::move(freezer); }
@@ -123,8 +137,12 @@ class SessionTable final : public StateMachine {
   // executed nor answered before.
   [[nodiscard]] bool IsUnseen(SessionId session, std::uint64_t seq) const;
   [[nodiscard]] std::size_t size() const { return sessions_.size(); }
+  // The newest that the machine inside has emitted.
+  [[nodiscard]] const detail::KeptEvents& events() const { return events_; }
 
  private:
+  friend class detail::TableOnDisk;
+
   // A call that was seen: its final reply (an encoded SessionResult), or none while it waits.
   using SeenCall = std::optional<std::string>;
 
@@ -148,8 +166,16 @@ class SessionTable final : public StateMachine {
   };
   using Sessions = std::map<SessionId, Session>;
 
+  // All of the state but the machine inside.
+  struct Own {
+    LogTime log_time{};
+    Sessions sessions{};
+    detail::KeptEvents events{};
+  };
+
+  Applied Execute(const ApplyContext& context, std::string_view command);
   Applied On(const ApplyContext& context, const OpenSession& open);
-  Applied On(const ApplyContext& context, const SessionCall& call);
+  Applied On(const ApplyContext& context, const SessionCall& call, std::string_view user = {});
   Applied On(const ApplyContext& context, const CancelCall& cancel);
   Applied On(const ApplyContext& context, const RenewSessions& renew);
   Applied On(const ApplyContext& context, const CloseSession& close);
@@ -177,12 +203,27 @@ class SessionTable final : public StateMachine {
   void RemoveFromIndexes(const Session& session);
   void RebuildIndexes();
 
+  // ---- saving
+  [[nodiscard]] bool IsSavedAsStream() const;
+  [[nodiscard]] std::string EncodeOwn() const { return EncodeOwn(log_time_, sessions_, events_); }
+  static std::string EncodeOwn(LogTime log_time, const Sessions& sessions,
+                               const detail::KeptEvents& events);
+  static Result<Own> DecodeOwn(std::string_view bytes);
+  static Status WriteHead(const FrozenState::Sink& sink, std::string_view own);
+  // Reads the table's part of a snapshot, and gives the rest to `restore_inner`.
+  static Result<Own> ReadSnapshot(StateSource& snapshot,
+                                  const std::function<Status(StateSource&)>& restore_inner);
+  static Result<Own> ReadWhole(std::string_view snapshot, std::string_view& inner);
+  void Adopt(Own own);
+
   SessionTableOptions options_;
   Freezer freezer_;
   std::unique_ptr<SessionStateMachine> owned_;  // by a table that MakeEmpty made
   SessionStateMachine& inner_;
+  std::unique_ptr<DiskState> disk_;
   LogTime log_time_{};
   Sessions sessions_;
+  detail::KeptEvents events_;
   // ---- derived from sessions_
   std::map<Nonce, SessionId> by_nonce_;
   HashIndex<SessionId, Session*> by_id_;
@@ -191,6 +232,8 @@ class SessionTable final : public StateMachine {
   std::size_t reply_bytes_ = 0;                            // of all sessions
   // ---- kept from one command to the next, to save allocations
   SessionCall call_;
+  std::string user_;
+  std::vector<EmittedEvent> emitted_;
   SeenCalls::node_type spare_call_;
 };
 

@@ -32,20 +32,24 @@ Compaction::Compaction(const ReplicaOptions& options, const DurableState& durabl
       log_bytes_max_(options.log_bytes_max),
       covered_bytes_(std::min(options.covered_log_bytes, options.log_bytes_max / 16)),
       pull_pause_max_(4 * options.election_timeout_max),
+      is_on_disk_(durable.checkpoint.has_value()),
       newest_(durable.snapshot),
       forgotten_(durable.forgotten),
       delivered_bytes_(log_bytes),
       milestones_{Milestone{durable.chosen_prefix, log_bytes}} {
   due_at_ = FirstShare(options, Interval());
+  if (is_on_disk_) since_mark_ = log_bytes;  // at most; the replay covers only the last of them
 }
 
-// A large state must not keep the log from being cut before it is full.
+// A large state must not keep the log from being cut before it is full. Hollow snapshots cost
+// nothing.
 std::uint64_t Compaction::Interval() const {
+  if (is_on_disk_) return log_bytes_min_;
   return std::min(std::max(log_bytes_min_, newest_.bytes), log_bytes_max_ / 4);
 }
 
 std::uint64_t Compaction::Patience() const {
-  return std::min(std::max(4 * log_bytes_min_, 2 * Interval()), log_bytes_max_ / 2);
+  return std::min(std::max(4 * log_bytes_min_, 2 * newest_.bytes), log_bytes_max_ / 2);
 }
 
 void Compaction::OnDelivered(Slot slot, std::size_t bytes) {
@@ -59,9 +63,30 @@ void Compaction::OnDelivered(Slot slot, std::size_t bytes) {
 bool Compaction::IsDue(Instant now) const {
   if (taken_ || IsPausing(now)) return false;
   if (is_newest_damaged_) return true;  // its readers wait for the next one
-  if (is_asked_for_ && since_mark_ > 0 && now >= pulled_until_) return true;
+  const bool is_pulled = now < pulled_until_ && (!is_on_disk_ || HasState());
+  if (is_asked_for_ && since_mark_ > 0 && !is_pulled) return true;
   if (since_mark_ < due_at_) return false;
   return now >= log_needed_until_ || since_mark_ >= Patience();
+}
+
+// A storage keeps one snapshot for each mark, and a crash while it replaces the named one by other
+// bytes would leave a log without its snapshot. So a hollow snapshot stays below `delivered`, which
+// leaves that mark free for a state, even if the log grows no more.
+bool Compaction::MayTakeHollow(Slot delivered) const {
+  return newest_.mark < checkpoint_.at.mark && checkpoint_.at.mark < delivered;
+}
+
+bool Compaction::NeedsState(Slot delivered) const {
+  if (is_newest_damaged_) return true;
+  if (delivered == newest_.mark) return false;
+  return is_asked_for_ || (since_mark_ >= log_bytes_max_ / 2 && !MayTakeHollow(delivered));
+}
+
+std::optional<SnapshotInfo> Compaction::TakeHollow(Slot delivered) {
+  if (!MayTakeHollow(delivered)) return std::nullopt;
+  const std::uint64_t behind = delivered_bytes_ - checkpoint_.delivered_bytes;
+  taken_ = Taken{checkpoint_.at.mark, checkpoint_.delivered_bytes, since_mark_ - behind};
+  return checkpoint_.at;
 }
 
 // The peer asks for nothing while it restores the snapshot, and needs the log afterwards.

@@ -20,6 +20,10 @@ class Compaction {
 
   // The one that a start would begin with; mark 0: none.
   [[nodiscard]] const SnapshotInfo& newest() const { return newest_; }
+  // Whether it has a state for peers and backups: there is one, and it is not hollow.
+  [[nodiscard]] bool HasState() const {
+    return newest_.mark != Slot{} && (!is_on_disk_ || newest_.bytes > 0);
+  }
   // It cannot be read. The next one is due at once, even if it has the same mark.
   [[nodiscard]] bool is_newest_damaged() const { return is_newest_damaged_; }
   // Slots up to here are no longer stored.
@@ -51,7 +55,18 @@ class Compaction {
     is_asked_for_ = false;
   }
   [[nodiscard]] bool IsTaking(Slot mark) const { return taken_ && taken_->mark == mark; }
-  // It was not: it is tried again after a while.
+
+  // ---- for a machine on disk [K1]
+  // It commits behind `at`, the slot delivered last.
+  void OnCheckpoint(const SnapshotInfo& at) { checkpoint_ = Checkpoint{at, delivered_bytes_}; }
+  // While IsDue: whether a hollow snapshot would not do, since somebody waits for the state, or the
+  // log fills and no checkpoint can be used.
+  [[nodiscard]] bool NeedsState(Slot delivered) const;
+  // As OnTaken, of the last checkpoint, which must be committed. None: it cannot be used.
+  std::optional<SnapshotInfo> TakeHollow(Slot delivered);
+
+  // ---- what became of the snapshot that was being saved
+  // It was not saved: it is tried again after a while.
   void OnLost(Instant now);
   // The try itself took that long, so the next one need not wait.
   void EndPause() { next_try_ = Instant{}; }
@@ -73,6 +88,7 @@ class Compaction {
         Named("pulled_until", c.pulled_until_) & Named("log_needed_until", c.log_needed_until_) &
         Named("next_try", c.next_try_) & Named("is_asked_for", c.is_asked_for_) &
         Named("is_newest_damaged", c.is_newest_damaged_);
+    if (c.is_on_disk_) ar& Named("checkpoint", c.checkpoint_);
   }
 
  private:
@@ -91,6 +107,14 @@ class Compaction {
     friend PAXOS_SERIALIZE(Milestone, slot, delivered_bytes);
   };
 
+  struct Checkpoint {
+    SnapshotInfo at{};
+    std::uint64_t delivered_bytes = 0;
+    friend bool operator==(const Checkpoint&, const Checkpoint&) = default;
+    friend PAXOS_SERIALIZE(Checkpoint, at, delivered_bytes);
+  };
+
+  [[nodiscard]] bool MayTakeHollow(Slot delivered) const;
   // How much log is worth a snapshot.
   [[nodiscard]] std::uint64_t Interval() const;
   // How much log may gather while a snapshot waits for readers.
@@ -100,6 +124,7 @@ class Compaction {
   std::uint64_t log_bytes_max_;
   std::uint64_t covered_bytes_;
   Duration pull_pause_max_;
+  bool is_on_disk_;
 
   SnapshotInfo newest_;
   Slot forgotten_;
@@ -109,6 +134,7 @@ class Compaction {
   std::uint64_t due_at_ = 0;           // when so many are
   std::optional<Taken> taken_;         // the state that is being saved
   std::deque<Milestone> milestones_;   // behind forgotten_
+  Checkpoint checkpoint_;              // the last one of this process
   Instant pulled_until_{};
   Instant log_needed_until_{};
   Instant next_try_{};

@@ -4,6 +4,10 @@
 //   slot 1 ............ forgotten | kept for peers that lag | mark | replayed at a start ... prefix
 //
 //   forgotten <= mark <= chosen prefix
+//
+// A machine on disk has its state in its own database. Its log is cut behind a *hollow* snapshot,
+// which has no bytes and only says that a checkpoint covers the mark [K1]. The state is written
+// into a snapshot only when a peer or a backup needs it.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +20,7 @@
 
 namespace paxos {
 
-// Which snapshot. Nodes that are equally far have equal ones, to the byte.
+// Which snapshot. Nodes that are equally far have equal ones, if equal states give equal bytes.
 struct SnapshotInfo {
   static constexpr const char* kName = "Snapshot";
   Slot mark{};                 // it covers exactly the slots up to here; 0: there is none

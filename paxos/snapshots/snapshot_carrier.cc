@@ -3,16 +3,87 @@
 #include "paxos/check.h"
 
 namespace paxos::detail {
+namespace {
 
-Status SnapshotCarrier::RestoreStored(Applier& applier, const SnapshotInfo& snapshot) {
-  Status restored = SnapshotLoader::Restore(snapshot, machine_, storage_);
-  if (restored.ok()) applier.GoOnBehind(snapshot);
-  return restored;
-}
-
-void SnapshotCarrier::Save(const Applier& applier, SnapshotInfo snapshot) {
+SnapshotInfo WithReplies(const Applier& applier, SnapshotInfo snapshot) {
   PAXOS_CHECK("F1", snapshot.mark == applier.applied(), snapshot, applier.applied());
   snapshot.replies = applier.reply_digest().value();
+  return snapshot;
+}
+
+Status AsFailedCheckpoint(const Status& why) {
+  return why.WithMessage("a checkpoint of the state machine has failed: " + why.message() +
+                         ". Nothing is lost: mend the cause, such as a full disk, and start the "
+                         "server again, which replays the log from its last checkpoint");
+}
+
+// A snapshot without bytes would be taken for a hollow one.
+class NeverEmpty final : public FrozenState {
+ public:
+  explicit NeverEmpty(std::unique_ptr<FrozenState> state) : state_(std::move(state)) {}
+
+  Status WriteTo(const Sink& sink) override {
+    bool is_empty = true;
+    Status written = state_->WriteTo([&](std::string_view piece) {
+      is_empty = is_empty && piece.empty();
+      return sink(piece);
+    });
+    if (!written.ok() || !is_empty) return written;
+    return {ErrorCode::kInternal, "DiskState::FreezeCommitted must give at least one byte"};
+  }
+
+ private:
+  const std::unique_ptr<FrozenState> state_;
+};
+
+}  // namespace
+
+Status SnapshotCarrier::FindCheckpoint(const ReplicaOptions& options, DurableState& durable) {
+  if (disk_ == nullptr) return Status::Ok();
+  owner_ = NoteOwnerOf(options);
+  const Result<std::string> note = disk_->ReadNote();
+  if (!note) return note.error().Annotate("read the note in the state machine's database");
+  const Result<SnapshotInfo> start = WhereToGoOn(*note, owner_, durable);
+  if (!start) return start.error();
+  durable.checkpoint = *start;
+  return Status::Ok();
+}
+
+Status SnapshotCarrier::RestoreStored(Applier& applier, const SnapshotInfo& snapshot) {
+  if (snapshot.mark == Slot{}) return BeginChanges();
+  Status restored;
+  if (disk_ == nullptr) {
+    restored = SnapshotLoader::Restore(snapshot, machine_, storage_);
+  } else if (snapshot.bytes > 0) {
+    restored = SnapshotLoader::Restore(snapshot, *disk_, NoteOf(owner_, snapshot), storage_);
+  }
+  if (!restored.ok()) return restored;
+  applier.GoOnBehind(snapshot);
+  return BeginChanges();
+}
+
+// [K1] So a start notices a database that commits without being told.
+Status SnapshotCarrier::BeginChanges() {
+  if (disk_ == nullptr) return Status::Ok();
+  return disk_->WriteNote(kNoteBetweenCheckpoints)
+      .Annotate("write to the state machine's database");
+}
+
+Status SnapshotCarrier::Checkpoint(const Applier& applier, const SnapshotWork& work) {
+  if (work.take_hollow) storage_.SaveSnapshot(*work.take_hollow, FrozenCopy({}));
+  if (!work.checkpoint) return Status::Ok();
+  PAXOS_CHECK("K3", !applier.HasFailed(), *work.checkpoint);
+  const SnapshotInfo at = WithReplies(applier, *work.checkpoint);
+  Status committed = disk_->WriteNote(NoteOf(owner_, at));
+  if (committed.ok()) committed = disk_->Commit();
+  if (!committed.ok()) return AsFailedCheckpoint(committed);
+  if (work.take) storage_.SaveSnapshot(at, std::make_unique<NeverEmpty>(disk_->FreezeCommitted()));
+  return BeginChanges();
+}
+
+void SnapshotCarrier::Save(const Applier& applier, const SnapshotWork& work) {
+  if (!work.take || disk_ != nullptr) return;
+  const SnapshotInfo snapshot = WithReplies(applier, *work.take);
   storage_.SaveSnapshot(snapshot, machine_.Freeze());
 }
 
@@ -44,12 +115,16 @@ void SnapshotCarrier::OnLost(Replica& replica, Instant now, Slot mark, const Sta
 }
 
 bool SnapshotCarrier::TakeInSaved(Replica& replica, Instant now) {
+  if (replica.IsPausingMachine()) return false;
   if (!loader_.IsIdle()) return TakeInLoaded(replica, now);
   if (saved_.empty()) return false;
   const SnapshotInfo snapshot = saved_.front();
   saved_.pop_front();
   if (snapshot.mark > replica.learner().prefix()) {
-    loader_.Begin(snapshot, machine_, storage_);
+    if (disk_ != nullptr)
+      loader_.Begin(snapshot, *disk_, NoteOf(owner_, snapshot), storage_);
+    else
+      loader_.Begin(snapshot, machine_, storage_);
     return TakeInLoaded(replica, now);
   }
   replica.OnSnapshotSaved(now, snapshot);
@@ -76,8 +151,9 @@ Status SnapshotCarrier::RestoreOrDrop(Applier& applier, const SnapshotWork& deci
     return Status::Ok();
   }
   Status restored = loader_.PutInto(machine_, storage_);
-  if (restored.ok()) applier.GoOnBehind(*decision.restore);
-  return restored;
+  if (!restored.ok()) return restored;
+  applier.GoOnBehind(*decision.restore);
+  return BeginChanges();
 }
 
 }  // namespace paxos::detail

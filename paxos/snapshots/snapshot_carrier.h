@@ -11,17 +11,23 @@
 
 #include "paxos/core/applier.h"
 #include "paxos/core/replica.h"
+#include "paxos/snapshots/notes.h"
 #include "paxos/snapshots/snapshot_loader.h"
 
 namespace paxos::detail {
 
 class SnapshotCarrier {
  public:
-  SnapshotCarrier(Storage& storage, StateMachine& machine) : storage_(storage), machine_(machine) {}
+  SnapshotCarrier(Storage& storage, StateMachine& machine)
+      : storage_(storage), machine_(machine), disk_(machine.disk_state()) {}
 
-  // At a start.
+  // At a start, in this order. The first sets `durable.checkpoint` for a machine on disk.
+  Status FindCheckpoint(const ReplicaOptions& options, DurableState& durable);
   Status RestoreStored(Applier& applier, const SnapshotInfo& snapshot);
-  void Save(const Applier& applier, SnapshotInfo snapshot);
+
+  // The work of a turn before its commands are applied, for a machine on disk, and after them.
+  Status Checkpoint(const Applier& applier, const SnapshotWork& work);
+  void Save(const Applier& applier, const SnapshotWork& work);
   // As Storage::ReadSnapshot, but has the newest snapshot replaced if it cannot be read.
   Result<std::string> Read(Replica& replica, const SnapshotInfo& snapshot, std::uint64_t offset,
                            std::size_t bytes_max);
@@ -32,7 +38,8 @@ class SnapshotCarrier {
 
   // Only when nothing is left to apply. True: the replica was told something.
   bool TakeInSaved(Replica& replica, Instant now);
-  // The replica was told of a loaded snapshot, and its next output says what becomes of it.
+  // The replica was told of a loaded snapshot, and its next output says what becomes of it, unless
+  // it pauses the machine.
   [[nodiscard]] bool AwaitsDecision() const { return is_loaded_told_; }
   Status RestoreOrDrop(Applier& applier, const SnapshotWork& decision);
 
@@ -41,10 +48,13 @@ class SnapshotCarrier {
   bool TakeNewLoss() { return std::exchange(is_loss_new_, false); }
 
  private:
+  Status BeginChanges();
   bool TakeInLoaded(Replica& replica, Instant now);
 
   Storage& storage_;
   StateMachine& machine_;
+  DiskState* disk_;  // null: the state is in memory
+  NoteOwner owner_;
   std::deque<SnapshotInfo> saved_;  // that the replica is to be told of
   SnapshotLoader loader_;           // of one that came from a peer
   bool is_loaded_told_ = false;

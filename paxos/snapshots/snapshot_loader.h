@@ -17,10 +17,16 @@ class SnapshotLoader {
   // At once, in the caller's time.
   static Status Restore(const SnapshotInfo& snapshot, StateMachine& machine, Storage& storage);
 
+  static Status Restore(const SnapshotInfo& snapshot, DiskState& state, std::string_view note,
+                        Storage& storage);
+
   [[nodiscard]] bool IsIdle() const { return job_ == nullptr; }
 
   // `like` stays as it is. While idle.
   void Begin(const SnapshotInfo& snapshot, const StateMachine& like, Storage& storage);
+
+  // The same for a machine on disk, whose new database gets `note`.
+  void Begin(const SnapshotInfo& snapshot, DiskState& beside, std::string note, Storage& storage);
 
   // Not while idle.
   [[nodiscard]] const SnapshotInfo& snapshot() const { return job_->snapshot; }
@@ -38,6 +44,7 @@ class SnapshotLoader {
   struct Job {
     SnapshotInfo snapshot{};
     std::unique_ptr<StateMachine> machine{};
+    std::unique_ptr<LoadedState> database{};  // in its place
     Status status{};
     std::atomic<bool> is_ready = false;
   };

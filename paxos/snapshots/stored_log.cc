@@ -21,14 +21,53 @@ std::vector<Message> AllUpToTheNextAccept(Slot first, const Learner& learner,
   return messages;
 }
 
+SnapshotInfo BehindDelivered(const ReplicaView& view) {
+  return {.mark = view.learner.delivered(),
+          .position = view.learner.position(),
+          .members = view.configurations().Save()};
+}
+
 }  // namespace
+
+StoredLog::StoredLog(const ReplicaOptions& options, const DurableState& durable,
+                     std::uint64_t log_bytes)
+    : compaction_(options, durable, log_bytes) {
+  if (durable.checkpoint) checkpoints_.emplace(options);
+}
+
+void StoredLog::OnReplayed(const Entry& entry) {
+  compaction_.OnReplayed(EncodedSizeBound(entry));
+  if (checkpoints_) checkpoints_->OnDelivered(entry);
+}
+
+void StoredLog::OnDelivered(Slot slot, const Entry& entry) {
+  compaction_.OnDelivered(slot, EncodedSizeBound(entry));
+  if (checkpoints_) checkpoints_->OnDelivered(entry);
+}
 
 // Programs below the level would ask for slots that nobody has any more [U1].
 void StoredLog::TakeSnapshotIfDue(const ReplicaView& view, Outbox& outbox) {
+  if (checkpoints_) return CheckpointIfDue(view, outbox);
   if (view.level() < kSnapshotLevel || !compaction_.IsDue(view.now)) return;
   compaction_.OnTaken(view.learner.delivered());
-  outbox.snapshots().take = SnapshotInfo{view.learner.delivered(), view.learner.position()};
-  outbox.snapshots().take->members = view.configurations().Save();
+  outbox.snapshots().take = BehindDelivered(view);
+}
+
+// [K1] Checkpoints go on while a snapshot waits for its readers, so that a replay stays short.
+void StoredLog::CheckpointIfDue(const ReplicaView& view, Outbox& outbox) {
+  if (checkpoints_->is_pausing() || outbox.snapshots().restore) return;
+  const Slot delivered = view.learner.delivered();
+  const bool is_snapshot_due = view.level() >= kSnapshotLevel && compaction_.IsDue(view.now);
+  const bool needs_state = is_snapshot_due && compaction_.NeedsState(delivered);
+  if (is_snapshot_due && !needs_state)
+    outbox.snapshots().take_hollow = compaction_.TakeHollow(delivered);
+  if (!needs_state && !checkpoints_->IsDue()) return;
+  const SnapshotInfo at = BehindDelivered(view);
+  checkpoints_->Begin(outbox, at);
+  if (view.level() >= kSnapshotLevel) compaction_.OnCheckpoint(at);  // [U1]
+  if (!needs_state) return;
+  compaction_.OnTaken(delivered);
+  checkpoints_->SaveToo();
 }
 
 std::optional<std::uint64_t> StoredLog::OnSaved(const ReplicaView& view, Outbox& outbox,
@@ -40,6 +79,7 @@ std::optional<std::uint64_t> StoredLog::OnSaved(const ReplicaView& view, Outbox&
   }
   outbox.PersistMark(view.prefix());  // that covers the snapshot's
   const std::uint64_t bytes = compaction_.OnSaved(snapshot);
+  if (checkpoints_ && snapshot.bytes > 0) compaction_.OnPulled(view.now);  // its reader will come
   outbox.snapshots().name = SnapshotNaming{snapshot, compaction_.forgotten()};
   return bytes;
 }
@@ -63,7 +103,7 @@ void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
   const Slot last = std::min(message.last, view.prefix());
   if (view.learner.HasInTail(message.first))
     return outbox.Send(from, ChosenRange{view.learner.Tail(message.first, last)});
-  if (message.first <= compaction_.forgotten()) return OfferSnapshot(outbox, from);  // [F1]
+  if (message.first <= compaction_.forgotten()) return OfferSnapshot(view, outbox, from);  // [F1]
   // The disk tells nothing above its mark, and an idle cluster has no batch to bring the mark.
   outbox.PersistMark(view.prefix());
   outbox.SendFromDisk(ServeChosen{from, message.first, last});
@@ -73,12 +113,18 @@ void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
 void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
                    const FetchSnapshot& message) {
   compaction_.OnPulled(view.now);
-  if (message.snapshot != compaction_.newest()) return OfferSnapshot(outbox, from);
+  if (message.snapshot != compaction_.newest() || !compaction_.HasState())
+    return OfferSnapshot(view, outbox, from);
   outbox.snapshots().serve.push_back(ServeSnapshot{from, message});
 }
 
-void StoredLog::OfferSnapshot(Outbox& outbox, NodeId to) const {
-  if (compaction_.newest().mark != Slot{}) outbox.Send(to, SnapshotOffer{compaction_.newest()});
+// A machine on disk writes its state down only when it is asked. An empty offer keeps the peer from
+// making the other nodes do the same meanwhile.
+void StoredLog::OfferSnapshot(const ReplicaView& view, Outbox& outbox, NodeId to) {
+  if (compaction_.HasState()) return outbox.Send(to, SnapshotOffer{compaction_.newest()});
+  if (compaction_.newest().mark == Slot{} || compaction_.IsPausing(view.now)) return;
+  compaction_.Ask();
+  outbox.Send(to, SnapshotOffer{});
 }
 
 }  // namespace paxos::detail

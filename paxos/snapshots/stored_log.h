@@ -7,14 +7,18 @@
 
 #include "paxos/core/outbox.h"
 #include "paxos/core/replica_view.h"
+#include "paxos/snapshots/checkpoints.h"
 #include "paxos/snapshots/compaction.h"
 
 namespace paxos::detail {
 
 class StoredLog {
  public:
-  StoredLog(const ReplicaOptions& options, const DurableState& durable, std::uint64_t log_bytes)
-      : compaction_(options, durable, log_bytes) {}
+  StoredLog(const ReplicaOptions& options, const DurableState& durable, std::uint64_t log_bytes);
+
+  // The state machine gets this entry, in a replay or for the first time.
+  void OnReplayed(const Entry& entry);
+  void OnDelivered(Slot slot, const Entry& entry);
 
   void TakeSnapshotIfDue(const ReplicaView& view, Outbox& outbox);
   // A snapshot at or below the prefix is on the disk. Returns how many bytes of entries go, if the
@@ -22,6 +26,12 @@ class StoredLog {
   std::optional<std::uint64_t> OnSaved(const ReplicaView& view, Outbox& outbox,
                                        const SnapshotInfo& snapshot);
   void OnLost(Instant now, Slot mark);
+
+  // [K2] For a machine on disk, see Checkpoints.
+  void Pass(Output& output, const OwnDisk& disk) {
+    if (checkpoints_) checkpoints_->Pass(output, disk);
+  }
+  [[nodiscard]] bool IsPausing() const { return checkpoints_ && checkpoints_->is_pausing(); }
 
   void On(const ReplicaView& view, Outbox& outbox, NodeId from, const FetchChosen& message);
   void On(const ReplicaView& view, Outbox& outbox, NodeId from, const FetchSnapshot& message);
@@ -33,12 +43,15 @@ class StoredLog {
   template <class Archive>
   friend void serialize(Archive& ar, StoredLog& s, unsigned /*version*/) {
     ar& Named("compaction", s.compaction_);
+    if (s.checkpoints_) ar& Named("checkpoints", *s.checkpoints_);
   }
 
  private:
-  void OfferSnapshot(Outbox& outbox, NodeId to) const;
+  void CheckpointIfDue(const ReplicaView& view, Outbox& outbox);
+  void OfferSnapshot(const ReplicaView& view, Outbox& outbox, NodeId to);
 
   Compaction compaction_;
+  std::optional<Checkpoints> checkpoints_;  // if the machine is on disk
 };
 
 }  // namespace paxos::detail

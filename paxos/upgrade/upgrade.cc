@@ -10,7 +10,7 @@ Upgrade::Upgrade(const ReplicaOptions& options, const DurableState& durable)
     : self_(options.self),
       own_(options.levels),
       announced_(options.announced_levels()),
-      required_(durable.snapshot.position.levels) {
+      required_(Higher(durable.snapshot.position.levels, durable.start().position.levels)) {
   for (const AcceptedEntry& accepted : durable.accepted) Note(*accepted.entry);
 }
 

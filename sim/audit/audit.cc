@@ -7,6 +7,7 @@ namespace paxos::sim {
 MachineAudit::MachineAudit(const Workload& workload, const GlobalLog& log, std::uint64_t seed)
     : machine_(workload.audited()),
       restores_(workload.KeepsSnapshots() ? Restores::kInRounds : Restores::kNever),
+      is_on_disk_(workload.IsOnDisk()),
       log_(log),
       seed_(seed) {}
 
@@ -83,7 +84,8 @@ void MachineAudit::OnRestored(NodeId node, const SnapshotInfo& snapshot) {
 void MachineAudit::OnSnapshotTaken(NodeId /*node*/, const SnapshotInfo& snapshot,
                                    const std::string& state) {
   const CommandIndex index = snapshot.position.last_index;
-  if (!trial_ || index <= tried_snapshot_) return;
+  const bool is_hollow = is_on_disk_ && state.empty();
+  if (!trial_ || index <= tried_snapshot_ || is_hollow) return;
   tried_snapshot_ = index;
   if (const std::optional<Flaw> flaw = trial_->TrySnapshot(state))
     throw ViolationOf({flaw->mistake, CommandLine(index) + flaw->evidence});

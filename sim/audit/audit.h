@@ -43,6 +43,7 @@ class MachineAudit final : public Observer {
 
   const AuditedMachine machine_;
   const Restores restores_;
+  const bool is_on_disk_;
   const GlobalLog& log_;
   const std::uint64_t seed_;
   std::optional<MachineTrial> trial_;

@@ -35,6 +35,9 @@ struct AuditedMachine {
   std::function<std::string(Random&)> draw_question{};
   std::function<std::string(const StateMachine&, std::string_view question)> answer{};
   std::function<std::string(std::string_view question, std::string_view answer)> text_of_answer{};
+
+  // False: equal states may have different snapshots, so only what copies do is compared.
+  bool compares_snapshots = true;
 };
 
 }  // namespace paxos::sim

@@ -18,7 +18,7 @@ struct Wording {
 };
 
 // In the order of Mistake.
-constexpr std::array<Wording, 12> kWordings = {{
+constexpr std::array<Wording, 14> kWordings = {{
     {"NOT-DETERMINISTIC",
      "the state machine is not deterministic: two copies got the same calls, and differ.",
      "Apply, Answer and Snapshot may depend only on the state and on their arguments. Look for\n"
@@ -32,7 +32,8 @@ constexpr std::array<Wording, 12> kWordings = {{
      "back. Restore must also rebuild what is derived from them: counters, indexes and caches."},
     {"SNAPSHOT", "a machine that was restored from a snapshot gives another snapshot.",
      "Let Restore read all that Snapshot writes. Equal states must give equal bytes, so do not\n"
-     "write an unordered container in its own order: use std::map, or sort first."},
+     "write an unordered container in its own order: use std::map, or sort first. Or turn\n"
+     "compares_snapshots off, and the machine is judged by its replies and answers."},
     {"RESTORE", "Restore refuses what Snapshot wrote.",
      "Restore must take every snapshot, also that of an empty machine. Compare the formats of the\n"
      "two functions; Encode and Decode (paxos/codec/archive.h) keep them alike."},
@@ -63,8 +64,13 @@ constexpr std::array<Wording, 12> kWordings = {{
     {"INV-20", "a question got an answer that no state gives between its asking and its answer.",
      "Answer may depend only on the state and on the question. If it does, look for state that\n"
      "Snapshot leaves out or Restore does not rebuild."},
+    {"CHECKPOINT", "after a crash, the machine's database is not as it was at its last Commit.",
+     "If it is ahead, a replay would apply calls twice. Keep all writes of Apply and WriteNote in\n"
+     "one transaction that only Commit ends, and drop that transaction when closing."},
+    {"DATABASE", "the machine's database reports an error, although its disk works.",
+     "Every node would stop at the same call. Mend the statement or function that is named."},
 }};
-static_assert(kWordings.size() == static_cast<std::size_t>(Mistake::kAnswerOfNoState) + 1);
+static_assert(kWordings.size() == static_cast<std::size_t>(Mistake::kDatabaseFails) + 1);
 
 }  // namespace
 

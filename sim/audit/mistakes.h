@@ -24,6 +24,9 @@ enum class Mistake : std::uint8_t {
   kNodesDiffer,
   kRestoredNodeDiffers,
   kAnswerOfNoState,
+  // Of a machine on disk.
+  kNotAtCheckpoint,
+  kDatabaseFails,
 };
 
 struct Flaw {

@@ -130,7 +130,7 @@ void MachineTrial::Restore(StateMachine& machine, const std::string& snapshot) {
 void MachineTrial::CompareStates(const Copy& copy, const StateMachine& right,
                                  const std::string& snapshot) {
   function_ = "Snapshot";
-  if (copy.machine->Snapshot() == snapshot) return;
+  if (!machine_.compares_snapshots || copy.machine->Snapshot() == snapshot) return;
   const std::string wanted = ShownState(right);
   const std::string found = ShownState(*copy.machine);
   throw Flaw{copy.mistake,

@@ -1,5 +1,7 @@
 #include "sim/judges/compaction.h"
 
+#include <algorithm>
+
 #include "paxos/check.h"
 #include "paxos/node.h"
 
@@ -14,20 +16,30 @@ void CompactionJudge::OnSnapshotTaken(NodeId node, const SnapshotInfo& snapshot,
                                       const std::string& /*state*/) {
   const LogPosition& position = log_.PositionAt(snapshot.mark);
   PAXOS_CHECK("INV-26", snapshot.position == position, node, snapshot, position);
-  const SnapshotInfo& first = taken_.emplace(snapshot.mark, snapshot).first->second;
-  PAXOS_CHECK("INV-26", snapshot == first, node, snapshot, first);
+  std::vector<SnapshotInfo>& taken = taken_[snapshot.mark];
+  for (const SnapshotInfo& first : taken) {
+    if (IsHollow(first) || IsHollow(snapshot)) continue;
+    const bool is_alike =
+        snapshots_.are_equal ? snapshot == first : snapshot.replies == first.replies;
+    PAXOS_CHECK("INV-26", is_alike, node, snapshot, first);
+  }
+  taken.push_back(snapshot);
 }
 
 void CompactionJudge::CheckKnown(NodeId node, const SnapshotInfo& snapshot) const {
   const auto taken = taken_.find(snapshot.mark);
   PAXOS_CHECK("INV-26", taken != taken_.end(), node, snapshot);
-  PAXOS_CHECK("INV-26", taken->second == snapshot, node, snapshot, taken->second);
+  PAXOS_CHECK("INV-26", std::ranges::count(taken->second, snapshot) > 0, node, snapshot,
+              taken->second);
 }
 
 void CompactionJudge::OnNaming(NodeId node, const SnapshotNaming& naming) {
   SnapshotNaming& before = named_[node.value() - 1];
   CheckKnown(node, naming.snapshot);
-  PAXOS_CHECK("INV-26", naming.snapshot.mark > before.snapshot.mark, node, naming, before);
+  // One that replaces a damaged snapshot has the same mark, and may have other bytes.
+  const bool is_repair = !snapshots_.are_equal && naming.snapshot.mark == before.snapshot.mark;
+  PAXOS_CHECK("INV-26", naming.snapshot.mark > before.snapshot.mark || is_repair, node, naming,
+              before);
   PAXOS_CHECK("INV-26", naming.forgotten >= before.forgotten, node, naming, before);
   PAXOS_CHECK("INV-26", naming.forgotten <= naming.snapshot.mark, node, naming);
   before = naming;
@@ -46,6 +58,11 @@ void CompactionJudge::OnTurnEnd(NodeId id, const Node& node) {
 }
 
 void CompactionJudge::OnRestored(NodeId node, const SnapshotInfo& snapshot) {
+  if (IsHollow(snapshot)) {  // a checkpoint
+    const LogPosition& position = log_.PositionAt(snapshot.mark);
+    PAXOS_CHECK("INV-26", snapshot.position == position, node, snapshot, position);
+    return;
+  }
   CheckKnown(node, snapshot);
   const SnapshotInfo& named = named_[node.value() - 1].snapshot;  // at a start, this one
   PAXOS_CHECK("INV-26", snapshot.mark >= named.mark, node, snapshot, named);

@@ -14,8 +14,15 @@ namespace paxos::sim {
 
 class CompactionJudge final : public Observer {
  public:
+  // As Workload::IsOnDisk and HasEqualSnapshots.
+  struct Snapshots {
+    bool is_on_disk;
+    bool are_equal;
+  };
+
   // `log` must outlive it.
-  CompactionJudge(std::size_t nodes, const GlobalLog& log) : log_(log), named_(nodes) {}
+  CompactionJudge(std::size_t nodes, const GlobalLog& log, Snapshots snapshots = {false, true})
+      : log_(log), snapshots_(snapshots), named_(nodes) {}
 
   void OnStart(NodeId node, const DiskImage& image) override;
   void OnSnapshotTaken(NodeId node, const SnapshotInfo& snapshot,
@@ -28,8 +35,13 @@ class CompactionJudge final : public Observer {
   // Somebody took it, and it stands where the log does.
   void CheckKnown(NodeId node, const SnapshotInfo& snapshot) const;
 
+  [[nodiscard]] bool IsHollow(const SnapshotInfo& snapshot) const {
+    return snapshots_.is_on_disk && snapshot.bytes == 0;
+  }
+
   const GlobalLog& log_;
-  std::map<Slot, SnapshotInfo> taken_;
+  const Snapshots snapshots_;
+  std::map<Slot, std::vector<SnapshotInfo>> taken_;
   std::vector<SnapshotNaming> named_;  // the newest of each node: [node - 1]
   std::set<NodeId> have_named_;        // in this turn
 };

@@ -71,6 +71,13 @@ std::vector<LateReply> CheckedMachine::OnTick(const ApplyContext& context) {
   return after_->OnTick(context);
 }
 
+// The judge keeps all of them, and not only the newest, as a table would.
+void CheckedMachine::TakeEvents(std::vector<EmittedEvent>& /*events*/) {
+  std::vector<EmittedEvent> same;
+  before_->TakeEvents(same);
+  after_->TakeEvents(emitted_);
+}
+
 Status CheckedMachine::Restore(std::string_view snapshot) {
   if (Status status = before_->Restore(snapshot); !status.ok()) return status;
   return after_->Restore(snapshot);

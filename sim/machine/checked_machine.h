@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/machine/machine.h"
@@ -25,6 +26,8 @@ class CheckedMachine final : public SessionStateMachine {
 
   [[nodiscard]] const ServiceMachine& machine() const { return *after_; }
   [[nodiscard]] const std::vector<MadeCall>& calls() const { return calls_; }
+  // Since the last time.
+  std::vector<EmittedEvent> TakeEmitted() { return std::exchange(emitted_, {}); }
   // The first one that the check has found broken; empty if there is none.
   [[nodiscard]] const std::string& broken_rule() const { return broken_rule_; }
 
@@ -41,6 +44,7 @@ class CheckedMachine final : public SessionStateMachine {
   [[nodiscard]] std::size_t WeightOf(SessionId id) const override { return after_->WeightOf(id); }
   [[nodiscard]] std::string Snapshot() const override { return after_->Snapshot(); }
   Status Restore(std::string_view snapshot) override;
+  void TakeEvents(std::vector<EmittedEvent>& events) override;
 
  private:
   decltype(MachineTest<>::check) check_;
@@ -48,6 +52,7 @@ class CheckedMachine final : public SessionStateMachine {
   std::unique_ptr<ServiceMachine> before_;
   std::unique_ptr<ServiceMachine> after_;
   std::vector<MadeCall> calls_;
+  std::vector<EmittedEvent> emitted_;
   std::string broken_rule_;
 };
 

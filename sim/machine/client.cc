@@ -36,11 +36,12 @@ void MachineClient::OnDeath() {
   client_.reset();
   opening_or_closing_.reset();
   awaited_.reset();
+  paging_.reset();
   if (stage_ != Stage::kWorking) stage_ = Stage::kDone;
 }
 
 std::string MachineClient::WhyNotDone() const {
-  if (stage_ == Stage::kDone) return "";
+  if (stage_ == Stage::kDone) return paging_ && IsUp() ? "gets no page of events" : "";
   if (opening_or_closing_) return "cannot open or close its session";
   return stage_ == Stage::kLastCall ? "gets no reply to a call" : "gets no answer to a question";
 }
@@ -55,9 +56,10 @@ void MachineClient::ActSoon() {
 }
 
 void MachineClient::Work(Instant now) {
+  if (!paging_) Subscribe(now);
   const MachineLoad& load = shared_.load;
   const Duration patience = LogUniform(random_, load.patience_min, load.patience_max);
-  const bool has_room = client_->pending() < load.pending_max;
+  const bool has_room = client_->pending() < load.pending_max + (paging_ ? 1 : 0);
   if (shared_.test.draw_question && random_.Chance(1, 3)) {
     if (has_room) Ask(now, patience);
   } else if (opening_or_closing_) {
@@ -111,6 +113,26 @@ CallId MachineClient::Ask(Instant now, std::optional<Duration> timeout) {
   return call;
 }
 
+void MachineClient::Subscribe(Instant now) {
+  if (!subscription_) subscription_ = shared_.judge.events().DrawRead(random_);
+  if (!subscription_) return;
+  acknowledged_at_paging_ = shared_.judge.acknowledged();
+  paging_ = client_->Ask(now, std::string(detail::kAsksForEvents) + Encode(*subscription_));
+}
+
+void MachineClient::OnPage(const CallEnd& end) {
+  paging_.reset();
+  const auto* answer = std::get_if<QuestionAnswered>(&end);
+  if (answer == nullptr) PAXOS_CHECK("E1", answer != nullptr, id(), std::get<CallError>(end));
+  const EmittedPage page = *Decode<EmittedPage>(answer->payload);
+  shared_.judge.events().Judge(*subscription_, acknowledged_at_paging_, page);
+  subscription_->after = page.through;
+  if (!page.events.empty()) shared_.judge.Hit(MachineMark::kEventsRead);
+  if (!page.compacted) return;
+  shared_.judge.Hit(MachineMark::kSubscriberFallsBehind);
+  subscription_.reset();
+}
+
 // ---- what the client wants and tells --------------------------------------------------------
 
 void MachineClient::OnMessage(const Line& from, const std::string& bytes) {
@@ -143,6 +165,7 @@ void MachineClient::Send(const SessionRequest& request) {
 // A call whose outcome is unknown keeps its ticket: it goes on, and its reply may still come.
 void MachineClient::OnEnded(const EndedCall& ended) {
   if (opening_or_closing_ == ended.call) return opening_or_closing_.reset();
+  if (paging_ == ended.call) return OnPage(ended.end);
   if (awaited_ == ended.call) OnAwaitedEnded(ended.end);
   const MachineJudge::Ticket ticket = tickets_.at(ended.call);
   if (const auto* reply = std::get_if<CallAnswered>(&ended.end)) {

@@ -1,6 +1,7 @@
 // A client's process: the shipped SessionClient, and a user who sends what the test draws. The user
 // has several calls and questions under way, loses patience with some, and now and then closes its
-// session. After the healing it makes a last call, asks a last question, and closes the session.
+// session. It follows the machine's events, if there are any. After the healing it makes a last
+// call, asks a last question, and closes the session.
 #pragma once
 
 #include <cstdint>
@@ -61,6 +62,8 @@ class MachineClient final : public ClientHost {
   void Open(Instant now);
   CallId Call(Instant now, WhenLate when_late, std::optional<Duration> timeout);
   CallId Ask(Instant now, std::optional<Duration> timeout);
+  void Subscribe(Instant now);
+  void OnPage(const CallEnd& end);
   void Send(const SessionRequest& request);
   void OnEnded(const EndedCall& ended);
   void OnAwaitedEnded(const CallEnd& end);
@@ -72,6 +75,10 @@ class MachineClient final : public ClientHost {
   std::optional<CallId> opening_or_closing_;
   std::optional<CallId> awaited_;                   // the last call, or the last question
   std::map<CallId, MachineJudge::Ticket> tickets_;  // of this life
+  // Its subscription, which outlives the process, and the page that is asked for.
+  std::optional<ReadEmitted> subscription_;
+  std::optional<CallId> paging_;
+  CommandIndex acknowledged_at_paging_{};
 };
 
 }  // namespace paxos::sim

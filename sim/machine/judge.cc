@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "paxos/check.h"
@@ -11,7 +12,11 @@
 namespace paxos::sim {
 
 MachineJudge::MachineJudge(const MachineTest<>& test, const SessionTableOptions& sessions)
-    : test_(test), words_(test), machine_(test), table_(sessions, machine_) {}
+    : test_(test),
+      words_(test),
+      machine_(test),
+      table_(sessions, machine_),
+      events_(sessions.event_bytes_max) {}
 
 // ---- from the clients -----------------------------------------------------------------------
 
@@ -32,6 +37,7 @@ void MachineJudge::OnTold(Ticket ticket, const std::string& told) {
   ++totals_.replies;
   const std::optional<std::string>& reply = fates_[ticket].reply;
   PAXOS_CHECK("INV-11", reply == told, exchange.client, exchange.asked, told, reply);
+  acknowledged_ = std::max(acknowledged_, exchange.context->index);
 }
 
 void MachineJudge::JudgeAnswer(Ticket question, const std::string& told) {
@@ -71,6 +77,7 @@ void MachineJudge::OnApply(NodeId /*node*/, const ApplyContext& context,
   const std::size_t calls = machine_.calls().size();
 
   const Applied applied = table_.Apply(context, command);
+  events_.OnEmitted(context.index, machine_.TakeEmitted());
   if (machine_.calls().size() > calls) {
     OnCallMade(machine_.calls().back());
   } else {

@@ -17,6 +17,7 @@
 #include "paxos/session/table.h"
 #include "sim/history/call_history.h"
 #include "sim/machine/checked_machine.h"
+#include "sim/machine/events.h"
 #include "sim/machine/marks.h"
 #include "sim/machine/words.h"
 #include "sim/world/cluster.h"
@@ -44,6 +45,10 @@ class MachineJudge final : public Observer {
   // The client has died, or was told that the outcome is unknown.
   void OnGivenUp(Ticket ticket);
 
+  [[nodiscard]] const detail::EventJudge& events() const { return events_; }
+  // The last command whose reply a client has.
+  [[nodiscard]] CommandIndex acknowledged() const { return acknowledged_; }
+
   void OnApply(NodeId node, const ApplyContext& context, const Applied& applied) override;
 
   struct Totals {
@@ -54,6 +59,10 @@ class MachineJudge final : public Observer {
   [[nodiscard]] const Totals& totals() const { return totals_; }
   [[nodiscard]] const MarkSet& marks() const { return marks_; }
   [[nodiscard]] std::size_t sessions() const { return table_.size(); }
+  // The machine that runs through, and how far it is.
+  [[nodiscard]] const ServiceMachine& machine() const { return machine_.machine(); }
+  [[nodiscard]] CommandIndex applied() const { return applied_; }
+  void Hit(MachineMark mark) { marks_.Hit(static_cast<std::size_t>(mark)); }
 
  private:
   struct Fate {
@@ -71,12 +80,13 @@ class MachineJudge final : public Observer {
   [[nodiscard]] std::string AnswerTo(const std::string& question) const;
   [[nodiscard]] std::string EvidenceOfBreach() const;
   [[nodiscard]] std::string TextOfCall(const MadeCall& call) const;
-  void Hit(MachineMark mark) { marks_.Hit(static_cast<std::size_t>(mark)); }
 
   const MachineTest<>& test_;
   MachineWords words_;
   CheckedMachine machine_;
   SessionTable table_;
+  detail::EventJudge events_;
+  CommandIndex acknowledged_{};
   const Cluster* cluster_ = nullptr;
   CallHistory own_history_;
   CallHistory* history_ = &own_history_;

@@ -43,7 +43,8 @@ enum class Payload : std::uint8_t { kCall, kReply, kQuestion, kAnswer };
 template <class Machine = ServiceMachine>
 struct MachineTest {
   std::string name = "machine";  // one word; files of cases and histories name it
-  // A new machine, as a node with an empty disk has it. Unset: Machine().
+  // A new machine, as a node with an empty disk has it. Unset: Machine(). The simulator opens
+  // the database of a machine on disk.
   std::function<std::unique_ptr<Machine>()> make{};
   // What a client sends next. Take all chance from `random`, and keep no state. Few keys and few
   // values make calls meet.
@@ -61,16 +62,19 @@ struct MachineTest {
   // not throw. `check` and `text_of` never see these.
   std::uint64_t damaged_percent = 5;
   // The highest CallContext::levels.machine that the machine understands [U1]. It sees no higher
-  // one.
+  // one, unless its UnderstoodLevel is higher.
   std::uint32_t level = 1;
+  // Turn it off if equal states may give different snapshots, as with unordered containers or a
+  // copy of a database's pages. The machine is then judged by its replies and answers.
+  bool compares_snapshots = true;
 };
 
 // The same test for callers that do not know the class.
 template <class Machine>
 MachineTest<> WithoutClass(MachineTest<Machine> test) {
-  MachineTest<> plain{std::move(test.name),          {},        std::move(test.draw_call),
-                      std::move(test.draw_question), {},        std::move(test.text_of),
-                      test.damaged_percent,          test.level};
+  MachineTest<> plain{std::move(test.name),          {},         std::move(test.draw_call),
+                      std::move(test.draw_question), {},         std::move(test.text_of),
+                      test.damaged_percent,          test.level, test.compares_snapshots};
   if constexpr (std::is_default_constructible_v<Machine>)
     plain.make = [] { return std::make_unique<Machine>(); };
   if (test.make) plain.make = std::move(test.make);

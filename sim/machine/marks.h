@@ -16,9 +16,20 @@ enum class MachineMark : std::uint8_t {
   kEffectAfterGivingUp,
   kSessionExpired,
   kQuestionMeetsChange,
+  kEventsRead,
+  kSubscriberFallsBehind,
+  kMachinePaused,
+  kStartsAtCheckpoint,
+  kHollowSnapshot,
+  kStateWrittenOnDemand,
+  kLoadedAtStart,
+  kOldDatabase,
+  kDatabaseFails,
+  kCheckpointFails,
+  kSwitchFails,
 };
 
-inline constexpr std::array<NamedMark<MachineMark>, 7> kMachineMarks = {{
+inline constexpr std::array<NamedMark<MachineMark>, 18> kMachineMarks = {{
     {MachineMark::kCallRepeated, {"call-repeated", "a call stands in the log twice"}},
     {MachineMark::kCallWaits, {"call-waits", "Apply leaves a call without a reply"}},
     {MachineMark::kLateReply, {"late-reply", "the machine answers a call that has waited"}},
@@ -28,6 +39,26 @@ inline constexpr std::array<NamedMark<MachineMark>, 7> kMachineMarks = {{
     {MachineMark::kSessionExpired, {"session-expired", "a session ends since nobody renewed it"}},
     {MachineMark::kQuestionMeetsChange,
      {"question-meets-change", "the answer to a question changes while it is on its way"}},
+    // ---- only for a machine that emits events
+    {MachineMark::kEventsRead, {"events-read", "a subscriber gets events"}},
+    {MachineMark::kSubscriberFallsBehind,
+     {"subscriber-falls-behind", "events are forgotten before a subscriber has read them"}},
+    // ---- only for a machine on disk
+    {MachineMark::kMachinePaused,
+     {"machine-paused", "chosen commands wait until the log's disk allows a commit (K2)"}},
+    {MachineMark::kStartsAtCheckpoint,
+     {"starts-at-checkpoint", "a process goes on behind its database's last commit"}},
+    {MachineMark::kHollowSnapshot, {"hollow-snapshot", "a log is cut behind a checkpoint"}},
+    {MachineMark::kStateWrittenOnDemand,
+     {"state-on-demand", "a database is written down as a snapshot"}},
+    {MachineMark::kLoadedAtStart,
+     {"loaded-at-start", "a process finds its database older than its log, and loads a snapshot"}},
+    {MachineMark::kOldDatabase, {"old-database", "an old copy of a database is put back"}},
+    {MachineMark::kDatabaseFails, {"database-fails", "a database fails in Apply or Answer (K3)"}},
+    {MachineMark::kCheckpointFails,
+     {"checkpoint-fails", "a process ends right before or after a commit"}},
+    {MachineMark::kSwitchFails,
+     {"switch-fails", "a process ends right before or after it switches to a loaded database"}},
 }};
 static_assert(IsInOrder(kMachineMarks));
 

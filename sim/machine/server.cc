@@ -1,5 +1,7 @@
 #include "sim/machine/server.h"
 
+#include "sim/machine/events.h"
+
 namespace paxos::sim {
 
 MachineServer::MachineServer(const Seams& seams, const SessionServerOptions& options,
@@ -8,7 +10,16 @@ MachineServer::MachineServer(const Seams& seams, const SessionServerOptions& opt
       send_(seams.send),
       drawing_(drawing),
       machine_(std::move(machine)),
-      server_(options, *machine_, seams.storage, seams.transport, *this, &seams.observer) {}
+      server_(options, *machine_, seams.storage, seams.transport, *this, &seams.observer),
+      subscriptions_(
+          server_, options.requests,
+          [this](const Asker& to, SessionAnswer answer) { Tell(to, std::move(answer)); },
+          [](ConnectionId /*connection*/) { return true; }) {}
+
+void MachineServer::OnClosed(SocketId socket) {
+  server_.OnDisconnect(ConnectionId{socket.value()});
+  subscriptions_.OnDisconnect(ConnectionId{socket.value()});
+}
 
 void MachineServer::OnBytes(Instant now, SocketId from, std::string_view bytes) {
   const SessionRequest request = *Decode<SessionRequest>(bytes);
@@ -21,11 +32,17 @@ void MachineServer::On(Instant now, const Asker& asker, const KeepAlive& keep_al
 }
 
 void MachineServer::On(Instant now, const Asker& asker, const Question& question) {
+  if (std::optional<ReadEmitted> read = detail::EventsAskedBy(question))
+    return subscriptions_.OnRequest(now, asker, *std::move(read));
   server_.Read(now, asker, [this, question](const Asker& to) {
-    const SessionResponse response{to.request,
-                                   QuestionAnswered{machine_->Answer(question.payload)}};
-    responses_.emplace_back(to.connection, Encode(response));
+    std::string answer = machine_->Answer(question.payload);
+    if (server_.HasDatabaseFailed()) return Tell(to, NotLeader{});  // [K3]
+    Tell(to, QuestionAnswered{std::move(answer)});
   });
+}
+
+void MachineServer::Tell(const Asker& to, SessionAnswer answer) {
+  responses_.emplace_back(to.connection, Encode(SessionResponse{to.request, std::move(answer)}));
 }
 
 void MachineServer::OnAnswer(const Asker& asker, ServerAnswer answer) {
@@ -34,6 +51,7 @@ void MachineServer::OnAnswer(const Asker& asker, ServerAnswer answer) {
 
 void MachineServer::Drain(Instant now) {
   server_.Drain(now);
+  subscriptions_.EndTurn(now);
   for (auto& [connection, bytes] : std::exchange(responses_, {})) {
     const SocketId to{connection.value()};
     drawing_.OnResponseSent(self_, to, bytes);

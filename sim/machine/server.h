@@ -2,6 +2,7 @@
 // travel as the bytes that a socket would carry.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <string>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "paxos/session/server.h"
+#include "paxos/session/subscriptions.h"
 #include "sim/machine/drawing.h"
 #include "sim/program.h"
 
@@ -25,15 +27,22 @@ class MachineServer final : public Program, private SessionServerEvents {
   Status Start(Instant now) override { return server_.Start(now); }
   void OnTime(Instant now) override { server_.OnTime(now); }
   void Drain(Instant now) override;
-  [[nodiscard]] Instant next_wakeup() const override { return server_.next_wakeup(); }
-  [[nodiscard]] std::string Snapshot() const override { return server_.sessions().Snapshot(); }
+  [[nodiscard]] Instant next_wakeup() const override {
+    return std::min(server_.next_wakeup(), subscriptions_.next_wakeup());
+  }
+  [[nodiscard]] std::string Snapshot() const override {
+    return shows_state_ ? server_.sessions().Snapshot() : "";
+  }
+  // For a machine whose equal states may give different snapshots.
+  void HideState() { shows_state_ = false; }
   [[nodiscard]] std::size_t owed() const override { return server_.pending(); }
 
   void OnBytes(Instant now, SocketId from, std::string_view bytes) override;
-  void OnClosed(SocketId socket) override { server_.OnDisconnect(ConnectionId{socket.value()}); }
+  void OnClosed(SocketId socket) override;
 
  private:
   void OnAnswer(const Asker& asker, ServerAnswer answer) override;
+  void Tell(const Asker& to, SessionAnswer answer);
   template <class Command>
   void On(Instant now, const Asker& asker, const Command& command) {
     server_.Submit(now, asker, command);
@@ -46,6 +55,8 @@ class MachineServer final : public Program, private SessionServerEvents {
   MachineDrawing& drawing_;
   std::unique_ptr<ServiceMachine> machine_;
   SessionServer server_;
+  paxos::detail::Subscriptions subscriptions_;
+  bool shows_state_ = true;
   std::vector<std::pair<ConnectionId, std::string>> responses_;  // of this turn
 };
 

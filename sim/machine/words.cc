@@ -7,6 +7,7 @@
 #include "paxos/codec/text_writer.h"
 #include "sim/audit/audited_machine.h"
 #include "sim/audit/mistakes.h"
+#include "sim/machine/events.h"
 
 namespace paxos::sim {
 namespace {
@@ -76,9 +77,10 @@ std::string MachineWords::OfReplies(const Applied& applied) const {
 std::string MachineWords::OfRequest(const SessionRequest& request) const {
   const std::string id = fmt::format("#{} ", request.id.value());
   if (const auto* call = std::get_if<SessionCall>(&request.body)) return id + OfCall(*call);
-  if (const auto* question = std::get_if<Question>(&request.body))
-    return id + "question " + Of(Payload::kQuestion, question->payload);
-  return id + ToText(request.body);
+  const auto* question = std::get_if<Question>(&request.body);
+  if (question == nullptr) return id + ToText(request.body);
+  if (const auto read = detail::EventsAskedBy(*question)) return id + "events " + ToText(*read);
+  return id + "question " + Of(Payload::kQuestion, question->payload);
 }
 
 std::string MachineWords::OfResponse(const SessionResponse& response) const {

@@ -1,5 +1,6 @@
 #include "sim/machine/workload.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sim/audit/mistakes.h"
@@ -75,25 +76,40 @@ SessionServerOptions MachineServerOptions(const Swarm& swarm) {
   SessionServerOptions options;
   for (std::uint64_t i = 1; i <= swarm.machines(); ++i)
     options.client_addresses[NodeId{i}] = EndpointOf(NodeId{i});
+  Random random = Chance(swarm.seed).Of(Subject::kWorkload, 4);
+  options.sessions.event_bytes_max = LogUniform(random, 50, 5000);
   return options;
+}
+
+// Its machines are ready for use, also those on disk.
+MachineTest<> Prepared(MachineTest<> test) {
+  test.level = std::max(test.level, test.make()->UnderstoodLevel());
+  test.make = detail::Opening(std::move(test.make));
+  return test;
 }
 
 }  // namespace
 
 MachineWorkload::MachineWorkload(MachineTest<> test, const Swarm& swarm)
-    : test_(std::move(test)),
+    : test_(Prepared(test)),
       client_count_(Chance(swarm.seed).Of(Subject::kWorkload, 1).Between(2, 6)),
       load_(DrawMachineLoad(swarm, client_count_)),
       server_(MachineServerOptions(swarm)),
       judge_(test_, server_.sessions),
       drawing_(test_) {
+  if (test.make()->disk_state() != nullptr)
+    databases_.emplace(std::move(test.make), swarm, judge_, test_.compares_snapshots);
   test_.draw_call = Blamed("draw_call", test_.draw_call);
   test_.draw_question = Blamed("draw_question", test_.draw_question);
 }
 
 std::unique_ptr<Program> MachineWorkload::Start(const Seams& seams) {
   server_.replica = seams.options;
-  return std::make_unique<MachineServer>(seams, server_, test_.make(), drawing_);
+  if (databases_) databases_->Tune(server_.replica);
+  auto server = std::make_unique<MachineServer>(
+      seams, server_, databases_ ? databases_->Start(seams.options.self) : test_.make(), drawing_);
+  if (!test_.compares_snapshots && !databases_) server->HideState();
+  return server;
 }
 
 AuditedMachine MachineWorkload::audited() const {
@@ -103,6 +119,7 @@ AuditedMachine MachineWorkload::audited() const {
       [words](std::string_view command) { return words.OfCommand(command); },
       [words](const Applied& applied) { return words.OfReplies(applied); },
       [](const StateMachine& each) { return MachineInSessions::Inside(each).Snapshot(); }};
+  machine.compares_snapshots = test_.compares_snapshots;
   machine.next_tick_due = [](const StateMachine& each) {
     return MachineInSessions::Inside(each).NextTickDue();
   };
@@ -121,6 +138,10 @@ AuditedMachine MachineWorkload::audited() const {
 void MachineWorkload::Begin(Cluster& cluster) {
   judge_.Attach(cluster);
   cluster.AddObserver(judge_);
+  if (databases_) {
+    databases_->Attach(cluster);
+    cluster.AddObserver(*databases_);
+  }
   const MachineClient::Shared shared{test_, load_, judge_, drawing_};
   for (std::uint64_t i = 1; i <= client_count_; ++i)
     AddClient(cluster, clients_.emplace_back(cluster, ClientId{i}, shared));
@@ -129,6 +150,7 @@ void MachineWorkload::Begin(Cluster& cluster) {
 // ---- the end --------------------------------------------------------------------------------
 
 void MachineWorkload::OnHeal() {
+  if (databases_) databases_->Calm();
   for (MachineClient& client : clients_) {
     client.Calm();
     client.WindDown();
@@ -146,7 +168,8 @@ std::string MachineWorkload::WhyNotSettled() const {
     const std::string why = client.WhyNotDone();
     if (!why.empty()) return "client " + std::to_string(client.id().value()) + " " + why;
   }
-  return judge_.sessions() == 0 ? "" : "a session that nobody keeps alive does not end";
+  if (judge_.sessions() > 0) return "a session that nobody keeps alive does not end";
+  return databases_ ? databases_->WhyNotSettled() : "";
 }
 
 // ---- for the commands -----------------------------------------------------------------------
@@ -167,7 +190,8 @@ WorkloadKind MachineKind(const MachineTest<>& test) {
   kind.marks.assign(marks.begin(), marks.end());
   kind.text_of_command = [words](std::string_view command) { return words.OfCommand(command); };
   kind.transcript = [words](Transcript::Sink sink) { return words.NewTranscript(std::move(sink)); };
-  kind.model = test.make;
+  constexpr std::uint64_t kModelsAliveMax = 8;
+  kind.model = detail::Opening(test.make, kModelsAliveMax);
   return kind;
 }
 

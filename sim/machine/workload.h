@@ -5,12 +5,14 @@
 
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "paxos/session/server.h"
 #include "sim/clients/workload_with_clients.h"
 #include "sim/machine/client.h"
+#include "sim/machine/databases.h"
 #include "sim/tools/workloads.h"
 
 namespace paxos::sim {
@@ -25,6 +27,8 @@ class MachineWorkload final : public WorkloadWithClients {
   [[nodiscard]] bool ChangesMembers() const override { return true; }
   [[nodiscard]] std::uint32_t MachineLevel() const override { return test_.level; }
   [[nodiscard]] bool TakesHigherLevel() const override { return false; }
+  [[nodiscard]] bool IsOnDisk() const override { return databases_.has_value(); }
+  [[nodiscard]] bool HasEqualSnapshots() const override { return test_.compares_snapshots; }
   [[nodiscard]] AuditedMachine audited() const override;
   void Begin(Cluster& cluster) override;
   void OnHeal() override;
@@ -44,6 +48,7 @@ class MachineWorkload final : public WorkloadWithClients {
   MachineLoad load_;
   SessionServerOptions server_;
   MachineJudge judge_;
+  std::optional<detail::Databases> databases_;
   MachineDrawing drawing_;
   std::deque<MachineClient> clients_;
 };

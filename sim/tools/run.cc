@@ -43,6 +43,20 @@ void CheckCounts(const WorkloadKind& kind, const Workload& workload) {
   PAXOS_CHECK("MARKS", marks.size() == named, kind.name, marks.size(), named);
 }
 
+// Null: it has failed already, as when a machine cannot open its database.
+std::unique_ptr<Workload> MakeWorkload(const WorkloadKind& kind, const Swarm& swarm,
+                                       SeedResult& result) {
+  try {
+    return kind.make(swarm);
+  } catch (const Violation& violation) {
+    result.nodes = swarm.nodes;
+    result.tag = violation.tag;
+    result.what = violation.what;
+    result.figures.resize(kind.figures.size());
+    return nullptr;
+  }
+}
+
 std::string FlagsOf(const Workloads& workloads, const Recipe& recipe, std::uint64_t seed) {
   std::string flags =
       fmt::format("--seed {} --workload {}", seed, workloads.RecipeFor(recipe, seed).workload);
@@ -80,7 +94,8 @@ SeedResult RunRecipe(const Workloads& workloads, const Recipe& recipe,
   result.workload = workloads.NameOf(recipe);
   const WorkloadKind* kind = workloads.Find(result.workload);
   PAXOS_CHECK("WORKLOAD", kind != nullptr, result.workload);
-  const std::unique_ptr<Workload> workload = kind->make(swarm);
+  const std::unique_ptr<Workload> workload = MakeWorkload(*kind, swarm, result);
+  if (workload == nullptr) return result;
   PaxosMarks marks;
   std::vector<Spectator*> spectators = marks.spectators();
   spectators.insert(spectators.end(), audience.spectators.begin(), audience.spectators.end());

@@ -37,7 +37,8 @@ Cluster::Cluster(const Swarm& swarm, Workload& workload, Trace& trace)
       probes_(queue_, chance_, swarm_.replica.election_timeout_max, invariants_.log(), *this),
       proposals_(queue_, chance_, swarm_.replica.election_timeout_max, invariants_.log(), workload,
                  *this),
-      compaction_(swarm_.machines(), invariants_.log()),
+      compaction_(swarm_.machines(), invariants_.log(),
+                  {.is_on_disk = workload.IsOnDisk(), .are_equal = workload.HasEqualSnapshots()}),
       traffic_(swarm_.machines(), swarm_.replica, *this),
       bounds_(swarm_.machines(), swarm_.replica),
       quiet_(swarm_, queue_),
@@ -200,7 +201,8 @@ void Cluster::OnStored(NodeId node, const std::vector<Record>& batch, PersistSeq
 }
 void Cluster::OnSnapshotTaken(NodeId node, const SnapshotInfo& snapshot, const std::string& state) {
   for (Observer* each : observers_) each->OnSnapshotTaken(node, snapshot, state);
-  digests_.Compare(node, snapshot.position.last_index, state);
+  if (workload_.HasEqualSnapshots() && !workload_.IsOnDisk())
+    digests_.Compare(node, snapshot.position.last_index, state);
 }
 void Cluster::OnNaming(NodeId node, const SnapshotNaming& naming) {
   for (Observer* each : observers_) each->OnNaming(node, naming);

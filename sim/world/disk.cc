@@ -23,9 +23,11 @@ Disk::Disk(EventQueue& queue, Random random, const DiskOptions& options, DiskWat
 Result<DurableState> Disk::Recover() {
   if (is_lost_) return Status(ErrorCode::kNotFound, "open: no such directory");
   const auto above = damaged_.upper_bound(image_.chosen_prefix());
-  const bool is_unread_damaged = !damaged_.empty() && *damaged_.begin() <= image_.snapshot().mark;
+  const bool is_unread_damaged =
+      !damaged_.empty() && (checks_all_ || *damaged_.begin() <= image_.snapshot().mark);
   if (is_head_damaged_ || above != damaged_.end() || is_unread_damaged)
     return Status(ErrorCode::kDamaged, "a record does not match its checksum");
+  last_named_ = image_.snapshot();
   return image_.ToDurableState();
 }
 
@@ -103,6 +105,7 @@ void Disk::SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenStat
     watcher_.OnSnapshotTaken(saved, *bytes);
     if (queue_.now() < full_until_ || SnapshotFails(100))
       return events_.OnSnapshotLost(saved.mark, {ErrorCode::kIo, "write: No space left on device"});
+    CheckReplaces(saved);
     snapshots_.Save(saved, *bytes);
     if (saved.mark == bad_snapshot_) bad_snapshot_ = Slot{};
     events_.OnSnapshotSaved(saved);
@@ -118,12 +121,24 @@ void Disk::ReceiveSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset, s
     const Result<std::uint64_t> bytes = snapshots_.Receive(snapshot, offset, part);
     if (!bytes) return events_.OnSnapshotLost(snapshot.mark, bytes.error());
     if (*bytes < snapshot.bytes) return events_.OnSnapshotReceived(snapshot, *bytes);
+    CheckReplaces(snapshot);
     events_.OnSnapshotSaved(snapshot);
   });
 }
 
+// A real disk has one file for each mark, and does not start if that is not the named one.
+void Disk::CheckReplaces(const SnapshotInfo& written) {
+  const bool is_harmless =
+      written.mark != last_named_.mark || written == last_named_ || written.mark == bad_snapshot_;
+  PAXOS_CHECK("INV-26", is_harmless, written, last_named_);
+  last_written_[written.mark] = written;
+}
+
 void Disk::NameSnapshot(const SnapshotNaming& naming, PersistSeq seq) {
   PAXOS_CHECK("INV-26", snapshots_.Find(naming.snapshot) != nullptr, naming);
+  if (const auto file = last_written_.find(naming.snapshot.mark); file != last_written_.end())
+    PAXOS_CHECK("INV-26", file->second == naming.snapshot, naming, file->second);
+  last_named_ = naming.snapshot;
   watcher_.OnNaming(naming);
   Add(Batch{{}, seq, naming});
 }

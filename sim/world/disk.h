@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -79,6 +80,9 @@ class Disk final : public Storage {
     return Status::Ok();
   }
 
+  // Recover finds all damage, as the real one does. Otherwise a replay finds that in its own slots.
+  void CheckAllAtStart() { checks_all_ = true; }
+
   // The process died, or lost its power.
   void Crash();
   // No sync finishes before `until`.
@@ -125,6 +129,7 @@ class Disk final : public Storage {
   void Work();
   [[nodiscard]] Duration WorkTime();
   [[nodiscard]] bool SnapshotFails(std::uint64_t one_in);
+  void CheckReplaces(const SnapshotInfo& written);
   void StartSync();
   void FinishSyncAt(Time when, std::size_t batches);
   void FinishSync();
@@ -146,9 +151,12 @@ class Disk final : public Storage {
   SnapshotsInMemory snapshots_;
   SnapshotsInMemory copied_snapshots_;
   std::set<Slot> damaged_;
-  Slot bad_snapshot_{};  // its mark
+  std::map<Slot, SnapshotInfo> last_written_;
+  SnapshotInfo last_named_{};  // by this process, durably or not
+  Slot bad_snapshot_{};        // its mark
   bool is_snapshot_unreadable_ = false;
   bool is_head_damaged_ = false;
+  bool checks_all_ = false;
   bool is_lost_ = false;
   bool is_rolled_back_ = false;
   std::deque<Batch> waiting_;

@@ -37,7 +37,8 @@ Host::Host(const HostWorld& world, NodeId id)
       disk_(world.queue, world.chance.Of(Subject::kDisk, id.value()), world.swarm.disk, outputs_,
             *this),
       options_(OptionsOf(world, id)) {
-  options_.levels = Newest();  // peers may look before it starts
+  options_.levels = Newest();                              // peers may look before it starts
+  if (world.workload.IsOnDisk()) disk_.CheckAllAtStart();  // a replay begins later
 }
 
 Host::~Host() = default;
@@ -78,7 +79,7 @@ void Host::Start() {
   if (fit.code() == ErrorCode::kForeign) return StartNewest();
   if (!fit.ok()) return Abstain(fit);
   world_.network.OnStarted(id_);
-  EndTurn();
+  if (program_ != nullptr) EndTurn();  // its database may have failed at a first connection
 }
 
 // A disk is found unfit if it is, and only then: by what it holds, or by what peers remember. [N1]
@@ -88,6 +89,9 @@ Status Host::OpenAndGreet() {
   const bool is_understood =
       !HasUpgrades(world_.swarm) || options_.levels.Cover(LevelsOn(disk_.image()));
   PAXOS_CHECK("U1", !opened.ok() || is_understood, id_, options_.levels);
+  // [K2] Its database is not rolled back with the log.
+  const bool may_be_ahead = world_.workload.IsOnDisk() && disk_.IsRolledBack();
+  if (may_be_ahead && opened.code() == ErrorCode::kDamaged) return opened;
   PAXOS_CHECK("INV-24", opened.ok() == (disk_.IsSound() && is_understood), id_, opened);
   if (!opened.ok()) return opened;
   return world_.greeter.Greet(id_, lives_, program_->node().durable());

@@ -199,16 +199,32 @@ Result<std::string> SnapshotReader::Read(std::uint64_t offset, std::size_t bytes
   return state;
 }
 
-Result<detail::BackupFile> detail::ReadBackupFile(const std::string& path) {
+Result<SnapshotReader> detail::OpenBackupFile(const std::string& path) {
   Result<SnapshotReader> file = SnapshotReader::Open(path);
   if (!file && file.error().code() == ErrorCode::kDamaged)
     return Status(ErrorCode::kDamaged, path + " is no backup, or its beginning is damaged");
+  if (!file) return file;
+  std::uint32_t checksum = 0;
+  for (std::uint64_t offset = 0; offset < file->snapshot().bytes; offset += kBlockBytes) {
+    const Result<std::string> block = file->Read(offset, kBlockBytes);
+    if (!block) return block.error().Annotate(path);
+    checksum = Crc32c(*block, checksum);
+  }
+  if (checksum == file->snapshot().checksum) return file;
+  return Status(ErrorCode::kDamaged, path + ": the checksum of the whole is wrong");
+}
+
+Result<detail::BackupFile> detail::ReadBackupFile(const std::string& path) {
+  Result<SnapshotReader> file = OpenBackupFile(path);
   if (!file) return file.error();
   Result<std::string> state = file->Read(0, file->snapshot().bytes);
   if (!state) return state.error().Annotate(path);
-  if (Describe(file->snapshot(), *state) != file->snapshot())
-    return Status(ErrorCode::kDamaged, path + ": the checksum of the whole is wrong");
   return BackupFile{file->snapshot(), *std::move(state)};
+}
+
+StateSource detail::SourceOf(SnapshotReader& file) {
+  return {file.snapshot().bytes,
+          [&file](std::uint64_t offset, std::size_t count) { return file.Read(offset, count); }};
 }
 
 }  // namespace paxos::storage

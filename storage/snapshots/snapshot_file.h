@@ -21,6 +21,7 @@
 
 #include "paxos/result.h"
 #include "paxos/snapshots/snapshot.h"
+#include "paxos/state_source.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::storage {
@@ -85,6 +86,10 @@ struct BackupFile {
 
 // Reads and checks all of a snapshot file that was made as a backup. Errors name the file.
 Result<BackupFile> ReadBackupFile(const std::string& path);
+// The same check, without keeping the state in memory.
+Result<SnapshotReader> OpenBackupFile(const std::string& path);
+// `file` must outlive it.
+StateSource SourceOf(SnapshotReader& file);
 
 }  // namespace detail
 

@@ -173,6 +173,7 @@ Status SnapshotStore::RemoveIf(const std::function<bool(const std::string& name)
 
 Result<std::string> SnapshotStore::Read(const SnapshotInfo& snapshot, std::uint64_t offset,
                                         std::size_t bytes_max) const {
+  if (is_stopping_) return Status(ErrorCode::kUnavailable, "the storage ends");
   Result<SnapshotReader> file = SnapshotReader::Open(PathOf(snapshot));
   if (!file) return file.error();
   if (file->snapshot() != snapshot || offset > snapshot.bytes)

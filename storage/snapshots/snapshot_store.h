@@ -40,7 +40,7 @@ class SnapshotStore {
   enum class Room : std::uint8_t { kEnough, kShort };
   Status RemoveUnfinished(Room room);
 
-  // From any thread: what is being written fails soon.
+  // From any thread: what is being written or loaded fails soon.
   void Stop() { is_stopping_ = true; }
 
   // ---- one thread. What fails leaves no new snapshot, and can be tried again.

@@ -1,7 +1,8 @@
 // The state machine of the lock service: the commands that it applies, and the states that it
-// loads.
+// loads. And the calls of typed machines.
 #include "lockservice/objects/lock_table.h"
 #include "paxos/session/table.h"
+#include "paxos/typed/call_archive.h"
 #include "tests/fuzz/target.h"
 
 namespace fuzz {
@@ -120,11 +121,32 @@ Seeds States() {
   return states;
 }
 
+struct TypedCall {
+  std::vector<TypedCall> children{};
+  std::map<std::string, std::optional<double>> weights{};
+  std::variant<std::monostate, std::tuple<char, Step, bool>, std::set<std::int16_t>> either{};
+  void serialize(auto& archive, unsigned /*version*/) { archive& children& weights& either; }
+};
+
+// Sets forgive a wrong order, so only the second reading must give the same bytes.
+void RunTypedCall(std::string_view bytes) {
+  const paxos::Result<TypedCall> call = paxos::DecodeValue<TypedCall>(bytes);
+  if (!call) return;
+  const std::string again = paxos::EncodeValue(*call);
+  PAXOS_CHECK("FUZZ", paxos::EncodeValue(*paxos::DecodeValue<TypedCall>(again)) == again);
+}
+
+Seeds TypedCalls() {
+  const TypedCall leaf{{}, {{"a", 1.5}, {"b", {}}}, std::set<std::int16_t>{-1, 2}};
+  return {paxos::EncodeValue(TypedCall{{leaf, leaf}, {}, std::tuple('x', Step::kTick, true)})};
+}
+
 }  // namespace
 
 std::vector<Target> MachineTargets() {
   return {{"commands", [](std::string_view bytes) { RunCommands(bytes); }, Commands},
-          {"state", RunState, States}};
+          {"state", RunState, States},
+          {"typed-call", RunTypedCall, TypedCalls}};
 }
 
 }  // namespace fuzz

@@ -3,11 +3,11 @@
 
 #include <filesystem>
 
-#include "net/service/examples/store/store.h"
 #include "net/service/service.h"
 #include "test_paths.h"
 #include "tests/rig/free_ports.h"
 #include "tests/rig/process.h"
+#include "tests/storage/bytes_store.h"
 #include "tests/storage/temp_directory.h"
 
 namespace paxos::service::released_store_test {

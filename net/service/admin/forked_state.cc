@@ -30,7 +30,8 @@ constexpr int kNiceness = 10;
 // How often a reader that waits asks whether the state is still wanted.
 constexpr std::chrono::milliseconds kAskSinkEvery{100};
 
-// The copy is silent until it has the whole state, and on a busy machine it gets a tenth of a core.
+// A copy may be silent until it has the whole state, and on a busy machine it gets a tenth of a
+// core.
 std::chrono::milliseconds UsualSilenceMax() {
   constexpr long kKiBPerSecond = 4096;
   rusage usage{};
@@ -68,14 +69,24 @@ void CloseAllBut(int kept) {
     if (fd != kept) close(fd);
 }
 
+// Each piece follows its size, and one without bytes ends the state.
+bool WritePiece(int pipe, std::string_view piece) {
+  const std::uint64_t size = piece.size();
+  std::array<char, sizeof(size)> header{};
+  std::memcpy(header.data(), &size, sizeof(size));
+  return WriteAll(pipe, {header.data(), header.size()}) && WriteAll(pipe, piece);
+}
+
 // An abort would run the program's handlers for a crash.
-std::string SnapshotOrExit(const StateMachine& machine) {
+Status WritePieces(const StateMachine& machine, int pipe) {
   try {
-    return machine.Snapshot();
+    return machine.SaveTo([pipe](std::string_view piece) {
+      if (piece.empty() || WritePiece(pipe, piece)) return Status::Ok();
+      return Status(ErrorCode::kIo, "");  // nobody reads any more
+    });
   } catch (const std::exception& error) {
-    if (WriteAll(STDERR_FILENO, error.what())) WriteAll(STDERR_FILENO, "\n");
+    return {ErrorCode::kInternal, error.what()};
   }
-  _exit(1);
 }
 
 // It has one thread, no file but the pipe, and ends with the process that it is a copy of. No
@@ -89,12 +100,9 @@ std::string SnapshotOrExit(const StateMachine& machine) {
   CloseAllBut(pipe);
   static_cast<void>(nice(kNiceness));
   if (options.is_first_to_go) BeFirstToGo();
-  const std::string state = SnapshotOrExit(machine);
-  const std::uint64_t size = state.size();
-  std::array<char, sizeof(size)> header{};
-  std::memcpy(header.data(), &size, sizeof(size));
-  const bool is_written = WriteAll(pipe, {header.data(), header.size()}) && WriteAll(pipe, state);
-  _exit(is_written ? 0 : 1);
+  const Status written = WritePieces(machine, pipe);
+  if (!written.message().empty()) WriteAll(STDERR_FILENO, written.message() + "\n");
+  _exit(written.ok() && WritePiece(pipe, {}) ? 0 : 1);
 }
 
 // ---- who reads it -------------------------------------------------------------------------------
@@ -114,10 +122,18 @@ class ForkedState final : public FrozenState {
   }
 
   Status WriteTo(const Sink& sink) override {
-    std::uint64_t left = 0;
-    std::array<char, sizeof(left)> header{};
-    if (Status got = Read(header.data(), header.size(), sink); !got.ok()) return got;
-    std::memcpy(&left, header.data(), sizeof(left));
+    for (;;) {
+      std::uint64_t size = 0;
+      std::array<char, sizeof(size)> header{};
+      if (Status got = Read(header.data(), header.size(), sink); !got.ok()) return got;
+      std::memcpy(&size, header.data(), sizeof(size));
+      if (size == 0) return Status::Ok();
+      if (Status passed = PassOn(size, sink); !passed.ok()) return passed;
+    }
+  }
+
+ private:
+  Status PassOn(std::uint64_t left, const Sink& sink) const {
     std::string piece;
     while (left > 0) {
       piece.resize(std::min<std::uint64_t>(left, kPieceBytes));
@@ -128,7 +144,6 @@ class ForkedState final : public FrozenState {
     return Status::Ok();
   }
 
- private:
   static Status CutOff() {
     return {ErrorCode::kUnavailable,
             "the process that writes the state down has ended too soon (out of memory?)"};

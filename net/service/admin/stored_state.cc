@@ -84,6 +84,7 @@ class Replayer final : private Storage, private Transport, private NodeEvents {
 ReplicaOptions ReplayOptionsOf(const StoredDisk& disk) {
   ReplicaOptions options;
   options.self = disk.identity.node;
+  options.cluster = disk.identity.cluster;
   options.life = 1;  // it sends nothing, so any will do
   options.levels = {kCoreLevel, disk.machine_level};
   options.membership = Membership(std::vector{options.self});
@@ -110,11 +111,17 @@ class Installer final : private StorageEvents {
  public:
   explicit Installer(net::Runtime& runtime) : runtime_(runtime) {}
 
-  Status Install(storage::LevelDbStorage& disk, const SnapshotInfo& snapshot,
-                 const std::string& state) {
+  Status Install(storage::LevelDbStorage& disk, const SnapshotInfo& snapshot, StateSource& state) {
+    constexpr std::size_t kPartBytes = 4 * 1024 * 1024;
     disk.Start(*this);
-    disk.ReceiveSnapshot(snapshot, 0, state);
-    Await([this] { return is_saved_; });
+    while (!is_saved_ && failure_.ok()) {
+      const std::uint64_t offset = snapshot.bytes - state.remaining();
+      Result<std::string> part = state.Read(kPartBytes);
+      if (!part) return part.error();
+      is_part_stored_ = false;
+      disk.ReceiveSnapshot(snapshot, offset, *std::move(part));
+      Await([this] { return is_saved_ || is_part_stored_; });
+    }
     if (!failure_.ok()) return failure_;
     disk.NameSnapshot({snapshot, snapshot.mark}, PersistSeq{1});
     Await([this] { return is_durable_; });
@@ -129,9 +136,13 @@ class Installer final : private StorageEvents {
   void OnDurable(PersistSeq /*seq*/) override { is_durable_ = true; }
   void OnWriteFailed(const Status& why) override { failure_ = why; }
   void OnSnapshotSaved(const SnapshotInfo& /*snapshot*/) override { is_saved_ = true; }
+  void OnSnapshotReceived(const SnapshotInfo& /*snapshot*/, std::uint64_t /*bytes*/) override {
+    is_part_stored_ = true;
+  }
   void OnSnapshotLost(Slot /*mark*/, const Status& why) override { failure_ = why; }
 
   net::Runtime& runtime_;
+  bool is_part_stored_ = false;
   bool is_saved_ = false;
   bool is_durable_ = false;
   Status failure_{};
@@ -149,7 +160,7 @@ Result<StoredState> ReadStoredState(const StoredDisk& disk, Reading reading,
 }
 
 Status StoreFirstState(const std::string& directory, const storage::Identity& identity,
-                       const SnapshotInfo& snapshot, const std::string& state,
+                       const SnapshotInfo& snapshot, StateSource state,
                        const storage::StorageOptions& options) {
   net::Runtime runtime;
   auto disk = storage::OpenStorage(

@@ -48,7 +48,7 @@ Result<StoredState> ReadStoredState(const StoredDisk& disk, Reading reading, Sta
 
 // Puts `state` into a directory that has just been made, as its first batch.
 Status StoreFirstState(const std::string& directory, const storage::Identity& identity,
-                       const SnapshotInfo& snapshot, const std::string& state,
+                       const SnapshotInfo& snapshot, StateSource state,
                        const storage::StorageOptions& options = {});
 
 }  // namespace paxos::service::detail

@@ -10,6 +10,8 @@ namespace paxos::service {
 namespace {
 
 constexpr Duration kClosingPatience = std::chrono::seconds{1};
+// The cluster has so long to say what became of a call that is withdrawn.
+constexpr Duration kWithdrawalPatience = std::chrono::seconds{1};
 constexpr const char* kMayTakeEffect = ". The call may have taken effect, or may still do so";
 
 // The one place that reads the words of protocol.h, which are all that released servers send.
@@ -21,7 +23,25 @@ Status ReadServiceRefusal(const std::string& why) {
   return why == kUnknownQuestion ? refusal.WithReason(ErrorReason::kOldServers) : refusal;
 }
 
+std::optional<Duration> TimeoutOf(Duration limit) {
+  constexpr Duration kCentury = std::chrono::hours{24 * 36525};
+  return limit > kCentury ? std::nullopt : std::optional(std::max(limit, Duration{}));
+}
+
+std::string WithinText(Duration limit) {
+  return "no answer within " + std::to_string(limit / milliseconds{1}) + " ms";
+}
+
 }  // namespace
+
+Instant detail::DeadlineIn(Duration limit) {
+  const std::optional<Duration> timeout = TimeoutOf(limit);
+  return timeout ? net::Now() + *timeout : kNever;
+}
+
+Status detail::Cancelled(std::string message) {
+  return Status(ErrorCode::kTimeout, std::move(message)).WithReason(ErrorReason::kCancelled);
+}
 
 Result<std::unique_ptr<Caller>> Caller::Make(net::Runtime& runtime, const ClientOptions& options,
                                              ClusterId cluster) {
@@ -56,18 +76,67 @@ Caller::~Caller() { runtime_.RemoveTurnHandler(*this); }
 void Caller::Call(std::string call, Callback<std::string> on_end) {
   if (is_closed_) return on_end(ClientIsClosed());
   const Instant now = net::Now();
+  OpenSessionIfNone(now);
+  Await(calls_.Call(now, std::move(call), WhenLate::kGoOn, TimeoutOf(options_.timeout)),
+        std::move(on_end), Kind::kCall, options_.timeout);
+}
+
+CallId Caller::Call(std::string call, Duration limit, Callback<std::string> on_end) {
+  if (is_closed_) {
+    on_end(ClientIsClosed());
+    return {};
+  }
+  const Instant now = net::Now();
+  OpenSessionIfNone(now);
+  const std::optional<Duration> timeout = TimeoutOf(limit);
+  const CallId id = calls_.Call(now, std::move(call), WhenLate::kWithdraw, timeout);
+  Awaited& awaited = Await(id, std::move(on_end), Kind::kCall, limit);
+  awaited.is_withdrawn_when_late = true;
+  if (timeout) GiveUpBy(id, awaited, now + *timeout + kWithdrawalPatience);
+  return id;
+}
+
+void Caller::OpenSessionIfNone(Instant now) {
   if (!calls_.validity().IsOpen() && !calls_.IsPending(opening_))
     opening_ = calls_.Open(now, options_.session_ttl);
-  Await(calls_.Call(now, std::move(call), WhenLate::kGoOn, options_.timeout), std::move(on_end),
-        Kind::kCall);
+}
+
+CallId Caller::Ask(const Inquiry& inquiry, Duration limit, Callback<std::string> on_end) {
+  if (is_closed_) {
+    on_end(WithEffectOf(KindOf(inquiry), ClientIsClosed()));
+    return {};
+  }
+  const CallId id = calls_.Ask(net::Now(), Encode(inquiry), TimeoutOf(limit));
+  Await(id, std::move(on_end), KindOf(inquiry), limit);
+  return id;
+}
+
+void Caller::Cancel(CallId call) {
+  const auto found = awaited_.find(call);
+  if (found == awaited_.end()) return;
+  found->second.is_cancelled = true;
+  if (found->second.kind != Kind::kCall) return calls_.StopAsking(call);
+  calls_.Cancel(net::Now(), call);
+  GiveUpBy(call, found->second, net::Now() + kWithdrawalPatience);
+}
+
+void Caller::GiveUpBy(CallId call, Awaited& awaited, Instant when) {
+  give_ups_.erase({awaited.give_up_at, call});
+  awaited.give_up_at = std::min(awaited.give_up_at, when);
+  give_ups_.emplace(awaited.give_up_at, call);
+}
+
+// The session client would wait for as long as the session is surely alive. It goes on withdrawing.
+void Caller::GiveUpWhatIsDue(Instant now, std::vector<EndedCall>& ended) {
+  for (; !give_ups_.empty() && give_ups_.begin()->first <= now; give_ups_.erase(give_ups_.begin()))
+    ended.push_back({give_ups_.begin()->second, CallError{CallFailure::kUnreachable, ""}});
 }
 
 void Caller::Ask(const Inquiry& inquiry, Callback<std::string> on_end, Duration after) {
-  if (is_closed_) return on_end(WithEffectOf(KindOf(inquiry), ClientIsClosed()));
-  if (after == Duration{})
-    return Await(calls_.Ask(net::Now(), Encode(inquiry), options_.timeout), std::move(on_end),
-                 KindOf(inquiry));
-  delayed_.emplace(net::Now() + after, Delayed{inquiry, std::move(on_end)});
+  if (after == Duration{} || is_closed_)
+    Ask(inquiry, options_.timeout, std::move(on_end));
+  else
+    delayed_.emplace(net::Now() + after, Delayed{inquiry, std::move(on_end)});
 }
 
 Caller::Kind Caller::KindOf(const Inquiry& inquiry) {
@@ -83,8 +152,9 @@ Status Caller::WithEffectOf(Kind kind, const Status& failure) {
   return kind == Kind::kQuestion ? failure.WithoutEffect() : failure.WithUnknownEffect();
 }
 
-void Caller::Await(CallId call, Callback<std::string> on_end, Kind kind) {
-  awaited_[call] = {std::move(on_end), kind};
+Caller::Awaited& Caller::Await(CallId call, Callback<std::string> on_end, Kind kind,
+                               Duration limit) {
+  return awaited_[call] = {.on_end = std::move(on_end), .kind = kind, .limit = limit};
 }
 
 void Caller::Close(std::function<void()> then) {
@@ -99,7 +169,7 @@ void Caller::Close(std::function<void()> then) {
     delayed.on_end(WithEffectOf(KindOf(delayed.inquiry), closed));
   if (!calls_.validity().IsOpen() || !connection_.is_connected()) return then();
   const auto on_end = [then = std::move(then)](const Result<std::string>& /*closed*/) { then(); };
-  Await(calls_.Close(net::Now(), kClosingPatience), on_end, Kind::kCall);
+  Await(calls_.Close(net::Now(), kClosingPatience), on_end, Kind::kCall, kClosingPatience);
 }
 
 // ---- a turn ---------------------------------------------------------------------------------
@@ -112,10 +182,13 @@ Instant Caller::OnTurn(Instant now) {
   if (todo.connect) Connect(*todo.connect);
   for (const SessionRequest& request : todo.send)
     connection_.Send(FrameType::kClientRequest, 0, request);
+  if (options_.on_session) std::ranges::for_each(todo.states, options_.on_session);
   std::vector<EndedCall> ended = calls_.TakeEnded();
+  GiveUpWhatIsDue(now, ended);
   for (EndedCall& each : ended) Deliver(std::move(each));
-  if (!ended.empty()) return now;  // their callbacks may have called again
-  return std::min(calls_.next_wakeup(), delayed_.empty() ? kNever : delayed_.begin()->first);
+  if (!ended.empty() || !todo.states.empty()) return now;  // their callbacks may have called again
+  return std::min({calls_.next_wakeup(), delayed_.empty() ? kNever : delayed_.begin()->first,
+                   give_ups_.empty() ? kNever : give_ups_.begin()->first});
 }
 
 void Caller::AskWhatIsDue(Instant now) {
@@ -138,6 +211,7 @@ void Caller::LearnServers(const std::string& report) {
 void Caller::Deliver(EndedCall ended) {
   auto awaited = awaited_.extract(ended.call);
   if (awaited.empty()) return;
+  give_ups_.erase({awaited.mapped().give_up_at, ended.call});
   const Callback<std::string>& on_end = awaited.mapped().on_end;
   if (auto* call = std::get_if<CallAnswered>(&ended.end)) return on_end(std::move(call->payload));
   if (auto* question = std::get_if<QuestionAnswered>(&ended.end))
@@ -167,20 +241,34 @@ Status Caller::Explain(const CallError& error, const Awaited& awaited) const {
     case CallFailure::kOverloaded:
       return Status(ErrorCode::kOverloaded, error.message + ". Nothing was done: try again later")
           .WithoutEffect();
+    case CallFailure::kTimedOut:
+    case CallFailure::kCancelled:
+      return ExplainWithdrawal(awaited);
     case CallFailure::kUnreachable:
-      return Status(ErrorCode::kTimeout, "no answer within " +
-                                             std::to_string(options_.timeout / milliseconds{1}) +
-                                             " ms" + WhyUnanswered(awaited))
+      if (awaited.is_cancelled)
+        return detail::Cancelled("it was cancelled, but no server has confirmed that" + unsure);
+      return Status(ErrorCode::kTimeout, WithinText(awaited.limit) + WhyUnanswered(awaited))
           .WithReason(ErrorReason::kNoAnswer);
     default:
+      if (awaited.is_cancelled) return detail::Cancelled(error.message + unsure);
       return {ErrorCode::kTimeout, error.message + unsure};
   }
+}
+
+Status Caller::ExplainWithdrawal(const Awaited& awaited) const {
+  if (awaited.is_cancelled) return detail::Cancelled("it was cancelled in time").WithoutEffect();
+  const std::string why = trouble_.empty() ? "" : " (" + trouble_ + ")";
+  return Status(ErrorCode::kTimeout,
+                WithinText(awaited.limit) + why + ", so the call was withdrawn. It has no effect")
+      .WithReason(ErrorReason::kNoAnswer)
+      .WithoutEffect();
 }
 
 // What a server has said counts only while the client is still connected to that server.
 std::string Caller::WhyUnanswered(const Awaited& awaited) const {
   const bool is_current = connection_.is_connected() && awaited.delay_told_on == link_;
-  if (is_current && awaited.delay == Delay::kWaits) {
+  const bool goes_on = awaited.kind == Kind::kCall && !awaited.is_withdrawn_when_late;
+  if (is_current && goes_on && awaited.delay == Delay::kWaits) {
     return ". The call was applied, and waits in the state machine for a late reply. It goes on "
            "waiting until it gets one or the client is closed, but you will not be told of that "
            "reply. Raise the time-out to wait longer";
@@ -226,7 +314,9 @@ Status Caller::OnFrame(const Frame& frame) {
   }
   const auto* not_leader = std::get_if<NotLeader>(&response->answer);
   if (not_leader != nullptr && !not_leader->leader) trouble_ = endpoint_ + " knows no leader";
-  if (std::holds_alternative<CommandResult>(response->answer)) trouble_.clear();
+  if (std::holds_alternative<CommandResult>(response->answer) ||
+      std::holds_alternative<CallWaits>(response->answer))
+    trouble_.clear();
   NoteDelay(*response);
   calls_.OnAnswer(net::Now(), link_, response->id, response->answer);
   return Status::Ok();

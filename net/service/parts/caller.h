@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "net/runtime.h"
@@ -29,6 +30,10 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   // Each `on_end` is called once, at the end of a turn, and may call again.
   void Call(std::string call, Callback<std::string> on_end);
   void Ask(const Inquiry& inquiry, Callback<std::string> on_end, Duration after = {});
+  // These can be cancelled, and end by `limit` as client.h says. 0: `on_end` has been called.
+  CallId Call(std::string call, Duration limit, Callback<std::string> on_end);
+  CallId Ask(const Inquiry& inquiry, Duration limit, Callback<std::string> on_end);
+  void Cancel(CallId call);
 
   // Ends the session, and everything that has no answer yet. `then` is called within a second.
   void Close(std::function<void()> then);
@@ -49,6 +54,10 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
     Kind kind = Kind::kCall;
     Delay delay = Delay::kUnknown;
     LinkId delay_told_on{};
+    Duration limit{};
+    bool is_withdrawn_when_late = false;
+    bool is_cancelled = false;
+    Instant give_up_at = kNever;  // if its withdrawal is not confirmed by then
   };
   struct Delayed {
     Inquiry inquiry{};
@@ -58,12 +67,16 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   Caller(net::Runtime& runtime, const ClientOptions& options, const SessionClientOptions& calls);
   static Kind KindOf(const Inquiry& inquiry);
   static Status WithEffectOf(Kind kind, const Status& failure);
-  void Await(CallId call, Callback<std::string> on_end, Kind kind);
+  void OpenSessionIfNone(Instant now);
+  Awaited& Await(CallId call, Callback<std::string> on_end, Kind kind, Duration limit);
+  void GiveUpBy(CallId call, Awaited& awaited, Instant when);
+  void GiveUpWhatIsDue(Instant now, std::vector<EndedCall>& ended);
   void AskWhatIsDue(Instant now);
   void LearnServers(const std::string& report);
   void Deliver(EndedCall ended);
   void NoteDelay(const SessionResponse& response);
   [[nodiscard]] Status Explain(const CallError& error, const Awaited& awaited) const;
+  [[nodiscard]] Status ExplainWithdrawal(const Awaited& awaited) const;
   [[nodiscard]] std::string WhyUnanswered(const Awaited& awaited) const;
   void Connect(const paxos::Connect& wish);
   void Lose(const Status& why);
@@ -82,6 +95,7 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   SessionClient calls_;
   std::map<CallId, Awaited> awaited_;
   std::multimap<Instant, Delayed> delayed_;
+  std::set<std::pair<Instant, CallId>> give_ups_;
   CallId opening_{};
   bool is_closed_ = false;
   bool learns_servers_ = true;
@@ -95,5 +109,11 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
 
 // What a call comes to that is made after Close.
 Status ClientIsClosed();
+
+namespace detail {
+// kNever for a limit of more than a century.
+Instant DeadlineIn(Duration limit);
+Status Cancelled(std::string message);
+}  // namespace detail
 
 }  // namespace paxos::service

@@ -20,6 +20,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
   explicit Port(ClientPorts& owner) : owner_(owner), patience_(*owner.runtime_) {}
 
   [[nodiscard]] bool is_known() const { return is_known_; }
+  [[nodiscard]] const std::string& user() const { return user_; }
 
  private:
   void OnOpened() override {
@@ -27,6 +28,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
     is_known_ = !owner_.has_tls_ || (who && who->cluster == owner_.cluster_);
     is_admin_ = !owner_.has_tls_ ||
                 (who && (who->role == net::Certified::Role::kServer || who->user == kAdminUser));
+    if (who) user_ = who->user.empty() ? "server:" + ShortText(who->node) : who->user;
     if (is_known_) return owner_.events_.OnClient(id());
     patience_.SetAfter(kStrangersPatience, [this] {
       connection().Close({ErrorCode::kNotPermitted, "it has no certificate of this cluster"});
@@ -53,6 +55,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
 
   ClientPorts& owner_;
   net::Timer patience_;
+  std::string user_;
   bool is_known_ = false;
   bool is_admin_ = false;
 };
@@ -91,6 +94,11 @@ bool ClientPorts::HasRoom(ConnectionId connection) const {
   const auto* port = clients_.Find<Port>(connection);
   return port != nullptr && port->connection().is_open() &&
          port->connection().queued_bytes() < ClientConnectionOptions().write_bytes_max / 2;
+}
+
+std::string_view ClientPorts::UserOf(ConnectionId connection) const {
+  const auto* port = clients_.Find<Port>(connection);
+  return port == nullptr ? std::string_view() : port->user();
 }
 
 void ClientPorts::SendToAll(const std::string& response) {

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "net/client_listener.h"
 #include "net/listener.h"
@@ -34,6 +35,8 @@ class ClientPorts final {
   bool Send(const Asker& to, const std::string& response);
   // Whether the connection is open, and has room for the largest reply.
   [[nodiscard]] bool HasRoom(ConnectionId connection) const;
+  // As CallContext::user.
+  [[nodiscard]] std::string_view UserOf(ConnectionId connection) const;
   void SendToAll(const std::string& response);
   void SendBackups(Instant now) { clients_.SendBackups(now); }
 

@@ -17,6 +17,7 @@
 #include "paxos/codec/archive.h"
 #include "paxos/members/change.h"
 #include "paxos/node_status.h"
+#include "paxos/session/events.h"
 #include "paxos/session/protocol.h"
 
 namespace paxos::service {
@@ -72,7 +73,7 @@ struct LocalInquiry {
 
 // A Question is for ServiceMachine::Answer.
 using Inquiry = std::variant<Question, StatusInquiry, MembersInquiry, MemberChange, HandOverInquiry,
-                             LocalInquiry>;
+                             LocalInquiry, ReadEmitted>;
 
 // How a connection begins, for the side that says `ours`. A client with cluster 0 takes any.
 net::Greeting GreetingOf(const net::Hello& ours);

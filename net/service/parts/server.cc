@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/service/parts/watched_machine.h"
+#include "storage/files/file_system.h"
 
 namespace paxos::service {
 namespace {
@@ -12,14 +13,16 @@ Result<net::Address> ListenAddress(const std::string& given, const std::string& 
   return net::ParseAddress(given.empty() ? known : given);
 }
 
-SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup& setup) {
+SessionServerOptions SessionOptionsOf(const ServiceOptions& options, const Setup& setup,
+                                      const ServiceMachine& machine) {
   SessionServerOptions sessions = options.tuning;
   ReplicaOptions& replica = sessions.replica;
   replica.self = setup.self.node;
   replica.membership = setup.genesis().membership;
   replica.alpha = setup.alpha;
   replica.has_joined = setup.has_joined();
-  replica.levels = {.core = kCoreLevel, .machine = options.machine_level};
+  replica.cluster = setup.cluster;
+  replica.levels = {.core = kCoreLevel, .machine = detail::LevelOf(options, machine)};
   if (options.read_lease != Duration{}) replica.read_lease = options.read_lease;
   replica.gather_max = std::min(replica.gather_max, replica.heartbeat_interval);
   replica.seed = net::DrawFromSystem();
@@ -83,6 +86,24 @@ std::string TooLarge(const char* what) {
 
 }  // namespace
 
+std::uint32_t detail::LevelOf(const ServiceOptions& options, const ServiceMachine& machine) {
+  return machine.UnderstoodLevel() > 1 ? std::max(options.machine_level, machine.UnderstoodLevel())
+                                       : options.machine_level;
+}
+
+Status detail::OpenDatabase(ServiceMachine& machine, const std::string& directory) {
+  DiskState* const database = machine.disk_state();
+  if (database == nullptr) return Status::Ok();
+  const std::string folder = directory + "/machine";
+  storage::FileSystem& files = storage::FileSystem::Posix();
+  const Result<bool> is_there = storage::Exists(folder);
+  if (!is_there) return is_there.error();
+  Status opened = *is_there ? Status::Ok() : files.CreateDirectory(folder);
+  if (opened.ok()) opened = files.SyncDirectory(directory);
+  if (opened.ok()) opened = database->Open(folder);
+  return opened.Annotate("open the state machine's database");
+}
+
 Status CheckAddresses(const ServiceOptions& options, const MemberInfo& self) {
   for (const auto& address : {ListenAddress(options.peer_listen, self.peer_address),
                               ListenAddress(options.client_listen, self.client_address)}) {
@@ -112,13 +133,14 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
                                               const Setup& setup, ServiceMachine& machine,
                                               OnEnd on_end) {
   if (Status s = CheckAddresses(options, setup.self); !s.ok()) return s;
-  const SessionServerOptions sessions = SessionOptionsOf(options, setup);
+  const SessionServerOptions sessions = SessionOptionsOf(options, setup, machine);
   if (Status s = sessions.Validate(); !s.ok()) return s.Annotate("ServiceOptions");
   const auto tls = LoadTlsOf(options, setup);
   if (!tls) return tls.error();
   const ShellOptions shell = ShellOptionsOf(options, setup, *tls, on_end);
   auto disk = Shell::OpenDisk(runtime, shell);
   if (!disk) return disk.error();
+  if (Status s = detail::OpenDatabase(machine, options.directory); !s.ok()) return s;
 
   std::unique_ptr<Server> server(
       new Server(runtime, shell, *std::move(disk), sessions, machine, std::move(on_end)));
@@ -132,7 +154,13 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
                                    ShortText(shell.transport.listen) + ", and for clients at " +
                                    ShortText(clients));
   WarnIfLeftBehind(options, setup.self, server->node().replica().KnownMembers());
+  server->on_lead_ = options.on_lead;
+  server->on_members_ = options.on_members;
   return server;
+}
+
+Server::~Server() {
+  if (told_leading_) on_lead_(std::nullopt);
 }
 
 Server::Server(net::Runtime& runtime, const ShellOptions& shell,
@@ -145,7 +173,14 @@ Server::Server(net::Runtime& runtime, const ShellOptions& shell,
       shell_(runtime, shell, *disk_),
       sessions_(sessions, machine, *disk_, shell_.transport(), *this, &shell_.events()),
       loop_(runtime, *this),
-      ports_(*this, shell.log, &backups_) {}
+      ports_(*this, shell.log, &backups_),
+      subscriptions_(
+          sessions_, sessions.requests,
+          [this](const Asker& to, SessionAnswer answer) {
+            if (!ports_.Send(to, Encode(SessionResponse{to.request, std::move(answer)})))
+              OnAnswer(to, Refused{TooLarge("an event")});
+          },
+          [this](ConnectionId connection) { return ports_.HasRoom(connection); }) {}
 
 // [N1]
 Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls) {
@@ -174,10 +209,35 @@ PersistSeq Server::DurableAtFounding() const {
 Instant Server::EndTurn(Instant now) {
   if (sessions_.next_wakeup() <= now) sessions_.OnTime(now);
   sessions_.Drain(now);
+  subscriptions_.EndTurn(now);
   ports_.SendBackups(now);
+  TellOfMembers();
+  TellOfLead();
+  if (node().failed()) return kNever;
+  return std::min(sessions_.next_wakeup(), subscriptions_.next_wakeup());
+}
+
+void Server::TellOfMembers() {
   const std::uint64_t version = node().replica().configurations().newest().version;
-  if (std::exchange(members_version_, version) != version) ports_.SendToAll(MembersNews());
-  return sessions_.node().failed() ? kNever : sessions_.next_wakeup();
+  const bool has_changed = std::exchange(members_version_, version) != version;
+  if (has_changed) ports_.SendToAll(MembersNews());
+  const bool is_first = !std::exchange(has_told_members_, true);
+  if (on_members_ && (has_changed || is_first)) on_members_(node().members(net::Now()));
+}
+
+// The fence is the chosen prefix, which has an entry of this leader. Each later leader finds all of
+// that chosen, and adds an entry of its own. Rounds would not do, since two leaders may share one.
+void Server::TellOfLead() {
+  if (!on_lead_) return;
+  const std::optional<Ballot> leading =
+      sessions_.IsLeading() ? node().replica().proposer().ballot() : std::nullopt;
+  if (told_leading_ && told_leading_ != leading) {
+    told_leading_.reset();
+    on_lead_(std::nullopt);
+  }
+  if (told_leading_ || !sessions_.IsEstablished()) return;
+  told_leading_ = leading;
+  on_lead_(node().replica().learner().prefix().value());
 }
 
 // ---- what clients ask ----------------------------------------------------------------------
@@ -196,13 +256,26 @@ Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, boo
     sessions_.OnKeepAlive(net::Now(), asker, alive.session);
   };
   const auto submit = [&](const auto& command) { sessions_.Submit(net::Now(), asker, command); };
-  std::visit(Each{inquire, keep_alive, submit}, body);
+  const auto call = [&](const SessionCall& made) { Submit(asker, made); };
+  std::visit(Each{inquire, keep_alive, call, submit}, body);
   return Status::Ok();
+}
+
+void Server::Submit(const Asker& asker, const SessionCall& call) {
+  const bool needs_user = machine_.NeedsUsers(node().replica().learner().position().levels);
+  const std::string user(needs_user ? ports_.UserOf(asker.connection) : "");
+  if (user.empty()) return sessions_.Submit(net::Now(), asker, call);
+  sessions_.SubmitAs(net::Now(), asker, user, call);
+}
+
+void Server::On(const Asker& asker, const ReadEmitted& read) {
+  subscriptions_.OnRequest(net::Now(), asker, read);
 }
 
 void Server::OnClientGone(ConnectionId connection) {
   sessions_.OnDisconnect(connection);
   backups_.OnDisconnect(connection);
+  subscriptions_.OnDisconnect(connection);
 }
 
 std::string Server::EncodedMembers() const {
@@ -244,12 +317,19 @@ std::optional<std::string> Server::AnswerFor(const Asker& asker, const std::stri
     OnAnswer(asker, RetryReason::kOverloaded);
     return std::nullopt;
   }
+  std::optional<std::string> answer;
+  std::string trouble;
   try {
-    return machine_.Answer(question);
+    answer = machine_.Answer(question);
   } catch (const MachineThrew& threw) {
-    OnAnswer(asker, Refused{threw.what()});
+    trouble = threw.what();
+  }
+  if (sessions_.HasDatabaseFailed()) {  // [K3]
+    OnAnswer(asker, NotLeader{});
     return std::nullopt;
   }
+  if (!answer) OnAnswer(asker, Refused{trouble});
+  return answer;
 }
 
 void Server::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {

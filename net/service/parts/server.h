@@ -14,6 +14,7 @@
 #include "net/service/shell.h"
 #include "net/tls/tls.h"
 #include "paxos/session/service_machine.h"
+#include "paxos/session/subscriptions.h"
 
 namespace paxos::service {
 
@@ -28,6 +29,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   static Result<std::unique_ptr<Server>> Start(net::Runtime& runtime, const ServiceOptions& options,
                                                const Setup& setup, ServiceMachine& machine,
                                                OnEnd on_end);
+  ~Server() override;
 
   [[nodiscard]] const Node& node() const { return sessions_.node(); }
   [[nodiscard]] NodeStatus status() const { return shell_.status(); }
@@ -52,6 +54,8 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   Status TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls);
   [[nodiscard]] PersistSeq DurableAtFounding() const;
   Instant EndTurn(Instant now);
+  void TellOfLead();
+  void TellOfMembers();
 
   // ---- what clients ask
   Status OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) override;
@@ -60,6 +64,8 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   [[nodiscard]] std::string MembersNews() const;
   void OnClientGone(ConnectionId connection) override;
   void OnAnswer(const Asker& asker, ServerAnswer answer) override;
+  void Submit(const Asker& asker, const SessionCall& call);
+  void On(const Asker& asker, const ReadEmitted& read);
   void On(const Asker& asker, const Question& question);
   void On(const Asker& asker, const LocalInquiry& inquiry);
   void On(const Asker& asker, const StatusInquiry& inquiry);
@@ -80,9 +86,21 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   Loop loop_;
   paxos::detail::Backups backups_{sessions_};
   ClientPorts ports_;
+  paxos::detail::Subscriptions subscriptions_;
+  decltype(ServiceOptions::on_lead) on_lead_;
+  decltype(ServiceOptions::on_members) on_members_;
+  std::optional<Ballot> told_leading_;
+  bool has_told_members_ = false;
   std::unique_ptr<FirstStart> first_start_;  // until that has its verdict
   std::uint64_t members_version_ = 0;        // that the clients were told
 };
+
+namespace detail {
+// The machine level that the program understands [U1].
+std::uint32_t LevelOf(const ServiceOptions& options, const ServiceMachine& machine);
+// Gives a machine on disk its folder in the data directory, which is made if it is missing.
+Status OpenDatabase(ServiceMachine& machine, const std::string& directory);
+}  // namespace detail
 
 // The certificates that `options` name, if they are those of this server; null if it names none.
 Result<std::shared_ptr<net::Tls>> LoadTlsOf(const ServiceOptions& options, const Setup& setup);

@@ -22,8 +22,12 @@ template <class Body>
 auto WatchedMachine::Run(const Function& function, const Body& body) const {
   const auto threw = [&](const std::string& what) {
     hangs_.End();
+    const DiskState* const database = machine_->disk_state();
+    const Status failure = database == nullptr ? Status::Ok() : database->failure();
+    const std::string advice =
+        failure.ok() ? function.if_throwing : "Its database had failed: " + failure.message();
     return MachineThrew(std::string("the state machine's ") + function.work.name + " threw " +
-                        what + ". " + function.if_throwing);
+                        what + ". " + advice);
   };
   hangs_.Begin(function.work);
   try {
@@ -47,20 +51,36 @@ std::string WatchedMachine::Answer(std::string_view question) const {
   return Run(kAnswer, [&] { return machine_->Answer(question); });
 }
 
-std::string WatchedMachine::Snapshot() const {
+const WatchedMachine::Function& WatchedMachine::Saving() {
   static constexpr Function kSnapshot{{"Snapshot",
                                        "Keep the state smaller, set forks_for_snapshots, or raise "
                                        "the election time-outs of all servers"},
                                       "Mend it, and start the server again"};
-  return Run(kSnapshot, [&] { return machine_->Snapshot(); });
+  return kSnapshot;
 }
 
-Status WatchedMachine::Restore(std::string_view snapshot) {
+std::string WatchedMachine::Snapshot() const {
+  return Run(Saving(), [&] { return machine_->Snapshot(); });
+}
+
+Status WatchedMachine::SaveTo(const FrozenState::Sink& sink) const {
+  return Run(Saving(), [&] { return machine_->SaveTo(sink); });
+}
+
+const WatchedMachine::Function& WatchedMachine::Restoring() const {
   static constexpr const char* kReturnIt = "It should return an error instead";
   static constexpr Function kAtStart{{"Restore", nullptr}, kReturnIt};
   static constexpr Function kLater{
       {"Restore", "Override MakeEmpty and Swap, so that it runs on another thread"}, kReturnIt};
-  return Run(is_started_ ? kLater : kAtStart, [&] { return machine_->Restore(snapshot); });
+  return is_started_ ? kLater : kAtStart;
+}
+
+Status WatchedMachine::Restore(std::string_view snapshot) {
+  return Run(Restoring(), [&] { return machine_->Restore(snapshot); });
+}
+
+Status WatchedMachine::RestoreFrom(StateSource& snapshot) {
+  return Run(Restoring(), [&] { return machine_->RestoreFrom(snapshot); });
 }
 
 std::vector<LateReply> WatchedMachine::OnCancel(const CallContext& context, std::uint64_t target) {

@@ -31,6 +31,8 @@ class WatchedMachine final : public ServiceMachine {
   [[nodiscard]] std::string Answer(std::string_view question) const override;
   [[nodiscard]] std::string Snapshot() const override;
   Status Restore(std::string_view snapshot) override;
+  Status SaveTo(const FrozenState::Sink& sink) const override;
+  Status RestoreFrom(StateSource& snapshot) override;
   std::vector<LateReply> OnCancel(const CallContext& context, std::uint64_t target) override;
   std::vector<LateReply> OnSessionsEnd(const ApplyContext& context,
                                        const std::vector<SessionId>& ended) override;
@@ -53,6 +55,15 @@ class WatchedMachine final : public ServiceMachine {
     return machine_->MakeEmpty();
   }
   void Swap(SessionStateMachine& other) override { machine_->Swap(other); }
+  void TakeEvents(std::vector<EmittedEvent>& events) override { machine_->TakeEvents(events); }
+  [[nodiscard]] bool StreamsState() const override { return machine_->StreamsState(); }
+  [[nodiscard]] DiskState* disk_state() override { return machine_->disk_state(); }
+  [[nodiscard]] bool NeedsUsers(const Levels& levels) const override {
+    return machine_->NeedsUsers(levels);
+  }
+  [[nodiscard]] std::uint32_t UnderstoodLevel() const override {
+    return machine_->UnderstoodLevel();
+  }
 
  private:
   // One of the user's functions, and what to do if it is slow or throws.
@@ -63,6 +74,8 @@ class WatchedMachine final : public ServiceMachine {
 
   template <class Body>
   auto Run(const Function& function, const Body& body) const;
+  static const Function& Saving();
+  [[nodiscard]] const Function& Restoring() const;
 
   const std::unique_ptr<ServiceMachine> machine_;
   const Log log_;

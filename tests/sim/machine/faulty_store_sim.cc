@@ -2,14 +2,10 @@
 // also succeeds if the value is greater than the expected one.
 #include "net/service/examples/store/store.h"
 
-class FaultyStore : public Store {
- public:
-  paxos::CallOutcome Apply(const paxos::CallContext& context, std::string_view call) override {
-    paxos::Result<Write> write = paxos::Decode<Write>(call);
-    if (!write || !write->expected || Answer(write->key) < *write->expected)
-      return Store::Apply(context, call);
-    write->expected.reset();
-    return Store::Apply(context, paxos::Encode(*write));
+struct FaultyStore : Store {
+  bool Apply(Write write) {
+    if (write.expected && Answer(write.key) >= *write.expected) write.expected.reset();
+    return Store::Apply(write);
   }
 };
 

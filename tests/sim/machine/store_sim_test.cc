@@ -70,8 +70,8 @@ TEST_F(StoreSimTest, APlantedBugIsFoundShrunkAndDrawnByTheCommandsThatItPrints) 
   EXPECT_EQ(Type(draw).exit_code, 0);
   const std::string page = Read(Behind(draw + "\n", "-o "));
   EXPECT_TRUE(Has(page, "\"tag\":\"CHECK\""));
-  EXPECT_TRUE(Has(page, " calls {key="));
-  EXPECT_TRUE(Has(page, R"( is told \"ok\")"));
+  EXPECT_TRUE(Has(page, " calls k2="));
+  EXPECT_TRUE(Has(page, " is told ok"));
 }
 
 TEST_F(StoreSimTest, AHistoryIsLinearizableUntilAReplyInItIsChanged) {
@@ -81,7 +81,8 @@ TEST_F(StoreSimTest, AHistoryIsLinearizableUntilAReplyInItIsChanged) {
   EXPECT_EQ(sound.exit_code, 0);
 
   std::string history = Read("h");
-  history.replace(history.find("\"ok\""), 4, "\"no\"");
+  const std::string written = R"("told_hex":"0001")";
+  history.replace(history.find(written), written.size(), R"("told_hex":"0000")");
   std::ofstream(folder_ + "/h") << history;
   const Finished spoiled = Type(STORE_SIM_WORD " check h");
   EXPECT_TRUE(Has(spoiled.text, "NOT linearizable: no order explains line ")) << spoiled.text;

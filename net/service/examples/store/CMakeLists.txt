@@ -3,6 +3,9 @@ cmake_minimum_required(VERSION 3.25)
 project(store LANGUAGES CXX)
 find_package(quorate REQUIRED COMPONENTS service OPTIONAL_COMPONENTS sim)
 
+add_executable(first first.cc)
+target_link_libraries(first PRIVATE quorate::service)
+
 add_executable(store main.cc)
 target_link_libraries(store PRIVATE quorate::service)
 

@@ -5,9 +5,11 @@
 
 #include "net/service/admin.h"
 #include "net/service/service.h"
+#include "net/service/typed_client.h"
 #include "store.h"
 
 using paxos::Result;
+using paxos::Typed;
 using paxos::service::Client;
 using paxos::service::Service;
 using Words = std::vector<std::string>;
@@ -46,7 +48,7 @@ int Restore(const Words& w) {
   const auto backup = paxos::service::CheckBackup(w[1]);
   if (!backup) return Report(backup.error());
   const paxos::service::Founding founding{"store" + backup->tag, w[2], {w.begin() + 3, w.end()}};
-  return Report(Restore({.directory = w[0]}, founding, w[1], std::make_unique<Store>()));
+  return Report(Restore({.directory = w[0]}, founding, w[1], std::make_unique<Typed<Store>>()));
 }
 
 int Backup(const Words& w) {
@@ -56,7 +58,7 @@ int Backup(const Words& w) {
 }
 
 int Doctor(const Words& w) {
-  const auto found = paxos::service::Examine({.directory = w[0]}, std::make_unique<Store>());
+  const auto found = paxos::service::Examine({.directory = w[0]}, std::make_unique<Typed<Store>>());
   return found ? Print(Describe(*found)) : Report(found.error());
 }
 
@@ -66,23 +68,25 @@ int RunServer(const std::string& command, const Words& w) {
   if (command == "run") options.moved.assign(w.begin() + 1, w.end());
   if (command == "init")
     return Report(Service::Init(options, {"store", w[1], {w.begin() + 2, w.end()}}));
-  if (command == "run") return Serve(Service::Start(options, std::make_unique<Store>()));
+  if (command == "run") return Serve(Service::Start(options, std::make_unique<Typed<Store>>()));
   const paxos::service::Joining joining{w[1], w[2], w.size() > 3 ? w[3] : ""};
-  return Serve(Service::Join(options, joining, std::make_unique<Store>()));
+  return Serve(Service::Join(options, joining, std::make_unique<Typed<Store>>()));
 }
 
 int RunClient(const std::string& command, const Words& w) {
   const Result<std::unique_ptr<Client>> made = Client::Make({.servers = w[0]});
   if (!made) return Report(made.error());
-  Client& client = **made;
-  if (command == "get") return Print(client.Ask(w[1]).get());
+  const paxos::service::TypedClient<Store> store(**made);
+  if (command == "get") return Print(store.Ask(w[1]).get());
   if (command == "status") {
-    const Result<paxos::NodeStatus> status = client.AskForStatus().get();
+    const Result<paxos::NodeStatus> status = store.client().AskForStatus().get();
     return status ? Print(Describe(*status)) : Report(status.error());
   }
   const Write write = command == "put" ? Write{w[1], w[2]} : Write{w[1], w[3], w[2]};
-  const Result<std::string> reply = client.Call(paxos::Encode(write)).get();
-  return Print(reply) == 0 && *reply == "ok" ? 0 : 1;
+  const Result<bool> is_written = store.Call(write).get();
+  if (!is_written) return Report(is_written.error());
+  std::cout << (*is_written ? "ok" : "the value differs") << "\n";
+  return *is_written ? 0 : 1;
 }
 
 int main(int argc, char** argv) {

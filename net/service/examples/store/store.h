@@ -1,54 +1,31 @@
 // The state machine of a replicated store of keys and values. It is all that this service has to
-// say about itself: main.cc runs it on three machines, and simulate.cc in the simulator.
+// say about itself: first.cc and main.cc run it, and simulate.cc runs it in the simulator.
 #pragma once
 
-#include <map>
-#include <optional>
-#include <string>
-#include <string_view>
+#include "paxos/typed/machine.h"
 
-#include "paxos/codec/archive.h"
-#include "paxos/session/service_machine.h"
-
+// clang-format off
 // A put, or with `expected` a compare-and-swap. A key that was never written has the value "".
 struct Write {
-  std::string key{};
-  std::string value{};
+  std::string key{}, value{};
   std::optional<std::string> expected{};
-
-  template <class Archive>
-  friend void serialize(Archive& ar, Write& w, unsigned /*version*/) {
-    using paxos::Named;
-    ar& Named("key", w.key) & Named("value", w.value) & Named("expected", w.expected);
-  }
+  void serialize(auto& archive, unsigned /*version*/) { archive & key & value & expected; }
 };
 
-class Store : public paxos::ServiceMachine {
- public:
-  // A call is an encoded Write. The reply is "ok", or why nothing was written.
-  paxos::CallOutcome Apply(const paxos::CallContext& /*context*/, std::string_view call) override {
-    const paxos::Result<Write> write = paxos::Decode<Write>(call);
-    if (!write) return {"this is no write"};
-    if (write->expected && *write->expected != Answer(write->key)) return {"the value differs"};
-    values_[write->key] = write->value;
-    return {"ok"};
+struct Store {
+  using Call = Write;
+  using Question = std::string;  // a key
+
+  bool Apply(const Write& write) {
+    if (write.expected && *write.expected != Answer(write.key)) return false;
+    values[write.key] = write.value;
+    return true;
+  }
+  std::string Answer(const std::string& key) const {
+    return values.contains(key) ? values.at(key) : "";
   }
 
-  // A question is a key.
-  [[nodiscard]] std::string Answer(std::string_view key) const override {
-    const auto found = values_.find(std::string(key));
-    return found == values_.end() ? "" : found->second;
-  }
-
-  [[nodiscard]] std::string Snapshot() const override { return paxos::Encode(values_); }
-
-  paxos::Status Restore(std::string_view snapshot) override {
-    const auto values = paxos::Decode<std::map<std::string, std::string>>(snapshot);
-    if (!values) return values.error();
-    values_ = *values;
-    return paxos::Status::Ok();
-  }
-
- private:
-  std::map<std::string, std::string> values_;
+  std::map<std::string, std::string> values;
+  void serialize(auto& archive, unsigned /*version*/) { archive & values; }
 };
+// clang-format on

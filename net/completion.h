@@ -1,0 +1,86 @@
+// Lets an operation that calls a function at its end take any of Asio's completion tokens: a
+// callback, use_future, use_awaitable, deferred. Its signature is void(Result<T>).
+//
+// The handler runs on its associated executor, which has work until then. One without an executor
+// runs where the operation ends, and must not wait or throw. It never runs inside the call that
+// begins the operation. Any type of cancellation on its slot asks the operation to end early.
+#pragma once
+
+#include <atomic>
+#include <boost/asio/associated_cancellation_slot.hpp>
+#include <boost/asio/associated_executor.hpp>
+#include <boost/asio/async_result.hpp>
+#include <boost/asio/cancellation_type.hpp>
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/system_executor.hpp>
+#include <functional>
+#include <memory>
+#include <thread>
+#include <type_traits>
+#include <utility>
+
+#include "paxos/result.h"
+
+namespace paxos::net {
+
+// Asks an operation to end early. From any thread, at any time, and more than once.
+using Cancel = std::function<void()>;
+
+namespace detail {
+
+template <class T, class Handler>
+class Completion : public std::enable_shared_from_this<Completion<T, Handler>> {
+ public:
+  explicit Completion(Handler handler)
+      : handler_(std::move(handler)), work_(boost::asio::get_associated_executor(handler_)) {}
+
+  template <class Begin>
+  void Start(Begin& begin) {
+    const auto cancel = std::make_shared<Cancel>();
+    if (auto slot = boost::asio::get_associated_cancellation_slot(handler_); slot.is_connected()) {
+      // First, since the operation may end on another thread before `begin` returns.
+      slot.assign([cancel](boost::asio::cancellation_type /*type*/) {
+        if (*cancel) (*cancel)();
+      });
+    }
+    *cancel =
+        begin([self = this->shared_from_this()](Result<T> end) { self->End(std::move(end)); });
+    starter_ = std::thread::id{};
+  }
+
+ private:
+  using Executor = boost::asio::associated_executor_t<Handler>;
+
+  void End(Result<T> result) {
+    auto call = [handler = std::move(handler_), result = std::move(result)]() mutable {
+      auto slot = boost::asio::get_associated_cancellation_slot(handler);
+      if (slot.is_connected()) slot.clear();
+      std::move(handler)(std::move(result));
+    };
+    const bool has_executor = !std::is_same_v<Executor, boost::asio::system_executor>;
+    if (!has_executor && starter_ != std::this_thread::get_id()) return call();
+    auto work = std::move(work_);
+    boost::asio::post(work.get_executor(), std::move(call));
+  }
+
+  Handler handler_;
+  boost::asio::executor_work_guard<Executor> work_;
+  std::atomic<std::thread::id> starter_ = std::this_thread::get_id();
+};
+
+}  // namespace detail
+
+// `begin(on_end)` begins the operation and returns its Cancel. It calls `on_end` once, with a
+// Result<T>. A lazy token runs `begin` later, so that must own its arguments.
+template <class T, class Begin, class Token>
+auto CompleteWith(Token&& token, Begin begin) {
+  return boost::asio::async_initiate<Token, void(Result<T>)>(
+      [](auto handler, Begin start) {
+        std::make_shared<detail::Completion<T, decltype(handler)>>(std::move(handler))
+            ->Start(start);
+      },
+      token, std::move(begin));
+}
+
+}  // namespace paxos::net

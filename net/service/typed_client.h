@@ -1,0 +1,89 @@
+// Calls a typed machine (paxos/typed/machine.h) with structs, through a Client or a Service.
+//
+//   TypedClient<Counter> counter(**client);
+//   Result<long> sum = counter.Call(5).get();
+//   Result<long> sum = co_await counter.AsyncCall(5, asio::use_awaitable);
+//
+// All its calls are those of client.h that have a time limit, which is the client's unless you give
+// one. Beyond the errors there, kInvalidArgument says that the servers cannot read a call.
+#pragma once
+
+#include <string>
+#include <utility>
+
+#include "net/service/client.h"
+#include "paxos/typed/calls.h"
+
+namespace paxos::service {
+
+template <class Logic>
+class TypedClient {
+ public:
+  // `client` must outlive its calls.
+  explicit TypedClient(Client& client) : client_(&client) {}
+
+  template <class Given = typename Logic::Call>
+  Future<ReplyTo<Logic, Given>> Call(const Given& call, TimeLimit limit = {}) const {
+    return Await<ReplyTo<Logic, Given>>(Calling(call, limit));
+  }
+  template <class Given, class Token>
+  auto AsyncCall(const Given& call, TimeLimit limit, Token&& token) const {
+    return net::CompleteWith<ReplyTo<Logic, Given>>(std::forward<Token>(token),
+                                                    Calling(call, limit));
+  }
+  template <class Given, class Token>
+  auto AsyncCall(const Given& call, Token&& token) const {
+    return AsyncCall(call, {}, std::forward<Token>(token));
+  }
+
+  template <class Given>
+  Future<AnswerTo<Logic, Given>> Ask(const Given& question, TimeLimit limit = {}) const {
+    return Await<AnswerTo<Logic, Given>>(Asking(question, limit));
+  }
+  template <class Given, class Token>
+  auto AsyncAsk(const Given& question, TimeLimit limit, Token&& token) const {
+    return net::CompleteWith<AnswerTo<Logic, Given>>(std::forward<Token>(token),
+                                                     Asking(question, limit));
+  }
+  template <class Given, class Token>
+  auto AsyncAsk(const Given& question, Token&& token) const {
+    return AsyncAsk(question, {}, std::forward<Token>(token));
+  }
+
+  // For all else. AskLocal takes EncodeQuestion, and DecodeReply reads its answer.
+  [[nodiscard]] Client& client() const { return *client_; }
+
+ private:
+  template <class T>
+  static Callback<std::string> Decoding(Callback<T> on_end) {
+    return [on_end = std::move(on_end)](const Result<std::string>& bytes) {
+      on_end(bytes ? DecodeReply<T>(*bytes) : bytes.error());
+    };
+  }
+
+  template <class Given>
+  auto Calling(const Given& call, TimeLimit limit) const {
+    return [client = client_, bytes = EncodeCall<Logic>(call), limit](auto on_end) mutable {
+      return client->Call(std::move(bytes), limit,
+                          Decoding<ReplyTo<Logic, Given>>(std::move(on_end)));
+    };
+  }
+  template <class Given>
+  auto Asking(const Given& question, TimeLimit limit) const {
+    return [client = client_, bytes = EncodeQuestion<Logic>(question), limit](auto on_end) mutable {
+      return client->Ask(std::move(bytes), limit,
+                         Decoding<AnswerTo<Logic, Given>>(std::move(on_end)));
+    };
+  }
+
+  template <class T, class Begin>
+  Future<T> Await(Begin begin) const {
+    Future<T> future = client_->MakeFuture<T>();
+    begin(future.setter());
+    return future;
+  }
+
+  Client* client_;
+};
+
+}  // namespace paxos::service

@@ -1,0 +1,69 @@
+// The state of a machine that keeps it in a database: storage/sqlite_state.h is one, and
+// docs/embed/disk.md explains the idea. The machine applies commands in a transaction that stays
+// open. At a *checkpoint* the node commits that transaction together with a *note* of its own,
+// which says how far the log was applied. After a crash the database is as of its last checkpoint,
+// and the log is replayed from there, so each command counts once [K1].
+//
+//   Open  ReadNote  ( WriteNote  Apply Apply ...  WriteNote  Commit  [FreezeCommitted] )*
+//
+// All functions are called on the node's thread, and none may throw.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "paxos/frozen_state.h"
+#include "paxos/result.h"
+#include "paxos/state_source.h"
+
+namespace paxos {
+
+// A second database, which is built from a snapshot beside the one in use. Its functions and its
+// destructor may run on any thread, and must not touch the database in use.
+class LoadedState {
+ public:
+  // Removes whatever is not in use: this database, or after DiskState::SwitchTo the former one.
+  virtual ~LoadedState() = default;
+  // Reads what DiskState::FreezeCommitted has written, perhaps in an older program.
+  virtual Status Load(StateSource& snapshot) = 0;
+  // Makes all of it durable, with this note.
+  virtual Status Commit(std::string_view note) = 0;
+};
+
+class DiskState {
+ public:
+  virtual ~DiskState() = default;
+
+  // Opens the database as of its last Commit, or makes an empty one. `directory` exists, and is for
+  // this machine alone. Service calls it; if you build a Node yourself, call it before Start.
+  virtual Status Open(const std::string& directory) = 0;
+
+  // The note is some bytes that the database keeps beside the state. It is empty in a new database.
+  virtual Result<std::string> ReadNote() = 0;
+  // Replaces it in the open transaction, like any write of Apply.
+  virtual Status WriteNote(std::string_view note) = 0;
+  // Makes all writes since the last Commit durable, in one atomic step. Nothing else may do so.
+  virtual Status Commit() = 0;
+
+  // The first error of the disk in Apply, Answer or another function of the machine. It must stay.
+  // The node asks after each command, and stops before any reply or checkpoint [K3].
+  [[nodiscard]] virtual Status failure() const = 0;
+
+  // The state as of the Commit that was just made, without the note, and in at least one byte. It
+  // is written on another thread, while commands and commits go on. Must be quick.
+  virtual std::unique_ptr<FrozenState> FreezeCommitted() = 0;
+
+  // Must be quick, and leave the work to LoadedState::Load.
+  virtual std::unique_ptr<LoadedState> PrepareLoad() = 0;
+  // Goes on with `loaded`, which is committed, and drops the open transaction. Must be quick. After
+  // a crash on the way, Open must find the former database, the loaded one, or an empty one.
+  virtual Status SwitchTo(LoadedState& loaded) = 0;
+};
+
+// StateMachine::Snapshot and Restore for such a machine, which only tests and tools call. Both
+// commit, so they must not be used on the database of a node.
+std::string SnapshotOf(DiskState& state);
+Status RestoreInto(DiskState& state, StateSource& snapshot);
+
+}  // namespace paxos

@@ -1,0 +1,32 @@
+// A ServiceMachine whose state is in a database. You write Apply and Answer, and `Database` has the
+// functions of a DiskState:
+//
+//   struct Counter : paxos::DiskMachine<paxos::storage::SqliteState> { ... };
+//
+// For calls that are structs, derive from the database alone, and see paxos/typed/machine.h.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "paxos/disk_state.h"
+#include "paxos/session/service_machine.h"
+
+namespace paxos {
+
+template <class Database = DiskState>
+class DiskMachine : public ServiceMachine, public Database {
+ public:
+  using Database::Database;
+
+  [[nodiscard]] DiskState* disk_state() final { return this; }
+  [[nodiscard]] std::string Snapshot() const final {
+    return SnapshotOf(const_cast<DiskMachine&>(*this));
+  }
+  Status Restore(std::string_view snapshot) final {
+    StateSource source(snapshot);
+    return RestoreInto(*this, source);
+  }
+};
+
+}  // namespace paxos

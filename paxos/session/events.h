@@ -1,0 +1,56 @@
+// Events that a state machine emits, and how subscribers read them [E1]. The servers keep the
+// newest ones as part of the replicated state. A subscriber reads them page by page, each time from
+// where the last page ended, and a server holds the answer back while there is nothing new. So a
+// subscriber may go on at any server, writes nothing to the log, and costs no memory if it is slow.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <limits>
+#include <string>
+#include <vector>
+
+#include "paxos/types.h"
+
+namespace paxos {
+
+// The `number`th event, from 0, of the command `index`. EventPosition{} lies before all events.
+struct EventPosition {
+  CommandIndex index{};
+  std::uint32_t number = 0;
+  friend auto operator<=>(const EventPosition&, const EventPosition&) = default;
+  friend PAXOS_SERIALIZE(EventPosition, index, number);
+};
+
+// Behind all events of the command.
+constexpr EventPosition EndOf(CommandIndex index) {
+  return {index, std::numeric_limits<std::uint32_t>::max()};
+}
+
+struct EmittedEvent {
+  EventPosition position{};
+  std::string name{};  // subscribers choose by its beginning
+  std::string data{};
+  friend bool operator==(const EmittedEvent&, const EmittedEvent&) = default;
+  friend PAXOS_SERIALIZE(EmittedEvent, position, name, data);
+};
+
+// The events of a name, or of all names with that prefix. Answered by an EmittedPage.
+struct ReadEmitted {
+  std::string name{};
+  bool is_prefix = true;
+  EventPosition after{};
+  std::chrono::milliseconds wait{};  // while there is no event, the answer may wait so long
+  bool is_from_now = false;          // in place of `after`
+  friend PAXOS_SERIALIZE(ReadEmitted, name, is_prefix, after, wait, is_from_now);
+};
+
+struct EmittedPage {
+  std::vector<EmittedEvent> events{};
+  EventPosition through{};  // the next page begins after it
+  bool more = false;        // the page, which may be empty, ends before the newest event
+  bool compacted = false;   // events behind `after` are forgotten
+  friend PAXOS_SERIALIZE(EmittedPage, events, through, more, compacted);
+};
+
+}  // namespace paxos

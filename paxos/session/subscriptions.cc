@@ -1,0 +1,62 @@
+#include "paxos/session/subscriptions.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace paxos::detail {
+namespace {
+
+constexpr std::chrono::milliseconds kEventWaitMax{5000};
+// A page ends with the event that reaches it.
+constexpr std::size_t kEventPageBytes = 256 * 1024;
+// After a failover, all subscribers come back at once with old positions. To look through the
+// events for all of them in one turn would cost the new leader its heartbeats.
+constexpr std::size_t kEventSearchBytesPerTurn = 16 * 1024 * 1024;
+
+}  // namespace
+
+Subscriptions::Subscriptions(SessionServer& calls, const RequestTableOptions& bounds, Tell tell,
+                             HasRoom has_room)
+    : calls_(calls), tell_(std::move(tell)), has_room_(std::move(has_room)), watchers_(bounds) {}
+
+// Each page begins as a linearizable read, so a subscriber does not stay with a server that is cut
+// off.
+void Subscriptions::OnRequest(Instant now, const Asker& asker, ReadEmitted read) {
+  now_ = now;
+  calls_.Read(now, asker, [this, read = std::move(read)](const Asker& to) mutable {
+    if (read.is_from_now) read.after = EndOf(calls_.applied());
+    if (read.after.index <= calls_.applied()) return Answer(to, std::move(read));
+    tell_(to, Refused{"the log has not reached that position: it is of another cluster, or of the "
+                      "time before a backup was restored"});
+  });
+}
+
+void Subscriptions::Answer(const Asker& asker, ReadEmitted read) {
+  const KeptEvents& events = calls_.sessions().events();
+  if (searched_bytes_ >= kEventSearchBytesPerTurn || !has_room_(asker.connection))
+    return tell_(asker, RetryReason::kOverloaded);
+  searched_bytes_ += events.CostBehind(read.after);
+  EmittedPage page;
+  std::size_t bytes = 0;
+  events.FillPage(read, calls_.applied(), page, [&](std::string_view event) {
+    if (std::exchange(bytes, bytes + event.size()) >= kEventPageBytes) return false;
+    page.events.push_back(*Decode<EmittedEvent>(event));
+    return true;
+  });
+  if (!page.events.empty() || page.more || page.compacted || read.wait.count() <= 0)
+    return tell_(asker, QuestionAnswered{Encode(page)});
+  const Instant until = now_ + std::min(std::exchange(read.wait, {}), kEventWaitMax);
+  read.after = page.through;
+  if (!watchers_.Add({asker, std::move(read), until}, events))
+    return tell_(asker, RetryReason::kOverloaded);
+  tell_(asker, CallWaits{});
+}
+
+void Subscriptions::EndTurn(Instant now) {
+  now_ = now;
+  for (auto& due : watchers_.TakeDue(now, calls_.sessions().events()))
+    Answer(due.asker, std::move(due.read));
+  searched_bytes_ = 0;
+}
+
+}  // namespace paxos::detail

@@ -1,0 +1,42 @@
+// The server's side of subscriptions (events.h): answers each ReadEmitted from the events of a
+// SessionServer, and holds it back while there is nothing new [E1].
+#pragma once
+
+#include <cstddef>
+#include <functional>
+
+#include "paxos/session/server.h"
+#include "paxos/session/watchers.h"
+
+namespace paxos::detail {
+
+class Subscriptions {
+ public:
+  // A page comes as a QuestionAnswered, perhaps after a CallWaits.
+  using Tell = std::function<void(const Asker& to, SessionAnswer answer)>;
+  // Whether a connection can take a page.
+  using HasRoom = std::function<bool(ConnectionId connection)>;
+
+  // `calls` must outlive it.
+  Subscriptions(SessionServer& calls, const RequestTableOptions& bounds, Tell tell,
+                HasRoom has_room);
+
+  void OnRequest(Instant now, const Asker& asker, ReadEmitted read);
+  void OnDisconnect(ConnectionId connection) { watchers_.OnDisconnect(connection); }
+
+  // After the SessionServer's Drain.
+  void EndTurn(Instant now);
+  [[nodiscard]] Instant next_wakeup() const { return watchers_.next_wakeup(); }
+
+ private:
+  void Answer(const Asker& asker, ReadEmitted read);
+
+  SessionServer& calls_;
+  const Tell tell_;
+  const HasRoom has_room_;
+  Watchers<ReadEmitted> watchers_;
+  Instant now_{};
+  std::size_t searched_bytes_ = 0;  // in this turn
+};
+
+}  // namespace paxos::detail

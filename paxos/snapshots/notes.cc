@@ -1,0 +1,71 @@
+#include "paxos/snapshots/notes.h"
+
+#include "paxos/codec/archive.h"
+
+namespace paxos::detail {
+namespace {
+
+constexpr std::uint8_t kNoteVersion = 1;
+constexpr const char* kReplaceServer = "replace this server by a new one with an empty directory";
+
+struct CheckpointNote {
+  std::uint8_t version = kNoteVersion;
+  NoteOwner owner{};
+  SnapshotInfo at{};
+  friend PAXOS_SERIALIZE(CheckpointNote, version, owner, at);
+};
+
+Result<SnapshotInfo> CheckpointIn(std::string_view note, const NoteOwner& owner) {
+  if (note.empty()) return SnapshotInfo{};
+  if (note == kNoteBetweenCheckpoints) {
+    return Status(ErrorCode::kDamaged,
+                  std::string("the state machine came back ahead of its checkpoint: its database "
+                              "has kept writes that no Commit covers, so a replay would apply "
+                              "commands twice. Keep one transaction open from each Commit to the "
+                              "next, and commit nowhere else, also not when closing. Then ") +
+                      kReplaceServer);
+  }
+  if (static_cast<std::uint8_t>(note.front()) != kNoteVersion) {
+    return Status(ErrorCode::kForeign,
+                  "the state machine's database has a note of a later release: start that release");
+  }
+  const Result<CheckpointNote> read = Decode<CheckpointNote>(note);
+  if (!read) return read.error().Annotate("the note in the state machine's database");
+  if (read->owner == owner) return read->at;
+  return Status(ErrorCode::kForeign,
+                std::string("the state machine's database belongs to another cluster. Put this "
+                            "server's own database back, or ") +
+                    kReplaceServer);
+}
+
+}  // namespace
+
+std::string NoteOf(const NoteOwner& owner, SnapshotInfo at) {
+  at.bytes = 0;
+  at.checksum = 0;
+  return Encode(CheckpointNote{.owner = owner, .at = std::move(at)});
+}
+
+Result<SnapshotInfo> WhereToGoOn(std::string_view note, const NoteOwner& owner,
+                                 const DurableState& log) {
+  Result<SnapshotInfo> checkpoint = CheckpointIn(note, owner);
+  if (!checkpoint) return checkpoint;
+  const std::string database = "the state machine's database is at slot " +
+                               ShortText(checkpoint->mark) + ", but this server's log ";
+  if (checkpoint->mark > log.chosen_prefix) {  // [K2]
+    return Status(ErrorCode::kDamaged,
+                  database + "ends at slot " + ShortText(log.chosen_prefix) +
+                      ": the database is another server's, or an old copy of the log was put back. "
+                      "Undo that, or " +
+                      kReplaceServer);
+  }
+  if (checkpoint->mark >= log.forgotten) return checkpoint;
+  if (log.snapshot.bytes > 0) return log.snapshot;  // a crash may have come before the switch
+  return Status(ErrorCode::kDamaged,
+                database + "begins behind slot " + ShortText(log.forgotten) +
+                    ": the database was removed, or an old copy of it was put back. Put the newest "
+                    "database back, or " +
+                    kReplaceServer);
+}
+
+}  // namespace paxos::detail

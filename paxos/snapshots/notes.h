@@ -1,0 +1,36 @@
+// The notes that a node keeps in the database of a machine on disk (paxos/disk_state.h) [K1].
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "paxos/core/record.h"
+#include "paxos/members/genesis.h"
+#include "paxos/options.h"
+
+namespace paxos::detail {
+
+// Stands in the open transaction only. A database that shows it at a start has committed by itself.
+inline constexpr std::string_view kNoteBetweenCheckpoints = "changing";
+
+// Whose database it is.
+struct NoteOwner {
+  ClusterId cluster{};
+  GenesisDigest genesis{};
+  friend bool operator==(const NoteOwner&, const NoteOwner&) = default;
+  friend PAXOS_SERIALIZE(NoteOwner, cluster, genesis);
+};
+
+inline NoteOwner NoteOwnerOf(const ReplicaOptions& options) {
+  return {options.cluster, options.genesis().digest()};
+}
+
+// Of a checkpoint behind `at.mark`.
+std::string NoteOf(const NoteOwner& owner, SnapshotInfo at);
+
+// Where the replay begins for a database with this note: behind its checkpoint, or behind the log's
+// snapshot, which has `bytes` and must be loaded first. Errors say what to do.
+Result<SnapshotInfo> WhereToGoOn(std::string_view note, const NoteOwner& owner,
+                                 const DurableState& log);
+
+}  // namespace paxos::detail

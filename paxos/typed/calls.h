@@ -1,0 +1,188 @@
+// What the calls and questions of a typed machine (machine.h) see and return, and their bytes.
+//
+// A call or question is its place among the alternatives of `Call` or `Question`, and its value. A
+// reply or answer is the byte 0 and its value, or the byte 1 alone if the machine cannot read what
+// it was sent.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "paxos/session/requests.h"
+#include "paxos/session/state_machine.h"
+#include "paxos/typed/call_archive.h"
+
+namespace paxos {
+
+// What an Apply returns that may leave its call waiting: a reply, or kWaits.
+template <class Reply>
+struct MayWait : std::optional<Reply> {
+  using std::optional<Reply>::optional;
+};
+inline constexpr std::nullopt_t kWaits = std::nullopt;
+
+namespace detail {
+
+inline constexpr char kUnderstood = 0;
+inline constexpr char kNotUnderstood = 1;
+
+}  // namespace detail
+
+// Where in the log a function of the machine runs, and what it may do beside changing the state.
+// Outside Apply there is no caller, and `session`, `seq` and `user` are empty.
+class Context : public CallContext {
+ public:
+  // Names the call for Reply. Keep it in the state if the call waits.
+  [[nodiscard]] CallKey call() const { return {session, seq}; }
+
+  // Ends the wait of an earlier call, whose Apply returns MayWait<T>. Once for each call.
+  template <class T>
+  void Reply(const CallKey& to, const std::type_identity_t<T>& reply) {
+    late_.push_back({to.session, to.seq, Bytes({detail::kUnderstood}, reply)});
+  }
+
+  // Tells subscribers [E1], who read `data` with DecodeValue<T>.
+  template <class T>
+  void Emit(std::string name, const T& data) {
+    events_.push_back({.name = std::move(name), .data = Bytes({}, data)});
+  }
+
+ private:
+  template <class Logic>
+  friend class Typed;
+
+  Context(const CallContext& where, std::uint32_t program_level, std::vector<EmittedEvent>& events)
+      : CallContext(where), program_level_(program_level), events_(events) {}
+
+  template <class T>
+  std::string Bytes(std::string bytes, const T& value) const {
+    detail::CallWriter<detail::kAnyLevel> writer(&bytes, levels.machine);
+    if ((writer << value).newest_version() < program_level_) return bytes;
+    throw std::logic_error(
+        "BOOST_CLASS_VERSION N of a reply or event takes effect at machine level N + 1: give the "
+        "machine a kLevel of at least that");
+  }
+
+  std::uint32_t program_level_;
+  std::vector<EmittedEvent>& events_;
+  std::vector<LateReply> late_;
+};
+
+namespace detail {
+
+// `static constexpr std::uint32_t kLevel`, or 1.
+template <class T>
+constexpr std::uint32_t LevelOfType() {
+  if constexpr (requires { T::kLevel; }) {
+    return T::kLevel;
+  } else {
+    return 1;
+  }
+}
+
+// A single type is encoded like a variant of one, so that more can be appended later.
+template <class T>
+using AsVariant = std::conditional_t<shape::Variant<T>, T, std::variant<T>>;
+
+template <class Logic, class Call>
+auto InvokeApply(Logic& logic, const Call& call, Context& context) {
+  constexpr bool kTakesContext = requires { logic.Apply(call, context); };
+  constexpr bool kIsPlain = requires { logic.Apply(call); };
+  static_assert(kTakesContext || kIsPlain,
+                "the machine needs `Apply(const T&)` or `Apply(const T&, paxos::Context&)` for "
+                "each type T of its `Call`, and the one named above lacks it");
+  if constexpr (kTakesContext) {
+    return logic.Apply(call, context);
+  } else if constexpr (kIsPlain) {
+    return logic.Apply(call);
+  }
+}
+
+template <class Returned>
+struct ReplyIn {
+  using type = std::conditional_t<std::is_void_v<Returned>, std::monostate, Returned>;
+};
+template <class Reply>
+struct ReplyIn<MayWait<Reply>> {
+  using type = Reply;
+};
+
+template <class Logic, class Call>
+using ReturnedBy = decltype(InvokeApply(std::declval<Logic&>(), std::declval<const Call&>(),
+                                        std::declval<Context&>()));
+
+// The alternative of `Variant` that a `Given` is, or converts to.
+template <class Variant, class Given, std::size_t kIndex = 0>
+constexpr std::size_t AlternativeFor() {
+  if constexpr (kIndex == std::variant_size_v<Variant>) {
+    static_assert(kIndex == 1, "this type is none of the machine's `Call` or `Question`");
+    return 0;
+  } else if constexpr (std::is_same_v<std::variant_alternative_t<kIndex, Variant>, Given>) {
+    return kIndex;
+  } else {
+    return AlternativeFor<Variant, Given, kIndex + 1>();
+  }
+}
+template <class Choices, class Given>
+using Chosen =
+    std::variant_alternative_t<AlternativeFor<AsVariant<Choices>, Given>(), AsVariant<Choices>>;
+
+template <class Choices, class Given>
+std::string EncodeChoice(const Given& given) {
+  std::string bytes = Encode(AlternativeFor<AsVariant<Choices>, Given>());
+  const Chosen<Choices, Given>& chosen = given;
+  CallWriter<kAnyLevel>(&bytes, kAnyLevel) << chosen;
+  return bytes;
+}
+
+}  // namespace detail
+
+// What the caller gets. For an Apply that returns nothing it is std::monostate.
+template <class Logic, class Call>
+using ReplyTo = typename detail::ReplyIn<
+    detail::ReturnedBy<Logic, detail::Chosen<typename Logic::Call, Call>>>::type;
+template <class Logic, class Question>
+using AnswerTo = std::remove_cvref_t<decltype(std::declval<const Logic&>().Answer(
+    std::declval<const detail::Chosen<typename Logic::Question, Question>&>()))>;
+
+// ---- the bytes, for the simulator and for clients of your own
+
+template <class Logic, class Call>
+std::string EncodeCall(const Call& call) {
+  return detail::EncodeChoice<typename Logic::Call>(call);
+}
+template <class Logic, class Question>
+std::string EncodeQuestion(const Question& question) {
+  return detail::EncodeChoice<typename Logic::Question>(question);
+}
+// As a variant, also if `Call` is a single type.
+template <class Logic>
+auto DecodeCall(std::string_view bytes) {
+  return DecodeValue<detail::AsVariant<typename Logic::Call>>(bytes);
+}
+
+// Of a reply or an answer.
+template <class T>
+Result<T> DecodeReply(std::string_view bytes) {
+  if (bytes == std::string_view(&detail::kNotUnderstood, 1)) {
+    return Status(ErrorCode::kInvalidArgument,
+                  "the servers cannot read this. If it is new, or has a class of a new version, "
+                  "upgrade all servers first. Otherwise they run another machine. Nothing was done")
+        .WithoutEffect();
+  }
+  Result<T> reply = Status(ErrorCode::kDamaged, "it is not of a typed machine");
+  if (bytes.starts_with(detail::kUnderstood)) reply = DecodeValue<T>(bytes.substr(1));
+  if (reply) return reply;
+  return Status(ErrorCode::kForeign,
+                "the servers have replied, but this program cannot read that, so it may need an "
+                "upgrade: " +
+                    reply.error().message());
+}
+
+}  // namespace paxos

@@ -1,0 +1,39 @@
+// E1: a subscriber gets each event that it asks for once and in order, or is told that it has
+// fallen behind, which must then be true. This keeps all events of the plain run to judge pages by.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "paxos/random.h"
+#include "paxos/session/events.h"
+#include "paxos/session/protocol.h"
+
+namespace paxos::sim::detail {
+
+// A Question for events is this and a ReadEmitted.
+inline constexpr std::string_view kAsksForEvents = "\xff\xff events \xff\xff";
+std::optional<ReadEmitted> EventsAskedBy(const Question& question);
+
+class EventJudge {
+ public:
+  explicit EventJudge(std::size_t kept_bytes) : kept_bytes_(kept_bytes) {}
+
+  // What the command `index` has emitted.
+  void OnEmitted(CommandIndex index, std::vector<EmittedEvent> events);
+  // For a new subscriber: the whole or the beginning of a name that was emitted. None: there is no
+  // event yet.
+  [[nodiscard]] std::optional<ReadEmitted> DrawRead(Random& random) const;
+  // `acknowledged`: a client had the reply of this command when the page was asked for.
+  void Judge(const ReadEmitted& read, CommandIndex acknowledged, const EmittedPage& page) const;
+
+ private:
+  const std::size_t kept_bytes_;
+  std::vector<EmittedEvent> events_;
+  CommandIndex applied_{};
+};
+
+}  // namespace paxos::sim::detail

@@ -1,0 +1,202 @@
+// An SQLite database as a stream of its schema and rows. Unlike its pages, these are equal on all
+// servers, and leave out free space.
+//
+// The stream is records (state_source.h), each an encoded DumpPart. A row is its values, each as
+// SQLite's number for its type and then its bytes, in the forms of paxos/codec/archive.h.
+#pragma once
+
+#include <bit>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "paxos/codec/archive.h"
+#include "paxos/state_source.h"
+#include "storage/sqlite/connection.h"
+
+namespace paxos::storage::detail {
+
+// A statement, which is run once for each row, or once if there are none.
+struct DumpPart {
+  std::string sql{};
+  std::string rows{};
+  friend PAXOS_SERIALIZE(DumpPart, sql, rows);
+};
+
+inline constexpr const char* kDumpBegins = "-- quorate sqlite dump 1";
+
+// The database at `path` as it is when this is made.
+class SqliteDump final : public FrozenState {
+ public:
+  explicit SqliteDump(std::string path) : database_(std::move(path)) {
+    database_.RunScript("BEGIN; SELECT count(*) FROM sqlite_schema");
+  }
+
+  Status WriteTo(const Sink& sink) override {
+    sink_ = &sink;
+    Write({kDumpBegins});
+    for (const int version : database_.Select<int>("PRAGMA user_version"))
+      Write({"PRAGMA user_version = " + std::to_string(version)});
+    // A virtual table makes its own shadow tables, which hold its rows.
+    for (const std::string& sql : Schema("list.type IN ('table', 'virtual')", "sql")) Write({sql});
+    for (const std::string& table : Schema("list.type IN ('table', 'shadow')", "own.name"))
+      WriteRows(table);
+    if (HasCounters()) WriteRows("sqlite_sequence");
+    // After the rows, so that triggers do not fire.
+    for (const std::string& sql : Schema("own.type != 'table'", "sql")) Write({sql});
+    database_.RunScript("COMMIT");
+    CatchUpWithWal();
+    return written_.ok() ? database_.failure() : written_;
+  }
+
+ private:
+  static constexpr std::size_t kPartBytes = 256 * 1024;
+
+  static std::string Quoted(std::string_view name) {
+    std::string quoted = "\"";
+    for (const char each : name) quoted.append(each == '"' ? 2 : 1, each);
+    return quoted + '"';
+  }
+
+  std::vector<std::string> Schema(const std::string& condition, const std::string& column) {
+    return database_.Select<std::string>(
+        "SELECT " + column +
+        " FROM sqlite_schema AS own LEFT JOIN pragma_table_list AS list ON list.schema = 'main' "
+        "AND list.name = own.name AND own.type = 'table' WHERE own.name NOT GLOB 'sqlite_*' AND "
+        "own.name != 'quorate_note' AND " +
+        condition + " ORDER BY list.type = 'shadow', own.rowid");
+  }
+
+  // Those of AUTOINCREMENT. Their table is there in a loaded database only if a table needs it.
+  bool HasCounters() {
+    return !database_.Select<int>("SELECT 1 FROM sqlite_schema WHERE name = 'sqlite_sequence'")
+                .empty() &&
+           !database_.Select<int>("SELECT 1 FROM sqlite_sequence").empty();
+  }
+
+  void Write(const DumpPart& part) {
+    if (written_.ok() && database_.ok()) written_ = WriteRecord(*sink_, Encode(part));
+  }
+
+  // Row ids are kept, since statements may depend on them.
+  void WriteRows(const std::string& table) {
+    const bool has_rowid =
+        !database_.Select<int>("SELECT 1 FROM pragma_table_list(?) WHERE NOT wr", table).empty();
+    std::string columns = has_rowid ? ",_rowid_" : "";
+    std::string places = has_rowid ? ",?" : "";
+    for (const std::string& name :
+         database_.Select<std::string>("SELECT name FROM pragma_table_info(?)", table)) {
+      columns += "," + Quoted(name);
+      places += ",?";
+    }
+    if (!database_.ok() || !written_.ok()) return;
+    columns.erase(0, 1);
+    const std::string order = has_rowid ? "_rowid_" : KeyOf(table);
+    Write({"DELETE FROM " + Quoted(table)});
+    DumpPart part{"INSERT INTO " + Quoted(table) + "(" + columns + ") VALUES (" + places.substr(1) +
+                  ")"};
+    database_.Step(
+        "SELECT " + columns + " FROM " + Quoted(table) + " ORDER BY " + order,
+        [](sqlite3_stmt* /*statement*/) { return SQLITE_OK; },
+        [&](sqlite3_stmt* row) {
+          AppendRow(row, part.rows);
+          if (part.rows.size() < kPartBytes) return true;
+          Write(part);
+          part.rows.clear();
+          return written_.ok();
+        });
+    if (!part.rows.empty()) Write(part);
+  }
+
+  std::string KeyOf(const std::string& table) {
+    std::string key;
+    for (const std::string& name : database_.Select<std::string>(
+             "SELECT name FROM pragma_table_info(?) WHERE pk > 0 ORDER BY pk", table))
+      key += (key.empty() ? "" : ",") + Quoted(name);
+    return key;
+  }
+
+  static void AppendRow(sqlite3_stmt* row, std::string& out) {
+    for (int column = 0; column < sqlite3_column_count(row); ++column) {
+      const int type = sqlite3_column_type(row, column);
+      out += static_cast<char>(type);
+      if (type == SQLITE_INTEGER) EncodeTo(std::int64_t{sqlite3_column_int64(row, column)}, &out);
+      if (type == SQLITE_FLOAT)
+        EncodeTo(std::bit_cast<std::uint64_t>(sqlite3_column_double(row, column)), &out);
+      if (type != SQLITE_TEXT && type != SQLITE_BLOB) continue;
+      const std::string_view bytes = SqliteConnection::BytesOf(row, column);
+      EncodeTo(bytes.size(), &out);
+      out += bytes;
+    }
+  }
+
+  // The WAL has grown while this reader held it. If the next commit had to move all of that into
+  // the database, the node's thread would stand still for as long. Each pass has less to do.
+  void CatchUpWithWal() {
+    constexpr int kPasses = 3;
+    for (int pass = 0; pass < kPasses && database_.ok(); ++pass)
+      sqlite3_wal_checkpoint(database_.handle(), nullptr);
+  }
+
+  SqliteConnection database_;
+  const Sink* sink_ = nullptr;
+  Status written_;
+};
+
+// Takes the first row off `rows`.
+inline int BindDumpedRow(sqlite3_stmt* statement, std::string_view& rows) {
+  int code = SQLITE_OK;
+  for (int place = 1; place <= sqlite3_bind_parameter_count(statement) && code == SQLITE_OK;
+       ++place) {
+    BinaryReader reader(rows);
+    std::uint8_t type = 0;
+    std::int64_t integer = 0;
+    std::uint64_t number = 0;  // the bits of a float, or a length
+    reader.Read(type);
+    if (type == SQLITE_INTEGER) reader.Read(integer);
+    if (type == SQLITE_FLOAT || type == SQLITE_TEXT || type == SQLITE_BLOB) reader.Read(number);
+    const std::size_t size = type == SQLITE_TEXT || type == SQLITE_BLOB ? number : 0;
+    if (!reader.ok() || size > reader.remaining()) return SQLITE_CORRUPT;
+    const std::string_view bytes = rows.substr(rows.size() - reader.remaining(), size);
+    rows = rows.substr(rows.size() - reader.remaining() + size);
+    if (type == SQLITE_INTEGER) {
+      code = sqlite3_bind_int64(statement, place, integer);
+    } else if (type == SQLITE_FLOAT) {
+      code = sqlite3_bind_double(statement, place, std::bit_cast<double>(number));
+    } else if (type == SQLITE_TEXT) {
+      code = SqliteConnection::BindText(statement, place, bytes);
+    } else if (type == SQLITE_BLOB) {
+      code = sqlite3_bind_blob64(statement, place, bytes.data(), size, SQLITE_STATIC);
+    } else {
+      code = sqlite3_bind_null(statement, place);
+    }
+  }
+  return code;
+}
+
+// Into an empty database with an open transaction, which is open again afterwards.
+inline Status LoadDump(StateSource& dump, SqliteConnection& database) {
+  // One sync at the end would keep the disk busy for long, and the log waiting.
+  constexpr std::uint64_t kBytesPerSync = 8 * 1024 * 1024;
+  const Result<std::string> first = dump.ReadRecord();
+  if (!first || *first != Encode(DumpPart{kDumpBegins}))
+    return {ErrorCode::kForeign, "it was not written by a machine on SQLite"};
+  for (std::uint64_t synced_at = dump.remaining(); dump.remaining() > 0 && database.ok();) {
+    const Result<std::string> record = dump.ReadRecord();
+    const Result<DumpPart> part = record ? Decode<DumpPart>(*record) : record.error();
+    if (!part) return part.error();
+    if (part->rows.empty()) database.RunScript(part->sql);
+    for (std::string_view rows = part->rows; !rows.empty() && database.ok();) {
+      database.Step(
+          part->sql, [&](sqlite3_stmt* statement) { return BindDumpedRow(statement, rows); },
+          [](sqlite3_stmt* /*row*/) { return true; });
+    }
+    if (synced_at - dump.remaining() < kBytesPerSync) continue;
+    synced_at = dump.remaining();
+    static_cast<void>(database.CommitAndBegin());
+  }
+  return database.failure();
+}
+
+}  // namespace paxos::storage::detail
