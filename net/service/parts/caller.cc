@@ -175,6 +175,7 @@ void Caller::Close(std::function<void()> then) {
 // ---- a turn ---------------------------------------------------------------------------------
 
 Instant Caller::OnTurn(Instant now) {
+  answered_at_.reset();
   AskWhatIsDue(now);
   calls_.Advance(now);
   const SessionClientOutput todo = calls_.TakeOutput();
@@ -318,7 +319,8 @@ Status Caller::OnFrame(const Frame& frame) {
       std::holds_alternative<CallWaits>(response->answer))
     trouble_.clear();
   NoteDelay(*response);
-  calls_.OnAnswer(net::Now(), link_, response->id, response->answer);
+  if (!answered_at_) answered_at_ = net::Now();
+  calls_.OnAnswer(*answered_at_, link_, response->id, response->answer);
   return Status::Ok();
 }
 

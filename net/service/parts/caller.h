@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -97,6 +98,7 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   std::multimap<Instant, Delayed> delayed_;
   std::set<std::pair<Instant, CallId>> give_ups_;
   CallId opening_{};
+  std::optional<Instant> answered_at_;  // the answers of a turn share one reading of the clocks
   bool is_closed_ = false;
   bool learns_servers_ = true;
   bool has_connected_ = false;

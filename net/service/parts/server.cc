@@ -207,6 +207,7 @@ PersistSeq Server::DurableAtFounding() const {
 }
 
 Instant Server::EndTurn(Instant now) {
+  called_at_.reset();
   if (sessions_.next_wakeup() <= now) sessions_.OnTime(now);
   sessions_.Drain(now);
   subscriptions_.EndTurn(now);
@@ -261,11 +262,13 @@ Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, boo
   return Status::Ok();
 }
 
+// The calls of a turn share one reading of the clocks. Entries get their time when the turn ends.
 void Server::Submit(const Asker& asker, const SessionCall& call) {
+  if (!called_at_) called_at_ = net::Now();
   const bool needs_user = machine_.NeedsUsers(node().replica().learner().position().levels);
   const std::string user(needs_user ? ports_.UserOf(asker.connection) : "");
-  if (user.empty()) return sessions_.Submit(net::Now(), asker, call);
-  sessions_.SubmitAs(net::Now(), asker, user, call);
+  if (user.empty()) return sessions_.Submit(*called_at_, asker, call);
+  sessions_.SubmitAs(*called_at_, asker, user, call);
 }
 
 void Server::On(const Asker& asker, const ReadEmitted& read) {

@@ -91,6 +91,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   decltype(ServiceOptions::on_members) on_members_;
   std::optional<Ballot> told_leading_;
   bool has_told_members_ = false;
+  std::optional<Instant> called_at_;         // of the first call of this turn
   std::unique_ptr<FirstStart> first_start_;  // until that has its verdict
   std::uint64_t members_version_ = 0;        // that the clients were told
 };
