@@ -13,9 +13,18 @@ foreach(name IN ITEMS core_bench floor lockbench net_bench path_bench queue_benc
 endforeach()
 
 # Of the product, it links only what a program that embeds the library does.
-quorate_program(embedded_bench LINK quorate::net quorate::storage quorate_rig)
+quorate_program(embedded_bench LINK quorate::service quorate_rig)
 if(NOT QUORATE_TESTS)
   set_target_properties(embedded_bench PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()
+
+# The servers and clients of bench/disk.
+find_package(SQLite3 3.37)
+if(SQLite3_FOUND)
+  quorate_program(disk_server LINK quorate::service quorate_rig SQLite::SQLite3)
+  if(NOT QUORATE_TESTS)
+    set_target_properties(disk_server PROPERTIES EXCLUDE_FROM_ALL ON)
+  endif()
 endif()
 
 target_link_libraries(lockbench PRIVATE quorate_nemesis)

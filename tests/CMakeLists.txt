@@ -113,7 +113,7 @@ if(QUORATE_PROGRAMS)
   quorate_test(process_test LABEL process
     SOURCES ${process_tests} LINK quorate_rig quorate::lockservice quorate::service)
   quorate_precompile(process_test lockservice)
-  add_dependencies(process_test lockd lockctl lockbench lockcheck embedded_bench paxsim)
+  add_dependencies(process_test lockd lockctl lockbench lockcheck embedded_bench disk_server paxsim)
 
   # README's first command, and a second of each workload of the bench.
   add_test(NAME DemoTest.ShowsWhatItSays COMMAND ${PROJECT_SOURCE_DIR}/lockservice/demo)
@@ -157,7 +157,17 @@ if(QUORATE_PROGRAMS)
   add_test(NAME BenchTest.EmbeddedNodesApplyTheSameCommands
     COMMAND embedded_bench --c 16 --warm 0.1 --secs 0.3 --dir ${CMAKE_CURRENT_BINARY_DIR})
   set_tests_properties(BenchTest.EmbeddedNodesApplyTheSameCommands PROPERTIES
-    LABELS process PASS_REGULAR_EXPRESSION "ops.:[1-9].*same_commands.:true")
+    LABELS process PASS_REGULAR_EXPRESSION
+      "embedded.,[^}]*ops.:[1-9][^}]*same_commands.:true.*embedded-service.,[^}]*ops.:[1-9][^}]*ratio_to_node[^}]*same_commands.:true")
+  add_test(NAME BenchTest.AServerOnDiskIsRestartedAndReplacedUnderLoad
+    COMMAND ${PROJECT_SOURCE_DIR}/bench/disk --mib 4 --rate 200 --secs 0.5 --starts 1 --dir ${CMAKE_CURRENT_BINARY_DIR})
+  set(on_disk BenchTest.AServerOnDiskIsRestartedAndReplacedUnderLoad)
+  foreach(steps IN ITEMS Checkpoint Write Load Start)
+    add_test(NAME DiskKillTest.K1_EachCallCountsOnceAfterAKillInA${steps}
+      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/disk_kill_test ${steps})
+    list(APPEND on_disk DiskKillTest.K1_EachCallCountsOnceAfterAKillInA${steps})
+  endforeach()
+  set_tests_properties(${on_disk} PROPERTIES LABELS process ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>")
   add_test(NAME BenchTest.MeasuresHowCostGrows
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bench/scale_test ${CMAKE_CURRENT_BINARY_DIR})
   set_tests_properties(BenchTest.MeasuresHowCostGrows PROPERTIES
@@ -293,6 +303,9 @@ target_link_libraries(jobs PRIVATE quorate::service SQLite::SQLite3)
 target_link_libraries(jobs_sim PRIVATE quorate::sim quorate::paxos SQLite::SQLite3)
 quorate_link_first(jobs_sim quorate_paxos quorate_sim)
 add_dependencies(quorate_tests jobs jobs_sim)
+add_test(NAME EmbedTest.TheJobQueueSurvivesItsWorkerAndItsLeader
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/jobs_test $<TARGET_FILE:jobs>)
+set_tests_properties(EmbedTest.TheJobQueueSurvivesItsWorkerAndItsLeader PROPERTIES LABELS process)
 add_test(NAME JobsSimTest.SomeSeedsPass COMMAND jobs_sim fuzz --seeds 20 --jobs 1 --noise 30)
 set_tests_properties(JobsSimTest.SomeSeedsPass PROPERTIES
   LABELS unit PASS_REGULAR_EXPRESSION "20 seeds, 0 violations")

@@ -1,6 +1,6 @@
-// How many commits does the library make without clients' sockets? Three processes with real disks
-// talk over loopback, and the leader's own program keeps proposals in flight. Prints one JSON line
-// with the keys of lockbench.
+// How many commits does the library make for the program that embeds it? Three processes with real
+// disks talk over loopback, and the leader's own program keeps commands in flight: first with a
+// bare Node, and then with a Service. Prints a JSON line for each, with the keys of lockbench.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <getopt.h>
@@ -26,13 +26,15 @@ namespace {
 
 constexpr const char* kHelp =
     R"(Commits of the embedded library: three processes on loopback, every sync real.
+It measures a bare Node, and then a Service with its defaults, whose calls have sessions.
 Usage: embedded_bench [OPTIONS]
 
-  --c N         proposals that the leader keeps in flight, 1 to 65536 (256)
+  --c N         commands that the leader keeps in flight, 1 to 65536 (256)
   --bytes N     of a command, 1 to 200000 (100)
   --warm S      warm-up seconds (2)
   --secs S      measured seconds (10)
   --dir DIR     where the data is kept meanwhile; must be on a real disk (/var/tmp)
+  --only KIND   node or service
   --help
 
 Exit codes: 0; 64 usage; 69 the nodes do not finish; 70 they applied different commands; 71 they
@@ -46,6 +48,14 @@ constexpr int kSystem = 71;
 
 using Reports = std::array<MemberReport, 3>;
 using RealSeconds = std::chrono::duration<double>;
+
+struct MemberKind {
+  std::string_view name;
+  const char* workload;
+  decltype(&RunNodeMember) run;
+};
+constexpr std::array<MemberKind, 2> kKinds{
+    {{"node", "embedded", RunNodeMember}, {"service", "embedded-service", RunServiceMember}}};
 
 int Fail(int code, const std::string& why) {
   fmt::print(stderr, "embedded_bench: {}\n", why);
@@ -68,12 +78,14 @@ bool SetNumber(int flag, const char* word, EmbeddedRun& run) {
 }
 
 // The exit code, if there is nothing to run.
-std::optional<int> ReadFlags(int argc, char** argv, EmbeddedRun& run) {
-  constexpr std::array<option, 7> kFlags{{{"c", required_argument, nullptr, 'c'},
+std::optional<int> ReadFlags(int argc, char** argv, EmbeddedRun& run,
+                             std::vector<MemberKind>& kinds) {
+  constexpr std::array<option, 8> kFlags{{{"c", required_argument, nullptr, 'c'},
                                           {"bytes", required_argument, nullptr, 'b'},
                                           {"warm", required_argument, nullptr, 'w'},
                                           {"secs", required_argument, nullptr, 's'},
                                           {"dir", required_argument, nullptr, 'd'},
+                                          {"only", required_argument, nullptr, 'o'},
                                           {"help", no_argument, nullptr, 'h'},
                                           {}}};
   for (int flag = 0; (flag = ::getopt_long(argc, argv, "h", kFlags.data(), nullptr)) != -1;) {
@@ -81,6 +93,9 @@ std::optional<int> ReadFlags(int argc, char** argv, EmbeddedRun& run) {
     if (flag == 'h') return std::fputs(kHelp, stdout) < 0 ? kSystem : 0;
     if (flag == 'd') {
       run.directory = optarg;
+    } else if (flag == 'o') {
+      std::erase_if(kinds, [](const MemberKind& kind) { return kind.name != optarg; });
+      if (kinds.empty()) return Fail(kUsage, "--only takes node or service, once");
     } else if (!SetNumber(flag, optarg, run)) {
       return Fail(kUsage, fmt::format("{} is no number in the range that --help names", optarg));
     }
@@ -92,8 +107,22 @@ std::optional<int> ReadFlags(int argc, char** argv, EmbeddedRun& run) {
 }
 
 // Time and latencies are those of the member that led for longest.
-std::string JsonLineOf(const EmbeddedRun& run, const Reports& reports) {
-  const MemberReport& leader = *std::ranges::max_element(reports, {}, &MemberReport::chosen);
+const MemberReport& LeaderOf(const Reports& reports) {
+  return *std::ranges::max_element(reports, {}, &MemberReport::chosen);
+}
+
+double CommitsPerSecond(const Reports& reports) {
+  const MemberReport& leader = LeaderOf(reports);
+  return static_cast<double>(leader.commands) / RealSeconds(leader.wall).count();
+}
+
+// `node_per_s` is what the bare Node has made before, if it was measured.
+std::string JsonLineOf(const EmbeddedRun& run, const MemberKind& kind, const Reports& reports,
+                       std::optional<double> node_per_s) {
+  const MemberReport& leader = LeaderOf(reports);
+  const double per_s = CommitsPerSecond(reports);
+  const std::string ratio =
+      node_per_s ? fmt::format(R"("ratio_to_node":{:.3f},)", per_s / *node_per_s) : "";
   double cpu_s = 0;
   std::uint64_t errors = 0;
   std::vector<double> resident_mb;
@@ -106,13 +135,13 @@ std::string JsonLineOf(const EmbeddedRun& run, const Reports& reports) {
   const auto commands = static_cast<double>(leader.commands);
   constexpr RealSeconds kUs{1e-6};
   return fmt::format(
-      R"({{"system":"quorate","workload":"embedded","c":{},"bytes":{},"secs":{:.2f},"ops":{},)"
+      R"({{"system":"quorate","workload":"{}","c":{},"bytes":{},"secs":{:.2f},"ops":{},)"
       R"("ops_per_s":{:.1f},"p50_us":{:.1f},"p90_us":{:.1f},"p99_us":{:.1f},"max_us":{:.1f},)"
       R"("errors":{},"server_cpu_s":{:.2f},"server_cpu_s_per_10k":{:.4f},"rss_mb":[{:.1f}],)"
-      R"("same_commands":true}})",
-      run.in_flight, run.command_bytes, wall_s, leader.commands, commands / wall_s,
+      R"({}"same_commands":true}})",
+      kind.workload, run.in_flight, run.command_bytes, wall_s, leader.commands, per_s,
       leader.p50 / kUs, leader.p90 / kUs, leader.p99 / kUs, leader.slowest / kUs, errors, cpu_s,
-      1e4 * cpu_s / commands, fmt::join(resident_mb, ","));
+      1e4 * cpu_s / commands, fmt::join(resident_mb, ","), ratio);
 }
 
 // 0 when all reports are complete.
@@ -132,15 +161,11 @@ int AwaitReports(const EmbeddedRun& run, const std::vector<rig::Process>& member
   return 0;
 }
 
-int MeasureEmbedded(const EmbeddedRun& run) {
-  void* const shared =
-      ::mmap(nullptr, sizeof(Reports), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-  if (shared == MAP_FAILED) return Fail(kSystem, fmt::format("mmap: {}", std::strerror(errno)));
-  Reports& reports = *new (shared) Reports;
+int MeasureKind(const EmbeddedRun& run, const MemberKind& kind, Reports& reports) {
   std::vector<rig::Process> members;
   for (std::size_t i = 0; i < reports.size(); ++i) {
     auto member =
-        rig::Process::Fork([&] { return Fail(kSystem, RunMember(run, i, reports[i]).message()); });
+        rig::Process::Fork([&] { return Fail(kSystem, kind.run(run, i, reports[i]).message()); });
     if (!member) return Fail(kSystem, member.error().message());
     members.push_back(*std::move(member));
   }
@@ -149,21 +174,39 @@ int MeasureEmbedded(const EmbeddedRun& run) {
     if (report.commands != reports[0].commands || report.digest != reports[0].digest)
       return Fail(kViolation, "the nodes have applied different commands");
   }
-  fmt::print("{}\n", JsonLineOf(run, reports));
+  return 0;
+}
+
+int MeasureEmbedded(const EmbeddedRun& run, const std::vector<MemberKind>& kinds) {
+  void* const shared =
+      ::mmap(nullptr, sizeof(Reports), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (shared == MAP_FAILED) return Fail(kSystem, fmt::format("mmap: {}", std::strerror(errno)));
+  std::optional<double> node_per_s;
+  for (const MemberKind& kind : kinds) {
+    Reports& reports = *new (shared) Reports;
+    if (const int code = MeasureKind(run, kind, reports); code != 0) return code;
+    fmt::print("{}\n", JsonLineOf(run, kind, reports, node_per_s));
+    std::fflush(stdout);
+    node_per_s = CommitsPerSecond(reports);
+  }
   return 0;
 }
 
 int EmbeddedMain(int argc, char** argv) {
-  EmbeddedRun run{.directory = "/var/tmp", .ports = rig::FreePorts(Reports{}.size())};
-  if (const std::optional<int> code = ReadFlags(argc, argv, run)) return *code;
-  if (run.ports.size() < Reports{}.size()) return Fail(kSystem, "no free ports on 127.0.0.1");
+  constexpr std::size_t kMembers = std::tuple_size_v<Reports>;
+  EmbeddedRun run{.directory = "/var/tmp", .ports = rig::FreePorts(2 * kMembers)};
+  std::vector<MemberKind> kinds(kKinds.begin(), kKinds.end());
+  if (const std::optional<int> code = ReadFlags(argc, argv, run, kinds)) return *code;
+  if (run.ports.size() < 2 * kMembers) return Fail(kSystem, "no free ports on 127.0.0.1");
+  run.client_ports.assign(run.ports.begin() + kMembers, run.ports.end());
+  run.ports.resize(kMembers);
   const std::string parent = run.directory;
   run.directory += "/embedded-bench-XXXXXX";
   if (::mkdtemp(run.directory.data()) == nullptr)
     return Fail(kSystem, fmt::format("make a directory in {}: {}", parent, std::strerror(errno)));
   if (rig::IsInMemory(parent))
     Fail(0, parent + " is in memory: syncs cost nothing there, and the figures mean nothing");
-  const int code = MeasureEmbedded(run);
+  const int code = MeasureEmbedded(run, kinds);
   std::error_code ignored;
   std::filesystem::remove_all(run.directory, ignored);
   return code;

@@ -1,23 +1,15 @@
 #include "bench/embedded_bench/member.h"
 
-#include <unistd.h>
-
-#include <algorithm>
-#include <cstring>
-#include <functional>
 #include <optional>
 #include <string_view>
 #include <utility>
 
+#include "bench/embedded_bench/meter.h"
 #include "net/node_loop.h"
 #include "net/runtime.h"
 #include "net/tcp_transport.h"
-#include "paxos/codec/archive.h"
 #include "paxos/node.h"
-#include "paxos/random.h"
 #include "storage/data_directory.h"
-#include "tests/rig/load/latency.h"
-#include "tests/rig/process.h"
 
 namespace bench {
 namespace {
@@ -27,50 +19,19 @@ using paxos::NodeId;
 using paxos::Status;
 using paxos::net::Now;
 
-// The first byte of a command. So the log says where the measurement begins and ends, and all
-// members measure the same commands, whoever leads.
-enum class Phase : std::uint8_t { kElection, kWarmUp, kMeasured, kOver };
-
-struct Tally {
-  std::uint64_t measured = 0;
-  std::uint64_t digest = 0;
-  Phase phase = Phase::kElection;
-};
-
 class TallyMachine final : public paxos::StateMachine {
  public:
-  explicit TallyMachine(std::function<void()> on_phase) : on_phase_(std::move(on_phase)) {}
+  explicit TallyMachine(Tally& tally) : tally_(tally) {}
 
   paxos::Applied Apply(const paxos::ApplyContext& /*context*/, std::string_view command) override {
-    Enter(static_cast<Phase>(command.front()));
-    if (tally_.phase == Phase::kMeasured) ++tally_.measured;
-    if (tally_.phase != Phase::kOver)
-      tally_.digest = paxos::Mix(tally_.digest, std::hash<std::string_view>{}(command));
+    tally_.Count(command);
     return {"ok", {}};
   }
-  [[nodiscard]] std::string Snapshot() const override {
-    return paxos::Encode(std::vector<std::uint64_t>{tally_.measured, tally_.digest,
-                                                    static_cast<std::uint64_t>(tally_.phase)});
-  }
-  Status Restore(std::string_view snapshot) override {
-    const auto numbers = paxos::Decode<std::vector<std::uint64_t>>(snapshot);
-    if (!numbers) return numbers.error();
-    tally_.measured = numbers->at(0);
-    tally_.digest = numbers->at(1);
-    Enter(static_cast<Phase>(numbers->at(2)));
-    return Status::Ok();
-  }
-  [[nodiscard]] const Tally& tally() const { return tally_; }
+  [[nodiscard]] std::string Snapshot() const override { return tally_.Snapshot(); }
+  Status Restore(std::string_view snapshot) override { return tally_.Restore(snapshot); }
 
  private:
-  void Enter(Phase phase) {
-    if (phase <= tally_.phase) return;
-    tally_.phase = phase;
-    on_phase_();
-  }
-
-  std::function<void()> on_phase_;
-  Tally tally_;
+  Tally& tally_;
 };
 
 // A lane has one proposal in flight. Its ids are its number plus multiples of the number of lanes.
@@ -81,7 +42,7 @@ class EmbeddedMember final : private paxos::NodeEvents {
                  paxos::storage::LevelDbStorage& disk, MemberReport& report)
       : runtime_(runtime),
         run_(run),
-        report_(report),
+        meter_(run, report),
         transport_(runtime, tcp),
         node_(replica, disk, transport_, machine_, *this),
         loop_(runtime, transport_, node_),
@@ -107,30 +68,23 @@ class EmbeddedMember final : private paxos::NodeEvents {
   }
 
   void Propose(std::uint64_t id) {
-    const Phase phase = machine_.tally().phase;
-    if (phase == Phase::kOver) return;
-    std::string command(run_.command_bytes, '\0');
-    for (std::size_t at = 1; at < command.size(); at += sizeof filler_) {
-      filler_ = paxos::Mix(filler_, id);  // nothing that the disk could compress
-      std::memcpy(&command[at], &filler_, std::min(sizeof filler_, command.size() - at));
-    }
-    command.front() = static_cast<char>(static_cast<int>(phase) + (now_ >= phase_end_ ? 1 : 0));
+    if (meter_.IsOver()) return;
     proposed_at_[id % run_.in_flight] = now_;
-    node_.Propose(now_, paxos::ProposalId{id}, std::move(command));
+    node_.Propose(now_, paxos::ProposalId{id},
+                  CommandOf(meter_.PhaseAt(now_), run_.command_bytes, filler_));
   }
 
   // The commands of a slot are told together, so they share one reading of the clock.
   void OnProposal(const paxos::Done& outcome,
                   const std::optional<std::string>& /*reply*/) override {
     const std::uint64_t id = std::visit([](const auto& done) { return done.id.value(); }, outcome);
-    const bool is_measured = machine_.tally().phase == Phase::kMeasured;
     const auto* chosen = std::get_if<paxos::ProposalChosen>(&outcome);
     if (chosen == nullptr) {
-      if (is_measured) ++report_.errors;
+      meter_.OnError();
       return idle_.push_back(id + run_.in_flight);
     }
     if (std::exchange(last_slot_, chosen->slot) != chosen->slot) now_ = Now();
-    if (is_measured) latency_.Add(now_ - proposed_at_[id % run_.in_flight]);
+    meter_.OnChosen(now_ - proposed_at_[id % run_.in_flight]);
     Propose(id + run_.in_flight);
   }
 
@@ -139,32 +93,11 @@ class EmbeddedMember final : private paxos::NodeEvents {
     runtime_.Stop();
   }
 
-  void OnPhase() {
-    if (machine_.tally().phase == Phase::kOver) return Report();
-    phase_begin_ = Now();
-    cpu_before_s_ = rig::OwnCpuSeconds();
-    phase_end_ =
-        phase_begin_ + (machine_.tally().phase == Phase::kWarmUp ? run_.warm_up : run_.measured);
-  }
-
-  void Report() {
-    report_.commands = machine_.tally().measured;
-    report_.digest = machine_.tally().digest;
-    report_.wall = Now() - phase_begin_;
-    report_.cpu_s = rig::OwnCpuSeconds() - cpu_before_s_;
-    report_.resident_mb = rig::ResidentMegabytes(::getpid());
-    report_.chosen = latency_.count();
-    report_.p50 = latency_.Percentile(0.5);
-    report_.p90 = latency_.Percentile(0.9);
-    report_.p99 = latency_.Percentile(0.99);
-    report_.slowest = latency_.max();
-    report_.is_complete = true;
-  }
-
   paxos::net::Runtime& runtime_;
   const EmbeddedRun& run_;
-  MemberReport& report_;
-  TallyMachine machine_{[this] { OnPhase(); }};
+  Meter meter_;
+  Tally tally_{[this] { meter_.OnPhase(tally_); }};
+  TallyMachine machine_{tally_};
   paxos::net::TcpTransport transport_;
   paxos::Node node_;
   paxos::net::NodeLoop loop_;
@@ -172,18 +105,14 @@ class EmbeddedMember final : private paxos::NodeEvents {
   std::vector<Instant> proposed_at_;  // by lane
   std::vector<std::uint64_t> idle_;   // the next ids of the lanes that have nothing in flight
   std::uint64_t filler_;
-  rig::LatencyHistogram latency_;
   paxos::Slot last_slot_{};
   Instant now_{};
-  Instant phase_begin_{};
-  Instant phase_end_ = Instant::min();
-  double cpu_before_s_ = 0;
   Status failure_{paxos::ErrorCode::kInternal, "the node's loop has stopped"};
 };
 
 }  // namespace
 
-Status RunMember(const EmbeddedRun& run, std::size_t number, MemberReport& report) {
+Status RunNodeMember(const EmbeddedRun& run, std::size_t number, MemberReport& report) {
   constexpr paxos::ClusterId kCluster{1};
   const NodeId self{number + 1};
   std::vector<NodeId> voters;

@@ -1,5 +1,5 @@
-// One process of embedded_bench: a node with a disk and a port, which keeps proposals in flight for
-// as long as it leads.
+// One process of embedded_bench: a bare Node with a disk and a port, or a Service. It keeps
+// commands in flight for as long as it leads.
 #pragma once
 
 #include <atomic>
@@ -16,7 +16,8 @@ namespace bench {
 // The same for all members.
 struct EmbeddedRun {
   std::string directory{};
-  std::vector<int> ports{};  // one for each member
+  std::vector<int> ports{};         // one for each member
+  std::vector<int> client_ports{};  // the same, for a Service
   std::size_t in_flight = 256;
   std::size_t command_bytes = 100;
   paxos::Duration warm_up = std::chrono::seconds{2};
@@ -42,6 +43,7 @@ struct MemberReport {
 
 // Makes the disk of member `number`, from 0 on, and serves. It returns only if that fails: after
 // its report is complete, the others may still need it.
-paxos::Status RunMember(const EmbeddedRun& run, std::size_t number, MemberReport& report);
+paxos::Status RunNodeMember(const EmbeddedRun& run, std::size_t number, MemberReport& report);
+paxos::Status RunServiceMember(const EmbeddedRun& run, std::size_t number, MemberReport& report);
 
 }  // namespace bench

@@ -7,6 +7,7 @@ find_package(quorate 0.1 REQUIRED)  # who asked for the first release gets any l
 add_subdirectory(${EXAMPLES} examples)
 add_test(NAME service COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/service_test $<TARGET_FILE:store> $<TARGET_FILE:tour>)
 add_test(NAME first COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/first_test $<TARGET_FILE:first> $<TARGET_FILE:first_jobs>)
+add_test(NAME jobs COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/jobs_test $<TARGET_FILE:jobs>)
 add_test(NAME jobs_sim COMMAND jobs_sim fuzz --seeds 3 --noise 30)
 add_test(NAME store_sim COMMAND store_sim fuzz --seeds 10)
 add_test(NAME embed COMMAND embed)
