@@ -39,7 +39,8 @@ class Completion : public std::enable_shared_from_this<Completion<T, Handler>> {
   void Start(Begin& begin) {
     const auto cancel = std::make_shared<Cancel>();
     if (auto slot = boost::asio::get_associated_cancellation_slot(handler_); slot.is_connected()) {
-      // First, since the operation may end on another thread before `begin` returns.
+      // First, since the operation may end on another thread before `begin` returns. It is never
+      // cleared, since the caller may be emitting on a thread of its own when the operation ends.
       slot.assign([cancel](boost::asio::cancellation_type /*type*/) {
         if (*cancel) (*cancel)();
       });
@@ -54,8 +55,6 @@ class Completion : public std::enable_shared_from_this<Completion<T, Handler>> {
 
   void End(Result<T> result) {
     auto call = [handler = std::move(handler_), result = std::move(result)]() mutable {
-      auto slot = boost::asio::get_associated_cancellation_slot(handler);
-      if (slot.is_connected()) slot.clear();
       std::move(handler)(std::move(result));
     };
     const bool has_executor = !std::is_same_v<Executor, boost::asio::system_executor>;

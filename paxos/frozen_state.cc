@@ -7,16 +7,20 @@ namespace {
 
 class Copy final : public FrozenState {
  public:
-  explicit Copy(std::string state) : state_(std::move(state)) {}
-  Status WriteTo(const Sink& sink) override { return sink(state_); }
+  explicit Copy(Result<std::string> state) : state_(std::move(state)) {}
+  Status WriteTo(const Sink& sink) override { return state_ ? sink(*state_) : state_.error(); }
 
  private:
-  const std::string state_;
+  const Result<std::string> state_;
 };
 
 }  // namespace
 
 std::unique_ptr<FrozenState> FrozenCopy(std::string state) {
+  return FrozenOutcome(std::move(state));
+}
+
+std::unique_ptr<FrozenState> FrozenOutcome(Result<std::string> state) {
   return std::make_unique<Copy>(std::move(state));
 }
 

@@ -24,6 +24,8 @@ class FrozenState {
 
 // A copy of the whole state.
 std::unique_ptr<FrozenState> FrozenCopy(std::string state);
+// The same, or a state whose writing fails with this error.
+std::unique_ptr<FrozenState> FrozenOutcome(Result<std::string> state);
 
 // All of its bytes at once, or why they cannot be had.
 Result<std::string> ReadAll(FrozenState& state);

@@ -3,13 +3,15 @@
 // headers, so link your program to SQLite 3.37 or newer.
 //
 // Statements must be deterministic: no random(), no 'now', and an ORDER BY wherever order shows. Do
-// not BEGIN, COMMIT or ROLLBACK; savepoints work. Keep nothing in other members that the database
-// does not have, since it is replaced under you when the server loads a snapshot.
+// not BEGIN, COMMIT or ROLLBACK, also not at a conflict; savepoints work. Keep nothing in other
+// members that the database does not have, since it is replaced under you when the server loads a
+// snapshot.
 //
 // Its directory holds `state-N.db` in WAL mode, where the highest N counts. The note is in the
 // table quorate_note. Other programs may read the database, and see it as of the last checkpoint.
 #pragma once
 
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -29,19 +31,22 @@ namespace paxos::storage {
 class SqliteState : public DiskState {
  public:
   // `schema` makes the tables of a new database. It must stay the same in later programs, like any
-  // first state: change tables in Apply.
-  explicit SqliteState(std::string schema) : schema_(std::move(schema)) {}
+  // first state: change tables in Apply. `settings` are pragmas for each connection, such as
+  // "PRAGMA foreign_keys = ON". Those that change results must stay the same as well.
+  explicit SqliteState(std::string schema, std::string settings = {})
+      : schema_(std::move(schema)), settings_(std::move(settings)) {}
 
   // Runs one statement, whose `?` stand for `values`: integers, enums, ids, log times, doubles,
   // strings, and optionals of these. `sql` is compiled once and kept, so it should be a literal.
-  // False: it has changed nothing, since it breaks a constraint, or the database has failed.
+  // False: it is refused, or the database has failed.
   template <class... Values>
   bool Run(std::string_view sql, const Values&... values) {
     return database_->Run(sql, values...);
   }
 
   // The rows of a statement, as tuples of these types, or as values if there is one column. There
-  // are none once the database has failed, and the node then stops without a reply.
+  // are none if it is refused, or once the database has failed: the node then stops without a
+  // reply.
   template <class... Columns, class... Values>
   auto Select(std::string_view sql, const Values&... values) const {
     return database_->Select<Columns...>(sql, values...);
@@ -53,21 +58,35 @@ class SqliteState : public DiskState {
     return rows.empty() ? std::nullopt : std::optional(std::move(rows.front()));
   }
 
+  // Why the last statement was refused, or empty: its values break a constraint, or are no JSON, or
+  // the like. It has then changed nothing, unless it says OR FAIL. The words differ between
+  // versions of SQLite, so keep them out of replies and the state.
+  [[nodiscard]] const std::string& refusal() const { return database_->refusal(); }
+
   // ---- DiskState
   Status Open(const std::string& directory) override {
     directory_ = directory;
-    const Result<std::uint64_t> newest = detail::KeepNewestDatabase(directory_);
-    if (!newest) return newest.error();
-    return OpenGeneration(*newest);
+    if (Status fit = CheckSchema(); !fit.ok()) return fit;
+    Result<detail::FoundDatabases> found = detail::FindDatabases(directory_);
+    if (!found) return found.error();
+    former_ = std::move(found->former);
+    return OpenGeneration(found->newest);
   }
 
   Result<std::string> ReadNote() override {
-    std::optional<std::string> note = SelectOne<std::string>("SELECT note FROM quorate_note");
+    std::string note;
+    for (const auto& part : Select<std::string>("SELECT note FROM quorate_note ORDER BY id"))
+      note += part;
     if (!failure().ok()) return failure();
-    return std::move(note).value_or("");
+    return note;
   }
   Status WriteNote(std::string_view note) override { return WriteNoteTo(*database_, note); }
-  Status Commit() override { return database_->CommitAndBegin(); }
+  // A node commits only a database that it has accepted.
+  Status Commit() override {
+    Status committed = database_->CommitAndBegin();
+    if (committed.ok()) std::ranges::for_each(std::exchange(former_, {}), detail::RemoveDatabase);
+    return committed;
+  }
   [[nodiscard]] Status failure() const override { return database_->failure(); }
 
   std::unique_ptr<FrozenState> FreezeCommitted() override {
@@ -75,7 +94,8 @@ class SqliteState : public DiskState {
   }
 
   std::unique_ptr<LoadedState> PrepareLoad() override {
-    return std::make_unique<Loaded>(directory_ + "/loading-" + std::to_string(++loads_) + ".db");
+    return std::make_unique<Loaded>(directory_ + "/loading-" + std::to_string(++loads_) + ".db",
+                                    settings_);
   }
 
   // No name is used twice, so a dump of the former database may go on undisturbed.
@@ -94,7 +114,8 @@ class SqliteState : public DiskState {
       "CREATE TABLE quorate_note(id INTEGER PRIMARY KEY, note BLOB) WITHOUT ROWID;";
 
   struct Loaded final : LoadedState {
-    explicit Loaded(std::string file) : path(std::move(file)) {}
+    Loaded(std::string file, std::string pragmas)
+        : path(std::move(file)), settings(std::move(pragmas)) {}
     ~Loaded() override {
       database.reset();
       detail::RemoveDatabase(path);
@@ -102,33 +123,57 @@ class SqliteState : public DiskState {
 
     Status Load(StateSource& snapshot) override {
       database = std::make_unique<detail::SqliteConnection>(path);
-      database->RunScript("PRAGMA journal_mode = OFF; PRAGMA synchronous = FULL; BEGIN");
+      database->RunScript(settings);
+      database->RunScript(
+          "PRAGMA foreign_keys = OFF; PRAGMA journal_mode = OFF; PRAGMA synchronous = FULL; BEGIN");
       return detail::LoadDump(snapshot, *database);
     }
     Status Commit(std::string_view note) override {
       database->RunScript(kMakeNote);
-      static_cast<void>(WriteNoteTo(*database, note));
+      if (Status written = WriteNoteTo(*database, note); !written.ok()) return written;
       database->RunScript("COMMIT; PRAGMA journal_mode = WAL");
       return std::exchange(database, nullptr)->failure();
     }
 
     std::string path;
+    const std::string settings;
     std::unique_ptr<detail::SqliteConnection> database;
   };
 
+  // In parts, since SQLite bounds the length of a value.
   static Status WriteNoteTo(detail::SqliteConnection& database, std::string_view note) {
-    database.Run("REPLACE INTO quorate_note VALUES (1, CAST(? AS BLOB))", note);
-    return database.failure();
+    constexpr std::size_t kPartBytes = 1024 * 1024;
+    bool is_written = database.Run("DELETE FROM quorate_note");
+    for (std::size_t at = 0; at < note.size() && is_written; at += kPartBytes) {
+      is_written = database.Run("INSERT INTO quorate_note VALUES (?, CAST(? AS BLOB))", at + 1,
+                                note.substr(at, kPartBytes));
+    }
+    if (is_written || !database.ok()) return database.failure();
+    return {ErrorCode::kInternal, "the table quorate_note: " + database.refusal()};
+  }
+
+  // With these, one call could undo the calls before it, or make each checkpoint fail.
+  [[nodiscard]] Status CheckSchema() const {
+    std::string squeezed = schema_;
+    std::erase_if(squeezed, [](unsigned char each) { return each <= ' '; });
+    for (const char* words : {"%conflictrollback%", "%raise(rollback%", "%initiallydeferred%"}) {
+      if (sqlite3_strlike(words, squeezed.c_str(), 0) != 0) continue;
+      return {ErrorCode::kInvalidArgument,
+              "the schema must have no ROLLBACK and no INITIALLY DEFERRED, since many calls share "
+              "one transaction. Use ABORT, and constraints that are checked at once"};
+    }
+    return Status::Ok();
   }
 
   Status OpenGeneration(std::uint64_t generation) {
     generation_ = generation;
     database_ =
         std::make_unique<detail::SqliteConnection>(detail::DatabasePath(directory_, generation));
+    database_->RunScript("PRAGMA cache_size = -16384;" + settings_);
     database_->RunScript(
-        "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA cache_size = -16384;"
+        "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;"
         "PRAGMA journal_size_limit = 67108864; BEGIN IMMEDIATE");
-    database_->ForbidOtherCommits();
+    database_->Guard();
     if (SelectOne<int>("SELECT 1 FROM sqlite_schema WHERE name = 'quorate_note'")) return failure();
     if (SelectOne<int>("SELECT 1 FROM sqlite_schema")) {
       return {ErrorCode::kForeign,
@@ -136,12 +181,14 @@ class SqliteState : public DiskState {
                   " was not made by a server. Remove it, and bring its rows in by calls"};
     }
     database_->RunScript(kMakeNote + schema_);
-    const Status made = Commit();
+    const Status made = database_->CommitAndBegin();
     return made.ok() ? detail::SyncDirectoryAt(directory_) : made;
   }
 
   const std::string schema_;
+  const std::string settings_;
   std::string directory_;
+  std::vector<std::string> former_;  // databases that a crash has left
   std::uint64_t generation_ = 0;
   std::uint64_t loads_ = 0;
   std::unique_ptr<detail::SqliteConnection> database_;

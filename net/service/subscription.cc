@@ -46,7 +46,9 @@ class EventReader : public std::enable_shared_from_this<EventReader> {
     if (!final_.ok()) return End(final_);
     if (is_cancelled_) return End(Cancelled("it was cancelled").WithoutEffect());
     const Duration left = deadline_ - net::Now();
-    read_.wait = kServerWait;
+    // Only a page moves the position, also an empty one. A caller who never waits for that long
+    // would fall behind the events of other names.
+    read_.wait = std::exchange(is_page_owed_, true) ? std::chrono::milliseconds{} : kServerWait;
     asking_ =
         caller.Ask(read_, std::min(left, kPatience),
                    [self = shared_from_this(), &caller](const Result<std::string>& bytes) {
@@ -55,6 +57,7 @@ class EventReader : public std::enable_shared_from_this<EventReader> {
   }
 
   void OnPage(Caller& caller, Result<EmittedPage> page) {
+    if (page) is_page_owed_ = false;
     if (page && page->compacted) {
       final_ = Status(ErrorCode::kNotFound,
                       "the subscription has fallen behind: the servers have forgotten events that "
@@ -78,6 +81,7 @@ class EventReader : public std::enable_shared_from_this<EventReader> {
   ReadEmitted read_;
   std::deque<EmittedEvent> events_;  // the rest of the last page
   Status final_;
+  bool is_page_owed_ = false;  // the last question has not brought one
   // ---- of the Next that is under way
   Callback<EmittedEvent> on_end_;
   Instant deadline_{};

@@ -76,6 +76,7 @@ Output Replica::TakeOutput() {
     if (!leadership_->reads.empty()) ServeReads();
   }
   if (!is_removed()) fetcher_.Fetch(view(), outbox_);
+  if (log_.IsOfMachineOnDisk()) fetcher_.RemindSender(view(), outbox_);
   // [N1] Peers tell a disk that was rolled back by how many batches it holds. It must not get new
   // batches before they have seen it.
   // [F1] The storage could not tell an own snapshot from a peer's with the same mark.

@@ -39,6 +39,13 @@ void Fetcher::PullSnapshot(const ReplicaView& view, Outbox& outbox) {
     outbox.Send(pull_.at(), *fetch);
 }
 
+// It needs no timer, since each heartbeat makes a turn.
+void Fetcher::RemindSender(const ReplicaView& view, Outbox& outbox) {
+  if (!pull_.IsActive()) return;
+  if (const auto reminder = pull_.NextReminder(view.now, view.options.retransmit_interval))
+    outbox.Send(pull_.at(), *reminder);
+}
+
 Instant Fetcher::next_retry(const ReplicaView& view) const {
   const Duration interval = view.options.retransmit_interval;
   return IsPulling() ? pull_.next_retry(interval) : catch_up_.next_retry(view.prefix(), interval);

@@ -18,6 +18,8 @@ class Fetcher {
   void Stop();
   // At the end of a turn: sends the questions that are due.
   void Fetch(const ReplicaView& view, Outbox& outbox);
+  // Then, for a machine on disk, since nobody can tell how long a database takes to load.
+  void RemindSender(const ReplicaView& view, Outbox& outbox);
   [[nodiscard]] Instant next_retry(const ReplicaView& view) const;
 
   void On(const ReplicaView& view, Outbox& outbox, NodeId from, const SnapshotOffer& message);

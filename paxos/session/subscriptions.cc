@@ -32,6 +32,7 @@ void Subscriptions::OnRequest(Instant now, const Asker& asker, ReadEmitted read)
 }
 
 void Subscriptions::Answer(const Asker& asker, ReadEmitted read) {
+  if (calls_.HasDatabaseFailed()) return tell_(asker, NotLeader{});  // [K3]
   const KeptEvents& events = calls_.sessions().events();
   if (searched_bytes_ >= kEventSearchBytesPerTurn || !has_room_(asker.connection))
     return tell_(asker, RetryReason::kOverloaded);

@@ -421,7 +421,9 @@ Status CheckNonces(const Sessions& sessions) {
 }  // namespace
 
 std::unique_ptr<FrozenState> SessionTable::Freeze() const {
-  return freezer_ ? freezer_(*this) : StateMachine::Freeze();
+  if (freezer_) return freezer_(*this);
+  if (!IsSavedAsStream()) return StateMachine::Freeze();
+  return FrozenOutcome(ReadAll([this](const auto& sink) { return SaveTo(sink); }));
 }
 
 std::unique_ptr<StateMachine> SessionTable::MakeEmpty() const {

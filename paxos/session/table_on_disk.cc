@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "paxos/codec/crc32c.h"
+#include "paxos/snapshots/notes.h"
 
 namespace paxos::detail {
 namespace {
@@ -74,7 +75,7 @@ Result<std::string> TableOnDisk::ReadNote() {
                   "it is not what WriteNote was given. The note may be long and hold any bytes, so "
                   "keep it as a blob. If you do, the database is damaged: replace this server");
   }
-  if (read->table.empty()) return std::move(read->note);
+  if (read->table.empty()) return std::string(kNoteBetweenCheckpoints);  // Commit has not run
   Result<SessionTable::Own> own = SessionTable::DecodeOwn(read->table);
   if (!own) return own.error();
   table_.Adopt(*std::move(own));

@@ -41,7 +41,7 @@ class Compaction {
   void OnPulled(Instant now);
   // A part of it could not be read.
   void OnDamaged() { is_newest_damaged_ = true; }
-  // A peer fetched entries that only the disk still has.
+  // A peer fetched entries that only the disk still has, or will once it has loaded a snapshot.
   void OnFetched(Instant now);
   // Somebody wants a snapshot as soon as there is anything new. One that is being saved counts as
   // the answer: whoever needs a later one asks again after it.

@@ -69,6 +69,13 @@ class SnapshotPull {
     asked_ = now;
     return FetchSnapshot{wanted_, *stored_};
   }
+  // While the snapshot is stored and loaded: a question for its end, which says that the log behind
+  // it is still needed.
+  std::optional<FetchSnapshot> NextReminder(Instant now, Duration interval) {
+    if (stored_ || now - asked_ < BackOff(interval, kTriesMax)) return std::nullopt;
+    asked_ = now;
+    return FetchSnapshot{wanted_, wanted_.bytes};
+  }
   [[nodiscard]] Instant next_retry(Duration interval) const {
     return stored_ ? asked_ + BackOff(interval, tries_) : kNever;
   }

@@ -112,6 +112,8 @@ void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
 
 void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
                    const FetchSnapshot& message) {
+  const bool is_reminder = checkpoints_ && message.offset == message.snapshot.bytes;
+  if (is_reminder) return compaction_.OnFetched(view.now);
   compaction_.OnPulled(view.now);
   if (message.snapshot != compaction_.newest() || !compaction_.HasState())
     return OfferSnapshot(view, outbox, from);

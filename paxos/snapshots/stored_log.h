@@ -31,6 +31,7 @@ class StoredLog {
   void Pass(Output& output, const OwnDisk& disk) {
     if (checkpoints_) checkpoints_->Pass(output, disk);
   }
+  [[nodiscard]] bool IsOfMachineOnDisk() const { return checkpoints_.has_value(); }
   [[nodiscard]] bool IsPausing() const { return checkpoints_ && checkpoints_->is_pausing(); }
 
   void On(const ReplicaView& view, Outbox& outbox, NodeId from, const FetchChosen& message);

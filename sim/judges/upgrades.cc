@@ -1,5 +1,7 @@
 #include "sim/judges/upgrades.h"
 
+#include <algorithm>
+
 namespace paxos::sim {
 namespace {
 
@@ -37,6 +39,19 @@ Levels LevelsOn(const DiskImage& image) {
   for (Slot slot{1}; slot <= image.last_slot(); ++slot) {
     if (const DiskImage::Stored* stored = image.Find(slot))
       needed = Higher(needed, LevelsOf(stored->entry));
+  }
+  return needed;
+}
+
+Levels LevelsInForceOn(const DiskImage& image) {
+  Levels needed = image.snapshot().position.levels;
+  Ballot newest = image.snapshot().position.last_first_ballot;
+  for (Slot slot = image.snapshot().mark.next(); slot <= image.last_slot(); ++slot) {
+    const DiskImage::Stored* stored = image.Find(slot);
+    if (stored == nullptr) continue;
+    if (slot <= image.chosen_prefix() && stored->entry->first_ballot < newest) continue;
+    newest = std::max(newest, stored->entry->first_ballot);
+    needed = Higher(needed, LevelsOf(stored->entry));
   }
   return needed;
 }

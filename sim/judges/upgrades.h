@@ -11,5 +11,7 @@ namespace paxos::sim {
 // What a program must understand to read it.
 Levels LevelsIn(const Message& message);
 Levels LevelsOn(const DiskImage& image);
+// Without chosen entries that are void [V1], which a start behind a checkpoint does not read.
+Levels LevelsInForceOn(const DiskImage& image);
 
 }  // namespace paxos::sim

@@ -1,5 +1,6 @@
 #include "sim/machine/databases.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "sim/audit/mistakes.h"
@@ -94,7 +95,11 @@ class Databases::Machine final : public ServiceMachine, private DiskState {
   }
   [[nodiscard]] bool IsRevoked(SessionId id) const override { return real_->IsRevoked(id); }
   [[nodiscard]] std::size_t WeightOf(SessionId id) const override { return real_->WeightOf(id); }
-  void TakeEvents(std::vector<EmittedEvent>& events) override { real_->TakeEvents(events); }
+  void TakeEvents(std::vector<EmittedEvent>& events) override {
+    real_->TakeEvents(events);
+    if (!events.empty()) Fails(200, MachineMark::kDatabaseFails);
+    if (has_failed()) std::ranges::for_each(events, [](auto& event) { event.data = "wrong"; });
+  }
   // It cannot be had without a commit, so the other judges compare only the session tables.
   [[nodiscard]] std::string Snapshot() const override { return {}; }
   Status Restore(std::string_view /*snapshot*/) override {

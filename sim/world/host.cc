@@ -86,8 +86,9 @@ void Host::Start() {
 // What a stream's peers remember is told when it connects (CastOut).
 Status Host::OpenAndGreet() {
   const Status opened = program_->Start(TellTime());
+  const auto levels_on = opened.ok() && world_.workload.IsOnDisk() ? LevelsInForceOn : LevelsOn;
   const bool is_understood =
-      !HasUpgrades(world_.swarm) || options_.levels.Cover(LevelsOn(disk_.image()));
+      !HasUpgrades(world_.swarm) || options_.levels.Cover(levels_on(disk_.image()));
   PAXOS_CHECK("U1", !opened.ok() || is_understood, id_, options_.levels);
   // [K2] Its database is not rolled back with the log.
   const bool may_be_ahead = world_.workload.IsOnDisk() && disk_.IsRolledBack();

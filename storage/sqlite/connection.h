@@ -38,19 +38,22 @@ class SqliteConnection {
 
   [[nodiscard]] bool ok() const { return failure_.ok(); }
   [[nodiscard]] const Status& failure() const { return failure_; }
+  [[nodiscard]] const std::string& refusal() const { return refusal_; }
   [[nodiscard]] sqlite3* handle() const { return handle_; }
 
   void RunScript(const std::string& sql) {
     if (ok()) Check(sqlite3_exec(handle_, sql.c_str(), nullptr, nullptr, nullptr), sql);
   }
 
-  // From here on, a transaction that ends in any other way than by CommitAndBegin is a failure.
-  void ForbidOtherCommits() {
+  // From here on it is a failure if a transaction ends in any other way than by CommitAndBegin, or
+  // if a statement leaves something with the connection, which the next process would not have.
+  void Guard() {
     if (!ok()) return;
     is_guarded_ = true;
     sqlite3_commit_hook(
         handle_, [](void* is_guarded) { return *static_cast<bool*>(is_guarded) ? 1 : 0; },
         &is_guarded_);
+    sqlite3_set_authorizer(handle_, Authorize, nullptr);
   }
   Status CommitAndBegin() {
     const bool was_guarded = std::exchange(is_guarded_, false);
@@ -60,7 +63,7 @@ class SqliteConnection {
   }
 
   // `bind` and `on_row` get the statement, and `on_row` returns whether to go on. False: it has
-  // failed, or breaks a constraint.
+  // failed, or is refused.
   template <class Bind, class OnRow>
   bool Step(std::string_view sql, Bind bind, OnRow on_row) {
     sqlite3_stmt* const statement = Prepare(sql);
@@ -69,10 +72,16 @@ class SqliteConnection {
     if (code == SQLITE_OK) code = sqlite3_step(statement);
     while (code == SQLITE_ROW) code = on_row(statement) ? sqlite3_step(statement) : SQLITE_DONE;
     // These depend on the call alone, so all servers meet them alike.
-    const bool is_refused =
-        code == SQLITE_CONSTRAINT || code == SQLITE_MISMATCH || code == SQLITE_TOOBIG;
-    if (code != SQLITE_DONE && !(is_refused && is_guarded_)) Check(code, sql);
+    const bool is_refused = is_guarded_ && (code == SQLITE_CONSTRAINT || code == SQLITE_MISMATCH ||
+                                            code == SQLITE_TOOBIG || code == SQLITE_ERROR);
+    refusal_ = is_refused ? sqlite3_errmsg(handle_) : "";
+    if (code != SQLITE_DONE && !is_refused) Check(code, sql);
     sqlite3_reset(statement);
+    // It may no longer fit the schema, which is a failure on a server that has not kept it.
+    if (is_refused && code == SQLITE_ERROR) {
+      sqlite3_finalize(statements_.extract(statements_.find(sql)).mapped());
+      Prepare(sql);
+    }
     if (is_guarded_ && sqlite3_get_autocommit(handle_) != 0)
       Fail(ErrorCode::kInternal, sql, "only a checkpoint may end the transaction");
     return code == SQLITE_DONE && ok();
@@ -108,6 +117,20 @@ class SqliteConnection {
 
  private:
   static constexpr std::size_t kStatementsMax = 256;
+
+  static int Authorize(void* /*unused*/, int action, const char* name, const char* argument,
+                       const char* database, const char* /*trigger*/) {
+    const bool is_temporary =
+        action == SQLITE_INSERT && database != nullptr && std::string_view(database) == "temp";
+    if (is_temporary || action == SQLITE_ATTACH) return SQLITE_DENY;
+    if (action != SQLITE_PRAGMA || argument == nullptr) return SQLITE_OK;
+    for (const char* setting : {"automatic_index", "case_sensitive_like", "defer_foreign_keys",
+                                "foreign_keys", "ignore_check_constraints", "legacy_alter_table",
+                                "query_only", "recursive_triggers", "reverse_unordered_selects"}) {
+      if (sqlite3_stricmp(name, setting) == 0) return SQLITE_DENY;
+    }
+    return SQLITE_OK;
+  }
 
   template <class... Values>
   static auto Binding(const Values&... values) {
@@ -185,6 +208,11 @@ class SqliteConnection {
     if (code == SQLITE_OK) return;
     if (code == SQLITE_RANGE)
       return Fail(ErrorCode::kInternal, doing, "it needs one value for each `?`");
+    if (code == SQLITE_AUTH) {
+      return Fail(ErrorCode::kInternal, doing,
+                  "this would last only as long as the process. Use no temporary or attached "
+                  "table, and give such pragmas to SqliteState as its settings");
+    }
     const bool is_damage = code == SQLITE_CORRUPT || code == SQLITE_NOTADB;
     const ErrorCode other = code == SQLITE_ERROR ? ErrorCode::kInternal : ErrorCode::kIo;
     const ErrorReason reason =
@@ -204,6 +232,7 @@ class SqliteConnection {
   std::map<std::string, sqlite3_stmt*, std::less<>> statements_;
   bool is_guarded_ = false;
   Status failure_;
+  std::string refusal_;
 };
 
 }  // namespace paxos::storage::detail

@@ -40,6 +40,9 @@ class SqliteDump final : public FrozenState {
       Write({"PRAGMA user_version = " + std::to_string(version)});
     // A virtual table makes its own shadow tables, which hold its rows.
     for (const std::string& sql : Schema("list.type IN ('table', 'virtual')", "sql")) Write({sql});
+    // SQLite also takes a table for a shadow that only has the name of one.
+    for (const std::string& rest : Schema("list.type = 'shadow'", "substr(sql, 14)"))
+      Write({"CREATE TABLE IF NOT EXISTS " + rest});
     for (const std::string& table : Schema("list.type IN ('table', 'shadow')", "own.name"))
       WriteRows(table);
     if (HasCounters()) WriteRows("sqlite_sequence");
@@ -65,7 +68,7 @@ class SqliteDump final : public FrozenState {
         " FROM sqlite_schema AS own LEFT JOIN pragma_table_list AS list ON list.schema = 'main' "
         "AND list.name = own.name AND own.type = 'table' WHERE own.name NOT GLOB 'sqlite_*' AND "
         "own.name != 'quorate_note' AND " +
-        condition + " ORDER BY list.type = 'shadow', own.rowid");
+        condition + " ORDER BY iif(list.type = 'shadow', own.name, ''), own.rowid");
   }
 
   // Those of AUTOINCREMENT. Their table is there in a loaded database only if a table needs it.

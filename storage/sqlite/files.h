@@ -26,7 +26,7 @@ inline Status FileFailure(const std::string& doing, const std::error_code& error
   return error ? Status(ErrorCode::kIo, doing + ": " + error.message()) : Status::Ok();
 }
 
-// What stays is removed at the next start.
+// What stays is removed after the next start.
 inline void RemoveDatabase(const std::string& path) {
   for (const char* suffix : {"", "-wal", "-shm"}) unlink((path + suffix).c_str());
 }
@@ -45,12 +45,17 @@ inline Status RenameDurably(const std::string& from, const std::string& director
   return error ? FileFailure("rename " + from, error) : SyncDirectoryAt(directory);
 }
 
-// Removes what a crash has left of loads and former databases. Returns the newest generation, or 1.
-inline Result<std::uint64_t> KeepNewestDatabase(const std::string& directory) {
+struct FoundDatabases {
+  std::uint64_t newest = 1;
+  std::vector<std::string> former{};  // paths
+};
+
+// Removes what a crash has left of loads, but no database: the newest may not be this server's.
+inline Result<FoundDatabases> FindDatabases(const std::string& directory) {
   constexpr std::string_view kState = "state-";
   std::error_code error;
   std::vector<std::string> ours;
-  std::uint64_t newest = 1;
+  FoundDatabases found;
   for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
        at.increment(error)) {
     const std::string name = at->path().filename();
@@ -59,8 +64,9 @@ inline Result<std::uint64_t> KeepNewestDatabase(const std::string& directory) {
     std::uint64_t generation = 0;
     const std::string_view suffix =
         std::from_chars(name.data() + kState.size(), name.data() + name.size(), generation).ptr;
-    if (suffix == ".db") newest = std::max(newest, generation);
-    if (suffix == ".db" || suffix == ".db-wal" || suffix == ".db-shm") ours.push_back(name);
+    if (suffix == ".db") found.newest = std::max(found.newest, generation);
+    if (suffix == ".db") found.former.push_back(DatabasePath(directory, generation));
+    if (suffix == ".db-wal" || suffix == ".db-shm") ours.push_back(name);
   }
   if (error) return FileFailure("list " + directory, error);
   // A crash may have come between the rename of the newest one and its sync.
@@ -68,9 +74,11 @@ inline Result<std::uint64_t> KeepNewestDatabase(const std::string& directory) {
   const std::string folder = directory + "/";
   for (const std::string& name : ours) {
     const std::string path = folder + name;
-    if (!path.starts_with(DatabasePath(directory, newest))) unlink(path.c_str());
+    const auto has_it = [&](const std::string& database) { return path.starts_with(database); };
+    if (std::ranges::none_of(found.former, has_it)) unlink(path.c_str());
   }
-  return newest;
+  std::erase(found.former, DatabasePath(directory, found.newest));
+  return found;
 }
 
 }  // namespace paxos::storage::detail

@@ -14,6 +14,8 @@ constexpr const char* kSchema = R"(
   CREATE TABLE counted(id INTEGER PRIMARY KEY AUTOINCREMENT, name UNIQUE);
   CREATE TABLE audit(name);
   CREATE VIRTUAL TABLE words USING fts5(text);
+  CREATE TABLE docs_content(body, owner REFERENCES counted ON DELETE CASCADE);
+  CREATE VIRTUAL TABLE docs USING fts5(body, content = 'docs_content');
   CREATE INDEX by_value ON plain(value);
   CREATE VIEW names AS SELECT name FROM counted;
   CREATE TRIGGER audited AFTER INSERT ON counted BEGIN INSERT INTO audit VALUES (new.name); END;)";
@@ -22,7 +24,7 @@ class SqliteStateTest : public testing::Test {
  protected:
   std::unique_ptr<SqliteState> Open(const std::string& name) {
     std::filesystem::create_directory(folder_ / name);
-    auto state = std::make_unique<SqliteState>(kSchema);
+    auto state = std::make_unique<SqliteState>(kSchema, "PRAGMA foreign_keys = ON");
     EXPECT_EQ(state->Open(folder_ / name), Status::Ok());
     return state;
   }
@@ -36,7 +38,8 @@ class SqliteStateTest : public testing::Test {
           R"(INSERT INTO "odd ""name" VALUES ('a', 1, x'00ff'), ('a', 2, zeroblob(600000)))",
           "INSERT INTO counted(name) VALUES ('gone'), ('stays'), ('last')",
           "DELETE FROM counted WHERE name != 'stays'", "INSERT INTO words VALUES ('red fox')",
-          "CREATE TABLE later(a)", "PRAGMA user_version = 4"})
+          "INSERT INTO docs_content VALUES ('text', 2)", "CREATE TABLE later(a)",
+          "PRAGMA user_version = 4"})
       EXPECT_TRUE(state.Run(sql)) << state.failure().message();
   }
   std::vector<std::string> Databases(const std::string& name) const {
@@ -81,6 +84,9 @@ TEST_F(SqliteStateTest, ALoadedDatabaseIsTheSameInAllThatStatementsSee) {
   EXPECT_EQ(Count(*to, "words WHERE words MATCH 'fox'"), 1);
   EXPECT_EQ(to->SelectOne<int>("PRAGMA user_version"), 4);
   EXPECT_EQ(Databases("b"), std::vector<std::string>{"state-2.db"});
+  EXPECT_EQ(Count(*to, "docs_content"), 1);
+  EXPECT_TRUE(to->Run("DELETE FROM counted"));
+  EXPECT_EQ(Count(*to, "docs_content"), 0);  // the settings hold
 }
 
 TEST_F(SqliteStateTest, AFrozenStateIgnoresLaterCommitsAndASwitch) {
@@ -108,13 +114,54 @@ TEST_F(SqliteStateTest, ALoadThatFailsChangesNothing) {
   EXPECT_EQ(Databases("a"), std::vector<std::string>{"state-1.db"});
 }
 
-TEST_F(SqliteStateTest, AStartRemovesWhatACrashHasLeft) {
+TEST_F(SqliteStateTest, TheFirstCommitRemovesWhatACrashHasLeft) {
   Open("a");
   std::filesystem::rename(folder_ / "a/state-1.db", folder_ / "a/state-10.db");
   for (const char* name : {"a/state-1.db", "a/state-9.db", "a/loading-1.db"})
     std::ofstream(folder_ / name) << "left";
-  Open("a");
+  const auto state = Open("a");
+  EXPECT_EQ(Databases("a").size(), 3U);  // the node may yet refuse the newest
+  ASSERT_EQ(state->Commit(), Status::Ok());
   EXPECT_EQ(Databases("a"), std::vector<std::string>{"state-10.db"});
+}
+
+TEST_F(SqliteStateTest, ALongNoteComesBackWholeAndLeavesNothingOfTheOneBefore) {
+  const auto state = Open("a");
+  for (const std::size_t parts : {3U, 1U}) {
+    const std::string note = std::string(parts << 20U, 'n') + "end";
+    ASSERT_EQ(state->WriteNote(note), Status::Ok());
+    EXPECT_TRUE(*state->ReadNote() == note);
+  }
+}
+
+TEST_F(SqliteStateTest, NoValueMakesItFail) {
+  const auto state = Open("a");
+  Fill(*state);
+  for (const auto& [sql, value] :
+       {std::pair<const char*, std::string>("SELECT 1 FROM words WHERE words MATCH ?", "it's"),
+        {"SELECT 'a' LIKE ?", std::string(60'000, '%')},
+        {"SELECT json_extract(?, '$.a')", "{"},
+        {"SELECT abs(CAST(? AS INT))", "-9223372036854775808"}}) {
+    EXPECT_TRUE(state->Select<int>(sql, value).empty());
+    EXPECT_NE(state->refusal(), "") << sql;
+  }
+  EXPECT_EQ(Count(*state, "words"), 1);
+  EXPECT_EQ(state->refusal(), "");
+  EXPECT_EQ(state->Commit(), Status::Ok());
+}
+
+TEST_F(SqliteStateTest, AKeptStatementFailsLikeANewOneWhenItsTableIsGone) {
+  const auto state = Open("a");
+  EXPECT_TRUE(state->Run("DELETE FROM audit"));
+  EXPECT_TRUE(state->Run("DROP TABLE audit"));
+  EXPECT_FALSE(state->Run("DELETE FROM audit"));
+  EXPECT_FALSE(state->failure().ok());
+}
+
+TEST_F(SqliteStateTest, RefusesASchemaThatCouldEndTheTransaction) {
+  for (const char* schema : {"CREATE TABLE t(a UNIQUE ON CONFLICT\n  Rollback)",
+                             "CREATE TABLE t(a REFERENCES t DEFERRABLE INITIALLY DEFERRED)"})
+    EXPECT_EQ(SqliteState(schema).Open(folder_ / "").code(), ErrorCode::kInvalidArgument);
 }
 
 TEST_F(SqliteStateTest, ABrokenConstraintIsNoFailure) {
@@ -140,6 +187,8 @@ TEST_F(SqliteStateTest, K3_AfterAFullDiskNothingIsWrittenOrCommitted) {
 TEST_F(SqliteStateTest, MistakesInStatementsAreNamedAndCommitNothing) {
   for (const auto& [sql, words] : {std::pair("COMMIT", "only a checkpoint"),
                                    {"ROLLBACK", "only a checkpoint"},
+                                   {"PRAGMA case_sensitive_like = ON", "as its settings"},
+                                   {"CREATE TEMP TABLE t(a)", "no temporary"},
                                    {"SELECT ?", "one value for each"},
                                    {"SELECT 1; SELECT 2", "exactly one statement"},
                                    {"SELECT * FROM typo", "no such table: typo"}}) {

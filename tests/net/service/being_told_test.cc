@@ -49,6 +49,18 @@ TEST_F(SubscriptionTest, E1_WhoHasFallenBehindIsToldSoForGood) {
     EXPECT_EQ(bells.Next().get().error().reason(), ErrorReason::kFellBehind);
 }
 
+TEST_F(SubscriptionTest, E1_WhoPollsBrieflyDoesNotFallBehindOtherNames) {
+  options_.tuning.sessions.event_bytes_max = 1000;
+  FoundDesks("a");
+  Subscription bells(*services_['a'], "bell", {});
+  for (int round = 0; round < 20; ++round) {
+    ASSERT_TRUE(DeskAt('a').Call(Desk::Ring{"gong", 5}).get());
+    ASSERT_EQ(bells.Next(milliseconds{20}).get().error().reason(), ErrorReason::kNoAnswer);
+  }
+  ASSERT_TRUE(DeskAt('a').Call(Desk::Ring{"bell", 1}).get());
+  EXPECT_EQ(NumberOf(bells.Next().get()), 101);
+}
+
 TEST_F(SubscriptionTest, WaitingWritesNothingAndALimitOrCancelLosesNothing) {
   FoundDesks("a");
   Client& client = *services_['a'];

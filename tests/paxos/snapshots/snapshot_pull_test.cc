@@ -33,6 +33,19 @@ TEST(SnapshotPull, AsksForOnePartAfterTheOther) {
   EXPECT_EQ(pull.NextFetch(At(51), kInterval), (FetchSnapshot{wanted, 43}));
 }
 
+TEST(SnapshotPull, RemindsItsSenderForAsLongAsTheDiskTakes) {
+  SnapshotPull pull;
+  const SnapshotInfo wanted = SnapshotOf(7);
+  pull.OnOffer(wanted, kPeer);
+  pull.OnStored(wanted, 40);
+  EXPECT_EQ(pull.NextReminder(At(1000), kInterval), std::nullopt);  // it fetches
+  EXPECT_TRUE(pull.Takes(SnapshotPart{wanted, 40, "last"}));
+  for (int time = 1000; time < 100'000; time += 1000) {
+    EXPECT_EQ(pull.NextReminder(At(time), kInterval), (FetchSnapshot{wanted, wanted.bytes}));
+    EXPECT_EQ(pull.NextReminder(At(time + 1), kInterval), std::nullopt);
+  }
+}
+
 TEST(SnapshotPull, KeepsToASenderThatAnswers) {
   SnapshotPull pull;
   EXPECT_TRUE(pull.OnOffer(SnapshotOf(7), kPeer));
