@@ -29,8 +29,8 @@ using Cancel = std::function<void()>;
 
 namespace detail {
 
-template <class T, class Handler>
-class Completion : public std::enable_shared_from_this<Completion<T, Handler>> {
+template <class Handler>
+class Completion : public std::enable_shared_from_this<Completion<Handler>> {
  public:
   explicit Completion(Handler handler)
       : handler_(std::move(handler)), work_(boost::asio::get_associated_executor(handler_)) {}
@@ -46,16 +46,17 @@ class Completion : public std::enable_shared_from_this<Completion<T, Handler>> {
       });
     }
     *cancel =
-        begin([self = this->shared_from_this()](Result<T> end) { self->End(std::move(end)); });
+        begin([self = this->shared_from_this()](auto delivery) { self->End(std::move(delivery)); });
     starter_ = std::thread::id{};
   }
 
  private:
   using Executor = boost::asio::associated_executor_t<Handler>;
 
-  void End(Result<T> result) {
-    auto call = [handler = std::move(handler_), result = std::move(result)]() mutable {
-      std::move(handler)(std::move(result));
+  template <class Delivery>
+  void End(Delivery delivery) {
+    auto call = [handler = std::move(handler_), delivery = std::move(delivery)]() mutable {
+      std::move(handler)(delivery());
     };
     const bool has_executor = !std::is_same_v<Executor, boost::asio::system_executor>;
     if (!has_executor && starter_ != std::this_thread::get_id()) return call();
@@ -70,16 +71,28 @@ class Completion : public std::enable_shared_from_this<Completion<T, Handler>> {
 
 }  // namespace detail
 
+// As CompleteWith below, with the signature void(Outcome). `on_end` takes a function that returns
+// the Outcome. That function runs just before the handler, on its executor. If the handler is
+// destroyed without having run, so is the function.
+template <class Outcome, class Begin, class Token>
+auto CompleteWithDelivery(Token&& token, Begin begin) {
+  return boost::asio::async_initiate<Token, void(Outcome)>(
+      [](auto handler, Begin start) {
+        std::make_shared<detail::Completion<decltype(handler)>>(std::move(handler))->Start(start);
+      },
+      token, std::move(begin));
+}
+
 // `begin(on_end)` begins the operation and returns its Cancel. It calls `on_end` once, with a
 // Result<T>. A lazy token runs `begin` later, so that must own its arguments.
 template <class T, class Begin, class Token>
 auto CompleteWith(Token&& token, Begin begin) {
-  return boost::asio::async_initiate<Token, void(Result<T>)>(
-      [](auto handler, Begin start) {
-        std::make_shared<detail::Completion<T, decltype(handler)>>(std::move(handler))
-            ->Start(start);
-      },
-      token, std::move(begin));
+  return CompleteWithDelivery<Result<T>>(
+      std::forward<Token>(token), [begin = std::move(begin)](auto on_end) mutable {
+        return begin([on_end](Result<T> end) {
+          on_end([result = std::move(end)]() mutable { return std::move(result); });
+        });
+      });
 }
 
 }  // namespace paxos::net

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <stop_token>
 
 #include "lockservice/client/options_io.h"
@@ -14,6 +15,12 @@ inline constexpr std::chrono::milliseconds kLongestWait = std::chrono::years{10}
 
 constexpr std::chrono::milliseconds BoundedWait(std::chrono::milliseconds time) {
   return std::clamp(time, std::chrono::milliseconds{0}, kLongestWait);
+}
+
+// For a call that does not queue. There, a timeout of 0 or less is the same as none.
+inline std::optional<std::chrono::milliseconds> TimeLimitOf(const WaitOptions& wait) {
+  if (!wait.timeout || wait.timeout->count() <= 0) return std::nullopt;
+  return BoundedWait(*wait.timeout);
 }
 
 inline paxos::Status WaitTimedOut() { return {paxos::ErrorCode::kTimeout, "the wait timed out"}; }

@@ -101,6 +101,8 @@ Status ToStatus(const CallError& error) {
       return Status(ErrorCode::kUnavailable, error.message + "; open another session")
           .WithReason(is_session_forbidden ? refusal.reason() : ErrorReason::kSessionEnded);
     case CallFailure::kUnreachable:
+      if (error.message == detail::kAbandoned)
+        return Status(ErrorCode::kConflict, error.message).WithReason(ErrorReason::kCancelled);
       return Status(ErrorCode::kNotFound, "no leader answers: " + error.message)
           .WithReason(ErrorReason::kNoAnswer);
     case CallFailure::kOverloaded:

@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 
@@ -21,6 +22,9 @@ std::string Explain(const Denied& denied);
 paxos::Status FailureOf(const CallResult& result);
 
 namespace detail {
+
+// The message of a CallFailure::kUnreachable whose caller has cancelled the wait for the answer.
+inline constexpr std::string_view kAbandoned = "the wait was cancelled, but the call goes on";
 
 // For a call that the client itself turns down, before it has changed anything.
 inline paxos::Status Mistake(std::string message) {

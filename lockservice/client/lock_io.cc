@@ -7,6 +7,8 @@
 
 namespace lockservice {
 
+using detail::Delivery;
+using detail::OnEnd;
 using paxos::ErrorCode;
 using paxos::ErrorReason;
 using paxos::Instant;
@@ -14,13 +16,20 @@ using paxos::Status;
 
 namespace {
 
-// Sends the Take of one exclusive name as an Acquire, and words the answer as that of a Take.
-CallResult AcquirePlainly(SessionThread& thread, const Take& take, const WaitOptions& wait) {
-  const std::string& name = take.claims.front().name;
-  CallResult result = thread.Perform(Acquire{name, take.owner, take.queueing, take.note}, wait);
+Acquire AsAcquire(const Take& take) {
+  return {take.claims.front().name, take.owner, take.queueing, take.note};
+}
+
+// Words the answer to an Acquire as that of a Take.
+CallResult AsAnswerToTake(CallResult result, const std::string& name) {
   if (const auto* granted = std::get_if<Granted>(&result)) return Taken{*granted};
   if (const auto* busy = std::get_if<Busy>(&result)) return Denied{*busy, Denial::kBusy, name};
   return result;
+}
+
+template <class Outcome>
+void Fail(const OnEnd<Outcome>& on_end, Status error) {
+  on_end([error = std::move(error)]() -> Outcome { return error; });
 }
 
 Status NotHeldByHandle(const std::string& name) {
@@ -40,24 +49,53 @@ Take Lock::TakeFor(const std::string& name, const LockOptions& options, OwnerId 
 
 Deniable<Lock> Lock::Obtain(const std::shared_ptr<SessionThread>& thread, Take take,
                             const WaitOptions& wait, Wording wording) {
-  Deniable<Taken> taken =
-      ReplyAs<Taken>(wording == Wording::kPlain ? AcquirePlainly(*thread, take, wait)
-                                                : thread->Perform(take, wait));
-  if (taken.denied()) return {taken.error(), taken.denied()};
-  if (!taken.has_value()) return taken.error().Annotate(take.claims.front().name);
-  return Accept(thread, std::move(take), std::move(*taken), wording);
+  return thread->Await<Deniable<Lock>>(
+      [&](auto on_end) { StartObtain(thread, std::move(take), wait, wording, on_end); });
+}
+
+void Lock::StartObtain(const std::shared_ptr<SessionThread>& thread, Take take,
+                       const WaitOptions& wait, Wording wording, OnEnd<Deniable<Lock>> on_end) {
+  Operation operation = wording == Wording::kPlain ? Operation(AsAcquire(take)) : Operation(take);
+  auto on_answer = [thread, take = std::move(take), wording,
+                    on_end = std::move(on_end)](const Delivery<CallResult>& answer) {
+    const std::string& name = take.claims.front().name;
+    Deniable<Taken> taken = ReplyAs<Taken>(AsAnswerToTake(answer(), name));
+    if (taken.denied())
+      return on_end([taken] { return Deniable<Lock>(taken.error(), taken.denied()); });
+    if (!taken.has_value()) return Fail(on_end, taken.error().Annotate(name));
+    StartAccept(Lock(thread, take, std::move(*taken), wording), on_end);
+  };
+  thread->StartOperation(std::move(operation), wait, {}, std::move(on_answer));
 }
 
 Deniable<Lock> Lock::Accept(const std::shared_ptr<SessionThread>& thread, Take take, Taken taken,
                             Wording wording) {
-  Lock lock(thread, std::move(take), std::move(taken), wording);
-  if (lock.take_.terms.durable_owner.empty() || lock.taken_over()) return lock;
-  const CallResult result =
-      thread->Perform(Confirm{lock.take_.claims, lock.take_.owner, lock.token()});  // [S18]
-  if (std::holds_alternative<Touched>(result)) return lock;
-  // The Confirm may still take effect, and the destructor would then leave the lock behind.
-  lock.GiveUnheard(lock.AsGive());
-  return FailureOf(result).Annotate(lock.name_ + ": confirm the durable lock").WithUnknownEffect();
+  return thread->Await<Deniable<Lock>>([&](auto on_end) {
+    StartAccept(Lock(thread, std::move(take), std::move(taken), wording), on_end);
+  });
+}
+
+void Lock::StartAccept(Lock granted, OnEnd<Deniable<Lock>> on_end) {
+  // Nobody has worked under a lock that was never delivered, so a durable one is freed too. One
+  // that was taken over is left behind again (S18).
+  const std::shared_ptr<Lock> lock(new Lock(std::move(granted)), [](Lock* left) {
+    if (left->thread_ != nullptr && !left->taken_over()) left->GiveUnheard(left->AsGive());
+    delete left;
+  });
+  const auto deliver = [lock]() -> Deniable<Lock> { return std::move(*lock); };
+  if (lock->take_.terms.durable_owner.empty() || lock->taken_over()) return on_end(deliver);
+  auto on_answer = [lock, deliver, on_end = std::move(on_end)](const Delivery<CallResult>& answer) {
+    const CallResult result = answer();
+    if (std::holds_alternative<Touched>(result)) return on_end(deliver);
+    // The Confirm may still take effect, and the destructor would then leave the lock behind.
+    lock->GiveUnheard(lock->AsGive());
+    Fail(
+        on_end,
+        FailureOf(result).Annotate(lock->name_ + ": confirm the durable lock").WithUnknownEffect());
+  };
+  const auto thread = lock->thread_;
+  thread->StartOperation(Confirm{lock->take_.claims, lock->take_.owner, lock->token()},  // [S18]
+                         {}, {}, std::move(on_answer));
 }
 
 Lock::Lock(std::shared_ptr<SessionThread> thread, Take take, Taken taken, Wording wording)
@@ -120,51 +158,93 @@ Deniable<Token> Lock::Upgrade(const WaitOptions& wait) {
   const auto thread = thread_;  // a callback may release the lock meanwhile
   Deniable<Lock> stronger = Obtain(thread, std::move(*take), wait, Wording::kTake);
   if (!stronger.has_value()) return {stronger.error(), stronger.denied()};
-  stronger->stop_token_ = stop_token_;
   // If this fails, the session has ended or goes on trying.
   static_cast<void>(Release());
-  *this = std::move(*stronger);
+  Become(std::move(*stronger));
   return token();
 }
 
+// Unlike Upgrade, it does not wait until the shared grant is given back.
+void Lock::StartUpgrade(const WaitOptions& wait, OnEnd<Deniable<Token>> on_end) {
+  paxos::Result<Take> take = Converted(Mode::kExclusive);
+  if (!take.has_value()) return Fail(on_end, take.error());
+  const auto become = [this](Deniable<Lock> stronger) -> Deniable<Token> {
+    if (!stronger.has_value()) return {stronger.error(), stronger.denied()};
+    Become(std::move(*stronger));
+    return token();
+  };
+  const auto thread = thread_;  // the handler may destroy the lock meanwhile
+  StartObtain(thread, std::move(*take), wait, Wording::kTake,
+              detail::Converting<Deniable<Lock>>(std::move(on_end), become));
+}
+
 Status Lock::Downgrade() {
-  paxos::Result<Take> take = Converted(Mode::kShared);
-  if (!take.has_value()) return take.error();
+  if (thread_ == nullptr) return NotHeldByHandle(name_);
   const auto thread = thread_;  // a callback may release the lock meanwhile
-  const CallResult result = thread->Perform(Transact{.take = *take, .gives = {AsGive()}}, {},
-                                            {.stops_locks_if_unanswered = true});
-  if (const auto* committed = std::get_if<Committed>(&result); committed && committed->taken) {
-    Lock weaker(thread, std::move(*take), *committed->taken, Wording::kTake);
-    weaker.stop_token_ = stop_token_;
-    Forget();
-    *this = std::move(weaker);
-    return Status::Ok();
-  }
-  Status failure = FailureOf(result).Annotate("downgrade " + name_);
-  if (failure.reason() != ErrorReason::kNoAnswer) return failure;
-  // The command goes on, and the client gives back what it takes (S14).
-  Abandon();
-  return failure.WithReason(ErrorReason::kGoesOn);
+  return thread->Await<Status>([&](auto on_end) { StartDowngrade({}, on_end); });
+}
+
+void Lock::StartDowngrade(const WaitOptions& wait, OnEnd<Status> on_end) {
+  paxos::Result<Take> take = Converted(Mode::kShared);
+  if (!take.has_value()) return Fail(on_end, take.error());
+  const auto thread = thread_;
+  auto on_answer = [this, thread, take = *take,
+                    on_end = std::move(on_end)](const Delivery<CallResult>& answer) {
+    const CallResult result = answer();
+    if (const auto* committed = std::get_if<Committed>(&result); committed && committed->taken) {
+      const auto weaker =
+          std::make_shared<Lock>(Lock(thread, take, *committed->taken, Wording::kTake));
+      return on_end([this, weaker] {
+        Forget();
+        Become(std::move(*weaker));
+        return Status::Ok();
+      });
+    }
+    on_end([this, result] {
+      Status failure = FailureOf(result).Annotate("downgrade " + name_);
+      if (failure.reason() != ErrorReason::kNoAnswer) return failure;
+      // The command goes on, and the client gives back what it takes (S14).
+      Abandon();
+      return failure.WithReason(ErrorReason::kGoesOn);
+    });
+  };
+  thread->StartOperation(Transact{.take = *take, .gives = {AsGive()}}, wait,
+                         {.stops_locks_if_unanswered = true}, std::move(on_answer));
+}
+
+void Lock::Become(Lock other) {
+  other.stop_token_ = stop_token_;
+  *this = std::move(other);
 }
 
 // ---- giving back ----------------------------------------------------------------------------
 
 Status Lock::Release() {
   if (thread_ == nullptr) return NotHeldByHandle(name_);
-  if (thread_->IsInherited()) stop_token_ = stop_token();  // it stays stopped
-  if (thread_->IsCurrent()) {
+  if (thread_->IsCurrent() && !thread_->IsInherited()) {
     GiveUnheard(AsGive());
     return Status(ErrorCode::kUnavailable,
                   name_ + ": given back, but a callback cannot wait for the answer")
         .WithReason(ErrorReason::kGoesOn);
   }
-  const CallResult result =
-      std::exchange(thread_, nullptr)->Perform(Worded(AsGive()), {}, {.is_always_made = true});
-  if (std::holds_alternative<Released>(result)) return Status::Ok();
-  const Status failure = FailureOf(result).Annotate(name_);
-  // The handle is empty, so only the client can go on asking, and it does.
-  return failure.reason() == ErrorReason::kNoAnswer ? failure.WithReason(ErrorReason::kGoesOn)
-                                                    : failure;
+  const auto thread = thread_;
+  return thread->Await<Status>([&](auto on_end) { StartRelease({}, on_end); });
+}
+
+void Lock::StartRelease(const WaitOptions& wait, OnEnd<Status> on_end) {
+  if (thread_ == nullptr) return Fail(on_end, NotHeldByHandle(name_));
+  if (thread_->IsInherited()) stop_token_ = stop_token();  // it stays stopped
+  const auto read = [name = name_](const CallResult& result) {
+    if (std::holds_alternative<Released>(result)) return Status::Ok();
+    const Status failure = FailureOf(result).Annotate(name);
+    // The handle is empty, so only the client can go on asking, and it does.
+    return failure.reason() == ErrorReason::kNoAnswer ? failure.WithReason(ErrorReason::kGoesOn)
+                                                      : failure;
+  };
+  const auto thread = std::exchange(thread_, nullptr);
+  thread->StartOperation(Worded(AsGive()), wait,
+                         {.is_always_made = true, .is_abandoned_at_cancel = true},
+                         detail::Converting<CallResult>(std::move(on_end), read));
 }
 
 Operation Lock::Worded(Give give) const {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "lockservice/client/delivery.h"
 #include "lockservice/client/denial.h"
 #include "lockservice/client/options_io.h"
 
@@ -56,6 +57,16 @@ class Lock {
   // learn the answer: kUnavailable.
   paxos::Status Release();
 
+  // ---- with completion tokens. Include async_io.h, which defines and describes them.
+  template <class CompletionToken>
+  auto AsyncUpgrade(WaitOptions wait, CompletionToken&& token);
+  template <class CompletionToken>
+  auto AsyncDowngrade(WaitOptions wait, CompletionToken&& token);
+  template <class CompletionToken>
+  auto AsyncRelease(WaitOptions wait, CompletionToken&& token);
+  template <class CompletionToken>
+  auto AsyncRelease(CompletionToken&& token);
+
  private:
   friend class Session;
   friend class Transaction;
@@ -71,6 +82,17 @@ class Lock {
                                Wording wording);
   Lock(std::shared_ptr<SessionThread> thread, Take take, Taken taken, Wording wording);
 
+  // These begin a call, and return.
+  static void StartObtain(const std::shared_ptr<SessionThread>& thread, Take take,
+                          const WaitOptions& wait, Wording wording,
+                          detail::OnEnd<Deniable<Lock>> on_end);
+  static void StartAccept(Lock granted, detail::OnEnd<Deniable<Lock>> on_end);
+  void StartUpgrade(const WaitOptions& wait, detail::OnEnd<Deniable<Token>> on_end);
+  void StartDowngrade(const WaitOptions& wait, detail::OnEnd<paxos::Status> on_end);
+  void StartRelease(const WaitOptions& wait, detail::OnEnd<paxos::Status> on_end);
+
+  // Takes over another grant of its names, gives back its own, and keeps its stop token.
+  void Become(Lock other);
   [[nodiscard]] paxos::Result<Take> Converted(Mode to) const;
   [[nodiscard]] Give AsGive() const { return {take_.claims, take_.owner, taken_.token}; }
   [[nodiscard]] Operation Worded(Give give) const;

@@ -8,6 +8,7 @@
 
 namespace lockservice {
 
+using detail::OnEnd;
 using paxos::Instant;
 using paxos::Status;
 
@@ -26,6 +27,15 @@ template <class Reply>
 paxos::Result<Reply> ReadReply(CallResult result) {
   if (auto* reply = std::get_if<Reply>(&result)) return std::move(*reply);
   return FailureOf(result).WithoutEffect();
+}
+
+void ReadWithin(SessionThread& thread, Query query, paxos::Duration timeout,
+                const std::stop_token& cancel, OnEnd<paxos::Result<ReadResult>> on_end) {
+  auto begin = [query = std::move(query), timeout](Client& client, Instant now) {
+    return client.Read(now, query, timeout);
+  };
+  thread.Start(std::move(begin), cancel, {.waits_for_upgrade = true},
+               detail::Converting<CallResult>(std::move(on_end), ReadReply<ReadResult>));
 }
 
 }  // namespace
@@ -56,27 +66,54 @@ paxos::Result<QueryReply> Observer::Read(Query query) {
 }
 
 paxos::Result<ReadResult> Observer::ReadIndexed(Query query, const std::stop_token& cancel) {
-  const SessionOptions& options = thread_->options();
-  const auto read_within = [&](paxos::Duration timeout) {
-    return ReadReply<ReadResult>(thread_->CallOnceUpgraded(
-        [&](Client& client, Instant now) { return client.Read(now, query, timeout); }, cancel));
-  };
+  return thread_->Await<paxos::Result<ReadResult>>(
+      [&](auto on_end) { StartRead(std::move(query), {.cancel = cancel}, on_end); });
+}
+
+void Observer::StartRead(Query query, const WaitOptions& wait,
+                         OnEnd<paxos::Result<ReadResult>> on_end) {
+  const auto thread = thread_;  // the handler may destroy the observer meanwhile
+  const SessionOptions& options = thread->options();
+  const std::optional<std::chrono::milliseconds> limit = TimeLimitOf(wait);
   auto* events = std::get_if<ReadEvents>(&query);
-  if (events != nullptr && events->wait.count() > 0) {
-    events->wait = BoundedWait(std::min(events->wait, LongestWaitForEvents(options)));
-    paxos::Result<ReadResult> page = read_within(events->wait + options.client.answer_timeout);
-    if (page.has_value() || page.error().reason() != paxos::ErrorReason::kNoAnswer) return page;
+  if (events == nullptr || events->wait.count() <= 0) {
+    return ReadWithin(*thread, std::move(query), limit.value_or(options.patience), wait.cancel,
+                      std::move(on_end));
+  }
+  const WaitDeadline deadline({limit});
+  events->wait =
+      BoundedWait(std::min({events->wait, LongestWaitForEvents(options), deadline.left() / 2}));
+  const auto timeout =
+      std::min<paxos::Duration>(events->wait + options.client.answer_timeout, deadline.left());
+  auto on_page = [thread, again = *events, limit, deadline, cancel = wait.cancel,
+                  on_end = std::move(on_end)](
+                     const detail::Delivery<paxos::Result<ReadResult>>& answer) mutable {
+    paxos::Result<ReadResult> page = answer();
+    if (page.has_value() || page.error().reason() != paxos::ErrorReason::kNoAnswer)
+      return on_end([result = std::move(page)]() mutable { return std::move(result); });
     // A late page does not show that no server answers: the next server waits anew, and a frozen
     // one is left only when it is asked again. A read that does not wait shows it.
-    events->wait = {};
-  }
-  return read_within(options.patience);
+    again.wait = {};
+    ReadWithin(*thread, again, limit ? deadline.left() : thread->options().patience, cancel,
+               on_end);
+  };
+  ReadWithin(*thread, std::move(query), timeout, wait.cancel, std::move(on_page));
 }
 
 paxos::Result<StaleResult> Observer::ReadLocal(Query query, LocalReadOptions options) {
-  return ReadReply<StaleResult>(thread_->CallOnceUpgraded([&](Client& client, Instant now) {
-    return client.ReadLocal(now, query, options, thread_->options().patience);
-  }));
+  return thread_->Await<paxos::Result<StaleResult>>(
+      [&](auto on_end) { StartReadLocal(std::move(query), options, {}, on_end); });
+}
+
+void Observer::StartReadLocal(Query query, LocalReadOptions options, const WaitOptions& wait,
+                              OnEnd<paxos::Result<StaleResult>> on_end) {
+  const auto thread = thread_;
+  const paxos::Duration timeout = TimeLimitOf(wait).value_or(thread->options().patience);
+  auto begin = [query = std::move(query), options, timeout](Client& client, Instant now) {
+    return client.ReadLocal(now, query, options, timeout);
+  };
+  thread->Start(std::move(begin), wait.cancel, {.waits_for_upgrade = true},
+                detail::Converting<CallResult>(std::move(on_end), ReadReply<StaleResult>));
 }
 
 paxos::Result<StaleResult> Observer::ReadStale(Query query) {

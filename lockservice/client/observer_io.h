@@ -11,6 +11,7 @@
 #include <utility>
 #include <variant>
 
+#include "lockservice/client/delivery.h"
 #include "lockservice/client/denial.h"
 #include "lockservice/client/options_io.h"
 
@@ -38,11 +39,7 @@ class Observer {
   // The same as the kind of reply that the query gets (objects/query.h).
   template <class Reply>
   paxos::Result<Indexed<Reply>> ReadAs(Query query, const std::stop_token& cancel = {}) {
-    paxos::Result<ReadResult> read = ReadIndexed(std::move(query), cancel);
-    if (!read.has_value()) return read.error();
-    auto* reply = std::get_if<Reply>(&read->reply);
-    if (reply == nullptr) return FailureOf(*std::move(read)).WithoutEffect();
-    return Indexed<Reply>{std::move(*reply), read->index};
+    return As<Reply>(ReadIndexed(std::move(query), cancel));
   }
   // S23: from whichever server is connected, also without a quorum. It says its index and its age,
   // and is never a reason to believe that a lock is held. A Check is read linearizably all the
@@ -50,6 +47,17 @@ class Observer {
   paxos::Result<StaleResult> ReadLocal(Query query, LocalReadOptions options = {});
   // As ReadLocal without a greatest age, but a Check is read locally too.
   paxos::Result<StaleResult> ReadStale(Query query);
+
+  // ---- with completion tokens. Include async_io.h, which defines and describes them.
+  template <class CompletionToken>
+  auto AsyncReadIndexed(Query query, WaitOptions wait, CompletionToken&& token);
+  template <class Reply, class CompletionToken>
+  auto AsyncReadAs(Query query, WaitOptions wait, CompletionToken&& token);
+  template <class Reply, class CompletionToken>
+  auto AsyncReadAs(Query query, CompletionToken&& token);
+  template <class CompletionToken>
+  auto AsyncReadLocal(Query query, LocalReadOptions options, WaitOptions wait,
+                      CompletionToken&& token);
 
   // Whether this process is a forked child of the one that opened it.
   [[nodiscard]] bool IsInherited() const;
@@ -59,6 +67,21 @@ class Observer {
   explicit Observer(std::shared_ptr<SessionThread> thread) : thread_(std::move(thread)) {}
 
   const std::shared_ptr<SessionThread> thread_;
+
+ private:
+  template <class Reply>
+  static paxos::Result<Indexed<Reply>> As(paxos::Result<ReadResult> read) {
+    if (!read.has_value()) return read.error();
+    auto* reply = std::get_if<Reply>(&read->reply);
+    if (reply == nullptr) return FailureOf(*std::move(read)).WithoutEffect();
+    return Indexed<Reply>{std::move(*reply), read->index};
+  }
+
+  // These begin a call, and return.
+  void StartRead(Query query, const WaitOptions& wait,
+                 detail::OnEnd<paxos::Result<ReadResult>> on_end);
+  void StartReadLocal(Query query, LocalReadOptions options, const WaitOptions& wait,
+                      detail::OnEnd<paxos::Result<StaleResult>> on_end);
 };
 
 }  // namespace lockservice

@@ -1,4 +1,4 @@
-// The options of the blocking client (session_io.h).
+// The options of a Session and of its calls (session_io.h).
 #pragma once
 
 #include <chrono>

@@ -1,28 +1,69 @@
 #include "lockservice/client/session_io.h"
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
+#include "lockservice/client/deadline_io.h"
 #include "lockservice/client/session_thread_io.h"
 #include "net/runtime.h"
 
 namespace lockservice {
 
+using detail::OnEnd;
 using paxos::Instant;
 using paxos::Status;
+
+namespace {
+
+auto Opening(const SessionOptions& options) {
+  return [ttl = options.ttl, patience = options.patience](Client& client, Instant now) {
+    return client.Open(now, ttl, patience);
+  };
+}
+
+bool MayTakeALock(const Operation& operation) {
+  if (const auto* lease = detail::Find<LeaseCall>(operation)) return TakeOf(*lease) != nullptr;
+  if (const auto* transact = detail::Find<Transact>(operation)) return transact->take.has_value();
+  return detail::Find<Take>(operation) != nullptr || detail::Find<Acquire>(operation) != nullptr;
+}
+
+}  // namespace
 
 paxos::Result<std::unique_ptr<Session>> Session::Open(SessionOptions options) {
   if (Status valid = ValidateOptions(options); !valid.ok()) return valid.WithoutEffect();
   const auto thread = SessionThread::Make(std::move(options));
-  const CallResult opened = thread->Call([&](Client& client, Instant now) {
-    return client.Open(now, thread->options().ttl, thread->options().patience);
-  });
-  if (const auto* session = std::get_if<paxos::SessionOpened>(&opened))
+  return FinishOpen(thread, thread->Call(Opening(thread->options())));
+}
+
+void Session::StartOpen(SessionOptions options, const std::stop_token& cancel,
+                        OnEnd<Opened> on_end) {
+  if (Status valid = ValidateOptions(options); !valid.ok())
+    return on_end([valid]() -> Opened { return valid.WithoutEffect(); });
+  const auto made = SessionThread::Make(std::move(options));
+  auto on_answer = [thread = made, on_end = std::move(on_end)](
+                       const detail::Delivery<CallResult>& answer) mutable {
+    const CallResult result = answer();
+    auto finish = [thread = std::move(thread), on_end = std::move(on_end), result]() mutable {
+      const auto opened =
+          std::make_shared<Opened>(FinishOpen(std::exchange(thread, nullptr), result));
+      on_end([opened] { return std::move(*opened); });
+    };
+    if (std::holds_alternative<paxos::SessionOpened>(result)) return finish();
+    std::thread(std::move(finish)).detach();  // the session's thread cannot wait for its own end
+  };
+  made->Start(Opening(made->options()), cancel, {.is_abandoned_at_cancel = true},
+              std::move(on_answer));
+}
+
+Session::Opened Session::FinishOpen(const std::shared_ptr<SessionThread>& thread,
+                                    const CallResult& result) {
+  if (const auto* session = std::get_if<paxos::SessionOpened>(&result))
     return std::unique_ptr<Session>(new Session(thread, session->session));
   thread->Stop();
   const std::string trouble = thread->last_trouble();
   // If a session was opened after all, it holds nothing, and ends with its TTL.
-  return FailureOf(opened).WithoutEffect().Annotate(
+  return FailureOf(result).WithoutEffect().Annotate(
       "open a session" + (trouble.empty() ? "" : " (last: " + trouble + ")"));
 }
 
@@ -33,32 +74,64 @@ paxos::Result<Lock> Session::Acquire(const std::string& name, const LockOptions&
 }
 
 Deniable<Lock> Session::Take(const std::string& name, const LockOptions& options) {
+  return thread_->Await<Deniable<Lock>>([&](auto on_end) { StartTake(name, options, on_end); });
+}
+
+void Session::StartTake(const std::string& name, const LockOptions& options,
+                        OnEnd<Deniable<Lock>> on_end) {
   lockservice::Take take = Lock::TakeFor(name, options, NewOwner());
   const bool is_plain =
       options.also.empty() && take.claims.front() == Claim{name} && take.terms == Terms{};
-  return Lock::Obtain(thread_, std::move(take), {options.timeout, options.cancel},
-                      is_plain ? Lock::Wording::kPlain : Lock::Wording::kTake);
+  const auto thread = thread_;  // the handler may destroy the session meanwhile
+  Lock::StartObtain(thread, std::move(take), {options.timeout, options.cancel},
+                    is_plain ? Lock::Wording::kPlain : Lock::Wording::kTake, std::move(on_end));
 }
 
 paxos::Result<std::uint32_t> Session::Break(lockservice::Break breaking) {
-  const std::string what = "break " + breaking.name;
-  const Deniable<Released> released = ReplyAs<Released>(Call(std::move(breaking)));
-  if (!released.has_value()) return released.error().Annotate(what);
-  return released->count;
+  return thread_->Await<paxos::Result<std::uint32_t>>(
+      [&](auto on_end) { StartBreak(std::move(breaking), {}, on_end); });
+}
+
+void Session::StartBreak(lockservice::Break breaking, const WaitOptions& wait,
+                         OnEnd<paxos::Result<std::uint32_t>> on_end) {
+  const auto read = [what = "break " +
+                            breaking.name](CallResult result) -> paxos::Result<std::uint32_t> {
+    const Deniable<Released> released = ReplyAs<Released>(std::move(result));
+    if (!released.has_value()) return released.error().Annotate(what);
+    return released->count;
+  };
+  StartCall(std::move(breaking), wait, detail::Converting<CallResult>(std::move(on_end), read));
 }
 
 CallResult Session::Call(Operation operation, const WaitOptions& wait) {
   return thread_->Perform(std::move(operation), wait);
 }
 
+void Session::StartCall(Operation operation, const WaitOptions& wait, OnEnd<CallResult> on_end) {
+  const CallTerms terms{.is_abandoned_at_cancel = !MayTakeALock(operation)};
+  const auto thread = thread_;
+  thread->StartOperation(std::move(operation), wait, terms, std::move(on_end));
+}
+
 OwnerId Session::NewOwner() { return thread_->NextOwner(); }
 
 Status Session::Ensure(std::chrono::milliseconds min_remaining) {
-  const auto ensure = [&](Client& client, Instant now) {
-    return client.Ensure(now, min_remaining, thread_->options().patience);
+  return thread_->Await<Status>([&](auto on_end) { StartEnsure(min_remaining, {}, on_end); });
+}
+
+void Session::StartEnsure(std::chrono::milliseconds min_remaining, const WaitOptions& wait,
+                          OnEnd<Status> on_end) {
+  const auto thread = thread_;
+  const paxos::Duration timeout = TimeLimitOf(wait).value_or(thread->options().patience);
+  const auto ensure = [min_remaining, timeout](Client& client, Instant now) {
+    return client.Ensure(now, min_remaining, timeout);
   };
-  const CallResult result = thread_->Call(ensure, {}, {.is_always_made = true});
-  return std::holds_alternative<Ensured>(result) ? Status::Ok() : FailureOf(result).WithoutEffect();
+  const auto read = [](const CallResult& result) {
+    return std::holds_alternative<Ensured>(result) ? Status::Ok()
+                                                   : FailureOf(result).WithoutEffect();
+  };
+  thread->Start(ensure, wait.cancel, {.is_always_made = true, .is_abandoned_at_cancel = true},
+                detail::Converting<CallResult>(std::move(on_end), read));
 }
 
 paxos::Duration Session::remaining() const {

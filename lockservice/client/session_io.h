@@ -1,4 +1,5 @@
-// Locks for programs. Calls block, and may come from any thread.
+// Locks for programs. Calls block, and may come from any thread. The Async... calls take Asio's
+// completion tokens instead. async_io.h defines them, so that only their users compile Asio.
 //
 //   auto session = Session::Open({.client = {.endpoints = {"10.0.0.1:7201", "10.0.0.2:7201"}}});
 //   if (!session.has_value()) return session.error();
@@ -67,6 +68,25 @@ class Session : public Observer {
   // Returns once that much validity is left (S16).
   paxos::Status Ensure(std::chrono::milliseconds min_remaining);
 
+  // ---- with completion tokens. Include async_io.h, which defines and describes them.
+  template <class CompletionToken>
+  static auto AsyncOpen(SessionOptions options, CompletionToken&& token);
+  template <class CompletionToken>
+  auto AsyncAcquire(std::string name, LockOptions options, CompletionToken&& token);
+  template <class CompletionToken>
+  auto AsyncAcquire(std::string name, CompletionToken&& token);
+  template <class CompletionToken>
+  auto AsyncTake(std::string name, LockOptions options, CompletionToken&& token);
+  template <class CompletionToken>
+  auto AsyncBreak(lockservice::Break breaking, WaitOptions wait, CompletionToken&& token);
+  template <class CompletionToken>
+  auto AsyncCall(Operation operation, WaitOptions wait, CompletionToken&& token);
+  template <class CompletionToken>
+  auto AsyncCall(Operation operation, CompletionToken&& token);
+  template <class CompletionToken>
+  auto AsyncEnsure(std::chrono::milliseconds min_remaining, WaitOptions wait,
+                   CompletionToken&& token);
+
   [[nodiscard]] paxos::SessionId id() const { return id_; }
   // For so long its locks are surely valid from now on; 0 if they are not.
   [[nodiscard]] paxos::Duration remaining() const;
@@ -80,6 +100,21 @@ class Session : public Observer {
   friend class Transaction;
   Session(std::shared_ptr<SessionThread> thread, paxos::SessionId id)
       : Observer(std::move(thread)), id_(id) {}
+
+  using Opened = paxos::Result<std::unique_ptr<Session>>;
+  // If no session was opened, this waits for the end of `thread`.
+  static Opened FinishOpen(const std::shared_ptr<SessionThread>& thread, const CallResult& result);
+
+  // These begin a call, and return.
+  static void StartOpen(SessionOptions options, const std::stop_token& cancel,
+                        detail::OnEnd<Opened> on_end);
+  void StartTake(const std::string& name, const LockOptions& options,
+                 detail::OnEnd<Deniable<Lock>> on_end);
+  void StartBreak(lockservice::Break breaking, const WaitOptions& wait,
+                  detail::OnEnd<paxos::Result<std::uint32_t>> on_end);
+  void StartCall(Operation operation, const WaitOptions& wait, detail::OnEnd<CallResult> on_end);
+  void StartEnsure(std::chrono::milliseconds min_remaining, const WaitOptions& wait,
+                   detail::OnEnd<paxos::Status> on_end);
 
   paxos::SessionId id_;
 };

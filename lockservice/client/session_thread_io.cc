@@ -39,7 +39,7 @@ SessionOptions Seeded(SessionOptions options) {
   return options;
 }
 
-// A Client would refuse releases too, so SessionThread::Call keeps the bound in its place.
+// A Client would refuse releases too, so SessionThread::Attempt keeps the bound in its place.
 ClientOptions WithoutCallsMax(ClientOptions options) {
   options.calls_max = std::numeric_limits<std::size_t>::max();
   return options;
@@ -64,12 +64,8 @@ bool IsBusy(const CallResult& result) {
 constexpr std::chrono::milliseconds kUpgradePauseMin{10};
 constexpr std::chrono::milliseconds kUpgradePauseMax{500};
 
-// False: it was cancelled.
-bool PauseFor(paxos::Duration time, const std::stop_token& cancel) {
-  std::promise<void> cancelled;
-  const std::future<void> heard = cancelled.get_future();
-  const std::stop_callback tell(cancel, [&] { cancelled.set_value(); });
-  return heard.wait_for(time) == std::future_status::timeout;
+detail::Delivery<CallResult> Delivering(CallResult result) {
+  return [result = std::move(result)]() mutable { return std::move(result); };
 }
 
 Queueing* QueueingOf(Operation& operation) {
@@ -79,6 +75,20 @@ Queueing* QueueingOf(Operation& operation) {
 }
 
 }  // namespace
+
+// Only the session's thread touches it, and Stop once that has ended.
+struct SessionThread::Caller {
+  std::function<CallId(Client&, Instant)> begin;
+  std::stop_token cancel;
+  CallTerms terms;
+  detail::OnEnd<CallResult> on_end;  // null: it has ended
+  WaitDeadline patience;             // for an upgrade
+  std::chrono::milliseconds pause = kUpgradePauseMin;
+  CallId call{};            // the latest attempt, and the key in `callers_`
+  bool is_pausing = false;  // that attempt is over
+  std::optional<paxos::net::Timer> timer{};
+  std::optional<std::stop_callback<std::function<void()>>> on_cancel{};
+};
 
 std::stop_token StoppedToken() {
   std::stop_source stopped;
@@ -101,50 +111,33 @@ std::shared_ptr<SessionThread> SessionThread::Make(SessionOptions options) {
 
 SessionThread::~SessionThread() { PAXOS_CHECK("CLIENT", !thread_.joinable()); }
 
-// The promise is kept before the turn ends, and completions come at its end.
-CallResult SessionThread::Call(std::function<CallId(Client&, Instant)> begin,
-                               const std::stop_token& cancel, const CallTerms& terms) {
+void SessionThread::Start(std::function<CallId(Client&, Instant)> begin, std::stop_token cancel,
+                          CallTerms terms, detail::OnEnd<CallResult> on_end) {
+  const auto refuse = [&](CallFailure why, const char* message) {
+    on_end(Delivering(CallError{why, message}));
+  };
   if (IsInherited())
-    return CallError{CallFailure::kNoSession, "the session belongs to the parent process"};
-  if (IsCurrent())
-    return CallError{CallFailure::kRefused, "a callback of the session cannot wait for it"};
-  const auto caller = std::make_shared<Caller>();
-  caller->stops_locks_if_unanswered = terms.stops_locks_if_unanswered;
-  const auto id = std::make_shared<CallId>();
-  std::future<CallResult> result = caller->promise.get_future();
-  const bool is_posted =
-      Post([this, caller, id, is_bounded = !terms.is_always_made, begin = std::move(begin)] {
-        if (is_bounded && loop_.client().pending() >= options_.client.calls_max)
-          return caller->promise.set_value(
-              CallError{CallFailure::kOverloaded, "this client has too many calls pending"});
-        *id = begin(loop_.client(), Now());
-        callers_.emplace(*id, caller);
+    return refuse(CallFailure::kNoSession, "the session belongs to the parent process");
+  if (IsCurrent() && is_awaited_by_callback_)
+    return refuse(CallFailure::kRefused, "a callback of the session cannot wait for it");
+  const std::shared_ptr<Caller> caller(new Caller{std::move(begin), std::move(cancel),
+                                                  std::move(terms), std::move(on_end),
+                                                  WaitDeadline({options_.patience})});
+  const bool is_posted = Post([this, caller] {
+    caller->timer.emplace(runtime_);
+    caller->on_cancel.emplace(caller->cancel, [this, weak = std::weak_ptr(caller)] {
+      Post([this, weak] {
+        if (const auto cancelled = weak.lock()) Withdraw(*cancelled);
       });
-  if (!is_posted) return CallError{CallFailure::kNoSession, "the session is closed"};
-  const std::stop_callback withdraw(cancel, [this, id] {
-    Post([this, id] {
-      loop_.client().Cancel(Now(), *id);
-      loop_.client().StopReading(Now(), *id);
     });
+    Attempt(caller);
   });
-  if (terms.undo && result.wait_for(BoundedWait(options_.patience)) == std::future_status::timeout)
-    Post([this, id, undo = *terms.undo] { GiveUp(*id, undo); });
-  return result.get();
+  if (!is_posted)
+    caller->on_end(Delivering(CallError{CallFailure::kNoSession, "the session is closed"}));
 }
 
-CallResult SessionThread::CallOnceUpgraded(const std::function<CallId(Client&, Instant)>& begin,
-                                           const std::stop_token& cancel, const CallTerms& terms) {
-  const WaitDeadline patience({options_.patience});
-  for (auto pause = kUpgradePauseMin;; pause = std::min(2 * pause, kUpgradePauseMax)) {
-    CallResult result = Call(begin, cancel, terms);
-    if (!WaitsForUpgrade(result) || patience.HasPassed()) return result;
-    if (!PauseFor(std::min(pause, patience.left()), cancel))
-      return CallError{CallFailure::kCancelled, "withdrawn"};
-  }
-}
-
-CallResult SessionThread::Perform(Operation operation, const WaitOptions& wait,
-                                  const CallTerms& terms) {
+void SessionThread::StartOperation(Operation operation, const WaitOptions& wait, CallTerms terms,
+                                   detail::OnEnd<CallResult> on_end) {
   Queueing* queueing = QueueingOf(operation);
   const bool tries = wait.timeout && wait.timeout->count() <= 0;
   if (tries && queueing != nullptr) *queueing = Queueing::kTry;
@@ -153,12 +146,35 @@ CallResult SessionThread::Perform(Operation operation, const WaitOptions& wait,
   if (queueing == nullptr || *queueing == Queueing::kTry) timeout = options_.patience;
   if (wait.timeout && !tries) timeout = BoundedWait(*wait.timeout);
   if (terms.undo) timeout.reset();  // after a timeout, the client would not tell of the answer
-  CallResult result = CallOnceUpgraded(
-      [&](Client& client, Instant now) { return client.Call(now, operation, timeout); },
-      wait.cancel, terms);
-  if (tries && wait.timeout->count() < 0 && IsBusy(result))
-    return CallError{CallFailure::kTimedOut, "it is not free, and the time limit has passed"};
-  return result;
+  if (tries && wait.timeout->count() < 0) {
+    on_end = detail::Converting<CallResult>(std::move(on_end), [](CallResult result) -> CallResult {
+      if (!IsBusy(result)) return result;
+      return CallError{CallFailure::kTimedOut, "it is not free, and the time limit has passed"};
+    });
+  }
+  terms.waits_for_upgrade = true;
+  auto begin = [operation = std::move(operation), timeout](Client& client, Instant now) {
+    return client.Call(now, operation, timeout);
+  };
+  Start(std::move(begin), wait.cancel, std::move(terms), std::move(on_end));
+}
+
+CallResult SessionThread::Call(std::function<CallId(Client&, Instant)> begin,
+                               const std::stop_token& cancel, const CallTerms& terms) {
+  return Await<CallResult>([&](auto on_end) { Start(std::move(begin), cancel, terms, on_end); });
+}
+
+CallResult SessionThread::CallOnceUpgraded(const std::function<CallId(Client&, Instant)>& begin,
+                                           const std::stop_token& cancel, const CallTerms& terms) {
+  CallTerms waiting = terms;
+  waiting.waits_for_upgrade = true;
+  return Call(begin, cancel, waiting);
+}
+
+CallResult SessionThread::Perform(Operation operation, const WaitOptions& wait,
+                                  const CallTerms& terms) {
+  return Await<CallResult>(
+      [&](auto on_end) { StartOperation(std::move(operation), wait, terms, on_end); });
 }
 
 // Signals are for the program's own threads, whichever of them waits for one; faults are whose they
@@ -195,17 +211,18 @@ void SessionThread::Close() {
 
 void SessionThread::Stop() {
   if (IsInherited() || (IsCurrent() && is_closed_by_callback_)) return;
+  if (IsCurrent()) return Close();
   {
     const std::lock_guard lock(mutex_);
     if (std::exchange(is_stopped_, true)) return;
-    // Behind everything that was posted, so that whoever waits has a promise to be kept.
+    // Behind everything that was posted, so that whoever waits is among the callers.
     runtime_.Post([this] { runtime_.Stop(); });
   }
   thread_.join();
   valid_until_ = Instant::min().time_since_epoch().count();
   StopLocks();
   for (const auto& [id, caller] : std::exchange(callers_, {}))
-    caller->promise.set_value(CallError{CallFailure::kNoSession, "the session is closed"});
+    Finish(*caller, CallError{CallFailure::kNoSession, "the session is closed"});
 }
 
 // In the order that never joins an old validity to a new time in suspend.
@@ -247,24 +264,64 @@ bool SessionThread::Post(std::function<void()> function) {
 
 // ---- on the thread --------------------------------------------------------------------------
 
-void SessionThread::GiveUp(CallId call, Operation undo) {
-  if (!callers_.contains(call)) return;
-  OnCompletion({call, CallError{CallFailure::kUnreachable, "no answer in time"}});
-  undos_.emplace(call, std::move(undo));
+// The caller is entered before the turn ends, and completions come at its end.
+void SessionThread::Attempt(const std::shared_ptr<Caller>& caller) {
+  if (!caller->terms.is_always_made && loop_.client().pending() >= options_.client.calls_max)
+    return Finish(*caller,
+                  CallError{CallFailure::kOverloaded, "this client has too many calls pending"});
+  caller->is_pausing = false;
+  caller->call = caller->begin(loop_.client(), Now());
+  callers_.emplace(caller->call, caller);
+  if (caller->terms.undo)
+    caller->timer->SetAfter(BoundedWait(options_.patience), [this, caller] { GiveUp(*caller); });
+}
+
+void SessionThread::Withdraw(Caller& caller) {
+  if (!caller.on_end) return;
+  if (caller.is_pausing) return Finish(caller, CallError{CallFailure::kCancelled, "withdrawn"});
+  if (caller.terms.is_abandoned_at_cancel)
+    return Finish(caller, CallError{CallFailure::kUnreachable, std::string(detail::kAbandoned)});
+  loop_.client().Cancel(Now(), caller.call);
+  loop_.client().StopReading(Now(), caller.call);
+}
+
+void SessionThread::GiveUp(Caller& caller) {
+  undos_.emplace(caller.call, *caller.terms.undo);
+  OnTurnEnd();
+  Finish(caller, CallError{CallFailure::kUnreachable, "no answer in time"});
 }
 
 void SessionThread::OnCompletion(const Completion& completion) {
   if (auto undo = undos_.extract(completion.call))
     loop_.client().Call(Now(), std::move(undo.mapped()));
-  const auto waiting = callers_.extract(completion.call);
-  if (waiting.empty()) return;
-  Caller& caller = *waiting.mapped();
+  const auto waiting = callers_.find(completion.call);
+  if (waiting == callers_.end()) return;
+  const std::shared_ptr<Caller> caller = waiting->second;
   OnTurnEnd();  // [S16] the caller must see the validity that its answer has brought
-  if (caller.stops_locks_if_unanswered && IsUnanswered(completion.result)) {
+  if (caller->terms.waits_for_upgrade && WaitsForUpgrade(completion.result) &&
+      !caller->patience.HasPassed())
+    return PauseForUpgrade(*caller);
+  Finish(*caller, completion.result);
+}
+
+// The caller stays in `callers_` meanwhile, where Stop finds it.
+void SessionThread::PauseForUpgrade(Caller& caller) {
+  caller.is_pausing = true;
+  if (caller.cancel.stop_requested()) return Withdraw(caller);
+  caller.timer->SetAfter(std::min(caller.pause, caller.patience.left()),
+                         [this, call = caller.call] { Attempt(callers_.extract(call).mapped()); });
+  caller.pause = std::min(2 * caller.pause, kUpgradePauseMax);
+}
+
+void SessionThread::Finish(Caller& caller, CallResult result) {
+  const auto kept = callers_.extract(caller.call);
+  caller.timer.reset();
+  caller.on_cancel.reset();
+  if (caller.terms.stops_locks_if_unanswered && IsUnanswered(result)) {
     StopLocks();
     if (is_told_safe_ && !is_closed_by_callback_) RenewStopSource();
   }
-  caller.promise.set_value(completion.result);
+  std::exchange(caller.on_end, nullptr)(Delivering(std::move(result)));
 }
 
 // What was told to stop stays told; what is granted once the session is safe again is not (S15).

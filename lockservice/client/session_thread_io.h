@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "lockservice/client/client_io.h"
+#include "lockservice/client/delivery.h"
 #include "lockservice/client/session_io.h"
 
 namespace lockservice {
@@ -30,6 +31,11 @@ struct CallTerms {
   // If no server answers in time, the stop tokens of the session's locks are stopped. That comes
   // before the client gives back what the call has taken.
   bool stops_locks_if_unanswered = false;
+  // It is made again while the answer is kNotUpgraded, for as long as the session's patience.
+  bool waits_for_upgrade = false;
+  // A cancellation ends the wait at once, and the call goes on. Not for a call that takes a lock,
+  // since nobody would hear of the grant.
+  bool is_abandoned_at_cancel = false;
 };
 
 class SessionThread final : public std::enable_shared_from_this<SessionThread>,
@@ -41,22 +47,42 @@ class SessionThread final : public std::enable_shared_from_this<SessionThread>,
   // Stop must have been called.
   ~SessionThread() override;
 
-  // Begins a call of the client and waits for its completion. `cancel` withdraws it. Refused on the
-  // session's own thread, which would wait for itself.
+  // Begins a call of the client, and returns. `cancel` withdraws it.
+  void Start(std::function<CallId(Client&, paxos::Instant)> begin, std::stop_token cancel,
+             CallTerms terms, detail::OnEnd<CallResult> on_end);
+  // The same for an operation; see Session::Call.
+  void StartOperation(Operation operation, const WaitOptions& wait, CallTerms terms,
+                      detail::OnEnd<CallResult> on_end);
+  // Runs `start(on_end)`, and waits for the outcome. The session's own thread would wait for
+  // itself, so there the call that `start` begins is refused.
+  template <class Outcome, class Function>
+  Outcome Await(const Function& start) {
+    const auto promise = std::make_shared<std::promise<detail::Delivery<Outcome>>>();
+    std::future<detail::Delivery<Outcome>> ended = promise->get_future();
+    const bool is_callback = IsCurrent();
+    if (is_callback) is_awaited_by_callback_ = true;
+    start(
+        [promise](detail::Delivery<Outcome> delivery) { promise->set_value(std::move(delivery)); });
+    if (is_callback) is_awaited_by_callback_ = false;
+    return ended.get()();
+  }
+
+  // As Start, and waits for the completion.
   CallResult Call(std::function<CallId(Client&, paxos::Instant)> begin,
                   const std::stop_token& cancel = {}, const CallTerms& terms = {});
   // The same without waiting, however many calls are pending; nobody hears of the completion.
   void Begin(std::function<CallId(Client&, paxos::Instant)> begin);
-  // As Call, and again while the answer is kNotUpgraded, for as long as the session's patience.
+  // As Call, with CallTerms::waits_for_upgrade.
   CallResult CallOnceUpgraded(const std::function<CallId(Client&, paxos::Instant)>& begin,
                               const std::stop_token& cancel = {}, const CallTerms& terms = {});
-  // See Session::Call.
+  // As StartOperation, and waits for the completion.
   CallResult Perform(Operation operation, const WaitOptions& wait = {},
                      const CallTerms& terms = {});
   // Closes the session, and then does as Stop. For a callback, which cannot wait, a thread of its
   // own does both; the locks are invalid at once, and no callback follows.
   void Close();
-  // The last call: waits for the thread's end. What is pending completes as kNoSession.
+  // The last call: waits for the thread's end. What is pending completes as kNoSession. For a
+  // callback, it does as Close.
   void Stop();
 
   // Whether the caller is a callback of the session.
@@ -76,15 +102,16 @@ class SessionThread final : public std::enable_shared_from_this<SessionThread>,
   [[nodiscard]] std::stop_token stop_token();
 
  private:
-  struct Caller {
-    std::promise<CallResult> promise{};
-    bool stops_locks_if_unanswered = false;
-  };
+  struct Caller;
 
   void Run();
   void StopLocks();
   void RenewStopSource();
-  void GiveUp(CallId call, Operation undo);
+  void Attempt(const std::shared_ptr<Caller>& caller);
+  void Withdraw(Caller& caller);
+  void GiveUp(Caller& caller);
+  void PauseForUpgrade(Caller& caller);
+  void Finish(Caller& caller, CallResult result);
   void OnCompletion(const Completion& completion) override;
   void OnStateChange(const StateChange& change) override;
   void OnTurnEnd() override;
@@ -105,6 +132,7 @@ class SessionThread final : public std::enable_shared_from_this<SessionThread>,
   std::map<CallId, Operation> undos_;  // of calls whose callers have given up
   bool is_told_safe_ = true;           // by the last change of state
   bool is_closed_by_callback_ = false;
+  bool is_awaited_by_callback_ = false;
   paxos::net::Runtime runtime_;
   ClientLoop loop_;
   std::thread thread_;
