@@ -1,12 +1,27 @@
 #include "paxos/reply_checks.h"
 
+#include <algorithm>
+
 #include "paxos/core/quorum.h"
 
 namespace paxos {
+namespace {
+
+bool Differ(const std::map<NodeId, std::uint32_t>& replies) {
+  return std::ranges::any_of(
+      replies, [&](const auto& each) { return each.second != replies.begin()->second; });
+}
+
+}  // namespace
 
 void ReplyChecks::OnCheck(NodeId node, const ReplyCheck& check) {
   checks_[check.index][node] = check.replies;
   if (checks_.size() > kChecksMax) checks_.erase(checks_.begin());
+}
+
+bool ReplyChecks::DiffersAt(CommandIndex index) const {
+  const auto found = checks_.find(index);
+  return found != checks_.end() && Differ(found->second);
 }
 
 std::optional<CommandIndex> ReplyChecks::WhereAstray(const Membership& members) const {
@@ -23,10 +38,8 @@ std::optional<CommandIndex> ReplyChecks::WhereAstray(const Membership& members) 
 }
 
 std::optional<CommandIndex> ReplyChecks::WhereAnyDiffers() const {
-  for (const auto& [index, replies] : checks_) {
-    for (const auto& [node, each] : replies)
-      if (each != replies.begin()->second) return index;
-  }
+  for (const auto& [index, replies] : checks_)
+    if (Differ(replies)) return index;
   return std::nullopt;
 }
 

@@ -61,6 +61,9 @@ class ReplyChecks {
   // What `node`, perhaps this one, has replied.
   void OnCheck(NodeId node, const ReplyCheck& check);
 
+  // Whether that comparison shows a difference so far. One that does not changes no verdict.
+  [[nodiscard]] bool DiffersAt(CommandIndex index) const;
+
   // The first comparison that showed a majority of `members` to agree on something else than this
   // node has replied.
   [[nodiscard]] std::optional<CommandIndex> WhereAstray(const Membership& members) const;

@@ -677,6 +677,7 @@ void Replica::OnReplies(const ReplyCheck& own) {
 void Replica::On(NodeId from, const ReplyCheck& message) {
   if (from != options_.self && !everyone().Lists(from)) return;
   reply_checks_.OnCheck(from, message);
+  if (!reply_checks_.DiffersAt(message.index)) return;
   if (const auto since = reply_checks_.WhereAstray(voters())) outbox_.ReportDivergence(*since);
 }
 

@@ -144,7 +144,9 @@ void Host::CastOut(const Status& why) {
 void Host::LetGoOfAll() {
   disk_.Crash();
   world_.network.OnDied(id_, Death::kSocketsClosed);
-  world_.sockets.OnNodeDied(id_, Death::kSocketsClosed);
+  // [K3] Closing would lose what it has sent in the turn in which its database failed.
+  const bool is_heard = world_.workload.IsOnDisk();
+  world_.sockets.OnNodeDied(id_, is_heard ? Death::kSilent : Death::kSocketsClosed);
 }
 
 void Host::Stop() {
