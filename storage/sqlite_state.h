@@ -25,6 +25,7 @@
 #include "storage/sqlite/connection.h"
 #include "storage/sqlite/dump.h"
 #include "storage/sqlite/files.h"
+#include "storage/sqlite/wal_mover.h"
 
 namespace paxos::storage {
 
@@ -59,7 +60,7 @@ class SqliteState : public DiskState {
   }
 
   // Why the last statement was refused, or empty: its values break a constraint, or are no JSON, or
-  // the like. It has then changed nothing, unless it says OR FAIL. The words differ between
+  // the like. It has then changed nothing. The words differ between
   // versions of SQLite, so keep them out of replies and the state.
   [[nodiscard]] const std::string& refusal() const { return database_->refusal(); }
 
@@ -106,6 +107,7 @@ class SqliteState : public DiskState {
     if (!renamed.ok()) return renamed;
     loaded.path = former;
     loaded.database = std::move(database_);
+    loaded.mover = std::move(mover_);
     return OpenGeneration(generation_ + 1);
   }
 
@@ -117,6 +119,7 @@ class SqliteState : public DiskState {
     Loaded(std::string file, std::string pragmas)
         : path(std::move(file)), settings(std::move(pragmas)) {}
     ~Loaded() override {
+      mover.reset();
       database.reset();
       detail::RemoveDatabase(path);
     }
@@ -138,6 +141,7 @@ class SqliteState : public DiskState {
     std::string path;
     const std::string settings;
     std::unique_ptr<detail::SqliteConnection> database;
+    std::unique_ptr<detail::WalMover> mover;  // of the former database
   };
 
   // In parts, since SQLite bounds the length of a value.
@@ -167,18 +171,20 @@ class SqliteState : public DiskState {
 
   Status OpenGeneration(std::uint64_t generation) {
     generation_ = generation;
-    database_ =
-        std::make_unique<detail::SqliteConnection>(detail::DatabasePath(directory_, generation));
+    const std::string path = detail::DatabasePath(directory_, generation);
+    mover_.reset();
+    database_ = std::make_unique<detail::SqliteConnection>(path);
     database_->RunScript("PRAGMA cache_size = -16384;" + settings_);
     database_->RunScript(
         "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;"
         "PRAGMA journal_size_limit = 67108864; BEGIN IMMEDIATE");
+    if (!failure().ok()) return failure();
     database_->Guard();
+    mover_ = std::make_unique<detail::WalMover>(*database_, path);
     if (SelectOne<int>("SELECT 1 FROM sqlite_schema WHERE name = 'quorate_note'")) return failure();
     if (SelectOne<int>("SELECT 1 FROM sqlite_schema")) {
       return {ErrorCode::kForeign,
-              detail::DatabasePath(directory_, generation) +
-                  " was not made by a server. Remove it, and bring its rows in by calls"};
+              path + " was not made by a server. Remove it, and bring its rows in by calls"};
     }
     database_->RunScript(kMakeNote + schema_);
     const Status made = database_->CommitAndBegin();
@@ -192,6 +198,7 @@ class SqliteState : public DiskState {
   std::uint64_t generation_ = 0;
   std::uint64_t loads_ = 0;
   std::unique_ptr<detail::SqliteConnection> database_;
+  std::unique_ptr<detail::WalMover> mover_;
 };
 
 }  // namespace paxos::storage

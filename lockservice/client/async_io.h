@@ -9,9 +9,10 @@
 // AsyncDowngrade, the Lock must stay in its place until the handler runs, and changes only then.
 // The end of a session completes its calls with kUnavailable.
 //
-// A handler runs on its executor (net/completion.h). It may release or destroy a Lock, and destroy
-// the Session; ~Session waits for the servers there as anywhere. A handler without an executor is a
-// callback of the session: it must not wait or throw, and its blocking calls are refused.
+// A handler runs on its executor (net/completion.h), which must outlive the call. It may release or
+// destroy a Lock, and destroy the Session; ~Session waits for the servers there as anywhere. A
+// handler without an executor is a callback of the session: it must not wait or throw, and its
+// blocking calls are refused.
 //
 // The `timeout` of a call's options is its time limit. The handler's cancellation slot cancels it,
 // and so does the options' `cancel`; the error then has ErrorReason::kCancelled.
@@ -19,16 +20,17 @@
 //    lock after all, or an error without effect. If no server tells before the session's validity
 //    ends, the error is kUnavailable, and the client gives back a later grant.
 //  - A read, AsyncEnsure and AsyncOpen end at once, without effect. AsyncOpen's limit is
-//  `patience`.
+//    `patience`.
 //  - A release, a break or a write ends at once and goes on, so MayHaveTakenEffect() is true.
 //  - A downgrade, and a Transact that takes a lock, end only with their answer or their limit.
 //    A downgrade that passes its limit stops the stop tokens of all locks (Lock::stop_token).
 // Where nothing queues, a limit that has passed is kNotFound, as when the patience has. While the
 // servers are too old for a call, it waits for the session's patience, whatever its limit.
 //
-// If a handler is destroyed without having run, its Lock is released. A Lock that was received and
-// dropped, as by the loser of Asio's `||`, is destroyed as usual, which leaves a durable lock
-// behind. What AsyncCall takes has no handle, and is the caller's to give back.
+// If a handler is destroyed without having run, its Lock is released; after a downgrade that also
+// stops the stop tokens of all locks. A Lock that was received and dropped, as by the loser of
+// Asio's `||`, is destroyed as usual, which leaves a durable lock behind. What AsyncCall takes has
+// no handle, and is the caller's to give back.
 #pragma once
 
 #include <chrono>

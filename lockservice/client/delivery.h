@@ -12,7 +12,7 @@ namespace lockservice::detail {
 template <class Outcome>
 using Delivery = std::function<Outcome()>;
 
-// Is called once: on the session's thread, or on the calling thread if the session is closed.
+// Is called once: on the session's thread, or else on the one that calls, opens or closes.
 template <class Outcome>
 using OnEnd = std::function<void(Delivery<Outcome>)>;
 

@@ -119,6 +119,7 @@ Lock& Lock::operator=(Lock&& other) noexcept {
   taken_ = std::move(other.taken_);
   wording_ = other.wording_;
   stop_token_ = std::move(other.stop_token_);
+  is_stale_ = std::move(other.is_stale_);
   return *this;
 }
 
@@ -126,6 +127,7 @@ Lock::~Lock() { Abandon(); }
 
 bool Lock::valid() const {
   const paxos::KernelClocks clocks = paxos::net::ReadKernelClocks();
+  if (is_stale_ != nullptr && *is_stale_) return false;
   return thread_ != nullptr && TimeOf(clocks) < thread_->valid_until(clocks);
 }
 
@@ -188,18 +190,26 @@ void Lock::StartDowngrade(const WaitOptions& wait, OnEnd<Status> on_end) {
   paxos::Result<Take> take = Converted(Mode::kShared);
   if (!take.has_value()) return Fail(on_end, take.error());
   const auto thread = thread_;
-  auto on_answer = [this, thread, take = *take,
+  is_stale_ = std::make_shared<std::atomic<bool>>(false);
+  auto on_answer = [this, thread, take = *take, is_stale = is_stale_,
                     on_end = std::move(on_end)](const Delivery<CallResult>& answer) {
     const CallResult result = answer();
     if (const auto* committed = std::get_if<Committed>(&result); committed && committed->taken) {
-      const auto weaker =
-          std::make_shared<Lock>(Lock(thread, take, *committed->taken, Wording::kTake));
+      const auto unless_taken_over = [thread, is_stale](Lock* lock) {
+        const std::unique_ptr<Lock> owned(lock);
+        if (lock->thread_ == nullptr) return;
+        *is_stale = true;
+        thread->StopPresentLocksSoon();
+      };
+      const std::shared_ptr<Lock> weaker(new Lock(thread, take, *committed->taken, Wording::kTake),
+                                         unless_taken_over);
       return on_end([this, weaker] {
         Forget();
         Become(std::move(*weaker));
         return Status::Ok();
       });
     }
+    if (FailureOf(result).reason() == ErrorReason::kNoAnswer) *is_stale = true;
     on_end([this, result] {
       Status failure = FailureOf(result).Annotate("downgrade " + name_);
       if (failure.reason() != ErrorReason::kNoAnswer) return failure;

@@ -1,6 +1,7 @@
 // The handle of a lock that a Session has acquired (session_io.h).
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -108,6 +109,8 @@ class Lock {
   Taken taken_;
   Wording wording_;
   std::stop_token stop_token_;
+  // If set: a downgrade has ended this grant, and its handler has never run.
+  std::shared_ptr<std::atomic<bool>> is_stale_;
 };
 
 }  // namespace lockservice

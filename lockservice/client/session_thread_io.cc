@@ -317,11 +317,17 @@ void SessionThread::Finish(Caller& caller, CallResult result) {
   const auto kept = callers_.extract(caller.call);
   caller.timer.reset();
   caller.on_cancel.reset();
-  if (caller.terms.stops_locks_if_unanswered && IsUnanswered(result)) {
-    StopLocks();
-    if (is_told_safe_ && !is_closed_by_callback_) RenewStopSource();
-  }
+  if (caller.terms.stops_locks_if_unanswered && IsUnanswered(result)) StopPresentLocks();
   std::exchange(caller.on_end, nullptr)(Delivering(std::move(result)));
+}
+
+void SessionThread::StopPresentLocks() {
+  StopLocks();
+  if (is_told_safe_ && !is_closed_by_callback_) RenewStopSource();
+}
+
+void SessionThread::StopPresentLocksSoon() {
+  Post([this] { StopPresentLocks(); });
 }
 
 // What was told to stop stays told; what is granted once the session is safe again is not (S15).

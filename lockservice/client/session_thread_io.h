@@ -100,12 +100,15 @@ class SessionThread final : public std::enable_shared_from_this<SessionThread>,
   [[nodiscard]] const std::string& last_trouble() const { return loop_.last_trouble(); }
   // Of locks that are granted now.
   [[nodiscard]] std::stop_token stop_token();
+  // Stops the tokens that have been given out. From any thread.
+  void StopPresentLocksSoon();
 
  private:
   struct Caller;
 
   void Run();
   void StopLocks();
+  void StopPresentLocks();
   void RenewStopSource();
   void Attempt(const std::shared_ptr<Caller>& caller);
   void Withdraw(Caller& caller);

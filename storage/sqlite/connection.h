@@ -68,6 +68,9 @@ class SqliteConnection {
   bool Step(std::string_view sql, Bind bind, OnRow on_row) {
     sqlite3_stmt* const statement = Prepare(sql);
     if (statement == nullptr) return false;
+    // SQLite itself undoes the first rows of a statement only after some errors.
+    const bool may_be_undone = is_guarded_ && sqlite3_stmt_readonly(statement) == 0;
+    if (may_be_undone) RunScript("SAVEPOINT quorate_statement");
     int code = bind(statement);
     if (code == SQLITE_OK) code = sqlite3_step(statement);
     while (code == SQLITE_ROW) code = on_row(statement) ? sqlite3_step(statement) : SQLITE_DONE;
@@ -84,6 +87,8 @@ class SqliteConnection {
     }
     if (is_guarded_ && sqlite3_get_autocommit(handle_) != 0)
       Fail(ErrorCode::kInternal, sql, "only a checkpoint may end the transaction");
+    if (may_be_undone && is_refused) RunScript("ROLLBACK TO quorate_statement");
+    if (may_be_undone) RunScript("RELEASE quorate_statement");
     return code == SQLITE_DONE && ok();
   }
 

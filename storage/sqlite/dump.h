@@ -134,7 +134,7 @@ class SqliteDump final : public FrozenState {
     }
   }
 
-  // The WAL has grown while this reader held it. If the next commit had to move all of that into
+  // The WAL has grown while this reader held it. If a commit had to move all of that into
   // the database, the node's thread would stand still for as long. Each pass has less to do.
   void CatchUpWithWal() {
     constexpr int kPasses = 3;

@@ -150,6 +150,27 @@ TEST_F(SqliteStateTest, NoValueMakesItFail) {
   EXPECT_EQ(state->Commit(), Status::Ok());
 }
 
+TEST_F(SqliteStateTest, ARefusedStatementLeavesNoneOfItsRows) {
+  const auto state = Open("a");
+  state->Run("INSERT INTO audit VALUES ('[1,2]'), ('{')");
+  EXPECT_FALSE(state->Run("INSERT INTO plain SELECT value FROM audit, json_each(audit.name)"));
+  EXPECT_FALSE(state->Run("REPLACE INTO plain(rowid, value) VALUES (1, 1), ('x', 2)"));
+  EXPECT_EQ(Count(*state, "plain"), 0);
+  EXPECT_EQ(Count(*state, "audit"), 2);
+}
+
+TEST_F(SqliteStateTest, TheWalStaysBoundedAndLosesNothing) {
+  auto state = Open("a");
+  for (int commit = 0; commit < 100; ++commit) {
+    state->Run("DELETE FROM audit");
+    state->Run("INSERT INTO audit VALUES (randomblob(4000000)), (?)", commit);
+    ASSERT_EQ(state->Commit(), Status::Ok());
+    ASSERT_LT(std::filesystem::file_size(folder_ / "a/state-1.db-wal"), 300'000'000U);
+  }
+  state.reset();
+  EXPECT_EQ(Count(*Open("a"), "audit WHERE name = 99"), 1);
+}
+
 TEST_F(SqliteStateTest, AKeptStatementFailsLikeANewOneWhenItsTableIsGone) {
   const auto state = Open("a");
   EXPECT_TRUE(state->Run("DELETE FROM audit"));

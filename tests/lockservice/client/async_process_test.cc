@@ -202,6 +202,18 @@ TEST_F(AsyncLockTest, S18_AGrantWhoseHandlerNeverRunsIsReleasedEvenIfItIsDurable
   EXPECT_TRUE(BecomesFree("durable"));
 }
 
+TEST_F(AsyncLockTest, S15_ALockWhoseDowngradeIsNeverToldDoesNotPassForHeld) {
+  Lock lock = *ann->Acquire("a");
+  std::optional<asio::io_context> never_run(std::in_place);
+  lock.AsyncDowngrade({}, asio::bind_executor(*never_run, [](const Status& /*outcome*/) {}));
+  // Its answer comes later, so the handler has been posted by then.
+  EXPECT_TRUE(ann->Acquire("later")->Release().ok());
+  never_run.reset();
+  EXPECT_FALSE(lock.valid());
+  EXPECT_TRUE(BecomesFree("a"));
+  EXPECT_TRUE(lock.stop_token().stop_requested());
+}
+
 TEST_F(AsyncLockTest, WithoutAServerCallsEndAtTheirLimitOrCancellationAndSayWhatGoesOn) {
   Lock first = *ann->Acquire("a");
   Lock second = *ann->Acquire("b");
