@@ -33,8 +33,8 @@ class SqliteStateTest : public testing::Test {
   }
   static void Fill(SqliteState& state) {
     for (const char* sql :
-         {"INSERT INTO plain(rowid, value) VALUES (7, 1.5), (9, NULL), (11, x''), (12, ''), (13, "
-          "-3)",
+         {"INSERT INTO plain(rowid, value) VALUES (7, 1.5), (9, NULL), (11, x'')",
+          "INSERT INTO plain(rowid, value) VALUES (12, ''), (13, -3)",
           R"(INSERT INTO "odd ""name" VALUES ('a', 1, x'00ff'), ('a', 2, zeroblob(600000)))",
           "INSERT INTO counted(name) VALUES ('gone'), ('stays'), ('last')",
           "DELETE FROM counted WHERE name != 'stays'", "INSERT INTO words VALUES ('red fox')",
