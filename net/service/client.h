@@ -119,7 +119,7 @@ class Client {
   auto AsyncCall(std::string call, TimeLimit limit, Token&& token) {
     return net::CompleteWith<std::string>(
         std::forward<Token>(token), [this, call = std::move(call), limit](auto on_end) mutable {
-          return Call(std::move(call), limit, std::move(on_end));
+          return this->Call(std::move(call), limit, std::move(on_end));
         });
   }
   template <class Token>
@@ -131,7 +131,7 @@ class Client {
     return net::CompleteWith<std::string>(
         std::forward<Token>(token),
         [this, asked = std::move(question), limit](auto on_end) mutable {
-          return Ask(std::move(asked), limit, std::move(on_end));
+          return this->Ask(std::move(asked), limit, std::move(on_end));
         });
   }
   template <class Token>
@@ -144,40 +144,41 @@ class Client {
   auto AsyncAskLocal(std::string question, std::optional<Duration> max_age, Token&& token) {
     return Awaiting<LocalAnswer>(std::forward<Token>(token), Effect::kNone,
                                  [this, asked = std::move(question), max_age](auto then) {
-                                   AskLocal(asked, max_age, then);
+                                   this->AskLocal(asked, max_age, then);
                                  });
   }
   template <class Token>
   auto AsyncAskForEventPosition(Token&& token) {
     return Awaiting<EventPosition>(std::forward<Token>(token), Effect::kNone,
-                                   [this](auto then) { AskForEventPosition(then); });
+                                   [this](auto then) { this->AskForEventPosition(then); });
   }
   template <class Token>
   auto AsyncAskForStatus(Token&& token) {
     return Awaiting<NodeStatus>(std::forward<Token>(token), Effect::kNone,
-                                [this](auto then) { AskForStatus(then); });
+                                [this](auto then) { this->AskForStatus(then); });
   }
   template <class Token>
   auto AsyncAskForMembers(Token&& token) {
     return Awaiting<MembersStatus>(std::forward<Token>(token), Effect::kNone,
-                                   [this](auto then) { AskForMembers(then); });
+                                   [this](auto then) { this->AskForMembers(then); });
   }
   template <class Token>
   auto AsyncRemove(std::string name, Token&& token) {
-    return Awaiting<std::string>(std::forward<Token>(token), Effect::kMayGoOn,
-                                 [this, name = std::move(name)](auto then) { Remove(name, then); });
+    return Awaiting<std::string>(
+        std::forward<Token>(token), Effect::kMayGoOn,
+        [this, name = std::move(name)](auto then) { this->Remove(name, then); });
   }
   template <class Token>
   auto AsyncHandOver(std::string name, Token&& token) {
     return Awaiting<std::string>(
         std::forward<Token>(token), Effect::kMayGoOn,
-        [this, name = std::move(name)](auto then) { HandOver(name, then); });
+        [this, name = std::move(name)](auto then) { this->HandOver(name, then); });
   }
   template <class Token>
   auto AsyncChangeMembers(MemberChange change, Token&& token) {
     return Awaiting<std::string>(
         std::forward<Token>(token), Effect::kMayGoOn,
-        [this, change = std::move(change)](auto then) { ChangeMembers(change, then); });
+        [this, change = std::move(change)](auto then) { this->ChangeMembers(change, then); });
   }
 
   // One whose unread error goes to this client's log.
