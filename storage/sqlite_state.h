@@ -8,7 +8,7 @@
 // snapshot.
 //
 // Its directory holds `state-N.db` in WAL mode, where the highest N counts. The note is in the
-// table quorate_note. Other programs may read the database, and see it as of the last checkpoint.
+// table quorate_note. Other programs may open the database read-only, and see its last checkpoint.
 #pragma once
 
 #include <algorithm>
@@ -60,14 +60,15 @@ class SqliteState : public DiskState {
   }
 
   // Why the last statement was refused, or empty: its values break a constraint, or are no JSON, or
-  // the like. It has then changed nothing. The words differ between
-  // versions of SQLite, so keep them out of replies and the state.
+  // the like. It has then changed nothing. The words differ between versions of SQLite, so keep
+  // them out of replies and the state.
   [[nodiscard]] const std::string& refusal() const { return database_->refusal(); }
 
   // ---- DiskState
   Status Open(const std::string& directory) override {
     directory_ = directory;
-    if (Status fit = CheckSchema(); !fit.ok()) return fit;
+    if (const char* why = detail::WhyForbidden(schema_))
+      return Status(ErrorCode::kInvalidArgument, why).Annotate("the schema");
     Result<detail::FoundDatabases> found = detail::FindDatabases(directory_);
     if (!found) return found.error();
     former_ = std::move(found->former);
@@ -156,27 +157,16 @@ class SqliteState : public DiskState {
     return {ErrorCode::kInternal, "the table quorate_note: " + database.refusal()};
   }
 
-  // With these, one call could undo the calls before it, or make each checkpoint fail.
-  [[nodiscard]] Status CheckSchema() const {
-    std::string squeezed = schema_;
-    std::erase_if(squeezed, [](unsigned char each) { return each <= ' '; });
-    for (const char* words : {"%conflictrollback%", "%raise(rollback%", "%initiallydeferred%"}) {
-      if (sqlite3_strlike(words, squeezed.c_str(), 0) != 0) continue;
-      return {ErrorCode::kInvalidArgument,
-              "the schema must have no ROLLBACK and no INITIALLY DEFERRED, since many calls share "
-              "one transaction. Use ABORT, and constraints that are checked at once"};
-    }
-    return Status::Ok();
-  }
-
   Status OpenGeneration(std::uint64_t generation) {
     generation_ = generation;
     const std::string path = detail::DatabasePath(directory_, generation);
     mover_.reset();
     database_ = std::make_unique<detail::SqliteConnection>(path);
     database_->RunScript("PRAGMA cache_size = -16384;" + settings_);
+    // Changed pages stay in memory until the commit. If a statement is undone over pages that were
+    // spilled, SQLite before 3.50.2 writes wrong checksums, and a crash loses the later commits.
     database_->RunScript(
-        "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;"
+        "PRAGMA cache_spill = OFF; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;"
         "PRAGMA journal_size_limit = 67108864; BEGIN IMMEDIATE");
     if (!failure().ok()) return failure();
     database_->Guard();

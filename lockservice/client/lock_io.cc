@@ -144,7 +144,7 @@ std::vector<std::uint32_t> Lock::places(const std::string& name) const {
 // ---- changing the mode (S11) ----------------------------------------------------------------
 
 paxos::Result<Take> Lock::Converted(Mode to) const {
-  if (thread_ == nullptr) return NotHeldByHandle(name_);
+  if (thread_ == nullptr || (is_stale_ != nullptr && *is_stale_)) return NotHeldByHandle(name_);
   const Mode from = to == Mode::kShared ? Mode::kExclusive : Mode::kShared;
   Take take = take_;
   for (Claim& claim : take.claims) {

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,6 +18,7 @@
 
 #include "paxos/codec/shape.h"
 #include "paxos/result.h"
+#include "storage/sqlite/forbidden_words.h"
 
 namespace paxos::storage::detail {
 
@@ -31,6 +33,7 @@ class SqliteConnection {
   // It rolls the open transaction back.
   ~SqliteConnection() {
     ForgetStatements();
+    if (!ok()) KeepWalAtClose();
     sqlite3_close_v2(handle_);
   }
   SqliteConnection(const SqliteConnection&) = delete;
@@ -40,6 +43,13 @@ class SqliteConnection {
   [[nodiscard]] const Status& failure() const { return failure_; }
   [[nodiscard]] const std::string& refusal() const { return refusal_; }
   [[nodiscard]] sqlite3* handle() const { return handle_; }
+
+  // The last connection moves the WAL into the file and removes it. After a failed sync, only a new
+  // start writes all of its pages again.
+  void KeepWalAtClose() {
+    if (handle_ != nullptr)
+      sqlite3_db_config(handle_, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+  }
 
   void RunScript(const std::string& sql) {
     if (ok()) Check(sqlite3_exec(handle_, sql.c_str(), nullptr, nullptr, nullptr), sql);
@@ -54,6 +64,7 @@ class SqliteConnection {
         handle_, [](void* is_guarded) { return *static_cast<bool*>(is_guarded) ? 1 : 0; },
         &is_guarded_);
     sqlite3_set_authorizer(handle_, Authorize, nullptr);
+    sqlite3_update_hook(handle_, OnRowWritten, this);
   }
   Status CommitAndBegin() {
     const bool was_guarded = std::exchange(is_guarded_, false);
@@ -75,9 +86,14 @@ class SqliteConnection {
     if (code == SQLITE_OK) code = sqlite3_step(statement);
     while (code == SQLITE_ROW) code = on_row(statement) ? sqlite3_step(statement) : SQLITE_DONE;
     // These depend on the call alone, so all servers meet them alike.
-    const bool is_refused = is_guarded_ && (code == SQLITE_CONSTRAINT || code == SQLITE_MISMATCH ||
-                                            code == SQLITE_TOOBIG || code == SQLITE_ERROR);
-    refusal_ = is_refused ? sqlite3_errmsg(handle_) : "";
+    const bool has_last_id = std::exchange(has_last_id_, false);
+    const bool is_refused =
+        is_guarded_ &&
+        (code == SQLITE_CONSTRAINT || code == SQLITE_MISMATCH || code == SQLITE_TOOBIG ||
+         code == SQLITE_ERROR || (has_last_id && (code == SQLITE_DONE || code == SQLITE_FULL)));
+    const char* const why =
+        has_last_id ? "no row may have the highest id" : sqlite3_errmsg(handle_);
+    refusal_ = is_refused ? why : "";
     if (code != SQLITE_DONE && !is_refused) Check(code, sql);
     sqlite3_reset(statement);
     // It may no longer fit the schema, which is a failure on a server that has not kept it.
@@ -89,7 +105,7 @@ class SqliteConnection {
       Fail(ErrorCode::kInternal, sql, "only a checkpoint may end the transaction");
     if (may_be_undone && is_refused) RunScript("ROLLBACK TO quorate_statement");
     if (may_be_undone) RunScript("RELEASE quorate_statement");
-    return code == SQLITE_DONE && ok();
+    return code == SQLITE_DONE && !is_refused && ok();
   }
 
   template <class... Values>
@@ -123,15 +139,23 @@ class SqliteConnection {
  private:
   static constexpr std::size_t kStatementsMax = 256;
 
+  // After the highest row id, SQLite draws ids at random, or says that the disk is full.
+  static void OnRowWritten(void* self, int action, const char* /*database*/, const char* /*table*/,
+                           sqlite3_int64 id) {
+    if (action != SQLITE_DELETE && id == std::numeric_limits<sqlite3_int64>::max())
+      static_cast<SqliteConnection*>(self)->has_last_id_ = true;
+  }
+
   static int Authorize(void* /*unused*/, int action, const char* name, const char* argument,
                        const char* database, const char* /*trigger*/) {
     const bool is_temporary =
         action == SQLITE_INSERT && database != nullptr && std::string_view(database) == "temp";
     if (is_temporary || action == SQLITE_ATTACH) return SQLITE_DENY;
     if (action != SQLITE_PRAGMA || argument == nullptr) return SQLITE_OK;
-    for (const char* setting : {"automatic_index", "case_sensitive_like", "defer_foreign_keys",
-                                "foreign_keys", "ignore_check_constraints", "legacy_alter_table",
-                                "query_only", "recursive_triggers", "reverse_unordered_selects"}) {
+    for (const char* setting :
+         {"automatic_index", "cache_spill", "case_sensitive_like", "defer_foreign_keys",
+          "foreign_keys", "ignore_check_constraints", "legacy_alter_table", "query_only",
+          "recursive_triggers", "reverse_unordered_selects"}) {
       if (sqlite3_stricmp(name, setting) == 0) return SQLITE_DENY;
     }
     return SQLITE_OK;
@@ -193,6 +217,10 @@ class SqliteConnection {
   sqlite3_stmt* Prepare(std::string_view sql) {
     if (!ok()) return nullptr;
     if (const auto found = statements_.find(sql); found != statements_.end()) return found->second;
+    if (const char* why = is_guarded_ ? WhyForbidden(sql) : nullptr) {
+      Fail(ErrorCode::kInternal, sql, why);
+      return nullptr;
+    }
     if (statements_.size() == kStatementsMax) ForgetStatements();
     sqlite3_stmt* statement = nullptr;
     const char* rest = nullptr;
@@ -236,6 +264,7 @@ class SqliteConnection {
   sqlite3* handle_ = nullptr;
   std::map<std::string, sqlite3_stmt*, std::less<>> statements_;
   bool is_guarded_ = false;
+  bool has_last_id_ = false;  // the statement that runs has written it
   Status failure_;
   std::string refusal_;
 };

@@ -30,6 +30,7 @@ inline constexpr const char* kDumpBegins = "-- quorate sqlite dump 1";
 class SqliteDump final : public FrozenState {
  public:
   explicit SqliteDump(std::string path) : database_(std::move(path)) {
+    database_.KeepWalAtClose();
     database_.RunScript("BEGIN; SELECT count(*) FROM sqlite_schema");
   }
 
@@ -49,7 +50,6 @@ class SqliteDump final : public FrozenState {
     // After the rows, so that triggers do not fire.
     for (const std::string& sql : Schema("own.type != 'table'", "sql")) Write({sql});
     database_.RunScript("COMMIT");
-    CatchUpWithWal();
     return written_.ok() ? database_.failure() : written_;
   }
 
@@ -132,14 +132,6 @@ class SqliteDump final : public FrozenState {
       EncodeTo(bytes.size(), &out);
       out += bytes;
     }
-  }
-
-  // The WAL has grown while this reader held it. If a commit had to move all of that into
-  // the database, the node's thread would stand still for as long. Each pass has less to do.
-  void CatchUpWithWal() {
-    constexpr int kPasses = 3;
-    for (int pass = 0; pass < kPasses && database_.ok(); ++pass)
-      sqlite3_wal_checkpoint(database_.handle(), nullptr);
   }
 
   SqliteConnection database_;

@@ -4,11 +4,15 @@
 //
 // A WAL begins anew only if it has been moved whole before a transaction begins. So once it is
 // long, the committing connection moves the rest itself, which is the last commit.
+//
+// Nobody else may move them. Before 3.51.3, SQLite loses a commit that begins the WAL anew while
+// another connection starts a move. Here a move starts only on a WAL that cannot begin anew.
 #pragma once
 
 #include <algorithm>
 #include <chrono>
 #include <future>
+#include <optional>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -20,17 +24,20 @@ namespace paxos::storage::detail {
 // Destroy it before the connection, and before the files are removed. That waits for its thread.
 class WalMover {
  public:
-  WalMover(const SqliteConnection& database, std::string path)
-      : handle_(database.handle()), path_(std::move(path)) {
+  WalMover(SqliteConnection& database, std::string path)
+      : database_(database), path_(std::move(path)) {
     sqlite3_wal_hook(
-        handle_,
+        database_.handle(),
         [](void* self, sqlite3* /*handle*/, const char* /*name*/, int pages) {
-          static_cast<WalMover*>(self)->OnCommitted(pages);
-          return SQLITE_OK;
+          return static_cast<WalMover*>(self)->OnCommitted(pages);
         },
         this);
   }
-  ~WalMover() { sqlite3_wal_hook(handle_, nullptr, nullptr); }
+  ~WalMover() {
+    sqlite3_wal_hook(database_.handle(), nullptr, nullptr);
+    if (move_.valid() && move_.get().value_or(Moved{}).code != SQLITE_OK)
+      database_.KeepWalAtClose();
+  }
   WalMover(const WalMover&) = delete;
   WalMover& operator=(const WalMover&) = delete;
 
@@ -38,48 +45,70 @@ class WalMover {
   static constexpr int kPagesWorthMoving = 500;
   static constexpr int kLongPages = 16'000;
 
-  // A move that fails loses nothing, since the pages stay in the WAL. Nor does it pass a reader.
-  void OnCommitted(int pages) {
+  struct Moved {
+    int code = SQLITE_OK;
+    int pages = 0;  // of the WAL, that are in the file
+  };
+
+  // A move that has failed fails this commit. A later one would not write all of its pages again.
+  int OnCommitted(int pages) {
     const int before = std::exchange(pages_, pages);
-    if (pages < before) moved_ = 0;
     if (move_.valid()) {
       const bool is_done = move_.wait_for(std::chrono::seconds{}) == std::future_status::ready;
-      if (!is_done && !IsOutrun(pages)) return;
-      const int moved = move_.get();
-      moved_ = pages < before ? 0 : moved;
+      if (!is_done && pages >= before && !IsOutrun()) return SQLITE_OK;
+      const std::optional<Moved> moved = move_.get();
+      if (const int code = moved ? Note(*moved) : MoveHere(); code != SQLITE_OK) return code;
     }
-    if (pages - moved_ < kPagesWorthMoving) return;
+    if (pages < before) moved_ = held_ = 0;
+    if (pages - moved_ < kPagesWorthMoving) return SQLITE_OK;
     const bool is_little_left = before - moved_ < kPagesWorthMoving;
-    if ((pages >= kLongPages && is_little_left) || IsOutrun(pages)) {
-      moved_ = Move(handle_);
-      return;
-    }
-    try {
-      move_ = std::async(std::launch::async, [this] {
-        SqliteConnection own(path_);
-        own.RunScript("PRAGMA synchronous = FULL; SELECT count(*) FROM sqlite_schema");
-        return own.ok() ? Move(own.handle()) : 0;
-      });
-    } catch (const std::system_error&) {
-      moved_ = Move(handle_);
-    }
+    return (pages >= kLongPages && is_little_left) || IsOutrun() ? MoveHere() : MoveElsewhere();
   }
 
   // Commits come faster than the disk takes their pages, and must wait, or the WAL would never end.
-  static bool IsOutrun(int pages) { return pages >= 4 * kLongPages; }
+  [[nodiscard]] bool IsOutrun() const { return pages_ - held_ >= 4 * kLongPages; }
 
-  // Returns how many of the WAL's pages are in the file.
-  static int Move(sqlite3* handle) {
-    int moved = 0;
-    sqlite3_wal_checkpoint_v2(handle, nullptr, SQLITE_CHECKPOINT_PASSIVE, nullptr, &moved);
-    return std::max(moved, 0);
+  int MoveHere() {
+    wanted_ = pages_;
+    return Note(Move(database_));
   }
 
-  sqlite3* const handle_;
+  int MoveElsewhere() {
+    wanted_ = pages_;
+    try {
+      move_ = std::async(std::launch::async, [this] {
+        SqliteConnection own(path_);
+        own.KeepWalAtClose();
+        own.RunScript("PRAGMA synchronous = FULL; SELECT count(*) FROM sqlite_schema");
+        return own.ok() ? std::optional(Move(own)) : std::nullopt;
+      });
+      return SQLITE_OK;
+    } catch (const std::system_error&) {
+      return MoveHere();
+    }
+  }
+
+  static Moved Move(const SqliteConnection& database) {
+    int pages = 0;
+    const int code = sqlite3_wal_checkpoint_v2(database.handle(), nullptr,
+                                               SQLITE_CHECKPOINT_PASSIVE, nullptr, &pages);
+    return {code == SQLITE_BUSY ? SQLITE_OK : code, std::max(pages, 0)};
+  }
+
+  int Note(const Moved& moved) {
+    moved_ = moved.pages;
+    if (moved_ < wanted_) held_ = pages_;
+    return moved.code;
+  }
+
+  SqliteConnection& database_;
   const std::string path_;
+  // Lengths of the WAL.
   int pages_ = 0;
+  int wanted_ = 0;  // when the last move began
   int moved_ = 0;
-  std::future<int> move_;
+  int held_ = 0;  // when a reader, such as a snapshot, last stopped a move
+  std::future<std::optional<Moved>> move_;  // none: the file could not be opened once more
 };
 
 }  // namespace paxos::storage::detail

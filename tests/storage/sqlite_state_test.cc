@@ -1,7 +1,10 @@
 #include "storage/sqlite_state.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
+#include <cerrno>
+#include <cstdint>
 #include <fstream>
 
 #include "tests/storage/temp_directory.h"
@@ -19,6 +22,27 @@ constexpr const char* kSchema = R"(
   CREATE INDEX by_value ON plain(value);
   CREATE VIEW names AS SELECT name FROM counted;
   CREATE TRIGGER audited AFTER INSERT ON counted BEGIN INSERT INTO audit VALUES (new.name); END;)";
+
+// While it lives, SQLite cannot write to files that end in ".db".
+class FailingDatabaseWrites {
+ public:
+  FailingDatabaseWrites() { Set(reinterpret_cast<sqlite3_syscall_ptr>(Write)); }
+  ~FailingDatabaseWrites() { Set(nullptr); }
+  FailingDatabaseWrites(const FailingDatabaseWrites&) = delete;
+  FailingDatabaseWrites& operator=(const FailingDatabaseWrites&) = delete;
+
+ private:
+  static void Set(sqlite3_syscall_ptr write) {
+    sqlite3_vfs* const files = sqlite3_vfs_find(nullptr);
+    for (const char* name : {"pwrite", "pwrite64"}) files->xSetSystemCall(files, name, write);
+  }
+  static ssize_t Write(int fd, const void* bytes, std::size_t size, off_t at) {
+    if (std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(fd)).extension() != ".db")
+      return ::pwrite(fd, bytes, size, at);
+    errno = EIO;
+    return -1;
+  }
+};
 
 class SqliteStateTest : public testing::Test {
  protected:
@@ -159,6 +183,74 @@ TEST_F(SqliteStateTest, ARefusedStatementLeavesNoneOfItsRows) {
   EXPECT_EQ(Count(*state, "audit"), 2);
 }
 
+TEST_F(SqliteStateTest, K1_CommitsAfterALargeRefusedStatementSurviveACrash) {
+  const auto state = Open("a");
+  const auto keeps_the_wal = state->FreezeCommitted();
+  // It outgrows the cache, comes back to a page in the middle, outgrows it again, and is refused.
+  EXPECT_FALSE(
+      state->Run("WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 20000) "
+                 "INSERT INTO plain(rowid, value) "
+                 "SELECT CASE i WHEN 10000 THEN 1001 WHEN 20000 THEN 2 ELSE 2 * i END, "
+                 "printf('%08d%.900c', i, 'x') FROM n"));
+  state->Run("INSERT INTO plain VALUES (1)");
+  ASSERT_EQ(state->Commit(), Status::Ok());
+  std::filesystem::copy(folder_ / "a", folder_ / "crashed");
+  EXPECT_EQ(Count(*Open("crashed"), "plain"), 1);
+}
+
+TEST_F(SqliteStateTest, NoRowGetsTheIdAfterWhichOthersWouldBeRandom) {
+  const auto state = Open("a");
+  for (const std::string table : {"audit", "counted"}) {
+    const std::string with_id = "INSERT INTO " + table + "(rowid) VALUES (?)";
+    EXPECT_FALSE(state->Run(with_id, INT64_MAX));
+    EXPECT_TRUE(state->Run(with_id, INT64_MAX - 1));
+    EXPECT_FALSE(state->Run("INSERT INTO " + table + "(name) VALUES ('a'), ('b')"));
+    EXPECT_EQ(state->refusal(), "no row may have the highest id");
+    EXPECT_EQ(Count(*state, table), 1);
+    EXPECT_TRUE(state->Run("DELETE FROM " + table));
+  }
+  EXPECT_EQ(state->Commit(), Status::Ok());
+}
+
+TEST_F(SqliteStateTest, K3_AMoveOfTheWalThatFailsIsAFailureAndLosesNothing) {
+  auto state = Open("a");
+  int commits = 0;
+  {
+    const FailingDatabaseWrites failing;
+    for (; commits < 200 && state->failure().ok(); ++commits) {
+      state->Run("INSERT INTO audit VALUES (zeroblob(2100000))");
+      static_cast<void>(state->Commit());
+    }
+  }
+  EXPECT_EQ(state->failure().code(), ErrorCode::kIo);
+  state.reset();
+  EXPECT_TRUE(std::filesystem::exists(folder_ / "a/state-1.db-wal"));
+  EXPECT_EQ(Count(*Open("a"), "audit"), commits);
+}
+
+TEST_F(SqliteStateTest, AWalThatAReaderHasHeldBeginsAnewAfterwards) {
+  const auto state = Open("a");
+  const auto commit = [&] {
+    state->Run("DELETE FROM audit");
+    state->Run("INSERT INTO audit VALUES (randomblob(4000000))");
+    EXPECT_EQ(state->Commit(), Status::Ok());
+    return std::filesystem::file_size(folder_ / "a/state-1.db-wal");
+  };
+  auto reader = state->FreezeCommitted();
+  std::uintmax_t held = 0;
+  while (held < 80'000'000 && !HasFailure()) held = commit();
+  reader.reset();
+  int commits = 0;
+  while (commits < 100 && commit() >= held) ++commits;
+  EXPECT_LT(commits, 100);
+}
+
+TEST_F(SqliteStateTest, ForbiddenWordsMayBeQuotedOrInComments) {
+  EXPECT_EQ(Open("a")->SelectOne<std::string>(
+                "SELECT 'it''s or rollback' AS \"or rollback\" /* or rollback */ -- or rollback"),
+            "it's or rollback");
+}
+
 TEST_F(SqliteStateTest, TheWalStaysBoundedAndLosesNothing) {
   auto state = Open("a");
   for (int commit = 0; commit < 100; ++commit) {
@@ -210,6 +302,8 @@ TEST_F(SqliteStateTest, MistakesInStatementsAreNamedAndCommitNothing) {
                                    {"ROLLBACK", "only a checkpoint"},
                                    {"PRAGMA case_sensitive_like = ON", "as its settings"},
                                    {"CREATE TEMP TABLE t(a)", "no temporary"},
+                                   {"INSERT OR/**/Rollback INTO audit VALUES (1)", "Use ABORT"},
+                                   {"SELECT last_insert_rowid()", "Use RETURNING"},
                                    {"SELECT ?", "one value for each"},
                                    {"SELECT 1; SELECT 2", "exactly one statement"},
                                    {"SELECT * FROM typo", "no such table: typo"}}) {

@@ -212,6 +212,8 @@ TEST_F(AsyncLockTest, S15_ALockWhoseDowngradeIsNeverToldDoesNotPassForHeld) {
   EXPECT_FALSE(lock.valid());
   EXPECT_TRUE(BecomesFree("a"));
   EXPECT_TRUE(lock.stop_token().stop_requested());
+  EXPECT_FALSE(lock.Downgrade().ok());
+  EXPECT_FALSE(lock.valid());
 }
 
 TEST_F(AsyncLockTest, WithoutAServerCallsEndAtTheirLimitOrCancellationAndSayWhatGoesOn) {
