@@ -8,7 +8,8 @@
 // snapshot.
 //
 // Its directory holds `state-N.db` in WAL mode, where the highest N counts. The note is in the
-// table quorate_note. Other programs may open the database read-only, and see its last checkpoint.
+// table quorate_note, whose row 0 has the words of the schema. Other programs may open the database
+// read-only, and see its last checkpoint.
 #pragma once
 
 #include <algorithm>
@@ -77,7 +78,8 @@ class SqliteState : public DiskState {
 
   Result<std::string> ReadNote() override {
     std::string note;
-    for (const auto& part : Select<std::string>("SELECT note FROM quorate_note ORDER BY id"))
+    for (const auto& part :
+         Select<std::string>("SELECT note FROM quorate_note WHERE id > 0 ORDER BY id"))
       note += part;
     if (!failure().ok()) return failure();
     return note;
@@ -148,7 +150,7 @@ class SqliteState : public DiskState {
   // In parts, since SQLite bounds the length of a value.
   static Status WriteNoteTo(detail::SqliteConnection& database, std::string_view note) {
     constexpr std::size_t kPartBytes = 1024 * 1024;
-    bool is_written = database.Run("DELETE FROM quorate_note");
+    bool is_written = database.Run("DELETE FROM quorate_note WHERE id > 0");
     for (std::size_t at = 0; at < note.size() && is_written; at += kPartBytes) {
       is_written = database.Run("INSERT INTO quorate_note VALUES (?, CAST(? AS BLOB))", at + 1,
                                 note.substr(at, kPartBytes));
@@ -171,14 +173,29 @@ class SqliteState : public DiskState {
     if (!failure().ok()) return failure();
     database_->Guard();
     mover_ = std::make_unique<detail::WalMover>(*database_, path);
-    if (SelectOne<int>("SELECT 1 FROM sqlite_schema WHERE name = 'quorate_note'")) return failure();
+    if (SelectOne<int>("SELECT 1 FROM sqlite_schema WHERE name = 'quorate_note'"))
+      return CheckSchema(path);
     if (SelectOne<int>("SELECT 1 FROM sqlite_schema")) {
       return {ErrorCode::kForeign,
               path + " was not made by a server. Remove it, and bring its rows in by calls"};
     }
-    database_->RunScript(kMakeNote + schema_);
+    database_->RunScript(kMakeNote);
+    database_->RunScript(schema_);
+    if (Status kept = CheckSchema(path); !kept.ok()) return kept;
     const Status made = database_->CommitAndBegin();
     return made.ok() ? detail::SyncDirectoryAt(directory_) : made;
+  }
+
+  // With another schema, a server that replays the log from its beginning would get another state.
+  Status CheckSchema(const std::string& path) {
+    const std::string words = detail::WordsOfSql(schema_);
+    Run("INSERT OR IGNORE INTO quorate_note VALUES (0, ?)", words);
+    const auto kept = SelectOne<std::string>("SELECT note FROM quorate_note WHERE id = 0");
+    if (kept == words || !failure().ok()) return failure();
+    return {ErrorCode::kForeign,
+            path +
+                " was made with another schema. Give SqliteState that one, and "
+                "change tables in a call of a new machine level"};
   }
 
   const std::string schema_;

@@ -64,9 +64,13 @@ void Applier::ReportReplied(std::span<const Done>& unreported) {
 Status Applier::failure() const {
   if (!HasFailed()) return Status::Ok();
   const Status why = disk_->failure();
+  const char* const advice =
+      why.code() == ErrorCode::kInternal
+          ? "Mend the program: a call that has done this stays in the log, and does it at each "
+            "start"
+          : "Mend the cause and start the server again, which goes on from its last checkpoint";
   return why.WithMessage("the state machine's database has failed: " + why.message() +
-                         ". No reply was given from it. Mend the cause and start the server again, "
-                         "which goes on from its last checkpoint");
+                         ". No reply was given from it. " + advice);
 }
 
 void Applier::Report(const Done& done) {

@@ -15,6 +15,13 @@ struct CheckpointNote {
   friend PAXOS_SERIALIZE(CheckpointNote, version, owner, at);
 };
 
+Status OfAnotherCluster() {
+  return {ErrorCode::kForeign,
+          std::string("the state machine's database belongs to another cluster. Put this "
+                      "server's own database back, or ") +
+              kReplaceServer};
+}
+
 Result<SnapshotInfo> CheckpointIn(std::string_view note, const NoteOwner& owner) {
   if (note.empty()) return SnapshotInfo{};
   if (note == kNoteBetweenCheckpoints) {
@@ -32,10 +39,28 @@ Result<SnapshotInfo> CheckpointIn(std::string_view note, const NoteOwner& owner)
   const Result<CheckpointNote> read = Decode<CheckpointNote>(note);
   if (!read) return read.error().Annotate("the note in the state machine's database");
   if (read->owner == owner) return read->at;
-  return Status(ErrorCode::kForeign,
-                std::string("the state machine's database belongs to another cluster. Put this "
-                            "server's own database back, or ") +
-                    kReplaceServer);
+  return OfAnotherCluster();
+}
+
+// Clusters with the same name and founders have the same owner, but not the same log.
+Result<bool> IsOfLog(const SnapshotInfo& checkpoint, const SnapshotInfo& snapshot,
+                     Storage& entries) {
+  constexpr std::size_t kReadBytes = 4 * 1024 * 1024;
+  const bool is_newer = checkpoint.mark > snapshot.mark;
+  if (is_newer) {  // The last entry mostly has the log's time, which spares reading the others.
+    const auto last = entries.ReadChosen(checkpoint.mark, checkpoint.mark, 1);
+    if (!last) return last.error();
+    if (last->front().entry->log_time == checkpoint.position.log_time) return true;
+  }
+  SnapshotInfo at = is_newer ? snapshot : checkpoint;
+  const SnapshotInfo& to = is_newer ? checkpoint : snapshot;
+  while (at.mark < to.mark) {
+    const auto read = entries.ReadChosen(at.mark.next(), to.mark, kReadBytes);
+    if (!read) return read.error();
+    for (const ChosenEntry& each : *read) at.position.Pass(*each.entry);
+    at.mark = read->back().slot;
+  }
+  return at.position == to.position;
 }
 
 }  // namespace
@@ -47,7 +72,7 @@ std::string NoteOf(const NoteOwner& owner, SnapshotInfo at) {
 }
 
 Result<SnapshotInfo> WhereToGoOn(std::string_view note, const NoteOwner& owner,
-                                 const DurableState& log) {
+                                 const DurableState& log, Storage& entries) {
   Result<SnapshotInfo> checkpoint = CheckpointIn(note, owner);
   if (!checkpoint) return checkpoint;
   const std::string database = "the state machine's database is at slot " +
@@ -59,7 +84,11 @@ Result<SnapshotInfo> WhereToGoOn(std::string_view note, const NoteOwner& owner,
                       "Undo that, or " +
                       kReplaceServer);
   }
-  if (checkpoint->mark >= log.forgotten) return checkpoint;
+  if (checkpoint->mark >= log.forgotten) {
+    const Result<bool> is_ours = note.empty() ? true : IsOfLog(*checkpoint, log.snapshot, entries);
+    if (!is_ours) return is_ours.error().Annotate("compare the database with the log");
+    return *is_ours ? checkpoint : OfAnotherCluster();
+  }
   if (log.snapshot.bytes > 0) return log.snapshot;  // a crash may have come before the switch
   return Status(ErrorCode::kDamaged,
                 database + "begins behind slot " + ShortText(log.forgotten) +

@@ -7,6 +7,7 @@
 #include "paxos/core/record.h"
 #include "paxos/members/genesis.h"
 #include "paxos/options.h"
+#include "paxos/storage.h"
 
 namespace paxos::detail {
 
@@ -31,6 +32,6 @@ std::string NoteOf(const NoteOwner& owner, SnapshotInfo at);
 // Where the replay begins for a database with this note: behind its checkpoint, or behind the log's
 // snapshot, which has `bytes` and must be loaded first. Errors say what to do.
 Result<SnapshotInfo> WhereToGoOn(std::string_view note, const NoteOwner& owner,
-                                 const DurableState& log);
+                                 const DurableState& log, Storage& entries);
 
 }  // namespace paxos::detail

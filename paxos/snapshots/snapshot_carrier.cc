@@ -43,7 +43,7 @@ Status SnapshotCarrier::FindCheckpoint(const ReplicaOptions& options, DurableSta
   owner_ = NoteOwnerOf(options);
   const Result<std::string> note = disk_->ReadNote();
   if (!note) return note.error().Annotate("read the note in the state machine's database");
-  const Result<SnapshotInfo> start = WhereToGoOn(*note, owner_, durable);
+  const Result<SnapshotInfo> start = WhereToGoOn(*note, owner_, durable, storage_);
   if (!start) return start.error();
   durable.checkpoint = *start;
   return Status::Ok();

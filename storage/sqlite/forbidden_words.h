@@ -28,7 +28,7 @@ inline std::string WordsOfSql(std::string_view sql) {
       break;
     }
   }
-  return words + ' ';
+  return words.back() == ' ' ? words : words + ' ';
 }
 
 // Null if nothing is wrong with these statements.
@@ -43,6 +43,11 @@ inline const char* WhyForbidden(std::string_view sql) {
   }
   if (says({" last_insert_rowid ", " total_changes "}))
     return "last_insert_rowid() and total_changes() forget at each start. Use RETURNING";
+  if (says({" random ", " randomblob ", " current_date ", " current_time ",
+            " current_timestamp "})) {
+    return "random() and the time of day differ between servers. Put such values into the call, or "
+           "use the log's time. If this is the name of a column, quote it";
+  }
   return nullptr;
 }
 

@@ -232,7 +232,7 @@ TEST_F(SqliteStateTest, AWalThatAReaderHasHeldBeginsAnewAfterwards) {
   const auto state = Open("a");
   const auto commit = [&] {
     state->Run("DELETE FROM audit");
-    state->Run("INSERT INTO audit VALUES (randomblob(4000000))");
+    state->Run("INSERT INTO audit VALUES (?)", std::string(4'000'000, 'a'));
     EXPECT_EQ(state->Commit(), Status::Ok());
     return std::filesystem::file_size(folder_ / "a/state-1.db-wal");
   };
@@ -255,7 +255,8 @@ TEST_F(SqliteStateTest, TheWalStaysBoundedAndLosesNothing) {
   auto state = Open("a");
   for (int commit = 0; commit < 100; ++commit) {
     state->Run("DELETE FROM audit");
-    state->Run("INSERT INTO audit VALUES (randomblob(4000000)), (?)", commit);
+    state->Run("INSERT INTO audit VALUES (?), (?)",
+               std::string(4'000'000, static_cast<char>(commit)), commit);
     ASSERT_EQ(state->Commit(), Status::Ok());
     ASSERT_LT(std::filesystem::file_size(folder_ / "a/state-1.db-wal"), 300'000'000U);
   }
@@ -275,6 +276,12 @@ TEST_F(SqliteStateTest, RefusesASchemaThatCouldEndTheTransaction) {
   for (const char* schema : {"CREATE TABLE t(a UNIQUE ON CONFLICT\n  Rollback)",
                              "CREATE TABLE t(a REFERENCES t DEFERRABLE INITIALLY DEFERRED)"})
     EXPECT_EQ(SqliteState(schema).Open(folder_ / "").code(), ErrorCode::kInvalidArgument);
+}
+
+TEST_F(SqliteStateTest, RefusesAnotherSchemaButNotAnotherLayout) {
+  ASSERT_EQ(SqliteState("CREATE TABLE t(a)").Open(folder_ / ""), Status::Ok());
+  EXPECT_EQ(SqliteState("create table t (a); -- all").Open(folder_ / ""), Status::Ok());
+  EXPECT_EQ(SqliteState("CREATE TABLE t(a, b)").Open(folder_ / "").code(), ErrorCode::kForeign);
 }
 
 TEST_F(SqliteStateTest, ABrokenConstraintIsNoFailure) {
@@ -304,6 +311,8 @@ TEST_F(SqliteStateTest, MistakesInStatementsAreNamedAndCommitNothing) {
                                    {"CREATE TEMP TABLE t(a)", "no temporary"},
                                    {"INSERT OR/**/Rollback INTO audit VALUES (1)", "Use ABORT"},
                                    {"SELECT last_insert_rowid()", "Use RETURNING"},
+                                   {"SELECT random()", "differ between servers"},
+                                   {"SELECT CURRENT_TIMESTAMP", "differ between servers"},
                                    {"SELECT ?", "one value for each"},
                                    {"SELECT 1; SELECT 2", "exactly one statement"},
                                    {"SELECT * FROM typo", "no such table: typo"}}) {

@@ -141,6 +141,9 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   auto disk = Shell::OpenDisk(runtime, shell);
   if (!disk) return disk.error();
   if (Status s = detail::OpenDatabase(machine, options.directory); !s.ok()) return s;
+  if (DiskState* database = machine.disk_state();
+      database && database->ReadNote().value_or("?").empty())
+    options.log(Severity::kInfo, "the database is new or has no checkpoint: the log will fill it");
 
   std::unique_ptr<Server> server(
       new Server(runtime, shell, *std::move(disk), sessions, machine, std::move(on_end)));

@@ -132,6 +132,7 @@ TEST_F(ServiceOnDiskTest, AnOldDatabaseIsRefusedOnlyOnceTheLogDoesNotContinueIt)
   Replace(database_, folder_ / "old");
   Restart('a');
   EXPECT_EQ(RowsOf('a'), "10");
+  EXPECT_TRUE(lines_.Await("has no checkpoint: the log will fill it"));
 
   AddUntilTheLogIsCut(Slot{100});
   Replace(database_, folder_ / "old");
@@ -158,6 +159,18 @@ TEST_F(ServiceOnDiskTest, TheDatabaseOfAnotherClusterIsRefused) {
   ASSERT_EQ(Service::Init(OptionsOf('b'), {"other", "b", {Server('b')}}), Status::Ok());
   Replace(folder_ / "b/machine", database_);
   EXPECT_TRUE(Says(WhyItDoesNotStart('b'), "belongs to another cluster"));
+}
+
+TEST_F(ServiceOnDiskTest, TheDatabaseOfAClusterWithTheSameNameAndFoundersIsRefused) {
+  FoundOnDisk("a");
+  Add(10);
+  services_.clear();
+  std::filesystem::rename(folder_ / "a", folder_ / "twin");
+  FoundOnDisk("a");
+  Add(20);
+  services_.clear();
+  Replace(database_, folder_ / "twin/machine");
+  EXPECT_TRUE(Says(WhyItDoesNotStart('a'), "belongs to another cluster"));
 }
 
 TEST_F(ServiceOnDiskTest, AMachineInMemoryIsToldWhoseDirectoryItIs) {
