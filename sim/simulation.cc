@@ -53,8 +53,10 @@ void AwaitSettlement(Cluster& cluster, const Swarm& swarm, Workload& workload) {
   std::optional<Ballot> led;
   bool was_led = false;
   bool has_worked = false;
+  int looks = 0;
   for (std::string why = "no time has passed"; !why.empty();) {
-    RunUntil(cluster, cluster.now() + step);
+    // At even intervals, each look could meet a read that a node makes at the same pace.
+    RunUntil(cluster, cluster.now() + step - step * (looks++ % 4) / 16);
     const std::optional<Ballot> before = std::exchange(led, BallotOfLeader(cluster));
     const bool is_led = led && led == before;
     was_led = was_led || is_led;

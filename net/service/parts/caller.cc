@@ -102,12 +102,22 @@ void Caller::OpenSessionIfNone(Instant now) {
 }
 
 CallId Caller::Ask(const Inquiry& inquiry, Duration limit, Callback<std::string> on_end) {
+  return Send(Encode(inquiry), KindOf(inquiry), limit, std::move(on_end));
+}
+
+CallId Caller::Ask(const ReadEmitted& read, std::optional<Duration> limit,
+                   Callback<std::string> on_end) {
+  return Send(Encode(AnyInquiry{read}), Kind::kQuestion, limit.value_or(options_.timeout),
+              std::move(on_end));
+}
+
+CallId Caller::Send(std::string inquiry, Kind kind, Duration limit, Callback<std::string> on_end) {
   if (is_closed_) {
-    on_end(WithEffectOf(KindOf(inquiry), ClientIsClosed()));
+    on_end(WithEffectOf(kind, ClientIsClosed()));
     return {};
   }
-  const CallId id = calls_.Ask(net::Now(), Encode(inquiry), TimeoutOf(limit));
-  Await(id, std::move(on_end), KindOf(inquiry), limit);
+  const CallId id = calls_.Ask(net::Now(), std::move(inquiry), TimeoutOf(limit));
+  Await(id, std::move(on_end), kind, limit);
   return id;
 }
 

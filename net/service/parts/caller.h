@@ -34,6 +34,7 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   // These can be cancelled, and end by `limit` as client.h says. 0: `on_end` has been called.
   CallId Call(std::string call, Duration limit, Callback<std::string> on_end);
   CallId Ask(const Inquiry& inquiry, Duration limit, Callback<std::string> on_end);
+  CallId Ask(const ReadEmitted& read, std::optional<Duration> limit, Callback<std::string> on_end);
   void Cancel(CallId call);
 
   // Ends the session, and everything that has no answer yet. `then` is called within a second.
@@ -67,6 +68,7 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
 
   Caller(net::Runtime& runtime, const ClientOptions& options, const SessionClientOptions& calls);
   static Kind KindOf(const Inquiry& inquiry);
+  CallId Send(std::string inquiry, Kind kind, Duration limit, Callback<std::string> on_end);
   static Status WithEffectOf(Kind kind, const Status& failure);
   void OpenSessionIfNone(Instant now);
   Awaited& Await(CallId call, Callback<std::string> on_end, Kind kind, Duration limit);

@@ -1,6 +1,6 @@
 // What a service's clients and servers say to each other: SessionRequest and SessionResponse
 // (paxos/session/protocol.h), one in each frame. The payload of a call is the user's own. That of a
-// question is an encoded Inquiry. A server also sends a MembersReport unasked, as the answer to
+// question is an encoded AnyInquiry. A server also sends a MembersReport unasked, as the answer to
 // request 0: to each new client, and to all when the members change. A backup has frames of its own
 // (paxos/session/backups.h).
 #pragma once
@@ -73,7 +73,10 @@ struct LocalInquiry {
 
 // A Question is for ServiceMachine::Answer.
 using Inquiry = std::variant<Question, StatusInquiry, MembersInquiry, MemberChange, HandOverInquiry,
-                             LocalInquiry, ReadEmitted>;
+                             LocalInquiry>;
+// What a server takes. Inquiry stays as it was released, and has the same bytes.
+using AnyInquiry = std::variant<Question, StatusInquiry, MembersInquiry, MemberChange,
+                                HandOverInquiry, LocalInquiry, ReadEmitted>;
 
 // How a connection begins, for the side that says `ours`. A client with cluster 0 takes any.
 net::Greeting GreetingOf(const net::Hello& ours);

@@ -248,7 +248,7 @@ void Server::TellOfLead() {
 
 Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) {
   const auto inquire = [&](const Question& question) {
-    const Result<Inquiry> inquiry = Decode<Inquiry>(question.payload);
+    const Result<AnyInquiry> inquiry = Decode<AnyInquiry>(question.payload);
     if (!inquiry) return OnAnswer(asker, Refused{kUnknownQuestion});
     const bool needs_admin = std::holds_alternative<MemberChange>(*inquiry) ||
                              std::holds_alternative<HandOverInquiry>(*inquiry);

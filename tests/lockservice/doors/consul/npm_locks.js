@@ -50,7 +50,9 @@ async function broken() {
 async function failover() {
   let holders = 0;
   let grants = 0;
-  const release = session => consul.kv.set({ key: 'busy', value: '', release: session });
+  // A release stores its flags, and the library takes no key for a lock that has others than these.
+  const flags = '3304740253564472344';
+  const release = session => consul.kv.set({ key: 'busy', value: '', flags, release: session });
   const takeTurn = session => new Promise(resolve => {
     const lock = newLock('busy', session);
     lock.on('error', () => {});
