@@ -8,6 +8,7 @@ QUORATE_BIN names the folder of lockd and lockctl. The default is that of the pr
 
 import contextlib
 import ctypes
+import itertools
 import json
 import os
 import select
@@ -158,6 +159,7 @@ class Cluster:
         self.servers = [Server(self.folder, f"n{number + 1}") for number in range(size)]
         self.lockctl_options: list[str] = []  # credentials, for servers that ask for some
         self._listeners: list[socket.socket] = []
+        self._links: dict[tuple[Server, Server], threading.Event] = {}  # set while bytes may pass
         nodes = [f"--node={each.name}={each.address('peer')},{each.address('client')}"
                  for each in self.servers]
         run([lockd, "genesis", "--out", self.file, *nodes])
@@ -222,34 +224,62 @@ class Cluster:
 
     def forward(self, kind: str) -> int:
         """The port of a load balancer, which gives each connection to the next server that takes it."""
+        return self._listen([each.ports[kind] for each in self.servers])
+
+    def relay_peers(self) -> None:
+        """Makes the servers reach each other through this process, for `cut_off`. Call it before `with`."""
+        with open(self.file, encoding="utf-8") as file:
+            ids = {node["name"]: node["id"] for node in json.load(file)["nodes"]}
+        for dialer, peer in itertools.permutations(self.servers, 2):
+            link = self._links[dialer, peer] = threading.Event()
+            link.set()
+            port = self._listen([peer.ports["peer"]], link)
+            dialer.options += ["--moved", f"{ids[peer.name]}=127.0.0.1:{port},{peer.address('client')}"]
+
+    @contextlib.contextmanager
+    def cut_off(self, server: Server) -> Iterator[None]:
+        """The server and its peers do not hear each other, while clients reach all of them. What the servers
+        send is held back and arrives afterwards, as with TCP."""
+        links = [link for ends, link in self._links.items() if server in ends]
+        assert links, "relay_peers was not called"
+        for link in links:
+            link.clear()
+        try:
+            yield
+        finally:
+            for link in links:
+                link.set()
+
+    def _listen(self, ports: list[int], link: threading.Event | None = None) -> int:
         listener = socket.create_server(("127.0.0.1", 0), backlog=256)
         self._listeners.append(listener)
-        threading.Thread(target=_balance, args=(listener, [each.ports[kind] for each in self.servers]),
-                         daemon=True).start()
+        threading.Thread(target=_balance, args=(listener, ports, link), daemon=True).start()
         return int(listener.getsockname()[1])
 
 
-def _balance(listener: socket.socket, ports: list[int]) -> None:
+def _balance(listener: socket.socket, ports: list[int], link: threading.Event | None) -> None:
     with contextlib.suppress(OSError):
         while True:
             client, _ = listener.accept()
             ports = ports[1:] + ports[:1]
-            threading.Thread(target=_relay, args=(client, ports), daemon=True).start()
+            threading.Thread(target=_relay, args=(client, ports, link), daemon=True).start()
 
 
-def _relay(client: socket.socket, ports: list[int]) -> None:
+def _relay(client: socket.socket, ports: list[int], link: threading.Event | None = None) -> None:
     with client, contextlib.suppress(OSError):
         for port in ports:
             with socket.socket() as server:
                 if server.connect_ex(("127.0.0.1", port)) == 0:
-                    return _copy_both_ways(client, server)
+                    return _copy_both_ways(client, server, link)
 
 
-def _copy_both_ways(one: socket.socket, other: socket.socket) -> None:
+def _copy_both_ways(one: socket.socket, other: socket.socket, link: threading.Event | None) -> None:
     for side in (one, other):
         side.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     while True:
         for source in select.select([one, other], [], [])[0]:
+            if link is not None:
+                link.wait()
             data = source.recv(65536)
             if not data:
                 return
