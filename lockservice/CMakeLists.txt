@@ -4,6 +4,9 @@ quorate_library(lockservice WITHOUT doors lockd lockctl text
 if(QUORATE_PROGRAMS OR QUORATE_TESTS)
   add_subdirectory(text)
   add_subdirectory(doors)
+elseif(TARGET quorate::service)  # for paxsim, which is then built by name only
+  add_subdirectory(text EXCLUDE_FROM_ALL)
+  add_subdirectory(doors EXCLUDE_FROM_ALL)
 endif()
 
 if(QUORATE_PROGRAMS)

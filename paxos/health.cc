@@ -54,6 +54,11 @@ std::string WhyNoProgress(const ReplicaView& view, const Condition& condition) {
   if (condition.disk.IsStuck(view.now))
     return "its disk finishes no write: check the disk, or that the storage calls OnDurable";
   if (condition.disk.IsFarBehind()) return "its disk is too slow for the load, and has to catch up";
+  if (view.learner.IsHealing() && !condition.fetches_snapshot) {
+    return "its disk has lost " + detail::WhatIsLost(view.learner) +
+           ", which no peer has sent yet. Start the other servers. If none has a copy, restore a "
+           "backup";
+  }
   if (!view.everyone().Lists(view.self()) && !view.leader_hint())
     return "it is no member yet, or is still to hear so: ask the leader to add it";
   if (!condition.has_met_peers) return "it has just started, and waits to meet its peers";
@@ -64,6 +69,11 @@ std::string WhyNoProgress(const ReplicaView& view, const Condition& condition) {
 }
 
 }  // namespace
+
+std::string WhatIsLost(const Learner& learner) {
+  const bool is_state = learner.loss() == Learner::Loss::kState;
+  return (is_state ? "the snapshot of slot " : "slot ") + ShortText(learner.reached().next());
+}
 
 NodeHealth HealthOf(const ReplicaView& view, const Condition& condition) {
   NodeHealth health{.log_bytes_max = view.options.log_bytes_max,

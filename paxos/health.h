@@ -25,6 +25,8 @@ struct Condition {
   bool waits_for_read_lease = false;
 };
 
+// Of a node that heals: "slot 7", or "the snapshot of slot 7".
+std::string WhatIsLost(const Learner& learner);
 NodeHealth HealthOf(const ReplicaView& view, const Condition& condition);
 MembersStatus MembersOf(const ReplicaView& view, const Followers* followers);
 

@@ -38,15 +38,21 @@ Status Node::Start(Instant now, const std::function<void(Slot at, Slot of)>& rep
   given_.reset();
   if (Status understood = CheckLevels(); !understood.ok()) return understood;
   applier_.BeginReplay(replica_->learner().delivered());
-  if (Status s = snapshots_.RestoreStored(applier_, durable->start()); !s.ok()) return s;
+  const Status restored = snapshots_.RestoreStored(applier_, durable->start());
+  if (!restored.ok() && !snapshots_.BeginHealing(*replica_, durable->start())) return restored;
   return Replay(replay_progress);
 }
 
 Status Node::Replay(const std::function<void(Slot at, Slot of)>& progress) {
   const Slot prefix = replica_->learner().prefix();
-  while (replica_->learner().delivered() < prefix) {
+  while (replica_->learner().delivered() < prefix && !replica_->IsHealing()) {
     const Slot next = replica_->learner().delivered().next();
     auto chosen = storage_.ReadChosen(next, prefix, kReplayBytes);
+    if (!chosen.has_value() && IsHealable(chosen.error())) {
+      OnEntriesDamaged(next, chosen.error());
+      replica_->BeginHealing(Learner::Loss::kEntry);
+      break;
+    }
     if (!chosen.has_value()) return chosen.error().Annotate("replay");
     if (chosen->empty() || chosen->front().slot != next)
       return {ErrorCode::kDamaged, "replay: slot " + std::to_string(next.value()) + " is missing"};
@@ -61,6 +67,22 @@ Status Node::Replay(const std::function<void(Slot at, Slot of)>& progress) {
   applier_.EndReplay();
   reported_version_ = replica_->configurations().newest().version;
   return Status::Ok();
+}
+
+// [H1] Behind each gap that a peer has filled, the own entries serve again.
+void Node::ReplayWhileHealing() {
+  const Learner& learner = replica_->learner();
+  const Slot next = learner.delivered().next();
+  if (learner.loss() != Learner::Loss::kEntry || next == unreadable_) return;
+  if (snapshots_.AwaitsDecision() || replica_->IsPausingMachine()) return;
+  const auto chosen = storage_.ReadChosen(next, learner.prefix(), kReplayBytes);
+  if (!chosen.has_value()) {
+    unreadable_ = next;
+    if (!IsHealable(chosen.error())) Fail(chosen.error().Annotate("replay"));
+    return;
+  }
+  replica_->OnStoredEntries(*chosen);
+  if (Status understood = CheckLevels(); !understood.ok()) Fail(understood);
 }
 
 // [U1] What it does not understand it would apply as something else.
@@ -186,6 +208,14 @@ void Node::OnSnapshotLost(Slot mark, const Status& why) {
   if (TakesInput()) snapshots_.OnLost(*replica_, now_, mark, why);
 }
 
+void Node::OnEntriesDamaged(Slot last, const Status& why) {
+  if (TakesInput()) snapshots_.OnEntriesDamaged(*replica_, last, why);
+}
+
+void Node::OnSnapshotDamaged(const SnapshotInfo& snapshot, const Status& why) {
+  if (TakesInput()) static_cast<void>(snapshots_.OnDamaged(*replica_, snapshot, why));
+}
+
 void Node::AskForSnapshot() {
   if (TakesInput()) replica_->AskForSnapshot();
 }
@@ -226,6 +256,7 @@ void Node::Drain(Instant now) {
   for (bool is_quiet = false; !is_quiet && !failed();) {
     OpenGate();
     DeliverToSelf();
+    if (replica_->IsHealing()) ReplayWhileHealing();
     Output output = replica_->TakeOutput();
     is_quiet = output.empty();
     StopIfAstray(output);
@@ -315,9 +346,11 @@ void Node::DeliverToSelf() {
 void Node::Serve(const Output& output) {
   for (const ServeChosen& wish : output.serve) {
     auto chosen = storage_.ReadChosen(wish.first, wish.last, options().fetch_bytes_max);
-    if (!chosen.has_value() && chosen.error().code() != ErrorCode::kNotFound)
-      return Fail(chosen.error().Annotate("serve a peer"));  // a damaged disk abstains
-    if (!chosen.has_value() || chosen->empty()) continue;    // its mark is on the way; asked again
+    if (!chosen.has_value() && IsHealable(chosen.error()))
+      OnEntriesDamaged(wish.first, chosen.error());  // [H1]
+    else if (!chosen.has_value() && chosen.error().code() != ErrorCode::kNotFound)
+      return Fail(chosen.error().Annotate("serve a peer"));
+    if (!chosen.has_value() || chosen->empty()) continue;  // its mark is on the way; asked again
     Depart(Outgoing{wish.to, {}, ChosenRange{std::move(*chosen)}});
   }
   for (const ServeSnapshot& wish : output.snapshots.serve) {
@@ -384,6 +417,7 @@ NodeStatus Node::status() const {
   status.promised = replica_->acceptor().promised();
   status.chosen = replica_->learner().prefix();
   status.log_bytes = replica_->learner().log_bytes();
+  status.damage = damage();
   status.read_lease = {options().read_lease, !failed() && replica_->HoldsReadLease(now_),
                        replica_->reads_by_lease()};
   return status;

@@ -69,7 +69,8 @@ class Node final : public StorageEvents {
 
   // Recovers from the storage and replays the chosen log into the state machine, `replay_progress`
   // (if given) being told after each chunk how far it is. Before any input. kForeign: the disk is
-  // for other members or another alpha than the options name.
+  // for other members or another alpha than the options name. If a storage that Heals has lost a
+  // part of that log, the node starts all the same, and gets the part from its peers [H1].
   Status Start(Instant now, const std::function<void(Slot at, Slot of)>& replay_progress = {});
 
   // ---- inputs; any number of them, then Drain. The storage calls without a time: what it says is
@@ -95,6 +96,8 @@ class Node final : public StorageEvents {
   void OnSnapshotReceived(const SnapshotInfo& snapshot, std::uint64_t bytes) override;
   void OnSnapshotLost(Slot mark, const Status& why) override;
   void OnWorkDone() override {}  // Drain looks
+  void OnEntriesDamaged(Slot last, const Status& why) override;
+  void OnSnapshotDamaged(const SnapshotInfo& snapshot, const Status& why) override;
   // For backups: the state is saved soon, if the log is at kSnapshotLevel. compaction().newest() of
   // the replica then says which snapshot this is, and ReadSnapshot reads that one, as Storage does.
   void AskForSnapshot();
@@ -122,6 +125,7 @@ class Node final : public StorageEvents {
   // For operators, at any time, during a replay too.
   [[nodiscard]] NodeStatus status() const;
   // After Start.
+  [[nodiscard]] DamageStatus damage() const { return snapshots_.damage(*replica_); }
   [[nodiscard]] MembersStatus members(Instant now) const { return replica_->members(now); }
   [[nodiscard]] const Replica& replica() const { return *replica_; }
 
@@ -136,6 +140,10 @@ class Node final : public StorageEvents {
 
  private:
   Status Replay(const std::function<void(Slot at, Slot of)>& progress);
+  void ReplayWhileHealing();
+  [[nodiscard]] bool IsHealable(const Status& error) const {
+    return error.code() == ErrorCode::kDamaged && storage_.Heals();
+  }
   [[nodiscard]] Status CheckLevels() const;
   // [L1] The disk never says less than a read lease in force may last.
   Status RaiseStoredLease(Duration wanted, DurableState& durable);
@@ -181,6 +189,7 @@ class Node final : public StorageEvents {
   std::optional<Ballot> reported_leading_;  // the ballot OnRole was told of; none = not leading
   std::uint64_t reported_version_ = 0;      // the one OnMembers was told of
   bool is_removal_reported_ = false;
+  Slot unreadable_;  // the entry that a node which heals has not found on its own disk
   bool is_stored_lease_too_long_ = false;  // longer than the options ask for [L1]
 };
 

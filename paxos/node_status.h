@@ -61,6 +61,15 @@ struct ReadLeaseStatus {
   friend bool operator==(const ReadLeaseStatus&, const ReadLeaseStatus&) = default;
 };
 
+// [H1] Chosen entries or a snapshot that this node's disk has lost.
+struct DamageStatus {
+  std::uint64_t found = 0;  // how often, since the start
+  std::string last{};       // what was found last, for people
+  bool is_open = false;     // the disk still lacks something
+  bool is_fetched = false;  // so does the state: the node does not vote, and asks its peers
+  friend bool operator==(const DamageStatus&, const DamageStatus&) = default;
+};
+
 // As of the last turn. ToText and ToJson write it (codec/text_writer.h, codec/archive.h).
 struct NodeStatus {
   static constexpr const char* kName = "Status";
@@ -76,6 +85,7 @@ struct NodeStatus {
   // It is written and encoded by itself, so that the rest keeps the form of earlier releases.
   NodeHealth health{};
   ReadLeaseStatus read_lease{};  // not encoded, for the same reason
+  DamageStatus damage{};         // nor this
 
   // How full the log is, in percent. At 100, commands are refused.
   [[nodiscard]] std::uint64_t log_percent() const;

@@ -52,8 +52,8 @@ struct ReplicaOptions {
   Duration election_handicap = milliseconds{0};
 
   // An Accept or a fetch without an answer is sent again after this long. For an Accept the wait
-  // doubles each time, up to four election time-outs: on a link that is slow rather than lossy, the
-  // copies of a whole window would keep it full.
+  // doubles each time, up to four election time-outs, until a later heartbeat is acknowledged: on a
+  // link that is slow rather than lossy, the copies of a whole window would keep it full.
   Duration retransmit_interval = milliseconds{100};
 
   // A node that starts takes no part before all its peers have connected, since one of them may

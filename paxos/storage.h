@@ -46,6 +46,11 @@ class StorageEvents {
   virtual void OnSnapshotLost(Slot /*mark*/, const Status& /*why*/) {}
   // What DoInBackground was given is done.
   virtual void OnWorkDone() {}
+
+  // ---- from a storage that Heals, whenever it finds out [H1]
+  // Chosen entries cannot be read, the last of them in slot `last`.
+  virtual void OnEntriesDamaged(Slot /*last*/, const Status& /*why*/) {}
+  virtual void OnSnapshotDamaged(const SnapshotInfo& /*snapshot*/, const Status& /*why*/) {}
 };
 
 class Storage {
@@ -119,6 +124,13 @@ class Storage {
   virtual Status StoreReadLease(Duration /*lease*/) {
     return {ErrorCode::kInvalidArgument, "this storage keeps no read lease"};
   }
+
+  // ---- damage [H1]. True: the storage goes on without chosen entries or a snapshot that it cannot
+  // read, and the node gets them anew. Recover then vouches only for the promise, the ballot, the
+  // seq, the prefix, the naming and the votes above the prefix. ReadChosen is kDamaged for a lost
+  // `first`, ends before any other lost slot, and never gives an entry that was replaced.
+  // NameSnapshot takes the newest snapshot again, to forget more. False: damage ends the node.
+  [[nodiscard]] virtual bool Heals() const { return false; }
 };
 
 }  // namespace paxos

@@ -17,13 +17,13 @@ std::string_view paxos::sim::ExplainTemplate() {
 }
 ]=])
 target_sources(quorate_sim PRIVATE ${page_source})
-if(NOT TARGET quorate::lockservice)
+if(NOT TARGET quorate_doors)
   return()
 endif()
 
 file(GLOB_RECURSE lock_sources CONFIGURE_DEPENDS locks/*.cc)
 add_library(quorate_lock_sim STATIC EXCLUDE_FROM_ALL ${lock_sources})
-target_link_libraries(quorate_lock_sim PUBLIC quorate::sim quorate::lockservice)
+target_link_libraries(quorate_lock_sim PUBLIC quorate::sim quorate::lockservice quorate_doors)
 quorate_in_pieces(quorate_lock_sim)
 quorate_precompile(quorate_lock_sim lockservice)
 

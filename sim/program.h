@@ -54,6 +54,8 @@ class Program {
 
   virtual void OnBytes(Instant /*now*/, SocketId /*from*/, std::string_view /*bytes*/) {}
   virtual void OnClosed(SocketId /*socket*/) {}
+  // Its machine was suspended.
+  virtual void OnResume(Instant now) { node().OnResume(now); }
 };
 
 // A node that starts greets a peer, which remembers what the node's disk was seen to hold (N1).
@@ -142,6 +144,8 @@ class Workload {
 
   // Whether its machines have a DiskState, whose folders and rules are then its own business.
   [[nodiscard]] virtual bool IsOnDisk() const { return false; }
+  // Whether it bears a log of some KiB that is full for a while.
+  [[nodiscard]] virtual bool BearsFullLog() const { return false; }
   // Whether equal states give equal snapshots, to the byte.
   [[nodiscard]] virtual bool HasEqualSnapshots() const { return true; }
 };

@@ -29,8 +29,13 @@ std::optional<Ballot> BallotOfLeader(Cluster& cluster) {
 // rest of a burst of Accepts. So it gets a full window only over several retransmissions.
 Duration TimeForDroppedAccepts(const ReplicaOptions& options) {
   const auto repeats = static_cast<std::int64_t>((options.alpha - 1) / options.disk_batches_max);
-  const Duration wait_max = std::max(options.retransmit_interval, 4 * options.election_timeout_max);
-  return repeats * (wait_max + options.heartbeat_interval);
+  return repeats * TimeToRepeat(options);
+}
+
+Duration TimeToFetchTheLog(const Cluster& cluster) {
+  const LinkOptions& link = cluster.swarm().network.link;
+  const Duration fetch = 2 * (link.latency_min + link.latency_mean) + cluster.swarm().disk.sync_min;
+  return 2 * static_cast<std::int64_t>(cluster.members().prefix().value()) * fetch;
 }
 
 // A change is several windows of slots, and the node that joins may fetch the whole log entry by
@@ -38,10 +43,29 @@ Duration TimeForDroppedAccepts(const ReplicaOptions& options) {
 Duration TimeForChanges(const Cluster& cluster) {
   if (!cluster.HasChanges()) return Duration{};
   const Swarm& swarm = cluster.swarm();
-  const LinkOptions& link = swarm.network.link;
-  const Duration fetch = 2 * (link.latency_min + link.latency_mean) + swarm.disk.sync_min;
-  const auto slots = static_cast<std::int64_t>(cluster.members().prefix().value());
-  return 2 * swarm.healing_max + 12 * TimeForDroppedAccepts(swarm.replica) + 2 * slots * fetch;
+  return 2 * swarm.healing_max + 12 * TimeForDroppedAccepts(swarm.replica) +
+         TimeToFetchTheLog(cluster);
+}
+
+// [INV-28] `who` names nobody within `time`.
+void AwaitDisks(Cluster& cluster, NodeId (Cluster::*who)() const, Duration time, const char* why) {
+  for (const Time end = cluster.now() + time; (cluster.*who)() != NodeId{};) {
+    PAXOS_CHECK("INV-28", cluster.now() < end, (cluster.*who)(), Verbatim{why});
+    RunUntil(cluster, cluster.now() + milliseconds{100});
+  }
+}
+
+// [H1] For each damaged slot and snapshot, a node may have to ask all others in turn, at its
+// slowest pace. Then it may fetch the whole log entry by entry.
+Duration TimeToHeal(const Cluster& cluster) {
+  const Swarm& swarm = cluster.swarm();
+  const std::vector<NodeId> nodes = cluster.Present();
+  std::size_t questions = 0;
+  for (const NodeId node : nodes)
+    questions += (nodes.size() + 2) * (1 + cluster.host(node).disk().damaged_slots().size());
+  return swarm.healing_max +
+         static_cast<std::int64_t>(4 * questions) * swarm.replica.retransmit_interval +
+         TimeToFetchTheLog(cluster);
 }
 
 // [INV-22] A leader that lasts within `healing_max`; all that lag behind, and the workload's
@@ -116,7 +140,15 @@ RunReport Simulate(const Swarm& swarm, Workload& workload,
     if (cluster.IsBeyondRepair()) {
       AwaitStandstill(cluster, swarm);
     } else {
+      // A snapshot that was lost is tried again after half a minute.
+      constexpr Duration kPauseMax = seconds{31};
+      if (cluster.swarm().classes.Has(FaultClass::kFullLog))
+        RunUntil(cluster, cluster.now() + kPauseMax);
+      AwaitDisks(cluster, &Cluster::WhoHeals, TimeToHeal(cluster) + kPauseMax,
+                 "does not get what it has lost");
       AwaitSettlement(cluster, swarm, workload);
+      AwaitDisks(cluster, &Cluster::WhoIsDamaged, 2 * Disk::kCheckTimeMax + kPauseMax,
+                 "keeps its damage");
       AwaitReturn(cluster, swarm, workload);
       if (cluster.Repair()) AwaitSettlement(cluster, swarm, workload);
       workload.Conclude();

@@ -68,4 +68,31 @@ Status AnchorFile::Remember(Anchor anchor) {
   return status;
 }
 
+Status CheckAgainstAnchor(const Anchor& anchor, const LogSummary& summary, Seal meta) {
+  if (summary.persisted < anchor.persisted) {
+    return {ErrorCode::kDamaged, "lost acknowledged data: the log ends at batch " +
+                                     ShortText(summary.persisted) + ", the anchor remembers " +
+                                     ShortText(anchor.persisted)};
+  }
+  if (summary.promised < anchor.promised) {
+    return {ErrorCode::kDamaged, "lost a promise: the log has " + ShortText(summary.promised) +
+                                     ", the anchor remembers " + ShortText(anchor.promised)};
+  }
+  if (summary.persisted == anchor.persisted && meta != anchor.meta &&
+      anchor.persisted != PersistSeq{}) {
+    return {ErrorCode::kDamaged, "batch " + ShortText(anchor.persisted) +
+                                     " of the log is not the one the anchor remembers"};
+  }
+  return Status::Ok();
+}
+
+Status PrepareForMending(AnchorFile& anchor, const LogSummary& summary, Seal meta) {
+  Anchor earlier = anchor.newest();
+  if (Status s = CheckAgainstAnchor(earlier, summary, meta); !s.ok()) return s;
+  if (earlier.persisted != summary.persisted || earlier.persisted == PersistSeq{})
+    return Status::Ok();
+  earlier.persisted = earlier.persisted.prev();
+  return anchor.Remember(earlier);
+}
+
 }  // namespace paxos::storage

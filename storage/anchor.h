@@ -12,6 +12,7 @@
 #include <string>
 
 #include "paxos/codec/archive.h"
+#include "paxos/core/log_state.h"
 #include "paxos/result.h"
 #include "paxos/types.h"
 #include "storage/files/file_system.h"
@@ -50,5 +51,10 @@ class AnchorFile {
   std::unique_ptr<File> file_;
   Anchor newest_;
 };
+
+// [N1] kDamaged unless a log with this summary, whose seal is `meta`, has come as far as `anchor`.
+Status CheckAgainstAnchor(const Anchor& anchor, const LogSummary& summary, Seal meta);
+// The same, and then the anchor forgets its last batch: a mended log has another seal for that one.
+Status PrepareForMending(AnchorFile& anchor, const LogSummary& summary, Seal meta);
 
 }  // namespace paxos::storage

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "storage/files/directory_lock.h"
 #include "storage/files/disk_space.h"
 #include "storage/log/leveldb_log.h"
+#include "storage/log/log_end.h"
 #include "storage/verdict.h"
 
 namespace paxos::storage {
@@ -114,26 +116,10 @@ Status CheckOwner(const Identity& found, ClusterId cluster, NodeId node) {
                                    ShortText(node) + " of cluster " + ShortText(cluster)};
 }
 
-// [N1] The log must have come at least as far as the anchor remembers.
-Status CheckAnchor(const Anchor& anchor, const Identity& identity, const LevelDbLog& log) {
-  const LogSummary& summary = log.summary();
+Status CheckOwner(const Anchor& anchor, const Identity& identity) {
   if (anchor.cluster != identity.cluster || anchor.node != identity.node) {
     return {ErrorCode::kDamaged, "the anchor is another's: of node " + ShortText(anchor.node) +
                                      " of cluster " + ShortText(anchor.cluster)};
-  }
-  if (summary.persisted < anchor.persisted) {
-    return {ErrorCode::kDamaged, "lost acknowledged data: the log ends at batch " +
-                                     ShortText(summary.persisted) + ", the anchor remembers " +
-                                     ShortText(anchor.persisted)};
-  }
-  if (summary.promised < anchor.promised) {
-    return {ErrorCode::kDamaged, "lost a promise: the log has " + ShortText(summary.promised) +
-                                     ", the anchor remembers " + ShortText(anchor.promised)};
-  }
-  if (summary.persisted == anchor.persisted && log.seal() != anchor.meta &&
-      anchor.persisted != PersistSeq{}) {
-    return {ErrorCode::kDamaged, "batch " + ShortText(anchor.persisted) +
-                                     " of the log is not the one the anchor remembers"};
   }
   return Status::Ok();
 }
@@ -200,9 +186,13 @@ Status TellForbidden(const std::string& database, const Status& failure) {
 Status OpenLog(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   // Asked first: even to find nothing, LevelDB would make directories and files.
   const std::string database = DatabasePath(parts->directory);
+  if (Status s = detail::FinishMending(database, *parts->files); !s.ok()) return s;
   const Result<bool> has_current = Exists(database + "/CURRENT");
   if (!has_current) return has_current.error();
   if (!*has_current) return {ErrorCode::kDamaged, "the database is gone: no db/CURRENT"};
+  if (wanted.options.heals) {
+    if (Status s = detail::CheckForFirstLogFile(database); !s.ok()) return s;
+  }
 
   const DiskSpace space(*parts->files, parts->directory, wanted.options);
   const Result<std::uint64_t> kept = space.KeptByOpening();
@@ -212,6 +202,17 @@ Status OpenLog(const Wanted& wanted, LevelDbStorage::Parts* parts) {
       std::make_unique<DurableEnv>(*parts->files, FileGrowth{wanted.options.log_step_bytes});
   parts->env->KeepFree(*kept);
   auto log = LevelDbLog::Open(database, *parts->env, wanted.group, wanted.options);
+  if (!log && wanted.options.heals && detail::IsDamage(log.error()) && parts->env->failure().ok()) {
+    const Status mended = detail::MendDatabase(
+        {.database = database,
+         .group = wanted.group,
+         .free_bytes_min = *kept,
+         .approve = std::bind_front(PrepareForMending, std::ref(*parts->anchor))},
+        *parts->files);
+    if (!mended.ok()) return space.Explain(mended.Annotate(log.error().message()));
+    parts->was_mended = true;
+    log = LevelDbLog::Open(database, *parts->env, wanted.group, wanted.options);
+  }
   if (!log) return space.Explain(TellForbidden(database, log.error()));
   parts->log = *std::move(log);
   parts->env->KeepFree(wanted.options.free_bytes_min);
@@ -230,9 +231,12 @@ Status OpenParts(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   using Room = SnapshotStore::Room;
   const Room room = space.CheckStart().ok() ? Room::kEnough : Room::kShort;
   static_cast<void>(parts->snapshots->RemoveUnfinished(room));  // at worst, too little room is left
+  if (Status s = CheckOwner(parts->anchor->newest(), parts->identity); !s.ok()) return s;
   if (Status s = OpenLog(wanted, parts); !s.ok()) return s;
-  if (Status s = parts->snapshots->Check(parts->log->base().naming.snapshot); !s.ok()) return s;
-  return CheckAnchor(parts->anchor->newest(), parts->identity, *parts->log);
+  Status snapshot = parts->snapshots->Check(parts->log->base().naming.snapshot);
+  if (!snapshot.ok() && !(wanted.options.heals && detail::IsDamage(snapshot))) return snapshot;
+  parts->lacks_snapshot = !snapshot.ok();
+  return CheckAgainstAnchor(parts->anchor->newest(), parts->log->summary(), parts->log->seal());
 }
 
 Result<std::unique_ptr<LevelDbStorage>> OpenAsWanted(const std::string& directory,

@@ -82,6 +82,12 @@ LevelDbStorage::LevelDbStorage(Parts parts, const StorageOptions& options, Post 
       format_(parts_.identity.format),
       read_lease_(parts_.identity.read_lease),
       announcer_(std::move(post)),
+      check_(parts_.directory, *parts_.log, *parts_.snapshots,
+             [this](const SnapshotInfo& snapshot, const Status& why) {
+               announcer_.Tell([snapshot, why](StorageEvents& events) {
+                 events.OnSnapshotDamaged(snapshot, why);
+               });
+             }),
       persister_({.commit = [this](const auto& group) { return Commit(group); },
                   .tidy = [this] { return Tidy(); },
                   .fail = [this](Status why) { announcer_.Failed(std::move(why)); }},
@@ -89,7 +95,9 @@ LevelDbStorage::LevelDbStorage(Parts parts, const StorageOptions& options, Post 
   recovered_->read_lease = read_lease_;
   parts_.env->HideFailedLogSyncs();
   worker_.Do([this, snapshot = recovered_->snapshot] {
-    static_cast<void>(parts_.snapshots->RemoveGarbage(snapshot));
+    // A mended log may have lost the naming of a later one, which may be the last whole copy.
+    if (!parts_.lacks_snapshot) static_cast<void>(parts_.snapshots->RemoveGarbage(snapshot));
+    check_.OnNamed(snapshot);
     RemoveForgotten();
   });
 }
@@ -99,9 +107,15 @@ LevelDbStorage::~LevelDbStorage() {
   parts_.snapshots->Stop();
   parts_.log->StopRemoving();
   worker_.Stop();
+  const std::lock_guard lock(ending_mutex_);
+  is_ending_ = true;
 }
 
-void LevelDbStorage::Start(StorageEvents& events) { announcer_.Listen(events); }
+void LevelDbStorage::Start(StorageEvents& events) {
+  announcer_.Listen(events);
+  TellOfLostSlots(parts_.was_mended);
+  if (options_.heals && options_.check_interval.count() > 0) CheckAfter(options_.check_interval);
+}
 
 void LevelDbStorage::LendThread(Lend lend) {
   persister_.Borrow(std::move(lend), options_.quick_commit);
@@ -121,7 +135,9 @@ Result<DurableState> LevelDbStorage::Recover() {
 
 Result<std::vector<ChosenEntry>> LevelDbStorage::ReadChosen(Slot first, Slot last,
                                                             std::size_t bytes_max) {
-  return parts_.log->ReadChosen(first, last, bytes_max);
+  Result<std::vector<ChosenEntry>> chosen = parts_.log->ReadChosen(first, last, bytes_max);
+  OnRead();
+  return chosen;
 }
 
 void LevelDbStorage::Write(std::vector<Record> batch, PersistSeq seq) {
@@ -195,6 +211,7 @@ void LevelDbStorage::Condemn(const Status& why) {
 // says so.
 void LevelDbStorage::RemoveCovered(const SnapshotInfo& snapshot) {
   static_cast<void>(parts_.snapshots->RemoveOlderThan(snapshot));
+  check_.OnNamed(snapshot);
   RemoveForgotten();
 }
 
@@ -203,6 +220,61 @@ void LevelDbStorage::RemoveForgotten() {
   const Result<LevelDbLog::Removal> removal = parts_.log->RemoveSomeForgotten();
   if (removal && *removal == LevelDbLog::Removal::kMoreLeft)
     worker_.Do([this] { RemoveForgotten(); });
+  OnRead();
+}
+
+// ---- damage [H1] --------------------------------------------------------------------------------
+
+void LevelDbStorage::CheckAfter(std::chrono::milliseconds pause) {
+  constexpr std::chrono::milliseconds kBetweenSteps{250};
+  worker_.DoAfter(pause, [this, kBetweenSteps] {
+    const bool goes_on = check_.Step();
+    OnRead();
+    CheckAfter(goes_on ? std::min(kBetweenSteps, options_.check_interval)
+                       : options_.check_interval);
+  });
+}
+
+// A mending needs room, and may fail. So the owner first saves its state and forgets the log,
+// unless a commit fails before that.
+void LevelDbStorage::OnRead() {
+  if (!parts_.log->needs_mending()) return;
+  const std::lock_guard lock(ending_mutex_);
+  if (is_ending_) return;
+  if (!damaged_up_to_) {
+    damaged_up_to_ = parts_.log->durable_prefix();
+    announcer_.Tell([last = *damaged_up_to_](StorageEvents& events) {
+      events.OnEntriesDamaged(last, {ErrorCode::kDamaged, "the database has a bad block"});
+    });
+  }
+  persister_.AskForTidying();
+}
+
+bool LevelDbStorage::IsDamageForgotten() {
+  const std::lock_guard lock(ending_mutex_);
+  return damaged_up_to_ && parts_.log->base().naming.forgotten >= *damaged_up_to_;
+}
+
+Status LevelDbStorage::Mend() {
+  const Status mended = parts_.log->Reopen([this](const detail::KnownLog& known) {
+    return detail::MendDatabase(
+        {parts_.directory + "/db", parts_.log->group(), options_.free_bytes_min, known,
+         std::bind_front(PrepareForMending, std::ref(*parts_.anchor))},
+        *parts_.files);
+  });
+  const std::lock_guard lock(ending_mutex_);
+  if (mended.ok()) TellOfLostSlots(!std::exchange(damaged_up_to_, std::nullopt));
+  return mended.Annotate("the database is damaged, and cannot be mended");
+}
+
+// A mending without a loss is told as one of the last slot, so that the operator hears of it.
+void LevelDbStorage::TellOfLostSlots(bool was_mended) {
+  auto [last, text] = parts_.log->Lost();
+  if (last == Slot{} && was_mended) last = parts_.log->summary().chosen_prefix;
+  if (last == Slot{}) return;
+  announcer_.Tell([slot = last, why = Status(ErrorCode::kDamaged, text)](StorageEvents& events) {
+    events.OnEntriesDamaged(slot, why);
+  });
 }
 
 // ---- the format ---------------------------------------------------------------------------------
@@ -268,7 +340,13 @@ Status LevelDbStorage::WriteGroup(const std::vector<NumberedBatch>& group, std::
   }
   if (Status marked = MarkAs(FormatFor(group)); !marked.ok()) return marked;
   const auto began = std::chrono::steady_clock::now();
-  if (Status committed = parts_.log->Commit(group); !committed.ok()) return committed;
+  Status committed = parts_.log->Commit(group);
+  // [D2] Only if a read has failed, and no write.
+  if (options_.heals && detail::IsDamage(committed) && parts_.env->failure().ok()) {
+    committed = Mend();
+    if (committed.ok()) committed = parts_.log->Commit(group);
+  }
+  if (!committed.ok()) return committed;
   if (on_sync_) on_sync_(std::chrono::steady_clock::now() - began);
   const Status synced = parts_.env->failure();  // [D2] LevelDB is not told of a failed sync
   return synced.ok()
@@ -278,6 +356,9 @@ Status LevelDbStorage::WriteGroup(const std::vector<NumberedBatch>& group, std::
 
 // Others may fill the disk while this node writes little, so space is looked at here, too.
 Status LevelDbStorage::Tidy() {
+  if (IsDamageForgotten() && parts_.env->failure().ok()) {
+    if (Status mended = Mend(); !mended.ok()) return mended;
+  }
   const Status remembered = RememberInAnchor();
   return remembered.ok() ? space_.Explain(space_.CheckWriting()) : remembered;
 }

@@ -10,6 +10,7 @@
 
 #include "paxos/storage.h"
 #include "storage/anchor.h"
+#include "storage/background_check.h"
 #include "storage/files/directory_lock.h"
 #include "storage/files/disk_space.h"
 #include "storage/files/durable_env.h"
@@ -42,6 +43,8 @@ class LevelDbStorage final : public Storage {
     std::unique_ptr<DurableEnv> env{};
     std::unique_ptr<LevelDbLog> log{};
     std::unique_ptr<SnapshotStore> snapshots{};
+    bool was_mended = false;
+    bool lacks_snapshot = false;  // that its log names
   };
 
   LevelDbStorage(Parts parts, const StorageOptions& options, Post post);
@@ -75,6 +78,7 @@ class LevelDbStorage final : public Storage {
   void Condemn(const Status& why) override;
   [[nodiscard]] bool KeepsReadLease() const override { return true; }
   Status StoreReadLease(Duration lease) override;
+  [[nodiscard]] bool Heals() const override { return options_.heals; }
 
   // As it was opened, with the members that it has adopted.
   const Identity& identity() const { return parts_.identity; }
@@ -86,8 +90,11 @@ class LevelDbStorage final : public Storage {
   // The worker's thread: removes what the snapshot stands for.
   void RemoveCovered(const SnapshotInfo& snapshot);
   void RemoveForgotten();
+  void CheckAfter(std::chrono::milliseconds pause);
 
   // Both threads.
+  void OnRead();
+  void TellOfLostSlots(bool was_mended);
   Status MarkAs(std::uint32_t format);
   Status MarkFor(const SnapshotInfo& snapshot);
   Status RewriteIdentity(std::uint32_t format, Duration read_lease);  // with format_mutex_ held
@@ -95,6 +102,8 @@ class LevelDbStorage final : public Storage {
   // The persister's thread, or the lent one.
   Status Commit(const std::vector<NumberedBatch>& group);
   Status WriteGroup(const std::vector<NumberedBatch>& group, std::uint64_t bytes);
+  bool IsDamageForgotten();
+  Status Mend();
   Status Tidy();
   Status RememberInAnchor();
 
@@ -108,7 +117,11 @@ class LevelDbStorage final : public Storage {
   std::uint32_t format_;                // that the directory was marked as
   Duration read_lease_;
   std::function<void(Duration)> on_sync_;
+  std::mutex ending_mutex_;            // for the next two
+  std::optional<Slot> damaged_up_to_;  // as the owner was told, until the mending
+  bool is_ending_ = false;             // the worker must leave the persister alone
   Announcer announcer_;
+  detail::BackgroundCheck check_;
   Worker worker_;        // for snapshots: its thread uses the above,
   Persister persister_;  // and this one's all of it
 };

@@ -36,6 +36,13 @@ struct StorageOptions {
   // A lent thread (LevelDbStorage::LendThread) is used only if the last write and sync took less
   // than this. Its other work, such as reads, waits for each commit that it does.
   std::chrono::microseconds quick_commit{2000};
+
+  // [H1] The directory opens, and the storage goes on, without chosen entries or a snapshot that
+  // cannot be read: see Storage::Heals. Service and lockd always set it.
+  bool heals = false;
+  // With `heals`, all that is stored is read again in the background, at 4 MiB a second, with this
+  // pause before each pass. 0: never.
+  std::chrono::milliseconds check_interval = std::chrono::minutes{10};
 };
 
 }  // namespace paxos::storage

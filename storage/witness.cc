@@ -1,5 +1,6 @@
 #include "storage/witness.h"
 
+#include <bit>
 #include <chrono>
 #include <system_error>
 #include <thread>
@@ -15,6 +16,7 @@ namespace {
 
 constexpr const char* kWitnessedName = "witnessed";
 constexpr std::chrono::seconds kWitnessRetryAfter{10};
+constexpr std::chrono::seconds kBetweenWitnessWrites{1};
 constexpr std::chrono::seconds kLastWitnessWriteMax{1};
 
 std::string WitnessedPath(const std::string& directory) { return directory + "/" + kWitnessedName; }
@@ -31,6 +33,8 @@ Witness::Witness(const std::string& directory, Warn warn)
     : directory_(directory), warn_(std::move(warn)), seen_(ReadWitnessed(directory)) {}
 
 Witness::~Witness() {
+  if (write_.valid() && write_.wait_for(kLastWitnessWriteMax) != std::future_status::ready) return;
+  if (has_news_) BeginWrite();
   if (write_.valid()) write_.wait_for(kLastWitnessWriteMax);
 }
 
@@ -40,11 +44,14 @@ void Witness::Follow(Node& node, const std::map<NodeId, std::uint32_t>& serials,
     if (peer == node.replica().options().self) continue;
     CompareDurable(node, peer);
     const auto serial = serials.find(peer);
-    if (serial != serials.end() && seen_.serials.insert(*serial).second) has_news_ = true;
+    if (serial != serials.end() && seen_.serials.insert(*serial).second)
+      has_news_ = is_urgent_ = true;
   }
   if (write_.valid() && write_.wait_for(std::chrono::seconds{0}) == std::future_status::ready)
     EndWrite(write_.get(), now);
   if (!has_news_ || write_.valid() || now < next_write_) return;
+  if (!is_urgent_ && now < next_lazy_write_) return;
+  next_lazy_write_ = now + kBetweenWitnessWrites;
   const auto is_removed = [&](const auto& each) { return log.WasRemoved(each.first); };
   std::erase_if(seen_.durable, is_removed);
   std::erase_if(seen_.serials, is_removed);
@@ -57,7 +64,8 @@ void Witness::CompareDurable(Node& node, NodeId peer) {
   const auto noted = seen_.durable.find(peer);
   const PersistSeq seen = noted == seen_.durable.end() ? PersistSeq{} : noted->second;
   if (heard < seen) return node.OnWitnessed(peer, seen);
-  if (heard == PersistSeq{} || heard.value() / 2 < seen.value()) return;
+  if (heard == seen) return;
+  if (std::bit_width(heard.value()) > std::bit_width(seen.value())) is_urgent_ = true;
   seen_.durable[peer] = heard;
   has_news_ = true;
 }
@@ -74,7 +82,7 @@ void Witness::BeginWrite() {
     return;  // the next turn tries again
   }
   write_ = std::move(written);
-  has_news_ = false;
+  has_news_ = is_urgent_ = false;
 }
 
 void Witness::EndWrite(const Status& written, Instant now) {

@@ -3,8 +3,8 @@
 // After a power failure, a second disk of a node would pass for the first. So each server also
 // writes down what it has seen, in the file `witnessed` of its directory.
 //
-// It does so when it first hears that a disk holds anything, and whenever that has doubled. So the
-// file is written a few dozen times for each peer, and never claims more than is true.
+// It does so when it first hears that a disk holds anything, whenever that has doubled, once a
+// second while it grows, and at its end. The file never claims more than is true.
 //
 // Internal: lockd and Service use it, and it may change in any release.
 #pragma once
@@ -42,7 +42,7 @@ class Witness {
   using Warn = std::function<void(const std::string& line)>;
 
   Witness(const std::string& directory, Warn warn);
-  // Waits for a write that is under way, unless the disk hangs.
+  // Writes what is new, and waits for that unless the disk hangs.
   ~Witness();
   Witness(const Witness&) = delete;
   Witness& operator=(const Witness&) = delete;
@@ -61,6 +61,8 @@ class Witness {
   const Warn warn_;
   Witnessed seen_;
   bool has_news_ = false;  // that no write has taken yet
+  bool is_urgent_ = false;
+  Instant next_lazy_write_{};
   std::future<Status> write_;
   Instant next_write_{};  // after one that failed
 };

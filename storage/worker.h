@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <deque>
 #include <functional>
@@ -20,14 +21,18 @@ class Worker {
 
   // From any thread.
   void Do(std::function<void()> work);
+  // The same after a pause, in which other work is done. It replaces what waits in this way.
+  void DoAfter(std::chrono::milliseconds pause, std::function<void()> work);
   // Nothing more is begun.
   void Stop();
 
  private:
   void Run();
 
-  std::mutex mutex_;  // guards the two
+  std::mutex mutex_;  // guards this group
   std::deque<std::function<void()>> waiting_;
+  std::function<void()> later_;
+  std::chrono::steady_clock::time_point later_at_;
   bool is_stopping_ = false;
   std::condition_variable more_;
   std::thread thread_;  // last: it uses the rest

@@ -44,7 +44,7 @@ jobs:
       - name: Simulate for an hour, with seeds that no other run has
         run: >
           ./dev fuzz --first "$((GITHUB_RUN_NUMBER * 1000000))" --seeds 1000000 --time-limit 3600
-          --jobs "$(nproc)" --corpus sim/corpus/rare_marks.txt
+          --jobs "$(nproc)"
 
   parsers:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -104,6 +104,13 @@ groups:
           summary: "The disk of {{ $labels.instance }} has less than 10 % or 512 MiB free."
           description: Make room. A server ends when its disk is nearly full.
 
+      - alert: QuorateDiskIsDamaged
+        expr: quorate_disk_damage_total > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found bad blocks on its disk since it started."
+          description: Its log says what was lost, and whether that has been replaced. Check the disk.
+
       - alert: QuorateRefusesConnections
         expr: increase(quorate_refused_connections_total[5m]) > 0
         for: 5m

@@ -9,15 +9,15 @@
 
 #include "lockservice/doors/gateway.h"
 #include "lockservice/doors/overview.h"
+#include "lockservice/doors/platform.h"
 #include "lockservice/doors/redis/del_rule.h"
-#include "net/runtime.h"
 #include "net/stream_port.h"
 
 namespace lockservice::doors {
 
 // All must outlive the doors.
 struct DoorContext {
-  paxos::net::Runtime& runtime;
+  Platform& platform;
   Gateway& gateway;
   Overview& overview;
   // A line for the operator. A line is logged once an hour at most, and control characters in it

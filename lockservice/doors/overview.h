@@ -71,6 +71,7 @@ struct ServerFacts {
   // False while the access file is wrong, and older rules are in use. None: there is no such file.
   std::optional<bool> has_current_rules{};
   paxos::ReadLeaseStatus read_lease{};
+  paxos::DamageStatus damage{};
 };
 
 class Overview {

@@ -18,7 +18,6 @@ ClientOptions ClientOf(const RunPlan& plan) {
 
 doors::OverviewOptions OverviewOf(const RunPlan& plan, const Protection& protection) {
   doors::OverviewOptions options{plan.cluster, QUORATE_VERSION};
-  options.identity = protection.identity();
   if (protection.has_rules())
     options.has_current_rules = [&protection] { return protection.has_current_rules(); };
   if (protection.tls() == nullptr) return options;
@@ -38,9 +37,10 @@ void Protect(paxos::net::StreamPortOptions& port, const Protection& protection) 
 Doors::Doors(paxos::net::Runtime& runtime, const RunPlan& plan, const Server& server,
              Protection& protection, const Meters& meters)
     : protection_(protection),
-      gateway_(runtime, server, protection.access(), ClientOf(plan), protection.identity()),
-      overview_(runtime, server, gateway_, OverviewOf(plan, protection)),
-      context_{runtime, gateway_, overview_, [this](const std::string& line) { Warn(line); },
+      platform_(runtime, protection.identity()),
+      gateway_(platform_, server, protection.access(), ClientOf(plan)),
+      overview_(platform_, server, gateway_, OverviewOf(plan, protection)),
+      context_{platform_, gateway_, overview_, [this](const std::string& line) { Warn(line); },
                [&meters] { return meters.Read(); }} {
   gateway_.WhenCutOff([this] {
     if (redis_) redis_->SendClientsAway();

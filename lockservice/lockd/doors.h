@@ -36,6 +36,7 @@ class Doors {
   void Warn(const std::string& line);
 
   const Protection& protection_;
+  doors::RuntimePlatform platform_;
   doors::ClusterGateway gateway_;
   doors::ClusterOverview overview_;
   doors::DoorContext context_;

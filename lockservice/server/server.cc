@@ -464,4 +464,13 @@ Refused Server::LogIsFull() const {
                  "--log-max"};
 }
 
+paxos::Instant Server::WatchQuorum(paxos::Instant now) {
+  const paxos::Replica& replica = node().replica();
+  std::optional<detail::QuorumWatch::Leader> leader;
+  const std::optional<paxos::NodeId> who =
+      replica.IsLeading() ? replica.options().self : replica.leader_hint();
+  if (who) leader = detail::QuorumWatch::Leader{*who, replica.acceptor().promised()};
+  return quorum_watch_.Observe(now, AgeAt(now), leader);
+}
+
 }  // namespace lockservice

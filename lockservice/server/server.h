@@ -138,8 +138,10 @@ class Server final : private paxos::SessionServerEvents {
   [[nodiscard]] std::optional<paxos::Duration> AgeAt(paxos::Instant now) const {
     return calls_.AgeAt(now);
   }
-  // Whether its clients should go elsewhere. ServerLoop keeps it up to date.
+  // Whether its clients should go elsewhere. WatchQuorum keeps it up to date, after each Drain,
+  // and returns when it wants to be called again.
   [[nodiscard]] const detail::QuorumWatch& quorum_watch() const { return quorum_watch_; }
+  paxos::Instant WatchQuorum(paxos::Instant now);
   // Requests that are owed an answer.
   [[nodiscard]] std::size_t pending() const { return calls_.pending(); }
   // For StatusResult: the shell's count of client connections.
@@ -148,8 +150,6 @@ class Server final : private paxos::SessionServerEvents {
   void set_cluster(paxos::ClusterId cluster) { cluster_ = cluster; }
 
  private:
-  friend class ServerLoop;
-
   // ---- permissions
   void OnSessionKnown(const Asker& asker, RequestBody body, Clearance clearance);
   void OnCleared(const Asker& asker, RequestBody body, std::optional<Refused> call_refusal);

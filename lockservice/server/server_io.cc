@@ -169,18 +169,12 @@ paxos::Instant ServerLoop::OnTurn(paxos::Instant now) {
 // Clients that connect afterwards are served: they may want the status or a stale read, and for
 // anything else they are told to ask elsewhere.
 paxos::Instant ServerLoop::WatchQuorum(paxos::Instant now) {
-  const paxos::Replica& replica = server_.node().replica();
-  std::optional<detail::QuorumWatch::Leader> leader;
-  const std::optional<paxos::NodeId> node =
-      replica.IsLeading() ? replica.options().self : replica.leader_hint();
-  if (node) leader = detail::QuorumWatch::Leader{*node, replica.acceptor().promised()};
-  detail::QuorumWatch& watch = server_.quorum_watch_;
+  const detail::QuorumWatch& watch = server_.quorum_watch();
   const bool was_cut_off = watch.is_cut_off();
-  const std::optional<paxos::Duration> age = server_.AgeAt(now);
-  const paxos::Instant next = watch.Observe(now, age, leader);
+  const paxos::Instant next = server_.WatchQuorum(now);
   if (was_cut_off || !watch.is_cut_off()) return next;
   clients_.ForEach<ClientPort>([](ClientPort& port) { port.SendAway(); });
-  if (age && when_cutting_off_)
+  if (server_.AgeAt(now) && when_cutting_off_)
     when_cutting_off_("connections are closed, since this server is cut off from the majority");
   return next;
 }

@@ -63,6 +63,7 @@ Result<std::unique_ptr<storage::LevelDbStorage>> Shell::OpenDisk(net::Runtime& r
   const storage::CheckProgress progress = ProgressOf("checked", options.log);
   storage::StorageOptions disk = options.storage;
   disk.check_progress = &progress;
+  disk.heals = true;
   return storage::OpenStorage(options.directory, options.transport.cluster, options.transport.self,
                               options.genesis, options.transport.group, disk,
                               [&runtime](auto done) { runtime.Post(std::move(done)); });
@@ -110,7 +111,17 @@ Status Shell::Start(SessionServer& sessions, net::NodeLoop& loop) {
   Status replayed = sessions.Start(net::Now(), ProgressOf("replayed", options_.log));
   // The node must know what was witnessed before a founder can ask whether it has run before.
   if (replayed.ok()) FollowWitness(net::Now());
-  return replayed;
+  return replayed.ok() ? CheckCanHeal() : replayed;
+}
+
+// [H1] Its old state may not list the members that have joined since, but it has witnessed them.
+Status Shell::CheckCanHeal() const {
+  const Node& node = sessions_->node();
+  const bool has_peers = !node.status().health.peers.empty() ||
+                         !storage::ReadWitnessed(options_.directory).durable.empty();
+  if (has_peers || !node.damage().is_fetched) return Status::Ok();
+  return {ErrorCode::kDamaged, "data directory " + options_.directory + ": " + node.damage().last +
+                                   ". No other server has a copy: restore a backup"};
 }
 
 void Shell::FollowLoop() {
@@ -210,6 +221,7 @@ detail::ServerMetrics Shell::Measure() const {
                           .is_leader = sessions_->IsLeading(),
                           .has_leader = current.leader.has_value(),
                           .read_lease = current.read_lease,
+                          .damage = current.damage,
                           .applied = sessions_->applied(),
                           .age = sessions_->AgeAt(now),
                           .log_bytes = current.log_bytes,

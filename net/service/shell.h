@@ -122,6 +122,7 @@ class Shell final : private NodeEvents, private net::TurnHandler {
 
  private:
   void FollowLoop();
+  [[nodiscard]] Status CheckCanHeal() const;
   void FollowWitness(Instant now);
   void EndHandOver(const ChangeAnswer& answer);
 

@@ -42,6 +42,7 @@ std::vector<ChosenEntry> Learner::OnChosen(Slot slot, const SharedEntry& entry) 
 
 Delivery Learner::Replay(const ChosenEntry& chosen) {
   PAXOS_CHECK("C2", chosen.slot <= prefix_, chosen.slot, prefix_);
+  if (chosen.slot == prefix_) loss_ = Loss::kNone;
   return Deliver(chosen.slot, chosen.entry);
 }
 
@@ -59,11 +60,14 @@ Delivery Learner::Deliver(Slot slot, const SharedEntry& entry) {
 }
 
 void Learner::Install(const SnapshotInfo& snapshot) {
-  const bool is_news = snapshot.mark > prefix_ && deliveries_.empty() && above_prefix_.empty();
+  const bool is_news = snapshot.mark > reached() && deliveries_.empty() && above_prefix_.empty();
   PAXOS_CHECK("F1", is_news, snapshot, prefix_);
-  prefix_ = delivered_ = snapshot.mark;
+  delivered_ = snapshot.mark;
   position_ = snapshot.position;
   configurations_.Install(snapshot.members);
+  loss_ = delivered_ < prefix_ ? Loss::kEntry : Loss::kNone;
+  if (IsHealing()) return;  // [H1]
+  prefix_ = delivered_;
   tail_.clear();
   tail_first_ = prefix_.next();
   tail_bytes_ = 0;

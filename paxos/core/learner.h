@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "paxos/core/log_position.h"
@@ -23,12 +24,23 @@ class Learner {
   // Every slot up to here is chosen.
   [[nodiscard]] Slot prefix() const { return prefix_; }
   // Every slot up to here was handed out by TakeDeliveries or Replay. Below `prefix` only during
-  // the replay after a restart.
+  // the replay after a restart, and while the node heals.
   [[nodiscard]] Slot delivered() const { return delivered_; }
   // Where the log stands after `delivered`.
   [[nodiscard]] const LogPosition& position() const { return position_; }
   // Who votes behind `delivered`.
   [[nodiscard]] const Configurations& configurations() const { return configurations_; }
+
+  // [H1] What keeps the replay from reaching the prefix: the entry behind `delivered`, or the state
+  // as of `delivered`. The prefix itself never falls, since promises state it.
+  enum class Loss : std::uint8_t { kNone, kEntry, kState };
+  void OnLoss(Loss loss) { loss_ = loss; }
+  [[nodiscard]] Loss loss() const { return loss_; }
+  [[nodiscard]] bool IsHealing() const { return loss_ != Loss::kNone; }
+  // No peer needs to tell anything up to here.
+  [[nodiscard]] Slot reached() const {
+    return !IsHealing() ? prefix_ : loss_ == Loss::kEntry ? delivered_ : delivered_.prev();
+  }
 
   // `slot` is chosen with `entry`; slots may come out of order and repeatedly. Returns the entries
   // by which the prefix grew, in order.
@@ -45,7 +57,7 @@ class Learner {
   std::vector<Delivery> TakeDeliveries();
 
   // [F1] What was chosen up to the snapshot's mark is not told: its state stands for it. Only while
-  // nothing waits to be delivered, and the prefix lies below the mark.
+  // nothing waits to be delivered, and `reached` lies below the mark.
   void Install(const SnapshotInfo& snapshot);
   // Entries of so many bytes are no longer stored.
   void OnForgotten(std::uint64_t bytes) { log_bytes_ -= bytes; }
@@ -69,6 +81,7 @@ class Learner {
         Named("tail_bytes", l.tail_bytes_) & Named("log_bytes", l.log_bytes_) &
         Named("fetch_bytes_max", l.fetch_bytes_max_) & Named("tail_bytes_max", l.tail_bytes_max_) &
         Named("deliveries", l.deliveries_) & Named("configurations", l.configurations_);
+    ar& Named("loss", l.loss_);
   }
 
  private:
@@ -77,6 +90,7 @@ class Learner {
 
   Slot prefix_;
   Slot delivered_;
+  Loss loss_ = Loss::kNone;
   LogPosition position_;
   Configurations configurations_;
   std::map<Slot, SharedEntry> above_prefix_;  // chosen, waiting for the slots below
@@ -89,5 +103,10 @@ class Learner {
   std::size_t fetch_bytes_max_ = 0;
   std::size_t tail_bytes_max_ = 0;
 };
+
+inline bool IsKnown(Learner::Loss loss) { return loss <= Learner::Loss::kState; }
+inline std::string ShortText(Learner::Loss loss) {
+  return loss == Learner::Loss::kNone ? "none" : loss == Learner::Loss::kEntry ? "entry" : "state";
+}
 
 }  // namespace paxos

@@ -1,5 +1,7 @@
 #include "paxos/core/message.h"
 
+#include <utility>
+
 #include "paxos/core/quorum.h"
 #include "paxos/options.h"
 
@@ -87,6 +89,17 @@ bool IsKnown(PreVoteAnswer answer) { return answer <= PreVoteAnswer::kGranted; }
 
 std::string ShortText(PreVoteAnswer answer) {
   return answer == PreVoteAnswer::kGranted ? "granted" : "refused";
+}
+
+// No single byte has the checksum 0.
+FetchSnapshot WishFor(SnapshotInfo lost) {
+  lost.bytes = 1;
+  lost.checksum = 0;
+  return {std::move(lost), 0};
+}
+
+bool IsWish(const FetchSnapshot& message) {
+  return message.snapshot.bytes == 1 && message.snapshot.checksum == 0;
 }
 
 bool IsWellFormed(NodeId from, const Message& message) {

@@ -28,7 +28,7 @@
 namespace paxos {
 
 // Would you vote for `ballot`? Asked before a Prepare so that a node that merely lost touch does
-// not depose a leader that works.
+// not depose a leader that works. Its round is a nonce, above that of the ballot which is meant.
 struct PreVote {
   static constexpr const char* kName = "PreVote";
   Ballot ballot{};
@@ -152,6 +152,11 @@ struct FetchSnapshot {
   friend bool operator==(const FetchSnapshot&, const FetchSnapshot&) = default;
 };
 
+// Asks for any snapshot that reaches as far as `lost`, which the sender cannot read [H1]. It
+// describes a snapshot that nobody has, so releases before 0.3 offer the one that they have.
+FetchSnapshot WishFor(SnapshotInfo lost);
+bool IsWish(const FetchSnapshot& message);
+
 struct SnapshotPart {
   static constexpr const char* kName = "SnapshotPart";
   SnapshotInfo snapshot{};
@@ -224,6 +229,15 @@ using Message = std::variant<PreVote, PreVoteReply, Prepare, Promise, Accept, Ac
 // Whether a node may send and hear it while its disk may still turn out to be an old copy [N1].
 [[nodiscard]] inline bool NeedsNoVote(const Message& message) {
   return std::holds_alternative<Dismissed>(message) || std::holds_alternative<MemberList>(message);
+}
+
+// Whether a node whose disk has lost chosen slots takes it in [H1].
+[[nodiscard]] inline bool IsOfUseWhileHealing(const Message& message) {
+  return NeedsNoVote(message) || std::holds_alternative<FetchChosen>(message) ||
+         std::holds_alternative<ChosenRange>(message) ||
+         std::holds_alternative<SnapshotOffer>(message) ||
+         std::holds_alternative<FetchSnapshot>(message) ||
+         std::holds_alternative<SnapshotPart>(message);
 }
 
 // A message on its way. `durable` is what the sender's disk holds as it leaves: receivers remember

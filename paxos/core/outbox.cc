@@ -1,5 +1,7 @@
 #include "paxos/core/outbox.h"
 
+#include <algorithm>
+
 namespace paxos::detail {
 
 // The mark is lazy: it rides on whatever batch comes next. It has to be in *this* batch, or in one
@@ -28,7 +30,7 @@ void Outbox::SendDurably(NodeId to, Message message) {
 }
 
 void Outbox::Install(const SnapshotInfo& snapshot) {
-  marked_ = snapshot.mark;  // the naming says it
+  marked_ = std::max(marked_, snapshot.mark);  // the naming says it
   output_.snapshots.name = SnapshotNaming{snapshot, snapshot.mark};
   output_.snapshots.restore = snapshot;
 }

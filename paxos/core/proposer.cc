@@ -239,13 +239,27 @@ void Proposer::Retransmit(const Configurations& configurations, Instant now) {
   auto* lead = std::get_if<Leading>(&role_);
   if (lead == nullptr) return;
   for (auto& [slot, flight] : lead->window) {
-    if (now - flight.sent < RetransmitWait(flight)) continue;
+    if (now - std::max(flight.sent, flight.repeated) < retransmit_first_) continue;
+    const bool is_due = now - flight.sent >= RetransmitWait(flight);
+    if (!is_due && flight.drained.Count() == 0) continue;
     const Membership& members = configurations.VotersOf(slot);
     if (flight.votes.IsQuorum(members)) continue;
-    flight.sent = now;
-    ++flight.resent;
-    for (const NodeId voter : members.voters())
-      if (!flight.votes.Has(voter)) sendings_.push_back(Sending{voter, slot, flight.entry});
+    (is_due ? flight.sent : flight.repeated) = now;
+    if (is_due) ++flight.resent;
+    const Votes drained = std::exchange(flight.drained, {});
+    for (const NodeId voter : members.voters()) {
+      if (!flight.votes.Has(voter) && (is_due || drained.Has(voter)))
+        sendings_.push_back(Sending{voter, slot, flight.entry});
+    }
+  }
+}
+
+void Proposer::OnLinkDrained(const Configurations& configurations, NodeId voter, Instant sent,
+                             Slot reach) {
+  for (auto& [slot, flight] : std::get<Leading>(role_).window) {
+    const bool has_passed = slot <= reach && std::max(flight.sent, flight.repeated) <= sent;
+    if (has_passed && !flight.votes.Has(voter))
+      flight.drained.Add(configurations.VotersOf(slot), voter);
   }
 }
 

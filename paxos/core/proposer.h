@@ -62,6 +62,8 @@ struct InFlight {
   Instant sent{};                     // last time its Accept left
   std::uint32_t resent = 0;           // how often it left again
   std::vector<ProposalId> callers{};  // one per command; none for recovered entries and no-ops
+  Votes drained{};                    // who has answered a heartbeat that left after it,
+  Instant repeated{};                 // and when it last left for these alone
   friend bool operator==(const InFlight&, const InFlight&) = default;
 };
 
@@ -175,6 +177,9 @@ class Proposer {
 
   // Sends Accepts again that lack a quorum for a while, to who has not answered.
   void Retransmit(const Configurations& configurations, Instant now);
+  // `voter` has answered a heartbeat that left at `sent`, and takes Accepts up to `reach`. Earlier
+  // ones that it has not voted on no longer fill the link, so it gets them without back-off.
+  void OnLinkDrained(const Configurations& configurations, NodeId voter, Instant sent, Slot reach);
   // The link to `voter` is new: what was sent to it before may be lost.
   void SendAgainTo(const Configurations& configurations, NodeId voter);
 
@@ -252,7 +257,7 @@ PAXOS_SERIALIZE(Idle);
 PAXOS_SERIALIZE(KnownChosen, prefix, forgotten);
 PAXOS_SERIALIZE(Preparing, ballot, promises, recovered, known_chosen);
 PAXOS_SERIALIZE(Unprepared, from, promises, asked, tries);
-PAXOS_SERIALIZE(InFlight, entry, votes, sent, resent, callers);
+PAXOS_SERIALIZE(InFlight, entry, votes, sent, resent, callers, drained, repeated);
 PAXOS_SERIALIZE(Leading, ballot, first_slot, last_recovered, next_slot, recovered, window,
                 window_bytes, log_time_then, since, unprepared);
 PAXOS_SERIALIZE(Queued, id, command);

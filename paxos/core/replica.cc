@@ -47,6 +47,20 @@ Delivery Replica::Replay(const ChosenEntry& chosen) {
   return delivery;
 }
 
+void Replica::BeginHealing(Learner::Loss loss) {
+  PAXOS_CHECK("H1", proposer_.IsIdle(), loss);
+  learner_.OnLoss(loss);
+  fetcher_.WantWhatIsLost(view());
+}
+
+void Replica::OnStoredEntries(std::span<const ChosenEntry> entries) {
+  for (const ChosenEntry& chosen : entries) {
+    const bool is_next =
+        learner_.loss() == Learner::Loss::kEntry && chosen.slot == learner_.delivered().next();
+    if (is_next) outbox_.Apply(Replay(chosen));
+  }
+}
+
 // A message gets past Admit only if it is well formed, comes from a node that was not removed, and
 // holds nothing that this program does not understand (of a ChosenRange, that part is cut off). So
 // no handler has to ask that again.
@@ -54,13 +68,14 @@ void Replica::Receive(Instant now, const Envelope& envelope) {
   Advance(now);
   if (!peers_.Admit(view(), outbox_, envelope)) return;  // [N1] [U1]
   const NodeId from = envelope.from;
+  if (IsHealing()) fetcher_.OnHeardWhileHealing(from);
+  if (IsHealing() && !IsOfUseWhileHealing(envelope.message)) return;  // [H1]
   const MessageHandlers handlers{
       [&](const auto& message) { On(from, message); },
       [&](const HeartbeatAck& ack) { OnAck(from, ack, std::nullopt); },
       [&](const ReadLeaseAck& grant) { OnAck(from, grant.ack, grant.lease); },
-      [&](const ChosenRange& range) { OnFetched(upgrade_.UnderstoodPart(range)); },
+      [&](const ChosenRange& range) { OnFetched(from, upgrade_.UnderstoodPart(range)); },
       [&](const FetchChosen& fetch) { log_.On(view(), outbox_, from, fetch); },
-      [&](const FetchSnapshot& fetch) { log_.On(view(), outbox_, from, fetch); },
       [&](const SnapshotOffer& offer) { fetcher_.On(view(), outbox_, from, offer); },
       [&](const SnapshotPart& part) { fetcher_.On(outbox_, part); },
       [&](const MemberList& list) { peers_.On(list); },
@@ -80,8 +95,10 @@ Output Replica::TakeOutput() {
   // [N1] Peers tell a disk that was rolled back by how many batches it holds. It must not get new
   // batches before they have seen it.
   // [F1] The storage could not tell an own snapshot from a peer's with the same mark.
-  if (peers_.AreMet(now_) && !fetcher_.MayCompleteUpTo(learner_.delivered()))
+  if (peers_.AreMet(now_) && !fetcher_.MayCompleteUpTo(learner_.delivered())) {
+    OnForgotten(log_.CutDamageIfCovered(view(), outbox_));
     log_.TakeSnapshotIfDue(view(), outbox_);
+  }
   Output output = outbox_.Take(now_, learner_.prefix());
   log_.Pass(output, outbox_.disk());
   return output;
@@ -216,7 +233,13 @@ void Replica::TakePostponedMark() {
   OnMark(ballot, mark, ballot.node);
 }
 
-void Replica::OnFetched(std::span<const ChosenEntry> entries) {
+void Replica::OnFetched(NodeId from, std::span<const ChosenEntry> entries) {
+  if (IsHealing()) {
+    const Slot reached = learner_.reached();
+    OnStoredEntries(entries);
+    if (learner_.reached() > reached) fetcher_.Want(learner_.prefix(), from);
+    return;
+  }
   const Slot before = learner_.prefix();
   for (const ChosenEntry& chosen : entries) {
     if (chosen.slot != learner_.prefix().next()) continue;
@@ -233,7 +256,7 @@ void Replica::OnFetched(std::span<const ChosenEntry> entries) {
 void Replica::Campaign(Instant now) {
   Advance(now);
   if (!proposer_.IsIdle()) StepDown();
-  if (!peers_.MayCampaign(view())) return;
+  if (!peers_.MayCampaign(view()) || IsHealing()) return;
   PAXOS_CHECK("A1", acceptor_.promised() <= highest_seen_, acceptor_.promised(), highest_seen_);
   outbox_.Persist(proposer_.StartCampaign(highest_seen_));
   outbox_.OnVote();
@@ -251,7 +274,8 @@ void Replica::AskForPromises() {
 // A vote of a disk that does not answer is worth nothing, and candidates go on asking for it: each
 // Promise would wait here, with all that it reports.
 bool Replica::MayVote() const {
-  return peers_.AreMet(now_) && !outbox_.disk().IsStuck(now_) && !outbox_.disk().IsFarBehind();
+  return peers_.AreMet(now_) && !IsHealing() && !outbox_.disk().IsStuck(now_) &&
+         !outbox_.disk().IsFarBehind();
 }
 
 void Replica::On(NodeId from, const Prepare& message) {
@@ -356,6 +380,8 @@ void Replica::OnAck(NodeId from, const HeartbeatAck& ack, std::optional<Duration
   const Instant sent = leadership_->heartbeats.WhenSent(ack.round);
   if (lease) leadership_->reads.OnGrant(from, sent, *lease);  // [L1]
   election_.OnAck(sent, from);
+  proposer_.OnLinkDrained(configurations(), from, sent,
+                          ack.chosen_prefix + std::uint64_t{2} * options_.alpha);
   leadership_->OnAck(view(), outbox_, from, ack);
 }
 
@@ -469,9 +495,7 @@ void Replica::AskForVotes() {
   // A pull that waits for its sender must not hold it back: that may be the leader who is gone.
   if (!peers_.MayCampaign(view()) || !MayVote() || fetcher_.IsStoringAPart(view()))
     return election_.Rearm(now_);
-  const Ballot wanted = proposer_.NextBallot(highest_seen_);
-  election_.StartPreVote(now_, wanted);
-  outbox_.SendToAll(voters(), PreVote{wanted});
+  outbox_.SendToAll(voters(), election_.Ask(now_, proposer_.NextBallot(highest_seen_)));
 }
 
 void Replica::On(NodeId from, const PreVote& message) {
@@ -627,11 +651,20 @@ void Replica::OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot) {
   Advance(now);
   PAXOS_CHECK("F1", outbox_.output().empty() && !IsPausingMachine(), snapshot);
   fetcher_.OnSaved(snapshot);
-  if (snapshot.mark > learner_.prefix()) return Install(snapshot);
-  const std::optional<std::uint64_t> bytes_cut = log_.OnSaved(view(), outbox_, snapshot);
-  if (!bytes_cut) return;
-  learner_.OnForgotten(*bytes_cut);
+  if (snapshot.mark > learner_.reached()) return Install(snapshot);
+  OnForgotten(log_.OnSaved(view(), outbox_, snapshot).value_or(0));
+}
+
+void Replica::OnForgotten(std::uint64_t bytes) {
+  learner_.OnForgotten(bytes);
   acceptor_.OnForgotten(compaction().forgotten());
+}
+
+// [H1] Without a leader, only a wish tells this node how far it must come to be of help.
+void Replica::On(NodeId from, const FetchSnapshot& message) {
+  const bool is_at_rest = proposer_.IsIdle() && !fetcher_.WantsSlotsAbove(learner_.reached());
+  if (IsWish(message) && is_at_rest) fetcher_.Want(message.snapshot.mark, from);
+  log_.On(view(), outbox_, from, message);
 }
 
 // The log up to the mark is as if it had never been here: nothing of it is delivered, and callers
@@ -641,11 +674,16 @@ void Replica::Install(const SnapshotInfo& snapshot) {
   if (IsLeading()) return;  // it proposes all that again [P1]
   if (!proposer_.IsIdle()) StepDown();
   upgrade_.Require(snapshot.position.levels);
+  const bool was_healing = IsHealing();
   learner_.Install(snapshot);
   OnMembersChanged();
+  if (was_healing) peers_.OnMembersReplayed(view());
   acceptor_.DropChosen(snapshot.mark);
   acceptor_.OnForgotten(snapshot.mark);
-  log_.compaction().OnInstalled(snapshot);
+  if (IsHealing())
+    log_.compaction().OnInstalledBelow(snapshot, learner_.prefix());
+  else
+    log_.compaction().OnInstalled(snapshot);
   outbox_.Install(snapshot);
   outcomes_.OnSkipped(outbox_, snapshot.mark);
   forwarded_reads_.OnDelivered(outbox_, learner_.delivered());

@@ -48,6 +48,11 @@ class Replica {
 
   // The stored chosen entry of slot delivered() + 1.
   Delivery Replay(const ChosenEntry& chosen);
+  // [H1] The replay cannot go on, since the disk has lost what it needs. The replica gets that from
+  // its peers, and until then only fetches and serves.
+  void BeginHealing(Learner::Loss loss);
+  // While it heals: stored entries from delivered() + 1 on. They are applied like any others.
+  void OnStoredEntries(std::span<const ChosenEntry> entries);
 
   // ---- inputs. `now` never falls (a lower one is read as the last). With read leases, the clock
   // must have been read after the message arrived, or the read was asked for [L1].
@@ -78,6 +83,8 @@ class Replica {
   void OnSnapshotRead(Instant now) { log_.compaction().OnPulled(now); }
   // The newest snapshot cannot be read: the state is saved again at once.
   void OnSnapshotDamaged() { log_.compaction().OnDamaged(); }
+  // Chosen entries cannot: the same, and the log is cut behind it [H1].
+  void OnEntriesDamaged(Slot last) { log_.compaction().OnLogDamaged(last, learner_.prefix()); }
   // After OnSnapshotLost, if the try took so long that the next one needs no pause.
   void OnSnapshotTimedOut() { log_.compaction().EndPause(); }
   // Saves the state soon, whether it is time or not.
@@ -116,6 +123,7 @@ class Replica {
   [[nodiscard]] bool IsHandingOver() const { return handover_.IsUnderWay(); }
   // [K2] A machine on disk is behind the learner, until the log's disk has caught up.
   [[nodiscard]] bool IsPausingMachine() const { return log_.IsPausing(); }
+  [[nodiscard]] bool IsHealing() const { return learner_.IsHealing(); }
   // The cluster has removed this node and needs it no more. It takes no part from then on.
   [[nodiscard]] bool is_removed() const { return peers_.is_removed(); }
   [[nodiscard]] const Configurations& configurations() const { return learner_.configurations(); }
@@ -184,7 +192,7 @@ class Replica {
     return postponed_mark_ && outbox_.IsAllDurable();
   }
   void TakePostponedMark();
-  void OnFetched(std::span<const ChosenEntry> entries);
+  void OnFetched(NodeId from, std::span<const ChosenEntry> entries);
 
   // ---- phase 1
   void AskForPromises();
@@ -226,6 +234,8 @@ class Replica {
   void OpenSlotsDuringChange();
   void OnMembersChanged();
   void Leave();
+  void On(NodeId from, const FetchSnapshot& message);
+  void OnForgotten(std::uint64_t bytes);
   void Install(const SnapshotInfo& snapshot);
   void On(NodeId from, const ReplyCheck& message);
 

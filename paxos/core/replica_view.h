@@ -25,6 +25,7 @@ struct ReplicaView {
 
   [[nodiscard]] NodeId self() const { return options.self; }
   [[nodiscard]] Slot prefix() const { return learner.prefix(); }
+  [[nodiscard]] Slot reached() const { return learner.reached(); }
   // The core level that is in force in the log [U1].
   [[nodiscard]] std::uint32_t level() const { return learner.position().levels.core; }
 
@@ -34,6 +35,13 @@ struct ReplicaView {
   [[nodiscard]] const Membership& everyone() const { return configurations().everyone(); }
   [[nodiscard]] Configuration KnownMembers() const {
     return AsGiven(configurations().newest(), options.known_members);
+  }
+
+  // What a snapshot of this moment would say, but for the state.
+  [[nodiscard]] SnapshotInfo BehindDelivered() const {
+    return {.mark = learner.delivered(),
+            .position = learner.position(),
+            .members = configurations().Save()};
   }
 
   [[nodiscard]] bool IsLeading() const { return proposer.leading() != nullptr; }

@@ -12,7 +12,8 @@ Election::Election(const ReplicaOptions& options, Instant now)
       handicap_(options.election_handicap),
       patience_max_(options.own_disk_stall_max),
       random_(options.seed),
-      heard_(now) {
+      heard_(now),
+      nonce_(options.life % (std::uint64_t{1} << 60)) {
   Rearm(now);
 }
 
@@ -59,12 +60,19 @@ bool Election::MissesLeader(Instant now) const { return !leader_ || now - heard_
 void Election::StartPreVote(Instant now, const Ballot& ballot) {
   if (MissesLeader(now)) leader_.reset();
   Rearm(now);
-  asked_ = ballot;
+  asked_ = wanted_ = ballot;
   yes_ = Votes{};
+}
+
+PreVote Election::Ask(Instant now, const Ballot& ballot) {
+  StartPreVote(now, ballot);
+  asked_ = Ballot{ballot.round + ++nonce_, ballot.node};
+  return PreVote{*asked_};
 }
 
 bool Election::OnPreVoteReply(const Membership& members, NodeId from, const PreVoteReply& reply) {
   if (asked_ != reply.ballot || reply.answer != PreVoteAnswer::kGranted) return false;
+  if (reply.promised > wanted_) return false;
   yes_.Add(members, from);
   if (!yes_.IsQuorum(members)) return false;
   asked_.reset();

@@ -35,9 +35,12 @@ class Election {
   // ---- campaigning
   // When to ask for pre-votes (again).
   [[nodiscard]] Instant deadline() const { return deadline_; }
-  // Asks for `ballot`, and waits another time-out for what comes of it.
+  // Asks whether `ballot` could win, and waits another time-out for what comes of it.
   void StartPreVote(Instant now, const Ballot& ballot);
-  // True once, when a quorum of `members` has said yes to the ballot asked for.
+  // The same, but returns the question to send: its round is raised by a nonce, which the answers
+  // repeat. So no answer to an earlier question counts, of this process or of another.
+  PreVote Ask(Instant now, const Ballot& ballot);
+  // True once, when a quorum of `members` has said yes, and has promised nothing above the ballot.
   bool OnPreVoteReply(const Membership& members, NodeId from, const PreVoteReply& reply);
   // A node that gave its vote, or whose campaign made progress, waits another time-out.
   void Rearm(Instant now);
@@ -66,8 +69,9 @@ class Election {
   template <class Archive>
   friend void serialize(Archive& ar, Election& e, unsigned /*version*/) {
     ar& Named("random", e.random_) & Named("deadline", e.deadline_) & Named("heard", e.heard_) &
-        Named("leader", e.leader_) & Named("asked", e.asked_) & Named("yes", e.yes_) &
-        Named("acks", e.acks_) & Named("timed_out_campaigns", e.timed_out_campaigns_);
+        Named("leader", e.leader_) & Named("asked", e.asked_) & Named("wanted", e.wanted_) &
+        Named("nonce", e.nonce_) & Named("yes", e.yes_) & Named("acks", e.acks_) &
+        Named("timed_out_campaigns", e.timed_out_campaigns_);
   }
 
  private:
@@ -84,7 +88,9 @@ class Election {
   Instant deadline_;
   Instant heard_;  // when the leader was heard last
   std::optional<NodeId> leader_;
-  std::optional<Ballot> asked_;  // the ballot a pre-vote is out for
+  std::optional<Ballot> asked_;  // what the pre-vote says that is out
+  Ballot wanted_;                // and what it is for
+  std::uint64_t nonce_;          // the last one
   Votes yes_;
   std::map<NodeId, Instant> acks_;         // while leading
   std::uint32_t timed_out_campaigns_ = 0;  // in a row, since somebody led

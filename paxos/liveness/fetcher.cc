@@ -10,27 +10,39 @@ void Fetcher::Stop() {
   pull_ = SnapshotPull{};
 }
 
+void Fetcher::WantWhatIsLost(const ReplicaView& view) {
+  const std::vector<NodeId>& nodes = view.everyone().voters();
+  const auto other = std::ranges::find_if(nodes, [&](NodeId node) { return node != view.self(); });
+  catch_up_.Want(view.prefix(), other == nodes.end() ? NodeId{} : *other);
+}
+
 void Fetcher::Fetch(const ReplicaView& view, Outbox& outbox) {
   if (pull_.IsActive()) {
     PullSnapshot(view, outbox);
     const bool looks_elsewhere = pull_.IsStalled() || view.proposer.preparing() != nullptr;
     if (!looks_elsewhere || catch_up_.at() == pull_.at()) return;
   }
-  if (!catch_up_.IsBehind(view.prefix()) || catch_up_.at() == view.self()) return;
+  if (!catch_up_.IsBehind(view.reached()) || catch_up_.at() == view.self()) return;
   if (outbox.disk().IsFarBehind()) return;
-  const auto fetch = catch_up_.NextFetch(view.now, view.prefix(), view.options.retransmit_interval);
-  if (fetch) outbox.Send(WhomToFetchFrom(view), *fetch);
+  const auto fetch =
+      catch_up_.NextFetch(view.now, view.reached(), view.options.retransmit_interval);
+  const NodeId whom = fetch ? WhomToFetchFrom(view) : NodeId{};
+  if (whom == NodeId{}) return;
+  if (view.learner.loss() != Learner::Loss::kState) return outbox.Send(whom, *fetch);
+  outbox.Send(whom, WishFor(view.BehindDelivered()));
 }
 
 // The own place in the list stands for the source, of which the log may not know yet.
 NodeId Fetcher::WhomToFetchFrom(const ReplicaView& view) const {
   std::vector<NodeId> nodes = view.everyone().voters();
   if (!view.everyone().Lists(view.self())) nodes.push_back(view.self());
+  for (const NodeId peer : heard_)
+    if (view.learner.IsHealing() && !view.everyone().Lists(peer)) nodes.push_back(peer);
   return catch_up_.Whom(nodes, view.self());
 }
 
 void Fetcher::PullSnapshot(const ReplicaView& view, Outbox& outbox) {
-  if (pull_.wanted().mark <= view.prefix()) {  // the log was faster
+  if (pull_.wanted().mark <= view.reached()) {  // the log was faster
     pull_ = SnapshotPull{};
     return;
   }
@@ -48,7 +60,7 @@ void Fetcher::RemindSender(const ReplicaView& view, Outbox& outbox) {
 
 Instant Fetcher::next_retry(const ReplicaView& view) const {
   const Duration interval = view.options.retransmit_interval;
-  return IsPulling() ? pull_.next_retry(interval) : catch_up_.next_retry(view.prefix(), interval);
+  return IsPulling() ? pull_.next_retry(interval) : catch_up_.next_retry(view.reached(), interval);
 }
 
 void Fetcher::On(const ReplicaView& view, Outbox& outbox, NodeId from,
@@ -58,7 +70,7 @@ void Fetcher::On(const ReplicaView& view, Outbox& outbox, NodeId from,
     if (pull_.at() == from) pull_ = SnapshotPull{};
     return catch_up_.WaitFor(from);
   }
-  if (view.IsLeading() || offered.mark <= view.prefix() || view.now < next_pull_) return;
+  if (view.IsLeading() || offered.mark <= view.reached() || view.now < next_pull_) return;
   if (pull_.OnOffer(offered, from)) Store(outbox, SnapshotPart{offered, 0, {}});
 }
 

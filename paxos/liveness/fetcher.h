@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 
 #include "paxos/core/outbox.h"
 #include "paxos/core/replica_view.h"
@@ -16,6 +17,10 @@ class Fetcher {
   // `source` knows that every slot up to `target` is chosen.
   void Want(Slot target, NodeId source) { catch_up_.Want(target, source); }
   void Stop();
+  // [H1] While the node heals, it asks all that it knows of in turn, also those that its old state
+  // does not list.
+  void WantWhatIsLost(const ReplicaView& view);
+  void OnHeardWhileHealing(NodeId peer) { heard_.insert(peer); }
   // At the end of a turn: sends the questions that are due.
   void Fetch(const ReplicaView& view, Outbox& outbox);
   // Then, for a machine on disk, since nobody can tell how long a database takes to load.
@@ -49,7 +54,7 @@ class Fetcher {
   template <class Archive>
   friend void serialize(Archive& ar, Fetcher& f, unsigned /*version*/) {
     ar& Named("catch_up", f.catch_up_) & Named("pull", f.pull_) & Named("next_pull", f.next_pull_) &
-        Named("completing", f.completing_);
+        Named("completing", f.completing_) & Named("heard", f.heard_);
   }
 
  private:
@@ -61,6 +66,7 @@ class Fetcher {
   SnapshotPull pull_;
   Instant next_pull_{};  // after one that failed
   Slot completing_{};
+  std::set<NodeId> heard_;
 };
 
 }  // namespace paxos::detail

@@ -35,7 +35,7 @@ class Introductions {
     if (!HasMetAll() && !over_at_) over_at_ = now + at_most_;
   }
   void OnMet(NodeId peer) {
-    if (HasMetAll()) return;
+    if (at_most_ == Duration{}) return;
     met_.insert(peer);
     unmet_.erase(peer);
   }
@@ -46,6 +46,12 @@ class Introductions {
   }
   void OnMembers(std::uint64_t version, const std::vector<NodeId>& members) {
     if (!HasMetAll() && version > version_) Expect(version, members);
+  }
+  // The own log knows it. A node that heals finds that out while it runs, and then waits anew [H1].
+  void OnReplayed(std::uint64_t version, const std::vector<NodeId>& members) {
+    if (at_most_ == Duration{} || version < version_) return;
+    over_at_.reset();
+    Expect(version, members);
   }
   [[nodiscard]] bool AreOver(Instant now) const {
     return HasMetAll() || (over_at_ && now >= *over_at_);

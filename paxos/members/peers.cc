@@ -53,8 +53,8 @@ void Peers::NoteDurable(const ReplicaView& view, NodeId node, PersistSeq seq) {
 
 void Peers::OnMembersReplayed(const ReplicaView& view) {
   const Configuration& newest = view.configurations().newest();
-  introductions_ = Introductions(view.options, Membership(WhomToMeet(newest)), newest.version);
-  is_removed_ = view.configurations().WasRemoved(view.self());
+  introductions_.OnReplayed(newest.version, WhomToMeet(newest));
+  is_removed_ = is_removed_ || view.configurations().WasRemoved(view.self());
 }
 
 // Whoever misses the news of its removal gets it when it next says something, or connects.

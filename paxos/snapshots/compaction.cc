@@ -62,7 +62,7 @@ void Compaction::OnDelivered(Slot slot, std::size_t bytes) {
 
 bool Compaction::IsDue(Instant now) const {
   if (taken_ || IsPausing(now)) return false;
-  if (is_newest_damaged_) return true;  // its readers wait for the next one
+  if (IsDamaged()) return true;  // its readers wait for the next one
   const bool is_pulled = now < pulled_until_ && (!is_on_disk_ || HasState());
   if (is_asked_for_ && since_mark_ > 0 && !is_pulled) return true;
   if (since_mark_ < due_at_) return false;
@@ -77,7 +77,7 @@ bool Compaction::MayTakeHollow(Slot delivered) const {
 }
 
 bool Compaction::NeedsState(Slot delivered) const {
-  if (is_newest_damaged_) return true;
+  if (IsDamaged()) return true;
   if (delivered == newest_.mark) return false;
   return is_asked_for_ || (since_mark_ >= log_bytes_max_ / 2 && !MayTakeHollow(delivered));
 }
@@ -115,6 +115,11 @@ std::uint64_t Compaction::OnSaved(const SnapshotInfo& snapshot) {
   since_mark_ -= taken_->since_mark;
   due_at_ = Interval();
   const std::uint64_t before = forgotten_bytes_;
+  if (CutsDamage(snapshot.mark)) {
+    forgotten_ = snapshot.mark;
+    forgotten_bytes_ = taken_->delivered_bytes;
+    std::erase_if(milestones_, [&](const Milestone& each) { return each.slot <= forgotten_; });
+  }
   while (!milestones_.empty()) {
     const Milestone& first = milestones_.front();
     if (first.delivered_bytes > taken_->delivered_bytes) break;
@@ -138,6 +143,14 @@ void Compaction::OnInstalled(const SnapshotInfo& snapshot) {
   taken_.reset();
   milestones_.clear();
   forgotten_bytes_ = delivered_bytes_;
+}
+
+void Compaction::OnInstalledBelow(const SnapshotInfo& snapshot, Slot prefix) {
+  newest_ = snapshot;
+  is_newest_damaged_ = false;
+  forgotten_ = snapshot.mark;
+  damaged_up_to_ = prefix;
+  since_mark_ = 0;
 }
 
 }  // namespace paxos

@@ -26,6 +26,16 @@ class Compaction {
   }
   // It cannot be read. The next one is due at once, even if it has the same mark.
   [[nodiscard]] bool is_newest_damaged() const { return is_newest_damaged_; }
+  // [H1] Entries cannot be read. The next snapshot is due at once, and all before it is forgotten.
+  [[nodiscard]] bool is_log_damaged() const { return damaged_up_to_ > forgotten_; }
+  [[nodiscard]] bool IsDamaged() const { return is_newest_damaged_ || is_log_damaged(); }
+  [[nodiscard]] bool CutsDamage(Slot mark) const {
+    return is_log_damaged() && mark >= damaged_up_to_;
+  }
+  // The newest snapshot would do as that next one.
+  [[nodiscard]] bool CoversDamage(Slot prefix) const {
+    return is_log_damaged() && !is_newest_damaged_ && !taken_ && newest_.mark == prefix;
+  }
   // Slots up to here are no longer stored.
   [[nodiscard]] Slot forgotten() const { return forgotten_; }
 
@@ -41,6 +51,10 @@ class Compaction {
   void OnPulled(Instant now);
   // A part of it could not be read.
   void OnDamaged() { is_newest_damaged_ = true; }
+  // Entries up to `last` could not, and perhaps others up to the chosen `prefix`.
+  void OnLogDamaged(Slot last, Slot prefix) {
+    if (last > damaged_up_to_) damaged_up_to_ = prefix;
+  }
   // A peer fetched entries that only the disk still has, or will once it has loaded a snapshot.
   void OnFetched(Instant now);
   // Somebody wants a snapshot as soon as there is anything new. One that is being saved counts as
@@ -77,6 +91,9 @@ class Compaction {
   std::uint64_t OnSaved(const SnapshotInfo& snapshot);
   // One of a peer's has taken the place of the log up to its mark.
   void OnInstalled(const SnapshotInfo& snapshot);
+  // The same for a node that heals, whose log goes on behind it. The bytes count until the next
+  // cut.
+  void OnInstalledBelow(const SnapshotInfo& snapshot, Slot prefix);
 
   friend bool operator==(const Compaction&, const Compaction&) = default;
   template <class Archive>
@@ -87,7 +104,7 @@ class Compaction {
         Named("due_at", c.due_at_) & Named("taken", c.taken_) & Named("milestones", c.milestones_) &
         Named("pulled_until", c.pulled_until_) & Named("log_needed_until", c.log_needed_until_) &
         Named("next_try", c.next_try_) & Named("is_asked_for", c.is_asked_for_) &
-        Named("is_newest_damaged", c.is_newest_damaged_);
+        Named("is_newest_damaged", c.is_newest_damaged_) & Named("damaged_up_to", c.damaged_up_to_);
     if (c.is_on_disk_) ar& Named("checkpoint", c.checkpoint_);
   }
 
@@ -140,6 +157,7 @@ class Compaction {
   Instant next_try_{};
   bool is_asked_for_ = false;
   bool is_newest_damaged_ = false;
+  Slot damaged_up_to_;
 };
 
 }  // namespace paxos

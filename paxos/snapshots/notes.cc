@@ -86,8 +86,9 @@ Result<SnapshotInfo> WhereToGoOn(std::string_view note, const NoteOwner& owner,
   }
   if (checkpoint->mark >= log.forgotten) {
     const Result<bool> is_ours = note.empty() ? true : IsOfLog(*checkpoint, log.snapshot, entries);
-    if (!is_ours) return is_ours.error().Annotate("compare the database with the log");
-    return *is_ours ? checkpoint : OfAnotherCluster();
+    if (!is_ours && is_ours.error().code() != ErrorCode::kDamaged)  // [H1] the owner must do
+      return is_ours.error().Annotate("compare the database with the log");
+    return is_ours.value_or(true) ? checkpoint : OfAnotherCluster();
   }
   if (log.snapshot.bytes > 0) return log.snapshot;  // a crash may have come before the switch
   return Status(ErrorCode::kDamaged,

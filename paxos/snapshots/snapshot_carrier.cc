@@ -94,17 +94,45 @@ Result<std::string> SnapshotCarrier::Read(Replica& replica, const SnapshotInfo& 
                                           std::uint64_t offset, std::size_t bytes_max) {
   Result<std::string> bytes = storage_.ReadSnapshot(snapshot, offset, bytes_max);
   if (bytes.has_value()) return bytes;
+  return offset <= snapshot.bytes ? OnDamaged(replica, snapshot, bytes.error()) : bytes;
+}
+
+Status SnapshotCarrier::OnDamaged(Replica& replica, const SnapshotInfo& snapshot,
+                                  const Status& error) {
   const Compaction& compaction = replica.compaction();
-  const bool must_exist =
-      snapshot.mark != Slot{} && snapshot == compaction.newest() && offset <= snapshot.bytes;
-  if (!must_exist) return bytes;
-  const Status why = bytes.error().Annotate("the snapshot of slot " + ShortText(snapshot.mark) +
-                                            " cannot be read, so a new one is written from memory");
+  if (snapshot.mark == Slot{} || snapshot != compaction.newest()) return error;
+  Status why = error.Annotate("the snapshot of slot " + ShortText(snapshot.mark) +
+                              " cannot be read, so a new one is written from memory");
   if (compaction.is_newest_damaged()) return why;
   replica.OnSnapshotDamaged();
   failure_ = why;
   is_loss_new_ = true;
+  Note(why);
   return why;
+}
+
+void SnapshotCarrier::OnEntriesDamaged(Replica& replica, Slot last, const Status& why) {
+  if (last <= replica.compaction().forgotten()) return;
+  if (!replica.compaction().is_log_damaged()) Note(why);
+  replica.OnEntriesDamaged(last);
+}
+
+bool SnapshotCarrier::BeginHealing(Replica& replica, const SnapshotInfo& snapshot) {
+  const Status read = storage_.Heals() ? SnapshotLoader::Check(snapshot, storage_) : Status::Ok();
+  if (read.ok()) return false;
+  Note(read);
+  replica.OnSnapshotDamaged();
+  replica.BeginHealing(Learner::Loss::kState);
+  return true;
+}
+
+void SnapshotCarrier::Note(const Status& damage) {
+  ++damage_.found;
+  damage_.last = damage.message();
+}
+
+DamageStatus SnapshotCarrier::damage(const Replica& replica) const {
+  return {damage_.found, damage_.last, replica.compaction().IsDamaged(), replica.IsHealing()};
 }
 
 void SnapshotCarrier::OnLost(Replica& replica, Instant now, Slot mark, const Status& why) {
@@ -120,7 +148,7 @@ bool SnapshotCarrier::TakeInSaved(Replica& replica, Instant now) {
   if (saved_.empty()) return false;
   const SnapshotInfo snapshot = saved_.front();
   saved_.pop_front();
-  if (snapshot.mark > replica.learner().prefix()) {
+  if (snapshot.mark > replica.learner().reached()) {
     if (disk_ != nullptr)
       loader_.Begin(snapshot, *disk_, NoteOf(owner_, snapshot), storage_);
     else

@@ -36,6 +36,13 @@ class SnapshotCarrier {
   void OnSaved(const SnapshotInfo& snapshot) { saved_.push_back(snapshot); }
   void OnLost(Replica& replica, Instant now, Slot mark, const Status& why);
 
+  // ---- damage [H1]. The first returns `error` with what is done about it.
+  Status OnDamaged(Replica& replica, const SnapshotInfo& snapshot, const Status& error);
+  void OnEntriesDamaged(Replica& replica, Slot last, const Status& why);
+  // After RestoreStored has failed. False: the disk is not to blame, or does not heal.
+  bool BeginHealing(Replica& replica, const SnapshotInfo& snapshot);
+  [[nodiscard]] DamageStatus damage(const Replica& replica) const;
+
   // Only when nothing is left to apply. True: the replica was told something.
   bool TakeInSaved(Replica& replica, Instant now);
   // The replica was told of a loaded snapshot, and its next output says what becomes of it, unless
@@ -49,6 +56,7 @@ class SnapshotCarrier {
 
  private:
   Status BeginChanges();
+  void Note(const Status& damage);
   bool TakeInLoaded(Replica& replica, Instant now);
 
   Storage& storage_;
@@ -60,6 +68,7 @@ class SnapshotCarrier {
   bool is_loaded_told_ = false;
   Status failure_;
   bool is_loss_new_ = false;
+  DamageStatus damage_;
 };
 
 }  // namespace paxos::detail

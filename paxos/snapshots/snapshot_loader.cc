@@ -49,6 +49,15 @@ Status SnapshotLoader::Restore(const SnapshotInfo& snapshot, DiskState& state,
   return loaded.ok() ? SwitchDatabase(state, *database) : loaded;
 }
 
+Status SnapshotLoader::Check(const SnapshotInfo& snapshot, Storage& storage) {
+  constexpr std::size_t kPartBytes = 1024 * 1024;
+  return ReadStateOf(snapshot, storage, [](StateSource& source) {
+    while (source.remaining() > 0 && source.Read(kPartBytes)) {
+    }
+    return Status::Ok();
+  });
+}
+
 void SnapshotLoader::Begin(const SnapshotInfo& snapshot, DiskState& beside, std::string note,
                            Storage& storage) {
   job_ = std::make_shared<Job>();

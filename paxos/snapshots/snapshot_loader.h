@@ -20,6 +20,9 @@ class SnapshotLoader {
   static Status Restore(const SnapshotInfo& snapshot, DiskState& state, std::string_view note,
                         Storage& storage);
 
+  // Whether the storage can read all of it.
+  static Status Check(const SnapshotInfo& snapshot, Storage& storage);
+
   [[nodiscard]] bool IsIdle() const { return job_ == nullptr; }
 
   // `like` stays as it is. While idle.

@@ -21,12 +21,6 @@ std::vector<Message> AllUpToTheNextAccept(Slot first, const Learner& learner,
   return messages;
 }
 
-SnapshotInfo BehindDelivered(const ReplicaView& view) {
-  return {.mark = view.learner.delivered(),
-          .position = view.learner.position(),
-          .members = view.configurations().Save()};
-}
-
 }  // namespace
 
 StoredLog::StoredLog(const ReplicaOptions& options, const DurableState& durable,
@@ -47,10 +41,19 @@ void StoredLog::OnDelivered(Slot slot, const Entry& entry) {
 
 // Programs below the level would ask for slots that nobody has any more [U1].
 void StoredLog::TakeSnapshotIfDue(const ReplicaView& view, Outbox& outbox) {
+  if (view.learner.IsHealing()) return;
   if (checkpoints_) return CheckpointIfDue(view, outbox);
   if (view.level() < kSnapshotLevel || !compaction_.IsDue(view.now)) return;
   compaction_.OnTaken(view.learner.delivered());
-  outbox.snapshots().take = BehindDelivered(view);
+  outbox.snapshots().take = view.BehindDelivered();
+}
+
+// [H1] The newest snapshot covers the whole log, so no other is needed to forget the damage.
+std::uint64_t StoredLog::CutDamageIfCovered(const ReplicaView& view, Outbox& outbox) {
+  if (!compaction_.CoversDamage(view.prefix()) || view.learner.IsHealing()) return 0;
+  if (outbox.snapshots().name || IsPausing()) return 0;
+  compaction_.OnTaken(view.prefix());
+  return OnSaved(view, outbox, SnapshotInfo(compaction_.newest())).value_or(0);
 }
 
 // [K1] Checkpoints go on while a snapshot waits for its readers, so that a replay stays short.
@@ -62,7 +65,7 @@ void StoredLog::CheckpointIfDue(const ReplicaView& view, Outbox& outbox) {
   if (is_snapshot_due && !needs_state)
     outbox.snapshots().take_hollow = compaction_.TakeHollow(delivered);
   if (!needs_state && !checkpoints_->IsDue()) return;
-  const SnapshotInfo at = BehindDelivered(view);
+  const SnapshotInfo at = view.BehindDelivered();
   checkpoints_->Begin(outbox, at);
   if (view.level() >= kSnapshotLevel) compaction_.OnCheckpoint(at);  // [U1]
   if (!needs_state) return;
@@ -73,7 +76,7 @@ void StoredLog::CheckpointIfDue(const ReplicaView& view, Outbox& outbox) {
 std::optional<std::uint64_t> StoredLog::OnSaved(const ReplicaView& view, Outbox& outbox,
                                                 const SnapshotInfo& snapshot) {
   if (!compaction_.IsTaking(snapshot.mark)) return std::nullopt;  // a peer's; the log was faster
-  if (snapshot == compaction_.newest()) {
+  if (snapshot == compaction_.newest() && !compaction_.CutsDamage(snapshot.mark)) {
     compaction_.OnRewritten();
     return std::nullopt;
   }
@@ -103,7 +106,9 @@ void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
   const Slot last = std::min(message.last, view.prefix());
   if (view.learner.HasInTail(message.first))
     return outbox.Send(from, ChosenRange{view.learner.Tail(message.first, last)});
-  if (message.first <= compaction_.forgotten()) return OfferSnapshot(view, outbox, from);  // [F1]
+  const bool is_surely_gone = message.first <= compaction_.forgotten();                // [F1]
+  const bool may_be_gone = view.learner.IsHealing() && MayOffer(view, message.first);  // [H1]
+  if (is_surely_gone || may_be_gone) return OfferSnapshot(view, outbox, from, Slot{});
   // The disk tells nothing above its mark, and an idle cluster has no batch to bring the mark.
   outbox.PersistMark(view.prefix());
   outbox.SendFromDisk(ServeChosen{from, message.first, last});
@@ -112,19 +117,28 @@ void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
 
 void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
                    const FetchSnapshot& message) {
+  if (IsWish(message)) return OfferSnapshot(view, outbox, from, message.snapshot.mark);
   const bool is_reminder = checkpoints_ && message.offset == message.snapshot.bytes;
   if (is_reminder) return compaction_.OnFetched(view.now);
   compaction_.OnPulled(view.now);
   if (message.snapshot != compaction_.newest() || !compaction_.HasState())
-    return OfferSnapshot(view, outbox, from);
+    return OfferSnapshot(view, outbox, from, Slot{});
   outbox.snapshots().serve.push_back(ServeSnapshot{from, message});
+}
+
+// A node that heals cannot replace a damaged one.
+bool StoredLog::MayOffer(const ReplicaView& view, Slot at_least) const {
+  if (view.learner.IsHealing() && compaction_.is_newest_damaged()) return false;
+  return compaction_.HasState() && compaction_.newest().mark >= at_least;
 }
 
 // A machine on disk writes its state down only when it is asked. An empty offer keeps the peer from
 // making the other nodes do the same meanwhile.
-void StoredLog::OfferSnapshot(const ReplicaView& view, Outbox& outbox, NodeId to) {
-  if (compaction_.HasState()) return outbox.Send(to, SnapshotOffer{compaction_.newest()});
-  if (compaction_.newest().mark == Slot{} || compaction_.IsPausing(view.now)) return;
+void StoredLog::OfferSnapshot(const ReplicaView& view, Outbox& outbox, NodeId to, Slot at_least) {
+  if (MayOffer(view, at_least)) return outbox.Send(to, SnapshotOffer{compaction_.newest()});
+  if (view.learner.IsHealing() || view.prefix() < at_least) return;
+  if (std::max(compaction_.newest().mark, at_least) == Slot{} || compaction_.IsPausing(view.now))
+    return;
   compaction_.Ask();
   outbox.Send(to, SnapshotOffer{});
 }

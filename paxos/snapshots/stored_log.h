@@ -21,6 +21,8 @@ class StoredLog {
   void OnDelivered(Slot slot, const Entry& entry);
 
   void TakeSnapshotIfDue(const ReplicaView& view, Outbox& outbox);
+  // Before that. Returns how many bytes of entries go.
+  std::uint64_t CutDamageIfCovered(const ReplicaView& view, Outbox& outbox);
   // A snapshot at or below the prefix is on the disk. Returns how many bytes of entries go, if the
   // log is cut behind this snapshot.
   std::optional<std::uint64_t> OnSaved(const ReplicaView& view, Outbox& outbox,
@@ -49,7 +51,8 @@ class StoredLog {
 
  private:
   void CheckpointIfDue(const ReplicaView& view, Outbox& outbox);
-  void OfferSnapshot(const ReplicaView& view, Outbox& outbox, NodeId to);
+  [[nodiscard]] bool MayOffer(const ReplicaView& view, Slot at_least) const;
+  void OfferSnapshot(const ReplicaView& view, Outbox& outbox, NodeId to, Slot at_least);
 
   Compaction compaction_;
   std::optional<Checkpoints> checkpoints_;  // if the machine is on disk

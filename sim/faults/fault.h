@@ -56,8 +56,10 @@ enum class FaultClass : std::uint8_t {
   kMembers,        // members are added, removed and replaced, and priorities change
   kHandover,       // leaders are asked to hand over
   kReadLeases,     // no fault: read leases are on, and differ from process to process
+  kAim,            // a second fault comes just when a first one has made it matter (world/aim.h)
+  kFullLog,        // the log is small, and snapshots often fail, so that it fills
 };
-inline constexpr std::size_t kFaultClasses = 41;
+inline constexpr std::size_t kFaultClasses = 43;
 bool IsKnown(FaultClass fault);
 std::string ShortText(FaultClass fault);
 

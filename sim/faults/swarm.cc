@@ -20,7 +20,8 @@ enum class Part : std::uint64_t {
   kNoise,
   kSockets,
   kAtlas,
-  kSnapshots
+  kSnapshots,
+  kCompanions
 };
 
 Random Draws(std::uint64_t seed, Part part) {
@@ -38,15 +39,17 @@ std::uint64_t PercentOf(FaultClass fault) {
     case FaultClass::kStrangers:
     case FaultClass::kBabble:
     case FaultClass::kReadLeases:
+    case FaultClass::kDamage:
       return 25;
-    case FaultClass::kDamage:  // each may cost a node for good
-    case FaultClass::kLostDisk:
+    case FaultClass::kLostDisk:  // each may cost a node for good
     case FaultClass::kRollback:
       return 12;
     case FaultClass::kBadClock:  // less is demanded of such runs
+    case FaultClass::kFullLog:
       return 12;
     case FaultClass::kMembers:
     case FaultClass::kHandover:
+    case FaultClass::kAim:
       return 35;
     default:
       return 50;
@@ -75,6 +78,18 @@ FaultClasses Intersection(const FaultClasses& a, const FaultClasses& b) {
     if (a.Has(fault) && b.Has(fault)) both.Add(fault);
   }
   return both;
+}
+
+// What two classes need, and would seldom meet by chance.
+FaultClasses WithCompanions(Random random, FaultClasses classes) {
+  using enum FaultClass;
+  if (classes.Has(kFullLog)) classes.Add(kSnapshots);
+  if (!classes.Has(kAim)) return classes;
+  for (const FaultClass each : {kCrash, kPartition}) classes.Add(each);
+  if (random.Chance(1, 3)) classes.Add(kReadLeases);
+  if (!classes.Has(kMembers)) return classes;
+  for (const FaultClass each : {kSnapshots, kRollback}) classes.Add(each);
+  return classes;
 }
 
 // Mostly three and five.
@@ -170,6 +185,7 @@ DiskOptions DrawDisk(Random random, const FaultClasses& classes) {
   }
   if (classes.Has(FaultClass::kLateReports)) options.late_report_max = late_report_max;
   options.snapshots_fail = classes.Has(FaultClass::kSnapshots) && random.Chance(1, 2);
+  options.heals = random.Chance(7, 8);
   return options;
 }
 
@@ -179,6 +195,8 @@ Swarm DrawSwarm(std::uint64_t seed, const SwarmOptions& options) {
   Swarm swarm;
   swarm.seed = seed;
   swarm.classes = Intersection(DrawClasses(seed), options.allowed);
+  swarm.classes =
+      Intersection(WithCompanions(Draws(seed, Part::kCompanions), swarm.classes), options.allowed);
   swarm.nodes = options.nodes.value_or(DrawNodes(Draws(seed, Part::kNodes)));
   // Enough to replace all founders.
   if (swarm.classes.Has(FaultClass::kMembers)) swarm.spares = 12;

@@ -56,4 +56,9 @@ struct SwarmOptions {
 
 Swarm DrawSwarm(std::uint64_t seed, const SwarmOptions& options);
 
+// Within which a leader repeats an Accept that a voter on a working link has dropped.
+inline Duration TimeToRepeat(const ReplicaOptions& options) {
+  return options.retransmit_interval + 2 * options.heartbeat_interval;
+}
+
 }  // namespace paxos::sim

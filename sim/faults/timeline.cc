@@ -44,6 +44,7 @@ std::vector<Habit> Habits(const Duration& election) {
       {FaultClass::kSlew, seconds{2}, seconds{60}, seconds{10}, seconds{300}},
       {FaultClass::kMembers, seconds{1}, seconds{8}, Duration{1}, Duration{1}},
       {FaultClass::kHandover, seconds{1}, seconds{20}, milliseconds{50}, seconds{5}},
+      {FaultClass::kDamage, seconds{3}, seconds{30}, milliseconds{5}, seconds{2}},
   };
 }
 

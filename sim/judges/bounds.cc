@@ -1,5 +1,7 @@
 #include "sim/judges/bounds.h"
 
+#include <utility>
+
 #include "paxos/check.h"
 #include "sim/judges/violation.h"
 
@@ -60,6 +62,7 @@ Bounds::Bounds(std::size_t nodes, const ReplicaOptions& options) : options_(opti
 
 void Bounds::OnTurnEnd(NodeId id, const Node& node) {
   if (const Leading* leading = node.replica().proposer().leading()) CheckWindow(id, *leading);
+  CheckLog(id, node.replica());
   if (++turns_ % kTurnsPerCensus != 0) return;
   const Census census = Census::Of(node);
   for (const auto& [name, number] : census.counts()) {
@@ -67,6 +70,19 @@ void Bounds::OnTurnEnd(NodeId id, const Node& node) {
     if (limit == limits_.end()) continue;
     PAXOS_CHECK("INV-23", number <= limit->second, id, Verbatim{name}, number, limit->second);
   }
+}
+
+// A leader takes no command beyond the log's limit and its reserve. The slack is for what entries
+// add to the commands that it has taken, and for no-ops and changes.
+void Bounds::CheckLog(NodeId id, const Replica& replica) {
+  const Leading* leading = replica.proposer().leading();
+  if (leading == nullptr || leading->window.empty()) return;
+  const auto& [slot, newest] = *leading->window.rbegin();
+  const std::pair proposed{leading->ballot, slot};
+  if (newest.callers.empty() || std::exchange(checked_, proposed) == proposed) return;
+  const std::uint64_t bytes_max = options_.log_bytes_max + options_.log_bytes_max / 16;
+  const std::uint64_t bytes = replica.learner().log_bytes();
+  PAXOS_CHECK("INV-23", bytes <= bytes_max + bytes_max / 4, id, bytes, bytes_max);
 }
 
 // What was recovered goes out whatever it weighs; an entry that no caller waits for weighs nothing.

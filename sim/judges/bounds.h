@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <string_view>
+#include <utility>
 
 #include "paxos/options.h"
 #include "sim/judges/census.h"
@@ -25,10 +26,12 @@ class Bounds final : public Observer {
   [[nodiscard]] const Limits& limits() const { return limits_; }
 
  private:
+  void CheckLog(NodeId id, const Replica& replica);
   void CheckWindow(NodeId id, const Leading& leading) const;
 
   ReplicaOptions options_;
   Limits limits_;
+  std::pair<Ballot, Slot> checked_{};
   std::uint64_t turns_ = 0;
 };
 

@@ -37,7 +37,9 @@ void CompactionJudge::OnNaming(NodeId node, const SnapshotNaming& naming) {
   SnapshotNaming& before = named_[node.value() - 1];
   CheckKnown(node, naming.snapshot);
   // One that replaces a damaged snapshot has the same mark, and may have other bytes.
-  const bool is_repair = !snapshots_.are_equal && naming.snapshot.mark == before.snapshot.mark;
+  // [H1] One that is named again makes the node forget more.
+  const bool is_repair = naming.snapshot.mark == before.snapshot.mark &&
+                         (!snapshots_.are_equal || naming.forgotten == naming.snapshot.mark);
   PAXOS_CHECK("INV-26", naming.snapshot.mark > before.snapshot.mark || is_repair, node, naming,
               before);
   PAXOS_CHECK("INV-26", naming.forgotten >= before.forgotten, node, naming, before);
@@ -48,7 +50,7 @@ void CompactionJudge::OnNaming(NodeId node, const SnapshotNaming& naming) {
 
 // A node that has cut its log knows where the log stands, and how much of it is left.
 void CompactionJudge::OnTurnEnd(NodeId id, const Node& node) {
-  if (have_named_.erase(id) == 0 || node.failed()) return;
+  if (have_named_.erase(id) == 0 || node.failed() || node.damage().is_open) return;
   const Learner& learner = node.replica().learner();
   const LogPosition& position = log_.PositionAt(learner.prefix());
   PAXOS_CHECK("INV-26", learner.position() == position, id, learner.position(), position);

@@ -52,6 +52,7 @@ class GlobalLog {
   [[nodiscard]] LogTime log_time() const { return log_time_; }
   // The highest ballot that any of its entries was first proposed in.
   [[nodiscard]] const Ballot& first_ballot() const { return last_first_ballot_; }
+  [[nodiscard]] const Levels& levels() const { return levels_; }
   // Where the log stands behind a chosen slot.
   [[nodiscard]] const LogPosition& PositionAt(Slot slot) const;
   // Of the chosen entries up to a slot.

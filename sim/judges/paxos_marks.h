@@ -181,6 +181,8 @@ class SnapshotMarks final : public PaxosMarkGroup {
   void OnNaming(NodeId node, const SnapshotNaming& naming) override;
 
  private:
+  [[nodiscard]] bool IsHealing(NodeId node) const;
+
   // What each node has asked for last, in this life of its process.
   std::vector<std::optional<FetchSnapshot>> asked_;  // [node - 1]
 };

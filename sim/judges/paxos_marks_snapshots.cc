@@ -9,6 +9,11 @@ void SnapshotMarks::OnBegin(const Cluster& cluster) {
 
 void SnapshotMarks::OnStart(NodeId node, const DiskImage& image) {
   asked_[node.value() - 1].reset();
+  const Disk& disk = cluster().host(node).disk();
+  const bool lacks_entries =
+      disk.damaged_slots().upper_bound(image.snapshot().mark) != disk.damaged_slots().end();
+  HitIf(disk.IsUsable() && lacks_entries, PaxosMark::kHealsEntries);
+  HitIf(disk.IsUsable() && disk.IsSnapshotDamaged(), PaxosMark::kHealsSnapshot);
   HitIf(image.snapshot().mark != Slot{}, PaxosMark::kStartsWithSnapshot);
 }
 
@@ -30,6 +35,8 @@ void SnapshotMarks::OnEvent(const EventView& event) {
 }
 
 void SnapshotMarks::OnSend(const Envelope& envelope) {
+  if (std::holds_alternative<ChosenRange>(envelope.message))
+    HitIf(IsHealing(envelope.from) && IsHealing(envelope.to), PaxosMark::kHealerServes);
   const auto* fetch = std::get_if<FetchSnapshot>(&envelope.message);
   if (fetch == nullptr) return;
   auto& asked = asked_[envelope.from.value() - 1];
@@ -41,6 +48,17 @@ void SnapshotMarks::OnNaming(NodeId node, const SnapshotNaming& naming) {
   const Slot prefix = cluster().host(node).disk().image().chosen_prefix();
   const bool is_a_peers = naming.forgotten == naming.snapshot.mark && naming.forgotten > prefix;
   HitIf(is_a_peers, PaxosMark::kSnapshotInstalled);
+  HitIf(IsHealing(node), PaxosMark::kSnapshotBelowPrefix);
+  HitIf(cluster().host(node).disk().image().log_bytes() >= cluster().swarm().replica.log_bytes_max,
+        PaxosMark::kLogIsFull);
+  const std::set<Slot>& damaged = cluster().host(node).disk().damaged_slots();
+  HitIf(!IsHealing(node) && !damaged.empty() && *damaged.begin() <= naming.forgotten,
+        PaxosMark::kDamageCut);
+}
+
+bool SnapshotMarks::IsHealing(NodeId node) const {
+  const Replica* replica = cluster().host(node).replica();
+  return replica != nullptr && replica->IsHealing();
 }
 
 }  // namespace paxos::sim

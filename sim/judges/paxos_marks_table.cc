@@ -174,6 +174,15 @@ constexpr auto kTable = std::to_array<NamedMark<PaxosMark>>({
      {"read-lease-ended-early", "a node at which a Prepare waits hears that a lease has ended"}},
     {M::kLeaseWithinChange,
      {"read-lease-within-change", "a leader holds a read lease while a configuration is to come"}},
+
+    {M::kHealsEntries,
+     {"heals-entries", "a node starts without chosen entries that it needs (H1)"}},
+    {M::kHealsSnapshot, {"heals-snapshot", "a node starts without its snapshot"}},
+    {M::kHealerServes, {"healer-serves", "a node that heals sends entries to another that heals"}},
+    {M::kSnapshotBelowPrefix,
+     {"snapshot-below-prefix", "a node that heals takes a snapshot from before its prefix"}},
+    {M::kDamageCut, {"damage-cut", "a running node cuts its log behind damage"}},
+    {M::kLogIsFull, {"log-is-full", "a log is cut after it has reached log_bytes_max"}},
 });
 static_assert(IsInOrder(kTable));
 

@@ -127,6 +127,13 @@ enum class PaxosMark : std::uint8_t {
   kLongerLeaseWaitedOut,
   kLeaseEndedEarly,
   kLeaseWithinChange,
+  // ---- damage
+  kHealsEntries,
+  kHealsSnapshot,
+  kHealerServes,
+  kSnapshotBelowPrefix,
+  kDamageCut,
+  kLogIsFull,
 };
 
 // In the order of the enum.

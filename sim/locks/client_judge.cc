@@ -373,14 +373,15 @@ void ClientJudge::CheckFailure(Instant now, const Pending& pending, const Sent* 
   const bool is_late = now >= pending.deadline;
   const bool is_withdrawn = is_acquire && (is_late || pending.is_cancelled);
   const auto call = sent == nullptr ? std::nullopt : CallIn(sent->body);
+  const LockJudge::Final* final = call ? judge_.FindFinal(*call) : nullptr;
+  // A wait that was sent twice is cancelled after a refusal too, and may have queued in between.
+  const bool is_not_held =
+      !call || (final != nullptr && final->reply == SessionResult(SessionError::kCancelled));
   switch (error.why) {
     case CallFailure::kTimedOut:
     case CallFailure::kCancelled: {
       const bool was_asked = error.why == CallFailure::kTimedOut ? is_late : pending.is_cancelled;
       PAXOS_CHECK("S14", is_acquire && was_asked, error, now, pending.deadline);
-      const LockJudge::Final* final = call ? judge_.FindFinal(*call) : nullptr;
-      const bool is_not_held =
-          !call || (final != nullptr && final->reply == SessionResult(SessionError::kCancelled));
       return PAXOS_CHECK("S14", is_not_held, call->session, call->seq, error);
     }
     case CallFailure::kSessionLost:
@@ -391,14 +392,14 @@ void ClientJudge::CheckFailure(Instant now, const Pending& pending, const Sent* 
     case CallFailure::kUnreachable:
       return PAXOS_CHECK("S14", !is_acquire && is_late, error, now, pending.deadline);
     case CallFailure::kRefused: {
-      if (call) judge_.OnDisclaimed(*call);
+      if (!is_not_held) judge_.OnDisclaimed(*call);
       const bool is_own_word = sent == nullptr && IsOpen() && may_call_;
       return PAXOS_CHECK("S10", !is_own_word || !pending.ended_a_hold, error, pending.asked.token);
     }
     case CallFailure::kOverloaded:
       if (call && error.message == lockservice::kNotUpgraded)
         return CheckReply(sent, lockservice::LockError::kBadOperation);
-      if (call) judge_.OnDisclaimed(*call);
+      if (!is_not_held) judge_.OnDisclaimed(*call);
       if (sent == nullptr && pending.ended_a_hold && IsOpen())
         Hold(pending.asked.lock, pending.asked.token);
       return;

@@ -46,14 +46,6 @@ struct OutcomeText {
   }
 };
 
-// A follower that lagged has dropped Accepts. Even after it has caught up, nothing behind them is
-// applied until the leader repeats them, which it does ever more rarely. INV-22 bounds that time.
-bool AwaitsRetransmission(const Node& node) {
-  const Leading* leading = node.replica().proposer().leading();
-  return leading != nullptr && std::any_of(leading->window.begin(), leading->window.end(),
-                                           [](const auto& slot) { return slot.second.resent > 0; });
-}
-
 }  // namespace
 
 void LockJudge::Attach(GlobalLog& log, const EventQueue& queue) {
@@ -89,8 +81,7 @@ void LockJudge::OnStepDown(NodeId node) {
 }
 
 // [T1] Log time stands still until an entry of the leader's own is chosen.
-void LockJudge::OnTurnEnd(NodeId /*id*/, const Node& node) {
-  if (works_since_ && AwaitsRetransmission(node)) works_since_ = queue_->now();
+void LockJudge::OnTurnEnd(NodeId /*id*/, const Node& /*node*/) {
   if (is_led_ && !runs_since_ && log_->first_ballot() == led_) runs_since_ = queue_->now();
 }
 
@@ -194,7 +185,8 @@ const LockJudge::Grant* LockJudge::FindGrant(Token token) const {
 
 void LockJudge::OnAsked(const lockservice::RequestBody& request) {
   if (const auto* call = std::get_if<lockservice::CallRequest>(&request))
-    asked_.try_emplace({call->session, call->seq}, Encode(call->operation));
+    asked_.try_emplace({call->session, call->seq},
+                       Encode(lockservice::detail::WithoutOrigin(call->operation)));
   if (const auto* cancel = std::get_if<lockservice::CancelRequest>(&request))
     asked_.try_emplace({cancel->session, cancel->seq}, std::to_string(cancel->target));
 }

@@ -52,12 +52,27 @@ void LockProgram::OnBytes(Instant now, SocketId from, std::string_view bytes) {
   judge_.OnReceived(request->body);
   const Key asker{from, request->id};
   Received& received = received_[asker];
-  received = Received{request->body, queue_.now(), received.times + 1};
+  received = Received{request->body, queue_.now(), received.times + 1,
+                      received.times == 0 && MustTake(request->body)};
   if (auto* call = std::get_if<lockservice::CallRequest>(&request->body)) {
     NoteAsker(LockSpec::Call{call->session, call->seq}, asker);
     TraceAsLockd(server_, from, *call);
   }
   server_.OnRequest(now, ConnectionId{from.value()}, *std::move(request));
+}
+
+// [INV-23] A full log still has room for what gives back, or its locks could never be freed.
+bool LockProgram::MustTake(const lockservice::RequestBody& request) const {
+  constexpr std::uint64_t kCommandBytesMax = 512;
+  const auto* call = std::get_if<lockservice::CallRequest>(&request);
+  const bool gives_back =
+      std::holds_alternative<lockservice::CloseRequest>(request) ||
+      (call != nullptr && std::holds_alternative<lockservice::Release>(call->operation));
+  const Replica& replica = node().replica();
+  const std::uint64_t limit = replica.options().log_bytes_max;
+  const std::uint64_t bytes = replica.learner().log_bytes() + replica.proposer().bytes_held();
+  const bool has_other_room = server_.pending() == 0 && replica.proposer().bytes_held() == 0;
+  return gives_back && has_other_room && bytes + kCommandBytesMax < limit + limit / 16;
 }
 
 // A connection that its client has left may still bring what was sent there: it takes nothing over.
@@ -93,6 +108,9 @@ void LockProgram::Drain(Instant now) {
     const auto request = received_.find(Key{to, each.response.id});
     if (closed_.contains(to)) continue;
     PAXOS_CHECK("INV-23", request != received_.end(), to, each.response);
+    const auto* retry = std::get_if<RetryReason>(&each.response.body);
+    const bool is_overloaded = retry != nullptr && *retry == RetryReason::kOverloaded;
+    PAXOS_CHECK("INV-23", !is_overloaded || !request->second.must_be_taken, request->second.body);
     judge_.OnAnswered(request->second.body, request->second.when, each.response.body);
     // [T1] Few reads are of leases, so all that a leader answers at once are judged as if they
     // were.
@@ -105,7 +123,10 @@ void LockProgram::Drain(Instant now) {
     NoteWait(request->first, each);
     const bool is_final = !std::holds_alternative<lockservice::Waiting>(each.response.body);
     if (is_final && --request->second.times == 0) received_.erase(request);
-    send_(to, Encode(each.response));
+    const std::uint32_t level = is_newest_ && is_newest_(to) ? lockservice::kClientLevel : 0;
+    std::string bytes;
+    BinaryWriter(&bytes, lockservice::VersionFor(level)).Write(each.response);
+    send_(to, std::move(bytes));
   }
   closed_.clear();
   // [R2] Few local reads come at the worst moment, so every turn is judged as if one had.

@@ -29,14 +29,22 @@ class LockProgram final : public Program {
   void OnBytes(Instant now, SocketId from, std::string_view bytes) override;
   void OnClosed(SocketId socket) override;
 
+  [[nodiscard]] lockservice::Server& server() { return server_; }
+  // Other clients speak the oldest level of the protocol.
+  void SpeakNewestLevelTo(std::function<bool(SocketId)> is_newest) {
+    is_newest_ = std::move(is_newest);
+  }
+
  private:
   struct Received {
     lockservice::RequestBody body{};
     Time when{};
     std::uint64_t times = 0;  // without a final answer
+    bool must_be_taken = false;
   };
   using Key = std::pair<SocketId, lockservice::RequestId>;
 
+  [[nodiscard]] bool MustTake(const lockservice::RequestBody& request) const;
   void NoteAsker(const LockSpec::Call& call, const Key& asker);
   void NoteWait(const Key& asker, const lockservice::AddressedResponse& answer);
   void NoteCutOff(const lockservice::ResponseBody& answer) const;
@@ -45,6 +53,7 @@ class LockProgram final : public Program {
   const EventQueue& queue_;
   LockJudge& judge_;
   std::function<void(SocketId, std::string)> send_;
+  std::function<bool(SocketId)> is_newest_;
   std::map<Key, Received> received_;      // and not answered for good
   std::set<SocketId> closed_;             // since the last turn
   std::map<LockSpec::Call, Key> askers_;  // whose the answer is

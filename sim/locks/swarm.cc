@@ -122,4 +122,16 @@ LockSwarm DrawLockSwarm(const Swarm& swarm) {
   return world;
 }
 
+LockSwarm DrawLockSwarmForDoors(const Swarm& swarm) {
+  Swarm roomy = swarm;
+  roomy.classes.Remove(FaultClass::kTinyKnobs);
+  LockSwarm world = DrawLockSwarm(roomy);
+  world.has_doors = true;
+  world.clients = Chance(swarm.seed).Of(Subject::kWorkload, 31).Below(3);
+  world.object_users = 0;
+  world.server.age_check_interval = seconds{1};  // as in lockd, whose doors go by it
+  world.user.think_mean = seconds{1};
+  return world;
+}
+
 }  // namespace paxos::sim

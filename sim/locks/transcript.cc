@@ -26,10 +26,10 @@ std::string LockTranscript::Describe(const Event& event) const {
   if (event.kind != EventKind::kSocket || text == nullptr) return Transcript::Describe(event);
   if (event.node != NodeId{}) {
     const auto request = Decode<lockservice::Request>(text->bytes);
-    return request.has_value() ? ToText(*request) : "unreadable";
+    return request.has_value() ? ToText(*request) : Transcript::Describe(event);
   }
   const auto response = Decode<lockservice::Response>(text->bytes);
-  if (!response.has_value()) return "unreadable";
+  if (!response.has_value()) return Transcript::Describe(event);  // of a door
   const auto* result = std::get_if<lockservice::Result>(&response->body);
   if (result == nullptr) return ToText(*response);
   return "Response{id=" + ToText(response->id) + " index=" + ToText(result->index) + " " +

@@ -6,6 +6,7 @@
 #include "lockservice/exit_code.h"
 #include "paxos/check.h"
 #include "sim/judges/violation.h"
+#include "sim/locks/doors/doors.h"
 #include "sim/locks/greeting.h"
 #include "sim/locks/marks_table.h"
 #include "sim/locks/objects/user.h"
@@ -25,9 +26,8 @@ LockJudgeOptions JudgeOptionsOf(const Swarm& swarm, const LockSwarm& world) {
     ticks += static_cast<int>(server.locks.leases_max);
   options.tick_max = ticks * (server.keeper.tick_interval + world.command_time) +
                      swarm.timer_late_max + 20 * world.command_time;
-  // A follower takes no Accept while its queue for the disk is full, and is asked ever more rarely.
-  if (swarm.classes.Has(FaultClass::kTinyKnobs))
-    options.tick_max += 4 * swarm.replica.election_timeout_max;
+  // A follower takes no Accept while its queue for the disk is full.
+  if (swarm.classes.Has(FaultClass::kTinyKnobs)) options.tick_max += TimeToRepeat(swarm.replica);
   if (swarm.classes.Has(FaultClass::kCoarse)) options.clock_slack = 10 * kGranuleMax;
   if (swarm.classes.Has(FaultClass::kSuspend)) options.suspend_slack = seconds{3};
   options.clocks_are_bounded = !swarm.classes.Has(FaultClass::kBadClock);
@@ -41,14 +41,16 @@ Duration AnswerTime(const Swarm& swarm, const LockSwarm& world) {
 
 }  // namespace
 
-LockWorld::LockWorld(const Swarm& swarm)
-    : options_(DrawLockSwarm(swarm)),
+LockWorld::LockWorld(const Swarm& swarm, LockSwarm options)
+    : options_(std::move(options)),
       judge_(JudgeOptionsOf(swarm, options_)),
       safe_(AnswerTime(swarm, options_)),
       store_(judge_) {
   judge_.AddSpectator(safe_);
   judge_.AddSpectator(marks_);
 }
+
+LockWorld::~LockWorld() = default;
 
 LockWorld::Seat::Seat(LockWorld& world, ClientId id)
     : writer(world.cluster_->queue(), world.UsesObjects(id) ? world.unjudged_ : world.history_, id),
@@ -71,6 +73,7 @@ std::unique_ptr<ClientUser> LockWorld::MakeUser(ClientId id, HistoryWriter& writ
 std::unique_ptr<Program> LockWorld::Start(const Seams& seams) {
   lockservice::ServerOptions options = options_.server;
   options.replica = seams.options;
+  if (doors_) return doors_->Start(seams, std::move(options), options_.client);
   return std::make_unique<LockProgram>(seams, std::move(options), cluster_->queue(), judge_);
 }
 
@@ -84,6 +87,11 @@ void LockWorld::Begin(Cluster& cluster) {
     Seat& seat = seats_.emplace_back(*this, ClientId{i});
     judge_.AddBeliever(seat.client);
     AddClient(cluster, seat.client);
+  }
+  if (options_.has_doors) {
+    const Duration slack = JudgeOptionsOf(cluster.swarm(), options_).clock_slack;
+    doors_ = std::make_unique<DoorWorld>(cluster, judge_, slack, ClientId{options_.clients});
+    for (DoorClient& client : doors_->clients()) AddClient(cluster, client);
   }
   MeasureIdleness(0);
   snapshots_.Begin(cluster);
@@ -118,6 +126,7 @@ void LockWorld::OnEnd(NodeId node, const Status& why) {
 // ---- the end --------------------------------------------------------------------------------
 
 void LockWorld::OnHeal() {
+  if (doors_) doors_->OnHeal();
   for (Seat& seat : seats_) {
     seat.client.Calm();
     seat.user->WindDown();
@@ -136,7 +145,8 @@ Duration LockWorld::SettleTime() const {
   const Duration terms = options_.object_users > 0 ? 2 * kTermMax : Duration{};
   // So can a lease for which it has asked.
   const Duration lease = options_.HasLeases() ? kLeaseTimeMax : Duration{};
-  return ttl + ttl / 20 + terms + lease + seconds{5} +
+  const Duration doors = doors_ ? DoorWorld::kSettleTime : Duration{};
+  return ttl + ttl / 20 + terms + lease + doors + seconds{5} +
          pollers * options_.client.wait_check_interval;
 }
 
@@ -145,6 +155,7 @@ std::string LockWorld::WhyNotSettled() const {
     const std::string why = seat.client.IsUp() ? seat.user->WhyNotDone() : "";
     if (!why.empty()) return "client " + std::to_string(seat.client.id().value()) + why;
   }
+  if (std::string why = doors_ ? doors_->WhyNotSettled() : ""; !why.empty()) return why;
   const std::size_t sessions = judge_.spec().size();
   if (sessions > 0) return std::to_string(sessions) + " sessions that nobody keeps alive";
   for (const LockSpec::Hold& hold : judge_.spec().locks().holds()) {
@@ -221,8 +232,23 @@ WorkloadKind LockKind() {
   return kind;
 }
 
+WorkloadKind DoorKind() {
+  WorkloadKind kind = LockKind();
+  kind.name = "doors";
+  kind.make = [](const Swarm& swarm) {
+    return std::make_unique<LockWorld>(swarm, DrawLockSwarmForDoors(swarm));
+  };
+  kind.percent = 20;
+  kind.figures = {{"requests", "requests at doors"},
+                  {"beliefs", "times to trust", 50},
+                  {"grants", "grants", 20}};
+  return kind;
+}
+
 std::vector<std::uint64_t> LockWorld::figures() const {
   const LockJudge::Totals& totals = judge_.totals();
+  if (options_.has_doors)
+    return {doors_ ? doors_->requests() : 0, doors_ ? doors_->beliefs() : 0, totals.grants};
   return {static_cast<std::uint64_t>(idle_ / milliseconds{1}),
           calls(),
           totals.reads,

@@ -31,20 +31,28 @@ struct LockSwarm {
   LockUserOptions object_user{};
   std::size_t clients = 4;
   std::size_t object_users = 0;  // the last of the clients
+  bool has_doors = false;
   Duration command_time{};  // about what one takes: to the leader, to a quorum's disks and back
   [[nodiscard]] bool HasLeases() const { return object_users > 0 && object_user.lease_eighths > 0; }
 };
 LockSwarm DrawLockSwarm(const Swarm& swarm);
+// Few native clients, and tables with room, beside the clients of the doors.
+LockSwarm DrawLockSwarmForDoors(const Swarm& swarm);
+
+class DoorWorld;
 
 class LockWorld final : public WorkloadWithClients {
  public:
-  explicit LockWorld(const Swarm& swarm);
+  explicit LockWorld(const Swarm& swarm) : LockWorld(swarm, DrawLockSwarm(swarm)) {}
+  LockWorld(const Swarm& swarm, LockSwarm options);
+  ~LockWorld() override;
 
   std::unique_ptr<Program> Start(const Seams& seams) override;
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
   [[nodiscard]] ReadLeaseUse UsesReadLeases() const override {
     return ReadLeaseUse::kWithGoodClocks;
   }
+  [[nodiscard]] bool BearsFullLog() const override { return true; }
   [[nodiscard]] bool ChangesMembers() const override { return true; }
   [[nodiscard]] std::uint32_t MachineLevel() const override { return lockservice::kLockTableLevel; }
   void Begin(Cluster& cluster) override;
@@ -97,6 +105,7 @@ class LockWorld final : public WorkloadWithClients {
   OrderVerdict order_;
   Cluster* cluster_ = nullptr;
   std::deque<Seat> seats_;
+  std::unique_ptr<DoorWorld> doors_;
   LockMarks marks_;
   std::optional<LockPicture> picture_;
   Duration idle_{};  // no client waited for anything or had asked within a second
@@ -104,5 +113,6 @@ class LockWorld final : public WorkloadWithClients {
 
 // For the commands.
 WorkloadKind LockKind();
+WorkloadKind DoorKind();
 
 }  // namespace paxos::sim

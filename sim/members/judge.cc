@@ -58,7 +58,7 @@ void MembersJudge::OnTurnEnd(NodeId id, const Node& node) {
 }
 
 void MembersJudge::CheckKnowledge(NodeId node, const Replica& replica) {
-  const Slot prefix = replica.learner().prefix();
+  const Slot prefix = replica.learner().delivered();
   PAXOS_CHECK("INV-27", prefix <= members_.prefix(), node, prefix, members_.prefix());
   const Configurations& known = replica.configurations();
   const std::uint64_t newest = members_.KnownAt(prefix).number();

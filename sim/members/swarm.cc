@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sim/faults/program_versions.h"
 #include "sim/faults/read_leases.h"
 
 namespace paxos::sim {
@@ -31,6 +32,15 @@ Swarm FittedTo(const Workload& workload, Swarm swarm) {
   if (leases == ReadLeaseUse::kNever ||
       (leases == ReadLeaseUse::kWithGoodClocks && MayReadStale(swarm)))
     swarm.classes.Remove(FaultClass::kReadLeases);
+  // [U1] A member that dies before its upgrade would leave the log full for good.
+  if (!workload.BearsFullLog() || !workload.KeepsSnapshots() || HasUpgrades(swarm))
+    swarm.classes.Remove(FaultClass::kFullLog);
+  if (swarm.classes.Has(FaultClass::kFullLog)) {
+    Random random = Chance(swarm.seed).Of(Subject::kAim, 1);
+    swarm.replica.log_bytes_max = LogUniform(random, 16 * 1024, 64 * 1024);
+    swarm.disk.snapshots_fail = true;
+    swarm.disk.saves_per_failure = 4;
+  }
   if (!workload.ChangesMembers() || !workload.KeepsSnapshots() || !swarm.has_timeouts) {
     swarm.spares = 0;
     std::erase_if(swarm.faults, [](const Fault& fault) {

@@ -28,7 +28,7 @@ WorkloadKind LedgerKind() {
 }  // namespace
 
 const Workloads& PaxsimWorkloads() {
-  static const Workloads workloads("paxsim", {LockKind(), LedgerKind()});
+  static const Workloads workloads("paxsim", {LockKind(), LedgerKind(), DoorKind()});
   return workloads;
 }
 

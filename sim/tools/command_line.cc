@@ -122,7 +122,11 @@ class CommandLine {
         fuzz.add_option("--out", fuzz_.results, "append a line of JSON per seed to this file");
     fuzz.add_flag("--resume", fuzz_.resumes, "leave out the seeds that --out has already")
         ->needs(out);
-    fuzz.add_option("--corpus", fuzz_.corpus, "run the seeds of this file first");
+    CLI::Option* corpus =
+        fuzz.add_option("--corpus", fuzz_.corpus, "run the seeds of this file first");
+    fuzz.add_flag("--renew-corpus", fuzz_.renews_corpus,
+                  "then write it anew, with the seeds that hit rare marks in this run")
+        ->needs(corpus);
     fuzz.add_option("--time-limit", time_limit_, "stop after so many seconds");
     fuzz.add_option("--failures", fuzz_.failures_max, "stop after so many violations")
         ->capture_default_str();

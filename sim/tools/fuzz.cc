@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <fstream>
 #include <memory>
 #include <set>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "sim/tools/marks.h"
 #include "sim/tools/progress.h"
 #include "sim/tools/results.h"
+#include "sim/tools/survey.h"
 #include "sim/tools/totals.h"
 #include "sim/tools/workers.h"
 
@@ -70,7 +72,9 @@ class Fuzzer {
     while (workers.ReadSome()) progress_.Show(totals_);
     progress_.Clear();
     ReportTotals();
-    if (!options_.corpus.empty()) ReportCorpus();
+    if (!corpus_.seeds.empty()) ReportCorpus();
+    if (options_.renews_corpus && !WriteCorpus(workloads_, options_.corpus, picker_))
+      return FuzzVerdict::kCannotWrite;
     if (results_ && !results_->good()) return FuzzVerdict::kCannotWrite;
     const bool has_load = ReportLoad();
     return Failures() == 0 && has_load ? FuzzVerdict::kNothingFound : FuzzVerdict::kFailures;
@@ -110,6 +114,7 @@ class Fuzzer {
 
   void OnResult(const SeedResult& result, Workers& workers) {
     totals_.Add(result);
+    if (options_.renews_corpus) picker_.Add(result);
     if (corpus_seeds_.count(result.seed) != 0) corpus_hits_.Add(result.marks);
     if (results_) results_->Add(result);
     if (result.tag.empty()) return;
@@ -146,6 +151,7 @@ class Fuzzer {
   MarkSet corpus_hits_;
   const std::vector<std::uint64_t> plan_;
   FuzzTotals totals_;
+  CorpusPicker picker_{workloads_.marks()};
   Progress progress_;
   std::unique_ptr<ResultsFile> results_;  // null: none wanted
   std::uint64_t deaths_ = 0;              // of processes
@@ -155,7 +161,7 @@ class Fuzzer {
 
 FuzzVerdict Fuzz(const Workloads& workloads, const FuzzOptions& options) {
   Corpus corpus;
-  if (!options.corpus.empty()) {
+  if (!options.corpus.empty() && (!options.renews_corpus || std::ifstream(options.corpus))) {
     Result<Corpus> loaded = LoadCorpus(options.corpus);
     if (!loaded.has_value()) {
       fmt::print(stderr, "{}: {}\n", workloads.program(), loaded.error().ToString());

@@ -26,6 +26,8 @@ struct FuzzOptions {
   // Seeds that do not draw all of these are passed over. The recipe must allow them.
   std::vector<FaultClass> required{};
   bool is_brief = false;  // no tables at the end
+  // The corpus need not exist. It is written anew from the seeds of this run, its own among them.
+  bool renews_corpus = false;
 };
 
 enum class FuzzVerdict : std::uint8_t { kNothingFound, kFailures, kDamagedFile, kCannotWrite };

@@ -21,14 +21,16 @@ void ListMarks(const MarkTable& marks) {
   fmt::print("{} marks\n", marks.size());
 }
 
-bool WriteCorpus(const Workloads& workloads, const std::string& name, const Corpus& corpus) {
+}  // namespace
+
+bool WriteCorpus(const Workloads& workloads, const std::string& name, const CorpusPicker& picker) {
+  Corpus corpus = picker.Pick(kRare);
+  corpus.world = HexText(WorldHash(workloads));
   std::ofstream file(name);
   file << CorpusText(corpus, workloads.program()) << std::flush;
   fmt::print("{}: {} seeds{}\n", name, corpus.seeds.size(), file ? "" : " could not be written");
   return file.good();
 }
-
-}  // namespace
 
 bool SurveyMarks(const Workloads& workloads, const SurveyOptions& options) {
   if (options.seeds == 0) return ListMarks(workloads.marks()), true;
@@ -54,10 +56,7 @@ bool SurveyMarks(const Workloads& workloads, const SurveyOptions& options) {
   std::fputs(totals.marks().Table().c_str(), stdout);
   std::fputs(totals.marks().Summary().c_str(), stdout);
   fmt::print("{} seeds, {} violations\n", totals.seeds(), totals.failures());
-  if (options.corpus.empty()) return true;
-  Corpus corpus = picker.Pick(kRare);
-  corpus.world = HexText(WorldHash(workloads));
-  return WriteCorpus(workloads, options.corpus, corpus);
+  return options.corpus.empty() || WriteCorpus(workloads, options.corpus, picker);
 }
 
 }  // namespace paxos::sim

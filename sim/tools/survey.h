@@ -5,6 +5,7 @@
 #include <string>
 
 #include "sim/replay/recording.h"
+#include "sim/tools/marks.h"
 #include "sim/tools/workloads.h"
 
 namespace paxos::sim {
@@ -19,5 +20,8 @@ struct SurveyOptions {
 
 // Prints the table to stdout. False if the corpus cannot be written.
 bool SurveyMarks(const Workloads& workloads, const SurveyOptions& options);
+
+// The seeds that hit the rare marks, into the file `name`. False: it could not be written.
+bool WriteCorpus(const Workloads& workloads, const std::string& name, const CorpusPicker& picker);
 
 }  // namespace paxos::sim

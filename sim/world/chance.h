@@ -40,6 +40,7 @@ enum class Subject : std::uint8_t {
   kProgram,      // which version of the program a process runs
   kMembers,      // what an operator does, and what becomes of a node that is removed
   kReadLease,    // that a process is started with
+  kAim,          // the moments that faults aim at
 };
 
 class Chance {

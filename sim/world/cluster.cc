@@ -8,6 +8,7 @@
 #include "sim/members/operator.h"
 #include "sim/members/swarm.h"
 #include "sim/members/wishes.h"
+#include "sim/world/aim.h"
 #include "sim/world/fault_injector.h"
 #include "sim/world/healing.h"
 #include "sim/world/unfit_disks.h"
@@ -52,7 +53,9 @@ Cluster::Cluster(const Swarm& swarm, Workload& workload, Trace& trace)
                                                   totals_.crashes)),
       injector_(std::make_unique<detail::FaultInjector>(*this, network_, partitions_, workload,
                                                         *operator_, *disks_, totals_.crashes)),
-      healing_(std::make_unique<detail::Healing>(*this, hosts_, *operator_, *disks_)) {
+      healing_(std::make_unique<detail::Healing>(*this, hosts_, *operator_, *disks_)),
+      aim_(std::make_unique<detail::Aim>(*this, partitions_)) {
+  if (swarm_.classes.Has(FaultClass::kAim) && swarm_.has_timeouts) observers_.push_back(aim_.get());
   if (swarm_.classes.Has(FaultClass::kReadLeases)) observers_.push_back(&lease_judge_);
   if (swarm_.strikes) strikes_.Restrict(*swarm_.strikes);
   const HostWorld world{queue_,   chance_, swarm_,    trace_, network_,
@@ -84,6 +87,13 @@ void Cluster::CarryFrom(std::vector<Fault>::const_iterator next) {
 
 void Cluster::Strike(const Fault& fault) {
   if (!healing_->has_begun()) injector_->Inject(fault);
+}
+
+void Cluster::StrikeSoon(NodeId victim, const Fault& fault) {
+  if (!swarm_.classes.Has(fault.what)) return;
+  queue_.At(fault.at, [this, victim, fault] {
+    if (!healing_->has_begun() && !host(victim).IsAbsent()) injector_->Inject(fault, &host(victim));
+  });
 }
 
 bool Cluster::IsFit(NodeId node) const { return disks_->IsFit(node); }
@@ -176,7 +186,6 @@ void Cluster::NoteCampaign(const std::vector<Record>& batch) {
   }
 }
 void Cluster::OnArrive(const Envelope& envelope) {
-  healing_->OnArrive(envelope);
   for (Observer* each : observers_) each->OnArrive(envelope);
 }
 void Cluster::OnConnected(NodeId node, NodeId peer) {
@@ -264,6 +273,7 @@ void Cluster::Heal() {
   network_.Calm();
   sockets_.Calm();
   disks_->Calm();
+  aim_->Calm();
   healing_->Begin();
   workload_.OnHeal();
   healing_->ResignOnceMore();
@@ -275,8 +285,12 @@ bool Cluster::Repair() { return healing_->Repair(); }
 bool Cluster::IsBeyondRepair() const { return healing_->IsBeyondRepair(); }
 
 bool Cluster::MustStandStill() const {
-  return members().newest().number() == 0 && operator_->Outlook().size() == 1;
+  return healing_->HasLostQuorum() && members().newest().number() == 0 &&
+         operator_->Outlook().size() == 1;
 }
+
+NodeId Cluster::WhoHeals() const { return healing_->WhoHeals(); }
+NodeId Cluster::WhoIsDamaged() const { return healing_->WhoIsDamaged(); }
 
 std::string Cluster::WhyNotSettled() {
   if (std::string why = healing_->WhyNotSettled(); !why.empty()) return why;

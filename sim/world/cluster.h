@@ -26,6 +26,7 @@ namespace paxos::sim {
 class MachineAudit;
 class Operator;
 namespace detail {
+class Aim;
 class FaultInjector;
 class Healing;
 class UnfitDisks;
@@ -86,6 +87,8 @@ class Cluster final : private NetworkEvents,
   void Join(NodeId node, Duration delay);
   // Carries out a fault that is not in the timeline, since it follows from one that is.
   void Strike(const Fault& fault);
+  // The same to this node, after the turn that is under way, if the run has faults of that class.
+  void StrikeSoon(NodeId victim, const Fault& fault);
 
   // Asked again and again after Heal. Empty, or why not yet: no leader, or a node that has not
   // applied all that was chosen when it was asked first, or differs from another.
@@ -100,8 +103,11 @@ class Cluster final : private NetworkEvents,
   void Conclude() const;
   // Too many disks are unfit, so nothing is asked of the cluster any more.
   [[nodiscard]] bool IsBeyondRepair() const;
-  // Then nobody may lead, unless a change of members may have left a quorum.
+  // Then nobody may lead, unless a change of members may have left a quorum, or only data is lost.
   [[nodiscard]] bool MustStandStill() const;
+  // [H1] A survivor that still lacks a part of its state, or of its disk; 0 if there is none.
+  [[nodiscard]] NodeId WhoHeals() const;
+  [[nodiscard]] NodeId WhoIsDamaged() const;
 
   struct Totals {
     std::uint64_t leader_changes = 0;
@@ -189,6 +195,7 @@ class Cluster final : private NetworkEvents,
   std::unique_ptr<detail::UnfitDisks> disks_;
   std::unique_ptr<detail::FaultInjector> injector_;
   std::unique_ptr<detail::Healing> healing_;
+  std::unique_ptr<detail::Aim> aim_;
 };
 
 }  // namespace paxos::sim

@@ -1,6 +1,8 @@
 #include "sim/world/disk.h"
 
 #include <algorithm>
+#include <iterator>
+#include <tuple>
 #include <utility>
 
 #include "paxos/check.h"
@@ -24,10 +26,12 @@ Result<DurableState> Disk::Recover() {
   if (is_lost_) return Status(ErrorCode::kNotFound, "open: no such directory");
   const auto above = damaged_.upper_bound(image_.chosen_prefix());
   const bool is_unread_damaged =
-      !damaged_.empty() && (checks_all_ || *damaged_.begin() <= image_.snapshot().mark);
+      !Heals() && !damaged_.empty() && (checks_all_ || *damaged_.begin() <= image_.snapshot().mark);
   if (is_head_damaged_ || above != damaged_.end() || is_unread_damaged)
     return Status(ErrorCode::kDamaged, "a record does not match its checksum");
   last_named_ = image_.snapshot();
+  is_checked_soon_ = false;
+  if (!IsSound()) FindDamageLater();
   return image_.ToDurableState();
 }
 
@@ -103,9 +107,10 @@ void Disk::SaveSnapshot(const SnapshotInfo& snapshot, std::unique_ptr<FrozenStat
     PAXOS_CHECK("INV-26", bytes.has_value(), snapshot);
     const SnapshotInfo saved = Describe(snapshot, *bytes);
     watcher_.OnSnapshotTaken(saved, *bytes);
-    if (queue_.now() < full_until_ || SnapshotFails(100))
+    if (queue_.now() < full_until_ || SnapshotFails(options_.saves_per_failure))
       return events_.OnSnapshotLost(saved.mark, {ErrorCode::kIo, "write: No space left on device"});
     CheckReplaces(saved);
+    OnWritten(saved);
     snapshots_.Save(saved, *bytes);
     if (saved.mark == bad_snapshot_) bad_snapshot_ = Slot{};
     events_.OnSnapshotSaved(saved);
@@ -122,16 +127,21 @@ void Disk::ReceiveSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset, s
     if (!bytes) return events_.OnSnapshotLost(snapshot.mark, bytes.error());
     if (*bytes < snapshot.bytes) return events_.OnSnapshotReceived(snapshot, *bytes);
     CheckReplaces(snapshot);
+    OnWritten(snapshot);
     events_.OnSnapshotSaved(snapshot);
   });
 }
 
 // A real disk has one file for each mark, and does not start if that is not the named one.
 void Disk::CheckReplaces(const SnapshotInfo& written) {
-  const bool is_harmless =
-      written.mark != last_named_.mark || written == last_named_ || written.mark == bad_snapshot_;
+  const bool is_harmless = written.mark != last_named_.mark || written == last_named_ ||
+                           written.mark == bad_snapshot_ || damaged_snapshot_ == last_named_;
   PAXOS_CHECK("INV-26", is_harmless, written, last_named_);
   last_written_[written.mark] = written;
+}
+
+void Disk::OnWritten(const SnapshotInfo& snapshot) {
+  if (damaged_snapshot_ == snapshot) damaged_snapshot_.reset();
 }
 
 void Disk::NameSnapshot(const SnapshotNaming& naming, PersistSeq seq) {
@@ -149,7 +159,7 @@ Result<std::string> Disk::ReadSnapshot(const SnapshotInfo& snapshot, std::uint64
   // A node that restores asks for exactly the whole state. What it finds is Damage's business.
   const bool is_for_peer = offset > 0 || bytes_max != snapshot.bytes;
   if (is_for_peer && SnapshotFails(12)) bad_snapshot_ = snapshot.mark;
-  if (is_for_peer && snapshot.mark == bad_snapshot_)
+  if (damaged_snapshot_ == snapshot || (is_for_peer && snapshot.mark == bad_snapshot_))
     return Status(ErrorCode::kDamaged, "a block of the snapshot has a wrong checksum");
   return snapshots_.Read(snapshot, offset, bytes_max);
 }
@@ -226,11 +236,18 @@ void Disk::Store(std::size_t batches) {
   for (; batches > 0; --batches) {
     const Batch& batch = waiting_.front();
     if (batch.naming) {
+      const auto read = [this](Slot slot) {
+        return std::optional(
+            storage::LogState::StoredSlot{0, EncodedSizeBound(*image_.Find(slot)->entry)});
+      };
+      static_cast<void>(sums_.Add(*batch.naming, batch.seq, read));
       image_.Apply(*batch.naming, batch.seq);
       snapshots_.RemoveOlderThan(batch.naming->snapshot);
       damaged_.erase(damaged_.begin(), damaged_.upper_bound(image_.forgotten()));
     } else {
       watcher_.OnStored(batch.records, batch.seq);
+      sums_.Add(batch.records, batch.seq,
+                [](const AcceptedEntry& /*stored*/) { return storage::Seal{0}; });
       image_.Apply(batch.records, batch.seq);
     }
     waiting_.pop_front();
@@ -248,7 +265,7 @@ void Disk::Crash() {
   bad_snapshot_ = Slot{};
   work_.clear();
   ++worked_;
-  is_syncing_ = has_failed_ = false;
+  is_syncing_ = has_failed_ = is_checked_soon_ = false;
   calls_to_failure_ = 0;
 }
 
@@ -263,12 +280,52 @@ void Disk::Damage(std::uint64_t draw) {
     is_head_damaged_ = true;
   else
     damaged_.insert(slot);
+  FindDamageLater();
+}
+
+void Disk::DamageChosen(std::uint64_t draw, const std::function<bool()>& is_bearable) {
+  Random random(draw);
+  const auto before = std::pair(damaged_, damaged_snapshot_);
+  const std::uint64_t slots = image_.chosen_prefix() - image_.forgotten();
+  if (image_.snapshot().bytes > 0 && (slots == 0 || random.Chance(1, 3))) {
+    damaged_snapshot_ = image_.snapshot();
+  } else if (slots > 0) {
+    const Slot last = image_.forgotten() + (slots + 1 - LogUniform(random, 1, slots));
+    const std::uint64_t length = std::min(random.Between(1, 8), last - image_.forgotten());
+    for (std::uint64_t i = 0; i < length; ++i) damaged_.insert(Slot{last.value() - i});
+  }
+  if (!is_bearable()) std::tie(damaged_, damaged_snapshot_) = before;
+  FindDamageLater();
+}
+
+bool Disk::IsUsable() const {
+  if (!Heals()) return IsSound();
+  return !is_lost_ && !is_head_damaged_ &&
+         damaged_.upper_bound(image_.chosen_prefix()) == damaged_.end();
+}
+
+// The background check. A damaged vote is found again once it is chosen.
+void Disk::FindDamageLater() {
+  if (!Heals() || std::exchange(is_checked_soon_, true)) return;
+  queue_.After(LogUniform(files_, milliseconds{1}, kCheckTimeMax), [this, life = life_] {
+    if (life != life_) return;
+    is_checked_soon_ = false;
+    if (has_failed_ || (damaged_.empty() && !IsSnapshotDamaged())) return;
+    FindDamageLater();
+    const Status why(ErrorCode::kDamaged, "a block has a wrong checksum");
+    if (IsSnapshotDamaged()) events_.OnSnapshotDamaged(image_.snapshot(), why);
+    const auto above = damaged_.upper_bound(image_.chosen_prefix());
+    if (above != damaged_.begin()) events_.OnEntriesDamaged(*std::prev(above), why);
+  });
 }
 
 void Disk::RestoreCopy() {
   is_rolled_back_ = is_rolled_back_ || copy_.persisted() < image_.persisted();
   image_ = copy_;
   snapshots_ = copied_snapshots_;
+  sums_ = copied_sums_;
+  if (Heals()) damaged_.clear();
+  damaged_snapshot_.reset();
 }
 
 void Disk::Calm() {

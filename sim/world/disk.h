@@ -22,6 +22,7 @@
 #include <string>
 #include <vector>
 
+#include "paxos/core/log_state.h"
 #include "paxos/random.h"
 #include "paxos/snapshots/snapshots_in_memory.h"
 #include "paxos/storage.h"
@@ -42,6 +43,9 @@ struct DiskOptions {
   // fails. Or a peer finds a bad block in one, which stays until the snapshot is written again or
   // the process ends. The log is not affected.
   bool snapshots_fail = false;
+  // As Storage::Heals. Such a disk also finds its damage by itself, sooner or later.
+  bool heals = false;
+  std::uint64_t saves_per_failure = 100;  // with `snapshots_fail`
 };
 
 // Sees what happens to the disk itself, before the process does.
@@ -58,6 +62,9 @@ class DiskWatcher {
 
 class Disk final : public Storage {
  public:
+  // Within so long, a disk that heals tells its process of damage.
+  static constexpr Duration kCheckTimeMax = std::chrono::seconds{10};
+
   // `events` is the process: not called while there is none. All must outlive the disk.
   Disk(EventQueue& queue, Random random, const DiskOptions& options, DiskWatcher& watcher,
        StorageEvents& events);
@@ -80,6 +87,8 @@ class Disk final : public Storage {
     return Status::Ok();
   }
 
+  [[nodiscard]] bool Heals() const override { return options_.heals; }
+
   // Recover finds all damage, as the real one does. Otherwise a replay finds that in its own slots.
   void CheckAllAtStart() { checks_all_ = true; }
 
@@ -94,18 +103,28 @@ class Disk final : public Storage {
   // A record of the log, or of what stands before it, has changed. What the process holds in memory
   // is sound.
   void Damage(std::uint64_t draw);
+  // The same for a block that holds only what peers can give back: a part of the snapshot, or some
+  // chosen slots in a row. Nothing happens if `is_bearable` is false of the outcome.
+  void DamageChosen(std::uint64_t draw, const std::function<bool()>& is_bearable);
   // The directory is gone.
   void Lose() { is_lost_ = true; }
   // Somebody copies the directory, and later puts the copy in its place (while no process runs).
   void Copy() {
     copy_ = image_;
     copied_snapshots_ = snapshots_;
+    copied_sums_ = sums_;
   }
   void RestoreCopy();
   [[nodiscard]] const DiskImage& copy() const { return copy_; }
 
   // Is all of it there and readable?
-  [[nodiscard]] bool IsSound() const { return !is_lost_ && !is_head_damaged_ && damaged_.empty(); }
+  [[nodiscard]] bool IsSound() const {
+    return !is_lost_ && !is_head_damaged_ && damaged_.empty() && !IsSnapshotDamaged();
+  }
+  // Can a node start on it? Then it is sound, or can heal.
+  [[nodiscard]] bool IsUsable() const;
+  [[nodiscard]] bool IsSnapshotDamaged() const { return damaged_snapshot_ == image_.snapshot(); }
+  [[nodiscard]] const std::set<Slot>& damaged_slots() const { return damaged_; }
   // Has it forgotten what it held, and cannot know it?
   [[nodiscard]] bool IsRolledBack() const { return is_rolled_back_; }
 
@@ -130,6 +149,8 @@ class Disk final : public Storage {
   [[nodiscard]] Duration WorkTime();
   [[nodiscard]] bool SnapshotFails(std::uint64_t one_in);
   void CheckReplaces(const SnapshotInfo& written);
+  void OnWritten(const SnapshotInfo& snapshot);
+  void FindDamageLater();
   void StartSync();
   void FinishSyncAt(Time when, std::size_t batches);
   void FinishSync();
@@ -148,15 +169,19 @@ class Disk final : public Storage {
   StorageEvents& events_;
   DiskImage image_;
   DiskImage copy_;
+  storage::LogState sums_;  // for the checks of the real disk
+  storage::LogState copied_sums_;
   SnapshotsInMemory snapshots_;
   SnapshotsInMemory copied_snapshots_;
   std::set<Slot> damaged_;
+  std::optional<SnapshotInfo> damaged_snapshot_;
   std::map<Slot, SnapshotInfo> last_written_;
   SnapshotInfo last_named_{};  // by this process, durably or not
   Slot bad_snapshot_{};        // its mark
   bool is_snapshot_unreadable_ = false;
   bool is_head_damaged_ = false;
   bool checks_all_ = false;
+  bool is_checked_soon_ = false;
   bool is_lost_ = false;
   bool is_rolled_back_ = false;
   std::deque<Batch> waiting_;

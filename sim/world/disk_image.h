@@ -32,6 +32,7 @@ class DiskImage {
   [[nodiscard]] const SnapshotInfo& snapshot() const { return snapshot_; }
   [[nodiscard]] Slot forgotten() const { return forgotten_; }
   [[nodiscard]] Duration read_lease() const { return read_lease_; }
+  [[nodiscard]] std::uint64_t log_bytes() const { return log_bytes_; }
   [[nodiscard]] Slot last_slot() const { return Slot{slots_.size()}; }
 
   // Null if nothing is stored for the slot.

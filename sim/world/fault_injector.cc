@@ -16,7 +16,9 @@ enum FaultQuestion : std::uint64_t {
   kHow,
   kWhen,
   kWhere = 40,
-  kIsFoundAtOnce
+  kIsFoundAtOnce,
+  kHitsAnything = 50,
+  kIsHit  // and on, for each node
 };
 
 // Mostly soon.
@@ -27,10 +29,10 @@ std::uint64_t CallsToFailure(const Fault& fault) {
 
 }  // namespace
 
-void FaultInjector::Inject(const Fault& fault) {
+void FaultInjector::Inject(const Fault& fault, Host* target) {
   cluster_.trace().Add(cluster_.now(), EventKind::kFault, NodeId{}, fault);
   if (cluster_.HasChanges()) ArrangeForPartitions(fault);
-  Host& victim = PickVictim(fault);
+  Host& victim = target != nullptr ? *target : PickVictim(fault);
   // A peer that would have found it out may not have the time now (RetireUnlessFoundOut).
   if (victim.disk().IsRolledBack()) return victim.Retire();
   switch (fault.what) {
@@ -106,9 +108,23 @@ void FaultInjector::CrashAndRestart(Host& victim, const Fault& fault) {
 
 // It is found when the record is read: at a start, or by a peer that lags far behind.
 void FaultInjector::Damage(Host& victim, const Fault& fault) {
+  if (victim.disk().Heals() && fault.Pick(kHitsAnything, 8) != 0)
+    return DamageChosen(victim, fault);
   if (!disks_.MarkUnfit(victim.id())) return;
   victim.disk().Damage(Mix(fault.choice, kWhere));
   if (fault.Pick(kIsFoundAtOnce, 2) == 0) CrashAndRestart(victim, fault);
+}
+
+// [H1] On any number of nodes, which often all start again at once. Mostly a copy of each slot
+// stays.
+void FaultInjector::DamageChosen(Host& victim, const Fault& fault) {
+  const auto is_bearable = [this] { return cluster_.swarm().exceeds_atlas || disks_.CanAllHeal(); };
+  for (const NodeId node : disks_.Fit()) {
+    if (node != victim.id() && fault.Pick(kIsHit + node.value(), 3) == 0) continue;
+    Host& each = cluster_.host(node);
+    each.disk().DamageChosen(Mix(Mix(fault.choice, kWhere), node.value()), is_bearable);
+    if (fault.Pick(kIsFoundAtOnce, 3) != 0) CrashAndRestart(each, fault);
+  }
 }
 
 void FaultInjector::LoseDisk(Host& victim, const Fault& fault) {

@@ -20,13 +20,15 @@ class FaultInjector {
         disks_(disks),
         crashes_(crashes) {}
 
-  void Inject(const Fault& fault);
+  // Without a `target`, the fault picks its victim.
+  void Inject(const Fault& fault, Host* target = nullptr);
 
  private:
   void ArrangeForPartitions(const Fault& fault);
   Host& PickVictim(const Fault& fault);
   void CrashAndRestart(Host& victim, const Fault& fault);
   void Damage(Host& victim, const Fault& fault);
+  void DamageChosen(Host& victim, const Fault& fault);
   void LoseDisk(Host& victim, const Fault& fault);
   void Suspend(Host& victim, const Fault& fault);
   void ChangeClock(Host& victim, const Fault& fault);

@@ -12,6 +12,7 @@ namespace paxos::sim::detail {
 
 void Healing::Begin() {
   has_begun_ = true;
+  has_lost_data_ = disks_.IsAnyDamaged() && !disks_.CanAllHeal();
   survivors_ = PickSurvivors();
   PickStraggler();
   for (Host& each : hosts_) {
@@ -27,12 +28,34 @@ void Healing::Begin() {
   }
 }
 
-bool Healing::IsBeyondRepair() const {
-  return has_begun_ && !disks_.KeepsQuorums([this](NodeId node) { return disks_.IsFit(node); });
+bool Healing::HasLostQuorum() const {
+  return !disks_.KeepsQuorums([this](NodeId node) { return disks_.IsFit(node); });
 }
 
-// A random quorum of those that can be one; if there is none, everybody.
+NodeId Healing::WhoHeals() const {
+  for (const NodeId node : survivors_) {
+    const Replica* replica = cluster_.host(node).replica();
+    if (replica != nullptr && replica->IsHealing() && cluster_.members().newest().Lists(node))
+      return node;
+  }
+  return {};
+}
+
+// Only a snapshot can replace what is damaged.
+NodeId Healing::WhoIsDamaged() const {
+  for (const NodeId node : survivors_) {
+    const Host& each = cluster_.host(node);
+    if (!each.IsUp() || !cluster_.members().newest().Lists(node)) continue;
+    const bool has_snapshots = each.replica()->learner().position().levels.core >= kSnapshotLevel;
+    if (has_snapshots && !each.disk().IsSound()) return node;
+  }
+  return {};
+}
+
+// A random quorum of those that can be one; if there is none, everybody. So too if any of them may
+// have the only copy of something.
 std::vector<NodeId> Healing::PickSurvivors() const {
+  if (disks_.IsAnyDamaged()) return disks_.Fit();
   if (cluster_.HasChanges()) return PickSurvivorsOfChanges();
   std::vector<NodeId> nodes = disks_.Fit();
   const std::size_t quorum = cluster_.size() / 2 + 1;
@@ -129,18 +152,6 @@ bool Healing::Return() {
 
 void Healing::OnSend(const Envelope& envelope) {
   if (std::holds_alternative<TakeOver>(envelope.message)) followed_ = nullptr;
-  if (followed_ != nullptr && IsYesToStraggler(envelope)) is_straggler_told_yes_ = true;
-}
-
-// A yes from before the straggler came back looks like a new one, and may cost an election.
-void Healing::OnArrive(const Envelope& envelope) {
-  if (!is_straggler_told_yes_ && IsYesToStraggler(envelope)) followed_ = nullptr;
-}
-
-bool Healing::IsYesToStraggler(const Envelope& envelope) const {
-  const auto* reply = std::get_if<PreVoteReply>(&envelope.message);
-  return reply != nullptr && reply->answer == PreVoteAnswer::kGranted &&
-         envelope.to == straggler_ && envelope.from != envelope.to;
 }
 
 // [INV-22] Whom the others follow is not deposed by one that comes back. One that takes itself for

@@ -26,14 +26,19 @@ class Healing {
   [[nodiscard]] std::string WhyNotSettled();
   [[nodiscard]] bool has_begun() const { return has_begun_; }
   [[nodiscard]] bool must_resign() const { return must_resign_; }
-  [[nodiscard]] bool IsBeyondRepair() const;
+  [[nodiscard]] bool IsBeyondRepair() const {
+    return has_begun_ && (has_lost_data_ || HasLostQuorum());
+  }
+  [[nodiscard]] bool HasLostQuorum() const;
+  // [H1] A survivor that lacks a part of its state, or else of its disk; 0 if there is none.
+  [[nodiscard]] NodeId WhoHeals() const;
+  [[nodiscard]] NodeId WhoIsDamaged() const;
 
   void OnJoined(NodeId node) {
     if (has_begun_) survivors_.push_back(node);
   }
   // These watch a straggler that has come back.
   void OnSend(const Envelope& envelope);
-  void OnArrive(const Envelope& envelope);
   void OnWrite(NodeId node, const std::vector<Record>& batch);
 
  private:
@@ -45,7 +50,6 @@ class Healing {
   [[nodiscard]] bool Survives(NodeId node) const;
   void PickStraggler();
   void LetRest(Host& host);
-  [[nodiscard]] bool IsYesToStraggler(const Envelope& envelope) const;
   [[nodiscard]] std::string WhyMembersAreNotSettled(NodeId leader) const;
   [[nodiscard]] bool CanBeDismissed(const Host& removed) const;
 
@@ -55,12 +59,12 @@ class Healing {
   const UnfitDisks& disks_;
   bool has_begun_ = false;
   bool must_resign_ = false;
+  bool has_lost_data_ = false;
   std::vector<NodeId> survivors_;
   std::optional<NodeId> straggler_;
   Rest straggles_ = Rest::kIsDead;
-  const Host* followed_ = nullptr;      // who led when the straggler came back
-  bool is_straggler_told_yes_ = false;  // since then, when it asked whether it could win
-  CommandIndex to_apply_{};             // by every survivor
+  const Host* followed_ = nullptr;  // who led when the straggler came back
+  CommandIndex to_apply_{};         // by every survivor
 };
 
 }  // namespace paxos::sim::detail

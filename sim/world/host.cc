@@ -93,14 +93,15 @@ Status Host::OpenAndGreet() {
   // [K2] Its database is not rolled back with the log.
   const bool may_be_ahead = world_.workload.IsOnDisk() && disk_.IsRolledBack();
   if (may_be_ahead && opened.code() == ErrorCode::kDamaged) return opened;
-  PAXOS_CHECK("INV-24", opened.ok() == (disk_.IsSound() && is_understood), id_, opened);
+  PAXOS_CHECK("INV-24", opened.ok() == (disk_.IsUsable() && is_understood), id_, opened);
   if (!opened.ok()) return opened;
   return world_.greeter.Greet(id_, lives_, program_->node().durable());
 }
 
 // In the end all run the newest.
 void Host::ChooseProgram() {
-  const bool is_newest = !HasUpgrades(world_.swarm) || is_calm_ || needs_newest_;
+  const bool heals = disk_.Heals() && !disk_.IsSound();  // which older programs do not
+  const bool is_newest = !HasUpgrades(world_.swarm) || is_calm_ || needs_newest_ || heals;
   options_.levels = is_newest ? Newest() : DrawProgram(world_.chance, id_, lives_, Newest());
   if (options_.has_joined) options_.levels.core = Newest().core;  // no older program can join
   if (world_.swarm.classes.Has(FaultClass::kReadLeases))
@@ -389,6 +390,16 @@ void Host::OnWorkDone() {
   Input([](Program& program) { program.node().OnWorkDone(); });
 }
 
+void Host::OnEntriesDamaged(Slot last, const Status& why) {
+  Note(EventKind::kSnapshot, Text{"entries damaged"});
+  Input([last, why](Program& program) { program.node().OnEntriesDamaged(last, why); });
+}
+
+void Host::OnSnapshotDamaged(const SnapshotInfo& snapshot, const Status& why) {
+  Note(EventKind::kSnapshot, Text{"damaged"});
+  Input([snapshot, why](Program& program) { program.node().OnSnapshotDamaged(snapshot, why); });
+}
+
 // ---- the clock ------------------------------------------------------------------------------
 
 Instant Host::Clock() const { return clock_.Read(world_.queue.now()); }
@@ -406,7 +417,7 @@ void Host::WakeUp(Duration error) {
   if (!clock_.IsSuspended()) return;
   clock_.Resume(world_.queue.now(), error);
   ArmTimerAnew();
-  program_->node().OnResume(TellTime());  // [T1] [L1] as NodeLoop does
+  program_->OnResume(TellTime());  // [T1] [L1] as NodeLoop does
   Resume();
 }
 

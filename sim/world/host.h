@@ -129,6 +129,8 @@ class Host final : private StorageEvents {
   void OnSnapshotReceived(const SnapshotInfo& snapshot, std::uint64_t bytes) override;
   void OnSnapshotLost(Slot mark, const Status& why) override;
   void OnWorkDone() override;
+  void OnEntriesDamaged(Slot last, const Status& why) override;
+  void OnSnapshotDamaged(const SnapshotInfo& snapshot, const Status& why) override;
 
   template <class Body>
   void Note(EventKind kind, const Body& body) {

@@ -57,6 +57,13 @@ void Sockets::Close(SocketId id) {
   }
 }
 
+void Sockets::CloseAtServer(SocketId id) {
+  const auto found = sockets_.find(id);
+  if (found == sockets_.end()) return;
+  const Time last = found->second.last_arrival[static_cast<std::size_t>(Direction::kToClient)];
+  queue_.At(std::max(queue_.now(), last) + options_.latency_min, [this, id] { Break(id); });
+}
+
 // The client closed it: the node hears of that behind the last bytes.
 void Sockets::EndWhenEmpty(SocketId id) {
   const Time last = sockets_[id].last_arrival[static_cast<std::size_t>(Direction::kToServer)];

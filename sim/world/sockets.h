@@ -69,6 +69,9 @@ class Sockets {
   // By the client; it hears no more of it. The node does, after what was sent before.
   void Close(SocketId socket);
 
+  // By the node. The client hears of it behind what was sent before.
+  void CloseAtServer(SocketId socket);
+
   // Its process died.
   void OnNodeDied(NodeId node, Death death);
 

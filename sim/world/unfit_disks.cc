@@ -42,12 +42,43 @@ std::vector<NodeId> UnfitDisks::Fit() const {
   return nodes;
 }
 
+bool UnfitDisks::IsAnyDamaged() const {
+  return std::ranges::any_of(Fit(),
+                             [this](NodeId node) { return !cluster_.host(node).disk().IsSound(); });
+}
+
+// A machine on disk may come back with any database that its log goes on from.
+bool UnfitDisks::CanAllHeal() const {
+  std::vector<const Disk*> disks;
+  Slot reach;
+  Slot end;
+  bool has_state = false;
+  for (const NodeId node : Fit()) {
+    const Disk& disk = cluster_.host(node).disk();
+    if (cluster_.members().WasRemoved(node)) continue;
+    end = std::max(end, disk.image().chosen_prefix());
+    if (!cluster_.members().newest().Lists(node)) continue;
+    disks.push_back(&disk);
+    const Slot state =
+        workload_.IsOnDisk() ? disk.image().forgotten() : disk.image().snapshot().mark;
+    if (disk.IsSnapshotDamaged()) continue;
+    reach = std::max(reach, state);
+    has_state = true;
+  }
+  const auto has_next = [&reach](const Disk* disk) {
+    return disk->image().forgotten() <= reach && reach < disk->image().chosen_prefix() &&
+           !disk->damaged_slots().contains(reach.next());
+  };
+  while (std::ranges::any_of(disks, has_next)) ++reach;
+  return has_state && reach >= end;
+}
+
 void UnfitDisks::Calm() {
   is_calm_ = true;
   // What was damaged may have been forgotten since, with all that a snapshot covers.
   std::erase_if(unfit_, [this](NodeId node) {
     const Disk& disk = cluster_.host(node).disk();
-    return disk.IsSound() && !disk.IsRolledBack();
+    return disk.IsUsable() && !disk.IsRolledBack();
   });
 }
 

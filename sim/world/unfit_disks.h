@@ -45,6 +45,11 @@ class UnfitDisks {
   [[nodiscard]] std::vector<NodeId> Fit() const;
   // Those that `lives` is true of are a quorum of all voters that the cluster may need.
   [[nodiscard]] bool KeepsQuorums(const std::function<bool(NodeId)>& lives) const;
+  // [H1] Some of the fit disks lack a part of what is chosen.
+  [[nodiscard]] bool IsAnyDamaged() const;
+  // One snapshot of a fit member is whole, and each later slot that any of them knows to be chosen
+  // is whole on one of them.
+  [[nodiscard]] bool CanAllHeal() const;
 
  private:
   void RollBackOnceHeard(NodeId node, Time until);

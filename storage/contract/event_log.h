@@ -43,6 +43,10 @@ class EventLog final : public StorageEvents {
     EXPECT_FALSE(why.ok());
     lost.push_back(mark);
   }
+  void OnEntriesDamaged(Slot /*last*/, const Status& why) override { damage.push_back(why); }
+  void OnSnapshotDamaged(const SnapshotInfo& /*snapshot*/, const Status& why) override {
+    damage.push_back(why);
+  }
 
   PersistSeq durable() const { return reports.empty() ? PersistSeq{} : reports.back(); }
   bool failed() const { return !failures.empty(); }
@@ -53,6 +57,7 @@ class EventLog final : public StorageEvents {
   std::vector<std::uint64_t> received{};  // how much was there
   std::vector<Slot> lost{};
   std::function<void()> at_next_report{};  // called once, inside OnDurable
+  std::vector<Status> damage{};
 
  private:
   std::thread::id owner_ = std::this_thread::get_id();

@@ -1,6 +1,7 @@
 #include "storage/log/leveldb_log.h"
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 #include "paxos/check.h"
@@ -31,8 +32,8 @@ leveldb::WriteOptions Synced() {
   return options;
 }
 
-Result<std::unique_ptr<leveldb::DB>> OpenDatabase(const leveldb::Options& options,
-                                                  const std::string& directory) {
+Result<std::unique_ptr<leveldb::DB>> OpenLevelDb(const leveldb::Options& options,
+                                                 const std::string& directory) {
   leveldb::DB* db = nullptr;
   const leveldb::Status status = leveldb::DB::Open(options, directory, &db);
   if (!status.ok()) return FromLevelDb(status).Annotate("open the database");
@@ -45,7 +46,7 @@ Status LevelDbLog::Create(const std::string& directory, leveldb::Env& env, Group
   leveldb::Options options = DatabaseOptions(env, StorageOptions{}.write_buffer_bytes);
   options.create_if_missing = true;
   options.error_if_exists = true;
-  const Result<std::unique_ptr<leveldb::DB>> db = OpenDatabase(options, directory);
+  const Result<std::unique_ptr<leveldb::DB>> db = OpenLevelDb(options, directory);
   if (!db) return db.error();
   const Key key = Key::OfMeta(group);
   std::string sealed;
@@ -56,21 +57,39 @@ Status LevelDbLog::Create(const std::string& directory, leveldb::Env& env, Group
 Result<std::unique_ptr<LevelDbLog>> LevelDbLog::Open(const std::string& directory,
                                                      leveldb::Env& env, GroupId group,
                                                      const StorageOptions& options) {
-  auto db = OpenDatabase(DatabaseOptions(env, options.write_buffer_bytes), directory);
-  if (!db) return db.error();
-  Result<RecoveredLog> recovered = RecoverLog(**db, group, options.check_progress);
-  if (!recovered) return recovered.error();
-  return std::unique_ptr<LevelDbLog>(new LevelDbLog(*std::move(db), group, *std::move(recovered)));
+  std::unique_ptr<LevelDbLog> log(new LevelDbLog(directory, env, group, options));
+  if (Status opened = log->OpenDatabase(options.check_progress); !opened.ok()) return opened;
+  return log;
 }
 
-LevelDbLog::LevelDbLog(std::unique_ptr<leveldb::DB> db, GroupId group, RecoveredLog recovered)
-    : db_(std::move(db)),
-      group_(group),
-      state_(std::move(recovered.state)),
-      seal_(recovered.seal),
-      accepted_(std::move(recovered.accepted)),
-      readable_(state_.summary().chosen_prefix.value()),
-      forgotten_(state_.base().naming.forgotten.value()) {}
+LevelDbLog::LevelDbLog(std::string directory, leveldb::Env& env, GroupId group,
+                       const StorageOptions& options)
+    : directory_(std::move(directory)), env_(env), group_(group), options_(options) {}
+
+Status LevelDbLog::OpenDatabase(const CheckProgress* progress) {
+  auto db = OpenLevelDb(DatabaseOptions(env_, options_.write_buffer_bytes), directory_);
+  if (!db) return db.error();
+  Result<RecoveredLog> recovered =
+      (options_.heals ? RecoverMendedLog : RecoverLog)(**db, group_, progress);
+  if (!recovered) return recovered.error();
+  db_ = *std::move(db);
+  lost_ = std::move(recovered->lost);
+  state_ = std::move(recovered->state);
+  committed_ = {summary(), base()};
+  seal_ = recovered->seal;
+  accepted_ = std::move(recovered->accepted);
+  readable_ = summary().chosen_prefix.value();
+  forgotten_ = base().naming.forgotten.value();
+  return Status::Ok();
+}
+
+Status LevelDbLog::Reopen(const std::function<Status(const detail::KnownLog&)>& mend) {
+  const std::unique_lock lock(reopening_);
+  db_.reset();
+  needs_mending_ = false;
+  const Status mended = mend(committed_);
+  return mended.ok() ? OpenDatabase(nullptr) : mended;
+}
 
 // ---- writing ------------------------------------------------------------------------------------
 
@@ -79,9 +98,18 @@ Status LevelDbLog::Commit(const std::vector<NumberedBatch>& group) {
   if (group.front().naming) {
     PAXOS_CHECK("F1", group.size() == 1, group.size());
     if (Status added = AddNaming(group.front()); !added.ok()) return added;
-    return Write();
+    Status written = Write();
+    if (written.ok()) committed_.base = base();
+    return written;
   }
-  for (const NumberedBatch& batch : group) Add(batch);
+  for (const NumberedBatch& batch : group) {
+    state_.Add(batch.records, batch.seq, [this](const AcceptedEntry& stored) {
+      const Key key = Key::OfSlot(group_, stored.slot);
+      const Seal seal = SealTo(key.view(), stored, &sealed_);
+      writes_.Put(SliceOf(key.view()), sealed_);
+      return seal;
+    });
+  }
   return Write();
 }
 
@@ -91,34 +119,30 @@ Status LevelDbLog::Write() {
   writes_.Put(SliceOf(meta.view()), sealed_);
   bytes_written_ += writes_.ApproximateSize();
   if (leveldb::Status s = db_->Write(Synced(), &writes_); !s.ok()) {
+    if (options_.heals && s.IsCorruption())
+      return FromLevelDb(s);  // of a merge; nothing is written
     return Status(ErrorCode::kIo, s.ToString()).WithReason(FromLevelDb(s).reason());
   }
+  committed_.summary = summary();
+  has_logged_.store(true, std::memory_order_relaxed);
   forgotten_.store(base().naming.forgotten.value(), std::memory_order_release);
   readable_.store(state_.summary().chosen_prefix.value(), std::memory_order_release);
   return Status::Ok();
 }
 
-// [F1] In one step: the snapshot counts, the log begins behind what is forgotten, and the sums too.
 Status LevelDbLog::AddNaming(const NumberedBatch& batch) {
-  const SnapshotNaming& naming = *batch.naming;
-  if (naming.snapshot.mark > state_.summary().chosen_prefix) {
-    state_.Install(naming);
-  } else {
-    LogState::Milestone at = state_.MilestoneUpTo(naming.forgotten);
-    const std::unique_ptr<leveldb::Iterator> stored(db_->NewIterator(CarefulReads()));
-    if (at.slot < naming.forgotten)
-      stored->Seek(SliceOf(Key::OfSlot(group_, at.slot.next()).view()));
-    for (; at.slot < naming.forgotten; stored->Next()) {
-      const Slot slot = at.slot.next();
-      const Result<AcceptedEntry> entry = ReadSlot(*stored, slot);
-      if (!entry) return entry.error().Annotate("forget slot " + ShortText(slot));
-      const Result<Seal> seal =
-          CheckSeal(Key::OfSlot(group_, slot).view(), ViewOf(stored->value()));
-      LogState::ExtendTo(slot, {*seal, EncodedSizeBound(*entry->entry)}, &at);
-    }
-    state_.Cut(naming, at);
-  }
-  state_.EndBatch(batch.seq);
+  const std::unique_ptr<leveldb::Iterator> at(db_->NewIterator(CarefulReads()));
+  const auto read = [&](Slot slot) -> Result<std::optional<LogState::StoredSlot>> {
+    if (IsLost(slot)) return std::optional<LogState::StoredSlot>();
+    const Key key = Key::OfSlot(group_, slot);
+    const Result<std::string> value = ReadValue(*at, slot);
+    const Result<AcceptedEntry> stored =
+        value ? Unseal<AcceptedEntry>(key.view(), *value) : value.error();
+    if (!stored) return stored.error();
+    return std::optional(
+        LogState::StoredSlot{*CheckSeal(key.view(), *value), EncodedSizeBound(*stored->entry)});
+  };
+  if (Status added = state_.Add(*batch.naming, batch.seq, read); !added.ok()) return added;
   const Key key = Key::OfBase(group_);
   SealTo(key.view(), base(), &sealed_);
   writes_.Put(SliceOf(key.view()), sealed_);
@@ -129,14 +153,15 @@ Status LevelDbLog::AddNaming(const NumberedBatch& batch) {
 Result<LevelDbLog::Removal> LevelDbLog::RemoveSomeForgotten() {
   constexpr std::uint64_t kSlotsPerPart = std::uint64_t{256} * 1024;
   const Slot last{forgotten_.load(std::memory_order_acquire)};
-  if (removed_ >= last || is_stopping_) return Removal::kDone;
+  const std::shared_lock lock(reopening_);
+  if (removed_ >= last || is_stopping_ || db_ == nullptr) return Removal::kDone;
   const Result<std::optional<Slot>> first = FirstStoredBehind(removed_);
-  if (!first) return first.error();
+  if (!first) return Note(first.error());
   if (!*first || **first > last) {
     removed_ = last;
     return Removal::kDone;
   }
-  if (Status s = RemoveUpTo(std::min(last, **first + kSlotsPerPart)); !s.ok()) return s;
+  if (Status s = RemoveUpTo(std::min(last, **first + kSlotsPerPart)); !s.ok()) return Note(s);
   // From the first key on, for what an earlier process has removed and not merged.
   const Key begin = Key::OfSlot(group_, Slot{});
   const Key end = Key::OfSlot(group_, removed_);
@@ -176,43 +201,6 @@ Status LevelDbLog::RemoveUpTo(Slot last) {
   return Status::Ok();
 }
 
-void LevelDbLog::Add(const NumberedBatch& batch) {
-  Slot mark;
-  for (const Record& record : batch.records) {
-    Add(record);
-    if (const auto* chosen = std::get_if<ChosenMarkRecord>(&record)) {
-      mark = std::max(mark, chosen->prefix);
-    }
-  }
-  state_.MarkChosen(mark);
-  for (const Record& record : batch.records) {
-    const auto* learned = std::get_if<LearnedRecord>(&record);
-    PAXOS_CHECK("P3", learned == nullptr || !state_.Takes(learned->slot), learned->slot);
-  }
-  state_.EndBatch(batch.seq);
-}
-
-void LevelDbLog::Add(const Record& record) {
-  if (const auto* promised = std::get_if<PromisedRecord>(&record)) {
-    state_.Promise(promised->ballot);
-  } else if (const auto* used = std::get_if<BallotUsedRecord>(&record)) {
-    state_.UseBallot(used->ballot);
-  } else if (const auto* accepted = std::get_if<AcceptedRecord>(&record)) {
-    state_.Promise(accepted->ballot);  // [A2] accepting is promising
-    StoreEntry(accepted->slot, accepted->ballot, accepted->entry);
-  } else if (const auto* learned = std::get_if<LearnedRecord>(&record)) {
-    StoreEntry(learned->slot, Ballot{}, learned->entry);
-  }
-}
-
-void LevelDbLog::StoreEntry(Slot slot, const Ballot& ballot, const SharedEntry& entry) {
-  if (!state_.Takes(slot)) return;
-  const Key key = Key::OfSlot(group_, slot);
-  const Seal seal = SealTo(key.view(), AcceptedEntry{slot, ballot, entry}, &sealed_);
-  state_.Store(slot, {seal, EncodedSizeBound(*entry)});
-  writes_.Put(SliceOf(key.view()), sealed_);
-}
-
 // ---- reading ------------------------------------------------------------------------------------
 
 std::uint64_t LevelDbLog::table_bytes() const {
@@ -234,15 +222,25 @@ Result<std::vector<ChosenEntry>> LevelDbLog::ReadChosen(Slot first, Slot last,
     return Status(ErrorCode::kNotFound, "slot " + ShortText(first) + "; the disk has " +
                                             ShortText(begin) + ".." + ShortText(end));
   }
+  const std::shared_lock lock(reopening_);
+  if (db_ == nullptr) return Status(ErrorCode::kIo, "the database could not be mended");
   const std::unique_ptr<leveldb::Iterator> at(db_->NewIterator(CarefulReads()));
   std::vector<ChosenEntry> chosen;
   std::size_t bytes = 0;
-  at->Seek(SliceOf(Key::OfSlot(group_, first).view()));
-  for (Slot slot = first; slot <= end; ++slot, at->Next()) {
-    Result<AcceptedEntry> stored = ReadSlot(*at, slot);
+  for (Slot slot = first; slot <= end; ++slot) {
+    const Result<std::string> value = ReadValue(*at, slot);
+    Result<AcceptedEntry> stored =
+        value ? Unseal<AcceptedEntry>(Key::OfSlot(group_, slot).view(), *value) : value.error();
     if (!stored && is_forgotten(slot))  // while it was read
       return Status(ErrorCode::kNotFound, "slot " + ShortText(slot) + " is forgotten");
-    if (!stored) return stored.error().Annotate("read slot " + ShortText(slot));
+    if (!stored) {
+      const Status why = IsLost(slot)
+                             ? Status(ErrorCode::kDamaged, LostInWords())
+                             : Note(stored.error().Annotate("read slot " + ShortText(slot)));
+      if (!options_.heals || !detail::IsDamage(why)) return why;
+      if (chosen.empty()) return Status(ErrorCode::kDamaged, why.message());
+      break;
+    }
     bytes += EncodedSizeBound(*stored->entry);
     if (bytes > bytes_max && !chosen.empty()) break;
     chosen.push_back({slot, std::move(stored->entry)});
@@ -250,15 +248,77 @@ Result<std::vector<ChosenEntry>> LevelDbLog::ReadChosen(Slot first, Slot last,
   return chosen;
 }
 
-Result<AcceptedEntry> LevelDbLog::ReadSlot(const leveldb::Iterator& at, Slot slot) const {
+// `at` is new, or was used for an earlier slot.
+Result<std::string> LevelDbLog::ReadValue(leveldb::Iterator& at, Slot slot) const {
   const Key key = Key::OfSlot(group_, slot);
+  if (at.Valid()) at.Next();
+  if (at.status().ok() && (!at.Valid() || at.key() != SliceOf(key.view())))
+    at.Seek(SliceOf(key.view()));
   // Asked even where the slot is there: a table that cannot be read is skipped, and an older one
   // may hold an entry that was replaced.
-  if (!at.status().ok()) return FromLevelDb(at.status());
-  if (!at.Valid() || at.key() != SliceOf(key.view())) {
+  if (at.status().ok()) {
+    if (at.Valid() && at.key() == SliceOf(key.view())) return at.value().ToString();
     return Status(ErrorCode::kDamaged, "missing");
   }
-  return Unseal<AcceptedEntry>(key.view(), ViewOf(at.value()));
+  Status skipped = Note(FromLevelDb(at.status()));
+  if (!options_.heals) return skipped;
+  std::string value;
+  const leveldb::Status read = db_->Get(CarefulReads(), SliceOf(key.view()), &value);
+  if (!read.ok()) return FromLevelDb(read);
+  return value;
+}
+
+// ---- damage -------------------------------------------------------------------------------------
+
+Status LevelDbLog::Note(Status status) const {
+  if (options_.heals && detail::IsDamage(status)) needs_mending_ = true;
+  return status;
+}
+
+bool LevelDbLog::IsLost(Slot slot) const {
+  const auto gap = std::ranges::lower_bound(lost_, slot, {}, &std::pair<Slot, Slot>::second);
+  return gap != lost_.end() && gap->first <= slot;
+}
+
+std::string LevelDbLog::LostInWords() const {
+  constexpr std::size_t kGapsShown = 10;
+  if (lost_.empty()) return "the database had a bad block, and was written anew without a loss";
+  std::string slots;
+  for (std::size_t i = 0; i < std::min(lost_.size(), kGapsShown); ++i) {
+    const auto [first, last] = lost_[i];
+    slots +=
+        (i == 0 ? "" : ", ") + ShortText(first) + (last == first ? "" : " to " + ShortText(last));
+  }
+  if (lost_.size() > kGapsShown) slots += ", and more up to " + ShortText(lost_.back().second);
+  return "bad blocks have cost the log these slots: " + slots;
+}
+
+std::pair<Slot, std::string> LevelDbLog::Lost() const {
+  const std::shared_lock lock(reopening_);
+  return {lost_.empty() ? Slot{} : lost_.back().second, LostInWords()};
+}
+
+// A merge of no keys begins with that.
+void LevelDbLog::EndLogFile() {
+  const std::shared_lock lock(reopening_);
+  const leveldb::Slice before_all_keys;
+  if (db_ != nullptr && has_logged_.exchange(false))
+    db_->CompactRange(&before_all_keys, &before_all_keys);
+}
+
+bool LevelDbLog::CheckSome(std::string& key, std::size_t bytes_max) {
+  const std::shared_lock lock(reopening_);
+  if (db_ == nullptr) return false;
+  const std::unique_ptr<leveldb::Iterator> at(db_->NewIterator(CarefulReads()));
+  std::size_t bytes = 0;
+  for (at->Seek(key); at->Valid() && bytes < bytes_max; at->Next()) {
+    bytes += Key::kBytes + at->value().size();
+    if (const auto seal = CheckSeal(ViewOf(at->key()), ViewOf(at->value())); !seal)
+      static_cast<void>(Note(seal.error()));
+  }
+  const bool goes_on = Note(FromLevelDb(at->status())).ok() && at->Valid();
+  key = goes_on ? at->key().ToString() : "";
+  return goes_on;
 }
 
 }  // namespace paxos::storage

@@ -4,17 +4,20 @@
 #include <leveldb/write_batch.h>
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <shared_mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "paxos/core/log_state.h"
 #include "paxos/core/record.h"
 #include "paxos/result.h"
 #include "storage/log/keys.h"
 #include "storage/log/log_recovery.h"
-#include "storage/log/log_state.h"
+#include "storage/log/mending.h"
 #include "storage/storage_options.h"
 
 namespace paxos::storage {
@@ -26,8 +29,8 @@ struct NumberedBatch {
   std::optional<SnapshotNaming> naming{};  // in place of records
 };
 
-// The log of one group in a LevelDB database. Nothing here is ever repaired or created on the way:
-// what does not add up is kDamaged (N1).
+// The log of one group in a LevelDB database. Nothing here is repaired or created on the way:
+// what does not add up is kDamaged (N1). The owner may then have the database mended (mending.h).
 class LevelDbLog {
  public:
   // Makes an empty database in `directory`, which is there and empty.
@@ -43,6 +46,7 @@ class LevelDbLog {
   // The state that the durable batches add up to, and the meta record's seal, which stands for it.
   const LogSummary& summary() const { return state_.summary(); }
   Seal seal() const { return seal_; }
+  GroupId group() const { return group_; }
   // What Open found above the chosen prefix; to be taken once.
   std::vector<AcceptedEntry> TakeAccepted() { return std::move(accepted_); }
 
@@ -56,7 +60,21 @@ class LevelDbLog {
   // Bytes handed to Commit, as they are stored.
   std::uint64_t bytes_written() const { return bytes_written_; }
 
+  // [H1] Closes the database, lets `mend` replace it, and opens it again, as it was before a Commit
+  // that has failed. Readers wait meanwhile. A failure is final.
+  Status Reopen(const std::function<Status(const detail::KnownLog&)>& mend);
+
   // ---- any thread
+
+  // A read has met a bad block. The log goes on, but LevelDB will stop at its next merge there.
+  [[nodiscard]] bool needs_mending() const { return needs_mending_; }
+  [[nodiscard]] Slot durable_prefix() const { return Slot{readable_.load()}; }
+  // The last chosen slot that a mending has left out, or 0; and all of them in words.
+  [[nodiscard]] std::pair<Slot, std::string> Lost() const;
+  // Makes a table of the log file, which nothing else would read before the next start.
+  void EndLogFile();
+  // Checks about so many bytes from `key` on, and moves that. False: it is back at the beginning.
+  bool CheckSome(std::string& key, std::size_t bytes_max);
 
   // Removes the next part of the entries that are forgotten [F1]. One thread at a time.
   enum class Removal : std::uint8_t { kDone, kMoreLeft };
@@ -71,26 +89,36 @@ class LevelDbLog {
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last, std::size_t bytes_max) const;
 
  private:
-  LevelDbLog(std::unique_ptr<leveldb::DB> db, GroupId group, RecoveredLog recovered);
+  LevelDbLog(std::string directory, leveldb::Env& env, GroupId group,
+             const StorageOptions& options);
 
-  void Add(const NumberedBatch& batch);
-  void Add(const Record& record);
+  Status OpenDatabase(const CheckProgress* progress);
   Status AddNaming(const NumberedBatch& batch);
   Status Write();
   [[nodiscard]] Result<std::optional<Slot>> FirstStoredBehind(Slot slot) const;
   Status RemoveUpTo(Slot last);
-  void StoreEntry(Slot slot, const Ballot& ballot, const SharedEntry& entry);
-  Result<AcceptedEntry> ReadSlot(const leveldb::Iterator& at, Slot slot) const;
+  Result<std::string> ReadValue(leveldb::Iterator& at, Slot slot) const;
+  [[nodiscard]] bool IsLost(Slot slot) const;
+  [[nodiscard]] std::string LostInWords() const;
+  Status Note(Status status) const;
 
-  std::unique_ptr<leveldb::DB> db_;
-  GroupId group_;
+  const std::string directory_;
+  leveldb::Env& env_;
+  const GroupId group_;
+  const StorageOptions options_;
+  mutable std::shared_mutex reopening_;  // guards the next two against the writer's thread
+  std::unique_ptr<leveldb::DB> db_;      // null after Reopen has failed
+  std::vector<std::pair<Slot, Slot>> lost_;
   LogState state_;
-  Seal seal_;
+  detail::KnownLog committed_;
+  Seal seal_ = 0;
   std::vector<AcceptedEntry> accepted_;
   std::atomic<std::uint64_t> readable_;   // the chosen prefix that is durable
   std::atomic<std::uint64_t> forgotten_;  // slots up to here are gone, or will be
   std::atomic<bool> is_stopping_ = false;
-  Slot removed_;  // up to here they are: RemoveSomeForgotten's own
+  mutable std::atomic<bool> needs_mending_ = false;
+  std::atomic<bool> has_logged_ = false;  // since EndLogFile
+  Slot removed_;                          // up to here they are: RemoveSomeForgotten's own
   std::uint64_t bytes_written_ = 0;
 
   // Used again by each Commit.

@@ -1,11 +1,18 @@
 #include "storage/log/log_end.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
 #include <optional>
 #include <string_view>
+#include <system_error>
 #include <utility>
 
+#include "paxos/codec/binary_reader.h"
 #include "paxos/codec/crc32c.h"
 #include "storage/files/file_system.h"
+#include "storage/log/mending.h"
 
 namespace paxos::storage {
 namespace {
@@ -145,7 +152,88 @@ class EndFinder {
   bool is_broken_ = false;
 };
 
+// The record that begins at `at`, which is moved behind it.
+std::optional<std::string> TakeRecord(std::string_view file, std::size_t& at) {
+  std::string record;
+  for (std::size_t next = at; next < file.size();) {
+    const std::size_t left = kLogBlockBytes - next % kLogBlockBytes;
+    const std::optional<Fragment> fragment = ParseFragment(file.substr(next, left));
+    if (!fragment) break;
+    const FragmentType type = fragment->type;
+    if ((type == FragmentType::kFull || type == FragmentType::kFirst) != (next == at)) break;
+    record += fragment->payload;
+    next += left - fragment->bytes < kHeaderBytes ? left : fragment->bytes;
+    if (type == FragmentType::kFirst || type == FragmentType::kMiddle) continue;
+    at = next;
+    return record;
+  }
+  return std::nullopt;
+}
+
+// A block that the disk cannot read is like one with wrong bytes. The last ends at `bad_end`.
+Result<std::string> ReadAroundBadSectors(const std::string& path, std::size_t& bad_end) {
+  Result<FileReader> file = FileReader::Open(path);
+  if (!file) return file.error();
+  std::error_code error;
+  const std::uintmax_t size = std::filesystem::file_size(path, error);
+  if (error) return SystemFailure("look at", path, error.value());
+  std::string bytes;
+  for (std::uint64_t at = 0; at < size; at += File::kBlockBytes) {
+    const Result<std::string_view> block = file->ReadAt(at, File::kBlockBytes);
+    if (!block && !detail::IsDamage(block.error())) return block.error();
+    bytes += block ? std::string(*block) : std::string(File::kBlockBytes, '\xff');
+    if (!block) bad_end = bytes.size();
+  }
+  return bytes;
+}
+
 }  // namespace
+
+Status detail::LogReader::Read(const std::string& path, const Take& take) {
+  std::size_t bad_end = 0;
+  const Result<std::string> file = ReadAroundBadSectors(path, bad_end);
+  if (!file) return file.error();
+  std::size_t end = 0;  // of the last whole record
+  for (std::size_t at = 0; at < file->size();) {
+    const std::size_t begin = at;
+    const std::optional<std::string> record = TakeRecord(*file, at);
+    const std::optional<BatchHeader> header = record ? ParseBatchHeader(*record) : std::nullopt;
+    if (!header || header->sequence < next_sequence_) {
+      at = begin + 1;
+      continue;
+    }
+    const bool is_behind_gap =
+        begin != end || end_ != End::kClean ||
+        (next_sequence_ == 0 ? has_empty_file_ : header->sequence != next_sequence_);
+    const std::string_view operations = std::string_view(*record).substr(kBatchHeaderBytes);
+    if (Status taken = take(operations, is_behind_gap); !taken.ok()) return taken;
+    next_sequence_ = header->sequence + header->count;
+    end = at;
+    end_ = End::kClean;
+  }
+  has_empty_file_ = end == 0;
+  if (file->find_first_not_of('\0', end) != std::string::npos)
+    end_ = std::max(end_, bad_end > end ? End::kUnreadable : End::kTorn);
+  return Status::Ok();
+}
+
+// A record of the manifest that sets the number begins with the byte 2 and the number.
+Status detail::CheckForFirstLogFile(const std::string& database) {
+  const Result<std::string> current = ReadFile(database + "/CURRENT");
+  const Result<std::string> manifest =
+      current ? ReadFile(database + "/" + current->substr(0, current->find('\n'))) : current;
+  if (!manifest) return Status::Ok();  // LevelDB says what that means
+  std::uint64_t number = 0;
+  std::size_t at = 0;
+  while (const std::optional<std::string> edit = TakeRecord(*manifest, at)) {
+    if (edit->starts_with('\2')) BinaryReader(std::string_view(*edit).substr(1)).Read(number);
+  }
+  const std::string path = fmt::format("{}/{:06}.log", database, number);
+  const Result<bool> is_there = Exists(path);
+  if (!is_there) return is_there.error();
+  return *is_there || number == 0 ? Status::Ok()
+                                  : Status(ErrorCode::kDamaged, path + " is missing");
+}
 
 Result<std::uint64_t> FindLogEnd(const std::string& path, LogKind kind) {
   Result<FileReader> file = FileReader::Open(path);

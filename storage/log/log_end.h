@@ -24,7 +24,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <string_view>
 
 #include "paxos/result.h"
 
@@ -35,5 +37,30 @@ enum class LogKind : std::uint8_t { kWriteBatches, kManifest };
 
 // The offset behind the last whole record of the file `path`. kDamaged as above.
 Result<std::uint64_t> FindLogEnd(const std::string& path, LogKind kind);
+
+namespace detail {
+
+// Reads the whole write batches of log files, also those behind damage.
+class LogReader {
+ public:
+  // `operations` is a batch without its header. `is_behind_gap`: batches before it are lost.
+  using Take = std::function<Status(std::string_view operations, bool is_behind_gap)>;
+  // The files of a database in their order.
+  Status Read(const std::string& path, const Take& take);
+  // What follows the last whole batch: only zeros, other bytes, or a sector that cannot be read.
+  enum class End : std::uint8_t { kClean, kTorn, kUnreadable };
+  [[nodiscard]] End end() const { return end_; }
+
+ private:
+  std::uint64_t next_sequence_ = 0;
+  End end_ = End::kClean;
+  bool has_empty_file_ = false;  // before the first batch, where no sequence number shows a loss
+};
+
+// kDamaged if the oldest log file that the manifest counts on is gone. LevelDB would open without
+// it, and leave no trace of that. A mending would then put its loss down to some bad block.
+Status CheckForFirstLogFile(const std::string& database);
+
+}  // namespace detail
 
 }  // namespace paxos::storage

@@ -30,7 +30,7 @@ class Recount {
     const Result<Seal> seal = CheckSeal(key, value);
     if (!seal) return seal.error().Annotate(NameOfSlot(slot));
     if (slot > expected_.chosen_prefix) return TakeAccepted(slot, key, value, *seal);
-    if (slot != found_.chosen_prefix.next()) return Missing();
+    SkipTo(slot.prev());
     found_.chosen_prefix = slot;
     found_.chain = ExtendChain(found_.chain, *seal);
     if (progress_ != nullptr) (*progress_)(slot, expected_.chosen_prefix);
@@ -38,8 +38,9 @@ class Recount {
   }
 
   // After the last slot.
-  Status Compare() const {
-    if (found_.chosen_prefix < expected_.chosen_prefix) return Missing();
+  Status Compare(bool may_be_mended) {
+    SkipTo(expected_.chosen_prefix);
+    if (!lost_.empty() && (!may_be_mended || found_.chain != expected_.chain)) return Missing();
     if (found_.chain != expected_.chain) {
       return Damaged("the chosen slots are not the ones that were written (chain)");
     }
@@ -53,8 +54,13 @@ class Recount {
 
   std::map<Slot, LogState::StoredSlot> TakeAbove() { return std::move(above_); }
   std::vector<AcceptedEntry> TakeAccepted() { return std::move(accepted_); }
+  std::vector<std::pair<Slot, Slot>> TakeLost() { return std::move(lost_); }
 
  private:
+  void SkipTo(Slot slot) {
+    if (slot > found_.chosen_prefix) lost_.emplace_back(found_.chosen_prefix.next(), slot);
+  }
+
   Status TakeAccepted(Slot slot, std::string_view key, std::string_view value, Seal seal) {
     Result<AcceptedEntry> accepted = Unseal<AcceptedEntry>(key, value);
     if (!accepted) return accepted.error().Annotate(NameOfSlot(slot));
@@ -70,7 +76,7 @@ class Recount {
   }
 
   Status Missing() const {
-    return Damaged(NameOfSlot(found_.chosen_prefix.next()) + " is missing; slots up to " +
+    return Damaged(NameOfSlot(lost_.front().first) + " is missing; slots up to " +
                    std::to_string(expected_.chosen_prefix.value()) + " are chosen");
   }
 
@@ -80,6 +86,7 @@ class Recount {
   LogSummary found_;
   std::map<Slot, LogState::StoredSlot> above_;
   std::vector<AcceptedEntry> accepted_;
+  std::vector<std::pair<Slot, Slot>> lost_;
 };
 
 // LevelDB skips a table that it cannot read, and goes on: what the rest seems to lack, or holds in
@@ -110,9 +117,8 @@ Result<LogBase> ReadBase(leveldb::DB& db, GroupId group) {
   return base;
 }
 
-}  // namespace
-
-Result<RecoveredLog> RecoverLog(leveldb::DB& db, GroupId group, const CheckProgress* progress) {
+Result<RecoveredLog> ReadWholeLog(leveldb::DB& db, GroupId group, const CheckProgress* progress,
+                                  bool may_be_mended) {
   const Key key = Key::OfMeta(group);
   std::string value;
   const leveldb::Status read = db.Get(CarefulReads(), SliceOf(key.view()), &value);
@@ -131,9 +137,20 @@ Result<RecoveredLog> RecoverLog(leveldb::DB& db, GroupId group, const CheckProgr
 
   Recount recount(*summary, *base, progress);
   if (Status s = CountSlots(db, group, &recount); !s.ok()) return s;
-  if (Status s = recount.Compare(); !s.ok()) return s;
-  return RecoveredLog{LogState(*summary, recount.TakeAbove(), *base), *seal,
-                      recount.TakeAccepted()};
+  if (Status s = recount.Compare(may_be_mended); !s.ok()) return s;
+  return RecoveredLog{LogState(*summary, recount.TakeAbove(), *base), *seal, recount.TakeAccepted(),
+                      recount.TakeLost()};
+}
+
+}  // namespace
+
+Result<RecoveredLog> RecoverLog(leveldb::DB& db, GroupId group, const CheckProgress* progress) {
+  return ReadWholeLog(db, group, progress, false);
+}
+
+Result<RecoveredLog> RecoverMendedLog(leveldb::DB& db, GroupId group,
+                                      const CheckProgress* progress) {
+  return ReadWholeLog(db, group, progress, true);
 }
 
 }  // namespace paxos::storage

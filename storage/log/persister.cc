@@ -36,6 +36,12 @@ void Persister::Add(NumberedBatch batch) {
   });
 }
 
+void Persister::AskForTidying() {
+  const std::lock_guard lock(mutex_);
+  is_tidying_asked_for_ = true;
+  more_.notify_one();
+}
+
 // ---- the two threads that work ------------------------------------------------------------------
 
 // The persister's thread gets what has come meanwhile, and does all tidying up.
@@ -44,7 +50,7 @@ void Persister::WorkOnLentThread() {
   WorkOnWaiting(lock, &Persister::Commit);
   is_borrowing_ = false;
   const bool tidies_in_time = is_tidy_ || wakes_at_ != Clock::time_point::max();
-  if (waiting_.empty() && tidies_in_time && !is_closed_) return;
+  if (waiting_.empty() && tidies_in_time && !is_tidying_asked_for_ && !is_closed_) return;
   is_asleep_ = false;
   more_.notify_one();
 }
@@ -68,6 +74,11 @@ void Persister::WaitForWork(std::unique_lock<std::mutex>& lock) {
   while (!is_stopping_ && !is_closed_) {
     wakes_at_ = Clock::time_point::max();
     if (!is_borrowing_) {
+      if (std::exchange(is_tidying_asked_for_, false)) {
+        is_tidy_ = false;
+        tidied_at_.reset();
+        break;
+      }
       if (!is_tidy_) wakes_at_ = *tidied_at_ + tidy_interval_;
       if (!waiting_.empty() || Clock::now() >= wakes_at_) break;
     }

@@ -44,6 +44,9 @@ class Persister {
   // How much may wait is the caller's bound: a node has windows for what is not durable yet.
   void Add(NumberedBatch batch);
 
+  // From any thread: `tidy` is called soon, even if nothing was committed.
+  void AskForTidying();
+
   // From the thread that calls Add. It is borrowed only while commits take less than `quick`.
   void Borrow(Lend lend, std::chrono::microseconds quick);
 
@@ -73,6 +76,7 @@ class Persister {
   bool is_borrowing_ = false;  // the lent thread is to work, or works
   bool is_closed_ = false;
   bool is_stopping_ = false;
+  bool is_tidying_asked_for_ = false;
   Clock::time_point wakes_at_ = Clock::time_point::max();
 
   // Of the thread that works; others read them under the mutex while none does.

@@ -2,10 +2,10 @@
 #include <filesystem>
 
 #include "lockservice/saved_state.h"
+#include "paxos/core/log_state.h"
 #include "storage/anchor.h"
 #include "storage/identity.h"
 #include "storage/log/log_end.h"
-#include "storage/log/log_state.h"
 #include "storage/snapshots/snapshot_file.h"
 #include "test_paths.h"
 #include "tests/fuzz/target.h"

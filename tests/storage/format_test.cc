@@ -4,11 +4,11 @@
 #include <string>
 #include <string_view>
 
+#include "paxos/core/log_state.h"
 #include "paxos/core/record.h"
 #include "storage/anchor.h"
 #include "storage/identity.h"
 #include "storage/log/keys.h"
-#include "storage/log/log_state.h"
 #include "storage/seal.h"
 #include "storage/snapshots/snapshot_file.h"
 #include "test_paths.h"

@@ -118,7 +118,9 @@ class PowerLossTest : public testing::Test {
     std::filesystem::remove_all(copy);
     disk.WriteImage(unsynced, directory_, copy);
     ++disks_opened_;
-    const auto storage = OpenNode(copy, loop_.post());
+    StorageOptions options = SmallFiles();
+    options.heals = disks_opened_ % 2 == 0;  // which must find nothing to mend
+    const auto storage = OpenNode(copy, loop_.post(), QuickFileSystem::Get(), options);
     ASSERT_TRUE(storage.has_value()) << moment << ": " << storage.error().ToString();
     const auto state = (*storage)->Recover();
     ASSERT_GE(state->persisted, reported) << moment;

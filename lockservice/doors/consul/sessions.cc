@@ -112,7 +112,7 @@ void CreateSession(const Call& call, const std::string& /*rest*/) {
                                      std::to_string(kLeasesForEndlessMax) +
                                      " leases or more; give it a TTL"));
   }
-  const std::uint64_t nonce = std::max<std::uint64_t>(paxos::net::DrawFromSystem(), 1);
+  const std::uint64_t nonce = std::max<std::uint64_t>(call.exchange().context().platform.Draw(), 1);
   asked->session.nonce = nonce;
   call.exchange().NameCaller(asked->session.name);
   call.Open(

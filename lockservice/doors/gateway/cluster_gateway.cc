@@ -67,22 +67,22 @@ void CountGrant(DoorCounts& counts, paxos::Duration waited) {
 
 }  // namespace
 
-ClusterGateway::ClusterGateway(paxos::net::Runtime& runtime, const Server& server, Access& access,
-                               ClientOptions cluster, const ClientIdentity& identity)
-    : runtime_(runtime), server_(server), access_(access) {
+ClusterGateway::ClusterGateway(Platform& platform, const Server& server, Access& access,
+                               ClientOptions cluster)
+    : platform_(platform), server_(server), access_(access) {
   // The leader is one of few, and near.
   cluster.backoff_max = std::chrono::milliseconds{100};
   while (lanes_.size() < 2 + kWaitLanes) {
-    cluster.seed = paxos::net::DrawFromSystem();
-    lanes_.emplace_back(
-        runtime, cluster, identity,
-        [this](std::uint64_t id, const CallResult& result) { OnResult(id, result); });
+    cluster.seed = platform.Draw();
+    lanes_.emplace_back(platform, cluster, [this](std::uint64_t id, const CallResult& result) {
+      OnResult(id, result);
+    });
   }
   FollowMembers();
-  runtime_.AddTurnHandler(*this);
+  platform_.AddTurnHandler(*this);
 }
 
-ClusterGateway::~ClusterGateway() { runtime_.RemoveTurnHandler(*this); }
+ClusterGateway::~ClusterGateway() { platform_.RemoveTurnHandler(*this); }
 
 paxos::Result<Caller> ClusterGateway::Admit(const Credentials& credentials) {
   paxos::Result<Caller> caller = access_.Admit(credentials);
@@ -97,7 +97,7 @@ paxos::Status ClusterGateway::Permit(const Caller& caller, Right right, std::str
 Pending ClusterGateway::Call(const Caller& caller, Operation operation,
                              std::optional<paxos::Duration> wait_max, OnReply on_reply) {
   ++CountsOf(caller.door).calls;
-  const paxos::Instant now = paxos::net::Now();
+  const paxos::Instant now = platform_.Now();
   Asked asked{.tenant = caller.tenant(), .on_reply = std::move(on_reply), .came = now, .sent = now};
   auto* call = std::get_if<LeaseCall>(&operation);
   if (call != nullptr) call->tenant = TenantOf(caller, *call);
@@ -151,7 +151,7 @@ void ClusterGateway::Send(std::uint64_t id, Asked& asked, Operation operation,
 
 Pending ClusterGateway::Read(const Caller& caller, Query query, OnRead on_read) {
   ++CountsOf(caller.door).reads;
-  const paxos::Instant now = paxos::net::Now();
+  const paxos::Instant now = platform_.Now();
   Asked asked{.kind = Kind::kRead, .tenant = caller.tenant(), .on_read = std::move(on_read)};
   paxos::Status fit = CheckQuery(query);
   if (fit.ok()) fit = access_.Permit(caller, query);
@@ -170,7 +170,7 @@ paxos::Result<StaleResult> ClusterGateway::Peek(const Caller& caller, const Quer
   paxos::Status fit = CheckQuery(query);
   if (fit.ok()) fit = access_.Permit(caller, query);
   if (!fit.ok()) return Count(caller.door, std::move(fit));
-  StaleResult result = server_.Peek(paxos::net::Now(), query);
+  StaleResult result = server_.Peek(platform_.Now(), query);
   access_.Conceal(caller, result.reply);
   return result;
 }
@@ -184,9 +184,8 @@ void ClusterGateway::Forget(std::uint64_t id) {
   const bool is_read = std::exchange(asked.on_read, nullptr) != nullptr || asked.keeping;
   asked.on_reply = nullptr;
   if (asked.lane == nullptr) return;
-  if (is_read) asked.lane->client().StopReading(paxos::net::Now(), asked.call);
-  if (asked.taking && asked.taking->waits)
-    asked.lane->client().Cancel(paxos::net::Now(), asked.call);
+  if (is_read) asked.lane->client().StopReading(platform_.Now(), asked.call);
+  if (asked.taking && asked.taking->waits) asked.lane->client().Cancel(platform_.Now(), asked.call);
   wants_turn_ = true;
 }
 
@@ -300,7 +299,7 @@ void ClusterGateway::OnDeadline(std::uint64_t id, Asked& asked, const CallResult
   LeaseCall call = *std::exchange(asked.keeping, std::nullopt);
   call.action = leasing::AfterRead(std::get<KeepHeld>(call.action), *view, read->index);
   asked.lane = &lanes_.front();
-  asked.call = asked.lane->Call(paxos::net::Now(), id, std::move(call), kPatience);
+  asked.call = asked.lane->Call(platform_.Now(), id, std::move(call), kPatience);
   wants_turn_ = true;
 }
 
@@ -319,7 +318,7 @@ void ClusterGateway::OnTake(std::uint64_t id, Asked& asked, paxos::Result<Operat
   // Whoever has tried and gone may have seen on another connection that it holds the lock.
   if (!asked.on_reply && taking.waits) CloseUnheard(asked.tenant, leased->lease);
 
-  const paxos::Instant now = paxos::net::Now();
+  const paxos::Instant now = platform_.Now();
   judged_at_ = now;
   sent_at_ = asked.sent;
   const bool is_fresh = *taking.ttl == kEndless || (leased->ttl == *taking.ttl &&
@@ -334,7 +333,7 @@ void ClusterGateway::OnTake(std::uint64_t id, Asked& asked, paxos::Result<Operat
 }
 
 void ClusterGateway::CloseUnheard(const Tenant& tenant, LeaseId lease) {
-  lanes_.front().Call(paxos::net::Now(), 0, LeaseCall{tenant, CloseLease{lease}}, kPatience);
+  lanes_.front().Call(platform_.Now(), 0, LeaseCall{tenant, CloseLease{lease}}, kPatience);
   wants_turn_ = true;
 }
 
@@ -353,7 +352,7 @@ void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply> repl
   if (!reply.has_value()) {
     static_cast<void>(Count(asked.tenant.door, reply.error()));
   } else if (asked.taking && std::holds_alternative<Leased>(*reply)) {
-    CountGrant(counts, paxos::net::Now() - asked.came);
+    CountGrant(counts, platform_.Now() - asked.came);
   } else if (asked.taking) {
     ++counts.busy;
   }

@@ -29,8 +29,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
  public:
   // `cluster` names the client ports of some servers, and the log of `server`, which must have been
   // started, has the rest. The others must outlive the gateway.
-  ClusterGateway(paxos::net::Runtime& runtime, const Server& server, Access& access,
-                 ClientOptions cluster, const ClientIdentity& identity = {});
+  ClusterGateway(Platform& platform, const Server& server, Access& access, ClientOptions cluster);
   ~ClusterGateway() override;
 
   paxos::Result<Caller> Admit(const Credentials& credentials) override;
@@ -40,6 +39,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
                OnReply on_reply) override;
   [[nodiscard]] paxos::Instant judged_at() const override { return judged_at_; }
   [[nodiscard]] paxos::Instant sent_at() const override { return sent_at_; }
+  [[nodiscard]] paxos::Duration clock_excess() const override { return clock_excess_; }
   Pending Read(const Caller& caller, Query query, OnRead on_read) override;
   paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) override;
   void CountBusy(Door door) override { ++CountsOf(door).busy; }
@@ -87,6 +87,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
 
   void Forget(std::uint64_t id) override;
   paxos::Instant OnTurn(paxos::Instant now) override;
+  void OnResume(paxos::Instant /*now*/) override { clock_excess_ += paxos::kResumeErrorMax; }
   void FollowMembers();
   void FollowQuorum();
 
@@ -108,7 +109,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   paxos::Status Count(Door door, paxos::Status status);
   DoorCounts& CountsOf(Door door) { return counts_.at(static_cast<std::size_t>(door)); }
 
-  paxos::net::Runtime& runtime_;
+  Platform& platform_;
   const Server& server_;
   Access& access_;
   std::deque<Lane> lanes_;  // for calls, for reads, and then those for waits
@@ -118,6 +119,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   std::array<std::size_t, 3> bytes_{};  // of `asked_`, by kind
   paxos::Instant judged_at_{};
   paxos::Instant sent_at_{};
+  paxos::Duration clock_excess_{};
   bool is_calling_back_ = false;
   bool wants_turn_ = false;  // a lane was given something, perhaps after its turn
   std::optional<paxos::NodeId> leader_{};

@@ -12,19 +12,19 @@ constexpr std::chrono::seconds kShownFor{3};
 
 }  // namespace
 
-ClusterOverview::ClusterOverview(paxos::net::Runtime& runtime, const Server& server,
+ClusterOverview::ClusterOverview(Platform& platform, const Server& server,
                                  const ClusterGateway& gateway, OverviewOptions options)
-    : runtime_(runtime),
+    : platform_(platform),
       server_(server),
       gateway_(gateway),
       options_(std::move(options)),
-      follow_(runtime),
-      watch_(runtime) {
+      follow_(platform.MakeAlarm()),
+      watch_(platform.MakeAlarm()) {
   WatchLinks();
 }
 
 ServerFacts ClusterOverview::facts() const {
-  const StaleResult totals = server_.Peek(paxos::net::Now(), GetTotals{});
+  const StaleResult totals = server_.Peek(platform_.Now(), GetTotals{});
   const paxos::Replica& replica = server_.node().replica();
   const paxos::MemberInfo* self = replica.configurations().newest().Find(replica.options().self);
   ServerFacts facts{.cluster = options_.cluster,
@@ -39,20 +39,21 @@ ServerFacts ClusterOverview::facts() const {
                     .member_role = self != nullptr ? std::optional(self->role) : std::nullopt,
                     .leader_changes = gateway_.leader_changes()};
   facts.read_lease = server_.node().status().read_lease;
+  facts.damage = server_.node().damage();
   if (options_.certificate_left) facts.certificate_left = options_.certificate_left();
   if (options_.has_current_rules) facts.has_current_rules = options_.has_current_rules();
   return facts;
 }
 
 paxos::MembersStatus ClusterOverview::membership() const {
-  return server_.node().members(paxos::net::Now());
+  return server_.node().members(platform_.Now());
 }
 
 // By name, since the ids of servers that have joined are random.
 std::vector<Member> ClusterOverview::Members() {
-  const paxos::Instant now = paxos::net::Now();
+  const paxos::Instant now = platform_.Now();
   const paxos::Configuration known = server_.node().replica().KnownMembers();
-  if (known.version != members_version_) follow_.SetAfter({}, [this] { FollowMembers(); });
+  if (known.version != members_version_) follow_->Set(now, [this] { FollowMembers(); });
   const StatusResult own = server_.DescribeNode();
   std::vector<Member> members;
   for (const paxos::MemberInfo& info : known.members) {
@@ -61,7 +62,8 @@ std::vector<Member> ClusterOverview::Members() {
     if (info.node == own.node) member.status = own;
     const auto asker = askers_.find(info.node);
     if (asker == askers_.end()) continue;
-    if (asker->second.Refresh(now)) runtime_.Post([] {});  // the turn of its loop may be over
+    // The turn of its link may be over, so it needs another.
+    if (asker->second.Refresh(now)) follow_->Set(now, [this] { FollowMembers(); });
     member.status = asker->second.status;
     member.trouble = asker->second.trouble;
     if (member.trouble.empty()) continue;
@@ -81,8 +83,7 @@ void ClusterOverview::FollowMembers() {
     return member == nullptr || member->client_address != asker.second.address;
   });
   for (const paxos::MemberInfo& member : known.members) {
-    if (member.node != replica.options().self)
-      askers_.try_emplace(member.node, runtime_, member, options_.identity);
+    if (member.node != replica.options().self) askers_.try_emplace(member.node, platform_, member);
   }
 }
 
@@ -95,17 +96,15 @@ void ClusterOverview::WatchLinks() {
     if (asker == askers_.end()) continue;
     std::optional<paxos::Instant>& since = asker->second.unlinked_since;
     if (peer.is_connected) since.reset();
-    if (!peer.is_connected && !since) since = paxos::net::Now();
+    if (!peer.is_connected && !since) since = platform_.Now();
   }
-  watch_.SetAfter(kAskEvery, [this] { WatchLinks(); });
+  watch_->Set(platform_.Now() + kAskEvery, [this] { WatchLinks(); });
 }
 
-ClusterOverview::Asker::Asker(paxos::net::Runtime& runtime, const paxos::MemberInfo& whom,
-                              const ClientIdentity& identity)
+ClusterOverview::Asker::Asker(Platform& platform, const paxos::MemberInfo& whom)
     : node(whom.node),
       address(whom.client_address),
-      loop(runtime, {.endpoints = {address}, .seed = paxos::net::DrawFromSystem()}, *this,
-           identity) {}
+      link(platform.Connect({.endpoints = {address}, .seed = platform.Draw()}, *this)) {}
 
 bool ClusterOverview::Asker::Refresh(paxos::Instant now) {
   if (asked_at && now - *asked_at > kShownFor) {
@@ -116,7 +115,7 @@ bool ClusterOverview::Asker::Refresh(paxos::Instant now) {
   if (is_asking || (asked_at && now - *asked_at < kAskEvery)) return false;
   is_asking = true;
   asked_at = now;
-  loop.client().Status(now, kAskEvery);
+  link->client().Status(now, kAskEvery);
   return true;
 }
 
@@ -126,7 +125,7 @@ void ClusterOverview::Asker::OnCompletion(const Completion& completion) {
   const auto* answer = std::get_if<StatusResult>(&completion.result);
   status.reset();
   if (answer == nullptr) {
-    trouble = loop.last_trouble().empty() ? "no answer within a second" : loop.last_trouble();
+    trouble = link->last_trouble().empty() ? "no answer within a second" : link->last_trouble();
   } else if (answer->node != node) {
     trouble = "another server answers at its address";
   } else {

@@ -16,7 +16,6 @@ struct OverviewOptions {
   std::string version{};
   // Until this server's certificate expires; unset if it has none.
   std::function<std::chrono::seconds()> certificate_left{};
-  ClientIdentity identity{};  // with which the other servers are asked
   // As in ServerFacts; unset if there is no access file.
   std::function<bool()> has_current_rules{};
 };
@@ -24,7 +23,7 @@ struct OverviewOptions {
 class ClusterOverview final : public Overview {
  public:
   // All but the options must outlive it. `server` must have been started.
-  ClusterOverview(paxos::net::Runtime& runtime, const Server& server, const ClusterGateway& gateway,
+  ClusterOverview(Platform& platform, const Server& server, const ClusterGateway& gateway,
                   OverviewOptions options);
 
   [[nodiscard]] ServerFacts facts() const override;
@@ -38,15 +37,14 @@ class ClusterOverview final : public Overview {
  private:
   // Asks one other server.
   struct Asker final : ClientEvents {
-    Asker(paxos::net::Runtime& runtime, const paxos::MemberInfo& whom,
-          const ClientIdentity& identity);
+    Asker(Platform& platform, const paxos::MemberInfo& whom);
     void OnCompletion(const Completion& completion) override;
     // Asks again if it is time to. False: it has not.
     bool Refresh(paxos::Instant now);
 
     paxos::NodeId node;
     std::string address;
-    ClientLoop loop;
+    std::unique_ptr<ClusterLink> link;
     std::optional<StatusResult> status{};
     std::string trouble{};
     bool is_asking = false;
@@ -58,14 +56,14 @@ class ClusterOverview final : public Overview {
   void FollowMembers();
   void WatchLinks();
 
-  paxos::net::Runtime& runtime_;
+  Platform& platform_;
   const Server& server_;
   const ClusterGateway& gateway_;
   const OverviewOptions options_;
   std::map<paxos::NodeId, Asker> askers_;
-  std::uint64_t members_version_ = 0;  // that they are for
-  paxos::net::Timer follow_;           // a loop cannot be added to the runtime during a turn
-  paxos::net::Timer watch_;
+  std::uint64_t members_version_ = 0;    // that they are for
+  const std::unique_ptr<Alarm> follow_;  // a link cannot be made at the end of a turn
+  const std::unique_ptr<Alarm> watch_;
 };
 
 }  // namespace lockservice::doors

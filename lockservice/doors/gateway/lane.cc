@@ -14,15 +14,17 @@ constexpr std::chrono::seconds kOpeningMax{5};
 
 }  // namespace
 
-Lane::Lane(paxos::net::Runtime& runtime, const ClientOptions& options,
-           const ClientIdentity& identity, OnResult on_result)
-    : on_result_(std::move(on_result)), loop_(runtime, options, *this, identity), idle_(runtime) {}
+Lane::Lane(Platform& platform, const ClientOptions& options, OnResult on_result)
+    : on_result_(std::move(on_result)),
+      platform_(platform),
+      link_(platform.Connect(options, *this)),
+      idle_(platform.MakeAlarm()) {}
 
 CallId Lane::Call(paxos::Instant now, std::uint64_t number, Operation operation,
                   std::optional<paxos::Duration> timeout) {
   if (!std::exchange(has_session_, true)) {
     opening_ = client().Open(now, kLaneTtl, kOpeningMax);
-    idle_.SetAfter(kLaneIdleMax, [this] { CloseIfIdle(); });
+    idle_->Set(platform_.Now() + kLaneIdleMax, [this] { CloseIfIdle(); });
   }
   was_used_ = true;
   const CallId call = client().Call(now, std::move(operation), timeout);
@@ -37,7 +39,7 @@ CallId Lane::Read(paxos::Instant now, std::uint64_t number, Query query, paxos::
 }
 
 std::string Lane::trouble() const {
-  return why_no_session_.empty() ? loop_.last_trouble() : why_no_session_;
+  return why_no_session_.empty() ? link_->last_trouble() : why_no_session_;
 }
 
 void Lane::OnCompletion(const Completion& completion) {
@@ -59,8 +61,8 @@ void Lane::OnStateChange(const StateChange& change) {
 void Lane::CloseIfIdle() {
   if (!has_session_) return;
   if (std::exchange(was_used_, false) || client().pending() > 0)
-    return idle_.SetAfter(kLaneIdleMax, [this] { CloseIfIdle(); });
-  client().Close(paxos::net::Now(), kLaneTtl);
+    return idle_->Set(platform_.Now() + kLaneIdleMax, [this] { CloseIfIdle(); });
+  client().Close(platform_.Now(), kLaneTtl);
   has_session_ = false;
 }
 

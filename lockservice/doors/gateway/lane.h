@@ -7,11 +7,12 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "lockservice/client/client_io.h"
+#include "lockservice/doors/platform.h"
 
 namespace lockservice::doors {
 
@@ -20,14 +21,13 @@ class Lane final : private ClientEvents {
   // Gets the number that was given with a call or a read, at the end of a turn.
   using OnResult = std::function<void(std::uint64_t number, const CallResult& result)>;
 
-  Lane(paxos::net::Runtime& runtime, const ClientOptions& options, const ClientIdentity& identity,
-       OnResult on_result);
+  Lane(Platform& platform, const ClientOptions& options, OnResult on_result);
 
   CallId Call(paxos::Instant now, std::uint64_t number, Operation operation,
               std::optional<paxos::Duration> timeout);
   CallId Read(paxos::Instant now, std::uint64_t number, Query query, paxos::Duration timeout);
-  void SetServers(const std::vector<std::string>& addresses) { loop_.SetServers(addresses); }
-  [[nodiscard]] Client& client() { return loop_.client(); }
+  void SetServers(const std::vector<std::string>& addresses) { link_->SetServers(addresses); }
+  [[nodiscard]] Client& client() { return link_->client(); }
   [[nodiscard]] std::size_t pending() const { return numbers_.size(); }
   // Otherwise a call is not sent yet.
   [[nodiscard]] bool is_open() const { return has_session_ && !opening_; }
@@ -40,8 +40,9 @@ class Lane final : private ClientEvents {
   void CloseIfIdle();
 
   OnResult on_result_;
-  ClientLoop loop_;
-  paxos::net::Timer idle_;
+  Platform& platform_;
+  const std::unique_ptr<ClusterLink> link_;
+  const std::unique_ptr<Alarm> idle_;
   std::map<CallId, std::uint64_t> numbers_;
   std::optional<CallId> opening_;
   std::string why_no_session_;

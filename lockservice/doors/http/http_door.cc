@@ -1,4 +1,4 @@
-// Puts the HTTP server on a real port and the real clock.
+// Puts the HTTP server on a port and a clock.
 #include <utility>
 
 #include "lockservice/doors/door.h"
@@ -16,18 +16,19 @@ bool IsPlainOnlyOnLoopback(const paxos::net::StreamPortOptions& port) {
 class HttpDoor final : public OpenDoor, private http::AlarmClock {
  public:
   HttpDoor(const DoorContext& context, const HttpOptions& options)
-      : timer_(context.runtime),
+      : platform_(context.platform),
+        alarm_(platform_.MakeAlarm()),
         server_(context, *this,
                 {http::AllMounts(), IsPlainOnlyOnLoopback(options.port), {}, options.hosts}) {}
 
-  paxos::Status Listen(paxos::net::Runtime& runtime, paxos::net::StreamPortOptions options) {
+  paxos::Status Listen(paxos::net::StreamPortOptions options) {
     options.when_full = http::CannedResponse(
         http::ErrorResponse(503, "overloaded", "this server has too many connections; try later"));
     options.when_plain = http::CannedResponse(
         http::ErrorResponse(400, "bad_request", "this port needs TLS; use https://"));
-    auto port = paxos::net::StreamPort::Open(
-        runtime, options,
-        [this](std::unique_ptr<paxos::net::Stream> stream) { server_.Accept(std::move(stream)); });
+    auto port = platform_.Listen(options, [this](std::unique_ptr<paxos::net::Stream> stream) {
+      server_.Accept(std::move(stream));
+    });
     if (!port.has_value()) return port.error();
     port_ = *std::move(port);
     return paxos::Status::Ok();
@@ -37,12 +38,13 @@ class HttpDoor final : public OpenDoor, private http::AlarmClock {
   void SendClientsAway() override { server_.SendClientsAway(); }
 
  private:
-  [[nodiscard]] paxos::Instant Now() const override { return paxos::net::Now(); }
+  [[nodiscard]] paxos::Instant Now() const override { return platform_.Now(); }
   void WakeAt(paxos::Instant when) override {
-    timer_.Set(when, [this] { server_.OnTime(); });
+    alarm_->Set(when, [this] { server_.OnTime(); });
   }
 
-  paxos::net::Timer timer_;
+  Platform& platform_;
+  const std::unique_ptr<Alarm> alarm_;
   http::HttpServer server_;
   std::unique_ptr<paxos::net::StreamPort> port_;
 };
@@ -52,7 +54,7 @@ class HttpDoor final : public OpenDoor, private http::AlarmClock {
 paxos::Result<std::unique_ptr<OpenDoor>> OpenHttpDoor(const DoorContext& context,
                                                       const HttpOptions& options) {
   auto door = std::make_unique<HttpDoor>(context, options);
-  if (paxos::Status open = door->Listen(context.runtime, options.port); !open.ok()) return open;
+  if (paxos::Status open = door->Listen(options.port); !open.ok()) return open;
   return std::unique_ptr<OpenDoor>(std::move(door));
 }
 

@@ -16,14 +16,14 @@ class RedisDoor final : public OpenDoor {
       : commons_{context.gateway, context.warn, options.del_rule},
         crowd_(options.port.connections_max / 2),
         login_time_max_(options.login_time_max),
-        look_(context.runtime) {}
+        platform_(context.platform),
+        look_(platform_.MakeAlarm()) {}
 
-  paxos::Status Listen(paxos::net::Runtime& runtime, paxos::net::StreamPortOptions options) {
+  paxos::Status Listen(paxos::net::StreamPortOptions options) {
     options.when_full = "-ERR max number of clients reached\r\n";
     options.when_plain = "-ERR this port needs TLS; connect with rediss:// or redis-cli --tls\r\n";
-    auto port = paxos::net::StreamPort::Open(
-        runtime, options,
-        [this](std::unique_ptr<paxos::net::Stream> stream) { Accept(std::move(stream)); });
+    auto port = platform_.Listen(
+        options, [this](std::unique_ptr<paxos::net::Stream> stream) { Accept(std::move(stream)); });
     if (!port.has_value()) return port.error();
     port_ = *std::move(port);
     return paxos::Status::Ok();
@@ -45,7 +45,7 @@ class RedisDoor final : public OpenDoor {
     auto connection = std::make_unique<redis::ClientConnection>(commons_, *stream, id,
                                                                 [this, id] { clients_.erase(id); });
     clients_.emplace(id, Accepted{std::move(connection), std::move(stream)});
-    if (!look_.is_set()) CloseStrangers();
+    if (!look_->is_set()) CloseStrangers();
   }
 
   // Clients without credentials must not fill the port. While it is crowded, each look closes those
@@ -57,13 +57,14 @@ class RedisDoor final : public OpenDoor {
         client.stream->Close({paxos::ErrorCode::kTimeout, "no login in time"});
     }
     looked_up_to_ = last_id_;
-    look_.SetAfter(login_time_max_, [this] { CloseStrangers(); });
+    look_->Set(platform_.Now() + login_time_max_, [this] { CloseStrangers(); });
   }
 
   redis::Commons commons_;
   const std::size_t crowd_;
   const paxos::Duration login_time_max_;
-  paxos::net::Timer look_;
+  Platform& platform_;
+  const std::unique_ptr<Alarm> look_;
   std::int64_t last_id_ = 0;
   std::int64_t looked_up_to_ = 0;
   std::map<std::int64_t, Accepted> clients_;
@@ -75,7 +76,7 @@ class RedisDoor final : public OpenDoor {
 paxos::Result<std::unique_ptr<OpenDoor>> OpenRedisDoor(const DoorContext& context,
                                                        const RedisOptions& options) {
   auto door = std::make_unique<RedisDoor>(context, options);
-  if (paxos::Status open = door->Listen(context.runtime, options.port); !open.ok()) return open;
+  if (paxos::Status open = door->Listen(options.port); !open.ok()) return open;
   return std::unique_ptr<OpenDoor>(std::move(door));
 }
 

@@ -14,6 +14,7 @@
 #include "storage/data_directory.h"
 #include "storage/files/directory_lock.h"
 #include "storage/verdict.h"
+#include "storage/witness.h"
 
 namespace lockservice {
 
@@ -155,13 +156,21 @@ Examination ExamineLocked(const std::string& directory, const std::optional<Clus
   const std::optional<paxos::Genesis> genesis = FindGenesis(directory, found, file);
   if (Status fits = CheckJoinFile(directory, found, genesis); !fits.ok())
     return ConcludeFrom(std::move(found), fits);
-  LockTable locks(LockTableOptions{});
-  paxos::SessionTable sessions(paxos::SessionTableOptions{}, locks);
-  auto stored = ReadStoredState(
-      {directory, *identity, genesis, MembersOf(found.nodes), kLockTableLevel}, reading, sessions);
+  const auto read = [&](Reading how) {
+    LockTable locks(LockTableOptions{});
+    paxos::SessionTable sessions(paxos::SessionTableOptions{}, locks);
+    return ReadStoredState({directory, *identity, genesis, MembersOf(found.nodes), kLockTableLevel},
+                           how, sessions);
+  };
+  auto stored = read(reading);
   if (!stored && is_removed) return Conclude(std::move(found), DiskState::kRemoved, stored.error());
   if (!stored && stored.error().code() == ScratchCopy::kOwnFailure)
     return Conclude(std::move(found), DiskState::kUnchecked, stored.error());
+  if (!stored && stored.error().code() == ErrorCode::kDamaged && reading == Reading::kCheck) {
+    const bool is_alone = genesis && genesis->membership.voters() == std::vector{identity->node} &&
+                          paxos::storage::ReadWitnessed(directory).durable.empty();
+    found.can_heal = !is_alone && read(Reading::kAsHealing).has_value();
+  }
   if (!stored) return ConcludeFrom(std::move(found), stored.error());
   found.stored = *std::move(stored);
   if (is_removed || found.stored->is_removed)

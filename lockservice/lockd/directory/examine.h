@@ -31,7 +31,8 @@ enum class DiskState : std::uint8_t {
 
 struct Examination {
   DiskState condition = DiskState::kMissing;
-  paxos::Status why{};  // of a condition that has a cause
+  paxos::Status why{};    // of a condition that has a cause
+  bool can_heal = false;  // it is damaged, but has lost only what its peers can send [H1]
   std::optional<paxos::storage::Identity> identity{};
   std::optional<JoinFile> joined{};
   std::optional<JoinFile> pending{};  // of a `lockd join` that did not finish

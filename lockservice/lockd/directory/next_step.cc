@@ -124,10 +124,7 @@ class Adviser {
     const bool may_be_new =
         found_.joined && !found_.joined->is_added && found_.stored->end.mark == paxos::Slot{};
     if (IsGone() && !may_be_new) return JoinAnew();
-    Say("Start it, with the options that its service has:");
-    const std::string& file = diagnosis_.flags.cluster_file;
-    const std::string cluster = " --cluster " + (file.empty() ? "FILE" : ShellWord(file));
-    Command("lockd run" + (found_.joined ? "" : cluster) + " --dir " + directory());
+    SayHowToStart();
     if (may_be_new && (!diagnosis_.cluster || IsGone())) {
       SayHowToAdd();
       return ExitCode::kOk;
@@ -138,12 +135,24 @@ class Adviser {
     return ExitCode::kOk;
   }
 
+  void SayHowToStart() {
+    Say("Start it, with the options that its service has:");
+    const std::string& file = diagnosis_.flags.cluster_file;
+    const std::string cluster = " --cluster " + (file.empty() ? "FILE" : ShellWord(file));
+    Command("lockd run" + (found_.joined ? "" : cluster) + " --dir " + directory());
+  }
+
   ExitCode Broken() {
+    if (found_.can_heal) {
+      Say("Its votes are whole, so it heals by itself: the other servers send what it has lost.");
+      SayHowToStart();
+    }
     if (found_.condition == DiskState::kCondemned) {
       Say("Check the path, and that its volume is mounted: if the server's real directory is "
           "elsewhere, start that directory, and do nothing with this one.");
     }
-    Say("It cannot be repaired. This moves it aside, and brings the server back as a new member:");
+    Say(std::string(found_.can_heal ? "Or give it another disk." : "It cannot be repaired.") +
+        " This moves it aside, and brings the server back as a new member:");
     for (const std::string& name : Suspects()) Replace(name);
     SayWhatItNeeds();
     return ExitCode::kDamaged;

@@ -113,6 +113,12 @@ void AddNodeFacts(MetricsText& out, const NodeFacts& facts) {
   }
   out.Gauge("log_bytes", facts.log_bytes, "Size of the log.");
   out.Gauge("log_limit_bytes", facts.log_bytes_max, "Size at which the log is full.");
+  out.Counter("disk_damage_total", facts.damage.found,
+              "Times that the log or the snapshot was found damaged.");
+  out.Gauge("disk_damaged", facts.damage.is_open ? 1 : 0,
+            "1 until what is damaged has been replaced.");
+  out.Gauge("disk_healing", facts.damage.is_fetched ? 1 : 0,
+            "1 while this server does not vote, and asks its peers for what its disk has lost.");
   AddMemberMetrics(out, facts);
   if (facts.members.leader == facts.members.node) AddLeaderMetrics(out, facts.members);
 }

@@ -97,6 +97,7 @@ struct NodeFacts {
   bool is_leader = false;
   bool has_leader = false;
   ReadLeaseStatus read_lease{};
+  DamageStatus damage{};
   CommandIndex applied{};
   std::optional<Duration> age{};  // of the state [R2]
   std::uint64_t log_bytes = 0;

@@ -97,10 +97,23 @@ void OperatorReport::TellLeader() {
 
 void OperatorReport::TellOfRepair() {
   const Compaction& compaction = replica().compaction();
-  const bool is_damaged = compaction.is_newest_damaged();
-  if (!std::exchange(was_snapshot_damaged_, is_damaged) || is_damaged) return;
+  const DamageStatus damage = sessions_.node().damage();
+  if (damage == told_damage_) return;
+  const DamageStatus told = std::exchange(told_damage_, damage);
+  if (damage.found > told.found) {
+    log_(Severity::kWarning,
+         "the disk is damaged: " + damage.last +
+             (damage.is_fetched
+                  ? ". This server does not vote until its peers have sent what is lost"
+                  : ""));
+  }
+  if (told.is_fetched && !damage.is_fetched)
+    log_(Severity::kInfo, "the peers have sent what was lost, and this server takes part again");
+  was_snapshot_damaged_ = was_snapshot_damaged_ || compaction.is_newest_damaged();
+  if (damage.is_open) return;
+  const char* const what = std::exchange(was_snapshot_damaged_, false) ? "the one" : "the entries";
   log_(Severity::kWarning, "the snapshot of slot " + ShortText(compaction.newest().mark) +
-                               " has replaced the one that could not be read; check the disk");
+                               " has replaced " + what + " that could not be read; check the disk");
 }
 
 void OperatorReport::TellOfFillingLog() {

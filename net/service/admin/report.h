@@ -47,6 +47,7 @@ class OperatorReport final : private net::TurnHandler {
 
   std::optional<NodeId> told_leader_{};
   bool told_leading_ = false;
+  DamageStatus told_damage_;
   bool was_snapshot_damaged_ = false;
   std::optional<Configuration> told_members_;
 

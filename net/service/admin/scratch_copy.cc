@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "storage/files/replace_file.h"
+#include "storage/log/mending.h"
 
 namespace paxos::service::detail {
 
@@ -40,8 +41,9 @@ Status ScratchCopy::Make(const std::string& directory) {
   for (const char* name : {"identity", "members", "anchor", "condemned"}) {
     if (Status copied = Copy(name); !copied.ok()) return copied;
   }
-  if (Status linked = LinkAllIn("db"); !linked.ok()) return linked;
-  return LinkAllIn("snapshots");
+  const std::string database = storage::detail::WhereDatabaseIs(directory + "/db");
+  if (Status linked = LinkAllIn(database, "db"); !linked.ok()) return linked;
+  return LinkAllIn(directory + "/snapshots", "snapshots");
 }
 
 // What is missing stays so: the opening says what that means.
@@ -51,13 +53,13 @@ Status ScratchCopy::Copy(const std::string& name) {
   return bytes.error().code() == ErrorCode::kNotFound ? Status::Ok() : bytes.error();
 }
 
-Status ScratchCopy::LinkAllIn(const std::string& folder) {
-  const auto names = storage::ListDirectory(original_ + "/" + folder);
+Status ScratchCopy::LinkAllIn(const std::string& folder, const std::string& name_in_copy) {
+  const auto names = storage::ListDirectory(folder);
   if (!names) return names.error().code() == ErrorCode::kNotFound ? Status::Ok() : names.error();
-  const std::filesystem::path links = path_ + "/" + folder;
+  const std::filesystem::path links = path_ + "/" + name_in_copy;
   if (Status made = CreateDirectory(links); !made.ok()) return AsOwnFailure(made);
   std::error_code error;
-  const std::filesystem::path files = std::filesystem::absolute(original_, error) / folder;
+  const std::filesystem::path files = std::filesystem::absolute(folder, error);
   for (const std::string& name : *names) {
     // These are written to, and none of them says anything about the log.
     if (name == "LOCK" || name.starts_with("LOG") || name == "receiving") continue;

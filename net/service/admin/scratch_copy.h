@@ -40,7 +40,7 @@ class ScratchCopy final : public storage::FileSystem {
 
  private:
   Status Copy(const std::string& name);
-  Status LinkAllIn(const std::string& folder);
+  Status LinkAllIn(const std::string& folder, const std::string& name_in_copy);
 
   std::string original_;
   std::string path_;

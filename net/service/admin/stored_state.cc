@@ -69,6 +69,7 @@ class Replayer final : private Storage, private Transport, private NodeEvents {
     return disk_.ReadSnapshot(snapshot, offset, bytes_max);
   }
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
+  [[nodiscard]] bool Heals() const override { return disk_.Heals(); }
   void Write(std::vector<Record> /*batch*/, PersistSeq /*seq*/) override {}
   void Send(Envelope /*envelope*/) override {}
   void OnProposal(const Done& /*outcome*/, const std::optional<std::string>& /*reply*/) override {}
@@ -100,7 +101,8 @@ Result<StoredState> ReadCopy(ScratchCopy& copy, const StoredDisk& disk, Reading 
                              StateMachine& machine) {
   if (Status made = copy.Make(disk.directory); !made.ok()) return made;
   const auto storage = storage::OpenStorage(
-      copy.path(), disk.identity.cluster, disk.identity.node, GroupId{}, {.free_bytes_min = 0},
+      copy.path(), disk.identity.cluster, disk.identity.node, GroupId{},
+      {.free_bytes_min = 0, .heals = reading == Reading::kAsHealing},
       [](const std::function<void()>& /*news*/) {}, copy);
   if (!storage.has_value()) return storage.error();
   return Replayer(**storage, reading).Replay(ReplayOptionsOf(disk), machine);

@@ -27,6 +27,9 @@ enum class Reading : std::uint8_t {
   // Also those that it accepted last, since it may not have heard that they were acknowledged. The
   // result has the bytes of the state.
   kSalvage,
+  // Like a server, it goes on without what its peers could send [H1], and ends where that is
+  // needed.
+  kAsHealing,
 };
 
 struct StoredState {

@@ -203,6 +203,7 @@ TEST_F(AsyncLockTest, S18_AGrantWhoseHandlerNeverRunsIsReleasedEvenIfItIsDurable
 }
 
 TEST_F(AsyncLockTest, S15_ALockWhoseDowngradeIsNeverToldDoesNotPassForHeld) {
+  ASSERT_TRUE(ann->Acquire("first")->Downgrade().ok());  // a new log takes none at first
   Lock lock = *ann->Acquire("a");
   std::optional<asio::io_context> never_run(std::in_place);
   lock.AsyncDowngrade({}, asio::bind_executor(*never_run, [](const Status& /*outcome*/) {}));

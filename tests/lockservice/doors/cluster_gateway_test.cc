@@ -36,9 +36,10 @@ class GatewayTest : public testing::Test {
   }
 
   void StartGateway(paxos::ClusterId cluster = kCluster) {
-    gateway_.emplace(runtime_, server_, access_,
-                     ClientOptions{.endpoints = {ShortText(loop_.client_address())}},
-                     ClientIdentity{.cluster = cluster});
+    gateway_.reset();
+    platform_.emplace(runtime_, ClientIdentity{.cluster = cluster});
+    gateway_.emplace(*platform_, server_, access_,
+                     ClientOptions{.endpoints = {ShortText(loop_.client_address())}});
   }
   void Await(const std::function<bool()>& condition) {
     EXPECT_TRUE(runtime_.RunUntil(condition, seconds{120}));
@@ -83,6 +84,7 @@ class GatewayTest : public testing::Test {
   }
 
   paxos::net::Runtime runtime_;
+  std::optional<RuntimePlatform> platform_;
   paxos::storage::MemoryStorage storage_;
   paxos::net::TcpTransport transport_;
   Server server_;

@@ -59,6 +59,20 @@ class ReplicaTest : public testing::Test {
     return Receive(n2, Promise{B(1, 3), {}, {}, {}});
   }
 
+  // Waits for n3's next question, and returns what an answer has to repeat.
+  Ballot AwaitPreVote() {
+    for (const Outgoing& outgoing : Tick(options_.election_timeout_max).send)
+      if (const auto* asked = std::get_if<PreVote>(&outgoing.message)) return asked->ballot;
+    ADD_FAILURE() << "no PreVote";
+    return {};
+  }
+
+  // The output after the second yes.
+  Output GrantPreVote(const Ballot& asked, const Ballot& promised = {}) {
+    Receive(n1, PreVoteReply{asked, promised, PreVoteAnswer::kGranted});
+    return Receive(n2, PreVoteReply{asked, promised, PreVoteAnswer::kGranted});
+  }
+
   // n1 is the leader in 1.1.
   Output HearLeader(Slot mark = {}) { return Receive(n1, Heartbeat{B(1, 1), 1, mark, {}}); }
 
@@ -365,6 +379,24 @@ TEST_F(ReplicaTest, SendsAgainWhatNobodyAnswered) {
             (std::vector<Accept>{{B(1, 3), S(1), {}, E(B(1, 3), {"a"})}}));
 }
 
+TEST_F(ReplicaTest, DoesNotBackOffFromAVoterThatAnswersHeartbeats) {
+  Lead();
+  replica_.OnDurable(now_, Seq(1));
+  Propose(1, "a");
+  Instant repeated = now_;
+  std::size_t to_the_silent = 0;
+  for (int beat = 0; beat < 100 && replica_.IsLeading(); ++beat) {
+    const Output output = Tick(options_.heartbeat_interval);
+    if (!SentTo<Accept>(n1, output).empty()) repeated = now_;
+    ASSERT_LE(now_ - repeated, options_.retransmit_interval + 2 * options_.heartbeat_interval);
+    to_the_silent += SentTo<Accept>(n2, output).size();
+    for (const Heartbeat& sent : SentTo<Heartbeat>(n1, output))
+      for (const NodeId peer : {n1, n3}) Receive(peer, HeartbeatAck{B(1, 3), sent.round, {}});
+  }
+  EXPECT_LE(to_the_silent, 10U);
+  EXPECT_GT(repeated, At(1h) + options_.election_timeout_min);
+}
+
 // ---- learning [C1]
 
 TEST_F(ReplicaTest, AMarkAppliesWhatWasAcceptedInItsBallot) {
@@ -582,7 +614,7 @@ TEST_F(ReplicaTest, ReadsEndWithTheLeadership) {
 TEST_F(ReplicaTest, AsksForVotesWhenNoLeaderIsHeard) {
   const Output output = Tick(options_.election_timeout_max);
   EXPECT_TRUE(output.persist.empty());
-  EXPECT_EQ(SentTo<PreVote>(n1, output), (std::vector<PreVote>{{B(1, 3)}}));
+  EXPECT_GE(SentTo<PreVote>(n1, output).at(0).ballot, B(1, 3));
   EXPECT_EQ(SentTo<PreVote>(n3, output).size(), 1U);
 }
 
@@ -608,10 +640,27 @@ TEST_F(ReplicaTest, RefusesAPreVoteOfABallotBelowItsPromise) {
 }
 
 TEST_F(ReplicaTest, AQuorumOfYesStartsACampaign) {
-  Tick(options_.election_timeout_max);
-  Receive(n1, PreVoteReply{B(1, 3), {}, PreVoteAnswer::kGranted});
-  const Output output = Receive(n2, PreVoteReply{B(1, 3), {}, PreVoteAnswer::kGranted});
-  EXPECT_EQ(SentTo<Prepare>(n1, output).size(), 1U);
+  EXPECT_EQ(SentTo<Prepare>(n1, GrantPreVote(AwaitPreVote())).at(0).ballot, B(1, 3));
+}
+
+TEST_F(ReplicaTest, AYesToAnEarlierQuestionStartsNothing) {
+  const Ballot earlier = AwaitPreVote();
+  AwaitPreVote();
+  EXPECT_TRUE(GrantPreVote(earlier).empty());
+}
+
+TEST_F(ReplicaTest, AYesToTheQuestionOfAnEarlierProcessStartsNothing) {
+  const Ballot earlier = AwaitPreVote();
+  options_.life += 0x9e3779b97f4a7c15;
+  Restart();
+  AwaitPreVote();
+  EXPECT_TRUE(GrantPreVote(earlier).empty());
+}
+
+// The nonce has raised the question above their promise, but the ballot would lose.
+TEST_F(ReplicaTest, AYesFromWhoHasPromisedMoreOnlyRaisesTheNextBallot) {
+  EXPECT_TRUE(GrantPreVote(AwaitPreVote(), B(2, 1)).empty());
+  EXPECT_EQ(SentTo<Prepare>(n1, GrantPreVote(AwaitPreVote(), B(2, 1))).at(0).ballot, B(3, 3));
 }
 
 TEST_F(ReplicaTest, ACandidatesTimeBeginsWhenItsBallotIsDurable) {
@@ -635,9 +684,7 @@ TEST_F(ReplicaTest, AVotersTimeBeginsWhenItsPromiseIsDurable) {
 TEST_F(ReplicaTest, ACandidateThatRanOutOfTimeTakesMoreOfItForTheNextBallot) {
   Campaign();
   replica_.OnDurable(now_, Seq(1));
-  Tick(options_.election_timeout_max);
-  for (const NodeId voter : {n1, n2})
-    Receive(voter, PreVoteReply{B(2, 3), {}, PreVoteAnswer::kGranted});
+  GrantPreVote(AwaitPreVote());
   replica_.OnDurable(now_, Seq(2));
   Tick(2 * options_.election_timeout_min - 1ns);
   EXPECT_NE(replica_.proposer().preparing(), nullptr);
@@ -939,11 +986,9 @@ TEST_F(ReplicaTest, EachOfSeveralProposalsIsGivenUpInItsTime) {
 }
 
 TEST_F(ReplicaTest, WhoGivesItsVoteCampaignsNoMore) {
-  Tick(options_.election_timeout_max);
+  const Ballot asked = AwaitPreVote();
   Receive(n1, Prepare{B(1, 1)});
-  Receive(n1, PreVoteReply{B(1, 3), {}, PreVoteAnswer::kGranted});
-  const Output output = Receive(n2, PreVoteReply{B(1, 3), {}, PreVoteAnswer::kGranted});
-  EXPECT_TRUE(SentTo<Prepare>(n1, output).empty());
+  EXPECT_TRUE(SentTo<Prepare>(n1, GrantPreVote(asked)).empty());
 }
 
 TEST_F(ReplicaTest, WakesUpToGiveUpAReadThoughTheLeaderLives) {
@@ -961,9 +1006,8 @@ TEST_F(ReplicaTest, WakesUpToAskAgainForAChunk) {
 }
 
 TEST_F(ReplicaTest, ARefusedAskerTriesAboveTheRefusal) {
-  Tick(options_.election_timeout_max);
-  Receive(n1, PreVoteReply{B(1, 3), B(7, 2), PreVoteAnswer::kRefused});
-  EXPECT_EQ(SentTo<PreVote>(n1, Tick(options_.election_timeout_max)).at(0).ballot, B(8, 3));
+  Receive(n1, PreVoteReply{AwaitPreVote(), B(7, 2), PreVoteAnswer::kRefused});
+  EXPECT_EQ(SentTo<Prepare>(n1, GrantPreVote(AwaitPreVote())).at(0).ballot, B(8, 3));
 }
 
 // [N1] What it writes would make up for what a disk that was rolled back has lost.

@@ -10,7 +10,7 @@
 namespace paxos::sim::faults_atlas_test {
 namespace {
 
-// Three nodes without any other fault, and one of these.
+// Three nodes without any other fault, and one of these. Their disks do not heal.
 Swarm Quiet(std::uint64_t seed, const std::vector<Fault>& faults) {
   SwarmOptions options;
   options.allowed = {};
@@ -18,6 +18,7 @@ Swarm Quiet(std::uint64_t seed, const std::vector<Fault>& faults) {
   options.noise_min = options.noise_max = seconds{20};
   Swarm swarm = DrawSwarm(seed, options);
   swarm.faults = faults;
+  swarm.disk.heals = false;
   return swarm;
 }
 
@@ -70,6 +71,19 @@ TEST(AtlasOverflowTest, ManyUnfitDisksStopTheCluster) {
     ASSERT_FALSE(report.violation) << report.violation->what;
   }
   EXPECT_GE(abstentions.count(), 2 * 20);
+}
+
+TEST(AtlasOverflowTest, H1_DisksThatHealMostlyNeedNoAbstention) {
+  Abstentions abstentions;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    Swarm swarm = Quiet(seed, {At(5, FaultClass::kDamage, seed)});
+    swarm.disk.heals = true;
+    LedgerWorkload workload({});
+    const RunReport report = Simulate(swarm, workload, {&abstentions});
+    ASSERT_FALSE(report.violation) << report.violation->what;
+    EXPECT_GT(workload.chosen(), 50U);
+  }
+  EXPECT_LE(abstentions.count(), 5);
 }
 
 TEST(LockGreetingTest, ADiskThatForgotIsToldSoAndOneThatDidNotIsNot) {

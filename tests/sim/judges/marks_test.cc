@@ -144,17 +144,6 @@ TEST(CorpusTest, ALineThatIsNoneIsNamed) {
   EXPECT_NE(corpus.error().ToString().find("sed 12"), std::string::npos);
 }
 
-TEST(CorpusTest, TheOneInTheTreeIsReadable) {
-  const Result<Corpus> corpus = LoadCorpus(QUORATE_SOURCE_DIR "/sim/corpus/rare_marks.txt");
-  ASSERT_TRUE(corpus.has_value()) << corpus.error().ToString();
-  EXPECT_FALSE(corpus->seeds.empty());
-  EXPECT_FALSE(corpus->world.empty());
-  for (const Corpus::Seed& seed : corpus->seeds) {
-    for (const std::string& mark : seed.marks)
-      EXPECT_TRUE(FindMark(PaxsimWorkloads().marks(), mark)) << mark;
-  }
-}
-
 TEST(CorpusTest, SaysWhichMarksAreMissing) {
   const Corpus corpus{"1", {{7, {std::string(PaxsimWorkloads().marks()[0].name), "gone"}}}};
   EXPECT_EQ(MissingMarks(PaxsimWorkloads().marks(), corpus, SetOf({0})),

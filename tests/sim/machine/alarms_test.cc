@@ -77,7 +77,7 @@ struct Seen {
   std::uint64_t rung = 0;
 };
 
-// In the first three seeds that have upgrades, all of which must pass.
+// In the first seeds that have upgrades, until one has come to the level; all of which must pass.
 Seen SeenWithUpgrades(std::uint32_t level) {
   Seen seen;
   MachineTest<Alarms> test = TestOf<Alarms>();
@@ -89,7 +89,8 @@ Seen SeenWithUpgrades(std::uint32_t level) {
     made.Expect(made.after.state.alarms.contains(std::string(made.call)), "the alarm is set");
   };
   const Workloads workloads("alarms", {MachineKind(WithoutClass(test))});
-  for (std::uint64_t seed = 1, runs = 0; runs < 3; ++seed) {
+  for (std::uint64_t seed = 1, runs = 0; runs < 3 || (runs < 40 && !seen.levels.contains(level));
+       ++seed) {
     if (!HasUpgrades(SwarmOf(ShortRun(seed)))) continue;
     ++runs;
     const SeedResult result = RunRecipe(workloads, ShortRun(seed));

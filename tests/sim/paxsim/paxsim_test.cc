@@ -6,6 +6,7 @@
 #include <string>
 
 #include "sim/paxsim/workloads.h"
+#include "sim/tools/marks.h"
 #include "sim/tools/run.h"
 #include "test_paths.h"
 #include "tests/sim/execute.h"
@@ -61,6 +62,22 @@ TEST_F(PaxsimTest, ASoundSeedHasNothingToShrink) {
   const Finished shrink = ExecutePaxsim("paxsim shrink --seed 3 --nodes 3");
   EXPECT_NE(shrink.text.find("nothing to shrink"), std::string::npos) << shrink.text;
   EXPECT_EQ(shrink.exit_code, 0);
+}
+
+TEST_F(PaxsimTest, ACorpusIsRenewedByTheRunThatUsesIt) {
+  const std::string file = folder_ + "/corpus";
+  const std::string fuzz = "paxsim fuzz --seeds 25 --noise 2 --renew-corpus --corpus " + file;
+  EXPECT_EQ(ExecutePaxsim(fuzz).exit_code, 0);
+  std::ofstream(file, std::ios::app) << "seed 3 a-mark-that-is-gone\n";
+  EXPECT_EQ(ExecutePaxsim(fuzz).exit_code, 0);
+  const Result<Corpus> corpus = LoadCorpus(file);
+  ASSERT_TRUE(corpus.has_value()) << corpus.error().ToString();
+  EXPECT_FALSE(corpus->seeds.empty());
+  EXPECT_FALSE(corpus->world.empty());
+  for (const Corpus::Seed& seed : corpus->seeds) {
+    for (const std::string& mark : seed.marks)
+      EXPECT_TRUE(FindMark(PaxsimWorkloads().marks(), mark)) << mark;
+  }
 }
 
 TEST_F(PaxsimTest, MarksAreListedAndGetACorpus) {

@@ -39,7 +39,7 @@ TEST(ShareTest, AWorkloadThatIsGivenIsKept) {
 }
 
 TEST(ShareTest, ASeedIsTheSameRunAmongManyAndAlone) {
-  for (const char* workload : {"locks", "ledger"}) {
+  for (const char* workload : {"locks", "ledger", "doors"}) {
     Recipe recipe = Both(FirstSeedOf(workload));
     recipe.noise = seconds{5};
     const SeedResult alone = RunRecipe(PaxsimWorkloads(), recipe);

@@ -122,13 +122,16 @@ void ServeAcquire(Exchange& exchange, Parameters& given) {
   for (const std::string& name : names) take.claims.emplace_back(claim).name = name;
   if (RefuseMistake(exchange, given)) return;
 
-  const auto answer = [&exchange, names, came = exchange.now()](const OperationReply& reply) {
+  const Gateway& gateway = exchange.context().gateway;
+  const auto answer = [&exchange, &gateway, names, came = exchange.now(),
+                       excess = gateway.clock_excess()](const OperationReply& reply) {
     if (const auto* denied = std::get_if<Denied>(&reply)) return DenialResponse(exchange, *denied);
     const auto* leased = std::get_if<Leased>(&reply);
     if (leased == nullptr || !leased->taken)
       return ErrorResponse(503, "unavailable", "the wait has ended without the lock; try again");
-    const paxos::Instant granted = std::min(exchange.now(), exchange.context().gateway.judged_at());
-    return GrantResponse(names, leased->ttl, *leased->taken, granted - came);
+    const paxos::Instant granted = std::min(exchange.now(), gateway.judged_at());
+    const paxos::Duration doubt = gateway.clock_excess() - excess;
+    return GrantResponse(names, leased->ttl, *leased->taken, std::max(granted - came - doubt, {}));
   };
   CallThen(exchange, LeaseCall{.action = OpenLease{.ttl = ttl, .take = std::move(take)}},
            wait.count() > 0 ? std::optional<paxos::Duration>(wait) : std::nullopt, answer);

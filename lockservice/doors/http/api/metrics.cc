@@ -39,6 +39,7 @@ paxos::service::detail::NodeFacts NodeFactsOf(const ServerFacts& facts, const Ov
           .is_leader = status.role == "leader",
           .has_leader = status.leader.has_value(),
           .read_lease = facts.read_lease,
+          .damage = facts.damage,
           .applied = status.applied,
           .age = facts.age,
           .log_bytes = status.log_bytes,

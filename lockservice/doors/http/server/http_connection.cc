@@ -112,7 +112,8 @@ void HttpConnection::AwaitRequest() {
 
 // Nobody can tell where the next request would begin.
 void HttpConnection::Refuse(const HttpResponse& response) {
-  stream_->Send(WholeResponse(response, {.is_head = reader_ && reader_->framing().is_head}));
+  stream_->Send(WholeResponse(response, {.is_head = reader_ && reader_->framing().is_head},
+                              server_.context().platform.Date()));
   Close();
 }
 

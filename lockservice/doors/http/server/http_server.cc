@@ -27,15 +27,17 @@ HttpServer::~HttpServer() = default;
 
 void HttpServer::Accept(std::unique_ptr<paxos::net::Stream> stream) {
   auto connection = std::make_unique<HttpConnection>(*this, std::move(stream));
-  const HttpConnection* const key = connection.get();
-  connections_.emplace(key, std::move(connection));
+  ids_.emplace(connection.get(), ++last_id_);
+  connections_.emplace(last_id_, std::move(connection));
 }
 
 void HttpServer::SendClientsAway() {
   for (const auto& [key, connection] : connections_) connection->SendAway();
 }
 
-void HttpServer::Remove(HttpConnection& connection) { connections_.erase(&connection); }
+void HttpServer::Remove(HttpConnection& connection) {
+  connections_.erase(ids_.extract(&connection).mapped());
+}
 
 void HttpServer::Dispatch(OpenExchange& exchange, const paxos::net::Stream& stream) {
   const HttpRequest& request = exchange.request();

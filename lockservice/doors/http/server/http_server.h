@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <vector>
@@ -60,7 +61,9 @@ class HttpServer {
   HttpServerOptions options_;
   Schedule schedule_;
   std::size_t shared_bytes_ = 0;
-  std::map<const HttpConnection*, std::unique_ptr<HttpConnection>> connections_;
+  std::uint64_t last_id_ = 0;
+  std::map<std::uint64_t, std::unique_ptr<HttpConnection>> connections_;  // in a fixed order
+  std::map<const HttpConnection*, std::uint64_t> ids_;
 };
 
 }  // namespace lockservice::doors::http

@@ -36,15 +36,15 @@ void OpenExchange::Reply(HttpResponse response) {
   if (has_ended()) return;
   if (request_.method == "GET" && !outlet_.HasRoomFor(response.body.size()))
     response = BuffersAreFull();
-  End(WholeResponse(response, framing_));
+  End(WholeResponse(response, framing_, context_.platform.Date()));
 }
 
 void OpenExchange::BeginStream(HttpResponse head) {
   if (stage_ != Stage::kSilent) return;
   if (!framing_.knows_chunks) framing_.keeps_alive = false;
-  if (framing_.is_head) return End(HeadOfStream(head, framing_));
+  if (framing_.is_head) return End(HeadOfStream(head, framing_, context_.platform.Date()));
   stage_ = Stage::kStreaming;
-  outlet_.Send(HeadOfStream(head, framing_));
+  outlet_.Send(HeadOfStream(head, framing_, context_.platform.Date()));
   Write(head.body);
 }
 

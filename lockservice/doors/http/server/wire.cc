@@ -58,10 +58,9 @@ void AppendHeader(std::string& head, std::string_view name, std::string_view val
   head += "\r\n";
 }
 
-std::string DateHeader() {
-  const std::time_t now = std::time(nullptr);
+std::string DateHeader(std::time_t date) {
   std::tm parts{};
-  gmtime_r(&now, &parts);
+  gmtime_r(&date, &parts);
   std::array<char, 64> text{};
   return {text.data(),
           std::strftime(text.data(), text.size(), "Date: %a, %d %b %Y %H:%M:%S GMT\r\n", &parts)};
@@ -90,12 +89,12 @@ std::string LengthAndBody(const HttpResponse& response, Framing framing) {
 
 }  // namespace
 
-std::string WholeResponse(const HttpResponse& response, Framing framing) {
-  return CommonHead(response, framing) + DateHeader() + LengthAndBody(response, framing);
+std::string WholeResponse(const HttpResponse& response, Framing framing, std::time_t date) {
+  return CommonHead(response, framing) + DateHeader(date) + LengthAndBody(response, framing);
 }
 
-std::string HeadOfStream(const HttpResponse& head, Framing framing) {
-  return CommonHead(head, framing) + DateHeader() +
+std::string HeadOfStream(const HttpResponse& head, Framing framing, std::time_t date) {
+  return CommonHead(head, framing) + DateHeader(date) +
          (framing.knows_chunks ? "Transfer-Encoding: chunked\r\n\r\n" : "\r\n");
 }
 

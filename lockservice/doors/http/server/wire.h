@@ -1,6 +1,7 @@
 // Responses as bytes.
 #pragma once
 
+#include <ctime>
 #include <string>
 #include <string_view>
 
@@ -12,9 +13,9 @@ namespace lockservice::doors::http {
 inline constexpr std::string_view kContinue = "HTTP/1.1 100 Continue\r\n\r\n";
 inline constexpr std::string_view kLastChunk = "0\r\n\r\n";
 
-std::string WholeResponse(const HttpResponse& response, Framing framing);
+std::string WholeResponse(const HttpResponse& response, Framing framing, std::time_t date);
 // Without the body. For HTTP/1.0, the body ends when the connection does.
-std::string HeadOfStream(const HttpResponse& head, Framing framing);
+std::string HeadOfStream(const HttpResponse& head, Framing framing, std::time_t date);
 // `bytes` must not be empty.
 std::string ChunkOf(std::string_view bytes);
 // For a connection that is refused before its request is read. It is made once, and has no Date.

@@ -29,6 +29,7 @@ tests:
       - {series: 'quorate_disk_free_bytes{job="quorate", instance="a"}', values: 1100000000x30}
       - {series: 'quorate_disk_size_bytes{job="quorate", instance="a"}', values: 10000000000x30}
       - {series: 'quorate_refused_connections_total{job="quorate", instance="a"}', values: 7x30}
+      - {series: 'quorate_disk_damage_total{job="quorate", instance="a"}', values: 0x30}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS[30m])', eval_time: 30m, exp_samples: []}
 
@@ -69,10 +70,12 @@ tests:
       - {series: 'quorate_disk_free_bytes{job="quorate", instance="a"}', values: 900000000x30}
       - {series: 'quorate_disk_size_bytes{job="quorate", instance="a"}', values: 10000000000x30}
       - {series: 'quorate_refused_connections_total{job="quorate", instance="a"}', values: 0+1x30}
+      - {series: 'quorate_disk_damage_total{job="quorate", instance="a"}', values: 0x9 1x20}
     promql_expr_test:
       - expr: count by (alertname, job, instance) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples:
+          - {labels: '{alertname="QuorateDiskIsDamaged", job="quorate", instance="a"}', value: 1}
           - {labels: '{alertname="QuorateHasNoLeader", job="quorate"}', value: 1}
           - {labels: '{alertname="QuorateHasNoLeader", job="quorate-dark"}', value: 1}
           - {labels: '{alertname="QuorateServerIsDown", job="quorate-dark", instance="x"}', value: 1}

@@ -138,7 +138,7 @@ class HttpRig final : private AlarmClock {
   };
 
   explicit HttpRig(HttpServerOptions options = {AllMounts()})
-      : server({runtime, gateway, gateway, [this](const auto& line) { warnings.push_back(line); }},
+      : server({platform, gateway, gateway, [this](const auto& line) { warnings.push_back(line); }},
                *this, std::move(options)) {}
 
   Client Connect() {
@@ -185,6 +185,7 @@ class HttpRig final : private AlarmClock {
   }
 
   paxos::net::Runtime runtime;  // it never runs
+  RuntimePlatform platform{runtime};
   TableGateway gateway;
   std::vector<std::string> warnings;
   HttpServer server;

@@ -121,7 +121,8 @@ class MountFixture : public testing::Test {
  private:
   http::Mount mount_;
   paxos::net::Runtime runtime_;
-  DoorContext context_{runtime_, gateway_, gateway_,
+  RuntimePlatform platform_{runtime_};
+  DoorContext context_{platform_, gateway_, gateway_,
                        [this](const std::string& line) { warnings_.push_back(line); }};
   paxos::Instant now_{};
   std::list<FakeExchange> exchanges_;

@@ -54,8 +54,9 @@ class RedisStrangersTest : public testing::Test {
   }
 
   paxos::net::Runtime runtime_;
+  RuntimePlatform platform_{runtime_};
   TableGateway gateway_;
-  const DoorContext context_{runtime_, gateway_, gateway_, [](const std::string& /*line*/) {}};
+  const DoorContext context_{platform_, gateway_, gateway_, [](const std::string& /*line*/) {}};
   // Three clients crowd it.
   const std::unique_ptr<OpenDoor> door_ =
       *OpenRedisDoor(context_, {.port = {.address = {"127.0.0.1", 0}, .connections_max = 4},

@@ -1,15 +1,24 @@
+// What a stored log adds up to, and which batches it may be given. The real disk and the simulated
+// one both go by this, so a batch that would end a server also ends a simulation.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
+#include <optional>
+#include <vector>
 
+#include "paxos/check.h"
 #include "paxos/codec/archive.h"
+#include "paxos/core/record.h"
 #include "paxos/snapshots/snapshot.h"
 #include "paxos/types.h"
-#include "storage/seal.h"
 
 namespace paxos::storage {
+
+using Seal = std::uint32_t;  // a stored value's checksum
 
 // What a log adds up to, but for the slots' values; and sums over those values, so that a slot that
 // is missing, older than it should be or someone else's shows up at the next start. It is the meta
@@ -24,6 +33,7 @@ struct LogSummary {
   Ballot ballot_used{};
   Slot chosen_prefix{};
   // chain(0) = 0, chain(s) = crc32c(seal of slot s, chain(s - 1)): here chain(chosen_prefix).
+  // It skips the slots that a mended log has lost [H1].
   Seal chain = 0;
   // The slots above the prefix: how many are stored, and the sum of their seals. They come and are
   // replaced in any order, so no chain can run through them.
@@ -77,7 +87,15 @@ class LogState {
   const LogSummary& summary() const { return summary_; }
   const LogBase& base() const { return base_; }
 
-  // ---- a snapshot is named [F1]
+  // A whole batch. `write` stores an AcceptedEntry, and returns its seal.
+  template <class Write>
+  void Add(const std::vector<Record>& batch, PersistSeq seq, Write write);
+  // A batch that names a snapshot. `read` is asked for some of the slots that are forgotten by it,
+  // and has none for a slot that was lost.
+  using Read = std::function<Result<std::optional<StoredSlot>>(Slot)>;
+  Status Add(const SnapshotNaming& naming, PersistSeq seq, const Read& read);
+
+  // ---- the steps of a naming [F1]
   // The last milestone up to `slot`, which is chosen and not forgotten; ExtendTo goes on from it.
   Milestone MilestoneUpTo(Slot slot) const;
   static void ExtendTo(Slot slot, const StoredSlot& stored, Milestone* milestone);
@@ -107,5 +125,33 @@ class LogState {
   std::deque<Milestone> milestones_;   // ascending
   std::map<Slot, StoredSlot> above_;   // above the prefix; at most 2 alpha (P3)
 };
+
+template <class Write>
+void LogState::Add(const std::vector<Record>& batch, PersistSeq seq, Write write) {
+  const auto store = [&](Slot slot, const Ballot& ballot, const SharedEntry& entry) {
+    if (Takes(slot))
+      Store(slot, {write(AcceptedEntry{slot, ballot, entry}), EncodedSizeBound(*entry)});
+  };
+  Slot mark;
+  Slot last_learned;
+  for (const Record& record : batch) {
+    if (const auto* accepted = std::get_if<AcceptedRecord>(&record)) {
+      Promise(accepted->ballot);  // [A2] accepting is promising
+      store(accepted->slot, accepted->ballot, accepted->entry);
+    } else if (const auto* learned = std::get_if<LearnedRecord>(&record)) {
+      store(learned->slot, Ballot{}, learned->entry);
+      last_learned = std::max(last_learned, learned->slot);
+    } else if (const auto* chosen = std::get_if<ChosenMarkRecord>(&record)) {
+      mark = std::max(mark, chosen->prefix);
+    } else if (const auto* promised = std::get_if<PromisedRecord>(&record)) {
+      Promise(promised->ballot);
+    } else {
+      UseBallot(std::get<BallotUsedRecord>(record).ballot);
+    }
+  }
+  MarkChosen(mark);
+  PAXOS_CHECK("P3", !Takes(last_learned), last_learned);
+  EndBatch(seq);
+}
 
 }  // namespace paxos::storage

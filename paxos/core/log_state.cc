@@ -1,4 +1,4 @@
-#include "storage/log/log_state.h"
+#include "paxos/core/log_state.h"
 
 #include <array>
 #include <utility>
@@ -73,6 +73,25 @@ void LogState::MarkChosen(Slot prefix) {
 }
 
 // ---- snapshots ----------------------------------------------------------------------------------
+
+// In one step: the snapshot counts, the log begins behind what is forgotten, and the sums too.
+Status LogState::Add(const SnapshotNaming& naming, PersistSeq seq, const Read& read) {
+  if (naming.snapshot.mark > summary_.chosen_prefix) {
+    Install(naming);
+  } else {
+    Milestone at = MilestoneUpTo(naming.forgotten);
+    while (at.slot < naming.forgotten) {
+      const Slot slot = at.slot.next();
+      const Result<std::optional<StoredSlot>> stored = read(slot);
+      if (!stored) return stored.error().Annotate("forget slot " + ShortText(slot));
+      if (*stored) ExtendTo(slot, **stored, &at);
+      at.slot = slot;
+    }
+    Cut(naming, at);
+  }
+  EndBatch(seq);
+  return Status::Ok();
+}
 
 LogState::Milestone LogState::MilestoneUpTo(Slot slot) const {
   Milestone last{base_.naming.forgotten, base_.chain, forgotten_bytes_};

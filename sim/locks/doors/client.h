@@ -1,0 +1,99 @@
+// A client of one door, with the habits of real lock libraries. It knows one address, which leads
+// to any server, and keeps a pool of connections. It polls, sends again after a broken connection,
+// gives up on a request and goes on, and often does not release. It believes every time that it is
+// told.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "sim/clients/client_host.h"
+#include "sim/locks/doors/dialect.h"
+#include "sim/locks/doors/judge.h"
+#include "sim/locks/doors/wires.h"
+
+namespace paxos::sim {
+
+struct DoorClientOptions {
+  std::uint64_t names = 2;
+  Duration think_mean = milliseconds{200};
+  Duration ttl_max = seconds{6};
+  bool may_be_blind = false;  // see DoorAttempt
+};
+
+class DoorClient final : public ClientHost {
+ public:
+  DoorClient(DoorWires& wires, DoorJudge& judge, ClientId id, Dialect dialect,
+             const DoorClientOptions& options);
+
+  // From here on it only gets one more lock, of a name of its own, to show that the door works.
+  void WindDown() { is_winding_down_ = true; }
+  [[nodiscard]] bool IsDone() const { return is_done_ || !IsUp(); }
+  [[nodiscard]] std::uint64_t requests() const { return requests_; }
+
+ private:
+  struct Request {
+    DoorStep step{};
+    std::string bytes{};
+    LinkId link{};
+    std::optional<SocketId> socket{};  // once it is sent
+    Instant sent{};
+    Time truly_sent{};
+    std::uint64_t clock_epoch = 0;
+    bool is_repeated = false;
+    std::string answer{};
+  };
+  // A new TTL whose outcome is not known. Only a renewal that is sent after the door has heard of
+  // the hang-up is safe from it.
+  struct Doubt {
+    SocketId socket{};
+    Instant earliest_end{};
+    bool is_outrun = false;  // by the request that is out
+  };
+
+  void OnStart(std::uint64_t seed) override;
+  void OnDeath() override;
+  void OnTime(Instant now) override;
+  void OnWakeUp(Instant /*now*/) override { until_ = Instant::min(); }
+  void OnLinkUp(Instant now, LinkId link) override;
+  void OnLinkDown(Instant now, LinkId link) override;
+  void OnMessage(const Line& from, const std::string& bytes) override;
+  bool CarryOutWishes() override { return false; }
+  [[nodiscard]] Instant next_wakeup() const override { return wakeup_; }
+
+  [[nodiscard]] bool Has(DoorStep step) const;
+  milliseconds DrawTtl();
+  DoorStep NextStep();
+  void Ask(Instant now, DoorStep step);
+  void PickLink(Instant now);
+  void Send(Instant now);
+  void DropRequest();
+  void Think(Instant now);
+  void OnAnswer(Instant now, const Request& request, const DoorAnswer& answer);
+  void OnYes(Instant now, const Request& request, const DoorAnswer& answer);
+  void Believe(Instant until);
+
+  DoorWires& wires_;
+  DoorJudge& judge_;
+  const Dialect dialect_;
+  const DoorClientOptions options_;
+  Random random_{0};
+  std::map<LinkId, SocketId> pool_;
+  LinkId last_link_{};
+  std::optional<Request> request_;
+  Instant wakeup_ = kNever;  // of the next step, or when it gives up on the request
+
+  std::optional<DoorAttempt> attempt_;
+  bool is_holding_ = false;
+  Instant until_{};  // so long its lock or its lease lasts
+  std::vector<Doubt> doubts_;
+
+  std::uint64_t requests_ = 0;
+  bool is_winding_down_ = false;
+  bool is_done_ = false;
+};
+
+}  // namespace paxos::sim

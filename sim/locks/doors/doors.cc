@@ -1,0 +1,57 @@
+#include "sim/locks/doors/doors.h"
+
+#include <utility>
+#include <vector>
+
+namespace paxos::sim {
+
+// Some runs have next to no load: then a renewal can be all that a new leader sees of a lease.
+DoorWorld::DoorWorld(Cluster& cluster, LockJudge& judge, Duration clock_slack, ClientId last_client)
+    : locks_(judge), judge_(judge, clock_slack) {
+  wires_.Attach(cluster);
+  judge.AddSpectator(judge_);
+  Random random = cluster.chance().Of(Subject::kWorkload, 30);
+  const std::uint64_t clients = LogUniform(random, 1, 8);
+  options_.names = random.Between(1, clients);
+  options_.think_mean =
+      LogUniform(random, milliseconds{50}, milliseconds{200}) * static_cast<int>(clients);
+  options_.may_be_blind = random.Chance(1, 2);
+  const std::vector<Dialect> dialects = AllDialects();
+  for (std::uint64_t i = 1; i <= clients; ++i)
+    clients_.emplace_back(wires_, judge_, last_client + i, dialects[random.Below(dialects.size())],
+                          options_);
+}
+
+// Like lockd, a gateway begins with the founders, or with whom its server was told to join.
+std::unique_ptr<Program> DoorWorld::Start(const Seams& seams, lockservice::ServerOptions server,
+                                          lockservice::ClientOptions client) {
+  if (!seams.options.known_members.empty()) client.endpoints.clear();
+  for (const MemberInfo& member : seams.options.known_members)
+    client.endpoints.push_back(member.client_address);
+  return std::make_unique<DoorProgram>(
+      seams, DoorProgram::Options{std::move(server), std::move(client), options_.may_be_blind},
+      wires_, locks_);
+}
+
+void DoorWorld::OnHeal() {
+  for (DoorClient& client : clients_) {
+    client.Calm();
+    client.WindDown();
+  }
+}
+
+// [U1] The doors stay shut if a member has died before its upgrade.
+std::string DoorWorld::WhyNotSettled() const {
+  if (wires_.cluster().invariants().log().levels().machine < lockservice::kLeasesLevel) return "";
+  for (const DoorClient& client : clients_)
+    if (!client.IsDone()) return "client " + ShortText(client.id()) + " gets no lock at its door";
+  return "";
+}
+
+std::uint64_t DoorWorld::requests() const {
+  std::uint64_t requests = 0;
+  for (const DoorClient& client : clients_) requests += client.requests();
+  return requests;
+}
+
+}  // namespace paxos::sim

@@ -1,0 +1,32 @@
+#include "sim/locks/doors/wires.h"
+
+#include <utility>
+
+namespace paxos::sim {
+
+DoorWires::Call* DoorWires::Find(SocketId socket) {
+  const auto found = calls_.find(socket);
+  return found == calls_.end() ? nullptr : &found->second;
+}
+
+SocketId DoorWires::Dial(NodeId from, NodeId to, OnNews on_news) {
+  const SocketId socket = cluster_->sockets().Connect(AsClient(from), to, *this);
+  links_[socket] = {from, std::move(on_news)};
+  return socket;
+}
+
+void DoorWires::HangUp(SocketId socket) {
+  links_.at(socket).on_news = nullptr;
+  cluster_->sockets().Close(socket);
+}
+
+void DoorWires::Tell(SocketId socket, std::optional<std::string> bytes, bool is_up) {
+  const Link& link = links_.at(socket);
+  if (!link.on_news) return;
+  cluster_->host(link.from).Do(
+      [&link, bytes = std::move(bytes), is_up](Program& /*program*/, Instant /*now*/) {
+        if (const OnNews on_news = link.on_news) on_news(bytes, is_up);
+      });
+}
+
+}  // namespace paxos::sim

@@ -1,0 +1,60 @@
+// What lies between the processes of a run with doors, beside the sockets themselves: which port a
+// socket leads to, and what only a judge can know of it. It outlives the processes.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "sim/world/cluster.h"
+
+namespace paxos::sim {
+
+enum class DoorPort : std::uint16_t { kRedis = 6379, kHttp = 7280 };
+
+class DoorWires final : public ClientSockets {
+ public:
+  struct Call {
+    DoorPort port{};
+    Time last_write{};     // of the door
+    bool is_over = false;  // the door has heard of its end, or has died
+  };
+  // What a gateway's link is told. Without bytes: it is connected, or not any more.
+  using OnNews = std::function<void(std::optional<std::string> bytes, bool is_up)>;
+
+  void Attach(Cluster& cluster) { cluster_ = &cluster; }
+  [[nodiscard]] Cluster& cluster() const { return *cluster_; }
+
+  // ---- from clients to doors
+  void OnDialed(SocketId socket, DoorPort port) { calls_[socket] = Call{port}; }
+  // Null: it leads to the native port.
+  [[nodiscard]] Call* Find(SocketId socket);
+
+  // ---- from gateways to native ports. `on_news` is an input of the process on `from`.
+  static ClientId AsClient(NodeId node) { return ClientId{1000 + node.value()}; }
+  SocketId Dial(NodeId from, NodeId to, OnNews on_news);
+  void HangUp(SocketId socket);
+  [[nodiscard]] bool IsOfGateway(SocketId socket) const { return links_.contains(socket); }
+
+ private:
+  struct Link {
+    NodeId from{};
+    OnNews on_news{};  // none once it has hung up
+  };
+
+  void OnConnected(SocketId socket) override { Tell(socket, std::nullopt, true); }
+  void OnBytes(SocketId socket, std::string_view bytes) override {
+    Tell(socket, std::string(bytes), true);
+  }
+  void OnDisconnected(SocketId socket) override { Tell(socket, std::nullopt, false); }
+  void Tell(SocketId socket, std::optional<std::string> bytes, bool is_up);
+
+  Cluster* cluster_ = nullptr;
+  std::map<SocketId, Call> calls_;
+  std::map<SocketId, Link> links_;
+};
+
+}  // namespace paxos::sim

@@ -1,0 +1,52 @@
+// Faults that aim. Some bugs need a second fault just when a first one has made it matter, and
+// faults that come at their own times seldom meet like that. So in runs of the class `aim`, this
+// waits for such moments. It strikes only with classes that the run has. Ambush does the like for
+// an operator.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "sim/faults/partitions.h"
+#include "sim/world/cluster.h"
+
+namespace paxos::sim::detail {
+
+class Aim final : public Observer {
+ public:
+  // Both must outlive it.
+  Aim(Cluster& cluster, Partitions& partitions);
+
+  void Calm() { is_calm_ = true; }
+
+  void OnStart(NodeId node, const DiskImage& image) override;
+  void OnSend(const Envelope& envelope) override;
+  void OnTurnEnd(NodeId id, const Node& node) override;
+  void OnNaming(NodeId node, const SnapshotNaming& naming) override;
+
+ private:
+  void ElectWithinLease(NodeId leader);
+  void UpgradeDuringCut();
+  void AroundChange(NodeId leader);
+
+  // Whether to use this moment. Between two uses the cluster gets time to go on.
+  bool Takes(std::uint64_t one_in);
+  [[nodiscard]] Duration Elections(std::int64_t least, std::int64_t most);
+  [[nodiscard]] Duration Moment();
+  NodeId Anybody();
+  void Restart(NodeId node, Duration after);
+  void Isolate(NodeId node, Duration lasts);
+  void After(Duration delay, std::function<void()> strike);
+
+  Cluster& cluster_;
+  Partitions& partitions_;
+  Random random_;
+  const Duration rest_;
+  Time next_{};
+  Time next_look_{};  // at who holds a read lease
+  std::uint64_t version_ = 0;
+  Slot last_special_{};  // that raised the log, or changed the members
+  bool is_calm_ = false;
+};
+
+}  // namespace paxos::sim::detail
