@@ -33,7 +33,8 @@ template <class Handler>
 class Completion : public std::enable_shared_from_this<Completion<Handler>> {
  public:
   explicit Completion(Handler handler)
-      : handler_(std::move(handler)), work_(boost::asio::get_associated_executor(handler_)) {}
+      : handler_(std::move(handler)),
+        work_(boost::asio::get_associated_executor(handler_, None{})) {}
 
   template <class Begin>
   void Start(Begin& begin) {
@@ -51,14 +52,15 @@ class Completion : public std::enable_shared_from_this<Completion<Handler>> {
   }
 
  private:
-  using Executor = boost::asio::associated_executor_t<Handler>;
+  using None = boost::asio::system_executor;  // Asio's own default differs between its versions
+  using Executor = boost::asio::associated_executor_t<Handler, None>;
 
   template <class Delivery>
   void End(Delivery delivery) {
     auto call = [handler = std::move(handler_), delivery = std::move(delivery)]() mutable {
       std::move(handler)(delivery());
     };
-    const bool has_executor = !std::is_same_v<Executor, boost::asio::system_executor>;
+    const bool has_executor = !std::is_same_v<Executor, None>;
     if (!has_executor && starter_ != std::this_thread::get_id()) return call();
     auto work = std::move(work_);
     boost::asio::post(work.get_executor(), std::move(call));
