@@ -1,5 +1,8 @@
 #include "sim/judges/read_probes.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "paxos/check.h"
 
 namespace paxos::sim {
@@ -24,7 +27,10 @@ void ReadProbes::Begin() { AskSoon(); }
 
 void ReadProbes::AskSoon() {
   queue_.After(Exponential(random_.Next(), kReadEvery), [this] {
-    Ask(NodeId{random_.Between(1, targets_.size())});
+    const NodeId node{random_.Between(1, targets_.size())};
+    Ask(node);
+    // The second one may meet the first one's round.
+    queue_.After(LogUniform(random_, microseconds{20}, span_ / 10), [this, node] { Ask(node); });
     AskSoon();
   });
 }
@@ -41,21 +47,30 @@ void ReadProbes::OnLead() {
 
 void ReadProbes::Ask(NodeId node) {
   const ReadId id = ++last_id_;
-  must_see_[id] = log_.most_applied();
+  probes_[id] = {log_.most_applied(), queue_.now()};
   targets_.AskRead(node, id);
+}
+
+void ReadProbes::OnSend(const Envelope& envelope) {
+  if (std::holds_alternative<Heartbeat>(envelope.message) ||
+      std::holds_alternative<HeartbeatAck>(envelope.message))
+    confirmed_[envelope.from] = queue_.now();
 }
 
 void ReadProbes::OnRead(NodeId node, const Done& outcome) {
   const auto* ready = std::get_if<ReadReady>(&outcome);
   const auto* refused = std::get_if<ReadRefused>(&outcome);
-  const auto asked = must_see_.find(ready != nullptr ? ready->id : refused->id);
-  if (asked == must_see_.end()) return;
-  if (ready != nullptr && stale_reads_ != nullptr)
-    *stale_reads_ += log_.applied(node) < asked->second ? 1 : 0;
-  else if (ready != nullptr)
-    PAXOS_CHECK("INV-20", log_.applied(node) >= asked->second, node, outcome, log_.applied(node),
-                asked->second);
-  must_see_.erase(asked);
+  const auto found = probes_.extract(ready != nullptr ? ready->id : refused->id);
+  if (!found || ready == nullptr) return;
+  const Probe& probe = found.mapped();
+  const auto confirmers = std::ranges::count_if(
+      confirmed_, [&](const auto& each) { return each.second >= probe.asked; });
+  PAXOS_CHECK("R1", majority_ <= 1 || std::cmp_greater_equal(confirmers, majority_), node, outcome);
+  if (stale_reads_ != nullptr)
+    *stale_reads_ += log_.applied(node) < probe.must_see ? 1 : 0;
+  else
+    PAXOS_CHECK("INV-20", log_.applied(node) >= probe.must_see, node, outcome, log_.applied(node),
+                probe.must_see);
 }
 
 }  // namespace paxos::sim

@@ -1,11 +1,14 @@
 // Asks nodes for reads that nobody needs, most of all around a change of leader and of whoever may
 // not know of it yet, and judges what they may be served at (INV-20, R1): a read that is ready must
-// find everything applied that was applied anywhere when it was asked.
+// find everything applied that was applied anywhere when it was asked. A stale read needs a new
+// leader at the right moment, so the cause is judged too: a majority must have confirmed the lead
+// since the question.
 #pragma once
 
 #include <cstdint>
 #include <map>
 
+#include "paxos/core/message.h"
 #include "paxos/output.h"
 #include "sim/judges/global_log.h"
 #include "sim/world/chance.h"
@@ -35,8 +38,16 @@ class ReadProbes {
   void OnRead(NodeId node, const Done& outcome);
   // A stale read is no violation, but adds to `count`, which must outlive the run.
   void CountStaleReadsIn(std::uint64_t& count) { stale_reads_ = &count; }
+  // For runs in which the voters stay the same, and no lease stands for their answers.
+  void ExpectConfirmationBy(std::size_t majority) { majority_ = majority; }
+  void OnSend(const Envelope& envelope);
 
  private:
+  struct Probe {
+    CommandIndex must_see{};
+    Time asked{};
+  };
+
   void AskSoon();
   void Ask(NodeId node);
 
@@ -46,7 +57,9 @@ class ReadProbes {
   const GlobalLog& log_;
   ReadTargets& targets_;
   ReadId last_id_;
-  std::map<ReadId, CommandIndex> must_see_;
+  std::map<ReadId, Probe> probes_;
+  std::size_t majority_ = 0;
+  std::map<NodeId, Time> confirmed_;  // when each last sent a heartbeat, or answered one
   std::uint64_t* stale_reads_ = nullptr;
 };
 

@@ -99,6 +99,11 @@ class LockJudge final : public Observer, private SessionListener {
   void OnConditionalBreach() { ++totals_.conditional; }
   [[nodiscard]] bool clocks_are_bounded() const { return options_.clocks_are_bounded; }
 
+  [[nodiscard]] Time now() const { return queue_->now(); }
+  // When the first entry of the present leader was chosen; none if there is none.
+  [[nodiscard]] std::optional<Time> led_since() const {
+    return is_led_ ? runs_since_ : std::nullopt;
+  }
   [[nodiscard]] const SessionSpec& spec() const { return spec_; }
   // Whose grant a token was; null: nobody's.
   struct Grant {

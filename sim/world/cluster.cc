@@ -70,6 +70,8 @@ void Cluster::Begin() {
     queue_.At(Time{}, [&each] { each.Start(); });
   }
   CarryFrom(swarm_.faults.begin());
+  if (!HasChanges() && !swarm_.classes.Has(FaultClass::kReadLeases))
+    probes_.ExpectConfirmationBy(swarm_.nodes / 2 + 1);
   probes_.Begin();
   proposals_.Begin();
   workload_.Begin(*this);
@@ -174,6 +176,7 @@ void Cluster::OnStop(NodeId node) {
 }
 // [N1] A disk that was rolled back has forgotten what its node may say.
 void Cluster::OnSend(const Envelope& envelope) {
+  probes_.OnSend(envelope);
   const bool is_no_vote = NeedsNoVote(envelope.message);
   PAXOS_CHECK("N1", is_no_vote || !host(envelope.from).disk().IsRolledBack(), envelope);
   if (std::holds_alternative<TakeOver>(envelope.message)) successor_ = envelope.to;

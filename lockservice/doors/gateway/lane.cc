@@ -60,8 +60,10 @@ void Lane::OnStateChange(const StateChange& change) {
 
 void Lane::CloseIfIdle() {
   if (!has_session_) return;
+  // What is pending may be a keep-alive, and one of those is due after each kLaneIdleMax.
+  const paxos::Duration pause = was_used_ ? kLaneIdleMax : kLaneIdleMax / 10;
   if (std::exchange(was_used_, false) || client().pending() > 0)
-    return idle_->Set(platform_.Now() + kLaneIdleMax, [this] { CloseIfIdle(); });
+    return idle_->Set(platform_.Now() + pause, [this] { CloseIfIdle(); });
   client().Close(platform_.Now(), kLaneTtl);
   has_session_ = false;
 }

@@ -73,8 +73,13 @@ class Exchange {
     return *state;
   }
 
+  // For a request of several calls: one has taken effect, whatever becomes of the next.
+  void NoteEffect() { has_effect_ = true; }
+  [[nodiscard]] bool has_effect() const { return has_effect_; }
+
  private:
   std::vector<std::shared_ptr<void>> kept_;
+  bool has_effect_ = false;
 };
 
 // A handler, and the paths that it serves. router.cc lists them all.

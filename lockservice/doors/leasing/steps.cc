@@ -23,6 +23,16 @@ paxos::Status TooSlow() {
 
 }  // namespace
 
+void Steps::Fail(const paxos::Status& why) const {
+  using paxos::ErrorCode;
+  const bool says_nothing_done =
+      why.code() == ErrorCode::kUnavailable || why.code() == ErrorCode::kOverloaded;
+  if (!says_nothing_done || !exchange_->has_effect()) return Reply(refusal_(why));
+  Reply(
+      refusal_({ErrorCode::kTimeout,
+                "the cluster has carried out only a part of the request; the outcome is unknown"}));
+}
+
 bool Steps::MayActOn(const LeaseFacts& lease) const {
   if (lease.tenant == exchange_->caller().tenant()) return true;
   Fail(OfAnotherUser());
@@ -70,6 +80,7 @@ void Steps::Send(LeaseCall call, Then<OperationReply> then) const {
                     const auto* error = std::get_if<LockError>(&*reply);
                     if (error != nullptr && *error == LockError::kNotOwner)
                       return Fail(OfAnotherUser());
+                    if (std::holds_alternative<Leased>(*reply)) exchange_->NoteEffect();
                     then(*reply);
                   });
 }

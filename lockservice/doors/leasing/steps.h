@@ -53,7 +53,8 @@ class Steps {
 
   [[nodiscard]] http::Exchange& exchange() const { return *exchange_; }
   void Reply(http::HttpResponse response) const { exchange_->Reply(std::move(response)); }
-  void Fail(const paxos::Status& why) const { Reply(refusal_(why)); }
+  // It never says that nothing was done once an earlier step has had an effect.
+  void Fail(const paxos::Status& why) const;
   // Fails if the lease is another user's.
   [[nodiscard]] bool MayActOn(const LeaseFacts& lease) const;
 

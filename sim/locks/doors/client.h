@@ -1,7 +1,8 @@
 // A client of one door, with the habits of real lock libraries. It knows one address, which leads
 // to any server, and keeps a pool of connections. It polls, sends again after a broken connection,
-// gives up on a request and goes on, and often does not release. It believes every time that it is
-// told.
+// gives up on a request and goes on, looks whether an unanswered take has worked, stalls, releases
+// what it does not hold, uses a lease again, and often does not release. It believes every time
+// that it is told.
 #pragma once
 
 #include <cstdint>
@@ -43,6 +44,7 @@ class DoorClient final : public ClientHost {
     Instant sent{};
     Time truly_sent{};
     std::uint64_t clock_epoch = 0;
+    Instant until_before{};  // what holds if nothing is done
     bool is_repeated = false;
     std::string answer{};
   };
@@ -57,7 +59,7 @@ class DoorClient final : public ClientHost {
   void OnStart(std::uint64_t seed) override;
   void OnDeath() override;
   void OnTime(Instant now) override;
-  void OnWakeUp(Instant /*now*/) override { until_ = Instant::min(); }
+  void OnWakeUp(Instant /*now*/) override { until_ = lease_until_ = Instant::min(); }
   void OnLinkUp(Instant now, LinkId link) override;
   void OnLinkDown(Instant now, LinkId link) override;
   void OnMessage(const Line& from, const std::string& bytes) override;
@@ -66,6 +68,7 @@ class DoorClient final : public ClientHost {
 
   [[nodiscard]] bool Has(DoorStep step) const;
   milliseconds DrawTtl();
+  Duration DrawPatience();
   DoorStep NextStep();
   void Ask(Instant now, DoorStep step);
   void PickLink(Instant now);
@@ -74,6 +77,7 @@ class DoorClient final : public ClientHost {
   void Think(Instant now);
   void OnAnswer(Instant now, const Request& request, const DoorAnswer& answer);
   void OnYes(Instant now, const Request& request, const DoorAnswer& answer);
+  void OnReleased();
   void Believe(Instant until);
 
   DoorWires& wires_;
@@ -90,6 +94,10 @@ class DoorClient final : public ClientHost {
   bool is_holding_ = false;
   Instant until_{};  // so long its lock or its lease lasts
   std::vector<Doubt> doubts_;
+  std::optional<DoorStep> next_step_;
+  bool has_seen_delay_ = false;
+  Instant lease_until_{};                     // before the release
+  std::optional<SocketId> given_up_release_;  // which the door may still carry out
 
   std::uint64_t requests_ = 0;
   bool is_winding_down_ = false;

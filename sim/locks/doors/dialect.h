@@ -35,6 +35,8 @@ struct DoorAttempt {
   lockservice::Token token{};
   // It may use commands that name no value, since the door frees only a connection's own locks.
   bool may_be_blind = false;
+  bool asks_in_seconds = false;  // for the time left
+  bool keeps_lease = false;      // its last release has named the lock, and not the lease
 };
 
 struct DoorAnswer {
@@ -49,6 +51,7 @@ struct DoorAnswer {
   std::optional<Duration> trust{};  // for so long the lock or the lease lasts
   lockservice::Token token{};
   std::string lease{};
+  bool was_held = false;  // until this release
 };
 
 struct Dialect {

@@ -16,7 +16,9 @@ DoorWorld::DoorWorld(Cluster& cluster, LockJudge& judge, Duration clock_slack, C
   options_.think_mean =
       LogUniform(random, milliseconds{50}, milliseconds{200}) * static_cast<int>(clients);
   options_.may_be_blind = random.Chance(1, 2);
-  const std::vector<Dialect> dialects = AllDialects();
+  std::vector<Dialect> dialects = AllDialects();
+  // Some mistakes need two clients of the same door.
+  if (random.Chance(1, 2)) dialects = {Dialect(dialects[random.Below(dialects.size())])};
   for (std::uint64_t i = 1; i <= clients; ++i)
     clients_.emplace_back(wires_, judge_, last_client + i, dialects[random.Below(dialects.size())],
                           options_);

@@ -98,7 +98,7 @@ DoorAnswer UnderstandApi(DoorStep step, const DoorAttempt& /*attempt*/, const Ht
   if (answer.status == 410) return {kLost};
   if (answer.status == 503) return {kNothingDone};
   if (answer.status != 200) return answer.Failure();
-  if (step == DoorStep::kRelease) return {kYes};
+  if (step == DoorStep::kRelease) return {.kind = kYes, .was_held = true};
   return {kYes, answer.SecondsAt("/trust_seconds_from_send"), answer.TokenAt("/token")};
 }
 
@@ -125,8 +125,8 @@ std::string SayToEtcd(DoorStep step, DoorAttempt& attempt, Random& random) {
             R"(,"result":"EQUAL","target":"CREATE","create_revision":0}],"success":[{"request_put":{)" +
             key + "," + value + "," + lease + "}}]}");
   }
-  if (attempt.note.empty() || random.Chance(1, 2))
-    return HttpRequestOf("POST /v3/lease/revoke", id);
+  attempt.keeps_lease = !attempt.note.empty() && (attempt.keeps_lease || random.Chance(1, 2));
+  if (!attempt.keeps_lease) return HttpRequestOf("POST /v3/lease/revoke", id);
   return HttpRequestOf("POST /v3/kv/txn",
                        R"({"compare":[{)" + key + R"(,"result":"EQUAL","target":"VALUE",)" + value +
                            R"(}],"success":[{"request_delete_range":{)" + key + "}}]}");
@@ -165,7 +165,8 @@ std::string SayToConsul(DoorStep step, DoorAttempt& attempt, Random& random) {
     return HttpRequestOf("PUT " + key + "?acquire=" + attempt.lease, attempt.note);
   if (step == DoorStep::kRenew) return HttpRequestOf("PUT /v1/session/renew/" + attempt.lease);
   if (step == DoorStep::kAskToken) return HttpRequestOf("GET " + key);
-  if (random.Chance(1, 2)) return HttpRequestOf("PUT /v1/session/destroy/" + attempt.lease);
+  attempt.keeps_lease = attempt.keeps_lease || random.Chance(1, 2);
+  if (!attempt.keeps_lease) return HttpRequestOf("PUT /v1/session/destroy/" + attempt.lease);
   return HttpRequestOf("PUT " + key + "?release=" + attempt.lease, attempt.note);
 }
 

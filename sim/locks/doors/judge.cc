@@ -1,8 +1,35 @@
 #include "sim/locks/doors/judge.h"
 
+#include <algorithm>
+
 #include "paxos/check.h"
 
 namespace paxos::sim {
+
+// A new leader's stamps stand still at first.
+void DoorJudge::OnCommand(CommandIndex /*index*/, const GlobalLog::Numbered& command,
+                          const SessionSpec::Outcome& /*outcome*/) {
+  const std::optional<Time> since = locks_.led_since();
+  const bool runs = since && last_.chosen > *since && command.log_time > last_.log_time;
+  last_ = {locks_.now(), command.log_time, runs};
+  for (const auto& [name, lock] : names_) CheckDeadlineOf(name, lock);
+}
+
+// If this leader stays and nobody renews, the hold ends by then, however the two clocks drift.
+void DoorJudge::CheckDeadlineOf(const std::string& name, const Lock& lock) {
+  const std::optional<Time> since = locks_.led_since();
+  if (!lock.holder || !lock.belief || !locks_.clocks_are_bounded()) return;
+  if (!last_.is_of_running_clock || !since || *since > last_.chosen) return;
+  const auto& leases = locks_.spec().locks().leases();
+  const auto lease = leases.find(lock.holder->session);
+  if (lease == leases.end()) return;
+  const std::optional<LogTime>& deadline = lease->second.deadline;
+  if (!deadline) return;
+  const Duration lasts = std::max(*deadline - last_.log_time, Duration{});
+  const Duration at_most = std::max(last_.chosen + lasts + lasts / 40 - locks_.now(), Duration{});
+  const Duration left = TimeLeft(*lock.belief) - clock_slack_;
+  PAXOS_CHECK("INV-29", left <= at_most, name, *lock.holder, left, at_most);
+}
 
 // A take that is sent again can be granted twice, and the client then hears of the second grant.
 void DoorJudge::OnGranted(const std::string& name, const lockservice::Holder& holder) {
@@ -16,6 +43,7 @@ void DoorJudge::OnGrantOver(const std::string& name, const lockservice::Holder& 
   Lock& lock = names_[name];
   const Duration left = lock.belief ? TimeLeft(*lock.belief) : Duration{};
   PAXOS_CHECK("INV-29", left <= Duration{}, name, holder, lock.belief->client->id(), left);
+  ends_[holder.token] = locks_.now();
   lock.holder.reset();
   lock.belief.reset();
 }
@@ -44,7 +72,7 @@ void DoorJudge::OnBelief(const ClientHost& client, const DoorAttempt& attempt, I
   const Belief belief{&client, client.clock_epoch(), until};
   if (Holds(attempt)) {
     names_[attempt.name].belief = belief;
-    return;
+    return CheckDeadlineOf(attempt.name, names_[attempt.name]);
   }
   PAXOS_CHECK("INV-30", TokenOf(attempt) != lockservice::Token{}, attempt.name, attempt.note);
   const Duration left = TimeLeft(belief);
@@ -77,6 +105,11 @@ void DoorJudge::OnLost(const ClientHost& client, const DoorAttempt& attempt) {
   const std::optional<Belief>& belief = names_[attempt.name].belief;
   const bool goes_on = Holds(attempt) && belief && TimeLeft(*belief) > Duration{};
   PAXOS_CHECK("INV-30", !goes_on, attempt.name, attempt.note, client.id());
+}
+
+void DoorJudge::OnWasHeld(const DoorAttempt& attempt, Time sent) {
+  const auto end = ends_.find(TokenOf(attempt));
+  PAXOS_CHECK("INV-30", end != ends_.end() && end->second >= sent, attempt.name, attempt.note);
 }
 
 void DoorJudge::OnReleased(const DoorAttempt& attempt, Time now) {

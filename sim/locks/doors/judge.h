@@ -1,9 +1,11 @@
 // Holds what the doors tell their clients against the specification run over G.
 //
 // INV-29 (C): a hold lasts for as long as its client was told to trust it, by that client's clock.
+// A renewal would hide a time that is too long, so it is held against the lease's deadline too.
 // INV-30: a token is that of the client's grant. A take that was denied, or of which nothing was
-// done, holds nothing, then or later. A lock that was released is not busy. Once a release is
-// answered the hold is over, and no hold that goes on is said to be lost.
+// done, holds nothing, then or later; a release or a new TTL of which nothing was done ends
+// nothing. A lock that was released is not busy. Once a release is answered the hold is over, and
+// no hold that goes on is said to be lost.
 #pragma once
 
 #include <cstdint>
@@ -29,6 +31,8 @@ class DoorJudge final : public LockSpectator {
   void OnBusy(const DoorAttempt& attempt, Time sent);
   void OnNothingDone(const DoorAttempt& attempt);
   void OnLost(const ClientHost& client, const DoorAttempt& attempt);
+  // The door says that the hold went on until this release, which was sent at `sent`.
+  void OnWasHeld(const DoorAttempt& attempt, Time sent);
   void OnReleased(const DoorAttempt& attempt, Time now);
 
   [[nodiscard]] std::uint64_t beliefs() const { return told_; }
@@ -46,6 +50,16 @@ class DoorJudge final : public LockSpectator {
     std::optional<Time> released{};  // when a client was told so of the last grant
   };
 
+  // A command was chosen then, with that time in the log.
+  struct Stamp {
+    Time chosen{};
+    LogTime log_time{};
+    bool is_of_running_clock = false;
+  };
+
+  void OnCommand(CommandIndex index, const GlobalLog::Numbered& command,
+                 const SessionSpec::Outcome& outcome) override;
+  void CheckDeadlineOf(const std::string& name, const Lock& lock);
   void OnGranted(const std::string& name, const lockservice::Holder& holder) override;
   void OnGrantOver(const std::string& name, const lockservice::Holder& holder) override;
 
@@ -59,7 +73,9 @@ class DoorJudge final : public LockSpectator {
   std::map<std::string, Lock> names_;
   std::map<std::string, lockservice::Token> tokens_;  // of the last grant with a note
   std::map<lockservice::Token, std::string> notes_;
+  std::map<lockservice::Token, Time> ends_;
   std::set<std::string> denied_;  // notes
+  Stamp last_;
   std::uint64_t told_ = 0;
 };
 

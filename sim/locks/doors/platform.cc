@@ -20,14 +20,15 @@ class SimPort final : public net::StreamPort {
   net::Address address_;
 };
 
-bool GivesNewTtl(const lockservice::Request& request) {
+const lockservice::LeaseCall* LeaseCallIn(const lockservice::Request& request) {
   const auto* call = std::get_if<lockservice::CallRequest>(&request.body);
-  const auto* lease =
-      call != nullptr ? std::get_if<lockservice::LeaseCall>(&call->operation) : nullptr;
-  if (lease == nullptr) return false;
-  const auto* keep = std::get_if<lockservice::KeepHeld>(&lease->action);
+  return call != nullptr ? std::get_if<lockservice::LeaseCall>(&call->operation) : nullptr;
+}
+
+bool GivesNewTtl(const lockservice::LeaseCall& call) {
+  const auto* keep = std::get_if<lockservice::KeepHeld>(&call.action);
   return (keep != nullptr && keep->ttl) ||
-         std::holds_alternative<lockservice::RetimeHeld>(lease->action);
+         std::holds_alternative<lockservice::RetimeHeld>(call.action);
 }
 
 }  // namespace
@@ -278,27 +279,48 @@ void SimPlatform::FollowCuts() {
   for (const NodeId node : dialed_) {
     const bool is_cut = node != self_ && (cluster.network().IsCut(self_, node) ||
                                           cluster.network().IsCut(node, self_));
-    if (is_cut || cluster.now() < delayed_until_)
+    if (is_cut || (delayed_from_ <= cluster.now() && cluster.now() < delayed_until_))
       cluster.sockets().Cut(DoorWires::AsClient(self_), node);
     else
       cluster.sockets().Mend(DoorWires::AsClient(self_), node);
   }
 }
 
-// A new TTL is dangerous when it arrives after its client has given up and renewed elsewhere. Most
-// of all if that renewal was the first command of a new leader, for whom no time has passed.
+// Mostly about as long as a client's patience, and sometimes longer than the gateway's sessions.
+Duration SimPlatform::DrawDelay() {
+  const Duration election = wires_.cluster().swarm().replica.election_timeout_max;
+  if (random_.Chance(1, 12)) return DurationBetween(random_, seconds{10}, seconds{25});
+  return random_.Chance(1, 2) ? LogUniform(random_, election / 2, 4 * election)
+                              : LogUniform(random_, milliseconds{100}, seconds{5});
+}
+
+// A call is dangerous when it arrives after its client has given up and gone on elsewhere, and an
+// answer when it comes late, perhaps several times in a row. A new TTL is most so if the later
+// renewal was the first command of a new leader, for whom no time has passed.
 void SimPlatform::OnRequestLeaves(const lockservice::Request& request) {
   judge_.OnAsked(request.body);
   Cluster& cluster = wires_.cluster();
-  const bool may_delay = cluster.swarm().classes.Has(FaultClass::kClients) &&
-                         cluster.now() > delayed_until_ + seconds{2};
-  if (!may_delay || !GivesNewTtl(request) || !random_.Chance(1, 3)) return;
-  const Duration election = cluster.swarm().replica.election_timeout_max;
-  delayed_until_ = cluster.now() + LogUniform(random_, election / 2, 4 * election);
+  const FaultClasses& classes = cluster.swarm().classes;
+  const bool may_delay = classes.Has(FaultClass::kClients) || classes.Has(FaultClass::kClog);
+  const lockservice::LeaseCall* call = LeaseCallIn(request);
+  if (!may_delay || call == nullptr || cluster.now() < next_delay_) return;
+  const bool follows_one = cluster.now() < delayed_until_ + milliseconds{100};
+  if (!random_.Chance(1, follows_one ? 2 : GivesNewTtl(*call) ? 4 : 8)) return;
+  const bool holds_up_answer = !GivesNewTtl(*call) && random_.Chance(1, 2);
+  delayed_from_ = cluster.now() + Duration{holds_up_answer ? 1 : 0};
+  delayed_until_ = cluster.now() + DrawDelay();
+  next_delay_ = delayed_until_ + (random_.Chance(1, 2) ? seconds{2} : seconds{0});
   FollowCuts();
+  if (holds_up_answer) {
+    cluster.queue().After(Duration{1}, [&cluster, self = self_] {
+      cluster.host(self).Do([](Program& /*program*/, Instant /*now*/) {});  // for FollowCuts
+    });
+  }
   const Host* leader = cluster.Leader();
-  if (leader != nullptr && leader->id() != self_ && random_.Chance(1, 2))
-    cluster.StrikeSoon(leader->id(), {cluster.now(), FaultClass::kCrash, random_.Next(), election});
+  if (!GivesNewTtl(*call) || leader == nullptr || leader->id() == self_ || random_.Chance(1, 2))
+    return;
+  const Duration election = cluster.swarm().replica.election_timeout_max;
+  cluster.StrikeSoon(leader->id(), {cluster.now(), FaultClass::kCrash, random_.Next(), election});
 }
 
 }  // namespace paxos::sim

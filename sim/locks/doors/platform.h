@@ -47,6 +47,7 @@ class SimPlatform final : public lockservice::doors::Platform {
   void RunAlarms();
   void ServeStreams();
   void FollowCuts();
+  Duration DrawDelay();
   void OnRequestLeaves(const lockservice::Request& request);
 
   DoorWires& wires_;
@@ -58,7 +59,9 @@ class SimPlatform final : public lockservice::doors::Platform {
   std::map<DoorPort, net::StreamPort::OnStream> ports_;
   std::map<SocketId, SimStream*> streams_;
   std::set<NodeId> dialed_;
-  Time delayed_until_{};  // so long the gateway reaches no server
+  Time delayed_from_{};  // between these two, the gateway reaches no server
+  Time delayed_until_{};
+  Time next_delay_{};
   Instant wanted_ = kNever;
 };
 

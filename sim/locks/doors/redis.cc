@@ -25,7 +25,10 @@ std::string SayToRedis(DoorStep step, DoorAttempt& attempt, Random& random) {
   const std::string ttl = std::to_string(attempt.ttl.count());
   const std::uint64_t way = random.Below(attempt.may_be_blind ? 4 : 2);
   if (step == DoorStep::kTry) return RespOf({"SET", key, value, "NX", "PX", ttl});
-  if (step == DoorStep::kAskTime) return RespOf({"PTTL", key});
+  if (step == DoorStep::kAskTime) {
+    attempt.asks_in_seconds = way == 0;
+    return RespOf({attempt.asks_in_seconds ? "TTL" : "PTTL", key});
+  }
   if (step == DoorStep::kAskToken) return RespOf({"FENCE", key, value});
   if (step == DoorStep::kRetime) {
     if (way == 0) return RespOf({"SET", key, value, "IFEQ", value, "PX", ttl});
@@ -58,10 +61,12 @@ std::optional<DoorAnswer> HearFromRedis(DoorStep step, const DoorAttempt& attemp
                       .token = lockservice::Token{static_cast<std::uint64_t>(number)}};
   if (step == DoorStep::kAskTime) {
     PAXOS_CHECK("DOOR", number != -1, bytes);  // every lock here has a TTL
-    return number < 0 ? DoorAnswer{kLost} : DoorAnswer{kYes, milliseconds{number}};
+    const Duration unit = attempt.asks_in_seconds ? seconds{1} : milliseconds{1};
+    return number < 0 ? DoorAnswer{kLost} : DoorAnswer{kYes, number * unit};
   }
   if (number == 0) return DoorAnswer{kLost};
-  return step == DoorStep::kRetime ? DoorAnswer{kYes, validity} : DoorAnswer{kYes};
+  return step == DoorStep::kRetime ? DoorAnswer{kYes, validity}
+                                   : DoorAnswer{.kind = kYes, .was_held = !attempt.may_be_blind};
 }
 
 }  // namespace

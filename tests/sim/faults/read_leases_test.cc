@@ -58,7 +58,7 @@ TEST(ReadLeasesTest, L1_ClocksWithinTheirBoundsGiveNoStaleRead) {
 
 TEST(ReadLeasesTest, L1_ClocksBeyondTheirBoundsGiveStaleReadsOnlyWithLeasesAndNeverAWrongLog) {
   std::size_t stale_runs = 0;
-  for (Swarm swarm : SwarmsWith({kReadLeases, kBadClock}, {kPause, kPartition}, 30)) {
+  for (Swarm swarm : SwarmsWith({kReadLeases, kBadClock}, {kPause, kPartition}, 100)) {
     if (StaleReadsOf(swarm) == 0) continue;
     swarm.classes.Remove(kReadLeases);
     EXPECT_EQ(StaleReadsOf(swarm), 0U);

@@ -321,6 +321,14 @@ TEST_F(ConsulDoorTest, AnswersTroubleWithTheStatusThatClientsRepeat) {
   EXPECT_EQ(Renew(session).body, "No cluster leader: why");
 }
 
+TEST_F(ConsulDoorTest, DoesNotSayThatNothingWasDoneAfterItsFirstStep) {
+  const auto& create = Begin("PUT", "/v1/session/create", R"({"TTL":"10s"})");
+  gateway_.failure = {paxos::ErrorCode::kUnavailable, "nothing was done"};
+  Pass(std::chrono::seconds{3});  // so the session is renewed before its client hears of it
+  gateway_.Deliver();
+  EXPECT_NE(create.response.value().body.find("the outcome is unknown"), std::string::npos);
+}
+
 TEST_F(ConsulDoorTest, SaysWhatItDoesWhenAskedForMore) {
   for (const HttpResponse& response :
        {Put("a"), Get("a?recurse"), Ask("GET", "/v1/health/service/web"),
