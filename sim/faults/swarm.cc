@@ -43,7 +43,6 @@ std::uint64_t PercentOf(FaultClass fault) {
       return 25;
     case FaultClass::kLostDisk:  // each may cost a node for good
     case FaultClass::kRollback:
-      return 12;
     case FaultClass::kBadClock:  // less is demanded of such runs
     case FaultClass::kFullLog:
       return 12;

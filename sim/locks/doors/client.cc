@@ -230,7 +230,7 @@ void DoorClient::OnAnswer(Instant now, const Request& request, const DoorAnswer&
   if (request.step == DoorStep::kRelease) {
     if (answer.was_held && !request.is_repeated && !given_up_release_)
       judge_.OnWasHeld(*attempt_, request.truly_sent);
-    attempt_->keeps_lease = attempt_->keeps_lease && !request.is_repeated;
+    attempt_->ends_lease = attempt_->ends_lease || request.is_repeated;
     return OnReleased();
   }
   if (is_holding_) judge_.OnLost(*this, *attempt_);
@@ -243,7 +243,8 @@ void DoorClient::OnReleased() {
   is_done_ = is_winding_down_;
   const std::optional<SocketId> earlier = std::exchange(given_up_release_, std::nullopt);
   const bool is_alone = !earlier || wires_.Find(*earlier)->is_over;
-  if (!attempt_->keeps_lease || !is_alone || is_done_) return attempt_.reset();
+  if (!Has(DoorStep::kOpen) || attempt_->ends_lease || !is_alone || is_done_)
+    return attempt_.reset();
   attempt_ = {.name = attempt_->name, .ttl = attempt_->ttl, .lease = attempt_->lease};
   is_holding_ = false;
   until_ = lease_until_;

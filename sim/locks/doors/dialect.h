@@ -36,7 +36,7 @@ struct DoorAttempt {
   // It may use commands that name no value, since the door frees only a connection's own locks.
   bool may_be_blind = false;
   bool asks_in_seconds = false;  // for the time left
-  bool keeps_lease = false;      // its last release has named the lock, and not the lease
+  bool ends_lease = false;       // some release has named the lease, and may yet take effect
 };
 
 struct DoorAnswer {

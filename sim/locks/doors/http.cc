@@ -125,8 +125,8 @@ std::string SayToEtcd(DoorStep step, DoorAttempt& attempt, Random& random) {
             R"(,"result":"EQUAL","target":"CREATE","create_revision":0}],"success":[{"request_put":{)" +
             key + "," + value + "," + lease + "}}]}");
   }
-  attempt.keeps_lease = !attempt.note.empty() && (attempt.keeps_lease || random.Chance(1, 2));
-  if (!attempt.keeps_lease) return HttpRequestOf("POST /v3/lease/revoke", id);
+  attempt.ends_lease = attempt.ends_lease || attempt.note.empty() || random.Chance(1, 3);
+  if (attempt.ends_lease) return HttpRequestOf("POST /v3/lease/revoke", id);
   return HttpRequestOf("POST /v3/kv/txn",
                        R"({"compare":[{)" + key + R"(,"result":"EQUAL","target":"VALUE",)" + value +
                            R"(}],"success":[{"request_delete_range":{)" + key + "}}]}");
@@ -165,8 +165,8 @@ std::string SayToConsul(DoorStep step, DoorAttempt& attempt, Random& random) {
     return HttpRequestOf("PUT " + key + "?acquire=" + attempt.lease, attempt.note);
   if (step == DoorStep::kRenew) return HttpRequestOf("PUT /v1/session/renew/" + attempt.lease);
   if (step == DoorStep::kAskToken) return HttpRequestOf("GET " + key);
-  attempt.keeps_lease = attempt.keeps_lease || random.Chance(1, 2);
-  if (!attempt.keeps_lease) return HttpRequestOf("PUT /v1/session/destroy/" + attempt.lease);
+  attempt.ends_lease = attempt.ends_lease || random.Chance(1, 3);
+  if (attempt.ends_lease) return HttpRequestOf("PUT /v1/session/destroy/" + attempt.lease);
   return HttpRequestOf("PUT " + key + "?release=" + attempt.lease, attempt.note);
 }
 
