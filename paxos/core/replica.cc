@@ -526,6 +526,7 @@ void Replica::On(NodeId from, const TakeOver& message) {
 void Replica::OnLinkUp(Instant now, NodeId peer) {
   Advance(now);
   peers_.OnLinkUp(view(), outbox_, peer);
+  if (IsHealing()) fetcher_.OnHeardWhileHealing(peer);  // [H1] it may be waiting to be asked too
   proposer_.SendAgainTo(configurations(), peer);
 }
 
