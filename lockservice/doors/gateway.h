@@ -87,7 +87,7 @@ class Gateway {
   [[nodiscard]] virtual paxos::Instant judged_at() const { return paxos::kNever; }
   // Likewise: when the call that began its TTL was first sent.
   [[nodiscard]] virtual paxos::Instant sent_at() const { return judged_at(); }
-  // By how much the clock may have run ahead in all, since a kernel can count a suspend too long. A
+  // By how much the clock may be off in all, since a kernel counts a suspend only roughly. A
   // span that a client is told to trust must leave out what this has grown meanwhile.
   [[nodiscard]] virtual paxos::Duration clock_excess() const { return {}; }
   // Linearizable [R1]. A ReadEvents may wait, as objects/watch.h says.

@@ -14,8 +14,6 @@ namespace {
 constexpr std::chrono::seconds kFirstWaitMin{1};
 
 constexpr std::size_t kWaitLanes = 4;
-constexpr std::size_t kWaitsPerLaneMax = 1000;  // below what a session may have
-constexpr std::size_t kAskedBytesMax = std::size_t{32} << 20;
 constexpr std::size_t kBytesOfARequest = 1024;
 
 // About the memory that it takes until it is answered.
@@ -68,8 +66,8 @@ void CountGrant(DoorCounts& counts, paxos::Duration waited) {
 }  // namespace
 
 ClusterGateway::ClusterGateway(Platform& platform, const Server& server, Access& access,
-                               ClientOptions cluster)
-    : platform_(platform), server_(server), access_(access) {
+                               ClientOptions cluster, GatewayLimits limits)
+    : platform_(platform), server_(server), access_(access), limits_(limits) {
   // The leader is one of few, and near.
   cluster.backoff_max = std::chrono::milliseconds{100};
   while (lanes_.size() < 2 + kWaitLanes) {
@@ -118,7 +116,7 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
     return Refuse(std::move(asked),
                   {paxos::ErrorCode::kOverloaded,
                    "too many clients wait at this server (at most " +
-                       std::to_string(kWaitLanes * kWaitsPerLaneMax) + "); try later"});
+                       std::to_string(kWaitLanes * limits_.waits_per_lane_max) + "); try later"});
   }
   asked.bytes = bytes;
   asked.audited = access_.Follow(caller, operation);
@@ -218,15 +216,16 @@ paxos::Status ClusterGateway::CheckReady() const {
 paxos::Status ClusterGateway::CheckService(Kind kind, std::size_t bytes) const {
   using paxos::ErrorCode;
   if (paxos::Status ready = CheckReady(); !ready.ok()) return ready;
-  if (bytes_.at(static_cast<std::size_t>(kind)) + bytes > kAskedBytesMax)
+  if (bytes_.at(static_cast<std::size_t>(kind)) + bytes > limits_.bytes_max)
     return {ErrorCode::kOverloaded, "too many requests are pending at this server (at most " +
-                                        std::to_string(kAskedBytesMax >> 20) + " MiB); try later"};
+                                        std::to_string(limits_.bytes_max >> 20) +
+                                        " MiB); try later"};
   return paxos::Status::Ok();
 }
 
 Lane* ClusterGateway::LaneForAWait() {
   for (std::size_t i = lanes_.size() - kWaitLanes; i < lanes_.size(); ++i) {
-    if (lanes_[i].pending() < kWaitsPerLaneMax) return &lanes_[i];
+    if (lanes_[i].pending() < limits_.waits_per_lane_max) return &lanes_[i];
   }
   return nullptr;
 }
@@ -252,6 +251,13 @@ void ClusterGateway::FollowQuorum() {
     if (asked.lane != nullptr) sent.push_back(id);
   }
   for (const std::uint64_t id : sent) GiveUp(id);
+}
+
+// The clock may also have missed that much, so a grant that is on its way may be later than it
+// seems.
+void ClusterGateway::OnResume(paxos::Instant /*now*/) {
+  clock_excess_ += paxos::kResumeErrorMax;
+  for (auto& [id, asked] : asked_) asked.sent -= paxos::kResumeErrorMax;
 }
 
 // It comes after the turns of the lanes. What a callback has given to a lane whose turn was over
@@ -306,7 +312,12 @@ void ClusterGateway::OnDeadline(std::uint64_t id, Asked& asked, const CallResult
 // `reply` is that of the take, or of a renewal after it.
 void ClusterGateway::OnTake(std::uint64_t id, Asked& asked, paxos::Result<OperationReply> reply) {
   Taking& taking = *asked.taking;
-  if (!reply.has_value() && taking.granted) return Finish(id, GrantedInVain());
+  // Whoever has tried and gone may have seen on another connection that it holds the lock.
+  const bool is_unheard = !asked.on_reply && taking.waits;
+  if (!reply.has_value() && taking.granted) {
+    if (is_unheard) CloseUnheard(asked.tenant, taking.granted->lease);
+    return Finish(id, GrantedInVain());
+  }
   if (!reply.has_value() || !taking.ttl) return Finish(id, std::move(reply));
   const auto* leased = std::get_if<Leased>(&*reply);
   if (leased == nullptr) {
@@ -315,8 +326,7 @@ void ClusterGateway::OnTake(std::uint64_t id, Asked& asked, paxos::Result<Operat
   }
   if (!taking.granted) taking.granted = *leased;
   taking.granted->ttl = leased->ttl;
-  // Whoever has tried and gone may have seen on another connection that it holds the lock.
-  if (!asked.on_reply && taking.waits) CloseUnheard(asked.tenant, leased->lease);
+  if (is_unheard) CloseUnheard(asked.tenant, leased->lease);
 
   const paxos::Instant now = platform_.Now();
   judged_at_ = now;

@@ -25,11 +25,17 @@
 
 namespace lockservice::doors {
 
+struct GatewayLimits {
+  std::size_t bytes_max = std::size_t{32} << 20;  // of the pending requests of each kind
+  std::size_t waits_per_lane_max = 1000;          // below what a session may have
+};
+
 class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
  public:
   // `cluster` names the client ports of some servers, and the log of `server`, which must have been
   // started, has the rest. The others must outlive the gateway.
-  ClusterGateway(Platform& platform, const Server& server, Access& access, ClientOptions cluster);
+  ClusterGateway(Platform& platform, const Server& server, Access& access, ClientOptions cluster,
+                 GatewayLimits limits = {});
   ~ClusterGateway() override;
 
   paxos::Result<Caller> Admit(const Credentials& credentials) override;
@@ -87,7 +93,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
 
   void Forget(std::uint64_t id) override;
   paxos::Instant OnTurn(paxos::Instant now) override;
-  void OnResume(paxos::Instant /*now*/) override { clock_excess_ += paxos::kResumeErrorMax; }
+  void OnResume(paxos::Instant now) override;
   void FollowMembers();
   void FollowQuorum();
 
@@ -112,6 +118,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   Platform& platform_;
   const Server& server_;
   Access& access_;
+  const GatewayLimits limits_;
   std::deque<Lane> lanes_;  // for calls, for reads, and then those for waits
   std::map<std::uint64_t, Asked> asked_;
   std::vector<std::pair<std::uint64_t, paxos::Status>> refusals_;  // to be told in this turn

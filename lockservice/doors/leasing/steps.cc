@@ -85,13 +85,18 @@ void Steps::Send(LeaseCall call, Then<OperationReply> then) const {
                   });
 }
 
+// It jumps ahead at a resume, since the clock may have missed a part of the suspend.
+paxos::Instant Steps::Now() const {
+  return exchange_->now() + exchange_->context().gateway.clock_excess();
+}
+
 // An answer may use up half of the padding. The rest is for the way to the client and for drift.
 bool Steps::IsLate(paxos::Instant sent, milliseconds asked) const {
-  return exchange_->now() - sent > asked / 20 + milliseconds{500};
+  return Now() - sent > asked / 20 + milliseconds{500};
 }
 
 void Steps::Open(milliseconds asked, std::string label, Then<LeaseId> then) const {
-  const paxos::Instant sent = exchange_->now();
+  const paxos::Instant sent = Now();
   Act(OpenLease{Padded(asked), std::move(label)},
       [*this, asked, sent, then = std::move(then)](const OperationReply& reply) {
         const auto* leased = std::get_if<Leased>(&reply);
@@ -109,7 +114,7 @@ void Steps::Renew(LeaseId lease, Then<std::optional<milliseconds>> then) const {
 
 void Steps::RenewInTime(LeaseId lease, int tries, Then<std::optional<milliseconds>> then) const {
   if (tries == 0) return Fail(TooSlow());
-  const paxos::Instant sent = exchange_->now();
+  const paxos::Instant sent = Now();
   Act(RenewLease{lease},
       [*this, lease, tries, sent, then = std::move(then)](const OperationReply& reply) {
         const auto* leased = std::get_if<Leased>(&reply);
@@ -139,7 +144,7 @@ void Steps::Try(TakeInLease in, Then<Tried> then) const {
 
 // A grant whose answer is late may be over, so it is looked up before the client hears of it.
 void Steps::TakeNow(const TakeInLease& in, Then<Tried> then) const {
-  Act(in, [*this, name = in.take.claims.front().name, lease = in.lease, sent = exchange_->now(),
+  Act(in, [*this, name = in.take.claims.front().name, lease = in.lease, sent = Now(),
            then = std::move(then)](const OperationReply& reply) {
     if (std::holds_alternative<Denied>(reply))
       return LookAt(name, [then](const Sight& sight) { then({.busy = sight}); });
@@ -155,7 +160,7 @@ void Steps::TakeNow(const TakeInLease& in, Then<Tried> then) const {
 }
 
 void Steps::Rewrite(const RewriteHeld& rewrite, Then<OperationReply> then) const {
-  Act(rewrite, [*this, name = rewrite.name, token = rewrite.token, sent = exchange_->now(),
+  Act(rewrite, [*this, name = rewrite.name, token = rewrite.token, sent = Now(),
                 then = std::move(then)](const OperationReply& reply) {
     if (!IsLate(sent, {})) return then(reply);
     LookAt(name, [then, token, reply](const Sight& sight) {

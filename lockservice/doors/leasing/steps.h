@@ -87,6 +87,7 @@ class Steps {
   void RenewInTime(LeaseId lease, int tries,
                    Then<std::optional<std::chrono::milliseconds>> then) const;
   void TakeNow(const TakeInLease& in, Then<Tried> then) const;
+  [[nodiscard]] paxos::Instant Now() const;
   [[nodiscard]] bool IsLate(paxos::Instant sent, std::chrono::milliseconds asked) const;
 
   http::Exchange* exchange_;
