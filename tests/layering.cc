@@ -59,7 +59,7 @@ const std::vector<Part>& Parts() {
        std::regex("\"(paxos|storage|net|lockservice)/.*|<(boost|fmt|spdlog|CLI|openssl)/.*|" +
                   kPosix + "|" + kStd)},
       {"the doors in paxsim", std::regex("sim/locks/doors/.*"),
-       std::regex("\"(paxos|sim|lockservice)/.*|<boost/json/.*|" + kStd)},
+       std::regex("\"(paxos|sim|lockservice)/.*|<(boost/json|fmt)/.*|" + kStd)},
       {"the program paxsim", std::regex("sim/(locks|paxsim)/.*"),
        std::regex("\"(paxos|sim|lockservice)/.*|\"net/peers/hello\\.h\"|"
                   "<(boost/(serialization|archive|mpl|json)|fmt|CLI)/.*|" +

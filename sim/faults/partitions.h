@@ -32,10 +32,11 @@ class Partitions {
   void Isolate(NodeId node, Duration lasts);
   // The others hear the node alone, and it hears them all.
   void Estrange(NodeId node, Duration lasts);
+  // Holds back what it sends and receives.
+  void ClogFor(NodeId node, Duration after, Duration lasts);
 
  private:
   void CutFor(NodeId from, NodeId to, Duration lasts);
-  void ClogFor(NodeId node, Duration after, Duration lasts);
   // The i-th node of the circle.
   [[nodiscard]] NodeId At(NodeId first, std::size_t i) const;
   // Cuts every pair for which not `may_send(i, k)`.

@@ -36,6 +36,11 @@ void ReadLeaseJudge::CheckLeader(NodeId leader) const {
     PAXOS_CHECK("L1", !replica.HoldsReadLease(views_.clock(leader)), leader, ballot, prefix,
                 higher->first, higher->second);
   }
+  const bool is_granted = replica.configurations().voters().HasQuorum([&](NodeId voter) {
+    const auto grant = granted_until_.find({voter, ballot});
+    return voter == leader || (grant != granted_until_.end() && views_.now() < grant->second);
+  });
+  PAXOS_CHECK("L1", is_granted || !replica.HoldsReadLease(views_.clock(leader)), leader, ballot);
 }
 
 // ---- voters ---------------------------------------------------------------------------------
@@ -60,6 +65,8 @@ void ReadLeaseJudge::OnGrant(NodeId voter, const ReadLeaseAck& grant) {
   const Duration lasts = (grant.lease - kGranuleMax) * kMillion / (kMillion + *drift_max_);
   Time& until = bound_until_[voter][grant.ack.ballot];
   until = std::max(until, views_.told_before(voter).when + lasts);
+  Time& at_most = granted_until_[{voter, grant.ack.ballot}];
+  at_most = std::max(at_most, views_.now() + grant.lease);
 }
 
 void ReadLeaseJudge::CheckPromise(NodeId voter, const Promise& promise) {

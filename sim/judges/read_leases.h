@@ -6,12 +6,13 @@
 // That breaks only when several things meet. So the voter's part is also judged by itself: a grant
 // is on its disk (INV-5), and no Promise of a higher ballot leaves it before a clock that is as
 // fast as allowed has counted the grant down, restarts or not, unless the leader has ended the
-// lease.
+// lease. And the leader's: it holds a lease only while the grants of a quorum have not run out.
 #pragma once
 
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "sim/world/clock.h"
 #include "sim/world/observer.h"
@@ -41,7 +42,8 @@ class ReadLeaseJudge final : public Observer {
   const NodeViews& views_;
   std::set<NodeId> leaders_;
   std::map<Ballot, Slot> reach_;  // the highest slot in which each ballot could choose
-  std::map<NodeId, std::map<Ballot, Time>> bound_until_;  // at the least
+  std::map<NodeId, std::map<Ballot, Time>> bound_until_;     // at the least
+  std::map<std::pair<NodeId, Ballot>, Time> granted_until_;  // at the most
   std::set<Ballot> ended_;
 };
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "paxos/check.h"
+
 namespace paxos::sim {
 namespace {
 
@@ -54,6 +56,23 @@ Levels LevelsInForceOn(const DiskImage& image) {
     needed = Higher(needed, LevelsOf(stored->entry));
   }
   return needed;
+}
+
+void RaiseJudge::OnTurnEnd(NodeId id, const Node& node) {
+  Levels& levels = understood_[id];
+  levels = Higher(levels, node.replica().options().levels);
+}
+
+void RaiseJudge::OnSend(const Envelope& envelope) {
+  const auto* accept = std::get_if<Accept>(&envelope.message);
+  if (accept == nullptr || accept->entry->first_ballot != accept->ballot) return;
+  const std::optional<Levels> to = RaiseOf(*accept->entry);
+  if (!to) return;
+  const auto& voters = views_.replica(envelope.from)->configurations().voters().voters();
+  const auto left_behind =
+      std::ranges::count_if(voters, [&](NodeId voter) { return !understood_[voter].Cover(*to); });
+  const auto most = has_changes_ ? (std::ssize(voters) - 1) / 2 : 0;
+  PAXOS_CHECK("U1", left_behind <= most, envelope.from, *to, left_behind);
 }
 
 }  // namespace paxos::sim

@@ -2,9 +2,12 @@
 // that raises the log beyond what it understands, neither by a peer nor by its own disk.
 #pragma once
 
+#include <map>
+
 #include "paxos/core/message.h"
 #include "paxos/levels.h"
 #include "sim/world/disk_image.h"
+#include "sim/world/observer.h"
 
 namespace paxos::sim {
 
@@ -13,5 +16,20 @@ Levels LevelsIn(const Message& message);
 Levels LevelsOn(const DiskImage& image);
 // Without chosen entries that are void [V1], which a start behind a checkpoint does not read.
 Levels LevelsInForceOn(const DiskImage& image);
+
+// A leader raises the log only to what each voter has at some time understood. For a change of
+// members, a quorum is enough.
+class RaiseJudge final : public Observer {
+ public:
+  RaiseJudge(const NodeViews& views, bool has_changes) : views_(views), has_changes_(has_changes) {}
+
+  void OnSend(const Envelope& envelope) override;
+  void OnTurnEnd(NodeId id, const Node& node) override;
+
+ private:
+  const NodeViews& views_;
+  const bool has_changes_;
+  std::map<NodeId, Levels> understood_;
+};
 
 }  // namespace paxos::sim

@@ -23,6 +23,10 @@ void Aim::OnStart(NodeId node, const DiskImage& /*image*/) {
 }
 
 void Aim::OnSend(const Envelope& envelope) {
+  const auto* prepare = std::get_if<Prepare>(&envelope.message);
+  if (prepare != nullptr && std::exchange(last_prepared_, prepare->ballot) != prepare->ballot &&
+      Takes(4))
+    Duel(envelope.from);
   const auto* accept = std::get_if<Accept>(&envelope.message);
   if (accept == nullptr || accept->slot <= last_special_ || IsForStateMachine(*accept->entry))
     return;
@@ -49,12 +53,35 @@ void Aim::OnTurnEnd(NodeId id, const Node& node) {
   if (Takes(2)) ElectWithinLease(id);
 }
 
+// The third candidate then finds the votes of both.
+void Aim::OnLead(NodeId node, const Ballot& /*ballot*/) {
+  if (node != duelist_) return;
+  duelist_ = {};
+  Restart(node, LogUniform(random_, milliseconds{1}, cluster_.swarm().replica.heartbeat_interval));
+}
+
 void Aim::OnNaming(NodeId node, const SnapshotNaming& naming) {
   const bool carries_change = naming.snapshot.members.configurations.size() > 1;
   if (carries_change && random_.Chance(1, 2)) Restart(node, Moment());
 }
 
 // ---- the strikes ----------------------------------------------------------------------------
+
+// A rival campaigns in the same round, and is heard only when the candidate has begun to lead.
+void Aim::Duel(NodeId candidate) {
+  const NodeId rival = Anybody();
+  if (rival <= candidate || !cluster_.swarm().classes.Has(FaultClass::kClog)) return;
+  duelist_ = rival;
+  const Duration lasts = Moment();
+  const Duration leads_for = DurationBetween(random_, Duration{}, lasts);
+  const Duration is_away_for = lasts + Moment();
+  After(Duration{}, [=, this] {
+    partitions_.Arrange(cluster_.Present());
+    partitions_.ClogFor(rival, Duration{}, lasts);
+    partitions_.ClogFor(candidate, leads_for, is_away_for);
+  });
+  After(Duration{1}, [this, rival] { cluster_.host(rival).Campaign(); });
+}
 
 // The leader goes on answering reads, while those who have granted its lease forget it once or
 // twice, and are in a hurry to elect another.

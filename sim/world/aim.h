@@ -22,9 +22,11 @@ class Aim final : public Observer {
   void OnStart(NodeId node, const DiskImage& image) override;
   void OnSend(const Envelope& envelope) override;
   void OnTurnEnd(NodeId id, const Node& node) override;
+  void OnLead(NodeId node, const Ballot& ballot) override;
   void OnNaming(NodeId node, const SnapshotNaming& naming) override;
 
  private:
+  void Duel(NodeId candidate);
   void ElectWithinLease(NodeId leader);
   void UpgradeDuringCut();
   void AroundChange(NodeId leader);
@@ -45,6 +47,8 @@ class Aim final : public Observer {
   Time next_{};
   Time next_look_{};  // at who holds a read lease
   std::uint64_t version_ = 0;
+  Ballot last_prepared_{};
+  NodeId duelist_{};     // who is struck when it has begun to lead
   Slot last_special_{};  // that raised the log, or changed the members
   bool is_calm_ = false;
 };

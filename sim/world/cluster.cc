@@ -45,6 +45,7 @@ Cluster::Cluster(const Swarm& swarm, Workload& workload, Trace& trace)
       quiet_(swarm_, queue_),
       members_judge_(swarm_.machines(), members(), *this),
       lease_judge_(AssumedOf(swarm_).drift_max, *this),
+      raise_judge_(*this, swarm_.spares > 0),
       operator_(std::make_unique<Operator>(*this)),
       audit_(std::make_unique<MachineAudit>(workload, invariants_.log(), swarm.seed)),
       observers_{audit_.get(), &invariants_, &members_judge_, &compaction_,
@@ -57,6 +58,7 @@ Cluster::Cluster(const Swarm& swarm, Workload& workload, Trace& trace)
       aim_(std::make_unique<detail::Aim>(*this, partitions_)) {
   if (swarm_.classes.Has(FaultClass::kAim) && swarm_.has_timeouts) observers_.push_back(aim_.get());
   if (swarm_.classes.Has(FaultClass::kReadLeases)) observers_.push_back(&lease_judge_);
+  if (swarm_.classes.Has(FaultClass::kUpgrade)) observers_.push_back(&raise_judge_);
   if (swarm_.strikes) strikes_.Restrict(*swarm_.strikes);
   const HostWorld world{queue_,   chance_, swarm_,    trace_, network_,
                         sockets_, *this,   workload_, *this};

@@ -17,6 +17,7 @@
 #include "sim/judges/read_probes.h"
 #include "sim/judges/state_digests.h"
 #include "sim/judges/traffic.h"
+#include "sim/judges/upgrades.h"
 #include "sim/members/judge.h"
 #include "sim/world/host.h"
 #include "sim/world/quiet_world.h"
@@ -187,6 +188,7 @@ class Cluster final : private NetworkEvents,
   StateDigests digests_;
   MembersJudge members_judge_;
   ReadLeaseJudge lease_judge_;
+  RaiseJudge raise_judge_;
   std::unique_ptr<Operator> operator_;
   std::unique_ptr<MachineAudit> audit_;
   std::vector<Observer*> observers_;

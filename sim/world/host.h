@@ -75,6 +75,7 @@ class Host final : private StorageEvents {
   void Retire();
   // It hears these peers no more, though they hear it; an empty set ends that.
   void SetUnheard(std::set<NodeId> peers) { unheard_ = std::move(peers); }
+  [[nodiscard]] bool Hears(NodeId peer) const { return !unheard_.contains(peer); }
 
   // ---- inputs
   void OnMessage(const Envelope& envelope);

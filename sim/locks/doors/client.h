@@ -1,8 +1,8 @@
 // A client of one door, with the habits of real lock libraries. It knows one address, which leads
 // to any server, and keeps a pool of connections. It polls, sends again after a broken connection,
 // gives up on a request and goes on, looks whether an unanswered take has worked, stalls, releases
-// what it does not hold, uses a lease again, and often does not release. It believes every time
-// that it is told.
+// what it does not hold, uses a lease or a value again, and often does not release. It believes
+// every time that it is told.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@ struct DoorClientOptions {
   std::uint64_t names = 2;
   Duration think_mean = milliseconds{200};
   Duration ttl_max = seconds{6};
-  bool may_be_blind = false;  // see DoorAttempt
+  Blindness blindness = Blindness::kNone;
 };
 
 class DoorClient final : public ClientHost {
@@ -30,8 +30,11 @@ class DoorClient final : public ClientHost {
   DoorClient(DoorWires& wires, DoorJudge& judge, ClientId id, Dialect dialect,
              const DoorClientOptions& options);
 
-  // From here on it only gets one more lock, of a name of its own, to show that the door works.
-  void WindDown() { is_winding_down_ = true; }
+  // From here on it only gets one more lock, of a name of its own, to show that a door works.
+  void WindDown() {
+    is_winding_down_ = true;
+    pool_max_ = 1;
+  }
   [[nodiscard]] bool IsDone() const { return is_done_ || !IsUp(); }
   [[nodiscard]] std::uint64_t requests() const { return requests_; }
 
@@ -43,6 +46,7 @@ class DoorClient final : public ClientHost {
     std::optional<SocketId> socket{};  // once it is sent
     Instant sent{};
     Time truly_sent{};
+    CommandIndex asked{};
     std::uint64_t clock_epoch = 0;
     Instant until_before{};  // what holds if nothing is done
     bool is_repeated = false;
@@ -67,16 +71,23 @@ class DoorClient final : public ClientHost {
   [[nodiscard]] Instant next_wakeup() const override { return wakeup_; }
 
   [[nodiscard]] bool Has(DoorStep step) const;
+  [[nodiscard]] std::string OwnName() const { return "own-" + ShortText(id()); }
   milliseconds DrawTtl();
   Duration DrawPatience();
   DoorStep NextStep();
+  std::optional<DoorStep> BeginAttempt();
   void Ask(Instant now, DoorStep step);
   void PickLink(Instant now);
+  NodeId PickServer();
   void Send(Instant now);
+  Request TakeRequest();
   void DropRequest();
   void Think(Instant now);
+  void TellJudge(Instant now, NodeId door, const DoorAnswer& answer);
   void OnAnswer(Instant now, const Request& request, const DoorAnswer& answer);
+  void OnNothingDone(const Request& request);
   void OnYes(Instant now, const Request& request, const DoorAnswer& answer);
+  std::optional<Instant> TrustIn(Instant now, const Request& request, const DoorAnswer& answer);
   void OnReleased();
   void Believe(Instant until);
 
@@ -85,8 +96,11 @@ class DoorClient final : public ClientHost {
   const Dialect dialect_;
   const DoorClientOptions options_;
   Random random_{0};
-  std::map<LinkId, SocketId> pool_;
+  std::map<LinkId, Line> pool_;
+  std::uint64_t pool_max_ = 1;
   LinkId last_link_{};
+  NodeId server_{};          // that it has used last
+  bool fails_over_ = false;  // the next request goes to another
   std::optional<Request> request_;
   Instant wakeup_ = kNever;  // of the next step, or when it gives up on the request
 
@@ -95,7 +109,12 @@ class DoorClient final : public ClientHost {
   Instant until_{};  // so long its lock or its lease lasts
   std::vector<Doubt> doubts_;
   std::optional<DoorStep> next_step_;
+  Instant lurks_until_ =
+      Instant::min();  // so long a stall goes on, unless another has taken its lock
   bool has_seen_delay_ = false;
+  int failures_ = 0;           // in a row; it backs off
+  bool may_use_note_ = false;  // it was granted
+  milliseconds ttl_before_{};
   Instant lease_until_{};                     // before the release
   std::optional<SocketId> given_up_release_;  // which the door may still carry out
 

@@ -19,48 +19,85 @@ enum class DoorStep : std::uint8_t {
   kOpen,  // a lease, in which the lock is then taken
   kTry,
   kWait,
-  kRenew,    // with the TTL that it has
-  kRetime,   // with a new one, which may be shorter
-  kAskTime,  // that is left
+  kRenew,     // with the TTL that it has
+  kRetime,    // with a new one, which may be shorter
+  kAdd,       // to the time that is left
+  kTryAgain,  // although it holds the lock
+  kTryMore,   // another lock in the same lease
+  kAskTime,   // that is left
   kAskToken,
+  kLook,    // who holds the lock
+  kMeddle,  // with another's lock, in a way that must not end it before its time
   kRelease,
 };
 
+// Whether Redis' clients use commands that name no value, and by which --redis-del.
+enum class Blindness : std::uint8_t { kNone, kOwn, kUser };
+
 // What a client knows of one acquisition.
 struct DoorAttempt {
-  std::string name{};
-  std::string note{};  // no other try has it; empty if the door gives the hold a note of its own
+  std::vector<std::string> names{};  // one or two
+  std::string next_name{};           // the second, if it comes to that
+  std::string note{};                // empty if the door gives the hold a note of its own
+  bool is_note_used = false;         // by an earlier take too
   std::chrono::milliseconds ttl{};
+  std::chrono::milliseconds ttl_max{};  // of all its requests
+  std::chrono::milliseconds added{};    // by all of them
+  std::chrono::milliseconds lock_delay{};
   std::string lease{};
   lockservice::Token token{};
-  // It may use commands that name no value, since the door frees only a connection's own locks.
-  bool may_be_blind = false;
-  bool asks_in_seconds = false;  // for the time left
-  bool ends_lease = false;       // some release has named the lease, and may yet take effect
+  Blindness blindness = Blindness::kNone;
+  bool ends_lease =
+      false;  // a late request may yet act on it or the note, so neither is used again
+  bool waives_delay = false;  // some release does without the lock-delay
+  CommandIndex looked_at{};   // the state that the last look has shown, if the door says it
+
+  // ---- of the last request
+  std::uint64_t way = 0;             // which of its forms it had
+  bool has_steps = false;            // it may fail after a grant that is over by then
+  bool is_blind = false;             // it may act on another's lock
+  std::chrono::milliseconds wait{};  // for so long its answer may wait; 0: no time was given
+
+  [[nodiscard]] const std::string& name() const { return names.front(); }
+};
+
+// What an answer says of a lock.
+struct DoorSight {
+  bool is_held = false;
+  bool is_live = false;        // and neither broken nor given up
+  lockservice::Token token{};  // 0: it does not say
+  std::optional<std::string> note{};
 };
 
 struct DoorAnswer {
   enum class Kind : std::uint8_t {
     kYes,
-    kBusy,  // somebody holds the lock
-    kLost,  // the lock or the lease is not this client's any more
+    kBusy,     // somebody holds the lock
+    kLost,     // the lock or the lease is not this client's any more
+    kRefused,  // by a rule, and nothing was done
     kNothingDone,
     kUnknown,
   };
   Kind kind = Kind::kUnknown;
-  std::optional<Duration> trust{};  // for so long the lock or the lease lasts
+  // For so long the lock or the lease lasts, counted from the request, and from the answer.
+  std::optional<Duration> trust{};
+  std::optional<Duration> trust_from_answer{};
   lockservice::Token token{};
   std::string lease{};
   bool was_held = false;  // until this release
+  std::optional<DoorSight> sight{};
+  CommandIndex index{};               // of the state that was seen
+  std::optional<Duration> age_max{};  // of that state, if it may be stale
 };
 
 struct Dialect {
   std::string_view name{};
   DoorPort port{};
-  std::vector<DoorStep> steps{};  // that the door has, but for kTry and kRelease
+  std::vector<DoorStep> steps{};  // that a holder draws from; those before kRenew release
   bool has_whole_seconds = false;
-  // Its clients count `trust` from the answer, and not from the request. That of kAskTime never.
-  bool counts_from_answer = false;
+  bool takes_two_names = false;
+  // Of a wait that leaves out kOpen; 0: it cannot.
+  std::chrono::milliseconds ttl_without_lease{};
   // It may change what the attempt is known by.
   std::string (*say)(DoorStep step, DoorAttempt& attempt, Random& random) = nullptr;
   // None: the answer is not complete yet. A failed check if it makes no sense.

@@ -7,15 +7,17 @@ namespace paxos::sim {
 
 // Some runs have next to no load: then a renewal can be all that a new leader sees of a lease.
 DoorWorld::DoorWorld(Cluster& cluster, LockJudge& judge, Duration clock_slack, ClientId last_client)
-    : locks_(judge), judge_(judge, clock_slack) {
+    : judge_(cluster, judge, clock_slack) {
   wires_.Attach(cluster);
   judge.AddSpectator(judge_);
   Random random = cluster.chance().Of(Subject::kWorkload, 30);
-  const std::uint64_t clients = LogUniform(random, 1, 8);
-  options_.names = random.Between(1, clients);
+  const std::uint64_t clients = random.Chance(1, 5) ? random.Between(1, 2) : random.Between(3, 14);
+  options_.names = random.Between(1, 3 * clients / 2);
   options_.think_mean =
-      LogUniform(random, milliseconds{50}, milliseconds{200}) * static_cast<int>(clients);
-  options_.may_be_blind = random.Chance(1, 2);
+      LogUniform(random, milliseconds{30}, milliseconds{120}) * static_cast<int>(clients);
+  options_.blindness = static_cast<Blindness>(random.Below(3));
+  if (cluster.swarm().classes.Has(FaultClass::kTinyKnobs))
+    limits_ = {.bytes_max = LogUniform(random, 2048, 8192), .waits_per_lane_max = 1};
   std::vector<Dialect> dialects = AllDialects();
   // Some mistakes need two clients of the same door.
   if (random.Chance(1, 2)) dialects = {Dialect(dialects[random.Below(dialects.size())])};
@@ -31,8 +33,10 @@ std::unique_ptr<Program> DoorWorld::Start(const Seams& seams, lockservice::Serve
   for (const MemberInfo& member : seams.options.known_members)
     client.endpoints.push_back(member.client_address);
   return std::make_unique<DoorProgram>(
-      seams, DoorProgram::Options{std::move(server), std::move(client), options_.may_be_blind},
-      wires_, locks_);
+      seams,
+      DoorProgram::Options{std::move(server), std::move(client), limits_,
+                           options_.blindness == Blindness::kOwn},
+      wires_, judge_);
 }
 
 void DoorWorld::OnHeal() {

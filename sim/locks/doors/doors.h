@@ -12,9 +12,8 @@ namespace paxos::sim {
 
 class DoorWorld {
  public:
-  // A gateway closes its sessions after 20 idle seconds at most, and those of a dead one end
-  // sooner.
-  static constexpr Duration kSettleTime = seconds{45};
+  // The longest lease has 67 seconds. A gateway closes its sessions after 20 idle seconds at most.
+  static constexpr Duration kSettleTime = seconds{100};
 
   // Its clients get the ids behind `last_client`. All must outlive it.
   DoorWorld(Cluster& cluster, LockJudge& judge, Duration clock_slack, ClientId last_client);
@@ -29,10 +28,10 @@ class DoorWorld {
   [[nodiscard]] std::uint64_t beliefs() const { return judge_.beliefs(); }
 
  private:
-  LockJudge& locks_;
   DoorWires wires_;
   DoorJudge judge_;
   DoorClientOptions options_;
+  lockservice::doors::GatewayLimits limits_;
   std::deque<DoorClient> clients_;
 };
 

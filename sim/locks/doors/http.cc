@@ -1,4 +1,6 @@
 // What clients send to the three doors of the HTTP port: our own API, etcd's and Consul's.
+#include <fmt/format.h>
+
 #include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 
@@ -19,7 +21,9 @@ std::string HttpRequestOf(const std::string& line, const std::string& body = "")
 struct HttpAnswer {
   int status = 0;
   std::string body{};
+  CommandIndex index{};  // Consul's
 
+  [[nodiscard]] bool Says(const char* text) const { return body.find(text) != std::string::npos; }
   // Of the body as JSON, by a pointer such as "/header/revision"; empty if it has no such field.
   [[nodiscard]] std::string Field(std::string_view pointer) const {
     boost::system::error_code error;
@@ -49,13 +53,14 @@ struct HttpAnswer {
   }
   // Of a status that says nothing about the lock.
   [[nodiscard]] DoorAnswer Failure() const {
-    PAXOS_CHECK("DOOR", status >= 500 || status == 429, status, body);
-    return {body.find("nothing was done") != std::string::npos ? kNothingDone : kUnknown};
+    PAXOS_CHECK("DOOR", status >= 500 || status == 429 || status == 408, status, body);
+    return {status == 429 || Says("nothing was done") ? kNothingDone : kUnknown};
   }
 };
 
 std::optional<HttpAnswer> ParseHttpAnswer(std::string_view bytes) {
   constexpr std::string_view kLength = "\r\nContent-Length: ";
+  constexpr std::string_view kIndex = "\r\nX-Consul-Index: ";
   const std::size_t end = bytes.find("\r\n\r\n");
   if (end == std::string_view::npos) return std::nullopt;
   const std::size_t length = bytes.find(kLength);
@@ -64,153 +69,312 @@ std::optional<HttpAnswer> ParseHttpAnswer(std::string_view bytes) {
   const std::string_view body = bytes.substr(end + 4);
   if (body.size() < wanted) return std::nullopt;
   PAXOS_CHECK("DOOR", body.size() == wanted, bytes);
-  return HttpAnswer{std::stoi(std::string(bytes.substr(9, 3))), std::string(body)};
+  HttpAnswer answer{std::stoi(std::string(bytes.substr(9, 3))), std::string(body)};
+  if (const std::size_t index = bytes.find(kIndex); index < end)
+    answer.index = CommandIndex{std::stoull(std::string(bytes.substr(index + kIndex.size(), 20)))};
+  return answer;
 }
 
 template <DoorAnswer (*kUnderstand)(DoorStep, const DoorAttempt&, const HttpAnswer&)>
 std::optional<DoorAnswer> HearOverHttp(DoorStep step, const DoorAttempt& attempt,
                                        std::string_view bytes) {
   const std::optional<HttpAnswer> answer = ParseHttpAnswer(bytes);
-  return answer ? std::optional(kUnderstand(step, attempt, *answer)) : std::nullopt;
+  if (!answer) return std::nullopt;
+  return step == DoorStep::kMeddle ? DoorAnswer{kYes} : kUnderstand(step, attempt, *answer);
 }
 
 std::string WholeSecondsOf(const DoorAttempt& attempt) {
   return std::to_string(attempt.ttl / seconds{1});
 }
 
+// A break leaves the hold until its lease ends. Clients of all three doors can send it.
+std::string BreakOf(const DoorAttempt& attempt) {
+  return HttpRequestOf("POST /api/v1/break", "name=" + attempt.name() + "&reason=test");
+}
+
 // ---- our own --------------------------------------------------------------------------------
 
 std::string SayToApi(DoorStep step, DoorAttempt& attempt, Random& random) {
-  const std::string name = "name=" + attempt.name;
+  const std::string name = "name=" + attempt.name();
+  const std::string names =
+      attempt.names.size() == 1 ? name : "names=" + attempt.names[0] + "&names=" + attempt.names[1];
   const std::string ttl = "&ttl=" + std::to_string(attempt.ttl.count()) + "ms";
-  const std::string held = name + "&token=" + ShortText(attempt.token);
-  const std::string take = name + ttl + "&note=" + attempt.note;
+  const std::string token = "&token=" + ShortText(attempt.token);
+  const std::string take = names + ttl + "&note=" + attempt.note;
   if (step == DoorStep::kTry) return HttpRequestOf("POST /api/v1/acquire", take);
-  if (step == DoorStep::kWait)
+  if (step == DoorStep::kWait) {
+    attempt.wait = milliseconds{random.Between(1, attempt.ttl > seconds{20} ? 40'000 : 4000)};
     return HttpRequestOf("POST /api/v1/acquire",
-                         take + "&wait=" + std::to_string(random.Between(1, 4000)) + "ms");
-  if (step == DoorStep::kRelease) return HttpRequestOf("POST /api/v1/release", held);
-  return HttpRequestOf("POST /api/v1/renew", step == DoorStep::kRetime ? held + ttl : held);
+                         take + "&wait=" + std::to_string(attempt.wait.count()) + "ms");
+  }
+  if (step == DoorStep::kMeddle) return BreakOf(attempt);
+  if (step == DoorStep::kLook) {
+    if (attempt.token != lockservice::Token{})
+      return HttpRequestOf("GET /api/v1/check?" + name + token);
+    attempt.way = random.Chance(1, 2) ? 0 : random.Between(1, 2000);  // the age that will do
+    return HttpRequestOf(
+        "GET /api/v1/lock?" + name + "&" +
+        (attempt.way == 0 ? "consistency=linearizable" : fmt::format("max_age={}ms", attempt.way)));
+  }
+  if (step == DoorStep::kRelease) return HttpRequestOf("POST /api/v1/release", names + token);
+  return HttpRequestOf("POST /api/v1/renew",
+                       names + token + (step == DoorStep::kRetime ? ttl : ""));
 }
 
-DoorAnswer UnderstandApi(DoorStep step, const DoorAttempt& /*attempt*/, const HttpAnswer& answer) {
+DoorSight SightAtApi(const DoorAttempt& attempt, const HttpAnswer& answer) {
+  if (attempt.token != lockservice::Token{}) return {.is_held = true, .token = attempt.token};
+  const std::string state = answer.Field("/holders/0/state");
+  if (state != "held" && state != "broken") return {.is_held = answer.Field("/free").empty()};
+  return {.is_held = true,
+          .token = answer.TokenAt("/holders/0/token"),
+          .note = answer.Field("/holders/0/note")};
+}
+
+DoorAnswer UnderstandApi(DoorStep step, const DoorAttempt& attempt, const HttpAnswer& answer) {
   if (answer.status == 409) return {kBusy};
   if (answer.status == 410) return {kLost};
   if (answer.status == 503) return {kNothingDone};
   if (answer.status != 200) return answer.Failure();
-  if (step == DoorStep::kRelease) return {.kind = kYes, .was_held = true};
-  return {kYes, answer.SecondsAt("/trust_seconds_from_send"), answer.TokenAt("/token")};
+  if (step == DoorStep::kLook) {
+    DoorAnswer seen{.kind = kYes, .sight = SightAtApi(attempt, answer)};
+    if (answer.Needed("/read/consistency") == "linearizable") return seen;
+    seen.index = CommandIndex{std::stoull(answer.Needed("/read/index"))};
+    seen.age_max = milliseconds{attempt.way};
+    return seen;
+  }
+  if (step == DoorStep::kRelease) return {.kind = kYes, .was_held = attempt.names.size() == 1};
+  const bool takes = step == DoorStep::kTry || step == DoorStep::kWait;
+  PAXOS_CHECK("DOOR", !takes || answer.SecondsAt("/ttl_seconds") == attempt.ttl, answer.body);
+  return {.kind = kYes,
+          .trust = answer.SecondsAt("/trust_seconds_from_send"),
+          .token = answer.TokenAt("/token")};
 }
 
 // ---- etcd's ---------------------------------------------------------------------------------
 
+std::string Quoted(std::string_view bytes) {
+  return "\"" + lockservice::EncodeBase64(bytes) + "\"";
+}
+
+// What lock/lock answers with.
+std::string OwnerKeyOf(const DoorAttempt& attempt) {
+  return fmt::format("{}/{:016x}", attempt.name(), std::stoull(attempt.lease));
+}
+
+std::string TxnOf(const std::string& key, const std::string& compare, const std::string& success) {
+  return HttpRequestOf("POST /v3/kv/txn", R"({"compare":[{)" + key + R"(,"result":"EQUAL",)" +
+                                              compare + R"(}],"success":[{)" + success +
+                                              R"(}],"failure":[{"request_range":{)" + key + "}}]}");
+}
+
+std::string DeleteIf(const std::string& key, const std::string& compare) {
+  return TxnOf(key, compare, R"("request_delete_range":{)" + key + "}");
+}
+
+// Those that say whether there was something to release come first.
+enum class EtcdRelease : std::uint8_t { kByValue, kByLease, kByRevision, kRevoke, kUnlock };
+
+std::string ReleaseAtEtcd(DoorAttempt& attempt, const std::string& key, Random& random) {
+  using enum EtcdRelease;
+  auto way = attempt.ends_lease ? kRevoke : static_cast<EtcdRelease>(random.Below(4));
+  if (way < kRevoke && attempt.note.empty()) way = kUnlock;
+  if (way == kByRevision && attempt.token == lockservice::Token{}) way = kByValue;
+  attempt.way = static_cast<std::uint64_t>(way);
+  attempt.ends_lease = way == kRevoke;
+  if (way == kRevoke)
+    return HttpRequestOf("POST /v3/lease/revoke", R"({"ID":")" + attempt.lease + "\"}");
+  if (way == kUnlock)
+    return HttpRequestOf("POST /v3/lock/unlock", R"({"key":)" + Quoted(OwnerKeyOf(attempt)) + "}");
+  if (way == kByValue) return DeleteIf(key, R"("target":"VALUE","value":)" + Quoted(attempt.note));
+  if (way == kByLease) return DeleteIf(key, R"("target":"LEASE","lease":")" + attempt.lease + "\"");
+  return DeleteIf(key, R"("target":"CREATE","create_revision":)" + ShortText(attempt.token));
+}
+
 std::string SayToEtcd(DoorStep step, DoorAttempt& attempt, Random& random) {
-  const std::string name = "\"" + lockservice::EncodeBase64(attempt.name) + "\"";
-  const std::string key = R"("key":)" + name;
-  const std::string value = R"("value":")" + lockservice::EncodeBase64(attempt.note) + "\"";
-  const std::string lease = R"("lease":")" + attempt.lease + "\"";
+  const bool is_more = step == DoorStep::kTryMore;
+  const std::string key = R"("key":)" + Quoted(is_more ? attempt.next_name : attempt.name());
+  attempt.ends_lease = attempt.ends_lease || is_more;
+  const std::string lease = R"("lease":")" + (attempt.lease.empty() ? "0" : attempt.lease) + "\"";
   const std::string id = R"({"ID":")" + attempt.lease + "\"}";
   if (step == DoorStep::kOpen)
     return HttpRequestOf("POST /v3/lease/grant", R"({"TTL":)" + WholeSecondsOf(attempt) + "}");
   if (step == DoorStep::kRenew) return HttpRequestOf("POST /v3/lease/keepalive", id);
   if (step == DoorStep::kAskTime) return HttpRequestOf("POST /v3/lease/timetolive", id);
+  if (step == DoorStep::kLook) return HttpRequestOf("POST /v3/kv/range", "{" + key + "}");
+  if (step == DoorStep::kRelease) return ReleaseAtEtcd(attempt, key, random);
+  if (step == DoorStep::kMeddle) {
+    if (random.Chance(1, 2)) return BreakOf(attempt);
+    return random.Chance(1, 2) ? HttpRequestOf("POST /v3/kv/deleterange", "{" + key + "}")
+                               : DeleteIf(key, R"("target":"VALUE","value":)" + Quoted("nobody's"));
+  }
   if (step == DoorStep::kWait) {
     attempt.note.clear();
-    return HttpRequestOf("POST /v3/lock/lock", R"({"name":)" + name + "," + lease + "}");
+    attempt.ends_lease = attempt.ends_lease || attempt.lease.empty();
+    return HttpRequestOf("POST /v3/lock/lock",
+                         R"({"name":)" + Quoted(attempt.name()) + "," + lease + "}");
   }
-  if (step == DoorStep::kTry) {
-    return HttpRequestOf(
-        "POST /v3/kv/txn",
-        R"({"compare":[{)" + key +
-            R"(,"result":"EQUAL","target":"CREATE","create_revision":0}],"success":[{"request_put":{)" +
-            key + "," + value + "," + lease + "}}]}");
+  return TxnOf(
+      key, R"("target":"CREATE","create_revision":0)",
+      R"("request_put":{)" + key + R"(,"value":)" + Quoted(attempt.note) + "," + lease + "}");
+}
+
+DoorAnswer Lasting(Duration ttl) { return {kYes, ttl, ttl}; }
+
+// To the clients of etcd and Consul, a broken lock is over.
+DoorSight StillHeld(const DoorAttempt& attempt) { return {true, true, attempt.token}; }
+
+DoorSight SightAtEtcd(const HttpAnswer& answer, const std::string& range = "") {
+  if (answer.Field(range + "/count").empty()) return {};
+  return {true, !answer.Field(range + "/kvs/0/lease").empty(),
+          answer.TokenAt(range + "/kvs/0/create_revision"),
+          lockservice::DecodeBase64(answer.Field(range + "/kvs/0/value"))};
+}
+
+DoorAnswer GrantAtEtcd(const DoorAttempt& attempt, const HttpAnswer& answer) {
+  DoorAnswer grant{kYes};
+  if (attempt.lease.empty()) {
+    const std::string key = lockservice::DecodeBase64(answer.Needed("/key")).value_or("");
+    grant = Lasting(attempt.ttl);
+    grant.lease = std::to_string(std::stoull(key.substr(key.rfind('/') + 1), nullptr, 16));
   }
-  attempt.ends_lease = attempt.ends_lease || attempt.note.empty() || random.Chance(1, 3);
-  if (attempt.ends_lease) return HttpRequestOf("POST /v3/lease/revoke", id);
-  return HttpRequestOf("POST /v3/kv/txn",
-                       R"({"compare":[{)" + key + R"(,"result":"EQUAL","target":"VALUE",)" + value +
-                           R"(}],"success":[{"request_delete_range":{)" + key + "}}]}");
+  grant.token = answer.TokenAt("/header/revision");
+  return grant;
 }
 
 // JSON leaves out fields that are false or 0.
-DoorAnswer UnderstandEtcd(DoorStep step, const DoorAttempt& /*attempt*/, const HttpAnswer& answer) {
-  if (answer.status == 404) return {kLost};
+DoorAnswer UnderstandEtcd(DoorStep step, const DoorAttempt& attempt, const HttpAnswer& answer) {
+  if (answer.Says("lease not found")) return {kLost};
   if (answer.status != 200) return answer.Failure();
-  if (step == DoorStep::kOpen)
-    return {.kind = kYes, .trust = answer.SecondsAt("/TTL"), .lease = answer.Needed("/ID")};
+  if (step == DoorStep::kOpen) {
+    DoorAnswer opened = Lasting(answer.SecondsAt("/TTL"));
+    opened.lease = answer.Needed("/ID");
+    return opened;
+  }
   if (step == DoorStep::kRenew)
     return answer.Field("/result/TTL").empty() ? DoorAnswer{kLost}
-                                               : DoorAnswer{kYes, answer.SecondsAt("/result/TTL")};
+                                               : Lasting(answer.SecondsAt("/result/TTL"));
   if (step == DoorStep::kAskTime) {
     if (answer.Field("/TTL") == "-1") return {kLost};
-    return {kYes, answer.Field("/TTL").empty() ? Duration{} : answer.SecondsAt("/TTL")};
+    return {.kind = kYes,
+            .trust = answer.Field("/TTL").empty() ? Duration{} : answer.SecondsAt("/TTL"),
+            .sight = StillHeld(attempt)};
   }
-  // A revoke and a comparison that fails look alike, and either means that the lock is gone.
-  if (step == DoorStep::kRelease) return {kYes};
-  if (step == DoorStep::kTry && answer.Field("/succeeded").empty()) return {kBusy};
-  return {.kind = kYes, .token = answer.TokenAt("/header/revision")};
+  if (step == DoorStep::kLook) return {.kind = kYes, .sight = SightAtEtcd(answer)};
+  const bool has_succeeded = !answer.Field("/succeeded").empty();
+  if (step == DoorStep::kTryMore) return {has_succeeded ? kYes : kBusy};
+  if (step == DoorStep::kRelease) {
+    if (static_cast<EtcdRelease>(attempt.way) >= EtcdRelease::kRevoke) return {kYes};
+    if (has_succeeded) return {.kind = kYes, .was_held = true, .sight = StillHeld(attempt)};
+    const DoorSight sight = SightAtEtcd(answer, "/responses/0/response_range");
+    PAXOS_CHECK("DOOR", !sight.is_held || sight.token != attempt.token, answer.body);
+    return {.kind = kLost, .sight = sight};
+  }
+  return step == DoorStep::kTry && !has_succeeded ? DoorAnswer{kBusy}
+                                                  : GrantAtEtcd(attempt, answer);
 }
 
 // ---- Consul's -------------------------------------------------------------------------------
 
+std::string OpenAtConsul(DoorAttempt& attempt, Random& random) {
+  if (random.Chance(1, 3)) attempt.lock_delay = milliseconds{random.Between(100, 2000)};
+  return HttpRequestOf(
+      "PUT /v1/session/create",
+      fmt::format(R"({{"LockDelay":"{}ms","Behavior":"{}","TTL":"{}s"}})",
+                  attempt.lock_delay.count(), random.Chance(1, 2) ? "release" : "delete",
+                  WholeSecondsOf(attempt)));
+}
+
 std::string SayToConsul(DoorStep step, DoorAttempt& attempt, Random& random) {
-  const std::string key = "/v1/kv/" + attempt.name;
-  if (step == DoorStep::kOpen) {
-    const std::string behavior = random.Chance(1, 2) ? "release" : "delete";
-    return HttpRequestOf("PUT /v1/session/create", R"({"LockDelay":"0s","Behavior":")" + behavior +
-                                                       R"(","TTL":")" + WholeSecondsOf(attempt) +
-                                                       "s\"}");
+  const std::string key = "/v1/kv/" + attempt.name();
+  const std::string acquire = "PUT " + key + "?acquire=" + attempt.lease;
+  if (step == DoorStep::kOpen) return OpenAtConsul(attempt, random);
+  if (step == DoorStep::kTry) return HttpRequestOf(acquire, attempt.note);
+  if (step == DoorStep::kAskTime) return HttpRequestOf("GET /v1/session/info/" + attempt.lease);
+  if (step == DoorStep::kTryMore) {
+    attempt.ends_lease = true;
+    return HttpRequestOf("PUT /v1/kv/" + attempt.next_name + "?acquire=" + attempt.lease,
+                         attempt.note);
   }
-  if (step == DoorStep::kTry)
-    return HttpRequestOf("PUT " + key + "?acquire=" + attempt.lease, attempt.note);
+  if (step == DoorStep::kTryAgain) {
+    attempt.ends_lease = true;
+    return HttpRequestOf(acquire, attempt.note + (random.Chance(1, 2) ? "+" : ""));
+  }
   if (step == DoorStep::kRenew) return HttpRequestOf("PUT /v1/session/renew/" + attempt.lease);
-  if (step == DoorStep::kAskToken) return HttpRequestOf("GET " + key);
+  if (step == DoorStep::kMeddle)
+    return random.Chance(1, 2) ? BreakOf(attempt) : HttpRequestOf("DELETE " + key);
+  if (step == DoorStep::kLook && attempt.looked_at != CommandIndex{}) {
+    attempt.wait = milliseconds{random.Between(1, 4000)};
+    return HttpRequestOf(fmt::format("GET {}?index={}&wait={}ms", key, attempt.looked_at.value(),
+                                     attempt.wait.count()));
+  }
+  if (step != DoorStep::kRelease) return HttpRequestOf("GET " + key);
   attempt.ends_lease = attempt.ends_lease || random.Chance(1, 3);
   if (attempt.ends_lease) return HttpRequestOf("PUT /v1/session/destroy/" + attempt.lease);
+  attempt.waives_delay = true;
   return HttpRequestOf("PUT " + key + "?release=" + attempt.lease, attempt.note);
 }
 
+// The holders of other doors have sessions that begin with zeros.
+DoorSight SightAtConsul(const HttpAnswer& answer) {
+  const std::string session = answer.Field("/0/Session");
+  if (session.empty()) return {};
+  return {true, !session.starts_with("00000000-0000-0000"), answer.TokenAt("/0/LockIndex"),
+          lockservice::DecodeBase64(answer.Field("/0/Value"))};
+}
+
 DoorAnswer UnderstandConsul(DoorStep step, const DoorAttempt& attempt, const HttpAnswer& answer) {
-  if (answer.status == 404 || answer.body.find("invalid session") != std::string::npos)
-    return {kLost};
+  if (step == DoorStep::kLook && (answer.status == 200 || answer.status == 404))
+    return {.kind = kYes, .sight = SightAtConsul(answer), .index = answer.index};
+  if (answer.status == 404 || answer.Says("invalid session")) return {kLost};
   if (answer.status != 200) return answer.Failure();
-  if (step == DoorStep::kOpen)
-    return {.kind = kYes, .trust = attempt.ttl, .lease = answer.Needed("/ID")};
-  if (step == DoorStep::kRenew) return {kYes, answer.SecondsAt("/0/TTL")};
+  if (step == DoorStep::kOpen) {
+    DoorAnswer opened = Lasting(attempt.ttl);
+    opened.lease = answer.Needed("/ID");
+    return opened;
+  }
+  if (step == DoorStep::kRenew) return Lasting(answer.SecondsAt("/0/TTL"));
   if (step == DoorStep::kAskToken) {
     if (answer.Field("/0/Session") != attempt.lease) return {kLost};
-    return {.kind = kYes, .token = answer.TokenAt("/0/LockIndex")};
+    return {.kind = kYes, .token = answer.TokenAt("/0/LockIndex"), .sight = SightAtConsul(answer)};
   }
-  if (answer.body.starts_with("true")) return {kYes};
-  return {step == DoorStep::kTry ? kBusy : kLost};
+  if (step == DoorStep::kAskTime)
+    return answer.body == "[]" ? DoorAnswer{kLost}
+                               : DoorAnswer{.kind = kYes, .sight = StillHeld(attempt)};
+  const bool tries = step == DoorStep::kTry || step == DoorStep::kTryMore;
+  if (!answer.body.starts_with("true")) return {tries ? kBusy : kLost};
+  if (tries || (step == DoorStep::kRelease && attempt.ends_lease)) return {kYes};
+  return {.kind = kYes, .was_held = step == DoorStep::kRelease, .sight = StillHeld(attempt)};
 }
 
 }  // namespace
 
 Dialect HttpDialect() {
+  using enum DoorStep;
   return {.name = "http",
           .port = DoorPort::kHttp,
-          .steps = {DoorStep::kWait, DoorStep::kRenew, DoorStep::kRetime},
+          .steps = {kWait, kWait, kRenew, kRenew, kRetime, kRetime, kRetime, kLook},
+          .takes_two_names = true,
           .say = SayToApi,
           .hear = HearOverHttp<UnderstandApi>};
 }
 
 Dialect EtcdDialect() {
+  using enum DoorStep;
   return {.name = "etcd",
           .port = DoorPort::kHttp,
-          .steps = {DoorStep::kOpen, DoorStep::kWait, DoorStep::kRenew, DoorStep::kAskTime},
+          .steps = {kOpen, kWait, kRenew, kRenew, kTryMore, kAskTime, kLook},
           .has_whole_seconds = true,
-          .counts_from_answer = true,
+          .ttl_without_lease = seconds{60},
           .say = SayToEtcd,
           .hear = HearOverHttp<UnderstandEtcd>};
 }
 
 Dialect ConsulDialect() {
+  using enum DoorStep;
   return {.name = "consul",
           .port = DoorPort::kHttp,
-          .steps = {DoorStep::kOpen, DoorStep::kRenew, DoorStep::kAskToken},
+          .steps = {kOpen, kOpen, kRenew, kRenew, kTryAgain, kTryMore, kAskTime, kAskToken, kLook},
           .has_whole_seconds = true,
-          .counts_from_answer = true,
           .say = SayToConsul,
           .hear = HearOverHttp<UnderstandConsul>};
 }

@@ -1,51 +1,306 @@
 #include "sim/locks/doors/judge.h"
 
 #include <algorithm>
+#include <iterator>
+#include <tuple>
 
 #include "paxos/check.h"
+#include "sim/clients/workload_with_clients.h"
 
 namespace paxos::sim {
 
+using lockservice::Token;
+
+DoorJudge::DoorJudge(Cluster& cluster, LockJudge& locks, Duration clock_slack)
+    : cluster_(cluster),
+      locks_(locks),
+      clock_slack_(clock_slack),
+      prompt_(seconds{1} + 10 * CommandTime(cluster.swarm())) {}
+
+// ---- what becomes of the locks --------------------------------------------------------------
+
 // A new leader's stamps stand still at first.
-void DoorJudge::OnCommand(CommandIndex /*index*/, const GlobalLog::Numbered& command,
+void DoorJudge::OnCommand(CommandIndex index, const GlobalLog::Numbered& command,
                           const SessionSpec::Outcome& /*outcome*/) {
   const std::optional<Time> since = locks_.led_since();
   const bool runs = since && last_.chosen > *since && command.log_time > last_.log_time;
   last_ = {locks_.now(), command.log_time, runs};
-  for (const auto& [name, lock] : names_) CheckDeadlineOf(name, lock);
-}
-
-// If this leader stays and nobody renews, the hold ends by then, however the two clocks drift.
-void DoorJudge::CheckDeadlineOf(const std::string& name, const Lock& lock) {
-  const std::optional<Time> since = locks_.led_since();
-  if (!lock.holder || !lock.belief || !locks_.clocks_are_bounded()) return;
-  if (!last_.is_of_running_clock || !since || *since > last_.chosen) return;
-  const auto& leases = locks_.spec().locks().leases();
-  const auto lease = leases.find(lock.holder->session);
-  if (lease == leases.end()) return;
-  const std::optional<LogTime>& deadline = lease->second.deadline;
-  if (!deadline) return;
-  const Duration lasts = std::max(*deadline - last_.log_time, Duration{});
-  const Duration at_most = std::max(last_.chosen + lasts + lasts / 40 - locks_.now(), Duration{});
-  const Duration left = TimeLeft(*lock.belief) - clock_slack_;
-  PAXOS_CHECK("INV-29", left <= at_most, name, *lock.holder, left, at_most);
+  for (auto& [name, lock] : names_) {
+    Follow(index, name, lock);
+    CheckDeadlineOf(name, lock);
+    CheckQueueOf(name, lock);
+  }
 }
 
 // A take that is sent again can be granted twice, and the client then hears of the second grant.
 void DoorJudge::OnGranted(const std::string& name, const lockservice::Holder& holder) {
   PAXOS_CHECK("INV-30", !denied_.contains(holder.note), name, holder);
-  names_[name] = {.holder = holder, .last_token = holder.token};
-  tokens_[holder.note] = holder.token;
+  tokens_[{name, holder.note}] = holder.token;
   notes_[holder.token] = holder.note;
 }
 
-void DoorJudge::OnGrantOver(const std::string& name, const lockservice::Holder& holder) {
-  Lock& lock = names_[name];
-  const Duration left = lock.belief ? TimeLeft(*lock.belief) : Duration{};
-  PAXOS_CHECK("INV-29", left <= Duration{}, name, holder, lock.belief->client->id(), left);
-  ends_[holder.token] = locks_.now();
-  lock.holder.reset();
-  lock.belief.reset();
+void DoorJudge::OnChange(const lockservice::Event& event) {
+  if (event.change == lockservice::Change::kExpired) expired_.insert(event.token);
+}
+
+void DoorJudge::Follow(CommandIndex index, const std::string& name, Lock& lock) {
+  const LockSpec& spec = locks_.spec().locks();
+  const lockservice::Holder holder = spec.OldestOn(name).value_or(lockservice::Holder{});
+  State state{index, locks_.now(), holder.token, holder.note};
+  state.is_free =
+      holder.token == Token{} && spec.HoldsOn(name).empty() && spec.QueueOf(name).empty();
+  if (const auto lease = spec.leases().find(holder.session); lease != spec.leases().end()) {
+    state.is_lost = spec.IsRevoked(holder.session) || lease->second.ttl == milliseconds{1};
+    if (lease->second.is_undisputed) undisputed_.insert(holder.token);
+  }
+  const State& was = lock.states.back();
+  if (state.token != was.token) {
+    if (const std::optional<Belief> belief = std::exchange(lock.belief, std::nullopt)) {
+      const Duration left = TimeLeft(*belief);
+      PAXOS_CHECK("INV-29", left <= Duration{}, name, was.token, belief->client->id(), left);
+      const bool lingers = std::ranges::any_of(spec.HoldsOn(name), [&](const LockSpec::Hold* hold) {
+        return hold->until >= last_.log_time + belief->lock_delay;
+      });
+      PAXOS_CHECK("INV-29", lingers || belief->lock_delay == Duration{}, name, was.token);
+    }
+    lock.lease = holder.session;
+  }
+  const auto facts = [](const State& s) { return std::tie(s.token, s.note, s.is_free, s.is_lost); };
+  if (facts(state) != facts(was)) lock.states.push_back(std::move(state));
+}
+
+// If this leader stays and nobody renews, the hold ends by then, however the two clocks drift.
+void DoorJudge::CheckDeadlineOf(const std::string& name, const Lock& lock) {
+  const std::optional<Time> since = locks_.led_since();
+  if (!lock.belief || !locks_.clocks_are_bounded()) return;
+  if (!last_.is_of_running_clock || !since || *since > last_.chosen) return;
+  const std::optional<LogTime>& deadline = locks_.spec().locks().leases().at(lock.lease).deadline;
+  if (!deadline) return;
+  const Duration lasts = std::max(*deadline - last_.log_time, Duration{});
+  const Duration at_most = std::max(last_.chosen + lasts + lasts / 40 - locks_.now(), Duration{});
+  const Duration left = TimeLeft(*lock.belief) - clock_slack_;
+  PAXOS_CHECK("INV-29", left <= at_most, name, lock.lease, left, at_most);
+}
+
+void DoorJudge::CheckQueueOf(const std::string& name, Lock& lock) {
+  while (!lock.left.empty() && lock.left.front() + prompt_ < locks_.now()) lock.left.pop_front();
+  if (lock.states.back().is_free || !cluster_.quiet().IsSteady()) return;
+  const std::size_t queued = locks_.spec().locks().QueueOf(name).size();
+  PAXOS_CHECK("INV-22", queued <= lock.waits + lock.left.size(), name, queued, lock.waits);
+}
+
+// ---- what clients do and believe ------------------------------------------------------------
+
+void DoorJudge::OnNewAttempt(const DoorAttempt& attempt) {
+  names_.try_emplace(attempt.name());
+  names_.try_emplace(attempt.next_name);
+}
+
+void DoorJudge::OnWaitBegins(const DoorAttempt& attempt) {
+  for (const std::string& name : attempt.names) ++names_.at(name).waits;
+}
+
+void DoorJudge::OnWaitEnds(const DoorAttempt& attempt) {
+  for (const std::string& name : attempt.names) {
+    --names_.at(name).waits;
+    names_.at(name).left.push_back(locks_.now());
+  }
+}
+
+void DoorJudge::OnBelief(const ClientHost& client, const DoorAttempt& attempt, Instant until) {
+  if (IsAnyones(attempt)) return;
+  ++told_;
+  const Belief belief{&client, client.clock_epoch(), until,
+                      attempt.waives_delay ? Duration{} : attempt.lock_delay};
+  for (const std::string& name : attempt.names) {
+    Lock& lock = names_.at(name);
+    const Token token = TokenOf(attempt, name);
+    PAXOS_CHECK("INV-30", token != Token{}, name, attempt.note);
+    if (lock.states.back().token != token) {
+      const Duration left = TimeLeft(belief);
+      PAXOS_CHECK("INV-29", left <= Duration{}, name, attempt.note, client.id(), left);
+      continue;
+    }
+    lock.belief = belief;
+    CheckDeadlineOf(name, lock);
+    const Duration asked = attempt.ttl_max + attempt.added;
+    const LogTime most = last_.log_time + ClockDrift{}.Lengthen(asked + asked / 10 + seconds{1});
+    const auto& deadline = locks_.spec().locks().leases().at(lock.lease).deadline;
+    PAXOS_CHECK("INV-29", deadline && (*deadline <= most || attempt.blindness == Blindness::kUser),
+                name, attempt.ttl_max);
+  }
+}
+
+void DoorJudge::OnGatewayAnswered(NodeId door, const lockservice::Response& response) {
+  const auto* result = std::get_if<CommandResult>(&response.body);
+  const auto* read = std::get_if<lockservice::ReadResult>(&response.body);
+  if (result == nullptr && read == nullptr) return;
+  heard_[door] = locks_.now();
+  locks_.OnAcknowledged(read != nullptr ? read->index : result->index);
+  const auto* view = read != nullptr ? std::get_if<lockservice::LeaseView>(&read->reply) : nullptr;
+  if (view != nullptr && view->holder) looked_up_.emplace(door, view->holder->token);
+}
+
+// ---- what doors say -------------------------------------------------------------------------
+
+void DoorJudge::OnAnswer(const Exchange& exchange, const DoorAnswer& answer) {
+  const DoorAttempt& attempt = exchange.attempt;
+  if (cluster_.quiet().IsSteady() && exchange.sent >= Time{cluster_.swarm().healing_max})
+    CheckPromptness(exchange, answer);
+  if (answer.age_max) {
+    locks_.CheckAge(answer.index, answer.age_max, exchange.sent);
+    Exchange stale = exchange;
+    stale.asked = answer.index;
+    return CheckSight(stale, answer.sight.value_or(DoorSight{}));
+  }
+  const bool is_verdict = answer.kind <= DoorAnswer::Kind::kLost &&
+                          exchange.step != DoorStep::kMeddle && exchange.step != DoorStep::kWait;
+  PAXOS_CHECK("INV-30", !is_verdict || heard_[exchange.door] >= exchange.sent, attempt.name());
+  if (answer.sight) CheckSight(exchange, *answer.sight);
+  if (answer.token != Token{}) {
+    const LockJudge::Grant* grant = locks_.FindGrant(answer.token);
+    PAXOS_CHECK("INV-30", grant != nullptr && std::ranges::count(attempt.names, grant->name) > 0,
+                attempt.name(), answer.token);
+    const std::string& note = attempt.note;
+    PAXOS_CHECK("INV-30", note.empty() || notes_.at(answer.token) == note, note, answer.token);
+  }
+  if (exchange.step == DoorStep::kTry || exchange.step == DoorStep::kWait)
+    return OnTakeAnswered(exchange, answer);
+  if (exchange.step == DoorStep::kRelease) return OnReleaseAnswered(exchange, answer);
+  if (answer.kind == DoorAnswer::Kind::kLost && exchange.is_holder)
+    PAXOS_CHECK("INV-30", MayBeLost(exchange), attempt.name(), attempt.note);
+}
+
+void DoorJudge::OnTakeAnswered(const Exchange& exchange, const DoorAnswer& answer) {
+  using enum DoorAnswer::Kind;
+  const DoorAttempt& attempt = exchange.attempt;
+  if (answer.kind == kYes) {
+    const bool is_told = answer.token != Token{};
+    return CheckGrantIsFresh(exchange, is_told ? answer.token : TokenOf(attempt, attempt.name()));
+  }
+  if (answer.kind == kUnknown || !exchange.is_first) return;
+  // A wait is also busy if its time ends during an election.
+  if (answer.kind == kBusy && exchange.step == DoorStep::kTry) {
+    const bool was_busy = std::ranges::any_of(attempt.names, [&](const std::string& name) {
+      return Ever(exchange, name, [](const State& state) { return !state.is_free; });
+    });
+    PAXOS_CHECK("INV-30", was_busy, attempt.name(), attempt.note);
+  }
+  if (attempt.note.empty() || attempt.is_note_used) return;
+  denied_.insert(attempt.note);
+  for (const std::string& name : attempt.names) {
+    const Token token = TokenOf(attempt, name);
+    if (token == Token{}) continue;
+    // A grant may have ended before its client could be told, or was given back.
+    const State& state = names_.at(name).states.back();
+    PAXOS_CHECK("INV-30", state.token != token || state.is_lost, name, attempt.note);
+    PAXOS_CHECK("INV-30", answer.kind != kNothingDone || attempt.has_steps, name, token);
+  }
+}
+
+void DoorJudge::CheckGrantIsFresh(const Exchange& exchange, Token token) {
+  const std::string& name = exchange.attempt.name();
+  const auto has_it = [token](const State& state) { return state.token == token; };
+  PAXOS_CHECK("INV-30", token != Token{} && Ever(exchange, name, has_it), name, token);
+  if (!locks_.clocks_are_bounded() || IsAnyones(exchange.attempt)) return;
+  const std::vector<State>& states = names_.at(name).states;
+  const auto after = std::find_if(states.rbegin(), states.rend(), has_it).base();
+  if (after == states.end() || looked_up_.contains({exchange.door, token})) return;
+  const Duration over_for = exchange.written - after->chosen - clock_slack_;
+  PAXOS_CHECK("INV-30", over_for < milliseconds{600}, name, token, over_for);
+}
+
+void DoorJudge::OnReleaseAnswered(const Exchange& exchange, const DoorAnswer& answer) {
+  using enum DoorAnswer::Kind;
+  const DoorAttempt& attempt = exchange.attempt;
+  if (answer.kind != kYes && answer.kind != kLost) return;
+  // Consul's door makes a session with a lock-delay expire.
+  const bool may_linger = attempt.lock_delay > Duration{} && attempt.ends_lease;
+  for (const std::string& name : attempt.names) {
+    const bool is_over = Ever(exchange, name, [&, token = TokenOf(attempt, name)](const State& s) {
+      return token == Token{} || s.token != token || (may_linger && s.is_lost);
+    });
+    PAXOS_CHECK("INV-30", is_over, name, attempt.note);
+  }
+  if (!exchange.is_first || IsAnyones(attempt)) return;
+  const Token token = TokenOf(attempt, attempt.name());
+  const auto has_it = [token](const State& state) { return state.token == token; };
+  const bool was_held = Ever(exchange, attempt.name(), has_it) && !expired_.contains(token);
+  PAXOS_CHECK("INV-30", was_held || !answer.was_held, attempt.name(), token);
+  if (answer.kind == kLost && exchange.is_sure) {
+    const bool was_broken =
+        std::ranges::any_of(names_.at(attempt.name()).states,
+                            [=](const State& s) { return s.token == token && s.is_lost; });
+    PAXOS_CHECK("INV-30", was_broken, attempt.name(), token);
+  }
+}
+
+void DoorJudge::CheckSight(const Exchange& exchange, const DoorSight& sight) {
+  const bool was_so = Ever(exchange, exchange.attempt.name(), [&sight](const State& state) {
+    if (!sight.is_held) return state.token == Token{} || state.is_lost;
+    return !state.is_free && !(sight.is_live && state.is_lost) &&
+           (sight.token == Token{} || sight.token == state.token) &&
+           sight.note.value_or(state.note) == state.note;
+  });
+  PAXOS_CHECK("INV-30", was_so, exchange.attempt.name(), sight.is_held, sight.token,
+              exchange.client.id());
+}
+
+void DoorJudge::CheckPromptness(const Exchange& exchange, const DoorAnswer& answer) {
+  using enum DoorAnswer::Kind;
+  const DoorAttempt& attempt = exchange.attempt;
+  const bool has_failed = answer.kind == kUnknown || answer.kind == kNothingDone;
+  // A grant must be told within a tenth of its TTL, or 100 ms.
+  if (CommandTime(cluster_.swarm()) < milliseconds{30} && !attempt.has_steps)
+    PAXOS_CHECK("INV-22", !has_failed, attempt.name(), exchange.client.id());
+  if (exchange.step == DoorStep::kWait && attempt.wait == Duration{}) return;
+  const Duration took = exchange.written - exchange.sent;
+  const Duration wait = std::max<Duration>(attempt.wait, seconds{1});  // a lane may have to open
+  PAXOS_CHECK("INV-22", took <= wait + wait / 50 + prompt_, attempt.name(), took);
+  if (exchange.step == DoorStep::kWait && answer.kind == kBusy)
+    PAXOS_CHECK("INV-22", took + clock_slack_ >= attempt.wait * 49 / 50, attempt.name(), took);
+  if (exchange.step != DoorStep::kLook || attempt.wait == Duration{}) return;
+  const std::vector<State>& states = names_.at(attempt.name()).states;
+  const auto change = std::ranges::adjacent_find(states, [&](const State& a, const State& b) {
+    return b.from > attempt.looked_at && a.token != b.token;
+  });
+  if (change == states.end()) return;
+  const Duration late = exchange.written - std::max(exchange.sent, std::next(change)->chosen);
+  PAXOS_CHECK("INV-22", late <= prompt_, attempt.name(), late);
+}
+
+bool DoorJudge::Ever(const Exchange& exchange, const std::string& name,
+                     const std::function<bool(const State&)>& is_so) {
+  const std::vector<State>& states = names_.at(name).states;
+  const auto later = std::ranges::upper_bound(states, exchange.asked, {}, &State::from);
+  return std::any_of(std::prev(later), states.end(), is_so);
+}
+
+bool DoorJudge::MayBeLost(const Exchange& exchange) {
+  return std::ranges::any_of(exchange.attempt.names, [&](const std::string& name) {
+    return Ever(exchange, name, [token = TokenOf(exchange.attempt, name)](const State& state) {
+      return state.token != token || state.is_lost;
+    });
+  });
+}
+
+bool DoorJudge::HasSuccessor(const DoorAttempt& attempt) const {
+  const Lock& lock = names_.at(attempt.name());
+  return lock.belief && lock.states.back().token != TokenOf(attempt, attempt.name());
+}
+
+Token DoorJudge::TokenOf(const DoorAttempt& attempt, const std::string& name) const {
+  const bool is_one_grant = attempt.lease.empty() || name == attempt.name();
+  if (is_one_grant && attempt.token != Token{}) return attempt.token;
+  const auto found = tokens_.find({name, attempt.note});
+  return found == tokens_.end() ? Token{} : found->second;
+}
+
+bool DoorJudge::IsAnyones(const DoorAttempt& attempt) const {
+  return attempt.blindness == Blindness::kUser &&
+         std::ranges::any_of(attempt.names, [&](const std::string& name) {
+           return undisputed_.contains(TokenOf(attempt, name));
+         });
 }
 
 Duration DoorJudge::TimeLeft(const Belief& belief) {
@@ -54,68 +309,6 @@ Duration DoorJudge::TimeLeft(const Belief& belief) {
   if (left <= Duration{} || locks_.clocks_are_bounded()) return left;
   locks_.OnConditionalBreach();
   return {};
-}
-
-lockservice::Token DoorJudge::TokenOf(const DoorAttempt& attempt) const {
-  if (attempt.token != lockservice::Token{}) return attempt.token;
-  const auto found = tokens_.find(attempt.note);
-  return found == tokens_.end() ? lockservice::Token{} : found->second;
-}
-
-bool DoorJudge::Holds(const DoorAttempt& attempt) {
-  const std::optional<lockservice::Holder>& holder = names_[attempt.name].holder;
-  return holder && holder->token == TokenOf(attempt);
-}
-
-void DoorJudge::OnBelief(const ClientHost& client, const DoorAttempt& attempt, Instant until) {
-  ++told_;
-  const Belief belief{&client, client.clock_epoch(), until};
-  if (Holds(attempt)) {
-    names_[attempt.name].belief = belief;
-    return CheckDeadlineOf(attempt.name, names_[attempt.name]);
-  }
-  PAXOS_CHECK("INV-30", TokenOf(attempt) != lockservice::Token{}, attempt.name, attempt.note);
-  const Duration left = TimeLeft(belief);
-  PAXOS_CHECK("INV-29", left <= Duration{}, attempt.name, attempt.note, client.id(), left);
-}
-
-void DoorJudge::OnToken(const DoorAttempt& attempt) {
-  const LockJudge::Grant* grant = locks_.FindGrant(attempt.token);
-  PAXOS_CHECK("INV-30", grant != nullptr && grant->name == attempt.name, attempt.name,
-              attempt.token);
-  const std::string& note = attempt.note;
-  PAXOS_CHECK("INV-30", note.empty() || notes_.at(attempt.token) == note, note, attempt.token);
-}
-
-void DoorJudge::OnBusy(const DoorAttempt& attempt, Time sent) {
-  const std::optional<Time>& released = names_[attempt.name].released;
-  PAXOS_CHECK("INV-30", !released || *released >= sent, attempt.name, attempt.note);
-  PAXOS_CHECK("INV-30", !Holds(attempt), attempt.name, attempt.note);
-  if (!attempt.note.empty()) denied_.insert(attempt.note);
-}
-
-void DoorJudge::OnNothingDone(const DoorAttempt& attempt) {
-  if (attempt.note.empty()) return;
-  PAXOS_CHECK("INV-30", !tokens_.contains(attempt.note), attempt.name, attempt.note);
-  denied_.insert(attempt.note);
-}
-
-// A door may take a lease for ended while only its padding is left.
-void DoorJudge::OnLost(const ClientHost& client, const DoorAttempt& attempt) {
-  const std::optional<Belief>& belief = names_[attempt.name].belief;
-  const bool goes_on = Holds(attempt) && belief && TimeLeft(*belief) > Duration{};
-  PAXOS_CHECK("INV-30", !goes_on, attempt.name, attempt.note, client.id());
-}
-
-void DoorJudge::OnWasHeld(const DoorAttempt& attempt, Time sent) {
-  const auto end = ends_.find(TokenOf(attempt));
-  PAXOS_CHECK("INV-30", end != ends_.end() && end->second >= sent, attempt.name, attempt.note);
-}
-
-void DoorJudge::OnReleased(const DoorAttempt& attempt, Time now) {
-  PAXOS_CHECK("INV-30", !Holds(attempt), attempt.name, attempt.note);
-  Lock& lock = names_[attempt.name];
-  if (lock.last_token == TokenOf(attempt) && !lock.released) lock.released = now;
 }
 
 }  // namespace paxos::sim

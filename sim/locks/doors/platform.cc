@@ -1,11 +1,14 @@
 #include "sim/locks/doors/platform.h"
 
 #include <algorithm>
+#include <array>
+#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "paxos/check.h"
+#include "sim/clients/workload_with_clients.h"
 
 namespace paxos::sim {
 namespace {
@@ -25,10 +28,15 @@ const lockservice::LeaseCall* LeaseCallIn(const lockservice::Request& request) {
   return call != nullptr ? std::get_if<lockservice::LeaseCall>(&call->operation) : nullptr;
 }
 
-bool GivesNewTtl(const lockservice::LeaseCall& call) {
-  const auto* keep = std::get_if<lockservice::KeepHeld>(&call.action);
-  return (keep != nullptr && keep->ttl) ||
-         std::holds_alternative<lockservice::RetimeHeld>(call.action);
+const lockservice::KeepHeld* KeepIn(const lockservice::LeaseCall& call) {
+  if (const auto* retime = std::get_if<lockservice::RetimeHeld>(&call.action)) return retime;
+  return std::get_if<lockservice::KeepHeld>(&call.action);
+}
+
+bool Frees(const lockservice::LeaseCall& call) {
+  const auto* rewrite = std::get_if<lockservice::RewriteHeld>(&call.action);
+  return std::holds_alternative<lockservice::FreeHeld>(call.action) ||
+         (rewrite != nullptr && rewrite->sequel == lockservice::Sequel::kHoldIsReleased);
 }
 
 }  // namespace
@@ -143,10 +151,22 @@ class SimPlatform::SimLink final : public lockservice::doors::ClusterLink,
     if (!addresses.front().empty()) client_.SetServers(addresses);
   }
   [[nodiscard]] const std::string& last_trouble() const override { return no_trouble_; }
+  void HoldUpAnswers(Time until) { held_until_ = until; }
 
  private:
+  struct News {
+    Time due{};
+    std::optional<std::string> bytes{};
+    bool is_up = false;
+  };
+
   void OnResume(Instant now) override { client_.OnResume(now); }
   Instant OnTurn(Instant now) override {
+    while (!inbox_.empty() && inbox_.front().due <= platform_.wires_.cluster().now()) {
+      const News news = std::move(inbox_.front());
+      inbox_.pop_front();
+      Tell(news);
+    }
     if (client_.next_wakeup() <= now) client_.OnTime(now);
     for (auto output = client_.TakeOutput(); !output.empty(); output = client_.TakeOutput()) {
       if (output.disconnect == link_) HangUp();
@@ -169,22 +189,37 @@ class SimPlatform::SimLink final : public lockservice::doors::ClusterLink,
   }
 
   void HangUp() {
+    inbox_.clear();
     if (socket_) platform_.wires_.HangUp(*std::exchange(socket_, std::nullopt));
   }
 
   void Send(const lockservice::Request& request) {
     if (!socket_) return;
-    platform_.OnRequestLeaves(request);
+    platform_.OnRequestLeaves(*this, request);
     platform_.wires_.cluster().sockets().SendToServer(*socket_, Encode(request));
   }
 
-  void OnNews(const std::optional<std::string>& bytes, bool is_up) {
+  void OnNews(std::optional<std::string> bytes, bool is_up) {
+    Cluster& cluster = platform_.wires_.cluster();
+    const Duration lag = cluster.now() < platform_.slow_until_ ? platform_.slowness_ : Duration{};
+    const Time due = std::min(std::max(held_until_, cluster.now() + lag),
+                              std::max(cluster.now(), Time{cluster.swarm().noise}));
+    inbox_.push_back({due, std::move(bytes), is_up});
+    if (due == cluster.now()) return;
+    cluster.queue().At(due, [&cluster, self = platform_.self_] {
+      cluster.host(self).Do([](Program& /*program*/, Instant /*now*/) {});  // makes a turn
+    });
+  }
+
+  void Tell(const News& news) {
+    const auto& [due, bytes, is_up] = news;
     if (!is_up) HangUp();
     if (!is_up) return client_.OnDisconnected(platform_.Now(), link_);
     if (!bytes) return client_.OnConnected(platform_.Now(), link_);
     const auto response =
         Decode<lockservice::Response>(*bytes, lockservice::VersionFor(lockservice::kClientLevel));
     PAXOS_CHECK("CODEC", response.has_value(), *bytes);
+    platform_.judge_.OnGatewayAnswered(platform_.self_, *response);
     client_.OnResponse(platform_.Now(), link_, *response);
   }
 
@@ -193,6 +228,8 @@ class SimPlatform::SimLink final : public lockservice::doors::ClusterLink,
   lockservice::Client client_;
   LinkId link_{};
   std::optional<SocketId> socket_;
+  std::deque<News> inbox_;
+  Time held_until_{};
   const std::string no_trouble_;
 };
 
@@ -253,6 +290,7 @@ void SimPlatform::OnResume() {
 }
 
 void SimPlatform::EndTurn() {
+  LetGoIfOutrun();
   FollowCuts();
   ServeStreams();
   RunAlarms();
@@ -279,7 +317,7 @@ void SimPlatform::FollowCuts() {
   for (const NodeId node : dialed_) {
     const bool is_cut = node != self_ && (cluster.network().IsCut(self_, node) ||
                                           cluster.network().IsCut(node, self_));
-    if (is_cut || (delayed_from_ <= cluster.now() && cluster.now() < delayed_until_))
+    if (is_cut || cluster.now() < delayed_until_)
       cluster.sockets().Cut(DoorWires::AsClient(self_), node);
     else
       cluster.sockets().Mend(DoorWires::AsClient(self_), node);
@@ -294,33 +332,84 @@ Duration SimPlatform::DrawDelay() {
                               : LogUniform(random_, milliseconds{100}, seconds{5});
 }
 
-// A call is dangerous when it arrives after its client has given up and gone on elsewhere, and an
-// answer when it comes late, perhaps several times in a row. A new TTL is most so if the later
-// renewal was the first command of a new leader, for whom no time has passed.
-void SimPlatform::OnRequestLeaves(const lockservice::Request& request) {
-  judge_.OnAsked(request.body);
+// A request is dangerous when it arrives after its client has given up and gone on elsewhere, and
+// an answer when it comes late, perhaps several times in a row.
+void SimPlatform::OnRequestLeaves(SimLink& link, const lockservice::Request& request) {
+  judge_.locks().OnAsked(request.body);
   Cluster& cluster = wires_.cluster();
   const FaultClasses& classes = cluster.swarm().classes;
   const bool may_delay = classes.Has(FaultClass::kClients) || classes.Has(FaultClass::kClog);
   const lockservice::LeaseCall* call = LeaseCallIn(request);
-  if (!may_delay || call == nullptr || cluster.now() < next_delay_) return;
-  const bool follows_one = cluster.now() < delayed_until_ + milliseconds{100};
-  if (!random_.Chance(1, follows_one ? 2 : GivesNewTtl(*call) ? 4 : 8)) return;
-  const bool holds_up_answer = !GivesNewTtl(*call) && random_.Chance(1, 2);
-  delayed_from_ = cluster.now() + Duration{holds_up_answer ? 1 : 0};
-  delayed_until_ = cluster.now() + DrawDelay();
-  next_delay_ = delayed_until_ + (random_.Chance(1, 2) ? seconds{2} : seconds{0});
-  FollowCuts();
-  if (holds_up_answer) {
-    cluster.queue().After(Duration{1}, [&cluster, self = self_] {
-      cluster.host(self).Do([](Program& /*program*/, Instant /*now*/) {});  // for FollowCuts
-    });
+  const bool is_read = std::holds_alternative<lockservice::ReadRequest>(request.body);
+  if (call != nullptr && classes.Has(FaultClass::kAim) && random_.Chance(1, 48)) StrikeDuringCall();
+  if (!may_delay || (call == nullptr && !is_read) || cluster.now() < next_delay_) return;
+  if (cluster.now() >= Time{cluster.swarm().noise} || (call != nullptr && AimAt(*call))) return;
+  const bool follows_one = cluster.now() < next_delay_ + milliseconds{100};
+  const std::uint64_t rarity = (is_read ? 16U : 8U) << (Mix(cluster.swarm().seed, 32) % 4);
+  if (!random_.Chance(1, follows_one ? 2 : rarity)) return;
+  Time end = cluster.now() + DrawDelay();
+  if (random_.Chance(1, 2)) {
+    HoldUpRequests(end);
+  } else if (random_.Chance(1, 3)) {
+    slowness_ = LogUniform(random_, milliseconds{100}, seconds{2});
+    end = slow_until_ = cluster.now() + slowness_ * static_cast<int>(random_.Between(2, 8));
+  } else {
+    link.HoldUpAnswers(end);
   }
+  next_delay_ = end + (random_.Chance(1, 2) ? seconds{2} : seconds{0});
+}
+
+void SimPlatform::StrikeDuringCall() {
+  using enum FaultClass;
+  constexpr std::array kKinds{kSuspend, kSuspend, kPause, kPartition, kCrash};
+  Cluster& cluster = wires_.cluster();
+  const FaultClass kind = kKinds.at(random_.Below(kKinds.size()));
+  const Time when = cluster.now() + DurationBetween(random_, {}, CommandTime(cluster.swarm()));
+  const Duration lasts = LogUniform(random_, milliseconds{100}, seconds{3});
+  cluster.StrikeSoon(self_, {when, kind, random_.Next(), lasts});
+}
+
+// A release matters if it comes after the next grant, and a shorter TTL after the next renewal.
+// Most so if that was the first command of a new leader, for whom no time has passed.
+bool SimPlatform::AimAt(const lockservice::LeaseCall& call) {
+  Cluster& cluster = wires_.cluster();
+  if (Frees(call) && random_.Chance(1, 8)) {
+    HoldUpRequests(cluster.now() + LogUniform(random_, milliseconds{300}, seconds{2}));
+    return true;
+  }
+  const lockservice::KeepHeld* keep = KeepIn(call);
+  if (keep == nullptr || !keep->ttl || keep->adds) return false;
+  const LockSpec& spec = judge_.locks().spec().locks();
+  const auto lease = spec.leases().find(
+      spec.OldestOn(keep->names.front()).value_or(lockservice::Holder{}).session);
+  if (lease == spec.leases().end() || !random_.Chance(*keep->ttl < lease->second.ttl ? 4 : 1, 6))
+    return false;
+  outrun_ = {lease->first, lease->second.renewed};
+  HoldUpRequests(cluster.now() + seconds{5});
   const Host* leader = cluster.Leader();
-  if (!GivesNewTtl(*call) || leader == nullptr || leader->id() == self_ || random_.Chance(1, 2))
-    return;
+  const bool is_last_command =
+      lease->second.deadline == spec.log_time() + ClockDrift{}.Lengthen(lease->second.ttl);
+  if (leader == nullptr || leader->id() == self_ || !is_last_command) return true;
   const Duration election = cluster.swarm().replica.election_timeout_max;
+  wires_.SlowDownNextLeader();
   cluster.StrikeSoon(leader->id(), {cluster.now(), FaultClass::kCrash, random_.Next(), election});
+  return true;
+}
+
+void SimPlatform::HoldUpRequests(Time until) {
+  delayed_until_ = next_delay_ = until;
+  FollowCuts();
+}
+
+void SimPlatform::LetGoIfOutrun() {
+  if (!outrun_) return;
+  const auto& leases = judge_.locks().spec().locks().leases();
+  const auto lease = leases.find(outrun_->first);
+  const Time now = wires_.cluster().now();
+  if (lease != leases.end() && lease->second.renewed == outrun_->second && now < delayed_until_)
+    return;
+  outrun_.reset();
+  delayed_until_ = std::min(delayed_until_, now);
 }
 
 }  // namespace paxos::sim

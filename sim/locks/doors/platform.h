@@ -6,19 +6,21 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "lockservice/doors/platform.h"
+#include "sim/locks/doors/judge.h"
 #include "sim/locks/doors/wires.h"
-#include "sim/locks/judge.h"
 
 namespace paxos::sim {
 
 class SimPlatform final : public lockservice::doors::Platform {
  public:
-  SimPlatform(DoorWires& wires, LockJudge& judge, NodeId self, std::uint64_t seed)
+  SimPlatform(DoorWires& wires, DoorJudge& judge, NodeId self, std::uint64_t seed)
       : wires_(wires), judge_(judge), self_(self), random_(seed) {}
 
   // ---- inputs, of sockets that lead to a door
@@ -48,10 +50,14 @@ class SimPlatform final : public lockservice::doors::Platform {
   void ServeStreams();
   void FollowCuts();
   Duration DrawDelay();
-  void OnRequestLeaves(const lockservice::Request& request);
+  void OnRequestLeaves(SimLink& link, const lockservice::Request& request);
+  void StrikeDuringCall();
+  bool AimAt(const lockservice::LeaseCall& call);
+  void HoldUpRequests(Time until);
+  void LetGoIfOutrun();
 
   DoorWires& wires_;
-  LockJudge& judge_;
+  DoorJudge& judge_;
   const NodeId self_;
   Random random_;
   std::vector<net::TurnHandler*> handlers_;
@@ -59,9 +65,12 @@ class SimPlatform final : public lockservice::doors::Platform {
   std::map<DoorPort, net::StreamPort::OnStream> ports_;
   std::map<SocketId, SimStream*> streams_;
   std::set<NodeId> dialed_;
-  Time delayed_from_{};  // between these two, the gateway reaches no server
-  Time delayed_until_{};
+  Time delayed_until_{};  // so long the gateway reaches no server
+  Time slow_until_{};     // so long each answer takes `slowness_`
+  Duration slowness_{};
   Time next_delay_{};
+  // The delay ends early when this lease is renewed after that command.
+  std::optional<std::pair<lockservice::LeaseId, CommandIndex>> outrun_;
   Instant wanted_ = kNever;
 };
 

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "lockservice/doors/door.h"
-#include "lockservice/doors/gateway/cluster_gateway.h"
 #include "lockservice/doors/gateway/cluster_overview.h"
 
 namespace paxos::sim {
@@ -16,7 +15,7 @@ namespace doors = lockservice::doors;
 class DoorProgram::Doors {
  public:
   Doors(SimPlatform& platform, const lockservice::Server& server, const Options& options)
-      : gateway_(platform, server, access_, options.gateway),
+      : gateway_(platform, server, access_, options.gateway, options.limits),
         overview_(platform, server, gateway_, {.cluster = ClusterId{1}, .version = "simulated"}),
         context_{platform, gateway_, overview_, [](const std::string& /*line*/) {}} {
     using doors::redis::DelRule;
@@ -41,10 +40,10 @@ class DoorProgram::Doors {
   std::vector<std::unique_ptr<doors::OpenDoor>> open_;
 };
 
-DoorProgram::DoorProgram(const Seams& seams, Options options, DoorWires& wires, LockJudge& judge)
+DoorProgram::DoorProgram(const Seams& seams, Options options, DoorWires& wires, DoorJudge& judge)
     : options_(std::move(options)),
       wires_(wires),
-      server_(seams, options_.server, wires.cluster().queue(), judge),
+      server_(seams, options_.server, wires.cluster().queue(), judge.locks()),
       platform_(wires, judge, seams.options.self, Mix(seams.options.seed, seams.options.life)) {
   server_.SpeakNewestLevelTo([&wires](SocketId socket) { return wires.IsOfGateway(socket); });
 }

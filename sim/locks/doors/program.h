@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 
+#include "lockservice/doors/gateway/cluster_gateway.h"
 #include "sim/locks/doors/platform.h"
 #include "sim/locks/program.h"
 
@@ -14,10 +15,11 @@ class DoorProgram final : public Program {
   struct Options {
     lockservice::ServerOptions server{};
     lockservice::ClientOptions gateway{};
+    lockservice::doors::GatewayLimits limits{};
     bool deletes_only_own = false;  // --redis-del own
   };
 
-  DoorProgram(const Seams& seams, Options options, DoorWires& wires, LockJudge& judge);
+  DoorProgram(const Seams& seams, Options options, DoorWires& wires, DoorJudge& judge);
   ~DoorProgram() override;
 
   [[nodiscard]] Node& node() override { return server_.node(); }

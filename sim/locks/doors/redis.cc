@@ -1,5 +1,6 @@
 // What the lock libraries of Redis send.
-#include <initializer_list>
+#include <algorithm>
+#include <vector>
 
 #include "paxos/check.h"
 #include "sim/locks/doors/dialect.h"
@@ -7,74 +8,159 @@
 namespace paxos::sim {
 namespace {
 
+using enum DoorAnswer::Kind;
+using Words = std::vector<std::string>;
+
 constexpr const char* kReleaseScript =
     R"(if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("del", KEYS[1]) else return 0 end)";
 constexpr const char* kExtendScript =
     R"(if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("pexpire", KEYS[1], ARGV[2]) else return 0 end)";
 
-std::string RespOf(std::initializer_list<std::string> words) {
+// Those of libraries, by their digests (lockservice/doors/redis/released_scripts.cc).
+constexpr const char* kRedisPyExtend = "a4e8783852e6b949f9ef3a97212805108459a890";
+constexpr const char* kRedlockAcquire = "96da70f7716f27d278a5218544df37fd8b0a5e4c";
+constexpr const char* kRedlockExtend = "aed6f382e410db8ba7926d4e5e9aab410bf2a78a";
+constexpr const char* kRedlockRelease = "e4612211c9f8f51c257e26e056b0a654b3187242";
+constexpr const char* kUniversalBatch = "514d8d1b08387624661da2a9098d3949b633eb3a";
+constexpr const char* kRedsyncTouchOrSet = "b6b55c439e02c6f52ffb8be7ec8c0d0ac816ea79";
+
+// Some requests have a command behind them, whose answer must come second.
+constexpr std::uint64_t kWays = 16;
+bool IsPiped(const DoorAttempt& attempt) { return attempt.way >= 12; }
+bool AsksInSeconds(const DoorAttempt& attempt) { return attempt.way % 4 == 0; }
+constexpr std::string_view kPipedAnswer = "*0\r\n";
+
+std::string RespOf(const Words& words) {
   std::string bytes = "*" + std::to_string(words.size()) + "\r\n";
   for (const std::string& word : words)
     bytes += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
   return bytes;
 }
 
-std::string SayToRedis(DoorStep step, DoorAttempt& attempt, Random& random) {
-  const std::string& key = attempt.name;
-  const std::string& value = attempt.note;
-  const std::string ttl = std::to_string(attempt.ttl.count());
-  const std::uint64_t way = random.Below(attempt.may_be_blind ? 4 : 2);
-  if (step == DoorStep::kTry) return RespOf({"SET", key, value, "NX", "PX", ttl});
-  if (step == DoorStep::kAskTime) {
-    attempt.asks_in_seconds = way == 0;
-    return RespOf({attempt.asks_in_seconds ? "TTL" : "PTTL", key});
-  }
-  if (step == DoorStep::kAskToken) return RespOf({"FENCE", key, value});
-  if (step == DoorStep::kRetime) {
-    if (way == 0) return RespOf({"SET", key, value, "IFEQ", value, "PX", ttl});
-    return way == 1 ? RespOf({"EVAL", kExtendScript, "1", key, value, ttl})
-                    : RespOf({"PEXPIRE", key, ttl});
-  }
-  if (way == 0) return RespOf({"DELEX", key, "IFEQ", value});
-  return way == 1 ? RespOf({"EVAL", kReleaseScript, "1", key, value}) : RespOf({"DEL", key});
+Words ForTwoKeys(DoorStep step, DoorAttempt& attempt, const std::string& ttl) {
+  const auto call = [&attempt](const char* script, const Words& arguments) {
+    Words words{"EVALSHA", script, "2", attempt.names[0], attempt.names[1], attempt.note};
+    words.insert(words.end(), arguments.begin(), arguments.end());
+    return words;
+  };
+  if (step == DoorStep::kRelease) return call(kRedlockRelease, {});
+  if (step != DoorStep::kTry) return call(kRedlockExtend, {ttl});
+  if (attempt.way % 2 == 0) return call(kRedlockAcquire, {ttl});
+  attempt.ends_lease = true;  // the release of two grants can name only their value
+  return call(kUniversalBatch, {attempt.note, ttl});
 }
 
+Words CommandFor(DoorStep step, DoorAttempt& attempt) {
+  const std::string& key = attempt.name();
+  const std::string& value = attempt.note;
+  const std::string ttl = std::to_string(attempt.ttl.count());
+  const std::uint64_t way = attempt.way % (attempt.blindness == Blindness::kNone ? 2 : 4);
+  if (step == DoorStep::kLook) return {way == 0 ? "EXISTS" : "GET", key};
+  if (step == DoorStep::kMeddle) return {"DELEX", key, "IFEQ", "nobody's"};
+  if (step == DoorStep::kAskToken) return {"FENCE", key, value};
+  if (step == DoorStep::kAskTime) return {AsksInSeconds(attempt) ? "TTL" : "PTTL", key};
+  if (step == DoorStep::kAdd) return {"EVALSHA", kRedisPyExtend, "1", key, value, ttl, "0"};
+  attempt.has_steps = attempt.names.size() > 1 || attempt.way % 4 == 0;
+  if (attempt.names.size() > 1) return ForTwoKeys(step, attempt, ttl);
+  if (step == DoorStep::kTry) {
+    if (attempt.has_steps) return {"EVALSHA", kRedsyncTouchOrSet, "1", key, value, ttl};
+    return {"SET", key, value, "NX", "PX", ttl};
+  }
+  attempt.is_blind = way > 1;
+  if (step == DoorStep::kRetime) {
+    if (way == 0) return {"SET", key, value, "IFEQ", value, "PX", ttl};
+    return way == 1 ? Words{"EVAL", kExtendScript, "1", key, value, ttl}
+                    : Words{"PEXPIRE", key, ttl};
+  }
+  if (way == 0) return {"DELEX", key, "IFEQ", value};
+  return way == 1 ? Words{"EVAL", kReleaseScript, "1", key, value} : Words{"DEL", key};
+}
+
+std::string SayToRedis(DoorStep step, DoorAttempt& attempt, Random& random) {
+  attempt.way = random.Below(kWays);
+  return RespOf(CommandFor(step, attempt)) + (IsPiped(attempt) ? RespOf({"COMMAND"}) : "");
+}
+
+DoorAnswer UnderstandError(const DoorAttempt& attempt, std::string_view bytes) {
+  if (bytes.starts_with("-LOADING") || bytes.starts_with("-TRYAGAIN")) return {kNothingDone};
+  const auto says = [bytes](const char* text) {
+    return bytes.find(text) != std::string_view::npos;
+  };
+  if (attempt.is_blind && says("--redis-del")) return {kRefused};
+  PAXOS_CHECK("DOOR", says("the outcome is unknown") || says("it ends by itself"), bytes);
+  return {kUnknown};
+}
+
+DoorAnswer UnderstandLook(std::string_view bytes) {
+  DoorSight sight{.is_held = bytes != "$-1\r\n" && bytes != ":0\r\n"};
+  if (sight.is_held && bytes.starts_with('$')) {
+    const std::string_view value = bytes.substr(bytes.find('\n') + 1);
+    sight.note = value.substr(0, value.size() - 2);
+  }
+  return {.kind = kYes, .sight = sight};
+}
+
+// Redlock allows for its own clock. A grant may come late by a tenth of its TTL, or 100 ms.
+DoorAnswer UnderstandTake(const DoorAttempt& attempt, std::string_view bytes) {
+  if (bytes == "$-1\r\n" || bytes == ":0\r\n" || bytes.starts_with("*3\r\n:0\r\n")) return {kBusy};
+  PAXOS_CHECK("DOOR", bytes == "+OK\r\n" || bytes == ":1\r\n" || bytes.ends_with(":2\r\n"), bytes);
+  constexpr ClockDrift kDrift;
+  const Duration left = attempt.ttl - std::max(attempt.ttl / 10, milliseconds{100});
+  DoorAnswer answer{kYes, kDrift.Shorten(attempt.ttl)};
+  // With that script, the take may have been a renewal.
+  if (bytes != ":1\r\n") answer.trust_from_answer = kDrift.Shorten(kDrift.Shorten(left));
+  return answer;
+}
+
+DoorAnswer UnderstandRedis(DoorStep step, const DoorAttempt& attempt, std::string_view bytes) {
+  if (bytes.starts_with('-')) return UnderstandError(attempt, bytes);
+  if (step == DoorStep::kLook) return UnderstandLook(bytes);
+  if (step == DoorStep::kTry) return UnderstandTake(attempt, bytes);
+  const Duration validity = ClockDrift{}.Shorten(attempt.ttl);
+  if (bytes == "$-1\r\n") return {kLost};
+  if (bytes == "+OK\r\n") return {kYes, validity};
+  PAXOS_CHECK("DOOR", bytes.starts_with(':'), bytes);
+  const std::int64_t number = std::stoll(std::string(bytes.substr(1)));
+  if (step == DoorStep::kMeddle) {
+    PAXOS_CHECK("DOOR", number == 0, bytes);
+    return {kYes};
+  }
+  if (step == DoorStep::kAskToken) {
+    const lockservice::Token token{static_cast<std::uint64_t>(number)};
+    return {.kind = kYes,
+            .sight = DoorSight{.is_held = true, .token = token, .note = attempt.note}};
+  }
+  if (step == DoorStep::kAskTime) {
+    const Duration unit = AsksInSeconds(attempt) ? seconds{1} : milliseconds{1};
+    if (number == -1) return {kYes};  // the name is in a lock-delay, or another's
+    if (number < 0) return {kLost};
+    return attempt.names.size() > 1 ? DoorAnswer{kYes} : DoorAnswer{kYes, number * unit};
+  }
+  if (number == 0) return {kLost};
+  if (step == DoorStep::kAdd && attempt.names.size() > 1) return {kYes};
+  if (step != DoorStep::kRelease) return {kYes, validity};
+  return {.kind = kYes, .was_held = !attempt.is_blind && number == std::ssize(attempt.names)};
+}
+
+// The door writes each answer at once.
 std::optional<DoorAnswer> HearFromRedis(DoorStep step, const DoorAttempt& attempt,
                                         std::string_view bytes) {
-  using enum DoorAnswer::Kind;
-  const Duration validity =
-      ClockDrift{}.Shorten(attempt.ttl);  // as Redlock allows for its own clock
-  if (!bytes.ends_with("\r\n")) return std::nullopt;
-  if (bytes.starts_with("-LOADING") || bytes.starts_with("-TRYAGAIN"))
-    return DoorAnswer{kNothingDone};
-  const bool is_refused =
-      attempt.may_be_blind && bytes.find("--redis-del") != std::string_view::npos;
-  if (is_refused || bytes.find("the outcome is unknown") != std::string_view::npos ||
-      bytes.find("it ends by itself") != std::string_view::npos)
-    return DoorAnswer{kUnknown};
-  if (bytes == "$-1\r\n") return DoorAnswer{step == DoorStep::kTry ? kBusy : kLost};
-  if (bytes == "+OK\r\n") return DoorAnswer{kYes, validity};
-  PAXOS_CHECK("DOOR", bytes.starts_with(':') && step != DoorStep::kTry, bytes);
-  const std::int64_t number = std::stoll(std::string(bytes.substr(1)));
-  if (step == DoorStep::kAskToken)
-    return DoorAnswer{.kind = kYes,
-                      .token = lockservice::Token{static_cast<std::uint64_t>(number)}};
-  if (step == DoorStep::kAskTime) {
-    PAXOS_CHECK("DOOR", number != -1, bytes);  // every lock here has a TTL
-    const Duration unit = attempt.asks_in_seconds ? seconds{1} : milliseconds{1};
-    return number < 0 ? DoorAnswer{kLost} : DoorAnswer{kYes, number * unit};
+  PAXOS_CHECK("DOOR", bytes.ends_with("\r\n") && !bytes.starts_with(kPipedAnswer), bytes);
+  if (IsPiped(attempt)) {
+    if (!bytes.ends_with(kPipedAnswer)) return std::nullopt;
+    bytes.remove_suffix(kPipedAnswer.size());
   }
-  if (number == 0) return DoorAnswer{kLost};
-  return step == DoorStep::kRetime ? DoorAnswer{kYes, validity}
-                                   : DoorAnswer{.kind = kYes, .was_held = !attempt.may_be_blind};
+  return UnderstandRedis(step, attempt, bytes);
 }
 
 }  // namespace
 
 Dialect RedisDialect() {
+  using enum DoorStep;
   return {.name = "redis",
           .port = DoorPort::kRedis,
-          .steps = {DoorStep::kRetime, DoorStep::kAskTime, DoorStep::kAskToken},
+          .steps = {kRetime, kRetime, kRetime, kAdd, kAskTime, kAskTime, kAskToken, kLook, kMeddle},
+          .takes_two_names = true,
           .say = SayToRedis,
           .hear = HearFromRedis};
 }

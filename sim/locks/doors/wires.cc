@@ -4,6 +4,17 @@
 
 namespace paxos::sim {
 
+void DoorWires::Attach(Cluster& cluster) {
+  cluster_ = &cluster;
+  cluster.AddObserver(*this);
+}
+
+void DoorWires::OnLead(NodeId /*node*/, const Ballot& /*ballot*/) {
+  const Time until = cluster_->now() + 2 * cluster_->swarm().replica.heartbeat_interval;
+  if (!std::exchange(slows_next_leader_, false) || until >= Time{cluster_->swarm().noise}) return;
+  for (const NodeId node : cluster_->Present()) cluster_->host(node).disk().StallUntil(until);
+}
+
 DoorWires::Call* DoorWires::Find(SocketId socket) {
   const auto found = calls_.find(socket);
   return found == calls_.end() ? nullptr : &found->second;

@@ -15,7 +15,7 @@ namespace paxos::sim {
 
 enum class DoorPort : std::uint16_t { kRedis = 6379, kHttp = 7280 };
 
-class DoorWires final : public ClientSockets {
+class DoorWires final : public ClientSockets, private Observer {
  public:
   struct Call {
     DoorPort port{};
@@ -25,8 +25,11 @@ class DoorWires final : public ClientSockets {
   // What a gateway's link is told. Without bytes: it is connected, or not any more.
   using OnNews = std::function<void(std::optional<std::string> bytes, bool is_up)>;
 
-  void Attach(Cluster& cluster) { cluster_ = &cluster; }
+  void Attach(Cluster& cluster);
   [[nodiscard]] Cluster& cluster() const { return *cluster_; }
+
+  // The first entry of the next leader takes long, and log time stands still meanwhile.
+  void SlowDownNextLeader() { slows_next_leader_ = true; }
 
   // ---- from clients to doors
   void OnDialed(SocketId socket, DoorPort port) { calls_[socket] = Call{port}; }
@@ -45,6 +48,8 @@ class DoorWires final : public ClientSockets {
     OnNews on_news{};  // none once it has hung up
   };
 
+  using Observer::OnConnected;
+  void OnLead(NodeId node, const Ballot& ballot) override;
   void OnConnected(SocketId socket) override { Tell(socket, std::nullopt, true); }
   void OnBytes(SocketId socket, std::string_view bytes) override {
     Tell(socket, std::string(bytes), true);
@@ -55,6 +60,7 @@ class DoorWires final : public ClientSockets {
   Cluster* cluster_ = nullptr;
   std::map<SocketId, Call> calls_;
   std::map<SocketId, Link> links_;
+  bool slows_next_leader_ = false;
 };
 
 }  // namespace paxos::sim
