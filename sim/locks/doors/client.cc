@@ -280,17 +280,17 @@ void DoorClient::TellJudge(Instant now, NodeId door, const DoorAnswer& answer) {
   const Request& request = *request_;
   const bool is_sure = is_holding_ && request.clock_epoch == clock_epoch() &&
                        judge_.IsSure(*attempt_, request.until_before, now);
-  judge_.OnAnswer({.client = *this,
-                   .attempt = *attempt_,
-                   .step = request.step,
-                   .door = door,
-                   .asked = request.asked,
-                   .sent = request.truly_sent,
-                   .written = wires_.Find(*request.socket)->last_write,
-                   .is_first = !request.is_repeated && !given_up_release_,
-                   .is_holder = is_holding_,
-                   .is_sure = is_sure},
-                  answer);
+  judge_.OnExchange({.client = *this,
+                     .attempt = *attempt_,
+                     .step = request.step,
+                     .door = door,
+                     .asked = request.asked,
+                     .sent = request.truly_sent,
+                     .written = wires_.Find(*request.socket)->last_write,
+                     .is_first = !request.is_repeated && !given_up_release_,
+                     .is_holder = is_holding_,
+                     .is_sure = is_sure},
+                    answer);
 }
 
 void DoorClient::OnAnswer(Instant now, const Request& request, const DoorAnswer& answer) {

@@ -143,7 +143,7 @@ void DoorJudge::OnGatewayAnswered(NodeId door, const lockservice::Response& resp
 
 // ---- what doors say -------------------------------------------------------------------------
 
-void DoorJudge::OnAnswer(const Exchange& exchange, const DoorAnswer& answer) {
+void DoorJudge::OnExchange(const Exchange& exchange, const DoorAnswer& answer) {
   const DoorAttempt& attempt = exchange.attempt;
   if (cluster_.quiet().IsSteady() && exchange.sent >= Time{cluster_.swarm().healing_max})
     CheckPromptness(exchange, answer);

@@ -50,7 +50,7 @@ class DoorJudge final : public LockSpectator {
   void OnWaitEnds(const DoorAttempt& attempt);
   // `client` believes in the hold of `attempt` until then, and in no time that it was told before.
   void OnBelief(const ClientHost& client, const DoorAttempt& attempt, Instant until);
-  void OnAnswer(const Exchange& exchange, const DoorAnswer& answer);
+  void OnExchange(const Exchange& exchange, const DoorAnswer& answer);
   // The leader answers the gateway of `door`.
   void OnGatewayAnswered(NodeId door, const lockservice::Response& response);
 
