@@ -11,6 +11,9 @@ namespace paxos::sim {
 void MembersJudge::OnArrive(const Envelope& envelope) {
   if (const auto* promise = std::get_if<Promise>(&envelope.message))
     promised_[promise->ballot].insert(envelope.from);
+  const auto* answer = std::get_if<ReadIndex>(&envelope.message);
+  if (answer != nullptr && answer->slot && envelope.to.value() <= seen_.size())
+    SeenOf(envelope.to).told.emplace(answer->read.id, *answer->slot);
 }
 
 void MembersJudge::OnSend(const Envelope& envelope) {
@@ -20,11 +23,15 @@ void MembersJudge::OnSend(const Envelope& envelope) {
   if (read != nullptr && read->slot) CheckRead(envelope.from, *read->slot);
 }
 
+// What another leader has answered was judged when it left there. The node may have come to lead
+// while it waited for that slot.
 void MembersJudge::OnRead(NodeId node, const Done& outcome) {
-  if (const auto* ready = std::get_if<ReadReady>(&outcome)) CheckRead(node, ready->slot);
+  const auto* ready = std::get_if<ReadReady>(&outcome);
+  if (ready != nullptr && SeenOf(node).told.erase({ready->id, ready->slot}) == 0)
+    CheckRead(node, ready->slot);
 }
 
-// A read that was answered before its ballot began is another leader's.
+// A read that was answered before its ballot began is an earlier ballot's.
 void MembersJudge::CheckRead(NodeId node, Slot slot) {
   const Leading* leading = views_.replica(node)->proposer().leading();
   if (leading != nullptr && slot.next() >= leading->first_slot)

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -38,6 +39,7 @@ class MembersJudge final : public Observer {
     Slot learned{};                               // the most that its disk has ever shown
     std::uint64_t compared = 0;                   // the version that it was last seen to know
     std::pair<Ballot, std::uint64_t> prepared{};  // and the one for which its ballot was
+    std::set<std::pair<ReadId, Slot>> told{};     // by other leaders, for its reads
   };
 
   Seen& SeenOf(NodeId node) { return seen_[node.value() - 1]; }
