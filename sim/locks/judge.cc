@@ -214,12 +214,12 @@ void LockJudge::OnRenewed(SessionId session, const lockservice::RequestBody& req
 }
 
 void LockJudge::OnAnswered(const lockservice::RequestBody& request, Time received,
-                           const lockservice::ResponseBody& answer) {
+                           const lockservice::ResponseBody& answer, std::uint32_t level) {
   for (LockSpectator* each : spectators_) each->OnAnswer(request, answer);
   if (const auto* read = std::get_if<lockservice::ReadResult>(&answer))
-    CheckWhole(std::get<lockservice::ReadRequest>(request).query, *read);
+    CheckWhole(std::get<lockservice::ReadRequest>(request).query, *read, level);
   if (const auto* stale = std::get_if<lockservice::StaleResult>(&answer))
-    OnLocalResult(request, received, *stale);
+    OnLocalResult(request, received, *stale, level);
   const auto renewal = RenewalOf(request);
   const auto* call = renewal ? std::get_if<LockSpec::Call>(&*renewal) : nullptr;
   if (call != nullptr && std::holds_alternative<lockservice::Waiting>(answer))
@@ -380,15 +380,17 @@ void LockJudge::Check(CommandIndex index, const lockservice::GetSession& get,
 
 // Down to the last field, where the specification is at the same command. Answers that do not fit
 // a frame are cut; no simulated state is that large.
-void LockJudge::CheckWhole(const lockservice::Query& query,
-                           const lockservice::ReadResult& result) const {
+void LockJudge::CheckWhole(const lockservice::Query& query, const lockservice::ReadResult& result,
+                           std::uint32_t level) const {
   if (const auto* read = std::get_if<lockservice::ReadEvents>(&query)) {
     CheckPage(*read, result);
     if (read->wait.count() > 0) return;  // it may have kept up with what is forgotten by now
   }
   if (result.index != current_) return;
-  // The simulator's clients speak the oldest level of the protocol, which leaves some fields out.
-  const auto expected = *Decode<lockservice::QueryReply>(Encode(AnswerBy(spec_, query)));
+  // Older levels of the protocol leave some fields out.
+  std::string bytes;
+  BinaryWriter(&bytes, lockservice::VersionFor(level)).Write(AnswerBy(spec_, query));
+  const auto expected = *Decode<lockservice::QueryReply>(bytes, lockservice::VersionFor(level));
   PAXOS_CHECK("INV-20", result.reply == expected, result.index, query, result.reply, expected);
 }
 
@@ -430,11 +432,11 @@ void LockJudge::CheckAge(CommandIndex state, std::optional<Duration> age, Time a
 }
 
 void LockJudge::OnLocalResult(const lockservice::RequestBody& request, Time received,
-                              const lockservice::StaleResult& result) {
+                              const lockservice::StaleResult& result, std::uint32_t level) {
   const auto* bounded = std::get_if<lockservice::LocalReadRequest>(&request);
   const lockservice::ReadRequest& read =
       bounded != nullptr ? *bounded : std::get<lockservice::StaleReadRequest>(request);
-  CheckWhole(read.query, result);
+  CheckWhole(read.query, result, level);
   CheckAge(result.index, result.age, received);
   if (bounded == nullptr) return;
   const bool is_young_enough = result.age && *result.age <= bounded->max_age;

@@ -243,6 +243,10 @@ void LockMarks::OnAnswer(const lockservice::RequestBody& request,
   if (const auto* read = std::get_if<lockservice::ReadResult>(&answer)) {
     const auto* page = std::get_if<lockservice::EventPage>(&read->reply);
     HitIf(page != nullptr && page->compacted, LockMark::kCompacted);
+    const auto* view = std::get_if<lockservice::LeaseView>(&read->reply);
+    HitIf(view != nullptr && view->lease && view->lease->renewed != CommandIndex{},
+          LockMark::kRenewalRead);
+    HitIf(view != nullptr && view->saved, LockMark::kSavedNoteRead);
   }
   if (const auto* elsewhere = std::get_if<lockservice::NotLeader>(&answer)) {
     HitIf(elsewhere->leader.has_value(), LockMark::kRedirected);

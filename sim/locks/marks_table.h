@@ -98,6 +98,8 @@ enum class LockMark : std::uint8_t {
   kLeaseChangesSession,
   kLeasesFull,
   kOtherTenant,
+  kRenewalRead,
+  kSavedNoteRead,
 };
 
 // In the order of the enum.

@@ -103,15 +103,20 @@ void LockProgram::Drain(Instant now) {
   server_.Drain(now);
   const bool leads = has_led && node().replica().proposer().ballot() == ballot;
   PAXOS_CHECK("INV-23", server_.pending() <= options_.requests.requests_max, server_.pending());
-  for (const lockservice::AddressedResponse& each : server_.TakeResponses()) {
-    const SocketId to{each.to.value()};
+  for (const lockservice::OutgoingResponse& outgoing : server_.TakeOutgoing()) {
+    const SocketId to{outgoing.to.value()};
+    const std::uint32_t level = is_newest_ && is_newest_(to) ? lockservice::kClientLevel : 0;
+    std::string bytes;
+    outgoing.AppendTo(&bytes, level);
+    const lockservice::AddressedResponse each{
+        outgoing.to, *Decode<lockservice::Response>(bytes, lockservice::VersionFor(level))};
     const auto request = received_.find(Key{to, each.response.id});
     if (closed_.contains(to)) continue;
     PAXOS_CHECK("INV-23", request != received_.end(), to, each.response);
     const auto* retry = std::get_if<RetryReason>(&each.response.body);
     const bool is_overloaded = retry != nullptr && *retry == RetryReason::kOverloaded;
     PAXOS_CHECK("INV-23", !is_overloaded || !request->second.must_be_taken, request->second.body);
-    judge_.OnAnswered(request->second.body, request->second.when, each.response.body);
+    judge_.OnAnswered(request->second.body, request->second.when, each.response.body, level);
     // [T1] Few reads are of leases, so all that a leader answers at once are judged as if they
     // were.
     const auto* read = std::get_if<lockservice::ReadResult>(&each.response.body);
@@ -123,9 +128,6 @@ void LockProgram::Drain(Instant now) {
     NoteWait(request->first, each);
     const bool is_final = !std::holds_alternative<lockservice::Waiting>(each.response.body);
     if (is_final && --request->second.times == 0) received_.erase(request);
-    const std::uint32_t level = is_newest_ && is_newest_(to) ? lockservice::kClientLevel : 0;
-    std::string bytes;
-    BinaryWriter(&bytes, lockservice::VersionFor(level)).Write(each.response);
     send_(to, std::move(bytes));
   }
   closed_.clear();
