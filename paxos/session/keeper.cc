@@ -59,6 +59,8 @@ std::optional<SessionCommand> SessionKeeper::NextCommand(ProposalId id, Instant 
                                                          std::optional<LogTime> leader_log_time,
                                                          const SessionTable& table) {
   if (!leader_log_time.has_value()) return std::nullopt;
+  // A session with a shorter TTL may have been opened since the last round.
+  next_round_ = std::min(next_round_, now + RenewPeriod(table));
   if (MayBeginRound() && now >= next_round_) {
     round_ = std::exchange(gathered_, {});
     next_round_ = now + RenewPeriod(table);

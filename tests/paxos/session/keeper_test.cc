@@ -103,6 +103,16 @@ TEST_F(SessionKeeperTest, LaterOnesAreGatheredForAPeriod) {
   EXPECT_EQ(Answers(), "1 alive@3, 3 alive@4, 2 alive@4, 4 alive@4");
 }
 
+TEST_F(SessionKeeperTest, NewShortSessionDoesNotWaitForThePeriodOfLongerOnes) {
+  keeper_.KeepAlive(Open(20s), KeepAliveTag(1));
+  Next();
+  Choose();
+  keeper_.KeepAlive(Open(1s), KeepAliveTag(2));
+  EXPECT_EQ(Next(), "");
+  Pass(100ms);
+  EXPECT_EQ(Next(), "Renew{sessions=[3]}");
+}
+
 TEST_F(SessionKeeperTest, PeriodIsATenthOfTheShortestTtl) {
   const SessionId session = Open(3s);
   Open(60s);
