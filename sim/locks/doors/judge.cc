@@ -257,7 +257,12 @@ void DoorJudge::CheckPromptness(const Exchange& exchange, const DoorAnswer& answ
   const Duration took = exchange.written - exchange.sent;
   const Duration wait = std::max<Duration>(attempt.wait, seconds{1});  // a lane may have to open
   PAXOS_CHECK("INV-22", took <= wait + wait / 50 + prompt_, attempt.name(), took);
-  if (exchange.step == DoorStep::kWait && answer.kind == kBusy)
+  // A grant that is broken before its client has heard of it ends the wait too.
+  const auto is_broken_grant = [token = TokenOf(attempt, attempt.name())](const State& state) {
+    return state.token == token && state.is_lost;
+  };
+  if (exchange.step == DoorStep::kWait && answer.kind == kBusy &&
+      !Ever(exchange, attempt.name(), is_broken_grant))
     PAXOS_CHECK("INV-22", took + clock_slack_ >= attempt.wait * 49 / 50, attempt.name(), took);
   if (exchange.step != DoorStep::kLook || attempt.wait == Duration{}) return;
   const std::vector<State>& states = names_.at(attempt.name()).states;
