@@ -18,6 +18,17 @@ struct MessageHandlers : Handlers... {
 template <class... Handlers>
 MessageHandlers(Handlers...) -> MessageHandlers<Handlers...>;
 
+// [H1] A node that heals can be behind its own hollow snapshot. A storage keeps one snapshot for
+// each mark, and a crash after a peer's has replaced that one would leave the log without it.
+std::optional<FetchSnapshot> WishInPlaceOf(SnapshotInfo offered, const Compaction& own,
+                                           const Learner& learner) {
+  const bool would_replace = offered.mark == own.newest().mark && offered != own.newest();
+  if (!would_replace || own.is_newest_damaged() || offered.mark <= learner.reached())
+    return std::nullopt;
+  ++offered.mark;
+  return WishFor(std::move(offered));
+}
+
 }  // namespace
 
 Replica::Replica(const ReplicaOptions& options, const DurableState& durable, Instant now)
@@ -76,7 +87,10 @@ void Replica::Receive(Instant now, const Envelope& envelope) {
       [&](const ReadLeaseAck& grant) { OnAck(from, grant.ack, grant.lease); },
       [&](const ChosenRange& range) { OnFetched(from, upgrade_.UnderstoodPart(range)); },
       [&](const FetchChosen& fetch) { log_.On(view(), outbox_, from, fetch); },
-      [&](const SnapshotOffer& offer) { fetcher_.On(view(), outbox_, from, offer); },
+      [&](const SnapshotOffer& offer) {
+        const auto wish = WishInPlaceOf(offer.snapshot, compaction(), learner_);
+        wish ? outbox_.Send(from, *wish) : fetcher_.On(view(), outbox_, from, offer);
+      },
       [&](const SnapshotPart& part) { fetcher_.On(outbox_, part); },
       [&](const MemberList& list) { peers_.On(list); },
       [&](const Dismissed& /*message*/) { Leave(); },

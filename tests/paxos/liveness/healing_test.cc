@@ -24,5 +24,34 @@ TEST_F(HealingTest, H1_AsksWhoeverItIsConnectedTo) {
   EXPECT_TRUE(has_asked);
 }
 
+TEST_F(HealingTest, H1_WishesForALaterSnapshotThanItsHollowOne) {
+  ReplicaOptions options;
+  options.self = n3;
+  options.life = 1;
+  options.membership = Membership({n1, n2, n3});
+  options.levels.core = kSnapshotLevel;
+  DurableState durable;
+  durable.chosen_prefix = S(9);
+  durable.snapshot = {S(5), {B(1, 1), {}, CommandIndex{5}, options.levels}};
+  durable.checkpoint.emplace();  // its database is an old one
+  replica_.emplace(options, durable, now_);
+  replica_->BeginHealing(Learner::Loss::kEntry);
+  for (const NodeId peer : {n1, n2}) {
+    replica_->OnPeerLevels(peer, options.levels);
+    replica_->OnLinkUp(now_, peer);
+  }
+  SnapshotInfo of_peer = durable.snapshot;
+  of_peer.bytes = 100;
+  const auto is_stored = [&] {
+    replica_->Receive(now_, {n2, n3, {}, SnapshotOffer{of_peer}});
+    return !replica_->TakeOutput().snapshots.store.empty();
+  };
+  EXPECT_FALSE(is_stored());
+  Hear(n2, SnapshotOffer{of_peer});
+  EXPECT_TRUE(Sent<FetchSnapshot>(n2));
+  of_peer.mark = S(6);
+  EXPECT_TRUE(is_stored());
+}
+
 }  // namespace
 }  // namespace paxos::values
