@@ -132,10 +132,10 @@ struct IntroduceRequest : StatusRequest {
 // 1: StatusResult has `log_bytes_max` and `snapshot`. 2: what came with kObjectsLevel, and stale
 // reads. 3: what came with kLeasesLevel, logins, and StatusResult::has_details. 4: the requests
 // about members. 5: LocalReadRequest, and ages that allow for a slow clock. 6: what came with
-// kRenewalsLevel and kOriginsLevel.
+// kRenewalsLevel and kOriginsLevel. 7: what came with kKeysLevel.
 inline constexpr std::uint32_t kMembersClientLevel = 4;
 inline constexpr std::uint32_t kLocalReadsClientLevel = 5;
-inline constexpr std::uint32_t kClientLevel = kRenewalsClientLevel;
+inline constexpr std::uint32_t kClientLevel = kKeysClientLevel;
 // The version in which a value is described to whoever understands `level`.
 constexpr unsigned VersionFor(std::uint32_t level) { return paxos::kFormatVersion + level; }
 

@@ -117,7 +117,7 @@ struct Concealer {
   }
 
   template <detail::OneOf<LockError, Granted, Busy, Released, Touched, Taken, Committed, Leased,
-                          TokenStanding, LockView, LockViews, LockModes, QueueView, Totals,
+                          Edited, TokenStanding, LockView, LockViews, LockModes, QueueView, Totals,
                           ValueView, ValueViews, EventPage>
                 OfNamesAsked>
   void operator()(OfNamesAsked& /*reply*/) const {}

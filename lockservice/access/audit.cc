@@ -109,6 +109,9 @@ void AuditedCall::End(const paxos::Result<OperationReply>& reply) {
     entry_.session = leased->lease;
     if (leased->taken) entry_.token = leased->taken->token;
   }
+  if (const auto* edited = std::get_if<Edited>(&*reply);
+      edited != nullptr && edited->fault != EditFault::kNone)
+    return End("failed", Name(edited->fault));
   End("done");
 }
 

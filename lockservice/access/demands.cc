@@ -44,6 +44,36 @@ Demand OfReading(const char* action, Reach reach, std::string_view name) {
   return {action, Audited::kNever, {{Right::kRead, reach, name}}};
 }
 
+// A span that is no prefix needs the right to the prefix around it.
+Need NeedFor(Right right, const KeySpan& span) {
+  return {right, span.end ? Reach::kPrefix : Reach::kName, span.prefix()};
+}
+
+struct AddNeedsOfStep {
+  std::vector<Need>& needs;
+
+  template <detail::OneOf<CompareKeys, ListKeys> Reading>
+  void operator()(const Reading& step) const {
+    needs.push_back(NeedFor(Right::kRead, step.span));
+  }
+  void operator()(const Branch& branch) const {
+    for (const CompareKeys& compare : branch.comparisons) (*this)(compare);
+  }
+  void operator()(const DeleteKeys& deletion) const {
+    needs.push_back(NeedFor(Right::kTake, deletion.span));
+  }
+  // Whoever may put the keys below "jobs/" may use the recipe that locks "jobs".
+  void operator()(const PutKey& put) const {
+    needs.push_back({Right::kTake, Reach::kName, put.name});
+    if (!put.claim) return;
+    const bool is_try = put.claim->placeholder.empty() && put.claim->token == Token{};
+    const bool is_below = !is_try && put.name.starts_with(put.claim->lock + '/');
+    needs.push_back({Right::kTake, is_below ? Reach::kRoot : Reach::kName, put.claim->lock});
+    if (!put.claim->placeholder.empty())
+      needs.push_back({Right::kTake, Reach::kPrefix, put.claim->placeholder});
+  }
+};
+
 struct DemandTable {
   template <class Other>
   Demand operator()(const Other&) const = delete;
@@ -86,6 +116,12 @@ struct DemandTable {
     return open.take ? (*this)(*open.take) : Demand{"open", Audited::kNever, {kMayTakeSome}};
   }
   Demand operator()(const RenewLease&) const { return {"renew", Audited::kNever, {kMayTakeSome}}; }
+  Demand operator()(const ResumeLease&) const { return (*this)(RenewLease{}); }
+  Demand operator()(const EditKeys& edit) const {
+    Demand demand{"write", Audited::kWithAll, {kMayReadSome}};
+    for (const EditStep& step : edit.steps) std::visit(AddNeedsOfStep{demand.needs}, step);
+    return demand;
+  }
   Demand operator()(const CloseLease&) const {
     return {"close", Audited::kWithAll, {kMayTakeSome}};
   }
@@ -185,6 +221,10 @@ struct DemandTable {
 Demand DemandOf(const Operation& operation) { return std::visit(DemandTable{}, operation); }
 
 Demand DemandOf(const Query& query) { return std::visit(DemandTable{}, query); }
+
+Demand DemandOf(const KeySpan& span) {
+  return {"read", Audited::kNever, {NeedFor(Right::kRead, span)}};
+}
 
 Demand DemandOf(const RequestBody& request) { return std::visit(DemandTable{}, request); }
 

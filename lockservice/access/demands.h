@@ -38,6 +38,7 @@ struct Demand {
 
 Demand DemandOf(const Operation& operation);
 Demand DemandOf(const Query& query);
+Demand DemandOf(const KeySpan& span);  // to read or watch it
 // Of a call, this is only what its session needs. Its operation has a demand of its own.
 Demand DemandOf(const RequestBody& request);
 Demand DemandOf(const BackupRequest& request);

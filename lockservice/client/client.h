@@ -78,7 +78,7 @@ inline bool IsForbidden(const CallError& error) { return error.message.starts_wi
 
 using CallResult = std::variant<CallError, paxos::SessionOpened, paxos::SessionClosed, Granted,
                                 Busy, Released, Touched, LockError, ReadResult, StatusResult,
-                                Ensured, Taken, Denied, Committed, StaleResult, Leased>;
+                                Ensured, Taken, Denied, Committed, StaleResult, Leased, Edited>;
 
 struct Completion {
   CallId call{};

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "lockservice/access/caller.h"
+#include "lockservice/objects/keys/key_history.h"
 #include "lockservice/protocol.h"
 #include "paxos/result.h"
 
@@ -49,6 +50,14 @@ inline Tenant TenantOf(const Caller& caller, const LeaseCall& call) {
   return names_one ? call.tenant : caller.tenant();
 }
 
+// How far this server is. It is valid until the next command is applied.
+struct KeyFeed {
+  paxos::CommandIndex applied{};
+  Revision revision{};
+  Revision oldest{};                               // the history has every change after it
+  const lockservice::detail::KeyHistory& history;  // of all names, whoever may read them
+};
+
 // The errors of all requests. Their messages are for users.
 //   kNotPermitted     the caller may not
 //   kInvalidArgument  it makes no sense, or is too large
@@ -59,6 +68,7 @@ class Gateway {
  public:
   using OnReply = std::function<void(paxos::Result<OperationReply>)>;
   using OnRead = std::function<void(paxos::Result<ReadResult>)>;
+  using OnApplied = std::function<void(paxos::Status)>;
 
   virtual ~Gateway() = default;
 
@@ -94,6 +104,18 @@ class Gateway {
   virtual Pending Read(const Caller& caller, Query query, OnRead on_read) = 0;
   // From this server's own state, at once and also without a quorum. It may be behind (S23).
   virtual paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) = 0;
+
+  // ---- Keys are read from this server's own state. That is linearizable after WhenApplied for the
+  // index of a Read, and shows a client its own write after WhenApplied for Edited::version.
+  // kNotFound: the history does not reach back to ReadKeys::at. Of the keys of a lease, the page
+  // has those that the caller may read.
+  virtual paxos::Result<KeyPage> PeekKeys(const Caller& caller, const ReadKeys& read) = 0;
+  // A door follows it by waiting for `applied` + 1, and may look at any time between. So it can
+  // tell its watchers of a change before it shows that in an answer.
+  [[nodiscard]] virtual KeyFeed feed() const = 0;
+  // It has no time limit, and gets kUnavailable if this server is or gets cut off first.
+  virtual Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) = 0;
+
   // For the metrics: the door has denied a try after a read, without a Call.
   virtual void CountBusy(Door /*door*/) {}
 

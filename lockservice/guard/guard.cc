@@ -134,7 +134,7 @@ using GuardRoute = std::vector<std::pair<GuardFile, Mode>>;
 // Everybody enters in this order, so that nobody waits in a circle.
 paxos::Result<GuardRoute> RouteOfEntry(const GuardFile& own, const GuardEntry& entry,
                                        paxos::storage::FileSystem& files) {
-  if (!IsKnown(entry.mode) || (entry.mode == Mode::kPermits) == entry.places.empty())
+  if (entry.mode > Mode::kPermits || (entry.mode == Mode::kPermits) == entry.places.empty())
     return Status(ErrorCode::kInvalidArgument,
                   "a holder of permits must name its places, and other holders have none");
   GuardRoute route;

@@ -77,7 +77,7 @@ SnapshotInfo FirstSnapshot(std::uint32_t epoch, const SavedState& backup) {
   first.position.last_index = paxos::CommandIndex{FirstOfEpoch(epoch)};
   first.position.levels.core = paxos::kSnapshotLevel;
   if (backup.id() == 0) return first;
-  first.position.levels.machine = backup.durable->lease_count() > 0 ? kLeasesLevel : kObjectsLevel;
+  first.position.levels.machine = backup.durable->LevelOfCopy();
   first.position.log_time = backup.snapshot.position.log_time;
   return first;
 }

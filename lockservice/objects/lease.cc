@@ -45,7 +45,8 @@ struct ValidateAction {
     if (!IsKnown(rewrite.sequel)) return Mistake("there is no such sequel of a rewrite");
     return ValidateHeld({rewrite.name}, {.note = rewrite.note});
   }
-  template <detail::OneOf<RenewLease, CloseLease, TakeInLease, ContestLease> ById>
+  Status operator()(const EditKeys& edit) const { return Validate(edit); }
+  template <detail::OneOf<RenewLease, CloseLease, TakeInLease, ContestLease, ResumeLease> ById>
   Status operator()(const ById& /*action*/) const {
     return Status::Ok();
   }
@@ -54,13 +55,18 @@ struct ValidateAction {
 }  // namespace
 
 const char* Name(Door door) {
-  constexpr std::array kNames{"native", "redis", "http", "etcd", "consul"};
+  constexpr std::array kNames{"native", "redis", "http", "etcd", "consul", "zookeeper"};
   return IsKnown(door) ? kNames.at(static_cast<std::size_t>(door)) : "?";
 }
 
 const char* Name(Sequel sequel) {
   constexpr std::array kNames{"value-stays", "value-ends-with-lease", "hold-is-released"};
   return IsKnown(sequel) ? kNames.at(static_cast<std::size_t>(sequel)) : "?";
+}
+
+bool NeedsKeysLevel(const LeaseCall& call) {
+  return call.tenant.door == Door::kZooKeeper || std::holds_alternative<EditKeys>(call.action) ||
+         std::holds_alternative<ResumeLease>(call.action);
 }
 
 const Take* TakeOf(const LeaseCall& call) {

@@ -14,6 +14,7 @@
 #include <variant>
 #include <vector>
 
+#include "lockservice/objects/edit.h"
 #include "lockservice/objects/lock.h"
 
 namespace lockservice {
@@ -24,7 +25,7 @@ inline constexpr std::uint32_t kLeasesLevel = 3;
 // RewriteHeld and ContestLease came with it too.
 inline constexpr std::uint32_t kRenewalsLevel = 4;
 // The highest one that this program understands.
-inline constexpr std::uint32_t kLockTableLevel = kRenewalsLevel;
+inline constexpr std::uint32_t kLockTableLevel = kKeysLevel;
 // The level of the client protocol (protocol.h) that has what came with kRenewalsLevel.
 inline constexpr std::uint32_t kRenewalsClientLevel = 6;
 
@@ -40,9 +41,9 @@ inline constexpr std::size_t kLabelBytesMax = 1024;
 // The TTL after a wait, at most: whoever waited may have gone. A renewal brings the whole TTL.
 inline constexpr std::chrono::milliseconds kTtlAfterWaitMax{10'000};
 
-// The protocol by which a client came.
-enum class Door : std::uint8_t { kNative, kRedis, kHttp, kEtcd, kConsul };
-constexpr bool IsKnown(Door door) { return door <= Door::kConsul; }
+// The protocol by which a client came. The last one needs kKeysLevel.
+enum class Door : std::uint8_t { kNative, kRedis, kHttp, kEtcd, kConsul, kZooKeeper };
+constexpr bool IsKnown(Door door) { return door <= Door::kZooKeeper; }
 const char* Name(Door door);
 inline std::string ShortText(Door door) { return Name(door); }
 
@@ -92,7 +93,7 @@ struct RenewLease {
   friend PAXOS_SERIALIZE(RenewLease, lease);
 };
 
-// Ends its waits, and releases its holds.
+// Ends its waits and its keys, and releases its holds.
 struct CloseLease {
   static constexpr const char* kName = "CloseLease";
   LeaseId lease{};
@@ -194,8 +195,20 @@ struct ContestLease : RenewLease {
   }
 };
 
+// Renews the lease for a client that has come back on a new connection. Leased::count says how
+// often that has happened, and edits that name a lower count do nothing (EditKeys::writer). It
+// needs kKeysLevel.
+struct ResumeLease : RenewLease {
+  static constexpr const char* kName = "ResumeLease";
+  friend bool operator==(const ResumeLease&, const ResumeLease&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, ResumeLease& r, unsigned version) {
+    serialize(ar, static_cast<RenewLease&>(r), version);
+  }
+};
+
 using LeaseAction = std::variant<OpenLease, RenewLease, CloseLease, TakeInLease, KeepHeld, FreeHeld,
-                                 RetimeHeld, RewriteHeld, ContestLease>;
+                                 RetimeHeld, RewriteHeld, ContestLease, EditKeys, ResumeLease>;
 
 // The operation.
 struct LeaseCall {
@@ -288,6 +301,9 @@ struct LeaseView {
 
 // kInvalidArgument, with what is wrong.
 paxos::Status Validate(const LeaseCall& call);
+
+// Below kKeysLevel it gets LockError::kBadOperation, as from a server that cannot read it.
+bool NeedsKeysLevel(const LeaseCall& call);
 
 // The take of an OpenLease or a TakeInLease; null if there is none.
 const Take* TakeOf(const LeaseCall& call);

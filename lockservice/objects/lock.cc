@@ -13,6 +13,7 @@ paxos::Status Senseless(std::string why) {
 
 paxos::Status ValidateClaim(const Claim& claim) {
   if (!IsKnown(claim.mode)) return Senseless("the mode is unknown");
+  if (IsOfRecipe(claim.mode)) return Senseless("only the claim of a key has a recipe's mode");
   if (claim.mode != Mode::kPermits) {
     if (claim.permits != 0 || claim.limit != 0) return Senseless("permits need Mode::kPermits");
   } else if (claim.permits == 0 || claim.permits > std::min(claim.limit, kPermitsMax) ||

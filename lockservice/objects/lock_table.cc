@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lockservice/objects/keys/listing.h"
 #include "lockservice/objects/lock_table_parts.h"
 
 namespace lockservice {
@@ -19,6 +20,7 @@ constexpr std::uint32_t kEndOfSections = 0;
 constexpr std::uint32_t kRenewalsSection = 1;
 constexpr std::uint32_t kAuthorsSection = 2;
 constexpr std::uint32_t kOriginsSection = 3;
+constexpr std::uint32_t kResumesSection = 4;
 
 // One function for each operation. None: the call waits.
 struct Execute {
@@ -49,7 +51,9 @@ struct Execute {
   }
   std::optional<OperationReply> operator()(Break& breaking) const {
     table.leases.BeforeBreak(breaking);
-    return table.locks.Apply(breaking);
+    OperationReply reply = table.locks.Apply(breaking);
+    table.leases.AfterBreak();
+    return reply;
   }
   std::optional<OperationReply> operator()(Transact& transact) const {
     return ApplyTransaction(table, call, std::move(transact));
@@ -94,6 +98,8 @@ struct LookUp {
 bool IsUnderstood(const Operation& operation, const paxos::Levels& levels) {
   if (!NeedsObjectsLevel(operation)) return true;
   if (std::holds_alternative<Traced>(operation) && levels.machine < kOriginsLevel) return false;
+  const auto* call = detail::Find<LeaseCall>(operation);
+  if (call != nullptr && levels.machine < kKeysLevel && NeedsKeysLevel(*call)) return false;
   const bool is_of_lease = std::holds_alternative<LeaseCall>(operation);
   return levels.machine >= (is_of_lease ? kLeasesLevel : kObjectsLevel) &&
          ValidateOperation(operation).ok();  // [U1]
@@ -117,14 +123,14 @@ std::optional<OperationReply> ReadAndExecute(const Execute& execute, std::string
   return std::visit(execute, *operation);
 }
 
-const char* LoadSections(LockTableParts& table, paxos::BinaryReader& reader) {
+const char* LoadSections(LockTableParts& table, std::uint32_t layout, paxos::BinaryReader& reader) {
   std::uint32_t section = kEndOfSections;
   reader.Read(section);
   if (section == kRenewalsSection) {
     if (const char* flaw = table.leases.LoadRenewals(reader)) return flaw;
     reader.Read(section);
   }
-  if (section == kAuthorsSection) {
+  if (section == kAuthorsSection && layout < kKeysLevel) {
     if (const char* flaw = table.values.LoadAuthors(reader)) return flaw;
     reader.Read(section);
   }
@@ -132,16 +138,30 @@ const char* LoadSections(LockTableParts& table, paxos::BinaryReader& reader) {
     if (const char* flaw = table.locks.origins().Load(reader)) return flaw;
     reader.Read(section);
   }
+  if (section == kResumesSection && layout >= kKeysLevel) {
+    if (const char* flaw = table.leases.LoadResumes(reader)) return flaw;
+    reader.Read(section);
+  }
   return section == kEndOfSections ? nullptr : "a section that this version does not know";
+}
+
+const char* LoadKeys(LockTableParts& table, paxos::BinaryReader& reader) {
+  const char* flaw = table.values.keys().Load(reader);
+  return flaw != nullptr ? flaw : detail::Claims(table.values.keys(), table.locks).OnLoaded();
+}
+
+bool NeedsKeysLevel(const LockTableParts& table) {
+  return table.values.keys().has_revisions() || table.leases.NeedsKeysLevel();
 }
 
 const char* LoadParts(LockTableParts& table, std::uint32_t layout, paxos::BinaryReader& reader) {
   reader.Read(table.now.index);
   if (const char* flaw = table.locks.Load(reader)) return flaw;
   if (const char* flaw = layout >= kLeasesLevel ? table.leases.Load(reader) : nullptr) return flaw;
-  table.values.Load(reader);
+  if (layout < kKeysLevel) table.values.Load(reader);
+  if (const char* flaw = layout >= kKeysLevel ? LoadKeys(table, reader) : nullptr) return flaw;
   if (const char* flaw = table.events.Load(reader)) return flaw;
-  return layout >= kRenewalsLevel ? LoadSections(table, reader) : nullptr;
+  return layout >= kRenewalsLevel ? LoadSections(table, layout, reader) : nullptr;
 }
 
 }  // namespace
@@ -155,9 +175,11 @@ LockTable::~LockTable() = default;
 
 void LockTable::BeforeCommand(const paxos::ApplyContext& context) {
   parts_->now = context;
-  if (context.levels.machine < kObjectsLevel || parts_->events.is_started()) return;
-  const bool has_past = last_token() != Token{};
-  parts_->events.Start(has_past ? EndOf(context.index.prev()) : EventPosition{});
+  if (context.levels.machine >= kObjectsLevel && !parts_->events.is_started()) {
+    const bool has_past = last_token() != Token{};
+    parts_->events.Start(has_past ? EndOf(context.index.prev()) : EventPosition{});
+  }
+  parts_->values.keys().Revise();
 }
 
 paxos::CallOutcome LockTable::Apply(const paxos::CallContext& context, std::string_view payload) {
@@ -206,6 +228,7 @@ std::vector<LateReply> LockTable::OnTick(const paxos::ApplyContext& context) {
   BeforeCommand(context);
   parts_->locks.FireTimers();
   parts_->leases.Expire();
+  parts_->values.keys().SweepContainers();
   return Serve();
 }
 
@@ -219,10 +242,12 @@ std::vector<LateReply> LockTable::Serve() {
 // ---- reads ----------------------------------------------------------------------------------
 
 std::optional<paxos::LogTime> LockTable::NextTickDue() const {
-  const auto locks = parts_->locks.next_due();
-  const auto leases = parts_->leases.next_due();
-  if (locks && leases) return std::min(locks, leases);
-  return locks ? locks : leases;
+  std::optional<paxos::LogTime> first;
+  for (const auto& due :
+       {parts_->locks.next_due(), parts_->leases.next_due(), parts_->values.keys().next_due()}) {
+    if (due && (!first || due < first)) first = due;
+  }
+  return first;
 }
 
 bool LockTable::IsRevoked(paxos::SessionId session) const {
@@ -236,6 +261,16 @@ std::size_t LockTable::WeightOf(paxos::SessionId session) const {
 
 QueryReply LockTable::Answer(const Query& query) const {
   return std::visit(LookUp{*parts_}, query);
+}
+
+std::optional<KeyPage> LockTable::Read(const ReadKeys& read) const {
+  if (read.at != Revision{} && read.at < oldest_revision()) return std::nullopt;
+  return detail::Read(parts_->values.keys(), read);
+}
+
+Revision LockTable::oldest_revision() const {
+  const std::uint64_t newest = last_token().value();
+  return std::max(key_history().forgotten(), Revision{newest - newest % kTokensPerEpoch});
 }
 
 std::size_t LockTable::SearchCostOf(const Query& query) const {
@@ -268,6 +303,8 @@ std::chrono::milliseconds LockTable::LongestLeaseTtl(paxos::LogTime log_time) co
 
 const EventLog& LockTable::events() const { return parts_->events; }
 
+const detail::KeyHistory& LockTable::key_history() const { return parts_->values.keys().history(); }
+
 // ---- snapshots ------------------------------------------------------------------------------
 
 std::string LockTable::Snapshot() const {
@@ -282,24 +319,29 @@ std::string LockTable::Snapshot() const {
   const bool has_renewals = parts_->leases.HasRenewals();
   const detail::OriginSet& origins = parts_->locks.origins();
   if (has_renewals || parts_->values.has_authors() || !origins.empty()) layout = kRenewalsLevel;
+  if (NeedsKeysLevel(*parts_)) layout = kKeysLevel;
   writer.Write(layout);
   writer.Write(parts_->now.index);
   parts_->locks.Save(writer);
   if (layout >= kLeasesLevel) parts_->leases.Save(writer);
-  parts_->values.Save(writer);
+  layout < kKeysLevel ? parts_->values.Save(writer) : parts_->values.keys().Save(writer);
   parts_->events.Save(bytes);
   if (layout < kRenewalsLevel) return bytes;
   if (has_renewals) {
     writer.Write(kRenewalsSection);
     parts_->leases.SaveRenewals(writer);
   }
-  if (parts_->values.has_authors()) {
+  if (layout < kKeysLevel && parts_->values.has_authors()) {
     writer.Write(kAuthorsSection);
     parts_->values.SaveAuthors(writer);
   }
   if (!origins.empty()) {
     writer.Write(kOriginsSection);
     origins.Save(writer);
+  }
+  if (parts_->leases.has_resumes()) {
+    writer.Write(kResumesSection);
+    parts_->leases.SaveResumes(writer);
   }
   writer.Write(kEndOfSections);
   return bytes;
@@ -336,8 +378,15 @@ void LockTable::CopyDurable(const LockTable& from, paxos::CommandIndex last) {
   parts_->now.index = last;
   parts_->events.Start(EndOf(last));
   parts_->locks.CopyDurable(from.parts_->locks);
-  parts_->leases.CopyEndless(from.parts_->leases);
   parts_->values.CopyDurable(from.parts_->values);
+  parts_->leases.CopyEndless(from.parts_->leases);
+  if (value_count() > 0 && from.parts_->values.keys().has_revisions())
+    parts_->values.keys().ForgetHistory();
+}
+
+std::uint32_t LockTable::LevelOfCopy() const {
+  if (NeedsKeysLevel(*parts_)) return kKeysLevel;
+  return lease_count() > 0 ? kLeasesLevel : kObjectsLevel;
 }
 
 }  // namespace lockservice

@@ -2,7 +2,8 @@
 // here, in log order and by log time. Pure and deterministic.
 //
 // This class decodes commands and hands them to its parts: locks/lock_set.h, leases/lease_set.h,
-// value_store.h and event_log.h. Transactions span the parts, and are in lock_table_transact.cc.
+// value_store.h, keys/ and event_log.h. Transactions span the parts, and are in
+// lock_table_transact.cc.
 #pragma once
 
 #include <cstddef>
@@ -14,6 +15,7 @@
 #include <vector>
 
 #include "lockservice/objects/event_log.h"
+#include "lockservice/objects/keys/key_history.h"
 #include "lockservice/objects/operation.h"
 #include "lockservice/objects/options.h"
 #include "lockservice/objects/query.h"
@@ -53,13 +55,20 @@ class LockTable final : public paxos::SessionStateMachine {
   // An empty table grants tokens above `last` (S24).
   void GoOnFrom(Token last);
   // After GoOnFrom: takes the durable locks and endless leases of `from` under new tokens, and its
-  // values that end with no session. The log goes on behind `last`, at kObjectsLevel, or with
-  // leases at kLeasesLevel.
+  // keys that end with no other session or lease. The log goes on behind `last`.
   void CopyDurable(const LockTable& from, paxos::CommandIndex last);
+  // The level at which such a log begins.
+  [[nodiscard]] std::uint32_t LevelOfCopy() const;
 
   // Reads the state as it is now. What sessions there are is the session table's to fill in:
   // SessionView::alive and Totals::sessions.
   [[nodiscard]] QueryReply Answer(const Query& query) const;
+
+  // None: ReadKeys::at is before oldest_revision().
+  [[nodiscard]] std::optional<KeyPage> Read(const ReadKeys& read) const;
+
+  // The history has every change after it. None from before a restore (S24) is known.
+  [[nodiscard]] Revision oldest_revision() const;
 
   // What the answer may take beyond its own size, as so many bytes to be looked through.
   [[nodiscard]] std::size_t SearchCostOf(const Query& query) const;
@@ -75,8 +84,9 @@ class LockTable final : public paxos::SessionStateMachine {
   [[nodiscard]] bool HasOrigin(paxos::SessionId session) const;
   // For how long from `log_time` on a client may believe in a lease that is not endless.
   [[nodiscard]] std::chrono::milliseconds LongestLeaseTtl(paxos::LogTime log_time) const;
-  // Valid until the next Restore or Swap.
+  // These two are valid until the next Restore or Swap.
   [[nodiscard]] const EventLog& events() const;
+  [[nodiscard]] const detail::KeyHistory& key_history() const;
 
  private:
   std::vector<paxos::LateReply> End(const paxos::ApplyContext& context,

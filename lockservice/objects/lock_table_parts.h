@@ -18,7 +18,7 @@ struct LockTableParts {
   paxos::ApplyContext now{};  // the command that is being applied, or the last one
   EventLog events{options};
   LockSet locks{options, now, events};
-  ValueStore values{options, now, events};
+  ValueStore values{options, now, events, &locks.token_counter()};
   LeaseSet leases{options, now, locks, values};
 };
 

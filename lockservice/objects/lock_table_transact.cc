@@ -38,7 +38,8 @@ std::optional<Denied> JudgeWrites(const LockTableParts& table, paxos::SessionId 
                                   const Transact& transact) {
   for (const ValueWrite& write : transact.writes) {
     const std::string& name = NameOf(write);
-    if (!MayWrite(table.locks.Look(name), name, {session, transact.owner}, transact.checks))
+    if (table.values.IsTiedToALock(name) ||
+        !MayWrite(table.locks.Look(name), name, {session, transact.owner}, transact.checks))
       return table.locks.Deny(Denial::kWriteLocked, name);
     const auto* add = std::get_if<AddToValue>(&write);
     if (add != nullptr && !table.values.SumOf(*add))

@@ -12,6 +12,8 @@ Transact::operator Touch() const { return {}; }
 LeaseCall::operator Touch() const { return {}; }
 Traced::operator Touch() const { return {}; }
 
+EditKeys::operator RenewLease() const { return {}; }
+
 DescribeLock::operator GetTotals() const { return {}; }
 GetValue::operator GetTotals() const { return {}; }
 ListValues::operator GetTotals() const { return {}; }

@@ -64,9 +64,9 @@ inline Operation WithoutOrigin(Operation operation) {
 
 }  // namespace detail
 
-// Each of the last four derives from an earlier one, so a visitor of those takes them too.
-using OperationReply =
-    std::variant<LockError, Granted, Busy, Released, Touched, Taken, Denied, Committed, Leased>;
+// Each of the last five derives from an earlier one, so a visitor of those takes them too.
+using OperationReply = std::variant<LockError, Granted, Busy, Released, Touched, Taken, Denied,
+                                    Committed, Leased, Edited>;
 
 inline bool NeedsObjectsLevel(const Operation& operation) {
   return !std::holds_alternative<Acquire>(operation) &&

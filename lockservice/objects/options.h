@@ -1,6 +1,7 @@
 // The bounds of the lock table.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 
 #include "paxos/time.h"
@@ -23,7 +24,7 @@ struct LockTableOptions {
   // is always served at once.
   std::size_t serves_per_command_max = 2000;
 
-  // Beyond these three: Denial::kFull.
+  // Of the keys of both spaces. Beyond these three: Denial::kFull, or EditFault::kFull.
   std::size_t values_max = 1'000'000;
   std::size_t values_per_session_max = 10'000;
   std::size_t value_bytes_max = 256 * 1024 * 1024;  // of all values, with their names
@@ -40,6 +41,15 @@ struct LockTableOptions {
   std::size_t expiry_marks_max = 100'000;
   // Of the texts of all origins. Beyond it, new sessions and leases have none.
   std::size_t origin_bytes_max = std::size_t{128} * 1024 * 1024;
+
+  // Beyond these two, the oldest changes of keys are forgotten (S33). Bytes are KeyRecord::weight.
+  std::size_t key_events_max = 50'000;
+  std::size_t key_event_bytes_max = std::size_t{16} * 1024 * 1024;
+  // What the spans of one edit may cover, and what its results may weigh. More: kTooLarge.
+  std::size_t keys_per_edit_max = 20'000;
+  std::size_t edit_answer_bytes_max = std::size_t{256} * 1024;
+  // If a container went with its last child, a client could lose the parent that it has just found.
+  std::chrono::milliseconds container_delay{60'000};
 };
 
 }  // namespace lockservice

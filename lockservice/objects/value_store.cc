@@ -5,169 +5,194 @@
 #include "lockservice/objects/bounded_list.h"
 
 namespace lockservice {
+namespace {
 
-const ValueStore::Stored* ValueStore::Find(const std::string& name) const {
-  const auto found = values_.find(name);
-  return found == values_.end() ? nullptr : &found->second;
-}
+// The layouts below kKeysLevel have two maps by name, of these.
+struct SavedValue {
+  std::string bytes{};
+  Version version{};
+  paxos::SessionId session{};
+  friend PAXOS_SERIALIZE(SavedValue, bytes, version, session);
+};
+// The hold whose note a value is.
+struct SavedAuthor {
+  OwnerId owner{};
+  Token token{};
+  friend PAXOS_SERIALIZE(SavedAuthor, owner, token);
+};
+
+ValueView ViewOf(const KeyRecord& key) { return {key.name, key.bytes, key.version, key.lease}; }
+
+}  // namespace
 
 std::optional<std::int64_t> ValueStore::SumOf(const AddToValue& add) const {
-  const Stored* value = Find(add.name);
+  const KeyRecord* value = Find(add.name);
   if (value == nullptr) return add.amount;
   std::optional<std::int64_t> sum = NumberInValue(value->bytes);
   if (!sum || __builtin_add_overflow(*sum, add.amount, &*sum)) return std::nullopt;
   return sum;
 }
 
-// [S27] The version is the command's index.
-std::optional<ValueStore::Stored> ValueStore::After(paxos::SessionId writer,
-                                                    const ValueWrite& write) const {
-  if (const auto* put = std::get_if<PutValue>(&write))
-    return Stored{put->bytes, now_.index, put->ends_with_session ? writer : paxos::SessionId{}};
+std::optional<KeyRecord> ValueStore::After(paxos::SessionId writer, const ValueWrite& write) const {
+  if (const auto* put = std::get_if<PutValue>(&write)) {
+    return KeyRecord{.name = put->name,
+                     .bytes = put->bytes,
+                     .lease = put->ends_with_session ? writer : paxos::SessionId{}};
+  }
   const auto* add = std::get_if<AddToValue>(&write);
   if (add == nullptr) return std::nullopt;
-  const Stored* before = Find(add->name);
-  return Stored{std::to_string(*SumOf(*add)), now_.index,
-                before == nullptr ? paxos::SessionId{} : before->session};
+  const KeyRecord* before = Find(add->name);
+  return KeyRecord{.name = add->name,
+                   .bytes = std::to_string(SumOf(*add).value_or(0)),
+                   .lease = before == nullptr ? paxos::SessionId{} : before->lease};
 }
 
 bool ValueStore::HasRoomFor(paxos::SessionId writer, const std::vector<ValueWrite>& writes) const {
-  std::size_t count = values_.size();
+  auto [count, bytes] = keys_.all();
   std::size_t own = CountOf(writer);
-  std::size_t bytes = bytes_;
   for (const ValueWrite& write : writes) {
     const std::string& name = NameOf(write);
-    if (const Stored* before = Find(name)) {
+    if (const KeyRecord* before = Find(name)) {
       --count;
-      own -= before->session == writer ? 1U : 0U;
+      own -= before->lease == writer ? 1U : 0U;
       bytes -= name.size() + before->bytes.size();
     }
-    if (const std::optional<Stored> after = After(writer, write)) {
+    if (const std::optional<KeyRecord> after = After(writer, write)) {
       ++count;
-      own += after->session == writer ? 1U : 0U;
+      own += after->lease == writer ? 1U : 0U;
       bytes += name.size() + after->bytes.size();
     }
   }
-  return count <= options_.values_max && own <= options_.values_per_session_max &&
-         bytes <= options_.value_bytes_max;
+  const LockTableOptions& options = keys_.options();
+  return count <= options.values_max && own <= options.values_per_session_max &&
+         bytes <= options.value_bytes_max;
 }
 
 void ValueStore::Write(paxos::SessionId writer, const ValueWrite& write) {
-  const std::string& name = NameOf(write);
-  std::optional<Stored> after = After(writer, write);
-  const bool existed = Erase(name);
-  if (after) {
-    events_.Append({{now_.index}, name, Change::kPut, now_.log_time, writer, after->bytes});
-    Index(name, *after);
-    values_.emplace(name, *std::move(after));
-  } else if (existed) {
-    events_.Append({{now_.index}, name, Change::kDeleted, now_.log_time, writer});
+  if (std::optional<KeyRecord> after = After(writer, write)) {
+    keys_.Put(*std::move(after), keys_.DrawRevision(), writer);
+  } else if (const KeyRecord* before = Find(NameOf(write))) {
+    keys_.Erase(*before, keys_.DrawRevision(), writer);
   }
 }
 
 bool ValueStore::HasRoomForNote(paxos::SessionId writer, const PutValue& put) const {
-  const Stored* before = Find(put.name);
-  const std::size_t count = authors_.size() + (before == nullptr ? 1U : 0U);
-  const std::size_t bytes =
-      before == nullptr ? note_bytes_ + put.name.size() : note_bytes_ - before->bytes.size();
-  return count <= options_.values_max - options_.values_max / 2 &&
-         bytes + put.bytes.size() <= options_.value_bytes_max - options_.value_bytes_max / 2 &&
+  const KeyRecord* before = Find(put.name);
+  const auto [count, bytes] = keys_.left_behind();
+  const std::size_t others =
+      before == nullptr ? bytes + put.name.size() : bytes - before->bytes.size();
+  return keys_.FitsHalf({count + (before == nullptr ? 1U : 0U), others + put.bytes.size()}) &&
          HasRoomFor(writer, {put});
 }
 
 void ValueStore::WriteNote(const Holder& holder, const PutValue& put) {
   static_assert(kNoteBytesMax <= kValueBytesMax);
-  Write(holder.session, put);
-  authors_[put.name] = {holder.owner, holder.token};
-  note_bytes_ += put.name.size() + put.bytes.size();
+  keys_.Put({.kind = KeyKind::kSavedNote,
+             .name = put.name,
+             .bytes = put.bytes,
+             .flags = holder.owner.value(),
+             .lease = put.ends_with_session ? holder.session : paxos::SessionId{},
+             .token = holder.token},
+            keys_.DrawRevision(), holder.session);
 }
 
 void ValueStore::EndSession(paxos::SessionId session) {
-  while (CountOf(session) > 0) Write(session, DeleteValue{*of_session_.at(session).begin()});
+  for (const KeyRecord* key : keys_.OfLease(session))
+    keys_.Erase(*key, keys_.DrawRevision(), session);
 }
 
-void ValueStore::Index(const std::string& name, const Stored& value) {
-  bytes_ += name.size() + value.bytes.size();
-  if (value.session != paxos::SessionId{}) of_session_[value.session].insert(name);
-}
-
-bool ValueStore::Erase(const std::string& name) {
-  const auto erased = values_.extract(name);
-  if (erased.empty()) return false;
-  if (authors_.erase(name) > 0) note_bytes_ -= name.size() + erased.mapped().bytes.size();
-  bytes_ -= name.size() + erased.mapped().bytes.size();
-  if (const auto own = of_session_.find(erased.mapped().session); own != of_session_.end()) {
-    own->second.erase(name);
-    if (own->second.empty()) of_session_.erase(own);
+// Saved notes stay what they are, although the new log may begin below kRenewalsLevel. Otherwise no
+// RewriteHeld could write these names again.
+void ValueStore::CopyDurable(const ValueStore& from) {
+  for (const detail::SharedKey& each : from.keys_.records()) {
+    const bool stays = each->lease == paxos::SessionId{} || each->kind == KeyKind::kOutlivesLease;
+    if (!stays || each->kind == KeyKind::kPlaceholder) continue;
+    KeyRecord key = *each;
+    key.lease = {};
+    key.tie.reset();
+    keys_.Copy(std::move(key));
   }
-  return true;
 }
 
 // ---- reading --------------------------------------------------------------------------------
 
-std::size_t ValueStore::CountOf(paxos::SessionId session) const {
-  const auto own = of_session_.find(session);
-  return own == of_session_.end() ? 0 : own->second.size();
-}
-
 Version ValueStore::VersionOf(const std::string& name) const {
-  const Stored* value = Find(name);
+  const KeyRecord* value = Find(name);
   return value == nullptr ? Version{} : value->version;
 }
 
+bool ValueStore::IsTiedToALock(const std::string& name) const {
+  const KeyRecord* value = Find(name);
+  return value != nullptr && value->tie;
+}
+
 std::optional<SavedNote> ValueStore::NoteOf(const std::string& name) const {
-  const auto author = authors_.find(name);
-  if (author == authors_.end()) return std::nullopt;
-  const Stored& value = values_.at(name);
-  return SavedNote{value.bytes, author->second.owner, author->second.token, value.version,
-                   value.session};
+  const KeyRecord* note = Find(name);
+  if (note == nullptr || note->kind != KeyKind::kSavedNote) return std::nullopt;
+  return SavedNote{note->bytes, OwnerId{note->flags}, note->token, note->version, note->lease};
 }
 
 ValueView ValueStore::Answer(const GetValue& get) const {
-  const Stored* value = Find(get.name);
-  if (value == nullptr) return {get.name};
-  return {get.name, value->bytes, value->version, value->session};
+  const KeyRecord* value = Find(get.name);
+  return value == nullptr ? ValueView{get.name} : ViewOf(*value);
 }
 
 ValueViews ValueStore::Answer(const ListValues& list) const {
   ValueViews views;
   BoundedList<ValueView> bounded(views.values, list.limit);
-  for (auto at = FirstListed(values_, list); at != values_.end() && !views.more; ++at) {
-    const auto& [name, value] = *at;
-    if (!name.starts_with(list.prefix)) break;
-    views.more = !bounded.Add({name, value.bytes, value.version, value.session});
-  }
+  keys_.ForFlatFrom(std::max(list.prefix, list.after), [&](const KeyRecord& key) {
+    if (!key.name.starts_with(list.prefix)) return false;
+    views.more = key.name != list.after && !bounded.Add(ViewOf(key));
+    return !views.more;
+  });
   return views;
 }
 
-// ---- snapshots ------------------------------------------------------------------------------
+// ---- older snapshots ------------------------------------------------------------------------
+
+void ValueStore::Save(paxos::BinaryWriter& writer) const {
+  writer.Write(size());
+  for (const detail::SharedKey& key : keys_.records()) {
+    writer.Write(key->name);
+    writer.Write(SavedValue{key->bytes, key->version, key->lease});
+  }
+}
 
 void ValueStore::Load(paxos::BinaryReader& reader) {
-  reader.Read(values_);
-  for (const auto& [name, value] : values_) Index(name, value);
+  std::map<std::string, SavedValue> values;
+  reader.Read(values);
+  while (!values.empty()) {
+    auto value = values.extract(values.begin());
+    keys_.Copy({.name = std::move(value.key()),
+                .bytes = std::move(value.mapped().bytes),
+                .lease = value.mapped().session,
+                .writes = 1,
+                .first_version = value.mapped().version,
+                .version = value.mapped().version});
+  }
+}
+
+void ValueStore::SaveAuthors(paxos::BinaryWriter& writer) const {
+  writer.Write(keys_.left_behind().keys);
+  for (const detail::SharedKey& key : keys_.records()) {
+    if (key->kind != KeyKind::kSavedNote) continue;
+    writer.Write(key->name);
+    writer.Write(SavedAuthor{OwnerId{key->flags}, key->token});
+  }
 }
 
 const char* ValueStore::LoadAuthors(paxos::BinaryReader& reader) {
-  reader.Read(authors_);
-  for (const auto& [name, author] : authors_) {
-    if (!values_.contains(name)) return "a saved note without its value";
-    note_bytes_ += name.size() + values_.at(name).bytes.size();
+  std::map<std::string, SavedAuthor> authors;
+  reader.Read(authors);
+  for (const auto& [name, author] : authors) {
+    if (Find(name) == nullptr) return "a saved note without its value";
+    KeyRecord note = *Find(name);
+    note.kind = KeyKind::kSavedNote;
+    note.flags = author.owner.value();
+    note.token = author.token;
+    keys_.Amend(std::move(note));
   }
   return nullptr;
-}
-
-// The authors are copied although the new log begins below kRenewalsLevel. Without them, no
-// RewriteHeld could write these names again.
-void ValueStore::CopyDurable(const ValueStore& from) {
-  for (const auto& [name, value] : from.values_) {
-    if (value.session != paxos::SessionId{}) continue;
-    values_.emplace_hint(values_.end(), name, value);
-    Index(name, value);
-    const auto author = from.authors_.find(name);
-    if (author == from.authors_.end()) continue;
-    authors_.insert(*author);
-    note_bytes_ += name.size() + value.bytes.size();
-  }
 }
 
 }  // namespace lockservice

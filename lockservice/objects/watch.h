@@ -27,7 +27,7 @@ enum class Change : std::uint8_t {
   kGranted,    // `data` is the note, cut to kBusyNoteBytesMax
   kReleased,   // or its session was closed
   kExpired,    // its session has expired
-  kTakenOver,  // by its durable owner, whose kGranted follows
+  kTakenOver,  // by its durable owner, or with its key by another lease; a kGranted follows
   kRemoved,    // by a break that did not have to wait for a session
   kBroken,     // `data` is the reason
   kLeft,       // a durable hold goes on without a session; `data` is its durable owner

@@ -10,6 +10,7 @@
 #include "lockservice/server/checks.h"
 #include "lockservice/server/clearance.h"
 #include "lockservice/server/log_share.h"
+#include "lockservice/server/older_clients.h"
 #include "paxos/codec/archive.h"
 
 namespace lockservice {
@@ -39,7 +40,7 @@ struct AddsSomething {
     return true;
   }
   template <detail::OneOf<Release, Touch, Give, Confirm, Break, RenewLease, CloseLease, KeepHeld,
-                          FreeHeld, RetimeHeld, ContestLease>
+                          FreeHeld, RetimeHeld, ContestLease, ResumeLease>
                 NotAdding>
   bool operator()(const NotAdding& /*operation*/) const {
     return false;
@@ -49,6 +50,26 @@ struct AddsSomething {
   }
   bool operator()(const RewriteHeld& rewrite) const {
     return rewrite.sequel != Sequel::kHoldIsReleased;
+  }
+  // A release deletes keys. Or it makes sure that a key has some lease, and then takes that away.
+  bool operator()(const EditKeys& edit) const {
+    const auto* put = edit.steps.empty() ? nullptr : std::get_if<PutKey>(&edit.steps.back());
+    bool is_leased = false;
+    for (std::size_t i = 0; put != nullptr && put->lease == LeaseId{} && i + 1 < edit.steps.size();
+         ++i) {
+      const auto* compare = std::get_if<CompareKeys>(&edit.steps[i]);
+      if (compare == nullptr) return true;
+      is_leased = is_leased || (compare->number != 0 && *compare == CompareKeys{{put->name},
+                                                                                KeyField::kLease,
+                                                                                Relation::kEqual,
+                                                                                compare->number});
+    }
+    if (is_leased) return false;
+    const auto has = [&edit]<class Step>(const Step& /*kind*/) {
+      return std::ranges::any_of(
+          edit.steps, [](const EditStep& step) { return std::holds_alternative<Step>(step); });
+    };
+    return has(PutKey{}) || !has(DeleteKeys{});
   }
   bool operator()(const LeaseCall& call) const { return std::visit(*this, call.action); }
   bool operator()(const Traced& traced) const { return std::visit(*this, traced.operation); }
@@ -159,7 +180,8 @@ std::vector<AddressedResponse> Server::TakeResponses() {
 void OutgoingResponse::AppendTo(std::string* out, std::uint32_t level) const {
   paxos::EncodeTo(id, out);
   if (const auto* own = std::get_if<ResponseBody>(&body)) {
-    paxos::BinaryWriter(out, VersionFor(level)).Write(*own);
+    const std::optional<ResponseBody> older = detail::ForOlderClient(*own, level);
+    paxos::BinaryWriter(out, VersionFor(level)).Write(older ? *older : *own);
     return;
   }
   paxos::AppendAnswer(std::get<paxos::ServerAnswer>(body), out);

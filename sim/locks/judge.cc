@@ -100,8 +100,9 @@ void LockJudge::OnApply(NodeId node, const ApplyContext& context, const Applied&
 }
 
 void LockJudge::OnGranted(const std::string& name, const lockservice::Holder& holder) {
-  const bool is_further_name =
-      holder.token == Token{grants_.size()} && grants_.back().first == current_;
+  const bool is_further_name = holder.token == Token{grants_.size()} &&
+                               grants_.back().first == current_ &&
+                               FindGrant(holder.token) != nullptr;
   if (!is_further_name) {
     ++totals_.grants;
     PAXOS_CHECK("INV-13", holder.token == Token{grants_.size() + 1}, name, holder, grants_.size());
@@ -109,6 +110,15 @@ void LockJudge::OnGranted(const std::string& name, const lockservice::Holder& ho
   }
   changes_[name].push_back(Change{current_, holder});
   for (LockSpectator* each : spectators_) each->OnGranted(name, holder);
+}
+
+void LockJudge::OnRevision(lockservice::Revision revision) {
+  PAXOS_CHECK("INV-13", revision == Token{grants_.size() + 1}, revision, grants_.size());
+  grants_.emplace_back(current_, Grant{});
+}
+
+void LockJudge::OnKey(KeyChange change) {
+  for (LockSpectator* each : spectators_) each->OnKey(change);
 }
 
 // From here on another client may be given the lock.
@@ -178,7 +188,8 @@ const LockJudge::Final* LockJudge::FindFinal(const LockSpec::Call& call) const {
 
 const LockJudge::Grant* LockJudge::FindGrant(Token token) const {
   if (token == Token{} || token.value() > grants_.size()) return nullptr;
-  return &grants_[token.value() - 1].second;
+  const Grant& grant = grants_[token.value() - 1].second;
+  return grant.name.empty() ? nullptr : &grant;
 }
 
 // ---- what clients ask and servers receive ---------------------------------------------------
@@ -383,26 +394,24 @@ void LockJudge::Check(CommandIndex index, const lockservice::GetSession& get,
 void LockJudge::CheckWhole(const lockservice::Query& query, const lockservice::ReadResult& result,
                            std::uint32_t level) const {
   if (const auto* read = std::get_if<lockservice::ReadEvents>(&query)) {
-    CheckPage(*read, result);
+    CheckPage(*read, result, level);
     if (read->wait.count() > 0) return;  // it may have kept up with what is forgotten by now
   }
   if (result.index != current_) return;
-  // Older levels of the protocol leave some fields out.
-  std::string bytes;
-  BinaryWriter(&bytes, lockservice::VersionFor(level)).Write(AnswerBy(spec_, query));
-  const auto expected = *Decode<lockservice::QueryReply>(bytes, lockservice::VersionFor(level));
+  const lockservice::QueryReply expected = AnswerBy(spec_, query, level);
   PAXOS_CHECK("INV-20", result.reply == expected, result.index, query, result.reply, expected);
 }
 
 // [INV-19] From whichever server, at whichever index: pages that follow each other have every event
 // once and in order, or say that some are forgotten.
 void LockJudge::CheckPage(const lockservice::ReadEvents& read,
-                          const lockservice::ReadResult& result) const {
+                          const lockservice::ReadResult& result, std::uint32_t level) const {
   const auto& page = std::get<lockservice::EventPage>(result.reply);
   const LockSpec& locks = spec_.locks();
   const auto newest = std::max(read.after, lockservice::EndOf(result.index));
   PAXOS_CHECK("INV-19", read.after <= page.through && page.through <= newest, read, result);
   std::vector<lockservice::Event> owed = EventsFor(locks, read, page.through);
+  for (lockservice::Event& event : owed) event.mode = ModeAtLevel(event.mode, level);
   if (page.compacted) {
     PAXOS_CHECK("INV-19", read.after < locks.forgotten() && page.events.size() <= owed.size(), read,
                 result);

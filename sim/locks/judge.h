@@ -3,13 +3,13 @@
 //
 // INV-7 what takes effect was asked for. INV-9 every reply equals the specification's, which
 // carries INV-12 (exclusion) and INV-16 (FIFO). INV-11 each (session, seq) takes effect once, and
-// whoever hears its final reply hears the same. INV-13 tokens strictly grow. INV-15 what a client
-// believes held is held. INV-17 no session or lease ends before its TTL has passed since its last
-// renewal was received, nor, while a leader works, much after it. INV-20 real-time order: whatever
-// is answered names a command after all that were acknowledged before it was asked; a read names a
-// state that includes them, and tells the truth about it. S08 whoever was told to wait is told of
-// the end by the server that applies it. R2 a state is no older than the age that its server says.
-// T1 the log's time does not run ahead of what a leader has said to a read.
+// whoever hears its final reply hears the same. INV-13 tokens and revisions strictly grow. INV-15
+// what a client believes held is held. INV-17 no session or lease ends before its TTL has passed
+// since its last renewal was received, nor, while a leader works, much after it. INV-20 real-time
+// order: whatever is answered names a command after all that were acknowledged before it was asked;
+// a read names a state that includes them, and tells the truth about it. S08 whoever was told to
+// wait is told of the end by the server that applies it. R2 a state is no older than the age that
+// its server says. T1 the log's time does not run ahead of what a leader has said to a read.
 //
 // INV-15, INV-17, R2 and T1 depend on clocks (C). Where clocks keep no bound they are counted
 // instead.
@@ -144,6 +144,8 @@ class LockJudge final : public Observer, private SessionListener {
   void OnGranted(const std::string& name, const lockservice::Holder& holder) override;
   void OnGrantOver(const std::string& name, const lockservice::Holder& holder) override;
   void OnChange(const lockservice::Event& event) override;
+  void OnRevision(lockservice::Revision revision) override;
+  void OnKey(KeyChange change) override;
   void OnLease(const lockservice::LeaseFacts& lease, LeaseChange change,
                std::chrono::milliseconds ttl) override;
   void OnOpened(SessionId session, std::chrono::milliseconds ttl) override;
@@ -173,7 +175,8 @@ class LockJudge final : public Observer, private SessionListener {
              const lockservice::SessionView& view) const;
   void CheckWhole(const lockservice::Query& query, const lockservice::ReadResult& result,
                   std::uint32_t level) const;
-  void CheckPage(const lockservice::ReadEvents& read, const lockservice::ReadResult& result) const;
+  void CheckPage(const lockservice::ReadEvents& read, const lockservice::ReadResult& result,
+                 std::uint32_t level) const;
   void CheckToldLogTime(LogTime reached);
   void OnLocalResult(const lockservice::RequestBody& request, Time received,
                      const lockservice::StaleResult& result, std::uint32_t level);
@@ -220,7 +223,7 @@ class LockJudge final : public Observer, private SessionListener {
   };
   std::optional<ToldLogTime> told_log_time_;  // the one that allows the least
   std::map<std::string, std::vector<Change>> changes_;
-  std::vector<std::pair<CommandIndex, Grant>> grants_;  // token 1 first
+  std::vector<std::pair<CommandIndex, Grant>> grants_;  // token 1 first; a revision has no name
   CommandIndex acknowledged_{};
   std::vector<std::pair<CommandIndex, Time>> acknowledgements_;
   Ballot led_{};                       // by the latest leader

@@ -91,6 +91,9 @@ void LockMarks::OnOperation(const lockservice::OperationReply& reply) {
     HitIf(busy->waiting >= 5, LockMark::kLongQueue);
   }
   if (const auto* denied = std::get_if<lockservice::Denied>(&reply)) OnDenied(*denied);
+  if (const auto* edited = std::get_if<lockservice::Edited>(&reply))
+    hits_.Hit(static_cast<std::size_t>(LockMark::kEdited) +
+              static_cast<std::size_t>(edited->fault));
   const auto* error = std::get_if<lockservice::LockError>(&reply);
   if (error == nullptr) return;
   HitIf(*error == lockservice::LockError::kBadOperation, LockMark::kNotUpgraded);
@@ -209,6 +212,10 @@ void LockMarks::OnLease(const lockservice::LeaseFacts& lease, LeaseChange change
   HitIf(change == LeaseChange::kRenewed && opener != openers_.end() &&
             ended_.contains(opener->second),
         LockMark::kLeaseChangesSession);
+}
+
+void LockMarks::OnKey(KeyChange change) {
+  hits_.Hit(static_cast<std::size_t>(LockMark::kValuesRevised) + static_cast<std::size_t>(change));
 }
 
 // ---- grants and sessions --------------------------------------------------------------------

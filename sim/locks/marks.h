@@ -22,6 +22,7 @@ class LockMarks final : public LockSpectator {
   void OnChange(const lockservice::Event& event) override;
   void OnLease(const lockservice::LeaseFacts& lease, LeaseChange change,
                std::chrono::milliseconds ttl) override;
+  void OnKey(KeyChange change) override;
   void OnSessionEnded(SessionId session, SessionEnd how) override;
   void OnAnswer(const lockservice::RequestBody& request,
                 const lockservice::ResponseBody& answer) override;

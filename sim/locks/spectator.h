@@ -25,6 +25,7 @@ class LockSpectator {
   virtual void OnChange(const lockservice::Event& /*event*/) {}
   virtual void OnLease(const lockservice::LeaseFacts& /*lease*/, LeaseChange /*change*/,
                        std::chrono::milliseconds /*ttl*/) {}
+  virtual void OnKey(KeyChange /*change*/) {}
   virtual void OnSessionEnded(SessionId /*session*/, SessionEnd /*how*/) {}
   // A server answers.
   virtual void OnAnswer(const lockservice::RequestBody& /*request*/,

@@ -97,6 +97,18 @@ void DrawLeases(Random random, const Swarm& swarm, LockSwarm& world) {
   world.server.locks.expiry_marks_max = LogUniform(random, 1, 4);
 }
 
+// Three of four seeds with leases also edit keys. Few of their changes are kept, as with events.
+void DrawKeys(Random random, const Swarm& swarm, LockSwarm& world) {
+  lockservice::LockTableOptions& table = world.server.locks;
+  table.key_events_max = LogUniform(random, 2, 40);
+  table.key_event_bytes_max = LogUniform(random, 256, 4096);
+  table.container_delay = milliseconds{100} * static_cast<int>(random.Between(1, 20));
+  if (random.Chance(3, 4)) world.object_user.key_eighths = random.Between(2, 6);
+  if (!swarm.classes.Has(FaultClass::kTinyKnobs)) return;
+  table.keys_per_edit_max = LogUniform(random, 2, 32);
+  table.edit_answer_bytes_max = LogUniform(random, 100, 1000);
+}
+
 // In one seed of three, servers check the age of their state by themselves, as lockd does.
 void DrawAgeChecks(Random random, LockSwarm& world) {
   if (random.Chance(1, 3))
@@ -113,6 +125,7 @@ LockSwarm DrawLockSwarm(const Swarm& swarm) {
   DrawOddities(chance.Of(Subject::kWorkload, 4), swarm, world);
   DrawObjects(chance.Of(Subject::kWorkload, 5), swarm, world);
   DrawLeases(chance.Of(Subject::kWorkload, 6), swarm, world);
+  DrawKeys(chance.Of(Subject::kWorkload, 41), swarm, world);
   DrawAgeChecks(chance.Of(Subject::kWorkload, 23), world);
   Random tiny = chance.Of(Subject::kWorkload, 3);
   if (swarm.classes.Has(FaultClass::kTinyKnobs)) DrawTinyTables(tiny, world);

@@ -23,6 +23,7 @@ struct LockUserOptions {
   std::size_t held_max = 4;
   // Of what an ObjectUser does, so much is for leases.
   std::uint64_t lease_eighths = 0;
+  std::uint64_t key_eighths = 0;  // of the calls about leases, those that edit keys
   // The way to the store and back: log-uniform.
   Duration store_min = microseconds{100};
   Duration store_max = seconds{5};

@@ -82,6 +82,13 @@ Seeds Commands() {
   Take durable = plain;
   durable.terms = {"job", seconds{1}, seconds{1}, seconds{9}};
   const LeaseId lease{kSessions + 1};
+  const EditKeys contends{
+      .steps = {Branch{{CompareKeys{{"a/1"}}}, 1, 0},
+                PutKey{.name = "a/1", .lease = lease, .claim = KeyClaim{"a", "a/w"}},
+                ListKeys{{"", ""}, KeyField::kCreated}}};
+  const EditKeys creates{KeySpace::kTree,
+                         {PutKey{"/p", "", 0, LeaseId{}, KeyKind::kContainer},
+                          PutKey{"/p/", "x", 0, lease, KeyKind::kPlain, KeyClaim{"b"}, true}}};
   const auto of_lease = [](int session, LeaseAction action) {
     return CallBy(session, LeaseCall{{Door::kRedis}, std::move(action)});
   };
@@ -96,6 +103,9 @@ Seeds Commands() {
           of_lease(1, RenewLease{lease}) + of_lease(1, KeepHeld{{"a"}, {{}, "n"}, seconds{1}}) +
           restore_and_tick + of_lease(1, FreeHeld{{"a"}, {Token{3}}}) +
           of_lease(2, CloseLease{lease}),
+      of_lease(1, OpenLease{seconds{5}}) + CallBy(2, plain) + of_lease(1, contends) +
+          of_lease(1, creates) + of_lease(1, ResumeLease{{lease}}) +
+          of_lease(1, EditKeys{.steps = {DeleteKeys{{"a/", "a0"}, true}}}) + restore_and_tick,
   };
 }
 
@@ -108,6 +118,8 @@ void RunState(std::string_view state) {
   }
   static_cast<void>(machine.locks.Answer(ListModes{{}, true}));
   static_cast<void>(machine.locks.Answer(ReadEvents{"", true}));
+  static_cast<void>(
+      machine.locks.Read({.list = {{"", ""}}, .at = machine.locks.key_history().forgotten()}));
   static_cast<void>(machine.sessions.Snapshot());
 }
 

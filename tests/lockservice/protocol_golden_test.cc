@@ -6,6 +6,7 @@
 
 #include "lockservice/backup.h"
 #include "lockservice/protocol.h"
+#include "lockservice/server/server.h"
 #include "tests/lockservice/objects/lock_log.h"
 #include "tests/net/golden.h"
 
@@ -363,6 +364,57 @@ TEST(ProtocolGoldenTest, TheStateOfLevel4) {
   LockLog restored;
   ASSERT_TRUE(restored.sessions().Restore(state).ok());
   EXPECT_TRUE(restored.sessions().Snapshot() == state);
+}
+
+TEST(ProtocolGoldenTest, TheEditsAndTheStateOfLevel5) {
+  LockLog log;
+  log.RaiseLevel(kKeysLevel);
+  const SessionId session = log.Open();
+  const Tenant tenant{Door::kZooKeeper};
+  log.Call(session, Acquire{"/p"});
+  log.Call(session, LeaseCall{tenant, OpenLease{milliseconds(400)}});
+  const LeaseId lease{log.index().value()};
+  const EditKeys flat{
+      .steps = {
+          Branch{{CompareKeys{{"k"}, KeyField::kCreated}}, 1, 1},
+          PutKey{"k", "v", 7, lease, KeyKind::kOutlivesLease,
+                 KeyClaim{"k", "", {}, milliseconds(5), true}},
+          DeleteKeys{{"k"}, true},
+          ListKeys{{"", ""}, KeyField::kModified, true, 2, KeyDetail::kAll, {Token{1}, Token{9}}}}};
+  const EditKeys tree{KeySpace::kTree,
+                      {PutKey{"/p", "", 0, LeaseId{}, KeyKind::kContainer},
+                       PutKey{"/p/lock-", "me", 0, lease, KeyKind::kPlain, KeyClaim{"/p", "/p/w"},
+                              true, PutShows::kWrittenWithoutBytes}},
+                      lease,
+                      1,
+                      1'700'000'000'000};
+  std::string bytes;
+  for (const LeaseAction& action : std::vector<LeaseAction>{ResumeLease{{lease}}, flat, tree}) {
+    const Operation operation = LeaseCall{tenant, action};
+    bytes += paxos::Encode(operation) + log.Call(session, operation).reply.value_or("");
+  }
+  golden::ExpectBytesPinned("lockservice", "Edits.level5",
+                            "a resume and an edit of each space, each with its reply", bytes);
+  const std::string state = log.sessions().Snapshot();
+  golden::ExpectBytesPinned("lockservice", "Snapshot.level5",
+                            "a held key, and a container with a placeholder and a waiter", state);
+  LockLog restored;
+  ASSERT_TRUE(restored.sessions().Restore(state).ok());
+  EXPECT_EQ(restored.locks().value_count(), 5U);
+  EXPECT_TRUE(restored.sessions().Snapshot() == state);
+}
+
+TEST(ProtocolGoldenTest, U1_OlderClientsSeeNoModeOrDoorThatTheyCannotRead) {
+  const auto seen = [](const QueryReply& reply, std::uint32_t level) {
+    std::string bytes;
+    OutgoingResponse{.body = ResponseBody(ReadResult{reply})}.AppendTo(&bytes, level);
+    return std::get<ReadResult>(paxos::Decode<Response>(bytes, VersionFor(level))->body).reply;
+  };
+  const LockDetail lock{.holds = {{.mode = Mode::kEtcdRecipe}}};
+  const LeaseView view{.lease = LeaseFacts{.tenant = {Door::kZooKeeper}}};
+  EXPECT_TRUE(seen(lock, kKeysClientLevel) == QueryReply(lock));
+  EXPECT_EQ(std::get<LockDetail>(seen(lock, kRenewalsClientLevel)).holds.at(0).mode, Mode::kShared);
+  EXPECT_TRUE(seen(view, kRenewalsClientLevel) == QueryReply(LeaseView{.lease = LeaseFacts{}}));
 }
 
 }  // namespace

@@ -109,9 +109,11 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
     if (const auto* open = std::get_if<OpenLease>(&call->action)) asked.taking->ttl = open->ttl;
   }
   if (asked.taking && asked.taking->waits) asked.kind = Kind::kWait;
+  if (call != nullptr && std::holds_alternative<EditKeys>(call->action)) asked.kind = Kind::kRead;
   fit = CheckService(asked.kind, bytes);
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
-  asked.lane = asked.kind == Kind::kWait ? LaneForAWait() : &lanes_.front();
+  asked.lane =
+      asked.kind == Kind::kWait ? LaneForAWait() : &lanes_.at(asked.kind == Kind::kRead ? 1 : 0);
   if (asked.lane == nullptr) {
     return Refuse(std::move(asked),
                   {paxos::ErrorCode::kOverloaded,
@@ -173,8 +175,27 @@ paxos::Result<StaleResult> ClusterGateway::Peek(const Caller& caller, const Quer
   return result;
 }
 
+paxos::Result<KeyPage> ClusterGateway::PeekKeys(const Caller& caller, const ReadKeys& read) {
+  paxos::Result<KeyPage> page = ReadKeysFor(caller, read, server_.locks(), access_);
+  if (page.has_value() || page.error().code() != paxos::ErrorCode::kNotPermitted) return page;
+  return Count(caller.door, page.error());
+}
+
+KeyFeed ClusterGateway::feed() const {
+  return {server_.applied(), server_.locks().last_token(), server_.locks().oldest_revision(),
+          server_.locks().key_history()};
+}
+
+Pending ClusterGateway::WhenApplied(paxos::CommandIndex index, OnApplied on_applied) {
+  awaiting_.try_emplace(++last_id_, index, std::move(on_applied));
+  awaited_.emplace(index, last_id_);
+  wants_turn_ = wants_turn_ || index <= server_.applied();
+  return {*this, last_id_};
+}
+
 // A call stays until it is answered: it counts towards the bounds, and its grant may have to go.
 void ClusterGateway::Forget(std::uint64_t id) {
+  if (const auto waiter = awaiting_.extract(id)) awaited_.erase({waiter.mapped().first, id});
   const auto found = asked_.find(id);
   if (found == asked_.end()) return;
   Asked& asked = found->second;
@@ -253,6 +274,24 @@ void ClusterGateway::FollowQuorum() {
   for (const std::uint64_t id : sent) GiveUp(id);
 }
 
+// A callback that waits again is called in a later turn, also while this server is cut off.
+void ClusterGateway::FollowApplied() {
+  std::vector<std::uint64_t> due;
+  for (const auto& [index, id] : awaited_) {
+    if (index > server_.applied() && !is_cut_off_) break;
+    due.push_back(id);
+  }
+  for (const std::uint64_t id : due) {
+    const auto waiter = awaiting_.extract(id);
+    if (!waiter) continue;
+    const auto& [index, on_applied] = waiter.mapped();
+    awaited_.erase({index, id});
+    is_calling_back_ = true;
+    on_applied(index <= server_.applied() ? paxos::Status::Ok() : CheckReady());
+    is_calling_back_ = false;
+  }
+}
+
 // The clock may also have missed that much, so a grant that is on its way may be later than it
 // seems.
 void ClusterGateway::OnResume(paxos::Instant /*now*/) {
@@ -268,6 +307,7 @@ paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
   leader_ = leader;
   FollowMembers();
   FollowQuorum();
+  FollowApplied();
   for (auto& [id, why] : std::exchange(refusals_, {})) Finish(id, std::move(why));
   return std::exchange(wants_turn_, false) ? now : paxos::kNever;
 }

@@ -4,7 +4,7 @@
 //        --Peek--> Access --> this server's state
 //
 // Calls that never wait share one lane. Waits have lanes of their own, since each call of a session
-// names all of its waits, and so have reads, whose answers can be large.
+// names all of its waits, and so have reads and edits, whose answers can be large.
 #pragma once
 
 #include <array>
@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -48,6 +49,9 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   [[nodiscard]] paxos::Duration clock_excess() const override { return clock_excess_; }
   Pending Read(const Caller& caller, Query query, OnRead on_read) override;
   paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) override;
+  paxos::Result<KeyPage> PeekKeys(const Caller& caller, const ReadKeys& read) override;
+  [[nodiscard]] KeyFeed feed() const override;
+  Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override;
   void CountBusy(Door door) override { ++CountsOf(door).busy; }
   [[nodiscard]] paxos::Status CheckReady() const override;
   [[nodiscard]] bool is_cut_off() const override { return is_cut_off_; }
@@ -74,7 +78,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
     int renewals = 0;
   };
   // Each kind has its own bound, so that waits and reads cannot crowd out renewals.
-  enum class Kind : std::uint8_t { kCall, kWait, kRead };
+  enum class Kind : std::uint8_t { kCall, kWait, kRead };  // an edit counts as a read
   struct Asked {
     Kind kind = Kind::kCall;
     Tenant tenant{};
@@ -96,6 +100,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   void OnResume(paxos::Instant now) override;
   void FollowMembers();
   void FollowQuorum();
+  void FollowApplied();
 
   Pending Refuse(Asked asked, paxos::Status why);
   Pending Keep(Asked asked);
@@ -119,9 +124,11 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   const Server& server_;
   Access& access_;
   const GatewayLimits limits_;
-  std::deque<Lane> lanes_;  // for calls, for reads, and then those for waits
+  std::deque<Lane> lanes_;  // for calls, for reads and edits, and then those for waits
   std::map<std::uint64_t, Asked> asked_;
   std::vector<std::pair<std::uint64_t, paxos::Status>> refusals_;  // to be told in this turn
+  std::map<std::uint64_t, std::pair<paxos::CommandIndex, OnApplied>> awaiting_;  // WhenApplied
+  std::set<std::pair<paxos::CommandIndex, std::uint64_t>> awaited_;  // the same, by index
   std::uint64_t last_id_ = 0;
   std::array<std::size_t, 3> bytes_{};  // of `asked_`, by kind
   paxos::Instant judged_at_{};
@@ -134,7 +141,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   std::function<void()> when_cut_off_{};
   std::uint64_t leader_changes_ = 0;
   std::optional<std::uint64_t> members_version_{};  // that the lanes know
-  std::array<DoorCounts, static_cast<std::size_t>(Door::kConsul) + 1> counts_{};
+  std::array<DoorCounts, static_cast<std::size_t>(Door::kZooKeeper) + 1> counts_{};
 };
 
 }  // namespace lockservice::doors

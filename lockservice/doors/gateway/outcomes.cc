@@ -12,7 +12,7 @@ struct ResultAsReply {
   paxos::Result<OperationReply> operator()(const Other&) const = delete;
 
   template <lockservice::detail::OneOf<LockError, Granted, Busy, Released, Touched, Taken, Denied,
-                                       Committed, Leased>
+                                       Committed, Leased, Edited>
                 Reply>
   paxos::Result<OperationReply> operator()(const Reply& reply) const {
     return OperationReply(reply);
@@ -57,6 +57,24 @@ paxos::Result<OperationReply> ReplyOf(const CallResult& result, const std::strin
       return paxos::Status(why.code(), why.message() + "; try later");
   }
   return std::visit(ResultAsReply{}, result);
+}
+
+paxos::Result<KeyPage> ReadKeysFor(const Caller& caller, const ReadKeys& read,
+                                   const LockTable& table, Access& access) {
+  const bool is_of_lease = read.lease != LeaseId{};
+  paxos::Status fit = Validate(read.list.span);
+  if (fit.ok() && access.Restricts(caller))
+    fit = access.Permit(caller,
+                        is_of_lease ? DemandOf(Query(GetTotals{})) : DemandOf(read.list.span));
+  if (!fit.ok()) return fit;
+  std::optional<KeyPage> page = table.Read(read);
+  if (!page) return paxos::Status(paxos::ErrorCode::kNotFound, "that revision is forgotten");
+  if (!is_of_lease) return *std::move(page);
+  std::erase_if(page->keys, [&rights = access.RightsOf(caller)](const KeyRecord& key) {
+    return !IsMet({Right::kRead, Reach::kName, key.name}, rights);
+  });
+  page->count = page->keys.size();
+  return *std::move(page);
 }
 
 }  // namespace lockservice::doors

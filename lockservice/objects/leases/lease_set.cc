@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "lockservice/objects/keys/editor.h"
+
 namespace lockservice {
 namespace {
 
@@ -90,6 +92,7 @@ void LeaseSet::WithdrawAll(paxos::SessionId session) {
 
 std::vector<paxos::LateReply> LeaseSet::TakeLate() {
   Readdress();
+  if (values_ != nullptr) claims().Settle();
   return std::exchange(late_, {});
 }
 
@@ -99,7 +102,7 @@ void LeaseSet::Readdress() {
       const auto [session, seq] = RemoveWait({late.session, late.seq});
       const OperationReply reply = AfterWait(late.session, std::move(late.outcome));
       late_.push_back({session, seq, paxos::Encode(reply)});
-    } else {
+    } else if (values_ == nullptr || !claims().OnOutcome(late)) {
       late_.push_back(detail::LateReplyOf(std::move(late)));
     }
   }
@@ -123,13 +126,18 @@ OperationReply LeaseSet::AfterWait(LeaseId id, detail::TakeOutcome outcome) {
 // [S19] Its holds are gone before its lease ends, and its client still believes in them.
 void LeaseSet::BeforeBreak(const Break& breaking) {
   if (!breaking.at_once) return;
-  std::set<LeaseId> broken;
   for (const LockHold* hold : locks_.Look(breaking.name).holds()) {
     const bool is_meant = breaking.token == Token{} || breaking.token == hold->holder.token;
     if (is_meant && hold->IsGranted() && IsAlive(hold->holder.session))
-      broken.insert(hold->holder.session);
+      broken_at_once_.insert(hold->holder.session);
   }
-  for (const LeaseId id : broken) LeaveMarks(leases_.at(id));
+  for (const LeaseId id : broken_at_once_) LeaveMarks(leases_.at(id));
+}
+
+void LeaseSet::AfterBreak() {
+  for (const LeaseId id : std::exchange(broken_at_once_, {})) {
+    if (values_ != nullptr) claims().EndKeysWithoutHolds(id);
+  }
 }
 
 // [S19] It would never end by itself.
@@ -169,12 +177,13 @@ void LeaseSet::End(const std::vector<LeaseId>& ended, Change how) {
   for (const LeaseId id : ended) Remove(id, how);
 }
 
-// It waits for nothing.
+// Only its claims may still wait.
 void LeaseSet::Remove(LeaseId id, Change how) {
   const auto lease = leases_.find(id);
   if (how == Change::kExpired) LeaveMarks(lease->second);
   contested_.erase(id);
-  if (values_ != nullptr) values_->EndSession(id);
+  resumes_.erase(id);
+  if (values_ != nullptr) claims().EndKeysOf(id);
   locks_.EndSession(id, how);
   if (lease->second.deadline) by_deadline_.erase({*lease->second.deadline, id});
   text_bytes_ -= TextBytesOf(lease->second);
@@ -294,13 +303,27 @@ const char* LeaseSet::LoadRenewals(paxos::BinaryReader& reader) {
   return marks_.Load(reader);
 }
 
-// Their clients have no reason ever to stop believing in them. [U1] The new log begins at
-// kLeasesLevel, so what came with a later level is left out.
+bool LeaseSet::NeedsKeysLevel() const {
+  return has_resumes() || std::ranges::any_of(leases_, [](const auto& each) {
+           return each.second.tenant.door == Door::kZooKeeper;
+         });
+}
+
+const char* LeaseSet::LoadResumes(paxos::BinaryReader& reader) {
+  reader.Read(resumes_);
+  const auto is_of_a_lease = [this](const auto& each) { return IsAlive(each.first); };
+  return std::ranges::all_of(resumes_, is_of_a_lease) ? nullptr : "resumes without their lease";
+}
+
+// Their clients have no reason ever to stop believing in them. [U1] The new log may begin at
+// kLeasesLevel, so what came with kRenewalsLevel is left out.
 void LeaseSet::CopyEndless(const LeaseSet& from) {
   for (const auto& [id, lease] : from.leases_) {
     if (lease.ttl != kEndless || from.call_of_wait_.contains({id, id.value()})) continue;
     Add({id, lease.tenant, lease.ttl, lease.label, lease.deadline, lease.is_for_one_grant});
-    locks_.CopyHolds(from.locks_, id);
+    const std::map<Token, Token> tokens = locks_.CopyHolds(from.locks_, id);
+    if (values_ != nullptr && from.values_ != nullptr)
+      claims().CopyKeys(from.values_->keys(), id, tokens);
   }
 }
 
@@ -352,6 +375,20 @@ std::optional<OperationReply> LeaseSet::Do(const Asking& asking, RenewLease& ren
   if (!MayGoOn(lease)) return LockError::kNotHeld;
   Prolong(lease, lease.ttl);
   return Leased{{}, lease.id, lease.ttl};
+}
+
+std::optional<OperationReply> LeaseSet::Do(const Asking& asking, ResumeLease& resume) {
+  std::optional<OperationReply> reply = Do(asking, static_cast<RenewLease&>(resume));
+  if (auto* leased = reply ? std::get_if<Leased>(&*reply) : nullptr)
+    leased->count = ++resumes_[resume.lease];
+  return reply;
+}
+
+std::optional<OperationReply> LeaseSet::Do(const Asking& asking, EditKeys& edit) {
+  if (values_ == nullptr) return LockError::kBadOperation;
+  const auto resumes = resumes_.find(edit.writer);
+  return detail::ApplyEdit(values_->keys(), locks_, leases_, asking.tenant, edit,
+                           resumes == resumes_.end() ? 0 : resumes->second);
 }
 
 std::optional<OperationReply> LeaseSet::Do(const Asking& asking, CloseLease& close) {
@@ -452,6 +489,7 @@ std::optional<OperationReply> LeaseSet::Do(const Asking& asking, FreeHeld& free)
       locks_.FreeGrant(id, free.proof.token);
     }
     ++freed.count;
+    if (values_ != nullptr) claims().EndKeysWithoutHolds(id);
     if (found->lease->is_for_one_grant && locks_.WeightOf(id) == 0) Remove(id, Change::kReleased);
   }
   return freed;

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "lockservice/objects/keys/claims.h"
 #include "lockservice/objects/leases/expiry_marks.h"
 #include "lockservice/objects/locks/lock_set.h"
 #include "lockservice/objects/value_store.h"
@@ -25,7 +26,7 @@ class LeaseSet {
       : LeaseSet(options, now, locks) {
     values_ = &values;
   }
-  // Without values to save a note in, RewriteHeld is a bad operation.
+  // Without values, RewriteHeld and EditKeys are bad operations.
   LeaseSet(const LockTableOptions& options, const paxos::ApplyContext& now, LockSet& locks)
       : options_(options), now_(now), locks_(locks), marks_(options.expiry_marks_max) {}
 
@@ -36,11 +37,14 @@ class LeaseSet {
   void WithdrawAll(paxos::SessionId session);
   // Before a break is applied. A grant that is broken at once leaves expiry marks.
   void BeforeBreak(const Break& breaking);
+  // After it: the keys of such a grant end.
+  void AfterBreak();
   // Ends the endless leases that this command has broken.
   void EndBroken();
   // Ends leases whose deadline has come, the earliest first, as many as one command may serve.
   void Expire();
-  // The late replies of the locks, those to leases addressed to the calls that wait for them.
+  // The late replies of the locks, those to leases addressed to the calls that wait for them. It
+  // also settles what has become of claims.
   [[nodiscard]] std::vector<paxos::LateReply> TakeLate();
   [[nodiscard]] bool has_late() const { return !late_.empty(); }
 
@@ -61,7 +65,13 @@ class LeaseSet {
   [[nodiscard]] bool HasRenewals() const;
   void SaveRenewals(paxos::BinaryWriter& writer) const;
   const char* LoadRenewals(paxos::BinaryReader& reader);
-  // S24: the endless leases of `from`, with their holds under new tokens.
+  // What came with kKeysLevel. It follows Load too.
+  [[nodiscard]] bool NeedsKeysLevel() const;
+  [[nodiscard]] bool has_resumes() const { return !resumes_.empty(); }
+  void SaveResumes(paxos::BinaryWriter& writer) const { writer.Write(resumes_); }
+  const char* LoadResumes(paxos::BinaryReader& reader);
+  // S24: the endless leases of `from`, with their keys, and their holds under new tokens. It
+  // follows ValueStore::CopyDurable.
   void CopyEndless(const LeaseSet& from);
 
  private:
@@ -88,6 +98,8 @@ class LeaseSet {
   std::optional<OperationReply> Do(const Asking& asking, FreeHeld& free);
   std::optional<OperationReply> Do(const Asking& asking, RewriteHeld& rewrite);
   std::optional<OperationReply> Do(const Asking& asking, ContestLease& contest);
+  std::optional<OperationReply> Do(const Asking& asking, EditKeys& edit);
+  std::optional<OperationReply> Do(const Asking& asking, ResumeLease& resume);
   OperationReply Keep(const Asking& asking, const KeepHeld& keep,
                       std::optional<paxos::CommandIndex> as_of);
   void TakeOverMarks(LeaseFacts& lease);
@@ -113,6 +125,7 @@ class LeaseSet {
   OperationReply AfterWait(LeaseId id, detail::TakeOutcome outcome);
   void End(const std::vector<LeaseId>& ended, Change how);
   void Remove(LeaseId id, Change how);
+  [[nodiscard]] detail::Claims claims() const { return {values_->keys(), locks_}; }
 
   const LockTableOptions& options_;
   const paxos::ApplyContext& now_;
@@ -121,14 +134,17 @@ class LeaseSet {
   std::map<LeaseId, LeaseFacts> leases_;
   std::map<WaitKey, WaitKey> call_of_wait_;
   detail::ExpiryMarks marks_;
-  std::set<LeaseId> contested_;  // since their last renewal
+  std::set<LeaseId> contested_;               // since their last renewal
+  std::map<LeaseId, std::uint32_t> resumes_;  // of those that have had any
 
   // ---- derived from those
   std::map<paxos::SessionId, std::map<std::uint64_t, WaitKey>> waits_of_session_;  // by seq
   std::set<std::pair<paxos::LogTime, LeaseId>> by_deadline_;
   std::size_t text_bytes_ = 0;  // of users and labels
 
-  std::vector<paxos::LateReply> late_;  // within one command
+  // ---- within one command
+  std::vector<paxos::LateReply> late_;
+  std::set<LeaseId> broken_at_once_;
 };
 
 }  // namespace lockservice

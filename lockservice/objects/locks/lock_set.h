@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -64,6 +65,10 @@ class LockSet {
   void Rewrite(const std::string& name, LockState::HoldAt hold, OwnerId owner, std::string note) {
     store_->Rewrite(name, hold, owner, std::move(note));
   }
+  // The hold must stand alone, and the session must be able to take it.
+  void Move(const std::string& name, LockState::HoldAt hold, paxos::SessionId session) {
+    store_->Move(name, hold, session);
+  }
   // `how` is kReleased or kExpired. The session's waits were withdrawn before.
   void EndSession(paxos::SessionId session, Change how) {
     detail::EndSession(*store_, session, how);
@@ -85,6 +90,9 @@ class LockSet {
 
   // The set forgets them as sessions end and holds go. It neither adds nor saves them.
   [[nodiscard]] detail::OriginSet& origins() { return store_->origins(); }
+  // ---- for the keys, whose revisions are drawn from the same counter
+  [[nodiscard]] Token& token_counter() { return store_->token_counter(); }
+  [[nodiscard]] detail::PlaceholderLocks& placeholders() { return store_->placeholders(); }
 
   // ---- reads
   [[nodiscard]] std::vector<std::string> NamesHeldBy(paxos::SessionId session) const;  // sorted
@@ -107,6 +115,11 @@ class LockSet {
   // Of a granted hold that has a session: it is in X, it is the only hold of its name and of its
   // grant, and its session waits for nothing. So nothing depends on its owner id.
   [[nodiscard]] bool StandsAlone(const std::string& name, LockState::HoldAt hold) const;
+  // It has room for one more hold, and no wait that the hold could be in the way of.
+  [[nodiscard]] bool CanTakeAHold(paxos::SessionId session) const {
+    return store_->HoldsOf(session).size() < store_->options().locks_per_session_max &&
+           store_->WaitsOfSession(session).empty();
+  }
   // For `note` in place of the hold's own.
   [[nodiscard]] bool HasBytesFor(LockState::HoldAt hold, const std::string& note) const {
     return store_->HasBytesFor(hold, note);
@@ -136,8 +149,8 @@ class LockSet {
   // S24
   void GoOnFrom(Token last) { detail::GoOnFrom(*store_, last); }
   void CopyDurable(const LockSet& from) { detail::CopyDurable(*store_, *from.store_); }
-  void CopyHolds(const LockSet& from, paxos::SessionId session) {
-    detail::CopyHolds(*store_, *from.store_, session);
+  std::map<Token, Token> CopyHolds(const LockSet& from, paxos::SessionId session) {
+    return detail::CopyHolds(*store_, *from.store_, session);
   }
 
  private:

@@ -113,7 +113,7 @@ std::vector<const LockRequest*> LockState::FirstOfEachMode() const {
   std::vector<const LockRequest*> firsts;
   if (!crowd_) return firsts;
   if (queue().contains(kUpgraderPosition)) firsts.push_back(queue().begin()->second);
-  for (const Mode mode : kModes) {
+  for (const Mode mode : kAllModes) {
     const auto first = crowd_->queued_in.upper_bound({mode, kUpgraderPosition});
     if (first != crowd_->queued_in.end() && first->first == mode)
       firsts.push_back(queue().at(first->second));
@@ -149,9 +149,9 @@ Occupancy LockState::occupancy() const {
   }
   occupancy.places = crowd_->places_taken;
   if (IsHeld()) occupancy.state = crowd_->by_token.begin()->second->state;
-  for (const Mode mode : kModes) {
+  for (const Mode mode : kAllModes) {
     if (crowd_->granted_in_mode[static_cast<std::size_t>(mode)] > 0)
-      occupancy.mode = mode == Mode::kPermits ? mode : Join(occupancy.mode, mode);
+      occupancy.mode = mode >= Mode::kPermits ? mode : Join(occupancy.mode, mode);
   }
   return occupancy;
 }
@@ -163,7 +163,8 @@ bool LockState::Fits(const LockRequest& request, const Claim& claim) const {
   if (claim.mode == Mode::kPermits && crowd_ && crowd_->places_taken + claim.permits > claim.limit)
     return false;
   std::size_t in_the_way = 0;
-  for (const Mode mode : kModes) in_the_way += AreCompatible(mode, claim.mode) ? 0 : CountIn(mode);
+  for (const Mode mode : kAllModes)
+    in_the_way += AreCompatible(mode, claim.mode) ? 0 : CountIn(mode);
   const auto is_the_last = [&](const LockHold& own) {
     return !AreCompatible(own.mode, claim.mode) && --in_the_way == 0;
   };
@@ -204,7 +205,7 @@ std::optional<LockState::HoldAt> LockState::FindReserved(const LockOwner& owner,
 }
 
 std::optional<LockState::HoldAt> LockState::FindGranted(Token token) const {
-  for (const Mode mode : kModes) {
+  for (const Mode mode : kAllModes) {
     if (const auto hold = FindGranted(token, mode)) return hold;
   }
   return std::nullopt;
@@ -221,7 +222,7 @@ std::optional<LockState::HoldAt> LockState::FindExclusive() const {
 }
 
 bool LockState::IsHeldWith(Token token) const {
-  return std::any_of(kModes.begin(), kModes.end(),
+  return std::any_of(kAllModes.begin(), kAllModes.end(),
                      [&](Mode mode) { return FindGranted(token, mode).has_value(); });
 }
 

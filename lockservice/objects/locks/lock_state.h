@@ -110,8 +110,8 @@ class LockState {
     std::map<OwnKey, HoldAt> by_owner;                   // those that have a session
     std::map<std::pair<Token, Mode>, HoldAt> by_token;   // those that are granted
     std::set<DurableKey> durable;
-    std::array<std::uint32_t, kModes.size()> in_mode{};
-    std::array<std::uint32_t, kModes.size()> granted_in_mode{};
+    std::array<std::uint32_t, kAllModes.size()> in_mode{};
+    std::array<std::uint32_t, kAllModes.size()> granted_in_mode{};
     std::vector<std::uint32_t> on_place;  // how many holds; those of one owner share their places
     std::uint32_t places_taken = 0;
     std::uint32_t limit = 0;

@@ -106,6 +106,15 @@ void LockStore::Rewrite(const std::string& name, LockState::HoldAt hold, OwnerId
   Index(ref);
 }
 
+void LockStore::Move(const std::string& name, LockState::HoldAt hold, paxos::SessionId session) {
+  const HoldRef ref{locks_.find(name), hold};
+  Record(ref, Change::kTakenOver);
+  Unindex(ref);
+  ref.Edit().holder.session = session;
+  Index(ref);
+  Record(ref, Change::kGranted, hold->holder.note);
+}
+
 void LockStore::Index(HoldRef ref) {
   LockState& lock = ref.lock->second;
   lock.Index(ref.hold);
@@ -239,6 +248,7 @@ void LockStore::Loosen(LockAt lock) {
   if (!lock->second.queue().empty()) {
     dirty_.insert(lock->first);
   } else if (lock->second.hold_count() == 0) {
+    if (placeholders_.locks.contains(lock->first)) placeholders_.idle.insert(lock->first);
     locks_.erase(lock);
   }
 }

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "lockservice/objects/event_log.h"
+#include "lockservice/objects/key.h"
 #include "lockservice/objects/locks/lock_state.h"
 #include "lockservice/objects/locks/origin_set.h"
 #include "paxos/hash_index.h"
@@ -29,6 +30,14 @@ struct HoldRef {
   LockAt lock{};
   LockState::HoldAt hold{};
   [[nodiscard]] LockHold& Edit() const { return lock->second.Edit(hold); }
+};
+
+// For keys/claims.h, which must hear when a lock that has placeholders becomes idle.
+struct PlaceholderLocks {
+  std::set<std::string> locks{};  // and some that have had
+  // ---- within one command
+  std::set<std::string> idle{};
+  std::vector<KeyTie> orphaned{};  // claims that have ended while they waited
 };
 
 class LockStore {
@@ -57,11 +66,14 @@ class LockStore {
   Holder NewHolder(const LockOwner& owner, std::string note);
   [[nodiscard]] Token last_token() const { return last_token_; }
   void set_last_token(Token token) { last_token_ = token; }
+  Token& token_counter() { return last_token_; }
   HoldRef Add(LockAt lock, LockHold hold);
   void Remove(HoldRef ref);
   void SetState(HoldRef ref, HoldState state, paxos::LogTime until = {});
   void Regrant(HoldRef ref, const Holder& holder, HoldState state, const Terms& terms);
   void Rewrite(const std::string& name, LockState::HoldAt hold, OwnerId owner, std::string note);
+  // To another session, under the same token.
+  void Move(const std::string& name, LockState::HoldAt hold, paxos::SessionId session);
   // Tells the watchers.
   void Record(HoldRef ref, Change change, std::string_view data = {});
   // In an order that must not show.
@@ -85,6 +97,7 @@ class LockStore {
   // over what they have left.
   std::set<std::string>& dirty() { return dirty_; }
   std::set<std::string>& left_by() { return left_by_; }
+  PlaceholderLocks& placeholders() { return placeholders_; }
 
   // ---- sessions
   void Revoke(paxos::SessionId session);  // S19
@@ -94,9 +107,10 @@ class LockStore {
   // The session has no holds and no waits any more.
   void ForgetSession(paxos::SessionId session);
   OriginSet& origins() { return origins_; }
-  // There is something to serve, or for TakeRevoked.
+  // There is something to serve or to settle, or for TakeRevoked.
   [[nodiscard]] bool HasNews() const {
-    return !dirty_.empty() || !left_by_.empty() || !newly_revoked_.empty();
+    return !dirty_.empty() || !left_by_.empty() || !newly_revoked_.empty() ||
+           !placeholders_.idle.empty() || !placeholders_.orphaned.empty();
   }
 
   // ---- counts and bounds
@@ -133,6 +147,7 @@ class LockStore {
   // The waiters that have a durable owner, by that and by their commands.
   std::map<std::pair<std::string, paxos::CommandIndex>, const LockRequest*> heirs_;
   std::set<std::string> dirty_;
+  PlaceholderLocks placeholders_;
   std::size_t hold_count_ = 0;
   std::size_t holds_promised_ = 0;  // that waiters will add
   std::size_t holds_lasting_ = 0;   // that are durable or have a min-hold

@@ -53,8 +53,10 @@ const char* LoadHold(LockStore& store, LockAt lock, LockHold hold) {
 
 // What it has reserved has smaller names, and so is there already.
 const char* LoadWaiter(LockStore& store, LockAt lock, LockRequest request) {
-  const std::vector<Claim>& claims = request.take.claims;
-  if (!Validate(request.take).ok() || *Flatten(claims) != claims || request.at >= claims.size() ||
+  Take asked = request.take;
+  std::vector<Claim>& claims = asked.claims;
+  if (claims.size() == 1 && IsOfRecipe(claims.front().mode)) claims.front().mode = Mode::kShared;
+  if (!Validate(asked).ok() || *Flatten(claims) != claims || request.at >= claims.size() ||
       request.claim().name != lock->first)
     return "a request that makes no sense";
   if (store.WaitsOfSession(request.session).contains(request.seq)) return "a call that waits twice";
@@ -179,7 +181,8 @@ void CopyDurable(LockStore& store, const LockStore& from) {
 }
 
 // The granted ones, with a new token for each grant.
-void CopyHolds(LockStore& store, const LockStore& from, paxos::SessionId session) {
+std::map<Token, Token> CopyHolds(LockStore& store, const LockStore& from,
+                                 paxos::SessionId session) {
   std::map<Token, Token> tokens;
   for (const auto& [lock, hold] : from.HoldsByName(session)) {
     if (!hold->IsGranted()) continue;
@@ -190,6 +193,7 @@ void CopyHolds(LockStore& store, const LockStore& from, paxos::SessionId session
     copy.set_extras(hold->extras());
     store.Add(store.FindOrMake(lock->first), std::move(copy));
   }
+  return tokens;
 }
 
 }  // namespace lockservice::detail

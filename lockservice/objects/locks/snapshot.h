@@ -17,6 +17,7 @@ const char* LoadExclusive(LockStore& store, paxos::BinaryReader& reader);
 // What a restored cluster takes from its backup (S24).
 void GoOnFrom(LockStore& store, Token last);
 void CopyDurable(LockStore& store, const LockStore& from);
-void CopyHolds(LockStore& store, const LockStore& from, paxos::SessionId session);
+// Returns the new token for each old one.
+std::map<Token, Token> CopyHolds(LockStore& store, const LockStore& from, paxos::SessionId session);
 
 }  // namespace lockservice::detail

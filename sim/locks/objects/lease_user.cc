@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "sim/locks/objects/key_operations.h"
+
 namespace paxos::sim {
 
 using lockservice::Door;
@@ -12,7 +14,7 @@ namespace {
 
 constexpr std::size_t kLeasesMax = 3;
 
-bool HasManyLocks(Door door) { return door == Door::kEtcd || door == Door::kConsul; }
+bool HasManyLocks(Door door) { return door >= Door::kEtcd; }
 
 template <class Map>
 auto AnyOf(Map& map, Random& random) {
@@ -36,6 +38,13 @@ LeaseUser::Asking LeaseUser::Next() {
     asking.call = {lease.tenant, Tend(id, lease)};
   }
   return asking;
+}
+
+// Edits renew nothing, and what they take is believed by the doors' clients only.
+LeaseUser::Asking LeaseUser::NextEdit() {
+  return {.call = KeyOperations(random_, judge_.spec().locks(), operations_).Call(),
+          .at = client_->Now(),
+          .clock_epoch = client_->clock_epoch()};
 }
 
 lockservice::LeaseCall LeaseUser::Open() {

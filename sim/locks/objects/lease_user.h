@@ -30,6 +30,7 @@ class LeaseUser {
   };
   // What to ask next, at once.
   Asking Next();
+  Asking NextEdit();
   void OnCompletion(const Asking& asked, const lockservice::Completion& completion);
 
   [[nodiscard]] bool Believes(lockservice::LeaseId lease, const std::string& name,

@@ -107,9 +107,9 @@ lockservice::Transact ObjectOperations::Transact() {
   lockservice::Transact transact{Owner()};
   for (std::uint64_t parts = random_.Between(1, 3); parts > 0; --parts) {
     const std::string name = Name();
-    const auto value = spec_.values().find(name);
+    const auto value = spec_.keys().find({lockservice::KeySpace::kFlat, name});
     lockservice::Version version =
-        value == spec_.values().end() || In16(2) ? lockservice::Version{} : value->second.version;
+        value == spec_.keys().end() || In16(2) ? lockservice::Version{} : value->second.version;
     if (In16(2)) version = lockservice::Version{random_.Below(spec_.index().value() + 2)};
     if (In16(5)) transact.checks.emplace_back(lockservice::VersionIs{name, version});
     if (In16(3)) transact.checks.emplace_back(lockservice::HeldWith{name, TokenOn(name)});
@@ -183,7 +183,7 @@ lockservice::Query ObjectOperations::Query(SessionId session) {
 // Any action on any lease, with the right proof or nearly so.
 
 lockservice::Tenant ObjectOperations::Tenant() {
-  const auto door = static_cast<Door>(random_.Between(1, static_cast<int>(Door::kConsul)));
+  const auto door = static_cast<Door>(random_.Between(1, static_cast<int>(Door::kZooKeeper)));
   return {door, In16(4) ? "u" : ""};
 }
 
@@ -195,6 +195,11 @@ milliseconds ObjectOperations::Ttl() {
 lockservice::Take ObjectOperations::LeaseTake() {
   lockservice::Take take = Take();
   take.terms.durable_owner.clear();
+  // The owner id of a key's claim is the index of its command, and nothing reserves those.
+  if (In16(1)) take.owner = lockservice::OwnerId{spec_.index().value() + random_.Below(4)};
+  for (const LockSpec::Wait& wait : spec_.waits()) {
+    if (wait.is_claim && In16(2)) take.owner = wait.take.owner;
+  }
   return take;
 }
 

@@ -104,7 +104,8 @@ void ObjectUser::UseReleasedCalls() {
 }
 
 void ObjectUser::UseLease() {
-  const LeaseUser::Asking asking = leases_.Next();
+  const LeaseUser::Asking asking =
+      random_.Chance(options_.key_eighths, 8) ? leases_.NextEdit() : leases_.Next();
   using Kind = ClientJudge::Asked::Kind;
   Do(asking.call, {.lease = asking},
      {TakeOf(asking.call) == nullptr ? Kind::kOther : Kind::kAcquire, Timeout()});

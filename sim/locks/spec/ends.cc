@@ -81,7 +81,7 @@ void LockSpec::End(const std::vector<SessionId>& ended, Change how) {
     holds_.remove_if([&](const Hold& hold) { return hold.reserved_for.session == session; });
   }
   for (const SessionId session : ended) {
-    EndValuesOf(session);
+    EndKeysOf(session);
     for (const Hold* hold : HoldsOf(session)) {
       const bool stays = hold->state == HoldState::kConfirmed;
       if (stays && how == Change::kExpired && hold->terms.lock_delay.count() > 0)
@@ -90,6 +90,7 @@ void LockSpec::End(const std::vector<SessionId>& ended, Change how) {
     }
     Serve();
   }
+  SettleClaims();
 }
 
 // S19
@@ -110,6 +111,7 @@ LockSpec::Reply LockSpec::Do(const lockservice::Break& breaking) {
     }
   }
   for (const auto& [order, hold] : grants) BreakOne(hold, breaking);
+  for (const auto& [id, lease] : leases_) EndKeysWithoutHolds(id);
   return holds.empty() ? Reply(LockError::kNotHeld) : released;
 }
 
@@ -149,8 +151,10 @@ void LockSpec::Tick() {
     }
   }
   ExpireLeases();
+  SweepContainers();
   EndBrokenLeases();
   Serve();
+  SettleClaims();
 }
 
 }  // namespace paxos::sim

@@ -73,6 +73,14 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
   return Leased{{}, contest.lease};
 }
 
+std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
+                                             const lockservice::ResumeLease& resume) {
+  if (const auto error = WhyNotFor(tenant, resume.lease)) return *error;
+  if (IsRevoked(resume.lease)) return LockError::kNotHeld;
+  Lease& lease = leases_.at(resume.lease);
+  return Leased{{}, lease.id, Renew(lease, lease.ttl), {}, ++resumes_[lease.id]};
+}
+
 // A session that has begun as many waits for leases as it may gets only what is free.
 std::optional<LockSpec::Reply> LockSpec::TakeFor(LeaseId lease, const Call& call,
                                                  const lockservice::Take& take) {
@@ -202,6 +210,7 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
     });
     for (const Hold* hold : holds) freed_.emplace(hold->claim.name, hold->holder.token);
     for (const Hold* hold : holds) Finish(hold, Change::kReleased);
+    EndKeysWithoutHolds(id);
     if (leases_.at(id).is_for_one_grant && HoldsOf(id).empty())
       EndLeases({id}, LeaseChange::kClosed);
   }
@@ -223,27 +232,22 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
     return failure;
   const LeaseId ends_with =
       rewrite.sequel == lockservice::Sequel::kValueEndsWithLease ? id : LeaseId{};
-  Values after = values_;
-  after[name] = {name, rewrite.note, now_.index, ends_with};
-  std::size_t saved = 0;
-  std::size_t saved_bytes = 0;
-  for (const auto& [each, value] : after) {
-    if (each != name && !NoteOf(each)) continue;
-    ++saved;
-    saved_bytes += each.size() + value.bytes.size();
-  }
-  const bool is_within_half =
-      2 * saved - 1 <= limits_.values_max && 2 * saved_bytes - 1 <= limits_.value_bytes_max;
-  if (!is_within_half || !IsWithinBounds(after, id) ||
+  const Key note{.kind = lockservice::KeyKind::kSavedNote,
+                 .name = name,
+                 .bytes = rewrite.note,
+                 .flags = rewrite.owner.value(),
+                 .lease = ends_with,
+                 .token = rewrite.token};
+  Keys after = keys_;
+  after[{KeySpace::kFlat, name}] = note;
+  if (!IsWithinBounds(after, id) ||
       NoteBytes() + rewrite.note.size() > limits_.note_bytes_max + hold->holder.note.size())
     return Deny(Denial::kFull, name);
 
   Edit(hold).holder.owner = rewrite.owner;
   Edit(hold).holder.note = rewrite.note;
   rewritten_.insert(rewrite.token);
-  values_ = after;
-  notes_[name] = {rewrite.note, rewrite.owner, rewrite.token, now_.index, ends_with};
-  Record({.name = name, .change = Change::kPut, .session = id, .data = rewrite.note});
+  Write(note, id);
   if (rewrite.sequel == lockservice::Sequel::kHoldIsReleased)
     Act(call, tenant, lockservice::FreeHeld{{name}, {rewrite.token}});
   return Leased{{}, id};
@@ -329,7 +333,7 @@ void LockSpec::EndLeases(const std::vector<LeaseId>& ended, LeaseChange why) {
   for (const LeaseId id : ended) {
     std::map<Call, Call> askers;
     for (const Wait& wait : waits_) {
-      if (wait.call.session == id) askers[wait.call] = wait.asker;
+      if (wait.call.session == id && !wait.is_claim) askers[wait.call] = wait.asker;
     }
     for (const auto& [wait, asker] : askers) {
       Withdraw(wait);
@@ -340,7 +344,7 @@ void LockSpec::EndLeases(const std::vector<LeaseId>& ended, LeaseChange why) {
     if (why != LeaseChange::kExpired) cut_short_[id] = now_.index;
     if (why == LeaseChange::kExpired || why == LeaseChange::kBroken) MarkNamesOf(id);
     listener_.OnLease(leases_.extract(id).mapped(), why, {});
-    EndValuesOf(id);
+    EndKeysOf(id);
     for (const Hold* hold : HoldsOf(id))
       Finish(hold, why == LeaseChange::kClosed ? Change::kReleased : Change::kExpired);
   }

@@ -23,14 +23,22 @@ std::optional<LockSpec::Reply> AsAsked(const LockSpec::Wait& wait,
 void LockSpec::Begin(const ApplyContext& context) {
   now_ = context;
   served_ = 0;
-  if (context.levels.machine < 2 || events_begin_) return;
-  events_begin_ =
-      newest_.empty() ? lockservice::EventPosition{} : lockservice::EndOf(context.index.prev());
+  if (context.levels.machine >= 2 && !events_begin_) {
+    events_begin_ =
+        newest_.empty() ? lockservice::EventPosition{} : lockservice::EndOf(context.index.prev());
+  }
+  ReviseOlderValues();
+  drawn_ = {};
 }
 
 std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
                                                const lockservice::Operation& operation) {
-  if (const auto* traced = std::get_if<lockservice::Traced>(&operation)) return Do(call, *traced);
+  const auto* of_lease = lockservice::detail::Find<lockservice::LeaseCall>(operation);
+  const bool is_too_new =
+      of_lease != nullptr && !HasKeys() &&
+      (of_lease->tenant.door > lockservice::Door::kConsul || of_lease->action.index() > 8);  // U1
+  const auto* traced = std::get_if<lockservice::Traced>(&operation);
+  if (traced != nullptr && !is_too_new) return Do(call, *traced);
   const auto is_name = [](const std::string& name) {
     return !name.empty() && name.size() <= 512;
   };  // S25
@@ -45,8 +53,7 @@ std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
                  lockservice::Give{{Claim{release->name}}, release->owner, release->token});
   } else if (std::holds_alternative<lockservice::Touch>(operation)) {
     reply = lockservice::Touched{};
-  } else if (now_.levels.machine <
-             (std::holds_alternative<lockservice::LeaseCall>(operation) ? 3U : 2U)) {
+  } else if (is_too_new || now_.levels.machine < (of_lease != nullptr ? 3U : 2U)) {
     reply = LockError::kBadOperation;  // U1
   } else if (const auto* take = std::get_if<lockservice::Take>(&operation)) {
     reply = Ask(WaitFor(call, *take));
@@ -64,6 +71,7 @@ std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
     reply = Do(call, std::get<lockservice::Transact>(operation));
   }
   if (reply) Serve();
+  SettleClaims();
   return reply;
 }
 
@@ -287,6 +295,7 @@ void LockSpec::Cancel(const Call& call) {
   if (for_lease != waits_.end()) WithdrawForLease(for_lease->call);
   Withdraw(call);
   Serve();
+  SettleClaims();
 }
 
 const LockSpec::Wait* LockSpec::NextToServe(std::size_t served) const {
@@ -331,6 +340,7 @@ void LockSpec::ResumeOwn(const std::string& name, const Owner& owner) {
 
 void LockSpec::Tell(const Wait& wait, const std::optional<Reply>& reply) {
   if (!reply) return;
+  if (wait.is_claim) return to_claims_.push_back({wait.call, *reply});
   late_.push_back(wait.is_of_lease() ? Answer{wait.asker, AfterWaitOf(wait.call.session, *reply)}
                                      : Answer{wait.call, *AsAsked(wait, reply)});
 }

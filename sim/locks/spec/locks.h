@@ -5,10 +5,12 @@
 //
 // locks.cc grants, durable.cc takes over, ends.cc ends holds, looks.cc searches the lists,
 // values.cc has values, transactions and events, leases.cc has leases, and origins.cc origins.
+// keys.cc has keys and their claims, and edits.cc what an edit does with them.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <list>
 #include <map>
 #include <optional>
@@ -39,6 +41,21 @@ enum class LeaseChange : std::uint8_t {
   kRefused,    // or is refused after a wait
 };
 
+enum class KeyChange : std::uint8_t {
+  kRevised,  // older values get their first revision
+  kClaimGranted,
+  kClaimWaits,
+  kClaimServed,
+  kHoldShared,
+  kHoldMoved,
+  kOutlivesLease,
+  kEndsWithHold,  // which was freed or removed
+  kOrphanPassed,  // by a later claim
+  kOrphanOfIdleLock,
+  kOrphansMerged,
+  kContainerSwept,
+};
+
 // Told when a grant begins on a name, and when its session has no more of it there.
 class GrantListener {
  public:
@@ -46,6 +63,9 @@ class GrantListener {
   virtual void OnGranted(const std::string& /*name*/, const lockservice::Holder& /*holder*/) {}
   virtual void OnGrantOver(const std::string& /*name*/, const lockservice::Holder& /*holder*/) {}
   virtual void OnChange(const lockservice::Event& /*event*/) {}
+  // A number of the tokens' counter is used for no grant.
+  virtual void OnRevision(lockservice::Revision /*revision*/) {}
+  virtual void OnKey(KeyChange /*change*/) {}
   // `ttl` is the one that begins, or 0.
   virtual void OnLease(const lockservice::LeaseFacts& /*lease*/, LeaseChange /*change*/,
                        std::chrono::milliseconds /*ttl*/) {}
@@ -56,6 +76,10 @@ bool GoTogether(lockservice::Mode a, lockservice::Mode b);
 bool IsAtLeast(lockservice::Mode strong, lockservice::Mode weak);
 // With the ancestors (S28), sorted, each name once.
 std::vector<lockservice::Claim> AllClaimsOf(const std::vector<lockservice::Claim>& claims);
+// As a number, or as bytes.
+std::pair<std::uint64_t, std::string> FieldOf(const lockservice::KeyRecord& key,
+                                              lockservice::KeyField field);
+std::size_t WeightOfKeys(const std::vector<lockservice::KeyRecord>& keys);
 
 class LockSpec {
  public:
@@ -69,6 +93,8 @@ class LockSpec {
   using Lease = lockservice::LeaseFacts;
   using LeaseId = lockservice::LeaseId;
   using LockError = lockservice::LockError;
+  using Key = lockservice::KeyRecord;
+  using KeySpace = lockservice::KeySpace;
   using Mode = lockservice::Mode;
   using Token = lockservice::Token;
   using Reply = lockservice::OperationReply;
@@ -110,6 +136,7 @@ class LockSpec {
     bool upgrades = false;
     // If a lease waits, `call` is its id and the command's index, and this is whom to answer.
     Call asker{};
+    bool is_claim = false;  // of a key; nobody is answered
     [[nodiscard]] bool is_of_lease() const { return asker != Call{}; }
     [[nodiscard]] Owner owner() const { return {call.session, take.owner}; }
     [[nodiscard]] const Claim& claim() const { return take.claims[at]; }
@@ -156,7 +183,23 @@ class LockSpec {
   [[nodiscard]] lockservice::Origin OriginOf(SessionId session) const;
 
   using Values = std::map<std::string, lockservice::ValueView>;
-  [[nodiscard]] const Values& values() const { return values_; }
+  [[nodiscard]] Values values() const;
+  using Keys = std::map<std::pair<KeySpace, std::string>, Key>;
+  [[nodiscard]] const Keys& keys() const { return keys_; }
+  [[nodiscard]] std::optional<lockservice::KeyPage> Read(const lockservice::ReadKeys& read) const;
+  struct KeyEvent {
+    lockservice::Revision revision{};
+    std::optional<Key> before{};
+    std::optional<Key> after{};
+    SessionId writer{};
+  };
+  // Those that the servers keep, and the revision of the newest one that they do not.
+  [[nodiscard]] const std::deque<KeyEvent>& key_events() const { return key_events_; }
+  [[nodiscard]] lockservice::Revision keys_forgotten() const { return keys_forgotten_; }
+  [[nodiscard]] std::optional<LogTime> DueOf(const Key& key) const;
+  [[nodiscard]] std::uint32_t ResumesOf(LeaseId lease) const {
+    return resumes_.contains(lease) ? resumes_.at(lease) : 0;
+  }
   // All that there ever were behind events_begin, which is none below the level that has events.
   [[nodiscard]] const std::vector<lockservice::Event>& events() const { return events_; }
   [[nodiscard]] std::optional<lockservice::EventPosition> events_begin() const {
@@ -217,12 +260,46 @@ class LockSpec {
   // ---- values.cc
   Reply Do(const Call& call, const lockservice::Transact& transact);
   [[nodiscard]] std::optional<Reply> Failure(const lockservice::Condition& check) const;
-  std::optional<Reply> WriteInto(Values& after, SessionId session,
+  std::optional<Reply> WriteInto(Keys& after, SessionId session,
                                  const lockservice::Transact& transact) const;
-  [[nodiscard]] bool IsWithinBounds(const Values& values, SessionId writer) const;
-  void EndValuesOf(SessionId session);
   void Record(const Hold& hold, Change change, const std::string& data = "");
   void Record(lockservice::Event event);
+
+  // ---- keys.cc
+  using Revision = lockservice::Revision;
+  [[nodiscard]] bool HasKeys() const { return now_.levels.machine >= 5; }  // U1
+  [[nodiscard]] const Key* KeyAt(KeySpace space, const std::string& name) const;
+  [[nodiscard]] static std::vector<Key> Among(const Keys& keys, KeySpace space,
+                                              const lockservice::KeySpan& span);
+  [[nodiscard]] static lockservice::KeyPage Listed(std::vector<Key> keys,
+                                                   const lockservice::ListKeys& list);
+  [[nodiscard]] bool IsWithinBounds(const Keys& keys, SessionId writer) const;
+  void ReviseOlderValues();
+  void SkipTo(Revision revision);
+  Revision Draw();
+  // These two change the keys, and return what is to be told.
+  KeyEvent Store(Key key, Revision revision, SessionId writer);
+  KeyEvent Drop(Key key, Revision revision, SessionId writer);
+  void Tell(const KeyEvent& event);
+  void Write(const Key& key, SessionId writer);
+  void Delete(const Key& key, SessionId writer);
+  void EndKey(const Key& key);
+  // The flat ones first, and then by depth and name.
+  [[nodiscard]] std::vector<Key> KeysOf(SessionId session) const;
+  void EndKeysOf(SessionId session);
+  void EndKeysWithoutHolds(LeaseId lease);
+  void SweepContainers();
+  [[nodiscard]] const Hold* HoldOf(const Key& key) const;
+  [[nodiscard]] const Key* WaitingKeyOf(CommandIndex asked) const;
+  // By lock and mode, and then the oldest first.
+  [[nodiscard]] std::vector<Key> Placeholders() const;
+  [[nodiscard]] std::vector<Key> OrphansUpTo(const lockservice::KeyTie& tie) const;
+  void AfterWaitOfClaim(const Call& call, const Reply& reply);
+  void SettleClaims();
+  void CheckClaims() const;
+
+  // ---- edits.cc
+  class Editing;
 
   // ---- origins.cc
   std::optional<Reply> Do(const Call& call, const lockservice::Traced& traced);
@@ -253,6 +330,10 @@ class LockSpec {
                            const lockservice::RewriteHeld& rewrite);
   std::optional<Reply> Act(const Call& call, const Tenant& tenant,
                            const lockservice::ContestLease& contest);
+  std::optional<Reply> Act(const Call& call, const Tenant& tenant,
+                           const lockservice::ResumeLease& resume);
+  std::optional<Reply> Act(const Call& call, const Tenant& tenant,
+                           const lockservice::EditKeys& edit);
   std::optional<Reply> TakeFor(LeaseId lease, const Call& call, const lockservice::Take& take);
   Reply AfterWaitOf(LeaseId id, const Reply& reply);
   [[nodiscard]] std::optional<LockError> WhyNotFor(const Tenant& tenant, LeaseId id) const;
@@ -288,8 +369,11 @@ class LockSpec {
   std::set<Token> rewritten_;
   std::map<SessionId, lockservice::Origin> origins_;  // also some that nothing needs any more
   std::set<SessionId> traced_sessions_;               // that live
-  Values values_;
-  std::map<std::string, lockservice::SavedNote> notes_;  // the last ones, which may be gone
+  std::map<LeaseId, std::uint32_t> resumes_;
+  Keys keys_;
+  std::map<Revision, Keys> keys_before_;  // each revision that the servers have not forgotten
+  std::deque<KeyEvent> key_events_;
+  Revision keys_forgotten_{};
   std::optional<lockservice::EventPosition> events_begin_;
   std::vector<lockservice::Event> events_;
   std::size_t events_forgotten_ = 0;
@@ -298,6 +382,8 @@ class LockSpec {
   std::size_t served_ = 0;
   std::set<std::string> left_by_;
   std::vector<Answer> late_;
+  std::vector<Answer> to_claims_;
+  Revision drawn_{};
 };
 
 }  // namespace paxos::sim

@@ -20,16 +20,19 @@ std::vector<const Thing*> ThoseOf(const std::list<Thing>& things, Predicate is_i
 }  // namespace
 
 bool GoTogether(lockservice::Mode a, lockservice::Mode b) {
-  constexpr const char* kGray[] = {"yyyy--",   // IS
-                                   "yy----",   // IX
-                                   "y-y---",   // S
-                                   "y-----",   // SIX
-                                   "------",   // X
-                                   "-----y"};  // permits
+  constexpr const char* kGray[] = {"yyyy----",   // IS
+                                   "yy------",   // IX
+                                   "y-y-----",   // S
+                                   "y-------",   // SIX
+                                   "--------",   // X
+                                   "-----y--",   // permits
+                                   "------y-",   // R of etcd
+                                   "-------y"};  // R of ZooKeeper
   return kGray[static_cast<int>(a)][static_cast<int>(b)] == 'y';
 }
 
 bool IsAtLeast(lockservice::Mode strong, lockservice::Mode weak) {
+  if (std::max(strong, weak) >= lockservice::Mode::kEtcdRecipe) return strong == weak;
   return std::all_of(lockservice::kModes.begin(), lockservice::kModes.end(), [&](auto other) {
     return GoTogether(weak, other) || !GoTogether(strong, other);
   });
@@ -132,7 +135,7 @@ std::size_t LockSpec::WeightOf(SessionId session) const {
   std::size_t weight = HoldsOf(session).size();
   for (const Wait& wait : waits_)
     weight += wait.call.session == session || wait.asker.session == session ? 1U : 0U;
-  for (const auto& [name, value] : values_) weight += value.session == session ? 1U : 0U;
+  for (const auto& [place, key] : keys_) weight += key.lease == session ? 1U : 0U;
   return weight;
 }
 

@@ -93,10 +93,10 @@ struct Answers {
         places.insert(hold->places.begin(), hold->places.end());
       }
       if (!by_age.empty()) state = by_age.begin()->second;
-      const bool has_permits = granted.back().mode == Mode::kPermits;
-      modes.occupancies.push_back({has_permits ? Mode::kPermits : AllClaimsOf(granted).front().mode,
-                                   granted.size() - 1, static_cast<std::uint32_t>(places.size()),
-                                   locks.LimitOf(view.name), state});
+      const Mode last = std::ranges::max(granted, {}, &lockservice::Claim::mode).mode;
+      modes.occupancies.push_back(
+          {last >= Mode::kPermits ? last : AllClaimsOf(granted).front().mode, granted.size() - 1,
+           static_cast<std::uint32_t>(places.size()), locks.LimitOf(view.name), state});
       modes.origins.push_back(locks.OriginOf(view.holder ? view.holder->session : SessionId{}));
     }
     return modes;
@@ -155,8 +155,8 @@ struct Answers {
     return view;
   }
   lockservice::QueryReply operator()(const lockservice::GetValue& get) const {
-    return locks.values().contains(get.name) ? locks.values().at(get.name)
-                                             : lockservice::ValueView{get.name};
+    const LockSpec::Values values = locks.values();
+    return values.contains(get.name) ? values.at(get.name) : lockservice::ValueView{get.name};
   }
   lockservice::QueryReply operator()(const lockservice::ListValues& list) const {
     lockservice::ValueViews views;
@@ -188,6 +188,30 @@ struct Answers {
 
 lockservice::QueryReply AnswerBy(const SessionSpec& spec, const lockservice::Query& query) {
   return std::visit(Answers{spec}, query);
+}
+
+lockservice::Mode ModeAtLevel(lockservice::Mode mode, std::uint32_t level) {
+  return level < 7 && mode >= lockservice::Mode::kEtcdRecipe ? lockservice::Mode::kShared : mode;
+}
+
+lockservice::QueryReply AnswerBy(const SessionSpec& spec, const lockservice::Query& query,
+                                 std::uint32_t level) {
+  lockservice::QueryReply reply = AnswerBy(spec, query);
+  const auto lower = [level](auto& things) {
+    for (auto& thing : things) thing.mode = ModeAtLevel(thing.mode, level);
+  };
+  if (auto* lock = std::get_if<lockservice::LockDetail>(&reply)) lower(lock->holds);
+  if (auto* lock = std::get_if<lockservice::LockDetail>(&reply)) lower(lock->waiters);
+  if (auto* modes = std::get_if<lockservice::LockModes>(&reply)) lower(modes->occupancies);
+  if (auto* session = std::get_if<lockservice::SessionView>(&reply)) lower(session->waits);
+  if (auto* page = std::get_if<lockservice::EventPage>(&reply)) lower(page->events);
+  auto* view = std::get_if<lockservice::LeaseView>(&reply);
+  if (level < 7 && view != nullptr && view->lease &&
+      view->lease->tenant.door > lockservice::Door::kConsul)
+    view->lease->tenant.door = lockservice::Door::kNative;
+  std::string bytes;
+  BinaryWriter(&bytes, kFormatVersion + level).Write(reply);
+  return *Decode<lockservice::QueryReply>(bytes, kFormatVersion + level);
 }
 
 }  // namespace paxos::sim

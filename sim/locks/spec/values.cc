@@ -29,14 +29,16 @@ std::optional<LockSpec::Reply> LockSpec::Failure(const lockservice::Condition& c
   }
   const auto& [name, version] = std::get<lockservice::VersionIs>(check);
   lockservice::Denied denied = Deny(Denial::kVersionDiffers, name);
-  if (values_.contains(name)) denied.version = values_.at(name).version;
+  if (const Key* key = KeyAt(KeySpace::kFlat, name)) denied.version = key->version;
   return denied.version == version ? std::nullopt : std::optional<Reply>(denied);
 }
 
-std::optional<LockSpec::Reply> LockSpec::WriteInto(Values& after, SessionId session,
+std::optional<LockSpec::Reply> LockSpec::WriteInto(Keys& after, SessionId session,
                                                    const lockservice::Transact& transact) const {
   for (const lockservice::ValueWrite& write : transact.writes) {
     const std::string& name = NameOf(write);
+    const std::pair place{KeySpace::kFlat, name};
+    if (after.contains(place) && after[place].tie) return Deny(Denial::kWriteLocked, name);  // S34
     std::set<Owner> shown;
     for (const lockservice::Condition& check : transact.checks) {
       const auto* held = std::get_if<lockservice::HeldWith>(&check);
@@ -51,49 +53,40 @@ std::optional<LockSpec::Reply> LockSpec::WriteInto(Values& after, SessionId sess
         return Deny(Denial::kWriteLocked, name);
     }
     if (const auto* put = std::get_if<lockservice::PutValue>(&write)) {
-      after[name] = {name, put->bytes, now_.index, put->ends_with_session ? session : SessionId{}};
+      after[place] = {.name = name,
+                      .bytes = put->bytes,
+                      .lease = put->ends_with_session ? session : SessionId{}};
     } else if (const auto* add = std::get_if<lockservice::AddToValue>(&write)) {
-      const auto sum = Plus(after.contains(name) ? after[name].bytes : "0", add->amount);
+      const auto sum = Plus(after.contains(place) ? after[place].bytes : "0", add->amount);
       if (!sum) return Deny(Denial::kNotANumber, name);
-      after[name] = {name, std::to_string(*sum), now_.index, after[name].session};
+      after[place] = {.name = name, .bytes = std::to_string(*sum), .lease = after[place].lease};
     } else {
-      after.erase(name);
+      after.erase(place);
     }
   }
   if (IsWithinBounds(after, session)) return std::nullopt;
   return Deny(Denial::kFull, NameOf(transact.writes.front()));
 }
 
-bool LockSpec::IsWithinBounds(const Values& values, SessionId writer) const {
-  std::size_t own = 0;
-  std::size_t bytes = 0;
-  for (const auto& [name, value] : values) {
-    own += value.session == writer ? 1U : 0U;
-    bytes += name.size() + value.bytes.size();
-  }
-  return values.size() <= limits_.values_max && own <= limits_.values_per_session_max &&
-         bytes <= limits_.value_bytes_max;
-}
-
-void LockSpec::EndValuesOf(SessionId session) {
-  for (const auto& [name, value] : Values(values_)) {
-    if (value.session != session) continue;
-    values_.erase(name);
-    Record({.name = name, .change = Change::kDeleted, .session = session});
-  }
+LockSpec::Values LockSpec::values() const {
+  Values values;
+  for (const Key& key : Among(keys_, KeySpace::kFlat, {"", ""}))
+    values[key.name] = {key.name, key.bytes, key.version, key.lease};
+  return values;
 }
 
 std::optional<lockservice::SavedNote> LockSpec::NoteOf(const std::string& name) const {
-  if (!notes_.contains(name) || !values_.contains(name)) return std::nullopt;
-  const lockservice::SavedNote& last = notes_.at(name);
-  return last.version == values_.at(name).version ? std::optional(last) : std::nullopt;
+  const Key* key = KeyAt(KeySpace::kFlat, name);
+  if (key == nullptr || key->kind != lockservice::KeyKind::kSavedNote) return std::nullopt;
+  return lockservice::SavedNote{key->bytes, lockservice::OwnerId{key->flags}, key->token,
+                                key->version, key->lease};
 }
 
 LockSpec::Reply LockSpec::Do(const Call& call, const lockservice::Transact& transact) {
   for (const lockservice::Condition& check : transact.checks) {
     if (const auto failure = Failure(check)) return *failure;
   }
-  Values after = values_;
+  Keys after = keys_;
   if (const auto failure = WriteInto(after, call.session, transact)) return *failure;
   Wait wait = WaitFor(call, transact.take.value_or(lockservice::Take{}));
   wait.take.queueing = lockservice::Queueing::kTry;
@@ -110,19 +103,15 @@ LockSpec::Reply LockSpec::Do(const Call& call, const lockservice::Transact& tran
 
   lockservice::Committed committed{{}, now_.index};
   for (const lockservice::ValueWrite& write : transact.writes) {
-    const std::string& name = NameOf(write);
+    const std::pair place{KeySpace::kFlat, NameOf(write)};
     if (std::holds_alternative<lockservice::AddToValue>(write))
-      committed.sums.push_back(std::stoll(after.at(name).bytes));
-    if (after.contains(name)) {
-      Record({.name = name,
-              .change = Change::kPut,
-              .session = call.session,
-              .data = after.at(name).bytes});
-    } else if (values_.contains(name)) {
-      Record({.name = name, .change = Change::kDeleted, .session = call.session});
+      committed.sums.push_back(std::stoll(after.at(place).bytes));
+    if (after.contains(place)) {
+      Write(after.at(place), call.session);
+    } else if (keys_.contains(place)) {
+      Delete(keys_.at(place), call.session);
     }
   }
-  values_ = after;
   if (transact.take) committed.taken = std::get<lockservice::Taken>(*Ask(wait));
   for (const lockservice::Give& give : transact.gives) Do(call.session, give);
   return committed;

@@ -38,6 +38,15 @@ TEST_F(LevelGateTest, U1_AnOlderServerThatRefusesItsStatusGetsWhatItKnows) {
   EXPECT_EQ(std::get<Refused>(opened.answers.at(0).body).why, refused.why);
 }
 
+TEST_F(LevelGateTest, U1_ALeaderFromBeforeKeysGetsNoEdit) {
+  const Request edit{RequestId(1), CallRequest{.operation = LeaseCall{{}, EditKeys{}}}};
+  const std::vector<Request> sent = gate.Admit({edit});
+  const auto opened =
+      gate.OnResponse({sent.at(0).id, StatusResult{.role = "leader"}}, kRenewalsClientLevel);
+  EXPECT_TRUE(opened.send.empty());
+  EXPECT_EQ(std::get<Refused>(opened.answers.at(0).body).why, kNotUpgraded);
+}
+
 TEST_F(LevelGateTest, U1_ANewServerGetsEverythingInOrder) {
   EXPECT_TRUE(Meet("follower", kClientLevel).send == (std::vector{newer, older}));
   EXPECT_TRUE(gate.Admit({newer}) == std::vector{newer});

@@ -107,6 +107,45 @@ TEST_F(GatewayTest, S32_ALockOutlastsTheGatewayThatTookIt) {
   EXPECT_EQ(std::get<Leased>(*freed).count, 1);
 }
 
+TEST_F(GatewayTest, S33_TheFeedHasAnEditOnceThisServerHasAppliedIt) {
+  AwaitService();
+  const Revision before = gateway_->feed().revision;
+  const auto edited = std::get<Edited>(*Call(LeaseCall{{}, EditKeys{.steps = {PutKey{"k", "v"}}}}));
+  bool is_applied = false;
+  const Pending pending = gateway_->WhenApplied(
+      edited.version, [&is_applied](const paxos::Status& status) { is_applied = status.ok(); });
+  EXPECT_FALSE(is_applied) << "called back from inside the call";
+  Await([&] { return is_applied; });
+  EXPECT_EQ(gateway_->feed().history.After(before).front().after->bytes, "v");
+  EXPECT_EQ(gateway_->PeekKeys(kCaller, {.list = {{"k"}}})->keys.at(0).created, edited.revision);
+}
+
+TEST_F(GatewayTest, WaitsForAnIndexThatIsStillToComeUnlessItIsForgotten) {
+  AwaitService();
+  const paxos::CommandIndex next = gateway_->feed().applied.next();
+  std::optional<paxos::CommandIndex> told_at;
+  static_cast<void>(gateway_->WhenApplied(next, [](const auto& /*status*/) { FAIL(); }));
+  const Pending pending = gateway_->WhenApplied(
+      next, [&](const paxos::Status& /*status*/) { told_at = gateway_->feed().applied; });
+  Hold("a");
+  Await([&] { return told_at.has_value(); });
+  EXPECT_GE(told_at, next);
+}
+
+TEST_F(GatewayTest, ShowsOnlyKeysThatTheCallerMayRead) {
+  AwaitService();
+  const LeaseId lease = std::get<Leased>(*Call(LeaseCall{{}, OpenLease{seconds{600}}})).lease;
+  const EditKeys edit{.steps = {PutKey{"a/1", "", 0, lease}, PutKey{"b/1", "", 0, lease}}};
+  ASSERT_TRUE(Call(LeaseCall{{}, edit}).has_value());
+  Rules rules;
+  rules.anonymous.read = {"a/"};
+  access_.SetRules(rules);
+  EXPECT_EQ(gateway_->PeekKeys(kCaller, {.list = {KeySpan::OfPrefix("a/")}})->count, 1U);
+  EXPECT_EQ(gateway_->PeekKeys(kCaller, {.lease = lease})->count, 1U);
+  EXPECT_EQ(gateway_->PeekKeys(kCaller, {.list = {{"a/", ""}}}).error().code(),
+            ErrorCode::kNotPermitted);
+}
+
 TEST_F(GatewayTest, AsksNoServerOfAnotherCluster) {
   StartGateway(paxos::ClusterId{78});
   AwaitService();

@@ -106,6 +106,16 @@ class TableGateway final : public Gateway, public Overview {
     if (paxos::Status may = access->Permit(caller, query); !may.ok()) return may;
     return StaleResult{{table.Answer(query), index_, now_}, age};
   }
+  paxos::Result<KeyPage> PeekKeys(const Caller& caller, const ReadKeys& read) override {
+    return ReadKeysFor(caller, read, table, *access);
+  }
+  [[nodiscard]] KeyFeed feed() const override {
+    return {index_, table.last_token(), table.oldest_revision(), table.key_history()};
+  }
+  Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override {
+    asked_[++last_id_] = {.awaited = index, .on_applied = std::move(on_applied)};
+    return {*this, last_id_};
+  }
 
   // ---- Overview
   [[nodiscard]] ServerFacts facts() const override { return shown; }
@@ -123,6 +133,8 @@ class TableGateway final : public Gateway, public Overview {
     Query query{};
     std::optional<paxos::LogTime> until{};
     std::function<void()> tell{};
+    paxos::CommandIndex awaited{};
+    OnApplied on_applied{};
   };
 
   void Forget(std::uint64_t id) override {
@@ -162,7 +174,9 @@ class TableGateway final : public Gateway, public Overview {
   void Ripen(std::uint64_t id, Asked& asked) {
     if (asked.tell) return;
     const bool is_due = asked.until && *asked.until <= now_;
-    if (asked.on_read) {
+    if (asked.on_applied) {
+      if (asked.awaited <= index_) asked.tell = [on = asked.on_applied] { on({}); };
+    } else if (asked.on_read) {
       const ReadResult result{table.Answer(asked.query), index_, now_};
       if (is_due || !std::get<EventPage>(result.reply).events.empty())
         asked.tell = [on = asked.on_read, result] { on(result); };

@@ -1,10 +1,10 @@
-// Random operations on every kind of lock and on leases, through the real tables and the plain
-// specification. They include what the simulator's users never do: one owner mixes Acquire and
-// Take, gives back parts of a grant, and gives back what it does not hold. --gtest_repeat goes on
-// with further seeds.
+// Random operations on every kind of lock, on leases and on keys, through the real tables and the
+// plain specification. They include what the simulator's users never do: one owner mixes Acquire
+// and Take, gives back parts of a grant, and gives back what it does not hold. --gtest_repeat goes
+// on with further seeds.
 #include <gtest/gtest.h>
 
-#include "sim/locks/objects/operations.h"
+#include "sim/locks/objects/key_operations.h"
 #include "sim/locks/spec/limits.h"
 #include "sim/locks/spec/reads.h"
 #include "tests/lockservice/objects/lock_log.h"
@@ -16,8 +16,12 @@ using namespace std::chrono_literals;
 using paxos::SessionId;
 
 LockTableOptions BoundsFor(std::uint64_t seed) {
-  if (seed % 3 != 0)
-    return {.events_max = 200, .drift = {seed % 3 == 1 ? 1 : 2, seed % 3 == 1 ? 100 : 7}};
+  if (seed % 3 != 0) {
+    return {.events_max = 200,
+            .drift = {seed % 3 == 1 ? 1 : 2, seed % 3 == 1 ? 100 : 7},
+            .key_events_max = 20,
+            .container_delay = 700ms};
+  }
   return {.locks_max = 9,
           .locks_per_session_max = 5,
           .waiters_per_lock_max = 4,
@@ -25,13 +29,17 @@ LockTableOptions BoundsFor(std::uint64_t seed) {
           .waiters_max = 8,
           .note_bytes_max = 80,
           .serves_per_command_max = 1 + seed % 2,
-          .values_max = 3,
-          .values_per_session_max = 1,
-          .value_bytes_max = 40,
+          .values_max = 3 + seed % 7,
+          .values_per_session_max = 1 + seed % 2,
+          .value_bytes_max = 40 + 15 * (seed % 7),
           .event_bytes_max = 900,
           .leases_max = 4,
           .expiry_marks_max = 2,
-          .origin_bytes_max = 15};
+          .origin_bytes_max = 15,
+          .key_event_bytes_max = 900,
+          .keys_per_edit_max = 5,
+          .edit_answer_bytes_max = 200,
+          .container_delay = 300ms};
 }
 
 class BothVersions {
@@ -44,6 +52,7 @@ class BothVersions {
     if (context_.index.value() > 40) context_.levels.machine = kObjectsLevel;
     if (context_.index.value() > 80) context_.levels.machine = kLeasesLevel;
     if (context_.index.value() > 160) context_.levels.machine = kRenewalsLevel;
+    if (context_.index.value() > 300) context_.levels.machine = kKeysLevel;
     const std::string command = paxos::EncodeCommand(NextCommand());
     const paxos::Applied expected = AppliedOf(spec_.Apply(context_, command));
     const paxos::Applied applied = sessions_.Apply(context_, command);
@@ -58,6 +67,7 @@ class BothVersions {
       ASSERT_TRUE(Answer(query) == AnswerBy(spec_, query))
           << paxos::ToText(Answer(query)) << ", not " << paxos::ToText(AnswerBy(spec_, query));
     }
+    ExpectSameKeys();
     if (random_.Chance(1, 40)) {
       ASSERT_TRUE(restored_sessions_.Snapshot() == sessions_.Snapshot());
       ASSERT_EQ(restored_sessions_.Restore(sessions_.Snapshot()).ToString(), "ok");
@@ -76,6 +86,24 @@ class BothVersions {
     return reply;
   }
 
+  void ExpectSameKeys() {
+    const ReadKeys read = keys_.Read();
+    ASSERT_TRUE(locks_.Read(read) == spec_.locks().Read(read))
+        << paxos::ToText(read) << ": " << paxos::ToText(locks_.Read(read)) << ", not "
+        << paxos::ToText(spec_.locks().Read(read));
+    ASSERT_EQ(locks_.value_count(), spec_.locks().keys().size());
+    ASSERT_EQ(locks_.key_history().forgotten(), spec_.locks().keys_forgotten());
+    const auto is = [](const detail::SharedKey& key, const std::optional<KeyRecord>& expected) {
+      return key ? *key == expected : !expected;
+    };
+    ASSERT_TRUE(std::ranges::equal(locks_.key_history().After({}), spec_.locks().key_events(),
+                                   [&](const detail::KeyEvent& event, const auto& expected) {
+                                     return event.revision == expected.revision &&
+                                            is(event.before, expected.before) &&
+                                            is(event.after, expected.after);
+                                   }));
+  }
+
   void ExpectTickInTime(const LockTable& table) const {
     const auto never = paxos::LogTime::max();
     auto due = spec_.locks().NextToServe() == nullptr ? never : context_.log_time;
@@ -83,6 +111,8 @@ class BothVersions {
       due = std::min(due, paxos::sim::LockSpec::DueOf(hold).value_or(never));
     for (const auto& [id, lease] : spec_.locks().leases())
       due = std::min(due, lease.deadline.value_or(never));
+    for (const auto& [place, key] : spec_.locks().keys())
+      due = std::min(due, spec_.locks().DueOf(key).value_or(never));
     ASSERT_TRUE(table.NextTickDue().value_or(never) <= due);
   }
 
@@ -118,6 +148,7 @@ class BothVersions {
               random_.Chance(1, 10) ? operations_.Owner() : hold.holder.owner,
               hold.holder.token,
               random_.Chance(1, 3)};
+    if (IsOfRecipe(hold.mode)) give.claims.front().mode = Mode::kShared;
     for (const auto* other : own) {
       if (other->claim.name == hold.claim.name ||
           !random_.Chance(other->holder.token == give.token ? 15 : 1, 16))
@@ -129,6 +160,7 @@ class BothVersions {
   }
 
   Operation NextOperation(SessionId session) {
+    if (context_.index.value() > 290 && random_.Chance(seed_ % 5, 7)) return keys_.Call();
     if (random_.Chance(seed_ % 4, 5)) return operations_.Lease();
     const std::uint64_t dice = random_.Below(100);
     if (dice < 6) return Acquire{operations_.Name(), operations_.Owner()};
@@ -151,6 +183,7 @@ class BothVersions {
   paxos::SessionTableOptions options_{.weight_per_tick_max = 4};
   paxos::sim::SessionSpec spec_{paxos::sim::LimitsOf(options_), BoundsFor(seed_), nobody_};
   paxos::sim::ObjectOperations operations_{random_, spec_.locks(), seed_};
+  paxos::sim::KeyOperations keys_{random_, spec_.locks(), operations_};
   LockTable locks_{BoundsFor(seed_)};
   paxos::SessionTable sessions_{options_, locks_};
   LockTable restored_{BoundsFor(seed_)};

@@ -43,6 +43,21 @@ TEST_F(FullLogTest, ANewAcquireIsToldWhy) {
   EXPECT_TRUE(ResponseTo<Refused>(acquire).why.starts_with(kLogIsFull));
 }
 
+TEST_F(FullLogTest, AKeyIsStillReleasedButNotPut) {
+  FillLog();
+  const auto is_refused = [this](std::vector<EditStep> steps) {
+    const LeaseCall call{{}, EditKeys{.steps = std::move(steps)}};
+    const RequestId id = Ask(kAnn, CallRequest{ann, ++seq, 1, call});
+    return std::holds_alternative<Refused>(LastResponseTo(id).response.body);
+  };
+  const PutKey without_lease{.name = "k", .lease = LeaseId{}};
+  EXPECT_TRUE(is_refused({without_lease}));
+  EXPECT_TRUE(is_refused({CompareKeys{{"k"}, KeyField::kLease}, without_lease}));
+  EXPECT_FALSE(
+      is_refused({CompareKeys{{"k"}, KeyField::kLease, Relation::kEqual, 7}, without_lease}));
+  EXPECT_FALSE(is_refused({DeleteKeys{{"k"}}}));
+}
+
 // [X1] Its first sending was granted: without that answer, the lock would be held for nobody.
 TEST_F(FullLogTest, AnAcquireThatWasTakenBeforeGetsItsAnswer) {
   const RequestId first = Ask(kAnn, AcquireCall(ann, 1));

@@ -26,7 +26,7 @@ struct WantedLocks {
     search = LowerCase(given.Bytes("search").value_or(""));
     needs_waiters = given.Flag("waiters");
     folds_trees = given.Flag("fold_trees");
-    if (const auto index = given.Choice("mode", kModeWords)) mode = kModes.at(*index);
+    if (const auto index = given.Choice("mode", kModeWords)) mode = kAllModes.at(*index);
     older_than = given.Duration("older_than");
     order = static_cast<LockOrder>(given.Choice("sort", kOrders).value_or(0));
     limit = given.Limit();

@@ -13,9 +13,9 @@
 namespace lockservice::doors::http {
 
 // In the order of Mode.
-inline constexpr std::array<std::string_view, kModes.size()> kModeWords{
-    "intent_shared",           "intent_exclusive", "shared",
-    "shared_intent_exclusive", "exclusive",        "permits"};
+inline constexpr std::array<std::string_view, kAllModes.size()> kModeWords{
+    "intent_shared", "intent_exclusive", "shared",      "shared_intent_exclusive",
+    "exclusive",     "permits",          "etcd_recipe", "zookeeper_recipe"};
 constexpr std::string_view WordFor(Mode mode) {
   return kModeWords.at(static_cast<std::size_t>(mode));
 }

@@ -52,6 +52,13 @@ class FollowerGateway final : public Gateway {
     if (stale) return StaleResult{{*stale}};
     return table_.Peek(caller, query);
   }
+  paxos::Result<KeyPage> PeekKeys(const Caller& caller, const ReadKeys& read) override {
+    return table_.PeekKeys(caller, read);
+  }
+  [[nodiscard]] KeyFeed feed() const override { return table_.feed(); }
+  Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override {
+    return table_.WhenApplied(index, std::move(on_applied));
+  }
   [[nodiscard]] paxos::Status CheckReady() const override { return table_.CheckReady(); }
   [[nodiscard]] paxos::Instant judged_at() const override { return table_.judged_at(); }
   [[nodiscard]] paxos::Instant sent_at() const override { return table_.sent_at(); }

@@ -11,8 +11,17 @@ const MODES = {
   intent_shared: 'intent shared',
   intent_exclusive: 'intent exclusive',
   shared_intent_exclusive: 'shared, intent exclusive',
+  etcd_recipe: 'etcd recipe',
+  zookeeper_recipe: 'ZooKeeper recipe',
 };
-const DOORS = {native: 'native client', redis: 'via Redis', http: 'via HTTP', etcd: 'via etcd', consul: 'via Consul'};
+const DOORS = {
+  native: 'native client',
+  redis: 'via Redis',
+  http: 'via HTTP',
+  etcd: 'via etcd',
+  consul: 'via Consul',
+  zookeeper: 'via ZooKeeper',
+};
 
 export const modeName = (mode) => MODES[mode] ?? mode;
 export const badge = (level, text) => h('span.badge', {'data-level': level}, text);

@@ -1,0 +1,57 @@
+// The newest changes of keys, each with the key's former record (S33). Watches read them, and a
+// read at an old revision undoes them. They are apart from the events of event_log.h, where busy
+// locks would push them out within seconds.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <ranges>
+
+#include "lockservice/objects/key.h"
+#include "lockservice/objects/options.h"
+
+namespace lockservice::detail {
+
+// The store and the history share records, and no record changes while it is shared.
+using SharedKey = std::shared_ptr<const KeyRecord>;
+
+struct KeyEvent {
+  Revision revision{};
+  Version version{};   // the index of its command
+  SharedKey before{};  // null: the key is created
+  SharedKey after{};   // null: it is deleted
+  [[nodiscard]] const KeyRecord& key() const { return after ? *after : *before; }
+};
+
+class KeyHistory {
+ public:
+  using Events = std::ranges::subrange<std::deque<KeyEvent>::const_iterator>;
+
+  explicit KeyHistory(const LockTableOptions& options) : options_(options) {}
+
+  // Revisions must not fall.
+  void Append(KeyEvent event);
+  // Of an empty history.
+  void ForgetUpTo(Revision revision) { forgotten_ = revision; }
+
+  // Every event of a later revision is kept.
+  [[nodiscard]] Revision forgotten() const { return forgotten_; }
+  [[nodiscard]] Revision newest() const {
+    return events_.empty() ? forgotten_ : events_.back().revision;
+  }
+  // The oldest first. They are valid until the next command.
+  [[nodiscard]] Events After(Revision revision) const;
+
+  void Save(paxos::BinaryWriter& writer) const;
+  // Into an empty history. Returns what is wrong, or null; the reader has errors of its own.
+  const char* Load(paxos::BinaryReader& reader);
+
+ private:
+  const LockTableOptions& options_;
+  Revision forgotten_{};
+  std::deque<KeyEvent> events_;
+  std::size_t weight_ = 0;
+};
+
+}  // namespace lockservice::detail

@@ -1,0 +1,355 @@
+// LockSpec: edits (S33). The steps work on the keys themselves, and a fault puts a copy back.
+#include <algorithm>
+#include <array>
+
+#include "sim/locks/spec/locks.h"
+
+namespace paxos::sim {
+
+using lockservice::EditFault;
+using lockservice::KeyKind;
+using lockservice::StepResult;
+
+class LockSpec::Editing {
+ public:
+  Editing(LockSpec& spec, const Tenant& tenant, const lockservice::EditKeys& edit)
+      : spec_(spec), tenant_(tenant), edit_(edit), revision_(first_) {
+    for (const lockservice::EditStep& step : edit.steps) {
+      const auto* put = std::get_if<lockservice::PutKey>(&step);
+      if (put != nullptr && put->claim && !put->claim->placeholder.empty())
+        revision_ = first_.next();
+    }
+  }
+
+  lockservice::Edited Run() {
+    lockservice::Edited edited{{}, spec_.last_token_, spec_.now_.index};
+    edited.fault = FaultOfLease(edit_.writer);
+    if (edited.fault == EditFault::kNone && spec_.ResumesOf(edit_.writer) != edit_.resumes)
+      edited.fault = EditFault::kResumed;
+    if (edited.fault != EditFault::kNone) return edited;
+    std::vector<StepResult> results(edit_.steps.size());
+    for (std::size_t i = 0; i < results.size(); ++i) {
+      const auto* branch = std::get_if<lockservice::Branch>(&edit_.steps[i]);
+      if (branch != nullptr && AreMet(branch->comparisons)) met_.insert(i);
+    }
+    for (; edited.failed_step < results.size(); ++edited.failed_step) {
+      edited.fault = Step(edited.failed_step, results[edited.failed_step]);
+      if (edited.fault == EditFault::kNone) continue;
+      spec_.keys_ = before_;
+      return edited;
+    }
+    if (!events_.empty()) Finish();
+    return {{}, events_.empty() ? edited.revision : revision_, edited.version, results};
+  }
+
+ private:
+  EditFault Step(std::size_t number, StepResult& result) {
+    if (passed_over_.contains(number)) return EditFault::kNone;
+    number_ = number;
+    const EditFault fault =
+        std::visit([&](const auto& step) { return Do(step, result); }, edit_.steps[number]);
+    shown_ += fault == EditFault::kNone ? WeightOfKeys(result.page.keys) : 0;
+    const LockLimits& limits = spec_.limits_;
+    const bool fits =
+        covered_ <= limits.keys_per_edit_max && shown_ <= limits.edit_answer_bytes_max;
+    return fits ? fault : EditFault::kTooLarge;
+  }
+
+  std::vector<Key> Cover(const lockservice::KeySpan& span) {
+    std::vector<Key> keys = Among(spec_.keys_, edit_.space, span);
+    covered_ += keys.size();
+    return keys;
+  }
+
+  bool AreMet(const std::vector<lockservice::CompareKeys>& comparisons) {
+    std::set<std::string> known;
+    for (const auto& [span, field, relation, number, bytes] : comparisons) {
+      std::vector<Key> keys = Cover(span);
+      const bool is_of_bytes = field == lockservice::KeyField::kBytes;
+      if (keys.empty() && is_of_bytes) return false;
+      if (keys.empty()) keys.emplace_back();
+      const auto operand =
+          is_of_bytes ? std::pair(std::uint64_t{0}, bytes) : std::pair(number, std::string());
+      for (const Key& key : keys) {
+        const auto is = FieldOf(key, field);
+        const std::array verdicts{is == operand, is != operand, (is < operand), (is > operand)};
+        if (!verdicts.at(static_cast<std::size_t>(relation))) return false;
+      }
+      if (!span.end && field != lockservice::KeyField::kWrites &&
+          relation == lockservice::Relation::kEqual)
+        known.insert(span.first);
+    }
+    known_.merge(known);
+    return true;
+  }
+
+  EditFault Do(const lockservice::CompareKeys& compare, StepResult& /*result*/) {
+    return AreMet({compare}) ? EditFault::kNone : EditFault::kUnmet;
+  }
+
+  EditFault Do(const lockservice::Branch& branch, StepResult& result) {
+    result.is_met = met_.contains(number_);
+    for (std::size_t i = 0; i < branch.then_steps + branch.else_steps; ++i) {
+      if ((i < branch.then_steps) != result.is_met) passed_over_.insert(number_ + 1 + i);
+    }
+    return EditFault::kNone;
+  }
+
+  EditFault Do(const lockservice::ListKeys& list, StepResult& result) {
+    result.page = Listed(Cover(list.span), list);
+    return EditFault::kNone;
+  }
+
+  EditFault Do(const lockservice::DeleteKeys& deletion, StepResult& result) {
+    for (const Key& key : Cover(deletion.span)) {
+      if (key.kind == KeyKind::kPlaceholder && deletion.span.end) continue;
+      if (const EditFault fault = FaultOfChange(key); fault != EditFault::kNone) return fault;
+      if (key.tie && key.tie->is_guarded && !known_.contains(key.name)) return EditFault::kGuarded;
+      if (IsLockedByAnother(key.name)) return EditFault::kWriteLocked;
+      if (key.tree.children != 0) return EditFault::kHasChildren;
+      events_.push_back(spec_.Drop(key, revision_, key.lease));
+      ++result.page.count;
+      if (deletion.shows_former) result.page.keys.push_back(key);
+    }
+    return EditFault::kNone;
+  }
+
+  EditFault Do(const lockservice::PutKey& put, StepResult& result) {
+    const Key* found = put.is_sequential ? nullptr : spec_.KeyAt(edit_.space, put.name);
+    const bool is_new = found == nullptr;
+    const Key before = is_new ? Fresh(put.name) : *found;
+    Key key = before;
+    key.lease = put.lease.value_or(before.lease);
+    for (const EditFault fault :
+         {FaultOfLease(put.lease.value_or(LeaseId{})), FaultInTree(put, before),
+          FaultOfChange(before), FaultOfNewLease(before, key.lease, put.kind)}) {
+      if (fault != EditFault::kNone) return fault;
+    }
+    key.bytes = put.bytes.value_or(before.bytes);
+    key.flags = put.flags;
+    key.tree.modified_on = Fresh("").tree.modified_on;
+    if (before.kind == KeyKind::kSavedNote || put.lease) key.kind = put.kind;
+    if (key.lease == LeaseId{}) key.tie.reset();
+    if (key.tie && key.lease != before.lease) {
+      moved_ = spec_.HoldOf(before);
+      moved_to_ = key.lease;
+    }
+    if (const EditFault fault = put.claim ? Tie(key, *put.claim) : EditFault::kNone;
+        fault != EditFault::kNone)
+      return fault;
+    if (IsLockedByAnother(put.name)) return EditFault::kWriteLocked;
+    if (put.is_sequential) key.name = InSequence(put.name);
+    if (is_new && spec_.KeyAt(edit_.space, key.name) != nullptr) return EditFault::kExists;
+    events_.push_back(spec_.Store(key, revision_, key.lease));
+    if (put.shows == lockservice::PutShows::kFormer && !is_new) result.page = {{before}, 1};
+    if (put.shows == lockservice::PutShows::kWrittenWithoutBytes) {
+      result.page = {{*spec_.KeyAt(edit_.space, key.name)}, 1};
+      result.page.keys.front().bytes.clear();
+    }
+    return spec_.IsWithinBounds(spec_.keys_, key.lease) ? EditFault::kNone : EditFault::kFull;
+  }
+
+  // ---- what is in the way
+  [[nodiscard]] bool IsOfTenant(LeaseId lease) const {
+    return spec_.leases_.contains(lease) && spec_.leases_.at(lease).tenant == tenant_;
+  }
+
+  [[nodiscard]] EditFault FaultOfLease(LeaseId lease) const {
+    if (lease == LeaseId{}) return EditFault::kNone;
+    if (spec_.leases_.contains(lease) && !IsOfTenant(lease)) return EditFault::kOtherTenant;
+    if (!IsOfTenant(lease) || spec_.IsRevoked(lease) || spec_.leases_.at(lease).is_for_one_grant)
+      return EditFault::kNoLease;
+    return EditFault::kNone;
+  }
+
+  [[nodiscard]] EditFault FaultOfChange(const Key& key) const {
+    if (!key.tie) return EditFault::kNone;
+    if (key.kind == KeyKind::kPlaceholder) return EditFault::kWriteLocked;
+    return IsOfTenant(key.lease) ? EditFault::kNone : EditFault::kOtherTenant;
+  }
+
+  [[nodiscard]] EditFault FaultOfNewLease(const Key& key, LeaseId lease, KeyKind kind) const {
+    if (!key.tie || key.lease == lease) return EditFault::kNone;
+    if (key.tie->mode != Mode::kExclusive) return EditFault::kBusy;
+    const bool moves = lease != LeaseId{};
+    if ((moves || key.tie->is_guarded) && !known_.contains(key.name)) return EditFault::kGuarded;
+    if (!moves) return kind == KeyKind::kOutlivesLease ? EditFault::kNone : EditFault::kGuarded;
+    if (wait_ || moved_ != nullptr) return EditFault::kSecondClaim;
+    std::size_t ties = spec_.HoldsOn(key.tie->lock).size();
+    for (const Hold* hold : spec_.HoldsOf(key.lease))
+      ties += hold->holder.token == key.token ? 1U : 0U;
+    for (const auto& [place, other] : spec_.keys_)
+      ties += other.tie && other.tie->lock == key.tie->lock && other.token == key.token ? 1U : 0U;
+    for (const Wait& wait : spec_.waits_)
+      ties += wait.call.session == key.lease || wait.call.session == lease ? 1U : 0U;
+    const bool has_room = spec_.HoldsOf(lease).size() < spec_.limits_.locks_per_session_max;
+    return ties == 3 && has_room && !spec_.IsRevoked(key.lease) ? EditFault::kNone
+                                                                : EditFault::kBusy;
+  }
+
+  [[nodiscard]] EditFault FaultInTree(const lockservice::PutKey& put, const Key& before) const {
+    if (edit_.space == KeySpace::kFlat) return EditFault::kNone;
+    if (before.writes > 0 && put.lease) return EditFault::kExists;
+    if (put.name.rfind('/') == 0) return EditFault::kNone;
+    const Key* parent = ParentOfPath(put.name);
+    if (parent == nullptr) return EditFault::kNoParent;
+    const bool is_leaf = parent->lease != LeaseId{} || parent->kind == KeyKind::kPlaceholder;
+    return is_leaf ? EditFault::kParentHasLease : EditFault::kNone;
+  }
+
+  [[nodiscard]] bool IsLockedByAnother(const std::string& name) const {
+    return edit_.space == KeySpace::kFlat &&
+           std::ranges::any_of(spec_.HoldsOn(name), [&](const Hold* hold) {
+             return hold->mode == Mode::kExclusive && hold->IsGranted() &&
+                    !IsOfTenant(hold->holder.session);
+           });
+  }
+
+  // ---- new keys
+  [[nodiscard]] const Key* ParentOfPath(const std::string& path) const {
+    return spec_.KeyAt(KeySpace::kTree, path.substr(0, path.rfind('/')));
+  }
+
+  [[nodiscard]] Key Fresh(const std::string& name) const {
+    const std::int64_t date = edit_.space == KeySpace::kTree ? edit_.date : 0;
+    return {.space = edit_.space, .name = name, .tree = {.created_on = date, .modified_on = date}};
+  }
+
+  [[nodiscard]] std::string InSequence(const std::string& path) const {
+    const Key* parent = ParentOfPath(path);
+    const std::string digits = std::to_string(parent == nullptr ? 0 : parent->tree.creations);
+    return path + std::string(10 - digits.size(), '0') + digits;
+  }
+
+  // ---- claims (S34)
+  EditFault Tie(Key& key, const lockservice::KeyClaim& claim) {
+    const Mode recipe = edit_.space == KeySpace::kTree ? Mode::kZooKeeperRecipe : Mode::kEtcdRecipe;
+    const bool may_wait = !claim.placeholder.empty();
+    if (key.tie) {
+      const Mode asked = may_wait ? recipe : Mode::kExclusive;
+      const bool repeats =
+          claim.token == Token{} ? asked == key.tie->mode : claim.token == key.token;
+      return repeats && claim.lock == key.tie->lock ? EditFault::kNone : EditFault::kBusy;
+    }
+    key.tie = {claim.lock, may_wait ? recipe : Mode::kExclusive, spec_.now_.index,
+               claim.is_guarded};
+    if (claim.token != Token{}) {
+      key.token = key.created = claim.token;
+      if (spec_.HoldOf(key) == nullptr) key.tie->mode = recipe;
+      news_.push_back(KeyChange::kHoldShared);
+      const Hold* hold = spec_.HoldOf(key);
+      return hold != nullptr && hold != moved_ ? EditFault::kNone : EditFault::kBusy;
+    }
+    if (wait_ || moved_ != nullptr) return EditFault::kSecondClaim;
+    if (may_wait && key.writes > 0) return EditFault::kExists;
+    const lockservice::Take take{
+        {{claim.lock, key.tie->mode}},
+        lockservice::OwnerId{spec_.now_.index.value()},
+        may_wait ? lockservice::Queueing::kWait : lockservice::Queueing::kTry,
+        key.bytes,
+        {.lock_delay = claim.lock_delay}};
+    const Wait& wait = wait_.emplace(spec_.WaitFor({key.lease, spec_.now_.index.value()}, take));
+    wait_->is_claim = true;
+    if (!spec_.OwnOn(claim.lock, wait.owner()).empty()) return EditFault::kBusy;
+    if (const auto refusal = spec_.WhyNot(wait))
+      return std::holds_alternative<LockError>(*refusal) ? EditFault::kFull : EditFault::kBusy;
+    if (spec_.Obstacle(wait, wait.claim())) return StandBehindPlaceholder(key, claim.placeholder);
+    key.token = revision_;
+    for (const Key& orphan : spec_.OrphansUpTo(*key.tie))
+      events_.push_back(spec_.Drop(orphan, revision_, {}));
+    news_.push_back(KeyChange::kClaimGranted);
+    return EditFault::kNone;
+  }
+
+  EditFault StandBehindPlaceholder(const Key& key, const std::string& beginning) {
+    Key placeholder = Fresh(edit_.space == KeySpace::kFlat ? beginning + ToText(revision_.prev())
+                                                           : InSequence(beginning));
+    if (spec_.KeyAt(edit_.space, placeholder.name) != nullptr) return EditFault::kExists;
+    placeholder.kind = KeyKind::kPlaceholder;
+    placeholder.tie = key.tie;
+    placeholder.tie->is_guarded = false;
+    events_.insert(events_.begin(), spec_.Store(placeholder, revision_.prev(), {}));
+    news_.push_back(KeyChange::kClaimWaits);
+    return EditFault::kNone;
+  }
+
+  // ---- all steps have passed
+  void Finish() {
+    Keys between = before_;
+    if (const KeyEvent& first = events_.front(); first.revision != revision_) {
+      spec_.keys_before_[first.revision] = before_;
+      between[{edit_.space, first.after->name}] = *first.after;
+    }
+    spec_.keys_before_[revision_] = between;
+    for (const KeyEvent& event : events_) spec_.Tell(event);
+    if (moved_ != nullptr) {
+      spec_.Record(*moved_, Change::kTakenOver);
+      spec_.freed_.emplace(moved_->claim.name, moved_->holder.token);
+      Edit(moved_).holder.session = moved_to_;
+      spec_.Record(*moved_, Change::kGranted, moved_->holder.note);
+      news_.push_back(KeyChange::kHoldMoved);
+    }
+    spec_.SkipTo(revision_.prev());
+    const std::optional<Reply> reply = wait_ ? spec_.Ask(*wait_) : std::nullopt;
+    spec_.SkipTo(revision_);
+    if (reply) spec_.AfterWaitOfClaim(wait_->call, *reply);
+    std::set<std::string> written;
+    for (const KeyEvent& event : events_) {
+      if (event.before && event.before->lease != LeaseId{} && event.before->tie)
+        EndClaimUnlessKept(*event.before);
+      if (event.after) written.insert(event.after->name);
+    }
+    for (const std::string& name : written) ShowAsNote(name);
+    for (const KeyChange change : news_) spec_.listener_.OnKey(change);
+  }
+
+  void EndClaimUnlessKept(const Key& former) {
+    if (former.token == Token{}) {
+      if (spec_.WaitingKeyOf(former.tie->asked) == nullptr)
+        spec_.Withdraw({former.lease, former.tie->asked.value()});
+      return;
+    }
+    const Hold* hold = spec_.HoldOf(former);
+    for (const auto& [place, key] : spec_.keys_) {
+      if (key.tie && key.token == former.token && spec_.HoldOf(key) == hold) return;
+    }
+    if (hold == nullptr) return;
+    spec_.freed_.emplace(former.tie->lock, former.token);
+    spec_.Finish(hold, Change::kReleased);
+  }
+
+  void ShowAsNote(const std::string& name) {
+    const Key* key = spec_.KeyAt(edit_.space, name);
+    if (key == nullptr || !key->tie || key->tie->lock != name || key->tie->mode != Mode::kExclusive)
+      return;
+    const Hold* hold = spec_.HoldOf(*key);
+    if (spec_.NoteBytes() + key->bytes.size() <=
+        spec_.limits_.note_bytes_max + hold->holder.note.size())
+      Edit(hold).holder.note = key->bytes;
+  }
+
+  LockSpec& spec_;
+  const Tenant& tenant_;
+  const lockservice::EditKeys& edit_;
+  const Keys before_ = spec_.keys_;
+  const Revision first_ = std::max(spec_.last_token_.next(), Revision{2});
+  Revision revision_;
+  std::size_t number_ = 0;
+  std::set<std::size_t> met_;
+  std::set<std::size_t> passed_over_;
+  std::set<std::string> known_;
+  std::size_t covered_ = 0;
+  std::size_t shown_ = 0;
+  std::optional<Wait> wait_;
+  const Hold* moved_ = nullptr;
+  LeaseId moved_to_{};
+  std::vector<KeyEvent> events_;
+  std::vector<KeyChange> news_;
+};
+
+std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
+                                             const lockservice::EditKeys& edit) {
+  return Editing(*this, tenant, edit).Run();
+}
+
+}  // namespace paxos::sim
