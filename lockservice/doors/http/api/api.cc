@@ -28,12 +28,16 @@ struct Route {
 
 void ServeCalls(Exchange& exchange, Parameters& given);
 
+// The document is longer than the 64 KiB that the standard promises for a literal.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Woverlength-strings"
 void ServeOpenApi(Exchange& exchange, Parameters& /*given*/) {
-  constexpr std::string_view kDocument =
+  constexpr const char* kDocument =
 #include "lockservice/doors/http/openapi.inc"
       ;
-  exchange.Reply({200, std::string(kDocument)});
+  exchange.Reply({200, kDocument});
 }
+#pragma GCC diagnostic pop
 
 // clang-format off
 const std::vector<Route>& Routes() {
@@ -41,7 +45,7 @@ const std::vector<Route>& Routes() {
   static const std::vector<Route> routes{
       {"POST", "/api/v1/acquire", ServeAcquire, kPrivate,
        {"name", "name_hex", "names", "names_hex", "ttl", "wait", "note", "note_hex", "mode",
-        "permits", "limit", "tree"},
+        "permits", "limit", "tree", "lock_delay", "min_hold", "max_hold"},
        "Takes a lock, or waits for it."},
       {"POST", "/api/v1/renew", ServeRenew, kPrivate,
        {"name", "name_hex", "names", "names_hex", "token", "ttl", "ttl_seconds",
@@ -75,6 +79,28 @@ const std::vector<Route>& Routes() {
       {"GET", "/api/v1/watch", ServeWatch, kPrivate,
        {"name", "name_hex", "prefix", "prefix_hex", "after"},
        "Streams the events of a name or a prefix as server-sent events."},
+      {"GET", "/api/v1/election", ServeElection, kPrivate,
+       {"name", "name_hex", "consistency", "max_age"},
+       "Shows who leads an election."},
+      {"GET", "/api/v1/value", ServeValue, kPrivate, {"name", "name_hex", "consistency", "max_age"},
+       "Shows a value with its version."},
+      {"GET", "/api/v1/values", ServeValues, kPrivate,
+       {"prefix", "prefix_hex", "after", "after_hex", "limit", "consistency", "max_age"},
+       "Lists values."},
+      {"POST", "/api/v1/put", ServePut, kPrivate,
+       {"name", "name_hex", "value", "value_hex", "if_version", "token", "lock", "lock_hex"},
+       "Writes a value."},
+      {"POST", "/api/v1/delete", ServeDelete, kPrivate,
+       {"name", "name_hex", "if_version", "token", "lock", "lock_hex"},
+       "Deletes a value, if there is one."},
+      {"POST", "/api/v1/add", ServeAdd, kPrivate,
+       {"name", "name_hex", "amount", "if_version", "token", "lock", "lock_hex"},
+       "Adds to a value that is a whole number."},
+      {"POST", "/api/v1/transact", ServeTransact, kPrivate, {"checks", "writes"},
+       "Checks versions and tokens, and writes values: all of them or none."},
+      {"GET", "/api/v1/keys", ServeKeys, kPrivate,
+       {"space", "prefix", "prefix_hex", "after", "after_hex", "limit", "consistency", "max_age"},
+       "Lists keys with their revisions, leases and locks."},
       {"GET", "/api/v1/cluster", ServeCluster, kPrivate, {},
        "Shows all servers, their health, and totals. It works without a quorum."},
       {"GET", "/api/v1/members", ServeMembers, kPrivate, {},

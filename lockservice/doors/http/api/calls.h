@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "lockservice/doors/http/api/parameters.h"
 #include "lockservice/doors/http/exchange.h"
@@ -19,6 +20,18 @@ void ServeBreak(Exchange& exchange, Parameters& given);
 void ServeCheck(Exchange& exchange, Parameters& given);
 void ServeLock(Exchange& exchange, Parameters& given);
 void ServeQueue(Exchange& exchange, Parameters& given);
+void ServeElection(Exchange& exchange, Parameters& given);
+
+// values.cc
+void ServeValue(Exchange& exchange, Parameters& given);
+void ServeValues(Exchange& exchange, Parameters& given);
+void ServeKeys(Exchange& exchange, Parameters& given);
+
+// writing.cc
+void ServePut(Exchange& exchange, Parameters& given);
+void ServeDelete(Exchange& exchange, Parameters& given);
+void ServeAdd(Exchange& exchange, Parameters& given);
+void ServeTransact(Exchange& exchange, Parameters& given);
 
 // Each in the file of its name.
 void ServeLocks(Exchange& exchange, Parameters& given);
@@ -48,5 +61,16 @@ paxos::Status PermitOverview(const Exchange& exchange);
 void Fail(Exchange& exchange, const paxos::Status& why);
 // Replies 400, and says so, if something was wrong with the parameters that were read.
 bool RefuseMistake(Exchange& exchange, const Parameters& given);
+
+// Replies with what `on_reply` makes of the operation's reply, or with the gateway's error.
+template <class OnReply>
+void CallThen(Exchange& exchange, Operation operation, std::optional<paxos::Duration> wait_max,
+              OnReply on_reply) {
+  exchange.Call(std::move(operation), wait_max,
+                [&exchange, on_reply](const paxos::Result<OperationReply>& reply) {
+                  if (!reply.has_value()) return Fail(exchange, reply.error());
+                  exchange.Reply(on_reply(*reply));
+                });
+}
 
 }  // namespace lockservice::doors::http

@@ -1,4 +1,4 @@
-// The calls that change something. Each grant has a lease of its own, so its name and token are all
+// The calls that change locks. Each grant has a lease of its own, so its name and token are all
 // that a client has to remember.
 #include <algorithm>
 #include <utility>
@@ -13,6 +13,8 @@ namespace {
 constexpr std::chrono::seconds kDefaultTtl{30};
 constexpr std::chrono::milliseconds kLeastTtl{100};
 constexpr std::chrono::hours kLongestWait{24};
+// The label of a lease whose grant has a max-hold.
+constexpr std::string_view kMaxHoldLabel = "max-hold";
 
 std::optional<std::chrono::milliseconds> GivenTtl(Parameters& given) {
   std::optional<std::chrono::milliseconds> ttl = given.Duration("ttl");
@@ -37,11 +39,18 @@ Claim GivenClaim(Parameters& given) {
   return claim;
 }
 
-// The lease began no sooner than `began` after the request was sent. Our clock may run 1 % fast
+Terms GivenTerms(Parameters& given) {
+  constexpr std::chrono::milliseconds kNoTerm{};
+  return {.lock_delay = given.Duration("lock_delay").value_or(kNoTerm),
+          .min_hold = given.Duration("min_hold").value_or(kNoTerm),
+          .max_hold = given.Duration("max_hold").value_or(kNoTerm)};
+}
+
+// The grant ends no sooner than `lasts` after the request was sent. Our clock may run 1 % fast
 // while we measure that, and the client's 1 % slow while it counts. The time that the response
 // takes plays no part, and could not be bounded.
 JsonObject GrantFields(const std::vector<std::string>& names, Token token,
-                       std::chrono::milliseconds ttl, paxos::Duration began) {
+                       std::chrono::milliseconds ttl, paxos::Duration lasts) {
   std::vector<std::string> texts;
   std::vector<std::string> hexes;
   for (const std::string& name : names) {
@@ -53,13 +62,15 @@ JsonObject GrantFields(const std::vector<std::string>& names, Token token,
   if (!std::all_of(names.begin(), names.end(), IsUtf8)) json.List("names_hex", hexes);
   json.Number("token", token.value()).Seconds("ttl_seconds", ttl);
   constexpr paxos::ClockDrift kDrift{};
-  return json.Seconds("trust_seconds_from_send", kDrift.Shorten(kDrift.Shorten(began + ttl)));
+  return json.Seconds("trust_seconds_from_send", kDrift.Shorten(kDrift.Shorten(lasts)));
 }
 
 HttpResponse GrantResponse(const std::vector<std::string>& names, std::chrono::milliseconds ttl,
-                           const Taken& taken, paxos::Duration waited) {
+                           const Taken& taken, const Terms& terms, paxos::Duration waited) {
   const paxos::Duration began = std::max(waited - LatenessMax(ttl), paxos::Duration{});
-  JsonObject json = GrantFields(names, taken.token, ttl, began);
+  paxos::Duration lasts = began + ttl;
+  if (terms.max_hold.count() > 0) lasts = std::min<paxos::Duration>(lasts, waited + terms.max_hold);
+  JsonObject json = GrantFields(names, taken.token, ttl, lasts);
   json.Seconds("waited_seconds", waited);
   if (const auto found = taken.places.find(names.front()); found != taken.places.end()) {
     std::vector<std::string> places;
@@ -70,8 +81,11 @@ HttpResponse GrantResponse(const std::vector<std::string>& names, std::chrono::m
 }
 
 std::pair<std::string_view, std::string> ExplainDenial(const Denied& denied) {
-  if (denied.why == Denial::kBusy)
-    return {"busy", "others hold the lock or wait for it; wait=30s queues for so long"};
+  if (denied.why == Denial::kBusy) {
+    return {"busy",
+            "others hold the lock or wait for it, or a lock-delay or min-hold runs; wait=30s "
+            "queues for so long"};
+  }
   if (denied.why == Denial::kLimitDiffers)
     return {"limit_differs", "its holders have the limit " + std::to_string(denied.limit)};
   if (denied.why == Denial::kDeadlock) return {"deadlock", "the wait would close a cycle"};
@@ -84,10 +98,7 @@ HttpResponse DenialResponse(const Exchange& exchange, const Denied& denied) {
   json.Text("error", code).Text("message", message);
   json.Bytes("name", denied.name).Number("waiting", denied.waiting);
   if (denied.limit > 0) json.Number("limit", denied.limit);
-  // An ancestor of a tree's name may be one that the caller cannot read.
-  const paxos::Result<StaleResult> own = exchange.Peek(GetLock{denied.name});
-  if (denied.holder && own.has_value())
-    json.Json("holder", OldestHolderJson(exchange, denied.name, *denied.holder, own->log_time));
+  AddHolderInTheWay(json, exchange, denied);
   return {409, json.Line()};
 }
 
@@ -98,14 +109,33 @@ HttpResponse LostResponse() {
       "broken, or was granted to another user or at another door");
 }
 
-// Errors of the gateway are answered here.
-template <class OnReply>
-void CallThen(Exchange& exchange, Operation operation, std::optional<paxos::Duration> wait_max,
-              OnReply on_reply) {
-  exchange.Call(std::move(operation), wait_max,
-                [&exchange, on_reply](const paxos::Result<OperationReply>& reply) {
-                  if (!reply.has_value()) return Fail(exchange, reply.error());
-                  exchange.Reply(on_reply(*reply));
+// False for most leases, and then their renewals need no read.
+bool MayHaveMaxHold(const Exchange& exchange, LeaseId lease) {
+  const paxos::Result<StaleResult> own = exchange.Peek(DescribeLease{.lease = lease});
+  if (!own.has_value()) return false;
+  const std::optional<LeaseFacts>& facts = std::get<LeaseView>(own->reply).lease;
+  return !facts || facts->label == kMaxHoldLabel;
+}
+
+// `read` has a LockDetail.
+paxos::Duration TimeToMaxHold(const ReadResult& read, Token token) {
+  for (const HoldView& hold : std::get<LockDetail>(read.reply).holds) {
+    if (hold.holder.token == token && hold.terms.max_hold.count() > 0)
+      return TimeBetween(read.log_time, hold.holder.since + hold.terms.max_hold);
+  }
+  return paxos::Duration::max();
+}
+
+// [S19] A max-hold only stops renewals. So the whole TTL is safe to trust if the read fails.
+void AnswerRenewal(Exchange& exchange, const KeepHeld& keep, const Leased& leased) {
+  const auto answer = [&exchange, keep, ttl = leased.ttl](paxos::Duration most) {
+    const paxos::Duration lasts = std::min<paxos::Duration>(ttl, most);
+    exchange.Reply({200, GrantFields(keep.names, keep.proof.token, ttl, lasts).Line()});
+  };
+  if (!MayHaveMaxHold(exchange, leased.lease)) return answer(paxos::Duration::max());
+  exchange.Read(DescribeLock{keep.names.front()},
+                [answer, token = keep.proof.token](const paxos::Result<ReadResult>& read) {
+                  answer(read.has_value() ? TimeToMaxHold(*read, token) : paxos::Duration::max());
                 });
 }
 
@@ -117,13 +147,14 @@ void ServeAcquire(Exchange& exchange, Parameters& given) {
   const auto wait = given.Duration("wait").value_or(std::chrono::milliseconds{});
   if (wait > kLongestWait) given.Refuse("wait: is at most 24h");
   Take take{.queueing = wait.count() > 0 ? Queueing::kWait : Queueing::kTry,
-            .note = given.Bytes("note").value_or("")};
+            .note = given.Bytes("note").value_or(""),
+            .terms = GivenTerms(given)};
   const Claim claim = GivenClaim(given);
   for (const std::string& name : names) take.claims.emplace_back(claim).name = name;
   if (RefuseMistake(exchange, given)) return;
 
   const Gateway& gateway = exchange.context().gateway;
-  const auto answer = [&exchange, &gateway, names, came = exchange.now(),
+  const auto answer = [&exchange, &gateway, names, terms = take.terms, came = exchange.now(),
                        excess = gateway.clock_excess()](const OperationReply& reply) {
     if (const auto* denied = std::get_if<Denied>(&reply)) return DenialResponse(exchange, *denied);
     const auto* leased = std::get_if<Leased>(&reply);
@@ -131,20 +162,24 @@ void ServeAcquire(Exchange& exchange, Parameters& given) {
       return ErrorResponse(503, "unavailable", "the wait has ended without the lock; try again");
     const paxos::Instant granted = std::min(exchange.now(), gateway.judged_at());
     const paxos::Duration doubt = gateway.clock_excess() - excess;
-    return GrantResponse(names, leased->ttl, *leased->taken, std::max(granted - came - doubt, {}));
+    return GrantResponse(names, leased->ttl, *leased->taken, terms,
+                         std::max(granted - came - doubt, {}));
   };
-  CallThen(exchange, LeaseCall{.action = OpenLease{.ttl = ttl, .take = std::move(take)}},
+  std::string label(take.terms.max_hold.count() > 0 ? kMaxHoldLabel : "");
+  CallThen(exchange, LeaseCall{.action = OpenLease{ttl, std::move(label), std::move(take)}},
            wait.count() > 0 ? std::optional<paxos::Duration>(wait) : std::nullopt, answer);
 }
 
 void ServeRenew(Exchange& exchange, Parameters& given) {
   const KeepHeld keep{given.GrantNames(), {given.GrantToken()}, GivenTtl(given)};
   if (RefuseMistake(exchange, given)) return;
-  CallThen(exchange, LeaseCall{.action = keep}, std::nullopt, [keep](const OperationReply& reply) {
-    const auto* leased = std::get_if<Leased>(&reply);
-    if (leased == nullptr) return LostResponse();
-    return HttpResponse{200, GrantFields(keep.names, keep.proof.token, leased->ttl, {}).Line()};
-  });
+  const auto on_reply = [&exchange, keep](const paxos::Result<OperationReply>& reply) {
+    if (!reply.has_value()) return Fail(exchange, reply.error());
+    const auto* leased = std::get_if<Leased>(&*reply);
+    if (leased == nullptr) return exchange.Reply(LostResponse());
+    AnswerRenewal(exchange, keep, *leased);
+  };
+  exchange.Call(LeaseCall{.action = keep}, std::nullopt, on_reply);
 }
 
 void ServeRelease(Exchange& exchange, Parameters& given) {

@@ -1,10 +1,12 @@
 // The only file of the API that includes Boost.JSON.
 #include <array>
+#include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 #include <charconv>
 
 #include "lockservice/cluster_file/json_text.h"
 #include "lockservice/doors/http/api/parameters.h"
+#include "lockservice/objects/transaction.h"
 
 namespace lockservice::doors::http {
 namespace {
@@ -31,8 +33,15 @@ std::optional<std::string> TextOfScalar(const boost::json::value& value) {
 paxos::Status AddScalar(Fields& fields, const std::string& name, const boost::json::value& value) {
   std::optional<std::string> text = TextOfScalar(value);
   if (!text) return BadJson(name + " must be a string, a number, true or false");
-  if (fields.size() == kJsonFieldsMax) return BadJson("there are more than 256 parameters");
+  if (fields.size() >= kJsonFieldsMax) return BadJson("there are more than 256 parameters");
   fields.push_back({name, *std::move(text)});
+  return paxos::Status::Ok();
+}
+
+paxos::Status AddPart(Fields& fields, const std::string& name, const boost::json::value& value) {
+  if (!value.is_object()) return BadJson(name + " must be a list of objects");
+  if (fields.size() >= kTransactionPartsMax) return BadJson("a transaction has at most 1024 parts");
+  fields.push_back({name, boost::json::serialize(value)});
   return paxos::Status::Ok();
 }
 
@@ -49,9 +58,10 @@ paxos::Result<Fields> ParseJsonFields(std::string_view text) {
     // No known name is that long, and a list would copy it for each of its values.
     const std::string name(member.key().data(), std::min<std::size_t>(member.key().size(), 80));
     const boost::json::array* const list = member.value().if_array();
+    const auto add = name == "checks" || name == "writes" ? AddPart : AddScalar;
     for (const boost::json::value& each :
          list != nullptr ? std::span(list->data(), list->size()) : std::span(&member.value(), 1)) {
-      if (paxos::Status added = AddScalar(fields, name, each); !added.ok()) return added;
+      if (paxos::Status added = add(fields, name, each); !added.ok()) return added;
       // A grant that is posted back may have 1024 of them, and no call reads them.
       if (name == "places") break;
     }

@@ -96,4 +96,24 @@ void ServeCheck(Exchange& exchange, Parameters& given) {
 void ServeLock(Exchange& exchange, Parameters& given) { DescribeWith(exchange, given, AddLock); }
 void ServeQueue(Exchange& exchange, Parameters& given) { DescribeWith(exchange, given, AddQueue); }
 
+// An election is a lock, and its leader is the oldest holder (client/recipes/election_io.h).
+void ServeElection(Exchange& exchange, Parameters& given) {
+  const std::string name = given.LockName();
+  const Freshness freshness = GivenFreshness(given);
+  if (RefuseMistake(exchange, given)) return;
+  auto& reading = exchange.Keep<Reading>(exchange, Check{name});
+  reading.Begin(freshness, [&exchange, &reading, name] {
+    const std::optional<LockView> lock = reading.Look<LockView>(GetLock{name});
+    if (!lock) return;
+    JsonObject json;
+    json.Bytes("name", name);
+    if (lock->holder) {
+      json.Json("leader",
+                OldestHolderJson(exchange, name, *lock->holder, reading.now(), kBusyNoteBytesMax));
+    }
+    exchange.Reply(
+        {200, json.Number("waiting", lock->waiting).Json("read", reading.Json()).Line()});
+  });
+}
+
 }  // namespace lockservice::doors::http

@@ -40,6 +40,10 @@ paxos::Status CheckNotJoined(const Field& field) {
           "send a JSON list. A name that has a comma goes in name, names_hex or a JSON list"};
 }
 
+std::string PlaceInList(std::string_view list, std::size_t index) {
+  return std::string(list) + "[" + std::to_string(index) + "]";
+}
+
 Parameters::Parameters(const HttpRequest& request, std::span<const std::string_view> known)
     : fields_(request.query) {
   if (Find(request.headers, "content-type").value_or("").starts_with("multipart/"))
@@ -145,6 +149,22 @@ bool Parameters::Flag(std::string_view name) {
   if (text.empty() || text == "true" || text == "1") return true;
   if (text != "false" && text != "0") RefuseValue(name, "is true or false");
   return false;
+}
+
+void Parameters::ForEachObject(std::string_view name, std::span<const std::string_view> known,
+                               const std::function<void(Parameters&)>& read) {
+  std::size_t index = 0;
+  for (const Field& field : fields_) {
+    if (field.name != name) continue;
+    const std::string place = PlaceInList(name, index++);
+    paxos::Result<Fields> members = ParseJsonFields(field.value);
+    if (!members.has_value()) return RefuseValue(place, members.error().message());
+    Parameters object;
+    object.fields_ = *std::move(members);
+    object.RefuseUnknown(known);
+    read(object);
+    if (!object.mistake_.ok()) return RefuseValue(place, object.mistake_.message());
+  }
 }
 
 // ---- what many calls take -------------------------------------------------------------------

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -16,10 +17,13 @@
 namespace lockservice::doors::http {
 
 // The members of a JSON object as a form would have them: a list repeats its name, and null is left
-// out. kInvalidArgument says what is wrong.
+// out. An object in `checks` or `writes` stays JSON text. kInvalidArgument says what is wrong.
 paxos::Result<Fields> ParseJsonFields(std::string_view text);
 // For a field that is not part of a JSON list. Taken as one name, "ann,bob" would lock neither.
 paxos::Status CheckNotJoined(const Field& field);
+
+// "checks[2]"
+std::string PlaceInList(std::string_view list, std::size_t index);
 
 class Parameters {
  public:
@@ -42,6 +46,9 @@ class Parameters {
                                     std::span<const std::string_view> values);
   // "?tree" is true.
   bool Flag(std::string_view name);
+  // Calls `read` with the members of each JSON object of a list. Their mistakes become ours.
+  void ForEachObject(std::string_view name, std::span<const std::string_view> known,
+                     const std::function<void(Parameters&)>& read);
 
   // These are required.
   std::string LockName();

@@ -53,7 +53,10 @@ class SessionPage {
     const bool is_listed = hold != detail.holds.end();
     JsonObject json;
     json.Bytes("name", lock.name).Number("waiting", lock.waiting);
-    if (is_listed) json.Text("mode", WordFor(hold->mode)).Text("state", Name(hold->state));
+    if (is_listed) {
+      json.Text("mode", WordFor(hold->mode)).Text("state", Name(hold->state));
+      AddTerms(json, hold->terms);
+    }
     const HoldState state = is_listed ? hold->state : HoldState::kHeld;
     return json
         .Json("holder",

@@ -7,18 +7,6 @@
 namespace lockservice::doors::http {
 namespace {
 
-constexpr std::size_t kListedNoteBytesMax = 256;
-
-// It does not cut a character in two, which would make the note look like binary data.
-void AddNote(JsonObject& json, std::string_view note, std::size_t most) {
-  if (note.size() <= most) {
-    json.Bytes("note", note);
-    return;
-  }
-  for (int i = 0; i < 3 && (static_cast<unsigned char>(note[most]) & 0xc0U) == 0x80; ++i) --most;
-  json.Bytes("note", note.substr(0, most)).Flag("note_is_cut", true);
-}
-
 // None: the caller may not know.
 std::optional<LeaseView> PeekLease(const Exchange& exchange, const DescribeLease& query) {
   paxos::Result<StaleResult> read = exchange.Peek(query);
@@ -97,6 +85,22 @@ void AddOrigin(JsonObject& json, const Origin& origin) {
   json.Json("origin", fields.Close());
 }
 
+void AddTerms(JsonObject& json, const Terms& terms) {
+  if (terms.lock_delay.count() > 0) json.Seconds("lock_delay_seconds", terms.lock_delay);
+  if (terms.min_hold.count() > 0) json.Seconds("min_hold_seconds", terms.min_hold);
+  if (terms.max_hold.count() > 0) json.Seconds("max_hold_seconds", terms.max_hold);
+}
+
+// It does not cut a character in two, which would make text look like binary data.
+void AddCutBytes(JsonObject& json, std::string_view key, std::string_view bytes, std::size_t most) {
+  if (bytes.size() <= most) {
+    json.Bytes(key, bytes);
+    return;
+  }
+  for (int i = 0; i < 3 && (static_cast<unsigned char>(bytes[most]) & 0xc0U) == 0x80; ++i) --most;
+  json.Bytes(key, bytes.substr(0, most)).Flag(std::string(key) + "_is_cut", true);
+}
+
 void AddSessionFields(JsonObject& json, const Exchange& exchange, paxos::SessionId session,
                       paxos::LogTime now) {
   const std::optional<LeaseView> view = PeekLease(exchange, {.lease = session});
@@ -109,14 +113,14 @@ std::string HolderJson(const Exchange& exchange, const std::string& name, const 
                        const Origin& origin, HoldState state, paxos::LogTime now) {
   JsonObject json = HolderFieldsIn(state, exchange, name, holder, now);
   AddOrigin(json, origin);
-  AddNote(json, holder.note, kListedNoteBytesMax);
+  AddCutBytes(json, "note", holder.note, kListedBytesMax);
   return json.Close();
 }
 
 std::string OldestHolderJson(const Exchange& exchange, const std::string& name,
-                             const Holder& holder, paxos::LogTime now) {
+                             const Holder& holder, paxos::LogTime now, std::size_t note_bytes_max) {
   JsonObject json = HolderFields(holder, LeaseIfOldest(exchange, name, holder), now);
-  AddNote(json, holder.note, kListedNoteBytesMax);
+  AddCutBytes(json, "note", holder.note, note_bytes_max);
   return json.Close();
 }
 
@@ -132,6 +136,7 @@ std::string HoldJson(const Exchange& exchange, const std::string& name, const Ho
   for (const std::uint32_t place : hold.places) places.push_back(std::to_string(place));
   if (!places.empty()) json.List("places", places);
   if (!hold.terms.durable_owner.empty()) json.Bytes("durable_owner", hold.terms.durable_owner);
+  AddTerms(json, hold.terms);
   return json.Close();
 }
 
@@ -143,8 +148,16 @@ std::string WaiterJson(const Exchange& exchange, const WaitView& wait, paxos::Lo
   json.Text("mode", WordFor(wait.mode));
   if (wait.mode == Mode::kPermits) json.Number("permits", wait.permits);
   json.Flag("upgrades", wait.upgrades).Seconds("age_seconds", TimeBetween(wait.since, now));
-  AddNote(json, wait.note, kBusyNoteBytesMax);
+  AddCutBytes(json, "note", wait.note, kBusyNoteBytesMax);
   return json.Close();
+}
+
+// An ancestor of a tree's name may be one that the caller cannot read.
+void AddHolderInTheWay(JsonObject& json, const Exchange& exchange, const Denied& denied) {
+  const paxos::Result<StaleResult> own = exchange.Peek(GetLock{denied.name});
+  if (!denied.holder || !own.has_value()) return;
+  json.Json("holder", OldestHolderJson(exchange, denied.name, *denied.holder, own->log_time,
+                                       kListedBytesMax));
 }
 
 // ---- events ---------------------------------------------------------------------------------
