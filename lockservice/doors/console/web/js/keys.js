@@ -54,6 +54,7 @@ const OUTSIDE_FIELDS = {
   '?': () => byId('help').showModal(),
   'l': () => byId('to-locks').click(),
   'a': () => byId('to-activity').click(),
+  'v': () => byId('to-keys').click(),
   'b': askToBreak,
   't': () => byId('theme').click(),
 };

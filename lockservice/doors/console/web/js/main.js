@@ -8,17 +8,21 @@ import {listenToKeys} from './keys.js';
 import {presentRoute} from './route.js';
 import {plainText} from './text.js';
 import {showActivity} from './views/activity.js';
+import {showKeys} from './views/keys.js';
 import {showLock} from './views/lock.js';
 import {showLocks} from './views/locks.js';
 import {showSession} from './views/session.js';
 import {showAccount, showSignIn} from './views/sign_in.js';
 
 const PLACES_MAX = 100;
+// The views that the bar at the top links to.
+const LISTS = ['locks', 'activity', 'keys'];
 const VIEWS = {
   'locks': {show: showLocks, title: () => 'Locks'},
   'lock': {show: showLock, title: ({name}) => plainText(name ?? 'Lock', 60)},
   'session': {show: showSession, title: ({id}) => `Session ${id}`},
   'activity': {show: showActivity, title: () => 'Activity'},
+  'keys': {show: showKeys, title: () => 'Keys'},
   'sign-in': {show: showSignIn, title: () => 'Sign in'},
   'unknown': {show: () => {}, title: () => 'No such page'},
 };
@@ -39,9 +43,9 @@ function leave() {
   places.delete(shown.address);
   places.set(shown.address, {top: scrollY, row: document.activeElement.closest('tr')?.dataset.key});
   if (places.size > PLACES_MAX) places.delete(places.keys().next().value);
-  if (['locks', 'activity'].includes(shown.view)) {
+  if (LISTS.includes(shown.view)) {
     byId('back').href = shown.address;
-    byId('back').textContent = shown.view === 'locks' ? '← Locks' : '← Activity';
+    byId('back').textContent = `← ${VIEWS[shown.view].title()}`;
   }
 }
 
@@ -68,8 +72,7 @@ function showPage() {
   shown = {view, address: location.hash || '#/', ended: new AbortController()};
 
   for (const name of Object.keys(VIEWS)) byId(`view-${name}`).hidden = name !== view;
-  byId('to-locks').ariaCurrent = view === 'locks' ? 'page' : null;
-  byId('to-activity').ariaCurrent = view === 'activity' ? 'page' : null;
+  for (const name of LISTS) byId(`to-${name}`).ariaCurrent = name === view ? 'page' : null;
   setPageTitle(VIEWS[view].title(route.parameters));
 
   const staysPut = !former || former.view === view &&

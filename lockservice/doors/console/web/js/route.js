@@ -1,6 +1,7 @@
 // Addresses. All that decides what a page shows stands behind the '#', so it can be sent to others:
 //
 //   #/?search=report&sort=age     #/lock?name=jobs/report     #/session?id=13     #/activity?prefix=jobs/
+//   #/keys?space=tree&prefix=/jobs/
 import {queryOf} from './api.js';
 
 export function addressOf(page, parameters = {}) {

@@ -4,7 +4,7 @@ import {call} from '../api.js';
 import {byId, h, update} from '../dom.js';
 import {nameOf} from '../route.js';
 import {duration, plainText, sentence} from '../text.js';
-import {lockName, who} from './parts.js';
+import {isContender, lockName, who} from './parts.js';
 
 const REASON_BYTES_MAX = 1024;
 
@@ -13,7 +13,8 @@ const hasNoSession = (hold) => ['left', 'lingering'].includes(hold.state);
 const isEndless = (hold) => Boolean(hold.door) && hold.door !== 'native' && hold.ttl_seconds === undefined;
 
 function effectOf({waiters}, hold, {isAtOnce}) {
-  const next = waiters.length > 0 ? ' Then the queue moves on.' : '';
+  const queue = waiters.length > 0 ? ' Then the queue moves on.' : '';
+  const next = isContender(hold) ? ' Other contenders keep their places in line.' : queue;
   if (isAtOnce || hasNoSession(hold)) return `The grant ends at once, on all of its names.${next}`;
   const left = hold.ttl_seconds === undefined ? 'one TTL of its session' : duration(hold.ttl_seconds * 1000);
   return `The holder can renew no more, and the grant ends within about ${left}, on all of its names.${next} ` +

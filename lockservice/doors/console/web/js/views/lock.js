@@ -6,7 +6,9 @@ import {addressOfLock, nameOf} from '../route.js';
 import {count, duration, number, userText} from '../text.js';
 import {askToBreak} from './break.js';
 import {showEvents} from './events.js';
-import {ageShower, cell, empty, lockName, modeName, reader, stateBadge, table, timeLeft, who} from './parts.js';
+import {
+  ageShower, badge, cell, empty, isContender, lockName, modeName, reader, stateBadge, table, termsOf, timeLeft, who,
+} from './parts.js';
 
 const ROWS_MAX = 100;
 const REST_MS = 1000;
@@ -19,24 +21,37 @@ const STATE_HINTS = {
   lingering: 'It is over, but a lock-delay or a min-hold keeps others out.',
 };
 
-function summaryOf({free, holders, holding, waiting, waiters}) {
+function howHeld({holders, holding}) {
+  const oldest = holders.find((hold) => !['reserved', 'lingering'].includes(hold.state));
+  if (!oldest) return 'Not held, but not free.';
+  const age = duration(oldest.age_seconds * 1000);
+  if (!isContender(oldest)) return `Held${holding > 1 ? ` by ${number(holding)}, the oldest` : ''} for ${age}.`;
+  const first = holding > 1 ? ', the first' : '';
+  return `${count(holding, 'contender of a recipe is', 'contenders of a recipe are')} in line${first} for ${age}.`;
+}
+
+function summaryOf(lock) {
+  const {free, holders, waiting, waiters} = lock;
   if (free) return 'Free: nobody holds it, and nobody waits.';
-  const granted = holders.filter((hold) => !['reserved', 'lingering'].includes(hold.state));
-  const by = holding > 1 ? ` by ${number(holding)}, the oldest` : '';
-  const held = granted.length === 0 ? 'Not held, but not free.' :
-    `Held${by} for ${duration(granted[0].age_seconds * 1000)}.`;
-  if (waiters.length === 0) return `${held} Nobody waits.`;
+  const held = howHeld(lock);
+  if (waiters.length === 0) return `${held} Nobody ${holders.some(isContender) ? 'else ' : ''}waits.`;
   const first = `${waiting > 1 ? ', the first' : ''} for ${duration(waiters[0].age_seconds * 1000)}`;
   return [`${held} `, h('strong', `${count(waiting, 'client is', 'clients are')} waiting${first}.`)];
 }
 
 const keyOf = (hold) => `${hold.token} ${hold.session} ${hold.mode}`;
 
+function placeInLine(hold, {holders}) {
+  const ahead = holders.filter((other) => isContender(other) && other.token < hold.token).length;
+  const place = ahead === 0 ? badge('good', 'first in line') : badge('unknown', `behind ${count(ahead, 'other')}`);
+  return h('small.hint.line', place);
+}
+
 function holdRow(hold, {lock, age}) {
   // A break without a token would hit all grants.
   const mayBreak = caller.mayBreak(lock.name) && hold.token !== 0;
   return h('tr', {'data-key': keyOf(hold)},
-    cell('who', null, who(hold, NOTE_LENGTH),
+    cell('who', null, who(hold, NOTE_LENGTH), isContender(hold) && placeInLine(hold, lock), termsOf(hold),
       hold.durable_owner && h('small.muted', 'durable owner ', userText(hold.durable_owner)),
       STATE_HINTS[hold.state] && h('small.hint', stateBadge(hold.state), ' ', STATE_HINTS[hold.state])),
     cell('mode', null, hold.places?.length ? count(hold.places.length, 'permit') : modeName(hold.mode),

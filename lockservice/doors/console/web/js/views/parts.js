@@ -22,7 +22,10 @@ const DOORS = {
   consul: 'via Consul',
   zookeeper: 'via ZooKeeper',
 };
+const TERMS = {lock_delay_seconds: 'lock-delay', min_hold_seconds: 'min-hold', max_hold_seconds: 'max-hold'};
 
+// All contenders of a recipe hold its lock together, and the order of their keys decides who works.
+export const isContender = (hold) => hold.mode.endsWith('_recipe');
 export const modeName = (mode) => MODES[mode] ?? mode;
 export const badge = (level, text) => h('span.badge', {'data-level': level}, text);
 
@@ -60,6 +63,13 @@ export function who(holder, noteLength) {
   const link = h('a', {href: addressOfSession(holder.session)}, `session ${holder.session}`);
   return [noteOf(holder, noteLength), h('small.muted', dotted([...userAndDoor(holder), link])),
     holder.origin && h('small.muted.origin', dotted(placeOf(holder)))];
+}
+
+// Nothing for a hold without terms.
+export function termsOf(hold) {
+  const terms = Object.entries(TERMS).filter(([field]) => hold[field])
+    .map(([field, name]) => `${name} ${duration(hold[field] * 1000)}`);
+  return terms.length > 0 && h('small.muted.terms', dotted(terms));
 }
 
 // Of a holder in this `state`.

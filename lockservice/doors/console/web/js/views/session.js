@@ -4,7 +4,7 @@ import {poll} from '../poll.js';
 import {addressOf} from '../route.js';
 import {duration, number} from '../text.js';
 import {
-  ageShower, badge, cell, empty, lockLink, modeName, noteOf, origin, reader, stateBadge, table,
+  ageShower, badge, cell, empty, lockLink, modeName, noteOf, origin, reader, stateBadge, table, termsOf,
 } from './parts.js';
 
 const PAGE_ROWS = 100;
@@ -30,7 +30,7 @@ function row(lock, {locks, age}) {
   return h(lock.waiting > 0 ? 'tr.contended' : 'tr', {'data-key': `${holder.token} ${lock.name_hex ?? lock.name}`},
     h('th.lock', {scope: 'row'}, lockLink(lock), ' ', lock.state && stateBadge(lock.state)),
     cell('mode', null, modeName(lock.mode), isInTree && h('small.muted', ' as a tree')),
-    cell('who', null, noteOf(holder, NOTE_LENGTH)),
+    cell('who', null, noteOf(holder, NOTE_LENGTH), termsOf(lock)),
     cell('age', 'held', age(holder.token, holder.age_seconds)),
     cell('waiting', null, lock.waiting > 0 && badge('warn', `${number(lock.waiting)} waiting`)),
     cell('token', 'token', String(holder.token)));
