@@ -132,7 +132,7 @@ struct IntroduceRequest : StatusRequest {
 // 1: StatusResult has `log_bytes_max` and `snapshot`. 2: what came with kObjectsLevel, and stale
 // reads. 3: what came with kLeasesLevel, logins, and StatusResult::has_details. 4: the requests
 // about members. 5: LocalReadRequest, and ages that allow for a slow clock. 6: what came with
-// kRenewalsLevel and kOriginsLevel. 7: what came with kKeysLevel.
+// kRenewalsLevel and kOriginsLevel. 7: what came with kKeysLevel, and StatusResult::http_url.
 inline constexpr std::uint32_t kMembersClientLevel = 4;
 inline constexpr std::uint32_t kLocalReadsClientLevel = 5;
 inline constexpr std::uint32_t kClientLevel = kKeysClientLevel;
@@ -213,6 +213,7 @@ struct StatusResult {
   paxos::Slot snapshot{};           // the state behind it is saved; 0: none is
   bool has_details =
       true;  // false: the client may not administer, so `promised` and all behind it are 0
+  std::string http_url{};  // "http://10.0.0.1:7280"; empty: it has no such door. It is no detail
   friend bool operator==(const StatusResult&, const StatusResult&) = default;
 };
 
@@ -273,6 +274,7 @@ void serialize(Archive& ar, StatusResult& r, unsigned version) {
   if (version >= VersionFor(1))
     ar& paxos::Named("log_bytes_max", r.log_bytes_max) & paxos::Named("snapshot", r.snapshot);
   if (version >= VersionFor(3)) ar& paxos::Named("has_details", r.has_details);
+  if (version >= VersionFor(kKeysClientLevel)) ar& paxos::Named("http_url", r.http_url);
 }
 PAXOS_SERIALIZE(MembersResult, cluster, members, has_details);
 PAXOS_SERIALIZE(ChangeResult, answer, members);

@@ -55,11 +55,13 @@ const std::vector<Part>& Parts() {
        std::regex("\"(paxos|lockservice)/.*|<fmt/.*|" + kStd)},
       {"the scripts of the Redis door", std::regex("lockservice/doors/redis/scripts\\.cc"),
        std::regex("\"lockservice/.*|<openssl/.*|" + kStd)},
+      {"gRPC", std::regex("lockservice/doors/(http/server/grpc_session\\.cc|etcd/proto_form\\.h)"),
+       std::regex("\"(paxos|net|lockservice)/.*|<(nghttp2|protozero)/.*|" + kStd)},
       {"lockservice", std::regex("lockservice/.*"),
        std::regex("\"(paxos|storage|net|lockservice)/.*|<(boost|fmt|spdlog|CLI|openssl)/.*|" +
                   kPosix + "|" + kStd)},
       {"the doors in paxsim", std::regex("sim/locks/doors/.*"),
-       std::regex("\"(paxos|sim|lockservice)/.*|<(boost/json|fmt)/.*|" + kStd)},
+       std::regex("\"(paxos|sim|lockservice)/.*|<(boost/json|fmt|nghttp2)/.*|" + kStd)},
       {"the program paxsim", std::regex("sim/(locks|paxsim)/.*"),
        std::regex("\"(paxos|sim|lockservice)/.*|\"net/peers/hello\\.h\"|"
                   "<(boost/(serialization|archive|mpl|json)|fmt|CLI)/.*|" +

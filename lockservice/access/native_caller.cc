@@ -18,7 +18,8 @@ StatusResult WithoutDetails(const StatusResult& status) {
           .role = status.role,
           .leader = status.leader,
           .leader_address = status.leader_address,
-          .has_details = false};
+          .has_details = false,
+          .http_url = status.http_url};
 }
 
 void RemoveDetails(MembersResult& result) {

@@ -13,6 +13,7 @@
 #include <optional>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "lockservice/access/caller.h"
 #include "lockservice/objects/keys/key_history.h"
@@ -56,6 +57,7 @@ struct KeyFeed {
   Revision revision{};
   Revision oldest{};                               // the history has every change after it
   const lockservice::detail::KeyHistory& history;  // of all names, whoever may read them
+  bool has_keys = true;                            // the log has reached kKeysLevel
 };
 
 // The errors of all requests. Their messages are for users.
@@ -110,6 +112,8 @@ class Gateway {
   // kNotFound: the history does not reach back to ReadKeys::at. Of the keys of a lease, the page
   // has those that the caller may read.
   virtual paxos::Result<KeyPage> PeekKeys(const Caller& caller, const ReadKeys& read) = 0;
+  // Those of the caller's tenant.
+  [[nodiscard]] virtual std::vector<LeaseId> PeekLeases(const Caller& caller) const = 0;
   // A door follows it by waiting for `applied` + 1, and may look at any time between. So it can
   // tell its watchers of a change before it shows that in an answer.
   [[nodiscard]] virtual KeyFeed feed() const = 0;
@@ -118,6 +122,8 @@ class Gateway {
 
   // For the metrics: the door has denied a try after a read, without a Call.
   virtual void CountBusy(Door /*door*/) {}
+  // Likewise: an edit has taken a lock, or a place in a recipe.
+  virtual void CountGrant(Door /*door*/, paxos::Duration /*waited*/) {}
 
   // kUnavailable while calls and reads are refused at once. In an election they wait, so it is ok.
   [[nodiscard]] virtual paxos::Status CheckReady() const { return paxos::Status::Ok(); }

@@ -26,6 +26,7 @@ struct Member {
   std::uint32_t priority = 0;
   // With `trouble`: for how long this server has known of it.
   std::optional<paxos::Duration> down_for{};
+  std::string peer_address{};
 };
 
 // Upper bounds of the buckets of waits; the last bucket has none.
@@ -74,10 +75,18 @@ struct ServerFacts {
   paxos::DamageStatus damage{};
 };
 
+// The part of the facts that is cheap enough for every answer.
+struct ServerIdentity {
+  paxos::ClusterId cluster{};
+  paxos::NodeId node{};
+  std::uint64_t round = 0;  // of the ballot that it has promised
+};
+
 class Overview {
  public:
   virtual ~Overview() = default;
   [[nodiscard]] virtual ServerFacts facts() const = 0;
+  [[nodiscard]] virtual ServerIdentity identity() const = 0;
   [[nodiscard]] virtual const DoorCounts& counts(Door door) const = 0;
   // What this server's log says of the members. Only a leader knows their health.
   [[nodiscard]] virtual paxos::MembersStatus membership() const = 0;

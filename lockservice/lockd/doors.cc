@@ -69,6 +69,13 @@ std::string Doors::Addresses() const {
          (http_ ? " http=" + ShortText(http_->address()) : "");
 }
 
+std::string Doors::HttpUrl(const std::string& own_host) const {
+  if (!http_) return "";
+  paxos::net::Address address = http_->address();
+  if (address.host == "0.0.0.0" || address.host == "::") address.host = own_host;
+  return (protection_.tls() != nullptr ? "https://" : "http://") + ShortText(address);
+}
+
 // The line may quote a client.
 void Doors::Warn(const std::string& line) {
   constexpr std::size_t kLineBytesMax = 2000;

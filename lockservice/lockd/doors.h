@@ -32,6 +32,9 @@ class Doors {
   // For the ready line: " redis=127.0.0.1:6379 http=127.0.0.1:7280"
   [[nodiscard]] std::string Addresses() const;
 
+  // For StatusResult. `own_host` stands in if the port listens on all addresses.
+  [[nodiscard]] std::string HttpUrl(const std::string& own_host) const;
+
  private:
   void Warn(const std::string& line);
 

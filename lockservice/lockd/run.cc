@@ -134,7 +134,9 @@ class Lockd final {
   Status OpenPorts() {
     Status opened = loop_.OpenPorts();
     if (!opened.ok() || (!plan_.doors.redis && !plan_.doors.http)) return opened;
-    return doors_.emplace(runtime_, plan_, server_, protection_, meters_).Open(plan_.doors);
+    opened = doors_.emplace(runtime_, plan_, server_, protection_, meters_).Open(plan_.doors);
+    server_.set_http_url(doors_->HttpUrl(plan_.self.client.host));
+    return opened;
   }
 
   // SIGHUP comes from a terminal that closes, and from whoever rotates logs. The second of the

@@ -291,6 +291,14 @@ std::size_t LockTable::value_count() const { return parts_->values.size(); }
 
 std::size_t LockTable::lease_count() const { return parts_->leases.size(); }
 
+std::vector<LeaseId> LockTable::LeasesOf(const Tenant& tenant) const {
+  std::vector<LeaseId> own;
+  for (const auto& [id, lease] : parts_->leases.all()) {
+    if (lease.tenant == tenant) own.push_back(id);
+  }
+  return own;
+}
+
 bool LockTable::IsLease(LeaseId lease) const { return parts_->leases.IsAlive(lease); }
 
 bool LockTable::HasOrigin(paxos::SessionId session) const {

@@ -80,6 +80,8 @@ class LockTable final : public paxos::SessionStateMachine {
   [[nodiscard]] std::optional<paxos::LogTime> OldestWait() const;
   [[nodiscard]] std::size_t value_count() const;
   [[nodiscard]] std::size_t lease_count() const;
+  // It goes through all leases.
+  [[nodiscard]] std::vector<LeaseId> LeasesOf(const Tenant& tenant) const;
   [[nodiscard]] bool IsLease(LeaseId lease) const;
   [[nodiscard]] bool HasOrigin(paxos::SessionId session) const;
   // For how long from `log_time` on a client may believe in a lease that is not endless.

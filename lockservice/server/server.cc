@@ -291,6 +291,7 @@ StatusResult Server::DescribeNode() const {
   status.log_time = log_time();
   status.sessions = sessions().size();
   status.connections = connections_;
+  status.http_url = http_url_;
   status.log_bytes_max = options_.replica.log_bytes_max;
   status.snapshot = replica.compaction().newest().mark;
   return status;

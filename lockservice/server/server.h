@@ -146,6 +146,7 @@ class Server final : private paxos::SessionServerEvents {
   [[nodiscard]] std::size_t pending() const { return calls_.pending(); }
   // For StatusResult: the shell's count of client connections.
   void set_connections(std::size_t connections) { connections_ = connections; }
+  void set_http_url(std::string url) { http_url_ = std::move(url); }
   // For MembersResult.
   void set_cluster(paxos::ClusterId cluster) { cluster_ = cluster; }
 
@@ -197,6 +198,7 @@ class Server final : private paxos::SessionServerEvents {
   detail::QuorumWatch quorum_watch_{options_.age_check_interval};
   paxos::Instant now_{};
   std::size_t connections_ = 0;
+  std::string http_url_;
   paxos::ClusterId cluster_{};
   std::map<ConnectionId, Origin> origins_;
   std::vector<OutgoingResponse> responses_;

@@ -21,6 +21,22 @@ Status RefusedByOpenSsl(const PemFile& file) {
   return Unusable(file, "is refused by OpenSSL: " + TakeOpenSslError());
 }
 
+// gRPC's clients offer only HTTP/2, and give up unless the listener agrees. Whoever also offers
+// HTTP/1.1, as browsers do, gets no answer and so keeps to that.
+int ChooseProtocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* chosen_size,
+                   const unsigned char* offers, unsigned size, void* /*argument*/) {
+  const unsigned char* http2 = nullptr;
+  for (unsigned at = 0; at < size; at += 1U + offers[at]) {  // OpenSSL has checked the lengths
+    const std::string_view offer(reinterpret_cast<const char*>(offers + at + 1), offers[at]);
+    if (offer == "http/1.1") return SSL_TLSEXT_ERR_NOACK;
+    if (offer == "h2") http2 = offers + at;
+  }
+  if (http2 == nullptr) return SSL_TLSEXT_ERR_NOACK;
+  *chosen_size = *http2;
+  *chosen = http2 + 1;
+  return SSL_TLSEXT_ERR_OK;
+}
+
 // No session is resumed, so every connection is judged by the authorities of that moment. A
 // listener asks for a certificate, and checks it if one is shown.
 bool Configure(SSL_CTX* context) {
@@ -28,6 +44,7 @@ bool Configure(SSL_CTX* context) {
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 0);
+  SSL_CTX_set_alpn_select_cb(context, ChooseProtocol, nullptr);
   SSL_CTX_set_max_cert_list(context, kChainBytesMax);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   // An intermediate authority may be trusted without its root, which signs for others too.

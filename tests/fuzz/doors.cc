@@ -1,6 +1,7 @@
 // What the clients of the doors send. Each input goes to a door on an empty lock table, in reads
 // whose size its first byte gives.
 #include "tests/fuzz/target.h"
+#include "tests/lockservice/doors/etcd/grpc_frames.h"
 #include "tests/lockservice/doors/http/http_rig.h"
 #include "tests/lockservice/doors/redis/fake_client.h"
 
@@ -106,12 +107,19 @@ POST /api/v1/release {"name": "c", "token": 1}
 POST /api/v1/break name=c&reason=r&at_once=true
 GET /api/v1/history?prefix=&before=99.0
 GET /api/v1/cluster
-GET /api/v1/whoami)"};
+GET /api/v1/whoami
+POST /api/v1/put name=v&value=1&if_version=0
+POST /api/v1/add name=v&amount=2
+GET /api/v1/values?prefix=v
+GET /api/v1/keys?prefix=
+GET /api/v1/election?name=c
+POST /api/v1/delete name=v)"};
 }
 
 // The first lease of a TableGateway has the id 11.
 Seeds EtcdCalls() {
-  return {R"(POST /v3/lease/grant {"TTL": "5", "ID": 0}
+  return {
+      R"(POST /v3/lease/grant {"TTL": "5", "ID": 0}
 POST /v3/kv/txn {"compare": [{"key": "YQ==", "result": "EQUAL", "target": "CREATE", "create_revision": 0}], "success": [{"request_put": {"key": "YQ==", "value": "dg==", "lease": "11"}}], "failure": [{"request_range": {"key": "YQ=="}}]}
 POST /v3beta/kv/range {"key": "YQ=="}
 POST /v3/lock/lock {"name": "YQ==", "lease": 0}
@@ -119,7 +127,17 @@ POST /v3/lease/keepalive {"ID": "11"}
 POST /v3/lease/timetolive {"ID": 11, "keys": true}
 POST /v3alpha/kv/txn {"compare": [{"key": "YQ==", "result": "EQUAL", "target": "VALUE", "value": "dg=="}], "success": [{"request_delete_range": {"key": "YQ=="}}]}
 POST /v3/lock/unlock {"key": "YS9i"}
-POST /v3/lease/revoke {"ID": "11"})"};
+POST /v3/lease/revoke {"ID": "11"})",
+      R"(POST /v3/watch {"create_request": {"key": "YQ==", "range_end": "Yg==", "start_revision": 1, "prev_kv": true, "filters": ["NOPUT"]}}
+POST /v3/election/observe {"name": "YQ=="}
+POST /v3/election/campaign {"name": "YQ==", "value": "dg=="}
+POST /v3/kv/put {"key": "YS9i", "value": "dg==", "prev_kv": true}
+POST /v3/kv/txn {"compare": [{"key": "YQ==", "range_end": "AA==", "result": "LESS", "version": 3}], "success": [{"request_txn": {"success": [{"request_put": {"key": "YS9i", "ignore_value": true}}]}}]}
+POST /v3/kv/range {"key": "YQ==", "range_end": "Yg==", "revision": 2, "sort_target": "MOD", "limit": 1}
+POST /v3/kv/deleterange {"key": "YQ==", "range_end": "Yg=="}
+POST /v3/lease/leases {}
+POST /v3/maintenance/status {}
+POST /v3/cluster/member/list {})"};
 }
 
 Seeds ConsulCalls() {
@@ -132,18 +150,47 @@ GET /v1/kv/a?index=99&wait=3s
 DELETE /v1/kv/a?cas=12
 GET /v1/agent/self
 PUT /v1/kv/a?flags=33&acquire=)" +
-      session + " value\nPUT /v1/kv/a?release=" + session + "\nPUT /v1/session/renew/" + session +
-      "\nGET /v1/session/info/" + session + "\nPUT /v1/session/destroy/" + session};
+          session + " value\nPUT /v1/kv/a?release=" + session + "\nPUT /v1/session/renew/" +
+          session + "\nGET /v1/session/info/" + session + "\nPUT /v1/session/destroy/" + session,
+      R"(PUT /v1/kv/a/b?cas=0&flags=3 value
+GET /v1/kv/a?recurse&index=11
+GET /v1/kv/?keys&separator=/
+PUT /v1/txn [{"KV": {"Verb": "cas", "Key": "a/b", "Value": "dg==", "Index": 11}}, {"KV": {"Verb": "get-tree", "Key": "a"}}]
+DELETE /v1/kv/a?recurse)"};
+}
+
+// The frames of HTTP/2 behind its preface.
+void RunGrpc(std::string_view bytes) {
+  Input input(bytes);
+  const std::size_t piece = 1U + input.Byte();
+  doors::http::HttpRig rig;
+  doors::http::HttpRig::Client client = rig.Connect();
+  client.Send(doors::etcd::GrpcPreface());
+  while (!input.empty()) client.Send(input.Take(piece));
+  Finish(rig);
+}
+
+Seeds GrpcCalls() {
+  using namespace doors::etcd;
+  const RequestOp put{.put = PutRequest{"a", "v"}};
+  const auto inner = std::make_shared<TxnRequest>(TxnRequest{{{.key = "a"}}, {put}});
+  const WatchCreation watch{.key = "a", .range_end = "b", .filters = {WatchFilter::kNoDelete}};
+  return {"\x7f" + GrpcHead(1, "/etcdserverpb.Watch/Watch") +
+              GrpcData(1, WatchRequest{watch}, false) + GrpcHead(3, "/etcdserverpb.KV/Txn") +
+              GrpcData(3, TxnRequest{.success = {{.txn = inner}}}) +
+              GrpcData(1, WatchRequest{.progress = NoFields{}}, false) +
+              GrpcData(1, WatchRequest{.cancel = WatchCancellation{}}),
+          "\x05" + GrpcHead(1, "/v3lockpb.Lock/Lock") + GrpcData(1, LockRequest{"a"}) +
+              GrpcHead(3, "/v3lockpb.Lock/Lock") + GrpcData(3, LockRequest{"a"}) + GrpcReset(3) +
+              GrpcHead(5, "/etcdserverpb.Lease/LeaseKeepAlive") + GrpcData(5, OneLease{11})};
 }
 
 }  // namespace
 
 std::vector<Target> DoorTargets() {
-  return {{"redis", RunRedis, RedisRequests},
-          {"http", RunHttp, HttpRequests},
-          {"api", RunCalls, ApiCalls},
-          {"etcd", RunCalls, EtcdCalls},
-          {"consul", RunCalls, ConsulCalls}};
+  return {{"redis", RunRedis, RedisRequests}, {"http", RunHttp, HttpRequests},
+          {"api", RunCalls, ApiCalls},        {"etcd", RunCalls, EtcdCalls},
+          {"grpc", RunGrpc, GrpcCalls},       {"consul", RunCalls, ConsulCalls}};
 }
 
 }  // namespace fuzz

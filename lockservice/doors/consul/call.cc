@@ -33,10 +33,17 @@ http::HttpResponse ErrorOf(const paxos::Status& status) {
   }
 }
 
-http::HttpResponse Unimplemented(std::string_view what) {
-  return Error(501, std::string(what) +
-                        ". This is Quorate, a lock service: of Consul's calls it has sessions, and "
-                        "reading, acquiring and releasing one key.");
+http::HttpResponse ErrorOf(EditFault fault) {
+  if (fault == EditFault::kOtherTenant)
+    return ErrorOf({paxos::ErrorCode::kNotPermitted, Name(fault)});
+  return Error(fault == EditFault::kFull       ? 429
+               : fault == EditFault::kTooLarge ? 413
+                                               : 409,
+               Name(fault));
+}
+
+http::HttpResponse InvalidSession(const SessionUuid& uuid) {
+  return Error(500, "invalid session \"" + uuid.Text() + "\"");
 }
 
 http::HttpResponse Verdict(bool is_done) { return {.body = is_done ? "true" : "false"}; }
@@ -58,6 +65,28 @@ std::optional<FoundSession> SessionIn(const leasing::Sight& sight, const Session
   std::optional<FoundSession> found = SessionIn(sight);
   if (found && found->uuid != uuid) found.reset();
   return found;
+}
+
+// The line leaves out keys and ids, so that it is logged once.
+void Call::RefuseUnoffered(std::string_view what) const {
+  const std::string& path = exchange().request().path;
+  exchange().context().warn("a Consul client has asked " + path.substr(0, path.find('/', 4)) +
+                            " for what is not offered: " + std::string(what));
+  Reply(Error(501, std::string(what) +
+                       ". This is Quorate, a lock service: of Consul's calls it has sessions, keys "
+                       "and their transactions."));
+}
+
+void Call::RefuseBeforeUpgrade() const {
+  RefuseUnoffered("Until all servers of the cluster are upgraded, a key can only be a lock");
+}
+
+bool Call::CheckKey(const std::string& key) const {
+  const paxos::Status valid =
+      key.empty() ? paxos::Status(paxos::ErrorCode::kInvalidArgument, "Missing key name")
+                  : ValidateName(key);
+  if (!valid.ok()) Fail(valid);
+  return valid.ok();
 }
 
 std::optional<std::uint64_t> Call::Number(std::string_view name) const {

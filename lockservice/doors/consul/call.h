@@ -18,8 +18,8 @@ inline constexpr std::chrono::milliseconds kLookEvery{500};
 // Consul's errors are plain text.
 http::HttpResponse Error(int status, std::string text);
 http::HttpResponse ErrorOf(const paxos::Status& status);
-// `what` is a sentence without its full stop. One about what this door does follows it.
-http::HttpResponse Unimplemented(std::string_view what);
+http::HttpResponse ErrorOf(EditFault fault);
+http::HttpResponse InvalidSession(const SessionUuid& uuid);
 http::HttpResponse Verdict(bool is_done);
 // With the headers that the answer to every query has.
 http::HttpResponse WithIndex(http::HttpResponse response, paxos::CommandIndex index);
@@ -51,6 +51,12 @@ class Call : public leasing::Steps {
  public:
   explicit Call(http::Exchange& exchange) : Steps(exchange, ErrorOf) {}
 
+  // `what` is a sentence without its full stop. One about what this door does follows it.
+  void RefuseUnoffered(std::string_view what) const;
+  void RefuseBeforeUpgrade() const;
+  // Replies with an error if it is no key.
+  [[nodiscard]] bool CheckKey(const std::string& key) const;
+
   [[nodiscard]] std::optional<std::string_view> Parameter(std::string_view name) const {
     return http::Find(exchange().request().query, name);
   }
@@ -70,9 +76,10 @@ void RenewSession(const Call& call, const std::string& id);
 void DestroySession(const Call& call, const std::string& id);
 void ShowSession(const Call& call, const std::string& id);
 
-// ---- keys.cc
-void GetKey(const Call& call, const std::string& key);
-void PutKey(const Call& call, const std::string& key);
-void DeleteKey(const Call& call, const std::string& key);
+// ---- reading.cc, writing.cc and txn.cc
+void ReadKey(const Call& call, const std::string& key);
+void WriteKey(const Call& call, const std::string& key);
+void RemoveKey(const Call& call, const std::string& key);
+void ServeTxn(const Call& call, const std::string& rest);
 
 }  // namespace lockservice::doors::consul

@@ -33,7 +33,7 @@ void ShowLeader(const Call& call, const std::string& /*rest*/) {
 void RegisterNode(const Call& call, const std::string& /*rest*/) {
   const paxos::Result<bool> is_bare = IsBareNode(call.exchange().request().body);
   if (!is_bare.has_value()) return call.Fail(is_bare.error());
-  call.Reply(*is_bare ? Verdict(true) : Unimplemented("There are no services or checks"));
+  *is_bare ? call.Reply(Verdict(true)) : call.RefuseUnoffered("There are no services or checks");
 }
 
 struct Route {
@@ -42,9 +42,10 @@ struct Route {
   void (*serve)(const Call&, const std::string& rest);
 };
 
-constexpr std::array kRoutes{Route{"GET", "/v1/kv/", GetKey},
-                             Route{"PUT", "/v1/kv/", PutKey},
-                             Route{"DELETE", "/v1/kv/", DeleteKey},
+constexpr std::array kRoutes{Route{"GET", "/v1/kv/", ReadKey},
+                             Route{"PUT", "/v1/kv/", WriteKey},
+                             Route{"DELETE", "/v1/kv/", RemoveKey},
+                             Route{"PUT", "/v1/txn", ServeTxn},
                              Route{"PUT", "/v1/session/create", CreateSession},
                              Route{"PUT", "/v1/session/renew/", RenewSession},
                              Route{"PUT", "/v1/session/destroy/", DestroySession},
@@ -64,7 +65,7 @@ void ServeCall(http::Exchange& exchange) {
       return route.serve(Call(exchange), request.path.substr(route.path.size()));
     allowed.append(allowed.empty() ? "" : ",").append(route.method);
   }
-  if (allowed.empty()) return exchange.Reply(Unimplemented("There is no such call here"));
+  if (allowed.empty()) return Call(exchange).RefuseUnoffered("There is no such call here");
   http::HttpResponse response = Error(405, "method " + request.method + " not allowed");
   response.headers.push_back({"Allow", allowed});
   exchange.Reply(std::move(response));

@@ -1,4 +1,4 @@
-// Consul's sessions and locks, on the HTTP port. docs/locks/consul.md lists the calls.
+// Consul's sessions and keys, on the HTTP port. docs/locks/consul.md lists the calls.
 #pragma once
 
 #include "lockservice/doors/http/exchange.h"

@@ -112,6 +112,9 @@ void CreateSession(const Call& call, const std::string& /*rest*/) {
                                      std::to_string(kLeasesForEndlessMax) +
                                      " leases or more; give it a TTL"));
   }
+  // Consul promises the TTL, and keeps a session for twice as long. Patroni counts on that: it asks
+  // for half the time that it needs to stop a primary which is cut off.
+  if (call.exchange().caller().program.starts_with("Patroni/")) asked->ttl *= 2;
   const std::uint64_t nonce = std::max<std::uint64_t>(call.exchange().context().platform.Draw(), 1);
   asked->session.nonce = nonce;
   call.exchange().NameCaller(asked->session.name);

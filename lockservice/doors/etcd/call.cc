@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "lockservice/text/encodings.h"
+#include "paxos/codec/crc32c.h"
 
 namespace lockservice::doors::etcd {
 namespace {
@@ -17,6 +17,7 @@ constexpr std::uint64_t kHighBit = std::uint64_t{1} << 62;
 int HttpStatusOf(Code code) {
   switch (code) {
     case Code::kInvalidArgument:
+    case Code::kFailedPrecondition:
     case Code::kOutOfRange:
       return 400;
     case Code::kUnauthenticated:
@@ -37,45 +38,60 @@ int HttpStatusOf(Code code) {
   return 500;
 }
 
+// The clients of gRPC compare the whole text, so they are not told the reason.
+template <Form kForm>
+http::HttpResponse ErrorOf(const paxos::Status& status) {
+  const auto error = [&status](Code code, const std::string& text) {
+    return Error(kForm, code, kForm == Form::kGrpc ? text : text + ": " + status.message());
+  };
+  switch (status.code()) {
+    case paxos::ErrorCode::kInvalidArgument:
+      return Error(kForm, Code::kInvalidArgument, status.message());
+    case paxos::ErrorCode::kNotPermitted:
+      return error(Code::kPermissionDenied, "etcdserver: permission denied");
+    case paxos::ErrorCode::kOverloaded:
+      return Error(kForm, Code::kResourceExhausted,
+                   "etcdserver: too many requests: " + status.message());
+    case paxos::ErrorCode::kUnavailable:
+      return error(Code::kUnavailable, "etcdserver: no leader");
+    case paxos::ErrorCode::kTimeout:
+      return error(Code::kUnavailable, "etcdserver: request timed out");
+    default:
+      return Error(kForm, Code::kUnknown, status.message());
+  }
+}
+
+// After any other error, clientv3 ends its watches for good and does not try another server.
+http::HttpResponse ErrorOfWatch(const paxos::Status& status) {
+  if (status.code() == paxos::ErrorCode::kInvalidArgument ||
+      status.code() == paxos::ErrorCode::kNotPermitted)
+    return ErrorOf<Form::kGrpc>(status);
+  return Error(Form::kGrpc, Code::kUnavailable, status.message());
+}
+
+leasing::Steps::Refusal RefusalFor(const http::HttpRequest& request, Form form) {
+  if (form == Form::kJson) return ErrorOf<Form::kJson>;
+  const bool needs_leader = http::Find(request.headers, "hasleader") == "true";
+  return request.path.ends_with("/Watch") && !needs_leader ? ErrorOfWatch : ErrorOf<Form::kGrpc>;
+}
+
 }  // namespace
 
-http::HttpResponse Error(Code code, std::string_view message) {
+http::HttpResponse Error(Form form, Code code, std::string_view message) {
+  if (form == Form::kGrpc) return http::GrpcError(static_cast<int>(code), message);
   http::JsonObject error;
   error.Text("error", message).Text("message", message);
   return {HttpStatusOf(code), error.Number("code", static_cast<std::uint64_t>(code)).Close()};
 }
 
-http::HttpResponse ErrorOf(const paxos::Status& status) {
-  const std::string& why = status.message();
-  switch (status.code()) {
-    case paxos::ErrorCode::kInvalidArgument:
-      return Error(Code::kInvalidArgument, why);
-    case paxos::ErrorCode::kNotPermitted:
-      return Error(Code::kPermissionDenied, "etcdserver: permission denied: " + why);
-    case paxos::ErrorCode::kOverloaded:
-      return Error(Code::kResourceExhausted, "etcdserver: too many requests: " + why);
-    case paxos::ErrorCode::kUnavailable:
-      return Error(Code::kUnavailable, "etcdserver: no leader: " + why);
-    case paxos::ErrorCode::kTimeout:
-      return Error(Code::kUnavailable, "etcdserver: request timed out: " + why);
-    default:
-      return Error(Code::kUnknown, why);
-  }
+Revision RevisionOf(std::int64_t number) {
+  return Revision{static_cast<std::uint64_t>(std::max<std::int64_t>(number, 0))};
 }
 
-http::HttpResponse Unimplemented(std::string_view what) {
-  return Error(Code::kUnimplemented,
-               std::string(what) +
-                   ". This is Quorate, a lock service: of etcd's calls it has leases, lock/lock, "
-                   "lock/unlock, kv/range of one key, and the kv/txn that takes or frees a lock.");
-}
-
-void AddNumber(http::JsonObject& object, std::string_view key, std::int64_t number) {
-  if (number != 0) object.Text(key, std::to_string(number));
-}
-
-void AddBytes(http::JsonObject& object, std::string_view key, std::string_view bytes) {
-  if (!bytes.empty()) object.Text(key, EncodeBase64(bytes));
+// A single byte 0 stands for no end.
+KeySpan SpanOf(const std::string& key, const std::string& range_end) {
+  if (range_end.empty()) return {key};
+  return {key, range_end == std::string(1, '\0') ? "" : range_end};
 }
 
 std::optional<OwnerKey> OwnerKey::Parse(std::string_view key) {
@@ -91,29 +107,61 @@ std::string OwnerKey::Text() const {
   return name + fmt::format("/{:016x}", static_cast<std::uint64_t>(id));
 }
 
-Call::Call(http::Exchange& exchange)
-    : Steps(exchange, ErrorOf),
-      mask_(kHighBit | (exchange.context().overview.facts().cluster.value() % kHighBit)) {}
+// Each name has its own owner number. Threads share a lease, so that a circle of leases which wait
+// for each other need not be a deadlock, and must not be refused as one (S21).
+Take TakeOfName(const std::string& name, std::string_view note) {
+  return {
+      .claims = {Claim{name}}, .owner = OwnerId{paxos::Crc32c(name)}, .note = std::string(note)};
+}
+
+Call::Call(http::Exchange& exchange, Form form, leasing::KeyFollower& follower)
+    : Steps(exchange, RefusalFor(exchange.request(), form)),
+      form_(form),
+      follower_(&follower),
+      mask_(kHighBit | (exchange.context().overview.identity().cluster.value() % kHighBit)) {}
 
 std::int64_t Call::IdOf(LeaseId lease) const {
-  return static_cast<std::int64_t>(lease.value() ^ mask_);
+  return lease == LeaseId{} ? 0 : static_cast<std::int64_t>(lease.value() ^ mask_);
 }
 
 LeaseId Call::LeaseOf(std::int64_t id) const {
-  return LeaseId{static_cast<std::uint64_t>(id) ^ mask_};
+  return id == 0 ? LeaseId{} : LeaseId{static_cast<std::uint64_t>(id) ^ mask_};
 }
 
-http::JsonObject Call::Begin(std::optional<Token> revision) const {
-  const ServerFacts facts = exchange().context().overview.facts();
-  http::JsonObject header;
-  const auto add = [&header](std::string_view key, std::uint64_t number) {
-    header.Text(key, std::to_string(std::max<std::uint64_t>(number, 1)));
-  };
-  add("cluster_id", facts.cluster.value());
-  add("member_id", facts.status.node.value());
-  add("revision", revision.value_or(facts.totals.last_token).value());
-  add("raft_term", facts.status.promised.round);
-  return http::JsonObject().Json("header", header.Close());
+KeyValue Call::Show(const KeyRecord& key) const {
+  return {key.name,
+          NumberOf(key.created),
+          NumberOf(key.modified),
+          static_cast<std::int64_t>(key.writes),
+          key.bytes,
+          IdOf(key.lease)};
+}
+
+Header Call::Head(std::optional<Revision> revision) const {
+  const ServerIdentity server = exchange().context().overview.identity();
+  const auto not_zero = [](std::uint64_t number) { return std::max<std::uint64_t>(number, 1); };
+  return {not_zero(server.cluster.value()), not_zero(server.node.value()),
+          NumberOf(std::max(revision.value_or(feed().revision), Revision{1})),
+          not_zero(server.round)};
+}
+
+void Call::RefuseUnoffered(std::string_view what) const {
+  exchange().context().warn("an etcd client has asked " + exchange().request().path +
+                            " for what is not offered: " + std::string(what));
+  Refuse(Code::kUnimplemented,
+         std::string(what) +
+             ". This is Quorate, a lock service: of etcd's calls it has keys, watches, leases, "
+             "locks, elections, the list of members and the status.");
+}
+
+void Call::RefuseBeforeUpgrade() const {
+  RefuseUnoffered("Until all servers of the cluster are upgraded, a key can only be a lock");
+}
+
+paxos::Status Call::CheckSize(std::string_view bytes) {
+  if (bytes.size() <= kBodyBytesMax) return paxos::Status::Ok();
+  return {paxos::ErrorCode::kInvalidArgument, "etcdserver: request is too large: the limit is " +
+                                                  std::to_string(kBodyBytesMax) + " bytes"};
 }
 
 }  // namespace lockservice::doors::etcd

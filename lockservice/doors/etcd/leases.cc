@@ -1,9 +1,9 @@
 // The calls under lease/.
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "lockservice/doors/etcd/call.h"
-#include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::etcd {
 namespace {
@@ -19,13 +19,6 @@ std::int64_t WholeSeconds(paxos::Duration duration) {
   return std::chrono::floor<seconds>(duration).count();
 }
 
-http::JsonObject LeaseAnswer(const Call& call, std::int64_t id, std::int64_t ttl) {
-  http::JsonObject answer = call.Begin();
-  AddNumber(answer, "ID", id);
-  AddNumber(answer, "TTL", ttl);
-  return answer;
-}
-
 // Of the TTL that was asked for. The padding is not the client's to use.
 paxos::Duration TimeLeft(const Sight& sight) {
   const paxos::Duration asked = leasing::Unpadded(sight.lease->ttl);
@@ -34,66 +27,110 @@ paxos::Duration TimeLeft(const Sight& sight) {
   return std::clamp(asked - (sight.time - renewed), paxos::Duration{}, asked);
 }
 
-std::vector<std::string> KeysOf(const SessionView& session, std::int64_t id) {
-  std::vector<std::string> keys;
+// A hold without a key is listed as look.h shows it.
+std::set<std::string> KeysOf(const KeyPage& stored, const SessionView& session, std::int64_t id) {
+  std::set<std::string> keys;
+  std::set<std::string> claimed;
+  for (const KeyRecord& key : stored.keys) {
+    keys.insert(key.name);
+    if (key.tie) claimed.insert(key.tie->lock);
+  }
   for (const LockView& lock : session.holds) {
+    if (claimed.contains(lock.name)) continue;
     const bool has_owner_key = lock.holder && lock.holder->note == kLockNote;
-    const std::string key = has_owner_key ? OwnerKey{lock.name, id}.Text() : lock.name;
-    keys.push_back(http::JsonString(EncodeBase64(key)));
+    keys.insert(has_owner_key ? OwnerKey{lock.name, id}.Text() : lock.name);
   }
   return keys;
 }
 
-void AnswerWithKeys(const Call& call, LeaseId lease, const http::JsonObject& answer) {
-  call.Read(GetSession{lease}, [call, lease, answer](const ReadResult& read) {
-    const auto keys = KeysOf(std::get<SessionView>(read.reply), call.IdOf(lease));
-    call.Answer(keys.empty() ? answer : http::JsonObject(answer).List("keys", keys));
+void AnswerWithKeys(const Call& call, LeaseId lease, const LeaseResponse& response) {
+  call.Read(GetSession{lease}, [call, lease, response](const ReadResult& read) {
+    call.WaitFor(read.index, [call, lease, response, session = std::get<SessionView>(read.reply)] {
+      const ReadKeys of_lease{.list = {.detail = KeyDetail::kWithoutBytes}, .lease = lease};
+      const auto stored = call.feed().has_keys ? call.ListKeysNow(of_lease) : KeyPage{};
+      if (!stored.has_value()) return call.Fail(stored.error());
+      const std::set<std::string> keys = KeysOf(*stored, session, response.id);
+      LeaseResponse whole = response;
+      whole.keys.assign(keys.begin(), keys.end());
+      call.Answer(whole);
+    });
   });
 }
+
+// The stream ends when its client has sent the last request, and all are answered.
+class Renewals {
+ public:
+  explicit Renewals(const Call& call) : call_(call) {}
+
+  void Take(const OneLease& request) {
+    ++pending_;
+    call_.Renew(call_.LeaseOf(request.id), [this, id = request.id](const auto& ttl) {
+      const LeaseResponse response{call_.Head(), id, WholeSeconds(ttl.value_or(kEndless))};
+      if (call_.has_one_request()) return call_.Reply({.body = call_.Streamed(response)});
+      call_.Stream(response);
+      if (--pending_ == 0 && has_ended_) call_.exchange().EndStream();
+    });
+  }
+  void End() {
+    has_ended_ = true;
+    if (pending_ == 0) call_.exchange().EndStream();
+  }
+
+ private:
+  const Call call_;
+  std::size_t pending_ = 0;
+  bool has_ended_ = false;
+};
 
 }  // namespace
 
-void Grant(const Call& call, const Request& request) {
-  if (request.id != 0) return call.Reply(Unimplemented("A client cannot choose a lease's ID"));
+void Grant(const Call& call, GrantRequest request) {
+  if (request.id != 0) return call.RefuseUnoffered("A client cannot choose a lease's ID");
   const seconds ttl{std::max<std::int64_t>(request.ttl, 1)};
   // etcd's clients know this error by its exact text, so it cannot name the limit.
-  if (ttl > kAskedTtlMax)
-    return call.Reply(Error(Code::kOutOfRange, "etcdserver: too large lease TTL"));
+  if (ttl > kAskedTtlMax) return call.Refuse(Code::kOutOfRange, "etcdserver: too large lease TTL");
   call.Open(ttl, "", [call, ttl](LeaseId lease) {
-    call.Answer(LeaseAnswer(call, call.IdOf(lease), ttl.count()));
+    call.Answer(LeaseResponse{call.Head(), call.IdOf(lease), ttl.count()});
   });
 }
 
-// In etcd this is a stream, whose messages are wrapped and end with a new line.
-void KeepAlive(const Call& call, const Request& request) {
-  call.Renew(call.LeaseOf(request.id), [call, id = request.id](std::optional<milliseconds> ttl) {
-    const http::JsonObject result = LeaseAnswer(call, id, WholeSeconds(ttl.value_or(kEndless)));
-    call.Reply({.body = http::JsonObject().Json("result", result.Close()).Line()});
-  });
+void KeepAlive(const Call& call, OneLease request) {
+  Renewals& renewals = call.exchange().Keep<Renewals>(call);
+  call.Receive<OneLease>([&renewals](const OneLease& next) { renewals.Take(next); },
+                         [&renewals] { renewals.End(); });
+  renewals.Take(request);
 }
 
 // A broken lease is closed too, since its client has stopped using its locks.
-void Revoke(const Call& call, const Request& request) {
+void Revoke(const Call& call, OneLease request) {
   call.LookAt(call.LeaseOf(request.id), [call](const Sight& sight) {
-    if (!sight.IsOf(Door::kEtcd)) return call.Reply(Error(Code::kNotFound, kLeaseNotFound));
+    if (!sight.IsOf(Door::kEtcd)) return call.Refuse(Code::kNotFound, kLeaseNotFound);
     call.Act(CloseLease{sight.lease->id},
              [call, was_lost = sight.IsLost()](const OperationReply& reply) {
                if (was_lost || !std::holds_alternative<Leased>(reply))
-                 return call.Reply(Error(Code::kNotFound, kLeaseNotFound));
-               call.Answer(call.Begin());
+                 return call.Refuse(Code::kNotFound, kLeaseNotFound);
+               call.Answer(BareResponse{call.Head()});
              });
   });
 }
 
-void TimeToLive(const Call& call, const Request& request) {
-  call.LookAt(call.LeaseOf(request.id),
-              [call, id = request.id, wants_keys = request.keys](const Sight& sight) {
-                if (!sight.IsOf(Door::kEtcd) || sight.IsLost())
-                  return call.Answer(LeaseAnswer(call, id, -1));
-                http::JsonObject answer = LeaseAnswer(call, id, WholeSeconds(TimeLeft(sight)));
-                AddNumber(answer, "grantedTTL", WholeSeconds(leasing::Unpadded(sight.lease->ttl)));
-                wants_keys ? AnswerWithKeys(call, sight.lease->id, answer) : call.Answer(answer);
-              });
+void TimeToLive(const Call& call, OneLease request) {
+  call.LookAt(call.LeaseOf(request.id), [call, request](const Sight& sight) {
+    if (!sight.IsOf(Door::kEtcd) || sight.IsLost())
+      return call.Answer(LeaseResponse{call.Head(), request.id, -1});
+    const LeaseResponse response{call.Head(), request.id, WholeSeconds(TimeLeft(sight)),
+                                 WholeSeconds(leasing::Unpadded(sight.lease->ttl))};
+    request.keys ? AnswerWithKeys(call, sight.lease->id, response) : call.Answer(response);
+  });
+}
+
+void ListLeases(const Call& call, NoFields /*request*/) {
+  call.CatchUp([call] {
+    LeasesResponse response{call.Head()};
+    for (const LeaseId lease : call.gateway().PeekLeases(call.exchange().caller()))
+      response.leases.push_back({call.IdOf(lease)});
+    call.Answer(response);
+  });
 }
 
 }  // namespace lockservice::doors::etcd

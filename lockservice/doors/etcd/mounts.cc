@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <memory>
 #include <utility>
 
 #include "lockservice/doors/etcd/call.h"
@@ -10,56 +11,82 @@
 namespace lockservice::doors::etcd {
 namespace {
 
-// The password is a token of the access rules. It is answered as it came, and the client sends it
-// with each call, so that any server can check it.
-void Authenticate(const Call& call, const Request& request) {
-  Credentials credentials = call.exchange().credentials();
-  credentials.user = request.name;
-  credentials.token = request.password;
-  if (request.password.empty() ||
-      !call.exchange().context().gateway.Admit(credentials).has_value()) {
-    return call.Reply(Error(Code::kInvalidArgument,
-                            "etcdserver: authentication failed, invalid user ID or password"));
-  }
-  call.Answer(call.Begin().Text("token", request.password));
+template <class Request>
+void ParseFor(void (*serve)(const Call&, Request), const Call& call) {
+  std::optional<Request> request = call.Parse<Request>(call.exchange().request().body);
+  if (request) serve(call, *std::move(request));
+}
+
+template <auto kServe>
+void Parsed(const Call& call) {
+  ParseFor(kServe, call);
 }
 
 struct Route {
-  std::string_view path;
-  // The request lives as long as the exchange.
-  void (*serve)(const Call&, const Request&);
+  std::string_view path;  // of JSON, behind "/v3"
+  std::string_view method;
+  void (*serve)(const Call&);
 };
 
-constexpr std::array kRoutes{Route{"/lease/grant", Grant},
-                             Route{"/lease/keepalive", KeepAlive},
-                             Route{"/lease/revoke", Revoke},
-                             Route{"/kv/lease/revoke", Revoke},
-                             Route{"/lease/timetolive", TimeToLive},
-                             Route{"/kv/lease/timetolive", TimeToLive},
-                             Route{"/kv/range", Range},
-                             Route{"/kv/deleterange", DeleteRange},
-                             Route{"/kv/txn", Txn},
-                             Route{"/lock/lock", Lock},
-                             Route{"/lock/unlock", Unlock},
-                             Route{"/auth/authenticate", Authenticate}};
+constexpr std::array kRoutes{
+    Route{"/kv/range", "/etcdserverpb.KV/Range", Parsed<Range>},
+    Route{"/kv/put", "/etcdserverpb.KV/Put", Parsed<Put>},
+    Route{"/kv/deleterange", "/etcdserverpb.KV/DeleteRange", Parsed<DeleteRange>},
+    Route{"/kv/txn", "/etcdserverpb.KV/Txn", Parsed<Txn>},
+    Route{"/watch", "/etcdserverpb.Watch/Watch", Parsed<Watch>},
+    Route{"/lease/grant", "/etcdserverpb.Lease/LeaseGrant", Parsed<Grant>},
+    Route{"/lease/keepalive", "/etcdserverpb.Lease/LeaseKeepAlive", Parsed<KeepAlive>},
+    Route{"/lease/revoke", "/etcdserverpb.Lease/LeaseRevoke", Parsed<Revoke>},
+    Route{"/lease/timetolive", "/etcdserverpb.Lease/LeaseTimeToLive", Parsed<TimeToLive>},
+    Route{"/lease/leases", "/etcdserverpb.Lease/LeaseLeases", Parsed<ListLeases>},
+    Route{"/kv/lease/revoke", "", Parsed<Revoke>},
+    Route{"/kv/lease/timetolive", "", Parsed<TimeToLive>},
+    Route{"/kv/lease/leases", "", Parsed<ListLeases>},
+    Route{"/lock/lock", "/v3lockpb.Lock/Lock", Parsed<Lock>},
+    Route{"/lock/unlock", "/v3lockpb.Lock/Unlock", Parsed<Unlock>},
+    Route{"/election/campaign", "/v3electionpb.Election/Campaign", Parsed<Campaign>},
+    Route{"/election/proclaim", "/v3electionpb.Election/Proclaim", Parsed<Proclaim>},
+    Route{"/election/resign", "/v3electionpb.Election/Resign", Parsed<Resign>},
+    Route{"/election/leader", "/v3electionpb.Election/Leader", Parsed<ShowLeader>},
+    Route{"/election/observe", "/v3electionpb.Election/Observe", Parsed<Observe>},
+    Route{"/cluster/member/list", "/etcdserverpb.Cluster/MemberList", Parsed<ListMembers>},
+    Route{"/maintenance/status", "/etcdserverpb.Maintenance/Status", Parsed<ShowStatus>},
+    Route{"/maintenance/alarm", "/etcdserverpb.Maintenance/Alarm", Parsed<ListAlarms>},
+    Route{"/auth/authenticate", "/etcdserverpb.Auth/Authenticate", Parsed<Authenticate>}};
 
-void ServeCall(http::Exchange& exchange) {
-  const http::HttpRequest& asked = exchange.request();
-  const std::string_view path = std::string_view(asked.path).substr(asked.path.find('/', 1));
-  const auto* route = std::find_if(kRoutes.begin(), kRoutes.end(),
-                                   [path](const Route& each) { return each.path == path; });
-  if (route == kRoutes.end()) return exchange.Reply(Unimplemented("There is no such call here"));
+void ServeCall(const Call& call, Form form) {
+  const http::HttpRequest& asked = call.exchange().request();
+  const std::string_view path = asked.path;
+  const auto* route =
+      form == Form::kGrpc
+          ? std::ranges::find(kRoutes, path, &Route::method)
+          : std::ranges::find(kRoutes, path.substr(path.find('/', 1)), &Route::path);
+  if (route == kRoutes.end()) return call.RefuseUnoffered("There is no such call here");
   if (asked.method != "POST")
-    return exchange.Reply({405, "Method Not Allowed\n", "text/plain", {{"Allow", "POST"}}});
-  paxos::Result<Request> request = ParseRequest(asked.body);
-  if (!request.has_value()) return exchange.Reply(ErrorOf(request.error()));
-  route->serve(Call(exchange), exchange.Keep<Request>(*std::move(request)));
+    return call.Reply({405, "Method Not Allowed\n", "text/plain", {{"Allow", "POST"}}});
+  route->serve(call);
+}
+
+http::Mount MountOf(Form form, std::vector<std::string> paths) {
+  return {
+      .paths = std::move(paths),
+      .door = Door::kEtcd,
+      .serve = [form, follower = std::make_shared<leasing::KeyFollower>()](
+                   http::Exchange& exchange) { ServeCall(Call(exchange, form, *follower), form); },
+      .refuse =
+          [form](const paxos::Status& /*why*/) {
+            return Error(form, Code::kUnauthenticated, "etcdserver: invalid auth token");
+          },
+      .is_grpc = form == Form::kGrpc};
 }
 
 // As in etcd, health is JSON that calls itself plain text.
 void ServePublic(http::Exchange& exchange) {
-  if (exchange.request().path == "/version")
-    return exchange.Reply({.body = R"({"etcdserver":"3.4.0","etcdcluster":"3.4.0"})"});
+  if (exchange.request().path == "/version") {
+    http::JsonObject version;
+    version.Text("etcdserver", kEtcdVersion).Text("etcdcluster", kEtcdVersion);
+    return exchange.Reply({.body = version.Close()});
+  }
   const bool is_healthy = !http::WhyNotReady(exchange.context().overview.facts());
   exchange.Reply({is_healthy ? 200 : 503,
                   http::JsonObject().Text("health", is_healthy ? "true" : "false").Close(),
@@ -68,14 +95,9 @@ void ServePublic(http::Exchange& exchange) {
 
 }  // namespace
 
-http::Mount CallsMount() {
-  return {.paths = {"/v3/*", "/v3beta/*", "/v3alpha/*"},
-          .door = Door::kEtcd,
-          .serve = ServeCall,
-          .refuse = [](const paxos::Status& /*why*/) {
-            return Error(Code::kUnauthenticated, "etcdserver: invalid auth token");
-          }};
-}
+http::Mount CallsMount() { return MountOf(Form::kJson, {"/v3/*", "/v3beta/*", "/v3alpha/*"}); }
+
+http::Mount GrpcMount() { return MountOf(Form::kGrpc, {"/*"}); }
 
 http::Mount PublicMount() {
   return {.paths = {"/version", "/health"},

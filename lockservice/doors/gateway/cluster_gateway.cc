@@ -54,15 +54,6 @@ paxos::Status GrantedInVain() {
       "the lock was granted, but the cluster answered too slowly for its TTL; it ends by itself"};
 }
 
-void CountGrant(DoorCounts& counts, paxos::Duration waited) {
-  const double seconds = std::chrono::duration<double>(waited).count();
-  const auto* bucket =
-      std::lower_bound(kWaitBucketSeconds.begin(), kWaitBucketSeconds.end(), seconds);
-  ++counts.grants;
-  ++counts.waits.at(static_cast<std::size_t>(bucket - kWaitBucketSeconds.begin()));
-  counts.wait_seconds += seconds;
-}
-
 }  // namespace
 
 ClusterGateway::ClusterGateway(Platform& platform, const Server& server, Access& access,
@@ -183,7 +174,8 @@ paxos::Result<KeyPage> ClusterGateway::PeekKeys(const Caller& caller, const Read
 
 KeyFeed ClusterGateway::feed() const {
   return {server_.applied(), server_.locks().last_token(), server_.locks().oldest_revision(),
-          server_.locks().key_history()};
+          server_.locks().key_history(),
+          server_.node().replica().learner().position().levels.machine >= kKeysLevel};
 }
 
 Pending ClusterGateway::WhenApplied(paxos::CommandIndex index, OnApplied on_applied) {
@@ -292,6 +284,17 @@ void ClusterGateway::FollowApplied() {
   }
 }
 
+// Followers learn of a commit with the leader's next message, which in a quiet cluster is its next
+// heartbeat. Their watchers should not wait that long, and a read makes the leader send one.
+void ClusterGateway::SpreadChanges() {
+  const Revision newest = server_.locks().key_history().newest();
+  if (spreading_ != 0 || std::exchange(spread_, newest) == newest) return;
+  if (leader_ != server_.node().replica().options().self) return;
+  spreading_ = ++last_id_;
+  lanes_.at(1).Read(platform_.Now(), spreading_, GetTotals{}, kPatience);
+  wants_turn_ = true;
+}
+
 // The clock may also have missed that much, so a grant that is on its way may be later than it
 // seems.
 void ClusterGateway::OnResume(paxos::Instant /*now*/) {
@@ -308,6 +311,7 @@ paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
   FollowMembers();
   FollowQuorum();
   FollowApplied();
+  SpreadChanges();
   for (auto& [id, why] : std::exchange(refusals_, {})) Finish(id, std::move(why));
   return std::exchange(wants_turn_, false) ? now : paxos::kNever;
 }
@@ -315,6 +319,7 @@ paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
 // ---- from a lane back to the door that asked ------------------------------------------------
 
 void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
+  if (id == spreading_) spreading_ = 0;
   const auto found = asked_.find(id);
   if (found == asked_.end()) return;
   Asked& asked = found->second;
@@ -402,7 +407,7 @@ void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply> repl
   if (!reply.has_value()) {
     static_cast<void>(Count(asked.tenant.door, reply.error()));
   } else if (asked.taking && std::holds_alternative<Leased>(*reply)) {
-    CountGrant(counts, platform_.Now() - asked.came);
+    CountGrant(asked.tenant.door, platform_.Now() - asked.came);
   } else if (asked.taking) {
     ++counts.busy;
   }
@@ -441,6 +446,16 @@ ClusterGateway::Asked ClusterGateway::Remove(std::uint64_t id) {
   Asked asked = std::move(asked_.extract(id).mapped());
   bytes_.at(static_cast<std::size_t>(asked.kind)) -= asked.bytes;
   return asked;
+}
+
+void ClusterGateway::CountGrant(Door door, paxos::Duration waited) {
+  DoorCounts& counts = CountsOf(door);
+  const double seconds = std::chrono::duration<double>(waited).count();
+  const auto* bucket =
+      std::lower_bound(kWaitBucketSeconds.begin(), kWaitBucketSeconds.end(), seconds);
+  ++counts.grants;
+  ++counts.waits.at(static_cast<std::size_t>(bucket - kWaitBucketSeconds.begin()));
+  counts.wait_seconds += seconds;
 }
 
 paxos::Status ClusterGateway::Count(Door door, paxos::Status status) {

@@ -50,9 +50,13 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   Pending Read(const Caller& caller, Query query, OnRead on_read) override;
   paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) override;
   paxos::Result<KeyPage> PeekKeys(const Caller& caller, const ReadKeys& read) override;
+  [[nodiscard]] std::vector<LeaseId> PeekLeases(const Caller& caller) const override {
+    return server_.locks().LeasesOf(caller.tenant());
+  }
   [[nodiscard]] KeyFeed feed() const override;
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override;
   void CountBusy(Door door) override { ++CountsOf(door).busy; }
+  void CountGrant(Door door, paxos::Duration waited) override;
   [[nodiscard]] paxos::Status CheckReady() const override;
   [[nodiscard]] bool is_cut_off() const override { return is_cut_off_; }
 
@@ -101,6 +105,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   void FollowMembers();
   void FollowQuorum();
   void FollowApplied();
+  void SpreadChanges();
 
   Pending Refuse(Asked asked, paxos::Status why);
   Pending Keep(Asked asked);
@@ -130,6 +135,8 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   std::map<std::uint64_t, std::pair<paxos::CommandIndex, OnApplied>> awaiting_;  // WhenApplied
   std::set<std::pair<paxos::CommandIndex, std::uint64_t>> awaited_;  // the same, by index
   std::uint64_t last_id_ = 0;
+  Revision spread_{};                   // the newest change of a key that followers were told of
+  std::uint64_t spreading_ = 0;         // the read that tells them
   std::array<std::size_t, 3> bytes_{};  // of `asked_`, by kind
   paxos::Instant judged_at_{};
   paxos::Instant sent_at_{};

@@ -45,6 +45,11 @@ ServerFacts ClusterOverview::facts() const {
   return facts;
 }
 
+ServerIdentity ClusterOverview::identity() const {
+  const paxos::Replica& replica = server_.node().replica();
+  return {options_.cluster, replica.options().self, replica.acceptor().promised().round};
+}
+
 paxos::MembersStatus ClusterOverview::membership() const {
   return server_.node().members(platform_.Now());
 }
@@ -59,6 +64,7 @@ std::vector<Member> ClusterOverview::Members() {
   for (const paxos::MemberInfo& info : known.members) {
     Member& member = members.emplace_back(
         Member{info.node, info.name, info.client_address, {}, {}, info.role, info.priority});
+    member.peer_address = info.peer_address;
     if (info.node == own.node) member.status = own;
     const auto asker = askers_.find(info.node);
     if (asker == askers_.end()) continue;

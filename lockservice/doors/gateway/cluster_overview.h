@@ -27,6 +27,7 @@ class ClusterOverview final : public Overview {
                   OverviewOptions options);
 
   [[nodiscard]] ServerFacts facts() const override;
+  [[nodiscard]] ServerIdentity identity() const override;
   [[nodiscard]] const DoorCounts& counts(Door door) const override { return gateway_.counts(door); }
   [[nodiscard]] paxos::MembersStatus membership() const override;
   [[nodiscard]] std::optional<paxos::LogTime> DeadlineOf(paxos::SessionId session) const override {

@@ -44,7 +44,8 @@ class Exchange {
   // The whole response. This and the next four do nothing once the exchange has ended.
   virtual void Reply(HttpResponse response) = 0;
 
-  // Or a response in pieces, of which `head.body` is the first.
+  // Or a response in pieces, of which `head.body` is the first. Only the first BeginStream counts.
+  // In gRPC each piece is a message, and a Reply in the middle gives the stream its error.
   virtual void BeginStream(HttpResponse head) = 0;
   virtual void Write(std::string_view bytes) = 0;
   // Calls `then` from the loop, as soon as the socket has taken what was written. A handler that
@@ -52,10 +53,16 @@ class Exchange {
   virtual void WhenDrained(Callback then) = 0;
   virtual void EndStream() = 0;
 
+  // Only gRPC's requests come in pieces, of which request().body is the first. `then` gets each
+  // later one, and none behind the last.
+  using OnPiece = std::function<void(std::optional<std::string_view>)>;
+  virtual void WhenReceived(OnPiece /*then*/) {}
+
   // As in Gateway, for caller(). The exchange keeps the Pending.
   virtual void Call(Operation operation, std::optional<paxos::Duration> wait_max,
                     Gateway::OnReply on_reply) = 0;
   virtual void Read(Query query, Gateway::OnRead on_read) = 0;
+  virtual void WhenApplied(paxos::CommandIndex index, Gateway::OnApplied on_applied) = 0;
   [[nodiscard]] paxos::Result<StaleResult> Peek(const Query& query) const {
     return context().gateway.Peek(caller(), query);
   }
@@ -94,6 +101,7 @@ struct Mount {
   bool is_public = false;
   // The response to credentials that Gateway::Admit refuses. Unset: 401 with our own JSON.
   std::function<HttpResponse(const paxos::Status&)> refuse{};
+  bool is_grpc = false;  // it gets the calls of gRPC, and the others get all else
 };
 
 }  // namespace lockservice::doors::http

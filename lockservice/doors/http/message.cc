@@ -1,5 +1,7 @@
 #include "lockservice/doors/http/message.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "lockservice/doors/http/json_object.h"
@@ -32,6 +34,14 @@ HttpResponse ErrorResponse(int status, std::string_view code, std::string_view m
   if (status == 401) response.headers.push_back({"WWW-Authenticate", "Bearer realm=\"quorate\""});
   if (status == 503) response.headers.push_back({"Retry-After", "1"});
   return response;
+}
+
+HttpResponse GrpcError(int code, std::string_view message) {
+  std::string escaped;
+  for (const char c : message)
+    escaped +=
+        c < ' ' || c > '~' || c == '%' ? fmt::format("%{:02X}", c & 0xff) : std::string(1, c);
+  return {.headers = {{"grpc-status", std::to_string(code)}, {"grpc-message", std::move(escaped)}}};
 }
 
 paxos::Result<Fields> ParseForm(std::string_view text) {

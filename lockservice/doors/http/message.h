@@ -42,6 +42,9 @@ struct HttpResponse {
 // {"error": code, "message": message}. A 401 gets WWW-Authenticate, and a 503 Retry-After.
 HttpResponse ErrorResponse(int status, std::string_view code, std::string_view message);
 
+// How a call of gRPC fails.
+HttpResponse GrpcError(int code, std::string_view message);
+
 // "a=1&b=x+y%21". kInvalidArgument: a '%' without two hexadecimal digits, or too many fields.
 paxos::Result<Fields> ParseForm(std::string_view text);
 // None: a '%' without two hexadecimal digits. A '+' stays.

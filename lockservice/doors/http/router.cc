@@ -13,6 +13,7 @@ std::vector<Mount> AllMounts() {
   mounts.push_back(ApiMount());
   mounts.push_back(etcd::PublicMount());
   mounts.push_back(etcd::CallsMount());
+  mounts.push_back(etcd::GrpcMount());
   mounts.push_back(consul::CallsMount());
   mounts.push_back(console::ConsoleMount());
   return mounts;

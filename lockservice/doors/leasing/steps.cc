@@ -1,6 +1,9 @@
 #include "lockservice/doors/leasing/steps.h"
 
+#include <memory>
 #include <utility>
+
+#include "lockservice/access/demands.h"
 
 namespace lockservice::doors::leasing {
 namespace {
@@ -8,6 +11,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr int kRenewalsMax = 3;
+constexpr std::chrono::seconds kCatchingUpMax{10};
 
 Sight SightOf(const ReadResult& read) {
   return {std::get<LeaseView>(read.reply), read.index, read.log_time};
@@ -23,6 +27,12 @@ paxos::Status TooSlow() {
 
 }  // namespace
 
+paxos::Status ListingIsTooLarge() {
+  return {paxos::ErrorCode::kInvalidArgument, "the keys take more than " +
+                                                  std::to_string(kListingBytesMax >> 20) +
+                                                  " MiB; ask for fewer at a time"};
+}
+
 void Steps::Fail(const paxos::Status& why) const {
   using paxos::ErrorCode;
   const bool says_nothing_done =
@@ -37,6 +47,10 @@ bool Steps::MayActOn(const LeaseFacts& lease) const {
   if (lease.tenant == exchange_->caller().tenant()) return true;
   Fail(OfAnotherUser());
   return false;
+}
+
+bool Steps::MayRead(std::string_view prefix) const {
+  return IsMet({Right::kRead, Reach::kPrefix, prefix}, gateway().RightsOf(exchange_->caller()));
 }
 
 void Steps::Read(Query query, Then<ReadResult> then) const {
@@ -65,6 +79,61 @@ std::optional<Sight> Steps::Glance(const std::string& name) const {
   return peeked.has_value() ? std::optional(SightOf(*peeked)) : std::nullopt;
 }
 
+paxos::Result<std::optional<KeyRecord>> Steps::FindKey(const std::string& name) const {
+  paxos::Result<KeyPage> page = gateway().PeekKeys(exchange_->caller(), {.list = {{name}}});
+  if (!page.has_value()) return page.error();
+  if (page->keys.empty() || !feed().has_keys) return std::optional<KeyRecord>();
+  return std::optional(std::move(page->keys.front()));
+}
+
+paxos::Result<KeyPage> Steps::ListKeysNow(ReadKeys read) const {
+  if (!feed().has_keys) {
+    return paxos::Status(paxos::ErrorCode::kUnavailable,
+                         "keys need all servers of the cluster to be upgraded");
+  }
+  read.weight_max = kListingBytesMax;
+  paxos::Result<KeyPage> page = gateway().PeekKeys(exchange_->caller(), read);
+  const bool is_cut = page.has_value() && page->more &&
+                      (read.list.limit == 0 || page->keys.size() < read.list.limit);
+  if (is_cut) return ListingIsTooLarge();
+  return page;
+}
+
+void Steps::CatchUp(Then<> then) const {
+  Read(GetTotals{},
+       [*this, then = std::move(then)](const ReadResult& read) { WaitFor(read.index, then); });
+}
+
+void Steps::WaitFor(paxos::CommandIndex index, Then<> then) const {
+  if (feed().applied >= index) return then();
+  const auto is_done = std::make_shared<bool>(false);
+  exchange_->After(kCatchingUpMax, [*this, is_done] {
+    if (!*is_done) Fail({paxos::ErrorCode::kUnavailable, "this server is too far behind"});
+  });
+  exchange_->WhenApplied(index, [*this, is_done, then = std::move(then)](const paxos::Status& why) {
+    *is_done = true;
+    why.ok() ? then() : Fail(why);
+  });
+}
+
+void Steps::WithKeys(Then<bool> then) const {
+  if (feed().has_keys) return then(true);
+  CatchUp([*this, then = std::move(then)] { then(feed().has_keys); });
+}
+
+void Steps::Edit(EditKeys edit, LeaseId believed, Then<Edited> then) const {
+  Act(std::move(edit), [*this, believed, sent = Now(), then = std::move(then)](const auto& reply) {
+    const auto* edited = std::get_if<Edited>(&reply);
+    if (edited == nullptr) return Fail({paxos::ErrorCode::kInternal, "no key was edited"});
+    if (edited->fault != EditFault::kNone) return then(*edited);
+    exchange_->NoteEffect();
+    if (believed == LeaseId{} || !IsLate(sent, {})) return then(*edited);
+    LookAt(believed, [*this, believed, then, late = *edited](const Sight& sight) {
+      sight.IsLive(believed) ? then(late) : Fail(TooSlow());
+    });
+  });
+}
+
 void Steps::Act(LeaseAction action, Then<OperationReply> then) const {
   Send({{}, std::move(action)}, std::move(then));
 }
@@ -86,9 +155,7 @@ void Steps::Send(LeaseCall call, Then<OperationReply> then) const {
 }
 
 // It jumps ahead at a resume, since the clock may have missed a part of the suspend.
-paxos::Instant Steps::Now() const {
-  return exchange_->now() + exchange_->context().gateway.clock_excess();
-}
+paxos::Instant Steps::Now() const { return exchange_->now() + gateway().clock_excess(); }
 
 // An answer may use up half of the padding. The rest is for the way to the client and for drift.
 bool Steps::IsLate(paxos::Instant sent, milliseconds asked) const {
@@ -129,7 +196,7 @@ void Steps::Try(TakeInLease in, Then<Tried> then) const {
   const std::string name = in.take.claims.front().name;
   in.take.queueing = Queueing::kTry;
   paxos::Status fit = Validate(in.take);
-  if (fit.ok()) fit = exchange_->context().gateway.Permit(exchange_->caller(), Right::kTake, name);
+  if (fit.ok()) fit = Permit(Right::kTake, name);
   if (!fit.ok()) return Fail(fit);
   const std::optional<Sight> glanced = Glance(name);
   if (!glanced || glanced->is_free) return TakeNow(in, std::move(then));
@@ -137,7 +204,7 @@ void Steps::Try(TakeInLease in, Then<Tried> then) const {
     if (sight.is_free) return TakeNow(in, then);
     // Consul tells a session that holds the key already that it has got it.
     if (!sight.IsOf(Door::kConsul) || !sight.IsLive(in.lease))
-      exchange_->context().gateway.CountBusy(exchange_->caller().door);
+      gateway().CountBusy(exchange_->caller().door);
     then({.busy = sight});
   });
 }

@@ -24,6 +24,15 @@ constexpr std::chrono::milliseconds Unpadded(std::chrono::milliseconds padded) {
 // A lease that is given this TTL expires at once, so that its locks get their lock-delay.
 inline constexpr std::chrono::milliseconds kTtlOfEnded{1};
 
+// Of the keys in one answer, by their weight.
+inline constexpr std::size_t kListingBytesMax = std::size_t{16} << 20;
+paxos::Status ListingIsTooLarge();
+
+// The key has a claim on a lock in X.
+inline bool HoldsAlone(const KeyRecord& key) {
+  return key.HasClaim() && key.tie->mode == Mode::kExclusive;
+}
+
 // A LeaseView, and when it was true.
 struct Sight : LeaseView {
   paxos::CommandIndex index{};
@@ -52,11 +61,19 @@ class Steps {
   Steps(http::Exchange& exchange, Refusal refusal) : exchange_(&exchange), refusal_(refusal) {}
 
   [[nodiscard]] http::Exchange& exchange() const { return *exchange_; }
+  [[nodiscard]] Gateway& gateway() const { return exchange_->context().gateway; }
+  [[nodiscard]] KeyFeed feed() const { return gateway().feed(); }
   void Reply(http::HttpResponse response) const { exchange_->Reply(std::move(response)); }
   // It never says that nothing was done once an earlier step has had an effect.
   void Fail(const paxos::Status& why) const;
   // Fails if the lease is another user's.
   [[nodiscard]] bool MayActOn(const LeaseFacts& lease) const;
+
+  [[nodiscard]] paxos::Status Permit(Right right, std::string_view prefix) const {
+    return gateway().Permit(exchange_->caller(), right, prefix);
+  }
+  // Asking is no refusal, so it is neither counted nor logged.
+  [[nodiscard]] bool MayRead(std::string_view prefix) const;
 
   // These three are linearizable, and write nothing to the log.
   void Read(Query query, Then<ReadResult> then) const;
@@ -65,6 +82,20 @@ class Steps {
   // From this server's own state.
   [[nodiscard]] std::optional<Sight> Glance(const std::string& name) const;
 
+  // Likewise. Below kKeysLevel the first finds no key, and the second gives kUnavailable. It gives
+  // no page that is cut short by its size.
+  [[nodiscard]] paxos::Result<std::optional<KeyRecord>> FindKey(const std::string& name) const;
+  [[nodiscard]] paxos::Result<KeyPage> ListKeysNow(ReadKeys read) const;
+  // In `then`, this server's own state has all that was answered before the call.
+  void CatchUp(Then<> then) const;
+  // Or all up to this index.
+  void WaitFor(paxos::CommandIndex index, Then<> then) const;
+  // Says whether the log has reached kKeysLevel, also at a server that is behind.
+  void WithKeys(Then<bool> then) const;
+
+  // If the edit makes its client believe in a lease, an answer that is late comes only while that
+  // lease is alive.
+  void Edit(EditKeys edit, LeaseId believed, Then<Edited> then) const;
   // Fails if the lease is another tenant's. A take may wait for as long as the client does.
   void Act(LeaseAction action, Then<OperationReply> then) const;
   // Of another user's Consul session. Only an administrator may.

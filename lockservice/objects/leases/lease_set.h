@@ -52,6 +52,7 @@ class LeaseSet {
   [[nodiscard]] LeaseView Answer(const DescribeLease& describe) const;
   [[nodiscard]] bool IsAlive(LeaseId lease) const { return leases_.contains(lease); }
   [[nodiscard]] std::size_t size() const { return leases_.size(); }
+  [[nodiscard]] const std::map<LeaseId, LeaseFacts>& all() const { return leases_; }
   // The waits that the session has begun for leases.
   [[nodiscard]] std::size_t WeightOf(paxos::SessionId session) const;
   [[nodiscard]] std::optional<paxos::LogTime> next_due() const;

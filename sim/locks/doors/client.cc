@@ -185,6 +185,11 @@ NodeId DoorClient::PickServer() {
 
 void DoorClient::OnLinkUp(Instant now, LinkId link) {
   pool_[link] = *line();
+  std::erase_if(carriers_, [this](const auto& carrier) {
+    return std::ranges::none_of(pool_,
+                                [&](auto& each) { return each.second.socket == carrier.first; });
+  });
+  if (dialect_.make_carrier != nullptr) carriers_[line()->socket] = dialect_.make_carrier();
   wires_.OnDialed(line()->socket, dialect_.port);
   Send(now);
 }
@@ -202,9 +207,13 @@ void DoorClient::Send(Instant now) {
   if (!request.is_repeated) request.until_before = until_;
   if (request.step == DoorStep::kRetime) Believe(std::min(until_, now + Trusted(attempt_->ttl)));
   if (request.step == DoorStep::kRelease) Believe(Instant::min());
-  const std::size_t first = random_.Chance(1, 4) ? random_.Between(1, request.bytes.size() - 1) : 0;
-  if (first > 0) cluster().sockets().SendToServer(*request.socket, request.bytes.substr(0, first));
-  cluster().sockets().SendToServer(*request.socket, request.bytes.substr(first));
+  const auto carrier = carriers_.find(*request.socket);
+  const std::string bytes =
+      carrier != carriers_.end() ? carrier->second->Wrap(request.bytes) : request.bytes;
+  if (bytes.empty()) return;
+  const std::size_t first = random_.Chance(1, 4) ? random_.Between(1, bytes.size() - 1) : 0;
+  if (first > 0) cluster().sockets().SendToServer(*request.socket, bytes.substr(0, first));
+  cluster().sockets().SendToServer(*request.socket, bytes.substr(first));
 }
 
 DoorClient::Request DoorClient::TakeRequest() {
@@ -260,13 +269,20 @@ void DoorClient::OnLinkDown(Instant now, LinkId link) {
 void DoorClient::OnMessage(const Line& from, const std::string& bytes) {
   using enum DoorAnswer::Kind;
   Turn([&](Instant now) {
+    const auto carrier = carriers_.find(from.socket);
+    const std::string heard = carrier != carriers_.end() ? carrier->second->Unwrap(bytes) : bytes;
     if (!request_ || request_->socket != from.socket) return;
-    request_->answer += bytes;
+    request_->answer += heard;
     const std::optional<DoorAnswer> answer =
         dialect_.hear(request_->step, *attempt_, request_->answer);
     if (!answer) return;
     TellJudge(now, from.node, *answer);
-    failures_ = answer->kind >= kNothingDone ? failures_ + 1 : int{answer->kind == kBusy};
+    failures_ = answer->kind >= kNothingDone
+                    ? failures_ + 1
+                    : int{answer->kind == kBusy || answer->kind == kQueued};
+    // [U1] The level stays if a member has died before its upgrade.
+    if (is_winding_down_ && answer->kind == kRefused)
+      is_done_ = cluster().invariants().log().levels().machine < dialect_.level;
     const bool did_nothing = answer->kind == kNothingDone || answer->kind == kRefused;
     if (answer->kind == kUnknown || (did_nothing && (request_->is_repeated || is_winding_down_)))
       DropRequest();
@@ -302,6 +318,10 @@ void DoorClient::OnAnswer(Instant now, const Request& request, const DoorAnswer&
     return OnReleased();
   }
   if (request.step == DoorStep::kTryMore && answer.kind == kBusy) return;
+  if (answer.kind == kQueued) {
+    next_step_ = random_.Chance(1, 6) ? DoorStep::kRelease : DoorStep::kAskToken;
+    return;
+  }
   if (answer.kind == kYes) return OnYes(now, request, answer);
   if (answer.kind != kBusy || request.is_repeated || random_.Chance(1, 4)) return attempt_.reset();
   if (Has(DoorStep::kOpen) && !is_winding_down_ && random_.Chance(1, 4))

@@ -97,6 +97,7 @@ class DoorClient final : public ClientHost {
   const DoorClientOptions options_;
   Random random_{0};
   std::map<LinkId, Line> pool_;
+  std::map<SocketId, std::unique_ptr<Carrier>> carriers_;
   std::uint64_t pool_max_ = 1;
   LinkId last_link_{};
   NodeId server_{};          // that it has used last

@@ -4,12 +4,13 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "lockservice/token.h"
+#include "lockservice/objects/lease.h"
 #include "paxos/random.h"
 #include "sim/locks/doors/wires.h"
 
@@ -67,12 +68,14 @@ struct DoorSight {
   bool is_live = false;        // and neither broken nor given up
   lockservice::Token token{};  // 0: it does not say
   std::optional<std::string> note{};
+  bool misses_recipes = false;  // they have keys of other names
 };
 
 struct DoorAnswer {
   enum class Kind : std::uint8_t {
     kYes,
     kBusy,     // somebody holds the lock
+    kQueued,   // likewise, and the client's key waits behind the holder's
     kLost,     // the lock or the lease is not this client's any more
     kRefused,  // by a rule, and nothing was done
     kNothingDone,
@@ -90,6 +93,17 @@ struct DoorAnswer {
   std::optional<Duration> age_max{};  // of that state, if it may be stale
 };
 
+// Of one connection whose bytes are not those that its dialect says and hears.
+class Carrier {
+ public:
+  virtual ~Carrier() = default;
+  // Empty: the connection takes no more requests.
+  virtual std::string Wrap(std::string_view request) = 0;
+  // Empty, or a whole answer.
+  virtual std::string Unwrap(std::string_view bytes) = 0;
+};
+std::unique_ptr<Carrier> MakeGrpcCarrier();
+
 struct Dialect {
   std::string_view name{};
   DoorPort port{};
@@ -103,15 +117,20 @@ struct Dialect {
   // None: the answer is not complete yet. A failed check if it makes no sense.
   std::optional<DoorAnswer> (*hear)(DoorStep step, const DoorAttempt& attempt,
                                     std::string_view bytes) = nullptr;
+  std::unique_ptr<Carrier> (*make_carrier)() = nullptr;
+  std::uint32_t level = lockservice::kLeasesLevel;  // below it, the door grants it nothing
 };
 
 Dialect RedisDialect();
 Dialect HttpDialect();
 Dialect EtcdDialect();
+Dialect GrpcDialect();
+Dialect MutexDialect();  // the recipe of clientv3 and etcdctl
 Dialect ConsulDialect();
 
 inline std::vector<Dialect> AllDialects() {
-  return {RedisDialect(), HttpDialect(), EtcdDialect(), ConsulDialect()};
+  return {RedisDialect(),  HttpDialect(), EtcdDialect(),
+          ConsulDialect(), GrpcDialect(), MutexDialect()};
 }
 
 }  // namespace paxos::sim

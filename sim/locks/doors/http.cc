@@ -224,7 +224,7 @@ DoorAnswer Lasting(Duration ttl) { return {kYes, ttl, ttl}; }
 DoorSight StillHeld(const DoorAttempt& attempt) { return {true, true, attempt.token}; }
 
 DoorSight SightAtEtcd(const HttpAnswer& answer, const std::string& range = "") {
-  if (answer.Field(range + "/count").empty()) return {};
+  if (answer.Field(range + "/count").empty()) return {.misses_recipes = true};
   return {true, !answer.Field(range + "/kvs/0/lease").empty(),
           answer.TokenAt(range + "/kvs/0/create_revision"),
           lockservice::DecodeBase64(answer.Field(range + "/kvs/0/value"))};
@@ -271,6 +271,46 @@ DoorAnswer UnderstandEtcd(DoorStep step, const DoorAttempt& attempt, const HttpA
   }
   return step == DoorStep::kTry && !has_succeeded ? DoorAnswer{kBusy}
                                                   : GrantAtEtcd(attempt, answer);
+}
+
+// A break is a call of our own API.
+std::string SayOverGrpc(DoorStep step, DoorAttempt& attempt, Random& random) {
+  std::string request;
+  while (!request.starts_with("POST /v3/")) request = SayToEtcd(step, attempt, random);
+  return request;
+}
+
+// Each contender has a key below the name, and works when that is the oldest. A late delete would
+// meet the next key of the same lease, as in etcd, so no lease is used again.
+std::string SayAsMutex(DoorStep step, DoorAttempt& attempt, Random& random) {
+  using enum DoorStep;
+  attempt.ends_lease = true;
+  if (step != kTry && step != kAskToken && step != kRelease)
+    return SayOverGrpc(step, attempt, random);
+  const std::string key = R"("key":)" + Quoted(OwnerKeyOf(attempt));
+  if (step == kRelease) return HttpRequestOf("POST /v3/kv/deleterange", "{" + key + "}");
+  const std::string oldest = fmt::format(
+      R"({{"request_range":{{"key":{},"range_end":{},"sort_target":"CREATE","limit":1}}}})",
+      Quoted(attempt.name() + "/"), Quoted(attempt.name() + "0"));
+  const std::string put = fmt::format(R"({{"request_put":{{{},"value":{},"lease":"{}"}}}})", key,
+                                      Quoted(attempt.note), attempt.lease);
+  return HttpRequestOf(
+      "POST /v3/kv/txn",
+      fmt::format(R"({{"compare":[{{{},"target":"CREATE"}}],"success":[{}],"failure":[{},{}]}})",
+                  key, step == kTry ? put + "," + oldest : "", oldest, oldest));
+}
+
+DoorAnswer UnderstandAsMutex(DoorStep step, const DoorAttempt& attempt, const HttpAnswer& answer) {
+  if (answer.Says("Until all servers of the cluster are upgraded")) return {kRefused};
+  if (answer.status == 200 && step == DoorStep::kRelease) return {kYes};
+  if (answer.status != 200 || (step != DoorStep::kTry && step != DoorStep::kAskToken))
+    return UnderstandEtcd(step, attempt, answer);
+  const bool was_absent = !answer.Field("/succeeded").empty();
+  if (was_absent && step == DoorStep::kAskToken) return {kLost};
+  const std::string oldest = answer.Needed("/responses/1/response_range/kvs/0/key");
+  if (lockservice::DecodeBase64(oldest) != OwnerKeyOf(attempt)) return {kQueued};
+  if (was_absent) return {.kind = kYes, .token = answer.TokenAt("/header/revision")};
+  return {.kind = kYes, .sight = DoorSight{.is_held = true, .note = attempt.note}};
 }
 
 // ---- Consul's -------------------------------------------------------------------------------
@@ -367,6 +407,26 @@ Dialect EtcdDialect() {
           .ttl_without_lease = seconds{60},
           .say = SayToEtcd,
           .hear = HearOverHttp<UnderstandEtcd>};
+}
+
+Dialect GrpcDialect() {
+  Dialect dialect = EtcdDialect();
+  dialect.name = "grpc";
+  dialect.say = SayOverGrpc;
+  dialect.make_carrier = MakeGrpcCarrier;
+  return dialect;
+}
+
+Dialect MutexDialect() {
+  using enum DoorStep;
+  return {.name = "recipe",
+          .port = DoorPort::kHttp,
+          .steps = {kOpen, kOpen, kRenew, kRenew, kAskTime, kAskToken, kLook},
+          .has_whole_seconds = true,
+          .say = SayAsMutex,
+          .hear = HearOverHttp<UnderstandAsMutex>,
+          .make_carrier = MakeGrpcCarrier,
+          .level = lockservice::kKeysLevel};
 }
 
 Dialect ConsulDialect() {

@@ -53,6 +53,9 @@ void DoorJudge::Follow(CommandIndex index, const std::string& name, Lock& lock) 
     state.is_lost = spec.IsRevoked(holder.session) || lease->second.ttl == milliseconds{1};
     if (lease->second.is_undisputed) undisputed_.insert(holder.token);
   }
+  const LockSpec::Hold* oldest = spec.Find(name, holder.token);
+  state.is_of_recipe = oldest != nullptr && IsOfRecipe(oldest->mode);
+  state.lease = holder.session;
   const State& was = lock.states.back();
   if (state.token != was.token) {
     if (const std::optional<Belief> belief = std::exchange(lock.belief, std::nullopt)) {
@@ -85,7 +88,10 @@ void DoorJudge::CheckDeadlineOf(const std::string& name, const Lock& lock) {
 void DoorJudge::CheckQueueOf(const std::string& name, Lock& lock) {
   while (!lock.left.empty() && lock.left.front() + prompt_ < locks_.now()) lock.left.pop_front();
   if (lock.states.back().is_free || !cluster_.quiet().IsSteady()) return;
-  const std::size_t queued = locks_.spec().locks().QueueOf(name).size();
+  // The wait of a recipe lasts as long as its key.
+  const auto queued = static_cast<std::size_t>(std::ranges::count_if(
+      locks_.spec().locks().QueueOf(name),
+      [](const auto* wait) { return !IsOfRecipe(wait->take.claims.front().mode); }));
   PAXOS_CHECK("INV-22", queued <= lock.waits + lock.left.size(), name, queued, lock.waits);
 }
 
@@ -139,6 +145,8 @@ void DoorJudge::OnGatewayAnswered(NodeId door, const lockservice::Response& resp
   locks_.OnAcknowledged(read != nullptr ? read->index : result->index);
   const auto* view = read != nullptr ? std::get_if<lockservice::LeaseView>(&read->reply) : nullptr;
   if (view != nullptr && view->holder) looked_up_.emplace(door, view->holder->token);
+  if (view != nullptr && view->lease && !view->is_broken)
+    found_alive_.emplace(door, view->lease->id);
 }
 
 // ---- what doors say -------------------------------------------------------------------------
@@ -167,6 +175,8 @@ void DoorJudge::OnExchange(const Exchange& exchange, const DoorAnswer& answer) {
   if (exchange.step == DoorStep::kTry || exchange.step == DoorStep::kWait)
     return OnTakeAnswered(exchange, answer);
   if (exchange.step == DoorStep::kRelease) return OnReleaseAnswered(exchange, answer);
+  PAXOS_CHECK("INV-30", answer.kind != DoorAnswer::Kind::kQueued || !exchange.is_holder,
+              attempt.name());
   if (answer.kind == DoorAnswer::Kind::kLost && exchange.is_holder)
     PAXOS_CHECK("INV-30", MayBeLost(exchange), attempt.name(), attempt.note);
 }
@@ -178,7 +188,7 @@ void DoorJudge::OnTakeAnswered(const Exchange& exchange, const DoorAnswer& answe
     const bool is_told = answer.token != Token{};
     return CheckGrantIsFresh(exchange, is_told ? answer.token : TokenOf(attempt, attempt.name()));
   }
-  if (answer.kind == kUnknown || !exchange.is_first) return;
+  if (answer.kind == kUnknown || answer.kind == kQueued || !exchange.is_first) return;
   // A wait is also busy if its time ends during an election.
   if (answer.kind == kBusy && exchange.step == DoorStep::kTry) {
     const bool was_busy = std::ranges::any_of(attempt.names, [&](const std::string& name) {
@@ -206,6 +216,7 @@ void DoorJudge::CheckGrantIsFresh(const Exchange& exchange, Token token) {
   const std::vector<State>& states = names_.at(name).states;
   const auto after = std::find_if(states.rbegin(), states.rend(), has_it).base();
   if (after == states.end() || looked_up_.contains({exchange.door, token})) return;
+  if (found_alive_.contains({exchange.door, std::prev(after)->lease})) return;
   const Duration over_for = exchange.written - after->chosen - clock_slack_;
   PAXOS_CHECK("INV-30", over_for < milliseconds{600}, name, token, over_for);
 }
@@ -237,7 +248,9 @@ void DoorJudge::OnReleaseAnswered(const Exchange& exchange, const DoorAnswer& an
 
 void DoorJudge::CheckSight(const Exchange& exchange, const DoorSight& sight) {
   const bool was_so = Ever(exchange, exchange.attempt.name(), [&sight](const State& state) {
-    if (!sight.is_held) return state.token == Token{} || state.is_lost;
+    if (!sight.is_held)
+      return state.token == Token{} || state.is_lost ||
+             (state.is_of_recipe && sight.misses_recipes);
     return !state.is_free && !(sight.is_live && state.is_lost) &&
            (sight.token == Token{} || sight.token == state.token) &&
            sight.note.value_or(state.note) == state.note;

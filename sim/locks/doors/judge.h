@@ -78,6 +78,8 @@ class DoorJudge final : public LockSpectator {
     std::string note{};
     bool is_free = true;
     bool is_lost = false;  // broken, or made to expire by a TTL of 1 ms
+    bool is_of_recipe = false;
+    lockservice::LeaseId lease{};
   };
   struct Lock {
     std::vector<State> states{State{}};
@@ -130,6 +132,7 @@ class DoorJudge final : public LockSpectator {
   std::set<lockservice::Token> expired_;
   std::map<NodeId, Time> heard_;  // when each gateway last had an answer of a leader
   std::set<std::pair<NodeId, lockservice::Token>> looked_up_;
+  std::set<std::pair<NodeId, lockservice::LeaseId>> found_alive_;
   std::set<std::string> denied_;  // notes
   Stamp last_;
   std::uint64_t told_ = 0;

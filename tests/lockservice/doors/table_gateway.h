@@ -109,8 +109,12 @@ class TableGateway final : public Gateway, public Overview {
   paxos::Result<KeyPage> PeekKeys(const Caller& caller, const ReadKeys& read) override {
     return ReadKeysFor(caller, read, table, *access);
   }
+  [[nodiscard]] std::vector<LeaseId> PeekLeases(const Caller& caller) const override {
+    return table.LeasesOf(caller.tenant());
+  }
   [[nodiscard]] KeyFeed feed() const override {
-    return {index_, table.last_token(), table.oldest_revision(), table.key_history()};
+    return {index_, table.last_token(), table.oldest_revision(), table.key_history(),
+            levels.machine >= kKeysLevel};
   }
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override {
     asked_[++last_id_] = {.awaited = index, .on_applied = std::move(on_applied)};
@@ -119,6 +123,7 @@ class TableGateway final : public Gateway, public Overview {
 
   // ---- Overview
   [[nodiscard]] ServerFacts facts() const override { return shown; }
+  [[nodiscard]] ServerIdentity identity() const override { return {shown.cluster}; }
   [[nodiscard]] const DoorCounts& counts(Door /*door*/) const override { return counted; }
   [[nodiscard]] paxos::MembersStatus membership() const override { return listed; }
   std::vector<Member> Members() override { return members; }

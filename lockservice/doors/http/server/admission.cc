@@ -97,6 +97,8 @@ paxos::Result<Credentials> CredentialsOf(const HttpRequest& request, Door door,
     credentials.token = consul;
   } else if (const auto header = Find(request.headers, "authorization")) {
     if (paxos::Status read = ReadAuthorization(*header, credentials); !read.ok()) return read;
+  } else if (door == Door::kEtcd) {
+    credentials.token = Find(request.headers, "token").value_or("");  // as its gRPC clients send it
   } else if (door == Door::kConsul) {
     credentials.token = Find(request.query, "token").value_or("");  // as its older clients send it
   }

@@ -10,6 +10,7 @@ namespace lockservice::doors::http {
 namespace {
 
 constexpr int kRequestsOfATurnMax = 16;
+constexpr std::string_view kHttp2Begins = "PRI ";
 
 }  // namespace
 
@@ -23,14 +24,21 @@ HttpConnection::~HttpConnection() { server_.Rebook(shared_bytes_, 0); }
 
 void HttpConnection::OnBytes(std::string_view bytes) {
   if (is_closing_) return;
+  if (grpc_) return grpc_->OnBytes(bytes);
   input_ += bytes;
-  Proceed();
+  may_be_grpc_ = may_be_grpc_ && kHttp2Begins.starts_with(input_.substr(0, kHttp2Begins.size()));
+  if (!may_be_grpc_ || input_.size() < kHttp2Begins.size()) return Proceed();
+  reader_.reset();
+  deadline_ = {};
+  grpc_ = std::make_unique<GrpcSession>(server_, *stream_);
+  grpc_->OnBytes(std::exchange(input_, {}));
 }
 
 // With the exchange go its calls, so a client that waits for a lock leaves the queue.
 void HttpConnection::OnClosed(const paxos::Status& /*why*/) { server_.Remove(*this); }
 
 void HttpConnection::SendAway() {
+  if (grpc_) return grpc_->SendAway();
   if (exchange_) return exchange_->MakeLast();
   if (!reader_ && !is_closing_) Close();
 }
@@ -102,7 +110,7 @@ bool HttpConnection::BeginExchange(std::string_view& input) {
                     reader_->framing());
   reader_.reset();
   if (server_.context().gateway.is_cut_off()) exchange_->MakeLast();
-  server_.Dispatch(*exchange_, *stream_);
+  server_.Dispatch(*exchange_, *stream_, false);
   return true;
 }
 

@@ -1,5 +1,6 @@
 // One client's connection. It serves one request at a time, so pipelined ones are answered in
-// order, and it begins none while much of the last response is still unsent.
+// order, and it begins none while much of the last response is still unsent. If the client begins
+// with the preface of HTTP/2, a GrpcSession takes its place.
 #pragma once
 
 #include <cstddef>
@@ -7,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "lockservice/doors/http/server/grpc_session.h"
 #include "lockservice/doors/http/server/open_exchange.h"
 #include "net/stream.h"
 
@@ -20,7 +22,7 @@ class HttpConnection final : public paxos::net::StreamHandler, public OpenExchan
   ~HttpConnection() override;
 
   void OnBytes(std::string_view bytes) override;
-  void OnDrained() override { Proceed(); }
+  void OnDrained() override { grpc_ ? grpc_->OnDrained() : Proceed(); }
   void OnClosed(const paxos::Status& why) override;
 
   // Closes it, after the response to a request that has begun.
@@ -53,10 +55,12 @@ class HttpConnection final : public paxos::net::StreamHandler, public OpenExchan
   std::size_t request_bytes_ = 0;  // of either
   std::size_t shared_bytes_ = 0;   // as the server has booked them
   bool has_sent_ = false;          // since the last look
+  bool may_be_grpc_ = true;
   bool is_paused_ = false;
   bool is_closing_ = false;
   Schedule::Ticket deadline_;
   Schedule::Ticket next_look_;
+  std::unique_ptr<GrpcSession> grpc_;
 };
 
 }  // namespace lockservice::doors::http

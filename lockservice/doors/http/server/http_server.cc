@@ -39,11 +39,14 @@ void HttpServer::Remove(HttpConnection& connection) {
   connections_.erase(ids_.extract(&connection).mapped());
 }
 
-void HttpServer::Dispatch(OpenExchange& exchange, const paxos::net::Stream& stream) {
+void HttpServer::Dispatch(ServedExchange& exchange, const paxos::net::Stream& stream,
+                          bool is_grpc) {
   const HttpRequest& request = exchange.request();
-  const Mount* const mount = MountOf(request.path);
-  // The health checks of load balancers send any Host, such as the name of their pool.
-  if (options_.checks_host && !stream.is_encrypted() && (mount == nullptr || !mount->is_public)) {
+  const Mount* const mount = MountOf(request.path, is_grpc);
+  // The health checks of load balancers send any Host, such as the name of their pool. No browser
+  // speaks gRPC.
+  const bool is_for_any_host = is_grpc || (mount != nullptr && mount->is_public);
+  if (options_.checks_host && !stream.is_encrypted() && !is_for_any_host) {
     if (auto refusal = RefuseForeignHost(request, options_.hosts))
       return exchange.Reply(*std::move(refusal));
   }
@@ -66,10 +69,10 @@ void HttpServer::Dispatch(OpenExchange& exchange, const paxos::net::Stream& stre
   mount->serve(exchange);
 }
 
-const Mount* HttpServer::MountOf(std::string_view path) const {
+const Mount* HttpServer::MountOf(std::string_view path, bool is_grpc) const {
   for (const Mount& mount : options_.mounts) {
     for (const std::string& pattern : mount.paths) {
-      if (FitsPattern(path, pattern)) return &mount;
+      if (mount.is_grpc == is_grpc && FitsPattern(path, pattern)) return &mount;
     }
   }
   return nullptr;

@@ -1,5 +1,5 @@
-// Serves HTTP/1.1 on the streams that it is given, and hands each request to the mount of its path.
-// It knows neither sockets nor the real time, so tests drive it with fakes of both.
+// Serves HTTP/1.1 and gRPC on the streams that it is given, and hands each request to the mount of
+// its path. It knows neither sockets nor the real time, so tests drive it with fakes of both.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@
 namespace lockservice::doors::http {
 
 class HttpConnection;
-class OpenExchange;
+class ServedExchange;
 
 struct HttpServerOptions {
   std::vector<Mount> mounts{};
@@ -42,14 +42,15 @@ class HttpServer {
   [[nodiscard]] std::size_t shared_bytes() const { return shared_bytes_; }
 
  private:
+  friend class GrpcSession;
   friend class HttpConnection;
 
   [[nodiscard]] const DoorContext& context() const { return context_; }
   [[nodiscard]] const HttpLimits& limits() const { return options_.limits; }
   Schedule& schedule() { return schedule_; }
 
-  void Dispatch(OpenExchange& exchange, const paxos::net::Stream& stream);
-  [[nodiscard]] const Mount* MountOf(std::string_view path) const;
+  void Dispatch(ServedExchange& exchange, const paxos::net::Stream& stream, bool is_grpc);
+  [[nodiscard]] const Mount* MountOf(std::string_view path, bool is_grpc) const;
   void Remove(HttpConnection& connection);
 
   // A connection has `booked` shared bytes, and wants `bytes` in memory. Rebook gives its new

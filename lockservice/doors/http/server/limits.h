@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 
 #include "paxos/time.h"
 
@@ -12,6 +13,9 @@ struct HttpLimits {
   std::size_t head_bytes_max = 16 * 1024;  // the request line and the headers
   std::size_t headers_max = 100;
   std::size_t body_bytes_max = 512 * 1024;  // the longest note fits, however JSON escapes it
+
+  // Calls of gRPC on one connection. Each one that waits for a lock counts.
+  std::uint32_t calls_max = 10'000;
 
   // Requests and responses that are in memory. Each connection has a few bytes of its own, so that
   // small calls are served whatever the others do. What goes beyond comes from the shared bytes.

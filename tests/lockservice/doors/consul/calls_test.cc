@@ -136,7 +136,9 @@ TEST_F(ConsulDoorTest, TheKeysOfADestroyedSessionAreGoneBeforeItsLeaseHasExpired
   EXPECT_EQ(Get("b").status, 404);
   Destroy(Holder());
   EXPECT_EQ(Get().status, 200);
-  EXPECT_EQ(Delete("a").body, "true");
+  const auto& deletion = Send("DELETE", "/v1/kv/a");
+  Pass(milliseconds{20});
+  EXPECT_EQ(deletion.response.value().body, "true");
   EXPECT_EQ(Get().status, 404);
   EXPECT_FALSE(ViewOf("a").is_free);
 }
@@ -153,7 +155,21 @@ TEST_F(ConsulDoorTest, ADeleteWithCasSparesAKeyThatWasWrittenSinceItWasRead) {
   EXPECT_EQ(Get().status, 404);
 }
 
-TEST_F(ConsulDoorTest, LocksANameThatHasANativeValueButNeverChangesThatValue) {
+TEST_F(ConsulDoorTest, S33_SharesKeysWithNativeValuesAndRespectsTheirLocks) {
+  gateway_.Native(Transact{.writes = {PutValue{"a", "native"}}});
+  EXPECT_EQ(Get("a?raw").body, "native");
+  EXPECT_EQ(Put("a", "mine").body, "true");
+  gateway_.Native(Acquire{"a"});
+  EXPECT_EQ(Put("a", "late").status, 409);
+  EXPECT_EQ(Delete("a?recurse").status, 409);
+  EXPECT_EQ(std::get<ValueView>(gateway_.table.Answer(GetValue{"a"})).bytes, "mine");
+}
+
+TEST_F(ConsulDoorTest, U1_BelowTheLevelOfKeysItNeverChangesANativeValue) {
+  gateway_.levels.machine = kRenewalsLevel;
+  EXPECT_EQ(Put("a").status, 501);
+  EXPECT_EQ(Get("a?recurse").status, 501);
+  warnings_.clear();
   gateway_.Native(Transact{.writes = {PutValue{"a", "native"}}});
   const std::string session = Holder();
   EXPECT_EQ(warnings_.size(), 1);
@@ -207,7 +223,7 @@ TEST_F(ConsulDoorTest, U1_AHoldFromBelowTheLevelGetsANewValueAfterTheUpgrade) {
   gateway_.levels.machine = kLeasesLevel;
   gateway_.shown.has_rewrites = false;
   const std::string session = Holder();
-  gateway_.levels.machine = kRenewalsLevel;
+  gateway_.levels.machine = kKeysLevel;
   gateway_.shown.has_rewrites = true;
   EXPECT_EQ(Put("a?acquire=" + session, "new").body, "true");
   Destroy(session);
@@ -226,7 +242,7 @@ TEST_F(ConsulDoorTest, ShowsANativeLockAsALockWithASessionThatNobodyCanUse) {
   gateway_.Native(Acquire{"a"});
   const HttpResponse key = Get();
   EXPECT_EQ(ValueOf(key, "Flags"), "3304740253564472344");
-  EXPECT_EQ(ValueOf(key, "LockIndex"), "1");
+  EXPECT_EQ(ValueOf(key, "LockIndex"), ShortText(ViewOf("a").holder->token));
   const std::string session = ValueOf(key, "Session");
   ASSERT_EQ(session.size(), 36);
   EXPECT_EQ(Put("a?release=" + session).body, "false");
@@ -235,12 +251,59 @@ TEST_F(ConsulDoorTest, ShowsANativeLockAsALockWithASessionThatNobodyCanUse) {
   EXPECT_FALSE(ViewOf("a").is_free);
 }
 
-TEST_F(ConsulDoorTest, ADeleteNeverFreesALock) {
+TEST_F(ConsulDoorTest, ADeleteFreesALockOnlyIfItHasSeenThatHolder) {
+  Put("a?release=" + Holder());
+  const std::string before = ValueOf(Get(), "ModifyIndex");
   Holder();
-  EXPECT_EQ(Ask("DELETE", "/v1/kv/a?cas=" + ValueOf(Get(), "ModifyIndex")).body, "false");
-  EXPECT_EQ(Ask("DELETE", "/v1/kv/a").status, 501);
-  EXPECT_EQ(Ask("DELETE", "/v1/kv/a?cas=x").status, 400);
+  const std::string index = ValueOf(Get(), "ModifyIndex");
+  EXPECT_EQ(Delete("a?cas=" + before).body, "false");
+  EXPECT_EQ(Delete("a").status, 501);
+  EXPECT_EQ(Delete("?recurse").status, 501);
+  EXPECT_EQ(Delete("a?cas=x").status, 400);
+  EXPECT_EQ(
+      Ask("PUT", "/v1/txn", R"([{"KV":{"Verb":"delete-cas","Key":"a","Index":)" + index + "}}]")
+          .status,
+      409);
   EXPECT_FALSE(ViewOf("a").is_free);
+  EXPECT_EQ(Delete("a?cas=" + index).body, "true");
+  EXPECT_TRUE(ViewOf("a").is_free);
+}
+
+TEST_F(ConsulDoorTest, NoDeleteFreesALockThatIsBroken) {
+  Holder();
+  gateway_.Native(Break{"a"});
+  EXPECT_EQ(Delete("a?cas=" + ValueOf(Get(), "ModifyIndex")).body, "false");
+  EXPECT_FALSE(ViewOf("a").is_free);
+  EXPECT_NE(ValueOf(Get("a?recurse"), "Session"), "");
+}
+
+TEST_F(ConsulDoorTest, AContenderOfASemaphoreDeletesItsOwnKeyAndThatEndsAListing) {
+  const std::string session = Create();
+  Put("s/" + session + "?acquire=" + session);
+  const HttpResponse listing = Get("s/?recurse");
+  EXPECT_EQ(ValueOf(listing, "Session"), session);
+  const auto& watch = Send("GET", "/v1/kv/s/?recurse&index=" + IndexOf(listing));
+  Put("other");
+  EXPECT_FALSE(watch.response);
+  EXPECT_EQ(Delete("s/" + session).body, "true");
+  EXPECT_EQ(watch.response.value().status, 404);
+}
+
+TEST_F(ConsulDoorTest, WaitsFromAModifyIndexWhoseEventsAreForgotten) {
+  LockTable small({.events_max = 2});
+  gateway_.table.Swap(small);
+  for (const char* key : {"a", "b", "c", "d", "e"}) Put(key);
+  const auto& watch = Send("GET", "/v1/kv/a?raw&index=" + ValueOf(Get(), "ModifyIndex"));
+  EXPECT_FALSE(watch.response);
+  Put("a", "new");
+  EXPECT_EQ(watch.response.value().body, "new");
+}
+
+TEST_F(ConsulDoorTest, ASessionOfPatroniLastsTwiceItsTtl) {
+  program_ = "Patroni/3.0.2 Python/3.11.2 Linux";
+  const std::string session = Holder();
+  Pass(seconds{21});
+  EXPECT_EQ(ValueOf(Get(), "Session"), session);
 }
 
 TEST_F(ConsulDoorTest, AnIdOfAnotherClusterFindsNoSession) {
@@ -331,7 +394,7 @@ TEST_F(ConsulDoorTest, DoesNotSayThatNothingWasDoneAfterItsFirstStep) {
 
 TEST_F(ConsulDoorTest, SaysWhatItDoesWhenAskedForMore) {
   for (const HttpResponse& response :
-       {Put("a"), Get("a?recurse"), Ask("GET", "/v1/health/service/web"),
+       {Ask("PUT", "/v1/txn", R"([{"KV":{"Verb":"lock"}}])"), Ask("GET", "/v1/health/service/web"),
         Ask("PUT", "/v1/catalog/register", R"({"Service":{}})")}) {
     EXPECT_EQ(response.status, 501);
     EXPECT_NE(response.body.find("a lock service"), std::string::npos);
@@ -345,6 +408,9 @@ TEST_F(ConsulDoorTest, TakesTheLongestTextsAndRefusesLongerOnes) {
             "");
   EXPECT_EQ(Ask("PUT", "/v1/session/create", R"({"Name":"x)" + text + "\"}").status, 400);
   EXPECT_EQ(Get(std::string(kNameBytesMax + 1, 'a')).status, 400);
+  for (const char* body :
+       {"", "{}", "[1]", R"([{"KV":{"Index":-1}}])", R"([{"KV":{"Value":"!"}}])"})
+    EXPECT_EQ(Ask("PUT", "/v1/txn", body).status, 400) << body;
   EXPECT_EQ(Ask("PUT", "/v1/kv/a?acquire=" + Create(), std::string(kNoteBytesMax + 1, 'a')).status,
             400);
 }

@@ -1,7 +1,7 @@
 // What a real etcd cannot show: time, breaks, other doors and users, and what reaches the log. The
 // scripts in this folder compare the shapes of the answers with etcd's.
+#include "lockservice/doors/etcd/messages.h"
 #include "lockservice/doors/etcd/mounts.h"
-#include "lockservice/doors/etcd/request.h"
 #include "lockservice/text/encodings.h"
 #include "tests/lockservice/doors/leasing/mount_fixture.h"
 
@@ -15,8 +15,9 @@ std::string Bytes(const std::string& bytes) { return '"' + EncodeBase64(bytes) +
 std::string KeyField(const std::string& key) { return R"("key":)" + Bytes(key); }
 std::string IdOnly(const std::string& id) { return R"({"ID":")" + id + R"("})"; }
 
-std::string TakeTxn(const std::string& lease, const std::string& value) {
-  const std::string key = KeyField("a");
+std::string TakeTxn(const std::string& lease, const std::string& value,
+                    const std::string& name = "a") {
+  const std::string key = KeyField(name);
   return R"({"compare":[{"target":"CREATE",)" + key + R"(}],"success":[{"request_put":{)" + key +
          R"(,"value":)" + Bytes(value) + R"(,"lease":)" + lease +
          R"(}}],"failure":[{"request_range":{)" + key + "}}]}";
@@ -51,6 +52,19 @@ class EtcdDoorTest : public leasing::MountFixture {
   }
   std::string LockKey(const std::string& lease) {
     return *DecodeBase64(ValueOf(Wait(lease).response.value(), "key"));
+  }
+  HttpResponse Put(const std::string& key, const std::string& value,
+                   const std::string& lease = "0") {
+    return Post("kv/put",
+                "{" + KeyField(key) + R"(,"value":)" + Bytes(value) + R"(,"lease":)" + lease + "}");
+  }
+  std::string TokenOf(const std::string& name) {
+    return ShortText(ViewOf(name).holder.value_or(Holder{}).token);
+  }
+  // The oldest key below "a/".
+  std::string Oldest() {
+    const HttpResponse response = Post("election/leader", R"({"name":)" + Bytes("a") + "}");
+    return DecodeBase64(ValueOf(response, "key")).value_or("");
   }
   HttpResponse Unlock(const std::string& key) {
     return Post("lock/unlock", "{" + KeyField(key) + "}");
@@ -95,9 +109,8 @@ TEST_F(EtcdDoorTest, GivesTheTokenAsTheRevision) {
   gateway_.Native(Acquire{"other"});
   const HttpResponse taken = Post("kv/txn", TakeTxn(Lease(), "v"));
   gateway_.Native(Acquire{"later"});
-  EXPECT_EQ(ViewOf("a").holder->token, Token{2});
-  EXPECT_EQ(ValueOf(taken, "revision"), "2");
-  EXPECT_EQ(ValueOf(Get("a"), "create_revision"), "2");
+  EXPECT_EQ(ValueOf(taken, "revision"), TokenOf("a"));
+  EXPECT_EQ(ValueOf(Get("a"), "create_revision"), TokenOf("a"));
 }
 
 TEST_F(EtcdDoorTest, WritesNothingForAPollOrAReleaseInVain) {
@@ -122,8 +135,8 @@ TEST_F(EtcdDoorTest, FreesByRevisionOrLeaseButNotByVersion) {
   const std::string lease = Lease();
   ASSERT_TRUE(Succeeds(TakeTxn(lease, "v")));
   EXPECT_EQ(Post("kv/txn", FreeTxn(R"("target":"VERSION","version":1)")).status, 501);
-  EXPECT_FALSE(Succeeds(FreeTxn(R"("target":"MOD","mod_revision":2)")));
-  EXPECT_TRUE(Succeeds(FreeTxn(R"("target":1,"createRevision":"1")")));
+  EXPECT_FALSE(Succeeds(FreeTxn(R"("target":"MOD","mod_revision":99)")));
+  EXPECT_TRUE(Succeeds(FreeTxn(R"("target":1,"createRevision":)" + TokenOf("a"))));
   ASSERT_TRUE(Succeeds(TakeTxn(lease, "v")));
   EXPECT_FALSE(Succeeds(FreeTxn(R"("target":"LEASE","lease":)" + Lease())));
   EXPECT_TRUE(Succeeds(FreeTxn(R"("target":"LEASE","lease":)" + lease)));
@@ -235,24 +248,194 @@ TEST_F(EtcdDoorTest, AnswersTroubleWithEtcdsCodes) {
   }
 }
 
-TEST_F(EtcdDoorTest, SaysWhatItDoesWhenAskedForAStore) {
-  for (const auto& [call, body] :
-       std::map<std::string, std::string>{{"kv/put", "{}"},
-                                          {"watch", "{}"},
-                                          {"kv/txn", TakeTxn("0", "v")},
-                                          {"lease/grant", R"({"ID":7})"},
-                                          {"kv/range", R"({"key":"YQ==","range_end":"Yg=="})"}}) {
+TEST_F(EtcdDoorTest, SaysWhatItDoesAndWarnsWhenAskedForMore) {
+  for (const auto& [call, body] : std::map<std::string, std::string>{
+           {"kv/compaction", "{}"}, {"auth/user/add", "{}"}, {"lease/grant", R"({"ID":7})"}}) {
     const HttpResponse response = Post(call, body);
     EXPECT_EQ(response.status, 501) << call;
     EXPECT_NE(response.body.find("a lock service"), std::string::npos);
   }
+  EXPECT_EQ(warnings_.size(), 3U);
+}
+
+TEST_F(EtcdDoorTest, U1_BelowTheLevelAKeyIsOnlyALock) {
+  gateway_.levels.machine = kRenewalsLevel;
+  const std::string lease = Lease();
+  const HttpResponse taken = Post("kv/txn", TakeTxn(lease, "v"));
+  EXPECT_EQ(ValueOf(taken, "revision"), TokenOf("a"));
+  EXPECT_EQ(ValueOf(Get("a"), "value"), EncodeBase64("v"));
+  EXPECT_FALSE(Succeeds(TakeTxn(lease, "w")));
+  EXPECT_FALSE(Succeeds(FreeTxn(ValueIs("w"))));
+  EXPECT_TRUE(Succeeds(FreeTxn(ValueIs("v"))));
+  Unlock(LockKey(lease));
+  EXPECT_TRUE(ViewOf("a").is_free);
+  for (const HttpResponse& response :
+       {Put("a", "v"), Post("kv/txn", TakeTxn("0", "v")), Post("watch", R"({"create_request":{}})"),
+        Post("kv/range", R"({"key":"YQ==","range_end":"Yg=="})"), Post("election/leader", "{}")})
+    EXPECT_NE(response.body.find("are upgraded"), std::string::npos) << response.body;
+}
+
+TEST_F(EtcdDoorTest, U1_ALockFromBelowTheLevelIsShownAndFreedAfterTheUpgrade) {
+  gateway_.levels.machine = kRenewalsLevel;
+  const std::string lease = Lease();
+  ASSERT_TRUE(Succeeds(TakeTxn(lease, "v")));
+  const std::string key = *DecodeBase64(ValueOf(Wait(lease, "b").response.value(), "key"));
+  gateway_.levels.machine = kKeysLevel;
+  EXPECT_FALSE(Succeeds(TakeTxn(Lease(), "w")));
+  EXPECT_EQ(ValueOf(Get(key), "lease"), lease);
+  EXPECT_TRUE(Succeeds(FreeTxn(ValueIs("v"))));
+  Unlock(key);
+  EXPECT_TRUE(ViewOf("a").is_free && ViewOf("b").is_free);
+}
+
+TEST_F(EtcdDoorTest, WithoutRoomForKeysLocksWork) {
+  LockTable small({.values_max = 1});
+  gateway_.table.Swap(small);
+  ASSERT_EQ(Put("full", "").status, 200);
+  EXPECT_EQ(Put("more", "").status, 429);
+  const std::string lease = Lease();
+  EXPECT_TRUE(Succeeds(TakeTxn(lease, "v")));
+  EXPECT_TRUE(Succeeds(FreeTxn(ValueIs("v"))));
+  Unlock(LockKey(lease));
+  EXPECT_EQ(Post("election/campaign", R"({"name":"YQ==","lease":)" + lease + "}").status, 500);
+  EXPECT_TRUE(ViewOf("a").is_free);
+}
+
+TEST_F(EtcdDoorTest, S34_ARecipeWaitsBehindAPlaceholderWhileAnotherDoorHasItsLock) {
+  const Token token = std::get<Granted>(gateway_.Native(Acquire{"a"}).value()).token;
+  const std::string lease = Lease();
+  const std::string key = "a/" + lease;
+  ASSERT_TRUE(Succeeds(TakeTxn(lease, "", key)));
+  EXPECT_TRUE(Oldest().starts_with("a/waits-")) << Oldest();
+  EXPECT_EQ(Unlock(Oldest()).status, 400);
+  gateway_.Native(Release{.name = "a", .token = token});
+  EXPECT_EQ(Oldest(), key);
+  EXPECT_FALSE(Succeeds(TakeTxn(Lease(), "v")));
+  Unlock(key);
+  EXPECT_TRUE(ViewOf("a").is_free);
+}
+
+TEST_F(EtcdDoorTest, S34_AHeldKeyGetsAnotherLeaseOnlyAfterAComparison) {
+  ASSERT_TRUE(Succeeds(TakeTxn(Lease(10), "v")));
+  const std::string token = TokenOf("a");
+  const std::string next = Lease(100);
+  EXPECT_EQ(Put("a", "v", next).status, 501);
+  EXPECT_EQ(Put("a", "v").status, 501);
+  EXPECT_EQ(Post("kv/deleterange", R"({"key":"YQ==","range_end":"AA=="})").status, 501);
+  EXPECT_TRUE(Succeeds(R"({"compare":[{"key":"YQ==","target":"MOD","mod_revision":)" + token +
+                       R"(}],"success":[{"request_put":{"key":"YQ==","lease":)" + next + "}}]}"));
+  Pass(seconds{20});
+  EXPECT_EQ(TokenOf("a"), token);
+}
+
+TEST_F(EtcdDoorTest, S34_AKeyDoesNotStayWithoutItsLock) {
+  EXPECT_EQ(Put(LockKey(Lease()), "no lease").status, 501);
+  EXPECT_FALSE(ViewOf("a").is_free);
+}
+
+TEST_F(EtcdDoorTest, EveryWayToPutAnAbsentKeyWithALeaseTakesItsLock) {
+  const std::string put = R"({"request_put":{"key":"YQ==","lease":)" + Lease() + "}}";
+  const std::string in_else =
+      R"({"compare":[{"key":"YQ==","result":"GREATER"}],"failure":[)" + put + "]}";
+  const Token token = std::get<Granted>(gateway_.Native(Acquire{"a"}).value()).token;
+  EXPECT_TRUE(Succeeds(in_else));
+  gateway_.Native(Release{.name = "a", .token = token});
+  EXPECT_FALSE(Succeeds(in_else));
+  EXPECT_FALSE(ViewOf("a").is_free);
+  const std::string of_two = R"({"compare":[{"key":"YQ=="},{"key":"Yg=="}],"success":[)" + put +
+                             R"(,{"request_put":{"key":"Yg==","lease":5}}]})";
+  EXPECT_EQ(Post("kv/txn", of_two).status, 400);
+}
+
+TEST_F(EtcdDoorTest, ALeaseThatHasALockByATxnDoesNotWaitForIt) {
+  const std::string lease = Lease();
+  ASSERT_TRUE(Succeeds(TakeTxn(lease, "v")));
+  const auto& again = Wait(lease);
+  Pass(seconds{1});
+  Unlock(*DecodeBase64(ValueOf(again.response.value(), "key")));
+  EXPECT_TRUE(ViewOf("a").is_free);
+}
+
+TEST_F(EtcdDoorTest, ALeaderWhoseNewValueHasNoRoomStaysInOffice) {
+  LockTable small({.value_bytes_max = 20});
+  gateway_.table.Swap(small);
+  const std::string campaign = R"({"name":"YQ==","lease":)" + Lease();
+  ASSERT_EQ(Post("election/campaign", campaign + "}").status, 200);
+  EXPECT_EQ(Post("election/campaign", campaign + R"(,"value":"bG9uZ2Vy"})").status, 500);
+  EXPECT_FALSE(ViewOf("a").is_free);
+}
+
+TEST_F(EtcdDoorTest, RefusesAWriteThatRestsOnTheLockOfAnotherDoor) {
+  gateway_.Native(Acquire{.name = "a", .note = "v"});
+  const std::string write = R"({"compare":[{"key":"YQ==",)" + ValueIs("v") +
+                            R"(}],"success":[{"request_put":{"key":"Yg=="}}]})";
+  EXPECT_EQ(ValueOf(Post("kv/txn", write), "code"), "9");
+}
+
+TEST_F(EtcdDoorTest, ABrokenHolderWritesNothingInTheNameOfItsLock) {
+  ASSERT_TRUE(Succeeds(TakeTxn(Lease(), "v")));
+  const std::string write = R"({"compare":[{"key":"YQ==",)" + ValueIs("v") +
+                            R"(}],"success":[{"request_put":{"key":"Yg=="}}]})";
+  EXPECT_TRUE(Succeeds(write));
+  gateway_.Native(Break{"a"});
+  EXPECT_FALSE(Succeeds(write));
+  EXPECT_EQ(ValueOf(Get("b"), "version"), "1");
+}
+
+TEST_F(EtcdDoorTest, TakesALockWhoseKeyAConsulClientHasLeft) {
+  const PutKey left{"a", "old", 7, LeaseId{}, KeyKind::kOutlivesLease};
+  gateway_.Native(LeaseCall{{Door::kConsul}, EditKeys{.steps = {left}}});
+  EXPECT_EQ(ValueOf(Get("a"), "count"), "");
+  EXPECT_TRUE(Succeeds(TakeTxn(Lease(), "v")));
+  EXPECT_EQ(ValueOf(Get("a"), "create_revision"), TokenOf("a"));
+}
+
+TEST_F(EtcdDoorTest, S33_SharesKeysWithNativeValuesAndRespectsTheirLocks) {
+  gateway_.Native(Transact{.writes = {PutValue{"a", "native"}}});
+  gateway_.Native(Acquire{"a"});
+  EXPECT_EQ(ValueOf(Get("a"), "value"), EncodeBase64("native"));
+  EXPECT_EQ(ValueOf(Put("a", "mine"), "code"), "9");
+}
+
+TEST_F(EtcdDoorTest, ReadsThePastAsFarAsItsHistoryReaches) {
+  LockTable small({.key_events_max = 2});
+  gateway_.table.Swap(small);
+  const auto at = [this](const HttpResponse& put) {
+    return Post("kv/range", R"({"key":"YQ==","revision":)" + ValueOf(put, "revision") + "}");
+  };
+  const std::array puts{Put("a", "1"), Put("a", "2"), Put("a", "3"), Put("a", "4")};
+  EXPECT_EQ(ValueOf(at(puts[1]), "value"), EncodeBase64("2"));
+  EXPECT_TRUE(ValueOf(at(puts[0]), "error").ends_with("has been compacted"));
+}
+
+TEST_F(EtcdDoorTest, ComparesWithNegativeNumbers) {
+  for (const auto& [result, is_met] :
+       {std::pair{"GREATER", true}, {"LESS", false}, {"EQUAL", false}, {"NOT_EQUAL", true}}) {
+    EXPECT_EQ(Succeeds(R"({"compare":[{"key":"YQ==","version":-1,"result":")" +
+                       std::string(result) + "\"}]}"),
+              is_met)
+        << result;
+  }
+}
+
+TEST_F(EtcdDoorTest, ListsTheMembersOnceTheyHaveSaidTheirAddresses) {
+  gateway_.members = {{paxos::NodeId{1}, "n1"}, {.node = paxos::NodeId{2}, .trouble = "down"}};
+  const auto& list = Send("POST", "/v3/cluster/member/list");
+  EXPECT_FALSE(list.response);
+  gateway_.members[0].status = {.http_url = "http://n1:7280"};
+  Pass(seconds{1});
+  EXPECT_NE(list.response.value().body.find(R"("clientURLs":["http://n1:7280"])"),
+            std::string::npos);
 }
 
 TEST_F(EtcdDoorTest, RefusesWhatIsMalformedOrTooLarge) {
-  for (const char* body : {"{", "[]", R"({"TTL":1.5})", R"({"TTL":"9223372036854775808"})",
-                           R"({"key":"!"})", R"({"key":1})", R"({"compare":{}})",
-                           R"({"compare":[{"target":5}]})", R"({"success":[7]})", R"({"keys":1})"})
+  for (const char* body : {"{", "[]", R"({"TTL":1.5})", R"({"TTL":"9223372036854775808"})"})
     EXPECT_EQ(Post("lease/grant", body).status, 400) << body;
+  for (const char* body :
+       {R"({"compare":[{"key":"!"}]})", R"({"compare":[{"key":1}]})", R"({"compare":{}})",
+        R"({"compare":[{"target":5}]})", R"({"success":[7]})", R"({"success":[{}]})"})
+    EXPECT_EQ(Post("kv/txn", body).status, 400) << body;
+  EXPECT_EQ(Post("lease/timetolive", R"({"keys":1})").status, 400);
   EXPECT_EQ(Post("lease/grant", std::string(kBodyBytesMax, ' ') + "{}").status, 400);
   EXPECT_EQ(Post("lease/grant", R"({"TTL":9223372036854775807})").status, 400);
   EXPECT_EQ(Get(std::string(kNameBytesMax + 1, 'a')).status, 400);
@@ -260,9 +443,9 @@ TEST_F(EtcdDoorTest, RefusesWhatIsMalformedOrTooLarge) {
 }
 
 TEST_F(EtcdDoorTest, RefusesAKeyThatStandsTwice) {
-  for (const char* body : {R"({"TTL":5,"TTL":60})", R"({"compare":[{"key":"YQ==","key":"Yg=="}]})",
-                           R"({"range_end":"","rangeEnd":"Yg=="})"})
-    EXPECT_EQ(Post("lease/grant", body).status, 400) << body;
+  EXPECT_EQ(Post("lease/grant", R"({"TTL":5,"TTL":60})").status, 400);
+  EXPECT_EQ(Post("kv/txn", R"({"compare":[{"key":"YQ==","key":"Yg=="}]})").status, 400);
+  EXPECT_EQ(Post("kv/range", R"({"key":"YQ==","range_end":"","rangeEnd":"Yg=="})").status, 400);
   EXPECT_EQ(gateway_.table.lease_count(), 0U);
 }
 

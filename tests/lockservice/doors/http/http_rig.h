@@ -207,7 +207,8 @@ class HttpRig final : private AlarmClock {
 
   static bool Flush(FakeWire& wire) {
     if (wire.queued.empty() || !wire.is_open) return false;
-    const bool owed_drained = std::exchange(wire.owes_drained, !wire.takes_bytes);
+    const bool owed_drained = std::exchange(wire.owes_drained, !wire.takes_bytes) ||
+                              wire.queued.size() >= paxos::net::kLongQueueBytes;
     if (!wire.takes_bytes) return false;
     wire.received += std::exchange(wire.queued, {});
     if (owed_drained) wire.handler->OnDrained();

@@ -50,9 +50,14 @@ class FakeExchange final : public http::Exchange {
   void Read(Query query, Gateway::OnRead on_read) override {
     pendings_.push_back(context_.gateway.Read(caller_, std::move(query), on_read));
   }
+  void WhenApplied(paxos::CommandIndex index, Gateway::OnApplied on_applied) override {
+    pendings_.push_back(context_.gateway.WhenApplied(index, on_applied));
+  }
   void After(paxos::Duration delay, Callback then) override { timers_.emplace(now_ + delay, then); }
   void Yield(Callback then) override { After({}, then); }
-  void BeginStream(http::HttpResponse /*head*/) override { FAIL() << "these doors do not stream"; }
+  void BeginStream(http::HttpResponse /*head*/) override {
+    FAIL() << "streams are tested with an HttpRig";
+  }
   void Write(std::string_view /*bytes*/) override {}
   void WhenDrained(Callback /*then*/) override {}
   void EndStream() override {}
@@ -88,7 +93,7 @@ class MountFixture : public testing::Test {
     const auto query = http::ParseForm(target.substr(std::min(mark + 1, target.size())));
     FakeExchange& exchange = exchanges_.emplace_back(
         context_, now_, http::HttpRequest{method, target.substr(0, mark), *query, {}, body},
-        Caller{.door = mount_.door, .user = user_});
+        Caller{.door = mount_.door, .user = user_, .program = program_});
     mount_.serve(exchange);
     return exchange;
   }
@@ -116,6 +121,7 @@ class MountFixture : public testing::Test {
 
   TableGateway gateway_;
   std::string user_;
+  std::string program_;
   std::vector<std::string> warnings_;
 
  private:

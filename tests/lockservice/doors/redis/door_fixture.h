@@ -55,6 +55,9 @@ class FollowerGateway final : public Gateway {
   paxos::Result<KeyPage> PeekKeys(const Caller& caller, const ReadKeys& read) override {
     return table_.PeekKeys(caller, read);
   }
+  [[nodiscard]] std::vector<LeaseId> PeekLeases(const Caller& caller) const override {
+    return table_.PeekLeases(caller);
+  }
   [[nodiscard]] KeyFeed feed() const override { return table_.feed(); }
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override {
     return table_.WhenApplied(index, std::move(on_applied));
