@@ -24,8 +24,9 @@ class Client(NamedTuple):
 class Contest:
     """The workers of one lock. A holder keeps it for as long as `may_release` is not set."""
 
-    def __init__(self, errors: tuple[type[Exception], ...]) -> None:
+    def __init__(self, errors: tuple[type[Exception], ...], hold_s: float = 0.005) -> None:
         self.errors = errors
+        self.hold_s = hold_s
         self.holders: list[Client] = []
         self.holders_max = 0
         self.grants = 0
@@ -47,7 +48,7 @@ class Contest:
         self.holders.append(client)
         self.holders_max = max(self.holders_max, len(self.holders))
         self.grants += 1
-        time.sleep(0.005)
+        time.sleep(self.hold_s)
         if not self.may_release.is_set():
             self.is_kept = True
             self.may_release.wait()
