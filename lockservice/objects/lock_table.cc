@@ -49,7 +49,13 @@ struct Execute {
     operation.claims = *Flatten(std::move(operation.claims));
     return table.locks.Apply(call.session, operation);
   }
+  // [S34] The later contenders of a recipe only wait. Some would go on to work with a broken lease.
   std::optional<OperationReply> operator()(Break& breaking) const {
+    const bool names_none = breaking.token == Token{};
+    for (const auto* hold : table.locks.Look(breaking.name).holds()) {
+      const bool is_older = breaking.token == Token{} || hold->holder.token < breaking.token;
+      if (names_none && IsOfRecipe(hold->mode) && is_older) breaking.token = hold->holder.token;
+    }
     table.leases.BeforeBreak(breaking);
     OperationReply reply = table.locks.Apply(breaking);
     table.leases.AfterBreak();

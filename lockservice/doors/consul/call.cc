@@ -34,6 +34,7 @@ http::HttpResponse ErrorOf(const paxos::Status& status) {
 }
 
 http::HttpResponse ErrorOf(EditFault fault) {
+  if (fault == EditFault::kWriteLocked) return Error(409, std::string(leasing::kLockedByAnother));
   if (fault == EditFault::kOtherTenant)
     return ErrorOf({paxos::ErrorCode::kNotPermitted, Name(fault)});
   return Error(fault == EditFault::kFull       ? 429

@@ -188,7 +188,7 @@ void WriteKey(const Call& call, const std::string& key) {
     return uuid ? ReleaseKey(call, key, *uuid, *flags) : call.Reply(Verdict(false));
   }
   paxos::Status fit = ValidateSize("the value", call.exchange().request().body, kValueBytesMax);
-  if (fit.ok()) fit = call.Permit(Right::kTake, key);
+  if (fit.ok() && acquire) fit = call.Permit(Right::kTake, key);
   if (!fit.ok()) return call.Fail(fit);
   if (!acquire)
     return PutPlain(call, key, *flags,

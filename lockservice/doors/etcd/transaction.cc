@@ -13,8 +13,10 @@ namespace {
 
 constexpr int kRoundsMax = 6;
 constexpr std::string_view kHeldKeyStays =
-    "A held key needs a lease. It is deleted, or given another one, only by a kv/txn that compares "
-    "its value, lease or revision, by revoking its lease, or by `lockctl break`";
+    "A key that is a lock is deleted, or given another lease, only by a kv/txn that compares its "
+    "value, lease or revision, and it cannot be put without a lease. `lockctl list` shows the "
+    "locks, "
+    "and `lockctl break` ends one";
 
 // The step that takes or frees one lock, in a transaction that otherwise only compares and reads
 // that key. Null: it has another shape.
@@ -176,6 +178,8 @@ class Transaction {
         return call_.Fail({paxos::ErrorCode::kNotPermitted, Name(fault)});
       case EditFault::kFull:
         return call_.Refuse(Code::kResourceExhausted, "etcdserver: mvcc: database space exceeded");
+      case EditFault::kWriteLocked:
+        return call_.Refuse(Code::kFailedPrecondition, leasing::kLockedByAnother);
       case EditFault::kTooLarge:
         return call_.Refuse(Code::kResourceExhausted, Name(fault));
       default:

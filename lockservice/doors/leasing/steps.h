@@ -28,6 +28,9 @@ inline constexpr std::chrono::milliseconds kTtlOfEnded{1};
 inline constexpr std::size_t kListingBytesMax = std::size_t{16} << 20;
 paxos::Status ListingIsTooLarge();
 
+inline constexpr std::string_view kLockedByAnother =
+    "the key cannot be changed while another door or user has its lock; `lockctl list` shows who";
+
 // The key has a claim on a lock in X.
 inline bool HoldsAlone(const KeyRecord& key) {
   return key.HasClaim() && key.tie->mode == Mode::kExclusive;

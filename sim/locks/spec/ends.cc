@@ -100,6 +100,8 @@ LockSpec::Reply LockSpec::Do(const lockservice::Break& breaking) {
     return hold->holder.token == Token{} ||
            (breaking.token != Token{} && breaking.token != hold->holder.token);
   });
+  if (!holds.empty() && IsOfRecipe(holds.front()->mode))
+    holds = {std::ranges::min(holds, {}, [](const Hold* hold) { return hold->holder.token; })};
   lockservice::Released released;
   std::map<std::tuple<Token, std::string, Mode>, const Hold*> grants;
   for (const Hold* hold : holds) {

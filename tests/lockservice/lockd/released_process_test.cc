@@ -84,7 +84,7 @@ TEST_F(ReleasedObjectsTest, MachineLevel2OpensWholeAndGoesOn) {
   EXPECT_EQ(Ctl(endpoint, {"run", "--permits", "1/3", "pool", "-c", "echo $LOCK_PLACES"}), "2\n");
   EXPECT_EQ(Ctl(endpoint, {"run", "--durable", "--owner", "migration", "schema", "-c",
                            "echo $LOCK_TOKEN $LOCK_TAKEN_OVER"}),
-            "5 1\n");
+            "7 1\n");  // the values have drawn two revisions
   StopServer();
 }
 

@@ -114,6 +114,14 @@ TEST_F(ClaimsTest, S34_BrokenHoldersKeyStaysUntilTheHoldEnds) {
   EXPECT_EQ(Keys("p/"), "");
 }
 
+TEST_F(ClaimsTest, S34_BreakOfARecipesLockSparesThoseWhoWait) {
+  Contend("A", first);
+  Contend("B", second);
+  Do(a, Break{.name = "p", .at_once = true});
+  EXPECT_EQ(Keys("p/"), "p/B= ");
+  EXPECT_EQ(Contend("B2", second), kNone);
+}
+
 TEST_F(ClaimsTest, S34_KeyCanShareAHoldThatItsLeaseHasWaitedFor) {
   ASSERT_EQ(Act(TakeInLease{first, Taking({X("p")})}), "token 1");
   const KeyClaim shared{.lock = "p", .token = Token{1}};
