@@ -180,8 +180,12 @@ bool LockWorld::IsEndless(const LockSpec::Hold& hold) const {
 }
 
 void LockWorld::Conclude() {
-  // [S08] Nobody waits, nobody holds: whoever could release has done so.
-  PAXOS_CHECK("INV-22", judge_.spec().locks().waits().empty());
+  // [S08] Nobody waits, nobody holds: whoever could release has done so. The claim of an endless
+  // lease needs no client, and so may wait behind a hold that stays.
+  for (const LockSpec::Wait& wait : judge_.spec().locks().waits()) {
+    const std::string& name = wait.take.claims.front().name;
+    PAXOS_CHECK("INV-22", wait.is_claim && !judge_.spec().locks().HoldsOn(name).empty(), name);
+  }
   for (const LockSpec::Hold& hold : judge_.spec().locks().holds())
     PAXOS_CHECK("INV-22", hold.state == lockservice::HoldState::kLeft || IsEndless(hold),
                 hold.claim);
