@@ -104,7 +104,7 @@ void ValueStore::EndSession(paxos::SessionId session) {
 // Saved notes stay what they are, although the new log may begin below kRenewalsLevel. Otherwise no
 // RewriteHeld could write these names again.
 void ValueStore::CopyDurable(const ValueStore& from) {
-  for (const detail::SharedKey& each : from.keys_.records()) {
+  for (const auto& [place, each] : from.keys_.records()) {
     const bool stays = each->lease == paxos::SessionId{} || each->kind == KeyKind::kOutlivesLease;
     if (!stays || each->kind == KeyKind::kPlaceholder) continue;
     KeyRecord key = *each;
@@ -152,7 +152,7 @@ ValueViews ValueStore::Answer(const ListValues& list) const {
 
 void ValueStore::Save(paxos::BinaryWriter& writer) const {
   writer.Write(size());
-  for (const detail::SharedKey& key : keys_.records()) {
+  for (const auto& [place, key] : keys_.records()) {
     writer.Write(key->name);
     writer.Write(SavedValue{key->bytes, key->version, key->lease});
   }
@@ -174,7 +174,7 @@ void ValueStore::Load(paxos::BinaryReader& reader) {
 
 void ValueStore::SaveAuthors(paxos::BinaryWriter& writer) const {
   writer.Write(keys_.left_behind().keys);
-  for (const detail::SharedKey& key : keys_.records()) {
+  for (const auto& [place, key] : keys_.records()) {
     if (key->kind != KeyKind::kSavedNote) continue;
     writer.Write(key->name);
     writer.Write(SavedAuthor{OwnerId{key->flags}, key->token});

@@ -113,7 +113,7 @@ void Claims::Settle() {
 // ---- snapshots ------------------------------------------------------------------------------
 
 const char* Claims::OnLoaded() {
-  for (const SharedKey& key : keys_.records()) {
+  for (const auto& [place, key] : keys_.records()) {
     if (!key->tie) continue;
     if (!key->HasClaim()) {
       locks_.placeholders().locks.insert(key->tie->lock);

@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <deque>
 #include <memory>
-#include <ranges>
 
 #include "lockservice/objects/key.h"
 #include "lockservice/objects/options.h"
@@ -26,7 +25,14 @@ struct KeyEvent {
 
 class KeyHistory {
  public:
-  using Events = std::ranges::subrange<std::deque<KeyEvent>::const_iterator>;
+  // clang 14 cannot compile libstdc++'s subrange.
+  struct Events {
+    std::deque<KeyEvent>::const_iterator first;
+    std::deque<KeyEvent>::const_iterator behind;
+    [[nodiscard]] auto begin() const { return first; }
+    [[nodiscard]] auto end() const { return behind; }
+    [[nodiscard]] std::size_t size() const { return static_cast<std::size_t>(behind - first); }
+  };
 
   explicit KeyHistory(const LockTableOptions& options) : options_(options) {}
 

@@ -248,8 +248,10 @@ std::vector<const KeyRecord*> KeyStore::Within(KeySpace space, const KeySpan& sp
 std::vector<const KeyRecord*> KeyStore::OfLease(paxos::SessionId lease) const {
   const auto own = of_lease_.find(lease);
   if (own == of_lease_.end()) return {};
-  const auto keys = own->second | std::views::values;
-  return {keys.begin(), keys.end()};
+  std::vector<const KeyRecord*> keys;
+  keys.reserve(own->second.size());
+  for (const auto& [place, key] : own->second) keys.push_back(key);
+  return keys;
 }
 
 std::optional<paxos::LogTime> KeyStore::next_due() const {
@@ -281,7 +283,7 @@ bool KeyStore::IsWithinBounds(paxos::SessionId lease) const {
 
 void KeyStore::Save(paxos::BinaryWriter& writer) const {
   writer.Write(keys_.size());
-  for (const SharedKey& key : records()) writer.Write(*key);
+  for (const auto& [place, key] : records()) writer.Write(*key);
   history_.Save(writer);
 }
 

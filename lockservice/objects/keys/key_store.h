@@ -101,7 +101,7 @@ class KeyStore {
   [[nodiscard]] bool IsWithinBounds(paxos::SessionId lease) const;
 
   // ---- snapshots
-  [[nodiscard]] auto records() const { return keys_ | std::views::values; }
+  [[nodiscard]] const auto& records() const { return keys_; }
   // Otherwise the layouts below kKeysLevel can hold all of it.
   [[nodiscard]] bool has_revisions() const { return history_.newest() != Revision{}; }
   void Save(paxos::BinaryWriter& writer) const;

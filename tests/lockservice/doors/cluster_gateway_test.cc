@@ -116,7 +116,7 @@ TEST_F(GatewayTest, S33_TheFeedHasAnEditOnceThisServerHasAppliedIt) {
       edited.version, [&is_applied](const paxos::Status& status) { is_applied = status.ok(); });
   EXPECT_FALSE(is_applied) << "called back from inside the call";
   Await([&] { return is_applied; });
-  EXPECT_EQ(gateway_->feed().history.After(before).front().after->bytes, "v");
+  EXPECT_EQ(gateway_->feed().history.After(before).begin()->after->bytes, "v");
   EXPECT_EQ(gateway_->PeekKeys(kCaller, {.list = {{"k"}}})->keys.at(0).created, edited.revision);
 }
 
