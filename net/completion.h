@@ -4,6 +4,9 @@
 // The handler runs on its associated executor, which has work until then. One without an executor
 // runs where the operation ends, and must not wait or throw. It never runs inside the call that
 // begins the operation. Any type of cancellation on its slot asks the operation to end early.
+//
+// The executor's context must outlive the thread on which the operation ends. That thread may still
+// have a copy of the executor when the handler has run.
 #pragma once
 
 #include <atomic>

@@ -16,7 +16,12 @@ namespace asio = boost::asio;
 using asio::use_awaitable;
 using asio::use_future;
 
-class TokensTest : public DeskCluster {
+// A base, so that it outlives the threads of the clients.
+struct WithContext {
+  asio::io_context io_;
+};
+
+class TokensTest : protected WithContext, public DeskCluster {
  protected:
   TokensTest() { FoundDesks("a"); }
 
@@ -34,7 +39,6 @@ class TokensTest : public DeskCluster {
     return *outcome;
   }
 
-  asio::io_context io_;
   const Desk::Wait wait_{};
   const Desk::Ring ring_{};
 };
