@@ -131,8 +131,14 @@ TEST_F(OperatorTest, APeerThatIsGoneIsNamedOnceAndWhenItIsBack) {
   ASSERT_TRUE(AwaitReady(1));
   for (const std::size_t i : {0, 2}) {
     const auto count = [&](const std::string& what) { return CountOf(node(i).Err(), what); };
-    EXPECT_TRUE(Eventually([&] { return count("link to n2 is up") == 2; })) << node(i).Err();
-    EXPECT_EQ(count("the link ended"), 1U) << node(i).Err();
+    const auto is_back = [&] {
+      const std::string log = node(i).Err();
+      return log.rfind("link to n2 is up") > log.rfind("link to n2: the link ended");
+    };
+    EXPECT_TRUE(Eventually(is_back)) << node(i).Err();
+    // At each start of n2, two servers can dial each other at once. One of the two links then ends.
+    EXPECT_LE(count("link to n2 is up"), 4U) << node(i).Err();
+    EXPECT_LE(count("link to n2: the link ended"), 3U) << node(i).Err();
     // At the start of the cluster, and now.
     EXPECT_LE(count("no link to n2: 127.0.0.1"), 2U) << node(i).Err();
   }
