@@ -90,14 +90,14 @@ def run(command: Sequence[str], cwd: str | None = None) -> str:
 
 
 class Server:
-    """One lockd. `ports` has those for peer, client, redis and http, which a restart keeps."""
+    """One lockd. `ports` has those for peer, client and the doors, which a restart keeps."""
 
     def __init__(self, folder: str, name: str) -> None:
         self.name = name
         self.directory = os.path.join(folder, name)
         self.log = os.path.join(folder, name + ".log")
         self.cluster_file = os.path.join(folder, "cluster.json")
-        self.ports = {kind: free_port() for kind in ("peer", "client", "redis", "http")}
+        self.ports = {kind: free_port() for kind in ("peer", "client", "redis", "http", "zookeeper")}
         self.lockd = LOCKD
         self.doors = ["redis", "http"]  # those that `start` opens
         self.options: list[str] = []  # further ones of `lockd run`
