@@ -48,7 +48,8 @@ struct Caller {
   std::string name{};
   std::string program{};
 
-  [[nodiscard]] Tenant tenant() const { return {door, user}; }
+  // A ZooKeeper client logs in after it has got its session, so all its leases are anonymous.
+  [[nodiscard]] Tenant tenant() const { return {door, door == Door::kZooKeeper ? "" : user}; }
 };
 
 }  // namespace lockservice

@@ -51,6 +51,7 @@ Need NeedFor(Right right, const KeySpan& span) {
 
 struct AddNeedsOfStep {
   std::vector<Need>& needs;
+  KeySpace space;
 
   template <detail::OneOf<CompareKeys, ListKeys> Reading>
   void operator()(const Reading& step) const {
@@ -64,7 +65,10 @@ struct AddNeedsOfStep {
   }
   // Whoever may put the keys below "jobs/" may use the recipe that locks "jobs".
   void operator()(const PutKey& put) const {
-    needs.push_back({Right::kTake, Reach::kName, put.name});
+    // ZooKeeper's clients create the missing ancestors of their nodes.
+    const bool is_empty_parent = space == KeySpace::kTree && put.lease == LeaseId{} &&
+                                 !put.is_sequential && put.bytes.value_or("").empty();
+    needs.push_back({Right::kTake, is_empty_parent ? Reach::kAncestor : Reach::kName, put.name});
     if (!put.claim) return;
     const bool is_try = put.claim->placeholder.empty() && put.claim->token == Token{};
     const bool is_below = !is_try && put.name.starts_with(put.claim->lock + '/');
@@ -119,7 +123,8 @@ struct DemandTable {
   Demand operator()(const ResumeLease&) const { return (*this)(RenewLease{}); }
   Demand operator()(const EditKeys& edit) const {
     Demand demand{"write", Audited::kWithAll, {kMayReadSome}};
-    for (const EditStep& step : edit.steps) std::visit(AddNeedsOfStep{demand.needs}, step);
+    for (const EditStep& step : edit.steps)
+      std::visit(AddNeedsOfStep{demand.needs, edit.space}, step);
     return demand;
   }
   Demand operator()(const CloseLease&) const {
@@ -226,6 +231,15 @@ Demand DemandOf(const KeySpan& span) {
   return {"read", Audited::kNever, {NeedFor(Right::kRead, span)}};
 }
 
+// The keys of a lease are sifted afterwards.
+Demand DemandOf(const ReadKeys& read) {
+  if (read.lease != LeaseId{}) return {"read", Audited::kNever, {kMayReadSome}};
+  const bool is_stat =
+      read.space == KeySpace::kTree && !read.list.span.end && read.list.detail != KeyDetail::kAll;
+  return is_stat ? OfReading("read", Reach::kAncestor, read.list.span.first)
+                 : DemandOf(read.list.span);
+}
+
 Demand DemandOf(const RequestBody& request) { return std::visit(DemandTable{}, request); }
 
 Demand DemandOf(const BackupRequest& /*request*/) { return OfAdministering("backup"); }
@@ -236,8 +250,12 @@ bool IsMet(const Need& need, const Rights& rights) {
                                              : need.right == Right::kTake ? rights.take
                                                                           : rights.breaks;
   if (need.reach == Reach::kSome) return !prefixes.empty() || !rights.breaks.empty();
-  return LiesWithin(need.name, prefixes) ||
-         (need.reach == Reach::kRoot && LiesWithin(std::string(need.name) + '/', prefixes));
+  if (LiesWithin(need.name, prefixes)) return true;
+  const std::string below = std::string(need.name) + '/';
+  if (need.reach != Reach::kAncestor)
+    return need.reach == Reach::kRoot && LiesWithin(below, prefixes);
+  return std::ranges::any_of(prefixes,
+                             [&](const std::string& prefix) { return prefix.starts_with(below); });
 }
 
 }  // namespace lockservice

@@ -15,9 +15,10 @@ namespace lockservice {
 // For which names a right is needed.
 enum class Reach : std::uint8_t {
   kName,
-  kPrefix,  // all that begin with the name
-  kRoot,    // all below it in a tree: a rule for "db/" is enough for "db"
-  kSome,    // any at all. Here kBreak counts as kTake, since a break needs a session
+  kPrefix,    // all that begin with the name
+  kRoot,      // all below it in a tree: a rule for "db/" is enough for "db"
+  kSome,      // any at all. Here kBreak counts as kTake, since a break needs a session
+  kAncestor,  // the name, or any below it: a rule for "/a/b/" is enough for "/a"
 };
 
 struct Need {
@@ -39,6 +40,7 @@ struct Demand {
 Demand DemandOf(const Operation& operation);
 Demand DemandOf(const Query& query);
 Demand DemandOf(const KeySpan& span);  // to read or watch it
+Demand DemandOf(const ReadKeys& read);
 // Of a call, this is only what its session needs. Its operation has a demand of its own.
 Demand DemandOf(const RequestBody& request);
 Demand DemandOf(const BackupRequest& request);

@@ -40,9 +40,12 @@ class OpenDoor {
 struct RedisOptions {
   paxos::net::StreamPortOptions port{};
   redis::DelRule del_rule = redis::DelRule::kUser;
-  // While the port is more than half full, a client without any right is closed after this time, or
-  // at most twice that.
-  paxos::Duration login_time_max = std::chrono::seconds{10};
+  paxos::Duration login_time_max = std::chrono::seconds{10};  // see stream_door.h
+};
+
+struct ZooKeeperOptions {
+  paxos::net::StreamPortOptions port{};
+  paxos::Duration login_time_max = std::chrono::seconds{10};  // likewise
 };
 
 struct HttpOptions {
@@ -56,5 +59,7 @@ paxos::Result<std::unique_ptr<OpenDoor>> OpenRedisDoor(const DoorContext& contex
                                                        const RedisOptions& options);
 paxos::Result<std::unique_ptr<OpenDoor>> OpenHttpDoor(const DoorContext& context,
                                                       const HttpOptions& options);
+paxos::Result<std::unique_ptr<OpenDoor>> OpenZooKeeperDoor(const DoorContext& context,
+                                                           const ZooKeeperOptions& options);
 
 }  // namespace lockservice::doors

@@ -34,7 +34,8 @@ bool IsNotUpgraded(const std::optional<CallResult>& result) {
 std::string PortHint(const paxos::Status& trouble) {
   const bool is_silent = trouble.reason() == paxos::ErrorReason::kNoAnswer;
   if (!is_silent && trouble.reason() != paxos::ErrorReason::kOtherProtocol) return "";
-  return "; this may be another port than the one for lockctl, such as that of --http or --redis";
+  return "; this may be another port than the one for lockctl, such as that of --http, --redis or "
+         "--zookeeper";
 }
 
 ClientOptions ClientOptionsFor(std::vector<std::string> endpoints) {

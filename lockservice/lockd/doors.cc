@@ -27,12 +27,26 @@ doors::OverviewOptions OverviewOf(const RunPlan& plan, const Protection& protect
   return options;
 }
 
-void Protect(paxos::net::StreamPortOptions& port, const Protection& protection) {
-  port.tls = protection.tls();
-  port.admits_plain_from_afar = protection.admits_plain();
+template <class Options, class Open>
+paxos::Status OpenIfPlanned(const std::optional<Options>& plan, const char* purpose,
+                            const doors::DoorContext& context, const Open& open,
+                            std::unique_ptr<doors::OpenDoor>& door) {
+  if (!plan) return paxos::Status::Ok();
+  auto opened = open(context, *plan);
+  if (!opened.has_value()) return opened.error().Annotate(purpose);
+  door = *std::move(opened);
+  return paxos::Status::Ok();
 }
 
 }  // namespace
+
+std::vector<paxos::net::StreamPortOptions*> DoorPlan::ports() {
+  std::vector<paxos::net::StreamPortOptions*> all;
+  if (redis) all.push_back(&redis->port);
+  if (http) all.push_back(&http->port);
+  if (zookeeper) all.push_back(&zookeeper->port);
+  return all;
+}
 
 Doors::Doors(paxos::net::Runtime& runtime, const RunPlan& plan, const Server& server,
              Protection& protection, const Meters& meters)
@@ -45,28 +59,28 @@ Doors::Doors(paxos::net::Runtime& runtime, const RunPlan& plan, const Server& se
   gateway_.WhenCutOff([this] {
     if (redis_) redis_->SendClientsAway();
     if (http_) http_->SendClientsAway();
+    if (zookeeper_) zookeeper_->SendClientsAway();
   });
 }
 
 paxos::Status Doors::Open(DoorPlan plan) {
-  if (plan.redis) {
-    Protect(plan.redis->port, protection_);
-    auto door = doors::OpenRedisDoor(context_, *plan.redis);
-    if (!door.has_value()) return door.error().Annotate("open the Redis port");
-    redis_ = std::move(*door);
+  for (paxos::net::StreamPortOptions* port : plan.ports()) {
+    port->tls = protection_.tls();
+    port->admits_plain_from_afar = protection_.admits_plain();
   }
-  if (plan.http) {
-    Protect(plan.http->port, protection_);
-    auto door = doors::OpenHttpDoor(context_, *plan.http);
-    if (!door.has_value()) return door.error().Annotate("open the HTTP port");
-    http_ = std::move(*door);
-  }
-  return paxos::Status::Ok();
+  paxos::Status open =
+      OpenIfPlanned(plan.redis, "open the Redis port", context_, doors::OpenRedisDoor, redis_);
+  if (open.ok())
+    open = OpenIfPlanned(plan.http, "open the HTTP port", context_, doors::OpenHttpDoor, http_);
+  if (!open.ok()) return open;
+  return OpenIfPlanned(plan.zookeeper, "open the ZooKeeper port", context_,
+                       doors::OpenZooKeeperDoor, zookeeper_);
 }
 
 std::string Doors::Addresses() const {
   return (redis_ ? " redis=" + ShortText(redis_->address()) : "") +
-         (http_ ? " http=" + ShortText(http_->address()) : "");
+         (http_ ? " http=" + ShortText(http_->address()) : "") +
+         (zookeeper_ ? " zookeeper=" + ShortText(zookeeper_->address()) : "");
 }
 
 std::string Doors::HttpUrl(const std::string& own_host) const {

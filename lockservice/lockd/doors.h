@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "lockservice/doors/door.h"
 #include "lockservice/doors/gateway/cluster_overview.h"
@@ -19,6 +20,11 @@ struct RunPlan;
 struct DoorPlan {
   std::optional<doors::RedisOptions> redis{};
   std::optional<doors::HttpOptions> http{};
+  std::optional<doors::ZooKeeperOptions> zookeeper{};
+
+  [[nodiscard]] bool empty() const { return !redis && !http && !zookeeper; }
+  // Of the doors that open.
+  [[nodiscard]] std::vector<paxos::net::StreamPortOptions*> ports();
 };
 
 class Doors {
@@ -46,6 +52,7 @@ class Doors {
   paxos::net::News warnings_{std::chrono::hours{1}};
   std::unique_ptr<doors::OpenDoor> redis_;
   std::unique_ptr<doors::OpenDoor> http_;
+  std::unique_ptr<doors::OpenDoor> zookeeper_;
 };
 
 }  // namespace lockservice

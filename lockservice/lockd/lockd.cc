@@ -75,6 +75,7 @@ left; 75 if another `lockd dev` uses the folder.
        {std::tuple{"--port", &flags.port, "Port for lockctl and C++ clients"},
         std::tuple{"--redis-port", &flags.redis_port, "Port for Redis clients"},
         std::tuple{"--http-port", &flags.http_port, "Port for HTTP and the console"},
+        std::tuple{"--zookeeper-port", &flags.zookeeper_port, "Port for ZooKeeper clients"},
         std::tuple{"--peer-port", &flags.peer_port, "Port for the other servers"}}) {
     dev->add_option(name, *port, help)
         ->transform(WithoutLeadingZeros)

@@ -18,6 +18,7 @@ struct DevFlags {
   unsigned port = 7201;
   unsigned redis_port = 6379;
   unsigned http_port = 7280;
+  unsigned zookeeper_port = 2181;
   unsigned peer_port = 7101;
   bool has_free_ports = false;
 };
@@ -64,6 +65,7 @@ struct ServeFlags {
   std::vector<std::string> moved{};  // "77120983=10.0.1.2:7101,10.0.1.2:7201"
   std::string redis{};               // empty: that door stays shut
   std::string http{};
+  std::string zookeeper{};
   std::string redis_del = "user";
   std::string tls_directory{};  // empty: there is none, as with the next two
   std::string access_file{};

@@ -133,7 +133,7 @@ class Lockd final {
   }
   Status OpenPorts() {
     Status opened = loop_.OpenPorts();
-    if (!opened.ok() || (!plan_.doors.redis && !plan_.doors.http)) return opened;
+    if (!opened.ok() || plan_.doors.empty()) return opened;
     opened = doors_.emplace(runtime_, plan_, server_, protection_, meters_).Open(plan_.doors);
     server_.set_http_url(doors_->HttpUrl(plan_.self.client.host));
     return opened;
@@ -220,8 +220,9 @@ void TellOfBounds(const ServeFlags& flags, const RunPlan& plan) {
   spdlog::info("each port takes {} connections, {} from one address; read leases: {}",
                plan.clients_max, plan.clients_per_address_max,
                flags.read_lease_ms == 0 ? "off" : std::to_string(flags.read_lease_ms) + " ms");
-  const bool has_doors = plan.doors.redis || plan.doors.http;
-  if (!has_doors || std::min(plan.clients_max, plan.clients_per_address_max) >= kRoomForDoors)
+
+  if (plan.doors.empty() ||
+      std::min(plan.clients_max, plan.clients_per_address_max) >= kRoomForDoors)
     return;
   spdlog::warn(
       "the doors of each server need up to six of these connections, and may find no room: raise "

@@ -68,6 +68,7 @@ paxos::Result<DoorPlan> PlanDoors(const ServeFlags& flags) {
   DoorPlan plan;
   Status planned = PlanDoor(flags, "--redis", flags.redis, plan.redis);
   if (planned.ok()) planned = PlanDoor(flags, "--http", flags.http, plan.http);
+  if (planned.ok()) planned = PlanDoor(flags, "--zookeeper", flags.zookeeper, plan.zookeeper);
   if (planned.ok() && plan.http) planned = PlanHttpHosts(flags, *plan.http);
   if (!planned.ok()) return planned;
   if (plan.redis && flags.redis_del == "own") plan.redis->del_rule = doors::redis::DelRule::kOwn;
@@ -211,7 +212,7 @@ paxos::Result<RunPlan> PlanRunOfJoiner(const ServeFlags& flags, const JoinFile& 
 }
 
 Status ShareFiles(const ServeFlags& flags, std::size_t files, RunPlan& plan) {
-  const std::size_t ports = 1U + (plan.doors.redis ? 1U : 0U) + (plan.doors.http ? 1U : 0U);
+  const std::size_t ports = 1 + plan.doors.ports().size();
   const std::size_t needed = kFilesOfItsOwn + ports * std::max<std::size_t>(flags.clients_max, 1);
   if (files < needed) {
     return {ErrorCode::kInvalidArgument,
@@ -224,12 +225,10 @@ Status ShareFiles(const ServeFlags& flags, std::size_t files, RunPlan& plan) {
   plan.clients_per_address_max = flags.clients_per_address_max > 0
                                      ? flags.clients_per_address_max
                                      : usual.connections_per_address_max;
-  const auto bound = [&](auto& port) {
-    port.connections_max = plan.clients_max;
-    port.connections_per_address_max = plan.clients_per_address_max;
-  };
-  if (plan.doors.redis) bound(plan.doors.redis->port);
-  if (plan.doors.http) bound(plan.doors.http->port);
+  for (paxos::net::StreamPortOptions* port : plan.doors.ports()) {
+    port->connections_max = plan.clients_max;
+    port->connections_per_address_max = plan.clients_per_address_max;
+  }
   return Status::Ok();
 }
 

@@ -63,9 +63,7 @@ paxos::Result<KeyPage> ReadKeysFor(const Caller& caller, const ReadKeys& read,
                                    const LockTable& table, Access& access) {
   const bool is_of_lease = read.lease != LeaseId{};
   paxos::Status fit = Validate(read.list.span);
-  if (fit.ok() && access.Restricts(caller))
-    fit = access.Permit(caller,
-                        is_of_lease ? DemandOf(Query(GetTotals{})) : DemandOf(read.list.span));
+  if (fit.ok() && access.Restricts(caller)) fit = access.Permit(caller, DemandOf(read));
   if (!fit.ok()) return fit;
   std::optional<KeyPage> page = table.Read(read);
   if (!page) return paxos::Status(paxos::ErrorCode::kNotFound, "that revision is forgotten");

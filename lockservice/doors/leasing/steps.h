@@ -9,17 +9,9 @@
 #include <string>
 
 #include "lockservice/doors/http/exchange.h"
+#include "lockservice/doors/leasing/padding.h"
 
 namespace lockservice::doors::leasing {
-
-// The TTL of the lease behind one that a client has asked for, and the way back.
-constexpr std::chrono::milliseconds Padded(std::chrono::milliseconds asked) {
-  return asked == kEndless ? kEndless : asked + asked / 10 + std::chrono::seconds{1};
-}
-constexpr std::chrono::milliseconds Unpadded(std::chrono::milliseconds padded) {
-  return padded <= std::chrono::seconds{1} ? kEndless
-                                           : (padded - std::chrono::seconds{1}) * 10 / 11;
-}
 
 // A lease that is given this TTL expires at once, so that its locks get their lock-delay.
 inline constexpr std::chrono::milliseconds kTtlOfEnded{1};

@@ -17,7 +17,7 @@
 #include "lockservice/doors/redis/resp_parser.h"
 #include "lockservice/doors/redis/resp_writer.h"
 #include "lockservice/doors/redis/scripts.h"
-#include "net/stream.h"
+#include "lockservice/doors/stream_door.h"
 
 namespace lockservice::doors::redis {
 
@@ -29,7 +29,7 @@ struct Commons {
   Scripts scripts{};
 };
 
-class ClientConnection final : public paxos::net::StreamHandler {
+class ClientConnection final : public DoorConnection {
  public:
   // With more bytes of commands waiting it stops reading, and with more of answers it stops
   // serving.
@@ -46,10 +46,8 @@ class ClientConnection final : public paxos::net::StreamHandler {
   void OnDrained() override { ServeWaiting(); }
   void OnClosed(const paxos::Status& why) override;
 
-  // Whether it has spoken, and may do anything with locks.
-  [[nodiscard]] bool HasRights() const;
-  // As OpenDoor::SendClientsAway.
-  void SendAway();
+  [[nodiscard]] bool HasRights() const override;
+  void SendAway() override;
 
  private:
   // ---- from bytes to commands, and commands about locks

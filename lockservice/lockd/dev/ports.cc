@@ -43,6 +43,7 @@ paxos::Result<std::vector<Place>> Ports::Choose(const DevFlags& flags,
          {std::tuple{flags.port, "for lockctl", &place.client},
           std::tuple{flags.redis_port, "for Redis clients", &place.redis},
           std::tuple{flags.http_port, "for HTTP", &place.http},
+          std::tuple{flags.zookeeper_port, "for ZooKeeper clients", &place.zookeeper},
           std::tuple{flags.peer_port, "for its peers", &place.peer}}) {
       const unsigned wanted = flags.has_free_ports ? 0 : first + number;
       const Status taken = Take(wanted, name + " listens " + purpose, *address);

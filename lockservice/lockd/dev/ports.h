@@ -18,6 +18,7 @@ struct Place {
   paxos::net::Address client{};
   paxos::net::Address redis{};
   paxos::net::Address http{};
+  paxos::net::Address zookeeper{};
 };
 
 // As long as it lives, the kernel gives its ports to nobody who asks for just any port. So a server

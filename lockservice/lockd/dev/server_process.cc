@@ -63,7 +63,8 @@ ServerProcess::ServerProcess(const std::string& program, const Folder& folder, c
              "--cluster=" + folder.cluster_file(),
              "--dir=" + folder.DirectoryOf(place.name),
              "--redis=" + ShortText(place.redis),
-             "--http=" + ShortText(place.http)} {}
+             "--http=" + ShortText(place.http),
+             "--zookeeper=" + ShortText(place.zookeeper)} {}
 
 ServerProcess::~ServerProcess() {
   if (!is_running()) return;

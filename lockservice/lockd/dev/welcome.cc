@@ -69,12 +69,12 @@ const char* PythonWithRedis() {
 }
 
 std::string TableOf(const std::list<ServerProcess>& servers) {
-  constexpr const char* kRow = "{:<8}{:<9}{:<17}{:<17}{}\n";
-  std::string table = fmt::format(kRow, "SERVER", "PID", "LOCKCTL", "REDIS", "HTTP");
+  constexpr const char* kRow = "{:<8}{:<9}{:<17}{:<17}{:<17}{}\n";
+  std::string table = fmt::format(kRow, "SERVER", "PID", "LOCKCTL", "REDIS", "HTTP", "ZOOKEEPER");
   for (const ServerProcess& server : servers) {
     const Place& place = server.place();
     table += fmt::format(kRow, place.name, server.pid(), ShortText(place.client),
-                         ShortText(place.redis), ShortText(place.http));
+                         ShortText(place.redis), ShortText(place.http), ShortText(place.zookeeper));
   }
   return table;
 }

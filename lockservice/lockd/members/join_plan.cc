@@ -211,8 +211,8 @@ Status CheckCouldServe(const ServeFlags& flags, const JoinFile& joiner) {
       return rules.error();
   }
   std::vector<Address> ports{plan->listen_peer, plan->listen_client};
-  if (plan->doors.redis) ports.push_back(plan->doors.redis->port.address);
-  if (plan->doors.http) ports.push_back(plan->doors.http->port.address);
+  for (const paxos::net::StreamPortOptions* door : plan->doors.ports())
+    ports.push_back(door->address);
   for (const Address& port : ports) {
     if (Status bound = CheckCanBind(port); !bound.ok()) {
       return Conflict(bound.message() +

@@ -100,6 +100,8 @@ inline void AddServing(CLI::App& run, ServeFlags& flags) {
       ->check(CLI::IsMember({"own", "user", "any"}))
       ->needs("--redis")
       ->capture_default_str();
+  run.add_option("--zookeeper", flags.zookeeper,
+                 "HOST:PORT to listen on for the clients of ZooKeeper, such as Curator and kazoo");
   run.add_option("--http", flags.http,
                  "HOST:PORT to listen on for HTTP: the JSON API, the console, health checks, "
                  "metrics, and the locks of etcd and Consul");

@@ -12,7 +12,8 @@ using paxos::service::detail::Label;
 using paxos::service::detail::MetricsText;
 
 // Native clients do not pass the gateway, which counts.
-constexpr std::array kCountedDoors{Door::kRedis, Door::kHttp, Door::kEtcd, Door::kConsul};
+constexpr std::array kCountedDoors{Door::kRedis, Door::kHttp, Door::kEtcd, Door::kConsul,
+                                   Door::kZooKeeper};
 
 void AddServerMetrics(MetricsText& out, const ServerFacts& facts) {
   const StatusResult& status = facts.status;

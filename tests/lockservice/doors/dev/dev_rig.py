@@ -19,9 +19,10 @@ class Dev:
                                  start_new_session=True)
         self.wait_for("Ctrl-C ends all")
         self.welcome = self.said()
-        rows = re.findall(r"^(n\d) +(\d+) +(\S+) +(\S+) +(\S+)$", self.welcome, re.M)
+        rows = re.findall(r"^(n\d) +(\d+) +(\S+) +(\S+) +(\S+) +(\S+)$", self.welcome, re.M)
         self.pids = {row[0]: int(row[1]) for row in rows}
-        self.clients, self.redis, self.http = ([row[column] for row in rows] for column in (2, 3, 4))
+        self.clients, self.redis, self.http, self.zookeeper = (
+            [row[column] for row in rows] for column in (2, 3, 4, 5))
 
     def said(self) -> str:
         self.output.seek(0)

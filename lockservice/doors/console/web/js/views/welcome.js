@@ -31,6 +31,6 @@ export function welcome(scope) {
     h('h3', scope ? ['No lock that begins with ', userText(scope), ' is held'] : 'No lock is held'),
     ...(mayTake ? howToTake(prefix) : []),
     h('p.muted',
-      mayTake ? 'Redis, etcd and Consul clients take the same locks. ' : 'Locks appear here when they are taken. ',
+      mayTake ? 'ZooKeeper, Redis, etcd and Consul clients take the same locks. ' : 'Locks appear here when they are taken. ',
       h('a', {href: '#/activity'}, 'The activity'), ' shows those that were held before.'));
 }

@@ -1,0 +1,330 @@
+#include "lockservice/doors/zookeeper/connection.h"
+
+#include <utility>
+
+#include "lockservice/doors/leasing/padding.h"
+#include "lockservice/doors/zookeeper/four_letters.h"
+#include "lockservice/doors/zookeeper/reading.h"
+#include "net/peers/news.h"
+
+namespace lockservice::doors::zookeeper {
+namespace {
+
+constexpr std::size_t kLengthBytes = 4;
+constexpr std::size_t kReplyHeaderBytes = 16;
+constexpr std::int32_t kConnectedState = 3;
+
+// The timeout 0 says that the session has ended.
+void WriteGreeting(std::string& bytes, std::chrono::milliseconds timeout, LeaseId session,
+                   std::string_view password) {
+  std::string frame;
+  Writer(frame).Int(0).Int(timeout.count()).Long(session.value()).Text(password).Bool(false);
+  Writer(bytes).Text(frame);
+}
+
+void WriteReply(std::string& bytes, std::int32_t xid, std::int64_t zxid, Code code,
+                std::string_view fields) {
+  Writer(bytes).Int(kReplyHeaderBytes + fields.size()).Int(xid).Long(zxid).Int(code).Raw(fields);
+}
+
+void Empty(std::string& bytes) {
+  bytes.clear();
+  if (bytes.capacity() > Connection::kWaitingBytesMax) bytes.shrink_to_fit();
+}
+
+}  // namespace
+
+Connection::Connection(Commons& commons, paxos::net::Stream& stream,
+                       std::function<void()> on_closed)
+    : commons_(commons),
+      gateway_(commons.context.gateway),
+      stream_(stream),
+      on_closed_(std::move(on_closed)),
+      watches_(commons.watches, *this) {
+  stream_.SetHandler(*this);
+}
+
+void Connection::OnClosed(const paxos::Status& why) {
+  if (why.code() == paxos::ErrorCode::kNotPermitted && stream_.is_encrypted())
+    Warn("did not get in: " + why.message());
+  if (session_ && !may_have_nodes_ && !HasRights())
+    commons_.abandoned.insert(Now() + leasing::Padded(session_->timeout()));
+  std::exchange(on_closed_, {})();
+}
+
+bool Connection::HasRights() const { return session_ && gateway_.RightsOf(caller_) != Rights{}; }
+
+// ---- from bytes to requests -----------------------------------------------------------------
+
+void Connection::OnBytes(std::string_view bytes) {
+  waiting_.erase(0, std::exchange(served_, 0));
+  waiting_ += bytes;
+  if (session_) session_->Hear();
+  ServeWaiting();
+}
+
+// What it leaves is served after the next reply or renewal, or by OnDrained.
+void Connection::ServeWaiting() {
+  const auto can_serve = [this] {
+    return !is_busy_ && held_.empty() && stream_.queued_bytes() <= kUnsentBytesMax;
+  };
+  while (stream_.is_open() && can_serve()) {
+    const std::optional<std::string_view> frame = TakeFrame();
+    if (!frame) break;
+    is_busy_ = true;
+    session_ ? Serve(Reader(*frame)) : Greet(Reader(*frame));
+  }
+  if (served_ == waiting_.size()) {
+    Empty(waiting_);
+    served_ = 0;
+  }
+  const bool is_behind = !can_serve() && waiting_.size() - served_ > kWaitingBytesMax;
+  if (!stream_.is_open() || std::exchange(is_paused_, is_behind) == is_behind) return;
+  is_behind ? stream_.PauseReading() : stream_.ResumeReading();
+}
+
+std::optional<std::string_view> Connection::TakeFrame() {
+  const std::string_view rest = std::string_view(waiting_).substr(served_);
+  if (rest.size() < kLengthBytes) return std::nullopt;
+  if (!session_ && IsFourLetterWord(rest.substr(0, kLengthBytes))) {
+    stream_.Send(AnswerFourLetters(rest.substr(0, kLengthBytes), commons_.context));
+    Close("its word is answered");
+    return std::nullopt;
+  }
+  const auto size = static_cast<std::uint32_t>(Reader(rest).Int());
+  if (size > kRequestBytesMax || (size > kStrangerBytesMax && !HasRights())) {
+    Warn(session_ ? "was closed: a request has at most 1 MiB, and 4 KiB before a login"
+                  : "was closed, since it speaks another protocol");
+    Close("a request is too large");
+    return std::nullopt;
+  }
+  if (rest.size() - kLengthBytes < size) return std::nullopt;
+  served_ += kLengthBytes + size;
+  return rest.substr(kLengthBytes, size);
+}
+
+// The last zxid that the client has seen does not matter: a session begins by catching up. A server
+// that cannot serve just closes, and the client tries the next one.
+void Connection::Greet(Reader in) {
+  in.Int();
+  in.Long();
+  const std::chrono::milliseconds timeout{in.Int()};
+  const LeaseId id{static_cast<std::uint64_t>(in.Long())};
+  const std::string_view password = in.Text();
+  if (!in.ok()) return Close("its first request was cut short");
+  if (const paxos::Status admitted = Admit("", ""); !admitted.ok()) {
+    Warn("did not get in: " + admitted.message());
+    return Close("it is not admitted");
+  }
+  if (!gateway_.CheckReady().ok()) return Close("this server is not ready");
+  if (!gateway_.feed().has_keys) {
+    Warn("was closed, since not all servers of the cluster are upgraded");
+    return Close("there are no keys");
+  }
+  if (id == LeaseId{} && !HasRoomForSession()) {
+    Warn("was closed, since too many clients have opened a session and left without a login");
+    return Close("there is no room for its session");
+  }
+  SessionEvents& events = *this;
+  session_.emplace(gateway_, commons_.context.platform, caller_, events);
+  may_have_nodes_ = id != LeaseId{};
+  may_have_nodes_ ? session_->Resume(id, std::string(password)) : session_->Open(timeout);
+}
+
+bool Connection::HasRoomForSession() {
+  std::multiset<paxos::Instant>& abandoned = commons_.abandoned;
+  abandoned.erase(abandoned.begin(), abandoned.upper_bound(Now()));
+  return abandoned.size() < kAbandonedMax || gateway_.RightsOf(caller_) != Rights{};
+}
+
+void Connection::Serve(Reader in) {
+  xid_ = in.Int();
+  const auto op = static_cast<Op>(in.Int());
+  if (!in.ok()) return Close("a request has no opcode");
+  if (is_paused_) session_->Hear();
+  if (IsWrite(op)) return Write(op, in);
+  Writer out(fields_);
+  switch (op) {
+    case Op::kPing:
+      return Reply({});
+    case Op::kSync:
+      return Sync(in);
+    case Op::kAuth:
+      return LogIn(in);
+    case Op::kClose:
+      return CloseSession();
+    case Op::kWhoAmI:
+      out.Int(caller_.user.empty() ? 1 : 2).Text("ip").Text(paxos::net::HostOf(caller_.remote));
+      if (!caller_.user.empty())
+        out.Text(caller_.token_digest.empty() ? "x509" : "digest").Text(caller_.user);
+      return Reply({});
+    default:
+      commons_.watches.Look();
+      const Verdict verdict =
+          AnswerRead(op, {Tree(gateway_, caller_), watches_, session_->id(), in, out});
+      Reply(verdict);
+      // Clients do not look at this reply, and would wait for ever for a watch that is not set.
+      const bool restores = op == Op::kSetWatches || op == Op::kSetWatches2;
+      if (restores && verdict.code == Code::kSystemError) Close("there is no room for its watches");
+  }
+}
+
+// ---- requests -------------------------------------------------------------------------------
+
+void Connection::Write(Op op, Reader& in) {
+  std::optional<EditKeys> edit =
+      writing_.emplace(op, in, Tree(gateway_, caller_), session_->id()).TakeEdit();
+  if (!edit) {
+    Writer out(fields_);
+    return Reply(writing_->AnswerRefusal(out));
+  }
+  edit->writer = session_->id();
+  edit->resumes = session_->resumes();
+  edit->date = std::int64_t{commons_.context.platform.Date()} * 1000;
+  may_have_nodes_ = may_have_nodes_ || HasRights();
+  pending_ = gateway_.Call(caller_, LeaseCall{{}, *std::move(edit)}, std::nullopt,
+                           [this, sent = Now()](const paxos::Result<OperationReply>& reply) {
+                             OnEdited(reply, sent);
+                             ServeWaiting();
+                           });
+}
+
+// A follower soon hears of a commit that changes a key. It need not wait for another one if it has
+// all the changes that the edit has seen.
+void Connection::OnEdited(const paxos::Result<OperationReply>& reply, paxos::Instant sent) {
+  if (!reply.has_value()) return Fail(reply.error());
+  const auto* edited = std::get_if<Edited>(&*reply);
+  if (edited == nullptr || edited->fault == EditFault::kNoLease ||
+      edited->fault == EditFault::kResumed)
+    return Close("the session has ended or moved");
+  if (edited->fault == EditFault::kNone && writing_->has_new_claim())
+    gateway_.CountGrant(Door::kZooKeeper, Now() - sent);
+  Writer out(fields_);
+  Verdict verdict = writing_->Answer(*edited, out);
+  if (gateway_.feed().revision >= edited->revision) return Reply(verdict);
+  ReplyWhenApplied(edited->version, std::move(verdict));
+}
+
+void Connection::Sync(Reader& in) {
+  Writer(fields_).Text(in.Text());
+  if (!in.ok()) return Reply(Malformed());
+  pending_ = gateway_.Read(caller_, GetTotals{}, [this](const paxos::Result<ReadResult>& read) {
+    read.has_value() ? ReplyWhenApplied(read->index, {}) : Fail(read.error());
+    ServeWaiting();
+  });
+}
+
+void Connection::LogIn(Reader& in) {
+  in.Int();
+  const std::string_view scheme = in.Text();
+  const std::string_view secret = in.Text();
+  const std::size_t colon = secret.find(':');
+  if (scheme != "digest" || colon == std::string_view::npos) {
+    Reply({Code::kAuthFailed, "a login has the scheme digest, with USER:TOKEN"});
+  } else if (Admit(secret.substr(0, colon), secret.substr(colon + 1)).ok()) {
+    return Reply({});
+  } else {
+    Reply({Code::kAuthFailed});
+  }
+  Close("its login has failed");
+}
+
+paxos::Status Connection::Admit(std::string_view user, std::string_view token) {
+  paxos::Result<Caller> caller = gateway_.Admit({.door = Door::kZooKeeper,
+                                                 .remote = stream_.remote(),
+                                                 .user = std::string(user),
+                                                 .token = std::string(token),
+                                                 .certificate = stream_.certified()});
+  if (!caller.has_value()) return caller.error();
+  caller_ = *std::move(caller);
+  return paxos::Status::Ok();
+}
+
+// Nothing vouches for this reply, and nothing needs to: the client has given up its locks.
+void Connection::CloseSession() {
+  session_->Close([this](const paxos::Status& closed) {
+    std::string frame;
+    WriteReply(frame, xid_, -1, Code::kOk, "");
+    if (closed.ok()) stream_.Send(frame);
+
+    Close("the client has closed its session");
+  });
+}
+
+// ---- replies --------------------------------------------------------------------------------
+
+void Connection::ReplyWhenApplied(paxos::CommandIndex index, Verdict verdict) {
+  pending_ =
+      gateway_.WhenApplied(index, [this, verdict = std::move(verdict)](const paxos::Status& why) {
+        why.ok() ? Reply(verdict) : Close(why.message());
+        ServeWaiting();
+      });
+}
+
+// The client restores its watches from the zxid on, so it must have heard of all changes up to it.
+void Connection::Reply(const Verdict& verdict) {
+  if (!verdict.why.empty())
+    commons_.context.warn("a ZooKeeper request was refused: " + verdict.why);
+  commons_.watches.Look();
+  WriteReply(held_, xid_, static_cast<std::int64_t>(gateway_.feed().revision.value()), verdict.code,
+             verdict.ok() ? fields_ : std::string_view{});
+  Empty(fields_);
+  writing_.reset();
+  is_busy_ = false;
+  Flush();
+}
+
+// The protocol says "unknown" and "try another server" only by closing the connection.
+void Connection::Fail(const paxos::Status& why) {
+  const bool is_of_cluster =
+      why.code() == paxos::ErrorCode::kUnavailable || why.code() == paxos::ErrorCode::kTimeout;
+  is_of_cluster ? Close(why.message()) : Reply(VerdictOf(why));
+}
+
+void Connection::Flush() {
+  if (held_.empty() || !session_->IsVouchedFor()) return;
+  stream_.Send(held_);
+  Empty(held_);
+}
+
+void Connection::Close(const std::string& why) {
+  if (stream_.is_open()) stream_.CloseAfterFlush({paxos::ErrorCode::kUnavailable, why});
+}
+
+void Connection::Warn(const std::string& what) const {
+  commons_.context.warn("a ZooKeeper client at " + paxos::net::HostOf(stream_.remote()) + " " +
+                        what);
+}
+
+// ---- what the session and the watches tell --------------------------------------------------
+
+void Connection::OnRenewed() {
+  if (!std::exchange(is_greeted_, true)) {
+    WriteGreeting(held_, session_->timeout(), session_->id(), session_->password());
+    is_busy_ = false;
+  }
+  Flush();
+  ServeWaiting();
+}
+
+// A client hears that its session has ended only in the answer to a resume.
+void Connection::OnSessionLost(const paxos::Status& why) {
+  if (why.code() == paxos::ErrorCode::kOverloaded) Warn("was closed: " + why.message());
+  if (!is_greeted_ && why.code() == paxos::ErrorCode::kNotFound && may_have_nodes_) {
+    std::string frame;
+    WriteGreeting(frame, {}, {}, std::string(kPasswordBytes, '\0'));
+    stream_.Send(frame);
+  }
+  Close(why.message());
+}
+
+void Connection::Notify(EventType type, std::string_view name) {
+  if (!IsBuiltIn(name) && !Tree(gateway_, caller_).MaySee(name)) return;
+  if (held_.size() > kHeldBytesMax) return Close("too many notifications are held back");
+  std::string fields;
+  Writer(fields).Int(type).Int(kConnectedState).Text(PathOf(name));
+  WriteReply(held_, kNotificationXid, -1, Code::kOk, fields);
+  Flush();
+}
+
+}  // namespace lockservice::doors::zookeeper

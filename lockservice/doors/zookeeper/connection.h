@@ -1,0 +1,115 @@
+// One client of the ZooKeeper door. It takes bytes from a stream and answers on it, in the order
+// that ZooKeeper promises [S35]:
+//
+//  - A request begins when the one before it is answered.
+//  - A write or a sync is answered once this server has applied it, so reads can be local.
+//  - A notification comes before any reply that shows its change, and after the reply that has set
+//    its watch.
+//  - After a write whose outcome is unknown, the connection is closed.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "lockservice/doors/stream_door.h"
+#include "lockservice/doors/zookeeper/session.h"
+#include "lockservice/doors/zookeeper/watches.h"
+#include "lockservice/doors/zookeeper/writing.h"
+
+namespace lockservice::doors::zookeeper {
+
+// What the connections of a door have in common.
+struct Commons {
+  DoorContext context;
+  Watches watches{context.gateway};
+  // When the sessions end whose clients have left without any right. They could fill the table, and
+  // closing one is not safe: its client may have resumed it and logged in.
+  std::multiset<paxos::Instant> abandoned{};
+};
+
+class Connection final : public DoorConnection, private SessionEvents, private Watcher {
+ public:
+  // Of a request, as in ZooKeeper, and of one from a client without any right.
+  static constexpr std::size_t kRequestBytesMax = std::size_t{1} << 20;
+  static constexpr std::size_t kStrangerBytesMax = std::size_t{4} << 10;
+  // With more bytes of whole requests waiting it stops reading, and with more of answers it stops
+  // serving.
+  static constexpr std::size_t kWaitingBytesMax = std::size_t{16} << 10;
+  static constexpr std::size_t kUnsentBytesMax = std::size_t{128} << 10;
+  // Of notifications that are held back. With more it is closed.
+  static constexpr std::size_t kHeldBytesMax = std::size_t{8} << 20;
+
+  // Of Commons::abandoned. With so many, a client that has no rights yet gets no new session.
+  static constexpr std::size_t kAbandonedMax = 10'000;
+
+  // Becomes the handler of `stream`. `on_closed` may destroy both.
+  Connection(Commons& commons, paxos::net::Stream& stream, std::function<void()> on_closed);
+
+  void OnBytes(std::string_view bytes) override;
+  void OnDrained() override { ServeWaiting(); }
+  void OnClosed(const paxos::Status& why) override;
+  [[nodiscard]] bool HasRights() const override;
+  void SendAway() override { Close("this server is cut off"); }
+
+ private:
+  // ---- from bytes to requests
+  void ServeWaiting();
+  std::optional<std::string_view> TakeFrame();
+  void Greet(Reader in);
+  [[nodiscard]] bool HasRoomForSession();
+  void Serve(Reader in);
+
+  // ---- requests
+  void Write(Op op, Reader& in);
+  void OnEdited(const paxos::Result<OperationReply>& reply, paxos::Instant sent);
+  void Sync(Reader& in);
+  void LogIn(Reader& in);
+  void CloseSession();
+  paxos::Status Admit(std::string_view user, std::string_view token);
+
+  // ---- replies
+  void ReplyWhenApplied(paxos::CommandIndex index, Verdict verdict);
+  void Reply(const Verdict& verdict);
+  void Fail(const paxos::Status& why);
+  void Flush();
+  void Close(const std::string& why);
+  void Warn(const std::string& what) const;
+  [[nodiscard]] paxos::Instant Now() const { return commons_.context.platform.Now(); }
+
+  // ---- SessionEvents and Watcher
+  void OnRenewed() override;
+  void OnSessionLost(const paxos::Status& why) override;
+  [[nodiscard]] bool MayKeepSession() const override { return !may_have_nodes_ || HasRights(); }
+  void Notify(EventType type, std::string_view name) override;
+  void OnChangesMissed() override { Close("this server has skipped changes"); }
+
+  Commons& commons_;
+  Gateway& gateway_;
+  paxos::net::Stream& stream_;
+  std::function<void()> on_closed_;
+
+  std::string waiting_;
+  std::size_t served_ = 0;  // of `waiting_`
+  bool is_paused_ = false;
+  std::string held_;  // frames that leave once the session is vouched for
+
+  Caller caller_;
+  std::optional<Session> session_;
+  bool is_greeted_ = false;
+  bool may_have_nodes_ = false;  // the session was resumed, or its client has had rights
+  Watches::Own watches_;
+
+  // ---- of the request that is under way
+  bool is_busy_ = false;
+  std::int32_t xid_ = 0;
+  std::string fields_;  // of its reply
+  std::optional<Writing> writing_;
+  Pending pending_;
+};
+
+}  // namespace lockservice::doors::zookeeper

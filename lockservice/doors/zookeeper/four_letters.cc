@@ -1,0 +1,29 @@
+#include "lockservice/doors/zookeeper/four_letters.h"
+
+#include <algorithm>
+
+namespace lockservice::doors::zookeeper {
+
+bool IsFourLetterWord(std::string_view bytes) {
+  return bytes.size() == 4 &&
+         std::ranges::all_of(bytes, [](char c) { return c >= 'a' && c <= 'z'; });
+}
+
+// Clients choose their requests by the version.
+std::string AnswerFourLetters(std::string_view word, const DoorContext& context) {
+  const std::string version = "3.8.0-quorate";
+  const bool is_ready = context.gateway.CheckReady().ok() && context.gateway.feed().has_keys;
+  if (word == "ruok") return "imok";
+  if (word == "isro") return is_ready ? "rw" : "null";
+  if (word == "envi") return "Environment:\nzookeeper.version=" + version + "\n";
+  if (word != "srvr" && word != "stat") {
+    context.warn(
+        "of ZooKeeper's four-letter words, only ruok, isro, envi, srvr and stat are offered");
+    return std::string(word) + " is not executed because it is not in the whitelist.\n";
+  }
+  if (!is_ready) return "This ZooKeeper instance is not currently serving requests\n";
+  const bool leads = context.overview.facts().status.role == "leader";
+  return "Zookeeper version: " + version + "\nMode: " + (leads ? "leader" : "follower") + "\n";
+}
+
+}  // namespace lockservice::doors::zookeeper

@@ -1,0 +1,205 @@
+#include "lockservice/doors/zookeeper/reading.h"
+
+#include <array>
+#include <utility>
+#include <vector>
+
+namespace lockservice::doors::zookeeper {
+namespace {
+
+// A request that begins with a path, and has one more field or none.
+struct PathRequest {
+  std::string name{};
+  bool watches = false;
+  std::int32_t number = 0;
+};
+
+Verdict Exists(const Reading& r, const PathRequest& request) {
+  const Tree::Found found = r.tree.Stat(request.name);
+  if (request.watches && (found.verdict.ok() || found.verdict.code == Code::kNoNode)) {
+    if (Verdict added = r.watches.Add(request.name, kDataWatch); !added.ok()) return added;
+  }
+  WriteStat(r.out, found.node, found.node.bytes.size());
+  return found.verdict;
+}
+
+Verdict GetData(const Reading& r, const PathRequest& request) {
+  const auto [verdict, node] = r.tree.Get(request.name);
+  if (!verdict.ok()) return verdict;
+  (node.flags & kNullData) != 0 ? r.out.Int(-1) : r.out.Text(node.bytes);
+  WriteStat(r.out, node, node.bytes.size());
+  return request.watches ? r.watches.Add(request.name, kDataWatch) : Verdict{};
+}
+
+Verdict GetChildren(const Reading& r, const PathRequest& request, Op op) {
+  auto [verdict, node] = r.tree.Stat(request.name);
+  std::vector<KeyRecord> children;
+  if (verdict.ok()) verdict = r.tree.ListChildren(request.name, children);
+  if (!verdict.ok()) return verdict;
+  r.out.Int(children.size());
+  for (const KeyRecord& child : children)
+    r.out.Text(std::string_view(child.name).substr(request.name.size() + 1));
+  if (op == Op::kGetChildren2) WriteStat(r.out, node, node.bytes.size());
+  return request.watches ? r.watches.Add(request.name, kChildWatch) : Verdict{};
+}
+
+Verdict CountDescendants(const Reading& r, const std::string& name) {
+  Tree::Found top = r.tree.Stat(name);
+  std::vector<KeyRecord> unlisted{std::move(top.node)};
+  std::size_t count = 0;
+  for (; top.verdict.ok() && !unlisted.empty(); ++count) {
+    const KeyRecord node = std::move(unlisted.back());
+    unlisted.pop_back();
+    if (node.tree.children > 0 || IsBuiltIn(node.name))
+      top.verdict = r.tree.ListChildren(node.name, unlisted);
+  }
+  r.out.Int(count - 1);
+  return top.verdict;
+}
+
+Verdict GetEphemerals(const Reading& r, const std::string& prefix) {
+  std::vector<KeyRecord> nodes;
+  Verdict verdict = r.tree.ListEphemerals(r.session, nodes);
+  std::erase_if(nodes, [&](const KeyRecord& node) { return !node.name.starts_with(prefix); });
+  r.out.Int(nodes.size());
+  for (const KeyRecord& node : nodes) r.out.Text(node.name);
+  return verdict;
+}
+
+// The only ACL that can be set is the one that each node has.
+Verdict AnswerAboutAcl(const Reading& r, const PathRequest& request, Op op) {
+  const auto [verdict, node] = r.tree.Stat(request.name);
+  if (!verdict.ok()) return verdict;
+  if (request.number != kAnyVersion && request.number != 0) return {Code::kBadVersion};
+  if (op == Op::kGetAcl) r.out.Int(1).Int(kAllPermissions).Text("world").Text("anyone");
+  WriteStat(r.out, node, node.bytes.size());
+  return {};
+}
+
+// ---- watches --------------------------------------------------------------------------------
+
+Verdict AddLastingWatch(const Reading& r, const std::string& name, WatchKinds kind) {
+  Verdict may = r.tree.Stat(name).verdict;
+  if (may.ok() || may.code == Code::kNoNode)
+    may = kind == kRecursiveWatch ? r.tree.PermitBelow(name) : Verdict{};
+  return may.ok() ? r.watches.Add(name, kind) : may;
+}
+
+Verdict AddWatch(const Reading& r, const PathRequest& request) {
+  if (request.number != 0 && request.number != 1)
+    return {Code::kBadArguments, "there is no such mode of a watch"};
+  r.out.Int(Code::kOk);
+  return AddLastingWatch(r, request.name, request.number == 0 ? kPersistentWatch : kRecursiveWatch);
+}
+
+Verdict FindWatches(const Reading& r, const PathRequest& request, Op op) {
+  constexpr std::array kByType{kChildWatch, kDataWatch, kAnyWatch, kPersistentWatch,
+                               kRecursiveWatch};
+  const auto type = static_cast<std::size_t>(request.number) - 1;
+  if (type >= kByType.size()) return {Code::kBadArguments, "there is no such type of a watch"};
+  const bool has = op == Op::kRemoveWatches ? r.watches.Remove(request.name, kByType.at(type))
+                                            : r.watches.Has(request.name, kByType.at(type));
+  return {has ? Code::kOk : Code::kNoWatcher};
+}
+
+// The lists of setWatches, in their order. Only setWatches2 has the last two.
+enum class WatchList : std::uint8_t { kData, kAbsent, kChildren, kPersistent, kRecursive };
+
+// What a watch has missed while its client was away.
+std::optional<EventType> MissedEvent(WatchList list, const Tree::Found& found, Revision seen) {
+  const bool exists = found.verdict.ok();
+  if (list == WatchList::kAbsent) return exists ? std::optional(EventType::kCreated) : std::nullopt;
+  if (!exists) return EventType::kDeleted;
+  if (list == WatchList::kChildren && found.node.tree.children_changed > seen)
+    return EventType::kChildrenChanged;
+  if (list == WatchList::kData && found.node.modified > seen && !found.node.name.empty())
+    return EventType::kDataChanged;
+  return std::nullopt;
+}
+
+Verdict RestoreWatch(const Reading& r, const std::string& name, WatchList list, Revision seen) {
+  if (list == WatchList::kPersistent) return AddLastingWatch(r, name, kPersistentWatch);
+  if (list == WatchList::kRecursive) return AddLastingWatch(r, name, kRecursiveWatch);
+  const Tree::Found found = r.tree.Stat(name);
+  if (!found.verdict.ok() && found.verdict.code != Code::kNoNode) return found.verdict;
+  const std::optional<EventType> missed = MissedEvent(list, found, seen);
+  if (!missed) return r.watches.Add(name, list == WatchList::kChildren ? kChildWatch : kDataWatch);
+  r.watches.watcher().Notify(*missed, name);
+  return {};
+}
+
+// One watch that cannot be set must not cost the others.
+Verdict SetWatches(const Reading& r, Op op) {
+  const Revision seen{static_cast<std::uint64_t>(r.in.Long())};
+  Verdict worst;
+  for (int list = 0; list < (op == Op::kSetWatches ? 3 : 5); ++list) {
+    for (std::size_t count = r.in.Count(); count > 0 && r.in.ok(); --count) {
+      const std::string_view path = r.in.Text();
+      Verdict verdict = CheckPath(path);
+      if (verdict.ok()) verdict = RestoreWatch(r, NameOf(path), static_cast<WatchList>(list), seen);
+      if (!verdict.ok() && worst.code != Code::kSystemError) worst = std::move(verdict);
+    }
+  }
+  return r.in.ok() ? worst : Malformed();
+}
+
+// ---- by opcode ------------------------------------------------------------------------------
+
+// `answer` gets the request, if that makes sense.
+template <class Answer>
+Verdict WithPath(Op op, Reader& in, const Answer& answer) {
+  const std::string_view path = in.Text();
+  PathRequest request{NameOf(path)};
+  Verdict verdict = op == Op::kSetAcl ? CheckAcl(in) : Verdict{};
+  if (op == Op::kExists || op == Op::kGetData || op == Op::kGetChildren ||
+      op == Op::kGetChildren2) {
+    request.watches = in.Bool();
+  } else if (op != Op::kGetAcl && op != Op::kCountDescendants) {
+    request.number = in.Int();
+  }
+  if (!in.ok()) return Malformed();
+  if (verdict.ok()) verdict = CheckPath(path);
+  return verdict.ok() ? answer(request) : verdict;
+}
+
+}  // namespace
+
+Verdict AnswerRead(Op op, const Reading& reading) {
+  const Reading& r = reading;
+  using Request = const PathRequest&;
+  switch (op) {
+    case Op::kExists:
+      return WithPath(op, r.in, [&](Request request) { return Exists(r, request); });
+    case Op::kGetData:
+      return WithPath(op, r.in, [&](Request request) { return GetData(r, request); });
+    case Op::kGetChildren:
+    case Op::kGetChildren2:
+      return WithPath(op, r.in, [&](Request request) { return GetChildren(r, request, op); });
+    case Op::kCountDescendants:
+      return WithPath(op, r.in, [&](Request request) { return CountDescendants(r, request.name); });
+    case Op::kGetAcl:
+    case Op::kSetAcl:
+      return WithPath(op, r.in, [&](Request request) { return AnswerAboutAcl(r, request, op); });
+    case Op::kAddWatch:
+      return WithPath(op, r.in, [&](Request request) { return AddWatch(r, request); });
+    case Op::kCheckWatches:
+    case Op::kRemoveWatches:
+      return WithPath(op, r.in, [&](Request request) { return FindWatches(r, request, op); });
+    case Op::kSetWatches:
+    case Op::kSetWatches2:
+      return SetWatches(r, op);
+    case Op::kGetEphemerals: {
+      const std::string prefix(r.in.Text());
+      return r.in.ok() ? GetEphemerals(r, prefix) : Malformed();
+    }
+    default: {
+      // The log remembers few lines, so a client must not be able to make up many.
+      const auto number = static_cast<std::uint32_t>(op);
+      return {Code::kUnimplemented, number < 128
+                                        ? "opcode " + std::to_string(number) + " is not offered"
+                                        : "there is no such opcode"};
+    }
+  }
+}
+
+}  // namespace lockservice::doors::zookeeper

@@ -1,0 +1,21 @@
+// The requests that this server answers from its own state: those that read nodes, and those that
+// set and remove watches.
+#pragma once
+
+#include "lockservice/doors/zookeeper/tree.h"
+#include "lockservice/doors/zookeeper/watches.h"
+
+namespace lockservice::doors::zookeeper {
+
+struct Reading {
+  const Tree& tree;
+  Watches::Own& watches;
+  LeaseId session;
+  Reader& in;
+  Writer& out;  // what it gets counts only if the verdict is ok
+};
+
+// Any other opcode gets kUnimplemented.
+Verdict AnswerRead(Op op, const Reading& reading);
+
+}  // namespace lockservice::doors::zookeeper

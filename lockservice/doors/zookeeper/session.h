@@ -1,0 +1,88 @@
+// A ZooKeeper session, as one connection has it. It is a lease whose label is the digest of its
+// password, and it outlives the connection.
+//
+// A client trusts its locks for two thirds of the timeout T after the last byte that it has
+// received. So the door sends only while the session is vouched for [S35]:
+//
+//   a renewal is sent ─┬── the door may send ──┬───── the client trusts ──────┬─ padding ─┐
+//   and confirmed      0          T/4         T/3                             T           the
+//                                  └ the next one, if the client has spoken      lease may end
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "lockservice/doors/gateway.h"
+#include "lockservice/doors/platform.h"
+
+namespace lockservice::doors::zookeeper {
+
+inline constexpr std::chrono::milliseconds kTimeoutMin{2'000};
+inline constexpr std::chrono::milliseconds kTimeoutMax{600'000};
+inline constexpr std::size_t kPasswordBytes = 16;
+
+// Its calls must not destroy the session.
+class SessionEvents {
+ public:
+  virtual ~SessionEvents() = default;
+  // The lease was renewed. The first time, this server has also applied all that was answered
+  // before the client came.
+  virtual void OnRenewed() = 0;
+  // The last call. kNotFound: the session has ended, or never was this client's. After any other
+  // code the client may try to resume it.
+  virtual void OnSessionLost(const paxos::Status& why) = 0;
+  // Asked before each renewal.
+  [[nodiscard]] virtual bool MayKeepSession() const = 0;
+};
+
+class Session {
+ public:
+  // A client logs in after it has got its session. So the door itself acts on the lease, and
+  // `caller` only says where that comes from.
+  Session(Gateway& gateway, Platform& platform, Caller caller, SessionEvents& events);
+
+  // One of these two comes first. A resume shuts out the edits of the session's former connections.
+  void Open(std::chrono::milliseconds timeout);
+  void Resume(LeaseId id, std::string password);
+  // The client has spoken. If it is silent for a whole timeout, the session is lost.
+  void Hear();
+  // The lease is renewed no more. `then` is not called once this object is gone.
+  void Close(std::function<void(const paxos::Status&)> then);
+
+  [[nodiscard]] bool IsVouchedFor() const;
+  [[nodiscard]] LeaseId id() const { return id_; }
+  [[nodiscard]] const std::string& password() const { return password_; }
+  [[nodiscard]] std::chrono::milliseconds timeout() const { return timeout_; }
+  [[nodiscard]] std::uint32_t resumes() const { return resumes_; }
+
+ private:
+  void Renew(LeaseAction action);
+  void OnLeased(const Leased& leased, paxos::Instant sent);
+  void CatchUp();
+  void Begin();
+  void Look();
+  void Lose(const paxos::Status& why);
+  [[nodiscard]] paxos::Instant Now() const;
+
+  Gateway& gateway_;
+  Platform& platform_;
+  Caller keeper_;
+  SessionEvents& events_;
+  const std::unique_ptr<Alarm> alarm_;
+  Pending pending_;
+
+  enum class Stage : std::uint8_t { kBeginning, kLive, kRenewing, kOver };
+  Stage stage_ = Stage::kBeginning;
+  LeaseId id_{};
+  std::string password_;
+  std::chrono::milliseconds timeout_{};
+  std::uint32_t resumes_ = 0;
+  paxos::Instant renewed_{};  // when the newest confirmed renewal was sent
+  paxos::Instant heard_{};
+  bool wants_renewal_ = false;  // since the last one was sent
+};
+
+}  // namespace lockservice::doors::zookeeper

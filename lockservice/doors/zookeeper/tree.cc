@@ -1,0 +1,112 @@
+#include "lockservice/doors/zookeeper/tree.h"
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <utility>
+
+#include "lockservice/access/demands.h"
+
+namespace lockservice::doors::zookeeper {
+namespace {
+
+constexpr std::array<std::string_view, 3> kBuiltInBelowRoot{"/zookeeper", "/zookeeper/config",
+                                                            "/zookeeper/quota"};
+constexpr std::size_t kListingWeightMax = std::size_t{16} << 20;
+
+std::uint64_t BuiltInChildrenOf(std::string_view name) {
+  const auto is_child = [name](std::string_view each) { return ParentOf(each) == name; };
+  return static_cast<std::uint64_t>(std::ranges::count_if(kBuiltInBelowRoot, is_child));
+}
+
+KeyRecord BuiltInNode(std::string_view name) {
+  return {.space = KeySpace::kTree, .name = std::string(name), .writes = 1};
+}
+
+}  // namespace
+
+Verdict CheckPath(std::string_view path) {
+  if (path.size() > kNameBytesMax)
+    return {Code::kBadArguments, "a path has at most " + std::to_string(kNameBytesMax) + " bytes"};
+  const std::string ended = NameOf(path) + '/';
+  const auto has = [&ended](const char* part) { return ended.find(part) != std::string::npos; };
+  const bool has_controls =
+      std::ranges::any_of(path, [](unsigned char c) { return c < ' ' || c == 0x7f; });
+  if (path.starts_with('/') && !has_controls && !has("//") && !has("/./") && !has("/../"))
+    return {};
+  return {Code::kBadArguments,
+          "a path begins with a slash, and has no control character and no part that is empty, "
+          "\".\" or \"..\""};
+}
+
+bool IsBuiltIn(std::string_view name) {
+  return name.empty() || std::ranges::count(kBuiltInBelowRoot, name) > 0;
+}
+
+// [S34] A claim that has waited gets its token long after its node was created.
+void WriteStat(Writer& out, const KeyRecord& node, std::size_t data_size) {
+  const Revision created = node.token != Token{} ? node.token : node.created;
+  const std::uint64_t deletions = node.tree.creations - node.tree.children;
+  const bool is_root = node.name.empty();
+  out.Long(is_root ? 0 : created.value()).Long(is_root ? 0 : node.modified.value());
+  out.Long(node.tree.created_on).Long(node.tree.modified_on);
+  out.Int(node.writes - 1).Int(node.tree.creations + deletions).Int(0);  // of data, children, ACL
+  out.Long(node.lease.value()).Int(data_size);
+  out.Int(node.tree.children + BuiltInChildrenOf(node.name));
+  out.Long(node.tree.children_changed.value());
+}
+
+Tree::Found Tree::Get(const std::string& name) const {
+  return Find(name, name.empty() ? KeyDetail::kWithoutBytes : KeyDetail::kAll);
+}
+
+Tree::Found Tree::Stat(const std::string& name) const {
+  const bool may_read = IsMet({Right::kRead, Reach::kName, name}, gateway_.RightsOf(caller_));
+  return Find(name, may_read ? KeyDetail::kAll : KeyDetail::kWithoutBytes);
+}
+
+bool Tree::MaySee(std::string_view name) const {
+  return IsMet({Right::kRead, Reach::kAncestor, name}, gateway_.RightsOf(caller_));
+}
+
+Verdict Tree::PermitBelow(const std::string& name) const {
+  return VerdictOf(gateway_.Permit(caller_, Right::kRead, name + '/'));
+}
+
+Tree::Found Tree::Find(const std::string& name, KeyDetail detail) const {
+  if (IsBuiltIn(name) && !name.empty()) return {{}, BuiltInNode(name)};
+  paxos::Result<KeyPage> page =
+      gateway_.PeekKeys(caller_, {KeySpace::kTree, {.span = {name}, .detail = detail}});
+  if (!page.has_value()) return {VerdictOf(page.error())};
+  if (!page->keys.empty()) return {{}, std::move(page->keys.front())};
+  return name.empty() ? Found{{}, BuiltInNode(name)} : Found{{Code::kNoNode}};
+}
+
+Verdict Tree::ListChildren(const std::string& name, std::vector<KeyRecord>& children) const {
+  for (const std::string_view each : kBuiltInBelowRoot) {
+    if (ParentOf(each) == name) children.push_back(BuiltInNode(each));
+  }
+  if (IsBuiltIn(name) && !name.empty()) return {};
+  return List({.list = {KeySpan::OfChildren(name)}}, children);
+}
+
+Verdict Tree::ListEphemerals(LeaseId session, std::vector<KeyRecord>& nodes) const {
+  return List({.lease = session}, nodes);
+}
+
+Verdict Tree::List(ReadKeys read, std::vector<KeyRecord>& nodes) const {
+  read.space = KeySpace::kTree;
+  read.list.detail = KeyDetail::kWithoutBytes;
+  read.weight_max = kListingWeightMax;
+  paxos::Result<KeyPage> page = gateway_.PeekKeys(caller_, read);
+  if (!page.has_value()) return VerdictOf(page.error());
+  if (page->more) {
+    return {Code::kSystemError, "a listing of nodes would take more than " +
+                                    std::to_string(kListingWeightMax >> 20) + " MiB"};
+  }
+  nodes.insert(nodes.end(), std::make_move_iterator(page->keys.begin()),
+               std::make_move_iterator(page->keys.end()));
+  return {};
+}
+
+}  // namespace lockservice::doors::zookeeper

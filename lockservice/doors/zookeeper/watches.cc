@@ -1,0 +1,108 @@
+#include "lockservice/doors/zookeeper/watches.h"
+
+#include <utility>
+
+namespace lockservice::doors::zookeeper {
+
+Watches::Own::~Own() {
+  for (const auto& [name, kinds] : kinds_) all_.Unlist(*this, name);
+}
+
+Verdict Watches::Own::Add(const std::string& name, WatchKinds kinds) {
+  if (const auto found = kinds_.find(name); found != kinds_.end()) {
+    found->second |= kinds;
+    return {};
+  }
+  if (kinds_.size() >= kOwnPathsMax || all_.paths_ >= kPathsMax) {
+    return {Code::kSystemError, "a connection watches at most " + std::to_string(kOwnPathsMax) +
+                                    " paths, and those of a server " + std::to_string(kPathsMax)};
+  }
+  kinds_.emplace(name, kinds);
+  all_.by_name_[name].emplace(id_, this);
+  ++all_.paths_;
+  if (!all_.pending_) {
+    all_.seen_ = all_.gateway_.feed().revision;
+    all_.Await();
+  }
+  return {};
+}
+
+bool Watches::Own::Has(std::string_view name, WatchKinds kinds) const {
+  const auto found = kinds_.find(name);
+  return found != kinds_.end() && (found->second & kinds) != 0;
+}
+
+bool Watches::Own::Remove(std::string_view name, WatchKinds kinds) {
+  const auto found = kinds_.find(name);
+  if (found == kinds_.end() || (found->second & kinds) == 0) return false;
+  found->second &= ~kinds;
+  if (found->second != 0) return true;
+  all_.Unlist(*this, name);
+  kinds_.erase(found);
+  return true;
+}
+
+void Watches::Unlist(const Own& own, std::string_view name) {
+  const auto audience = by_name_.find(name);
+  audience->second.erase(own.id_);
+  if (audience->second.empty()) by_name_.erase(audience);
+  if (--paths_ == 0) pending_.reset();
+}
+
+// A server that is cut off closes its connections, and their watches end with them.
+void Watches::Await() {
+  const paxos::CommandIndex next = gateway_.feed().applied.next();
+  pending_ = gateway_.WhenApplied(next, [this](const paxos::Status& /*applied*/) {
+    Await();
+    Look();
+  });
+}
+
+void Watches::Look() {
+  if (!pending_) return;
+  const KeyFeed feed = gateway_.feed();
+  const Revision after = std::exchange(seen_, feed.revision);
+  if (after < feed.oldest) {
+    for (const auto& [name, audience] : by_name_) {
+      for (const auto& [id, own] : audience) own->watcher_.OnChangesMissed();
+    }
+    return;
+  }
+  for (const lockservice::detail::KeyEvent& event : feed.history.After(after)) {
+    const KeyRecord& key = event.key();
+    if (key.space != KeySpace::kTree) continue;
+    if (event.before && event.after) {
+      Tell(EventType::kDataChanged, key.name);
+    } else {
+      Tell(event.after ? EventType::kCreated : EventType::kDeleted, key.name);
+      Tell(EventType::kChildrenChanged, ParentOf(key.name));
+    }
+  }
+}
+
+// A connection gets one notification, however many of its watches the change meets.
+void Watches::Tell(EventType type, std::string_view name) {
+  const bool is_of_children = type == EventType::kChildrenChanged;
+  const WatchKinds once = (is_of_children ? 0 : kDataWatch) |
+                          (is_of_children || type == EventType::kDeleted ? kChildWatch : 0);
+  Audience audience;
+  Gather(name, once | kPersistentWatch, audience);
+  for (std::string_view above = name; !is_of_children; above = ParentOf(above)) {
+    Gather(above, kRecursiveWatch, audience);
+    if (above.empty()) break;
+  }
+  for (const auto& [id, own] : audience) {
+    own->Remove(name, once);
+    own->watcher_.Notify(type, name);
+  }
+}
+
+void Watches::Gather(std::string_view name, WatchKinds kinds, Audience& audience) const {
+  const auto found = by_name_.find(name);
+  if (found == by_name_.end()) return;
+  for (const auto& [id, own] : found->second) {
+    if (own->Has(name, kinds)) audience.emplace(id, own);
+  }
+}
+
+}  // namespace lockservice::doors::zookeeper

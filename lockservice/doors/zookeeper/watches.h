@@ -1,0 +1,85 @@
+// The watches of all connections of a door. They follow the history of this server's keys, so each
+// connection hears of changes in the order in which they were made.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "lockservice/doors/gateway.h"
+#include "lockservice/doors/zookeeper/wire.h"
+
+namespace lockservice::doors::zookeeper {
+
+// Bits. The first two end with their first notification.
+using WatchKinds = unsigned;
+inline constexpr WatchKinds kDataWatch = 1;  // also of a node that does not exist
+inline constexpr WatchKinds kChildWatch = 2;
+inline constexpr WatchKinds kPersistentWatch = 4;
+inline constexpr WatchKinds kRecursiveWatch = 8;
+inline constexpr WatchKinds kAnyWatch = 15;
+
+// Its two calls must not call Watches.
+class Watcher {
+ public:
+  virtual ~Watcher() = default;
+  virtual void Notify(EventType type, std::string_view name) = 0;
+  // This server has skipped changes, since it took a snapshot from a peer.
+  virtual void OnChangesMissed() = 0;
+};
+
+class Watches {
+ public:
+  // Paths that are watched, by one connection and by all.
+  static constexpr std::size_t kOwnPathsMax = 100'000;
+  static constexpr std::size_t kPathsMax = 500'000;
+
+  // Those of one connection. They end with it.
+  class Own {
+   public:
+    Own(Watches& all, Watcher& watcher) : all_(all), watcher_(watcher), id_(++all.last_id_) {}
+    Own(const Own&) = delete;
+    Own& operator=(const Own&) = delete;
+    ~Own();
+
+    // It sees the changes after this server's present state. Call Watches::Look first.
+    Verdict Add(const std::string& name, WatchKinds kinds);
+    // These two say whether it has one of those kinds.
+    [[nodiscard]] bool Has(std::string_view name, WatchKinds kinds) const;
+    bool Remove(std::string_view name, WatchKinds kinds);
+    [[nodiscard]] Watcher& watcher() const { return watcher_; }
+
+   private:
+    friend class Watches;
+    Watches& all_;
+    Watcher& watcher_;
+    const std::uint64_t id_;
+    std::map<std::string, WatchKinds, std::less<>> kinds_;
+  };
+
+  explicit Watches(Gateway& gateway) : gateway_(gateway) {}
+
+  // Notifies of all changes that this server has applied. It does that by itself too, but a reply
+  // that shows a change must come after its notification.
+  void Look();
+
+ private:
+  using Audience = std::map<std::uint64_t, Own*>;
+
+  void Await();
+  void Tell(EventType type, std::string_view name);
+  void Gather(std::string_view name, WatchKinds kinds, Audience& audience) const;
+  void Unlist(const Own& own, std::string_view name);
+
+  Gateway& gateway_;
+  std::map<std::string, Audience, std::less<>> by_name_;
+  std::size_t paths_ = 0;
+  std::uint64_t last_id_ = 0;
+  Revision seen_{};
+  std::optional<Pending> pending_;  // while there are watches
+};
+
+}  // namespace lockservice::doors::zookeeper

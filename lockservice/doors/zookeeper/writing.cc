@@ -1,0 +1,246 @@
+#include "lockservice/doors/zookeeper/writing.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace lockservice::doors::zookeeper {
+namespace {
+
+// The flags of a create. The first two are bits of the modes below kContainerMode.
+constexpr std::int32_t kEphemeralBit = 1;
+constexpr std::int32_t kSequentialBit = 2;
+constexpr std::int32_t kContainerMode = 4;
+
+constexpr std::size_t kSequenceDigits = 10;
+constexpr std::string_view kCuratorReader = "__READ__";
+constexpr std::string_view kCuratorWriter = "__WRIT__";
+
+// Recipes pass over the nodes of other recipes, and readers over those of readers. So a placeholder
+// ends as a writer's node of the same recipe does.
+struct Recipe {
+  std::string_view ending;
+  std::string_view of_writers;
+};
+constexpr auto kRecipes = std::to_array<Recipe>({
+    {"lock-", "lock-"},    // Curator's mutex and selector, and go-zookeeper
+    {"latch-", "latch-"},  // Curator's LeaderLatch
+    {kCuratorReader, kCuratorWriter},
+    {kCuratorWriter, kCuratorWriter},
+    {"__lock__", "__lock__"},  // kazoo
+    {"__rlock__", "__lock__"},
+});
+
+std::string LockOf(std::string_view name) { return std::string(PathOf(ParentOf(name))); }
+
+// Of an ephemeral sequential node whose name begins so.
+std::optional<KeyClaim> ClaimOfContender(std::string_view beginning) {
+  for (const Recipe& recipe : kRecipes) {
+    if (!beginning.ends_with(recipe.ending)) continue;
+    std::string placeholder(ParentOf(beginning));
+    placeholder.append("/held-at-another-door-").append(recipe.of_writers);
+    return KeyClaim{LockOf(beginning), std::move(placeholder)};
+  }
+  return std::nullopt;
+}
+
+// Curator's writer becomes a reader by a plain ephemeral node with the number of its own. That node
+// shares the writer's hold, or another door's waiter would enter beside the reader.
+std::optional<KeyClaim> ClaimOfDowngrade(std::string_view name, const Tree& tree, LeaseId session) {
+  if (name.size() < kSequenceDigits) return std::nullopt;
+  const std::string_view number = name.substr(name.size() - kSequenceDigits);
+  std::vector<KeyRecord> own;
+  if (!name.substr(0, name.size() - kSequenceDigits).ends_with(kCuratorReader) ||
+      !tree.ListEphemerals(session, own).ok())
+    return std::nullopt;
+  const std::string ending = std::string(kCuratorWriter).append(number);
+  for (const KeyRecord& node : own) {
+    const bool is_granted = node.HasClaim() && !node.Waits();
+    if (is_granted && node.name.ends_with(ending) && ParentOf(node.name) == ParentOf(name))
+      return KeyClaim{.lock = LockOf(name), .token = node.token};
+  }
+  return std::nullopt;
+}
+
+Verdict ChangeOfBuiltIn() {
+  return {Code::kBadArguments, "the root, /zookeeper and the nodes below that cannot be changed"};
+}
+
+Verdict CheckData(std::optional<std::string_view> data) {
+  if (data.value_or("").size() <= kValueBytesMax) return {};
+  return {Code::kBadArguments,
+          "a node has at most " + std::to_string(kValueBytesMax >> 10) + " KiB of data"};
+}
+
+Verdict VerdictOfFault(EditFault fault) {
+  switch (fault) {
+    case EditFault::kExists:
+      return {Code::kNodeExists};
+    case EditFault::kUnmet:
+    case EditFault::kNoParent:
+      return {Code::kNoNode};
+    case EditFault::kParentHasLease:
+      return {Code::kNoChildrenForEphemerals};
+    case EditFault::kHasChildren:
+      return {Code::kNotEmpty};
+    case EditFault::kWriteLocked:
+      return {Code::kNoAuth,
+              "a node that stands for another door's holder cannot be changed; it goes by itself"};
+    case EditFault::kSecondClaim:
+    case EditFault::kTooLarge:
+      return {Code::kBadArguments, Name(fault)};
+    default:
+      return {Code::kSystemError, Name(fault)};
+  }
+}
+
+bool IsCreate(Op op) {
+  return op == Op::kCreate || op == Op::kCreate2 || op == Op::kCreateContainer;
+}
+
+Writer& WriteMultiHeader(Writer& out, Op op, Code code) {
+  return out.Int(op).Bool(false).Int(code);
+}
+void WriteMultiEnd(Writer& out) { out.Int(-1).Bool(true).Int(-1); }
+
+}  // namespace
+
+bool IsWrite(Op op) {
+  return IsCreate(op) || op == Op::kDelete || op == Op::kSetData || op == Op::kCheck ||
+         op == Op::kMulti;
+}
+
+// ---- from the request to the edit -----------------------------------------------------------
+
+Writing::Writing(Op op, Reader& in, const Tree& tree, LeaseId session)
+    : is_multi_(op == Op::kMulti), session_(session) {
+  is_multi_ ? AddMulti(in, tree) : Add(op, in, tree);
+  if (!in.ok()) refusal_ = Malformed();
+}
+
+void Writing::AddMulti(Reader& in, const Tree& tree) {
+  while (in.ok()) {
+    const auto op = static_cast<Op>(in.Int());
+    const bool is_last = in.Bool();
+    in.Int();
+    if (is_last) return;
+    if (!IsWrite(op) || op == Op::kMulti) {
+      refusal_ = {Code::kUnimplemented, "a multi has only create, delete, setData and check"};
+      return;
+    }
+    Add(op, in, tree);
+  }
+}
+
+void Writing::Add(Op op, Reader& in, const Tree& tree) {
+  parts_.push_back({op});
+  Verdict verdict = IsCreate(op) ? AddCreate(in, tree) : AddChange(op, in);
+  parts_.back().end = edit_.steps.size();
+  if (verdict.ok() || !refusal_.ok()) return;
+  refusal_ = std::move(verdict);
+  refused_part_ = parts_.size() - 1;
+}
+
+PutKey Writing::PutOf(std::string name, std::optional<std::string_view> data) {
+  parts_.back().data_size = data.value_or("").size();
+  return {.name = std::move(name),
+          .bytes = std::string(data.value_or("")),
+          .flags = data ? 0 : kNullData,
+          .shows = PutShows::kWrittenWithoutBytes};
+}
+
+Verdict Writing::AddCreate(Reader& in, const Tree& tree) {
+  const std::string path(in.Text());
+  const std::optional<std::string_view> data = in.Nullable();
+  const Verdict acl = CheckAcl(in);
+  const std::int32_t mode = in.Int();
+  if (mode < 0 || mode > kContainerMode) return {Code::kUnimplemented, "a node has no TTL here"};
+  const bool is_sequential = (mode & kSequentialBit) != 0;
+  const bool is_ephemeral = (mode & kEphemeralBit) != 0;
+  for (const Verdict& verdict :
+       {CheckPath(is_sequential ? path + '0' : path), acl, CheckData(data)})
+    if (!verdict.ok()) return verdict;
+  if (!is_sequential && IsBuiltIn(NameOf(path))) return {Code::kNodeExists};
+  if (path.starts_with("/zookeeper/")) return ChangeOfBuiltIn();
+
+  PutKey put = PutOf(path, data);
+  put.lease = is_ephemeral ? session_ : LeaseId{};
+  put.kind = mode == kContainerMode ? KeyKind::kContainer : KeyKind::kPlain;
+  put.is_sequential = is_sequential;
+  if (is_ephemeral)
+    put.claim = is_sequential ? ClaimOfContender(path) : ClaimOfDowngrade(path, tree, session_);
+  has_new_claim_ = has_new_claim_ || (is_sequential && put.claim);
+  edit_.steps.emplace_back(std::move(put));
+  return {};
+}
+
+Verdict Writing::AddChange(Op op, Reader& in) {
+  const std::string_view path = in.Text();
+  const std::optional<std::string_view> data = op == Op::kSetData ? in.Nullable() : std::nullopt;
+  const std::int32_t version = in.Int();
+  for (const Verdict& verdict : {CheckPath(path), CheckData(data)})
+    if (!verdict.ok()) return verdict;
+  const std::string name = NameOf(path);
+  if (IsBuiltIn(name) && op != Op::kCheck) return ChangeOfBuiltIn();
+  if (IsBuiltIn(name))
+    return {version == kAnyVersion || version == 0 ? Code::kOk : Code::kBadVersion};
+
+  edit_.steps.emplace_back(CompareKeys{{name}, KeyField::kWrites, Relation::kGreater, 0});
+  if (version != kAnyVersion) {
+    compares_version_.resize(edit_.steps.size());
+    compares_version_.push_back(true);
+    const std::uint64_t writes = std::uint64_t{static_cast<std::uint32_t>(version)} + 1;
+    edit_.steps.emplace_back(CompareKeys{{name}, KeyField::kWrites, Relation::kEqual, writes});
+  }
+  if (op == Op::kDelete) edit_.steps.emplace_back(DeleteKeys{{name}});
+  if (op == Op::kSetData) edit_.steps.emplace_back(PutOf(name, data));
+  return {};
+}
+
+std::optional<EditKeys> Writing::TakeEdit() {
+  if (!refusal_.ok()) return std::nullopt;
+  compares_version_.resize(edit_.steps.size());
+  return std::move(edit_);
+}
+
+// ---- from the result to the reply -----------------------------------------------------------
+
+Verdict Writing::AnswerRefusal(Writer& out) const {
+  const bool is_of_whole =
+      refusal_.code == Code::kMalformed || refusal_.code == Code::kUnimplemented;
+  return is_of_whole ? refusal_ : Fail(refused_part_, refusal_, out);
+}
+
+Verdict Writing::Answer(const Edited& edited, Writer& out) const {
+  if (edited.fault != EditFault::kNone) {
+    const auto failed = std::ranges::upper_bound(parts_, edited.failed_step, {}, &Part::end);
+    const bool is_of_version =
+        edited.fault == EditFault::kUnmet && compares_version_.at(edited.failed_step);
+    return Fail(static_cast<std::size_t>(failed - parts_.begin()),
+                is_of_version ? Verdict{Code::kBadVersion} : VerdictOfFault(edited.fault), out);
+  }
+  for (const Part& part : parts_) WriteResult(part, edited, out);
+  if (is_multi_) WriteMultiEnd(out);
+  return {};
+}
+
+void Writing::WriteResult(const Part& part, const Edited& edited, Writer& out) const {
+  if (is_multi_)
+    WriteMultiHeader(out, part.op == Op::kCreateContainer ? Op::kCreate2 : part.op, Code::kOk);
+  if (part.op == Op::kDelete || part.op == Op::kCheck) return;
+  const KeyRecord& node = edited.results.at(part.end - 1).page.keys.at(0);
+  if (IsCreate(part.op)) out.Text(node.name);
+  if (part.op != Op::kCreate) WriteStat(out, node, part.data_size);
+}
+
+Verdict Writing::Fail(std::size_t failed, Verdict verdict, Writer& out) const {
+  if (!is_multi_) return verdict;
+  for (std::size_t i = 0; i < parts_.size(); ++i) {
+    const Code code = i < failed ? Code::kOk : i == failed ? verdict.code : Code::kRolledBack;
+    WriteMultiHeader(out, Op::kError, code).Int(code);
+  }
+  WriteMultiEnd(out);
+  return {Code::kOk, std::move(verdict.why)};
+}
+
+}  // namespace lockservice::doors::zookeeper

@@ -1,0 +1,57 @@
+// A request that changes nodes: create, delete, setData, check, or a multi of them. It becomes one
+// edit (objects/edit.h), and the result of that becomes its reply.
+//
+// The nodes of the lock recipes get a claim on the lock whose name is their parent's path [S34].
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <vector>
+
+#include "lockservice/doors/zookeeper/tree.h"
+
+namespace lockservice::doors::zookeeper {
+
+bool IsWrite(Op op);
+
+class Writing {
+ public:
+  Writing(Op op, Reader& in, const Tree& tree, LeaseId session);
+
+  // Once. None: the request is refused as it stands.
+  std::optional<EditKeys> TakeEdit();
+  [[nodiscard]] bool has_new_claim() const { return has_new_claim_; }
+
+  // For a request without an edit.
+  Verdict AnswerRefusal(Writer& out) const;
+  // For any fault but those of the session. A multi that fails says so in its fields, so its code
+  // is kOk, and yet it may have a `why`.
+  Verdict Answer(const Edited& edited, Writer& out) const;
+
+ private:
+  // One operation, and its steps up to but without `end`.
+  struct Part {
+    Op op{};
+    std::size_t end = 0;
+    std::size_t data_size = 0;
+  };
+
+  void AddMulti(Reader& in, const Tree& tree);
+  void Add(Op op, Reader& in, const Tree& tree);
+  Verdict AddCreate(Reader& in, const Tree& tree);
+  Verdict AddChange(Op op, Reader& in);
+  PutKey PutOf(std::string name, std::optional<std::string_view> data);
+  void WriteResult(const Part& part, const Edited& edited, Writer& out) const;
+  Verdict Fail(std::size_t failed, Verdict verdict, Writer& out) const;
+
+  const bool is_multi_;
+  const LeaseId session_;
+  EditKeys edit_{KeySpace::kTree};
+  std::vector<Part> parts_;
+  std::vector<bool> compares_version_;  // for each step
+  bool has_new_claim_ = false;
+  Verdict refusal_{};  // the first
+  std::size_t refused_part_ = 0;
+};
+
+}  // namespace lockservice::doors::zookeeper
