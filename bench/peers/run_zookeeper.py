@@ -26,6 +26,16 @@ log4j.appender.out.layout.ConversionPattern=%d %p %m%n
 """
 
 
+def is_leader(endpoint: str) -> bool:
+    host, port = endpoint.split(":")
+    try:
+        with socket.create_connection((host, int(port)), 1) as connection:
+            connection.sendall(b"srvr")
+            return b"Mode: leader" in b"".join(iter(lambda: connection.recv(65536), b""))
+    except OSError:
+        return False
+
+
 class Ensemble:
     def __init__(self, parent: str) -> None:
         self.folder = peerlib.new_folder(parent, "zookeeper")
@@ -54,21 +64,12 @@ class Ensemble:
                  "org.apache.zookeeper.server.quorum.QuorumPeerMain", f"{data}/zoo.cfg"],
                 stdout=log, stderr=subprocess.STDOUT, cwd=data)
 
-    def has_leader(self) -> bool:
-        for port in self.client_ports:
-            try:
-                with socket.create_connection(("127.0.0.1", port), 1) as connection:
-                    connection.sendall(b"srvr")
-                    answer = b"".join(iter(lambda: connection.recv(65536), b""))
-            except OSError:
-                continue
-            if b"Mode: leader" in answer:
-                return True
-        return False
+    def endpoints(self) -> list[str]:
+        return [f"127.0.0.1:{port}" for port in self.client_ports]
 
     def wait_until_ready(self) -> None:
         end = time.time() + 60
-        while not self.has_leader():
+        while not any(map(is_leader, self.endpoints())):
             if time.time() > end:
                 with open(f"{self.folder}/1/log") as log:
                     sys.exit("no leader within 60 s:\n" + log.read()[-2000:])
@@ -87,7 +88,7 @@ def main() -> None:
                         help="seconds of load before all, for the compiler in the virtual machine")
     arguments = parser.parse_args()
     ensemble = Ensemble(arguments.dir)
-    hosts = ",".join(f"127.0.0.1:{port}" for port in ensemble.client_ports)
+    hosts = ",".join(ensemble.endpoints())
 
     def load(workload: str, clients: int, warm: float, secs: float) -> list[str]:
         return [os.path.join(arguments.bin, "zookeeper_bench"), hosts, workload, str(clients),

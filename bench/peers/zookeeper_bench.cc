@@ -2,12 +2,14 @@
 //
 //   zookeeper_bench HOST:PORT,... WORKLOAD CLIENTS CONNECTIONS WARM_UP_S MEASURED_S
 //   zookeeper_bench HOST:PORT,... elect NAME TTL_S
+//   zookeeper_bench HOST:PORT,... fill CONNECTIONS NODES WATCHES
 //
 // A put creates a node; a lock creates an ephemeral node and deletes it; get is sync and then get,
 // since a bare get may be old; contend, shared and semaphore are in zookeeper_recipes.h; watch
-// reads a node whenever it has changed.
+// reads a node whenever it has changed. mutex is contend with a lock for each client.
 #include <algorithm>
 #include <deque>
+#include <functional>
 #include <memory>
 
 #include "closed_loop.h"
@@ -143,14 +145,16 @@ void RunClients(peers::ClosedLoop& loop, const peers::Load& load,
   Close(connections);
 }
 
-// ---- contend, shared, semaphore, elect ----------------------------------------------------------
+// ---- mutex, contend, shared, semaphore, elect ---------------------------------------------------
 
 void TakeTurns(peers::ClosedLoop& loop, const std::string& workload, std::size_t number,
                zhandle_t* zk) {
-  peers::Contender contender(zk, "/" + workload);
+  const std::string folder = "/" + workload + (workload == "mutex" ? std::to_string(number) : "");
+  MakeNode(zk, folder);
+  peers::Contender contender(zk, folder);
   while (!loop.IsOver()) {
     const Clock::time_point begun = Clock::now();
-    if (workload == "contend") contender.TakeExclusive();
+    if (workload == "mutex" || workload == "contend") contender.TakeExclusive();
     if (workload == "shared") contender.TakeShared();
     if (workload == "semaphore") contender.TakePermit();
     if (!contender.Release()) loop.NoteError();
@@ -213,17 +217,63 @@ void RunWatchers(peers::ClosedLoop& loop, zhandle_t* writer,
   Close(connections);
 }
 
+// ---- fill ---------------------------------------------------------------------------------------
+
+// Calls `work` for each of so many nodes, on several threads for each connection.
+void ForEachNode(const std::vector<zhandle_t*>& connections, std::size_t nodes,
+                 const std::function<int(zhandle_t*, const char*)>& work) {
+  const std::size_t count = 8 * connections.size();
+  std::deque<std::jthread> threads;
+  for (std::size_t first = 0; first < count; ++first) {
+    threads.emplace_back([&, first] {
+      for (std::size_t number = first; number < nodes; number += count) {
+        const std::string path = "/fill/" + std::to_string(number);
+        const int code = work(connections[first % connections.size()], path.c_str());
+        if (code != ZOK) Die(path + ": " + zerror(code));
+      }
+    });
+  }
+}
+
+// Measures the creates. Keeps the watches until its input is closed.
+void Fill(const std::vector<zhandle_t*>& connections, std::size_t nodes, std::size_t watches) {
+  for (zhandle_t* const zk : connections) MakeNode(zk, "/fill");
+  const std::string value(64, 'v');
+  std::fputs("measuring\n", stderr);
+  const Clock::time_point begun = Clock::now();
+  ForEachNode(connections, nodes, [&value](zhandle_t* zk, const char* path) {
+    return zoo_create(zk, path, value.data(), static_cast<int>(value.size()), &ZOO_OPEN_ACL_UNSAFE,
+                      0, nullptr, 0);
+  });
+  const std::chrono::duration<double> took = Clock::now() - begun;
+  std::fputs("measured\n", stderr);
+  ForEachNode(connections, watches, [](zhandle_t* zk, const char* path) {
+    Stat ignored{};
+    const int code = zoo_exists(zk, path, 1, &ignored);
+    return code == ZNONODE ? ZOK : code;  // a server that lags sets the watch too
+  });
+  std::printf("{\"c\":%zu,\"ops\":%zu,\"ops_per_s\":%.1f}\nwatching\n", connections.size(), nodes,
+              static_cast<double>(nodes) / took.count());
+  std::fflush(stdout);
+  while (std::getchar() != EOF) continue;
+  Close(connections);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
   zoo_set_debug_level(static_cast<ZooLogLevel>(0));
   const std::string workload = argc > 2 ? argv[2] : "";
   if (argc == 5 && workload == "elect") Campaign(argv[1], argv[3], std::stoi(argv[4]));
+  if (argc == 6 && workload == "fill") {
+    Fill(Connect(argv[1], std::stoul(argv[3]), kSessionTimeoutMs), std::stoul(argv[4]),
+         std::stoul(argv[5]));
+    return 0;
+  }
   if (argc != 7)
     Die("usage: zookeeper_bench HOSTS WORKLOAD CLIENTS CONNECTIONS WARM_UP_S MEASURED_S");
   zhandle_t* const writer = Connect(argv[1], 1, kSessionTimeoutMs).front();
-  for (const char* node : {"/bench", "/contend", "/shared", "/semaphore", "/watch"})
-    MakeNode(writer, node);
+  for (const char* node : {"/bench", "/watch"}) MakeNode(writer, node);
   Stamp(writer);
   const std::size_t clients = std::stoul(argv[3]);
   const bool shares_connections = workload == "put" || workload == "lock" || workload == "get";

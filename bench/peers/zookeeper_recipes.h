@@ -4,6 +4,8 @@
 //   exclusive   holds if no node is before its own, else watches the one before; also for elections
 //   shared      the same, but only the nodes of writers count
 //   semaphore   holds if it is among the first three, else watches the folder
+//
+// A writer's node ends as those of Curator's mutex do, so at lockd's door it takes a real lock.
 #pragma once
 
 #define THREADED
@@ -26,7 +28,7 @@ class Contender {
   Contender(zhandle_t* zk, std::string folder) : zk_(zk), folder_(std::move(folder)) {}
 
   void TakeExclusive() {
-    Queue("write-");
+    Queue("write-lock-");
     WaitForWriters();
   }
   void TakeShared() {
