@@ -104,7 +104,7 @@ class Etcdctl(Program):
 
     def release(self) -> None:
         """One that fails leaves its key until the lease ends. No other contender has keys of etcd."""
-        if self.finish() != 0:
+        while self.finish() > 0:  # not if the test has killed it
             self.start([*self.etcdctl, "del", "--prefix", f"{NAME}/"])
             self.finish()
 
