@@ -1,13 +1,11 @@
 // The keys of one space, a page at a time. Of the tree it shows one level.
 import {announce, byId, h, update} from '../dom.js';
-import {poll} from '../poll.js';
 import {addressOf, addressOfSession} from '../route.js';
 import {count, textOrHex} from '../text.js';
-import {badge, cell, empty, lockLink, lockName, modeName, reader, table} from './parts.js';
+import {badge, cell, empty, lockLink, lockName, modeName, pollList, reader, table} from './parts.js';
 import {bindSearch, scopeOf} from './search.js';
 
 const PAGE_ROWS = 50;
-const REST_MS = 2000;
 const VALUE_LENGTH = 120;
 const SPACES = {flat: 'Flat', tree: 'ZooKeeper tree'};
 const KINDS = {
@@ -75,16 +73,7 @@ export function showKeys({parameters, signal, onShown}) {
 
   const query = {space, ...filterOf(parameters, {space, scope}), after, after_hex: afterHex, limit: PAGE_ROWS};
   const read = reader('api/v1/keys', query, byId('keys-notice'));
-  // The former rows stay until the answer comes, so that typing does not make the page jump.
-  list.ariaBusy = 'true';
-  if (!list.hasChildNodes()) update(list, empty('Loading…'));
-  return poll(signal, REST_MS, async () => {
-    const answer = await read(signal);
-    if (signal.aborted) return;
-    const isFirst = list.ariaBusy === 'true';
-    list.ariaBusy = 'false';
-    if (isFirst) list.replaceChildren();
-    if (!answer) return;
+  return pollList(list, read, signal, (answer, {isFirst}) => {
     const rows = answer.keys.map((key) => row(key, place));
     update(list, rows.length > 0 ? table('keys', 'Keys', COLUMNS, rows) : empty('There are no such keys.'),
       pager(answer, place, {isFirstPage: !after && !afterHex}));

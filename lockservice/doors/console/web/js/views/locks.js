@@ -1,14 +1,14 @@
 // The list of locks. The server searches and sorts, and only one page is ever loaded.
 import {announce, byId, h, update} from '../dom.js';
-import {poll} from '../poll.js';
 import {addressOf} from '../route.js';
 import {count, number, userText} from '../text.js';
-import {ageShower, badge, cell, empty, lockLink, modeName, reader, stateBadge, table, timeLeft, who} from './parts.js';
+import {
+  ageShower, badge, cell, empty, lockLink, modeName, pollList, reader, stateBadge, table, timeLeft, who,
+} from './parts.js';
 import {bindSearch, scopeOf} from './search.js';
 import {welcome} from './welcome.js';
 
 const PAGE_ROWS = 50;
-const REST_MS = 2000;
 const NOTE_LENGTH = 120;
 const ORDERS = {stuck: 'Stuck first', age: 'Longest held', name: 'By name'};
 const COLUMNS = {lock: 'Lock', mode: 'Mode', who: 'Held by', age: 'Held for', left: 'Time left',
@@ -83,16 +83,7 @@ export function showLocks({parameters, signal, onShown}) {
   const query = {...filterOf(parameters.search, scope), ...page, sort, fold_trees: true, limit: PAGE_ROWS};
   const read = reader('api/v1/locks', query, byId('locks-notice'));
   const age = ageShower();
-  // The former rows stay until the answer comes, so that typing does not make the page jump.
-  list.ariaBusy = 'true';
-  if (!list.hasChildNodes()) update(list, empty('Loading…'));
-  return poll(signal, REST_MS, async () => {
-    const answer = await read(signal);
-    if (signal.aborted) return;
-    const isFirst = list.ariaBusy === 'true';
-    list.ariaBusy = 'false';
-    if (isFirst) list.replaceChildren();
-    if (!answer) return;
+  return pollList(list, read, signal, (answer, {isFirst}) => {
     const {locks, matched, more} = answer;
     const rows = locks.map((lock) => row(lock, age));
     update(list, rows.length > 0 ? table('locks', 'Locks', COLUMNS, rows) : nothing(parameters, scope),

@@ -3,10 +3,12 @@ import {call} from '../api.js';
 import {caller} from '../caller.js';
 import {h, update} from '../dom.js';
 import {doubtRights} from '../health/health.js';
+import {poll} from '../poll.js';
 import {addressOfLock, addressOfSession} from '../route.js';
 import {sinceShower} from '../since.js';
 import {clock, duration, plainText, sentence, textOrHex, userText} from '../text.js';
 
+const LIST_REST_MS = 2000;
 const MODES = {
   intent_shared: 'intent shared',
   intent_exclusive: 'intent exclusive',
@@ -125,4 +127,19 @@ export function reader(path, query, notice) {
       return null;
     }
   };
+}
+
+// Keeps `list` up to date until `signal` aborts: `show(answer, {isFirst})` gets each answer of `read`. The
+// former rows stay until the first answer comes, so that typing does not make the page jump.
+export function pollList(list, read, signal, show) {
+  list.ariaBusy = 'true';
+  if (!list.hasChildNodes()) update(list, empty('Loading…'));
+  return poll(signal, LIST_REST_MS, async () => {
+    const answer = await read(signal);
+    if (signal.aborted) return;
+    const isFirst = list.ariaBusy === 'true';
+    list.ariaBusy = 'false';
+    if (isFirst) list.replaceChildren();
+    if (answer) show(answer, {isFirst});
+  });
 }
