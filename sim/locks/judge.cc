@@ -413,11 +413,12 @@ void LockJudge::CheckPage(const lockservice::ReadEvents& read,
   std::vector<lockservice::Event> owed = EventsFor(locks, read, page.through);
   for (lockservice::Event& event : owed) event.mode = ModeAtLevel(event.mode, level);
   if (page.compacted) {
-    PAXOS_CHECK("INV-19", read.after < locks.forgotten() && page.events.size() <= owed.size(), read,
+    PAXOS_CHECK("INV-19",
+                read.after < locks.events().forgotten() && page.events.size() <= owed.size(), read,
                 result);
     owed.erase(owed.begin(), owed.end() - std::ssize(page.events));
   } else if (page.through != read.after) {
-    PAXOS_CHECK("INV-19", locks.events_begin() && *locks.events_begin() <= read.after, read,
+    PAXOS_CHECK("INV-19", locks.events().start() && *locks.events().start() <= read.after, read,
                 result);
   }
   PAXOS_CHECK("INV-19", page.events == owed, read, result, owed);

@@ -37,11 +37,11 @@ void SnapshotProbe::AskRestored() const {
   for (const auto space : {lockservice::KeySpace::kFlat, lockservice::KeySpace::kTree}) {
     for (const char* first : {"", "/", "//", "///"}) {
       const lockservice::ReadKeys read{space, {{first, ""}}};
-      PAXOS_CHECK("INV-9", restored_->locks.Read(read) == spec_.locks().Read(read), read);
+      PAXOS_CHECK("INV-9", restored_->locks.Read(read) == spec_.locks().keys().Read(read), read);
     }
   }
-  const lockservice::ReadKeys oldest{.list = {{"", ""}}, .at = spec_.locks().keys_forgotten()};
-  PAXOS_CHECK("INV-9", restored_->locks.Read(oldest) == spec_.locks().Read(oldest), oldest);
+  const lockservice::ReadKeys oldest{.list = {{"", ""}}, .at = spec_.locks().keys().forgotten()};
+  PAXOS_CHECK("INV-9", restored_->locks.Read(oldest) == spec_.locks().keys().Read(oldest), oldest);
   for (const auto& [id, lease] : spec_.locks().leases()) {
     const lockservice::Query query = lockservice::DescribeLease{.lease = id};
     PAXOS_CHECK("INV-9", restored_->locks.Answer(query) == AnswerBy(spec_, query), query);

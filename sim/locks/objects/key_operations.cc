@@ -46,7 +46,7 @@ void KeyOperations::Contend(Steps& steps) {
   const std::string lock = objects_.Name();
   const std::string folder = IsInTree() ? "/t/" : lock + '/';
   const std::string name = folder + (IsInTree() ? "lock-" : ToText(lease_.id));
-  if (IsInTree() && !spec_.keys().contains({space_, "/t"})) {
+  if (IsInTree() && !spec_.keys().all().contains({space_, "/t"})) {
     steps.emplace_back(
         lockservice::PutKey{.name = "/t", .lease = LeaseId{}, .kind = KeyKind::kContainer});
   }
@@ -135,9 +135,9 @@ lockservice::KeyClaim KeyOperations::ClaimFor(const std::string& name) {
 // Mostly with what the first key of the span has.
 lockservice::CompareKeys KeyOperations::Compare(const KeySpan& span) {
   const auto field = static_cast<KeyField>(random_.Below(7));
-  const auto found = spec_.keys().lower_bound({space_, span.first});
-  const auto [number, bytes] =
-      FieldOf(found == spec_.keys().end() || In16(2) ? LockSpec::Key{} : found->second, field);
+  const auto found = spec_.keys().all().lower_bound({space_, span.first});
+  const auto [number, bytes] = FieldOf(
+      found == spec_.keys().all().end() || In16(2) ? LockSpec::Key{} : found->second, field);
   return {span, field, static_cast<lockservice::Relation>(In16(10) ? 0 : random_.Below(4)), number,
           bytes};
 }
@@ -173,7 +173,7 @@ std::string KeyOperations::Bytes() { return std::string(random_.Below(In16(2) ? 
 
 const LockSpec::Key* KeyOperations::AnyKey() {
   std::vector<const LockSpec::Key*> keys;
-  for (const auto& [place, key] : spec_.keys()) {
+  for (const auto& [place, key] : spec_.keys().all()) {
     if (key.space == space_) keys.push_back(&key);
   }
   return keys.empty() ? nullptr : keys[random_.Below(keys.size())];

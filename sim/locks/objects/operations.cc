@@ -107,9 +107,10 @@ lockservice::Transact ObjectOperations::Transact() {
   lockservice::Transact transact{Owner()};
   for (std::uint64_t parts = random_.Between(1, 3); parts > 0; --parts) {
     const std::string name = Name();
-    const auto value = spec_.keys().find({lockservice::KeySpace::kFlat, name});
-    lockservice::Version version =
-        value == spec_.keys().end() || In16(2) ? lockservice::Version{} : value->second.version;
+    const auto value = spec_.keys().all().find({lockservice::KeySpace::kFlat, name});
+    lockservice::Version version = value == spec_.keys().all().end() || In16(2)
+                                       ? lockservice::Version{}
+                                       : value->second.version;
     if (In16(2)) version = lockservice::Version{random_.Below(spec_.index().value() + 2)};
     if (In16(5)) transact.checks.emplace_back(lockservice::VersionIs{name, version});
     if (In16(3)) transact.checks.emplace_back(lockservice::HeldWith{name, TokenOn(name)});

@@ -1,8 +1,7 @@
-// LockSpec: edits (S33). The steps work on the keys themselves, and a fault puts a copy back.
+#include "sim/locks/spec/edits.h"
+
 #include <algorithm>
 #include <array>
-
-#include "sim/locks/spec/locks.h"
 
 namespace paxos::sim {
 
@@ -10,10 +9,20 @@ using lockservice::EditFault;
 using lockservice::KeyKind;
 using lockservice::StepResult;
 
-class LockSpec::Editing {
+namespace {
+
+// One edit, from its first step to its reply.
+class EditSpec {
  public:
-  Editing(LockSpec& spec, const Tenant& tenant, const lockservice::EditKeys& edit)
-      : spec_(spec), tenant_(tenant), edit_(edit), revision_(first_) {
+  EditSpec(const lockservice::EditKeys& edit, const lockservice::Tenant& tenant,
+           const EditedParts& parts)
+      : edit_(edit),
+        tenant_(tenant),
+        limits_(parts.limits),
+        listener_(parts.listener),
+        locks_(parts.locks),
+        keys_(parts.keys),
+        claims_(parts.claims) {
     for (const lockservice::EditStep& step : edit.steps) {
       const auto* put = std::get_if<lockservice::PutKey>(&step);
       if (put != nullptr && put->claim && !put->claim->placeholder.empty())
@@ -22,9 +31,9 @@ class LockSpec::Editing {
   }
 
   lockservice::Edited Run() {
-    lockservice::Edited edited{{}, spec_.last_token_, spec_.now_.index};
+    lockservice::Edited edited{{}, locks_.last_token(), locks_.index()};
     edited.fault = FaultOfLease(edit_.writer);
-    if (edited.fault == EditFault::kNone && spec_.ResumesOf(edit_.writer) != edit_.resumes)
+    if (edited.fault == EditFault::kNone && locks_.ResumesOf(edit_.writer) != edit_.resumes)
       edited.fault = EditFault::kResumed;
     if (edited.fault != EditFault::kNone) return edited;
     std::vector<StepResult> results(edit_.steps.size());
@@ -35,7 +44,7 @@ class LockSpec::Editing {
     for (; edited.failed_step < results.size(); ++edited.failed_step) {
       edited.fault = Step(edited.failed_step, results[edited.failed_step]);
       if (edited.fault == EditFault::kNone) continue;
-      spec_.keys_ = before_;
+      keys_.Restore(before_);
       return edited;
     }
     if (!events_.empty()) Finish();
@@ -43,20 +52,27 @@ class LockSpec::Editing {
   }
 
  private:
+  using Hold = LockSpec::Hold;
+  using Key = lockservice::KeyRecord;
+  using KeySpace = lockservice::KeySpace;
+  using LeaseId = lockservice::LeaseId;
+  using Mode = lockservice::Mode;
+  using Prospect = LockSpec::Prospect;
+  using Token = lockservice::Token;
+
   EditFault Step(std::size_t number, StepResult& result) {
     if (passed_over_.contains(number)) return EditFault::kNone;
     number_ = number;
     const EditFault fault =
         std::visit([&](const auto& step) { return Do(step, result); }, edit_.steps[number]);
     shown_ += fault == EditFault::kNone ? WeightOfKeys(result.page.keys) : 0;
-    const LockLimits& limits = spec_.limits_;
     const bool fits =
-        covered_ <= limits.keys_per_edit_max && shown_ <= limits.edit_answer_bytes_max;
+        covered_ <= limits_.keys_per_edit_max && shown_ <= limits_.edit_answer_bytes_max;
     return fits ? fault : EditFault::kTooLarge;
   }
 
   std::vector<Key> Cover(const lockservice::KeySpan& span) {
-    std::vector<Key> keys = Among(spec_.keys_, edit_.space, span);
+    std::vector<Key> keys = KeySpec::Among(keys_.all(), edit_.space, span);
     covered_ += keys.size();
     return keys;
   }
@@ -96,7 +112,7 @@ class LockSpec::Editing {
   }
 
   EditFault Do(const lockservice::ListKeys& list, StepResult& result) {
-    result.page = Listed(Cover(list.span), list);
+    result.page = KeySpec::Listed(Cover(list.span), list);
     return EditFault::kNone;
   }
 
@@ -107,7 +123,7 @@ class LockSpec::Editing {
       if (key.tie && key.tie->is_guarded && !known_.contains(key.name)) return EditFault::kGuarded;
       if (IsLockedByAnother(key.name)) return EditFault::kWriteLocked;
       if (key.tree.children != 0) return EditFault::kHasChildren;
-      events_.push_back(spec_.Drop(key, revision_, key.lease));
+      events_.push_back(keys_.Drop(key, revision_, key.lease));
       ++result.page.count;
       if (deletion.shows_former) result.page.keys.push_back(key);
     }
@@ -115,7 +131,7 @@ class LockSpec::Editing {
   }
 
   EditFault Do(const lockservice::PutKey& put, StepResult& result) {
-    const Key* found = put.is_sequential ? nullptr : spec_.KeyAt(edit_.space, put.name);
+    const Key* found = put.is_sequential ? nullptr : keys_.Find(edit_.space, put.name);
     const bool is_new = found == nullptr;
     const Key before = is_new ? Fresh(put.name) : *found;
     Key key = before;
@@ -131,7 +147,7 @@ class LockSpec::Editing {
     if (before.kind == KeyKind::kSavedNote || put.lease) key.kind = put.kind;
     if (key.lease == LeaseId{}) key.tie.reset();
     if (key.tie && key.lease != before.lease) {
-      moved_ = spec_.HoldOf(before);
+      moved_ = locks_.HoldOf(before);
       moved_to_ = key.lease;
     }
     if (const EditFault fault = put.claim ? Tie(key, *put.claim) : EditFault::kNone;
@@ -139,25 +155,25 @@ class LockSpec::Editing {
       return fault;
     if (IsLockedByAnother(put.name)) return EditFault::kWriteLocked;
     if (put.is_sequential) key.name = InSequence(put.name);
-    if (is_new && spec_.KeyAt(edit_.space, key.name) != nullptr) return EditFault::kExists;
-    events_.push_back(spec_.Store(key, revision_, key.lease));
+    if (is_new && keys_.Find(edit_.space, key.name) != nullptr) return EditFault::kExists;
+    events_.push_back(keys_.Store(key, revision_, key.lease));
     if (put.shows == lockservice::PutShows::kFormer && !is_new) result.page = {{before}, 1};
     if (put.shows == lockservice::PutShows::kWrittenWithoutBytes) {
-      result.page = {{*spec_.KeyAt(edit_.space, key.name)}, 1};
+      result.page = {{*keys_.Find(edit_.space, key.name)}, 1};
       result.page.keys.front().bytes.clear();
     }
-    return spec_.IsWithinBounds(spec_.keys_, key.lease) ? EditFault::kNone : EditFault::kFull;
+    return keys_.IsWithinBounds(keys_.all(), key.lease) ? EditFault::kNone : EditFault::kFull;
   }
 
   // ---- what is in the way
   [[nodiscard]] bool IsOfTenant(LeaseId lease) const {
-    return spec_.leases_.contains(lease) && spec_.leases_.at(lease).tenant == tenant_;
+    return locks_.leases().contains(lease) && locks_.leases().at(lease).tenant == tenant_;
   }
 
   [[nodiscard]] EditFault FaultOfLease(LeaseId lease) const {
     if (lease == LeaseId{}) return EditFault::kNone;
-    if (spec_.leases_.contains(lease) && !IsOfTenant(lease)) return EditFault::kOtherTenant;
-    if (!IsOfTenant(lease) || spec_.IsRevoked(lease) || spec_.leases_.at(lease).is_for_one_grant)
+    if (locks_.leases().contains(lease) && !IsOfTenant(lease)) return EditFault::kOtherTenant;
+    if (!IsOfTenant(lease) || locks_.IsRevoked(lease) || locks_.leases().at(lease).is_for_one_grant)
       return EditFault::kNoLease;
     return EditFault::kNone;
   }
@@ -175,16 +191,16 @@ class LockSpec::Editing {
     if ((moves || key.tie->is_guarded) && !known_.contains(key.name)) return EditFault::kGuarded;
     if (!moves) return kind == KeyKind::kOutlivesLease ? EditFault::kNone : EditFault::kGuarded;
     if (wait_ || moved_ != nullptr) return EditFault::kSecondClaim;
-    std::size_t ties = spec_.HoldsOn(key.tie->lock).size();
-    for (const Hold* hold : spec_.HoldsOf(key.lease))
+    std::size_t ties = locks_.HoldsOn(key.tie->lock).size();
+    for (const Hold* hold : locks_.HoldsOf(key.lease))
       ties += hold->holder.token == key.token ? 1U : 0U;
-    for (const auto& [place, other] : spec_.keys_)
+    for (const auto& [place, other] : keys_.all())
       ties += other.tie && other.tie->lock == key.tie->lock && other.token == key.token ? 1U : 0U;
-    for (const Wait& wait : spec_.waits_)
+    for (const LockSpec::Wait& wait : locks_.waits())
       ties += wait.call.session == key.lease || wait.call.session == lease ? 1U : 0U;
-    const bool has_room = spec_.HoldsOf(lease).size() < spec_.limits_.locks_per_session_max;
-    return ties == 3 && has_room && !spec_.IsRevoked(key.lease) ? EditFault::kNone
-                                                                : EditFault::kBusy;
+    const bool has_room = locks_.HoldsOf(lease).size() < limits_.locks_per_session_max;
+    return ties == 3 && has_room && !locks_.IsRevoked(key.lease) ? EditFault::kNone
+                                                                 : EditFault::kBusy;
   }
 
   [[nodiscard]] EditFault FaultInTree(const lockservice::PutKey& put, const Key& before) const {
@@ -199,7 +215,7 @@ class LockSpec::Editing {
 
   [[nodiscard]] bool IsLockedByAnother(const std::string& name) const {
     return edit_.space == KeySpace::kFlat &&
-           std::ranges::any_of(spec_.HoldsOn(name), [&](const Hold* hold) {
+           std::ranges::any_of(locks_.HoldsOn(name), [&](const Hold* hold) {
              return hold->mode == Mode::kExclusive && hold->IsGranted() &&
                     !IsOfTenant(hold->holder.session);
            });
@@ -207,7 +223,7 @@ class LockSpec::Editing {
 
   // ---- new keys
   [[nodiscard]] const Key* ParentOfPath(const std::string& path) const {
-    return spec_.KeyAt(KeySpace::kTree, path.substr(0, path.rfind('/')));
+    return keys_.Find(KeySpace::kTree, path.substr(0, path.rfind('/')));
   }
 
   [[nodiscard]] Key Fresh(const std::string& name) const {
@@ -231,32 +247,31 @@ class LockSpec::Editing {
           claim.token == Token{} ? asked == key.tie->mode : claim.token == key.token;
       return repeats && claim.lock == key.tie->lock ? EditFault::kNone : EditFault::kBusy;
     }
-    key.tie = {claim.lock, may_wait ? recipe : Mode::kExclusive, spec_.now_.index,
-               claim.is_guarded};
+    key.tie = {claim.lock, may_wait ? recipe : Mode::kExclusive, locks_.index(), claim.is_guarded};
     if (claim.token != Token{}) {
       key.token = key.created = claim.token;
-      if (spec_.HoldOf(key) == nullptr) key.tie->mode = recipe;
+      if (locks_.HoldOf(key) == nullptr) key.tie->mode = recipe;
       news_.push_back(KeyChange::kHoldShared);
-      const Hold* hold = spec_.HoldOf(key);
+      const Hold* hold = locks_.HoldOf(key);
       return hold != nullptr && hold != moved_ ? EditFault::kNone : EditFault::kBusy;
     }
     if (wait_ || moved_ != nullptr) return EditFault::kSecondClaim;
     if (may_wait && key.writes > 0) return EditFault::kExists;
     const lockservice::Take take{
         {{claim.lock, key.tie->mode}},
-        lockservice::OwnerId{spec_.now_.index.value()},
+        lockservice::OwnerId{locks_.index().value()},
         may_wait ? lockservice::Queueing::kWait : lockservice::Queueing::kTry,
         key.bytes,
         {.lock_delay = claim.lock_delay}};
-    const Wait& wait = wait_.emplace(spec_.WaitFor({key.lease, spec_.now_.index.value()}, take));
+    wait_ = locks_.WaitFor({key.lease, locks_.index().value()}, take);
     wait_->is_claim = true;
-    if (!spec_.OwnOn(claim.lock, wait.owner()).empty()) return EditFault::kBusy;
-    if (const auto refusal = spec_.WhyNot(wait))
-      return std::holds_alternative<LockError>(*refusal) ? EditFault::kFull : EditFault::kBusy;
-    if (spec_.Obstacle(wait, wait.claim())) return StandBehindPlaceholder(key, claim.placeholder);
+    const Prospect prospect = locks_.ProspectOf(*wait_);
+    if (prospect == Prospect::kBusy) return EditFault::kBusy;
+    if (prospect == Prospect::kFull) return EditFault::kFull;
+    if (prospect == Prospect::kWaits) return StandBehindPlaceholder(key, claim.placeholder);
     key.token = revision_;
-    for (const Key& orphan : spec_.OrphansUpTo(*key.tie))
-      events_.push_back(spec_.Drop(orphan, revision_, {}));
+    for (const Key& orphan : claims_.OrphansUpTo(*key.tie))
+      events_.push_back(keys_.Drop(orphan, revision_, {}));
     news_.push_back(KeyChange::kClaimGranted);
     return EditFault::kNone;
   }
@@ -264,92 +279,85 @@ class LockSpec::Editing {
   EditFault StandBehindPlaceholder(const Key& key, const std::string& beginning) {
     Key placeholder = Fresh(edit_.space == KeySpace::kFlat ? beginning + ToText(revision_.prev())
                                                            : InSequence(beginning));
-    if (spec_.KeyAt(edit_.space, placeholder.name) != nullptr) return EditFault::kExists;
+    if (keys_.Find(edit_.space, placeholder.name) != nullptr) return EditFault::kExists;
     placeholder.kind = KeyKind::kPlaceholder;
     placeholder.tie = key.tie;
     placeholder.tie->is_guarded = false;
-    events_.insert(events_.begin(), spec_.Store(placeholder, revision_.prev(), {}));
+    events_.insert(events_.begin(), keys_.Store(placeholder, revision_.prev(), {}));
     news_.push_back(KeyChange::kClaimWaits);
     return EditFault::kNone;
   }
 
   // ---- all steps have passed
   void Finish() {
-    Keys between = before_;
-    if (const KeyEvent& first = events_.front(); first.revision != revision_) {
-      spec_.keys_before_[first.revision] = before_;
-      between[{edit_.space, first.after->name}] = *first.after;
-    }
-    spec_.keys_before_[revision_] = between;
-    for (const KeyEvent& event : events_) spec_.Tell(event);
+    keys_.Publish(before_, events_, revision_);
     if (moved_ != nullptr) {
-      spec_.Record(*moved_, Change::kTakenOver);
-      spec_.freed_.emplace(moved_->claim.name, moved_->holder.token);
-      Edit(moved_).holder.session = moved_to_;
-      spec_.Record(*moved_, Change::kGranted, moved_->holder.note);
+      locks_.Move(moved_, moved_to_);
       news_.push_back(KeyChange::kHoldMoved);
     }
-    spec_.SkipTo(revision_.prev());
-    const std::optional<Reply> reply = wait_ ? spec_.Ask(*wait_) : std::nullopt;
-    spec_.SkipTo(revision_);
-    if (reply) spec_.AfterWaitOfClaim(wait_->call, *reply);
+    keys_.SkipTo(revision_.prev());
+    const auto reply = wait_ ? locks_.Ask(*wait_) : std::nullopt;
+    keys_.SkipTo(revision_);
+    if (reply) claims_.Conclude(locks_.index(), *reply);
     std::set<std::string> written;
-    for (const KeyEvent& event : events_) {
+    for (const KeySpec::KeyEvent& event : events_) {
       if (event.before && event.before->lease != LeaseId{} && event.before->tie)
         EndClaimUnlessKept(*event.before);
       if (event.after) written.insert(event.after->name);
     }
     for (const std::string& name : written) ShowAsNote(name);
-    for (const KeyChange change : news_) spec_.listener_.OnKey(change);
+    for (const KeyChange change : news_) listener_.OnKey(change);
   }
 
   void EndClaimUnlessKept(const Key& former) {
     if (former.token == Token{}) {
-      if (spec_.WaitingKeyOf(former.tie->asked) == nullptr)
-        spec_.Withdraw({former.lease, former.tie->asked.value()});
+      if (claims_.WaitingKeyOf(former.tie->asked) == nullptr)
+        locks_.Withdraw({former.lease, former.tie->asked.value()});
       return;
     }
-    const Hold* hold = spec_.HoldOf(former);
-    for (const auto& [place, key] : spec_.keys_) {
-      if (key.tie && key.token == former.token && spec_.HoldOf(key) == hold) return;
+    const Hold* hold = locks_.HoldOf(former);
+    for (const auto& [place, key] : keys_.all()) {
+      if (key.tie && key.token == former.token && locks_.HoldOf(key) == hold) return;
     }
-    if (hold == nullptr) return;
-    spec_.freed_.emplace(former.tie->lock, former.token);
-    spec_.Finish(hold, Change::kReleased);
+    if (hold != nullptr) locks_.Free(hold);
   }
 
   void ShowAsNote(const std::string& name) {
-    const Key* key = spec_.KeyAt(edit_.space, name);
+    const Key* key = keys_.Find(edit_.space, name);
     if (key == nullptr || !key->tie || key->tie->lock != name || key->tie->mode != Mode::kExclusive)
       return;
-    const Hold* hold = spec_.HoldOf(*key);
-    if (spec_.NoteBytes() + key->bytes.size() <=
-        spec_.limits_.note_bytes_max + hold->holder.note.size())
-      Edit(hold).holder.note = key->bytes;
+    locks_.SetNote(locks_.HoldOf(*key), key->bytes);
   }
 
-  LockSpec& spec_;
-  const Tenant& tenant_;
   const lockservice::EditKeys& edit_;
-  const Keys before_ = spec_.keys_;
-  const Revision first_ = std::max(spec_.last_token_.next(), Revision{2});
-  Revision revision_;
+  const lockservice::Tenant& tenant_;
+  const LockLimits& limits_;
+  GrantListener& listener_;
+  LockSpec& locks_;
+  KeySpec& keys_;
+  ClaimSpec& claims_;
+  const KeySpec::Keys before_ = keys_.all();
+  const lockservice::Revision first_ =
+      std::max(locks_.last_token().next(), lockservice::Revision{2});
+  lockservice::Revision revision_ = first_;
   std::size_t number_ = 0;
   std::set<std::size_t> met_;
   std::set<std::size_t> passed_over_;
   std::set<std::string> known_;
   std::size_t covered_ = 0;
   std::size_t shown_ = 0;
-  std::optional<Wait> wait_;
+  std::optional<LockSpec::Wait> wait_;
   const Hold* moved_ = nullptr;
   LeaseId moved_to_{};
-  std::vector<KeyEvent> events_;
+  std::vector<KeySpec::KeyEvent> events_;
   std::vector<KeyChange> news_;
 };
 
-std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
-                                             const lockservice::EditKeys& edit) {
-  return Editing(*this, tenant, edit).Run();
+}  // namespace
+
+lockservice::Edited CarryOut(const lockservice::EditKeys& edit, const lockservice::Tenant& tenant,
+                             const EditedParts& parts) {
+  return EditSpec(edit, tenant, parts).Run();
 }
 
 }  // namespace paxos::sim

@@ -90,7 +90,12 @@ void LockSpec::End(const std::vector<SessionId>& ended, Change how) {
     }
     Serve();
   }
-  SettleClaims();
+  claims_.Settle();
+}
+
+void LockSpec::EndKeysOf(SessionId session) {
+  for (const Key& key : keys_.KeysOf(session)) keys_.End(key);
+  waits_.remove_if([&](const Wait& wait) { return wait.is_claim && wait.call.session == session; });
 }
 
 // S19
@@ -113,7 +118,7 @@ LockSpec::Reply LockSpec::Do(const lockservice::Break& breaking) {
     }
   }
   for (const auto& [order, hold] : grants) BreakOne(hold, breaking);
-  for (const auto& [id, lease] : leases_) EndKeysWithoutHolds(id);
+  for (const auto& [id, lease] : leases_) claims_.EndKeysWithoutHolds(id);
   return holds.empty() ? Reply(LockError::kNotHeld) : released;
 }
 
@@ -153,10 +158,10 @@ void LockSpec::Tick() {
     }
   }
   ExpireLeases();
-  SweepContainers();
+  keys_.SweepContainers();
   EndBrokenLeases();
   Serve();
-  SettleClaims();
+  claims_.Settle();
 }
 
 }  // namespace paxos::sim

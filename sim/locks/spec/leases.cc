@@ -1,6 +1,7 @@
 // LockSpec: leases (S32). In the lists of holds and waits, a lease stands where a session would.
 #include <algorithm>
 
+#include "sim/locks/spec/edits.h"
 #include "sim/locks/spec/locks.h"
 
 namespace paxos::sim {
@@ -210,7 +211,7 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
     });
     for (const Hold* hold : holds) freed_.emplace(hold->claim.name, hold->holder.token);
     for (const Hold* hold : holds) Finish(hold, Change::kReleased);
-    EndKeysWithoutHolds(id);
+    claims_.EndKeysWithoutHolds(id);
     if (leases_.at(id).is_for_one_grant && HoldsOf(id).empty())
       EndLeases({id}, LeaseChange::kClosed);
   }
@@ -228,7 +229,8 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
   for (const Hold* own : HoldsOf(id)) is_alone &= own == hold || own->holder.token != rewrite.token;
   for (const Wait& wait : waits_) is_alone &= wait.call.session != id;
   if (!is_alone) return Deny(Denial::kHeldOtherwise, name);
-  if (const auto failure = NoteOf(name) ? std::nullopt : Failure(lockservice::VersionIs{name}))
+  if (const auto failure =
+          keys_.NoteOf(name) ? std::nullopt : Failure(lockservice::VersionIs{name}))
     return failure;
   const LeaseId ends_with =
       rewrite.sequel == lockservice::Sequel::kValueEndsWithLease ? id : LeaseId{};
@@ -238,19 +240,43 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
                  .flags = rewrite.owner.value(),
                  .lease = ends_with,
                  .token = rewrite.token};
-  Keys after = keys_;
+  KeySpec::Keys after = keys_.all();
   after[{KeySpace::kFlat, name}] = note;
-  if (!IsWithinBounds(after, id) ||
+  if (!keys_.IsWithinBounds(after, id) ||
       NoteBytes() + rewrite.note.size() > limits_.note_bytes_max + hold->holder.note.size())
     return Deny(Denial::kFull, name);
 
   Edit(hold).holder.owner = rewrite.owner;
   Edit(hold).holder.note = rewrite.note;
   rewritten_.insert(rewrite.token);
-  Write(note, id);
+  keys_.Write(note, id);
   if (rewrite.sequel == lockservice::Sequel::kHoldIsReleased)
     Act(call, tenant, lockservice::FreeHeld{{name}, {rewrite.token}});
   return Leased{{}, id};
+}
+
+// ---- by its keys ----------------------------------------------------------------------------
+
+std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
+                                             const lockservice::EditKeys& edit) {
+  return CarryOut(edit, tenant, {limits_, listener_, *this, keys_, claims_});
+}
+
+void LockSpec::Move(const Hold* hold, LeaseId to) {
+  Record(*hold, Change::kTakenOver);
+  freed_.emplace(hold->claim.name, hold->holder.token);
+  Edit(hold).holder.session = to;
+  Record(*hold, Change::kGranted, hold->holder.note);
+}
+
+void LockSpec::Free(const Hold* hold) {
+  freed_.emplace(hold->claim.name, hold->holder.token);
+  Finish(hold, Change::kReleased);
+}
+
+void LockSpec::SetNote(const Hold* hold, const std::string& note) {
+  if (NoteBytes() + note.size() <= limits_.note_bytes_max + hold->holder.note.size())
+    Edit(hold).holder.note = note;
 }
 
 // ---- deadlines and ends ---------------------------------------------------------------------

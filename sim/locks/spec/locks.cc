@@ -23,19 +23,18 @@ std::optional<LockSpec::Reply> AsAsked(const LockSpec::Wait& wait,
 void LockSpec::Begin(const ApplyContext& context) {
   now_ = context;
   served_ = 0;
-  if (context.levels.machine >= 2 && !events_begin_) {
-    events_begin_ =
-        newest_.empty() ? lockservice::EventPosition{} : lockservice::EndOf(context.index.prev());
+  if (context.levels.machine >= 2 && !events_.start()) {
+    events_.StartAt(newest_.empty() ? lockservice::EventPosition{}
+                                    : lockservice::EndOf(context.index.prev()));
   }
-  ReviseOlderValues();
-  drawn_ = {};
+  keys_.Begin();
 }
 
 std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
                                                const lockservice::Operation& operation) {
   const auto* of_lease = lockservice::detail::Find<lockservice::LeaseCall>(operation);
   const bool is_too_new =
-      of_lease != nullptr && !HasKeys() &&
+      of_lease != nullptr && !keys_.HasRevisions() &&
       (of_lease->tenant.door > lockservice::Door::kConsul || of_lease->action.index() > 8);  // U1
   const auto* traced = std::get_if<lockservice::Traced>(&operation);
   if (traced != nullptr && !is_too_new) return Do(call, *traced);
@@ -71,7 +70,7 @@ std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
     reply = Do(call, std::get<lockservice::Transact>(operation));
   }
   if (reply) Serve();
-  SettleClaims();
+  claims_.Settle();
   return reply;
 }
 
@@ -152,6 +151,13 @@ std::optional<LockSpec::Reply> LockSpec::WhyNot(const Wait& wait) const {
       (lasts(wait.take.terms) && lasting > (3 * limits_.locks_max + 3) / 4))
     return LockError::kTooManyLocks;
   return std::nullopt;
+}
+
+LockSpec::Prospect LockSpec::ProspectOf(const Wait& claim) const {
+  if (!OwnOn(claim.claim().name, claim.owner()).empty()) return Prospect::kBusy;
+  if (const auto refusal = WhyNot(claim))
+    return std::holds_alternative<LockError>(*refusal) ? Prospect::kFull : Prospect::kBusy;
+  return Obstacle(claim, claim.claim()) ? Prospect::kWaits : Prospect::kGranted;
 }
 
 // S10
@@ -282,6 +288,17 @@ void LockSpec::CheckExclusion(const Hold& hold) const {
   PAXOS_CHECK("INV-12", hold.places.empty() || hold.places.back() < hold.claim.limit, hold.claim);
 }
 
+void LockSpec::Record(const Hold& hold, Change change, const std::string& data) {
+  events_.Record({.name = hold.claim.name,
+                  .change = change,
+                  .session = hold.holder.session,
+                  .data = data.substr(0, 1024),
+                  .token = hold.holder.token,
+                  .mode = hold.mode,
+                  .held = std::chrono::duration_cast<std::chrono::milliseconds>(
+                      now_.log_time - hold.holder.since)});
+}
+
 // ---- serving --------------------------------------------------------------------------------
 
 void LockSpec::Withdraw(Call call) {
@@ -295,7 +312,7 @@ void LockSpec::Cancel(const Call& call) {
   if (for_lease != waits_.end()) WithdrawForLease(for_lease->call);
   Withdraw(call);
   Serve();
-  SettleClaims();
+  claims_.Settle();
 }
 
 const LockSpec::Wait* LockSpec::NextToServe(std::size_t served) const {
@@ -340,7 +357,7 @@ void LockSpec::ResumeOwn(const std::string& name, const Owner& owner) {
 
 void LockSpec::Tell(const Wait& wait, const std::optional<Reply>& reply) {
   if (!reply) return;
-  if (wait.is_claim) return to_claims_.push_back({wait.call, *reply});
+  if (wait.is_claim) return claims_.ConcludeLater(CommandIndex{wait.call.seq}, *reply);
   late_.push_back(wait.is_of_lease() ? Answer{wait.asker, AfterWaitOf(wait.call.session, *reply)}
                                      : Answer{wait.call, *AsAsked(wait, reply)});
 }

@@ -4,13 +4,12 @@
 // beside the real tables; where the two differ, one of them is wrong.
 //
 // locks.cc grants, durable.cc takes over, ends.cc ends holds, looks.cc searches the lists,
-// values.cc has values, transactions and events, leases.cc has leases, and origins.cc origins.
-// keys.cc has keys and their claims, and edits.cc what an edit does with them.
+// transactions.cc has transactions, leases.cc has leases, and origins.cc origins. Events, keys,
+// claims and edits have classes of their own, in the headers of those names.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
-#include <deque>
 #include <list>
 #include <map>
 #include <optional>
@@ -20,71 +19,29 @@
 
 #include "lockservice/objects/operation.h"
 #include "lockservice/objects/options.h"
-#include "lockservice/objects/watch.h"
 #include "paxos/state_machine.h"
+#include "sim/locks/spec/claims.h"
+#include "sim/locks/spec/events.h"
+#include "sim/locks/spec/keys.h"
+#include "sim/locks/spec/listener.h"
 
 namespace paxos::sim {
 
 using LockLimits = lockservice::LockTableOptions;
-
-enum class LeaseChange : std::uint8_t {
-  kOpened,
-  // ---- a TTL begins
-  kRenewed,
-  kShortened,
-  kServed,  // the take that opened it is granted after a wait
-  // ---- it ends
-  kClosed,  // also by freeing its one grant
-  kExpired,
-  kBroken,     // and endless
-  kAbandoned,  // the take that opened it is withdrawn
-  kRefused,    // or is refused after a wait
-};
-
-enum class KeyChange : std::uint8_t {
-  kRevised,  // older values get their first revision
-  kClaimGranted,
-  kClaimWaits,
-  kClaimServed,
-  kHoldShared,
-  kHoldMoved,
-  kOutlivesLease,
-  kEndsWithHold,  // which was freed or removed
-  kOrphanPassed,  // by a later claim
-  kOrphanOfIdleLock,
-  kOrphansMerged,
-  kContainerSwept,
-};
-
-// Told when a grant begins on a name, and when its session has no more of it there.
-class GrantListener {
- public:
-  virtual ~GrantListener() = default;
-  virtual void OnGranted(const std::string& /*name*/, const lockservice::Holder& /*holder*/) {}
-  virtual void OnGrantOver(const std::string& /*name*/, const lockservice::Holder& /*holder*/) {}
-  virtual void OnChange(const lockservice::Event& /*event*/) {}
-  // A number of the tokens' counter is used for no grant.
-  virtual void OnRevision(lockservice::Revision /*revision*/) {}
-  virtual void OnKey(KeyChange /*change*/) {}
-  // `ttl` is the one that begins, or 0.
-  virtual void OnLease(const lockservice::LeaseFacts& /*lease*/, LeaseChange /*change*/,
-                       std::chrono::milliseconds /*ttl*/) {}
-};
 
 bool GoTogether(lockservice::Mode a, lockservice::Mode b);
 // `strong` excludes all that `weak` does.
 bool IsAtLeast(lockservice::Mode strong, lockservice::Mode weak);
 // With the ancestors (S28), sorted, each name once.
 std::vector<lockservice::Claim> AllClaimsOf(const std::vector<lockservice::Claim>& claims);
-// As a number, or as bytes.
-std::pair<std::uint64_t, std::string> FieldOf(const lockservice::KeyRecord& key,
-                                              lockservice::KeyField field);
-std::size_t WeightOfKeys(const std::vector<lockservice::KeyRecord>& keys);
 
 class LockSpec {
  public:
   LockSpec(const LockLimits& limits, GrantListener& listener)
       : limits_(limits), listener_(listener) {}
+  // Its parts refer to each other.
+  LockSpec(const LockSpec&) = delete;
+  LockSpec& operator=(const LockSpec&) = delete;
 
   using Change = lockservice::Change;
   using Claim = lockservice::Claim;
@@ -152,6 +109,8 @@ class LockSpec {
   [[nodiscard]] std::optional<lockservice::Holder> OldestOn(const std::string& name) const;
   [[nodiscard]] const Hold* Find(const std::string& name, Token token,
                                  std::optional<Mode> mode = {}) const;
+  // The hold that a key is tied to, if the key's lease has it.
+  [[nodiscard]] const Hold* HoldOf(const Key& key) const;
   [[nodiscard]] std::uint32_t LimitOf(const std::string& name) const;
   [[nodiscard]] std::vector<lockservice::CycleLink> CycleThrough(const Wait& start) const;
   [[nodiscard]] Token last_token() const { return last_token_; }
@@ -177,43 +136,34 @@ class LockSpec {
   }
 
   [[nodiscard]] bool WasRewritten(Token token) const { return rewritten_.contains(token); }
-  [[nodiscard]] std::optional<lockservice::SavedNote> NoteOf(const std::string& name) const;
+  [[nodiscard]] std::uint32_t ResumesOf(LeaseId lease) const {
+    return resumes_.contains(lease) ? resumes_.at(lease) : 0;
+  }
 
   // Empty if none is kept.
   [[nodiscard]] lockservice::Origin OriginOf(SessionId session) const;
 
-  using Values = std::map<std::string, lockservice::ValueView>;
-  [[nodiscard]] Values values() const;
-  using Keys = std::map<std::pair<KeySpace, std::string>, Key>;
-  [[nodiscard]] const Keys& keys() const { return keys_; }
-  [[nodiscard]] std::optional<lockservice::KeyPage> Read(const lockservice::ReadKeys& read) const;
-  struct KeyEvent {
-    lockservice::Revision revision{};
-    std::optional<Key> before{};
-    std::optional<Key> after{};
-    SessionId writer{};
-  };
-  // Those that the servers keep, and the revision of the newest one that they do not.
-  [[nodiscard]] const std::deque<KeyEvent>& key_events() const { return key_events_; }
-  [[nodiscard]] lockservice::Revision keys_forgotten() const { return keys_forgotten_; }
-  [[nodiscard]] std::optional<LogTime> DueOf(const Key& key) const;
-  [[nodiscard]] std::uint32_t ResumesOf(LeaseId lease) const {
-    return resumes_.contains(lease) ? resumes_.at(lease) : 0;
-  }
-  // All that there ever were behind events_begin, which is none below the level that has events.
-  [[nodiscard]] const std::vector<lockservice::Event>& events() const { return events_; }
-  [[nodiscard]] std::optional<lockservice::EventPosition> events_begin() const {
-    return events_begin_;
-  }
-  // Servers keep only those behind it.
-  [[nodiscard]] lockservice::EventPosition forgotten() const;
+  [[nodiscard]] const KeySpec& keys() const { return keys_; }
+  [[nodiscard]] const EventSpec& events() const { return events_; }
   [[nodiscard]] CommandIndex index() const { return now_.index; }
   [[nodiscard]] LogTime log_time() const { return now_.log_time; }
 
+  // ---- all that an edit does with locks (edits.h). None of these serves a waiter.
+  [[nodiscard]] Wait WaitFor(const Call& call, lockservice::Take take) const;
+  enum class Prospect : std::uint8_t { kGranted, kWaits, kBusy, kFull };
+  // What Ask would do with a key's claim. A claim never reenters.
+  [[nodiscard]] Prospect ProspectOf(const Wait& claim) const;
+  // None: it waits.
+  std::optional<Reply> Ask(const Wait& wait);
+  void Withdraw(Call call);
+  // The hold keeps its token.
+  void Move(const Hold* hold, LeaseId to);
+  void Free(const Hold* hold);
+  // The hold keeps its old note if there is no room for the new one.
+  void SetNote(const Hold* hold, const std::string& note);
+
  private:
   // ---- locks.cc, durable.cc and looks.cc
-  [[nodiscard]] Wait WaitFor(const Call& call, lockservice::Take take) const;
-  std::optional<Reply> Ask(const Wait& wait);
   [[nodiscard]] std::optional<Reply> WhyNot(const Wait& wait) const;
   [[nodiscard]] std::vector<const Hold*> OwnOn(const std::string& name, const Owner& owner) const;
   // Whoever owns the hold.
@@ -234,7 +184,6 @@ class LockSpec {
   void Reserve(Wait& wait);
   lockservice::Taken Grant(const Wait& wait, const std::vector<const Hold*>& holds);
   void CheckExclusion(const Hold& hold) const;
-  void Withdraw(Call call);
   void Serve();
   void ServeHeir(Call call);
   void Tell(const Wait& wait, const std::optional<Reply>& reply);
@@ -246,6 +195,7 @@ class LockSpec {
   [[nodiscard]] bool HasBytesFor(const Wait& wait) const;
   // Of all holds and waits, and of one more take.
   [[nodiscard]] std::size_t NoteBytes(const lockservice::Take& more = {}) const;
+  void Record(const Hold& hold, Change change, const std::string& data = "");
   static Hold& Edit(const Hold* hold) { return const_cast<Hold&>(*hold); }
 
   // ---- ends.cc
@@ -255,51 +205,14 @@ class LockSpec {
   Reply Do(SessionId session, const lockservice::Confirm& confirm);
   Reply Do(const lockservice::Break& breaking);
   void Finish(const Hold* hold, Change how);
+  void EndKeysOf(SessionId session);
   void BreakOne(const Hold* hold, const lockservice::Break& breaking);
 
-  // ---- values.cc
+  // ---- transactions.cc
   Reply Do(const Call& call, const lockservice::Transact& transact);
   [[nodiscard]] std::optional<Reply> Failure(const lockservice::Condition& check) const;
-  std::optional<Reply> WriteInto(Keys& after, SessionId session,
+  std::optional<Reply> WriteInto(KeySpec::Keys& after, SessionId session,
                                  const lockservice::Transact& transact) const;
-  void Record(const Hold& hold, Change change, const std::string& data = "");
-  void Record(lockservice::Event event);
-
-  // ---- keys.cc
-  using Revision = lockservice::Revision;
-  [[nodiscard]] bool HasKeys() const { return now_.levels.machine >= 5; }  // U1
-  [[nodiscard]] const Key* KeyAt(KeySpace space, const std::string& name) const;
-  [[nodiscard]] static std::vector<Key> Among(const Keys& keys, KeySpace space,
-                                              const lockservice::KeySpan& span);
-  [[nodiscard]] static lockservice::KeyPage Listed(std::vector<Key> keys,
-                                                   const lockservice::ListKeys& list);
-  [[nodiscard]] bool IsWithinBounds(const Keys& keys, SessionId writer) const;
-  void ReviseOlderValues();
-  void SkipTo(Revision revision);
-  Revision Draw();
-  // These two change the keys, and return what is to be told.
-  KeyEvent Store(Key key, Revision revision, SessionId writer);
-  KeyEvent Drop(Key key, Revision revision, SessionId writer);
-  void Tell(const KeyEvent& event);
-  void Write(const Key& key, SessionId writer);
-  void Delete(const Key& key, SessionId writer);
-  void EndKey(const Key& key);
-  // The flat ones first, and then by depth and name.
-  [[nodiscard]] std::vector<Key> KeysOf(SessionId session) const;
-  void EndKeysOf(SessionId session);
-  void EndKeysWithoutHolds(LeaseId lease);
-  void SweepContainers();
-  [[nodiscard]] const Hold* HoldOf(const Key& key) const;
-  [[nodiscard]] const Key* WaitingKeyOf(CommandIndex asked) const;
-  // By lock and mode, and then the oldest first.
-  [[nodiscard]] std::vector<Key> Placeholders() const;
-  [[nodiscard]] std::vector<Key> OrphansUpTo(const lockservice::KeyTie& tie) const;
-  void AfterWaitOfClaim(const Call& call, const Reply& reply);
-  void SettleClaims();
-  void CheckClaims() const;
-
-  // ---- edits.cc
-  class Editing;
 
   // ---- origins.cc
   std::optional<Reply> Do(const Call& call, const lockservice::Traced& traced);
@@ -370,20 +283,13 @@ class LockSpec {
   std::map<SessionId, lockservice::Origin> origins_;  // also some that nothing needs any more
   std::set<SessionId> traced_sessions_;               // that live
   std::map<LeaseId, std::uint32_t> resumes_;
-  Keys keys_;
-  std::map<Revision, Keys> keys_before_;  // each revision that the servers have not forgotten
-  std::deque<KeyEvent> key_events_;
-  Revision keys_forgotten_{};
-  std::optional<lockservice::EventPosition> events_begin_;
-  std::vector<lockservice::Event> events_;
-  std::size_t events_forgotten_ = 0;
-  std::size_t event_bytes_ = 0;
+  EventSpec events_{limits_, listener_, now_};
+  KeySpec keys_{limits_, listener_, now_, last_token_, events_};
+  ClaimSpec claims_{*this, keys_, listener_};
   // ---- of this command
   std::size_t served_ = 0;
   std::set<std::string> left_by_;
   std::vector<Answer> late_;
-  std::vector<Answer> to_claims_;
-  Revision drawn_{};
 };
 
 }  // namespace paxos::sim

@@ -110,6 +110,11 @@ const LockSpec::Hold* LockSpec::Find(const std::string& name, Token token,
   return nullptr;
 }
 
+const LockSpec::Hold* LockSpec::HoldOf(const Key& key) const {
+  const Hold* hold = Find(key.tie->lock, key.token, key.tie->mode);
+  return hold != nullptr && hold->holder.session == key.lease ? hold : nullptr;
+}
+
 std::optional<lockservice::Holder> LockSpec::OldestOn(const std::string& name) const {
   std::map<std::pair<Token, Mode>, const Hold*> granted;
   for (const Hold* hold : HoldsOn(name)) {
@@ -135,8 +140,7 @@ std::size_t LockSpec::WeightOf(SessionId session) const {
   std::size_t weight = HoldsOf(session).size();
   for (const Wait& wait : waits_)
     weight += wait.call.session == session || wait.asker.session == session ? 1U : 0U;
-  for (const auto& [place, key] : keys_) weight += key.lease == session ? 1U : 0U;
-  return weight;
+  return weight + keys_.KeysOf(session).size();
 }
 
 std::size_t LockSpec::HoldsToCome() const {

@@ -22,9 +22,10 @@ std::vector<lockservice::Event> EventsFor(const LockSpec& locks,
                                           const lockservice::ReadEvents& read,
                                           lockservice::EventPosition through) {
   std::vector<lockservice::Event> events;
-  auto at = std::partition_point(locks.events().begin(), locks.events().end(),
+  const auto& all = locks.events().all();
+  auto at = std::partition_point(all.begin(), all.end(),
                                  [&](const auto& event) { return event.position <= read.after; });
-  for (; at != locks.events().end() && at->position <= through; ++at) {
+  for (; at != all.end() && at->position <= through; ++at) {
     if (at->name == read.name || (read.is_prefix && at->name.starts_with(read.name)))
       events.push_back(*at);
   }
@@ -150,17 +151,17 @@ struct Answers {
       const bool holds = view.holder && view.holder->session == id;
       if (describe.name.empty() ? id == describe.lease : holds) view.lease = lease;
     }
-    view.saved = locks.NoteOf(describe.name);
+    view.saved = locks.keys().NoteOf(describe.name);
     view.is_broken = view.lease && locks.IsRevoked(view.lease->id);
     return view;
   }
   lockservice::QueryReply operator()(const lockservice::GetValue& get) const {
-    const LockSpec::Values values = locks.values();
+    const KeySpec::Values values = locks.keys().values();
     return values.contains(get.name) ? values.at(get.name) : lockservice::ValueView{get.name};
   }
   lockservice::QueryReply operator()(const lockservice::ListValues& list) const {
     lockservice::ValueViews views;
-    for (const auto& [name, value] : locks.values()) {
+    for (const auto& [name, value] : locks.keys().values()) {
       if (name.starts_with(list.prefix) && name > list.after) views.values.push_back(value);
     }
     views.more = list.limit != 0 && views.values.size() > list.limit;
@@ -169,16 +170,16 @@ struct Answers {
   }
   // A page that is full ends with the event before the first one that has no room.
   lockservice::QueryReply operator()(lockservice::ReadEvents read) const {
-    lockservice::EventPage page{.through = read.after, .compacted = read.after < locks.forgotten()};
-    if (!locks.events_begin()) return page;
-    read.after = std::max(read.after, locks.forgotten());
+    lockservice::EventPage page{.through = read.after,
+                                .compacted = read.after < locks.events().forgotten()};
+    if (!locks.events().start()) return page;
+    read.after = std::max(read.after, locks.events().forgotten());
     page.through = std::max(read.after, lockservice::EndOf(locks.index()));
     page.events = EventsFor(locks, read, page.through);
     page.more = read.limit != 0 && page.events.size() > read.limit;
     if (!page.more) return page;
     page.through =
-        std::prev(std::find(locks.events().begin(), locks.events().end(), page.events[read.limit]))
-            ->position;
+        std::prev(std::ranges::find(locks.events().all(), page.events[read.limit]))->position;
     page.events.resize(read.limit);
     return page;
   }

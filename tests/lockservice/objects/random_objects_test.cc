@@ -88,15 +88,15 @@ class BothVersions {
 
   void ExpectSameKeys() {
     const ReadKeys read = keys_.Read();
-    ASSERT_TRUE(locks_.Read(read) == spec_.locks().Read(read))
+    ASSERT_TRUE(locks_.Read(read) == spec_.locks().keys().Read(read))
         << paxos::ToText(read) << ": " << paxos::ToText(locks_.Read(read)) << ", not "
-        << paxos::ToText(spec_.locks().Read(read));
-    ASSERT_EQ(locks_.value_count(), spec_.locks().keys().size());
-    ASSERT_EQ(locks_.key_history().forgotten(), spec_.locks().keys_forgotten());
+        << paxos::ToText(spec_.locks().keys().Read(read));
+    ASSERT_EQ(locks_.value_count(), spec_.locks().keys().all().size());
+    ASSERT_EQ(locks_.key_history().forgotten(), spec_.locks().keys().forgotten());
     const auto is = [](const detail::SharedKey& key, const std::optional<KeyRecord>& expected) {
       return key ? *key == expected : !expected;
     };
-    ASSERT_TRUE(std::ranges::equal(locks_.key_history().After({}), spec_.locks().key_events(),
+    ASSERT_TRUE(std::ranges::equal(locks_.key_history().After({}), spec_.locks().keys().history(),
                                    [&](const detail::KeyEvent& event, const auto& expected) {
                                      return event.revision == expected.revision &&
                                             is(event.before, expected.before) &&
@@ -111,8 +111,8 @@ class BothVersions {
       due = std::min(due, paxos::sim::LockSpec::DueOf(hold).value_or(never));
     for (const auto& [id, lease] : spec_.locks().leases())
       due = std::min(due, lease.deadline.value_or(never));
-    for (const auto& [place, key] : spec_.locks().keys())
-      due = std::min(due, spec_.locks().DueOf(key).value_or(never));
+    for (const auto& [place, key] : spec_.locks().keys().all())
+      due = std::min(due, spec_.locks().keys().DueOf(key).value_or(never));
     ASSERT_TRUE(table.NextTickDue().value_or(never) <= due);
   }
 

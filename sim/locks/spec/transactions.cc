@@ -1,4 +1,4 @@
-// LockSpec: values (S27), transactions (S29) and events (S13).
+// LockSpec: transactions (S29), and what they do with values (S27).
 #include <algorithm>
 #include <cerrno>
 #include <cstdlib>
@@ -29,11 +29,11 @@ std::optional<LockSpec::Reply> LockSpec::Failure(const lockservice::Condition& c
   }
   const auto& [name, version] = std::get<lockservice::VersionIs>(check);
   lockservice::Denied denied = Deny(Denial::kVersionDiffers, name);
-  if (const Key* key = KeyAt(KeySpace::kFlat, name)) denied.version = key->version;
+  if (const Key* key = keys_.Find(KeySpace::kFlat, name)) denied.version = key->version;
   return denied.version == version ? std::nullopt : std::optional<Reply>(denied);
 }
 
-std::optional<LockSpec::Reply> LockSpec::WriteInto(Keys& after, SessionId session,
+std::optional<LockSpec::Reply> LockSpec::WriteInto(KeySpec::Keys& after, SessionId session,
                                                    const lockservice::Transact& transact) const {
   for (const lockservice::ValueWrite& write : transact.writes) {
     const std::string& name = NameOf(write);
@@ -64,29 +64,15 @@ std::optional<LockSpec::Reply> LockSpec::WriteInto(Keys& after, SessionId sessio
       after.erase(place);
     }
   }
-  if (IsWithinBounds(after, session)) return std::nullopt;
+  if (keys_.IsWithinBounds(after, session)) return std::nullopt;
   return Deny(Denial::kFull, NameOf(transact.writes.front()));
-}
-
-LockSpec::Values LockSpec::values() const {
-  Values values;
-  for (const Key& key : Among(keys_, KeySpace::kFlat, {"", ""}))
-    values[key.name] = {key.name, key.bytes, key.version, key.lease};
-  return values;
-}
-
-std::optional<lockservice::SavedNote> LockSpec::NoteOf(const std::string& name) const {
-  const Key* key = KeyAt(KeySpace::kFlat, name);
-  if (key == nullptr || key->kind != lockservice::KeyKind::kSavedNote) return std::nullopt;
-  return lockservice::SavedNote{key->bytes, lockservice::OwnerId{key->flags}, key->token,
-                                key->version, key->lease};
 }
 
 LockSpec::Reply LockSpec::Do(const Call& call, const lockservice::Transact& transact) {
   for (const lockservice::Condition& check : transact.checks) {
     if (const auto failure = Failure(check)) return *failure;
   }
-  Keys after = keys_;
+  KeySpec::Keys after = keys_.all();
   if (const auto failure = WriteInto(after, call.session, transact)) return *failure;
   Wait wait = WaitFor(call, transact.take.value_or(lockservice::Take{}));
   wait.take.queueing = lockservice::Queueing::kTry;
@@ -107,45 +93,14 @@ LockSpec::Reply LockSpec::Do(const Call& call, const lockservice::Transact& tran
     if (std::holds_alternative<lockservice::AddToValue>(write))
       committed.sums.push_back(std::stoll(after.at(place).bytes));
     if (after.contains(place)) {
-      Write(after.at(place), call.session);
-    } else if (keys_.contains(place)) {
-      Delete(keys_.at(place), call.session);
+      keys_.Write(after.at(place), call.session);
+    } else if (const Key* key = keys_.Find(KeySpace::kFlat, NameOf(write))) {
+      keys_.Delete(*key, call.session);
     }
   }
   if (transact.take) committed.taken = std::get<lockservice::Taken>(*Ask(wait));
   for (const lockservice::Give& give : transact.gives) Do(call.session, give);
   return committed;
-}
-
-// ---- events ---------------------------------------------------------------------------------
-
-void LockSpec::Record(const Hold& hold, Change change, const std::string& data) {
-  Record({.name = hold.claim.name,
-          .change = change,
-          .session = hold.holder.session,
-          .data = data.substr(0, 1024),
-          .token = hold.holder.token,
-          .mode = hold.mode,
-          .held = std::chrono::duration_cast<std::chrono::milliseconds>(now_.log_time -
-                                                                        hold.holder.since)});
-}
-
-void LockSpec::Record(lockservice::Event event) {
-  if (!events_begin_) return;
-  event.time = now_.log_time;
-  event.position.index = now_.index;
-  if (!events_.empty() && events_.back().position.index == now_.index)
-    event.position.number = events_.back().position.number + 1;
-  listener_.OnChange(event);
-  event_bytes_ += Encode(events_.emplace_back(std::move(event))).size();
-  while (events_.size() - events_forgotten_ > limits_.events_max ||
-         event_bytes_ > limits_.event_bytes_max)
-    event_bytes_ -= Encode(events_[events_forgotten_++]).size();
-}
-
-lockservice::EventPosition LockSpec::forgotten() const {
-  if (events_forgotten_ > 0) return events_[events_forgotten_ - 1].position;
-  return events_begin_.value_or(lockservice::EventPosition{});
 }
 
 }  // namespace paxos::sim
