@@ -91,7 +91,7 @@ void LockWorld::Begin(Cluster& cluster) {
   if (options_.has_doors) {
     const Duration slack = JudgeOptionsOf(cluster.swarm(), options_).clock_slack;
     doors_ = std::make_unique<DoorWorld>(cluster, judge_, slack, ClientId{options_.clients});
-    for (DoorClient& client : doors_->clients()) AddClient(cluster, client);
+    for (ClientHost* client : doors_->clients()) AddClient(cluster, *client);
   }
   MeasureIdleness(0);
   snapshots_.Begin(cluster);

@@ -4,6 +4,7 @@
 #include "tests/lockservice/doors/etcd/grpc_frames.h"
 #include "tests/lockservice/doors/http/http_rig.h"
 #include "tests/lockservice/doors/redis/fake_client.h"
+#include "tests/lockservice/doors/zookeeper/door_rig.h"
 
 namespace fuzz {
 namespace {
@@ -185,12 +186,55 @@ Seeds GrpcCalls() {
               GrpcHead(5, "/etcdserverpb.Lease/LeaseKeepAlive") + GrpcData(5, OneLease{11})};
 }
 
+// Two sessions take turns, and time passes. An input is a row of requests without their xids, each
+// behind a byte for who and when, and one for its length.
+void RunZooKeeper(std::string_view bytes) {
+  using namespace doors::zookeeper;
+  DoorRig rig;
+  const std::array clients{&rig.Connect(), &rig.Connect()};
+  DoorRig::Client& stranger = rig.Accept();
+  stranger.SendBytes(bytes);
+  for (Input input(bytes); !input.empty();) {
+    const unsigned who = input.Byte();
+    std::string frame;
+    Writer(frame).Int(1).Raw(input.Take(input.Byte()));
+    clients.at(who % 2)->SendFrame(frame);
+    rig.Advance(std::chrono::milliseconds{who / 2 * 20});
+  }
+  PAXOS_CHECK("FUZZ", rig.Connect().Ask(Exists("/")).code == Code::kOk);
+}
+
+Seeds ZooKeeperRequests() {
+  using namespace doors::zookeeper;
+  const auto row = [](const std::vector<std::string>& requests) {
+    std::string bytes;
+    for (const std::string& request : requests)
+      bytes +=
+          std::string{static_cast<char>(bytes.size()), static_cast<char>(request.size())} + request;
+    return bytes;
+  };
+  return {row({Create("/a", "", kContainer), AddWatch("/", 1),
+               Create("/a/x-lock-", "v", kContender), Create("/a/__WRIT__", "", kContender),
+               GetChildren("/a", Watching::kYes), Create("/a/__READ__0000000001", "", kEphemeral),
+               Delete("/a/x-lock-0000000000"), RequestOf(Op::kCountDescendants, "/"),
+               RequestOf(Op::kGetEphemerals, "/"), RequestOf(Op::kClose)}),
+          row({Exists("/b", Watching::kYes), Multi({Create("/b"), SetData("/b", "v", 0)}),
+               GetData("/b", Watching::kYes), SetWatches(1, {"/b"}, {"/c"}, {"/"}),
+               RemoveWatches("/b", 3), RequestOf(Op::kSync, "/"), RequestOf(Op::kGetAcl, "/b"),
+               Auth("u:t"), RequestOf(Op::kWhoAmI), RequestOf(Op::kPing)}),
+          "srvr"};
+}
+
 }  // namespace
 
 std::vector<Target> DoorTargets() {
-  return {{"redis", RunRedis, RedisRequests}, {"http", RunHttp, HttpRequests},
-          {"api", RunCalls, ApiCalls},        {"etcd", RunCalls, EtcdCalls},
-          {"grpc", RunGrpc, GrpcCalls},       {"consul", RunCalls, ConsulCalls}};
+  return {{"redis", RunRedis, RedisRequests},
+          {"http", RunHttp, HttpRequests},
+          {"api", RunCalls, ApiCalls},
+          {"etcd", RunCalls, EtcdCalls},
+          {"grpc", RunGrpc, GrpcCalls},
+          {"consul", RunCalls, ConsulCalls},
+          {"zookeeper", RunZooKeeper, ZooKeeperRequests}};
 }
 
 }  // namespace fuzz

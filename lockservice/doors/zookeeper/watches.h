@@ -27,7 +27,8 @@ class Watcher {
  public:
   virtual ~Watcher() = default;
   virtual void Notify(EventType type, std::string_view name) = 0;
-  // This server has skipped changes, since it took a snapshot from a peer.
+  // This server has taken a snapshot from a peer, or has applied more changes at once than its
+  // history keeps.
   virtual void OnChangesMissed() = 0;
 };
 

@@ -100,8 +100,8 @@ std::optional<DoorStep> DoorClient::BeginAttempt() {
   const bool is_long = !is_winding_down_ && random_.Chance(1, 16);
   const bool needs_no_lease = is_long && dialect_.ttl_without_lease > Duration{};
   const std::uint64_t name = is_long ? 50 : random_.Below(options_.names);
-  attempt_ = {.names = {is_winding_down_ ? OwnName() : "door-" + std::to_string(name)},
-              .next_name = "door-" + std::to_string(name + 1),
+  attempt_ = {.names = {is_winding_down_ ? OwnName() : DoorLockName(name)},
+              .next_name = DoorLockName(name + 1),
               .ttl = needs_no_lease ? dialect_.ttl_without_lease : DrawTtl()};
   if (is_long && !needs_no_lease) attempt_->ttl = seconds{30};
   if (dialect_.port == DoorPort::kRedis) attempt_->blindness = options_.blindness;

@@ -25,6 +25,9 @@ struct DoorClientOptions {
   Blindness blindness = Blindness::kNone;
 };
 
+// It is also a path of ZooKeeper.
+inline std::string DoorLockName(std::uint64_t number) { return "/door-" + std::to_string(number); }
+
 class DoorClient final : public ClientHost {
  public:
   DoorClient(DoorWires& wires, DoorJudge& judge, ClientId id, Dialect dialect,

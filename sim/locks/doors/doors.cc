@@ -24,11 +24,24 @@ DoorWorld::DoorWorld(Cluster& cluster, LockJudge& judge, Duration clock_slack, C
   for (std::uint64_t i = 1; i <= clients; ++i)
     clients_.emplace_back(wires_, judge_, last_client + i, dialects[random.Below(dialects.size())],
                           options_);
+  const std::uint64_t sessions = random.Chance(1, 2) ? random.Between(1, 6) : 0;
+  for (std::uint64_t i = 1; i <= sessions; ++i)
+    zookeeper_clients_.emplace_back(wires_, judge_, last_client + clients + i, options_);
+}
+
+std::vector<ClientHost*> DoorWorld::clients() {
+  std::vector<ClientHost*> all;
+  all.reserve(clients_.size() + zookeeper_clients_.size());
+  for (ClientHost& client : clients_) all.push_back(&client);
+  for (ClientHost& client : zookeeper_clients_) all.push_back(&client);
+  return all;
 }
 
 // Like lockd, a gateway begins with the founders, or with whom its server was told to join.
 std::unique_ptr<Program> DoorWorld::Start(const Seams& seams, lockservice::ServerOptions server,
                                           lockservice::ClientOptions client) {
+  if (server.locks.key_events_max < lockservice::LockTableOptions{}.key_events_max)
+    judge_.NoteShortHistory();
   if (!seams.options.known_members.empty()) client.endpoints.clear();
   for (const MemberInfo& member : seams.options.known_members)
     client.endpoints.push_back(member.client_address);
@@ -40,10 +53,9 @@ std::unique_ptr<Program> DoorWorld::Start(const Seams& seams, lockservice::Serve
 }
 
 void DoorWorld::OnHeal() {
-  for (DoorClient& client : clients_) {
-    client.Calm();
-    client.WindDown();
-  }
+  for (ClientHost* client : clients()) client->Calm();
+  for (DoorClient& client : clients_) client.WindDown();
+  for (ZooKeeperClient& client : zookeeper_clients_) client.WindDown();
 }
 
 // [U1] The doors stay shut if a member has died before its upgrade.
@@ -51,12 +63,15 @@ std::string DoorWorld::WhyNotSettled() const {
   if (wires_.cluster().invariants().log().levels().machine < lockservice::kLeasesLevel) return "";
   for (const DoorClient& client : clients_)
     if (!client.IsDone()) return "client " + ShortText(client.id()) + " gets no lock at its door";
+  for (const ZooKeeperClient& client : zookeeper_clients_)
+    if (!client.IsDone()) return "ZooKeeper's client " + ShortText(client.id()) + " gets no lock";
   return "";
 }
 
 std::uint64_t DoorWorld::requests() const {
   std::uint64_t requests = 0;
   for (const DoorClient& client : clients_) requests += client.requests();
+  for (const ZooKeeperClient& client : zookeeper_clients_) requests += client.requests();
   return requests;
 }
 

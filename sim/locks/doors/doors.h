@@ -4,9 +4,11 @@
 #include <deque>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "sim/locks/doors/client.h"
 #include "sim/locks/doors/program.h"
+#include "sim/locks/doors/zookeeper_client.h"
 
 namespace paxos::sim {
 
@@ -23,7 +25,7 @@ class DoorWorld {
   void OnHeal();
   [[nodiscard]] std::string WhyNotSettled() const;
 
-  [[nodiscard]] std::deque<DoorClient>& clients() { return clients_; }
+  [[nodiscard]] std::vector<ClientHost*> clients();
   [[nodiscard]] std::uint64_t requests() const;
   [[nodiscard]] std::uint64_t beliefs() const { return judge_.beliefs(); }
 
@@ -33,6 +35,7 @@ class DoorWorld {
   DoorClientOptions options_;
   lockservice::doors::GatewayLimits limits_;
   std::deque<DoorClient> clients_;
+  std::deque<ZooKeeperClient> zookeeper_clients_;
 };
 
 }  // namespace paxos::sim

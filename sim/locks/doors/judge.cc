@@ -137,6 +137,27 @@ void DoorJudge::OnBelief(const ClientHost& client, const DoorAttempt& attempt, I
   }
 }
 
+void DoorJudge::OnRecipeEntered(const DoorAttempt& attempt, Time created) {
+  const std::string& name = attempt.name();
+  const auto granted = tokens_.find({name, attempt.note});
+  PAXOS_CHECK("INV-30", granted != tokens_.end() && granted->second == attempt.token, name,
+              attempt.token);
+  const std::vector<State>& states = names_.at(name).states;
+  const auto first = std::ranges::find(states, attempt.token, &State::token);
+  PAXOS_CHECK("INV-30", first != states.end(), name, attempt.token);
+  const Duration late = locks_.now() - first->chosen;
+  PAXOS_CHECK("INV-22", !IsCalmSince(created) || late <= prompt_ + seconds{2}, name, late);
+}
+
+void DoorJudge::OnConnectionLost(const ClientHost& client, Time dialed) {
+  PAXOS_CHECK("INV-22", !IsCalmSince(dialed) || is_history_short_, client.id());
+}
+
+bool DoorJudge::IsCalmSince(Time time) const {
+  return cluster_.quiet().IsSteady() && time >= Time{cluster_.swarm().healing_max} &&
+         CommandTime(cluster_.swarm()) < milliseconds{30};
+}
+
 void DoorJudge::OnGatewayAnswered(NodeId door, const lockservice::Response& response) {
   const auto* result = std::get_if<CommandResult>(&response.body);
   const auto* read = std::get_if<lockservice::ReadResult>(&response.body);

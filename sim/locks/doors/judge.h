@@ -51,6 +51,12 @@ class DoorJudge final : public LockSpectator {
   // `client` believes in the hold of `attempt` until then, and in no time that it was told before.
   void OnBelief(const ClientHost& client, const DoorAttempt& attempt, Instant until);
   void OnExchange(const Exchange& exchange, const DoorAnswer& answer);
+  // A recipe has found its node to be the oldest. It has asked for that node at `created`.
+  void OnRecipeEntered(const DoorAttempt& attempt, Time created);
+  // The connection of a living session that has kept speaking.
+  void OnConnectionLost(const ClientHost& client, Time dialed);
+  // Then a door may miss changes of keys, and closes the connections that watch.
+  void NoteShortHistory() { is_history_short_ = true; }
   // The leader answers the gateway of `door`.
   void OnGatewayAnswered(NodeId door, const lockservice::Response& response);
 
@@ -110,6 +116,8 @@ class DoorJudge final : public LockSpectator {
   void CheckSight(const Exchange& exchange, const DoorSight& sight);
   void CheckPromptness(const Exchange& exchange, const DoorAnswer& answer);
 
+  [[nodiscard]] bool IsCalmSince(Time time) const;
+
   // Whether it was so in some state that the exchange may have seen.
   bool Ever(const Exchange& exchange, const std::string& name,
             const std::function<bool(const State&)>& is_so);
@@ -136,6 +144,7 @@ class DoorJudge final : public LockSpectator {
   std::set<std::string> denied_;  // notes
   Stamp last_;
   std::uint64_t told_ = 0;
+  bool is_history_short_ = false;
 };
 
 }  // namespace paxos::sim

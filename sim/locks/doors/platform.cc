@@ -33,6 +33,11 @@ const lockservice::KeepHeld* KeepIn(const lockservice::LeaseCall& call) {
   return std::get_if<lockservice::KeepHeld>(&call.action);
 }
 
+bool IsEditOfSession(const lockservice::LeaseCall& call) {
+  const auto* edit = std::get_if<lockservice::EditKeys>(&call.action);
+  return edit != nullptr && edit->writer != lockservice::LeaseId{};
+}
+
 bool Frees(const lockservice::LeaseCall& call) {
   const auto* rewrite = std::get_if<lockservice::RewriteHeld>(&call.action);
   return std::holds_alternative<lockservice::FreeHeld>(call.action) ||
@@ -369,11 +374,12 @@ void SimPlatform::StrikeDuringCall() {
   cluster.StrikeSoon(self_, {when, kind, random_.Next(), lasts});
 }
 
-// A release matters if it comes after the next grant, and a shorter TTL after the next renewal.
-// Most so if that was the first command of a new leader, for whom no time has passed.
+// A release matters if it comes after the next grant, an edit after a resume, and a shorter TTL
+// after the next renewal. Most so if that was the first command of a new leader, for whom no time
+// has passed.
 bool SimPlatform::AimAt(const lockservice::LeaseCall& call) {
   Cluster& cluster = wires_.cluster();
-  if (Frees(call) && random_.Chance(1, 8)) {
+  if ((Frees(call) || IsEditOfSession(call)) && random_.Chance(1, 8)) {
     HoldUpRequests(cluster.now() + LogUniform(random_, milliseconds{300}, seconds{2}));
     return true;
   }

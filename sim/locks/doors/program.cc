@@ -23,6 +23,7 @@ class DoorProgram::Doors {
         context_, {.port = PortOf(DoorPort::kRedis),
                    .del_rule = options.deletes_only_own ? DelRule::kOwn : DelRule::kUser}));
     open_.push_back(*doors::OpenHttpDoor(context_, {.port = PortOf(DoorPort::kHttp)}));
+    open_.push_back(*doors::OpenZooKeeperDoor(context_, {.port = PortOf(DoorPort::kZooKeeper)}));
     gateway_.WhenCutOff([this] {
       for (const auto& door : open_) door->SendClientsAway();
     });

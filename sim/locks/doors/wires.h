@@ -13,7 +13,7 @@
 
 namespace paxos::sim {
 
-enum class DoorPort : std::uint16_t { kRedis = 6379, kHttp = 7280 };
+enum class DoorPort : std::uint16_t { kRedis = 6379, kHttp = 7280, kZooKeeper = 2181 };
 
 class DoorWires final : public ClientSockets, private Observer {
  public:

@@ -1,0 +1,162 @@
+// Nodes, their claims on locks, and the rights to them. The scripts beside this file compare the
+// answers with ZooKeeper's.
+#include "lockservice/access/secrets.h"
+#include "tests/lockservice/doors/zookeeper/door_fixture.h"
+
+namespace lockservice::doors::zookeeper {
+namespace {
+
+using ZooKeeperNodesTest = ZooKeeperTest;
+
+// Of each operation of a multi that has failed.
+std::vector<Code> CodesOfMulti(const Frame& reply) {
+  std::vector<Code> codes;
+  for (Reader in(reply.fields); in.Int() == -1 && !in.Bool(); in.Int())
+    codes.push_back(static_cast<Code>(in.Int()));
+  return codes;
+}
+
+TEST_F(ZooKeeperNodesTest, EachFaultOfAWriteHasItsCode) {
+  one.Ask(Create("/a"));
+  one.Ask(Create("/a/e", "", kEphemeral));
+  EXPECT_EQ(one.Ask(Create("/a")).code, Code::kNodeExists);
+  EXPECT_EQ(one.Ask(Create("/b/c")).code, Code::kNoNode);
+  EXPECT_EQ(one.Ask(Create("/a/e/f")).code, Code::kNoChildrenForEphemerals);
+  EXPECT_EQ(one.Ask(Delete("/a")).code, Code::kNotEmpty);
+  EXPECT_EQ(one.Ask(Delete("/b", 0)).code, Code::kNoNode);
+  EXPECT_EQ(one.Ask(SetData("/b", "v")).code, Code::kNoNode);
+  EXPECT_EQ(one.Ask(SetData("/a", "v", 1)).code, Code::kBadVersion);
+  EXPECT_EQ(one.Ask(SetData("/a", "v", 0)).code, Code::kOk);
+  EXPECT_TRUE(rig.warnings.empty());
+}
+
+TEST_F(ZooKeeperNodesTest, WhatIsNotOfferedIsRefusedAndLoggedAndTheConnectionStays) {
+  EXPECT_EQ(one.Ask(Create("/a", std::string(kValueBytesMax + 1, 'x'))).code, Code::kBadArguments);
+  EXPECT_TRUE(HasWarned("at most 64 KiB"));
+  EXPECT_EQ(one.Ask(Create("/a", "", 0, "somebody")).code, Code::kInvalidAcl);
+  EXPECT_TRUE(HasWarned("only the open ACL"));
+  EXPECT_EQ(one.Ask(RequestOf(Op{16})).code, Code::kUnimplemented);
+  EXPECT_TRUE(HasWarned("opcode 16 is not offered"));
+  EXPECT_EQ(one.Ask(RequestOf(Op::kCreate, "/a")).code, Code::kMalformed);
+  for (const char* path : {"", "a", "/a/", "/a//b", "/a/..", "/.", "/a\n", "/zookeeper/x"})
+    EXPECT_EQ(one.Ask(Create(path)).code, Code::kBadArguments) << path;
+  EXPECT_EQ(one.Ask(GetChildren("/")).Texts(), Texts{"zookeeper"});
+}
+
+TEST_F(ZooKeeperNodesTest, NullDataIsNotEmptyData) {
+  one.Ask(Create("/null", std::nullopt));
+  one.Ask(Create("/empty"));
+  EXPECT_EQ(Reader(one.Ask(GetData("/null")).fields).Int(), -1);
+  EXPECT_EQ(Reader(one.Ask(GetData("/empty")).fields).Int(), 0);
+}
+
+TEST_F(ZooKeeperNodesTest, AMultiThatFailsNamesItsOperationAndChangesNothing) {
+  using enum Code;
+  const Frame reply = one.Ask(Multi({Create("/a"), CheckVersion("/a", 3), Delete("/a")}));
+  EXPECT_EQ(reply.code, kOk);
+  EXPECT_EQ(CodesOfMulti(reply), (std::vector{kOk, kBadVersion, kRolledBack}));
+  EXPECT_EQ(CodesOfMulti(one.Ask(Multi({CheckVersion("/", 0), Create("/a"), Create("/")}))),
+            (std::vector{kOk, kOk, kNodeExists}));
+  EXPECT_EQ(one.Ask(Exists("/a")).code, kNoNode);
+}
+
+TEST_F(ZooKeeperNodesTest, S34_TheNodeOfEachRecipeKeepsOtherDoorsOut) {
+  for (const std::string ending :
+       {"lock-", "latch-", "__READ__", "__WRIT__", "__lock__", "__rlock__"}) {
+    one.Ask(Create("/" + ending));
+    const std::string node = one.Ask(Create("/" + ending + "/x" + ending, "", kContender)).Text();
+    EXPECT_FALSE(TryNatively("/" + ending));
+    one.Ask(Delete(node));
+    EXPECT_TRUE(TryNatively("/" + ending));
+  }
+}
+
+TEST_F(ZooKeeperNodesTest, OtherNodesTakeNoLock) {
+  one.Ask(Create("/a"));
+  one.Ask(Create("/a/lease-", "", kContender));
+  one.Ask(Create("/a/lock-", "", kSequential));
+  one.Ask(Create("/a/lock-", "", kEphemeral));
+  EXPECT_TRUE(TryNatively("/a"));
+}
+
+TEST_F(ZooKeeperNodesTest, S34_AReaderWaitsBehindAWritersNodeUntilTheOtherDoorsHolderGoes) {
+  const auto held = std::get<Taken>(*rig.gateway.Native(Take{{Claim{"/a"}}}));
+  one.Ask(Create("/a"));
+  const std::string node = one.Ask(Create("/a/x__READ__", "", kContender)).Text();
+  const std::string placeholder = "held-at-another-door-__WRIT__0000000000";
+  EXPECT_EQ(one.Ask(GetChildren("/a")).Texts(), (Texts{placeholder, "x__READ__0000000001"}));
+  EXPECT_EQ(one.Ask(Delete("/a/" + placeholder)).code, Code::kNoAuth);
+  one.Ask(GetData("/a/" + placeholder, Watching::kYes));
+
+  rig.gateway.Native(Give{{Claim{"/a"}}, {}, held.token});
+  EXPECT_EQ(one.TakeEvents(), Texts{"deleted /a/" + placeholder});
+  const Token czxid{static_cast<std::uint64_t>(Reader(one.Ask(Exists(node)).fields).Long())};
+  EXPECT_EQ(czxid, std::get<LockView>(rig.gateway.table.Answer(GetLock{"/a"})).holder->token);
+}
+
+TEST_F(ZooKeeperNodesTest, S34_AWriterThatBecomesAReaderStaysAheadOfAnotherDoorsWaiter) {
+  one.Ask(Create("/a"));
+  const std::string writer = one.Ask(Create("/a/w__WRIT__", "", kContender)).Text();
+  ASSERT_FALSE(rig.gateway.Native(Take{{Claim{"/a"}}}));
+  one.Ask(Create("/a/r__READ__0000000000", "", kEphemeral));
+  one.Ask(Delete(writer));
+  EXPECT_EQ(std::get<LockView>(rig.gateway.table.Answer(GetLock{"/a"})).waiting, 1U);
+}
+
+class ZooKeeperRightsTest : public ZooKeeperTest {
+ protected:
+  ZooKeeperRightsTest() {
+    other.Ask(Create("/app", "a secret"));
+    Rules rules;
+    rules.users["job"] = {.token_digests = {DigestOfToken("t")},
+                          .rights = {{"/app/locks/"}, {"/app/locks/"}}};
+    rig.gateway.access->SetRules(std::move(rules));
+  }
+};
+
+TEST_F(ZooKeeperRightsTest, APrefixIsEnoughForItsLocksAndTheirAncestors) {
+  EXPECT_EQ(one.Ask(Exists("/app")).code, Code::kNoAuth);
+  EXPECT_EQ(one.Ask(GetData("/zookeeper/config")).code, Code::kOk);
+  ASSERT_EQ(one.Ask(Auth("job:t")).code, Code::kOk);
+  for (const std::string& request :
+       {Exists("/"), Exists("/app"), Create("/app/locks"),
+        Create("/app/locks/lock-", "", kContender), GetChildren("/app/locks")})
+    EXPECT_EQ(one.Ask(request).code, Code::kOk);
+  for (const std::string& request :
+       {GetData("/app"), GetChildren("/app"), AddWatch("/app", 1), SetData("/app", ""),
+        Exists("/ap"), Delete("/app/locks"), Create("/app/other"), Create("/app/locks", "data"),
+        Create("/app/locks", "", kEphemeral), Create("/app/locks", "", kSequential)})
+    EXPECT_EQ(one.Ask(request).code, Code::kNoAuth) << request;
+}
+
+TEST_F(ZooKeeperRightsTest, AWrongTokenClosesTheConnection) {
+  EXPECT_EQ(one.Ask(Auth("job:wrong")).code, Code::kAuthFailed);
+  EXPECT_TRUE(one.stream.is_closed);
+}
+
+TEST_F(ZooKeeperRightsTest, AClientWhoseRightsAreGoneHearsOfNoChangeAndLosesItsSession) {
+  one.Ask(Auth("job:t"));
+  one.Ask(Create("/app/locks"));
+  one.Ask(AddWatch("/app/locks", 1));
+  rig.gateway.access->SetRules({});
+  rig.gateway.Native(
+      LeaseCall{{Door::kZooKeeper},
+                EditKeys{KeySpace::kTree, {PutKey{.name = "/app/locks/x", .lease = LeaseId{}}}}});
+  EXPECT_EQ(one.TakeEvents(), Texts{});
+  rig.Advance(DoorRig::kTimeout / 4);
+  EXPECT_TRUE(one.stream.is_closed);
+}
+
+TEST_F(ZooKeeperRightsTest, ClientsThatNeverLogInCannotFillTheTableOrTheMemory) {
+  for (std::size_t i = 0; i < Connection::kAbandonedMax; ++i) rig.Connect().HangUp();
+  EXPECT_FALSE(rig.Accept().Greet({DoorRig::kTimeout}));
+  EXPECT_TRUE(HasWarned("left without a login"));
+  rig.Advance(2 * DoorRig::kTimeout);
+  DoorRig::Client& stranger = rig.Connect();
+  EXPECT_FALSE(stranger.stream.is_closed);
+  stranger.SendBytes(WithInt("", Connection::kStrangerBytesMax + 1));
+  EXPECT_TRUE(stranger.stream.is_closed);
+}
+
+}  // namespace
+}  // namespace lockservice::doors::zookeeper

@@ -1,0 +1,96 @@
+// Who hears of which change, and in which order with the replies.
+#include "tests/lockservice/doors/zookeeper/door_fixture.h"
+
+namespace lockservice::doors::zookeeper {
+namespace {
+
+using ZooKeeperWatchesTest = ZooKeeperTest;
+
+TEST_F(ZooKeeperWatchesTest, AWatchTellsOfOneChange) {
+  one.Ask(Exists("/a", Watching::kYes));
+  one.Ask(GetChildren("/", Watching::kYes));
+  other.Ask(Create("/a"));
+  other.Ask(Delete("/a"));
+  EXPECT_EQ(one.TakeEvents(), (Texts{"created /a", "children of /"}));
+}
+
+TEST_F(ZooKeeperWatchesTest, AReadThatFindsNoNodeSetsNoWatch) {
+  one.Ask(GetData("/a", Watching::kYes));
+  one.Ask(GetChildren("/a", Watching::kYes));
+  other.Ask(Multi({Create("/a"), Create("/a/b")}));
+  EXPECT_EQ(one.TakeEvents(), Texts{});
+}
+
+TEST_F(ZooKeeperWatchesTest, ADeletionIsToldOnceToAllWatchesOfAConnection) {
+  other.Ask(Create("/a"));
+  for (const std::string& request :
+       {GetData("/a", Watching::kYes), GetChildren("/a", Watching::kYes), AddWatch("/", 1)})
+    one.Ask(request);
+  other.Ask(Delete("/a"));
+  EXPECT_EQ(one.TakeEvents(), Texts{"deleted /a"});
+}
+
+TEST_F(ZooKeeperWatchesTest, LastingWatchesStayUntilTheyAreRemoved) {
+  one.Ask(AddWatch("/a", 0));
+  other.Ask(AddWatch("/a", 1));
+  one.Ask(Multi({Create("/a"), Create("/a/b"), SetData("/a/b", "v"), Create("/ab")}));
+  EXPECT_EQ(one.TakeEvents(), (Texts{"created /a", "children of /a"}));
+  EXPECT_EQ(other.TakeEvents(), (Texts{"created /a", "created /a/b", "changed /a/b"}));
+  EXPECT_EQ(other.Ask(RemoveWatches("/a", 3)).code, Code::kOk);
+  EXPECT_EQ(other.Ask(RemoveWatches("/a", 3)).code, Code::kNoWatcher);
+  one.Ask(Delete("/a/b"));
+  EXPECT_EQ(other.TakeEvents(), Texts{});
+}
+
+TEST_F(ZooKeeperWatchesTest, S35_ANotificationComesBeforeAReplyThatShowsItsChange) {
+  one.Ask(Exists("/a", Watching::kYes));
+  other.Send(Create("/a"));
+  one.Send(Exists("/a"));
+  EXPECT_EQ(one.Take().code, Code::kOk);
+  EXPECT_EQ(one.events, Texts{"created /a"});
+}
+
+TEST_F(ZooKeeperWatchesTest, S35_ANewWatchDoesNotTellOfAChangeThatItsReplyShows) {
+  one.Ask(Exists("/elsewhere", Watching::kYes));
+  other.Send(Create("/a"));
+  one.Send(Exists("/a", Watching::kYes));
+  EXPECT_EQ(one.Take().code, Code::kOk);
+  EXPECT_EQ(one.TakeEvents(), Texts{});
+}
+
+TEST_F(ZooKeeperWatchesTest, RestoredWatchesTellWhatTheyHaveMissed) {
+  const std::int64_t seen =
+      other.Ask(Multi({Create("/same"), Create("/changed"), Create("/gone"), Create("/parent")}))
+          .zxid;
+  other.Ask(
+      Multi({SetData("/changed", "v"), Delete("/gone"), Create("/new"), Create("/parent/a")}));
+  one.Ask(
+      SetWatches(seen, {"/same", "/changed", "/gone"}, {"/new", "/later"}, {"/same", "/parent"}));
+  EXPECT_EQ(one.TakeEvents(),
+            (Texts{"changed /changed", "deleted /gone", "created /new", "children of /parent"}));
+  other.Ask(Multi({Create("/later"), Create("/same/a"), SetData("/same", "v")}));
+  EXPECT_EQ(one.TakeEvents(), (Texts{"created /later", "children of /same", "changed /same"}));
+}
+
+TEST_F(ZooKeeperWatchesTest, AConnectionThatHasMissedChangesIsClosed) {
+  other.Ask(Create("/a"));
+  one.Ask(Exists("/b", Watching::kYes));
+  const EditKeys edit{KeySpace::kTree, {PutKey{"/a", std::string(kValueBytesMax, 'x')}}};
+  for (std::size_t i = 0; i < LockTableOptions{}.key_event_bytes_max / kValueBytesMax; ++i)
+    rig.gateway.Native(LeaseCall{{Door::kZooKeeper}, edit});
+  rig.gateway.Deliver();
+  EXPECT_TRUE(one.stream.is_closed);
+  EXPECT_FALSE(other.stream.is_closed);
+}
+
+TEST_F(ZooKeeperWatchesTest, WatchesAreBounded) {
+  for (std::size_t i = 0; i < Watches::kOwnPathsMax; ++i)
+    one.Ask(Exists("/" + std::to_string(i), Watching::kYes));
+  EXPECT_EQ(one.Ask(Exists("/more", Watching::kYes)).code, Code::kSystemError);
+  EXPECT_TRUE(HasWarned("watches at most"));
+  one.Ask(SetWatches(0, {}, {"/more"}, {}));
+  EXPECT_TRUE(one.stream.is_closed);
+}
+
+}  // namespace
+}  // namespace lockservice::doors::zookeeper
