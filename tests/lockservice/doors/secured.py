@@ -7,10 +7,12 @@ import os
 import shutil
 import socket
 import ssl
+import struct
 import subprocess
 from typing import Any
 
 from cluster import LOCKCTL, LOCKD, PATIENCE_S, Cluster, Server, run
+from zookeeper import wire
 
 
 def lockd(*arguments: str) -> str:
@@ -98,11 +100,42 @@ class Redis:
         return self._file.readline().decode().strip() if line[:1] == "$" and line != "$-1" else line
 
 
+class ZooKeeper:
+    """One session at the ZooKeeper door. A door that closes the connection raises a ConnectionError."""
+
+    def __init__(self, caller: Caller, server: Server, user: str = "") -> None:
+        with caller.connect(server.ports["zookeeper"]) as connection:
+            self._file = connection.makefile("rwb")
+        try:
+            self._exchange(wire.hello(timeout_ms=600_000))
+            login = wire.number(0), wire.text("digest"), wire.text(f"{user}:{caller.token}")
+            self.login = self.ask(wire.AUTH, *login) if caller.token else wire.OK
+        except OSError:
+            self._file.close()
+            raise
+
+    def __enter__(self) -> "ZooKeeper":
+        return self
+
+    def __exit__(self, *failure: object) -> None:
+        self._file.close()
+
+    def ask(self, opcode: int, *fields: bytes) -> int:
+        """The code of the reply."""
+        code: int = struct.unpack_from("!iqi", self._exchange(wire.request(opcode, *fields)))[2]
+        return code
+
+    def _exchange(self, frame: bytes) -> bytes:
+        self._file.write(frame)
+        self._file.flush()
+        return wire.read_frame(self._file)
+
+
 class CertifiedCluster(Cluster):
     """A cluster with certificates for its servers and the user `ops`. `protect` puts them to use."""
 
     def __init__(self, size: int = 3) -> None:
-        super().__init__(size)
+        super().__init__(size, doors=("redis", "http", "zookeeper"))
         self.certs = self.path("certs")
         self.access_file = self.path("access.json")
         lockd("certs", "--cluster", self.file, "--out", self.certs, "--user", "ops")
