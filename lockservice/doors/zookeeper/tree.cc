@@ -69,6 +69,10 @@ bool Tree::MaySee(std::string_view name) const {
   return IsMet({Right::kRead, Reach::kAncestor, name}, gateway_.RightsOf(caller_));
 }
 
+bool Tree::MayBreak(std::string_view lock) const {
+  return IsMet({Right::kBreak, Reach::kRoot, lock}, gateway_.RightsOf(caller_));
+}
+
 Verdict Tree::PermitBelow(const std::string& name) const {
   return VerdictOf(gateway_.Permit(caller_, Right::kRead, name + '/'));
 }

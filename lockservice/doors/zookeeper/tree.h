@@ -42,8 +42,9 @@ class Tree {
   // For its stat. Clients make sure of each ancestor of their nodes, so those are found too, but
   // without their data if the caller may not read that.
   [[nodiscard]] Found Stat(const std::string& name) const;
-  // Whether Stat is permitted. Asking is no refusal.
+  // Asking these two is no refusal. The first says whether Stat is permitted.
   [[nodiscard]] bool MaySee(std::string_view name) const;
+  [[nodiscard]] bool MayBreak(std::string_view lock) const;
   [[nodiscard]] Verdict PermitBelow(const std::string& name) const;
 
   // These two append keys without their bytes.

@@ -44,6 +44,11 @@ std::optional<KeyClaim> ClaimOfContender(std::string_view beginning) {
   return std::nullopt;
 }
 
+bool MayBeContender(std::string_view name) {
+  return name.size() > kSequenceDigits &&
+         ClaimOfContender(name.substr(0, name.size() - kSequenceDigits)).has_value();
+}
+
 // Curator's writer becomes a reader by a plain ephemeral node with the number of its own. That node
 // shares the writer's hold, or another door's waiter would enter beside the reader.
 std::optional<KeyClaim> ClaimOfDowngrade(std::string_view name, const Tree& tree, LeaseId session) {
@@ -76,7 +81,7 @@ Verdict VerdictOfFault(EditFault fault) {
   switch (fault) {
     case EditFault::kExists:
       return {Code::kNodeExists};
-    case EditFault::kUnmet:
+
     case EditFault::kNoParent:
       return {Code::kNoNode};
     case EditFault::kParentHasLease:
@@ -134,7 +139,7 @@ void Writing::AddMulti(Reader& in, const Tree& tree) {
 
 void Writing::Add(Op op, Reader& in, const Tree& tree) {
   parts_.push_back({op});
-  Verdict verdict = IsCreate(op) ? AddCreate(in, tree) : AddChange(op, in);
+  Verdict verdict = IsCreate(op) ? AddCreate(in, tree) : AddChange(op, in, tree);
   parts_.back().end = edit_.steps.size();
   if (verdict.ok() || !refusal_.ok()) return;
   refusal_ = std::move(verdict);
@@ -174,7 +179,7 @@ Verdict Writing::AddCreate(Reader& in, const Tree& tree) {
   return {};
 }
 
-Verdict Writing::AddChange(Op op, Reader& in) {
+Verdict Writing::AddChange(Op op, Reader& in, const Tree& tree) {
   const std::string_view path = in.Text();
   const std::optional<std::string_view> data = op == Op::kSetData ? in.Nullable() : std::nullopt;
   const std::int32_t version = in.Int();
@@ -185,21 +190,27 @@ Verdict Writing::AddChange(Op op, Reader& in) {
   if (IsBuiltIn(name))
     return {version == kAnyVersion || version == 0 ? Code::kOk : Code::kBadVersion};
 
-  edit_.steps.emplace_back(CompareKeys{{name}, KeyField::kWrites, Relation::kGreater, 0});
-  if (version != kAnyVersion) {
-    compares_version_.resize(edit_.steps.size());
-    compares_version_.push_back(true);
-    const std::uint64_t writes = std::uint64_t{static_cast<std::uint32_t>(version)} + 1;
-    edit_.steps.emplace_back(CompareKeys{{name}, KeyField::kWrites, Relation::kEqual, writes});
+  Require({{name}, KeyField::kWrites, Relation::kGreater, 0}, Code::kNoNode);
+  // [S32] To delete the contender of another session is to break its lock.
+  if (op == Op::kDelete && MayBeContender(name) && !tree.MayBreak(LockOf(name))) {
+    edit_.steps.emplace_back(Branch{{{{name}, KeyField::kLease, Relation::kGreater, 0}}, 1});
+    Require({{name}, KeyField::kLease, Relation::kEqual, session_.value()}, Code::kNoAuth);
   }
+  const std::uint64_t writes = std::uint64_t{static_cast<std::uint32_t>(version)} + 1;
+  if (version != kAnyVersion)
+    Require({{name}, KeyField::kWrites, Relation::kEqual, writes}, Code::kBadVersion);
   if (op == Op::kDelete) edit_.steps.emplace_back(DeleteKeys{{name}});
   if (op == Op::kSetData) edit_.steps.emplace_back(PutOf(name, data));
   return {};
 }
 
+void Writing::Require(CompareKeys comparison, Code otherwise) {
+  if_unmet_[edit_.steps.size()] = otherwise;
+  edit_.steps.emplace_back(std::move(comparison));
+}
+
 std::optional<EditKeys> Writing::TakeEdit() {
   if (!refusal_.ok()) return std::nullopt;
-  compares_version_.resize(edit_.steps.size());
   return std::move(edit_);
 }
 
@@ -214,10 +225,10 @@ Verdict Writing::AnswerRefusal(Writer& out) const {
 Verdict Writing::Answer(const Edited& edited, Writer& out) const {
   if (edited.fault != EditFault::kNone) {
     const auto failed = std::ranges::upper_bound(parts_, edited.failed_step, {}, &Part::end);
-    const bool is_of_version =
-        edited.fault == EditFault::kUnmet && compares_version_.at(edited.failed_step);
+    const bool is_unmet = edited.fault == EditFault::kUnmet;
     return Fail(static_cast<std::size_t>(failed - parts_.begin()),
-                is_of_version ? Verdict{Code::kBadVersion} : VerdictOfFault(edited.fault), out);
+                is_unmet ? Verdict{if_unmet_.at(edited.failed_step)} : VerdictOfFault(edited.fault),
+                out);
   }
   for (const Part& part : parts_) WriteResult(part, edited, out);
   if (is_multi_) WriteMultiEnd(out);

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -39,7 +40,8 @@ class Writing {
   void AddMulti(Reader& in, const Tree& tree);
   void Add(Op op, Reader& in, const Tree& tree);
   Verdict AddCreate(Reader& in, const Tree& tree);
-  Verdict AddChange(Op op, Reader& in);
+  Verdict AddChange(Op op, Reader& in, const Tree& tree);
+  void Require(CompareKeys comparison, Code otherwise);
   PutKey PutOf(std::string name, std::optional<std::string_view> data);
   void WriteResult(const Part& part, const Edited& edited, Writer& out) const;
   Verdict Fail(std::size_t failed, Verdict verdict, Writer& out) const;
@@ -48,7 +50,7 @@ class Writing {
   const LeaseId session_;
   EditKeys edit_{KeySpace::kTree};
   std::vector<Part> parts_;
-  std::vector<bool> compares_version_;  // for each step
+  std::map<std::size_t, Code> if_unmet_;  // by the step of a comparison
   bool has_new_claim_ = false;
   Verdict refusal_{};  // the first
   std::size_t refused_part_ = 0;

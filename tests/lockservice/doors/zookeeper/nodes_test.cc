@@ -129,6 +129,16 @@ TEST_F(ZooKeeperRightsTest, APrefixIsEnoughForItsLocksAndTheirAncestors) {
     EXPECT_EQ(one.Ask(request).code, Code::kNoAuth) << request;
 }
 
+TEST_F(ZooKeeperRightsTest, S32_ToDeleteTheContenderOfAnotherSessionNeedsTheRightToBreak) {
+  for (DoorRig::Client* client : {&one, &other}) client->Ask(Auth("job:t"));
+  one.Ask(Create("/app/locks"));
+  const std::string node = one.Ask(Create("/app/locks/lock-", "", kContender)).Text();
+  const std::string plain = one.Ask(Create("/app/locks/lock-", "", kSequential)).Text();
+  EXPECT_EQ(other.Ask(Delete(node)).code, Code::kNoAuth);
+  EXPECT_EQ(other.Ask(Delete(plain)).code, Code::kOk);
+  EXPECT_EQ(one.Ask(Delete(node)).code, Code::kOk);
+}
+
 TEST_F(ZooKeeperRightsTest, AWrongTokenClosesTheConnection) {
   EXPECT_EQ(one.Ask(Auth("job:wrong")).code, Code::kAuthFailed);
   EXPECT_TRUE(one.stream.is_closed);
