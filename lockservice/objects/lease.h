@@ -195,9 +195,9 @@ struct ContestLease : RenewLease {
   }
 };
 
-// Renews the lease for a client that has come back on a new connection. Leased::count says how
-// often that has happened, and edits that name a lower count do nothing (EditKeys::writer). It
-// needs kKeysLevel.
+// Records that the lease's client has come back on a new connection. Leased::count says how often
+// that has happened, and edits that name a lower count do nothing (EditKeys::writer). It renews
+// nothing, since the client has not logged in yet, and needs kKeysLevel.
 struct ResumeLease : RenewLease {
   static constexpr const char* kName = "ResumeLease";
   friend bool operator==(const ResumeLease&, const ResumeLease&) = default;
@@ -223,7 +223,7 @@ struct LeaseCall {
 struct Leased : Touched {
   static constexpr const char* kName = "Leased";
   LeaseId lease{};  // of KeepHeld: that of the first name, as is `ttl`
-  // The TTL that this command began. kEndless also if it began none: CloseLease and TakeInLease.
+  // The TTL that this command began. kEndless also if it began none, as TakeInLease does.
   std::chrono::milliseconds ttl{};
   std::optional<Taken> taken{};
   std::uint32_t count = 0;  // of KeepHeld and FreeHeld: the names that were kept or freed

@@ -100,7 +100,9 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
     if (const auto* open = std::get_if<OpenLease>(&call->action)) asked.taking->ttl = open->ttl;
   }
   if (asked.taking && asked.taking->waits) asked.kind = Kind::kWait;
-  if (call != nullptr && std::holds_alternative<EditKeys>(call->action)) asked.kind = Kind::kRead;
+  if (std::holds_alternative<Transact>(operation) ||
+      (call != nullptr && std::holds_alternative<EditKeys>(call->action)))
+    asked.kind = Kind::kRead;
   fit = CheckService(asked.kind, bytes);
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
   asked.lane =

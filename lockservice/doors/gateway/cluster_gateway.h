@@ -82,7 +82,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
     int renewals = 0;
   };
   // Each kind has its own bound, so that waits and reads cannot crowd out renewals.
-  enum class Kind : std::uint8_t { kCall, kWait, kRead };  // an edit counts as a read
+  enum class Kind : std::uint8_t { kCall, kWait, kRead };  // a write of keys or values is a read
   struct Asked {
     Kind kind = Kind::kCall;
     Tenant tenant{};

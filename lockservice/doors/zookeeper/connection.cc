@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "lockservice/access/demands.h"
 #include "lockservice/doors/leasing/padding.h"
 #include "lockservice/doors/zookeeper/four_letters.h"
 #include "lockservice/doors/zookeeper/reading.h"
@@ -13,13 +14,17 @@ namespace {
 constexpr std::size_t kLengthBytes = 4;
 constexpr std::size_t kReplyHeaderBytes = 16;
 constexpr std::int32_t kConnectedState = 3;
+// After so long, a client with more requests waits for the next turn of the loop.
+constexpr std::chrono::milliseconds kTurnMax{1};
 
 // The timeout 0 says that the session has ended.
-void WriteGreeting(std::string& bytes, std::chrono::milliseconds timeout, LeaseId session,
-                   std::string_view password) {
+std::string GreetingOf(std::chrono::milliseconds timeout, LeaseId session,
+                       std::string_view password) {
+  std::string fields;
+  Writer(fields).Int(0).Int(timeout.count()).Long(session.value()).Text(password).Bool(false);
   std::string frame;
-  Writer(frame).Int(0).Int(timeout.count()).Long(session.value()).Text(password).Bool(false);
-  Writer(bytes).Text(frame);
+  Writer(frame).Text(fields);
+  return frame;
 }
 
 void WriteReply(std::string& bytes, std::int32_t xid, std::int64_t zxid, Code code,
@@ -44,12 +49,38 @@ Connection::Connection(Commons& commons, paxos::net::Stream& stream,
   stream_.SetHandler(*this);
 }
 
+Connection::~Connection() {
+  if (HasTheSession()) commons_.by_session.erase(session_->id());
+}
+
+bool Connection::HasTheSession() const {
+  const auto own = session_ ? commons_.by_session.find(session_->id()) : commons_.by_session.end();
+  return own != commons_.by_session.end() && own->second == this;
+}
+
 void Connection::OnClosed(const paxos::Status& why) {
   if (why.code() == paxos::ErrorCode::kNotPermitted && stream_.is_encrypted())
     Warn("did not get in: " + why.message());
-  if (session_ && !may_have_nodes_ && !HasRights())
+  if (HasTheSession() && !session_->is_closed() && HasAskedToClose())
+    session_->Close([](const paxos::Status&) {});
+  const bool has_lease = session_ && !session_->is_closed() && (is_greeted_ || !is_resumed_);
+  if (has_lease && !MayTake() && (HasRoomForStranger() || !is_resumed_))
     commons_.abandoned.insert(Now() + leasing::Padded(session_->timeout()));
   std::exchange(on_closed_, {})();
+}
+
+// Some clients hang up right behind their close, while earlier requests are still under way.
+bool Connection::HasAskedToClose() const {
+  for (Reader frames(std::string_view(waiting_).substr(served_)); frames.ok();) {
+    Reader request(frames.Text());
+    request.Int();
+    if (static_cast<Op>(request.Int()) == Op::kClose) return true;
+  }
+  return false;
+}
+
+bool Connection::MayTake() const {
+  return IsMet({Right::kTake, Reach::kSome}, gateway_.RightsOf(caller_));
 }
 
 bool Connection::HasRights() const { return session_ && gateway_.RightsOf(caller_) != Rights{}; }
@@ -63,16 +94,21 @@ void Connection::OnBytes(std::string_view bytes) {
   ServeWaiting();
 }
 
-// What it leaves is served after the next reply or renewal, or by OnDrained.
+// What it leaves is served after the next reply or renewal, by OnDrained, or in the next turn.
 void Connection::ServeWaiting() {
   const auto can_serve = [this] {
-    return !is_busy_ && held_.empty() && stream_.queued_bytes() <= kUnsentBytesMax;
+    return !is_busy_ && !next_turn_ && held_.empty() && stream_.queued_bytes() <= kUnsentBytesMax;
   };
-  while (stream_.is_open() && can_serve()) {
+  for (const paxos::Instant begun = Now(); stream_.is_open() && can_serve();) {
     const std::optional<std::string_view> frame = TakeFrame();
     if (!frame) break;
     is_busy_ = true;
     session_ ? Serve(Reader(*frame)) : Greet(Reader(*frame));
+    if (is_busy_ || served_ == waiting_.size() || Now() - begun < kTurnMax) continue;
+    next_turn_ = gateway_.WhenApplied({}, [this](const paxos::Status& /*applied*/) {
+      next_turn_.reset();
+      ServeWaiting();
+    });
   }
   if (served_ == waiting_.size()) {
     Empty(waiting_);
@@ -87,8 +123,8 @@ std::optional<std::string_view> Connection::TakeFrame() {
   const std::string_view rest = std::string_view(waiting_).substr(served_);
   if (rest.size() < kLengthBytes) return std::nullopt;
   if (!session_ && IsFourLetterWord(rest.substr(0, kLengthBytes))) {
-    stream_.Send(AnswerFourLetters(rest.substr(0, kLengthBytes), commons_.context));
-    Close("its word is answered");
+    CloseAfter(AnswerFourLetters(rest.substr(0, kLengthBytes), commons_.context),
+               "its word is answered");
     return std::nullopt;
   }
   const auto size = static_cast<std::uint32_t>(Reader(rest).Int());
@@ -121,20 +157,20 @@ void Connection::Greet(Reader in) {
     Warn("was closed, since not all servers of the cluster are upgraded");
     return Close("there are no keys");
   }
-  if (id == LeaseId{} && !HasRoomForSession()) {
+  if (id == LeaseId{} && !MayTake() && !HasRoomForStranger()) {
     Warn("was closed, since too many clients have opened a session and left without a login");
     return Close("there is no room for its session");
   }
   SessionEvents& events = *this;
   session_.emplace(gateway_, commons_.context.platform, caller_, events);
-  may_have_nodes_ = id != LeaseId{};
-  may_have_nodes_ ? session_->Resume(id, std::string(password)) : session_->Open(timeout);
+  is_resumed_ = id != LeaseId{};
+  is_resumed_ ? session_->Resume(id, std::string(password)) : session_->Open(timeout);
 }
 
-bool Connection::HasRoomForSession() {
+bool Connection::HasRoomForStranger() {
   std::multiset<paxos::Instant>& abandoned = commons_.abandoned;
   abandoned.erase(abandoned.begin(), abandoned.upper_bound(Now()));
-  return abandoned.size() < kAbandonedMax || gateway_.RightsOf(caller_) != Rights{};
+  return abandoned.size() < kAbandonedMax;
 }
 
 void Connection::Serve(Reader in) {
@@ -181,7 +217,7 @@ void Connection::Write(Op op, Reader& in) {
   edit->writer = session_->id();
   edit->resumes = session_->resumes();
   edit->date = std::int64_t{commons_.context.platform.Date()} * 1000;
-  may_have_nodes_ = may_have_nodes_ || HasRights();
+
   pending_ = gateway_.Call(caller_, LeaseCall{{}, *std::move(edit)}, std::nullopt,
                            [this, sent = Now()](const paxos::Result<OperationReply>& reply) {
                              OnEdited(reply, sent);
@@ -197,8 +233,9 @@ void Connection::OnEdited(const paxos::Result<OperationReply>& reply, paxos::Ins
   if (edited == nullptr || edited->fault == EditFault::kNoLease ||
       edited->fault == EditFault::kResumed)
     return Close("the session has ended or moved");
-  if (edited->fault == EditFault::kNone && writing_->has_new_claim())
-    gateway_.CountGrant(Door::kZooKeeper, Now() - sent);
+  if (const KeyRecord* contender = NewContenderOf(*edited))
+    contender->Waits() ? gateway_.CountBusy(Door::kZooKeeper)
+                       : gateway_.CountGrant(Door::kZooKeeper, Now() - sent);
   Writer out(fields_);
   Verdict verdict = writing_->Answer(*edited, out);
   if (gateway_.feed().revision >= edited->revision) return Reply(verdict);
@@ -214,19 +251,23 @@ void Connection::Sync(Reader& in) {
   });
 }
 
+// Its reply has no zxid. go-zookeeper would restore its watches from that one on, and miss changes.
 void Connection::LogIn(Reader& in) {
   in.Int();
   const std::string_view scheme = in.Text();
   const std::string_view secret = in.Text();
   const std::size_t colon = secret.find(':');
-  if (scheme != "digest" || colon == std::string_view::npos) {
-    Reply({Code::kAuthFailed, "a login has the scheme digest, with USER:TOKEN"});
-  } else if (Admit(secret.substr(0, colon), secret.substr(colon + 1)).ok()) {
-    return Reply({});
-  } else {
-    Reply({Code::kAuthFailed});
+  const bool is_digest = scheme == "digest" && colon != std::string_view::npos;
+  if (!is_digest) Warn("did not get in: a login has the scheme digest, with USER:TOKEN");
+  if (!is_digest || !Admit(secret.substr(0, colon), secret.substr(colon + 1)).ok()) {
+    std::string frame;
+    WriteReply(frame, xid_, 0, Code::kAuthFailed, "");
+    return CloseAfter(frame, "its login has failed");
   }
-  Close("its login has failed");
+  WriteReply(held_, xid_, 0, Code::kOk, "");
+  is_busy_ = false;
+  session_->Look();
+  Flush();
 }
 
 paxos::Status Connection::Admit(std::string_view user, std::string_view token) {
@@ -244,10 +285,8 @@ paxos::Status Connection::Admit(std::string_view user, std::string_view token) {
 void Connection::CloseSession() {
   session_->Close([this](const paxos::Status& closed) {
     std::string frame;
-    WriteReply(frame, xid_, -1, Code::kOk, "");
-    if (closed.ok()) stream_.Send(frame);
-
-    Close("the client has closed its session");
+    if (closed.ok()) WriteReply(frame, xid_, -1, Code::kOk, "");
+    CloseAfter(frame, "the client has closed its session");
   });
 }
 
@@ -287,7 +326,13 @@ void Connection::Flush() {
   Empty(held_);
 }
 
+// What is still queued must not leave later, when the session may be over.
 void Connection::Close(const std::string& why) {
+  if (stream_.is_open()) stream_.Close({paxos::ErrorCode::kUnavailable, why});
+}
+
+void Connection::CloseAfter(std::string_view last_bytes, const std::string& why) {
+  stream_.Send(last_bytes);
   if (stream_.is_open()) stream_.CloseAfterFlush({paxos::ErrorCode::kUnavailable, why});
 }
 
@@ -298,9 +343,16 @@ void Connection::Warn(const std::string& what) const {
 
 // ---- what the session and the watches tell --------------------------------------------------
 
-void Connection::OnRenewed() {
+// A client logs in only after its greeting. If its session may not be renewed before that, the
+// greeting gives it a shorter timeout, which the lease still covers.
+void Connection::OnSessionConfirmed() {
+  if (!is_greeted_ && !session_->IsVouchedFor() && session_->is_renewing()) return;
   if (!std::exchange(is_greeted_, true)) {
-    WriteGreeting(held_, session_->timeout(), session_->id(), session_->password());
+    const auto timeout = session_->IsVouchedFor() ? session_->timeout() : session_->TimeoutLeft();
+    if (timeout < kTimeoutMin / 4) return Close("its session is about to end");
+    if (Connection* former = std::exchange(commons_.by_session[session_->id()], this))
+      former->Close("its session has moved");
+    stream_.Send(GreetingOf(timeout, session_->id(), session_->password()));
     is_busy_ = false;
   }
   Flush();
@@ -310,12 +362,19 @@ void Connection::OnRenewed() {
 // A client hears that its session has ended only in the answer to a resume.
 void Connection::OnSessionLost(const paxos::Status& why) {
   if (why.code() == paxos::ErrorCode::kOverloaded) Warn("was closed: " + why.message());
-  if (!is_greeted_ && why.code() == paxos::ErrorCode::kNotFound && may_have_nodes_) {
-    std::string frame;
-    WriteGreeting(frame, {}, {}, std::string(kPasswordBytes, '\0'));
-    stream_.Send(frame);
-  }
-  Close(why.message());
+  if (is_greeted_ || !is_resumed_ || why.code() != paxos::ErrorCode::kNotFound)
+    return Close(why.message());
+  CloseAfter(GreetingOf({}, {}, std::string(kPasswordBytes, '\0')), why.message());
+}
+
+// Whoever may not take keeps no locks.
+bool Connection::MayKeepSession() {
+  return MayTake() || (HasRoomForStranger() && !session_->HasNodes());
+}
+
+void Connection::OnChangesMissed(Revision seen) {
+  if (!CatchUpWatches(Tree(gateway_, caller_), watches_, seen))
+    Close("this server has skipped changes");
 }
 
 void Connection::Notify(EventType type, std::string_view name) {

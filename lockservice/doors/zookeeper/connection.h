@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -23,12 +24,15 @@
 
 namespace lockservice::doors::zookeeper {
 
+class Connection;
+
 // What the connections of a door have in common.
 struct Commons {
   DoorContext context;
   Watches watches{context.gateway};
-  // When the sessions end whose clients have left without any right. They could fill the table, and
-  // closing one is not safe: its client may have resumed it and logged in.
+  std::map<LeaseId, Connection*> by_session{};
+  // When the sessions end whose clients have left without the right to take. They could fill the
+  // table, and closing one is not safe: its client may have resumed it and logged in.
   std::multiset<paxos::Instant> abandoned{};
 };
 
@@ -44,11 +48,14 @@ class Connection final : public DoorConnection, private SessionEvents, private W
   // Of notifications that are held back. With more it is closed.
   static constexpr std::size_t kHeldBytesMax = std::size_t{8} << 20;
 
-  // Of Commons::abandoned. With so many, a client that has no rights yet gets no new session.
+  // Of Commons::abandoned. With so many, only clients that may take get and keep sessions.
   static constexpr std::size_t kAbandonedMax = 10'000;
 
   // Becomes the handler of `stream`. `on_closed` may destroy both.
   Connection(Commons& commons, paxos::net::Stream& stream, std::function<void()> on_closed);
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
+  ~Connection() override;
 
   void OnBytes(std::string_view bytes) override;
   void OnDrained() override { ServeWaiting(); }
@@ -61,7 +68,11 @@ class Connection final : public DoorConnection, private SessionEvents, private W
   void ServeWaiting();
   std::optional<std::string_view> TakeFrame();
   void Greet(Reader in);
-  [[nodiscard]] bool HasRoomForSession();
+  [[nodiscard]] bool MayTake() const;
+  // No later connection at this server has resumed it.
+  [[nodiscard]] bool HasTheSession() const;
+  [[nodiscard]] bool HasRoomForStranger();
+  [[nodiscard]] bool HasAskedToClose() const;
   void Serve(Reader in);
 
   // ---- requests
@@ -78,15 +89,16 @@ class Connection final : public DoorConnection, private SessionEvents, private W
   void Fail(const paxos::Status& why);
   void Flush();
   void Close(const std::string& why);
+  void CloseAfter(std::string_view last_bytes, const std::string& why);
   void Warn(const std::string& what) const;
   [[nodiscard]] paxos::Instant Now() const { return commons_.context.platform.Now(); }
 
   // ---- SessionEvents and Watcher
-  void OnRenewed() override;
+  void OnSessionConfirmed() override;
   void OnSessionLost(const paxos::Status& why) override;
-  [[nodiscard]] bool MayKeepSession() const override { return !may_have_nodes_ || HasRights(); }
+  [[nodiscard]] bool MayKeepSession() override;
   void Notify(EventType type, std::string_view name) override;
-  void OnChangesMissed() override { Close("this server has skipped changes"); }
+  void OnChangesMissed(Revision seen) override;
 
   Commons& commons_;
   Gateway& gateway_;
@@ -96,12 +108,13 @@ class Connection final : public DoorConnection, private SessionEvents, private W
   std::string waiting_;
   std::size_t served_ = 0;  // of `waiting_`
   bool is_paused_ = false;
-  std::string held_;  // frames that leave once the session is vouched for
+  std::optional<Pending> next_turn_;  // while it lets other connections have theirs
+  std::string held_;                  // frames that leave once the session is vouched for
 
   Caller caller_;
   std::optional<Session> session_;
   bool is_greeted_ = false;
-  bool may_have_nodes_ = false;  // the session was resumed, or its client has had rights
+  bool is_resumed_ = false;
   Watches::Own watches_;
 
   // ---- of the request that is under way

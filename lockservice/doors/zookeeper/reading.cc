@@ -7,6 +7,9 @@
 namespace lockservice::doors::zookeeper {
 namespace {
 
+// More would hold up the server.
+constexpr std::size_t kDescendantsMax = 200'000;
+
 // A request that begins with a path, and has one more field or none.
 struct PathRequest {
   std::string name{};
@@ -17,7 +20,8 @@ struct PathRequest {
 Verdict Exists(const Reading& r, const PathRequest& request) {
   const Tree::Found found = r.tree.Stat(request.name);
   if (request.watches && (found.verdict.ok() || found.verdict.code == Code::kNoNode)) {
-    if (Verdict added = r.watches.Add(request.name, kDataWatch); !added.ok()) return added;
+    const WatchKinds kind = found.verdict.ok() ? kDataWatch : kAbsenceWatch;
+    if (Verdict added = r.watches.Add(request.name, kind); !added.ok()) return added;
   }
   WriteStat(r.out, found.node, found.node.bytes.size());
   return found.verdict;
@@ -48,6 +52,9 @@ Verdict CountDescendants(const Reading& r, const std::string& name) {
   std::vector<KeyRecord> unlisted{std::move(top.node)};
   std::size_t count = 0;
   for (; top.verdict.ok() && !unlisted.empty(); ++count) {
+    if (count + unlisted.size() > kDescendantsMax)
+      return {Code::kSystemError,
+              "at most " + std::to_string(kDescendantsMax) + " descendants are counted"};
     const KeyRecord node = std::move(unlisted.back());
     unlisted.pop_back();
     if (node.tree.children > 0 || IsBuiltIn(node.name))
@@ -78,22 +85,24 @@ Verdict AnswerAboutAcl(const Reading& r, const PathRequest& request, Op op) {
 
 // ---- watches --------------------------------------------------------------------------------
 
-Verdict AddLastingWatch(const Reading& r, const std::string& name, WatchKinds kind) {
-  Verdict may = r.tree.Stat(name).verdict;
+Verdict AddLastingWatch(const Tree& tree, Watches::Own& watches, const std::string& name,
+                        WatchKinds kind) {
+  Verdict may = tree.Stat(name).verdict;
   if (may.ok() || may.code == Code::kNoNode)
-    may = kind == kRecursiveWatch ? r.tree.PermitBelow(name) : Verdict{};
-  return may.ok() ? r.watches.Add(name, kind) : may;
+    may = kind == kRecursiveWatch ? tree.PermitBelow(name) : Verdict{};
+  return may.ok() ? watches.Add(name, kind) : may;
 }
 
 Verdict AddWatch(const Reading& r, const PathRequest& request) {
   if (request.number != 0 && request.number != 1)
     return {Code::kBadArguments, "there is no such mode of a watch"};
   r.out.Int(Code::kOk);
-  return AddLastingWatch(r, request.name, request.number == 0 ? kPersistentWatch : kRecursiveWatch);
+  return AddLastingWatch(r.tree, r.watches, request.name,
+                         request.number == 0 ? kPersistentWatch : kRecursiveWatch);
 }
 
 Verdict FindWatches(const Reading& r, const PathRequest& request, Op op) {
-  constexpr std::array kByType{kChildWatch, kDataWatch, kAnyWatch, kPersistentWatch,
+  constexpr std::array kByType{kChildWatch, kDataWatch | kAbsenceWatch, kAnyWatch, kPersistentWatch,
                                kRecursiveWatch};
   const auto type = static_cast<std::size_t>(request.number) - 1;
   if (type >= kByType.size()) return {Code::kBadArguments, "there is no such type of a watch"};
@@ -102,41 +111,40 @@ Verdict FindWatches(const Reading& r, const PathRequest& request, Op op) {
   return {has ? Code::kOk : Code::kNoWatcher};
 }
 
-// The lists of setWatches, in their order. Only setWatches2 has the last two.
-enum class WatchList : std::uint8_t { kData, kAbsent, kChildren, kPersistent, kRecursive };
-
-// What a watch has missed while its client was away.
-std::optional<EventType> MissedEvent(WatchList list, const Tree::Found& found, Revision seen) {
+// What a watch has missed since `seen`.
+std::optional<EventType> MissedEvent(WatchKinds kind, const Tree::Found& found, Revision seen) {
   const bool exists = found.verdict.ok();
-  if (list == WatchList::kAbsent) return exists ? std::optional(EventType::kCreated) : std::nullopt;
+  if (kind == kAbsenceWatch) return exists ? std::optional(EventType::kCreated) : std::nullopt;
   if (!exists) return EventType::kDeleted;
-  if (list == WatchList::kChildren && found.node.tree.children_changed > seen)
+  if (kind == kChildWatch && found.node.tree.children_changed > seen)
     return EventType::kChildrenChanged;
-  if (list == WatchList::kData && found.node.modified > seen && !found.node.name.empty())
+  if (kind == kDataWatch && found.node.modified > seen && !found.node.name.empty())
     return EventType::kDataChanged;
   return std::nullopt;
 }
 
-Verdict RestoreWatch(const Reading& r, const std::string& name, WatchList list, Revision seen) {
-  if (list == WatchList::kPersistent) return AddLastingWatch(r, name, kPersistentWatch);
-  if (list == WatchList::kRecursive) return AddLastingWatch(r, name, kRecursiveWatch);
-  const Tree::Found found = r.tree.Stat(name);
+Verdict RestoreWatch(const Tree& tree, Watches::Own& watches, const std::string& name,
+                     WatchKinds kind, Revision seen) {
+  if (kind >= kPersistentWatch) return AddLastingWatch(tree, watches, name, kind);
+  const Tree::Found found = tree.Stat(name);
   if (!found.verdict.ok() && found.verdict.code != Code::kNoNode) return found.verdict;
-  const std::optional<EventType> missed = MissedEvent(list, found, seen);
-  if (!missed) return r.watches.Add(name, list == WatchList::kChildren ? kChildWatch : kDataWatch);
-  r.watches.watcher().Notify(*missed, name);
+  const std::optional<EventType> missed = MissedEvent(kind, found, seen);
+  if (!missed) return watches.Add(name, kind);
+  watches.watcher().Notify(*missed, name);
   return {};
 }
 
-// One watch that cannot be set must not cost the others.
+// It has a list for each kind, in the order of their bits, but only setWatches2 has the lasting
+// ones. One watch that cannot be set must not cost the others.
 Verdict SetWatches(const Reading& r, Op op) {
   const Revision seen{static_cast<std::uint64_t>(r.in.Long())};
+  const WatchKinds last = op == Op::kSetWatches ? kChildWatch : kRecursiveWatch;
   Verdict worst;
-  for (int list = 0; list < (op == Op::kSetWatches ? 3 : 5); ++list) {
+  for (WatchKinds kind = kDataWatch; kind <= last; kind *= 2) {
     for (std::size_t count = r.in.Count(); count > 0 && r.in.ok(); --count) {
       const std::string_view path = r.in.Text();
       Verdict verdict = CheckPath(path);
-      if (verdict.ok()) verdict = RestoreWatch(r, NameOf(path), static_cast<WatchList>(list), seen);
+      if (verdict.ok()) verdict = RestoreWatch(r.tree, r.watches, NameOf(path), kind, seen);
       if (!verdict.ok() && worst.code != Code::kSystemError) worst = std::move(verdict);
     }
   }
@@ -163,6 +171,16 @@ Verdict WithPath(Op op, Reader& in, const Answer& answer) {
 }
 
 }  // namespace
+
+bool CatchUpWatches(const Tree& tree, Watches::Own& watches, Revision seen) {
+  for (const auto& [name, kinds] : watches.RemoveAll()) {
+    if (kinds >= kPersistentWatch) return false;
+    for (const WatchKinds kind : {kDataWatch, kAbsenceWatch, kChildWatch}) {
+      if ((kinds & kind) != 0) RestoreWatch(tree, watches, name, kind, seen);
+    }
+  }
+  return true;
+}
 
 Verdict AnswerRead(Op op, const Reading& reading) {
   const Reading& r = reading;

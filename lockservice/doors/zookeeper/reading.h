@@ -18,4 +18,8 @@ struct Reading {
 // Any other opcode gets kUnimplemented.
 Verdict AnswerRead(Op op, const Reading& reading);
 
+// After changes were missed since `seen`: tells the watches what the present state shows, as after
+// a new connection. False: there is a lasting one, for which that is not enough.
+bool CatchUpWatches(const Tree& tree, Watches::Own& watches, Revision seen);
+
 }  // namespace lockservice::doors::zookeeper

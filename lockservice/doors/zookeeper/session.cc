@@ -31,20 +31,26 @@ paxos::Instant Session::Now() const { return platform_.Now() + gateway_.clock_ex
 
 void Session::Open(std::chrono::milliseconds timeout) {
   while (password_.size() < kPasswordBytes) Writer(password_).Long(platform_.Draw());
-  timeout_ = std::clamp(timeout, kTimeoutMin, kTimeoutMax);
-  Renew(OpenLease{leasing::Padded(timeout_), DigestOfToken(password_)});
+  timeout_ = std::clamp(timeout, kTimeoutMin, kTimeoutMax) / 10 * 10;  // the padding keeps it exact
+  Call(OpenLease{leasing::Padded(timeout_), DigestOfToken(password_)});
 }
 
 void Session::Resume(LeaseId id, std::string password) {
   password_ = std::move(password);
-  pending_ = gateway_.Read(
-      keeper_, DescribeLease{.lease = id}, [this, id](const paxos::Result<ReadResult>& read) {
-        if (!read.has_value()) return Lose(read.error());
-        const std::optional<LeaseFacts>& lease = std::get<LeaseView>(read->reply).lease;
-        const bool is_its_own = lease && lease->tenant == keeper_.tenant() &&
-                                AreEqualDigests(lease->label, DigestOfToken(password_));
-        is_its_own ? Renew(ResumeLease{{id}}) : Lose(SessionHasEnded());
-      });
+  pending_ = gateway_.Read(keeper_, DescribeLease{.lease = id},
+                           [this, id, asked = Now()](const paxos::Result<ReadResult>& read) {
+                             read.has_value() ? OnDescribed(id, *read, asked) : Lose(read.error());
+                           });
+}
+
+void Session::OnDescribed(LeaseId id, const ReadResult& read, paxos::Instant asked) {
+  const std::optional<LeaseFacts>& lease = std::get<LeaseView>(read.reply).lease;
+  if (!lease || lease->tenant != keeper_.tenant() || !lease->deadline ||
+      !AreEqualDigests(lease->label, DigestOfToken(password_)))
+    return Lose(SessionHasEnded());
+  timeout_ = leasing::Unpadded(lease->ttl);
+  resumed_until_ = asked + (*lease->deadline - read.log_time);
+  Call(ResumeLease{{id}});
 }
 
 // After a resume, the read comes behind the last edit that a former connection can have made. For
@@ -63,12 +69,12 @@ void Session::Begin() {
   stage_ = Stage::kLive;
   wants_renewal_ = wants_renewal_ || !IsVouchedFor();
   Look();
-  if (stage_ != Stage::kOver) events_.OnRenewed();
+  if (stage_ != Stage::kLost) events_.OnSessionConfirmed();
 }
 
 // ---- renewals -------------------------------------------------------------------------------
 
-void Session::Renew(LeaseAction action) {
+void Session::Call(LeaseAction action) {
   wants_renewal_ = false;
   pending_ = gateway_.Call(keeper_, LeaseCall{{}, std::move(action)}, std::nullopt,
                            [this, sent = Now()](const paxos::Result<OperationReply>& reply) {
@@ -79,49 +85,59 @@ void Session::Renew(LeaseAction action) {
 }
 
 void Session::OnLeased(const Leased& leased, paxos::Instant sent) {
-  renewed_ = sent;
+  if (leased.ttl != kEndless) renewed_ = sent;
   if (stage_ == Stage::kRenewing) return Begin();
   id_ = leased.lease;
-  timeout_ = leasing::Unpadded(leased.ttl);
   resumes_ = leased.count;
   CatchUp();
 }
 
 bool Session::IsVouchedFor() const {
-  return (stage_ == Stage::kLive || stage_ == Stage::kRenewing) && Now() - renewed_ <= timeout_ / 3;
+  return stage_ < Stage::kLost && renewed_ && Now() - *renewed_ <= timeout_ / 3;
+}
+
+// A client trusts for two thirds of it, and the padding is that of any lease.
+std::chrono::milliseconds Session::TimeoutLeft() const {
+  const auto left = std::chrono::floor<std::chrono::milliseconds>(resumed_until_ - Now());
+  return std::min(timeout_, leasing::Unpadded(left) * 3 / 2);
+}
+
+bool Session::HasNodes() const {
+  const paxos::Result<KeyPage> page =
+      gateway_.PeekKeys(keeper_, {.space = KeySpace::kTree,
+                                  .list = {.limit = 1, .detail = KeyDetail::kWithoutBytes},
+                                  .lease = id_});
+  return !page.has_value() || !page->keys.empty();
 }
 
 void Session::Hear() {
   heard_ = Now();
-  if (!std::exchange(wants_renewal_, true) && stage_ == Stage::kLive) Look();
+  if (!std::exchange(wants_renewal_, true)) Look();
 }
 
 // The renewal does not wait for the client's next word. Its ping may come a third of the timeout
 // after its last request, and a notification would be held back until then.
 void Session::Look() {
+  if (stage_ != Stage::kLive && stage_ != Stage::kRenewing) return;
   const paxos::Instant now = Now();
   if (now >= heard_ + timeout_) return Lose({paxos::ErrorCode::kTimeout, "the client is silent"});
   paxos::Instant next = heard_ + timeout_;
   if (stage_ == Stage::kLive && wants_renewal_) {
-    const paxos::Instant due = renewed_ + timeout_ / 4;
+    const paxos::Instant due = renewed_ ? *renewed_ + timeout_ / 4 : now;
     if (now < due) {
       next = std::min(next, due);
     } else if (events_.MayKeepSession()) {
       stage_ = Stage::kRenewing;
-      Renew(RenewLease{id_});
-    } else {
-      return Lose({paxos::ErrorCode::kNotPermitted, "the client has no rights"});
+      Call(RenewLease{id_});
     }
   }
-  alarm_->Set(platform_.Now() + (next - now), [this] {
-    if (stage_ != Stage::kOver) Look();
-  });
+  alarm_->Set(platform_.Now() + (next - now), [this] { Look(); });
 }
 
 // ---- its end --------------------------------------------------------------------------------
 
 void Session::Close(std::function<void(const paxos::Status&)> then) {
-  stage_ = Stage::kOver;
+  stage_ = Stage::kClosed;
   pending_ = gateway_.Call(keeper_, LeaseCall{{}, CloseLease{id_}}, std::nullopt,
                            [then = std::move(then)](const paxos::Result<OperationReply>& reply) {
                              then(reply.has_value() ? paxos::Status::Ok() : reply.error());
@@ -129,7 +145,7 @@ void Session::Close(std::function<void(const paxos::Status&)> then) {
 }
 
 void Session::Lose(const paxos::Status& why) {
-  stage_ = Stage::kOver;
+  stage_ = Stage::kLost;
   pending_ = {};
   events_.OnSessionLost(why);
 }

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "lockservice/doors/gateway.h"
@@ -28,14 +29,14 @@ inline constexpr std::size_t kPasswordBytes = 16;
 class SessionEvents {
  public:
   virtual ~SessionEvents() = default;
-  // The lease was renewed. The first time, this server has also applied all that was answered
-  // before the client came.
-  virtual void OnRenewed() = 0;
+  // The session has begun, and this server has applied all that was answered before the client
+  // came. It is called again after each renewal.
+  virtual void OnSessionConfirmed() = 0;
   // The last call. kNotFound: the session has ended, or never was this client's. After any other
   // code the client may try to resume it.
   virtual void OnSessionLost(const paxos::Status& why) = 0;
-  // Asked before each renewal.
-  [[nodiscard]] virtual bool MayKeepSession() const = 0;
+  // Asked before each renewal. After a no, the lease runs out unless Session::Look is called.
+  [[nodiscard]] virtual bool MayKeepSession() = 0;
 };
 
 class Session {
@@ -49,21 +50,29 @@ class Session {
   void Resume(LeaseId id, std::string password);
   // The client has spoken. If it is silent for a whole timeout, the session is lost.
   void Hear();
+  // Renews if that is due.
+  void Look();
   // The lease is renewed no more. `then` is not called once this object is gone.
   void Close(std::function<void(const paxos::Status&)> then);
 
   [[nodiscard]] bool IsVouchedFor() const;
+  [[nodiscard]] bool is_renewing() const { return stage_ == Stage::kRenewing; }
+  [[nodiscard]] bool is_closed() const { return stage_ == Stage::kClosed; }
+  // For a resumed session that may not be renewed before its client has logged in: the longest
+  // timeout that one frame can promise from what is left of the lease.
+  [[nodiscard]] std::chrono::milliseconds TimeoutLeft() const;
+  [[nodiscard]] bool HasNodes() const;
   [[nodiscard]] LeaseId id() const { return id_; }
   [[nodiscard]] const std::string& password() const { return password_; }
   [[nodiscard]] std::chrono::milliseconds timeout() const { return timeout_; }
   [[nodiscard]] std::uint32_t resumes() const { return resumes_; }
 
  private:
-  void Renew(LeaseAction action);
+  void OnDescribed(LeaseId id, const ReadResult& read, paxos::Instant asked);
+  void Call(LeaseAction action);
   void OnLeased(const Leased& leased, paxos::Instant sent);
   void CatchUp();
   void Begin();
-  void Look();
   void Lose(const paxos::Status& why);
   [[nodiscard]] paxos::Instant Now() const;
 
@@ -74,13 +83,14 @@ class Session {
   const std::unique_ptr<Alarm> alarm_;
   Pending pending_;
 
-  enum class Stage : std::uint8_t { kBeginning, kLive, kRenewing, kOver };
+  enum class Stage : std::uint8_t { kBeginning, kLive, kRenewing, kLost, kClosed };
   Stage stage_ = Stage::kBeginning;
   LeaseId id_{};
   std::string password_;
   std::chrono::milliseconds timeout_{};
   std::uint32_t resumes_ = 0;
-  paxos::Instant renewed_{};  // when the newest confirmed renewal was sent
+  std::optional<paxos::Instant> renewed_;  // when the newest confirmed renewal was sent
+  paxos::Instant resumed_until_{};         // so long the lease lasts without one
   paxos::Instant heard_{};
   bool wants_renewal_ = false;  // since the last one was sent
 };

@@ -4,8 +4,9 @@
 
 namespace lockservice::doors::zookeeper {
 
-Watches::Own::~Own() {
+Watches::Own::ByName Watches::Own::RemoveAll() {
   for (const auto& [name, kinds] : kinds_) all_.Unlist(*this, name);
+  return std::exchange(kinds_, {});
 }
 
 Verdict Watches::Own::Add(const std::string& name, WatchKinds kinds) {
@@ -63,9 +64,9 @@ void Watches::Look() {
   const KeyFeed feed = gateway_.feed();
   const Revision after = std::exchange(seen_, feed.revision);
   if (after < feed.oldest) {
-    for (const auto& [name, audience] : by_name_) {
-      for (const auto& [id, own] : audience) own->watcher_.OnChangesMissed();
-    }
+    Audience all;
+    for (const auto& [name, audience] : by_name_) all.insert(audience.begin(), audience.end());
+    for (const auto& [id, own] : all) own->watcher_.OnChangesMissed(after);
     return;
   }
   for (const lockservice::detail::KeyEvent& event : feed.history.After(after)) {
@@ -83,7 +84,7 @@ void Watches::Look() {
 // A connection gets one notification, however many of its watches the change meets.
 void Watches::Tell(EventType type, std::string_view name) {
   const bool is_of_children = type == EventType::kChildrenChanged;
-  const WatchKinds once = (is_of_children ? 0 : kDataWatch) |
+  const WatchKinds once = (is_of_children ? 0 : kDataWatch | kAbsenceWatch) |
                           (is_of_children || type == EventType::kDeleted ? kChildWatch : 0);
   Audience audience;
   Gather(name, once | kPersistentWatch, audience);

@@ -14,22 +14,23 @@
 
 namespace lockservice::doors::zookeeper {
 
-// Bits. The first two end with their first notification.
+// Bits. The first three end with their first notification.
 using WatchKinds = unsigned;
-inline constexpr WatchKinds kDataWatch = 1;  // also of a node that does not exist
-inline constexpr WatchKinds kChildWatch = 2;
-inline constexpr WatchKinds kPersistentWatch = 4;
-inline constexpr WatchKinds kRecursiveWatch = 8;
-inline constexpr WatchKinds kAnyWatch = 15;
+inline constexpr WatchKinds kDataWatch = 1;
+inline constexpr WatchKinds kAbsenceWatch = 2;  // a data watch of a node that does not exist
+inline constexpr WatchKinds kChildWatch = 4;
+inline constexpr WatchKinds kPersistentWatch = 8;
+inline constexpr WatchKinds kRecursiveWatch = 16;
+inline constexpr WatchKinds kAnyWatch = 31;
 
-// Its two calls must not call Watches.
 class Watcher {
  public:
   virtual ~Watcher() = default;
+  // It must not call Watches.
   virtual void Notify(EventType type, std::string_view name) = 0;
   // This server has taken a snapshot from a peer, or has applied more changes at once than its
-  // history keeps.
-  virtual void OnChangesMissed() = 0;
+  // history keeps. It may change the connection's own watches.
+  virtual void OnChangesMissed(Revision seen) = 0;
 };
 
 class Watches {
@@ -44,13 +45,15 @@ class Watches {
     Own(Watches& all, Watcher& watcher) : all_(all), watcher_(watcher), id_(++all.last_id_) {}
     Own(const Own&) = delete;
     Own& operator=(const Own&) = delete;
-    ~Own();
+    ~Own() { RemoveAll(); }
 
     // It sees the changes after this server's present state. Call Watches::Look first.
     Verdict Add(const std::string& name, WatchKinds kinds);
     // These two say whether it has one of those kinds.
     [[nodiscard]] bool Has(std::string_view name, WatchKinds kinds) const;
     bool Remove(std::string_view name, WatchKinds kinds);
+    using ByName = std::map<std::string, WatchKinds, std::less<>>;
+    ByName RemoveAll();
     [[nodiscard]] Watcher& watcher() const { return watcher_; }
 
    private:
@@ -58,7 +61,7 @@ class Watches {
     Watches& all_;
     Watcher& watcher_;
     const std::uint64_t id_;
-    std::map<std::string, WatchKinds, std::less<>> kinds_;
+    ByName kinds_;
   };
 
   explicit Watches(Gateway& gateway) : gateway_(gateway) {}

@@ -49,24 +49,6 @@ bool MayBeContender(std::string_view name) {
          ClaimOfContender(name.substr(0, name.size() - kSequenceDigits)).has_value();
 }
 
-// Curator's writer becomes a reader by a plain ephemeral node with the number of its own. That node
-// shares the writer's hold, or another door's waiter would enter beside the reader.
-std::optional<KeyClaim> ClaimOfDowngrade(std::string_view name, const Tree& tree, LeaseId session) {
-  if (name.size() < kSequenceDigits) return std::nullopt;
-  const std::string_view number = name.substr(name.size() - kSequenceDigits);
-  std::vector<KeyRecord> own;
-  if (!name.substr(0, name.size() - kSequenceDigits).ends_with(kCuratorReader) ||
-      !tree.ListEphemerals(session, own).ok())
-    return std::nullopt;
-  const std::string ending = std::string(kCuratorWriter).append(number);
-  for (const KeyRecord& node : own) {
-    const bool is_granted = node.HasClaim() && !node.Waits();
-    if (is_granted && node.name.ends_with(ending) && ParentOf(node.name) == ParentOf(name))
-      return KeyClaim{.lock = LockOf(name), .token = node.token};
-  }
-  return std::nullopt;
-}
-
 Verdict ChangeOfBuiltIn() {
   return {Code::kBadArguments, "the root, /zookeeper and the nodes below that cannot be changed"};
 }
@@ -115,12 +97,24 @@ bool IsWrite(Op op) {
          op == Op::kMulti;
 }
 
+const KeyRecord* NewContenderOf(const Edited& edited) {
+  for (const StepResult& result : edited.results) {
+    for (const KeyRecord& node : result.page.keys) {
+      if (node.HasClaim() && node.writes == 1 && (node.Waits() || node.token == edited.revision))
+        return &node;
+    }
+  }
+  return nullptr;
+}
+
 // ---- from the request to the edit -----------------------------------------------------------
 
 Writing::Writing(Op op, Reader& in, const Tree& tree, LeaseId session)
     : is_multi_(op == Op::kMulti), session_(session) {
   is_multi_ ? AddMulti(in, tree) : Add(op, in, tree);
-  if (!in.ok()) refusal_ = Malformed();
+  if (in.ok()) return;
+  is_refused_whole_ = true;
+  refusal_ = Malformed();
 }
 
 void Writing::AddMulti(Reader& in, const Tree& tree) {
@@ -130,7 +124,14 @@ void Writing::AddMulti(Reader& in, const Tree& tree) {
     in.Int();
     if (is_last) return;
     if (!IsWrite(op) || op == Op::kMulti) {
+      is_refused_whole_ = true;
       refusal_ = {Code::kUnimplemented, "a multi has only create, delete, setData and check"};
+      return;
+    }
+    if (parts_.size() == kEditPartsMax) {
+      is_refused_whole_ = true;
+      refusal_ = {Code::kBadArguments,
+                  "a multi has at most " + std::to_string(kEditPartsMax) + " operations"};
       return;
     }
     Add(op, in, tree);
@@ -173,10 +174,26 @@ Verdict Writing::AddCreate(Reader& in, const Tree& tree) {
   put.kind = mode == kContainerMode ? KeyKind::kContainer : KeyKind::kPlain;
   put.is_sequential = is_sequential;
   if (is_ephemeral)
-    put.claim = is_sequential ? ClaimOfContender(path) : ClaimOfDowngrade(path, tree, session_);
-  has_new_claim_ = has_new_claim_ || (is_sequential && put.claim);
+    put.claim = is_sequential ? ClaimOfContender(path) : ClaimOfDowngrade(path, tree);
+
   edit_.steps.emplace_back(std::move(put));
   return {};
+}
+
+// Curator's writer becomes a reader by a plain ephemeral node with the number of its own. That node
+// shares the writer's hold, or another door's waiter would enter beside the reader.
+std::optional<KeyClaim> Writing::ClaimOfDowngrade(std::string_view name, const Tree& tree) {
+  if (name.size() < kSequenceDigits) return std::nullopt;
+  const std::size_t number = name.size() - kSequenceDigits;
+  if (!name.substr(0, number).ends_with(kCuratorReader)) return std::nullopt;
+  if (!ephemerals_) tree.ListEphemerals(session_, ephemerals_.emplace());
+  const std::string ending = std::string(kCuratorWriter).append(name.substr(number));
+  for (const KeyRecord& node : *ephemerals_) {
+    const bool is_granted = node.HasClaim() && !node.Waits();
+    if (is_granted && node.name.ends_with(ending) && ParentOf(node.name) == ParentOf(name))
+      return KeyClaim{.lock = LockOf(name), .token = node.token};
+  }
+  return std::nullopt;
 }
 
 Verdict Writing::AddChange(Op op, Reader& in, const Tree& tree) {
@@ -217,9 +234,7 @@ std::optional<EditKeys> Writing::TakeEdit() {
 // ---- from the result to the reply -----------------------------------------------------------
 
 Verdict Writing::AnswerRefusal(Writer& out) const {
-  const bool is_of_whole =
-      refusal_.code == Code::kMalformed || refusal_.code == Code::kUnimplemented;
-  return is_of_whole ? refusal_ : Fail(refused_part_, refusal_, out);
+  return is_refused_whole_ ? refusal_ : Fail(refused_part_, refusal_, out);
 }
 
 Verdict Writing::Answer(const Edited& edited, Writer& out) const {

@@ -14,6 +14,8 @@
 namespace lockservice::doors::zookeeper {
 
 bool IsWrite(Op op);
+// The contender that an edit has created, or null.
+const KeyRecord* NewContenderOf(const Edited& edited);
 
 class Writing {
  public:
@@ -21,7 +23,6 @@ class Writing {
 
   // Once. None: the request is refused as it stands.
   std::optional<EditKeys> TakeEdit();
-  [[nodiscard]] bool has_new_claim() const { return has_new_claim_; }
 
   // For a request without an edit.
   Verdict AnswerRefusal(Writer& out) const;
@@ -42,6 +43,7 @@ class Writing {
   Verdict AddCreate(Reader& in, const Tree& tree);
   Verdict AddChange(Op op, Reader& in, const Tree& tree);
   void Require(CompareKeys comparison, Code otherwise);
+  std::optional<KeyClaim> ClaimOfDowngrade(std::string_view name, const Tree& tree);
   PutKey PutOf(std::string name, std::optional<std::string_view> data);
   void WriteResult(const Part& part, const Edited& edited, Writer& out) const;
   Verdict Fail(std::size_t failed, Verdict verdict, Writer& out) const;
@@ -50,10 +52,11 @@ class Writing {
   const LeaseId session_;
   EditKeys edit_{KeySpace::kTree};
   std::vector<Part> parts_;
-  std::map<std::size_t, Code> if_unmet_;  // by the step of a comparison
-  bool has_new_claim_ = false;
-  Verdict refusal_{};  // the first
+  std::map<std::size_t, Code> if_unmet_;              // by the step of a comparison
+  std::optional<std::vector<KeyRecord>> ephemerals_;  // of the session, once they are needed
+  Verdict refusal_{};                                 // the first
   std::size_t refused_part_ = 0;
+  bool is_refused_whole_ = false;  // not all parts were read
 };
 
 }  // namespace lockservice::doors::zookeeper

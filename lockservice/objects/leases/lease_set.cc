@@ -378,10 +378,9 @@ std::optional<OperationReply> LeaseSet::Do(const Asking& asking, RenewLease& ren
 }
 
 std::optional<OperationReply> LeaseSet::Do(const Asking& asking, ResumeLease& resume) {
-  std::optional<OperationReply> reply = Do(asking, static_cast<RenewLease&>(resume));
-  if (auto* leased = reply ? std::get_if<Leased>(&*reply) : nullptr)
-    leased->count = ++resumes_[resume.lease];
-  return reply;
+  if (const auto error = WhyNot(asking.tenant, resume.lease)) return *error;
+  if (!MayGoOn(leases_.at(resume.lease))) return LockError::kNotHeld;
+  return Leased{{}, resume.lease, {}, {}, ++resumes_[resume.lease]};
 }
 
 std::optional<OperationReply> LeaseSet::Do(const Asking& asking, EditKeys& edit) {

@@ -40,8 +40,6 @@ std::vector<ClientHost*> DoorWorld::clients() {
 // Like lockd, a gateway begins with the founders, or with whom its server was told to join.
 std::unique_ptr<Program> DoorWorld::Start(const Seams& seams, lockservice::ServerOptions server,
                                           lockservice::ClientOptions client) {
-  if (server.locks.key_events_max < lockservice::LockTableOptions{}.key_events_max)
-    judge_.NoteShortHistory();
   if (!seams.options.known_members.empty()) client.endpoints.clear();
   for (const MemberInfo& member : seams.options.known_members)
     client.endpoints.push_back(member.client_address);

@@ -150,7 +150,7 @@ void DoorJudge::OnRecipeEntered(const DoorAttempt& attempt, Time created) {
 }
 
 void DoorJudge::OnConnectionLost(const ClientHost& client, Time dialed) {
-  PAXOS_CHECK("INV-22", !IsCalmSince(dialed) || is_history_short_, client.id());
+  PAXOS_CHECK("INV-22", !IsCalmSince(dialed), client.id());
 }
 
 bool DoorJudge::IsCalmSince(Time time) const {

@@ -55,8 +55,7 @@ class DoorJudge final : public LockSpectator {
   void OnRecipeEntered(const DoorAttempt& attempt, Time created);
   // The connection of a living session that has kept speaking.
   void OnConnectionLost(const ClientHost& client, Time dialed);
-  // Then a door may miss changes of keys, and closes the connections that watch.
-  void NoteShortHistory() { is_history_short_ = true; }
+
   // The leader answers the gateway of `door`.
   void OnGatewayAnswered(NodeId door, const lockservice::Response& response);
 
@@ -144,7 +143,6 @@ class DoorJudge final : public LockSpectator {
   std::set<std::string> denied_;  // notes
   Stamp last_;
   std::uint64_t told_ = 0;
-  bool is_history_short_ = false;
 };
 
 }  // namespace paxos::sim

@@ -78,8 +78,7 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
                                              const lockservice::ResumeLease& resume) {
   if (const auto error = WhyNotFor(tenant, resume.lease)) return *error;
   if (IsRevoked(resume.lease)) return LockError::kNotHeld;
-  Lease& lease = leases_.at(resume.lease);
-  return Leased{{}, lease.id, Renew(lease, lease.ttl), {}, ++resumes_[lease.id]};
+  return Leased{{}, resume.lease, {}, {}, ++resumes_[resume.lease]};
 }
 
 // A session that has begun as many waits for leases as it may gets only what is free.

@@ -47,18 +47,21 @@ paxos::Status AddPart(Fields& fields, const std::string& name, const boost::json
 
 }  // namespace
 
-paxos::Result<Fields> ParseJsonFields(std::string_view text) {
+paxos::Result<Fields> ParseJsonFields(std::string_view text, std::vector<std::string>& blank) {
   const paxos::Result<boost::json::value> parsed = lockservice::detail::ParseStrictJson(text);
   if (!parsed.has_value()) return parsed.error().Annotate("the JSON cannot be read");
   const boost::json::value& body = *parsed;
   if (!body.is_object()) return BadJson(R"(the JSON must be an object, such as {"name": "a"})");
   Fields fields;
   for (const auto& member : body.get_object()) {
-    if (member.value().is_null()) continue;
     // No known name is that long, and a list would copy it for each of its values.
     const std::string name(member.key().data(), std::min<std::size_t>(member.key().size(), 80));
     const boost::json::array* const list = member.value().if_array();
     const auto add = name == "checks" || name == "writes" ? AddPart : AddScalar;
+    if (member.value().is_null() || (list != nullptr && list->empty() && add == AddScalar)) {
+      blank.push_back(name);
+      continue;
+    }
     for (const boost::json::value& each :
          list != nullptr ? std::span(list->data(), list->size()) : std::span(&member.value(), 1)) {
       if (paxos::Status added = add(fields, name, each); !added.ok()) return added;

@@ -51,8 +51,13 @@ Parameters::Parameters(const HttpRequest& request, std::span<const std::string_v
   const bool is_json = LooksLikeJson(request);
   if (!is_json) Add(ParseForm(request.body));
   RefuseJoined();
-  if (is_json) Add(ParseJsonFields(request.body));
+  if (is_json) Add(ParseJsonFields(request.body, blank_));
   RefuseUnknown(known);
+}
+
+void Parameters::RefuseIfBlank(std::string_view name) {
+  if (std::ranges::count(blank_, name) > 0)
+    RefuseValue(name, "is null or empty; give it, or leave it out");
 }
 
 void Parameters::RefuseJoined() {
@@ -157,9 +162,9 @@ void Parameters::ForEachObject(std::string_view name, std::span<const std::strin
   for (const Field& field : fields_) {
     if (field.name != name) continue;
     const std::string place = PlaceInList(name, index++);
-    paxos::Result<Fields> members = ParseJsonFields(field.value);
-    if (!members.has_value()) return RefuseValue(place, members.error().message());
     Parameters object;
+    paxos::Result<Fields> members = ParseJsonFields(field.value, object.blank_);
+    if (!members.has_value()) return RefuseValue(place, members.error().message());
     object.fields_ = *std::move(members);
     object.RefuseUnknown(known);
     read(object);

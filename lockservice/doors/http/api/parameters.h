@@ -18,7 +18,8 @@ namespace lockservice::doors::http {
 
 // The members of a JSON object as a form would have them: a list repeats its name, and null is left
 // out. An object in `checks` or `writes` stays JSON text. kInvalidArgument says what is wrong.
-paxos::Result<Fields> ParseJsonFields(std::string_view text);
+// `blank` gets the names that are null, or an empty list of anything but such objects.
+paxos::Result<Fields> ParseJsonFields(std::string_view text, std::vector<std::string>& blank);
 // For a field that is not part of a JSON list. Taken as one name, "ann,bob" would lock neither.
 paxos::Status CheckNotJoined(const Field& field);
 
@@ -33,6 +34,8 @@ class Parameters {
 
   [[nodiscard]] const paxos::Status& mistake() const { return mistake_; }
   void Refuse(std::string why);
+  // For a condition. A script that has not got its lock has null for a token, and must not write.
+  void RefuseIfBlank(std::string_view name);
 
   // Each gives nothing if the parameter is absent.
   std::optional<std::string> Text(std::string_view name);
@@ -69,6 +72,7 @@ class Parameters {
   void RefuseValue(std::string_view name, std::string_view why);
 
   Fields fields_;
+  std::vector<std::string> blank_;
   paxos::Status mistake_;
 };
 

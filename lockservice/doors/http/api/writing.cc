@@ -43,6 +43,7 @@ std::vector<Condition> GivenConditions(Parameters& given, const std::string& nam
   const std::optional<std::uint64_t> token = given.Number("token", 1, UINT64_MAX);
   const std::optional<std::string> lock = given.Bytes("lock");
   const std::optional<std::uint64_t> version = given.Number("if_version", 0, UINT64_MAX);
+  for (const char* condition : {"token", "if_version"}) given.RefuseIfBlank(condition);
   if (lock && !token) given.Refuse("lock: needs token");
   if (lock && !IsName(*lock)) given.Refuse("lock: has 1 to 512 bytes");
   std::vector<Condition> checks;
@@ -162,6 +163,7 @@ void ServeTransact(Exchange& exchange, Parameters& given) {
   constexpr std::array<std::string_view, 6> kOfWrite{"op",    "name",      "name_hex",
                                                      "value", "value_hex", "amount"};
   Transact transact;
+  given.RefuseIfBlank("checks");
   given.ForEachObject("checks", kOfCheck, [&transact](Parameters& check) {
     transact.checks.push_back(GivenCheck(check));
   });

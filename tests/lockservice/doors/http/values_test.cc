@@ -67,6 +67,14 @@ TEST_F(HttpValuesTest, ALockGuardsItsValueAndThoseThatNameIt) {
   EXPECT_EQ(Stored("b").bytes, "1");
 }
 
+TEST_F(HttpValuesTest, AConditionThatIsNullDoesNotCountAsNone) {
+  ExpectRefused("put", {{R"({"name":"a","value":"x","token":null})", "token: is null"},
+                        {R"({"name":"a","value":"x","token":[]})", "token: is null"},
+                        {R"({"name":"a","value":"x","if_version":null})", "if_version: is null"}});
+  ExpectRefused("transact", {{R"({"checks":null,"writes":[]})", "checks: is null"}});
+  EXPECT_EQ(Stored("a").version, Version{});
+}
+
 TEST_F(HttpValuesTest, AddsOnlyToNumbers) {
   EXPECT_EQ(JsonAt<int>(Post("add", "name=n"), "/sum"), 1);
   EXPECT_EQ(JsonAt<int>(Post("add", R"({"name":"n","amount":-5})"), "/sum"), -4);

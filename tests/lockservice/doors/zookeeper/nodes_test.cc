@@ -1,6 +1,7 @@
 // Nodes, their claims on locks, and the rights to them. The scripts beside this file compare the
 // answers with ZooKeeper's.
 #include "lockservice/access/secrets.h"
+#include "lockservice/doors/leasing/padding.h"
 #include "tests/lockservice/doors/zookeeper/door_fixture.h"
 
 namespace lockservice::doors::zookeeper {
@@ -144,17 +145,41 @@ TEST_F(ZooKeeperRightsTest, AWrongTokenClosesTheConnection) {
   EXPECT_TRUE(one.stream.is_closed);
 }
 
-TEST_F(ZooKeeperRightsTest, AClientWhoseRightsAreGoneHearsOfNoChangeAndLosesItsSession) {
+TEST_F(ZooKeeperRightsTest, AClientWhoseRightsAreGoneHearsOfNoChange) {
   one.Ask(Auth("job:t"));
   one.Ask(Create("/app/locks"));
   one.Ask(AddWatch("/app/locks", 1));
   rig.gateway.access->SetRules({});
-  rig.gateway.Native(
-      LeaseCall{{Door::kZooKeeper},
-                EditKeys{KeySpace::kTree, {PutKey{.name = "/app/locks/x", .lease = LeaseId{}}}}});
+  const PutKey put{.name = "/app/locks/x", .lease = LeaseId{}};
+  rig.gateway.Native(LeaseCall{{Door::kZooKeeper}, EditKeys{KeySpace::kTree, {put}}});
   EXPECT_EQ(one.TakeEvents(), Texts{});
-  rig.Advance(DoorRig::kTimeout / 4);
-  EXPECT_TRUE(one.stream.is_closed);
+}
+
+TEST_F(ZooKeeperRightsTest, NeitherPingsNorResumesKeepTheLockOfAClientWhoseRightsAreGone) {
+  one.Ask(Auth("job:t"));
+  one.Ask(Create("/app/locks"));
+  one.Ask(Create("/app/locks/lock-", "", kContender));
+  rig.gateway.access->SetRules({});
+  for (int second = 0; second < 15; ++second) {
+    rig.Connect(one.greeting).Ask(RequestOf(Op::kPing));
+    rig.Advance(1s);
+  }
+  EXPECT_TRUE(TryNatively("/app/locks"));
+}
+
+TEST_F(ZooKeeperRightsTest, S35_BeforeItsLoginAResumePromisesOnlyWhatIsLeftOfTheLease) {
+  one.Ask(Auth("job:t"));
+  one.Ask(Create("/app/locks"));
+  one.Ask(Create("/app/locks/lock-", "", kContender));
+  one.HangUp();
+  rig.Advance(10s);
+  DoorRig::Client& again = rig.Connect(one.greeting);
+  EXPECT_GT(again.greeting.timeout, 4s);
+  EXPECT_LT(again.greeting.timeout * 2 / 3, leasing::Padded(DoorRig::kTimeout) - 10s - 1s);
+  const Frame login = again.Ask(Auth("job:t"));
+  EXPECT_EQ(std::pair(login.code, login.zxid), std::pair(Code::kOk, std::int64_t{0}));
+  rig.Advance(10s);
+  EXPECT_FALSE(TryNatively("/app/locks"));
 }
 
 TEST_F(ZooKeeperRightsTest, ClientsThatNeverLogInCannotFillTheTableOrTheMemory) {

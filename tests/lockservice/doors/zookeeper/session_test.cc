@@ -65,10 +65,23 @@ TEST_F(ZooKeeperSessionTest, AResumeNeedsThePassword) {
 }
 
 TEST_F(ZooKeeperSessionTest, S35_AResumeShutsOutTheWritesOfTheFormerConnection) {
-  DoorRig::Client& again = rig.Connect(one.greeting);
+  const LeaseId lease{static_cast<std::uint64_t>(one.greeting.session)};
+  rig.gateway.Native(LeaseCall{{Door::kZooKeeper}, ResumeLease{{lease}}});  // at another server
   EXPECT_EQ(one.Ask(Create("/late")).xid, 0);
   EXPECT_TRUE(one.stream.is_closed);
-  EXPECT_EQ(again.Ask(Create("/late")).code, Code::kOk);
+  EXPECT_EQ(rig.Connect(one.greeting).Ask(Create("/late")).code, Code::kOk);
+}
+
+TEST_F(ZooKeeperSessionTest, AResumeClosesTheFormerConnectionAtTheSameServer) {
+  rig.Connect(one.greeting);
+  EXPECT_TRUE(one.stream.is_closed);
+}
+
+TEST_F(ZooKeeperSessionTest, ACloseCountsAlsoIfItsClientHangsUpBehindIt) {
+  one.Send(Create("/a", "", kEphemeral));
+  one.Send(RequestOf(Op::kClose));
+  one.HangUp();
+  EXPECT_EQ(other.Ask(Exists("/a")).code, Code::kNoNode);
 }
 
 TEST_F(ZooKeeperSessionTest, AfterABreakTheConnectionIsClosedAndTheNodeStaysForItsTimeout) {

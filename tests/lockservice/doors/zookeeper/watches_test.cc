@@ -72,15 +72,26 @@ TEST_F(ZooKeeperWatchesTest, RestoredWatchesTellWhatTheyHaveMissed) {
   EXPECT_EQ(one.TakeEvents(), (Texts{"created /later", "children of /same", "changed /same"}));
 }
 
-TEST_F(ZooKeeperWatchesTest, AConnectionThatHasMissedChangesIsClosed) {
-  other.Ask(Create("/a"));
+TEST_F(ZooKeeperWatchesTest, AfterMissedChangesOnlyAConnectionWithALastingWatchIsClosed) {
+  one.Ask(Create("/a"));
+  one.Ask(GetData("/a", Watching::kYes));
   one.Ask(Exists("/b", Watching::kYes));
+  other.Ask(AddWatch("/a", 0));
   const EditKeys edit{KeySpace::kTree, {PutKey{"/a", std::string(kValueBytesMax, 'x')}}};
   for (std::size_t i = 0; i < LockTableOptions{}.key_event_bytes_max / kValueBytesMax; ++i)
     rig.gateway.Native(LeaseCall{{Door::kZooKeeper}, edit});
-  rig.gateway.Deliver();
-  EXPECT_TRUE(one.stream.is_closed);
-  EXPECT_FALSE(other.stream.is_closed);
+  EXPECT_EQ(one.TakeEvents(), Texts{"changed /a"});
+  EXPECT_TRUE(other.stream.is_closed);
+  one.Ask(Create("/b"));
+  EXPECT_EQ(one.TakeEvents(), Texts{"created /b"});
+}
+
+TEST_F(ZooKeeperWatchesTest, WatchesOfSeveralKindsShareAPath) {
+  other.Ask(Create("/a"));
+  one.Ask(GetData("/a", Watching::kYes));
+  one.Ask(GetChildren("/a", Watching::kYes));
+  other.Ask(Multi({SetData("/a", "v"), Create("/a/b")}));
+  EXPECT_EQ(one.TakeEvents(), (Texts{"changed /a", "children of /a"}));
 }
 
 TEST_F(ZooKeeperWatchesTest, WatchesAreBounded) {
