@@ -37,6 +37,8 @@ std::vector<zhandle_t*> Connect(const char* hosts, std::size_t count, int timeou
   std::vector<zhandle_t*> all;
   while (all.size() < count) {
     all.push_back(zookeeper_init(hosts, IgnoreEvent, timeout_ms, nullptr, nullptr, 0));
+    // Otherwise it resolves the servers' addresses anew for each request.
+    if (all.back() != nullptr) zoo_set_servers_resolution_delay(all.back(), -1);
     if (all.size() < count && all.size() % kAtOnce != 0) continue;
     while (!std::ranges::all_of(all, is_up)) {
       if (Clock::now() > end) Die("no sessions within 60 s");

@@ -53,6 +53,7 @@ struct HttpAnswer {
   }
   // Of a status that says nothing about the lock.
   [[nodiscard]] DoorAnswer Failure() const {
+    if (Says("does not fit one slot")) return {kNothingDone};  // with the tiniest batches
     PAXOS_CHECK("DOOR", status >= 500 || status == 429 || status == 408, status, body);
     return {status == 429 || Says("nothing was done") ? kNothingDone : kUnknown};
   }

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "lockservice/doors/leasing/padding.h"
 #include "paxos/check.h"
 
 namespace paxos::sim {
@@ -181,13 +182,16 @@ void ZooKeeperClient::OnFrame(Instant now, Reader in) {
   session_.zxid = zxid;
   if (Op{xid} == Op::kSetWatches) return;
   is_asking_ = false;
+  
   OnReply(now, code, in);
 }
 
-// The time that bytes take on their way is nobody's promise.
+// The time that bytes take on their way is nobody's promise. The padding is for that time, so the
+// client counts on it too, less the drift of three clocks.
 void ZooKeeperClient::Believe(Instant now) {
   const Duration on_its_way = cluster().now() - wires_.Find(*wire_->socket)->last_write;
-  const Instant until = now - on_its_way - on_its_way / 50 + session_.timeout * 2 / 3;
+  const Duration promised = lockservice::doors::leasing::Padded(session_.timeout) - session_.timeout / 3;
+  const Instant until = now - on_its_way - on_its_way / 50 + promised * 96 / 100;
   judge_.OnBelief(*this, attempt_, std::max(until, now));
 }
 
