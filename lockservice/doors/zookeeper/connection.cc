@@ -258,8 +258,9 @@ void Connection::LogIn(Reader& in) {
   const std::string_view secret = in.Text();
   const std::size_t colon = secret.find(':');
   const bool is_digest = scheme == "digest" && colon != std::string_view::npos;
-  if (!is_digest) Warn("did not get in: a login has the scheme digest, with USER:TOKEN");
   if (!is_digest || !Admit(secret.substr(0, colon), secret.substr(colon + 1)).ok()) {
+    Warn(is_digest ? "did not get in: wrong token or user"
+                   : "did not get in: a login has the scheme digest, with USER:TOKEN");
     std::string frame;
     WriteReply(frame, xid_, 0, Code::kAuthFailed, "");
     return CloseAfter(frame, "its login has failed");

@@ -19,7 +19,7 @@ std::string AnswerFourLetters(std::string_view word, const DoorContext& context)
   if (word != "srvr" && word != "stat") {
     context.warn(
         "of ZooKeeper's four-letter words, only ruok, isro, envi, srvr and stat are offered");
-    return std::string(word) + " is not executed because it is not in the whitelist.\n";
+    return std::string(word) + " is not executed, since Quorate does not offer it.\n";
   }
   if (!is_ready) return "This ZooKeeper instance is not currently serving requests\n";
   const bool leads = context.overview.facts().status.role == "leader";

@@ -2,10 +2,13 @@
 
 namespace lockservice::doors::zookeeper {
 
-// The audit log has the refusals of the access rules.
 Verdict VerdictOf(const paxos::Status& why) {
   if (why.ok()) return {};
-  if (why.code() == paxos::ErrorCode::kNotPermitted) return {Code::kNoAuth};
+  if (why.code() == paxos::ErrorCode::kNotPermitted) {
+    return {Code::kNoAuth,
+            "the access rules do not permit it. Their names must begin with a slash, and --audit "
+            "logs the user and the path"};
+  }
   const bool is_overloaded = why.code() == paxos::ErrorCode::kOverloaded;
   return {is_overloaded ? Code::kTryAgain : Code::kBadArguments, why.message()};
 }

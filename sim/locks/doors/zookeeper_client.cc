@@ -154,11 +154,12 @@ void ZooKeeperClient::OnGreeting(Instant now, Reader in) {
   session_.id = lockservice::LeaseId{static_cast<std::uint64_t>(in.Long())};
   session_.password = in.Text();
   wire_->is_greeted = true;
-  if (!session_.watches.empty()) {
+  if (!session_.watches.empty() || !session_.watched_children.empty()) {
     std::string fields;
     Writer(fields).Long(session_.zxid).Int(session_.watches.size());
     for (const std::string& path : session_.watches) Writer(fields).Text(path);
-    Writer(fields).Int(0).Int(0);
+    Writer(fields).Int(0).Int(session_.watched_children.size());
+    for (const auto& [path, children] : session_.watched_children) Writer(fields).Text(path);
     Ask(now, Op::kSetWatches, fields);
   }
   Then(now, step_);
@@ -171,7 +172,8 @@ void ZooKeeperClient::OnFrame(Instant now, Reader in) {
   if (xid == lockservice::doors::zookeeper::kNotificationXid) {
     in.Long();  // its type, and the state of the connection
     const std::string path(in.Text());
-    PAXOS_CHECK("INV-32", session_.watches.erase(path) == 1, path);
+    PAXOS_CHECK("INV-32", session_.watches.erase(path) + session_.watched_children.erase(path) == 1,
+                path);
     if (step_ == Step::kWait && path == predecessor_) Then(now, Step::kList);
     return;
   }
@@ -182,7 +184,7 @@ void ZooKeeperClient::OnFrame(Instant now, Reader in) {
   session_.zxid = zxid;
   if (Op{xid} == Op::kSetWatches) return;
   is_asking_ = false;
-  
+
   OnReply(now, code, in);
 }
 
@@ -190,7 +192,8 @@ void ZooKeeperClient::OnFrame(Instant now, Reader in) {
 // client counts on it too, less the drift of three clocks.
 void ZooKeeperClient::Believe(Instant now) {
   const Duration on_its_way = cluster().now() - wires_.Find(*wire_->socket)->last_write;
-  const Duration promised = lockservice::doors::leasing::Padded(session_.timeout) - session_.timeout / 3;
+  const Duration promised =
+      lockservice::doors::leasing::Padded(session_.timeout) - session_.timeout / 3;
   const Instant until = now - on_its_way - on_its_way / 50 + promised * 96 / 100;
   judge_.OnBelief(*this, attempt_, std::max(until, now));
 }
@@ -259,7 +262,10 @@ void ZooKeeperClient::Act(Instant now) {
     created_ = cluster().now();
     return Create(now, attempt_.name() + "/" + attempt_.note + "-lock-", kEphemeralSequential);
   }
-  if (step_ == Step::kList) return Ask(now, Op::kGetChildren, PathAndFlag(attempt_.name(), false));
+  if (step_ == Step::kList) {
+    watches_children_ = random_.Chance(1, 4);
+    return Ask(now, Op::kGetChildren, PathAndFlag(attempt_.name(), watches_children_));
+  }
   if (step_ == Step::kWatch) return Ask(now, Op::kGetData, PathAndFlag(predecessor_, true));
   if (step_ == Step::kAskToken) return Ask(now, Op::kExists, PathAndFlag(node_, false));
   std::string fields;
@@ -285,7 +291,7 @@ void ZooKeeperClient::OnReply(Instant now, Code code, Reader& in) {
       if (!is_absent) node_ = in.Text();
       return Then(now, is_absent ? Step::kMakeParent : Step::kList);
     case Step::kList:
-      return OnChildren(now, in);
+      return OnChildren(now, code, in);
     case Step::kWatch:
       PAXOS_CHECK("INV-32", !is_absent || !session_.watches.contains(predecessor_), predecessor_);
       if (!is_absent) session_.watches.insert(predecessor_);
@@ -298,7 +304,7 @@ void ZooKeeperClient::OnReply(Instant now, Code code, Reader& in) {
 }
 
 // A node of its own from an earlier attempt would block the lock for as long as the session lives.
-void ZooKeeperClient::OnChildren(Instant now, Reader& in) {
+void ZooKeeperClient::OnChildren(Instant now, Code code, Reader& in) {
   const std::string parent = attempt_.name() + "/";
   std::map<std::string, std::string> by_number;
   std::set<std::string> paths;
@@ -309,6 +315,10 @@ void ZooKeeperClient::OnChildren(Instant now, Reader& in) {
     paths.insert(path);
     if (path.starts_with(parent + Mark())) own.push_back(path);
   }
+  if (const auto seen = session_.watched_children.find(attempt_.name());
+      seen != session_.watched_children.end())
+    PAXOS_CHECK("INV-32", seen->second == paths, attempt_.name());
+  if (watches_children_ && code == Code::kOk) session_.watched_children[attempt_.name()] = paths;
   for (const std::string& watched : session_.watches)
     PAXOS_CHECK("INV-32", !watched.starts_with(parent) || paths.contains(watched), watched);
   PAXOS_CHECK("INV-32", own.empty() || own.front().starts_with(parent + attempt_.note + "-"), own);

@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -53,6 +54,7 @@ class ZooKeeperClient final : public ClientHost {
     milliseconds timeout{};
     std::int64_t zxid = 0;
     std::set<std::string> watches{};
+    std::map<std::string, std::set<std::string>> watched_children{};  // by their parent
   };
   struct Wire {
     LinkId link{};
@@ -92,7 +94,7 @@ class ZooKeeperClient final : public ClientHost {
   void BeginAttempt();
   void Create(Instant now, const std::string& path, std::int32_t mode);
   void OnReply(Instant now, Code code, Reader& in);
-  void OnChildren(Instant now, Reader& in);
+  void OnChildren(Instant now, Code code, Reader& in);
   void OnToken(Instant now, Reader& in);
   void Then(Instant now, Step step);
   // The names of this session's nodes begin with it.
@@ -110,6 +112,7 @@ class ZooKeeperClient final : public ClientHost {
 
   Step step_ = Step::kBegin;
   bool is_asking_ = false;
+  bool watches_children_ = false;  // of the listing that it asks for
   DoorAttempt attempt_;
   Time created_{};
   std::string node_;  // its path; empty: it has none, or does not know
