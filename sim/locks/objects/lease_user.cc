@@ -106,7 +106,8 @@ void LeaseUser::OnCompletion(const Asking& asked, const lockservice::Completion&
   if (is_over) leases_.erase(asked.about);
   if (is_over || frees || leased == nullptr) return;
   if (std::holds_alternative<lockservice::RewriteHeld>(action) ||
-      std::holds_alternative<lockservice::ContestLease>(action))
+      std::holds_alternative<lockservice::ContestLease>(action) ||
+      std::holds_alternative<lockservice::ResumeLease>(action))
     return;  // they renew nothing
   Known& lease = leases_[leased->lease];
   lease.tenant = asked.call.tenant;
