@@ -133,9 +133,10 @@ struct IntroduceRequest : StatusRequest {
 // reads. 3: what came with kLeasesLevel, logins, and StatusResult::has_details. 4: the requests
 // about members. 5: LocalReadRequest, and ages that allow for a slow clock. 6: what came with
 // kRenewalsLevel and kOriginsLevel. 7: what came with kKeysLevel, and StatusResult::http_url.
+// 8: what came with kHoldersLevel, and StatusResult::redis_address.
 inline constexpr std::uint32_t kMembersClientLevel = 4;
 inline constexpr std::uint32_t kLocalReadsClientLevel = 5;
-inline constexpr std::uint32_t kClientLevel = kKeysClientLevel;
+inline constexpr std::uint32_t kClientLevel = kHoldersClientLevel;
 // The version in which a value is described to whoever understands `level`.
 constexpr unsigned VersionFor(std::uint32_t level) { return paxos::kFormatVersion + level; }
 
@@ -214,6 +215,7 @@ struct StatusResult {
   bool has_details =
       true;  // false: the client may not administer, so `promised` and all behind it are 0
   std::string http_url{};  // "http://10.0.0.1:7280"; empty: it has no such door. It is no detail
+  std::string redis_address{};  // "10.0.0.1:6379"; likewise
   friend bool operator==(const StatusResult&, const StatusResult&) = default;
 };
 
@@ -275,6 +277,8 @@ void serialize(Archive& ar, StatusResult& r, unsigned version) {
     ar& paxos::Named("log_bytes_max", r.log_bytes_max) & paxos::Named("snapshot", r.snapshot);
   if (version >= VersionFor(3)) ar& paxos::Named("has_details", r.has_details);
   if (version >= VersionFor(kKeysClientLevel)) ar& paxos::Named("http_url", r.http_url);
+  if (version >= VersionFor(kHoldersClientLevel))
+    ar& paxos::Named("redis_address", r.redis_address);
 }
 PAXOS_SERIALIZE(MembersResult, cluster, members, has_details);
 PAXOS_SERIALIZE(ChangeResult, answer, members);

@@ -27,6 +27,9 @@ class StreamHandler {
   virtual void OnBytes(std::string_view bytes) = 0;
   // The socket has taken the whole queue, which had to wait for it or held kLongQueueBytes or more.
   virtual void OnDrained() {}
+  // With StreamOptions::reads_to_the_end: the other side sends no more, but may still read. The
+  // handler closes the stream when it has answered.
+  virtual void OnEnded() {}
   // The last call. It comes from the loop, never from inside a call to the stream. kUnavailable:
   // the other side closed, also halfway, or vanished; kTimeout: it took nothing for too long;
   // kOverloaded: the queue is full; kNotPermitted: TLS failed; or Close's reason.
@@ -47,6 +50,10 @@ struct StreamOptions {
   Duration flush_time_max = std::chrono::seconds{60};
   // False saves a turn of the loop after long queues, for a handler that has no OnDrained.
   bool tells_drained = true;
+
+  // The handler gets all that the other side has sent, even while reading is paused, before it
+  // hears of the end. That is OnEnded if the other side has closed.
+  bool reads_to_the_end = false;
 };
 
 // Destruction closes it without a word to the handler; what is queued is lost, unless

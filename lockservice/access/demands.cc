@@ -133,6 +133,24 @@ struct DemandTable {
   Demand operator()(const ContestLease&) const {
     return {"contest", Audited::kNever, {kMayTakeSome}};
   }
+  Demand operator()(const EnterHold& enter) const {
+    return {"take", Audited::kWithAll, {{Right::kTake, Reach::kName, enter.claim.name}}};
+  }
+  Demand operator()(const LeaveHold& leave) const {
+    return {"release", Audited::kWithAll, {{Right::kTake, Reach::kName, leave.name}}};
+  }
+  Demand operator()(const DrawPermits& draw) const {
+    return {"take", Audited::kWithAll, {{Right::kTake, Reach::kName, draw.name}}};
+  }
+  Demand operator()(const ActTogether& together) const {
+    Demand demand{"write", Audited::kWithAll, {kMayTakeSome}};
+    for (const LockStanding& lock : together.expected)
+      demand.needs.push_back({Right::kRead, Reach::kName, lock.name});
+    for (const ActTogether::Step& step : together.steps) {
+      for (const Need& need : std::visit(*this, step).needs) demand.needs.push_back(need);
+    }
+    return demand;
+  }
   Demand operator()(const TakeInLease& in) const { return (*this)(in.take); }
   Demand operator()(const KeepHeld& keep) const {
     return OfNames("renew", Audited::kNever, keep.names);

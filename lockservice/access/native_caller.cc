@@ -19,7 +19,8 @@ StatusResult WithoutDetails(const StatusResult& status) {
           .leader = status.leader,
           .leader_address = status.leader_address,
           .has_details = false,
-          .http_url = status.http_url};
+          .http_url = status.http_url,
+          .redis_address = status.redis_address};
 }
 
 void RemoveDetails(MembersResult& result) {

@@ -149,7 +149,7 @@ CallId Client::Call(Instant now, Operation operation, std::optional<Duration> ti
   const paxos::Status valid = ValidateNewOperation(operation);
   const auto* lease = detail::Find<LeaseCall>(operation);
   const bool takes = lease != nullptr
-                         ? TakeOf(*lease) != nullptr
+                         ? TakesSomething(*lease)
                          : detail::Find<Take>(operation) != nullptr ||
                                detail::Find<lockservice::Acquire>(operation) != nullptr;
   const auto when_late = takes ? WhenLate::kWithdraw : WhenLate::kGoOn;

@@ -64,7 +64,7 @@ Instant ClientLoop::OnTurn(Instant now) {
   if (std::exchange(refusal_, std::nullopt)) client_.OnDisconnected(now, link_.link);
   events_.OnTurnEnd();
   CarryOutAll();  // of calls that were made just now
-  return client_.next_wakeup();
+  return std::exchange(has_sent_near_, false) ? now : client_.next_wakeup();
 }
 
 void ClientLoop::CarryOutAll() {
@@ -73,9 +73,16 @@ void ClientLoop::CarryOutAll() {
 }
 
 void ClientLoop::CarryOut(ClientOutput output) {
-  if (output.disconnect == link_.link) connection_.Close();
+  if (output.disconnect == link_.link) {
+    connection_.Close();
+    near_port_.reset();
+  }
   if (output.connect) StartDial(*output.connect);
-  if (connection_.is_connected()) {
+  if (near_port_ && !output.send.empty()) {
+    const Instant now = Now();
+    for (Request& request : output.send) near_port_->Send(now, std::move(request));
+    has_sent_near_ = true;
+  } else if (connection_.is_connected()) {
     Send(gate_.Admit(std::move(output.send)));
   } else if (refusal_) {
     for (const Request& request : output.send)
@@ -131,6 +138,12 @@ bool ClientLoop::IsGiven(const std::string& endpoint) const {
 
 void ClientLoop::StartDial(const Connect& connect) {
   link_ = connect;
+  near_port_ = near_server_ != nullptr ? near_server_->Connect(connect.endpoint, *this) : nullptr;
+  if (near_port_) {
+    connection_.Close();
+    was_connected_ = true;
+    return client_.OnConnected(Now(), link_.link);
+  }
   // A learned address may have gone to a server of another cluster since.
   const bool is_free = identity_.cluster == paxos::ClusterId{};
   const paxos::ClusterId cluster =
@@ -192,6 +205,15 @@ Status ClientLoop::OnFrame(const Frame& frame) {
   Send(opened.send);
   for (const Response& answer : opened.answers) client_.OnResponse(Now(), link_.link, answer);
   return Status::Ok();
+}
+
+void ClientLoop::OnResponse(Instant now, const Response& response) {
+  client_.OnResponse(now, link_.link, response);
+}
+
+void ClientLoop::OnSentAway() {
+  near_port_.reset();
+  GiveUpLink({ErrorCode::kUnavailable, "this server is cut off"});
 }
 
 void ClientLoop::GiveUpLink(const Status& why) {

@@ -17,6 +17,7 @@
 #include "lockservice/client/client.h"
 #include "lockservice/client/identity_io.h"
 #include "lockservice/client/level_gate.h"
+#include "lockservice/client/near_server.h"
 #include "net/runtime.h"
 #include "net/server_connection.h"
 
@@ -34,7 +35,8 @@ class ClientEvents {
 };
 
 class ClientLoop final : private paxos::net::TurnHandler,
-                         private paxos::net::detail::ServerConnectionEvents {
+                         private paxos::net::detail::ServerConnectionEvents,
+                         private detail::NearServer::Events {
  public:
   // `options` must be valid; `runtime` and `events` must outlive the loop.
   ClientLoop(paxos::net::Runtime& runtime, const ClientOptions& options, ClientEvents& events,
@@ -45,8 +47,10 @@ class ClientLoop final : private paxos::net::TurnHandler,
   [[nodiscard]] Client& client() { return client_; }
   // For an owner who knows the members itself. No server is asked for them from here on.
   void SetServers(const std::vector<std::string>& addresses);
+  // For lockd's doors: this server is reached without a socket. It must outlive the loop.
+  void SetNearServer(detail::NearServer& server) { near_server_ = &server; }
   // A server has taken the connection; it need not lead.
-  [[nodiscard]] bool is_connected() const { return connection_.is_connected(); }
+  [[nodiscard]] bool is_connected() const { return near_port_ || connection_.is_connected(); }
   // Why the last attempt to reach a server failed, for error messages; "" if none did.
   [[nodiscard]] const std::string& last_trouble() const { return last_trouble_; }
   // The same for programs; ok if no attempt failed.
@@ -67,6 +71,8 @@ class ClientLoop final : private paxos::net::TurnHandler,
   void OnNotConnected(const paxos::Status& why) override;
   paxos::Status OnFrame(const paxos::Frame& frame) override;
   void OnClosed(const paxos::Status& why) override { GiveUpLink(why); }
+  void OnResponse(paxos::Instant now, const Response& response) override;
+  void OnSentAway() override;
   void GiveUpLink(const paxos::Status& why);
   void OnNotPermitted(const paxos::Status& why);
 
@@ -78,6 +84,9 @@ class ClientLoop final : private paxos::net::TurnHandler,
   Connect link_{};  // the newest attempt
   paxos::net::detail::ServerConnection connection_{runtime_, *this};
   LevelGate gate_;  // of that connection
+  detail::NearServer* near_server_ = nullptr;
+  std::unique_ptr<detail::NearServer::Port> near_port_;  // in place of that connection
+  bool has_sent_near_ = false;                           // in this turn
   std::string last_trouble_;
   paxos::Status last_failure_;
   std::set<std::string> forbidding_;    // endpoints that refused, since the last one that did not

@@ -12,9 +12,10 @@ constexpr RequestId kGatesRequest{0};  // those of calls begin at 1
 // The kClientLevel from which on servers can read it.
 std::uint32_t LevelOf(const RequestBody& body) {
   if (const auto* call = std::get_if<CallRequest>(&body)) {
-    if (const auto* lease = detail::Find<LeaseCall>(call->operation);
-        lease != nullptr && NeedsKeysLevel(*lease))
-      return kKeysClientLevel;
+    if (const auto* lease = detail::Find<LeaseCall>(call->operation)) {
+      if (NeedsHoldersLevel(*lease)) return kHoldersClientLevel;
+      if (NeedsKeysLevel(*lease)) return kKeysClientLevel;
+    }
     if (std::holds_alternative<Traced>(call->operation)) return kOriginsClientLevel;
     if (const auto* lease = std::get_if<LeaseCall>(&call->operation))
       return lease->action.index() > LeaseAction(FreeHeld{}).index() ? kRenewalsClientLevel : 3;

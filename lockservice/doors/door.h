@@ -41,6 +41,9 @@ struct RedisOptions {
   paxos::net::StreamPortOptions port{};
   redis::DelRule del_rule = redis::DelRule::kUser;
   paxos::Duration login_time_max = std::chrono::seconds{10};  // see stream_door.h
+  std::string master_name = "mymaster";                       // for Sentinel's clients
+  std::string announced{};  // "10.0.0.1:6379", as clients reach the port; empty: where it listens
+  bool allows_flush = false;
 };
 
 struct ZooKeeperOptions {

@@ -58,6 +58,7 @@ struct KeyFeed {
   Revision oldest{};                               // the history has every change after it
   const lockservice::detail::KeyHistory& history;  // of all names, whoever may read them
   bool has_keys = true;                            // the log has reached kKeysLevel
+  bool has_holders = true;                         // and kHoldersLevel
 };
 
 // The errors of all requests. Their messages are for users.
@@ -91,7 +92,7 @@ class Gateway {
   //
   // If an OpenLease with a take is granted after a wait, or its answer is late, the gateway renews
   // the lease before it answers. So Leased::ttl is the whole TTL, and it began at most LatenessMax
-  // before judged_at().
+  // before judged_at(). The same holds for the leases of an EnterHold and of an ActTogether.
   virtual Pending Call(const Caller& caller, Operation operation,
                        std::optional<paxos::Duration> wait_max, OnReply on_reply) = 0;
   // In the callback of such a grant: when its lateness was judged. The process may have been
@@ -114,6 +115,9 @@ class Gateway {
   virtual paxos::Result<KeyPage> PeekKeys(const Caller& caller, const ReadKeys& read) = 0;
   // Those of the caller's tenant.
   [[nodiscard]] virtual std::vector<LeaseId> PeekLeases(const Caller& caller) const = 0;
+  // Likewise, as LockTable::HoldersOf. The door must have asked whether the caller may read `lock`.
+  [[nodiscard]] virtual std::vector<NamedHolder> PeekHolders(
+      const Caller& caller, const std::string& lock, const std::string& note_prefix) const = 0;
   // A door follows it by waiting for `applied` + 1, and may look at any time between. So it can
   // tell its watchers of a change before it shows that in an answer.
   [[nodiscard]] virtual KeyFeed feed() const = 0;

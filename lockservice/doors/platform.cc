@@ -18,8 +18,10 @@ class RuntimeAlarm final : public Alarm {
 class RuntimeLink final : public ClusterLink {
  public:
   RuntimeLink(paxos::net::Runtime& runtime, const ClientOptions& options, ClientEvents& events,
-              const ClientIdentity& identity)
-      : loop_(runtime, options, events, identity) {}
+              const ClientIdentity& identity, lockservice::detail::NearServer* own_server)
+      : loop_(runtime, options, events, identity) {
+    if (own_server != nullptr) loop_.SetNearServer(*own_server);
+  }
   [[nodiscard]] Client& client() override { return loop_.client(); }
   void SetServers(const std::vector<std::string>& addresses) override {
     loop_.SetServers(addresses);
@@ -38,7 +40,7 @@ std::unique_ptr<Alarm> RuntimePlatform::MakeAlarm() {
 
 std::unique_ptr<ClusterLink> RuntimePlatform::Connect(const ClientOptions& options,
                                                       ClientEvents& events) {
-  return std::make_unique<RuntimeLink>(runtime_, options, events, identity_);
+  return std::make_unique<RuntimeLink>(runtime_, options, events, identity_, own_server_);
 }
 
 }  // namespace lockservice::doors

@@ -2,6 +2,7 @@
 // They get none of it elsewhere, so the simulator runs them as they are shipped.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <ctime>
 #include <functional>
@@ -38,8 +39,11 @@ class Platform {
  public:
   virtual ~Platform() = default;
   [[nodiscard]] virtual paxos::Instant Now() const = 0;
-  // The time of day, only to show it.
-  [[nodiscard]] virtual std::time_t Date() const = 0;
+  // To show it, and for clients that say by it when a lock shall end.
+  [[nodiscard]] virtual std::chrono::system_clock::time_point TimeOfDay() const = 0;
+  [[nodiscard]] std::time_t Date() const {
+    return std::chrono::system_clock::to_time_t(TimeOfDay());
+  }
   // 64 bits that nobody can guess.
   virtual std::uint64_t Draw() = 0;
 
@@ -54,14 +58,17 @@ class Platform {
       const paxos::net::StreamPortOptions& options, paxos::net::StreamPort::OnStream on_stream) = 0;
 };
 
-// The real one. Its links show `identity`.
+// The real one. Its links show `identity`, and reach `own_server` without a socket.
 class RuntimePlatform final : public Platform {
  public:
-  explicit RuntimePlatform(paxos::net::Runtime& runtime, ClientIdentity identity = {})
-      : runtime_(runtime), identity_(std::move(identity)) {}
+  explicit RuntimePlatform(paxos::net::Runtime& runtime, ClientIdentity identity = {},
+                           lockservice::detail::NearServer* own_server = nullptr)
+      : runtime_(runtime), identity_(std::move(identity)), own_server_(own_server) {}
 
   [[nodiscard]] paxos::Instant Now() const override { return paxos::net::Now(); }
-  [[nodiscard]] std::time_t Date() const override { return std::time(nullptr); }
+  [[nodiscard]] std::chrono::system_clock::time_point TimeOfDay() const override {
+    return std::chrono::system_clock::now();
+  }
   std::uint64_t Draw() override { return paxos::net::DrawFromSystem(); }
   std::unique_ptr<Alarm> MakeAlarm() override;
   void AddTurnHandler(paxos::net::TurnHandler& handler) override {
@@ -80,6 +87,7 @@ class RuntimePlatform final : public Platform {
  private:
   paxos::net::Runtime& runtime_;
   const ClientIdentity identity_;
+  lockservice::detail::NearServer* const own_server_;
 };
 
 }  // namespace lockservice::doors

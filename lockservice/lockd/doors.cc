@@ -27,6 +27,12 @@ doors::OverviewOptions OverviewOf(const RunPlan& plan, const Protection& protect
   return options;
 }
 
+std::string ReachedAt(const doors::OpenDoor& door, const std::string& own_host) {
+  paxos::net::Address address = door.address();
+  if (address.host == "0.0.0.0" || address.host == "::") address.host = own_host;
+  return ShortText(address);
+}
+
 template <class Options, class Open>
 paxos::Status OpenIfPlanned(const std::optional<Options>& plan, const char* purpose,
                             const doors::DoorContext& context, const Open& open,
@@ -49,9 +55,9 @@ std::vector<paxos::net::StreamPortOptions*> DoorPlan::ports() {
 }
 
 Doors::Doors(paxos::net::Runtime& runtime, const RunPlan& plan, const Server& server,
-             Protection& protection, const Meters& meters)
+             detail::NearServer& own_port, Protection& protection, const Meters& meters)
     : protection_(protection),
-      platform_(runtime, protection.identity()),
+      platform_(runtime, protection.identity(), &own_port),
       gateway_(platform_, server, protection.access(), ClientOf(plan)),
       overview_(platform_, server, gateway_, OverviewOf(plan, protection)),
       context_{platform_, gateway_, overview_, [this](const std::string& line) { Warn(line); },
@@ -68,6 +74,7 @@ paxos::Status Doors::Open(DoorPlan plan) {
     port->tls = protection_.tls();
     port->admits_plain_from_afar = protection_.admits_plain();
   }
+  if (plan.redis) redis_announced_ = plan.redis->announced;
   paxos::Status open =
       OpenIfPlanned(plan.redis, "open the Redis port", context_, doors::OpenRedisDoor, redis_);
   if (open.ok())
@@ -85,9 +92,11 @@ std::string Doors::Addresses() const {
 
 std::string Doors::HttpUrl(const std::string& own_host) const {
   if (!http_) return "";
-  paxos::net::Address address = http_->address();
-  if (address.host == "0.0.0.0" || address.host == "::") address.host = own_host;
-  return (protection_.tls() != nullptr ? "https://" : "http://") + ShortText(address);
+  return (protection_.tls() != nullptr ? "https://" : "http://") + ReachedAt(*http_, own_host);
+}
+
+std::string Doors::RedisAddress(const std::string& own_host) const {
+  return redis_ && redis_announced_.empty() ? ReachedAt(*redis_, own_host) : redis_announced_;
 }
 
 // The line may quote a client.

@@ -31,7 +31,7 @@ class Doors {
  public:
   // All must outlive it.
   Doors(paxos::net::Runtime& runtime, const RunPlan& plan, const Server& server,
-        Protection& protection, const Meters& meters);
+        detail::NearServer& own_port, Protection& protection, const Meters& meters);
 
   // kIo: a port cannot be had.
   paxos::Status Open(DoorPlan plan);
@@ -40,6 +40,7 @@ class Doors {
 
   // For StatusResult. `own_host` stands in if the port listens on all addresses.
   [[nodiscard]] std::string HttpUrl(const std::string& own_host) const;
+  [[nodiscard]] std::string RedisAddress(const std::string& own_host) const;
 
  private:
   void Warn(const std::string& line);
@@ -50,6 +51,7 @@ class Doors {
   doors::ClusterOverview overview_;
   doors::DoorContext context_;
   paxos::net::News warnings_{std::chrono::hours{1}};
+  std::string redis_announced_;
   std::unique_ptr<doors::OpenDoor> redis_;
   std::unique_ptr<doors::OpenDoor> http_;
   std::unique_ptr<doors::OpenDoor> zookeeper_;

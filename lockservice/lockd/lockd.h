@@ -67,6 +67,9 @@ struct ServeFlags {
   std::string http{};
   std::string zookeeper{};
   std::string redis_del = "user";
+  std::string redis_master = "mymaster";
+  std::string redis_announce{};
+  bool redis_flush = false;
   std::string tls_directory{};  // empty: there is none, as with the next two
   std::string access_file{};
   std::string audit_file{};

@@ -134,7 +134,9 @@ class Lockd final {
   Status OpenPorts() {
     Status opened = loop_.OpenPorts();
     if (!opened.ok() || plan_.doors.empty()) return opened;
-    opened = doors_.emplace(runtime_, plan_, server_, protection_, meters_).Open(plan_.doors);
+    opened = doors_.emplace(runtime_, plan_, server_, loop_.near_server(), protection_, meters_)
+                 .Open(plan_.doors);
+    server_.set_redis_address(doors_->RedisAddress(plan_.self.client.host));
     server_.set_http_url(doors_->HttpUrl(plan_.self.client.host));
     return opened;
   }

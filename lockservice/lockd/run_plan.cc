@@ -54,6 +54,24 @@ Status PlanHttpHosts(const ServeFlags& flags, doors::HttpOptions& http) {
   return Status::Ok();
 }
 
+Status PlanRedis(const ServeFlags& flags, doors::RedisOptions& redis) {
+  if (flags.redis_del == "own") redis.del_rule = doors::redis::DelRule::kOwn;
+  if (flags.redis_del == "any") redis.del_rule = doors::redis::DelRule::kAny;
+  redis.allows_flush = flags.redis_flush;
+  redis.master_name = flags.redis_master;
+  if (flags.redis_master.empty() ||
+      flags.redis_master.find_first_of(" \t\r\n") != std::string::npos)
+    return {ErrorCode::kInvalidArgument, "--redis-master: a name is one word"};
+  if (flags.redis_announce.empty()) return Status::Ok();
+  const auto announced = paxos::net::ParseAddress(flags.redis_announce);
+  if (!announced.has_value()) return announced.error().Annotate("--redis-announce");
+  if (announced->port == 0 || announced->host == "0.0.0.0" || announced->host == "::")
+    return {ErrorCode::kInvalidArgument,
+            "--redis-announce: clients cannot connect to " + flags.redis_announce};
+  redis.announced = ShortText(*announced);
+  return Status::Ok();
+}
+
 template <class Options>
 Status PlanDoor(const ServeFlags& flags, const char* flag, const std::string& text,
                 std::optional<Options>& door) {
@@ -70,9 +88,8 @@ paxos::Result<DoorPlan> PlanDoors(const ServeFlags& flags) {
   if (planned.ok()) planned = PlanDoor(flags, "--http", flags.http, plan.http);
   if (planned.ok()) planned = PlanDoor(flags, "--zookeeper", flags.zookeeper, plan.zookeeper);
   if (planned.ok() && plan.http) planned = PlanHttpHosts(flags, *plan.http);
+  if (planned.ok() && plan.redis) planned = PlanRedis(flags, *plan.redis);
   if (!planned.ok()) return planned;
-  if (plan.redis && flags.redis_del == "own") plan.redis->del_rule = doors::redis::DelRule::kOwn;
-  if (plan.redis && flags.redis_del == "any") plan.redis->del_rule = doors::redis::DelRule::kAny;
   return plan;
 }
 

@@ -1,5 +1,6 @@
 #include "lockservice/objects/lease.h"
 
+#include <algorithm>
 #include <array>
 
 namespace lockservice {
@@ -20,6 +21,11 @@ Status ValidateHeld(const std::vector<std::string>& names, const Proof& proof) {
     if (Status valid = ValidateName(name); !valid.ok()) return valid;
   }
   return proof.note ? ValidateSize("the note", *proof.note, kNoteBytesMax) : Status::Ok();
+}
+
+Status ValidateTakeOfLease(const Take& take) {
+  if (!take.terms.durable_owner.empty()) return Mistake("a lease holds no durable locks");
+  return Validate(take);
 }
 
 struct ValidateAction {
@@ -45,7 +51,28 @@ struct ValidateAction {
     if (!IsKnown(rewrite.sequel)) return Mistake("there is no such sequel of a rewrite");
     return ValidateHeld({rewrite.name}, {.note = rewrite.note});
   }
-  Status operator()(const EditKeys& edit) const { return Validate(edit); }
+  template <detail::OneOf<EditKeys, LeaveHold, DrawPermits> Checked>
+  Status operator()(const Checked& action) const {
+    return Validate(action);
+  }
+  Status operator()(const EnterHold& enter) const {
+    const Status valid = ValidateTtl(enter.ttl);
+    return valid.ok() ? Validate(enter) : valid;
+  }
+  Status operator()(const ActTogether& together) const {
+    for (const LockStanding& lock : together.expected) {
+      if (Status valid = ValidateName(lock.name); !valid.ok()) return valid;
+    }
+    for (const ActTogether::Step& step : together.steps) {
+      if (Status valid = std::visit(*this, step); !valid.ok()) return valid;
+      const auto* open = std::get_if<OpenLease>(&step);
+      if (open == nullptr) continue;
+      if (!open->take || open->take->queueing != Queueing::kTry)
+        return Mistake("a lease that is opened together with other actions has a try");
+      if (Status valid = ValidateTakeOfLease(*open->take); !valid.ok()) return valid;
+    }
+    return Status::Ok();
+  }
   template <detail::OneOf<RenewLease, CloseLease, TakeInLease, ContestLease, ResumeLease> ById>
   Status operator()(const ById& /*action*/) const {
     return Status::Ok();
@@ -69,6 +96,32 @@ bool NeedsKeysLevel(const LeaseCall& call) {
          std::holds_alternative<ResumeLease>(call.action);
 }
 
+bool NeedsHoldersLevel(const LeaseCall& call) {
+  return call.action.index() > LeaseAction(ResumeLease{}).index();
+}
+
+bool TakesSomething(const LeaseCall& call) {
+  return TakeOf(call) != nullptr || std::holds_alternative<DrawPermits>(call.action) ||
+         (NeedsHoldersLevel(call) && LeasesOpenedBy(call.action) > 0);
+}
+
+std::size_t LeasesOpenedBy(const LeaseAction& action) {
+  if (const auto* enter = std::get_if<EnterHold>(&action)) return enter->notes.size();
+  const auto* together = std::get_if<ActTogether>(&action);
+  if (together == nullptr) return std::holds_alternative<OpenLease>(action) ? 1 : 0;
+  const auto opens = [](const auto& step) { return std::holds_alternative<OpenLease>(step); };
+  return static_cast<std::size_t>(std::ranges::count_if(together->steps, opens));
+}
+
+LockStanding StandingOf(std::string name, const LeaseView& view, std::uint64_t waiting) {
+  return {.name = std::move(name),
+          .token = view.holder ? view.holder->token : Token{},
+          .renewed = view.lease ? view.lease->renewed : paxos::CommandIndex{},
+          .is_broken = view.is_broken,
+          .is_free = view.is_free,
+          .is_awaited = waiting > 0};
+}
+
 const Take* TakeOf(const LeaseCall& call) {
   if (const auto* in = std::get_if<TakeInLease>(&call.action)) return &in->take;
   const auto* open = std::get_if<OpenLease>(&call.action);
@@ -80,9 +133,10 @@ Status Validate(const LeaseCall& call) {
   if (Status valid = ValidateSize("the user's name", call.tenant.user, kUserBytesMax); !valid.ok())
     return valid;
   if (const Take* take = TakeOf(call)) {
-    if (!take->terms.durable_owner.empty()) return Mistake("a lease holds no durable locks");
-    if (Status valid = Validate(*take); !valid.ok()) return valid;
+    if (Status valid = ValidateTakeOfLease(*take); !valid.ok()) return valid;
   }
+  if (LeasesOpenedBy(call.action) > kClaimsMax)
+    return Mistake("one request takes locks for at most 64 holders");
   return std::visit(ValidateAction{}, call.action);
 }
 

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "lockservice/objects/edit.h"
+#include "lockservice/objects/holder.h"
 #include "lockservice/objects/lock.h"
 
 namespace lockservice {
@@ -25,13 +26,22 @@ inline constexpr std::uint32_t kLeasesLevel = 3;
 // RewriteHeld and ContestLease came with it too.
 inline constexpr std::uint32_t kRenewalsLevel = 4;
 // The highest one that this program understands.
-inline constexpr std::uint32_t kLockTableLevel = kKeysLevel;
+inline constexpr std::uint32_t kLockTableLevel = kHoldersLevel;
 // The level of the client protocol (protocol.h) that has what came with kRenewalsLevel.
 inline constexpr std::uint32_t kRenewalsClientLevel = 6;
 
 // The index of the command that opened it, and so never the id of a session. Holders, waiters and
 // events show it as their session.
 using LeaseId = paxos::SessionId;
+
+// A command opens up to kClaimsMax leases. No log gets as long as the ids of the further ones, and
+// JavaScript still has them exactly.
+constexpr LeaseId NthLease(LeaseId first, std::size_t nth) {
+  return LeaseId{first.value() + (std::uint64_t{nth} << 47)};
+}
+constexpr LeaseId FirstOfItsCommand(LeaseId lease) {
+  return LeaseId{lease.value() % NthLease({}, 1).value()};
+}
 
 inline constexpr std::chrono::milliseconds kEndless{0};  // as a TTL (time to live)
 inline constexpr std::chrono::days kLeaseTtlMax{366};
@@ -207,8 +217,38 @@ struct ResumeLease : RenewLease {
   }
 };
 
+// As much of a lock as decides what the steps of an ActTogether do. See StandingOf.
+struct LockStanding {
+  std::string name{};
+  Token token{};                  // of its oldest holder
+  paxos::CommandIndex renewed{};  // of that holder's lease
+  bool is_broken = false;
+  bool is_free = true;
+  bool is_awaited = false;
+  friend bool operator==(const LockStanding&, const LockStanding&) = default;
+  friend PAXOS_SERIALIZE(LockStanding, name, token, renewed, is_broken, is_free, is_awaited);
+};
+
+// Several actions in one command (S37), for a caller that has seen what they will do. If a lock
+// does not stand as expected, it gets Denial::kVersionDiffers. Otherwise the steps are carried out
+// until one gets no Leased, as when the table is full, and it gets Leased:
+//   count  the steps that were carried out
+//   lease  that of the first OpenLease; NthLease gives the others
+//   ttl    the least one that an OpenLease or a RenewLease has begun
+// It needs kHoldersLevel. Its takes are tries.
+struct ActTogether {
+  static constexpr const char* kName = "ActTogether";
+  using Step = std::variant<OpenLease, RenewLease, RetimeHeld, FreeHeld>;
+  std::vector<LockStanding> expected{};
+  std::vector<Step> steps{};
+  operator RenewLease() const { return {}; }  // for older visitors
+  friend bool operator==(const ActTogether&, const ActTogether&) = default;
+  friend PAXOS_SERIALIZE(ActTogether, expected, steps);
+};
+
 using LeaseAction = std::variant<OpenLease, RenewLease, CloseLease, TakeInLease, KeepHeld, FreeHeld,
-                                 RetimeHeld, RewriteHeld, ContestLease, EditKeys, ResumeLease>;
+                                 RetimeHeld, RewriteHeld, ContestLease, EditKeys, ResumeLease,
+                                 EnterHold, LeaveHold, DrawPermits, ActTogether>;
 
 // The operation.
 struct LeaseCall {
@@ -299,11 +339,21 @@ struct LeaseView {
   }
 };
 
+LockStanding StandingOf(std::string name, const LeaseView& view, std::uint64_t waiting);
+
 // kInvalidArgument, with what is wrong.
 paxos::Status Validate(const LeaseCall& call);
 
 // Below kKeysLevel it gets LockError::kBadOperation, as from a server that cannot read it.
 bool NeedsKeysLevel(const LeaseCall& call);
+// The same for kHoldersLevel.
+bool NeedsHoldersLevel(const LeaseCall& call);
+
+// It asks for a lock or permits, so a client withdraws it when its time is over (S14).
+bool TakesSomething(const LeaseCall& call);
+
+// How many leases it opens at most.
+std::size_t LeasesOpenedBy(const LeaseAction& action);
 
 // The take of an OpenLease or a TakeInLease; null if there is none.
 const Take* TakeOf(const LeaseCall& call);

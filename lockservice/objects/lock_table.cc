@@ -21,6 +21,7 @@ constexpr std::uint32_t kRenewalsSection = 1;
 constexpr std::uint32_t kAuthorsSection = 2;
 constexpr std::uint32_t kOriginsSection = 3;
 constexpr std::uint32_t kResumesSection = 4;
+constexpr std::uint32_t kHoldersSection = 5;
 
 // One function for each operation. None: the call waits.
 struct Execute {
@@ -106,6 +107,7 @@ bool IsUnderstood(const Operation& operation, const paxos::Levels& levels) {
   if (std::holds_alternative<Traced>(operation) && levels.machine < kOriginsLevel) return false;
   const auto* call = detail::Find<LeaseCall>(operation);
   if (call != nullptr && levels.machine < kKeysLevel && NeedsKeysLevel(*call)) return false;
+  if (call != nullptr && levels.machine < kHoldersLevel && NeedsHoldersLevel(*call)) return false;
   const bool is_of_lease = std::holds_alternative<LeaseCall>(operation);
   return levels.machine >= (is_of_lease ? kLeasesLevel : kObjectsLevel) &&
          ValidateOperation(operation).ok();  // [U1]
@@ -146,6 +148,10 @@ const char* LoadSections(LockTableParts& table, std::uint32_t layout, paxos::Bin
   }
   if (section == kResumesSection && layout >= kKeysLevel) {
     if (const char* flaw = table.leases.LoadResumes(reader)) return flaw;
+    reader.Read(section);
+  }
+  if (section == kHoldersSection && layout >= kHoldersLevel) {
+    if (const char* flaw = table.leases.LoadHolders(reader)) return flaw;
     reader.Read(section);
   }
   return section == kEndOfSections ? nullptr : "a section that this version does not know";
@@ -305,6 +311,11 @@ std::vector<LeaseId> LockTable::LeasesOf(const Tenant& tenant) const {
   return own;
 }
 
+std::vector<NamedHolder> LockTable::HoldersOf(const Tenant& tenant, const std::string& lock,
+                                              const std::string& note_prefix) const {
+  return parts_->leases.holders().Find(tenant, lock, note_prefix);
+}
+
 bool LockTable::IsLease(LeaseId lease) const { return parts_->leases.IsAlive(lease); }
 
 bool LockTable::HasOrigin(paxos::SessionId session) const {
@@ -334,6 +345,7 @@ std::string LockTable::Snapshot() const {
   const detail::OriginSet& origins = parts_->locks.origins();
   if (has_renewals || parts_->values.has_authors() || !origins.empty()) layout = kRenewalsLevel;
   if (NeedsKeysLevel(*parts_)) layout = kKeysLevel;
+  if (parts_->leases.NeedsHoldersLevel()) layout = kHoldersLevel;
   writer.Write(layout);
   writer.Write(parts_->now.index);
   parts_->locks.Save(writer);
@@ -356,6 +368,10 @@ std::string LockTable::Snapshot() const {
   if (parts_->leases.has_resumes()) {
     writer.Write(kResumesSection);
     parts_->leases.SaveResumes(writer);
+  }
+  if (!parts_->leases.holders().empty()) {
+    writer.Write(kHoldersSection);
+    parts_->leases.holders().Save(writer);
   }
   writer.Write(kEndOfSections);
   return bytes;
@@ -399,6 +415,7 @@ void LockTable::CopyDurable(const LockTable& from, paxos::CommandIndex last) {
 }
 
 std::uint32_t LockTable::LevelOfCopy() const {
+  if (parts_->leases.NeedsHoldersLevel()) return kHoldersLevel;
   if (NeedsKeysLevel(*parts_)) return kKeysLevel;
   return lease_count() > 0 ? kLeasesLevel : kObjectsLevel;
 }

@@ -82,6 +82,9 @@ class LockTable final : public paxos::SessionStateMachine {
   [[nodiscard]] std::size_t lease_count() const;
   // It goes through all leases.
   [[nodiscard]] std::vector<LeaseId> LeasesOf(const Tenant& tenant) const;
+  // The tenant's named holders of a lock whose notes begin so.
+  [[nodiscard]] std::vector<NamedHolder> HoldersOf(const Tenant& tenant, const std::string& lock,
+                                                   const std::string& note_prefix) const;
   [[nodiscard]] bool IsLease(LeaseId lease) const;
   [[nodiscard]] bool HasOrigin(paxos::SessionId session) const;
   // For how long from `log_time` on a client may believe in a lease that is not endless.

@@ -13,6 +13,9 @@ LeaseCall::operator Touch() const { return {}; }
 Traced::operator Touch() const { return {}; }
 
 EditKeys::operator RenewLease() const { return {}; }
+EnterHold::operator RenewLease() const { return {}; }
+LeaveHold::operator RenewLease() const { return {}; }
+DrawPermits::operator RenewLease() const { return {}; }
 
 DescribeLock::operator GetTotals() const { return {}; }
 GetValue::operator GetTotals() const { return {}; }

@@ -50,6 +50,8 @@ struct LockTableOptions {
   std::size_t edit_answer_bytes_max = std::size_t{256} * 1024;
   // If a container went with its last child, a client could lose the parent that it has just found.
   std::chrono::milliseconds container_delay{60'000};
+  // Answers that are kept for a LeaveHold that comes again. Beyond it, the oldest are forgotten.
+  std::size_t leaves_max = 250'000;
 };
 
 }  // namespace lockservice

@@ -35,12 +35,12 @@ struct AddsSomething {
   template <class Other>
   bool operator()(const Other&) const = delete;
 
-  template <detail::OneOf<Acquire, Take, OpenLease, TakeInLease> Adding>
+  template <detail::OneOf<Acquire, Take, OpenLease, TakeInLease, EnterHold, DrawPermits> Adding>
   bool operator()(const Adding& /*operation*/) const {
     return true;
   }
   template <detail::OneOf<Release, Touch, Give, Confirm, Break, RenewLease, CloseLease, KeepHeld,
-                          FreeHeld, RetimeHeld, ContestLease, ResumeLease>
+                          FreeHeld, RetimeHeld, ContestLease, ResumeLease, LeaveHold>
                 NotAdding>
   bool operator()(const NotAdding& /*operation*/) const {
     return false;
@@ -71,6 +71,10 @@ struct AddsSomething {
     };
     return has(PutKey{}) || !has(DeleteKeys{});
   }
+  bool operator()(const ActTogether& together) const {
+    return std::ranges::any_of(together.steps,
+                               [this](const auto& step) { return std::visit(*this, step); });
+  }
   bool operator()(const LeaseCall& call) const { return std::visit(*this, call.action); }
   bool operator()(const Traced& traced) const { return std::visit(*this, traced.operation); }
 };
@@ -83,8 +87,7 @@ bool TakesForItsSession(const Operation& operation) {
 // The connection that opens a lease for another door is a server's, which names the origin itself.
 bool OpensNativeLease(const Operation& operation) {
   const auto* call = std::get_if<LeaseCall>(&operation);
-  return call != nullptr && call->tenant.door == Door::kNative &&
-         std::holds_alternative<OpenLease>(call->action);
+  return call != nullptr && call->tenant.door == Door::kNative && LeasesOpenedBy(call->action) > 0;
 }
 
 // Answers that alternate between connections would cost a system call each.
@@ -292,6 +295,7 @@ StatusResult Server::DescribeNode() const {
   status.sessions = sessions().size();
   status.connections = connections_;
   status.http_url = http_url_;
+  status.redis_address = redis_address_;
   status.log_bytes_max = options_.replica.log_bytes_max;
   status.snapshot = replica.compaction().newest().mark;
   return status;

@@ -147,6 +147,7 @@ class Server final : private paxos::SessionServerEvents {
   // For StatusResult: the shell's count of client connections.
   void set_connections(std::size_t connections) { connections_ = connections; }
   void set_http_url(std::string url) { http_url_ = std::move(url); }
+  void set_redis_address(std::string address) { redis_address_ = std::move(address); }
   // For MembersResult.
   void set_cluster(paxos::ClusterId cluster) { cluster_ = cluster; }
 
@@ -199,6 +200,7 @@ class Server final : private paxos::SessionServerEvents {
   paxos::Instant now_{};
   std::size_t connections_ = 0;
   std::string http_url_;
+  std::string redis_address_;
   paxos::ClusterId cluster_{};
   std::map<ConnectionId, Origin> origins_;
   std::vector<OutgoingResponse> responses_;

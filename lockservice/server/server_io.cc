@@ -26,6 +26,14 @@ FrameLimits RequestLimits() {
   return limits.SetCap(FrameType::kClientRequest, kRequestBytesMax);
 }
 
+// What this server would show at its own port.
+Credentials OwnCredentials(const ServerLoopOptions& options) {
+  Credentials own{.remote = "127.0.0.1:0"};
+  if (options.tls != nullptr)
+    own.certificate = {options.cluster, paxos::net::Certified::Role::kServer};
+  return own;
+}
+
 }  // namespace
 
 // One client's connection.
@@ -107,7 +115,8 @@ ServerLoop::ServerLoop(paxos::net::Runtime& runtime, paxos::net::TcpTransport& t
                [this](const std::string& remote, const Status& why) {
                  if (when_cutting_off_) when_cutting_off_(remote + ": " + why.ToString());
                },
-               &server.backups()) {
+               &server.backups()),
+      near_ports_(server, options.access, OwnCredentials(options)) {
   server_.set_cluster(options.cluster);
 }
 
@@ -174,6 +183,7 @@ paxos::Instant ServerLoop::WatchQuorum(paxos::Instant now) {
   const paxos::Instant next = server_.WatchQuorum(now);
   if (was_cut_off || !watch.is_cut_off()) return next;
   clients_.ForEach<ClientPort>([](ClientPort& port) { port.SendAway(); });
+  near_ports_.SendAllAway();
   if (server_.AgeAt(now) && when_cutting_off_)
     when_cutting_off_("connections are closed, since this server is cut off from the majority");
   return next;
@@ -196,9 +206,14 @@ void ServerLoop::FollowMembers(paxos::Instant now) {
 }
 
 void ServerLoop::Send(std::span<OutgoingResponse> responses) {
+  if (responses.empty()) return;
+  const paxos::Instant now = paxos::net::Now();
   for (OutgoingResponse& response : responses) {
     auto* const port = clients_.Find<ClientPort>(response.to);
-    if (port == nullptr) continue;
+    if (port == nullptr) {
+      near_ports_.Deliver(now, response);
+      continue;
+    }
     if (NativeCaller* caller = port->caller()) caller->Review(response);
     port->Send(response);
   }

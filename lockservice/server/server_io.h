@@ -16,6 +16,7 @@
 #include <span>
 #include <string>
 
+#include "lockservice/server/near_ports.h"
 #include "lockservice/server/server.h"
 #include "net/address.h"
 #include "net/client_listener.h"
@@ -77,6 +78,9 @@ class ServerLoop final : public paxos::net::NodeLoop {
   // checks do, is not told.
   void WhenCuttingOff(std::function<void(const std::string&)> function);
 
+  // For lockd's doors, whose turns must follow this loop's. They count as this server.
+  [[nodiscard]] detail::NearServer& near_server() { return near_ports_; }
+
   paxos::Instant OnTurn(paxos::Instant now) override;
 
  private:
@@ -92,6 +96,7 @@ class ServerLoop final : public paxos::net::NodeLoop {
   ServerLoopOptions options_;
   std::function<void(const std::string&)> when_cutting_off_{};
   paxos::net::detail::ClientListener clients_;
+  detail::NearPorts near_ports_;
   std::optional<paxos::Instant> asked_at_;  // by a client, in this turn
   std::uint64_t members_version_ = 0;       // that the Access and the clients know
   bool is_serving_ = false;

@@ -68,24 +68,47 @@ void SocketStream::OnReady(detail::Ready ready) {
 
 // Asio cannot wait for an end that lies behind unread bytes.
 void SocketStream::LookForEnd() {
-  if (detail::HasEnded(fd_)) return Close(Ended());
+  if (has_ended_) return;
+  if (detail::HasEnded(fd_)) {
+    ReadTheRest();
+    return OnEnd();
+  }
   look_for_end_.SetAfter(kBetweenLooksForEnd, [this] { LookForEnd(); });
 }
 
 // Once in a turn: whoever sends more than the buffer holds must leave time for others.
 void SocketStream::Read() {
+  if (has_ended_) return;
   descriptor_.Await(detail::Ready::kToRead);
   std::span<char> buffer = runtime_.read_buffer();
   buffer = buffer.first(std::min(buffer.size(), read_bytes_max_));
   const ssize_t got = Uninterrupted(::recv, fd_, buffer.data(), buffer.size(), 0);
   if (got < 0 && MustWait(errno)) return;
-  if (got <= 0) return OnGone(got < 0 ? Gone(errno) : Ended());
+  if (got <= 0) return got < 0 ? OnGone(Gone(errno)) : OnEnd();
   const auto bytes = static_cast<std::size_t>(got);
   if (bytes == buffer.size()) descriptor_.ReadAgain();
   const std::string_view received(buffer.data(), bytes);
   if (offered_ != nullptr) OnFirstBytes(received);
   if (tls_ != nullptr) return Decrypt(received);
   Deliver(received);
+}
+
+void SocketStream::OnEnd() {
+  if (!options_.reads_to_the_end || stage_ != Stage::kOpen || handler_ == nullptr || awaits_tls())
+    return OnGone(Ended());
+  has_ended_ = true;
+  handler_->OnEnded();
+}
+
+// Of a socket that has ended or failed. The kernel's buffer bounds it.
+void SocketStream::ReadTheRest() {
+  const std::span<char> buffer = runtime_.read_buffer();
+  while (options_.reads_to_the_end && stage_ == Stage::kOpen && !awaits_tls()) {
+    const ssize_t got = Uninterrupted(::recv, fd_, buffer.data(), buffer.size(), 0);
+    if (got <= 0) return;
+    const std::string_view received(buffer.data(), static_cast<std::size_t>(got));
+    tls_ != nullptr ? Decrypt(received) : Deliver(received);
+  }
 }
 
 void SocketStream::Deliver(std::string_view bytes) {
@@ -132,7 +155,16 @@ void SocketStream::Write() {
   const std::size_t wanted = out.size() - written_;
   const ssize_t taken =
       wanted == 0 ? 0 : Uninterrupted(::send, fd_, out.data() + written_, wanted, MSG_NOSIGNAL);
-  if (taken < 0 && !MustWait(errno)) return OnGone(Gone(errno));
+  if (taken < 0 && !MustWait(errno)) {
+    Status why = Gone(errno);
+    if (!options_.reads_to_the_end || stage_ != Stage::kOpen) return OnGone(std::move(why));
+    // A handler is not called at the end of a turn.
+    awaits_socket_ = true;
+    return runtime_.Post([self = shared_from_this(), why = std::move(why)] {
+      self->ReadTheRest();
+      self->OnGone(why);
+    });
+  }
   const std::size_t bytes = taken < 0 ? 0 : static_cast<std::size_t>(taken);
   written_ += bytes;
   if (bytes > 0 && awaits_socket_) last_progress_ = Now();
@@ -151,6 +183,7 @@ void SocketStream::OnWritten(std::size_t bytes) {
   Empty(&outgoing());
   if (!queue_.empty()) return;  // it waits for the handshake
   if (stage_ == Stage::kDraining) {
+    if (has_ended_) return Close(Ended());
     ::shutdown(fd_, SHUT_WR);  // the other side may be gone already
     return LingerUntil(Now() + kLingerMax);
   }

@@ -72,6 +72,8 @@ class SocketStream final : public Flushable, public std::enable_shared_from_this
   void OnReady(detail::Ready ready);
   void Read();
   void LookForEnd();
+  void OnEnd();
+  void ReadTheRest();
   void Deliver(std::string_view bytes);
   void FlushAtTurnEnd();
   void Write();
@@ -108,7 +110,8 @@ class SocketStream final : public Flushable, public std::enable_shared_from_this
 
   std::size_t read_bytes_max_ = kUnlimited;
   bool is_paused_ = false;
-  Timer look_for_end_;  // set while bytes wait for the end of a pause
+  bool has_ended_ = false;  // the handler was told so
+  Timer look_for_end_;      // set while bytes wait for the end of a pause
 
   std::string queue_{};
   std::string sealed_{};     // encrypted

@@ -193,6 +193,12 @@ void LockMarks::OnLeaseCall(const SessionCall& call, const lockservice::Operatio
     openers_[leased->lease] = call.session;
   HitIf(leased != nullptr && std::holds_alternative<lockservice::RewriteHeld>(lease->action),
         LockMark::kHoldRewritten);
+  if (leased != nullptr && NeedsHoldersLevel(*lease)) {
+    const auto* leave = std::get_if<lockservice::LeaveHold>(&lease->action);
+    HitIf(leased->taken && leased->taken->count > 1, LockMark::kHolderEntersAgain);
+    HitIf(leave != nullptr && leave->gives_up, LockMark::kHolderLeavesQueue);
+    HitIf(LeasesOpenedBy(lease->action) > 1 && leased->count != 1, LockMark::kLeasesTogether);
+  }
   const auto* error = std::get_if<lockservice::LockError>(&reply);
   if (error == nullptr || TakeOf(*lease) != nullptr) return;
   HitIf(*error == lockservice::LockError::kTooManyLocks, LockMark::kLeasesFull);

@@ -107,6 +107,10 @@ constexpr auto kTable = std::to_array<NamedMark<LockMark>>({
       "a lease is renewed after the end of the session that opened it (S32)"}},
     {M::kLeasesFull, {"leases-full", "there is no room for another lease (S32)"}},
     {M::kOtherTenant, {"other-tenant", "another tenant asks to renew or close a lease (S32)"}},
+    {M::kHolderEntersAgain, {"holder-enters-again", "a named holder enters its hold again (S36)"}},
+    {M::kHolderLeavesQueue,
+     {"holder-leaves-queue", "a named holder gives up its place in a queue (S36)"}},
+    {M::kLeasesTogether, {"leases-together", "one command opens several leases (S36, S37)"}},
     {M::kRenewalRead, {"renewal-read", "a door reads when a lease was last renewed (S32)"}},
     {M::kSavedNoteRead, {"saved-note-read", "a door reads a note that was saved as a value (S32)"}},
 

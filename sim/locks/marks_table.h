@@ -98,6 +98,9 @@ enum class LockMark : std::uint8_t {
   kLeaseChangesSession,
   kLeasesFull,
   kOtherTenant,
+  kHolderEntersAgain,
+  kHolderLeavesQueue,
+  kLeasesTogether,
   kRenewalRead,
   kSavedNoteRead,
   // ---- keys, in the order of KeyChange

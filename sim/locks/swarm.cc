@@ -94,6 +94,7 @@ void DrawLeases(Random random, const Swarm& swarm, LockSwarm& world) {
   if (random.Chance(2, 3)) world.object_user.lease_eighths = random.Between(1, 6);
   if (!swarm.classes.Has(FaultClass::kTinyKnobs)) return;
   world.server.locks.leases_max = LogUniform(random, 1, 16);
+  world.server.locks.leaves_max = world.server.locks.leases_max;
   world.server.locks.expiry_marks_max = LogUniform(random, 1, 4);
 }
 

@@ -106,6 +106,17 @@ Seeds Commands() {
       of_lease(1, OpenLease{seconds{5}}) + CallBy(2, plain) + of_lease(1, contends) +
           of_lease(1, creates) + of_lease(1, ResumeLease{{lease}}) +
           of_lease(1, EditKeys{.steps = {DeleteKeys{{"a/", "a0"}, true}}}) + restore_and_tick,
+      of_lease(1, EnterHold{{"a"}, {}, {"n"}, seconds{5}}) +
+          of_lease(2, EnterHold{{"a"}, {}, {"m"}, seconds{5}, Reentry::kCounts, true}) +
+          of_lease(1, LeaveHold{"a", {}, "n", Mode::kExclusive, 7}) +
+          of_lease(1, DrawPermits{"a"}) +
+          of_lease(3,
+                   EnterHold{
+                       {"p", Mode::kPermits, 1, 3}, {}, {"n", "m"}, kEndless, Reentry::kReplaces}) +
+          of_lease(3, ActTogether{{{"b"}},
+                                  {OpenLease{seconds{1}, "", Take{{{"b"}}, {}, Queueing::kTry}},
+                                   FreeHeld{{"a"}}}}) +
+          restore_and_tick,
   };
 }
 

@@ -366,6 +366,34 @@ TEST(ProtocolGoldenTest, TheStateOfLevel4) {
   EXPECT_TRUE(restored.sessions().Snapshot() == state);
 }
 
+TEST(ProtocolGoldenTest, TheHoldersAndTheStateOfLevel6) {
+  LockLog log;
+  log.RaiseLevel(kHoldersLevel);
+  const SessionId session = log.Open();
+  const milliseconds ttl(400);
+  const EnterHold enter{{"k"}, OwnerId{1}, {"ann"}, ttl};
+  const OpenLease open{ttl, "", Take{{{"t"}}, {}, Queueing::kTry}};
+  std::string bytes;
+  for (const LeaseAction& action : std::vector<LeaseAction>{
+           enter, enter, LeaveHold{"k", OwnerId{1}, "ann", Mode::kExclusive, 7},
+           EnterHold{{"k"}, {}, {"bob"}, ttl, Reentry::kRefused, true},
+           EnterHold{{"p", Mode::kPermits, 1, 3}, {}, {"a", "b"}, kEndless, Reentry::kReplaces},
+           DrawPermits{"p", 2},
+           ActTogether{{{"t"}}, {open, RetimeHeld{{{"t"}, {}, ttl}}, FreeHeld{{"u"}}}}}) {
+    const Operation operation = LeaseCall{{Door::kRedis}, action};
+    bytes += paxos::Encode(operation) + log.Call(session, operation).reply.value_or("");
+  }
+  golden::ExpectBytesPinned("lockservice", "Holders.level6",
+                            "the actions of named holders, each with its reply", bytes);
+  const std::string state = log.sessions().Snapshot();
+  golden::ExpectBytesPinned("lockservice", "Snapshot.level6",
+                            "a holder, a queued one, two permits and a kept answer", state);
+  LockLog restored;
+  ASSERT_TRUE(restored.sessions().Restore(state).ok());
+  EXPECT_EQ(restored.locks().HoldersOf({Door::kRedis}, "k", "").size(), 2U);
+  EXPECT_TRUE(restored.sessions().Snapshot() == state);
+}
+
 TEST(ProtocolGoldenTest, TheEditsAndTheStateOfLevel5) {
   LockLog log;
   log.RaiseLevel(kKeysLevel);

@@ -19,10 +19,12 @@ struct ByteRecorder : StreamHandler {
     if (when_bytes) when_bytes(more);
   }
   void OnDrained() override { ++drained; }
+  void OnEnded() override { has_ended = true; }
   void OnClosed(const Status& why) override { closed = why; }
 
   std::string bytes{};
   int drained = 0;
+  bool has_ended = false;
   std::optional<Status> closed{};
   std::function<void(std::string_view)> when_bytes{};
 };

@@ -70,6 +70,16 @@ TEST_P(StreamTest, APauseHoldsTheSenderBackAndLosesNothing) {
   EXPECT_TRUE(server_->bytes == large);
 }
 
+TEST_P(StreamTest, AStreamThatReadsToTheEndLosesNothingToAPause) {
+  Connect({.stream = {.reads_to_the_end = true}});
+  server_->stream->PauseReading();
+  client_->Send("last words");
+  client_->socket->CloseAfterFlush(Status::Ok());
+
+  ASSERT_TRUE(Run([&] { return server_->has_ended || server_->closed; }));
+  EXPECT_EQ(server_->bytes, "last words");
+}
+
 TEST_P(StreamTest, APauseAfterEachReadLeavesNoByteBehind) {
   Connect();
   int pauses = 0;

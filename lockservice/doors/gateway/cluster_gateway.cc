@@ -21,6 +21,9 @@ std::size_t BytesOf(const Operation& operation) {
   const auto* call = std::get_if<LeaseCall>(&operation);
   const Take* take = call != nullptr ? TakeOf(*call) : nullptr;
   if (take != nullptr && take->claims.size() == 1) return kBytesOfARequest + take->note.size();
+  const auto* free = call != nullptr ? std::get_if<FreeHeld>(&call->action) : nullptr;
+  if (free != nullptr && free->names.size() == 1)
+    return kBytesOfARequest + (free->proof.note ? free->proof.note->size() : 0);
   return kBytesOfARequest + paxos::Encode(operation).size();
 }
 
@@ -61,6 +64,7 @@ ClusterGateway::ClusterGateway(Platform& platform, const Server& server, Access&
     : platform_(platform), server_(server), access_(access), limits_(limits) {
   // The leader is one of few, and near.
   cluster.backoff_max = std::chrono::milliseconds{100};
+  cluster.calls_max += limits.bytes_max / kBytesOfARequest;  // reads and watches share a lane
   while (lanes_.size() < 2 + kWaitLanes) {
     cluster.seed = platform.Draw();
     lanes_.emplace_back(platform, cluster, [this](std::uint64_t id, const CallResult& result) {
@@ -95,10 +99,7 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   if (fit.ok()) fit = access_.Permit(caller, operation);
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
 
-  if (const Take* take = call != nullptr ? TakeOf(*call) : nullptr) {
-    asked.taking = Taking{take->claims.front().name, take->queueing == Queueing::kWait};
-    if (const auto* open = std::get_if<OpenLease>(&call->action)) asked.taking->ttl = open->ttl;
-  }
+  if (call != nullptr) asked.taking = TakingOf(*call);
   if (asked.taking && asked.taking->waits) asked.kind = Kind::kWait;
   if (std::holds_alternative<Transact>(operation) ||
       (call != nullptr && std::holds_alternative<EditKeys>(call->action)))
@@ -115,8 +116,8 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   }
   asked.bytes = bytes;
   asked.audited = access_.Follow(caller, operation);
-  if (!access_.ReadsAll(caller)) asked.restricted = caller;
-  if (call != nullptr && std::holds_alternative<OpenLease>(call->action) &&
+  if (!access_.ReadsAll(caller)) asked.restricted = std::make_unique<Caller>(caller);
+  if (call != nullptr && LeasesOpenedBy(call->action) > 0 &&
       server_.node().replica().learner().position().levels.machine >= kOriginsLevel)  // [U1]
     operation = Traced{OriginOfCaller(caller), std::move(*call)};
   Send(last_id_ + 1, asked, std::move(operation), wait_max);
@@ -124,14 +125,14 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
 }
 
 // A new TTL may shorten a lease, and so the lease is read first (leasing/new_ttl.h).
-void ClusterGateway::Send(std::uint64_t id, Asked& asked, Operation operation,
+void ClusterGateway::Send(std::uint64_t id, Asked& asked, Operation&& operation,
                           std::optional<paxos::Duration> wait_max) {
   auto* call = std::get_if<LeaseCall>(&operation);
   if (call != nullptr && leasing::NeedsReadFirst(*call)) {
     const std::string& name = std::get<KeepHeld>(call->action).names.front();
     asked.lane = &lanes_.at(1);
     asked.call = asked.lane->Read(asked.sent, id, DescribeLease{name}, kPatience);
-    asked.keeping = std::move(*call);
+    asked.keeping = std::make_unique<LeaseCall>(std::move(*call));
     return;
   }
   if (asked.kind != Kind::kWait) {
@@ -145,14 +146,16 @@ void ClusterGateway::Send(std::uint64_t id, Asked& asked, Operation operation,
 Pending ClusterGateway::Read(const Caller& caller, Query query, OnRead on_read) {
   ++CountsOf(caller.door).reads;
   const paxos::Instant now = platform_.Now();
-  Asked asked{.kind = Kind::kRead, .tenant = caller.tenant(), .on_read = std::move(on_read)};
+  const bool may_wait = std::holds_alternative<ReadEvents>(query);
+  Asked asked{.kind = may_wait ? Kind::kWatch : Kind::kRead,
+              .tenant = caller.tenant(),
+              .on_read = std::move(on_read)};
   paxos::Status fit = CheckQuery(query);
   if (fit.ok()) fit = access_.Permit(caller, query);
-  if (fit.ok()) fit = CheckService(Kind::kRead, kBytesOfARequest);
+  if (fit.ok()) fit = CheckService(asked.kind, kBytesOfARequest);
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
-  const bool may_wait = std::holds_alternative<ReadEvents>(query);
   asked.bytes = kBytesOfARequest;
-  if (!access_.ReadsAll(caller)) asked.restricted = caller;
+  if (!access_.ReadsAll(caller)) asked.restricted = std::make_unique<Caller>(caller);
   asked.lane = &lanes_.at(1);
   asked.call = asked.lane->Read(now, last_id_ + 1, std::move(query),
                                 kPatience + (may_wait ? kWatchWaitMax : paxos::Duration{}));
@@ -175,21 +178,24 @@ paxos::Result<KeyPage> ClusterGateway::PeekKeys(const Caller& caller, const Read
 }
 
 KeyFeed ClusterGateway::feed() const {
-  return {server_.applied(), server_.locks().last_token(), server_.locks().oldest_revision(),
+  const std::uint32_t level = server_.node().replica().learner().position().levels.machine;
+  return {server_.applied(),
+          server_.locks().last_token(),
+          server_.locks().oldest_revision(),
           server_.locks().key_history(),
-          server_.node().replica().learner().position().levels.machine >= kKeysLevel};
+          level >= kKeysLevel,
+          level >= kHoldersLevel};
 }
 
 Pending ClusterGateway::WhenApplied(paxos::CommandIndex index, OnApplied on_applied) {
-  awaiting_.try_emplace(++last_id_, index, std::move(on_applied));
-  awaited_.emplace(index, last_id_);
+  awaiting_.Add(++last_id_, {index, std::move(on_applied)});
   wants_turn_ = wants_turn_ || index <= server_.applied();
   return {*this, last_id_};
 }
 
 // A call stays until it is answered: it counts towards the bounds, and its grant may have to go.
 void ClusterGateway::Forget(std::uint64_t id) {
-  if (const auto waiter = awaiting_.extract(id)) awaited_.erase({waiter.mapped().first, id});
+  if (awaiting_.Remove(id)) return;
   const auto found = asked_.find(id);
   if (found == asked_.end()) return;
   Asked& asked = found->second;
@@ -202,12 +208,12 @@ void ClusterGateway::Forget(std::uint64_t id) {
   wants_turn_ = true;
 }
 
-Pending ClusterGateway::Refuse(Asked asked, paxos::Status why) {
+Pending ClusterGateway::Refuse(Asked&& asked, paxos::Status why) {
   refusals_.emplace_back(last_id_ + 1, std::move(why));
   return Keep(std::move(asked));
 }
 
-Pending ClusterGateway::Keep(Asked asked) {
+Pending ClusterGateway::Keep(Asked&& asked) {
   wants_turn_ = wants_turn_ || is_calling_back_;
   bytes_.at(static_cast<std::size_t>(asked.kind)) += asked.bytes;
   asked_.emplace_hint(asked_.end(), ++last_id_, std::move(asked));
@@ -270,18 +276,12 @@ void ClusterGateway::FollowQuorum() {
 
 // A callback that waits again is called in a later turn, also while this server is cut off.
 void ClusterGateway::FollowApplied() {
-  std::vector<std::uint64_t> due;
-  for (const auto& [index, id] : awaited_) {
-    if (index > server_.applied() && !is_cut_off_) break;
-    due.push_back(id);
-  }
-  for (const std::uint64_t id : due) {
-    const auto waiter = awaiting_.extract(id);
-    if (!waiter) continue;
-    const auto& [index, on_applied] = waiter.mapped();
-    awaited_.erase({index, id});
+  const paxos::CommandIndex due = is_cut_off_ ? paxos::CommandIndex{UINT64_MAX} : server_.applied();
+  for (const std::uint64_t id : awaiting_.UpTo(due)) {
+    const std::optional<AppliedWaits::Wait> wait = awaiting_.Remove(id);
+    if (!wait) continue;
     is_calling_back_ = true;
-    on_applied(index <= server_.applied() ? paxos::Status::Ok() : CheckReady());
+    wait->on_applied(wait->index <= server_.applied() ? paxos::Status::Ok() : CheckReady());
     is_calling_back_ = false;
   }
 }
@@ -327,7 +327,8 @@ void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
   Asked& asked = found->second;
   if (asked.keeping) return OnDeadline(id, asked, result);
   if (const auto* read = std::get_if<ReadResult>(&result)) {
-    const Asked done = Remove(id);
+    const auto removed = Remove(id);
+    const Asked& done = removed.mapped();
     ReadResult shown = *read;
     if (done.restricted) access_.Conceal(*done.restricted, shown.reply);
     is_calling_back_ = true;
@@ -349,7 +350,7 @@ void ClusterGateway::OnDeadline(std::uint64_t id, Asked& asked, const CallResult
   const auto* view = read != nullptr ? std::get_if<LeaseView>(&read->reply) : nullptr;
   if (view == nullptr || !asked.on_reply)
     return Finish(id, StatusOf({CallFailure::kTimedOut}, asked.lane->trouble()));
-  LeaseCall call = *std::exchange(asked.keeping, std::nullopt);
+  LeaseCall call = std::move(*std::exchange(asked.keeping, nullptr));
   call.action = leasing::AfterRead(std::get<KeepHeld>(call.action), *view, read->index);
   asked.lane = &lanes_.front();
   asked.call = asked.lane->Call(platform_.Now(), id, std::move(call), kPatience);
@@ -357,7 +358,7 @@ void ClusterGateway::OnDeadline(std::uint64_t id, Asked& asked, const CallResult
 }
 
 // `reply` is that of the take, or of a renewal after it.
-void ClusterGateway::OnTake(std::uint64_t id, Asked& asked, paxos::Result<OperationReply> reply) {
+void ClusterGateway::OnTake(std::uint64_t id, Asked& asked, paxos::Result<OperationReply>&& reply) {
   Taking& taking = *asked.taking;
   // Whoever has tried and gone may have seen on another connection that it holds the lock.
   const bool is_unheard = !asked.on_reply && taking.waits;
@@ -369,6 +370,10 @@ void ClusterGateway::OnTake(std::uint64_t id, Asked& asked, paxos::Result<Operat
   const auto* leased = std::get_if<Leased>(&*reply);
   if (leased == nullptr) {
     if (taking.granted) return Finish(id, OperationReply(BusyAt(taking.name)));  // it has expired
+    return Finish(id, std::move(reply));
+  }
+  if (taking.IsCutShort(*leased)) {
+    if (taking.granted) return Finish(id, GrantedInVain());
     return Finish(id, std::move(reply));
   }
   if (!taking.granted) taking.granted = *leased;
@@ -384,8 +389,7 @@ void ClusterGateway::OnTake(std::uint64_t id, Asked& asked, paxos::Result<Operat
   if (++taking.renewals > kLateRenewalsMax) return Finish(id, GrantedInVain());
   asked.sent = now;
   asked.lane = &lanes_.front();
-  asked.call =
-      asked.lane->Call(now, id, LeaseCall{asked.tenant, RenewLease{leased->lease}}, kPatience);
+  asked.call = asked.lane->Call(now, id, LeaseCall{asked.tenant, taking.Renewal()}, kPatience);
   wants_turn_ = true;
 }
 
@@ -400,8 +404,9 @@ Denied ClusterGateway::BusyAt(const std::string& name) const {
 }
 
 // A read comes here only with an error.
-void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply> reply) {
-  const Asked asked = Remove(id);
+void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply>&& reply) {
+  const auto removed = Remove(id);
+  const Asked& asked = removed.mapped();
   if (asked.audited) asked.audited->End(reply);
   if (!asked.on_read && !asked.on_reply) return;
   if (asked.restricted && reply.has_value()) access_.Conceal(*asked.restricted, *reply);
@@ -409,7 +414,8 @@ void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply> repl
   if (!reply.has_value()) {
     static_cast<void>(Count(asked.tenant.door, reply.error()));
   } else if (asked.taking && std::holds_alternative<Leased>(*reply)) {
-    CountGrant(asked.tenant.door, platform_.Now() - asked.came);
+    CountGrant(asked.tenant.door,
+               (asked.taking->granted ? judged_at_ : platform_.Now()) - asked.came);
   } else if (asked.taking) {
     ++counts.busy;
   }
@@ -444,10 +450,10 @@ void ClusterGateway::GiveUp(std::uint64_t id) {
   is_calling_back_ = false;
 }
 
-ClusterGateway::Asked ClusterGateway::Remove(std::uint64_t id) {
-  Asked asked = std::move(asked_.extract(id).mapped());
-  bytes_.at(static_cast<std::size_t>(asked.kind)) -= asked.bytes;
-  return asked;
+std::map<std::uint64_t, ClusterGateway::Asked>::node_type ClusterGateway::Remove(std::uint64_t id) {
+  auto removed = asked_.extract(id);
+  bytes_.at(static_cast<std::size_t>(removed.mapped().kind)) -= removed.mapped().bytes;
+  return removed;
 }
 
 void ClusterGateway::CountGrant(Door door, paxos::Duration waited) {

@@ -1,6 +1,6 @@
 // The gateway of a server: a client of its own cluster, on the server's loop.
 //
-//   door --Call--> Access --> Lane --native protocol--> the leader, wherever it is
+//   door --Call--> Access --> Lane --native protocol--> the leader, be it this server or another
 //        --Peek--> Access --> this server's state
 //
 // Calls that never wait share one lane. Waits have lanes of their own, since each call of a session
@@ -14,13 +14,14 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include "lockservice/access/access.h"
 #include "lockservice/doors/gateway.h"
+#include "lockservice/doors/gateway/applied_waits.h"
 #include "lockservice/doors/gateway/lane.h"
+#include "lockservice/doors/gateway/taking.h"
 #include "lockservice/doors/overview.h"
 #include "lockservice/server/server.h"
 
@@ -53,6 +54,11 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   [[nodiscard]] std::vector<LeaseId> PeekLeases(const Caller& caller) const override {
     return server_.locks().LeasesOf(caller.tenant());
   }
+  [[nodiscard]] std::vector<NamedHolder> PeekHolders(
+      const Caller& caller, const std::string& lock,
+      const std::string& note_prefix) const override {
+    return server_.locks().HoldersOf(caller.tenant(), lock, note_prefix);
+  }
   [[nodiscard]] KeyFeed feed() const override;
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override;
   void CountBusy(Door door) override { ++CountsOf(door).busy; }
@@ -73,29 +79,27 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   // How long a call or a read may be without an answer, unless it waits for a lock.
   static constexpr std::chrono::seconds kPatience{10};
 
-  // A take, from its call to its answer.
-  struct Taking {
-    std::string name{};  // the first
-    bool waits = false;
-    std::optional<std::chrono::milliseconds> ttl{};  // of the lease that it opens
-    std::optional<Leased> granted{};                 // while that lease is renewed
-    int renewals = 0;
-  };
-  // Each kind has its own bound, so that waits and reads cannot crowd out renewals.
-  enum class Kind : std::uint8_t { kCall, kWait, kRead };  // a write of keys or values is a read
+  // Each kind has its own bound, so that waits, watches and reads cannot crowd out renewals, nor
+  // watches the reads that come before some renewals.
+  enum class Kind : std::uint8_t {
+    kCall,
+    kWait,
+    kRead,
+    kWatch
+  };  // a write of keys or values is a read
   struct Asked {
     Kind kind = Kind::kCall;
     Tenant tenant{};
     OnReply on_reply{};  // at most one of the two; none once it is forgotten
     OnRead on_read{};
     std::optional<Taking> taking{};
-    std::optional<LeaseCall> keeping{};  // a KeepHeld, while the deadline is read
+    std::unique_ptr<LeaseCall> keeping{};  // a KeepHeld, while the deadline is read
     std::size_t bytes = 0;
     paxos::Instant came{};
     paxos::Instant sent{};
     Lane* lane = nullptr;  // null: it is refused
     CallId call{};
-    std::optional<Caller> restricted{};  // the caller, if it may not read every name
+    std::unique_ptr<Caller> restricted{};  // the caller, if it may not read every name
     std::unique_ptr<AuditedCall> audited{};
   };
 
@@ -107,21 +111,21 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   void FollowApplied();
   void SpreadChanges();
 
-  Pending Refuse(Asked asked, paxos::Status why);
-  Pending Keep(Asked asked);
+  Pending Refuse(Asked&& asked, paxos::Status why);
+  Pending Keep(Asked&& asked);
   [[nodiscard]] paxos::Status CheckService(Kind kind, std::size_t bytes) const;
-  void Send(std::uint64_t id, Asked& asked, Operation operation,
+  void Send(std::uint64_t id, Asked& asked, Operation&& operation,
             std::optional<paxos::Duration> wait_max);
   Lane* LaneForAWait();
 
   void OnResult(std::uint64_t id, const CallResult& result);
   void OnDeadline(std::uint64_t id, Asked& asked, const CallResult& result);
-  void OnTake(std::uint64_t id, Asked& asked, paxos::Result<OperationReply> reply);
+  void OnTake(std::uint64_t id, Asked& asked, paxos::Result<OperationReply>&& reply);
   void CloseUnheard(const Tenant& tenant, LeaseId lease);
   [[nodiscard]] Denied BusyAt(const std::string& name) const;
-  void Finish(std::uint64_t id, paxos::Result<OperationReply> reply);
+  void Finish(std::uint64_t id, paxos::Result<OperationReply>&& reply);
   void GiveUp(std::uint64_t id);
-  Asked Remove(std::uint64_t id);
+  std::map<std::uint64_t, Asked>::node_type Remove(std::uint64_t id);
   paxos::Status Count(Door door, paxos::Status status);
   DoorCounts& CountsOf(Door door) { return counts_.at(static_cast<std::size_t>(door)); }
 
@@ -132,12 +136,11 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   std::deque<Lane> lanes_;  // for calls, for reads and edits, and then those for waits
   std::map<std::uint64_t, Asked> asked_;
   std::vector<std::pair<std::uint64_t, paxos::Status>> refusals_;  // to be told in this turn
-  std::map<std::uint64_t, std::pair<paxos::CommandIndex, OnApplied>> awaiting_;  // WhenApplied
-  std::set<std::pair<paxos::CommandIndex, std::uint64_t>> awaited_;  // the same, by index
+  AppliedWaits awaiting_;
   std::uint64_t last_id_ = 0;
   Revision spread_{};                   // the newest change of a key that followers were told of
   std::uint64_t spreading_ = 0;         // the read that tells them
-  std::array<std::size_t, 3> bytes_{};  // of `asked_`, by kind
+  std::array<std::size_t, 4> bytes_{};  // of `asked_`, by kind
   paxos::Instant judged_at_{};
   paxos::Instant sent_at_{};
   paxos::Duration clock_excess_{};

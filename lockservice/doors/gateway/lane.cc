@@ -20,7 +20,7 @@ Lane::Lane(Platform& platform, const ClientOptions& options, OnResult on_result)
       link_(platform.Connect(options, *this)),
       idle_(platform.MakeAlarm()) {}
 
-CallId Lane::Call(paxos::Instant now, std::uint64_t number, Operation operation,
+CallId Lane::Call(paxos::Instant now, std::uint64_t number, Operation&& operation,
                   std::optional<paxos::Duration> timeout) {
   if (!std::exchange(has_session_, true)) {
     opening_ = client().Open(now, kLaneTtl, kOpeningMax);

@@ -23,7 +23,7 @@ class Lane final : private ClientEvents {
 
   Lane(Platform& platform, const ClientOptions& options, OnResult on_result);
 
-  CallId Call(paxos::Instant now, std::uint64_t number, Operation operation,
+  CallId Call(paxos::Instant now, std::uint64_t number, Operation&& operation,
               std::optional<paxos::Duration> timeout);
   CallId Read(paxos::Instant now, std::uint64_t number, Query query, paxos::Duration timeout);
   void SetServers(const std::vector<std::string>& addresses) { link_->SetServers(addresses); }

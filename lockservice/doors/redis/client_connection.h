@@ -1,33 +1,24 @@
-// One client of the Redis door. It takes bytes from a stream and answers on it, and knows nothing
-// of sockets.
+// One connection of the Redis door. It takes bytes from a stream and answers on it, and knows
+// nothing of sockets.
 //
 // A command begins when the one before it is answered, so commands take effect in order. A client
-// that sends faster than that, or does not read its answers, is held back.
+// that sends faster than that, or does not read its answers, is held back. What a client has sent
+// before it hangs up is still carried out, until one command takes longer than kStepAfterEndMax.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <optional>
+#include <memory>
 #include <string>
 #include <string_view>
 
-#include "lockservice/doors/gateway.h"
-#include "lockservice/doors/redis/request_runner.h"
+#include "lockservice/doors/redis/client.h"
+#include "lockservice/doors/redis/commands.h"
 #include "lockservice/doors/redis/resp_parser.h"
-#include "lockservice/doors/redis/resp_writer.h"
-#include "lockservice/doors/redis/scripts.h"
 #include "lockservice/doors/stream_door.h"
 
 namespace lockservice::doors::redis {
-
-// What the connections of a door have in common.
-struct Commons {
-  Gateway& gateway;
-  std::function<void(const std::string&)> warn{};  // as in DoorContext
-  DelRule del_rule = DelRule::kUser;               // as in RedisOptions
-  Scripts scripts{};
-};
 
 class ClientConnection final : public DoorConnection {
  public:
@@ -35,6 +26,10 @@ class ClientConnection final : public DoorConnection {
   // serving.
   static constexpr std::size_t kWaitingBytesMax = std::size_t{16} * 1024;
   static constexpr std::size_t kUnsentBytesMax = std::size_t{128} * 1024;
+  // Of one door. Beyond it, a connection that breaks loses its commands.
+  static constexpr std::size_t kLingeringMax = 1024;
+
+  static constexpr std::chrono::seconds kStepAfterEndMax{1};
 
   // Becomes the handler of `stream`. `on_closed` may destroy both.
   ClientConnection(Commons& commons, paxos::net::Stream& stream, std::int64_t id,
@@ -44,71 +39,38 @@ class ClientConnection final : public DoorConnection {
 
   void OnBytes(std::string_view bytes) override;
   void OnDrained() override { ServeWaiting(); }
+  void OnEnded() override;
   void OnClosed(const paxos::Status& why) override;
 
   [[nodiscard]] bool HasRights() const override;
   void SendAway() override;
 
  private:
-  // ---- from bytes to commands, and commands about locks
+  void OnAnswered();
+  void RestIfOverloaded();
   void ServeWaiting();
   void Serve(std::string_view& input);
   void PauseOrResume();
-  void Execute(Words words);
-  void Start(paxos::Result<LockRequest> request);
-  void OnOutcome(const LockRequest& request, const LockOutcome& outcome);
-  void CloseIfCutOff();
-  void Close(const std::string& why);
-  void WarnOfRefusal(const std::string& why) const;
-  RespWriter Out();
-  void Refuse(const paxos::Status& why);
+  void NoteEnd();
+  void EndIfDone();
+  [[nodiscard]] bool is_done() const;
+  void SetAlarm(paxos::Duration after, std::function<void()> function);
 
-  // ---- other commands
-  bool ExecuteOther(Words words);
-  void Eval(Words words);
-  void EvalSha(Words words);
-  void ScriptCommand(Words words);
-  const Script* Load(const std::string& sha1, std::string_view text);
-  void Hello(Words words);
-  void Auth(Words words);
-  paxos::Status Admit(std::string_view user, std::string_view token);
-  void ClientCommand(Words words);
-  void NameCaller();
-  void Select(Words words);
-  void Ping(Words words);
-  void Info(Words words);
-  void Role(Words words);
-  bool RefuseIfNotReady();
-  void DescribeNothing(Words words);
-  void ReadOnly(Words words);
-  void Quit(Words words);
-  void Multi(Words words);
-  void RefuseInTransaction(Words words);
-  void RefuseHttp(Words words);
-  void RefuseSubcommand(Words words);
-
-  Commons& commons_;
-  paxos::net::Stream& stream_;
-  std::int64_t id_;
   std::function<void()> on_closed_;
+  Client client_;
+  Commands commands_;
 
   RespParser parser_;
   std::string waiting_;     // bytes that came while a command was under way
   std::size_t served_ = 0;  // of `waiting_`
-  std::string unsendable_;  // answers to a stream that is closed
+  std::unique_ptr<Alarm> alarm_;
+  paxos::Duration rest_{};      // after the last refusal in a row
+  LeaseId newest_lease_{};      // that the door knew of when the commands under way began to come
+  paxos::Instant last_step_{};  // after the client has hung up
+  bool is_resting_ = false;
   bool has_spoken_ = false;
   bool is_paused_ = false;
-  bool names_no_value_ = false;  // the last command about locks, such as DEL
-
-  std::optional<Caller> caller_;     // none: it is not admitted
-  std::string certificate_refusal_;  // empty: it showed none, or a good one
-  Resp version_ = Resp::k2;
-  std::int64_t database_ = 0;
-  std::string name_;
-  std::string library_;  // these two are of CLIENT SETINFO
-  std::string library_version_;
-  bool is_in_transaction_ = false;
-  RequestRunner runner_;
+  bool is_lingering_ = false;
 };
 
 }  // namespace lockservice::doors::redis

@@ -11,9 +11,7 @@ namespace {
 
 using Parsed = paxos::Result<LockRequest>;
 
-constexpr std::chrono::milliseconds kMillisecond{1};
 constexpr std::chrono::milliseconds kSecond{1000};
-constexpr std::string_view kDatabasePrefix = "redis-db";
 
 // Such as "redis-db3/key".
 bool IsOfAnotherDatabase(std::string_view name) {
@@ -22,137 +20,237 @@ bool IsOfAnotherDatabase(std::string_view name) {
   return end != std::string_view::npos && end > kDatabasePrefix.size() && name[end] == '/';
 }
 
-// No two keys get the same name: a client could otherwise free a lock of another database.
-paxos::Result<std::string> NameOfKey(std::string_view key, std::int64_t database) {
-  if (database == 0 && IsOfAnotherDatabase(key))
-    return Wrong("keys that begin with redis-dbN/ belong to database N; use SELECT N");
-  std::string name;
-  if (database != 0) name.append(kDatabasePrefix).append(std::to_string(database)).append("/");
-  name += key;
-  if (paxos::Status valid = ValidateName(name); !valid.ok()) return valid;
-  return name;
+std::chrono::milliseconds UnitOf(std::string_view word) {
+  return word.starts_with('p') || word.starts_with('P') ? kMillisecond : kSecond;
+}
+
+bool NamesADate(std::string_view word) { return LowerCase(word).ends_with("at"); }
+
+// `option` is such as PX, EXAT or PEXPIRE.
+paxos::Result<std::chrono::milliseconds> ParseTime(std::string_view option, std::string_view word,
+                                                   const Scope& scope) {
+  if (NamesADate(option)) return ParseEnd(word, UnitOf(option), scope.date);
+  return ParseTtl(word, UnitOf(option));
+}
+
+bool IsTimeOption(std::string_view word) {
+  return IsWord(word, "px") || IsWord(word, "ex") || IsWord(word, "pxat") || IsWord(word, "exat");
 }
 
 struct SetOptions {
-  std::optional<Verb> verb{};
-  Evidence evidence = Evidence::kValue;
+  enum class Condition : std::uint8_t { kNone, kFree, kTaken, kEqual };
+  Condition condition = Condition::kNone;
   std::chrono::milliseconds ttl{};
+  bool keeps_ttl = false;
+  bool shows_value = false;
 };
 
 // Takes one option off the front of `rest`.
-paxos::Status TakeSetOption(Words& rest, std::string_view value, SetOptions& options) {
+paxos::Status TakeSetOption(Words& rest, std::string_view value, const Scope& scope,
+                            SetOptions& options) {
+  using Condition = SetOptions::Condition;
   const std::string_view option = rest.front();
-  rest = rest.subspan(1);
-  if (IsWord(option, "nx") || IsWord(option, "xx")) {
-    if (options.verb) return Wrong("syntax error");
-    options.verb = IsWord(option, "nx") ? Verb::kTry : Verb::kKeep;
-    if (options.verb == Verb::kKeep) options.evidence = Evidence::kEither;
-    return paxos::Status::Ok();
+  const bool is_time = IsTimeOption(option);
+  const std::size_t size = is_time || IsWord(option, "ifeq") ? 2 : 1;
+  if (rest.size() < size) return Wrong("syntax error");
+  const std::string_view argument = rest[size - 1];
+  rest = rest.subspan(size);
+  if (is_time || IsWord(option, "keepttl")) {
+    if (options.ttl != kEndless || options.keeps_ttl) return Wrong("syntax error");
+    options.keeps_ttl = !is_time;
+    const auto ttl = is_time ? ParseTime(option, argument, scope) : kEndless;
+    if (!ttl.has_value()) return ttl.error();
+    options.ttl = *ttl;
+  } else if (IsWord(option, "get")) {
+    options.shows_value = true;
+  } else if (IsWord(option, "nx") || IsWord(option, "xx") || size == 2) {
+    if (options.condition != Condition::kNone) return Wrong("syntax error");
+    if (size == 2 && argument != value) return Wrong("the value of a lock cannot change");
+    options.condition = IsWord(option, "nx") ? Condition::kFree
+                        : size == 2          ? Condition::kEqual
+                                             : Condition::kTaken;
+  } else {
+    return Wrong(
+        "syntax error: the options of SET are NX, XX, IFEQ, GET, PX, EX, PXAT, EXAT and KEEPTTL "
+        "here");
   }
-  const bool is_ttl = IsWord(option, "px") || IsWord(option, "ex");
-  if (!is_ttl && !IsWord(option, "ifeq"))
-    return Wrong("syntax error: the options of SET are NX, XX, IFEQ, PX and EX here");
-  if (rest.empty() || (is_ttl ? options.ttl != kEndless : options.verb.has_value()))
-    return Wrong("syntax error");
-  const std::string_view argument = rest.front();
-  rest = rest.subspan(1);
-  if (!is_ttl) {
-    options.verb = Verb::kKeep;
-    return argument == value ? paxos::Status::Ok() : Wrong("the value of a lock cannot change");
-  }
-  const auto ttl = ParseTtl(argument, IsWord(option, "px") ? kMillisecond : kSecond);
-  if (!ttl.has_value()) return ttl.error();
-  options.ttl = *ttl;
   return paxos::Status::Ok();
 }
 
-Parsed ParseSet(Words words, std::int64_t database) {
+Parsed RequestOfSet(const SetOptions& options, Words key, std::string_view value,
+                    const Scope& scope) {
+  using Condition = SetOptions::Condition;
+  LockRequest request{.verb = options.keeps_ttl ? Verb::kLook : Verb::kKeep,
+                      .wording = options.shows_value ? Wording::kValue : Wording::kOkOrNil,
+                      .value = std::string(value),
+                      .ttl = options.ttl};
+  if (options.condition == Condition::kFree) {
+    request.verb = Verb::kTry;
+  } else if (options.condition == Condition::kNone) {
+    if (options.shows_value && options.keeps_ttl)
+      return Wrong("SET with GET and KEEPTTL needs XX or IFEQ here");
+    if (options.shows_value) request.verb = Verb::kReplace;
+    request.wording = options.shows_value ? Wording::kValueIfDone : Wording::kOkOrNoCache;
+  } else if (request.removes_ttl()) {
+    return Wrong("SET with XX or IFEQ extends a lock, and needs PX or EX");
+  } else if (options.condition == Condition::kTaken) {
+    request.evidence = Evidence::kEither;
+    if (options.shows_value) request.wording = Wording::kValueIfDone;
+  }
+  return WithKeys(std::move(request), key, scope.database);
+}
+
+Parsed ParseSet(Words words, const Scope& scope) {
   SetOptions options;
   for (Words rest = words.subspan(3); !rest.empty();) {
-    if (paxos::Status taken = TakeSetOption(rest, words[2], options); !taken.ok()) return taken;
+    if (paxos::Status taken = TakeSetOption(rest, words[2], scope, options); !taken.ok())
+      return taken;
   }
-  if (!options.verb)
-    return Wrong("unknown command 'SET' without NX or XX, since Quorate keeps only locks");
-  if (options.verb == Verb::kKeep && options.ttl == kEndless)
-    return Wrong("SET with XX or IFEQ extends a lock, and needs PX or EX");
-  return WithKeys({.verb = *options.verb,
-                   .wording = Wording::kOkOrNil,
-                   .evidence = options.evidence,
-                   .value = std::string(words[2]),
-                   .ttl = options.ttl},
-                  words.subspan(1, 1), database);
+  return RequestOfSet(options, words.subspan(1, 1), words[2], scope);
+}
+
+// SETEX and PSETEX
+Parsed ParseSetWithTtl(Words words, const Scope& scope) {
+  const auto ttl = ParseTtl(words[2], UnitOf(words[0]));
+  if (!ttl.has_value()) return ttl.error();
+  return RequestOfSet({.ttl = *ttl}, words.subspan(1, 1), words[3], scope);
+}
+
+Parsed ParseGetSet(Words words, const Scope& scope) {
+  return RequestOfSet({.shows_value = true}, words.subspan(1, 1), words[2], scope);
+}
+
+Parsed ParseSetAllIfFree(Words words, const Scope& scope) {
+  if (words.size() % 2 == 0) return WrongArity("msetnx");
+  LockRequest request{Verb::kTryEach, Wording::kOneOrZero};
+  std::vector<std::string_view> keys;
+  for (std::size_t at = 1; at < words.size(); at += 2) {
+    keys.push_back(words[at]);
+    request.values.emplace_back(words[at + 1]);
+  }
+  return WithKeys(std::move(request), keys, scope.database);
 }
 
 // A time that has passed deletes the key.
-Parsed ParseExpire(Words words, std::int64_t database) {
+Parsed ParseExpire(Words words, const Scope& scope) {
   if (words.size() > 3) return Wrong("EXPIRE and PEXPIRE have no options here");
   LockRequest request{Verb::kFree, Wording::kOneOrZero, Evidence::kConnection};
-  if (IntegerOf(words[2]).value_or(1) > 0) {
-    const auto ttl = ParseTtl(words[2], IsWord(words[0], "pexpire") ? kMillisecond : kSecond);
+  const std::int64_t passed = NamesADate(words[0]) ? scope.date / UnitOf(words[0]) : 0;
+  if (IntegerOf(words[2]).value_or(passed + 1) > passed) {
+    const auto ttl = ParseTime(words[0], words[2], scope);
     if (!ttl.has_value()) return ttl.error();
     request.verb = Verb::kKeep;
     request.ttl = *ttl;
   }
-  return WithKeys(std::move(request), words.subspan(1, 1), database);
+  return WithKeys(std::move(request), words.subspan(1, 1), scope.database);
 }
 
-Parsed ParseDelete(Words words, std::int64_t database) {
-  return WithKeys({Verb::kFree, Wording::kFreedCount, Evidence::kConnection}, words.subspan(1),
-                  database);
+// GETEX key [PX ms | ... | PERSIST]
+Parsed ParseGetAndExpire(Words words, const Scope& scope) {
+  LockRequest request{Verb::kKeep, Wording::kValueIfDone, Evidence::kConnection};
+  if (words.size() == 2) {
+    request = {};
+  } else if (words.size() == 4 && IsTimeOption(words[2])) {
+    const auto ttl = ParseTime(words[2], words[3], scope);
+    if (!ttl.has_value()) return ttl.error();
+    request.ttl = *ttl;
+  } else if (words.size() != 3 || !IsWord(words[2], "persist")) {
+    return Wrong("syntax error");
+  }
+  return WithKeys(std::move(request), words.subspan(1, 1), scope.database);
+}
+
+template <Wording kWording>
+Parsed ParseDelete(Words words, const Scope& scope) {
+  return WithKeys({Verb::kFree, kWording, Evidence::kConnection}, words.subspan(1), scope.database);
 }
 
 // COMMAND key ... value
 template <Verb kVerb, Wording kWording>
-Parsed ParseKeyAndValue(Words words, std::int64_t database) {
+Parsed ParseKeyAndValue(Words words, const Scope& scope) {
   return WithKeys({.verb = kVerb, .wording = kWording, .value = std::string(words.back())},
-                  words.subspan(1, 1), database);
+                  words.subspan(1, 1), scope.database);
 }
 
-Parsed ParseDelex(Words words, std::int64_t database) {
-  if (words.size() == 2) return ParseDelete(words, database);
+Parsed ParseDelex(Words words, const Scope& scope) {
+  if (words.size() == 2) return ParseDelete<Wording::kFreedCount>(words, scope);
   if (words.size() != 4 || !IsWord(words[2], "ifeq"))
     return Wrong("syntax error: the only option of DELEX is IFEQ here");
-  return ParseKeyAndValue<Verb::kFree, Wording::kOneOrZero>(words, database);
+  return ParseKeyAndValue<Verb::kFree, Wording::kOneOrZero>(words, scope);
 }
 
 template <Wording kWording>
-Parsed ParseLook(Words words, std::int64_t database) {
-  return WithKeys({Verb::kLook, kWording}, words.subspan(1), database);
+Parsed ParseLook(Words words, const Scope& scope) {
+  return WithKeys({Verb::kLook, kWording}, words.subspan(1), scope.database);
 }
 
-struct LockCommand {
-  std::string_view name;
-  std::size_t words_min;
-  std::size_t words_max;
-  Parsed (*parse)(Words, std::int64_t);
-};
-
-constexpr std::array<LockCommand, 13> kLockCommands{{
-    {"set", 3, kWordsMax, ParseSet},
-    {"setnx", 3, 3, ParseKeyAndValue<Verb::kTry, Wording::kOneOrZero>},
-    {"expire", 3, kWordsMax, ParseExpire},
-    {"pexpire", 3, kWordsMax, ParseExpire},
-    {"del", 2, kWordsMax, ParseDelete},
-    {"unlink", 2, kWordsMax, ParseDelete},
-    {"delex", 2, kWordsMax, ParseDelex},
-    {"delifeq", 3, 3, ParseKeyAndValue<Verb::kFree, Wording::kOneOrZero>},
-    {"get", 2, 2, ParseLook<Wording::kValue>},
-    {"exists", 2, kWordsMax, ParseLook<Wording::kExistingCount>},
-    {"ttl", 2, 2, ParseLook<Wording::kSecondsLeft>},
-    {"pttl", 2, 2, ParseLook<Wording::kMillisecondsLeft>},
-    {"fence", 3, 3, ParseKeyAndValue<Verb::kLook, Wording::kTokenOrNil>},
-}};
+constexpr KeyWords kOneKey = KeyWords::kFirst;
+constexpr auto kLockCommands = std::to_array<LockCommand>({
+    {{"set", 3, kWordsMax, kOneKey}, ParseSet},
+    {{"setnx", 3, 3, kOneKey}, ParseKeyAndValue<Verb::kTry, Wording::kOneOrZero>},
+    {{"msetnx", 3, kWordsMax, KeyWords::kEveryOther}, ParseSetAllIfFree},
+    {{"setex", 4, 4, kOneKey}, ParseSetWithTtl},
+    {{"psetex", 4, 4, kOneKey}, ParseSetWithTtl},
+    {{"getset", 3, 3, kOneKey}, ParseGetSet},
+    {{"expire", 3, kWordsMax, kOneKey}, ParseExpire},
+    {{"pexpire", 3, kWordsMax, kOneKey}, ParseExpire},
+    {{"expireat", 3, kWordsMax, kOneKey}, ParseExpire},
+    {{"pexpireat", 3, kWordsMax, kOneKey}, ParseExpire},
+    {{"getex", 2, kWordsMax, kOneKey}, ParseGetAndExpire},
+    {{"del", 2, kWordsMax, KeyWords::kAll}, ParseDelete<Wording::kFreedCount>},
+    {{"unlink", 2, kWordsMax, KeyWords::kAll}, ParseDelete<Wording::kFreedCount>},
+    {{"getdel", 2, 2, kOneKey}, ParseDelete<Wording::kValueIfDone>},
+    {{"delex", 2, kWordsMax, kOneKey}, ParseDelex},
+    {{"delifeq", 3, 3, kOneKey}, ParseKeyAndValue<Verb::kFree, Wording::kOneOrZero>},
+    {{"get", 2, 2, kOneKey}, ParseLook<Wording::kValue>},
+    {{"mget", 2, kWordsMax, KeyWords::kAll}, ParseLook<Wording::kValues>},
+    {{"exists", 2, kWordsMax, KeyWords::kAll}, ParseLook<Wording::kExistingCount>},
+    {{"type", 2, 2, kOneKey}, ParseLook<Wording::kType>},
+    {{"ttl", 2, 2, kOneKey}, ParseLook<Wording::kSecondsLeft>},
+    {{"pttl", 2, 2, kOneKey}, ParseLook<Wording::kMillisecondsLeft>},
+    {{"fence", 3, 3, kOneKey}, ParseKeyAndValue<Verb::kLook, Wording::kTokenOrNil>},
+});
 
 }  // namespace
 
-std::optional<paxos::Result<LockRequest>> ParseLockCommand(Words words, std::int64_t database) {
-  for (const LockCommand& command : kLockCommands) {
-    if (!IsWord(words.front(), command.name)) continue;
-    if (words.size() < command.words_min || words.size() > command.words_max)
-      return Parsed(WrongArity(command.name));
-    return command.parse(words, database);
+std::span<const LockCommand> LockCommands() { return kLockCommands; }
+
+std::optional<paxos::Result<LockRequest>> ParseLockCommand(Words words, const Scope& scope) {
+  for (const auto& [shape, parse] : kLockCommands) {
+    if (words.front().size() != shape.name.size() || !IsWord(words.front(), shape.name)) continue;
+    return shape.Fits(words) ? parse(words, scope) : WrongArity(shape.name);
   }
   return std::nullopt;
+}
+
+paxos::Result<std::string> NameOfKey(std::string_view key, std::int64_t database) {
+  if (database == 0 && IsOfAnotherDatabase(key))
+    return Wrong("keys that begin with redis-dbN/ belong to database N; use SELECT N");
+  std::string name = PrefixOfDatabase(database).append(key);
+  if (paxos::Status valid = ValidateName(name); !valid.ok()) return valid;
+  return name;
+}
+
+std::string PrefixOfDatabase(std::int64_t database) {
+  return database == 0 ? "" : std::string(kDatabasePrefix) + std::to_string(database) + '/';
+}
+
+std::optional<std::int64_t> DatabaseOf(std::string_view name) {
+  if (!IsOfAnotherDatabase(name)) return 0;
+  for (std::int64_t database = 1; database < kDatabases; ++database) {
+    if (name.starts_with(PrefixOfDatabase(database))) return database;
+  }
+  return std::nullopt;
+}
+
+paxos::Result<std::chrono::milliseconds> ParseEnd(std::string_view word,
+                                                  std::chrono::milliseconds unit,
+                                                  std::chrono::milliseconds now) {
+  const std::optional<std::int64_t> date = IntegerOf(word);
+  if (!date) return Wrong("value is not an integer or out of range");
+  if (*date <= 0 || *date > INT64_MAX / unit.count() || *date * unit - now > kLeaseTtlMax)
+    return Wrong("invalid expire time: it is a date at most 366 days ahead");
+  return std::max(*date * unit - now, kMillisecond);
 }
 
 paxos::Result<std::int64_t> ParseDatabase(std::string_view word) {
@@ -172,7 +270,9 @@ paxos::Result<std::chrono::milliseconds> ParseTtl(std::string_view word,
 }
 
 paxos::Result<LockRequest> WithKeys(LockRequest request, Words keys, std::int64_t database) {
-  if (keys.empty() || keys.size() > kClaimsMax) return Wrong("a command has 1 to 64 keys");
+  const bool may_have_many = request.wording == Wording::kValues;
+  if (keys.empty() || (keys.size() > kClaimsMax && !may_have_many))
+    return Wrong("a command has 1 to 64 keys");
   std::string_view longest = request.value;
   for (const std::string& value : request.values) {
     if (value.size() > longest.size()) longest = value;

@@ -6,20 +6,11 @@
 namespace lockservice::doors::redis {
 namespace {
 
-constexpr std::int64_t kHasNoTtl = -1;
-constexpr std::int64_t kHasNoKey = -2;
 // As Redis words the error with which a script says no.
 constexpr std::string_view kScriptSaysNo = "ERR ERROR";
-
-// [S01, S02] The deadline is the TTL (1 + rho) away, and a client may trust TTL (1 - rho).
-std::int64_t MillisecondsLeft(const LeaseView& view, paxos::LogTime now) {
-  if (view.is_free) return kHasNoKey;
-  if (!view.lease || !view.lease->deadline) return kHasNoTtl;
-  constexpr paxos::ClockDrift kDrift;
-  const paxos::Duration left = std::max(*view.lease->deadline - now, paxos::Duration{});
-  const paxos::Duration trusted = kDrift.Shorten(kDrift.Shorten(left));
-  return std::chrono::floor<std::chrono::milliseconds>(trusted).count();
-}
+constexpr std::string_view kIsNoCache =
+    "ERR Quorate keeps only locks, and is no cache. Without NX, this command only extends a lock "
+    "that is held with this very value";
 
 std::int64_t LeastLeft(const LockOutcome& outcome) {
   std::int64_t least = std::numeric_limits<std::int64_t>::max();
@@ -45,6 +36,12 @@ void WriteLook(RespWriter out, const Caller& caller, const LockRequest& request,
   // For a script that stands for an extension, which a broken lock does not get.
   const bool may_keep = holds_all && !first.is_broken && !(request.needs_ttl && left == kHasNoTtl);
   switch (request.wording) {
+    case Wording::kValues:
+      out.Array(outcome.views.size());
+      for (const LeaseView& view : outcome.views) WriteValue(out, view);
+      return;
+    case Wording::kType:
+      return out.Simple(first.is_free ? "none" : "string");
     case Wording::kExistingCount:
       return out.Integer(std::ranges::count(outcome.views, false, &LeaseView::is_free));
     case Wording::kSecondsLeft:
@@ -86,12 +83,26 @@ void WriteCountOrBusyKey(RespWriter out, const LockRequest& request, const LockO
   out.Bulk(KeyOfName(request.names.at(static_cast<std::size_t>(place))));
 }
 
+bool HasNote(const LeaseView& view, const std::string& note) {
+  return view.holder && view.holder->note == note;
+}
+
 // A client that held the key when it was read, and not when it was to be freed, has lost it.
 bool IsHeldByAnother(const LeaseView& view, const Caller& caller, const std::string& value) {
   return !view.is_free && !IsHeldWithValue(view, caller, value);
 }
 
 }  // namespace
+
+// [S01, S02] The deadline is the TTL (1 + rho) away, and a client may trust TTL (1 - rho).
+std::int64_t MillisecondsLeft(const LeaseView& view, paxos::LogTime now) {
+  if (view.is_free) return kHasNoKey;
+  if (!view.lease || !view.lease->deadline) return kHasNoTtl;
+  constexpr paxos::ClockDrift kDrift;
+  const paxos::Duration left = std::max(*view.lease->deadline - now, paxos::Duration{});
+  const paxos::Duration trusted = kDrift.Shorten(kDrift.Shorten(left));
+  return std::chrono::floor<std::chrono::milliseconds>(trusted).count();
+}
 
 bool IsOfTenant(const LeaseView& view, const Caller& caller) {
   return view.holder && view.lease && view.lease->tenant.door == caller.door &&
@@ -108,8 +119,28 @@ void WriteOutcome(RespWriter out, const Caller& caller, const LockRequest& reque
   if (!outcome.failure.ok() && outcome.freed > 0)
     return out.Error("ERR only some keys were freed for certain; the outcome is unknown");
   if (!outcome.failure.ok()) return WriteFailure(out, &caller, outcome.failure);
-  const bool yes = outcome.is_done;
+  // A look with one of these wordings stands for a SET that keeps the TTL.
+  const bool yes =
+      outcome.is_done || (request.verb == Verb::kLook &&
+                          IsHeldWithValue(outcome.views.front(), caller, request.value));
   switch (request.wording) {
+    case Wording::kOkOrNoCache:
+      return yes ? out.Ok() : out.Error(kIsNoCache);
+    case Wording::kValue:
+      // After SET with IFEQ and GET, the same value would say that it was extended.
+      if (yes || request.verb != Verb::kKeep || !HasNote(outcome.views.front(), request.value))
+        return WriteValue(out, outcome.views.front());
+      [[fallthrough]];
+    case Wording::kValueIfDone:
+      if (yes || outcome.views.front().is_free) return WriteValue(out, outcome.views.front());
+      return out.Error("ERR the lock is held with another value, or is broken, and stays as it is");
+    case Wording::kZeroOrOneOrTwo:
+      if (yes) return out.Integer(0);
+      return out.Integer(request.needs_ttl &&
+                                 IsHeldWithValue(outcome.views.front(), caller, request.value) &&
+                                 !outcome.views.front().is_broken
+                             ? 2
+                             : 1);
     case Wording::kOkOrNil:
       return yes ? out.Ok() : out.Nil();
     case Wording::kOneOrZero:

@@ -17,8 +17,14 @@ struct LockOutcome {
   std::size_t freed = 0;
   // One for each name. If the request is not done and no try, they are from linearizable reads.
   std::vector<LeaseView> views{};
-  paxos::LogTime log_time{};  // of the latest of these reads
+  paxos::LogTime log_time{};  // these two are of the latest of these reads
+  paxos::CommandIndex index{};
 };
+
+// As PTTL says it.
+inline constexpr std::int64_t kHasNoTtl = -1;
+inline constexpr std::int64_t kHasNoKey = -2;
+std::int64_t MillisecondsLeft(const LeaseView& view, paxos::LogTime now);
 
 // Values are public, so a hold of another door or user never counts.
 bool IsOfTenant(const LeaseView& view, const Caller& caller);

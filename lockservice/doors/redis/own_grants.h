@@ -4,8 +4,10 @@
 // call names: a lease that does not hold the name, or not with the value, changes nothing.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string_view>
 #include <unordered_map>
 #include <utility>
@@ -28,6 +30,20 @@ class OwnGrants {
   void Add(std::string_view name, std::string_view value, LeaseId lease) {
     if (newer_.size() == kRememberedMin) older_ = std::exchange(newer_, {});
     newer_[Hash(name)] = {lease, Hash(value)};
+    Note(lease);
+  }
+  // Of any grant.
+  void Note(LeaseId lease) { newest_ = std::max(newest_, FirstOfItsCommand(lease)); }
+  [[nodiscard]] LeaseId newest() const { return newest_; }
+
+  // A client that has hung up may have given up on its commands, and have renewed its lock or taken
+  // it anew through another server. So they shorten no lease, and reach only the leases up to the
+  // `newest` that the door knew of when they came, besides the connection's own.
+  void OnHangUp(std::optional<LeaseId> newest) { horizon_ = newest; }
+  [[nodiscard]] const std::optional<LeaseId>& horizon() const { return horizon_; }
+  [[nodiscard]] bool MayReach(LeaseId lease) const {
+    return !horizon_ || FirstOfItsCommand(lease) <= *horizon_ ||
+           FirstOfItsCommand(lease) == newest_;
   }
 
   // Null: there is none. The grant may have ended since.
@@ -50,6 +66,8 @@ class OwnGrants {
 
   Table newer_;
   Table older_;
+  LeaseId newest_{};
+  std::optional<LeaseId> horizon_{};
 };
 
 }  // namespace lockservice::doors::redis

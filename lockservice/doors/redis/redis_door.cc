@@ -9,7 +9,8 @@ namespace {
 
 class RedisReception final : public Reception {
  public:
-  explicit RedisReception(redis::Commons commons) : commons_(std::move(commons)) {}
+  RedisReception(const DoorContext& context, const RedisOptions& options)
+      : commons_(context, options) {}
 
   std::unique_ptr<DoorConnection> Receive(paxos::net::Stream& stream, std::int64_t id,
                                           std::function<void()> on_closed) override {
@@ -25,11 +26,11 @@ class RedisReception final : public Reception {
 paxos::Result<std::unique_ptr<OpenDoor>> OpenRedisDoor(const DoorContext& context,
                                                        const RedisOptions& options) {
   paxos::net::StreamPortOptions port = options.port;
+  port.stream.reads_to_the_end = true;
   port.when_full = "-ERR max number of clients reached\r\n";
   port.when_plain = "-ERR this port needs TLS; connect with rediss:// or redis-cli --tls\r\n";
   return OpenStreamDoor(context.platform, port, options.login_time_max,
-                        std::make_unique<RedisReception>(
-                            redis::Commons{context.gateway, context.warn, options.del_rule}));
+                        std::make_unique<RedisReception>(context, options));
 }
 
 }  // namespace lockservice::doors

@@ -1,11 +1,17 @@
 // The scripts of lock libraries: the SHA-1 of each text, that of its normal form, and what it does.
-// To add one, send it with EVAL: the error names both digests.
+// The script `script_rows` prints the rows for a new release.
 #include <array>
 
-#include "lockservice/doors/redis/scripts.h"
+#include "lockservice/doors/redis/client.h"
+#include "lockservice/doors/redis/redisson.h"
+#include "lockservice/doors/redis/semaphores.h"
+#include "lockservice/doors/redis/symfony.h"
 
 namespace lockservice::doors::redis {
 namespace {
+
+void AnswerNil(Client& client, const ScriptCall& /*call*/) { client.Out().Nil(); }
+void AnswerOne(Client& client, const ScriptCall& /*call*/) { client.Out().Integer(1); }
 
 // clang-format off
 constexpr auto kReleasedScripts = std::to_array<ReleasedScript>({
@@ -154,6 +160,53 @@ constexpr auto kReleasedScripts = std::to_array<ReleasedScript>({
      {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
     {"6484da7d58920897fdc22b7f9afd1a3d47524ea8", "34c2823b0ac9267730863082ba198cd6e8a3f50a",
      {Verb::kLook, Wording::kLeastLeftOrMinusThree, Argv::kValue}},
+    // python-redis-lock 4.0: unlock, extend, reset, reset all
+    {"90da91872223f85eb1376a17e3c4df21ace8c54b", "97219568872944dfaa0dc46511b4c9af1522dfc4",
+     {Verb::kFree, Wording::kZeroOrOneOrTwo, Argv::kValue, KeyCount::kFirstOfTwo}},
+    {"fed16109024d968d9496e4140fe1355bac05ebff", "21599c680296d6ccc4d542841298644592c0b7a1",
+     {Verb::kKeep, Wording::kZeroOrOneOrTwo, Argv::kValueSecondsIfTimed, KeyCount::kFirstOfTwo}},
+    {"afbc8014508f92e446b56567e8ba600e811c1bd5", "d129c51245cde4538c4b22eb61bff72ad6f79fb3",
+     Runs(redisson::ForceUnlockAny)},
+    {"b121d3548d693116c3851b63befe947e49f28c7c", "c53b33cbe3136bbb2742b3d39c82530b195631fb",
+     Runs(ResetAllLocks)},
+    // rueidislock 1.0: acquire for a time, acquire until a date, extend, release
+    {"fa3d1aaa7e4145457755016a3d5daf72fa7a11bf", "708fa4b0588d075ec5b009309b9d148b7dba2345",
+     {Verb::kTry, Wording::kOkOrNil, Argv::kValueTtl}},
+    {"3875d208d9e377969d2022550302cc83ad17b584", "49d7736d9629f9af76fd4a1e22f31916e0d1d257",
+     {Verb::kTry, Wording::kOkOrNil, Argv::kValueDate}},
+    {"852ba6ec6104340ced36643283c856d4698569e4", "279c4b16af4ba8c3e3f814369aaa9a41a5ceb3f8",
+     {Verb::kKeep, Wording::kOneOrZero, Argv::kValueDate}},
+    {"9eb62214c9af87ae5f9a9f12bb4520281c0d2ae1", "3979c30b7e7d8dfaffbdc0f1bd8f647aedaf023c",
+     {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
+    // redis-semaphore 5.8, Semaphore: acquire, refresh; MultiSemaphore: acquire, refresh, release
+    {"43ebdb49120d170e08af560cb4e46e36f8585936", "47bce31588167342bf44ce05df529ff9c0b496e9",
+     Runs(semaphores::AddMember)},
+    {"999a49a1d07671a8027165641001f5bad44608b3", "36c4e19e96ea736dff27a58bd1fc1209a6ac9f59",
+     Runs(semaphores::RefreshMember)},
+    {"10c1c2e05e7c48aa5824d227b8c51abcde87b18e", "c952e80a540d1d6dfbac3c57f1d9451b74c46d31",
+     Runs(semaphores::AddMembers)},
+    {"2327bcdc5edb5b8687f6d19b5e1f42b815ebddab", "7de4438b7d4bd82e0e621d0d0cdcb1361d71ae6f",
+     Runs(semaphores::RefreshMembers)},
+    {"0bd1010c98f1ddd70a6024fd374489a8ea3d2c12", "414a586a5ef72553fa7be312fd0bfb78d50291bf",
+     Runs(semaphores::RemoveMembers)},
+    // Symfony Lock 5.4: save, save for reading, put off, delete, exists, and the check for TIME
+    {"6fdee501a3714553b74c0d67687b921b90b05d18", "c4c01402eb9eb2da7d0aeabbdda2225bd9121e3d",
+     Runs(symfony::Save)},
+    {"b5745b5be27d9033eb5d3eb254df2faf502b88df", "53b776442e2b56753d42fe48b7303018a050695f",
+     Runs(symfony::SaveRead)},
+    {"63be12a3515941092212f15c08327d60916de9fa", "602ed47627c365eb0c8af4f2405c069e70b48ee1",
+     Runs(symfony::PutOffExpiration)},
+    {"a70f7f5087a0cb2c2c9ca50d1f64e234c2628f0c", "7406d50a4f9dc674c52594f55069ce187e86cbb3",
+     Runs(symfony::Delete)},
+    {"3b6bdbbe16f821f49177b16c7707f331f015a779", "015a5ae380aa4b3797f0740995f739f275c1dccd",
+     Runs(symfony::Exists)},
+    {"c481d49b4a48e48a9eeacd5d51655b5fcbb19925", "fa9884f95b74e1e95818efbab64d668df0056f3b",
+     Runs(AnswerOne)},
+    // Redisson asks by these whether keys may be of different slots
+    {"444506ed6079843ae4590ff6caf5f677dae3a35f", "c22f9474304786bf66ecce7ad27757f8991bd42e",
+     Runs(AnswerNil)},
+    {"e0e1f9fabfc9d4800c877a703b823ac0578ff8db", "90a2482bf05c35264ba010507ec8f88c2dd96f87",
+     Runs(AnswerOne)},
 });
 // clang-format on
 

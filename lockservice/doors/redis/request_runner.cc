@@ -5,16 +5,6 @@
 #include "lockservice/doors/leasing/new_ttl.h"
 
 namespace lockservice::doors::redis {
-namespace {
-
-// [U1] If so, all servers know the actions of kRenewalsLevel.
-bool IsOfRenewalsLevel(const LeaseView& view) {
-  return view.lease && view.lease->renewed != paxos::CommandIndex{};
-}
-
-bool HasDeadline(const LeaseView& view) { return view.lease && view.lease->deadline; }
-
-}  // namespace
 
 paxos::Status RequestRunner::Start(const Caller& caller, LockRequest request) {
   caller_ = &caller;
@@ -29,7 +19,7 @@ paxos::Status RequestRunner::Start(const Caller& caller, LockRequest request) {
   verdict_.reset();
 
   paxos::Status fit;
-  if (request_.verb != Verb::kLook && !PlanFromOwnGrant()) {
+  if (request_.verb != Verb::kLook && !planner().PlanFromOwnGrant(calls_)) {
     fit = Peek();
     if (fit.ok()) Plan();
     if (fit.ok() && (calls_.empty() || request_.verb == Verb::kTryEach)) fit = Permit();
@@ -44,17 +34,16 @@ paxos::Status RequestRunner::Start(const Caller& caller, LockRequest request) {
   return fit;
 }
 
-// ---- finding out ----------------------------------------------------------------------------
-
-// A follower hears of a grant later than its client does, so its state would say "not held".
-bool RequestRunner::PlanFromOwnGrant() {
-  const bool is_by_value = request_.evidence == Evidence::kValue;
-  if (request_.names.size() != 1 || (is_by_value && !frees())) return false;
-  const OwnGrants::Grant* grant = grants_.Find(request_.names.front());
-  if (grant == nullptr || (is_by_value && !grant->MayHave(request_.value))) return false;
-  PlanOnLease(request_.names, grant->lease);
-  return true;
+// That read may still be under way, and would take a later renewal for an earlier one.
+void RequestRunner::OnHangUp() {
+  if (!shortening_) return;
+  pending_.clear();
+  shortening_->seen = paxos::LogTime{};
+  calls_.emplace_back(*std::move(shortening_));
+  CallNext();
 }
+
+// ---- finding out ----------------------------------------------------------------------------
 
 paxos::Status RequestRunner::Peek() {
   for (std::size_t place = 0; place < request_.names.size(); ++place) {
@@ -94,170 +83,38 @@ void RequestRunner::OnRead(std::size_t place, paxos::Result<ReadResult> result) 
     std::string(view->holder->note, 0, request_.value.size() + 1).swap(view->holder->note);
   outcome_.views[place] = std::move(*view);
   outcome_.log_time = std::max(outcome_.log_time, result->log_time);
+  outcome_.index = std::max(outcome_.index, result->index);
   if (--reads_left_ > 0) return;
   // Whether this connection took an earlier grant of a key. Only a DEL forgets that.
   bool is_late = false;
   for (std::size_t each = 0; each < request_.names.size(); ++each) {
-    if (IsOwnGrant(each) || grants_.Find(request_.names[each]) == nullptr) continue;
+    if (planner().IsOwnGrant(each) || grants_.Find(request_.names[each]) == nullptr) continue;
     is_late = true;
-    if (frees() && request_.evidence == Evidence::kConnection) grants_.Remove(request_.names[each]);
+    if (request_.frees() && request_.evidence == Evidence::kConnection)
+      grants_.Remove(request_.names[each]);
   }
-  if (const std::optional<std::string> why = WhyRefused()) {
+  if (const std::optional<std::string> why = planner().WhyRefused()) {
     // Lock libraries swallow the error.
     options_.warn("a Redis client's DEL or EXPIRE was refused: " + *why);
-    if (!is_late) PlanContests();  // otherwise the holder is another, and may be late too
+    if (!is_late)
+      planner().PlanContests(calls_);  // otherwise the holder is another, and may be late too
     return FinishAfterCalls(Wrong(*why));
   }
-  const LeaseView& first = outcome_.views.front();
-  if (removes_ttl() && IsHeld(0) && HasDeadline(first) && !IsOfRenewalsLevel(first))
-    return Finish(
-        Wrong("a TTL can be removed once all servers are upgraded and the lock was "
-              "extended since"));
+  if (paxos::Status possible = planner().CheckLevel(); !possible.ok())
+    return Finish(std::move(possible));
   Plan();
-  const bool is_try = takes() || request_.verb == Verb::kTryOrKeep;
+  const bool is_try = request_.takes() || request_.verb == Verb::kTryOrKeep;
   if (is_try && calls_.empty() && !has_tried_) gateway_.CountBusy(caller_->door);
   calls_.empty() ? Finish() : CallNext();
 }
 
-// ---- deciding -------------------------------------------------------------------------------
+Planner RequestRunner::planner() const {
+  return {request_, outcome_, *caller_, grants_, options_.del_rule, has_read_};
+}
 
-// Adds the calls that would succeed, going by the views.
 void RequestRunner::Plan() {
-  if (request_.verb == Verb::kLook) return;
-  const bool may_take = takes() || request_.verb == Verb::kTryOrKeep;
-  if (may_take && std::ranges::all_of(outcome_.views, &LeaseView::is_free)) return PlanTry();
-  if (!takes()) PlanForHeld();
-}
-
-void RequestRunner::PlanTry() {
-  has_tried_ = true;
-  // A grant has one note. The calls are made from the back.
-  for (std::size_t place = request_.values.size(); place-- > 0;) {
-    Take one{.queueing = Queueing::kTry, .note = request_.values[place]};
-    one.claims.push_back({request_.names[place]});
-    calls_.emplace_back(OpenLease{request_.ttl, "", std::move(one)});
-  }
-  if (request_.verb == Verb::kTryEach) return;
-  Take take{.queueing = Queueing::kTry, .note = request_.value};
-  for (const std::string& name : request_.names) take.claims.push_back({name});
-  calls_.emplace_back(OpenLease{request_.ttl, "", std::move(take)});
-}
-
-// A refused DEL leaves all its keys to expire. Without this, their next grants would be disputed,
-// and so on for ever.
-void RequestRunner::PlanContests() {
-  if (!frees() || options_.del_rule != DelRule::kUser) return;
-  for (const LeaseView& view : outcome_.views) {
-    if (view.lease && IsOfTenant(view, *caller_) && IsOfRenewalsLevel(view))
-      calls_.emplace_back(ContestLease{{view.lease->id}});
-  }
-}
-
-void RequestRunner::PlanForHeld() {
-  std::vector<std::string> names;
-  std::vector<LeaseId> leases;
-  for (std::size_t place = 0; place < request_.names.size(); ++place) {
-    if (!IsHeld(place)) continue;
-    names.push_back(request_.names[place]);
-    leases.push_back(outcome_.views[place].lease->id);
-  }
-  const bool some_will_do = request_.verb == Verb::kFree && has_read_ && !names.empty();
-  if (names.size() < request_.names.size() && !some_will_do) return;
-  if (std::ranges::count(leases, leases.front()) == std::ssize(leases))
-    return PlanOnLease(std::move(names), leases.front());
-  if (request_.evidence == Evidence::kValue) return PlanOnLease(std::move(names), LeaseId{});
-  for (std::size_t i = 0; i < names.size(); ++i) PlanOnLease({names[i]}, leases[i]);
-}
-
-// A call names the lease, so that it cannot hit a later grant with the same value if it is delayed.
-// It names no token: that would also free, or shorten, the other keys of the grant.
-void RequestRunner::PlanOnLease(std::vector<std::string> names, LeaseId lease) {
-  Proof proof{.lease = lease};
-  if (request_.evidence == Evidence::kValue) proof.note = request_.value;
-  if (frees()) {
-    calls_.emplace_back(FreeHeld{std::move(names), std::move(proof)});
-    return;
-  }
-  KeepHeld keep{std::move(names), std::move(proof), request_.ttl, request_.adds};
-  const LeaseView& first = outcome_.views.front();
-  if (removes_ttl() && first.lease && IsOfRenewalsLevel(first)) {
-    calls_.emplace_back(RetimeHeld{std::move(keep), first.lease->renewed});
-    return;
-  }
-  if (removes_ttl()) keep.ttl.reset();  // a linearizable read has shown that it has none
-  // The holder may set a later deadline before this call is applied.
-  if (request_.evidence == Evidence::kConnection && IsDisputed(0))
-    keep.seen = outcome_.views[0].lease->deadline ? leasing::kNeverShortens : paxos::LogTime{};
-  calls_.emplace_back(std::move(keep));
-  // This call is made first, and the other one fails without it.
-  if (first.holder && GetsNewValue(first)) {
-    calls_.emplace_back(RewriteHeld{request_.names.front(), first.holder->token,
-                                    first.holder->owner, request_.value,
-                                    Sequel::kValueEndsWithLease});
-  }
-}
-
-// By the client, and so that it can be kept or freed.
-bool RequestRunner::IsHeld(std::size_t place) const {
-  const LeaseView& view = outcome_.views[place];
-  if (!IsOfTenant(view, *caller_)) return false;
-  if (!frees() && (view.is_broken || (request_.needs_ttl && !view.lease->deadline))) return false;
-  if (removes_ttl() && !has_read_ && !IsOfRenewalsLevel(view)) return false;
-  if (request_.evidence != Evidence::kValue && IsOwnGrant(place)) return true;
-  if (request_.evidence == Evidence::kConnection) return MayActWithoutValue(place);
-  return view.holder->note == request_.value || GetsNewValue(view);
-}
-
-// A rewrite does not compare the note, so this server's state will not do.
-bool RequestRunner::GetsNewValue(const LeaseView& view) const {
-  return request_.token_bytes > 0 && has_read_ && IsOfRenewalsLevel(view) && view.holder &&
-         view.holder->note != request_.value &&
-         view.holder->note.starts_with(request_.value.substr(0, request_.token_bytes));
-}
-
-bool RequestRunner::IsOwnGrant(std::size_t place) const {
-  const LeaseView& view = outcome_.views[place];
-  const OwnGrants::Grant* grant = grants_.Find(request_.names[place]);
-  return grant != nullptr && view.lease && view.lease->id == grant->lease;
-}
-
-// The client may be the late holder of the grant before this one.
-bool RequestRunner::IsDisputed(std::size_t place) const {
-  const std::optional<LeaseFacts>& lease = outcome_.views[place].lease;
-  return options_.del_rule == DelRule::kUser && lease && !lease->is_undisputed &&
-         !IsOwnGrant(place);
-}
-
-// For a lock of the client's tenant.
-bool RequestRunner::MayActWithoutValue(std::size_t place) const {
-  if (options_.del_rule == DelRule::kOwn) return IsOwnGrant(place);
-  if (!IsDisputed(place)) return true;
-  if (!has_read_) return false;  // this server's state may not show the lock's TTL yet
-  const std::optional<paxos::LogTime>& deadline = outcome_.views[place].lease->deadline;
-  if (!deadline) return true;  // a refusal would leave it for ever
-  return !frees() && outcome_.log_time + paxos::ClockDrift{}.Lengthen(request_.ttl) >= *deadline;
-}
-
-// It names no key, since each different line is logged.
-std::optional<std::string> RequestRunner::WhyRefused() const {
-  if (request_.evidence != Evidence::kConnection) return std::nullopt;
-  for (std::size_t place = 0; place < request_.names.size(); ++place) {
-    const LeaseView& view = outcome_.views[place];
-    if (view.is_free) continue;
-    if (!IsOfTenant(view, *caller_)) {
-      return "this lock was not taken by this user through the Redis door, so no setting of "
-             "--redis-del allows this. Use lockctl break";
-    }
-    if (MayActWithoutValue(place)) continue;
-    const std::string why =
-        options_.del_rule == DelRule::kOwn
-            ? ", so it may be another client's (--redis-del own)"
-            : ", and the grant before it may have expired, so this client may be late "
-              "(--redis-del user)";
-    return "this lock was not taken on this connection" + why +
-           ". Name its value, as in DELEX key IFEQ value, or use lockctl break";
-  }
-  return std::nullopt;
+  planner().Plan(calls_);
+  has_tried_ = has_tried_ || (!calls_.empty() && std::holds_alternative<OpenLease>(calls_.back()));
 }
 
 // ---- calling --------------------------------------------------------------------------------
@@ -265,6 +122,8 @@ std::optional<std::string> RequestRunner::WhyRefused() const {
 void RequestRunner::CallNext() {
   LeaseCall call{.action = std::move(calls_.back())};
   calls_.pop_back();
+  shortening_.reset();
+  if (leasing::NeedsReadFirst(call)) shortening_ = std::get<KeepHeld>(call.action);
   const auto* freeing = std::get_if<FreeHeld>(&call.action);
   called_on_ = freeing != nullptr ? freeing->proof.lease : LeaseId{};
   pending_.push_back(
@@ -273,6 +132,7 @@ void RequestRunner::CallNext() {
 }
 
 void RequestRunner::OnReply(paxos::Result<OperationReply> reply) {
+  shortening_.reset();
   if (verdict_) {
     if (reply.has_value()) return FinishAfterCalls(*verdict_);
     if (taken_.empty()) return Finish(*verdict_);
@@ -281,7 +141,7 @@ void RequestRunner::OnReply(paxos::Result<OperationReply> reply) {
   if (request_.verb == Verb::kTryEach) return OnReplyForOneKey(reply);
   if (!reply.has_value()) return Finish(reply.error());
   freed_last_ = {};
-  if (!frees()) outcome_.is_done = false;  // the last call decides
+  if (!request_.frees()) outcome_.is_done = false;  // the last call decides
   if (const auto* leased = std::get_if<Leased>(&*reply)) Note(*leased);
   if (!calls_.empty()) return CallNext();
   const bool is_final = outcome_.is_done || has_read_ || request_.verb == Verb::kTry;
@@ -321,14 +181,14 @@ void RequestRunner::FinishAfterCalls(paxos::Status failure) {
 }
 
 void RequestRunner::Note(const Leased& leased) {
-  if (frees()) {
+  if (request_.frees()) {
     outcome_.freed += leased.count;
     freed_last_ = called_on_;
   }
-  outcome_.is_done = !frees() || outcome_.freed == request_.names.size();
+  outcome_.is_done = !request_.frees() || outcome_.freed == request_.names.size();
   for (const std::string& name : request_.names) {
     if (leased.taken) grants_.Add(name, request_.value, leased.lease);
-    if (frees() && outcome_.is_done) grants_.Remove(name);
+    if (request_.frees() && outcome_.is_done) grants_.Remove(name);
   }
 }
 

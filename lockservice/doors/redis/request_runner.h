@@ -21,56 +21,37 @@
 #include <vector>
 
 #include "lockservice/doors/gateway.h"
-#include "lockservice/doors/redis/del_rule.h"
-#include "lockservice/doors/redis/lock_request.h"
-#include "lockservice/doors/redis/outcome.h"
-#include "lockservice/doors/redis/own_grants.h"
+#include "lockservice/doors/redis/planner.h"
 
 namespace lockservice::doors::redis {
 
 class RequestRunner {
  public:
   struct Options {
-    DelRule del_rule = DelRule::kUser;
+    const DelRule& del_rule;                         // must outlive the runner
     std::function<void(const std::string&)> warn{};  // as in DoorContext
     // Never called from inside Start. It may call Start.
     std::function<void(const LockRequest&, const LockOutcome&)> on_outcome{};
   };
 
-  RequestRunner(Gateway& gateway, Options options)
-      : gateway_(gateway), options_(std::move(options)) {}
+  RequestRunner(Gateway& gateway, OwnGrants& grants, Options options)
+      : gateway_(gateway), grants_(grants), options_(std::move(options)) {}
 
-  // `caller` must stay as it is until the outcome. After an error there is no outcome.
+  // `caller` must stay as it is until the outcome. After an error there is no outcome. The request
+  // must not need one state.
   paxos::Status Start(const Caller& caller, LockRequest request);
+  // After OwnGrants::OnHangUp.
+  void OnHangUp();
   [[nodiscard]] bool is_busy() const { return caller_ != nullptr; }
 
  private:
-  bool PlanFromOwnGrant();
   paxos::Status Peek();
   [[nodiscard]] paxos::Status Permit();
   void Read();
   void OnRead(std::size_t place, paxos::Result<ReadResult> result);
 
+  [[nodiscard]] Planner planner() const;
   void Plan();
-  void PlanTry();
-  void PlanContests();
-  void PlanForHeld();
-  void PlanOnLease(std::vector<std::string> names, LeaseId lease);
-  [[nodiscard]] bool IsHeld(std::size_t place) const;
-  [[nodiscard]] bool GetsNewValue(const LeaseView& view) const;
-  [[nodiscard]] bool IsOwnGrant(std::size_t place) const;
-  [[nodiscard]] bool IsDisputed(std::size_t place) const;
-  [[nodiscard]] bool MayActWithoutValue(std::size_t place) const;
-  [[nodiscard]] std::optional<std::string> WhyRefused() const;
-  [[nodiscard]] bool takes() const {
-    return request_.verb == Verb::kTry || request_.verb == Verb::kTryEach;
-  }
-  [[nodiscard]] bool removes_ttl() const {
-    return request_.verb == Verb::kKeep && request_.ttl == kEndless;
-  }
-  [[nodiscard]] bool frees() const {
-    return request_.verb == Verb::kFree || request_.verb == Verb::kFreeAll;
-  }
 
   void CallNext();
   void OnReply(paxos::Result<OperationReply> reply);
@@ -81,8 +62,8 @@ class RequestRunner {
   void Finish(paxos::Status failure = {});
 
   Gateway& gateway_;
+  OwnGrants& grants_;
   Options options_;
-  OwnGrants grants_;
   LeaseId freed_last_{};  // this server's state may show it for a little longer
 
   const Caller* caller_ = nullptr;  // null: there is no request
@@ -90,10 +71,11 @@ class RequestRunner {
   LockOutcome outcome_;
   bool has_tried_ = false;  // so the gateway counts a denial
   bool has_read_ = false;
-  std::vector<LeaseAction> calls_;        // that are still to be made
-  LeaseId called_on_{};                   // the lease that the latest call names
-  std::vector<LeaseId> taken_;            // by kTryEach so far
-  paxos::Instant first_taken_at_{};       // of these
+  std::vector<LeaseAction> calls_;      // that are still to be made
+  std::optional<KeepHeld> shortening_;  // the latest call, if the gateway reads before it sends it
+  LeaseId called_on_{};                 // the lease that the latest call names
+  std::vector<LeaseId> taken_;          // by kTryEach so far
+  paxos::Instant first_taken_at_{};     // of these
   std::optional<paxos::Status> verdict_;  // of a request whose remaining calls only tidy up
   std::size_t reads_left_ = 0;
   std::vector<Pending> pending_;

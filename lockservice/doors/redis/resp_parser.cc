@@ -96,7 +96,7 @@ void RespParser::ReadInline(std::string_view& input) {
   for (std::string_view rest = line_; error_.empty();) {
     rest.remove_prefix(std::min(rest.find_first_not_of(kInlineSpaces), rest.size()));
     if (rest.empty()) return End();
-    if (ends_.size() == kWordsMax) error_ = "a command has at most 1024 words";
+    if (ends_.size() == kWordsMax) error_ = "a command has at most 4096 words";
     if (!TakeInlineWord(rest, bytes_)) error_ = "unbalanced quotes in request";
     ends_.push_back(bytes_.size());
   }
@@ -107,7 +107,7 @@ void RespParser::ReadCount(std::string_view& input) {
   if (!count) return;
   if (*count <= 0) return End();
   words_left_ = static_cast<std::size_t>(*count);
-  if (words_left_ > kWordsMax) error_ = "a command has at most 1024 words";
+  if (words_left_ > kWordsMax) error_ = "a command has at most 4096 words";
   part_ = Part::kLength;
 }
 

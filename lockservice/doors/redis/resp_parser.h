@@ -17,7 +17,7 @@
 
 namespace lockservice::doors::redis {
 
-inline constexpr std::size_t kWordsMax = 1024;
+inline constexpr std::size_t kWordsMax = 4096;  // a watchdog names each thread that reads
 inline constexpr std::size_t kCommandBytesMax = std::size_t{128} * 1024;  // of all its words
 inline constexpr std::size_t kInlineBytesMax = std::size_t{64} * 1024;
 
@@ -33,6 +33,8 @@ class RespParser {
 
   // After kCommand: at least one. They are alive until the next Feed.
   [[nodiscard]] Words words() const { return words_; }
+  // Of their bytes.
+  [[nodiscard]] std::size_t size() const { return bytes_.size(); }
   // After kError.
   [[nodiscard]] std::string_view error() const { return error_; }
 

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 
@@ -28,6 +29,9 @@ class RespWriter {
   }
   void Integer(std::int64_t number) { Head(':', number); }
   void Nil() { out_ += version_ == Resp::k2 ? "$-1\r\n" : "_\r\n"; }
+  void NilArray() { out_ += version_ == Resp::k2 ? "*-1\r\n" : "_\r\n"; }
+  // What another writer has written.
+  void Raw(std::string_view answers) { out_ += answers; }
   void Bulk(std::string_view bytes) {
     Head('$', bytes.size());
     out_.append(bytes).append("\r\n");
@@ -42,6 +46,12 @@ class RespWriter {
   // Their elements follow: those of a map as key, value, key, value.
   void Array(std::size_t size) { Head('*', size); }
   void Map(std::size_t size) { version_ == Resp::k2 ? Array(2 * size) : Head('%', size); }
+  // An array that answers no command.
+  void PushHead(std::size_t size) { Head(version_ == Resp::k2 ? '*' : '>', size); }
+  void Push(std::initializer_list<std::string_view> words) {
+    PushHead(words.size());
+    for (const std::string_view word : words) Bulk(word);
+  }
 
  private:
   template <class Number>

@@ -72,6 +72,8 @@ Places PlacesOf(Argv argv, int keys) {
       return {1, 0};
     case Argv::kValueTtl:
     case Argv::kValueSeconds:
+    case Argv::kValueSecondsIfTimed:
+    case Argv::kValueDate:
       return {2, 0, 1};
     case Argv::kValueTtlReplaces:
     case Argv::kValueTtlMayTake:
@@ -94,7 +96,7 @@ Places PlacesOf(Argv argv, int keys) {
 }
 
 paxos::Result<LockRequest> RequestOfScript(const Script& script, Words keys, Words argv,
-                                           std::int64_t database) {
+                                           const Scope& scope) {
   const Places places = PlacesOf(script.argv, static_cast<int>(keys.size()));
   const auto at = [argv](int place) { return argv[static_cast<std::size_t>(place)]; };
   if (std::ssize(argv) < places.count)
@@ -111,8 +113,11 @@ paxos::Result<LockRequest> RequestOfScript(const Script& script, Words keys, Wor
       request.wording = Wording::kOneIfHeld;
     }
   } else if (places.ttl >= 0) {
-    const std::chrono::milliseconds unit{script.argv == Argv::kValueSeconds ? 1000 : 1};
-    const auto ttl = ParseTtl(at(places.ttl), unit);
+    const bool has_seconds =
+        script.argv == Argv::kValueSeconds || script.argv == Argv::kValueSecondsIfTimed;
+    const auto ttl = script.argv == Argv::kValueDate
+                         ? ParseEnd(at(places.ttl), kMillisecond, scope.date)
+                         : ParseTtl(at(places.ttl), kMillisecond * (has_seconds ? 1000 : 1));
     if (!ttl.has_value()) return ttl.error();
     request.ttl = *ttl;
   }
@@ -121,10 +126,11 @@ paxos::Result<LockRequest> RequestOfScript(const Script& script, Words keys, Wor
     if (length > 0 && length <= std::ssize(request.value))
       request.token_bytes = static_cast<std::size_t>(length);
   }
-  request.needs_ttl = script.argv == Argv::kValueTtlReplaces;
-  request.adds = request.needs_ttl && argv[2] == "0";
+  request.needs_ttl =
+      script.argv == Argv::kValueTtlReplaces || script.argv == Argv::kValueSecondsIfTimed;
+  request.adds = script.argv == Argv::kValueTtlReplaces && argv[2] == "0";
   if (script.argv == Argv::kValueTtlMayTake && argv[2] != "yes") request.verb = Verb::kKeep;
-  if (places.database < 0) return WithKeys(std::move(request), keys, database);
+  if (places.database < 0) return WithKeys(std::move(request), keys, scope.database);
   const paxos::Result<std::int64_t> selected = ParseDatabase(at(places.database));
   if (!selected.has_value()) return selected.error();
   return WithKeys(std::move(request), keys, *selected);
@@ -135,9 +141,11 @@ paxos::Result<LockRequest> RequestOfScript(const Script& script, Words keys, Wor
 Scripts::Scripts() {
   AddIdioms(by_digest_);
   by_digest_.erase("");
-  for (const ReleasedScript& each : ReleasedScripts()) {
-    by_digest_.emplace(each.digest, each.script);
-    released_.emplace(each.sha1, each.script);
+  for (const auto scripts : {ReleasedScripts(), RedissonScripts()}) {
+    for (const ReleasedScript& each : scripts) {
+      by_digest_.emplace(each.digest, each.script);
+      released_.emplace(each.sha1, each.script);
+    }
   }
 }
 
@@ -171,17 +179,24 @@ std::string Scripts::WarningAbout(const std::string& sha1, std::string_view text
   return found != warnings_.end() ? found->second : "Redis clients sent further unknown scripts";
 }
 
-paxos::Result<LockRequest> ParseScriptCall(const Script& script, Words call,
-                                           std::int64_t database) {
+paxos::Result<ScriptCall> SplitScriptCall(Words call) {
   const std::optional<std::int64_t> count = IntegerOf(call.front());
   if (!count) return Wrong("value is not an integer or out of range");
   if (*count < 0) return Wrong("Number of keys can't be negative");
   const auto keys = static_cast<std::size_t>(*count);
   if (keys >= call.size()) return Wrong("Number of keys can't be greater than number of args");
-  if (script.keys == KeyCount::kOneAndArgv && keys > 0)
-    return RequestOfScript(script, call.subspan(1, 1), call.subspan(2), database);
-  if (script.keys != KeyCount::kMany && keys != 1) return Wrong("this script needs one key");
-  return RequestOfScript(script, call.subspan(1, keys), call.subspan(1 + keys), database);
+  return ScriptCall{call.subspan(1, keys), call.subspan(1 + keys)};
+}
+
+paxos::Result<LockRequest> ParseScriptCall(const Script& script, Words call, const Scope& scope) {
+  const paxos::Result<ScriptCall> split = SplitScriptCall(call);
+  if (!split.has_value()) return split.error();
+  Words keys = split->keys;
+  if (script.keys == KeyCount::kOneAndArgv && !keys.empty())
+    return RequestOfScript(script, keys.first(1), call.subspan(2), scope);
+  if (script.keys == KeyCount::kFirstOfTwo && keys.size() == 2) keys = keys.first(1);
+  if (script.keys != KeyCount::kMany && keys.size() != 1) return Wrong("this script needs one key");
+  return RequestOfScript(script, keys, split->argv, scope);
 }
 
 std::optional<std::string> Normalize(std::string_view text) {

@@ -20,11 +20,13 @@ enum class Argv : std::uint8_t {
   kValue,
   kValueTtl,  // a TTL (time to live) is in milliseconds
   kValueSeconds,
-  kValueTtlReplaces,  // "0" adds the TTL to what is left; a lock without a TTL is not kept
-  kValueTtlMayTake,   // anything but "yes" only keeps
-  kValueLengthTtl,    // how much of the value is compared; with several keys we compare all
-  kValueLeastTtl,     // the least time that must be left; we extend a lock with any time left
-  kValuesTtl,         // a value for each key
+  kValueSecondsIfTimed,  // a lock without a TTL is not kept
+  kValueDate,            // when it shall end, in milliseconds since 1970
+  kValueTtlReplaces,     // "0" adds the TTL to what is left; a lock without a TTL is not kept
+  kValueTtlMayTake,      // anything but "yes" only keeps
+  kValueLengthTtl,       // how much of the value is compared; with several keys we compare all
+  kValueLeastTtl,        // the least time that must be left; we extend a lock with any time left
+  kValuesTtl,            // a value for each key
   kTtlValue,
   kDatabaseValue,
   kDatabaseValueTtl,
@@ -34,19 +36,38 @@ enum class Argv : std::uint8_t {
 enum class KeyCount : std::uint8_t {
   kOne,
   kMany,
+  kFirstOfTwo,  // the second is for waiters, whom subscriptions.h wakes
   kOneAndArgv,  // the arguments are sent as further keys
 };
 
 // What a TTL of 0 or less means.
 enum class ZeroTtl : std::uint8_t { kIsWrong, kChangesNothing, kIsEndless };
 
-// What a script does.
+// KEYS and ARGV of one call.
+struct ScriptCall {
+  Words keys{};
+  Words argv{};
+  // They count from 1, as in Lua. Empty: there is none.
+  [[nodiscard]] std::string_view Key(std::size_t nth) const {
+    return nth <= keys.size() ? keys[nth - 1] : "";
+  }
+  [[nodiscard]] std::string_view Argument(std::size_t nth) const {
+    return nth <= argv.size() ? argv[nth - 1] : "";
+  }
+};
+
+class Client;
+// It answers the client, which is admitted, at once or by its steps (steps.h).
+using Procedure = void (*)(Client&, const ScriptCall&);
+
+// What a script does: a LockRequest, unless it has a procedure.
 struct Script {
   Verb verb = Verb::kLook;
   Wording wording = Wording::kValue;
   Argv argv = Argv::kNothing;
   KeyCount keys = KeyCount::kOne;
   ZeroTtl zero_ttl = ZeroTtl::kIsWrong;
+  Procedure procedure = nullptr;
   friend bool operator==(const Script&, const Script&) = default;
 };
 
@@ -56,6 +77,9 @@ struct ReleasedScript {
   Script script;
 };
 std::span<const ReleasedScript> ReleasedScripts();
+std::span<const ReleasedScript> RedissonScripts();
+
+constexpr Script Runs(Procedure procedure) { return {.procedure = procedure}; }
 
 // One for all connections of a door.
 class Scripts {
@@ -83,7 +107,8 @@ class Scripts {
 };
 
 // `call` is what follows the script in EVAL: the number of keys, the keys, the arguments.
-paxos::Result<LockRequest> ParseScriptCall(const Script& script, Words call, std::int64_t database);
+paxos::Result<ScriptCall> SplitScriptCall(Words call);
+paxos::Result<LockRequest> ParseScriptCall(const Script& script, Words call, const Scope& scope);
 
 // The tokens of a script with one space behind each: without comments and semicolons, with double
 // quotes, and with the names of commands and options in lower case. None: it has something that

@@ -100,6 +100,19 @@ inline void AddServing(CLI::App& run, ServeFlags& flags) {
       ->check(CLI::IsMember({"own", "user", "any"}))
       ->needs("--redis")
       ->capture_default_str();
+  run.add_option("--redis-master", flags.redis_master,
+                 "The name under which clients of Sentinel ask for the master")
+      ->needs("--redis")
+      ->capture_default_str();
+  run.add_option("--redis-announce", flags.redis_announce,
+                 "HOST:PORT that clients of Sentinel and of a cluster are told for this server's "
+                 "Redis port. Without it, they are told the address of --redis")
+      ->needs("--redis");
+  run.add_flag("--redis-flush", flags.redis_flush,
+               "For test servers: lets FLUSHDB and FLUSHALL free all locks that their user has "
+               "taken at the Redis port, and a plain SET take or steal one, while the holders "
+               "still believe in them")
+      ->needs("--redis");
   run.add_option("--zookeeper", flags.zookeeper,
                  "HOST:PORT to listen on for the clients of ZooKeeper, such as Curator and kazoo");
   run.add_option("--http", flags.http,

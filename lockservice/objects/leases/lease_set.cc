@@ -102,7 +102,8 @@ void LeaseSet::Readdress() {
       const auto [session, seq] = RemoveWait({late.session, late.seq});
       const OperationReply reply = AfterWait(late.session, std::move(late.outcome));
       late_.push_back({session, seq, paxos::Encode(reply)});
-    } else if (values_ == nullptr || !claims().OnOutcome(late)) {
+    } else if (!holders_.IsQueued(late.session) &&
+               (values_ == nullptr || !claims().OnOutcome(late))) {
       late_.push_back(detail::LateReplyOf(std::move(late)));
     }
   }
@@ -166,6 +167,7 @@ void LeaseSet::Expire() {
 void LeaseSet::End(const std::vector<LeaseId>& ended, Change how) {
   Readdress();
   for (const LeaseId id : ended) {
+    holders_.OnLeaseEnd(id);
     for (;;) {
       const auto wait = call_of_wait_.lower_bound({id, 0});
       if (wait == call_of_wait_.end() || wait->first.first != id) break;
@@ -183,6 +185,7 @@ void LeaseSet::Remove(LeaseId id, Change how) {
   if (how == Change::kExpired) LeaveMarks(lease->second);
   contested_.erase(id);
   resumes_.erase(id);
+  holders_.OnLeaseEnd(id);
   if (values_ != nullptr) claims().EndKeysOf(id);
   locks_.EndSession(id, how);
   if (lease->second.deadline) by_deadline_.erase({*lease->second.deadline, id});
@@ -309,6 +312,10 @@ bool LeaseSet::NeedsKeysLevel() const {
          });
 }
 
+bool LeaseSet::NeedsHoldersLevel() const {
+  return !holders_.empty() || (!leases_.empty() && leases_.rbegin()->first >= NthLease({}, 1));
+}
+
 const char* LeaseSet::LoadResumes(paxos::BinaryReader& reader) {
   reader.Read(resumes_);
   const auto is_of_a_lease = [this](const auto& each) { return IsAlive(each.first); };
@@ -325,6 +332,7 @@ void LeaseSet::CopyEndless(const LeaseSet& from) {
     if (values_ != nullptr && from.values_ != nullptr)
       claims().CopyKeys(from.values_->keys(), id, tokens);
   }
+  holders_.Copy(from.holders_);
 }
 
 // ---- actions --------------------------------------------------------------------------------
@@ -339,10 +347,8 @@ std::optional<OperationReply> LeaseSet::Apply(const paxos::CallContext& call,
 // ---- by the lease's id ----------------------------------------------------------------------
 
 std::optional<OperationReply> LeaseSet::Do(const Asking& asking, OpenLease& open) {
-  const std::size_t bytes = text_bytes_ + asking.tenant.user.size() + open.label.size();
-  if (leases_.size() >= options_.leases_max || bytes > options_.note_bytes_max)
-    return LockError::kTooManyLocks;
-  const LeaseId id{now_.index.value()};
+  if (!HasRoomFor(asking.tenant, open.label)) return LockError::kTooManyLocks;
+  const LeaseId id = NewId(asking.opened);
   std::optional<OperationReply> reply = Leased{{}, id};
   if (open.take)
     reply = TakeFor(asking.call, detail::RequestForLease(id, now_, *std::move(open.take)));
@@ -351,13 +357,27 @@ std::optional<OperationReply> LeaseSet::Do(const Asking& asking, OpenLease& open
     locks_.EndSession(id, Change::kReleased);  // it may have had reservations
     return reply;
   }
-  LeaseFacts& lease =
-      Add({id, asking.tenant, open.ttl, std::move(open.label), {}, open.take.has_value()});
-  if (leased == nullptr) return std::nullopt;
+  LeaseFacts lease{id, asking.tenant, open.ttl, std::move(open.label), {}, open.take.has_value()};
+  if (leased == nullptr) {
+    Add(std::move(lease));
+    return std::nullopt;
+  }
+  Begin(std::move(lease));
+  leased->ttl = open.ttl;
+  return reply;
+}
+
+bool LeaseSet::HasRoomFor(const Tenant& tenant, const std::string& label) const {
+  return leases_.size() < options_.leases_max &&
+         text_bytes_ + tenant.user.size() + label.size() <= options_.note_bytes_max;
+}
+
+// Adds a lease whose TTL begins with this command.
+void LeaseSet::Begin(LeaseFacts facts) {
+  LeaseFacts& lease = Add(std::move(facts));
   Prolong(lease, lease.ttl);
   if (lease.is_for_one_grant && UsesMarks(lease)) TakeOverMarks(lease);
-  leased->ttl = lease.ttl;
-  return reply;
+  if (lease.id != NewId(0)) locks_.origins().Add(lease.id, locks_.origins().Of(NewId(0)));
 }
 
 // [S32] The mark of a name passes to its next grant, and ends with that.
@@ -532,6 +552,52 @@ std::optional<LeaseSet::Found> LeaseSet::Find(const Tenant& tenant, const std::s
   const auto lease = leases_.find(holder.session);
   if (lease == leases_.end() || lease->second.tenant != tenant) return std::nullopt;
   return Found{&lease->second, *hold};
+}
+
+// ---- named holders, and several actions at once ---------------------------------------------
+
+std::optional<OperationReply> LeaseSet::Do(const Asking& asking, EnterHold& enter) {
+  if (values_ == nullptr) return LockError::kBadOperation;
+  return holders_.Enter(asking.tenant, enter);
+}
+
+std::optional<OperationReply> LeaseSet::Do(const Asking& asking, LeaveHold& leave) {
+  return holders_.Leave(asking.tenant, leave);
+}
+
+std::optional<OperationReply> LeaseSet::Do(const Asking& asking, DrawPermits& draw) {
+  if (values_ == nullptr) return LockError::kBadOperation;
+  const AddToValue subtraction{CounterOf(draw.name), -std::int64_t{draw.permits}};
+  const std::string& counter = subtraction.name;
+  if (values_->IsTiedToALock(counter) || locks_.Look(counter).FindExclusive())
+    return locks_.Deny(Denial::kWriteLocked, counter);
+  const std::optional<std::int64_t> left = values_->SumOf(subtraction);
+  if (!left) return locks_.Deny(Denial::kNotANumber, counter);
+  if (*left < 0) return locks_.Deny(Denial::kBusy, draw.name);
+  if (draw.permits > 0) values_->Write(asking.call.first, subtraction);
+  return Leased{};
+}
+
+// [S37]
+std::optional<OperationReply> LeaseSet::Do(const Asking& asking, ActTogether& together) {
+  for (const LockStanding& lock : together.expected) {
+    const std::size_t waiting = locks_.Look(lock.name).queue().size();
+    if (StandingOf(lock.name, Answer({lock.name}), waiting) != lock)
+      return locks_.Deny(Denial::kVersionDiffers, lock.name);
+  }
+  Leased all;
+  Asking next = asking;
+  for (ActTogether::Step& step : together.steps) {
+    const OperationReply reply = *std::visit([&](auto& each) { return Do(next, each); }, step);
+    const auto* leased = std::get_if<Leased>(&reply);
+    if (leased == nullptr) break;
+    ++all.count;
+    const bool opens = std::holds_alternative<OpenLease>(step);
+    if (opens && next.opened++ == 0) all.lease = leased->lease;
+    if ((opens || std::holds_alternative<RenewLease>(step)) && leased->ttl != kEndless)
+      all.ttl = all.ttl == kEndless ? leased->ttl : std::min(all.ttl, leased->ttl);
+  }
+  return all;
 }
 
 // ---- deadlines ------------------------------------------------------------------------------

@@ -13,6 +13,7 @@
 
 #include "lockservice/objects/keys/claims.h"
 #include "lockservice/objects/leases/expiry_marks.h"
+#include "lockservice/objects/leases/holder_set.h"
 #include "lockservice/objects/locks/lock_set.h"
 #include "lockservice/objects/value_store.h"
 
@@ -26,7 +27,7 @@ class LeaseSet {
       : LeaseSet(options, now, locks) {
     values_ = &values;
   }
-  // Without values, RewriteHeld and EditKeys are bad operations.
+  // Without values, RewriteHeld, EditKeys, EnterHold and DrawPermits are bad operations.
   LeaseSet(const LockTableOptions& options, const paxos::ApplyContext& now, LockSet& locks)
       : options_(options), now_(now), locks_(locks), marks_(options.expiry_marks_max) {}
 
@@ -53,6 +54,7 @@ class LeaseSet {
   [[nodiscard]] bool IsAlive(LeaseId lease) const { return leases_.contains(lease); }
   [[nodiscard]] std::size_t size() const { return leases_.size(); }
   [[nodiscard]] const std::map<LeaseId, LeaseFacts>& all() const { return leases_; }
+  [[nodiscard]] const detail::HolderSet& holders() const { return holders_; }
   // The waits that the session has begun for leases.
   [[nodiscard]] std::size_t WeightOf(paxos::SessionId session) const;
   [[nodiscard]] std::optional<paxos::LogTime> next_due() const;
@@ -71,16 +73,22 @@ class LeaseSet {
   [[nodiscard]] bool has_resumes() const { return !resumes_.empty(); }
   void SaveResumes(paxos::BinaryWriter& writer) const { writer.Write(resumes_); }
   const char* LoadResumes(paxos::BinaryReader& reader);
+  // What came with kHoldersLevel. It follows Load too.
+  [[nodiscard]] bool NeedsHoldersLevel() const;
+  const char* LoadHolders(paxos::BinaryReader& reader) { return holders_.Load(reader); }
   // S24: the endless leases of `from`, with their keys, and their holds under new tokens. It
   // follows ValueStore::CopyDurable.
   void CopyEndless(const LeaseSet& from);
 
  private:
+  friend class detail::HolderSet;
+
   // A call, or a lease and the index of the command that began its wait.
   using WaitKey = std::pair<paxos::SessionId, std::uint64_t>;
   struct Asking {
     WaitKey call{};
     const Tenant& tenant;
+    std::size_t opened = 0;  // leases, by this command so far
   };
   struct Found {
     LeaseFacts* lease = nullptr;
@@ -101,6 +109,15 @@ class LeaseSet {
   std::optional<OperationReply> Do(const Asking& asking, ContestLease& contest);
   std::optional<OperationReply> Do(const Asking& asking, EditKeys& edit);
   std::optional<OperationReply> Do(const Asking& asking, ResumeLease& resume);
+  std::optional<OperationReply> Do(const Asking& asking, EnterHold& enter);
+  std::optional<OperationReply> Do(const Asking& asking, LeaveHold& leave);
+  std::optional<OperationReply> Do(const Asking& asking, DrawPermits& draw);
+  std::optional<OperationReply> Do(const Asking& asking, ActTogether& together);
+  [[nodiscard]] LeaseId NewId(std::size_t nth) const {
+    return NthLease(LeaseId{now_.index.value()}, nth);
+  }
+  [[nodiscard]] bool HasRoomFor(const Tenant& tenant, const std::string& label) const;
+  void Begin(LeaseFacts facts);
   OperationReply Keep(const Asking& asking, const KeepHeld& keep,
                       std::optional<paxos::CommandIndex> as_of);
   void TakeOverMarks(LeaseFacts& lease);
@@ -135,6 +152,7 @@ class LeaseSet {
   std::map<LeaseId, LeaseFacts> leases_;
   std::map<WaitKey, WaitKey> call_of_wait_;
   detail::ExpiryMarks marks_;
+  detail::HolderSet holders_{options_, *this, locks_};
   std::set<LeaseId> contested_;               // since their last renewal
   std::map<LeaseId, std::uint32_t> resumes_;  // of those that have had any
 

@@ -65,6 +65,8 @@ class LockSet {
   void Rewrite(const std::string& name, LockState::HoldAt hold, OwnerId owner, std::string note) {
     store_->Rewrite(name, hold, owner, std::move(note));
   }
+  // As in LockStore.
+  void RaiseLimit(const std::string& name, std::uint32_t limit) { store_->RaiseLimit(name, limit); }
   // The hold must stand alone, and the session must be able to take it.
   void Move(const std::string& name, LockState::HoldAt hold, paxos::SessionId session) {
     store_->Move(name, hold, session);

@@ -106,6 +106,17 @@ void LockStore::Rewrite(const std::string& name, LockState::HoldAt hold, OwnerId
   Index(ref);
 }
 
+void LockStore::RaiseLimit(const std::string& name, std::uint32_t limit) {
+  const auto lock = locks_.find(name);
+  const std::vector<LockState::HoldAt> holds = lock->second.holds();
+  for (const LockState::HoldAt hold : holds) Unindex({lock, hold});
+  for (const LockState::HoldAt hold : holds) {
+    const HoldRef ref{lock, hold};
+    ref.Edit().more->limit = limit;
+    Index(ref);
+  }
+}
+
 void LockStore::Move(const std::string& name, LockState::HoldAt hold, paxos::SessionId session) {
   const HoldRef ref{locks_.find(name), hold};
   Record(ref, Change::kTakenOver);

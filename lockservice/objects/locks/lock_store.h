@@ -72,6 +72,8 @@ class LockStore {
   void SetState(HoldRef ref, HoldState state, paxos::LogTime until = {});
   void Regrant(HoldRef ref, const Holder& holder, HoldState state, const Terms& terms);
   void Rewrite(const std::string& name, LockState::HoldAt hold, OwnerId owner, std::string note);
+  // Of a lock whose holds all have permits, and that has no waiter.
+  void RaiseLimit(const std::string& name, std::uint32_t limit);
   // To another session, under the same token.
   void Move(const std::string& name, LockState::HoldAt hold, paxos::SessionId session);
   // Tells the watchers.

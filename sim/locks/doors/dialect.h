@@ -122,6 +122,8 @@ struct Dialect {
 };
 
 Dialect RedisDialect();
+Dialect MultiDialect();    // Redis' transactions, and the commands that are carried out as one
+Dialect HoldersDialect();  // Redisson and Symfony
 Dialect HttpDialect();
 Dialect EtcdDialect();
 Dialect GrpcDialect();
@@ -129,8 +131,8 @@ Dialect MutexDialect();  // the recipe of clientv3 and etcdctl
 Dialect ConsulDialect();
 
 inline std::vector<Dialect> AllDialects() {
-  return {RedisDialect(),  HttpDialect(), EtcdDialect(),
-          ConsulDialect(), GrpcDialect(), MutexDialect()};
+  return {RedisDialect(), HttpDialect(),  EtcdDialect(),  ConsulDialect(),
+          GrpcDialect(),  MutexDialect(), MultiDialect(), HoldersDialect()};
 }
 
 }  // namespace paxos::sim

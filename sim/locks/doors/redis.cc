@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "lockservice/doors/redis/redisson.h"
+#include "lockservice/doors/redis/symfony.h"
 #include "paxos/check.h"
 #include "sim/locks/doors/dialect.h"
 
@@ -78,7 +80,8 @@ Words CommandFor(DoorStep step, DoorAttempt& attempt) {
 
 std::string SayToRedis(DoorStep step, DoorAttempt& attempt, Random& random) {
   attempt.way = random.Below(kWays);
-  return RespOf(CommandFor(step, attempt)) + (IsPiped(attempt) ? RespOf({"COMMAND"}) : "");
+  return RespOf(CommandFor(step, attempt)) +
+         (IsPiped(attempt) ? RespOf({"SENTINEL", "REPLICAS", "mymaster"}) : "");
 }
 
 DoorAnswer UnderstandError(const DoorAttempt& attempt, std::string_view bytes) {
@@ -153,7 +156,147 @@ std::optional<DoorAnswer> HearFromRedis(DoorStep step, const DoorAttempt& attemp
   return UnderstandRedis(step, attempt, bytes);
 }
 
+// ---- transactions ---------------------------------------------------------------------------
+
+bool IsInMulti(const DoorAttempt& attempt) { return attempt.way >= 6 || attempt.names.size() > 1; }
+bool IsWatching(const DoorAttempt& attempt) { return attempt.way >= 12 && !attempt.is_blind; }
+
+// The simulated time of day stays 0, so a date is a TTL.
+std::string SayWithMulti(DoorStep step, DoorAttempt& attempt, Random& random) {
+  attempt.way = random.Below(kWays);
+  Words words = CommandFor(step, attempt);
+  const std::string& key = attempt.name();
+  const std::string ttl = std::to_string(attempt.ttl.count());
+  if (IsInMulti(attempt)) {
+    return (IsWatching(attempt) ? RespOf({"WATCH", key}) : "") + RespOf({"MULTI"}) + RespOf(words) +
+           RespOf({"EXEC"});
+  }
+  if (step == DoorStep::kTry) words = {"SET", key, attempt.note, "NX", "GET", "PXAT", ttl};
+  if (step == DoorStep::kLook) words = {"MGET", key};
+  if (step == DoorStep::kRetime)
+    words =
+        attempt.is_blind ? Words{"PEXPIREAT", key, ttl} : Words{"PSETEX", key, ttl, attempt.note};
+  if (step == DoorStep::kRelease && attempt.is_blind) words = {"GETDEL", key};
+  return RespOf(words);
+}
+
+bool IsTooEarly(std::string_view bytes) {
+  return bytes.find(lockservice::kNotUpgraded) != std::string_view::npos;
+}
+
+std::optional<DoorAnswer> HearWithMulti(DoorStep step, const DoorAttempt& attempt,
+                                        std::string_view bytes) {
+  if (IsInMulti(attempt)) {
+    constexpr std::string_view kQueued = "+OK\r\n+QUEUED\r\n";
+    const std::size_t at = bytes.find(kQueued);
+    if (at == std::string_view::npos || bytes.ends_with(kQueued)) return std::nullopt;
+    bytes.remove_prefix(at + kQueued.size());
+    if (bytes == "*-1\r\n") {
+      PAXOS_CHECK("DOOR", IsWatching(attempt), bytes);
+      return DoorAnswer{kRefused};
+    }
+  }
+  if (IsTooEarly(bytes)) return DoorAnswer{kRefused};
+  if (bytes.starts_with("*1\r\n")) bytes.remove_prefix(4);
+  if (!IsInMulti(attempt) && step != DoorStep::kLook) {
+    if (bytes.find("is no cache") != std::string_view::npos) return DoorAnswer{kLost};
+    if (bytes.starts_with('$') && step == DoorStep::kTry)
+      bytes = bytes == "$-1\r\n" ? "+OK\r\n" : "$-1\r\n";
+    if (bytes.starts_with('$') && step == DoorStep::kRelease)
+      bytes = bytes == "$-1\r\n" ? ":0\r\n" : ":1\r\n";
+  }
+  return UnderstandRedis(step, attempt, bytes);
+}
+
+// ---- named holders --------------------------------------------------------------------------
+
+enum class Library : std::uint8_t { kLock, kFencedLock, kWriteLock, kSymfony };
+
+Library LibraryOf(const DoorAttempt& attempt) {
+  return static_cast<Library>(attempt.note.empty() ? 0 : attempt.note.back() % 4);
+}
+
+std::string CallOf(lockservice::doors::redis::Procedure procedure, const Words& keys,
+                   const Words& argv) {
+  Words words{"EVALSHA", "", std::to_string(keys.size())};
+  for (const auto scripts : {lockservice::doors::redis::ReleasedScripts(),
+                             lockservice::doors::redis::RedissonScripts()}) {
+    for (const auto& each : scripts) {
+      if (each.script.procedure == procedure) words[1] = each.sha1;
+    }
+  }
+  words.insert(words.end(), keys.begin(), keys.end());
+  words.insert(words.end(), argv.begin(), argv.end());
+  return RespOf(words);
+}
+
+std::string SayAsHolder(DoorStep step, DoorAttempt& attempt, Random& random) {
+  namespace redisson = lockservice::doors::redis::redisson;
+  namespace symfony = lockservice::doors::redis::symfony;
+  attempt.way = random.Below(kWays);
+  const std::string& key = attempt.name();
+  const std::string ttl = std::to_string(attempt.ttl.count());
+  const Library library = LibraryOf(attempt);
+  const bool writes = library == Library::kWriteLock;
+  const std::string thread = attempt.note + (writes ? ":write" : "");
+  if (step == DoorStep::kLook || step == DoorStep::kAskTime)
+    return RespOf(CommandFor(step, attempt));
+  if (step == DoorStep::kMeddle) return CallOf(redisson::Renew, {key}, {ttl, "nobody"});
+  attempt.has_steps = true;
+  if (library == Library::kSymfony) {
+    if (step == DoorStep::kRelease) return CallOf(symfony::Delete, {key}, {thread});
+    return CallOf(step == DoorStep::kTry ? symfony::Save : symfony::PutOffExpiration, {key},
+                  {"0", thread, ttl});
+  }
+  if (step == DoorStep::kRetime) return CallOf(redisson::Renew, {key}, {ttl, thread});
+  if (step == DoorStep::kRelease) {
+    return CallOf(writes ? redisson::WriteUnlock : redisson::Unlock,
+                  {key, "channel", "redisson_unlock_latch:" + std::to_string(random.Next())},
+                  {"0", ttl, thread});
+  }
+  if (library == Library::kFencedLock) return CallOf(redisson::FencedLock, {key}, {ttl, thread});
+  return CallOf(writes ? redisson::WriteLock : redisson::Lock, {key}, {ttl, thread});
+}
+
+// A take that was sent again has entered twice, and one release then leaves the lock held. A
+// release that is sent again gets the first one's answer, so it shows nothing of the present.
+std::optional<DoorAnswer> HearAsHolder(DoorStep step, const DoorAttempt& attempt,
+                                       std::string_view bytes) {
+  if (IsTooEarly(bytes)) return DoorAnswer{kRefused};
+  if (bytes.starts_with('-') || (step != DoorStep::kTry && step != DoorStep::kRelease))
+    return UnderstandRedis(step, attempt, bytes);
+  if (step == DoorStep::kRelease)
+    return DoorAnswer{bytes == "$-1\r\n" ? kLost : bytes == ":0\r\n" ? kUnknown : kYes};
+  constexpr std::string_view kWithToken = "*2\r\n:-1\r\n:";
+  const bool has_token = bytes.starts_with(kWithToken);
+  const bool is_taken =
+      has_token || bytes == (LibraryOf(attempt) == Library::kSymfony ? ":1\r\n" : "$-1\r\n");
+  DoorAnswer answer = UnderstandTake(attempt, is_taken ? "+OK\r\n" : "$-1\r\n");
+  if (has_token)
+    answer.token = lockservice::Token{std::stoull(std::string(bytes.substr(kWithToken.size())))};
+  return answer;
+}
+
 }  // namespace
+
+Dialect MultiDialect() {
+  Dialect dialect = RedisDialect();
+  dialect.name = "multi";
+  dialect.say = SayWithMulti;
+  dialect.hear = HearWithMulti;
+  dialect.level = lockservice::kHoldersLevel;
+  return dialect;
+}
+
+Dialect HoldersDialect() {
+  using enum DoorStep;
+  return {.name = "holders",
+          .port = DoorPort::kRedis,
+          .steps = {kRetime, kRetime, kRetime, kAskTime, kLook, kMeddle},
+          .say = SayAsHolder,
+          .hear = HearAsHolder,
+          .level = lockservice::kHoldersLevel};
+}
 
 Dialect RedisDialect() {
   using enum DoorStep;

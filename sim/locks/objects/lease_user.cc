@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "sim/locks/objects/holder_operations.h"
 #include "sim/locks/objects/key_operations.h"
 
 namespace paxos::sim {
@@ -30,6 +31,8 @@ LeaseUser::Asking LeaseUser::Next() {
   Asking asking{.at = client_->Now(), .clock_epoch = client_->clock_epoch()};
   if (random_.Chance(1, 5)) {
     asking.call = operations_.Lease();
+  } else if (random_.Chance(1, 4)) {
+    asking.call = DrawHolderCall(random_, judge_.spec().locks(), operations_);
   } else if (leases_.empty() || (leases_.size() < kLeasesMax && random_.Chance(1, 5))) {
     asking.call = Open();
   } else {
@@ -97,6 +100,7 @@ lockservice::LeaseAction LeaseUser::KeepOrFree(LeaseId id, Known& lease) {
 
 void LeaseUser::OnCompletion(const Asking& asked, const lockservice::Completion& completion) {
   const lockservice::LeaseAction& action = asked.call.action;
+  if (NeedsHoldersLevel(asked.call)) return;  // only the doors' clients believe in what these take
   const auto* leased = std::get_if<lockservice::Leased>(&completion.result);
   const auto* error = std::get_if<lockservice::LockError>(&completion.result);
   const bool frees = std::holds_alternative<lockservice::FreeHeld>(action);

@@ -6,6 +6,8 @@
 #include <limits>
 #include <utility>
 
+#include "sim/locks/objects/holder_operations.h"
+
 namespace paxos::sim {
 
 using lockservice::Door;
@@ -267,6 +269,7 @@ std::optional<lockservice::RewriteHeld> ObjectOperations::Rewrite(
 }
 
 lockservice::LeaseCall ObjectOperations::Lease() {
+  if (In16(5)) return DrawHolderCall(random_, spec_, *this);
   const std::uint64_t dice = random_.Below(16);
   if (dice < 4) {
     return {Tenant(),

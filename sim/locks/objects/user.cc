@@ -108,7 +108,7 @@ void ObjectUser::UseLease() {
       random_.Chance(options_.key_eighths, 8) ? leases_.NextEdit() : leases_.Next();
   using Kind = ClientJudge::Asked::Kind;
   Do(asking.call, {.lease = asking},
-     {TakeOf(asking.call) == nullptr ? Kind::kOther : Kind::kAcquire, Timeout()});
+     {TakesSomething(asking.call) ? Kind::kAcquire : Kind::kOther, Timeout()});
 }
 
 void ObjectUser::Read() {

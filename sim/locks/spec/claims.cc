@@ -107,7 +107,10 @@ void ClaimSpec::Check() const {
     PAXOS_CHECK("INV-31", !is_own_claim || !is_held_up, key);
   }
   for (const LockSpec::Wait& wait : locks_.waits())
-    PAXOS_CHECK("INV-31", !wait.is_claim || WaitingKeyOf(wait.came.index) != nullptr, wait.take);
+    PAXOS_CHECK("INV-31",
+                !wait.is_claim || locks_.holders().IsQueued(wait.call.session) ||
+                    WaitingKeyOf(wait.came.index) != nullptr,
+                wait.take);
   for (const LockSpec::Hold& hold : locks_.holds()) {
     const auto is_its_key = [&](const auto& each) {
       return each.second.tie && each.second.token == hold.holder.token;

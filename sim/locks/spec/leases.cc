@@ -19,23 +19,57 @@ std::optional<LockSpec::Reply> LockSpec::Do(const Call& call, const lockservice:
 
 std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& tenant,
                                              const lockservice::OpenLease& open) {
-  std::size_t bytes = tenant.user.size() + open.label.size();
+  return Open(IdOfLease(0), call, tenant, open);
+}
+
+bool LockSpec::HasRoomForLease(const Tenant& tenant, const std::string& label) const {
+  std::size_t bytes = tenant.user.size() + label.size();
   for (const auto& [id, lease] : leases_) bytes += lease.tenant.user.size() + lease.label.size();
-  if (leases_.size() >= limits_.leases_max || bytes > limits_.note_bytes_max)
-    return LockError::kTooManyLocks;
-  const LeaseId id{now_.index.value()};
+  return leases_.size() < limits_.leases_max && bytes <= limits_.note_bytes_max;
+}
+
+std::optional<LockSpec::Reply> LockSpec::Open(LeaseId id, const Call& call, const Tenant& tenant,
+                                              const lockservice::OpenLease& open) {
+  if (!HasRoomForLease(tenant, open.label)) return LockError::kTooManyLocks;
   std::optional<Reply> reply = open.take ? TakeFor(id, call, *open.take) : Leased{{}, id};
   if (reply && !std::holds_alternative<Leased>(*reply)) return reply;
-  Lease& lease = leases_[id] = {id, tenant, open.ttl, open.label, {}, open.take.has_value()};
-  listener_.OnLease(lease, LeaseChange::kOpened, {});
-  if (reply) std::get<Leased>(*reply).ttl = Renew(lease, open.ttl);
-  if (reply && open.take && tenant.door == lockservice::Door::kRedis && KnowsRenewals()) {
-    std::size_t marks = 0;
-    for (const Claim& claim : AllClaimsOf(open.take->claims))
-      marks += std::erase(expired_at_redis_, claim.name);
-    lease.is_undisputed = marks == 0;
+  const Lease lease{id, tenant, open.ttl, open.label, {}, open.take.has_value()};
+  if (reply) {
+    BeginLease(lease);
+    std::get<Leased>(*reply).ttl = open.ttl;
+  } else {
+    listener_.OnLease(leases_[id] = lease, LeaseChange::kOpened, {});
   }
   return reply;
+}
+
+void LockSpec::BeginLease(const Lease& facts) {
+  Lease& lease = leases_[facts.id] = facts;
+  listener_.OnLease(lease, LeaseChange::kOpened, {});
+  Renew(lease, lease.ttl);
+  if (lease.is_for_one_grant && lease.tenant.door == lockservice::Door::kRedis && KnowsRenewals()) {
+    std::size_t marks = 0;
+    for (const Hold* hold : HoldsOf(lease.id))
+      marks += std::erase(expired_at_redis_, hold->claim.name);
+    lease.is_undisputed = marks == 0;
+  }
+  if (!origins_.contains(IdOfLease(0)) || lease.id == IdOfLease(0)) return;
+  const lockservice::Origin origin = OriginOf(IdOfLease(0));
+  std::size_t bytes = origin.text_bytes();
+  for (const auto& [session, each] : origins_)
+    bytes += NeedsOrigin(session) ? each.text_bytes() : 0;
+  if (!origin.empty() && bytes <= limits_.origin_bytes_max) origins_.emplace(lease.id, origin);
+}
+
+lockservice::LockStanding LockSpec::StandingOf(const std::string& name) const {
+  const lockservice::Holder oldest = OldestOn(name).value_or(lockservice::Holder{});
+  const bool is_lease = leases_.contains(oldest.session);
+  return {.name = name,
+          .token = oldest.token,
+          .renewed = is_lease ? leases_.at(oldest.session).renewed : CommandIndex{},
+          .is_broken = is_lease && IsRevoked(oldest.session),
+          .is_free = HoldsOn(name).empty() && QueueOf(name).empty(),
+          .is_awaited = !QueueOf(name).empty()};
 }
 
 std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
@@ -117,7 +151,8 @@ std::optional<lockservice::LockError> LockSpec::WhyNotFor(const Tenant& tenant, 
   if (!leases_.contains(id)) return LockError::kNotHeld;
   if (leases_.at(id).tenant != tenant) return LockError::kNotOwner;
   for (const Wait& wait : waits_) {
-    if (wait.call.session == id && leases_.at(id).is_for_one_grant) return LockError::kNotHeld;
+    if (wait.call.session == id && wait.is_of_lease() && leases_.at(id).is_for_one_grant)
+      return LockError::kNotHeld;
   }
   return std::nullopt;
 }
@@ -356,6 +391,7 @@ void LockSpec::WithdrawForLease(Call wait) {
 
 void LockSpec::EndLeases(const std::vector<LeaseId>& ended, LeaseChange why) {
   for (const LeaseId id : ended) {
+    holders_.OnLeaseEnd(id);
     std::map<Call, Call> askers;
     for (const Wait& wait : waits_) {
       if (wait.call.session == id && !wait.is_claim) askers[wait.call] = wait.asker;

@@ -34,8 +34,10 @@ std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
                                                const lockservice::Operation& operation) {
   const auto* of_lease = lockservice::detail::Find<lockservice::LeaseCall>(operation);
   const bool is_too_new =
-      of_lease != nullptr && !keys_.HasRevisions() &&
-      (of_lease->tenant.door > lockservice::Door::kConsul || of_lease->action.index() > 8);  // U1
+      of_lease != nullptr &&
+      ((now_.levels.machine < 6 && of_lease->action.index() > 10) ||
+       (!keys_.HasRevisions() && (of_lease->tenant.door > lockservice::Door::kConsul ||
+                                  of_lease->action.index() > 8)));  // U1
   const auto* traced = std::get_if<lockservice::Traced>(&operation);
   if (traced != nullptr && !is_too_new) return Do(call, *traced);
   const auto is_name = [](const std::string& name) {
@@ -356,7 +358,7 @@ void LockSpec::ResumeOwn(const std::string& name, const Owner& owner) {
 }
 
 void LockSpec::Tell(const Wait& wait, const std::optional<Reply>& reply) {
-  if (!reply) return;
+  if (!reply || holders_.IsQueued(wait.call.session)) return;
   if (wait.is_claim) return claims_.ConcludeLater(CommandIndex{wait.call.seq}, *reply);
   late_.push_back(wait.is_of_lease() ? Answer{wait.asker, AfterWaitOf(wait.call.session, *reply)}
                                      : Answer{wait.call, *AsAsked(wait, reply)});

@@ -5,7 +5,7 @@
 //
 // locks.cc grants, durable.cc takes over, ends.cc ends holds, looks.cc searches the lists,
 // transactions.cc has transactions, leases.cc has leases, and origins.cc origins. Events, keys,
-// claims and edits have classes of their own, in the headers of those names.
+// claims, edits and holders have classes of their own, in the headers of those names.
 #pragma once
 
 #include <chrono>
@@ -22,6 +22,7 @@
 #include "paxos/state_machine.h"
 #include "sim/locks/spec/claims.h"
 #include "sim/locks/spec/events.h"
+#include "sim/locks/spec/holders.h"
 #include "sim/locks/spec/keys.h"
 #include "sim/locks/spec/listener.h"
 
@@ -93,7 +94,7 @@ class LockSpec {
     bool upgrades = false;
     // If a lease waits, `call` is its id and the command's index, and this is whom to answer.
     Call asker{};
-    bool is_claim = false;  // of a key; nobody is answered
+    bool is_claim = false;  // of a key or a named holder; nobody is answered
     [[nodiscard]] bool is_of_lease() const { return asker != Call{}; }
     [[nodiscard]] Owner owner() const { return {call.session, take.owner}; }
     [[nodiscard]] const Claim& claim() const { return take.claims[at]; }
@@ -144,6 +145,8 @@ class LockSpec {
   [[nodiscard]] lockservice::Origin OriginOf(SessionId session) const;
 
   [[nodiscard]] const KeySpec& keys() const { return keys_; }
+  [[nodiscard]] const HolderSpec& holders() const { return holders_; }
+  [[nodiscard]] lockservice::LockStanding StandingOf(const std::string& name) const;
   [[nodiscard]] const EventSpec& events() const { return events_; }
   [[nodiscard]] CommandIndex index() const { return now_.index; }
   [[nodiscard]] LogTime log_time() const { return now_.log_time; }
@@ -163,6 +166,8 @@ class LockSpec {
   void SetNote(const Hold* hold, const std::string& note);
 
  private:
+  friend class HolderSpec;
+
   // ---- locks.cc, durable.cc and looks.cc
   [[nodiscard]] std::optional<Reply> WhyNot(const Wait& wait) const;
   [[nodiscard]] std::vector<const Hold*> OwnOn(const std::string& name, const Owner& owner) const;
@@ -247,6 +252,19 @@ class LockSpec {
                            const lockservice::ResumeLease& resume);
   std::optional<Reply> Act(const Call& call, const Tenant& tenant,
                            const lockservice::EditKeys& edit);
+  template <lockservice::detail::OneOf<lockservice::EnterHold, lockservice::LeaveHold,
+                                       lockservice::DrawPermits, lockservice::ActTogether>
+                OfHolders>
+  std::optional<Reply> Act(const Call& call, const Tenant& tenant, const OfHolders& action) {
+    return holders_.Act(call.session, tenant, action);
+  }
+  [[nodiscard]] LeaseId IdOfLease(std::size_t nth) const {
+    return LeaseId{now_.index.value() + (nth << 47)};
+  }
+  [[nodiscard]] bool HasRoomForLease(const Tenant& tenant, const std::string& label) const;
+  std::optional<Reply> Open(LeaseId id, const Call& call, const Tenant& tenant,
+                            const lockservice::OpenLease& open);
+  void BeginLease(const Lease& facts);
   std::optional<Reply> TakeFor(LeaseId lease, const Call& call, const lockservice::Take& take);
   Reply AfterWaitOf(LeaseId id, const Reply& reply);
   [[nodiscard]] std::optional<LockError> WhyNotFor(const Tenant& tenant, LeaseId id) const;
@@ -286,6 +304,7 @@ class LockSpec {
   EventSpec events_{limits_, listener_, now_};
   KeySpec keys_{limits_, listener_, now_, last_token_, events_};
   ClaimSpec claims_{*this, keys_, listener_};
+  HolderSpec holders_{*this};
   // ---- of this command
   std::size_t served_ = 0;
   std::set<std::string> left_by_;

@@ -24,6 +24,8 @@ class GatewayTest : public testing::Test {
  protected:
   using Reply = std::optional<paxos::Result<OperationReply>>;
 
+  static constexpr const char* kNowhere = "127.0.0.1:0";
+
   explicit GatewayTest(std::uint32_t level = kLockTableLevel)
       : storage_(std::make_shared<paxos::storage::MemoryDisk>(),
                  [this](std::function<void()> done) { runtime_.Post(std::move(done)); }),
@@ -40,6 +42,12 @@ class GatewayTest : public testing::Test {
     platform_.emplace(runtime_, ClientIdentity{.cluster = cluster});
     gateway_.emplace(*platform_, server_, access_,
                      ClientOptions{.endpoints = {ShortText(loop_.client_address())}});
+  }
+  // Nobody listens at the address that the log has for the server.
+  void StartNearGateway() {
+    gateway_.reset();
+    platform_.emplace(runtime_, ClientIdentity{}, &loop_.near_server());
+    gateway_.emplace(*platform_, server_, access_, ClientOptions{.endpoints = {kNowhere}});
   }
   void Await(const std::function<bool()>& condition) {
     EXPECT_TRUE(runtime_.RunUntil(condition, seconds{120}));
@@ -79,7 +87,7 @@ class GatewayTest : public testing::Test {
     options.replica.life = 1;
     options.replica.membership = paxos::Membership({kSelf});
     options.replica.levels.machine = level;
-    options.nodes = {{kSelf, {"n1", ""}}};
+    options.nodes = {{kSelf, {"n1", kNowhere}}};
     return options;
   }
 
@@ -92,6 +100,13 @@ class GatewayTest : public testing::Test {
   Access access_;
   std::optional<ClusterGateway> gateway_;
 };
+
+TEST_F(GatewayTest, ReachesItsOwnServerWithoutAConnection) {
+  StartNearGateway();
+  AwaitService();
+  EXPECT_TRUE(Hold("a").taken.has_value());
+  EXPECT_EQ(server_.DescribeNode().connections, 0U);
+}
 
 TEST_F(GatewayTest, RefusesAtOnceWhileNobodyLeads) {
   EXPECT_EQ(Call(Open("a", Queueing::kTry)).error().code(), ErrorCode::kUnavailable);

@@ -112,9 +112,18 @@ class TableGateway final : public Gateway, public Overview {
   [[nodiscard]] std::vector<LeaseId> PeekLeases(const Caller& caller) const override {
     return table.LeasesOf(caller.tenant());
   }
+  [[nodiscard]] std::vector<NamedHolder> PeekHolders(
+      const Caller& caller, const std::string& lock,
+      const std::string& note_prefix) const override {
+    return table.HoldersOf(caller.tenant(), lock, note_prefix);
+  }
   [[nodiscard]] KeyFeed feed() const override {
-    return {index_, table.last_token(), table.oldest_revision(), table.key_history(),
-            levels.machine >= kKeysLevel};
+    return {index_,
+            table.last_token(),
+            table.oldest_revision(),
+            table.key_history(),
+            levels.machine >= kKeysLevel,
+            levels.machine >= kHoldersLevel};
   }
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override {
     asked_[++last_id_] = {.awaited = index, .on_applied = std::move(on_applied)};

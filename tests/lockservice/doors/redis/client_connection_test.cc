@@ -56,9 +56,9 @@ TEST_F(RedisConnectionTest, NeverReadsTheBodyOfAnHttpRequest) {
   EXPECT_TRUE(IsFree("k"));
 }
 
-TEST_F(RedisConnectionTest, CarriesOutNoCommandOfATransaction) {
-  EXPECT_EQ(ann_.Ask("MULTI"), kOk);
-  EXPECT_EQ(CodeOf(ann_.Ask("SETNX k a")), "-ERR");
+TEST_F(RedisConnectionTest, CarriesOutNoCommandOfATransactionThatHasOneForACache) {
+  EXPECT_EQ(ann_.Ask("MULTI\r\nSETNX k a"), "+OK\r\n+QUEUED\r\n");
+  EXPECT_EQ(CodeOf(ann_.Ask("INCR n")), "-ERR");
   EXPECT_EQ(CodeOf(ann_.Ask("EXEC")), "-EXECABORT");
   EXPECT_EQ(ann_.Ask("MULTI\r\nDISCARD\r\nEXISTS k"), "+OK\r\n+OK\r\n:0\r\n");
 }

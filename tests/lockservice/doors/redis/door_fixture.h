@@ -42,6 +42,7 @@ class FollowerGateway final : public Gateway {
   Pending Call(const Caller& caller, Operation operation, std::optional<paxos::Duration> wait_max,
                OnReply on_reply) override {
     last_call = operation;
+    if (before_call) std::exchange(before_call, {})();
     return table_.Call(caller, std::move(operation), wait_max, std::move(on_reply));
   }
   Pending Read(const Caller& caller, Query query, OnRead on_read) override {
@@ -49,7 +50,7 @@ class FollowerGateway final : public Gateway {
   }
   paxos::Result<StaleResult> Peek(const Caller& caller, const Query& query) override {
     if (paxos::Status may = Permit(caller, Right::kRead, ""); !may.ok()) return may;
-    if (stale) return StaleResult{{*stale}};
+    if (stale && std::holds_alternative<DescribeLease>(query)) return StaleResult{{*stale}};
     return table_.Peek(caller, query);
   }
   paxos::Result<KeyPage> PeekKeys(const Caller& caller, const ReadKeys& read) override {
@@ -57,6 +58,11 @@ class FollowerGateway final : public Gateway {
   }
   [[nodiscard]] std::vector<LeaseId> PeekLeases(const Caller& caller) const override {
     return table_.PeekLeases(caller);
+  }
+  [[nodiscard]] std::vector<NamedHolder> PeekHolders(
+      const Caller& caller, const std::string& lock,
+      const std::string& note_prefix) const override {
+    return table_.PeekHolders(caller, lock, note_prefix);
   }
   [[nodiscard]] KeyFeed feed() const override { return table_.feed(); }
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override {
@@ -68,8 +74,9 @@ class FollowerGateway final : public Gateway {
   [[nodiscard]] bool is_cut_off() const override { return table_.is_cut_off(); }
 
   bool has_rules = false;
-  std::optional<LeaseView> stale{};  // what every Peek shows
+  std::optional<LeaseView> stale{};  // what every Peek at a lease shows
   Operation last_call{};
+  std::function<void()> before_call{};  // once
 
  private:
   static paxos::Status Forbidden() { return {paxos::ErrorCode::kNotPermitted, "no"}; }
@@ -85,10 +92,18 @@ class DoorFixture : public testing::Test {
   }
   [[nodiscard]] bool IsFree(const std::string& name) const { return ViewOf(name).is_free; }
 
+  void Advance(paxos::Duration by) {
+    platform_.Advance(by);
+    table_.Advance(by);
+  }
+
+  ManualPlatform platform_;
   TableGateway table_;
   FollowerGateway gateway_{table_};
   std::vector<std::string> warnings_;
-  Commons commons_{gateway_, [this](const std::string& line) { warnings_.push_back(line); }};
+  Commons commons_{
+      {platform_, gateway_, table_, [this](const std::string& line) { warnings_.push_back(line); }},
+      {}};
   FakeClient ann_{commons_, table_};
   FakeClient bob_{commons_, table_};
 };

@@ -7,16 +7,29 @@
 #include <vector>
 
 #include "lockservice/doors/redis/client_connection.h"
+#include "tests/lockservice/doors/manual_platform.h"
 #include "tests/lockservice/doors/memory_stream.h"
 #include "tests/lockservice/doors/table_gateway.h"
 
 namespace lockservice::doors::redis {
 
+// An inline EVALSHA of a script that has this procedure.
+inline std::string CallOf(Procedure procedure, const std::string& call) {
+  for (const auto scripts : {ReleasedScripts(), RedissonScripts()}) {
+    for (const ReleasedScript& each : scripts) {
+      if (each.script.procedure == procedure)
+        return "EVALSHA " + std::string(each.sha1) + " " + call;
+    }
+  }
+  return "";
+}
+
 class FakeClient {
  public:
   // `table` delivers what the gateway of `commons` is asked.
   FakeClient(Commons& commons, TableGateway& table)
-      : connection(commons, stream, 7, [] {}), table_(table) {}
+      : connection(commons, stream, 7 + std::ssize(commons.clients), [this] { is_gone = true; }),
+        table_(table) {}
 
   // Inline commands; returns their answers.
   std::string Ask(const std::string& lines) { return Send(lines + "\r\n"); }
@@ -40,6 +53,7 @@ class FakeClient {
     return answers;
   }
 
+  bool is_gone = false;  // its door would have destroyed it
   MemoryStream stream;
   ClientConnection connection;
 

@@ -83,7 +83,7 @@ TEST_F(RedisLocksTest, DelOfSeveralKeysFreesNoneIfOneIsAnothers) {
 }
 
 TEST_F(RedisLocksTest, DelFreesAnyLockOfThisDoorIfTheOperatorSaysSo) {
-  commons_.del_rule = DelRule::kAny;
+  commons_.options.del_rule = DelRule::kAny;
   FakeClient late(commons_, table_);
   late.Ask("SET k late NX PX 1000");
   table_.Advance(seconds{2});
@@ -94,7 +94,7 @@ TEST_F(RedisLocksTest, DelFreesAnyLockOfThisDoorIfTheOperatorSaysSo) {
 }
 
 TEST_F(RedisLocksTest, DelAndExpireActOnlyOnTheConnectionsLocksIfTheOperatorSaysSo) {
-  commons_.del_rule = DelRule::kOwn;
+  commons_.options.del_rule = DelRule::kOwn;
   FakeClient strict(commons_, table_);
   ann_.Ask("SETNX k a");
   strict.Ask("SETNX own b");
@@ -330,11 +330,11 @@ TEST_F(RedisLocksTest, ExtendsByAddingOrReplacingButNotWithoutATtl) {
 }
 
 TEST_F(RedisLocksTest, RefusesWhatIsNoLockOrTooLargeAndChangesNothing) {
-  for (const std::string& wrong : std::vector<std::string>{"SET k v",
-                                                           "SET k v PX 5",
+  for (const std::string& wrong : std::vector<std::string>{"SETEX k 0 v",
+                                                           "MSETNX k v l",
                                                            "SET k v XX",
                                                            "SET k v NX XX",
-                                                           "SET k v NX GET",
+                                                           "SET k v GET KEEPTTL",
                                                            "SET k v NX PX",
                                                            "SET k v NX PX 0",
                                                            "SET k v NX PX 1.5",

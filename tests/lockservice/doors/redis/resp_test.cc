@@ -61,7 +61,7 @@ TEST(RespParserTest, RefusesWhatBreaksTheFormat) {
 }
 
 TEST(RespParserTest, RefusesWhatIsTooLargeBeforeItComes) {
-  EXPECT_EQ(Parse("*1025\r\n"), "!a command has at most 1024 words");
+  EXPECT_EQ(Parse("*4097\r\n"), "!a command has at most 4096 words");
   EXPECT_EQ(Parse("*1\r\n$131073\r\n"), "!a command has at most 128 KiB");
   EXPECT_EQ(Parse("*2\r\n$1\r\na\r\n$131072\r\n"), "!a command has at most 128 KiB");
   EXPECT_EQ(Parse("*" + std::string(40, '0')), "!invalid multibulk length");
@@ -73,7 +73,7 @@ TEST(RespParserTest, BoundsTheWordsOfAnInlineCommand) {
   std::string line;
   while (line.size() < 2 * kWordsMax) line += "a ";
   EXPECT_EQ(Parse(line + "\n").size(), 2 * kWordsMax);
-  EXPECT_EQ(Parse(line + "a\n"), "!a command has at most 1024 words");
+  EXPECT_EQ(Parse(line + "a\n"), "!a command has at most 4096 words");
 }
 
 std::string WriteEachKind(Resp version) {

@@ -3,13 +3,13 @@
 #pragma once
 
 #include <deque>
-#include <list>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "lockservice/doors/zookeeper/connection.h"
+#include "tests/lockservice/doors/manual_platform.h"
 #include "tests/lockservice/doors/memory_stream.h"
 #include "tests/lockservice/doors/table_gateway.h"
 #include "tests/lockservice/doors/zookeeper/requests.h"
@@ -37,7 +37,7 @@ struct Greeting {
   std::string password{};
 };
 
-class DoorRig final : private Platform {
+class DoorRig final {
  public:
   static constexpr std::chrono::milliseconds kTimeout{12'000};
 
@@ -133,56 +133,15 @@ class DoorRig final : private Platform {
     gateway.Deliver();
   }
   // Only the door's clock moves.
-  void AdvanceWithoutAnswers(paxos::Duration by) {
-    now_ += by;
-    for (ManualAlarm* alarm : alarms_) {
-      if (alarm->when > now_) continue;
-      alarm->when = paxos::kNever;
-      std::exchange(alarm->function, {})();
-    }
-  }
+  void AdvanceWithoutAnswers(paxos::Duration by) { platform_.Advance(by); }
 
   TableGateway gateway;
   std::vector<std::string> warnings;
 
  private:
-  struct ManualAlarm final : Alarm {
-    explicit ManualAlarm(std::list<ManualAlarm*>& list) : all(list) { all.push_back(this); }
-    ManualAlarm(const ManualAlarm&) = delete;
-    ManualAlarm& operator=(const ManualAlarm&) = delete;
-    ~ManualAlarm() override { all.remove(this); }
-    void Set(paxos::Instant at, std::function<void()> then) override {
-      when = at;
-      function = std::move(then);
-    }
-    [[nodiscard]] bool is_set() const override { return when != paxos::kNever; }
-
-    std::list<ManualAlarm*>& all;
-    paxos::Instant when = paxos::kNever;
-    std::function<void()> function;
-  };
-
-  [[nodiscard]] paxos::Instant Now() const override { return now_; }
-  [[nodiscard]] std::time_t Date() const override { return 1'800'000'000; }
-  std::uint64_t Draw() override { return ++drawn_; }
-  std::unique_ptr<Alarm> MakeAlarm() override { return std::make_unique<ManualAlarm>(alarms_); }
-  void AddTurnHandler(paxos::net::TurnHandler& /*handler*/) override {}
-  void RemoveTurnHandler(paxos::net::TurnHandler& /*handler*/) override {}
-  std::unique_ptr<ClusterLink> Connect(const ClientOptions& /*options*/,
-                                       ClientEvents& /*events*/) override {
-    return nullptr;
-  }
-  paxos::Result<std::unique_ptr<paxos::net::StreamPort>> Listen(
-      const paxos::net::StreamPortOptions& /*options*/,
-      paxos::net::StreamPort::OnStream /*on_stream*/) override {
-    return paxos::Status(paxos::ErrorCode::kIo, "there are no ports");
-  }
-
-  paxos::Instant now_ = paxos::Instant{} + std::chrono::hours{1};
-  std::uint64_t drawn_ = 0;
-  std::list<ManualAlarm*> alarms_;
+  ManualPlatform platform_;
   Commons commons_{
-      {*this, gateway, gateway, [this](const std::string& line) { warnings.push_back(line); }}};
+      {platform_, gateway, gateway, [this](const std::string& line) { warnings.push_back(line); }}};
   std::deque<Client> clients_;
 };
 

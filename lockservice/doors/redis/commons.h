@@ -1,0 +1,33 @@
+// What the connections of one Redis door have in common.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "lockservice/doors/door.h"
+#include "lockservice/doors/redis/listing.h"
+#include "lockservice/doors/redis/scripts.h"
+#include "lockservice/doors/redis/topology.h"
+
+namespace lockservice::doors::redis {
+
+class Client;
+
+struct Commons {
+  Commons(DoorContext door_context, RedisOptions door_options)
+      : context(std::move(door_context)), options(std::move(door_options)) {}
+
+  const DoorContext context;
+  RedisOptions options;
+  Scripts scripts{};
+  Topology topology{context};
+  Cursors cursors{};
+  std::map<std::int64_t, const Client*> clients{};  // by id
+  LeaseId newest_lease{};     // that a client was granted; a follower may not have applied it yet
+  std::size_t lingering = 0;  // connections that are closed, and still carry out commands
+};
+
+}  // namespace lockservice::doors::redis

@@ -1,0 +1,70 @@
+#include "lockservice/server/near_ports.h"
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "lockservice/access/native_caller.h"
+
+namespace lockservice::detail {
+
+class NearPorts::OpenPort final : public Port {
+ public:
+  OpenPort(NearPorts& ports, ConnectionId id, Events& events)
+      : ports_(ports), id_(id), events_(events) {
+    if (ports.access_ != nullptr) caller_.emplace(*ports.access_, ports.credentials_);
+    ports.ports_.emplace(id, this);
+  }
+  ~OpenPort() override {
+    ports_.ports_.erase(id_);
+    ports_.server_.OnDisconnect(id_);
+  }
+
+  // The caller puts its mark on a new session, so no user can act in it at another server.
+  void Send(paxos::Instant now, Request request) override {
+    Server& server = ports_.server_;
+    if (!caller_) return server.OnRequest(now, id_, std::move(request));
+    const auto role = server.node().replica().IsLeading() ? NativeCaller::Role::kLeader
+                                                          : NativeCaller::Role::kFollower;
+    Clearance clearance = caller_->Clear(request, role);
+    server.OnRequest(now, id_, std::move(request), std::move(clearance));
+  }
+
+  void Deliver(paxos::Instant now, OutgoingResponse& response) {
+    if (caller_) caller_->Review(response);
+    if (auto* body = std::get_if<ResponseBody>(&response.body))
+      return events_.OnResponse(now, {response.id, std::move(*body)});
+    ports_.bytes_.clear();
+    response.AppendTo(&ports_.bytes_);
+    events_.OnResponse(now, *paxos::Decode<Response>(ports_.bytes_));
+  }
+
+  void SendAway() { events_.OnSentAway(); }
+
+ private:
+  NearPorts& ports_;
+  const ConnectionId id_;
+  Events& events_;
+  std::optional<NativeCaller> caller_;
+};
+
+std::unique_ptr<NearServer::Port> NearPorts::Connect(const std::string& endpoint, Events& events) {
+  const paxos::Replica& replica = server_.node().replica();
+  const paxos::Configuration known = replica.KnownMembers();
+  const paxos::MemberInfo* self = known.Find(replica.options().self);
+  if (self == nullptr || self->client_address != endpoint) return nullptr;
+  if (credentials_.certificate) credentials_.certificate->node = self->node;
+  last_id_ = last_id_.next();
+  return std::make_unique<OpenPort>(*this, last_id_, events);
+}
+
+void NearPorts::Deliver(paxos::Instant now, OutgoingResponse& response) {
+  const auto port = ports_.find(response.to);
+  if (port != ports_.end()) port->second->Deliver(now, response);
+}
+
+void NearPorts::SendAllAway() {
+  for (const auto& [id, port] : std::map(ports_)) port->SendAway();
+}
+
+}  // namespace lockservice::detail
