@@ -1,11 +1,11 @@
 // Closed-loop load on one Redis server: each client has a connection and one command under way.
 //
-//   redis_bench PORT put|lock|contend|get CLIENTS WARM_UP_S MEASURED_S [PREFIX_OF_LOCKS [CA]]
+//   redis_bench PORT put|lock|long|contend|get CLIENTS WARM_UP_S MEASURED_S [PREFIX_OF_LOCKS [CA]]
 //
 // With CA, the file of an authority, the connections have TLS.
 //
 // A lock is Redis' own recipe for a single server: SET with NX and a time to live, and a script
-// that deletes the key if it still holds the client's token.
+// that deletes the key if it still holds the client's token. With `long`, that has 64 KiB.
 #include <hiredis/hiredis.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -29,6 +29,8 @@ constexpr const char* kReleaseScript =
 // Whoever finds the lock taken asks again after this time: Redis has no queue for it.
 constexpr auto kAskAgainAfter = std::chrono::milliseconds(1);
 
+constexpr std::size_t kLongBytes = std::size_t{64} * 1024;
+
 // Null without a file.
 SSL_CTX* TlsTrusting(const char* authority) {
   if (authority == nullptr) return nullptr;
@@ -47,7 +49,8 @@ class Client {
       : workload_(workload),
         number_(number),
         lock_(prefix + (workload == "contend" ? "contended" : std::to_string(number))),
-        token_("token-" + std::to_string(number)),
+        token_(workload == "long" ? std::string(kLongBytes, 't')
+                                  : "token-" + std::to_string(number)),
         redis_(redisConnect("127.0.0.1", port)),
         tls_(tls != nullptr ? SSL_new(tls) : nullptr, SSL_free) {
     if (redis_ == nullptr || redis_->err != 0) Die("no connection");
@@ -138,7 +141,7 @@ class Client {
       asks_again_at_ = Clock::now() + kAskAgainAfter;
       return;
     }
-    const bool is_lock = workload_ == "lock" || workload_ == "contend";
+    const bool is_lock = workload_ != "put" && workload_ != "get";
     if (is_lock && !holds_ && reply.type == REDIS_REPLY_NIL) {
       asks_again_at_ = Clock::now() + kAskAgainAfter;
       return;

@@ -6,6 +6,7 @@ Needs the packages zookeeper, default-jre-headless and libzookeeper-mt-dev, and 
 that `build` makes.
 """
 
+import json
 import os
 import shutil
 import socket
@@ -16,6 +17,7 @@ import time
 import peerlib
 from cluster import free_port
 
+HEAT_STEP_S = 5
 JARS = "/usr/share/java/zookeeper.jar:/usr/share/java/*"
 COUNT = 3
 
@@ -80,12 +82,22 @@ class Ensemble:
         shutil.rmtree(self.folder, ignore_errors=True)
 
 
+def heat(load: list[str], least_s: float) -> None:
+    """Repeats a load of HEAT_STEP_S until the rate stops rising. A cold JVM shares the cores with its compiler,
+    and is many times slower."""
+    rates: list[float] = []
+    while len(rates) < max(least_s / HEAT_STEP_S, 3) or min(rates[-2:]) > 1.1 * max(rates[:-2]):
+        output = subprocess.run(load, check=True, capture_output=True, text=True).stdout
+        rates.append(json.loads(output.splitlines()[-1])["ops_per_s"])
+    print("ZooKeeper's rates while it warmed up:", *map(round, rates), file=sys.stderr)
+
+
 def main() -> None:
     parser = peerlib.parser_for(__doc__)
     parser.add_argument("--what", default="put,lock,contend,get")
     parser.add_argument("--conns", type=int, default=16, help="most connections")
-    parser.add_argument("--heat", type=float, default=5,
-                        help="seconds of load before all, for the compiler in the virtual machine")
+    parser.add_argument("--heat", type=float, default=30,
+                        help="least seconds of load before each workload, for Java's compiler")
     arguments = parser.parse_args()
     ensemble = Ensemble(arguments.dir)
     hosts = ",".join(ensemble.endpoints())
@@ -96,7 +108,10 @@ def main() -> None:
 
     try:
         ensemble.wait_until_ready()
-        subprocess.run(load("lock", 64, 0, arguments.heat), check=True, capture_output=True)
+        for workload in arguments.what.split(","):
+            # Puts would leave their nodes behind, and a lock's cycle begins with one.
+            clients = 8 if workload == "contend" else 64
+            heat(load("lock" if workload == "put" else workload, clients, 0, HEAT_STEP_S), arguments.heat)
         pids = [process.pid for process in ensemble.processes]
         for number in range(arguments.first_round, arguments.first_round + arguments.rounds):
             for workload in arguments.what.split(","):
