@@ -15,6 +15,7 @@ constexpr std::chrono::seconds kFirstWaitMin{1};
 
 constexpr std::size_t kWaitLanes = 4;
 constexpr std::size_t kBytesOfARequest = 1024;
+constexpr std::size_t kLongBytes = kBytesOfARequest + 4096;
 
 // About the memory that it takes until it is answered.
 std::size_t BytesOf(const Operation& operation) {
@@ -104,7 +105,10 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   if (std::holds_alternative<Transact>(operation) ||
       (call != nullptr && std::holds_alternative<EditKeys>(call->action)))
     asked.kind = Kind::kRead;
-  fit = CheckService(asked.kind, bytes);
+  // Long takes leave most of the room to releases, or nobody who is served would get to the end.
+  const bool is_long_take = asked.kind == Kind::kCall && asked.taking && bytes > kLongBytes;
+  const bool is_crowded = is_long_take && bytes_.front() > limits_.bytes_max / 8;
+  fit = CheckService(asked.kind, is_crowded ? limits_.bytes_max : bytes);
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
   asked.lane =
       asked.kind == Kind::kWait ? LaneForAWait() : &lanes_.at(asked.kind == Kind::kRead ? 1 : 0);
@@ -238,9 +242,10 @@ paxos::Status ClusterGateway::CheckService(Kind kind, std::size_t bytes) const {
   using paxos::ErrorCode;
   if (paxos::Status ready = CheckReady(); !ready.ok()) return ready;
   if (bytes_.at(static_cast<std::size_t>(kind)) + bytes > limits_.bytes_max)
-    return {ErrorCode::kOverloaded, "too many requests are pending at this server (at most " +
-                                        std::to_string(limits_.bytes_max >> 20) +
-                                        " MiB); try later"};
+    return {ErrorCode::kOverloaded,
+            "too many requests are pending at this server (at most " +
+                std::to_string(limits_.bytes_max >> 20) +
+                " MiB, and an eighth of that for takes with long notes); try later"};
   return paxos::Status::Ok();
 }
 

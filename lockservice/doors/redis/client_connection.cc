@@ -49,12 +49,18 @@ void ClientConnection::OnAnswered() {
 }
 
 // A command must be read in order to be refused. If long ones could come back at once, a few
-// thousand clients would leave the server no time for anything else. So they wait in the kernel.
+// thousand clients would leave the server no time for anything else. So they wait in the kernel,
+// and take no memory here.
 void ClientConnection::RestIfOverloaded() {
   constexpr std::size_t kLongBytes = 4096;
-  constexpr paxos::Duration kRestMin = std::chrono::milliseconds{500};
+  constexpr paxos::Duration kRestMin = std::chrono::seconds{1};
   constexpr paxos::Duration kRestMax = std::chrono::seconds{16};
-  if (!std::exchange(client_.was_overloaded, false) || parser_.size() < kLongBytes) {
+  const bool was_long = parser_.size() > kLongBytes;
+  if (was_long) {
+    parser_.Drop();
+    commands_.DropRequest();
+  }
+  if (!std::exchange(client_.was_overloaded, false) || !was_long) {
     rest_ = {};
     return;
   }

@@ -28,6 +28,8 @@ class Commands {
 
   // It answers at once, or is busy until it has. `words` must stay alive so long.
   void Execute(Words words);
+  // While it is not busy: gives the memory of the last request back.
+  void DropRequest() { runner_.DropRequest(); }
   // As in OwnGrants.
   void OnHangUp(LeaseId newest);
   [[nodiscard]] bool is_busy() const { return runner_.is_busy() || client_.steps.is_busy(); }

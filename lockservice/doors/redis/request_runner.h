@@ -40,6 +40,8 @@ class RequestRunner {
   // `caller` must stay as it is until the outcome. After an error there is no outcome. The request
   // must not need one state.
   paxos::Status Start(const Caller& caller, LockRequest request);
+  // While it is not busy.
+  void DropRequest() { static_cast<void>(std::exchange(request_, {})); }
   // After OwnGrants::OnHangUp.
   void OnHangUp();
   [[nodiscard]] bool is_busy() const { return caller_ != nullptr; }

@@ -35,6 +35,8 @@ class RespParser {
   [[nodiscard]] Words words() const { return words_; }
   // Of their bytes.
   [[nodiscard]] std::size_t size() const { return bytes_.size(); }
+  // Ends the life of the words, and gives their memory back.
+  void Drop() { Begin(); }
   // After kError.
   [[nodiscard]] std::string_view error() const { return error_; }
 

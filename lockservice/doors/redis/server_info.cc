@@ -73,11 +73,9 @@ void Time(Client& client) {
 
 void WaitForReplicas(Client& client, Words words) {
   RespWriter out = client.Out();
-  if (IsWord(words[0], "waitaof")) {
-    out.Array(2);
-    out.Integer(0);
-  }
-  out.Integer(0);
+  const Words asked = words.subspan(1, words.size() - 2);
+  if (asked.size() > 1) out.Array(asked.size());
+  for (const std::string_view count : asked) out.Integer(IntegerOf(count).value_or(0));
 }
 
 void Config(Client& client, Words words) {

@@ -11,8 +11,8 @@ void Ping(Client& client, Words words);
 void Info(Client& client);
 void Role(Client& client);
 void Time(Client& client);
-// WAIT and WAITAOF. A majority has every write that was answered, but INFO lists no replicas, and
-// Redisson compares the two.
+// WAIT and WAITAOF. No write that was answered is lost, so they say at once that as many have it as
+// were asked for. Redisson asks for those that it knows of, and wants neither more nor fewer.
 void WaitForReplicas(Client& client, Words words);
 // CONFIG GET, with which redis-benchmark begins.
 void Config(Client& client, Words words);

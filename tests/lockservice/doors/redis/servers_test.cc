@@ -61,6 +61,10 @@ TEST_F(RedisServersTest, ASubscriberHearsOfANewLeaderButNotOfAnElection) {
   EXPECT_TRUE(bob_.Receive().ends_with("mymaster 10.0.0.2 6379 10.0.0.3 6379\r\n"));
 }
 
+TEST_F(RedisServersTest, AsManyReplicasHaveAWriteAsAreAskedFor) {
+  EXPECT_EQ(ann_.Ask("WAIT 2 1000\r\nWAITAOF 0 0 0"), ":2\r\n*2\r\n:0\r\n:0\r\n");
+}
+
 TEST_F(RedisServersTest, ADatabaseListsItsOwnKeys) {
   ann_.Ask("SETNX a1 v\r\nSETNX b1 v");
   bob_.Ask("SELECT 3\r\nSETNX a2 v");
@@ -124,9 +128,10 @@ TEST_F(RedisServersTest, OnlyAClientWhoseLongCommandMetAnOverloadRests) {
   EXPECT_TRUE(ann_.stream.is_paused && !bob_.stream.is_paused);
   table_.failure = {};
   EXPECT_EQ(ann_.Ask("SETNX a v"), "");
-  Advance(500ms);
+  Advance(1s);
   EXPECT_EQ(ann_.Receive(), ":1\r\n");
   EXPECT_FALSE(ann_.stream.is_paused);
+  EXPECT_EQ(ann_.AskWords({"ECHO", "a"}), "$1\r\na\r\n");
 }
 
 }  // namespace
