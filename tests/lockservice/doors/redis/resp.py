@@ -37,7 +37,7 @@ class Client:
         kind, rest = line[:1], line[1:-2]
         if kind in ("+", "-"):
             return kind + rest
-        if kind == "_" or (kind, rest) == ("$", "-1"):
+        if kind == "_" or (kind in "$*" and rest == "-1"):
             return None
         if kind == ":":
             return int(rest)

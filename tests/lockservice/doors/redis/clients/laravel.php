@@ -1,5 +1,5 @@
 <?php
-// Laravel's RedisLock and PhpRedisLock, on php-redis. clients_test says what it does; a worker's number is the
+// Laravel's RedisLock and PhpRedisLock, on php-redis. touring.py says what it does; a worker's number is the
 // last argument.
 
 use Illuminate\Cache\PhpRedisLock;

@@ -1,4 +1,4 @@
-// What the clients in JavaScript have in common. clients_test says what they do.
+// What the clients in JavaScript have in common. touring.py says what they do.
 "use strict";
 const { writeSync } = require("node:fs");
 const { setTimeout: sleep } = require("node:timers/promises");
