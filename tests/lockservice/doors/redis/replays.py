@@ -1,4 +1,4 @@
-"""The calls of clients that cannot be installed here, with the answers that Redis 7.0 gives to them.
+"""The calls of clients that no test runs, with the answers that Redis 7.0 gives to them.
 
 A call is a line of words, in which the name of a script stands for EVALSHA and its SHA1."""
 
@@ -9,11 +9,7 @@ SCRIPTS = {
     "redlock-rb.unlock": "8e4905cee18e7c3188d10f2b8b170e403baed34f",
     "redlock-rb.pttl": "78d2ca48a6dc9ef6892059792a3a0c5237733d64",
     "spring.obtain": "175897a4e379e99e79a54937be09226f76cdcfe5",
-    "spring.renew": "879e0f7b8d83c3266d4e996627438c05dbda0b89",
-    "spring.unlink": "f0f9038aa2b6d6c3436c72d147573ea2a58f0ef2",
     "spring.delete": "356d97191f2b63031781ccc0e8e82f02e1995a90",
-    "shedlock.delete": "194f3902b2dd08557818d09fc2e7682d91480e53",
-    "shedlock.update": "67256370c2d1c87e2250898075542b1a7fa5b917",
     "redislock9.obtain": "80a1b5f2cfccec3b7119ba7721d2127682b691a7",
     "redislock9.refresh": "a7aba3bc5d6e99b3003da8b9d80a63b9f4092ecf",
     "redislock9.release": "cf0e94b2e9ffc7e04395cf88f7583fc309985910",
@@ -60,22 +56,8 @@ REPLAYS: dict[str, list[tuple[str, object]]] = {
         ("redlock-rb.pttl 1 k", ["a", Left(300000)]), ("redlock-rb.unlock 1 k a", 1),
         ("redlock-rb.unlock 1 k a", 0),
     ],
-    "Spring Integration": [
-        ("HELLO 3", HELLO),
-        ("spring.obtain 1 k a 300000", 1), ("spring.obtain 1 k b 300000", None),
-        ("spring.obtain 1 k a 600000", 1), ("PTTL k", Left(600000)), ("spring.renew 1 k b 900000", None),
-        ("spring.renew 1 k a 900000", 1), ("PTTL k", Left(900000)), ("spring.unlink 1 k b", None),
-        ("spring.unlink 1 k a", 1), ("spring.unlink 1 k a", None), ("spring.renew 1 k a 900000", None),
+    "Spring Integration, once UNLINK has failed": [
         ("spring.obtain 1 k b 300000", 1), ("spring.delete 1 k a", None), ("spring.delete 1 k b", 1),
-    ],
-    "ShedLock": [
-        ("SET k a NX PX 300000", OK), ("SET k b NX PX 300000", None), ("SET k a XX PX 600000", OK),
-        ("PTTL k", Left(600000)), ("DEL k", 1), ("DEL k", 0), ("SET k a XX PX 600000", None),
-    ],
-    "ShedLock with safeUpdate": [
-        ("SET k a NX PX 600000", OK), ("shedlock.update 1 k b 300000", 0),
-        ("shedlock.update 1 k a 300000", 1), ("PTTL k", Left(300000)), ("shedlock.delete 1 k b", 0),
-        ("shedlock.delete 1 k a", 1), ("shedlock.delete 1 k a", 0),
     ],
     "bsm/redislock 0.9": [
         ("redislock9.obtain 1 k a 1 300000", OK), ("redislock9.obtain 1 k b 1 300000", None),
