@@ -17,6 +17,7 @@ from collections.abc import Iterator
 from cluster import run
 
 FOLDER = os.path.dirname(os.path.realpath(__file__))
+GO = os.environ.get("QUORATE_GO", "go")  # go-redis and redsync need a newer one than Debian has
 GO_SOURCE = os.path.join(FOLDER, "go")
 PIP = os.path.realpath(f"{FOLDER}/../../../../../build/pip")
 
@@ -27,7 +28,7 @@ def built() -> Iterator[dict[str, list[str]]]:
     assert os.path.isdir(f"{PIP}/redis"), "./dev test --full installs the newest redis-py"
     redis_py = ["/usr/bin/python3", "-B", f"{FOLDER}/redis_py.py"]
     with tempfile.TemporaryDirectory() as folder:
-        run(["go", "build", "-buildvcs=false", "-o", f"{folder}/redsync", "."], cwd=GO_SOURCE)
+        run([GO, "build", "-buildvcs=false", "-o", f"{folder}/redsync", "."], cwd=GO_SOURCE)
         yield {"redis-py-debian": redis_py,
                "redis-py-newest": ["env", f"PYTHONPATH={PIP}", *redis_py],
                "ioredis": ["node", f"{FOLDER}/ioredis.js"],
