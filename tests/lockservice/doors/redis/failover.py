@@ -31,10 +31,10 @@ from typing import NamedTuple
 from cluster import Cluster, spawn, wait_until
 from nemesis import faults
 from real_redis import Replicated
-from resp import Client
+from resp import Client, ask_anew
 
 KILL, CUT_OFF = "kill", "cut off"
-HOLDS = 5  # of each worker: before the fault, after the failover, and after the fault
+HOLDS = 5  # of each worker: before the fault, twice while it lasts, and after it
 GO_ON_S = 45.0
 
 Programs = Mapping[str, Sequence[str]]  # commands by name
@@ -101,8 +101,8 @@ class _Workers:
         return Verdict(grants, second_holders, lost, sorted(self.stuck))
 
 
-def _run(programs: Programs, sentinels: str,
-         fail_over: Callable[[], contextlib.AbstractContextManager[int]]) -> dict[str, Verdict]:
+def _run(programs: Programs, sentinels: str, fail_over: Callable[[], contextlib.AbstractContextManager[int]],
+         has_settled: Callable[[], bool] = lambda: True) -> dict[str, Verdict]:
     """`fail_over` begins the fault, and gives the port of the new master."""
     def go_on(copy: str | None = None) -> None:
         if copy:
@@ -119,6 +119,8 @@ def _run(programs: Programs, sentinels: str,
             go_on("early")
             with fail_over() as port:
                 go_on("late")
+                wait_until(has_settled, "the former leader to notice the fault")
+                go_on()
             go_on()
         with Client(port) as master:
             return {workers.name: workers.judge(master) for workers in everybody}
@@ -128,7 +130,6 @@ def at_the_door(programs: Programs, fault: str) -> dict[str, Verdict]:
     """The sentinels are the three servers. The first in the list is the one that fails."""
     @contextlib.contextmanager
     def fail_over() -> Iterator[int]:
-        leader = cluster.leader()
         others = [each for each in cluster.servers if each is not leader]
         with {KILL: faults.killed, CUT_OFF: faults.cut_off}[fault](cluster, leader):
             successor = wait_until(lambda: [each for each in others if faults.answers(each, "/leaderz")],
@@ -136,13 +137,17 @@ def at_the_door(programs: Programs, fault: str) -> dict[str, Verdict]:
             yield successor.ports["redis"]
         wait_until(lambda: faults.answers(leader, "/readyz"), "the former leader")
 
+    def has_settled() -> bool:
+        """Until it notices, a server that is cut off still serves, through the new leader's client port."""
+        return fault == KILL or str(ask_anew(leader.ports["redis"], "PING")).startswith("-LOADING")
+
     cluster = Cluster()
     if fault == CUT_OFF:
         cluster.relay_peers()
     with cluster:
-        first = cluster.leader()
-        servers = sorted(cluster.servers, key=lambda each: each is not first)
-        return _run(programs, ",".join(each.address("redis") for each in servers), fail_over)
+        leader = cluster.leader()
+        servers = sorted(cluster.servers, key=lambda each: each is not leader)
+        return _run(programs, ",".join(each.address("redis") for each in servers), fail_over, has_settled)
 
 
 def at_redis(programs: Programs, fault: str) -> dict[str, Verdict]:

@@ -38,7 +38,10 @@ func connect() redis.UniversalClient {
 		config.RootCAs.AppendCertsFromPEM(must(os.ReadFile(file)))
 	}
 	if os.Args[2] == "cluster" {
-		return redis.NewClusterClient(&redis.ClusterOptions{Addrs: addresses, Password: password, TLSConfig: config})
+		// LOADING does not make it ask for the slots again, so by default it stays with a leader that is
+		// cut off for up to a minute.
+		return redis.NewClusterClient(&redis.ClusterOptions{
+			Addrs: addresses, Password: password, TLSConfig: config, ClusterStateReloadInterval: time.Second})
 	}
 	master := os.Getenv("MASTER")
 	if master == "" {
