@@ -19,7 +19,7 @@ import org.redisson.api.RedissonClient;
 import org.redisson.client.RedisException;
 
 public final class RedissonOld {
-  static final int WATCHDOG_MS = 6000;
+  static final int WATCHDOG_MS = 5000;
   static RedissonClient ours, theirs;
 
   interface Kind extends BiFunction<RedissonClient, String, RLock> {}
@@ -192,10 +192,10 @@ public final class RedissonOld {
     scene.say("locked at the end", locks.stream().filter(RLock::isLocked).count());
   }
 
-  // Returns when a lock that nobody renews has expired.
+  // Returns well after a lock that nobody renews has expired.
   static void outlastTheWatchdog(String name) throws Exception {
     RLock clock = theirs.getLock(name + "/clock");
-    clock.lock(theirs.getConfig().getLockWatchdogTimeout() + 1000, MILLISECONDS);
+    clock.lock(theirs.getConfig().getLockWatchdogTimeout() * 2, MILLISECONDS);
     Scene.await("a lease to end", () -> !clock.isLocked());
   }
 
@@ -259,7 +259,8 @@ public final class RedissonOld {
 
   static void aMultiLockTakesAllOrNone(Scene scene) throws Exception {
     List<RLock> parts = List.of(ours.getLock(scene.name + "/a"), ours.getLock(scene.name + "/b"),
-        WRITE.apply(ours, scene.name + "/c"));
+        WRITE.apply(ours, scene.name + "/c"), READ.apply(ours, scene.name + "/d"),
+        ours.getFairLock(scene.name + "/e"));
     RLock all = ours.getMultiLock(parts.toArray(RLock[]::new)), rival = theirs.getLock(scene.name + "/b");
     rival.lock(100, SECONDS);
     scene.say("while a part is taken", all.tryLock());
@@ -270,7 +271,10 @@ public final class RedissonOld {
     all.unlock();
     scene.say("with a lease time", all.tryLock(20, 100, SECONDS));
     scene.say("the rival", rival.tryLock());
-    scene.sayTime("time of a part", rival.remainTimeToLive());
+    for (int i = 0; i < parts.size(); ++i) scene.sayTime("time of part " + i, parts.get(i).remainTimeToLive());
+    all.unlock();
+    scene.say("with a lease time below the wait", all.tryLock(50, 20, SECONDS));
+    scene.sayTime("time of a part then", rival.remainTimeToLive());
     all.unlock();
     scene.say("locked at the end", parts.stream().map(RLock::isLocked).toList());
   }
@@ -416,12 +420,17 @@ public final class RedissonOld {
     waiter.get();
   }
 
-  // The test kills the leader.
+  // The test kills the leader or cuts it off. The locks are taken all through one period of the watchdog, so that
+  // some renewals meet the fault.
   static void keptByTheWatchdog() throws Exception {
     String name = "app/" + ProcessHandle.current().pid();
-    List<RLock> locks = List.of(ours.getLock(name + "/lock"), READ.apply(ours, name + "/read"));
-    locks.forEach(RLock::lock);
-    Future<?> waiter = new Actor().block(theirs.getLock(name + "/lock")::lock);
+    List<RLock> locks = IntStream.range(0, 20)
+        .mapToObj(i -> i % 2 == 0 ? ours.getLock(name + "/" + i) : READ.apply(ours, name + "/" + i)).toList();
+    for (RLock lock : locks) {
+      lock.lock();
+      Thread.sleep(ours.getConfig().getLockWatchdogTimeout() / 3 / locks.size());
+    }
+    Future<?> waiter = new Actor().block(theirs.getLock(name + "/0")::lock);
     Scene.letTheTestAct();
     Scene.await("the new master", () -> {
       try {
@@ -431,7 +440,9 @@ public final class RedissonOld {
       }
     });
     outlastTheWatchdog(name);
-    Scene.expect(!waiter.isDone(), "the waiter has stopped waiting");
+    List<String> lost = locks.stream().filter(lock -> !lock.isHeldByCurrentThread()).map(RLock::getName).toList();
+    Scene.expect(lost.isEmpty(), "lost: " + lost);
+    if (waiter.isDone()) throw new AssertionError("the waiter has stopped waiting: " + waiter.get());
     locks.forEach(RLock::unlock);
     waiter.get();
   }
