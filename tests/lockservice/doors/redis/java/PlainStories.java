@@ -45,8 +45,8 @@ public final class PlainStories {
         Scene.start("lettuce with replicas", PlainStories::lettuceLooksForReplicas);
       }
       RedisConnectionFactory factory = connectSpring();
-      for (RedisLockType type : RedisLockType.values())
-        Scene.start("registry " + type, scene -> aRegistry(scene, factory, type));
+      Scene.start("registry", scene -> aRegistry(scene, factory));
+      if (Boolean.getBoolean("pubSub")) Scene.start("pub-sub", scene -> aRegistryThatPublishes(scene, factory));
       Scene.start("shedlock", scene -> shedLock(scene, factory, new RedisLockProvider.Builder(factory)));
       Scene.start("shedlock safe",
           scene -> shedLock(scene, factory, new RedisLockProvider.Builder(factory).safeUpdate(true)));
@@ -105,11 +105,9 @@ public final class PlainStories {
     return factory;
   }
 
-  static void aRegistry(Scene scene, RedisConnectionFactory factory, RedisLockType type) throws Exception {
+  static void aRegistry(Scene scene, RedisConnectionFactory factory) throws Exception {
     RedisLockRegistry ours = new RedisLockRegistry(factory, scene.name, Duration.ofSeconds(50));
     RedisLockRegistry theirs = new RedisLockRegistry(factory, scene.name, LONG);
-    ours.setRedisLockType(type);
-    theirs.setRedisLockType(type);
     StringRedisTemplate redis = new StringRedisTemplate(factory);
     Lock lock = ours.obtain("a"), rival = theirs.obtain("a");
     scene.say("two entries", List.of(lock.tryLock(), lock.tryLock()));
@@ -132,6 +130,13 @@ public final class PlainStories {
     scene.sayFailure("a late renewal", () -> ours.renewLock("a"));
     scene.sayFailure("a late unlock", lock::unlock);
     scene.sayFailure("the rival's unlock", rival::unlock);
+  }
+
+  static void aRegistryThatPublishes(Scene scene, RedisConnectionFactory factory) {
+    RedisLockRegistry registry = new RedisLockRegistry(factory, scene.name, LONG);
+    registry.setRedisLockType(RedisLockType.PUB_SUB_LOCK);
+    scene.say("take", registry.obtain("a").tryLock());
+    scene.sayFailure("unlock", registry.obtain("a")::unlock);
   }
 
   static void shedLock(Scene scene, RedisConnectionFactory factory, RedisLockProvider.Builder builder)

@@ -6,6 +6,7 @@ import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.BaseConfig;
 import org.redisson.config.Config;
+import org.redisson.config.ReadMode;
 
 final class Redissons {
   // `mode` is sentinel, cluster or single. A single server is the first of `endpoints`.
@@ -19,6 +20,7 @@ final class Redissons {
       case "single" -> config.useSingleServer().setAddress(addresses[0]);
       default -> throw new IllegalArgumentException(mode);
     };
+    if (Boolean.getBoolean("readsAtMaster")) config.useSentinelServers().setReadMode(ReadMode.MASTER);
     if (trust != null) {
       servers.setSslTruststore(new File(trust).toURI().toURL());
       servers.setSslTruststorePassword("public");
