@@ -53,7 +53,7 @@ void ClientConnection::OnAnswered() {
 // and take no memory here.
 void ClientConnection::RestIfOverloaded() {
   constexpr std::size_t kLongBytes = 4096;
-  constexpr paxos::Duration kRestMin = std::chrono::seconds{1};
+  constexpr paxos::Duration kRestMin = std::chrono::seconds{2};
   constexpr paxos::Duration kRestMax = std::chrono::seconds{16};
   const bool was_long = parser_.size() > kLongBytes;
   if (was_long) {

@@ -128,7 +128,7 @@ TEST_F(RedisServersTest, OnlyAClientWhoseLongCommandMetAnOverloadRests) {
   EXPECT_TRUE(ann_.stream.is_paused && !bob_.stream.is_paused);
   table_.failure = {};
   EXPECT_EQ(ann_.Ask("SETNX a v"), "");
-  Advance(1s);
+  Advance(2s);
   EXPECT_EQ(ann_.Receive(), ":1\r\n");
   EXPECT_FALSE(ann_.stream.is_paused);
   EXPECT_EQ(ann_.AskWords({"ECHO", "a"}), "$1\r\na\r\n");
