@@ -169,6 +169,18 @@ TEST_F(RedisHoldersTest, SymfonyShortensItsLockAndFreesItWithOneDelete) {
   EXPECT_TRUE(IsFree("k"));
 }
 
+TEST_F(RedisHoldersTest, SymfonyIsDemotedOnlyIfItHasNotSavedSince) {
+  Script(symfony::Save, "1 k 0 token 9000");
+  gateway_.before_call = [this] {
+    table_.Native(
+        LeaseCall{{Door::kRedis}, EnterHold{{"k"}, {}, {"token"}, 9s, Reentry::kReplaces}});
+  };
+  Script(symfony::SaveRead, "1 k 0 token 9000");
+  EXPECT_EQ(Script(symfony::SaveRead, "1 k 0 other 9000"), kNothing);
+  Script(symfony::SaveRead, "1 k 0 token 9000");
+  EXPECT_EQ(Script(symfony::SaveRead, "1 k 0 other 9000"), ":1\r\n");
+}
+
 TEST_F(RedisHoldersTest, BlpopWaitsUntilTheLockIsFreeOrItsTimeIsOver) {
   ann_.Ask("SET lock:a v NX PX 30000");
   EXPECT_EQ(bob_.Ask("BLPOP lock-signal:a 1"), "");

@@ -38,6 +38,7 @@ TEST_F(RedisMultiTest, AWatchedReleaseSparesTheSuccessor) {
   ann_.Ask("SET k v NX EX 1\r\nWATCH k");
   table_.Advance(2s);
   bob_.Ask("SET k w NX EX 9");
+  ann_.Ask("WATCH k");  // the first one counts
   EXPECT_EQ(Exec(ann_, "DEL k"), "*-1\r\n");
   EXPECT_FALSE(IsFree("k"));
 }
@@ -78,10 +79,12 @@ TEST_F(RedisMultiTest, APlainSetRenewsAndIsNoCache) {
   EXPECT_EQ(bob_.Ask("SETEX k 9 v\r\nSET k v KEEPTTL\r\nTTL k"), "+OK\r\n+OK\r\n:8\r\n");
 }
 
-TEST_F(RedisMultiTest, APlainSetTakesAFreeKeyThatIsWatched) {
+TEST_F(RedisMultiTest, APlainSetTakesAWatchedKeyOnlyIfThatIsFree) {
   ann_.Ask("WATCH k");
   EXPECT_EQ(Exec(ann_, "SETEX k 9 v"), "*1\r\n+OK\r\n");
-  EXPECT_FALSE(IsFree("k"));
+  bob_.Ask("WATCH k");
+  EXPECT_TRUE(Exec(bob_, "SETEX k 9 w").starts_with("*1\r\n-ERR"));
+  EXPECT_EQ(bob_.Ask("GET k"), "$1\r\nv\r\n");
 }
 
 TEST_F(RedisMultiTest, CommandsShowTheValueBeforeTheirEffect) {
