@@ -37,10 +37,12 @@ class ClusterLink {
 // It must outlive what it makes. Turns are those of net/runtime.h.
 class Platform {
  public:
+  using CalendarTime = std::chrono::system_clock::time_point;
+
   virtual ~Platform() = default;
   [[nodiscard]] virtual paxos::Instant Now() const = 0;
   // To show it, and for clients that say by it when a lock shall end.
-  [[nodiscard]] virtual std::chrono::system_clock::time_point TimeOfDay() const = 0;
+  [[nodiscard]] virtual CalendarTime TimeOfDay() const = 0;
   [[nodiscard]] std::time_t Date() const {
     return std::chrono::system_clock::to_time_t(TimeOfDay());
   }
@@ -66,9 +68,7 @@ class RuntimePlatform final : public Platform {
       : runtime_(runtime), identity_(std::move(identity)), own_server_(own_server) {}
 
   [[nodiscard]] paxos::Instant Now() const override { return paxos::net::Now(); }
-  [[nodiscard]] std::chrono::system_clock::time_point TimeOfDay() const override {
-    return std::chrono::system_clock::now();
-  }
+  [[nodiscard]] CalendarTime TimeOfDay() const override { return std::chrono::system_clock::now(); }
   std::uint64_t Draw() override { return paxos::net::DrawFromSystem(); }
   std::unique_ptr<Alarm> MakeAlarm() override;
   void AddTurnHandler(paxos::net::TurnHandler& handler) override {

@@ -31,7 +31,7 @@ class SimPlatform final : public lockservice::doors::Platform {
   [[nodiscard]] Instant next_wakeup() const;
 
   [[nodiscard]] Instant Now() const override;
-  [[nodiscard]] std::chrono::system_clock::time_point TimeOfDay() const override { return {}; }
+  [[nodiscard]] CalendarTime TimeOfDay() const override { return {}; }
   std::uint64_t Draw() override { return random_.Next(); }
   std::unique_ptr<lockservice::doors::Alarm> MakeAlarm() override;
   void AddTurnHandler(net::TurnHandler& handler) override { handlers_.push_back(&handler); }

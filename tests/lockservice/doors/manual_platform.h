@@ -27,7 +27,7 @@ class ManualPlatform final : public Platform {
   }
 
   [[nodiscard]] paxos::Instant Now() const override { return now_; }
-  [[nodiscard]] std::chrono::system_clock::time_point TimeOfDay() const override {
+  [[nodiscard]] CalendarTime TimeOfDay() const override {
     return std::chrono::system_clock::from_time_t(kDate);
   }
   std::uint64_t Draw() override { return ++drawn_; }
