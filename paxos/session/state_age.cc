@@ -35,6 +35,10 @@ void StateAge::OnOutcome(const Done& outcome) {
   const ReadId id = ready != nullptr ? ready->id : std::get<ReadRefused>(outcome).id;
   if (!check_ || check_->id != id) return;
   if (ready != nullptr) OnConfirmed(check_->asked);
+  // Checks are asked with heartbeats. After a whole interval, this one would come with the leader's
+  // own again, which may have taken the last room for a read.
+  if (ready == nullptr && check_interval_) next_check_ = check_->asked + *check_interval_ / 4;
+  if (confirmed_) Postpone(*confirmed_);
   check_.reset();
 }
 

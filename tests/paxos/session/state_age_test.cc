@@ -47,8 +47,16 @@ TEST_F(StateAgeTest, OneCheckIsUnderWayAtATimeAndARefusedOneIsNotRepeatedAtOnce)
   age.OnCheckAsked(kStart, kCheck);
   EXPECT_FALSE(age.IsCheckDue(kStart + 1h));
   age.OnOutcome(ReadRefused{kCheck, Refusal::kNotLeader, {}});
-  EXPECT_FALSE(age.IsCheckDue(kStart + 999ms));
-  EXPECT_TRUE(age.IsCheckDue(kStart + 1s));
+  EXPECT_FALSE(age.IsCheckDue(kStart + 249ms));
+  EXPECT_TRUE(age.IsCheckDue(kStart + 250ms));
+}
+
+TEST_F(StateAgeTest, TheReadOfAClientSavesTheRepetitionOfARefusedCheck) {
+  age.OnCheckAsked(kStart, kCheck);
+  age.OnConfirmed(kStart + 10ms);
+  age.OnOutcome(ReadRefused{kCheck, Refusal::kNotLeader, {}});
+  EXPECT_FALSE(age.IsCheckDue(kStart + 1009ms));
+  EXPECT_TRUE(age.IsCheckDue(kStart + 1010ms));
 }
 
 TEST_F(StateAgeTest, WithoutAnIntervalNoCheckIsDue) {
