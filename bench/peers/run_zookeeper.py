@@ -83,8 +83,8 @@ class Ensemble:
 
 
 def heat(load: list[str], least_s: float) -> None:
-    """Repeats a load of HEAT_STEP_S until the rate stops rising. A cold JVM shares the cores with its compiler,
-    and is many times slower."""
+    """Repeats a load of HEAT_STEP_S until the rate stops rising. A cold JVM shares the cores with its
+    compiler, and is many times slower."""
     rates: list[float] = []
     while len(rates) < max(least_s / HEAT_STEP_S, 3) or min(rates[-2:]) > 1.1 * max(rates[:-2]):
         output = subprocess.run(load, check=True, capture_output=True, text=True).stdout

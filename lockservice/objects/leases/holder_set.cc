@@ -58,13 +58,14 @@ OperationReply HolderSet::Open(LeaseId id, const Tenant& tenant, const EnterHold
   Take take{{claim}, enter.owner, enter.queues ? Queueing::kWait : Queueing::kTry, note};
   std::optional<TakeOutcome> outcome =
       locks_.Admit(RequestForLease(id, leases_.now_, std::move(take)));
+  const bool waits = !outcome;
   OperationReply reply =
       outcome ? ReplyToLease(id, *std::move(outcome)) : locks_.Deny(Denial::kBusy, claim.name);
   auto* leased = std::get_if<Leased>(&reply);
-  if (outcome && leased == nullptr) return reply;
-  const std::chrono::milliseconds ttl = outcome ? enter.ttl : kTtlInQueue;
+  if (!waits && leased == nullptr) return reply;
+  const std::chrono::milliseconds ttl = waits ? kTtlInQueue : enter.ttl;
   leases_.Begin({id, tenant, ttl, "", {}, true});
-  Add({tenant.door, tenant.user, claim.name, note, enter.owner}, {id, !outcome});
+  Add({tenant.door, tenant.user, claim.name, note, enter.owner}, {id, waits});
   if (leased != nullptr) leased->ttl = ttl;
   return reply;
 }
