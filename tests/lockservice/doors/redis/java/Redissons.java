@@ -1,5 +1,6 @@
-// Redisson's clients, with the timeouts and retries that it ships. The properties `user`, `password` and `trust`
-// (a key store with the password "public") are for servers with TLS and an access file.
+// Redisson's clients, with the timeouts and retries that it ships, unless the property `patient` is set. The
+// properties `user`, `password` and `trust` (a key store with the password "public") are for servers with TLS and
+// an access file.
 
 import java.io.File;
 import org.redisson.Redisson;
@@ -21,6 +22,13 @@ final class Redissons {
       default -> throw new IllegalArgumentException(mode);
     };
     if (Boolean.getBoolean("readsAtMaster")) config.useSentinelServers().setReadMode(ReadMode.MASTER);
+    // On a busy machine it would send a `lock` again, which counts twice.
+    if (Boolean.getBoolean("patient")) {
+      int patienceMs = 1000 * Scene.PATIENCE_S;
+      servers.setConnectTimeout(patienceMs);
+      servers.setTimeout(patienceMs);
+      servers.setRetryAttempts(Scene.PATIENCE_S);
+    }
     if (trust != null) {
       servers.setSslTruststore(new File(trust).toURI().toURL());
       servers.setSslTruststorePassword("public");
