@@ -1,5 +1,6 @@
 // All leases of the table (S32). To the locks, a lease is a session: its id stands in their holders
 // and waiters. This class keeps the deadlines, and knows which call each wait of a lease answers.
+// What clients can do with them is in lease_actions.h.
 //
 // Calls must be valid.
 #pragma once
@@ -18,6 +19,10 @@
 #include "lockservice/objects/value_store.h"
 
 namespace lockservice {
+
+namespace detail {
+class LeaseActions;
+}
 
 class LeaseSet {
  public:
@@ -82,52 +87,19 @@ class LeaseSet {
 
  private:
   friend class detail::HolderSet;
+  friend class detail::LeaseActions;
 
   // A call, or a lease and the index of the command that began its wait.
   using WaitKey = std::pair<paxos::SessionId, std::uint64_t>;
-  struct Asking {
-    WaitKey call{};
-    const Tenant& tenant;
-    std::size_t opened = 0;  // leases, by this command so far
-  };
-  struct Found {
-    LeaseFacts* lease = nullptr;
-    LockState::HoldAt hold = nullptr;
-  };
 
-  // ---- what lease.h lets clients do
-  template <class Other>
-  std::optional<OperationReply> Do(const Asking&, const Other&) = delete;
-  std::optional<OperationReply> Do(const Asking& asking, OpenLease& open);
-  std::optional<OperationReply> Do(const Asking& asking, RenewLease& renew);
-  std::optional<OperationReply> Do(const Asking& asking, CloseLease& close);
-  std::optional<OperationReply> Do(const Asking& asking, TakeInLease& in);
-  std::optional<OperationReply> Do(const Asking& asking, KeepHeld& keep);
-  std::optional<OperationReply> Do(const Asking& asking, RetimeHeld& retime);
-  std::optional<OperationReply> Do(const Asking& asking, FreeHeld& free);
-  std::optional<OperationReply> Do(const Asking& asking, RewriteHeld& rewrite);
-  std::optional<OperationReply> Do(const Asking& asking, ContestLease& contest);
-  std::optional<OperationReply> Do(const Asking& asking, EditKeys& edit);
-  std::optional<OperationReply> Do(const Asking& asking, ResumeLease& resume);
-  std::optional<OperationReply> Do(const Asking& asking, EnterHold& enter);
-  std::optional<OperationReply> Do(const Asking& asking, LeaveHold& leave);
-  std::optional<OperationReply> Do(const Asking& asking, DrawPermits& draw);
-  std::optional<OperationReply> Do(const Asking& asking, ActTogether& together);
+  // ---- how leases begin and go on
   [[nodiscard]] LeaseId NewId(std::size_t nth) const {
     return NthLease(LeaseId{now_.index.value()}, nth);
   }
   [[nodiscard]] bool HasRoomFor(const Tenant& tenant, const std::string& label) const;
   void Begin(LeaseFacts facts);
-  OperationReply Keep(const Asking& asking, const KeepHeld& keep,
-                      std::optional<paxos::CommandIndex> as_of);
   void TakeOverMarks(LeaseFacts& lease);
-  std::optional<OperationReply> TakeFor(const WaitKey& call, LockRequest request);
-  [[nodiscard]] std::optional<LockError> WhyNot(const Tenant& tenant, LeaseId lease) const;
-  [[nodiscard]] bool MayGoOn(const LeaseFacts& lease) const;
-  std::optional<Found> Find(const Tenant& tenant, const std::string& name, const Proof& proof);
   void Prolong(LeaseFacts& lease, std::chrono::milliseconds ttl);
-  void Retime(LeaseFacts& lease, const KeepHeld& keep, std::size_t names,
-              std::optional<paxos::CommandIndex> as_of);
 
   // ---- how leases and their waits end
   LeaseFacts& Add(LeaseFacts lease);

@@ -8,7 +8,7 @@
 //   Transact                 always a try                     Committed::taken    Denied
 //
 // A LockError is the same in every form. What a lease or a transaction does beside its take is in
-// leases/lease_set.cc and lock_table_transact.cc. The forms must be valid.
+// leases/lease_actions.cc and lock_table_transact.cc. The forms must be valid.
 #pragma once
 
 #include <cstdint>
