@@ -253,8 +253,14 @@ std::unique_ptr<AuditedCall> Access::Follow(const Caller& caller, const Operatio
     return nullptr;
   if (ClosesConsulSessionOfAnother(caller, operation)) return Follow(caller, DemandOfRemoval());
   if (breaking == nullptr) {
-    return options_.audit->scope() == AuditScope::kAll ? Follow(caller, DemandOf(operation))
-                                                       : nullptr;
+    if (options_.audit->scope() != AuditScope::kAll) return nullptr;
+    std::unique_ptr<AuditedCall> followed = Follow(caller, DemandOf(operation));
+    const auto* call = detail::Find<LeaseCall>(operation);
+    if (followed != nullptr && call != nullptr &&
+        (std::holds_alternative<LeaveHold>(call->action) ||
+         std::holds_alternative<DrawPermits>(call->action)))
+      followed->set_has_empty_reply();
+    return followed;
   }
   AuditEntry entry = EntryFor(caller, DemandOf(operation));
   entry.reason = breaking->reason;

@@ -105,7 +105,7 @@ void AuditedCall::End(const paxos::Result<OperationReply>& reply) {
     entry_.token = committed->taken->token;
   if (const auto* leased = std::get_if<Leased>(&*reply)) {
     const bool has_freed_nothing = leased->lease == LeaseId{} && leased->count == 0;
-    if (has_freed_nothing) return End("failed", Name(LockError::kNotHeld));
+    if (has_freed_nothing && !has_empty_reply_) return End("failed", Name(LockError::kNotHeld));
     entry_.session = leased->lease;
     if (leased->taken) entry_.token = leased->taken->token;
   }

@@ -73,6 +73,8 @@ class AuditedCall {
 
   void set_session(paxos::SessionId session) { entry_.session = session; }
   void set_names(std::vector<std::string> names) { entry_.names = std::move(names); }
+  // Otherwise a Leased without a lease and a count says that nothing was freed.
+  void set_has_empty_reply() { has_empty_reply_ = true; }
 
   // The first of these writes the line. An error is one of doors/gateway.h.
   void End(const paxos::Result<OperationReply>& reply);
@@ -81,6 +83,7 @@ class AuditedCall {
  private:
   AuditLog* log_;  // null once the line is written
   AuditEntry entry_;
+  bool has_empty_reply_ = false;
 };
 
 }  // namespace lockservice

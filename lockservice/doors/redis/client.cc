@@ -19,6 +19,8 @@ Scope Client::scope() const {
   return {database, std::chrono::floor<std::chrono::milliseconds>(date)};
 }
 
+bool Client::HasRights() const { return caller && gateway().RightsOf(*caller) != Rights{}; }
+
 bool Client::May(Right right, std::string_view prefix) const {
   return caller && IsMet({right, Reach::kPrefix, prefix}, gateway().RightsOf(*caller));
 }

@@ -29,6 +29,7 @@ class Client {
   [[nodiscard]] bool has_ended() const { return grants.horizon().has_value(); }
   // Asking is no refusal, so it is neither counted nor logged.
   [[nodiscard]] bool May(Right right, std::string_view prefix) const;
+  [[nodiscard]] bool HasRights() const;
 
   // Answers to a stream that is closed go nowhere.
   RespWriter Out();

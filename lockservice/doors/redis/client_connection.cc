@@ -31,9 +31,7 @@ void ClientConnection::OnBytes(std::string_view bytes) {
   PauseOrResume();
 }
 
-bool ClientConnection::HasRights() const {
-  return client_.caller && client_.gateway().RightsOf(*client_.caller) != Rights{};
-}
+bool ClientConnection::HasRights() const { return client_.HasRights(); }
 
 void ClientConnection::OnAnswered() {
   LeaseId& newest = client_.commons.newest_lease;

@@ -212,8 +212,7 @@ void Commands::ScriptCommand(Words words) {
     for (const std::string_view sha1 : words.subspan(2))
       out.Integer(scripts.Find(sha1) != nullptr ? 1 : 0);
   } else if (IsWord(words[1], "flush") && words.size() <= 3) {
-    if (!client_.caller || client_.gateway().RightsOf(*client_.caller) == Rights{})
-      return client_.Refuse({paxos::ErrorCode::kNotPermitted, ""});
+    if (!client_.HasRights()) return client_.Refuse({paxos::ErrorCode::kNotPermitted, ""});
     scripts.Flush();
     client_.Out().Ok();
   } else {

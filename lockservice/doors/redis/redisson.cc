@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <functional>
+#include <map>
 #include <utility>
 
 #include "lockservice/doors/leasing/new_ttl.h"
@@ -122,11 +124,14 @@ void AddKeep(const std::string& name, const NamedHolder& holder, std::chrono::mi
   keeps.emplace_back(KeepHeld{{name}, proof, ttl, false, leasing::kNeverShortens});
 }
 
-// Returns the places in `keeps` of the threads that were named.
-std::vector<std::size_t> PlanRenewal(Client& client, const std::string& name,
-                                     const Renewal& renewal, std::chrono::milliseconds ttl,
-                                     std::vector<LeaseAction>& keeps) {
-  std::vector<std::size_t> named;
+// The leases of the threads that were named, each with its place among the keeps.
+using Named = std::map<LeaseId, std::size_t>;
+
+Named PlanRenewal(Client& client, const std::string& name, const Renewal& renewal,
+                  std::chrono::milliseconds ttl, std::vector<LeaseAction>& keeps) {
+  Named named;
+  // A lock that its user may no longer take must not cost the others their renewal.
+  if (!client.May(Right::kTake, name)) return named;
   for (const std::string_view thread : renewal.threads) {
     std::string prefix = NoteOf(thread);
     if (renewal.is_for_all_readers) prefix.resize(prefix.rfind(':') + 1);
@@ -136,7 +141,7 @@ std::vector<std::size_t> PlanRenewal(Client& client, const std::string& name,
     };
     if (std::ranges::none_of(holders, is_named)) continue;
     for (const NamedHolder& holder : holders) {
-      if (is_named(holder)) named.push_back(keeps.size());
+      if (is_named(holder)) named.emplace(holder.lease, keeps.size());
       if (is_named(holder) ||
           (renewal.is_for_all_readers && HoldFor(holder, holder.note) != nullptr))
         AddKeep(name, holder, ttl, keeps);
@@ -145,7 +150,22 @@ std::vector<std::size_t> PlanRenewal(Client& client, const std::string& name,
   return named;
 }
 
+bool HoldsAnew(Client& client, const std::string& name, const Renewal& renewal,
+               const Named& before) {
+  std::vector<LeaseAction> unsent;
+  return std::ranges::any_of(PlanRenewal(client, name, renewal, {}, unsent),
+                             [&before](const auto& each) { return !before.contains(each.first); });
+}
+
 enum class Answer : std::uint8_t { kOne, kList };
+
+void WriteRenewed(RespWriter out, const std::vector<bool>& renewed, Answer answer) {
+  if (answer == Answer::kList) out.Array(renewed.size());
+  for (const bool each : renewed) out.Integer(each ? 1 : 0);
+}
+
+// After a 0, Redisson renews that thread's lock no more. While the keeps were under way, the thread
+// may have unlocked and locked again. So a 0 is given only by what holds after them.
 
 void RenewAll(Client& client, const ScriptCall& call, const std::vector<Renewal>& renewals,
               Answer answer) {
@@ -158,28 +178,29 @@ void RenewAll(Client& client, const ScriptCall& call, const std::vector<Renewal>
     if (!name) return;
     names.push_back(*std::move(name));
   }
-  // A lock that its user may no longer take must not cost the others their renewal.
-  const auto may_take = [&client](const std::string& name) {
-    return client.May(Right::kTake, name);
-  };
-  const auto first = std::ranges::find_if(names, may_take);
-  client.steps.CatchUp(
-      first != names.end() ? *first : names.front(), [=, &client](const ReadResult& /*read*/) {
-        std::vector<LeaseAction> keeps;
-        std::vector<std::vector<std::size_t>> named(names.size());
-        for (std::size_t i = 0; i < names.size(); ++i) {
-          if (may_take(names[i]))
-            named[i] = PlanRenewal(client, names[i], renewals[i], *ttl, keeps);
-        }
-        client.steps.ActAll(std::move(keeps), [=, &client](
-                                                  const std::vector<OperationReply>& replies) {
-          const auto is_renewed = [&replies](std::size_t place) { return IsDone(replies[place]); };
-          RespWriter out = client.Out();
-          if (answer == Answer::kList) out.Array(named.size());
-          for (const auto& places : named)
-            out.Integer(std::ranges::any_of(places, is_renewed) ? 1 : 0);
-        });
+  const auto first = std::ranges::find_if(
+      names, [&client](const std::string& name) { return client.May(Right::kTake, name); });
+  const std::string readable = first != names.end() ? *first : names.front();
+  client.steps.CatchUp(readable, [=, &client](const ReadResult& /*read*/) {
+    std::vector<LeaseAction> keeps;
+    std::vector<Named> named(names.size());
+    for (std::size_t i = 0; i < names.size(); ++i)
+      named[i] = PlanRenewal(client, names[i], renewals[i], *ttl, keeps);
+    client.steps.ActAll(std::move(keeps), [=, &client](const std::vector<OperationReply>& replies) {
+      std::vector<bool> renewed(names.size());
+      const auto is_done = [&replies](const auto& each) { return IsDone(replies[each.second]); };
+      for (std::size_t i = 0; i < names.size(); ++i)
+        renewed[i] = std::ranges::any_of(named[i], is_done);
+      if (replies.empty() || std::ranges::all_of(renewed, std::identity{}))
+        return WriteRenewed(client.Out(), renewed, answer);
+      client.steps.CatchUp(readable, [=, &client](const ReadResult& /*read*/) {
+        std::vector<bool> holds = renewed;
+        for (std::size_t i = 0; i < names.size(); ++i)
+          holds[i] = renewed[i] || HoldsAnew(client, names[i], renewals[i], named[i]);
+        WriteRenewed(client.Out(), holds, answer);
       });
+    });
+  });
 }
 
 // Of the keys, every `step`th is a lock.

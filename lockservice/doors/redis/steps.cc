@@ -19,7 +19,7 @@ void Steps::Fail(const paxos::Status& why) {
   open_ = 0;
   const bool says_nothing_was_done =
       why.code() == paxos::ErrorCode::kUnavailable || why.code() == paxos::ErrorCode::kOverloaded;
-  if (effects_ == 0 || !says_nothing_was_done) return client_.Refuse(why);
+  if (effects_ == 0 || is_safe_to_repeat_ || !says_nothing_was_done) return client_.Refuse(why);
   client_.Refuse(
       {paxos::ErrorCode::kTimeout, "it was carried out in part; the outcome is unknown"});
 }

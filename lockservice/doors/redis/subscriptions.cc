@@ -12,6 +12,9 @@ namespace lockservice::doors::redis {
 namespace {
 
 constexpr std::size_t kChannelBytesMax = 1024;
+// A client without rights needs only Sentinel's channels.
+constexpr std::size_t kStrangerSubscriptionsMax = 64;
+constexpr std::size_t kStrangerChannelBytesMax = 64;
 constexpr std::string_view kLockChannel = "redisson_lock__channel:";
 constexpr std::string_view kReadWriteChannel = "redisson_rwlock:";
 constexpr std::string_view kSemaphoreChannel = "redisson_sc:";
@@ -120,11 +123,15 @@ paxos::Status Subscriptions::Check(std::string_view channel) const {
 void Subscriptions::Subscribe(Words words) {
   const std::string command = LowerCase(words[0]);
   const bool has_patterns = command.starts_with('p');
-  if (channels_.size() + patterns_.size() + words.size() - 1 > kSubscriptionsMax)
-    return client_.Refuse(Wrong("a connection has at most 1024 subscriptions"));
+  const bool has_rights = client_.HasRights();
+  const std::size_t most = has_rights ? kSubscriptionsMax : kStrangerSubscriptionsMax;
+  if (channels_.size() + patterns_.size() + words.size() - 1 > most)
+    return client_.Refuse(Wrong(fmt::format("this connection has at most {} subscriptions", most)));
   for (const std::string_view channel : words.subspan(1)) {
     paxos::Status fit = ValidateSize("the channel", channel, kChannelBytesMax);
     if (fit.ok() && !has_patterns) fit = Check(channel);
+    if (fit.ok() && !has_rights)
+      fit = ValidateSize("the channel", channel, kStrangerChannelBytesMax);
     if (!fit.ok()) return client_.Refuse(fit);
   }
   for (const std::string_view channel : words.subspan(1)) {

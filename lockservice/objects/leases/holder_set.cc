@@ -65,6 +65,8 @@ OperationReply HolderSet::Open(LeaseId id, const Tenant& tenant, const EnterHold
   if (!waits && leased == nullptr) return reply;
   const std::chrono::milliseconds ttl = waits ? kTtlInQueue : enter.ttl;
   leases_.Begin({id, tenant, ttl, "", {}, true});
+  // [S32] Its grant may come of an expiry.
+  if (waits) leases_.leases_.at(id).is_undisputed = false;
   Add({tenant.door, tenant.user, claim.name, note, enter.owner}, {id, waits});
   if (leased != nullptr) leased->ttl = ttl;
   return reply;

@@ -51,7 +51,7 @@ void LockSpec::BeginLease(const Lease& facts) {
     std::size_t marks = 0;
     for (const Hold* hold : HoldsOf(lease.id))
       marks += std::erase(expired_at_redis_, hold->claim.name);
-    lease.is_undisputed = marks == 0;
+    lease.is_undisputed = marks == 0 && !HoldsOf(lease.id).empty();
   }
   if (!origins_.contains(IdOfLease(0)) || lease.id == IdOfLease(0)) return;
   const lockservice::Origin origin = OriginOf(IdOfLease(0));

@@ -206,5 +206,15 @@ TEST_F(AccessTest, TakesAreLoggedOnlyIfAllIsAskedFor) {
   EXPECT_EQ(all.access.Follow(all.As("taker"), Touch{}), nullptr);
 }
 
+TEST_F(AccessTest, OnlyAReleaseByNameCanSucceedAndHaveFreedNothing) {
+  TestUsers all(AuditScope::kAll);
+  for (const LeaseAction& action :
+       std::vector<LeaseAction>{FreeHeld{{"a"}}, LeaveHold{"a"}, DrawPermits{"a", 1}})
+    all.access.Follow(all.As("taker"), LeaseCall{{}, action})->End(OperationReply(Leased{}));
+  EXPECT_EQ(all.lines.at(0)["outcome"], "failed");
+  EXPECT_EQ(all.lines.at(1)["outcome"], "done");
+  EXPECT_EQ(all.lines.at(2)["outcome"], "done");
+}
+
 }  // namespace
 }  // namespace lockservice::access_test

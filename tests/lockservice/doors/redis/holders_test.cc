@@ -3,6 +3,7 @@
 
 #include "lockservice/doors/redis/redisson.h"
 #include "lockservice/doors/redis/semaphores.h"
+#include "lockservice/doors/redis/subscriptions.h"
 #include "lockservice/doors/redis/symfony.h"
 #include "tests/lockservice/doors/redis/door_fixture.h"
 
@@ -99,6 +100,33 @@ TEST_F(RedisHoldersTest, TheWatchdogHearsOfEachLockAndShortensNone) {
   EXPECT_EQ(Script(redisson::Renew, "1 k 1000 c:1"), ":0\r\n");
 }
 
+TEST_F(RedisHoldersTest, TheWatchdogIsNotStoppedForAThreadThatHasLockedAgainMeanwhile) {
+  Lock("c:1");
+  gateway_.before_call = [this] {
+    table_.Native(LeaseCall{{Door::kRedis}, LeaveHold{"k", {}, "c:1"}});
+    for (const char* name : {"k", "free"})
+      table_.Native(LeaseCall{{Door::kRedis}, EnterHold{{name}, {}, {"c:1"}, 30s}});
+  };
+  EXPECT_EQ(Script(redisson::RenewMany, "3 k free gone 1000 c:1 c:1 c:1"),
+            "*3\r\n:1\r\n:1\r\n:0\r\n");
+}
+
+TEST_F(RedisHoldersTest, RenewalsThatAreRefusedMayBeTriedAgain) {
+  for (const char* thread : {"c:1", "c:2"})
+    Script(redisson::ReadLock, std::string("1 k 1000 ") + thread);
+  gateway_.before_call = [this] { table_.failure = {paxos::ErrorCode::kOverloaded, "full"}; };
+  EXPECT_EQ(CodeOf(Script(redisson::RenewReaders, "2 k {k} 5000 c:1")), "-TRYAGAIN");
+}
+
+TEST_F(RedisHoldersTest, ALateDelSparesAFairWaiterThatGotTheExpiredLock) {
+  bob_.Ask("SET k v NX PX 1000");
+  Script(redisson::FairLock, "1 k 30000 c:1");
+  table_.Advance(2s);
+  EXPECT_EQ(Script(redisson::FairLock, "1 k 30000 c:1"), kNothing);
+  EXPECT_EQ(CodeOf(FakeClient(commons_, table_).Ask("DEL k")), "-ERR");
+  EXPECT_FALSE(IsFree("k"));
+}
+
 TEST_F(RedisHoldersTest, ForceReachesOnlyTheLocksOfTheSameUser) {
   table_.Native(Acquire{"native"});
   Lock("c:1");
@@ -134,6 +162,19 @@ TEST_F(RedisHoldersTest, AFairWaiterIsWokenByItsOwnGrant) {
 TEST_F(RedisHoldersTest, TheDoorIsNoMessageBus) {
   EXPECT_EQ(CodeOf(ann_.Ask("SUBSCRIBE news")), "-ERR");
   EXPECT_EQ(CodeOf(ann_.Ask("PUBLISH redisson_sc:{k} 1")), "-ERR");
+}
+
+TEST_F(RedisHoldersTest, AClientWithoutRightsHasFewAndShortSubscriptions) {
+  Client stranger(commons_, ann_.stream, 9, [] {});
+  Subscriptions subscriptions(stranger);
+  const auto subscribe = [&](const std::string& pattern) {
+    const std::array<std::string_view, 2> words{"psubscribe", pattern};
+    subscriptions.Subscribe(words);
+    return ann_.Receive().front();
+  };
+  EXPECT_EQ(subscribe(std::string(65, '*')), '-');
+  for (int i = 0; i < 64; ++i) EXPECT_EQ(subscribe(std::to_string(i)), '*');
+  EXPECT_EQ(subscribe("more"), '-');
 }
 
 TEST_F(RedisHoldersTest, ASemaphoreIsACounterThatPlainCommandsSee) {
