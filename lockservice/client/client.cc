@@ -23,19 +23,28 @@ paxos::CalledService LockService() {
 }
 
 // What a session client wants to ask, in the lock service's words. Payloads are its own user's, so
-// they decode.
+// they decode. They are read in place, since moving a variant is slow.
 struct InOwnWords {
-  RequestBody operator()(paxos::SessionCall& call) const {
-    return CallRequest{call.session, call.seq, call.answered_below,
-                       *paxos::Decode<Operation>(call.payload), std::move(call.unanswered)};
+  RequestBody& own;
+
+  void operator()(paxos::SessionCall& call) const {
+    auto& request = own.emplace<CallRequest>();
+    request.session = call.session;
+    request.seq = call.seq;
+    request.answered_below = call.answered_below;
+    request.unanswered = std::move(call.unanswered);
+    paxos::BinaryReader(call.payload).Read(request.operation);
   }
-  RequestBody operator()(paxos::Question& question) const {
-    if (question.payload.empty()) return StatusRequest{};
-    return *paxos::Decode<RequestBody>(question.payload);
+  void operator()(paxos::Question& question) const {
+    if (question.payload.empty()) {
+      own = StatusRequest{};
+    } else {
+      paxos::BinaryReader(question.payload).Read(own);
+    }
   }
   template <class Body>
-  RequestBody operator()(Body& body) const {
-    return std::move(body);
+  void operator()(Body& body) const {
+    own = std::move(body);
   }
 };
 
@@ -255,8 +264,11 @@ ClientOutput Client::TakeOutput() {
   output.disconnect = wanted.disconnect;
   output.connect = std::move(wanted.connect);
   output.send.reserve(wanted.send.size());
-  for (paxos::SessionRequest& request : wanted.send)
-    output.send.push_back(Request{request.id, std::visit(InOwnWords{}, request.body)});
+  for (paxos::SessionRequest& request : wanted.send) {
+    Request& own = output.send.emplace_back();
+    own.id = request.id;
+    std::visit(InOwnWords{own.body}, request.body);
+  }
   output.states = std::move(wanted.states);
   return output;
 }
@@ -294,6 +306,8 @@ void Client::Hear(const ResponseBody* answer) {
 void Client::OnReply(const paxos::EndedCall& call, const std::string& payload) {
   const auto reply = paxos::Decode<OperationReply>(payload);
   if (!reply.has_value()) return Complete(call, Unreadable());
+  // What a lease holds is no holding of this session.
+  if (const auto* leased = std::get_if<Leased>(&*reply)) return Complete(call, *leased);
   const Operation asked = *paxos::Decode<Operation>(call.asked);
   // [U1] It was valid, so the log's level is too low for it.
   if (NeedsObjectsLevel(asked) && *reply == OperationReply(LockError::kBadOperation))

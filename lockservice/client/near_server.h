@@ -25,7 +25,7 @@ class NearServer {
    public:
     virtual ~Port() = default;
     // The server acts on it in its next turn, which the sender must ask for.
-    virtual void Send(paxos::Instant now, Request request) = 0;
+    virtual void Send(paxos::Instant now, Request&& request) = 0;
   };
 
   virtual ~NearServer() = default;

@@ -25,6 +25,7 @@ paxos::Status ValidateClaim(const Claim& claim) {
 }
 
 paxos::Status ValidateClaims(const std::vector<Claim>& claims) {
+  if (claims.size() == 1 && !claims.front().tree) return ValidateClaim(claims.front());
   const auto flat = Flatten(claims);
   return flat.has_value() ? paxos::Status::Ok() : flat.error();
 }
@@ -48,6 +49,12 @@ void AppendWithAncestors(Claim claim, std::vector<Claim>& all) {
   all.push_back(std::move(claim));
 }
 
+[[gnu::cold, gnu::noinline]] paxos::Status TooLong(const char* what, std::size_t bytes,
+                                                   std::size_t most) {
+  return Senseless(std::string(what) + " has " + std::to_string(bytes) + " bytes, at most " +
+                   std::to_string(most) + " are allowed");
+}
+
 paxos::Status WrongNumberOfNames() {
   return Senseless("a request has 1 to " + std::to_string(kClaimsMax) +
                    " names, ancestors included");
@@ -69,9 +76,7 @@ const char* Name(HoldState state) {
 }
 
 paxos::Status ValidateSize(const char* what, std::string_view bytes, std::size_t most) {
-  if (bytes.size() <= most) return paxos::Status::Ok();
-  return Senseless(std::string(what) + " has " + std::to_string(bytes.size()) + " bytes, at most " +
-                   std::to_string(most) + " are allowed");
+  return bytes.size() <= most ? paxos::Status::Ok() : TooLong(what, bytes.size(), most);
 }
 
 paxos::Status ValidateName(std::string_view name) {

@@ -21,7 +21,7 @@ class NearPorts::OpenPort final : public Port {
   }
 
   // The caller puts its mark on a new session, so no user can act in it at another server.
-  void Send(paxos::Instant now, Request request) override {
+  void Send(paxos::Instant now, Request&& request) override {
     Server& server = ports_.server_;
     if (!caller_) return server.OnRequest(now, id_, std::move(request));
     const auto role = server.node().replica().IsLeading() ? NativeCaller::Role::kLeader

@@ -107,7 +107,10 @@ Status TlsSession::ReadRecords(std::string* plain) {
   char record[SSL3_RT_MAX_PLAIN_LENGTH];
   std::size_t got = 0;
   plain->reserve(plain->size() + unread_.size());
-  while (SSL_read_ex(ssl_, record, sizeof record, &got) == 1) plain->append(record, got);
+  while (SSL_read_ex(ssl_, record, sizeof record, &got) == 1) {
+    plain->append(record, got);
+    if (unread_.empty() && SSL_has_pending(ssl_) == 0) return Status::Ok();
+  }
   switch (SSL_get_error(ssl_, 0)) {
     case SSL_ERROR_WANT_READ:
       return Status::Ok();

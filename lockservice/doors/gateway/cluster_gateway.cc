@@ -50,6 +50,12 @@ Origin OriginOfCaller(const Caller& caller) {
   return origin;
 }
 
+// As Node::status() has it, which is too much work for each turn.
+std::optional<paxos::NodeId> LeaderOf(const paxos::Node& node) {
+  if (node.failed()) return std::nullopt;
+  return node.replica().IsLeading() ? node.replica().options().self : node.replica().leader_hint();
+}
+
 constexpr int kLateRenewalsMax = 3;
 
 paxos::Status GrantedInVain() {
@@ -312,7 +318,7 @@ void ClusterGateway::OnResume(paxos::Instant /*now*/) {
 // It comes after the turns of the lanes. What a callback has given to a lane whose turn was over
 // leaves in the next turn, which then begins at once.
 paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
-  const std::optional<paxos::NodeId> leader = server_.node().status().leader;
+  const std::optional<paxos::NodeId> leader = LeaderOf(server_.node());
   if (leader && leader != leader_) ++leader_changes_;
   leader_ = leader;
   FollowMembers();

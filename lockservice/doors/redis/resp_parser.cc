@@ -92,8 +92,10 @@ void RespParser::Begin() {
 }
 
 void RespParser::ReadInline(std::string_view& input) {
-  if (!ReadLine(input, kInlineBytesMax, "too big inline request: at most 64 KiB")) return;
-  for (std::string_view rest = line_; error_.empty();) {
+  std::string_view rest =
+      ReadLine(input, kInlineBytesMax, "too big inline request: at most 64 KiB");
+  if (rest.empty()) return;
+  while (error_.empty()) {
     rest.remove_prefix(std::min(rest.find_first_not_of(kInlineSpaces), rest.size()));
     if (rest.empty()) return End();
     if (ends_.size() == kWordsMax) error_ = "a command has at most 4096 words";
@@ -136,9 +138,11 @@ void RespParser::ReadWord(std::string_view& input) {
 }
 
 void RespParser::ReadWordEnd(std::string_view& input) {
-  if (TakeByte(input) != kLineEnd[kLineEnd.size() - bytes_left_])
-    error_ = "a word is longer than its length says";
-  if (--bytes_left_ > 0) return;
+  for (; bytes_left_ > 0 && error_.empty(); --bytes_left_) {
+    if (input.empty()) return;
+    if (TakeByte(input) != kLineEnd[kLineEnd.size() - bytes_left_])
+      error_ = "a word is longer than its length says";
+  }
   if (--words_left_ == 0) return End();
   part_ = Part::kLength;
 }
@@ -146,8 +150,8 @@ void RespParser::ReadWordEnd(std::string_view& input) {
 // A line such as "*3\r\n". None: it is not whole yet, or wrong.
 std::optional<std::int64_t> RespParser::ReadNumber(std::string_view& input,
                                                    std::string_view if_wrong) {
-  if (!ReadLine(input, kNumberLineBytesMax, if_wrong)) return std::nullopt;
-  const std::string_view line = line_;
+  const std::string_view line = ReadLine(input, kNumberLineBytesMax, if_wrong);
+  if (line.empty()) return std::nullopt;
   const auto number =
       line.ends_with(kLineEnd) ? IntegerOf(line.substr(1, line.size() - 3)) : std::nullopt;
   if (!number) error_ = if_wrong;
@@ -155,16 +159,18 @@ std::optional<std::int64_t> RespParser::ReadNumber(std::string_view& input,
   return number;
 }
 
-// Whether `line_` has become whole.
-bool RespParser::ReadLine(std::string_view& input, std::size_t most, std::string_view if_too_long) {
+// With its end. Empty: it is not whole yet.
+std::string_view RespParser::ReadLine(std::string_view& input, std::size_t most,
+                                      std::string_view if_too_long) {
   const std::string_view fitting = input.substr(0, most - line_.size());
   const std::size_t end = fitting.find('\n');
   const bool is_whole = end != std::string_view::npos;
   const std::string_view piece = is_whole ? fitting.substr(0, end + 1) : fitting;
-  line_ += piece;
   input.remove_prefix(piece.size());
+  if (is_whole && line_.empty()) return piece;
+  line_ += piece;
   if (!is_whole && line_.size() == most) error_ = if_too_long;
-  return is_whole;
+  return is_whole ? line_ : std::string_view{};
 }
 
 // A command without words is skipped, as Redis does.

@@ -50,11 +50,12 @@ class RespParser {
   void ReadWord(std::string_view& input);
   void ReadWordEnd(std::string_view& input);
   std::optional<std::int64_t> ReadNumber(std::string_view& input, std::string_view if_wrong);
-  bool ReadLine(std::string_view& input, std::size_t most, std::string_view if_too_long);
+  std::string_view ReadLine(std::string_view& input, std::size_t most,
+                            std::string_view if_too_long);
   void End();
 
   Part part_ = Part::kFirstByte;
-  std::string line_;
+  std::string line_;               // that comes in pieces
   std::string bytes_;              // of the words, one behind the other
   std::vector<std::size_t> ends_;  // of each word in `bytes_`
   std::size_t words_left_ = 0;
