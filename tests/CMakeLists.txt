@@ -191,7 +191,8 @@ if(QUORATE_PROGRAMS)
         "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/rig:${doors};PYTHONDONTWRITEBYTECODE=1;NODE_PATH=${PROJECT_SOURCE_DIR}/build/npm/node_modules")
     endforeach()
   endforeach()
-  set_tests_properties(Doors.redis/redisson_test PROPERTIES TIMEOUT 2700)  # three releases
+  # Three releases. Dozens of threads in a cold JVM must keep leases of a few seconds.
+  set_tests_properties(Doors.redis/redisson_test PROPERTIES TIMEOUT 2700 RUN_SERIAL ON)
 
   # The long checks install groff.
   add_test(NAME LockctlHelpTest.ManualAndCompletionAgreeWithTheHelp

@@ -2,9 +2,6 @@
 
 import contextlib
 import socket
-import subprocess
-import tempfile
-from collections.abc import Iterator
 
 import cluster
 
@@ -56,17 +53,3 @@ def ask_anew(port: int, *words: object) -> object:
         return client.ask(*words)
     with Client(port) as client:
         return client.ask(*words)
-
-
-@contextlib.contextmanager
-def real_redis() -> Iterator[int]:
-    """Its port."""
-    port = cluster.free_port()
-    with tempfile.TemporaryDirectory() as folder:
-        command = ["redis-server", "--bind", "127.0.0.1", "--port", str(port), "--dir", folder, "--save", ""]
-        with cluster.spawn(command, stdout=subprocess.DEVNULL) as server:
-            try:
-                cluster.wait_until(lambda: cluster.is_listening(port), "redis-server")
-                yield port
-            finally:
-                server.kill()

@@ -15,8 +15,9 @@ import unittest
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
+import real_redis
 from cluster import PATIENCE_S, Cluster, spawn, wait_until
-from resp import Client, real_redis
+from resp import Client
 
 FOLDER = os.path.join(os.path.dirname(os.path.realpath(__file__)), "clients")
 BUILD = os.path.realpath(f"{FOLDER}/../../../../../build")
@@ -71,7 +72,7 @@ class Workers:
 
 def compare_tours(case: unittest.TestCase, programs: Mapping[str, Program]) -> None:
     """Each client gets the same answers at the door as at Redis."""
-    with Cluster() as cluster, real_redis() as redis, concurrent.futures.ThreadPoolExecutor(4) as pool:
+    with Cluster() as cluster, real_redis.redis() as redis, concurrent.futures.ThreadPoolExecutor(4) as pool:
         ports = (redis, cluster.forward("redis"))
         tours = {name: [pool.submit(tour, name, programs[name], port) for port in ports] for name in programs}
         for name, (at_redis, at_door) in tours.items():

@@ -107,7 +107,8 @@ public final class RedissonOld {
     RLock lock = kind.apply(ours, scene.name), rival = kind.apply(theirs, scene.name);
     long start = System.nanoTime();
     lock.lock(1, SECONDS);
-    scene.say("the next holder", rival.tryLock(Scene.PATIENCE_S, 100, SECONDS));
+    // A fair waiter of 3.17 that asks Redis just as the lease ends sleeps for all of its time to wait.
+    Scene.await("the next holder", () -> rival.tryLock(5, 100, SECONDS));
     scene.say("not before the end", System.nanoTime() - start >= MILLISECONDS.toNanos(990));
     scene.sayTime("time", rival.remainTimeToLive());
     scene.say("the first holds", lock.isHeldByCurrentThread());
