@@ -36,9 +36,10 @@ Levels LevelsIn(const Message& message) {
   return needed;
 }
 
+// No start reads what the snapshot covers, and a raise there may be void [V1].
 Levels LevelsOn(const DiskImage& image) {
   Levels needed = image.snapshot().position.levels;
-  for (Slot slot{1}; slot <= image.last_slot(); ++slot) {
+  for (Slot slot = image.snapshot().mark.next(); slot <= image.last_slot(); ++slot) {
     if (const DiskImage::Stored* stored = image.Find(slot))
       needed = Higher(needed, LevelsOf(stored->entry));
   }
