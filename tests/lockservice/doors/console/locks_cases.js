@@ -100,6 +100,7 @@ exports.cases = {
     await tab.focuses('a', 'db/orders/migration');
     assert.equal(await page.evaluate(() => getComputedStyle(document.activeElement).outlineStyle), 'solid');
     await tab.press('/', ...'batch');
+    await page.waitForURL(/search=batch/);  // "bat" finds the same
     await tab.listsLocks(['jobs/nightly-report']);
     await tab.press('ArrowDown', 'Enter');
     await tab.sees('.holds', 'cron on batch-2');
