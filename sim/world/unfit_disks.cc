@@ -163,7 +163,9 @@ PersistSeq UnfitDisks::Remembered(NodeId node) const {
   return most;
 }
 
+// What a peer hears from others after its greeting may as well be of the node's new life.
 PersistSeq UnfitDisks::RememberedBy(NodeId peer, NodeId node) const {
+  if (cluster_.host(node).disk().IsRolledBack() && welcomed_.contains({node, peer})) return {};
   return std::max(cluster_.host(peer).replica()->RememberedDurable(node),
                   cluster_.host(peer).HeardDurable(node));
 }
@@ -224,6 +226,7 @@ bool UnfitDisks::IsWelcome(const Introduction& guest, NodeId by) {
                 greeted);
     return greeted.ok();
   }
+  if (greeted.ok()) welcomed_.emplace(guest.node, by);
   if (!greeted.ok()) victim.CastOut(greeted);
   return greeted.ok();
 }

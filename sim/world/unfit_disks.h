@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "sim/world/cluster.h"
@@ -71,6 +72,8 @@ class UnfitDisks {
   std::set<NodeId> unfit_;
   // Copies that come back after the next vote, by the choice of their faults.
   std::map<NodeId, std::uint64_t> rolled_back_at_vote_;
+  // A node that was rolled back, and a peer that has greeted it without knowing.
+  std::set<std::pair<NodeId, NodeId>> welcomed_;
   bool is_calm_ = false;
 };
 

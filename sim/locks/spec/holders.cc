@@ -25,6 +25,11 @@ const LockSpec::Hold* HoldIn(const LockSpec& spec, const HolderSpec::Named& name
   return nullptr;
 }
 
+// A saved note may outlast a break, and makes nobody a holder.
+bool HoldsOrWaits(const LockSpec& spec, LeaseId lease) {
+  return spec.WeightOf(lease) > spec.keys().KeysOf(lease).size();
+}
+
 // None: the value is no number.
 std::optional<std::int64_t> CountOf(const LockSpec& spec, const std::string& lock) {
   const auto* key = spec.keys().Find(lockservice::KeySpace::kFlat, lock + "#permits");
@@ -37,7 +42,7 @@ HolderSpec::Named* HolderSpec::Find(const Tenant& tenant, const std::string& loc
                                     const std::string& note, lockservice::OwnerId owner) {
   for (Named& each : named_) {
     if (each.tenant == tenant && each.lock == lock && each.note == note && each.owner == owner &&
-        spec_.WeightOf(each.lease) > 0)
+        HoldsOrWaits(spec_, each.lease))
       return &each;
   }
   return nullptr;
