@@ -33,6 +33,35 @@ jobs:
           name: logs
           path: build/log
 
+  # It runs as root, which the bare Debian roots and the tests with other users and networks need.
+  full:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0  # the rolling upgrades build the earlier releases
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - name: Choose seeds that no other run has, above those of the job simulator
+        run: echo "QUORATE_FIRST_SEED=$((10 ** 12 + GITHUB_RUN_NUMBER * 1000000))" >>"$GITHUB_ENV"
+      - name: Let root clone the checkout, and the tests' other users reach it
+        run: |
+          sudo git config --system --add safe.directory "$PWD"
+          sudo git config --system --add safe.directory "$PWD/.git"
+          chmod o+x "$HOME"
+      - run: sudo --preserve-env=QUORATE_FIRST_SEED env "PATH=$PATH" ./dev test --all
+      - if: ${{ !cancelled() }}
+        run: sudo --preserve-env=QUORATE_FIRST_SEED env "PATH=$PATH" ./dev test --full
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-full
+          path: build/log
+
   simulator:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04

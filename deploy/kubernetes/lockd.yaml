@@ -27,7 +27,8 @@ spec:
   ports:
     - {name: client, port: 7201, targetPort: client}
     - {name: redis, port: 6379, targetPort: redis}
-    - {name: https, port: 7280, targetPort: https}
+    - {name: zookeeper, port: 2181, targetPort: zookeeper}
+    - {name: https, port: 7280, targetPort: https}  # also for the clients of etcd and Consul
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -35,6 +36,9 @@ metadata:
   name: lockd
 spec:
   maxUnavailable: 1
+  # By default, no running pod can be evicted while two are not ready, so ./roll-out could not deliver a fix to them.
+  # This field needs Kubernetes 1.27.
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {app.kubernetes.io/name: lockd}
 ---
@@ -120,6 +124,7 @@ spec:
             - --listen-peer=[::]:7101
             - --listen-client=[::]:7201
             - --redis=[::]:6379
+            - --zookeeper=[::]:2181
             - --http=[::]:7280
             # Kubernetes would start a process that ends again and again.
             - --stay-if-removed
@@ -131,6 +136,7 @@ spec:
             - {name: peer, containerPort: 7101}
             - {name: client, containerPort: 7201}
             - {name: redis, containerPort: 6379}
+            - {name: zookeeper, containerPort: 2181}
             - {name: https, containerPort: 7280}
           # The ports open when the log is checked and replayed. Only readiness depends on the other servers:
           # a restart does not bring a lost majority back.

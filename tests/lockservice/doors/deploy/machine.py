@@ -7,6 +7,7 @@ import pathlib
 import re
 import socket
 import ssl
+import struct
 import subprocess
 import tempfile
 import unittest
@@ -19,7 +20,7 @@ from cluster import LOCKD, free_port, spawn, wait_until
 
 DEPLOY = pathlib.Path(__file__).resolve().parents[4] / "deploy"
 MANUAL = DEPLOY.parent / "docs/operate"
-PEER, CLIENT, REDIS, HTTP = 7101, 7201, 6379, 7280
+PEER, CLIENT, REDIS, ZOOKEEPER, HTTP = 7101, 7201, 6379, 2181, 7280
 ENVIRONMENT = {**os.environ, "PATH": os.path.dirname(LOCKD) + os.pathsep + os.environ["PATH"]}
 
 
@@ -42,7 +43,7 @@ class Machine:
         self.root = folder / name
         self.root.mkdir()
         self.log = self.root / "log"
-        self.ports = {port: free_port() for port in (PEER, CLIENT, REDIS, HTTP)}
+        self.ports = {port: free_port() for port in (PEER, CLIENT, REDIS, ZOOKEEPER, HTTP)}
         self.process: "subprocess.Popen[bytes] | None" = None
 
     def address(self, port: int) -> str:
@@ -110,7 +111,7 @@ class DeployTest(unittest.TestCase):
             run("cp", "-r", f"certs/servers/{machine.name}", etc / "tls", cwd=self.setup)
 
     def http(self, machine: Machine, path: str, form: str | None = None, token: str = "") -> tuple[int, str]:
-        """Status 0: nobody listens."""
+        """Status 0: nobody listens, or the server has closed the connection, as it does when cut off."""
         assert machine.process is not None and machine.process.poll() is None, machine.log.read_text()
         request = urllib.request.Request(f"https://{machine.address(HTTP)}{path}",
                                          form.encode() if form else None,
@@ -122,9 +123,11 @@ class DeployTest(unittest.TestCase):
             with refusal:
                 return refusal.code, refusal.read().decode()
         except urllib.error.URLError as failure:
-            if isinstance(failure.reason, ConnectionRefusedError):
+            if isinstance(failure.reason, ConnectionError):
                 return 0, ""
             raise
+        except ConnectionError:
+            return 0, ""
 
     def trust(self) -> ssl.SSLContext:
         return ssl.create_default_context(cafile=self.authority)
@@ -134,7 +137,7 @@ class DeployTest(unittest.TestCase):
 
     def assert_serves(self, name: str) -> None:
         """A lock that is taken over HTTP at one server is busy for Redis clients at the second, and lockctl
-        sees it at the third. Without the token nobody gets in."""
+        sees it at the third. Without the token nobody gets in. The other doors answer too."""
         for machine in self.machines:
             self.await_probe(machine, "/readyz")
         first, second, third = self.machines
@@ -148,6 +151,18 @@ class DeployTest(unittest.TestCase):
             with redis.makefile() as answers:
                 self.assertEqual([answers.readline(), answers.readline()], ["+OK\n", "$-1\n"])
         self.lockctl(third, "check", name, json.loads(granted)["token"])
+        self.assertIn("etcdserver", self.http(first, "/version", token=token)[1])
+        self.assertEqual(self.http(first, "/v1/status/leader", token=token)[0], 200)
+        wait_until(lambda: self.zookeeper_session(third), "a ZooKeeper session")
+
+    def zookeeper_session(self, machine: Machine) -> int:
+        """A new session's id, or 0. The request has a version, zxid, timeout, session and password."""
+        request = struct.pack(">iqiqi16s", 0, 0, 30000, 0, 16, b"")
+        with self.trust().wrap_socket(socket.socket(), server_hostname="127.0.0.1") as client:
+            client.connect(("127.0.0.1", machine.ports[ZOOKEEPER]))
+            client.sendall(struct.pack(">i", len(request)) + request)
+            with client.makefile("rb") as answer:
+                return int.from_bytes(answer.read(20)[12:], "big")
 
     def lockctl(self, machine: Machine, *arguments: object) -> str:
         return run("lockctl", "--endpoints", machine.address(CLIENT), "--tls", self.authority.parent,
