@@ -1,7 +1,8 @@
-// What the two examples wrote when their formats were new.
+// What the two examples wrote when their formats were new, and in release 0.3.
 #include "net/service/admin.h"
 #include "net/service/examples/jobs/jobs.h"
 #include "net/service/examples/store/store.h"
+#include "net/service/subscription.h"
 #include "net/service/typed_client.h"
 #include "test_paths.h"
 #include "tests/net/service/cluster.h"
@@ -13,8 +14,19 @@ class ServiceFixturesTest : public ServiceCluster {
   static std::string Fixture(const std::string& name) {
     return QUORATE_SOURCE_DIR "/tests/storage/released/" + name;
   }
+  ServiceOptions CopyOf(const std::string& name) {
+    namespace fs = std::filesystem;
+    ServiceOptions options = OptionsOf('a');
+    options.peer_listen = ClientAddress('a');
+    options.client_listen = ClientAddress('b');
+    fs::copy(Fixture(name), options.directory, fs::copy_options::recursive);
+    for (const auto& file : fs::recursive_directory_iterator(folder_ / ""))
+      fs::permissions(file, fs::perms::owner_all);
+    return options;
+  }
   template <class Logic>
   TypedClient<Logic> Started(const ServiceOptions& options) {
+    services_.erase('a');
     services_['a'] = *Service::Start(options, std::make_unique<Typed<Logic>>());
     return TypedClient<Logic>(*services_['a']);
   }
@@ -40,15 +52,64 @@ TEST_F(ServiceFixturesTest, TheBackupOfAMachineOnSqliteOpens) {
 
 // Two jobs are in its checkpoint, and a third is only in its log.
 TEST_F(ServiceFixturesTest, TheDirectoryOfAMachineOnSqliteOpens) {
-  namespace fs = std::filesystem;
-  ServiceOptions options = OptionsOf('a');
-  options.peer_listen = ClientAddress('a');
-  options.client_listen = ClientAddress('b');
-  fs::copy(Fixture("jobs"), options.directory, fs::copy_options::recursive);
-  for (const auto& file : fs::recursive_directory_iterator(folder_ / ""))
-    fs::permissions(file, fs::perms::owner_all);
-  EXPECT_EQ(Started<::Jobs>(options).Ask("mail").get()->ready, 3);
+  EXPECT_EQ(Started<::Jobs>(CopyOf("jobs")).Ask("mail").get()->ready, 3);
   EXPECT_TRUE(lines_.Await("went on with the checkpoint"));
+}
+
+class ThirdReleaseTest : public ServiceFixturesTest {
+ protected:
+  using Texts = std::vector<std::string>;
+
+  static Texts ValuesOf(const TypedClient<::Store>& store) {
+    return {*store.Ask("colour").get(), *store.Ask("shape").get(), *store.Ask("size").get()};
+  }
+  static Texts TakeAll(const TypedClient<::Jobs>& jobs) {
+    Texts taken;
+    for (const std::string queue : {"mail", "print"}) {
+      while (jobs.Ask(queue).get()->ready > 0) {
+        const ::Job job = *jobs.Call(::Take{queue, std::chrono::hours{1}}).get();
+        taken.push_back(queue + " " + std::to_string(job.id) + " " + job.body);
+      }
+    }
+    return taken;
+  }
+};
+
+// The snapshot has "red" and "round". The log swaps the colour, puts a size, and refuses a swap.
+TEST_F(ThirdReleaseTest, ItsTypedMachineOpensWholeAndGoesOn) {
+  const ServiceOptions options = CopyOf("0.3/store");
+  const TypedClient<::Store> store = Started<::Store>(options);
+  EXPECT_TRUE(lines_.Await("went on with the snapshot"));
+  EXPECT_EQ(ValuesOf(store), (Texts{"green", "round", "large"}));
+  EXPECT_TRUE(*store.Call(::Write{"colour", "blue", "green"}).get());
+  EXPECT_EQ(ValuesOf(Started<::Store>(options)), (Texts{"blue", "round", "large"}));
+}
+
+TEST_F(ThirdReleaseTest, TheBackupOfItsTypedMachineOpensWhole) {
+  EXPECT_EQ(ValuesOf(Restored<::Store>("0.3/store.backup")), (Texts{"red", "round", ""}));
+}
+
+// Two jobs are in the checkpoint, and two only in the log.
+TEST_F(ThirdReleaseTest, ItsMachineOnSqliteOpensWholeAndGoesOn) {
+  const ServiceOptions options = CopyOf("0.3/jobs");
+  const TypedClient<::Jobs> jobs = Started<::Jobs>(options);
+  EXPECT_TRUE(lines_.Await("went on with the checkpoint"));
+  EXPECT_EQ(TakeAll(jobs), (Texts{"mail 1 one", "mail 2 two", "mail 3 three", "print 4 four"}));
+  EXPECT_EQ(*jobs.Call(::Put{"mail", "five"}).get(), 5);
+  EXPECT_EQ(TakeAll(Started<::Jobs>(options)), Texts{"mail 5 five"});
+}
+
+TEST_F(ThirdReleaseTest, ItsMachineOnSqliteHasItsEvents) {
+  Subscription changes(Started<::Jobs>(CopyOf("0.3/jobs")).client(), "", {});
+  for (std::int64_t id = 1; id <= 4; ++id) {
+    const auto change = *DecodeValue<::Change>(changes.Next(kPatience).get()->data);
+    EXPECT_EQ(change.id, id);
+    EXPECT_EQ(change.what, "put");
+  }
+}
+
+TEST_F(ThirdReleaseTest, TheBackupOfItsMachineOnSqliteOpensWhole) {
+  EXPECT_EQ(TakeAll(Restored<::Jobs>("0.3/jobs.backup")), (Texts{"mail 1 one", "mail 2 two"}));
 }
 
 }  // namespace paxos::service::service_fixtures_test
