@@ -2,7 +2,10 @@
 cmake_minimum_required(VERSION 3.25)
 project(embed LANGUAGES CXX)
 enable_testing()
-find_package(quorate 0.1 REQUIRED)  # who asked for the first release gets any later one
+# A program that asks for a release gets any later one.
+foreach(release IN ITEMS 0.1 0.2 0.3)
+  find_package(quorate ${release} REQUIRED)
+endforeach()
 
 add_subdirectory(${EXAMPLES} examples)
 add_test(NAME service COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/service_test $<TARGET_FILE:store> $<TARGET_FILE:tour>)
