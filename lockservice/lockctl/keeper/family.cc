@@ -51,6 +51,7 @@ bool Family::IsAnybodyLeft() const {
 
 void Family::Claim(const Processes& members) {
   for (const auto& [pid, process] : members) sessions_.insert(process.session);
+  claimed_ = members;
 }
 
 bool Family::Signal(int signal) {
@@ -70,8 +71,12 @@ bool Family::Signal(int signal) {
 }
 
 // All are stopped first: who runs on while others are killed could start what nobody finds.
+// The known members are stopped before the search for others. It reads all of /proc, which on a
+// busy machine with many processes takes longer than the lock is still valid (kKillMargin).
 bool Family::Kill() {
-  Processes stopped;
+  if (group_ != 0) kill(-group_, SIGSTOP);
+  Processes stopped = claimed_;
+  for (const auto& [pid, process] : stopped) SendSignal(pid, process, SIGSTOP);
   for (std::size_t before = 0; before == 0 || stopped.size() > before;) {
     before = stopped.size();
     const Processes members = Members().value_or(Processes{});

@@ -51,6 +51,7 @@ class Family {
   std::set<pid_t> strangers_;
   pid_t group_ = 0;
   std::set<pid_t> sessions_;  // whoever runs in one of them is CMD's, and what descends from it
+  Processes claimed_;         // the members when they were last asked to end, or killed
 };
 
 }  // namespace lockservice
