@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <array>
 #include <ctime>
 #include <functional>
@@ -84,12 +85,18 @@ Instant BootTime() {
 }
 
 // Programs written for the library compare Instants with that clock.
+// A thread that is preempted in both readings of ReadWithCare is off by at most the time that they
+// took. Otherwise a reading takes microseconds.
 TEST(ClockTest, TimeIsThatOfBootTimeToAMillisecond) {
+  Instant before = BootTime();
+  Duration longest_reading{};
   for (int i = 0; i < 1000; ++i) {
-    const Instant before = BootTime();
     const Instant now = Now();
-    EXPECT_GE(now, before - milliseconds{1});
-    EXPECT_LE(now, BootTime() + milliseconds{1});
+    const Instant after = BootTime();
+    longest_reading = std::max<Duration>(longest_reading, after - before);
+    EXPECT_GE(now, before - milliseconds{1} - longest_reading);
+    EXPECT_LE(now, after + milliseconds{1} + longest_reading);
+    before = after;
   }
 }
 

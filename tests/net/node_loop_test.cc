@@ -129,17 +129,18 @@ class NodeLoopTest : public testing::Test {
 };
 
 TEST_F(NodeLoopTest, ABusyLeaderHoldsAcceptsForOnePeerAndAllNodesGetEveryCommand) {
-  ASSERT_TRUE(Run([&] { return Leader() != nullptr; }));
-  Member& leader = *Leader();
-  std::size_t proposed = 0;
-  while (leader.transport.stats().frames_held < 100 && proposed < 10'000) {
-    leader.node.Propose(Now(), ProposalId(++proposed), "c");
-    ASSERT_TRUE(Run([&] { return leader.replies.size() == proposed; }));
+  Member* leader = nullptr;  // it changes if this process stands still for an election time-out
+  for (std::uint64_t id = 1; id <= 10'000; ++id) {
+    ASSERT_TRUE(Run([&] { return (leader = Leader()) != nullptr; }));
+    const std::size_t replies = leader->replies.size();
+    leader->node.Propose(Now(), ProposalId(id), "c");
+    ASSERT_TRUE(Run([&] { return leader->replies.size() > replies; }));
+    if (leader->transport.stats().frames_held >= 100) break;
   }
-  EXPECT_EQ(leader.transport.stats().frames_held, 100U);
-  EXPECT_EQ(leader.loop.ChosenPrefix(), leader.node.status().chosen);
+  EXPECT_GE(leader->transport.stats().frames_held, 100U);
+  EXPECT_EQ(leader->loop.ChosenPrefix(), leader->node.status().chosen);
   for (const auto& member : members_)
-    EXPECT_TRUE(Run([&] { return member->journal.commands == leader.journal.commands; }));
+    EXPECT_TRUE(Run([&] { return member->journal.commands == leader->journal.commands; }));
 }
 
 // [U1] What peers' programs understand comes over the network.

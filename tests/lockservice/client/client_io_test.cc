@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -15,6 +16,7 @@
 
 #include "lockservice/client/session_io.h"
 #include "tests/lockservice/server/own_server.h"
+#include "tests/rig/free_ports.h"
 
 namespace lockservice::client_client_io_test {
 namespace {
@@ -68,10 +70,37 @@ TEST(ClientLoopTest, ACallMadeAtTheEndOfATurnLeavesWithTheTurn) {
   EXPECT_TRUE(caller.Await(*late));
 }
 
+// A TCP option of this process's connection to `endpoint`, or -1 if there is no such connection.
+int TcpOptionTowards(const std::string& endpoint, int option) {
+  for (int fd = 0; fd < FD_SETSIZE; ++fd) {
+    sockaddr_in peer{};
+    socklen_t size = sizeof peer;
+    if (::getpeername(fd, reinterpret_cast<sockaddr*>(&peer), &size) != 0) continue;
+    if (!endpoint.ends_with(':' + std::to_string(ntohs(peer.sin_port)))) continue;
+    int value = 0;
+    size = sizeof value;
+    if (::getsockopt(fd, IPPROTO_TCP, option, &value, &size) == 0) return value;
+  }
+  return -1;
+}
+
+TEST(ClientLoopTest, TheKernelProbesASilentServerAfterASecondAndGivesUpAfterTwo) {
+  OwnServer server;
+  Caller caller(server.endpoint());
+  ASSERT_TRUE(caller.Await(caller.loop.client().Status(Now())));
+  EXPECT_EQ(TcpOptionTowards(server.endpoint(), TCP_KEEPIDLE), 1);
+  EXPECT_EQ(TcpOptionTowards(server.endpoint(), TCP_KEEPINTVL), 1);
+  EXPECT_EQ(TcpOptionTowards(server.endpoint(), TCP_USER_TIMEOUT), 2000);
+}
+
 // A server may name an address as the leader's that makes no sense.
 TEST(ClientLoopTest, SaysWhomItCouldNotReach) {
-  for (const std::string endpoint : {"127.0.0.1:1", "nowhere"}) {
+  const std::string nobody = "127.0.0.1:" + std::to_string(rig::FreePorts(1)[0]);
+  for (const std::string& endpoint : {nobody, std::string("nowhere")}) {
     Caller caller(endpoint);
+    caller.loop.client().Status(Now());
+    ASSERT_TRUE(
+        caller.runtime.RunUntil([&] { return !caller.loop.last_trouble().empty(); }, kLong));
     const CallId call = caller.loop.client().Status(Now(), milliseconds{50});
     ASSERT_TRUE(caller.Await(call));
     EXPECT_EQ(std::get<CallError>(caller.completed[call]).why, CallFailure::kUnreachable);

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <shared_mutex>
 
+#include "lockservice/client/client_io.h"
 #include "lockservice/client/mutex_io.h"
 #include "lockservice/client/recipes/semaphore_io.h"
 #include "tests/lockservice/client/sessions_fixture.h"
@@ -83,7 +84,7 @@ TEST_F(LockKindsTest, ALockIsGivenBackHoweverManyCallsArePending) {
   EXPECT_EQ(busy->Acquire("d").error().code(), ErrorCode::kOverloaded);
   EXPECT_TRUE(released.Release().ok());
   destroyed.reset();
-  EXPECT_TRUE(bob->Acquire("b", {.timeout = std::chrono::seconds{10}}));
+  EXPECT_TRUE(bob->Acquire("b", {.timeout = process::kLong / 2}));
   EXPECT_TRUE(in_the_way.Release().ok());
 }
 
@@ -134,14 +135,32 @@ TEST_F(LockKindsTest, S18_ADurableLockOutlastsItsHandleAndItsSessionUntilItIsRel
   EXPECT_TRUE(IsFree("a"));
 }
 
+void CloseFromOutside(paxos::SessionId session, const SessionOptions& options) {
+  struct Closing : ClientEvents {
+    void OnCompletion(const Completion& /*completion*/) override { is_over = true; }
+    bool is_over = false;
+  } closing;
+  paxos::net::Runtime runtime;
+  ClientLoop loop(runtime, options.client, closing);
+  loop.client().Adopt(paxos::net::Now(), session, options.ttl, std::nullopt);
+  loop.client().Close(paxos::net::Now());
+  EXPECT_TRUE(runtime.RunUntil([&] { return closing.is_over; }, process::kLong));
+}
+
+// TermsTest shows with a driven clock that the session also ends by itself, after its TTL.
 TEST_F(LockKindsTest, S19_ABrokenLockPassesOnOnlyAfterItsHolderStoppedBelieving) {
   SessionOptions options = Options();
-  options.ttl = std::chrono::seconds{2};
+  options.ttl = std::chrono::hours{1};
   const auto holder = *Session::Open(options);
   const Lock lock = *holder->Acquire("a");
   EXPECT_EQ(*bob->Break({"a", "it hangs"}), 1U);
-  EXPECT_TRUE(bob->Acquire("a"));
+  EXPECT_FALSE(IsFree("a"));
+  EXPECT_TRUE(lock.valid()) << "nobody has told it yet";
+  holder->Call(Touch{});
   EXPECT_FALSE(lock.valid());
+  EXPECT_FALSE(IsFree("a")) << "its work may not have stopped yet";
+  CloseFromOutside(holder->id(), options);
+  EXPECT_TRUE(bob->Acquire("a", {.timeout = process::kLong}));
   EXPECT_EQ(bob->Break({"free", "it hangs"}).error().code(), ErrorCode::kInvalidArgument);
 }
 
@@ -173,9 +192,7 @@ class MissingServerTest : public SessionsFixture {
 TEST_F(MissingServerTest, S31_NewKindsWaitForTheUpgradeWhilePlainLocksWork) {
   const std::jthread patient([&] { EXPECT_TRUE(ann->Take("b", {.mode = Mode::kShared})); });
   EXPECT_TRUE(IsFree("a"));
-  SessionOptions options = Options();
-  options.patience = std::chrono::seconds{2};
-  EXPECT_EQ((*Session::Open(options))->Take("a", {.mode = Mode::kShared}).error(),
+  EXPECT_EQ((*Session::Open(HastyOptions()))->Take("a", {.mode = Mode::kShared}).error(),
             paxos::Status(ErrorCode::kOverloaded, "a: " + std::string(kNotUpgraded)));
   StartNode(2);
 }

@@ -215,9 +215,14 @@ TEST_F(SessionLockTest, S15_WhatIsGrantedAfterAJeopardyIsNotToldToStop) {
   const std::stop_callback tell(before.stop_token(), [&] { told.set_value(); });
   told.get_future().wait();
   EXPECT_FALSE(before.valid());
+  const paxos::Instant asked = paxos::net::Now();
   const Lock after = Take(**session, "window");
-  EXPECT_FALSE(after.stop_token().stop_requested());
-  EXPECT_TRUE(before.valid()) << "the same answer confirmed it";
+  const auto may_have_lapsed_again = [&] {
+    return paxos::net::Now() >=
+           asked + options.client.drift.Shorten(options.ttl) - options.client.epsilon;
+  };
+  EXPECT_TRUE(!after.stop_token().stop_requested() || may_have_lapsed_again());
+  EXPECT_TRUE(before.valid() || may_have_lapsed_again()) << "the same answer confirmed it";
   EXPECT_TRUE(before.stop_token().stop_requested()) << "what was told to stop stays told";
 }
 

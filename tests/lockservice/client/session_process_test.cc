@@ -23,7 +23,7 @@ using paxos::ErrorCode;
 
 class SessionTest : public ClusterTest {
  protected:
-  SessionOptions Options(milliseconds ttl = seconds{10}) {
+  SessionOptions Options(milliseconds ttl = std::chrono::hours{1}) {
     SessionOptions options;
     for (std::size_t i = 0; i < NodeCount(); ++i) options.client.endpoints.push_back(endpoint(i));
     options.ttl = ttl;
@@ -193,7 +193,7 @@ TEST_F(SessionTest, ThreadsShareASessionAndExcludeEachOther) {
 TEST_F(SessionTest, S15_TheEndOfValidityIsToldAndStaysTold) {
   std::mutex mutex;
   std::vector<SessionState> states;
-  SessionOptions options = Options(seconds{1});
+  SessionOptions options = Options(SessionOptions{}.ttl);
   options.when_state_changes = [&](const StateChange& change) {
     const std::lock_guard lock(mutex);
     states.push_back(change.to);
@@ -218,11 +218,13 @@ TEST_F(SessionTest, S15_TheEndOfValidityIsToldAndStaysTold) {
 }
 
 TEST_F(SessionTest, S16_EnsureLeavesThatMuchValidity) {
-  const auto session = Open(Options(seconds{4}));
-  EXPECT_TRUE(session->Ensure(milliseconds{3500}).ok());
-  EXPECT_GE(session->valid_until(), paxos::net::Now() + milliseconds{3000});
-  EXPECT_GE(session->remaining(), milliseconds{3000});
-  EXPECT_EQ(session->Ensure(seconds{10}).code(), ErrorCode::kInvalidArgument);
+  const auto session = Open(Options(seconds{400}));
+  const paxos::Instant asked = paxos::net::Now();
+  EXPECT_TRUE(session->Ensure(seconds{350}).ok());
+  EXPECT_GE(session->valid_until(), asked + seconds{350});
+  const paxos::Duration remaining = session->remaining();
+  EXPECT_GE(paxos::net::Now() + remaining, asked + seconds{350});
+  EXPECT_EQ(session->Ensure(seconds{1000}).code(), ErrorCode::kInvalidArgument);
 }
 
 TEST_F(SessionTest, ReadsAndRefusals) {
@@ -236,29 +238,27 @@ TEST_F(SessionTest, ReadsAndRefusals) {
 }
 
 TEST_F(SessionTest, S14_ATryEndsAlthoughNobodyAnswers) {
-  SessionOptions options = Options();
-  options.patience = seconds{2};
-  Leader();
-  const auto session = Open(options);
+  const auto session = Open(Options());
   for (std::size_t i = 0; i < NodeCount(); ++i) KillNode(i);
   const auto lock = session->Acquire("a", {.timeout = milliseconds{0}});
   ASSERT_FALSE(lock.has_value());
   EXPECT_NE(lock.error().code(), ErrorCode::kConflict) << lock.error().ToString();
+  EXPECT_GT(session->remaining(), paxos::Duration{0}) << "the try ends before validity does";
+  for (std::size_t i = 0; i < NodeCount(); ++i) StartNode(i);  // or closing would wait too
 }
 
 TEST_F(SessionTest, WithoutAnAnswerOnlyAReadIsSafeToRetry) {
-  SessionOptions options = Options();
-  options.patience = seconds{2};
-  Leader();
-  const auto session = Open(options);
+  const auto session = Open(Options());
   auto lock = session->Acquire("door");
   ASSERT_TRUE(lock.has_value());
   for (std::size_t i = 0; i < NodeCount(); ++i) KillNode(i);
-  const std::jthread reads(
+  std::jthread reads(
       [&] { EXPECT_TRUE(session->Read(lockservice::GetLock{"door"}).error().IsSafeToRetry()); });
   const paxos::Status released = lock->Release();
   EXPECT_TRUE(released.MayHaveTakenEffect());
   EXPECT_EQ(released.reason(), paxos::ErrorReason::kGoesOn);
+  reads.join();
+  for (std::size_t i = 0; i < NodeCount(); ++i) StartNode(i);  // or closing would wait too
 }
 
 TEST(SessionWithoutClusterTest, AChangeOfMembersThatWasNeverSentIsSafeToRetry) {

@@ -32,10 +32,11 @@ class SessionsFixture : public process::ClusterTest {
     return options;
   }
   std::unique_ptr<Session> Open() { return *Session::Open(Options()); }
-  // Its calls give up soon, and its locks stay valid long after that.
+  // Its calls give up after the default patience, and its locks stay valid long after that. The
+  // patience also limits the calls that must succeed, such as the opening.
   SessionOptions HastyOptions() {
     SessionOptions options = Options();
-    options.patience = std::chrono::seconds{2};
+    options.patience = SessionOptions{}.patience;
     return options;
   }
 

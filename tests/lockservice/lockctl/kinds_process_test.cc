@@ -132,9 +132,9 @@ TEST_F(CtlKindsTest, S12_S20_ALingeringHoldIsNotShownAsFree) {
 }
 
 TEST_F(CtlKindsTest, S19_ABreakOrAMaxHoldEndsTheCommandAndSaysWhy) {
-  const auto broken = Holding("run --ttl 6 -s a");
-  const auto removed = Holding("run --ttl 6 b");
-  const auto overdue = Holding("run --ttl 6 --max-hold 1 c");
+  const auto broken = Holding("run --ttl 1h -s a");
+  const auto removed = Holding("run --ttl 1h b");
+  const auto overdue = Holding("run --ttl 1h --max-hold 1 c");
   Expect("lockctl break --reason no --token 999 a", 1, "a is held shared by");
   Expect("lockctl break --reason hangs a --token " + broken->Out(), 0, "end of 1 session");
   Expect("lockctl break --reason gone --now b; lockctl get b", 0, "free*two may believe");

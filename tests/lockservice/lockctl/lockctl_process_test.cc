@@ -53,11 +53,11 @@ TEST_F(LockctlTest, RunWaitsAsLongAsItWasToldAndSaysWhereItStands) {
   ASSERT_TRUE(held);
   const Ended timed_out = Ctl({"run", "-w", "800ms", "-E", "9", "a", "--", "true"});
   EXPECT_EQ(timed_out.exit_code, 9);
-  EXPECT_NE(timed_out.err.find("place 1 of 1 in the queue"), std::string::npos) << timed_out.err;
   EXPECT_NE(timed_out.err.find("not granted within 800ms"), std::string::npos) << timed_out.err;
   EXPECT_EQ(WaitingFor("a"), 0U);
 
   const auto waiting = StartCtl({"run", "-w", "60", "a", "--", "echo", "granted"});
+  EXPECT_TRUE(waiting->AwaitErr("place 1 of 1 in the queue")) << waiting->Err();
   ASSERT_TRUE(AwaitWaiter("a"));
   const std::string token = std::to_string(held->token);
   ASSERT_EQ(Ctl({"release", "--session", held->session, "--token", token, "a"}).exit_code, 0);
@@ -202,21 +202,26 @@ TEST_F(LockctlTest, AnUnreachableClusterIsSaidToBeUnreachable) {
 
 // The heart of `run`: by the time the lock can be somebody else's, the command is dead, and so is
 // what it started, however it clings to life.
+//
+// The measure is how many steps they take after the cut. A step lasts at least 50 ms, and longer on
+// a busy machine, so a step too many was surely taken without the lock. EndingTest has exact times.
 TEST_F(LockctlTest, ALostLockEndsTheCommandBeforeValidityDoes) {
   const std::string script =
-      "trap '' TERM; sh -c 'trap \"\" TERM; echo $$ >" + (dir() / "grandchild").string() +
-      "; while :; do sleep 0.05; done' & echo ready; while :; do sleep 0.05; done";
-  const auto run = StartCtl({"run", "--ttl", "3s", "a", "--", "sh", "-c", script});
-  ASSERT_TRUE(run->AwaitOut("ready"));
-  ASSERT_TRUE(
-      Eventually([&] { return ReadAll(dir() / "grandchild").find('\n') != std::string::npos; }));
-  const pid_t grandchild = std::stoi(ReadAll(dir() / "grandchild"));
-  const auto cut_off = Clock::now();
+      "trap '' TERM; step() { while sleep 0.05; do echo $1; done; }; "
+      "step g & echo $$ $! >\"$0\"; step c";
+  const auto run = StartCtl({"run", "--ttl", "3s", "a", "--", "sh", "-c", script, dir() / "pids"});
+  ASSERT_TRUE(run->AwaitOut("c") && run->AwaitOut("g")) << run->Err();
+  pid_t command = 0;
+  pid_t grandchild = 0;
+  ASSERT_TRUE(bool(std::ifstream(dir() / "pids") >> command >> grandchild));
   for (std::size_t i = 0; i < NodeCount(); ++i) node(i).Signal(SIGSTOP);
+  const std::size_t cut = run->Out().size();
   EXPECT_EQ(run->ExitCode(), 75);
+  for (const pid_t pid : {command, grandchild}) EXPECT_NE(kill(pid, 0), 0);
   // The last answer came before the cut, so validity ended at most a TTL after it.
-  EXPECT_LT(Clock::now() - cut_off, seconds{3});
-  EXPECT_TRUE(Eventually([&] { return kill(grandchild, 0) != 0; }, seconds{5}));
+  const std::string steps = run->Out().substr(cut);
+  for (const char who : {'c', 'g'})
+    EXPECT_LE(std::ranges::count(steps, who), seconds{3} / milliseconds{50}) << who;
   EXPECT_NE(run->Err().find("lost a"), std::string::npos) << run->Err();
 }
 
@@ -228,7 +233,7 @@ TEST_F(LockctlTest, ALostLockEndsWhatHasAGroupOfItsOwn) {
   const pid_t left = std::stoi(run->Out());
   for (std::size_t i = 0; i < NodeCount(); ++i) node(i).Signal(SIGSTOP);
   EXPECT_EQ(run->ExitCode(), 75);
-  EXPECT_TRUE(Eventually([&] { return kill(left, 0) != 0; }, seconds{5}));
+  EXPECT_TRUE(Eventually([&] { return kill(left, 0) != 0; }));
 }
 
 TEST_F(LockctlTest, ACommandThatEndsOnTermIsNotKilled) {
@@ -251,7 +256,7 @@ TEST_F(LockctlTest, AKilledHolderTakesItsCommandWithItAndItsLockGoesOnAfterTheTt
   holder->Signal(SIGKILL);
   EXPECT_TRUE(Eventually([&] { return kill(command, 0) != 0; }));
   EXPECT_EQ(Ctl({"run", "-w", "60", "a", "--", "true"}).exit_code, 0);
-  const auto after = Acquire("a", "5s");
+  const auto after = Acquire("a", "1h");
   ASSERT_TRUE(before && after);
   EXPECT_GT(after->token, *before);
 }

@@ -1,6 +1,7 @@
 // `lockctl run`: what belongs to the command, and that all of it ends, whoever is killed or
 // stopped.
 #include <filesystem>
+#include <stdexcept>
 #include <system_error>
 
 #include "tests/lockservice/process_cluster.h"
@@ -29,7 +30,8 @@ class RunTest : public ClusterTest {
       pids.assign(std::istream_iterator<pid_t>(words), {});
       return pids.size() >= count;
     };
-    EXPECT_TRUE(Eventually(are_there)) << run.Out() << run.Err();
+    // The test must not go on: a signal to pid 0 would reach whoever runs the tests.
+    if (!Eventually(are_there)) throw std::runtime_error("too few pids: " + run.Out() + run.Err());
     pids.resize(count);
     return pids;
   }

@@ -197,10 +197,13 @@ TEST_F(CtlStaleTest, R2_TheAgeGrowsOnceTheMajorityIsLost) {
   Expect(ctl + " get --max-age 0 a", 0, "held by*linearizable read at index");
   KillNode((survivor + 1) % 3);
   KillNode((survivor + 2) % 3);
-  Expect("echo " + age + " >first", 0);
+  const auto lost_at = Clock::now();
+  Expect("echo " + age + " >first; test $(<first) -gt 0", 0);
+  Await("test " + age + " -gt $(($(<first) + 100))");
   Expect(ctl + " --patience 0.2 get a", 69, "--local reads");
   Expect(ctl + " --patience 0.2 get --max-age 100ms a", 69, "its state may be too old");
-  Expect("first=$(<first); test $first -gt 0; test " + age + " -ge $((first + 400))", 0);
+  const auto alone_for = std::chrono::floor<milliseconds>(Clock::now() - lost_at);
+  Expect("test " + age + " -ge " + std::to_string(alone_for.count()), 0);
   Expect(ctl + " get --max-age 1h a", 0, "held by*stale read at index *, at most * old");
   Expect(ctl + " check --local a 1", 64, "is not for check");
 }

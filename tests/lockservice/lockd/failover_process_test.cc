@@ -14,7 +14,7 @@ TEST_F(FailoverTest, AKilledLeaderTakesNoLockWithIt) {
   const Ended released =
       Ctl({"release", "--session", held->session, "--token", std::to_string(held->token), "door"});
   EXPECT_EQ(released.exit_code, 0) << released.err;
-  const auto next = Acquire("door", "5s");
+  const auto next = Acquire("door", "1h");
   ASSERT_TRUE(next);
   EXPECT_GT(next->token, held->token);
 }
@@ -83,7 +83,7 @@ TEST_F(FailoverTest, ARestartedServerCatchesUpAndCanLead) {
   // With one of the two others dead, nothing can be chosen without the restarted one.
   KillNode((victim + 1) % 3);
   EXPECT_EQ(HolderToken("door"), held->token);
-  EXPECT_TRUE(Acquire("window", "5s"));
+  EXPECT_TRUE(Acquire("window", "1h"));
 }
 
 TEST_F(FailoverTest, WithoutAQuorumNothingIsGrantedAndNothingIsLost) {

@@ -16,28 +16,32 @@ using lockservice::SessionOptions;
 
 class CutTest : public ClusterTest {
  protected:
-  // Without news, its client asks a server only every ten seconds.
+  // Without news, its client asks no server while the test runs.
   std::unique_ptr<Session> Open() {
     SessionOptions options;
     for (std::size_t i = 0; i < NodeCount(); ++i) options.client.endpoints.push_back(endpoint(i));
-    options.ttl = seconds{60};
+    options.ttl = std::chrono::hours{1};
+    options.client.wait_check_interval = options.ttl;
     auto session = Session::Open(options);
     EXPECT_TRUE(session.has_value()) << session.error().ToString();
     return std::move(*session);
   }
 
-  // Somebody holds the lock and somebody waits for it; then `cut`, and the lock is given back. Far
-  // less than what the waiter's next question would take, and more than any machine needs.
+  // Somebody holds the lock and somebody waits for it; then `cut`, and the lock is given back. The
+  // waiter has the lock before its next question is due, so its kernel has noticed the cut.
+  // ClientLoopTest shows how soon the kernel does that.
   void ExpectNextLockSoonAfter(const std::function<void()>& cut) {
     const auto holder = Open();
     const auto waiter = Open();
     auto held = holder->Acquire("door");
     ASSERT_TRUE(held.has_value()) << held.error().ToString();
-    auto next = std::async(std::launch::async, [&] { return waiter->Acquire("door").has_value(); });
+    auto next = std::async(std::launch::async, [&] {
+      return waiter->Acquire("door", {.timeout = 3 * kLong}).has_value();
+    });
     ASSERT_TRUE(Eventually([&] { return WaitingFor("door") == 1; }));
     cut();
     EXPECT_TRUE(held->Release().ok());
-    EXPECT_EQ(next.wait_for(seconds{8}), std::future_status::ready);
+    EXPECT_EQ(next.wait_for(kLong), std::future_status::ready);
     EXPECT_TRUE(next.get());
   }
 };

@@ -261,12 +261,22 @@ TEST_F(GreetingTest, KeepsServingAfterAnOversizedRequest) {
 
 TEST_F(GreetingTest, ServesWhileStrangersAreSilent) {
   ListenerOptions options;
+  options.connection.greeting_time_max = std::chrono::hours{1};
+  EchoServer server(runtime_, options);
+  std::vector<int> silent(20);
+  for (int& fd : silent) fd = ConnectTo(server.port());
+  ExpectServes(server);
+  EXPECT_TRUE(server.failures.empty());
+  for (const int fd : silent) ::close(fd);
+}
+
+TEST_F(GreetingTest, ClosesOnEachSilentStranger) {
+  ListenerOptions options;
   options.connection.greeting_time_max = milliseconds(50);
   EchoServer server(runtime_, options);
-  std::vector<int> silent;
-  for (int i = 0; i < 20; ++i) silent.push_back(ConnectTo(server.port()));
-  ExpectServes(server);
-  EXPECT_TRUE(Run([&] { return server.failures.size() == silent.size(); }));
+  std::vector<int> silent(20);
+  for (int& fd : silent) fd = ConnectTo(server.port());
+  ASSERT_TRUE(Run([&] { return server.failures.size() == silent.size(); }));
   EXPECT_EQ(server.failures[0].code(), ErrorCode::kTimeout);
   for (const int fd : silent) ::close(fd);
 }

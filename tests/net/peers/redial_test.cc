@@ -141,11 +141,15 @@ TEST_F(RedialTest, ALinkThatLastedIsDialedAnewAtOnce) {
   ASSERT_TRUE(Run([&] { return brief_.dialed.size() == 1; }));
   brief_.keeps_links = true;
   ASSERT_TRUE(Run([&] { return brief_.dialed.size() == 2; }));
+  ASSERT_TRUE(Run([&] { return dialer_.ups[kBrief] > dialer_.downs[kBrief]; }));
   EXPECT_FALSE(runtime_.RunUntil([&] { return !brief_.link->is_open(); }, milliseconds{1100}));
-  const Instant ended = Now();
+  const std::uint64_t dials = transport_->stats().dials;
+  const int downs = dialer_.downs[kBrief];
   brief_.link.reset();
-  ASSERT_TRUE(Run([&] { return brief_.dialed.size() == 3; }));
-  EXPECT_LT(brief_.dialed.back() - ended, last_ / 2);
+  ASSERT_TRUE(Run([&] { return dialer_.downs[kBrief] > downs; }));
+  // The dial and this limit are timers of one loop, which fire in their order however late.
+  EXPECT_TRUE(runtime_.RunUntil([&] { return transport_->stats().dials > dials; }, last_ / 4));
+  EXPECT_TRUE(Run([&] { return brief_.dialed.size() == 3; }));
 }
 
 // Nobody answers the hello: the port is somebody else's, or a proxy whose server is gone.

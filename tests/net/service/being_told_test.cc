@@ -55,7 +55,12 @@ TEST_F(SubscriptionTest, E1_WhoPollsBrieflyDoesNotFallBehindOtherNames) {
   Subscription bells(*services_['a'], "bell", {});
   for (int round = 0; round < 20; ++round) {
     ASSERT_TRUE(DeskAt('a').Call(Desk::Ring{"gong", 5}).get());
-    ASSERT_EQ(bells.Next(milliseconds{20}).get().error().reason(), ErrorReason::kNoAnswer);
+    // A poll lasts as long as one call takes, however fast the machine is.
+    const Future<EmittedEvent> poll = services_['a']->MakeFuture<EmittedEvent>();
+    const net::Cancel end_poll = bells.Next(kNoTimeLimit, poll.setter());
+    ASSERT_TRUE(DeskAt('a').Call(Desk::Ring{.times = 0}).get());
+    end_poll();
+    ASSERT_EQ(poll.get().error().reason(), ErrorReason::kCancelled);
   }
   ASSERT_TRUE(DeskAt('a').Call(Desk::Ring{"bell", 1}).get());
   EXPECT_EQ(NumberOf(bells.Next().get()), 101);
