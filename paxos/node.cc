@@ -346,9 +346,12 @@ void Node::DeliverToSelf() {
 void Node::Serve(const Output& output) {
   for (const ServeChosen& wish : output.serve) {
     auto chosen = storage_.ReadChosen(wish.first, wish.last, options().fetch_bytes_max);
-    if (!chosen.has_value() && IsHealable(chosen.error()))
+    if (!chosen.has_value() && IsHealable(chosen.error())) {
       OnEntriesDamaged(wish.first, chosen.error());  // [H1]
-    else if (!chosen.has_value() && chosen.error().code() != ErrorCode::kNotFound)
+      Depart(Outgoing{wish.to, {}, ChosenRange{}});
+      continue;
+    }
+    if (!chosen.has_value() && chosen.error().code() != ErrorCode::kNotFound)
       return Fail(chosen.error().Annotate("serve a peer"));
     if (!chosen.has_value() || chosen->empty()) continue;  // its mark is on the way; asked again
     Depart(Outgoing{wish.to, {}, ChosenRange{std::move(*chosen)}});

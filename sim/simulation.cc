@@ -32,10 +32,14 @@ Duration TimeForDroppedAccepts(const ReplicaOptions& options) {
   return repeats * TimeToRepeat(options);
 }
 
-Duration TimeToFetchTheLog(const Cluster& cluster) {
+Duration TimeToFetch(const Cluster& cluster, std::uint64_t requests) {
   const LinkOptions& link = cluster.swarm().network.link;
   const Duration fetch = 2 * (link.latency_min + link.latency_mean) + cluster.swarm().disk.sync_min;
-  return 2 * static_cast<std::int64_t>(cluster.members().prefix().value()) * fetch;
+  return 2 * static_cast<std::int64_t>(requests) * fetch;
+}
+
+Duration TimeToFetchTheLog(const Cluster& cluster) {
+  return TimeToFetch(cluster, cluster.members().prefix().value());
 }
 
 // A change is several windows of slots, and the node that joins may fetch the whole log entry by
@@ -55,17 +59,17 @@ void AwaitDisks(Cluster& cluster, NodeId (Cluster::*who)() const, Duration time,
   }
 }
 
-// [H1] For each damaged slot and snapshot, a node may have to ask all others in turn, at its
-// slowest pace. Then it may fetch the whole log entry by entry.
+// [H1] Each node may have to ask all others in turn, once, at its slowest pace. A damaged slot
+// costs only a round trip to each peer. Then a node may fetch the whole log entry by entry.
 Duration TimeToHeal(const Cluster& cluster) {
   const Swarm& swarm = cluster.swarm();
   const std::vector<NodeId> nodes = cluster.Present();
-  std::size_t questions = 0;
+  const auto unanswered = static_cast<std::int64_t>(nodes.size() * (nodes.size() + 2));
+  std::size_t refused = 0;
   for (const NodeId node : nodes)
-    questions += (nodes.size() + 2) * (1 + cluster.host(node).disk().damaged_slots().size());
-  return swarm.healing_max +
-         static_cast<std::int64_t>(4 * questions) * swarm.replica.retransmit_interval +
-         TimeToFetchTheLog(cluster);
+    refused += nodes.size() * cluster.host(node).disk().damaged_slots().size();
+  return swarm.healing_max + 4 * unanswered * swarm.replica.retransmit_interval +
+         TimeToFetch(cluster, refused) + TimeToFetchTheLog(cluster);
 }
 
 // [INV-22] A leader that lasts within `healing_max`; all that lag behind, and the workload's

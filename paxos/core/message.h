@@ -113,7 +113,8 @@ struct FetchChosen {
   friend bool operator==(const FetchChosen&, const FetchChosen&) = default;
 };
 
-// Consecutive chosen slots; the receiver uses those that extend its chosen prefix.
+// Consecutive chosen slots; the receiver uses those that extend its chosen prefix. An empty range
+// says that the sender cannot give the first slot that was asked for; releases up to 0.3 drop it.
 struct ChosenRange {
   static constexpr const char* kName = "ChosenRange";
   std::vector<ChosenEntry> entries{};

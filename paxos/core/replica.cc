@@ -85,7 +85,10 @@ void Replica::Receive(Instant now, const Envelope& envelope) {
       [&](const auto& message) { On(from, message); },
       [&](const HeartbeatAck& ack) { OnAck(from, ack, std::nullopt); },
       [&](const ReadLeaseAck& grant) { OnAck(from, grant.ack, grant.lease); },
-      [&](const ChosenRange& range) { OnFetched(from, upgrade_.UnderstoodPart(range)); },
+      [&](const ChosenRange& range) {
+        range.entries.empty() ? fetcher_.OnRefused(view(), from)
+                              : OnFetched(from, upgrade_.UnderstoodPart(range));
+      },
       [&](const FetchChosen& fetch) { log_.On(view(), outbox_, from, fetch); },
       [&](const SnapshotOffer& offer) {
         const auto wish = WishInPlaceOf(offer.snapshot, compaction(), learner_);
@@ -251,7 +254,7 @@ void Replica::OnFetched(NodeId from, std::span<const ChosenEntry> entries) {
   if (IsHealing()) {
     const Slot reached = learner_.reached();
     OnStoredEntries(entries);
-    if (learner_.reached() > reached) fetcher_.Want(learner_.prefix(), from);
+    if (learner_.reached() > reached) fetcher_.OnDelivered(from);
     return;
   }
   const Slot before = learner_.prefix();
@@ -261,6 +264,7 @@ void Replica::OnFetched(NodeId from, std::span<const ChosenEntry> entries) {
     Learn(chosen.slot, chosen.entry);
   }
   if (learner_.prefix() == before) return;
+  fetcher_.OnDelivered(from);
   if (proposer_.preparing() != nullptr) election_.Rearm(now_);
   LeadIfReady();
 }

@@ -1,8 +1,15 @@
 // Asks one peer at a time for the chosen slots this node lacks. Liveness only.
+//
+// It begins with the source, the peer that said that the slots are chosen. The source may be unable
+// to read them, or be cut off in this direction. So after a refusal, or two requests without an
+// answer, the other peers are asked in turn. The peer that delivers is asked first for the next
+// slots, and peers that have refused come before silent ones. So a gap in a peer's log costs a
+// round trip, and no time-out.
 #pragma once
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "paxos/core/message.h"
@@ -13,37 +20,20 @@ namespace paxos {
 class CatchUp {
  public:
   // `at` knows every slot up to `target` chosen. The newest word wins: an older source may be dead.
-  void Want(Slot target, NodeId at) {
-    target_ = std::max(target_, target);
-    if (at != at_)
-      tries_ = std::min<std::size_t>(tries_, 1);  // it is not to blame for the last one
-    at_ = at;
-  }
+  void Want(Slot target, NodeId at);
 
   // The request to send now, if any: one is outstanding at a time, and repeated as BackOff says.
-  std::optional<FetchChosen> NextFetch(Instant now, Slot prefix, Duration interval) {
-    if (target_ <= prefix) return std::nullopt;
-    const bool is_repeated = asked_from_ == prefix.next();
-    if (is_repeated && now - asked_ < BackOff(interval, tries_)) return std::nullopt;
-    tries_ = is_repeated ? tries_ + 1 : 1;
-    asked_ = now;
-    asked_from_ = prefix.next();
-    return FetchChosen{prefix.next(), target_};
-  }
+  std::optional<FetchChosen> NextFetch(Instant now, Slot prefix, Duration interval);
+  // Who gets the request that NextFetch has just returned; NodeId{} if there is no peer.
+  [[nodiscard]] NodeId Whom(const std::vector<NodeId>& nodes, NodeId self) const;
 
-  // Whom to send it: who said that it knows, and after two tries in vain every other node in turn.
-  // Whoever knows may be unable to tell, or be cut off in this direction.
-  [[nodiscard]] NodeId Whom(const std::vector<NodeId>& nodes, NodeId self) const {
-    if (tries_ <= kTriesAtTheSource) return at_;
-    const std::size_t first = tries_ - kTriesAtTheSource - 1;
-    const NodeId next = nodes[first % nodes.size()];
-    return next == self ? at_ : next;
-  }
-
+  // `peer` has delivered slots that were missing.
+  void StayWith(NodeId peer);
+  // `peer` cannot give the first missing slot. The next request is due at once, but only once for
+  // each peer and slot, since the slot may survive nowhere.
+  void OnRefused(NodeId peer);
   // `peer` will have an answer later, and it is costly to make: nobody else is to be asked.
-  void WaitFor(NodeId peer) {
-    if (peer == at_) tries_ = std::min<std::size_t>(tries_, 1);
-  }
+  void WaitFor(NodeId peer);
 
   [[nodiscard]] NodeId at() const { return at_; }
   [[nodiscard]] bool IsBehind(Slot prefix) const { return target_ > prefix; }
@@ -56,17 +46,28 @@ class CatchUp {
   template <class Archive>
   friend void serialize(Archive& ar, CatchUp& c, unsigned /*version*/) {
     ar& Named("target", c.target_) & Named("at", c.at_) & Named("asked", c.asked_) &
-        Named("asked_from", c.asked_from_) & Named("tries", c.tries_);
+        Named("asked_from", c.asked_from_) & Named("tries", c.tries_) &
+        Named("refused", c.refused_) & Named("is_due", c.is_due_) &
+        Named("preferred", c.preferred_) & Named("preferred_until", c.preferred_until_);
   }
 
  private:
-  static constexpr std::size_t kTriesAtTheSource = 2;
+  static constexpr std::size_t kTriesAtTheFirst = 2;
 
   Slot target_;
   NodeId at_;
+
   Instant asked_{};
-  Slot asked_from_;        // the first slot of the outstanding request; 0 = none
-  std::size_t tries_ = 0;  // to get it
+  Slot asked_from_;           // the first slot of the outstanding request; 0 = none
+  std::size_t tries_ = 0;     // to get it
+  std::set<NodeId> refused_;  // who cannot give it
+  bool is_due_ = false;       // the outstanding request was refused
+
+  // The source and the peers that have answered, in the order in which they are asked.
+  std::vector<NodeId> preferred_;
+  // Later slots are asked of the source again. Under load, a node that stayed with a follower would
+  // trail the leader for ever, and never vote.
+  Slot preferred_until_;
 };
 
 }  // namespace paxos

@@ -32,10 +32,14 @@ void Fetcher::Fetch(const ReplicaView& view, Outbox& outbox) {
   outbox.Send(whom, WishFor(view.BehindDelivered()));
 }
 
-// The own place in the list stands for the source, of which the log may not know yet.
+// A node without a state asks for no slots, so the refusal is for an earlier incarnation.
+void Fetcher::OnRefused(const ReplicaView& view, NodeId peer) {
+  if (WantsSlotsAbove(view.reached()) && view.learner.loss() != Learner::Loss::kState)
+    catch_up_.OnRefused(peer);
+}
+
 NodeId Fetcher::WhomToFetchFrom(const ReplicaView& view) const {
   std::vector<NodeId> nodes = view.everyone().voters();
-  if (!view.everyone().Lists(view.self())) nodes.push_back(view.self());
   for (const NodeId peer : heard_)
     if (view.learner.IsHealing() && !view.everyone().Lists(peer)) nodes.push_back(peer);
   return catch_up_.Whom(nodes, view.self());

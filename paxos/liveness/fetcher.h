@@ -29,6 +29,10 @@ class Fetcher {
 
   void On(const ReplicaView& view, Outbox& outbox, NodeId from, const SnapshotOffer& message);
   void On(Outbox& outbox, const SnapshotPart& message);
+  // `peer` has sent slots that were missing.
+  void OnDelivered(NodeId peer) { catch_up_.StayWith(peer); }
+  // `peer` has sent an empty ChosenRange.
+  void OnRefused(const ReplicaView& view, NodeId peer);
   void OnLinkDown(NodeId peer) { pull_.OnLinkDown(peer); }
 
   // What the storage tells, of any snapshot.

@@ -93,7 +93,7 @@ void StoredLog::OnLost(Instant now, Slot mark) {
 
 void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
                    const FetchChosen& message) {
-  if (message.first > view.prefix()) return;
+  if (message.first > view.prefix()) return outbox.Send(from, ChosenRange{});
   const Leading* leading = view.proposer.leading();
   const bool drops_accepts =
       leading != nullptr && view.learner.HasInTail(message.first) &&
@@ -108,7 +108,10 @@ void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
     return outbox.Send(from, ChosenRange{view.learner.Tail(message.first, last)});
   const bool is_surely_gone = message.first <= compaction_.forgotten();                // [F1]
   const bool may_be_gone = view.learner.IsHealing() && MayOffer(view, message.first);  // [H1]
-  if (is_surely_gone || may_be_gone) return OfferSnapshot(view, outbox, from, Slot{});
+  if (is_surely_gone || may_be_gone) {
+    if (!MayOffer(view, Slot{}) && !MayWrite(view, Slot{})) return outbox.Send(from, ChosenRange{});
+    return OfferSnapshot(view, outbox, from, Slot{});
+  }
   // The disk tells nothing above its mark, and an idle cluster has no batch to bring the mark.
   outbox.PersistMark(view.prefix());
   outbox.SendFromDisk(ServeChosen{from, message.first, last});
@@ -132,13 +135,17 @@ bool StoredLog::MayOffer(const ReplicaView& view, Slot at_least) const {
   return compaction_.HasState() && compaction_.newest().mark >= at_least;
 }
 
+bool StoredLog::MayWrite(const ReplicaView& view, Slot at_least) const {
+  if (view.learner.IsHealing() || view.prefix() < at_least) return false;
+  return std::max(compaction_.newest().mark, at_least) != Slot{} &&
+         !compaction_.IsPausing(view.now);
+}
+
 // A machine on disk writes its state down only when it is asked. An empty offer keeps the peer from
 // making the other nodes do the same meanwhile.
 void StoredLog::OfferSnapshot(const ReplicaView& view, Outbox& outbox, NodeId to, Slot at_least) {
   if (MayOffer(view, at_least)) return outbox.Send(to, SnapshotOffer{compaction_.newest()});
-  if (view.learner.IsHealing() || view.prefix() < at_least) return;
-  if (std::max(compaction_.newest().mark, at_least) == Slot{} || compaction_.IsPausing(view.now))
-    return;
+  if (!MayWrite(view, at_least)) return;
   compaction_.Ask();
   outbox.Send(to, SnapshotOffer{});
 }

@@ -52,6 +52,7 @@ class StoredLog {
  private:
   void CheckpointIfDue(const ReplicaView& view, Outbox& outbox);
   [[nodiscard]] bool MayOffer(const ReplicaView& view, Slot at_least) const;
+  [[nodiscard]] bool MayWrite(const ReplicaView& view, Slot at_least) const;
   void OfferSnapshot(const ReplicaView& view, Outbox& outbox, NodeId to, Slot at_least);
 
   Compaction compaction_;

@@ -24,7 +24,7 @@ Traffic::Talk& Traffic::TalkOf(NodeId node, NodeId peer) {
 // What an earlier life was asked is lost.
 void Traffic::OnStart(NodeId node, const DiskImage& /*image*/) {
   Process& process = processes_[node.value() - 1];
-  process = Process{std::vector<Talk>(nodes_), {}, {}, {}, {}, {}, {}};
+  process = Process{std::vector<Talk>(nodes_)};
 }
 
 void Traffic::OnConnected(NodeId node, NodeId peer) { ++TalkOf(node, peer).connections; }
@@ -45,6 +45,9 @@ void Traffic::OnArrive(const Envelope& envelope) {
   if (std::holds_alternative<FetchChosen>(envelope.message)) ++asked[kFetch];
   if (std::holds_alternative<AskReadIndex>(envelope.message)) ++asked[kRead];
   if (std::holds_alternative<FetchSnapshot>(envelope.message)) ++asked[kPull];
+  const auto* range = std::get_if<ChosenRange>(&envelope.message);
+  if (range != nullptr && range->entries.empty())
+    processes_[envelope.to.value() - 1].refusers.insert(envelope.from);
 }
 
 void Traffic::OnSend(const Envelope& envelope) {
@@ -196,7 +199,9 @@ void Traffic::Say(const Envelope& envelope, const FetchChosen& fetch) {
   Process& process = processes_[envelope.from.value() - 1];
   PAXOS_CHECK("INV-23", fetch.first >= process.fetched, envelope, process.fetched);
   if (std::exchange(process.fetched, fetch.first) != fetch.first) process.fetches = Pace{};
-  const bool may_say = MaySay(envelope.from, 0, options_.retransmit_interval, process.fetches);
+  if (process.fetches.said == 0) process.refusers.clear();
+  const bool may_say =
+      MaySay(envelope.from, process.refusers.size(), options_.retransmit_interval, process.fetches);
   PAXOS_CHECK("INV-23", may_say, envelope, process.fetches.said);
 }
 

@@ -3,8 +3,8 @@
 //
 //  - an answer has its question: no more Accepted leave than Accepts came, and so on;
 //  - a question is asked once: a Prepare again only for new members, an Accept once per wait for
-//  its answer (by
-//    the sender's own clock) and per new connection, a fetch and a timed heartbeat once per wait;
+//    its answer (by the sender's own clock) and per new connection, a timed heartbeat once per
+//    wait, a fetch once per wait and per peer that refuses it;
 //  - its size is bounded: 2 alpha slots in a Promise, one batch in a slot, `fetch_bytes_max` in a
 //    ChosenRange, `snapshot_part_bytes` in a SnapshotPart.
 #pragma once
@@ -12,6 +12,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -68,7 +69,8 @@ class Traffic final : public Observer {
   struct Process {
     std::vector<Talk> talks{};  // [peer - 1]
     Slot fetched{};
-    Pace fetches{};  // from there on
+    Pace fetches{};               // from there on
+    std::set<NodeId> refusers{};  // of these fetches
     FetchSnapshot pulled{};
     Pace pulls{};  // of the same part
     Ballot led_in{};

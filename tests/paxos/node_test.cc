@@ -35,6 +35,7 @@ class World : public Storage, public Transport, public StateMachine, public Node
     return lease_failure;
   }
 
+  [[nodiscard]] bool Heals() const override { return heals; }
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last, std::size_t) override {
     calls.push_back("read slots " + ToText(first) + ".." + ToText(last));
     std::vector<ChosenEntry> chunk;
@@ -87,6 +88,7 @@ class World : public Storage, public Transport, public StateMachine, public Node
   Status foreign;  // ok = the disk has the same members
   Result<DurableState> recovered = DurableState{};
   std::vector<ChosenEntry> stored;
+  bool heals = false;
   Status unreadable;  // ok = it can be read
   std::vector<Record> written;
   std::vector<Envelope> sent;
@@ -204,6 +206,19 @@ TEST_F(NodeTest, ANodeThatCannotReadItsDiskAbstains) {
   world_.unreadable = {ErrorCode::kDamaged, "slot 1"};
   Receive(n3, FetchChosen{S(1), S(1)});
   EXPECT_EQ(Drain(), (Calls{"read slots 1..1", "failed: serve a peer: slot 1"}));
+}
+
+TEST_F(NodeTest, H1_ANodeThatCannotReadAnEntrySaysSoIfItsDiskHeals) {
+  world_.heals = true;
+  world_.recovered->chosen_prefix = S(1);
+  world_.stored = {{S(1), v}};
+  ASSERT_TRUE(Start().ok());
+  Drain();
+  world_.unreadable = {ErrorCode::kDamaged, "slot 1"};
+  Receive(n3, FetchChosen{S(1), S(1)});
+  Drain();
+  ASSERT_EQ(world_.sent.size(), 1U);
+  EXPECT_EQ(world_.sent[0].message, Message{ChosenRange{}});
 }
 
 TEST_F(NodeTest, ALostRoleIsToldBeforeTheOutcomesThatFollow) {

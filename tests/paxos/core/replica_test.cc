@@ -218,8 +218,7 @@ TEST_F(ReplicaTest, AnswersToWhatWasNeverAskedChangeNothing) {
                                       PreVoteReply{B(4, 3), {}, PreVoteAnswer::kGranted},
                                       ReadIndex{{options_.life, ReadId{1}}, S(1)},
                                       ChosenRange{{{S(5), v}}},
-                                      ChosenRange{},
-                                      FetchChosen{S(5), S(9)}};
+                                      ChosenRange{}};
   for (const Message& message : stale) {
     EXPECT_TRUE(Receive(n2, message).empty()) << ToText(message);
     EXPECT_EQ(replica_, before) << ToText(message);
@@ -469,6 +468,24 @@ TEST_F(ReplicaTest, ServesChosenSlotsFromMemory) {
   Receive(n1, ChosenRange{{{S(1), v}, {S(2), w}}});
   EXPECT_EQ(SentTo<ChosenRange>(n2, Receive(n2, FetchChosen{S(2), S(9)})),
             (std::vector<ChosenRange>{{{{S(2), w}}}}));
+}
+
+TEST_F(ReplicaTest, RefusesAFetchOfSlotsThatItLacksAndChangesNothing) {
+  Receive(n2, ChosenRange{{{S(1), v}}});
+  const Replica before = replica_;
+  EXPECT_EQ(SentTo<ChosenRange>(n2, Receive(n2, FetchChosen{S(2), S(9)})),
+            std::vector{ChosenRange{}});
+  EXPECT_EQ(replica_, before);
+}
+
+TEST_F(ReplicaTest, H1_FetchesFromAnotherPeerWhatTheLeaderCannotRead) {
+  const Heartbeat heartbeat{B(1, 1), 1, S(3), {}};
+  Receive(n1, heartbeat);
+  EXPECT_EQ(SentTo<FetchChosen>(n2, Receive(n1, ChosenRange{})),
+            (std::vector<FetchChosen>{{S(1), S(3)}}));
+  Receive(n1, heartbeat);
+  EXPECT_EQ(SentTo<FetchChosen>(n2, Receive(n2, ChosenRange{{{S(1), v}}})),
+            (std::vector<FetchChosen>{{S(2), S(3)}}));
 }
 
 TEST_F(ReplicaTest, ServesOlderSlotsFromItsDisk) {

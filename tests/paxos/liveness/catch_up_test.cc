@@ -112,5 +112,62 @@ TEST_F(CatchUpTest, ProgressLeadsBackToTheSource) {
   EXPECT_EQ(Whom(), n2);
 }
 
+TEST_F(CatchUpTest, StaysWithThePeerThatDeliversWhateverTheSourceSays) {
+  catch_up_.Want(S(9), n2);
+  for (int i = 0; i < 3; ++i, now_ += 2s) Next(S(5));
+  catch_up_.StayWith(n1);
+  catch_up_.Want(S(12), n2);
+  Next(S(6));
+  EXPECT_EQ(Whom(), n1);
+}
+
+TEST_F(CatchUpTest, AsksTheSourceForWhatWasChosenMeanwhile) {
+  catch_up_.Want(S(9), n2);
+  Next(S(5));
+  catch_up_.StayWith(n1);
+  catch_up_.Want(S(12), n2);
+  Next(S(9));
+  EXPECT_EQ(Whom(), n2);
+}
+
+TEST_F(CatchUpTest, AsksTheNextPeerAtOnceAfterARefusalButOnlyForOneRound) {
+  catch_up_.Want(S(9), n2);
+  std::vector<NodeId> asked;
+  while (asked.size() < 9 && Next(S(5))) catch_up_.OnRefused(asked.emplace_back(Whom()));
+  EXPECT_EQ(asked, (std::vector<NodeId>{n2, n1, n2}));
+}
+
+TEST_F(CatchUpTest, WaitsForSilentPeersOnceAlthoughTwoOthersHaveEverySecondSlot) {
+  const std::vector<NodeId> nodes{n1, n2, n3, NodeId{4}, NodeId{5}};
+  catch_up_.Want(S(20), NodeId{5});
+  int time_outs = 0;
+  Slot prefix;
+  while (Next(prefix) && time_outs < 9) {
+    const NodeId asked = catch_up_.Whom(nodes, n3);
+    if (asked.value() == 4 + prefix.value() % 2) {
+      ++prefix;
+      catch_up_.StayWith(asked);
+    } else if (asked > n3) {
+      catch_up_.OnRefused(asked);
+    } else {
+      ++time_outs;
+      now_ = catch_up_.next_retry(prefix, kInterval);
+    }
+  }
+  EXPECT_EQ(prefix, S(20));
+  EXPECT_EQ(time_outs, 2);
+}
+
+TEST_F(CatchUpTest, WaitsForThePeerThatWritesASnapshotOnceTheSourceHasRefused) {
+  catch_up_.Want(S(9), n2);
+  Next(S(5));
+  catch_up_.OnRefused(n2);
+  for (int i = 0; i < 4; ++i, now_ += 2s) {
+    Next(S(5));
+    EXPECT_EQ(Whom(), n1);
+    catch_up_.WaitFor(n1);
+  }
+}
+
 }  // namespace
 }  // namespace paxos::catch_up_test

@@ -66,6 +66,14 @@ TEST_F(TrafficTest, ARefusalAnswersWhatHasNoOtherAnswer) {
   EXPECT_EQ(Patience(Preempted{{4, kTwo}, {5, kOne}}), 1);
 }
 
+TEST_F(TrafficTest, AFetchIsRepeatedOncePerPeerThatRefusesIt) {
+  const int unanswered = Patience(FetchChosen{Slot{1}, Slot{9}});
+  Say(FetchChosen{Slot{2}, Slot{9}});
+  Hear(ChosenRange{});
+  Hear(ChosenRange{});
+  EXPECT_EQ(Patience(FetchChosen{Slot{2}, Slot{9}}), unanswered);
+}
+
 TEST_F(TrafficTest, APrepareIsNotRepeated) { EXPECT_EQ(Patience(Prepare{kBallot}), 1); }
 
 TEST_F(TrafficTest, AnAcceptIsRepeatedOncePerWaitAndPerConnection) {
