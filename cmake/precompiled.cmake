@@ -4,8 +4,8 @@
 # write a precompiled header than the units save.
 #
 # A compiler takes a precompiled header only if it was made with the same options. So there is one for
-# libraries, and one for programs and tests. The presets dev and clang compile file by file, and so find a missing
-# #include.
+# libraries, and another for programs and tests if QUORATE_TEST_OPTIONS sets them apart. The presets dev and clang
+# compile file by file, and so find a missing #include.
 set(precompiled_paxos
   <algorithm> <array> <atomic> <chrono> <condition_variable> <deque> <filesystem> <fstream> <functional> <map>
   <memory> <mutex> <set> <sstream> <thread> <fmt/format.h>
@@ -29,6 +29,9 @@ function(quorate_precompile target layer)
   get_target_property(type ${target} TYPE)
   if(type STREQUAL "STATIC_LIBRARY")
     set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON)
+    target_precompile_headers(${target} REUSE_FROM precompiled_${layer}_libraries)
+  elseif(NOT QUORATE_TEST_OPTIONS)
+    target_compile_options(${target} PRIVATE ${CMAKE_CXX_COMPILE_OPTIONS_PIC})
     target_precompile_headers(${target} REUSE_FROM precompiled_${layer}_libraries)
   else()
     target_precompile_headers(${target} REUSE_FROM precompiled_${layer}_programs)

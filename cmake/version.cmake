@@ -1,5 +1,6 @@
 # The library quorate_version has what `--version` says: the version, and the commit where that is known.
-# It is a file of its own, so that a new commit compiles nothing else.
+# It is a file of its own, so that a new commit compiles nothing else. Unlike the programs' own files, it always has
+# the libraries' compiler options, so it also knows whether those are optimized.
 file(STRINGS ${CMAKE_CURRENT_LIST_DIR}/archived_commit.txt commit REGEX "^[0-9a-f]+$")
 find_package(Git QUIET)
 if(GIT_FOUND AND EXISTS ${PROJECT_SOURCE_DIR}/.git)
@@ -24,12 +25,22 @@ file(CONFIGURE OUTPUT ${generated}/lockservice/version.h CONTENT [=[
 
 namespace lockservice {
 const char* VersionAndCommit();
+// What lockd says at its start if the libraries were compiled without optimization; else null.
+const char* UnoptimizedWarning();
 }
 ]=])
 file(CONFIGURE OUTPUT ${generated}/lockservice/version.cc @ONLY CONTENT [=[
 #include "lockservice/version.h"
 
 const char* lockservice::VersionAndCommit() { return "@PROJECT_VERSION@ (commit @commit@)"; }
+
+const char* lockservice::UnoptimizedWarning() {
+#ifdef __OPTIMIZE__
+  return nullptr;
+#else
+  return "this lockd is not optimized, and many times slower than a release build: do not measure or deploy it";
+#endif
+}
 ]=])
 add_library(quorate_version STATIC ${generated}/lockservice/version.cc)
 target_include_directories(quorate_version PUBLIC ${generated})

@@ -285,3 +285,15 @@ PAXOS_SERIALIZE(ChangeResult, answer, members);
 PAXOS_SERIALIZE(Response, id, body);
 
 }  // namespace lockservice
+
+// These codecs are compiled once, in protocol.cc: they would take seconds in each file that uses
+// them.
+extern template void paxos::EncodeTo(const lockservice::Request&, std::string*);
+extern template void paxos::EncodeTo(const lockservice::Response&, std::string*);
+extern template void paxos::EncodeTo(const lockservice::Operation&, std::string*);
+extern template void paxos::EncodeTo(const lockservice::OperationReply&, std::string*);
+extern template paxos::Result<lockservice::Request> paxos::Decode(std::string_view, unsigned);
+extern template paxos::Result<lockservice::Response> paxos::Decode(std::string_view, unsigned);
+extern template paxos::Result<lockservice::Operation> paxos::Decode(std::string_view, unsigned);
+extern template paxos::Result<lockservice::OperationReply> paxos::Decode(std::string_view,
+                                                                         unsigned);

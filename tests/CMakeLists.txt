@@ -23,8 +23,16 @@ file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/test_paths.h @ONLY CONTENT
 #define QUORATE_SOURCE_DIR "@PROJECT_SOURCE_DIR@"
 @programs@]=])
 
-# What `./dev test` needs.
+# What `./dev test --all` needs.
 add_custom_target(quorate_tests)
+
+# What `./dev test` needs. It runs the tests whose label ends in -quick: the demo, and those of these programs
+# that slow_tests.txt does not name. `ctest -L unit` takes a pattern, and so runs them too.
+set(quick_binaries paxos_test storage_test net_test lockservice_test doors_test)
+add_custom_target(quorate_quick_tests DEPENDS ${quick_binaries} quorate_programs paxsim)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS slow_tests.txt)
+file(STRINGS slow_tests.txt slow_tests REGEX "^[^#]")
+list(JOIN slow_tests ":" slow_tests)
 
 # quorate_test(<binary> LABEL <label> SOURCES <file>... LINK <target>...): one gtest binary, each
 # of its tests known to ctest.
@@ -35,8 +43,14 @@ function(quorate_test binary)
   target_link_libraries(${binary} PRIVATE ${arg_LINK} GTest::gtest_main)
   quorate_in_pieces(${binary})
   add_dependencies(quorate_tests ${binary})
-  gtest_discover_tests(${binary} DISCOVERY_MODE PRE_TEST
-    PROPERTIES LABELS ${arg_LABEL})
+  # A busy machine may need more than the usual 5 s to list the tests.
+  set(discovery DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 300)
+  if(binary IN_LIST quick_binaries)
+    gtest_discover_tests(${binary} ${discovery} TEST_FILTER "${slow_tests}" PROPERTIES LABELS ${arg_LABEL})
+    gtest_discover_tests(${binary} ${discovery} TEST_FILTER "-${slow_tests}" PROPERTIES LABELS ${arg_LABEL}-quick)
+  else()
+    gtest_discover_tests(${binary} ${discovery} PROPERTIES LABELS ${arg_LABEL})
+  endif()
 endfunction()
 
 # Tests that start real lockd processes; they need the programs.
@@ -49,6 +63,9 @@ add_library(quorate_scenario STATIC ${scenario_sources})
 target_include_directories(quorate_scenario PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(quorate_scenario PUBLIC quorate::paxos)
 quorate_in_pieces(quorate_scenario)
+if(NOT QUORATE_TEST_OPTIONS)  # with them, it has the options of neither precompiled header
+  quorate_precompile(quorate_scenario paxos)
+endif()
 
 file(GLOB_RECURSE door_tests CONFIGURE_DEPENDS lockservice/doors/*.cc)
 list(REMOVE_ITEM door_tests ${process_tests})
@@ -127,7 +144,7 @@ if(QUORATE_PROGRAMS)
   set_tests_properties(DemoTest.ShowsWhatItSays LockbenchTest.MeasuresEachWorkload PROPERTIES
     LABELS process
     ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>")
-
+  set_tests_properties(DemoTest.ShowsWhatItSays PROPERTIES LABELS process-quick)
   set_tests_properties(LockbenchTest.MeasuresEachWorkload PROPERTIES RUN_SERIAL ON)  # it takes all cores
 
   add_test(NAME LockbenchTest.ReportsPartsOfARunAtAFixedRateWithHeldLocks
@@ -221,6 +238,10 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize-coverage")
   quorate_in_pieces(fuzz)
 endif()
 
+# The leader cannot read its old entries, and two peers are silent. The case does not shrink to a small file.
+add_test(NAME CaseTest.H1_AVoterCatchesUpFromTheOnlySoundPeer COMMAND paxsim run --seed 391231001165 --workload ledger)
+set_tests_properties(CaseTest.H1_AVoterCatchesUpFromTheOnlySoundPeer PROPERTIES LABELS process)
+
 # A change that breaks a planted bug's patch mends it, so this is a test like any other.
 add_test(NAME MutantsTest.EveryPatchStillApplies
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutants/run --check)
@@ -228,6 +249,9 @@ set_tests_properties(MutantsTest.EveryPatchStillApplies PROPERTIES LABELS unit)
 
 add_test(NAME LinksTest.FindsNoDeadLink COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/links_test)
 set_tests_properties(LinksTest.FindsNoDeadLink PROPERTIES LABELS unit)
+
+add_test(NAME PackageListTest.AgreesWithCMakeAndTheManual COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package_list_test)
+set_tests_properties(PackageListTest.AgreesWithCMakeAndTheManual PROPERTIES LABELS unit)
 
 # The progress line of `./dev test`.
 add_test(NAME ProgressTest.SaysWhatIsLeft COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/progress_test)
@@ -340,6 +364,7 @@ add_test(NAME EmbedTest.AMistakeInATypedMachineGivesOneClearError
 set_tests_properties(EmbedTest.AgainstTheInstalledPackage EmbedTest.WhatReleasesDeclaredIsThere
   EmbedTest.AMistakeInATypedMachineGivesOneClearError PROPERTIES
   LABELS install FIXTURES_REQUIRED installed ENVIRONMENT "CXX=${CMAKE_CXX_COMPILER}")
+set_property(TEST EmbedTest.Installs EmbedTest.WhatReleasesDeclaredIsThere APPEND PROPERTY LABELS promises)
 add_test(NAME EmbedTest.TheInstalledManualIsWholeAndHasNoDeadLink
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/manual_test ${prefix}/${CMAKE_INSTALL_DATAROOTDIR}/doc)
 set_tests_properties(EmbedTest.TheInstalledManualIsWholeAndHasNoDeadLink PROPERTIES
@@ -378,9 +403,22 @@ if(QUORATE_PROGRAMS)
   add_test(NAME ReleasedServersTest.AClusterOfTheSecondReleaseIsUpgradedNodeByNode
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/released_servers_test
       51a09808393d1495a7668f75aef2ed38ca34ad63 $<TARGET_FILE_DIR:lockd> ${CMAKE_CURRENT_BINARY_DIR}/released-0.2)
+  add_test(NAME ReleasedServersTest.AClusterOfTheThirdReleaseIsUpgradedNodeByNode
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/released_servers_test
+      4077156eaaa7c04b582307ca056dca01de161215 $<TARGET_FILE_DIR:lockd> ${CMAKE_CURRENT_BINARY_DIR}/released-0.3)
   set_tests_properties(ReleasedServersTest.AClusterIsUpgradedNodeByNode
-    ReleasedServersTest.AClusterOfTheSecondReleaseIsUpgradedNodeByNode PROPERTIES
+    ReleasedServersTest.AClusterOfTheSecondReleaseIsUpgradedNodeByNode
+    ReleasedServersTest.AClusterOfTheThirdReleaseIsUpgradedNodeByNode PROPERTIES
     LABELS install SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+
+  add_test(NAME ThirdReleaseTest.ItsLockServerOpensWholeAndGoesOn
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/fixture_test 0.3)
+  set_tests_properties(ThirdReleaseTest.ItsLockServerOpensWholeAndGoesOn PROPERTIES
+    LABELS "process;promises" ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONDONTWRITEBYTECODE=1")
+  add_test(NAME ThirdReleaseTest.ItsHistoryIsReadWhole
+    COMMAND paxsim check ${CMAKE_CURRENT_SOURCE_DIR}/storage/released/0.3/history.jsonl)
+  set_tests_properties(ThirdReleaseTest.ItsHistoryIsReadWhole PROPERTIES
+    LABELS "process;promises" PASS_REGULAR_EXPRESSION "^17 calls, 4 beliefs.*nothing found")
 endif()
 
 # Of the last commit, as a user would get it.

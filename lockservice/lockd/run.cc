@@ -20,6 +20,7 @@
 #include "lockservice/lockd/upkeep.h"
 #include "lockservice/program.h"
 #include "lockservice/server/server_io.h"
+#include "lockservice/version.h"
 #include "net/runtime.h"
 #include "net/service/shell.h"
 
@@ -262,6 +263,7 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   spdlog::info("node {} of cluster {}: peers on {}, clients on {}, {} commands applied",
                plan.self.id.value(), plan.cluster.value(), ShortText(plan.listen_peer),
                ShortText(plan.listen_client), lockd->server().applied().value());
+  if (const char* warning = UnoptimizedWarning()) spdlog::warn("{}", warning);
   TellOfBounds(flags, plan);
   lockd->TellOfBatching();
   for (const Address& address : {plan.listen_peer, plan.listen_client}) WarnIfUnreachable(address);

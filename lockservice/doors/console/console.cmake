@@ -7,5 +7,7 @@ add_custom_command(OUTPUT ${embedded}
   DEPENDS ${web_files} ${CMAKE_CURRENT_LIST_DIR}/embed.cmake
   COMMENT "Embedding the web console"
   VERBATIM)
-target_sources(quorate_doors PRIVATE ${embedded})
-set_source_files_properties(${embedded} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# A target with a generated source waits until the libraries that it links are finished, so this one links none.
+add_library(quorate_console_files OBJECT ${embedded})
+target_include_directories(quorate_console_files PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(quorate_doors PRIVATE quorate_console_files)

@@ -115,7 +115,8 @@ bool Child::HasEnded() {
 // lockctl gets the terminal back, which the keeper would have seen to.
 bool Child::HasRestEnded() {
   siginfo_t unused{};
-  const bool is_group_left = waitid(P_PGID, command_, &unused, WEXITED | WNOHANG | WNOWAIT) == 0;
+  const bool is_group_left =
+      waitid(P_PGID, static_cast<id_t>(command_), &unused, WEXITED | WNOHANG | WNOWAIT) == 0;
   rest_.SetGroup(is_group_left ? command_ : 0);
   const bool is_anybody_left = rest_.IsAnybodyLeft();
   if (is_anybody_left) rest_.Kill();

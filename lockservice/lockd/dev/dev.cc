@@ -16,6 +16,7 @@
 #include "lockservice/lockd/dev/welcome.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/program.h"
+#include "lockservice/version.h"
 
 namespace lockservice::dev {
 namespace {
@@ -178,6 +179,8 @@ ExitCode Dev(const DevFlags& flags) {
   }
   if (const paxos::Status prepared = folder.Prepare(*places); !prepared.ok())
     return Complain(prepared);
+  if (const char* warning = UnoptimizedWarning())
+    dev::TellUser(std::string("Note: ") + warning + ".");
   for (const std::string& note : ports.notes()) dev::TellUser(note);
   return dev::Supervisor(signals, folder, *places).Run();
 }
