@@ -117,6 +117,7 @@ TEST_P(MemberChangesTest, AnAddressThatWasChangedCountsMoreThanTheOneAtTheStart)
   const std::uint64_t id = AFollower();
   members_.erase(id);
   const Member& moved = Start(id);
+  const auto unlisted = members_.extract(id);  // Achieve must not wait for it: nobody reaches it
   ASSERT_TRUE(Achieve(UpdateMember{.node = moved.self, .peer_address = moved.address()}));
   EXPECT_TRUE(Run([&] { return moved.transport.stats().links_up == 2; }));
 }
