@@ -534,7 +534,9 @@ void SessionClient::On(Instant now, CallId id, const Refused& refused) {
   if (keep_alives_.call() == id) keep_alives_.OnRefused(now + options_.backoff_max);
   if (renewal_ == id) ensures_.EndAll(CallError{CallFailure::kRefused, refused.why}, ended_);
   const ClientCall& call = *calls_.Find(id);
-  if (call.MayWait() && call.sendings > 1) return CancelRefused(id, refused.why);
+  const bool was_executed =
+      !service_.executed_refusal.empty() && refused.why.starts_with(service_.executed_refusal);
+  if (call.MayWait() && call.sendings > 1 && !was_executed) return CancelRefused(id, refused.why);
   if (const auto* cancel = std::get_if<CancelCall>(&call.body))
     OnCancelRefused(cancel->target, refused.why);
   Complete(id, CallError{CallFailure::kRefused, refused.why});
@@ -554,6 +556,17 @@ void SessionClient::CancelRefused(CallId id, const std::string& why) {
     return cancel != nullptr && cancel->target == seq;
   });
   if (!has_cancel) SubmitQuietly(CancelCall{{}, 0, 0, call.seq()}, CallStage::kReady);
+}
+
+// The session has no room for `id`. If that is a cancel, the kept reply of its target may be what
+// fills the session, and only asking for that reply makes room.
+void SessionClient::RepeatRefusedTarget(CallId id) {
+  const auto* cancel = std::get_if<CancelCall>(&calls_.Find(id)->body);
+  const std::optional<CallId> target = cancel != nullptr ? FindWait(cancel->target) : std::nullopt;
+  if (!target) return;
+  const ClientCall& call = *calls_.Find(*target);
+  if (call.refusal && call.stage == CallStage::kWaiting)
+    calls_.SetStage(*target, CallStage::kReady);
 }
 
 // A call that waits still gets its answer, but a refused call has no other to come.
@@ -626,6 +639,7 @@ void SessionClient::OnSessionError(Instant now, CallId id, SessionError error) {
     case SessionError::kSeqTooFar:
       calls_.TellAnsweredAgain();
       ForgetAnswered(*calls_.Find(id));
+      RepeatRefusedTarget(id);
       return Rest(now, id, options_.backoff_max);
     case SessionError::kTableFull:
       return Rest(now, id, options_.backoff_max);

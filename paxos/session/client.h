@@ -96,6 +96,9 @@ struct CalledService {
   // connection over it, one after the other. Let the largest frame be 16 KiB larger: a request has
   // more in it than the payload.
   std::size_t payload_bytes_max = 64 * 1024;
+  // How a refusal begins that a server sends in place of the reply to an executed call; empty if
+  // the servers send none. Such a refusal ends the call, however often the call was sent.
+  std::string executed_refusal{};
 };
 
 // ---- what comes of a call -------------------------------------------------------------------
@@ -266,6 +269,7 @@ class SessionClient {
   void On(Instant now, CallId id, const Refused& refused);
   void On(Instant now, CallId id, const QuestionAnswered& answered);
   void CancelRefused(CallId id, const std::string& why);
+  void RepeatRefusedTarget(CallId id);
   void OnCancelRefused(std::uint64_t target, const std::string& why);
   void OnOpened(CallId id, const SessionResult& result);
   void OnRenewed(CallId id, const SessionResult& result);

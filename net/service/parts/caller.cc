@@ -65,7 +65,9 @@ Result<std::unique_ptr<Caller>> Caller::Make(net::Runtime& runtime, const Client
 
 Caller::Caller(net::Runtime& runtime, const ClientOptions& options,
                const SessionClientOptions& calls)
-    : runtime_(runtime), options_(options), calls_(calls, {.payload_bytes_max = kRequestBytesMax}) {
+    : runtime_(runtime),
+      options_(options),
+      calls_(calls, {.payload_bytes_max = kRequestBytesMax, .executed_refusal = kCallTookEffect}) {
   runtime_.AddTurnHandler(*this);
 }
 

@@ -759,6 +759,30 @@ TEST(SessionClientDeterminismTest, SameSeedAndInputsGiveTheSameOutputs) {
   EXPECT_NE(TraceOf(1), TraceOf(2));
 }
 
+TEST_F(SessionClientTest, X1_ARefusalInPlaceOfTheReplyEndsACallThatWasSentTwice) {
+  OpenSessionFor(kTtl);
+  const CallId call = Call();
+  Disconnect();
+  Connect();
+  Answer(LastId(), Refused{"done, but the reply is too large"});
+  EXPECT_EQ(FailureOf(call), CallFailure::kRefused);
+  EXPECT_EQ(client.pending(), 0U);
+}
+
+TEST_F(SessionClientTest, X1_ARefusedCallIsAskedAgainIfItsReplyLeavesNoRoomForTheCancel) {
+  OpenSessionFor(kTtl);
+  const CallId call = Call();
+  Disconnect();
+  Connect();
+  const RequestId request = LastId();
+  Answer(request, Refused{"the log is full"});
+  ASSERT_EQ(Last<CancelCall>().target, 1U);
+  Answer(LastId(), CommandResult{SessionError::kSeqTooFar});
+  ASSERT_EQ(LastId(), request);
+  AnswerCall(request);
+  EXPECT_TRUE(IsDone(call));
+}
+
 TEST_F(SessionClientTest, ARefusedKeepAliveIsNotRepeatedAtOnce) {
   for (const SessionAnswer& answer :
        {SessionAnswer(RetryReason::kOverloaded), SessionAnswer(Refused{"not permitted"})}) {
