@@ -75,8 +75,9 @@ bool Family::Signal(int signal) {
 // busy machine with many processes takes longer than the lock is still valid (kKillMargin).
 bool Family::Kill() {
   if (group_ != 0) kill(-group_, SIGSTOP);
-  Processes stopped = claimed_;
-  for (const auto& [pid, process] : stopped) SendSignal(pid, process, SIGSTOP);
+  const Processes known = claimed_;
+  for (const auto& [pid, process] : known) SendSignal(pid, process, SIGSTOP);
+  Processes stopped;
   for (std::size_t before = 0; before == 0 || stopped.size() > before;) {
     before = stopped.size();
     const Processes members = Members().value_or(Processes{});
@@ -85,6 +86,7 @@ bool Family::Kill() {
       if (stopped.emplace(pid, process).second) SendSignal(pid, process, SIGSTOP);
     if (stopped.empty()) break;
   }
+  stopped.insert(known.begin(), known.end());  // last, since a new member may have the pid of one
   bool is_permitted = group_ == 0 || kill(-group_, SIGKILL) == 0 || errno != EPERM;
   for (const auto& [pid, process] : stopped) is_permitted &= SendSignal(pid, process, SIGKILL);
   return is_permitted;
