@@ -13,7 +13,7 @@ void CatchUp::Want(Slot target, NodeId at) {
   target_ = std::max(target_, target);
   if (at == at_) return;
   at_ = at;
-  StayWith(at);
+  if (!refused_.contains(at)) StayWith(at);
 }
 
 std::optional<FetchChosen> CatchUp::NextFetch(Instant now, Slot prefix, Duration interval) {

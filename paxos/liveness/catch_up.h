@@ -3,8 +3,8 @@
 // It begins with the source, the peer that said that the slots are chosen. The source may be unable
 // to read them, or be cut off in this direction. So after a refusal, or two requests without an
 // answer, the other peers are asked in turn. The peer that delivers is asked first for the next
-// slots, and peers that have refused come before silent ones. So a gap in a peer's log costs a
-// round trip, and no time-out.
+// slots, and peers that have refused come before silent ones. So a silent peer costs one time-out,
+// and not one for each gap in the others' logs.
 #pragma once
 
 #include <algorithm>
