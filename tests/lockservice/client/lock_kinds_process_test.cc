@@ -147,7 +147,16 @@ void CloseFromOutside(paxos::SessionId session, const SessionOptions& options) {
   EXPECT_TRUE(runtime.RunUntil([&] { return closing.is_over; }, process::kLong));
 }
 
-// TermsTest shows with a driven clock that the session also ends by itself, after its TTL.
+TEST_F(LockKindsTest, S19_AHolderThatOnlyRenewsStopsBelievingBeforeItsBrokenLockPassesOn) {
+  SessionOptions options = Options();
+  options.ttl = SessionOptions{}.ttl;
+  const auto holder = *Session::Open(options);
+  const Lock lock = *holder->Acquire("a");
+  EXPECT_EQ(*bob->Break({"a", "it hangs"}), 1U);
+  EXPECT_TRUE(bob->Acquire("a"));
+  EXPECT_FALSE(lock.valid());
+}
+
 TEST_F(LockKindsTest, S19_ABrokenLockPassesOnOnlyAfterItsHolderStoppedBelieving) {
   SessionOptions options = Options();
   options.ttl = std::chrono::hours{1};
