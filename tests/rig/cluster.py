@@ -4,7 +4,7 @@
         port = cluster.forward("redis")      # one address in front of all servers
         cluster.leader().kill()
 
-QUORATE_BIN names the folder of lockd and lockctl. The default is that of the preset `release`."""
+QUORATE_BIN names the folder of lockd and lockctl. The default is that of `./dev up --release`."""
 
 import contextlib
 import ctypes
