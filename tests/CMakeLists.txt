@@ -26,8 +26,8 @@ file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/test_paths.h @ONLY CONTENT
 # What `./dev test --all` needs.
 add_custom_target(quorate_tests)
 
-# What `./dev test` needs. It runs the tests whose label ends in -quick: the demo, and those of these programs
-# that slow_tests.txt does not name. `ctest -L unit` takes a pattern, and so runs them too.
+# What `./dev test` needs. It runs the tests whose label ends in -quick: two with real servers, and those of these
+# programs that slow_tests.txt does not name. `ctest -L unit` takes a pattern, and so runs them too.
 set(quick_binaries paxos_test storage_test net_test lockservice_test doors_test)
 add_custom_target(quorate_quick_tests DEPENDS ${quick_binaries} quorate_programs paxsim)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS slow_tests.txt)
@@ -146,6 +146,11 @@ if(QUORATE_PROGRAMS)
     ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>")
   set_tests_properties(DemoTest.ShowsWhatItSays PROPERTIES LABELS process-quick)
   set_tests_properties(LockbenchTest.MeasuresEachWorkload PROPERTIES RUN_SERIAL ON)  # it takes all cores
+
+  string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
+  add_test(NAME LockdTest.SaysIfItIsNotOptimized COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/lockd/unoptimized_test
+    $<TARGET_FILE:lockd> "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}")
+  set_tests_properties(LockdTest.SaysIfItIsNotOptimized PROPERTIES LABELS process-quick)
 
   add_test(NAME LockbenchTest.ReportsPartsOfARunAtAFixedRateWithHeldLocks
     COMMAND lockbench --spawn 1 --workload commit --c 2 --warm 0 --secs 1 --rate 50 --every 0.5 --held 100
