@@ -294,8 +294,10 @@ TEST_F(LockctlTest, ALockThatNobodyCouldReleaseIsNotKept) {
 }
 
 TEST_F(LockctlTest, WithoutFileDescriptorsItSaysSo) {
-  const Ended ended = RunToEnd("/bin/sh", {"-c", "ulimit -n 5; exec " LOCKCTL_WORD " get a"},
-                               {{"LOCK_ENDPOINTS", endpoints()}});
+  // The loader needs a descriptor, however many the test has inherited.
+  const Ended ended =
+      RunToEnd("/bin/sh", {"-c", "exec 3</dev/null 4<&-; ulimit -n 5; exec " LOCKCTL_WORD " get a"},
+               {{"LOCK_ENDPOINTS", endpoints()}});
   EXPECT_EQ(ended.exit_code, 71) << ended.err;
   EXPECT_NE(ended.err.find("Too many open files"), std::string::npos) << ended.err;
 }
