@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 
 #include "paxos/core/outbox.h"
 #include "paxos/core/replica_view.h"
@@ -32,7 +33,8 @@ struct Leadership {
   template <class Archive>
   friend void serialize(Archive& ar, Leadership& l, unsigned /*version*/) {
     ar& Named("heartbeats", l.heartbeats) & Named("leader_reads", l.reads) &
-        Named("reconfiguration", l.reconfiguration) & Named("succession", l.succession);
+        Named("reconfiguration", l.reconfiguration) & Named("succession", l.succession) &
+        Named("waiting_raise", l.waiting_raise);
   }
 
   Heartbeats heartbeats;
@@ -40,6 +42,8 @@ struct Leadership {
   LeaderReads reads;
   Reconfiguration reconfiguration;
   Succession succession;
+  // A raise to the levels of these nodes has found the window full, and takes the next free slot.
+  std::optional<Membership> waiting_raise;
 };
 
 }  // namespace paxos::detail

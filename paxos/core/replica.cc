@@ -141,6 +141,8 @@ void Replica::RefuseProposal(ProposalId id, Refusal why) {
 }
 
 void Replica::OpenSlots() {
+  if (const auto nodes = std::exchange(leadership_->waiting_raise, std::nullopt))
+    RaiseIfUnderstoodBy(*nodes);
   if (IsChangingLeaderOrMembers()) return OpenSlotsDuringChange();
   proposer_.OpenSlots(now_, learner_.prefix());
 }
@@ -600,12 +602,16 @@ void Replica::On(NodeId /*from*/, const ReadLeaseEnd& message) {
 
 // ---- levels and members ---------------------------------------------------------------------
 
-// [U1] In a slot of its own, since a state machine is not given it.
+// [U1] In a slot of its own, since a state machine is not given it. Under load the window is full
+// at every heartbeat, so the raise must go ahead of the commands, or the log would never be cut.
 void Replica::RaiseIfUnderstoodBy(const Membership& nodes) {
   const Ballot ballot = proposer_.leading()->ballot;
   const auto to = upgrade_.Next(nodes, learner_.position().levels, ballot);
-  if (to && proposer_.ProposeAlone(now_, learner_.prefix(), RaiseCommand(*to)))
+  if (!to) return;
+  if (proposer_.ProposeAlone(now_, learner_.prefix(), RaiseCommand(*to)))
     upgrade_.OnRaised(*to, ballot);
+  else
+    leadership_->waiting_raise = nodes;
 }
 
 ChangeAnswer Replica::ChangeMembers(Instant now, const MemberChange& change) {
@@ -654,6 +660,7 @@ void Replica::OnMembersChanged() {
   if (configurations().WasRemoved(options_.self)) return Leave();
   peers_.OnMembersChanged(view(), outbox_);
   if (IsLeading()) election_.Expect(everyone(), now_);
+  if (IsLeading() && leadership_->waiting_raise) leadership_->waiting_raise = everyone();  // [U1]
   if (!proposer_.IsIdle()) AskForPromises();
 }
 

@@ -1,6 +1,7 @@
 #include "sim/judges/upgrades.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "paxos/check.h"
 
@@ -74,6 +75,26 @@ void RaiseJudge::OnSend(const Envelope& envelope) {
       std::ranges::count_if(voters, [&](NodeId voter) { return !understood_[voter].Cover(*to); });
   const auto most = has_changes_ ? (std::ssize(voters) - 1) / 2 : 0;
   PAXOS_CHECK("U1", left_behind <= most, envelope.from, *to, left_behind);
+}
+
+// A leader looks at each heartbeat. A few commands may still pass, which fit the window where the
+// raise does not.
+void RaiseDelayJudge::OnTurnEnd(NodeId id, const Node& node) {
+  const Replica& replica = node.replica();
+  const Leading* leading = replica.proposer().leading();
+  if (leading == nullptr ||
+      !replica.upgrade().Next(replica.configurations().everyone(),
+                              replica.learner().position().levels, leading->ballot)) {
+    due_.erase(id);
+    return;
+  }
+  Due& due = due_[id];
+  if (due.ballot != leading->ballot) due = {leading->ballot, views_.clock(id)};
+  if (views_.clock(id) - due.since < replica.options().election_timeout_max) return;
+  constexpr int kOvertakenMax = 12;
+  const bool has_opened = std::exchange(due.next_slot, leading->next_slot) < leading->next_slot;
+  if (has_opened && leading->recovered.empty()) ++due.overtaken;
+  PAXOS_CHECK("INV-22", due.overtaken <= kOvertakenMax, id, Verbatim{"a raise gets no slot"});
 }
 
 }  // namespace paxos::sim

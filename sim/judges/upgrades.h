@@ -32,4 +32,24 @@ class RaiseJudge final : public Observer {
   std::map<NodeId, Levels> understood_;
 };
 
+// Commands do not keep a raise from getting its slot [INV-22]. Every new cluster needs one.
+class RaiseDelayJudge final : public Observer {
+ public:
+  explicit RaiseDelayJudge(const NodeViews& views) : views_(views) {}
+
+  void OnTurnEnd(NodeId id, const Node& node) override;
+
+ private:
+  // A raise that a leader could propose, and has not.
+  struct Due {
+    Ballot ballot{};
+    Instant since{};
+    Slot next_slot{};
+    int overtaken = 0;  // turns that gave slots to others, from an election time-out after `since`
+  };
+
+  const NodeViews& views_;
+  std::map<NodeId, Due> due_;
+};
+
 }  // namespace paxos::sim

@@ -189,6 +189,7 @@ class Cluster final : private NetworkEvents,
   MembersJudge members_judge_;
   ReadLeaseJudge lease_judge_;
   RaiseJudge raise_judge_;
+  RaiseDelayJudge raise_delay_judge_{*this};
   std::unique_ptr<Operator> operator_;
   std::unique_ptr<MachineAudit> audit_;
   std::vector<Observer*> observers_;

@@ -23,6 +23,10 @@ bool IsVote(const Record& record) {
 
 bool UnfitDisks::MarkUnfit(NodeId node) {
   if (!IsFit(node)) return false;
+  // [U1] A member that dies before the first raise leaves the log full until it is removed.
+  if (cluster_.swarm().classes.Has(FaultClass::kFullLog) &&
+      cluster_.invariants().log().levels().core < kSnapshotLevel)
+    return false;
   const auto stays_fit = [&](NodeId each) { return each != node && IsFit(each); };
   if (!cluster_.swarm().exceeds_atlas && !KeepsQuorums(stays_fit)) return false;
   unfit_.insert(node);

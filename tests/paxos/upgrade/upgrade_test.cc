@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "paxos/core/replica.h"
+#include "tests/paxos/lone_replica.h"
 #include "tests/paxos/values.h"
 
 namespace paxos::upgrade_test {
@@ -157,6 +158,52 @@ TEST_F(RaisingTest, NoCallerCanProposeIt) {
   const Output output = replica_.TakeOutput();
   ASSERT_EQ(output.done.size(), 1U);
   EXPECT_TRUE(std::holds_alternative<NeverProposed>(output.done.front()));
+}
+
+// The leader's one slot is taken at its heartbeat, another command waits, and the log is full.
+class BusyRaisingTest : public LoneReplicaTest {
+ protected:
+  static constexpr Levels kLevels{kMembersLevel, 1};
+
+  BusyRaisingTest() {
+    ReplicaOptions options = NodeOf(n3);
+    options.levels = kLevels;
+    options.alpha = 1;
+    options.log_bytes_max = 16384;
+    replica_.emplace(options, DurableState{}, now_);
+    replica_->OnPeerLevels(n1, kLevels);
+    Campaign();
+    Hear(n1, Promise{B(1, 3), {}, {}, {}});
+    replica_->Propose(now_, P(1), std::string(options.log_bytes_max, 'x'), Urgency::kDuty);
+    Turn();
+    replica_->Propose(now_, P(2), "second", Urgency::kDuty);
+  }
+
+  Levels LevelsAfterTwoSlots() {
+    Hear(n1, Accepted{B(1, 3), S(1)});
+    Hear(n1, Accepted{B(1, 3), S(2)});
+    EXPECT_EQ(replica_->learner().prefix(), S(2));
+    return replica_->learner().position().levels;
+  }
+};
+
+TEST_F(BusyRaisingTest, TheRaiseGoesAheadOfWaitingCommands) {
+  replica_->OnPeerLevels(n2, kLevels);
+  Wait(100ms);
+  EXPECT_EQ(LevelsAfterTwoSlots(), kLevels);
+}
+
+TEST_F(BusyRaisingTest, TheRaiseForTheRemovalOfADeadMemberGoesAheadToo) {
+  EXPECT_EQ(replica_->ChangeMembers(now_, RemoveMember{n2}).state, ChangeState::kUnderWay);
+  Wait(100ms);
+  EXPECT_EQ(LevelsAfterTwoSlots(), kLevels);
+}
+
+TEST_F(BusyRaisingTest, U1_AWaitingRaiseIsDroppedWhenAPeerComesBackOlder) {
+  replica_->OnPeerLevels(n2, kLevels);
+  Wait(100ms);
+  replica_->OnPeerLevels(n2, kOld);
+  EXPECT_EQ(LevelsAfterTwoSlots(), kOld);
 }
 
 }  // namespace
