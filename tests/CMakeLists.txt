@@ -134,6 +134,9 @@ if(QUORATE_PROGRAMS)
   # They mostly wait, so ./dev runs more of them at once than there are cores.
   quorate_test(process_test LABEL process
     SOURCES ${process_tests} LINK quorate_rig quorate::lockservice quorate::service)
+  set(keeper ../lockservice/lockctl/keeper/family.cc ../lockservice/lockctl/keeper/descendants.cc)
+  target_sources(process_test PRIVATE ${keeper})
+  set_source_files_properties(${keeper} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   quorate_precompile(process_test lockservice)
   add_dependencies(process_test lockd lockctl lockbench lockcheck embedded_bench disk_server paxsim)
 

@@ -110,8 +110,8 @@ class Watchdog final : public paxos::net::TurnHandler {
 
   void Terminate(Instant now) {
     ending_.Begin(now, cluster_.client().valid_until());
-    if (!child_.Signal(SIGTERM))
-      Say("the lock is being lost, and CMD runs as another user: lockctl may not end it");
+    child_.Signal(SIGTERM,
+                  "the lock is being lost, and CMD runs as another user: lockctl may not end it");
     child_.Signal(SIGCONT);
   }
 

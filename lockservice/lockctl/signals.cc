@@ -54,7 +54,7 @@ void SignalDesk::OnSignal(int signal) {
 
 // One that is stopped hears of the signal only when it goes on.
 void SignalDesk::Forward(int signal) const {
-  if (!child_->Signal(signal)) Say("may not send signal " + std::to_string(signal) + " to CMD");
+  child_->Signal(signal, "may not send signal " + std::to_string(signal) + " to CMD");
   if (!IsHarmless(signal)) child_->Signal(SIGCONT);
 }
 

@@ -87,13 +87,28 @@ std::optional<int> Child::AwaitReply() const {
   return size == 0 ? -EPIPE : reply;
 }
 
-bool Child::Signal(int signal) {
-  if (is_rest_ours_) return signal == SIGKILL ? rest_.Kill() : rest_.Signal(signal);
-  int late_reply = 0;
-  while (recv(keeper_, &late_reply, sizeof late_reply, MSG_DONTWAIT) > 0) {
+// A signal is dropped if hundreds wait before it. KILL needs no room in the socket.
+void Child::Signal(int signal, const std::string& complaint) {
+  if (is_rest_ours_) {
+    if (!rest_.Kill() && !complaint.empty()) Say(complaint);
+    return;
   }
-  if (send(keeper_, &signal, sizeof signal, MSG_NOSIGNAL) < 0) return true;
-  return AwaitReply() != -EPERM;
+  if (!complaint.empty()) complaints_[signal] = complaint;
+  if (signal == SIGKILL)
+    shutdown(keeper_, SHUT_WR);
+  else
+    send(keeper_, &signal, sizeof signal, MSG_NOSIGNAL | MSG_DONTWAIT);
+  if (keeper_pid_ != 0) kill(keeper_pid_, SIGCONT);
+}
+
+// ECONNRESET comes once, ahead of the messages of a keeper that ended with a signal unread.
+void Child::SayComplaints() {
+  for (int signal = 0;;) {
+    const ssize_t size = recv(keeper_, &signal, sizeof signal, MSG_DONTWAIT);
+    if (size < 0 && errno == ECONNRESET) continue;
+    if (size <= 0) return;
+    if (const auto complaint = complaints_.extract(signal)) Say(complaint.mapped());
+  }
 }
 
 void Child::Reap() {
@@ -108,6 +123,7 @@ void Child::Reap() {
 
 bool Child::HasEnded() {
   Reap();
+  SayComplaints();
   return is_rest_ours_ ? HasRestEnded() : keeper_pid_ == 0;
 }
 

@@ -5,6 +5,7 @@
 
 #include <sys/types.h>
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -35,9 +36,10 @@ class Child {
   // the script's that called it. Ctrl-Z does not stop it: a lock is nothing to sleep on.
   paxos::Status Start(const Environment& extra);
 
-  // To all of it, as long as anything is left. False: not permitted, since some of it runs as
-  // another user.
-  bool Signal(int signal);
+  // Signals all of it, as long as anything is left. Does not wait for the keeper, whose search for
+  // the processes may outlast the lock. SIGKILL overtakes the signals before it. HasEnded says
+  // `complaint` if the signal was not permitted, since some of the command runs as another user.
+  void Signal(int signal, const std::string& complaint = "");
 
   // Whether the command has ended, and with it everything that it left behind. Ask whenever SIGCHLD
   // comes.
@@ -47,6 +49,7 @@ class Child {
 
  private:
   [[nodiscard]] std::optional<int> AwaitReply() const;
+  void SayComplaints();
   void Reap();
   void OnKeeperEnded(int status);
   [[nodiscard]] bool HasRestEnded();
@@ -58,6 +61,7 @@ class Child {
   pid_t command_ = 0;     // and its process group
   bool is_rest_ours_ = false;
   int status_ = 0;
+  std::map<int, std::string> complaints_;  // by signal
 };
 
 }  // namespace lockservice

@@ -51,7 +51,7 @@ bool IsProcOfOthers() {
 
 }  // namespace
 
-std::optional<Processes> AllProcesses() {
+std::optional<Processes> AllProcesses(const std::function<void()>& meanwhile) {
   Processes all;
   if (IsProcOfOthers()) return all;
   std::error_code error;
@@ -60,6 +60,7 @@ std::optional<Processes> AllProcesses() {
        each.increment(error)) {
     const pid_t pid = std::atoi(each->path().filename().c_str());
     if (pid <= 0) continue;
+    if (meanwhile) meanwhile();
     if (const auto process = ReadProcess(each->path())) all.emplace(pid, *process);
   }
   if (error) return std::nullopt;

@@ -4,6 +4,7 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -19,8 +20,9 @@ struct Process {
 using Processes = std::map<pid_t, Process>;
 
 // All that have not ended. None: /proc cannot be read now. Where there is no /proc, or only that of
-// another pid namespace, nobody is found. Takes 10 ms per thousand processes.
-std::optional<Processes> AllProcesses();
+// another pid namespace, nobody is found. Takes 10 ms per thousand processes, and
+// far longer on a busy machine, so it calls `meanwhile` before it reads each.
+std::optional<Processes> AllProcesses(const std::function<void()>& meanwhile = {});
 
 // This process's children.
 std::set<pid_t> Children();

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 
@@ -30,8 +31,10 @@ bool Family::IsMember(pid_t pid, const Processes& all) const {
   return false;
 }
 
-std::optional<Processes> Family::Members() const {
-  const std::optional<Processes> all = AllProcesses();
+std::optional<Processes> Family::Members() {
+  const std::optional<Processes> all = AllProcesses([this] {
+    if (is_kill_due_ && is_kill_due_() && !is_stopped_) StopKnown();
+  });
   if (!all) return std::nullopt;
   Processes members;
   for (const auto& [pid, process] : *all)
@@ -40,23 +43,35 @@ std::optional<Processes> Family::Members() const {
 }
 
 // Twice: a parent that ends between two looks at /proc hides its children from the first.
-bool Family::IsAnybodyLeft() const {
+bool Family::IsAnybodyLeft() {
   if (group_ != 0) return true;
   for (int look = 0; look < 2; ++look) {
     const std::optional<Processes> members = Members();
     if (!members || !members->empty()) return true;
   }
+  if (is_stopped_)
+    for (const auto& [pid, process] : claimed_) SendSignal(pid, process, SIGKILL);
   return false;
 }
 
 void Family::Claim(const Processes& members) {
-  for (const auto& [pid, process] : members) sessions_.insert(process.session);
-  claimed_ = members;
+  if (!is_stopped_) claimed_.clear();  // a stopped process must be killed, member or not
+  for (const auto& [pid, process] : members) {
+    sessions_.insert(process.session);
+    claimed_.insert_or_assign(pid, process);
+  }
 }
 
-bool Family::Signal(int signal) {
+bool Family::Signal(const std::vector<int>& signals) {
   const Processes members = Members().value_or(Processes{});
-  if (AsksToEnd(signal)) Claim(members);
+  if (std::ranges::any_of(signals, AsksToEnd) || is_stopped_) Claim(members);
+  if (is_stopped_) return Kill();
+  bool is_permitted = true;
+  for (const int signal : signals) is_permitted &= Send(signal, members);
+  return is_permitted;
+}
+
+bool Family::Send(int signal, const Processes& members) const {
   bool is_permitted = true;
   std::set<pid_t> groups;
   if (group_ != 0) groups.insert(group_);
@@ -70,13 +85,17 @@ bool Family::Signal(int signal) {
   return is_permitted;
 }
 
+void Family::StopKnown() {
+  is_stopped_ = true;
+  if (group_ != 0) kill(-group_, SIGSTOP);
+  for (const auto& [pid, process] : claimed_) SendSignal(pid, process, SIGSTOP);
+}
+
 // All are stopped first: who runs on while others are killed could start what nobody finds.
 // The known members are stopped before the search for others. It reads all of /proc, which on a
 // busy machine with many processes takes longer than the lock is still valid (kKillMargin).
 bool Family::Kill() {
-  if (group_ != 0) kill(-group_, SIGSTOP);
-  const Processes known = claimed_;
-  for (const auto& [pid, process] : known) SendSignal(pid, process, SIGSTOP);
+  StopKnown();
   Processes stopped;
   for (std::size_t before = 0; before == 0 || stopped.size() > before;) {
     before = stopped.size();
@@ -86,9 +105,8 @@ bool Family::Kill() {
       if (stopped.emplace(pid, process).second) SendSignal(pid, process, SIGSTOP);
     if (stopped.empty()) break;
   }
-  stopped.insert(known.begin(), known.end());  // last, since a new member may have the pid of one
   bool is_permitted = group_ == 0 || kill(-group_, SIGKILL) == 0 || errno != EPERM;
-  for (const auto& [pid, process] : stopped) is_permitted &= SendSignal(pid, process, SIGKILL);
+  for (const auto& [pid, process] : claimed_) is_permitted &= SendSignal(pid, process, SIGKILL);
   return is_permitted;
 }
 

@@ -69,17 +69,18 @@ class Keeper {
   void BeginKeeping();
   bool AwaitStart();
   bool Start(std::vector<std::string> command);
+  [[nodiscard]] bool IsKillDue() const;
   void KeepNoFiles();
   void Wait();
   int WaitMax();
   void OnSignals();
-  void OnMessage();
+  void OnMessages();
   void OfferTerminal();
   void Reap();
   bool HasEnded();
-  void Reply(int reply) const { send(lockctl_, &reply, sizeof reply, MSG_NOSIGNAL); }
+  void Reply(int reply) const { send(lockctl_, &reply, sizeof reply, MSG_NOSIGNAL | MSG_DONTWAIT); }
 
-  int lockctl_;  // -1 once it has ended
+  int lockctl_;  // -1 once it has ended, or wants the command killed
   int signals_ = -1;
   Terminal terminal_{getpgid(getppid())};
   InheritedSignals inherited_{};
@@ -121,7 +122,14 @@ bool Keeper::Start(std::vector<std::string> command) {
   if (command_ < 0) return false;
   setpgid(command_, command_);  // in both processes, since either may come first
   family_.SetGroup(command_);
+  family_.StopWhen([this] { return IsKillDue(); });
   return true;
+}
+
+// The end of the socket shows ahead of the messages that wait in it.
+bool Keeper::IsKillDue() const {
+  pollfd socket{lockctl_, POLLRDHUP, 0};
+  return lockctl_ < 0 || poll(&socket, 1, 0) > 0;
 }
 
 // Whoever reads what CMD writes waits until nobody has it open.
@@ -137,7 +145,7 @@ void Keeper::Wait() {
   std::array<pollfd, 2> events{{{lockctl_, POLLIN, 0}, {signals_, POLLIN, 0}}};
   poll(events.data(), events.size(), WaitMax());
   OnSignals();
-  if (events[0].revents != 0) OnMessage();
+  if (events[0].revents != 0) OnMessages();
   if (lockctl_ < 0) family_.Kill();
 }
 
@@ -155,20 +163,24 @@ void Keeper::OnSignals() {
   signalfd_siginfo come{};
   while (read(signals_, &come, sizeof come) > 0) {
     if (come.ssi_signo == SIGCHLD) continue;
-    family_.Signal(static_cast<int>(come.ssi_signo));
-    family_.Signal(SIGCONT);
+    family_.Signal({static_cast<int>(come.ssi_signo), SIGCONT});
   }
 }
 
-void Keeper::OnMessage() {
-  int signal = 0;
-  if (recv(lockctl_, &signal, sizeof signal, 0) != sizeof signal) {
+// All that wait share one search, or a burst of SIGWINCH would hold up a TERM.
+void Keeper::OnMessages() {
+  std::vector<int> signals;
+  for (int signal = 0; recv(lockctl_, &signal, sizeof signal, MSG_DONTWAIT) > 0;)
+    signals.push_back(signal);
+  if (signals.empty()) {
     close(lockctl_);
     lockctl_ = -1;
+    look_again_after_ = kLookAgainFirst;
     return;
   }
-  const bool is_permitted = signal == SIGKILL ? family_.Kill() : family_.Signal(signal);
-  Reply(is_permitted ? 0 : -EPERM);
+  if (family_.Signal(signals)) return;
+  for (const int signal : signals) Reply(signal);
+  kill(getppid(), SIGCHLD);
 }
 
 // Whoever reads from a terminal that another group has is stopped until it gets it. If lockctl has

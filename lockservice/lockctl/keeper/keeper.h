@@ -7,8 +7,8 @@
 //   to the keeper       "LOCK_NAME=a\0LOCK_TOKEN=3\0"    start CMD with this in its environment
 //   from the keeper     CMD's pid, or -errno             it runs, or why no process could be made
 //   to the keeper       a signal's number                to CMD and all that is its own
-//   from the keeper     0, or -EPERM                     whether it may signal them
-//   to the keeper       closed                           lockctl has ended: kill all of it
+//   from the keeper     that number, and SIGCHLD         only if it may not signal them
+//   to the keeper       closed, or shut down             kill all of it
 //
 // The keeper ends once CMD and all that is its own have, with CMD's exit status as a shell tells
 // it. It is made before lockctl changes any of what a process inherits, so CMD finds that as

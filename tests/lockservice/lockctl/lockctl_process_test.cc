@@ -240,7 +240,8 @@ TEST_F(LockctlTest, ACommandThatEndsOnTermIsNotKilled) {
   const std::string script =
       "trap 'echo cleaned up; exit 0' TERM; echo ready; "
       "while :; do sleep 0.05; done";
-  const auto run = StartCtl({"run", "--ttl", "3s", "a", "--", "sh", "-c", script});
+  const auto run =
+      StartCtl({"run", "--ttl", "10s", "--kill-grace", "4s", "a", "--", "sh", "-c", script});
   ASSERT_TRUE(run->AwaitOut("ready"));
   for (std::size_t i = 0; i < NodeCount(); ++i) node(i).Signal(SIGSTOP);
   EXPECT_EQ(run->ExitCode(), 75);
