@@ -80,6 +80,17 @@ install(DIRECTORY net/service/examples/ storage/examples/
 include(cmake/manual.cmake)
 quorate_manual_files(manual)
 quorate_install_manual(${doc_folder}/libquorate-dev devel ${manual})
+# An installation must not fail for lack of Doxygen. The reference goes straight to its place, so that
+# `sudo cmake --install` leaves no folder of root's in the build.
+string(CONFIGURE [==[
+  cmake_path(APPEND CMAKE_INSTALL_PREFIX [=[@doc_folder@]=] libquorate-dev api OUTPUT_VARIABLE api)
+  execute_process(COMMAND [=[@PROJECT_SOURCE_DIR@/cmake/api_reference]=] "$ENV{DESTDIR}${api}"
+    RESULT_VARIABLE failed OUTPUT_QUIET ERROR_VARIABLE why ERROR_STRIP_TRAILING_WHITESPACE)
+  if(failed)
+    message(STATUS "No API reference is installed: ${why}")
+  endif()
+]==] install_reference @ONLY)
+install(CODE "${install_reference}" COMPONENT devel)
 if(QUORATE_PROGRAMS)
   list(FILTER manual EXCLUDE REGEX "^deploy/")  # all of it follows, with the rights of its scripts
   quorate_install_manual(${doc_folder}/quorate-lockd lockd ${manual})
