@@ -1,5 +1,5 @@
 // What a door can ask of the lock service. A door translates the protocol of some clients into
-// these calls, and does nothing else: the gateway checks permissions, finds the leader, repeats
+// these calls, and keeps their state. The gateway checks permissions, finds the leader, repeats
 // calls across failovers so that each takes effect once [X1], and counts.
 //
 // Everything happens on the thread of the runtime. A callback is called once, never from inside
