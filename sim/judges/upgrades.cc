@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "sim/judges/violation.h"
 
 namespace paxos::sim {
 namespace {
