@@ -36,7 +36,8 @@ class Family {
   // first yes on, the known members are stopped, and every signal is a Kill.
   void StopWhen(std::function<bool()> is_kill_due) { is_kill_due_ = std::move(is_kill_due); }
 
-  // True also if /proc cannot be read now.
+  // True also if /proc cannot be read now. Before it says no, it kills any former member that was
+  // stopped, which would otherwise stay stopped for ever.
   [[nodiscard]] bool IsAnybodyLeft();
 
   // To every process group that one of it is in. False: nobody in one of them may be signalled by
