@@ -89,5 +89,5 @@ class Worker:
             self.trusted_until_ns = max(self.trusted_until_ns, called + more["trust"])
         self.history.append({"client": self.number, "door": self.door, "name": self.name,
                              "holder": self.holder, "kind": kind, "call": called, "return": returned,
-                             "result": result, **more})
+                             "result": result, "ttl": self.client.ttl_s * 10**9, **more})
         return result

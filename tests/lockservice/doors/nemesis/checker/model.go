@@ -43,6 +43,7 @@ type operation struct {
 	Result string `json:"result"`
 	Trust  int64  `json:"trust"` // of a yes to an acquire or a renewal: for how long after Call
 	Token  uint64 `json:"token"` // 0 if the answer has none
+	TTL    int64  `json:"ttl"`   // that the client asks for
 }
 
 func (op operation) String() string {
@@ -89,6 +90,10 @@ func (l *lock) apply(op operation) bool {
 		l.holder, l.trustedUntil = op.Holder, op.Call+op.Trust
 		return l.show(op.Token)
 	case op.Kind == acquire:
+		// A grant that expires before its server can answer is reported as busy.
+		if l.holder == "" && op.TTL > 0 && op.Return-l.now >= op.TTL {
+			l.holder = stranger
+		}
 		return l.isBusy()
 	case op.Result == no:
 		if l.holder == op.Holder {
