@@ -124,6 +124,8 @@ class Replica {
   // [K2] A machine on disk is behind the learner, until the log's disk has caught up.
   [[nodiscard]] bool IsPausingMachine() const { return log_.IsPausing(); }
   [[nodiscard]] bool IsHealing() const { return learner_.IsHealing(); }
+  // A peer's snapshot may be about to replace the stored one of this slot.
+  [[nodiscard]] bool MayReplaceSnapshot(Slot mark) const { return fetcher_.MayCompleteUpTo(mark); }
   // The cluster has removed this node and needs it no more. It takes no part from then on.
   [[nodiscard]] bool is_removed() const { return peers_.is_removed(); }
   [[nodiscard]] const Configurations& configurations() const { return learner_.configurations(); }

@@ -145,26 +145,35 @@ void SnapshotCarrier::OnLost(Replica& replica, Instant now, Slot mark, const Sta
 bool SnapshotCarrier::TakeInSaved(Replica& replica, Instant now) {
   if (replica.IsPausingMachine()) return false;
   if (!loader_.IsIdle()) return TakeInLoaded(replica, now);
+  is_reloading_ =
+      saved_.empty() && now >= next_reload_ && replica.learner().loss() == Learner::Loss::kState;
+  if (is_reloading_) return Load(replica, now, replica.compaction().newest());
   if (saved_.empty()) return false;
   const SnapshotInfo snapshot = saved_.front();
   saved_.pop_front();
-  if (snapshot.mark > replica.learner().reached()) {
-    if (disk_ != nullptr)
-      loader_.Begin(snapshot, *disk_, NoteOf(owner_, snapshot), storage_);
-    else
-      loader_.Begin(snapshot, machine_, storage_);
-    return TakeInLoaded(replica, now);
-  }
+  if (snapshot.mark > replica.learner().reached()) return Load(replica, now, snapshot);
   replica.OnSnapshotSaved(now, snapshot);
   return true;
 }
 
+bool SnapshotCarrier::Load(Replica& replica, Instant now, const SnapshotInfo& snapshot) {
+  if (disk_ != nullptr)
+    loader_.Begin(snapshot, *disk_, NoteOf(owner_, snapshot), storage_);
+  else
+    loader_.Begin(snapshot, machine_, storage_);
+  return TakeInLoaded(replica, now);
+}
+
 bool SnapshotCarrier::TakeInLoaded(Replica& replica, Instant now) {
+  constexpr Duration kBetweenReloads = std::chrono::seconds{10};
   if (!loader_.IsReady() || is_loaded_told_) return false;
   const SnapshotInfo snapshot = loader_.snapshot();
-  if (const Status status = loader_.status(); !status.ok()) {  // the log that is here stays
-    loader_.Drop(storage_);
-    OnLost(replica, now, snapshot.mark, status);
+  const Status status = loader_.status();
+  if (!status.ok() || (is_reloading_ && replica.MayReplaceSnapshot(snapshot.mark))) {
+    loader_.Drop(storage_);  // the log that is here stays
+    if (snapshot == replica.compaction().newest())
+      next_reload_ = now + kBetweenReloads + TimeToHandle(snapshot);
+    if (!is_reloading_) OnLost(replica, now, snapshot.mark, status);
     return true;
   }
   is_loaded_told_ = true;

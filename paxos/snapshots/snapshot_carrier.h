@@ -57,6 +57,7 @@ class SnapshotCarrier {
  private:
   Status BeginChanges();
   void Note(const Status& damage);
+  bool Load(Replica& replica, Instant now, const SnapshotInfo& snapshot);
   bool TakeInLoaded(Replica& replica, Instant now);
 
   Storage& storage_;
@@ -66,6 +67,10 @@ class SnapshotCarrier {
   std::deque<SnapshotInfo> saved_;  // that the replica is to be told of
   SnapshotLoader loader_;           // of one that came from a peer
   bool is_loaded_told_ = false;
+  // [H1] A peer's copy has replaced the damaged snapshot, but could not be loaded. That peer may
+  // lose its own copy, so the load is tried again.
+  Instant next_reload_ = kNever;
+  bool is_reloading_ = false;
   Status failure_;
   bool is_loss_new_ = false;
   DamageStatus damage_;

@@ -46,6 +46,11 @@ class World : public Storage, public Transport, public StateMachine, public Node
     return chunk;
   }
 
+  Result<std::string> ReadSnapshot(const SnapshotInfo& /*snapshot*/, std::uint64_t /*offset*/,
+                                   std::size_t /*bytes_max*/) override {
+    return state;
+  }
+
   void Write(std::vector<Record> batch, PersistSeq seq) override {
     calls.push_back("write #" + ToText(seq));
     written.insert(written.end(), batch.begin(), batch.end());
@@ -68,6 +73,9 @@ class World : public Storage, public Transport, public StateMachine, public Node
   }
   std::string Snapshot() const override { return ""; }
   Status Restore(std::string_view) override { return Status::Ok(); }
+  [[nodiscard]] std::unique_ptr<StateMachine> MakeEmpty() const override {
+    return std::make_unique<World>();
+  }
 
   void OnApplied(const ApplyContext&, const Applied& applied) override {
     calls.push_back("applied: " + applied.reply.value_or("nothing"));
@@ -88,6 +96,7 @@ class World : public Storage, public Transport, public StateMachine, public Node
   Status foreign;  // ok = the disk has the same members
   Result<DurableState> recovered = DurableState{};
   std::vector<ChosenEntry> stored;
+  Result<std::string> state = Status(ErrorCode::kDamaged, "a bad block");
   bool heals = false;
   Status unreadable;  // ok = it can be read
   std::vector<Record> written;
@@ -219,6 +228,22 @@ TEST_F(NodeTest, H1_ANodeThatCannotReadAnEntrySaysSoIfItsDiskHeals) {
   Drain();
   ASSERT_EQ(world_.sent.size(), 1U);
   EXPECT_EQ(world_.sent[0].message, Message{ChosenRange{}});
+}
+
+TEST_F(NodeTest, H1_ASnapshotThatWasReplacedButNotLoadedIsLoadedAgainWithoutItsSender) {
+  const SnapshotInfo snapshot = Describe({.mark = S(5)}, "state");
+  world_.heals = true;
+  world_.recovered = DurableState{.chosen_prefix = S(5), .forgotten = S(5), .snapshot = snapshot};
+  ASSERT_TRUE(Start().ok());
+  world_.state = Status(ErrorCode::kIo, "Too many open files");
+  node_->OnSnapshotSaved(snapshot);
+  Drain();
+  world_.state = std::string("state");
+  Drain();
+  EXPECT_TRUE(node_->replica().IsHealing());
+  now_ += 10s;
+  Drain();
+  EXPECT_FALSE(node_->replica().IsHealing());
 }
 
 TEST_F(NodeTest, ALostRoleIsToldBeforeTheOutcomesThatFollow) {
