@@ -5,8 +5,7 @@
 // runs where the operation ends, and must not wait or throw. It never runs inside the call that
 // begins the operation. Any type of cancellation on its slot asks the operation to end early.
 //
-// The executor's context must outlive the thread on which the operation ends. That thread may still
-// have a copy of the executor when the handler has run.
+// Once the handler runs, the operation has no copy of its executor, whose context may then go.
 #pragma once
 
 #include <atomic>
@@ -19,6 +18,8 @@
 #include <boost/asio/system_executor.hpp>
 #include <functional>
 #include <memory>
+#include <mutex>
+#include <optional>
 #include <thread>
 #include <type_traits>
 #include <utility>
@@ -37,12 +38,12 @@ class Completion : public std::enable_shared_from_this<Completion<Handler>> {
  public:
   explicit Completion(Handler handler)
       : handler_(std::move(handler)),
-        work_(boost::asio::get_associated_executor(handler_, None{})) {}
+        work_(std::in_place, boost::asio::get_associated_executor(*handler_, None{})) {}
 
   template <class Begin>
   void Start(Begin& begin) {
     const auto cancel = std::make_shared<Cancel>();
-    if (auto slot = boost::asio::get_associated_cancellation_slot(handler_); slot.is_connected()) {
+    if (auto slot = boost::asio::get_associated_cancellation_slot(*handler_); slot.is_connected()) {
       // First, since the operation may end on another thread before `begin` returns. It is never
       // cleared, since the caller may be emitting on a thread of its own when the operation ends.
       slot.assign([cancel](boost::asio::cancellation_type /*type*/) {
@@ -60,17 +61,25 @@ class Completion : public std::enable_shared_from_this<Completion<Handler>> {
 
   template <class Delivery>
   void End(Delivery delivery) {
-    auto call = [handler = std::move(handler_), delivery = std::move(delivery)]() mutable {
-      std::move(handler)(delivery());
-    };
     const bool has_executor = !std::is_same_v<Executor, None>;
-    if (!has_executor && starter_ != std::this_thread::get_id()) return call();
-    auto work = std::move(work_);
-    boost::asio::post(work.get_executor(), std::move(call));
+    if (!has_executor && starter_ != std::this_thread::get_id())
+      return static_cast<void>(Handler(std::move(*handler_))(delivery()));
+    // The handler waits until this thread has dropped all copies of a strand, since the last copy
+    // touches the strand's context.
+    const std::lock_guard posting(posting_);
+    boost::asio::post(work_->get_executor(),
+                      [self = this->shared_from_this(), handler = std::move(*handler_),
+                       delivery = std::move(delivery)]() mutable {
+                        std::unique_lock(self->posting_).unlock();
+                        std::move(handler)(delivery());
+                      });
+    handler_.reset();
+    work_.reset();
   }
 
-  Handler handler_;
-  boost::asio::executor_work_guard<Executor> work_;
+  std::optional<Handler> handler_;
+  std::optional<boost::asio::executor_work_guard<Executor>> work_;
+  std::mutex posting_;
   std::atomic<std::thread::id> starter_ = std::this_thread::get_id();
 };
 

@@ -9,6 +9,8 @@
 // All functions are called on the node's thread, and none may throw.
 #pragma once
 
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -16,6 +18,7 @@
 #include "paxos/frozen_state.h"
 #include "paxos/result.h"
 #include "paxos/state_source.h"
+#include "paxos/time.h"
 
 namespace paxos {
 
@@ -59,6 +62,31 @@ class DiskState {
   // Goes on with `loaded`, which is committed, and drops the open transaction. Must be quick. After
   // a crash on the way, Open must find the former database, the loaded one, or an empty one.
   virtual Status SwitchTo(LoadedState& loaded) = 0;
+
+  // ---- The rest is optional.
+  // A server calls this in place of Open. It may convert the database, or go on with an empty one
+  // in place of a damaged one, which the node then fills [K4]. `warn` logs.
+  virtual Status OpenToServe(const std::string& directory,
+                             const std::function<void(const std::string&)>& /*warn*/) {
+    return Open(directory);
+  }
+  // For the background check and Examine. Each call of the result verifies about a MiB more, on any
+  // thread, and returns whether some is left. Damage must show in failure() too.
+  virtual std::function<Result<bool>()> BeginDatabaseCheck() { return nullptr; }
+
+  // At least once before each command, with the machine level in force.
+  virtual void OnNextCommand(LogTime /*log_time*/, std::uint32_t /*level*/) {}
+  // Its tables are those of this machine level. While the log's is higher, the leader sends a tick.
+  [[nodiscard]] virtual std::uint32_t MigratedLevel() const { return UINT32_MAX; }
+  // As ServiceMachine::TellMistakesTo.
+  virtual void PointOutMistakesTo(const std::function<void(const std::string&)>& /*tell*/) {}
+  // Around Answer, in which nothing may change. The client gets the error, and the server goes on
+  // unless failure() has it too.
+  virtual void BeginQuestion() {}
+  virtual Status EndQuestion() { return Status::Ok(); }
+
+  // Differs between programs whose new databases would differ; 0: unknown. Works before Open.
+  [[nodiscard]] virtual std::uint32_t FirstStateDigest() const { return 0; }
 };
 
 // StateMachine::Snapshot and Restore for such a machine, which only tests and tools call. Both

@@ -59,6 +59,17 @@ std::string WhyNoProgress(const ReplicaView& view, const Condition& condition) {
            ", which no peer has sent yet. Start the other servers. If none has a copy, restore a "
            "backup";
   }
+  if (condition.is_in_doubt) {
+    const std::string missing = VotersFailing(view.KnownMembers(), view.self(), [&](NodeId node) {
+      return view.upgrade.ToldBy(node).has_value();
+    });
+    return "its log ended in a bad record, so it votes only once all other servers have answered "
+           "it" +
+           (missing.empty() ? ""
+                            : ". Start or remove these: " + missing +
+                                  ". If neither can be done, delete the file `doubt` in its "
+                                  "directory and restart it, which may lose the last commands");
+  }
   if (!view.everyone().Lists(view.self()) && !view.leader_hint())
     return "it is no member yet, or is still to hear so: ask the leader to add it";
   if (!condition.has_met_peers) return "it has just started, and waits to meet its peers";

@@ -23,6 +23,7 @@ struct Condition {
   bool fetches_log = false;  // more than a window of it
   bool hands_over = false;
   bool waits_for_read_lease = false;
+  bool is_in_doubt = false;
 };
 
 // Of a node that heals: "slot 7", or "the snapshot of slot 7".

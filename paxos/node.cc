@@ -32,10 +32,13 @@ Status Node::Start(Instant now, const std::function<void(Slot at, Slot of)>& rep
   if (!durable.has_value()) return durable.error().Annotate("recover");
   if (Status raised = RaiseStoredLease(options.read_lease, *durable); !raised.ok()) return raised;
   if (Status found = snapshots_.FindCheckpoint(options, *durable); !found.ok()) return found;
+  const bool skips_snapshot = snapshots_.SkipIfDamaged(*durable);
+  is_doubt_stored_ = durable->is_in_doubt = storage_.IsInDoubt();
   now_ = now;
   durable_ = durable->persisted;
   replica_.emplace(options, *durable, now);
   given_.reset();
+  if (skips_snapshot) replica_->OnSnapshotDamaged();
   if (Status understood = CheckLevels(); !understood.ok()) return understood;
   applier_.BeginReplay(replica_->learner().delivered());
   const Status restored = snapshots_.RestoreStored(applier_, durable->start());
@@ -275,6 +278,7 @@ void Node::Drain(Instant now) {
     if (!to_self_.empty()) is_quiet = false;
     if (is_quiet && !failed() && snapshots_.TakeInSaved(*replica_, now_)) is_quiet = false;
   }
+  EndDoubtIfRecovered();
   if (snapshots_.TakeNewLoss()) events_.OnSnapshotLost(snapshots_.failure());
   ReportFailure();
 }
@@ -290,6 +294,12 @@ bool Node::Checkpoint(const Output& output) {
   const Status committed = snapshots_.Checkpoint(applier_, output.snapshots);
   if (!committed.ok()) Fail(committed);
   return committed.ok();
+}
+
+void Node::EndDoubtIfRecovered() {
+  if (!is_doubt_stored_ || failed() || replica_->IsInDoubt()) return;
+  is_doubt_stored_ = durable_ < replica_->recovered_in();
+  if (!is_doubt_stored_) storage_.EndDoubt();
 }
 
 void Node::StopIfDatabaseFailed() {

@@ -98,6 +98,7 @@ class Node final : public StorageEvents {
   void OnWorkDone() override {}  // Drain looks
   void OnEntriesDamaged(Slot last, const Status& why) override;
   void OnSnapshotDamaged(const SnapshotInfo& snapshot, const Status& why) override;
+  void OnDamageRepaired(const Status& what) override { snapshots_.Note(what); }
   // For backups: the state is saved soon, if the log is at kSnapshotLevel. compaction().newest() of
   // the replica then says which snapshot this is, and ReadSnapshot reads that one, as Storage does.
   void AskForSnapshot();
@@ -150,6 +151,7 @@ class Node final : public StorageEvents {
   [[nodiscard]] Instant NextLeaseLowering() const;
   void LowerStoredLeaseIfDue();
 
+  void EndDoubtIfRecovered();
   void StopIfAstray(const Output& output);
   void StopIfDatabaseFailed();
   bool Restore(const Output& output);     // false: the node has failed at it
@@ -191,6 +193,7 @@ class Node final : public StorageEvents {
   bool is_removal_reported_ = false;
   Slot unreadable_;  // the entry that a node which heals has not found on its own disk
   bool is_stored_lease_too_long_ = false;  // longer than the options ask for [L1]
+  bool is_doubt_stored_ = false;           // [N2]
 };
 
 }  // namespace paxos

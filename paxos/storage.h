@@ -51,6 +51,8 @@ class StorageEvents {
   // Chosen entries cannot be read, the last of them in slot `last`.
   virtual void OnEntriesDamaged(Slot /*last*/, const Status& /*why*/) {}
   virtual void OnSnapshotDamaged(const SnapshotInfo& /*snapshot*/, const Status& /*why*/) {}
+  // It has found other damage, and has repaired that itself.
+  virtual void OnDamageRepaired(const Status& /*what*/) {}
 };
 
 class Storage {
@@ -131,6 +133,12 @@ class Storage {
   // `first`, ends before any other lost slot, and never gives an entry that was replaced.
   // NameSnapshot takes the newest snapshot again, to forget more. False: damage ends the node.
   [[nodiscard]] virtual bool Heals() const { return false; }
+
+  // ---- a bad last record [N2]. True: the storage has dropped one, which may have been reported as
+  // durable. It must note that durably before it drops the record, and say so until EndDoubt.
+  [[nodiscard]] virtual bool IsInDoubt() const { return false; }
+  // The node has recovered, durably. If this is forgotten, the next start recovers again.
+  virtual void EndDoubt() {}
 };
 
 }  // namespace paxos

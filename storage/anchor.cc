@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "storage/log/mending.h"
 
 namespace paxos::storage {
 namespace {
@@ -66,6 +67,22 @@ Status AnchorFile::Remember(Anchor anchor) {
   if (status.ok()) status = file_->Sync();
   if (status.ok()) newest_ = anchor;
   return status;
+}
+
+bool AnchorFile::IsLostAt(const std::string& path) const {
+  const Result<std::string> content = ReadFile(path);
+  if (!content) return detail::IsLoss(content.error());
+  return content->size() != 2 * kPlaceBytes || Newest(*content).value_or(Anchor{}) != newest_;
+}
+
+Status AnchorFile::WriteAnew(FileSystem& files, const std::string& path) {
+  const std::string draft = path + ".new";
+  const Status made = Create(files, draft, newest_);
+  const auto opened = made.ok() ? Open(files, draft) : made;
+  if (!opened) return opened.error();
+  if (Status renamed = files.Rename(draft, path); !renamed.ok()) return renamed;
+  *this = std::move(**opened);
+  return files.SyncDirectory(DirectoryOf(path));
 }
 
 Status CheckAgainstAnchor(const Anchor& anchor, const LogSummary& summary, Seal meta) {

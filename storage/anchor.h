@@ -44,6 +44,10 @@ class AnchorFile {
   // Replaces the older of the two and syncs. Sets `writing` itself.
   Status Remember(Anchor anchor);
 
+  // [H1] Whether a start would not find the newest at `path`, and what to do then.
+  [[nodiscard]] bool IsLostAt(const std::string& path) const;
+  Status WriteAnew(FileSystem& files, const std::string& path);
+
  private:
   AnchorFile(std::unique_ptr<File> file, const Anchor& newest)
       : file_(std::move(file)), newest_(newest) {}

@@ -19,7 +19,7 @@ constexpr std::size_t kStepBytes = 1024 * 1024;
 void DropFromCache(const std::filesystem::path& folder) {
   for (const std::string& name : ListDirectory(folder).value_or(std::vector<std::string>{})) {
     if (name == "LOCK") continue;  // closing it would release LevelDB's lock
-    const int fd = open((folder / name).c_str(), O_RDONLY | O_CLOEXEC);
+    const int fd = open((folder / name).c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0) continue;
     posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
     close(fd);
@@ -28,9 +28,10 @@ void DropFromCache(const std::filesystem::path& folder) {
 
 }  // namespace
 
-BackgroundCheck::BackgroundCheck(std::string directory, LevelDbLog& log,
+BackgroundCheck::BackgroundCheck(std::string directory, const DurableEnv& env, LevelDbLog& log,
                                  const SnapshotStore& snapshots, OnSnapshotDamaged on_damaged)
     : directory_(std::move(directory)),
+      env_(env),
       log_(log),
       snapshots_(snapshots),
       on_damaged_(std::move(on_damaged)) {}
@@ -41,11 +42,17 @@ void BackgroundCheck::OnNamed(const SnapshotInfo& snapshot) {
   offset_.reset();
 }
 
+void BackgroundCheck::CheckFiles() const {
+  log_.CheckFiles([this] { return env_.CheckManifest(); });
+}
+
 bool BackgroundCheck::Step() {
   if (!std::exchange(has_begun_, true)) {
     log_.EndLogFile();
     DropFromCache(directory_ + "/db");
     DropFromCache(directory_ + "/snapshots");
+    DropFromCache(directory_);
+    CheckFiles();
     if (named_.mark != Slot{}) offset_ = 0;
   }
   if (!offset_) return has_begun_ = log_.CheckSome(key_, kStepBytes);

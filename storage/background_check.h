@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "storage/files/durable_env.h"
 #include "storage/log/leveldb_log.h"
 #include "storage/snapshots/snapshot_store.h"
 
@@ -16,18 +17,21 @@ class BackgroundCheck {
  public:
   using OnSnapshotDamaged = std::function<void(const SnapshotInfo&, const Status& why)>;
 
-  // Both must outlive it. The log keeps its own damage: see LevelDbLog::needs_mending.
-  BackgroundCheck(std::string directory, LevelDbLog& log, const SnapshotStore& snapshots,
-                  OnSnapshotDamaged on_damaged);
+  // All must outlive it. The log keeps its own damage: see LevelDbLog::needs_mending.
+  BackgroundCheck(std::string directory, const DurableEnv& env, LevelDbLog& log,
+                  const SnapshotStore& snapshots, OnSnapshotDamaged on_damaged);
 
   // The snapshot with which the log goes on.
   void OnNamed(const SnapshotInfo& snapshot);
 
   // Reads about a MiB. False: the pass is over, and the next call begins another.
   bool Step();
+  // The part of a pass for what LevelDB reads only at a start. From any thread.
+  void CheckFiles() const;
 
  private:
   const std::string directory_;
+  const DurableEnv& env_;
   LevelDbLog& log_;
   const SnapshotStore& snapshots_;
   const OnSnapshotDamaged on_damaged_;

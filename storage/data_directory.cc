@@ -183,6 +183,20 @@ Status TellForbidden(const std::string& database, const Status& failure) {
   return is_forbidden ? Status(ErrorCode::kNotPermitted, failure.message()) : failure;
 }
 
+// [N2] Before LevelDB drops the record for good.
+Status NoteDoubt(LevelDbStorage::Parts* parts) {
+  const std::string path = detail::DoubtPath(parts->directory);
+  const Result<bool> was_noted = Exists(path);
+  const Result<bool> is_bad =
+      was_noted ? detail::EndsInBadRecord(DatabasePath(parts->directory)) : was_noted;
+  if (!is_bad) return is_bad.error();
+  parts->is_in_doubt = *was_noted || *is_bad;
+  if (!*is_bad) return Status::Ok();
+  const Result<std::unique_ptr<File>> file = parts->files->Create(path);
+  const Status synced = file ? (*file)->Sync() : file.error();
+  return synced.ok() ? parts->files->SyncDirectory(parts->directory) : synced;
+}
+
 Status OpenLog(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   // Asked first: even to find nothing, LevelDB would make directories and files.
   const std::string database = DatabasePath(parts->directory);
@@ -193,6 +207,7 @@ Status OpenLog(const Wanted& wanted, LevelDbStorage::Parts* parts) {
   if (wanted.options.heals) {
     if (Status s = detail::CheckForFirstLogFile(database); !s.ok()) return s;
   }
+  if (Status s = NoteDoubt(parts); !s.ok()) return s;
 
   const DiskSpace space(*parts->files, parts->directory, wanted.options);
   const Result<std::uint64_t> kept = space.KeptByOpening();

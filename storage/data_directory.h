@@ -6,6 +6,7 @@
 //     anchor        how far the log had come a second ago
 //     snapshots/    states that stand for the beginning of the log (snapshots/snapshot_store.h)
 //     condemned     only if the node's state was found to be wrong (verdict.h)
+//     doubt         empty; only while the node recovers from a bad last record [N2]
 //     witnessed     what was seen of the disks of other nodes, if the owner notes it (witness.h)
 //     db/           LevelDB: CURRENT, MANIFEST-*, *.log, *.ldb, LOCK, and LOG for people
 //

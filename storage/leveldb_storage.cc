@@ -8,6 +8,7 @@
 #include "paxos/check.h"
 #include "paxos/levels.h"
 #include "storage/adoption.h"
+#include "storage/files/replace_file.h"
 #include "storage/verdict.h"
 
 namespace paxos::storage {
@@ -82,7 +83,7 @@ LevelDbStorage::LevelDbStorage(Parts parts, const StorageOptions& options, Post 
       format_(parts_.identity.format),
       read_lease_(parts_.identity.read_lease),
       announcer_(std::move(post)),
-      check_(parts_.directory, *parts_.log, *parts_.snapshots,
+      check_(parts_.directory, *parts_.env, *parts_.log, *parts_.snapshots,
              [this](const SnapshotInfo& snapshot, const Status& why) {
                announcer_.Tell([snapshot, why](StorageEvents& events) {
                  events.OnSnapshotDamaged(snapshot, why);
@@ -107,6 +108,10 @@ LevelDbStorage::~LevelDbStorage() {
   parts_.snapshots->Stop();
   parts_.log->StopRemoving();
   worker_.Stop();
+  if (is_checking_) {  // the last chance to mend from memory
+    check_.CheckFiles();
+    CheckSmallFiles();
+  }
   const std::lock_guard lock(ending_mutex_);
   is_ending_ = true;
 }
@@ -114,7 +119,9 @@ LevelDbStorage::~LevelDbStorage() {
 void LevelDbStorage::Start(StorageEvents& events) {
   announcer_.Listen(events);
   TellOfLostSlots(parts_.was_mended);
-  if (options_.heals && options_.check_interval.count() > 0) CheckAfter(options_.check_interval);
+  KeepFile("members");
+  is_checking_ = options_.heals && options_.check_interval.count() > 0;
+  if (is_checking_) CheckAfter(options_.check_interval);
 }
 
 void LevelDbStorage::LendThread(Lend lend) {
@@ -124,6 +131,7 @@ void LevelDbStorage::LendThread(Lend lend) {
 // ---- the owner's thread -------------------------------------------------------------------------
 
 Status LevelDbStorage::Adopt(const Genesis& genesis) {
+  const std::lock_guard lock(format_mutex_);
   return AdoptGenesis(*parts_.files, parts_.directory, genesis, &parts_.identity)
       .Annotate("data directory " + parts_.directory);
 }
@@ -207,6 +215,11 @@ void LevelDbStorage::Condemn(const Status& why) {
   static_cast<void>(WriteVerdict(*parts_.files, parts_.directory, why));
 }
 
+void LevelDbStorage::EndDoubt() {
+  parts_.is_in_doubt = false;
+  static_cast<void>(parts_.files->Remove(detail::DoubtPath(parts_.directory)));
+}
+
 // What cannot be removed now is garbage for the next start. If the disk has failed, the next write
 // says so.
 void LevelDbStorage::RemoveCovered(const SnapshotInfo& snapshot) {
@@ -229,14 +242,49 @@ void LevelDbStorage::CheckAfter(std::chrono::milliseconds pause) {
   constexpr std::chrono::milliseconds kBetweenSteps{250};
   worker_.DoAfter(pause, [this, kBetweenSteps] {
     const bool goes_on = check_.Step();
+    if (!goes_on) CheckSmallFiles();
     OnRead();
     CheckAfter(goes_on ? std::min(kBetweenSteps, options_.check_interval)
                        : options_.check_interval);
   });
 }
 
+void LevelDbStorage::KeepFile(const std::string& name) {
+  if (!options_.heals) return;
+  const std::lock_guard lock(format_mutex_);
+  if (const Result<std::string> bytes = ReadFile(parts_.directory + "/" + name))
+    kept_files_[name] = *bytes;
+}
+
+// Nothing is put into a directory that has been emptied or unmounted.
+void LevelDbStorage::CheckSmallFiles() {
+  if (!Exists(parts_.directory + "/db").value_or(false) || !parts_.env->failure().ok()) return;
+  const auto check = [this](const std::string& name, const std::string& bytes) {
+    const std::string path = parts_.directory + "/" + name;
+    if (detail::HasLost(path, bytes)) TellOfRepair(name, ReplaceFile(path, bytes));
+  };
+  {
+    const std::lock_guard lock(format_mutex_);
+    for (const auto& [name, bytes] : kept_files_) check(name, bytes);
+    Identity identity = parts_.identity;
+    identity.format = std::max(format_, identity.format);
+    identity.read_lease = read_lease_;
+    check("identity", ToFileText(identity));
+  }
+  is_anchor_check_due_ = true;
+  const std::lock_guard lock(ending_mutex_);
+  if (!is_ending_) persister_.AskForTidying();
+}
+
+void LevelDbStorage::TellOfRepair(const std::string& name, const Status& repaired) {
+  const Status what(ErrorCode::kDamaged,
+                    "the file `" + name + "` was lost or changed, and " +
+                        (repaired.ok() ? "is written anew" : "stays so: " + repaired.message()));
+  announcer_.Tell([what](StorageEvents& events) { events.OnDamageRepaired(what); });
+}
+
 // A mending needs room, and may fail. So the owner first saves its state and forgets the log,
-// unless a commit fails before that.
+// unless a commit fails before that, or the next start would.
 void LevelDbStorage::OnRead() {
   if (!parts_.log->needs_mending()) return;
   const std::lock_guard lock(ending_mutex_);
@@ -256,9 +304,9 @@ bool LevelDbStorage::IsDamageForgotten() {
 }
 
 Status LevelDbStorage::Mend() {
-  const Status mended = parts_.log->Reopen([this](const detail::KnownLog& known) {
+  const Status mended = parts_.log->Reopen([this](const detail::RunningLog& running) {
     return detail::MendDatabase(
-        {parts_.directory + "/db", parts_.log->group(), options_.free_bytes_min, known,
+        {parts_.directory + "/db", parts_.log->group(), options_.free_bytes_min, &running,
          std::bind_front(PrepareForMending, std::ref(*parts_.anchor))},
         *parts_.files);
   });
@@ -356,9 +404,17 @@ Status LevelDbStorage::WriteGroup(const std::vector<NumberedBatch>& group, std::
 
 // Others may fill the disk while this node writes little, so space is looked at here, too.
 Status LevelDbStorage::Tidy() {
-  if (IsDamageForgotten() && parts_.env->failure().ok()) {
+  const bool is_urgent =
+      parts_.log->lives_on_memory() &&
+      CheckFreeSpace(*parts_.files, parts_.directory,
+                     2 * (parts_.log->summary().log_bytes + options_.free_bytes_min))
+          .ok();
+  if ((is_urgent || IsDamageForgotten()) && parts_.env->failure().ok()) {
     if (Status mended = Mend(); !mended.ok()) return mended;
   }
+  const std::string anchor = parts_.directory + "/anchor";
+  if (is_anchor_check_due_.exchange(false) && parts_.anchor->IsLostAt(anchor))
+    TellOfRepair("anchor", parts_.anchor->WriteAnew(*parts_.files, anchor));
   const Status remembered = RememberInAnchor();
   return remembered.ok() ? space_.Explain(space_.CheckWriting()) : remembered;
 }

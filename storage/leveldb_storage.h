@@ -1,6 +1,8 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -26,6 +28,10 @@
 
 namespace paxos::storage {
 
+namespace detail {
+inline std::string DoubtPath(const std::string& directory) { return directory + "/doubt"; }
+}  // namespace detail
+
 // The disk of a node in production: a LevelDB database, and one thread that writes to it. Made by
 // OpenStorage (data_directory.h).
 //
@@ -45,6 +51,7 @@ class LevelDbStorage final : public Storage {
     std::unique_ptr<SnapshotStore> snapshots{};
     bool was_mended = false;
     bool lacks_snapshot = false;  // that its log names
+    bool is_in_doubt = false;
   };
 
   LevelDbStorage(Parts parts, const StorageOptions& options, Post post);
@@ -61,6 +68,10 @@ class LevelDbStorage final : public Storage {
   // `on_sync` is told how long each write to the log took, with its sync, on whichever thread has
   // written. Before the first Write.
   void TimeSyncs(std::function<void(Duration)> on_sync) { on_sync_ = std::move(on_sync); }
+
+  // The background check puts this small file of the directory back as it is now, if it changes or
+  // goes. Nothing happens if it cannot be read.
+  void KeepFile(const std::string& name);
 
   Status Adopt(const Genesis& genesis) override;
   Result<DurableState> Recover() override;
@@ -79,6 +90,8 @@ class LevelDbStorage final : public Storage {
   [[nodiscard]] bool KeepsReadLease() const override { return true; }
   Status StoreReadLease(Duration lease) override;
   [[nodiscard]] bool Heals() const override { return options_.heals; }
+  [[nodiscard]] bool IsInDoubt() const override { return parts_.is_in_doubt; }
+  void EndDoubt() override;
 
   // As it was opened, with the members that it has adopted.
   const Identity& identity() const { return parts_.identity; }
@@ -91,9 +104,11 @@ class LevelDbStorage final : public Storage {
   void RemoveCovered(const SnapshotInfo& snapshot);
   void RemoveForgotten();
   void CheckAfter(std::chrono::milliseconds pause);
+  void CheckSmallFiles();
 
   // Both threads.
   void OnRead();
+  void TellOfRepair(const std::string& name, const Status& repaired);
   void TellOfLostSlots(bool was_mended);
   Status MarkAs(std::uint32_t format);
   Status MarkFor(const SnapshotInfo& snapshot);
@@ -117,9 +132,12 @@ class LevelDbStorage final : public Storage {
   std::uint32_t format_;                // that the directory was marked as
   Duration read_lease_;
   std::function<void(Duration)> on_sync_;
-  std::mutex ending_mutex_;            // for the next two
-  std::optional<Slot> damaged_up_to_;  // as the owner was told, until the mending
-  bool is_ending_ = false;             // the worker must leave the persister alone
+  std::mutex ending_mutex_;                        // for the next two
+  std::optional<Slot> damaged_up_to_;              // as the owner was told, until the mending
+  bool is_ending_ = false;                         // the worker must leave the persister alone
+  std::map<std::string, std::string> kept_files_;  // under format_mutex_
+  bool is_checking_ = false;
+  std::atomic<bool> is_anchor_check_due_ = false;
   Announcer announcer_;
   detail::BackgroundCheck check_;
   Worker worker_;        // for snapshots: its thread uses the above,

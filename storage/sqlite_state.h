@@ -2,20 +2,22 @@
 // and use Run and Select in Apply and Answer; docs/embed/disk.md has an example. It is all in
 // headers, so link your program to SQLite 3.37 or newer.
 //
-// Statements must be deterministic: no random(), no 'now', and an ORDER BY wherever order shows. Do
-// not BEGIN, COMMIT or ROLLBACK, also not at a conflict; savepoints work. Keep nothing in other
-// members that the database does not have, since it is replaced under you when the server loads a
-// snapshot.
+// Statements must be deterministic: no random(), and an ORDER BY wherever order shows. Outside
+// questions, 'now' is the log's time, which begins in 1970. Do not BEGIN, COMMIT or ROLLBACK, also
+// not at a conflict; savepoints work. Keep nothing in other members that the database does not
+// have, since it is replaced under you when the server loads a snapshot.
 //
-// Its directory holds `state-N.db` in WAL mode, where the highest N counts. The note is in the
-// table quorate_note, whose row 0 has the words of the schema. Other programs may open the database
-// read-only, and see its last checkpoint.
+// Its directory holds `state-N.db` in WAL mode, where the highest N counts. Each page
+// has a checksum [K4]. The table quorate_note is the library's own. Other programs may open the
+// database read-only, and see its last checkpoint.
 #pragma once
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -23,35 +25,34 @@
 #include <vector>
 
 #include "paxos/disk_state.h"
-#include "storage/sqlite/connection.h"
+#include "storage/sqlite/database.h"
 #include "storage/sqlite/dump.h"
 #include "storage/sqlite/files.h"
-#include "storage/sqlite/wal_mover.h"
 
 namespace paxos::storage {
 
 class SqliteState : public DiskState {
  public:
   // `schema` makes the tables of a new database. It must stay the same in later programs, like any
-  // first state: change tables in Apply. `settings` are pragmas for each connection, such as
+  // first state: change tables in OnNewLevel. `settings` are pragmas for each connection, such as
   // "PRAGMA foreign_keys = ON". Those that change results must stay the same as well.
   explicit SqliteState(std::string schema, std::string settings = {})
-      : schema_(std::move(schema)), settings_(std::move(settings)) {}
+      : setup_{std::move(schema), std::move(settings)} {}
 
   // Runs one statement, whose `?` stand for `values`: integers, enums, ids, log times, doubles,
-  // strings, and optionals of these. `sql` is compiled once and kept, so it should be a literal.
-  // False: it is refused, or the database has failed.
+  // strings, SqliteBlobs, vectors of bytes, and optionals of these. `sql` is compiled once and
+  // kept, so it should be a literal. False: it is refused, or the database has failed.
   template <class... Values>
   bool Run(std::string_view sql, const Values&... values) {
-    return database_->Run(sql, values...);
+    return database_->connection().Run(sql, values...);
   }
 
   // The rows of a statement, as tuples of these types, or as values if there is one column. There
   // are none if it is refused, or once the database has failed: the node then stops without a
-  // reply.
+  // reply. A wrong statement in a question only gives that question an error.
   template <class... Columns, class... Values>
   auto Select(std::string_view sql, const Values&... values) const {
-    return database_->Select<Columns...>(sql, values...);
+    return database_->connection().Select<Columns...>(sql, values...);
   }
   // The first row only, if there is one.
   template <class... Columns, class... Values>
@@ -63,12 +64,22 @@ class SqliteState : public DiskState {
   // Why the last statement was refused, or empty: its values break a constraint, or are no JSON, or
   // the like. It has then changed nothing. The words differ between versions of SQLite, so keep
   // them out of replies and the state.
-  [[nodiscard]] const std::string& refusal() const { return database_->refusal(); }
+  [[nodiscard]] const std::string& refusal() const { return database_->connection().refusal(); }
+
+  // Gives so many free pages back to the file system, soon after the next checkpoint. Rows keep
+  // their ids. Call it wherever the state may change.
+  void ShrinkDatabase(std::uint32_t pages_max) { database_->Shrink(pages_max); }
+
+  // Override it to change tables. It runs once for each machine level from 2 on, in order, before
+  // the first command of that level. It must do nothing for levels that the cluster has had without
+  // it. Foreign keys are checked at its end, so a table can be rebuilt, and a refused statement
+  // counts as a wrong one. Examine tries it on a server's data.
+  virtual void OnNewLevel(std::uint32_t /*level*/) {}
 
   // ---- DiskState
   Status Open(const std::string& directory) override {
     directory_ = directory;
-    if (const char* why = detail::WhyForbidden(schema_))
+    if (const char* why = detail::WhyForbidden(setup_.schema))
       return Status(ErrorCode::kInvalidArgument, why).Annotate("the schema");
     Result<detail::FoundDatabases> found = detail::FindDatabases(directory_);
     if (!found) return found.error();
@@ -76,30 +87,36 @@ class SqliteState : public DiskState {
     return OpenGeneration(found->newest);
   }
 
-  Result<std::string> ReadNote() override {
-    std::string note;
-    for (const auto& part :
-         Select<std::string>("SELECT note FROM quorate_note WHERE id > 0 ORDER BY id"))
-      note += part;
-    if (!failure().ok()) return failure();
-    return note;
+  // A damaged database stays until its successor has a checkpoint.
+  Status OpenToServe(const std::string& directory,
+                     const std::function<void(const std::string&)>& warn) override {
+    Status opened = Open(directory);
+    if (opened.ok() && !database_->file()->has_checksums()) opened = AddChecksums(warn);
+    if (opened.code() != ErrorCode::kDamaged) return opened;
+    warn("the database is damaged: " + opened.message() +
+         ". A new one takes its place, and is filled from the log or by the other servers");
+    const Status made = detail::MakeEmptyFile(detail::DatabasePath(directory_, generation_ + 1));
+    return made.ok() ? Open(directory) : made;
   }
-  Status WriteNote(std::string_view note) override { return WriteNoteTo(*database_, note); }
+
+  Result<std::string> ReadNote() override { return detail::ReadNoteOf(database_->connection()); }
+  Status WriteNote(std::string_view note) override {
+    return detail::WriteNoteTo(database_->connection(), note);
+  }
   // A node commits only a database that it has accepted.
   Status Commit() override {
-    Status committed = database_->CommitAndBegin();
+    Status committed = database_->Commit();
     if (committed.ok()) std::ranges::for_each(std::exchange(former_, {}), detail::RemoveDatabase);
     return committed;
   }
   [[nodiscard]] Status failure() const override { return database_->failure(); }
 
   std::unique_ptr<FrozenState> FreezeCommitted() override {
-    return std::make_unique<detail::SqliteDump>(detail::DatabasePath(directory_, generation_));
+    return std::make_unique<detail::SqliteDump>(database_->file());
   }
 
   std::unique_ptr<LoadedState> PrepareLoad() override {
-    return std::make_unique<Loaded>(directory_ + "/loading-" + std::to_string(++loads_) + ".db",
-                                    settings_);
+    return std::make_unique<Loaded>(NextLoadPath(), setup_);
   }
 
   // No name is used twice, so a dump of the former database may go on undisturbed.
@@ -109,103 +126,135 @@ class SqliteState : public DiskState {
     Status renamed = detail::RenameDurably(loaded.path, directory_, generation_ + 1);
     if (!renamed.ok()) return renamed;
     loaded.path = former;
-    loaded.database = std::move(database_);
-    loaded.mover = std::move(mover_);
+    loaded.former = std::move(database_);
+    loaded.former->OnReplaced();
     return OpenGeneration(generation_ + 1);
   }
 
- private:
-  static constexpr const char* kMakeNote =
-      "CREATE TABLE quorate_note(id INTEGER PRIMARY KEY, note BLOB) WITHOUT ROWID;";
+  void OnNextCommand(LogTime log_time, std::uint32_t level) override {
+    log_time_ = log_time;
+    while (level_ < level && failure().ok()) {
+      database_->connection().Migrate([this] { OnNewLevel(level_ + 1); });
+      WriteOwnRow(database_->connection(), detail::OwnRow::kLevel, ++level_);
+    }
+  }
 
+  [[nodiscard]] std::uint32_t MigratedLevel() const override { return level_; }
+  void PointOutMistakesTo(const std::function<void(const std::string&)>& tell) override {
+    tell_ = tell;
+  }
+
+  void BeginQuestion() override { database_->connection().BeginQuestion(); }
+  Status EndQuestion() override { return database_->connection().EndQuestion(); }
+
+  std::function<Result<bool>()> BeginDatabaseCheck() override {
+    const auto page_bytes = SelectOne<std::size_t>("PRAGMA page_size");
+    if (!page_bytes) return nullptr;
+    return detail::PageCheck(database_->file(), *page_bytes);
+  }
+
+  [[nodiscard]] std::uint32_t FirstStateDigest() const override { return setup_.Digest(); }
+
+ private:
   struct Loaded final : LoadedState {
-    Loaded(std::string file, std::string pragmas)
-        : path(std::move(file)), settings(std::move(pragmas)) {}
+    Loaded(std::string file, detail::SqliteSetup given)
+        : path(std::move(file)), setup(std::move(given)) {}
     ~Loaded() override {
-      mover.reset();
+      former.reset();
       database.reset();
       detail::RemoveDatabase(path);
     }
 
-    Status Load(StateSource& snapshot) override {
-      database = std::make_unique<detail::SqliteConnection>(path);
-      database->RunScript(settings);
+    detail::DumpLoader Begin() {
+      using File = detail::DatabaseFile;
+      database = std::make_unique<detail::SqliteConnection>(
+          std::make_shared<File>(path, File::Pages::kChecked), setup.settings);
+      // Without secure_delete, a page that is freed might never be written.
       database->RunScript(
-          "PRAGMA foreign_keys = OFF; PRAGMA journal_mode = OFF; PRAGMA synchronous = FULL; BEGIN");
-      return detail::LoadDump(snapshot, *database);
+          "PRAGMA foreign_keys = OFF; PRAGMA ignore_check_constraints = ON; PRAGMA secure_delete = "
+          "ON;"
+          "PRAGMA journal_mode = OFF; PRAGMA synchronous = FULL; BEGIN");
+      setup.WriteTo(*database);
+      return detail::DumpLoader(*database);
     }
+    Status Load(StateSource& snapshot) override { return Begin().Load(snapshot); }
     Status Commit(std::string_view note) override {
-      database->RunScript(kMakeNote);
-      if (Status written = WriteNoteTo(*database, note); !written.ok()) return written;
+      if (Status written = detail::WriteNoteTo(*database, note); !written.ok()) return written;
       database->RunScript("COMMIT; PRAGMA journal_mode = WAL");
+      database->RemoveWalAtClose();
       return std::exchange(database, nullptr)->failure();
     }
 
     std::string path;
-    const std::string settings;
+    const detail::SqliteSetup setup;
     std::unique_ptr<detail::SqliteConnection> database;
-    std::unique_ptr<detail::WalMover> mover;  // of the former database
+    std::unique_ptr<detail::SqliteDatabase> former;
   };
 
-  // In parts, since SQLite bounds the length of a value.
-  static Status WriteNoteTo(detail::SqliteConnection& database, std::string_view note) {
-    constexpr std::size_t kPartBytes = 1024 * 1024;
-    bool is_written = database.Run("DELETE FROM quorate_note WHERE id > 0");
-    for (std::size_t at = 0; at < note.size() && is_written; at += kPartBytes) {
-      is_written = database.Run("INSERT INTO quorate_note VALUES (?, CAST(? AS BLOB))", at + 1,
-                                note.substr(at, kPartBytes));
-    }
-    if (is_written || !database.ok()) return database.failure();
-    return {ErrorCode::kInternal, "the table quorate_note: " + database.refusal()};
+  void PointOut(const char* mistake) {
+    if (tell_ && told_.insert(mistake).second) tell_(mistake);
   }
+
+  std::string NextLoadPath() { return directory_ + "/loading-" + std::to_string(++loads_) + ".db"; }
 
   Status OpenGeneration(std::uint64_t generation) {
     generation_ = generation;
-    const std::string path = detail::DatabasePath(directory_, generation);
-    mover_.reset();
-    database_ = std::make_unique<detail::SqliteConnection>(path);
-    database_->RunScript("PRAGMA cache_size = -16384;" + settings_);
-    // Changed pages stay in memory until the commit. If a statement is undone over pages that were
-    // spilled, SQLite before 3.50.2 writes wrong checksums, and a crash loses the later commits.
-    database_->RunScript(
-        "PRAGMA cache_spill = OFF; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;"
-        "PRAGMA journal_size_limit = 67108864; BEGIN IMMEDIATE");
-    if (!failure().ok()) return failure();
-    database_->Guard();
-    mover_ = std::make_unique<detail::WalMover>(*database_, path);
-    if (SelectOne<int>("SELECT 1 FROM sqlite_schema WHERE name = 'quorate_note'"))
-      return CheckSchema(path);
-    if (SelectOne<int>("SELECT 1 FROM sqlite_schema")) {
-      return {ErrorCode::kForeign,
-              path + " was not made by a server. Remove it, and bring its rows in by calls"};
+    database_ = std::make_unique<detail::SqliteDatabase>();
+    Status opened = database_->Open(detail::DatabasePath(directory_, generation), setup_);
+    if (!opened.ok()) return opened;
+    detail::SqliteConnection& connection = database_->connection();
+    level_ = detail::ReadOwnRow<std::uint32_t>(connection, detail::OwnRow::kLevel).value_or(1);
+    connection.SetClock([this] {
+      PointOut(
+          "a statement asks for 'now', and gets the log's time, which begins in 1970, since the "
+          "servers' clocks differ. Put the time of day into the call");
+      return log_time_;
+    });
+    connection.WhenZoneIsUsed([this] {
+      PointOut(
+          "a statement has 'localtime' or 'utc', so servers in different time zones will differ. "
+          "Put the offset into the call");
+    });
+    const Result<std::string> note = detail::ReadNoteOf(connection);
+    return note ? Status::Ok() : note.error();
+  }
+
+  // By a copy, as for a snapshot, which keeps the rows' ids. Release 0.3 can use the copy too.
+  Status AddChecksums(const std::function<void(const std::string&)>& warn) {
+    constexpr std::uintmax_t kBytesForTheLog = std::uintmax_t{256} << 20;
+    const std::string path = database_->file()->path();
+    std::error_code error;
+    const std::uintmax_t needed = std::filesystem::file_size(path, error) / 4 * 5 + kBytesForTheLog;
+    Status copied(ErrorCode::kIo, "a copy needs " + std::to_string(needed >> 20) + " MiB free");
+    Loaded copy(NextLoadPath(), setup_);
+    if (std::filesystem::space(directory_, error).available >= needed) {
+      warn(path + " is copied once, to give its pages checksums");
+      detail::DumpLoader loader = copy.Begin();
+      // Only a program that gets as far as a checkpoint may fix it.
+      detail::EraseOwnRow(*copy.database, detail::OwnRow::kSchemaDigest);
+      copied = detail::SqliteDump(database_->file()).ForEachPart([&](const auto& part) {
+        return loader.Take(part);
+      });
     }
-    database_->RunScript(kMakeNote);
-    database_->RunScript(schema_);
-    if (Status kept = CheckSchema(path); !kept.ok()) return kept;
-    const Status made = database_->CommitAndBegin();
-    return made.ok() ? detail::SyncDirectoryAt(directory_) : made;
+    const Result<std::string> note = SqliteState::ReadNote();
+    if (!failure().ok()) return failure();
+    if (copied.ok()) copied = copy.Commit(*note);
+    if (copied.ok()) return SqliteState::SwitchTo(copy);
+    warn(path + " has no checksums, so damage can go unnoticed: " + copied.message() +
+         ". The next start tries again");
+    return Status::Ok();
   }
 
-  // With another schema, a server that replays the log from its beginning would get another state.
-  Status CheckSchema(const std::string& path) {
-    const std::string words = detail::WordsOfSql(schema_);
-    Run("INSERT OR IGNORE INTO quorate_note VALUES (0, ?)", words);
-    const auto kept = SelectOne<std::string>("SELECT note FROM quorate_note WHERE id = 0");
-    if (kept == words || !failure().ok()) return failure();
-    return {ErrorCode::kForeign,
-            path +
-                " was made with another schema. Give SqliteState that one, and "
-                "change tables in a call of a new machine level"};
-  }
-
-  const std::string schema_;
-  const std::string settings_;
+  const detail::SqliteSetup setup_;
+  std::function<void(const std::string&)> tell_;
+  std::set<std::string_view> told_;
   std::string directory_;
-  std::vector<std::string> former_;  // databases that a crash has left
+  std::vector<std::string> former_;  // databases that a crash has left, or that are damaged
   std::uint64_t generation_ = 0;
   std::uint64_t loads_ = 0;
-  std::unique_ptr<detail::SqliteConnection> database_;
-  std::unique_ptr<detail::WalMover> mover_;
+  std::uint32_t level_ = 1;
+  LogTime log_time_{};
+  std::unique_ptr<detail::SqliteDatabase> database_;
 };
 
 }  // namespace paxos::storage

@@ -224,6 +224,10 @@ if(QUORATE_PROGRAMS)
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/lockctl/help_test $<TARGET_FILE:lockctl>)
   set_tests_properties(LockctlHelpTest.ManualAndCompletionAgreeWithTheHelp PROPERTIES LABELS install)
 
+  add_test(NAME DamageTest.NoServerIsSilentlyWrong COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/storage/damage_campaign)
+  set_tests_properties(DamageTest.NoServerIsSilentlyWrong PROPERTIES LABELS strikes TIMEOUT 5400 RUN_SERIAL ON
+    ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONDONTWRITEBYTECODE=1")
+
   # Everything that lockbench can do to servers, once.
   add_test(NAME LockbenchTest.NothingIsLostWhateverServersSuffer
     COMMAND lockbench --spawn 3 --nemesis all --strikes 15 --dir ${CMAKE_CURRENT_BINARY_DIR})

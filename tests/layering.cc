@@ -32,7 +32,7 @@ const std::vector<Part>& Parts() {
       {"paxos/codec/format", std::regex("paxos/codec/format\\.(h|cc)"),
        std::regex("\"paxos/.*|<fmt/.*|" + kStd)},
       {"paxos/typed", std::regex("paxos/typed/.*"),
-       std::regex("\"paxos/.*|<boost/(serialization|archive)/.*|" + kStd)},
+       std::regex("\"paxos/.*|<boost/(serialization|archive|core)/.*|" + kStd)},
       {"paxos", std::regex("paxos/.*"), std::regex("\"paxos/.*|" + kIntrinsics + "|" + kStd)},
       {"the contract suite", std::regex("storage/contract/.*"),
        std::regex("\"(paxos/.*|storage/contract/.*|storage/post\\.h\")|<gtest/.*|" + kPosix + "|" +

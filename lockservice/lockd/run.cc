@@ -248,6 +248,7 @@ ExitCode RunNode(const ServeFlags& flags, const RunPlan& plan) {
   if (!disk.has_value())
     return CannotStart(ExitCodeOf(disk.error()), WithAdvice(disk.error(), plan.patient()));
   const std::uint32_t serial = ProvideSerial(flags.directory);
+  (*disk)->KeepFile("serial");
   if (Status claimed = ClaimDiskNote(flags.cluster_file, plan, serial); !claimed.ok())
     return CannotStart(ExitCodeOf(claimed), claimed);
   shell.transport.serial = serial;

@@ -1,6 +1,7 @@
 #include "net/service/admin.h"
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 #include "net/service/admin/download.h"
@@ -36,20 +37,33 @@ bool IsNewsOfMembers(std::string_view bytes) {
   return response && std::holds_alternative<QuestionAnswered>(response->answer);
 }
 
+void LogNothing(Severity /*severity*/, const std::string& /*line*/) {}
+
 // Gives `use` the machine inside its sessions, as a server has it.
 template <class Use>
-auto InSessions(const ServiceOptions& options, std::unique_ptr<ServiceMachine> machine, Use use)
-    -> decltype(use(std::declval<SessionTable&>(), *machine)) {
+auto InSessions(const ServiceOptions& options, std::unique_ptr<ServiceMachine> machine, Use use,
+                const Log& log = LogNothing)
+    -> decltype(use(std::declval<SessionTable&>(), std::declval<WatchedMachine&>())) {
   if (machine == nullptr) return Status(ErrorCode::kInvalidArgument, "the state machine is null");
   if (Status valid = options.tuning.sessions.Validate(); !valid.ok()) return valid;
-  WatchedMachine watched(std::move(machine),
-                         [](Severity /*severity*/, const std::string& /*line*/) {});
+  WatchedMachine watched(std::move(machine), log);
   SessionTable sessions(options.tuning.sessions, watched);
   try {
     return use(sessions, watched);
   } catch (const MachineThrew& threw) {
-    return Status(ErrorCode::kInternal, threw.what());
+    return Status(threw.code, threw.what());
   }
+}
+
+// After the replay, which has ended at `end`.
+Status TryDatabase(ServiceMachine& machine, const LogPosition& end, std::uint32_t level) {
+  DiskState& database = *machine.disk_state();
+  const std::function<Result<bool>()> step = database.BeginDatabaseCheck();
+  Result<bool> goes_on = step != nullptr;
+  while (goes_on.value_or(false)) goes_on = step();
+  if (!goes_on) return goes_on.error();
+  machine.BeforeCommand({end.last_index.next(), end.log_time, {end.levels.core, level}});
+  return database.failure().Annotate("at machine level " + std::to_string(level));
 }
 
 Result<DirectoryInfo> ReadDirectory(const ServiceOptions& options, const Setup& setup,
@@ -68,12 +82,21 @@ Result<DirectoryInfo> ReadDirectory(const ServiceOptions& options, const Setup& 
                                 .machine_level = options.machine_level};
   const auto stored = ReadStoredState(disk, detail::Reading::kCheck, machine);
   if (!stored) return stored.error();
-  return DirectoryInfo{.self = setup.self,
-                       .members = stored->members->members,
-                       .snapshot = stored->snapshot.mark,
-                       .chosen = stored->chosen,
-                       .log_bytes = stored->log_bytes,
-                       .is_removed = stored->is_removed};
+  if (inside != nullptr && inside->disk_state() != nullptr) {
+    const Status tried = TryDatabase(*inside, stored->end.position, options.machine_level);
+    if (!tried.ok()) return tried;
+  }
+  DirectoryInfo info{.self = setup.self,
+                     .members = stored->members->members,
+                     .snapshot = stored->snapshot.mark,
+                     .chosen = stored->chosen,
+                     .log_bytes = stored->log_bytes,
+                     .is_removed = stored->is_removed};
+  if (stored->is_in_doubt) {
+    info.warnings.emplace_back(
+        "the log ended in a bad record, so the server needs all others once before it votes");
+  }
+  return info;
 }
 
 // For reading a log without its state.
@@ -216,10 +239,20 @@ Result<DirectoryInfo> Examine(const ServiceOptions& given,
   const bool is_on_disk = machine != nullptr && machine->disk_state() != nullptr;
   const Result<Setup> setup = ReadSetup(options.directory);
   if (!setup) return setup.error();
-  auto info =
-      InSessions(options, std::move(machine), [&](SessionTable& table, ServiceMachine& inside) {
-        return ReadDirectory(options, *setup, table, &inside);
-      });
+  std::vector<std::string> warnings;
+  std::mutex logging;  // the watch for hangs has a thread
+  const Log log = [&](Severity /*severity*/, const std::string& line) {
+    const std::lock_guard lock(logging);
+    warnings.push_back(line);
+  };
+  detail::History history(options.directory, log);
+  const auto read = [&](SessionTable& table, WatchedMachine& inside) {
+    const Status same = inside.Follow(history);
+    return same.ok() ? ReadDirectory(options, *setup, table, &inside) : same;
+  };
+  auto info = InSessions(options, std::move(machine), read, log);
+  history.EndReplay();
+  if (info) info->warnings.insert(info->warnings.end(), warnings.begin(), warnings.end());
   if (info || info.error().code() != ErrorCode::kDamaged) return info;
   if (NoMachine none; ReadDirectory(options, *setup, none)) {
     if (is_on_disk) return info.error().Annotate("the log is whole");
@@ -240,6 +273,7 @@ std::string Describe(const DirectoryInfo& info) {
                      " bytes of log\n";
   for (const MemberInfo& member : info.members)
     text += TitleOf(member) + ": " + member.peer_address + "," + member.client_address + "\n";
+  for (const std::string& warning : info.warnings) text += "warning: " + warning + "\n";
   return text;
 }
 

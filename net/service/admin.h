@@ -47,13 +47,17 @@ struct DirectoryInfo {
   Slot snapshot{};                    // 0: it has none
   Slot chosen{};
   std::uint64_t log_bytes = 0;
-  bool is_removed = false;  // from the cluster
+  bool is_removed = false;              // from the cluster
+  std::vector<std::string> warnings{};  // that a start would log
 };
 
 // Checks all data and replays the log as a start does, without changing the directory. Errors have
 // advice. kForeign: it takes another program. kUnavailable: a server runs on it. kOverloaded: the
 // scratch folder in TMPDIR has failed, which says nothing about the directory. A machine on disk
 // opens its database, and may finish a load that was interrupted. What it replays is not committed.
+//
+// Run it with a new program before an upgrade: it finds calls that this cannot read [U2], and tries
+// its OnNewLevel on the database, without a commit.
 Result<DirectoryInfo> Examine(const ServiceOptions& options,
                               std::unique_ptr<ServiceMachine> machine);
 // In a few lines, for people.

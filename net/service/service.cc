@@ -52,7 +52,10 @@ Status CheckRunsElsewhere(const ServiceOptions& options) {
 class Service::Running {
  public:
   Running(std::unique_ptr<ServiceMachine> machine, const ServiceOptions& options)
-      : log_(options.log), machine_(std::move(machine), options.log), loop_(options.io) {}
+      : log_(options.log),
+        history_(options.directory, options.log),
+        machine_(std::move(machine), options.log),
+        loop_(options.io) {}
   ~Running() {
     Stop();
     loop_.Join();
@@ -62,14 +65,16 @@ class Service::Running {
 
   Status Open(const ServiceOptions& options, const Setup& setup) {
     const LoopThread mark;  // for the replay
+    if (Status same = machine_.Follow(history_); !same.ok()) return same;
     try {
       auto server = Server::Start(loop_.runtime(), options, setup, machine_,
                                   [this](const Status& why) { End(why); });
       if (!server) return server.error();
       server_ = *std::move(server);
     } catch (const MachineThrew& threw) {
-      return {ErrorCode::kInternal, threw.what()};
+      return {threw.code, threw.what()};
     }
+    history_.EndReplay();
     machine_.OnStarted();
     server_->shell().LogSlowTurns();
     if (options.stops_at_signals)
@@ -118,8 +123,9 @@ class Service::Running {
     try {
       if (thrown) std::rethrow_exception(thrown);
     } catch (const MachineThrew& threw) {
-      End({ErrorCode::kInternal, threw.what()});
+      End({threw.code, threw.what()});
     }
+    history_.Save();
     server_.reset();
     publisher_.reset();
   }
@@ -140,7 +146,10 @@ class Service::Running {
   void Publish() {
     NodeStatus status = server_->status();
     detail::ServerMetrics metrics = server_->shell().Measure();
-    publisher_->SetAfter(kBetweenStatuses, [this] { Publish(); });
+    publisher_->SetAfter(kBetweenStatuses, [this] {
+      history_.SaveIfDue(net::Now());
+      Publish();
+    });
     const std::lock_guard lock(mutex_);
     status_ = std::move(status);
     metrics_ = std::move(metrics);
@@ -160,6 +169,7 @@ class Service::Running {
   }
 
   const Log log_;
+  detail::History history_;
   WatchedMachine machine_;
   detail::Loop loop_;
   std::optional<net::Timer> publisher_{std::in_place, loop_.runtime()};
@@ -202,6 +212,9 @@ Result<std::unique_ptr<Service>> Service::Join(const ServiceOptions& options,
   if (Status given = detail::CheckGiven(options); !given.ok()) return given;
   if (Status runs = CheckRunsElsewhere(options); !runs.ok()) return runs;
   AwaitCertificateOf(options);
+  if (machine != nullptr) {
+    if (Status same = detail::CheckFirstState(options, joining, *machine); !same.ok()) return same;
+  }
   const Result<Setup> setup = PrepareToJoin(options, joining);
   if (!setup) return setup.error();
   const auto is_given_up = std::make_shared<std::atomic<bool>>(false);

@@ -49,31 +49,48 @@ class EventReader : public std::enable_shared_from_this<EventReader> {
     // Only a page moves the position, also an empty one. A caller who never waits for that long
     // would fall behind the events of other names.
     read_.wait = std::exchange(is_page_owed_, true) ? std::chrono::milliseconds{} : kServerWait;
-    asking_ =
-        caller.Ask(read_, std::min(left, kPatience),
-                   [self = shared_from_this(), &caller](const Result<std::string>& bytes) {
-                     self->OnPage(caller, bytes ? Decode<EmittedPage>(*bytes) : bytes.error());
-                   });
+    asking_ = caller.Ask(read_, std::min(left, kPatience),
+                         [self = shared_from_this(), &caller,
+                          after = read_.after](const Result<std::string>& bytes) {
+                           self->OnAnswer(caller, self->TakePage(after, bytes));
+                         });
   }
 
-  void OnPage(Caller& caller, Result<EmittedPage> page) {
-    if (page) is_page_owed_ = false;
-    if (page && page->compacted) {
+  // For the next Next: a caller whose limit is shorter than a round trip would never get a page.
+  void ReadAhead(Caller& caller) {
+    if (std::exchange(is_reading_ahead_, true)) return;
+    read_.wait = {};
+    caller.Ask(read_, kPatience,
+               [self = shared_from_this(), after = read_.after](const Result<std::string>& bytes) {
+                 self->is_reading_ahead_ = false;
+                 static_cast<void>(self->TakePage(after, bytes));
+               });
+  }
+
+  Status TakePage(EventPosition after, const Result<std::string>& bytes) {
+    Result<EmittedPage> page = bytes ? Decode<EmittedPage>(*bytes) : bytes.error();
+    if (!page) return page.error();
+    if (after != read_.after) return Status::Ok();  // the other question was faster
+    is_page_owed_ = false;
+    if (page->compacted) {
       final_ = Status(ErrorCode::kNotFound,
                       "the subscription has fallen behind: the servers have forgotten events that "
                       "it has not read. Read the state again, and subscribe anew")
                    .WithReason(ErrorReason::kFellBehind)
                    .WithoutEffect();
-    } else if (page) {
+    } else {
       std::ranges::move(page->events, std::back_inserter(events_));
       read_.after = page->through;
-    } else if (page.error().reason() != ErrorReason::kNoAnswer) {
-      return End(page.error());
-    } else if (net::Now() >= deadline_) {
-      const std::string why = caller.trouble().empty() ? "" : " (" + caller.trouble() + ")";
-      return End(page.error().WithMessage("no event came in time" + why));
     }
-    GoOn(caller);
+    return Status::Ok();
+  }
+
+  void OnAnswer(Caller& caller, const Status& status) {
+    if (!status.ok() && status.reason() != ErrorReason::kNoAnswer) return End(status);
+    if (status.ok() || !events_.empty() || net::Now() < deadline_) return GoOn(caller);
+    ReadAhead(caller);
+    const std::string why = caller.trouble().empty() ? "" : " (" + caller.trouble() + ")";
+    End(status.WithMessage("no event came in time" + why));
   }
 
   void End(Result<EmittedEvent> result) { std::exchange(on_end_, nullptr)(std::move(result)); }
@@ -82,6 +99,7 @@ class EventReader : public std::enable_shared_from_this<EventReader> {
   std::deque<EmittedEvent> events_;  // the rest of the last page
   Status final_;
   bool is_page_owed_ = false;  // the last question has not brought one
+  bool is_reading_ahead_ = false;
   // ---- of the Next that is under way
   Callback<EmittedEvent> on_end_;
   Instant deadline_{};

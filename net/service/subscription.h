@@ -32,7 +32,8 @@ class Subscription {
   // A copy is the same subscription.
   Subscription(Client& client, std::string prefix, EventPosition after);
 
-  // The next event, however long that takes. Only one may be asked for at a time.
+  // The next event, however long that takes. Only one may be asked for at a time. A limit of 0
+  // polls: an event that the servers have comes with a later call.
   Future<EmittedEvent> Next(Duration limit = kNoTimeLimit);
   net::Cancel Next(Duration limit, Callback<EmittedEvent> on_end);
 

@@ -36,8 +36,9 @@ class TypedClient {
     return AsyncCall(call, {}, std::forward<Token>(token));
   }
 
+  // Returns a Future<AnswerTo<Logic, Given>>. Only these need a machine with a `Question`.
   template <class Given>
-  Future<AnswerTo<Logic, Given>> Ask(const Given& question, TimeLimit limit = {}) const {
+  auto Ask(const Given& question, TimeLimit limit = {}) const {
     return Await<AnswerTo<Logic, Given>>(Asking(question, limit));
   }
   template <class Given, class Token>

@@ -29,6 +29,7 @@ std::span<const Done> Applier::Apply(Replica& replica, const Output& output) {
 void Applier::ApplyDelivery(Replica& replica, const Delivery& delivery,
                             std::span<const Done>& unreported) {
   if (HasFailed()) return;
+  PAXOS_CHECK("K3", delivery.slot == applied_.next(), delivery.slot, applied_);  // a failure stays
   applied_ = delivery.slot;
   if (delivery.standing == EntryStanding::kVoid) return;  // [V1]
   if (!IsForStateMachine(*delivery.entry)) return;        // [U1] [M1]
@@ -68,6 +69,8 @@ Status Applier::failure() const {
       why.code() == ErrorCode::kInternal
           ? "Mend the program: a call that has done this stays in the log, and does it at each "
             "start"
+      : why.code() == ErrorCode::kDamaged
+          ? "Check the disk and start the server again, which replaces a damaged database"
           : "Mend the cause and start the server again, which goes on from its last checkpoint";
   return why.WithMessage("the state machine's database has failed: " + why.message() +
                          ". No reply was given from it. " + advice);

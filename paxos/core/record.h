@@ -83,6 +83,8 @@ struct DurableState {
   Duration read_lease{};
   // [K1] For a machine on disk, the node puts here where its replay begins, in place of `snapshot`.
   std::optional<SnapshotInfo> checkpoint{};
+  // [N2] The node puts Storage::IsInDoubt here.
+  bool is_in_doubt = false;
 
   [[nodiscard]] const SnapshotInfo& start() const { return checkpoint ? *checkpoint : snapshot; }
   friend bool operator==(const DurableState&, const DurableState&) = default;

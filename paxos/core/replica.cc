@@ -46,6 +46,7 @@ Replica::Replica(const ReplicaOptions& options, const DurableState& durable, Ins
       grants_(options, durable, now),
       upgrade_(options, durable),
       reply_checks_(options) {
+  if (durable.is_in_doubt) doubt_.emplace();
   peers_.OnMembersReplayed(view());
 }
 
@@ -81,6 +82,7 @@ void Replica::Receive(Instant now, const Envelope& envelope) {
   const NodeId from = envelope.from;
   if (IsHealing()) fetcher_.OnHeardWhileHealing(from);
   if (IsHealing() && !IsOfUseWhileHealing(envelope.message)) return;  // [H1]
+  if (doubt_ && TakeInDoubt(from, envelope.message)) return;          // [N2]
   const MessageHandlers handlers{
       [&](const auto& message) { On(from, message); },
       [&](const HeartbeatAck& ack) { OnAck(from, ack, std::nullopt); },
@@ -276,7 +278,13 @@ void Replica::OnFetched(NodeId from, std::span<const ChosenEntry> entries) {
 void Replica::Campaign(Instant now) {
   Advance(now);
   if (!proposer_.IsIdle()) StepDown();
-  if (!peers_.MayCampaign(view()) || IsHealing()) return;
+  if (!peers_.MayCampaign(view()) || IsHealing() || doubt_) return;
+  if (const Ballot next = proposer_.NextBallot(highest_seen_); detail::IsForRecovery(next))
+    highest_seen_ = next;
+  TakeBallot();
+}
+
+void Replica::TakeBallot() {
   PAXOS_CHECK("A1", acceptor_.promised() <= highest_seen_, acceptor_.promised(), highest_seen_);
   outbox_.Persist(proposer_.StartCampaign(highest_seen_));
   outbox_.OnVote();
@@ -286,6 +294,7 @@ void Replica::Campaign(Instant now) {
 
 // [M1] A leader asks anew for each configuration, in the ballot that it has.
 void Replica::AskForPromises() {
+  if (doubt_) return doubt_->AskForPromises(view(), outbox_);
   const Prepare prepare{*proposer_.ballot()};
   for (const NodeId voter : proposer_.AskForPromises(configurations(), now_))
     outbox_.SendDurably(voter, prepare);  // [P0]
@@ -300,6 +309,9 @@ bool Replica::MayVote() const {
 
 void Replica::On(NodeId from, const Prepare& message) {
   if (!MayVote()) return;
+  // [N2] This promise must end every ballot of this node.
+  if (detail::IsForRecovery(message.ballot) && proposer_.ballot() > message.ballot)
+    return outbox_.Send(from, Preempted{message.ballot, *proposer_.ballot()});
   if (!acceptor_.HasPromisedAbove(message.ballot)) {
     YieldTo(message.ballot);
     if (proposer_.IsIdle()) election_.Rearm(now_);
@@ -334,6 +346,7 @@ void Replica::On(NodeId from, const Promise& message) {
 }
 
 void Replica::LeadIfReady() {
+  if (doubt_) return RecoverIfReady();
   if (!proposer_.HasPromiseQuorum(voters())) return;
   const Slot target = proposer_.PrefixToLearn();
   if (learner_.prefix() < target) {  // [P3] first learn what is chosen, then propose above it
@@ -356,6 +369,51 @@ void Replica::LeadIfReady() {
   handover_ = {};
   fetcher_.Stop();  // what it lacks it proposes again; a late answer would depose it (C1)
   leadership_->Beat(view(), outbox_, peers_.heard_durable());
+}
+
+// ---- in doubt -------------------------------------------------------------------------------
+
+// A leader's mark is true whatever this node has promised. Its time-outs go on meanwhile.
+bool Replica::TakeInDoubt(NodeId from, const Message& message) {
+  if (const auto* beat = std::get_if<Heartbeat>(&message)) {
+    if (proposer_.IsIdle() && from != options_.self)
+      OnMark(beat->ballot, beat->chosen_prefix, from);
+    return true;
+  }
+  if (const auto* reply = std::get_if<PreVoteReply>(&message)) {
+    highest_seen_ = std::max(highest_seen_, reply->promised);
+    if (!proposer_.IsIdle() || !doubt_->OnReply(view(), from, *reply)) return true;
+    const std::uint64_t recoveries =
+        proposer_.NextBallot(highest_seen_).round / detail::kRoundsPerRecovery;
+    highest_seen_.round = (recoveries + 1) * detail::kRoundsPerRecovery - 1;
+    if (!fetcher_.IsPulling()) fetcher_.Stop();  // the promises will say what to fetch
+    TakeBallot();
+    return true;
+  }
+  if (const auto* prepare = std::get_if<Prepare>(&message))
+    return !detail::IsForRecovery(prepare->ballot);
+  return std::holds_alternative<Accept>(message) || std::holds_alternative<TakeOver>(message);
+}
+
+void Replica::RecoverIfReady() {
+  const Preparing* campaign = proposer_.preparing();
+  if (campaign == nullptr) return;
+  const Slot prefix = learner_.prefix();
+  if (prefix < proposer_.PrefixToLearn())  // [P3]
+    return fetcher_.Want(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
+  if (!doubt_->HasAllPromises(view())) return;
+  for (const auto& [slot, reported] : campaign->recovered) {
+    if (slot <= prefix) continue;
+    auto vote = acceptor_.OnAccept({campaign->ballot, slot, prefix, reported.entry}, prefix).record;
+    PAXOS_CHECK("N2", vote.has_value(), campaign->ballot, slot);
+    upgrade_.Note(*reported.entry);
+    outbox_.Persist(*std::move(vote));
+  }
+  outbox_.PersistMark(prefix);
+  recovered_in_ = outbox_.disk().issued() + (outbox_.output().persist.empty() ? 0U : 1U);
+  doubt_.reset();
+  fetcher_.Stop();
+  StepDown();
 }
 
 // ---- leading and following ------------------------------------------------------------------
@@ -512,6 +570,10 @@ void Replica::AskForVotes() {
     election_.OnCampaignTimedOut();
     if (needs_snapshot) return election_.Rearm(now_);
   }
+  if (doubt_ && MayVote() && !is_removed() && !fetcher_.IsStoringAPart(view())) {
+    fetcher_.WantAll(view());  // there may be no leader to tell it that the members have changed
+    return doubt_->Ask(view(), outbox_, election_.Ask(now_, proposer_.NextBallot(highest_seen_)));
+  }
   // A pull that waits for its sender must not hold it back: that may be the leader who is gone.
   if (!peers_.MayCampaign(view()) || !MayVote() || fetcher_.IsStoringAPart(view()))
     return election_.Rearm(now_);
@@ -519,9 +581,9 @@ void Replica::AskForVotes() {
 }
 
 void Replica::On(NodeId from, const PreVote& message) {
+  if (!MayVote()) return;  // [N2] a node in doubt would count on its promise
   const bool is_anothers_turn = grants_.held_back() && grants_.held_back()->node != from;
-  const bool may_win =
-      MayVote() && !acceptor_.HasPromisedAbove(message.ballot) && !is_anothers_turn;
+  const bool may_win = !doubt_ && !acceptor_.HasPromisedAbove(message.ballot) && !is_anothers_turn;
   const bool yes = may_win && election_.MissesLeader(now_);
   outbox_.Send(from, PreVoteReply{message.ballot, acceptor_.promised(),
                                   yes ? PreVoteAnswer::kGranted : PreVoteAnswer::kRefused});
@@ -775,7 +837,8 @@ NodeHealth Replica::health(Instant now) const {
       .fetches_snapshot = fetcher_.IsPulling(),
       .fetches_log = fetcher_.WantsSlotsAbove(learner_.prefix() + options_.alpha),
       .hands_over = IsHandingOver(),
-      .waits_for_read_lease = grants_.held_back().has_value()};
+      .waits_for_read_lease = grants_.held_back().has_value(),
+      .is_in_doubt = IsInDoubt()};
   return detail::HealthOf(view(now), condition);
 }
 

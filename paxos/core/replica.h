@@ -25,6 +25,7 @@
 #include "paxos/core/proposer.h"
 #include "paxos/core/record.h"
 #include "paxos/core/replica_view.h"
+#include "paxos/liveness/doubt.h"
 #include "paxos/liveness/election.h"
 #include "paxos/liveness/fetcher.h"
 #include "paxos/members/change.h"
@@ -124,6 +125,9 @@ class Replica {
   // [K2] A machine on disk is behind the learner, until the log's disk has caught up.
   [[nodiscard]] bool IsPausingMachine() const { return log_.IsPausing(); }
   [[nodiscard]] bool IsHealing() const { return learner_.IsHealing(); }
+  // [N2] Once that is false, the batch recovered_in() has what the node may have lost.
+  [[nodiscard]] bool IsInDoubt() const { return doubt_.has_value(); }
+  [[nodiscard]] PersistSeq recovered_in() const { return recovered_in_; }
   // A peer's snapshot may be about to replace the stored one of this slot.
   [[nodiscard]] bool MayReplaceSnapshot(Slot mark) const { return fetcher_.MayCompleteUpTo(mark); }
   // The cluster has removed this node and needs it no more. It takes no part from then on.
@@ -152,7 +156,8 @@ class Replica {
         Named("handover", r.handover_) & Named("log", r.log_) &
         Named("forwarded_reads", r.forwarded_reads_) & Named("grants", r.grants_) &
         Named("reads_by_lease", r.reads_by_lease_) & Named("upgrade", r.upgrade_) &
-        Named("reply_checks", r.reply_checks_);
+        Named("reply_checks", r.reply_checks_) & Named("doubt", r.doubt_) &
+        Named("recovered_in", r.recovered_in_);
     if (r.options_.vote_first_commands_min > 0) ar& Named("postponed_mark", r.postponed_mark_);
     if constexpr (Archive::is_loading::value) {
       r.leadership_.reset();
@@ -197,12 +202,18 @@ class Replica {
   void OnFetched(NodeId from, std::span<const ChosenEntry> entries);
 
   // ---- phase 1
+  void TakeBallot();
   void AskForPromises();
   [[nodiscard]] bool MayVote() const;
   void On(NodeId from, const Prepare& message);
   void AnswerHeldBackPrepare();
   void On(NodeId from, const Promise& message);
   void LeadIfReady();
+
+  // ---- in doubt [N2]
+  // True: the message needs no other handler.
+  bool TakeInDoubt(NodeId from, const Message& message);
+  void RecoverIfReady();
 
   // ---- leading and following
   void OnHeartbeatDue();
@@ -265,6 +276,8 @@ class Replica {
   std::uint64_t reads_by_lease_ = 0;
   Upgrade upgrade_;
   ReplyChecks reply_checks_;
+  std::optional<detail::Doubt> doubt_;
+  PersistSeq recovered_in_;
 };
 
 }  // namespace paxos

@@ -16,6 +16,12 @@ void Fetcher::WantWhatIsLost(const ReplicaView& view) {
   catch_up_.Want(view.prefix(), other == nodes.end() ? NodeId{} : *other);
 }
 
+void Fetcher::WantAll(const ReplicaView& view) {
+  constexpr Slot kBeyondAnyLog{std::uint64_t{1} << 61};
+  if (catch_up_.at() == NodeId{}) WantWhatIsLost(view);
+  catch_up_.Want(kBeyondAnyLog, catch_up_.at());
+}
+
 void Fetcher::Fetch(const ReplicaView& view, Outbox& outbox) {
   if (pull_.IsActive()) {
     PullSnapshot(view, outbox);

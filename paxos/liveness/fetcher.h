@@ -20,6 +20,8 @@ class Fetcher {
   // [H1] While the node heals, it asks all that it knows of in turn, also those that its old state
   // does not list.
   void WantWhatIsLost(const ReplicaView& view);
+  // [N2] Whatever any peer knows to be chosen, until Stop.
+  void WantAll(const ReplicaView& view);
   void OnHeardWhileHealing(NodeId peer) { heard_.insert(peer); }
   // At the end of a turn: sends the questions that are due.
   void Fetch(const ReplicaView& view, Outbox& outbox);

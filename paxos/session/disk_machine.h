@@ -19,6 +19,10 @@ class DiskMachine : public ServiceMachine, public Database {
  public:
   using Database::Database;
 
+  // An override must call this one.
+  void BeforeCommand(const ApplyContext& context) override {
+    disk_state()->OnNextCommand(context.log_time, context.levels.machine);
+  }
   [[nodiscard]] DiskState* disk_state() final { return this; }
   [[nodiscard]] std::string Snapshot() const final {
     return SnapshotOf(const_cast<DiskMachine&>(*this));

@@ -18,6 +18,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -48,6 +49,18 @@ class ServiceMachine : public SessionStateMachine {
   [[nodiscard]] virtual bool NeedsUsers(const Levels& /*levels*/) const { return false; }
   // The machine level that this program understands, if it is above ServiceOptions::machine_level.
   [[nodiscard]] virtual std::uint32_t UnderstoodLevel() const { return 1; }
+
+  // What a server calls in place of Answer. Override it if answers have versions [U1].
+  [[nodiscard]] virtual std::string AnswerAtLevels(const Levels& /*levels*/,
+                                                   std::string_view question) const {
+    return Answer(question);
+  }
+  // Whether this reply of Apply says that the call could not be read. A server stops if it has
+  // understood that call in an earlier run [U2].
+  [[nodiscard]] virtual bool MeansUnreadable(std::string_view /*reply*/) const { return false; }
+  // `tell` may be kept, to point out mistakes of the program. A server logs them, and the simulator
+  // fails.
+  virtual void TellMistakesTo(const std::function<void(const std::string&)>& /*tell*/) {}
 
   void TakeEvents(std::vector<EmittedEvent>& events) override {
     for (EmittedEvent& event : emitted_events_) events.push_back(std::move(event));

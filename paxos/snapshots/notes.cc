@@ -71,10 +71,10 @@ std::string NoteOf(const NoteOwner& owner, SnapshotInfo at) {
   return Encode(CheckpointNote{.owner = owner, .at = std::move(at)});
 }
 
-Result<SnapshotInfo> WhereToGoOn(std::string_view note, const NoteOwner& owner,
-                                 const DurableState& log, Storage& entries) {
+Result<ReplayStart> WhereToGoOn(std::string_view note, const NoteOwner& owner,
+                                const DurableState& log, Storage& entries) {
   Result<SnapshotInfo> checkpoint = CheckpointIn(note, owner);
-  if (!checkpoint) return checkpoint;
+  if (!checkpoint) return checkpoint.error();
   const std::string database = "the state machine's database is at slot " +
                                ShortText(checkpoint->mark) + ", but this server's log ";
   if (checkpoint->mark > log.chosen_prefix) {  // [K2]
@@ -88,14 +88,16 @@ Result<SnapshotInfo> WhereToGoOn(std::string_view note, const NoteOwner& owner,
     const Result<bool> is_ours = note.empty() ? true : IsOfLog(*checkpoint, log.snapshot, entries);
     if (!is_ours && is_ours.error().code() != ErrorCode::kDamaged)  // [H1] the owner must do
       return is_ours.error().Annotate("compare the database with the log");
-    return is_ours.value_or(true) ? checkpoint : OfAnotherCluster();
+    if (!is_ours.value_or(true)) return OfAnotherCluster();
+    return ReplayStart{*std::move(checkpoint)};
   }
-  if (log.snapshot.bytes > 0) return log.snapshot;  // a crash may have come before the switch
-  return Status(ErrorCode::kDamaged,
-                database + "begins behind slot " + ShortText(log.forgotten) +
-                    ": the database was removed, or an old copy of it was put back. Put the newest "
-                    "database back, or " +
-                    kReplaceServer);
+  // A crash may have come before the switch.
+  if (log.snapshot.bytes > 0) return ReplayStart{log.snapshot};
+  return ReplayStart{
+      log.snapshot,
+      {ErrorCode::kDamaged,
+       database + "begins behind slot " + ShortText(log.forgotten) +
+           ": the database was damaged or removed, or an old copy of it was put back"}};
 }
 
 }  // namespace paxos::detail

@@ -29,9 +29,14 @@ inline NoteOwner NoteOwnerOf(const ReplicaOptions& options) {
 // Of a checkpoint behind `at.mark`.
 std::string NoteOf(const NoteOwner& owner, SnapshotInfo at);
 
-// Where the replay begins for a database with this note: behind its checkpoint, or behind the log's
-// snapshot, which has `bytes` and must be loaded first. Errors say what to do.
-Result<SnapshotInfo> WhereToGoOn(std::string_view note, const NoteOwner& owner,
-                                 const DurableState& log, Storage& entries);
+struct ReplayStart {
+  // The database's checkpoint, or the log's snapshot, which must be loaded first if it has `bytes`.
+  SnapshotInfo after{};
+  Status loss{};  // if neither has the state there, so that only a peer can help [H1]
+};
+
+// For a database with this note. Errors say what to do.
+Result<ReplayStart> WhereToGoOn(std::string_view note, const NoteOwner& owner,
+                                const DurableState& log, Storage& entries);
 
 }  // namespace paxos::detail

@@ -43,13 +43,33 @@ Status SnapshotCarrier::FindCheckpoint(const ReplicaOptions& options, DurableSta
   owner_ = NoteOwnerOf(options);
   const Result<std::string> note = disk_->ReadNote();
   if (!note) return note.error().Annotate("read the note in the state machine's database");
-  const Result<SnapshotInfo> start = WhereToGoOn(*note, owner_, durable, storage_);
+  const Result<ReplayStart> start = WhereToGoOn(*note, owner_, durable, storage_);
   if (!start) return start.error();
-  durable.checkpoint = *start;
+  durable.checkpoint = start->after;
+  lost_database_ = start->loss;
   return Status::Ok();
 }
 
+// With a gap in the log, the node could come to install an older snapshot than its disk names.
+bool SnapshotCarrier::SkipIfDamaged(DurableState& durable) {
+  constexpr std::size_t kReadBytes = 4 * 1024 * 1024;
+  const Slot mark = durable.snapshot.mark;
+  if (disk_ != nullptr || !storage_.Heals() || mark == Slot{} || durable.forgotten != Slot{})
+    return false;
+  const Status read = SnapshotLoader::Check(durable.snapshot, storage_);
+  if (read.ok()) return false;
+  for (Slot next{1}; next <= mark;) {
+    const auto entries = storage_.ReadChosen(next, mark, kReadBytes);
+    if (!entries || entries->empty()) return false;
+    next = entries->back().slot.next();
+  }
+  Note(read);
+  durable.snapshot = {};
+  return true;
+}
+
 Status SnapshotCarrier::RestoreStored(Applier& applier, const SnapshotInfo& snapshot) {
+  if (!lost_database_.ok()) return lost_database_;
   if (snapshot.mark == Slot{}) return BeginChanges();
   Status restored;
   if (disk_ == nullptr) {
@@ -64,6 +84,7 @@ Status SnapshotCarrier::RestoreStored(Applier& applier, const SnapshotInfo& snap
 
 // [K1] So a start notices a database that commits without being told.
 Status SnapshotCarrier::BeginChanges() {
+  lost_database_ = Status::Ok();
   if (disk_ == nullptr) return Status::Ok();
   return disk_->WriteNote(kNoteBetweenCheckpoints)
       .Annotate("write to the state machine's database");
@@ -72,7 +93,8 @@ Status SnapshotCarrier::BeginChanges() {
 Status SnapshotCarrier::Checkpoint(const Applier& applier, const SnapshotWork& work) {
   if (work.take_hollow) storage_.SaveSnapshot(*work.take_hollow, FrozenCopy({}));
   if (!work.checkpoint) return Status::Ok();
-  PAXOS_CHECK("K3", !applier.HasFailed(), *work.checkpoint);
+  if (applier.HasFailed()) return applier.failure();  // [K3] another thread may have met damage
+  PAXOS_CHECK("K4", lost_database_.ok(), lost_database_);
   const SnapshotInfo at = WithReplies(applier, *work.checkpoint);
   Status committed = disk_->WriteNote(NoteOf(owner_, at));
   if (committed.ok()) committed = disk_->Commit();
@@ -118,7 +140,9 @@ void SnapshotCarrier::OnEntriesDamaged(Replica& replica, Slot last, const Status
 }
 
 bool SnapshotCarrier::BeginHealing(Replica& replica, const SnapshotInfo& snapshot) {
-  const Status read = storage_.Heals() ? SnapshotLoader::Check(snapshot, storage_) : Status::Ok();
+  if (!storage_.Heals()) return false;
+  const Status read =
+      lost_database_.ok() ? SnapshotLoader::Check(snapshot, storage_) : lost_database_;
   if (read.ok()) return false;
   Note(read);
   replica.OnSnapshotDamaged();

@@ -23,6 +23,8 @@ class SnapshotCarrier {
 
   // At a start, in this order. The first sets `durable.checkpoint` for a machine on disk.
   Status FindCheckpoint(const ReplicaOptions& options, DurableState& durable);
+  // [H1] True: the snapshot is damaged, and is left out of `durable`, since the log has all of it.
+  bool SkipIfDamaged(DurableState& durable);
   Status RestoreStored(Applier& applier, const SnapshotInfo& snapshot);
 
   // The work of a turn before its commands are applied, for a machine on disk, and after them.
@@ -41,6 +43,7 @@ class SnapshotCarrier {
   void OnEntriesDamaged(Replica& replica, Slot last, const Status& why);
   // After RestoreStored has failed. False: the disk is not to blame, or does not heal.
   bool BeginHealing(Replica& replica, const SnapshotInfo& snapshot);
+  void Note(const Status& damage);
   [[nodiscard]] DamageStatus damage(const Replica& replica) const;
 
   // Only when nothing is left to apply. True: the replica was told something.
@@ -56,7 +59,6 @@ class SnapshotCarrier {
 
  private:
   Status BeginChanges();
-  void Note(const Status& damage);
   bool Load(Replica& replica, Instant now, const SnapshotInfo& snapshot);
   bool TakeInLoaded(Replica& replica, Instant now);
 
@@ -64,6 +66,7 @@ class SnapshotCarrier {
   StateMachine& machine_;
   DiskState* disk_;  // null: the state is in memory
   NoteOwner owner_;
+  Status lost_database_;            // why the log does not go on from it
   std::deque<SnapshotInfo> saved_;  // that the replica is to be told of
   SnapshotLoader loader_;           // of one that came from a peer
   bool is_loaded_told_ = false;

@@ -289,6 +289,25 @@ Result<T> DecodeAt(std::string_view bytes, std::uint32_t level) {
   return value;
 }
 
+// [U1] In the oldest versions that lose nothing of it. So a new client can call old servers, as
+// long as it leaves the new fields alone.
+template <class T>
+void AppendInOldestVersions(const T& value, std::string& out) {
+  const std::size_t begin = out.size();
+  const unsigned newest = (CallWriter<kAnyLevel>(&out, kAnyLevel) << value).newest_version();
+  for (std::uint32_t level = 1; level <= newest; ++level) {
+    std::string older;
+    std::string again;
+    CallWriter<kAnyLevel>(&older, level) << value;
+    if (const Result<T> read = DecodeAt<T, kAnyLevel>(older, level))
+      CallWriter<kAnyLevel>(&again, kAnyLevel) << *read;
+    if (again != std::string_view(out).substr(begin)) continue;
+    out.resize(begin);
+    out += older;
+    return;
+  }
+}
+
 }  // namespace detail
 
 // In the newest version of each class.

@@ -10,6 +10,7 @@
 #include <stdexcept>
 #include <string>
 #include <type_traits>
+#include <typeinfo>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -45,12 +46,21 @@ class Context : public CallContext {
   template <class T>
   void Reply(const CallKey& to, const std::type_identity_t<T>& reply) {
     late_.push_back({to.session, to.seq, Bytes({detail::kUnderstood}, reply)});
+    late_types_.push_back(&typeid(T));
   }
 
-  // Tells subscribers [E1], who read `data` with DecodeValue<T>.
+  // Tells subscribers [E1], who read `data` with DecodeValue<T>, and any text as a std::string.
   template <class T>
   void Emit(std::string name, const T& data) {
-    events_.push_back({.name = std::move(name), .data = Bytes({}, data)});
+    if constexpr (std::is_array_v<T> && std::is_convertible_v<const T&, std::string_view>) {
+      const bool is_literal = std::string_view(data, sizeof data).find('\0') == sizeof data - 1;
+      if (is_literal) return Emit(std::move(name), std::string(data));
+    }
+    if constexpr (std::is_same_v<T, std::string_view> || std::is_same_v<T, const char*>) {
+      Emit(std::move(name), std::string(data));
+    } else {
+      events_.push_back({.name = std::move(name), .data = Bytes({}, data)});
+    }
   }
 
  private:
@@ -72,6 +82,7 @@ class Context : public CallContext {
   std::uint32_t program_level_;
   std::vector<EmittedEvent>& events_;
   std::vector<LateReply> late_;
+  std::vector<const std::type_info*> late_types_;
 };
 
 namespace detail {
@@ -137,7 +148,7 @@ template <class Choices, class Given>
 std::string EncodeChoice(const Given& given) {
   std::string bytes = Encode(AlternativeFor<AsVariant<Choices>, Given>());
   const Chosen<Choices, Given>& chosen = given;
-  CallWriter<kAnyLevel>(&bytes, kAnyLevel) << chosen;
+  AppendInOldestVersions(chosen, bytes);
   return bytes;
 }
 

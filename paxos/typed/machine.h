@@ -15,15 +15,18 @@
 // restored into a default-constructed object. A class that derives from DiskState has its state in
 // that database instead. Append new types to a variant, and never reorder it.
 //
-// These members are optional:
+// These members are optional. One that is private or has a wrong signature does not compile.
 //   Apply(const T&, Context&)               the log's time, the caller, events and late replies
 //   std::optional<LogTime> NextTickDue() const   and   void OnTick(Context&)        a timer
 //   void OnCancel(const CallKey&, Context&)                         a waiting call is withdrawn
 //   void OnSessionsEnd(const std::vector<SessionId>&, Context&)     their waiting calls are gone
-//   static constexpr std::uint32_t kLevel   the program's machine level [U1]. A type of call with
-//                                           a kLevel of its own is refused below that level.
+//   static constexpr std::uint32_t kLevel   the program's machine level [U1]. A type of call or
+//                                           question with a kLevel is refused below that level.
 #pragma once
 
+#include <boost/core/demangle.hpp>
+#include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -32,6 +35,7 @@
 
 #include "paxos/session/service_machine.h"
 #include "paxos/typed/calls.h"
+#include "paxos/typed/hooks.h"
 #include "paxos/typed/state_archive.h"
 
 namespace paxos {
@@ -43,6 +47,7 @@ class Typed final : public ServiceMachine {
       "the machine needs `using Call = ...;`, a type or a std::variant of types");
   static constexpr bool kIsOnDisk = std::is_base_of_v<DiskState, Logic>;
   static constexpr std::uint32_t kLevel = detail::LevelOfType<Logic>();
+  using Hooks = detail::HooksOf<Logic>;
 
  public:
   Typed() requires std::is_default_constructible_v<Logic> : logic_(std::make_unique<Logic>()) {}
@@ -61,50 +66,64 @@ class Typed final : public ServiceMachine {
     Context context(where, kLevel, events_);
     std::optional<std::string> reply =
         std::visit([&](const auto& each) { return Execute(each, context); }, *call);
-    return {std::move(reply), std::move(context.late_)};
+    return {std::move(reply), TakeLate(context)};
   }
 
-  [[nodiscard]] std::string Answer([[maybe_unused]] std::string_view bytes) const override {
+  [[nodiscard]] std::string Answer(std::string_view bytes) const override {
+    return AnswerAtLevels({.machine = kLevel}, bytes);
+  }
+  // [U1] During an upgrade, the client may be an older program.
+  [[nodiscard]] std::string AnswerAtLevels([[maybe_unused]] const Levels& levels,
+                                           [[maybe_unused]] std::string_view bytes) const override {
     if constexpr (requires { typename Logic::Question; }) {
-      const auto question = DecodeValue<detail::AsVariant<typename Logic::Question>>(bytes);
-      const auto answer = [this](const auto& each) {
-        return detail::kUnderstood + EncodeValue(logic().Answer(each));
+      using Questions = detail::AsVariant<typename Logic::Question>;
+      const std::uint32_t level = levels.machine < kLevel ? levels.machine : detail::kAnyLevel;
+      const auto question = detail::DecodeAt<Questions, detail::kAnyLevel>(bytes, level);
+      const auto answer = [&]<class Asked>(const Asked& each) {
+        if (level < detail::LevelOfType<Asked>()) return NotUnderstood();
+        std::string written{detail::kUnderstood};
+        detail::CallWriter<detail::kAnyLevel>(&written, level) << logic().Answer(each);
+        return written;
       };
       if (question) return std::visit(answer, *question);
     }
     return NotUnderstood();
   }
 
-  // ---- the optional members. One with a wrong signature does not compile.
+  // ---- the optional members
+  void BeforeCommand([[maybe_unused]] const ApplyContext& where) override {
+    if constexpr (kIsOnDisk) disk_state()->OnNextCommand(where.log_time, where.levels.machine);
+  }
   [[nodiscard]] std::optional<LogTime> NextTickDue() const override {
-    if constexpr (
-        requires { &Logic::NextTickDue; } || requires { &Logic::OnTick; }) {
-      return logic().NextTickDue();
-    } else {
-      return std::nullopt;
-    }
+    if constexpr (Hooks::kHasTimer) return logic().NextTickDue();
+    return std::nullopt;
   }
   std::vector<LateReply> OnTick(const ApplyContext& where) override {
     Context context = Without(where);
-    if constexpr (
-        requires { &Logic::NextTickDue; } || requires { &Logic::OnTick; })
-      logic_->OnTick(context);
-    return std::move(context.late_);
+    if constexpr (Hooks::kHasTimer) logic_->OnTick(context);
+    return TakeLate(context);
   }
-  std::vector<LateReply> OnCancel(const CallContext& where,
-                                  [[maybe_unused]] std::uint64_t target) override {
+  std::vector<LateReply> OnCancel(const CallContext& where, std::uint64_t target) override {
     Context context = Without({where.index, where.log_time, where.levels});
-    if constexpr (requires { &Logic::OnCancel; })
-      logic_->OnCancel(CallKey{where.session, target}, context);
-    return std::move(context.late_);
+    awaited_.erase({where.session, target});
+    if constexpr (Hooks::kHasOnCancel) logic_->OnCancel(CallKey{where.session, target}, context);
+    return TakeLate(context);
   }
-  std::vector<LateReply> OnSessionsEnd(
-      const ApplyContext& where, [[maybe_unused]] const std::vector<SessionId>& ended) override {
+  std::vector<LateReply> OnSessionsEnd(const ApplyContext& where,
+                                       const std::vector<SessionId>& ended) override {
     Context context = Without(where);
-    if constexpr (requires { &Logic::OnSessionsEnd; }) logic_->OnSessionsEnd(ended, context);
-    return std::move(context.late_);
+    for (const SessionId id : ended)
+      awaited_.erase(awaited_.lower_bound({id, 0}), awaited_.upper_bound({id, UINT64_MAX}));
+    if constexpr (Hooks::kHasOnSessionsEnd) logic_->OnSessionsEnd(ended, context);
+    return TakeLate(context);
   }
 
+  [[nodiscard]] bool MeansUnreadable(std::string_view reply) const override {
+    return reply.starts_with(detail::kNotUnderstood);
+  }
+  void TellMistakesTo(const std::function<void(const std::string&)>& tell) override {
+    tell_ = tell;
+  }
   [[nodiscard]] bool NeedsUsers(const Levels& /*levels*/) const override { return true; }
   [[nodiscard]] std::uint32_t UnderstoodLevel() const override { return kLevel; }
   void TakeEvents(std::vector<EmittedEvent>& events) override {
@@ -160,6 +179,19 @@ class Typed final : public ServiceMachine {
             events_};
   }
 
+  // The reply stays as it is, since a server that has restored a snapshot cannot tell.
+  std::vector<LateReply> TakeLate(Context& context) {
+    for (std::size_t i = 0; i < context.late_.size(); ++i) {
+      const auto call = awaited_.extract({context.late_[i].session, context.late_[i].seq});
+      if (!call || *call.mapped() == *context.late_types_[i] || !tell_) continue;
+      std::exchange(tell_, nullptr)("a call whose Apply returns MayWait<" +
+                                    boost::core::demangle(call.mapped()->name()) + "> gets Reply<" +
+                                    boost::core::demangle(context.late_types_[i]->name()) +
+                                    ">, which its client may misread. Use one type for both");
+    }
+    return std::move(context.late_);
+  }
+
   template <class Call>
   std::optional<std::string> Execute(const Call& call, Context& context) {
     static_assert(detail::LevelOfType<Call>() <= kLevel,
@@ -172,7 +204,11 @@ class Typed final : public ServiceMachine {
       detail::InvokeApply(*logic_, call, context);
     } else if constexpr (shape::kIs<Returned, MayWait>) {
       const Returned reply = detail::InvokeApply(*logic_, call, context);
-      if (!reply) return std::nullopt;
+      if (!reply) {
+        if (awaited_.size() == kAwaitedMax) awaited_.erase(awaited_.begin());
+        awaited_[context.call()] = &typeid(typename Returned::value_type);
+        return std::nullopt;
+      }
       writer << *reply;
     } else {
       writer << detail::InvokeApply(*logic_, call, context);
@@ -182,6 +218,10 @@ class Typed final : public ServiceMachine {
 
   std::unique_ptr<Logic> logic_;
   std::vector<EmittedEvent> events_;
+  // What waiting calls expect. It is no part of the state, and only serves to point out a mistake.
+  static constexpr std::size_t kAwaitedMax = 1024;
+  std::map<CallKey, const std::type_info*> awaited_;
+  std::function<void(const std::string&)> tell_;
 };
 
 }  // namespace paxos

@@ -18,7 +18,7 @@ struct Wording {
 };
 
 // In the order of Mistake.
-constexpr std::array<Wording, 14> kWordings = {{
+constexpr std::array<Wording, 15> kWordings = {{
     {"NOT-DETERMINISTIC",
      "the state machine is not deterministic: two copies got the same calls, and differ.",
      "Apply, Answer and Snapshot may depend only on the state and on their arguments. Look for\n"
@@ -69,8 +69,9 @@ constexpr std::array<Wording, 14> kWordings = {{
      "one transaction that only Commit ends, and drop that transaction when closing."},
     {"DATABASE", "the machine's database reports an error, although its disk works.",
      "Every node would stop at the same call. Mend the statement or function that is named."},
+    {"MISTAKE", "the state machine points out a mistake.", "A server would only log it."},
 }};
-static_assert(kWordings.size() == static_cast<std::size_t>(Mistake::kDatabaseFails) + 1);
+static_assert(kWordings.size() == static_cast<std::size_t>(Mistake::kToldByMachine) + 1);
 
 }  // namespace
 

@@ -27,6 +27,7 @@ enum class Mistake : std::uint8_t {
   // Of a machine on disk.
   kNotAtCheckpoint,
   kDatabaseFails,
+  kToldByMachine,
 };
 
 struct Flaw {

@@ -37,9 +37,10 @@ void CompactionJudge::OnNaming(NodeId node, const SnapshotNaming& naming) {
   SnapshotNaming& before = named_[node.value() - 1];
   CheckKnown(node, naming.snapshot);
   // One that replaces a damaged snapshot has the same mark, and may have other bytes.
-  // [H1] One that is named again makes the node forget more.
+  // [H1] One that is named again makes the node forget more, or was made anew from a whole log.
   const bool is_repair = naming.snapshot.mark == before.snapshot.mark &&
-                         (!snapshots_.are_equal || naming.forgotten == naming.snapshot.mark);
+                         (!snapshots_.are_equal || naming.forgotten == naming.snapshot.mark ||
+                          before.forgotten == Slot{});
   PAXOS_CHECK("INV-26", naming.snapshot.mark > before.snapshot.mark || is_repair, node, naming,
               before);
   PAXOS_CHECK("INV-26", naming.forgotten >= before.forgotten, node, naming, before);

@@ -212,7 +212,8 @@ void Databases::MayPutBack(NodeId node) {
   const DiskImage& log = cluster_->host(node).disk().image();
   const bool is_copy = own.copy && random_.Chance(3, 4);
   const Committed old = is_copy ? *own.copy : Committed{};
-  if (old.slot < log.forgotten() && log.snapshot().bytes == 0) return;
+  const bool may_need_peers = cluster_->host(node).disk().IsSnapshotDamaged();  // [K4]
+  if (old.slot < log.forgotten() && log.snapshot().bytes == 0 && !may_need_peers) return;
   if (old.slot < own.committed.slot) plain_.Hit(MachineMark::kOldDatabase);
   own.committed = old;
   if (is_copy) return folders_.Copy(CopyFolderOf(node), FolderOf(node));

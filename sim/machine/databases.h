@@ -3,7 +3,8 @@
 // A database is a real one, in a folder that outlives the node's processes. A crash destroys the
 // machine, which loses its open transaction. In most seeds with crashes, Apply, Answer, Commit,
 // Load and SwitchTo fail now and then, before or after their effect. And a process may find an
-// old copy of its database, or none, as long as its log or snapshot can make up for that.
+// old copy of its database, or none, as long as its log, its snapshot or a peer can make up for
+// that.
 //
 // K1  A database comes back as of its last commit, and holds the same state at a command as that of
 //     every other node, and as a machine that ran through. The log is cut only behind a commit.

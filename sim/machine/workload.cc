@@ -18,12 +18,30 @@ constexpr const char* kIfNoCall =
 class MachineInSessions final : public StateMachine {
  public:
   MachineInSessions(const SessionTableOptions& options, std::unique_ptr<ServiceMachine> inner)
-      : inner_(std::move(inner)), table_(options, *inner_) {}
+      : inner_(std::move(inner)), table_(options, *inner_) {
+    const auto tell = [this](const std::string& line) { told_ = line; };
+    inner_->TellMistakesTo(tell);
+    if (DiskState* database = inner_->disk_state()) database->PointOutMistakesTo(tell);
+  }
 
   Applied Apply(const ApplyContext& context, std::string_view command) override {
-    return table_.Apply(context, command);
+    Applied applied = table_.Apply(context, command);
+    CheckDatabase();
+    if (told_.empty()) return applied;
+    throw ViolationOf({Mistake::kToldByMachine, EvidenceLine("it says", told_)});
   }
-  [[nodiscard]] std::string Snapshot() const override { return table_.Snapshot(); }
+  [[nodiscard]] std::string Answer(std::string_view question) const {
+    DiskState* const database = inner_->disk_state();
+    if (database == nullptr) return inner_->Answer(question);
+    database->BeginQuestion();
+    std::string answer = inner_->Answer(question);
+    Blame("Answer", database->EndQuestion());
+    return answer;
+  }
+  [[nodiscard]] std::string Snapshot() const override {
+    CheckDatabase();
+    return table_.Snapshot();
+  }
   Status Restore(std::string_view snapshot) override { return table_.Restore(snapshot); }
   [[nodiscard]] std::unique_ptr<StateMachine> MakeEmpty() const override {
     return table_.MakeEmpty();
@@ -35,8 +53,17 @@ class MachineInSessions final : public StateMachine {
   }
 
  private:
+  static void Blame(const char* function, const Status& status) {
+    if (status.ok()) return;
+    throw ViolationOf({Mistake::kDatabaseFails, EvidenceLine(function, status.ToString())});
+  }
+  void CheckDatabase() const {
+    if (const DiskState* database = inner_->disk_state()) Blame("failure", database->failure());
+  }
+
   std::unique_ptr<ServiceMachine> inner_;
   SessionTable table_;
+  std::string told_;
 };
 
 using PayloadSource = std::function<std::string(Random&)>;
@@ -126,7 +153,7 @@ AuditedMachine MachineWorkload::audited() const {
   if (!test_.draw_question) return machine;
   machine.draw_question = [this](Random& random) { return test_.draw_question(random); };
   machine.answer = [](const StateMachine& each, std::string_view question) {
-    return MachineInSessions::Inside(each).Answer(question);
+    return dynamic_cast<const MachineInSessions&>(each).Answer(question);
   };
   machine.text_of_answer = [words](std::string_view question, std::string_view answer) {
     return "then answers " + words.Of(Payload::kQuestion, question) + " with " +

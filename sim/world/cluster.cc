@@ -23,6 +23,14 @@ Invariants::Options AssumedOf(const Swarm& swarm) {
   return assumed;
 }
 
+bool CountsForALeader(const Message& message) {
+  if (const auto* promise = std::get_if<Promise>(&message))
+    return !paxos::detail::IsForRecovery(promise->ballot);
+  return std::holds_alternative<Accepted>(message) ||
+         std::holds_alternative<HeartbeatAck>(message) ||
+         std::holds_alternative<ReadLeaseAck>(message);
+}
+
 }  // namespace
 
 Cluster::Cluster(const Swarm& swarm, Workload& workload, Trace& trace)
@@ -182,6 +190,8 @@ void Cluster::OnSend(const Envelope& envelope) {
   probes_.OnSend(envelope);
   const bool is_no_vote = NeedsNoVote(envelope.message);
   PAXOS_CHECK("N1", is_no_vote || !host(envelope.from).disk().IsRolledBack(), envelope);
+  if (const Replica* sender = replica(envelope.from); sender != nullptr && sender->IsInDoubt())
+    PAXOS_CHECK("N2", !CountsForALeader(envelope.message), envelope);
   if (std::holds_alternative<TakeOver>(envelope.message)) successor_ = envelope.to;
   healing_->OnSend(envelope);
   for (Observer* each : observers_) each->OnSend(envelope);
@@ -252,6 +262,7 @@ bool Cluster::AskProposal(NodeId node, ProposalId proposal, const Command& comma
   return true;
 }
 void Cluster::OnLead(NodeId node, const Ballot& ballot) {
+  PAXOS_CHECK("N2", !paxos::detail::IsForRecovery(ballot), node, ballot);
   ++totals_.leader_changes;
   if (std::exchange(successor_, NodeId{}) == node) ++totals_.handovers;
   probes_.OnLead();

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/liveness/doubt.h"
 
 namespace paxos::sim {
 
@@ -59,6 +60,17 @@ Result<std::vector<ChosenEntry>> Disk::ReadChosen(Slot first, Slot last, std::si
 void Disk::Write(std::vector<Record> batch, PersistSeq seq) {
   watcher_.OnWrite(batch, seq);
   Add(Batch{std::move(batch), seq, {}});
+}
+
+// [N2] Not before the recovered votes are stored.
+void Disk::EndDoubt() {
+  for (const Batch& batch : waiting_) {
+    for (const Record& record : batch.records) {
+      const auto* vote = std::get_if<AcceptedRecord>(&record);
+      PAXOS_CHECK("N2", vote == nullptr || !paxos::detail::IsForRecovery(vote->ballot), batch.seq);
+    }
+  }
+  is_in_doubt_ = false;
 }
 
 void Disk::Add(Batch batch) {
@@ -287,7 +299,7 @@ void Disk::DamageChosen(std::uint64_t draw, const std::function<bool()>& is_bear
   Random random(draw);
   const auto before = std::pair(damaged_, damaged_snapshot_);
   const std::uint64_t slots = image_.chosen_prefix() - image_.forgotten();
-  if (image_.snapshot().bytes > 0 && (slots == 0 || random.Chance(1, 3))) {
+  if (image_.snapshot().mark != Slot{} && (slots == 0 || random.Chance(1, 3))) {
     damaged_snapshot_ = image_.snapshot();
   } else if (slots > 0) {
     const Slot last = image_.forgotten() + (slots + 1 - LogUniform(random, 1, slots));
@@ -326,6 +338,18 @@ void Disk::RestoreCopy() {
   sums_ = copied_sums_;
   if (Heals()) damaged_.clear();
   damaged_snapshot_.reset();
+}
+
+void Disk::ForgetSinceCopy() {
+  if (copy_.snapshot() != image_.snapshot() || copy_.forgotten() != image_.forgotten()) return;
+  copy_.StoreReadLease(image_.read_lease());
+  for (const std::vector<Record> none; copy_.persisted() < image_.persisted();) {
+    copy_.Apply(none, copy_.persisted().next());
+    copied_sums_.Add(none, copy_.persisted(),
+                     [](const AcceptedEntry& /*stored*/) { return storage::Seal{0}; });
+  }
+  image_ = copy_;
+  sums_ = copied_sums_;
 }
 
 void Disk::Calm() {

@@ -88,6 +88,8 @@ class Disk final : public Storage {
   }
 
   [[nodiscard]] bool Heals() const override { return options_.heals; }
+  [[nodiscard]] bool IsInDoubt() const override { return is_in_doubt_; }
+  void EndDoubt() override;
 
   // Recover finds all damage, as the real one does. Otherwise a replay finds that in its own slots.
   void CheckAllAtStart() { checks_all_ = true; }
@@ -115,6 +117,10 @@ class Disk final : public Storage {
     copied_sums_ = sums_;
   }
   void RestoreCopy();
+  // [N2] The log ends in a bad record. With the second, the batches since Copy are empty too,
+  // unless one has named a snapshot.
+  void TearLastRecord() { is_in_doubt_ = true; }
+  void ForgetSinceCopy();
   [[nodiscard]] const DiskImage& copy() const { return copy_; }
 
   // Is all of it there and readable?
@@ -184,6 +190,7 @@ class Disk final : public Storage {
   bool is_checked_soon_ = false;
   bool is_lost_ = false;
   bool is_rolled_back_ = false;
+  bool is_in_doubt_ = false;
   std::deque<Batch> waiting_;
   std::uint64_t life_ = 0;  // of the process; what an earlier one asked for is not reported
   std::deque<std::function<void()>> work_;

@@ -35,7 +35,8 @@ bool Healing::HasLostQuorum() const {
 NodeId Healing::WhoHeals() const {
   for (const NodeId node : survivors_) {
     const Replica* replica = cluster_.host(node).replica();
-    if (replica != nullptr && replica->IsHealing() && cluster_.members().newest().Lists(node))
+    if (replica != nullptr && (replica->IsHealing() || cluster_.host(node).disk().IsInDoubt()) &&
+        cluster_.members().newest().Lists(node))
       return node;
   }
   return {};
@@ -53,9 +54,9 @@ NodeId Healing::WhoIsDamaged() const {
 }
 
 // A random quorum of those that can be one; if there is none, everybody. So too if any of them may
-// have the only copy of something.
+// have the only copy of something, or is in doubt.
 std::vector<NodeId> Healing::PickSurvivors() const {
-  if (disks_.IsAnyDamaged()) return disks_.Fit();
+  if (disks_.IsAnyDamaged() || disks_.IsAnyInDoubt()) return disks_.Fit();
   if (cluster_.HasChanges()) return PickSurvivorsOfChanges();
   std::vector<NodeId> nodes = disks_.Fit();
   const std::size_t quorum = cluster_.size() / 2 + 1;

@@ -22,7 +22,7 @@ bool IsVote(const Record& record) {
 }  // namespace
 
 bool UnfitDisks::MarkUnfit(NodeId node) {
-  if (!IsFit(node)) return false;
+  if (!IsFit(node) || last_records_.AreInThisRun()) return false;
   // [U1] A member that dies before the first raise leaves the log full until it is removed.
   if (cluster_.swarm().classes.Has(FaultClass::kFullLog) &&
       cluster_.invariants().log().levels().core < kSnapshotLevel)
@@ -79,6 +79,7 @@ bool UnfitDisks::CanAllHeal() const {
 
 void UnfitDisks::Calm() {
   is_calm_ = true;
+  last_records_.Calm();
   // What was damaged may have been forgotten since, with all that a snapshot covers.
   std::erase_if(unfit_, [this](NodeId node) {
     const Disk& disk = cluster_.host(node).disk();
@@ -87,6 +88,7 @@ void UnfitDisks::Calm() {
 }
 
 void UnfitDisks::CopyDisk(Host& victim, const Fault& fault) {
+  if (last_records_.AreInThisRun()) return last_records_.Strike(victim, fault);
   victim.disk().Copy();
   if (fault.Pick(kIsAtVote, 2) == 0) rolled_back_at_vote_[victim.id()] = fault.choice;
   cluster_.queue().After(fault.lasts, [this, &victim] { RollBack(victim); });
@@ -96,9 +98,10 @@ void UnfitDisks::CopyDisk(Host& victim, const Fault& fault) {
 // count on it are in the midst of something. In half of the cases the vote is all that is forgotten
 // (`batch` is about to be stored), as if the end of the log were damaged.
 void UnfitDisks::RollBackAtVote(NodeId node, const std::vector<Record>& batch) {
+  if (std::none_of(batch.begin(), batch.end(), IsVote)) return;
+  last_records_.OnVote(node);
   const auto planned = rolled_back_at_vote_.find(node);
   if (planned == rolled_back_at_vote_.end()) return;
-  if (std::none_of(batch.begin(), batch.end(), IsVote)) return;
   const std::uint64_t choice = planned->second;
   rolled_back_at_vote_.erase(planned);
   if (Mix(choice, kIsVoteAlone) % 2 == 0) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "sim/world/cluster.h"
+#include "sim/world/last_records.h"
 
 namespace paxos::sim::detail {
 
@@ -25,7 +26,8 @@ class UnfitDisks {
         partitions_(partitions),
         workload_(workload),
         operator_(the_operator),
-        crashes_(crashes) {}
+        crashes_(crashes),
+        last_records_(cluster, partitions, workload) {}
 
   // ---- faults. False: the cluster cannot spare this disk.
   bool MarkUnfit(NodeId node);
@@ -48,6 +50,7 @@ class UnfitDisks {
   [[nodiscard]] bool KeepsQuorums(const std::function<bool(NodeId)>& lives) const;
   // [H1] Some of the fit disks lack a part of what is chosen.
   [[nodiscard]] bool IsAnyDamaged() const;
+  [[nodiscard]] bool IsAnyInDoubt() const { return last_records_.IsAnyInDoubt(); }
   // One snapshot of a fit member is whole, and each later slot that any of them knows to be chosen
   // is whole on one of them.
   [[nodiscard]] bool CanAllHeal() const;
@@ -69,6 +72,7 @@ class UnfitDisks {
   Workload& workload_;
   const Operator& operator_;
   std::uint64_t& crashes_;
+  LastRecords last_records_;
   std::set<NodeId> unfit_;
   // Copies that come back after the next vote, by the choice of their faults.
   std::map<NodeId, std::uint64_t> rolled_back_at_vote_;

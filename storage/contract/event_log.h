@@ -43,6 +43,7 @@ class EventLog final : public StorageEvents {
     EXPECT_FALSE(why.ok());
     lost.push_back(mark);
   }
+  void OnDamageRepaired(const Status& what) override { damage.push_back(what); }
   void OnEntriesDamaged(Slot /*last*/, const Status& why) override { damage.push_back(why); }
   void OnSnapshotDamaged(const SnapshotInfo& /*snapshot*/, const Status& why) override {
     damage.push_back(why);

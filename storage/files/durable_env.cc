@@ -9,8 +9,10 @@
 #include <string_view>
 #include <utility>
 
+#include "paxos/codec/crc32c.h"
 #include "storage/log/leveldb_terms.h"
 #include "storage/log/log_end.h"
+#include "storage/log/mending.h"
 
 namespace paxos::storage {
 namespace {
@@ -90,6 +92,45 @@ class TableFile final : public leveldb::RandomAccessFile {
 
 }  // namespace
 
+// A MANIFEST that has lost its last records would look whole.
+class DurableEnv::ManifestFile final : public leveldb::WritableFile {
+ public:
+  ManifestFile(std::unique_ptr<File> file, std::string path, DurableEnv& env)
+      : file_(std::move(file), FileGrowth{}, env.written_), appended_{std::move(path)}, env_(env) {}
+
+  leveldb::Status Append(const leveldb::Slice& data) override {
+    appended_.bytes += data.size();
+    appended_.checksum = Crc32c(ViewOf(data), appended_.checksum);
+    return file_.Append(data);
+  }
+  leveldb::Status Flush() override { return file_.Flush(); }
+  leveldb::Status Close() override { return file_.Close(); }
+  leveldb::Status Sync() override {
+    leveldb::Status status = file_.Sync();
+    const std::lock_guard lock(env_.manifest_mutex_);
+    if (status.ok()) env_.manifest_ = appended_;
+    return status;
+  }
+
+ private:
+  DurableFile file_;
+  Manifest appended_;
+  DurableEnv& env_;
+};
+
+Status DurableEnv::CheckManifest() const {
+  std::unique_lock lock(manifest_mutex_);
+  const Manifest synced = manifest_;
+  lock.unlock();
+  const Result<std::string> bytes = ReadFile(synced.path);
+  if (!bytes) return bytes.error();
+  if (Crc32c(std::string_view(*bytes).substr(0, synced.bytes)) != synced.checksum ||
+      detail::HasLost(DirectoryOf(synced.path) + "/CURRENT",
+                      std::string(NameOf(synced.path)) + "\n"))
+    return {ErrorCode::kDamaged, synced.path + " or CURRENT has changed"};
+  return Status::Ok();
+}
+
 DurableEnv::DurableEnv(FileSystem& files, const FileGrowth& log_growth)
     : EnvWrapper(leveldb::Env::Default()), files_(files), log_growth_(log_growth) {}
 
@@ -126,6 +167,8 @@ leveldb::Status DurableEnv::NewWritableFile(const std::string& path,
   }
   if (IsLog(path))
     *result = new LogFile(*std::move(file), log_growth_, written_, hides_failed_syncs_);
+  else if (IsManifest(path))
+    *result = new ManifestFile(*std::move(file), path, *this);
   else
     *result = new DurableFile(*std::move(file), FileGrowth{}, written_);
   return leveldb::Status::OK();

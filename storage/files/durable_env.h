@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,9 @@ class DurableEnv final : public leveldb::EnvWrapper {
   // The first failure of any file; from any thread.
   [[nodiscard]] Status failure() const { return written_.failure(); }
 
+  // [H1] Whether CURRENT and the MANIFEST on the disk are what was synced; from any thread.
+  [[nodiscard]] Status CheckManifest() const;
+
   // Syncs of files and directories that were asked for; from any thread.
   std::uint64_t syncs() const { return written_.syncs(); }
 
@@ -56,6 +60,13 @@ class DurableEnv final : public leveldb::EnvWrapper {
   leveldb::Status RemoveFile(const std::string& path) override;
 
  private:
+  class ManifestFile;
+  struct Manifest {
+    std::string path{};
+    std::size_t bytes = 0;
+    std::uint32_t checksum = 0;
+  };
+
   Result<std::unique_ptr<File>> Create(const std::string& path);
   Status SyncDirectoryOf(const std::string& path);
 
@@ -64,6 +75,8 @@ class DurableEnv final : public leveldb::EnvWrapper {
   DurableFiles written_;
   std::atomic<std::uint64_t> kept_free_{0};
   std::atomic<bool> hides_failed_syncs_{false};
+  mutable std::mutex manifest_mutex_;
+  Manifest manifest_;  // as of its last sync
 };
 
 }  // namespace paxos::storage

@@ -43,7 +43,9 @@ DurableFile::~DurableFile() = default;
 
 leveldb::Status DurableFile::Append(const leveldb::Slice& data) {
   buffer_.append(data.data(), data.size());
-  if (buffer_.size() >= kBufferBytes) WriteOut();
+  // Not between a record's header and its bytes: a kill there would leave a bad record [N2].
+  constexpr std::size_t kRecordHeaderBytes = 7;
+  if (buffer_.size() >= kBufferBytes && data.size() != kRecordHeaderBytes) WriteOut();
   return Outcome();
 }
 

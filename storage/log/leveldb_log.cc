@@ -1,12 +1,18 @@
 #include "storage/log/leveldb_log.h"
 
+#include <fmt/format.h>
+#include <leveldb/env.h>
+#include <leveldb/table.h>
+
 #include <algorithm>
 #include <mutex>
+#include <sstream>
 #include <utility>
 
 #include "paxos/check.h"
 #include "storage/files/disk_space.h"
 #include "storage/log/leveldb_terms.h"
+#include "storage/log/log_end.h"
 
 namespace paxos::storage {
 namespace {
@@ -38,6 +44,20 @@ Result<std::unique_ptr<leveldb::DB>> OpenLevelDb(const leveldb::Options& options
   const leveldb::Status status = leveldb::DB::Open(options, directory, &db);
   if (!status.ok()) return FromLevelDb(status).Annotate("open the database");
   return std::unique_ptr<leveldb::DB>(db);
+}
+
+// Reads its footer and its index.
+Status OpenTableAnew(leveldb::Env& env, const std::string& path, std::uint64_t bytes) {
+  std::uint64_t found = 0;
+  if (!Exists(path).value_or(true) || (env.GetFileSize(path, &found).ok() && found < bytes))
+    return {ErrorCode::kDamaged, path + " is missing or cut short"};
+  leveldb::RandomAccessFile* opened = nullptr;
+  leveldb::Status status = env.NewRandomAccessFile(path, &opened);
+  const std::unique_ptr<leveldb::RandomAccessFile> file(opened);
+  leveldb::Table* table = nullptr;
+  if (status.ok()) status = leveldb::Table::Open(DatabaseOptions(env, 0), opened, bytes, &table);
+  delete table;
+  return FromLevelDb(status);
 }
 
 }  // namespace
@@ -83,11 +103,11 @@ Status LevelDbLog::OpenDatabase(const CheckProgress* progress) {
   return Status::Ok();
 }
 
-Status LevelDbLog::Reopen(const std::function<Status(const detail::KnownLog&)>& mend) {
+Status LevelDbLog::Reopen(const std::function<Status(const detail::RunningLog&)>& mend) {
   const std::unique_lock lock(reopening_);
+  needs_mending_ = lives_on_memory_ = false;
+  const Status mended = mend({committed_, db_});
   db_.reset();
-  needs_mending_ = false;
-  const Status mended = mend(committed_);
   return mended.ok() ? OpenDatabase(nullptr) : mended;
 }
 
@@ -304,6 +324,35 @@ void LevelDbLog::EndLogFile() {
   const leveldb::Slice before_all_keys;
   if (db_ != nullptr && has_logged_.exchange(false))
     db_->CompactRange(&before_all_keys, &before_all_keys);
+}
+
+// A table's line begins with " NUMBER:BYTES".
+std::map<std::uint64_t, std::uint64_t> LevelDbLog::Tables() const {
+  std::string text;
+  db_->GetProperty("leveldb.sstables", &text);
+  std::map<std::uint64_t, std::uint64_t> tables;
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with(' '))
+      tables[std::stoull(line)] = std::stoull(line.substr(line.find(':') + 1));
+  }
+  return tables;
+}
+
+// LevelDB may remove a table or a log file meanwhile, so a finding counts if it still holds.
+void LevelDbLog::CheckFiles(const std::function<Status()>& check_manifest) {
+  const std::shared_lock lock(reopening_);
+  if (db_ == nullptr) return;
+  const Status logged = detail::CheckForFirstLogFile(directory_);
+  if (detail::IsLoss(check_manifest()) ||
+      (detail::IsDamage(logged) && logged == detail::CheckForFirstLogFile(directory_)))
+    needs_mending_ = lives_on_memory_ = true;
+  for (const auto& [number, bytes] : Tables()) {
+    const Status opened =
+        OpenTableAnew(env_, fmt::format("{}/{:06}.ldb", directory_, number), bytes);
+    if (detail::IsDamage(opened) && Tables().contains(number))
+      needs_mending_ = lives_on_memory_ = true;
+  }
 }
 
 bool LevelDbLog::CheckSome(std::string& key, std::size_t bytes_max) {

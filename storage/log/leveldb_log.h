@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <shared_mutex>
@@ -60,19 +61,23 @@ class LevelDbLog {
   // Bytes handed to Commit, as they are stored.
   std::uint64_t bytes_written() const { return bytes_written_; }
 
-  // [H1] Closes the database, lets `mend` replace it, and opens it again, as it was before a Commit
+  // [H1] Lets `mend` close and replace the database, and opens it again, as it was before a Commit
   // that has failed. Readers wait meanwhile. A failure is final.
-  Status Reopen(const std::function<Status(const detail::KnownLog&)>& mend);
+  Status Reopen(const std::function<Status(const detail::RunningLog&)>& mend);
 
   // ---- any thread
 
   // A read has met a bad block. The log goes on, but LevelDB will stop at its next merge there.
   [[nodiscard]] bool needs_mending() const { return needs_mending_; }
+  // The same, and a start would fail at it.
+  [[nodiscard]] bool lives_on_memory() const { return lives_on_memory_; }
   [[nodiscard]] Slot durable_prefix() const { return Slot{readable_.load()}; }
   // The last chosen slot that a mending has left out, or 0; and all of them in words.
   [[nodiscard]] std::pair<Slot, std::string> Lost() const;
   // Makes a table of the log file, which nothing else would read before the next start.
   void EndLogFile();
+  // Checks what LevelDB reads only at a start: the MANIFEST, and the indexes of its tables.
+  void CheckFiles(const std::function<Status()>& check_manifest);
   // Checks about so many bytes from `key` on, and moves that. False: it is back at the beginning.
   bool CheckSome(std::string& key, std::size_t bytes_max);
 
@@ -100,6 +105,8 @@ class LevelDbLog {
   Result<std::string> ReadValue(leveldb::Iterator& at, Slot slot) const;
   [[nodiscard]] bool IsLost(Slot slot) const;
   [[nodiscard]] std::string LostInWords() const;
+  // The size of each, by its number.
+  [[nodiscard]] std::map<std::uint64_t, std::uint64_t> Tables() const;
   Status Note(Status status) const;
 
   const std::string directory_;
@@ -117,6 +124,7 @@ class LevelDbLog {
   std::atomic<std::uint64_t> forgotten_;  // slots up to here are gone, or will be
   std::atomic<bool> is_stopping_ = false;
   mutable std::atomic<bool> needs_mending_ = false;
+  std::atomic<bool> lives_on_memory_ = false;
   std::atomic<bool> has_logged_ = false;  // since EndLogFile
   Slot removed_;                          // up to here they are: RemoveSomeForgotten's own
   std::uint64_t bytes_written_ = 0;

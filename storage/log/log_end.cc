@@ -8,6 +8,7 @@
 #include <string_view>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 #include "paxos/codec/binary_reader.h"
 #include "paxos/codec/crc32c.h"
@@ -187,7 +188,55 @@ Result<std::string> ReadAroundBadSectors(const std::string& path, std::size_t& b
   return bytes;
 }
 
+// `at` is the end of the last whole record.
+bool HasBadRecordFrom(std::string_view file, std::size_t at) {
+  constexpr std::size_t kZerosMax = 64;  // that the written part of a record may end in
+  std::size_t left = 0;
+  for (std::optional<Fragment> whole = Fragment{}; whole && at < file.size();) {
+    at += whole->bytes;
+    left = kLogBlockBytes - at % kLogBlockBytes;
+    whole = left < kHeaderBytes ? Fragment{.bytes = left}
+                                : ParseFragment(file.substr(std::min(at, file.size()), left));
+  }
+  const std::size_t used = file.find_last_not_of('\0') + 1;
+  if (used <= at) return false;
+  const std::size_t cut = (used + File::kBlockBytes - 1) / File::kBlockBytes * File::kBlockBytes;
+  if (cut - used > kZerosMax || cut > file.size()) return true;
+  if (cut < at + kHeaderBytes) return false;
+  const std::size_t bytes = kHeaderBytes + (ByteAt(file, at + 4) | ByteAt(file, at + 5) << 8);
+  if (at + bytes <= cut || bytes > left || ByteAt(file, at + 6) > 4) return true;
+  // Or its length is what has changed.
+  std::string fragment(file.substr(at, cut - at));
+  for (std::size_t end = std::max(used, at + kHeaderBytes); end <= cut; ++end) {
+    fragment[4] = static_cast<char>(end - at - kHeaderBytes);
+    fragment[5] = static_cast<char>((end - at - kHeaderBytes) >> 8);
+    if (ParseFragment(fragment)) return true;
+  }
+  return false;
+}
+
 }  // namespace
+
+// After damage before the end, it counts what the mending will make of the file.
+Result<bool> detail::EndsInBadRecord(const std::string& database) {
+  const Result<std::vector<std::string>> names = ListDirectory(database);
+  if (!names) return names.error();
+  for (const std::string& name : *names) {
+    if (!name.ends_with(".log")) continue;
+    const std::string path = std::filesystem::path(database) / name;
+    const Result<std::uint64_t> end = FindLogEnd(path, LogKind::kWriteBatches);
+    const Result<std::string> file = end ? ReadFile(path) : end.error();
+    if (!file && !IsDamage(file.error())) return file.error();
+    if (file && HasBadRecordFrom(*file, *end)) return true;
+    if (file) continue;
+    LogReader reader;
+    const Status read =
+        reader.Read(path, [](auto /*operations*/, bool /*gap*/) { return Status::Ok(); });
+    if (!read.ok()) return read;
+    if (reader.end() != LogReader::End::kClean) return true;
+  }
+  return false;
+}
 
 Status detail::LogReader::Read(const std::string& path, const Take& take) {
   std::size_t bad_end = 0;

@@ -6,10 +6,10 @@
 // corruption, though nothing of it was ever acknowledged.
 //
 // We know more: every record is synced before the next one is written. So whatever follows the last
-// whole record can only be the torn rest of the one write that was under way, unless the beginning
+// whole record can only be what is left of the last write, unless the beginning
 // of a later record stands behind it. Then the bad place had been synced: damage.
 //
-//   | record | record | torn, zeros ... |            ends behind the second record
+//   | record | record | torn, zeros ... |            ends after the second record, in doubt [N2]
 //   | record | ?????? | record | zeros  |            damaged
 //
 // A record may carry bytes that a client chose, and those may look like the beginning of a record.
@@ -56,6 +56,10 @@ class LogReader {
   End end_ = End::kClean;
   bool has_empty_file_ = false;  // before the first batch, where no sequence number shows a loss
 };
+
+// [N2] Whether a log file ends in a bad record: a torn write, or a synced record that has changed.
+// A write that stops at the end of a page, as that of a killed process does, is neither.
+Result<bool> EndsInBadRecord(const std::string& database);
 
 // kDamaged if the oldest log file that the manifest counts on is gone. LevelDB would open without
 // it, and leave no trace of that. A mending would then put its loss down to some bad block.

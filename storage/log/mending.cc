@@ -134,7 +134,8 @@ Status WriteNewDatabase(const Mending& mending, const std::string& work, FileSys
   Remains remains(mending, files);
   if (status.ok()) status = remains.Open(work + "/read");
   if (!status.ok()) return status;
-  const Result<KnownLog> old = mending.known ? *mending.known : ReadHead(remains, mending.group);
+  const Result<KnownLog> old =
+      mending.running != nullptr ? mending.running->known : ReadHead(remains, mending.group);
   if (!old) return old.error();
   status = Copier(mending, *old, files).CopyTo(work + "/new", remains);
   if (status.ok()) status = files.SyncDirectory(work);
@@ -151,10 +152,20 @@ bool IsDamage(const Status& status) {
   return status.message().find(std::generic_category().message(EIO)) != std::string::npos;
 }
 
+bool IsLoss(const Status& status) {
+  return IsDamage(status) || status.code() == ErrorCode::kNotFound;
+}
+
+bool HasLost(const std::string& path, std::string_view bytes) {
+  const Result<std::string> found = ReadFile(path);
+  return found ? *found != bytes : IsLoss(found.error());
+}
+
 Status MendDatabase(const Mending& mending, FileSystem& files) {
   const std::string work = WorkFolderOf(mending.database);
   Status status = RemoveFolder(work);
   if (status.ok()) status = WriteNewDatabase(mending, work, files);
+  if (mending.running != nullptr) mending.running->db.reset();
   if (status.ok()) status = MoveFolder(mending.database, work + "/old", files);
   const Status finished = FinishMending(mending.database, files);
   return status.ok() ? finished : status;

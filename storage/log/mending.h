@@ -11,9 +11,12 @@
 // The work is done in `DATABASE.new`. A crash leaves the old database or the new one.
 #pragma once
 
+#include <leveldb/db.h>
+
 #include <functional>
-#include <optional>
+#include <memory>
 #include <string>
+#include <string_view>
 
 #include "paxos/core/log_state.h"
 #include "paxos/result.h"
@@ -23,6 +26,10 @@ namespace paxos::storage::detail {
 
 // A wrong checksum, or a sector that cannot be read.
 bool IsDamage(const Status& status);
+// Damage, or a missing file.
+bool IsLoss(const Status& status);
+// The file should have these bytes. False also if that cannot be told at the moment.
+bool HasLost(const std::string& path, std::string_view bytes);
 
 // What a running storage knows to be on the disk.
 struct KnownLog {
@@ -30,11 +37,18 @@ struct KnownLog {
   LogBase base{};
 };
 
+// An open database has its MANIFEST, its log file and its tables' indexes in memory. So a mending
+// reads through it, and closes it before the switch.
+struct RunningLog {
+  KnownLog known;
+  std::unique_ptr<leveldb::DB>& db;
+};
+
 struct Mending {
-  std::string database{};  // its folder; no process has it open
+  std::string database{};  // its folder
   GroupId group{};
   std::uint64_t free_bytes_min = 0;
-  std::optional<KnownLog> known{};
+  const RunningLog* running = nullptr;  // null at a start
   // Gets the old database's summary and its seal, and may refuse. The last step before the switch.
   std::function<Status(const LogSummary&, Seal)> approve{};
 };

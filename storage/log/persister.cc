@@ -62,6 +62,7 @@ void Persister::Run() {
     if (!is_closed_) WorkOnWaiting(lock, &Persister::CommitAndTidy);
   }
   if (is_closed_) return;
+  if (is_tidying_asked_for_) is_tidy_ = false;
   lock.unlock();
   Status tidied = Tidy();
   lock.lock();

@@ -26,6 +26,10 @@ std::optional<std::string_view> TakeCounted(std::string_view& bytes) {
 }  // namespace
 
 Status Remains::Open(const std::string& scratch) {
+  if (mending_.running != nullptr) {
+    tables_ = mending_.running->db.get();
+    return Status::Ok();
+  }
   const std::string& database = mending_.database;
   const Result<std::vector<std::string>> names = ListDirectory(database);
   if (!names) return names.error();
@@ -46,9 +50,8 @@ Status Remains::Open(const std::string& scratch) {
   options.env = &env_;
   options.paranoid_checks = true;
   options.max_open_files = 128;
-  leveldb::DB* tables = nullptr;
-  const leveldb::Status opened = leveldb::DB::Open(options, scratch, &tables);
-  tables_.reset(tables);
+  const leveldb::Status opened = leveldb::DB::Open(options, scratch, &tables_);
+  opened_.reset(tables_);
   if (!opened.ok()) return FromLevelDb(opened);
   std::ranges::sort(logs, {}, [](const std::string& path) { return std::pair(path.size(), path); });
   return ReadLogFiles(logs);
@@ -65,12 +68,6 @@ Status Remains::ReadLogFiles(const std::vector<std::string>& paths) {
       return TakeBatch(batch, of_tables);
     });
     if (!read.ok()) return read;
-  }
-  if (mending_.known) {  // no record was torn, so a missing end is one more gap
-    if (ReadMeta().value_or(LogSummary{}) == mending_.known->summary) return Status::Ok();
-    prefix_before_gap_.push_back(prefix_);
-    has_met_damage_ = true;
-    return Status::Ok();
   }
   // Clients choose some of the bytes, so what follows a gap might be the inside of a torn record.
   const bool may_be_torn = reader.end() == LogReader::End::kTorn && prefix_before_gap_.empty();

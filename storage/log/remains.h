@@ -55,7 +55,8 @@ class Remains {
   const GroupId group_;
   FileSystem& files_;
   DurableEnv env_;
-  std::unique_ptr<leveldb::DB> tables_;
+  std::unique_ptr<leveldb::DB> opened_;
+  leveldb::DB* tables_ = nullptr;  // that, or the running database
   std::map<std::string, Logged, std::less<>> logged_;
   Slot prefix_;  // as of the last record that was read
   std::vector<Slot> prefix_before_gap_;

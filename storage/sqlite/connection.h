@@ -8,6 +8,7 @@
 #include <functional>
 #include <limits>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,24 +17,40 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/codec/shape.h"
 #include "paxos/result.h"
+#include "storage/sqlite/checked_vfs.h"
+#include "storage/sqlite/files.h"
 #include "storage/sqlite/forbidden_words.h"
+#include "storage/sqlite/values.h"
 
 namespace paxos::storage::detail {
 
-class SqliteConnection {
+class SqliteConnection : private SqliteValues {
  public:
-  explicit SqliteConnection(std::string path) : path_(std::move(path)) {
-    constexpr int kFlags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
-    constexpr int kBusyMilliseconds = 1000;  // another program may be reading the WAL back
-    Check(sqlite3_open_v2(path_.c_str(), &handle_, kFlags, nullptr), "open");
-    if (ok()) sqlite3_busy_timeout(handle_, kBusyMilliseconds);
+  // To an empty database in memory.
+  SqliteConnection()
+      : file_(std::make_shared<DatabaseFile>(":memory:", DatabaseFile::Pages::kUnchecked)) {
+    Check(sqlite3_open(":memory:", &handle_), "open");
   }
-  // It rolls the open transaction back.
+  // One more, to a database that is open.
+  explicit SqliteConnection(std::shared_ptr<DatabaseFile> file) : file_(std::move(file)) {
+    Open(0);
+  }
+  // The first, which makes the database if it is missing.
+  SqliteConnection(std::shared_ptr<DatabaseFile> file, const std::string& settings)
+      : file_(std::move(file)) {
+    Open(SQLITE_OPEN_CREATE);
+    std::error_code error;
+    const bool is_new = ok() && std::filesystem::file_size(file_->path(), error) == 0;
+    if (int bytes = kPageChecksumBytes; is_new && file_->has_checksums())
+      sqlite3_file_control(handle_, "main", SQLITE_FCNTL_RESERVE_BYTES, &bytes);
+    if (is_new) reads_->committed_pages = 0;
+    RunScript(settings);
+    if (is_new) RunScript("PRAGMA auto_vacuum = INCREMENTAL");
+  }
+  // It rolls the open transaction back, and leaves the WAL as it is.
   ~SqliteConnection() {
     ForgetStatements();
-    if (!ok()) KeepWalAtClose();
     sqlite3_close_v2(handle_);
   }
   SqliteConnection(const SqliteConnection&) = delete;
@@ -43,32 +60,86 @@ class SqliteConnection {
   [[nodiscard]] const Status& failure() const { return failure_; }
   [[nodiscard]] const std::string& refusal() const { return refusal_; }
   [[nodiscard]] sqlite3* handle() const { return handle_; }
-
-  // The last connection moves the WAL into the file and removes it. After a failed sync, only a new
-  // start writes all of its pages again.
-  void KeepWalAtClose() {
-    if (handle_ != nullptr)
-      sqlite3_db_config(handle_, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+  [[nodiscard]] const std::shared_ptr<DatabaseFile>& file() const { return file_; }
+  [[nodiscard]] bool has_read_wal() const { return reads_ != nullptr && reads_->has_read_wal; }
+  [[nodiscard]] int ReservedBytes() const {
+    int bytes = -1;
+    if (ok()) sqlite3_file_control(handle_, "main", SQLITE_FCNTL_RESERVE_BYTES, &bytes);
+    return bytes;
   }
 
+  // By its index, whose header has the number of frames as its fifth word. In a transaction.
+  [[nodiscard]] bool IsWalEmpty() const {
+    constexpr int kRegionBytes = 32768;
+    sqlite3_file* file = nullptr;
+    volatile void* index = nullptr;
+    sqlite3_file_control(handle_, "main", SQLITE_FCNTL_FILE_POINTER, &file);
+    file->pMethods->xShmMap(file, 0, kRegionBytes, 0, &index);
+    return index == nullptr || static_cast<volatile std::uint32_t*>(index)[4] == 0;
+  }
+
+  // If this is the last connection.
+  void RemoveWalAtClose() {
+    sqlite3_db_config(handle_, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, nullptr);
+  }
+  // What 'now' is outside questions.
+  void SetClock(std::function<LogTime()> clock) { clock_ = std::move(clock); }
+
+  // Is told of a statement outside a question that names the server's time zone.
+  void WhenZoneIsUsed(std::function<void()> tell) { on_zone_ = std::move(tell); }
+
   void RunScript(const std::string& sql) {
+    CheckedVfs::clock = &clock_;
     if (ok()) Check(sqlite3_exec(handle_, sql.c_str(), nullptr, nullptr, nullptr), sql);
+    CheckedVfs::clock = nullptr;
+  }
+
+  // Takes in what a function of SQLite has returned. A virtual table may hide a bad page behind any
+  // other code.
+  void Check(int code, std::string_view doing) {
+    if (reads_ != nullptr && reads_->has_met_damage)
+      return Fail(ErrorCode::kDamaged, doing, "a page has a wrong checksum, or cannot be read");
+    if (code == SQLITE_OK) return;
+    if (code == SQLITE_RANGE)
+      return Fail(ErrorCode::kInternal, doing, "it needs one value for each `?`");
+    if (code == SQLITE_AUTH)
+      return Fail(ErrorCode::kInternal, doing, work_ == Work::kQuestion ? kOnlyRead : kNotKept);
+    const bool is_damage = (code == SQLITE_CORRUPT && !IsStaleIndex(code)) || code == SQLITE_NOTADB;
+    const bool is_mistake = code == SQLITE_ERROR || code == SQLITE_CORRUPT;
+    const ErrorCode other = is_mistake ? ErrorCode::kInternal : ErrorCode::kIo;
+    const ErrorReason reason =
+        code == SQLITE_FULL && ok() ? ErrorReason::kDiskFull : failure_.reason();
+    Fail(is_damage ? ErrorCode::kDamaged : other, doing, sqlite3_errmsg(handle_));
+    failure_ = failure_.WithReason(reason);
+  }
+
+  // [K3] In between, statements may only read. Their error is returned, and is no failure unless it
+  // is damage, or has cost the transaction.
+  void BeginQuestion() {
+    if (ok()) work_ = Work::kQuestion;
+  }
+  Status EndQuestion() {
+    const bool is_harmless = std::exchange(work_, Work::kCalls) == Work::kQuestion &&
+                             !file_->is_damaged() && sqlite3_get_autocommit(handle_) == 0;
+    return is_harmless ? std::exchange(failure_, Status::Ok()) : failure_;
   }
 
   // From here on it is a failure if a transaction ends in any other way than by CommitAndBegin, or
   // if a statement leaves something with the connection, which the next process would not have.
   void Guard() {
     if (!ok()) return;
+    CountCommittedPages();
     is_guarded_ = true;
     sqlite3_commit_hook(
         handle_, [](void* is_guarded) { return *static_cast<bool*>(is_guarded) ? 1 : 0; },
         &is_guarded_);
-    sqlite3_set_authorizer(handle_, Authorize, nullptr);
+    sqlite3_set_authorizer(handle_, Authorize, this);
     sqlite3_update_hook(handle_, OnRowWritten, this);
   }
   Status CommitAndBegin() {
     const bool was_guarded = std::exchange(is_guarded_, false);
     RunScript("COMMIT; BEGIN IMMEDIATE");
+    CountCommittedPages();
     is_guarded_ = was_guarded;
     return failure_;
   }
@@ -81,28 +152,16 @@ class SqliteConnection {
     if (statement == nullptr) return false;
     // SQLite itself undoes the first rows of a statement only after some errors.
     const bool may_be_undone = is_guarded_ && sqlite3_stmt_readonly(statement) == 0;
+    if (work_ == Work::kQuestion && (may_be_undone || sqlite3_column_count(statement) == 0)) {
+      Fail(ErrorCode::kInternal, sql, kOnlyRead);
+      return false;
+    }
+    has_written_ |= may_be_undone;
     if (may_be_undone) RunScript("SAVEPOINT quorate_statement");
     int code = bind(statement);
-    if (code == SQLITE_OK) code = sqlite3_step(statement);
-    while (code == SQLITE_ROW) code = on_row(statement) ? sqlite3_step(statement) : SQLITE_DONE;
-    // These depend on the call alone, so all servers meet them alike.
-    const bool has_last_id = std::exchange(has_last_id_, false);
-    const bool is_refused =
-        is_guarded_ &&
-        (code == SQLITE_CONSTRAINT || code == SQLITE_MISMATCH || code == SQLITE_TOOBIG ||
-         code == SQLITE_ERROR || (has_last_id && (code == SQLITE_DONE || code == SQLITE_FULL)));
-    const char* const why =
-        has_last_id ? "no row may have the highest id" : sqlite3_errmsg(handle_);
-    refusal_ = is_refused ? why : "";
-    if (code != SQLITE_DONE && !is_refused) Check(code, sql);
-    sqlite3_reset(statement);
-    // It may no longer fit the schema, which is a failure on a server that has not kept it.
-    if (is_refused && code == SQLITE_ERROR) {
-      sqlite3_finalize(statements_.extract(statements_.find(sql)).mapped());
-      Prepare(sql);
-    }
-    if (is_guarded_ && sqlite3_get_autocommit(handle_) != 0)
-      Fail(ErrorCode::kInternal, sql, "only a checkpoint may end the transaction");
+    if (code == SQLITE_OK) code = NextRow(statement);
+    while (code == SQLITE_ROW) code = on_row(statement) ? NextRow(statement) : SQLITE_DONE;
+    const bool is_refused = Conclude(sql, statement, code);
     if (may_be_undone && is_refused) RunScript("ROLLBACK TO quorate_statement");
     if (may_be_undone) RunScript("RELEASE quorate_statement");
     return code == SQLITE_DONE && !is_refused && ok();
@@ -126,18 +185,98 @@ class SqliteConnection {
     return rows;
   }
 
-  static std::string_view BytesOf(sqlite3_stmt* row, int column) {
-    const auto* bytes = static_cast<const char*>(sqlite3_column_blob(row, column));
-    return {bytes, static_cast<std::size_t>(sqlite3_column_bytes(row, column))};
-  }
-  // SQLite would take a null pointer for NULL. The bytes must last until the statement has run.
-  static int BindText(sqlite3_stmt* statement, int place, std::string_view text) {
-    return sqlite3_bind_text64(statement, place, text.empty() ? "" : text.data(), text.size(),
-                               SQLITE_STATIC, SQLITE_UTF8);
+  // Foreign keys rest while `change` runs, so that dropping a table deletes no rows of another, and
+  // are checked afterwards. A refusal is a failure, or a table could be dropped without its copy.
+  void Migrate(const std::function<void()>& change) {
+    int has_keys = 0;
+    sqlite3_db_config(handle_, SQLITE_DBCONFIG_ENABLE_FKEY, -1, &has_keys);
+    sqlite3_db_config(handle_, SQLITE_DBCONFIG_ENABLE_FKEY, 0, nullptr);
+    work_ = Work::kMigration;
+    has_written_ = false;
+    change();
+    if (has_keys != 0 && has_written_) {
+      for (const std::string& table :
+           Select<std::string>("SELECT * FROM pragma_foreign_key_check LIMIT 1"))
+        Fail(ErrorCode::kInternal, table, "OnNewLevel leaves rows whose foreign key has no parent");
+    }
+    work_ = Work::kCalls;
+    sqlite3_db_config(handle_, SQLITE_DBCONFIG_ENABLE_FKEY, has_keys, nullptr);
   }
 
  private:
+  enum class Work : std::uint8_t { kCalls, kQuestion, kMigration };
+
   static constexpr std::size_t kStatementsMax = 256;
+  static constexpr const char* kOnlyRead = "a question may only read, since one server answers it";
+  static constexpr const char* kNotKept =
+      "this would last only as long as the process. Use no temporary or attached table, and give "
+      "such pragmas to SqliteState as its settings";
+
+  void Open(int flags) {
+    constexpr int kBusyMilliseconds = 1000;  // another program may be reading the WAL back
+    flags |= SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX;
+    Check(sqlite3_open_v2(file_->path().c_str(), &handle_, flags, CheckedVfs::Name()), "open");
+    if (!ok()) return;
+    reads_ = &CheckedVfs::ReadsOf(handle_);
+    reads_->has_checksums = file_->has_checksums();
+    sqlite3_busy_timeout(handle_, kBusyMilliseconds);
+    sqlite3_db_config(handle_, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+  }
+
+  void CountCommittedPages() {
+    for (const auto pages : Select<std::int64_t>("PRAGMA page_count"))
+      reads_->committed_pages = pages;
+  }
+
+  int NextRow(sqlite3_stmt* statement) {
+    CheckedVfs::clock = work_ == Work::kQuestion ? nullptr : &clock_;
+    const int code = sqlite3_step(statement);
+    CheckedVfs::clock = nullptr;
+    return code;
+  }
+
+  // An FTS index whose content table was changed behind its back. Without checksums, that cannot be
+  // told from damage, which must not change what a call does.
+  [[nodiscard]] bool IsStaleIndex(int code) const {
+    return code == SQLITE_CORRUPT && sqlite3_extended_errcode(handle_) == SQLITE_CORRUPT_VTAB &&
+           (file_->has_checksums() || work_ == Work::kQuestion);
+  }
+
+  // After a statement's last step. True: it is refused, for a reason that all servers meet alike.
+  bool Conclude(std::string_view sql, sqlite3_stmt* statement, int code) {
+    const bool has_last_id = std::exchange(has_last_id_, false);
+    const bool is_stale = IsStaleIndex(code);
+    const bool is_refused =
+        is_guarded_ && (code == SQLITE_CONSTRAINT || code == SQLITE_MISMATCH ||
+                        code == SQLITE_TOOBIG || is_stale || code == SQLITE_ERROR ||
+                        (has_last_id && (code == SQLITE_DONE || code == SQLITE_FULL)));
+    const char* const why = has_last_id ? "no row may have the highest id"
+                            : is_stale  ? "an FTS index does not fit its content: rebuild it"
+                                        : sqlite3_errmsg(handle_);
+    refusal_ = is_refused ? why : "";
+    Check(code == SQLITE_DONE || is_refused ? SQLITE_OK : code, sql);
+    if (is_refused && (work_ == Work::kMigration || (work_ == Work::kQuestion && is_stale)))
+      Fail(ErrorCode::kInternal, sql, refusal_.c_str());
+    sqlite3_reset(statement);
+    // It may no longer fit the schema, which is a failure on a server that has not kept it.
+    if (is_refused && code == SQLITE_ERROR) {
+      sqlite3_finalize(statements_.extract(statements_.find(sql)).mapped());
+      Prepare(sql);
+    }
+    if (is_guarded_ && sqlite3_get_autocommit(handle_) != 0)
+      Fail(ErrorCode::kInternal, sql, "only a checkpoint may end the transaction");
+    return is_refused;
+  }
+
+  // SQLite counts these as reading: pragmas that act as they are compiled, and two ways to
+  // optimize.
+  static bool WritesUnseen(int action, const char* name, const char* argument) {
+    if (action == SQLITE_FUNCTION) return sqlite3_stricmp(argument, "optimize") == 0;
+    if (action != SQLITE_PRAGMA) return false;
+    if (argument == nullptr) return sqlite3_stricmp(name, "optimize") == 0;
+    return sqlite3_strlike("%info", name, 0) != 0 && sqlite3_strlike("%list", name, 0) != 0 &&
+           sqlite3_strlike("%check", name, 0) != 0;
+  }
 
   // After the highest row id, SQLite draws ids at random, or says that the disk is full.
   static void OnRowWritten(void* self, int action, const char* /*database*/, const char* /*table*/,
@@ -146,8 +285,10 @@ class SqliteConnection {
       static_cast<SqliteConnection*>(self)->has_last_id_ = true;
   }
 
-  static int Authorize(void* /*unused*/, int action, const char* name, const char* argument,
+  static int Authorize(void* self, int action, const char* name, const char* argument,
                        const char* database, const char* /*trigger*/) {
+    const bool is_question = static_cast<SqliteConnection*>(self)->work_ == Work::kQuestion;
+    if (is_question && WritesUnseen(action, name, argument)) return SQLITE_DENY;
     const bool is_temporary =
         action == SQLITE_INSERT && database != nullptr && std::string_view(database) == "temp";
     if (is_temporary || action == SQLITE_ATTACH) return SQLITE_DENY;
@@ -161,59 +302,6 @@ class SqliteConnection {
     return SQLITE_OK;
   }
 
-  template <class... Values>
-  static auto Binding(const Values&... values) {
-    return [&](sqlite3_stmt* statement) {
-      const bool fits = sqlite3_bind_parameter_count(statement) == sizeof...(Values);
-      int code = fits ? SQLITE_OK : SQLITE_RANGE;
-      [[maybe_unused]] int place = 0;
-      ((code = code == SQLITE_OK ? Bind(statement, ++place, values) : code), ...);
-      return code;
-    };
-  }
-
-  template <class T>
-  static int Bind(sqlite3_stmt* statement, int place, const T& value) {
-    if constexpr (shape::Optional<T>) {
-      return value ? Bind(statement, place, *value) : sqlite3_bind_null(statement, place);
-    } else if constexpr (std::is_convertible_v<const T&, std::string_view>) {
-      return BindText(statement, place, value);
-    } else if constexpr (std::is_floating_point_v<T>) {
-      return sqlite3_bind_double(statement, place, value);
-    } else if constexpr (shape::Id<T>) {
-      return Bind(statement, place, value.value());
-    } else if constexpr (shape::TimePoint<T>) {
-      return Bind(statement, place, value.time_since_epoch().count());
-    } else if constexpr (shape::Duration<T>) {
-      return Bind(statement, place, value.count());
-    } else {
-      return sqlite3_bind_int64(statement, place, static_cast<sqlite3_int64>(value));
-    }
-  }
-
-  template <class T>
-  static T Column(sqlite3_stmt* row, int column) {
-    if constexpr (shape::Optional<T>) {
-      if (sqlite3_column_type(row, column) == SQLITE_NULL) return std::nullopt;
-      return Column<typename T::value_type>(row, column);
-    } else if constexpr (shape::Bytes<T>) {
-      return T(BytesOf(row, column));
-    } else if constexpr (std::is_floating_point_v<T>) {
-      return static_cast<T>(sqlite3_column_double(row, column));
-    } else if constexpr (shape::Id<T> || shape::Duration<T>) {
-      return T(Column<typename T::rep>(row, column));
-    } else if constexpr (shape::TimePoint<T>) {
-      return T(Column<typename T::duration>(row, column));
-    } else {
-      return static_cast<T>(sqlite3_column_int64(row, column));
-    }
-  }
-
-  template <class Row, class... Columns, std::size_t... kColumn>
-  static Row RowOf(sqlite3_stmt* row, std::index_sequence<kColumn...> /*all*/) {
-    return Row(Column<Columns>(row, kColumn)...);
-  }
-
   sqlite3_stmt* Prepare(std::string_view sql) {
     if (!ok()) return nullptr;
     if (const auto found = statements_.find(sql); found != statements_.end()) return found->second;
@@ -221,46 +309,39 @@ class SqliteConnection {
       Fail(ErrorCode::kInternal, sql, why);
       return nullptr;
     }
+    if (on_zone_ && work_ != Work::kQuestion && NamesTimeZone(sql)) on_zone_();
     if (statements_.size() == kStatementsMax) ForgetStatements();
     sqlite3_stmt* statement = nullptr;
     const char* rest = nullptr;
     Check(sqlite3_prepare_v2(handle_, sql.data(), static_cast<int>(sql.size()), &statement, &rest),
           sql);
-    if (statement != nullptr) statements_.emplace(sql, statement);
-    const auto used = ok() ? static_cast<std::size_t>(rest - sql.data()) : 0;
-    if (statement == nullptr || sql.find_first_not_of(" \t\r\n;", used) != std::string_view::npos)
+    const auto used = ok() ? static_cast<std::size_t>(rest - sql.data()) : sql.size();
+    if (statement == nullptr || !TokensOfSql(sql.substr(used)).empty())
       Fail(ErrorCode::kInternal, sql, "this must be exactly one statement");
-    return ok() ? statement : nullptr;
+    if (ok()) return statements_.emplace(sql, statement).first->second;
+    sqlite3_finalize(statement);
+    return nullptr;
   }
 
   void ForgetStatements() {
     for (const auto& [sql, statement] : std::exchange(statements_, {})) sqlite3_finalize(statement);
   }
 
-  void Check(int code, std::string_view doing) {
-    if (code == SQLITE_OK) return;
-    if (code == SQLITE_RANGE)
-      return Fail(ErrorCode::kInternal, doing, "it needs one value for each `?`");
-    if (code == SQLITE_AUTH) {
-      return Fail(ErrorCode::kInternal, doing,
-                  "this would last only as long as the process. Use no temporary or attached "
-                  "table, and give such pragmas to SqliteState as its settings");
-    }
-    const bool is_damage = code == SQLITE_CORRUPT || code == SQLITE_NOTADB;
-    const ErrorCode other = code == SQLITE_ERROR ? ErrorCode::kInternal : ErrorCode::kIo;
-    const ErrorReason reason =
-        code == SQLITE_FULL && ok() ? ErrorReason::kDiskFull : failure_.reason();
-    Fail(is_damage ? ErrorCode::kDamaged : other, doing, sqlite3_errmsg(handle_));
-    failure_ = failure_.WithReason(reason);
-  }
   void Fail(ErrorCode code, std::string_view doing, const char* why) {
     constexpr std::size_t kShownBytes = 200;
-    if (ok())
-      failure_ = {code,
-                  path_ + ": " + why + " (" + std::string(doing.substr(0, kShownBytes)) + ")"};
+    if (!ok()) return;
+    const std::string what = why + (" (" + std::string(doing.substr(0, kShownBytes)) + ")");
+    const bool is_for_client = work_ == Work::kQuestion && code == ErrorCode::kInternal;
+    failure_ = {code, is_for_client ? what : file_->path() + ": " + what};
+    if (code == ErrorCode::kDamaged) static_cast<void>(file_->OnDamage(failure_.message()));
   }
 
-  const std::string path_;
+  const std::shared_ptr<DatabaseFile> file_;
+  PageReads* reads_ = nullptr;
+  std::function<LogTime()> clock_ = [] { return LogTime{}; };
+  std::function<void()> on_zone_;
+  Work work_ = Work::kCalls;
+  bool has_written_ = false;  // in a migration
   sqlite3* handle_ = nullptr;
   std::map<std::string, sqlite3_stmt*, std::less<>> statements_;
   bool is_guarded_ = false;

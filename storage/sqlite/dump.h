@@ -7,13 +7,15 @@
 
 #include <bit>
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "paxos/codec/archive.h"
 #include "paxos/state_source.h"
-#include "storage/sqlite/connection.h"
+#include "storage/sqlite/own_rows.h"
 
 namespace paxos::storage::detail {
 
@@ -25,20 +27,31 @@ struct DumpPart {
 };
 
 inline constexpr const char* kDumpBegins = "-- quorate sqlite dump 1";
+// With the number of OwnRow::kLevel. It is a comment, which release 0.3 passes over.
+inline constexpr std::string_view kDumpedLevel = "-- level ";
 
-// The database at `path` as it is when this is made.
+// The database as it is when this is made.
 class SqliteDump final : public FrozenState {
  public:
-  explicit SqliteDump(std::string path) : database_(std::move(path)) {
-    database_.KeepWalAtClose();
+  using Take = std::function<Status(const DumpPart& part)>;
+
+  explicit SqliteDump(std::shared_ptr<DatabaseFile> file) : database_(std::move(file)) {
     database_.RunScript("BEGIN; SELECT count(*) FROM sqlite_schema");
   }
 
   Status WriteTo(const Sink& sink) override {
-    sink_ = &sink;
+    return ForEachPart([&sink](const DumpPart& part) { return WriteRecord(sink, Encode(part)); });
+  }
+
+  Status ForEachPart(Take take) {
+    take_ = std::move(take);
     Write({kDumpBegins});
     for (const int version : database_.Select<int>("PRAGMA user_version"))
       Write({"PRAGMA user_version = " + std::to_string(version)});
+    for (const int id : database_.Select<int>("PRAGMA application_id"))
+      if (id != 0) Write({"PRAGMA application_id = " + std::to_string(id)});
+    if (const auto level = ReadOwnRow<std::string>(database_, OwnRow::kLevel))
+      Write({std::string(kDumpedLevel) + *level});
     // A virtual table makes its own shadow tables, which hold its rows.
     for (const std::string& sql : Schema("list.type IN ('table', 'virtual')", "sql")) Write({sql});
     // SQLite also takes a table for a shadow that only has the name of one.
@@ -49,6 +62,7 @@ class SqliteDump final : public FrozenState {
     if (HasCounters()) WriteRows("sqlite_sequence");
     // After the rows, so that triggers do not fire.
     for (const std::string& sql : Schema("own.type != 'table'", "sql")) Write({sql});
+    WriteStatistics();
     database_.RunScript("COMMIT");
     return written_.ok() ? database_.failure() : written_;
   }
@@ -78,15 +92,36 @@ class SqliteDump final : public FrozenState {
            !database_.Select<int>("SELECT 1 FROM sqlite_sequence").empty();
   }
 
+  // Those of ANALYZE choose a statement's plan, and so the order in which it changes rows. Each
+  // server has other rows in quorate_note.
+  void WriteStatistics() {
+    const auto tables = database_.Select<std::string>(
+        "SELECT name FROM sqlite_schema WHERE name GLOB 'sqlite_stat[14]' ORDER BY name");
+    if (!tables.empty()) Write({"ANALYZE sqlite_schema"});
+    for (const std::string& table : tables) WriteRows(table, " WHERE tbl IS NOT 'quorate_note'");
+  }
+
+  // Empty if no statement can see it: a column may have any of these names.
+  std::string RowIdOf(const std::string& table) {
+    for (const char* name : {"_rowid_", "rowid", "oid"}) {
+      const auto found = database_.Select<int>(
+          "SELECT 1 FROM pragma_table_list(?1) WHERE NOT wr AND NOT EXISTS "
+          "(SELECT 1 FROM pragma_table_xinfo(?1) WHERE lower(name) = ?2)",
+          table, name);
+      if (!found.empty()) return name;
+    }
+    return "";
+  }
+
   void Write(const DumpPart& part) {
-    if (written_.ok() && database_.ok()) written_ = WriteRecord(*sink_, Encode(part));
+    if (written_.ok() && database_.ok()) written_ = take_(part);
   }
 
   // Row ids are kept, since statements may depend on them.
-  void WriteRows(const std::string& table) {
-    const bool has_rowid =
-        !database_.Select<int>("SELECT 1 FROM pragma_table_list(?) WHERE NOT wr", table).empty();
-    std::string columns = has_rowid ? ",_rowid_" : "";
+  void WriteRows(const std::string& table, const char* condition = "") {
+    const std::string rowid = RowIdOf(table);
+    const bool has_rowid = !rowid.empty();
+    std::string columns = has_rowid ? "," + rowid : "";
     std::string places = has_rowid ? ",?" : "";
     for (const std::string& name :
          database_.Select<std::string>("SELECT name FROM pragma_table_info(?)", table)) {
@@ -95,12 +130,13 @@ class SqliteDump final : public FrozenState {
     }
     if (!database_.ok() || !written_.ok()) return;
     columns.erase(0, 1);
-    const std::string order = has_rowid ? "_rowid_" : KeyOf(table);
+    const std::string order = has_rowid ? rowid : KeyOf(table);
     Write({"DELETE FROM " + Quoted(table)});
     DumpPart part{"INSERT INTO " + Quoted(table) + "(" + columns + ") VALUES (" + places.substr(1) +
                   ")"};
     database_.Step(
-        "SELECT " + columns + " FROM " + Quoted(table) + " ORDER BY " + order,
+        "SELECT " + columns + " FROM " + Quoted(table) + condition +
+            (order.empty() ? " NOT INDEXED" : " ORDER BY " + order),
         [](sqlite3_stmt* /*statement*/) { return SQLITE_OK; },
         [&](sqlite3_stmt* row) {
           AppendRow(row, part.rows);
@@ -128,14 +164,14 @@ class SqliteDump final : public FrozenState {
       if (type == SQLITE_FLOAT)
         EncodeTo(std::bit_cast<std::uint64_t>(sqlite3_column_double(row, column)), &out);
       if (type != SQLITE_TEXT && type != SQLITE_BLOB) continue;
-      const std::string_view bytes = SqliteConnection::BytesOf(row, column);
+      const std::string_view bytes = SqliteValues::BytesOf(row, column);
       EncodeTo(bytes.size(), &out);
       out += bytes;
     }
   }
 
   SqliteConnection database_;
-  const Sink* sink_ = nullptr;
+  Take take_;
   Status written_;
 };
 
@@ -160,7 +196,7 @@ inline int BindDumpedRow(sqlite3_stmt* statement, std::string_view& rows) {
     } else if (type == SQLITE_FLOAT) {
       code = sqlite3_bind_double(statement, place, std::bit_cast<double>(number));
     } else if (type == SQLITE_TEXT) {
-      code = SqliteConnection::BindText(statement, place, bytes);
+      code = SqliteValues::BindText(statement, place, bytes);
     } else if (type == SQLITE_BLOB) {
       code = sqlite3_bind_blob64(statement, place, bytes.data(), size, SQLITE_STATIC);
     } else {
@@ -170,28 +206,44 @@ inline int BindDumpedRow(sqlite3_stmt* statement, std::string_view& rows) {
   return code;
 }
 
-// Into an empty database with an open transaction, which is open again afterwards.
-inline Status LoadDump(StateSource& dump, SqliteConnection& database) {
-  // One sync at the end would keep the disk busy for long, and the log waiting.
-  constexpr std::uint64_t kBytesPerSync = 8 * 1024 * 1024;
-  const Result<std::string> first = dump.ReadRecord();
-  if (!first || *first != Encode(DumpPart{kDumpBegins}))
-    return {ErrorCode::kForeign, "it was not written by a machine on SQLite"};
-  for (std::uint64_t synced_at = dump.remaining(); dump.remaining() > 0 && database.ok();) {
-    const Result<std::string> record = dump.ReadRecord();
-    const Result<DumpPart> part = record ? Decode<DumpPart>(*record) : record.error();
-    if (!part) return part.error();
-    if (part->rows.empty()) database.RunScript(part->sql);
-    for (std::string_view rows = part->rows; !rows.empty() && database.ok();) {
-      database.Step(
-          part->sql, [&](sqlite3_stmt* statement) { return BindDumpedRow(statement, rows); },
+// Into a database with only the library's table. Its transaction is open, also afterwards.
+class DumpLoader {
+ public:
+  explicit DumpLoader(SqliteConnection& database) : database_(database) {}
+
+  Status Load(StateSource& dump) {
+    const Result<std::string> first = dump.ReadRecord();
+    if (!first || *first != Encode(DumpPart{kDumpBegins}))
+      return {ErrorCode::kForeign, "it was not written by a machine on SQLite"};
+    Status status = database_.failure();
+    while (dump.remaining() > 0 && status.ok()) {
+      const Result<std::string> record = dump.ReadRecord();
+      const Result<DumpPart> part = record ? Decode<DumpPart>(*record) : record.error();
+      status = part ? Take(*part) : part.error();
+    }
+    return status;
+  }
+
+  Status Take(const DumpPart& part) {
+    // One sync at the end would keep the disk busy for long, and the log waiting.
+    constexpr std::size_t kBytesPerSync = 8 * 1024 * 1024;
+    if (part.sql.starts_with(kDumpedLevel))
+      WriteOwnRow(database_, OwnRow::kLevel, part.sql.substr(kDumpedLevel.size()));
+    if (part.rows.empty()) database_.RunScript(part.sql);
+    for (std::string_view rows = part.rows; !rows.empty() && database_.ok();) {
+      database_.Step(
+          part.sql, [&](sqlite3_stmt* statement) { return BindDumpedRow(statement, rows); },
           [](sqlite3_stmt* /*row*/) { return true; });
     }
-    if (synced_at - dump.remaining() < kBytesPerSync) continue;
-    synced_at = dump.remaining();
-    static_cast<void>(database.CommitAndBegin());
+    unsynced_bytes_ += part.rows.size();
+    if (unsynced_bytes_ < kBytesPerSync) return database_.failure();
+    unsynced_bytes_ = 0;
+    return database_.CommitAndBegin();
   }
-  return database.failure();
-}
+
+ private:
+  SqliteConnection& database_;
+  std::size_t unsynced_bytes_ = 0;
+};
 
 }  // namespace paxos::storage::detail

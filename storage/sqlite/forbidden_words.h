@@ -31,6 +31,35 @@ inline std::string WordsOfSql(std::string_view sql) {
   return words.back() == ' ' ? words : words + ' ';
 }
 
+// All that SQLite reads of it: words in lower case, signs, and what is quoted, each with a space
+// after it. Comments and semicolons are left out.
+inline std::string TokensOfSql(std::string_view sql) {
+  const auto is_of_word = [](char each) { return WordsOfSql({&each, 1}) != " "; };
+  const auto through = [&sql](std::string_view closes, std::size_t from) {
+    return std::min(sql.find(closes, from), sql.size() - closes.size()) + closes.size();
+  };
+  std::string tokens;
+  for (std::size_t length = 1; !sql.empty(); sql.remove_prefix(std::exchange(length, 1))) {
+    if (sql.starts_with("--") || sql.starts_with("/*")) {
+      length = through(sql[0] == '-' ? "\n" : "*/", 2);
+    } else if (is_of_word(sql[0])) {
+      while (length < sql.size() && is_of_word(sql[length])) ++length;
+      tokens += WordsOfSql(sql.substr(0, length)).substr(1);
+    } else if (sql.find_first_not_of(" \t\r\n\f;") == 0) {
+      if (sql.substr(0, 1).find_first_of("'\"`[") == 0)
+        length = through(sql[0] == '[' ? "]" : sql.substr(0, 1), 1);
+      tokens.append(sql.substr(0, length)) += ' ';
+    }
+  }
+  return tokens;
+}
+
+// As a modifier of a date or a time.
+inline bool NamesTimeZone(std::string_view sql) {
+  return sql.find("'localtime')") != std::string_view::npos ||
+         sql.find("'utc')") != std::string_view::npos;
+}
+
 // Null if nothing is wrong with these statements.
 inline const char* WhyForbidden(std::string_view sql) {
   const auto says = [words = WordsOfSql(sql)](std::initializer_list<const char*> phrases) {

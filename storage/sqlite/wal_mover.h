@@ -3,7 +3,7 @@
 // the node's thread.
 //
 // A WAL begins anew only if it has been moved whole before a transaction begins. So once it is
-// long, the committing connection moves the rest itself, which is the last commit.
+// long, the committing thread moves the rest itself, which is the last commit.
 //
 // Nobody else may move them. Before 3.51.3, SQLite loses a commit that begins the WAL anew while
 // another connection starts a move. Here a move starts only on a WAL that cannot begin anew.
@@ -12,20 +12,17 @@
 #include <algorithm>
 #include <chrono>
 #include <future>
-#include <optional>
-#include <string>
 #include <system_error>
 #include <utility>
 
-#include "storage/sqlite/connection.h"
+#include "storage/sqlite/own_rows.h"
 
 namespace paxos::storage::detail {
 
 // Destroy it before the connection, and before the files are removed. That waits for its thread.
 class WalMover {
  public:
-  WalMover(SqliteConnection& database, std::string path)
-      : database_(database), path_(std::move(path)) {
+  explicit WalMover(SqliteConnection& database) : database_(database) {
     sqlite3_wal_hook(
         database_.handle(),
         [](void* self, sqlite3* /*handle*/, const char* /*name*/, int pages) {
@@ -33,13 +30,17 @@ class WalMover {
         },
         this);
   }
-  ~WalMover() {
-    sqlite3_wal_hook(database_.handle(), nullptr, nullptr);
-    if (move_.valid() && move_.get().value_or(Moved{}).code != SQLITE_OK)
-      database_.KeepWalAtClose();
-  }
+  ~WalMover() { sqlite3_wal_hook(database_.handle(), nullptr, nullptr); }
   WalMover(const WalMover&) = delete;
   WalMover& operator=(const WalMover&) = delete;
+
+  void MoveAtNextCommit() { is_move_asked_for_ = true; }
+  // Before a close. After a failed sync, only a new start writes all pages of the WAL again.
+  [[nodiscard]] bool Finish() {
+    if (move_.valid() && move_.get().code != SQLITE_OK) return false;
+    const Moved last = Move();
+    return last.code == SQLITE_OK && last.is_all;
+  }
 
  private:
   static constexpr int kPagesWorthMoving = 500;
@@ -48,6 +49,7 @@ class WalMover {
   struct Moved {
     int code = SQLITE_OK;
     int pages = 0;  // of the WAL, that are in the file
+    bool is_all = false;
   };
 
   // A move that has failed fails this commit. A later one would not write all of its pages again.
@@ -56,11 +58,11 @@ class WalMover {
     if (move_.valid()) {
       const bool is_done = move_.wait_for(std::chrono::seconds{}) == std::future_status::ready;
       if (!is_done && pages >= before && !IsOutrun()) return SQLITE_OK;
-      const std::optional<Moved> moved = move_.get();
-      if (const int code = moved ? Note(*moved) : MoveHere(); code != SQLITE_OK) return code;
+      if (const int code = Note(move_.get()); code != SQLITE_OK) return code;
     }
     if (pages < before) moved_ = held_ = 0;
-    if (pages - moved_ < kPagesWorthMoving) return SQLITE_OK;
+    if (!std::exchange(is_move_asked_for_, false) && pages - moved_ < kPagesWorthMoving)
+      return SQLITE_OK;
     const bool is_little_left = before - moved_ < kPagesWorthMoving;
     return (pages >= kLongPages && is_little_left) || IsOutrun() ? MoveHere() : MoveElsewhere();
   }
@@ -70,29 +72,41 @@ class WalMover {
 
   int MoveHere() {
     wanted_ = pages_;
-    return Note(Move(database_));
+    return Note(Move());
   }
 
   int MoveElsewhere() {
     wanted_ = pages_;
     try {
-      move_ = std::async(std::launch::async, [this] {
-        SqliteConnection own(path_);
-        own.KeepWalAtClose();
-        own.RunScript("PRAGMA synchronous = FULL; SELECT count(*) FROM sqlite_schema");
-        return own.ok() ? std::optional(Move(own)) : std::nullopt;
-      });
+      move_ = std::async(std::launch::async, [this] { return Move(); });
       return SQLITE_OK;
     } catch (const std::system_error&) {
       return MoveHere();
     }
   }
 
-  static Moved Move(const SqliteConnection& database) {
+  // [K4] The reader keeps later commits from being moved, and the WAL from beginning anew. If the
+  // file cannot be opened once more, the pages wait for the next commit.
+  [[nodiscard]] Moved Move() const {
+    const std::string& path = database_.file()->path();
+    SqliteConnection reader(database_.file());
+    SqliteConnection writer(database_.file());
+    writer.RunScript("PRAGMA synchronous = FULL; SELECT count(*) FROM sqlite_schema");
+    reader.RunScript("BEGIN");
+    const auto commits = ReadOwnRow<std::uint64_t>(reader, OwnRow::kCommits).value_or(0);
+    const int fd = database_.file()->Descriptor();
+    if (!reader.ok() || !writer.ok() || fd < 0) return {};
+    if (!reader.has_read_wal()) return {.is_all = true};
+    if (!WriteWalMove(path, {commits, true})) return {SQLITE_IOERR};
+    int all = 0;
     int pages = 0;
-    const int code = sqlite3_wal_checkpoint_v2(database.handle(), nullptr,
-                                               SQLITE_CHECKPOINT_PASSIVE, nullptr, &pages);
-    return {code == SQLITE_BUSY ? SQLITE_OK : code, std::max(pages, 0)};
+    const int code = sqlite3_wal_checkpoint_v2(writer.handle(), nullptr, SQLITE_CHECKPOINT_PASSIVE,
+                                               &all, &pages);
+    if (code == SQLITE_BUSY) return {};
+    writer.Check(code, "move the WAL");
+    if (code != SQLITE_OK) return {code};
+    if (fdatasync(fd) != 0 || !WriteWalMove(path, {commits, false})) return {SQLITE_IOERR};
+    return {SQLITE_OK, std::max(pages, 0), pages == all};
   }
 
   int Note(const Moved& moved) {
@@ -102,13 +116,13 @@ class WalMover {
   }
 
   SqliteConnection& database_;
-  const std::string path_;
+  bool is_move_asked_for_ = false;
   // Lengths of the WAL.
   int pages_ = 0;
   int wanted_ = 0;  // when the last move began
   int moved_ = 0;
   int held_ = 0;  // when a reader, such as a snapshot, last stopped a move
-  std::future<std::optional<Moved>> move_;  // none: the file could not be opened once more
+  std::future<Moved> move_;
 };
 
 }  // namespace paxos::storage::detail

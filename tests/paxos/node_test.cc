@@ -246,6 +246,16 @@ TEST_F(NodeTest, H1_ASnapshotThatWasReplacedButNotLoadedIsLoadedAgainWithoutItsS
   EXPECT_FALSE(node_->replica().IsHealing());
 }
 
+TEST_F(NodeTest, H1_AWholeLogTakesThePlaceOfADamagedSnapshot) {
+  world_.heals = true;
+  world_.recovered =
+      DurableState{.chosen_prefix = S(1), .snapshot = Describe({.mark = S(1)}, "state")};
+  world_.stored = {{S(1), v}};
+  ASSERT_TRUE(Start().ok());
+  EXPECT_EQ(node_->status().applied, S(1));
+  EXPECT_TRUE(node_->damage().is_open && !node_->damage().is_fetched);
+}
+
 TEST_F(NodeTest, ALostRoleIsToldBeforeTheOutcomesThatFollow) {
   options_.alpha = 1;
   ASSERT_TRUE(Start().ok());

@@ -66,7 +66,7 @@ class DiskCluster:
         self.to = ",".join(each.client_address for each in self.servers)
         self.rows = rows
         self.patience_s = patience_s
-        self._acknowledged = {"counted": 0, "counted_digest": 0}
+        self.acknowledged = {"counted": 0, "counted_digest": 0}
         self._load: "subprocess.Popen[str] | None" = None
 
     def wait_until(self, condition: Callable[[], T | None], what: str) -> T:
@@ -115,15 +115,15 @@ class DiskCluster:
         period: Json = json.loads(line)
         if period["errors"]:
             raise RuntimeError(f"{period['errors']} operations of the load have failed")
-        for key in self._acknowledged:
-            self._acknowledged[key] = (self._acknowledged[key] + period.pop(key)) % 2**64
+        for key in self.acknowledged:
+            self.acknowledged[key] = (self.acknowledged[key] + period.pop(key)) % 2**64
         return period
 
     def check_rows(self) -> None:
         """All servers have the same rows, and each row was counted as often as clients were told."""
         sums = {each.name: json.loads(run([PROGRAM, "sum", each.place, str(self.rows)]))
                 for each in self.servers}
-        expected = {**sums["a"], "rows": self.rows, **self._acknowledged}
+        expected = {**sums["a"], "rows": self.rows, **self.acknowledged}
         if any(each != expected for each in sums.values()):
             raise RuntimeError(f"the servers have {sums}, and should have {expected}")
 

@@ -44,6 +44,13 @@ class FailingDatabaseWrites {
   }
 };
 
+void RunAsAnotherProgram(const std::string& path, const std::string& sql) {
+  sqlite3* database = nullptr;
+  sqlite3_open(path.c_str(), &database);
+  EXPECT_EQ(sqlite3_exec(database, sql.c_str(), nullptr, nullptr, nullptr), SQLITE_OK);
+  sqlite3_close(database);
+}
+
 class SqliteStateTest : public testing::Test {
  protected:
   std::unique_ptr<SqliteState> Open(const std::string& name) {
@@ -327,8 +334,137 @@ TEST_F(SqliteStateTest, MistakesInStatementsAreNamedAndCommitNothing) {
 
 TEST_F(SqliteStateTest, RefusesADatabaseThatNoServerHasMade) {
   std::filesystem::create_directory(folder_ / "a");
-  detail::SqliteConnection(folder_ / "a/state-1.db").RunScript("CREATE TABLE other(a)");
+  RunAsAnotherProgram(folder_ / "a/state-1.db", "CREATE TABLE other(a)");
   EXPECT_EQ(SqliteState(kSchema).Open(folder_ / "a").code(), ErrorCode::kForeign);
+}
+
+TEST_F(SqliteStateTest, RefusesOtherConstantsSignsAndSettings) {
+  const std::string schema = "CREATE TABLE t(a DEFAULT 'new' CHECK (a > 0))";
+  ASSERT_EQ(SqliteState(schema).Open(folder_ / ""), Status::Ok());
+  EXPECT_EQ(SqliteState(schema, "PRAGMA cache_size = 9").Open(folder_ / ""), Status::Ok());
+  EXPECT_EQ(SqliteState(schema, "PRAGMA foreign_keys = ON").Open(folder_ / "").code(),
+            ErrorCode::kForeign);
+  for (const char* other : {"CREATE TABLE t(a DEFAULT 'New' CHECK (a > 0))",
+                            "CREATE TABLE t(a DEFAULT 'new' CHECK (a < 0))"})
+    EXPECT_EQ(SqliteState(other).Open(folder_ / "").code(), ErrorCode::kForeign);
+}
+
+TEST_F(SqliteStateTest, ASnapshotHasTheHeaderTheStatisticsAndHiddenRowIds) {
+  const auto from = Open("a");
+  const auto to = Open("b");
+  Fill(*from);
+  for (const char* sql : {"PRAGMA application_id = 9", "ANALYZE", "CREATE TABLE hiding(_rowid_)",
+                          "INSERT INTO hiding(oid, _rowid_) VALUES (5, 6)"})
+    EXPECT_TRUE(from->Run(sql));
+  const std::string snapshot = SnapshotOf(*from);
+  StateSource source(snapshot);
+  ASSERT_EQ(RestoreInto(*to, source), Status::Ok());
+  EXPECT_TRUE(SnapshotOf(*to) == snapshot);
+  EXPECT_EQ(to->SelectOne<int>("PRAGMA application_id"), 9);
+  EXPECT_EQ(Count(*to, "sqlite_stat1 WHERE idx = 'by_value'"), 1);
+  EXPECT_EQ(Count(*to, "hiding WHERE oid = 5 AND _rowid_ = 6"), 1);
+}
+
+TEST_F(SqliteStateTest, NowIsTheTimeOfTheLogOutsideQuestions) {
+  SqliteState state("CREATE TABLE t(at DEFAULT (datetime('now')))");
+  int warnings = 0;
+  state.PointOutMistakesTo([&](const std::string& /*line*/) { ++warnings; });
+  ASSERT_EQ(state.Open(folder_ / ""), Status::Ok());
+  state.OnNextCommand(LogTime{std::chrono::seconds{61}}, 1);
+  EXPECT_EQ(state.SelectOne<std::string>("INSERT INTO t DEFAULT VALUES RETURNING at"),
+            "1970-01-01 00:01:01");
+  EXPECT_EQ(state.SelectOne<int>("SELECT strftime('%s', ?)", "now"), 61);
+  state.Run("SELECT date(0, 'unixepoch', 'localtime')");
+  EXPECT_EQ(warnings, 2);
+  state.BeginQuestion();
+  EXPECT_GT(state.SelectOne<int>("SELECT strftime('%Y')"), 2000);
+}
+
+TEST_F(SqliteStateTest, K3_NoQuestionChangesAnythingOrIsAFailure) {
+  const auto state = Open("a");
+  Fill(*state);
+  state->Run("INSERT INTO docs(rowid, body) VALUES (77, 'stale')");
+  const std::string before = SnapshotOf(*state);
+  for (const char* sql :
+       {"SELECT typo FROM plain", "DELETE FROM plain RETURNING 1", "COMMIT", "ROLLBACK",
+        "SAVEPOINT a", "PRAGMA user_version = 5", "PRAGMA max_page_count = 1", "PRAGMA optimize",
+        "SELECT ?", "SELECT 1; SELECT 2", "SELECT 1; SELECT 2",
+        "SELECT body FROM docs WHERE docs MATCH 'stale'"}) {
+    state->BeginQuestion();
+    EXPECT_TRUE(state->Select<int>(sql).empty());
+    EXPECT_EQ(state->EndQuestion().code(), ErrorCode::kInternal) << sql;
+    ASSERT_EQ(state->failure(), Status::Ok());
+  }
+  EXPECT_FALSE(state->Run("SELECT body FROM docs WHERE docs MATCH 'stale'"));
+  EXPECT_TRUE(SnapshotOf(*state) == before);
+}
+
+TEST_F(SqliteStateTest, BindsBlobsAndNullAndTakesACommentAfterTheSemicolon) {
+  const auto state = Open("a");
+  const std::vector<unsigned char> bytes{0, 255};
+  EXPECT_EQ(state->SelectOne<std::string>("SELECT quote(?) || quote(?) || quote(?); -- three",
+                                          bytes, SqliteBlob{}, std::nullopt),
+            "X'00FF'X''NULL");
+  EXPECT_EQ(state->SelectOne<std::vector<unsigned char>>("SELECT x'00ff'; /* one */"), bytes);
+}
+
+// Level 2 rebuilds a table that another refers to.
+struct Rebuilding : SqliteState {
+  explicit Rebuilding(std::string copy = "INSERT INTO next SELECT id, name FROM parents")
+      : SqliteState(
+            "CREATE TABLE parents(id INTEGER PRIMARY KEY, name); INSERT INTO parents VALUES (1, "
+            "'a');"
+            "CREATE TABLE children(parent REFERENCES parents ON DELETE CASCADE);"
+            "INSERT INTO children VALUES (1)",
+            "PRAGMA foreign_keys = ON"),
+        copying(std::move(copy)) {}
+  void OnNewLevel(std::uint32_t level) override {
+    levels.push_back(level);
+    if (level != 2) return;
+    Run("CREATE TABLE next(id INTEGER PRIMARY KEY, name NOT NULL)");
+    Run(copying);
+    Run("DROP TABLE parents");
+    Run("ALTER TABLE next RENAME TO parents");
+  }
+  std::string copying;
+  std::vector<std::uint32_t> levels;
+};
+
+TEST_F(SqliteStateTest, AMigrationRunsOnceForEachLevelAndKeepsChildRows) {
+  Rebuilding state;
+  ASSERT_EQ(state.Open(folder_ / ""), Status::Ok());
+  state.OnNextCommand({}, 3);
+  EXPECT_EQ(Count(state, "children"), 1);
+  EXPECT_FALSE(state.Run("INSERT INTO children VALUES (2)"));
+  const std::string snapshot = SnapshotOf(state);
+  StateSource source(snapshot);
+  ASSERT_EQ(RestoreInto(state, source), Status::Ok());
+  state.OnNextCommand({}, 4);
+  EXPECT_EQ(state.levels, (std::vector<std::uint32_t>{2, 3, 4}));
+}
+
+TEST_F(SqliteStateTest, AMigrationThatLosesRowsIsNeverCommitted) {
+  for (const auto& [copy, words] :
+       {std::pair("INSERT INTO next SELECT id, NULL FROM parents", "NOT NULL"),
+        {"INSERT INTO next SELECT 2, name FROM parents", "no parent"}}) {
+    Rebuilding state(copy);
+    ASSERT_EQ(state.Open(folder_ / ""), Status::Ok());
+    EXPECT_EQ(Count(state, "parents WHERE id = 1"), 1);
+    state.OnNextCommand({}, 2);
+    EXPECT_NE(state.Commit().message().find(words), std::string::npos) << state.failure().message();
+  }
+}
+
+TEST_F(SqliteStateTest, ShrinksItsFileAndKeepsRowIds) {
+  auto state = Open("a");
+  state->Run("INSERT INTO audit(rowid, name) VALUES (1, zeroblob(1000000)), (9, zeroblob(9000))");
+  ASSERT_EQ(state->Commit(), Status::Ok());
+  state->Run("DELETE FROM audit WHERE rowid = 1");
+  state->ShrinkDatabase(1000);
+  ASSERT_EQ(state->Commit(), Status::Ok());
+  state.reset();
+  EXPECT_LT(std::filesystem::file_size(folder_ / "a/state-1.db"), 200'000U);
+  EXPECT_EQ(Count(*Open("a"), "audit WHERE rowid = 9 AND name = zeroblob(9000)"), 1);
 }
 
 }  // namespace paxos::storage::sqlite_state_test

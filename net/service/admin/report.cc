@@ -73,6 +73,7 @@ Instant OperatorReport::OnTurn(Instant now) {
   if (sessions_.node().failed()) return kNever;
   TellLeader();
   TellOfRepair();
+  TellOfDoubt();
   if (replica().is_removed()) return kNever;
   TellOfFillingLog();
   TellMembers();
@@ -110,10 +111,25 @@ void OperatorReport::TellOfRepair() {
   if (told.is_fetched && !damage.is_fetched)
     log_(Severity::kInfo, "the peers have sent what was lost, and this server takes part again");
   was_snapshot_damaged_ = was_snapshot_damaged_ || compaction.is_newest_damaged();
-  if (damage.is_open) return;
+  if (damage.is_open || !told.is_open) return;
   const char* const what = std::exchange(was_snapshot_damaged_, false) ? "the one" : "the entries";
   log_(Severity::kWarning, "the snapshot of slot " + ShortText(compaction.newest().mark) +
                                " has replaced " + what + " that could not be read; check the disk");
+}
+
+// [N2]
+void OperatorReport::TellOfDoubt() {
+  const bool is_in_doubt = replica().IsInDoubt();
+  if (std::exchange(told_doubt_, is_in_doubt) == is_in_doubt) return;
+  const bool is_alone = replica().configurations().everyone().voters().size() == 1;
+  if (is_in_doubt) {
+    log_(Severity::kWarning,
+         std::string("the log ended in a bad record, after a loss of power or by damage. ") +
+             (is_alone ? "If it was damage, the last commands are lost: no other server has a copy"
+                       : "This server does not vote until all others have answered it"));
+  } else if (!is_alone) {
+    log_(Severity::kInfo, "all other servers have answered, and this server votes again");
+  }
 }
 
 void OperatorReport::TellOfFillingLog() {

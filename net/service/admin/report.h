@@ -31,6 +31,7 @@ class OperatorReport final : private net::TurnHandler {
   Instant OnTurn(Instant now) override;
   void TellLeader();
   void TellOfRepair();
+  void TellOfDoubt();
   void TellOfFillingLog();
   void TellMembers();
   Instant TellCatchingUp(Instant now);
@@ -48,6 +49,7 @@ class OperatorReport final : private net::TurnHandler {
   std::optional<NodeId> told_leader_{};
   bool told_leading_ = false;
   DamageStatus told_damage_;
+  bool told_doubt_ = false;
   bool was_snapshot_damaged_ = false;
   std::optional<Configuration> told_members_;
 

@@ -36,6 +36,7 @@ class Replayer final : private Storage, private Transport, private NodeEvents {
   Result<DurableState> Recover() override {
     Result<DurableState> durable = disk_.Recover();
     if (!durable.has_value()) return durable;
+    found_.is_in_doubt = disk_.IsInDoubt();
     found_.snapshot = durable->snapshot;
     found_.forgotten = durable->forgotten;
     found_.log_bytes = durable->log_bytes;

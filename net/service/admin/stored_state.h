@@ -42,6 +42,7 @@ struct StoredState {
   std::optional<Configuration> members{};  // there; none without the genesis
   bool is_removed = false;
   std::string bytes{};
+  bool is_in_doubt = false;  // [N2]
 };
 
 // Makes the checks and the replay of a start, into `machine`, without changing the directory.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "net/service/admin.h"
+#include "net/service/parts/history.h"
 #include "net/service/parts/inquiries.h"
 #include "net/service/parts/names.h"
 #include "net/service/parts/server.h"
@@ -75,6 +76,15 @@ bool IsSetupFor(const Setup& setup, const Joining& joining, const MemberInfo& se
 Status detail::CheckGiven(const ServiceOptions& options) {
   if (!options.directory.empty()) return Status::Ok();
   return {ErrorCode::kInvalidArgument, "ServiceOptions::directory must name the data directory"};
+}
+
+// A Join that is repeated has been checked, and the cluster may need this server to answer.
+Status detail::CheckFirstState(const ServiceOptions& options, const Joining& joining,
+                               ServiceMachine& machine) {
+  const std::uint32_t own = FirstStateOf(machine);
+  if (own == 0 || ReadSetup(options.directory)) return Status::Ok();
+  return FetchAndCompareFirstState({.servers = joining.servers, .tls = options.tls}, own)
+      .Annotate("asking the cluster for its schema");
 }
 
 Result<Setup> detail::PrepareToFound(const ServiceOptions& options, const Founding& founding) {

@@ -3,6 +3,7 @@
 
 #include "net/service/options.h"
 #include "net/service/parts/setup.h"
+#include "paxos/session/service_machine.h"
 
 namespace paxos::service {
 
@@ -14,6 +15,9 @@ Result<Setup> PrepareToJoin(const ServiceOptions& options, const Joining& joinin
 
 namespace detail {
 Status CheckGiven(const ServiceOptions& options);
+// kForeign: the cluster has begun with another database than `machine` would.
+Status CheckFirstState(const ServiceOptions& options, const Joining& joining,
+                       ServiceMachine& machine);
 // The checks before a founder's directory is made.
 Result<Setup> PrepareToFound(const ServiceOptions& options, const Founding& founding);
 }  // namespace detail

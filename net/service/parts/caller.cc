@@ -113,6 +113,11 @@ CallId Caller::Ask(const ReadEmitted& read, std::optional<Duration> limit,
               std::move(on_end));
 }
 
+CallId Caller::AskForFirstState(Callback<std::string> on_end) {
+  return Send(Encode(AnyInquiry{FirstStateInquiry{}}), Kind::kQuestion, options_.timeout,
+              std::move(on_end));
+}
+
 CallId Caller::Send(std::string inquiry, Kind kind, Duration limit, Callback<std::string> on_end) {
   if (is_closed_) {
     on_end(WithEffectOf(kind, ClientIsClosed()));

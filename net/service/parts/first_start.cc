@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/service/parts/inquiries.h"
+
 namespace paxos::service {
 namespace {
 
@@ -57,10 +59,16 @@ void FirstStart::OnAnswer(Founder& founder, const Result<MembersReport>& report)
                        "its votes. Delete the directory, and Join in place of " +
                        self_.name});
   }
-  founder.has_answered = report && report->members.node == founder.member.node;
-  founder.trouble = " (" + (report ? "another server answers" : founder.caller->trouble()) + ")";
-  if (!founder.has_answered) return Ask(founder);
-  if (std::ranges::all_of(founders_, &Founder::has_answered)) Decide(Status::Ok());
+  if (!report || report->members.node != founder.member.node) {
+    founder.trouble = " (" + (report ? "another server answers" : founder.caller->trouble()) + ")";
+    return Ask(founder);
+  }
+  detail::CompareFirstState(*founder.caller, first_state_, [this, &founder](const Status& same) {
+    founder.has_answered = same.ok();
+    founder.trouble = " (" + same.message() + ")";
+    if (!founder.has_answered) return Ask(founder);
+    if (std::ranges::all_of(founders_, &Founder::has_answered)) Decide(Status::Ok());
+  });
 }
 
 // Not within the turn of a Caller, which could not be destroyed there.

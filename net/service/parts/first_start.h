@@ -22,6 +22,8 @@ class FirstStart {
   static Result<std::unique_ptr<FirstStart>> Begin(net::Runtime& runtime, const Setup& setup,
                                                    const std::string& tls, OnVerdict on_verdict);
 
+  // It also waits for founders with another DiskState::FirstStateDigest. Before the loop runs.
+  void ExpectFirstState(std::uint32_t digest) { first_state_ = digest; }
   // Whom it waits for, in words.
   [[nodiscard]] std::string WhyItWaits() const;
 
@@ -40,6 +42,7 @@ class FirstStart {
 
   const MemberInfo self_;
   const OnVerdict on_verdict_;
+  std::uint32_t first_state_ = 0;
   std::list<Founder> founders_;
   net::Timer verdict_;
 };

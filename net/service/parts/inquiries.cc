@@ -15,6 +15,22 @@ Result<T> Decoded(const Result<std::string>& answer) {
   return answer ? Decode<T>(*answer) : answer.error();
 }
 
+template <class Outcome, class Ask>
+Outcome AskAndWait(const ClientOptions& options, const Ask& ask) {
+  net::Runtime runtime;
+  const auto caller = Caller::Make(runtime, options);
+  if (!caller) return caller.error();
+  Outcome outcome = Status(ErrorCode::kTimeout, "the cluster does not answer");
+  runtime.Post([&] {
+    ask(**caller, [&](Outcome answer) {
+      outcome = std::move(answer);
+      runtime.Stop();
+    });
+  });
+  runtime.Run();
+  return outcome;
+}
+
 }  // namespace
 
 void AskLocal(Caller& caller, const LocalInquiry& inquiry, Callback<LocalAnswer> on_end) {
@@ -92,18 +108,27 @@ void AchieveFor(Caller& caller, const std::string& name, MemberRole preferred,
 }
 
 Result<MembersReport> FetchMembers(const ClientOptions& options, const MembersInquiry& inquiry) {
-  net::Runtime runtime;
-  const auto caller = Caller::Make(runtime, options);
-  if (!caller) return caller.error();
-  Result<MembersReport> report = Status(ErrorCode::kTimeout, "the cluster does not answer");
-  runtime.Post([&] {
-    AskForMembers(**caller, inquiry, [&](Result<MembersReport> answer) {
-      report = std::move(answer);
-      runtime.Stop();
-    });
+  return AskAndWait<Result<MembersReport>>(
+      options, [&](Caller& caller, auto on_end) { AskForMembers(caller, inquiry, on_end); });
+}
+
+void detail::CompareFirstState(Caller& caller, std::uint32_t own,
+                               std::function<void(Status)> on_end) {
+  if (own == 0) return on_end(Status::Ok());
+  caller.AskForFirstState([own, on_end = std::move(on_end)](const Result<std::string>& answer) {
+    const Result<std::uint32_t> theirs = Decoded<std::uint32_t>(answer);
+    if (!theirs && theirs.error().reason() != ErrorReason::kOldServers)
+      return on_end(theirs.error());
+    if (theirs.value_or(0) == 0 || *theirs == own) return on_end(Status::Ok());
+    on_end(
+        {ErrorCode::kForeign,
+         "it has another schema or other settings than this program, so their rows would differ"});
   });
-  runtime.Run();
-  return report;
+}
+
+Status detail::FetchAndCompareFirstState(const ClientOptions& options, std::uint32_t own) {
+  return AskAndWait<Status>(
+      options, [own](Caller& caller, auto on_end) { CompareFirstState(caller, own, on_end); });
 }
 
 }  // namespace paxos::service

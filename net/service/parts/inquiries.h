@@ -25,4 +25,10 @@ void AchieveFor(Caller& caller, const std::string& name, MemberRole preferred,
 // Waits on this thread for one answer of the cluster.
 Result<MembersReport> FetchMembers(const ClientOptions& options, const MembersInquiry& inquiry);
 
+namespace detail {
+// kForeign if the server has another DiskState::FirstStateDigest. Those of 0.3 tell none, and pass.
+void CompareFirstState(Caller& caller, std::uint32_t own, std::function<void(Status)> on_end);
+Status FetchAndCompareFirstState(const ClientOptions& options, std::uint32_t own);
+}  // namespace detail
+
 }  // namespace paxos::service

@@ -71,12 +71,17 @@ struct LocalInquiry {
   friend PAXOS_SERIALIZE(LocalInquiry, question, max_age);
 };
 
+// Answered by the DiskState::FirstStateDigest of the server that is asked.
+struct FirstStateInquiry {
+  friend PAXOS_SERIALIZE(FirstStateInquiry);
+};
+
 // A Question is for ServiceMachine::Answer.
 using Inquiry = std::variant<Question, StatusInquiry, MembersInquiry, MemberChange, HandOverInquiry,
                              LocalInquiry>;
 // What a server takes. Inquiry stays as it was released, and has the same bytes.
 using AnyInquiry = std::variant<Question, StatusInquiry, MembersInquiry, MemberChange,
-                                HandOverInquiry, LocalInquiry, ReadEmitted>;
+                                HandOverInquiry, LocalInquiry, ReadEmitted, FirstStateInquiry>;
 
 // How a connection begins, for the side that says `ours`. A client with cluster 0 takes any.
 net::Greeting GreetingOf(const net::Hello& ours);

@@ -91,7 +91,7 @@ std::uint32_t detail::LevelOf(const ServiceOptions& options, const ServiceMachin
                                        : options.machine_level;
 }
 
-Status detail::OpenDatabase(ServiceMachine& machine, const std::string& directory) {
+Status detail::OpenDatabase(ServiceMachine& machine, const std::string& directory, const Log& log) {
   DiskState* const database = machine.disk_state();
   if (database == nullptr) return Status::Ok();
   const std::string folder = directory + "/machine";
@@ -100,7 +100,9 @@ Status detail::OpenDatabase(ServiceMachine& machine, const std::string& director
   if (!is_there) return is_there.error();
   Status opened = *is_there ? Status::Ok() : files.CreateDirectory(folder);
   if (opened.ok()) opened = files.SyncDirectory(directory);
-  if (opened.ok()) opened = database->Open(folder);
+  if (opened.ok())
+    opened = log ? database->OpenToServe(folder, std::bind_front(log, Severity::kWarning))
+                 : database->Open(folder);
   return opened.Annotate("open the state machine's database");
 }
 
@@ -140,7 +142,8 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   const ShellOptions shell = ShellOptionsOf(options, setup, *tls, on_end);
   auto disk = Shell::OpenDisk(runtime, shell);
   if (!disk) return disk.error();
-  if (Status s = detail::OpenDatabase(machine, options.directory); !s.ok()) return s;
+  (*disk)->KeepFile("service");
+  if (Status s = detail::OpenDatabase(machine, options.directory, options.log); !s.ok()) return s;
   if (DiskState* database = machine.disk_state();
       database && database->ReadNote().value_or("?").empty())
     options.log(Severity::kInfo, "the database is new or has no checkpoint: the log will fill it");
@@ -157,6 +160,9 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
                                    ShortText(shell.transport.listen) + ", and for clients at " +
                                    ShortText(clients));
   WarnIfLeftBehind(options, setup.self, server->node().replica().KnownMembers());
+  if (const Duration pause = options.storage.check_interval;
+      machine.disk_state() != nullptr && pause > Duration{})
+    server->database_watch_.emplace(runtime, *machine.disk_state(), *server->disk_, pause);
   server->on_lead_ = options.on_lead;
   server->on_members_ = options.on_members;
   return server;
@@ -196,6 +202,7 @@ Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const std::st
   });
   if (!begun) return begun.error();
   first_start_ = *std::move(begun);
+  first_start_->ExpectFirstState(detail::FirstStateOf(machine_));
   shell_.WaitFor([this] { return first_start_ ? first_start_->WhyItWaits() : ""; });
   return Status::Ok();
 }
@@ -213,12 +220,29 @@ Instant Server::EndTurn(Instant now) {
   called_at_.reset();
   if (sessions_.next_wakeup() <= now) sessions_.OnTime(now);
   sessions_.Drain(now);
+  TickAtNewLevel(now);
   subscriptions_.EndTurn(now);
   ports_.SendBackups(now);
   TellOfMembers();
   TellOfLead();
   if (node().failed()) return kNever;
   return std::min(sessions_.next_wakeup(), subscriptions_.next_wakeup());
+}
+
+Levels Server::LevelsOfState() const {
+  Levels levels = node().replica().learner().position().levels;
+  if (const DiskState* database = machine_.disk_state())
+    levels.machine = std::min(levels.machine, database->MigratedLevel());
+  return levels;
+}
+
+// A database changes its tables before the first command of a level, and questions need them.
+void Server::TickAtNewLevel(Instant now) {
+  if (LevelsOfState() == node().replica().learner().position().levels) return;
+  if (!sessions_.IsLeading() || now < next_level_tick_) return;
+  next_level_tick_ = now + node().replica().options().election_timeout_max;
+  sessions_.Submit(now, Asker{}, Tick{}, Urgency::kDuty);
+  sessions_.Drain(now);
 }
 
 void Server::TellOfMembers() {
@@ -323,12 +347,23 @@ std::optional<std::string> Server::AnswerFor(const Asker& asker, const std::stri
     OnAnswer(asker, RetryReason::kOverloaded);
     return std::nullopt;
   }
+  if (node().replica().learner().loss() == Learner::Loss::kState) {  // [H1] it has none to show
+    OnAnswer(asker, NotLeader{});
+    return std::nullopt;
+  }
   std::optional<std::string> answer;
   std::string trouble;
+  DiskState* const database = machine_.disk_state();
+  if (database != nullptr) database->BeginQuestion();
   try {
-    answer = machine_.Answer(question);
+    answer = machine_.AnswerAtLevels(LevelsOfState(), question);
   } catch (const MachineThrew& threw) {
     trouble = threw.what();
+  }
+  if (const Status read = database != nullptr ? database->EndQuestion() : Status::Ok();
+      !read.ok()) {
+    answer.reset();
+    trouble = "the state machine's Answer has failed: " + read.message();
   }
   if (sessions_.HasDatabaseFailed()) {  // [K3]
     OnAnswer(asker, NotLeader{});
@@ -340,6 +375,10 @@ std::optional<std::string> Server::AnswerFor(const Asker& asker, const std::stri
 
 void Server::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {
   Tell(asker, Encode(StatusReport{status()}));
+}
+
+void Server::On(const Asker& asker, const FirstStateInquiry& /*inquiry*/) {
+  Tell(asker, Encode(detail::FirstStateOf(machine_)));
 }
 
 void Server::On(const Asker& asker, const MembersInquiry& inquiry) {

@@ -8,6 +8,7 @@
 
 #include "net/service/options.h"
 #include "net/service/parts/client_ports.h"
+#include "net/service/parts/database_watch.h"
 #include "net/service/parts/first_start.h"
 #include "net/service/parts/protocol.h"
 #include "net/service/parts/setup.h"
@@ -54,6 +55,8 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   Status TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls);
   [[nodiscard]] PersistSeq DurableAtFounding() const;
   Instant EndTurn(Instant now);
+  [[nodiscard]] Levels LevelsOfState() const;
+  void TickAtNewLevel(Instant now);
   void TellOfLead();
   void TellOfMembers();
 
@@ -72,6 +75,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   void On(const Asker& asker, const MembersInquiry& inquiry);
   void On(const Asker& asker, const MemberChange& change);
   void On(const Asker& asker, const HandOverInquiry& inquiry);
+  void On(const Asker& asker, const FirstStateInquiry& inquiry);
   // None: the asker has been told why there is none.
   std::optional<std::string> AnswerFor(const Asker& asker, const std::string& question);
   void Tell(const Asker& asker, const ChangeAnswer& answer);
@@ -94,13 +98,16 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   std::optional<Instant> called_at_;         // of the first call of this turn
   std::unique_ptr<FirstStart> first_start_;  // until that has its verdict
   std::uint64_t members_version_ = 0;        // that the clients were told
+  Instant next_level_tick_{};
+  std::optional<detail::DatabaseWatch> database_watch_;
 };
 
 namespace detail {
 // The machine level that the program understands [U1].
 std::uint32_t LevelOf(const ServiceOptions& options, const ServiceMachine& machine);
-// Gives a machine on disk its folder in the data directory, which is made if it is missing.
-Status OpenDatabase(ServiceMachine& machine, const std::string& directory);
+// Gives a machine on disk its folder in the data directory, which is made if it is missing. With
+// the `log` of a server, the database may be replaced (DiskState::OpenToServe).
+Status OpenDatabase(ServiceMachine& machine, const std::string& directory, const Log& log = {});
 }  // namespace detail
 
 // The certificates that `options` name, if they are those of this server; null if it names none.

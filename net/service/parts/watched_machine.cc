@@ -14,7 +14,11 @@ constexpr const char* kTakeAnyBytes =
 }  // namespace
 
 WatchedMachine::WatchedMachine(std::unique_ptr<ServiceMachine> machine, Log log)
-    : machine_(std::move(machine)), log_(std::move(log)), hangs_("the state machine", log_) {}
+    : machine_(std::move(machine)), log_(std::move(log)), hangs_("the state machine", log_) {
+  const auto tell = [this](const std::string& line) { log_(Severity::kError, line); };
+  machine_->TellMistakesTo(tell);
+  if (DiskState* database = machine_->disk_state()) database->PointOutMistakesTo(tell);
+}
 
 WatchedMachine::~WatchedMachine() = default;
 
@@ -41,14 +45,47 @@ auto WatchedMachine::Run(const Function& function, const Body& body) const {
   }
 }
 
+Status WatchedMachine::Follow(detail::History& history) {
+  history_ = &history;
+  return history.CheckFirstState(*machine_);
+}
+
+void WatchedMachine::BeforeCommand(const ApplyContext& context) {
+  static constexpr Function kOnNewLevel{
+      {"OnNewLevel", "Change only the tables there, and move many rows in calls"},
+      "Mend it, and start the servers again; nothing is lost"};
+  if (history_ != nullptr) history_->OnCommand(context.index);
+  if (DiskState* database = machine_->disk_state()) {
+    const auto tell = [&] {
+      database->OnNextCommand(context.log_time, context.levels.machine);
+      return true;
+    };
+    database->MigratedLevel() < context.levels.machine ? Run(kOnNewLevel, tell) : tell();
+  }
+  machine_->BeforeCommand(context);
+}
+
 CallOutcome WatchedMachine::Apply(const CallContext& context, std::string_view call) {
   static constexpr Function kApply{{"Apply", kDoNotWait}, kTakeAnyBytes};
-  return Run(kApply, [&] { return machine_->Apply(context, call); });
+  CallOutcome outcome = Run(kApply, [&] { return machine_->Apply(context, call); });
+  const DiskState* const database = machine_->disk_state();
+  if (history_ == nullptr || (database != nullptr && !database->failure().ok())) return outcome;
+  const Status repeated = history_->OnCall(*machine_, context.index, outcome);
+  if (repeated.ok()) return outcome;
+  throw MachineThrew(repeated);  // [U2] before any reply, checkpoint or snapshot
+}
+
+const WatchedMachine::Function& WatchedMachine::Answering() {
+  static constexpr Function kAnswer{{"Answer", kDoNotWait}, "It must take any bytes"};
+  return kAnswer;
+}
+
+std::string WatchedMachine::AnswerAtLevels(const Levels& levels, std::string_view question) const {
+  return Run(Answering(), [&] { return machine_->AnswerAtLevels(levels, question); });
 }
 
 std::string WatchedMachine::Answer(std::string_view question) const {
-  static constexpr Function kAnswer{{"Answer", kDoNotWait}, "It must take any bytes"};
-  return Run(kAnswer, [&] { return machine_->Answer(question); });
+  return Run(Answering(), [&] { return machine_->Answer(question); });
 }
 
 const WatchedMachine::Function& WatchedMachine::Saving() {

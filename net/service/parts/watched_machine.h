@@ -8,6 +8,7 @@
 
 #include "net/service/admin/hang_watch.h"
 #include "net/service/log.h"
+#include "net/service/parts/history.h"
 #include "paxos/session/service_machine.h"
 
 namespace paxos::service {
@@ -15,6 +16,8 @@ namespace paxos::service {
 // Takes the place of whatever the state machine threw, and says what to do.
 struct MachineThrew : std::runtime_error {
   using std::runtime_error::runtime_error;
+  explicit MachineThrew(const Status& why) : runtime_error(why.message()), code(why.code()) {}
+  ErrorCode code = ErrorCode::kInternal;
 };
 
 class WatchedMachine final : public ServiceMachine {
@@ -27,8 +30,13 @@ class WatchedMachine final : public ServiceMachine {
   // The node serves: from here on Restore has to be quick as well.
   void OnStarted() { is_started_ = true; }
 
+  // From here on Apply throws if it cannot repeat `history`, which must outlive its calls.
+  Status Follow(detail::History& history);
+
   CallOutcome Apply(const CallContext& context, std::string_view call) override;
   [[nodiscard]] std::string Answer(std::string_view question) const override;
+  [[nodiscard]] std::string AnswerAtLevels(const Levels& levels,
+                                           std::string_view question) const override;
   [[nodiscard]] std::string Snapshot() const override;
   Status Restore(std::string_view snapshot) override;
   Status SaveTo(const FrozenState::Sink& sink) const override;
@@ -41,7 +49,7 @@ class WatchedMachine final : public ServiceMachine {
   std::vector<LateReply> OnTick(const ApplyContext& context) override;
   bool DropsStrayReply(const LateReply& reply) override;
 
-  void BeforeCommand(const ApplyContext& context) override { machine_->BeforeCommand(context); }
+  void BeforeCommand(const ApplyContext& context) override;
   [[nodiscard]] std::optional<LogTime> NextTickDue() const override {
     return machine_->NextTickDue();
   }
@@ -74,11 +82,13 @@ class WatchedMachine final : public ServiceMachine {
 
   template <class Body>
   auto Run(const Function& function, const Body& body) const;
+  static const Function& Answering();
   static const Function& Saving();
   [[nodiscard]] const Function& Restoring() const;
 
   const std::unique_ptr<ServiceMachine> machine_;
   const Log log_;
+  detail::History* history_ = nullptr;
   bool is_started_ = false;
   std::uint64_t stray_replies_ = 0;
   std::uint64_t next_stray_logged_ = 1;

@@ -4,6 +4,7 @@
 #include "paxos/session/disk_machine.h"
 #include "storage/sqlite_state.h"
 #include "tests/net/service/cluster.h"
+#include "tests/storage/spoiling.h"
 
 namespace paxos::service::service_disk_test {
 
@@ -136,7 +137,7 @@ TEST_F(ServiceOnDiskTest, AnOldDatabaseIsRefusedOnlyOnceTheLogDoesNotContinueIt)
 
   AddUntilTheLogIsCut(Slot{100});
   Replace(database_, folder_ / "old");
-  EXPECT_TRUE(Says(WhyItDoesNotStart('a'), "an old copy of it was put back. Put the newest"));
+  EXPECT_TRUE(Says(WhyItDoesNotStart('a'), "an old copy of it was put back. No other server"));
   EXPECT_TRUE(Says(MessageOf(Examine(OptionsOf('a'), Machine())), "the log is whole"));
 }
 
@@ -207,6 +208,38 @@ TEST_F(ServiceOnDiskTest, K3_AnErrorInApplyEndsTheServerBeforeAnyReply) {
   flaw_ = Flaw::kNone;
   Restart('a');
   EXPECT_EQ(RowsOf('a'), "2");
+}
+
+TEST_F(ServiceOnDiskTest, K4_ADamagedDatabaseEndsItsServerAndIsReplacedByAPeerAtTheNextStart) {
+  FoundOnDisk("a");
+  AddUntilTheLogIsCut(Slot{100});
+  Restart('a');
+  const std::string rows = RowsOf('a');
+  services_['b'] = *Service::Join(OptionsOf('b'), {Server('b'), ClientAddress('a')}, Machine());
+  services_.erase('a');
+  storage::spoiling::FlipBit(database_ + "/state-1.db", 40'000);
+  std::filesystem::remove_all(folder_ / "a/snapshots");
+  options_.storage.check_interval = std::chrono::milliseconds{1};
+  {
+    const auto started = Service::Start(OptionsOf('a'), Machine());
+    EXPECT_TRUE(
+        Says(started ? (*started)->Wait().message() : MessageOf(started), "wrong checksum"));
+  }
+  Restart('a');
+  EXPECT_TRUE(lines_.Await("the peers have sent what was lost"));
+  EXPECT_EQ(RowsOf('a'), rows);
+}
+
+TEST_F(ServiceOnDiskTest, K4_ExamineFindsABadPageAndALoneServerReplaysItsWholeLog) {
+  options_.tuning.replica.snapshot_log_bytes = 1 << 20;
+  FoundOnDisk("a");
+  Add(30);
+  services_.clear();
+  storage::spoiling::FlipBit(database_ + "/state-1.db", 40'000);
+  EXPECT_TRUE(Says(MessageOf(Examine(OptionsOf('a'), Machine())), "wrong checksum"));
+  Restart('a');
+  EXPECT_TRUE(lines_.Await("the database is damaged"));
+  EXPECT_EQ(RowsOf('a'), "30");
 }
 
 }  // namespace paxos::service::service_disk_test

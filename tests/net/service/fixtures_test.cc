@@ -56,6 +56,14 @@ TEST_F(ServiceFixturesTest, TheDirectoryOfAMachineOnSqliteOpens) {
   EXPECT_TRUE(lines_.Await("went on with the checkpoint"));
 }
 
+// It is at level 2. Two jobs are in the database's file, and a third is only in its log.
+TEST_F(ServiceFixturesTest, ADatabaseWithChecksumsOpensAsItIsAndRepeatsItsHistory) {
+  const ServiceOptions options = CopyOf("checked-jobs");
+  EXPECT_TRUE(Examine(options, std::make_unique<Typed<::Jobs>>())->warnings.empty());
+  EXPECT_EQ(Started<::Jobs>(options).Ask("mail").get()->ready, 3);
+  EXPECT_FALSE(Says(lines_.text(), "state-1.db"));
+}
+
 class ThirdReleaseTest : public ServiceFixturesTest {
  protected:
   using Texts = std::vector<std::string>;

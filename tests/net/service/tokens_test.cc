@@ -8,6 +8,7 @@
 #include <boost/asio/strand.hpp>
 #include <boost/asio/use_future.hpp>
 
+#include "net/service/subscription.h"
 #include "tests/net/service/desk.h"
 
 namespace paxos::service::service_tokens_test {
@@ -16,12 +17,7 @@ namespace asio = boost::asio;
 using asio::use_awaitable;
 using asio::use_future;
 
-// A base, so that it outlives the threads of the clients.
-struct WithContext {
-  asio::io_context io_;
-};
-
-class TokensTest : protected WithContext, public DeskCluster {
+class TokensTest : public DeskCluster {
  protected:
   TokensTest() { FoundDesks("a"); }
 
@@ -39,6 +35,7 @@ class TokensTest : protected WithContext, public DeskCluster {
     return *outcome;
   }
 
+  asio::io_context io_;
   const Desk::Wait wait_{};
   const Desk::Ring ring_{};
 };
@@ -163,6 +160,33 @@ TEST_F(TokensTest, ClosingEndsAnOperationAndALateCancelDoesNoHarm) {
   };
   EXPECT_EQ(Cancelled<int>(call, [&] { client.reset(); }).error().reason(),
             ErrorReason::kClientClosed);
+}
+
+TEST_F(TokensTest, TheContextOfAStrandMayGoOnceItsHandlerHasRun) {
+  int answers = 0;
+  for (int i = 0; i < 200; ++i) {
+    asio::io_context own;
+    DeskAt('a').AsyncAsk(std::monostate{},
+                         asio::bind_executor(asio::make_strand(own), [&](const auto& answer) {
+                           answers += answer ? 1 : 0;
+                         }));
+    own.run();
+  }
+  EXPECT_EQ(answers, 200);
+}
+
+TEST_F(TokensTest, PollingGivesEachEventOnceAndAMachineNeedsNoQuestions) {
+  struct Bell {
+    using Call = Desk::Ring;
+    static int Apply(const Desk::Ring& /*ring*/) { return 0; }
+  };
+  Subscription rings(*services_['a'], "", {});
+  for (int ring = 1; ring <= 3; ++ring) {
+    ASSERT_EQ(*TypedClient<Bell>(*services_['a']).Call(ring_).get(), ring);
+    Result<EmittedEvent> event = rings.Next(Duration{}).get();
+    while (!event) event = rings.Next(Duration{}).get();
+    EXPECT_EQ(*DecodeValue<int>(event->data), ring);
+  }
 }
 
 }  // namespace paxos::service::service_tokens_test

@@ -782,8 +782,7 @@ TEST_F(ReplicaTest, ANodeWhoseDiskStandsStillAsksForNoVotes) {
 TEST_F(ReplicaTest, ANodeWhoseDiskStandsStillGivesNoVotes) {
   Receive(n1, Prepare{B(1, 1)});
   now_ += options_.own_disk_stall_max + 1ns;
-  EXPECT_EQ(SentTo<PreVoteReply>(n2, Receive(n2, PreVote{B(5, 2)})).at(0).answer,
-            PreVoteAnswer::kRefused);
+  EXPECT_TRUE(Receive(n2, PreVote{B(5, 2)}).empty());  // [N2] even a refusal would count
   EXPECT_TRUE(Receive(n2, Prepare{B(5, 2)}).empty());
   replica_.OnDurable(now_, Seq(1));
   EXPECT_EQ(SentTo<Promise>(n2, Receive(n2, Prepare{B(5, 2)})).size(), 1U);

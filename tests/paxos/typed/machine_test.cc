@@ -141,6 +141,56 @@ TEST(TypedMachineTest, RefusesWhatBoostWouldMisread) {
   EXPECT_TRUE(says(RestoreWrittenBy({}, "field"), "raise its BOOST_CLASS_VERSION"));
 }
 
+TEST(TypedMachineTest, U1_ANewClientCallsOldServersWhileItLeavesNewFieldsAlone) {
+  Typed<first::Counter> older;
+  EXPECT_EQ(
+      DecodeReply<second::Sum>(ReplyOf(older, 1, EncodeCall<second::Counter>(second::Add{5})))->sum,
+      5);
+}
+
+struct Answering : second::Counter {
+  using Question = std::variant<int, second::Reset>;
+  [[nodiscard]] static second::Sum Answer(const auto& /*question*/) { return {3, 4}; }
+};
+
+TEST(TypedMachineTest, U1_QuestionsAndAnswersKeepToTheLevel) {
+  const auto answer = [](std::uint32_t level, const auto& question) {
+    return Typed<Answering>().AnswerAtLevels({.machine = level},
+                                             EncodeQuestion<Answering>(question));
+  };
+  EXPECT_EQ(DecodeReply<first::Sum>(answer(1, 0))->sum, 3);
+  EXPECT_FALSE(DecodeReply<second::Sum>(answer(1, second::Reset{})));
+  EXPECT_EQ(DecodeReply<second::Sum>(answer(2, second::Reset{}))->calls, 4);
+}
+
+struct Careless {
+  using Call = int;
+  static MayWait<int> Apply(int /*call*/, Context& context) {
+    context.Emit("said", "a literal");
+    return kWaits;
+  }
+  [[nodiscard]] static std::optional<LogTime> NextTickDue() { return LogTime{}; }
+  static void OnTick(auto& context) { context.template Reply<std::string>({}, "no number"); }
+  void serialize(auto& /*archive*/, unsigned /*version*/) {}
+};
+
+TEST(TypedMachineTest, AStringLiteralIsEmittedAsAString) {
+  Typed<Careless> machine;
+  ReplyOf(machine, 1, EncodeCall<Careless>(0));
+  std::vector<EmittedEvent> events;
+  machine.TakeEvents(events);
+  EXPECT_EQ(*DecodeValue<std::string>(events.at(0).data), "a literal");
+}
+
+TEST(TypedMachineTest, ALateReplyOfAnotherTypeIsPointedOut) {
+  Typed<Careless> machine;
+  std::string told;
+  machine.TellMistakesTo([&](const std::string& line) { told = line; });
+  ReplyOf(machine, 1, EncodeCall<Careless>(0));
+  EXPECT_EQ(machine.OnTick({}).size(), 1U);
+  EXPECT_NE(told.find("MayWait<int> gets Reply<std::"), std::string::npos) << told;
+}
+
 struct Pile {
   using Call = std::string;
   void Apply(const std::string& text, Context& context) {

@@ -56,12 +56,46 @@ class LogEndTest : public testing::Test {
     EXPECT_EQ(found.error().code(), ErrorCode::kDamaged);
   }
 
+  bool EndsBadly(const std::string& content) {
+    std::ofstream(path_, std::ios::binary) << content << zeros_.substr(0, 8192);
+    return *detail::EndsInBadRecord(temp_ / "");
+  }
+
   TempDirectory temp_;
   std::string path_ = temp_ / "000001.log";
   const std::string one_ = Fragment(kFull, WriteBatch(100, 1, "one"));
   const std::string two_ = Fragment(kFull, WriteBatch(101, 2, "two, and longer"));
   const std::string zeros_ = std::string(100'000, '\0');
 };
+
+TEST_F(LogEndTest, N2_EachFlippedBitMakesTheLastRecordBadAlsoAtTheEndOfAPage) {
+  for (const std::size_t bytes : {10U, 4030U}) {
+    const std::string first = Fragment(kFull, WriteBatch(100, 1, std::string(bytes, 'x')));
+    EXPECT_FALSE(EndsBadly(first + two_));
+    for (std::size_t bit = 0; bit < 8 * two_.size(); ++bit) {
+      std::string last = two_;
+      last[bit / 8] = static_cast<char>(last[bit / 8] ^ (1 << (bit % 8)));
+      EXPECT_TRUE(EndsBadly(first + last)) << bit;
+    }
+  }
+}
+
+TEST_F(LogEndTest, N2_ABadRecordCountsBeforeOneThatWasCutShort) {
+  std::string bad = two_;
+  ++bad.back();
+  const std::string rest(32768 - 19 - one_.size() - bad.size(), 'x');
+  EXPECT_TRUE(EndsBadly(one_ + bad + Fragment(kFirst, WriteBatch(103, 1, rest))));
+}
+
+TEST_F(LogEndTest, N2_WhatAKilledProcessLeavesIsNoBadRecord) {
+  const std::string whole =
+      one_ + Fragment(kFirst, WriteBatch(101, 1, std::string(32768 - 19 - one_.size(), 'x'))) +
+      Fragment(kLast, std::string(9000, 'y'));
+  for (std::size_t cut = 0; cut < whole.size(); cut += 4096) {
+    EXPECT_FALSE(EndsBadly(whole.substr(0, cut))) << cut;
+    EXPECT_TRUE(EndsBadly(whole.substr(0, cut + 512))) << cut;
+  }
+}
 
 TEST_F(LogEndTest, IsBehindTheLastRecord) {
   ExpectEnd("", 0);

@@ -5,9 +5,7 @@
 #include <atomic>
 #include <chrono>
 #include <filesystem>
-#include <fstream>
 #include <functional>
-#include <iterator>
 #include <memory>
 #include <string>
 #include <utility>
@@ -15,27 +13,17 @@
 
 #include "storage/contract/contract.h"
 #include "tests/storage/leveldb_disk.h"
+#include "tests/storage/spoiling.h"
 
 namespace paxos::storage::mending_test {
 namespace {
 
 namespace fs = std::filesystem;
+using spoiling::BytesOf;
+using spoiling::FlipBit;
 using Slots = std::vector<std::uint64_t>;
 
 constexpr std::size_t kBlockOfItsOwn = 5000;
-
-std::string BytesOf(const fs::path& file) {
-  std::ifstream stream(file, std::ios::binary);
-  return {std::istreambuf_iterator<char>(stream), {}};
-}
-
-void FlipBit(const fs::path& file, std::size_t byte) {
-  std::fstream stream(file, std::ios::in | std::ios::out | std::ios::binary);
-  stream.seekg(static_cast<std::streamoff>(byte));
-  const int was = stream.get();
-  stream.seekp(static_cast<std::streamoff>(byte));
-  stream.put(static_cast<char>(was ^ (1 << (byte % 8))));
-}
 
 class MendingTest : public testing::Test {
  protected:
@@ -271,14 +259,15 @@ TEST_F(MendingTest, ARunningStorageTellsOfABadBlockAndGoesOn) {
   EXPECT_EQ(LostSlots(), Slots{17});
 }
 
-TEST_F(MendingTest, TheLastRecordOfARunningLogIsMissedAndItsVoteNotTrusted) {
+TEST_F(MendingTest, TheLastRecordOfARunningLogIsMendedFromMemory) {
   WriteSlots(1, 5);
   ASSERT_TRUE(Reopen().ok());
   Write({LearnedRecord{Slot{5}, EntryOf("what was chosen")}, ChosenMarkRecord{Slot{5}}});
   Spoil("what was chosen");
   Spoil("command of slot 2.");
   CutAt(3, "state");
-  EXPECT_EQ(storage_->ReadChosen(Slot{5}, Slot{5}, 1).error().code(), ErrorCode::kDamaged);
+  ASSERT_TRUE(Reopen().ok());
+  EXPECT_EQ(storage_->ReadChosen(Slot{5}, Slot{5}, 1)->at(0).entry, EntryOf("what was chosen"));
   EXPECT_TRUE(storage_->ReadChosen(Slot{4}, Slot{4}, 1).has_value());
 }
 
@@ -339,6 +328,58 @@ TEST_F(MendingTest, ALaterSnapshotIsKeptIfTheNamedOneIsGone) {
   ASSERT_EQ(Reopen().ToString(), Status::Ok().ToString());
   ASSERT_TRUE(save(8));  // behind the start's own work
   EXPECT_TRUE(fs::exists(directory_ + "/snapshots/5"));
+}
+
+TEST_F(MendingTest, H1_ARunningStorageMendsEachFileThatAStartReads) {
+  WriteSlots(1, 5);
+  PutAside();
+  options_.check_interval = std::chrono::milliseconds{1};
+  for (const std::string name : {"CURRENT", "MANIFEST", ".ldb", "identity", "anchor"}) {
+    for (const std::string harm : {"flip", "cut", "remove"}) {
+      SCOPED_TRACE(testing::Message() << harm << " " << name);
+      PutBack();
+      batches_.resize(5);
+      ASSERT_TRUE(Reopen().ok());
+      fs::path file;
+      for (const auto& each : fs::recursive_directory_iterator(directory_))
+        if (each.path().filename().string().find(name) != std::string::npos) file = each;
+      // The anchor's older half is written over soon, and a table's blocks are not in memory.
+      const std::size_t end = name == "anchor" ? 100 : fs::file_size(file);
+      if (harm == "flip" && name == "anchor") continue;
+      if (harm == "flip") FlipBit(file, name == ".ldb" ? end - 60 : end - 2);
+      if (harm == "cut") fs::resize_file(file, end - 2);
+      if (harm == "remove") fs::remove(file);
+      AwaitDamage();
+      WriteSlots(6, 6);
+      ASSERT_EQ(Reopen().ToString(), Status::Ok().ToString());
+      EXPECT_EQ(recovered_.accepted.size(), 1U);
+    }
+  }
+}
+
+TEST_F(MendingTest, N2_ABadLastRecordLeavesADoubtUntilItIsEnded) {
+  WriteSlots(1, 4, 100);
+  ASSERT_TRUE(Reopen().ok());
+  EXPECT_FALSE(storage_->IsInDoubt());
+  const std::string anchor = BytesOf(directory_ + "/anchor");
+  WriteSlots(5, 5, 100);
+  storage_.reset();
+  spoiling::Overwrite(directory_ + "/anchor", 0, anchor);
+  Spoil("command of slot 5.");
+  for (int start = 0; start < 2; ++start) {
+    ASSERT_TRUE(Reopen().ok());
+    EXPECT_TRUE(storage_->IsInDoubt());
+  }
+  storage_->EndDoubt();
+  ASSERT_TRUE(Reopen().ok());
+  EXPECT_FALSE(storage_->IsInDoubt());
+}
+
+TEST_F(MendingTest, H1_ACleanStopMendsWhatTheCheckHasNotSeenYet) {
+  WriteSlots(1, 5);
+  for (const char* name : {"/db/CURRENT", "/identity", "/anchor"}) fs::remove(directory_ + name);
+  ASSERT_EQ(Reopen().ToString(), Status::Ok().ToString());
+  EXPECT_EQ(LostSlots(), Slots{});
 }
 
 }  // namespace

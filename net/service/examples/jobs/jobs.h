@@ -107,6 +107,19 @@ class Jobs : public paxos::storage::SqliteState {
       Tell(queue, id, "expired", context);
       ServeWaiter(queue, context);
     }
+    ShrinkDatabase(100);  // pages that finished jobs have left free
+  }
+
+  // A migration: level 2 gives a table a constraint, for which SQLite has to rebuild it.
+  static constexpr std::uint32_t kLevel = 2;
+  void OnNewLevel(std::uint32_t level) override {
+    if (level != 2) return;
+    Run("CREATE TABLE next(place INTEGER PRIMARY KEY, queue, lease, session, seq, "
+        "UNIQUE(session, seq))");
+    Run("INSERT INTO next SELECT * FROM waiters");
+    Run("DROP TABLE waiters");
+    Run("ALTER TABLE next RENAME TO waiters");
+    Run("CREATE INDEX waiters_by_queue ON waiters(queue)");
   }
 
   // A Take that is withdrawn, or whose client has gone, must not get a job.

@@ -1,0 +1,137 @@
+#include "net/service/parts/history.h"
+
+#include <algorithm>
+#include <system_error>
+
+#include "net/service/parts/setup.h"
+#include "paxos/check.h"
+#include "paxos/codec/crc32c.h"
+#include "storage/files/file_system.h"
+#include "storage/seal.h"
+
+namespace paxos::service::detail {
+namespace {
+
+constexpr const char* kHistoryFile = "history";
+constexpr const char* kLookForChangedCalls =
+    "Look for a changed call without a higher BOOST_CLASS_VERSION, a reordered variant, or a "
+    "changed kLevel";
+
+}  // namespace
+
+History::History(std::string directory, Log log)
+    : directory_(std::move(directory)), log_(std::move(log)) {
+  const Result<std::string> sealed = storage::ReadFile(directory_ + "/" + kHistoryFile);
+  Result<Kept> kept = sealed ? storage::Unseal<Kept>(kHistoryFile, *sealed) : sealed.error();
+  if (kept) {
+    kept_ = *std::move(kept);
+  } else if (kept.error().code() != ErrorCode::kNotFound) {
+    log_(Severity::kWarning,
+         "the file `history` cannot be read, so the replay is not compared with the last run: " +
+             kept.error().message());
+  }
+  seen_ = kept_.last;
+}
+
+Status History::CheckFirstState(ServiceMachine& machine) {
+  const std::uint32_t digest = FirstStateOf(machine);
+  const std::uint32_t before = std::exchange(kept_.first_state, digest);
+  if (before == 0 || digest == 0 || before == digest) return Status::Ok();
+  return {ErrorCode::kForeign, directory_ +
+                                   " was made with another schema or other settings. Give the "
+                                   "database those, and change tables in OnNewLevel"};
+}
+
+// After a snapshot, nothing is known of the commands that it has skipped.
+void History::OnCommand(CommandIndex index) {
+  if (index > seen_.next()) kept_.first = index;
+  seen_ = std::max(seen_, index);
+}
+
+Status History::OnCall(const ServiceMachine& machine, CommandIndex index,
+                       const CallOutcome& outcome) {
+  const bool is_unreadable = outcome.reply && machine.MeansUnreadable(*outcome.reply);
+  std::uint32_t reply = outcome.reply ? Crc32c(*outcome.reply, 1) : 0;
+  for (const LateReply& late : outcome.late) reply = Crc32c(late.payload, reply);
+  if (index < kept_.first || index > kept_.last) {
+    if (is_unreadable && ++unexplained_ == 1) first_unexplained_ = index;
+    if (is_unreadable && index > kept_.last) kept_.unreadable.push_back(index);
+    if (index > kept_.last) Append(index, reply);
+    return Status::Ok();
+  }
+  const bool was_unreadable = std::ranges::binary_search(kept_.unreadable, index);
+  if (is_unreadable && !was_unreadable) {
+    return {ErrorCode::kForeign,
+            "this program cannot read the call in command " + ShortText(index) +
+                " of the log, which this server has applied before. " + kLookForChangedCalls +
+                ". Nothing is lost: the former program still opens " + directory_};
+  }
+  const auto then = std::ranges::lower_bound(kept_.replies, std::pair(index, 0U));
+  const bool differs =
+      was_unreadable != is_unreadable ||
+      (then != kept_.replies.end() && then->first == index && then->second != reply);
+  if (differs && !std::exchange(has_warned_of_replies_, true)) {
+    log_(Severity::kError,
+         "the call in command " + ShortText(index) +
+             " of the log gets another reply than before, so the state may differ too. Servers "
+             "compare their replies, and end the one that differs: go back to the former program, "
+             "and change what a call does only from a new machine level on");
+  }
+  return Status::Ok();
+}
+
+void History::Append(CommandIndex index, std::uint32_t reply) {
+  PAXOS_CHECK("U2", index == seen_, index, seen_);
+  kept_.last = index;
+  kept_.replies.emplace_back(index, reply);
+  if (kept_.replies.size() > kKeptMax) kept_.replies.pop_front();
+  if (kept_.unreadable.size() > kKeptMax) {
+    kept_.first = std::max(kept_.first, kept_.unreadable.front().next());
+    kept_.unreadable.pop_front();
+  }
+  has_news_ = true;
+}
+
+void History::EndReplay() {
+  if (unexplained_ == 0) return;
+  log_(Severity::kError,
+       "this program cannot read " + std::to_string(unexplained_) +
+           " of the calls in the log, from command " + ShortText(first_unexplained_) +
+           " on. If the former program could, their effects are missing. " + kLookForChangedCalls);
+}
+
+std::string History::Sealed() {
+  has_news_ = false;
+  std::string sealed;
+  storage::SealTo(kHistoryFile, kept_, &sealed);
+  return sealed;
+}
+
+void History::SaveIfDue(Instant now) {
+  if (saving_.valid() && saving_.wait_for(Duration{}) == std::future_status::ready)
+    OnSaved(saving_.get());
+  if (!has_news_ || saving_.valid() || now < next_save_) return;
+  next_save_ = now + std::chrono::seconds{1};
+  try {
+    saving_ = std::async(std::launch::async, [this, sealed = Sealed()] {
+      return ReplaceFile(directory_, kHistoryFile, sealed);
+    });
+  } catch (const std::system_error& error) {
+    OnSaved({ErrorCode::kIo, error.what()});
+  }
+}
+
+// Also without news, since the file may have been damaged.
+void History::Save() {
+  if (saving_.valid()) saving_.wait();
+  if (kept_.last != CommandIndex{}) OnSaved(ReplaceFile(directory_, kHistoryFile, Sealed()));
+}
+
+void History::OnSaved(const Status& saved) {
+  if (saved.ok()) return;
+  log_(Severity::kWarning, "the file `history` is not written: " + saved.message());
+  has_news_ = true;
+  next_save_ += std::chrono::seconds{10};
+}
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,72 @@
+// [U2] What a server's machine made of the calls that it has applied: the file `history` of its
+// data directory. A later run is compared with it, since a new program replays the calls of the old
+// one.
+//
+// The file may lag behind the log, or be missing. Those calls are taken as the program finds them.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <future>
+#include <string>
+#include <utility>
+
+#include "net/service/log.h"
+#include "paxos/session/service_machine.h"
+
+namespace paxos::service::detail {
+
+// DiskState::FirstStateDigest, or 0 for a machine in memory.
+inline std::uint32_t FirstStateOf(ServiceMachine& machine) {
+  return machine.disk_state() == nullptr ? 0 : machine.disk_state()->FirstStateDigest();
+}
+
+class History {
+ public:
+  // Reads the file. `log` gets the warnings.
+  History(std::string directory, Log log);
+
+  // kForeign: the calls were applied to another first state (DiskState::FirstStateDigest).
+  Status CheckFirstState(ServiceMachine& machine);
+  // Before each command.
+  void OnCommand(CommandIndex index);
+  // After each call. kForeign: an earlier run has understood it, and this one must stop.
+  Status OnCall(const ServiceMachine& machine, CommandIndex index, const CallOutcome& outcome);
+  // Warns of the unreadable calls that the file knew nothing of.
+  void EndReplay();
+
+  // Only while the directory is locked. The first writes once a second, on a thread of its own.
+  void SaveIfDue(Instant now);
+  void Save();
+
+ private:
+  // Of each list. What is dropped is not compared.
+  static constexpr std::size_t kKeptMax = 1024;
+
+  struct Kept {
+    std::uint32_t first_state = 0;
+    // All calls in this range were understood, but for those listed.
+    CommandIndex first{};
+    CommandIndex last{};
+    std::deque<CommandIndex> unreadable{};
+    std::deque<std::pair<CommandIndex, std::uint32_t>> replies{};  // their CRC-32C
+    friend PAXOS_SERIALIZE(Kept, first_state, first, last, unreadable, replies);
+  };
+
+  void Append(CommandIndex index, std::uint32_t reply);
+  [[nodiscard]] std::string Sealed();
+  void OnSaved(const Status& saved);
+
+  const std::string directory_;
+  const Log log_;
+  Kept kept_;
+  CommandIndex seen_;  // `kept_` covers the commands up to here, of which the last are no calls
+  std::uint64_t unexplained_ = 0;  // unreadable calls
+  CommandIndex first_unexplained_;
+  bool has_warned_of_replies_ = false;
+  bool has_news_ = false;
+  Instant next_save_{};
+  std::future<Status> saving_;
+};
+
+}  // namespace paxos::service::detail

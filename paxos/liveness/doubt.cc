@@ -1,0 +1,50 @@
+#include "paxos/liveness/doubt.h"
+
+#include <algorithm>
+
+namespace paxos::detail {
+
+std::set<NodeId> Doubt::Witnesses(const ReplicaView& view) const {
+  std::set<NodeId> nodes{view.self()};
+  for (const MemberInfo& member : view.configurations().newest().members)
+    if (member.role != MemberRole::kLearner) nodes.insert(member.node);
+  for (const auto& [node, slot] : promoted_)
+    if (slot > view.prefix()) nodes.insert(node);
+  return nodes;
+}
+
+void Doubt::Ask(const ReplicaView& view, Outbox& outbox, const PreVote& question) {
+  question_ = question.ballot;
+  answered_.clear();
+  const std::set<NodeId> nodes = Witnesses(view);
+  // Promises count only from members that its log names, so it first has to learn more.
+  if (!std::ranges::includes(view.everyone().voters(), nodes)) return;
+  for (const NodeId node : nodes) outbox.Send(node, question);
+}
+
+bool Doubt::OnReply(const ReplicaView& view, NodeId from, const PreVoteReply& reply) {
+  if (reply.ballot != question_) return false;
+  answered_.insert(from);
+  if (!std::ranges::includes(answered_, Witnesses(view))) return false;
+  question_ = {};
+  return true;
+}
+
+void Doubt::AskForPromises(const ReplicaView& view, Outbox& outbox) {
+  const Preparing& campaign = *view.proposer.preparing();
+  for (const NodeId node : Witnesses(view))
+    if (!campaign.promises.Has(node)) outbox.SendDurably(node, Prepare{campaign.ballot});  // [P0]
+}
+
+bool Doubt::HasAllPromises(const ReplicaView& view) {
+  const Preparing& campaign = *view.proposer.preparing();
+  for (const auto& [slot, reported] : campaign.recovered) {
+    const Configuration change = ConfigurationOf(*reported.entry).value_or(Configuration{});
+    for (const MemberInfo& member : change.members)
+      if (member.role == MemberRole::kVoter) promoted_[member.node] = slot;
+  }
+  return std::ranges::all_of(Witnesses(view),
+                             [&](NodeId node) { return campaign.promises.Has(node); });
+}
+
+}  // namespace paxos::detail

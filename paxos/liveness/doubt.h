@@ -1,0 +1,58 @@
+// [N2] A node whose log ended in a bad record is *in doubt*: the record may have been a promise, a
+// vote or a ballot on which others count. It learns what is chosen, but neither votes nor promises
+// until it has recovered:
+//
+//  1. It waits until all members answer a PreVote, so that it deposes no leader in vain.
+//  2. It prepares a *recovery ballot*, far above all that they have promised. Their promises end
+//     every ballot that could still count the lost record.
+//  3. It learns what any of them knows to be chosen. In each later slot it accepts, in that ballot,
+//     what a leader would have to propose [P1]. So it has again every vote that helped to choose.
+//
+// Nobody leads in a recovery ballot, so nodes in doubt may promise one, and recover one after the
+// other. Releases up to 0.3 answer it like any other ballot.
+//
+// It takes all members, and not only enough to meet every quorum. A candidate that was not asked
+// could hold the lost promise, and lead with it although this node has voted below it since.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+
+#include "paxos/core/outbox.h"
+#include "paxos/core/replica_view.h"
+
+namespace paxos::detail {
+
+// The round of a recovery ballot is a multiple of this, and that of no other ballot is.
+inline constexpr std::uint64_t kRoundsPerRecovery = 1'000'000;
+inline bool IsForRecovery(const Ballot& ballot) { return ballot.round % kRoundsPerRecovery == 0; }
+
+class Doubt {
+ public:
+  // Step 1. True once, when all have answered.
+  void Ask(const ReplicaView& view, Outbox& outbox, const PreVote& question);
+  bool OnReply(const ReplicaView& view, NodeId from, const PreVoteReply& reply);
+
+  // Step 2, while the proposer prepares. True: all have promised.
+  void AskForPromises(const ReplicaView& view, Outbox& outbox);
+  bool HasAllPromises(const ReplicaView& view);
+
+  friend bool operator==(const Doubt&, const Doubt&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, Doubt& d, unsigned /*version*/) {
+    ar& Named("question", d.question_) & Named("answered", d.answered_) &
+        Named("promoted", d.promoted_);
+  }
+
+ private:
+  // Who may have campaigned, or voted beside this node. It includes this node.
+  [[nodiscard]] std::set<NodeId> Witnesses(const ReplicaView& view) const;
+
+  Ballot question_;
+  std::set<NodeId> answered_;
+  // Voters of a configuration that was accepted in this slot, and may be in force already [M1].
+  std::map<NodeId, Slot> promoted_;
+};
+
+}  // namespace paxos::detail

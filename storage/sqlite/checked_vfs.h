@@ -1,0 +1,200 @@
+// The VFS under an SqliteState [K4]. It verifies each page that SQLite reads, and owns its clock.
+//
+// A page of the database ends in four reserved bytes, so other programs still read the file. They
+// hold the CRC-32C of the rest, seeded with the page's number, little endian. So a blank or
+// misplaced page fails too. A page in the WAL has the checksum of its frame, which SQLite itself
+// looks at only in a recovery.
+#pragma once
+
+#include <sqlite3.h>
+
+#include <array>
+#include <bit>
+#include <chrono>
+#include <cstdint>
+#include <cstring>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "paxos/codec/crc32c.h"
+#include "paxos/time.h"
+
+namespace paxos::storage::detail {
+
+inline constexpr int kPageChecksumBytes = 4;
+
+inline std::uint32_t BigEndianAt(const char* bytes) {
+  std::uint32_t number = 0;
+  for (int i = 0; i < 4; ++i) number = number << 8U | static_cast<std::uint8_t>(bytes[i]);
+  return number;
+}
+
+// What the page at byte `offset` of the database must end in.
+inline std::string PageChecksum(std::string_view page, std::uint64_t offset) {
+  std::uint32_t sum = Crc32c(page.substr(0, page.size() - kPageChecksumBytes),
+                             static_cast<std::uint32_t>(offset / page.size() + 1));
+  std::string bytes;
+  for (; bytes.size() < kPageChecksumBytes; sum >>= 8U) bytes += static_cast<char>(sum);
+  return bytes;
+}
+
+// What a connection and the VFS tell each other.
+struct PageReads {
+  bool has_checksums = false;
+  // A transaction may read pages after these before it has written them.
+  std::int64_t committed_pages = INT64_MAX;
+  bool has_met_damage = false;
+  bool has_read_wal = false;
+};
+
+class CheckedVfs {
+ public:
+  static const char* Name() {
+    static sqlite3_vfs vfs = Make();
+    static const int registered = sqlite3_vfs_register(&vfs, 0);
+    static_cast<void>(registered);  // or opening fails
+    return vfs.zName;
+  }
+
+  // `connection` was opened on this VFS.
+  static PageReads& ReadsOf(sqlite3* connection) {
+    File* file = nullptr;
+    sqlite3_file_control(connection, "main", SQLITE_FCNTL_FILE_POINTER, &file);
+    return file->reads;
+  }
+
+  // While this is set, 'now' on this thread is what it returns, counted from 1970.
+  static inline thread_local const std::function<LogTime()>* clock = nullptr;
+
+ private:
+  // The system's file follows it in memory.
+  struct alignas(8) File : sqlite3_file {
+    File* database;  // of a WAL; null in the database itself
+    PageReads reads;
+  };
+  static sqlite3_file* Inner(sqlite3_file* file) { return static_cast<File*>(file) + 1; }
+
+  static sqlite3_vfs* System() {
+    static sqlite3_vfs* const system = sqlite3_vfs_find(nullptr);
+    return system;
+  }
+
+  static sqlite3_vfs Make() {
+    sqlite3_vfs vfs = *System();
+    vfs.zName = "quorate";
+    vfs.szOsFile += static_cast<int>(sizeof(File));
+    vfs.xOpen = Open;
+    vfs.xCurrentTimeInt64 = [](sqlite3_vfs* /*self*/, sqlite3_int64* julian_milliseconds) {
+      constexpr sqlite3_int64 kUnixEpoch = 210'866'760'000'000;
+      if (clock == nullptr) return System()->xCurrentTimeInt64(System(), julian_milliseconds);
+      *julian_milliseconds =
+          kUnixEpoch + (*clock)().time_since_epoch() / std::chrono::milliseconds{1};
+      return SQLITE_OK;
+    };
+    return vfs;
+  }
+
+  template <auto kMethod, class Returned, class... Arguments>
+  static Returned Pass(sqlite3_file* file, Arguments... arguments) {
+    return (Inner(file)->pMethods->*kMethod)(Inner(file), arguments...);
+  }
+
+  static int Open(sqlite3_vfs* /*self*/, const char* name, sqlite3_file* file, int flags,
+                  int* opened_as) {
+    using Io = sqlite3_io_methods;
+    // Version 2 maps no file, so each page passes through Read.
+    static const Io methods{2,
+                            Pass<&Io::xClose>,
+                            Read,
+                            Write,
+                            Pass<&Io::xTruncate>,
+                            Pass<&Io::xSync>,
+                            Pass<&Io::xFileSize>,
+                            Pass<&Io::xLock>,
+                            Pass<&Io::xUnlock>,
+                            Pass<&Io::xCheckReservedLock>,
+                            Pass<&Io::xFileControl>,
+                            Pass<&Io::xSectorSize>,
+                            Pass<&Io::xDeviceCharacteristics>,
+                            Pass<&Io::xShmMap>,
+                            Pass<&Io::xShmLock>,
+                            Pass<&Io::xShmBarrier>,
+                            Pass<&Io::xShmUnmap>,
+                            nullptr,
+                            nullptr};
+    if ((flags & (SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_WAL)) == 0)
+      return System()->xOpen(System(), name, file, flags, opened_as);
+    const int code = System()->xOpen(System(), name, Inner(file), flags, opened_as);
+    sqlite3_file* const database =
+        (flags & SQLITE_OPEN_WAL) != 0 ? sqlite3_database_file_object(name) : nullptr;
+    *static_cast<File*>(file) = {
+        {Inner(file)->pMethods != nullptr ? &methods : nullptr}, static_cast<File*>(database), {}};
+    return code;
+  }
+
+  // Headers are shorter, and a recovery reads each frame together with its header.
+  static bool IsPage(int size) {
+    return size >= 512 && std::has_single_bit(static_cast<unsigned>(size));
+  }
+
+  static int Read(sqlite3_file* opened, void* bytes, int size, sqlite3_int64 offset) {
+    auto* const file = static_cast<File*>(opened);
+    PageReads& reads = file->database != nullptr ? file->database->reads : file->reads;
+    int code = Inner(file)->pMethods->xRead(Inner(file), bytes, size, offset);
+    const std::string_view page(static_cast<char*>(bytes), static_cast<std::size_t>(size));
+    if (IsPage(size) && (code == SQLITE_OK || code == SQLITE_IOERR_SHORT_READ)) {
+      if (file->database != nullptr) {
+        reads.has_read_wal = true;
+        code = CheckFrame(Inner(file), page, offset);
+      } else if (reads.has_checksums && offset / size < reads.committed_pages &&
+                 !page.ends_with(PageChecksum(page, static_cast<std::uint64_t>(offset)))) {
+        code = SQLITE_IOERR_DATA;
+      }
+    }
+    reads.has_met_damage |= code == SQLITE_IOERR_DATA || code == SQLITE_IOERR_CORRUPTFS;
+    return code;
+  }
+
+  static int Write(sqlite3_file* file, const void* bytes, int size, sqlite3_int64 offset) {
+    if (!static_cast<File*>(file)->reads.has_checksums || !IsPage(size))
+      return Inner(file)->pMethods->xWrite(Inner(file), bytes, size, offset);
+    constexpr std::size_t kReservedBytesAt = 20;
+    std::string page(static_cast<const char*>(bytes), static_cast<std::size_t>(size));
+    if (offset == 0 && page[kReservedBytesAt] != kPageChecksumBytes) return SQLITE_IOERR_WRITE;
+    PageChecksum(page, static_cast<std::uint64_t>(offset))
+        .copy(&page[page.size() - kPageChecksumBytes], kPageChecksumBytes);
+    return Inner(file)->pMethods->xWrite(Inner(file), page.data(), size, offset);
+  }
+
+  // As "The WAL file format" of SQLite has it: a frame's checksum goes on from that of the frame
+  // before it, or of the WAL's header. Each stands in the last 8 bytes of its header.
+  static int CheckFrame(sqlite3_file* wal, std::string_view page, sqlite3_int64 offset) {
+    constexpr int kHeaderBytes = 24;
+    constexpr int kWalHeaderBytes = 32;
+    const sqlite3_int64 frame = offset - kHeaderBytes;
+    const sqlite3_int64 former = frame == kWalHeaderBytes ? frame : frame - std::ssize(page);
+    std::array<char, 8> before{};
+    std::array<char, kHeaderBytes> header{};
+    int code = wal->pMethods->xRead(wal, before.data(), before.size(), former - 8);
+    if (code == SQLITE_OK) code = wal->pMethods->xRead(wal, header.data(), kHeaderBytes, frame);
+    if (code != SQLITE_OK) return code == SQLITE_IOERR_SHORT_READ ? SQLITE_IOERR_DATA : code;
+    std::uint32_t first = BigEndianAt(before.data());
+    std::uint32_t second = BigEndianAt(&before[4]);
+    for (const std::string_view part : {std::string_view(header.data(), 8), page}) {
+      for (const char *at = part.data(), *end = at + part.size(); at < end; at += 8) {
+        struct {
+          std::uint32_t even, odd;
+        } words{};
+        std::memcpy(&words, at, sizeof words);
+        first += words.even + second;
+        second += words.odd + first;
+      }
+    }
+    const bool is_whole = BigEndianAt(header.data()) != 0 && first == BigEndianAt(&header[16]) &&
+                          second == BigEndianAt(&header[20]);
+    return is_whole ? SQLITE_OK : SQLITE_IOERR_DATA;
+  }
+};
+
+}  // namespace paxos::storage::detail

@@ -1,0 +1,145 @@
+// A server's directory, and its peers, meet another program.
+#include "net/service/admin.h"
+#include "net/service/typed_client.h"
+#include "paxos/typed/machine.h"
+#include "storage/sqlite_state.h"
+#include "tests/net/service/cluster.h"
+
+namespace paxos::service::service_upgrade_test {
+
+struct Before {
+  int amount = 1;
+  void serialize(auto& archive, unsigned /*version*/) { archive& amount; }
+};
+// One more field, and no BOOST_CLASS_VERSION.
+struct After {
+  int amount = 1, owner = 0;
+  void serialize(auto& archive, unsigned /*version*/) { archive& amount& owner; }
+};
+template <class Add, int kAddedToReplies = 0>
+struct Sum {
+  using Call = Add;
+  using Question = int;
+  int Apply(const Add& add) { return (sum += add.amount) + kAddedToReplies; }
+  [[nodiscard]] int Answer(int /*question*/) const { return sum; }
+  void serialize(auto& archive, unsigned /*version*/) { archive& sum; }
+  int sum = 0;
+};
+
+// Its calls and questions are statements.
+template <std::uint32_t kProgram>
+struct Files : storage::SqliteState {
+  static constexpr std::uint32_t kLevel = kProgram;
+  using Call = std::string;
+  using Question = std::string;
+  explicit Files(const std::string& name = "'new'")
+      : SqliteState("CREATE TABLE files(name DEFAULT " + name + ")") {}
+  bool Apply(const std::string& sql) { return Run(sql); }
+  [[nodiscard]] std::string Answer(const std::string& sql) const {
+    return SelectOne<std::string>(sql).value_or("none");
+  }
+  void OnNewLevel(std::uint32_t level) override {
+    Run(level == 2 ? "ALTER TABLE files ADD COLUMN owner DEFAULT 'ann'"
+                   : "CREATE UNIQUE INDEX names ON files(name)");
+  }
+};
+
+class ServiceUpgradeTest : public ServiceCluster {
+ protected:
+  void Init(const std::string& names) {
+    for (const char name : names)
+      EXPECT_EQ(Service::Init(OptionsOf(name), FoundingOf(name, names)), Status::Ok());
+  }
+  template <class Logic>
+  TypedClient<Logic> Started(char name = 'a') {
+    services_.erase(name);
+    services_[name] = *Service::Start(OptionsOf(name), std::make_unique<Typed<Logic>>());
+    return TypedClient<Logic>(*services_[name]);
+  }
+  template <class Logic>
+  Result<DirectoryInfo> Examined() {
+    services_.erase('a');
+    return Examine(OptionsOf('a'), std::make_unique<Typed<Logic>>());
+  }
+  void AddThreeAfterNonsense() {
+    Init("a");
+    const auto sum = Started<Sum<Before>>();
+    ASSERT_TRUE(sum.client().Call("nonsense").get());
+    for (int i = 0; i < 3; ++i) ASSERT_TRUE(sum.Call(Before{}).get());
+    services_.clear();
+  }
+  static auto WithAnotherSchema() {
+    return std::make_unique<Typed<Files<1>>>(std::in_place, "'open'");
+  }
+};
+
+TEST_F(ServiceUpgradeTest, U2_AProgramThatCannotReadAppliedCallsDoesNotServeAndTheFormerStillDoes) {
+  AddThreeAfterNonsense();
+  const auto refused = Service::Start(OptionsOf('a'), std::make_unique<Typed<Sum<After>>>());
+  ASSERT_TRUE(Says(MessageOf(refused), "BOOST_CLASS_VERSION"));
+  EXPECT_EQ(refused.error().code(), ErrorCode::kForeign);
+  EXPECT_EQ(MessageOf(Examined<Sum<After>>()), MessageOf(refused));
+  EXPECT_TRUE(Examined<Sum<Before>>()->warnings.empty());
+  EXPECT_EQ(*Started<Sum<Before>>().Ask(0).get(), 3);
+}
+
+TEST_F(ServiceUpgradeTest, U2_OtherRepliesAreOnlyAWarning) {
+  AddThreeAfterNonsense();
+  using Reworded = Sum<Before, 100>;
+  EXPECT_TRUE(Says(Describe(*Examined<Reworded>()), "gets another reply than before"));
+  EXPECT_EQ(*Started<Reworded>().Ask(0).get(), 3);
+  EXPECT_TRUE(lines_.Await("gets another reply than before"));
+}
+
+TEST_F(ServiceUpgradeTest, U2_WithoutAHistoryUnreadableCallsAreReported) {
+  AddThreeAfterNonsense();
+  std::filesystem::remove(folder_ / "a/history");
+  EXPECT_TRUE(Says(Describe(*Examined<Sum<After>>()), "cannot read 4 of the calls"));
+  Started<Sum<After>>();
+  EXPECT_TRUE(lines_.Await("cannot read 4 of the calls"));
+  EXPECT_EQ(*Started<Sum<Before>>().Ask(0).get(), 3);
+}
+
+TEST_F(ServiceUpgradeTest, K3_AWrongQuestionGetsAnErrorAndChangesNothing) {
+  Init("a");
+  const auto files = Started<Files<1>>();
+  EXPECT_TRUE(*files.Call("INSERT INTO files VALUES (1)").get());
+  EXPECT_TRUE(Says(MessageOf(files.Ask("SELECT owner FROM files").get()), "no such column: owner"));
+  EXPECT_TRUE(Says(MessageOf(files.Ask("DELETE FROM files RETURNING 1").get()), "may only read"));
+  EXPECT_EQ(*files.Ask("SELECT count(*) FROM files").get(), "1");
+}
+
+TEST_F(ServiceUpgradeTest, AnIdleClusterMigratesOnceAndExamineTriesTheNextMigration) {
+  Init("a");
+  EXPECT_TRUE(*Started<Files<1>>().Call("INSERT INTO files VALUES (1), (1)").get());
+  EXPECT_TRUE(Examined<Files<2>>());
+  for (int start = 0; start < 2; ++start) {
+    const auto files = Started<Files<2>>();
+    while (files.Ask("SELECT owner FROM files").get().value_or("") != "ann")
+      ASSERT_EQ(services_['a']->status().failure, "");
+  }
+  EXPECT_TRUE(Says(MessageOf(Examined<Files<3>>()), "UNIQUE constraint failed"));
+}
+
+TEST_F(ServiceUpgradeTest, AnotherSchemaIsRefusedAtAJoinAndWithoutTheDatabase) {
+  Init("a");
+  EXPECT_TRUE(*Started<Files<1>>().Call("INSERT INTO files DEFAULT VALUES").get());
+  EXPECT_TRUE(Says(MessageOf(Service::Join(OptionsOf('b'), {Server('b'), ClientAddress('a')},
+                                           WithAnotherSchema())),
+                   "another schema"));
+  EXPECT_FALSE(std::filesystem::exists(folder_ / "b"));
+  services_.clear();
+  std::filesystem::remove_all(folder_ / "a/machine");
+  EXPECT_TRUE(
+      Says(MessageOf(Service::Start(OptionsOf('a'), WithAnotherSchema())), "another schema"));
+}
+
+TEST_F(ServiceUpgradeTest, FoundersWithDifferentSchemasDoNotBegin) {
+  Init("ab");
+  Started<Files<1>>();
+  services_['b'] = *Service::Start(OptionsOf('b'), WithAnotherSchema());
+  while (!Says(services_['a']->status().health.no_progress, "another schema"))
+    ASSERT_FALSE(ClientOf('a')->AskForStatus().get()->leader);
+}
+
+}  // namespace paxos::service::service_upgrade_test

@@ -1,0 +1,92 @@
+#include "tests/paxos/lone_replica.h"
+
+namespace paxos::values::doubt_test {
+
+// n2 of three, whose last record may have been a vote for n1.
+class DoubtTest : public LoneReplicaTest {
+ protected:
+  DoubtTest() {
+    replica_.emplace(options_, DurableState{.promised = B(1, 1), .is_in_doubt = true}, now_);
+  }
+
+  template <class Kind>
+  [[nodiscard]] Kind Last() const {
+    Kind last;
+    for (const Outgoing& outgoing : sent_)
+      if (const auto* message = std::get_if<Kind>(&outgoing.message)) last = *message;
+    return last;
+  }
+  Ballot PrepareToRecover() {
+    Wait(options_.election_timeout_max);
+    const PreVoteReply reply{Last<PreVote>().ballot, B(7, 3)};
+    Hear(n1, reply);
+    EXPECT_FALSE(Sent<Prepare>(n1));
+    Hear(n3, reply);
+    return Last<Prepare>().ballot;
+  }
+
+  const ReplicaOptions options_ = NodeOf(n2);
+  const SharedEntry entry_{Entry{B(1, 1), {}, {"first holder"}}};
+};
+
+TEST_F(DoubtTest, N2_NeitherVotesNorPromisesNorConfirmsReadsNorLeads) {
+  for (const Message& message :
+       std::vector<Message>{Prepare{B(2, 3)}, Accept{B(2, 3), S(1), {}, entry_},
+                            Heartbeat{B(2, 3), 1}, TakeOver{B(2, 3)}}) {
+    Hear(n3, message);
+    EXPECT_TRUE(sent_.empty()) << ToText(message);
+  }
+  Campaign();
+  EXPECT_TRUE(sent_.empty());
+  EXPECT_NE(replica_->health(now_).no_progress.find("bad record"), std::string::npos);
+}
+
+TEST_F(DoubtTest, N2_HasItsLostVoteAgainOnceAllHavePromised) {
+  const Ballot ballot = PrepareToRecover();
+  EXPECT_EQ(ballot, B(1'000'000, 2));
+  Hear(n3, Promise{ballot});
+  EXPECT_TRUE(replica_->IsInDoubt());
+  Hear(n1, Promise{.ballot = ballot, .accepted = {{S(1), B(1, 1), entry_}}});
+  EXPECT_FALSE(replica_->IsLeading());
+  Hear(n3, Prepare{B(1'000'001, 3)});
+  EXPECT_EQ(Last<Promise>().accepted, (std::vector<AcceptedEntry>{{S(1), ballot, entry_}}));
+}
+
+TEST_F(DoubtTest, N2_FirstLearnsWhatAPeerKnowsToBeChosen) {
+  const Ballot ballot = PrepareToRecover();
+  Hear(n3, Promise{ballot});
+  Hear(n1, Promise{ballot, S(1)});
+  EXPECT_TRUE(replica_->IsInDoubt() && Sent<FetchChosen>(n1));
+  Hear(n1, ChosenRange{{{S(1), entry_}}});
+  EXPECT_FALSE(replica_->IsInDoubt());
+}
+
+TEST_F(DoubtTest, N2_HelpsAnotherNodeToRecover) {
+  Hear(n3, Prepare{B(1'000'000, 3)});
+  EXPECT_TRUE(Sent<Promise>(n3));
+  EXPECT_TRUE(replica_->IsInDoubt());
+}
+
+TEST_F(DoubtTest, N2_NoOtherCampaignTakesARecoveryBallot) {
+  replica_.emplace(options_, DurableState{.promised = B(999'999, 1)}, now_);
+  Campaign();
+  EXPECT_EQ(Last<Prepare>().ballot, B(1'000'001, 2));
+}
+
+TEST_F(DoubtTest, N2_FetchesTheLogWithoutALeader) {
+  Wait(options_.election_timeout_max);
+  EXPECT_TRUE(Sent<FetchChosen>(n1));
+}
+
+TEST_F(DoubtTest, N2_WaitsForTheVotersOfAnAcceptedChangeUntilItsSlotIsChosen) {
+  const Configuration change{.version = 1, .members = {{n1}, {n2}, {NodeId{4}}}};
+  const SharedEntry changing{Entry{B(1, 1), {}, {ConfigurationCommand(change)}}};
+  const Ballot ballot = PrepareToRecover();
+  Hear(n3, Promise{ballot});
+  Hear(n1, Promise{.ballot = ballot, .accepted = {{S(1), B(1, 1), changing}}});
+  EXPECT_TRUE(replica_->IsInDoubt());
+  Hear(n1, ChosenRange{{{S(1), entry_}}});
+  EXPECT_FALSE(replica_->IsInDoubt());
+}
+
+}  // namespace paxos::values::doubt_test
