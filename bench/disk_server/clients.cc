@@ -175,11 +175,12 @@ Status PutLoad(const std::string& servers, const SteadyLoad& load) {
   return Status::Ok();
 }
 
-Result<RowSums> SumRowsAt(const NamedServer& server, std::uint64_t rows) {
+Result<RowSums> SumRowsAt(const NamedServer& server, std::uint64_t rows,
+                          const std::function<bool()>& is_in_vain) {
   const SteadyClock::time_point deadline = SteadyClock::now() + std::chrono::minutes{2};
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds{5})) {
     Result<RowSums> sums = TrySumming(server, rows);
-    if (sums || SteadyClock::now() > deadline) return sums;
+    if (sums || SteadyClock::now() > deadline || (is_in_vain && is_in_vain())) return sums;
   }
 }
 

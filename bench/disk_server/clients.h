@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "bench/disk_server/rows.h"
@@ -32,7 +33,9 @@ struct NamedServer {
   std::string address{};
 };
 
-// From the state of this very server, once that has every call that was answered before.
-paxos::Result<RowSums> SumRowsAt(const NamedServer& server, std::uint64_t rows);
+// From the state of this very server, once that has every call that was answered before. It
+// tries for two minutes, or until `is_in_vain`.
+paxos::Result<RowSums> SumRowsAt(const NamedServer& server, std::uint64_t rows,
+                                 const std::function<bool()>& is_in_vain = {});
 
 }  // namespace bench

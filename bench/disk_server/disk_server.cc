@@ -102,7 +102,8 @@ Status ServeRows(const DiskArguments& arguments) {
                         : Service::Join(options, {words[2], words[3], self.name}, std::move(rows));
   if (!service) return service.error();
   PrintEvent("started");
-  if (SumRowsAt(self, 1)) PrintEvent("serves");
+  const auto has_ended = [&] { return (*service)->status().role == paxos::NodeRole::kFailed; };
+  if (SumRowsAt(self, 1, has_ended)) PrintEvent("serves");
   return (*service)->Wait();
 }
 
