@@ -255,7 +255,11 @@ Result<DirectoryInfo> Examine(const ServiceOptions& given,
   if (info) info->warnings.insert(info->warnings.end(), warnings.begin(), warnings.end());
   if (info || info.error().code() != ErrorCode::kDamaged) return info;
   if (NoMachine none; ReadDirectory(options, *setup, none)) {
-    if (is_on_disk) return info.error().Annotate("the log is whole");
+    if (is_on_disk) {
+      return Status(ErrorCode::kDamaged, "the database cannot be used, though the log is whole: " +
+                                             info.error().message() +
+                                             ". A start replaces a damaged SQLite database");
+    }
     return Status(ErrorCode::kForeign,
                   "the directory is whole, so keep it, but this program cannot read its state: " +
                       info.error().message());

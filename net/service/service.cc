@@ -75,6 +75,7 @@ class Service::Running {
       return {threw.code, threw.what()};
     }
     history_.EndReplay();
+    server_->Show(history_);
     machine_.OnStarted();
     server_->shell().LogSlowTurns();
     if (options.stops_at_signals)
@@ -212,10 +213,9 @@ Result<std::unique_ptr<Service>> Service::Join(const ServiceOptions& options,
   if (Status given = detail::CheckGiven(options); !given.ok()) return given;
   if (Status runs = CheckRunsElsewhere(options); !runs.ok()) return runs;
   AwaitCertificateOf(options);
-  if (machine != nullptr) {
-    if (Status same = detail::CheckFirstState(options, joining, *machine); !same.ok()) return same;
-  }
-  const Result<Setup> setup = PrepareToJoin(options, joining);
+  const Result<Setup> setup = machine != nullptr
+                                  ? detail::PrepareToJoinWith(options, joining, *machine)
+                                  : PrepareToJoin(options, joining);
   if (!setup) return setup.error();
   const auto is_given_up = std::make_shared<std::atomic<bool>>(false);
   ServiceOptions joiner = WithLog(options);

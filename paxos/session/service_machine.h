@@ -19,6 +19,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -58,6 +59,12 @@ class ServiceMachine : public SessionStateMachine {
   // Whether this reply of Apply says that the call could not be read. A server stops if it has
   // understood that call in an earlier run [U2].
   [[nodiscard]] virtual bool MeansUnreadable(std::string_view /*reply*/) const { return false; }
+  // Whether Apply could read `call` at that machine level. If you override it, a server keeps one
+  // call for each first byte, and tries it on later programs [U2].
+  [[nodiscard]] virtual std::optional<bool> CanRead(std::uint32_t /*level*/,
+                                                    std::string_view /*call*/) const {
+    return std::nullopt;
+  }
   // `tell` may be kept, to point out mistakes of the program. A server logs them, and the simulator
   // fails.
   virtual void TellMistakesTo(const std::function<void(const std::string&)>& /*tell*/) {}

@@ -47,6 +47,7 @@ class Typed final : public ServiceMachine {
       "the machine needs `using Call = ...;`, a type or a std::variant of types");
   static constexpr bool kIsOnDisk = std::is_base_of_v<DiskState, Logic>;
   static constexpr std::uint32_t kLevel = detail::LevelOfType<Logic>();
+  using Calls = detail::AsVariant<typename Logic::Call>;
   using Hooks = detail::HooksOf<Logic>;
 
  public:
@@ -60,7 +61,6 @@ class Typed final : public ServiceMachine {
   [[nodiscard]] const Logic& logic() const { return *logic_; }
 
   CallOutcome Apply(const CallContext& where, std::string_view bytes) override {
-    using Calls = detail::AsVariant<typename Logic::Call>;
     const Result<Calls> call = detail::DecodeAt<Calls, kLevel>(bytes, where.levels.machine);
     if (!call) return {NotUnderstood()};
     Context context(where, kLevel, events_);
@@ -120,6 +120,12 @@ class Typed final : public ServiceMachine {
 
   [[nodiscard]] bool MeansUnreadable(std::string_view reply) const override {
     return reply.starts_with(detail::kNotUnderstood);
+  }
+  [[nodiscard]] std::optional<bool> CanRead(std::uint32_t level,
+                                            std::string_view bytes) const override {
+    const Result<Calls> call = detail::DecodeAt<Calls, kLevel>(bytes, level);
+    const auto needed = []<class Call>(const Call&) { return detail::LevelOfType<Call>(); };
+    return call && std::visit(needed, *call) <= level;
   }
   void TellMistakesTo(const std::function<void(const std::string&)>& tell) override {
     tell_ = tell;

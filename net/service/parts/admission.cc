@@ -40,10 +40,15 @@ Status CheckApart(const MemberInfo& self, const MemberInfo& other) {
 }
 
 Result<Setup> SetupOfJoiner(const ServiceOptions& options, const Joining& joining,
-                            const MemberInfo& self) {
+                            const MemberInfo& self, std::uint32_t level) {
   const auto report = FetchMembers({.servers = joining.servers, .tls = options.tls}, {});
   if (!report) return report.error().Annotate("asking the cluster for its members");
   const MembersStatus& members = report->members;
+  if (level < members.levels.machine) {
+    return Status(ErrorCode::kForeign,
+                  "this program is too old to join: the cluster is at machine level " +
+                      std::to_string(members.levels.machine));
+  }
   Setup setup{report->cluster, self, members.alpha, members.founders};
   const Result<NodeId> node = IdOfJoiner(options, members);
   if (!node) return node.error();
@@ -71,6 +76,26 @@ bool IsSetupFor(const Setup& setup, const Joining& joining, const MemberInfo& se
          joining.replaces == (replaced == setup.others.end() ? "" : replaced->name);
 }
 
+Result<Setup> PrepareJoiner(const ServiceOptions& options, const Joining& joining,
+                            std::uint32_t level) {
+  const Result<MemberInfo> self = ParseServer(joining.self);
+  if (!self) return self.error();
+  if (Status s = CheckAddresses(options, *self); !s.ok()) return s;
+  Result<Setup> setup = ReadSetup(options.directory);
+  if (setup && IsSetupFor(*setup, joining, *self)) return setup;
+  if (setup) {
+    return Status(ErrorCode::kConflict,
+                  options.directory + " is the directory of " + TitleOf(setup->self) +
+                      ", and was not made for this Join. A new server needs an empty directory");
+  }
+  if (setup.error().code() != ErrorCode::kNotFound) return setup;
+  setup = SetupOfJoiner(options, joining, *self, level);
+  if (!setup) return setup;
+  if (const auto tls = LoadTlsOf(options, *setup); !tls) return tls.error();
+  if (Status made = MakeDirectory(options.directory, *setup); !made.ok()) return made;
+  return setup;
+}
+
 }  // namespace
 
 Status detail::CheckGiven(const ServiceOptions& options) {
@@ -79,12 +104,18 @@ Status detail::CheckGiven(const ServiceOptions& options) {
 }
 
 // A Join that is repeated has been checked, and the cluster may need this server to answer.
-Status detail::CheckFirstState(const ServiceOptions& options, const Joining& joining,
-                               ServiceMachine& machine) {
+Result<Setup> detail::PrepareToJoinWith(const ServiceOptions& options, const Joining& joining,
+                                        ServiceMachine& machine) {
+  const std::uint32_t level = LevelOf(options, machine);
   const std::uint32_t own = FirstStateOf(machine);
-  if (own == 0 || ReadSetup(options.directory)) return Status::Ok();
-  return FetchAndCompareFirstState({.servers = joining.servers, .tls = options.tls}, own)
-      .Annotate("asking the cluster for its schema");
+  const bool can_compare = own != 0 || machine.CanRead(1, {}).has_value();
+  if (!can_compare || ReadSetup(options.directory)) return PrepareJoiner(options, joining, level);
+  const auto outline = FetchOutline({.servers = joining.servers, .tls = options.tls}, own);
+  if (!outline) return outline.error().Annotate("asking the cluster for its history");
+  Result<Setup> setup = PrepareJoiner(options, joining, level);
+  if (!setup) return setup;
+  if (Status kept = History::Inherit(options.directory, *outline); !kept.ok()) return kept;
+  return setup;
 }
 
 Result<Setup> detail::PrepareToFound(const ServiceOptions& options, const Founding& founding) {
@@ -113,22 +144,7 @@ Status Found(const ServiceOptions& options, const Founding& founding) {
 }
 
 Result<Setup> PrepareToJoin(const ServiceOptions& options, const Joining& joining) {
-  const Result<MemberInfo> self = ParseServer(joining.self);
-  if (!self) return self.error();
-  if (Status s = CheckAddresses(options, *self); !s.ok()) return s;
-  Result<Setup> setup = ReadSetup(options.directory);
-  if (setup && IsSetupFor(*setup, joining, *self)) return setup;
-  if (setup) {
-    return Status(ErrorCode::kConflict,
-                  options.directory + " is the directory of " + TitleOf(setup->self) +
-                      ", and was not made for this Join. A new server needs an empty directory");
-  }
-  if (setup.error().code() != ErrorCode::kNotFound) return setup;
-  setup = SetupOfJoiner(options, joining, *self);
-  if (!setup) return setup;
-  if (const auto tls = LoadTlsOf(options, *setup); !tls) return tls.error();
-  if (Status made = MakeDirectory(options.directory, *setup); !made.ok()) return made;
-  return setup;
+  return PrepareJoiner(options, joining, UINT32_MAX);
 }
 
 }  // namespace paxos::service

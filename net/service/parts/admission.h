@@ -15,9 +15,10 @@ Result<Setup> PrepareToJoin(const ServiceOptions& options, const Joining& joinin
 
 namespace detail {
 Status CheckGiven(const ServiceOptions& options);
-// kForeign: the cluster has begun with another database than `machine` would.
-Status CheckFirstState(const ServiceOptions& options, const Joining& joining,
-                       ServiceMachine& machine);
+// PrepareToJoin, and the new directory inherits a member's history [U2]. kForeign: the cluster has
+// begun with another database than `machine` would.
+Result<Setup> PrepareToJoinWith(const ServiceOptions& options, const Joining& joining,
+                                ServiceMachine& machine);
 // The checks before a founder's directory is made.
 Result<Setup> PrepareToFound(const ServiceOptions& options, const Founding& founding);
 }  // namespace detail

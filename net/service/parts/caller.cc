@@ -113,8 +113,8 @@ CallId Caller::Ask(const ReadEmitted& read, std::optional<Duration> limit,
               std::move(on_end));
 }
 
-CallId Caller::AskForFirstState(Callback<std::string> on_end) {
-  return Send(Encode(AnyInquiry{FirstStateInquiry{}}), Kind::kQuestion, options_.timeout,
+CallId Caller::AskForOutline(Callback<std::string> on_end) {
+  return Send(Encode(AnyInquiry{OutlineInquiry{}}), Kind::kQuestion, options_.timeout,
               std::move(on_end));
 }
 

@@ -63,12 +63,14 @@ void FirstStart::OnAnswer(Founder& founder, const Result<MembersReport>& report)
     founder.trouble = " (" + (report ? "another server answers" : founder.caller->trouble()) + ")";
     return Ask(founder);
   }
-  detail::CompareFirstState(*founder.caller, first_state_, [this, &founder](const Status& same) {
-    founder.has_answered = same.ok();
-    founder.trouble = " (" + same.message() + ")";
+  const auto conclude = [this, &founder](const Result<detail::Outline>& same) {
+    founder.has_answered = same.has_value();
+    founder.trouble = same ? "" : " (" + same.error().message() + ")";
     if (!founder.has_answered) return Ask(founder);
     if (std::ranges::all_of(founders_, &Founder::has_answered)) Decide(Status::Ok());
-  });
+  };
+  if (first_state_ == 0) return conclude(detail::Outline{});
+  detail::CompareOutline(*founder.caller, first_state_, conclude);
 }
 
 // Not within the turn of a Caller, which could not be destroyed there.

@@ -1,6 +1,7 @@
 #include "net/service/parts/history.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <system_error>
 
 #include "net/service/parts/setup.h"
@@ -17,7 +18,20 @@ constexpr const char* kLookForChangedCalls =
     "Look for a changed call without a higher BOOST_CLASS_VERSION, a reordered variant, or a "
     "changed kLevel";
 
+Status CannotRead(CommandIndex index, const std::string& directory) {
+  return {ErrorCode::kForeign,
+          "this program cannot read the call in command " + ShortText(index) +
+              " of the log, which has been applied before. " + kLookForChangedCalls +
+              ". Nothing is lost: the former program still opens " + directory};
+}
+
 }  // namespace
+
+Status History::Inherit(const std::string& directory, const Outline& outline) {
+  std::string sealed;
+  storage::SealTo(kHistoryFile, Kept{outline}, &sealed);
+  return ReplaceFile(directory, kHistoryFile, sealed);
+}
 
 History::History(std::string directory, Log log)
     : directory_(std::move(directory)), log_(std::move(log)) {
@@ -33,7 +47,13 @@ History::History(std::string directory, Log log)
   seen_ = kept_.last;
 }
 
-Status History::CheckFirstState(ServiceMachine& machine) {
+Status History::CheckMachine(ServiceMachine& machine) {
+  takes_samples_ = machine.CanRead(1, {}).has_value();
+  for (const auto& [kind, sample] : kept_.samples) {
+    if (sample.level > machine.UnderstoodLevel()) continue;  // [U1] the node refuses that
+    if (!machine.CanRead(sample.level, sample.bytes).value_or(true))
+      return CannotRead(sample.index, directory_);
+  }
   const std::uint32_t digest = FirstStateOf(machine);
   const std::uint32_t before = std::exchange(kept_.first_state, digest);
   if (before == 0 || digest == 0 || before == digest) return Status::Ok();
@@ -48,36 +68,50 @@ void History::OnCommand(CommandIndex index) {
   seen_ = std::max(seen_, index);
 }
 
-Status History::OnCall(const ServiceMachine& machine, CommandIndex index,
-                       const CallOutcome& outcome) {
+Status History::OnCall(const ServiceMachine& machine, const CallContext& context,
+                       std::string_view call, const CallOutcome& outcome) {
+  const CommandIndex index = context.index;
   const bool is_unreadable = outcome.reply && machine.MeansUnreadable(*outcome.reply);
   std::uint32_t reply = outcome.reply ? Crc32c(*outcome.reply, 1) : 0;
   for (const LateReply& late : outcome.late) reply = Crc32c(late.payload, reply);
+  if (takes_samples_ && !is_unreadable) Sample(context, call);
   if (index < kept_.first || index > kept_.last) {
-    if (is_unreadable && ++unexplained_ == 1) first_unexplained_ = index;
+    // A call that has come before its level is refused by every program.
+    if (is_unreadable && !machine.CanRead(machine.UnderstoodLevel(), call).value_or(false))
+      OnUnexplained(index);
     if (is_unreadable && index > kept_.last) kept_.unreadable.push_back(index);
     if (index > kept_.last) Append(index, reply);
     return Status::Ok();
   }
   const bool was_unreadable = std::ranges::binary_search(kept_.unreadable, index);
-  if (is_unreadable && !was_unreadable) {
-    return {ErrorCode::kForeign,
-            "this program cannot read the call in command " + ShortText(index) +
-                " of the log, which this server has applied before. " + kLookForChangedCalls +
-                ". Nothing is lost: the former program still opens " + directory_};
-  }
+  if (is_unreadable && !was_unreadable) return CannotRead(index, directory_);
   const auto then = std::ranges::lower_bound(kept_.replies, std::pair(index, 0U));
   const bool differs =
       was_unreadable != is_unreadable ||
       (then != kept_.replies.end() && then->first == index && then->second != reply);
   if (differs && !std::exchange(has_warned_of_replies_, true)) {
-    log_(Severity::kError,
-         "the call in command " + ShortText(index) +
-             " of the log gets another reply than before, so the state may differ too. Servers "
-             "compare their replies, and end the one that differs: go back to the former program, "
-             "and change what a call does only from a new machine level on");
+    log_(
+        Severity::kError,
+        "the call in command " + ShortText(index) +
+            " of the log gets another reply than before, so the state may differ too. Servers "
+            "compare their replies, and end the one that differs: run the program of the majority, "
+            "and change what a call does only from a new machine level on");
   }
   return Status::Ok();
+}
+
+// Of the highest level, and near a length at which its lists and optionals are likely to be filled.
+void History::Sample(const CallContext& context, std::string_view call) {
+  constexpr std::size_t kBytesMax = std::size_t{64} << 10;
+  constexpr std::ptrdiff_t kBytesWanted = 1024;
+  if (call.empty() || call.size() > kBytesMax) return;
+  const auto worth = [&](std::uint32_t level, std::string_view bytes) {
+    return std::pair(level, -std::abs(std::ssize(bytes) - kBytesWanted));
+  };
+  SampleCall& kept = kept_.samples[static_cast<std::uint8_t>(call.front())];
+  if (worth(context.levels.machine, call) <= worth(kept.level, kept.bytes)) return;
+  kept = {context.index, context.levels.machine, std::string(call)};
+  has_news_ = true;
 }
 
 void History::Append(CommandIndex index, std::uint32_t reply) {
@@ -93,11 +127,25 @@ void History::Append(CommandIndex index, std::uint32_t reply) {
 }
 
 void History::EndReplay() {
+  WarnOfUnexplained();
+  next_warning_ = unexplained_ + 1;
+}
+
+void History::OnUnexplained(CommandIndex index) {
+  if (++unexplained_ == 1) first_unexplained_ = index;
+  if (unexplained_ != next_warning_) return;
+  next_warning_ *= 10;
+  WarnOfUnexplained();
+}
+
+void History::WarnOfUnexplained() {
   if (unexplained_ == 0) return;
   log_(Severity::kError,
        "this program cannot read " + std::to_string(unexplained_) +
            " of the calls in the log, from command " + ShortText(first_unexplained_) +
-           " on. If the former program could, their effects are missing. " + kLookForChangedCalls);
+           " on. That is harmless if they come from a newer client. But if another server or a "
+           "former program has applied them, their effects are missing here. " +
+           kLookForChangedCalls);
 }
 
 std::string History::Sealed() {

@@ -1,6 +1,6 @@
 // [U2] What a server's machine made of the calls that it has applied: the file `history` of its
 // data directory. A later run is compared with it, since a new program replays the calls of the old
-// one.
+// one. Calls that a snapshot covers are not replayed, so it keeps a sample of each kind of call.
 //
 // The file may lag behind the log, or be missing. Those calls are taken as the program finds them.
 #pragma once
@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <future>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -21,18 +22,34 @@ inline std::uint32_t FirstStateOf(ServiceMachine& machine) {
   return machine.disk_state() == nullptr ? 0 : machine.disk_state()->FirstStateDigest();
 }
 
+// The part of a history that other servers may have. It holds no data of the machine.
+struct Outline {
+  std::uint32_t first_state = 0;
+  // All calls in this range were understood, but for those listed.
+  CommandIndex first{};
+  CommandIndex last{};
+  std::deque<CommandIndex> unreadable{};
+  friend PAXOS_SERIALIZE(Outline, first_state, first, last, unreadable);
+};
+
 class History {
  public:
+  // A server that joins must understand what a member has understood.
+  static Status Inherit(const std::string& directory, const Outline& outline);
+
   // Reads the file. `log` gets the warnings.
   History(std::string directory, Log log);
 
-  // kForeign: the calls were applied to another first state (DiskState::FirstStateDigest).
-  Status CheckFirstState(ServiceMachine& machine);
+  [[nodiscard]] const Outline& outline() const { return kept_; }
+
+  // kForeign: it has another first state, or cannot read a sample.
+  Status CheckMachine(ServiceMachine& machine);
   // Before each command.
   void OnCommand(CommandIndex index);
   // After each call. kForeign: an earlier run has understood it, and this one must stop.
-  Status OnCall(const ServiceMachine& machine, CommandIndex index, const CallOutcome& outcome);
-  // Warns of the unreadable calls that the file knew nothing of.
+  Status OnCall(const ServiceMachine& machine, const CallContext& context, std::string_view call,
+                const CallOutcome& outcome);
+  // Warns of the unreadable calls that the file knew nothing of. Later ones are told as they come.
   void EndReplay();
 
   // Only while the directory is locked. The first writes once a second, on a thread of its own.
@@ -43,16 +60,21 @@ class History {
   // Of each list. What is dropped is not compared.
   static constexpr std::size_t kKeptMax = 1024;
 
-  struct Kept {
-    std::uint32_t first_state = 0;
-    // All calls in this range were understood, but for those listed.
-    CommandIndex first{};
-    CommandIndex last{};
-    std::deque<CommandIndex> unreadable{};
+  struct SampleCall {
+    CommandIndex index{};
+    std::uint32_t level = 0;
+    std::string bytes{};
+    friend PAXOS_SERIALIZE(SampleCall, index, level, bytes);
+  };
+  struct Kept : Outline {
     std::deque<std::pair<CommandIndex, std::uint32_t>> replies{};  // their CRC-32C
-    friend PAXOS_SERIALIZE(Kept, first_state, first, last, unreadable, replies);
+    std::map<std::uint8_t, SampleCall> samples{};                  // by first byte
+    friend PAXOS_SERIALIZE(Kept, first_state, first, last, unreadable, replies, samples);
   };
 
+  void Sample(const CallContext& context, std::string_view call);
+  void OnUnexplained(CommandIndex index);
+  void WarnOfUnexplained();
   void Append(CommandIndex index, std::uint32_t reply);
   [[nodiscard]] std::string Sealed();
   void OnSaved(const Status& saved);
@@ -63,6 +85,8 @@ class History {
   CommandIndex seen_;  // `kept_` covers the commands up to here, of which the last are no calls
   std::uint64_t unexplained_ = 0;  // unreadable calls
   CommandIndex first_unexplained_;
+  std::uint64_t next_warning_ = 0;  // at that many; never in the replay
+  bool takes_samples_ = false;
   bool has_warned_of_replies_ = false;
   bool has_news_ = false;
   Instant next_save_{};

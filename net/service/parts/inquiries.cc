@@ -112,23 +112,21 @@ Result<MembersReport> FetchMembers(const ClientOptions& options, const MembersIn
       options, [&](Caller& caller, auto on_end) { AskForMembers(caller, inquiry, on_end); });
 }
 
-void detail::CompareFirstState(Caller& caller, std::uint32_t own,
-                               std::function<void(Status)> on_end) {
-  if (own == 0) return on_end(Status::Ok());
-  caller.AskForFirstState([own, on_end = std::move(on_end)](const Result<std::string>& answer) {
-    const Result<std::uint32_t> theirs = Decoded<std::uint32_t>(answer);
-    if (!theirs && theirs.error().reason() != ErrorReason::kOldServers)
-      return on_end(theirs.error());
-    if (theirs.value_or(0) == 0 || *theirs == own) return on_end(Status::Ok());
-    on_end(
-        {ErrorCode::kForeign,
-         "it has another schema or other settings than this program, so their rows would differ"});
+void detail::CompareOutline(Caller& caller, std::uint32_t own, Callback<Outline> on_end) {
+  caller.AskForOutline([own, on_end = std::move(on_end)](const Result<std::string>& answer) {
+    const Result<Outline> theirs = Decoded<Outline>(answer);
+    if (!theirs && theirs.error().reason() == ErrorReason::kOldServers) return on_end(Outline{});
+    if (!theirs || own == 0 || theirs->first_state == 0 || theirs->first_state == own)
+      return on_end(theirs);
+    on_end(Status(
+        ErrorCode::kForeign,
+        "it has another schema or other settings than this program, so their rows would differ"));
   });
 }
 
-Status detail::FetchAndCompareFirstState(const ClientOptions& options, std::uint32_t own) {
-  return AskAndWait<Status>(
-      options, [own](Caller& caller, auto on_end) { CompareFirstState(caller, own, on_end); });
+Result<detail::Outline> detail::FetchOutline(const ClientOptions& options, std::uint32_t own) {
+  return AskAndWait<Result<Outline>>(
+      options, [own](Caller& caller, auto on_end) { CompareOutline(caller, own, on_end); });
 }
 
 }  // namespace paxos::service

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "net/service/parts/caller.h"
+#include "net/service/parts/history.h"
 
 namespace paxos::service {
 
@@ -26,9 +27,9 @@ void AchieveFor(Caller& caller, const std::string& name, MemberRole preferred,
 Result<MembersReport> FetchMembers(const ClientOptions& options, const MembersInquiry& inquiry);
 
 namespace detail {
-// kForeign if the server has another DiskState::FirstStateDigest. Those of 0.3 tell none, and pass.
-void CompareFirstState(Caller& caller, std::uint32_t own, std::function<void(Status)> on_end);
-Status FetchAndCompareFirstState(const ClientOptions& options, std::uint32_t own);
+// kForeign if the server has another first state than `own`. A server of 0.3 gives an empty one.
+void CompareOutline(Caller& caller, std::uint32_t own, Callback<Outline> on_end);
+Result<Outline> FetchOutline(const ClientOptions& options, std::uint32_t own);
 }  // namespace detail
 
 }  // namespace paxos::service

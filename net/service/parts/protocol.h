@@ -71,9 +71,9 @@ struct LocalInquiry {
   friend PAXOS_SERIALIZE(LocalInquiry, question, max_age);
 };
 
-// Answered by the DiskState::FirstStateDigest of the server that is asked.
-struct FirstStateInquiry {
-  friend PAXOS_SERIALIZE(FirstStateInquiry);
+// Answered by the Outline (history.h) of the server that is asked.
+struct OutlineInquiry {
+  friend PAXOS_SERIALIZE(OutlineInquiry);
 };
 
 // A Question is for ServiceMachine::Answer.
@@ -81,7 +81,7 @@ using Inquiry = std::variant<Question, StatusInquiry, MembersInquiry, MemberChan
                              LocalInquiry>;
 // What a server takes. Inquiry stays as it was released, and has the same bytes.
 using AnyInquiry = std::variant<Question, StatusInquiry, MembersInquiry, MemberChange,
-                                HandOverInquiry, LocalInquiry, ReadEmitted, FirstStateInquiry>;
+                                HandOverInquiry, LocalInquiry, ReadEmitted, OutlineInquiry>;
 
 // How a connection begins, for the side that says `ours`. A client with cluster 0 takes any.
 net::Greeting GreetingOf(const net::Hello& ours);

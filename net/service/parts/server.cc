@@ -377,8 +377,8 @@ void Server::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {
   Tell(asker, Encode(StatusReport{status()}));
 }
 
-void Server::On(const Asker& asker, const FirstStateInquiry& /*inquiry*/) {
-  Tell(asker, Encode(detail::FirstStateOf(machine_)));
+void Server::On(const Asker& asker, const OutlineInquiry& /*inquiry*/) {
+  Tell(asker, Encode(history_ != nullptr ? history_->outline() : detail::Outline{}));
 }
 
 void Server::On(const Asker& asker, const MembersInquiry& inquiry) {

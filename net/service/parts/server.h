@@ -10,6 +10,7 @@
 #include "net/service/parts/client_ports.h"
 #include "net/service/parts/database_watch.h"
 #include "net/service/parts/first_start.h"
+#include "net/service/parts/history.h"
 #include "net/service/parts/protocol.h"
 #include "net/service/parts/setup.h"
 #include "net/service/shell.h"
@@ -37,6 +38,9 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   // If it leads, another server takes over. `then` is called in any case, within a few seconds.
   void MakeWay(const std::function<void()>& then) { shell_.MakeWay(then); }
   [[nodiscard]] Shell& shell() { return shell_; }
+
+  // To founders and joiners that ask. It must outlive the server.
+  void Show(const detail::History& history) { history_ = &history; }
 
  private:
   class Loop final : public net::NodeLoop {
@@ -75,7 +79,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   void On(const Asker& asker, const MembersInquiry& inquiry);
   void On(const Asker& asker, const MemberChange& change);
   void On(const Asker& asker, const HandOverInquiry& inquiry);
-  void On(const Asker& asker, const FirstStateInquiry& inquiry);
+  void On(const Asker& asker, const OutlineInquiry& inquiry);
   // None: the asker has been told why there is none.
   std::optional<std::string> AnswerFor(const Asker& asker, const std::string& question);
   void Tell(const Asker& asker, const ChangeAnswer& answer);
@@ -99,6 +103,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   std::unique_ptr<FirstStart> first_start_;  // until that has its verdict
   std::uint64_t members_version_ = 0;        // that the clients were told
   Instant next_level_tick_{};
+  const detail::History* history_ = nullptr;
   std::optional<detail::DatabaseWatch> database_watch_;
 };
 

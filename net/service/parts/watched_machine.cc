@@ -47,7 +47,7 @@ auto WatchedMachine::Run(const Function& function, const Body& body) const {
 
 Status WatchedMachine::Follow(detail::History& history) {
   history_ = &history;
-  return history.CheckFirstState(*machine_);
+  return history.CheckMachine(*machine_);
 }
 
 void WatchedMachine::BeforeCommand(const ApplyContext& context) {
@@ -70,7 +70,7 @@ CallOutcome WatchedMachine::Apply(const CallContext& context, std::string_view c
   CallOutcome outcome = Run(kApply, [&] { return machine_->Apply(context, call); });
   const DiskState* const database = machine_->disk_state();
   if (history_ == nullptr || (database != nullptr && !database->failure().ok())) return outcome;
-  const Status repeated = history_->OnCall(*machine_, context.index, outcome);
+  const Status repeated = history_->OnCall(*machine_, context, call, outcome);
   if (repeated.ok()) return outcome;
   throw MachineThrew(repeated);  // [U2] before any reply, checkpoint or snapshot
 }

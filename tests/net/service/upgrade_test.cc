@@ -83,6 +83,34 @@ TEST_F(ServiceUpgradeTest, U2_AProgramThatCannotReadAppliedCallsDoesNotServeAndT
   EXPECT_EQ(*Started<Sum<Before>>().Ask(0).get(), 3);
 }
 
+TEST_F(ServiceUpgradeTest, U2_ItIsRefusedThoughASnapshotCoversTheCalls) {
+  AddThreeAfterNonsense();
+  Started<Sum<Before>>();
+  ASSERT_TRUE(Backup({.servers = ClientAddress('a')}, folder_ / "backup"));
+  EXPECT_TRUE(Says(MessageOf(Examined<Sum<After>>()), "BOOST_CLASS_VERSION"));
+  EXPECT_FALSE(Service::Start(OptionsOf('a'), std::make_unique<Typed<Sum<After>>>()));
+  std::filesystem::remove(folder_ / "a/history");
+  EXPECT_EQ(*Started<Sum<After>>().Ask(0).get(), 3);  // so nothing was replayed
+}
+
+TEST_F(ServiceUpgradeTest, U2_AJoinerStopsAtACallThatAMemberHasApplied) {
+  AddThreeAfterNonsense();
+  Started<Sum<Before>>();
+  const Joining joining{Server('b'), ClientAddress('a')};
+  {
+    const auto joined =
+        Service::Join(OptionsOf('b'), joining, std::make_unique<Typed<Sum<After>>>());
+    EXPECT_TRUE(
+        Says(joined ? (*joined)->Wait().message() : MessageOf(joined), "BOOST_CLASS_VERSION"));
+  }
+  EXPECT_TRUE(Service::Join(OptionsOf('b'), joining, std::make_unique<Typed<Sum<Before>>>()));
+}
+
+TEST_F(ServiceUpgradeTest, U2_AnUnreadableCallIsReportedAsItComes) {
+  AddThreeAfterNonsense();
+  EXPECT_TRUE(lines_.Await("cannot read 1 of the calls"));
+}
+
 TEST_F(ServiceUpgradeTest, U2_OtherRepliesAreOnlyAWarning) {
   AddThreeAfterNonsense();
   using Reworded = Sum<Before, 100>;
@@ -118,6 +146,9 @@ TEST_F(ServiceUpgradeTest, AnIdleClusterMigratesOnceAndExamineTriesTheNextMigrat
     while (files.Ask("SELECT owner FROM files").get().value_or("") != "ann")
       ASSERT_EQ(services_['a']->status().failure, "");
   }
+  EXPECT_TRUE(Says(MessageOf(Service::Join(OptionsOf('b'), {Server('b'), ClientAddress('a')},
+                                           std::make_unique<Typed<Files<1>>>())),
+                   "too old to join"));
   EXPECT_TRUE(Says(MessageOf(Examined<Files<3>>()), "UNIQUE constraint failed"));
 }
 
