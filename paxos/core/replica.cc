@@ -386,7 +386,6 @@ bool Replica::TakeInDoubt(NodeId from, const Message& message) {
     const std::uint64_t recoveries =
         proposer_.NextBallot(highest_seen_).round / detail::kRoundsPerRecovery;
     highest_seen_.round = (recoveries + 1) * detail::kRoundsPerRecovery - 1;
-    if (!fetcher_.IsPulling()) fetcher_.Stop();  // the promises will say what to fetch
     TakeBallot();
     return true;
   }
@@ -399,8 +398,12 @@ void Replica::RecoverIfReady() {
   const Preparing* campaign = proposer_.preparing();
   if (campaign == nullptr) return;
   const Slot prefix = learner_.prefix();
-  if (prefix < proposer_.PrefixToLearn())  // [P3]
+  if (prefix < proposer_.PrefixToLearn()) {  // [P3]
+    // WantAll has backed off while these slots did not exist. Any other fetch keeps its pace.
+    const bool wants_all = fetcher_.WantsSlotsAbove(prefix + UINT32_MAX);
+    if (wants_all && !fetcher_.IsPulling()) fetcher_.Stop();
     return fetcher_.Want(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
+  }
   if (!doubt_->HasAllPromises(view())) return;
   for (const auto& [slot, reported] : campaign->recovered) {
     if (slot <= prefix) continue;

@@ -18,6 +18,7 @@ void Fetcher::WantWhatIsLost(const ReplicaView& view) {
 
 void Fetcher::WantAll(const ReplicaView& view) {
   constexpr Slot kBeyondAnyLog{std::uint64_t{1} << 61};
+  if (catch_up_.IsBehind(view.reached())) return;  // it is asking already
   if (catch_up_.at() == NodeId{}) WantWhatIsLost(view);
   catch_up_.Want(kBeyondAnyLog, catch_up_.at());
 }
