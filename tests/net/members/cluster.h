@@ -15,6 +15,7 @@
 #include "storage/memory_storage.h"
 #include "tests/net/loopback.h"
 #include "tests/net/tls/secrets.h"
+#include "tests/rig/free_ports.h"
 
 namespace paxos::net::members_test {
 
@@ -30,7 +31,7 @@ struct Member final : NodeEvents, StateMachine {
     loop.WhenLogging([this](const std::string& line) { log.push_back(line); });
     loop.WhenRemoved([this] { ++removals; });
     loop.WhenCastOut([](const Status& why) { ADD_FAILURE() << why.ToString(); });
-    EXPECT_EQ(loop.Start(), Status::Ok());
+    EXPECT_EQ(loop.Start().ToString(), Status::Ok().ToString());
   }
 
   Applied Apply(const ApplyContext& /*context*/, std::string_view /*command*/) override {
@@ -74,6 +75,8 @@ class Cluster : public testing::TestWithParam<std::string> {
     tcp.self = NodeId(id);
     tcp.cluster = kCertifiedCluster;
     tcp.listen.host = "127.0.0.1";
+    // The kernel would give a port of its own choice to somebody else while the node is down.
+    if (tcp.listen.port == 0) tcp.listen.port = static_cast<std::uint16_t>(rig::FreePorts(1).at(0));
     tcp.redial_last = milliseconds{20};
     tcp.dial_lower_after = milliseconds{50};
     if (GetParam() == "tls") tcp.tls = secrets_.For(CertifiedNode(id));

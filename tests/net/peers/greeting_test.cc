@@ -12,6 +12,7 @@
 #include "net/listener.h"
 #include "net/peers/dial.h"
 #include "tests/net/loopback.h"
+#include "tests/rig/free_ports.h"
 
 namespace paxos::net::peers_greeting_test {
 namespace {
@@ -174,8 +175,7 @@ TEST_F(GreetingTest, ADialerRefusesWithAReason) {
 }
 
 TEST_F(GreetingTest, FailsWhereNobodyListens) {
-  std::uint16_t port = 0;
-  { port = EchoServer(runtime_).port(); }
+  const auto port = static_cast<std::uint16_t>(rig::FreePorts(1).at(0));
   Dialer dialer(runtime_, port);
   EXPECT_TRUE(Run([&] { return dialer.is_over(); }));
   EXPECT_EQ(dialer.failure.first, DialFailure::kUnreachable);
