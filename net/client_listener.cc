@@ -10,6 +10,7 @@ namespace paxos::net::detail {
 Status ClientListener::Client::OnFrame(Connection& /*connection*/, const Frame& frame) {
   if (frame.type == FrameType::kClientRequest) return OnRequest(frame);
   if (frame.type == FrameType::kBackupRequest) return OnBackup(frame.payload);
+  if (frame.type == FrameType::kComparisonRequest) return OnComparison(frame.payload);
   return {ErrorCode::kDamaged, "a frame that is no request"};
 }
 
@@ -23,6 +24,18 @@ Status ClientListener::Client::OnBackup(std::string_view payload) {
   } else {
     Send({.refusal = may.message()});
   }
+  return Status::Ok();
+}
+
+Status ClientListener::Client::OnComparison(std::string_view payload) {
+  if (listener_->backups_ == nullptr)
+    return {ErrorCode::kInvalidArgument, "this server compares no states"};
+  const auto request = Decode<paxos::detail::ComparisonRequest>(payload);
+  if (!request) return request.error().Annotate("comparison request");
+  // A question that is asked again counts as a further part, and not as a further backup.
+  const Status may = MayBackUp({.snapshot = {.mark = request->since}});
+  Send(may.ok() ? listener_->backups_->Answer(*request)
+                : paxos::detail::BackupPart{.refusal = may.message()});
   return Status::Ok();
 }
 

@@ -37,6 +37,7 @@ class ClientListener final : private ListenerEvents {
     Status OnFrame(Connection& connection, const Frame& frame) final;
     void OnClosed(Connection& connection, const Status& why) final;
     Status OnBackup(std::string_view payload);
+    Status OnComparison(std::string_view payload);
     void Send(const paxos::detail::BackupPart& part);
 
     ClientListener* listener_ = nullptr;

@@ -51,6 +51,8 @@ std::string WhyNoLeader(const ReplicaView& view, const Condition& condition) {
 
 std::string WhyNoProgress(const ReplicaView& view, const Condition& condition) {
   if (condition.is_removed) return "the cluster has removed this node: end it";
+  if (condition.is_cut_off_by_fork)
+    return "the log has forked, and no majority with the log of this server has a leader";
   if (condition.disk.IsStuck(view.now))
     return "its disk finishes no write: check the disk, or that the storage calls OnDurable";
   if (condition.disk.IsFarBehind()) return "its disk is too slow for the load, and has to catch up";

@@ -24,6 +24,7 @@ struct Condition {
   bool hands_over = false;
   bool waits_for_read_lease = false;
   bool is_in_doubt = false;
+  bool is_cut_off_by_fork = false;
 };
 
 // Of a node that heals: "slot 7", or "the snapshot of slot 7".

@@ -35,10 +35,19 @@ PAXOS_SERIALIZE(Levels, core, machine);
 inline constexpr std::uint32_t kSnapshotLevel = 2;
 // 3: members change, and leaders hand over [M1].
 inline constexpr std::uint32_t kMembersLevel = 3;
-inline constexpr std::uint32_t kCoreLevel = kMembersLevel;
 // 4: a node tells this to its peers while it has read leases on [L1]. No log is ever raised to it,
 // so that they can be switched off again.
 inline constexpr std::uint32_t kReadLeaseLevel = 4;
+// 5: nodes compare their logs and their states [C3] [C4].
+inline constexpr std::uint32_t kComparingLevel = 5;
+inline constexpr std::uint32_t kCoreLevel = kComparingLevel;
+
+namespace detail {
+// Like 4, each later even level is the level before it with read leases on.
+constexpr bool AnnouncesReadLeases(std::uint32_t core) {
+  return core >= kReadLeaseLevel && core % 2 == 0;
+}
+}  // namespace detail
 
 // "2.1": core 2, machine 1.
 std::string ShortText(const Levels& levels);
@@ -61,5 +70,11 @@ bool IsReserved(const Command& command);
 // Replicas' own commands begin in that way, and stand alone in their entry.
 Command ReservedCommand(std::string_view body);
 std::optional<std::string_view> ReservedBodyOf(const Entry& entry);
+
+namespace detail {
+// Behind this entry all nodes save their state, to compare it [C4].
+inline Command ComparisonCommand() { return ReservedCommand(""); }
+inline bool IsComparison(const Entry& entry) { return ReservedBodyOf(entry) == ""; }
+}  // namespace detail
 
 }  // namespace paxos

@@ -223,6 +223,10 @@ void Node::AskForSnapshot() {
   if (TakesInput()) replica_->AskForSnapshot();
 }
 
+void Node::CompareStates(Slot since) {
+  if (TakesInput()) replica_->CompareStates(since);
+}
+
 Result<std::string> Node::ReadSnapshot(Instant now, const SnapshotInfo& snapshot,
                                        std::uint64_t offset, std::size_t bytes_max) {
   now_ = now;
@@ -271,8 +275,9 @@ void Node::Drain(Instant now) {
     Serve(output);
     if (!Checkpoint(output)) break;
     if (ReportRole()) is_quiet = false;  // before the outcomes that follow from it
-    const std::span<const Done> unreported = applier_.Apply(*replica_, output);
-    if (!failed()) snapshots_.Save(applier_, output.snapshots);
+    const std::span<const Done> unreported = applier_.Apply(*replica_, output, [&] {
+      if (!failed()) snapshots_.Save(applier_, output.snapshots);
+    });
     for (const Done& outcome : unreported) applier_.Report(outcome);
     if (ReportMembers()) is_quiet = false;
     if (!to_self_.empty()) is_quiet = false;
@@ -364,6 +369,12 @@ void Node::Serve(const Output& output) {
     if (!chosen.has_value() && chosen.error().code() != ErrorCode::kNotFound)
       return Fail(chosen.error().Annotate("serve a peer"));
     if (!chosen.has_value() || chosen->empty()) continue;  // its mark is on the way; asked again
+    // [U1] A void raise from before the snapshot keeps no older program away after a restart.
+    const Levels understood = replica_->upgrade().LevelsOf(wish.to);
+    const auto is_too_new = [&](const ChosenEntry& each) {
+      return !understood.Cover(RaiseOf(*each.entry).value_or(Levels{}));
+    };
+    chosen->erase(std::ranges::find_if(*chosen, is_too_new), chosen->end());
     Depart(Outgoing{wish.to, {}, ChosenRange{std::move(*chosen)}});
   }
   for (const ServeSnapshot& wish : output.snapshots.serve) {
@@ -431,6 +442,7 @@ NodeStatus Node::status() const {
   status.chosen = replica_->learner().prefix();
   status.log_bytes = replica_->learner().log_bytes();
   status.damage = damage();
+  status.comparison = replica_->comparison();
   status.read_lease = {options().read_lease, !failed() && replica_->HoldsReadLease(now_),
                        replica_->reads_by_lease()};
   return status;

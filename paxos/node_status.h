@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "paxos/codec/named.h"
+#include "paxos/compare/comparison.h"
 #include "paxos/members/configuration.h"
 #include "paxos/time.h"
 #include "paxos/types.h"
@@ -85,7 +86,8 @@ struct NodeStatus {
   // It is written and encoded by itself, so that the rest keeps the form of earlier releases.
   NodeHealth health{};
   ReadLeaseStatus read_lease{};  // not encoded, for the same reason
-  DamageStatus damage{};         // nor this
+  DamageStatus damage{};         // nor these
+  StateComparison comparison{};
 
   // How full the log is, in percent. At 100, commands are refused.
   [[nodiscard]] std::uint64_t log_percent() const;

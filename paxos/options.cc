@@ -69,7 +69,8 @@ Status ValidateBounds(const ReplicaOptions& o) {
 Genesis ReplicaOptions::genesis() const { return {alpha, membership}; }
 
 Levels ReplicaOptions::announced_levels() const {
-  return read_lease > Duration{} ? Higher(levels, {.core = kReadLeaseLevel}) : levels;
+  if (read_lease <= Duration{}) return levels;
+  return Higher({levels.core + levels.core % 2, levels.machine}, {.core = kReadLeaseLevel});
 }
 
 Status ReplicaOptions::Validate() const {

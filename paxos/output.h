@@ -59,7 +59,7 @@ struct SnapshotWork {
   std::vector<ServeSnapshot> serve{};
   // The state machine begins anew with this one, before `apply`.
   std::optional<SnapshotInfo> restore{};
-  // After `apply`: the state is to be saved as this one. What the state decides is open.
+  // Once `apply` has reached its mark, the state is saved as this one. What that decides is open.
   std::optional<SnapshotInfo> take{};
   // ---- for a machine on disk [K1]; not encoded, so that the rest keeps its form
   // Before `apply`, it commits as this one. Only then is there a `take`, which is of that commit.

@@ -5,6 +5,7 @@
 #include "paxos/check.h"
 #include "paxos/codec/archive.h"
 #include "sim/faults/read_leases.h"
+#include "sim/world/forked_run.h"
 #include "sim/world/hash.h"
 
 namespace paxos::sim {
@@ -210,6 +211,7 @@ void LedgerWorkload::Conclude() {
     PAXOS_CHECK("INV-11", took_effect || proposal.fate != Fate::kChosen, proposal.command);
   }
   PAXOS_CHECK("INV-7", places.empty(), places);
+  if (cluster_->swarm().classes.Has(FaultClass::kRollback)) detail::RunFork(cluster_->swarm());
 }
 
 }  // namespace paxos::sim

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "sim/judges/comparisons.h"
 #include "sim/judges/violation.h"
 #include "sim/judges/wakeups.h"
 
@@ -132,6 +133,8 @@ RunReport Simulate(const Swarm& swarm, Workload& workload,
   Trace trace;
   trace.AddListener(wakeups);
   Cluster cluster(swarm, workload, trace);
+  detail::ComparisonJudge comparisons(cluster, workload);
+  cluster.AddObserver(comparisons);
   for (Spectator* each : spectators) {
     trace.AddListener(*each);
     cluster.AddObserver(*each);
@@ -139,6 +142,7 @@ RunReport Simulate(const Swarm& swarm, Workload& workload,
   }
   try {
     cluster.Begin();
+    comparisons.Begin();
     RunUntil(cluster, Time{swarm.noise});
     cluster.Heal();
     if (cluster.IsBeyondRepair()) {

@@ -1,5 +1,7 @@
 #include "storage/adoption.h"
 
+#include <algorithm>
+
 namespace paxos::storage {
 namespace {
 
@@ -56,7 +58,8 @@ Status AdoptGenesis(FileSystem& files, const std::string& directory, const Genes
   if (identity->genesis == given.digest()) return Status::Ok();
   Identity complete = *identity;
   complete.genesis = given.digest();
-  if (!given.membership.Lists(identity->node)) complete.format = kMembersFormat;
+  if (!given.membership.Lists(identity->node))
+    complete.format = std::max(complete.format, kMembersFormat);
   Status written = WriteMembers(files, directory, given);
   if (written.ok()) written = WriteIdentity(files, directory, complete);
   if (written.ok()) *identity = complete;

@@ -1,5 +1,6 @@
 #include "storage/identity.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 
@@ -10,7 +11,7 @@ namespace paxos::storage {
 namespace {
 
 constexpr std::string_view kTitle = "quorate data directory, format ";
-constexpr std::uint32_t kNewestFormat = kReadLeaseFormat;
+constexpr std::uint32_t kNewestFormat = kComparingFormat;
 
 std::string Hexadecimal(std::uint32_t number) {
   std::string digits;
@@ -39,9 +40,10 @@ std::uint64_t ToNumber(std::string_view digits) {
 std::string WithoutChecksum(const Identity& identity) {
   const bool has_lease = identity.read_lease > Duration{};
   const std::string text =
-      std::string(kTitle) + std::to_string(has_lease ? kReadLeaseFormat : identity.format) +
-      "\ncluster " + ShortText(identity.cluster) + "\nnode " + ShortText(identity.node) +
-      "\nname " + identity.name + "\ngenesis " + ShortText(identity.genesis) + "\n";
+      std::string(kTitle) +
+      std::to_string(std::max(has_lease ? kReadLeaseFormat : 0, identity.format)) + "\ncluster " +
+      ShortText(identity.cluster) + "\nnode " + ShortText(identity.node) + "\nname " +
+      identity.name + "\ngenesis " + ShortText(identity.genesis) + "\n";
   if (!has_lease) return text;
   return text + "read lease " + std::to_string(identity.read_lease.count()) +
          "\notherwise format " + std::to_string(identity.format) + "\n";
@@ -57,7 +59,7 @@ Status TakeReadLease(std::string_view* text, Identity* identity) {
   const std::uint64_t format = ToNumber(*otherwise);
   if (nanoseconds == 0 || nanoseconds > static_cast<std::uint64_t>(kReadLeaseMax.count()))
     return {ErrorCode::kDamaged, "no read lease is that long"};
-  if (format == 0 || format > kMembersFormat)
+  if (format == 0 || format == kReadLeaseFormat || format > kNewestFormat)
     return {ErrorCode::kDamaged, "no such format besides the read lease"};
   identity->read_lease = Duration{static_cast<std::int64_t>(nanoseconds)};
   identity->format = static_cast<std::uint32_t>(format);
@@ -107,7 +109,7 @@ Result<Identity> ParseIdentity(std::string_view text) {
   if (!genesis) return genesis.error();
   Identity identity{ClusterId{ToNumber(*cluster)}, NodeId{ToNumber(*node)}, std::string(*name),
                     GenesisDigest{ToNumber(*genesis)}, static_cast<std::uint32_t>(number)};
-  if (number == kReadLeaseFormat) {
+  if (number == kReadLeaseFormat || rest.starts_with("read lease ")) {
     if (Status taken = TakeReadLease(&rest, &identity); !taken.ok()) return taken;
   }
   if (ToFileText(identity) != text) return Status(ErrorCode::kDamaged, "not as it is written");

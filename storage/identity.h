@@ -13,6 +13,8 @@
 //
 //   read lease 250000000       in nanoseconds
 //   otherwise format 3         which it is again once the lease is stored as 0
+//
+// A later format keeps its number in the first line, and has these two lines while it has a lease.
 #pragma once
 
 #include <cstdint>
@@ -31,6 +33,8 @@ inline constexpr std::uint32_t kRaisedFormat = 2;
 inline constexpr std::uint32_t kMembersFormat = 3;
 // What the file says in place of Identity::format while Identity::read_lease is not 0 [L1] [U1].
 inline constexpr std::uint32_t kReadLeaseFormat = 4;
+// It has an entry or a snapshot of kComparingLevel.
+inline constexpr std::uint32_t kComparingFormat = 5;
 
 struct Identity {
   ClusterId cluster{};

@@ -34,12 +34,14 @@ std::uint64_t BytesOf(const std::vector<NumberedBatch>& group) {
 }
 
 std::uint32_t FormatAt(const Levels& levels) {
+  if (levels.core >= kComparingLevel) return kComparingFormat;
   return levels.core >= kMembersLevel ? kMembersFormat : kRaisedFormat;
 }
 
 // A node may get a configuration before the entry that raised the log for it.
 std::uint32_t FormatFor(const Entry& entry) {
   if (const auto levels = RaiseOf(entry)) return FormatAt(*levels);
+  if (paxos::detail::IsComparison(entry)) return kComparingFormat;
   return ConfigurationOf(entry) ? kMembersFormat : 1;
 }
 

@@ -111,6 +111,21 @@ groups:
           summary: "{{ $labels.instance }} has found bad blocks on its disk since it started."
           description: Its log says what was lost, and whether that has been replaced. Check the disk.
 
+      - alert: QuorateLogHasForked
+        expr: max by (job, instance) (quorate_member_forked) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has another log than some member."
+          description: Acknowledged commands may be lost. Keep all directories, and replace the servers that are not ready.
+
+      - alert: QuorateStateDiffers
+        expr: max by (job, member) (quorate_member_state_differs) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The state of {{ $labels.member }} differs from that of the others."
+          description: Run lockctl verify. Keep the directory of the server that differs, and replace it.
+
       - alert: QuorateRefusesConnections
         expr: increase(quorate_refused_connections_total[5m]) > 0
         for: 5m

@@ -73,6 +73,7 @@ struct ServerFacts {
   std::optional<bool> has_current_rules{};
   paxos::ReadLeaseStatus read_lease{};
   paxos::DamageStatus damage{};
+  paxos::StateComparison comparison{};
 };
 
 // The part of the facts that is cheap enough for every answer.

@@ -132,6 +132,7 @@ Command RenewCommand();
 Command RunCommand();
 Command SemCommand();
 Command SnapshotCommand();
+Command VerifyCommand();
 Command StatusCommand();
 Command TxnCommand();
 Command ValueCommand();

@@ -156,7 +156,8 @@ std::string HelpOfAll(const Options& common, const std::list<Command>& commands)
     rows.push_back({command.help().name, command.help().summary});
   return "Usage: lockctl [OPTION...] COMMAND ...    Quorate's lock service; COMMAND --help says "
          "more" +
-         HelpTable("Commands", rows) + HelpTable("Options of every command", RowsOf(common)) +
+         HelpTable("Commands", rows) +
+         HelpTable("Options of every command", RowsOf(common)).substr(1) +  // no room for a gap
          kShortClosing;
 }
 

@@ -126,7 +126,7 @@ std::list<Command> AllCommands() {
           ElectCommand(),    SemCommand(),     BarrierCommand(), LatchCommand(),   ValueCommand(),
           TxnCommand(),      GetCommand(),     ListCommand(),    QueueCommand(),   WhyCommand(),
           HistoryCommand(),  WatchCommand(),   CheckCommand(),   StatusCommand(),  GuardCommand(),
-          SnapshotCommand(), MemberCommand(),  LeaderCommand()};
+          SnapshotCommand(), VerifyCommand(),  MemberCommand(),  LeaderCommand()};
 }
 
 int PrintText(const std::string& text) {

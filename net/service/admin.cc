@@ -6,6 +6,7 @@
 
 #include "net/service/admin/download.h"
 #include "net/service/admin/stored_state.h"
+#include "net/service/admin/verify.h"
 #include "net/service/future.h"
 #include "net/service/parts/admission.h"
 #include "net/service/parts/names.h"
@@ -166,12 +167,7 @@ Result<MemberInfo> MovedMember(const std::vector<MemberInfo>& members, const std
                     .has_moved = true};
 }
 
-}  // namespace
-
-Result<BackupInfo> Backup(const ClientOptions& options, const std::string& path) {
-  if (IsLoopThread())
-    return Status(ErrorCode::kInvalidArgument, "Backup waits, so call it on a thread of your own");
-  if (path.empty()) return Status(ErrorCode::kInvalidArgument, "the backup needs a file name");
+Result<detail::BackupSource> SourceOf(const ClientOptions& options) {
   const auto servers = ParseAddresses(options.servers);
   if (!servers) return servers.error().Annotate("the list of addresses for clients");
   detail::BackupSource source{
@@ -186,7 +182,25 @@ Result<BackupInfo> Backup(const ClientOptions& options, const std::string& path)
     source.cluster = (*tls)->identity().value_or(net::Certified{}).cluster;
   }
   if (!options.cluster.empty()) source.cluster = ClusterIdOf(options.cluster);
-  const Result<SnapshotInfo> saved = SaveBackup(source, path);
+  return source;
+}
+
+}  // namespace
+
+Result<StateComparison> Verify(const ClientOptions& options) {
+  if (IsLoopThread())
+    return Status(ErrorCode::kInvalidArgument, "Verify waits, so call it on a thread of your own");
+  const auto source = SourceOf(options);
+  return source ? VerifyStates(*source) : source.error();
+}
+
+Result<BackupInfo> Backup(const ClientOptions& options, const std::string& path) {
+  if (IsLoopThread())
+    return Status(ErrorCode::kInvalidArgument, "Backup waits, so call it on a thread of your own");
+  if (path.empty()) return Status(ErrorCode::kInvalidArgument, "the backup needs a file name");
+  const auto source = SourceOf(options);
+  if (!source) return source.error();
+  const Result<SnapshotInfo> saved = SaveBackup(*source, path);
   if (!saved) return saved.error();
   return InfoOf(*saved);
 }

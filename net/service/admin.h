@@ -1,5 +1,5 @@
-// What an operator does beside a running service: backing it up, restoring it, and examining the
-// directory of a stopped server. Each function waits on the calling thread.
+// What an operator does beside a running service: verifying it, backing it up, restoring it, and
+// examining the directory of a stopped server. Each function waits on the calling thread.
 //
 //   Result<BackupInfo> backup = Backup({.servers = "10.0.0.1:7201"}, "shop.backup");
 //   Restore({.directory = "new"}, {"shop" + backup->tag, "a", servers}, "shop.backup", machine);
@@ -13,9 +13,15 @@
 #include <vector>
 
 #include "net/service/options.h"
+#include "paxos/compare/comparison.h"
 #include "paxos/session/service_machine.h"
 
 namespace paxos::service {
+
+// Has all servers save their state at one slot, and compares the checksums [C4]. Check AreAllSame
+// of the result, and print Describe of it. A server that differs is not stopped. It takes what
+// Backup takes, and a machine whose equal states have equal snapshots.
+Result<StateComparison> Verify(const ClientOptions& options);
 
 struct BackupInfo {
   CommandIndex last_index{};  // of the commands that it includes

@@ -222,6 +222,7 @@ detail::ServerMetrics Shell::Measure() const {
                           .has_leader = current.leader.has_value(),
                           .read_lease = current.read_lease,
                           .damage = current.damage,
+                          .comparison = current.comparison,
                           .applied = sessions_->applied(),
                           .age = sessions_->AgeAt(now),
                           .log_bytes = current.log_bytes,

@@ -31,10 +31,11 @@ enum class FrameType : std::uint8_t {
   kHelloRefused = 5,
   kBackupRequest = 6,
   kBackupPart = 7,
+  kComparisonRequest = 8,
 };
 
 constexpr bool IsKnown(FrameType type) {
-  return FrameType::kHello <= type && type <= FrameType::kBackupPart;
+  return FrameType::kHello <= type && type <= FrameType::kComparisonRequest;
 }
 
 inline constexpr std::size_t kFrameHeaderBytes = 20;

@@ -19,10 +19,16 @@ void Applier::Replay(Replica& replica, const Delivery& delivery) {
   ApplyDelivery(replica, delivery, no_outcomes);
 }
 
-std::span<const Done> Applier::Apply(Replica& replica, const Output& output) {
+std::span<const Done> Applier::Apply(Replica& replica, const Output& output,
+                                     const std::function<void()>& save) {
   replies_.clear();
   std::span<const Done> unreported = output.done;
-  for (const Delivery& delivery : output.apply) ApplyDelivery(replica, delivery, unreported);
+  const std::optional<SnapshotInfo>& take = output.snapshots.take;
+  auto next = output.apply.begin();
+  for (; take && next != output.apply.end() && next->slot <= take->mark; ++next)
+    ApplyDelivery(replica, *next, unreported);
+  if (take) save();
+  for (; next != output.apply.end(); ++next) ApplyDelivery(replica, *next, unreported);
   return unreported;
 }
 

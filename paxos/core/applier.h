@@ -2,6 +2,7 @@
 // [C2], and reports each outcome together with the reply to its command.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -31,8 +32,9 @@ class Applier {
   void EndReplay() { has_replayed_ = true; }
 
   // Returns the outcomes that are left to report: all, unless
-  // ReplicaOptions::reports_while_applying.
-  std::span<const Done> Apply(Replica& replica, const Output& output);
+  // ReplicaOptions::reports_while_applying. Calls `save` at the mark of the snapshot to be taken.
+  std::span<const Done> Apply(Replica& replica, const Output& output,
+                              const std::function<void()>& save);
   void Report(const Done& done);
 
   // [K3] The machine's database has failed. Nothing is applied or reported from then on.

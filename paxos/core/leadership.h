@@ -34,7 +34,8 @@ struct Leadership {
   friend void serialize(Archive& ar, Leadership& l, unsigned /*version*/) {
     ar& Named("heartbeats", l.heartbeats) & Named("leader_reads", l.reads) &
         Named("reconfiguration", l.reconfiguration) & Named("succession", l.succession) &
-        Named("waiting_raise", l.waiting_raise);
+        Named("waiting_raise", l.waiting_raise) & Named("wants_comparison", l.wants_comparison) &
+        Named("last_comparison", l.last_comparison);
   }
 
   Heartbeats heartbeats;
@@ -44,6 +45,9 @@ struct Leadership {
   Succession succession;
   // A raise to the levels of these nodes has found the window full, and takes the next free slot.
   std::optional<Membership> waiting_raise;
+  // [C4] So does a comparison.
+  bool wants_comparison = false;
+  Slot last_comparison;
 };
 
 }  // namespace paxos::detail

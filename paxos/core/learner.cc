@@ -51,12 +51,23 @@ std::vector<Delivery> Learner::TakeDeliveries() { return std::exchange(deliverie
 Delivery Learner::Deliver(Slot slot, const SharedEntry& entry) {
   PAXOS_CHECK("C2", slot == delivered_.next(), slot, delivered_);
   delivered_ = slot;
+  constexpr std::ptrdiff_t kDigestsKept = 8192;
+  if (std::ssize(digests_) == 2 * kDigestsKept)
+    digests_.erase(digests_.begin(), digests_.begin() + kDigestsKept);
+  if (position_.levels.core >= kComparingLevel) digests_.push_back(position_.digest);
   const CommandIndex first = position_.last_index.next();
   const EntryStanding standing = position_.Pass(*entry);
   const bool may_change =
       standing == EntryStanding::kInForce && position_.levels.core >= kMembersLevel;
   configurations_.Pass(slot, may_change ? ConfigurationOf(*entry) : std::nullopt);  // [M1]
+  if (position_.levels.core >= kComparingLevel && detail::IsComparison(*entry))
+    comparison_ = {.mark = slot, .position = position_, .members = configurations_.Save()};
   return Delivery{slot, first, position_.log_time, standing, entry, position_.levels};
+}
+
+std::optional<std::uint32_t> Learner::DigestAt(Slot slot) const {
+  if (slot > delivered_ || delivered_ - slot > digests_.size()) return std::nullopt;
+  return slot == delivered_ ? position_.digest : digests_[digests_.size() - (delivered_ - slot)];
 }
 
 void Learner::Install(const SnapshotInfo& snapshot) {
@@ -64,6 +75,7 @@ void Learner::Install(const SnapshotInfo& snapshot) {
   PAXOS_CHECK("F1", is_news, snapshot, prefix_);
   delivered_ = snapshot.mark;
   position_ = snapshot.position;
+  digests_.clear();
   configurations_.Install(snapshot.members);
   loss_ = delivered_ < prefix_ ? Loss::kEntry : Loss::kNone;
   if (IsHealing()) return;  // [H1]

@@ -30,6 +30,10 @@ class Learner {
   [[nodiscard]] const LogPosition& position() const { return position_; }
   // Who votes behind `delivered`.
   [[nodiscard]] const Configurations& configurations() const { return configurations_; }
+  // [C3] The position's digest behind `delivered`, or behind a slot not long before it.
+  [[nodiscard]] std::optional<std::uint32_t> DigestAt(Slot slot) const;
+  // [C4] Where the last comparison was delivered; mark 0: nowhere.
+  [[nodiscard]] const SnapshotInfo& comparison() const { return comparison_; }
 
   // [H1] What keeps the replay from reaching the prefix: the entry behind `delivered`, or the state
   // as of `delivered`. The prefix itself never falls, since promises state it.
@@ -82,6 +86,8 @@ class Learner {
         Named("fetch_bytes_max", l.fetch_bytes_max_) & Named("tail_bytes_max", l.tail_bytes_max_) &
         Named("deliveries", l.deliveries_) & Named("configurations", l.configurations_);
     ar& Named("loss", l.loss_);
+    if (l.position_.levels.core >= kComparingLevel)
+      ar& Named("digests", l.digests_) & Named("comparison", l.comparison_);
   }
 
  private:
@@ -95,6 +101,8 @@ class Learner {
   Configurations configurations_;
   std::map<Slot, SharedEntry> above_prefix_;  // chosen, waiting for the slots below
   std::vector<Delivery> deliveries_;
+  std::vector<std::uint32_t> digests_;  // of the slots right before `delivered_`
+  SnapshotInfo comparison_;
 
   Slot tail_first_;               // slot of tail_.front()
   std::deque<SharedEntry> tail_;  // tail_first_ .. prefix_

@@ -14,8 +14,8 @@ enum class EntryStanding : std::uint8_t { kInForce, kVoid };
 bool IsKnown(EntryStanding standing);
 std::string ShortText(EntryStanding standing);
 
-// False for the entries that replicas propose for themselves: they raise the log, or hold a
-// configuration.
+// False for the entries that replicas propose for themselves: they raise the log, hold a
+// configuration, or have the states compared.
 bool IsForStateMachine(const Entry& entry);
 
 // A value, so that a new leader can look ahead over what it recovered without delivering it.
@@ -23,7 +23,8 @@ struct LogPosition {
   Ballot last_first_ballot{};  // the highest first ballot so far
   LogTime log_time{};          // the highest stamp of an entry in force
   CommandIndex last_index{};
-  Levels levels{};  // in force [U1]
+  Levels levels{};           // in force [U1]
+  std::uint32_t digest = 0;  // of the entries in force, from the raise to kComparingLevel on [C3]
 
   // Moves over `entry` and says whether it is in force. [V1] [T1]
   EntryStanding Pass(const Entry& entry);
@@ -33,6 +34,7 @@ struct LogPosition {
   friend void serialize(Archive& ar, LogPosition& p, unsigned /*version*/) {
     ar& Named("last_first", p.last_first_ballot) & Named("log_time", p.log_time) &
         Named("last_index", p.last_index) & Named("levels", p.levels);
+    if (p.levels.core >= kComparingLevel) ar& Named("digest", p.digest);  // [U1]
   }
 };
 

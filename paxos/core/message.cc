@@ -59,7 +59,11 @@ struct WellFormed {
   }
   bool operator()(const AskReadIndex& /*m*/) const { return true; }
   bool operator()(const ReadIndex& m) const { return !m.slot || *m.slot <= kSlotMax; }
-  bool operator()(const ReplyCheck& m) const { return m.index > CommandIndex{}; }
+  bool operator()(const ReplyCheck& m) const {
+    if (m.index > CommandIndex{}) return true;
+    return IsSlot(m.log.prefix) && m.log.state.slot <= m.log.prefix &&
+           m.log.position.levels.core >= kComparingLevel;
+  }
   bool operator()(const SnapshotOffer& m) const {
     return IsSnapshot(m.snapshot) || m == SnapshotOffer{};
   }

@@ -8,7 +8,7 @@
 //   learning  FetchChosen -> ChosenRange    values of chosen slots, bounded
 //   election  PreVote -> PreVoteReply       liveness only, changes no promise
 //   reading   AskReadIndex -> ReadIndex     a follower's linearizable read
-//   replies   ReplyCheck                    does this node's state differ from the others'?
+//   comparing ReplyCheck                    do this node's replies, log or state differ?
 //   snapshots FetchSnapshot -> SnapshotPart in place of forgotten slots, part by part (rule F1)
 //   members   TakeOver, Dismissed           a leader hands over; a node was removed (rule M1)
 //   starting  MemberList                    whom a node must meet before it votes (rule N1)
@@ -22,6 +22,7 @@
 #include <variant>
 #include <vector>
 
+#include "paxos/compare/log_check.h"
 #include "paxos/snapshots/snapshot.h"
 #include "paxos/types.h"
 
@@ -167,11 +168,13 @@ struct SnapshotPart {
 };
 
 // Everything that the sender's state machine has replied up to this command, in one number
-// (reply_checks.h).
+// (reply_checks.h). With index 0 it carries `log` instead, from kComparingLevel on: a further
+// alternative of Message would break its visitors.
 struct ReplyCheck {
   static constexpr const char* kName = "ReplyCheck";
   CommandIndex index{};
   std::uint32_t replies = 0;
+  detail::LogCheck log{};
   friend bool operator==(const ReplyCheck&, const ReplyCheck&) = default;
 };
 
@@ -215,7 +218,7 @@ struct ReadLeaseEnd {
 };
 
 // From SnapshotOffer on only where the log is at kSnapshotLevel, from TakeOver on only at
-// kMembersLevel, and from ReadLeaseAck on only to peers that announce kReadLeaseLevel: programs
+// kMembersLevel, and from ReadLeaseAck on only to peers that announce read leases: programs
 // below a level do not know its messages.
 using Message = std::variant<PreVote, PreVoteReply, Prepare, Promise, Accept, Accepted, Preempted,
                              Heartbeat, HeartbeatAck, FetchChosen, ChosenRange, AskReadIndex,
@@ -286,7 +289,11 @@ PAXOS_SERIALIZE(ReadIndex, read, slot);
 PAXOS_SERIALIZE(SnapshotOffer, snapshot);
 PAXOS_SERIALIZE(FetchSnapshot, snapshot, offset);
 PAXOS_SERIALIZE(SnapshotPart, snapshot, offset, bytes);
-PAXOS_SERIALIZE(ReplyCheck, index, replies);
+template <class Archive>
+void serialize(Archive& ar, ReplyCheck& m, unsigned /*version*/) {
+  ar& Named("index", m.index) & Named("replies", m.replies);
+  if (m.index == CommandIndex{}) ar& Named("log", m.log);
+}
 template <class Archive>
 void serialize(Archive& ar, TakeOver& m, unsigned /*version*/) {
   ar& Named("ballot", m.ballot) & Named("prefix", m.chosen_prefix);

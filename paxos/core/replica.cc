@@ -18,17 +18,6 @@ struct MessageHandlers : Handlers... {
 template <class... Handlers>
 MessageHandlers(Handlers...) -> MessageHandlers<Handlers...>;
 
-// [H1] A node that heals can be behind its own hollow snapshot. A storage keeps one snapshot for
-// each mark, and a crash after a peer's has replaced that one would leave the log without it.
-std::optional<FetchSnapshot> WishInPlaceOf(SnapshotInfo offered, const Compaction& own,
-                                           const Learner& learner) {
-  const bool would_replace = offered.mark == own.newest().mark && offered != own.newest();
-  if (!would_replace || own.is_newest_damaged() || offered.mark <= learner.reached())
-    return std::nullopt;
-  ++offered.mark;
-  return WishFor(std::move(offered));
-}
-
 }  // namespace
 
 Replica::Replica(const ReplicaOptions& options, const DurableState& durable, Instant now)
@@ -79,6 +68,7 @@ void Replica::OnStoredEntries(std::span<const ChosenEntry> entries) {
 void Replica::Receive(Instant now, const Envelope& envelope) {
   Advance(now);
   if (!peers_.Admit(view(), outbox_, envelope)) return;  // [N1] [U1]
+  if (log_checks_.Ignores(view(), envelope)) return;     // [C3]
   const NodeId from = envelope.from;
   if (IsHealing()) fetcher_.OnHeardWhileHealing(from);
   if (IsHealing() && !IsOfUseWhileHealing(envelope.message)) return;  // [H1]
@@ -93,7 +83,7 @@ void Replica::Receive(Instant now, const Envelope& envelope) {
       },
       [&](const FetchChosen& fetch) { log_.On(view(), outbox_, from, fetch); },
       [&](const SnapshotOffer& offer) {
-        const auto wish = WishInPlaceOf(offer.snapshot, compaction(), learner_);
+        const auto wish = log_.WishInPlaceOf(view(), offer.snapshot);
         wish ? outbox_.Send(from, *wish) : fetcher_.On(view(), outbox_, from, offer);
       },
       [&](const SnapshotPart& part) { fetcher_.On(outbox_, part); },
@@ -111,10 +101,8 @@ Output Replica::TakeOutput() {
   }
   if (!is_removed()) fetcher_.Fetch(view(), outbox_);
   if (log_.IsOfMachineOnDisk()) fetcher_.RemindSender(view(), outbox_);
-  // [N1] Peers tell a disk that was rolled back by how many batches it holds. It must not get new
-  // batches before they have seen it.
-  // [F1] The storage could not tell an own snapshot from a peer's with the same mark.
-  if (peers_.AreMet(now_) && !fetcher_.MayCompleteUpTo(learner_.delivered())) {
+  if (peers_.AreMet(now_) && !is_removed()) log_checks_.SendIfDue(view(), outbox_, log_.compared());
+  if (MaySaveState()) {
     OnForgotten(log_.CutDamageIfCovered(view(), outbox_));
     log_.TakeSnapshotIfDue(view(), outbox_);
   }
@@ -146,6 +134,7 @@ void Replica::OpenSlots() {
   if (const auto nodes = std::exchange(leadership_->waiting_raise, std::nullopt))
     RaiseIfUnderstoodBy(*nodes);
   if (IsChangingLeaderOrMembers()) return OpenSlotsDuringChange();
+  if (leadership_->wants_comparison) ProposeComparison();
   proposer_.OpenSlots(now_, learner_.prefix());
 }
 
@@ -221,6 +210,8 @@ void Replica::Learn(Slot slot, const SharedEntry& entry) {
       detail::Outcomes::ReportChosen(outbox_, delivery, (callers++)->callers);
     outcomes_.OnDelivered(outbox_, delivery);
     log_.OnDelivered(delivery.slot, *delivery.entry);
+    if (delivery.slot == learner_.comparison().mark)
+      log_.OnComparison(view(), outbox_, MaySaveState() && !fetcher_.IsPulling());
     outbox_.Apply(std::move(delivery));
   }
   if (IsLeading()) leadership_->reconfiguration.OnChosenUpTo(learner_.prefix());
@@ -383,27 +374,19 @@ bool Replica::TakeInDoubt(NodeId from, const Message& message) {
   if (const auto* reply = std::get_if<PreVoteReply>(&message)) {
     highest_seen_ = std::max(highest_seen_, reply->promised);
     if (!proposer_.IsIdle() || !doubt_->OnReply(view(), from, *reply)) return true;
-    const std::uint64_t recoveries =
-        proposer_.NextBallot(highest_seen_).round / detail::kRoundsPerRecovery;
-    highest_seen_.round = (recoveries + 1) * detail::kRoundsPerRecovery - 1;
+    highest_seen_.round = detail::RoundBeforeRecovery(proposer_.NextBallot(highest_seen_));
     TakeBallot();
     return true;
   }
-  if (const auto* prepare = std::get_if<Prepare>(&message))
-    return !detail::IsForRecovery(prepare->ballot);
-  return std::holds_alternative<Accept>(message) || std::holds_alternative<TakeOver>(message);
+  return detail::Doubt::Forbids(message);
 }
 
 void Replica::RecoverIfReady() {
   const Preparing* campaign = proposer_.preparing();
   if (campaign == nullptr) return;
   const Slot prefix = learner_.prefix();
-  if (prefix < proposer_.PrefixToLearn()) {  // [P3]
-    // WantAll has backed off while these slots did not exist. Any other fetch keeps its pace.
-    const bool wants_all = fetcher_.WantsSlotsAbove(prefix + UINT32_MAX);
-    if (wants_all && !fetcher_.IsPulling()) fetcher_.Stop();
-    return fetcher_.Want(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
-  }
+  if (prefix < proposer_.PrefixToLearn())  // [P3]
+    return fetcher_.WantOnly(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
   if (!doubt_->HasAllPromises(view())) return;
   for (const auto& [slot, reported] : campaign->recovered) {
     if (slot <= prefix) continue;
@@ -452,6 +435,7 @@ void Replica::On(NodeId from, const Heartbeat& message) {
 }
 
 void Replica::OnLeaderHeard(NodeId leader) {
+  PAXOS_CHECK("C3", !log_checks_.HasForkedFrom(leader), leader);
   election_.OnLeaderHeard(now_, leader);
   if (leader != options_.self) handover_ = {};
 }
@@ -459,7 +443,8 @@ void Replica::OnLeaderHeard(NodeId leader) {
 void Replica::OnAck(NodeId from, const HeartbeatAck& ack, std::optional<Duration> lease) {
   if (!IsLeading() || proposer_.ballot() != ack.ballot || !everyone().Lists(from)) return;
   const Instant sent = leadership_->heartbeats.WhenSent(ack.round);
-  if (lease) leadership_->reads.OnGrant(from, sent, *lease);  // [L1]
+  // [L1] Releases up to 0.3 grant to any newer program, also if that has leases off.
+  if (lease && options_.read_lease > Duration{}) leadership_->reads.OnGrant(from, sent, *lease);
   election_.OnAck(sent, from);
   proposer_.OnLinkDrained(configurations(), from, sent,
                           ack.chosen_prefix + std::uint64_t{2} * options_.alpha);
@@ -476,7 +461,13 @@ void Replica::YieldTo(const Ballot& ballot) {
   highest_seen_ = std::max(highest_seen_, ballot);
   const std::optional<Ballot> own = proposer_.ballot();
   const bool is_deposed = own && *own < ballot;
-  if (is_deposed) StepDown();
+  if (!is_deposed) return;
+  // [F1] The node that knows most may be unable to campaign. Candidates that all need its snapshot
+  // would then depose each other for ever, each before its time-out.
+  if (proposer_.HasPromiseQuorum(voters()) && proposer_.PrefixToLearn() > learner_.prefix() &&
+      !proposer_.WhoKnowsBeyond(learner_.prefix()))
+    fetcher_.Want(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
+  StepDown();
 }
 
 // This node leads or prepares a higher ballot, or led this one itself and no longer does. Its own
@@ -588,7 +579,7 @@ void Replica::On(NodeId from, const PreVote& message) {
   const bool is_anothers_turn = grants_.held_back() && grants_.held_back()->node != from;
   const bool may_win = !doubt_ && !acceptor_.HasPromisedAbove(message.ballot) && !is_anothers_turn;
   const bool yes = may_win && election_.MissesLeader(now_);
-  outbox_.Send(from, PreVoteReply{message.ballot, acceptor_.promised(),
+  outbox_.Send(from, PreVoteReply{message.ballot, doubt_ ? highest_seen_ : acceptor_.promised(),
                                   yes ? PreVoteAnswer::kGranted : PreVoteAnswer::kRefused});
 }
 
@@ -611,6 +602,7 @@ void Replica::On(NodeId from, const TakeOver& message) {
 void Replica::OnLinkUp(Instant now, NodeId peer) {
   Advance(now);
   peers_.OnLinkUp(view(), outbox_, peer);
+  log_checks_.SendSoon();
   if (IsHealing()) fetcher_.OnHeardWhileHealing(peer);  // [H1] it may be waiting to be asked too
   proposer_.SendAgainTo(configurations(), peer);
 }
@@ -738,6 +730,13 @@ void Replica::Leave() {
 
 // ---- snapshots ------------------------------------------------------------------------------
 
+// [N1] Peers tell a disk that was rolled back by how many batches it holds. It must not get new
+// batches before they have seen it.
+// [F1] The storage could not tell an own snapshot from a peer's with the same mark.
+bool Replica::MaySaveState() const {
+  return peers_.AreMet(now_) && !fetcher_.MayCompleteUpTo(learner_.delivered());
+}
+
 void Replica::OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot) {
   Advance(now);
   PAXOS_CHECK("F1", outbox_.output().empty() && !IsPausingMachine(), snapshot);
@@ -793,7 +792,18 @@ void Replica::OnSnapshotLost(Instant now, Slot mark) {
   fetcher_.OnLost(view(), mark);
 }
 
-// ---- what the state machine replies ---------------------------------------------------------
+// ---- comparing states and replies -----------------------------------------------------------
+
+void Replica::CompareStates(Slot since) {
+  if (IsLeading() && view().level() >= kComparingLevel && leadership_->last_comparison < since)
+    leadership_->wants_comparison = true;
+}
+
+void Replica::ProposeComparison() {
+  leadership_->last_comparison = proposer_.leading()->next_slot;
+  leadership_->wants_comparison =
+      !proposer_.ProposeAlone(now_, learner_.prefix(), detail::ComparisonCommand());
+}
 
 // Programs below the level do not know the message [U1].
 void Replica::OnReplies(const ReplyCheck& own) {
@@ -805,6 +815,11 @@ void Replica::OnReplies(const ReplyCheck& own) {
 
 void Replica::On(NodeId from, const ReplyCheck& message) {
   if (from != options_.self && !everyone().Lists(from)) return;
+  if (message.index == CommandIndex{}) {
+    log_checks_.On(view(), from, message.log);
+    if (log_checks_.HasForkedFrom(from)) election_.OnLinkDown(now_, from);
+    return;
+  }
   reply_checks_.OnCheck(from, message);
   if (!reply_checks_.DiffersAt(message.index)) return;
   if (const auto since = reply_checks_.WhereAstray(voters())) outbox_.ReportDivergence(*since);
@@ -841,7 +856,8 @@ NodeHealth Replica::health(Instant now) const {
       .fetches_log = fetcher_.WantsSlotsAbove(learner_.prefix() + options_.alpha),
       .hands_over = IsHandingOver(),
       .waits_for_read_lease = grants_.held_back().has_value(),
-      .is_in_doubt = IsInDoubt()};
+      .is_in_doubt = IsInDoubt(),
+      .is_cut_off_by_fork = IsCutOffByFork()};
   return detail::HealthOf(view(now), condition);
 }
 

@@ -16,6 +16,7 @@
 #include <span>
 #include <utility>
 
+#include "paxos/compare/log_checks.h"
 #include "paxos/core/acceptor.h"
 #include "paxos/core/leadership.h"
 #include "paxos/core/learner.h"
@@ -90,6 +91,8 @@ class Replica {
   void OnSnapshotTimedOut() { log_.compaction().EndPause(); }
   // Saves the state soon, whether it is time or not.
   void AskForSnapshot() { log_.compaction().Ask(); }
+  // [C4] A leader proposes a comparison, unless it has done so from slot `since` on.
+  void CompareStates(Slot since);
   // The state machine has replied so much up to there (reply_checks.h). For the commands at which
   // reply_checks() compares; not in a replay.
   void OnReplies(const ReplyCheck& own);
@@ -128,6 +131,11 @@ class Replica {
   // [N2] Once that is false, the batch recovered_in() has what the node may have lost.
   [[nodiscard]] bool IsInDoubt() const { return doubt_.has_value(); }
   [[nodiscard]] PersistSeq recovered_in() const { return recovered_in_; }
+  // [C3] A member has another log, and this node has no leader: its state must not be served.
+  [[nodiscard]] bool IsCutOffByFork() const { return log_checks_.IsCutOff(view()); }
+  [[nodiscard]] StateComparison comparison() const {
+    return log_checks_.Compare(view(), log_.compared());
+  }
   // A peer's snapshot may be about to replace the stored one of this slot.
   [[nodiscard]] bool MayReplaceSnapshot(Slot mark) const { return fetcher_.MayCompleteUpTo(mark); }
   // The cluster has removed this node and needs it no more. It takes no part from then on.
@@ -158,6 +166,7 @@ class Replica {
         Named("reads_by_lease", r.reads_by_lease_) & Named("upgrade", r.upgrade_) &
         Named("reply_checks", r.reply_checks_) & Named("doubt", r.doubt_) &
         Named("recovered_in", r.recovered_in_);
+    if (r.options_.levels.core >= kComparingLevel) ar& Named("log_checks", r.log_checks_);
     if (r.options_.vote_first_commands_min > 0) ar& Named("postponed_mark", r.postponed_mark_);
     if constexpr (Archive::is_loading::value) {
       r.leadership_.reset();
@@ -250,7 +259,9 @@ class Replica {
   void On(NodeId from, const FetchSnapshot& message);
   void OnForgotten(std::uint64_t bytes);
   void Install(const SnapshotInfo& snapshot);
+  [[nodiscard]] bool MaySaveState() const;
   void On(NodeId from, const ReplyCheck& message);
+  void ProposeComparison();
 
   ReplicaOptions options_;
   Acceptor acceptor_;
@@ -276,6 +287,7 @@ class Replica {
   std::uint64_t reads_by_lease_ = 0;
   Upgrade upgrade_;
   ReplyChecks reply_checks_;
+  detail::LogChecks log_checks_;
   std::optional<detail::Doubt> doubt_;
   PersistSeq recovered_in_;
 };

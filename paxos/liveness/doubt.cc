@@ -4,10 +4,19 @@
 
 namespace paxos::detail {
 
+bool Doubt::Forbids(const Message& message) {
+  if (const auto* prepare = std::get_if<Prepare>(&message)) return !IsForRecovery(prepare->ballot);
+  return std::holds_alternative<Accept>(message) || std::holds_alternative<TakeOver>(message);
+}
+
+// A leaving member that votes no more may have learned of its removal before all others, and ended.
+// Its ballots are below the next recovery ballot, since nodes in doubt also report those that they
+// have only prepared.
 std::set<NodeId> Doubt::Witnesses(const ReplicaView& view) const {
   std::set<NodeId> nodes{view.self()};
   for (const MemberInfo& member : view.configurations().newest().members)
-    if (member.role != MemberRole::kLearner) nodes.insert(member.node);
+    if (member.role == MemberRole::kVoter || view.voters().Lists(member.node))
+      nodes.insert(member.node);
   for (const auto& [node, slot] : promoted_)
     if (slot > view.prefix()) nodes.insert(node);
   return nodes;

@@ -13,6 +13,10 @@
 //
 // It takes all members, and not only enough to meet every quorum. A candidate that was not asked
 // could hold the lost promise, and lead with it although this node has voted below it since.
+//
+// The lost record may be a recovery ballot, which is then prepared a second time. Step 1 has shown
+// that nobody had promised it, so a promise for the first Prepare is as fresh as one for the
+// second. sim/models/doubt.pml checks these rules.
 #pragma once
 
 #include <cstdint>
@@ -28,8 +32,16 @@ namespace paxos::detail {
 inline constexpr std::uint64_t kRoundsPerRecovery = 1'000'000;
 inline bool IsForRecovery(const Ballot& ballot) { return ballot.round % kRoundsPerRecovery == 0; }
 
+// The last round before the first recovery ballot above `ballot`.
+inline std::uint64_t RoundBeforeRecovery(const Ballot& ballot) {
+  return (ballot.round / kRoundsPerRecovery + 1) * kRoundsPerRecovery - 1;
+}
+
 class Doubt {
  public:
+  // It asks for a vote, or for a promise that somebody could lead with.
+  static bool Forbids(const Message& message);
+
   // Step 1. True once, when all have answered.
   void Ask(const ReplicaView& view, Outbox& outbox, const PreVote& question);
   bool OnReply(const ReplicaView& view, NodeId from, const PreVoteReply& reply);

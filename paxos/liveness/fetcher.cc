@@ -4,6 +4,11 @@
 #include <vector>
 
 namespace paxos::detail {
+namespace {
+
+constexpr Slot kBeyondAnyLog{std::uint64_t{1} << 61};
+
+}  // namespace
 
 void Fetcher::Stop() {
   catch_up_ = CatchUp{};
@@ -17,10 +22,15 @@ void Fetcher::WantWhatIsLost(const ReplicaView& view) {
 }
 
 void Fetcher::WantAll(const ReplicaView& view) {
-  constexpr Slot kBeyondAnyLog{std::uint64_t{1} << 61};
   if (catch_up_.IsBehind(view.reached())) return;  // it is asking already
   if (catch_up_.at() == NodeId{}) WantWhatIsLost(view);
   catch_up_.Want(kBeyondAnyLog, catch_up_.at());
+}
+
+// WantAll has backed off while these slots did not exist. Any other fetch keeps its pace.
+void Fetcher::WantOnly(Slot target, NodeId source) {
+  if (WantsSlotsAbove(kBeyondAnyLog.prev()) && !IsPulling()) Stop();
+  Want(target, source);
 }
 
 void Fetcher::Fetch(const ReplicaView& view, Outbox& outbox) {

@@ -22,6 +22,8 @@ class Fetcher {
   void WantWhatIsLost(const ReplicaView& view);
   // [N2] Whatever any peer knows to be chosen, until Stop.
   void WantAll(const ReplicaView& view);
+  // As Want, and ends WantAll.
+  void WantOnly(Slot target, NodeId source);
   void OnHeardWhileHealing(NodeId peer) { heard_.insert(peer); }
   // At the end of a turn: sends the questions that are due.
   void Fetch(const ReplicaView& view, Outbox& outbox);

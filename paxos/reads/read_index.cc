@@ -56,7 +56,7 @@ std::size_t LeaderReads::AnswerByLease(const ReplicaView& view, Outbox& outbox) 
 // Grants may be on their way, so everybody is told who could have given one. In a handover, this
 // lets the voters answer the successor's Prepare at once.
 void LeaderReads::Abandon(const ReplicaView& view, Outbox& outbox, const Ballot& ballot) {
-  if (view.options.read_lease != Duration{}) {
+  if (view.options.announced_levels().core >= kReadLeaseLevel) {  // as older releases see it
     for (const NodeId node : view.everyone().voters())
       if (view.upgrade.TakesReadLeases(node)) outbox.Send(node, ReadLeaseEnd{ballot});
   }

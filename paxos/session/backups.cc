@@ -19,6 +19,7 @@ SnapshotInfo WithoutMembers(SnapshotInfo snapshot) {
   std::uint32_t& core = snapshot.position.levels.core;
   core = std::min(core, kSnapshotLevel);
   snapshot.members = {};
+  snapshot.position.digest = 0;
   return snapshot;
 }
 
@@ -36,6 +37,12 @@ void Backups::OnRequest(Instant now, ConnectionId from, const BackupRequest& req
       calls_.node().ReadSnapshot(now, AsStored(request.snapshot), request.offset, kBackupPartBytes);
   if (!bytes.has_value()) return Refuse(from, bytes.error().message());
   answers_.emplace_back(from, BackupPart{request.snapshot, request.offset, *std::move(bytes), {}});
+}
+
+BackupPart Backups::Answer(const ComparisonRequest& request) {
+  if (compares_) return {.bytes = Encode(AnswerComparison(calls_.node(), request))};
+  const char* const why = "the state machine says that equal states may have different snapshots";
+  return {.bytes = Encode(ComparisonAnswer{.obstacle = why, .is_final = true})};
 }
 
 void Backups::Await(ConnectionId from) {

@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/compare/requests.h"
 #include "paxos/session/server.h"
 #include "paxos/snapshots/snapshot.h"
 
@@ -54,6 +55,11 @@ class Backups {
   void OnRequest(Instant now, ConnectionId from, const BackupRequest& request);
   void OnDisconnect(ConnectionId connection);
 
+  // [C4] Comparisons share these frames, and are answered at once.
+  BackupPart Answer(const ComparisonRequest& request);
+  // Equal states of this machine may have different snapshots.
+  void RefuseComparisons() { compares_ = false; }
+
   // At the end of a turn: what there is to say.
   Answers TakeAnswers(Instant now);
 
@@ -75,6 +81,7 @@ class Backups {
   std::vector<Waiting> waiting_;
   std::vector<SnapshotInfo> offered_;  // the last few, as they are stored
   Answers answers_;
+  bool compares_ = true;
 };
 
 }  // namespace paxos::detail

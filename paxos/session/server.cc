@@ -397,7 +397,8 @@ NotLeader SessionServer::WhereToAsk(std::optional<NodeId> leader) const {
 void SessionServer::ReadLocal(Instant now, const Asker& asker, std::optional<Duration> max_age,
                               LocalLook look) {
   now_ = now;
-  if (node_.failed() || node_.replica().IsHealing()) return AnswerWhereToAsk(asker);
+  if (node_.failed() || node_.replica().IsHealing() || node_.replica().IsCutOffByFork())
+    return AnswerWhereToAsk(asker);
   const std::optional<Duration> age = age_.At(now);
   // [T1] A new leader's log time may lag by more than the age of its state.
   if (!max_age || (age && *age < *max_age && !AwaitsOwnEntry())) return look(asker, age);

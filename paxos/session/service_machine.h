@@ -65,6 +65,9 @@ class ServiceMachine : public SessionStateMachine {
                                                     std::string_view /*call*/) const {
     return std::nullopt;
   }
+  // Whether equal states have equal snapshots, to the byte. If not, as with unordered containers,
+  // service::Verify is refused [C4].
+  [[nodiscard]] virtual bool HasEqualSnapshots() const { return true; }
   // `tell` may be kept, to point out mistakes of the program. A server logs them, and the simulator
   // fails.
   virtual void TellMistakesTo(const std::function<void(const std::string&)>& /*tell*/) {}

@@ -1,7 +1,6 @@
 #include "paxos/snapshots/checkpoints.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "paxos/check.h"
@@ -27,6 +26,13 @@ void Checkpoints::Begin(Outbox& outbox, const SnapshotInfo& at) {
 }
 
 void Checkpoints::Pass(Output& output, const OwnDisk& disk) {
+  PassPause(output, disk);
+  if (pause_ || !planned_) return;
+  pause_ = Pause{.until = disk.issued(), .checkpoint = planned_, .take = planned_};
+  Hold(output, std::exchange(planned_, std::nullopt)->mark.next());
+}
+
+void Checkpoints::PassPause(Output& output, const OwnDisk& disk) {
   if (output.snapshots.restore)
     pause_ = Pause{.restore = std::exchange(output.snapshots.restore, std::nullopt)};
   if (!pause_) return;
@@ -39,11 +45,14 @@ void Checkpoints::Pass(Output& output, const OwnDisk& disk) {
 }
 
 // Refusals and the like say nothing about the state, and need not wait.
-void Checkpoints::Hold(Output& output) {
-  std::ranges::move(std::exchange(output.apply, {}), std::back_inserter(pause_->apply));
+void Checkpoints::Hold(Output& output, Slot from) {
+  for (Delivery& delivery : std::exchange(output.apply, {}))
+    (delivery.slot >= from ? pause_->apply : output.apply).push_back(std::move(delivery));
   for (const Done& outcome : std::exchange(output.done, {})) {
-    const bool needs_state = std::holds_alternative<ProposalChosen>(outcome) ||
-                             std::holds_alternative<ReadReady>(outcome);
+    const auto* chosen = std::get_if<ProposalChosen>(&outcome);
+    const auto* read = std::get_if<ReadReady>(&outcome);
+    const bool needs_state =
+        (chosen != nullptr && chosen->slot >= from) || (read != nullptr && read->slot >= from);
     (needs_state ? pause_->done : output.done).push_back(outcome);
   }
 }

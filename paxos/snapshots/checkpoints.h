@@ -24,12 +24,15 @@ class Checkpoints {
   // The machine gets this entry, also in a replay.
   void OnDelivered(const Entry& entry);
   [[nodiscard]] bool IsDue() const { return commands_ >= commands_max_ || bytes_ >= bytes_max_; }
-  [[nodiscard]] bool is_pausing() const { return pause_.has_value(); }
+  [[nodiscard]] bool is_pausing() const { return pause_ || planned_; }
+  [[nodiscard]] bool IsRestoring() const { return pause_ && pause_->restore; }
 
   // The machine commits behind `at`, the slot that was delivered last. Not during a pause.
   void Begin(Outbox& outbox, const SnapshotInfo& at);
   // Its state is then saved as a snapshot as well.
   void SaveToo() { pause_->take = pause_->checkpoint; }
+  // [C4] Both, in the midst of a turn's deliveries, and after the pause that may be under way.
+  void PlanToSave(const SnapshotInfo& at) { planned_ = at; }
 
   // Each output passes through here, once `disk` has numbered its batches.
   void Pass(Output& output, const OwnDisk& disk);
@@ -37,7 +40,8 @@ class Checkpoints {
   friend bool operator==(const Checkpoints&, const Checkpoints&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Checkpoints& c, unsigned /*version*/) {
-    ar& Named("commands", c.commands_) & Named("bytes", c.bytes_) & Named("pause", c.pause_);
+    ar& Named("commands", c.commands_) & Named("bytes", c.bytes_) & Named("pause", c.pause_) &
+        Named("planned", c.planned_);
   }
 
  private:
@@ -53,7 +57,9 @@ class Checkpoints {
     friend PAXOS_SERIALIZE(Pause, until, checkpoint, take, restore, apply, done);
   };
 
-  void Hold(Output& output);
+  void PassPause(Output& output, const OwnDisk& disk);
+  // All that needs the state of slot `from` or a later one.
+  void Hold(Output& output, Slot from = {});
   void Resume(Output& output);
 
   std::uint64_t commands_max_;
@@ -61,6 +67,7 @@ class Checkpoints {
   std::uint64_t commands_ = 0;  // since the last checkpoint
   std::uint64_t bytes_ = 0;
   std::optional<Pause> pause_;
+  std::optional<SnapshotInfo> planned_;
 };
 
 }  // namespace paxos::detail

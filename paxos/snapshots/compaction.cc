@@ -63,8 +63,7 @@ void Compaction::OnDelivered(Slot slot, std::size_t bytes) {
 bool Compaction::IsDue(Instant now) const {
   if (taken_ || IsPausing(now)) return false;
   if (IsDamaged()) return true;  // its readers wait for the next one
-  const bool is_pulled = now < pulled_until_ && (!is_on_disk_ || HasState());
-  if (is_asked_for_ && since_mark_ > 0 && !is_pulled) return true;
+  if (is_asked_for_ && since_mark_ > 0 && !IsPulled(now)) return true;
   if (since_mark_ < due_at_) return false;
   return now >= log_needed_until_ || since_mark_ >= Patience();
 }

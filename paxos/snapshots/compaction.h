@@ -47,6 +47,10 @@ class Compaction {
   // next snapshot replaces the newest one and the log behind it, so it waits for whoever reads
   // them.
   [[nodiscard]] bool IsDue(Instant now) const;
+  // Whether it could be saved now, without disturbing another snapshot or its readers.
+  [[nodiscard]] bool IsFree(Instant now) const {
+    return !taken_ && !IsPausing(now) && !IsPulled(now);
+  }
   // A part of the newest snapshot was read.
   void OnPulled(Instant now);
   // A part of it could not be read.
@@ -132,6 +136,9 @@ class Compaction {
   };
 
   [[nodiscard]] bool MayTakeHollow(Slot delivered) const;
+  [[nodiscard]] bool IsPulled(Instant now) const {
+    return now < pulled_until_ && (!is_on_disk_ || HasState());
+  }
   // How much log is worth a snapshot.
   [[nodiscard]] std::uint64_t Interval() const;
   // How much log may gather while a snapshot waits for readers.

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/check.h"
+
 namespace paxos::detail {
 namespace {
 
@@ -73,22 +75,52 @@ void StoredLog::CheckpointIfDue(const ReplicaView& view, Outbox& outbox) {
   checkpoints_->SaveToo();
 }
 
+void StoredLog::OnComparison(const ReplicaView& view, Outbox& outbox, bool may_save) {
+  const SnapshotInfo& at = view.learner.comparison();
+  PAXOS_CHECK("C4", compared_.slot < at.mark && at.mark <= view.prefix(), at, compared_);
+  compared_ = {at.mark, ComparedState::Step::kSkipped};
+  const bool is_restoring =
+      outbox.snapshots().restore || (checkpoints_ && checkpoints_->IsRestoring());
+  if (!may_save || is_restoring || !compaction_.IsFree(view.now)) return;
+  compared_.step = ComparedState::Step::kSaving;
+  compaction_.OnTaken(at.mark);
+  if (checkpoints_) {
+    outbox.PersistMark(view.prefix());  // [K2]
+    checkpoints_->PlanToSave(at);
+  } else {
+    outbox.snapshots().take = at;
+  }
+}
+
+// The snapshot may have been lost, or a peer's may have taken its place.
+ComparedState StoredLog::compared() const {
+  const bool is_given_up =
+      compared_.step == ComparedState::Step::kSaving && !compaction_.IsTaking(compared_.slot);
+  return is_given_up ? ComparedState{compared_.slot, ComparedState::Step::kSkipped} : compared_;
+}
+
 std::optional<std::uint64_t> StoredLog::OnSaved(const ReplicaView& view, Outbox& outbox,
                                                 const SnapshotInfo& snapshot) {
   if (!compaction_.IsTaking(snapshot.mark)) return std::nullopt;  // a peer's; the log was faster
+  const bool is_compared =
+      snapshot.mark == compared_.slot && compared_.step == ComparedState::Step::kSaving;
+  if (is_compared)
+    compared_ = {snapshot.mark, ComparedState::Step::kSaved, snapshot.bytes, snapshot.checksum};
   if (snapshot == compaction_.newest() && !compaction_.CutsDamage(snapshot.mark)) {
     compaction_.OnRewritten();
     return std::nullopt;
   }
   outbox.PersistMark(view.prefix());  // that covers the snapshot's
   const std::uint64_t bytes = compaction_.OnSaved(snapshot);
-  if (checkpoints_ && snapshot.bytes > 0) compaction_.OnPulled(view.now);  // its reader will come
+  if (checkpoints_ && snapshot.bytes > 0 && !is_compared)
+    compaction_.OnPulled(view.now);  // its reader will come
   outbox.snapshots().name = SnapshotNaming{snapshot, compaction_.forgotten()};
   return bytes;
 }
 
 void StoredLog::OnLost(Instant now, Slot mark) {
   if (compaction_.IsTaking(mark)) compaction_.OnLost(now);
+  compared_ = compared();  // the next try at that slot may be a hollow one
 }
 
 void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
@@ -129,6 +161,18 @@ void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
   outbox.snapshots().serve.push_back(ServeSnapshot{from, message});
 }
 
+// A node that heals can be behind its own hollow snapshot. A storage keeps one snapshot for each
+// mark, and a crash after a peer's has replaced that one would leave the log without it.
+std::optional<FetchSnapshot> StoredLog::WishInPlaceOf(const ReplicaView& view,
+                                                      SnapshotInfo offered) const {
+  const SnapshotInfo& own = compaction_.newest();
+  const bool would_replace = offered.mark == own.mark && offered != own;
+  if (!would_replace || compaction_.is_newest_damaged() || offered.mark <= view.reached())
+    return std::nullopt;
+  ++offered.mark;
+  return WishFor(std::move(offered));
+}
+
 // A node that heals cannot replace a damaged one.
 bool StoredLog::MayOffer(const ReplicaView& view, Slot at_least) const {
   if (view.learner.IsHealing() && compaction_.is_newest_damaged()) return false;
@@ -147,7 +191,9 @@ void StoredLog::OfferSnapshot(const ReplicaView& view, Outbox& outbox, NodeId to
   if (MayOffer(view, at_least)) return outbox.Send(to, SnapshotOffer{compaction_.newest()});
   if (!MayWrite(view, at_least)) return;
   compaction_.Ask();
-  outbox.Send(to, SnapshotOffer{});
+  // [H1] The peer must not wait here for the readers of the old snapshot, if another node can help.
+  const bool is_being_read = !compaction_.IsFree(view.now) && compaction_.IsFree(kNever);
+  if (!is_being_read || compaction_.IsDue(view.now)) outbox.Send(to, SnapshotOffer{});
 }
 
 }  // namespace paxos::detail

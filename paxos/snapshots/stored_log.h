@@ -29,6 +29,15 @@ class StoredLog {
                                        const SnapshotInfo& snapshot);
   void OnLost(Instant now, Slot mark);
 
+  // [C4] Right after OnDelivered of the learner's comparison. Saves the state there, unless that
+  // would disturb another snapshot. With `may_save` false, it only notes the comparison.
+  void OnComparison(const ReplicaView& view, Outbox& outbox, bool may_save);
+  [[nodiscard]] ComparedState compared() const;
+
+  // [H1] What to ask for instead of a snapshot that must not be pulled.
+  [[nodiscard]] std::optional<FetchSnapshot> WishInPlaceOf(const ReplicaView& view,
+                                                           SnapshotInfo offered) const;
+
   // [K2] For a machine on disk, see Checkpoints.
   void Pass(Output& output, const OwnDisk& disk) {
     if (checkpoints_) checkpoints_->Pass(output, disk);
@@ -45,7 +54,7 @@ class StoredLog {
   friend bool operator==(const StoredLog&, const StoredLog&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, StoredLog& s, unsigned /*version*/) {
-    ar& Named("compaction", s.compaction_);
+    ar& Named("compaction", s.compaction_) & Named("compared", s.compared_);
     if (s.checkpoints_) ar& Named("checkpoints", *s.checkpoints_);
   }
 
@@ -57,6 +66,7 @@ class StoredLog {
 
   Compaction compaction_;
   std::optional<Checkpoints> checkpoints_;  // if the machine is on disk
+  ComparedState compared_;
 };
 
 }  // namespace paxos::detail

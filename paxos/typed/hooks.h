@@ -1,5 +1,6 @@
 // Which optional members a typed machine has. A member with such a name that cannot be called would
-// be passed over in silence, so it does not compile.
+// be passed over in silence. So it does not compile, or where release 0.3 compiled it, it is told
+// as a mistake.
 #pragma once
 
 #include <concepts>
@@ -28,40 +29,52 @@ struct HooksOf {
     { state.NextTickDue() } -> std::convertible_to<std::optional<LogTime>>;
     logic.OnTick(context);
   };
-  static constexpr bool kNamesNextTickDue = !requires { &Probe::NextTickDue; }
-  || requires { &Logic::NextTickDue; };
-  static constexpr bool kNamesOnTick = !requires { &Probe::OnTick; }
-  || requires { &Logic::OnTick; };
-  static_assert(kHasTimer || (!kNamesNextTickDue && !kNamesOnTick),
+  static constexpr bool kShowsNextTickDue = requires { &Logic::NextTickDue; };
+  static constexpr bool kNamesNextTickDue = !requires { &Probe::NextTickDue; };
+  static constexpr bool kShowsOnTick = requires { &Logic::OnTick; };
+  static constexpr bool kNamesOnTick = !requires { &Probe::OnTick; };
+  static_assert(kHasTimer || (!kShowsNextTickDue && !kShowsOnTick),
                 "a timer needs both `std::optional<paxos::LogTime> NextTickDue() const` and `void "
                 "OnTick(paxos::Context&)`, in public");
 
   static constexpr bool kHasOnCancel = requires(Logic & logic, Context& context) {
     logic.OnCancel(CallKey{}, context);
   };
-  static constexpr bool kNamesOnCancel = !requires { &Probe::OnCancel; }
-  || requires { &Logic::OnCancel; };
-  static_assert(kHasOnCancel || !kNamesOnCancel,
+  static constexpr bool kShowsOnCancel = requires { &Logic::OnCancel; };
+  static constexpr bool kNamesOnCancel = !requires { &Probe::OnCancel; };
+  static_assert(kHasOnCancel || !kShowsOnCancel,
                 "write `void OnCancel(const paxos::CallKey&, paxos::Context&)`, in public");
 
   static constexpr bool kHasOnSessionsEnd =
       requires(Logic & logic, const std::vector<SessionId>& ended, Context& context) {
     logic.OnSessionsEnd(ended, context);
   };
-  static constexpr bool kNamesOnSessionsEnd = !requires { &Probe::OnSessionsEnd; }
-  || requires { &Logic::OnSessionsEnd; };
-  static_assert(kHasOnSessionsEnd || !kNamesOnSessionsEnd,
+  static constexpr bool kShowsOnSessionsEnd = requires { &Logic::OnSessionsEnd; };
+  static constexpr bool kNamesOnSessionsEnd = !requires { &Probe::OnSessionsEnd; };
+  static_assert(kHasOnSessionsEnd || !kShowsOnSessionsEnd,
                 "write `void OnSessionsEnd(const std::vector<paxos::SessionId>&, "
                 "paxos::Context&)`, in public");
 
   static constexpr bool kHasOnNewLevel = std::is_base_of_v<DiskState, Logic> && requires {
     static_cast<void (Logic::*)(std::uint32_t)>(&Logic::OnNewLevel);
   };
-  static constexpr bool kNamesOnNewLevel = !requires { &Probe::OnNewLevel; }
-  || requires { &Logic::OnNewLevel; };
-  static_assert(kHasOnNewLevel || !kNamesOnNewLevel,
-                "write `void OnNewLevel(std::uint32_t) override`, in public. Only a machine on "
-                "SqliteState has that hook");
+  static constexpr bool kShowsOnNewLevel = requires { &Logic::OnNewLevel; };
+  static constexpr bool kNamesOnNewLevel = !requires { &Probe::OnNewLevel; };
+
+  // Null if there is none.
+  static constexpr const char* Mistake() {
+    if (!kHasTimer && (kNamesNextTickDue || kNamesOnTick))
+      return "the timer is never called: NextTickDue or OnTick is private, missing or has a wrong "
+             "signature";
+    if (!kHasOnCancel && kNamesOnCancel)
+      return "OnCancel is never called: it is private or has a wrong signature";
+    if (!kHasOnSessionsEnd && kNamesOnSessionsEnd)
+      return "OnSessionsEnd is never called: it is private or has a wrong signature";
+    if (!kHasOnNewLevel && (kNamesOnNewLevel || kShowsOnNewLevel))
+      return "write `void OnNewLevel(std::uint32_t) override`, in public. Only a machine on "
+             "SqliteState has that hook";
+    return nullptr;
+  }
 };
 
 }  // namespace paxos::detail

@@ -15,13 +15,14 @@
 // restored into a default-constructed object. A class that derives from DiskState has its state in
 // that database instead. Append new types to a variant, and never reorder it.
 //
-// These members are optional. One that is private or has a wrong signature does not compile.
+// These members are optional. One that is private or has a wrong signature is pointed out.
 //   Apply(const T&, Context&)               the log's time, the caller, events and late replies
 //   std::optional<LogTime> NextTickDue() const   and   void OnTick(Context&)        a timer
 //   void OnCancel(const CallKey&, Context&)                         a waiting call is withdrawn
 //   void OnSessionsEnd(const std::vector<SessionId>&, Context&)     their waiting calls are gone
 //   static constexpr std::uint32_t kLevel   the program's machine level [U1]. A type of call or
 //                                           question with a kLevel is refused below that level.
+//   static constexpr bool kHasEqualSnapshots     false if the state has an unordered container
 #pragma once
 
 #include <boost/core/demangle.hpp>
@@ -129,6 +130,7 @@ class Typed final : public ServiceMachine {
   }
   void TellMistakesTo(const std::function<void(const std::string&)>& tell) override {
     tell_ = tell;
+    if (const char* mistake = Hooks::Mistake(); mistake != nullptr && tell) tell(mistake);
   }
   [[nodiscard]] bool NeedsUsers(const Levels& /*levels*/) const override { return true; }
   [[nodiscard]] std::uint32_t UnderstoodLevel() const override { return kLevel; }
@@ -138,6 +140,10 @@ class Typed final : public ServiceMachine {
   }
 
   // ---- the state
+  [[nodiscard]] bool HasEqualSnapshots() const override {
+    if constexpr (requires { Logic::kHasEqualSnapshots; }) return Logic::kHasEqualSnapshots;
+    return true;
+  }
   [[nodiscard]] bool StreamsState() const override { return true; }
   [[nodiscard]] DiskState* disk_state() override {
     if constexpr (kIsOnDisk) return logic_.get();

@@ -18,6 +18,7 @@ void Upgrade::Note(const Entry& entry) {
   if (const auto to = RaiseOf(entry)) Require(*to);
   // It may have missed the raise, and accepted only what came behind it.
   if (ConfigurationOf(entry)) Require({.core = kMembersLevel});
+  if (detail::IsComparison(entry)) Require({.core = kComparingLevel});
 }
 
 bool Upgrade::MayTakeIn(const Message& message) const {
@@ -52,6 +53,7 @@ std::optional<Levels> Upgrade::Next(const Membership& members, const Levels& in_
                                     const Ballot& ballot) const {
   Levels common = own_;
   for (const NodeId member : members.voters()) common = Lower(common, LevelsOf(member));
+  if (detail::AnnouncesReadLeases(common.core)) --common.core;
   common = Higher(common, in_force);
   const bool was_proposed = raised_in_ == ballot && raised_.Cover(common);
   if (common == in_force || was_proposed) return std::nullopt;

@@ -54,7 +54,7 @@ class Upgrade {
     return MayTalkTo(peer) && (!IsAboutReadLeases(message) || TakesReadLeases(peer));
   }
   [[nodiscard]] bool TakesReadLeases(NodeId node) const {
-    return LevelsOf(node).core >= kReadLeaseLevel;
+    return detail::AnnouncesReadLeases(LevelsOf(node).core);
   }
 
   // What the leader in `ballot` is to raise the log to: none unless all `members` are connected and

@@ -14,7 +14,7 @@ inline constexpr Levels kNewestProgram{.core = 2, .machine = 2};
 inline std::uint32_t NewestCore(const FaultClasses& classes) {
   const bool is_needed = classes.Has(FaultClass::kMembers) || classes.Has(FaultClass::kHandover) ||
                          classes.Has(FaultClass::kReadLeases);
-  return is_needed || !classes.Has(FaultClass::kStrangers) ? kMembersLevel : kNewestProgram.core;
+  return is_needed || !classes.Has(FaultClass::kStrangers) ? kCoreLevel : kNewestProgram.core;
 }
 
 // Only streams end with the process at the other end: a datagram may reach an older program than
@@ -31,7 +31,7 @@ inline Levels DrawProgram(const Chance& chance, NodeId node, std::uint64_t life,
   const std::uint64_t quarters = life == 1 ? 1 : 3;
   std::uint32_t core = newest.core;
   if (!random.Chance(quarters, 4))
-    core = core > 2 ? static_cast<std::uint32_t>(random.Between(1, core - 1)) : 1;
+    core = core > 2 ? static_cast<std::uint32_t>(random.Between(1, kMembersLevel)) : 1;
   if (newest.machine == 1 || random.Chance(quarters, 4))
     return {.core = core, .machine = newest.machine};
   return {.core = core,

@@ -44,7 +44,10 @@ struct Tongue {
   }
   Message operator()(const ChosenRange& /*m*/) const { return FetchChosen{Slot{1}, Slot{1}}; }
   Message operator()(const ReadIndex& m) const { return AskReadIndex{m.read}; }
-  Message operator()(const ReplyCheck& m) const { return ReplyCheck{m.index, m.replies + 1}; }
+  Message operator()(ReplyCheck m) const {
+    ++(m.index == CommandIndex{} ? m.log.position.digest : m.replies);
+    return m;
+  }
   Message operator()(const TakeOver& m) const { return TakeOver{Above(m.ballot), m.chosen_prefix}; }
   Message operator()(const ReadLeaseAck& m) const { return (*this)(m.ack); }
   Message operator()(const ReadLeaseEnd& m) const { return ReadLeaseEnd{Above(m.ballot)}; }

@@ -31,7 +31,9 @@ void GlobalLog::Grow() {
   while (const Choices::Chosen* chosen = choices_.Find(prefix_.next())) {
     ++prefix_;
     Append(prefix_, *chosen);
-    positions_.push_back(LogPosition{last_first_ballot_, log_time_, last_index(), levels_});
+    LogPosition passed = positions_.empty() ? LogPosition{} : positions_.back();
+    passed.Pass(*chosen->entry);
+    positions_.push_back({last_first_ballot_, log_time_, last_index(), levels_, passed.digest});
   }
 }
 
@@ -50,7 +52,7 @@ void GlobalLog::Append(Slot slot, const Choices::Chosen& chosen) {
     levels_ = Higher(levels_, *to);
     return;
   }
-  if (ConfigurationOf(entry)) return;  // [M1] nor this
+  if (ConfigurationOf(entry) || paxos::detail::IsComparison(entry)) return;  // [M1] [C4] nor these
   for (std::size_t position = 0; position < entry.commands.size(); ++position) {
     commands_.push_back(Numbered{slot, log_time_, chosen.entry, position, levels_});
     if (listener_) listener_(last_index(), commands_.back());

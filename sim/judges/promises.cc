@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "paxos/check.h"
+#include "paxos/liveness/doubt.h"
 
 namespace paxos::sim {
 
@@ -11,6 +12,7 @@ Promises::Promises(std::size_t nodes, const Choices& choices) : choices_(choices
 void Promises::OnStart(NodeId node) {
   Used& used = used_[node.value() - 1];
   used.before = std::max(used.before, used.now);
+  used.recoveries_before.merge(used.recoveries);
 }
 
 void Promises::OnSend(const Envelope& envelope, const DiskImage& image) {
@@ -30,7 +32,8 @@ void Promises::CheckOwnership(NodeId from, const Ballot& ballot) {
   Used& used = used_[from.value() - 1];
   PAXOS_CHECK("INV-3", ballot.node == from, from, ballot);
   PAXOS_CHECK("INV-3", ballot.round > used.before, from, ballot, used.before);
-  used.now = std::max(used.now, ballot.round);
+  PAXOS_CHECK("INV-3", !used.recoveries_before.contains(ballot), from, ballot);
+  if (!paxos::detail::IsForRecovery(ballot)) used.now = std::max(used.now, ballot.round);
 }
 
 void Promises::Check(NodeId from, const DiskImage& image, const Prepare& prepare) {
@@ -51,6 +54,8 @@ void Promises::Check(NodeId from, const DiskImage& image, const Accept& accept) 
 void Promises::Check(NodeId from, const DiskImage& image, const Promise& promise) {
   PAXOS_CHECK("INV-5", image.promised() >= promise.ballot, from, promise, image.promised());
   granted_[promise.ballot].insert(from);
+  if (paxos::detail::IsForRecovery(promise.ballot))
+    used_.at(promise.ballot.node.value() - 1).recoveries.insert(promise.ballot);
   for (const AcceptedEntry& reported : promise.accepted) {
     PAXOS_CHECK("INV-5", choices_.HasAccepted(from, reported.slot, reported.ballot), from, promise,
                 reported);

@@ -45,6 +45,10 @@ class Promises {
   struct Used {
     std::uint64_t now = 0;
     std::uint64_t before = 0;
+    // [N2] The disk may lose the record of a recovery ballot, so that counts as used only once a
+    // peer has promised it.
+    std::set<Ballot> recoveries{};
+    std::set<Ballot> recoveries_before{};
   };
   const Choices& choices_;
   std::vector<Used> used_;                      // [node - 1]

@@ -11,6 +11,7 @@ namespace {
 
 Levels LevelsOf(const SharedEntry& entry) {
   if (ConfigurationOf(*entry)) return {.core = kMembersLevel};
+  if (paxos::detail::IsComparison(*entry)) return {.core = kComparingLevel};
   return RaiseOf(*entry).value_or(Levels{});
 }
 
@@ -21,6 +22,8 @@ Levels LevelsIn(const Message& message) {
   if (std::holds_alternative<TakeOver>(message) || NeedsNoVote(message) ||
       IsAboutReadLeases(message))
     needed.core = kMembersLevel;
+  const auto* check = std::get_if<ReplyCheck>(&message);
+  if (check != nullptr && check->index == CommandIndex{}) needed.core = kComparingLevel;
   if (const auto* accept = std::get_if<Accept>(&message)) needed = LevelsOf(accept->entry);
   if (const auto* promise = std::get_if<Promise>(&message)) {
     for (const AcceptedEntry& told : promise->accepted)

@@ -24,6 +24,19 @@ void Expect(const char* function, const Status& status) {
 std::string FolderOf(NodeId node) { return "node-" + ShortText(node); }
 std::string CopyFolderOf(NodeId node) { return "copy-" + ShortText(node); }
 
+// Opens it as a server does, and reads and checks all of it.
+Result<std::string> CheckedNoteOf(DiskState& database, const std::string& folder,
+                                  const std::function<void(const std::string&)>& on_state) {
+  if (Status s = database.OpenToServe(folder, [](const std::string&) {}); !s.ok()) return s;
+  Result<std::string> note = database.ReadNote();
+  if (!note || note->empty()) return note;
+  if (const Result<std::string> state = ReadAll(*database.FreezeCommitted())) on_state(*state);
+  const std::function<Result<bool>()> step = database.BeginDatabaseCheck();
+  while (step && step().value_or(false)) {
+  }
+  return database.failure().ok() ? note : database.failure();
+}
+
 class FailingLoad final : public LoadedState {
  public:
   FailingLoad(std::unique_ptr<LoadedState> real, bool fails_to_load, bool fails_to_commit)
@@ -192,6 +205,7 @@ std::unique_ptr<ServiceMachine> Databases::Start(NodeId node) {
   own.has_started = false;
   own.applied = {};
   MayPutBack(node);
+  MayDamage(node);
   auto machine = std::make_unique<Machine>(*this, node);
   DiskState& database = machine->database();
   Expect("Open", database.Open(folders_.Named(FolderOf(node))));
@@ -206,14 +220,49 @@ std::unique_ptr<ServiceMachine> Databases::Start(NodeId node) {
   return machine;
 }
 
+bool Databases::CanGoOnFrom(NodeId node, const Committed& old) const {
+  const Disk& disk = cluster_->host(node).disk();
+  const bool may_need_peers = disk.IsSnapshotDamaged();  // [K4]
+  return old.slot >= disk.image().forgotten() || disk.image().snapshot().bytes > 0 ||
+         may_need_peers;
+}
+
+// Damage that a start does not meet ends the process later, and is replaced at the next start. If
+// the machine does not do that itself, an operator removes the database.
+void Databases::MayDamage(NodeId node) {
+  Committed& committed = nodes_[node].committed;
+  if (!has_faults_ || committed.note.empty() || !random_.Chance(1, 8) || !CanGoOnFrom(node, {}))
+    return;
+  const std::string folder = folders_.Named(FolderOf(node));
+  std::string whole;
+  {
+    const auto machine = make_();
+    const auto note = CheckedNoteOf(*machine->disk_state(), folder,
+                                    [&](const std::string& state) { whole = state; });
+    if (!note) Expect("a check of the database", note.error());
+    if (*note != committed.note || !machine->disk_state()->BeginDatabaseCheck()) return;
+  }
+  folders_.FlipBit(FolderOf(node), random_.Next());
+  const auto start = [&] {
+    return CheckedNoteOf(*make_()->disk_state(), folder, [&](const std::string& state) {
+      PAXOS_CHECK("K4", !compares_states_ || state == whole, node);
+    });
+  };
+  Result<std::string> note = start();
+  if (!note) note = start();
+  if (note && !note->empty()) return;
+  PAXOS_CHECK("K4", note || note.error().code() == ErrorCode::kDamaged, node, note.error());
+  if (!note) folders_.Emptied(FolderOf(node));
+  committed = {};
+  plain_.Hit(MachineMark::kDamagedDatabase);
+}
+
 void Databases::MayPutBack(NodeId node) {
   if (!has_faults_ || cluster_ == nullptr || !random_.Chance(1, 4)) return;
   OfNode& own = nodes_[node];
-  const DiskImage& log = cluster_->host(node).disk().image();
   const bool is_copy = own.copy && random_.Chance(3, 4);
   const Committed old = is_copy ? *own.copy : Committed{};
-  const bool may_need_peers = cluster_->host(node).disk().IsSnapshotDamaged();  // [K4]
-  if (old.slot < log.forgotten() && log.snapshot().bytes == 0 && !may_need_peers) return;
+  if (!CanGoOnFrom(node, old)) return;
   if (old.slot < own.committed.slot) plain_.Hit(MachineMark::kOldDatabase);
   own.committed = old;
   if (is_copy) return folders_.Copy(CopyFolderOf(node), FolderOf(node));

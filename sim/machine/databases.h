@@ -10,6 +10,8 @@
 //     every other node, and as a machine that ran through. The log is cut only behind a commit.
 // K2  It never commits or switches beyond what its log durably has as chosen.
 // K3  Nothing is applied, committed or answered after it has failed.
+// K4  One that can check itself gets a flipped bit now and then. It gives no other state, and comes
+//     back whole or empty.
 #pragma once
 
 #include <cstdint>
@@ -60,7 +62,9 @@ class Databases final : public Observer {
     bool has_started = false;    // that process has replayed its log
   };
 
+  [[nodiscard]] bool CanGoOnFrom(NodeId node, const Committed& old) const;
   void MayPutBack(NodeId node);
+  void MayDamage(NodeId node);
   void OnCommitted(NodeId node, std::string note, DiskState& database);
   void CompareState(NodeId node, CommandIndex index, DiskState& database, Mistake mistake);
   [[nodiscard]] bool Strikes(NodeId node, std::uint64_t one_in);

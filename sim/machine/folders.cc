@@ -1,7 +1,9 @@
 #include "sim/machine/folders.h"
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <utility>
 
 #include "sim/audit/mistakes.h"
@@ -35,6 +37,17 @@ std::string Folders::Emptied(const std::string& name) {
 
 void Folders::Copy(const std::string& from, const std::string& to) {
   std::filesystem::copy(Named(from), Emptied(to), std::filesystem::copy_options::recursive);
+}
+
+void Folders::FlipBit(const std::string& name, std::uint64_t draw) {
+  std::pair<std::uintmax_t, std::filesystem::path> largest;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(Named(name)))
+    if (entry.is_regular_file()) largest = std::max(largest, {entry.file_size(), entry.path()});
+  if (largest.first == 0) return;
+  const auto at = static_cast<std::streamoff>(draw / 8 % largest.first);
+  std::fstream file(largest.second, std::ios::in | std::ios::out | std::ios::binary);
+  const auto byte = static_cast<unsigned>(file.seekg(at).get());
+  file.seekp(at).put(static_cast<char>(byte ^ (1U << (draw % 8))));
 }
 
 MakeMachine Opening(MakeMachine make, std::uint64_t alive_max) {

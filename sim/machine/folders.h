@@ -23,6 +23,8 @@ class Folders {
   std::string Emptied(const std::string& name);
   // `to` becomes a copy of `from`.
   void Copy(const std::string& from, const std::string& to);
+  // In its largest file.
+  void FlipBit(const std::string& name, std::uint64_t draw);
 
  private:
   std::string root_;

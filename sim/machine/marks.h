@@ -27,9 +27,10 @@ enum class MachineMark : std::uint8_t {
   kDatabaseFails,
   kCheckpointFails,
   kSwitchFails,
+  kDamagedDatabase,
 };
 
-inline constexpr std::array<NamedMark<MachineMark>, 18> kMachineMarks = {{
+inline constexpr std::array<NamedMark<MachineMark>, 19> kMachineMarks = {{
     {MachineMark::kCallRepeated, {"call-repeated", "a call stands in the log twice"}},
     {MachineMark::kCallWaits, {"call-waits", "Apply leaves a call without a reply"}},
     {MachineMark::kLateReply, {"late-reply", "the machine answers a call that has waited"}},
@@ -59,6 +60,8 @@ inline constexpr std::array<NamedMark<MachineMark>, 18> kMachineMarks = {{
      {"checkpoint-fails", "a process ends right before or after a commit"}},
     {MachineMark::kSwitchFails,
      {"switch-fails", "a process ends right before or after it switches to a loaded database"}},
+    {MachineMark::kDamagedDatabase,
+     {"damaged-database", "a database finds a flipped bit in its file, and is replaced (K4)"}},
 }};
 static_assert(IsInOrder(kMachineMarks));
 

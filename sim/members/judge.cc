@@ -9,8 +9,11 @@ namespace paxos::sim {
 // ---- leaders --------------------------------------------------------------------------------
 
 void MembersJudge::OnArrive(const Envelope& envelope) {
-  if (const auto* promise = std::get_if<Promise>(&envelope.message))
-    promised_[promise->ballot].insert(envelope.from);
+  if (const auto* promise = std::get_if<Promise>(&envelope.message)) {
+    const Slot last = promise->accepted.empty() ? Slot{} : promise->accepted.back().slot;
+    Slot& least = promised_[promise->ballot].try_emplace(envelope.from, last).first->second;
+    least = std::min(least, last);
+  }
   const auto* answer = std::get_if<ReadIndex>(&envelope.message);
   if (answer != nullptr && answer->slot && envelope.to.value() <= seen_.size())
     SeenOf(envelope.to).told.emplace(answer->read.id, *answer->slot);
@@ -44,10 +47,15 @@ void MembersJudge::CheckPrepared(const Ballot& ballot, Slot slot) {
   const std::pair prepared{ballot, version.number()};
   if (version.number() == 0 || std::exchange(SeenOf(ballot.node).prepared, prepared) == prepared)
     return;
-  const NodeSet& promised = promised_[ballot];
+  const std::map<NodeId, Slot>& promised = promised_[ballot];
+  const Replica* leader = views_.replica(ballot.node);
+  const Leading* leading = leader != nullptr ? leader->proposer().leading() : nullptr;
+  const bool is_late =
+      leading != nullptr && leading->ballot == ballot && leading->first_slot <= version.chosen_in;
   const bool is_prepared = IsTrueOfMost(version.voters, [&](NodeId voter) {
     if (voter == ballot.node) return views_.image(voter).promised() >= ballot;
-    return promised.contains(voter);
+    return promised.contains(voter) &&
+           (!is_late || promised.at(voter) < version.configuration.from);
   });
   PAXOS_CHECK("INV-27", is_prepared, ballot, slot, version.number(), promised.size());
 }

@@ -4,6 +4,8 @@
 //    members at each prefix as the specification. So does each snapshot.
 //  - A leader proposes in a slot, or answers a read behind the one before, only if a quorum of
 //    that slot's voters has promised its ballot.
+//    If they became voters while it led, none of that quorum may have reported a vote in their
+//    slots.
 //  - A voter is dropped only when a quorum of the remaining ones has durably learned all the slots
 //    that it voted on, and no node ends as removed before it is dropped.
 #pragma once
@@ -50,9 +52,10 @@ class MembersJudge final : public Observer {
 
   const MemberLog& members_;
   const NodeViews& views_;
-  std::vector<Seen> seen_;              // [node - 1]
-  std::map<Ballot, NodeSet> promised_;  // whose promises have reached the ballot's node
-  std::size_t judged_ = 1;              // versions
+  std::vector<Seen> seen_;  // [node - 1]
+  // Whose promises have reached the ballot's node, and the last slot that all of them report.
+  std::map<Ballot, std::map<NodeId, Slot>> promised_;
+  std::size_t judged_ = 1;  // versions
 };
 
 }  // namespace paxos::sim

@@ -23,6 +23,7 @@ void Aim::OnStart(NodeId node, const DiskImage& /*image*/) {
 }
 
 void Aim::OnSend(const Envelope& envelope) {
+  LeaveAloneWithNewVoter(envelope.from);
   const auto* prepare = std::get_if<Prepare>(&envelope.message);
   if (prepare != nullptr && std::exchange(last_prepared_, prepare->ballot) != prepare->ballot &&
       Takes(4))
@@ -120,6 +121,25 @@ void Aim::AroundChange(NodeId leader) {
                                {cluster_.now(), FaultClass::kRollback, random_.Next(), lasts});
   }
   if (victim != leader) Isolate(victim, Elections(1, 12));
+}
+
+// [M1] The leader has just learned that a voter is replaced, and tells only the new one. That one's
+// last vote is then in the first slot of its configuration, and comes late to the next leader.
+void Aim::LeaveAloneWithNewVoter(NodeId leader) {
+  const Replica* replica = cluster_.host(leader).replica();
+  if (replica == nullptr || replica->configurations().newest().version <= told_version_) return;
+  told_version_ = replica->configurations().newest().version;
+  const Swarm& swarm = cluster_.swarm();
+  const std::vector<MemberLog::Version>& versions = cluster_.members().versions();
+  if (is_calm_ || !swarm.classes.Has(FaultClass::kPartition) || told_version_ >= versions.size())
+    return;
+  const NodeSet& old_voters = versions[told_version_ - 1].voters;
+  if (old_voters == versions[told_version_].voters || random_.Chance(1, 2)) return;
+  const Duration alone_for = swarm.replica.election_timeout_min;
+  partitions_.Arrange(cluster_.Present());
+  for (const NodeId node : old_voters)
+    if (node != leader) partitions_.Isolate(node, alone_for + milliseconds{1});
+  After(alone_for, [this, leader] { Isolate(leader, Elections(3, 8)); });
 }
 
 // ---- the means ------------------------------------------------------------------------------

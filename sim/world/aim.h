@@ -30,6 +30,7 @@ class Aim final : public Observer {
   void ElectWithinLease(NodeId leader);
   void UpgradeDuringCut();
   void AroundChange(NodeId leader);
+  void LeaveAloneWithNewVoter(NodeId leader);
 
   // Whether to use this moment. Between two uses the cluster gets time to go on.
   bool Takes(std::uint64_t one_in);
@@ -51,6 +52,7 @@ class Aim final : public Observer {
   NodeId duelist_{};     // who is struck when it has begun to lead
   Slot last_special_{};  // that raised the log, or changed the members
   bool is_calm_ = false;
+  std::uint64_t told_version_ = 0;  // the newest configuration that a sender knew
 };
 
 }  // namespace paxos::sim::detail

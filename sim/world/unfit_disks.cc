@@ -124,7 +124,7 @@ void UnfitDisks::RollBackOnceHeard(NodeId node, Time until) {
                            [this, node, until] { RollBackOnceHeard(node, until); });
 }
 
-// An old copy is started while a peer in reach remembers more; the rest is outside the fault model.
+// An old copy is started while a peer in reach remembers more; forked_run.h has the other case.
 void UnfitDisks::RollBack(Host& victim) {
   const bool is_known = CanBeFoundOut(victim.id(), victim.disk().copy());
   // Its own clock says how long it waits for whoever might find it out.

@@ -20,7 +20,8 @@ inline SnapshotInfo SnapshotWithMembers(std::uint64_t mark, std::size_t count = 
                                      .replaces = NodeId{kLarge}});
   }
   SnapshotInfo snapshot{Slot{mark}};
-  snapshot.position.levels.core = kMembersLevel;
+  snapshot.position.levels.core = kCoreLevel;
+  snapshot.position.digest = ~std::uint32_t{0};
   snapshot.members = {{configuration, configuration}, std::vector(1024, NodeId{kLarge})};
   return snapshot;
 }

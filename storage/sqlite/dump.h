@@ -93,12 +93,13 @@ class SqliteDump final : public FrozenState {
   }
 
   // Those of ANALYZE choose a statement's plan, and so the order in which it changes rows. Each
-  // server has other rows in quorate_note.
+  // server has other rows in quorate_note, and may have analyzed the tables in another order.
   void WriteStatistics() {
     const auto tables = database_.Select<std::string>(
         "SELECT name FROM sqlite_schema WHERE name GLOB 'sqlite_stat[14]' ORDER BY name");
     if (!tables.empty()) Write({"ANALYZE sqlite_schema"});
-    for (const std::string& table : tables) WriteRows(table, " WHERE tbl IS NOT 'quorate_note'");
+    for (const std::string& table : tables)
+      WriteRows(table, "", " WHERE tbl IS NOT 'quorate_note' ORDER BY tbl, rowid");
   }
 
   // Empty if no statement can see it: a column may have any of these names.
@@ -118,8 +119,13 @@ class SqliteDump final : public FrozenState {
   }
 
   // Row ids are kept, since statements may depend on them.
-  void WriteRows(const std::string& table, const char* condition = "") {
+  void WriteRows(const std::string& table) {
     const std::string rowid = RowIdOf(table);
+    const std::string order = rowid.empty() ? KeyOf(table) : rowid;
+    WriteRows(table, rowid, order.empty() ? " NOT INDEXED" : " ORDER BY " + order);
+  }
+
+  void WriteRows(const std::string& table, const std::string& rowid, const std::string& clauses) {
     const bool has_rowid = !rowid.empty();
     std::string columns = has_rowid ? "," + rowid : "";
     std::string places = has_rowid ? ",?" : "";
@@ -130,13 +136,11 @@ class SqliteDump final : public FrozenState {
     }
     if (!database_.ok() || !written_.ok()) return;
     columns.erase(0, 1);
-    const std::string order = has_rowid ? rowid : KeyOf(table);
     Write({"DELETE FROM " + Quoted(table)});
     DumpPart part{"INSERT INTO " + Quoted(table) + "(" + columns + ") VALUES (" + places.substr(1) +
                   ")"};
     database_.Step(
-        "SELECT " + columns + " FROM " + Quoted(table) + condition +
-            (order.empty() ? " NOT INDEXED" : " ORDER BY " + order),
+        "SELECT " + columns + " FROM " + Quoted(table) + clauses,
         [](sqlite3_stmt* /*statement*/) { return SQLITE_OK; },
         [&](sqlite3_stmt* row) {
           AppendRow(row, part.rows);

@@ -76,6 +76,10 @@ void RunMessage(std::string_view bytes) {
     case FrameType::kClientResponse:
       RoundTrip<lockservice::Response>(payload);
       break;
+    case FrameType::kComparisonRequest:
+      RoundTrip<paxos::detail::ComparisonRequest>(payload);
+      RoundTrip<paxos::detail::ComparisonAnswer>(payload);
+      break;
     default:
       RoundTrip<lockservice::BackupRequest>(payload);
       RoundTrip<lockservice::BackupPart>(payload);

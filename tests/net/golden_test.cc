@@ -8,6 +8,7 @@
 
 #include "net/hello.h"
 #include "paxos/core/message.h"
+#include "paxos/session/backups.h"
 #include "test_paths.h"
 
 namespace paxos::net::golden_test {
@@ -108,6 +109,23 @@ TEST(GoldenTest, Snapshots) {
   ExpectMessagePinned(FetchSnapshot{snapshot, 512});
   ExpectMessagePinned(SnapshotPart{snapshot, 512, "state"});
   ExpectMessagePinned(ReplyCheck{CommandIndex(4096), 0xfeed});
+}
+
+TEST(GoldenTest, MessagesThatCompare) {
+  LogPosition position;
+  position.Pass({{3, kFrom}, LogTime{Duration{5}}, {RaiseCommand({kComparingLevel, 2})}});
+  position.Pass({{3, kFrom}, LogTime{Duration{7}}, {"one", "two"}});
+  const paxos::detail::ComparedState state{Slot{1}, paxos::detail::ComparedState::Step::kSaved, 9,
+                                           7};
+  golden::ExpectPinned(
+      "net", "ReplyCheck.log", FrameType::kPeerMessage,
+      Envelope{kFrom, kTo, PersistSeq(77), ReplyCheck{.log = {Slot{2}, position, true, state}}});
+  golden::ExpectPinned("net", "Comparison.Request", FrameType::kComparisonRequest,
+                       paxos::detail::ComparisonRequest{Slot{2}});
+  const paxos::detail::ComparisonAnswer answer{
+      Slot{2}, "a:1", "why", true, {Slot{3}, {{kTo, "b", Likeness::kDiffers, 9, 7}}}};
+  golden::ExpectPinned("net", "Comparison.Answer", FrameType::kBackupPart,
+                       paxos::detail::BackupPart{.bytes = Encode(answer)});
 }
 
 TEST(GoldenTest, MessagesAboutMembers) {

@@ -110,7 +110,7 @@ TEST(FormatTest, AnIdentityWithAReadLeaseSaysFormat4AndWhatItIsOtherwise) {
   EXPECT_EQ(ParseIdentity(ToFileText(identity)).error().code(), ErrorCode::kDamaged);
   identity = {ClusterId{1}, NodeId{2}, "a", GenesisDigest{7}, 3, std::chrono::hours{1}};
   EXPECT_EQ(ParseIdentity(ToFileText(identity)).error().code(), ErrorCode::kDamaged);
-  identity = {ClusterId{1}, NodeId{2}, "a", GenesisDigest{7}, kReadLeaseFormat + 1};
+  identity = {ClusterId{1}, NodeId{2}, "a", GenesisDigest{7}, kComparingFormat + 1};
   EXPECT_EQ(ParseIdentity(ToFileText(identity)).error().code(), ErrorCode::kForeign);
 }
 
@@ -194,6 +194,15 @@ TEST(FormatTest, ASnapshotFileIsWrittenAsThatOfFormat2Was) {
   ASSERT_TRUE(writer->Append(*reader->Read(0, reader->snapshot().bytes)).ok());
   ASSERT_TRUE(writer->Finish().ok());
   EXPECT_EQ(*ReadFile(temp / "copy"), *ReadFile(fixture));
+}
+
+TEST(ComparingFormatTest, U1_ItKeepsItsNumberWithAndWithoutAReadLease) {
+  for (const Duration lease : {Duration{}, Duration{250'000'000}}) {
+    const Identity identity{ClusterId{1},     NodeId{2},        "a",
+                            GenesisDigest{7}, kComparingFormat, lease};
+    EXPECT_TRUE(ToFileText(identity).starts_with("quorate data directory, format 5\n"));
+    EXPECT_EQ(*ParseIdentity(ToFileText(identity)), identity);
+  }
 }
 
 }  // namespace

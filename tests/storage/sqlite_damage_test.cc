@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "paxos/random.h"
+#include "storage/contract/sync_watch.h"
 #include "storage/sqlite_state.h"
 #include "tests/storage/spoiling.h"
 #include "tests/storage/temp_directory.h"
@@ -136,6 +137,79 @@ TEST_F(SqliteDamageTest, K4_ACrashAtAnyWriteIsNoDamageAndWithABadWalNothingCount
     }
   }
   EXPECT_GE(damaged, 8);
+}
+
+// The loss is below the VFS, so it also strikes the file `-moved` and the directory.
+class SqlitePowerLossTest : public SqliteDamageTest {
+ protected:
+  // Commits, a move of the WAL, and a switch to a snapshot. False: there are not so many writes.
+  bool WorkUntilPowerFails(int write) {
+    SyncWatch disk(live_);
+    {
+      const BeforeEachWrite loss([&] {
+        if (write-- != 0) return;
+        disk.CutPower();
+        written_ = CopyOf(live_);
+      });
+      for (int round = 0; round < 3 && write >= 0; ++round) {
+        EXPECT_EQ(Open(live_), Status::Ok());
+        for (int i = 0; i < 2; ++i) {
+          Pay();
+          if (write >= 0) acknowledged_ = paid_;
+          if (round == 1 && i == 0) SwitchToOwnSnapshot();
+        }
+      }
+      state_.reset();
+    }
+    disk.CutPower();
+    disk.RestorePower();
+    return write < 0;
+  }
+
+  void SwitchToOwnSnapshot() {
+    const std::string snapshot = *ReadAll(*state_->FreezeCommitted());
+    StateSource source(snapshot);
+    const auto loaded = state_->PrepareLoad();
+    EXPECT_EQ(loaded->Load(source), Status::Ok());
+    EXPECT_EQ(loaded->Commit(std::to_string(paid_)), Status::Ok());
+    EXPECT_EQ(state_->SwitchTo(*loaded), Status::Ok());
+  }
+
+  // What was synced, and so many tenths of the sectors that were only written.
+  std::string Remains(std::uint64_t tenths) {
+    constexpr std::size_t kSector = 512;
+    std::string remains = CopyOf(live_);
+    for (const auto& file : fs::directory_iterator(remains)) {
+      const fs::path newer = written_ / file.path().filename();
+      const std::string bytes = fs::exists(newer) ? spoiling::BytesOf(newer) : "";
+      for (std::size_t at = 0; at < bytes.size(); at += kSector)
+        if (random_.Chance(tenths, 10)) Overwrite(file.path(), at, bytes.substr(at, kSector));
+    }
+    return remains;
+  }
+
+  Random random_{1};
+  std::string written_;
+  int acknowledged_ = 1;
+};
+
+TEST_F(SqlitePowerLossTest, K4_ALossOfPowerAtAnyWriteIsNoDamageAndLosesNoCommit) {
+  state_.reset();
+  const std::string first = CopyOf(live_);
+  int write = 0;
+  for (; WorkUntilPowerFails(write); ++write) {
+    for (const std::uint64_t tenths : {0U, 5U, 9U}) {
+      const std::string remains = Remains(tenths);
+      ASSERT_EQ(Verdict(remains), "whole") << write << " " << tenths;
+      ASSERT_EQ(Open(remains), Status::Ok());
+      EXPECT_EQ(*state_->ReadNote(), std::to_string(acknowledged_)) << write << " " << tenths;
+      state_.reset();
+    }
+    fs::remove_all(live_);
+    fs::copy(first, live_);
+    paid_ = acknowledged_ = 1;
+  }
+  EXPECT_GT(write, 50);
 }
 
 TEST_F(SqliteDamageTest, K4_ABadFrameOfARunningWalGetsIntoNoSnapshotAndNotIntoTheFile) {

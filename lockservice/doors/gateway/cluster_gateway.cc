@@ -64,6 +64,12 @@ paxos::Status GrantedInVain() {
       "the lock was granted, but the cluster answered too slowly for its TTL; it ends by itself"};
 }
 
+// [C3]
+paxos::Status CheckNoFork(const Server& server) {
+  if (!server.node().replica().IsCutOffByFork()) return paxos::Status::Ok();
+  return {paxos::ErrorCode::kUnavailable, "the log has forked, so this server serves nothing"};
+}
+
 }  // namespace
 
 ClusterGateway::ClusterGateway(Platform& platform, const Server& server, Access& access,
@@ -175,6 +181,7 @@ Pending ClusterGateway::Read(const Caller& caller, Query query, OnRead on_read) 
 paxos::Result<StaleResult> ClusterGateway::Peek(const Caller& caller, const Query& query) {
   paxos::Status fit = CheckQuery(query);
   if (fit.ok()) fit = access_.Permit(caller, query);
+  if (fit.ok()) fit = CheckNoFork(server_);
   if (!fit.ok()) return Count(caller.door, std::move(fit));
   StaleResult result = server_.Peek(platform_.Now(), query);
   access_.Conceal(caller, result.reply);
@@ -182,6 +189,7 @@ paxos::Result<StaleResult> ClusterGateway::Peek(const Caller& caller, const Quer
 }
 
 paxos::Result<KeyPage> ClusterGateway::PeekKeys(const Caller& caller, const ReadKeys& read) {
+  if (paxos::Status fit = CheckNoFork(server_); !fit.ok()) return Count(caller.door, fit);
   paxos::Result<KeyPage> page = ReadKeysFor(caller, read, server_.locks(), access_);
   if (page.has_value() || page.error().code() != paxos::ErrorCode::kNotPermitted) return page;
   return Count(caller.door, page.error());
@@ -275,7 +283,8 @@ void ClusterGateway::FollowMembers() {
 }
 
 void ClusterGateway::FollowQuorum() {
-  const bool was_cut_off = std::exchange(is_cut_off_, server_.quorum_watch().is_cut_off());
+  const bool was_cut_off =
+      std::exchange(is_cut_off_, server_.quorum_watch().is_cut_off() || !CheckNoFork(server_).ok());
   if (was_cut_off || !is_cut_off_) return;
   if (when_cut_off_) when_cut_off_();
   std::vector<std::uint64_t> sent;

@@ -40,6 +40,7 @@ ServerFacts ClusterOverview::facts() const {
                     .leader_changes = gateway_.leader_changes()};
   facts.read_lease = server_.node().status().read_lease;
   facts.damage = server_.node().damage();
+  facts.comparison = server_.node().replica().comparison();
   if (options_.certificate_left) facts.certificate_left = options_.certificate_left();
   if (options_.has_current_rules) facts.has_current_rules = options_.has_current_rules();
   return facts;

@@ -31,6 +31,8 @@ void AddAllMembers(const Settings& settings, BackupSource& source) {
   }
 }
 
+}  // namespace
+
 BackupSource SourceOf(const Settings& settings,
                       const std::function<void(std::uint64_t, std::uint64_t)>& progress) {
   BackupSource source{.endpoints = settings.endpoints,
@@ -45,8 +47,6 @@ BackupSource SourceOf(const Settings& settings,
   source.add_members = [&settings](BackupSource& all) { AddAllMembers(settings, all); };
   return source;
 }
-
-}  // namespace
 
 paxos::Result<SnapshotInfo> DownloadState(
     const Settings& settings, const std::string& path,

@@ -6,10 +6,16 @@
 
 #include "lockservice/lockctl/lockctl.h"
 #include "net/runtime.h"
+#include "net/service/admin/download.h"
 #include "paxos/result.h"
 #include "paxos/snapshots/snapshot.h"
 
 namespace lockservice {
+
+// The servers and the credentials of `settings`, which must outlive it. `progress` may be null.
+paxos::service::detail::BackupSource SourceOf(
+    const Settings& settings,
+    const std::function<void(std::uint64_t at, std::uint64_t of)>& progress);
 
 // Asks one endpoint after the other, for the patience each to answer anything, and if none
 // gives it, all members of the cluster again and again for as long. `progress` hears of each part.

@@ -81,7 +81,9 @@ void PrintStored(const StoredState& stored) {
 }
 
 std::string FormatOf(const paxos::storage::Identity& identity) {
-  if (identity.read_lease == paxos::Duration{}) return std::to_string(identity.format);
+  if (identity.read_lease == paxos::Duration{} ||
+      identity.format > paxos::storage::kReadLeaseFormat)
+    return std::to_string(identity.format);
   return std::to_string(paxos::storage::kReadLeaseFormat) + ", for a read lease of " +
          std::to_string(identity.read_lease / std::chrono::milliseconds{1}) + " ms; " +
          std::to_string(identity.format) + " again once it has run without --read-lease";

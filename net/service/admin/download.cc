@@ -5,96 +5,26 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <chrono>
-#include <optional>
 #include <thread>
 #include <utility>
 
 #include "net/address.h"
-#include "net/runtime.h"
-#include "net/server_connection.h"
+#include "net/service/admin/backup_link.h"
 #include "paxos/session/backups.h"
 #include "storage/files/file_system.h"
 #include "storage/snapshots/snapshot_file.h"
 
 namespace paxos::service::detail {
 
-using net::Connection;
-using net::Hello;
 using paxos::detail::BackupPart;
 using paxos::detail::BackupRequest;
 using storage::SnapshotWriter;
 
 namespace {
 
-// A server with much state needs long to write it down.
-constexpr Duration kSavingMax = std::chrono::minutes{10};
-constexpr Duration kQuietWait = std::chrono::seconds{2};
 constexpr std::chrono::milliseconds kPause{200};  // before the servers are asked once more
-
-// One question at a time to one server.
-class BackupLink final : private net::detail::ServerConnectionEvents {
- public:
-  BackupLink(const std::string& endpoint, const BackupSource& source) : source_(source) {
-    const net::Greeting greeting = net::detail::GreetingOfClient(
-        source.cluster, {{FrameType::kBackupPart, kFramePayloadBytesMax},
-                         {FrameType::kClientResponse, kFramePayloadBytesMax}});
-    connection_.Open(endpoint, {greeting, source.dial});
-    Await([this] { return connection_.is_connected(); }, source_.patience);
-  }
-
-  Result<BackupPart> Ask(const BackupRequest& request) {
-    if (!failure_.ok()) return failure_;
-    answer_.reset();
-    connection_.Send(FrameType::kBackupRequest, 0, request);
-    const auto is_answered = [this] { return answer_.has_value() || !failure_.ok(); };
-    if (!runtime_.RunUntil(is_answered, std::min(source_.patience, kQuietWait)) &&
-        request == BackupRequest{})
-      source_.say("waiting: the server writes its state down");
-    Await(is_answered, request == BackupRequest{} ? kSavingMax : source_.patience);
-    if (!failure_.ok()) return failure_;
-    if (answer_->refusal.starts_with(kBackupForbidden))
-      return Status(ErrorCode::kNotPermitted, answer_->refusal.substr(kBackupForbidden.size()));
-    if (!answer_->refusal.empty()) return Status(ErrorCode::kUnavailable, answer_->refusal);
-    return *answer_;
-  }
-
- private:
-  void Await(const std::function<bool()>& is_there, Duration at_most) {
-    const auto is_over = [&] { return is_there() || !failure_.ok(); };
-    if (!runtime_.RunUntil(is_over, at_most))
-      failure_ = {ErrorCode::kUnavailable, "it does not answer"};
-  }
-
-  Status OnConnected(Connection& connection, const Hello& theirs) override {
-    return source_.log_in ? source_.log_in(connection, theirs) : Status::Ok();
-  }
-  void OnNotConnected(const Status& why) override { failure_ = why; }
-
-  // An ordinary response: the server cannot say what was acknowledged, since nobody leads.
-  Status OnFrame(const Frame& frame) override {
-    if (frame.type != FrameType::kBackupPart) {
-      if (source_.is_news && source_.is_news(frame.payload)) return Status::Ok();
-      failure_ = {ErrorCode::kUnavailable, "it knows no leader now"};
-      return Status::Ok();
-    }
-    Result<BackupPart> part = Decode<BackupPart>(frame.payload);
-    if (!part.has_value()) return part.error();
-    answer_ = *std::move(part);
-    return Status::Ok();
-  }
-  void OnClosed(const Status& why) override {
-    failure_ = why.Annotate("it closed the connection (a version without backups?)");
-  }
-
-  net::Runtime runtime_;
-  const BackupSource& source_;
-  net::detail::ServerConnection connection_{runtime_, *this};
-  std::optional<BackupPart> answer_;
-  Status failure_{};
-};
 
 Result<SnapshotInfo> Download(BackupLink& link, SnapshotWriter& file, const BackupSource& source) {
   const Result<BackupPart> first = link.Ask(BackupRequest{});
@@ -102,7 +32,7 @@ Result<SnapshotInfo> Download(BackupLink& link, SnapshotWriter& file, const Back
   const SnapshotInfo& snapshot = first->snapshot;
   if (Status s = file.WriteHeader(snapshot); !s.ok()) return s;
   while (file.bytes() < snapshot.bytes) {
-    const Result<BackupPart> part = link.Ask({snapshot, file.bytes()});
+    const Result<BackupPart> part = link.Ask(BackupRequest{snapshot, file.bytes()});
     if (!part.has_value()) return part.error();
     const bool is_next = part->snapshot == snapshot && part->offset == file.bytes();
     if (!is_next || part->bytes.empty())

@@ -60,6 +60,18 @@ void AddLeaderMetrics(MetricsText& out, const MembersStatus& all) {
             "Voters that keep up, beyond the majority that is needed.");
 }
 
+void AddComparison(MetricsText& out, const StateComparison& comparison) {
+  const auto add = [&](std::string_view name, Likeness likeness, std::string_view help) {
+    out.Family(name, "gauge", help);
+    for (const ComparedMember& one : comparison.members)
+      out.Sample(LabelsOf({.node = one.node, .name = one.name}), one.likeness == likeness ? 1 : 0);
+  };
+  add("member_forked", Likeness::kForked, "1 if a member has another log than this server.");
+  add("member_state_differs", Likeness::kDiffers,
+      "1 if a member's state differed from most others at the last comparison.");
+  out.Gauge("compared_slot", comparison.slot.value(), "Where states were compared last.");
+}
+
 std::optional<std::uint64_t> CountOpenFiles() {
   std::error_code error;
   std::uint64_t count = 0;
@@ -119,6 +131,7 @@ void AddNodeFacts(MetricsText& out, const NodeFacts& facts) {
             "1 until what is damaged has been replaced.");
   out.Gauge("disk_healing", facts.damage.is_fetched ? 1 : 0,
             "1 while this server does not vote, and asks its peers for what its disk has lost.");
+  AddComparison(out, facts.comparison);
   AddMemberMetrics(out, facts);
   if (facts.members.leader == facts.members.node) AddLeaderMetrics(out, facts.members);
 }

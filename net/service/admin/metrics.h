@@ -98,6 +98,7 @@ struct NodeFacts {
   bool has_leader = false;
   ReadLeaseStatus read_lease{};
   DamageStatus damage{};
+  StateComparison comparison{};
   CommandIndex applied{};
   std::optional<Duration> age{};  // of the state [R2]
   std::uint64_t log_bytes = 0;

@@ -176,6 +176,9 @@ void OperatorReport::TellTrouble() {
   const NodeHealth health = health_();
   if (health.replies_differ_at && !std::exchange(is_difference_told_, true))
     log_(Severity::kError, ExplainDifferingReplies(*health.replies_differ_at));
+  const std::string complaint = replica().comparison().Complaint();
+  if (std::exchange(told_complaint_, complaint) != complaint && !complaint.empty())
+    log_(Severity::kError, complaint);
   if (std::exchange(trouble_, health.no_progress) != health.no_progress) {
     is_trouble_told_ = false;
   } else if (!trouble_.empty() && !std::exchange(is_trouble_told_, true)) {

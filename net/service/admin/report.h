@@ -61,6 +61,7 @@ class OperatorReport final : private net::TurnHandler {
   std::string trouble_;  // as of the last look
   bool is_trouble_told_ = false;
   bool is_difference_told_ = false;
+  std::string told_complaint_;  // about logs or states
 
   bool logs_slow_turns_ = false;
   CommandIndex applied_{};         // at the end of this turn

@@ -19,6 +19,7 @@ net::Greeting GreetingOf(const net::Hello& ours) {
   } else {
     limits.SetCap(FrameType::kClientRequest, kRequestBytesMax + kFrameMargin);
     limits.SetCap(FrameType::kBackupRequest, kFrameMargin);
+    limits.SetCap(FrameType::kComparisonRequest, kFrameMargin);
   }
   return {.ours = [ours] { return ours; },
           .check = [expected](const net::Hello& theirs) { return CheckHello(theirs, expected); },

@@ -189,7 +189,9 @@ Server::Server(net::Runtime& runtime, const ShellOptions& shell,
             if (!ports_.Send(to, Encode(SessionResponse{to.request, std::move(answer)})))
               OnAnswer(to, Refused{TooLarge("an event")});
           },
-          [this](ConnectionId connection) { return ports_.HasRoom(connection); }) {}
+          [this](ConnectionId connection) { return ports_.HasRoom(connection); }) {
+  if (!machine.HasEqualSnapshots()) backups_.RefuseComparisons();
+}
 
 // [N1]
 Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls) {

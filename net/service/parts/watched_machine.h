@@ -64,6 +64,7 @@ class WatchedMachine final : public ServiceMachine {
   }
   void Swap(SessionStateMachine& other) override { machine_->Swap(other); }
   void TakeEvents(std::vector<EmittedEvent>& events) override { machine_->TakeEvents(events); }
+  [[nodiscard]] bool HasEqualSnapshots() const override { return machine_->HasEqualSnapshots(); }
   [[nodiscard]] bool StreamsState() const override { return machine_->StreamsState(); }
   [[nodiscard]] DiskState* disk_state() override { return machine_->disk_state(); }
   [[nodiscard]] bool NeedsUsers(const Levels& levels) const override {

@@ -28,8 +28,8 @@ class ReadLeaseProcessTest : public ClusterTest {
              !HasMetric(leader, "read_lease_reads_total 0");
     });
   }
-  [[nodiscard]] bool IsOfFormat4(std::size_t i) const {
-    return ReadAll(node_dir(i) + "/identity").starts_with("quorate data directory, format 4\n");
+  [[nodiscard]] bool StoresALease(std::size_t i) const {
+    return ReadAll(node_dir(i) + "/identity").find("\nread lease ") != std::string::npos;
   }
 
   std::string lease_ = "400ms";
@@ -44,12 +44,12 @@ TEST_F(ReadLeaseProcessTest, L1_ReadsGoByLeaseUnderEachLeaderAndLeasesCanBeSwitc
   node(stopped).Signal(SIGTERM);  // it hands over
   EXPECT_EQ(node(stopped).ExitCode(), 0);
   EXPECT_TRUE(LeaderReadsByLease());
-  EXPECT_TRUE(IsOfFormat4(stopped));
+  EXPECT_TRUE(StoresALease(stopped));
 
   lease_ = "0";
   StartNode(stopped);
   ASSERT_TRUE(AwaitReady(stopped));
-  EXPECT_TRUE(Eventually([&] { return !IsOfFormat4(stopped); }));
+  EXPECT_TRUE(Eventually([&] { return !StoresALease(stopped); }));
 
   // One server with leases and one without are no quorum of granters.
   const std::size_t leader = Leader();

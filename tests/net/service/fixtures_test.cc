@@ -64,6 +64,14 @@ TEST_F(ServiceFixturesTest, ADatabaseWithChecksumsOpensAsItIsAndRepeatsItsHistor
   EXPECT_FALSE(Says(lines_.text(), "state-1.db"));
 }
 
+// The snapshot of a comparison has "red", and the log after it "round".
+TEST_F(ServiceFixturesTest, ADirectoryOfFormat5Opens) {
+  const TypedClient<::Store> store = Started<::Store>(CopyOf("format5"));
+  EXPECT_TRUE(lines_.Await("went on with the snapshot"));
+  EXPECT_EQ(*store.Ask("colour").get(), "red");
+  EXPECT_EQ(*store.Ask("shape").get(), "round");
+}
+
 class ThirdReleaseTest : public ServiceFixturesTest {
  protected:
   using Texts = std::vector<std::string>;

@@ -89,4 +89,29 @@ TEST_F(DoubtTest, N2_WaitsForTheVotersOfAnAcceptedChangeUntilItsSlotIsChosen) {
   EXPECT_FALSE(replica_->IsInDoubt());
 }
 
+TEST_F(DoubtTest, N2_ReportsARecoveryBallotThatItHasOnlyPrepared) {
+  replica_.emplace(options_, DurableState{.ballot_used = B(1'000'000, 2), .is_in_doubt = true},
+                   now_);
+  Hear(n3, PreVote{B(5, 3)});
+  EXPECT_EQ(Last<PreVoteReply>().promised, B(1'000'000, 2));
+}
+
+TEST_F(DoubtTest, N2_NeedsALeavingMemberOnlyWhileThatVotes) {
+  ReplicaOptions options = options_;
+  options.levels.core = kMembersLevel;
+  const Configuration before{.version = 1, .from = S(1), .members = {{n1}, {n2}, {n3}}};
+  Configuration change{.version = 2, .from = S(9), .members = before.members};
+  change.members[0].role = MemberRole::kLeaving;
+  for (const bool votes : {true, false}) {
+    DurableState disk{.is_in_doubt = true};
+    disk.chosen_prefix = disk.forgotten = disk.snapshot.mark = votes ? S(7) : S(8);
+    disk.snapshot.members.configurations =
+        votes ? std::vector{before, change} : std::vector{change};
+    replica_.emplace(options, disk, now_);
+    Wait(options.election_timeout_max);
+    Hear(n3, PreVoteReply{Last<PreVote>().ballot, B(7, 3)});
+    EXPECT_EQ(Sent<Prepare>(n3), !votes);
+  }
+}
+
 }  // namespace paxos::values::doubt_test

@@ -99,6 +99,8 @@ std::optional<std::string> WhyNotReady(const ServerFacts& facts) {
   if (facts.member_role == paxos::MemberRole::kLearner)
     return "this server is joining the cluster, and has not caught up yet";
   if (facts.member_role == paxos::MemberRole::kLeaving) return "this server is leaving the cluster";
+  if (!status.leader && facts.comparison.Has(paxos::Likeness::kForked))
+    return "the log has forked, and this server knows no leader; its log says what to do";
   if (!status.leader) return "this server knows no leader";
   if (!facts.age || *facts.age > kUnconfirmedMax)
     return "no quorum has confirmed this server's state in the last 3 seconds";

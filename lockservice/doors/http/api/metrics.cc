@@ -41,6 +41,7 @@ paxos::service::detail::NodeFacts NodeFactsOf(const ServerFacts& facts, const Ov
           .has_leader = status.leader.has_value(),
           .read_lease = facts.read_lease,
           .damage = facts.damage,
+          .comparison = facts.comparison,
           .applied = status.applied,
           .age = facts.age,
           .log_bytes = status.log_bytes,

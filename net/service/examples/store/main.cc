@@ -22,6 +22,7 @@ constexpr const char* kUsage = R"(usage: store COMMAND ...
   get TO KEY
   cas TO KEY EXPECTED VALUE      writes only if the key has the value EXPECTED
   status TO
+  verify TO                      compares the states of all servers
   backup TO FILE
   restore DIR FILE NAME SERVER...  as init, for a new cluster that begins with the backup
   doctor DIR                     checks the directory of a stopped server
@@ -55,6 +56,13 @@ int Backup(const Words& w) {
   const auto backup = paxos::service::Backup({.servers = w[0]}, w[1]);
   if (!backup) return Report(backup.error());
   return Print("saved a state of " + std::to_string(backup->bytes) + " bytes");
+}
+
+int Verify(const Words& w) {
+  const auto compared = paxos::service::Verify({.servers = w[0]});
+  if (!compared) return Report(compared.error());
+  std::cout << Describe(*compared);
+  return compared->AreAllSame() ? 0 : 1;
 }
 
 int Doctor(const Words& w) {
@@ -98,6 +106,7 @@ int main(int argc, char** argv) {
   if (is("init", 3, 65) || is("run", 1, 65) || is("join", 3, 4)) return RunServer(command, words);
   if (is("put", 3, 3) || is("get", 2, 2) || is("cas", 4, 4) || is("status", 1, 1))
     return RunClient(command, words);
+  if (is("verify", 1, 1)) return Verify(words);
   if (is("backup", 2, 2)) return Backup(words);
   if (is("restore", 4, 66)) return Restore(words);
   if (is("doctor", 1, 1)) return Doctor(words);

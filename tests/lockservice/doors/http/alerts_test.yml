@@ -71,11 +71,16 @@ tests:
       - {series: 'quorate_disk_size_bytes{job="quorate", instance="a"}', values: 10000000000x30}
       - {series: 'quorate_refused_connections_total{job="quorate", instance="a"}', values: 0+1x30}
       - {series: 'quorate_disk_damage_total{job="quorate", instance="a"}', values: 0x9 1x20}
+      - {series: 'quorate_member_forked{job="quorate", instance="a", member="b"}', values: 0x9 1x20}
+      - {series: 'quorate_member_state_differs{job="quorate", instance="a", member="b"}', values: 0x9 1x20}
+      - {series: 'quorate_member_state_differs{job="quorate", instance="a", member="c"}', values: 0x30}
     promql_expr_test:
       - expr: count by (alertname, job, instance) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples:
           - {labels: '{alertname="QuorateDiskIsDamaged", job="quorate", instance="a"}', value: 1}
+          - {labels: '{alertname="QuorateLogHasForked", job="quorate", instance="a"}', value: 1}
+          - {labels: '{alertname="QuorateStateDiffers", job="quorate", member="b"}', value: 1}
           - {labels: '{alertname="QuorateHasNoLeader", job="quorate"}', value: 1}
           - {labels: '{alertname="QuorateHasNoLeader", job="quorate-dark"}', value: 1}
           - {labels: '{alertname="QuorateServerIsDown", job="quorate-dark", instance="x"}', value: 1}

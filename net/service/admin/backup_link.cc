@@ -1,0 +1,78 @@
+#include "net/service/admin/backup_link.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace paxos::service::detail {
+
+using paxos::detail::BackupPart;
+using paxos::detail::BackupRequest;
+using paxos::detail::ComparisonAnswer;
+using paxos::detail::ComparisonRequest;
+
+BackupLink::BackupLink(const std::string& endpoint, const BackupSource& source) : source_(source) {
+  const net::Greeting greeting = net::detail::GreetingOfClient(
+      source.cluster, {{FrameType::kBackupPart, kFramePayloadBytesMax},
+                       {FrameType::kClientResponse, kFramePayloadBytesMax}});
+  connection_.Open(endpoint, {greeting, source.dial});
+  Await([this] { return connection_.is_connected(); }, source_.patience);
+}
+
+Result<BackupPart> BackupLink::Ask(const BackupRequest& request) {
+  constexpr Duration kQuietWait = std::chrono::seconds{2};
+  if (!failure_.ok()) return failure_;
+  connection_.Send(FrameType::kBackupRequest, 0, request);
+  const auto is_answered = [this] { return answer_.has_value() || !failure_.ok(); };
+  if (!runtime_.RunUntil(is_answered, std::min(source_.patience, kQuietWait)) &&
+      request == BackupRequest{})
+    source_.say("waiting: the server writes its state down");
+  return TakeAnswer(request == BackupRequest{} ? kSavingMax : source_.patience);
+}
+
+Result<ComparisonAnswer> BackupLink::Ask(const ComparisonRequest& request) {
+  if (!failure_.ok()) return failure_;
+  feature_ = "comparisons";
+  connection_.Send(FrameType::kComparisonRequest, 0, request);
+  const Result<BackupPart> part = TakeAnswer(source_.patience);
+  return part ? Decode<ComparisonAnswer>(part->bytes) : part.error();
+}
+
+Result<BackupPart> BackupLink::TakeAnswer(Duration at_most) {
+  Await([this] { return answer_.has_value(); }, at_most);
+  if (!failure_.ok()) return failure_;
+  BackupPart part = *std::exchange(answer_, std::nullopt);
+  if (part.refusal.starts_with(kBackupForbidden))
+    return Status(ErrorCode::kNotPermitted, part.refusal.substr(kBackupForbidden.size()));
+  if (!part.refusal.empty()) return Status(ErrorCode::kUnavailable, part.refusal);
+  return part;
+}
+
+void BackupLink::Await(const std::function<bool()>& is_there, Duration at_most) {
+  const auto is_over = [&] { return is_there() || !failure_.ok(); };
+  if (!runtime_.RunUntil(is_over, at_most))
+    failure_ = {ErrorCode::kUnavailable, "it does not answer"};
+}
+
+Status BackupLink::OnConnected(net::Connection& connection, const net::Hello& theirs) {
+  return source_.log_in ? source_.log_in(connection, theirs) : Status::Ok();
+}
+
+// An ordinary response: the server cannot say what was acknowledged, since nobody leads.
+Status BackupLink::OnFrame(const Frame& frame) {
+  if (frame.type != FrameType::kBackupPart) {
+    if (source_.is_news && source_.is_news(frame.payload)) return Status::Ok();
+    failure_ = {ErrorCode::kUnavailable, "it knows no leader now"};
+    return Status::Ok();
+  }
+  Result<BackupPart> part = Decode<BackupPart>(frame.payload);
+  if (!part.has_value()) return part.error();
+  answer_ = *std::move(part);
+  return Status::Ok();
+}
+
+void BackupLink::OnClosed(const Status& why) {
+  failure_ =
+      why.Annotate(std::string("it closed the connection (a version without ") + feature_ + "?)");
+}
+
+}  // namespace paxos::service::detail

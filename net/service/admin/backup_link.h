@@ -1,0 +1,45 @@
+// A connection for the frames of paxos/session/backups.h: one question at a time to one server. It
+// waits on the calling thread.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "net/runtime.h"
+#include "net/server_connection.h"
+#include "net/service/admin/download.h"
+#include "paxos/session/backups.h"
+
+namespace paxos::service::detail {
+
+// A server with much state needs long to write it down.
+inline constexpr Duration kSavingMax = std::chrono::minutes{10};
+
+class BackupLink final : private net::detail::ServerConnectionEvents {
+ public:
+  // `source` must outlive it.
+  BackupLink(const std::string& endpoint, const BackupSource& source);
+
+  // A refusal is kNotPermitted or kUnavailable.
+  Result<paxos::detail::BackupPart> Ask(const paxos::detail::BackupRequest& request);
+  Result<paxos::detail::ComparisonAnswer> Ask(const paxos::detail::ComparisonRequest& request);
+
+ private:
+  void Await(const std::function<bool()>& is_there, Duration at_most);
+  Result<paxos::detail::BackupPart> TakeAnswer(Duration at_most);
+
+  Status OnConnected(net::Connection& connection, const net::Hello& theirs) override;
+  void OnNotConnected(const Status& why) override { failure_ = why; }
+  Status OnFrame(const Frame& frame) override;
+  void OnClosed(const Status& why) override;
+
+  net::Runtime runtime_;
+  const BackupSource& source_;
+  net::detail::ServerConnection connection_{runtime_, *this};
+  std::optional<paxos::detail::BackupPart> answer_;
+  const char* feature_ = "backups";  // that the last question needs
+  Status failure_{};
+};
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,93 @@
+#include "net/service/admin/verify.h"
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "net/address.h"
+#include "net/clock.h"
+#include "net/service/admin/backup_link.h"
+
+namespace paxos::service::detail {
+namespace {
+
+using paxos::detail::ComparisonAnswer;
+using paxos::detail::ComparisonRequest;
+
+constexpr std::chrono::milliseconds kBetweenPolls{50};
+
+// Until the comparison is over, or this server turns out not to lead.
+Result<ComparisonAnswer> AwaitComparison(const std::string& endpoint, const BackupSource& source) {
+  BackupLink link(endpoint, source);
+  const Instant began = net::Now();
+  Instant last_work = began;
+  bool has_said = false;
+  for (ComparisonRequest request;; std::this_thread::sleep_for(kBetweenPolls)) {
+    Result<ComparisonAnswer> answer = link.Ask(request);
+    if (!answer || answer->since == Slot{}) return answer;
+    request.since = answer->since;
+    const StateComparison& seen = answer->comparison;
+    const Instant now = net::Now();
+    if (seen.Has(Likeness::kSaving) && now - began < kSavingMax) {
+      last_work = now;
+      if (now - began > std::chrono::seconds{2} && !std::exchange(has_said, true))
+        source.say("waiting: the servers write their states down");
+      continue;
+    }
+    const bool is_late = now - last_work > source.patience;
+    if (seen.slot >= request.since && (is_late || !seen.Has(Likeness::kBehind))) return answer;
+    if (is_late) return Status(ErrorCode::kUnavailable, "it leads, but gets no entry chosen");
+  }
+}
+
+// Asks each server once, and the leaders that they name.
+Result<StateComparison> CompareAtAny(const BackupSource& source, StateComparison& fork) {
+  std::vector<std::string> endpoints = source.endpoints;
+  std::string troubles;
+  for (std::size_t i = 0; i < endpoints.size(); ++i) {
+    const std::string endpoint = endpoints[i];
+    const Result<ComparisonAnswer> answer = AwaitComparison(endpoint, source);
+    if (!answer && answer.error().code() == ErrorCode::kNotPermitted) return answer.error();
+    if (answer && answer->is_final) return Status(ErrorCode::kInvalidArgument, answer->obstacle);
+    if (answer && answer->since != Slot{}) return answer->comparison;
+    if (answer && answer->comparison.Has(Likeness::kForked)) fork = answer->comparison;
+    if (answer && net::ParseAddress(answer->leader) &&
+        std::ranges::count(endpoints, answer->leader) == 0)
+      endpoints.push_back(answer->leader);
+    std::string why = answer ? answer->obstacle : answer.error().message();
+    if (why.empty()) why = "it does not lead";
+    troubles +=
+        (troubles.empty() ? "" : "; ") + (why.starts_with(endpoint) ? "" : endpoint + ": ") + why;
+  }
+  return Status(ErrorCode::kUnavailable, troubles);
+}
+
+// Nobody may lead for a moment, and a new cluster has yet to raise its level.
+Result<StateComparison> CompareOnce(const BackupSource& source) {
+  StateComparison fork;
+  Result<StateComparison> result = CompareAtAny(source, fork);
+  const Instant end = net::Now() + source.patience;
+  while (!result && result.error().code() == ErrorCode::kUnavailable && net::Now() < end) {
+    std::this_thread::sleep_for(4 * kBetweenPolls);
+    result = CompareAtAny(source, fork);
+  }
+  return result || fork.members.empty() ? result : fork;
+}
+
+}  // namespace
+
+Result<StateComparison> VerifyStates(const BackupSource& source) {
+  for (const std::string& endpoint : source.endpoints)
+    if (const auto address = net::ParseAddress(endpoint); !address) return address.error();
+  Result<StateComparison> result = CompareOnce(source);
+  for (int again = 1; again <= 2; ++again) {
+    if (!result || !result->Has(Likeness::kSkipped) || !result->Complaint().empty()) break;
+    source.say("a server was busy: comparing again");
+    std::this_thread::sleep_for(again * std::chrono::seconds{2});
+    result = CompareOnce(source);
+  }
+  return result;
+}
+
+}  // namespace paxos::service::detail

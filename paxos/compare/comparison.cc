@@ -1,0 +1,93 @@
+#include "paxos/compare/comparison.h"
+
+#include <algorithm>
+#include <array>
+
+#include "paxos/members/configuration.h"
+
+namespace paxos {
+namespace {
+
+std::string TitleOfCompared(const ComparedMember& member) {
+  return TitleOf({.node = member.node, .name = member.name});
+}
+
+std::string TitlesWith(Likeness likeness, const std::vector<ComparedMember>& members) {
+  std::string titles;
+  for (const ComparedMember& member : members)
+    if (member.likeness == likeness)
+      titles += (titles.empty() ? "" : ", ") + TitleOfCompared(member);
+  return titles;
+}
+
+std::string DetailsOf(const ComparedMember& member) {
+  switch (member.likeness) {
+    case Likeness::kSame:
+    case Likeness::kDiffers:
+      return std::to_string(member.bytes) + " bytes, checksum " + std::to_string(member.checksum);
+    case Likeness::kForked:
+      return "it has another log";
+    case Likeness::kAbsent:
+      return "it is not connected";
+    case Likeness::kBehind:
+      return "it has not reached that slot";
+    case Likeness::kSaving:
+      return "it has not finished its snapshot";
+    case Likeness::kSkipped:
+      break;
+  }
+  return "it was busy with another snapshot, could not save this one, or has restarted";
+}
+
+}  // namespace
+
+bool IsKnown(Likeness likeness) { return likeness <= Likeness::kSkipped; }
+
+std::string ShortText(Likeness likeness) {
+  constexpr std::array kWords{"same", "differs", "forked", "absent", "behind", "saving", "skipped"};
+  return kWords.at(static_cast<std::size_t>(likeness));
+}
+
+bool StateComparison::AreAllSame() const {
+  return !members.empty() && std::ranges::all_of(members, [](const ComparedMember& member) {
+    return member.likeness == Likeness::kSame;
+  });
+}
+
+bool StateComparison::Has(Likeness likeness) const {
+  return std::ranges::find(members, likeness, &ComparedMember::likeness) != members.end();
+}
+
+std::string StateComparison::Complaint() const {
+  if (Has(Likeness::kForked)) {
+    return "the log has forked, and these have other entries: " +
+           TitlesWith(Likeness::kForked, members) +
+           ". Some disk has forgotten its votes, so acknowledged commands may be lost. Keep all "
+           "directories. Replace the servers that are not ready, or if none is, restore a backup";
+  }
+  if (!Has(Likeness::kDiffers)) return "";
+  const std::string who = TitlesWith(Likeness::kDiffers, members);
+  return "at slot " + ShortText(slot) +
+         (Has(Likeness::kSame)
+              ? ", the state of " + who + " differs. Keep its directory, and replace that server"
+              : ", the states of " + who + " differ, and none has a majority") +
+         ". With a state machine of your own, first look for an Apply that is not deterministic, "
+         "an unordered container in its state, and servers with another Boost or another layout of "
+         "their SQL schema";
+}
+
+std::string Describe(const StateComparison& comparison) {
+  std::string text;
+  for (const ComparedMember& member : comparison.members) {
+    text += TitleOfCompared(member) + ": " + ShortText(member.likeness) + " (" + DetailsOf(member) +
+            ")\n";
+  }
+  if (const std::string complaint = comparison.Complaint(); !complaint.empty())
+    return text + complaint + "\n";
+  return text +
+         (comparison.AreAllSame() ? "all servers have the same state"
+                                  : "not all servers were compared") +
+         " at slot " + ShortText(comparison.slot) + "\n";
+}
+
+}  // namespace paxos

@@ -1,0 +1,127 @@
+#include "paxos/compare/log_checks.h"
+
+#include <algorithm>
+#include <tuple>
+#include <vector>
+
+namespace paxos::detail {
+namespace {
+
+constexpr Duration kBetweenLogChecks = std::chrono::seconds{1};
+
+bool MayPrecede(const LogPosition& early, const LogPosition& late) {
+  return early.last_first_ballot <= late.last_first_ballot && early.log_time <= late.log_time &&
+         early.last_index <= late.last_index;
+}
+
+// A leader whose disk has forgotten its ballot may use that ballot again. The peer then has
+// commands of it that this leader has never proposed.
+bool HasForeignCommands(const ReplicaView& view, const LogPosition& ahead) {
+  const Leading* leading = view.proposer.leading();
+  if (leading == nullptr || ahead.last_first_ballot != leading->ballot) return false;
+  // [V1] Until an own entry is chosen, a successor may choose older entries in its open slots.
+  if (view.learner.position().last_first_ballot != leading->ballot) return false;
+  CommandIndex proposed = view.learner.position().last_index;
+  for (const auto& [slot, flight] : leading->window)
+    proposed = proposed + flight.entry->commands.size();
+  return ahead.last_index > proposed;
+}
+
+// Without a digest of that slot, the node that is behind normally catches up, and is compared
+// then. The other rules are for a leader that is behind.
+bool ShowsFork(const ReplicaView& view, const LogCheck& theirs) {
+  if (const auto own = view.learner.DigestAt(theirs.prefix)) return *own != theirs.position.digest;
+  const LogPosition& own = view.learner.position();
+  if (theirs.prefix < view.prefix()) return !MayPrecede(theirs.position, own);
+  return !MayPrecede(own, theirs.position) || HasForeignCommands(view, theirs.position);
+}
+
+void MarkMinorities(std::vector<ComparedMember>& members) {
+  std::map<std::pair<std::uint64_t, std::uint32_t>, int> alike;
+  int saved = 0;
+  for (const ComparedMember& member : members) {
+    if (member.likeness != Likeness::kSame) continue;
+    ++alike[{member.bytes, member.checksum}];
+    ++saved;
+  }
+  for (ComparedMember& member : members) {
+    if (member.likeness == Likeness::kSame && 2 * alike[{member.bytes, member.checksum}] <= saved)
+      member.likeness = Likeness::kDiffers;
+  }
+}
+
+}  // namespace
+
+// A fork begins with a new leader, so its first entry is compared at once.
+void LogChecks::SendIfDue(const ReplicaView& view, Outbox& outbox, const ComparedState& own) {
+  if (view.level() < kComparingLevel || view.learner.IsHealing()) return;  // [U1]
+  const LogPosition& position = view.learner.position();
+  const bool has_news =
+      own != sent_.state || position.last_first_ballot != sent_.position.last_first_ballot;
+  if (view.now < next_ && !has_news) return;
+  next_ = view.now + kBetweenLogChecks;
+  sent_ = {.prefix = view.prefix(), .position = position, .state = own};
+  std::erase_if(heard_, [&](const auto& each) { return !view.everyone().Lists(each.first); });
+  for (const NodeId node : view.everyone().voters()) {
+    ReplyCheck message{.log = sent_};
+    message.log.has_forked = HasForkedFrom(node);
+    if (node != view.self()) outbox.Send(node, message);
+  }
+}
+
+void LogChecks::On(const ReplicaView& view, NodeId from, const LogCheck& check) {
+  if (from == view.self()) return;
+  if ((check.has_forked || ShowsFork(view, check)) && forked_.insert(from).second) SendSoon();
+  Heard& heard = heard_[from];
+  heard.prefix = std::max(heard.prefix, check.prefix);
+  ComparedState& state = heard.state;
+  const bool has_restarted = check.state.slot < state.slot && state.slot <= check.prefix;
+  if (has_restarted) state.step = std::max(state.step, ComparedState::Step::kSkipped);
+  if (std::tie(check.state.slot, check.state.step) > std::tie(state.slot, state.step))
+    state = check.state;
+}
+
+bool LogChecks::IsCutOff(const ReplicaView& view) const {
+  return !view.leader_hint() &&
+         std::ranges::any_of(forked_, [&](NodeId node) { return view.everyone().Lists(node); });
+}
+
+// The side that goes on may remove this node. A side that cannot go on must give its log to nobody.
+bool LogChecks::Ignores(const ReplicaView& view, const Envelope& envelope) const {
+  if (forked_.empty()) return false;
+  const Message& message = envelope.message;
+  if (HasForkedFrom(envelope.from))
+    return !std::holds_alternative<Dismissed>(message) || !IsCutOff(view);
+  const bool fetches = std::holds_alternative<FetchChosen>(message) ||
+                       std::holds_alternative<FetchSnapshot>(message);
+  return fetches && !view.voters().HasQuorum([&](NodeId node) { return !HasForkedFrom(node); });
+}
+
+Likeness LogChecks::Progress(const ReplicaView& view, NodeId node, const Heard& heard,
+                             Slot slot) const {
+  using Step = ComparedState::Step;
+  if (HasForkedFrom(node)) return Likeness::kForked;
+  const Step step = heard.state.slot == slot ? heard.state.step : Step::kSkipped;
+  if (step == Step::kSaved) return Likeness::kSame;
+  if (!view.upgrade.ToldBy(node)) return Likeness::kAbsent;
+  if (heard.prefix < slot) return Likeness::kBehind;
+  return step == Step::kSaving ? Likeness::kSaving : Likeness::kSkipped;
+}
+
+StateComparison LogChecks::Compare(const ReplicaView& view, const ComparedState& own) const {
+  std::map<NodeId, Heard> all = heard_;
+  all[view.self()] = {view.prefix(), own};
+  StateComparison result;
+  for (const auto& [node, heard] : all)
+    if (!HasForkedFrom(node)) result.slot = std::max(result.slot, heard.state.slot);
+  for (const MemberInfo& member : view.KnownMembers().members) {
+    const Heard& heard = all[member.node];
+    const Likeness likeness = Progress(view, member.node, heard, result.slot);
+    const ComparedState saved = likeness == Likeness::kSame ? heard.state : ComparedState{};
+    result.members.push_back({member.node, member.name, likeness, saved.bytes, saved.checksum});
+  }
+  MarkMinorities(result.members);
+  return result;
+}
+
+}  // namespace paxos::detail

@@ -1,0 +1,60 @@
+// [C3] Paxos cannot fork unless a disk forgets its votes unnoticed. For that case, each node tells
+// all others once a second where its log stands, with a digest of all entries. Of two nodes, the
+// one that is ahead compares. Nodes with different logs stop listening to each other, so only a
+// side that is a majority by itself goes on.
+//
+// Nothing is written: which side to keep is for the operator to say. A node that restarts hears of
+// the fork from the other side, or finds it again.
+//
+// The same messages carry the checksums of the states [C4].
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "paxos/compare/comparison.h"
+#include "paxos/compare/log_check.h"
+#include "paxos/core/outbox.h"
+#include "paxos/core/replica_view.h"
+
+namespace paxos::detail {
+
+class LogChecks {
+ public:
+  // At the end of a turn. It needs no timer, since heartbeats or election time-outs make turns.
+  void SendIfDue(const ReplicaView& view, Outbox& outbox, const ComparedState& own);
+  void SendSoon() { next_ = Instant::min(); }
+  void On(const ReplicaView& view, NodeId from, const LogCheck& check);
+
+  [[nodiscard]] bool HasForkedFrom(NodeId peer) const { return forked_.contains(peer); }
+  // A member has another log, and no leader vouches for this one.
+  [[nodiscard]] bool IsCutOff(const ReplicaView& view) const;
+  [[nodiscard]] bool Ignores(const ReplicaView& view, const Envelope& envelope) const;
+  [[nodiscard]] StateComparison Compare(const ReplicaView& view, const ComparedState& own) const;
+
+  friend bool operator==(const LogChecks&, const LogChecks&) = default;
+  template <class Archive>
+  friend void serialize(Archive& ar, LogChecks& c, unsigned /*version*/) {
+    ar& Named("next", c.next_) & Named("sent", c.sent_) & Named("heard", c.heard_) &
+        Named("forked", c.forked_);
+  }
+
+ private:
+  struct Heard {
+    Slot prefix{};
+    ComparedState state{};
+    friend bool operator==(const Heard&, const Heard&) = default;
+    friend PAXOS_SERIALIZE(Heard, prefix, state);
+  };
+
+  // kSame stands for any state that was saved at `slot`.
+  [[nodiscard]] Likeness Progress(const ReplicaView& view, NodeId node, const Heard& heard,
+                                  Slot slot) const;
+
+  Instant next_ = Instant::min();
+  LogCheck sent_;
+  std::map<NodeId, Heard> heard_;
+  std::set<NodeId> forked_;
+};
+
+}  // namespace paxos::detail
