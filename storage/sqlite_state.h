@@ -81,6 +81,7 @@ class SqliteState : public DiskState {
     directory_ = directory;
     if (const char* why = detail::WhyForbidden(setup_.schema))
       return Status(ErrorCode::kInvalidArgument, why).Annotate("the schema");
+    if (detail::NamesTimeZone(setup_.schema)) PointOut(detail::kZonesDiffer);
     Result<detail::FoundDatabases> found = detail::FindDatabases(directory_);
     if (!found) return found.error();
     former_ = std::move(found->former);
@@ -210,11 +211,7 @@ class SqliteState : public DiskState {
           "servers' clocks differ. Put the time of day into the call");
       return log_time_;
     });
-    connection.WhenZoneIsUsed([this] {
-      PointOut(
-          "a statement has 'localtime' or 'utc', so servers in different time zones will differ. "
-          "Put the offset into the call");
-    });
+    connection.PointOutMistakesTo([this](const char* mistake) { PointOut(mistake); });
     const Result<std::string> note = detail::ReadNoteOf(connection);
     return note ? Status::Ok() : note.error();
   }

@@ -24,6 +24,10 @@ namespace paxos::storage::detail {
 
 inline constexpr int kPageChecksumBytes = 4;
 
+// For any error of a file in which a statement sorts. At SQLITE_IOERR or SQLITE_FULL, SQLite would
+// roll back the open transaction, also for a question [K3].
+inline constexpr int kTemporaryFileFails = SQLITE_CANTOPEN_NOTEMPDIR;
+
 inline std::uint32_t BigEndianAt(const char* bytes) {
   std::uint32_t number = 0;
   for (int i = 0; i < 4; ++i) number = number << 8U | static_cast<std::uint8_t>(bytes[i]);
@@ -38,6 +42,35 @@ inline std::string PageChecksum(std::string_view page, std::uint64_t offset) {
   for (; bytes.size() < kPageChecksumBytes; sum >>= 8U) bytes += static_cast<char>(sum);
   return bytes;
 }
+
+// As "The WAL file format" of SQLite has it: a frame's checksum goes on from that of the frame
+// before it, or of the WAL's header. Each stands in the last 8 bytes of its header.
+struct WalChecksum {
+  static constexpr int kWalHeaderBytes = 32;
+  static constexpr int kFrameHeaderBytes = 24;
+
+  static WalChecksum At(const char* bytes) { return {BigEndianAt(bytes), BigEndianAt(bytes + 4)}; }
+  void Add(std::string_view bytes) {
+    WalChecksum sum = *this;  // in registers
+    for (const char *at = bytes.data(), *end = at + bytes.size(); at < end; at += 8) {
+      std::array<std::uint32_t, 2> words{};
+      std::memcpy(words.data(), at, sizeof words);
+      sum.first += words[0] + sum.second;
+      sum.second += words[1] + sum.first;
+    }
+    *this = sum;
+  }
+  // False: the frame is damaged.
+  bool AddFrame(const char* header, std::string_view page) {
+    Add({header, 8});
+    Add(page);
+    return BigEndianAt(header) != 0 && *this == At(header + 16);
+  }
+  friend bool operator==(const WalChecksum&, const WalChecksum&) = default;
+
+  std::uint32_t first = 0;
+  std::uint32_t second = 0;
+};
 
 // What a connection and the VFS tell each other.
 struct PageReads {
@@ -72,6 +105,7 @@ class CheckedVfs {
   struct alignas(8) File : sqlite3_file {
     File* database;  // of a WAL; null in the database itself
     PageReads reads;
+    bool is_temporary;
   };
   static sqlite3_file* Inner(sqlite3_file* file) { return static_cast<File*>(file) + 1; }
 
@@ -123,14 +157,17 @@ class CheckedVfs {
                             Pass<&Io::xShmUnmap>,
                             nullptr,
                             nullptr};
-    if ((flags & (SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_WAL)) == 0)
+    const bool is_temporary = (flags & (SQLITE_OPEN_TEMP_JOURNAL | SQLITE_OPEN_TRANSIENT_DB)) != 0;
+    if (!is_temporary && (flags & (SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_WAL)) == 0)
       return System()->xOpen(System(), name, file, flags, opened_as);
     const int code = System()->xOpen(System(), name, Inner(file), flags, opened_as);
     sqlite3_file* const database =
         (flags & SQLITE_OPEN_WAL) != 0 ? sqlite3_database_file_object(name) : nullptr;
-    *static_cast<File*>(file) = {
-        {Inner(file)->pMethods != nullptr ? &methods : nullptr}, static_cast<File*>(database), {}};
-    return code;
+    *static_cast<File*>(file) = {{Inner(file)->pMethods != nullptr ? &methods : nullptr},
+                                 static_cast<File*>(database),
+                                 {},
+                                 is_temporary};
+    return is_temporary && code != SQLITE_OK ? kTemporaryFileFails : code;
   }
 
   // Headers are shorter, and a recovery reads each frame together with its header.
@@ -141,24 +178,25 @@ class CheckedVfs {
   static int Read(sqlite3_file* opened, void* bytes, int size, sqlite3_int64 offset) {
     auto* const file = static_cast<File*>(opened);
     PageReads& reads = file->database != nullptr ? file->database->reads : file->reads;
-    int code = Inner(file)->pMethods->xRead(Inner(file), bytes, size, offset);
+    const bool is_frame = file->database != nullptr && IsPage(size);
+    reads.has_read_wal |= is_frame;
+    int code = is_frame ? ReadFrame(Inner(file), bytes, size, offset)
+                        : Inner(file)->pMethods->xRead(Inner(file), bytes, size, offset);
     const std::string_view page(static_cast<char*>(bytes), static_cast<std::size_t>(size));
-    if (IsPage(size) && (code == SQLITE_OK || code == SQLITE_IOERR_SHORT_READ)) {
-      if (file->database != nullptr) {
-        reads.has_read_wal = true;
-        code = CheckFrame(Inner(file), page, offset);
-      } else if (reads.has_checksums && offset / size < reads.committed_pages &&
-                 !page.ends_with(PageChecksum(page, static_cast<std::uint64_t>(offset)))) {
-        code = SQLITE_IOERR_DATA;
-      }
-    }
+    if (!is_frame && IsPage(size) && (code == SQLITE_OK || code == SQLITE_IOERR_SHORT_READ) &&
+        reads.has_checksums && offset / size < reads.committed_pages &&
+        !page.ends_with(PageChecksum(page, static_cast<std::uint64_t>(offset))))
+      code = SQLITE_IOERR_DATA;
     reads.has_met_damage |= code == SQLITE_IOERR_DATA || code == SQLITE_IOERR_CORRUPTFS;
     return code;
   }
 
   static int Write(sqlite3_file* file, const void* bytes, int size, sqlite3_int64 offset) {
-    if (!static_cast<File*>(file)->reads.has_checksums || !IsPage(size))
-      return Inner(file)->pMethods->xWrite(Inner(file), bytes, size, offset);
+    if (!static_cast<File*>(file)->reads.has_checksums || !IsPage(size)) {
+      const int code = Inner(file)->pMethods->xWrite(Inner(file), bytes, size, offset);
+      return static_cast<File*>(file)->is_temporary && code != SQLITE_OK ? kTemporaryFileFails
+                                                                         : code;
+    }
     constexpr std::size_t kReservedBytesAt = 20;
     std::string page(static_cast<const char*>(bytes), static_cast<std::size_t>(size));
     if (offset == 0 && page[kReservedBytesAt] != kPageChecksumBytes) return SQLITE_IOERR_WRITE;
@@ -167,33 +205,18 @@ class CheckedVfs {
     return Inner(file)->pMethods->xWrite(Inner(file), page.data(), size, offset);
   }
 
-  // As "The WAL file format" of SQLite has it: a frame's checksum goes on from that of the frame
-  // before it, or of the WAL's header. Each stands in the last 8 bytes of its header.
-  static int CheckFrame(sqlite3_file* wal, std::string_view page, sqlite3_int64 offset) {
-    constexpr int kHeaderBytes = 24;
-    constexpr int kWalHeaderBytes = 32;
-    const sqlite3_int64 frame = offset - kHeaderBytes;
-    const sqlite3_int64 former = frame == kWalHeaderBytes ? frame : frame - std::ssize(page);
-    std::array<char, 8> before{};
-    std::array<char, kHeaderBytes> header{};
-    int code = wal->pMethods->xRead(wal, before.data(), before.size(), former - 8);
-    if (code == SQLITE_OK) code = wal->pMethods->xRead(wal, header.data(), kHeaderBytes, frame);
+  // With the checksum before it, since copying one page more is cheaper than a second system call.
+  static int ReadFrame(sqlite3_file* wal, void* page, int size, sqlite3_int64 offset) {
+    constexpr int kHeader = WalChecksum::kFrameHeaderBytes;
+    const bool is_first = offset == WalChecksum::kWalHeaderBytes + kHeader;
+    const int before = 8 + (is_first ? 0 : size) + kHeader;
+    std::string bytes(static_cast<std::size_t>(before + size), '\0');
+    const int code = wal->pMethods->xRead(wal, bytes.data(), before + size, offset - before);
     if (code != SQLITE_OK) return code == SQLITE_IOERR_SHORT_READ ? SQLITE_IOERR_DATA : code;
-    std::uint32_t first = BigEndianAt(before.data());
-    std::uint32_t second = BigEndianAt(&before[4]);
-    for (const std::string_view part : {std::string_view(header.data(), 8), page}) {
-      for (const char *at = part.data(), *end = at + part.size(); at < end; at += 8) {
-        struct {
-          std::uint32_t even, odd;
-        } words{};
-        std::memcpy(&words, at, sizeof words);
-        first += words.even + second;
-        second += words.odd + first;
-      }
-    }
-    const bool is_whole = BigEndianAt(header.data()) != 0 && first == BigEndianAt(&header[16]) &&
-                          second == BigEndianAt(&header[20]);
-    return is_whole ? SQLITE_OK : SQLITE_IOERR_DATA;
+    const std::string_view read(bytes.data() + before, static_cast<std::size_t>(size));
+    read.copy(static_cast<char*>(page), read.size());
+    return WalChecksum::At(bytes.data()).AddFrame(read.data() - kHeader, read) ? SQLITE_OK
+                                                                               : SQLITE_IOERR_DATA;
   }
 };
 

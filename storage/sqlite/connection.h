@@ -22,8 +22,11 @@
 #include "storage/sqlite/files.h"
 #include "storage/sqlite/forbidden_words.h"
 #include "storage/sqlite/values.h"
+#include "storage/sqlite/wal_index.h"
 
 namespace paxos::storage::detail {
+
+inline int PrimaryCode(int extended) { return extended % 256; }
 
 class SqliteConnection : private SqliteValues {
  public:
@@ -46,7 +49,11 @@ class SqliteConnection : private SqliteValues {
       sqlite3_file_control(handle_, "main", SQLITE_FCNTL_RESERVE_BYTES, &bytes);
     if (is_new) reads_->committed_pages = 0;
     RunScript(settings);
-    if (is_new) RunScript("PRAGMA auto_vacuum = INCREMENTAL");
+    if (!is_new) return;
+    // The settings may have written the first page already, as `journal_mode = WAL` does.
+    const bool has_page = std::filesystem::file_size(file_->path(), error) > 0;
+    RunScript("PRAGMA auto_vacuum = INCREMENTAL");
+    if (has_page) RunScript("VACUUM");
   }
   // It rolls the open transaction back, and leaves the WAL as it is.
   ~SqliteConnection() {
@@ -68,15 +75,8 @@ class SqliteConnection : private SqliteValues {
     return bytes;
   }
 
-  // By its index, whose header has the number of frames as its fifth word. In a transaction.
-  [[nodiscard]] bool IsWalEmpty() const {
-    constexpr int kRegionBytes = 32768;
-    sqlite3_file* file = nullptr;
-    volatile void* index = nullptr;
-    sqlite3_file_control(handle_, "main", SQLITE_FCNTL_FILE_POINTER, &file);
-    file->pMethods->xShmMap(file, 0, kRegionBytes, 0, &index);
-    return index == nullptr || static_cast<volatile std::uint32_t*>(index)[4] == 0;
-  }
+  // Only once a statement has read the database.
+  [[nodiscard]] WalIndex wal_index() const { return WalIndex::Of(handle_); }
 
   // If this is the last connection.
   void RemoveWalAtClose() {
@@ -85,8 +85,8 @@ class SqliteConnection : private SqliteValues {
   // What 'now' is outside questions.
   void SetClock(std::function<LogTime()> clock) { clock_ = std::move(clock); }
 
-  // Is told of a statement outside a question that names the server's time zone.
-  void WhenZoneIsUsed(std::function<void()> tell) { on_zone_ = std::move(tell); }
+  // Is told of mistakes that are no failure, with a literal.
+  void PointOutMistakesTo(std::function<void(const char*)> tell) { point_out_ = std::move(tell); }
 
   void RunScript(const std::string& sql) {
     CheckedVfs::clock = &clock_;
@@ -99,6 +99,8 @@ class SqliteConnection : private SqliteValues {
   void Check(int code, std::string_view doing) {
     if (reads_ != nullptr && reads_->has_met_damage)
       return Fail(ErrorCode::kDamaged, doing, "a page has a wrong checksum, or cannot be read");
+    if (code == kTemporaryFileFails) return Fail(ErrorCode::kIo, doing, kNoRoomToSort);
+    code = PrimaryCode(code);
     if (code == SQLITE_OK) return;
     if (code == SQLITE_RANGE)
       return Fail(ErrorCode::kInternal, doing, "it needs one value for each `?`");
@@ -198,6 +200,12 @@ class SqliteConnection : private SqliteValues {
       for (const std::string& table :
            Select<std::string>("SELECT * FROM pragma_foreign_key_check LIMIT 1"))
         Fail(ErrorCode::kInternal, table, "OnNewLevel leaves rows whose foreign key has no parent");
+      // Renaming a table takes its children's references along.
+      for (const std::string& table : Select<std::string>(
+               "SELECT key.\"table\" FROM sqlite_schema AS child, "
+               "pragma_foreign_key_list(child.name) "
+               "AS key WHERE lower(key.\"table\") NOT IN (SELECT lower(name) FROM sqlite_schema)"))
+        Fail(ErrorCode::kInternal, table, "OnNewLevel leaves a reference to a table that is gone");
     }
     work_ = Work::kCalls;
     sqlite3_db_config(handle_, SQLITE_DBCONFIG_ENABLE_FKEY, has_keys, nullptr);
@@ -211,12 +219,23 @@ class SqliteConnection : private SqliteValues {
   static constexpr const char* kNotKept =
       "this would last only as long as the process. Use no temporary or attached table, and give "
       "such pragmas to SqliteState as its settings";
+  static constexpr const char* kNoRoomToSort =
+      "a temporary file cannot be written: make room in SQLITE_TMPDIR or /var/tmp";
+  static constexpr const char* kPragmaIsIgnored =
+      "PRAGMA optimize and analysis_limit are ignored in a call, since their effect depends on "
+      "what "
+      "this process has done before. Use ANALYZE, and give the limit as a setting";
+  static constexpr const char* kChangeIsRefused =
+      "a call's CREATE, ALTER or DROP does not fit the tables, and is refused. Change tables in "
+      "OnNewLevel, which runs only once";
 
   void Open(int flags) {
     constexpr int kBusyMilliseconds = 1000;  // another program may be reading the WAL back
     flags |= SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX;
     Check(sqlite3_open_v2(file_->path().c_str(), &handle_, flags, CheckedVfs::Name()), "open");
     if (!ok()) return;
+    // Otherwise FTS5 loses the kind of an error that it meets in ORDER BY rank.
+    sqlite3_extended_result_codes(handle_, 1);
     reads_ = &CheckedVfs::ReadsOf(handle_);
     reads_->has_checksums = file_->has_checksums();
     sqlite3_busy_timeout(handle_, kBusyMilliseconds);
@@ -243,7 +262,8 @@ class SqliteConnection : private SqliteValues {
   }
 
   // After a statement's last step. True: it is refused, for a reason that all servers meet alike.
-  bool Conclude(std::string_view sql, sqlite3_stmt* statement, int code) {
+  bool Conclude(std::string_view sql, sqlite3_stmt* statement, int extended) {
+    const int code = PrimaryCode(extended);
     const bool has_last_id = std::exchange(has_last_id_, false);
     const bool is_stale = IsStaleIndex(code);
     const bool is_refused =
@@ -254,7 +274,7 @@ class SqliteConnection : private SqliteValues {
                             : is_stale  ? "an FTS index does not fit its content: rebuild it"
                                         : sqlite3_errmsg(handle_);
     refusal_ = is_refused ? why : "";
-    Check(code == SQLITE_DONE || is_refused ? SQLITE_OK : code, sql);
+    Check(code == SQLITE_DONE || is_refused ? SQLITE_OK : extended, sql);
     if (is_refused && (work_ == Work::kMigration || (work_ == Work::kQuestion && is_stale)))
       Fail(ErrorCode::kInternal, sql, refusal_.c_str());
     sqlite3_reset(statement);
@@ -287,8 +307,16 @@ class SqliteConnection : private SqliteValues {
 
   static int Authorize(void* self, int action, const char* name, const char* argument,
                        const char* database, const char* /*trigger*/) {
-    const bool is_question = static_cast<SqliteConnection*>(self)->work_ == Work::kQuestion;
+    const auto& connection = *static_cast<SqliteConnection*>(self);
+    const bool is_question = connection.work_ == Work::kQuestion;
     if (is_question && WritesUnseen(action, name, argument)) return SQLITE_DENY;
+    // Logs of release 0.3 may have these, so they are no failure.
+    if (action == SQLITE_PRAGMA &&
+        (sqlite3_stricmp(name, "optimize") == 0 ||
+         (argument != nullptr && sqlite3_stricmp(name, "analysis_limit") == 0))) {
+      connection.point_out_(kPragmaIsIgnored);
+      return SQLITE_IGNORE;
+    }
     const bool is_temporary =
         action == SQLITE_INSERT && database != nullptr && std::string_view(database) == "temp";
     if (is_temporary || action == SQLITE_ATTACH) return SQLITE_DENY;
@@ -309,12 +337,21 @@ class SqliteConnection : private SqliteValues {
       Fail(ErrorCode::kInternal, sql, why);
       return nullptr;
     }
-    if (on_zone_ && work_ != Work::kQuestion && NamesTimeZone(sql)) on_zone_();
+    if (work_ != Work::kQuestion && NamesTimeZone(sql)) point_out_(kZonesDiffer);
     if (statements_.size() == kStatementsMax) ForgetStatements();
     sqlite3_stmt* statement = nullptr;
     const char* rest = nullptr;
-    Check(sqlite3_prepare_v2(handle_, sql.data(), static_cast<int>(sql.size()), &statement, &rest),
-          sql);
+    const int code =
+        sqlite3_prepare_v2(handle_, sql.data(), static_cast<int>(sql.size()), &statement, &rest);
+    // Whether a change fits the tables depends on the calls before it, as a constraint does.
+    const bool is_refused = code == SQLITE_ERROR && is_guarded_ && work_ == Work::kCalls &&
+                            ChangesTables(sql) && BlamesTheTables(sqlite3_errmsg(handle_));
+    Check(is_refused ? SQLITE_OK : code, sql);
+    if (is_refused) {
+      refusal_ = sqlite3_errmsg(handle_);
+      point_out_(kChangeIsRefused);
+      return nullptr;
+    }
     const auto used = ok() ? static_cast<std::size_t>(rest - sql.data()) : sql.size();
     if (statement == nullptr || !TokensOfSql(sql.substr(used)).empty())
       Fail(ErrorCode::kInternal, sql, "this must be exactly one statement");
@@ -339,7 +376,7 @@ class SqliteConnection : private SqliteValues {
   const std::shared_ptr<DatabaseFile> file_;
   PageReads* reads_ = nullptr;
   std::function<LogTime()> clock_ = [] { return LogTime{}; };
-  std::function<void()> on_zone_;
+  std::function<void(const char*)> point_out_ = [](const char* /*mistake*/) {};
   Work work_ = Work::kCalls;
   bool has_written_ = false;  // in a migration
   sqlite3* handle_ = nullptr;

@@ -28,6 +28,13 @@ struct SqliteSetup {
     for (const char* sql :
          {"PRAGMA foreign_keys", "PRAGMA recursive_triggers", "SELECT 'a' LIKE 'A'"})
       for (const std::string& value : probe.Select<std::string>(sql)) all += value;
+    SqliteConnection plain;
+    for (const char* sql :
+         {"PRAGMA analysis_limit", "PRAGMA automatic_index", "PRAGMA ignore_check_constraints",
+          "PRAGMA legacy_alter_table", "PRAGMA reverse_unordered_selects"}) {
+      const auto values = probe.Select<std::string>(sql);
+      if (!values.empty() && values != plain.Select<std::string>(sql)) all += sql + values[0];
+    }
     return Crc32c(all);
   }
 
@@ -152,7 +159,7 @@ class SqliteDatabase {
     if (!failure().ok()) return failure();
     const WalMove move = ReadWalMove(file()->path());
     if (commits_ < move.commits ||
-        (move.is_under_way && file()->has_checksums() && connection_->IsWalEmpty())) {
+        (move.is_under_way && file()->has_checksums() && connection_->wal_index().frames == 0)) {
       return file()->OnDamage(file()->path() + " has lost a part of commit " +
                               std::to_string(move.commits) +
                               ": its WAL is damaged or gone, or the file is an old copy");

@@ -5,6 +5,7 @@
 // SQLite's number for its type and then its bytes, in the forms of paxos/codec/archive.h.
 #pragma once
 
+#include <algorithm>
 #include <bit>
 #include <cstdint>
 #include <functional>
@@ -87,9 +88,9 @@ class SqliteDump final : public FrozenState {
 
   // Those of AUTOINCREMENT. Their table is there in a loaded database only if a table needs it.
   bool HasCounters() {
-    return !database_.Select<int>("SELECT 1 FROM sqlite_schema WHERE name = 'sqlite_sequence'")
-                .empty() &&
-           !database_.Select<int>("SELECT 1 FROM sqlite_sequence").empty();
+    return std::ranges::any_of(
+        Schema("list.type IN ('table', 'shadow')", "sql"),
+        [](const std::string& sql) { return HasAnyOf(WordsOfSql(sql), {" autoincrement "}); });
   }
 
   // Those of ANALYZE choose a statement's plan, and so the order in which it changes rows. Each

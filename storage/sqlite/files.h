@@ -97,6 +97,10 @@ class DatabaseFile {
   // Only if it is damaged.
   [[nodiscard]] const Status& damage() const { return damage_; }
 
+  // A frame that no page needs any more is bad. A recovery would end there, so the WAL must go.
+  void OnBadWal() { has_bad_wal_ = true; }
+  bool TakeBadWal() { return has_bad_wal_.exchange(false); }
+
   [[nodiscard]] bool WasSuspect() const { return access((path_ + "-suspect").c_str(), F_OK) == 0; }
   // It has passed the checks of a start, so later damage must be noted for the next start.
   void OnAccepted() {
@@ -111,6 +115,7 @@ class DatabaseFile {
   int fd_ = -1;
   Status damage_;
   std::atomic<bool> is_damaged_ = false;
+  std::atomic<bool> has_bad_wal_ = false;
   bool is_accepted_ = false;
 };
 

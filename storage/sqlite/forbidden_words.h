@@ -10,12 +10,16 @@
 
 namespace paxos::storage::detail {
 
+inline char InLowerCase(char each) {
+  return each >= 'A' && each <= 'Z' ? static_cast<char>(each | 0x20) : each;
+}
+
 // In lower case and between single spaces, without punctuation, comments and what is quoted.
 inline std::string WordsOfSql(std::string_view sql) {
   using Marks = std::pair<std::string_view, std::string_view>;
   std::string words = " ";
   for (; !sql.empty(); sql.remove_prefix(1)) {
-    const char each = sql[0] >= 'A' && sql[0] <= 'Z' ? static_cast<char>(sql[0] | 0x20) : sql[0];
+    const char each = InLowerCase(sql[0]);
     const bool is_of_word =
         (each >= 'a' && each <= 'z') || (each >= '0' && each <= '9') || each == '_';
     if (is_of_word || words.back() != ' ') words += is_of_word ? each : ' ';
@@ -54,26 +58,47 @@ inline std::string TokensOfSql(std::string_view sql) {
   return tokens;
 }
 
-// As a modifier of a date or a time.
+inline bool HasAnyOf(std::string_view text, std::initializer_list<const char*> phrases) {
+  return std::ranges::any_of(
+      phrases, [&](const char* phrase) { return text.find(phrase) != std::string_view::npos; });
+}
+
+// As a modifier of a date or a time. It is no failure, since all servers may be in one zone.
 inline bool NamesTimeZone(std::string_view sql) {
-  return sql.find("'localtime')") != std::string_view::npos ||
-         sql.find("'utc')") != std::string_view::npos;
+  std::string tokens = " " + TokensOfSql(sql);
+  for (char& each : tokens) each = InLowerCase(each);
+  return HasAnyOf(tokens, {", 'localtime'", ", 'utc'"}) &&
+         HasAnyOf(tokens, {" date (", "time (", " julianday (", " unixepoch ("});
+}
+inline constexpr const char* kZonesDiffer =
+    "a statement has 'localtime' or 'utc', so servers in different time zones will differ. Put the "
+    "offset into the call";
+
+inline bool ChangesTables(std::string_view sql) {
+  const std::string words = WordsOfSql(sql);
+  return words.starts_with(" create ") || words.starts_with(" alter ") ||
+         words.starts_with(" drop ");
+}
+
+// SQLite has one code for these errors, for bad syntax, and for a function that this server lacks.
+inline bool BlamesTheTables(std::string_view error) {
+  return HasAnyOf(error,
+                  {"duplicate column name", "already exists", "there is already", "no such table",
+                   "no such column", "no such index", "no such view", "no such trigger"});
 }
 
 // Null if nothing is wrong with these statements.
 inline const char* WhyForbidden(std::string_view sql) {
-  const auto says = [words = WordsOfSql(sql)](std::initializer_list<const char*> phrases) {
-    return std::ranges::any_of(
-        phrases, [&](const char* phrase) { return words.find(phrase) != std::string::npos; });
-  };
-  if (says({" or rollback ", " conflict rollback ", " raise rollback ", " initially deferred "})) {
+  const std::string words = WordsOfSql(sql);
+  if (HasAnyOf(words, {" or rollback ", " conflict rollback ", " raise rollback ",
+                       " initially deferred "})) {
     return "use no ROLLBACK and no INITIALLY DEFERRED, since many calls share one transaction. Use "
            "ABORT, and constraints that are checked at once";
   }
-  if (says({" last_insert_rowid ", " total_changes "}))
+  if (HasAnyOf(words, {" last_insert_rowid ", " total_changes "}))
     return "last_insert_rowid() and total_changes() forget at each start. Use RETURNING";
-  if (says({" random ", " randomblob ", " current_date ", " current_time ",
-            " current_timestamp "})) {
+  if (HasAnyOf(words, {" random ", " randomblob ", " current_date ", " current_time ",
+                       " current_timestamp "})) {
     return "random() and the time of day differ between servers. Put such values into the call, or "
            "use the log's time. If this is the name of a column, quote it";
   }

@@ -3,7 +3,7 @@
 // the node's thread.
 //
 // A WAL begins anew only if it has been moved whole before a transaction begins. So once it is
-// long, the committing thread moves the rest itself, which is the last commit.
+// long or damaged, the committing thread moves the rest itself, which is the last commit.
 //
 // Nobody else may move them. Before 3.51.3, SQLite loses a commit that begins the WAL anew while
 // another connection starts a move. Here a move starts only on a WAL that cannot begin anew.
@@ -55,12 +55,14 @@ class WalMover {
   // A move that has failed fails this commit. A later one would not write all of its pages again.
   int OnCommitted(int pages) {
     const int before = std::exchange(pages_, pages);
+    const bool is_bad = database_.file()->TakeBadWal();
     if (move_.valid()) {
       const bool is_done = move_.wait_for(std::chrono::seconds{}) == std::future_status::ready;
-      if (!is_done && pages >= before && !IsOutrun()) return SQLITE_OK;
+      if (!is_done && pages >= before && !IsOutrun() && !is_bad) return SQLITE_OK;
       if (const int code = Note(move_.get()); code != SQLITE_OK) return code;
     }
     if (pages < before) moved_ = held_ = 0;
+    if (is_bad) return MoveHere();
     if (!std::exchange(is_move_asked_for_, false) && pages - moved_ < kPagesWorthMoving)
       return SQLITE_OK;
     const bool is_little_left = before - moved_ < kPagesWorthMoving;
@@ -102,7 +104,7 @@ class WalMover {
     int pages = 0;
     const int code = sqlite3_wal_checkpoint_v2(writer.handle(), nullptr, SQLITE_CHECKPOINT_PASSIVE,
                                                &all, &pages);
-    if (code == SQLITE_BUSY) return {};
+    if (PrimaryCode(code) == SQLITE_BUSY) return {};
     writer.Check(code, "move the WAL");
     if (code != SQLITE_OK) return {code};
     if (fdatasync(fd) != 0 || !WriteWalMove(path, {commits, false})) return {SQLITE_IOERR};

@@ -220,6 +220,44 @@ TEST_F(SqliteDamageTest, K4_ABadFrameOfARunningWalGetsIntoNoSnapshotAndNotIntoTh
   EXPECT_EQ(Verdict(live_), "whole");
 }
 
+TEST_F(SqliteDamageTest, K4_TheCheckFindsABadFrameThatIsInUse) {
+  state_->Run("UPDATE rows SET pad = ? WHERE rowid = 70", std::string(3000, 'x'));
+  Pay();
+  FlipBit(file_ + "-wal", spoiling::BytesOf(file_ + "-wal").find("xxxx"));
+  EXPECT_EQ(Check().code(), ErrorCode::kDamaged);
+}
+
+// In the WAL's header, in a frame's salt, and in its page.
+TEST_F(SqliteDamageTest, K4_AWalAtWhichARecoveryWouldEndEarlyBeginsAnew) {
+  for (const std::size_t byte : {14U, 42U, 2000U}) {
+    ASSERT_EQ(Open(live_), Status::Ok());
+    for (int i = 0; i <= kRows; ++i) Pay();
+    FlipBit(file_ + "-wal", byte);
+    ASSERT_EQ(Check(), Status::Ok());
+    Pay();
+    Pay();
+    ASSERT_EQ(Open(CopyOf(live_)), Status::Ok());
+    EXPECT_EQ(*state_->ReadNote(), std::to_string(paid_)) << byte;
+  }
+}
+
+TEST_F(SqliteDamageTest, AWholeWalPassesTheCheckAlsoIfItBeginsAnewMeanwhile) {
+  state_->Run("INSERT INTO rows VALUES (0, zeroblob(3000000))");
+  Pay();
+  const auto file =
+      std::make_shared<detail::DatabaseFile>(file_, detail::DatabaseFile::Pages::kChecked);
+  detail::WalCheck whole(kPage);
+  int pieces = 0;
+  for (; !whole.IsOver(); ++pieces) ASSERT_TRUE(whole.IsNextPieceWhole(file));
+  EXPECT_EQ(pieces, 3);
+  detail::WalCheck overtaken(kPage);
+  ASSERT_TRUE(overtaken.IsNextPieceWhole(file));
+  ASSERT_EQ(Open(live_), Status::Ok());
+  Pay();
+  EXPECT_TRUE(overtaken.IsNextPieceWhole(file));
+  EXPECT_TRUE(overtaken.IsOver());
+}
+
 TEST_F(SqliteDamageTest, K4_AFileThatIsRemovedInUseGivesNoEmptySnapshot) {
   fs::remove(file_);
   EXPECT_FALSE(ReadAll(*state_->FreezeCommitted()));

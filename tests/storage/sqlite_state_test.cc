@@ -23,13 +23,16 @@ constexpr const char* kSchema = R"(
   CREATE VIEW names AS SELECT name FROM counted;
   CREATE TRIGGER audited AFTER INSERT ON counted BEGIN INSERT INTO audit VALUES (new.name); END;)";
 
-// While it lives, SQLite cannot write to files that end in ".db".
-class FailingDatabaseWrites {
+// While it lives, SQLite cannot write to files with this extension.
+class FailingWrites {
  public:
-  FailingDatabaseWrites() { Set(reinterpret_cast<sqlite3_syscall_ptr>(Write)); }
-  ~FailingDatabaseWrites() { Set(nullptr); }
-  FailingDatabaseWrites(const FailingDatabaseWrites&) = delete;
-  FailingDatabaseWrites& operator=(const FailingDatabaseWrites&) = delete;
+  explicit FailingWrites(const char* given) {
+    extension = given;
+    Set(reinterpret_cast<sqlite3_syscall_ptr>(Write));
+  }
+  ~FailingWrites() { Set(nullptr); }
+  FailingWrites(const FailingWrites&) = delete;
+  FailingWrites& operator=(const FailingWrites&) = delete;
 
  private:
   static void Set(sqlite3_syscall_ptr write) {
@@ -37,11 +40,13 @@ class FailingDatabaseWrites {
     for (const char* name : {"pwrite", "pwrite64"}) files->xSetSystemCall(files, name, write);
   }
   static ssize_t Write(int fd, const void* bytes, std::size_t size, off_t at) {
-    if (std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(fd)).extension() != ".db")
+    if (std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(fd)).extension() !=
+        extension)
       return ::pwrite(fd, bytes, size, at);
     errno = EIO;
     return -1;
   }
+  static inline const char* extension = "";
 };
 
 void RunAsAnotherProgram(const std::string& path, const std::string& sql) {
@@ -223,7 +228,7 @@ TEST_F(SqliteStateTest, K3_AMoveOfTheWalThatFailsIsAFailureAndLosesNothing) {
   auto state = Open("a");
   int commits = 0;
   {
-    const FailingDatabaseWrites failing;
+    const FailingWrites failing(".db");
     for (; commits < 200 && state->failure().ok(); ++commits) {
       state->Run("INSERT INTO audit VALUES (zeroblob(2100000))");
       static_cast<void>(state->Commit());
@@ -279,6 +284,26 @@ TEST_F(SqliteStateTest, AKeptStatementFailsLikeANewOneWhenItsTableIsGone) {
   EXPECT_FALSE(state->failure().ok());
 }
 
+TEST_F(SqliteStateTest, AChangeOfTablesThatIsSentTwiceIsRefusedAlsoAfterAStart) {
+  for (const char* sql :
+       {"ALTER TABLE audit ADD COLUMN owner", "CREATE TABLE t(a, b)", "CREATE INDEX i ON t(a)",
+        "ALTER TABLE t RENAME COLUMN a TO c", "ALTER TABLE t DROP COLUMN b", "DROP INDEX i",
+        "ALTER TABLE t RENAME TO u", "DROP TABLE u", "DROP VIEW names", "DROP TRIGGER audited"}) {
+    auto state = Open("a");
+    int warnings = 0;
+    state->PointOutMistakesTo([&](const std::string& /*line*/) { ++warnings; });
+    EXPECT_TRUE(state->Run(sql)) << state->refusal();
+    EXPECT_FALSE(state->Run(sql)) << sql;
+    EXPECT_EQ(warnings, 1) << sql;
+    ASSERT_EQ(state->Commit(), Status::Ok());
+    state.reset();
+    state = Open("a");
+    EXPECT_FALSE(state->Run(sql));
+    EXPECT_NE(state->refusal(), "");
+    EXPECT_EQ(state->failure(), Status::Ok());
+  }
+}
+
 TEST_F(SqliteStateTest, RefusesASchemaThatCouldEndTheTransaction) {
   for (const char* schema : {"CREATE TABLE t(a UNIQUE ON CONFLICT\n  Rollback)",
                              "CREATE TABLE t(a REFERENCES t DEFERRABLE INITIALLY DEFERRED)"})
@@ -321,6 +346,7 @@ TEST_F(SqliteStateTest, MistakesInStatementsAreNamedAndCommitNothing) {
                                    {"SELECT random()", "differ between servers"},
                                    {"SELECT CURRENT_TIMESTAMP", "differ between servers"},
                                    {"SELECT ?", "one value for each"},
+                                   {"CREATE TABEL t(a)", "syntax error"},
                                    {"SELECT 1; SELECT 2", "exactly one statement"},
                                    {"SELECT * FROM typo", "no such table: typo"}}) {
     const auto state = Open("a");
@@ -342,8 +368,8 @@ TEST_F(SqliteStateTest, RefusesOtherConstantsSignsAndSettings) {
   const std::string schema = "CREATE TABLE t(a DEFAULT 'new' CHECK (a > 0))";
   ASSERT_EQ(SqliteState(schema).Open(folder_ / ""), Status::Ok());
   EXPECT_EQ(SqliteState(schema, "PRAGMA cache_size = 9").Open(folder_ / ""), Status::Ok());
-  EXPECT_EQ(SqliteState(schema, "PRAGMA foreign_keys = ON").Open(folder_ / "").code(),
-            ErrorCode::kForeign);
+  for (const char* settings : {"PRAGMA foreign_keys = ON", "PRAGMA ignore_check_constraints = ON"})
+    EXPECT_EQ(SqliteState(schema, settings).Open(folder_ / "").code(), ErrorCode::kForeign);
   for (const char* other : {"CREATE TABLE t(a DEFAULT 'New' CHECK (a > 0))",
                             "CREATE TABLE t(a DEFAULT 'new' CHECK (a < 0))"})
     EXPECT_EQ(SqliteState(other).Open(folder_ / "").code(), ErrorCode::kForeign);
@@ -397,6 +423,94 @@ TEST_F(SqliteStateTest, K3_NoQuestionChangesAnythingOrIsAFailure) {
   }
   EXPECT_FALSE(state->Run("SELECT body FROM docs WHERE docs MATCH 'stale'"));
   EXPECT_TRUE(SnapshotOf(*state) == before);
+}
+
+TEST_F(SqliteStateTest, K3_AStaleIndexIsNoDamageAlsoIfItsRowsAreRanked) {
+  const auto state = Open("a");
+  for (const char* sql : {"INSERT INTO docs_content(rowid, body) VALUES (1, 'apple'), (2, 'fig')",
+                          "INSERT INTO docs(docs) VALUES ('rebuild')",
+                          "UPDATE docs_content SET body = 'fig' WHERE rowid = 1",
+                          "DELETE FROM docs WHERE rowid = 1", "DELETE FROM docs_content"})
+    ASSERT_TRUE(state->Run(sql)) << sql;
+  const char* const search = "SELECT rowid FROM docs WHERE docs MATCH 'apple' ORDER BY rank";
+  state->BeginQuestion();
+  EXPECT_TRUE(state->Select<int>(search).empty());
+  EXPECT_EQ(state->EndQuestion().code(), ErrorCode::kInternal);
+  EXPECT_FALSE(state->Run(search));
+  EXPECT_EQ(state->Commit(), Status::Ok());
+}
+
+TEST_F(SqliteStateTest, K3_AQuestionWithoutRoomToSortCostsNoCall) {
+  const auto state = Open("a");
+  state->Run(
+      "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 30000) "
+      "INSERT INTO audit SELECT printf('%.900c%d', 'x', i) FROM n");
+  for (const char* sql :
+       {"SELECT 1 FROM audit GROUP BY name", "SELECT count(DISTINCT name) FROM audit"}) {
+    const FailingWrites failing("");
+    state->BeginQuestion();
+    EXPECT_TRUE(state->Select<int>(sql).empty());
+    EXPECT_NE(state->EndQuestion().message().find("temporary file"), std::string::npos);
+  }
+  EXPECT_EQ(state->Commit(), Status::Ok());
+  EXPECT_EQ(Count(*state, "audit"), 30000);
+}
+
+TEST_F(SqliteStateTest, OptimizingDependsOnNoQuestion) {
+  const auto state = Open("a");
+  Fill(*state);
+  state->BeginQuestion();
+  EXPECT_EQ(Count(*state, "plain WHERE value = 1.5"), 1);
+  ASSERT_EQ(state->EndQuestion(), Status::Ok());
+  EXPECT_TRUE(state->Run("PRAGMA optimize"));
+  EXPECT_TRUE(state->Run("PRAGMA analysis_limit = 5"));
+  EXPECT_EQ(Count(*state, "sqlite_schema WHERE name = 'sqlite_stat1'"), 0);
+  EXPECT_EQ(state->SelectOne<int>("PRAGMA analysis_limit"), 0);
+}
+
+TEST_F(SqliteStateTest, ATimeZoneIsPointedOutInAnyCaseAndPlace) {
+  EXPECT_TRUE(detail::NamesTimeZone("SELECT DATE(at,'LocalTime', 'start of day')"));
+  EXPECT_FALSE(detail::NamesTimeZone("INSERT INTO zones VALUES (1, 'UTC')"));
+  SqliteState state("CREATE TABLE t(at DEFAULT (datetime(0, 'localtime')))");
+  std::string told;
+  state.PointOutMistakesTo([&](const std::string& line) { told = line; });
+  ASSERT_EQ(state.Open(folder_ / ""), Status::Ok());
+  EXPECT_NE(told.find("time zones"), std::string::npos);
+}
+
+TEST_F(SqliteStateTest, CountersThatWereResetStayResetInASnapshot) {
+  const auto state = Open("a");
+  Fill(*state);
+  state->Run("DELETE FROM sqlite_sequence");
+  const std::string snapshot = SnapshotOf(*state);
+  StateSource source(snapshot);
+  ASSERT_EQ(RestoreInto(*state, source), Status::Ok());
+  EXPECT_EQ(Count(*state, "sqlite_sequence"), 0);
+}
+
+TEST_F(SqliteStateTest, CanShrinkAlsoIfItsSettingsAskForAWal) {
+  SqliteState state("CREATE TABLE t(a)", "PRAGMA journal_mode = WAL");
+  ASSERT_EQ(state.Open(folder_ / ""), Status::Ok());
+  EXPECT_EQ(state.SelectOne<int>("PRAGMA auto_vacuum"), 2);
+  const std::string snapshot = SnapshotOf(state);
+  StateSource source(snapshot);
+  ASSERT_EQ(RestoreInto(state, source), Status::Ok());
+  EXPECT_EQ(state.SelectOne<int>("PRAGMA auto_vacuum"), 2);
+}
+
+TEST_F(SqliteStateTest, AMigrationThatRenamesAParentAwayIsNeverCommitted) {
+  struct Renaming : SqliteState {
+    using SqliteState::SqliteState;
+    void OnNewLevel(std::uint32_t /*level*/) override {
+      for (const char* sql : {"ALTER TABLE p RENAME TO old", "CREATE TABLE p(id PRIMARY KEY, more)",
+                              "DROP TABLE old"})
+        Run(sql);
+    }
+  } state("CREATE TABLE p(id PRIMARY KEY); CREATE TABLE c(p REFERENCES p)",
+          "PRAGMA foreign_keys = ON");
+  ASSERT_EQ(state.Open(folder_ / ""), Status::Ok());
+  state.OnNextCommand({}, 2);
+  EXPECT_NE(state.Commit().message().find("a table that is gone (old)"), std::string::npos);
 }
 
 TEST_F(SqliteStateTest, BindsBlobsAndNullAndTakesACommentAfterTheSemicolon) {
