@@ -83,7 +83,14 @@ class Typed final : public ServiceMachine {
       const auto answer = [&]<class Asked>(const Asked& each) {
         if (level < detail::LevelOfType<Asked>()) return NotUnderstood();
         std::string written{detail::kUnderstood};
-        detail::CallWriter<detail::kAnyLevel>(&written, level) << logic().Answer(each);
+        detail::CallWriter<detail::kAnyLevel> writer(&written, level);
+        // Release 0.3 has allowed it, so it cannot be a static_assert as for replies.
+        if ((writer << logic().Answer(each)).newest_version() >= kLevel && tell_) {
+          std::exchange(tell_, nullptr)(
+              "an answer has BOOST_CLASS_VERSION N, and the machine no kLevel of N + 1. Older "
+              "clients cannot read it, and its new fields will be missing while servers are "
+              "upgraded to a higher kLevel. Raise kLevel");
+        }
         return written;
       };
       if (question) return std::visit(answer, *question);
@@ -233,7 +240,7 @@ class Typed final : public ServiceMachine {
   // What waiting calls expect. It is no part of the state, and only serves to point out a mistake.
   static constexpr std::size_t kAwaitedMax = 1024;
   std::map<CallKey, const std::type_info*> awaited_;
-  std::function<void(const std::string&)> tell_;
+  mutable std::function<void(const std::string&)> tell_;  // once
 };
 
 }  // namespace paxos

@@ -158,7 +158,9 @@ std::string History::Sealed() {
 void History::SaveIfDue(Instant now) {
   if (saving_.valid() && saving_.wait_for(Duration{}) == std::future_status::ready)
     OnSaved(saving_.get());
-  if (!has_news_ || saving_.valid() || now < next_save_) return;
+  // The file may have been damaged, and after a crash only the file is left.
+  const bool is_old = kept_.last != CommandIndex{} && now >= next_save_ + std::chrono::minutes{10};
+  if ((!has_news_ && !is_old) || saving_.valid() || now < next_save_) return;
   next_save_ = now + std::chrono::seconds{1};
   try {
     saving_ = std::async(std::launch::async, [this, sealed = Sealed()] {

@@ -52,7 +52,8 @@ class History {
   // Warns of the unreadable calls that the file knew nothing of. Later ones are told as they come.
   void EndReplay();
 
-  // Only while the directory is locked. The first writes once a second, on a thread of its own.
+  // Only while the directory is locked. The first writes on a thread of its own: once a second, or
+  // without news every ten minutes.
   void SaveIfDue(Instant now);
   void Save();
 
