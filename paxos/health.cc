@@ -58,19 +58,19 @@ std::string WhyNoProgress(const ReplicaView& view, const Condition& condition) {
   if (condition.disk.IsFarBehind()) return "its disk is too slow for the load, and has to catch up";
   if (view.learner.IsHealing() && !condition.fetches_snapshot) {
     return "its disk has lost " + detail::WhatIsLost(view.learner) +
-           ", which no peer has sent yet. Start the other servers. If none has a copy, restore a "
-           "backup";
+           ", which no peer has sent yet. Start the other servers, and see whether one of them "
+           "waits for this one. If none has a copy, restore a backup";
   }
   if (condition.is_in_doubt) {
     const std::string missing = VotersFailing(view.KnownMembers(), view.self(), [&](NodeId node) {
       return view.upgrade.ToldBy(node).has_value();
     });
     return "its log ended in a bad record, so it votes only once all other servers have answered "
-           "it" +
-           (missing.empty() ? ""
-                            : ". Start or remove these: " + missing +
-                                  ". If neither can be done, delete the file `doubt` in its "
-                                  "directory and restart it, which may lose the last commands");
+           "it. " +
+           (missing.empty() ? "If one of them cannot, since its disk has lost a slot"
+                            : "Start or remove these: " + missing + ". If neither can be done") +
+           ", delete the file `doubt` in this server's directory and restart it, which may lose "
+           "the last commands";
   }
   if (!view.everyone().Lists(view.self()) && !view.leader_hint())
     return "it is no member yet, or is still to hear so: ask the leader to add it";

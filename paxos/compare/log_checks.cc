@@ -82,7 +82,7 @@ void LogChecks::On(const ReplicaView& view, NodeId from, const LogCheck& check) 
 }
 
 bool LogChecks::IsCutOff(const ReplicaView& view) const {
-  return !view.leader_hint() &&
+  return !view.IsLeading() && view.election.MissesLeader(view.now) &&
          std::ranges::any_of(forked_, [&](NodeId node) { return view.everyone().Lists(node); });
 }
 

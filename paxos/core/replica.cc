@@ -362,13 +362,24 @@ void Replica::LeadIfReady() {
   leadership_->Beat(view(), outbox_, peers_.heard_durable());
 }
 
+bool Replica::NeedsEntriesToLead() const {
+  return proposer_.HasPromiseQuorum(voters()) && proposer_.PrefixToLearn() > learner_.prefix();
+}
+
+bool Replica::NeedsSnapshotToLead() const {
+  return NeedsEntriesToLead() && !proposer_.WhoKnowsBeyond(learner_.prefix());
+}
+
 // ---- in doubt -------------------------------------------------------------------------------
 
-// A leader's mark is true whatever this node has promised. Its time-outs go on meanwhile.
+// A leader's mark is true whatever this node has promised. Once it has caught up, its time-outs
+// go on.
 bool Replica::TakeInDoubt(NodeId from, const Message& message) {
   if (const auto* beat = std::get_if<Heartbeat>(&message)) {
-    if (proposer_.IsIdle() && from != options_.self)
-      OnMark(beat->ballot, beat->chosen_prefix, from);
+    if (!proposer_.IsIdle() || from == options_.self) return true;
+    doubt_->OnHeartbeat(beat->chosen_prefix);
+    if (!doubt_->HasCaughtUp(learner_.prefix())) election_.Rearm(now_);
+    OnMark(beat->ballot, beat->chosen_prefix, from);
     return true;
   }
   if (const auto* reply = std::get_if<PreVoteReply>(&message)) {
@@ -376,6 +387,7 @@ bool Replica::TakeInDoubt(NodeId from, const Message& message) {
     if (!proposer_.IsIdle() || !doubt_->OnReply(view(), from, *reply)) return true;
     highest_seen_.round = detail::RoundBeforeRecovery(proposer_.NextBallot(highest_seen_));
     TakeBallot();
+    highest_seen_ = *proposer_.ballot();  // told the round before, release 0.3 would take this one
     return true;
   }
   return detail::Doubt::Forbids(message);
@@ -385,8 +397,10 @@ void Replica::RecoverIfReady() {
   const Preparing* campaign = proposer_.preparing();
   if (campaign == nullptr) return;
   const Slot prefix = learner_.prefix();
-  if (prefix < proposer_.PrefixToLearn())  // [P3]
+  if (prefix < proposer_.PrefixToLearn()) {  // [P3]
+    doubt_->OnLacking(proposer_.PrefixToLearn());
     return fetcher_.WantOnly(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
+  }
   if (!doubt_->HasAllPromises(view())) return;
   for (const auto& [slot, reported] : campaign->recovered) {
     if (slot <= prefix) continue;
@@ -464,9 +478,7 @@ void Replica::YieldTo(const Ballot& ballot) {
   if (!is_deposed) return;
   // [F1] The node that knows most may be unable to campaign. Candidates that all need its snapshot
   // would then depose each other for ever, each before its time-out.
-  if (proposer_.HasPromiseQuorum(voters()) && proposer_.PrefixToLearn() > learner_.prefix() &&
-      !proposer_.WhoKnowsBeyond(learner_.prefix()))
-    fetcher_.Want(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
+  if (NeedsSnapshotToLead()) fetcher_.Want(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
   StepDown();
 }
 
@@ -555,11 +567,8 @@ void Replica::OnDurable(Instant now, PersistSeq seq) {
 
 void Replica::AskForVotes() {
   if (!proposer_.IsIdle()) {
-    // [F1] Nobody could tell what is forgotten: it needs a snapshot, and others can lead meanwhile.
-    const bool lags =
-        proposer_.HasPromiseQuorum(voters()) && proposer_.PrefixToLearn() > learner_.prefix();
-    const bool needs_snapshot = lags && !proposer_.WhoKnowsBeyond(learner_.prefix());
-    if (lags) fetcher_.Want(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
+    const bool needs_snapshot = NeedsSnapshotToLead();  // [F1] others can lead meanwhile
+    if (NeedsEntriesToLead()) fetcher_.Want(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
     StepDown();
     election_.OnCampaignTimedOut();
     if (needs_snapshot) return election_.Rearm(now_);

@@ -218,6 +218,10 @@ class Replica {
   void AnswerHeldBackPrepare();
   void On(NodeId from, const Promise& message);
   void LeadIfReady();
+  // A quorum has promised, and knows of more chosen entries than this node [P3].
+  [[nodiscard]] bool NeedsEntriesToLead() const;
+  // All who have promised have deleted the next of those entries [F1].
+  [[nodiscard]] bool NeedsSnapshotToLead() const;
 
   // ---- in doubt [N2]
   // True: the message needs no other handler.

@@ -10,8 +10,10 @@ bool Doubt::Forbids(const Message& message) {
 }
 
 // A leaving member that votes no more may have learned of its removal before all others, and ended.
-// Its ballots are below the next recovery ballot, since nodes in doubt also report those that they
-// have only prepared.
+// Its votes are in slots that this node has learned. Its ballots are below the next recovery
+// ballot, since nodes in doubt also report those that they have only prepared. That leaves out a
+// recovery ballot of a removed member that has reached only the leaving one, whose campaign would
+// then have to outlast this node's restart and recovery.
 std::set<NodeId> Doubt::Witnesses(const ReplicaView& view) const {
   std::set<NodeId> nodes{view.self()};
   for (const MemberInfo& member : view.configurations().newest().members)

@@ -2,7 +2,8 @@
 // vote or a ballot on which others count. It learns what is chosen, but neither votes nor promises
 // until it has recovered:
 //
-//  1. It waits until all members answer a PreVote, so that it deposes no leader in vain.
+//  1. It catches up with the leader, if it hears one, and waits until all voters answer a PreVote.
+//     So it deposes no leader in vain.
 //  2. It prepares a *recovery ballot*, far above all that they have promised. Their promises end
 //     every ballot that could still count the lost record.
 //  3. It learns what any of them knows to be chosen. In each later slot it accepts, in that ballot,
@@ -11,14 +12,16 @@
 // Nobody leads in a recovery ballot, so nodes in doubt may promise one, and recover one after the
 // other. Releases up to 0.3 answer it like any other ballot.
 //
-// It takes all members, and not only enough to meet every quorum. A candidate that was not asked
-// could hold the lost promise, and lead with it although this node has voted below it since.
+// It takes all voters, and not only enough to meet every quorum. A candidate that was not asked
+// could hold the lost promise, and lead with it although this node has voted below it since. During
+// a change of members, that includes the voters that come, and those that leave but still vote.
 //
 // The lost record may be a recovery ballot, which is then prepared a second time. Step 1 has shown
 // that nobody had promised it, so a promise for the first Prepare is as fresh as one for the
 // second. sim/models/doubt.pml checks these rules.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -42,6 +45,13 @@ class Doubt {
   // It asks for a vote, or for a promise that somebody could lead with.
   static bool Forbids(const Message& message);
 
+  // Step 1 waits for the commit index of the first heartbeat, and for what an attempt has lacked.
+  void OnHeartbeat(Slot mark) {
+    if (to_learn_ == Slot{}) to_learn_ = mark;
+  }
+  void OnLacking(Slot slot) { to_learn_ = std::max(to_learn_, slot); }
+  [[nodiscard]] bool HasCaughtUp(Slot prefix) const { return prefix >= to_learn_; }
+
   // Step 1. True once, when all have answered.
   void Ask(const ReplicaView& view, Outbox& outbox, const PreVote& question);
   bool OnReply(const ReplicaView& view, NodeId from, const PreVoteReply& reply);
@@ -54,13 +64,14 @@ class Doubt {
   template <class Archive>
   friend void serialize(Archive& ar, Doubt& d, unsigned /*version*/) {
     ar& Named("question", d.question_) & Named("answered", d.answered_) &
-        Named("promoted", d.promoted_);
+        Named("promoted", d.promoted_) & Named("to_learn", d.to_learn_);
   }
 
  private:
   // Who may have campaigned, or voted beside this node. It includes this node.
   [[nodiscard]] std::set<NodeId> Witnesses(const ReplicaView& view) const;
 
+  Slot to_learn_;
   Ballot question_;
   std::set<NodeId> answered_;
   // Voters of a configuration that was accepted in this slot, and may be in force already [M1].

@@ -51,6 +51,8 @@ class Compaction {
   [[nodiscard]] bool IsFree(Instant now) const {
     return !taken_ && !IsPausing(now) && !IsPulled(now);
   }
+  // It is not free, but only for a time: nothing is being saved.
+  [[nodiscard]] bool IsWaiting(Instant now) const { return !taken_ && !IsFree(now); }
   // A part of the newest snapshot was read.
   void OnPulled(Instant now);
   // A part of it could not be read.

@@ -192,8 +192,8 @@ void StoredLog::OfferSnapshot(const ReplicaView& view, Outbox& outbox, NodeId to
   if (!MayWrite(view, at_least)) return;
   compaction_.Ask();
   // [H1] The peer must not wait here for the readers of the old snapshot, if another node can help.
-  const bool is_being_read = !compaction_.IsFree(view.now) && compaction_.IsFree(kNever);
-  if (!is_being_read || compaction_.IsDue(view.now)) outbox.Send(to, SnapshotOffer{});
+  if (compaction_.IsWaiting(view.now) && !compaction_.IsDue(view.now)) return;
+  outbox.Send(to, SnapshotOffer{});
 }
 
 }  // namespace paxos::detail

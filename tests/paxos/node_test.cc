@@ -196,6 +196,23 @@ TEST_F(NodeTest, ServesFromTheDiskAfterItHasSentAndBeforeItTellsItsRole) {
                             "send ChosenRange to 3", "role"}));
 }
 
+TEST_F(NodeTest, U1_AVoidRaiseThatASnapshotCoversIsNotServedToAnOlderProgram) {
+  const Levels newer{.core = kMembersLevel};
+  options_.levels = newer;
+  world_.state = std::string("state");
+  world_.recovered->chosen_prefix = S(2);
+  world_.recovered->snapshot = Describe(SnapshotInfo{S(2)}, "state");
+  world_.stored = {{S(1), v}, {S(2), E(B(1, 1), {RaiseCommand(newer)})}};
+  ASSERT_TRUE(Start().ok());
+  node_->OnPeerLevels(n2, newer);
+  for (const NodeId peer : {n2, n3}) {
+    Receive(peer, FetchChosen{S(1), S(2)});
+    Drain();
+    EXPECT_EQ(std::get<ChosenRange>(world_.sent.back().message).entries.size(),
+              peer == n2 ? 2U : 1U);
+  }
+}
+
 TEST_F(NodeTest, WhatIsNotYetMarkedOnTheDiskIsServedLater) {
   world_.recovered->chosen_prefix = S(1);
   world_.stored = {{S(1), v}};

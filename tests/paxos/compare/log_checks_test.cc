@@ -126,6 +126,14 @@ TEST_F(LogChecksTest, C3_AMinorityGivesItsLogToNoJoiner) {
   }
 }
 
+// A non-voting member never campaigns, so it never forgets its leader.
+TEST_F(LogChecksTest, C3_ALeaderThatIsSilentVouchesForNothing) {
+  Check(kOther, {Own().prefix, Own().position, true});
+  EXPECT_FALSE(replica_->IsCutOffByFork());
+  replica_->OnLinkUp(now_ + replica_->options().election_timeout_min, kOther);
+  EXPECT_TRUE(replica_->IsCutOffByFork());
+}
+
 TEST_F(LogChecksTest, C3_ALongerLogWithFewerCommandsHasForked) {
   const LogCheck theirs = With({kBallot}, With({kBallot}, Own()));
   Learn("a");

@@ -61,6 +61,34 @@ TEST_F(DoubtTest, N2_FirstLearnsWhatAPeerKnowsToBeChosen) {
   EXPECT_FALSE(replica_->IsInDoubt());
 }
 
+TEST_F(DoubtTest, N2_DeposesNoLeaderWhileItWaitsForWhatThatHadChosen) {
+  const auto asks_within_a_time_out = [this](Slot mark) {
+    bool has_asked = false;
+    for (int beat = 0; beat < 4; ++beat) {
+      Hear(n1, Heartbeat{B(1, 1), 1, mark});
+      Wait(options_.election_timeout_min - 1ms);
+      has_asked |= Sent<PreVote>(n1);
+    }
+    return has_asked;
+  };
+  EXPECT_FALSE(asks_within_a_time_out(S(1)));
+  Hear(n1, ChosenRange{{{S(1), entry_}}});
+  EXPECT_TRUE(asks_within_a_time_out(S(9)));
+  Hear(n1, Promise{PrepareToRecover(), S(9)});
+  Hear(n3, Preempted{*replica_->proposer().ballot(), B(1'000'001, 3)});
+  EXPECT_FALSE(asks_within_a_time_out(S(9)));
+}
+
+// That release would campaign in the next round, and get this node's promise.
+TEST_F(DoubtTest, N2_NeverTellsTheThirdReleaseTheRoundBeforeARecovery) {
+  Wait(options_.election_timeout_max);
+  const PreVoteReply reply{Last<PreVote>().ballot, B(7, 3)};
+  Hear(n1, reply);
+  replica_->Receive(now_, {n3, n2, {}, reply});
+  Hear(n3, PreVote{B(8, 3)});
+  EXPECT_EQ(Last<PreVoteReply>().promised, B(1'000'000, 2));
+}
+
 TEST_F(DoubtTest, N2_HelpsAnotherNodeToRecover) {
   Hear(n3, Prepare{B(1'000'000, 3)});
   EXPECT_TRUE(Sent<Promise>(n3));

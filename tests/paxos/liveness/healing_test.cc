@@ -53,5 +53,23 @@ TEST_F(HealingTest, H1_WishesForALaterSnapshotThanItsHollowOne) {
   EXPECT_TRUE(is_stored());
 }
 
+TEST_F(HealingTest, H1_ANodeWhoseSnapshotIsBeingReadDoesNotClaimToWriteTheNext) {
+  ReplicaOptions options = NodeOf(n3);
+  options.levels.core = kSnapshotLevel;
+  DurableState durable;
+  durable.chosen_prefix = durable.forgotten = S(5);
+  durable.snapshot = {S(5), {B(1, 1), {}, CommandIndex{5}, options.levels}, 100};
+  SnapshotInfo wanted = durable.snapshot;
+  wanted.mark = S(6);
+  for (const bool is_read : {false, true}) {
+    replica_.emplace(options, durable, now_);
+    for (const NodeId peer : {n1, n2}) replica_->OnPeerLevels(peer, options.levels);
+    Hear(n1, ChosenRange{{{S(6), SharedEntry(Entry{B(1, 1), {}, {"a"}})}}});
+    if (is_read) replica_->OnSnapshotRead(now_);
+    Hear(n2, WishFor(wanted));
+    EXPECT_EQ(Sent<SnapshotOffer>(n2), !is_read);
+  }
+}
+
 }  // namespace
 }  // namespace paxos::values
