@@ -192,8 +192,10 @@ class SqliteState : public DiskState {
     std::unique_ptr<detail::SqliteDatabase> former;
   };
 
-  void PointOut(const char* mistake) {
-    if (tell_ && told_.insert(mistake).second) tell_(mistake);
+  void PointOut(const char* mistake, std::string_view sql = {}) {
+    constexpr std::size_t kShownBytes = 200;
+    if (!tell_ || !told_.insert(mistake).second) return;
+    tell_(mistake + (sql.empty() ? "" : " (" + std::string(sql.substr(0, kShownBytes)) + ")"));
   }
 
   std::string NextLoadPath() { return directory_ + "/loading-" + std::to_string(++loads_) + ".db"; }
@@ -211,7 +213,8 @@ class SqliteState : public DiskState {
           "servers' clocks differ. Put the time of day into the call");
       return log_time_;
     });
-    connection.PointOutMistakesTo([this](const char* mistake) { PointOut(mistake); });
+    connection.PointOutMistakesTo(
+        [this](const char* mistake, std::string_view sql) { PointOut(mistake, sql); });
     const Result<std::string> note = detail::ReadNoteOf(connection);
     return note ? Status::Ok() : note.error();
   }

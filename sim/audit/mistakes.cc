@@ -68,7 +68,7 @@ constexpr std::array<Wording, 15> kWordings = {{
      "If it is ahead, a replay would apply calls twice. Keep all writes of Apply and WriteNote in\n"
      "one transaction that only Commit ends, and drop that transaction when closing."},
     {"DATABASE", "the machine's database reports an error, although its disk works.",
-     "Every node would stop at the same call. Mend the statement or function that is named."},
+     "Every node would meet it at the same call. Mend the statement or function that is named."},
     {"MISTAKE", "the state machine points out a mistake.", "A server would only log it."},
 }};
 static_assert(kWordings.size() == static_cast<std::size_t>(Mistake::kToldByMachine) + 1);

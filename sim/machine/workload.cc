@@ -19,14 +19,16 @@ class MachineInSessions final : public StateMachine {
  public:
   MachineInSessions(const SessionTableOptions& options, std::unique_ptr<ServiceMachine> inner)
       : inner_(std::move(inner)), table_(options, *inner_) {
-    const auto tell = [this](const std::string& line) { told_ = line; };
-    inner_->TellMistakesTo(tell);
-    if (DiskState* database = inner_->disk_state()) database->PointOutMistakesTo(tell);
+    inner_->TellMistakesTo([this](const std::string& line) { told_ = line; });
+    if (DiskState* database = inner_->disk_state())
+      database->PointOutMistakesTo([this](const std::string& line) { told_by_database_ = line; });
   }
 
   Applied Apply(const ApplyContext& context, std::string_view command) override {
     Applied applied = table_.Apply(context, command);
     CheckDatabase();
+    if (!told_by_database_.empty())
+      throw ViolationOf({Mistake::kDatabaseFails, EvidenceLine("it says", told_by_database_)});
     if (told_.empty()) return applied;
     throw ViolationOf({Mistake::kToldByMachine, EvidenceLine("it says", told_)});
   }
@@ -64,6 +66,7 @@ class MachineInSessions final : public StateMachine {
   std::unique_ptr<ServiceMachine> inner_;
   SessionTable table_;
   std::string told_;
+  std::string told_by_database_;
 };
 
 using PayloadSource = std::function<std::string(Random&)>;

@@ -85,8 +85,9 @@ class SqliteConnection : private SqliteValues {
   // What 'now' is outside questions.
   void SetClock(std::function<LogTime()> clock) { clock_ = std::move(clock); }
 
-  // Is told of mistakes that are no failure, with a literal.
-  void PointOutMistakesTo(std::function<void(const char*)> tell) { point_out_ = std::move(tell); }
+  // Is told of mistakes that are no failure: the kind as a literal, and the statement.
+  using PointOut = std::function<void(const char* mistake, std::string_view sql)>;
+  void PointOutMistakesTo(PointOut tell) { point_out_ = std::move(tell); }
 
   void RunScript(const std::string& sql) {
     CheckedVfs::clock = &clock_;
@@ -314,7 +315,7 @@ class SqliteConnection : private SqliteValues {
     if (action == SQLITE_PRAGMA &&
         (sqlite3_stricmp(name, "optimize") == 0 ||
          (argument != nullptr && sqlite3_stricmp(name, "analysis_limit") == 0))) {
-      connection.point_out_(kPragmaIsIgnored);
+      connection.point_out_(kPragmaIsIgnored, name);
       return SQLITE_IGNORE;
     }
     const bool is_temporary =
@@ -337,7 +338,7 @@ class SqliteConnection : private SqliteValues {
       Fail(ErrorCode::kInternal, sql, why);
       return nullptr;
     }
-    if (work_ != Work::kQuestion && NamesTimeZone(sql)) point_out_(kZonesDiffer);
+    if (work_ != Work::kQuestion && NamesTimeZone(sql)) point_out_(kZonesDiffer, sql);
     if (statements_.size() == kStatementsMax) ForgetStatements();
     sqlite3_stmt* statement = nullptr;
     const char* rest = nullptr;
@@ -349,7 +350,7 @@ class SqliteConnection : private SqliteValues {
     Check(is_refused ? SQLITE_OK : code, sql);
     if (is_refused) {
       refusal_ = sqlite3_errmsg(handle_);
-      point_out_(kChangeIsRefused);
+      point_out_(kChangeIsRefused, sql);
       return nullptr;
     }
     const auto used = ok() ? static_cast<std::size_t>(rest - sql.data()) : sql.size();
@@ -376,7 +377,7 @@ class SqliteConnection : private SqliteValues {
   const std::shared_ptr<DatabaseFile> file_;
   PageReads* reads_ = nullptr;
   std::function<LogTime()> clock_ = [] { return LogTime{}; };
-  std::function<void(const char*)> point_out_ = [](const char* /*mistake*/) {};
+  PointOut point_out_ = [](const char* /*mistake*/, std::string_view /*sql*/) {};
   Work work_ = Work::kCalls;
   bool has_written_ = false;  // in a migration
   sqlite3* handle_ = nullptr;

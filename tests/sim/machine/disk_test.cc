@@ -45,6 +45,17 @@ TEST(DiskMachineTest, AnErrorOfItsOwnIsNamed) {
   EXPECT_TRUE(Says(FailureInSeeds(FiledTestOf<CannotOpen>(), 1), {"[DATABASE]", "no such table"}));
 }
 
+struct RefusesAStatement : FiledTally {
+  void PointOutMistakesTo(const std::function<void(const std::string&)>& tell) override {
+    tell("ADD COLUMN owner");
+  }
+};
+
+TEST(DiskMachineTest, AStatementThatAServerWouldOnlyLogIsNamed) {
+  EXPECT_TRUE(Says(FailureInSeeds(FiledTestOf<RefusesAStatement>(), 1),
+                   {"[DATABASE]", "ADD COLUMN owner"}));
+}
+
 // As a copy of a database's pages does.
 struct DiffersInItsBytes : FiledTally {
   Status Commit() override {
