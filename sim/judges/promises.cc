@@ -6,6 +6,25 @@
 #include "paxos/liveness/doubt.h"
 
 namespace paxos::sim {
+namespace {
+
+// [N2] A vote that has helped to choose is reported, also if the disk has lost it meanwhile.
+void CheckLostVotes(const Choices& choices, NodeId from, const DiskImage& image,
+                    const Promise& promise) {
+  for (Slot slot = promise.chosen_prefix.next();; ++slot) {
+    const Choices::Chosen* chosen = choices.Find(slot);
+    if (chosen == nullptr && slot > image.last_slot()) return;
+    if (chosen == nullptr || slot <= image.chosen_prefix()) continue;
+    if (chosen->ballot >= promise.ballot || !choices.HasAccepted(from, slot, chosen->ballot))
+      continue;
+    const DiskImage::Stored* stored = image.Find(slot);
+    PAXOS_CHECK(
+        "N2", stored != nullptr && (stored->ballot == Ballot{} || stored->ballot >= chosen->ballot),
+        from, promise, slot, chosen->ballot);
+  }
+}
+
+}  // namespace
 
 Promises::Promises(std::size_t nodes, const Choices& choices) : choices_(choices), used_(nodes) {}
 
@@ -56,6 +75,8 @@ void Promises::Check(NodeId from, const DiskImage& image, const Promise& promise
   granted_[promise.ballot].insert(from);
   if (paxos::detail::IsForRecovery(promise.ballot))
     used_.at(promise.ballot.node.value() - 1).recoveries.insert(promise.ballot);
+  else
+    CheckLostVotes(choices_, from, image, promise);
   for (const AcceptedEntry& reported : promise.accepted) {
     PAXOS_CHECK("INV-5", choices_.HasAccepted(from, reported.slot, reported.ballot), from, promise,
                 reported);

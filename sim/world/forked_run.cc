@@ -218,6 +218,18 @@ class ForkedRun final : private NetworkEvents,
   Status Greet(NodeId /*node*/, std::uint64_t /*life*/, PersistSeq /*durable*/) override {
     return Status::Ok();
   }
+  void OnStop(NodeId node) override {
+    std::erase_if(told_of_fork_, [node](const auto& each) { return each.first.first == node; });
+  }
+  // Entries from across a fork would mix the two logs. The turn that finds it may still serve some.
+  void OnSend(const Envelope& envelope) override {
+    const std::pair link(envelope.from, envelope.to);
+    const auto* check = std::get_if<ReplyCheck>(&envelope.message);
+    if (check != nullptr && check->log.has_forked) told_of_fork_.emplace(link, queue_.now());
+    const auto told = told_of_fork_.find(link);
+    if (told != told_of_fork_.end() && told->second < queue_.now())
+      PAXOS_CHECK("C3", !std::holds_alternative<ChosenRange>(envelope.message), envelope);
+  }
   void OnRead(NodeId node, const Done& outcome) override {
     if (std::holds_alternative<ReadReady>(outcome)) have_answered_.insert(node);
   }
@@ -234,6 +246,8 @@ class ForkedRun final : private NetworkEvents,
   ProposalId last_proposal_;
   ReadId last_read_;
   std::set<NodeId> have_answered_;  // a read, in this step
+  std::map<std::pair<NodeId, NodeId>, Time>
+      told_of_fork_;  // when first, in this life of the sender
 };
 
 }  // namespace
