@@ -187,6 +187,8 @@ class CheckedVfs {
         reads.has_checksums && offset / size < reads.committed_pages &&
         !page.ends_with(PageChecksum(page, static_cast<std::uint64_t>(offset))))
       code = SQLITE_IOERR_DATA;
+    if (file->is_temporary && code != SQLITE_OK && code != SQLITE_IOERR_SHORT_READ)
+      return kTemporaryFileFails;
     reads.has_met_damage |= code == SQLITE_IOERR_DATA || code == SQLITE_IOERR_CORRUPTFS;
     return code;
   }

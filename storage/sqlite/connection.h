@@ -224,8 +224,7 @@ class SqliteConnection : private SqliteValues {
       "a temporary file cannot be written: make room in SQLITE_TMPDIR or /var/tmp";
   static constexpr const char* kPragmaIsIgnored =
       "PRAGMA optimize and analysis_limit are ignored in a call, since their effect depends on "
-      "what "
-      "this process has done before. Use ANALYZE, and give the limit as a setting";
+      "what this process has done before. Use ANALYZE";
   static constexpr const char* kChangeIsRefused =
       "a call's CREATE, ALTER or DROP does not fit the tables, and is refused. Change tables in "
       "OnNewLevel, which runs only once";

@@ -105,13 +105,14 @@ class PageCheck {
       if (access(path.c_str(), F_OK) != 0 && errno == ENOENT)
         return file_->OnDamage(path + " is missing");
     }
-    if (!wal_.IsOver()) {
+    const bool checks_wal = !wal_.IsOver();
+    if (checks_wal) {
       if (wal_.IsNextPieceWhole(file_)) return true;
-      file_->OnBadWal();
     } else if (file_->has_checksums() && IsNextPieceWhole()) {
       return offset_ < end_;
     }
     if (Status whole = CheckPagesInUse(file_); !whole.ok()) return whole;
+    if (checks_wal) file_->OnBadWal();
     return false;
   }
 

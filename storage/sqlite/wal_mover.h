@@ -62,7 +62,11 @@ class WalMover {
       if (const int code = Note(move_.get()); code != SQLITE_OK) return code;
     }
     if (pages < before) moved_ = held_ = 0;
-    if (is_bad) return MoveHere();
+    if (is_bad) {
+      const int code = MoveHere();
+      if (moved_ < pages) database_.file()->OnBadWal();  // a reader has stopped the move
+      return code;
+    }
     if (!std::exchange(is_move_asked_for_, false) && pages - moved_ < kPagesWorthMoving)
       return SQLITE_OK;
     const bool is_little_left = before - moved_ < kPagesWorthMoving;

@@ -227,13 +227,16 @@ TEST_F(SqliteDamageTest, K4_TheCheckFindsABadFrameThatIsInUse) {
   EXPECT_EQ(Check().code(), ErrorCode::kDamaged);
 }
 
-// In the WAL's header, in a frame's salt, and in its page.
+// In the WAL's header, in a frame's salt, and in its page while a reader holds the WAL.
 TEST_F(SqliteDamageTest, K4_AWalAtWhichARecoveryWouldEndEarlyBeginsAnew) {
   for (const std::size_t byte : {14U, 42U, 2000U}) {
     ASSERT_EQ(Open(live_), Status::Ok());
     for (int i = 0; i <= kRows; ++i) Pay();
     FlipBit(file_ + "-wal", byte);
+    auto reader = byte == 2000 ? state_->FreezeCommitted() : nullptr;
     ASSERT_EQ(Check(), Status::Ok());
+    if (reader != nullptr) Pay();
+    reader.reset();
     Pay();
     Pay();
     ASSERT_EQ(Open(CopyOf(live_)), Status::Ok());

@@ -337,18 +337,20 @@ TEST_F(SqliteStateTest, K3_AfterAFullDiskNothingIsWrittenOrCommitted) {
 }
 
 TEST_F(SqliteStateTest, MistakesInStatementsAreNamedAndCommitNothing) {
-  for (const auto& [sql, words] : {std::pair("COMMIT", "only a checkpoint"),
-                                   {"ROLLBACK", "only a checkpoint"},
-                                   {"PRAGMA case_sensitive_like = ON", "as its settings"},
-                                   {"CREATE TEMP TABLE t(a)", "no temporary"},
-                                   {"INSERT OR/**/Rollback INTO audit VALUES (1)", "Use ABORT"},
-                                   {"SELECT last_insert_rowid()", "Use RETURNING"},
-                                   {"SELECT random()", "differ between servers"},
-                                   {"SELECT CURRENT_TIMESTAMP", "differ between servers"},
-                                   {"SELECT ?", "one value for each"},
-                                   {"CREATE TABEL t(a)", "syntax error"},
-                                   {"SELECT 1; SELECT 2", "exactly one statement"},
-                                   {"SELECT * FROM typo", "no such table: typo"}}) {
+  for (const auto& [sql, words] :
+       {std::pair("COMMIT", "only a checkpoint"),
+        {"ROLLBACK", "only a checkpoint"},
+        {"PRAGMA case_sensitive_like = ON", "as its settings"},
+        {"CREATE TEMP TABLE t(a)", "no temporary"},
+        {"INSERT OR/**/Rollback INTO audit VALUES (1)", "Use ABORT"},
+        {"SELECT last_insert_rowid()", "Use RETURNING"},
+        {"SELECT random()", "differ between servers"},
+        {"SELECT CURRENT_TIMESTAMP", "differ between servers"},
+        {"SELECT ?", "one value for each"},
+        {"CREATE TABEL t(a)", "syntax error"},
+        {"CREATE TABLE t AS SELECT * FROM sqlite_stat1", "no such table"},
+        {"SELECT 1; SELECT 2", "exactly one statement"},
+        {"SELECT * FROM typo", "no such table: typo"}}) {
     const auto state = Open("a");
     EXPECT_EQ(Count(*state, "plain"), 0);
     state->Run("INSERT INTO plain VALUES (1)");
