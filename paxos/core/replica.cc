@@ -133,8 +133,8 @@ void Replica::RefuseProposal(ProposalId id, Refusal why) {
 void Replica::OpenSlots() {
   if (const auto nodes = std::exchange(leadership_->waiting_raise, std::nullopt))
     RaiseIfUnderstoodBy(*nodes);
+  if (leadership_->wants_comparison && !handover_.IsUnderWay()) ProposeComparison();
   if (IsChangingLeaderOrMembers()) return OpenSlotsDuringChange();
-  if (leadership_->wants_comparison) ProposeComparison();
   proposer_.OpenSlots(now_, learner_.prefix());
 }
 

@@ -204,6 +204,20 @@ TEST_F(LogChecksTest, C4_ALeaderThatIsAskedAgainProposesOnce) {
   }
 }
 
+TEST_F(LogChecksTest, C4_AChangeOfMembersThatWaitsHoldsUpNoComparison) {
+  const Configuration change{
+      .version = 1,
+      .members = {{kSelf}, {kLeader}, {kOther}, {.node = NodeId{4}, .role = MemberRole::kLearner}}};
+  Learn(ConfigurationCommand(change));
+  Lead();
+  replica_->CompareStates(Slot{3});
+  Turn();
+  EXPECT_TRUE(std::ranges::any_of(sent_, [](const Outgoing& outgoing) {
+    const auto* accept = std::get_if<Accept>(&outgoing.message);
+    return accept != nullptr && detail::IsComparison(*accept->entry);
+  }));
+}
+
 TEST(ComparingLevelTest, U1_ALevelThatOnlyAnnouncesReadLeasesIsNeverReached) {
   ReplicaOptions options{
       .self = kSelf, .membership = Membership({kSelf, kOther}), .levels = {.core = kCoreLevel}};
