@@ -255,9 +255,9 @@ Result<DirectoryInfo> Examine(const ServiceOptions& given,
   if (!setup) return setup.error();
   std::vector<std::string> warnings;
   std::mutex logging;  // the watch for hangs has a thread
-  const Log log = [&](Severity /*severity*/, const std::string& line) {
+  const Log log = [&](Severity severity, const std::string& line) {
     const std::lock_guard lock(logging);
-    warnings.push_back(line);
+    if (severity != Severity::kInfo) warnings.push_back(line);
   };
   detail::History history(options.directory, log);
   const auto read = [&](SessionTable& table, WatchedMachine& inside) {

@@ -18,11 +18,15 @@ constexpr const char* kLookForChangedCalls =
     "Look for a changed call without a higher BOOST_CLASS_VERSION, a reordered variant, or a "
     "changed kLevel";
 
-Status CannotRead(CommandIndex index, const std::string& directory) {
-  return {ErrorCode::kForeign,
-          "this program cannot read the call in command " + ShortText(index) +
-              " of the log, which has been applied before. " + kLookForChangedCalls +
-              ". Nothing is lost: the former program still opens " + directory};
+Status CannotRead(CommandIndex index, const std::string& directory, std::uint64_t skipped) {
+  const std::string advice = skipped == 0
+                                 ? "Nothing is lost: the former program still opens " + directory
+                                 : "It has passed over " + std::to_string(skipped) +
+                                       " earlier calls, whose effects may be missing in " +
+                                       directory + ". So replace this server";
+  return {ErrorCode::kForeign, "this program cannot read the call in command " + ShortText(index) +
+                                   " of the log, which has been applied before. " +
+                                   kLookForChangedCalls + ". " + advice};
 }
 
 }  // namespace
@@ -37,6 +41,9 @@ History::History(std::string directory, Log log)
     : directory_(std::move(directory)), log_(std::move(log)) {
   const Result<std::string> sealed = storage::ReadFile(directory_ + "/" + kHistoryFile);
   Result<Kept> kept = sealed ? storage::Unseal<Kept>(kHistoryFile, *sealed) : sealed.error();
+  if (sealed && !kept) {
+    if (auto older = storage::Unseal<KeptWithoutGaps>(kHistoryFile, *sealed)) kept = Kept(*older);
+  }
   if (kept) {
     kept_ = *std::move(kept);
   } else if (kept.error().code() != ErrorCode::kNotFound) {
@@ -52,7 +59,7 @@ Status History::CheckMachine(ServiceMachine& machine) {
   for (const auto& [kind, sample] : kept_.samples) {
     if (sample.level > machine.UnderstoodLevel()) continue;  // [U1] the node refuses that
     if (!machine.CanRead(sample.level, sample.bytes).value_or(true))
-      return CannotRead(sample.index, directory_);
+      return CannotRead(sample.index, directory_, 0);
   }
   const std::uint32_t digest = FirstStateOf(machine);
   const std::uint32_t before = std::exchange(kept_.first_state, digest);
@@ -62,10 +69,24 @@ Status History::CheckMachine(ServiceMachine& machine) {
                                    "database those, and change tables in OnNewLevel"};
 }
 
-// After a snapshot, nothing is known of the commands that it has skipped.
+// What came before a gap stays known, since a server that joins may replay it.
 void History::OnCommand(CommandIndex index) {
-  if (index > seen_.next()) kept_.first = index;
+  if (index > seen_.next()) {
+    kept_.last = index.prev();
+    kept_.gaps.emplace_back(seen_.next(), kept_.last);
+    if (kept_.gaps.size() > kKeptMax) {
+      kept_.first = std::max(kept_.first, kept_.gaps.front().second.next());
+      kept_.gaps.pop_front();
+    }
+  }
   seen_ = std::max(seen_, index);
+}
+
+bool History::Knows(CommandIndex index) const {
+  if (index < kept_.first || index > kept_.last) return false;
+  const auto gap = std::ranges::partition_point(
+      kept_.gaps, [index](const auto& each) { return each.second < index; });
+  return gap == kept_.gaps.end() || index < gap->first;
 }
 
 Status History::OnCall(const ServiceMachine& machine, const CallContext& context,
@@ -75,7 +96,7 @@ Status History::OnCall(const ServiceMachine& machine, const CallContext& context
   std::uint32_t reply = outcome.reply ? Crc32c(*outcome.reply, 1) : 0;
   for (const LateReply& late : outcome.late) reply = Crc32c(late.payload, reply);
   if (takes_samples_ && !is_unreadable) Sample(context, call);
-  if (index < kept_.first || index > kept_.last) {
+  if (!Knows(index)) {
     // A call that has come before its level is refused by every program.
     if (is_unreadable && !machine.CanRead(machine.UnderstoodLevel(), call).value_or(false))
       OnUnexplained(index);
@@ -84,7 +105,7 @@ Status History::OnCall(const ServiceMachine& machine, const CallContext& context
     return Status::Ok();
   }
   const bool was_unreadable = std::ranges::binary_search(kept_.unreadable, index);
-  if (is_unreadable && !was_unreadable) return CannotRead(index, directory_);
+  if (is_unreadable && !was_unreadable) return CannotRead(index, directory_, unexplained_);
   const auto then = std::ranges::lower_bound(kept_.replies, std::pair(index, 0U));
   const bool differs =
       was_unreadable != is_unreadable ||

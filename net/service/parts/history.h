@@ -25,11 +25,14 @@ inline std::uint32_t FirstStateOf(ServiceMachine& machine) {
 // The part of a history that other servers may have. It holds no data of the machine.
 struct Outline {
   std::uint32_t first_state = 0;
-  // All calls in this range were understood, but for those listed.
+  // All calls in this range were understood, but for those listed and those in gaps.
   CommandIndex first{};
   CommandIndex last{};
   std::deque<CommandIndex> unreadable{};
-  friend PAXOS_SERIALIZE(Outline, first_state, first, last, unreadable);
+  // The first and last of commands that a snapshot or checkpoint has skipped, and nothing is known
+  // of.
+  std::deque<std::pair<CommandIndex, CommandIndex>> gaps{};
+  friend PAXOS_SERIALIZE(Outline, first_state, first, last, unreadable, gaps);
 };
 
 class History {
@@ -70,9 +73,13 @@ class History {
   struct Kept : Outline {
     std::deque<std::pair<CommandIndex, std::uint32_t>> replies{};  // their CRC-32C
     std::map<std::uint8_t, SampleCall> samples{};                  // by first byte
-    friend PAXOS_SERIALIZE(Kept, first_state, first, last, unreadable, replies, samples);
+    friend PAXOS_SERIALIZE(Kept, first_state, first, last, unreadable, replies, samples, gaps);
+  };
+  struct KeptWithoutGaps : Kept {
+    friend PAXOS_SERIALIZE(KeptWithoutGaps, first_state, first, last, unreadable, replies, samples);
   };
 
+  [[nodiscard]] bool Knows(CommandIndex index) const;
   void Sample(const CallContext& context, std::string_view call);
   void OnUnexplained(CommandIndex index);
   void WarnOfUnexplained();

@@ -60,7 +60,12 @@ void WatchedMachine::BeforeCommand(const ApplyContext& context) {
       database->OnNextCommand(context.log_time, context.levels.machine);
       return true;
     };
-    database->MigratedLevel() < context.levels.machine ? Run(kOnNewLevel, tell) : tell();
+    const bool migrates = database->MigratedLevel() < context.levels.machine;
+    migrates ? Run(kOnNewLevel, tell) : tell();
+    if (migrates && database->failure().ok()) {
+      log_(Severity::kInfo,
+           "OnNewLevel has run up to machine level " + std::to_string(context.levels.machine));
+    }
   }
   machine_->BeforeCommand(context);
 }

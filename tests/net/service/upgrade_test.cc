@@ -1,5 +1,6 @@
 // A server's directory, and its peers, meet another program.
 #include "net/service/admin.h"
+#include "net/service/parts/history.h"
 #include "net/service/typed_client.h"
 #include "paxos/typed/machine.h"
 #include "storage/sqlite_state.h"
@@ -104,6 +105,29 @@ TEST_F(ServiceUpgradeTest, U2_AJoinerStopsAtACallThatAMemberHasApplied) {
         Says(joined ? (*joined)->Wait().message() : MessageOf(joined), "BOOST_CLASS_VERSION"));
   }
   EXPECT_TRUE(Service::Join(OptionsOf('b'), joining, std::make_unique<Typed<Sum<Before>>>()));
+}
+
+TEST_F(ServiceUpgradeTest, U2_AMemberStillKnowsItsCallsAfterASnapshotHasSkippedLaterOnes) {
+  AddThreeAfterNonsense();
+  const std::string history = folder_ / "a/history";
+  std::filesystem::copy(history, folder_ / "lagging");
+  ASSERT_TRUE(Started<Sum<Before>>().Call(Before{}).get());
+  ASSERT_TRUE(Backup({.servers = ClientAddress('a')}, folder_ / "backup"));
+  services_.clear();
+  std::filesystem::rename(folder_ / "lagging", history);  // as after a crash
+  ASSERT_TRUE(Started<Sum<Before>>().Call(Before{}).get());
+  services_.clear();
+
+  detail::History kept(folder_ / "a", lines_.log());
+  ASSERT_EQ(kept.outline().gaps.size(), 1U);
+  const auto [first, last] = kept.outline().gaps.front();
+  Typed<Sum<After>> machine;
+  const auto may_skip = [&](CommandIndex index) {
+    return kept.OnCall(machine, {.index = index}, "", machine.Apply({}, "")).ok();
+  };
+  EXPECT_FALSE(may_skip(first.prev()));
+  EXPECT_TRUE(may_skip(first) && may_skip(last));
+  EXPECT_FALSE(may_skip(kept.outline().last));
 }
 
 TEST_F(ServiceUpgradeTest, U2_AnUnreadableCallIsReportedAsItComes) {
