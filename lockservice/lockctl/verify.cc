@@ -18,7 +18,8 @@ constexpr CommandHelp kVerifyHelp = {
         R"(All servers save a snapshot at the same slot of the log, and compare the checksums. They serve on
 meanwhile. A server that differs is named here, in the servers' logs, and in their metrics until the
 next comparison. It is not stopped: keep its directory, and replace it. This takes the same right
-as a backup.)",
+as a backup. In JSON, "same" says that all servers took part and agree, and "differs" that a state
+or a log is wrong.)",
     .examples = R"(lockctl verify
 lockctl verify -o json)",
     .exit_codes =
@@ -39,6 +40,7 @@ boost::json::object JsonOf(const paxos::StateComparison& comparison) {
   }
   return {{"slot", comparison.slot.value()},
           {"same", comparison.AreAllSame()},
+          {"differs", !comparison.Complaint().empty()},
           {"members", std::move(members)}};
 }
 

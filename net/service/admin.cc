@@ -83,7 +83,9 @@ Result<DirectoryInfo> ReadDirectory(const ServiceOptions& options, const Setup& 
                                 .machine_level = options.machine_level};
   const auto stored = ReadStoredState(disk, detail::Reading::kCheck, machine);
   if (!stored) return stored.error();
-  if (inside != nullptr && inside->disk_state() != nullptr) {
+  const DiskState* const database = inside != nullptr ? inside->disk_state() : nullptr;
+  const bool migrates = database != nullptr && database->MigratedLevel() < options.machine_level;
+  if (database != nullptr) {
     const Status tried = TryDatabase(*inside, stored->end.position, options.machine_level);
     if (!tried.ok()) return tried;
   }
@@ -92,7 +94,8 @@ Result<DirectoryInfo> ReadDirectory(const ServiceOptions& options, const Setup& 
                      .snapshot = stored->snapshot.mark,
                      .chosen = stored->chosen,
                      .log_bytes = stored->log_bytes,
-                     .is_removed = stored->is_removed};
+                     .is_removed = stored->is_removed,
+                     .tried_level = migrates ? options.machine_level : 0};
   if (stored->is_in_doubt) {
     info.warnings.emplace_back(
         "the log ended in a bad record, so the server needs all others once before it votes");
@@ -291,6 +294,10 @@ std::string Describe(const DirectoryInfo& info) {
                      " bytes of log\n";
   for (const MemberInfo& member : info.members)
     text += TitleOf(member) + ": " + member.peer_address + "," + member.client_address + "\n";
+  if (info.tried_level > 0) {
+    text += "the migration to machine level " + std::to_string(info.tried_level) +
+            " works on this data, and was not committed\n";
+  }
   for (const std::string& warning : info.warnings) text += "warning: " + warning + "\n";
   return text;
 }

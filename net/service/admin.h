@@ -55,6 +55,7 @@ struct DirectoryInfo {
   std::uint64_t log_bytes = 0;
   bool is_removed = false;              // from the cluster
   std::vector<std::string> warnings{};  // that a start would log
+  std::uint32_t tried_level = 0;        // up to which OnNewLevel was tried; 0: no migration is due
 };
 
 // Checks all data and replays the log as a start does, without changing the directory. Errors have
