@@ -223,6 +223,10 @@ void Node::AskForSnapshot() {
   if (TakesInput()) replica_->AskForSnapshot();
 }
 
+void Node::AskForCheckpoint() {
+  if (TakesInput()) replica_->AskForCheckpoint();
+}
+
 void Node::CompareStates(Slot since) {
   if (TakesInput()) replica_->CompareStates(since);
 }

@@ -104,9 +104,10 @@ class Node final : public StorageEvents {
   void AskForSnapshot();
   [[nodiscard]] Result<std::string> ReadSnapshot(Instant now, const SnapshotInfo& snapshot,
                                                  std::uint64_t offset, std::size_t bytes_max);
+  // A machine on disk commits soon: see DiskState::WantsCheckpoint.
+  void AskForCheckpoint();
   // [C4] A leader has all members save their state at one slot, and NodeStatus::comparison then
-  // says
-  // who differs. Ask again until that has a slot of at least `since`, such as `chosen` + 1.
+  // says who differs. Ask again until that has a slot of at least `since`, such as `chosen` + 1.
   void CompareStates(Slot since);
   // Why a snapshot was lost last; ok if none ever was.
   [[nodiscard]] const Status& snapshot_failure() const { return snapshots_.failure(); }

@@ -154,6 +154,8 @@ class SqliteState : public DiskState {
     return detail::PageCheck(database_->file(), *page_bytes);
   }
 
+  [[nodiscard]] bool WantsCheckpoint() const override { return database_->HasBadWal(); }
+
   [[nodiscard]] std::uint32_t FirstStateDigest() const override { return setup_.Digest(); }
 
  private:

@@ -91,6 +91,8 @@ class Replica {
   void OnSnapshotTimedOut() { log_.compaction().EndPause(); }
   // Saves the state soon, whether it is time or not.
   void AskForSnapshot() { log_.compaction().Ask(); }
+  // [K1] A machine on disk commits soon, even if it has applied nothing since its last commit.
+  void AskForCheckpoint() { log_.AskForCheckpoint(view()); }
   // [C4] A leader proposes a comparison, unless it has done so from slot `since` on.
   void CompareStates(Slot since);
   // The state machine has replied so much up to there (reply_checks.h). For the commands at which
@@ -125,6 +127,7 @@ class Replica {
   [[nodiscard]] PersistSeq RememberedDurable(NodeId node) const;
   // This node has begun to hand over, and has not heard its successor lead yet.
   [[nodiscard]] bool IsHandingOver() const { return handover_.IsUnderWay(); }
+  [[nodiscard]] bool IsOfMachineOnDisk() const { return log_.IsOfMachineOnDisk(); }
   // [K2] A machine on disk is behind the learner, until the log's disk has caught up.
   [[nodiscard]] bool IsPausingMachine() const { return log_.IsPausing(); }
   [[nodiscard]] bool IsHealing() const { return learner_.IsHealing(); }

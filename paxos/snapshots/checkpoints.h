@@ -23,6 +23,7 @@ class Checkpoints {
 
   // The machine gets this entry, also in a replay.
   void OnDelivered(const Entry& entry);
+  void MakeDue() { commands_ = commands_max_; }
   [[nodiscard]] bool IsDue() const { return commands_ >= commands_max_ || bytes_ >= bytes_max_; }
   [[nodiscard]] bool is_pausing() const { return pause_ || planned_; }
   [[nodiscard]] bool IsRestoring() const { return pause_ && pause_->restore; }

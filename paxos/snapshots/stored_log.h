@@ -42,6 +42,9 @@ class StoredLog {
   void Pass(Output& output, const OwnDisk& disk) {
     if (checkpoints_) checkpoints_->Pass(output, disk);
   }
+  void AskForCheckpoint(const ReplicaView& view) {
+    if (checkpoints_ && view.learner.delivered() != Slot{}) checkpoints_->MakeDue();
+  }
   [[nodiscard]] bool IsOfMachineOnDisk() const { return checkpoints_.has_value(); }
   [[nodiscard]] bool IsPausing() const { return checkpoints_ && checkpoints_->is_pausing(); }
 

@@ -37,6 +37,15 @@ void Aim::OnSend(const Envelope& envelope) {
   if (HasUpgrades(cluster_.swarm())) UpgradeDuringCut();
 }
 
+// [K1] As for a damaged WAL: in any state of the node, and often with nothing new to commit.
+void Aim::AskForCheckpoint(NodeId id) {
+  next_checkpoint_ = cluster_.now() + Elections(0, 4);
+  After(Duration{}, [this, id] {
+    cluster_.host(id).Do(
+        [](Program& program, Instant /*now*/) { program.node().AskForCheckpoint(); });
+  });
+}
+
 // A snapshot that carries a change of members: it is taken before the change is in force.
 void Aim::OnTurnEnd(NodeId id, const Node& node) {
   const Configurations& known = node.replica().configurations();
@@ -47,6 +56,8 @@ void Aim::OnTurnEnd(NodeId id, const Node& node) {
           [](Program& program, Instant /*now*/) { program.node().AskForSnapshot(); });
     });
   }
+  if (node.replica().IsOfMachineOnDisk() && cluster_.now() >= next_checkpoint_)
+    AskForCheckpoint(id);
   if (cluster_.now() < next_look_ ||
       !node.replica().HoldsReadLease(cluster_.host(id).clock().Read(cluster_.now())))
     return;

@@ -26,6 +26,7 @@ class Aim final : public Observer {
   void OnNaming(NodeId node, const SnapshotNaming& naming) override;
 
  private:
+  void AskForCheckpoint(NodeId id);
   void Duel(NodeId candidate);
   void ElectWithinLease(NodeId leader);
   void UpgradeDuringCut();
@@ -47,6 +48,7 @@ class Aim final : public Observer {
   const Duration rest_;
   Time next_{};
   Time next_look_{};  // at who holds a read lease
+  Time next_checkpoint_{};
   std::uint64_t version_ = 0;
   Ballot last_prepared_{};
   NodeId duelist_{};     // who is struck when it has begun to lead

@@ -100,6 +100,8 @@ class SqliteDatabase {
       mover_->MoveAtNextCommit();
   }
 
+  [[nodiscard]] bool HasBadWal() const { return mover_ && mover_->IsBad(); }
+
   // Its files are about to be removed.
   void OnReplaced() { is_replaced_ = true; }
 

@@ -98,8 +98,15 @@ class DatabaseFile {
   [[nodiscard]] const Status& damage() const { return damage_; }
 
   // A frame that no page needs any more is bad. A recovery would end there, so the WAL must go.
-  void OnBadWal() { has_bad_wal_ = true; }
-  bool TakeBadWal() { return has_bad_wal_.exchange(false); }
+  // A WAL is known by its salt, which changes when it begins anew.
+  void OnBadWal(std::string salt) {
+    const std::lock_guard lock(mutex_);
+    bad_wal_salt_ = std::move(salt);
+  }
+  [[nodiscard]] bool IsBadWal(const std::string& salt) {
+    const std::lock_guard lock(mutex_);
+    return !salt.empty() && salt == bad_wal_salt_;
+  }
 
   [[nodiscard]] bool WasSuspect() const { return access((path_ + "-suspect").c_str(), F_OK) == 0; }
   // It has passed the checks of a start, so later damage must be noted for the next start.
@@ -115,7 +122,7 @@ class DatabaseFile {
   int fd_ = -1;
   Status damage_;
   std::atomic<bool> is_damaged_ = false;
-  std::atomic<bool> has_bad_wal_ = false;
+  std::string bad_wal_salt_;
   bool is_accepted_ = false;
 };
 

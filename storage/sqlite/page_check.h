@@ -47,6 +47,7 @@ class WalCheck {
   explicit WalCheck(std::size_t page_bytes)
       : frame_bytes_(WalChecksum::kFrameHeaderBytes + page_bytes) {}
 
+  [[nodiscard]] std::string salt() const { return begun_.value_or(WalIndex{}).salt; }
   [[nodiscard]] bool IsOver() const { return begun_ && checked_ >= begun_->frames; }
 
   // The check is over if the WAL begins anew, and if it cannot be opened at the moment.
@@ -112,8 +113,8 @@ class PageCheck {
       return offset_ < end_;
     }
     if (Status whole = CheckPagesInUse(file_); !whole.ok()) return whole;
-    if (checks_wal) file_->OnBadWal();
-    return false;
+    if (checks_wal) file_->OnBadWal(wal_.salt());
+    return checks_wal;
   }
 
  private:

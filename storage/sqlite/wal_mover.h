@@ -35,6 +35,10 @@ class WalMover {
   WalMover& operator=(const WalMover&) = delete;
 
   void MoveAtNextCommit() { is_move_asked_for_ = true; }
+  // The check has found a bad frame, and the WAL has not begun anew since.
+  [[nodiscard]] bool IsBad() const {
+    return database_.file()->IsBadWal(database_.wal_index().salt);
+  }
   // Before a close. After a failed sync, only a new start writes all pages of the WAL again.
   [[nodiscard]] bool Finish() {
     if (move_.valid() && move_.get().code != SQLITE_OK) return false;
@@ -55,22 +59,18 @@ class WalMover {
   // A move that has failed fails this commit. A later one would not write all of its pages again.
   int OnCommitted(int pages) {
     const int before = std::exchange(pages_, pages);
-    const bool is_bad = database_.file()->TakeBadWal();
     if (move_.valid()) {
       const bool is_done = move_.wait_for(std::chrono::seconds{}) == std::future_status::ready;
-      if (!is_done && pages >= before && !IsOutrun() && !is_bad) return SQLITE_OK;
+      if (!is_done && pages >= before && !IsOutrun()) return SQLITE_OK;
       if (const int code = Note(move_.get()); code != SQLITE_OK) return code;
     }
     if (pages < before) moved_ = held_ = 0;
-    if (is_bad) {
-      const int code = MoveHere();
-      if (moved_ < pages) database_.file()->OnBadWal();  // a reader has stopped the move
-      return code;
-    }
-    if (!std::exchange(is_move_asked_for_, false) && pages - moved_ < kPagesWorthMoving)
+    const bool is_bad = IsBad();
+    if (!std::exchange(is_move_asked_for_, false) && !is_bad && pages - moved_ < kPagesWorthMoving)
       return SQLITE_OK;
+    const bool must_end = is_bad || pages >= kLongPages;
     const bool is_little_left = before - moved_ < kPagesWorthMoving;
-    return (pages >= kLongPages && is_little_left) || IsOutrun() ? MoveHere() : MoveElsewhere();
+    return (must_end && is_little_left) || IsOutrun() ? MoveHere() : MoveElsewhere();
   }
 
   // Commits come faster than the disk takes their pages, and must wait, or the WAL would never end.

@@ -236,9 +236,9 @@ TEST_F(SqliteDamageTest, K4_AWalAtWhichARecoveryWouldEndEarlyBeginsAnew) {
     auto reader = byte == 2000 ? state_->FreezeCommitted() : nullptr;
     ASSERT_EQ(Check(), Status::Ok());
     if (reader != nullptr) Pay();
+    ASSERT_TRUE(state_->WantsCheckpoint());
     reader.reset();
-    Pay();
-    Pay();
+    while (state_->WantsCheckpoint()) Pay();
     ASSERT_EQ(Open(CopyOf(live_)), Status::Ok());
     EXPECT_EQ(*state_->ReadNote(), std::to_string(paid_)) << byte;
   }

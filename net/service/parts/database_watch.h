@@ -1,14 +1,17 @@
 // Runs the background check of a machine's database, at the pace of the log's check [K4]. Damage
-// shows in DiskState::failure, which ends the server.
+// shows in DiskState::failure, which ends the server, or checkpoints remove it.
 #pragma once
 
 #include <algorithm>
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <utility>
 
 #include "net/runtime.h"
+#include "net/service/log.h"
 #include "paxos/disk_state.h"
+#include "paxos/node.h"
 #include "paxos/storage.h"
 
 namespace paxos::service::detail {
@@ -16,8 +19,15 @@ namespace paxos::service::detail {
 class DatabaseWatch {
  public:
   // All must outlive it. `pause` comes before each pass.
-  DatabaseWatch(net::Runtime& runtime, DiskState& database, Storage& worker, Duration pause)
-      : database_(database), worker_(worker), pause_(pause), timer_(runtime) {
+  DatabaseWatch(net::Runtime& runtime, DiskState& database, Node& node, Storage& worker,
+                Duration pause, Log log)
+      : database_(database),
+        node_(node),
+        worker_(worker),
+        pause_(pause),
+        log_(std::move(log)),
+        timer_(runtime),
+        next_checkpoint_(runtime) {
     timer_.SetAfter(pause_, [this] { GoOn(); });
   }
 
@@ -30,6 +40,12 @@ class DatabaseWatch {
   };
 
   void GoOn() {
+    if (!next_checkpoint_.is_set() && database_.WantsCheckpoint()) {
+      log_(Severity::kWarning,
+           "the database is damaged where nothing reads it, and checkpoints replace that part. "
+           "Check the disk");
+      AskForCheckpoints(std::chrono::seconds{1});
+    }
     if (pass_ == nullptr) {
       pass_ = std::make_shared<Pass>();
       pass_->step = database_.BeginDatabaseCheck();
@@ -47,11 +63,24 @@ class DatabaseWatch {
                     [this] { GoOn(); });
   }
 
+  // A reader can keep the damaged part in use for long, and each checkpoint takes room meanwhile.
+  void AskForCheckpoints(Duration pause) {
+    if (!database_.WantsCheckpoint())
+      return log_(Severity::kInfo, "the damaged part of the database is replaced");
+    node_.AskForCheckpoint();
+    next_checkpoint_.SetAfter(pause, [this, pause] {
+      AskForCheckpoints(std::min<Duration>(2 * pause, std::chrono::minutes{10}));
+    });
+  }
+
   DiskState& database_;
+  Node& node_;
   Storage& worker_;
   const Duration pause_;
+  const Log log_;
   std::shared_ptr<Pass> pass_;
   net::Timer timer_;
+  net::Timer next_checkpoint_;
 };
 
 }  // namespace paxos::service::detail

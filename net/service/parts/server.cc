@@ -162,7 +162,8 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   WarnIfLeftBehind(options, setup.self, server->node().replica().KnownMembers());
   if (const Duration pause = options.storage.check_interval;
       machine.disk_state() != nullptr && pause > Duration{})
-    server->database_watch_.emplace(runtime, *machine.disk_state(), *server->disk_, pause);
+    server->database_watch_.emplace(runtime, *machine.disk_state(), server->sessions_.node(),
+                                    *server->disk_, pause, options.log);
   server->on_lead_ = options.on_lead;
   server->on_members_ = options.on_members;
   return server;

@@ -230,6 +230,19 @@ TEST_F(ServiceOnDiskTest, K4_ADamagedDatabaseEndsItsServerAndIsReplacedByAPeerAt
   EXPECT_EQ(RowsOf('a'), rows);
 }
 
+TEST_F(ServiceOnDiskTest, K4_AnIdleServerReplacesAWalAtWhichARecoveryWouldEndEarly) {
+  constexpr std::size_t kSaltOfFirstFrame = 42;
+  options_.storage.check_interval = std::chrono::milliseconds{1};
+  options_.tuning.replica.checkpoint_commands = 30;
+  FoundOnDisk("a");
+  Add(35);
+  storage::spoiling::FlipBit(database_ + "/state-1.db-wal", kSaltOfFirstFrame);
+  EXPECT_TRUE(lines_.Await("the damaged part of the database is replaced"));
+  EXPECT_EQ(RowsOf('a'), "35");
+  Restart('a');
+  EXPECT_EQ(RowsOf('a'), "35");
+}
+
 TEST_F(ServiceOnDiskTest, K4_ExamineFindsABadPageAndALoneServerReplaysItsWholeLog) {
   options_.tuning.replica.snapshot_log_bytes = 1 << 20;
   FoundOnDisk("a");
