@@ -18,17 +18,6 @@ constexpr const char* kLookForChangedCalls =
     "Look for a changed call without a higher BOOST_CLASS_VERSION, a reordered variant, or a "
     "changed kLevel";
 
-Status CannotRead(CommandIndex index, const std::string& directory, std::uint64_t skipped) {
-  const std::string advice = skipped == 0
-                                 ? "Nothing is lost: the former program still opens " + directory
-                                 : "It has passed over " + std::to_string(skipped) +
-                                       " earlier calls, whose effects may be missing in " +
-                                       directory + ". So replace this server";
-  return {ErrorCode::kForeign, "this program cannot read the call in command " + ShortText(index) +
-                                   " of the log, which has been applied before. " +
-                                   kLookForChangedCalls + ". " + advice};
-}
-
 }  // namespace
 
 Status History::Inherit(const std::string& directory, const Outline& outline) {
@@ -42,6 +31,7 @@ History::History(std::string directory, Log log)
   const Result<std::string> sealed = storage::ReadFile(directory_ + "/" + kHistoryFile);
   Result<Kept> kept = sealed ? storage::Unseal<Kept>(kHistoryFile, *sealed) : sealed.error();
   if (sealed && !kept) {
+    if (auto older = storage::Unseal<KeptUpToGaps>(kHistoryFile, *sealed)) kept = Kept(*older);
     if (auto older = storage::Unseal<KeptWithoutGaps>(kHistoryFile, *sealed)) kept = Kept(*older);
   }
   if (kept) {
@@ -54,12 +44,26 @@ History::History(std::string directory, Log log)
   seen_ = kept_.last;
 }
 
+Status History::CannotRead(CommandIndex index) const {
+  const std::string advice =
+      kept_.passed_over.empty()
+          ? "Nothing is lost: the former program still opens " + directory_
+          : "Start the former program. Earlier calls were passed over, so it checks that " +
+                directory_ + " lacks none of their effects";
+  return {ErrorCode::kForeign, "this program cannot read the call in command " + ShortText(index) +
+                                   " of the log, which has been applied before. " +
+                                   kLookForChangedCalls + ". " + advice};
+}
+
 Status History::CheckMachine(ServiceMachine& machine) {
   takes_samples_ = machine.CanRead(1, {}).has_value();
   for (const auto& [kind, sample] : kept_.samples) {
     if (sample.level > machine.UnderstoodLevel()) continue;  // [U1] the node refuses that
     if (!machine.CanRead(sample.level, sample.bytes).value_or(true))
-      return CannotRead(sample.index, directory_, 0);
+      return CannotRead(sample.index);
+  }
+  for (const auto& [kind, call] : kept_.passed_over) {
+    if (machine.CanRead(call.level, call.bytes).value_or(false)) owed_.insert(call.index);
   }
   const std::uint32_t digest = FirstStateOf(machine);
   const std::uint32_t before = std::exchange(kept_.first_state, digest);
@@ -96,16 +100,21 @@ Status History::OnCall(const ServiceMachine& machine, const CallContext& context
   std::uint32_t reply = outcome.reply ? Crc32c(*outcome.reply, 1) : 0;
   for (const LateReply& late : outcome.late) reply = Crc32c(late.payload, reply);
   if (takes_samples_ && !is_unreadable) Sample(context, call);
+  if (!owed_.empty()) {
+    if (Status whole = CheckNothingIsMissing(index); !whole.ok()) return whole;
+  }
   if (!Knows(index)) {
     // A call that has come before its level is refused by every program.
-    if (is_unreadable && !machine.CanRead(machine.UnderstoodLevel(), call).value_or(false))
+    if (is_unreadable && !machine.CanRead(machine.UnderstoodLevel(), call).value_or(false)) {
       OnUnexplained(index);
+      if (index <= kept_.last) PassOver(context, call);
+    }
     if (is_unreadable && index > kept_.last) kept_.unreadable.push_back(index);
     if (index > kept_.last) Append(index, reply);
     return Status::Ok();
   }
   const bool was_unreadable = std::ranges::binary_search(kept_.unreadable, index);
-  if (is_unreadable && !was_unreadable) return CannotRead(index, directory_, unexplained_);
+  if (is_unreadable && !was_unreadable) return CannotRead(index);
   const auto then = std::ranges::lower_bound(kept_.replies, std::pair(index, 0U));
   const bool differs =
       was_unreadable != is_unreadable ||
@@ -121,11 +130,32 @@ Status History::OnCall(const ServiceMachine& machine, const CallContext& context
   return Status::Ok();
 }
 
+void History::PassOver(const CallContext& context, std::string_view call) {
+  if (call.empty() || call.size() > kSampleBytesMax) return;
+  SampleCall& kept = kept_.passed_over[static_cast<std::uint8_t>(call.front())];
+  if (kept.index != CommandIndex{} && kept.index <= context.index) return;
+  kept = {context.index, context.levels.machine, std::string(call)};
+  has_news_ = true;
+}
+
+// The call at `index` is being applied.
+Status History::CheckNothingIsMissing(CommandIndex index) {
+  if (*owed_.begin() < index) {
+    return {ErrorCode::kForeign, "another program has passed over the call in command " +
+                                     ShortText(*owed_.begin()) +
+                                     ", which it could not read. Its effect may be missing in " +
+                                     directory_ + ", so replace this server"};
+  }
+  if (owed_.erase(index) == 0) return Status::Ok();
+  std::erase_if(kept_.passed_over, [&](const auto& each) { return each.second.index == index; });
+  has_news_ = true;
+  return Status::Ok();
+}
+
 // Of the highest level, and near a length at which its lists and optionals are likely to be filled.
 void History::Sample(const CallContext& context, std::string_view call) {
-  constexpr std::size_t kBytesMax = std::size_t{64} << 10;
   constexpr std::ptrdiff_t kBytesWanted = 1024;
-  if (call.empty() || call.size() > kBytesMax) return;
+  if (call.empty() || call.size() > kSampleBytesMax) return;
   const auto worth = [&](std::uint32_t level, std::string_view bytes) {
     return std::pair(level, -std::abs(std::ssize(bytes) - kBytesWanted));
   };

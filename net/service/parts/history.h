@@ -9,6 +9,7 @@
 #include <deque>
 #include <future>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -29,8 +30,7 @@ struct Outline {
   CommandIndex first{};
   CommandIndex last{};
   std::deque<CommandIndex> unreadable{};
-  // The first and last of commands that a snapshot or checkpoint has skipped, and nothing is known
-  // of.
+  // Ranges of commands, each as its first and last, that this server has not seen being applied.
   std::deque<std::pair<CommandIndex, CommandIndex>> gaps{};
   friend PAXOS_SERIALIZE(Outline, first_state, first, last, unreadable, gaps);
 };
@@ -63,6 +63,7 @@ class History {
  private:
   // Of each list. What is dropped is not compared.
   static constexpr std::size_t kKeptMax = 1024;
+  static constexpr std::size_t kSampleBytesMax = std::size_t{64} << 10;
 
   struct SampleCall {
     CommandIndex index{};
@@ -73,13 +74,24 @@ class History {
   struct Kept : Outline {
     std::deque<std::pair<CommandIndex, std::uint32_t>> replies{};  // their CRC-32C
     std::map<std::uint8_t, SampleCall> samples{};                  // by first byte
-    friend PAXOS_SERIALIZE(Kept, first_state, first, last, unreadable, replies, samples, gaps);
+    // Calls in gaps that could not be read, by first byte. They are nonsense, or the program was
+    // wrong. A program that can read one of them must apply it, or its state lacks the effect.
+    std::map<std::uint8_t, SampleCall> passed_over{};
+    friend PAXOS_SERIALIZE(Kept, first_state, first, last, unreadable, replies, samples, gaps,
+                           passed_over);
+  };
+  struct KeptUpToGaps : Kept {
+    friend PAXOS_SERIALIZE(KeptUpToGaps, first_state, first, last, unreadable, replies, samples,
+                           gaps);
   };
   struct KeptWithoutGaps : Kept {
     friend PAXOS_SERIALIZE(KeptWithoutGaps, first_state, first, last, unreadable, replies, samples);
   };
 
   [[nodiscard]] bool Knows(CommandIndex index) const;
+  [[nodiscard]] Status CannotRead(CommandIndex index) const;
+  void PassOver(const CallContext& context, std::string_view call);
+  Status CheckNothingIsMissing(CommandIndex index);
   void Sample(const CallContext& context, std::string_view call);
   void OnUnexplained(CommandIndex index);
   void WarnOfUnexplained();
@@ -94,6 +106,7 @@ class History {
   std::uint64_t unexplained_ = 0;  // unreadable calls
   CommandIndex first_unexplained_;
   std::uint64_t next_warning_ = 0;  // at that many; never in the replay
+  std::set<CommandIndex> owed_;     // of `kept_.passed_over`, those that this program can read
   bool takes_samples_ = false;
   bool has_warned_of_replies_ = false;
   bool has_news_ = false;

@@ -94,6 +94,21 @@ TEST_F(ServiceUpgradeTest, U2_ItIsRefusedThoughASnapshotCoversTheCalls) {
   EXPECT_EQ(*Started<Sum<After>>().Ask(0).get(), 3);  // so nothing was replayed
 }
 
+TEST_F(ServiceUpgradeTest, U2_AnIdleServerWritesItsHistoryAgainInCaseItWasDamaged) {
+  AddThreeAfterNonsense();
+  const std::string file = folder_ / "a/history";
+  const auto lose_file_and_idle_for = [&](Duration time) {
+    detail::History history(folder_ / "a", LogToStderr);  // its destructor waits for the write
+    std::filesystem::rename(file, file + ".away");
+    history.SaveIfDue(Instant{} + time);
+  };
+  lose_file_and_idle_for(std::chrono::minutes{1});
+  EXPECT_FALSE(std::filesystem::exists(file));
+  std::filesystem::rename(file + ".away", file);
+  lose_file_and_idle_for(std::chrono::minutes{10});
+  EXPECT_TRUE(std::filesystem::exists(file));
+}
+
 TEST_F(ServiceUpgradeTest, U2_AJoinerStopsAtACallThatAMemberHasApplied) {
   AddThreeAfterNonsense();
   Started<Sum<Before>>();
@@ -130,6 +145,54 @@ TEST_F(ServiceUpgradeTest, U2_AMemberStillKnowsItsCallsAfterASnapshotHasSkippedL
   EXPECT_FALSE(may_skip(kept.outline().last));
 }
 
+// A joiner that knows the calls 1 to 9, but for a gap at 3. Its first program is a wrong one.
+class HistoryGapTest : public ServiceUpgradeTest {
+ protected:
+  HistoryGapTest() {
+    const CommandIndex gap{3};
+    const detail::Outline outline{.last = CommandIndex{9}, .gaps = {{gap, gap}}};
+    EXPECT_EQ(detail::History::Inherit(folder_ / "", outline), Status::Ok());
+    RestartWith<After>();
+  }
+  template <class Add>
+  void RestartWith() {
+    if (history_) history_->Save();
+    machine_ = std::make_unique<Typed<Sum<Add>>>();
+    history_ = std::make_unique<detail::History>(folder_ / "", lines_.log());
+    EXPECT_EQ(history_->CheckMachine(*machine_), Status::Ok());
+  }
+  std::string Apply(std::uint64_t index,
+                    const std::string& call = EncodeCall<Sum<Before>>(Before{})) {
+    const CallContext context{.index = CommandIndex{index}};
+    history_->OnCommand(context.index);
+    return history_->OnCall(*machine_, context, call, machine_->Apply(context, call)).message();
+  }
+
+  std::unique_ptr<ServiceMachine> machine_;
+  std::unique_ptr<detail::History> history_;
+};
+
+TEST_F(HistoryGapTest, U2_TheRightProgramDoesNotGoOnAfterACallThatAWrongOneHasPassedOver) {
+  EXPECT_EQ(Apply(3), "");
+  EXPECT_TRUE(Says(Apply(5), "Earlier calls were passed over"));
+  RestartWith<Before>();
+  EXPECT_TRUE(Says(Apply(5), "replace this server"));
+}
+
+TEST_F(HistoryGapTest, U2_TheRightProgramGoesOnIfItAppliesThatCallAgain) {
+  EXPECT_EQ(Apply(3), "");
+  RestartWith<Before>();
+  EXPECT_EQ(Apply(3), "");
+  RestartWith<Before>();
+  EXPECT_EQ(Apply(5), "");
+}
+
+TEST_F(HistoryGapTest, U2_NonsenseInAGapStopsNoProgram) {
+  EXPECT_EQ(Apply(3, "nonsense"), "");
+  RestartWith<Before>();
+  EXPECT_EQ(Apply(5), "");
+}
+
 TEST_F(ServiceUpgradeTest, U2_AnUnreadableCallIsReportedAsItComes) {
   AddThreeAfterNonsense();
   EXPECT_TRUE(lines_.Await("cannot read 1 of the calls"));
@@ -164,7 +227,8 @@ TEST_F(ServiceUpgradeTest, K3_AWrongQuestionGetsAnErrorAndChangesNothing) {
 TEST_F(ServiceUpgradeTest, AnIdleClusterMigratesOnceAndExamineTriesTheNextMigration) {
   Init("a");
   EXPECT_TRUE(*Started<Files<1>>().Call("INSERT INTO files VALUES (1), (1)").get());
-  EXPECT_TRUE(Examined<Files<2>>());
+  EXPECT_EQ(Examined<Files<1>>()->tried_level, 0U);
+  EXPECT_TRUE(Says(Describe(*Examined<Files<2>>()), "the migration to machine level 2 works"));
   for (int start = 0; start < 2; ++start) {
     const auto files = Started<Files<2>>();
     while (files.Ask("SELECT owner FROM files").get().value_or("") != "ann")
