@@ -83,10 +83,13 @@ inline bool ChangesTables(std::string_view sql) {
 // SQLite has one code for these errors, for bad syntax, and for a function that this server lacks.
 // Its own tables are not the same on all servers either.
 inline bool BlamesTheTables(std::string_view error) {
-  if (HasAnyOf(error, {"sqlite_", "dbstat"})) return false;
-  return HasAnyOf(error,
-                  {"duplicate column name", "already exists", "there is already", "no such table",
-                   "no such column", "no such index", "no such view", "no such trigger"});
+  if (error.find("no such table: ") != std::string_view::npos) {
+    std::string table(error.substr(error.find_last_of(" .") + 1));
+    for (char& each : table) each = InLowerCase(each);
+    return !table.starts_with("sqlite_") && table != "dbstat";
+  }
+  return HasAnyOf(error, {"duplicate column name", "already exists", "there is already",
+                          "no such column", "no such index", "no such view", "no such trigger"});
 }
 
 // Null if nothing is wrong with these statements.

@@ -288,7 +288,9 @@ TEST_F(SqliteStateTest, AChangeOfTablesThatIsSentTwiceIsRefusedAlsoAfterAStart) 
   for (const char* sql :
        {"ALTER TABLE audit ADD COLUMN owner", "CREATE TABLE t(a, b)", "CREATE INDEX i ON t(a)",
         "ALTER TABLE t RENAME COLUMN a TO c", "ALTER TABLE t DROP COLUMN b", "DROP INDEX i",
-        "ALTER TABLE t RENAME TO u", "DROP TABLE u", "DROP VIEW names", "DROP TRIGGER audited"}) {
+        "ALTER TABLE t RENAME TO u", "DROP TABLE u", "DROP VIEW names", "DROP TRIGGER audited",
+        "ALTER TABLE audit ADD COLUMN sqlite_version", "CREATE TABLE dbstats(a)",
+        "DROP TABLE dbstats"}) {
     auto state = Open("a");
     int warnings = 0;
     state->PointOutMistakesTo([&](const std::string& /*line*/) { ++warnings; });
@@ -349,6 +351,7 @@ TEST_F(SqliteStateTest, MistakesInStatementsAreNamedAndCommitNothing) {
         {"SELECT ?", "one value for each"},
         {"CREATE TABEL t(a)", "syntax error"},
         {"CREATE TABLE t AS SELECT * FROM sqlite_stat1", "no such table"},
+        {"CREATE TABLE t AS SELECT * FROM main.SQLITE_STAT1", "no such table"},
         {"SELECT 1; SELECT 2", "exactly one statement"},
         {"SELECT * FROM typo", "no such table: typo"}}) {
     const auto state = Open("a");
