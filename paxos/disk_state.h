@@ -73,8 +73,8 @@ class DiskState {
   // For the background check and Examine. Each call of the result verifies about a MiB more, on any
   // thread, and returns whether some is left. Damage must show in failure() too.
   virtual std::function<Result<bool>()> BeginDatabaseCheck() { return nullptr; }
-  // The check has found damage that further commits remove. Meanwhile a server commits every
-  // second, even if it is idle.
+  // The check has found damage that further commits remove. Meanwhile a server commits even
+  // if it is idle, at first after a second and then less often.
   [[nodiscard]] virtual bool WantsCheckpoint() const { return false; }
 
   // At least once before each command, with the machine level in force.

@@ -68,7 +68,8 @@ Status TryDatabase(ServiceMachine& machine, const LogPosition& end, std::uint32_
 }
 
 Result<DirectoryInfo> ReadDirectory(const ServiceOptions& options, const Setup& setup,
-                                    StateMachine& machine, ServiceMachine* inside = nullptr) {
+                                    StateMachine& machine, ServiceMachine* inside = nullptr,
+                                    const detail::History* history = nullptr) {
   const auto lock = storage::DirectoryLock::Take(options.directory);
   if (!lock) return lock.error();
   if (inside != nullptr) {
@@ -83,6 +84,10 @@ Result<DirectoryInfo> ReadDirectory(const ServiceOptions& options, const Setup& 
                                 .machine_level = options.machine_level};
   const auto stored = ReadStoredState(disk, detail::Reading::kCheck, machine);
   if (!stored) return stored.error();
+  if (history != nullptr) {
+    const Status whole = history->CheckNothingIsMissing(stored->end.position.last_index);
+    if (!whole.ok()) return whole;
+  }
   const DiskState* const database = inside != nullptr ? inside->disk_state() : nullptr;
   const bool migrates = database != nullptr && database->MigratedLevel() < options.machine_level;
   if (database != nullptr) {
@@ -265,7 +270,7 @@ Result<DirectoryInfo> Examine(const ServiceOptions& given,
   detail::History history(options.directory, log);
   const auto read = [&](SessionTable& table, WatchedMachine& inside) {
     const Status same = inside.Follow(history);
-    return same.ok() ? ReadDirectory(options, *setup, table, &inside) : same;
+    return same.ok() ? ReadDirectory(options, *setup, table, &inside, &history) : same;
   };
   auto info = InSessions(options, std::move(machine), read, log);
   history.EndReplay();

@@ -74,6 +74,8 @@ class Service::Running {
     } catch (const MachineThrew& threw) {
       return {threw.code, threw.what()};
     }
+    const CommandIndex applied = server_->node().replica().learner().position().last_index;
+    if (Status whole = history_.CheckNothingIsMissing(applied); !whole.ok()) return whole;
     history_.EndReplay();
     server_->Show(history_);
     machine_.OnStarted();

@@ -101,14 +101,14 @@ Status History::OnCall(const ServiceMachine& machine, const CallContext& context
   for (const LateReply& late : outcome.late) reply = Crc32c(late.payload, reply);
   if (takes_samples_ && !is_unreadable) Sample(context, call);
   if (!owed_.empty()) {
-    if (Status whole = CheckNothingIsMissing(index); !whole.ok()) return whole;
+    if (Status whole = CheckNothingIsMissing(index.prev()); !whole.ok()) return whole;
+    ForgetPassedOver(index);
   }
   if (!Knows(index)) {
     // A call that has come before its level is refused by every program.
-    if (is_unreadable && !machine.CanRead(machine.UnderstoodLevel(), call).value_or(false)) {
+    if (is_unreadable && !machine.CanRead(machine.UnderstoodLevel(), call).value_or(false))
       OnUnexplained(index);
-      if (index <= kept_.last) PassOver(context, call);
-    }
+    if (is_unreadable && index <= kept_.last) PassOver(context, call);
     if (is_unreadable && index > kept_.last) kept_.unreadable.push_back(index);
     if (index > kept_.last) Append(index, reply);
     return Status::Ok();
@@ -130,26 +130,29 @@ Status History::OnCall(const ServiceMachine& machine, const CallContext& context
   return Status::Ok();
 }
 
+// A call begins with its kind and its class version, and the call of a newer client must not hide
+// the others of its kind.
 void History::PassOver(const CallContext& context, std::string_view call) {
   if (call.empty() || call.size() > kSampleBytesMax) return;
-  SampleCall& kept = kept_.passed_over[static_cast<std::uint8_t>(call.front())];
+  const int version = call.size() > 1 ? static_cast<std::uint8_t>(call[1]) : 0;
+  SampleCall& kept = kept_.passed_over[static_cast<std::uint8_t>(call.front() + 37 * version)];
   if (kept.index != CommandIndex{} && kept.index <= context.index) return;
   kept = {context.index, context.levels.machine, std::string(call)};
   has_news_ = true;
 }
 
-// The call at `index` is being applied.
-Status History::CheckNothingIsMissing(CommandIndex index) {
-  if (*owed_.begin() < index) {
-    return {ErrorCode::kForeign, "another program has passed over the call in command " +
-                                     ShortText(*owed_.begin()) +
-                                     ", which it could not read. Its effect may be missing in " +
-                                     directory_ + ", so replace this server"};
-  }
-  if (owed_.erase(index) == 0) return Status::Ok();
+Status History::CheckNothingIsMissing(CommandIndex applied) const {
+  if (owed_.empty() || *owed_.begin() > applied) return Status::Ok();
+  return {ErrorCode::kForeign, "another program has passed over the call in command " +
+                                   ShortText(*owed_.begin()) +
+                                   ", which it could not read. Its effect may be missing in " +
+                                   directory_ + ", so replace this server"};
+}
+
+void History::ForgetPassedOver(CommandIndex index) {
+  if (owed_.erase(index) == 0) return;
   std::erase_if(kept_.passed_over, [&](const auto& each) { return each.second.index == index; });
   has_news_ = true;
-  return Status::Ok();
 }
 
 // Of the highest level, and near a length at which its lists and optionals are likely to be filled.

@@ -52,6 +52,9 @@ class History {
   // After each call. kForeign: an earlier run has understood it, and this one must stop.
   Status OnCall(const ServiceMachine& machine, const CallContext& context, std::string_view call,
                 const CallOutcome& outcome);
+  // After the replay. kForeign: the state has reached `applied` without a call that an earlier
+  // program has passed over, and that this program can read.
+  [[nodiscard]] Status CheckNothingIsMissing(CommandIndex applied) const;
   // Warns of the unreadable calls that the file knew nothing of. Later ones are told as they come.
   void EndReplay();
 
@@ -74,7 +77,7 @@ class History {
   struct Kept : Outline {
     std::deque<std::pair<CommandIndex, std::uint32_t>> replies{};  // their CRC-32C
     std::map<std::uint8_t, SampleCall> samples{};                  // by first byte
-    // Calls in gaps that could not be read, by first byte. They are nonsense, or the program was
+    // Calls in gaps that could not be read, one of a kind. They are nonsense, or the program was
     // wrong. A program that can read one of them must apply it, or its state lacks the effect.
     std::map<std::uint8_t, SampleCall> passed_over{};
     friend PAXOS_SERIALIZE(Kept, first_state, first, last, unreadable, replies, samples, gaps,
@@ -91,7 +94,7 @@ class History {
   [[nodiscard]] bool Knows(CommandIndex index) const;
   [[nodiscard]] Status CannotRead(CommandIndex index) const;
   void PassOver(const CallContext& context, std::string_view call);
-  Status CheckNothingIsMissing(CommandIndex index);
+  void ForgetPassedOver(CommandIndex index);
   void Sample(const CallContext& context, std::string_view call);
   void OnUnexplained(CommandIndex index);
   void WarnOfUnexplained();

@@ -193,6 +193,18 @@ TEST_F(HistoryGapTest, U2_NonsenseInAGapStopsNoProgram) {
   EXPECT_EQ(Apply(5), "");
 }
 
+TEST_F(ServiceUpgradeTest, U2_AStateThatWasSavedWithoutACallIsRefusedBeforeAnyFurtherCall) {
+  AddThreeAfterNonsense();
+  const CommandIndex last{1000};
+  const detail::Outline one_gap{.last = last, .gaps = {{CommandIndex{1}, last}}};
+  ASSERT_EQ(detail::History::Inherit(folder_ / "a", one_gap), Status::Ok());
+  Started<Sum<After>>();
+  ASSERT_TRUE(Backup({.servers = ClientAddress('a')}, folder_ / "backup"));
+  EXPECT_TRUE(Says(MessageOf(Examined<Sum<Before>>()), "replace this server"));
+  const auto refused = Service::Start(OptionsOf('a'), std::make_unique<Typed<Sum<Before>>>());
+  EXPECT_TRUE(Says(MessageOf(refused), "replace this server"));
+}
+
 TEST_F(ServiceUpgradeTest, U2_AnUnreadableCallIsReportedAsItComes) {
   AddThreeAfterNonsense();
   EXPECT_TRUE(lines_.Await("cannot read 1 of the calls"));
