@@ -75,7 +75,7 @@ tests:
       - {series: 'quorate_member_state_differs{job="quorate", instance="a", member="b"}', values: 0x9 1x20}
       - {series: 'quorate_member_state_differs{job="quorate", instance="a", member="c"}', values: 0x30}
     promql_expr_test:
-      - expr: count by (alertname, job, instance) (ALERTS{alertstate="firing"})
+      - expr: count by (alertname, job, instance, member) (ALERTS{alertstate="firing"})
         eval_time: 30m
         exp_samples:
           - {labels: '{alertname="QuorateDiskIsDamaged", job="quorate", instance="a"}', value: 1}
