@@ -122,6 +122,13 @@ void LockProgram::Drain(Instant now) {
     const auto* read = std::get_if<lockservice::ReadResult>(&each.response.body);
     if (leads && read != nullptr && !std::holds_alternative<lockservice::EventPage>(read->reply))
       judge_.OnLogTimeTold(read->log_time, request->second.when);
+    // The oldest level hides a saved note, and a gateway seldom reads one.
+    if (level == 0 && read != nullptr &&
+        std::holds_alternative<lockservice::LeaseView>(read->reply)) {
+      judge_.OnAnswered(request->second.body, request->second.when,
+                        std::get<lockservice::ResponseBody>(outgoing.body),
+                        lockservice::kClientLevel);
+    }
     for (LockSpectator* spectator : judge_.spectators())
       spectator->OnResponseSent(node().replica().options().self, to, each.response);
     NoteCutOff(each.response.body);

@@ -21,6 +21,7 @@ lockservice::LeaseCall KeyOperations::Call() {
     const auto door = In16(8) ? lockservice::Door::kEtcd : lockservice::Door::kZooKeeper;
     return {{door}, lockservice::OpenLease{In16(1) ? lockservice::kEndless : objects_.Ttl()}};
   }
+  if (auto move = In16(4) ? MoveOfAHold() : std::nullopt) return *std::move(move);
   if (random_.Chance(1, 32)) return {lease_.tenant, lockservice::ResumeLease{{lease_.id}}};
   lockservice::EditKeys edit{.space = space_, .date = static_cast<std::int64_t>(random_.Below(3))};
   const std::uint64_t dice = random_.Below(16);
@@ -58,6 +59,26 @@ void KeyOperations::Contend(Steps& steps) {
                                          .is_sequential = IsInTree()});
   steps.emplace_back(
       lockservice::ListKeys{KeySpan::OfPrefix(folder), KeyField::kCreated, false, 1});
+}
+
+// It needs a granted key, a second lease of its tenant and a true comparison, which seldom meet.
+std::optional<lockservice::LeaseCall> KeyOperations::MoveOfAHold() const {
+  for (const auto& [place, key] : spec_.keys().all()) {
+    if (key.space != KeySpace::kFlat || !key.tie || key.token == lockservice::Token{}) continue;
+    const auto owner = spec_.leases().find(key.lease);
+    if (owner == spec_.leases().end()) continue;
+    for (const auto& [id, lease] : spec_.leases()) {
+      if (lease.tenant != owner->second.tenant || id == key.lease) continue;
+      lockservice::EditKeys edit{.space = KeySpace::kFlat};
+      edit.steps.emplace_back(lockservice::CompareKeys{{key.name},
+                                                       KeyField::kLease,
+                                                       lockservice::Relation::kEqual,
+                                                       FieldOf(key, KeyField::kLease).first});
+      edit.steps.emplace_back(lockservice::PutKey{.name = key.name, .lease = id});
+      if (Validate(edit).ok()) return lockservice::LeaseCall{lease.tenant, edit};
+    }
+  }
+  return std::nullopt;
 }
 
 // Or it hands the key to another lease.

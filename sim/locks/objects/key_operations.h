@@ -22,6 +22,7 @@ class KeyOperations {
   using Steps = std::vector<lockservice::EditStep>;
 
   void Contend(Steps& steps);
+  [[nodiscard]] std::optional<lockservice::LeaseCall> MoveOfAHold() const;
   void Release(Steps& steps);
   void AddAnyStep(Steps& steps, std::uint64_t depth);
   lockservice::PutKey Put();

@@ -153,6 +153,11 @@ lockservice::ReadEvents ObjectOperations::Events() {
 lockservice::Query ObjectOperations::Query(SessionId session) {
   const std::string name = Name();
   const auto limit = static_cast<std::uint32_t>(random_.Below(3));
+  // Chance alone seldom reads a note before it is gone.
+  for (const auto& [place, key] : spec_.keys().all()) {
+    if (key.kind == lockservice::KeyKind::kSavedNote && In16(8))
+      return lockservice::DescribeLease{key.name};
+  }
   switch (random_.Below(14)) {
     case 0:
     case 1:
