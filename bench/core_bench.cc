@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "paxos/codec/archive.h"
-#include "paxos/core/replica.h"
+#include "paxos/replica/replica.h"
 
 namespace {
 

@@ -13,13 +13,13 @@
 #include <optional>
 #include <string>
 
+#include "paxos/apply/applier.h"
+#include "paxos/apply/snapshot_carrier.h"
 #include "paxos/compat/reads.h"  // not used here: releases 0.1 and 0.2 declared Reads with a node
-#include "paxos/core/applier.h"
-#include "paxos/core/replica.h"
 #include "paxos/node_status.h"
 #include "paxos/options.h"
+#include "paxos/replica/replica.h"
 #include "paxos/result.h"
-#include "paxos/snapshots/snapshot_carrier.h"
 #include "paxos/state_machine.h"
 #include "paxos/storage.h"
 #include "paxos/transport.h"

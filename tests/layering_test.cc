@@ -30,7 +30,7 @@ TEST(WithoutCommentsTest, DoesNotTakeADigitSeparatorForAQuote) {
 }
 
 TEST(LayeringTest, IncludesPointInward) {
-  EXPECT_TRUE(Passes("paxos/node.h", "#include \"paxos/core/replica.h\"\n#include <vector>\n"));
+  EXPECT_TRUE(Passes("paxos/node.h", "#include \"paxos/replica/replica.h\"\n#include <vector>\n"));
   EXPECT_TRUE(Passes("storage/log/keys.h", "#include \"paxos/types.h\"\n#include <leveldb/env.h>"));
   EXPECT_TRUE(Passes("net/wire.cc", "#include <boost/asio/ip/tcp.hpp>\n#include <sys/timerfd.h>"));
   EXPECT_TRUE(Passes("lockservice/server/server_io.h", "#include \"net/tcp_transport.h\""));
@@ -49,7 +49,7 @@ TEST(LayeringTest, RefusesIncludesThatPointOutward) {
 }
 
 TEST(LayeringTest, KeepsWhatOnlyEarlierReleasesUseOutOfTheProduct) {
-  EXPECT_FALSE(Passes("paxos/core/replica.h", "#include \"paxos/compat/reads.h\""));
+  EXPECT_FALSE(Passes("paxos/replica/replica.h", "#include \"paxos/compat/reads.h\""));
   EXPECT_FALSE(Passes("lockservice/lockd/run.cc", "#include \"net/compat/poller.h\""));
   EXPECT_TRUE(Passes("net/compat/asio_guest.h", "#include \"net/compat/poller.h\""));
   EXPECT_TRUE(Passes("tests/net/poller_test.cc", "#include \"net/compat/poller.h\""));
@@ -74,7 +74,7 @@ TEST(LayeringTest, KeepsThirdPartiesInTheirFolders) {
 TEST(LayeringTest, WantsTheHeaderOfAFilesNameFirst) {
   EXPECT_TRUE(Passes("paxos/node.cc", "#include \"paxos/node.h\"\n#include <vector>\n"));
   EXPECT_FALSE(Passes("paxos/node.cc", "#include <vector>\n#include \"paxos/node.h\"\n"));
-  EXPECT_TRUE(Passes("paxos/health.cc", "#include <vector>\n#include \"paxos/core/replica.h\""));
+  EXPECT_TRUE(Passes("paxos/health.cc", "#include <vector>\n#include \"paxos/replica/replica.h\""));
 }
 
 TEST(LayeringTest, AllowsFmtInOneFileOfTheCore) {

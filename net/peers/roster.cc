@@ -1,6 +1,6 @@
 #include "net/peers/roster.h"
 
-#include "paxos/core/replica.h"
+#include "paxos/replica/replica.h"
 
 namespace paxos::net {
 namespace {

@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "paxos/check.h"
-#include "paxos/core/replica.h"
 #include "paxos/random.h"
+#include "paxos/replica/replica.h"
 #include "tests/paxos/scenario_disk.h"
 
 namespace paxos::agreement_test {

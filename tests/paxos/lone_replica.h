@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/core/replica.h"
+#include "paxos/replica/replica.h"
 #include "tests/paxos/values.h"
 
 namespace paxos::values {

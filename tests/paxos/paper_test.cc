@@ -14,7 +14,7 @@
 #include "paxos/core/acceptor.h"
 #include "paxos/core/learner.h"
 #include "paxos/core/proposer.h"
-#include "paxos/core/replica.h"
+#include "paxos/replica/replica.h"
 #include "tests/paxos/scenario_world.h"
 #include "tests/paxos/values.h"
 

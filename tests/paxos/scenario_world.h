@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "paxos/core/replica.h"
+#include "paxos/replica/replica.h"
 #include "tests/paxos/scenario_disk.h"
 
 namespace paxos::scenario {

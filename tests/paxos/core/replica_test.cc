@@ -1,4 +1,4 @@
-#include "paxos/core/replica.h"
+#include "paxos/replica/replica.h"
 
 #include <gtest/gtest.h>
 

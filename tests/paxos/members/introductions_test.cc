@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "paxos/core/replica.h"
+#include "paxos/replica/replica.h"
 #include "tests/paxos/values.h"
 
 namespace paxos::introductions_test {

@@ -1,5 +1,5 @@
 // One replica and a change of members. The test plays the other nodes.
-#include "paxos/core/replica.h"
+#include "paxos/replica/replica.h"
 
 #include <gtest/gtest.h>
 

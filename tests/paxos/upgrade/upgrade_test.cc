@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "paxos/core/replica.h"
+#include "paxos/replica/replica.h"
 #include "tests/paxos/lone_replica.h"
 #include "tests/paxos/values.h"
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <utility>
 
-#include "paxos/core/applier.h"
-#include "paxos/core/replica.h"
+#include "paxos/apply/applier.h"
+#include "paxos/replica/replica.h"
 #include "paxos/snapshots/notes.h"
 #include "paxos/snapshots/snapshot_loader.h"
 

@@ -1,4 +1,4 @@
-#include "paxos/core/leadership.h"
+#include "paxos/replica/leadership.h"
 
 #include <optional>
 #include <utility>

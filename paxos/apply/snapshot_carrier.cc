@@ -1,4 +1,4 @@
-#include "paxos/snapshots/snapshot_carrier.h"
+#include "paxos/apply/snapshot_carrier.h"
 
 #include "paxos/check.h"
 

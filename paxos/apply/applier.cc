@@ -1,4 +1,4 @@
-#include "paxos/core/applier.h"
+#include "paxos/apply/applier.h"
 
 #include <algorithm>
 #include <utility>

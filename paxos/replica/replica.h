@@ -18,7 +18,6 @@
 
 #include "paxos/compare/log_checks.h"
 #include "paxos/core/acceptor.h"
-#include "paxos/core/leadership.h"
 #include "paxos/core/learner.h"
 #include "paxos/core/message.h"
 #include "paxos/core/outbox.h"
@@ -37,6 +36,7 @@
 #include "paxos/output.h"
 #include "paxos/reads/read_index.h"
 #include "paxos/reads/read_lease.h"
+#include "paxos/replica/leadership.h"
 #include "paxos/reply_checks.h"
 #include "paxos/snapshots/stored_log.h"
 #include "paxos/upgrade/upgrade.h"
