@@ -242,6 +242,7 @@ void Databases::MayDamage(NodeId node) {
     if (!note) Expect("a check of the database", note.error());
     if (*note != committed.note || !machine->disk_state()->BeginDatabaseCheck()) return;
   }
+  folders_.Copy(FolderOf(node), "undamaged");
   folders_.FlipBit(FolderOf(node), random_.Next());
   const auto start = [&] {
     return CheckedNoteOf(*make_()->disk_state(), folder, [&](const std::string& state) {
@@ -250,7 +251,9 @@ void Databases::MayDamage(NodeId node) {
   };
   Result<std::string> note = start();
   if (!note) note = start();
-  if (note && !note->empty()) return;
+  // The bit is where the state does not need it, as in a free page. Shrinking the file may yet read
+  // that page and rightly end the server, which Expect would take for the machine's mistake.
+  if (note && !note->empty()) return folders_.Copy("undamaged", FolderOf(node));
   PAXOS_CHECK("K4", note || note.error().code() == ErrorCode::kDamaged, node, note.error());
   if (!note) folders_.Emptied(FolderOf(node));
   committed = {};
