@@ -126,6 +126,24 @@ groups:
           summary: "The state of {{ $labels.member }} differs from that of the others."
           description: Run lockctl verify. Keep the directory of the server that differs, and replace it.
 
+      - alert: QuorateKeyStoreIsNearlyFull
+        expr: >-
+          max by (job) (quorate_value_bytes / quorate_value_limit_bytes) > 0.8
+          or max by (job) (quorate_values / quorate_values_limit) > 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The room for keys and values is over 80 % full.
+          description: Delete keys that nobody needs. Once it is full, the locks of etcd and ZooKeeper fail.
+
+      - alert: QuorateSyncsAreSlow
+        expr: histogram_quantile(0.99, rate(quorate_sync_seconds_bucket[5m])) > 0.25
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "One in a hundred syncs at {{ $labels.instance }} takes over 250 ms."
+          description: Find what else uses its disk. A leader steps down when a sync takes 2 s.
+
       - alert: QuorateRefusesConnections
         expr: increase(quorate_refused_connections_total[5m]) > 0
         for: 5m

@@ -60,6 +60,7 @@ struct ServerFacts {
   Totals totals{};
   std::uint64_t leases = 0;
   std::uint64_t values = 0;
+  std::uint64_t value_bytes = 0;
   // Since this server last had its state confirmed by a quorum, which it tries once a second (S23).
   std::optional<paxos::Duration> age{};
   bool has_leases = false;    // the log has reached kLeasesLevel, so the doors can grant

@@ -301,6 +301,8 @@ std::optional<paxos::LogTime> LockTable::OldestWait() const { return parts_->loc
 
 std::size_t LockTable::value_count() const { return parts_->values.size(); }
 
+std::size_t LockTable::value_bytes() const { return parts_->values.keys().all().bytes; }
+
 std::size_t LockTable::lease_count() const { return parts_->leases.size(); }
 
 std::vector<LeaseId> LockTable::LeasesOf(const Tenant& tenant) const {

@@ -79,6 +79,8 @@ class LockTable final : public paxos::SessionStateMachine {
   // When the request began that has waited longest. It goes through all that wait.
   [[nodiscard]] std::optional<paxos::LogTime> OldestWait() const;
   [[nodiscard]] std::size_t value_count() const;
+  // As LockTableOptions::value_bytes_max counts them.
+  [[nodiscard]] std::size_t value_bytes() const;
   [[nodiscard]] std::size_t lease_count() const;
   // It goes through all leases.
   [[nodiscard]] std::vector<LeaseId> LeasesOf(const Tenant& tenant) const;

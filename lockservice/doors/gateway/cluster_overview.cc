@@ -33,6 +33,7 @@ ServerFacts ClusterOverview::facts() const {
                     .totals = std::get<Totals>(totals.reply),
                     .leases = server_.locks().lease_count(),
                     .values = server_.locks().value_count(),
+                    .value_bytes = server_.locks().value_bytes(),
                     .age = totals.age,
                     .has_leases = gateway_.has_leases(),
                     .has_rewrites = replica.learner().position().levels.machine >= kRenewalsLevel,

@@ -86,6 +86,13 @@ void OperatorReport::TellLeader() {
   const NodeId self = replica().options().self;
   const std::optional<NodeId> leader = is_leading ? std::optional(self) : replica().leader_hint();
   if (leader == told_leader_ && is_leading == told_leading_) return;
+  if (told_leading_ && !is_leading) {
+    const Duration wait = health_().disk_wait;
+    if (wait >= replica().options().own_disk_stall_max) {
+      log_(Severity::kWarning,
+           "stepping down, since the disk has finished no write for " + InMilliseconds(wait));
+    }
+  }
   told_leader_ = leader;
   told_leading_ = is_leading;
   if (is_leading)

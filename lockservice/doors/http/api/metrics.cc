@@ -4,6 +4,7 @@
 #include <array>
 
 #include "lockservice/doors/http/api/calls.h"
+#include "lockservice/objects/options.h"
 
 namespace lockservice::doors::http {
 namespace {
@@ -56,6 +57,10 @@ void AddStateMetrics(MetricsText& out, const ServerFacts& facts) {
   out.Gauge("sessions", facts.totals.sessions, "Open sessions, with those of the servers' doors.");
   out.Gauge("leases", facts.leases, "Leases, which hold the locks that were taken at a door.");
   out.Gauge("values", facts.values, "Stored values.");
+  out.Gauge("value_bytes", facts.value_bytes, "Size of all values and keys, with their names.");
+  const LockTableOptions limits;  // lockd has no others
+  out.Gauge("values_limit", limits.values_max, "Values and keys that can be stored.");
+  out.Gauge("value_limit_bytes", limits.value_bytes_max, "Room for all values and keys.");
   out.Counter("tokens_total", facts.totals.last_token.value() % kTokensPerEpoch,
               "Grants of the whole cluster, native ones included.");
 }

@@ -18,6 +18,11 @@ tests:
       - {series: 'quorate_spare_voters{job="quorate-alone", instance="y"}', values: 0x30}
       - {series: 'quorate_leader_changes_total{job="quorate", instance="a"}', values: 1x19 2x10}
       - {series: 'quorate_log_bytes{job="quorate", instance="a"}', values: 79x30}
+      - {series: 'quorate_value_bytes{job="quorate", instance="a"}', values: 79x30}
+      - {series: 'quorate_value_limit_bytes{job="quorate", instance="a"}', values: 100x30}
+      - {series: 'quorate_sync_seconds_bucket{job="quorate", instance="a", le="0.25"}', values: 0+1000x30}
+      - {series: 'quorate_sync_seconds_bucket{job="quorate", instance="a", le="1"}', values: 0+1000x30}
+      - {series: 'quorate_sync_seconds_bucket{job="quorate", instance="a", le="+Inf"}', values: 0+1000x30}
       - {series: 'quorate_log_limit_bytes{job="quorate", instance="a"}', values: 100x30}
       - {series: 'quorate_applied_index{job="quorate", instance="a"}', values: 250000+1000000x30}
       - {series: 'quorate_applied_index{job="quorate", instance="b"}', values: 0+1000000x30}
@@ -59,6 +64,11 @@ tests:
       - {series: 'quorate_ready{job="quorate", instance="b"}', values: 0x30}
       - {series: 'quorate_leader_changes_total{job="quorate", instance="a"}', values: 0+1x30}
       - {series: 'quorate_log_bytes{job="quorate", instance="a"}', values: 81x30}
+      - {series: 'quorate_value_bytes{job="quorate", instance="a"}', values: 81x30}
+      - {series: 'quorate_value_limit_bytes{job="quorate", instance="a"}', values: 100x30}
+      - {series: 'quorate_sync_seconds_bucket{job="quorate", instance="a", le="0.25"}', values: 0+900x30}
+      - {series: 'quorate_sync_seconds_bucket{job="quorate", instance="a", le="1"}', values: 0+1000x30}
+      - {series: 'quorate_sync_seconds_bucket{job="quorate", instance="a", le="+Inf"}', values: 0+1000x30}
       - {series: 'quorate_log_limit_bytes{job="quorate", instance="a"}', values: 100x30}
       - {series: 'quorate_applied_index{job="quorate", instance="a"}', values: 0+10x30}
       - {series: 'quorate_applied_index{job="quorate", instance="b"}', values: 5x30}
@@ -80,6 +90,8 @@ tests:
         exp_samples:
           - {labels: '{alertname="QuorateDiskIsDamaged", job="quorate", instance="a"}', value: 1}
           - {labels: '{alertname="QuorateLogHasForked", job="quorate", instance="a"}', value: 1}
+          - {labels: '{alertname="QuorateSyncsAreSlow", job="quorate", instance="a"}', value: 1}
+          - {labels: '{alertname="QuorateKeyStoreIsNearlyFull", job="quorate"}', value: 1}
           - {labels: '{alertname="QuorateStateDiffers", job="quorate", member="b"}', value: 1}
           - {labels: '{alertname="QuorateHasNoLeader", job="quorate"}', value: 1}
           - {labels: '{alertname="QuorateHasNoLeader", job="quorate-dark"}', value: 1}
