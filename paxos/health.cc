@@ -56,6 +56,8 @@ std::string WhyNoProgress(const ReplicaView& view, const Condition& condition) {
   if (condition.disk.IsStuck(view.now))
     return "its disk finishes no write: check the disk, or that the storage calls OnDurable";
   if (condition.disk.IsFarBehind()) return "its disk is too slow for the load, and has to catch up";
+  if (view.machine.Lags(view.options, view.now))
+    return "its state machine is too slow for the load, and has a backlog to apply";
   if (view.learner.IsHealing() && !condition.fetches_snapshot) {
     return "its disk has lost " + detail::WhatIsLost(view.learner) +
            ", which no peer has sent yet. Start the other servers, and see whether one of them "

@@ -1,7 +1,6 @@
 #include "paxos/node.h"
 
 #include <algorithm>
-#include <span>
 #include <utility>
 
 #include "paxos/check.h"
@@ -77,7 +76,7 @@ void Node::ReplayWhileHealing() {
   const Learner& learner = replica_->learner();
   const Slot next = learner.delivered().next();
   if (learner.loss() != Learner::Loss::kEntry || next == unreadable_) return;
-  if (snapshots_.AwaitsDecision() || replica_->IsPausingMachine()) return;
+  if (snapshots_.AwaitsDecision() || backlog_.HasWork()) return;
   const auto chosen = storage_.ReadChosen(next, learner.prefix(), kReplayBytes);
   if (!chosen.has_value()) {
     unreadable_ = next;
@@ -258,51 +257,59 @@ void Node::Fail(const Status& why) {
 
 // The one place where a replica's wishes are carried out, in the one order that is safe.
 // [D1] A message that attests something leaves through OpenGate, once the disk holds it.
-// A command needs Persist, Send, Apply and Report. Restore, Checkpoint and `snapshots_` act only
-// when a state is saved or installed, and Serve when a peer catches up.
 void Node::Drain(Instant now) {
   if (!replica_) return;
   now_ = now;
   if (!failed()) replica_->OnDurable(now_, durable_);
+  applier_.BeginTurn(now);
   for (bool is_quiet = false; !is_quiet && !failed();) {
-    OpenGate();
-    DeliverToSelf();
-    if (replica_->IsHealing()) ReplayWhileHealing();
-    Output output = replica_->TakeOutput();
-    is_quiet = output.empty();
-    StopIfAstray(output);
-    StopIfDatabaseFailed();
+    Output output = TakeOutput();
     if (failed()) break;
-    if (!Restore(output)) break;  // before the disk is told to go on with that state
+    is_quiet = output.empty();
     Persist(output);
     Send(output);
     Serve(output);
-    if (!Checkpoint(output)) break;
     if (ReportRole()) is_quiet = false;  // before the outcomes that follow from it
-    const std::span<const Done> unreported = applier_.Apply(*replica_, output, [&] {
-      if (!failed()) snapshots_.Save(applier_, output.snapshots);
-    });
-    for (const Done& outcome : unreported) applier_.Report(outcome);
-    if (ReportMembers()) is_quiet = false;
-    if (!to_self_.empty()) is_quiet = false;
-    if (is_quiet && !failed() && snapshots_.TakeInSaved(*replica_, now_)) is_quiet = false;
+    if (Apply(output)) is_quiet = false;
+    if (ReportMembers() || !to_self_.empty()) is_quiet = false;
+    if (is_quiet && !failed())
+      is_quiet = !snapshots_.TakeInSaved(*replica_, now_, applier_, backlog_);
   }
   EndDoubtIfRecovered();
   if (snapshots_.TakeNewLoss()) events_.OnSnapshotLost(snapshots_.failure());
   ReportFailure();
 }
 
-bool Node::Restore(const Output& output) {
-  if (!snapshots_.AwaitsDecision() || replica_->IsPausingMachine()) return true;
-  const Status restored = snapshots_.RestoreOrDrop(applier_, output.snapshots);
-  if (!restored.ok()) Fail(restored);
-  return restored.ok();
+// Whatever can show that the output must not be carried out comes first. So does the restore of a
+// machine in memory, which may fail, before the disk is told to go on with that state.
+Output Node::TakeOutput() {
+  OpenGate();
+  DeliverToSelf();
+  if (replica_->IsHealing()) ReplayWhileHealing();
+  Output output = replica_->TakeOutput();
+  StopIfAstray(output);
+  StopIfDatabaseFailed();
+  if (failed() || !snapshots_.AwaitsDecision()) return output;
+  if (Status taken = snapshots_.OnDecision(applier_, output.snapshots); !taken.ok()) Fail(taken);
+  return output;
 }
 
-bool Node::Checkpoint(const Output& output) {
-  const Status committed = snapshots_.Checkpoint(applier_, output.snapshots);
-  if (!committed.ok()) Fail(committed);
-  return committed.ok();
+bool Node::Apply(Output& output) {
+  if (failed()) return false;
+  backlog_.Add(now_, output, issued_);
+  const bool takes_step = IsStepDue() && !applier_.IsSliceOver();
+  if (takes_step) {
+    if (Status done = snapshots_.Do(applier_, *backlog_.NextStep()); !done.ok()) Fail(done);
+    backlog_.PopStep();
+  }
+  const bool has_applied = !failed() && applier_.ApplyAndReport(*replica_, backlog_);
+  replica_->OnBacklog(backlog_.summary());
+  return takes_step || has_applied;
+}
+
+bool Node::IsStepDue() const {
+  const detail::StateStep* step = backlog_.NextStep();
+  return step != nullptr && step->after <= durable_;  // [K2]
 }
 
 void Node::EndDoubtIfRecovered() {
@@ -322,6 +329,8 @@ void Node::Persist(Output& output) {
   if (snapshots.name) storage_.NameSnapshot(*snapshots.name, snapshots.name_seq);
   for (const SnapshotPart& part : snapshots.store)
     storage_.ReceiveSnapshot(part.snapshot, part.offset, part.bytes);
+  if (snapshots.take_hollow) storage_.SaveSnapshot(*snapshots.take_hollow, FrozenCopy({}));
+  issued_ = std::max({issued_, output.persist_seq, snapshots.name_seq});
 }
 
 void Node::Send(Output& output) {
@@ -446,6 +455,7 @@ NodeStatus Node::status() const {
   status.chosen = replica_->learner().prefix();
   status.log_bytes = replica_->learner().log_bytes();
   status.damage = damage();
+  status.backlog = backlog();
   status.comparison = replica_->comparison();
   status.read_lease = {options().read_lease, !failed() && replica_->HoldsReadLease(now_),
                        replica_->reads_by_lease()};
@@ -453,7 +463,9 @@ NodeStatus Node::status() const {
 }
 
 Instant Node::next_wakeup() const {
-  return TakesInput() ? std::min(replica_->next_wakeup(), NextLeaseLowering()) : kNever;
+  if (!TakesInput()) return kNever;
+  if (backlog_.NextDelivery() != nullptr || IsStepDue() || applier_.has_reports_left()) return now_;
+  return std::min(replica_->next_wakeup(), NextLeaseLowering());
 }
 
 }  // namespace paxos

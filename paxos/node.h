@@ -12,6 +12,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "paxos/apply/applier.h"
 #include "paxos/apply/snapshot_carrier.h"
@@ -122,12 +123,20 @@ class Node final : public StorageEvents {
 
   // ---- the end of a turn
   void Drain(Instant now);
+  // Without this, Drain applies all that is chosen, and sends no heartbeat meanwhile. With it,
+  // Drain asks `is_over` before each command, read and save, and leaves the rest in a backlog for
+  // the next turn, which next_wakeup asks for. The argument is the `now` of Drain, and so tells
+  // turns apart. Events may then see a slot half applied. net::Slices is such a function.
+  void SliceBy(std::function<bool(Instant turn)> is_over) { applier_.SliceBy(std::move(is_over)); }
 
   // When OnTime wants to be called next.
   [[nodiscard]] Instant next_wakeup() const;
   [[nodiscard]] bool failed() const { return failure_.has_value(); }
   // Everything up to here is on this node's disk.
   [[nodiscard]] PersistSeq durable() const { return durable_; }
+  // The state machine has had all commands up to this slot.
+  [[nodiscard]] Slot applied() const { return applier_.applied(); }
+  [[nodiscard]] BacklogStatus backlog() const { return backlog_.status(now_); }
   // For operators, at any time, during a replay too.
   [[nodiscard]] NodeStatus status() const;
   // After Start.
@@ -159,11 +168,12 @@ class Node final : public StorageEvents {
   void EndDoubtIfRecovered();
   void StopIfAstray(const Output& output);
   void StopIfDatabaseFailed();
-  bool Restore(const Output& output);     // false: the node has failed at it
-  bool Checkpoint(const Output& output);  // the same
+  Output TakeOutput();
   void Persist(Output& output);
   void Send(Output& output);
   void Serve(const Output& output);
+  bool Apply(Output& output);  // whether anything was done
+  [[nodiscard]] bool IsStepDue() const;
   Result<std::string> ReadOrReplace(const SnapshotInfo& snapshot, std::uint64_t offset,
                                     std::size_t bytes_max);
   void Depart(Outgoing outgoing);
@@ -185,9 +195,11 @@ class Node final : public StorageEvents {
   Transport& transport_;
   NodeEvents& events_;
   std::optional<Replica> replica_;
+  detail::Backlog backlog_;
   detail::Applier applier_;
   detail::SnapshotCarrier snapshots_;
   Instant now_{};
+  PersistSeq issued_;             // the newest batch of this process
   PersistSeq durable_;            // as the storage said
   std::deque<Outgoing> gated_;    // waiting for durable_ to reach their `after`, which never falls
   std::deque<Envelope> to_self_;  // sent by this node to itself

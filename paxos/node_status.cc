@@ -57,6 +57,10 @@ std::string Describe(const NodeStatus& status) {
   text += "disk: " + std::to_string(health.disk_batches) + " batches with " +
           std::to_string(health.disk_bytes) + " bytes have waited for " +
           InMilliseconds(health.disk_wait) + "\n";
+  if (status.backlog.commands > 0) {
+    text += "backlog: " + std::to_string(status.backlog.commands) +
+            " commands have waited for up to " + InMilliseconds(status.backlog.wait) + "\n";
+  }
   if (const ReadLeaseStatus& lease = status.read_lease; lease.granted > Duration{}) {
     text += "read lease: grants " + InMilliseconds(lease.granted) +
             (lease.is_held ? ", holds one" : ", holds none") + ", has answered " +

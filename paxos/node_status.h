@@ -71,6 +71,14 @@ struct DamageStatus {
   friend bool operator==(const DamageStatus&, const DamageStatus&) = default;
 };
 
+// What is chosen and waits for the state machine. A slot counts until all of it is applied.
+struct BacklogStatus {
+  std::uint64_t commands = 0;
+  std::uint64_t bytes = 0;  // ReplicaOptions::backlog_bytes_max bounds them
+  Duration wait{};          // of the oldest slot
+  friend bool operator==(const BacklogStatus&, const BacklogStatus&) = default;
+};
+
 // As of the last turn. ToText and ToJson write it (codec/text_writer.h, codec/archive.h).
 struct NodeStatus {
   static constexpr const char* kName = "Status";
@@ -88,6 +96,7 @@ struct NodeStatus {
   ReadLeaseStatus read_lease{};  // not encoded, for the same reason
   DamageStatus damage{};         // nor these
   StateComparison comparison{};
+  BacklogStatus backlog{};
 
   // How full the log is, in percent. At 100, commands are refused.
   [[nodiscard]] std::uint64_t log_percent() const;

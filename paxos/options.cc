@@ -20,6 +20,7 @@ Status ValidateTimes(const ReplicaOptions& o) {
   if (o.introductions_max < Duration{0}) return Bad("introductions_max must not be negative");
   if (o.retransmit_interval <= Duration{0}) return Bad("retransmit_interval must be above 0");
   if (o.own_disk_stall_max <= Duration{0}) return Bad("own_disk_stall_max must be above 0");
+  if (o.backlog_wait_max <= Duration{0}) return Bad("backlog_wait_max must be above 0");
   if (o.gather_max < Duration{0} || o.gather_max > o.heartbeat_interval)
     return Bad("gather_max must be from 0 to heartbeat_interval");
   return Status::Ok();
@@ -54,6 +55,7 @@ Status ValidateBounds(const ReplicaOptions& o) {
   if (o.pending_bytes_max < o.batch_bytes_max)
     return Bad("pending_bytes_max must be at least batch_bytes_max");
   if (o.pending_commands_max < 1) return Bad("pending_commands_max must be above 0");
+  if (o.backlog_bytes_max < 1) return Bad("backlog_bytes_max must be above 0");
   if (o.reads_max < 1) return Bad("reads_max must be above 0");
   if (o.fetch_bytes_max < 1) return Bad("fetch_bytes_max must be above 0");
   if (o.commands_per_reply_check < 1) return Bad("commands_per_reply_check must be above 0");

@@ -159,6 +159,13 @@ struct ReplicaOptions {
   // refused.
   ClusterId cluster{};
 
+  // Chosen commands wait in a backlog until they are applied. Once the oldest has waited so long,
+  // on the leader or on followers that its quorum needs, users' commands are refused (kOverloaded).
+  // What gives back, and duties, still get through (Urgency).
+  Duration backlog_wait_max = milliseconds{1000};
+  // From half of this on, users' commands and reads are refused. A full node does not vote.
+  std::uint64_t backlog_bytes_max = std::uint64_t{64} << 20;
+
   // What a transport tells the node's peers as it connects (Node::OnPeerLevels) [U1].
   [[nodiscard]] Levels announced_levels() const;
 

@@ -62,7 +62,8 @@ struct SnapshotWork {
   // Once `apply` has reached its mark, the state is saved as this one. What that decides is open.
   std::optional<SnapshotInfo> take{};
   // ---- for a machine on disk [K1]; not encoded, so that the rest keeps its form
-  // Before `apply`, it commits as this one. Only then is there a `take`, which is of that commit.
+  // Once `apply` has reached its mark and this output's batches are durable, it commits as this
+  // one. Only then is there a `take`, which is of that commit.
   std::optional<SnapshotInfo> checkpoint{};
   // An earlier checkpoint, which is to be saved as a snapshot without bytes (snapshot.h).
   std::optional<SnapshotInfo> take_hollow{};

@@ -49,6 +49,7 @@ class LedgerWorkload final : public Workload {
   std::unique_ptr<Program> Start(const Seams& seams) override;
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
   [[nodiscard]] bool ChangesMembers() const override { return true; }
+  [[nodiscard]] bool BearsSlices() const override { return true; }
   [[nodiscard]] ReadLeaseUse UsesReadLeases() const override {
     return ReadLeaseUse::kWithAnyClocks;
   }

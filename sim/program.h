@@ -148,6 +148,8 @@ class Workload {
   [[nodiscard]] virtual bool BearsFullLog() const { return false; }
   // Whether equal states give equal snapshots, to the byte.
   [[nodiscard]] virtual bool HasEqualSnapshots() const { return true; }
+  // Whether its programs bear Node::SliceBy, and so a state that lags behind their log.
+  [[nodiscard]] virtual bool BearsSlices() const { return false; }
 };
 
 }  // namespace paxos::sim

@@ -23,6 +23,7 @@
 #include "lockservice/version.h"
 #include "net/runtime.h"
 #include "net/service/shell.h"
+#include "net/slices.h"
 
 namespace lockservice {
 
@@ -112,6 +113,7 @@ class Lockd final {
         loop_(runtime, shell_.transport(), server_, ClientPortOf(plan, protection)),
         meters_(runtime, server_, shell_),
         upkeep_(runtime, server_.node(), plan) {
+    server_.node().SliceBy(paxos::net::Slices{});
     loop_.WhenCuttingOff([](const std::string& line) { spdlog::warn("client {}", line); });
     loop_.NameNodes([this](paxos::NodeId node) { return shell_.NameOf(node); });
   }

@@ -211,7 +211,8 @@ void Server::Serve(Instant now, ConnectionId from, Request&& request) {
 
 void Server::On(const Asker& asker, OpenRequest open) {
   if (!HasRoomFor(open)) return Reply(asker, LogIsFull());
-  calls_.Submit(now_, asker, open);
+  // A backlog must not refuse it, since a door may need the session for a renewal.
+  calls_.Submit(now_, asker, open, Urgency::kGivesBack);
 }
 
 // [U1] Levels only rise, so the command is applied at this level or a higher one. [X1] Sendings of
@@ -227,7 +228,6 @@ void Server::AddOrigin(ConnectionId connection, CallRequest& call) const {
 void Server::On(const Asker& asker, CallRequest&& call) {
   AddOrigin(asker.connection, call);
   const bool adds = std::visit(AddsSomething{}, call.operation);
-  const bool gives_back = !adds && !std::holds_alternative<Touch>(call.operation);
   paxos::SessionCommand command =
       paxos::SessionCall{call.session, call.seq, call.answered_below, paxos::Encode(call.operation),
                          std::move(call.unanswered)};
@@ -238,6 +238,9 @@ void Server::On(const Asker& asker, CallRequest&& call) {
   if (const paxos::Status valid = ValidateNewOperation(call.operation); !valid.ok())
     return refuse({valid.message()});
   if (adds && !HasRoomFor(command)) return refuse(LogIsFull());
+  // A Touch renews, so it passes a backlog. But it must not use up the reserve of a full log.
+  const bool gives_back =
+      !adds && (!std::holds_alternative<Touch>(call.operation) || HasRoomFor(command));
   calls_.Submit(now_, asker, command, gives_back ? Urgency::kGivesBack : Urgency::kUser);
 }
 
@@ -497,7 +500,10 @@ paxos::Instant Server::WatchQuorum(paxos::Instant now) {
   const std::optional<paxos::NodeId> who =
       replica.IsLeading() ? replica.options().self : replica.leader_hint();
   if (who) leader = detail::QuorumWatch::Leader{*who, replica.acceptor().promised()};
-  return quorum_watch_.Observe(now, AgeAt(now), leader);
+  // The check of the age waits in the backlog. A leader without a quorum steps down by itself.
+  const bool is_only_busy =
+      replica.IsLeading() && node().backlog().wait >= detail::QuorumWatch::kCheckTimeMax;
+  return quorum_watch_.Observe(now, is_only_busy ? paxos::Duration{} : AgeAt(now), leader);
 }
 
 }  // namespace lockservice

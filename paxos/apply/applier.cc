@@ -1,6 +1,7 @@
 #include "paxos/apply/applier.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "paxos/check.h"
@@ -15,57 +16,77 @@ void Applier::GoOnBehind(const SnapshotInfo& snapshot) {
 }
 
 void Applier::Replay(Replica& replica, const Delivery& delivery) {
-  std::span<const Done> no_outcomes;
-  ApplyDelivery(replica, delivery, no_outcomes);
+  ApplyRestOf(replica, delivery, nullptr);
 }
 
-std::span<const Done> Applier::Apply(Replica& replica, const Output& output,
-                                     const std::function<void()>& save) {
-  replies_.clear();
-  std::span<const Done> unreported = output.done;
-  const std::optional<SnapshotInfo>& take = output.snapshots.take;
-  auto next = output.apply.begin();
-  for (; take && next != output.apply.end() && next->slot <= take->mark; ++next)
-    ApplyDelivery(replica, *next, unreported);
-  if (take) save();
-  for (; next != output.apply.end(); ++next) ApplyDelivery(replica, *next, unreported);
-  return unreported;
+// Reads that the last slice has left come first, or a steady load of commands would starve them.
+bool Applier::ApplyAndReport(Replica& replica, Backlog& backlog) {
+  has_worked_ = false;
+  while (!has_reports_left_ && backlog.NextDelivery() != nullptr &&
+         ApplyRestOf(replica, *backlog.NextDelivery(), &backlog)) {
+    backlog.PopDelivery();
+    has_worked_ = true;
+  }
+  ReportWhatIsReady(backlog);
+  for (const Done& outcome : backlog.TakeOutcomesWithoutState()) Report(outcome);
+  return has_worked_;
 }
 
-void Applier::ApplyDelivery(Replica& replica, const Delivery& delivery,
-                            std::span<const Done>& unreported) {
-  if (HasFailed()) return;
+bool Applier::ApplyRestOf(Replica& replica, const Delivery& delivery, Backlog* backlog) {
+  if (HasFailed()) return false;
   PAXOS_CHECK("K3", delivery.slot == applied_.next(), delivery.slot, applied_);  // a failure stays
-  applied_ = delivery.slot;
-  if (delivery.standing == EntryStanding::kVoid) return;  // [V1]
-  if (!IsForStateMachine(*delivery.entry)) return;        // [U1] [M1]
-  const std::span<const Command> commands = delivery.entry->commands;
-  std::uint64_t nth = 0;
-  for (const Command& command : commands) {
+  std::span<const Command> commands = delivery.entry->commands;
+  if (delivery.standing == EntryStanding::kVoid) commands = {};  // [V1]
+  if (!IsForStateMachine(*delivery.entry)) commands = {};        // [U1] [M1]
+  for (; begun_ < commands.size(); ++begun_) {
+    if (IsSliceOver()) return false;
     constexpr std::size_t kAhead = StateMachine::kPrefetchCommands;
-    if (const std::size_t left = commands.size() - nth; nth % kAhead == 0 && left > 1)
-      machine_.Prefetch(commands.subspan(nth, std::min(left, kAhead)));
-    const ApplyContext context{delivery.first_index + nth++, delivery.log_time, delivery.levels};
-    Applied applied = machine_.Apply(context, command);
-    if (HasFailed()) return;  // [K3]
+    if (const std::size_t left = commands.size() - begun_; begun_ % kAhead == 0 && left > 1)
+      machine_.Prefetch(commands.subspan(begun_, std::min(left, kAhead)));
+    const ApplyContext context{delivery.first_index + begun_, delivery.log_time, delivery.levels};
+    Applied applied = machine_.Apply(context, commands[begun_]);
+    has_worked_ = true;
+    if (HasFailed()) return false;  // [K3]
     reply_digest_.Add(applied);
     if (has_replayed_ && replica.reply_checks().IsCompared(context.index))
       replica.OnReplies(ReplyCheck{context.index, reply_digest_.value()});
     events_.OnApplied(context, applied);
-    if (unreported.empty()) continue;
+    if (backlog == nullptr || backlog->NextOutcome() == nullptr) continue;
     replies_.push_back(Reply{context.index, std::move(applied.reply)});
-    if (replica.options().reports_while_applying) ReportReplied(unreported);
+    if (replica.options().reports_while_applying) ReportReplied(*backlog);
   }
+  begun_ = 0;
+  applied_ = delivery.slot;  // [R1] only once all of its commands have run
+  return true;
 }
 
 // Reports the next outcome if it is that of the command just applied. A command without a reply is
-// left to Report, with all behind it: a later command of this turn may yet end its wait.
-void Applier::ReportReplied(std::span<const Done>& unreported) {
-  const auto* chosen = std::get_if<ProposalChosen>(&unreported.front());
+// left to Report, with all after it: a later command of this slice may yet end its wait.
+void Applier::ReportReplied(Backlog& backlog) {
+  const auto* chosen = std::get_if<ProposalChosen>(backlog.NextOutcome());
   const Reply& reply = replies_.back();
   if (chosen == nullptr || chosen->index != reply.index || !reply.text) return;
-  events_.OnProposal(unreported.front(), reply.text);
-  unreported = unreported.subspan(1);
+  events_.OnProposal(backlog.PopOutcome(), reply.text);
+}
+
+// The owner answers a read from the state machine, so a read is work of the slice too.
+void Applier::ReportWhatIsReady(Backlog& backlog) {
+  while (backlog.NextOutcome() != nullptr && IsReady(*backlog.NextOutcome(), backlog)) {
+    has_reports_left_ = std::holds_alternative<ReadReady>(*backlog.NextOutcome()) && IsSliceOver();
+    if (has_reports_left_) return;
+    Report(backlog.PopOutcome());
+  }
+  has_reports_left_ = false;
+  replies_.clear();
+}
+
+// [H1] A node that has lost its state is at the slot of that state, until the restore brings it.
+bool Applier::IsReady(const Done& done, const Backlog& backlog) const {
+  if (const auto* read = std::get_if<ReadReady>(&done))
+    return read->slot <= applied_ && !backlog.IsRestoring();
+  const auto* chosen = std::get_if<ProposalChosen>(&done);
+  if (chosen == nullptr || chosen->slot <= applied_) return true;
+  return !replies_.empty() && chosen->index <= replies_.back().index;
 }
 
 Status Applier::failure() const {
@@ -83,6 +104,7 @@ Status Applier::failure() const {
 }
 
 void Applier::Report(const Done& done) {
+  has_worked_ = true;
   if (HasFailed()) return;
   if (const auto* read = std::get_if<ReadReady>(&done)) {
     PAXOS_CHECK("R1", read->slot <= applied_, *read, applied_);
@@ -92,8 +114,8 @@ void Applier::Report(const Done& done) {
   const auto* chosen = std::get_if<ProposalChosen>(&done);
   if (chosen == nullptr) return events_.OnProposal(done, std::nullopt);
   const CommandIndex first = replies_.empty() ? CommandIndex{} : replies_.front().index;
-  const bool is_of_this_turn = chosen->index >= first && chosen->index - first < replies_.size();
-  PAXOS_CHECK("C2", is_of_this_turn, done, first);
+  const bool has_its_reply = chosen->index >= first && chosen->index - first < replies_.size();
+  PAXOS_CHECK("C2", has_its_reply, done, first);
   const Reply& reply = replies_[chosen->index - first];
   events_.OnProposal(done, reply.text);
 }

@@ -1,13 +1,14 @@
-// The last two steps of a node's turn: gives the chosen commands to the state machine in log order
-// [C2], and reports each outcome together with the reply to its command.
+// The last two steps of a node's turn: gives the commands of the backlog to the state machine [C2]
+// until the slice is over, and reports each outcome together with the reply to its command.
 #pragma once
 
 #include <functional>
 #include <optional>
-#include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "paxos/apply/backlog.h"
 #include "paxos/output.h"
 #include "paxos/reply_checks.h"
 #include "paxos/state_machine.h"
@@ -31,11 +32,16 @@ class Applier {
   void Replay(Replica& replica, const Delivery& delivery);
   void EndReplay() { has_replayed_ = true; }
 
-  // Returns the outcomes that are left to report: all, unless
-  // ReplicaOptions::reports_while_applying. Calls `save` at the mark of the snapshot to be taken.
-  std::span<const Done> Apply(Replica& replica, const Output& output,
-                              const std::function<void()>& save);
-  void Report(const Done& done);
+  // See Node::SliceBy.
+  void SliceBy(std::function<bool(Instant)> is_over) { is_slice_over_ = std::move(is_over); }
+  void BeginTurn(Instant now) { turn_ = now; }
+  [[nodiscard]] bool IsSliceOver() const {
+    return has_replayed_ && is_slice_over_ && is_slice_over_(turn_);
+  }
+
+  // Applies up to the backlog's next StateStep, and reports. False: it could do nothing.
+  bool ApplyAndReport(Replica& replica, Backlog& backlog);
+  [[nodiscard]] bool has_reports_left() const { return has_reports_left_; }
 
   // [K3] The machine's database has failed. Nothing is applied or reported from then on.
   [[nodiscard]] bool HasFailed() const { return disk_ != nullptr && !disk_->failure().ok(); }
@@ -52,16 +58,25 @@ class Applier {
     std::optional<std::string> text{};
   };
 
-  void ApplyDelivery(Replica& replica, const Delivery& delivery, std::span<const Done>& unreported);
-  void ReportReplied(std::span<const Done>& unreported);
+  // True: all of it is applied. `backlog` is null in a replay.
+  bool ApplyRestOf(Replica& replica, const Delivery& delivery, Backlog* backlog);
+  void ReportReplied(Backlog& backlog);
+  void ReportWhatIsReady(Backlog& backlog);
+  [[nodiscard]] bool IsReady(const Done& done, const Backlog& backlog) const;
+  void Report(const Done& done);
 
   StateMachine& machine_;
   const DiskState* disk_;  // null: the state is in memory
   NodeEvents& events_;
   bool has_replayed_ = false;
   Slot applied_;
+  std::size_t begun_ = 0;  // so many commands of the next slot are applied too
   ReplyDigest reply_digest_;
-  std::vector<Reply> replies_;  // of one Apply, so that Report finds them by index
+  std::vector<Reply> replies_;  // until their outcomes are reported, which find them by index
+  std::function<bool(Instant)> is_slice_over_;
+  Instant turn_{};
+  bool has_reports_left_ = false;  // the slice has ended at a read
+  bool has_worked_ = false;
 };
 
 }  // namespace paxos::detail

@@ -90,23 +90,23 @@ Status SnapshotCarrier::BeginChanges() {
       .Annotate("write to the state machine's database");
 }
 
-Status SnapshotCarrier::Checkpoint(const Applier& applier, const SnapshotWork& work) {
-  if (work.take_hollow) storage_.SaveSnapshot(*work.take_hollow, FrozenCopy({}));
-  if (!work.checkpoint) return Status::Ok();
+Status SnapshotCarrier::Do(Applier& applier, const StateStep& step) {
+  if (step.restores) return Restore(applier, step.at);
+  if (step.commits) return Checkpoint(applier, step);
+  const SnapshotInfo snapshot = WithReplies(applier, step.at);
+  storage_.SaveSnapshot(snapshot, machine_.Freeze());
+  return Status::Ok();
+}
+
+Status SnapshotCarrier::Checkpoint(const Applier& applier, const StateStep& step) {
   if (applier.HasFailed()) return applier.failure();  // [K3] another thread may have met damage
   PAXOS_CHECK("K4", lost_database_.ok(), lost_database_);
-  const SnapshotInfo at = WithReplies(applier, *work.checkpoint);
+  const SnapshotInfo at = WithReplies(applier, step.at);
   Status committed = disk_->WriteNote(NoteOf(owner_, at));
   if (committed.ok()) committed = disk_->Commit();
   if (!committed.ok()) return AsFailedCheckpoint(committed);
-  if (work.take) storage_.SaveSnapshot(at, std::make_unique<NeverEmpty>(disk_->FreezeCommitted()));
+  if (step.saves) storage_.SaveSnapshot(at, std::make_unique<NeverEmpty>(disk_->FreezeCommitted()));
   return BeginChanges();
-}
-
-void SnapshotCarrier::Save(const Applier& applier, const SnapshotWork& work) {
-  if (!work.take || disk_ != nullptr) return;
-  const SnapshotInfo snapshot = WithReplies(applier, *work.take);
-  storage_.SaveSnapshot(snapshot, machine_.Freeze());
 }
 
 // [F1] The state in memory is whole, so a snapshot that is damaged, unreadable or gone is no reason
@@ -166,26 +166,34 @@ void SnapshotCarrier::OnLost(Replica& replica, Instant now, Slot mark, const Sta
   is_loss_new_ = true;
 }
 
-bool SnapshotCarrier::TakeInSaved(Replica& replica, Instant now) {
-  if (replica.IsPausingMachine()) return false;
-  if (!loader_.IsIdle()) return TakeInLoaded(replica, now);
+// The state must not jump while anything of before waits for it. This starves no snapshot: if
+// slots keep coming, the log overtakes the snapshot, which is then dropped.
+bool SnapshotCarrier::TakeInSaved(Replica& replica, Instant now, const Applier& applier,
+                                  const Backlog& backlog) {
+  if (backlog.IsRestoring()) return false;
+  if (!loader_.IsIdle()) {
+    const bool would_jump = loader_.snapshot().mark > replica.learner().reached();
+    if (would_jump && (backlog.HasWork() || applier.has_reports_left())) return false;
+    return TakeInLoaded(replica, now);
+  }
   is_reloading_ =
       saved_.empty() && now >= next_reload_ && replica.learner().loss() == Learner::Loss::kState;
-  if (is_reloading_) return Load(replica, now, replica.compaction().newest());
+  if (is_reloading_) return Load(replica.compaction().newest());
   if (saved_.empty()) return false;
   const SnapshotInfo snapshot = saved_.front();
   saved_.pop_front();
-  if (snapshot.mark > replica.learner().reached()) return Load(replica, now, snapshot);
+  if (snapshot.mark > replica.learner().reached()) return Load(snapshot);
   replica.OnSnapshotSaved(now, snapshot);
   return true;
 }
 
-bool SnapshotCarrier::Load(Replica& replica, Instant now, const SnapshotInfo& snapshot) {
+// Always true, so that the node looks again: the load may be ready at once.
+bool SnapshotCarrier::Load(const SnapshotInfo& snapshot) {
   if (disk_ != nullptr)
     loader_.Begin(snapshot, *disk_, NoteOf(owner_, snapshot), storage_);
   else
     loader_.Begin(snapshot, machine_, storage_);
-  return TakeInLoaded(replica, now);
+  return true;
 }
 
 bool SnapshotCarrier::TakeInLoaded(Replica& replica, Instant now) {
@@ -205,15 +213,20 @@ bool SnapshotCarrier::TakeInLoaded(Replica& replica, Instant now) {
   return true;
 }
 
-Status SnapshotCarrier::RestoreOrDrop(Applier& applier, const SnapshotWork& decision) {
+Status SnapshotCarrier::OnDecision(Applier& applier, SnapshotWork& decision) {
   is_loaded_told_ = false;
   if (!decision.restore) {  // the log was faster
     loader_.Drop(storage_);
     return Status::Ok();
   }
+  if (disk_ != nullptr) return Status::Ok();  // [K2] the switch waits in the backlog
+  return Restore(applier, *std::exchange(decision.restore, std::nullopt));
+}
+
+Status SnapshotCarrier::Restore(Applier& applier, const SnapshotInfo& snapshot) {
   Status restored = loader_.PutInto(machine_, storage_);
   if (!restored.ok()) return restored;
-  applier.GoOnBehind(*decision.restore);
+  applier.GoOnBehind(snapshot);
   return BeginChanges();
 }
 

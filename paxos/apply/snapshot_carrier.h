@@ -27,9 +27,8 @@ class SnapshotCarrier {
   bool SkipIfDamaged(DurableState& durable);
   Status RestoreStored(Applier& applier, const SnapshotInfo& snapshot);
 
-  // The work of a turn before its commands are applied, for a machine on disk, and after them.
-  Status Checkpoint(const Applier& applier, const SnapshotWork& work);
-  void Save(const Applier& applier, const SnapshotWork& work);
+  // The step that is next in the backlog.
+  Status Do(Applier& applier, const StateStep& step);
   // As Storage::ReadSnapshot, but has the newest snapshot replaced if it cannot be read.
   Result<std::string> Read(Replica& replica, const SnapshotInfo& snapshot, std::uint64_t offset,
                            std::size_t bytes_max);
@@ -46,20 +45,23 @@ class SnapshotCarrier {
   void Note(const Status& damage);
   [[nodiscard]] DamageStatus damage(const Replica& replica) const;
 
-  // Only when nothing is left to apply. True: the replica was told something.
-  bool TakeInSaved(Replica& replica, Instant now);
-  // The replica was told of a loaded snapshot, and its next output says what becomes of it, unless
-  // it pauses the machine.
+  // Only when the replica has no output. A peer's snapshot also waits until the backlog is done.
+  // True: something has happened.
+  bool TakeInSaved(Replica& replica, Instant now, const Applier& applier, const Backlog& backlog);
+  // The replica was told of a loaded snapshot, and its next output says what becomes of it.
   [[nodiscard]] bool AwaitsDecision() const { return is_loaded_told_; }
-  Status RestoreOrDrop(Applier& applier, const SnapshotWork& decision);
+  // A machine in memory is restored at once, which takes `restore` out of the decision.
+  Status OnDecision(Applier& applier, SnapshotWork& decision);
 
   // Why a snapshot was lost last, and whether that has happened since the last question.
   [[nodiscard]] const Status& failure() const { return failure_; }
   bool TakeNewLoss() { return std::exchange(is_loss_new_, false); }
 
  private:
+  Status Restore(Applier& applier, const SnapshotInfo& snapshot);
+  Status Checkpoint(const Applier& applier, const StateStep& step);
   Status BeginChanges();
-  bool Load(Replica& replica, Instant now, const SnapshotInfo& snapshot);
+  bool Load(const SnapshotInfo& snapshot);
   bool TakeInLoaded(Replica& replica, Instant now);
 
   Storage& storage_;

@@ -9,6 +9,7 @@
 #include "paxos/core/learner.h"
 #include "paxos/core/proposer.h"
 #include "paxos/liveness/election.h"
+#include "paxos/liveness/own_machine.h"
 #include "paxos/members/plan.h"
 #include "paxos/options.h"
 #include "paxos/upgrade/upgrade.h"
@@ -21,6 +22,7 @@ struct ReplicaView {
   const Learner& learner;
   const Election& election;
   const Upgrade& upgrade;
+  const OwnMachine& machine;
   Instant now;
 
   [[nodiscard]] NodeId self() const { return options.self; }

@@ -41,6 +41,7 @@ void Fetcher::Fetch(const ReplicaView& view, Outbox& outbox) {
   }
   if (!catch_up_.IsBehind(view.reached()) || catch_up_.at() == view.self()) return;
   if (outbox.disk().IsFarBehind()) return;
+  if (view.machine.HasEnoughWork(view.options)) return;
   const auto fetch =
       catch_up_.NextFetch(view.now, view.reached(), view.options.retransmit_interval);
   const NodeId whom = fetch ? WhomToFetchFrom(view) : NodeId{};
@@ -81,6 +82,7 @@ void Fetcher::RemindSender(const ReplicaView& view, Outbox& outbox) {
 
 Instant Fetcher::next_retry(const ReplicaView& view) const {
   const Duration interval = view.options.retransmit_interval;
+  if (!IsPulling() && view.machine.HasEnoughWork(view.options)) return kNever;
   return IsPulling() ? pull_.next_retry(interval) : catch_up_.next_retry(view.reached(), interval);
 }
 

@@ -27,8 +27,22 @@ void Leadership::OnAck(const ReplicaView& view, Outbox& outbox, NodeId from,
   const bool can_vote = message.chosen_prefix != Slot{} || then == Slot{};
   const bool keeps_up = then && can_vote && message.chosen_prefix + view.options.alpha >= *then;
   followers.OnAck(view.now, from, message.chosen_prefix, keeps_up);
+  if (can_vote)
+    overworked.erase(from);
+  else if (then && from != view.self() && view.level() >= kMembersLevel)
+    overworked.insert(from);
   reads.OnAck(from, message.round);
   reads.AnswerConfirmed(view, outbox);
+}
+
+// Followers vote faster than they apply. Without this, a quick leader would leave all its possible
+// successors with minutes of work.
+bool Leadership::PushesBack(const ReplicaView& view, Urgency urgency) const {
+  if (urgency != Urgency::kUser) return view.machine.IsFull(view.options);
+  if (view.machine.Lags(view.options, view.now)) return true;
+  if (overworked.empty()) return false;
+  return !view.voters().HasQuorum(
+      [&](NodeId node) { return node == view.self() || followers.IsReady(view.now, node); });
 }
 
 }  // namespace paxos::detail

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 
 #include "paxos/core/outbox.h"
 #include "paxos/core/replica_view.h"
@@ -27,6 +28,8 @@ struct Leadership {
                               std::map<NodeId, PersistSeq> gossip);
   // A member has acknowledged a heartbeat of this ballot.
   void OnAck(const ReplicaView& view, Outbox& outbox, NodeId from, const HeartbeatAck& message);
+  // The state machines lag too far for another such command (liveness/own_machine.h).
+  [[nodiscard]] bool PushesBack(const ReplicaView& view, Urgency urgency) const;
 
   // Replica adds the followers where they matter.
   friend bool operator==(const Leadership&, const Leadership&) = default;
@@ -35,7 +38,7 @@ struct Leadership {
     ar& Named("heartbeats", l.heartbeats) & Named("leader_reads", l.reads) &
         Named("reconfiguration", l.reconfiguration) & Named("succession", l.succession) &
         Named("waiting_raise", l.waiting_raise) & Named("wants_comparison", l.wants_comparison) &
-        Named("last_comparison", l.last_comparison);
+        Named("last_comparison", l.last_comparison) & Named("overworked", l.overworked);
   }
 
   Heartbeats heartbeats;
@@ -48,6 +51,8 @@ struct Leadership {
   // [C4] So does a comparison.
   bool wants_comparison = false;
   Slot last_comparison;
+  // Followers whose last ack has asked for no more work.
+  std::set<NodeId> overworked;
 };
 
 }  // namespace paxos::detail

@@ -106,9 +106,7 @@ Output Replica::TakeOutput() {
     OnForgotten(log_.CutDamageIfCovered(view(), outbox_));
     log_.TakeSnapshotIfDue(view(), outbox_);
   }
-  Output output = outbox_.Take(now_, learner_.prefix());
-  log_.Pass(output, outbox_.disk());
-  return output;
+  return outbox_.Take(now_, learner_.prefix());
 }
 
 // ---- phase 2 --------------------------------------------------------------------------------
@@ -119,6 +117,7 @@ void Replica::Propose(Instant now, ProposalId id, Command command, Urgency urgen
   Advance(now);
   if (IsReserved(command)) return RefuseProposal(id, Refusal::kTooLarge);
   if (!IsLeading()) return RefuseProposal(id, Refusal::kNotLeader);
+  if (leadership_->PushesBack(view(), urgency)) return RefuseProposal(id, Refusal::kOverloaded);
   const std::uint64_t reserve = urgency == Urgency::kUser ? 0 : options_.log_bytes_max / 16;
   const std::uint64_t bytes = learner_.log_bytes() + proposer_.bytes_held() + command.size();
   if (bytes > options_.log_bytes_max + reserve) return RefuseProposal(id, Refusal::kOverloaded);
@@ -152,6 +151,7 @@ void Replica::SendAccepts() {
 
 // The others may be a quorum without this disk: what they choose meanwhile must not pile up here.
 void Replica::On(NodeId from, const Accept& message) {
+  if (machine_.IsFull(options_)) return;
   TakePostponedMark();
   if (is_removed() || outbox_.disk().IsFarBehind() || IgnoresBallot(message.ballot)) return;
   Acceptor::Answer answer = acceptor_.OnAccept(message, learner_.prefix());
@@ -295,7 +295,7 @@ void Replica::AskForPromises() {
 // Promise would wait here, with all that it reports.
 bool Replica::MayVote() const {
   return peers_.AreMet(now_) && !IsHealing() && !outbox_.disk().IsStuck(now_) &&
-         !outbox_.disk().IsFarBehind();
+         !outbox_.disk().IsFarBehind() && !machine_.IsFull(options_);
 }
 
 void Replica::On(NodeId from, const Prepare& message) {
@@ -440,7 +440,9 @@ void Replica::On(NodeId from, const Heartbeat& message) {
   for (const auto& [node, seq] : message.durable) peers_.NoteDurable(view(), node, seq);
   OnMark(message.ballot, message.chosen_prefix, from);
   // A node whose disk stands still confirms reads, but must not be taken for one that can vote.
-  const bool is_of_no_use = !MayVote() && view().level() >= kMembersLevel;
+  // One whose state machine lags says the same, so that it gets neither the lead nor more work.
+  const bool is_of_no_use =
+      (!MayVote() || machine_.Lags(options_, now_)) && view().level() >= kMembersLevel;
   const HeartbeatAck ack{message.ballot, message.round, is_of_no_use ? Slot{} : learner_.prefix()};
   const auto lease =
       upgrade_.TakesReadLeases(from) ? grants_.Grant(now_, ack.ballot) : std::nullopt;  // [U1]
@@ -631,6 +633,8 @@ void Replica::OnLinkDown(Instant now, NodeId peer) {
 
 void Replica::Read(Instant now, ReadId id) {
   Advance(now);
+  if (machine_.IsHalfFull(options_))
+    return outbox_.Report(ReadRefused{id, Refusal::kOverloaded, leader_hint()});
   if (!IsLeading()) return forwarded_reads_.Ask(view(), outbox_, id);
   leadership_->reads.Ask(view(), outbox_, {options_.self, ReadTag{options_.life, id}});
 }
@@ -748,7 +752,7 @@ bool Replica::MaySaveState() const {
 
 void Replica::OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot) {
   Advance(now);
-  PAXOS_CHECK("F1", outbox_.output().empty() && !IsPausingMachine(), snapshot);
+  PAXOS_CHECK("F1", outbox_.output().empty(), snapshot);
   fetcher_.OnSaved(snapshot);
   if (snapshot.mark > learner_.reached()) return Install(snapshot);
   OnForgotten(log_.OnSaved(view(), outbox_, snapshot).value_or(0));

@@ -64,6 +64,8 @@ class Replica {
   void Read(Instant now, ReadId id);
   // Batches up to `seq` are durable.
   void OnDurable(Instant now, PersistSeq seq);
+  // Its node says how much of the output waits for the state machine.
+  void OnBacklog(const detail::OwnMachine& machine) { machine_ = machine; }
   void OnLinkUp(Instant now, NodeId peer);
   void OnLinkDown(Instant now, NodeId peer);
   // The machine was suspended, so its clock may be off by kResumeErrorMax: a leader steps down, and
@@ -76,8 +78,7 @@ class Replica {
   // An earlier process has seen so much on the disk of a member. A leader passes it on. [N1]
   void OnWitnessed(NodeId node, PersistSeq seq) { peers_.NoteDurable(view(), node, seq); }
   // What the storage tells of snapshots [F1]. OnSnapshotSaved only right after TakeOutput gave
-  // nothing, and unless IsPausingMachine: where the state jumps, nothing of before may wait to be
-  // applied.
+  // nothing, and where the state jumps, nothing of before may wait to be applied.
   void OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot);
   void OnSnapshotReceived(Instant now, const SnapshotInfo& snapshot, std::uint64_t bytes);
   void OnSnapshotLost(Instant now, Slot mark);
@@ -129,7 +130,7 @@ class Replica {
   [[nodiscard]] bool IsHandingOver() const { return handover_.IsUnderWay(); }
   [[nodiscard]] bool IsOfMachineOnDisk() const { return log_.IsOfMachineOnDisk(); }
   // [K2] A machine on disk is behind the learner, until the log's disk has caught up.
-  [[nodiscard]] bool IsPausingMachine() const { return log_.IsPausing(); }
+  [[nodiscard]] bool IsPausingMachine() const { return machine_.is_pausing; }
   [[nodiscard]] bool IsHealing() const { return learner_.IsHealing(); }
   // [N2] Once that is false, the batch recovered_in() has what the node may have lost.
   [[nodiscard]] bool IsInDoubt() const { return doubt_.has_value(); }
@@ -168,7 +169,7 @@ class Replica {
         Named("forwarded_reads", r.forwarded_reads_) & Named("grants", r.grants_) &
         Named("reads_by_lease", r.reads_by_lease_) & Named("upgrade", r.upgrade_) &
         Named("reply_checks", r.reply_checks_) & Named("doubt", r.doubt_) &
-        Named("recovered_in", r.recovered_in_);
+        Named("recovered_in", r.recovered_in_) & Named("machine", r.machine_);
     if (r.options_.levels.core >= kComparingLevel) ar& Named("log_checks", r.log_checks_);
     if (r.options_.vote_first_commands_min > 0) ar& Named("postponed_mark", r.postponed_mark_);
     if constexpr (Archive::is_loading::value) {
@@ -184,7 +185,7 @@ class Replica {
  private:
   // A later `now` than that of the last input is for questions that change nothing.
   [[nodiscard]] detail::ReplicaView view(Instant now = Instant::min()) const {
-    return {options_, proposer_, learner_, election_, upgrade_, std::max(now, now_)};
+    return {options_, proposer_, learner_, election_, upgrade_, machine_, std::max(now, now_)};
   }
   [[nodiscard]] const Membership& voters() const { return configurations().voters(); }
   [[nodiscard]] const Membership& everyone() const { return configurations().everyone(); }
@@ -283,6 +284,7 @@ class Replica {
   Instant now_;
   detail::Outbox outbox_;
   detail::Outcomes outcomes_;
+  detail::OwnMachine machine_;
 
   Election election_;
   detail::Fetcher fetcher_;

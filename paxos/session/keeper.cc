@@ -75,7 +75,7 @@ std::optional<SessionCommand> SessionKeeper::NextCommand(ProposalId id, Instant 
 }
 
 bool SessionKeeper::MayBeginRound() const {
-  return !gathered_.empty() && round_.empty() && renewing_.empty();
+  return !gathered_.empty() && round_.empty() && (renewing_.empty() || has_backlog_);
 }
 
 Duration SessionKeeper::RenewPeriod(const SessionTable& table) const {

@@ -96,6 +96,10 @@ class SessionKeeper {
   // each command must get one. False: the proposal is not one of the keeper's.
   bool OnProposal(Instant now, const Done& outcome, const std::optional<std::string>& reply);
 
+  // [T1] While the node has a backlog, a round does not wait for the outcome of the
+  // previous one. Log time runs on, so a Tick would end a session whose keep-alive came in time.
+  void OnBacklog(std::uint64_t bytes) { has_backlog_ = bytes > 0; }
+
   // Everything without an answer is answered kRetry. Outcomes of what was proposed may follow.
   void OnLeadershipLost();
 
@@ -125,6 +129,7 @@ class SessionKeeper {
   std::map<ProposalId, Gathered> renewing_;  // of this round, proposed
   std::size_t unanswered_ = 0;               // tags in the three
   Instant next_round_{};                     // not before
+  bool has_backlog_ = false;
   std::optional<ProposalId> ticking_;
   Instant next_tick_{};  // not before
   std::vector<KeepAliveAnswer> answers_;

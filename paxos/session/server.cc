@@ -191,9 +191,10 @@ std::optional<LogTime> SessionServer::LeaderLogTime() const {
 // [V1] [T1] A deposed leader may have entries that this leader's quorum did not report. Until an
 // entry of this leader is chosen, a third one can recover them: then a call takes effect that was
 // not seen here, and the log's time leaps. That entry is proposed with the next heartbeat at the
-// latest, and the clock of the stamps starts when it is chosen.
+// latest, and the clock of the stamps starts when it is chosen. The state has what earlier leaders
+// did only once that entry has left the backlog.
 bool SessionServer::AwaitsOwnEntry() const {
-  return IsLeading() && !node_.replica().proposer().leading()->since;
+  return IsLeading() && node_.applied() <= node_.replica().proposer().leading()->last_recovered;
 }
 
 void SessionServer::FinishRead(PendingId id) {
@@ -203,9 +204,18 @@ void SessionServer::FinishRead(PendingId id) {
   std::get<Look>(request->subject)(request->asker);
 }
 
+// After a failover all clients ask at once. Most reads go through the node again, which spreads
+// them over slices.
 bool SessionServer::FinishEarlyReads() {
   if (early_reads_.empty() || AwaitsOwnEntry()) return false;
-  for (const PendingId id : std::exchange(early_reads_, {})) FinishRead(id);
+  constexpr std::size_t kAtOnceMax = 4;
+  std::size_t count = 0;
+  for (const PendingId id : std::exchange(early_reads_, {})) {
+    if (++count <= kAtOnceMax)
+      FinishRead(id);
+    else if (requests_.Find(id) != nullptr)
+      node_.Read(now_, ReadId(id.value()));
+  }
   return true;
 }
 
@@ -213,6 +223,7 @@ bool SessionServer::FinishEarlyReads() {
 // from one counter, so that an outcome names one or the other; a number that no command took is
 // skipped.
 void SessionServer::ProposeDuties() {
+  keeper_.OnBacklog(node_.backlog().bytes);
   for (;;) {
     const ProposalId id(requests_.NextId().value());
     const std::optional<SessionCommand> command =

@@ -138,9 +138,7 @@ class SessionServer final : private NodeEvents {
   [[nodiscard]] std::optional<Duration> AgeAt(Instant now) const { return age_.At(now); }
   // It leads, and an entry of its own is applied. So nothing that earlier leaders have left can
   // take effect any more [V1].
-  [[nodiscard]] bool IsEstablished() const {
-    return IsLeading() && !AwaitsOwnEntry() && !node_.replica().IsPausingMachine();
-  }
+  [[nodiscard]] bool IsEstablished() const { return IsLeading() && !AwaitsOwnEntry(); }
   // [K3] The node ends with this turn. A `look` must ask after it has read a machine on disk, and
   // must not tell what it has read then.
   [[nodiscard]] bool HasDatabaseFailed() const { return database_ && !database_->failure().ok(); }

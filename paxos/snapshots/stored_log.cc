@@ -23,6 +23,12 @@ std::vector<Message> AllUpToTheNextAccept(Slot first, const Learner& learner,
   return messages;
 }
 
+// The database has yet to commit a checkpoint, or to switch to a peer's snapshot.
+bool HasStepAhead(const ReplicaView& view, const Outbox& outbox) {
+  const SnapshotWork& work = outbox.output().snapshots;
+  return view.machine.is_pausing || work.checkpoint || work.restore;
+}
+
 }  // namespace
 
 StoredLog::StoredLog(const ReplicaOptions& options, const DurableState& durable,
@@ -53,14 +59,14 @@ void StoredLog::TakeSnapshotIfDue(const ReplicaView& view, Outbox& outbox) {
 // [H1] The newest snapshot covers the whole log, so no other is needed to forget the damage.
 std::uint64_t StoredLog::CutDamageIfCovered(const ReplicaView& view, Outbox& outbox) {
   if (!compaction_.CoversDamage(view.prefix()) || view.learner.IsHealing()) return 0;
-  if (outbox.snapshots().name || IsPausing()) return 0;
+  if (outbox.snapshots().name || HasStepAhead(view, outbox)) return 0;
   compaction_.OnTaken(view.prefix());
   return OnSaved(view, outbox, SnapshotInfo(compaction_.newest())).value_or(0);
 }
 
 // [K1] Checkpoints go on while a snapshot waits for its readers, so that a replay stays short.
 void StoredLog::CheckpointIfDue(const ReplicaView& view, Outbox& outbox) {
-  if (checkpoints_->is_pausing() || outbox.snapshots().restore) return;
+  if (HasStepAhead(view, outbox)) return;
   const Slot delivered = view.learner.delivered();
   const bool is_snapshot_due = view.level() >= kSnapshotLevel && compaction_.IsDue(view.now);
   const bool needs_state = is_snapshot_due && compaction_.NeedsState(delivered);
@@ -72,24 +78,20 @@ void StoredLog::CheckpointIfDue(const ReplicaView& view, Outbox& outbox) {
   if (view.level() >= kSnapshotLevel) compaction_.OnCheckpoint(at);  // [U1]
   if (!needs_state) return;
   compaction_.OnTaken(delivered);
-  checkpoints_->SaveToo();
+  outbox.snapshots().take = at;
 }
 
 void StoredLog::OnComparison(const ReplicaView& view, Outbox& outbox, bool may_save) {
   const SnapshotInfo& at = view.learner.comparison();
   PAXOS_CHECK("C4", compared_.slot < at.mark && at.mark <= view.prefix(), at, compared_);
   compared_ = {at.mark, ComparedState::Step::kSkipped};
-  const bool is_restoring =
-      outbox.snapshots().restore || (checkpoints_ && checkpoints_->IsRestoring());
-  if (!may_save || is_restoring || !compaction_.IsFree(view.now)) return;
+  if (!may_save || outbox.snapshots().restore || !compaction_.IsFree(view.now)) return;
   compared_.step = ComparedState::Step::kSaving;
   compaction_.OnTaken(at.mark);
-  if (checkpoints_) {
-    outbox.PersistMark(view.prefix());  // [K2]
-    checkpoints_->PlanToSave(at);
-  } else {
-    outbox.snapshots().take = at;
-  }
+  outbox.snapshots().take = at;
+  if (!checkpoints_) return;
+  outbox.PersistMark(view.prefix());  // [K2]
+  outbox.snapshots().checkpoint = at;
 }
 
 // The snapshot may have been lost, or a peer's may have taken its place.

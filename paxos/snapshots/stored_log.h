@@ -39,14 +39,10 @@ class StoredLog {
                                                            SnapshotInfo offered) const;
 
   // [K2] For a machine on disk, see Checkpoints.
-  void Pass(Output& output, const OwnDisk& disk) {
-    if (checkpoints_) checkpoints_->Pass(output, disk);
-  }
   void AskForCheckpoint(const ReplicaView& view) {
     if (checkpoints_ && view.learner.delivered() != Slot{}) checkpoints_->MakeDue();
   }
   [[nodiscard]] bool IsOfMachineOnDisk() const { return checkpoints_.has_value(); }
-  [[nodiscard]] bool IsPausing() const { return checkpoints_ && checkpoints_->is_pausing(); }
 
   void On(const ReplicaView& view, Outbox& outbox, NodeId from, const FetchChosen& message);
   void On(const ReplicaView& view, Outbox& outbox, NodeId from, const FetchSnapshot& message);

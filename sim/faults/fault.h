@@ -58,8 +58,9 @@ enum class FaultClass : std::uint8_t {
   kReadLeases,     // no fault: read leases are on, and differ from process to process
   kAim,            // a second fault comes just when a first one has made it matter (world/aim.h)
   kFullLog,        // the log is small, and snapshots often fail, so that it fills
+  kSlowMachine,    // slices end after a few commands, and the machine rests between them
 };
-inline constexpr std::size_t kFaultClasses = 43;
+inline constexpr std::size_t kFaultClasses = 44;
 bool IsKnown(FaultClass fault);
 std::string ShortText(FaultClass fault);
 

@@ -5,10 +5,11 @@
 
 namespace paxos::sim {
 
-// Clocks may be as bad there as anywhere, snapshots as frequent, and read leases on.
+// Clocks may be as bad there as anywhere, snapshots as frequent, read leases on, and machines slow.
 inline bool IsHarmless(FaultClass fault) {
   return fault == FaultClass::kDrift || fault == FaultClass::kCoarse ||
-         fault == FaultClass::kSnapshots || fault == FaultClass::kReadLeases;
+         fault == FaultClass::kSnapshots || fault == FaultClass::kReadLeases ||
+         fault == FaultClass::kSlowMachine;
 }
 
 inline bool IsQuiet(FaultClasses classes) {
@@ -16,6 +17,7 @@ inline bool IsQuiet(FaultClasses classes) {
   classes.Remove(FaultClass::kCoarse);
   classes.Remove(FaultClass::kSnapshots);
   classes.Remove(FaultClass::kReadLeases);
+  classes.Remove(FaultClass::kSlowMachine);
   return classes == FaultClasses{};
 }
 

@@ -49,6 +49,7 @@ std::uint64_t PercentOf(FaultClass fault) {
     case FaultClass::kMembers:
     case FaultClass::kHandover:
     case FaultClass::kAim:
+    case FaultClass::kSlowMachine:
       return 35;
     default:
       return 50;

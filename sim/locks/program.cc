@@ -71,7 +71,8 @@ bool LockProgram::MustTake(const lockservice::RequestBody& request) const {
   const Replica& replica = node().replica();
   const std::uint64_t limit = replica.options().log_bytes_max;
   const std::uint64_t bytes = replica.learner().log_bytes() + replica.proposer().bytes_held();
-  const bool has_other_room = server_.pending() == 0 && replica.proposer().bytes_held() == 0;
+  const bool has_other_room = server_.pending() == 0 && replica.proposer().bytes_held() == 0 &&
+                              node().backlog().bytes < replica.options().backlog_bytes_max;
   return gives_back && has_other_room && bytes + kCommandBytesMax < limit + limit / 16;
 }
 

@@ -49,6 +49,7 @@ class LockWorld final : public WorkloadWithClients {
 
   std::unique_ptr<Program> Start(const Seams& seams) override;
   [[nodiscard]] bool KeepsSnapshots() const override { return true; }
+  [[nodiscard]] bool BearsSlices() const override { return true; }
   [[nodiscard]] ReadLeaseUse UsesReadLeases() const override {
     return ReadLeaseUse::kWithGoodClocks;
   }

@@ -28,6 +28,7 @@ class MachineWorkload final : public WorkloadWithClients {
   [[nodiscard]] std::uint32_t MachineLevel() const override { return test_.level; }
   [[nodiscard]] bool TakesHigherLevel() const override { return false; }
   [[nodiscard]] bool IsOnDisk() const override { return databases_.has_value(); }
+  [[nodiscard]] bool BearsSlices() const override { return true; }
   [[nodiscard]] bool HasEqualSnapshots() const override { return test_.compares_snapshots; }
   [[nodiscard]] AuditedMachine audited() const override;
   void Begin(Cluster& cluster) override;

@@ -41,6 +41,12 @@ Swarm FittedTo(const Workload& workload, Swarm swarm) {
     swarm.disk.snapshots_fail = true;
     swarm.disk.saves_per_failure = 4;
   }
+  if (!workload.BearsSlices()) swarm.classes.Remove(FaultClass::kSlowMachine);
+  if (swarm.classes.Has(FaultClass::kSlowMachine) && swarm.classes.Has(FaultClass::kTinyKnobs)) {
+    Random random = Chance(swarm.seed).Of(Subject::kSlice);
+    swarm.replica.backlog_bytes_max = LogUniform(random, 2 * 1024, 64 * 1024);
+    swarm.replica.backlog_wait_max = LogUniform(random, milliseconds{50}, seconds{1});
+  }
   if (!workload.ChangesMembers() || !workload.KeepsSnapshots() || !swarm.has_timeouts) {
     swarm.spares = 0;
     std::erase_if(swarm.faults, [](const Fault& fault) {

@@ -41,6 +41,7 @@ enum class Subject : std::uint8_t {
   kMembers,      // what an operator does, and what becomes of a node that is removed
   kReadLease,    // that a process is started with
   kAim,          // the moments that faults aim at
+  kSlice,        // where slices end
 };
 
 class Chance {

@@ -78,6 +78,11 @@ void Host::Start() {
   const Status fit = OpenAndGreet();
   if (fit.code() == ErrorCode::kForeign) return StartNewest();
   if (!fit.ok()) return Abstain(fit);
+  if (world_.swarm.classes.Has(FaultClass::kSlowMachine)) {
+    slow_machine_.emplace(world_.swarm, world_.chance.Of(Subject::kSlice, id_.value(), lives_));
+    program_->node().SliceBy(
+        [this](Instant /*turn*/) { return slow_machine_->IsSliceOver(world_.queue.now()); });
+  }
   world_.network.OnStarted(id_);
   if (program_ != nullptr) EndTurn();  // its database may have failed at a first connection
 }
@@ -153,6 +158,7 @@ void Host::LetGoOfAll() {
 void Host::Stop() {
   world_.observer.OnStop(id_);
   program_.reset();
+  slow_machine_.reset();
   held_.clear();
   heard_durable_.clear();
   is_paused_ = turn_ends_soon_ = false;
@@ -444,6 +450,7 @@ void Host::ArmTimer() {
   const Instant wanted = program_->next_wakeup();
   if (wanted == kNever) return;
   Time when = clock_.WhenTimerFires(world_.queue.now(), wanted);
+  if (slow_machine_) when = std::max(when, slow_machine_->NextTurn(world_.queue.now()));
   if (when >= armed_) return;
   armed_ = when;
   if (!is_calm_) when += DurationBetween(turns_, Duration{0}, world_.swarm.timer_late_max);

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -16,6 +17,7 @@
 #include "sim/world/host_outputs.h"
 #include "sim/world/network.h"
 #include "sim/world/observer.h"
+#include "sim/world/slow_machine.h"
 #include "sim/world/trace.h"
 
 namespace paxos::sim {
@@ -123,6 +125,8 @@ class Host final : private StorageEvents {
   [[nodiscard]] PersistSeq HeardDurable(NodeId peer) const;
 
  private:
+  friend class detail::HostOutputs;
+
   // ---- from the disk
   void OnDurable(PersistSeq seq) override;
   void OnWriteFailed(const Status& why) override;
@@ -169,6 +173,7 @@ class Host final : private StorageEvents {
   Disk disk_;
   ReplicaOptions options_;
   std::unique_ptr<Program> program_;
+  std::optional<detail::SlowMachine> slow_machine_;  // of that process, after its replay
   std::uint64_t lives_ = 0;
   std::map<NodeId, PersistSeq> heard_durable_;
   std::set<NodeId> unheard_;

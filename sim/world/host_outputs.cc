@@ -72,6 +72,7 @@ void HostOutputs::ArriveAfter(Duration delay, Envelope envelope, Arrival arrive)
 }
 
 void HostOutputs::OnApplied(const ApplyContext& context, const Applied& applied) {
+  if (host_.slow_machine_) host_.slow_machine_->OnApplied(id_);
   world_.observer.OnApply(id_, context, applied);
 }
 

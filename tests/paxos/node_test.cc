@@ -165,6 +165,97 @@ class NodeTest : public testing::Test {
 const SharedEntry v = E(B(1, 2), {"v"});
 const SharedEntry w = E(B(1, 2), {"w"});
 
+// ---- the backlog
+
+// The machine may do `work_` things, and then none until the test says so.
+class BacklogTest : public NodeTest {
+ protected:
+  void SetUp() override {
+    options_.backlog_bytes_max = 10'000;
+    ASSERT_TRUE(Start().ok());
+    node_->SliceBy([this](Instant /*turn*/) { return work_-- <= 0; });
+  }
+  Calls DrainWith(int work) {
+    work_ = work;
+    return Drain();
+  }
+  void LeadAndChoose(const Calls& commands) {
+    Lead();
+    for (const std::string& command : commands) node_->Propose(now_, ++last_, command);
+    SyncAll();
+    Receive(n2, Accepted{B(1, 1), S(1)});
+    Drain();
+  }
+  bool Takes(Urgency urgency) {
+    node_->Propose(now_, ++last_, "more", urgency);
+    return Count(Drain(), "proposal NeverProposed") == 0;
+  }
+  static std::ptrdiff_t Count(const Calls& calls, std::string_view beginning) {
+    return std::ranges::count_if(calls,
+                                 [&](const auto& call) { return call.starts_with(beginning); });
+  }
+
+  int work_ = 0;
+  ProposalId last_;
+};
+
+TEST_F(BacklogTest, C2_ASliceEndsWithinASlotAndEachReplyComesWithItsCommand) {
+  LeadAndChoose({"a", "b"});
+  EXPECT_TRUE(DrainWith(1).back().ends_with(": did a"));
+  EXPECT_EQ(node_->applied(), Slot{});
+  EXPECT_EQ(node_->status().backlog.commands, 2U);
+  EXPECT_EQ(node_->next_wakeup(), now_);
+  EXPECT_TRUE(DrainWith(1).back().ends_with(": did b"));
+  EXPECT_EQ(node_->status().backlog, BacklogStatus{});
+  EXPECT_GT(node_->next_wakeup(), now_);
+}
+
+TEST_F(BacklogTest, R1_AReadWaitsForTheWholeSlotAndThenGoesBeforeLaterCommands) {
+  Receive(n2, Accept{B(1, 2), S(1), {}, E(B(1, 2), {"a", "b"})});
+  Receive(n2, Accept{B(1, 2), S(2), S(1), w});
+  node_->Read(now_, ReadId{1});
+  Receive(n2, ReadIndex{{options_.life, ReadId{1}}, S(1)});
+  Receive(n2, Heartbeat{B(1, 2), 1, S(2), {}});
+  EXPECT_EQ(Count(DrainWith(1), "read"), 0);
+  EXPECT_EQ(Count(DrainWith(1), "apply b"), 1);
+  EXPECT_EQ(Count(DrainWith(1), "read"), 1);
+  EXPECT_EQ(node_->applied(), S(1));
+}
+
+TEST_F(BacklogTest, AReadThatASliceHasLeftAsksForTheNextTurn) {
+  Receive(n2, Heartbeat{B(1, 2), 1, {}, {}});
+  node_->Read(now_, ReadId{1});
+  Receive(n2, ReadIndex{{options_.life, ReadId{1}}, Slot{}});
+  EXPECT_EQ(Count(Drain(), "read"), 0);
+  EXPECT_EQ(node_->next_wakeup(), now_);
+  EXPECT_EQ(Count(DrainWith(1), "read ReadReady"), 1);
+}
+
+TEST_F(BacklogTest, HeartbeatsGoOnWhileTheMachineDoesNothing) {
+  LeadAndChoose({"a"});
+  node_->OnTime(now_ += options_.heartbeat_interval);
+  EXPECT_EQ(Count(Drain(), "send Heartbeat"), 2);
+}
+
+TEST_F(BacklogTest, ALongBacklogRefusesOnlyUsersUntilItIsApplied) {
+  LeadAndChoose({"a"});
+  now_ += options_.backlog_wait_max;
+  EXPECT_FALSE(Takes(Urgency::kUser));
+  EXPECT_TRUE(Takes(Urgency::kGivesBack));
+  EXPECT_NE(Describe(node_->status()).find("has a backlog"), std::string::npos);
+  DrainWith(1);
+  EXPECT_TRUE(Takes(Urgency::kUser));
+}
+
+TEST_F(BacklogTest, AFullBacklogTakesNoCommandNoReadAndNoEntry) {
+  LeadAndChoose({std::string(options_.backlog_bytes_max, 'a')});
+  EXPECT_FALSE(Takes(Urgency::kDuty));
+  node_->Read(now_, ReadId{1});
+  EXPECT_EQ(Count(Drain(), "read ReadRefused"), 1);
+  Receive(n2, Accept{B(2, 2), S(2), S(1), w});
+  EXPECT_EQ(Drain(), Calls{});
+}
+
 // ---- one turn, one order
 
 // The one test that every swap of two lines of Drain must break.

@@ -142,6 +142,11 @@ void AddNodeMeasures(MetricsText& out, const NodeMeasures& measures) {
   out.Family("commit_seconds", "histogram",
              "Time from this server's proposal of a slot until it is chosen and applied.");
   out.Histogram("", kStepBucketSeconds, measures.commits.counts, measures.commits.seconds);
+  out.Gauge("backlog_commands", measures.backlog.commands,
+            "Chosen commands that wait to be applied.");
+  out.Gauge("backlog_bytes", measures.backlog.bytes, "Size of what waits to be applied.");
+  out.Gauge("backlog_wait_seconds", std::chrono::duration<double>(measures.backlog.wait).count(),
+            "How long the oldest chosen command has waited to be applied.");
   out.Counter("refused_connections_total", net::detail::SocketsTurnedAway(),
               "Connections that were turned away because a port of this server was full.");
   std::error_code error;
@@ -203,7 +208,7 @@ Instant NodeMeters::OnTurn(Instant turn_began) {
   }
   for (; next_slot_ < leading->next_slot; ++next_slot_)
     proposed_.push_back({next_slot_, turn_began});
-  while (!proposed_.empty() && proposed_.front().slot <= replica.learner().prefix()) {
+  while (!proposed_.empty() && proposed_.front().slot <= node_.applied()) {
     commits_.Add(net::Now() - proposed_.front().at);
     proposed_.pop_front();
   }
@@ -212,7 +217,10 @@ Instant NodeMeters::OnTurn(Instant turn_began) {
 
 NodeMeasures NodeMeters::Read() const {
   const std::lock_guard lock(syncs_->mutex);
-  return {.syncs = syncs_->times, .commits = commits_, .directory = directory_};
+  return {.syncs = syncs_->times,
+          .commits = commits_,
+          .directory = directory_,
+          .backlog = node_.backlog()};
 }
 
 }  // namespace paxos::service::detail

@@ -129,6 +129,7 @@ struct NodeMeasures {
   StepTimes syncs{};
   StepTimes commits{};
   std::string directory{};
+  BacklogStatus backlog{};  // at present
 };
 
 void AddNodeFacts(MetricsText& out, const NodeFacts& facts);

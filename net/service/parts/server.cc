@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/service/parts/watched_machine.h"
+#include "net/slices.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::service {
@@ -191,6 +192,7 @@ Server::Server(net::Runtime& runtime, const ShellOptions& shell,
               OnAnswer(to, Refused{TooLarge("an event")});
           },
           [this](ConnectionId connection) { return ports_.HasRoom(connection); }) {
+  sessions_.node().SliceBy(net::Slices{});
   if (!machine.HasEqualSnapshots()) backups_.RefuseComparisons();
 }
 

@@ -24,6 +24,7 @@ struct Host final : Storage, Transport, SessionServerEvents {
   Result<std::vector<ChosenEntry>> ReadChosen(Slot, Slot, std::size_t) override {
     return Status(ErrorCode::kIo, "this disk only writes");
   }
+  [[nodiscard]] bool KeepsSnapshots() const override { return true; }
   void Write(std::vector<Record> /*batch*/, PersistSeq seq) override { written = seq; }
   void Send(Envelope envelope) override { out.push_back(std::move(envelope)); }
   void OnAnswer(const Asker& /*asker*/, ServerAnswer answer) override {
@@ -43,15 +44,17 @@ class NewLeaderTest : public testing::Test {
   static constexpr Asker kAsker{ConnectionId(1), RequestId(1)};
 
   void SetUp() override {
-    SessionServerOptions options;
     options.replica.membership = Membership({NodeId(1), NodeId(2), NodeId(3)});
     for (const NodeId self : options.replica.membership.voters()) {
       options.replica.self = self;
       options.replica.seed = options.replica.life = self.value();
       SessionServer& server = hosts.try_emplace(self, options).first->second.server;
       ASSERT_TRUE(server.Start(now).ok());
-      for (const NodeId peer : options.replica.membership.voters())
-        if (peer != self) server.node().OnLinkUp(now, peer);
+      for (const NodeId peer : options.replica.membership.voters()) {
+        if (peer == self) continue;
+        server.node().OnPeerLevels(peer, options.replica.levels);
+        server.node().OnLinkUp(now, peer);
+      }
     }
     Elect(1);
     host(1).server.Submit(now, kAsker, OpenSession{{1, 1}, 60s});
@@ -105,11 +108,67 @@ class NewLeaderTest : public testing::Test {
   }
 
   const SessionCall call{SessionId(1), 1, 1, "count"};
+  SessionServerOptions options;
   Instant now{1000s};
   std::map<NodeId, Host> hosts;
   NodeId cut_off;
   std::optional<LogTime> told;
 };
+
+TEST_F(NewLeaderTest, V1_ALeaderIsEstablishedOnlyOnceItHasAppliedItsOwnEntry) {
+  host(2).server.node().SliceBy([](Instant /*turn*/) { return true; });
+  host(1).server.Submit(now, kAsker, call);
+  Pass(100ms);
+  Elect(2);
+  Pass(200ms);
+  EXPECT_FALSE(host(2).server.IsEstablished());
+  host(2).server.node().SliceBy({});
+  RunUntil([&] { return host(2).server.IsEstablished(); });
+  EXPECT_EQ(host(2).machine.applied(), 1U);
+}
+
+TEST_F(NewLeaderTest, AllReadsThatHaveWaitedForItsOwnEntryAreAnswered) {
+  LoseTheLeaderWithACall();
+  int answered = 0;
+  for (int i = 0; i < 20; ++i)
+    host(2).server.Read(now, kAsker, [&](const Asker& /*asker*/) { ++answered; });
+  RunUntil([&] { return answered == 20; });
+}
+
+class SlowFollowersTest : public NewLeaderTest {
+ protected:
+  SlowFollowersTest() { options.replica.levels.core = kCoreLevel; }
+
+  // The answer to a call, after the machine of `node` has stood still for long.
+  ServerAnswer AnswerWithout(std::uint64_t node) {
+    host(node).server.node().SliceBy([](Instant /*turn*/) { return true; });
+    for (int i = 0; i < 2; ++i) {
+      host(1).server.Submit(now, kAsker, call);
+      Pass(options.replica.backlog_wait_max + 200ms);
+    }
+    return host(1).answers.back();
+  }
+};
+
+TEST_F(SlowFollowersTest, TheyGetNoLeadAndHoldUpCallsOnlyIfTheQuorumNeedsThem) {
+  EXPECT_TRUE(std::holds_alternative<EncodedResult>(AnswerWithout(2)));
+  EXPECT_EQ(host(1).server.node().HandOver(now, NodeId(2)).state, ChangeState::kRefused);
+  EXPECT_TRUE(std::holds_alternative<RetryReason>(AnswerWithout(3)));
+  EXPECT_TRUE(host(1).server.IsLeading());
+}
+
+TEST_F(NewLeaderTest, T1_ABacklogHoldsUpNoRenewalAndDeposesNoLeader) {
+  SessionServer& server = host(1).server;
+  server.node().SliceBy([](Instant /*turn*/) { return true; });
+  for (int i = 0; i < 3; ++i) {
+    Pass(1100ms);
+    server.OnKeepAlive(now, kAsker, call.session);
+  }
+  const std::optional<LogTime> last_asked = server.LeaderLogTime();
+  ASSERT_TRUE(last_asked);
+  Pass(200ms);
+  EXPECT_GE(host(2).server.sessions().deadline(call.session), *last_asked + 60s);
+}
 
 TEST_F(NewLeaderTest, T1_TheLogTimeOfALeaderIncludesWhatItHasRecovered) {
   host(1).server.Submit(now, kAsker, call);

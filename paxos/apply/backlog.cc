@@ -1,0 +1,86 @@
+#include "paxos/apply/backlog.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "paxos/check.h"
+
+namespace paxos::detail {
+
+void Backlog::Add(Instant now, Output& output, PersistSeq issued) {
+  const SnapshotWork& work = output.snapshots;
+  if (work.restore) {
+    PAXOS_CHECK("F1", !HasWork(), *work.restore);
+    steps_.push_back({.at = *work.restore, .after = issued, .restores = true});
+  }
+  if (work.checkpoint) {
+    steps_.push_back(
+        {.at = *work.checkpoint, .after = issued, .commits = true, .saves = work.take.has_value()});
+  } else if (work.take) {
+    steps_.push_back({.at = *work.take, .saves = true});
+  }
+  for (Delivery& delivery : output.apply) {
+    const std::size_t bytes = EncodedSizeBound(*delivery.entry);
+    commands_ += delivery.entry->commands.size();
+    bytes_ += bytes;
+    deliveries_.push_back({std::move(delivery), now, bytes});
+  }
+  for (const Done& outcome : output.done) outcomes_.push_back(outcome);
+}
+
+const StateStep* Backlog::NextStep() const {
+  if (steps_.empty()) return nullptr;
+  const bool is_reached =
+      deliveries_.empty() || deliveries_.front().delivery.slot > steps_.front().at.mark;
+  return is_reached ? &steps_.front() : nullptr;
+}
+
+const Delivery* Backlog::NextDelivery() const {
+  return deliveries_.empty() || NextStep() != nullptr ? nullptr : &deliveries_.front().delivery;
+}
+
+void Backlog::PopDelivery() {
+  commands_ -= deliveries_.front().delivery.entry->commands.size();
+  bytes_ -= deliveries_.front().bytes;
+  deliveries_.pop_front();
+}
+
+const Done* Backlog::NextOutcome() const {
+  return outcomes_.empty() ? nullptr : &outcomes_.front();
+}
+
+Done Backlog::PopOutcome() {
+  const Done outcome = outcomes_.front();
+  outcomes_.pop_front();
+  if (sifted_ > 0) --sifted_;
+  return outcome;
+}
+
+std::vector<Done> Backlog::TakeOutcomesWithoutState() {
+  std::vector<Done> taken;
+  for (std::size_t next = sifted_; next < outcomes_.size(); ++next) {
+    const Done outcome = outcomes_[next];
+    if (std::holds_alternative<ProposalChosen>(outcome) ||
+        std::holds_alternative<ReadReady>(outcome))
+      outcomes_[sifted_++] = outcome;
+    else
+      taken.push_back(outcome);
+  }
+  outcomes_.resize(sifted_);
+  return taken;
+}
+
+OwnMachine Backlog::summary() const {
+  constexpr std::size_t kOutcomeBytes = 40;
+  const auto waits_for_log = [](const StateStep& step) { return step.commits || step.restores; };
+  return {.bytes = bytes_ + kOutcomeBytes * outcomes_.size(),
+          .since = deliveries_.empty() ? kNever : deliveries_.front().since,
+          .is_pausing = std::ranges::any_of(steps_, waits_for_log)};
+}
+
+BacklogStatus Backlog::status(Instant now) const {
+  const OwnMachine machine = summary();
+  return {.commands = commands_, .bytes = machine.bytes, .wait = machine.WaitedFor(now)};
+}
+
+}  // namespace paxos::detail

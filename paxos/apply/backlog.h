@@ -1,0 +1,66 @@
+// What a replica has decided and its state machine has not done yet, in the order of the log:
+//
+//   [restore]  slot 7  slot 8  save at 8  slot 9 ...      and the outcomes that wait for these
+//
+// Work waits here because the owner has ended a slice (Node::SliceBy), or because of rule K2: a
+// database commits a slot, or switches to a peer's snapshot, only once the log durably reaches so
+// far. Voting goes on meanwhile. The replica keeps the backlog short (liveness/own_machine.h).
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <optional>
+#include <vector>
+
+#include "paxos/liveness/own_machine.h"
+#include "paxos/node_status.h"
+#include "paxos/output.h"
+
+namespace paxos::detail {
+
+// Work on the whole state, between two slots.
+struct StateStep {
+  SnapshotInfo at{};
+  PersistSeq after{};     // the batch that must be durable first [K2]
+  bool restores = false;  // the state is replaced by a loaded snapshot
+  bool commits = false;   // a checkpoint
+  bool saves = false;     // the state becomes a snapshot
+};
+
+class Backlog {
+ public:
+  // Takes the machine's share out of `output`. `issued` is the newest batch of the log.
+  void Add(Instant now, Output& output, PersistSeq issued);
+
+  // What the machine does next. At most one of the two is not null.
+  [[nodiscard]] const StateStep* NextStep() const;
+  [[nodiscard]] const Delivery* NextDelivery() const;
+  void PopStep() { steps_.erase(steps_.begin()); }
+  void PopDelivery();
+
+  [[nodiscard]] const Done* NextOutcome() const;
+  Done PopOutcome();
+  // Refusals and the like say nothing about the state, and may pass the outcomes that do.
+  std::vector<Done> TakeOutcomesWithoutState();
+
+  [[nodiscard]] bool HasWork() const { return !deliveries_.empty() || !steps_.empty(); }
+  [[nodiscard]] bool IsRestoring() const { return !steps_.empty() && steps_.front().restores; }
+  [[nodiscard]] OwnMachine summary() const;
+  [[nodiscard]] BacklogStatus status(Instant now) const;
+
+ private:
+  struct Waiting {
+    Delivery delivery{};
+    Instant since{};
+    std::size_t bytes = 0;
+  };
+
+  std::deque<Waiting> deliveries_;
+  std::vector<StateStep> steps_;
+  std::deque<Done> outcomes_;
+  std::size_t sifted_ = 0;  // so many of the first outcomes are known to need the state
+  std::size_t commands_ = 0;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace paxos::detail

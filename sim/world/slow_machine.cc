@@ -1,0 +1,31 @@
+#include "sim/world/slow_machine.h"
+
+#include "paxos/check.h"
+#include "sim/faults/quiet_faults.h"
+#include "sim/judges/violation.h"
+
+namespace paxos::sim::detail {
+
+SlowMachine::SlowMachine(const Swarm& swarm, Random random)
+    : random_(random),
+      calm_from_(swarm.noise),
+      work_max_(LogUniform(random_, 1, 16)),
+      slices_per_stall_(IsQuiet(swarm.classes) ? 0 : LogUniform(random_, 16, 256)) {}
+
+bool SlowMachine::IsSliceOver(Time now) {
+  may_apply_ = now >= rest_end_;
+  if (!may_apply_ || --work_left_ > 0) return !may_apply_;
+  work_left_ = random_.Between(1, work_max_);
+  const bool stalls = slices_per_stall_ > 0 && random_.Chance(1, slices_per_stall_);
+  const Duration rest = stalls ? LogUniform(random_, milliseconds{10}, seconds{3})
+                               : LogUniform(random_, microseconds{50}, milliseconds{1});
+  rest_end_ = std::min<Time>(now + rest, calm_from_);
+  return false;
+}
+
+void SlowMachine::OnApplied(NodeId node) {
+  PAXOS_CHECK("INV-23", may_apply_, Verbatim{"a command is applied outside a slice"}, node);
+  may_apply_ = false;
+}
+
+}  // namespace paxos::sim::detail

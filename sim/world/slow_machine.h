@@ -1,0 +1,36 @@
+// The class `slow-machine`: a slice ends after a few pieces of work, and the next begins only after
+// a rest. So messages, timers and faults meet a backlog, and slots that are half applied.
+//
+// [INV-23] A node applies no command that its slice has not allowed. In a quiet world, load must
+// cause no election (quiet_world.h). Rests are short there, since clients' waits are judged too.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "sim/faults/swarm.h"
+
+namespace paxos::sim::detail {
+
+class SlowMachine {
+ public:
+  SlowMachine(const Swarm& swarm, Random random);
+
+  [[nodiscard]] bool IsSliceOver(Time now);
+  void OnApplied(NodeId node);
+  // A node with a backlog asks for a turn at once. It gets none before this time.
+  [[nodiscard]] Time NextTurn(Time now) const {
+    return std::min<Time>(rest_end_, now + milliseconds{10});
+  }
+
+ private:
+  Random random_;
+  Time calm_from_;
+  std::uint64_t work_max_;
+  std::uint64_t slices_per_stall_;  // 0: it never stalls
+  std::uint64_t work_left_ = 1;
+  Time rest_end_{};
+  bool may_apply_ = false;
+};
+
+}  // namespace paxos::sim::detail
