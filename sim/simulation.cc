@@ -158,7 +158,14 @@ RunReport Simulate(const Swarm& swarm, Workload& workload,
       AwaitDisks(cluster, &Cluster::WhoIsDamaged, 2 * Disk::kCheckTimeMax + kPauseMax,
                  "keeps its damage");
       AwaitReturn(cluster, swarm, workload);
-      if (cluster.Repair()) AwaitSettlement(cluster, swarm, workload);
+      if (cluster.Repair()) {
+        const Levels before = cluster.invariants().log().levels();
+        AwaitSettlement(cluster, swarm, workload);
+        // [U1] The removal of a dead, old member lets the level rise, and clients that needed the
+        // new level begin only then.
+        if (cluster.invariants().log().levels() != before)
+          AwaitSettlement(cluster, swarm, workload);
+      }
       workload.Conclude();
       cluster.Conclude();
     }
