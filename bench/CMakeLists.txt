@@ -18,12 +18,13 @@ if(NOT QUORATE_TESTS)
   set_target_properties(embedded_bench PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
 
-# The servers and clients of bench/disk.
+# The servers and clients of bench/disk and bench/neighbours.
 find_package(SQLite3 3.37)
 if(SQLite3_FOUND)
   quorate_program(disk_server LINK quorate::service quorate_rig SQLite::SQLite3)
+  quorate_program(slow_service LINK quorate::service quorate_rig SQLite::SQLite3)
   if(NOT QUORATE_TESTS)
-    set_target_properties(disk_server PROPERTIES EXCLUDE_FROM_ALL ON)
+    set_target_properties(disk_server slow_service PROPERTIES EXCLUDE_FROM_ALL ON)
   endif()
 endif()
 

@@ -25,6 +25,7 @@
 #include "net/descriptors.h"
 #include "net/inbox.h"
 #include "net/signals.h"
+#include "net/slices.h"
 #include "net/turn_watch.h"
 #include "paxos/check.h"
 
@@ -179,7 +180,11 @@ struct Runtime::State {
   Instant armed_for = kNever;
   bool is_turn_due = false;  // without the timer
   std::optional<Signals> signals;
-  std::deque<std::function<void()>> errands;
+  struct Errand {
+    std::function<void()> work{};
+    std::function<void()> then{};
+  };
+  std::deque<Errand> errands;
   std::function<void()> at_stop;
   std::optional<Deputy> deputy;
 };
@@ -200,9 +205,12 @@ void Runtime::State::StartDeputy() {
 void Runtime::State::RunErrands() {
   while (!errands.empty() && !stopped) {
     StartDeputy();
-    const std::function<void()> errand = std::move(errands.front());
+    const Errand errand = std::move(errands.front());
     errands.pop_front();
-    deputy->StandInDuring(errand);
+    deputy->StandInDuring(errand.work);
+    if (!errand.then) continue;
+    is_turn_due = true;
+    errand.then();
   }
 }
 
@@ -241,14 +249,15 @@ void Runtime::State::RunTurn() {
 }
 
 // It also takes what gets ready meanwhile, since a few turns with much in each cost less than many:
-// they share disk batches and messages to peers.
+// they share disk batches and messages to peers. But costly requests get only a slice of the turn.
 void Runtime::State::ServeDescriptors() {
   std::size_t served = 0;
   bool has_more = true;
+  Slices is_over;
   do {
     descriptors.CallNext();
     has_more = (own_io && io.poll_one() > 0) || descriptors.HasReady();
-  } while (++served < options.turn_events_max && has_more);
+  } while (++served < options.turn_events_max && has_more && !is_over(Instant{}));
   if (has_more || (!own_io && served >= kHostedCrowd)) descriptors.CallPreferred();
 }
 
@@ -464,9 +473,11 @@ void Runtime::Stop() {
 
 void Runtime::Post(std::function<void()> function) { state_->inbox->Post(std::move(function)); }
 
-void Runtime::RunErrand(std::function<void()> errand) {
+void Runtime::RunErrand(std::function<void()> errand) { RunErrandThen(std::move(errand), {}); }
+
+void Runtime::RunErrandThen(std::function<void()> errand, std::function<void()> then) {
   PAXOS_CHECK("RUNTIME", state_->hosting == nullptr);
-  state_->errands.push_back(std::move(errand));
+  state_->errands.push_back({std::move(errand), std::move(then)});
 }
 
 void Runtime::PrepareForErrands(const std::vector<int>& signals) {

@@ -122,6 +122,8 @@ class Runtime {
   // care which thread calls it back. Errands that wait when the loop stops are kept for its next
   // run. Not for a hosted runtime.
   void RunErrand(std::function<void()> errand);
+  // As RunErrand. Once the loop's own thread has the turns again, it calls `then` and runs a turn.
+  void RunErrandThen(std::function<void()> errand, std::function<void()> then);
   // Starts that second thread, which the first errand does otherwise. A thread that waits for a
   // disk takes no signal. So `signals` are blocked in the calling thread, and in those that it
   // starts later, and the second thread takes them. Throws std::system_error if there can be no

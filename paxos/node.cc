@@ -297,19 +297,27 @@ Output Node::TakeOutput() {
 bool Node::Apply(Output& output) {
   if (failed()) return false;
   backlog_.Add(now_, output, issued_);
-  const bool takes_step = IsStepDue() && !applier_.IsSliceOver();
+  const bool takes_step = IsStepDue() && MayTakeStep();
   if (takes_step) {
     if (Status done = snapshots_.Do(applier_, *backlog_.NextStep()); !done.ok()) Fail(done);
     backlog_.PopStep();
   }
   const bool has_applied = !failed() && applier_.ApplyAndReport(*replica_, backlog_);
-  replica_->OnBacklog(backlog_.summary());
+  detail::OwnMachine machine = backlog_.summary();
+  if (IsMachineLent()) machine.since = std::min(machine.since, applier_.loan()->since);
+  replica_->OnBacklog(machine);
   return takes_step || has_applied;
 }
 
 bool Node::IsStepDue() const {
   const detail::StateStep* step = backlog_.NextStep();
   return step != nullptr && step->after <= durable_;  // [K2]
+}
+
+bool Node::MayTakeStep() const {
+  const detail::Loan* const loan = applier_.loan();
+  if (loan == nullptr) return !applier_.IsSliceOver();
+  return !loan->is_out && (loan->saved || backlog_.NextStep()->restores);
 }
 
 void Node::EndDoubtIfRecovered() {
@@ -464,7 +472,9 @@ NodeStatus Node::status() const {
 
 Instant Node::next_wakeup() const {
   if (!TakesInput()) return kNever;
-  if (backlog_.NextDelivery() != nullptr || IsStepDue() || applier_.has_reports_left()) return now_;
+  const bool has_work =
+      backlog_.NextDelivery() != nullptr || IsStepDue() || applier_.has_reports_left();
+  if (has_work && !IsMachineLent()) return now_;
   return std::min(replica_->next_wakeup(), NextLeaseLowering());
 }
 

@@ -26,6 +26,9 @@
 #include "paxos/transport.h"
 
 namespace paxos {
+namespace detail {
+class Worker;
+}
 
 // What a node tells its owner. All calls come from Drain(); an implementation may call the node's
 // inputs from them.
@@ -137,6 +140,8 @@ class Node final : public StorageEvents {
   // The state machine has had all commands up to this slot.
   [[nodiscard]] Slot applied() const { return applier_.applied(); }
   [[nodiscard]] BacklogStatus backlog() const { return backlog_.status(now_); }
+  // A worker has the state machine, and nobody else may touch it (session/worker.h).
+  [[nodiscard]] bool IsMachineLent() const { return applier_.IsLent(); }
   // For operators, at any time, during a replay too.
   [[nodiscard]] NodeStatus status() const;
   // After Start.
@@ -154,6 +159,8 @@ class Node final : public StorageEvents {
   }
 
  private:
+  friend class detail::Worker;
+
   Status Replay(const std::function<void(Slot at, Slot of)>& progress);
   void ReplayWhileHealing();
   [[nodiscard]] bool IsHealable(const Status& error) const {
@@ -174,6 +181,7 @@ class Node final : public StorageEvents {
   void Serve(const Output& output);
   bool Apply(Output& output);  // whether anything was done
   [[nodiscard]] bool IsStepDue() const;
+  [[nodiscard]] bool MayTakeStep() const;
   Result<std::string> ReadOrReplace(const SnapshotInfo& snapshot, std::uint64_t offset,
                                     std::size_t bytes_max);
   void Depart(Outgoing outgoing);

@@ -53,7 +53,8 @@ struct ReplicaOptions {
 
   // An Accept or a fetch without an answer is sent again after this long. For an Accept the wait
   // doubles each time, up to four election time-outs, until a later heartbeat is acknowledged: on a
-  // link that is slow rather than lossy, the copies of a whole window would keep it full.
+  // link that is slow rather than lossy, the copies of a whole window would keep it full. On a far
+  // or slow network, both wait as long as answers were measured to take.
   Duration retransmit_interval = milliseconds{100};
 
   // A node that starts takes no part before all its peers have connected, since one of them may
@@ -122,7 +123,8 @@ struct ReplicaOptions {
 
   // Names and addresses of members, as far as they are known at the start. The first change writes
   // those of the founders into the log, for the nodes that join. An address that is given here
-  // counts more than that in the log, until UpdateMember changes it.
+  // counts more than that in the log, until UpdateMember changes it. Priorities count until the
+  // first change, and must be the same on all founders.
   std::vector<MemberInfo> known_members{};
 
   // [L1] 0: every read waits for a round of heartbeats. Otherwise this node, with each heartbeat

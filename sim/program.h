@@ -23,6 +23,9 @@ class Cluster;
 class Picture;
 struct CallHistory;
 struct History;
+namespace detail {
+class SlowMachine;
+}
 
 // What a process gets from the machine it runs on. All outlive it.
 struct Seams {
@@ -56,6 +59,8 @@ class Program {
   virtual void OnClosed(SocketId /*socket*/) {}
   // Its machine was suspended.
   virtual void OnResume(Instant now) { node().OnResume(now); }
+  // True: from here on it lends its state machine to a worker with that pace, as a Service does.
+  virtual bool LendMachine(detail::SlowMachine& /*pace*/) { return false; }
 };
 
 // A node that starts greets a peer, which remembers what the node's disk was seen to hold (N1).

@@ -138,7 +138,7 @@ if(QUORATE_PROGRAMS)
   target_sources(process_test PRIVATE ${keeper})
   set_source_files_properties(${keeper} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   quorate_precompile(process_test lockservice)
-  add_dependencies(process_test lockd lockctl lockbench lockcheck embedded_bench disk_server paxsim)
+  add_dependencies(process_test lockd lockctl lockbench lockcheck embedded_bench disk_server slow_service paxsim)
 
   # README's first command, and a second of each workload of the bench.
   add_test(NAME DemoTest.ShowsWhatItSays COMMAND ${PROJECT_SOURCE_DIR}/lockservice/demo)
@@ -198,6 +198,10 @@ if(QUORATE_PROGRAMS)
     list(APPEND on_disk DiskKillTest.K1_EachCallCountsOnceAfterAKillInA${steps})
   endforeach()
   set_tests_properties(${on_disk} PROPERTIES LABELS process ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>")
+  add_test(NAME BenchTest.BadNeighboursAreAnswered
+    COMMAND ${PROJECT_SOURCE_DIR}/bench/neighbours --scale 0.02 --dir ${CMAKE_CURRENT_BINARY_DIR})
+  set_tests_properties(BenchTest.BadNeighboursAreAnswered PROPERTIES LABELS strikes RUN_SERIAL ON
+    ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>" PASS_REGULAR_EXPRESSION "zookeeper . [^|]*. [1-9]")
   add_test(NAME BenchTest.MeasuresHowCostGrows
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/bench/scale_test ${CMAKE_CURRENT_BINARY_DIR})
   set_tests_properties(BenchTest.MeasuresHowCostGrows PROPERTIES

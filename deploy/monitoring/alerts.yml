@@ -134,7 +134,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The room for keys and values is over 80 % full.
-          description: Delete keys that nobody needs. Once it is full, the locks of etcd and ZooKeeper fail.
+          description: Find them with `lockctl keys du`. Once it is full, only locks get new keys, from a reserve.
+
+      - alert: QuorateBudgetIsUsedUp
+        expr: increase(quorate_budget_refusals_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} keeps refusing clients for lack of {{ $labels.budget }}.'
+          description: Its log names the users, in lines that begin with "the budget".
 
       - alert: QuorateSyncsAreSlow
         expr: histogram_quantile(0.99, rate(quorate_sync_seconds_bucket[5m])) > 0.25

@@ -58,16 +58,26 @@ std::string WhyNot(const Caller& caller, const Need& need) {
   return "without a token or a client certificate, a caller may not " + InWords(need);
 }
 
-// Nothing else ends a forgotten Consul session that has no TTL and no lock.
-bool ClosesConsulSessionOfAnother(const Caller& caller, const Operation& operation) {
+// An administrator may name another tenant in order to remove what clients have left: a lease of
+// any door, or keys. Consul's own tools end the sessions of other users too.
+std::optional<Demand> DemandOfRemoval(const Caller& caller, const Operation& operation) {
   const auto* call = std::get_if<LeaseCall>(&operation);
-  return call != nullptr && std::holds_alternative<CloseLease>(call->action) &&
-         caller.door == Door::kConsul && call->tenant.door == Door::kConsul &&
-         call->tenant.user != caller.user;
-}
-
-Demand DemandOfRemoval() {
-  return {"remove session", Audited::kAlways, {{Right::kAdminister, Reach::kSome, {}}}};
+  if (call == nullptr || call->tenant == caller.tenant()) return std::nullopt;
+  const Need administers{Right::kAdminister, Reach::kSome, {}};
+  const bool is_native = caller.door == Door::kNative;
+  const bool is_of_consul = caller.door == Door::kConsul && call->tenant.door == Door::kConsul;
+  if (std::holds_alternative<CloseLease>(call->action) && (is_native || is_of_consul))
+    return Demand{"remove session", Audited::kAlways, {administers}};
+  const auto* edit = std::get_if<EditKeys>(&call->action);
+  if (edit == nullptr || !is_native || call->tenant != Tenant{}) return std::nullopt;
+  Demand demand{"remove keys", Audited::kAlways, {administers}};
+  for (const EditStep& step : edit->steps) {
+    const auto* deletion = std::get_if<DeleteKeys>(&step);
+    if (deletion == nullptr && !std::holds_alternative<CompareKeys>(step)) return std::nullopt;
+    if (deletion != nullptr)
+      demand.needs.push_back({Right::kAdminister, Reach::kName, deletion->span.first});
+  }
+  return demand;
 }
 
 AuditEntry EntryFor(const Caller& caller, const Demand& demand) {
@@ -209,7 +219,7 @@ paxos::Status Access::Permit(const Caller& caller, const Operation& operation) {
   if (!Restricts(caller)) return paxos::Status::Ok();
   if (std::holds_alternative<Traced>(operation))
     return Refuse(caller, DemandOf(operation), "only servers may say where a call comes from");
-  if (ClosesConsulSessionOfAnother(caller, operation)) return Permit(caller, DemandOfRemoval());
+  if (const auto removal = DemandOfRemoval(caller, operation)) return Permit(caller, *removal);
   const auto* call = std::get_if<LeaseCall>(&operation);
   if (call != nullptr && call->tenant != caller.tenant()) {
     return Refuse(caller, DemandOf(operation),
@@ -251,7 +261,7 @@ std::unique_ptr<AuditedCall> Access::Follow(const Caller& caller, const Operatio
   const auto* breaking = std::get_if<Break>(&operation);
   if (options_.audit == nullptr || (caller.is_server && caller.door == Door::kNative))
     return nullptr;
-  if (ClosesConsulSessionOfAnother(caller, operation)) return Follow(caller, DemandOfRemoval());
+  if (const auto removal = DemandOfRemoval(caller, operation)) return Follow(caller, *removal);
   if (breaking == nullptr) {
     if (options_.audit->scope() != AuditScope::kAll) return nullptr;
     std::unique_ptr<AuditedCall> followed = Follow(caller, DemandOf(operation));

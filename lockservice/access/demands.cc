@@ -195,6 +195,7 @@ struct DemandTable {
   }
   Demand operator()(const GetSession&) const { return {"read", Audited::kNever, {kMayReadSome}}; }
   Demand operator()(const GetTotals&) const { return {"read", Audited::kNever, {kMayReadSome}}; }
+  Demand operator()(const detail::OpaqueQuery&) const { return OfAdministering("list all"); }
 
   // ---- requests. The Server checks whose a session is.
   Demand operator()(const OpenRequest&) const { return {"open", Audited::kNever, {kMayTakeSome}}; }

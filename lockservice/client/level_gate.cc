@@ -26,6 +26,7 @@ std::uint32_t LevelOf(const RequestBody& body) {
   const auto* stale = std::get_if<StaleReadRequest>(&body);
   const ReadRequest* read = stale != nullptr ? stale : std::get_if<ReadRequest>(&body);
   if (read == nullptr) return 0;
+  if (std::holds_alternative<detail::OpaqueQuery>(read->query)) return kInventoryClientLevel;
   if (std::holds_alternative<DescribeLease>(read->query)) return 3;
   return stale != nullptr || read->query.index() > Query(GetTotals{}).index() ? 2 : 0;
 }

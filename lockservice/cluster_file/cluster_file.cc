@@ -85,12 +85,15 @@ Status SystemError(const std::string& what) {
 }  // namespace
 
 paxos::Result<ClusterNode> ParseNode(const json::value& value, std::string path) {
-  ObjectReader reader(value, std::move(path), {"name", "id", "peer", "client"});
+  ObjectReader reader(value, std::move(path), {"name", "id", "peer", "client", "priority"});
   ClusterNode node;
   node.name = reader.Text("name");
   node.id = paxos::NodeId(reader.Number("id"));
   node.peer = HostAndPort(reader, "peer");
   node.client = HostAndPort(reader, "client");
+  const std::uint64_t priority = reader.Has("priority") ? reader.Number("priority") : 0;
+  if (priority > UINT32_MAX) reader.Fail("priority", "must be below 2^32");
+  node.priority = static_cast<std::uint32_t>(priority);
   if (!reader.status().ok()) return reader.status();
   return node;
 }
@@ -99,7 +102,8 @@ std::string ToJson(const ClusterNode& node) {
   return R"({"name": )" + json::serialize(json::value(node.name)) + R"(, "id": )" +
          std::to_string(node.id.value()) + R"(, "peer": )" +
          json::serialize(json::value(ShortText(node.peer))) + R"(, "client": )" +
-         json::serialize(json::value(ShortText(node.client))) + "}";
+         json::serialize(json::value(ShortText(node.client))) +
+         (node.priority == 0 ? "" : R"(, "priority": )" + std::to_string(node.priority)) + "}";
 }
 
 bool IsNodeName(const std::string& name) {

@@ -15,6 +15,8 @@
 // If it keeps values or durable locks from there, `"backup": 4711` follows; older programs refuse
 // it.
 //
+// A node may have a `"priority"`, which release 0.3 refuses.
+//
 // Ids stay below 2^53, so that every JSON reader keeps them. A field that is missing, unknown or
 // makes no sense is an error that names it.
 //
@@ -49,6 +51,8 @@ struct ClusterNode {
   paxos::NodeId id{};
   paxos::net::Address peer{};    // other nodes reach it here
   paxos::net::Address client{};  // clients reach it here
+  // As MemberInfo::priority, until the first change of members writes it into the log.
+  std::uint32_t priority = 0;
   friend bool operator==(const ClusterNode&, const ClusterNode&) = default;
 };
 

@@ -16,7 +16,8 @@
 #include <vector>
 
 #include "lockservice/access/caller.h"
-#include "lockservice/objects/keys/key_history.h"
+#include "lockservice/doors/kit/budget.h"
+#include "lockservice/objects/keys/key_store.h"
 #include "lockservice/protocol.h"
 #include "paxos/result.h"
 
@@ -55,10 +56,22 @@ inline Tenant TenantOf(const Caller& caller, const LeaseCall& call) {
 struct KeyFeed {
   paxos::CommandIndex applied{};
   Revision revision{};
-  Revision oldest{};                               // the history has every change after it
-  const lockservice::detail::KeyHistory& history;  // of all names, whoever may read them
-  bool has_keys = true;                            // the log has reached kKeysLevel
-  bool has_holders = true;                         // and kHoldersLevel
+  Revision oldest{};                           // the history has every change after it
+  const lockservice::detail::KeyStore& store;  // of all names, whoever may read them
+  bool has_keys = true;                        // the log has reached kKeysLevel
+  bool has_holders = true;                     // and kHoldersLevel
+  const lockservice::detail::KeyHistory& history = store.history();
+
+  // As `oldest`, for KeyHistory::ForWatchers.
+  [[nodiscard]] Revision oldest_for_watchers() const {
+    return std::max(history.forgotten_here(),
+                    Revision{oldest.value() - oldest.value() % kTokensPerEpoch});
+  }
+};
+
+enum class Work : std::uint8_t {
+  kShort,  // at most about a millisecond
+  kLong,   // it grows with the state
 };
 
 // The errors of all requests. Their messages are for users.
@@ -124,6 +137,12 @@ class Gateway {
   // It has no time limit, and gets kUnavailable if this server is or gets cut off first.
   virtual Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) = 0;
 
+  // Calls `then` when it is the turn of the caller's connection. Each kind of work gets a few
+  // milliseconds of a turn, for all doors together. The callbacks of reads and of WhenApplied count
+  // as short work. Those of calls, and of reads of a lease, never wait, so renewals go first.
+  virtual Pending Yield(const Caller& caller, Work work, std::function<void()> then) = 0;
+  [[nodiscard]] Budgets& budgets() { return budgets_; }
+
   // For the metrics: the door has denied a try after a read, without a Call.
   virtual void CountBusy(Door /*door*/) {}
   // Likewise: an edit has taken a lock, or a place in a recipe.
@@ -139,6 +158,9 @@ class Gateway {
   friend class Pending;
   // Does nothing if the request has ended.
   virtual void Forget(std::uint64_t id) = 0;
+
+ private:
+  Budgets budgets_;
 };
 
 inline Pending::~Pending() {

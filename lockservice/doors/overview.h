@@ -51,6 +51,7 @@ struct Measures {
   std::uint64_t expiries = 0;  // of holds, as are the breaks
   std::uint64_t breaks = 0;
   paxos::Duration oldest_wait{};
+  std::uint64_t table_refusals = 0;
 };
 
 struct ServerFacts {

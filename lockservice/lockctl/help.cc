@@ -34,8 +34,7 @@ Exit codes: 0; 1 the lock is not free (-E), or a token not the newest; 64 usage;
 
 // With it, the help fits 40 lines. The manual page has kExamples instead.
 constexpr const char* kShortClosing =
-    R"help(Examples: lockctl --endpoints 127.0.0.1:7201 run jobs/nightly -- ./backup.sh
-Durations: 30 or 30s is seconds; also 500ms, 5m, 2h, 1d.
+    R"help(Examples: lockctl run jobs/nightly -- ./backup.sh    Durations: 30 (seconds), 500ms, 5m, 2h, 1d.
 Exit codes: 0; 1 not free; 64 usage; 69 no server answers; 75 lock lost, or try later; and more.
 )help";
 
@@ -154,9 +153,8 @@ std::string HelpOfAll(const Options& common, const std::list<Command>& commands)
   HelpRows rows;
   for (const Command& command : commands)
     rows.push_back({command.help().name, command.help().summary});
-  return "Usage: lockctl [OPTION...] COMMAND ...    Quorate's lock service; COMMAND --help says "
-         "more" +
-         HelpTable("Commands", rows) +
+  return "Usage: lockctl [OPTION...] COMMAND ...    Quorate's lock service. " +
+         HelpTable("Commands, each with a --help", rows).substr(1) +
          HelpTable("Options of every command", RowsOf(common)).substr(1) +  // no room for a gap
          kShortClosing;
 }

@@ -122,11 +122,12 @@ Status SetIdentity(Settings& settings, const Command& command) {
 // ---- from words to deeds --------------------------------------------------------------------
 
 std::list<Command> AllCommands() {
-  return {RunCommand(),      AcquireCommand(), RenewCommand(),   ReleaseCommand(), BreakCommand(),
-          ElectCommand(),    SemCommand(),     BarrierCommand(), LatchCommand(),   ValueCommand(),
-          TxnCommand(),      GetCommand(),     ListCommand(),    QueueCommand(),   WhyCommand(),
-          HistoryCommand(),  WatchCommand(),   CheckCommand(),   StatusCommand(),  GuardCommand(),
-          SnapshotCommand(), VerifyCommand(),  MemberCommand(),  LeaderCommand()};
+  return {RunCommand(),      AcquireCommand(), RenewCommand(),    ReleaseCommand(), BreakCommand(),
+          ElectCommand(),    SemCommand(),     BarrierCommand(),  LatchCommand(),   ValueCommand(),
+          TxnCommand(),      GetCommand(),     ListCommand(),     QueueCommand(),   WhyCommand(),
+          HistoryCommand(),  WatchCommand(),   CheckCommand(),    StatusCommand(),  GuardCommand(),
+          SessionsCommand(), KeysCommand(),    SnapshotCommand(), VerifyCommand(),  MemberCommand(),
+          LeaderCommand()};
 }
 
 int PrintText(const std::string& text) {

@@ -62,6 +62,7 @@ Doors::Doors(paxos::net::Runtime& runtime, const RunPlan& plan, const Server& se
       overview_(platform_, server, gateway_, OverviewOf(plan, protection)),
       context_{platform_, gateway_, overview_, [this](const std::string& line) { Warn(line); },
                [&meters] { return meters.Read(); }} {
+  gateway_.budgets().warn = context_.warn;
   gateway_.WhenCutOff([this] {
     if (redis_) redis_->SendClientsAway();
     if (http_) http_->SendClientsAway();

@@ -1,3 +1,5 @@
+#include <algorithm>
+#include <charconv>
 #include <cstdio>
 
 #include "lockservice/cluster_file/cluster_file.h"
@@ -29,6 +31,18 @@ paxos::Result<ClusterNode> ParseNodeFlag(const std::string& text) {
   return ClusterNode{std::string(name), paxos::NodeId(DrawId()), *peer, *client};
 }
 
+Status SetPriority(const std::string& text, ClusterFile& file) {
+  const std::string name = text.substr(0, text.find('='));
+  const auto node = std::ranges::find(file.nodes, name, &ClusterNode::name);
+  if (node != file.nodes.end() && name != text) {
+    const char* const end = text.data() + text.size();
+    const auto read = std::from_chars(text.data() + name.size() + 1, end, node->priority);
+    if (read.ec == std::errc() && read.ptr == end) return Status::Ok();
+  }
+  return {ErrorCode::kInvalidArgument,
+          "--priority " + text + ": must be NAME=NUMBER, with the name of a --node"};
+}
+
 }  // namespace
 
 ExitCode Genesis(const GenesisFlags& flags) {
@@ -48,6 +62,12 @@ ExitCode Genesis(const GenesisFlags& flags) {
       return ExitCode::kUsage;
     }
     file.nodes.push_back(*std::move(node));
+  }
+  for (const std::string& text : flags.priorities) {
+    if (Status set = SetPriority(text, file); !set.ok()) {
+      Complain(set);
+      return ExitCode::kUsage;
+    }
   }
   for (const auto check : {Validate, CheckNewCluster}) {
     if (Status valid = check(file); !valid.ok()) {

@@ -97,6 +97,9 @@ CLI::App* AddGenesis(CLI::App& app, GenesisFlags& flags) {
       ->required()
       ->take_all()
       ->delimiter('\0');
+  genesis->add_option("--priority", flags.priorities,
+                      "NAME=NUMBER: a leader hands over to a healthy node with a higher priority. "
+                      "The default is 0, so name all but the far nodes; may be repeated");
   genesis->add_option("--alpha", flags.alpha, "Slots in flight at most (default 64)")
       ->transform(WithoutLeadingZeros);
   genesis
@@ -181,6 +184,10 @@ Exit codes: those of lockd (lockd --help); 75 if it is too early.
   restore->add_option("--name", flags.name, "Which node of it")->required();
   restore->add_option("--dir", flags.directory, "Directory to make; must not exist, or be empty")
       ->required();
+  restore->add_flag("--abandon-longer-ttls", flags.abandons_longer_ttls,
+                    "Go on although the backup has TTLs above --longest-ttl. Their clients may "
+                    "still believe in locks that the new cluster gives to others: stop these "
+                    "clients first, or have what the locks protect check tokens");
   restore
       ->add_option("--from", flags.backup,
                    "A backup of `lockctl snapshot save` or `lockd salvage`, if there is one: the "

@@ -27,10 +27,11 @@ ExitCode Dev(const DevFlags& flags);
 
 struct GenesisFlags {
   std::string out{};
-  std::vector<std::string> nodes{};  // "n1=127.0.0.1:7101,127.0.0.1:7201"
-  std::uint32_t alpha = 0;           // 0: the default
-  std::uint32_t epoch = 0;           // of a cluster that is to be restored from a backup
-  std::string backup{};              // that one, if there is one
+  std::vector<std::string> nodes{};       // "n1=127.0.0.1:7101,127.0.0.1:7201"
+  std::uint32_t alpha = 0;                // 0: the default
+  std::uint32_t epoch = 0;                // of a cluster that is to be restored from a backup
+  std::string backup{};                   // that one, if there is one
+  std::vector<std::string> priorities{};  // "n1=10"
 };
 // Draws the ids of a new cluster and writes its cluster file.
 ExitCode Genesis(const GenesisFlags& flags);
@@ -52,6 +53,7 @@ struct RestoreFlags {
   std::uint64_t stopped_for_ms = 0;
   std::uint64_t longest_ttl_ms = 24 * 60 * 60 * 1000;
   bool again = false;  // as in InitFlags
+  bool abandons_longer_ttls = false;
 };
 // The same for a cluster that takes the place of one that is lost (S24).
 ExitCode Restore(const RestoreFlags& flags);
@@ -84,6 +86,7 @@ struct ServeFlags {
   std::uint32_t read_lease_ms = 0;  // 0: off, as with the next two
   std::uint32_t gather_ms = 1;
   std::uint32_t spare_delay_ms = 4;
+  std::uint32_t election_timeout_ms = 250;
 };
 // Serves until SIGTERM or SIGINT, or until the cluster removes it.
 ExitCode Run(const ServeFlags& flags);

@@ -24,8 +24,10 @@ paxos::Instant Meters::OnTurn(paxos::Instant /*now*/) {
 }
 
 doors::Measures Meters::Read() const {
-  doors::Measures measures{
-      .node = shell_.measures(), .expiries = expiries_.total, .breaks = breaks_.total};
+  doors::Measures measures{.node = shell_.measures(),
+                           .expiries = expiries_.total,
+                           .breaks = breaks_.total,
+                           .table_refusals = server_.locks().refusals()};
   if (const std::optional<paxos::LogTime> since = server_.locks().OldestWait()) {
     const paxos::LogTime now = server_.Peek(paxos::net::Now(), GetTotals{}).log_time;
     measures.oldest_wait = std::max(now - *since, paxos::Duration{});

@@ -9,6 +9,7 @@
 #include "lockservice/lockd/directory/serial.h"
 #include "lockservice/lockd/lockd.h"
 #include "lockservice/lockd/new_disk.h"
+#include "lockservice/program.h"
 #include "lockservice/saved_state.h"
 #include "net/service/admin/stored_state.h"
 #include "paxos/session/table.h"
@@ -45,11 +46,12 @@ Status CheckNobodyBelieves(const RestoreFlags& flags) {
 
 // What it says of the old cluster must agree with what the new one is told.
 Status CheckBackup(const RestoreFlags& flags, const SavedState& backup, std::uint32_t new_epoch) {
-  if (backup.longest_ttl > milliseconds{flags.longest_ttl_ms}) {
+  if (backup.longest_ttl > milliseconds{flags.longest_ttl_ms} && !flags.abandons_longer_ttls) {
     return {ErrorCode::kInvalidArgument,
             "the backup has a session or a lease with a TTL of " +
                 InWords(std::chrono::ceil<std::chrono::seconds>(backup.longest_ttl)) +
-                ": --longest-ttl must be at least that"};
+                ": --longest-ttl must be at least that. To go on sooner, stop the clients with "
+                "such TTLs, and add --abandon-longer-ttls"};
   }
   const std::uint32_t epoch = EpochOf(
       std::max(backup.snapshot.position.last_index.value(), backup.totals.last_token.value()));
@@ -120,6 +122,10 @@ ExitCode Restore(const RestoreFlags& flags) {
   if (Status made = MakeDirectory(flags.directory, *plan, *backup); !made.ok())
     return Complain(made);
   NoteNewDisk(flags.cluster_file, *plan, flags.directory);
+  if (backup->longest_ttl > milliseconds{flags.longest_ttl_ms}) {
+    ErrorLines().Write(
+        "lockd: warning: clients with a TTL above --longest-ttl may still believe in their locks");
+  }
   const std::string kept =
       backup->id() == 0 ? "no lock is held" : "it begins with " + backup->DurableInWords();
   std::printf(

@@ -43,6 +43,8 @@ ServerOptions OptionsOf(const RunPlan& plan, const ServeFlags& flags) {
   options.replica.log_bytes_max = flags.log_bytes_max;
   options.replica.read_lease = std::chrono::milliseconds{flags.read_lease_ms};
   options.replica.gather_max = std::chrono::milliseconds{flags.gather_ms};
+  options.replica.election_timeout_min = std::chrono::milliseconds{flags.election_timeout_ms};
+  options.replica.election_timeout_max = 2 * options.replica.election_timeout_min;
   options.replica.vote_first_commands_min = 16;
   options.replica.reports_while_applying = true;
   options.replica.self = plan.self.id;

@@ -106,7 +106,8 @@ Status NoteMoved(const std::string& text, RunPlan& plan) {
   const auto client = paxos::net::ParseAddress(addresses[1]);
   if (!client.has_value()) return client.error();
   const auto move = [&](ClusterNode& node) {
-    if (node.id == paxos::NodeId{id}) node = ClusterNode{node.name, node.id, *peer, *client};
+    if (node.id == paxos::NodeId{id})
+      node = ClusterNode{node.name, node.id, *peer, *client, node.priority};
   };
   move(plan.self);
   std::ranges::for_each(plan.nodes, move);

@@ -23,6 +23,9 @@ inline constexpr std::uint32_t kKeysLevel = 5;
 // The level of the client protocol (protocol.h) that has what came with it.
 inline constexpr std::uint32_t kKeysClientLevel = 7;
 
+// The machine level from which on the keys of locks have room beyond the bounds of the store.
+inline constexpr std::uint32_t kReserveLevel = 7;
+
 using Revision = Token;
 
 enum class KeySpace : std::uint8_t {

@@ -26,7 +26,7 @@ inline constexpr std::uint32_t kLeasesLevel = 3;
 // RewriteHeld and ContestLease came with it too.
 inline constexpr std::uint32_t kRenewalsLevel = 4;
 // The highest one that this program understands.
-inline constexpr std::uint32_t kLockTableLevel = kHoldersLevel;
+inline constexpr std::uint32_t kLockTableLevel = kReserveLevel;
 // The level of the client protocol (protocol.h) that has what came with kRenewalsLevel.
 inline constexpr std::uint32_t kRenewalsClientLevel = 6;
 

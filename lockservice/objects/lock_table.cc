@@ -89,6 +89,8 @@ struct LookUp {
   QueryReply operator()(const DescribeLease& describe) const {
     return table.leases.Answer(describe);
   }
+  // The server fills it in, since it has the sessions.
+  QueryReply operator()(const detail::OpaqueQuery& /*query*/) const { return ValueView{}; }
   // Below kObjectsLevel there is nothing to tell, and the reader stays where it is.
   QueryReply operator()(const ReadEvents& read) const {
     if (!table.events.is_started()) return EventPage{.through = read.after};
@@ -199,6 +201,7 @@ paxos::CallOutcome LockTable::Apply(const paxos::CallContext& context, std::stri
   const std::optional<OperationReply> reply = ReadAndExecute({*parts_, context}, payload);
   // A call that waits has made no lock freer, and must not be answered late by its own command.
   if (!reply) return {};
+  if (detail::LacksRoomForKeys(*reply) || detail::LacksRoomForLocks(*reply)) ++refusals_;
   return {paxos::Encode(*reply), Serve()};
 }
 
@@ -332,6 +335,8 @@ const EventLog& LockTable::events() const { return parts_->events; }
 
 const detail::KeyHistory& LockTable::key_history() const { return parts_->values.keys().history(); }
 
+const detail::KeyStore& LockTable::key_store() const { return parts_->values.keys(); }
+
 // ---- snapshots ------------------------------------------------------------------------------
 
 std::string LockTable::Snapshot() const {
@@ -384,7 +389,7 @@ paxos::Status LockTable::Restore(std::string_view snapshot) {
   paxos::BinaryReader reader(snapshot.substr(has_layout ? kLayoutFollows.size() : 0));
   std::uint32_t layout = kObjectsLevel;
   if (has_layout) reader.Read(layout);
-  if (reader.ok() && (layout < kObjectsLevel || layout > kLockTableLevel))
+  if (reader.ok() && (layout < kObjectsLevel || layout > kHoldersLevel))
     return {paxos::ErrorCode::kForeign, "restore locks: layout " + std::to_string(layout)};
   auto parts = std::make_unique<LockTableParts>(parts_->options);
   const char* flaw =

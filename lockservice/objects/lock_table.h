@@ -24,6 +24,23 @@
 namespace lockservice {
 
 struct LockTableParts;
+namespace detail {
+class Inventory;
+class KeyStore;
+
+// For an OperationReply or a CallResult.
+bool LacksRoomForKeys(const auto& reply) {
+  const auto* edited = std::get_if<Edited>(&reply);
+  const auto* denied = std::get_if<Denied>(&reply);
+  return (edited != nullptr && edited->fault == EditFault::kFull) ||
+         (denied != nullptr && denied->why == Denial::kFull);
+}
+bool LacksRoomForLocks(const auto& reply) {
+  const auto* error = std::get_if<LockError>(&reply);
+  return error != nullptr &&
+         (*error == LockError::kTooManyLocks || *error == LockError::kTooManyWaiters);
+}
+}  // namespace detail
 
 class LockTable final : public paxos::SessionStateMachine {
  public:
@@ -91,16 +108,22 @@ class LockTable final : public paxos::SessionStateMachine {
   [[nodiscard]] bool HasOrigin(paxos::SessionId session) const;
   // For how long from `log_time` on a client may believe in a lease that is not endless.
   [[nodiscard]] std::chrono::milliseconds LongestLeaseTtl(paxos::LogTime log_time) const;
-  // These two are valid until the next Restore or Swap.
+  // How many calls this object has refused for lack of room. It is no part of the state.
+  [[nodiscard]] std::uint64_t refusals() const { return refusals_; }
+  // These three are valid until the next Restore or Swap.
   [[nodiscard]] const EventLog& events() const;
   [[nodiscard]] const detail::KeyHistory& key_history() const;
+  [[nodiscard]] const detail::KeyStore& key_store() const;
 
  private:
+  friend class detail::Inventory;
+
   std::vector<paxos::LateReply> End(const paxos::ApplyContext& context,
                                     const std::vector<paxos::SessionId>& ended, Change how);
   std::vector<paxos::LateReply> Serve();
 
   std::unique_ptr<LockTableParts> parts_;
+  std::uint64_t refusals_ = 0;
 };
 
 }  // namespace lockservice

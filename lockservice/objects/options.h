@@ -24,7 +24,8 @@ struct LockTableOptions {
   // is always served at once.
   std::size_t serves_per_command_max = 2000;
 
-  // Of the keys of both spaces. Beyond these three: Denial::kFull, or EditFault::kFull.
+  // Of the keys of both spaces. Beyond these three: Denial::kFull, or EditFault::kFull. Locks have
+  // a reserve beyond the first and the last (KeyStore::Fits).
   std::size_t values_max = 1'000'000;
   std::size_t values_per_session_max = 10'000;
   std::size_t value_bytes_max = 256 * 1024 * 1024;  // of all values, with their names

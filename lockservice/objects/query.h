@@ -67,8 +67,20 @@ struct GetTotals {
   friend bool operator==(const GetTotals&, const GetTotals&) = default;
 };
 
-using Query = std::variant<Check, GetLock, ListLocks, GetQueue, GetSession, GetTotals, DescribeLock,
-                           GetValue, ListValues, ReadEvents, ListModes, DescribeLease>;
+namespace detail {
+// The last alternative. Further queries travel in its bytes (server/inventory.h), and their answers
+// in those of a ValueView. It derives from GetTotals so that older visitors compile.
+struct OpaqueQuery : GetTotals {
+  static constexpr const char* kName = "Opaque";
+  std::string bytes{};
+  friend bool operator==(const OpaqueQuery&, const OpaqueQuery&) = default;
+  friend PAXOS_SERIALIZE(OpaqueQuery, bytes);
+};
+}  // namespace detail
+
+using Query =
+    std::variant<Check, GetLock, ListLocks, GetQueue, GetSession, GetTotals, DescribeLock, GetValue,
+                 ListValues, ReadEvents, ListModes, DescribeLease, detail::OpaqueQuery>;
 
 // ---- answers --------------------------------------------------------------------------------
 

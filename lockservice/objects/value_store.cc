@@ -63,9 +63,8 @@ bool ValueStore::HasRoomFor(paxos::SessionId writer, const std::vector<ValueWrit
       bytes += name.size() + after->bytes.size();
     }
   }
-  const LockTableOptions& options = keys_.options();
-  return count <= options.values_max && own <= options.values_per_session_max &&
-         bytes <= options.value_bytes_max;
+  return own <= keys_.options().values_per_session_max &&
+         keys_.Fits(keys_.all(), {count, bytes}, {});
 }
 
 void ValueStore::Write(paxos::SessionId writer, const ValueWrite& write) {

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "lockservice/member_rules.h"
+#include "lockservice/server/inventory.h"
 #include "paxos/check.h"
 #include "paxos/codec/archive.h"
 
@@ -45,7 +46,7 @@ struct Judge {
 
   Verdict operator()(const Check& check) const { return CheckName(check.name); }
   Verdict operator()(const GetLock& get) const { return CheckName(get.name); }
-  template <detail::OneOf<ListLocks, ListModes, ListValues> List>
+  template <detail::OneOf<ListLocks, ListModes, ListValues, detail::ListKeySizes> List>
   Verdict operator()(const List& list) const {
     const Verdict verdict = CheckPrefix("the prefix", list.prefix);
     return verdict ? verdict : CheckPrefix("the name to list from", list.after);
@@ -61,6 +62,12 @@ struct Judge {
   Verdict operator()(const ReadEvents& read) const {
     return read.is_prefix ? CheckPrefix("the prefix", read.name)
                           : VerdictOf(ValidateName(read.name));
+  }
+  Verdict operator()(const detail::OpaqueQuery& opaque) const {
+    const auto query = paxos::Decode<detail::InventoryQuery>(opaque.bytes);
+    if (!query) return Refused{std::string(kNotUpgraded)};
+    const auto* keys = std::get_if<detail::ListKeySizes>(&*query);
+    return keys != nullptr ? (*this)(*keys) : std::nullopt;
   }
 
   Verdict operator()(const OpenRequest& open) const {

@@ -9,6 +9,7 @@
 #include "lockservice/member_rules.h"
 #include "lockservice/server/checks.h"
 #include "lockservice/server/clearance.h"
+#include "lockservice/server/inventory.h"
 #include "lockservice/server/log_share.h"
 #include "lockservice/server/older_clients.h"
 #include "paxos/codec/archive.h"
@@ -378,6 +379,13 @@ std::optional<ReadResult> Server::ResultFor(const Asker& asker, const Query& que
 }
 
 QueryReply Server::Answer(const Query& query) const {
+  if (const auto* opaque = std::get_if<detail::OpaqueQuery>(&query)) {
+    const auto answer = [this](const auto& list) {
+      return paxos::Encode(detail::Inventory(locks_, sessions()).Answer(list));
+    };
+    return ValueView{.bytes =
+                         std::visit(answer, *paxos::Decode<detail::InventoryQuery>(opaque->bytes))};
+  }
   QueryReply reply = locks_.Answer(query);
   if (auto* view = std::get_if<SessionView>(&reply)) {
     const paxos::SessionId session = std::get<GetSession>(query).session;
@@ -502,7 +510,7 @@ paxos::Instant Server::WatchQuorum(paxos::Instant now) {
   if (who) leader = detail::QuorumWatch::Leader{*who, replica.acceptor().promised()};
   // The check of the age waits in the backlog. A leader without a quorum steps down by itself.
   const bool is_only_busy =
-      replica.IsLeading() && node().backlog().wait >= detail::QuorumWatch::kCheckTimeMax;
+      replica.IsLeading() && node().backlog().wait >= quorum_watch_.check_time_max();
   return quorum_watch_.Observe(now, is_only_busy ? paxos::Duration{} : AgeAt(now), leader);
 }
 

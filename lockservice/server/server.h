@@ -196,7 +196,8 @@ class Server final : private paxos::SessionServerEvents {
   paxos::SessionServer calls_;
   Backups backups_{calls_};
   Watchers watchers_{options_.requests};
-  detail::QuorumWatch quorum_watch_{options_.age_check_interval};
+  detail::QuorumWatch quorum_watch_{options_.age_check_interval,
+                                    options_.replica.election_timeout_max};
   paxos::Instant now_{};
   std::size_t connections_ = 0;
   std::string http_url_;

@@ -98,6 +98,11 @@ struct ServiceOptions {
   std::function<void(const MembersStatus& members)> on_members{};
   // As in ClientOptions, for the calls of the service itself, and on the loop of these calls.
   std::function<void(const StateChange& change)> on_session{};
+
+  // While the state machine is busy for more than about 10 ms, a standby thread keeps the server
+  // voting and leading. The machine, `on_lead` and `on_members` stay on one thread. If this is
+  // false, and with `io`, the other servers take this one for dead during a long call.
+  bool has_standby_thread = true;
 };
 
 // For Service::Init. Each founder is given the same `cluster` and `servers`.

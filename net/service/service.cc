@@ -77,7 +77,12 @@ class Service::Running {
     const CommandIndex applied = server_->node().replica().learner().position().last_index;
     if (Status whole = history_.CheckNothingIsMissing(applied); !whole.ok()) return whole;
     history_.EndReplay();
-    server_->Show(history_);
+    server_->Keep(history_);
+    if (options.has_standby_thread && options.io == nullptr) {
+      loop_.runtime().PrepareForErrands({});
+      server_->UseStandbyThread();
+      machine_.OnStandbyThread();
+    }
     machine_.OnStarted();
     server_->shell().LogSlowTurns();
     if (options.stops_at_signals)
@@ -149,10 +154,7 @@ class Service::Running {
   void Publish() {
     NodeStatus status = server_->status();
     detail::ServerMetrics metrics = server_->shell().Measure();
-    publisher_->SetAfter(kBetweenStatuses, [this] {
-      history_.SaveIfDue(net::Now());
-      Publish();
-    });
+    publisher_->SetAfter(kBetweenStatuses, [this] { Publish(); });
     const std::lock_guard lock(mutex_);
     status_ = std::move(status);
     metrics_ = std::move(metrics);

@@ -8,6 +8,13 @@
 #include "paxos/node.h"
 
 namespace paxos::detail {
+namespace {
+
+ApplyContext ContextOf(const Delivery& delivery, std::size_t place) {
+  return {delivery.first_index + place, delivery.log_time, delivery.levels};
+}
+
+}  // namespace
 
 void Applier::GoOnBehind(const SnapshotInfo& snapshot) {
   applied_ = snapshot.mark;
@@ -22,12 +29,12 @@ void Applier::Replay(Replica& replica, const Delivery& delivery) {
 // Reads that the last slice has left come first, or a steady load of commands would starve them.
 bool Applier::ApplyAndReport(Replica& replica, Backlog& backlog) {
   has_worked_ = false;
-  while (!has_reports_left_ && backlog.NextDelivery() != nullptr &&
+  while (!IsLent() && !has_reports_left_ && backlog.NextDelivery() != nullptr &&
          ApplyRestOf(replica, *backlog.NextDelivery(), &backlog)) {
     backlog.PopDelivery();
     has_worked_ = true;
   }
-  ReportWhatIsReady(backlog);
+  if (!IsLent()) ReportWhatIsReady(backlog);
   for (const Done& outcome : backlog.TakeOutcomesWithoutState()) Report(outcome);
   return has_worked_;
 }
@@ -35,16 +42,11 @@ bool Applier::ApplyAndReport(Replica& replica, Backlog& backlog) {
 bool Applier::ApplyRestOf(Replica& replica, const Delivery& delivery, Backlog* backlog) {
   if (HasFailed()) return false;
   PAXOS_CHECK("K3", delivery.slot == applied_.next(), delivery.slot, applied_);  // a failure stays
-  std::span<const Command> commands = delivery.entry->commands;
-  if (delivery.standing == EntryStanding::kVoid) commands = {};  // [V1]
-  if (!IsForStateMachine(*delivery.entry)) commands = {};        // [U1] [M1]
-  for (; begun_ < commands.size(); ++begun_) {
-    if (IsSliceOver()) return false;
-    constexpr std::size_t kAhead = StateMachine::kPrefetchCommands;
-    if (const std::size_t left = commands.size() - begun_; begun_ % kAhead == 0 && left > 1)
-      machine_.Prefetch(commands.subspan(begun_, std::min(left, kAhead)));
-    const ApplyContext context{delivery.first_index + begun_, delivery.log_time, delivery.levels};
-    Applied applied = machine_.Apply(context, commands[begun_]);
+  for (const std::size_t count = CommandsOf(delivery).size(); begun_ < count; ++begun_) {
+    if (loan_ != nullptr ? loan_->taken == loan_->applied.size() : IsSliceOver()) return false;
+    const ApplyContext context = ContextOf(delivery, begun_);
+    Applied applied = loan_ != nullptr ? std::move(loan_->applied[loan_->taken++])
+                                       : ApplyCommand(delivery, begun_);
     has_worked_ = true;
     if (HasFailed()) return false;  // [K3]
     reply_digest_.Add(applied);
@@ -58,6 +60,25 @@ bool Applier::ApplyRestOf(Replica& replica, const Delivery& delivery, Backlog* b
   begun_ = 0;
   applied_ = delivery.slot;  // [R1] only once all of its commands have run
   return true;
+}
+
+Applied Applier::ApplyCommand(const Delivery& delivery, std::size_t place) const {
+  constexpr std::size_t kAhead = StateMachine::kPrefetchCommands;
+  const std::span<const Command> commands = delivery.entry->commands;
+  if (const std::size_t left = commands.size() - place; place % kAhead == 0 && left > 1)
+    machine_.Prefetch(commands.subspan(place, std::min(left, kAhead)));
+  return machine_.Apply(ContextOf(delivery, place), commands[place]);
+}
+
+void Applier::ApplyLent(const std::function<bool()>& is_over) const {
+  std::size_t place = begun_;
+  for (const Delivery& delivery : loan_->deliveries) {
+    for (const std::size_t count = CommandsOf(delivery).size(); place < count; ++place) {
+      if (HasDatabaseFailed() || is_over()) return;  // [K3]
+      loan_->applied.push_back(ApplyCommand(delivery, place));
+    }
+    place = 0;
+  }
 }
 
 // Reports the next outcome if it is that of the command just applied. A command without a reply is
@@ -90,7 +111,7 @@ bool Applier::IsReady(const Done& done, const Backlog& backlog) const {
 }
 
 Status Applier::failure() const {
-  if (!HasFailed()) return Status::Ok();
+  if (!HasDatabaseFailed()) return Status::Ok();
   const Status why = disk_->failure();
   const char* const advice =
       why.code() == ErrorCode::kInternal

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "paxos/apply/backlog.h"
+#include "paxos/apply/loan.h"
 #include "paxos/output.h"
 #include "paxos/reply_checks.h"
 #include "paxos/state_machine.h"
@@ -39,12 +40,19 @@ class Applier {
     return has_replayed_ && is_slice_over_ && is_slice_over_(turn_);
   }
 
+  // From here on it applies nothing itself, and takes the results that `loan` brings.
+  void LendThrough(Loan& loan) { loan_ = &loan; }
+  [[nodiscard]] Loan* loan() const { return loan_; }
+  [[nodiscard]] bool IsLent() const { return loan_ != nullptr && loan_->is_out; }
+  // On the worker: applies the loan's deliveries. `is_over` is asked before each command.
+  void ApplyLent(const std::function<bool()>& is_over) const;
+
   // Applies up to the backlog's next StateStep, and reports. False: it could do nothing.
   bool ApplyAndReport(Replica& replica, Backlog& backlog);
   [[nodiscard]] bool has_reports_left() const { return has_reports_left_; }
 
   // [K3] The machine's database has failed. Nothing is applied or reported from then on.
-  [[nodiscard]] bool HasFailed() const { return disk_ != nullptr && !disk_->failure().ok(); }
+  [[nodiscard]] bool HasFailed() const { return !IsLent() && HasDatabaseFailed(); }
   [[nodiscard]] Status failure() const;
 
   [[nodiscard]] bool has_replayed() const { return has_replayed_; }
@@ -60,6 +68,10 @@ class Applier {
 
   // True: all of it is applied. `backlog` is null in a replay.
   bool ApplyRestOf(Replica& replica, const Delivery& delivery, Backlog* backlog);
+  [[nodiscard]] bool HasDatabaseFailed() const {
+    return disk_ != nullptr && !disk_->failure().ok();
+  }
+  [[nodiscard]] Applied ApplyCommand(const Delivery& delivery, std::size_t place) const;
   void ReportReplied(Backlog& backlog);
   void ReportWhatIsReady(Backlog& backlog);
   [[nodiscard]] bool IsReady(const Done& done, const Backlog& backlog) const;
@@ -74,6 +86,7 @@ class Applier {
   ReplyDigest reply_digest_;
   std::vector<Reply> replies_;  // until their outcomes are reported, which find them by index
   std::function<bool(Instant)> is_slice_over_;
+  Loan* loan_ = nullptr;
   Instant turn_{};
   bool has_reports_left_ = false;  // the slice has ended at a read
   bool has_worked_ = false;

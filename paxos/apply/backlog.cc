@@ -4,8 +4,15 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/core/log_position.h"
 
 namespace paxos::detail {
+
+std::span<const Command> CommandsOf(const Delivery& delivery) {
+  if (delivery.standing == EntryStanding::kVoid) return {};  // [V1]
+  if (!IsForStateMachine(*delivery.entry)) return {};        // [U1] [M1]
+  return delivery.entry->commands;
+}
 
 void Backlog::Add(Instant now, Output& output, PersistSeq issued) {
   const SnapshotWork& work = output.snapshots;
@@ -43,6 +50,30 @@ void Backlog::PopDelivery() {
   commands_ -= deliveries_.front().delivery.entry->commands.size();
   bytes_ -= deliveries_.front().bytes;
   deliveries_.pop_front();
+}
+
+void Backlog::CopyNextDeliveries(std::vector<Delivery>& to) const {
+  constexpr std::size_t kSlotsMax = 1024;
+  for (const Waiting& each : deliveries_) {
+    if (to.size() == kSlotsMax) return;
+    if (!steps_.empty() && each.delivery.slot > steps_.front().at.mark) return;
+    to.push_back(each.delivery);
+  }
+}
+
+const Delivery* Backlog::Find(Slot slot) const {
+  if (deliveries_.empty() || slot < deliveries_.front().delivery.slot) return nullptr;
+  const std::uint64_t place = slot - deliveries_.front().delivery.slot;
+  return place < deliveries_.size() ? &deliveries_[place].delivery : nullptr;
+}
+
+std::optional<ProposalId> Backlog::ProposalOf(CommandIndex index) const {
+  const auto found = std::find_if(outcomes_.rbegin(), outcomes_.rend(), [index](const Done& each) {
+    const auto* chosen = std::get_if<ProposalChosen>(&each);
+    return chosen != nullptr && chosen->index == index;
+  });
+  if (found == outcomes_.rend()) return std::nullopt;
+  return std::get<ProposalChosen>(*found).id;
 }
 
 const Done* Backlog::NextOutcome() const {

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <deque>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "paxos/liveness/own_machine.h"
@@ -27,6 +28,9 @@ struct StateStep {
   bool saves = false;     // the state becomes a snapshot
 };
 
+// The commands that the state machine gets.
+std::span<const Command> CommandsOf(const Delivery& delivery);
+
 class Backlog {
  public:
   // Takes the machine's share out of `output`. `issued` is the newest batch of the log.
@@ -37,6 +41,12 @@ class Backlog {
   [[nodiscard]] const Delivery* NextDelivery() const;
   void PopStep() { steps_.erase(steps_.begin()); }
   void PopDelivery();
+  // Appends the next deliveries, up to the next step, until they surely fill a slice.
+  void CopyNextDeliveries(std::vector<Delivery>& to) const;
+  // Null if the slot is applied, or not delivered yet.
+  [[nodiscard]] const Delivery* Find(Slot slot) const;
+  // None unless this node has proposed the command, and its outcome waits here.
+  [[nodiscard]] std::optional<ProposalId> ProposalOf(CommandIndex index) const;
 
   [[nodiscard]] const Done* NextOutcome() const;
   Done PopOutcome();

@@ -17,6 +17,14 @@ Status AsFailedCheckpoint(const Status& why) {
                          "server again, which replays the log from its last checkpoint");
 }
 
+// [H1] A machine on disk that has lost its database replays from the log's beginning, and may meet
+// a gap that its own snapshot covers.
+bool NeedsOwnSnapshot(const Replica& replica) {
+  const Compaction& log = replica.compaction();
+  return replica.learner().loss() == Learner::Loss::kState ||
+         (log.HasState() && log.newest().mark > replica.learner().reached());
+}
+
 // A snapshot without bytes would be taken for a hollow one.
 class NeverEmpty final : public FrozenState {
  public:
@@ -92,21 +100,26 @@ Status SnapshotCarrier::BeginChanges() {
 
 Status SnapshotCarrier::Do(Applier& applier, const StateStep& step) {
   if (step.restores) return Restore(applier, step.at);
-  if (step.commits) return Checkpoint(applier, step);
-  const SnapshotInfo snapshot = WithReplies(applier, step.at);
-  storage_.SaveSnapshot(snapshot, machine_.Freeze());
+  Loan* const loan = applier.loan();
+  Saved saved = loan != nullptr ? *std::exchange(loan->saved, std::nullopt) : Save(applier, step);
+  if (!saved) return saved.error();
+  if (step.saves) storage_.SaveSnapshot(WithReplies(applier, step.at), *std::move(saved));
   return Status::Ok();
 }
 
-Status SnapshotCarrier::Checkpoint(const Applier& applier, const StateStep& step) {
-  if (applier.HasFailed()) return applier.failure();  // [K3] another thread may have met damage
+Saved SnapshotCarrier::Save(const Applier& applier, const StateStep& step) {
+  if (!step.commits) return machine_.Freeze();
+  // [K3] Another thread may have met damage.
+  if (Status failure = applier.failure(); !failure.ok()) return failure;
   PAXOS_CHECK("K4", lost_database_.ok(), lost_database_);
   const SnapshotInfo at = WithReplies(applier, step.at);
   Status committed = disk_->WriteNote(NoteOf(owner_, at));
   if (committed.ok()) committed = disk_->Commit();
   if (!committed.ok()) return AsFailedCheckpoint(committed);
-  if (step.saves) storage_.SaveSnapshot(at, std::make_unique<NeverEmpty>(disk_->FreezeCommitted()));
-  return BeginChanges();
+  std::unique_ptr<FrozenState> state;
+  if (step.saves) state = std::make_unique<NeverEmpty>(disk_->FreezeCommitted());
+  if (Status begun = BeginChanges(); !begun.ok()) return begun;
+  return state;
 }
 
 // [F1] The state in memory is whole, so a snapshot that is damaged, unreadable or gone is no reason
@@ -170,14 +183,13 @@ void SnapshotCarrier::OnLost(Replica& replica, Instant now, Slot mark, const Sta
 // slots keep coming, the log overtakes the snapshot, which is then dropped.
 bool SnapshotCarrier::TakeInSaved(Replica& replica, Instant now, const Applier& applier,
                                   const Backlog& backlog) {
-  if (backlog.IsRestoring()) return false;
+  if (backlog.IsRestoring() || applier.IsLent()) return false;
   if (!loader_.IsIdle()) {
     const bool would_jump = loader_.snapshot().mark > replica.learner().reached();
     if (would_jump && (backlog.HasWork() || applier.has_reports_left())) return false;
     return TakeInLoaded(replica, now);
   }
-  is_reloading_ =
-      saved_.empty() && now >= next_reload_ && replica.learner().loss() == Learner::Loss::kState;
+  is_reloading_ = saved_.empty() && now >= next_reload_ && NeedsOwnSnapshot(replica);
   if (is_reloading_) return Load(replica.compaction().newest());
   if (saved_.empty()) return false;
   const SnapshotInfo snapshot = saved_.front();

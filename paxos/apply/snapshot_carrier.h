@@ -29,6 +29,8 @@ class SnapshotCarrier {
 
   // The step that is next in the backlog.
   Status Do(Applier& applier, const StateStep& step);
+  // The state machine's part of a checkpoint or a save, which a worker may do ahead of Do.
+  Saved Save(const Applier& applier, const StateStep& step);
   // As Storage::ReadSnapshot, but has the newest snapshot replaced if it cannot be read.
   Result<std::string> Read(Replica& replica, const SnapshotInfo& snapshot, std::uint64_t offset,
                            std::size_t bytes_max);
@@ -59,7 +61,6 @@ class SnapshotCarrier {
 
  private:
   Status Restore(Applier& applier, const SnapshotInfo& snapshot);
-  Status Checkpoint(const Applier& applier, const StateStep& step);
   Status BeginChanges();
   bool Load(const SnapshotInfo& snapshot);
   bool TakeInLoaded(Replica& replica, Instant now);

@@ -235,11 +235,13 @@ std::vector<SlotCallers> Proposer::Finish(Slot prefix) {
   return finished;
 }
 
-void Proposer::Retransmit(const Configurations& configurations, Instant now) {
+void Proposer::Retransmit(const Configurations& configurations, Instant now,
+                          Duration time_for_votes) {
   auto* lead = std::get_if<Leading>(&role_);
   if (lead == nullptr) return;
   for (auto& [slot, flight] : lead->window) {
-    if (now - std::max(flight.sent, flight.repeated) < retransmit_first_) continue;
+    if (now - std::max(flight.sent, flight.repeated) < std::max(retransmit_first_, time_for_votes))
+      continue;
     const bool is_due = now - flight.sent >= RetransmitWait(flight);
     if (!is_due && flight.drained.Count() == 0) continue;
     const Membership& members = configurations.VotersOf(slot);

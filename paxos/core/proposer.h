@@ -175,8 +175,9 @@ class Proposer {
   // The chosen prefix moved up: the slots below leave the window.
   std::vector<SlotCallers> Finish(Slot prefix);
 
-  // Sends Accepts again that lack a quorum for a while, to who has not answered.
-  void Retransmit(const Configurations& configurations, Instant now);
+  // Sends Accepts again that lack a quorum for a while, to who has not answered. None is
+  // repeated within `time_for_votes`.
+  void Retransmit(const Configurations& configurations, Instant now, Duration time_for_votes = {});
   // `voter` has answered a heartbeat that left at `sent`, and takes Accepts up to `reach`. Earlier
   // ones that it has not voted on no longer fill the link, so it gets them without back-off.
   void OnLinkDrained(const Configurations& configurations, NodeId voter, Instant sent, Slot reach);

@@ -31,6 +31,8 @@ class Election {
   [[nodiscard]] std::optional<NodeId> leader() const { return leader_; }
   // Nobody has led within sight for so long that a candidate deserves a chance.
   [[nodiscard]] bool MissesLeader(Instant now) const;
+  // Every other follower has had the time to campaign.
+  [[nodiscard]] bool IsOverdue(Instant now) const { return now - heard_ > timeout_max_; }
 
   // ---- campaigning
   // When to ask for pre-votes (again).

@@ -12,6 +12,7 @@ constexpr Slot kBeyondAnyLog{std::uint64_t{1} << 61};
 
 void Fetcher::Stop() {
   catch_up_ = CatchUp{};
+  pace_ = {};
   pull_ = SnapshotPull{};
 }
 
@@ -34,6 +35,8 @@ void Fetcher::WantOnly(Slot target, NodeId source) {
 }
 
 void Fetcher::Fetch(const ReplicaView& view, Outbox& outbox) {
+  if (!IsPulling() && !WantsSlotsAbove(view.reached())) return pace_.OnCaughtUp(view.options);
+  if (view.now < pace_.held_until()) return;
   if (pull_.IsActive()) {
     PullSnapshot(view, outbox);
     const bool looks_elsewhere = pull_.IsStalled() || view.proposer.preparing() != nullptr;
@@ -46,12 +49,14 @@ void Fetcher::Fetch(const ReplicaView& view, Outbox& outbox) {
       catch_up_.NextFetch(view.now, view.reached(), view.options.retransmit_interval);
   const NodeId whom = fetch ? WhomToFetchFrom(view) : NodeId{};
   if (whom == NodeId{}) return;
+  pace_.OnAsked(view.now);
   if (view.learner.loss() != Learner::Loss::kState) return outbox.Send(whom, *fetch);
   outbox.Send(whom, WishFor(view.BehindDelivered()));
 }
 
 // A node without a state asks for no slots, so the refusal is for an earlier incarnation.
 void Fetcher::OnRefused(const ReplicaView& view, NodeId peer) {
+  pace_.OnSettled();
   if (WantsSlotsAbove(view.reached()) && view.learner.loss() != Learner::Loss::kState)
     catch_up_.OnRefused(peer);
 }
@@ -69,8 +74,10 @@ void Fetcher::PullSnapshot(const ReplicaView& view, Outbox& outbox) {
     return;
   }
   if (outbox.disk().IsFarBehind()) return;
-  if (const auto fetch = pull_.NextFetch(view.now, view.options.retransmit_interval))
-    outbox.Send(pull_.at(), *fetch);
+  const auto fetch = pull_.NextFetch(view.now, view.options.retransmit_interval);
+  if (!fetch) return;
+  pace_.OnAsked(view.now);
+  outbox.Send(pull_.at(), *fetch);
 }
 
 // It needs no timer, since each heartbeat makes a turn.
@@ -83,12 +90,14 @@ void Fetcher::RemindSender(const ReplicaView& view, Outbox& outbox) {
 Instant Fetcher::next_retry(const ReplicaView& view) const {
   const Duration interval = view.options.retransmit_interval;
   if (!IsPulling() && view.machine.HasEnoughWork(view.options)) return kNever;
-  return IsPulling() ? pull_.next_retry(interval) : catch_up_.next_retry(view.reached(), interval);
+  return std::max(pace_.held_until(), IsPulling() ? pull_.next_retry(interval)
+                                                  : catch_up_.next_retry(view.reached(), interval));
 }
 
 void Fetcher::On(const ReplicaView& view, Outbox& outbox, NodeId from,
                  const SnapshotOffer& message) {
   const SnapshotInfo& offered = message.snapshot;
+  if (!IsPulling(offered)) pace_.OnSettled();
   if (offered.mark == Slot{}) {  // it has none, and is writing one
     if (pull_.at() == from) pull_ = SnapshotPull{};
     return catch_up_.WaitFor(from);
@@ -97,8 +106,19 @@ void Fetcher::On(const ReplicaView& view, Outbox& outbox, NodeId from,
   if (pull_.OnOffer(offered, from)) Store(outbox, SnapshotPart{offered, 0, {}});
 }
 
-void Fetcher::On(Outbox& outbox, const SnapshotPart& message) {
-  if (pull_.Takes(message)) Store(outbox, message);
+void Fetcher::On(const ReplicaView& view, Outbox& outbox, const SnapshotPart& message) {
+  if (message.bytes.empty()) return;
+  const bool is_taken = pull_.Takes(message);
+  if (!is_taken && IsPulling()) return pace_.OnCopy(view.now);
+  pace_.OnAnswer(view.now, message.bytes.size(), view.options);  // also if the pull has given up
+  if (is_taken) Store(outbox, message);
+}
+
+void Fetcher::OnEntries(const ReplicaView& view, std::span<const ChosenEntry> entries) {
+  if (entries.empty() || entries.back().slot <= view.reached()) return pace_.OnCopy(view.now);
+  std::uint64_t bytes = 0;
+  for (const ChosenEntry& each : entries) bytes += EncodedSizeBound(*each.entry);
+  pace_.OnAnswer(view.now, bytes, view.options);
 }
 
 void Fetcher::Store(Outbox& outbox, const SnapshotPart& part) {

@@ -4,10 +4,12 @@
 
 #include <cstdint>
 #include <set>
+#include <span>
 
 #include "paxos/core/outbox.h"
 #include "paxos/core/replica_view.h"
 #include "paxos/liveness/catch_up.h"
+#include "paxos/liveness/fetch_pace.h"
 #include "paxos/snapshots/snapshot_pull.h"
 
 namespace paxos::detail {
@@ -15,7 +17,10 @@ namespace paxos::detail {
 class Fetcher {
  public:
   // `source` knows that every slot up to `target` is chosen.
-  void Want(Slot target, NodeId source) { catch_up_.Want(target, source); }
+  void Want(Slot target, NodeId source) {
+    if (source != catch_up_.at() && !IsPulling()) pace_ = {};
+    catch_up_.Want(target, source);
+  }
   void Stop();
   // [H1] While the node heals, it asks all that it knows of in turn, also those that its old state
   // does not list.
@@ -32,12 +37,17 @@ class Fetcher {
   [[nodiscard]] Instant next_retry(const ReplicaView& view) const;
 
   void On(const ReplicaView& view, Outbox& outbox, NodeId from, const SnapshotOffer& message);
-  void On(Outbox& outbox, const SnapshotPart& message);
+  void On(const ReplicaView& view, Outbox& outbox, const SnapshotPart& message);
+  // Before the replica learns them.
+  void OnEntries(const ReplicaView& view, std::span<const ChosenEntry> entries);
   // `peer` has sent slots that were missing.
   void OnDelivered(NodeId peer) { catch_up_.StayWith(peer); }
   // `peer` has sent an empty ChosenRange.
   void OnRefused(const ReplicaView& view, NodeId peer);
-  void OnLinkDown(NodeId peer) { pull_.OnLinkDown(peer); }
+  void OnLinkDown(NodeId peer) {
+    if (peer == (IsPulling() ? pull_.at() : catch_up_.at())) pace_ = {};
+    pull_.OnLinkDown(peer);
+  }
 
   // What the storage tells, of any snapshot.
   void OnStored(const SnapshotInfo& snapshot, std::uint64_t bytes);
@@ -62,7 +72,7 @@ class Fetcher {
   template <class Archive>
   friend void serialize(Archive& ar, Fetcher& f, unsigned /*version*/) {
     ar& Named("catch_up", f.catch_up_) & Named("pull", f.pull_) & Named("next_pull", f.next_pull_) &
-        Named("completing", f.completing_) & Named("heard", f.heard_);
+        Named("completing", f.completing_) & Named("heard", f.heard_) & Named("pace", f.pace_);
   }
 
  private:
@@ -72,6 +82,7 @@ class Fetcher {
 
   CatchUp catch_up_;
   SnapshotPull pull_;
+  FetchPace pace_;
   Instant next_pull_{};  // after one that failed
   Slot completing_{};
   std::set<NodeId> heard_;

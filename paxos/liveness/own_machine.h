@@ -11,7 +11,7 @@ namespace paxos::detail {
 
 struct OwnMachine {
   std::uint64_t bytes = 0;
-  Instant since = kNever;   // when the oldest slot in the backlog was delivered
+  Instant since = kNever;   // of the oldest slot in the backlog, or of a slice that still runs
   bool is_pausing = false;  // the backlog has a checkpoint, or a switch of databases [K2]
 
   [[nodiscard]] Duration WaitedFor(Instant now) const {

@@ -14,14 +14,14 @@ bool CouldLead(const ReplicaView& view, const Followers& followers, NodeId node)
 }
 
 // Of the other voters that are ready, the one with the highest priority, and then the longest log.
-const MemberInfo* BestSuccessor(const ReplicaView& view, const Followers& followers) {
+std::optional<MemberInfo> BestSuccessor(const ReplicaView& view, const Followers& followers) {
   const auto rank = [&](const MemberInfo& member) {
     return std::tuple(member.priority, followers.HealthOf(view.now, member.node)->chosen);
   };
-  const MemberInfo* best = nullptr;
-  for (const MemberInfo& member : view.configurations().newest().members) {
+  std::optional<MemberInfo> best;
+  for (const Configuration known = view.KnownMembers(); const MemberInfo& member : known.members) {
     if (member.node == view.self() || !CouldLead(view, followers, member.node)) continue;
-    if (best == nullptr || rank(member) > rank(*best)) best = &member;
+    if (!best || rank(member) > rank(*best)) best = member;
   }
   return best;
 }
@@ -64,7 +64,7 @@ std::optional<ChangeAnswer> Succession::Objection(const ReplicaView& view,
     return view.HasHeardAll() ? refuse(why) : ChangeAnswer{ChangeState::kUnderWay, why};
   };
   if (to == NodeId{}) {
-    if (BestSuccessor(view, followers) != nullptr) return std::nullopt;
+    if (BestSuccessor(view, followers)) return std::nullopt;
     if (view.voters().voters() == std::vector{view.self()})
       return refuse("there is no other voter");
     return not_ready(detail::kNoSuccessorWords);
@@ -87,14 +87,15 @@ std::optional<ChangeAnswer> Succession::Objection(const ReplicaView& view,
 // Commands wait meanwhile, so an attempt that fails is not repeated at once.
 Handover Succession::Begin(const ReplicaView& view, const Followers& followers, NodeId to) {
   next_handover_ = view.now + 10 * view.options.election_timeout_max;
-  const MemberInfo* best = to == NodeId{} ? BestSuccessor(view, followers) : nullptr;
-  return {best != nullptr ? best->node : to, view.now + view.options.election_timeout_max};
+  const auto best = to == NodeId{} ? BestSuccessor(view, followers) : std::nullopt;
+  return {best ? best->node : to, view.now + view.options.election_timeout_max};
 }
 
 Handover Succession::BeginIfDue(const ReplicaView& view, const Followers& followers) {
-  const MemberInfo* best = BestSuccessor(view, followers);
-  if (best == nullptr || view.now < next_handover_) return {};
-  const MemberInfo* self = view.configurations().newest().Find(view.self());
+  const auto best = BestSuccessor(view, followers);
+  if (!best || view.now < next_handover_) return {};
+  const Configuration known = view.KnownMembers();
+  const MemberInfo* self = known.Find(view.self());
   const bool is_preferred =
       best->priority > self->priority && followers.IsSteady(view.now, best->node);
   if (is_preferred || !view.voters().Lists(view.self())) return Begin(view, followers, best->node);

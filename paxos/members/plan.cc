@@ -203,6 +203,7 @@ Configuration Completed(Configuration configuration, const std::vector<MemberInf
   for (const MemberInfo& known : given) {
     MemberInfo* member = configuration.Find(known.node);
     if (member == nullptr) continue;
+    if (configuration.version == 0 && member->priority == 0) member->priority = known.priority;
     if (member->name.empty()) member->name = known.name;
     if (member->peer_address.empty()) member->peer_address = known.peer_address;
     if (member->client_address.empty()) member->client_address = known.client_address;

@@ -67,14 +67,23 @@ void LeaderReads::Abandon(const ReplicaView& view, Outbox& outbox, const Ballot&
 void ForwardedReads::Ask(const ReplicaView& view, Outbox& outbox, ReadId id) {
   const auto leader = view.leader_hint();
   if (!leader) return RefuseOwnRead(view, outbox, id, Refusal::kNotLeader);
-  const Instant give_up = view.now + view.options.election_timeout_max;
+  const Duration least = view.options.election_timeout_max;
+  const Instant give_up = view.now + std::clamp(2 * answer_time_, least, 3 * least);
   if (const auto refusal = waiting_.Ask(id, give_up))
     return RefuseOwnRead(view, outbox, id, *refusal);
+  if (!timed_ || view.now - timed_since_ > 3 * least) {
+    timed_ = id;
+    timed_since_ = view.now;
+  }
   outbox.Send(*leader, AskReadIndex{ReadTag{view.options.life, id}});
 }
 
 bool ForwardedReads::OnAnswer(const ReplicaView& view, Outbox& outbox, const ReadIndex& answer) {
   const ReadId id = answer.read.id;
+  if (timed_ == id) {
+    timed_.reset();
+    answer_time_ = view.now - timed_since_;
+  }
   if (answer.slot) return waiting_.OnAnswer(id, *answer.slot);
   if (waiting_.Forget(id)) RefuseOwnRead(view, outbox, id, Refusal::kNotLeader);
   return false;

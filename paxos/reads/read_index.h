@@ -67,11 +67,17 @@ class ForwardedReads {
   friend bool operator==(const ForwardedReads&, const ForwardedReads&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, ForwardedReads& f, unsigned /*version*/) {
-    ar& Named("follower_reads", f.waiting_);
+    ar& Named("follower_reads", f.waiting_) & Named("timed", f.timed_) &
+        Named("timed_since", f.timed_since_) & Named("answer_time", f.answer_time_);
   }
 
  private:
   FollowerReads waiting_;
+  // An answer takes two round trips, which can be more than an election time-out. So one read at a
+  // time is timed, also after it was given up, and later ones wait accordingly.
+  std::optional<ReadId> timed_;
+  Instant timed_since_{};
+  Duration answer_time_{};
 };
 
 }  // namespace paxos::detail

@@ -1,5 +1,6 @@
 #include "paxos/replica/leadership.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -31,8 +32,26 @@ void Leadership::OnAck(const ReplicaView& view, Outbox& outbox, NodeId from,
     overworked.erase(from);
   else if (then && from != view.self() && view.level() >= kMembersLevel)
     overworked.insert(from);
+  const Duration round_trip = then ? view.now - heartbeats.WhenSent(message.round) : Duration{};
+  if (const Duration time = round_trip * 3 / 2; time > view.options.retransmit_interval)
+    far[from] = std::min(time, view.options.election_timeout_max);
+  else
+    far.erase(from);
   reads.OnAck(from, message.round);
   reads.AnswerConfirmed(view, outbox);
+}
+
+Duration Leadership::TimeForVotes(const ReplicaView& view) const {
+  std::set<Duration> times{Duration{}};
+  for (const auto& [node, time] : far) times.insert(time);
+  for (const Duration time : times) {
+    const auto is_in_time = [&](NodeId node) {
+      if (far.contains(node)) return far.at(node) <= time;
+      return node == view.self() || followers.IsReady(view.now, node);
+    };
+    if (view.voters().HasQuorum(is_in_time)) return time;
+  }
+  return {};
 }
 
 // Followers vote faster than they apply. Without this, a quick leader would leave all its possible

@@ -30,6 +30,8 @@ struct Leadership {
   void OnAck(const ReplicaView& view, Outbox& outbox, NodeId from, const HeartbeatAck& message);
   // The state machines lag too far for another such command (liveness/own_machine.h).
   [[nodiscard]] bool PushesBack(const ReplicaView& view, Urgency urgency) const;
+  // How long the votes of a quorum may take, by the round trips of heartbeats; 0 on a near network.
+  [[nodiscard]] Duration TimeForVotes(const ReplicaView& view) const;
 
   // Replica adds the followers where they matter.
   friend bool operator==(const Leadership&, const Leadership&) = default;
@@ -38,7 +40,8 @@ struct Leadership {
     ar& Named("heartbeats", l.heartbeats) & Named("leader_reads", l.reads) &
         Named("reconfiguration", l.reconfiguration) & Named("succession", l.succession) &
         Named("waiting_raise", l.waiting_raise) & Named("wants_comparison", l.wants_comparison) &
-        Named("last_comparison", l.last_comparison) & Named("overworked", l.overworked);
+        Named("last_comparison", l.last_comparison) & Named("overworked", l.overworked) &
+        Named("far", l.far);
   }
 
   Heartbeats heartbeats;
@@ -53,6 +56,8 @@ struct Leadership {
   Slot last_comparison;
   // Followers whose last ack has asked for no more work.
   std::set<NodeId> overworked;
+  // Followers that need longer than the retransmit interval for an answer, and how long.
+  std::map<NodeId, Duration> far;
 };
 
 }  // namespace paxos::detail

@@ -86,7 +86,7 @@ void Replica::Receive(Instant now, const Envelope& envelope) {
         const auto wish = log_.WishInPlaceOf(view(), offer.snapshot);
         wish ? outbox_.Send(from, *wish) : fetcher_.On(view(), outbox_, from, offer);
       },
-      [&](const SnapshotPart& part) { fetcher_.On(outbox_, part); },
+      [&](const SnapshotPart& part) { fetcher_.On(view(), outbox_, part); },
       [&](const MemberList& list) { peers_.On(list); },
       [&](const Dismissed& /*message*/) { Leave(); },
   };
@@ -246,6 +246,7 @@ void Replica::TakePostponedMark() {
 }
 
 void Replica::OnFetched(NodeId from, std::span<const ChosenEntry> entries) {
+  fetcher_.OnEntries(view(), entries);
   if (IsHealing()) {
     const Slot reached = learner_.reached();
     OnStoredEntries(entries);
@@ -423,7 +424,7 @@ void Replica::OnHeartbeatDue() {
   leader.Beat(view(), outbox_, peers_.heard_durable());
   proposer_.BeginIfIdle(now_, learner_.prefix());
   RaiseIfUnderstoodBy(everyone());
-  proposer_.Retransmit(configurations(), now_);
+  proposer_.Retransmit(configurations(), now_, leader.TimeForVotes(view()));
   handover_.TellAgain();
   if (view().level() < kMembersLevel) return;
   if (proposer_.IsPromiseOverdue(now_)) AskForPromises();
@@ -582,6 +583,7 @@ void Replica::AskForVotes() {
   // A pull that waits for its sender must not hold it back: that may be the leader who is gone.
   if (!peers_.MayCampaign(view()) || !MayVote() || fetcher_.IsStoringAPart(view()))
     return election_.Rearm(now_);
+  if (machine_.Lags(options_, now_) && !election_.IsOverdue(now_)) return election_.Rearm(now_);
   outbox_.SendToAll(voters(), election_.Ask(now_, proposer_.NextBallot(highest_seen_)));
 }
 

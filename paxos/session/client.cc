@@ -56,6 +56,12 @@ void EndLongRests(CallTable& calls, LinkId link) {
   }
 }
 
+std::optional<CallId> OldestSentQuestion(CallTable& calls) {
+  for (const auto& [id, call] : calls.all())
+    if (call.stage == CallStage::kSent && std::holds_alternative<Question>(call.body)) return id;
+  return std::nullopt;
+}
+
 }  // namespace
 
 const char* Name(CallFailure failure) {
@@ -330,6 +336,7 @@ void SessionClient::LeaveServer(Instant now) {
 // has no identity: the next one is a new one, with a sending of its own (S01).
 void SessionClient::ForgetConnection() {
   output_.send.clear();
+  busy_until_ = Instant::min();
   if (const std::optional<CallId> keep_alive = keep_alives_.Abandon()) calls_.Remove(*keep_alive);
   calls_.SendAllAgain();
 }
@@ -435,8 +442,13 @@ void SessionClient::OnAlarm(Instant now, CallId id) {
   if (now >= call.deadline) return OnDeadline(now, id);
   const bool is_on_its_way = call.stage == CallStage::kSent;
   if (!is_on_its_way) return calls_.SetStage(id, CallStage::kReady);
-  calls_.NoteTimeouts();
   if (keep_alives_.call() == id) keep_alives_.OnTimedOut();
+  if (now < busy_until_) {
+    // [T1] Log time runs on, so the session needs further keep-alives, answered or not.
+    if (keep_alives_.call() == id) return calls_.Remove(*keep_alives_.Abandon());
+    return calls_.SetStage(id, CallStage::kSent, busy_until_);
+  }
+  calls_.NoteTimeouts();
   LeaveServer(now);
 }
 
@@ -452,7 +464,10 @@ void SessionClient::OnDeadline(Instant now, CallId id) {
     call.audience = Audience::kNobody;
     return;
   }
+  // A busy server would still run the question, and may hang in it.
+  const bool leaves = now < busy_until_ && OldestSentQuestion(calls_) == id;
   calls_.Remove(id);
+  if (leaves) LeaveServer(now);
   if (!was_opening) return;
   opening_.reset();
   EndSessionCalls(CallFailure::kNoSession, "no session could be opened in time");

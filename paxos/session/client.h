@@ -206,6 +206,10 @@ class SessionClient {
   // Or could not be connected.
   void OnDisconnected(Instant now, LinkId link);
   void OnAnswer(Instant now, LinkId link, RequestId id, const SessionAnswer& answer);
+  // The server says that it is working on what it owes. It is not left for an answer_timeout.
+  void OnBusy(Instant now, LinkId link) {
+    if (link_.IsUp() && link_.IsCurrent(link)) busy_until_ = now + options_.answer_timeout;
+  }
   // The client addresses of all servers, however your service makes them known. Say them whenever
   // the members change, and the client finds its cluster also after all `endpoints` have gone.
   void SetServers(const std::vector<std::string>& addresses) { link_.SetServers(addresses); }
@@ -294,6 +298,7 @@ class SessionClient {
   std::optional<CallId> opening_;
   std::optional<CallId> renewal_;  // a call without effect, on behalf of ensures_
   bool may_call_ = true;           // no other process has adopted the session
+  Instant busy_until_ = Instant::min();
   std::vector<EndedCall> ended_;
   SessionClientOutput output_;
 };

@@ -59,19 +59,30 @@ std::optional<SessionCommand> SessionKeeper::NextCommand(ProposalId id, Instant 
                                                          std::optional<LogTime> leader_log_time,
                                                          const SessionTable& table) {
   if (!leader_log_time.has_value()) return std::nullopt;
-  // A session with a shorter TTL may have been opened since the last round.
-  next_round_ = std::min(next_round_, now + RenewPeriod(table));
-  if (MayBeginRound() && now >= next_round_) {
-    round_ = std::exchange(gathered_, {});
-    next_round_ = now + RenewPeriod(table);
-  }
-  if (!round_.empty()) return NextRenew(id);
+  period_ = RenewPeriod(table);
+  if (auto renew = NextRenewal(id, now)) return renew;
   const std::optional<LogTime> due = TickDue(table);
   const bool is_due = due.has_value() && *due <= *leader_log_time;
   if (!is_due || ticking_.has_value() || now < next_tick_) return std::nullopt;
   ticking_ = id;
   next_tick_ = now + options_.tick_interval;
   return Tick{};
+}
+
+std::optional<SessionCommand> SessionKeeper::NextRenewal(ProposalId id, Instant now) {
+  // A session with a shorter TTL may have been opened since the last round.
+  next_round_ = std::min(next_round_, now + period_);
+  if (MayBeginRound() && now >= next_round_) {
+    round_ = std::exchange(gathered_, {});
+    next_round_ = now + period_;
+  }
+  if (round_.empty()) return std::nullopt;
+  return NextRenew(id);
+}
+
+Instant SessionKeeper::NextRenewalDue(Instant now) const {
+  if (!round_.empty()) return now;
+  return MayBeginRound() ? std::max(now, next_round_) : kNever;
 }
 
 bool SessionKeeper::MayBeginRound() const {
@@ -116,9 +127,7 @@ RenewSessions SessionKeeper::NextRenew(ProposalId id) {
 Instant SessionKeeper::NextWakeup(Instant now, std::optional<LogTime> leader_log_time,
                                   const SessionTable& table) const {
   if (!leader_log_time.has_value()) return kNever;
-  Instant wakeup = kNever;
-  if (!round_.empty()) wakeup = now;
-  if (MayBeginRound()) wakeup = next_round_;
+  Instant wakeup = NextRenewalDue(now);
   const std::optional<LogTime> due = TickDue(table);
   if (due.has_value() && !ticking_.has_value())
     wakeup = std::min(wakeup, std::max(now + (*due - *leader_log_time), next_tick_));
@@ -148,10 +157,22 @@ bool SessionKeeper::OnProposal(Instant now, const Done& outcome,
   return true;
 }
 
+void SessionKeeper::OnForeseen(ProposalId id, CommandIndex index,
+                               const std::vector<SessionId>& alive) {
+  const auto renewing = renewing_.find(id);
+  if (renewing == renewing_.end()) return;
+  for (const SessionId session : alive) {
+    if (const auto asked = renewing->second.find(session); asked != renewing->second.end())
+      Answer(session, std::exchange(asked->second, {}), KeepAliveOutcome::kAlive, index);
+  }
+}
+
 void SessionKeeper::AnswerRenewed(const Gathered& asked, const SessionsRenewed& renewed,
                                   CommandIndex index) {
   for (const auto& [session, tags] : asked) {
     const bool is_alive = std::binary_search(renewed.alive.begin(), renewed.alive.end(), session);
+    const bool was_foreseen = tags.empty();
+    PAXOS_CHECK("T1", is_alive || !was_foreseen, session, index);
     Answer(session, tags, is_alive ? KeepAliveOutcome::kAlive : KeepAliveOutcome::kExpired, index);
   }
 }

@@ -12,7 +12,8 @@
 // A round begins at most once per min(renew_period_max, shortest TTL / 10), and not before the
 // previous one has its outcome. After a quiet period, the first keep-alive begins one at once. A
 // keep-alive is answered as alive or expired only when its entry was chosen in this leader's own
-// ballot and applied (ProposalChosen). So no deposed leader can say that a session lives.
+// ballot (ProposalChosen), and is applied or foreseen. So no deposed leader can say that a session
+// lives.
 //
 // The keeper reads no clock and calls nobody. Its owner does this in each turn:
 //
@@ -92,6 +93,12 @@ class SessionKeeper {
                                             std::optional<LogTime> leader_log_time,
                                             const SessionTable& table);
 
+  // NextCommand and NextWakeup for a leader whose table is lent to a worker: no Ticks.
+  std::optional<SessionCommand> NextRenewal(ProposalId id, Instant now);
+  [[nodiscard]] Instant NextRenewalDue(Instant now) const;
+  // The Renew `id` is chosen as command `index`, and will surely find these sessions alive.
+  void OnForeseen(ProposalId id, CommandIndex index, const std::vector<SessionId>& alive);
+
   // The outcome of any proposal and the reply of its Apply, as NodeEvents::OnProposal gets them;
   // each command must get one. False: the proposal is not one of the keeper's.
   bool OnProposal(Instant now, const Done& outcome, const std::optional<std::string>& reply);
@@ -124,11 +131,12 @@ class SessionKeeper {
               CommandIndex index);
 
   SessionKeeperOptions options_;
-  Gathered gathered_;                        // for the next round
-  Gathered round_;                           // of this round, not yet proposed
-  std::map<ProposalId, Gathered> renewing_;  // of this round, proposed
-  std::size_t unanswered_ = 0;               // tags in the three
-  Instant next_round_{};                     // not before
+  Gathered gathered_;                            // for the next round
+  Gathered round_;                               // of this round, not yet proposed
+  std::map<ProposalId, Gathered> renewing_;      // of this round, proposed
+  std::size_t unanswered_ = 0;                   // tags in the three
+  Instant next_round_{};                         // not before
+  Duration period_ = options_.renew_period_max;  // as the table was last seen
   bool has_backlog_ = false;
   std::optional<ProposalId> ticking_;
   Instant next_tick_{};  // not before

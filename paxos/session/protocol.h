@@ -109,6 +109,15 @@ struct SessionResponse {
   friend bool operator==(const SessionResponse&, const SessionResponse&) = default;
 };
 
+namespace detail {
+// A Service whose state machine keeps a client waiting says why, five times a second, as a refusal
+// of request 0. Clients of release 0.3 ignore that. Null: `response` is no such notice.
+inline const std::string* BusyNoticeIn(const SessionResponse& response) {
+  const auto* notice = std::get_if<Refused>(&response.answer);
+  return notice != nullptr && response.id == RequestId{} ? &notice->why : nullptr;
+}
+}  // namespace detail
+
 // ---- descriptions ---------------------------------------------------------------------------
 
 PAXOS_SERIALIZE(KeepAlive, session);

@@ -57,6 +57,12 @@ class BasicRequestTable {
   void Drop(ConnectionId connection);
 
   [[nodiscard]] std::size_t size() const { return by_id_.size(); }
+  // Calls `visit` with each pending request.
+  template <class Visit>
+  void ForEach(const Visit& visit) const {
+    for (const Entry& entry : entries_)
+      if (entry.id != PendingId{}) visit(entry.request);
+  }
 
  private:
   // A place in `entries_`.

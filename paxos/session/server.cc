@@ -50,6 +50,8 @@ Status SessionServerOptions::Validate() const {
     return {ErrorCode::kInvalidArgument, "requests: a bound below 2 lets nobody wait"};
   if (age_check_interval && *age_check_interval <= Duration{0})
     return {ErrorCode::kInvalidArgument, "age_check_interval: must be positive, or not set"};
+  if (machine_stall_max <= Duration{0})
+    return {ErrorCode::kInvalidArgument, "machine_stall_max: must be positive"};
   return Status::Ok();
 }
 
@@ -118,7 +120,7 @@ void SessionServer::Refuse(Instant now, const Asker& asker, SessionCall call, Re
   if (Attach(CallKey{call.session, call.seq}, asker)) return;
   Read(now, asker, [this, call = std::move(call), why = std::move(why)](const Asker& to) {
     if (Attach(CallKey{call.session, call.seq}, to)) return;
-    if (sessions_.IsUnseen(call.session, call.seq)) return Answer(to, why);
+    if (sessions().IsUnseen(call.session, call.seq)) return Answer(to, why);
     Submit(now_, to, call, Urgency::kGivesBack);
   });
 }
@@ -177,7 +179,9 @@ void SessionServer::Drain(Instant now) {
 // [T1] While log time stands still, waiting brings no Tick nearer, and a timer for it would spin.
 // Each heartbeat makes a turn, and so does the entry that starts the clock.
 Instant SessionServer::next_wakeup() const {
-  const Instant duty = keeper_.NextWakeup(now_, LeaderLogTime(), sessions_);
+  if (node_.IsMachineLent())
+    return std::min(node_.next_wakeup(), IsLeading() ? keeper_.NextRenewalDue(now_) : kNever);
+  const Instant duty = keeper_.NextWakeup(now_, LeaderLogTime(), sessions());
   if (duty > now_ && AwaitsOwnEntry()) return node_.next_wakeup();
   return std::min(node_.next_wakeup(), duty);
 }
@@ -207,7 +211,7 @@ void SessionServer::FinishRead(PendingId id) {
 // After a failover all clients ask at once. Most reads go through the node again, which spreads
 // them over slices.
 bool SessionServer::FinishEarlyReads() {
-  if (early_reads_.empty() || AwaitsOwnEntry()) return false;
+  if (early_reads_.empty() || AwaitsOwnEntry() || node_.IsMachineLent()) return false;
   constexpr std::size_t kAtOnceMax = 4;
   std::size_t count = 0;
   for (const PendingId id : std::exchange(early_reads_, {})) {
@@ -227,7 +231,8 @@ void SessionServer::ProposeDuties() {
   for (;;) {
     const ProposalId id(requests_.NextId().value());
     const std::optional<SessionCommand> command =
-        keeper_.NextCommand(id, now_, LeaderLogTime(), sessions_);
+        node_.IsMachineLent() ? keeper_.NextRenewal(id, now_)
+                              : keeper_.NextCommand(id, now_, LeaderLogTime(), sessions());
     if (!command) return;
     node_.Propose(now_, id, EncodeCommand(*command), Urgency::kDuty);
   }

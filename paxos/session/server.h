@@ -50,6 +50,9 @@ struct SessionServerOptions {
   // then stay below about this time and one heartbeat. None: only the reads of clients tell the
   // age.
   std::optional<Duration> age_check_interval{};
+  // For a Service: a leader whose state machine has been in one call, question or commit for so
+  // long hands over to a server that keeps up.
+  Duration machine_stall_max = std::chrono::seconds{10};
 
   // The first option that makes no sense, and why.
   [[nodiscard]] Status Validate() const;
@@ -125,7 +128,10 @@ class SessionServer final : private NodeEvents {
 
   // ---- what it is like
   [[nodiscard]] const Node& node() const { return node_; }
-  [[nodiscard]] const SessionTable& sessions() const { return sessions_; }
+  [[nodiscard]] const SessionTable& sessions() const {
+    PAXOS_CHECK("WORKER", !node_.IsMachineLent());
+    return sessions_;
+  }
   [[nodiscard]] bool IsLeading() const { return !node_.failed() && node_.replica().IsLeading(); }
   // The last command that was applied, and the log's time then.
   [[nodiscard]] CommandIndex applied() const { return applied_; }
@@ -146,6 +152,8 @@ class SessionServer final : private NodeEvents {
   [[nodiscard]] std::size_t pending() const { return requests_.size(); }
 
  private:
+  friend class detail::Worker;
+
   std::optional<ProposalId> Admit(Instant now, const Asker& asker, std::optional<CallKey> call);
   bool Attach(const CallKey& call, const Asker& asker);
   void ProposeDuties();

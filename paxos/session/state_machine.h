@@ -107,6 +107,10 @@ class SessionStateMachine {
     return bytes ? Restore(*bytes) : bytes.error();
   }
   [[nodiscard]] virtual DiskState* disk_state() { return nullptr; }
+
+  // Say false if you do not override IsRevoked, as typed machines do. A Service then confirms
+  // keep-alives also while this machine is busy, so a long call puts no session in jeopardy.
+  [[nodiscard]] virtual bool MayRevoke() const { return true; }
 };
 
 }  // namespace paxos

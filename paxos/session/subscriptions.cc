@@ -55,6 +55,7 @@ void Subscriptions::Answer(const Asker& asker, ReadEmitted read) {
 
 void Subscriptions::EndTurn(Instant now) {
   now_ = now;
+  if (calls_.node().IsMachineLent()) return;
   for (auto& due : watchers_.TakeDue(now, calls_.sessions().events()))
     Answer(due.asker, std::move(due.read));
   searched_bytes_ = 0;

@@ -26,7 +26,9 @@ class Subscriptions {
 
   // After the SessionServer's Drain.
   void EndTurn(Instant now);
-  [[nodiscard]] Instant next_wakeup() const { return watchers_.next_wakeup(); }
+  [[nodiscard]] Instant next_wakeup() const {
+    return calls_.node().IsMachineLent() ? kNever : watchers_.next_wakeup();
+  }
 
  private:
   void Answer(const Asker& asker, ReadEmitted read);

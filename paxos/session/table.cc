@@ -292,11 +292,13 @@ void SessionTable::AddToIndexes(SessionId id, Session& session) {
   session.indexed = by_deadline_.emplace_hint(by_deadline_.end(), session.deadline, id);
   session.indexed_at = session.deadline;
   by_id_[id] = &session;
+  if (changed_) changed_->push_back(id);
   ++ttls_[session.ttl];
 }
 
 void SessionTable::RemoveFromIndexes(const Session& session) {
   by_nonce_.erase(session.nonce);
+  if (changed_) changed_->push_back(session.indexed->second);
   by_deadline_.erase(session.indexed);
   const auto ttl = ttls_.find(session.ttl);
   if (--ttl->second == 0) ttls_.erase(ttl);
@@ -319,6 +321,11 @@ std::optional<LogTime> SessionTable::deadline(SessionId session) const {
 
 bool SessionTable::IsAlive(SessionId session) const { return Find(session) != nullptr; }
 
+std::optional<SessionId> SessionTable::FirstAfter(SessionId session) const {
+  const auto next = sessions_.upper_bound(session);
+  return next == sessions_.end() ? std::nullopt : std::optional(next->first);
+}
+
 std::optional<Nonce> SessionTable::nonce(SessionId session) const {
   const Session* const found = Find(session);
   return found == nullptr ? std::nullopt : std::optional(found->nonce);
@@ -340,6 +347,7 @@ void SessionTable::Renew(Session& session, LogTime log_time) {
 // The log's time never falls, so among sessions of one TTL the one renewed last is due last: the
 // end is where to look first for its new place.
 void SessionTable::MoveToDeadline(Session& session) const {
+  if (changed_) changed_->push_back(session.indexed->second);
   auto entry = by_deadline_.extract(session.indexed);
   entry.value().first = session.indexed_at = session.deadline;
   session.indexed = by_deadline_.insert(by_deadline_.end(), std::move(entry));
@@ -444,6 +452,7 @@ void SessionTable::Swap(StateMachine& other) {
   ttls_.swap(table.ttls_);
   std::swap(reply_bytes_, table.reply_bytes_);
   std::swap(events_, table.events_);
+  changed_.reset();
   inner_.Swap(table.inner_);
 }
 
@@ -575,6 +584,7 @@ void SessionTable::Adopt(Own own) {
 }
 
 void SessionTable::RebuildIndexes() {
+  changed_.reset();
   by_nonce_.clear();
   by_id_.Clear();
   by_deadline_.clear();

@@ -90,8 +90,9 @@ struct SessionTableOptions {
 };
 
 namespace detail {
+class LivingSessions;
 class TableOnDisk;
-}
+}  // namespace detail
 
 class SessionTable final : public StateMachine {
  public:
@@ -131,6 +132,8 @@ class SessionTable final : public StateMachine {
   // When the log's time ends it unless it is renewed; none if it does not live.
   [[nodiscard]] std::optional<LogTime> deadline(SessionId session) const;
   [[nodiscard]] bool IsAlive(SessionId session) const;
+  // The living session with the next higher id, for listing them.
+  [[nodiscard]] std::optional<SessionId> FirstAfter(SessionId session) const;
   // With which it was opened; none if it does not live.
   [[nodiscard]] std::optional<Nonce> nonce(SessionId session) const;
   // Whether the call would be executed if it came now: the session lives, and the call was neither
@@ -141,6 +144,7 @@ class SessionTable final : public StateMachine {
   [[nodiscard]] const detail::KeptEvents& events() const { return events_; }
 
  private:
+  friend class detail::LivingSessions;
   friend class detail::TableOnDisk;
 
   // A call that was seen: its final reply (an encoded SessionResult), or none while it waits.
@@ -230,6 +234,9 @@ class SessionTable final : public StateMachine {
   mutable ByDeadline by_deadline_;
   std::map<std::chrono::milliseconds, std::size_t> ttls_;  // how many sessions have it
   std::size_t reply_bytes_ = 0;                            // of all sessions
+  // The sessions whose entry in by_deadline_ has changed since LivingSessions last looked. None:
+  // nobody looks, or all may have changed.
+  mutable std::optional<std::vector<SessionId>> changed_;
   // ---- kept from one command to the next, to save allocations
   SessionCall call_;
   std::string user_;

@@ -163,14 +163,16 @@ void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
   outbox.snapshots().serve.push_back(ServeSnapshot{from, message});
 }
 
-// A node that heals can be behind its own hollow snapshot. A storage keeps one snapshot for each
-// mark, and a crash after a peer's has replaced that one would leave the log without it.
+// A node that heals can be behind its own snapshot, and must not go back to an older one. A storage
+// keeps one snapshot for each mark, and a crash after a peer's has replaced that one would leave
+// the log without it.
 std::optional<FetchSnapshot> StoredLog::WishInPlaceOf(const ReplicaView& view,
                                                       SnapshotInfo offered) const {
   const SnapshotInfo& own = compaction_.newest();
-  const bool would_replace = offered.mark == own.mark && offered != own;
-  if (!would_replace || compaction_.is_newest_damaged() || offered.mark <= view.reached())
+  const Slot least = compaction_.is_newest_damaged() ? own.mark : own.mark.next();
+  if (offered.mark >= least || offered == own || offered.mark <= view.reached())
     return std::nullopt;
+  if (offered.mark < own.mark) return WishFor(own);
   ++offered.mark;
   return WishFor(std::move(offered));
 }

@@ -126,6 +126,7 @@ class Typed final : public ServiceMachine {
     return TakeLate(context);
   }
 
+  [[nodiscard]] bool MayRevoke() const override { return false; }
   [[nodiscard]] bool MeansUnreadable(std::string_view reply) const override {
     return reply.starts_with(detail::kNotUnderstood);
   }

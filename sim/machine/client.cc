@@ -138,6 +138,8 @@ void MachineClient::OnPage(const CallEnd& end) {
 void MachineClient::OnMessage(const Line& from, const std::string& bytes) {
   shared_.drawing.OnResponse(id(), from.socket, bytes);
   const SessionResponse response = *Decode<SessionResponse>(bytes);
+  if (paxos::detail::BusyNoticeIn(response) != nullptr)
+    return Turn([&](Instant now) { client_->OnBusy(now, from.link); });
   if (awaited_ == CallId{response.id.value()} && SaysThatItWaits(response.answer))
     OnAwaitedEnded(CallAnswered{});
   Turn([&](Instant now) { client_->OnAnswer(now, from.link, response.id, response.answer); });

@@ -107,6 +107,7 @@ class Databases::Machine final : public ServiceMachine, private DiskState {
     return real_->OnTick(context);
   }
   [[nodiscard]] bool IsRevoked(SessionId id) const override { return real_->IsRevoked(id); }
+  [[nodiscard]] bool MayRevoke() const override { return real_->MayRevoke(); }
   [[nodiscard]] std::size_t WeightOf(SessionId id) const override { return real_->WeightOf(id); }
   void TakeEvents(std::vector<EmittedEvent>& events) override {
     real_->TakeEvents(events);

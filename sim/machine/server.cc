@@ -1,6 +1,7 @@
 #include "sim/machine/server.h"
 
 #include "sim/machine/events.h"
+#include "sim/world/slow_machine.h"
 
 namespace paxos::sim {
 
@@ -14,11 +15,20 @@ MachineServer::MachineServer(const Seams& seams, const SessionServerOptions& opt
       subscriptions_(
           server_, options.requests,
           [this](const Asker& to, SessionAnswer answer) { Tell(to, std::move(answer)); },
-          [](ConnectionId /*connection*/) { return true; }) {}
+          [](ConnectionId /*connection*/) { return true; }),
+      stall_max_(options.machine_stall_max) {}
+
+bool MachineServer::LendMachine(detail::SlowMachine& pace) {
+  pace_ = &pace;
+  pace.OnLending();
+  worker_.emplace(server_, stall_max_, std::bind_front(&MachineServer::Tell, this));
+  return true;
+}
 
 void MachineServer::OnClosed(SocketId socket) {
   server_.OnDisconnect(ConnectionId{socket.value()});
   subscriptions_.OnDisconnect(ConnectionId{socket.value()});
+  if (worker_) worker_->OnDisconnect(ConnectionId{socket.value()});
 }
 
 void MachineServer::OnBytes(Instant now, SocketId from, std::string_view bytes) {
@@ -35,9 +45,13 @@ void MachineServer::On(Instant now, const Asker& asker, const Question& question
   if (std::optional<ReadEmitted> read = detail::EventsAskedBy(question))
     return subscriptions_.OnRequest(now, asker, *std::move(read));
   server_.Read(now, asker, [this, question](const Asker& to) {
-    std::string answer = machine_->Answer(question.payload);
+    const auto work = [this, question] {
+      return QuestionAnswered{machine_->Answer(question.payload)};
+    };
+    if (worker_) return worker_->Ask(to, question.payload.size(), work);
+    QuestionAnswered answer = work();
     if (server_.HasDatabaseFailed()) return Tell(to, NotLeader{});  // [K3]
-    Tell(to, QuestionAnswered{std::move(answer)});
+    Tell(to, std::move(answer));
   });
 }
 
@@ -49,8 +63,28 @@ void MachineServer::OnAnswer(const Asker& asker, ServerAnswer answer) {
   responses_.emplace_back(asker.connection, EncodeResponse(asker.request, answer));
 }
 
+Instant MachineServer::next_wakeup() const {
+  return std::min({server_.next_wakeup(), subscriptions_.next_wakeup(), loan_end_,
+                   worker_ ? worker_->next_wakeup() : kNever});
+}
+
+void MachineServer::DrainWithWorker(Instant now) {
+  do {
+    if (node().IsMachineLent() && pace_->IsLoanDue()) {
+      worker_->Work([this] { return pace_->IsLoanUsedUp(); });
+      worker_->TakeBack();
+      loan_end_ = kNever;
+    }
+    loan_end_ = std::max<Instant>(loan_end_, now + microseconds{50});  // its clock may be fast
+    server_.Drain(now);
+    subscriptions_.EndTurn(now);
+    worker_->Watch(now);
+    if (worker_->Lend(now)) loan_end_ = now + pace_->BeginLoan();
+  } while (node().IsMachineLent() && pace_->IsLoanDue());
+}
+
 void MachineServer::Drain(Instant now) {
-  server_.Drain(now);
+  worker_ ? DrainWithWorker(now) : server_.Drain(now);
   subscriptions_.EndTurn(now);
   for (auto& [connection, bytes] : std::exchange(responses_, {})) {
     const SocketId to{connection.value()};

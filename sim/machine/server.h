@@ -11,6 +11,7 @@
 
 #include "paxos/session/server.h"
 #include "paxos/session/subscriptions.h"
+#include "paxos/session/worker.h"
 #include "sim/machine/drawing.h"
 #include "sim/program.h"
 
@@ -27,11 +28,10 @@ class MachineServer final : public Program, private SessionServerEvents {
   Status Start(Instant now) override { return server_.Start(now); }
   void OnTime(Instant now) override { server_.OnTime(now); }
   void Drain(Instant now) override;
-  [[nodiscard]] Instant next_wakeup() const override {
-    return std::min(server_.next_wakeup(), subscriptions_.next_wakeup());
-  }
+  [[nodiscard]] Instant next_wakeup() const override;
+  bool LendMachine(detail::SlowMachine& pace) override;
   [[nodiscard]] std::string Snapshot() const override {
-    return shows_state_ ? server_.sessions().Snapshot() : "";
+    return shows_state_ ? table_.Snapshot() : "";
   }
   // For a machine whose equal states may give different snapshots.
   void HideState() { shows_state_ = false; }
@@ -41,6 +41,7 @@ class MachineServer final : public Program, private SessionServerEvents {
   void OnClosed(SocketId socket) override;
 
  private:
+  void DrainWithWorker(Instant now);
   void OnAnswer(const Asker& asker, ServerAnswer answer) override;
   void Tell(const Asker& to, SessionAnswer answer);
   template <class Command>
@@ -56,6 +57,11 @@ class MachineServer final : public Program, private SessionServerEvents {
   std::unique_ptr<ServiceMachine> machine_;
   SessionServer server_;
   paxos::detail::Subscriptions subscriptions_;
+  const SessionTable& table_ = server_.sessions();  // judges may look while it is lent
+  Duration stall_max_;
+  std::optional<paxos::detail::Worker> worker_;
+  detail::SlowMachine* pace_ = nullptr;
+  Instant loan_end_ = kNever;
   bool shows_state_ = true;
   std::vector<std::pair<ConnectionId, std::string>> responses_;  // of this turn
 };

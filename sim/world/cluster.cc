@@ -240,7 +240,7 @@ void Cluster::OnRestored(NodeId node, const SnapshotInfo& snapshot) {
 void Cluster::OnApply(NodeId node, const ApplyContext& context, const Applied& applied) {
   ++totals_.applied;
   for (Observer* each : observers_) each->OnApply(node, context, applied);
-  if (StateDigests::IsCompared(context.index))
+  if (StateDigests::IsCompared(context.index) && !host(node).LendsMachine())
     digests_.Compare(node, context.index, host(node).program()->Snapshot());
 }
 void Cluster::OnOutcome(NodeId node, const Done& outcome) {

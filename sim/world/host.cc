@@ -79,9 +79,12 @@ void Host::Start() {
   if (fit.code() == ErrorCode::kForeign) return StartNewest();
   if (!fit.ok()) return Abstain(fit);
   if (world_.swarm.classes.Has(FaultClass::kSlowMachine)) {
-    slow_machine_.emplace(world_.swarm, world_.chance.Of(Subject::kSlice, id_.value(), lives_));
-    program_->node().SliceBy(
-        [this](Instant /*turn*/) { return slow_machine_->IsSliceOver(world_.queue.now()); });
+    slow_machine_.emplace(world_.swarm, world_.queue,
+                          world_.chance.Of(Subject::kSlice, id_.value(), lives_));
+    if (!program_->LendMachine(*slow_machine_)) {
+      program_->node().SliceBy(
+          [this](Instant /*turn*/) { return slow_machine_->IsSliceOver(world_.queue.now()); });
+    }
   }
   world_.network.OnStarted(id_);
   if (program_ != nullptr) EndTurn();  // its database may have failed at a first connection

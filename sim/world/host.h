@@ -107,6 +107,8 @@ class Host final : private StorageEvents {
   // Its process, which must run, has the address of `peer` and takes it for a member.
   [[nodiscard]] bool Dials(NodeId peer) const;
   // Null while no process runs.
+  // Its state may then be ahead of the commands that it has reported.
+  [[nodiscard]] bool LendsMachine() const { return slow_machine_ && slow_machine_->is_lending(); }
   [[nodiscard]] Program* program() { return program_.get(); }
   [[nodiscard]] const Program* program() const { return program_.get(); }
   [[nodiscard]] const Replica* replica() const {

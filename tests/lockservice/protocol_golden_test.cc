@@ -366,6 +366,25 @@ TEST(ProtocolGoldenTest, TheStateOfLevel4) {
   EXPECT_TRUE(restored.sessions().Snapshot() == state);
 }
 
+TEST(ProtocolGoldenTest, TheStateOfLevel7) {
+  const LockTableOptions options{.values_max = 1};
+  LockLog log(options);
+  log.RaiseLevel(kReserveLevel);
+  const SessionId session = log.Open();
+  log.Call(session, LeaseCall{{Door::kEtcd}, OpenLease{milliseconds(400)}});
+  const PutKey lock{
+      .name = "k", .bytes = "", .lease = LeaseId{log.index().value()}, .claim = KeyClaim{"k"}};
+  log.Call(session,
+           LeaseCall{{Door::kEtcd}, EditKeys{KeySpace::kFlat, {PutKey{"full", ""}, lock}}});
+  const std::string state = log.sessions().Snapshot();
+  golden::ExpectBytesPinned("lockservice", "Snapshot.level7",
+                            "a full store, and a lock's key in its reserve", state);
+  LockLog restored(options);
+  ASSERT_TRUE(restored.sessions().Restore(state).ok());
+  EXPECT_TRUE(restored.Ask<LockView>(GetLock{"k"}).holder.has_value());
+  EXPECT_TRUE(restored.sessions().Snapshot() == state);
+}
+
 TEST(ProtocolGoldenTest, TheHoldersAndTheStateOfLevel6) {
   LockLog log;
   log.RaiseLevel(kHoldersLevel);

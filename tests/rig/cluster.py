@@ -152,7 +152,8 @@ class Cluster:
     Then it removes the files, unless they are in a `parent` folder of the caller's."""
 
     def __init__(self, size: int = 3, options: Sequence[str] = (), *, lockd: str = LOCKD,
-                 doors: Sequence[str] = ("redis", "http"), parent: str | None = None) -> None:
+                 doors: Sequence[str] = ("redis", "http"), parent: str | None = None,
+                 genesis: Sequence[str] = ()) -> None:
         self.folder = tempfile.mkdtemp(prefix="quorate-", dir=parent)
         self._is_folder_kept = parent is not None
         self.file = os.path.join(self.folder, "cluster.json")
@@ -162,7 +163,7 @@ class Cluster:
         self._links: dict[tuple[Server, Server], threading.Event] = {}  # set while bytes may pass
         nodes = [f"--node={each.name}={each.address('peer')},{each.address('client')}"
                  for each in self.servers]
-        run([lockd, "genesis", "--out", self.file, *nodes])
+        run([lockd, "genesis", "--out", self.file, *nodes, *genesis])
         for server in self.servers:
             server.lockd, server.doors, server.options = lockd, list(doors), list(options)
             run([lockd, "init", "--cluster", self.file, "--name", server.name, "--dir", server.directory])

@@ -1,4 +1,5 @@
 // GET /v1/kv/: one key or all with a prefix, at once or when something has changed.
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -74,6 +75,14 @@ std::string NameOf(const std::string& key, const std::string& prefix, std::strin
   return http::JsonString(at == std::string::npos ? key : key.substr(0, at + separator.size()));
 }
 
+// The entries are of one state, however many turns their text takes.
+struct PrefixListing {
+  paxos::CommandIndex index{};
+  std::vector<Entry> entries{};
+  std::string text{};
+  std::string last_item{};
+};
+
 void ShowPrefixNow(const Call& call, const std::string& prefix) {
   const bool wants_names = call.Parameter("keys").has_value();
   const std::string_view separator =
@@ -82,26 +91,37 @@ void ShowPrefixNow(const Call& call, const std::string& prefix) {
       {.list = {.span = KeySpan::OfPrefix(prefix),
                 .detail = wants_names ? KeyDetail::kWithoutBytes : KeyDetail::kAll}});
   if (!page.has_value()) return call.Fail(page.error());
-  std::string list;
-  std::string last;
+  const auto listing = std::make_shared<PrefixListing>(PrefixListing{call.feed().applied});
+  listing->entries.reserve(page->keys.size());
   for (KeyRecord& key : page->keys) {
-    const std::optional<Entry> entry = EntryOf(call, std::move(key));
-    if (!entry) continue;
-    std::string item = wants_names ? NameOf(entry->key, prefix, separator) : entry->Json();
-    if (item != last) list.append(list.empty() ? "[" : ",").append(item);
-    last = std::move(item);
+    if (auto entry = EntryOf(call, std::move(key))) listing->entries.push_back(*std::move(entry));
   }
-  const bool is_empty_root = list.empty() && wants_names && prefix.empty();
-  if (is_empty_root) list = "[";
-  call.Reply(WithIndex(list.empty() ? Error(404, "") : http::HttpResponse{.body = list + "]"},
-                       call.feed().applied));
+  const auto add = [=](std::size_t place) {
+    const Entry entry = std::move(listing->entries[place]);
+    std::string item = wants_names ? NameOf(entry.key, prefix, separator) : entry.Json();
+    if (item != listing->last_item) listing->text.append(place == 0 ? "[" : ",").append(item);
+    listing->last_item = std::move(item);
+    return listing->last_item.size();
+  };
+  call.exchange().InPieces(listing->entries.size(), add, [=] {
+    std::string& text = listing->text;
+    if (text.empty() && wants_names && prefix.empty()) text = "[";
+    if (text.empty()) return call.Reply(WithIndex(Error(404, ""), listing->index));
+    call.Reply(WithIndex({.body = std::move(text) + "]"}, listing->index));
+  });
+}
+
+void ShowPrefix(const Call& call, const std::string& prefix) {
+  if (call.CostOf(KeySpan::OfPrefix(prefix)) <= leasing::kShortListingBytes)
+    return ShowPrefixNow(call, prefix);
+  call.exchange().WhenRoomForLongAnswer([call, prefix] { ShowPrefixNow(call, prefix); });
 }
 
 void ReadPrefix(const Call& call, const std::string& prefix, const Blocking& blocking) {
   call.CatchUp([call, prefix, blocking] {
     if (!call.feed().has_keys) return call.RefuseBeforeUpgrade();
-    if (!blocking.WaitsAt(call.feed().applied)) return ShowPrefixNow(call, prefix);
-    const auto show = [call, prefix] { call.CatchUp([=] { ShowPrefixNow(call, prefix); }); };
+    if (!blocking.WaitsAt(call.feed().applied)) return ShowPrefix(call, prefix);
+    const auto show = [call, prefix] { call.CatchUp([=] { ShowPrefix(call, prefix); }); };
     WhenChanged(call, {prefix, true, EndOf(blocking.index), kWatchWaitMax, 1},
                 [show](Change /*change*/) { show(); });
     call.exchange().After(blocking.wait, show);

@@ -91,6 +91,26 @@ class Call : public leasing::Steps {
   void Answer(const Response& response) const {
     Reply({.body = form_ == Form::kJson ? ToJson(response) : ToProto(response)});
   }
+  // Moves `list`, which is the field 2 of its message, into `to`. Both must outlive the exchange's
+  // steps.
+  template <class Item>
+  void Encode(std::vector<Item>& list, EncodedItems& to, Then<> then) const {
+    const auto add = [form = form_, &list, &bytes = to.bytes](std::size_t place) {
+      const Item item = std::exchange(list[place], {});
+      const std::size_t before = bytes.size();
+      if (form == Form::kGrpc) {
+        protozero::pbf_writer(bytes).add_message(2, ToProto(item));
+      } else {
+        bytes.append(place == 0 ? "[" : ",").append(ToJson(item));
+        if (place + 1 == list.size()) bytes += ']';
+      }
+      return bytes.size() - before;
+    };
+    exchange().InPieces(list.size(), add, [&list, then = std::move(then)] {
+      std::vector<Item>().swap(list);
+      then();
+    });
+  }
   void Refuse(Code code, std::string_view message) const { Reply(Error(form_, code, message)); }
   // `what` is a sentence without its full stop. One about what this door does follows it.
   void RefuseUnoffered(std::string_view what) const;

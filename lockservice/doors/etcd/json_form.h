@@ -36,6 +36,9 @@ class JsonWriter {
     for (const Item& item : list) items.push_back(JsonOf(item));
     if (!items.empty()) object.List(name, items);
   }
+  void Append(std::string_view name, const EncodedItems& items) {
+    if (!items.bytes.empty()) object.Json(name, items.bytes);
+  }
 
   http::JsonObject object;
 

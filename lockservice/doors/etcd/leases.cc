@@ -43,18 +43,30 @@ std::set<std::string> KeysOf(const KeyPage& stored, const SessionView& session, 
   return keys;
 }
 
+void AnswerWithKeysNow(const Call& call, LeaseId lease, LeaseResponse response,
+                       const SessionView& session) {
+  const ReadKeys of_lease{.list = {.detail = KeyDetail::kWithoutBytes}, .lease = lease};
+  const auto stored = call.feed().has_keys ? call.ListKeysNow(of_lease) : KeyPage{};
+  if (!stored.has_value()) return call.Fail(stored.error());
+  const std::set<std::string> keys = KeysOf(*stored, session, response.id);
+  response.keys.assign(keys.begin(), keys.end());
+  call.Answer(response);
+}
+
 void AnswerWithKeys(const Call& call, LeaseId lease, const LeaseResponse& response) {
-  call.Read(GetSession{lease}, [call, lease, response](const ReadResult& read) {
-    call.WaitFor(read.index, [call, lease, response, session = std::get<SessionView>(read.reply)] {
-      const ReadKeys of_lease{.list = {.detail = KeyDetail::kWithoutBytes}, .lease = lease};
-      const auto stored = call.feed().has_keys ? call.ListKeysNow(of_lease) : KeyPage{};
-      if (!stored.has_value()) return call.Fail(stored.error());
-      const std::set<std::string> keys = KeysOf(*stored, session, response.id);
-      LeaseResponse whole = response;
-      whole.keys.assign(keys.begin(), keys.end());
-      call.Answer(whole);
+  call.exchange().CatchUp(GetSession{lease}, [call, lease, response](const ReadResult& read) {
+    call.exchange().Yield(Work::kLong, [=, session = std::get<SessionView>(read.reply)] {
+      AnswerWithKeysNow(call, lease, response, session);
     });
   });
+}
+
+void ListLeasesNow(const Call& call) {
+  auto& response = call.exchange().Keep<LeasesResponse>(LeasesResponse{call.Head()});
+  for (const LeaseId lease : call.gateway().PeekLeases(call.exchange().caller()))
+    response.leases.push_back({call.IdOf(lease)});
+  call.Encode(response.leases, response.encoded,
+              [call, &response] { call.Answer(std::exchange(response, {})); });
 }
 
 // The stream ends when its client has sent the last request, and all are answered.
@@ -125,12 +137,7 @@ void TimeToLive(const Call& call, OneLease request) {
 }
 
 void ListLeases(const Call& call, NoFields /*request*/) {
-  call.CatchUp([call] {
-    LeasesResponse response{call.Head()};
-    for (const LeaseId lease : call.gateway().PeekLeases(call.exchange().caller()))
-      response.leases.push_back({call.IdOf(lease)});
-    call.Answer(response);
-  });
+  call.CatchUp([call] { call.exchange().WhenRoomForLongAnswer([call] { ListLeasesNow(call); }); });
 }
 
 }  // namespace lockservice::doors::etcd

@@ -101,8 +101,15 @@ class Observer {
  public:
   Observer(const Call& call, const std::string& name) : call_(call), list_(OldestBelow(name)) {}
 
-  // What is forgotten is passed over.
   void Tell(Revision revision) {
+    const bool is_long = call_.CostOf(list_.span, revision) > leasing::kShortListingBytes;
+    call_.exchange().Yield(is_long ? Work::kLong : Work::kShort,
+                           [this, revision] { TellNow(revision); });
+  }
+
+ private:
+  // What is forgotten is passed over.
+  void TellNow(Revision revision) {
     seen_ = std::max(revision, call_.feed().oldest);
     const paxos::Result<KeyPage> page = call_.ListKeysNow({.list = list_, .at = seen_});
     if (!page.has_value()) return call_.Fail(page.error());
@@ -114,7 +121,6 @@ class Observer {
     call_.exchange().WhenDrained([this] { Proceed(); });
   }
 
- private:
   void Proceed() {
     const KeyFeed feed = call_.feed();
     if (seen_ < feed.oldest) return Tell(feed.oldest);
@@ -197,10 +203,13 @@ void Resign(const Call& call, Proclamation request) {
 void ShowLeader(const Call& call, LockRequest request) {
   call.CatchUp([call, name = std::move(request.name)] {
     if (!call.feed().has_keys) return call.RefuseBeforeUpgrade();
-    const paxos::Result<KeyPage> page = call.ListKeysNow({.list = OldestBelow(name)});
-    if (!page.has_value()) return call.Fail(page.error());
-    if (page->keys.empty()) return call.Refuse(Code::kUnknown, "election: no leader");
-    call.Answer(LeaderResponse{call.Head(), call.Show(page->keys.front())});
+    const ListKeys oldest = OldestBelow(name);
+    call.WhenMayWalk(call.CostOf(oldest.span), [call, oldest] {
+      const paxos::Result<KeyPage> page = call.ListKeysNow({.list = oldest});
+      if (!page.has_value()) return call.Fail(page.error());
+      if (page->keys.empty()) return call.Refuse(Code::kUnknown, "election: no leader");
+      call.Answer(LeaderResponse{call.Head(), call.Show(page->keys.front())});
+    });
   });
 }
 

@@ -50,6 +50,15 @@ struct BareResponse {
 
 // ---- keys -----------------------------------------------------------------------------------
 
+// The items of a long list, which were encoded beforehand and in pieces (Call::Encode). They stand
+// in place of the list, and only writers know of them.
+struct EncodedItems {
+  std::string bytes{};
+  static void Field(auto& f, std::string_view name, const EncodedItems& items) {
+    if constexpr (requires { f.Append(name, items); }) f.Append(name, items);
+  }
+};
+
 struct KeyValue {
   std::string key{};
   std::int64_t create_revision = 0;
@@ -109,9 +118,11 @@ struct RangeResponse {
   std::vector<KeyValue> kvs{};
   bool more = false;
   std::int64_t count = 0;
+  EncodedItems encoded{};
   static void Fields(auto& m, auto& f) {
     f(1, "header", m.header);
     f(2, "kvs", m.kvs);
+    EncodedItems::Field(f, "kvs", m.encoded);
     f(3, "more", m.more);
     f(4, "count", m.count);
   }
@@ -363,9 +374,11 @@ struct LeaseResponse {
 struct LeasesResponse {
   Header header{};
   std::vector<OneLease> leases{};
+  EncodedItems encoded{};
   static void Fields(auto& m, auto& f) {
     f(1, "header", m.header);
     f(2, "leases", m.leases);
+    EncodedItems::Field(f, "leases", m.encoded);
   }
 };
 

@@ -19,7 +19,7 @@ std::string ToProto(const Message& message);
 
 class ProtoWriter {
  public:
-  explicit ProtoWriter(std::string& bytes) : writer_(bytes) {}
+  explicit ProtoWriter(std::string& bytes) : bytes_(bytes), writer_(bytes) {}
 
   template <class Value>
   void operator()(protozero::pbf_tag_type number, std::string_view /*name*/, const Value& value) {
@@ -38,6 +38,7 @@ class ProtoWriter {
                   const std::vector<Item>& list) {
     for (const Item& item : list) Add(number, item);
   }
+  void Append(std::string_view /*name*/, const EncodedItems& items) { bytes_ += items.bytes; }
 
  private:
   // protozero's nested writer would drop an empty message, which differs from none.
@@ -54,6 +55,7 @@ class ProtoWriter {
     }
   }
 
+  std::string& bytes_;
   protozero::pbf_writer writer_;
 };
 

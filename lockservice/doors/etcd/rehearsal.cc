@@ -149,7 +149,7 @@ std::vector<StepResult> Rehearsal::Results() {
     for (const KeyRecord& key : results_[at].page.keys) weight += key.weight();
     if (weight > leasing::kListingBytesMax) trouble_ = leasing::ListingIsTooLarge();
   }
-  return results_;
+  return std::move(results_);
 }
 
 // A client whose try has failed counts on finding the key, also if the lock has no holder to show.

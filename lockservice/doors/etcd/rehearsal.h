@@ -33,7 +33,7 @@ class Rehearsal {
   }
   const KeyLook& Look(const std::string& key);
 
-  // Of the branches, listings and deletes. Look at `trouble` afterwards.
+  // Of the branches, listings and deletes; once. Look at `trouble` afterwards.
   std::vector<StepResult> Results();
   // The translation's steps, behind *pins*: comparisons that single keys still have the holders
   // that were seen. Without them, an edit that is held up could free a later grant.

@@ -43,6 +43,13 @@ const Step* OnlyWriteOf(const Translation& translation) {
   return fits ? write : nullptr;
 }
 
+void FindRanges(TxnResponse& response, std::vector<RangeResponse*>& ranges) {
+  for (ResponseOp& part : response.responses) {
+    if (part.range) ranges.push_back(&*part.range);
+    if (part.txn) FindRanges(*part.txn, ranges);
+  }
+}
+
 class Transaction {
  public:
   Transaction(const Call& call, TxnRequest txn, std::function<void(TxnResponse)> then)
@@ -72,12 +79,53 @@ class Transaction {
     });
   }
 
-  // A recipe's key is nearly always new, also if this server has not seen the last one go yet.
+  // As Steps::CostOf: of all that it goes through, and of what its answer may show.
+  struct Cost {
+    std::size_t walk = 0;
+    std::size_t answer = 0;
+  };
+  [[nodiscard]] Cost Weigh() const {
+    constexpr std::size_t kFewSteps = 4;
+    const std::vector<EditStep>& steps = translation_.steps();
+    Cost cost;
+    const auto walk = [&](const KeySpan& span, Revision at) {
+      if (cost.walk > leasing::kShortListingBytes) return cost.walk;
+      const bool is_plain = !span.end && at == Revision{} && steps.size() <= kFewSteps;
+      const std::size_t bytes = is_plain ? 0 : call_.CostOf(span, at);
+      cost.walk += bytes;
+      return bytes;
+    };
+    for (std::size_t at = 0; at < steps.size() && cost.answer <= leasing::kShortListingBytes;
+         ++at) {
+      if (const auto* deletion = std::get_if<DeleteKeys>(&steps[at])) walk(deletion->span, {});
+      if (const auto* branch = std::get_if<Branch>(&steps[at])) {
+        for (const CompareKeys& compare : branch->comparisons) walk(compare.span, {});
+      }
+      const auto* list = std::get_if<ListKeys>(&steps[at]);
+      if (list == nullptr) continue;
+      const auto past = translation_.pasts().find(at);
+      const std::size_t bytes =
+          walk(list->span, past != translation_.pasts().end() ? past->second : Revision{});
+      // The recipes of locks ask for the first or the last of many waiters.
+      const bool shows_one = (list->limit == 1 || !list->span.end) && steps.size() <= 2 * kFewSteps;
+      if (list->detail != KeyDetail::kOnlyCount && !shows_one) cost.answer += bytes;
+    }
+    return cost;
+  }
+
   void Run() {
+    const Cost cost = Weigh();
+    is_answer_long_ = cost.answer > leasing::kShortListingBytes;
+    call_.WhenMayWalk(cost.walk, [this] { Rehearse(); });
+  }
+
+  // A recipe's key is nearly always new, also if this server has not seen the last one go yet.
+  void Rehearse() {
     Rehearsal rehearsal(call_, translation_, changed_);
     if (!rehearsal.trouble().ok()) return Fail(rehearsal.trouble());
     const bool joins_recipe = translation_.claiming() && translation_.claiming()->is_recipe;
     const bool writes = rehearsal.writes() || (joins_recipe && call_.feed().has_keys);
+    if (writes && std::exchange(has_asked_for_room_, false)) call_.exchange().GiveBackRoom();
     if (!is_fresh_ && (!writes || rehearsal.depends_on_holds())) return RunAfresh();
     const auto* deletion = OnlyWriteOf<DeleteKeys>(translation_);
     if (deletion != nullptr && !changed_.contains(deletion->span.first) &&
@@ -110,10 +158,22 @@ class Transaction {
                             "etcdserver: mvcc: required revision is a future revision");
       }
     }
+    if (is_answer_long_ && !std::exchange(has_asked_for_room_, true))
+      return call_.exchange().WhenRoomForLongAnswer([this] { Rehearse(); });
     const std::vector<StepResult> results = rehearsal.Results();
     if (!rehearsal.trouble().ok()) return Fail(rehearsal.trouble());
     if (translation_.claiming()) call_.gateway().CountBusy(Door::kEtcd);
-    then_(translation_.ResponseOf(results, call_.feed().revision));
+    response_ = translation_.ResponseOf(results, call_.feed().revision);
+    if (is_answer_long_) FindRanges(response_, unencoded_);
+    EncodeAndAnswer();
+  }
+
+  void EncodeAndAnswer() {
+    if (unencoded_.empty()) return then_(std::move(response_));
+    RangeResponse& range = *unencoded_.back();
+    unencoded_.pop_back();
+    call_.Encode(range.kvs, range.encoded,
+                 [this] { call_.exchange().Yield(Work::kShort, [this] { EncodeAndAnswer(); }); });
   }
 
   void Fail(const paxos::Status& why) const {
@@ -245,7 +305,11 @@ class Transaction {
   const std::function<void(TxnResponse)> then_;
   bool is_fresh_ = false;  // this server has caught up since the request came
   int rounds_ = 0;
-  std::set<std::string> changed_;  // as a Rehearsal takes them
+  bool is_answer_long_ = false;
+  bool has_asked_for_room_ = false;
+  TxnResponse response_;                   // of a read
+  std::vector<RangeResponse*> unencoded_;  // its parts
+  std::set<std::string> changed_;          // as a Rehearsal takes them
 };
 
 }  // namespace

@@ -9,7 +9,8 @@
 
 namespace lockservice::doors::etcd {
 
-// On an error the client is answered, and `then` is not called.
+// On an error the client is answered, and `then` is not called. The keys of a long answer come as
+// RangeResponse::encoded.
 void CarryOut(const Call& call, TxnRequest txn, std::function<void(TxnResponse)> then);
 
 }  // namespace lockservice::doors::etcd

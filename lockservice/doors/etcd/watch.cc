@@ -12,8 +12,8 @@
 namespace lockservice::doors::etcd {
 namespace {
 
-constexpr std::size_t kWatchersMax = 100'000;
-constexpr std::size_t kWaitingMax = 1000;  // requests of a stream
+constexpr std::size_t kWatchersMax = 100'000;  // of a stream
+constexpr std::size_t kWaitingMax = 1000;      // requests of a stream
 constexpr std::int64_t kNoWatcher = -1;
 constexpr std::chrono::minutes kProgressEvery{10};
 // About the bytes that are sent in one turn. An event that is passed over counts a few.
@@ -72,6 +72,7 @@ class Watches {
     watchers_[id] = {
         asked, span,
         asked.start_revision > 0 ? RevisionOf(asked.start_revision - 1) : call_.feed().revision};
+    share_.Resize(watchers_.size());
     call_.Stream(WatchResponse{call_.Head(), id, true});
     MakeDue(id);
   }
@@ -84,13 +85,15 @@ class Watches {
       return "mvcc: watcher range is empty";
     if (asked.watch_id != 0 && watchers_.contains(asked.watch_id))
       return "mvcc: duplicate watch ID provided on the WatchStream";
-    if (std::max(watchers_.size(), call_.follower().size()) >= kWatchersMax)
-      return "this server has too many watchers (at most " + std::to_string(kWatchersMax) + ")";
-    return "";
+    if (watchers_.size() < kWatchersMax && share_.HasRoomFor(1)) return "";
+    share_.CountRefusal();
+    return "this server has too many watchers (at most " + std::to_string(kWatchersMax) +
+           " on a stream, and twice as many in all)";
   }
 
   void Cancel(WatchResponse response) {
     watchers_.erase(response.watch_id);
+    share_.Resize(watchers_.size());
     due_.erase(response.watch_id);
     response.header = call_.Head();
     response.canceled = true;
@@ -100,7 +103,11 @@ class Watches {
   // ---- events
   void MakeDue(std::int64_t id) {
     due_.insert(id);
-    if (!is_draining_) ServeDue();
+    if (!std::exchange(is_draining_, true)) ServeSoon();
+  }
+
+  void ServeSoon() {
+    call_.exchange().Yield(Work::kShort, [this] { ServeDue(); });
   }
 
   // In a circle, so that a watcher with much to read does not keep the others waiting.
@@ -112,7 +119,7 @@ class Watches {
       work += Serve(last_served_, watchers_.at(last_served_));
     }
     is_draining_ = work > 0;
-    if (is_draining_) call_.exchange().WhenDrained([this] { ServeDue(); });
+    if (is_draining_) call_.exchange().WhenDrained([this] { ServeSoon(); });
   }
 
   // Returns its work. The events of one revision stay in one message.
@@ -123,19 +130,18 @@ class Watches {
       return kWorkOfALook;
     }
     if (watcher.seen < feed.oldest && IsUnchanged(watcher)) watcher.seen = feed.revision;
-    if (watcher.seen < feed.oldest) {
-      Cancel({.watch_id = id, .compact_revision = NumberOf(feed.oldest.next())});
-      return kWorkOfALook;
-    }
+    if (watcher.seen < feed.oldest_for_watchers()) return CancelAsCompacted(id, kWorkOfALook);
     WatchResponse response{.watch_id = id};
     std::size_t work = 0;
     bool has_more = false;
-    for (const lockservice::detail::KeyEvent& event : feed.history.After(watcher.seen)) {
+    for (const lockservice::detail::KeyEvent& event : feed.history.ForWatchers(watcher.seen)) {
       has_more = work >= kWorkOfATurn && event.revision != watcher.seen;
       if (has_more) break;
       watcher.seen = event.revision;
       work += kWorkOfALook;
       if (!Concerns(watcher, event)) continue;
+      if (event.lacks_values && (event.after || watcher.asked.prev_kv))
+        return CancelAsCompacted(id, work);
       response.events.push_back(EventOf(event, watcher.asked.prev_kv));
       work += event.key().weight() + (event.before ? event.before->weight() : 0);
     }
@@ -145,6 +151,13 @@ class Watches {
       call_.Stream(response);
     }
     has_more ? static_cast<void>(due_.insert(id)) : Await(id, watcher);
+    return work;
+  }
+
+  // The client reads anew, which it can from `oldest` on. Returns `work`.
+  std::size_t CancelAsCompacted(std::int64_t id, std::size_t work) {
+    call_.gateway().budgets().key_history.CountRefusal(share_.payer());
+    Cancel({.watch_id = id, .compact_revision = NumberOf(call_.feed().oldest.next())});
     return work;
   }
 
@@ -184,7 +197,8 @@ class Watches {
   void ReportProgress(std::set<std::int64_t> ids) {
     const bool is_asked = !reports_.empty();
     reports_.merge(ids);
-    if (!is_asked) SendReports();
+    if (is_asked) return;
+    call_.WhenMayWalk(watchers_.size() * kWorkOfALook, [this] { SendReports(); });
   }
 
   void SendReports() {
@@ -210,6 +224,7 @@ class Watches {
   }
 
   const Call call_;
+  Budget::Share share_{call_.gateway().budgets().etcd_watchers, PayerOf(call_.exchange().caller())};
   std::map<std::int64_t, Watcher> watchers_;
   std::deque<WatchRequest> waiting_;
   std::set<std::int64_t> due_;

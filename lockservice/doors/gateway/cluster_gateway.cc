@@ -6,6 +6,7 @@
 #include "lockservice/doors/gateway/outcomes.h"
 #include "lockservice/doors/leasing/new_ttl.h"
 #include "lockservice/server/checks.h"
+#include "paxos/codec/crc32c.h"
 
 namespace lockservice::doors {
 namespace {
@@ -13,7 +14,7 @@ namespace {
 // Time for a lane to open its session, so that a short wait for a free lock does not fail.
 constexpr std::chrono::seconds kFirstWaitMin{1};
 
-constexpr std::size_t kWaitLanes = 4;
+constexpr std::size_t kWaitLanes = 5;  // the last one for the reserve of the budget
 constexpr std::size_t kBytesOfARequest = 1024;
 constexpr std::size_t kLongBytes = kBytesOfARequest + 4096;
 
@@ -78,6 +79,9 @@ ClusterGateway::ClusterGateway(Platform& platform, const Server& server, Access&
   // The leader is one of few, and near.
   cluster.backoff_max = std::chrono::milliseconds{100};
   cluster.calls_max += limits.bytes_max / kBytesOfARequest;  // reads and watches share a lane
+  for (const Kind kind : {Kind::kCall, Kind::kWait, Kind::kRead, Kind::kWatch})
+    BudgetOf(kind).SetLimit(limits.bytes_max);
+  budgets().waits.SetLimit((kWaitLanes - 1) * limits.waits_per_lane_max);
   while (lanes_.size() < 2 + kWaitLanes) {
     cluster.seed = platform.Draw();
     lanes_.emplace_back(platform, cluster, [this](std::uint64_t id, const CallResult& result) {
@@ -117,20 +121,15 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   if (std::holds_alternative<Transact>(operation) ||
       (call != nullptr && std::holds_alternative<EditKeys>(call->action)))
     asked.kind = Kind::kRead;
-  // Long takes leave most of the room to releases, or nobody who is served would get to the end.
-  const bool is_long_take = asked.kind == Kind::kCall && asked.taking && bytes > kLongBytes;
-  const bool is_crowded = is_long_take && bytes_.front() > limits_.bytes_max / 8;
-  fit = CheckService(asked.kind, is_crowded ? limits_.bytes_max : bytes);
+  fit = TakeRoom(caller, asked, bytes);
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
-  asked.lane =
-      asked.kind == Kind::kWait ? LaneForAWait() : &lanes_.at(asked.kind == Kind::kRead ? 1 : 0);
+  asked.lane = asked.kind == Kind::kWait ? LaneForAWait(asked)
+                                         : &lanes_.at(asked.kind == Kind::kRead ? 1 : 0);
   if (asked.lane == nullptr) {
-    return Refuse(std::move(asked),
-                  {paxos::ErrorCode::kOverloaded,
-                   "too many clients wait at this server (at most " +
-                       std::to_string(kWaitLanes * limits_.waits_per_lane_max) + "); try later"});
+    return Refuse(std::move(asked), {paxos::ErrorCode::kOverloaded,
+                                     "too many clients wait at this server (at most " +
+                                         std::to_string(budgets().waits.limit()) + "); try later"});
   }
-  asked.bytes = bytes;
   asked.audited = access_.Follow(caller, operation);
   if (!access_.ReadsAll(caller)) asked.restricted = std::make_unique<Caller>(caller);
   if (call != nullptr && LeasesOpenedBy(call->action) > 0 &&
@@ -168,9 +167,9 @@ Pending ClusterGateway::Read(const Caller& caller, Query query, OnRead on_read) 
               .on_read = std::move(on_read)};
   paxos::Status fit = CheckQuery(query);
   if (fit.ok()) fit = access_.Permit(caller, query);
-  if (fit.ok()) fit = CheckService(asked.kind, kBytesOfARequest);
+  if (fit.ok()) fit = TakeRoom(caller, asked, kBytesOfARequest);
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
-  asked.bytes = kBytesOfARequest;
+  asked.connection = paxos::Crc32c(caller.remote);
   if (!access_.ReadsAll(caller)) asked.restricted = std::make_unique<Caller>(caller);
   asked.lane = &lanes_.at(1);
   asked.call = asked.lane->Read(now, last_id_ + 1, std::move(query),
@@ -197,12 +196,9 @@ paxos::Result<KeyPage> ClusterGateway::PeekKeys(const Caller& caller, const Read
 
 KeyFeed ClusterGateway::feed() const {
   const std::uint32_t level = server_.node().replica().learner().position().levels.machine;
-  return {server_.applied(),
-          server_.locks().last_token(),
-          server_.locks().oldest_revision(),
-          server_.locks().key_history(),
-          level >= kKeysLevel,
-          level >= kHoldersLevel};
+  return {
+      server_.applied(),           server_.locks().last_token(), server_.locks().oldest_revision(),
+      server_.locks().key_store(), level >= kKeysLevel,          level >= kHoldersLevel};
 }
 
 Pending ClusterGateway::WhenApplied(paxos::CommandIndex index, OnApplied on_applied) {
@@ -211,9 +207,15 @@ Pending ClusterGateway::WhenApplied(paxos::CommandIndex index, OnApplied on_appl
   return {*this, last_id_};
 }
 
+Pending ClusterGateway::Yield(const Caller& caller, Work work, std::function<void()> then) {
+  WorkQueue& queue = work == Work::kLong ? long_work_ : short_work_;
+  queue.Add({++last_id_, paxos::Crc32c(caller.remote)}, std::move(then));
+  return {*this, last_id_};
+}
+
 // A call stays until it is answered: it counts towards the bounds, and its grant may have to go.
 void ClusterGateway::Forget(std::uint64_t id) {
-  if (awaiting_.Remove(id)) return;
+  if (awaiting_.Remove(id) || short_work_.Remove(id) || long_work_.Remove(id)) return;
   const auto found = asked_.find(id);
   if (found == asked_.end()) return;
   Asked& asked = found->second;
@@ -233,7 +235,6 @@ Pending ClusterGateway::Refuse(Asked&& asked, paxos::Status why) {
 
 Pending ClusterGateway::Keep(Asked&& asked) {
   wants_turn_ = wants_turn_ || is_calling_back_;
-  bytes_.at(static_cast<std::size_t>(asked.kind)) += asked.bytes;
   asked_.emplace_hint(asked_.end(), ++last_id_, std::move(asked));
   return {*this, last_id_};
 }
@@ -252,21 +253,37 @@ paxos::Status ClusterGateway::CheckReady() const {
   return paxos::Status::Ok();
 }
 
-paxos::Status ClusterGateway::CheckService(Kind kind, std::size_t bytes) const {
-  using paxos::ErrorCode;
+Budget& ClusterGateway::BudgetOf(Kind kind) {
+  Budgets& all = budgets();
+  const std::array by_kind{&all.call_bytes, &all.wait_bytes, &all.read_bytes, &all.watch_bytes};
+  return *by_kind.at(static_cast<std::size_t>(kind));
+}
+
+// Long takes leave most of the room to releases, or nobody who is served would get to the end.
+paxos::Status ClusterGateway::TakeRoom(const Caller& caller, Asked& asked, std::size_t bytes) {
   if (paxos::Status ready = CheckReady(); !ready.ok()) return ready;
-  if (bytes_.at(static_cast<std::size_t>(kind)) + bytes > limits_.bytes_max)
-    return {ErrorCode::kOverloaded,
+  Budget& budget = BudgetOf(asked.kind);
+  asked.bytes = {budget, PayerOf(caller)};
+  const bool is_long_take = asked.kind == Kind::kCall && asked.taking && bytes > kLongBytes;
+  if (!asked.bytes.HasRoomFor(bytes) || (is_long_take && budget.used() > budget.limit() / 8)) {
+    asked.bytes.CountRefusal();
+    return {paxos::ErrorCode::kOverloaded,
             "too many requests are pending at this server (at most " +
                 std::to_string(limits_.bytes_max >> 20) +
                 " MiB, and an eighth of that for takes with long notes); try later"};
+  }
+  asked.bytes.Resize(bytes);
   return paxos::Status::Ok();
 }
 
-Lane* ClusterGateway::LaneForAWait() {
+Lane* ClusterGateway::LaneForAWait(Asked& asked) {
+  asked.wait = {budgets().waits, asked.bytes.payer()};
   for (std::size_t i = lanes_.size() - kWaitLanes; i < lanes_.size(); ++i) {
-    if (lanes_[i].pending() < limits_.waits_per_lane_max) return &lanes_[i];
+    if (!asked.wait.HasRoomFor(1) || lanes_[i].pending() >= limits_.waits_per_lane_max) continue;
+    asked.wait.Resize(1);
+    return &lanes_[i];
   }
+  asked.wait.CountRefusal();
   return nullptr;
 }
 
@@ -298,11 +315,10 @@ void ClusterGateway::FollowQuorum() {
 void ClusterGateway::FollowApplied() {
   const paxos::CommandIndex due = is_cut_off_ ? paxos::CommandIndex{UINT64_MAX} : server_.applied();
   for (const std::uint64_t id : awaiting_.UpTo(due)) {
-    const std::optional<AppliedWaits::Wait> wait = awaiting_.Remove(id);
+    std::optional<AppliedWaits::Wait> wait = awaiting_.Remove(id);
     if (!wait) continue;
-    is_calling_back_ = true;
-    wait->on_applied(wait->index <= server_.applied() ? paxos::Status::Ok() : CheckReady());
-    is_calling_back_ = false;
+    paxos::Status status = wait->index <= server_.applied() ? paxos::Status::Ok() : CheckReady();
+    short_work_.RunOrAdd({id, id}, std::bind_front(std::move(wait->on_applied), std::move(status)));
   }
 }
 
@@ -332,10 +348,15 @@ paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
   leader_ = leader;
   FollowMembers();
   FollowQuorum();
+  is_calling_back_ = true;
   FollowApplied();
+  short_work_.EndTurn();
+  long_work_.EndTurn();
+  is_calling_back_ = false;
   SpreadChanges();
   for (auto& [id, why] : std::exchange(refusals_, {})) Finish(id, std::move(why));
-  return std::exchange(wants_turn_, false) ? now : paxos::kNever;
+  if (std::exchange(wants_turn_, false)) return now;
+  return std::max(now, std::min(short_work_.next_wakeup(), long_work_.next_wakeup()));
 }
 
 // ---- from a lane back to the door that asked ------------------------------------------------
@@ -347,15 +368,16 @@ void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
   Asked& asked = found->second;
   if (asked.keeping) return OnDeadline(id, asked, result);
   if (const auto* read = std::get_if<ReadResult>(&result)) {
-    const auto removed = Remove(id);
-    const Asked& done = removed.mapped();
-    ReadResult shown = *read;
-    if (done.restricted) access_.Conceal(*done.restricted, shown.reply);
+    auto finish = [this, id, own = *read]() mutable { FinishRead(id, std::move(own)); };
     is_calling_back_ = true;
-    if (done.on_read) done.on_read(std::move(shown));
+    if (std::holds_alternative<LeaseView>(read->reply))
+      finish();
+    else
+      short_work_.RunOrAdd({++last_id_, asked.connection}, std::move(finish));
     is_calling_back_ = false;
     return;
   }
+  CountIfFull(asked, result);
   const auto* error = std::get_if<CallError>(&result);
   const std::string trouble = error != nullptr ? asked.lane->trouble() : "";
   if (!asked.taking) return Finish(id, ReplyOf(result, trouble));
@@ -363,6 +385,21 @@ void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
   if (error != nullptr && error->why == CallFailure::kTimedOut && has_waited)
     return Finish(id, OperationReply(BusyAt(asked.taking->name)));
   OnTake(id, asked, ReplyOf(result, trouble));
+}
+
+void ClusterGateway::FinishRead(std::uint64_t id, ReadResult read) {
+  const auto removed = asked_.extract(id);
+  Asked& done = removed.mapped();
+  done.bytes = {};
+  if (done.restricted) access_.Conceal(*done.restricted, read.reply);
+  if (done.on_read) done.on_read(std::move(read));
+}
+
+void ClusterGateway::CountIfFull(const Asked& asked, const CallResult& result) {
+  if (lockservice::detail::LacksRoomForKeys(result))
+    budgets().keys.CountRefusal(asked.bytes.payer());
+  if (lockservice::detail::LacksRoomForLocks(result))
+    budgets().locks.CountRefusal(asked.bytes.payer());
 }
 
 void ClusterGateway::OnDeadline(std::uint64_t id, Asked& asked, const CallResult& result) {
@@ -425,8 +462,10 @@ Denied ClusterGateway::BusyAt(const std::string& name) const {
 
 // A read comes here only with an error.
 void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply>&& reply) {
-  const auto removed = Remove(id);
-  const Asked& asked = removed.mapped();
+  const auto removed = asked_.extract(id);
+  Asked& asked = removed.mapped();
+  asked.bytes = {};  // the callback may ask again
+  asked.wait = {};
   if (asked.audited) asked.audited->End(reply);
   if (!asked.on_read && !asked.on_reply) return;
   if (asked.restricted && reply.has_value()) access_.Conceal(*asked.restricted, *reply);
@@ -468,12 +507,6 @@ void ClusterGateway::GiveUp(std::uint64_t id) {
   is_calling_back_ = true;
   on_reply ? on_reply(why) : on_read(why);
   is_calling_back_ = false;
-}
-
-std::map<std::uint64_t, ClusterGateway::Asked>::node_type ClusterGateway::Remove(std::uint64_t id) {
-  auto removed = asked_.extract(id);
-  bytes_.at(static_cast<std::size_t>(removed.mapped().kind)) -= removed.mapped().bytes;
-  return removed;
 }
 
 void ClusterGateway::CountGrant(Door door, paxos::Duration waited) {

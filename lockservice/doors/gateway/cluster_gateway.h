@@ -22,6 +22,7 @@
 #include "lockservice/doors/gateway/applied_waits.h"
 #include "lockservice/doors/gateway/lane.h"
 #include "lockservice/doors/gateway/taking.h"
+#include "lockservice/doors/kit/work_queue.h"
 #include "lockservice/doors/overview.h"
 #include "lockservice/server/server.h"
 
@@ -30,6 +31,7 @@ namespace lockservice::doors {
 struct GatewayLimits {
   std::size_t bytes_max = std::size_t{32} << 20;  // of the pending requests of each kind
   std::size_t waits_per_lane_max = 1000;          // below what a session may have
+  std::size_t tasks_per_turn_max = 4096;  // of each kind of Work, also if the clock stands still
 };
 
 class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
@@ -61,6 +63,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   }
   [[nodiscard]] KeyFeed feed() const override;
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override;
+  Pending Yield(const Caller& caller, Work work, std::function<void()> then) override;
   void CountBusy(Door door) override { ++CountsOf(door).busy; }
   void CountGrant(Door door, paxos::Duration waited) override;
   [[nodiscard]] paxos::Status CheckReady() const override;
@@ -94,7 +97,9 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
     OnRead on_read{};
     std::optional<Taking> taking{};
     std::unique_ptr<LeaseCall> keeping{};  // a KeepHeld, while the deadline is read
-    std::size_t bytes = 0;
+    Budget::Share bytes{};
+    Budget::Share wait{};
+    std::uint64_t connection = 0;  // of a read
     paxos::Instant came{};
     paxos::Instant sent{};
     Lane* lane = nullptr;  // null: it is refused
@@ -113,19 +118,21 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
 
   Pending Refuse(Asked&& asked, paxos::Status why);
   Pending Keep(Asked&& asked);
-  [[nodiscard]] paxos::Status CheckService(Kind kind, std::size_t bytes) const;
+  paxos::Status TakeRoom(const Caller& caller, Asked& asked, std::size_t bytes);
+  Budget& BudgetOf(Kind kind);
   void Send(std::uint64_t id, Asked& asked, Operation&& operation,
             std::optional<paxos::Duration> wait_max);
-  Lane* LaneForAWait();
+  Lane* LaneForAWait(Asked& asked);
 
   void OnResult(std::uint64_t id, const CallResult& result);
+  void FinishRead(std::uint64_t id, ReadResult read);
+  void CountIfFull(const Asked& asked, const CallResult& result);
   void OnDeadline(std::uint64_t id, Asked& asked, const CallResult& result);
   void OnTake(std::uint64_t id, Asked& asked, paxos::Result<OperationReply>&& reply);
   void CloseUnheard(const Tenant& tenant, LeaseId lease);
   [[nodiscard]] Denied BusyAt(const std::string& name) const;
   void Finish(std::uint64_t id, paxos::Result<OperationReply>&& reply);
   void GiveUp(std::uint64_t id);
-  std::map<std::uint64_t, Asked>::node_type Remove(std::uint64_t id);
   paxos::Status Count(Door door, paxos::Status status);
   DoorCounts& CountsOf(Door door) { return counts_.at(static_cast<std::size_t>(door)); }
 
@@ -137,10 +144,13 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   std::map<std::uint64_t, Asked> asked_;
   std::vector<std::pair<std::uint64_t, paxos::Status>> refusals_;  // to be told in this turn
   AppliedWaits awaiting_;
+  WorkQueue short_work_{platform_, {std::chrono::milliseconds{3}, limits_.tasks_per_turn_max}};
+  WorkQueue long_work_{
+      platform_,
+      {std::chrono::milliseconds{2}, limits_.tasks_per_turn_max, std::chrono::milliseconds{50}}};
   std::uint64_t last_id_ = 0;
-  Revision spread_{};                   // the newest change of a key that followers were told of
-  std::uint64_t spreading_ = 0;         // the read that tells them
-  std::array<std::size_t, 4> bytes_{};  // of `asked_`, by kind
+  Revision spread_{};            // the newest change of a key that followers were told of
+  std::uint64_t spreading_ = 0;  // the read that tells them
   paxos::Instant judged_at_{};
   paxos::Instant sent_at_{};
   paxos::Duration clock_excess_{};

@@ -20,24 +20,21 @@
 #include <utility>
 #include <vector>
 
-#include "lockservice/doors/door.h"
 #include "lockservice/doors/http/message.h"
+#include "lockservice/doors/kit/request_steps.h"
 
 namespace lockservice::doors::http {
 
-class Exchange {
+class Exchange : public RequestSteps {
  public:
   using Callback = std::function<void()>;
-
-  virtual ~Exchange() = default;
+  using Refusal = HttpResponse (*)(const paxos::Status&);
 
   [[nodiscard]] virtual const HttpRequest& request() const = 0;
-  // What the client has shown, and who it is. On a public mount the caller is anonymous.
+  // What the client has shown. On a public mount the caller is anonymous.
   [[nodiscard]] virtual const Credentials& credentials() const = 0;
-  [[nodiscard]] virtual const Caller& caller() const = 0;
   // Sets Caller::name, for a protocol that has the name in the request's body.
   virtual void NameCaller(std::string name) = 0;
-  [[nodiscard]] virtual const DoorContext& context() const = 0;
   // The clock of After, which tests move.
   [[nodiscard]] virtual paxos::Instant now() const = 0;
 
@@ -58,19 +55,19 @@ class Exchange {
   using OnPiece = std::function<void(std::optional<std::string_view>)>;
   virtual void WhenReceived(OnPiece /*then*/) {}
 
-  // As in Gateway, for caller(). The exchange keeps the Pending.
-  virtual void Call(Operation operation, std::optional<paxos::Duration> wait_max,
-                    Gateway::OnReply on_reply) = 0;
-  virtual void Read(Query query, Gateway::OnRead on_read) = 0;
-  virtual void WhenApplied(paxos::CommandIndex index, Gateway::OnApplied on_applied) = 0;
+  // What Fail replies.
+  void RefuseWith(Refusal refusal) { refusal_ = refusal; }
   [[nodiscard]] paxos::Result<StaleResult> Peek(const Query& query) const {
     return context().gateway.Peek(caller(), query);
   }
 
   // Any number of timers may be set.
   virtual void After(paxos::Duration delay, Callback then) = 0;
-  // For the next slice of long work. All exchanges together get about 2 ms of each turn for these.
-  virtual void Yield(Callback then) = 0;
+  // Before a long answer is made: calls `then`, as long work, once the server has room for it. That
+  // answer is not refused. Others wait until it is made. Only the first call counts.
+  virtual void WhenRoomForLongAnswer(Callback then) = 0;
+  // From that `then`: it makes no long answer for the time being.
+  virtual void GiveBackRoom() {}
 
   // Makes a T that lives as long as the exchange. It may hold Pendings of its own.
   template <class T, class... Arguments>
@@ -82,9 +79,14 @@ class Exchange {
 
   // For a request of several calls: one has taken effect, whatever becomes of the next.
   void NoteEffect() { has_effect_ = true; }
-  [[nodiscard]] bool has_effect() const { return has_effect_; }
+  [[nodiscard]] bool has_effect() const override { return has_effect_; }
 
  private:
+  void Refuse(const paxos::Status& why) override {
+    Reply(refusal_ != nullptr ? refusal_(why) : ErrorResponse(503, "unavailable", why.message()));
+  }
+
+  Refusal refusal_ = nullptr;
   std::vector<std::shared_ptr<void>> kept_;
   bool has_effect_ = false;
 };

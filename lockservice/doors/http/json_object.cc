@@ -1,5 +1,7 @@
 #include "lockservice/doors/http/json_object.h"
 
+#include <algorithm>
+
 #include "lockservice/text/encodings.h"
 
 namespace lockservice::doors::http {
@@ -15,7 +17,15 @@ std::string AsUtf8(std::string_view bytes) {
 
 std::string JsonString(std::string_view bytes) {
   std::string json = "\"";
-  while (!bytes.empty()) {
+  json.reserve(bytes.size() + 2);
+  const auto is_plain = [](unsigned char c) {
+    return c >= 0x20 && c < 0x7f && c != '"' && c != '\\';
+  };
+  for (;;) {
+    const std::string_view plain(bytes.begin(), std::ranges::find_if_not(bytes, is_plain));
+    json += plain;
+    bytes.remove_prefix(plain.size());
+    if (bytes.empty()) break;
     const Character next = TakeCharacter(bytes);
     if (!next.point) {
       json += "\\ufffd";
@@ -26,7 +36,8 @@ std::string JsonString(std::string_view bytes) {
       json += next.bytes;
     }
   }
-  return json += '"';
+  json += '"';
+  return json;
 }
 
 JsonObject& JsonObject::Text(std::string_view key, std::string_view text) {

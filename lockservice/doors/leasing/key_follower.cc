@@ -38,15 +38,19 @@ void KeyFollower::Look() {
   if (!pending_) return;
   const KeyFeed feed = gateway_->feed();
   const Revision after = std::exchange(seen_, feed.revision);
-  if (after < feed.oldest) return WakeAll(after);
+  if (after < feed.oldest_for_watchers()) return WakeAll(after);
   Due due;
-  for (const lockservice::detail::KeyEvent& event : feed.history.After(after)) {
+  misses_ = 0;
+  for (const lockservice::detail::KeyEvent& event : feed.history.ForWatchers(after)) {
     if (event.key().space == KeySpace::kFlat) FindDue(event, due);
   }
   Wake(due);
 }
 
+// A span can share the key's prefix without containing the key. After many such misses it is woken
+// in vain, and its waiter reads the events itself, in slices.
 void KeyFollower::FindDue(const lockservice::detail::KeyEvent& event, Due& due) {
+  constexpr std::size_t kMissesMax = 200'000;
   const std::string& name = event.key().name;
   std::vector<std::uint64_t> found;
   for (const auto& [length, count] : lengths_) {
@@ -54,7 +58,8 @@ void KeyFollower::FindDue(const lockservice::detail::KeyEvent& event, Due& due) 
     const std::pair<std::string, std::uint64_t> first{name.substr(0, length), 0};
     for (auto at = by_prefix_.lower_bound(first);
          at != by_prefix_.end() && at->first == first.first; ++at) {
-      if (waiters_.at(at->second).span.Contains(name)) found.push_back(at->second);
+      if (waiters_.at(at->second).span.Contains(name) || ++misses_ > kMissesMax)
+        found.push_back(at->second);
     }
   }
   for (const std::uint64_t id : found) {

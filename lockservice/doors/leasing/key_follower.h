@@ -32,7 +32,6 @@ class KeyFollower {
   [[nodiscard]] Ticket When(Gateway& gateway, KeySpan span, OnChange on_change);
   // Calls at once those that are due.
   void Look();
-  [[nodiscard]] std::size_t size() const { return waiters_.size(); }
 
  private:
   struct Waiter {
@@ -54,6 +53,7 @@ class KeyFollower {
   std::map<std::size_t, std::size_t> lengths_;                 // of the prefixes, and how many
   std::uint64_t last_id_ = 0;
   Revision seen_{};
+  std::size_t misses_ = 0;          // in this Look
   std::optional<Pending> pending_;  // while somebody waits
 };
 

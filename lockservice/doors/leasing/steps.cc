@@ -11,7 +11,6 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr int kRenewalsMax = 3;
-constexpr std::chrono::seconds kCatchingUpMax{10};
 
 Sight SightOf(const ReadResult& read) {
   return {std::get<LeaseView>(read.reply), read.index, read.log_time};
@@ -33,16 +32,6 @@ paxos::Status ListingIsTooLarge() {
                                                   " MiB; ask for fewer at a time"};
 }
 
-void Steps::Fail(const paxos::Status& why) const {
-  using paxos::ErrorCode;
-  const bool says_nothing_done =
-      why.code() == ErrorCode::kUnavailable || why.code() == ErrorCode::kOverloaded;
-  if (!says_nothing_done || !exchange_->has_effect()) return Reply(refusal_(why));
-  Reply(
-      refusal_({ErrorCode::kTimeout,
-                "the cluster has carried out only a part of the request; the outcome is unknown"}));
-}
-
 bool Steps::MayActOn(const LeaseFacts& lease) const {
   if (lease.tenant == exchange_->caller().tenant()) return true;
   Fail(OfAnotherUser());
@@ -51,14 +40,6 @@ bool Steps::MayActOn(const LeaseFacts& lease) const {
 
 bool Steps::MayRead(std::string_view prefix) const {
   return IsMet({Right::kRead, Reach::kPrefix, prefix}, gateway().RightsOf(exchange_->caller()));
-}
-
-void Steps::Read(Query query, Then<ReadResult> then) const {
-  exchange_->Read(std::move(query),
-                  [*this, then = std::move(then)](const paxos::Result<ReadResult>& read) {
-                    if (!read.has_value()) return Fail(read.error());
-                    then(*read);
-                  });
 }
 
 void Steps::Describe(DescribeLease describe, Then<Sight> then) const {
@@ -99,21 +80,28 @@ paxos::Result<KeyPage> Steps::ListKeysNow(ReadKeys read) const {
   return page;
 }
 
-void Steps::CatchUp(Then<> then) const {
-  Read(GetTotals{},
-       [*this, then = std::move(then)](const ReadResult& read) { WaitFor(read.index, then); });
+std::size_t Steps::CostOf(const KeySpan& span, Revision at) const {
+  constexpr std::size_t kCostOfAnEvent = 8;
+  std::size_t cost = 0;
+  if (at != Revision{}) {
+    for (const lockservice::detail::KeyEvent& event : feed().history.After(at)) {
+      if (cost > kShortListingBytes) return cost;
+      cost += event.before && span.Contains(event.before->name) ? event.before->weight()
+                                                                : kCostOfAnEvent;
+    }
+  }
+  feed().store.ForFlatFrom(span.first, [&](const KeyRecord& key) {
+    return span.Contains(key.name) && (cost += key.weight()) <= kShortListingBytes;
+  });
+  return cost;
 }
 
-void Steps::WaitFor(paxos::CommandIndex index, Then<> then) const {
-  if (feed().applied >= index) return then();
-  const auto is_done = std::make_shared<bool>(false);
-  exchange_->After(kCatchingUpMax, [*this, is_done] {
-    if (!*is_done) Fail({paxos::ErrorCode::kUnavailable, "this server is too far behind"});
-  });
-  exchange_->WhenApplied(index, [*this, is_done, then = std::move(then)](const paxos::Status& why) {
-    *is_done = true;
-    why.ok() ? then() : Fail(why);
-  });
+void Steps::WhenMayWalk(std::size_t cost, Then<> then) const {
+  cost <= kShortListingBytes ? then() : exchange_->Yield(Work::kLong, std::move(then));
+}
+
+void Steps::CatchUp(Then<> then) const {
+  exchange_->CatchUp(GetTotals{}, [then = std::move(then)](const ReadResult& /*read*/) { then(); });
 }
 
 void Steps::WithKeys(Then<bool> then) const {

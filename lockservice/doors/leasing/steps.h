@@ -19,6 +19,8 @@ inline constexpr std::chrono::milliseconds kTtlOfEnded{1};
 // Of the keys in one answer, by their weight.
 inline constexpr std::size_t kListingBytesMax = std::size_t{16} << 20;
 paxos::Status ListingIsTooLarge();
+// A listing that costs more waits for its turn and for room, and is made in pieces.
+inline constexpr std::size_t kShortListingBytes = std::size_t{32} << 10;
 
 inline constexpr std::string_view kLockedByAnother =
     "the key cannot be changed while another door or user has its lock; `lockctl list` shows who";
@@ -45,22 +47,23 @@ struct Tried {
   std::optional<Sight> busy{};  // of the name, which may be free again, or held by the same lease
 };
 
-// The steps of one exchange. A step that fails replies to the client, and does not call `then`.
-// Callbacks capture it by value.
+// The steps of one exchange (kit/request_steps.h), for leases and keys. A step that fails replies
+// to the client, and does not call `then`. Callbacks capture it by value.
 class Steps {
  public:
   template <class... Values>
-  using Then = std::function<void(const Values&...)>;
-  using Refusal = http::HttpResponse (*)(const paxos::Status&);
+  using Then = doors::Then<Values...>;
+  using Refusal = http::Exchange::Refusal;
 
-  Steps(http::Exchange& exchange, Refusal refusal) : exchange_(&exchange), refusal_(refusal) {}
+  Steps(http::Exchange& exchange, Refusal refusal) : exchange_(&exchange) {
+    exchange.RefuseWith(refusal);
+  }
 
   [[nodiscard]] http::Exchange& exchange() const { return *exchange_; }
   [[nodiscard]] Gateway& gateway() const { return exchange_->context().gateway; }
   [[nodiscard]] KeyFeed feed() const { return gateway().feed(); }
   void Reply(http::HttpResponse response) const { exchange_->Reply(std::move(response)); }
-  // It never says that nothing was done once an earlier step has had an effect.
-  void Fail(const paxos::Status& why) const;
+  void Fail(const paxos::Status& why) const { exchange_->Fail(why); }
   // Fails if the lease is another user's.
   [[nodiscard]] bool MayActOn(const LeaseFacts& lease) const;
 
@@ -71,7 +74,9 @@ class Steps {
   [[nodiscard]] bool MayRead(std::string_view prefix) const;
 
   // These three are linearizable, and write nothing to the log.
-  void Read(Query query, Then<ReadResult> then) const;
+  void Read(Query query, Then<ReadResult> then) const {
+    exchange_->ReadOrFail(std::move(query), std::move(then));
+  }
   void LookAt(const std::string& name, Then<Sight> then) const;
   void LookAt(LeaseId lease, Then<Sight> then) const;
   // From this server's own state.
@@ -81,10 +86,17 @@ class Steps {
   // no page that is cut short by its size.
   [[nodiscard]] paxos::Result<std::optional<KeyRecord>> FindKey(const std::string& name) const;
   [[nodiscard]] paxos::Result<KeyPage> ListKeysNow(ReadKeys read) const;
+  // What it takes to list the span, at a past revision or with 0 as it is, in bytes of keys. It
+  // stops counting soon after kShortListingBytes.
+  [[nodiscard]] std::size_t CostOf(const KeySpan& span, Revision at = {}) const;
+  // Calls `then` at once if that cost is small, and as long work otherwise.
+  void WhenMayWalk(std::size_t cost, Then<> then) const;
   // In `then`, this server's own state has all that was answered before the call.
   void CatchUp(Then<> then) const;
   // Or all up to this index.
-  void WaitFor(paxos::CommandIndex index, Then<> then) const;
+  void WaitFor(paxos::CommandIndex index, Then<> then) const {
+    exchange_->WaitFor(index, std::move(then));
+  }
   // Says whether the log has reached kKeysLevel, also at a server that is behind.
   void WithKeys(Then<bool> then) const;
 
@@ -117,7 +129,6 @@ class Steps {
   [[nodiscard]] bool IsLate(paxos::Instant sent, std::chrono::milliseconds asked) const;
 
   http::Exchange* exchange_;
-  Refusal refusal_;
 };
 
 }  // namespace lockservice::doors::leasing

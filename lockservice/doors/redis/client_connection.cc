@@ -86,6 +86,8 @@ void ClientConnection::ServeWaiting() {
 
 // What it leaves in `input` is served after an answer, or by OnDrained.
 void ClientConnection::Serve(std::string_view& input) {
+  const Platform& platform = client_.commons.context.platform;
+  std::optional<paxos::Instant> until;
   while (!input.empty() && !commands_.is_busy() && !is_resting_ && !client_.is_sent_away &&
          (!client_.stream.is_open() || client_.stream.queued_bytes() <= kUnsentBytesMax)) {
     const RespParser::Progress progress = parser_.Feed(input);
@@ -94,6 +96,9 @@ void ClientConnection::Serve(std::string_view& input) {
       client_.Out().Error("ERR Protocol error: " + std::string(parser_.error()));
       return client_.Close("the client broke the protocol");
     }
+    if (input.empty() || commands_.is_busy() || !client_.caller) continue;
+    if (!until) until = platform.Now() + kTimeOfAConnection;
+    if (platform.Now() >= *until) client_.steps.Yield(Work::kShort, [] {});
   }
 }
 

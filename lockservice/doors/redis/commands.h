@@ -32,7 +32,7 @@ class Commands {
   void DropRequest() { runner_.DropRequest(); }
   // As in OwnGrants.
   void OnHangUp(LeaseId newest);
-  [[nodiscard]] bool is_busy() const { return runner_.is_busy() || client_.steps.is_busy(); }
+  [[nodiscard]] bool is_busy() const { return runner_.is_busy() || client_.steps.has_steps(); }
   // False: the command under way may do harm if it is carried out twice, as a DEL may.
   [[nodiscard]] bool is_safe_to_repeat() const {
     return client_.steps.is_safe_to_repeat() && (!runner_.is_busy() || !names_no_value_);

@@ -54,7 +54,7 @@ std::optional<bool> HasMore(const OperationReply& reply) {
 
 // Without a holder it still calls, since the table may know the request.
 void LeaveAfterARead(Client& client, LeaveHold leave, const Then<std::optional<bool>>& then) {
-  client.steps.CatchUp(leave.name, [&client, leave, then](const ReadResult& /*read*/) mutable {
+  client.steps.CatchUpWith(leave.name, [&client, leave, then](const ReadResult& /*read*/) mutable {
     const LeaseId tried =
         std::exchange(leave.lease, LeaseOf(client, leave).value_or(LeaseId{UINT64_MAX}));
     if (leave.lease == tried) return then(std::nullopt);
@@ -84,7 +84,7 @@ void Enter(Client& client, const EnterHold& enter, const Then<Entered>& then) {
   const std::optional<bool> guess = MaySucceed(client, enter);
   if (!guess) return;
   if (*guess) return CallToEnter(client, enter, then);
-  client.steps.CatchUp(enter.claim.name, [&client, enter, then](const ReadResult& /*read*/) {
+  client.steps.CatchUpWith(enter.claim.name, [&client, enter, then](const ReadResult& /*read*/) {
     const std::optional<bool> may_succeed = MaySucceed(client, enter);
     if (!may_succeed) return;
     if (*may_succeed) return CallToEnter(client, enter, then);
@@ -104,7 +104,7 @@ void Leave(Client& client, LeaveHold leave, const Then<std::optional<bool>>& the
 
 void FindHolder(Client& client, const std::string& name, const std::string& note,
                 const Then<std::optional<NamedHolder>, ReadResult>& then) {
-  client.steps.CatchUp(name, [&client, name, note, then](const ReadResult& read) {
+  client.steps.CatchUpWith(name, [&client, name, note, then](const ReadResult& read) {
     for (const NamedHolder& holder : client.gateway().PeekHolders(*client.caller, name, note)) {
       if (holder.note == note && !holder.holds.empty() && client.grants.MayReach(holder.lease))
         return then(holder, read);
@@ -134,7 +134,7 @@ bool MayUseForce(Client& client) {
 // A token would also free the other keys of a grant, which only a hold in X can have.
 void FreeByForce(Client& client, const std::string& name, std::optional<Mode> mode,
                  const Then<bool>& then) {
-  client.steps.Read(DescribeLock{name}, [=, &client](const ReadResult& read) {
+  client.steps.ReadOrFail(DescribeLock{name}, [=, &client](const ReadResult& read) {
     std::vector<HoldView> holds = std::get<LockDetail>(read.reply).holds;
     std::ranges::stable_sort(holds, std::greater{}, &HoldView::mode);
     if (holds.empty() || holds.front().mode != mode.value_or(holds.front().mode))

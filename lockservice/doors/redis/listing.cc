@@ -37,15 +37,16 @@ void ReadPage(Client& client, const Selection& selection, const std::string& aft
   if (selection.pattern.size() > kPatternBytesMax)
     return client.Refuse(Wrong("a pattern has at most 1024 bytes"));
   if (!client.IsAdmitted()) return;
-  client.steps.Read(ListModes{{selection.prefix(), after}, true},
-                    [selection, then = std::move(then)](const ReadResult& read) {
-                      const auto& page = std::get<LockModes>(read.reply);
-                      Names names;
-                      for (const LockView& lock : page.locks) {
-                        if (selection.Has(lock.name)) names.push_back(lock.name);
-                      }
-                      then(names, page.more && !page.locks.empty() ? page.locks.back().name : "");
-                    });
+  client.steps.ReadOrFail(ListModes{{selection.prefix(), after}, true},
+                          [selection, then = std::move(then)](const ReadResult& read) {
+                            const auto& page = std::get<LockModes>(read.reply);
+                            Names names;
+                            for (const LockView& lock : page.locks) {
+                              if (selection.Has(lock.name)) names.push_back(lock.name);
+                            }
+                            then(names,
+                                 page.more && !page.locks.empty() ? page.locks.back().name : "");
+                          });
 }
 
 void ReadAll(Client& client, const Selection& selection, Then<Names> then,
@@ -91,7 +92,7 @@ void FreeAll(Client& client, const Selection& selection, const Then<std::size_t>
 void DeleteCounters(Client& client, const Selection& selection, const std::string& after) {
   constexpr std::uint32_t kPerCommand = 100;
   const ListValues list{selection.prefix(), after, kPerCommand};
-  client.steps.Read(list, [&client, selection](const ReadResult& read) {
+  client.steps.ReadOrFail(list, [&client, selection](const ReadResult& read) {
     const auto& page = std::get<ValueViews>(read.reply);
     Transact deletion;
     for (const ValueView& value : page.values) {

@@ -103,7 +103,7 @@ void UnlockAs(Kind kind, std::string_view thread, IfFree if_free, Client& client
   Leave(client, leave, [&client, name, if_free](const std::optional<bool>& has_more) {
     if (has_more) return client.Out().Integer(*has_more ? 0 : 1);
     if (if_free == IfFree::kNil) return client.Out().Nil();
-    client.steps.Read(DescribeLease{*name}, [&client](const ReadResult& read) {
+    client.steps.ReadOrFail(DescribeLease{*name}, [&client](const ReadResult& read) {
       std::get<LeaseView>(read.reply).holder ? client.Out().Nil() : client.Out().Integer(1);
     });
   });
@@ -181,7 +181,7 @@ void RenewAll(Client& client, const ScriptCall& call, const std::vector<Renewal>
   const auto first = std::ranges::find_if(
       names, [&client](const std::string& name) { return client.May(Right::kTake, name); });
   const std::string readable = first != names.end() ? *first : names.front();
-  client.steps.CatchUp(readable, [=, &client](const ReadResult& /*read*/) {
+  client.steps.CatchUpWith(readable, [=, &client](const ReadResult& /*read*/) {
     std::vector<LeaseAction> keeps;
     std::vector<Named> named(names.size());
     for (std::size_t i = 0; i < names.size(); ++i)
@@ -193,7 +193,7 @@ void RenewAll(Client& client, const ScriptCall& call, const std::vector<Renewal>
         renewed[i] = std::ranges::any_of(named[i], is_done);
       if (replies.empty() || std::ranges::all_of(renewed, std::identity{}))
         return WriteRenewed(client.Out(), renewed, answer);
-      client.steps.CatchUp(readable, [=, &client](const ReadResult& /*read*/) {
+      client.steps.CatchUpWith(readable, [=, &client](const ReadResult& /*read*/) {
         std::vector<bool> holds = renewed;
         for (std::size_t i = 0; i < names.size(); ++i)
           holds[i] = renewed[i] || HoldsAnew(client, names[i], renewals[i], named[i]);
@@ -226,7 +226,7 @@ void AnswerToken(Client& client, std::vector<std::string> names) {
   if (names.empty()) return client.Out().Nil();
   const DescribeLease first{names.front()};
   names.erase(names.begin());
-  client.steps.Read(first, [&client, names](const ReadResult& read) {
+  client.steps.ReadOrFail(first, [&client, names](const ReadResult& read) {
     const auto& view = std::get<LeaseView>(read.reply);
     if (!IsOfTenant(view, *client.caller)) return AnswerToken(client, names);
     client.Out().Bulk(std::to_string(view.holder->token.value()));
@@ -293,7 +293,7 @@ void ForceWriteUnlock(Client& client, const ScriptCall& call) {
 void IsReadLocked(Client& client, const ScriptCall& call) {
   const std::optional<std::string> name = client.NameOf(call.Key(1));
   if (!name) return;
-  client.steps.Read(DescribeLock{*name}, [&client](const ReadResult& read) {
+  client.steps.ReadOrFail(DescribeLock{*name}, [&client](const ReadResult& read) {
     const auto reads = [](const HoldView& hold) {
       return hold.mode == Mode::kShared && IsGranted(hold.state);
     };
@@ -339,7 +339,7 @@ void Expire(Client& client, const ScriptCall& call) {
   const auto ttl = ParseTtl(call.Argument(1), kMillisecond);
   if (!name || !client.Has(ttl)) return;
   if (!call.Argument(2).empty()) return client.Refuse(Wrong("expire has no conditions here"));
-  client.steps.CatchUp(*name, [=, &client](const ReadResult& /*read*/) {
+  client.steps.CatchUpWith(*name, [=, &client](const ReadResult& /*read*/) {
     if (IsName(CounterOf(*name))) {
       const auto counter = client.steps.Peek<ValueView>(GetValue{CounterOf(*name)});
       if (!counter) return;
@@ -359,7 +359,7 @@ void Expire(Client& client, const ScriptCall& call) {
 void LookAtField(Client& client, Words words) {
   const std::optional<std::string> name = client.NameOf(words[1]);
   if (!name) return;
-  client.steps.CatchUp(*name, [&client, name, words](const ReadResult& /*read*/) {
+  client.steps.CatchUpWith(*name, [&client, name, words](const ReadResult& /*read*/) {
     const bool asks_existence = IsWord(words[0], "hexists");
     if (words[2] == "mode") return AnswerMode(client, *name, asks_existence);
     std::uint32_t count = 0;

@@ -58,7 +58,7 @@ void WriteCounter(Client& client, ValueWrite write, std::optional<Version> versi
 void Exchange(Client& client, const std::string& counter,
               const std::function<std::int64_t(std::int64_t)>& change,
               const Then<std::optional<std::int64_t>>& then, int tries = 100) {
-  client.steps.Read(GetValue{counter}, [=, &client](const ReadResult& read) {
+  client.steps.ReadOrFail(GetValue{counter}, [=, &client](const ReadResult& read) {
     const auto& value = std::get<ValueView>(read.reply);
     const std::optional<std::int64_t> before = NumberInValue(value.bytes);
     if (!before || *before < INT32_MIN || *before > INT32_MAX) return then(std::nullopt);
@@ -123,7 +123,7 @@ std::vector<std::string> IdsFromFourthOn(const ScriptCall& call) {
 void Count(Client& client, const ScriptCall& call, int of_limit, int of_held) {
   const std::optional<std::string> name = client.NameOf(call.Key(1));
   if (!name) return;
-  client.steps.CatchUp(*name, [=, &client](const ReadResult& /*read*/) {
+  client.steps.CatchUpWith(*name, [=, &client](const ReadResult& /*read*/) {
     const std::optional<Occupied> lock = PeekAtLock(client, *name);
     const std::optional<std::int64_t> limit = lock ? PeekAtCounter(client, *name) : std::nullopt;
     if (!limit) return;
@@ -169,7 +169,7 @@ void ReadCounter(Client& client, const std::string& name, paxos::CommandIndex af
   const GetValue get{CounterOf(name)};
   if (!IsName(get.name) || !client.May(Right::kRead, get.name)) return then({});
   if (client.gateway().feed().applied < after) {
-    return client.steps.Read(
+    return client.steps.ReadOrFail(
         get, [then](const ReadResult& read) { then(std::get<ValueView>(read.reply)); });
   }
   if (const std::optional<ValueView> value = client.steps.Peek<ValueView>(get)) then(*value);
@@ -312,7 +312,7 @@ void ReleaseAllOrNone(Client& client, const ScriptCall& call) {
   const std::optional<std::string> name = client.NameOf(call.Key(1));
   if (!name) return;
   if (call.argv.size() <= 4) return ReleaseSome(client, call);
-  client.steps.CatchUp(*name, [&client, name, call](const ReadResult& /*read*/) {
+  client.steps.CatchUpWith(*name, [&client, name, call](const ReadResult& /*read*/) {
     const auto is_held = [&](const std::string& id) {
       const auto holders = client.gateway().PeekHolders(*client.caller, *name, id);
       return !holders.empty() && holders.front().note == id;

@@ -4,42 +4,17 @@
 
 namespace lockservice::doors::redis {
 
-template <class Continuation>
-void Steps::End(const paxos::Status& status, const Continuation& then) {
-  if (--open_ == 0) pending_.clear();
-  status.ok() ? then() : Fail(status);
-  if (open_ > 0) return;
+const Caller& Steps::caller() const { return *client_.caller; }
+
+const DoorContext& Steps::context() const { return client_.commons.context; }
+
+void Steps::Refuse(const paxos::Status& why) { client_.Refuse(why); }
+
+void Steps::OnStepEnded() {
+  if (has_steps()) return;
   effects_ = 0;
   is_safe_to_repeat_ = true;
   on_answered_();
-}
-
-void Steps::Fail(const paxos::Status& why) {
-  pending_.clear();
-  open_ = 0;
-  const bool says_nothing_was_done =
-      why.code() == paxos::ErrorCode::kUnavailable || why.code() == paxos::ErrorCode::kOverloaded;
-  if (effects_ == 0 || is_safe_to_repeat_ || !says_nothing_was_done) return client_.Refuse(why);
-  client_.Refuse(
-      {paxos::ErrorCode::kTimeout, "it was carried out in part; the outcome is unknown"});
-}
-
-void Steps::Read(Query query, Then<ReadResult> then) {
-  ++open_;
-  auto on_read = [this, then = std::move(then)](const paxos::Result<ReadResult>& read) {
-    End(read.has_value() ? paxos::Status::Ok() : read.error(), [&] { then(*read); });
-  };
-  pending_.push_back(client_.gateway().Read(*client_.caller, std::move(query), std::move(on_read)));
-}
-
-void Steps::CatchUp(const std::string& name, Then<ReadResult> then) {
-  Read(DescribeLease{name}, [this, then = std::move(then)](const ReadResult& read) {
-    if (client_.gateway().feed().applied >= read.index) return then(read);
-    ++open_;
-    pending_.push_back(client_.gateway().WhenApplied(
-        read.index,
-        [this, then, read](const paxos::Status& applied) { End(applied, [&] { then(read); }); }));
-  });
 }
 
 std::optional<QueryReply> Steps::PeekAt(const Query& query) {
@@ -49,8 +24,7 @@ std::optional<QueryReply> Steps::PeekAt(const Query& query) {
   return std::nullopt;
 }
 
-void Steps::Call(Operation operation, Then<OperationReply> then) {
-  ++open_;
+void Steps::Send(Operation operation, Then<OperationReply> then) {
   ++effects_;
   const auto* call = std::get_if<LeaseCall>(&operation);
   is_safe_to_repeat_ = is_safe_to_repeat_ && call != nullptr &&
@@ -58,10 +32,9 @@ void Steps::Call(Operation operation, Then<OperationReply> then) {
                         std::holds_alternative<RetimeHeld>(call->action));
   auto on_reply = [this, then = std::move(then)](const paxos::Result<OperationReply>& reply) {
     if (!reply.has_value() || std::holds_alternative<Denied>(*reply)) --effects_;
-    End(reply.has_value() ? paxos::Status::Ok() : reply.error(), [&] { then(*reply); });
+    reply.has_value() ? then(*reply) : Fail(reply.error());
   };
-  pending_.push_back(client_.gateway().Call(*client_.caller, std::move(operation), std::nullopt,
-                                            std::move(on_reply)));
+  Call(std::move(operation), std::nullopt, std::move(on_reply));
 }
 
 void Steps::Act(LeaseAction action, Then<OperationReply> then) {
@@ -72,7 +45,7 @@ void Steps::Act(LeaseAction action, Then<OperationReply> then) {
                     ? paxos::Status(paxos::ErrorCode::kUnavailable, std::string(kNotUpgraded))
                     : ready);
   }
-  Call(std::move(call), std::move(then));
+  Send(std::move(call), std::move(then));
 }
 
 void Steps::ActAll(std::vector<LeaseAction> actions, Then<std::vector<OperationReply>> then) {
@@ -83,21 +56,14 @@ void Steps::ActAll(std::vector<LeaseAction> actions, Then<std::vector<OperationR
   for (std::size_t place = 0; place < actions.size(); ++place) {
     Act(std::move(actions[place]), [this, replies, place, then](const OperationReply& reply) {
       (*replies)[place] = reply;
-      if (open_ == 0) then(*replies);
+      if (!has_steps()) then(*replies);
     });
-    if (open_ == 0) return;  // it has failed
+    if (!has_steps()) return;  // it has failed
   }
 }
 
 void Steps::Write(Transact transact, Then<OperationReply> then) {
-  Call(std::move(transact), std::move(then));
-}
-
-void Steps::Pause(paxos::Duration time, Then<> then) {
-  Platform& platform = client_.commons.context.platform;
-  if (!alarm_) alarm_ = platform.MakeAlarm();
-  ++open_;
-  alarm_->Set(platform.Now() + time, [this, then = std::move(then)] { End({}, then); });
+  Send(std::move(transact), std::move(then));
 }
 
 }  // namespace lockservice::doors::redis

@@ -89,7 +89,7 @@ Topic TopicOf(const Client& client, std::string_view channel) {
 }
 
 void AwaitFree(Client& client, const std::string& name, std::string_view key, paxos::Instant end) {
-  client.steps.Read(DescribeLease{name}, [=, &client](const ReadResult& read) {
+  client.steps.ReadOrFail(DescribeLease{name}, [=, &client](const ReadResult& read) {
     const paxos::Duration left =
         std::min<paxos::Duration>(end - client.commons.context.platform.Now(), kWatchWaitMax);
     RespWriter out = client.Out();
@@ -100,7 +100,7 @@ void AwaitFree(Client& client, const std::string& name, std::string_view key, pa
     }
     if (left <= paxos::Duration{} || client.has_ended()) return out.NilArray();
     const auto wait = std::chrono::ceil<std::chrono::milliseconds>(left);
-    client.steps.Read(
+    client.steps.ReadOrFail(
         ReadEvents{name, false, EndOf(read.index), wait, 1},
         [=, &client](const ReadResult& /*events*/) { AwaitFree(client, name, key, end); });
   });

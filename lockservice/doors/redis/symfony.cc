@@ -26,7 +26,7 @@ void Save(Client& client, const ScriptCall& call) { SaveIn(Mode::kExclusive, {},
 void SaveRead(Client& client, const ScriptCall& call) {
   const std::optional<std::string> name = client.NameOf(call.Key(1));
   if (!name) return;
-  client.steps.Read(DescribeLease{*name}, [&client, call](const ReadResult& read) {
+  client.steps.ReadOrFail(DescribeLease{*name}, [&client, call](const ReadResult& read) {
     SaveIn(Mode::kShared, AsOf(client, read), client, call);
   });
 }

@@ -40,7 +40,7 @@ void Transaction::Watch(Words words) {
     if (!name) return;
     names.push_back(*std::move(name));
   }
-  client_.steps.CatchUp(names.front(), [this, names](const ReadResult& /*read*/) {
+  client_.steps.CatchUpWith(names.front(), [this, names](const ReadResult& /*read*/) {
     for (const std::string& name : names) {
       const std::optional<LeaseView> view = client_.steps.Peek<LeaseView>(DescribeLease{name});
       if (!view) return;
@@ -111,7 +111,7 @@ void Transaction::Attempt(const std::shared_ptr<Run>& run) {
         {paxos::ErrorCode::kOverloaded, "its keys change too fast; nothing was done"});
   const std::string& name =
       run->requests.empty() ? run->watched.begin()->first : run->requests.front().names.front();
-  client_.steps.CatchUp(name, [this, run](const ReadResult& read) { Rehearse(run, read); });
+  client_.steps.CatchUpWith(name, [this, run](const ReadResult& read) { Rehearse(run, read); });
 }
 
 void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& read) {

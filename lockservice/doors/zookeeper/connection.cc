@@ -14,8 +14,7 @@ namespace {
 constexpr std::size_t kLengthBytes = 4;
 constexpr std::size_t kReplyHeaderBytes = 16;
 constexpr std::int32_t kConnectedState = 3;
-// After so long, a client with more requests waits for the next turn of the loop.
-constexpr std::chrono::milliseconds kTurnMax{1};
+constexpr std::size_t kRequestHeaderBytes = 8;
 
 // The timeout 0 says that the session has ended.
 std::string GreetingOf(std::chrono::milliseconds timeout, LeaseId session,
@@ -97,18 +96,15 @@ void Connection::OnBytes(std::string_view bytes) {
 // What it leaves is served after the next reply or renewal, by OnDrained, or in the next turn.
 void Connection::ServeWaiting() {
   const auto can_serve = [this] {
-    return !is_busy_ && !next_turn_ && held_.empty() && stream_.queued_bytes() <= kUnsentBytesMax;
+    return !is_busy_ && !has_steps() && held_.empty() && stream_.queued_bytes() <= kUnsentBytesMax;
   };
   for (const paxos::Instant begun = Now(); stream_.is_open() && can_serve();) {
     const std::optional<std::string_view> frame = TakeFrame();
     if (!frame) break;
     is_busy_ = true;
-    session_ ? Serve(Reader(*frame)) : Greet(Reader(*frame));
-    if (is_busy_ || served_ == waiting_.size() || Now() - begun < kTurnMax) continue;
-    next_turn_ = gateway_.WhenApplied({}, [this](const paxos::Status& /*applied*/) {
-      next_turn_.reset();
-      ServeWaiting();
-    });
+    session_ ? Serve(*frame) : Greet(Reader(*frame));
+    if (is_busy_ || served_ == waiting_.size() || Now() - begun < kTimeOfAConnection) continue;
+    Yield(Work::kShort, [] {});
   }
   if (served_ == waiting_.size()) {
     Empty(waiting_);
@@ -173,7 +169,8 @@ bool Connection::HasRoomForStranger() {
   return abandoned.size() < kAbandonedMax;
 }
 
-void Connection::Serve(Reader in) {
+void Connection::Serve(std::string_view frame) {
+  Reader in(frame);
   xid_ = in.Int();
   const auto op = static_cast<Op>(in.Int());
   if (!in.ok()) return Close("a request has no opcode");
@@ -195,17 +192,26 @@ void Connection::Serve(Reader in) {
         out.Text(caller_.token_digest.empty() ? "x509" : "digest").Text(caller_.user);
       return Reply({});
     default:
-      commons_.watches.Look();
-      const Verdict verdict =
-          AnswerRead(op, {Tree(gateway_, caller_), watches_, session_->id(), in, out});
-      Reply(verdict);
-      // Clients do not look at this reply, and would wait for ever for a watch that is not set.
-      const bool restores = op == Op::kSetWatches || op == Op::kSetWatches2;
-      if (restores && verdict.code == Code::kSystemError) Close("there is no room for its watches");
+      if (!IsLongRead(op, frame.substr(kRequestHeaderBytes), gateway_.feed()))
+        return ServeRead(op, in);
+      Yield(Work::kLong, [this, op, fields = std::string(frame.substr(kRequestHeaderBytes))] {
+        ServeRead(op, Reader(fields));
+      });
   }
 }
 
 // ---- requests -------------------------------------------------------------------------------
+
+void Connection::ServeRead(Op op, Reader in) {
+  commons_.watches.Look();
+  Writer out(fields_);
+  const Verdict verdict =
+      AnswerRead(op, {Tree(gateway_, caller_), watches_, session_->id(), in, out});
+  Reply(verdict);
+  // Clients do not look at this reply, and would wait for ever for a watch that is not set.
+  const bool restores = op == Op::kSetWatches || op == Op::kSetWatches2;
+  if (restores && verdict.code == Code::kSystemError) Close("there is no room for its watches");
+}
 
 void Connection::Write(Op op, Reader& in) {
   std::optional<EditKeys> edit =
@@ -218,11 +224,8 @@ void Connection::Write(Op op, Reader& in) {
   edit->resumes = session_->resumes();
   edit->date = std::int64_t{commons_.context.platform.Date()} * 1000;
 
-  pending_ = gateway_.Call(caller_, LeaseCall{{}, *std::move(edit)}, std::nullopt,
-                           [this, sent = Now()](const paxos::Result<OperationReply>& reply) {
-                             OnEdited(reply, sent);
-                             ServeWaiting();
-                           });
+  Call(LeaseCall{{}, *std::move(edit)}, std::nullopt,
+       [this, sent = Now()](const paxos::Result<OperationReply>& reply) { OnEdited(reply, sent); });
 }
 
 // A follower soon hears of a commit that changes a key. It need not wait for another one if it has
@@ -239,16 +242,13 @@ void Connection::OnEdited(const paxos::Result<OperationReply>& reply, paxos::Ins
   Writer out(fields_);
   Verdict verdict = writing_->Answer(*edited, out);
   if (gateway_.feed().revision >= edited->revision) return Reply(verdict);
-  ReplyWhenApplied(edited->version, std::move(verdict));
+  WaitFor(edited->version, [this, verdict = std::move(verdict)] { Reply(verdict); });
 }
 
 void Connection::Sync(Reader& in) {
   Writer(fields_).Text(in.Text());
   if (!in.ok()) return Reply(Malformed());
-  pending_ = gateway_.Read(caller_, GetTotals{}, [this](const paxos::Result<ReadResult>& read) {
-    read.has_value() ? ReplyWhenApplied(read->index, {}) : Fail(read.error());
-    ServeWaiting();
-  });
+  CatchUp(GetTotals{}, [this](const ReadResult& /*read*/) { Reply({}); });
 }
 
 // Its reply has no zxid. go-zookeeper would restore its watches from that one on, and miss changes.
@@ -279,6 +279,7 @@ paxos::Status Connection::Admit(std::string_view user, std::string_view token) {
                                                  .certificate = stream_.certified()});
   if (!caller.has_value()) return caller.error();
   caller_ = *std::move(caller);
+  watches_.ChargeTo(caller_);
   return paxos::Status::Ok();
 }
 
@@ -292,14 +293,6 @@ void Connection::CloseSession() {
 }
 
 // ---- replies --------------------------------------------------------------------------------
-
-void Connection::ReplyWhenApplied(paxos::CommandIndex index, Verdict verdict) {
-  pending_ =
-      gateway_.WhenApplied(index, [this, verdict = std::move(verdict)](const paxos::Status& why) {
-        why.ok() ? Reply(verdict) : Close(why.message());
-        ServeWaiting();
-      });
-}
 
 // The client restores its watches from the zxid on, so it must have heard of all changes up to it.
 void Connection::Reply(const Verdict& verdict) {
@@ -315,7 +308,7 @@ void Connection::Reply(const Verdict& verdict) {
 }
 
 // The protocol says "unknown" and "try another server" only by closing the connection.
-void Connection::Fail(const paxos::Status& why) {
+void Connection::Refuse(const paxos::Status& why) {
   const bool is_of_cluster =
       why.code() == paxos::ErrorCode::kUnavailable || why.code() == paxos::ErrorCode::kTimeout;
   is_of_cluster ? Close(why.message()) : Reply(VerdictOf(why));
@@ -374,8 +367,9 @@ bool Connection::MayKeepSession() {
 }
 
 void Connection::OnChangesMissed(Revision seen) {
-  if (!CatchUpWatches(Tree(gateway_, caller_), watches_, seen))
-    Close("this server has skipped changes");
+  if (CatchUpWatches(Tree(gateway_, caller_), watches_, seen)) return;
+  gateway_.budgets().key_history.CountRefusal(PayerOf(caller_));
+  Close("this server has skipped changes");
 }
 
 void Connection::Notify(EventType type, std::string_view name) {

@@ -17,6 +17,7 @@
 #include <string>
 #include <string_view>
 
+#include "lockservice/doors/kit/request_steps.h"
 #include "lockservice/doors/stream_door.h"
 #include "lockservice/doors/zookeeper/session.h"
 #include "lockservice/doors/zookeeper/watches.h"
@@ -36,7 +37,10 @@ struct Commons {
   std::multiset<paxos::Instant> abandoned{};
 };
 
-class Connection final : public DoorConnection, private SessionEvents, private Watcher {
+class Connection final : public DoorConnection,
+                         private RequestSteps,
+                         private SessionEvents,
+                         private Watcher {
  public:
   // Of a request, as in ZooKeeper, and of one from a client without any right.
   static constexpr std::size_t kRequestBytesMax = std::size_t{1} << 20;
@@ -73,9 +77,10 @@ class Connection final : public DoorConnection, private SessionEvents, private W
   [[nodiscard]] bool HasTheSession() const;
   [[nodiscard]] bool HasRoomForStranger();
   [[nodiscard]] bool HasAskedToClose() const;
-  void Serve(Reader in);
+  void Serve(std::string_view frame);
 
   // ---- requests
+  void ServeRead(Op op, Reader in);
   void Write(Op op, Reader& in);
   void OnEdited(const paxos::Result<OperationReply>& reply, paxos::Instant sent);
   void Sync(Reader& in);
@@ -84,14 +89,19 @@ class Connection final : public DoorConnection, private SessionEvents, private W
   paxos::Status Admit(std::string_view user, std::string_view token);
 
   // ---- replies
-  void ReplyWhenApplied(paxos::CommandIndex index, Verdict verdict);
   void Reply(const Verdict& verdict);
-  void Fail(const paxos::Status& why);
   void Flush();
   void Close(const std::string& why);
   void CloseAfter(std::string_view last_bytes, const std::string& why);
   void Warn(const std::string& what) const;
   [[nodiscard]] paxos::Instant Now() const { return commons_.context.platform.Now(); }
+
+  // ---- RequestSteps
+  [[nodiscard]] const Caller& caller() const override { return caller_; }
+  [[nodiscard]] const DoorContext& context() const override { return commons_.context; }
+  [[nodiscard]] bool has_effect() const override { return false; }  // a request is one edit
+  void Refuse(const paxos::Status& why) override;
+  void OnStepEnded() override { ServeWaiting(); }
 
   // ---- SessionEvents and Watcher
   void OnSessionConfirmed() override;
@@ -108,8 +118,7 @@ class Connection final : public DoorConnection, private SessionEvents, private W
   std::string waiting_;
   std::size_t served_ = 0;  // of `waiting_`
   bool is_paused_ = false;
-  std::optional<Pending> next_turn_;  // while it lets other connections have theirs
-  std::string held_;                  // frames that leave once the session is vouched for
+  std::string held_;  // frames that leave once the session is vouched for
 
   Caller caller_;
   std::optional<Session> session_;
@@ -122,7 +131,6 @@ class Connection final : public DoorConnection, private SessionEvents, private W
   std::int32_t xid_ = 0;
   std::string fields_;  // of its reply
   std::optional<Writing> writing_;
-  Pending pending_;
 };
 
 }  // namespace lockservice::doors::zookeeper

@@ -176,10 +176,20 @@ bool CatchUpWatches(const Tree& tree, Watches::Own& watches, Revision seen) {
   for (const auto& [name, kinds] : watches.RemoveAll()) {
     if (kinds >= kPersistentWatch) return false;
     for (const WatchKinds kind : {kDataWatch, kAbsenceWatch, kChildWatch}) {
-      if ((kinds & kind) != 0) RestoreWatch(tree, watches, name, kind, seen);
+      if ((kinds & kind) == 0) continue;
+      if (RestoreWatch(tree, watches, name, kind, seen).code == Code::kSystemError) return false;
     }
   }
   return true;
+}
+
+bool IsLongRead(Op op, std::string_view fields, const KeyFeed& feed) {
+  constexpr std::size_t kShortBytes = std::size_t{16} << 10;
+  constexpr std::uint64_t kFewChildren = 1000;
+  if (op != Op::kGetChildren && op != Op::kGetChildren2)
+    return op == Op::kCountDescendants || op == Op::kGetEphemerals || fields.size() > kShortBytes;
+  const KeyRecord* node = feed.store.Find(KeySpace::kTree, NameOf(Reader(fields).Text()));
+  return node != nullptr && node->tree.children > kFewChildren;
 }
 
 Verdict AnswerRead(Op op, const Reading& reading) {

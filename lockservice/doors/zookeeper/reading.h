@@ -15,6 +15,10 @@ struct Reading {
   Writer& out;  // what it gets counts only if the verdict is ok
 };
 
+// Whether a request with these fields is long work. Its answer is still made at once, since no
+// notification of a later change may pass it.
+bool IsLongRead(Op op, std::string_view fields, const KeyFeed& feed);
+
 // Any other opcode gets kUnimplemented.
 Verdict AnswerRead(Op op, const Reading& reading);
 

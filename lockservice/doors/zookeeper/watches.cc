@@ -9,18 +9,24 @@ Watches::Own::ByName Watches::Own::RemoveAll() {
   return std::exchange(kinds_, {});
 }
 
+void Watches::Own::ChargeTo(const Caller& caller) {
+  share_ = {all_.gateway_.budgets().zookeeper_watches, PayerOf(caller), share_.amount()};
+}
+
 Verdict Watches::Own::Add(const std::string& name, WatchKinds kinds) {
   if (const auto found = kinds_.find(name); found != kinds_.end()) {
     found->second |= kinds;
     return {};
   }
-  if (kinds_.size() >= kOwnPathsMax || all_.paths_ >= kPathsMax) {
+  if (kinds_.size() >= kOwnPathsMax || !share_.HasRoomFor(1)) {
+    share_.CountRefusal();
+    const std::size_t limit = all_.gateway_.budgets().zookeeper_watches.limit();
     return {Code::kSystemError, "a connection watches at most " + std::to_string(kOwnPathsMax) +
-                                    " paths, and those of a server " + std::to_string(kPathsMax)};
+                                    " paths, and those of a server " + std::to_string(limit)};
   }
   kinds_.emplace(name, kinds);
   all_.by_name_[name].emplace(id_, this);
-  ++all_.paths_;
+  share_.Resize(share_.amount() + 1);
   if (!all_.pending_) {
     all_.seen_ = all_.gateway_.feed().revision;
     all_.Await();
@@ -43,11 +49,12 @@ bool Watches::Own::Remove(std::string_view name, WatchKinds kinds) {
   return true;
 }
 
-void Watches::Unlist(const Own& own, std::string_view name) {
+void Watches::Unlist(Own& own, std::string_view name) {
   const auto audience = by_name_.find(name);
   audience->second.erase(own.id_);
   if (audience->second.empty()) by_name_.erase(audience);
-  if (--paths_ == 0) pending_.reset();
+  own.share_.Resize(own.share_.amount() - 1);
+  if (by_name_.empty()) pending_.reset();
 }
 
 // A server that is cut off closes its connections, and their watches end with them.
@@ -63,13 +70,15 @@ void Watches::Look() {
   if (!pending_) return;
   const KeyFeed feed = gateway_.feed();
   const Revision after = std::exchange(seen_, feed.revision);
-  if (after < feed.oldest) {
+  if (after < feed.oldest_for_watchers()) {
     Audience all;
     for (const auto& [name, audience] : by_name_) all.insert(audience.begin(), audience.end());
     for (const auto& [id, own] : all) own->watcher_.OnChangesMissed(after);
     return;
   }
-  for (const lockservice::detail::KeyEvent& event : feed.history.After(after)) {
+  told_ = 0;
+  told_beyond_.clear();
+  for (const lockservice::detail::KeyEvent& event : feed.history.ForWatchers(after)) {
     const KeyRecord& key = event.key();
     if (key.space != KeySpace::kTree) continue;
     if (event.before && event.after) {
@@ -93,8 +102,11 @@ void Watches::Tell(EventType type, std::string_view name) {
     if (above.empty()) break;
   }
   for (const auto& [id, own] : audience) {
-    own->Remove(name, once);
-    own->watcher_.Notify(type, name);
+    if (own->Remove(name, once) || ++told_ <= kNotificationsMax ||
+        ++told_beyond_[id] <= kFewNotifications)
+      own->watcher_.Notify(type, name);
+    else
+      own->watcher_.OnChangesMissed(seen_);
   }
 }
 

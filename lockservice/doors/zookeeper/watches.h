@@ -29,15 +29,18 @@ class Watcher {
   // It must not call Watches.
   virtual void Notify(EventType type, std::string_view name) = 0;
   // This server has taken a snapshot from a peer, or has applied more changes at once than its
-  // history keeps. It may change the connection's own watches.
+  // history keeps or than it can tell. It may change the connection's own watches.
   virtual void OnChangesMissed(Revision seen) = 0;
 };
 
 class Watches {
  public:
-  // Paths that are watched, by one connection and by all.
+  // Paths that are watched, by one connection. Those of all have a budget.
   static constexpr std::size_t kOwnPathsMax = 100'000;
-  static constexpr std::size_t kPathsMax = 500'000;
+  // After so many notifications at once, a connection's lasting watches get only a few more, and
+  // then miss their changes.
+  static constexpr std::size_t kNotificationsMax = 200'000;
+  static constexpr std::size_t kFewNotifications = 100;
 
   // Those of one connection. They end with it.
   class Own {
@@ -47,6 +50,8 @@ class Watches {
     Own& operator=(const Own&) = delete;
     ~Own() { RemoveAll(); }
 
+    // Before the first Add, and after each login.
+    void ChargeTo(const Caller& caller);
     // It sees the changes after this server's present state. Call Watches::Look first.
     Verdict Add(const std::string& name, WatchKinds kinds);
     // These two say whether it has one of those kinds.
@@ -62,6 +67,7 @@ class Watches {
     Watcher& watcher_;
     const std::uint64_t id_;
     ByName kinds_;
+    Budget::Share share_;
   };
 
   explicit Watches(Gateway& gateway) : gateway_(gateway) {}
@@ -76,11 +82,12 @@ class Watches {
   void Await();
   void Tell(EventType type, std::string_view name);
   void Gather(std::string_view name, WatchKinds kinds, Audience& audience) const;
-  void Unlist(const Own& own, std::string_view name);
+  void Unlist(Own& own, std::string_view name);
 
   Gateway& gateway_;
   std::map<std::string, Audience, std::less<>> by_name_;
-  std::size_t paths_ = 0;
+  std::size_t told_ = 0;                              // in this Look
+  std::map<std::uint64_t, std::size_t> told_beyond_;  // by connection
   std::uint64_t last_id_ = 0;
   Revision seen_{};
   std::optional<Pending> pending_;  // while there are watches

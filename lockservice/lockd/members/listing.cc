@@ -11,7 +11,7 @@ using paxos::MemberStatus;
 using paxos::net::Address;
 
 MemberInfo MemberOf(const ClusterNode& node) {
-  return {node.id, node.name, ShortText(node.peer), ShortText(node.client)};
+  return {node.id, node.name, ShortText(node.peer), ShortText(node.client), node.priority};
 }
 
 std::vector<MemberInfo> MembersOf(const std::vector<ClusterNode>& nodes) {

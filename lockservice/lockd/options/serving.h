@@ -66,6 +66,14 @@ inline std::string ShortWaitInMilliseconds(const std::string& word) {
   return std::to_string(wait->count());
 }
 
+inline std::string ElectionTimeoutInMilliseconds(const std::string& word) {
+  const auto time = ParseDuration(word);
+  if (!time.has_value() || *time < paxos::ReplicaOptions{}.election_timeout_min ||
+      *time > std::chrono::seconds{5} || word.find('s') == std::string::npos)
+    throw CLI::ValidationError("say a duration with its unit from 250ms to 5s");
+  return std::to_string(time->count());
+}
+
 inline void AddBatching(CLI::App& run, ServeFlags& flags) {
   run.add_option("--gather", flags.gather_ms,
                  "With many clients, how long the leader waits for more commands to share one "
@@ -146,6 +154,13 @@ inline void AddServing(CLI::App& run, ServeFlags& flags) {
       ->transform(ReadLeaseInMilliseconds)
       ->type_name("DURATION")
       ->capture_default_str();
+  run.add_option("--election-timeout", flags.election_timeout_ms,
+                 "A server that hears no leader for one to two times this long starts an election: "
+                 "250ms to 5s, the same on all servers. Keep it above twice the round trip between "
+                 "them, and TTLs above ten times this")
+      ->transform(ElectionTimeoutInMilliseconds)
+      ->type_name("DURATION")
+      ->default_str("250ms");
   AddBatching(run, flags);
   run.add_option("--ready-fd", flags.ready_fd,
                  "File descriptor for the one line that says where it serves")

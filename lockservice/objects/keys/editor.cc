@@ -117,6 +117,7 @@ class Editor {
     const KeyRecord* before = put.is_sequential ? nullptr : keys_.Find(edit_.space, put.name);
     if (const EditFault fault = CheckPut(put, before); fault != EditFault::kNone) return fault;
     if (before != nullptr && put.shows == PutShows::kFormer) result.page = {{*before}, 1};
+    const KeyStore::Amount stored = keys_.all();
     KeyRecord key = Written(put, before);
     const bool moves = key.tie && key.lease != before->lease;
     if (const EditFault fault = moves ? MoveHold(*before, key.lease) : EditFault::kNone;
@@ -133,7 +134,18 @@ class Editor {
     const KeyRecord& after = keys_.Put(std::move(key), revision_, lease);
     if (put.shows == PutShows::kWrittenWithoutBytes)
       result.page = BoundedPage({.detail = KeyDetail::kWithoutBytes}, {&after});
-    return keys_.IsWithinBounds(lease) ? EditFault::kNone : EditFault::kFull;
+    return keys_.IsWithinBounds(stored, lease, ReserveOf(after)) ? EditFault::kNone
+                                                                 : EditFault::kFull;
+  }
+
+  // Consul's keys outlive their locks, and would use the reserve up. Its locks work without keys.
+  [[nodiscard]] KeyStore::Reserve ReserveOf(const KeyRecord& key) const {
+    using Reserve = KeyStore::Reserve;
+    constexpr std::size_t kSmallBytes = 1024;
+    if (tenant_.door == Door::kConsul || key.kind == KeyKind::kOutlivesLease) return Reserve::kNone;
+    if (key.tie && key.bytes.size() <= kSmallBytes) return Reserve::kLock;
+    if (key.space != KeySpace::kTree || !key.bytes.empty()) return Reserve::kNone;
+    return key.kind == KeyKind::kContainer ? Reserve::kContainer : Reserve::kEmptyNode;
   }
 
   // ---- looking

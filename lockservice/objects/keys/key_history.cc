@@ -12,24 +12,65 @@ std::size_t WeightOf(const KeyEvent& event) {
 
 }  // namespace
 
+// The binding fails to compile if the record gets another field.
+KeyRecord WithoutBytes(const KeyRecord& key) {
+  const auto& [space, kind, name, bytes, flags, lease, writes, created, modified, first_version,
+               version, token, tie, tree] = key;
+  return {space,   kind,     name,          "",      flags, lease, writes,
+          created, modified, first_version, version, token, tie,   tree};
+}
+
 void KeyHistory::Append(KeyEvent event) {
   weight_ += WeightOf(event);
   events_.push_back(std::move(event));
-  while (events_.size() > options_.key_events_max || weight_ > options_.key_event_bytes_max) {
-    forgotten_ = events_.front().revision;
-    weight_ -= WeightOf(events_.front());
+  while (events_.size() - older_ > options_.key_events_max ||
+         weight_ > options_.key_event_bytes_max)
+    KeepAsOlder();
+}
+
+void KeyHistory::KeepAsOlder() {
+  constexpr std::size_t kSmallWeight = 1024;
+  const std::size_t weight = WeightOf(events_[older_]);
+  forgotten_ = events_[older_].revision;
+  weight_ -= weight;
+  older_weight_ += weight;
+  if (weight > kSmallWeight) large_.emplace(weight, dropped_ + older_);
+  ++older_;
+  while (older_weight_ > options_.key_event_bytes_max && !large_.empty()) DropLargestValues();
+  for (; older_ > options_.key_events_max || older_weight_ > options_.key_event_bytes_max;
+       --older_) {
+    forgotten_here_ = events_.front().revision;
+    older_weight_ -= WeightOf(events_.front());
+    large_.erase({WeightOf(events_.front()), dropped_++});
     events_.pop_front();
   }
 }
 
+void KeyHistory::DropLargestValues() {
+  const auto oldest_of_largest = large_.lower_bound({large_.rbegin()->first, 0});
+  KeyEvent& event = events_[large_.extract(oldest_of_largest).value().second - dropped_];
+  older_weight_ -= WeightOf(event);
+  for (SharedKey* key : {&event.before, &event.after}) {
+    if (*key) *key = std::make_shared<const KeyRecord>(WithoutBytes(**key));
+  }
+  event.lacks_values = true;
+  older_weight_ += WeightOf(event);
+}
+
 KeyHistory::Events KeyHistory::After(Revision revision) const {
-  return {std::ranges::upper_bound(events_, revision, {}, &KeyEvent::revision), events_.end()};
+  const auto first = events_.begin() + static_cast<std::ptrdiff_t>(older_);
+  return {std::max(first, ForWatchers(revision).first), events_.end()};
+}
+
+KeyHistory::Events KeyHistory::ForWatchers(Revision after) const {
+  return {std::ranges::upper_bound(events_, after, {}, &KeyEvent::revision), events_.end()};
 }
 
 void KeyHistory::Save(paxos::BinaryWriter& writer) const {
+  const Events saved{events_.begin() + static_cast<std::ptrdiff_t>(older_), events_.end()};
   writer.Write(forgotten_);
-  writer.Write(events_.size());
-  for (const KeyEvent& event : events_) {
+  writer.Write(saved.size());
+  for (const KeyEvent& event : saved) {
     writer.Write(event.revision);
     writer.Write(event.version);
     for (const KeyRecord* key : {event.before.get(), event.after.get()}) {
@@ -41,6 +82,7 @@ void KeyHistory::Save(paxos::BinaryWriter& writer) const {
 
 const char* KeyHistory::Load(paxos::BinaryReader& reader) {
   reader.Read(forgotten_);
+  forgotten_here_ = forgotten_;
   std::uint64_t count = 0;
   for (reader.Read(count); count > 0 && reader.ok(); --count) {
     KeyEvent event;

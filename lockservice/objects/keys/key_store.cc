@@ -274,9 +274,19 @@ bool KeyStore::FitsHalf(const Amount& amount) const {
          amount.bytes <= options_.value_bytes_max - options_.value_bytes_max / 2;
 }
 
-bool KeyStore::IsWithinBounds(paxos::SessionId lease) const {
-  return all_.keys <= options_.values_max && all_.bytes <= options_.value_bytes_max &&
-         CountOf(lease) <= options_.values_per_session_max && FitsHalf(left_behind_);
+bool KeyStore::Fits(const Amount& before, const Amount& after, Reserve reserve) const {
+  const auto sixteenths = static_cast<std::size_t>(reserve);
+  const auto fits = [&](std::size_t Amount::*part, std::size_t limit) {
+    if (after.*part <= limit) return true;
+    if (now_.levels.machine < kReserveLevel) return false;  // [U1]
+    return after.*part <= std::max(before.*part, limit + sixteenths * ((limit + 15) / 16));
+  };
+  return fits(&Amount::keys, options_.values_max) && fits(&Amount::bytes, options_.value_bytes_max);
+}
+
+bool KeyStore::IsWithinBounds(const Amount& before, paxos::SessionId lease, Reserve reserve) const {
+  return Fits(before, all_, reserve) && CountOf(lease) <= options_.values_per_session_max &&
+         FitsHalf(left_behind_);
 }
 
 // ---- snapshots ------------------------------------------------------------------------------

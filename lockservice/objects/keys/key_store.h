@@ -98,7 +98,15 @@ class KeyStore {
   // half of the store, rounded up, so that they cannot keep others from writing.
   [[nodiscard]] const Amount& left_behind() const { return left_behind_; }
   [[nodiscard]] bool FitsHalf(const Amount& amount) const;
-  [[nodiscard]] bool IsWithinBounds(paxos::SessionId lease) const;
+  // Room beyond the bounds, in sixteenths of them. Locks in the tree need empty nodes or containers
+  // as parents.
+  enum class Reserve : std::uint8_t { kNone, kEmptyNode, kContainer, kLock };
+  // Whether the store may go from `before` to `after`. From kReserveLevel on, the reserve counts,
+  // and what does not grow always fits.
+  [[nodiscard]] bool Fits(const Amount& before, const Amount& after, Reserve reserve) const;
+  // After a key of `lease` was put into a store that had `before`.
+  [[nodiscard]] bool IsWithinBounds(const Amount& before, paxos::SessionId lease,
+                                    Reserve reserve) const;
 
   // ---- snapshots
   [[nodiscard]] const auto& records() const { return keys_; }

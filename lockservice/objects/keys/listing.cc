@@ -62,11 +62,15 @@ std::vector<const KeyRecord*> FlatKeysAt(const KeyStore& store, const KeySpan& s
     if (event.key().space == KeySpace::kFlat && span.Contains(event.key().name))
       then.try_emplace(event.key().name, event.before.get());
   }
-  for (const KeyRecord* key : store.Within(KeySpace::kFlat, span)) then.try_emplace(key->name, key);
   std::vector<const KeyRecord*> keys;
-  for (const auto& [name, key] : then) {
-    if (key != nullptr) keys.push_back(key);
+  auto changed = then.begin();
+  for (const KeyRecord* key : store.Within(KeySpace::kFlat, span)) {
+    for (; changed != then.end() && changed->first < key->name; ++changed)
+      keys.push_back(changed->second);
+    if (changed == then.end() || changed->first != key->name) keys.push_back(key);
   }
+  for (; changed != then.end(); ++changed) keys.push_back(changed->second);
+  std::erase(keys, nullptr);
   return keys;
 }
 
@@ -85,14 +89,18 @@ bool IsMet(const CompareKeys& compare, const std::vector<const KeyRecord*>& keys
 KeyPage PageOf(const ListKeys& list, std::vector<const KeyRecord*> keys, std::size_t weight_max) {
   KeyPage page{.count = keys.size()};
   if (list.detail == KeyDetail::kOnlyCount) return page;
-  std::erase_if(keys, [&](const KeyRecord* key) {
-    return !IsWithin(key->created, list.created) || !IsWithin(key->modified, list.modified);
-  });
+  if (list.created != RevisionBounds{} || list.modified != RevisionBounds{}) {
+    std::erase_if(keys, [&](const KeyRecord* key) {
+      return !IsWithin(key->created, list.created) || !IsWithin(key->modified, list.modified);
+    });
+  }
   const std::size_t count = std::min(keys.size(), list.limit == 0 ? SIZE_MAX : list.limit);
-  Sort(keys, list, count);
+  const std::size_t most = std::min(count, weight_max / KeyRecord{}.weight() + 1);  // that can fit
+  Sort(keys, list, most);
+  page.keys.reserve(most);
   for (std::size_t weight = 0; page.keys.size() < count;) {
-    KeyRecord key = *keys[page.keys.size()];
-    if (list.detail == KeyDetail::kWithoutBytes) std::string().swap(key.bytes);
+    const KeyRecord& stored = *keys[page.keys.size()];
+    KeyRecord key = list.detail == KeyDetail::kWithoutBytes ? WithoutBytes(stored) : stored;
     weight += key.weight();
     if (weight > weight_max) break;
     page.keys.push_back(std::move(key));

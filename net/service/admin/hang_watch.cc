@@ -42,9 +42,7 @@ void HangWatch::Watch() {
     const std::chrono::milliseconds lasted = looks * kBetweenLooksForHangs;
     if (work == nullptr || work->advice == nullptr || lasted < work->patience) continue;
     complaint_ = worker_ + "'s " + work->name + " has been running for " +
-                 std::to_string(lasted.count()) +
-                 " ms. This server does nothing else meanwhile, and the others take it for dead. " +
-                 work->advice;
+                 std::to_string(lasted.count()) + " ms. " + effect_.load() + ". " + work->advice;
     if (looks_until_warning > 0) continue;
     looks_until_warning = kLooksBetweenWarnings;
     const std::string line = complaint_;

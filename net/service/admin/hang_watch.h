@@ -35,6 +35,9 @@ class HangWatch {
   }
   void End() { work_.store(nullptr, std::memory_order_relaxed); }
 
+  // What it says of the harm, if the server goes on meanwhile. `words` must outlive the watch.
+  void SetEffect(const char* words) { effect_ = words; }
+
   // From any thread. Empty if nothing hangs.
   [[nodiscard]] std::string Complaint() const;
 
@@ -43,6 +46,8 @@ class HangWatch {
 
   const std::string worker_;
   const Log log_;
+  std::atomic<const char*> effect_{
+      "This server does nothing else meanwhile, and the others take it for dead"};
   std::atomic<const Work*> work_{nullptr};
   std::atomic<std::uint64_t> begun_{0};
   mutable std::mutex mutex_;  // guards the two below

@@ -12,6 +12,7 @@ namespace {
 constexpr Duration kClosingPatience = std::chrono::seconds{1};
 // The cluster has so long to say what became of a call that is withdrawn.
 constexpr Duration kWithdrawalPatience = std::chrono::seconds{1};
+constexpr Duration kNoticeHolds = std::chrono::seconds{1};
 constexpr const char* kMayTakeEffect = ". The call may have taken effect, or may still do so";
 
 // The one place that reads the words of protocol.h, which are all that released servers send.
@@ -275,7 +276,8 @@ Status Caller::Explain(const CallError& error, const Awaited& awaited) const {
 
 Status Caller::ExplainWithdrawal(const Awaited& awaited) const {
   if (awaited.is_cancelled) return detail::Cancelled("it was cancelled in time").WithoutEffect();
-  const std::string why = trouble_.empty() ? "" : " (" + trouble_ + ")";
+  const std::string cause = WhatIsSlow().empty() ? trouble_ : WhatIsSlow();
+  const std::string why = cause.empty() ? "" : " (" + cause + ")";
   return Status(ErrorCode::kTimeout,
                 WithinText(awaited.limit) + why + ", so the call was withdrawn. It has no effect")
       .WithReason(ErrorReason::kNoAnswer)
@@ -292,6 +294,7 @@ std::string Caller::WhyUnanswered(const Awaited& awaited) const {
            "reply. Raise the time-out to wait longer";
   }
   const std::string unsure = awaited.kind == Kind::kCall ? kMayTakeEffect : "";
+  if (const std::string slow = WhatIsSlow(); !slow.empty()) return ". " + slow + unsure;
   if (is_current && awaited.delay == Delay::kOverloaded)
     return ". " + endpoint_ + " is overloaded, or its log is full: see its status" + unsure;
   return (trouble_.empty() ? "" : " (" + trouble_ + ")") +
@@ -300,6 +303,8 @@ std::string Caller::WhyUnanswered(const Awaited& awaited) const {
                            "addresses for clients") +
          unsure;
 }
+
+std::string Caller::WhatIsSlow() const { return net::Now() < slow_until_ ? slow_ : ""; }
 
 // ---- the connection -------------------------------------------------------------------------
 
@@ -328,6 +333,11 @@ Status Caller::OnFrame(const Frame& frame) {
   if (response->id == RequestId{}) {
     if (const auto* news = std::get_if<QuestionAnswered>(&response->answer))
       LearnServers(news->payload);
+    if (const std::string* notice = paxos::detail::BusyNoticeIn(*response)) {
+      slow_ = endpoint_ + " says that " + *notice;
+      slow_until_ = net::Now() + kNoticeHolds;
+      calls_.OnBusy(net::Now(), link_);
+    }
     return Status::Ok();
   }
   const auto* not_leader = std::get_if<NotLeader>(&response->answer);

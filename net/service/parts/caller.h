@@ -82,6 +82,8 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   [[nodiscard]] Status Explain(const CallError& error, const Awaited& awaited) const;
   [[nodiscard]] Status ExplainWithdrawal(const Awaited& awaited) const;
   [[nodiscard]] std::string WhyUnanswered(const Awaited& awaited) const;
+  // Empty unless the server has just said that it is busy.
+  [[nodiscard]] std::string WhatIsSlow() const;
   void Connect(const paxos::Connect& wish);
   void Lose(const Status& why);
 
@@ -108,6 +110,8 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   LinkId link_{};
   std::string endpoint_;
   std::string trouble_;
+  std::string slow_;  // the last notice of a busy server
+  Instant slow_until_ = Instant::min();
   std::uint64_t members_version_ = 0;
   net::detail::ServerConnection connection_{runtime_, *this};
 };

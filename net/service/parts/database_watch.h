@@ -8,7 +8,6 @@
 #include <memory>
 #include <utility>
 
-#include "net/runtime.h"
 #include "net/service/log.h"
 #include "paxos/disk_state.h"
 #include "paxos/node.h"
@@ -19,16 +18,20 @@ namespace paxos::service::detail {
 class DatabaseWatch {
  public:
   // All must outlive it. `pause` comes before each pass.
-  DatabaseWatch(net::Runtime& runtime, DiskState& database, Node& node, Storage& worker,
-                Duration pause, Log log)
+  DatabaseWatch(Instant now, DiskState& database, Node& node, Storage& worker, Duration pause,
+                Log log)
       : database_(database),
         node_(node),
         worker_(worker),
         pause_(pause),
         log_(std::move(log)),
-        timer_(runtime),
-        next_checkpoint_(runtime) {
-    timer_.SetAfter(pause_, [this] { GoOn(); });
+        next_step_(now + pause) {}
+
+  // Only while the machine is not lent. Returns when it wants the next turn.
+  Instant OnTurn(Instant now) {
+    if (now >= next_step_) GoOn(now);
+    if (now >= next_checkpoint_) AskForCheckpoint(now);
+    return std::min(next_step_, next_checkpoint_);
   }
 
  private:
@@ -39,12 +42,13 @@ class DatabaseWatch {
     std::atomic<bool> is_busy = false;
   };
 
-  void GoOn() {
-    if (!next_checkpoint_.is_set() && database_.WantsCheckpoint()) {
+  void GoOn(Instant now) {
+    if (next_checkpoint_ == kNever && database_.WantsCheckpoint()) {
       log_(Severity::kWarning,
            "the database is damaged where nothing reads it, and checkpoints replace that part. "
            "Check the disk");
-      AskForCheckpoints(std::chrono::seconds{1});
+      next_checkpoint_ = now;
+      between_checkpoints_ = std::chrono::seconds{1};
     }
     if (pass_ == nullptr) {
       pass_ = std::make_shared<Pass>();
@@ -59,18 +63,17 @@ class DatabaseWatch {
         pass->is_busy = false;
       });
     }
-    timer_.SetAfter(pass_ != nullptr ? std::min(kBetweenSteps, pause_) : pause_,
-                    [this] { GoOn(); });
+    next_step_ = now + (pass_ != nullptr ? std::min(kBetweenSteps, pause_) : pause_);
   }
 
   // A reader can keep the damaged part in use for long, and each checkpoint takes room meanwhile.
-  void AskForCheckpoints(Duration pause) {
+  void AskForCheckpoint(Instant now) {
+    next_checkpoint_ = kNever;
     if (!database_.WantsCheckpoint())
       return log_(Severity::kInfo, "the damaged part of the database is replaced");
     node_.AskForCheckpoint();
-    next_checkpoint_.SetAfter(pause, [this, pause] {
-      AskForCheckpoints(std::min<Duration>(2 * pause, std::chrono::minutes{10}));
-    });
+    next_checkpoint_ = now + between_checkpoints_;
+    between_checkpoints_ = std::min<Duration>(2 * between_checkpoints_, std::chrono::minutes{10});
   }
 
   DiskState& database_;
@@ -79,8 +82,9 @@ class DatabaseWatch {
   const Duration pause_;
   const Log log_;
   std::shared_ptr<Pass> pass_;
-  net::Timer timer_;
-  net::Timer next_checkpoint_;
+  Instant next_step_;
+  Instant next_checkpoint_ = kNever;
+  Duration between_checkpoints_{};
 };
 
 }  // namespace paxos::service::detail

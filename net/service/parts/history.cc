@@ -210,6 +210,7 @@ std::string History::Sealed() {
 }
 
 void History::SaveIfDue(Instant now) {
+  if (now < next_save_) return;
   if (saving_.valid() && saving_.wait_for(Duration{}) == std::future_status::ready)
     OnSaved(saving_.get());
   // The file may have been damaged, and after a crash only the file is left.

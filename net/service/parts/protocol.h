@@ -1,8 +1,8 @@
 // What a service's clients and servers say to each other: SessionRequest and SessionResponse
 // (paxos/session/protocol.h), one in each frame. The payload of a call is the user's own. That of a
 // question is an encoded AnyInquiry. A server also sends a MembersReport unasked, as the answer to
-// request 0: to each new client, and to all when the members change. A backup has frames of its own
-// (paxos/session/backups.h).
+// request 0: to each new client, and to all when the members change. See also BusyNoticeIn. A
+// backup has frames of its own (paxos/session/backups.h).
 #pragma once
 
 #include <cstddef>

@@ -152,6 +152,8 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   std::unique_ptr<Server> server(
       new Server(runtime, shell, *std::move(disk), sessions, machine, std::move(on_end)));
   if (Status s = server->shell_.Start(server->sessions_, server->loop_); !s.ok()) return s;
+  server->worker_.emplace(server->sessions_, sessions.machine_stall_max,
+                          std::bind_front(&Server::TellIfRoom, server.get()));
   if (Status s = server->TakePart(runtime, setup, options.tls); !s.ok()) return s;
   const net::Address clients = *ListenAddress(options.client_listen, setup.self.client_address);
   if (Status s = server->ports_.Open(runtime, clients, setup.cluster, setup.self.node, *tls);
@@ -163,7 +165,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   WarnIfLeftBehind(options, setup.self, server->node().replica().KnownMembers());
   if (const Duration pause = options.storage.check_interval;
       machine.disk_state() != nullptr && pause > Duration{})
-    server->database_watch_.emplace(runtime, *machine.disk_state(), server->sessions_.node(),
+    server->database_watch_.emplace(net::Now(), *machine.disk_state(), server->sessions_.node(),
                                     *server->disk_, pause, options.log);
   server->on_lead_ = options.on_lead;
   server->on_members_ = options.on_members;
@@ -177,7 +179,8 @@ Server::~Server() {
 Server::Server(net::Runtime& runtime, const ShellOptions& shell,
                std::unique_ptr<storage::LevelDbStorage> disk, const SessionServerOptions& sessions,
                ServiceMachine& machine, OnEnd on_end)
-    : cluster_(shell.transport.cluster),
+    : runtime_(runtime),
+      cluster_(shell.transport.cluster),
       on_end_(std::move(on_end)),
       machine_(machine),
       disk_(std::move(disk)),
@@ -192,7 +195,7 @@ Server::Server(net::Runtime& runtime, const ShellOptions& shell,
               OnAnswer(to, Refused{TooLarge("an event")});
           },
           [this](ConnectionId connection) { return ports_.HasRoom(connection); }) {
-  sessions_.node().SliceBy(net::Slices{});
+  sessions_.node().SliceBy(net::Slices{});  // for the reads that the loop answers itself
   if (!machine.HasEqualSnapshots()) backups_.RefuseComparisons();
 }
 
@@ -225,25 +228,63 @@ Instant Server::EndTurn(Instant now) {
   called_at_.reset();
   if (sessions_.next_wakeup() <= now) sessions_.OnTime(now);
   sessions_.Drain(now);
-  TickAtNewLevel(now);
+  if (!has_standby_thread_ && worker_->Lend(now)) {
+    levels_when_lent_ = levels();
+    WorkForASlice();
+    worker_->TakeBack();
+    sessions_.Drain(now);
+  }
+  const Instant tending = node().IsMachineLent() ? kNever : TendMachine(now);
   subscriptions_.EndTurn(now);
   ports_.SendBackups(now);
-  TellOfMembers();
-  TellOfLead();
+  worker_->Watch(now);
+  if (has_standby_thread_ && !node().IsMachineLent()) LendToErrand(now);
   if (node().failed()) return kNever;
-  return std::min(sessions_.next_wakeup(), subscriptions_.next_wakeup());
+  return std::min(
+      {sessions_.next_wakeup(), subscriptions_.next_wakeup(), worker_->next_wakeup(), tending});
 }
 
-Levels Server::LevelsOfState() const {
-  Levels levels = node().replica().learner().position().levels;
+// All that touches the machine, or that a program may expect on the machine's thread.
+Instant Server::TendMachine(Instant now) {
+  TickAtNewLevel(now);
+  TellOfMembers();
+  TellOfLead();
+  if (history_ != nullptr) history_->SaveIfDue(now);
+  return database_watch_ ? database_watch_->OnTurn(now) : kNever;
+}
+
+// The machine keeps the loop's thread, and it is the loop that moves if a slice takes long. So a
+// quick machine costs no switch between threads.
+void Server::LendToErrand(Instant now) {
+  if (!worker_->Lend(now)) return;
+  levels_when_lent_ = levels();
+  needs_users_when_lent_ = machine_.NeedsUsers(levels());
+  const auto work = [this] {
+    try {
+      WorkForASlice();
+    } catch (...) {
+      thrown_ = std::current_exception();
+    }
+  };
+  runtime_.RunErrandThen(work, [this] {
+    if (thrown_) std::rethrow_exception(thrown_);
+    worker_->TakeBack();
+  });
+}
+
+void Server::WorkForASlice() {
+  worker_->Work([slice = net::Slices{}]() mutable { return slice(Instant{}); });
+}
+
+Levels Server::LevelsOfState(Levels of_log) const {
   if (const DiskState* database = machine_.disk_state())
-    levels.machine = std::min(levels.machine, database->MigratedLevel());
-  return levels;
+    of_log.machine = std::min(of_log.machine, database->MigratedLevel());
+  return of_log;
 }
 
 // A database changes its tables before the first command of a level, and questions need them.
 void Server::TickAtNewLevel(Instant now) {
-  if (LevelsOfState() == node().replica().learner().position().levels) return;
+  if (LevelsOfState(levels()) == levels()) return;
   if (!sessions_.IsLeading() || now < next_level_tick_) return;
   next_level_tick_ = now + node().replica().options().election_timeout_max;
   sessions_.Submit(now, Asker{}, Tick{}, Urgency::kDuty);
@@ -277,6 +318,8 @@ void Server::TellOfLead() {
 
 Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) {
   const auto inquire = [&](const Question& question) {
+    if (!worker_->Admit(asker.connection, question.payload.size()))
+      return OnAnswer(asker, RetryReason::kOverloaded);
     const Result<AnyInquiry> inquiry = Decode<AnyInquiry>(question.payload);
     if (!inquiry) return OnAnswer(asker, Refused{kUnknownQuestion});
     const bool needs_admin = std::holds_alternative<MemberChange>(*inquiry) ||
@@ -297,7 +340,9 @@ Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, boo
 // The calls of a turn share one reading of the clocks. Entries get their time when the turn ends.
 void Server::Submit(const Asker& asker, const SessionCall& call) {
   if (!called_at_) called_at_ = net::Now();
-  const bool needs_user = machine_.NeedsUsers(node().replica().learner().position().levels);
+  const bool is_lent = node().IsMachineLent();
+  if (is_lent && levels() != levels_when_lent_) return OnAnswer(asker, RetryReason::kOverloaded);
+  const bool needs_user = is_lent ? needs_users_when_lent_ : machine_.NeedsUsers(levels());
   const std::string user(needs_user ? ports_.UserOf(asker.connection) : "");
   if (user.empty()) return sessions_.Submit(*called_at_, asker, call);
   sessions_.SubmitAs(*called_at_, asker, user, call);
@@ -311,6 +356,7 @@ void Server::OnClientGone(ConnectionId connection) {
   sessions_.OnDisconnect(connection);
   backups_.OnDisconnect(connection);
   subscriptions_.OnDisconnect(connection);
+  worker_->OnDisconnect(connection);
 }
 
 std::string Server::EncodedMembers() const {
@@ -326,56 +372,62 @@ std::string Server::MembersNews() const {
 }
 
 void Server::OnAnswer(const Asker& asker, ServerAnswer answer) {
+  if (std::holds_alternative<RetryReason>(answer) && asker.request != RequestId{})
+    worker_->OnPushedBack(asker.connection);
   if (ports_.Send(asker, EncodeResponse(asker.request, answer))) return;
   const Refused refused{kCallTookEffect + TooLarge("its reply")};
   ports_.Send(asker, EncodeResponse(asker.request, refused));
 }
 
 void Server::On(const Asker& asker, const Question& question) {
-  sessions_.Read(net::Now(), asker, [this, question](const Asker& to) {
-    if (std::optional<std::string> answer = AnswerFor(to, question.payload))
-      Tell(to, *std::move(answer));
+  sessions_.Read(net::Now(), asker, [this, asked = question.payload](const Asker& to) mutable {
+    AskMachine(to, std::move(asked), std::nullopt);
   });
 }
 
 void Server::On(const Asker& asker, const LocalInquiry& inquiry) {
-  const auto look = [this, question = inquiry.question](const Asker& to,
-                                                        std::optional<Duration> age) {
-    if (std::optional<std::string> answer = AnswerFor(to, question))
-      Tell(to, Encode(LocalAnswer{*std::move(answer), age}));
+  if (!worker_->Admit(asker.connection, inquiry.question.size()))
+    return OnAnswer(asker, RetryReason::kOverloaded);
+  const auto look = [this, asked = inquiry.question](const Asker& to, std::optional<Duration> age) {
+    AskMachine(to, asked, LocalAnswer{{}, age});
   };
   sessions_.ReadLocal(net::Now(), asker, inquiry.max_age, look);
 }
 
-std::optional<std::string> Server::AnswerFor(const Asker& asker, const std::string& question) {
-  if (!ports_.HasRoom(asker.connection)) {
-    OnAnswer(asker, RetryReason::kOverloaded);
-    return std::nullopt;
-  }
-  if (node().replica().learner().loss() == Learner::Loss::kState) {  // [H1] it has none to show
-    OnAnswer(asker, NotLeader{});
-    return std::nullopt;
-  }
-  std::optional<std::string> answer;
-  std::string trouble;
+void Server::AskMachine(const Asker& asker, std::string question,
+                        std::optional<LocalAnswer> local) {
+  if (!ports_.HasRoom(asker.connection)) return OnAnswer(asker, RetryReason::kOverloaded);
+  if (node().replica().learner().loss() == Learner::Loss::kState)  // [H1] it has none to show
+    return OnAnswer(asker, NotLeader{});
+  const std::size_t bytes = question.size();
+  auto work = [this, question = std::move(question), local = std::move(local)]() -> SessionAnswer {
+    Result<std::string> answer = AnswerAt(LevelsOfState(levels_when_lent_), question);
+    if (!answer) return Refused{answer.error().message()};
+    if (!local) return QuestionAnswered{*std::move(answer)};
+    return QuestionAnswered{Encode(LocalAnswer{*std::move(answer), local->age})};
+  };
+  worker_->Ask(asker, bytes, std::move(work));
+}
+
+Result<std::string> Server::AnswerAt(const Levels& levels, const std::string& question) {
+  Result<std::string> answer = std::string();
   DiskState* const database = machine_.disk_state();
   if (database != nullptr) database->BeginQuestion();
   try {
-    answer = machine_.AnswerAtLevels(LevelsOfState(), question);
+    answer = machine_.AnswerAtLevels(levels, question);
   } catch (const MachineThrew& threw) {
-    trouble = threw.what();
+    answer = Status(threw.code, threw.what());
   }
-  if (const Status read = database != nullptr ? database->EndQuestion() : Status::Ok();
-      !read.ok()) {
-    answer.reset();
-    trouble = "the state machine's Answer has failed: " + read.message();
-  }
-  if (sessions_.HasDatabaseFailed()) {  // [K3]
-    OnAnswer(asker, NotLeader{});
-    return std::nullopt;
-  }
-  if (!answer) OnAnswer(asker, Refused{trouble});
-  return answer;
+  const Status read = database != nullptr ? database->EndQuestion() : Status::Ok();
+  if (read.ok()) return answer;
+  return read.WithMessage("the state machine's Answer has failed: " + read.message());
+}
+
+void Server::TellIfRoom(const Asker& asker, SessionAnswer answer) {
+  if (std::holds_alternative<QuestionAnswered>(answer) && !ports_.HasRoom(asker.connection))
+    answer = RetryReason::kOverloaded;
+  if (!ports_.Send(asker, Encode(SessionResponse{asker.request, std::move(answer)})))
+    OnAnswer(asker, Refused{TooLarge("the answer")});
 }
 
 void Server::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {
@@ -383,7 +435,9 @@ void Server::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {
 }
 
 void Server::On(const Asker& asker, const OutlineInquiry& /*inquiry*/) {
-  Tell(asker, Encode(history_ != nullptr ? history_->outline() : detail::Outline{}));
+  worker_->Ask(asker, 0, [this] {
+    return QuestionAnswered{Encode(history_ != nullptr ? history_->outline() : detail::Outline{})};
+  });
 }
 
 void Server::On(const Asker& asker, const MembersInquiry& inquiry) {

@@ -17,6 +17,7 @@
 #include "net/tls/tls.h"
 #include "paxos/session/service_machine.h"
 #include "paxos/session/subscriptions.h"
+#include "paxos/session/worker.h"
 
 namespace paxos::service {
 
@@ -39,8 +40,10 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   void MakeWay(const std::function<void()>& then) { shell_.MakeWay(then); }
   [[nodiscard]] Shell& shell() { return shell_; }
 
-  // To founders and joiners that ask. It must outlive the server.
-  void Show(const detail::History& history) { history_ = &history; }
+  // Saves it, and shows it to founders and joiners that ask. It must outlive the server.
+  void Keep(detail::History& history) { history_ = &history; }
+  // The state machine works in errands of the runtime, which must not be hosted.
+  void UseStandbyThread() { has_standby_thread_ = true; }
 
  private:
   class Loop final : public net::NodeLoop {
@@ -59,7 +62,13 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   Status TakePart(net::Runtime& runtime, const Setup& setup, const std::string& tls);
   [[nodiscard]] PersistSeq DurableAtFounding() const;
   Instant EndTurn(Instant now);
-  [[nodiscard]] Levels LevelsOfState() const;
+  Instant TendMachine(Instant now);
+  void LendToErrand(Instant now);
+  void WorkForASlice();
+  [[nodiscard]] const Levels& levels() const {
+    return node().replica().learner().position().levels;
+  }
+  [[nodiscard]] Levels LevelsOfState(Levels of_log) const;
   void TickAtNewLevel(Instant now);
   void TellOfLead();
   void TellOfMembers();
@@ -80,11 +89,14 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   void On(const Asker& asker, const MemberChange& change);
   void On(const Asker& asker, const HandOverInquiry& inquiry);
   void On(const Asker& asker, const OutlineInquiry& inquiry);
-  // None: the asker has been told why there is none.
-  std::optional<std::string> AnswerFor(const Asker& asker, const std::string& question);
+  void AskMachine(const Asker& asker, std::string question, std::optional<LocalAnswer> local);
+  // On the worker.
+  [[nodiscard]] Result<std::string> AnswerAt(const Levels& levels, const std::string& question);
+  void TellIfRoom(const Asker& asker, SessionAnswer answer);
   void Tell(const Asker& asker, const ChangeAnswer& answer);
   void Tell(const Asker& asker, std::string payload);
 
+  net::Runtime& runtime_;
   const ClusterId cluster_;
   const OnEnd on_end_;
   ServiceMachine& machine_;
@@ -103,7 +115,12 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   std::unique_ptr<FirstStart> first_start_;  // until that has its verdict
   std::uint64_t members_version_ = 0;        // that the clients were told
   Instant next_level_tick_{};
-  const detail::History* history_ = nullptr;
+  std::optional<paxos::detail::Worker> worker_;  // after the replay
+  bool has_standby_thread_ = false;
+  std::exception_ptr thrown_;  // by the machine, in an errand
+  Levels levels_when_lent_{};
+  bool needs_users_when_lent_ = false;
+  detail::History* history_ = nullptr;
   std::optional<detail::DatabaseWatch> database_watch_;
 };
 

@@ -94,10 +94,9 @@ std::string WatchedMachine::Answer(std::string_view question) const {
 }
 
 const WatchedMachine::Function& WatchedMachine::Saving() {
-  static constexpr Function kSnapshot{{"Snapshot",
-                                       "Keep the state smaller, set forks_for_snapshots, or raise "
-                                       "the election time-outs of all servers"},
-                                      "Mend it, and start the server again"};
+  static constexpr Function kSnapshot{
+      {"Snapshot", "Keep the state smaller, or set forks_for_snapshots"},
+      "Mend it, and start the server again"};
   return kSnapshot;
 }
 

@@ -29,6 +29,7 @@ class WatchedMachine final : public ServiceMachine {
   [[nodiscard]] std::string Complaint() const { return hangs_.Complaint(); }
   // The node serves: from here on Restore has to be quick as well.
   void OnStarted() { is_started_ = true; }
+  void OnStandbyThread() { hangs_.SetEffect("Calls and questions wait meanwhile"); }
 
   // From here on Apply throws if it cannot repeat `history`, which must outlive its calls.
   Status Follow(detail::History& history);
@@ -56,6 +57,7 @@ class WatchedMachine final : public ServiceMachine {
   [[nodiscard]] bool IsRevoked(SessionId session) const override {
     return machine_->IsRevoked(session);
   }
+  [[nodiscard]] bool MayRevoke() const override { return machine_->MayRevoke(); }
   [[nodiscard]] std::size_t WeightOf(SessionId session) const override {
     return machine_->WeightOf(session);
   }

@@ -17,7 +17,9 @@ DoorWorld::DoorWorld(Cluster& cluster, LockJudge& judge, Duration clock_slack, C
       LogUniform(random, milliseconds{30}, milliseconds{120}) * static_cast<int>(clients);
   options_.blindness = static_cast<Blindness>(random.Below(3));
   if (cluster.swarm().classes.Has(FaultClass::kTinyKnobs))
-    limits_ = {.bytes_max = LogUniform(random, 2048, 8192), .waits_per_lane_max = 1};
+    limits_ = {.bytes_max = LogUniform(random, 2048, 8192),
+               .waits_per_lane_max = 1,
+               .tasks_per_turn_max = 1};
   std::vector<Dialect> dialects = AllDialects();
   // Some mistakes need two clients of the same door.
   if (random.Chance(1, 2)) dialects = {Dialect(dialects[random.Below(dialects.size())])};

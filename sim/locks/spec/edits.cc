@@ -133,6 +133,7 @@ class EditSpec {
   EditFault Do(const lockservice::PutKey& put, StepResult& result) {
     const Key* found = put.is_sequential ? nullptr : keys_.Find(edit_.space, put.name);
     const bool is_new = found == nullptr;
+    const auto former = keys_.all();
     const Key before = is_new ? Fresh(put.name) : *found;
     Key key = before;
     key.lease = put.lease.value_or(before.lease);
@@ -162,7 +163,9 @@ class EditSpec {
       result.page = {{*keys_.Find(edit_.space, key.name)}, 1};
       result.page.keys.front().bytes.clear();
     }
-    return keys_.IsWithinBounds(keys_.all(), key.lease) ? EditFault::kNone : EditFault::kFull;
+    const Key* favoured = tenant_.door == lockservice::Door::kConsul ? nullptr : &key;
+    return keys_.IsWithinBounds(former, keys_.all(), key.lease, favoured) ? EditFault::kNone
+                                                                          : EditFault::kFull;
   }
 
   // ---- what is in the way

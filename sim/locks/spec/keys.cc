@@ -108,7 +108,24 @@ std::optional<lockservice::SavedNote> KeySpec::NoteOf(const std::string& name) c
                                 key->version, key->lease};
 }
 
-bool KeySpec::IsWithinBounds(const Keys& keys, SessionId writer) const {
+bool KeySpec::IsWithinBounds(const Keys& before, const Keys& keys, SessionId writer,
+                             const Key* put) const {
+  std::size_t keys_max = limits_.values_max;
+  std::size_t bytes_max = limits_.value_bytes_max;
+  if (now_.levels.machine >= 7) {  // U1
+    const bool is_lock =
+        put != nullptr && put->tie && put->kind == KeyKind::kPlain && put->bytes.size() <= 1024;
+    const bool is_parent = put != nullptr && put->space == KeySpace::kTree && put->bytes.empty();
+    const int of_parent = !is_parent ? 0 : put->kind == KeyKind::kContainer ? 2 : 1;
+    for (int shares = is_lock ? 3 : of_parent; shares > 0; --shares) {
+      keys_max += 1 + (limits_.values_max - 1) / 16;
+      bytes_max += 1 + (limits_.value_bytes_max - 1) / 16;
+    }
+    std::size_t had = 0;
+    for (const auto& [place, key] : before) had += key.name.size() + key.bytes.size();
+    keys_max = std::max(keys_max, before.size());
+    bytes_max = std::max(bytes_max, had);
+  }
   std::size_t own = 0;
   std::size_t bytes = 0;
   std::size_t left = 0;
@@ -120,9 +137,8 @@ bool KeySpec::IsWithinBounds(const Keys& keys, SessionId writer) const {
     ++left;
     left_bytes += key.name.size() + key.bytes.size();
   }
-  return keys.size() <= limits_.values_max && own <= limits_.values_per_session_max &&
-         bytes <= limits_.value_bytes_max && 2 * left <= limits_.values_max + 1 &&
-         2 * left_bytes <= limits_.value_bytes_max + 1;
+  return keys.size() <= keys_max && own <= limits_.values_per_session_max && bytes <= bytes_max &&
+         2 * left <= limits_.values_max + 1 && 2 * left_bytes <= limits_.value_bytes_max + 1;
 }
 
 // ---- revisions ------------------------------------------------------------------------------

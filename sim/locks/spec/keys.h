@@ -61,7 +61,9 @@ class KeySpec {
   [[nodiscard]] std::optional<lockservice::KeyPage> Read(const lockservice::ReadKeys& read) const;
   [[nodiscard]] Values values() const;
   [[nodiscard]] std::optional<lockservice::SavedNote> NoteOf(const std::string& name) const;
-  [[nodiscard]] bool IsWithinBounds(const Keys& keys, SessionId writer) const;
+  // `before`: the keys without the write. `put`: the key that an edit has written.
+  [[nodiscard]] bool IsWithinBounds(const Keys& before, const Keys& keys, SessionId writer,
+                                    const Key* put = nullptr) const;
   // When the key needs a Tick.
   [[nodiscard]] std::optional<LogTime> DueOf(const Key& key) const;
   // The events that the servers keep, and the revision of the newest one that they do not.

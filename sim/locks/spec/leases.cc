@@ -276,7 +276,7 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
                  .token = rewrite.token};
   KeySpec::Keys after = keys_.all();
   after[{KeySpace::kFlat, name}] = note;
-  if (!keys_.IsWithinBounds(after, id) ||
+  if (!keys_.IsWithinBounds(keys_.all(), after, id) ||
       NoteBytes() + rewrite.note.size() > limits_.note_bytes_max + hold->holder.note.size())
     return Deny(Denial::kFull, name);
 

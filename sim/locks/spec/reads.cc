@@ -52,6 +52,10 @@ struct Answers {
   template <class Other>
   lockservice::QueryReply operator()(const Other&) const = delete;
 
+  // No simulated client asks this.
+  lockservice::QueryReply operator()(const lockservice::detail::OpaqueQuery& /*query*/) const {
+    return lockservice::ValueView{};
+  }
   lockservice::QueryReply operator()(const lockservice::Check& check) const {
     if (locks.Find(check.name, check.token) != nullptr) return TokenStanding::kValid;
     if (check.token == Token{} || !locks.OldestOn(check.name))

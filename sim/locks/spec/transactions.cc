@@ -64,7 +64,7 @@ std::optional<LockSpec::Reply> LockSpec::WriteInto(KeySpec::Keys& after, Session
       after.erase(place);
     }
   }
-  if (keys_.IsWithinBounds(after, session)) return std::nullopt;
+  if (keys_.IsWithinBounds(keys_.all(), after, session)) return std::nullopt;
   return Deny(Denial::kFull, NameOf(transact.writes.front()));
 }
 

@@ -77,7 +77,7 @@ TEST_F(AccessTest, OnlyAMemberMayNameAnotherTenant) {
   EXPECT_FALSE(Admits({.certificate = {{kCluster, Certified::Role::kServer, paxos::NodeId(2)}}}));
 }
 
-TEST_F(AccessTest, AnAdministratorMayOnlyCloseTheConsulSessionOfAnotherUser) {
+TEST_F(AccessTest, AnAdministratorMayOnlyCloseTheLeaseOfAnotherUser) {
   const auto may = [this](Caller caller, Door door, const LeaseAction& action) {
     caller.door = door;
     return access.Permit(caller, Operation(LeaseCall{{door, "taker"}, action})).ok();
@@ -86,7 +86,21 @@ TEST_F(AccessTest, AnAdministratorMayOnlyCloseTheConsulSessionOfAnotherUser) {
   EXPECT_FALSE(may(As("rival"), Door::kConsul, CloseLease{}));
   EXPECT_FALSE(may(As("breaker"), Door::kConsul, CloseLease{}));
   EXPECT_FALSE(may(As("admin"), Door::kConsul, RenewLease{}));
-  EXPECT_FALSE(may(As("admin"), Door::kNative, CloseLease{}));
+  EXPECT_FALSE(may(As("admin"), Door::kEtcd, CloseLease{}));
+  EXPECT_TRUE(may(As("admin"), Door::kNative, CloseLease{}));
+  EXPECT_FALSE(may(As("breaker"), Door::kNative, CloseLease{}));
+  EXPECT_FALSE(may(As("admin"), Door::kNative, RenewLease{}));
+}
+
+TEST_F(AccessTest, AnAdministratorMayOnlyDeleteKeysWithoutATenant) {
+  const auto may = [this](const char* user, const EditStep& step) {
+    Caller caller = As(user);
+    caller.door = Door::kNative;
+    return access.Permit(caller, Operation(LeaseCall{{}, EditKeys{KeySpace::kFlat, {step}}})).ok();
+  };
+  EXPECT_TRUE(may("admin", DeleteKeys{{"a/x"}}));
+  EXPECT_FALSE(may("admin", PutKey{"a/x"}));
+  EXPECT_FALSE(may("taker", DeleteKeys{{"a/x"}}));
 }
 
 TEST_F(AccessTest, NewRulesHoldForCallersThatWereAdmittedBefore) {

@@ -134,6 +134,7 @@ TEST(DemandsTest, OfQueries) {
       {DescribeLease{"", LeaseId(5)}, kAllUsers},
       {GetSession{}, kAllUsers},
       {GetTotals{}, kAllUsers},
+      {detail::OpaqueQuery{}, "admin"},
   });
 }
 

@@ -57,6 +57,8 @@ class TableGateway final : public Gateway, public Overview {
   paxos::Duration judged_later{};  // with each call
   bool cut_off = false;
   DoorCounts counted{};  // only calls and reads are counted
+  int yields = 0;
+  std::function<void()> after_yield{};
 
   // ---- Gateway
   paxos::Result<Caller> Admit(const Credentials& credentials) override {
@@ -121,12 +123,20 @@ class TableGateway final : public Gateway, public Overview {
     return {index_,
             table.last_token(),
             table.oldest_revision(),
-            table.key_history(),
+            table.key_store(),
             levels.machine >= kKeysLevel,
             levels.machine >= kHoldersLevel};
   }
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override {
     asked_[++last_id_] = {.awaited = index, .on_applied = std::move(on_applied)};
+    return {*this, last_id_};
+  }
+  Pending Yield(const Caller& /*caller*/, Work /*work*/, std::function<void()> then) override {
+    asked_[++last_id_].tell = [this, then = std::move(then)] {
+      ++yields;
+      if (after_yield) after_yield();
+      then();
+    };
     return {*this, last_id_};
   }
 

@@ -211,6 +211,31 @@ TEST_F(SmallKeysTest, S33_ReadAtAnOldRevisionUndoesLaterEventsAsLongAsTheyAreKep
   EXPECT_EQ(Keys("", Revision{3}), "a=2 b=2 ");
 }
 
+TEST_F(SmallKeysTest, U1_FromItsLevelOnAFullStoreHasAReserveForTheSmallKeysOfLocks) {
+  const LeaseId lease = Open(Ttl{1000});
+  const auto lock = [&](const std::string& name, const std::string& bytes = "") {
+    return Edit({PutKey{.name = name, .bytes = bytes, .lease = lease, .claim = KeyClaim{name}}});
+  };
+  for (const char* name : {"a", "b", "c", "d"}) Edit({Put(name, "")});
+  EXPECT_EQ(lock("x"), kFull);
+  log.RaiseLevel(kReserveLevel);
+  EXPECT_EQ(Edit({Put("e", "", lease)}), kFull);
+  EXPECT_EQ(lock("x", std::string(1025, 'v')), kFull);
+  for (const char* name : {"w", "x", "y"}) EXPECT_EQ(lock(name), EditFault::kNone);
+  EXPECT_EQ(lock("z"), kFull);
+  EXPECT_EQ(Edit({Put("a", "changed")}), EditFault::kNone);
+}
+
+TEST_F(SmallKeysTest, TheOlderChangesForWatchersAreInNoSnapshot) {
+  for (int i = 0; i < 9; ++i) Edit({Put("a", "")});
+  EXPECT_EQ(log.locks().key_history().After({}).size(), 3U);
+  EXPECT_EQ(log.locks().key_history().ForWatchers({}).size(), 6U);
+  LockTable restored(LockTableOptions{});
+  ASSERT_TRUE(restored.Restore(log.locks().Snapshot()).ok());
+  EXPECT_EQ(restored.key_history().ForWatchers({}).size(), 3U);
+  EXPECT_EQ(restored.key_history().forgotten_here(), log.locks().key_history().forgotten());
+}
+
 TEST_F(SmallKeysTest, S33_EditIsRefusedWholeBeyondABound) {
   Edit({Put("a", ""), Put("b", ""), Put("c", "")});
   EXPECT_EQ(Edit({Put("d", ""), Put("e", "")}), kFull);

@@ -34,6 +34,7 @@ struct Tally : ServiceMachine {
     sum = std::stoull(std::string(snapshot));
     return Status::Ok();
   }
+  [[nodiscard]] bool MayRevoke() const override { return false; }
 
   Other other;
   std::uint64_t sum = 0;

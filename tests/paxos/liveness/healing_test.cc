@@ -49,6 +49,8 @@ TEST_F(HealingTest, H1_WishesForALaterSnapshotThanItsHollowOne) {
   EXPECT_FALSE(is_stored());
   Hear(n2, SnapshotOffer{of_peer});
   EXPECT_TRUE(Sent<FetchSnapshot>(n2));
+  of_peer.mark = S(4);
+  EXPECT_FALSE(is_stored());
   of_peer.mark = S(6);
   EXPECT_TRUE(is_stored());
 }

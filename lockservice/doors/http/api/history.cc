@@ -45,7 +45,7 @@ class HistorySearch {
     window_.clear();
     seen_ = 0;
     is_forgotten_ = false;
-    exchange_.Yield([this] { ReadPage(); });
+    exchange_.Yield(Work::kLong, [this] { ReadPage(); });
   }
 
   void ReadPage() {
@@ -64,7 +64,7 @@ class HistorySearch {
       return OpenWindow();
     }
     page_.after = page->through;
-    exchange_.Yield([this] { ReadPage(); });
+    exchange_.Yield(Work::kLong, [this] { ReadPage(); });
   }
 
   void CloseWindow() {

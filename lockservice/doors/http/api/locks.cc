@@ -60,7 +60,7 @@ class LockSearch {
         reading_(exchange, ListModes{{wanted_.prefix, wanted_.after, 1}, true}) {}
 
   void Begin(Freshness freshness) {
-    reading_.Begin(freshness, [this] { exchange_.Yield([this] { ReadSlice(); }); });
+    reading_.Begin(freshness, [this] { exchange_.Yield(Work::kLong, [this] { ReadSlice(); }); });
   }
 
  private:
@@ -76,7 +76,7 @@ class LockSearch {
     }
     if (!slice->more || (cut_ && wanted_.order == LockOrder::kByName)) return Finish();
     slice_.after = slice->locks.back().name;
-    exchange_.Yield([this] { ReadSlice(); });
+    exchange_.Yield(Work::kLong, [this] { ReadSlice(); });
   }
 
   [[nodiscard]] bool Matches(const LockView& lock, const Occupancy& occupancy) const {

@@ -80,6 +80,26 @@ void AddDoorMetrics(MetricsText& out, const Overview& overview) {
       "Requests that met no leader, a bound or a timeout.");
 }
 
+void AddBudgetMetrics(MetricsText& out, Gateway& gateway) {
+  const auto label = [](const Budget* budget) {
+    return "{" + Label("budget", budget->name()) + "}";
+  };
+  const auto add = [&](std::string_view name, std::size_t (Budget::*amount)() const,
+                       const char* help) {
+    out.Family(name, "gauge", help);
+    for (const Budget* budget : gateway.budgets().all())
+      if (budget->limit() > 0) out.Sample(label(budget), (budget->*amount)());
+  };
+  add("budget_used", &Budget::used, "What the clients at the doors hold of a shared budget.");
+  add("budget_limit", &Budget::limit, "The size of that budget, without its reserve.");
+  out.Family("budget_refusals_total", "counter",
+             "Requests and watches that a budget had no room for.");
+  for (const Budget* budget : gateway.budgets().all())
+    out.Sample(label(budget), budget->refusals());
+  out.Gauge("key_history_events", gateway.feed().history.ForWatchers({}).size(),
+            "Changes of keys from which a watch can resume at this server.");
+}
+
 void AddWaitMetrics(MetricsText& out, const Overview& overview) {
   out.Family("wait_seconds", "histogram", "Time from the request for a lock to its grant.");
   for (const Door door : kCountedDoors) {
@@ -90,6 +110,8 @@ void AddWaitMetrics(MetricsText& out, const Overview& overview) {
 
 void AddMeasures(MetricsText& out, const Measures& measures) {
   AddNodeMeasures(out, measures.node);
+  out.Counter("table_refusals_total", measures.table_refusals,
+              "Calls that found no room for a key or a lock, native ones included.");
   out.Counter("expiries_total", measures.expiries,
               "Holds that have ended because their session or lease expired.");
   out.Counter("breaks_total", measures.breaks, "Holds that were broken, also by their max-hold.");
@@ -97,10 +119,7 @@ void AddMeasures(MetricsText& out, const Measures& measures) {
             "For how long the oldest request has waited for a lock; 0 if none waits.");
 }
 
-}  // namespace
-
-void ServeMetrics(Exchange& exchange, Parameters& /*given*/) {
-  if (const paxos::Status may = PermitOverview(exchange); !may.ok()) return Fail(exchange, may);
+void ReplyWithMetrics(Exchange& exchange) {
   const Overview& overview = exchange.context().overview;
   const ServerFacts facts = overview.facts();
   MetricsText out("quorate_");
@@ -108,6 +127,7 @@ void ServeMetrics(Exchange& exchange, Parameters& /*given*/) {
   AddNodeFacts(out, NodeFactsOf(facts, overview));
   AddStateMetrics(out, facts);
   AddDoorMetrics(out, overview);
+  AddBudgetMetrics(out, exchange.context().gateway);
   AddWaitMetrics(out, overview);
   MetricsText process("process_");
   if (exchange.context().measure) {
@@ -115,6 +135,14 @@ void ServeMetrics(Exchange& exchange, Parameters& /*given*/) {
     AddProcessMetrics(process);
   }
   exchange.Reply({200, out.text() + process.text(), "text/plain; version=0.0.4; charset=utf-8"});
+}
+
+}  // namespace
+
+// The oldest wait is found by going through all waits.
+void ServeMetrics(Exchange& exchange, Parameters& /*given*/) {
+  if (const paxos::Status may = PermitOverview(exchange); !may.ok()) return Fail(exchange, may);
+  exchange.Yield(Work::kLong, [&exchange] { ReplyWithMetrics(exchange); });
 }
 
 }  // namespace lockservice::doors::http

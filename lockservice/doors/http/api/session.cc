@@ -20,7 +20,7 @@ class SessionPage {
         reading_(exchange, DescribeLease{.lease = session}) {}
 
   void Begin(Freshness freshness) {
-    reading_.Begin(freshness, [this] { exchange_.Yield([this] { ReadSession(); }); });
+    reading_.Begin(freshness, [this] { exchange_.Yield(Work::kLong, [this] { ReadSession(); }); });
   }
 
  private:
@@ -42,7 +42,7 @@ class SessionPage {
     const std::optional<LockDetail> detail = reading_.Look<LockDetail>(DescribeLock{lock.name});
     if (!detail) return;
     bytes_ += locks_.emplace_back(JsonOf(lock, *detail)).size();
-    exchange_.Yield([this] { ReadNextLock(); });
+    exchange_.Yield(Work::kLong, [this] { ReadNextLock(); });
   }
 
   [[nodiscard]] std::string JsonOf(const LockView& lock, const LockDetail& detail) const {

@@ -25,7 +25,7 @@ template <class Then>
 void BeginListing(Exchange& exchange, const ListValues& list, Freshness freshness, Then then) {
   auto& reading = exchange.Keep<Reading>(exchange, ListValues{list.prefix, list.after, 1});
   reading.Begin(freshness, [&exchange, &reading, then] {
-    exchange.Yield([&reading, then] { then(reading); });
+    exchange.Yield(Work::kLong, [&reading, then] { then(reading); });
   });
 }
 

@@ -33,7 +33,8 @@ void GrpcExchange::Receive(std::optional<std::string_view> message) {
 
 void GrpcExchange::Reply(HttpResponse response) {
   if (has_ended()) return;
-  if (!has_effect() && !outlet_.HasRoomFor(response.body.size())) response = BuffersAreFull();
+  if (!has_effect() && !has_room_for_long_answer() && !outlet_.HasRoomFor(response.body.size()))
+    response = NoRoom();
   if (response.status != 200) return End("", StatusOfRefusal(response));
   if (Find(response.headers, "grpc-status")) return End("", std::move(response.headers));
   End(Prefixed(response.body), GrpcOk());
@@ -47,7 +48,7 @@ void GrpcExchange::BeginStream(HttpResponse head) {
 
 void GrpcExchange::Write(std::string_view bytes) {
   if (stage() != Stage::kStreaming) return;
-  if (!outlet_.HasRoomFor(bytes.size())) return Reply(BuffersAreFull());
+  if (!outlet_.HasRoomFor(bytes.size())) return Reply(NoRoom());
   outlet_.Send(Prefixed(bytes), std::nullopt);
 }
 

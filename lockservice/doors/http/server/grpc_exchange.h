@@ -25,8 +25,9 @@ class GrpcExchange final : public ServedExchange {
     virtual void AskForALook() = 0;
   };
 
-  GrpcExchange(const DoorContext& context, Schedule& schedule, Outlet& outlet, HttpRequest request)
-      : ServedExchange(context, schedule, std::move(request)), outlet_(outlet) {}
+  GrpcExchange(const DoorContext& context, Schedule& schedule, Buffers::Account& account,
+               Outlet& outlet, HttpRequest request)
+      : ServedExchange(context, schedule, account, std::move(request)), outlet_(outlet) {}
 
   // ---- for the session
   // A message behind the first; none: there are no more.

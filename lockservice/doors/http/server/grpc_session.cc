@@ -51,17 +51,22 @@ class GrpcSession::GrpcCall final : public GrpcExchange::Outlet {
   GrpcCall(GrpcSession& session, std::int32_t stream_id) : id(stream_id), owner_(session) {
     Count();
   }
-  ~GrpcCall() override { owner_.bytes_of_calls_ -= counted_; }
+  ~GrpcCall() override {
+    owner_.bytes_of_calls_ -= counted_;
+    owner_.output_of_calls_ -= counted_output_;
+  }
 
   // Tells the session what it has in memory.
   void Count() {
     const std::size_t bytes = kBytesOfACall + request_bytes + input.size() + output_.size();
     owner_.bytes_of_calls_ += bytes - std::exchange(counted_, bytes);
+    owner_.output_of_calls_ += output_.size() - std::exchange(counted_output_, output_.size());
   }
   [[nodiscard]] bool has_ended() const { return has_status_; }
   [[nodiscard]] bool is_drained() const { return output_.empty(); }
 
   void Refuse(int code, std::string_view why) {
+    if (code == kGrpcExhausted && !has_status_) owner_.account_.CountRefusal();
     if (exchange) exchange->Abandon();
     Send("", GrpcError(code, why).headers);
   }
@@ -87,6 +92,7 @@ class GrpcSession::GrpcCall final : public GrpcExchange::Outlet {
     output_ = output_.empty() ? std::move(bytes) : std::move(output_) + bytes;
     Count();
     std::exchange(has_head_, true) ? nghttp2_session_resume_data(owner_.session_, id) : SendHead();
+    if (!unread_deadline.is_set()) ExpectReading();
     if (!owner_.is_serving_) owner_.Flush();
   }
 
@@ -96,9 +102,24 @@ class GrpcSession::GrpcCall final : public GrpcExchange::Outlet {
   std::string input;
   bool has_all_input = false;
   Schedule::Ticket deadline;  // of a message that has begun
+  Schedule::Ticket unread_deadline;
   std::optional<GrpcExchange> exchange;
 
  private:
+  // A client holds a response back by flow control, so the socket's time-out does not see it.
+  void ExpectReading() {
+    constexpr std::size_t kReadBytesMin = std::size_t{64} << 10;
+    if (output_.size() <= kBytesOfACall) return;
+    HttpServer& server = owner_.server_;
+    const std::size_t due = read_ + std::min(kReadBytesMin, output_.size() - provided_);
+    unread_deadline = server.schedule().After(server.limits().unread_time_max, [this, due] {
+      if (read_ >= due || !owner_.server_.buffers().AreShort()) return ExpectReading();
+      owner_.account_.CountRefusal();
+      nghttp2_submit_rst_stream(owner_.session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_INTERNAL_ERROR);
+      owner_.Flush();
+    });
+  }
+
   // An error that comes first stands in the head, which is then all of the response.
   int SendHead() {
     Fields head{{":status", "200"}, {"content-type", "application/grpc"}};
@@ -119,6 +140,7 @@ class GrpcSession::GrpcCall final : public GrpcExchange::Outlet {
     if (output_.empty() && !has_status_) return NGHTTP2_ERR_DEFERRED;
     const std::size_t size = output_.copy(to, room, provided_);
     provided_ += size;
+    read_ += size;
     if (2 * provided_ >= output_.size()) output_ = output_.substr(std::exchange(provided_, 0));
     if (output_.empty()) output_.shrink_to_fit();
     Count();
@@ -132,10 +154,12 @@ class GrpcSession::GrpcCall final : public GrpcExchange::Outlet {
   GrpcSession& owner_;
   std::string output_;
   std::size_t provided_ = 0;  // of `output_`
+  std::size_t read_ = 0;      // of all that it has sent
   Fields status_;
   bool has_head_ = false;
   bool has_status_ = false;
   std::size_t counted_ = 0;
+  std::size_t counted_output_ = 0;
 };
 
 // ---- what nghttp2 tells ---------------------------------------------------------------------
@@ -207,6 +231,7 @@ struct GrpcSession::Callbacks {
     if (!call) return 0;
     if (call.mapped()->exchange) call.mapped()->exchange->Abandon();
     call.mapped()->deadline = {};
+    call.mapped()->unread_deadline = {};
     Of(user).closed_.push_back(std::move(call.mapped()));
     Of(user).LookSoon();
     return 0;
@@ -215,8 +240,8 @@ struct GrpcSession::Callbacks {
 
 // ---- the session ----------------------------------------------------------------------------
 
-GrpcSession::GrpcSession(HttpServer& server, paxos::net::Stream& stream)
-    : server_(server), stream_(stream) {
+GrpcSession::GrpcSession(HttpServer& server, paxos::net::Stream& stream, Buffers::Account& account)
+    : server_(server), stream_(stream), account_(account) {
   nghttp2_session_callbacks* callbacks = nullptr;
   nghttp2_option* options = nullptr;
   PAXOS_CHECK("HTTP/2",
@@ -245,7 +270,6 @@ GrpcSession::~GrpcSession() {
   nghttp2_session_del(session_);
   calls_.clear();
   closed_.clear();
-  server_.Rebook(shared_bytes_, 0);
 }
 
 GrpcSession::GrpcCall* GrpcSession::Find(std::int32_t id) const {
@@ -306,7 +330,8 @@ void GrpcSession::Deliver(GrpcCall& call, std::string_view message) {
   call.Count();
   if (!HasRoomFor(0)) return call.Refuse(kGrpcExhausted, "too many calls; try later");
   call.request.body = message;
-  call.exchange.emplace(server_.context(), server_.schedule(), call, std::move(call.request));
+  call.exchange.emplace(server_.context(), server_.schedule(), account_, call,
+                        std::move(call.request));
   if (server_.context().gateway.is_cut_off()) GoAway();
   server_.Dispatch(*call.exchange, stream_, true);
 }
@@ -378,11 +403,12 @@ void GrpcSession::Close() {
 // ---- memory ---------------------------------------------------------------------------------
 
 bool GrpcSession::HasRoomFor(std::size_t bytes) const {
-  return server_.HasRoom(shared_bytes_, bytes_of_calls_ + stream_.queued_bytes() + bytes);
+  return account_.HasRoomFor(bytes_of_calls_ + stream_.queued_bytes() + bytes);
 }
 
 void GrpcSession::Book() {
-  shared_bytes_ = server_.Rebook(shared_bytes_, bytes_of_calls_ + stream_.queued_bytes());
+  const std::size_t queued = stream_.queued_bytes();
+  account_.Book(bytes_of_calls_ + queued, output_of_calls_ + queued);
 }
 
 }  // namespace lockservice::doors::http

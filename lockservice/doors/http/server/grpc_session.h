@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "lockservice/doors/http/server/schedule.h"
+#include "lockservice/doors/http/server/buffers.h"
 #include "net/stream.h"
 
 struct nghttp2_session;
@@ -23,8 +23,8 @@ class HttpServer;
 
 class GrpcSession {
  public:
-  // Both must outlive it.
-  GrpcSession(HttpServer& server, paxos::net::Stream& stream);
+  // All must outlive it.
+  GrpcSession(HttpServer& server, paxos::net::Stream& stream, Buffers::Account& account);
   ~GrpcSession();
 
   // As in StreamHandler, from the first byte of the preface on.
@@ -53,13 +53,14 @@ class GrpcSession {
 
   HttpServer& server_;
   paxos::net::Stream& stream_;
+  Buffers::Account& account_;
   nghttp2_session* session_ = nullptr;
   std::map<std::int32_t, std::unique_ptr<GrpcCall>> calls_;
   std::set<std::int32_t> heard_;     // they have input to be served
   std::set<std::int32_t> draining_;  // their handlers wait until all is sent
   std::vector<std::unique_ptr<GrpcCall>> closed_;
   std::size_t bytes_of_calls_ = 0;
-  std::size_t shared_bytes_ = 0;  // as the server has booked them
+  std::size_t output_of_calls_ = 0;  // a part of those bytes
   bool is_serving_ = false;
   bool is_going_away_ = false;
   bool is_closing_ = false;

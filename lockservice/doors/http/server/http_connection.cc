@@ -15,12 +15,10 @@ constexpr std::string_view kHttp2Begins = "PRI ";
 }  // namespace
 
 HttpConnection::HttpConnection(HttpServer& server, std::unique_ptr<paxos::net::Stream> stream)
-    : server_(server), stream_(std::move(stream)) {
+    : server_(server), stream_(std::move(stream)), account_(server.buffers(), stream_->remote()) {
   stream_->SetHandler(*this);
   AwaitRequest();
 }
-
-HttpConnection::~HttpConnection() { server_.Rebook(shared_bytes_, 0); }
 
 void HttpConnection::OnBytes(std::string_view bytes) {
   if (is_closing_) return;
@@ -30,7 +28,7 @@ void HttpConnection::OnBytes(std::string_view bytes) {
   if (!may_be_grpc_ || input_.size() < kHttp2Begins.size()) return Proceed();
   reader_.reset();
   deadline_ = {};
-  grpc_ = std::make_unique<GrpcSession>(server_, *stream_);
+  grpc_ = std::make_unique<GrpcSession>(server_, *stream_, account_);
   grpc_->OnBytes(std::exchange(input_, {}));
 }
 
@@ -97,8 +95,8 @@ bool HttpConnection::BeginExchange(std::string_view& input) {
   }
   reader_->Read(input);
   request_bytes_ = reader_->bytes();
-  if (reader_->refusal() || !server_.HasRoom(shared_bytes_, request_bytes_)) {
-    Refuse(reader_->refusal().value_or(BuffersAreFull()));
+  if (reader_->refusal() || !account_.HasRoomFor(request_bytes_)) {
+    reader_->refusal() ? Refuse(*reader_->refusal()) : RefuseForLackOfRoom();
     return false;
   }
   if (!reader_->is_done()) {
@@ -106,7 +104,7 @@ bool HttpConnection::BeginExchange(std::string_view& input) {
     return false;
   }
   deadline_ = {};
-  exchange_.emplace(server_.context(), server_.schedule(), *this, reader_->TakeRequest(),
+  exchange_.emplace(server_.context(), server_.schedule(), account_, *this, reader_->TakeRequest(),
                     reader_->framing());
   reader_.reset();
   if (server_.context().gateway.is_cut_off()) exchange_->MakeLast();
@@ -125,6 +123,11 @@ void HttpConnection::Refuse(const HttpResponse& response) {
   Close();
 }
 
+void HttpConnection::RefuseForLackOfRoom() {
+  account_.CountRefusal();
+  reader_ ? Refuse(BuffersAreFull()) : Close();
+}
+
 void HttpConnection::Close() {
   is_closing_ = true;
   deadline_ = {};
@@ -139,8 +142,7 @@ void HttpConnection::Regulate() {
   const bool is_ahead = !reader_ && !input_.empty();
   if (is_ahead != is_paused_) is_ahead ? stream_->PauseReading() : stream_->ResumeReading();
   is_paused_ = is_ahead;
-  if (input_.size() > server_.limits().own_bytes && !HasRoomFor(0))
-    return reader_ ? Refuse(BuffersAreFull()) : Close();
+  if (input_.size() > server_.limits().own_bytes && !HasRoomFor(0)) return RefuseForLackOfRoom();
   Book();
 }
 
@@ -151,9 +153,9 @@ std::size_t HttpConnection::BytesInMemory() const {
 // What is small always fits: no request is begun and no piece is made while much is unsent.
 bool HttpConnection::HasRoomFor(std::size_t bytes) const {
   const bool is_small = bytes > 0 && stream_->queued_bytes() + bytes <= server_.limits().own_bytes;
-  return is_small || server_.HasRoom(shared_bytes_, BytesInMemory() + bytes);
+  return is_small || account_.HasRoomFor(BytesInMemory() + bytes);
 }
 
-void HttpConnection::Book() { shared_bytes_ = server_.Rebook(shared_bytes_, BytesInMemory()); }
+void HttpConnection::Book() { account_.Book(BytesInMemory(), stream_->queued_bytes()); }
 
 }  // namespace lockservice::doors::http

@@ -19,7 +19,6 @@ class HttpServer;
 class HttpConnection final : public paxos::net::StreamHandler, public OpenExchange::Outlet {
  public:
   HttpConnection(HttpServer& server, std::unique_ptr<paxos::net::Stream> stream);
-  ~HttpConnection() override;
 
   void OnBytes(std::string_view bytes) override;
   void OnDrained() override { grpc_ ? grpc_->OnDrained() : Proceed(); }
@@ -41,6 +40,7 @@ class HttpConnection final : public paxos::net::StreamHandler, public OpenExchan
   void LookAgain();
   void AwaitRequest();
   void Refuse(const HttpResponse& response);
+  void RefuseForLackOfRoom();
   void Close();
   void Regulate();
   [[nodiscard]] std::size_t BytesInMemory() const;
@@ -48,12 +48,12 @@ class HttpConnection final : public paxos::net::StreamHandler, public OpenExchan
 
   HttpServer& server_;
   std::unique_ptr<paxos::net::Stream> stream_;
+  Buffers::Account account_;
   std::string input_;
   // At most one of these two is there.
   std::optional<RequestReader> reader_;
   std::optional<OpenExchange> exchange_;
   std::size_t request_bytes_ = 0;  // of either
-  std::size_t shared_bytes_ = 0;   // as the server has booked them
   bool has_sent_ = false;          // since the last look
   bool may_be_grpc_ = true;
   bool is_paused_ = false;

@@ -78,15 +78,4 @@ const Mount* HttpServer::MountOf(std::string_view path, bool is_grpc) const {
   return nullptr;
 }
 
-bool HttpServer::HasRoom(std::size_t booked, std::size_t bytes) const {
-  const std::size_t wanted = bytes - std::min(bytes, limits().own_bytes);
-  return wanted <= booked || shared_bytes_ - booked + wanted <= limits().shared_bytes_max;
-}
-
-std::size_t HttpServer::Rebook(std::size_t booked, std::size_t bytes) {
-  const std::size_t wanted = bytes - std::min(bytes, limits().own_bytes);
-  shared_bytes_ = shared_bytes_ - booked + wanted;
-  return wanted;
-}
-
 }  // namespace lockservice::doors::http

@@ -9,8 +9,7 @@
 #include <vector>
 
 #include "lockservice/doors/http/exchange.h"
-#include "lockservice/doors/http/server/limits.h"
-#include "lockservice/doors/http/server/schedule.h"
+#include "lockservice/doors/http/server/buffers.h"
 #include "net/stream.h"
 
 namespace lockservice::doors::http {
@@ -39,7 +38,7 @@ class HttpServer {
   void OnTime() { schedule_.Run(); }
 
   [[nodiscard]] std::size_t connections() const { return connections_.size(); }
-  [[nodiscard]] std::size_t shared_bytes() const { return shared_bytes_; }
+  [[nodiscard]] std::size_t shared_bytes() const { return buffers_.shared_bytes(); }
 
  private:
   friend class GrpcSession;
@@ -48,20 +47,16 @@ class HttpServer {
   [[nodiscard]] const DoorContext& context() const { return context_; }
   [[nodiscard]] const HttpLimits& limits() const { return options_.limits; }
   Schedule& schedule() { return schedule_; }
+  Buffers& buffers() { return buffers_; }
 
   void Dispatch(ServedExchange& exchange, const paxos::net::Stream& stream, bool is_grpc);
   [[nodiscard]] const Mount* MountOf(std::string_view path, bool is_grpc) const;
   void Remove(HttpConnection& connection);
 
-  // A connection has `booked` shared bytes, and wants `bytes` in memory. Rebook gives its new
-  // share.
-  [[nodiscard]] bool HasRoom(std::size_t booked, std::size_t bytes) const;
-  std::size_t Rebook(std::size_t booked, std::size_t bytes);
-
   DoorContext context_;
   HttpServerOptions options_;
   Schedule schedule_;
-  std::size_t shared_bytes_ = 0;
+  Buffers buffers_{context_.gateway.budgets().http_bytes, options_.limits, schedule_};
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, std::unique_ptr<HttpConnection>> connections_;  // in a fixed order
   std::map<const HttpConnection*, std::uint64_t> ids_;

@@ -6,9 +6,12 @@
 
 namespace lockservice::doors::http {
 
-OpenExchange::OpenExchange(const DoorContext& context, Schedule& schedule, Outlet& outlet,
-                           HttpRequest request, Framing framing)
-    : ServedExchange(context, schedule, std::move(request)), outlet_(outlet), framing_(framing) {}
+OpenExchange::OpenExchange(const DoorContext& context, Schedule& schedule,
+                           Buffers::Account& account, Outlet& outlet, HttpRequest request,
+                           Framing framing)
+    : ServedExchange(context, schedule, account, std::move(request)),
+      outlet_(outlet),
+      framing_(framing) {}
 
 // A response can be refused this late only if its request has changed nothing. No answer to a write
 // is large.
@@ -20,7 +23,8 @@ void OpenExchange::Reply(HttpResponse response) {
   }
   if (has_ended()) return;
   const bool may_refuse = request().method == "GET" || response.body.size() > kAnswerToAWriteMax;
-  if (may_refuse && !outlet_.HasRoomFor(response.body.size())) response = BuffersAreFull();
+  if (may_refuse && !has_room_for_long_answer() && !outlet_.HasRoomFor(response.body.size()))
+    response = NoRoom();
   End(WholeResponse(response, framing_, context().platform.Date()));
 }
 
@@ -35,7 +39,7 @@ void OpenExchange::BeginStream(HttpResponse head) {
 
 void OpenExchange::Write(std::string_view bytes) {
   if (stage() != Stage::kStreaming || bytes.empty()) return;
-  if (!outlet_.HasRoomFor(bytes.size())) return Reply(BuffersAreFull());
+  if (!outlet_.HasRoomFor(bytes.size())) return Reply(NoRoom());
   outlet_.Send(framing_.knows_chunks ? ChunkOf(bytes) : std::string(bytes));
 }
 

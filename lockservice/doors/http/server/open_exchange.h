@@ -17,8 +17,8 @@ class OpenExchange final : public ServedExchange {
     virtual void Send(std::string_view bytes) = 0;
   };
 
-  OpenExchange(const DoorContext& context, Schedule& schedule, Outlet& outlet, HttpRequest request,
-               Framing framing);
+  OpenExchange(const DoorContext& context, Schedule& schedule, Buffers::Account& account,
+               Outlet& outlet, HttpRequest request, Framing framing);
 
   // ---- for the connection
   void MakeLast() { framing_.keeps_alive = false; }

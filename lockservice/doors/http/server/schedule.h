@@ -1,5 +1,4 @@
-// The timers of the HTTP server, on a clock that tests can replace, and the queue in which long
-// work waits for its share of a turn.
+// The timers of the HTTP server, on a clock that tests can replace.
 #pragma once
 
 #include <cstdint>
@@ -45,19 +44,15 @@ class Schedule {
 
   [[nodiscard]] paxos::Instant now() const { return clock_.Now(); }
   Ticket After(paxos::Duration delay, std::function<void()> task);
-  // Slices run in the order in which they came, for about 2 ms of a turn.
-  Ticket Slice(std::function<void()> task);
 
   // Runs what is due. What these tasks add runs in a later call.
   void Run();
 
  private:
-  Ticket Add(Tasks& tasks, paxos::Instant when, std::function<void()> task);
   void WakeBy(paxos::Instant when);
 
   AlarmClock& clock_;
   Tasks timers_;
-  Tasks slices_;
   std::uint64_t last_id_ = 0;
   paxos::Instant wakes_at_ = paxos::kNever;
 };

@@ -10,18 +10,21 @@ HttpResponse BuffersAreFull() {
       "this server has too many large requests and responses in memory; try later");
 }
 
-ServedExchange::ServedExchange(const DoorContext& context, Schedule& schedule, HttpRequest request)
-    : context_(context), schedule_(schedule), request_(std::move(request)) {}
+ServedExchange::ServedExchange(const DoorContext& context, Schedule& schedule,
+                               Buffers::Account& account, HttpRequest request)
+    : context_(context), schedule_(schedule), account_(account), request_(std::move(request)) {}
 
 void ServedExchange::Admit(Credentials credentials, Caller caller) {
   credentials_ = std::move(credentials);
   caller_ = std::move(caller);
+  account_.ChargeTo(caller_);
 }
 
 void ServedExchange::SetStage(Stage stage) {
   stage_ = stage;
   if (!has_ended()) return;
-  pendings_.clear();
+  EndSteps();
+  long_answer_.reset();
   tickets_.clear();
 }
 
@@ -37,45 +40,30 @@ void ServedExchange::OnDrained() {
   }
 }
 
-template <class Function>
-auto ServedExchange::Once(Function then) {
-  return [this, id = ++last_id_, then = std::move(then)](auto... results) {
-    pendings_.erase(id);
-    tickets_.erase(id);
-    then(std::move(results)...);
-  };
-}
-
-void ServedExchange::Call(Operation operation, std::optional<paxos::Duration> wait_max,
-                          Gateway::OnReply on_reply) {
-  if (has_ended()) return;
-  auto once = Once(std::move(on_reply));
-  pendings_[last_id_] =
-      context_.gateway.Call(caller_, std::move(operation), wait_max, std::move(once));
-}
-
-void ServedExchange::Read(Query query, Gateway::OnRead on_read) {
-  if (has_ended()) return;
-  auto once = Once(std::move(on_read));
-  pendings_[last_id_] = context_.gateway.Read(caller_, std::move(query), std::move(once));
-}
-
-void ServedExchange::WhenApplied(paxos::CommandIndex index, Gateway::OnApplied on_applied) {
-  if (has_ended()) return;
-  auto once = Once(std::move(on_applied));
-  pendings_[last_id_] = context_.gateway.WhenApplied(index, std::move(once));
-}
-
 void ServedExchange::After(paxos::Duration delay, Callback then) {
   if (has_ended()) return;
-  auto once = Once(std::move(then));
-  tickets_[last_id_] = schedule_.After(delay, std::move(once));
+  const std::uint64_t id = ++last_id_;
+  tickets_[id] = schedule_.After(delay, [this, id, then = std::move(then)] {
+    tickets_.erase(id);
+    then();
+  });
 }
 
-void ServedExchange::Yield(Callback then) {
-  if (has_ended()) return;
-  auto once = Once(std::move(then));
-  tickets_[last_id_] = schedule_.Slice(std::move(once));
+void ServedExchange::WhenRoomForLongAnswer(Callback then) {
+  constexpr std::chrono::seconds kWaitForRoomMax{60};
+  if (has_ended() || long_answer_) return;
+  long_answer_ = account_.WhenRoomForLongAnswer([this, then = std::move(then)] {
+    has_room_ = true;
+    Yield(Work::kLong, then);
+  });
+  After(kWaitForRoomMax, [this] {
+    if (long_answer_ && !has_room_) Reply(NoRoom());
+  });
+}
+
+HttpResponse ServedExchange::NoRoom() const {
+  account_.CountRefusal();
+  return BuffersAreFull();
 }
 
 }  // namespace lockservice::doors::http

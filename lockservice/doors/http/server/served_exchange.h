@@ -1,5 +1,5 @@
 // What the exchanges of HTTP/1.1 and of gRPC have in common: the request and its caller, and the
-// calls and timers that are kept until the exchange ends.
+// timers that are kept until the exchange ends.
 #pragma once
 
 #include <cstdint>
@@ -7,13 +7,14 @@
 #include <vector>
 
 #include "lockservice/doors/http/exchange.h"
-#include "lockservice/doors/http/server/schedule.h"
+#include "lockservice/doors/http/server/buffers.h"
 
 namespace lockservice::doors::http {
 
 class ServedExchange : public Exchange {
  public:
-  ServedExchange(const DoorContext& context, Schedule& schedule, HttpRequest request);
+  ServedExchange(const DoorContext& context, Schedule& schedule, Buffers::Account& account,
+                 HttpRequest request);
 
   // ---- for the server
   void Admit(Credentials credentials, Caller caller);
@@ -28,35 +29,36 @@ class ServedExchange : public Exchange {
   [[nodiscard]] const DoorContext& context() const override { return context_; }
   [[nodiscard]] paxos::Instant now() const override { return schedule_.now(); }
   void WhenDrained(Callback then) override;
-  void Call(Operation operation, std::optional<paxos::Duration> wait_max,
-            Gateway::OnReply on_reply) override;
-  void Read(Query query, Gateway::OnRead on_read) override;
-  void WhenApplied(paxos::CommandIndex index, Gateway::OnApplied on_applied) override;
   void After(paxos::Duration delay, Callback then) override;
-  void Yield(Callback then) override;
+  void WhenRoomForLongAnswer(Callback then) override;
+  void GiveBackRoom() override {
+    long_answer_.reset();
+    has_room_ = false;
+  }
 
  protected:
   enum class Stage : std::uint8_t { kSilent, kStreaming, kEnded };
 
   [[nodiscard]] Stage stage() const { return stage_; }
   void SetStage(Stage stage);
+  [[nodiscard]] bool has_room_for_long_answer() const { return has_room_; }
+  // BuffersAreFull, which it counts.
+  [[nodiscard]] HttpResponse NoRoom() const;
   // Makes the connection look at the exchange again soon.
   virtual void AskForALook() = 0;
 
  private:
-  // `then`, behind a step that forgets what the exchange has kept for it.
-  template <class Function>
-  auto Once(Function then);
-
   const DoorContext& context_;
   Schedule& schedule_;
+  Buffers::Account& account_;
   HttpRequest request_;
   Credentials credentials_;
   Caller caller_;
   Stage stage_ = Stage::kSilent;
 
   std::uint64_t last_id_ = 0;
-  std::map<std::uint64_t, Pending> pendings_;
+  Buffers::Account::Ticket long_answer_;
+  bool has_room_ = false;
   std::map<std::uint64_t, Schedule::Ticket> tickets_;
   std::vector<Callback> when_drained_;
 };

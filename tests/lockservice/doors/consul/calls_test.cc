@@ -39,6 +39,18 @@ class ConsulDoorTest : public leasing::MountFixture {
   }
 };
 
+TEST_F(ConsulDoorTest, ALongListingIsMadeInPiecesFromOneIndex) {
+  for (int i = 0; i < 6; ++i) Put("k/" + std::to_string(i), std::string(30'000, 'v'));
+  const HttpResponse undisturbed = Get("k/?recurse");
+  EXPECT_GT(std::exchange(gateway_.yields, 0), 2);
+  gateway_.after_yield = [&] {
+    if (gateway_.yields == 2) gateway_.Native(Transact{.writes = {PutValue{"k/5", "new"}}});
+  };
+  const HttpResponse listed = Get("k/?recurse");
+  EXPECT_TRUE(listed.body == undisturbed.body);
+  EXPECT_EQ(IndexOf(listed), IndexOf(undisturbed));
+}
+
 TEST_F(ConsulDoorTest, RefusesASessionWithoutATtlWhileThereAreVeryManyLeases) {
   gateway_.shown.leases = 99'999;
   EXPECT_NE(Create("{}"), "");

@@ -297,6 +297,11 @@ TEST_F(EtcdDoorTest, WithoutRoomForKeysLocksWork) {
   EXPECT_TRUE(Succeeds(TakeTxn(lease, "v")));
   EXPECT_TRUE(Succeeds(FreeTxn(ValueIs("v"))));
   Unlock(LockKey(lease));
+  for (const char* key : {"b", "c", "d"})
+    EXPECT_TRUE(Succeeds(TakeTxn(lease, "v", key)));  // the reserve
+  EXPECT_TRUE(Succeeds(TakeTxn(lease, "v")));
+  EXPECT_TRUE(Succeeds(FreeTxn(ValueIs("v"))));
+  Unlock(LockKey(lease));
   EXPECT_EQ(Post("election/campaign", R"({"name":"YQ==","lease":)" + lease + "}").status, 500);
   EXPECT_TRUE(ViewOf("a").is_free);
 }
@@ -361,7 +366,8 @@ TEST_F(EtcdDoorTest, ALeaderWhoseNewValueHasNoRoomStaysInOffice) {
   gateway_.table.Swap(small);
   const std::string campaign = R"({"name":"YQ==","lease":)" + Lease();
   ASSERT_EQ(Post("election/campaign", campaign + "}").status, 200);
-  EXPECT_EQ(Post("election/campaign", campaign + R"(,"value":"bG9uZ2Vy"})").status, 500);
+  EXPECT_EQ(Post("election/campaign", campaign + R"(,"value":"YmV5b25kIHRoZSByZXNlcnZl"})").status,
+            500);
   EXPECT_FALSE(ViewOf("a").is_free);
 }
 

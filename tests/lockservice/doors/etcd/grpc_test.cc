@@ -11,6 +11,7 @@ namespace lockservice::doors::etcd::grpc_test {
 using std::chrono::seconds;
 
 constexpr const char* kWatch = "/etcdserverpb.Watch/Watch";
+constexpr const char* kRange = "/etcdserverpb.KV/Range";
 constexpr const char* kLock = "/v3lockpb.Lock/Lock";
 
 // One connection, and what has come on each of its streams.
@@ -47,6 +48,10 @@ class Peer {
       data.erase(0, 5 + size);
     }
     return all;
+  }
+  void OpenWindowOf(std::size_t stream) {
+    for (const std::size_t each : {stream, std::size_t{0}})
+      client.Send(GrpcFrame(FrameType::kWindow, 0, each, FourBytes(1 << 24)));
   }
   Heard& On(std::size_t stream) {
     for (std::string& bytes = client.wire().received; !bytes.empty();) {
@@ -93,6 +98,11 @@ class GrpcTest : public testing::Test {
     rig_.gateway.Native(Transact{.writes = {PutValue{key, value}}});
     rig_.Settle();
     return static_cast<std::int64_t>(rig_.gateway.table.last_token().value());
+  }
+  std::int64_t WriteTenLargeValues(char filler) {
+    std::int64_t last = 0;
+    for (int i = 0; i < 10; ++i) last = Write("k" + std::to_string(i), std::string(20'000, filler));
+    return last;
   }
   std::size_t Watch(const WatchCreation& creation) {
     return peer_.Begin(kWatch, WatchRequest{creation}, false);
@@ -172,7 +182,7 @@ TEST_F(GrpcTest, AnIdleWatcherOutlastsTheHistory) {
 TEST_F(GrpcTest, AForgottenRevisionDoesOnlyForOneKeyThatHasNotChangedSince) {
   KeepEvents(2);
   const std::int64_t first = Write("a");
-  for (int i = 0; i < 4; ++i) Write("b");
+  for (int i = 0; i < 6; ++i) Write("b");
   const auto is_compacted = [&](const WatchCreation& creation) {
     return peer_.Take<WatchResponse>(Watch(creation)).back().compact_revision > first;
   };
@@ -188,13 +198,56 @@ TEST_F(GrpcTest, ASlowWatcherCostsNoMemoryAndMissesNothing) {
   std::vector<std::int64_t> written;
   for (int i = 0; i < 40; ++i) written.push_back(Write("a", std::string(50'000, 'v')));
   EXPECT_LT(rig_.server.shared_bytes(), 200'000U);
-  for (const std::size_t each : {stream, std::size_t{0}})
-    peer_.client.Send(GrpcFrame(FrameType::kWindow, 0, each, FourBytes(1 << 24)));
+  peer_.OpenWindowOf(stream);
   std::vector<std::int64_t> told;
   for (const WatchResponse& response : peer_.Take<WatchResponse>(stream)) {
     for (const WatchEvent& event : response.events) told.push_back(event.kv.mod_revision);
   }
   EXPECT_EQ(told, written);
+}
+
+TEST_F(GrpcTest, LargeWritesCostOnlyTheirOwnWatchersTheHistory) {
+  LockTable small({.key_event_bytes_max = 50'000});
+  rig_.gateway.table.Swap(small);
+  const std::int64_t first = Write("a", "small");
+  WriteTenLargeValues('v');
+  EXPECT_EQ(peer_.Take<WatchResponse>(Watch({"a", "b", first})).back().events.at(0).kv.value,
+            "small");
+  const auto of_writer = peer_.Take<WatchResponse>(Watch({"k", "l", first}));
+  ASSERT_EQ(of_writer.size(), 2U);
+  EXPECT_GT(of_writer.back().compact_revision, first);
+  EXPECT_EQ(rig_.gateway.budgets().key_history.refusals(), 1U);
+}
+
+TEST_F(GrpcTest, ALongRangeIsMadeInPiecesFromOneRevision) {
+  const std::int64_t revision = WriteTenLargeValues('v');
+  rig_.gateway.after_yield = [&] {
+    if (rig_.gateway.yields == 4) rig_.gateway.Native(Transact{.writes = {PutValue{"k9", "new"}}});
+  };
+  const std::size_t stream = peer_.Begin(kRange, RangeRequest{"k", "l"});
+  peer_.OpenWindowOf(stream);
+  const RangeResponse range = peer_.Take<RangeResponse>(stream).at(0);
+  EXPECT_GT(rig_.gateway.yields, 4);
+  EXPECT_EQ(range.header.revision, revision);
+  ASSERT_EQ(range.kvs.size(), 10U);
+  EXPECT_EQ(range.kvs.back().value.size(), 20'000U);
+}
+
+TEST_F(GrpcTest, AClientThatDoesNotReadHoldsOneLongAnswerAndOnlyForAWhile) {
+  Budget& budget = rig_.gateway.budgets().http_bytes;
+  budget.SetLimit(1'000'000);
+  WriteTenLargeValues('v');
+  for (int i = 0; i < 20; ++i) peer_.Begin(kRange, RangeRequest{"k", "l"});
+  EXPECT_LT(budget.used(), 250'000U);
+  Peer other(rig_);
+  const std::size_t stream = other.Begin(kRange, RangeRequest{"k", "l"});
+  other.OpenWindowOf(stream);
+  EXPECT_EQ(other.StatusOf(stream), "0");
+  EXPECT_EQ(budget.refusals(), 0U);
+  rig_.Advance(seconds{10});
+  EXPECT_EQ(budget.refusals(), 1U);
+  peer_.client.HangUp();
+  EXPECT_EQ(budget.used(), 0U);
 }
 
 TEST_F(GrpcTest, RenewalsEndWithTheirLastAnswer) {

@@ -80,6 +80,7 @@ tests:
       - {series: 'quorate_disk_free_bytes{job="quorate", instance="a"}', values: 900000000x30}
       - {series: 'quorate_disk_size_bytes{job="quorate", instance="a"}', values: 10000000000x30}
       - {series: 'quorate_refused_connections_total{job="quorate", instance="a"}', values: 0+1x30}
+      - {series: 'quorate_budget_refusals_total{job="quorate", instance="a", budget="keys"}', values: 0+1x30}
       - {series: 'quorate_disk_damage_total{job="quorate", instance="a"}', values: 0x9 1x20}
       - {series: 'quorate_member_forked{job="quorate", instance="a", member="b"}', values: 0x9 1x20}
       - {series: 'quorate_member_state_differs{job="quorate", instance="a", member="b"}', values: 0x9 1x20}
@@ -90,6 +91,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="QuorateDiskIsDamaged", job="quorate", instance="a"}', value: 1}
           - {labels: '{alertname="QuorateLogHasForked", job="quorate", instance="a"}', value: 1}
+          - {labels: '{alertname="QuorateBudgetIsUsedUp", job="quorate", instance="a"}', value: 1}
           - {labels: '{alertname="QuorateSyncsAreSlow", job="quorate", instance="a"}', value: 1}
           - {labels: '{alertname="QuorateKeyStoreIsNearlyFull", job="quorate"}', value: 1}
           - {labels: '{alertname="QuorateStateDiffers", job="quorate", member="b"}', value: 1}

@@ -163,9 +163,8 @@ TEST_F(HttpLookingTest, SearchesInSlicesAcrossTurns) {
   HoldMany(2560);
   HttpRig::Client client = rig.Connect();
   client.wire().unread = RequestText("GET", "/api/v1/locks?search=12559");
-  int turns = 0;
-  for (; client.wire().received.empty(); ++turns) ASSERT_TRUE(rig.Turn());
-  EXPECT_GE(turns, 10);
+  rig.Settle();
+  EXPECT_GE(rig.gateway.yields, 10);
   EXPECT_EQ(JsonColumn(*client.Take(), "locks", "name"), "12559");
 }
 

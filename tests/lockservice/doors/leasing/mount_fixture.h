@@ -22,7 +22,7 @@ class FakeExchange final : public http::Exchange {
 
   void HangUp() {
     has_ended_ = true;
-    pendings_.clear();
+    EndSteps();
     timers_.clear();
   }
   void FireTimers() {
@@ -43,18 +43,8 @@ class FakeExchange final : public http::Exchange {
     if (!has_ended_) response = std::move(reply);
     HangUp();
   }
-  void Call(Operation operation, std::optional<paxos::Duration> wait_max,
-            Gateway::OnReply on_reply) override {
-    pendings_.push_back(context_.gateway.Call(caller_, std::move(operation), wait_max, on_reply));
-  }
-  void Read(Query query, Gateway::OnRead on_read) override {
-    pendings_.push_back(context_.gateway.Read(caller_, std::move(query), on_read));
-  }
-  void WhenApplied(paxos::CommandIndex index, Gateway::OnApplied on_applied) override {
-    pendings_.push_back(context_.gateway.WhenApplied(index, on_applied));
-  }
   void After(paxos::Duration delay, Callback then) override { timers_.emplace(now_ + delay, then); }
-  void Yield(Callback then) override { After({}, then); }
+  void WhenRoomForLongAnswer(Callback then) override { Yield(Work::kLong, then); }
   void BeginStream(http::HttpResponse /*head*/) override {
     FAIL() << "streams are tested with an HttpRig";
   }
@@ -69,7 +59,6 @@ class FakeExchange final : public http::Exchange {
   Credentials credentials_;
   Caller caller_;
   bool has_ended_ = false;
-  std::list<Pending> pendings_;
   std::multimap<paxos::Instant, Callback> timers_;
 };
 

@@ -68,6 +68,9 @@ class FollowerGateway final : public Gateway {
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override {
     return table_.WhenApplied(index, std::move(on_applied));
   }
+  Pending Yield(const Caller& caller, Work work, std::function<void()> then) override {
+    return table_.Yield(caller, work, std::move(then));
+  }
   [[nodiscard]] paxos::Status CheckReady() const override { return table_.CheckReady(); }
   [[nodiscard]] paxos::Instant judged_at() const override { return table_.judged_at(); }
   [[nodiscard]] paxos::Instant sent_at() const override { return table_.sent_at(); }

@@ -73,17 +73,28 @@ TEST_F(ZooKeeperWatchesTest, RestoredWatchesTellWhatTheyHaveMissed) {
 }
 
 TEST_F(ZooKeeperWatchesTest, AfterMissedChangesOnlyAConnectionWithALastingWatchIsClosed) {
+  LockTable small({.key_events_max = 2});
+  ASSERT_TRUE(small.Restore(rig.gateway.table.Snapshot()).ok());
+  rig.gateway.table.Swap(small);
   one.Ask(Create("/a"));
   one.Ask(GetData("/a", Watching::kYes));
   one.Ask(Exists("/b", Watching::kYes));
   other.Ask(AddWatch("/a", 0));
-  const EditKeys edit{KeySpace::kTree, {PutKey{"/a", std::string(kValueBytesMax, 'x')}}};
-  for (std::size_t i = 0; i < LockTableOptions{}.key_event_bytes_max / kValueBytesMax; ++i)
-    rig.gateway.Native(LeaseCall{{Door::kZooKeeper}, edit});
+  const EditKeys edit{KeySpace::kTree, {PutKey{"/a", "x"}}};
+  for (int i = 0; i < 5; ++i) rig.gateway.Native(LeaseCall{{Door::kZooKeeper}, edit});
   EXPECT_EQ(one.TakeEvents(), Texts{"changed /a"});
   EXPECT_TRUE(other.stream.is_closed);
   one.Ask(Create("/b"));
   EXPECT_EQ(one.TakeEvents(), Texts{"created /b"});
+}
+
+TEST_F(ZooKeeperWatchesTest, LargeWritesCostALastingWatchNoChange) {
+  one.Ask(Create("/a"));
+  one.Ask(AddWatch("/a", 0));
+  const EditKeys edit{KeySpace::kTree, {PutKey{"/a", std::string(kValueBytesMax, 'x')}}};
+  const std::size_t writes = 2 * LockTableOptions{}.key_event_bytes_max / kValueBytesMax;
+  for (std::size_t i = 0; i < writes; ++i) rig.gateway.Native(LeaseCall{{Door::kZooKeeper}, edit});
+  EXPECT_EQ(one.TakeEvents(), Texts(writes, "changed /a"));
 }
 
 TEST_F(ZooKeeperWatchesTest, WatchesOfSeveralKindsShareAPath) {

@@ -1,0 +1,36 @@
+// Foresees which sessions a Renew in the backlog will find alive, while a worker has the session
+// table [T1]. It keeps its own list of the sessions, each with a time up to which it surely lives.
+// Only Close and Tick end a session, and both can be read from the log. If a Tick may end it, the
+// keep-alive waits for the table's answer.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <string_view>
+#include <vector>
+
+#include "paxos/session/table.h"
+
+namespace paxos::detail {
+
+class LivingSessions {
+ public:
+  // Before the table is lent. It costs only as much as has changed since the last call.
+  void Follow(const SessionTable& table);
+  // For each command that the table has not applied yet, in order. For a Renew, it returns the
+  // sessions that will surely be renewed.
+  std::vector<SessionId> Foresee(LogTime log_time, std::string_view command);
+
+ private:
+  struct Living {
+    std::chrono::milliseconds ttl{};
+    LogTime until{};
+  };
+
+  std::map<SessionId, Living> living_;
+  // ---- what the foreseen commands change
+  std::map<SessionId, LogTime> until_;
+  LogTime last_tick_{};
+};
+
+}  // namespace paxos::detail
