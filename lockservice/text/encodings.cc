@@ -49,15 +49,16 @@ std::optional<std::string> DecodeHex(std::string_view text) {
 }
 
 std::string EncodeBase64(std::string_view bytes) {
-  std::string text;
+  std::string text((bytes.size() + 2) / 3 * 4, '=');
+  char* next = text.data();
   std::uint32_t bits = 0;
   int count = 0;
   for (const char byte : bytes) {
     bits = bits << 8 | static_cast<unsigned char>(byte);
-    for (count += 8; count >= 6; count -= 6) text += kBase64Digits[bits >> (count - 6) & 63];
+    for (count += 8; count >= 6; count -= 6) *next++ = kBase64Digits[bits >> (count - 6) & 63];
   }
-  if (count > 0) text += kBase64Digits[bits << (6 - count) & 63];
-  return text.append((4 - text.size() % 4) % 4, '=');
+  if (count > 0) *next++ = kBase64Digits[bits << (6 - count) & 63];
+  return text;
 }
 
 std::optional<std::string> DecodeBase64(std::string_view text) {

@@ -71,7 +71,7 @@ template <class Message>
 std::string ToJson(const Message& message) {
   JsonWriter writer;
   Message::Fields(message, writer);
-  return writer.object.Close();
+  return std::move(writer.object).Close();
 }
 
 class JsonReader {

@@ -160,12 +160,16 @@ class Transaction {
     }
     if (is_answer_long_ && !std::exchange(has_asked_for_room_, true))
       return call_.exchange().WhenRoomForLongAnswer([this] { Rehearse(); });
-    const std::vector<StepResult> results = rehearsal.Results();
+    results_ = rehearsal.Results();
     if (!rehearsal.trouble().ok()) return Fail(rehearsal.trouble());
     if (translation_.claiming()) call_.gateway().CountBusy(Door::kEtcd);
-    response_ = translation_.ResponseOf(results, call_.feed().revision);
-    if (is_answer_long_) FindRanges(response_, unencoded_);
-    EncodeAndAnswer();
+    const Revision revision = call_.feed().revision;
+    if (!is_answer_long_) return then_(translation_.ResponseOf(results_, revision));
+    call_.exchange().Yield(Work::kLong, [this, revision] {
+      response_ = translation_.ResponseOf(std::exchange(results_, {}), revision);
+      FindRanges(response_, unencoded_);
+      EncodeAndAnswer();
+    });
   }
 
   void EncodeAndAnswer() {
@@ -173,7 +177,7 @@ class Transaction {
     RangeResponse& range = *unencoded_.back();
     unencoded_.pop_back();
     call_.Encode(range.kvs, range.encoded,
-                 [this] { call_.exchange().Yield(Work::kShort, [this] { EncodeAndAnswer(); }); });
+                 [this] { call_.exchange().Yield(Work::kLong, [this] { EncodeAndAnswer(); }); });
   }
 
   void Fail(const paxos::Status& why) const {
@@ -307,6 +311,7 @@ class Transaction {
   int rounds_ = 0;
   bool is_answer_long_ = false;
   bool has_asked_for_room_ = false;
+  std::vector<StepResult> results_;        // of a read
   TxnResponse response_;                   // of a read
   std::vector<RangeResponse*> unencoded_;  // its parts
   std::set<std::string> changed_;          // as a Rehearsal takes them

@@ -69,15 +69,15 @@ JsonObject& JsonObject::Seconds(std::string_view key, paxos::Duration duration) 
 }
 
 JsonObject& JsonObject::Json(std::string_view key, std::string_view json) {
-  members_.append(members_.empty() ? "\"" : ",\"").append(key).append("\":").append(json);
+  text_.reserve(text_.size() + json.size() + 128);  // so that the next member moves no long value
+  text_.append(text_.size() == 1 ? "\"" : ",\"").append(key).append("\":").append(json);
   return *this;
 }
 
 JsonObject& JsonObject::List(std::string_view key, const std::vector<std::string>& items) {
   Json(key, "[");
-  for (const std::string& item : items)
-    members_.append(&item == items.data() ? "" : ",").append(item);
-  members_ += ']';
+  for (const std::string& item : items) text_.append(&item == items.data() ? "" : ",").append(item);
+  text_ += ']';
   return *this;
 }
 

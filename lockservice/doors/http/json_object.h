@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "paxos/time.h"
@@ -30,11 +31,12 @@ class JsonObject {
   JsonObject& Json(std::string_view key, std::string_view json);
   JsonObject& List(std::string_view key, const std::vector<std::string>& items);
 
-  [[nodiscard]] std::string Close() const { return "{" + members_ + "}"; }
-  [[nodiscard]] std::string Line() const { return "{" + members_ + "}\n"; }
+  [[nodiscard]] std::string Close() const& { return text_ + "}"; }
+  [[nodiscard]] std::string Close() && { return std::move(text_) + "}"; }
+  [[nodiscard]] std::string Line() const { return text_ + "}\n"; }
 
  private:
-  std::string members_;
+  std::string text_ = "{";
 };
 
 }  // namespace lockservice::doors::http

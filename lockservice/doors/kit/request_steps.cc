@@ -85,10 +85,11 @@ void RequestSteps::InPieces(std::size_t count, std::function<std::size_t(std::si
 
 void RequestSteps::GoOn(const std::shared_ptr<Pieces>& pieces) {
   constexpr std::size_t kPieceBytes = std::size_t{32} << 10;
+  const bool is_long = pieces->next > 0;
   for (std::size_t bytes = 0; pieces->next < pieces->count; bytes += pieces->item(pieces->next++)) {
     if (bytes >= kPieceBytes) return Yield(Work::kShort, [this, pieces] { GoOn(pieces); });
   }
-  pieces->then();
+  is_long ? Yield(Work::kLong, std::move(pieces->then)) : pieces->then();
 }
 
 void RequestSteps::Fail(const paxos::Status& why) {

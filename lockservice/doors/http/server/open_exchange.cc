@@ -25,7 +25,13 @@ void OpenExchange::Reply(HttpResponse response) {
   const bool may_refuse = request().method == "GET" || response.body.size() > kAnswerToAWriteMax;
   if (may_refuse && !has_room_for_long_answer() && !outlet_.HasRoomFor(response.body.size()))
     response = NoRoom();
-  End(WholeResponse(response, framing_, context().platform.Date()));
+  const std::time_t date = context().platform.Date();
+  if (!has_room_for_long_answer() || framing_.is_head)
+    return End(WholeResponse(response, framing_, date));
+  Framing without_body = framing_;  // which saves two copies of it
+  without_body.is_head = true;
+  outlet_.Send(WholeResponse(response, without_body, date));
+  End(response.body);
 }
 
 void OpenExchange::BeginStream(HttpResponse head) {
