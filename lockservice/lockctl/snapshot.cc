@@ -154,7 +154,7 @@ int ShowBackup(const Settings& settings, const std::string& path) {
   std::printf(
       "a state of %s, whole, of a cluster of epoch %s, after command %s\n"
       "locks held: %s; waiting: %s; newest token: %s\n"
-      "sessions: %s; their longest TTL: %s\n",
+      "sessions: %s; longest TTL of a session or lease: %s\n",
       SizeText(snapshot.bytes).c_str(), std::to_string(epoch).c_str(),
       ShortText(snapshot.position.last_index).c_str(), std::to_string(totals.locks_held).c_str(),
       std::to_string(totals.waiting).c_str(), ShortText(totals.last_token).c_str(),

@@ -40,7 +40,8 @@ Status SetPriority(const std::string& text, ClusterFile& file) {
     if (read.ec == std::errc() && read.ptr == end) return Status::Ok();
   }
   return {ErrorCode::kInvalidArgument,
-          "--priority " + text + ": must be NAME=NUMBER, with the name of a --node"};
+          "--priority " + text +
+              ": must be NAME=NUMBER, with the name of a --node and a number from 0 up"};
 }
 
 }  // namespace

@@ -50,7 +50,8 @@ Status CheckBackup(const RestoreFlags& flags, const SavedState& backup, std::uin
     return {ErrorCode::kInvalidArgument,
             "the backup has a session or a lease with a TTL of " +
                 InWords(std::chrono::ceil<std::chrono::seconds>(backup.longest_ttl)) +
-                ": --longest-ttl must be at least that. To go on sooner, stop the clients with "
+                ", with the allowance for clocks: --longest-ttl must be at least that. To go on "
+                "sooner, stop the clients with "
                 "such TTLs, and add --abandon-longer-ttls"};
   }
   const std::uint32_t epoch = EpochOf(

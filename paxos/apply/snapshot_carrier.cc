@@ -236,6 +236,7 @@ Status SnapshotCarrier::OnDecision(Applier& applier, SnapshotWork& decision) {
 }
 
 Status SnapshotCarrier::Restore(Applier& applier, const SnapshotInfo& snapshot) {
+  PAXOS_CHECK("WORKER", !applier.IsLent(), snapshot);
   Status restored = loader_.PutInto(machine_, storage_);
   if (!restored.ok()) return restored;
   applier.GoOnBehind(snapshot);

@@ -1,5 +1,6 @@
 #include "paxos/members/reconfiguration.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -71,8 +72,9 @@ Reconfiguration::Progress Reconfiguration::Ask(const ReplicaView& view, const Fo
 }
 
 bool Reconfiguration::Settle(const ReplicaView& view, const Followers& followers) {
-  if (view.configurations().newest().version == 0 || next_ || !KnowsNewestMembers(view))
-    return false;
+  if (next_ || !KnowsNewestMembers(view)) return false;
+  if (view.configurations().newest().version == 0)  // only the founders' priorities can be due
+    return std::ranges::any_of(view.options.known_members, &MemberInfo::priority);
   next_ = PlanStep(Survey(view, followers), view.self(), view.proposer.leading()->next_slot);
   return !next_;
 }

@@ -103,6 +103,7 @@ void MachineJudge::OnCallMade(const MadeCall& call) {
     throw ViolationOf({Mistake::kBreaksOwnRule, EvidenceOfBreach()});
   if (fates_[ticket->second].is_given_up) Hit(MachineMark::kEffectAfterGivingUp);
   call.reply ? KeepReply(ticket->second, *call.reply) : Hit(MachineMark::kCallWaits);
+  std::erase_if(renewed_, [this](SessionId id) { return machine().IsRevoked(id); });
   TryDamaged(call);
 }
 
@@ -115,6 +116,21 @@ void MachineJudge::OnOtherCommand(const std::string& command, const Applied& app
   } else if (std::holds_alternative<Tick>(decoded)) {
     if (applied.reply != EncodeResult(SessionsEnded{})) Hit(MachineMark::kSessionExpired);
   }
+  JudgeExpiries(applied);
+}
+
+// [T1] However slow the machine is, load alone ends no session that its client has begun to renew.
+void MachineJudge::JudgeExpiries(const Applied& applied) {
+  if (!applied.reply || !cluster_->quiet().IsSteady()) return renewed_.clear();
+  const SessionResult result = *Decode<SessionResult>(*applied.reply);
+  if (const auto* renewal = std::get_if<SessionsRenewed>(&result))
+    renewed_.insert(renewal->alive.begin(), renewal->alive.end());
+  if (const auto* tick = std::get_if<SessionsEnded>(&result)) {
+    for (const SessionId session : tick->ended)
+      PAXOS_CHECK("T1", !renewed_.contains(session), session);
+  }
+  std::erase_if(renewed_,
+                [this](SessionId id) { return !table_.IsAlive(id) || machine().IsRevoked(id); });
 }
 
 void MachineJudge::OnLateReply(const SessionReply& late) {

@@ -73,6 +73,7 @@ class MachineJudge final : public Observer {
 
   void OnCallMade(const MadeCall& call);
   void OnOtherCommand(const std::string& command, const Applied& applied);
+  void JudgeExpiries(const Applied& applied);
   void OnLateReply(const SessionReply& late);
   void KeepReply(Ticket call, const std::string& reply);
   void JudgeAnswer(Ticket question, const std::string& told);
@@ -94,6 +95,7 @@ class MachineJudge final : public Observer {
   std::vector<Fate> fates_;  // by ticket
   std::map<CallKey, Ticket> tickets_;
   std::map<Ticket, std::set<std::string>> answers_;  // that each open question may get
+  std::set<SessionId> renewed_;                      // while nothing went wrong
   Totals totals_;
   MarkSet marks_;
 };

@@ -1,4 +1,5 @@
 // keys: where the room for keys has gone, and how to get it back.
+#include <algorithm>
 #include <cstdio>
 #include <deque>
 #include <map>
@@ -21,6 +22,7 @@ them up by their names as far as the next slash. delete takes any number of keys
 it is not atomic, and can be run again. It keeps keys that end with a session, and their ancestors in
 a tree: see `lockctl session end`. The counter of a semaphore is an ordinary key, so stop its users.)",
     .examples = R"(lockctl keys du
+lockctl keys du cache/                 what the next line deletes
 lockctl keys delete cache/
 lockctl keys delete --tree /kafka      this node and all below it)",
     .exit_codes =
@@ -54,7 +56,10 @@ int ShowKeySizes(const Settings& settings, const detail::ListKeySizes& list) {
   if (exit_code != 0) return exit_code;
   std::vector<std::vector<std::string>> rows = {{"KEYS", "BYTES", "NAME"}};
   boost::json::array objects;
-  for (const auto& [name, sum] : sums) {
+  std::vector<std::pair<std::string, Sum>> by_size(sums.begin(), sums.end());
+  std::ranges::stable_sort(by_size, std::greater{},
+                           [](const auto& each) { return each.second.bytes; });
+  for (const auto& [name, sum] : by_size) {
     rows.push_back({std::to_string(sum.keys), std::to_string(sum.bytes), Printable(name)});
     boost::json::object object = {{"keys", sum.keys}, {"bytes", sum.bytes}};
     AddText(object, "name", name);
@@ -83,7 +88,10 @@ class KeyDeleter {
 
   [[nodiscard]] int Report() const {
     PrintOutcome(cluster_.settings(), {{"deleted", deleted_}, {"kept", kept_}},
-                 Counted(deleted_, "key") + " deleted");
+                 Counted(deleted_, "key") + " deleted" +
+                     (deleted_ + kept_ == 0
+                          ? "; a PREFIX has no wildcards, and ZooKeeper's nodes need --tree"
+                          : ""));
     if (kept_ == 0) return 0;
     return Fail(ExitCode::kConflict, Counted(kept_, "key") + " in use kept, such as " +
                                          Printable(first_kept_) +
@@ -140,8 +148,10 @@ int DeleteAllKeys(Cluster& cluster, const detail::ListKeySizes& list) {
 }
 
 int UseKeys(const Settings& settings, const KeysFlags& flags) {
-  if (flags.action == "delete" && flags.prefix.empty())
-    return Fail(ExitCode::kUsage, "keys delete: say a PREFIX that is not empty");
+  if (flags.action == "delete" &&
+      (flags.prefix.empty() || (flags.prefix == "/" && flags.space == KeySpace::kTree)))
+    return Fail(ExitCode::kUsage,
+                "keys delete: say a PREFIX that is not empty, or a node below the root");
   detail::ListKeySizes list{flags.space, flags.prefix};
   if (flags.space == KeySpace::kTree) {
     if (!list.prefix.ends_with('/')) list.prefix += '/';

@@ -1,4 +1,6 @@
 // session: the sessions and leases of all clients, and how to end them.
+#include <arpa/inet.h>
+
 #include <cstdio>
 #include <memory>
 
@@ -71,7 +73,10 @@ int FindSessions(Cluster& cluster, const SessionFlags& flags, FoundSessions& fou
   if (!page.view) return page.exit_code;
   add(page.view->items, page.log_time);
   if (!found.all.empty()) return 0;
-  return Fail(ExitCode::kConflict, "there is no session or lease " + std::to_string(*flags.id));
+  return Fail(ExitCode::kConflict, "there is no session or lease " + std::to_string(*flags.id) +
+                                       (flags.door.empty() && !flags.user && flags.from.empty()
+                                            ? ""
+                                            : " that fits the options"));
 }
 
 void PrintSessions(const FoundSessions& found) {
@@ -195,9 +200,11 @@ Command SessionsCommand() {
     return word.empty() ? BadWord("is empty") : paxos::Status::Ok();
   });
   options.Add("--from", "Only those of this IP address", [flags](const std::string& word) {
-    const bool needs_brackets = word.find(':') != std::string::npos && !word.starts_with('[');
-    flags->from = (needs_brackets ? "[" + word + "]" : word) + ":";
-    return word.empty() ? BadWord("is empty") : paxos::Status::Ok();
+    in6_addr parsed{};
+    const bool is_v6 = ::inet_pton(AF_INET6, word.c_str(), &parsed) == 1;
+    flags->from = (is_v6 ? "[" + word + "]" : word) + ":";
+    if (is_v6 || ::inet_pton(AF_INET, word.c_str(), &parsed) == 1) return paxos::Status::Ok();
+    return BadWord("is not an IP address without a port");
   });
   options.AddFlag("--force", "Also end those with locks or keys",
                   [flags] { flags->is_forced = true; });

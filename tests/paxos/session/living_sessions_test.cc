@@ -21,6 +21,7 @@ struct Idle : ServiceMachine {
   [[nodiscard]] std::string Snapshot() const override { return ""; }
   Status Restore(std::string_view /*bytes*/) override { return Status::Ok(); }
   [[nodiscard]] bool MayRevoke() const override { return may_revoke; }
+  void Swap(SessionStateMachine& /*other*/) override {}
   bool may_revoke = false;
 };
 
@@ -65,6 +66,16 @@ TEST_F(LivingSessionsTest, ItFollowsRenewalsAndRestores) {
   ASSERT_TRUE(table_.Restore(empty).ok());
   living_.Follow(table_);
   EXPECT_TRUE(Foresee(seconds{3}, RenewSessions{{session}}).empty());
+}
+
+TEST_F(LivingSessionsTest, ItFollowsAStateThatIsSwappedIn) {
+  const SessionId session = Open();
+  living_.Follow(table_);
+  Idle other;
+  SessionTable of_peer({}, other);
+  table_.Swap(of_peer);
+  living_.Follow(table_);
+  EXPECT_TRUE(Foresee(seconds{1}, RenewSessions{{session}}).empty());
 }
 
 TEST_F(LivingSessionsTest, NothingIsForeseenForAMachineThatMayRevoke) {
