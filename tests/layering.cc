@@ -145,6 +145,20 @@ bool MayIncludeCompat(std::string_view path) {
          path == "paxos/node.h" || path == "net/streams/socket_stream.h";
 }
 
+// Within paxos/: core/, the parts, replica/, apply/. docs/internals/decisions.md explains the
+// exceptions.
+bool PointsUpward(std::string_view path, std::string_view name) {
+  static const std::regex kPart("\"?paxos/(liveness|members|reads|snapshots|compare|upgrade)/.*");
+  static const std::regex kValueOfAPart(
+      ".*/(configurations?|plan|snapshot|log_check|own_disk|own_machine|orphans|gathering|election|"
+      "upgrade)[.]h\"");
+  const bool is_of_core = path.starts_with("paxos/core/");
+  const bool is_low = is_of_core || Matches(path, kPart);
+  if (name.starts_with("\"paxos/apply/")) return is_low || path.starts_with("paxos/replica/");
+  if (name.starts_with("\"paxos/replica/")) return is_low;
+  return is_of_core && Matches(name, kPart) && !Matches(name, kValueOfAPart);
+}
+
 void CheckIncludes(std::string_view path, const Strings& includes, Strings& out) {
   const auto part = std::ranges::find_if(
       Parts(), [path](const Part& candidate) { return Matches(path, candidate.files); });
@@ -158,6 +172,7 @@ void CheckIncludes(std::string_view path, const Strings& includes, Strings& out)
     if (name.find("/compat/") != std::string::npos && !MayIncludeCompat(path)) {
       out.push_back("only programs of earlier releases may include " + name);
     }
+    if (PointsUpward(path, name)) out.push_back("a lower folder of paxos/ may not include " + name);
     if (Matches(name, kUmbrellaHeader)) {
       out.push_back("include the specific headers instead of " + name);
     }

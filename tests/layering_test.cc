@@ -48,6 +48,13 @@ TEST(LayeringTest, RefusesIncludesThatPointOutward) {
   EXPECT_FALSE(Passes("sim/world/cluster.h", "#include \"tests/layering.h\""));
 }
 
+TEST(LayeringTest, KeepsTheFoldersOfPaxosInTheirOrder) {
+  EXPECT_TRUE(Passes("paxos/core/message.h", "#include \"paxos/snapshots/snapshot.h\""));
+  EXPECT_FALSE(Passes("paxos/core/learner.h", "#include \"paxos/liveness/fetcher.h\""));
+  EXPECT_FALSE(Passes("paxos/reads/read_index.h", "#include \"paxos/replica/replica.h\""));
+  EXPECT_FALSE(Passes("paxos/replica/replica.h", "#include \"paxos/apply/backlog.h\""));
+}
+
 TEST(LayeringTest, KeepsWhatOnlyEarlierReleasesUseOutOfTheProduct) {
   EXPECT_FALSE(Passes("paxos/replica/replica.h", "#include \"paxos/compat/reads.h\""));
   EXPECT_FALSE(Passes("lockservice/lockd/run.cc", "#include \"net/compat/poller.h\""));
