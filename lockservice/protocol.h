@@ -26,6 +26,7 @@
 #include <variant>
 #include <vector>
 
+#include "lockservice/objects/levels.h"
 #include "lockservice/objects/operation.h"
 #include "lockservice/objects/query.h"
 #include "paxos/codec/archive.h"
@@ -129,15 +130,6 @@ struct IntroduceRequest : StatusRequest {
   friend bool operator==(const IntroduceRequest&, const IntroduceRequest&) = default;
 };
 
-// 1: StatusResult has `log_bytes_max` and `snapshot`. 2: what came with kObjectsLevel, and stale
-// reads. 3: what came with kLeasesLevel, logins, and StatusResult::has_details. 4: the requests
-// about members. 5: LocalReadRequest, and ages that allow for a slow clock. 6: what came with
-// kRenewalsLevel and kOriginsLevel. 7: what came with kKeysLevel, and StatusResult::http_url.
-// 8: what came with kHoldersLevel, and StatusResult::redis_address. 9: OpaqueQuery.
-inline constexpr std::uint32_t kMembersClientLevel = 4;
-inline constexpr std::uint32_t kLocalReadsClientLevel = 5;
-inline constexpr std::uint32_t kInventoryClientLevel = 9;
-inline constexpr std::uint32_t kClientLevel = kInventoryClientLevel;
 // The version in which a value is described to whoever understands `level`.
 constexpr unsigned VersionFor(std::uint32_t level) { return paxos::kFormatVersion + level; }
 

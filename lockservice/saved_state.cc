@@ -53,7 +53,17 @@ std::string StateFrom(Token last_token, paxos::CommandIndex last, const SavedSta
   return paxos::SessionTable(paxos::SessionTableOptions{}, locks).Snapshot();
 }
 
-// Below 2^53, for every JSON reader.
+std::string detail::RenumberedStateFrom(Token last_token, paxos::CommandIndex last,
+                                        const SavedState& backup) {
+  LockTable locks(LockTableOptions{});
+  locks.GoOnFrom(last_token);
+  locks.CopyDurable(*backup.durable, last);
+  locks.RenumberKeys(last_token.value() / kTokensPerEpoch -
+                     backup.totals.last_token.value() / kTokensPerEpoch);
+  return paxos::SessionTable(paxos::SessionTableOptions{}, locks).Snapshot();
+}
+
+// Below kRenumbersKeys, and so exact in every JSON reader.
 std::uint64_t SavedState::id() const {
   if (durable->value_count() == 0 && durable->lease_count() == 0 && LocksIn(*durable) == 0)
     return 0;

@@ -34,4 +34,13 @@ std::string StateFrom(Token last_token);
 // The same with what is durable in `backup`, for a log that goes on behind `last` at kObjectsLevel.
 std::string StateFrom(Token last_token, paxos::CommandIndex last, const SavedState& backup);
 
+namespace detail {
+// In ClusterFile::backup: the cluster begins with RenumberedStateFrom. Older versions then refuse
+// the backup, since all nodes must begin alike.
+inline constexpr std::uint64_t kRenumbersKeys = std::uint64_t{1} << 52;
+// The state of StateFrom, after LockTable::RenumberKeys.
+std::string RenumberedStateFrom(Token last_token, paxos::CommandIndex last,
+                                const SavedState& backup);
+}  // namespace detail
+
 }  // namespace lockservice

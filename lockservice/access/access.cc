@@ -5,6 +5,7 @@
 #include <variant>
 #include <vector>
 
+#include "lockservice/access/logins.h"
 #include "lockservice/access/secrets.h"
 #include "net/address.h"
 
@@ -62,7 +63,10 @@ std::string WhyNot(const Caller& caller, const Need& need) {
 // any door, or keys. Consul's own tools end the sessions of other users too.
 std::optional<Demand> DemandOfRemoval(const Caller& caller, const Operation& operation) {
   const auto* call = std::get_if<LeaseCall>(&operation);
+  if (call != nullptr && std::holds_alternative<detail::OpaqueAction>(call->action))
+    return DemandOf(operation);
   if (call == nullptr || call->tenant == caller.tenant()) return std::nullopt;
+
   const Need administers{Right::kAdminister, Reach::kSome, {}};
   const bool is_native = caller.door == Door::kNative;
   const bool is_of_consul = caller.door == Door::kConsul && call->tenant.door == Door::kConsul;
@@ -190,6 +194,19 @@ paxos::Result<Caller> Access::ByCertificate(Caller caller,
 // ---- what it may do -------------------------------------------------------------------------
 
 const Rights* Access::FindRights(const Caller& caller) const {
+  if (!caller.earlier || !Restricts(caller)) return FindRightsOfLogin(caller);
+  std::optional<Rights>& sum = caller.earlier->sum;
+  if (std::exchange(caller.earlier->rules_version, rules_version_) != rules_version_) {
+    sum.reset();
+    for (const Caller& login : detail::LoginsOf(caller)) {
+      if (const Rights* rights = FindRightsOfLogin(login))
+        sum = detail::SumOfRights(sum.value_or(Rights{}), *rights);
+    }
+  }
+  return sum ? &*sum : nullptr;
+}
+
+const Rights* Access::FindRightsOfLogin(const Caller& caller) const {
   static const Rights all = Rights::All();
   if (!Restricts(caller)) return &all;
   if (caller.user.empty()) return &rules_->anonymous;

@@ -37,7 +37,12 @@ class Access {
   explicit Access(AccessOptions options) : options_(std::move(options)) {}
 
   // They hold from the next request on, also for callers that were admitted before.
-  void SetRules(Rules rules) { rules_ = std::move(rules); }
+  void SetRules(Rules rules) {
+    rules_ = std::move(rules);
+    ++rules_version_;
+  }
+  // Grows with each SetRules. What was permitted under another version must be checked again.
+  [[nodiscard]] std::uint64_t rules_version() const { return rules_version_; }
   [[nodiscard]] const std::optional<Rules>& rules() const { return rules_; }
 
   // Replaces AccessOptions::members.
@@ -80,9 +85,11 @@ class Access {
   [[nodiscard]] paxos::Result<Caller> ByToken(Caller caller, std::string_view token) const;
   // Null: its credentials are no longer in the rules.
   [[nodiscard]] const Rights* FindRights(const Caller& caller) const;
+  [[nodiscard]] const Rights* FindRightsOfLogin(const Caller& caller) const;
 
   AccessOptions options_;
   std::optional<Rules> rules_;
+  std::uint64_t rules_version_ = 0;
 };
 
 }  // namespace lockservice

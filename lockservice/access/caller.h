@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -36,6 +37,10 @@ struct Credentials {
   std::optional<paxos::net::Certified> certificate{};
 };
 
+namespace detail {
+struct EarlierLogins;
+}  // namespace detail
+
 // Credentials that were accepted. What the caller may do is looked up at each request, so new rules
 // also hold for open connections.
 struct Caller {
@@ -47,6 +52,8 @@ struct Caller {
   // What it has said of itself in the protocol of its door, as in Origin.
   std::string name{};
   std::string program{};
+  // Null unless it has logged in as several users. See detail::AddLogin.
+  std::shared_ptr<detail::EarlierLogins> earlier{};
 
   // A ZooKeeper client logs in after it has got its session, so all its leases are anonymous.
   [[nodiscard]] Tenant tenant() const { return {door, door == Door::kZooKeeper ? "" : user}; }

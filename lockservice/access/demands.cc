@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "lockservice/access/rules.h"
+#include "lockservice/objects/leases/upkeep.h"
 
 namespace lockservice {
 namespace {
@@ -129,6 +130,12 @@ struct DemandTable {
   }
   Demand operator()(const CloseLease&) const {
     return {"close", Audited::kWithAll, {kMayTakeSome}};
+  }
+  Demand operator()(const detail::OpaqueAction& opaque) const {
+    const bool revokes = paxos::BeginsAs<detail::RevokeIfIdle, detail::UpkeepAction>(opaque.bytes);
+    return {revokes ? "remove session" : "name master",
+            revokes ? Audited::kAlways : Audited::kNever,
+            {{Right::kAdminister, Reach::kSome, {}}}};
   }
   Demand operator()(const ContestLease&) const {
     return {"contest", Audited::kNever, {kMayTakeSome}};

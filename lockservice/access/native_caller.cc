@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "lockservice/access/renewals.h"
 #include "lockservice/access/secrets.h"
 #include "lockservice/reason.h"
 
@@ -11,6 +12,7 @@ namespace {
 
 // A call that is sent again with another id is answered only under the newer one.
 constexpr std::size_t kAuditedCallsMax = 4096;
+constexpr std::size_t kUnansweredCallsMax = 4096;
 
 StatusResult WithoutDetails(const StatusResult& status) {
   return {.node = status.node,
@@ -29,6 +31,17 @@ void RemoveDetails(MembersResult& result) {
   for (paxos::MemberStatus& member : result.members.members) {
     if (member.health) member.health->chosen = {};
   }
+}
+
+std::optional<LeaseId> LeaseGrantedIn(const std::string& encoded) {
+  auto result = *paxos::Decode<paxos::SessionResult>(encoded);
+  if (const auto* cancelled = std::get_if<paxos::CallCancelled>(&result))
+    result = *paxos::Decode<paxos::SessionResult>(cancelled->target_reply);
+  const auto* answered = std::get_if<paxos::CallAnswered>(&result);
+  if (answered == nullptr) return std::nullopt;
+  const auto reply = *paxos::Decode<OperationReply>(answered->payload);
+  const auto* leased = std::get_if<Leased>(&reply);
+  return leased != nullptr && leased->taken ? std::optional(leased->lease) : std::nullopt;
 }
 
 void EndWith(AuditedCall& call, const paxos::SessionResult& result) {
@@ -74,6 +87,7 @@ Clearance NativeCaller::Clear(Request& request, Role role) {
     return {.refusal = Forbid(request.body, admitted.message())};
   Clearance clearance =
       access_.rules() || caller_->is_server ? ClearByRules(request.body) : Clearance{};
+  if (role == Role::kLeader && !clearance.refusal) ClearRenewal(request, clearance);
   if (role == Role::kLeader && !clearance.refusal && !clearance.call_refusal) Follow(request);
   if (ChangeAudit::IsFor(request.body)) {
     clearance.on_change = [this, asked = request.body](const ChangeResult& result) {
@@ -97,6 +111,35 @@ Clearance NativeCaller::ClearByRules(RequestBody& body) {
     if (!may.ok()) clearance.call_refusal = Refused{std::string(kForbidden) + may.message()};
   }
   return clearance;
+}
+
+// Each call renews its session. What a call adds is checked with that call, so a busy session's
+// names are checked again only under new rules, and once a second for calls that were under way.
+void NativeCaller::ClearRenewal(const Request& request, Clearance& clearance) {
+  if (state_ == nullptr || !access_.Restricts(*caller_)) return;
+  const std::optional<paxos::SessionId> session = SessionUsedBy(request.body);
+  if (!session || std::holds_alternative<CloseRequest>(request.body)) return;
+  const std::optional<paxos::Nonce> nonce = state_->sessions().nonce(*session);
+  const bool is_own = nonce && OwnerIn(*nonce).value_or(owner_) == owner_;
+  const auto* call = std::get_if<CallRequest>(&request.body);
+  const Checked checked{*session, access_.rules_version()};
+  const bool is_due = call == nullptr || kept_ != checked ||
+                      state_->log_time() - kept_at_ >= std::chrono::seconds{1};
+  if (is_own && is_due) {
+    const paxos::Status may = detail::PermitKeeping(access_, *caller_, *state_, *session);
+    kept_ = may.ok() ? checked : Checked{};
+    kept_at_ = state_->log_time();
+    if (!may.ok()) clearance.refusal = Forbid(request.body, may.message());
+  }
+  if (clearance.refusal || std::holds_alternative<KeepAliveRequest>(request.body)) return;
+  if (call != nullptr && !clearance.call_refusal) {
+    const paxos::Status may = detail::PermitRenewals(access_, *caller_, *state_, call->operation);
+    if (!may.ok()) clearance.call_refusal = Refused{std::string(kForbidden) + may.message()};
+  }
+  // [X1] A cancel or a refused call can bring the grant of a sending that older rules let in.
+  const bool is_permitted = call != nullptr && !clearance.call_refusal;
+  if (unanswered_.size() >= kUnansweredCallsMax) unanswered_.erase(unanswered_.begin());
+  unanswered_.insert_or_assign(request.id, is_permitted ? checked : Checked{*session});
 }
 
 // An entry that is pushed out is written with an unknown outcome, so no request goes without a
@@ -129,8 +172,25 @@ paxos::Status NativeCaller::Permit(const BackupRequest& request) {
 
 void NativeCaller::Review(OutgoingResponse& response) {
   if (!caller_ || (audited_.empty() && !access_.Restricts(*caller_))) return;
+  ReviewGrant(response);
   if (auto* body = std::get_if<ResponseBody>(&response.body)) return ReviewOwn(response.id, *body);
   ReviewOfSessions(response.id, std::get<paxos::ServerAnswer>(response.body));
+}
+
+// Only the client can withdraw a call. So the grant is withheld, and ends with its session or
+// lease.
+void NativeCaller::ReviewGrant(OutgoingResponse& response) {
+  const auto* answer = std::get_if<paxos::ServerAnswer>(&response.body);
+  if (answer != nullptr && std::holds_alternative<Waiting>(*answer)) return;
+  const auto asked = unanswered_.extract(response.id);
+  const auto* encoded = std::get_if<paxos::EncodedResult>(answer);
+  if (!asked || encoded == nullptr || asked.mapped().rules_version == access_.rules_version())
+    return;
+  const paxos::SessionId holder = LeaseGrantedIn(encoded->result).value_or(asked.mapped().session);
+  const paxos::Status may = detail::PermitKeeping(access_, *caller_, *state_, holder);
+  if (may.ok()) return;
+  kept_ = {};
+  response.body = ResponseBody(Refused{std::string(kSessionForbidden) + may.message()});
 }
 
 void NativeCaller::ReviewOwn(RequestId id, ResponseBody& body) {

@@ -20,6 +20,9 @@ class NativeCaller {
   // `access` must outlive it.
   NativeCaller(Access& access, Credentials credentials)
       : access_(access), credentials_(std::move(credentials)) {}
+  // With the server, which must outlive it too, rights are also checked at renewals and grants.
+  NativeCaller(Access& access, Credentials credentials, const Server& server)
+      : access_(access), credentials_(std::move(credentials)), state_(&server) {}
 
   // An error closes the connection: the login did not come first, or is too long. A wrong token is
   // no error here.
@@ -38,8 +41,16 @@ class NativeCaller {
   void Review(OutgoingResponse& response);
 
  private:
+  struct Checked {
+    paxos::SessionId session{};
+    std::uint64_t rules_version = 0;
+    friend bool operator==(const Checked&, const Checked&) = default;
+  };
+
   paxos::Status Admit();
   Clearance ClearByRules(RequestBody& body);
+  void ClearRenewal(const Request& request, Clearance& clearance);
+  void ReviewGrant(OutgoingResponse& response);
   void Follow(const Request& request);
   void ReviewOwn(RequestId id, ResponseBody& body);
   void ReviewOfSessions(RequestId id, paxos::ServerAnswer& answer);
@@ -54,6 +65,10 @@ class NativeCaller {
   bool has_begun_backup_ = false;
   std::map<RequestId, std::unique_ptr<AuditedCall>> audited_;
   ChangeAudit changes_;
+  const Server* state_ = nullptr;
+  Checked kept_{};  // the last session whose names were all permitted
+  paxos::LogTime kept_at_{};
+  std::map<RequestId, Checked> unanswered_;  // calls and cancels
 };
 
 }  // namespace lockservice

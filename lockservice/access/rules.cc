@@ -159,4 +159,9 @@ bool LiesWithin(std::string_view name, const std::vector<std::string>& prefixes)
   return above != prefixes.begin() && name.starts_with(*std::prev(above));
 }
 
+Rights detail::SumOfRights(const Rights& some, const Rights& others) {
+  return {UnionOf(some.read, others.read), UnionOf(some.take, others.take),
+          UnionOf(some.breaks, others.breaks), some.administers || others.administers};
+}
+
 }  // namespace lockservice

@@ -44,4 +44,8 @@ paxos::Result<Rules> ReadRules(const std::string& path);
 // Whether `name` begins with one of `prefixes`, which are a list of Rights.
 bool LiesWithin(std::string_view name, const std::vector<std::string>& prefixes);
 
+namespace detail {
+Rights SumOfRights(const Rights& some, const Rights& others);
+}  // namespace detail
+
 }  // namespace lockservice

@@ -11,8 +11,6 @@
 namespace lockservice {
 namespace {
 
-constexpr std::uint32_t kLoginLevel = 3;
-
 paxos::Result<std::string> ReadToken(const std::string& path) {
   const paxos::Result<std::string> bytes = ReadSettingsFile(path);
   if (!bytes.has_value()) return bytes.error();
@@ -47,7 +45,8 @@ void SetTls(const ClientIdentity& identity, paxos::net::DialOptions& options) {
 // An older server has no rules, and would close the connection.
 paxos::Status ShowToken(const ClientIdentity& identity, paxos::net::Connection& connection,
                         const paxos::net::Hello& theirs) {
-  if (identity.token.empty() || theirs.levels.machine < kLoginLevel) return paxos::Status::Ok();
+  if (identity.token.empty() || theirs.levels.machine < kLeasesClientLevel)
+    return paxos::Status::Ok();
   const auto remote = paxos::net::ParseAddress(connection.remote());
   const bool is_near = remote.has_value() && paxos::net::IsLoopback(*remote);
   if (!is_near && !connection.is_encrypted()) {

@@ -11,24 +11,17 @@ constexpr RequestId kGatesRequest{0};  // those of calls begin at 1
 
 // The kClientLevel from which on servers can read it.
 std::uint32_t LevelOf(const RequestBody& body) {
-  if (const auto* call = std::get_if<CallRequest>(&body)) {
-    if (const auto* lease = detail::Find<LeaseCall>(call->operation)) {
-      if (NeedsHoldersLevel(*lease)) return kHoldersClientLevel;
-      if (NeedsKeysLevel(*lease)) return kKeysClientLevel;
-    }
-    if (std::holds_alternative<Traced>(call->operation)) return kOriginsClientLevel;
-    if (const auto* lease = std::get_if<LeaseCall>(&call->operation))
-      return lease->action.index() > LeaseAction(FreeHeld{}).index() ? kRenewalsClientLevel : 3;
-    return NeedsObjectsLevel(call->operation) ? 2 : 0;
-  }
+  if (const auto* call = std::get_if<CallRequest>(&body))
+    return detail::ClientLevelFor(detail::LevelOf(call->operation));
   if (std::holds_alternative<LocalReadRequest>(body)) return kLocalReadsClientLevel;
   if (body.index() >= RequestBody(MembersRequest{}).index()) return kMembersClientLevel;
   const auto* stale = std::get_if<StaleReadRequest>(&body);
   const ReadRequest* read = stale != nullptr ? stale : std::get_if<ReadRequest>(&body);
   if (read == nullptr) return 0;
-  if (std::holds_alternative<detail::OpaqueQuery>(read->query)) return kInventoryClientLevel;
-  if (std::holds_alternative<DescribeLease>(read->query)) return 3;
-  return stale != nullptr || read->query.index() > Query(GetTotals{}).index() ? 2 : 0;
+  if (std::holds_alternative<detail::OpaqueQuery>(read->query)) return kContendersClientLevel;
+  if (std::holds_alternative<DescribeLease>(read->query)) return kLeasesClientLevel;
+  return stale != nullptr || read->query.index() > Query(GetTotals{}).index() ? kObjectsClientLevel
+                                                                              : 0;
 }
 
 }  // namespace

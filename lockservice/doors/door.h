@@ -10,7 +10,7 @@
 #include "lockservice/doors/gateway.h"
 #include "lockservice/doors/overview.h"
 #include "lockservice/doors/platform.h"
-#include "lockservice/doors/redis/del_rule.h"
+#include "lockservice/doors/redis/locks/del_rule.h"
 #include "net/stream_port.h"
 
 namespace lockservice::doors {
@@ -44,6 +44,8 @@ struct RedisOptions {
   std::string master_name = "mymaster";                       // for Sentinel's clients
   std::string announced{};  // "10.0.0.1:6379", as clients reach the port; empty: where it listens
   bool allows_flush = false;
+  bool has_one_master = false;  // in ROLE and INFO
+  bool runs_lua = true;
 };
 
 struct ZooKeeperOptions {

@@ -18,6 +18,7 @@
 #include "lockservice/access/caller.h"
 #include "lockservice/doors/kit/budget.h"
 #include "lockservice/objects/keys/key_store.h"
+#include "lockservice/objects/leases/upkeep.h"
 #include "lockservice/protocol.h"
 #include "paxos/result.h"
 
@@ -60,6 +61,8 @@ struct KeyFeed {
   const lockservice::detail::KeyStore& store;  // of all names, whoever may read them
   bool has_keys = true;                        // the log has reached kKeysLevel
   bool has_holders = true;                     // and kHoldersLevel
+  bool has_contenders = true;                  // and kContendersLevel
+  lockservice::detail::RedisMaster redis_master{};
   const lockservice::detail::KeyHistory& history = store.history();
 
   // As `oldest`, for KeyHistory::ForWatchers.

@@ -88,6 +88,11 @@ int RefuseRelease(Cluster& cluster, const ReleaseFlags& flags) {
     return Fail(ExitCode::kConflict, Printable(flags.lock.name) + ": not released: it was taken " +
                                          HumanTenant(*tenant) +
                                          "; release it there, or use lockctl break");
+  if (const std::size_t place = PlaceInQueue(*lock.view, paxos::SessionId(flags.session));
+      place > 0 && IsOfRecipe(lock.view->waiters[place - 1].mode))
+    return Fail(ExitCode::kConflict,
+                Printable(flags.lock.name) + ": not released: that session only waits, at place " +
+                    std::to_string(place) + "; stop its client to take it out of the queue");
   const std::string hint =
       why == LockError::kNotHeld
           ? " (released before, or lost when its session ended)"

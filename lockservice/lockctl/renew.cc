@@ -4,6 +4,7 @@
 
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
+#include "lockservice/lockctl/inspect/lease_report.h"
 #include "lockservice/lockctl/inspect/query.h"
 #include "lockservice/lockctl/taking/breakage.h"
 #include "lockservice/lockctl/taking/session_calls.h"
@@ -33,6 +34,12 @@ int ExplainUnrenewed(Cluster& cluster, const CallError& error, paxos::SessionId 
   const std::string refused = "session " + ShortText(session) + " is not renewed: ";
   if (view == nullptr) return Fail(ExitCode::kTryLater, refused + "it has ended, or was broken");
   if (!view->alive) return ExplainInSession(cluster, error, session.value());
+  HoldView any;
+  any.holder.session = session;
+  if (const SeenLeases leases = PeekAtLeases(cluster, {any}); !leases.empty())
+    return Fail(ExitCode::kTryLater, refused + "it was opened " +
+                                         HumanTenant(leases.begin()->second.tenant) +
+                                         ", so only its client can renew it");
   std::vector<std::string> held;
   for (const LockView& lock : view->holds) held.push_back(lock.name);
   auto breakage = AskForBreakage(cluster, session, held).found;

@@ -35,6 +35,10 @@ class Doors {
 
   // kIo: a port cannot be had.
   paxos::Status Open(DoorPlan plan);
+  // Before the server stops. A GOAWAY tells the clients of HTTP/2 which calls they may repeat.
+  void SayGoodbye() {
+    if (http_) http_->SendClientsAway();
+  }
   // For the ready line: " redis=127.0.0.1:6379 http=127.0.0.1:7280"
   [[nodiscard]] std::string Addresses() const;
 

@@ -55,6 +55,7 @@ ExitCode Genesis(const GenesisFlags& flags) {
     const paxos::Result<SavedState> backup = ReadBackup(flags.backup);
     if (!backup.has_value()) return Complain(backup.error());
     file.backup = backup->id();
+    if (backup->durable->value_count() > 0) file.backup |= detail::kRenumbersKeys;
   }
   for (const std::string& text : flags.nodes) {
     paxos::Result<ClusterNode> node = ParseNodeFlag(text);

@@ -72,6 +72,8 @@ struct ServeFlags {
   std::string redis_master = "mymaster";
   std::string redis_announce{};
   bool redis_flush = false;
+  bool redis_one_master = false;
+  bool redis_no_lua = false;
   std::string tls_directory{};  // empty: there is none, as with the next two
   std::string access_file{};
   std::string audit_file{};

@@ -64,7 +64,7 @@ Status CheckBackup(const RestoreFlags& flags, const SavedState& backup, std::uin
 
 // The nodes of a cluster must begin alike, so its file says which backup they begin with.
 Status CheckIsTheNamedBackup(const SavedState& backup, const ClusterFile& file) {
-  if (backup.id() == file.backup) return Status::Ok();
+  if (backup.id() == (file.backup & ~detail::kRenumbersKeys)) return Status::Ok();
   if (file.backup != 0)
     return {ErrorCode::kInvalidArgument,
             "--from must name the backup that `lockd genesis --from` was given"};
@@ -85,12 +85,17 @@ SnapshotInfo FirstSnapshot(std::uint32_t epoch, const SavedState& backup) {
   return first;
 }
 
+std::string FirstState(const ClusterFile& file, const SavedState& backup) {
+  const Token token{FirstOfEpoch(file.epoch)};
+  const paxos::CommandIndex index{token.value()};
+  if (backup.id() == 0) return StateFrom(token);
+  if ((file.backup & detail::kRenumbersKeys) == 0) return StateFrom(token, index, backup);
+  return detail::RenumberedStateFrom(token, index, backup);
+}
+
 Status MakeDirectory(const std::string& directory, const NewDisk& plan, const SavedState& backup) {
   const std::uint32_t epoch = plan.file.epoch;
-  const std::uint64_t last = FirstOfEpoch(epoch);
-  const std::string state = backup.id() == 0
-                                ? StateFrom(Token{last})
-                                : StateFrom(Token{last}, paxos::CommandIndex{last}, backup);
+  const std::string state = FirstState(plan.file, backup);
   const SnapshotInfo first = Describe(FirstSnapshot(epoch, backup), state);
   const paxos::storage::Identity& identity = plan.identity;
   Status made = paxos::storage::InitDirectory(directory, identity, plan.genesis, paxos::GroupId{});

@@ -156,7 +156,7 @@ class Lockd final {
     }
     spdlog::info("stopping: signal {}", signal);
     if (std::exchange(is_stopping_, true)) return runtime_.Stop();
-    shell_.MakeWay([this] { runtime_.Stop(); });
+    shell_.MakeWay([this] { Stop(); });
   }
 
   // What tests and scripts wait for.
@@ -175,6 +175,12 @@ class Lockd final {
     return shell;
   }
 
+  void Stop() {
+    if (doors_) doors_->SayGoodbye();
+    runtime_.Flush();
+    runtime_.Stop();
+  }
+
   void Leave() {
     if (Status noted = NoteRemoved(plan_.directory); !noted.ok())
       spdlog::warn("the removal is not noted: {}", noted.ToString());
@@ -182,7 +188,7 @@ class Lockd final {
     if (flags_.stays_if_removed) return;
     exit_code_ = ExitCode::kRemoved;
     is_stopping_ = true;
-    shell_.AfterLastAnswers([this] { runtime_.Stop(); });
+    shell_.AfterLastAnswers([this] { Stop(); });
   }
 
   void End(const Status& why) {

@@ -58,6 +58,8 @@ Status PlanRedis(const ServeFlags& flags, doors::RedisOptions& redis) {
   if (flags.redis_del == "own") redis.del_rule = doors::redis::DelRule::kOwn;
   if (flags.redis_del == "any") redis.del_rule = doors::redis::DelRule::kAny;
   redis.allows_flush = flags.redis_flush;
+  redis.has_one_master = flags.redis_one_master;
+  redis.runs_lua = !flags.redis_no_lua;
   redis.master_name = flags.redis_master;
   if (flags.redis_master.empty() ||
       flags.redis_master.find_first_of(" \t\r\n") != std::string::npos)

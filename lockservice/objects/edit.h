@@ -78,6 +78,8 @@ struct KeyClaim {
   std::chrono::milliseconds lock_delay{};  // of a try
   // A client that comes late must not free its successor's lock. So the claim is ended only by an
   // edit in which a comparison has found a field of this one key equal, other than its `writes`.
+  // From kContendersLevel on, that holds only if such a client is expected: the grant before has
+  // expired or has left its key behind, or this grant is broken.
   bool is_guarded = false;
   friend bool operator==(const KeyClaim&, const KeyClaim&) = default;
   friend PAXOS_SERIALIZE(KeyClaim, lock, placeholder, token, lock_delay, is_guarded);

@@ -12,14 +12,10 @@
 #include <string_view>
 #include <vector>
 
+#include "lockservice/objects/levels.h"
 #include "lockservice/objects/lock.h"
 
 namespace lockservice {
-
-// The machine level [U1] from which on there are named holders and ActTogether.
-inline constexpr std::uint32_t kHoldersLevel = 6;
-// The level of the client protocol (protocol.h) that has what came with it.
-inline constexpr std::uint32_t kHoldersClientLevel = 8;
 
 inline constexpr std::size_t kHolderNoteBytesMax = 256;
 

@@ -12,19 +12,11 @@
 #include <string_view>
 #include <vector>
 
+#include "lockservice/objects/levels.h"
 #include "lockservice/objects/lock.h"
 #include "lockservice/objects/value.h"
 
 namespace lockservice {
-
-// The machine level [U1] from which on values are keys. Those that are there already get one
-// revision together.
-inline constexpr std::uint32_t kKeysLevel = 5;
-// The level of the client protocol (protocol.h) that has what came with it.
-inline constexpr std::uint32_t kKeysClientLevel = 7;
-
-// The machine level from which on the keys of locks have room beyond the bounds of the store.
-inline constexpr std::uint32_t kReserveLevel = 7;
 
 using Revision = Token;
 

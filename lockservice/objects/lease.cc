@@ -73,7 +73,9 @@ struct ValidateAction {
     }
     return Status::Ok();
   }
-  template <detail::OneOf<RenewLease, CloseLease, TakeInLease, ContestLease, ResumeLease> ById>
+  template <detail::OneOf<RenewLease, CloseLease, TakeInLease, ContestLease, ResumeLease,
+                          detail::OpaqueAction>
+                ById>
   Status operator()(const ById& /*action*/) const {
     return Status::Ok();
   }

@@ -16,19 +16,10 @@
 
 #include "lockservice/objects/edit.h"
 #include "lockservice/objects/holder.h"
+#include "lockservice/objects/levels.h"
 #include "lockservice/objects/lock.h"
 
 namespace lockservice {
-
-// The machine level [U1] from which on there are leases.
-inline constexpr std::uint32_t kLeasesLevel = 3;
-// The one from which on a lease knows its last renewal, and whether it follows an expired grant.
-// RewriteHeld and ContestLease came with it too.
-inline constexpr std::uint32_t kRenewalsLevel = 4;
-// The highest one that this program understands.
-inline constexpr std::uint32_t kLockTableLevel = kReserveLevel;
-// The level of the client protocol (protocol.h) that has what came with kRenewalsLevel.
-inline constexpr std::uint32_t kRenewalsClientLevel = 6;
 
 // The index of the command that opened it, and so never the id of a session. Holders, waiters and
 // events show it as their session.
@@ -193,7 +184,7 @@ struct RewriteHeld {
   friend PAXOS_SERIALIZE(RewriteHeld, name, token, owner, note, sequel);
 };
 
-// Records that the Redis door has refused to free a hold of the lease. The refused client was
+// Records that a door has refused to free a hold of the lease. The refused client was
 // probably its holder, who will not come late. So the lease leaves no expiry marks, unless it is
 // renewed after this. It renews nothing, needs kRenewalsLevel, and gets Leased with only `lease`.
 struct ContestLease : RenewLease {
@@ -235,7 +226,8 @@ struct LockStanding {
 //   count  the steps that were carried out
 //   lease  that of the first OpenLease; NthLease gives the others
 //   ttl    the least one that an OpenLease or a RenewLease has begun
-// It needs kHoldersLevel. Its takes are tries.
+// It needs kHoldersLevel. Its takes are tries. From kContendersLevel on, it does nothing and gets
+// LockError::kTooManyLocks unless there is room for all that it opens.
 struct ActTogether {
   static constexpr const char* kName = "ActTogether";
   using Step = std::variant<OpenLease, RenewLease, RetimeHeld, FreeHeld>;
@@ -246,9 +238,21 @@ struct ActTogether {
   friend PAXOS_SERIALIZE(ActTogether, expected, steps);
 };
 
-using LeaseAction = std::variant<OpenLease, RenewLease, CloseLease, TakeInLease, KeepHeld, FreeHeld,
-                                 RetimeHeld, RewriteHeld, ContestLease, EditKeys, ResumeLease,
-                                 EnterHold, LeaveHold, DrawPermits, ActTogether>;
+namespace detail {
+// The last alternative. Further actions travel in its bytes (leases/upkeep.h). It derives from
+// RenewLease so that older visitors compile.
+struct OpaqueAction : RenewLease {
+  static constexpr const char* kName = "Opaque";
+  std::string bytes{};
+  friend bool operator==(const OpaqueAction&, const OpaqueAction&) = default;
+  friend PAXOS_SERIALIZE(OpaqueAction, bytes);
+};
+}  // namespace detail
+
+using LeaseAction =
+    std::variant<OpenLease, RenewLease, CloseLease, TakeInLease, KeepHeld, FreeHeld, RetimeHeld,
+                 RewriteHeld, ContestLease, EditKeys, ResumeLease, EnterHold, LeaveHold,
+                 DrawPermits, ActTogether, detail::OpaqueAction>;
 
 // The operation.
 struct LeaseCall {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lockservice/objects/keys/listing.h"
+#include "lockservice/objects/keys/recipes.h"
 #include "lockservice/objects/lock_table_parts.h"
 
 namespace lockservice {
@@ -22,6 +23,7 @@ constexpr std::uint32_t kAuthorsSection = 2;
 constexpr std::uint32_t kOriginsSection = 3;
 constexpr std::uint32_t kResumesSection = 4;
 constexpr std::uint32_t kHoldersSection = 5;
+constexpr std::uint32_t kContendersSection = 6;
 
 // One function for each operation. None: the call waits.
 struct Execute {
@@ -57,8 +59,17 @@ struct Execute {
       const bool is_older = breaking.token == Token{} || hold->holder.token < breaking.token;
       if (names_none && IsOfRecipe(hold->mode) && is_older) breaking.token = hold->holder.token;
     }
+    std::set<Token> readers;
+    if (names_none && call.levels.machine >= kContendersLevel)  // [U1]
+      readers = detail::TurnsAt(table.values.keys(), breaking.name).working;
+    readers.erase(breaking.token);
     table.leases.BeforeBreak(breaking);
     OperationReply reply = table.locks.Apply(breaking);
+    for (const Token token : readers) {
+      breaking.token = token;
+      table.leases.BeforeBreak(breaking);
+      std::get<Released>(reply).count += std::get<Released>(table.locks.Apply(breaking)).count;
+    }
     table.leases.AfterBreak();
     return reply;
   }
@@ -106,13 +117,7 @@ struct LookUp {
 
 bool IsUnderstood(const Operation& operation, const paxos::Levels& levels) {
   if (!NeedsObjectsLevel(operation)) return true;
-  if (std::holds_alternative<Traced>(operation) && levels.machine < kOriginsLevel) return false;
-  const auto* call = detail::Find<LeaseCall>(operation);
-  if (call != nullptr && levels.machine < kKeysLevel && NeedsKeysLevel(*call)) return false;
-  if (call != nullptr && levels.machine < kHoldersLevel && NeedsHoldersLevel(*call)) return false;
-  const bool is_of_lease = std::holds_alternative<LeaseCall>(operation);
-  return levels.machine >= (is_of_lease ? kLeasesLevel : kObjectsLevel) &&
-         ValidateOperation(operation).ok();  // [U1]
+  return levels.machine >= detail::LevelOf(operation) && ValidateOperation(operation).ok();  // [U1]
 }
 
 template <class Plain>
@@ -154,6 +159,11 @@ const char* LoadSections(LockTableParts& table, std::uint32_t layout, paxos::Bin
   }
   if (section == kHoldersSection && layout >= kHoldersLevel) {
     if (const char* flaw = table.leases.LoadHolders(reader)) return flaw;
+    reader.Read(section);
+  }
+  if (section == kContendersSection && layout >= kContendersLevel) {
+    if (const char* flaw = table.locks.LoadContenders(reader)) return flaw;
+    if (const char* flaw = table.leases.LoadMarksAndMaster(reader)) return flaw;
     reader.Read(section);
   }
   return section == kEndOfSections ? nullptr : "a section that this version does not know";
@@ -335,6 +345,7 @@ const EventLog& LockTable::events() const { return parts_->events; }
 
 const detail::KeyHistory& LockTable::key_history() const { return parts_->values.keys().history(); }
 
+const detail::RedisMaster& LockTable::redis_master() const { return parts_->leases.redis_master(); }
 const detail::KeyStore& LockTable::key_store() const { return parts_->values.keys(); }
 
 // ---- snapshots ------------------------------------------------------------------------------
@@ -353,6 +364,8 @@ std::string LockTable::Snapshot() const {
   if (has_renewals || parts_->values.has_authors() || !origins.empty()) layout = kRenewalsLevel;
   if (NeedsKeysLevel(*parts_)) layout = kKeysLevel;
   if (parts_->leases.NeedsHoldersLevel()) layout = kHoldersLevel;
+  if (parts_->locks.contenders().size() > 0 || parts_->leases.HasMarksOrMaster())
+    layout = kContendersLevel;
   writer.Write(layout);
   writer.Write(parts_->now.index);
   parts_->locks.Save(writer);
@@ -380,6 +393,11 @@ std::string LockTable::Snapshot() const {
     writer.Write(kHoldersSection);
     parts_->leases.holders().Save(writer);
   }
+  if (layout >= kContendersLevel) {
+    writer.Write(kContendersSection);
+    parts_->locks.SaveContenders(writer);
+    parts_->leases.SaveMarksAndMaster(writer);
+  }
   writer.Write(kEndOfSections);
   return bytes;
 }
@@ -389,7 +407,7 @@ paxos::Status LockTable::Restore(std::string_view snapshot) {
   paxos::BinaryReader reader(snapshot.substr(has_layout ? kLayoutFollows.size() : 0));
   std::uint32_t layout = kObjectsLevel;
   if (has_layout) reader.Read(layout);
-  if (reader.ok() && (layout < kObjectsLevel || layout > kHoldersLevel))
+  if (reader.ok() && (layout < kObjectsLevel || layout > kLockTableLevel))
     return {paxos::ErrorCode::kForeign, "restore locks: layout " + std::to_string(layout)};
   auto parts = std::make_unique<LockTableParts>(parts_->options);
   const char* flaw =
@@ -420,6 +438,8 @@ void LockTable::CopyDurable(const LockTable& from, paxos::CommandIndex last) {
   if (value_count() > 0 && from.parts_->values.keys().has_revisions())
     parts_->values.keys().ForgetHistory();
 }
+
+void LockTable::RenumberKeys(std::uint64_t epochs) { parts_->values.keys().Renumber(epochs); }
 
 std::uint32_t LockTable::LevelOfCopy() const {
   if (parts_->leases.NeedsHoldersLevel()) return kHoldersLevel;

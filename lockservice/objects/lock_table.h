@@ -27,6 +27,7 @@ struct LockTableParts;
 namespace detail {
 class Inventory;
 class KeyStore;
+struct RedisMaster;
 
 // For an OperationReply or a CallResult.
 bool LacksRoomForKeys(const auto& reply) {
@@ -74,6 +75,9 @@ class LockTable final : public paxos::SessionStateMachine {
   // After GoOnFrom: takes the durable locks and endless leases of `from` under new tokens, and its
   // keys that end with no other session or lease. The log goes on behind `last`.
   void CopyDurable(const LockTable& from, paxos::CommandIndex last);
+  // After CopyDurable: every key counts as written by the restore, and sequence numbers skip ahead.
+  // Clients may have seen changes that the backup lacks. `epochs` have passed since the backup.
+  void RenumberKeys(std::uint64_t epochs);
   // The level at which such a log begins.
   [[nodiscard]] std::uint32_t LevelOfCopy() const;
 
@@ -110,10 +114,11 @@ class LockTable final : public paxos::SessionStateMachine {
   [[nodiscard]] std::chrono::milliseconds LongestLeaseTtl(paxos::LogTime log_time) const;
   // How many calls this object has refused for lack of room. It is no part of the state.
   [[nodiscard]] std::uint64_t refusals() const { return refusals_; }
-  // These three are valid until the next Restore or Swap.
+  // These four are valid until the next Restore or Swap.
   [[nodiscard]] const EventLog& events() const;
   [[nodiscard]] const detail::KeyHistory& key_history() const;
   [[nodiscard]] const detail::KeyStore& key_store() const;
+  [[nodiscard]] const detail::RedisMaster& redis_master() const;
 
  private:
   friend class detail::Inventory;

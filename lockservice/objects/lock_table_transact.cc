@@ -9,7 +9,7 @@ namespace {
 
 std::optional<Denied> JudgeCheck(const LockTableParts& table, const Condition& check) {
   if (const auto* held = std::get_if<HeldWith>(&check)) {
-    if (table.locks.Look(held->name).IsHeldWith(held->token)) return std::nullopt;
+    if (table.locks.IsValid(held->name, held->token)) return std::nullopt;
     return table.locks.Deny(Denial::kNotHolder, held->name);
   }
   const auto& [name, version] = std::get<VersionIs>(check);

@@ -1,5 +1,7 @@
 #include "lockservice/objects/operation.h"
 
+#include <algorithm>
+
 namespace lockservice {
 namespace {
 
@@ -22,6 +24,17 @@ struct ValidateEachOperation {
 };
 
 }  // namespace
+
+std::uint32_t detail::LevelOf(const Operation& operation) {
+  std::uint32_t level = NeedsObjectsLevel(operation) ? kObjectsLevel : 1;
+  if (const auto* call = Find<LeaseCall>(operation)) {
+    level = call->action.index() > LeaseAction(FreeHeld{}).index() ? kRenewalsLevel : kLeasesLevel;
+    if (NeedsKeysLevel(*call)) level = kKeysLevel;
+    if (NeedsHoldersLevel(*call)) level = kHoldersLevel;
+    if (std::holds_alternative<OpaqueAction>(call->action)) level = kContendersLevel;
+  }
+  return std::holds_alternative<Traced>(operation) ? std::max(level, kOriginsLevel) : level;
+}
 
 paxos::Status ValidateOperation(const Operation& operation) {
   return std::visit(ValidateEachOperation{}, operation);

@@ -10,14 +10,11 @@
 
 #include "lockservice/objects/exclusive.h"
 #include "lockservice/objects/lease.h"
+#include "lockservice/objects/levels.h"
 #include "lockservice/objects/lock.h"
 #include "lockservice/objects/transaction.h"
 
 namespace lockservice {
-
-// The machine level [U1] from which on there is more than exclusive.h. Below it, the other
-// operations get LockError::kBadOperation, and no events are kept.
-inline constexpr std::uint32_t kObjectsLevel = 2;
 
 // An operation that also records where its caller comes from: for the lease that it opens if it is
 // a LeaseCall, and else for the calling session. It needs kOriginsLevel. Servers make it of what
@@ -43,6 +40,9 @@ const T* Find(const Operation& operation) {
   const auto* traced = std::get_if<Traced>(&operation);
   return traced != nullptr ? std::get_if<T>(&traced->operation) : std::get_if<T>(&operation);
 }
+
+// The machine level that it needs (levels.h).
+std::uint32_t LevelOf(const Operation& operation);
 
 // An operation that a Traced cannot hold stays as it is.
 inline Operation WithOrigin(Operation operation, Origin origin) {

@@ -7,15 +7,12 @@
 #include <cstdint>
 #include <string>
 
+#include "lockservice/objects/levels.h"
 #include "paxos/codec/archive.h"
 #include "paxos/result.h"
 
 namespace lockservice {
 
-// The machine level [U1] from which on the table keeps origins.
-inline constexpr std::uint32_t kOriginsLevel = 4;
-// The level of the client protocol (protocol.h) that has them.
-inline constexpr std::uint32_t kOriginsClientLevel = 6;
 constexpr bool HasOrigins(unsigned version) {
   return version >= paxos::kFormatVersion + kOriginsClientLevel;
 }

@@ -1,6 +1,7 @@
 #include "lockservice/server/inventory.h"
 
 #include <algorithm>
+#include <concepts>
 
 #include "lockservice/objects/lock_table_parts.h"
 
@@ -54,6 +55,39 @@ InventoryPage<ListKeySizes::Item> Inventory::Answer(const ListKeySizes& list) co
     from = list.prefix;
   }
   return page;
+}
+
+std::vector<std::string> Inventory::LocksOf(paxos::SessionId session) const {
+  std::vector<std::string> names = table_.locks.NamesHeldBy(session);
+  if (names.size() == table_.locks.WeightOf(session)) return names;
+  const SessionView view = table_.locks.Answer(GetSession{session});
+  for (const AwaitedLock& lock : view.waits) names.push_back(lock.name);
+  return names;
+}
+
+std::set<LeaseId> Inventory::LeasesRenewedBy(const LeaseCall& call) const {
+  std::set<LeaseId> renewed;
+  const auto add = [&]<class Action>(const Action& action) {
+    if constexpr (std::same_as<Action, RenewLease>) {
+      renewed.insert(action.lease);
+    } else if constexpr (std::derived_from<Action, KeepHeld>) {
+      const Token token = action.proof.token;
+      for (const std::string& name : action.names) {
+        const LockState& lock = table_.locks.Look(name);
+        if (const auto hold = token == Token{} ? lock.FindExclusive() : lock.FindGranted(token))
+          renewed.insert((*hold)->holder.session);
+      }
+    }
+  };
+  std::visit(add, call.action);
+  if (const auto* together = std::get_if<ActTogether>(&call.action)) {
+    for (const ActTogether::Step& step : together->steps) std::visit(add, step);
+  }
+  std::erase_if(renewed, [&](LeaseId id) {
+    const auto lease = table_.leases.all().find(id);
+    return lease == table_.leases.all().end() || lease->second.tenant != call.tenant;
+  });
+  return renewed;
 }
 
 }  // namespace lockservice::detail

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -63,6 +64,11 @@ class Inventory {
 
   [[nodiscard]] InventoryPage<ListSessions::Item> Answer(const ListSessions& list) const;
   [[nodiscard]] InventoryPage<ListKeySizes::Item> Answer(const ListKeySizes& list) const;
+
+  // The locks that a session or a lease holds or waits for.
+  [[nodiscard]] std::vector<std::string> LocksOf(paxos::SessionId session) const;
+  // The leases of the call's tenant that it asks to renew, by their ids or by their holds.
+  [[nodiscard]] std::set<LeaseId> LeasesRenewedBy(const LeaseCall& call) const;
 
  private:
   LockTableParts& table_;

@@ -41,7 +41,8 @@ struct AddsSomething {
     return true;
   }
   template <detail::OneOf<Release, Touch, Give, Confirm, Break, RenewLease, CloseLease, KeepHeld,
-                          FreeHeld, RetimeHeld, ContestLease, ResumeLease, LeaveHold>
+                          FreeHeld, RetimeHeld, ContestLease, ResumeLease, LeaveHold,
+                          detail::OpaqueAction>
                 NotAdding>
   bool operator()(const NotAdding& /*operation*/) const {
     return false;

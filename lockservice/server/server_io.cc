@@ -85,8 +85,10 @@ class ServerLoop::ClientPort final : public paxos::net::detail::ClientListener::
  private:
   void OnOpened() override {
     if (loop_.options_.access == nullptr) return;
-    caller_.emplace(*loop_.options_.access, Credentials{.remote = connection().remote(),
-                                                        .certificate = connection().certified()});
+    caller_.emplace(
+        *loop_.options_.access,
+        Credentials{.remote = connection().remote(), .certificate = connection().certified()},
+        loop_.server_);
   }
   Status OnRequest(const Frame& frame) override {
     level_ = std::min(frame.group, kClientLevel);

@@ -21,14 +21,13 @@ Status RefusedByOpenSsl(const PemFile& file) {
   return Unusable(file, "is refused by OpenSSL: " + TakeOpenSslError());
 }
 
-// gRPC's clients offer only HTTP/2, and give up unless the listener agrees. Whoever also offers
-// HTTP/1.1, as browsers do, gets no answer and so keeps to that.
+// gRPC's clients give up unless the listener agrees to HTTP/2, and some offer HTTP/1.1 too. So
+// HTTP/2 is chosen whenever it is offered, as etcd does.
 int ChooseProtocol(SSL* /*ssl*/, const unsigned char** chosen, unsigned char* chosen_size,
                    const unsigned char* offers, unsigned size, void* /*argument*/) {
   const unsigned char* http2 = nullptr;
   for (unsigned at = 0; at < size; at += 1U + offers[at]) {  // OpenSSL has checked the lengths
     const std::string_view offer(reinterpret_cast<const char*>(offers + at + 1), offers[at]);
-    if (offer == "http/1.1") return SSL_TLSEXT_ERR_NOACK;
     if (offer == "h2") http2 = offers + at;
   }
   if (http2 == nullptr) return SSL_TLSEXT_ERR_NOACK;

@@ -172,10 +172,12 @@ void LockProgram::NoteWait(const Key& asker, const lockservice::AddressedRespons
 
 // [S08] The grant, or whatever ends the wait, has left for the newest connection that asked.
 void LockProgram::CheckNobodyWaitsInVain() const {
+  // A former leader holds its NotLeader back until the handover ends, and may apply a grant before.
+  const bool holds_back = node().replica().IsHandingOver() && !node().replica().IsLeading();
   for (const auto& [call, asker] : waits_) {
     const LockJudge::Final* final = judge_.FindFinal(call);
     const bool is_over = final != nullptr && final->index <= server_.applied();
-    PAXOS_CHECK("S08", !is_over, call.session, call.seq, asker.first, asker.second);
+    PAXOS_CHECK("S08", !is_over || holds_back, call.session, call.seq, asker.first, asker.second);
   }
   for (const auto& [asker, watch] : watches_) {
     const auto owed =

@@ -173,9 +173,9 @@ std::string LockWorld::WhyNotSettled() const {
   return "";
 }
 
-bool LockWorld::IsEndless(const LockSpec::Hold& hold) const {
+bool LockWorld::IsEndless(SessionId session) const {
   const auto& leases = judge_.spec().locks().leases();
-  const auto lease = leases.find(hold.holder.session);
+  const auto lease = leases.find(session);
   return lease != leases.end() && lease->second.ttl == lockservice::kEndless;
 }
 
@@ -184,10 +184,12 @@ void LockWorld::Conclude() {
   // lease needs no client, and so may wait behind a hold that stays.
   for (const LockSpec::Wait& wait : judge_.spec().locks().waits()) {
     const std::string& name = wait.take.claims.front().name;
-    PAXOS_CHECK("INV-22", wait.is_claim && !judge_.spec().locks().HoldsOn(name).empty(), name);
+    PAXOS_CHECK("INV-22", wait.is_claim && IsEndless(wait.call.session), name);
+    PAXOS_CHECK("INV-22", !judge_.spec().locks().HoldsOn(name).empty(), name);
   }
   for (const LockSpec::Hold& hold : judge_.spec().locks().holds())
-    PAXOS_CHECK("INV-22", hold.state == lockservice::HoldState::kLeft || IsEndless(hold),
+    PAXOS_CHECK("INV-22",
+                hold.state == lockservice::HoldState::kLeft || IsEndless(hold.holder.session),
                 hold.claim);
   for (Seat& seat : seats_) seat.writer.OnDied();
   JudgeTheHistory();
@@ -246,13 +248,19 @@ WorkloadKind DoorKind() {
   kind.figures = {{"requests", "requests at doors"},
                   {"beliefs", "times to trust", 50},
                   {"grants", "grants", 20}};
+  for (const ProbeKind& probe : kProbeKinds) kind.figures.push_back({probe.key, probe.text});
   return kind;
 }
 
 std::vector<std::uint64_t> LockWorld::figures() const {
   const LockJudge::Totals& totals = judge_.totals();
-  if (options_.has_doors)
-    return {doors_ ? doors_->requests() : 0, doors_ ? doors_->beliefs() : 0, totals.grants};
+  if (options_.has_doors) {
+    std::vector<std::uint64_t> all =
+        doors_ ? doors_->judged() : std::vector<std::uint64_t>(kProbeKinds.size());
+    all.insert(all.begin(),
+               {doors_ ? doors_->requests() : 0, doors_ ? doors_->beliefs() : 0, totals.grants});
+    return all;
+  }
   return {static_cast<std::uint64_t>(idle_ / milliseconds{1}),
           calls(),
           totals.reads,

@@ -89,7 +89,7 @@ class LockWorld final : public WorkloadWithClients {
     return id.value() + options_.object_users > options_.clients;
   }
   // Its lease has no deadline.
-  [[nodiscard]] bool IsEndless(const LockSpec::Hold& hold) const;
+  [[nodiscard]] bool IsEndless(SessionId session) const;
   std::unique_ptr<ClientUser> MakeUser(ClientId id, HistoryWriter& writer);
   // Counts the last second as idle if it was.
   void MeasureIdleness(std::uint64_t calls_before);

@@ -86,6 +86,27 @@ Seeds RedisRequests() {
   };
 }
 
+void RunOwnScript(std::string_view script) {
+  std::string requests = "SET a v NX PX 900\r\n";
+  doors::redis::RespWriter(requests, doors::redis::Resp::k2)
+      .Push({"EVAL", script, "2", "a", "b", "v", "900"});
+  requests += "PING\r\n";
+  const std::string answers = AnswersOfRedis(requests, requests.size());
+  PAXOS_CHECK("FUZZ",
+              answers.ends_with("+PONG\r\n") || requests.size() > doors::redis::kCommandBytesMax);
+}
+
+Seeds LuaScripts() {
+  return {
+      "if redis.call('get', KEYS[1]) == ARGV[1] then redis.pcall('del', KEYS[1]) end return "
+      "{redis.call('setnx', 'b', 1), redis.call('pexpire', 'b', ARGV[2] * 2), redis.call('mget', "
+      "unpack(KEYS)), redis.call('time')}",
+      "local t = {} for w in ('a:b'):rep(9):gmatch('(%a+):') do table.insert(t, 1, w:gsub('.', "
+      "'%0%0') .. '') end table.sort(t) return {ok = redis.sha1hex(table.concat(t))}",
+      "local function f(n) return pcall(f, n + 1) end f(1) error({err = string.format('%5.1f', "
+      "math.pi)})"};
+}
+
 // Whatever was asked, the server serves the next client.
 void Finish(doors::http::HttpRig& rig) {
   rig.Advance(std::chrono::seconds{6});
@@ -265,13 +286,10 @@ Seeds ZooKeeperRequests() {
 }  // namespace
 
 std::vector<Target> DoorTargets() {
-  return {{"redis", RunRedis, RedisRequests},
-          {"http", RunHttp, HttpRequests},
-          {"api", RunCalls, ApiCalls},
-          {"etcd", RunCalls, EtcdCalls},
-          {"grpc", RunGrpc, GrpcCalls},
-          {"consul", RunCalls, ConsulCalls},
-          {"zookeeper", RunZooKeeper, ZooKeeperRequests}};
+  return {{"redis", RunRedis, RedisRequests}, {"lua", RunOwnScript, LuaScripts},
+          {"http", RunHttp, HttpRequests},    {"api", RunCalls, ApiCalls},
+          {"etcd", RunCalls, EtcdCalls},      {"grpc", RunGrpc, GrpcCalls},
+          {"consul", RunCalls, ConsulCalls},  {"zookeeper", RunZooKeeper, ZooKeeperRequests}};
 }
 
 }  // namespace fuzz

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "lockservice/backup.h"
+#include "lockservice/objects/leases/upkeep.h"
 #include "lockservice/protocol.h"
 #include "lockservice/server/server.h"
 #include "tests/lockservice/objects/lock_log.h"
@@ -369,7 +370,7 @@ TEST(ProtocolGoldenTest, TheStateOfLevel4) {
 TEST(ProtocolGoldenTest, TheStateOfLevel7) {
   const LockTableOptions options{.values_max = 1};
   LockLog log(options);
-  log.RaiseLevel(kReserveLevel);
+  log.RaiseLevel(kContendersLevel);
   const SessionId session = log.Open();
   log.Call(session, LeaseCall{{Door::kEtcd}, OpenLease{milliseconds(400)}});
   const PutKey lock{
@@ -382,6 +383,33 @@ TEST(ProtocolGoldenTest, TheStateOfLevel7) {
   LockLog restored(options);
   ASSERT_TRUE(restored.sessions().Restore(state).ok());
   EXPECT_TRUE(restored.Ask<LockView>(GetLock{"k"}).holder.has_value());
+  EXPECT_TRUE(restored.sessions().Snapshot() == state);
+}
+
+TEST(ProtocolGoldenTest, TheContendersMarksAndMasterOfLevel7) {
+  LockLog log;
+  log.RaiseLevel(kContendersLevel);
+  const SessionId session = log.Open();
+  const auto claim = [&](const char* name, const KeyClaim& asked) {
+    log.Call(session, LeaseCall{{Door::kEtcd}, OpenLease{milliseconds(400)}});
+    const PutKey put{.name = name, .lease = LeaseId{log.index().value()}, .claim = asked};
+    log.Call(session, LeaseCall{{Door::kEtcd}, EditKeys{KeySpace::kFlat, {put}}});
+  };
+  claim("k", {"k"});
+  log.Pass(milliseconds(1500));
+  log.Tick();
+  for (const char* name : {"p/a", "p/b"}) claim(name, {"p", "p/~"});
+  const LeaseCall naming = detail::CallFor(detail::RedisMaster{1, paxos::NodeId{2}});
+  log.Call(session, naming);
+  golden::ExpectBytesPinned(
+      "lockservice", "Upkeep.level7", "RedisMaster and RevokeIfIdle",
+      paxos::Encode(naming) + paxos::Encode(detail::CallFor(detail::RevokeIfIdle{session})));
+  const std::string state = log.sessions().Snapshot();
+  golden::ExpectBytesPinned("lockservice", "Snapshot.contenders.level7",
+                            "k has a mark, p/b waits, and node 2 is the master", state);
+  LockLog restored;
+  ASSERT_TRUE(restored.sessions().Restore(state).ok());
+  EXPECT_EQ(restored.Ask<LockView>(GetLock{"p"}).waiting, 1U);
   EXPECT_TRUE(restored.sessions().Snapshot() == state);
 }
 

@@ -41,6 +41,11 @@ void LeaderWatch::Hear(const WatchUpdate& update) {
   if (update.state)
     Note(update.state->locks.empty() ? std::nullopt : ElectedIn(update.state->locks.front()));
   for (const Event& event : update.events) {
+    // Several contenders can hold at once, and only the state says which is the oldest (S34).
+    if (IsOfRecipe(event.mode)) {
+      vacated_.reset();
+      return watch_.SkipToState();
+    }
     if (EndsHold(event.change) && event.token == noted_) {
       Note(std::nullopt);
       vacated_ = event.position.index;

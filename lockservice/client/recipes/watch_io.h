@@ -53,6 +53,9 @@ class Watch {
   [[nodiscard]] std::optional<EventPosition> position() const { return options_.after; }
 
  private:
+  friend class LeaderWatch;
+
+  void SkipToState() { options_.after.reset(); }
   paxos::Result<WatchUpdate> StartOver(const std::stop_token& cancel);
 
   Observer& observer_;

@@ -128,10 +128,20 @@ std::optional<SessionUuid> Call::ReadUuid(std::string_view text) const {
 }
 
 void Call::LookAtSession(const SessionUuid& uuid, Then<leasing::Sight> then) const {
-  LookAt(uuid.lease, [*this, then = std::move(then)](const leasing::Sight& sight) {
+  LookAt(uuid.lease, [*this, uuid, then = std::move(then)](const leasing::Sight& sight) {
     const bool is_hidden = sight.IsOf(Door::kConsul) && sight.lease->label.empty();
-    if (!is_hidden || MayActOn(*sight.lease)) then(sight);
+    if (!is_hidden) return then(sight);
+    WaitFor(sight.index, [*this, uuid, then, sight] {
+      if (!SessionIn(GlanceAtSession(uuid.lease), uuid) || (sight.lease && MayActOn(*sight.lease)))
+        then(sight);
+    });
   });
+}
+
+leasing::Sight Call::GlanceAtSession(LeaseId lease) const {
+  const auto peeked =
+      gateway().Peek({.door = Door::kConsul, .is_server = true}, DescribeLease{.lease = lease});
+  return peeked.has_value() ? leasing::Sight{std::get<LeaseView>(peeked->reply)} : leasing::Sight{};
 }
 
 }  // namespace lockservice::doors::consul

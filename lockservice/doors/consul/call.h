@@ -47,6 +47,9 @@ std::optional<FoundSession> SessionIn(const leasing::Sight& sight);
 // The same, if it has this id.
 std::optional<FoundSession> SessionIn(const leasing::Sight& sight, const SessionUuid& uuid);
 
+// The put with which a session acquires a key.
+PutKey ClaimedBy(const FoundSession& found, PutKey put);
+
 class Call : public leasing::Steps {
  public:
   explicit Call(http::Exchange& exchange) : Steps(exchange, ErrorOf) {}
@@ -65,6 +68,8 @@ class Call : public leasing::Steps {
   [[nodiscard]] std::optional<Blocking> ReadBlocking() const;
   [[nodiscard]] std::optional<SessionUuid> ReadUuid(std::string_view text) const;
 
+  // From this server's own state, whoever may read it.
+  [[nodiscard]] leasing::Sight GlanceAtSession(LeaseId lease) const;
   // Fails if the session is another user's, and the access rules hide its label.
   void LookAtSession(const SessionUuid& uuid, Then<leasing::Sight> then) const;
 };
@@ -75,6 +80,7 @@ void CreateSession(const Call& call, const std::string& rest);
 void RenewSession(const Call& call, const std::string& id);
 void DestroySession(const Call& call, const std::string& id);
 void ShowSession(const Call& call, const std::string& id);
+void ListSessions(const Call& call, const std::string& node);
 
 // ---- reading.cc, writing.cc and txn.cc
 void ReadKey(const Call& call, const std::string& key);

@@ -57,7 +57,12 @@ std::optional<Entry> EntryOf(const Call& call, KeyRecord key) {
   if (key.kind == KeyKind::kSavedNote || (leasing::HoldsAlone(key) && key.tie->lock == key.name)) {
     const Sight sight = call.Glance(key.name).value_or(Sight{});
     if (key.kind != KeyKind::kOutlivesLease && IsEndingWith(key.lease, sight)) return std::nullopt;
-    if (sight.holder && sight.holder->token == key.token) session = HolderIn(sight);
+    if (sight.holder && sight.holder->token == key.token) {
+      session = HolderIn(sight);
+    } else if (const auto found =
+                   key.tie ? SessionIn(call.GlanceAtSession(key.lease)) : std::nullopt) {
+      session = found->uuid;  // a later step of its transaction has released it
+    }
   }
   const std::uint64_t created =
       key.token != Token{} ? key.token.value() : key.first_version.value();

@@ -50,6 +50,8 @@ constexpr std::array kRoutes{Route{"GET", "/v1/kv/", ReadKey},
                              Route{"PUT", "/v1/session/renew/", RenewSession},
                              Route{"PUT", "/v1/session/destroy/", DestroySession},
                              Route{"GET", "/v1/session/info/", ShowSession},
+                             Route{"GET", "/v1/session/list", ListSessions},
+                             Route{"GET", "/v1/session/node/", ListSessions},
                              Route{"GET", "/v1/agent/self", ShowAgent},
                              Route{"GET", "/v1/status/leader", ShowLeader},
                              Route{"PUT", "/v1/catalog/register", RegisterNode}};

@@ -9,35 +9,67 @@
 namespace lockservice::doors::consul {
 namespace {
 
-// If the events behind `read.after` are forgotten, it goes on from `unchanged_until`.
-void WhenChanged(const Call& call, const ReadEvents& read, const Call::Then<Change>& then,
-                 std::optional<EventPosition> unchanged_until = {}) {
-  call.Read(read, [call, read, then, unchanged_until](const ReadResult& result) {
+void WhenChanged(const Call& call, const ReadEvents& read, const Call::Then<Change>& then) {
+  call.Read(read, [call, read, then](const ReadResult& result) {
     const auto& page = std::get<EventPage>(result.reply);
     if (!page.events.empty()) return then(page.events.front().change);
-    if (page.compacted && !unchanged_until) return then(Change::kPut);
+    if (page.compacted) return then(Change::kPut);
     ReadEvents next = read;
-    next.after = page.compacted ? unchanged_until.value_or(page.through) : page.through;
+    next.after = page.through;
     WhenChanged(call, next, then);
   });
 }
 
+paxos::CommandIndex IndexAsked(const Call& call) {
+  return paxos::CommandIndex{call.Number("index").value_or(0)};
+}
+
+// The index of the last change in `span`. If that is too long ago to find, it is one at which the
+// span was as it is: the client's own, if that will do.
+paxos::CommandIndex IndexOf(const Call& call, const KeySpan& span, paxos::CommandIndex known) {
+  constexpr std::size_t kEventsMax = 20'000;
+  const KeyFeed feed = call.feed();
+  const auto events = feed.history.ForWatchers({});
+  paxos::CommandIndex searched = feed.applied;
+  auto at = events.end();
+  for (std::size_t count = 0; at != events.begin() && count < kEventsMax; ++count) {
+    searched = (--at)->version;
+    if (at->key().space == KeySpace::kFlat && span.Contains(at->key().name)) return searched;
+  }
+  if (at == events.begin() && feed.has_keys && feed.oldest_for_watchers() == Revision{})
+    return paxos::CommandIndex{1};
+  return known >= searched && known <= feed.applied ? known : feed.applied;
+}
+
 // ---- one key
 
-void ShowEntry(const Call& call, const std::optional<Entry>& entry) {
+// What is shown of a lock that has no key, or is lost, can change without a write.
+paxos::CommandIndex IndexOf(const Call& call, const KeyLook& look, paxos::CommandIndex known) {
+  if (look.IsLost() || (look.IsHeld() && !look.HasClaim())) return call.feed().applied;
+  return look.entry ? look.entry->modify_index : IndexOf(call, KeySpan{look.name}, known);
+}
+
+void ShowEntry(const Call& call, const std::optional<Entry>& entry, paxos::CommandIndex index) {
   http::HttpResponse response = Error(404, "");
   if (entry && call.Parameter("raw")) {
     response = {200, entry->value, "application/octet-stream"};
   } else if (entry) {
     response = {.body = "[" + entry->Json() + "]"};
   }
-  call.Reply(WithIndex(std::move(response), call.feed().applied));
+  call.Reply(WithIndex(std::move(response), index));
 }
 
 // npm's Lock takes no notice of a key that is gone, but gives up on one without its session.
-void ShowAnew(const Call& call, const std::string& key, bool is_after_break) {
-  LookAtKey(call, key, [call, is_after_break](const KeyLook& look) {
-    ShowEntry(call, is_after_break ? look.entry.value_or(look.Remains()) : look.entry);
+void ShowAnew(const Call& call, const std::string& key, std::optional<Change> change) {
+  LookAtKey(call, key, [call, change](const KeyLook& look) {
+    if (change == Change::kBroken)
+      return ShowEntry(call, look.entry.value_or(look.Remains()), call.feed().applied);
+    // The index that was asked for may be that of a lock without a key, and must not go back.
+    const paxos::CommandIndex asked = IndexAsked(call);
+    paxos::CommandIndex index = IndexOf(call, look, asked);
+    if (index < asked || (index == asked && !look.stored))
+      index = change ? call.feed().applied : asked;
+    ShowEntry(call, look.entry, index);
   });
 }
 
@@ -46,24 +78,24 @@ void ShowWhenLost(const Call& call, const std::string& key) {
   call.exchange().After(kLookEvery, [call, key] {
     const std::optional<leasing::Sight> sight = call.Glance(key);
     if (!sight || !sight->IsOf(Door::kConsul) || !sight->IsLost()) return ShowWhenLost(call, key);
-    ShowAnew(call, key, sight->is_broken);
+    ShowAnew(call, key, sight->is_broken ? Change::kBroken : Change::kExpired);
   });
 }
 
-// Some clients wait from the key's ModifyIndex, of which the events may be long forgotten.
+// The events after the key's index may be long forgotten, so an unchanged key waits from here on.
 // Whichever of the three waits ends first answers, and that ends the others.
 void ReadOneKey(const Call& call, const std::string& key, const Blocking& blocking) {
   LookAtKey(call, key, [call, key, blocking](const KeyLook& look) {
-    if (!blocking.WaitsAt(look.sight.index)) return ShowEntry(call, look.entry);
-    const bool is_unchanged = look.entry && look.stored && !look.IsLost() &&
-                              look.stored->version == blocking.index &&
-                              look.entry->modify_index == blocking.index;
-    WhenChanged(
-        call, {key, false, EndOf(blocking.index), kWatchWaitMax, 1},
-        [call, key](Change change) { ShowAnew(call, key, change == Change::kBroken); },
-        is_unchanged ? std::optional(EndOf(look.sight.index)) : std::nullopt);
+    const paxos::CommandIndex index = IndexOf(call, look, blocking.index);
+    if (!blocking.WaitsAt(look.sight.index)) return ShowEntry(call, look.entry, index);
+    const paxos::CommandIndex after =
+        (look.stored || index == IndexOf(call, look, {})) && index == blocking.index
+            ? look.sight.index
+            : blocking.index;
+    WhenChanged(call, {key, false, EndOf(after), kWatchWaitMax, 1},
+                [call, key](Change change) { ShowAnew(call, key, change); });
     ShowWhenLost(call, key);
-    call.exchange().After(blocking.wait, [call, key] { ShowAnew(call, key, false); });
+    call.exchange().After(blocking.wait, [call, key] { ShowAnew(call, key, std::nullopt); });
   });
 }
 
@@ -91,7 +123,8 @@ void ShowPrefixNow(const Call& call, const std::string& prefix) {
       {.list = {.span = KeySpan::OfPrefix(prefix),
                 .detail = wants_names ? KeyDetail::kWithoutBytes : KeyDetail::kAll}});
   if (!page.has_value()) return call.Fail(page.error());
-  const auto listing = std::make_shared<PrefixListing>(PrefixListing{call.feed().applied});
+  const auto listing = std::make_shared<PrefixListing>(
+      PrefixListing{IndexOf(call, KeySpan::OfPrefix(prefix), IndexAsked(call))});
   listing->entries.reserve(page->keys.size());
   for (KeyRecord& key : page->keys) {
     if (auto entry = EntryOf(call, std::move(key))) listing->entries.push_back(*std::move(entry));
@@ -122,7 +155,11 @@ void ReadPrefix(const Call& call, const std::string& prefix, const Blocking& blo
     if (!call.feed().has_keys) return call.RefuseBeforeUpgrade();
     if (!blocking.WaitsAt(call.feed().applied)) return ShowPrefix(call, prefix);
     const auto show = [call, prefix] { call.CatchUp([=] { ShowPrefix(call, prefix); }); };
-    WhenChanged(call, {prefix, true, EndOf(blocking.index), kWatchWaitMax, 1},
+    const bool is_unchanged =
+        IndexOf(call, KeySpan::OfPrefix(prefix), blocking.index) == blocking.index;
+    WhenChanged(call,
+                {prefix, true, EndOf(is_unchanged ? call.feed().applied : blocking.index),
+                 kWatchWaitMax, 1},
                 [show](Change /*change*/) { show(); });
     call.exchange().After(blocking.wait, show);
   });

@@ -14,7 +14,7 @@ constexpr int kDestroyTriesMax = 3;
 // Nothing ends a forgotten session without a TTL, so these must not use up the leases of all doors.
 constexpr std::uint64_t kLeasesForEndlessMax = 100'000;
 
-std::string ListOf(const FoundSession& found) {
+std::string JsonOf(const FoundSession& found) {
   const Session& session = found.session;
   http::JsonObject entry;
   entry.Text("ID", found.uuid.Text()).Text("Name", session.name).Text("Node", session.node);
@@ -22,8 +22,10 @@ std::string ListOf(const FoundSession& found) {
   entry.Text("TTL", session.ttl).List("NodeChecks", {}).Json("ServiceChecks", "null");
   entry.Number("CreateIndex", found.uuid.lease.value());
   entry.Number("ModifyIndex", found.uuid.lease.value());
-  return "[" + entry.Close() + "]";
+  return entry.Close();
 }
+
+std::string ListOf(const FoundSession& found) { return "[" + JsonOf(found) + "]"; }
 
 http::HttpResponse NoSuchSession(const SessionUuid& uuid) {
   return Error(404, "Session id '" + uuid.Text() + "' not found");
@@ -63,10 +65,20 @@ bool AdministersEndlessOfAnother(const Call& call, const LeaseFacts& lease) {
 
 // A session with a lock needs a break, which records a reason and keeps the lock-delay.
 void RemoveIfIdle(const Call& call, const LeaseFacts& lease) {
-  call.Read(GetSession{lease.id}, [call, lease](const ReadResult& read) {
-    if (!std::get<SessionView>(read.reply).holds.empty()) {
-      return call.Fail({paxos::ErrorCode::kNotPermitted,
-                        "the session is another user's and holds a lock; use `lockctl break`"});
+  const auto refuse = [call] {
+    call.Fail({paxos::ErrorCode::kNotPermitted,
+               "the session is another user's and holds a lock; use `lockctl break`"});
+  };
+  call.Read(GetSession{lease.id}, [call, lease, refuse](const ReadResult& read) {
+    if (!std::get<SessionView>(read.reply).holds.empty()) return refuse();
+    if (call.feed()
+            .has_contenders) {  // [U1] below that level, a lock that it takes meanwhile is freed
+      const LeaseCall revoke =
+          lockservice::detail::CallFor(lockservice::detail::RevokeIfIdle{lease.id});
+      return call.Act(revoke.action, [call, refuse](const OperationReply& reply) {
+        const auto* revoked = std::get_if<Leased>(&reply);
+        revoked != nullptr && revoked->count > 0 ? call.Reply(Verdict(true)) : refuse();
+      });
     }
     call.CloseForItsTenant(lease,
                            [call](const OperationReply& /*reply*/) { call.Reply(Verdict(true)); });
@@ -82,6 +94,27 @@ void Destroy(const Call& call, const SessionUuid& uuid, int tries) {
     if (!call.MayActOn(*sight.lease)) return;
     if (found->session.lock_delay_ns == 0) return Close(call, uuid.lease);
     EndWithLockDelay(call, sight, uuid, tries);
+  });
+}
+
+struct SessionListing {
+  paxos::CommandIndex index{};
+  std::vector<LeaseId> leases{};
+  std::string text{};
+};
+
+void ListSessionsNow(const Call& call, const std::string& node) {
+  auto& listing = call.exchange().Keep<SessionListing>(
+      SessionListing{call.feed().applied, call.gateway().PeekLeases(call.exchange().caller())});
+  const auto add = [call, node, &listing](std::size_t place) {
+    const Sight sight = call.GlanceAtSession(listing.leases[place]);
+    const std::optional<FoundSession> found = sight.IsLost() ? std::nullopt : SessionIn(sight);
+    if (found && (node.empty() || found->session.node == node))
+      listing.text.append(listing.text.empty() ? "" : ",").append(JsonOf(*found));
+    return kLabelBytesMax;
+  };
+  call.exchange().InPieces(listing.leases.size(), add, [call, &listing] {
+    call.Reply(WithIndex({.body = "[" + std::move(listing.text) + "]"}, listing.index));
   });
 }
 
@@ -132,6 +165,8 @@ void CreateSession(const Call& call, const std::string& /*rest*/) {
 }
 
 void RenewSession(const Call& call, const std::string& id) {
+  if (!id.empty() && !SessionUuid::Parse(id))
+    return call.Reply(Error(404, "Session id '" + id + "' not found"));
   const std::optional<SessionUuid> uuid = call.ReadUuid(id);
   if (!uuid) return;
   call.LookAtSession(*uuid, [call, uuid = *uuid](const Sight& sight) {
@@ -151,6 +186,18 @@ void ShowSession(const Call& call, const std::string& id) {
   const std::optional<SessionUuid> uuid = call.ReadUuid(id);
   const std::optional<Blocking> blocking = uuid ? call.ReadBlocking() : std::nullopt;
   if (blocking) ShowWhenEnded(call, *uuid, *blocking, call.exchange().now());
+}
+
+// No event tells of sessions, so a blocking query is only slowed down.
+void ListSessions(const Call& call, const std::string& node) {
+  const std::optional<Blocking> blocking = call.ReadBlocking();
+  if (!blocking) return;
+  const auto list = [call, node] {
+    call.CatchUp(
+        [=] { call.exchange().WhenRoomForLongAnswer([=] { ListSessionsNow(call, node); }); });
+  };
+  if (!blocking->WaitsAt(call.feed().applied)) return list();
+  call.exchange().After(std::min<paxos::Duration>(blocking->wait, 2 * kLookEvery), list);
 }
 
 }  // namespace lockservice::doors::consul

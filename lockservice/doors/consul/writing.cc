@@ -15,8 +15,8 @@ constexpr std::chrono::milliseconds kWaitForExpiry{20};
 constexpr int kWaitsForExpiryMax = 250;
 
 constexpr std::string_view kHeldKeyIsKept =
-    "A held key is freed only by ?release, by a delete with ?cas, by the end of its session, or by "
-    "`lockctl break`";
+    "An earlier holder of this key may come late, so it is freed only by ?release, by a delete "
+    "with ?cas, by the end of its session, or by `lockctl break`";
 
 CompareKeys Has(const std::string& key, KeyField field, std::uint64_t number) {
   return {{key}, field, Relation::kEqual, number};
@@ -32,10 +32,9 @@ void EditForVerdict(const Call& call, std::vector<EditStep> steps, LeaseId write
   });
 }
 
-// In Consul a key's X-Consul-Index is its ModifyIndex, and clients use either. So any index at
-// which the key was as it is will do.
-bool IsUnchangedSince(const KeyLook& look, paxos::CommandIndex cas) {
-  return look.stored && look.stored->version <= cas && cas <= look.sight.index;
+// After a restore, an index that is not older may be that of a write which was lost.
+bool HasIndex(const KeyLook& look, paxos::CommandIndex cas) {
+  return look.stored && look.stored->version == cas;
 }
 
 // ---- locks
@@ -49,18 +48,12 @@ void RefuseEndedSession(const Call& call, const std::string& key, const SessionU
   });
 }
 
-// A semaphore's contender has a key that is named after its session, and deletes it as it is.
 void PutWithClaim(const Call& call, const KeyLook& look, const Acquisition& acquire) {
   const bool is_new = !look.HasClaim();
   const FoundSession& found = acquire.found;
   std::vector<EditStep> steps;
   if (!is_new) steps.emplace_back(Has(look.name, KeyField::kToken, look.stored->token.value()));
-  steps.emplace_back(
-      PutKey{look.name, call.exchange().request().body, acquire.flags, found.uuid.lease,
-             found.session.behavior == "delete" ? KeyKind::kPlain : KeyKind::kOutlivesLease,
-             KeyClaim{.lock = look.name,
-                      .lock_delay = found.session.LockDelay(),
-                      .is_guarded = !look.name.ends_with(found.uuid.Text())}});
+  steps.emplace_back(ClaimedBy(found, {look.name, call.exchange().request().body, acquire.flags}));
   call.Edit({.steps = std::move(steps)}, found.uuid.lease,
             [call, acquire, is_new, sent = call.exchange().now()](const Edited& edited) {
               const bool is_done = edited.fault == EditFault::kNone;
@@ -131,7 +124,7 @@ void PutPlain(const Call& call, const std::string& key, std::uint64_t flags,
   LookAtKey(call, key, [call, key, flags, cas](const KeyLook& look) {
     if (!call.feed().has_keys) return call.RefuseBeforeUpgrade();
     const bool creates = cas == paxos::CommandIndex{};
-    if (cas && (creates ? look.entry || look.stored : !IsUnchangedSince(look, *cas)))
+    if (cas && (creates ? look.entry || look.stored : !HasIndex(look, *cas)))
       return call.Reply(Verdict(false));
     if (look.IsHeld() && !look.HasClaim()) return call.Reply(ErrorOf(EditFault::kWriteLocked));
     std::vector<EditStep> steps;
@@ -143,8 +136,8 @@ void PutPlain(const Call& call, const std::string& key, std::uint64_t flags,
 }
 
 // Clients delete a key to tidy up after a release, when it may have a new holder. So only ?cas
-// frees a lock, and never one that is lost: its key looks free, but its holder may still be at
-// work.
+// frees a disputed lock, and never one that is lost: its key looks free, but its holder may still
+// be at work.
 void RemoveOneKey(const Call& call, const std::string& key, std::optional<paxos::CommandIndex> cas,
                   int waits) {
   LookAtKey(call, key, [call, key, cas, waits](const KeyLook& look) {
@@ -158,12 +151,19 @@ void RemoveOneKey(const Call& call, const std::string& key, std::optional<paxos:
     if ((look.IsHeld() || look.HasClaim()) && !may_free) {
       // tooz deletes the lock of a group just before it releases it, and ignores the verdict.
       const bool is_of_tooz = key.find("/group_locks/") != std::string::npos;
-      return cas || is_of_tooz ? call.Reply(Verdict(false)) : call.RefuseUnoffered(kHeldKeyIsKept);
+      if (cas || is_of_tooz) return call.Reply(Verdict(false));
+      return call.Contest(key, [call] { call.RefuseUnoffered(kHeldKeyIsKept); });
     }
     if (!look.stored || (look.sight.holder && !look.HasClaim()))
       return DeleteSavedNote(call, key, cas);
-    if (!cas) return EditForVerdict(call, {DeleteKeys{{key}}});
-    if (!IsUnchangedSince(look, *cas)) return call.Reply(Verdict(false));
+    // If it is held up, it must not free a later grant.
+    if (!cas) {
+      return EditForVerdict(
+          call,
+          {Branch{{Has(key, KeyField::kToken, look.stored->token.value())}, 1}, DeleteKeys{{key}}},
+          is_own_lock ? look.stored->lease : LeaseId{});
+    }
+    if (!HasIndex(look, *cas)) return call.Reply(Verdict(false));
     EditForVerdict(call,
                    {Has(key, KeyField::kVersion, look.stored->version.value()), DeleteKeys{{key}}},
                    is_own_lock ? look.stored->lease : LeaseId{});
@@ -171,6 +171,16 @@ void RemoveOneKey(const Call& call, const std::string& key, std::optional<paxos:
 }
 
 }  // namespace
+
+// A semaphore's contender has a key that is named after its session, so no successor has that key.
+PutKey ClaimedBy(const FoundSession& found, PutKey put) {
+  put.lease = found.uuid.lease;
+  put.kind = found.session.behavior == "delete" ? KeyKind::kPlain : KeyKind::kOutlivesLease;
+  put.claim = {.lock = put.name,
+               .lock_delay = found.session.LockDelay(),
+               .is_guarded = !put.name.ends_with(found.uuid.Text())};
+  return put;
+}
 
 void WriteKey(const Call& call, const std::string& key) {
   const std::optional<std::uint64_t> flags =

@@ -1,7 +1,7 @@
-// The calls under lock/ and election/. Both wait for X on the name, and the owner key comes with
-// the grant. So waiters have no keys, and the oldest key below the name is that of the leader.
+// The calls under lock/ and election/. contender.h says how they wait.
 #include <utility>
 
+#include "lockservice/doors/etcd/contender.h"
 #include "lockservice/doors/etcd/transaction.h"
 
 namespace lockservice::doors::etcd {
@@ -9,30 +9,11 @@ namespace {
 
 using leasing::Sight;
 
-constexpr std::chrono::seconds kTtlWithoutLease{60};
-constexpr std::chrono::milliseconds kLookAfter{200};
-
 // etcd does not translate the errors of these calls, so they have the code for "unknown".
 void AnswerLeaseEnded(const Call& call) { call.Refuse(Code::kUnknown, kLeaseNotFound); }
 
 std::string OwnerKeyOf(const Call& call, const std::string& name, LeaseId lease) {
   return OwnerKey{name, call.IdOf(lease)}.Text();
-}
-
-// A broken lease keeps its places in queues (S19), so only this shows that the grant is alive.
-void PutOwnerKey(const Call& call, const LockRequest& request, Token token,
-                 Call::Then<EditFault> then) {
-  const LeaseId lease = call.LeaseOf(request.lease);
-  const PutKey put{.name = OwnerKeyOf(call, request.name, lease),
-                   .bytes = request.value,
-                   .lease = lease,
-                   .claim = KeyClaim{.lock = request.name, .token = token}};
-  const Branch is_there{{{{put.name}, KeyField::kToken, Relation::kEqual, token.value()},
-                         {{put.name}, KeyField::kBytes, Relation::kEqual, 0, request.value}},
-                        0,
-                        1};
-  call.Edit({.steps = {is_there, put}, .writer = lease}, lease,
-            [then = std::move(then)](const Edited& edited) { then(edited.fault); });
 }
 
 void AnswerIfHeld(const Call& call, const std::string& name, LeaseId lease) {
@@ -47,40 +28,27 @@ void AnswerIfHeld(const Call& call, const std::string& name, LeaseId lease) {
   });
 }
 
-// A lease that has the lock by a kv/txn would wait for itself. Few do, so this looks only later.
-void AnswerIfClaimed(const Call& call, const std::string& name, LeaseId lease) {
-  call.exchange().After(kLookAfter, [call, name, lease] {
-    const auto key = call.FindKey(name);
-    if (!key.has_value() || !*key || !leasing::HoldsAlone(**key) || (*key)->lease != lease) return;
-    AnswerIfHeld(call, name, lease);
-  });
-}
-
 // A new leader without a key could not be found, so it gives the lock back.
-void TakeOffice(const Call& call, const LockRequest& request, const Taken& taken) {
-  const Token token = taken.token;
-  PutOwnerKey(call, request, token,
-              [call, request, token, is_new = taken.count == 1](EditFault fault) {
-                const std::string key = OwnerKey{request.name, request.lease}.Text();
-                if (fault == EditFault::kNone) {
-                  return call.Answer(CampaignResponse{
-                      call.Head(token), {request.name, key, NumberOf(token), request.lease}});
-                }
-                const auto refuse = [call, fault](const OperationReply& /*reply*/) {
-                  fault == EditFault::kNoLease ? AnswerLeaseEnded(call)
-                                               : call.Refuse(Code::kUnknown, Name(fault));
-                };
-                is_new ? call.Act(FreeHeld{{request.name}, {token}}, refuse) : refuse({});
-              });
+void TakeOffice(const Call& call, const LockRequest& request, const Contender::Outcome& outcome) {
+  if (!outcome.taken) return AnswerLeaseEnded(call);
+  const Token token = outcome.taken->token;
+  if (outcome.fault == EditFault::kNone) {
+    const std::string key = OwnerKey{request.name, request.lease}.Text();
+    return call.Answer(CampaignResponse{
+        call.Head(token), {request.name, key, NumberOf(outcome.created), request.lease}});
+  }
+  const auto refuse = [call, fault = outcome.fault](const OperationReply& /*reply*/) {
+    fault == EditFault::kNoLease ? AnswerLeaseEnded(call)
+                                 : call.Refuse(Code::kUnknown, Name(fault));
+  };
+  outcome.taken->count == 1 ? call.Act(FreeHeld{{request.name}, {token}}, refuse) : refuse({});
 }
 
 void WaitForOffice(const Call& call, const LockRequest& request) {
-  const TakeInLease take{call.LeaseOf(request.lease), TakeOfName(request.name, request.value)};
-  call.Act(take, [call, request](const OperationReply& reply) {
-    const auto* leased = std::get_if<Leased>(&reply);
-    if (leased == nullptr || !leased->taken) return AnswerLeaseEnded(call);
-    TakeOffice(call, request, *leased->taken);
-  });
+  const auto then = [call, request](const Contender::Outcome& outcome) {
+    TakeOffice(call, request, outcome);
+  };
+  call.exchange().Keep<Contender>(call, request, request.value, then).Begin();
 }
 
 void ActAsLeader(const Call& call, const std::optional<LeaderKey>& leader, RequestOp operation,
@@ -94,6 +62,19 @@ void ActAsLeader(const Call& call, const std::optional<LeaderKey>& leader, Reque
 
 ListKeys OldestBelow(const std::string& name) {
   return {.span = KeySpan::OfPrefix(name + '/'), .order = KeyField::kCreated, .limit = 1};
+}
+
+// All keys from a placeholder on wait, except the owner key of a campaign that waited before them.
+paxos::Result<KeyPage> FindLeader(const Call& call, const ListKeys& oldest, Revision at) {
+  paxos::Result<KeyPage> page = call.ListKeysNow({.list = oldest, .at = at});
+  if (!page.has_value() || page->keys.empty() || page->keys.front().kind != KeyKind::kPlaceholder)
+    return page;
+  const std::string name(ParentOf(oldest.span.first));
+  const leasing::Sight sight = call.Glance(name).value_or(leasing::Sight{});
+  if (!sight.holder || !sight.IsOf(Door::kEtcd)) return KeyPage{};
+  const RevisionBounds granted{sight.holder->token, sight.holder->token};
+  return call.ListKeysNow(
+      {.list = {.span = oldest.span, .limit = 1, .created = granted}, .at = at});
 }
 
 // Tells of each leader and each of its values, revision by revision.
@@ -111,7 +92,7 @@ class Observer {
   // What is forgotten is passed over.
   void TellNow(Revision revision) {
     seen_ = std::max(revision, call_.feed().oldest);
-    const paxos::Result<KeyPage> page = call_.ListKeysNow({.list = list_, .at = seen_});
+    const paxos::Result<KeyPage> page = FindLeader(call_, list_, seen_);
     if (!page.has_value()) return call_.Fail(page.error());
     call_.exchange().BeginStream({});
     if (!page->keys.empty() && page->keys.front().modified != told_) {
@@ -149,23 +130,13 @@ class Observer {
 // without its key too.
 void Lock(const Call& call, LockRequest request) {
   request.value.clear();
-  const Take take = TakeOfName(request.name, kLockNote);
-  const LeaseId lease = call.LeaseOf(request.lease);
-  LeaseAction action = TakeInLease{lease, take};
-  if (request.lease == 0) action = OpenLease{leasing::Padded(kTtlWithoutLease), "", take};
-  AnswerIfClaimed(call, request.name, lease);
-  call.Act(std::move(action), [call, request, lease](const OperationReply& reply) {
-    const auto* leased = std::get_if<Leased>(&reply);
-    const std::string key = OwnerKeyOf(call, request.name, lease);
-    if (leased == nullptr || !leased->taken) return AnswerIfHeld(call, request.name, lease);
-    if (request.lease == 0 || !call.feed().has_keys || !IsName(key))
-      return AnswerIfHeld(call, request.name, leased->lease);
-    const Token token = leased->taken->token;
-    PutOwnerKey(call, request, token, [call, request, lease, key, token](EditFault fault) {
-      if (fault != EditFault::kNone) return AnswerIfHeld(call, request.name, lease);
-      call.Answer(LockResponse{call.Head(token), key});
-    });
-  });
+  const auto then = [call, name = request.name](const Contender::Outcome& outcome) {
+    if (!outcome.taken || outcome.fault != EditFault::kNone)
+      return AnswerIfHeld(call, name, outcome.lease);
+    call.Answer(
+        LockResponse{call.Head(outcome.taken->token), OwnerKeyOf(call, name, outcome.lease)});
+  };
+  call.exchange().Keep<Contender>(call, std::move(request), std::string(kLockNote), then).Begin();
 }
 
 void Unlock(const Call& call, UnlockRequest request) {
@@ -205,7 +176,7 @@ void ShowLeader(const Call& call, LockRequest request) {
     if (!call.feed().has_keys) return call.RefuseBeforeUpgrade();
     const ListKeys oldest = OldestBelow(name);
     call.WhenMayWalk(call.CostOf(oldest.span), [call, oldest] {
-      const paxos::Result<KeyPage> page = call.ListKeysNow({.list = oldest});
+      const paxos::Result<KeyPage> page = FindLeader(call, oldest, {});
       if (!page.has_value()) return call.Fail(page.error());
       if (page->keys.empty()) return call.Refuse(Code::kUnknown, "election: no leader");
       call.Answer(LeaderResponse{call.Head(), call.Show(page->keys.front())});

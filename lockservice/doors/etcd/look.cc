@@ -10,17 +10,21 @@ bool IsTakenByName(const leasing::Sight& sight, const std::string& name) {
   return sight.holder && sight.holder->owner == TakeOfName(name, "").owner;
 }
 
+// It was taken by lock/lock or by a campaign.
+bool HasOwnerKey(const Call& call, const leasing::Sight& sight, const std::string& name) {
+  return sight.holder && IsTakenByName(sight, name) &&
+         (sight.holder->note == kLockNote ||
+          call.feed().store.CountKeysOf(name, sight.holder->token) > 0);
+}
+
 // The lock's name, if `key` is the owner key of its holder.
 std::optional<std::string> LockOfOwnerKey(const Call& call, const std::string& key) {
   const std::optional<OwnerKey> owner = OwnerKey::Parse(key);
   if (!owner || !call.MayRead(owner->name)) return std::nullopt;
   const leasing::Sight sight = call.Glance(owner->name).value_or(leasing::Sight{});
   const bool is_holder = sight.IsOf(Door::kEtcd) && sight.lease->id == call.LeaseOf(owner->id);
-  if (!is_holder) return std::nullopt;
-  const auto named = call.FindKey(owner->name);
-  const bool is_claimed = named.has_value() && *named && leasing::HoldsAlone(**named);
-  return is_claimed || IsTakenByName(sight, owner->name) ? std::optional(owner->name)
-                                                         : std::nullopt;
+  return is_holder && HasOwnerKey(call, sight, owner->name) ? std::optional(owner->name)
+                                                            : std::nullopt;
 }
 
 KeyRecord HoldAsKey(const std::string& key, const KeyLook& look) {
@@ -66,8 +70,10 @@ paxos::Result<KeyLook> LookAtKey(const Call& call, const std::string& key) {
     if (look.sight.IsLost()) look.hold = look.stored;
     return look;
   }
-  const bool is_recipe = is_of_this_door && key == look.lock && !IsTakenByName(look.sight, key);
-  if (!is_recipe && (has_claim || look.shown() == nullptr)) look.hold = HoldAsKey(key, look);
+  look.is_held_below = is_of_this_door && key == look.lock &&
+                       (!IsTakenByName(look.sight, key) || HasOwnerKey(call, look.sight, key));
+  if (!look.is_held_below && (has_claim || look.shown() == nullptr))
+    look.hold = HoldAsKey(key, look);
   return look;
 }
 

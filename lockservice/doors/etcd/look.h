@@ -21,6 +21,9 @@ struct KeyLook {
   leasing::Sight sight{};
   std::optional<KeyRecord> hold{};  // as a key, if it stands in place of `stored`
 
+  // A client of this door holds the lock by a key below the name, which says nothing of this key.
+  bool is_held_below = false;
+
   [[nodiscard]] bool IsLost() const { return hold && sight.IsOf(Door::kEtcd) && sight.IsLost(); }
   [[nodiscard]] bool IsLeftOver() const;
   // Null: it is absent.

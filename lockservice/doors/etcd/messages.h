@@ -526,4 +526,18 @@ struct AuthenticateResponse {
   }
 };
 
+// ---- gRPC's own health service
+
+struct HealthRequest {
+  Text service{};  // empty: the whole server
+  static void Fields(auto& m, auto& f) { f(1, "service", m.service); }
+};
+
+struct HealthResponse {
+  static constexpr std::uint64_t kServing = 1;
+  static constexpr std::uint64_t kUnknownService = 3;
+  std::uint64_t status = 0;
+  static void Fields(auto& m, auto& f) { f(1, "status", m.status); }
+};
+
 }  // namespace lockservice::doors::etcd

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <memory>
 #include <utility>
 
@@ -20,6 +21,42 @@ void ParseFor(void (*serve)(const Call&, Request), const Call& call) {
 template <auto kServe>
 void Parsed(const Call& call) {
   ParseFor(kServe, call);
+}
+
+// As in etcd, this says only that the server runs. /health says whether it has a leader.
+void CheckHealth(const Call& call, HealthRequest request) {
+  if (!request.service.text.empty()) return call.Refuse(Code::kNotFound, "unknown service");
+  call.Answer(HealthResponse{HealthResponse::kServing});
+}
+
+void WatchHealth(const Call& call, HealthRequest request) {
+  call.Stream(HealthResponse{request.service.text.empty() ? HealthResponse::kServing
+                                                          : HealthResponse::kUnknownService});
+}
+
+// "250m" is 250 ms. None: it is malformed. The longest would overflow the clock, and are cut.
+std::optional<paxos::Duration> ParseGrpcTimeout(std::string_view text) {
+  using Seconds = std::chrono::duration<double>;
+  constexpr std::string_view kUnits = "HMSmun";
+  constexpr std::array kSecondsOfUnit{3600.0, 60.0, 1.0, 1e-3, 1e-6, 1e-9};
+  if (text.empty()) return std::nullopt;
+  std::uint64_t count = 0;
+  const auto [end, error] = std::from_chars(text.data(), &text.back(), count);
+  const std::size_t unit = kUnits.find(text.back());
+  if (error != std::errc{} || end != &text.back() || unit == std::string_view::npos)
+    return std::nullopt;
+  const Seconds timeout{static_cast<double>(count) * kSecondsOfUnit.at(unit)};
+  return std::chrono::ceil<paxos::Duration>(std::min<Seconds>(timeout, std::chrono::years{10}));
+}
+
+// A client that is paused cancels nothing, and its wait must not be granted after its deadline.
+void EndAtDeadline(http::Exchange& exchange, Form form, paxos::Duration timeout) {
+  exchange.After(timeout, [&exchange, form] {
+    constexpr Code kDeadlineExceeded{4};
+    http::HttpResponse error = Error(form, kDeadlineExceeded, "context deadline exceeded");
+    if (form == Form::kJson) error.status = 504;
+    exchange.Reply(std::move(error));
+  });
 }
 
 struct Route {
@@ -52,6 +89,8 @@ constexpr std::array kRoutes{
     Route{"/cluster/member/list", "/etcdserverpb.Cluster/MemberList", Parsed<ListMembers>},
     Route{"/maintenance/status", "/etcdserverpb.Maintenance/Status", Parsed<ShowStatus>},
     Route{"/maintenance/alarm", "/etcdserverpb.Maintenance/Alarm", Parsed<ListAlarms>},
+    Route{"", "/grpc.health.v1.Health/Check", Parsed<CheckHealth>},
+    Route{"", "/grpc.health.v1.Health/Watch", Parsed<WatchHealth>},
     Route{"/auth/authenticate", "/etcdserverpb.Auth/Authenticate", Parsed<Authenticate>}};
 
 void ServeCall(const Call& call, Form form) {
@@ -64,6 +103,11 @@ void ServeCall(const Call& call, Form form) {
   if (route == kRoutes.end()) return call.RefuseUnoffered("There is no such call here");
   if (asked.method != "POST")
     return call.Reply({405, "Method Not Allowed\n", "text/plain", {{"Allow", "POST"}}});
+  if (const auto header = http::Find(asked.headers, "grpc-timeout")) {
+    const std::optional<paxos::Duration> timeout = ParseGrpcTimeout(*header);
+    if (!timeout) return call.Refuse(Code::kInvalidArgument, "malformed grpc-timeout");
+    EndAtDeadline(call.exchange(), form, *timeout);
+  }
   route->serve(call);
 }
 

@@ -60,7 +60,9 @@ bool Rehearsal::AreMet(std::size_t at, const Branch& branch) {
   if (claiming && claiming->branch == at && !claiming->is_recipe) {
     const std::string& key = translation_.claiming_put()->name;
     const KeyLook& look = Look(key);
-    if (!look.sight.is_free || changed_.contains(key)) {
+    if (look.is_held_below) {
+      depends_on_holds_ = true;
+    } else if (!look.sight.is_free || changed_.contains(key)) {
       depends_on_holds_ = true;
       if (claiming->if_met || look.shown() == nullptr || look.hold)
         return decided_[at] = !claiming->if_met;

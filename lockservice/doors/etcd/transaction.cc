@@ -13,10 +13,12 @@ namespace {
 
 constexpr int kRoundsMax = 6;
 constexpr std::string_view kHeldKeyStays =
-    "A key that is a lock is deleted, or given another lease, only by a kv/txn that compares its "
-    "value, lease or revision, and it cannot be put without a lease. `lockctl list` shows the "
-    "locks, "
-    "and `lockctl break` ends one";
+    "A key that is a lock cannot be put without a lease. If its previous holder has expired, and "
+    "may come late, it is deleted or given another lease only by a kv/txn that compares its value, "
+    "lease or revision. `lockctl list` shows the locks, and `lockctl break` ends one";
+constexpr std::string_view kHeldBelow =
+    "a key that is created with a lease is the lock of its name, and a Lock, a Mutex or an "
+    "election holds that name";
 
 // The step that takes or frees one lock, in a transaction that otherwise only compares and reads
 // that key. Null: it has another shape.
@@ -131,6 +133,7 @@ class Transaction {
     if (deletion != nullptr && !changed_.contains(deletion->span.first) &&
         rehearsal.Look(deletion->span.first).hold)
       return FreeWithoutKey(rehearsal, deletion->span.first);
+    if (IsHeldBelow(rehearsal)) return call_.Refuse(Code::kFailedPrecondition, kHeldBelow);
     if (!writes) return AnswerRead(rehearsal);
     if (!call_.feed().has_keys) {
       return TriesOneLock() ? TakeWithoutKey() : call_.RefuseBeforeUpgrade();
@@ -148,6 +151,16 @@ class Transaction {
         return RemoveLeftOver(*look.stored);
     }
     Send(rehearsal.Edit());
+  }
+
+  // In etcd the try would succeed. Here it would leave the name without a lock once the other
+  // holder
+  // goes, and a mere "no" would claim that the key exists.
+  bool IsHeldBelow(Rehearsal& rehearsal) const {
+    const PutKey* put = translation_.claiming_put();
+    if (put == nullptr || !put->claim || !put->claim->placeholder.empty()) return false;
+    return (rehearsal.claims() || changed_.contains(put->name)) &&
+           rehearsal.Look(put->name).is_held_below;
   }
 
   // ---- reading
@@ -237,7 +250,7 @@ class Transaction {
       case EditFault::kNoLease:
         return call_.Refuse(Code::kNotFound, kLeaseNotFound);
       case EditFault::kGuarded:
-        return call_.RefuseUnoffered(kHeldKeyStays);
+        return RefuseGuarded(translation_.steps().at(step));
       case EditFault::kOtherTenant:
         return call_.Fail({paxos::ErrorCode::kNotPermitted, Name(fault)});
       case EditFault::kFull:
@@ -249,6 +262,12 @@ class Transaction {
       default:
         return call_.Refuse(Code::kFailedPrecondition, Name(fault));
     }
+  }
+
+  void RefuseGuarded(const EditStep& step) const {
+    const auto* put = std::get_if<PutKey>(&step);
+    call_.Contest(put != nullptr ? put->name : std::get<DeleteKeys>(step).span.first,
+                  [this] { call_.RefuseUnoffered(kHeldKeyStays); });
   }
 
   // ---- holds without keys
@@ -289,7 +308,7 @@ class Transaction {
     const auto& comparisons = std::get<Branch>(translation_.steps().front()).comparisons;
     const bool fits =
         comparisons.empty() || lockservice::detail::IsMet(comparisons.front(), {&*look.hold});
-    const bool is_unguarded = key != look.lock || (look.hold->tie && !look.hold->tie->is_guarded);
+    const bool is_unguarded = key != look.lock;
     const bool names_holder =
         is_unguarded || (!comparisons.empty() && comparisons.front().field != KeyField::kWrites &&
                          comparisons.front().relation == Relation::kEqual);

@@ -173,7 +173,9 @@ class Watches {
 
   // A waiter that was idle for long comes back with an old revision when its connection breaks.
   [[nodiscard]] bool IsUnchanged(const Watcher& watcher) const {
-    if (watcher.span.end) return false;
+    const bool is_from_before_restore =
+        watcher.seen.value() / kTokensPerEpoch < call_.feed().revision.value() / kTokensPerEpoch;
+    if (watcher.span.end || is_from_before_restore) return false;
     const auto key = call_.FindKey(watcher.span.first);
     return key.has_value() && *key && (*key)->modified <= watcher.seen;
   }

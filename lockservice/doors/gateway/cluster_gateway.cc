@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "lockservice/access/renewals.h"
 #include "lockservice/doors/gateway/outcomes.h"
 #include "lockservice/doors/leasing/new_ttl.h"
-#include "lockservice/server/checks.h"
 #include "paxos/codec/crc32c.h"
 
 namespace lockservice::doors {
@@ -27,22 +27,6 @@ std::size_t BytesOf(const Operation& operation) {
   if (free != nullptr && free->names.size() == 1)
     return kBytesOfARequest + (free->proof.note ? free->proof.note->size() : 0);
   return kBytesOfARequest + paxos::Encode(operation).size();
-}
-
-paxos::Status CheckQuery(const Query& query) {
-  const std::optional<Refused> refused = RefuseMalformed(ReadRequest{query});
-  if (!refused) return paxos::Status::Ok();
-  return {paxos::ErrorCode::kInvalidArgument, refused->why};
-}
-
-// The others would take locks for the session of a lane.
-paxos::Status CheckOperation(const Operation& operation) {
-  const auto* transact = std::get_if<Transact>(&operation);
-  const bool is_for_doors = std::holds_alternative<LeaseCall>(operation) ||
-                            std::holds_alternative<Break>(operation) ||
-                            (transact != nullptr && !transact->take && transact->gives.empty());
-  if (!is_for_doors) return {paxos::ErrorCode::kInvalidArgument, "this needs a session"};
-  return ValidateNewOperation(operation);
 }
 
 Origin OriginOfCaller(const Caller& caller) {
@@ -115,6 +99,8 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   paxos::Status fit = CheckOperation(operation);
   if (fit.ok()) fit = access_.Permit(caller, operation);
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
+  fit = lockservice::detail::PermitRenewals(access_, caller, server_, operation);
+  if (!fit.ok()) return Refuse(std::move(asked), RefusedRenewal(operation, std::move(fit)));
 
   if (call != nullptr) asked.taking = TakingOf(*call);
   if (asked.taking && asked.taking->waits) asked.kind = Kind::kWait;
@@ -126,10 +112,13 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
   asked.lane = asked.kind == Kind::kWait ? LaneForAWait(asked)
                                          : &lanes_.at(asked.kind == Kind::kRead ? 1 : 0);
   if (asked.lane == nullptr) {
-    return Refuse(std::move(asked), {paxos::ErrorCode::kOverloaded,
-                                     "too many clients wait at this server (at most " +
-                                         std::to_string(budgets().waits.limit()) + "); try later"});
+    return Refuse(std::move(asked),
+                  paxos::Status{paxos::ErrorCode::kOverloaded,
+                                "too many clients wait at this server (at most " +
+                                    std::to_string(budgets().waits.limit()) + "); try later"});
   }
+  if (call != nullptr && asked.kind == Kind::kWait)
+    permitted_waits_.Add(last_id_ + 1, caller, *TakeOf(*call));
   asked.audited = access_.Follow(caller, operation);
   if (!access_.ReadsAll(caller)) asked.restricted = std::make_unique<Caller>(caller);
   if (call != nullptr && LeasesOpenedBy(call->action) > 0 &&
@@ -197,8 +186,9 @@ paxos::Result<KeyPage> ClusterGateway::PeekKeys(const Caller& caller, const Read
 KeyFeed ClusterGateway::feed() const {
   const std::uint32_t level = server_.node().replica().learner().position().levels.machine;
   return {
-      server_.applied(),           server_.locks().last_token(), server_.locks().oldest_revision(),
-      server_.locks().key_store(), level >= kKeysLevel,          level >= kHoldersLevel};
+      server_.applied(),           server_.locks().last_token(),  server_.locks().oldest_revision(),
+      server_.locks().key_store(), level >= kKeysLevel,           level >= kHoldersLevel,
+      level >= kContendersLevel,   server_.locks().redis_master()};
 }
 
 Pending ClusterGateway::WhenApplied(paxos::CommandIndex index, OnApplied on_applied) {
@@ -228,7 +218,7 @@ void ClusterGateway::Forget(std::uint64_t id) {
   wants_turn_ = true;
 }
 
-Pending ClusterGateway::Refuse(Asked&& asked, paxos::Status why) {
+Pending ClusterGateway::Refuse(Asked&& asked, paxos::Result<OperationReply> why) {
   refusals_.emplace_back(last_id_ + 1, std::move(why));
   return Keep(std::move(asked));
 }
@@ -308,7 +298,11 @@ void ClusterGateway::FollowQuorum() {
   for (const auto& [id, asked] : asked_) {
     if (asked.lane != nullptr) sent.push_back(id);
   }
-  for (const std::uint64_t id : sent) GiveUp(id);
+  for (const std::uint64_t id : sent) GiveUp(id, UnknownSinceCutOff());
+}
+
+void ClusterGateway::FollowRules() {
+  for (const auto& [id, why] : permitted_waits_.FindForbidden()) GiveUp(id, why);
 }
 
 // A callback that waits again is called in a later turn, also while this server is cut off.
@@ -348,6 +342,7 @@ paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
   leader_ = leader;
   FollowMembers();
   FollowQuorum();
+  FollowRules();
   is_calling_back_ = true;
   FollowApplied();
   short_work_.EndTurn();
@@ -363,6 +358,7 @@ paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
 
 void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
   if (id == spreading_) spreading_ = 0;
+  FollowRules();
   const auto found = asked_.find(id);
   if (found == asked_.end()) return;
   Asked& asked = found->second;
@@ -466,6 +462,7 @@ void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply>&& re
   Asked& asked = removed.mapped();
   asked.bytes = {};  // the callback may ask again
   asked.wait = {};
+  permitted_waits_.Remove(id);
   if (asked.audited) asked.audited->End(reply);
   if (!asked.on_read && !asked.on_reply) return;
   if (asked.restricted && reply.has_value()) access_.Conceal(*asked.restricted, *reply);
@@ -492,20 +489,18 @@ void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply>&& re
 
 // The client is told at once, while its lock may still be renewed at another server. For the lane
 // it is as if the client had gone.
-void ClusterGateway::GiveUp(std::uint64_t id) {
+void ClusterGateway::GiveUp(std::uint64_t id, const paxos::Status& why) {
   const auto found = asked_.find(id);
   if (found == asked_.end()) return;
   const Asked& asked = found->second;
   const OnReply on_reply = asked.on_reply;
   const OnRead on_read = asked.on_read;
   if (!on_reply && !on_read) return;
-  const paxos::Status unknown{paxos::ErrorCode::kTimeout,
-                              "this server is cut off from the majority; the outcome is unknown"};
-  const paxos::Status why =
-      Count(asked.tenant.door, on_read || asked.keeping ? CheckReady() : unknown);
+  const paxos::Status told =
+      Count(asked.tenant.door, on_read || asked.keeping ? CheckReady() : why);
   Forget(id);
   is_calling_back_ = true;
-  on_reply ? on_reply(why) : on_read(why);
+  on_reply ? on_reply(told) : on_read(told);
   is_calling_back_ = false;
 }
 

@@ -21,6 +21,7 @@
 #include "lockservice/doors/gateway.h"
 #include "lockservice/doors/gateway/applied_waits.h"
 #include "lockservice/doors/gateway/lane.h"
+#include "lockservice/doors/gateway/permitted_waits.h"
 #include "lockservice/doors/gateway/taking.h"
 #include "lockservice/doors/kit/work_queue.h"
 #include "lockservice/doors/overview.h"
@@ -113,10 +114,11 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   void OnResume(paxos::Instant now) override;
   void FollowMembers();
   void FollowQuorum();
+  void FollowRules();
   void FollowApplied();
   void SpreadChanges();
 
-  Pending Refuse(Asked&& asked, paxos::Status why);
+  Pending Refuse(Asked&& asked, paxos::Result<OperationReply> why);
   Pending Keep(Asked&& asked);
   paxos::Status TakeRoom(const Caller& caller, Asked& asked, std::size_t bytes);
   Budget& BudgetOf(Kind kind);
@@ -132,7 +134,7 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   void CloseUnheard(const Tenant& tenant, LeaseId lease);
   [[nodiscard]] Denied BusyAt(const std::string& name) const;
   void Finish(std::uint64_t id, paxos::Result<OperationReply>&& reply);
-  void GiveUp(std::uint64_t id);
+  void GiveUp(std::uint64_t id, const paxos::Status& why);
   paxos::Status Count(Door door, paxos::Status status);
   DoorCounts& CountsOf(Door door) { return counts_.at(static_cast<std::size_t>(door)); }
 
@@ -142,7 +144,8 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   const GatewayLimits limits_;
   std::deque<Lane> lanes_;  // for calls, for reads and edits, and then those for waits
   std::map<std::uint64_t, Asked> asked_;
-  std::vector<std::pair<std::uint64_t, paxos::Status>> refusals_;  // to be told in this turn
+  std::vector<std::pair<std::uint64_t, paxos::Result<OperationReply>>> refusals_;  // of this turn
+  PermittedWaits permitted_waits_{access_};
   AppliedWaits awaiting_;
   WorkQueue short_work_{platform_, {std::chrono::milliseconds{3}, limits_.tasks_per_turn_max}};
   WorkQueue long_work_{

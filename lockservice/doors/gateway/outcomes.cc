@@ -3,6 +3,7 @@
 #include <variant>
 
 #include "lockservice/client/denial.h"
+#include "lockservice/server/checks.h"
 
 namespace lockservice::doors {
 namespace {
@@ -73,6 +74,32 @@ paxos::Result<KeyPage> ReadKeysFor(const Caller& caller, const ReadKeys& read,
   });
   page->count = page->keys.size();
   return *std::move(page);
+}
+
+paxos::Result<OperationReply> RefusedRenewal(const Operation& operation, paxos::Status why) {
+  if (!std::holds_alternative<RenewLease>(std::get<LeaseCall>(operation).action)) return why;
+  return OperationReply(LockError::kNotHeld);
+}
+
+paxos::Status UnknownSinceCutOff() {
+  return {paxos::ErrorCode::kTimeout,
+          "this server is cut off from the majority; the outcome is unknown"};
+}
+
+paxos::Status CheckQuery(const Query& query) {
+  const std::optional<Refused> refused = RefuseMalformed(ReadRequest{query});
+  if (!refused) return paxos::Status::Ok();
+  return {paxos::ErrorCode::kInvalidArgument, refused->why};
+}
+
+// The others would take locks for the session of a lane.
+paxos::Status CheckOperation(const Operation& operation) {
+  const auto* transact = std::get_if<Transact>(&operation);
+  const bool is_for_doors = std::holds_alternative<LeaseCall>(operation) ||
+                            std::holds_alternative<Break>(operation) ||
+                            (transact != nullptr && !transact->take && transact->gives.empty());
+  if (!is_for_doors) return {paxos::ErrorCode::kInvalidArgument, "this needs a session"};
+  return ValidateNewOperation(operation);
 }
 
 }  // namespace lockservice::doors

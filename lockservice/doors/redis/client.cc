@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "lockservice/access/demands.h"
-#include "lockservice/doors/redis/outcome.h"
+#include "lockservice/doors/redis/locks/outcome.h"
 #include "net/peers/news.h"
 
 namespace lockservice::doors::redis {

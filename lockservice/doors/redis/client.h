@@ -8,9 +8,9 @@
 #include <string_view>
 
 #include "lockservice/doors/redis/commons.h"
-#include "lockservice/doors/redis/own_grants.h"
-#include "lockservice/doors/redis/resp_writer.h"
+#include "lockservice/doors/redis/locks/own_grants.h"
 #include "lockservice/doors/redis/steps.h"
+#include "lockservice/doors/redis/wire/resp_writer.h"
 
 namespace lockservice::doors::redis {
 
@@ -45,6 +45,13 @@ class Client {
   }
   std::optional<std::string> NameOf(std::string_view key);
 
+  // Goes on when the command is first at the holders for which it has entered its `place`.
+  template <class Function>
+  void InOrder(Function then) {
+    if (!place.waits()) return then();
+    place.WhenFirst([this, then = std::move(then)] { steps.Yield(Work::kShort, then); });
+  }
+
   void Close(const std::string& why);
   void CloseIfCutOff();
   // The client learns little: TLS gives it an alert, and a command NOAUTH.
@@ -54,6 +61,7 @@ class Client {
   paxos::net::Stream& stream;
   const std::int64_t id;
   Steps steps;
+  HolderOrder::Place place{commons.order};
 
   std::optional<Caller> caller;     // none: it is not admitted
   std::string certificate_refusal;  // empty: it showed none, or a good one

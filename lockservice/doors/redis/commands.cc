@@ -3,10 +3,11 @@
 #include <array>
 #include <utility>
 
-#include "lockservice/doors/redis/login.h"
-#include "lockservice/doors/redis/redisson.h"
-#include "lockservice/doors/redis/semaphores.h"
-#include "lockservice/doors/redis/server_info.h"
+#include "lockservice/doors/redis/scripts/lua.h"
+#include "lockservice/doors/redis/scripts/redisson.h"
+#include "lockservice/doors/redis/scripts/semaphores.h"
+#include "lockservice/doors/redis/server/login.h"
+#include "lockservice/doors/redis/server/server_info.h"
 
 namespace lockservice::doors::redis {
 namespace {
@@ -67,8 +68,8 @@ std::span<const Commands::Other> Commands::Others() {
       {{"exec", 1, 1}, [](Commands& c, Words) { c.transaction_.Exec(); }, true},
       {{"discard", 1, 1}, [](Commands& c, Words) { c.transaction_.Discard(); }, true},
 
-      {{"hexists", 3, 3, KeyWords::kFirst}, [](Commands& c, Words w) { redisson::LookAtField(c.client_, w); }},
-      {{"hget", 3, 3, KeyWords::kFirst}, [](Commands& c, Words w) { redisson::LookAtField(c.client_, w); }},
+      {{"hexists", 3, 3, KeyWords::kFirst}, [](Commands& c, Words w) { c.LookAtField(w); }},
+      {{"hget", 3, 3, KeyWords::kFirst}, [](Commands& c, Words w) { c.LookAtField(w); }},
       {{"zrem", 3, 3, KeyWords::kFirst}, [](Commands& c, Words w) { semaphores::RemoveMember(c.client_, w); }},
       {{"blpop", 3, 3, KeyWords::kFirst}, [](Commands& c, Words w) { AwaitSignal(c.client_, w); }},
       {{"subscribe", 2, kAny}, [](Commands& c, Words w) { c.subscriptions_.Subscribe(w); }},
@@ -97,7 +98,7 @@ std::span<const Commands::Other> Commands::Others() {
       {{"echo", 2, 2}, [](Commands& c, Words w) { Ping(c.client_, w); }},
       {{"info", 1, kAny}, [](Commands& c, Words) { Info(c.client_); }},
       {{"role", 1, 1}, [](Commands& c, Words) { Role(c.client_); }},
-      {{"time", 1, 1}, [](Commands& c, Words) { Time(c.client_); }},
+      {{"time", 1, 1}, [](Commands& c, Words) { WriteTime(c.client_.Out(), c.client_); }},
       {{"wait", 3, 3}, [](Commands& c, Words w) { WaitForReplicas(c.client_, w); }},
       {{"waitaof", 4, 4}, [](Commands& c, Words w) { WaitForReplicas(c.client_, w); }},
       {{"config", 2, kAny}, [](Commands& c, Words w) { Config(c.client_, w); }},
@@ -152,9 +153,19 @@ void Commands::Start(paxos::Result<LockRequest> request) {
     request->replaces_any = true;
   }
   if (transaction_.is_open()) return transaction_.Queue(*std::move(request));
-  if (request->needs_one_state()) return transaction_.RunAlone(*std::move(request));
-  names_no_value_ = request->evidence == Evidence::kConnection;
-  const paxos::Status started = runner_.Start(*client_.caller, *std::move(request));
+  const auto kind = request->takes() ? HolderOrder::Kind::kTry : HolderOrder::Kind::kOther;
+  for (const std::string& name : request->names) {
+    if (!request->value.empty())
+      client_.place.Enter(HolderOrder::HolderOf(KeyOfName(name), request->value), kind);
+  }
+  client_.InOrder(
+      [this, asked = *std::move(request)]() mutable { StartInOrder(std::move(asked)); });
+}
+
+void Commands::StartInOrder(LockRequest request) {
+  if (request.needs_one_state()) return transaction_.RunAlone(std::move(request));
+  names_no_value_ = request.evidence == Evidence::kConnection;
+  const paxos::Status started = runner_.Start(client_.steps.caller(), std::move(request));
   if (!started.ok()) client_.Refuse(started);
 }
 
@@ -181,24 +192,52 @@ void Commands::Answer(const LockRequest& request, const LockOutcome& outcome) {
 
 // ---- scripts --------------------------------------------------------------------------------
 
-void Commands::Eval(Words words) { Run(Load(Sha1Of(words[1]), words[1]), words.subspan(2)); }
+void Commands::Eval(Words words) {
+  const std::string sha1 = Sha1Of(words[1]);
+  Run(Load(sha1, words[1]), sha1, words.subspan(2));
+}
 
 void Commands::EvalSha(Words words) {
   const Script* script = client_.commons.scripts.Find(words[1]);
   if (script == nullptr) client_.Out().Error("NOSCRIPT No matching script. Please use EVAL.");
-  Run(script, words.subspan(2));
+  Run(script, words[1], words.subspan(2));
 }
 
 // Without a script, the client has been answered.
-void Commands::Run(const Script* script, Words call) {
+void Commands::Run(const Script* script, std::string_view sha1, Words call) {
   if (script == nullptr) return transaction_.Doom();
-  if (script->procedure == nullptr) return Start(ParseScriptCall(*script, call, client_.scope()));
+  if (script->procedure == nullptr && !script->is_lua)
+    return Start(ParseScriptCall(*script, call, client_.scope()));
   if (transaction_.is_open()) {
     transaction_.Doom();
     return client_.Out().Error(kNotInMulti);
   }
   const paxos::Result<ScriptCall> split = SplitScriptCall(call);
-  if (client_.Has(split) && client_.IsAdmitted()) script->procedure(client_, *split);
+  if (!client_.Has(split) || !client_.IsAdmitted()) return;
+  if (script->procedure != nullptr && redisson::IsRenewal(script->procedure))
+    return script->procedure(client_, *split);
+  EnterAsHolders(*split);
+  if (!script->is_lua)
+    return client_.InOrder(
+        [this, run = script->procedure, asked = *split] { run(client_, asked); });
+  client_.InOrder([this, text = client_.commons.scripts.TextOf(sha1), asked = *split] {
+    transaction_.RunScript(text, asked);
+  });
+}
+
+// Any long argument may name a holder, since the short ones are times, counts and options.
+void Commands::EnterAsHolders(const ScriptCall& call) {
+  constexpr std::size_t kHolderBytesMin = 8;
+  for (const std::string_view argument : call.argv) {
+    if (argument.size() >= kHolderBytesMin && !IntegerOf(argument) && !IsWord(argument, "spublish"))
+      redisson::EnterAsThread(client_, call.Key(1), argument);
+  }
+}
+
+void Commands::LookAtField(Words words) {
+  if (!client_.IsAdmitted()) return;
+  if (words[2] != "mode") redisson::EnterAsThread(client_, words[1], words[2]);
+  client_.InOrder([this, words] { redisson::LookAtField(client_, words); });
 }
 
 void Commands::ScriptCommand(Words words) {
@@ -224,10 +263,18 @@ void Commands::ScriptCommand(Words words) {
 const Script* Commands::Load(const std::string& sha1, std::string_view text) {
   Scripts& scripts = client_.commons.scripts;
   if (const Script* script = scripts.Load(sha1, text)) return script;
+  if (client_.commons.options.runs_lua && !sha1.empty()) {
+    const paxos::Status fit =
+        client_.HasRights() ? CheckLua(text) : paxos::Status(paxos::ErrorCode::kNotPermitted, "");
+    if (fit.ok()) return scripts.AddLua(sha1, text);
+    client_.Refuse(fit);
+    return nullptr;
+  }
   client_.commons.context.warn(scripts.WarningAbout(sha1, text));
   const std::optional<std::string> normal = Normalize(text);
   client_.Out().Error(
-      "ERR unknown script: Quorate runs no Lua, and knows only the scripts of some lock libraries. "
+      "ERR unknown script: this server runs no Lua (--redis-no-lua), and knows only the scripts of "
+      "some lock libraries. "
       "Use SET key value NX PX ms, SET key value IFEQ value PX ms and DELEX key IFEQ value (SHA1 " +
       sha1 + (normal ? ", of its normal form " + Sha1Of(*normal) : "") + ")");
   return nullptr;

@@ -8,9 +8,10 @@
 #include <utility>
 
 #include "lockservice/doors/door.h"
-#include "lockservice/doors/redis/listing.h"
-#include "lockservice/doors/redis/scripts.h"
-#include "lockservice/doors/redis/topology.h"
+#include "lockservice/doors/redis/locks/holder_order.h"
+#include "lockservice/doors/redis/locks/listing.h"
+#include "lockservice/doors/redis/scripts/scripts.h"
+#include "lockservice/doors/redis/server/topology.h"
 
 namespace lockservice::doors::redis {
 
@@ -25,6 +26,7 @@ struct Commons {
   Scripts scripts{};
   Topology topology{context};
   Cursors cursors{};
+  HolderOrder order{};
   std::map<std::int64_t, const Client*> clients{};  // by id
   LeaseId newest_lease{};     // that a client was granted; a follower may not have applied it yet
   std::size_t lingering = 0;  // connections that are closed, and still carry out commands

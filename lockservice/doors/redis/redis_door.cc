@@ -2,7 +2,7 @@
 #include <memory>
 #include <utility>
 
-#include "lockservice/doors/redis/client_connection.h"
+#include "lockservice/doors/redis/wire/client_connection.h"
 
 namespace lockservice::doors {
 namespace {

@@ -1,8 +1,10 @@
 #include "lockservice/doors/zookeeper/connection.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "lockservice/access/demands.h"
+#include "lockservice/access/logins.h"
 #include "lockservice/doors/leasing/padding.h"
 #include "lockservice/doors/zookeeper/four_letters.h"
 #include "lockservice/doors/zookeeper/reading.h"
@@ -16,19 +18,16 @@ constexpr std::size_t kReplyHeaderBytes = 16;
 constexpr std::int32_t kConnectedState = 3;
 constexpr std::size_t kRequestHeaderBytes = 8;
 
-// The timeout 0 says that the session has ended.
-std::string GreetingOf(std::chrono::milliseconds timeout, LeaseId session,
-                       std::string_view password) {
-  std::string fields;
-  Writer(fields).Int(0).Int(timeout.count()).Long(session.value()).Text(password).Bool(false);
-  std::string frame;
-  Writer(frame).Text(fields);
-  return frame;
-}
-
 void WriteReply(std::string& bytes, std::int32_t xid, std::int64_t zxid, Code code,
                 std::string_view fields) {
   Writer(bytes).Int(kReplyHeaderBytes + fields.size()).Int(xid).Long(zxid).Int(code).Raw(fields);
+}
+
+void WriteIdentities(Writer& out, const Caller& caller) {
+  const std::vector<Caller> logins = lockservice::detail::LoginsOf(caller);
+  out.Int(1 + logins.size()).Text("ip").Text(paxos::net::HostOf(caller.remote));
+  for (const Caller& login : logins)
+    out.Text(login.token_digest.empty() ? "x509" : "digest").Text(login.user);
 }
 
 void Empty(std::string& bytes) {
@@ -144,6 +143,8 @@ void Connection::Greet(Reader in) {
   const LeaseId id{static_cast<std::uint64_t>(in.Long())};
   const std::string_view password = in.Text();
   if (!in.ok()) return Close("its first request was cut short");
+  in.Bool();
+  knows_read_only_ = in.ok();
   if (const paxos::Status admitted = Admit("", ""); !admitted.ok()) {
     Warn("did not get in: " + admitted.message());
     return Close("it is not admitted");
@@ -163,6 +164,17 @@ void Connection::Greet(Reader in) {
   is_resumed_ ? session_->Resume(id, std::string(password)) : session_->Open(timeout);
 }
 
+// The timeout 0 says that the session has ended.
+std::string Connection::GreetingOf(std::chrono::milliseconds timeout, LeaseId session,
+                                   std::string_view password) const {
+  std::string fields;
+  Writer(fields).Int(0).Int(timeout.count()).Long(session.value()).Text(password);
+  if (knows_read_only_) Writer(fields).Bool(false);
+  std::string frame;
+  Writer(frame).Text(fields);
+  return frame;
+}
+
 bool Connection::HasRoomForStranger() {
   std::multiset<paxos::Instant>& abandoned = commons_.abandoned;
   abandoned.erase(abandoned.begin(), abandoned.upper_bound(Now()));
@@ -175,6 +187,7 @@ void Connection::Serve(std::string_view frame) {
   const auto op = static_cast<Op>(in.Int());
   if (!in.ok()) return Close("a request has no opcode");
   if (is_paused_) session_->Hear();
+  session_->BeginRequest();
   if (IsWrite(op)) return Write(op, in);
   Writer out(fields_);
   switch (op) {
@@ -187,9 +200,7 @@ void Connection::Serve(std::string_view frame) {
     case Op::kClose:
       return CloseSession();
     case Op::kWhoAmI:
-      out.Int(caller_.user.empty() ? 1 : 2).Text("ip").Text(paxos::net::HostOf(caller_.remote));
-      if (!caller_.user.empty())
-        out.Text(caller_.token_digest.empty() ? "x509" : "digest").Text(caller_.user);
+      WriteIdentities(out, caller_);
       return Reply({});
     default:
       if (!IsLongRead(op, frame.substr(kRequestHeaderBytes), gateway_.feed()))
@@ -269,6 +280,15 @@ void Connection::LogIn(Reader& in) {
   is_busy_ = false;
   session_->Look();
   Flush();
+  if (!held_.empty() && MayAskForNextLogin()) stream_.Send(std::exchange(held_, {}));
+}
+
+// A resumed session may need several logins before it is renewed, and clients send each only after
+// the reply to the last. [S35] These replies use less than half of the lease's padding.
+bool Connection::MayAskForNextLogin() const {
+  constexpr std::chrono::milliseconds kOfThePadding{500};
+  return is_resumed_ && !session_->is_renewing() &&
+         session_->TimeoutLeft() + kOfThePadding > greeted_timeout_;
 }
 
 paxos::Status Connection::Admit(std::string_view user, std::string_view token) {
@@ -278,7 +298,7 @@ paxos::Status Connection::Admit(std::string_view user, std::string_view token) {
                                                  .token = std::string(token),
                                                  .certificate = stream_.certified()});
   if (!caller.has_value()) return caller.error();
-  caller_ = *std::move(caller);
+  lockservice::detail::AddLogin(caller_, *std::move(caller));
   watches_.ChargeTo(caller_);
   return paxos::Status::Ok();
 }
@@ -315,7 +335,7 @@ void Connection::Refuse(const paxos::Status& why) {
 }
 
 void Connection::Flush() {
-  if (held_.empty() || !session_->IsVouchedFor()) return;
+  if (held_.empty() || !session_->IsVouchedFor() || !session_->OutlastsRequest()) return;
   stream_.Send(held_);
   Empty(held_);
 }
@@ -346,6 +366,7 @@ void Connection::OnSessionConfirmed() {
     if (timeout < kTimeoutMin / 4) return Close("its session is about to end");
     if (Connection* former = std::exchange(commons_.by_session[session_->id()], this))
       former->Close("its session has moved");
+    greeted_timeout_ = timeout;
     stream_.Send(GreetingOf(timeout, session_->id(), session_->password()));
     is_busy_ = false;
   }
@@ -361,9 +382,16 @@ void Connection::OnSessionLost(const paxos::Status& why) {
   CloseAfter(GreetingOf({}, {}, std::string(kPasswordBytes, '\0')), why.message());
 }
 
-// Whoever may not take keeps no locks.
+// A renewal keeps the session's nodes, so it needs the right to take each of them.
 bool Connection::MayKeepSession() {
-  return MayTake() || (HasRoomForStranger() && !session_->HasNodes());
+  if (!MayTake()) return HasRoomForStranger() && !session_->HasNodes();
+  const Rights rights = gateway_.RightsOf(caller_);
+  const auto may_keep = [&rights](const KeyRecord* node) {
+    return node->kind == KeyKind::kPlaceholder ||
+           IsMet({Right::kTake, Reach::kName, node->name}, rights);
+  };
+  return IsMet({Right::kTake, Reach::kPrefix, "/"}, rights) ||
+         std::ranges::all_of(gateway_.feed().store.OfLease(session_->id()), may_keep);
 }
 
 void Connection::OnChangesMissed(Revision seen) {

@@ -72,6 +72,8 @@ class Connection final : public DoorConnection,
   void ServeWaiting();
   std::optional<std::string_view> TakeFrame();
   void Greet(Reader in);
+  [[nodiscard]] std::string GreetingOf(std::chrono::milliseconds timeout, LeaseId session,
+                                       std::string_view password) const;
   [[nodiscard]] bool MayTake() const;
   // No later connection at this server has resumed it.
   [[nodiscard]] bool HasTheSession() const;
@@ -85,6 +87,7 @@ class Connection final : public DoorConnection,
   void OnEdited(const paxos::Result<OperationReply>& reply, paxos::Instant sent);
   void Sync(Reader& in);
   void LogIn(Reader& in);
+  [[nodiscard]] bool MayAskForNextLogin() const;
   void CloseSession();
   paxos::Status Admit(std::string_view user, std::string_view token);
 
@@ -122,6 +125,8 @@ class Connection final : public DoorConnection,
 
   Caller caller_;
   std::optional<Session> session_;
+  std::chrono::milliseconds greeted_timeout_{};
+  bool knows_read_only_ = false;  // its greeting had that flag
   bool is_greeted_ = false;
   bool is_resumed_ = false;
   Watches::Own watches_;

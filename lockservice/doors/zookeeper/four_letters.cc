@@ -1,5 +1,7 @@
 #include "lockservice/doors/zookeeper/four_letters.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace lockservice::doors::zookeeper {
@@ -16,13 +18,16 @@ std::string AnswerFourLetters(std::string_view word, const DoorContext& context)
   if (word == "ruok") return "imok";
   if (word == "isro") return is_ready ? "rw" : "null";
   if (word == "envi") return "Environment:\nzookeeper.version=" + version + "\n";
-  if (word != "srvr" && word != "stat") {
+  if (word != "srvr" && word != "stat" && word != "mntr") {
     context.warn(
-        "of ZooKeeper's four-letter words, only ruok, isro, envi, srvr and stat are offered");
+        "of ZooKeeper's four-letter words, only ruok, isro, envi, mntr, srvr and stat are offered");
     return std::string(word) + " is not executed, since Quorate does not offer it.\n";
   }
   if (!is_ready) return "This ZooKeeper instance is not currently serving requests\n";
   const bool leads = context.overview.facts().status.role == "leader";
+  if (word == "mntr")
+    return fmt::format("zk_version\t{}\nzk_server_state\t{}\n", version,
+                       leads ? "leader" : "follower");
   return "Zookeeper version: " + version + "\nMode: " + (leads ? "leader" : "follower") + "\n";
 }
 

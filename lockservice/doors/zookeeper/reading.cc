@@ -170,6 +170,36 @@ Verdict WithPath(Op op, Reader& in, const Answer& answer) {
   return verdict.ok() ? answer(request) : verdict;
 }
 
+// Each read has its own result, and all are of one state. As in ZooKeeper, none sets a watch.
+Verdict AnswerMultiRead(const Reading& r) {
+  constexpr std::size_t kBytesMax = std::size_t{4} << 20;
+  for (std::size_t count = 0, bytes = 0; count <= kEditPartsMax && bytes <= kBytesMax; ++count) {
+    const auto op = static_cast<Op>(r.in.Int());
+    const bool is_last = r.in.Bool();
+    r.in.Int();
+    if (!r.in.ok()) return Malformed();
+    if (is_last) {
+      WriteMultiEnd(r.out);
+      return {};
+    }
+    if (op != Op::kGetData && op != Op::kGetChildren)
+      return {Code::kMalformed, "a multi of reads has only getData and getChildren"};
+    std::string fields;
+    Writer out(fields);
+    const Reading part{r.tree, r.watches, r.session, r.in, out};
+    Verdict verdict = WithPath(op, r.in, [&](const PathRequest& asked) {
+      return op == Op::kGetData ? GetData(part, {asked.name}) : GetChildren(part, {asked.name}, op);
+    });
+    if (verdict.code == Code::kSystemError) return verdict;
+    if (verdict.ok())
+      WriteMultiHeader(r.out, op, Code::kOk).Raw(fields);
+    else
+      WriteMultiHeader(r.out, Op::kError, verdict.code).Int(verdict.code);
+    bytes += fields.size();
+  }
+  return {Code::kBadArguments, "a multi has at most 1024 reads, and 4 MiB of results"};
+}
+
 }  // namespace
 
 bool CatchUpWatches(const Tree& tree, Watches::Own& watches, Revision seen) {
@@ -187,7 +217,8 @@ bool IsLongRead(Op op, std::string_view fields, const KeyFeed& feed) {
   constexpr std::size_t kShortBytes = std::size_t{16} << 10;
   constexpr std::uint64_t kFewChildren = 1000;
   if (op != Op::kGetChildren && op != Op::kGetChildren2)
-    return op == Op::kCountDescendants || op == Op::kGetEphemerals || fields.size() > kShortBytes;
+    return op == Op::kCountDescendants || op == Op::kMultiRead || op == Op::kGetEphemerals ||
+           fields.size() > kShortBytes;
   const KeyRecord* node = feed.store.Find(KeySpace::kTree, NameOf(Reader(fields).Text()));
   return node != nullptr && node->tree.children > kFewChildren;
 }
@@ -216,6 +247,8 @@ Verdict AnswerRead(Op op, const Reading& reading) {
     case Op::kSetWatches:
     case Op::kSetWatches2:
       return SetWatches(r, op);
+    case Op::kMultiRead:
+      return AnswerMultiRead(r);
     case Op::kGetEphemerals: {
       const std::string prefix(r.in.Text());
       return r.in.ok() ? GetEphemerals(r, prefix) : Malformed();

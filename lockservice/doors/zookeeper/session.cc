@@ -96,6 +96,12 @@ bool Session::IsVouchedFor() const {
   return stage_ < Stage::kLost && renewed_ && Now() - *renewed_ <= timeout_ / 3;
 }
 
+std::chrono::milliseconds Session::padding() const { return leasing::Padded(timeout_) - timeout_; }
+
+bool Session::OutlastsRequest() const {
+  return !is_renewing() || (renewed_ && *renewed_ + padding() >= asked_);
+}
+
 // A client trusts for two thirds of it, and the padding is that of any lease.
 std::chrono::milliseconds Session::TimeoutLeft() const {
   const auto left = std::chrono::floor<std::chrono::milliseconds>(resumed_until_ - Now());
@@ -112,7 +118,7 @@ bool Session::HasNodes() const {
 
 void Session::Hear() {
   heard_ = Now();
-  if (!std::exchange(wants_renewal_, true)) Look();
+  if (!std::exchange(wants_renewal_, true) || (renewed_ && heard_ > *renewed_ + padding())) Look();
 }
 
 // The renewal does not wait for the client's next word. Its ping may come a third of the timeout
@@ -123,7 +129,8 @@ void Session::Look() {
   if (now >= heard_ + timeout_) return Lose({paxos::ErrorCode::kTimeout, "the client is silent"});
   paxos::Instant next = heard_ + timeout_;
   if (stage_ == Stage::kLive && wants_renewal_) {
-    const paxos::Instant due = renewed_ ? *renewed_ + timeout_ / 4 : now;
+    const paxos::Instant due =
+        renewed_ ? *renewed_ + std::min(timeout_ / 4, padding() * 3 / 4) : now;
     if (now < due) {
       next = std::min(next, due);
     } else if (events_.MayKeepSession()) {

@@ -6,7 +6,7 @@
 //
 //   a renewal is sent ─┬── the door may send ──┬───── the client trusts ──────┬─ padding ─┐
 //   and confirmed      0          T/4         T/3                             T           the
-//                                  └ the next one, if the client has spoken      lease may end
+//                                  └ at the latest the next, if it has spoken      lease may end
 #pragma once
 
 #include <chrono>
@@ -50,6 +50,10 @@ class Session {
   void Resume(LeaseId id, std::string password);
   // The client has spoken. If it is silent for a whole timeout, the session is lost.
   void Hear();
+  // A session lasts for its whole timeout after each request that is answered. So an answer waits
+  // for a renewal that is under way, unless the padding of the one before covers its request.
+  void BeginRequest() { asked_ = heard_; }
+  [[nodiscard]] bool OutlastsRequest() const;
   // Renews if that is due.
   void Look();
   // The lease is renewed no more. `then` is not called once this object is gone.
@@ -74,6 +78,7 @@ class Session {
   void CatchUp();
   void Begin();
   void Lose(const paxos::Status& why);
+  [[nodiscard]] std::chrono::milliseconds padding() const;
   [[nodiscard]] paxos::Instant Now() const;
 
   Gateway& gateway_;
@@ -92,7 +97,8 @@ class Session {
   std::optional<paxos::Instant> renewed_;  // when the newest confirmed renewal was sent
   paxos::Instant resumed_until_{};         // so long the lease lasts without one
   paxos::Instant heard_{};
-  bool wants_renewal_ = false;  // since the last one was sent
+  paxos::Instant asked_ = paxos::Instant::min();  // when the latest request had come
+  bool wants_renewal_ = false;                    // since the last one was sent
 };
 
 }  // namespace lockservice::doors::zookeeper

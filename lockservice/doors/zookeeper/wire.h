@@ -2,7 +2,7 @@
 // int, where -1 means null. Each frame is such a text.
 //
 //   first request   version | last zxid seen | timeout | session | password | [read-only]
-//   first reply     version | timeout | session | password | read-only
+//   first reply     version | timeout | session | password | [read-only]
 //   request         xid | opcode | its fields
 //   reply           xid | zxid | code | its fields, if the code is 0
 #pragma once
@@ -37,6 +37,7 @@ enum class Op : std::int32_t {
   kCheckWatches = 17,
   kRemoveWatches = 18,
   kCreateContainer = 19,
+  kMultiRead = 22,
   kAuth = 100,
   kSetWatches = 101,
   kGetEphemerals = 103,
@@ -140,6 +141,11 @@ class Writer {
 
   std::string& bytes_;
 };
+
+inline Writer& WriteMultiHeader(Writer& out, Op op, Code code) {
+  return out.Int(op).Bool(false).Int(code);
+}
+inline void WriteMultiEnd(Writer& out) { out.Int(-1).Bool(true).Int(-1); }
 
 // Reads a list of ACL entries. It must give everything to everybody, since the access file has the
 // rights.

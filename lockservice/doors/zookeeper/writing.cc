@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "lockservice/doors/zookeeper/recipes.h"
+
 namespace lockservice::doors::zookeeper {
 namespace {
 
@@ -11,43 +13,6 @@ namespace {
 constexpr std::int32_t kEphemeralBit = 1;
 constexpr std::int32_t kSequentialBit = 2;
 constexpr std::int32_t kContainerMode = 4;
-
-constexpr std::size_t kSequenceDigits = 10;
-constexpr std::string_view kCuratorReader = "__READ__";
-constexpr std::string_view kCuratorWriter = "__WRIT__";
-
-// Recipes pass over the nodes of other recipes, and readers over those of readers. So a placeholder
-// ends as a writer's node of the same recipe does.
-struct Recipe {
-  std::string_view ending;
-  std::string_view of_writers;
-};
-constexpr auto kRecipes = std::to_array<Recipe>({
-    {"lock-", "lock-"},    // Curator's mutex and selector, and go-zookeeper
-    {"latch-", "latch-"},  // Curator's LeaderLatch
-    {kCuratorReader, kCuratorWriter},
-    {kCuratorWriter, kCuratorWriter},
-    {"__lock__", "__lock__"},  // kazoo
-    {"__rlock__", "__lock__"},
-});
-
-std::string LockOf(std::string_view name) { return std::string(PathOf(ParentOf(name))); }
-
-// Of an ephemeral sequential node whose name begins so.
-std::optional<KeyClaim> ClaimOfContender(std::string_view beginning) {
-  for (const Recipe& recipe : kRecipes) {
-    if (!beginning.ends_with(recipe.ending)) continue;
-    std::string placeholder(ParentOf(beginning));
-    placeholder.append("/held-at-another-door-").append(recipe.of_writers);
-    return KeyClaim{LockOf(beginning), std::move(placeholder)};
-  }
-  return std::nullopt;
-}
-
-bool MayBeContender(std::string_view name) {
-  return name.size() > kSequenceDigits &&
-         ClaimOfContender(name.substr(0, name.size() - kSequenceDigits)).has_value();
-}
 
 Verdict ChangeOfBuiltIn() {
   return {Code::kBadArguments, "the root, /zookeeper and the nodes below that cannot be changed"};
@@ -84,11 +49,6 @@ Verdict VerdictOfFault(EditFault fault) {
 bool IsCreate(Op op) {
   return op == Op::kCreate || op == Op::kCreate2 || op == Op::kCreateContainer;
 }
-
-Writer& WriteMultiHeader(Writer& out, Op op, Code code) {
-  return out.Int(op).Bool(false).Int(code);
-}
-void WriteMultiEnd(Writer& out) { out.Int(-1).Bool(true).Int(-1); }
 
 }  // namespace
 
@@ -174,7 +134,7 @@ Verdict Writing::AddCreate(Reader& in, const Tree& tree) {
   put.kind = mode == kContainerMode ? KeyKind::kContainer : KeyKind::kPlain;
   put.is_sequential = is_sequential;
   if (is_ephemeral)
-    put.claim = is_sequential ? ClaimOfContender(path) : ClaimOfDowngrade(path, tree);
+    put.claim = is_sequential ? ClaimOfContender(path, session_) : ClaimOfDowngrade(path, tree);
 
   edit_.steps.emplace_back(std::move(put));
   return {};

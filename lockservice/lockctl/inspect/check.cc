@@ -14,9 +14,10 @@ constexpr CommandHelp kCheckHelp = {
     .summary = "Whether a fencing token is the present holder's",
     .usage = "NAME TOKEN",
     .text =
-        R"(Prints VALID if this very grant holds the lock now, STALE if a later one does, NOT_HELD if nobody
-does, and UNKNOWN if no grant of this lock has the token. With --stale, VALID says only that
-the grant held the lock at the time of that state.)",
+        R"(Prints VALID if this very grant holds the lock now, STALE if another one does, NOT_HELD if nobody
+does, and UNKNOWN if no grant of this lock has the token. The token of a waiter in a known recipe of
+etcd or ZooKeeper is STALE until its turn comes. With --stale, VALID says only that the grant held
+the lock at the time of that state.)",
     .examples = "lockctl check deploy $LOCK_TOKEN >/dev/null || exit",
     .exit_codes = "0 VALID; 1 STALE, NOT_HELD or UNKNOWN; 64 usage; 69 no server answers",
 };

@@ -86,6 +86,16 @@ std::size_t PlaceInQueue(const LockDetail& lock, paxos::SessionId session) {
   return 0;
 }
 
+bool HasSeveralContenders(const LockDetail& lock) {
+  return lock.holds.size() > 1 && IsOfRecipe(lock.holds.front().mode);
+}
+
+std::string CountedHolds(const LockDetail& lock) {
+  if (!HasSeveralContenders(lock)) return Counted(lock.holding, "hold");
+  return Counted(lock.holding, "contender") +
+         " (readers, or clients of an unknown recipe, who may be waiting)";
+}
+
 std::string HumanHold(const HoldView& hold, paxos::LogTime now, const SeenLeases& leases) {
   const Holder& holder = hold.holder;
   const std::string who = ModePhrase(hold) + " by session " + ShortText(holder.session);
@@ -109,6 +119,7 @@ std::string HumanHolds(const LockDetail& lock, paxos::LogTime now, const SeenLea
   if (lock.holding > holds.size())
     holds.push_back(Counted(lock.holding - holds.size(), "more hold"));
   if (holds.empty()) return "free";
+  if (HasSeveralContenders(lock)) holds.push_back("these are " + CountedHolds(lock));
   if (lock.limit > 0) holds.push_back(Counted(lock.limit, "place") + " in all");
   return Joined(holds, "; ");
 }

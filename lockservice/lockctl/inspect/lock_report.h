@@ -21,6 +21,12 @@ Answer<LockDetail> AskAboutRelatedLock(Cluster& cluster, const std::string& name
 // The place of the session in the queue, from 1; 0 if it is not listed.
 std::size_t PlaceInQueue(const LockDetail& lock, paxos::SessionId session);
 
+// Whether several clients of a recipe have valid tokens. The servers do not say whether these are
+// readers, or the contenders of an unknown recipe (S34).
+bool HasSeveralContenders(const LockDetail& lock);
+// "1 hold", or "3 contenders" with what that means.
+std::string CountedHolds(const LockDetail& lock);
+
 // "held shared by session 5 for 12s, token 3, note: report"
 std::string HumanHold(const HoldView& hold, paxos::LogTime now, const SeenLeases& leases = {});
 // The first few holds on one line, and how many others there are; or "free".

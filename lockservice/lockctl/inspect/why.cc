@@ -79,7 +79,7 @@ std::string TimesSentence(const HoldTimes& times) {
 std::string WhyInWords(const WhyFlags& flags, const LockDetail& lock, paxos::LogTime now,
                        const SeenLeases& leases) {
   std::string text = Printable(flags.name) + ": " +
-                     (lock.holding == 0 ? "free" : Counted(lock.holding, "hold")) +
+                     (lock.holding == 0 ? "free" : CountedHolds(lock)) +
                      (lock.limit == 0 ? "" : ", " + Counted(lock.limit, "place") + " in all") +
                      "; " + std::to_string(lock.waiting) + " waiting\n";
   for (const HoldView& hold : lock.holds)

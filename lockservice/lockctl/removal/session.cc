@@ -8,6 +8,7 @@
 #include "lockservice/lockctl/inspect/origin_report.h"
 #include "lockservice/lockctl/removal/pages.h"
 #include "lockservice/lockctl/taking/session_calls.h"
+#include "lockservice/objects/leases/upkeep.h"
 
 namespace lockservice {
 namespace {
@@ -19,10 +20,10 @@ constexpr CommandHelp kSessionHelp = {
     .text =
         R"(For administrators. ID is the number that lockctl shows, and not the one of etcd or Consul. A native
 session shows its user once it has asked for a lock, and one of ZooKeeper only with a certificate. The
-servers have a few native sessions of their own.
+servers have a few native sessions of their own. LOCKS counts holds and waits.
 end frees a session's locks at once and deletes its keys, and its client is not asked. So stop that
 client first; `lockctl break` is the safe way to take a lock from one that runs. Without --force, end
-keeps the sessions that have locks or keys at the moment when it looks.)",
+keeps the sessions that have locks or keys, and needs all servers to be upgraded.)",
     .examples = R"(lockctl session ls --door etcd
 lockctl session end 4711
 lockctl session end --door etcd --user ci      all that this user has leaked)",
@@ -109,20 +110,19 @@ void PrintSessionsAsJson(const FoundSessions& found) {
   PrintJson(all);
 }
 
-// Ends the selected sessions of one page right after it was read, so that what they hold is
-// current.
+// Ends the selected sessions of one page.
 class SessionEnder {
  public:
   SessionEnder(Cluster& cluster, const SessionFlags& flags) : cluster_(cluster), flags_(flags) {}
 
-  int End(const std::vector<ListedSession>& page) {
+  int End(std::vector<ListedSession> page) {
+    std::erase_if(page, [&](const auto& each) { return !flags_.Selects(each) || each.id == own_; });
+    if (const int exit_code = flags_.is_forced ? 0 : RevokeIdle(page); exit_code != 0)
+      return exit_code;
     const std::chrono::milliseconds patience = cluster_.settings().patience;
     std::vector<std::pair<Cluster*, CallId>> calls;
     for (const ListedSession& each : page) {
-      if (!flags_.Selects(each) || each.id == own_) continue;
-      if (each.locks + each.keys > 0 && !flags_.is_forced) {
-        ++kept_;
-      } else if (each.tenant) {
+      if (each.tenant) {
         const LeaseCall close{*each.tenant, CloseLease{each.id}};
         calls.emplace_back(&cluster_, cluster_.client().Call(paxos::net::Now(), close, patience));
       } else {
@@ -148,6 +148,30 @@ class SessionEnder {
   }
 
  private:
+  // Leaves in `page` the sessions that have nothing, and can take nothing any more.
+  int RevokeIdle(std::vector<ListedSession>& page) {
+    kept_ += std::erase_if(page, [](const auto& each) { return each.locks + each.keys > 0; });
+    std::vector<std::pair<ListedSession, CallId>> calls;
+    for (const ListedSession& each : std::exchange(page, {}))
+      calls.emplace_back(
+          each,
+          cluster_.client().Call(paxos::net::Now(), detail::CallFor(detail::RevokeIfIdle{each.id}),
+                                 cluster_.settings().patience));
+    for (const auto& [session, call] : calls) {
+      const CallResult result = cluster_.Wait(call).value_or(CallError{CallFailure::kCancelled});
+      if (const auto* error = std::get_if<CallError>(&result)) return cluster_.Explain(*error);
+      const auto* revoked = std::get_if<Leased>(&result);
+      if (revoked == nullptr) return Fail(ExitCode::kConflict, std::string(kNotUpgraded));
+      if (revoked->count == 0)
+        ++kept_;
+      else if (session.deadline)
+        page.push_back(session);
+      else
+        ++ended_;  // a lease without a TTL ends when it is revoked
+    }
+    return 0;
+  }
+
   Cluster& cluster_;
   const SessionFlags& flags_;
   const std::optional<paxos::SessionId> own_ = cluster_.client().session();

@@ -22,7 +22,8 @@ those sessions have ended, so it never has two holders. Their other session lock
 lock that no session uses, a lock-delay and a min-hold end at once. Every grant is broken on all of
 its names, so a break of db also breaks each grant that was taken with --tree below db.
 A lock that was taken through a door is free when its TTL is over. Without a TTL it is free at once,
-as with --now.)",
+as with --now. In a recipe of etcd or ZooKeeper, the waiters keep their places. If the recipe is
+unknown, only its oldest contender is broken.)",
     .examples = R"(lockctl break --reason "hangs since Monday" jobs/nightly
 lockctl break --reason "host is switched off" --token 17 --now jobs/nightly)",
     .exit_codes =
@@ -50,18 +51,25 @@ std::set<Token> BrokenGrants(Cluster& cluster, paxos::SessionId session, const B
 struct LeasedHolds {
   std::vector<HoldView> endless{};
   std::vector<HoldView> timed{};
-  bool spares_others = false;  // --token leaves other holds of the lock alone
+  bool spares_others = false;  // other holds or contenders of the lock stay
+  bool names_waiter = false;   // --token can only be that of a recipe's waiter
 };
 
 LeasedHolds PeekAtLeasedHolds(Cluster& cluster, const Break& breaking) {
-  if (breaking.at_once) return {};
+  if (breaking.at_once && breaking.token == Token{}) return {};
   auto lock = PeekAtLock(cluster, breaking.name, kLookBeforeBreak);
   if (!lock.view) return {};
   std::vector<HoldView>& holds = lock.view->holds;
   const auto is_spared = [&](const HoldView& hold) {
     return breaking.token != Token{} && hold.holder.token != breaking.token;
   };
-  LeasedHolds leased{.spares_others = std::erase_if(holds, is_spared) > 0};
+  const bool is_recipe = !holds.empty() && IsOfRecipe(holds.front().mode);
+  const bool has_waiters = is_recipe && lock.view->waiting > 0;
+  if (has_waiters && holds.size() == lock.view->holding && std::ranges::all_of(holds, is_spared))
+    return {.names_waiter = true};
+  if (breaking.at_once) return {};
+  LeasedHolds leased{.spares_others = has_waiters || HasSeveralContenders(*lock.view)};
+  leased.spares_others |= std::erase_if(holds, is_spared) > 0;
   const SeenLeases leases = PeekAtLeases(cluster, holds);
   for (const HoldView& hold : holds) {
     if (const auto lease = leases.find(hold.holder.session); lease != leases.end())
@@ -106,7 +114,8 @@ std::string HumanAftermath(const Aftermath& after, bool spares_others) {
   const bool is_delayed = after.lock_delay.count() > 0;
   const std::string delay =
       is_delayed ? "; a lock-delay of " + HumanDuration(after.lock_delay) + " follows" : "";
-  const std::string ends = spares_others || is_delayed ? "; that hold ends " : "; it is free ";
+  const char* const hold_ends = after.pending > 1 ? "; those holds end " : "; that hold ends ";
+  const std::string ends = spares_others || is_delayed ? hold_ends : "; it is free ";
   if (after.left) {
     const auto seconds = std::chrono::ceil<std::chrono::seconds>(*after.left).count();
     return ends + "in " + Counted(static_cast<std::uint64_t>(seconds), "second") +
@@ -123,14 +132,21 @@ int ReportBroken(Cluster& cluster, paxos::SessionId session, const Break& breaki
   const std::size_t grants = tokens.size();
   const Aftermath after = AftermathOf(cluster, leased, tokens, pending);
   if (breaking.at_once || after.has_ended_lease)
-    Say("warning: until the old holder hears of it, two may believe that they hold " +
-        Printable(breaking.name) + "; only a guard refuses the old token");
+    Say(std::string("warning: until the ") + (leased.names_waiter ? "waiter" : "old holder") +
+        " hears of it, two may believe that they hold " + Printable(breaking.name) +
+        "; only a guard refuses the old token");
   boost::json::object object;
   AddText(object, "name", breaking.name);
   object["pending"] = after.pending;
   if (after.left) object["expires_in_ms"] = WholeMs(*after.left);
   object["grants"] = nullptr;
   if (grants > 0) object["grants"] = grants;
+  if (leased.names_waiter) {
+    return PrintOutcome(
+        cluster.settings(), object,
+        Printable(breaking.name) + ": a waiter is broken, and no holder; it " +
+            (pending > 0 ? "leaves the queue when its session ends" : "has left the queue"));
+  }
   const std::string which = ": " + (grants == 0 ? "each grant" : Counted(grants, "grant")) +
                             (grants > 1 ? ", on all of their names" : ", on all of its names");
   return PrintOutcome(

@@ -116,6 +116,13 @@ inline void AddServing(CLI::App& run, ServeFlags& flags) {
                  "HOST:PORT that clients of Sentinel and of a cluster are told for this server's "
                  "Redis port. Without it, they are told the address of --redis")
       ->needs("--redis");
+  run.add_flag("--redis-one-master", flags.redis_one_master,
+               "Only the server that Sentinel names calls itself master in ROLE and INFO, as "
+               "Redisson's replicated mode needs")
+      ->needs("--redis");
+  run.add_flag("--redis-no-lua", flags.redis_no_lua,
+               "Runs only the scripts of the known lock libraries, which need no Lua")
+      ->needs("--redis");
   run.add_flag("--redis-flush", flags.redis_flush,
                "For test servers: lets FLUSHDB and FLUSHALL free all locks that their user has "
                "taken at the Redis port, and a plain SET take or steal one, while the holders "

@@ -3,6 +3,8 @@
 #include <iterator>
 #include <utility>
 
+#include "lockservice/objects/keys/recipes.h"
+
 namespace lockservice::detail {
 namespace {
 
@@ -54,6 +56,7 @@ void Claims::EndClaimOf(const KeyRecord& former) {
   if (!former.Waits()) {
     const auto hold = keys_.CountKeysOf(tie.lock, former.token) > 0 ? std::nullopt : HoldOf(former);
     if (hold) locks_.Free(tie.lock, *hold);
+    locks_.contenders().NoteChange(tie.lock);
   } else if (keys_.FindWaiting(tie.asked) == nullptr &&
              locks_.IsWaiting(former.lease, tie.asked.value())) {
     locks_.Withdraw(former.lease, tie.asked.value());
@@ -108,6 +111,11 @@ void Claims::Settle() {
   }
   while (!needless.empty())
     keys_.Erase(*needless.extract(needless.begin()).mapped(), keys_.DrawRevision(), {});
+  for (const std::string& lock : locks_.contenders().TakeChanged()) {
+    RecipeTurns turns = TurnsAt(keys_, lock);
+    turns.working.merge(turns.unknown);
+    for (const Token token : turns.working) locks_.BeginTurn(lock, token);
+  }
 }
 
 // ---- snapshots ------------------------------------------------------------------------------

@@ -35,7 +35,8 @@ class Claims {
   void EndKeysOf(paxos::SessionId lease);
   // Holds of the lease were freed or removed.
   void EndKeysWithoutHolds(paxos::SessionId lease);
-  // Last in each command: removes the orphans that are not needed any more.
+  // Last in each command: removes the orphans that are not needed any more, and begins the turns of
+  // contenders.
   void Settle();
 
   // After a snapshot has filled both. Returns what is wrong, or null.

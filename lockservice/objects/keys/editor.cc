@@ -27,10 +27,11 @@ class Editor {
   // A placeholder needs an earlier revision than its key, and whether there is one shows only at
   // that step. So an edit that may need one leaves a revision free.
   Editor(KeyStore& keys, LockSet& locks, const std::map<LeaseId, LeaseFacts>& leases,
-         const Tenant& tenant, const EditKeys& edit)
+         ExpiryMarks& marks, const Tenant& tenant, const EditKeys& edit)
       : keys_(keys),
         locks_(locks),
         leases_(leases),
+        marks_(marks),
         tenant_(tenant),
         edit_(edit),
         revision_(keys.next_revision() + (std::ranges::any_of(edit.steps, MayWait) ? 1U : 0U)),
@@ -131,7 +132,10 @@ class Editor {
     if (before == nullptr && keys_.Find(edit_.space, key.name) != nullptr)
       return EditFault::kExists;
     const LeaseId lease = key.lease;
-    const KeyRecord& after = keys_.Put(std::move(key), revision_, lease);
+    // In Consul, a write that changes nothing moves no index.
+    const bool is_same =
+        has_contenders_ && tenant_.door == Door::kConsul && before != nullptr && key == *before;
+    const KeyRecord& after = is_same ? *before : keys_.Put(std::move(key), revision_, lease);
     if (put.shows == PutShows::kWrittenWithoutBytes)
       result.page = BoundedPage({.detail = KeyDetail::kWithoutBytes}, {&after});
     return keys_.IsWithinBounds(stored, lease, ReserveOf(after)) ? EditFault::kNone
@@ -191,8 +195,13 @@ class Editor {
     return key.HasClaim() && !IsOwn(key.lease) ? EditFault::kOtherTenant : EditFault::kNone;
   }
 
+  // The holder of a broken lock may still be at work, although its key looks free.
   [[nodiscard]] bool MayEndClaimOf(const KeyRecord& key) const {
-    return !key.tie->is_guarded || recognised_.contains(key.name);
+    if (!key.tie) return true;
+    const bool is_broken =
+        has_contenders_ && key.tie->lock == key.name && locks_.IsRevoked(key.lease);
+    if (is_broken && tenant_.door == Door::kConsul) return false;  // its index stays visible
+    return recognised_.contains(key.name) || (!key.tie->is_guarded && !is_broken);
   }
 
   [[nodiscard]] bool IsWriteLocked(const std::string& name) const {
@@ -216,9 +225,12 @@ class Editor {
     if (const EditFault fault = CheckChange(*before); fault != EditFault::kNone) return fault;
     if (!before->tie || put.lease.value_or(before->lease) == before->lease) return EditFault::kNone;
     if (IsOfRecipe(before->tie->mode)) return EditFault::kBusy;
+    if (has_contenders_ && put.claim && tenant_.door == Door::kConsul) return EditFault::kBusy;
+    const bool is_plain_move =
+        has_contenders_ && !put.claim && before->tie->lock == put.name && MayEndClaimOf(*before);
     const bool may = put.lease == LeaseId{}
                          ? put.kind == KeyKind::kOutlivesLease && MayEndClaimOf(*before)
-                         : recognised_.contains(put.name);
+                         : is_plain_move || recognised_.contains(put.name);
     return may ? EditFault::kNone : EditFault::kGuarded;
   }
 
@@ -240,9 +252,23 @@ class Editor {
     return key;
   }
 
-  [[nodiscard]] std::string Numbered(const std::string& beginning) const {
+  // Nodes that were copied in can have numbers that their parent has yet to give. The steps over
+  // them double, so that the search is short.
+  std::string Numbered(const std::string& beginning) {
     const KeyRecord* parent = keys_.Find(KeySpace::kTree, ParentOf(beginning));
-    return fmt::format("{}{:010}", beginning, parent != nullptr ? parent->tree.creations : 0);
+    std::uint64_t number = parent != nullptr ? parent->tree.creations : 0;
+    const auto name = [&] { return fmt::format("{}{:010}", beginning, number); };
+    if (!has_contenders_ || parent == nullptr) return name();
+    constexpr std::uint64_t kStepMax = 1U << 24;
+    for (std::uint64_t step = 1; step <= kStepMax && keys_.Find(KeySpace::kTree, name()) != nullptr;
+         step *= 2)
+      number += step;
+    if (number != parent->tree.creations) {
+      KeyRecord counted = *parent;
+      counted.tree.creations = number;
+      keys_.Amend(std::move(counted));
+    }
+    return name();
   }
 
   // ---- claims
@@ -298,7 +324,8 @@ class Editor {
     if (lock.AnyOwn(request_->owner())) return EditFault::kBusy;
     if (const std::optional<OperationReply> refusal = locks_.Refusal(*request_))
       return std::holds_alternative<Denied>(*refusal) ? EditFault::kBusy : EditFault::kFull;
-    key.tie = {claim.lock, mode, now.index, claim.is_guarded};
+    const bool is_disputed = !has_contenders_ || marks_.Has(claim.lock) || key.token != Token{};
+    key.tie = {claim.lock, mode, now.index, claim.is_guarded && is_disputed};
     waits_ = !lock.queue().empty() || !lock.Fits(*request_, request_->claim());
     key.token = waits_ ? Token{} : revision_;
     if (waits_) return PutPlaceholder(claim.placeholder, *key.tie);
@@ -326,6 +353,8 @@ class Editor {
     const bool is_granted = outcome && std::holds_alternative<Taken>(*outcome);
     PAXOS_CHECK("S34", is_granted == (request_ && !waits_), keys_.now().index);
     keys_.AdvanceTo(revision_);
+    if (request_ && request_->claim().mode == Mode::kExclusive)
+      marks_.Remove(request_->claim().name);
     Claims claims(keys_, locks_);
     if (waits_) {
       locks_.placeholders().locks.insert(request_->claim().name);
@@ -335,6 +364,8 @@ class Editor {
     for (const KeyEvent& change : changes) {
       if (change.before && change.before->HasClaim()) claims.EndClaimOf(*change.before);
       if (change.after && change.after->HasClaim()) rewritten.insert(change.after->name);
+      if (change.after && change.after->tie)
+        locks_.contenders().NoteChange(change.after->tie->lock);
     }
     for (const std::string_view name : rewritten) CopyToNote(keys_.Find(edit_.space, name));
   }
@@ -351,9 +382,11 @@ class Editor {
   KeyStore& keys_;
   LockSet& locks_;
   const std::map<LeaseId, LeaseFacts>& leases_;
+  ExpiryMarks& marks_;
   const Tenant& tenant_;
   const EditKeys& edit_;
   const Revision revision_;
+  const bool has_contenders_ = keys_.now().levels.machine >= kContendersLevel;  // [U1]
   std::size_t at_ = 0;
   std::vector<bool> is_met_;  // of branches
   std::vector<bool> is_skipped_;
@@ -373,8 +406,9 @@ class Editor {
 }  // namespace
 
 Edited ApplyEdit(KeyStore& keys, LockSet& locks, const std::map<LeaseId, LeaseFacts>& leases,
-                 const Tenant& tenant, const EditKeys& edit, std::uint32_t resumes_of_writer) {
-  return Editor(keys, locks, leases, tenant, edit).Run(resumes_of_writer);
+                 ExpiryMarks& marks, const Tenant& tenant, const EditKeys& edit,
+                 std::uint32_t resumes_of_writer) {
+  return Editor(keys, locks, leases, marks, tenant, edit).Run(resumes_of_writer);
 }
 
 }  // namespace lockservice::detail

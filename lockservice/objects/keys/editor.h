@@ -7,11 +7,13 @@
 
 #include "lockservice/objects/keys/claims.h"
 #include "lockservice/objects/lease.h"
+#include "lockservice/objects/leases/expiry_marks.h"
 
 namespace lockservice::detail {
 
 // The edit must be valid. The caller serves the queues.
 Edited ApplyEdit(KeyStore& keys, LockSet& locks, const std::map<LeaseId, LeaseFacts>& leases,
-                 const Tenant& tenant, const EditKeys& edit, std::uint32_t resumes_of_writer);
+                 ExpiryMarks& marks, const Tenant& tenant, const EditKeys& edit,
+                 std::uint32_t resumes_of_writer);
 
 }  // namespace lockservice::detail

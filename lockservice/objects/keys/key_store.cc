@@ -198,7 +198,7 @@ void KeyStore::Index(const KeyRecord& key) {
   } else if (key.Waits()) {
     waiting_[key.tie->asked] = &key;
   } else {
-    granted_.emplace(key.token, key.tie->lock);
+    granted_.insert({{key.tie->lock, key.token}, &key});
   }
 }
 
@@ -218,7 +218,9 @@ void KeyStore::Unindex(const KeyRecord& key) {
   } else if (key.Waits()) {
     waiting_.erase(key.tie->asked);
   } else {
-    granted_.erase(granted_.find({key.token, key.tie->lock}));
+    auto own = granted_.lower_bound({key.tie->lock, key.token});
+    while (own->second != &key) ++own;
+    granted_.erase(own);
   }
 }
 
@@ -278,7 +280,7 @@ bool KeyStore::Fits(const Amount& before, const Amount& after, Reserve reserve) 
   const auto sixteenths = static_cast<std::size_t>(reserve);
   const auto fits = [&](std::size_t Amount::*part, std::size_t limit) {
     if (after.*part <= limit) return true;
-    if (now_.levels.machine < kReserveLevel) return false;  // [U1]
+    if (now_.levels.machine < kContendersLevel) return false;  // [U1]
     return after.*part <= std::max(before.*part, limit + sixteenths * ((limit + 15) / 16));
   };
   return fits(&Amount::keys, options_.values_max) && fits(&Amount::bytes, options_.value_bytes_max);
@@ -327,6 +329,25 @@ void KeyStore::Copy(KeyRecord key) {
     SetTreeFacts(ParentOf(key.name), facts);
   }
   Amend(std::move(key));
+}
+
+// ZooKeeper's sequence numbers are ints. A container that counts as used would be deleted.
+void KeyStore::Renumber(std::uint64_t epochs) {
+  constexpr std::uint64_t kSkippedPerEpoch = 10'000'000;
+  constexpr std::uint64_t kSkippedMax = 1'000'000'000;
+  constexpr std::uint64_t kSequenceMax = 2'000'000'000;
+  const std::uint64_t skipped = std::min(epochs * kSkippedPerEpoch, kSkippedMax);
+  for (auto at = keys_.begin(); at != keys_.end();) {
+    KeyRecord key = *(at++)->second;
+    key.version = now_.index;
+    if (key.modified != Revision{}) key.modified = revision();
+    if (key.space == KeySpace::kTree) {
+      key.tree.children_changed = revision();
+      const bool is_unused = key.kind == KeyKind::kContainer && key.tree.creations == 0;
+      if (!is_unused && key.tree.creations + skipped <= kSequenceMax) key.tree.creations += skipped;
+    }
+    Amend(std::move(key));
+  }
 }
 
 }  // namespace lockservice::detail

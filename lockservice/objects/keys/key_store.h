@@ -79,8 +79,10 @@ class KeyStore {
   // ---- the keys that are tied to locks
   [[nodiscard]] const KeyRecord* FindWaiting(paxos::CommandIndex asked) const;
   [[nodiscard]] std::size_t CountKeysOf(const std::string& lock, Token token) const {
-    return granted_.count({token, lock});
+    return granted_.count({lock, token});
   }
+  // By lock and token. The order of keys with one token must not show.
+  [[nodiscard]] const auto& granted() const { return granted_; }
   // By lock and mode, and then the oldest first.
   using TiePlace = std::tuple<std::string_view, Mode, paxos::CommandIndex>;
   [[nodiscard]] const std::map<TiePlace, const KeyRecord*>& placeholders() const {
@@ -101,8 +103,8 @@ class KeyStore {
   // Room beyond the bounds, in sixteenths of them. Locks in the tree need empty nodes or containers
   // as parents.
   enum class Reserve : std::uint8_t { kNone, kEmptyNode, kContainer, kLock };
-  // Whether the store may go from `before` to `after`. From kReserveLevel on, the reserve counts,
-  // and what does not grow always fits.
+  // Whether the store may go from `before` to `after`. From kContendersLevel on, the reserve
+  // counts, and what does not grow always fits.
   [[nodiscard]] bool Fits(const Amount& before, const Amount& after, Reserve reserve) const;
   // After a key of `lease` was put into a store that had `before`.
   [[nodiscard]] bool IsWithinBounds(const Amount& before, paxos::SessionId lease,
@@ -119,6 +121,8 @@ class KeyStore {
   void Copy(KeyRecord key);
   // For a copy of keys that have revisions: nothing is known of how they came to be.
   void ForgetHistory() { history_.ForgetUpTo(revision()); }
+  // See LockTable::RenumberKeys.
+  void Renumber(std::uint64_t epochs);
 
  private:
   // 0 in the flat space, and otherwise 1 + the depth. The name is that in the key's record.
@@ -153,7 +157,7 @@ class KeyStore {
   // ---- derived from keys_
   std::map<paxos::SessionId, std::map<Place, const KeyRecord*>> of_lease_;
   std::map<paxos::CommandIndex, const KeyRecord*> waiting_;
-  std::multiset<std::pair<Token, std::string>> granted_;
+  std::multimap<std::pair<std::string_view, Token>, const KeyRecord*> granted_;
   std::map<TiePlace, const KeyRecord*> placeholders_;
   std::set<std::pair<paxos::LogTime, std::string_view>> empty_containers_;  // by when they emptied
   Amount all_;

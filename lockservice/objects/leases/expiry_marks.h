@@ -1,5 +1,5 @@
-// The names whose last grant at the Redis door has expired without a release (S32). The client of
-// such a grant may still send a DEL, which would free its successor's lock.
+// The names whose last grant at a door has expired without a release (S32). The client of
+// such a grant may still send a delete, which would free its successor's lock.
 #pragma once
 
 #include <cstddef>
@@ -35,6 +35,7 @@ class ExpiryMarks {
     return !place.empty();
   }
 
+  [[nodiscard]] bool Has(std::string_view name) const { return places_.contains(name); }
   [[nodiscard]] bool empty() const { return names_.empty(); }
 
   void Save(paxos::BinaryWriter& writer) const {

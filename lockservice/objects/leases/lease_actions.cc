@@ -52,7 +52,7 @@ std::optional<OperationReply> LeaseActions::Do(ResumeLease& resume) {
 std::optional<OperationReply> LeaseActions::Do(EditKeys& edit) {
   if (values_ == nullptr) return LockError::kBadOperation;
   const auto resumes = set_.resumes_.find(edit.writer);
-  return ApplyEdit(values_->keys(), locks_, leases_, tenant_, edit,
+  return ApplyEdit(values_->keys(), locks_, leases_, set_.key_marks_, tenant_, edit,
                    resumes == set_.resumes_.end() ? 0 : resumes->second);
 }
 
@@ -221,13 +221,53 @@ std::optional<OperationReply> LeaseActions::Do(DrawPermits& draw) {
   return Leased{};
 }
 
+std::optional<OperationReply> LeaseActions::Do(OpaqueAction& opaque) {
+  const paxos::Result<UpkeepAction> action = paxos::Decode<UpkeepAction>(opaque.bytes);
+  if (!action || values_ == nullptr) return LockError::kBadOperation;
+  if (const auto* master = std::get_if<RedisMaster>(&*action)) {
+    if (master->epoch != set_.redis_master_.epoch + 1) return Leased{};
+    set_.redis_master_ = *master;
+  } else {
+    const paxos::SessionId id = std::get<RevokeIfIdle>(*action).session;
+    const bool is_future = FirstOfItsCommand(id).value() >= now_.index.value();
+    if (is_future || locks_.WeightOf(id) + set_.WeightOf(id) + values_->CountOf(id) > 0)
+      return Leased{};
+    locks_.Revoke(id);
+    return Leased{{}, id, {}, {}, 1};
+  }
+  return Leased{{}, {}, {}, {}, 1};
+}
+
+// What earlier steps free does not count.
+bool LeaseActions::HasRoomFor(const ActTogether& together) const {
+  std::size_t leases = 0;
+  std::size_t text_bytes = 0;
+  LockStore::Room room;
+  for (const ActTogether::Step& step : together.steps) {
+    const auto* open = std::get_if<OpenLease>(&step);
+    if (open == nullptr || !open->take) continue;
+    if (open->take->claims.size() > options_.locks_per_session_max) return false;
+    ++leases;
+    text_bytes += tenant_.user.size() + open->label.size();
+    room.holds += open->take->claims.size();
+    for (const Claim& claim : open->take->claims)
+      room.bytes += claim.name.size() + open->take->note.size();
+  }
+  return leases == 0 ||
+         (leases_.size() + leases <= options_.leases_max &&
+          set_.text_bytes_ + text_bytes <= options_.note_bytes_max && locks_.Has(room));
+}
+
 // [S37]
 std::optional<OperationReply> LeaseActions::Do(ActTogether& together) {
   for (const LockStanding& lock : together.expected) {
-    const std::size_t waiting = locks_.Look(lock.name).queue().size();
+    const std::size_t waiting =
+        locks_.Look(lock.name).queue().size() + locks_.contenders().Of(lock.name).size();
     if (StandingOf(lock.name, set_.Answer({lock.name}), waiting) != lock)
       return locks_.Deny(Denial::kVersionDiffers, lock.name);
   }
+  if (now_.levels.machine >= kContendersLevel && !HasRoomFor(together))  // [U1]
+    return LockError::kTooManyLocks;
   Leased all;
   for (ActTogether::Step& step : together.steps) {
     const OperationReply reply = *std::visit([&](auto& each) { return Do(each); }, step);

@@ -41,6 +41,8 @@ class LeaseActions {
   std::optional<OperationReply> Do(LeaveHold& leave);
   std::optional<OperationReply> Do(DrawPermits& draw);
   std::optional<OperationReply> Do(ActTogether& together);
+  std::optional<OperationReply> Do(OpaqueAction& opaque);
+  [[nodiscard]] bool HasRoomFor(const ActTogether& together) const;
 
   OperationReply Keep(const KeepHeld& keep, std::optional<paxos::CommandIndex> as_of);
   std::optional<OperationReply> TakeFor(LockRequest request);

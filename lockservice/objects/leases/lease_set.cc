@@ -54,14 +54,16 @@ LeaseFacts& LeaseSet::Add(LeaseFacts lease) {
   return leases_.emplace_hint(leases_.end(), id, std::move(lease))->second;
 }
 
-// Only Redis has commands that free a lock by its name alone.
 bool LeaseSet::UsesMarks(const LeaseFacts& lease) const {
   return lease.tenant.door == Door::kRedis && now_.levels.machine >= kRenewalsLevel;  // [U1]
 }
 
 void LeaseSet::LeaveMarks(const LeaseFacts& lease) {
-  if (!UsesMarks(lease) || contested_.contains(lease.id)) return;
-  for (std::string& name : locks_.NamesHeldBy(lease.id)) marks_.Add(std::move(name));
+  const bool has_keys = (lease.tenant.door == Door::kEtcd || lease.tenant.door == Door::kConsul) &&
+                        now_.levels.machine >= kContendersLevel;  // [U1]
+  if ((!has_keys && !UsesMarks(lease)) || contested_.contains(lease.id)) return;
+  for (std::string& name : locks_.NamesHeldBy(lease.id))
+    (has_keys ? key_marks_ : marks_).Add(std::move(name));
 }
 
 void LeaseSet::NoteRenewal(LeaseFacts& lease) {
@@ -162,6 +164,11 @@ OperationReply LeaseSet::AfterWait(LeaseId id, detail::TakeOutcome outcome) {
 // [S19] Its holds are gone before its lease ends, and its client still believes in them.
 void LeaseSet::BeforeBreak(const Break& breaking) {
   if (!breaking.at_once) return;
+  if (const auto contender = locks_.Look(breaking.name).FindContender(breaking.token)) {
+    const LeaseId id = (*contender)->holder.session;
+    if (IsAlive(id) && broken_at_once_.insert(id).second) LeaveMarks(leases_.at(id));
+    return;
+  }
   for (const LockHold* hold : locks_.Look(breaking.name).holds()) {
     const bool is_meant = breaking.token == Token{} || breaking.token == hold->holder.token;
     if (is_meant && hold->IsGranted() && IsAlive(hold->holder.session))

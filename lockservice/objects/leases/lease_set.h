@@ -15,6 +15,7 @@
 #include "lockservice/objects/keys/claims.h"
 #include "lockservice/objects/leases/expiry_marks.h"
 #include "lockservice/objects/leases/holder_set.h"
+#include "lockservice/objects/leases/upkeep.h"
 #include "lockservice/objects/locks/lock_set.h"
 #include "lockservice/objects/value_store.h"
 
@@ -60,6 +61,7 @@ class LeaseSet {
   [[nodiscard]] std::size_t size() const { return leases_.size(); }
   [[nodiscard]] const std::map<LeaseId, LeaseFacts>& all() const { return leases_; }
   [[nodiscard]] const detail::HolderSet& holders() const { return holders_; }
+  [[nodiscard]] const detail::RedisMaster& redis_master() const { return redis_master_; }
   // The waits that the session has begun for leases.
   [[nodiscard]] std::size_t WeightOf(paxos::SessionId session) const;
   [[nodiscard]] std::optional<paxos::LogTime> next_due() const;
@@ -81,6 +83,18 @@ class LeaseSet {
   // What came with kHoldersLevel. It follows Load too.
   [[nodiscard]] bool NeedsHoldersLevel() const;
   const char* LoadHolders(paxos::BinaryReader& reader) { return holders_.Load(reader); }
+  // What came with kContendersLevel: the expiry marks of keys, and the master for Redis clients.
+  [[nodiscard]] bool HasMarksOrMaster() const {
+    return !key_marks_.empty() || redis_master_.epoch > 0;
+  }
+  void SaveMarksAndMaster(paxos::BinaryWriter& writer) const {
+    writer.Write(redis_master_);
+    key_marks_.Save(writer);
+  }
+  const char* LoadMarksAndMaster(paxos::BinaryReader& reader) {
+    reader.Read(redis_master_);
+    return key_marks_.Load(reader);
+  }
   // S24: the endless leases of `from`, with their keys, and their holds under new tokens. It
   // follows ValueStore::CopyDurable.
   void CopyEndless(const LeaseSet& from);
@@ -124,6 +138,8 @@ class LeaseSet {
   std::map<LeaseId, LeaseFacts> leases_;
   std::map<WaitKey, WaitKey> call_of_wait_;
   detail::ExpiryMarks marks_;
+  detail::ExpiryMarks key_marks_{options_.expiry_marks_max};  // of etcd and Consul
+  detail::RedisMaster redis_master_{};
   detail::HolderSet holders_{options_, *this, locks_};
   std::set<LeaseId> contested_;               // since their last renewal
   std::map<LeaseId, std::uint32_t> resumes_;  // of those that have had any

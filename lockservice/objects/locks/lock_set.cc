@@ -14,8 +14,21 @@ using detail::LockStore;
 
 constexpr std::size_t kCycleSearchesMax = 8;  // for one DescribeLock
 
-LockView ViewOf(const std::string& name, const LockState& lock) {
-  return {name, lock.OldestHolder(), lock.queue().size()};
+std::size_t CountWaiters(const LockStore& store, const std::string& name, const LockState& lock) {
+  return lock.queue().size() + store.contenders().Of(name).size();
+}
+
+std::vector<const LockHold*> WaitingHolds(const LockStore& store, const std::string& name) {
+  std::vector<const LockHold*> holds;
+  const LockState& lock = store.Look(name);
+  for (const Token token : store.contenders().Of(name)) {
+    if (const auto hold = lock.FindGranted(token)) holds.push_back(*hold);
+  }
+  return holds;
+}
+
+LockView ViewOf(const LockStore& store, const std::string& name, const LockState& lock) {
+  return {name, lock.OldestHolder(), CountWaiters(store, name, lock)};
 }
 
 template <class Predicate>
@@ -25,7 +38,7 @@ LockViews ViewsOf(const LockStore& store, const ListLocks& list, Predicate is_li
   for (auto at = FirstListed(store.locks(), list); at != store.locks().end() && !views.more; ++at) {
     const auto& [name, lock] = *at;
     if (!name.starts_with(list.prefix)) break;
-    views.more = is_listed(lock) && !bounded.Add(ViewOf(name, lock));
+    views.more = is_listed(lock) && !bounded.Add(ViewOf(store, name, lock));
   }
   return views;
 }
@@ -69,11 +82,11 @@ TokenStanding LockSet::Answer(const Check& check) const {
   const LockState& lock = store_->Look(check.name);
   if (!lock.IsHeld()) return TokenStanding::kNotHeld;
   if (check.token > lock.newest()) return TokenStanding::kUnknown;
-  return lock.IsHeldWith(check.token) ? TokenStanding::kValid : TokenStanding::kStale;
+  return IsValid(check.name, check.token) ? TokenStanding::kValid : TokenStanding::kStale;
 }
 
 LockView LockSet::Answer(const GetLock& get) const {
-  return ViewOf(get.name, store_->Look(get.name));
+  return ViewOf(*store_, get.name, store_->Look(get.name));
 }
 
 // [S31] Clients count on a holder in each view of a list.
@@ -90,6 +103,7 @@ LockModes LockSet::Answer(const ListModes& list) const {
   for (const LockView& view : modes.locks) {
     if (!origins.Add(view.holder ? store_->origins().Of(view.holder->session) : Origin{})) break;
     modes.occupancies.push_back(store_->Look(view.name).occupancy());
+    modes.occupancies.back().holds -= store_->contenders().Of(view.name).size();
   }
   modes.more = modes.more || modes.origins.size() < modes.locks.size();
   modes.locks.resize(modes.origins.size());
@@ -98,8 +112,13 @@ LockModes LockSet::Answer(const ListModes& list) const {
 
 QueueView LockSet::Answer(const GetQueue& get) const {
   const LockState& lock = store_->Look(get.name);
-  QueueView view{.holder = lock.OldestHolder(), .waiting = lock.queue().size()};
+  QueueView view{.holder = lock.OldestHolder(), .waiting = CountWaiters(*store_, get.name, lock)};
   BoundedList<Waiter> bounded(view.waiters);
+  for (const LockHold* hold : WaitingHolds(*store_, get.name)) {
+    const Holder& each = hold->holder;
+    if (!bounded.Add({each.session, each.owner.value(), each.owner, each.since, each.note}))
+      return view;
+  }
   for (const auto& [position, each] : lock.queue()) {
     if (!bounded.Add({each->session, each->seq, each->take.owner, each->since, each->take.note}))
       break;
@@ -116,8 +135,14 @@ SessionView LockSet::Answer(const GetSession& get) const {
   }
   BoundedList<LockView> bounded(view.holds);
   for (const auto& [lock, hold] : store_->HoldsByName(get.session)) {
+    if (store_->contenders().Of(lock->first).contains(hold->holder.token)) {
+      view.more_waits =
+          view.more_waits || !waits.Add({lock->first, hold->mode, hold->holder.since});
+      continue;
+    }
     view.more =
-        hold->IsGranted() && !bounded.Add({lock->first, hold->holder, lock->second.queue().size()});
+        hold->IsGranted() &&
+        !bounded.Add({lock->first, hold->holder, CountWaiters(*store_, lock->first, lock->second)});
     if (view.more) break;
   }
   return view;
@@ -130,15 +155,19 @@ std::vector<std::string> LockSet::NamesHeldBy(paxos::SessionId session) const {
 }
 
 Totals LockSet::Answer(const GetTotals& /*get*/) const {
-  return {0, store_->locks_held(), store_->waiters(), store_->last_token()};
+  return {0, store_->locks_held(), store_->waiters() + store_->contenders().size(),
+          store_->last_token()};
 }
 
 LockDetail LockSet::Answer(const DescribeLock& describe) const {
   const LockState& lock = store_->Look(describe.name);
-  LockDetail detail{
-      .holding = lock.hold_count(), .waiting = lock.queue().size(), .limit = lock.limit()};
+  const std::set<Token>& contenders = store_->contenders().Of(describe.name);
+  LockDetail detail{.holding = lock.hold_count() - contenders.size(),
+                    .waiting = CountWaiters(*store_, describe.name, lock),
+                    .limit = lock.limit()};
   BoundedList<HoldView> holds(detail.holds, 0, kAnswerBytesMax / 4);
   for (const LockHold* hold : lock.holds(kAnswerBytesMax / SizeBound(HoldView{}))) {
+    if (contenders.contains(hold->holder.token)) continue;
     const HoldExtras& extras = hold->extras();
     if (!holds.Add({hold->holder, hold->mode, hold->state, extras.places, extras.terms,
                     extras.until, store_->origins().Of(hold->holder.session)}))
@@ -146,8 +175,14 @@ LockDetail LockSet::Answer(const DescribeLock& describe) const {
   }
   std::size_t steps = 0;
   BoundedList<WaitView> waiters(detail.waiters, 0, kAnswerBytesMax / 4);
+  for (const LockHold* hold : WaitingHolds(*store_, describe.name)) {
+    const Holder& each = hold->holder;
+    if (!waiters.Add({each.session, each.owner, hold->mode, 0, false, each.since, each.note,
+                      store_->origins().Of(each.session)}))
+      return detail;
+  }
   for (const auto& [position, each] : lock.queue()) {
-    if (detail.cycle.empty() && detail.waiters.size() < kCycleSearchesMax)
+    if (detail.cycle.empty() && detail.waiters.size() < contenders.size() + kCycleSearchesMax)
       detail.cycle = FindCycle(*store_, *each, steps);
     if (!waiters.Add({each->session, each->take.owner, each->claim().mode, each->claim().permits,
                       position == kUpgraderPosition, each->since, each->take.note,
@@ -164,13 +199,17 @@ std::optional<paxos::LogTime> LockSet::OldestWait() const {
       if (!oldest || request.since < *oldest) oldest = request.since;
     }
   }
+  for (const auto& [name, tokens] : store_->contenders().by_lock()) {
+    const auto first = Look(name).FindGranted(*tokens.begin());
+    if (first && (!oldest || (*first)->holder.since < *oldest)) oldest = (*first)->holder.since;
+  }
   return oldest;
 }
 
 std::vector<LockView> LockSet::Held() const {
   std::vector<LockView> held;
   for (const auto& [name, lock] : store_->locks()) {
-    if (lock.IsHeld()) held.push_back(ViewOf(name, lock));
+    if (lock.IsHeld()) held.push_back(ViewOf(*store_, name, lock));
   }
   return held;
 }
@@ -194,6 +233,31 @@ std::optional<paxos::LogTime> LockSet::next_due() const {
   if (!store_->dirty().empty() || grants_.has_put_off()) return paxos::LogTime{};
   if (store_->timers().empty()) return std::nullopt;
   return std::get<paxos::LogTime>(store_->timers().begin()->first);
+}
+
+void LockSet::SaveContenders(paxos::BinaryWriter& writer) const {
+  writer.Write(store_->contenders().size());
+  for (const auto& [name, tokens] : store_->contenders().by_lock()) {
+    for (const Token token : tokens) {
+      writer.Write(name);
+      writer.Write(token);
+    }
+  }
+}
+
+const char* LockSet::LoadContenders(paxos::BinaryReader& reader) {
+  std::uint64_t count = 0;
+  for (reader.Read(count); count > 0 && reader.ok(); --count) {
+    std::string name;
+    Token token;
+    reader.Read(name);
+    reader.Read(token);
+    const auto hold = Look(name).FindGranted(token);
+    if (!hold || !IsOfRecipe((*hold)->mode)) return "a waiting contender without its hold";
+    contenders().Add(name, token);
+  }
+  contenders().TakeChanged();
+  return nullptr;
 }
 
 }  // namespace lockservice

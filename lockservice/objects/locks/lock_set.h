@@ -75,6 +75,7 @@ class LockSet {
   void EndSession(paxos::SessionId session, Change how) {
     detail::EndSession(*store_, session, how);
   }
+  void Revoke(paxos::SessionId session) { store_->Revoke(session); }
   // Ends lock-delays and min-holds, and breaks holds at their max-hold.
   void FireTimers() { detail::FireTimers(*store_); }
 
@@ -95,9 +96,14 @@ class LockSet {
   // ---- for the keys, whose revisions are drawn from the same counter
   [[nodiscard]] Token& token_counter() { return store_->token_counter(); }
   [[nodiscard]] detail::PlaceholderLocks& placeholders() { return store_->placeholders(); }
+  [[nodiscard]] detail::WaitingContenders& contenders() { return store_->contenders(); }
+  void BeginTurn(const std::string& name, Token token) { store_->BeginTurn(name, token); }
 
   // ---- reads
   [[nodiscard]] std::vector<std::string> NamesHeldBy(paxos::SessionId session) const;  // sorted
+  [[nodiscard]] bool IsValid(const std::string& name, Token token) const {
+    return Look(name).IsHeldWith(token) && !store_->contenders().Of(name).contains(token);
+  }
   [[nodiscard]] TokenStanding Answer(const Check& check) const;
   [[nodiscard]] LockView Answer(const GetLock& get) const;
   [[nodiscard]] LockViews Answer(const ListLocks& list) const;
@@ -117,6 +123,7 @@ class LockSet {
   // Of a granted hold that has a session: it is in X, it is the only hold of its name and of its
   // grant, and its session waits for nothing. So nothing depends on its owner id.
   [[nodiscard]] bool StandsAlone(const std::string& name, LockState::HoldAt hold) const;
+  [[nodiscard]] bool Has(const detail::LockStore::Room& room) const { return store_->Has(room); }
   // It has room for one more hold, and no wait that the hold could be in the way of.
   [[nodiscard]] bool CanTakeAHold(paxos::SessionId session) const {
     return store_->HoldsOf(session).size() < store_->options().locks_per_session_max &&
@@ -143,6 +150,9 @@ class LockSet {
   // ---- snapshots. The Loads fill an empty set, and return what is wrong, or null.
   void Save(paxos::BinaryWriter& writer) const { detail::Save(*store_, writer); }
   const char* Load(paxos::BinaryReader& reader) { return detail::Load(*store_, reader); }
+  // The waiting contenders follow the locks.
+  void SaveContenders(paxos::BinaryWriter& writer) const;
+  const char* LoadContenders(paxos::BinaryReader& reader);
   // In the layout below kObjectsLevel.
   void SaveExclusive(paxos::BinaryWriter& writer) const { detail::SaveExclusive(*store_, writer); }
   const char* LoadExclusive(paxos::BinaryReader& reader) {

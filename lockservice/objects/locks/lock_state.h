@@ -59,6 +59,11 @@ class LockState {
   [[nodiscard]] std::optional<HoldAt> FindGranted(Token token, Mode mode) const;
   // In whichever mode.
   [[nodiscard]] std::optional<HoldAt> FindGranted(Token token) const;
+  // The hold in R that has this token. It is the whole of its grant.
+  [[nodiscard]] std::optional<HoldAt> FindContender(Token token) const {
+    const std::optional<HoldAt> hold = FindGranted(token);
+    return hold && IsOfRecipe((*hold)->mode) ? hold : std::nullopt;
+  }
   // The oldest granted hold in X.
   [[nodiscard]] std::optional<HoldAt> FindExclusive() const;
   [[nodiscard]] bool IsHeldWith(Token token) const;

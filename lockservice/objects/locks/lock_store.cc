@@ -51,7 +51,10 @@ const LockState& LockStore::Look(const std::string& name) const {
 
 Denied LockStore::Deny(Denial why, const std::string& name) const {
   const LockState& lock = Look(name);
-  Denied denied{{lock.OldestHolder(), lock.queue().size()}, why, name, lock.limit()};
+  Denied denied{{lock.OldestHolder(), lock.queue().size() + contenders_.Of(name).size()},
+                why,
+                name,
+                lock.limit()};
   if (denied.holder && denied.holder->note.size() > kBusyNoteBytesMax)
     denied.holder->note.resize(kBusyNoteBytesMax);
   return denied;
@@ -72,6 +75,10 @@ HoldRef LockStore::Add(LockAt lock, LockHold hold) {
 }
 
 void LockStore::Remove(HoldRef ref) {
+  if (IsOfRecipe(ref.hold->mode)) {
+    contenders_.Remove(ref.lock->first, ref.hold->holder.token);
+    contenders_.NoteChange(ref.lock->first);
+  }
   Unindex(ref);
   if (!ref.hold->HasSession()) origins_.ForgetIfUnused(ref.hold->holder.session);
   ref.lock->second.Erase(ref.hold);
@@ -164,6 +171,27 @@ void LockStore::Unindex(HoldRef ref) {
 }
 
 void LockStore::Record(HoldRef ref, Change change, std::string_view data) {
+  if (IsOfRecipe(ref.hold->mode) && now_.levels.machine >= kContendersLevel) {  // [U1]
+    const Token token = ref.hold->holder.token;
+    if (change == Change::kGranted) contenders_.Add(ref.lock->first, token);
+    if (change != Change::kBroken && contenders_.Of(ref.lock->first).contains(token)) return;
+  }
+  Tell(ref, change, data);
+}
+
+void LockStore::BeginTurn(const std::string& name, Token token) {
+  const auto hold =
+      contenders_.Of(name).contains(token) ? Look(name).FindContender(token) : std::nullopt;
+  if (!hold) return;
+  contenders_.Remove(name, token);
+  const HoldRef ref{Find(name), *hold};
+  Unindex(ref);
+  ref.Edit().holder.since = now_.log_time;
+  Index(ref);
+  Tell(ref, Change::kGranted, ref.hold->holder.note);
+}
+
+void LockStore::Tell(HoldRef ref, Change change, std::string_view data) {
   const Holder& holder = ref.hold->holder;
   event_.position.index = now_.index;
   event_.name = ref.lock->first;

@@ -17,6 +17,7 @@
 
 #include "lockservice/objects/event_log.h"
 #include "lockservice/objects/key.h"
+#include "lockservice/objects/locks/contenders.h"
 #include "lockservice/objects/locks/lock_state.h"
 #include "lockservice/objects/locks/origin_set.h"
 #include "paxos/hash_index.h"
@@ -76,7 +77,7 @@ class LockStore {
   void RaiseLimit(const std::string& name, std::uint32_t limit);
   // To another session, under the same token.
   void Move(const std::string& name, LockState::HoldAt hold, paxos::SessionId session);
-  // Tells the watchers.
+  // Tells the watchers, except of a contender that waits. A new hold in R begins as one.
   void Record(HoldRef ref, Change change, std::string_view data = {});
   // In an order that must not show.
   [[nodiscard]] std::span<const HoldRef> HoldsOf(paxos::SessionId session) const;
@@ -100,6 +101,10 @@ class LockStore {
   std::set<std::string>& dirty() { return dirty_; }
   std::set<std::string>& left_by() { return left_by_; }
   PlaceholderLocks& placeholders() { return placeholders_; }
+  WaitingContenders& contenders() { return contenders_; }
+  [[nodiscard]] const WaitingContenders& contenders() const { return contenders_; }
+  // The turn of a waiting contender has come.
+  void BeginTurn(const std::string& name, Token token);
 
   // ---- sessions
   void Revoke(paxos::SessionId session);  // S19
@@ -112,7 +117,8 @@ class LockStore {
   // There is something to serve or to settle, or for TakeRevoked.
   [[nodiscard]] bool HasNews() const {
     return !dirty_.empty() || !left_by_.empty() || !newly_revoked_.empty() ||
-           !placeholders_.idle.empty() || !placeholders_.orphaned.empty();
+           !placeholders_.idle.empty() || !placeholders_.orphaned.empty() ||
+           contenders_.has_changed();
   }
 
   // ---- counts and bounds
@@ -122,6 +128,14 @@ class LockStore {
   [[nodiscard]] bool HasBytesFor(const LockRequest& request) const;
   [[nodiscard]] bool HasBytesFor(LockState::HoldAt hold, const std::string& note) const;
   [[nodiscard]] bool HasRoomForOne(paxos::SessionId session, std::size_t note_bytes) const;
+  struct Room {
+    std::size_t holds = 0;
+    std::size_t bytes = 0;
+  };
+  [[nodiscard]] bool Has(const Room& room) const {
+    return hold_count_ + holds_promised_ + room.holds <= options_.locks_max &&
+           note_bytes_ + room.bytes <= options_.note_bytes_max;
+  }
   [[nodiscard]] bool MayOutliveSession(const LockRequest& request) const;
   [[nodiscard]] bool SessionHasRoomFor(const LockRequest& request) const;
   [[nodiscard]] bool TableHasRoomFor(const LockRequest& request) const;
@@ -130,6 +144,7 @@ class LockStore {
   void Index(HoldRef ref);
   void Unindex(HoldRef ref);
   void Loosen(LockAt lock);
+  void Tell(HoldRef ref, Change change, std::string_view data);
 
   const LockTableOptions& options_;
   const paxos::ApplyContext& now_;
@@ -139,6 +154,7 @@ class LockStore {
   std::map<paxos::SessionId, WaitsOf> waits_;
   std::set<paxos::SessionId> revoked_;  // S19
   OriginSet origins_;
+  WaitingContenders contenders_;
 
   // ---- derived from those
   // In no order: that would cost every grant a second search by name. An empty list stays until

@@ -138,6 +138,11 @@ OperationReply Apply(LockStore& store, paxos::SessionId session, const Confirm& 
 OperationReply Apply(LockStore& store, const Break& breaking) {
   const auto lock = store.Find(breaking.name);
   if (lock == store.locks().end()) return LockError::kNotHeld;
+  // One command may break thousands of readers, each by its token.
+  if (const auto contender = lock->second.FindContender(breaking.token)) {
+    BreakHold(store, {lock, *contender}, breaking);
+    return Released{breaking.at_once ? 0U : 1U};
+  }
   std::vector<HoldRef> holds;
   for (const LockHold* hold : lock->second.holds()) {
     const bool is_meant = breaking.token == Token{} || breaking.token == hold->holder.token;

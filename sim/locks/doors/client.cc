@@ -84,7 +84,7 @@ DoorStep DoorClient::NextStep() {
   if (const auto first = attempt_ ? std::nullopt : BeginAttempt()) return *first;
   if (!is_holding_) {
     if (!is_winding_down_ && random_.Chance(1, 4)) return random_.Chance(1, 4) ? kMeddle : kLook;
-    return Has(kWait) && random_.Chance(1, 2) ? kWait : kTry;
+    return !dialect_.can_try || (Has(kWait) && random_.Chance(1, 2)) ? kWait : kTry;
   }
   const DoorStep step = dialect_.steps[random_.Below(dialect_.steps.size())];
   const bool releases = is_winding_down_ || step <= kWait || step == kMeddle ||
@@ -105,6 +105,7 @@ std::optional<DoorStep> DoorClient::BeginAttempt() {
               .ttl = needs_no_lease ? dialect_.ttl_without_lease : DrawTtl()};
   if (is_long && !needs_no_lease) attempt_->ttl = seconds{30};
   if (dialect_.port == DoorPort::kRedis) attempt_->blindness = options_.blindness;
+  attempt_->may_delete_by_name = options_.deletes_by_name;
   if (dialect_.takes_two_names && !is_winding_down_ && random_.Chance(1, 4))
     attempt_->names.push_back(attempt_->next_name);
   judge_.OnNewAttempt(*attempt_);
@@ -138,8 +139,10 @@ void DoorClient::Ask(Instant now, DoorStep step) {
   if (step == DoorStep::kRelease && !given_up_release_) lease_until_ = until_;
   attempt.is_blind = false;
   attempt.wait = {};
+  attempt.is_held = is_holding_;
   request_ = Request{.step = step, .bytes = dialect_.say(step, attempt, random_)};
   if (step == DoorStep::kWait) judge_.OnWaitBegins(attempt);
+  if (step == DoorStep::kMeddle && attempt.is_blind) judge_.OnDeleteByName(attempt.name());
   PickLink(now);
 }
 
@@ -171,10 +174,7 @@ void DoorClient::PickLink(Instant now) {
 
 // In the end it stays with a server that follows the leader, so that no broken door goes unnoticed.
 NodeId DoorClient::PickServer() {
-  const Host* leader = is_winding_down_ && server_ != NodeId{} ? cluster().Leader() : nullptr;
-  const Program* program = leader != nullptr ? cluster().host(server_).program() : nullptr;
-  if (program != nullptr && program->node().status().leader == leader->id() &&
-      cluster().host(server_).Hears(leader->id())) {
+  if (is_winding_down_ && server_ != NodeId{} && wires_.FollowsLeader(server_)) {
     fails_over_ = false;
     return server_;
   }
@@ -255,7 +255,8 @@ void DoorClient::OnLinkDown(Instant now, LinkId link) {
   if (!request_ || request_->link != link) return;
   const bool was_sent = request_->socket.has_value();
   const bool sets_time = request_->step == DoorStep::kRetime || request_->step == DoorStep::kAdd;
-  if (sets_time || request_->is_repeated || !was_sent || random_.Chance(1, 2)) {
+  if (sets_time || !dialect_.sends_again || request_->is_repeated || !was_sent ||
+      random_.Chance(1, 2)) {
     DropRequest();
     return Think(now);
   }
@@ -276,6 +277,11 @@ void DoorClient::OnMessage(const Line& from, const std::string& bytes) {
     const std::optional<DoorAnswer> answer =
         dialect_.hear(request_->step, *attempt_, request_->answer);
     if (!answer) return;
+    if (judge_.WasDeletedByName(*attempt_)) {  // its lease says nothing of its lock any more
+      TakeRequest();
+      attempt_.reset();
+      return Think(now);
+    }
     TellJudge(now, from.node, *answer);
     failures_ = answer->kind >= kNothingDone
                     ? failures_ + 1
@@ -349,7 +355,7 @@ void DoorClient::OnReleased() {
   attempt_->is_note_used = may_use_note_ && random_.Chance(2, 3);
   is_holding_ = false;
   until_ = Has(DoorStep::kOpen) ? lease_until_ : Instant::min();
-  if (earlier) next_step_ = DoorStep::kTry;
+  if (earlier) next_step_ = dialect_.can_try ? DoorStep::kTry : DoorStep::kWait;
 }
 
 void DoorClient::OnYes(Instant now, const Request& request, const DoorAnswer& answer) {

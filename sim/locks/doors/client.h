@@ -23,6 +23,8 @@ struct DoorClientOptions {
   Duration think_mean = milliseconds{200};
   Duration ttl_max = seconds{6};
   Blindness blindness = Blindness::kNone;
+  bool deletes_by_name = false;         // at the doors of etcd and Consul
+  bool names_nodes_as_curator = false;  // otherwise ZooKeeper's door does not know the recipe
 };
 
 // It is also a path of ZooKeeper.

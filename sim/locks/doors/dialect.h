@@ -53,7 +53,11 @@ struct DoorAttempt {
   bool waives_delay = false;  // some release does without the lock-delay
   CommandIndex looked_at{};   // the state that the last look has shown, if the door says it
 
+  bool may_delete_by_name = false;  // another's key, at the doors of etcd and Consul
+  bool campaigns = false;
+
   // ---- of the last request
+  bool is_held = false;              // the client had been told of its grant
   std::uint64_t way = 0;             // which of its forms it had
   bool has_steps = false;            // it may fail after a grant that is over by then
   bool is_blind = false;             // it may act on another's lock
@@ -68,14 +72,14 @@ struct DoorSight {
   bool is_live = false;        // and neither broken nor given up
   lockservice::Token token{};  // 0: it does not say
   std::optional<std::string> note{};
-  bool misses_recipes = false;  // they have keys of other names
+  bool misses_recipes = false;  // and etcd's Lock and campaigns, which have keys of other names
 };
 
 struct DoorAnswer {
   enum class Kind : std::uint8_t {
     kYes,
     kBusy,     // somebody holds the lock
-    kQueued,   // likewise, and the client's key waits behind the holder's
+    kQueued,   // likewise, and the client has a place in the queue
     kLost,     // the lock or the lease is not this client's any more
     kRefused,  // by a rule, and nothing was done
     kNothingDone,
@@ -119,20 +123,26 @@ struct Dialect {
                                     std::string_view bytes) = nullptr;
   std::unique_ptr<Carrier> (*make_carrier)() = nullptr;
   std::uint32_t level = lockservice::kLeasesLevel;  // below it, the door grants it nothing
+  bool can_try = true;                              // otherwise it always waits
+  bool sends_again = true;                          // after a broken connection
 };
 
 Dialect RedisDialect();
 Dialect MultiDialect();    // Redis' transactions, and the commands that are carried out as one
 Dialect HoldersDialect();  // Redisson and Symfony
+Dialect FairDialect();     // Redisson's fair lock
+Dialect LuaDialect();      // hand-written scripts
 Dialect HttpDialect();
 Dialect EtcdDialect();
 Dialect GrpcDialect();
-Dialect MutexDialect();  // the recipe of clientv3 and etcdctl
+Dialect MutexDialect();     // the recipe of clientv3 and etcdctl
+Dialect ElectionDialect();  // etcd's campaigns
 Dialect ConsulDialect();
 
 inline std::vector<Dialect> AllDialects() {
-  return {RedisDialect(), HttpDialect(),  EtcdDialect(),  ConsulDialect(),
-          GrpcDialect(),  MutexDialect(), MultiDialect(), HoldersDialect()};
+  return {RedisDialect(), HttpDialect(),  EtcdDialect(),    ConsulDialect(),
+          GrpcDialect(),  MutexDialect(), MultiDialect(),   HoldersDialect(),
+          FairDialect(),  LuaDialect(),   ElectionDialect()};
 }
 
 }  // namespace paxos::sim

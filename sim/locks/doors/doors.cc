@@ -16,6 +16,8 @@ DoorWorld::DoorWorld(Cluster& cluster, LockJudge& judge, Duration clock_slack, C
   options_.think_mean =
       LogUniform(random, milliseconds{30}, milliseconds{120}) * static_cast<int>(clients);
   options_.blindness = static_cast<Blindness>(random.Below(3));
+  options_.deletes_by_name = random.Chance(1, 3);
+  options_.names_nodes_as_curator = random.Chance(1, 2);
   if (cluster.swarm().classes.Has(FaultClass::kTinyKnobs))
     limits_ = {.bytes_max = LogUniform(random, 2048, 8192),
                .waits_per_lane_max = 1,
@@ -29,13 +31,21 @@ DoorWorld::DoorWorld(Cluster& cluster, LockJudge& judge, Duration clock_slack, C
   const std::uint64_t sessions = random.Chance(1, 2) ? random.Between(1, 6) : 0;
   for (std::uint64_t i = 1; i <= sessions; ++i)
     zookeeper_clients_.emplace_back(wires_, judge_, last_client + clients + i, options_);
+  ClientId id = last_client + clients + sessions;
+  for (std::size_t kind = 0; kind < kProbeKinds.size(); ++kind) {
+    if (clients < 3 || random.Chance(1, 2)) continue;
+    for (std::uint64_t i = 0; i < kProbeKinds.at(kind).clients; ++i)
+      probes_.emplace(kind, kProbeKinds.at(kind).make({wires_, judge_, options_, ++id}));
+  }
+  for (const auto& [kind, probe] : probes_) judge.AddSpectator(*probe);
 }
 
 std::vector<ClientHost*> DoorWorld::clients() {
   std::vector<ClientHost*> all;
-  all.reserve(clients_.size() + zookeeper_clients_.size());
+  all.reserve(clients_.size() + zookeeper_clients_.size() + probes_.size());
   for (ClientHost& client : clients_) all.push_back(&client);
   for (ClientHost& client : zookeeper_clients_) all.push_back(&client);
+  for (const auto& [kind, probe] : probes_) all.push_back(probe.get());
   return all;
 }
 
@@ -56,6 +66,7 @@ void DoorWorld::OnHeal() {
   for (ClientHost* client : clients()) client->Calm();
   for (DoorClient& client : clients_) client.WindDown();
   for (ZooKeeperClient& client : zookeeper_clients_) client.WindDown();
+  for (const auto& [kind, probe] : probes_) probe->WindDown();
 }
 
 // [U1] The doors stay shut if a member has died before its upgrade.
@@ -65,6 +76,8 @@ std::string DoorWorld::WhyNotSettled() const {
     if (!client.IsDone()) return "client " + ShortText(client.id()) + " gets no lock at its door";
   for (const ZooKeeperClient& client : zookeeper_clients_)
     if (!client.IsDone()) return "ZooKeeper's client " + ShortText(client.id()) + " gets no lock";
+  for (const auto& [kind, probe] : probes_)
+    if (!probe->IsDone()) return std::string("a client is owed ") + kProbeKinds.at(kind).text;
   return "";
 }
 
@@ -73,6 +86,12 @@ std::uint64_t DoorWorld::requests() const {
   for (const DoorClient& client : clients_) requests += client.requests();
   for (const ZooKeeperClient& client : zookeeper_clients_) requests += client.requests();
   return requests;
+}
+
+std::vector<std::uint64_t> DoorWorld::judged() const {
+  std::vector<std::uint64_t> counts(kProbeKinds.size());
+  for (const auto& [kind, probe] : probes_) counts[kind] += probe->judged();
+  return counts;
 }
 
 }  // namespace paxos::sim

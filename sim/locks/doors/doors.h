@@ -2,11 +2,13 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "sim/locks/doors/client.h"
+#include "sim/locks/doors/probe.h"
 #include "sim/locks/doors/program.h"
 #include "sim/locks/doors/zookeeper_client.h"
 
@@ -28,6 +30,8 @@ class DoorWorld {
   [[nodiscard]] std::vector<ClientHost*> clients();
   [[nodiscard]] std::uint64_t requests() const;
   [[nodiscard]] std::uint64_t beliefs() const { return judge_.beliefs(); }
+  // What the probes have judged, in the order of kProbeKinds.
+  [[nodiscard]] std::vector<std::uint64_t> judged() const;
 
  private:
   DoorWires wires_;
@@ -36,6 +40,7 @@ class DoorWorld {
   lockservice::doors::GatewayLimits limits_;
   std::deque<DoorClient> clients_;
   std::deque<ZooKeeperClient> zookeeper_clients_;
+  std::multimap<std::size_t, std::unique_ptr<DoorProbe>> probes_;  // by their place in kProbeKinds
 };
 
 }  // namespace paxos::sim

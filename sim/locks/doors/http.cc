@@ -1,80 +1,12 @@
 // What clients send to the three doors of the HTTP port: our own API, etcd's and Consul's.
+#include "sim/locks/doors/http.h"
+
 #include <fmt/format.h>
-
-#include <boost/json/parse.hpp>
-#include <boost/json/value.hpp>
-
-#include "lockservice/text/encodings.h"
-#include "paxos/check.h"
-#include "sim/locks/doors/dialect.h"
 
 namespace paxos::sim {
 namespace {
 
 using enum DoorAnswer::Kind;
-
-std::string HttpRequestOf(const std::string& line, const std::string& body = "") {
-  return line + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + std::to_string(body.size()) +
-         "\r\n\r\n" + body;
-}
-
-struct HttpAnswer {
-  int status = 0;
-  std::string body{};
-  CommandIndex index{};  // Consul's
-
-  [[nodiscard]] bool Says(const char* text) const { return body.find(text) != std::string::npos; }
-  // Of the body as JSON, by a pointer such as "/header/revision"; empty if it has no such field.
-  [[nodiscard]] std::string Field(std::string_view pointer) const {
-    boost::system::error_code error;
-    const boost::json::value all = boost::json::parse(body, error);
-    const boost::json::value* field = all.find_pointer(pointer, error);
-    if (field == nullptr || field->is_null()) return "";
-    if (field->is_bool()) return field->as_bool() ? "true" : "";
-    if (field->is_string()) return std::string(field->as_string());
-    return field->is_double() ? std::to_string(field->as_double())
-                              : std::to_string(field->to_number<std::int64_t>());
-  }
-  [[nodiscard]] std::string Needed(std::string_view pointer) const {
-    std::string field = Field(pointer);
-    PAXOS_CHECK("DOOR", !field.empty(), pointer, body);
-    return field;
-  }
-  [[nodiscard]] lockservice::Token TokenAt(std::string_view pointer) const {
-    return lockservice::Token{std::stoull(Needed(pointer))};
-  }
-  // "1.5" and "15s" are both seconds.
-  [[nodiscard]] Duration SecondsAt(std::string_view pointer) const {
-    const std::string text = Needed(pointer);
-    const std::size_t point = text.find('.');
-    const std::string fraction = point == std::string::npos ? "" : text.substr(point + 1);
-    return seconds{std::stoll(text)} +
-           std::chrono::microseconds{std::stoll((fraction + "000000").substr(0, 6))};
-  }
-  // Of a status that says nothing about the lock.
-  [[nodiscard]] DoorAnswer Failure() const {
-    if (Says("does not fit one slot")) return {kNothingDone};  // with the tiniest batches
-    PAXOS_CHECK("DOOR", status >= 500 || status == 429 || status == 408, status, body);
-    return {status == 429 || Says("nothing was done") ? kNothingDone : kUnknown};
-  }
-};
-
-std::optional<HttpAnswer> ParseHttpAnswer(std::string_view bytes) {
-  constexpr std::string_view kLength = "\r\nContent-Length: ";
-  constexpr std::string_view kIndex = "\r\nX-Consul-Index: ";
-  const std::size_t end = bytes.find("\r\n\r\n");
-  if (end == std::string_view::npos) return std::nullopt;
-  const std::size_t length = bytes.find(kLength);
-  PAXOS_CHECK("DOOR", bytes.starts_with("HTTP/1.1 ") && length < end, bytes);
-  const std::size_t wanted = std::stoul(std::string(bytes.substr(length + kLength.size(), 9)));
-  const std::string_view body = bytes.substr(end + 4);
-  if (body.size() < wanted) return std::nullopt;
-  PAXOS_CHECK("DOOR", body.size() == wanted, bytes);
-  HttpAnswer answer{std::stoi(std::string(bytes.substr(9, 3))), std::string(body)};
-  if (const std::size_t index = bytes.find(kIndex); index < end)
-    answer.index = CommandIndex{std::stoull(std::string(bytes.substr(index + kIndex.size(), 20)))};
-  return answer;
-}
 
 template <DoorAnswer (*kUnderstand)(DoorStep, const DoorAttempt&, const HttpAnswer&)>
 std::optional<DoorAnswer> HearOverHttp(DoorStep step, const DoorAttempt& attempt,
@@ -153,10 +85,6 @@ DoorAnswer UnderstandApi(DoorStep step, const DoorAttempt& attempt, const HttpAn
 
 // ---- etcd's ---------------------------------------------------------------------------------
 
-std::string Quoted(std::string_view bytes) {
-  return "\"" + lockservice::EncodeBase64(bytes) + "\"";
-}
-
 // What lock/lock answers with.
 std::string OwnerKeyOf(const DoorAttempt& attempt) {
   return fmt::format("{}/{:016x}", attempt.name(), std::stoull(attempt.lease));
@@ -205,8 +133,9 @@ std::string SayToEtcd(DoorStep step, DoorAttempt& attempt, Random& random) {
   if (step == DoorStep::kRelease) return ReleaseAtEtcd(attempt, key, random);
   if (step == DoorStep::kMeddle) {
     if (random.Chance(1, 2)) return BreakOf(attempt);
-    return random.Chance(1, 2) ? HttpRequestOf("POST /v3/kv/deleterange", "{" + key + "}")
-                               : DeleteIf(key, R"("target":"VALUE","value":)" + Quoted("nobody's"));
+    attempt.is_blind = attempt.may_delete_by_name && random.Chance(1, 2);
+    return attempt.is_blind ? HttpRequestOf("POST /v3/kv/deleterange", "{" + key + "}")
+                            : DeleteIf(key, R"("target":"VALUE","value":)" + Quoted("nobody's"));
   }
   if (step == DoorStep::kWait) {
     attempt.note.clear();
@@ -245,6 +174,8 @@ DoorAnswer GrantAtEtcd(const DoorAttempt& attempt, const HttpAnswer& answer) {
 // JSON leaves out fields that are false or 0.
 DoorAnswer UnderstandEtcd(DoorStep step, const DoorAttempt& attempt, const HttpAnswer& answer) {
   if (answer.Says("lease not found")) return {kLost};
+  const bool tries = step == DoorStep::kTry || step == DoorStep::kTryMore;
+  if (tries && answer.Says("an election holds that name")) return {kBusy};
   if (answer.status != 200) return answer.Failure();
   if (step == DoorStep::kOpen) {
     DoorAnswer opened = Lasting(answer.SecondsAt("/TTL"));
@@ -314,6 +245,44 @@ DoorAnswer UnderstandAsMutex(DoorStep step, const DoorAttempt& attempt, const Ht
   return {.kind = kYes, .sight = DoorSight{.is_held = true, .note = attempt.note}};
 }
 
+// A leader proclaims the value that it has.
+std::string SayAsCandidate(DoorStep step, DoorAttempt& attempt, Random& random) {
+  using enum DoorStep;
+  attempt.campaigns = true;
+  const std::string name = R"("name":)" + Quoted(attempt.name());
+  const std::string value = R"("value":)" + Quoted(attempt.note);
+  if (step == kLook) return HttpRequestOf("POST /v3/election/leader", "{" + name + "}");
+  if (step == kWait) {
+    return HttpRequestOf("POST /v3/election/campaign",
+                         fmt::format(R"({{{},{},"lease":"{}"}})", name, value, attempt.lease));
+  }
+  if (step != kTryAgain && step != kRelease) return SayToEtcd(step, attempt, random);
+  const std::string leader =
+      fmt::format(R"("leader":{{{},"key":{},"rev":{},"lease":"{}"}})", name,
+                  Quoted(OwnerKeyOf(attempt)), attempt.token.value(), attempt.lease);
+  if (step == kRelease) return HttpRequestOf("POST /v3/election/resign", "{" + leader + "}");
+  return HttpRequestOf("POST /v3/election/proclaim", "{" + leader + "," + value + "}");
+}
+
+// The key of a Lock has no value, and the key of a Mutex may be older than its token.
+DoorSight SightOfLeader(const HttpAnswer& answer) {
+  const std::string value = answer.BytesAt("/kv/value");
+  if (value.empty()) return {.is_held = true, .token = answer.TokenAt("/kv/create_revision")};
+  return {.is_held = true, .note = value};
+}
+
+DoorAnswer UnderstandAsCandidate(DoorStep step, const DoorAttempt& attempt,
+                                 const HttpAnswer& answer) {
+  if (answer.Says("Until all servers of the cluster are upgraded")) return {kRefused};
+  if (answer.Says("election: not leader")) return {kLost};
+  if (answer.Says("election: no leader")) return {attempt.is_held ? kLost : kYes};
+  if (answer.status != 200) return UnderstandEtcd(step, attempt, answer);
+  if (step == DoorStep::kWait) return {.kind = kYes, .token = answer.TokenAt("/leader/rev")};
+  if (step == DoorStep::kLook) return {.kind = kYes, .sight = SightOfLeader(answer)};
+  if (step == DoorStep::kTryAgain) return {.kind = kYes, .sight = StillHeld(attempt)};
+  return step == DoorStep::kRelease ? DoorAnswer{kYes} : UnderstandEtcd(step, attempt, answer);
+}
+
 // ---- Consul's -------------------------------------------------------------------------------
 
 std::string OpenAtConsul(DoorAttempt& attempt, Random& random) {
@@ -341,8 +310,11 @@ std::string SayToConsul(DoorStep step, DoorAttempt& attempt, Random& random) {
     return HttpRequestOf(acquire, attempt.note + (random.Chance(1, 2) ? "+" : ""));
   }
   if (step == DoorStep::kRenew) return HttpRequestOf("PUT /v1/session/renew/" + attempt.lease);
-  if (step == DoorStep::kMeddle)
-    return random.Chance(1, 2) ? BreakOf(attempt) : HttpRequestOf("DELETE " + key);
+  if (step == DoorStep::kMeddle) {
+    if (random.Chance(1, 2)) return BreakOf(attempt);
+    attempt.is_blind = attempt.may_delete_by_name;
+    return HttpRequestOf("DELETE " + key + (attempt.is_blind ? "" : "?cas=1"));
+  }
   if (step == DoorStep::kLook && attempt.looked_at != CommandIndex{}) {
     attempt.wait = milliseconds{random.Between(1, 4000)};
     return HttpRequestOf(fmt::format("GET {}?index={}&wait={}ms", key, attempt.looked_at.value(),
@@ -428,6 +400,18 @@ Dialect MutexDialect() {
           .hear = HearOverHttp<UnderstandAsMutex>,
           .make_carrier = MakeGrpcCarrier,
           .level = lockservice::kKeysLevel};
+}
+
+Dialect ElectionDialect() {
+  using enum DoorStep;
+  return {.name = "election",
+          .port = DoorPort::kHttp,
+          .steps = {kOpen, kWait, kRenew, kRenew, kTryAgain, kAskTime, kLook},
+          .has_whole_seconds = true,
+          .say = SayAsCandidate,
+          .hear = HearOverHttp<UnderstandAsCandidate>,
+          .level = lockservice::kKeysLevel,
+          .can_try = false};
 }
 
 Dialect ConsulDialect() {

@@ -37,6 +37,7 @@ void DoorJudge::OnGranted(const std::string& name, const lockservice::Holder& ho
   PAXOS_CHECK("INV-30", !denied_.contains(holder.note), name, holder);
   tokens_[{name, holder.note}] = holder.token;
   notes_[holder.token] = holder.note;
+  queued_.insert(holder.note);
 }
 
 void DoorJudge::OnChange(const lockservice::Event& event) {
@@ -54,22 +55,39 @@ void DoorJudge::Follow(CommandIndex index, const std::string& name, Lock& lock) 
     if (lease->second.is_undisputed) undisputed_.insert(holder.token);
   }
   const LockSpec::Hold* oldest = spec.Find(name, holder.token);
-  state.is_of_recipe = oldest != nullptr && IsOfRecipe(oldest->mode);
+  state.is_held_below = (oldest != nullptr && IsOfRecipe(oldest->mode)) ||
+                        holder.note == "lock/lock" || campaigns_.contains(holder.note);
   state.lease = holder.session;
   const State& was = lock.states.back();
   if (state.token != was.token) {
-    if (const std::optional<Belief> belief = std::exchange(lock.belief, std::nullopt)) {
-      const Duration left = TimeLeft(*belief);
-      PAXOS_CHECK("INV-29", left <= Duration{}, name, was.token, belief->client->id(), left);
-      const bool lingers = std::ranges::any_of(spec.HoldsOn(name), [&](const LockSpec::Hold* hold) {
-        return hold->until >= last_.log_time + belief->lock_delay;
-      });
-      PAXOS_CHECK("INV-29", lingers || belief->lock_delay == Duration{}, name, was.token);
-    }
+    OnHoldOver(name, lock);
     lock.lease = holder.session;
   }
   const auto facts = [](const State& s) { return std::tie(s.token, s.note, s.is_free, s.is_lost); };
   if (facts(state) != facts(was)) lock.states.push_back(std::move(state));
+  const LockSpec::Key* key = spec.keys().Find(lockservice::KeySpace::kFlat, name);
+  lock.has_unguarded_key =
+      key != nullptr && key->tie && !key->tie->is_guarded && !spec.IsRevoked(key->lease);
+  for (const LockSpec::Wait* wait : spec.QueueOf(name)) queued_.insert(wait->take.note);
+}
+
+// A delete by name frees only an undisputed key, and leaves its lease.
+void DoorJudge::OnHoldOver(const std::string& name, Lock& lock) {
+  const LockSpec& spec = locks_.spec().locks();
+  const Token token = lock.states.back().token;
+  const std::optional<Belief> belief = std::exchange(lock.belief, std::nullopt);
+  if (lock.is_deleted_by_name && lock.has_unguarded_key && spec.leases().contains(lock.lease) &&
+      spec.keys().Find(lockservice::KeySpace::kFlat, name) == nullptr) {
+    deleted_notes_.insert(notes_.at(token));
+    return;
+  }
+  if (!belief) return;
+  const Duration left = TimeLeft(*belief);
+  PAXOS_CHECK("INV-29", left <= Duration{}, name, token, belief->client->id(), left);
+  const bool lingers = std::ranges::any_of(spec.HoldsOn(name), [&](const LockSpec::Hold* hold) {
+    return hold->until >= last_.log_time + belief->lock_delay;
+  });
+  PAXOS_CHECK("INV-29", lingers || belief->lock_delay == Duration{}, name, token);
 }
 
 // If this leader stays and nobody renews, the hold ends by then, however the two clocks drift.
@@ -88,10 +106,9 @@ void DoorJudge::CheckDeadlineOf(const std::string& name, const Lock& lock) {
 void DoorJudge::CheckQueueOf(const std::string& name, Lock& lock) {
   while (!lock.left.empty() && lock.left.front() + prompt_ < locks_.now()) lock.left.pop_front();
   if (lock.states.back().is_free || !cluster_.quiet().IsSteady()) return;
-  // The wait of a recipe lasts as long as its key.
+  // The wait of a recipe lasts as long as its key, and that of a fair lock as long as its lease.
   const auto queued = static_cast<std::size_t>(std::ranges::count_if(
-      locks_.spec().locks().QueueOf(name),
-      [](const auto* wait) { return !IsOfRecipe(wait->take.claims.front().mode); }));
+      locks_.spec().locks().QueueOf(name), [](const auto* wait) { return !wait->is_claim; }));
   PAXOS_CHECK("INV-22", queued <= lock.waits + lock.left.size(), name, queued, lock.waits);
 }
 
@@ -104,6 +121,7 @@ void DoorJudge::OnNewAttempt(const DoorAttempt& attempt) {
 
 void DoorJudge::OnWaitBegins(const DoorAttempt& attempt) {
   for (const std::string& name : attempt.names) ++names_.at(name).waits;
+  if (attempt.campaigns) campaigns_.insert(attempt.note);
 }
 
 void DoorJudge::OnWaitEnds(const DoorAttempt& attempt) {
@@ -124,7 +142,8 @@ void DoorJudge::OnBelief(const ClientHost& client, const DoorAttempt& attempt, I
     PAXOS_CHECK("INV-30", token != Token{}, name, attempt.note);
     if (lock.states.back().token != token) {
       const Duration left = TimeLeft(belief);
-      PAXOS_CHECK("INV-29", left <= Duration{}, name, attempt.note, client.id(), left);
+      PAXOS_CHECK("INV-29", left <= Duration{} || WasDeletedByName(attempt), name, attempt.note,
+                  client.id(), left);
       continue;
     }
     lock.belief = belief;
@@ -165,9 +184,13 @@ void DoorJudge::OnGatewayAnswered(NodeId door, const lockservice::Response& resp
   heard_[door] = locks_.now();
   locks_.OnAcknowledged(read != nullptr ? read->index : result->index);
   const auto* view = read != nullptr ? std::get_if<lockservice::LeaseView>(&read->reply) : nullptr;
-  if (view != nullptr && view->holder) looked_up_.emplace(door, view->holder->token);
-  if (view != nullptr && view->lease && !view->is_broken)
-    found_alive_.emplace(door, view->lease->id);
+  if (view == nullptr) return;
+  const LookUp look_up{read->index, locks_.now()};
+  if (view->holder) {
+    looked_up_[{door, view->holder->session}].push_back(look_up);
+  } else if (view->lease && !view->is_broken) {
+    looked_up_[{door, view->lease->id}].push_back(look_up);
+  }
 }
 
 // ---- what doors say -------------------------------------------------------------------------
@@ -186,6 +209,7 @@ void DoorJudge::OnExchange(const Exchange& exchange, const DoorAnswer& answer) {
                           exchange.step != DoorStep::kMeddle && exchange.step != DoorStep::kWait;
   PAXOS_CHECK("INV-30", !is_verdict || heard_[exchange.door] >= exchange.sent, attempt.name());
   if (answer.sight) CheckSight(exchange, *answer.sight);
+  if (answer.kind == DoorAnswer::Kind::kQueued) CheckQueued(exchange);
   if (answer.token != Token{}) {
     const LockJudge::Grant* grant = locks_.FindGrant(answer.token);
     PAXOS_CHECK("INV-30", grant != nullptr && std::ranges::count(attempt.names, grant->name) > 0,
@@ -229,6 +253,16 @@ void DoorJudge::OnTakeAnswered(const Exchange& exchange, const DoorAnswer& answe
   }
 }
 
+// A client also has to ask again if its own grant has ended before it could be told.
+void DoorJudge::CheckQueued(const Exchange& exchange) {
+  const std::string& name = exchange.attempt.name();
+  const std::string& note = exchange.attempt.note;
+  const bool was_busy = Ever(exchange, name, [](const State& state) { return !state.is_free; });
+  const bool lacked_it =
+      Ever(exchange, name, [&](const State& state) { return state.note != note || state.is_lost; });
+  PAXOS_CHECK("INV-30", was_busy && lacked_it && queued_.contains(note), name, note);
+}
+
 void DoorJudge::CheckGrantIsFresh(const Exchange& exchange, Token token) {
   const std::string& name = exchange.attempt.name();
   const auto has_it = [token](const State& state) { return state.token == token; };
@@ -236,8 +270,13 @@ void DoorJudge::CheckGrantIsFresh(const Exchange& exchange, Token token) {
   if (!locks_.clocks_are_bounded() || IsAnyones(exchange.attempt)) return;
   const std::vector<State>& states = names_.at(name).states;
   const auto after = std::find_if(states.rbegin(), states.rend(), has_it).base();
-  if (after == states.end() || looked_up_.contains({exchange.door, token})) return;
-  if (found_alive_.contains({exchange.door, std::prev(after)->lease})) return;
+  if (after == states.end()) return;
+  const State& first = *std::ranges::find_if(states, has_it);
+  const auto has_shown_it = [&](const LookUp& look_up) {
+    return look_up.heard >= exchange.sent && first.from <= look_up.index &&
+           look_up.index < after->from;
+  };
+  if (std::ranges::any_of(looked_up_[{exchange.door, first.lease}], has_shown_it)) return;
   const Duration over_for = exchange.written - after->chosen - clock_slack_;
   PAXOS_CHECK("INV-30", over_for < milliseconds{600}, name, token, over_for);
 }
@@ -271,7 +310,7 @@ void DoorJudge::CheckSight(const Exchange& exchange, const DoorSight& sight) {
   const bool was_so = Ever(exchange, exchange.attempt.name(), [&sight](const State& state) {
     if (!sight.is_held)
       return state.token == Token{} || state.is_lost ||
-             (state.is_of_recipe && sight.misses_recipes);
+             (state.is_held_below && sight.misses_recipes);
     return !state.is_free && !(sight.is_live && state.is_lost) &&
            (sight.token == Token{} || sight.token == state.token) &&
            sight.note.value_or(state.note) == state.note;

@@ -6,9 +6,9 @@
 // INV-30: what an answer says of a lock was true in some state that has all commands which were
 // acknowledged before the request, and the door has asked a leader. A take that was denied, or of
 // which nothing was done, holds nothing later. A grant that has long been over is told only by a
-// door that has looked it up. INV-22, in a quiet world: no request fails, a wait lasts as long as
-// it was asked to, a wait that was given up leaves its queue, and whoever waits for a change hears
-// of it.
+// door that has since the request looked it up. INV-22, in a quiet world: no request fails, a wait
+// lasts as long as it was asked to, a wait that was given up leaves its queue, and whoever waits
+// for a change hears of it.
 #pragma once
 
 #include <cstdint>
@@ -48,6 +48,7 @@ class DoorJudge final : public LockSpectator {
   void OnNewAttempt(const DoorAttempt& attempt);
   void OnWaitBegins(const DoorAttempt& attempt);
   void OnWaitEnds(const DoorAttempt& attempt);
+  void OnDeleteByName(const std::string& name) { names_.at(name).is_deleted_by_name = true; }
   // `client` believes in the hold of `attempt` until then, and in no time that it was told before.
   void OnBelief(const ClientHost& client, const DoorAttempt& attempt, Instant until);
   void OnExchange(const Exchange& exchange, const DoorAnswer& answer);
@@ -63,6 +64,15 @@ class DoorJudge final : public LockSpectator {
   [[nodiscard]] bool IsSure(const DoorAttempt& attempt, Instant until, Instant now) const {
     return locks_.clocks_are_bounded() && !IsAnyones(attempt) && now + clock_slack_ < until;
   }
+  [[nodiscard]] bool IsSureFor(Duration time) const {
+    return locks_.clocks_are_bounded() && time > clock_slack_;
+  }
+  // Another client has deleted its undisputed key, as etcd and Consul allow.
+  [[nodiscard]] bool WasDeletedByName(const DoorAttempt& attempt) const {
+    return deleted_notes_.contains(attempt.note);
+  }
+  [[nodiscard]] bool IsCalmSince(Time time) const;
+  [[nodiscard]] Duration prompt() const { return prompt_; }
   // Another has its lock.
   [[nodiscard]] bool HasSuccessor(const DoorAttempt& attempt) const;
   [[nodiscard]] LockJudge& locks() const { return locks_; }
@@ -82,16 +92,23 @@ class DoorJudge final : public LockSpectator {
     lockservice::Token token{};  // 0: nobody holds it
     std::string note{};
     bool is_free = true;
-    bool is_lost = false;  // broken, or made to expire by a TTL of 1 ms
-    bool is_of_recipe = false;
+    bool is_lost = false;        // broken, or made to expire by a TTL of 1 ms
+    bool is_held_below = false;  // by a recipe, or by etcd's Lock or campaign
     lockservice::LeaseId lease{};
   };
   struct Lock {
     std::vector<State> states{State{}};
-    lockservice::LeaseId lease{};    // that holds it
-    std::optional<Belief> belief{};  // in that hold
-    std::size_t waits = 0;           // whose clients are there
-    std::deque<Time> left{};         // when the latest others were answered or gave up
+    lockservice::LeaseId lease{};     // that holds it
+    std::optional<Belief> belief{};   // in that hold
+    std::size_t waits = 0;            // whose clients are there
+    std::deque<Time> left{};          // when the latest others were answered or gave up
+    bool is_deleted_by_name = false;  // such a request was sent, and may come at any time
+    bool has_unguarded_key = false;
+  };
+  // A read has shown a gateway that a lease lives or holds a lock.
+  struct LookUp {
+    CommandIndex index{};
+    Time heard{};
   };
   // A command was chosen then, with that time in the log.
   struct Stamp {
@@ -106,16 +123,16 @@ class DoorJudge final : public LockSpectator {
   void OnGranted(const std::string& name, const lockservice::Holder& holder) override;
   void OnChange(const lockservice::Event& event) override;
   void Follow(CommandIndex index, const std::string& name, Lock& lock);
+  void OnHoldOver(const std::string& name, Lock& lock);
   void CheckDeadlineOf(const std::string& name, const Lock& lock);
   void CheckQueueOf(const std::string& name, Lock& lock);
 
   void OnTakeAnswered(const Exchange& exchange, const DoorAnswer& answer);
+  void CheckQueued(const Exchange& exchange);
   void CheckGrantIsFresh(const Exchange& exchange, lockservice::Token token);
   void OnReleaseAnswered(const Exchange& exchange, const DoorAnswer& answer);
   void CheckSight(const Exchange& exchange, const DoorSight& sight);
   void CheckPromptness(const Exchange& exchange, const DoorAnswer& answer);
-
-  [[nodiscard]] bool IsCalmSince(Time time) const;
 
   // Whether it was so in some state that the exchange may have seen.
   bool Ever(const Exchange& exchange, const std::string& name,
@@ -138,9 +155,13 @@ class DoorJudge final : public LockSpectator {
   std::set<lockservice::Token> undisputed_;
   std::set<lockservice::Token> expired_;
   std::map<NodeId, Time> heard_;  // when each gateway last had an answer of a leader
-  std::set<std::pair<NodeId, lockservice::Token>> looked_up_;
-  std::set<std::pair<NodeId, lockservice::LeaseId>> found_alive_;
-  std::set<std::string> denied_;  // notes
+  std::map<std::pair<NodeId, lockservice::LeaseId>, std::vector<LookUp>> looked_up_;
+  // ---- notes
+  std::set<std::string> denied_;
+  std::set<std::string> queued_;  // or granted
+  std::set<std::string> campaigns_;
+  std::set<std::string> deleted_notes_;
+
   Stamp last_;
   std::uint64_t told_ = 0;
 };

@@ -261,8 +261,9 @@ Result<std::unique_ptr<net::StreamPort>> SimPlatform::Listen(const net::StreamPo
 
 // A connection is accepted with its first bytes.
 void SimPlatform::OnBytes(SocketId socket, std::string_view bytes) {
-  const DoorWires::Call& call = *wires_.Find(socket);
+  DoorWires::Call& call = *wires_.Find(socket);
   if (call.is_over) return;
+  call.last_read = wires_.cluster().now();
   if (!streams_.contains(socket)) ports_.at(call.port)(std::make_unique<SimStream>(*this, socket));
   streams_.at(socket)->Receive(bytes);
   ServeStreams();

@@ -1,9 +1,11 @@
 // What the lock libraries of Redis send.
+#include "sim/locks/doors/redis.h"
+
 #include <algorithm>
 #include <vector>
 
-#include "lockservice/doors/redis/redisson.h"
-#include "lockservice/doors/redis/symfony.h"
+#include "lockservice/doors/redis/scripts/redisson.h"
+#include "lockservice/doors/redis/scripts/symfony.h"
 #include "paxos/check.h"
 #include "sim/locks/doors/dialect.h"
 
@@ -18,7 +20,7 @@ constexpr const char* kReleaseScript =
 constexpr const char* kExtendScript =
     R"(if redis.call("get", KEYS[1]) == ARGV[1] then return redis.call("pexpire", KEYS[1], ARGV[2]) else return 0 end)";
 
-// Those of libraries, by their digests (lockservice/doors/redis/released_scripts.cc).
+// Those of libraries, by their digests (lockservice/doors/redis/scripts/released_scripts.cc).
 constexpr const char* kRedisPyExtend = "a4e8783852e6b949f9ef3a97212805108459a890";
 constexpr const char* kRedlockAcquire = "96da70f7716f27d278a5218544df37fd8b0a5e4c";
 constexpr const char* kRedlockExtend = "aed6f382e410db8ba7926d4e5e9aab410bf2a78a";
@@ -31,13 +33,6 @@ constexpr std::uint64_t kWays = 16;
 bool IsPiped(const DoorAttempt& attempt) { return attempt.way >= 12; }
 bool AsksInSeconds(const DoorAttempt& attempt) { return attempt.way % 4 == 0; }
 constexpr std::string_view kPipedAnswer = "*0\r\n";
-
-std::string RespOf(const Words& words) {
-  std::string bytes = "*" + std::to_string(words.size()) + "\r\n";
-  for (const std::string& word : words)
-    bytes += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
-  return bytes;
-}
 
 Words ForTwoKeys(DoorStep step, DoorAttempt& attempt, const std::string& ttl) {
   const auto call = [&attempt](const char* script, const Words& arguments) {
@@ -85,7 +80,7 @@ std::string SayToRedis(DoorStep step, DoorAttempt& attempt, Random& random) {
 }
 
 DoorAnswer UnderstandError(const DoorAttempt& attempt, std::string_view bytes) {
-  if (bytes.starts_with("-LOADING") || bytes.starts_with("-TRYAGAIN")) return {kNothingDone};
+  if (SaysNothingWasDone(bytes)) return {kNothingDone};
   const auto says = [bytes](const char* text) {
     return bytes.find(text) != std::string_view::npos;
   };
@@ -216,20 +211,6 @@ Library LibraryOf(const DoorAttempt& attempt) {
   return static_cast<Library>(attempt.note.empty() ? 0 : attempt.note.back() % 4);
 }
 
-std::string CallOf(lockservice::doors::redis::Procedure procedure, const Words& keys,
-                   const Words& argv) {
-  Words words{"EVALSHA", "", std::to_string(keys.size())};
-  for (const auto scripts : {lockservice::doors::redis::ReleasedScripts(),
-                             lockservice::doors::redis::RedissonScripts()}) {
-    for (const auto& each : scripts) {
-      if (each.script.procedure == procedure) words[1] = each.sha1;
-    }
-  }
-  words.insert(words.end(), keys.begin(), keys.end());
-  words.insert(words.end(), argv.begin(), argv.end());
-  return RespOf(words);
-}
-
 std::string SayAsHolder(DoorStep step, DoorAttempt& attempt, Random& random) {
   namespace redisson = lockservice::doors::redis::redisson;
   namespace symfony = lockservice::doors::redis::symfony;
@@ -241,21 +222,22 @@ std::string SayAsHolder(DoorStep step, DoorAttempt& attempt, Random& random) {
   const std::string thread = attempt.note + (writes ? ":write" : "");
   if (step == DoorStep::kLook || step == DoorStep::kAskTime)
     return RespOf(CommandFor(step, attempt));
-  if (step == DoorStep::kMeddle) return CallOf(redisson::Renew, {key}, {ttl, "nobody"});
+  if (step == DoorStep::kMeddle) return ScriptCallOf(redisson::Renew, {key}, {ttl, "nobody"});
   attempt.has_steps = true;
   if (library == Library::kSymfony) {
-    if (step == DoorStep::kRelease) return CallOf(symfony::Delete, {key}, {thread});
-    return CallOf(step == DoorStep::kTry ? symfony::Save : symfony::PutOffExpiration, {key},
-                  {"0", thread, ttl});
+    if (step == DoorStep::kRelease) return ScriptCallOf(symfony::Delete, {key}, {thread});
+    return ScriptCallOf(step == DoorStep::kTry ? symfony::Save : symfony::PutOffExpiration, {key},
+                        {"0", thread, ttl});
   }
-  if (step == DoorStep::kRetime) return CallOf(redisson::Renew, {key}, {ttl, thread});
+  if (step == DoorStep::kRetime) return ScriptCallOf(redisson::Renew, {key}, {ttl, thread});
   if (step == DoorStep::kRelease) {
-    return CallOf(writes ? redisson::WriteUnlock : redisson::Unlock,
-                  {key, "channel", "redisson_unlock_latch:" + std::to_string(random.Next())},
-                  {"0", ttl, thread});
+    return ScriptCallOf(writes ? redisson::WriteUnlock : redisson::Unlock,
+                        {key, "channel", "redisson_unlock_latch:" + std::to_string(random.Next())},
+                        {"0", ttl, thread});
   }
-  if (library == Library::kFencedLock) return CallOf(redisson::FencedLock, {key}, {ttl, thread});
-  return CallOf(writes ? redisson::WriteLock : redisson::Lock, {key}, {ttl, thread});
+  if (library == Library::kFencedLock)
+    return ScriptCallOf(redisson::FencedLock, {key}, {ttl, thread});
+  return ScriptCallOf(writes ? redisson::WriteLock : redisson::Lock, {key}, {ttl, thread});
 }
 
 // A take that was sent again has entered twice, and one release then leaves the lock held. A
@@ -277,7 +259,100 @@ std::optional<DoorAnswer> HearAsHolder(DoorStep step, const DoorAttempt& attempt
   return answer;
 }
 
+// ---- Redisson's fair lock -------------------------------------------------------------------
+
+// A waiter asks again with the same script, until it has the lock or leaves the queue.
+std::string SayAsFairLock(DoorStep step, DoorAttempt& attempt, Random& random) {
+  namespace redisson = lockservice::doors::redis::redisson;
+  const std::string& key = attempt.name();
+  const std::string ttl = std::to_string(attempt.ttl.count());
+  attempt.ends_lease = attempt.has_steps = true;
+  if (step == DoorStep::kTry || step == DoorStep::kAskToken)
+    return ScriptCallOf(redisson::FairLock, {key}, {ttl, attempt.note});
+  if (step == DoorStep::kRetime) return ScriptCallOf(redisson::Renew, {key}, {ttl, attempt.note});
+  if (step != DoorStep::kRelease) return SayAsHolder(step, attempt, random);
+  if (attempt.is_held)
+    return ScriptCallOf(redisson::Unlock, {key, "channel"}, {"0", ttl, attempt.note});
+  return ScriptCallOf(redisson::LeaveQueue, {"redisson_lock_queue:{" + key + "}"}, {attempt.note});
+}
+
+std::optional<DoorAnswer> HearAsFairLock(DoorStep step, const DoorAttempt& attempt,
+                                         std::string_view bytes) {
+  if (bytes.starts_with('-') || (step != DoorStep::kTry && step != DoorStep::kAskToken))
+    return HearAsHolder(step, attempt, bytes);
+  return bytes == "$-1\r\n" ? UnderstandTake(attempt, "+OK\r\n") : DoorAnswer{kQueued};
+}
+
+// ---- scripts that the door does not know, and runs in Lua -----------------------------------
+
+constexpr const char* kLuaLookAndSet = R"(
+for _, key in ipairs(KEYS) do if redis.call('exists', key) == 1 then return false end end
+for _, key in ipairs(KEYS) do redis.call('set', key, ARGV[1], 'px', ARGV[2]) end
+return redis.status_reply('OK'))";
+constexpr const char* kLuaSetAndExpire = R"(
+local taken = redis.call('setnx', KEYS[1], ARGV[1]) > 0
+if taken then redis.call('pexpire', KEYS[1], tonumber(ARGV[2])) end
+return taken and {ok = 'OK'})";
+constexpr const char* kLuaExtend = R"(
+for _, key in ipairs(KEYS) do if redis.call('get', key) ~= ARGV[1] then return 0 end end
+for _, key in ipairs(KEYS) do redis.call('pexpire', key, ARGV[2]) end
+return #KEYS)";
+constexpr const char* kLuaRelease = R"(
+local freed = 0
+for _, key in ipairs(KEYS) do
+  if redis.call('get', key) == ARGV[1] then freed = freed + redis.call('del', key) end
+end
+return freed)";
+constexpr const char* kLuaLook = "local values = {redis.call('get', KEYS[1])} return values[1]";
+
+const char* LuaFor(DoorStep step, const DoorAttempt& attempt) {
+  if (step == DoorStep::kTry)
+    return attempt.names.size() > 1 || attempt.way % 2 == 0 ? kLuaLookAndSet : kLuaSetAndExpire;
+  if (step == DoorStep::kLook) return kLuaLook;
+  return step == DoorStep::kRetime ? kLuaExtend : kLuaRelease;
+}
+
+std::string SayInLua(DoorStep step, DoorAttempt& attempt, Random& random) {
+  attempt.way = random.Below(kWays);
+  if (step == DoorStep::kAskTime || step == DoorStep::kAskToken)
+    return RespOf(CommandFor(step, attempt));
+  Words words{"EVAL", LuaFor(step, attempt), std::to_string(attempt.names.size())};
+  words.insert(words.end(), attempt.names.begin(), attempt.names.end());
+  words.push_back(step == DoorStep::kMeddle ? "nobody's" : attempt.note);
+  words.push_back(std::to_string(attempt.ttl.count()));
+  return RespOf(words);
+}
+
+std::optional<DoorAnswer> HearFromLua(DoorStep step, const DoorAttempt& attempt,
+                                      std::string_view bytes) {
+  if (IsTooEarly(bytes)) return DoorAnswer{kRefused};
+  if (step == DoorStep::kRetime && bytes.find("a lock that is broken") != std::string_view::npos)
+    return DoorAnswer{kLost};
+  return UnderstandRedis(step, attempt, bytes);
+}
+
 }  // namespace
+
+std::string RespOf(const Words& words) {
+  std::string bytes = "*" + std::to_string(words.size()) + "\r\n";
+  for (const std::string& word : words)
+    bytes += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
+  return bytes;
+}
+
+std::string ScriptCallOf(lockservice::doors::redis::Procedure procedure, const Words& keys,
+                         const Words& argv) {
+  Words words{"EVALSHA", "", std::to_string(keys.size())};
+  for (const auto scripts : {lockservice::doors::redis::ReleasedScripts(),
+                             lockservice::doors::redis::RedissonScripts()}) {
+    for (const auto& each : scripts) {
+      if (each.script.procedure == procedure) words[1] = each.sha1;
+    }
+  }
+  words.insert(words.end(), keys.begin(), keys.end());
+  words.insert(words.end(), argv.begin(), argv.end());
+  return RespOf(words);
+}
 
 Dialect MultiDialect() {
   Dialect dialect = RedisDialect();
@@ -296,6 +371,25 @@ Dialect HoldersDialect() {
           .say = SayAsHolder,
           .hear = HearAsHolder,
           .level = lockservice::kHoldersLevel};
+}
+
+Dialect FairDialect() {
+  Dialect dialect = HoldersDialect();
+  dialect.name = "fair";
+  dialect.say = SayAsFairLock;
+  dialect.hear = HearAsFairLock;
+  dialect.sends_again = false;  // a late copy would queue its thread anew, as in Redis
+  return dialect;
+}
+
+Dialect LuaDialect() {
+  Dialect dialect = RedisDialect();
+  dialect.name = "lua";
+  std::erase(dialect.steps, DoorStep::kAdd);
+  dialect.say = SayInLua;
+  dialect.hear = HearFromLua;
+  dialect.level = lockservice::kContendersLevel;
+  return dialect;
 }
 
 Dialect RedisDialect() {

@@ -15,6 +15,14 @@ void DoorWires::OnLead(NodeId /*node*/, const Ballot& /*ballot*/) {
   for (const NodeId node : cluster_->Present()) cluster_->host(node).disk().StallUntil(until);
 }
 
+bool DoorWires::FollowsLeader(NodeId node) const {
+  const Host* leader = cluster_->Leader();
+  const Program* program = cluster_->host(node).program();
+  return leader != nullptr && program != nullptr &&
+         program->node().status().leader == leader->id() &&
+         cluster_->host(node).Hears(leader->id());
+}
+
 DoorWires::Call* DoorWires::Find(SocketId socket) {
   const auto found = calls_.find(socket);
   return found == calls_.end() ? nullptr : &found->second;

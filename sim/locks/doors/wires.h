@@ -19,7 +19,8 @@ class DoorWires final : public ClientSockets, private Observer {
  public:
   struct Call {
     DoorPort port{};
-    Time last_write{};     // of the door
+    Time last_write{};  // of the door
+    Time last_read{};
     bool is_over = false;  // the door has heard of its end, or has died
   };
   // What a gateway's link is told. Without bytes: it is connected, or not any more.
@@ -28,6 +29,7 @@ class DoorWires final : public ClientSockets, private Observer {
   void Attach(Cluster& cluster);
   [[nodiscard]] Cluster& cluster() const { return *cluster_; }
 
+  [[nodiscard]] bool FollowsLeader(NodeId node) const;
   // The first entry of the next leader takes long, and log time stands still meanwhile.
   void SlowDownNextLeader() { slows_next_leader_ = true; }
 

@@ -120,7 +120,7 @@ void ZooKeeperClient::SendFrame(Instant now, const std::string& frame) {
 // The opcode serves as the xid.
 void ZooKeeperClient::Ask(Instant now, Op op, const std::string& fields) {
   ++requests_;
-  wire_->asked.push_back(op);
+  wire_->asked.emplace_back(op, cluster().now());
   std::string frame;
   Writer(frame).Int(op).Int(op).Raw(fields);
   SendFrame(now, frame);
@@ -177,7 +177,8 @@ void ZooKeeperClient::OnFrame(Instant now, Reader in) {
     if (step_ == Step::kWait && path == predecessor_) Then(now, Step::kList);
     return;
   }
-  PAXOS_CHECK("INV-32", !wire_->asked.empty() && wire_->asked.front() == Op{xid}, xid);
+  PAXOS_CHECK("INV-32", !wire_->asked.empty() && wire_->asked.front().first == Op{xid}, xid);
+  session_.answered = wire_->asked.front().second;
   wire_->asked.pop_front();
   PAXOS_CHECK("INV-32", zxid >= session_.zxid, zxid, session_.zxid);
   if (Op{xid} == Op::kPing) return;
@@ -195,7 +196,8 @@ void ZooKeeperClient::Believe(Instant now) {
   const Duration promised =
       lockservice::doors::leasing::Padded(session_.timeout) - session_.timeout / 3;
   const Instant until = now - on_its_way - on_its_way / 50 + promised * 96 / 100;
-  judge_.OnBelief(*this, attempt_, std::max(until, now));
+  const Duration left = session_.answered + session_.timeout * 98 / 100 - cluster().now();
+  judge_.OnBelief(*this, attempt_, std::max({until, now + ClockDrift{}.Shorten(left), now}));
 }
 
 // ---- the recipe -----------------------------------------------------------------------------

@@ -1,7 +1,8 @@
 // A client of the ZooKeeper door that takes locks as Curator does. It is no Dialect, since its
 // session lives on one connection, and it waits for notifications. It resumes its session at any
 // server, looks for its node after a create whose answer it has missed, restores its watches,
-// stalls, and walks away. It trusts its lock for two thirds of the timeout after every byte.
+// stalls, and walks away. It trusts its lock for two thirds of the timeout after every byte,
+// and for the whole timeout after every request that was answered.
 //
 // INV-32: its session is said to have ended only if that is so. It sees its own writes, and a write
 // on a former connection never follows a read on a later one. A notification comes after the reply
@@ -15,6 +16,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "lockservice/doors/zookeeper/wire.h"
 #include "sim/locks/doors/client.h"
@@ -53,6 +55,7 @@ class ZooKeeperClient final : public ClientHost {
     std::string password{};
     milliseconds timeout{};
     std::int64_t zxid = 0;
+    Time answered{};  // when the last request that was answered was sent
     std::set<std::string> watches{};
     std::map<std::string, std::set<std::string>> watched_children{};  // by their parent
   };
@@ -61,7 +64,7 @@ class ZooKeeperClient final : public ClientHost {
     std::optional<SocketId> socket{};
     bool is_greeted = false;
     std::string unread{};
-    std::deque<Op> asked{};
+    std::deque<std::pair<Op, Time>> asked{};
     Instant heard{};
     Instant spoke{};
     Time dialed{};
@@ -98,7 +101,9 @@ class ZooKeeperClient final : public ClientHost {
   void OnToken(Instant now, Reader& in);
   void Then(Instant now, Step step);
   // The names of this session's nodes begin with it.
-  [[nodiscard]] std::string Mark() const { return "s" + ShortText(session_.id) + "-"; }
+  [[nodiscard]] std::string Mark() const {
+    return (options_.names_nodes_as_curator ? "_c_" : "s") + ShortText(session_.id) + "-";
+  }
 
   DoorWires& wires_;
   DoorJudge& judge_;

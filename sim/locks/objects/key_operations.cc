@@ -46,7 +46,10 @@ lockservice::ReadKeys KeyOperations::Read() {
 void KeyOperations::Contend(Steps& steps) {
   const std::string lock = objects_.Name();
   const std::string folder = IsInTree() ? "/t/" : lock + '/';
-  const std::string name = folder + (IsInTree() ? "lock-" : ToText(lease_.id));
+  constexpr std::array kStems{"lock-",      "_c_a-lock-", "a__lock__",
+                              "a__rlock__", "b__rlock__", "my-lock-"};
+  const std::string name =
+      folder + (IsInTree() ? kStems.at(spec_.index().value() % kStems.size()) : ToText(lease_.id));
   if (IsInTree() && !spec_.keys().all().contains({space_, "/t"})) {
     steps.emplace_back(
         lockservice::PutKey{.name = "/t", .lease = LeaseId{}, .kind = KeyKind::kContainer});

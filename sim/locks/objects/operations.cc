@@ -6,6 +6,7 @@
 #include <limits>
 #include <utility>
 
+#include "lockservice/objects/leases/upkeep.h"
 #include "sim/locks/objects/holder_operations.h"
 
 namespace paxos::sim {
@@ -284,6 +285,8 @@ lockservice::LeaseCall ObjectOperations::Lease() {
   const lockservice::LeaseFacts lease = SomeLease();
   const lockservice::Tenant tenant = In16(2) ? Tenant() : lease.tenant;
   if (dice < 5) return {tenant, lockservice::RenewLease{lease.id}};
+  if (dice == 5 && spec_.KnowsContenders() && In16(4))
+    return lockservice::detail::CallFor(lockservice::detail::RevokeIfIdle{lease.id});
   if (dice < 7) return {tenant, lockservice::CloseLease{lease.id}};
   if (lease.tenant.door == lockservice::Door::kRedis && lease.renewed != CommandIndex{} && In16(3))
     return {tenant, lockservice::ContestLease{{lease.id}}};

@@ -120,7 +120,8 @@ class EditSpec {
     for (const Key& key : Cover(deletion.span)) {
       if (key.kind == KeyKind::kPlaceholder && deletion.span.end) continue;
       if (const EditFault fault = FaultOfChange(key); fault != EditFault::kNone) return fault;
-      if (key.tie && key.tie->is_guarded && !known_.contains(key.name)) return EditFault::kGuarded;
+      if (IsKeptAsBroken(key) || (IsGuarded(key) && !known_.contains(key.name)))
+        return EditFault::kGuarded;
       if (IsLockedByAnother(key.name)) return EditFault::kWriteLocked;
       if (key.tree.children != 0) return EditFault::kHasChildren;
       events_.push_back(keys_.Drop(key, revision_, key.lease));
@@ -139,7 +140,7 @@ class EditSpec {
     key.lease = put.lease.value_or(before.lease);
     for (const EditFault fault :
          {FaultOfLease(put.lease.value_or(LeaseId{})), FaultInTree(put, before),
-          FaultOfChange(before), FaultOfNewLease(before, key.lease, put.kind)}) {
+          FaultOfChange(before), FaultOfNewLease(before, key.lease, put)}) {
       if (fault != EditFault::kNone) return fault;
     }
     key.bytes = put.bytes.value_or(before.bytes);
@@ -157,7 +158,8 @@ class EditSpec {
     if (IsLockedByAnother(put.name)) return EditFault::kWriteLocked;
     if (put.is_sequential) key.name = InSequence(put.name);
     if (is_new && keys_.Find(edit_.space, key.name) != nullptr) return EditFault::kExists;
-    events_.push_back(keys_.Store(key, revision_, key.lease));
+    if (is_new || key != before || !IsAsInConsul())
+      events_.push_back(keys_.Store(key, revision_, key.lease));
     if (put.shows == lockservice::PutShows::kFormer && !is_new) result.page = {{before}, 1};
     if (put.shows == lockservice::PutShows::kWrittenWithoutBytes) {
       result.page = {{*keys_.Find(edit_.space, key.name)}, 1};
@@ -169,6 +171,20 @@ class EditSpec {
   }
 
   // ---- what is in the way
+  [[nodiscard]] bool IsAsInConsul() const {
+    return locks_.KnowsContenders() && tenant_.door == lockservice::Door::kConsul;
+  }
+
+  [[nodiscard]] bool IsKeptAsBroken(const Key& key) const {
+    return IsAsInConsul() && key.tie && key.tie->lock == key.name && locks_.IsRevoked(key.lease);
+  }
+
+  [[nodiscard]] bool IsGuarded(const Key& key) const {
+    return key.tie &&
+           (key.tie->is_guarded ||
+            (locks_.KnowsContenders() && key.tie->lock == key.name && locks_.IsRevoked(key.lease)));
+  }
+
   [[nodiscard]] bool IsOfTenant(LeaseId lease) const {
     return locks_.leases().contains(lease) && locks_.leases().at(lease).tenant == tenant_;
   }
@@ -187,12 +203,17 @@ class EditSpec {
     return IsOfTenant(key.lease) ? EditFault::kNone : EditFault::kOtherTenant;
   }
 
-  [[nodiscard]] EditFault FaultOfNewLease(const Key& key, LeaseId lease, KeyKind kind) const {
+  [[nodiscard]] EditFault FaultOfNewLease(const Key& key, LeaseId lease,
+                                          const lockservice::PutKey& put) const {
     if (!key.tie || key.lease == lease) return EditFault::kNone;
     if (key.tie->mode != Mode::kExclusive) return EditFault::kBusy;
     const bool moves = lease != LeaseId{};
-    if ((moves || key.tie->is_guarded) && !known_.contains(key.name)) return EditFault::kGuarded;
-    if (!moves) return kind == KeyKind::kOutlivesLease ? EditFault::kNone : EditFault::kGuarded;
+    if (put.claim && IsAsInConsul()) return EditFault::kBusy;
+    if (!moves && IsKeptAsBroken(key)) return EditFault::kGuarded;
+    const bool may_move = locks_.KnowsContenders() && !put.claim && key.tie->lock == key.name;
+    if (((moves && !may_move) || IsGuarded(key)) && !known_.contains(key.name))
+      return EditFault::kGuarded;
+    if (!moves) return put.kind == KeyKind::kOutlivesLease ? EditFault::kNone : EditFault::kGuarded;
     if (wait_ || moved_ != nullptr) return EditFault::kSecondClaim;
     std::size_t ties = locks_.HoldsOn(key.tie->lock).size();
     for (const Hold* hold : locks_.HoldsOf(key.lease))
@@ -234,10 +255,15 @@ class EditSpec {
     return {.space = edit_.space, .name = name, .tree = {.created_on = date, .modified_on = date}};
   }
 
-  [[nodiscard]] std::string InSequence(const std::string& path) const {
+  std::string InSequence(const std::string& path, std::uint64_t step = 1) {
     const Key* parent = ParentOfPath(path);
     const std::string digits = std::to_string(parent == nullptr ? 0 : parent->tree.creations);
-    return path + std::string(10 - digits.size(), '0') + digits;
+    std::string name = path + std::string(10 - digits.size(), '0') + digits;
+    if (!locks_.KnowsContenders() || keys_.Find(KeySpace::kTree, name) == nullptr) return name;
+    KeySpec::Keys skipped = keys_.all();
+    skipped.at({KeySpace::kTree, path.substr(0, path.rfind('/'))}).tree.creations += step;
+    keys_.Restore(skipped);
+    return InSequence(path, 2 * step);
   }
 
   // ---- claims (S34)
@@ -260,6 +286,9 @@ class EditSpec {
     }
     if (wait_ || moved_ != nullptr) return EditFault::kSecondClaim;
     if (may_wait && key.writes > 0) return EditFault::kExists;
+    if (locks_.KnowsContenders() && key.token == Token{} &&
+        std::ranges::count(locks_.expired_keys(), claim.lock) == 0)
+      key.tie->is_guarded = false;
     const lockservice::Take take{
         {{claim.lock, key.tie->mode}},
         lockservice::OwnerId{locks_.index().value()},
@@ -301,6 +330,8 @@ class EditSpec {
     keys_.SkipTo(revision_.prev());
     const auto reply = wait_ ? locks_.Ask(*wait_) : std::nullopt;
     keys_.SkipTo(revision_);
+    if (wait_ && wait_->claim().mode == Mode::kExclusive)
+      std::erase(locks_.expired_keys(), wait_->claim().name);
     if (reply) claims_.Conclude(locks_.index(), *reply);
     std::set<std::string> written;
     for (const KeySpec::KeyEvent& event : events_) {

@@ -90,7 +90,7 @@ void LockSpec::End(const std::vector<SessionId>& ended, Change how) {
     }
     Serve();
   }
-  claims_.Settle();
+  Settle();
 }
 
 void LockSpec::EndKeysOf(SessionId session) {
@@ -99,14 +99,23 @@ void LockSpec::EndKeysOf(SessionId session) {
 }
 
 // S19
-LockSpec::Reply LockSpec::Do(const lockservice::Break& breaking) {
+std::vector<const LockSpec::Hold*> LockSpec::HitBy(const lockservice::Break& breaking) const {
   auto holds = HoldsOn(breaking.name);
   std::erase_if(holds, [&](const Hold* hold) {
     return hold->holder.token == Token{} ||
            (breaking.token != Token{} && breaking.token != hold->holder.token);
   });
-  if (!holds.empty() && IsOfRecipe(holds.front()->mode))
-    holds = {std::ranges::min(holds, {}, [](const Hold* hold) { return hold->holder.token; })};
+  if (holds.empty() || !IsOfRecipe(holds.front()->mode)) return holds;
+  const Hold* oldest =
+      std::ranges::min(holds, {}, [](const Hold* hold) { return hold->holder.token; });
+  std::erase_if(holds, [&](const Hold* hold) {
+    return hold != oldest && !(KnowsContenders() && TurnOf(*hold) == Turn::kWorks);
+  });
+  return holds;
+}
+
+LockSpec::Reply LockSpec::Do(const lockservice::Break& breaking) {
+  const std::vector<const Hold*> holds = HitBy(breaking);
   lockservice::Released released;
   std::map<std::tuple<Token, std::string, Mode>, const Hold*> grants;
   for (const Hold* hold : holds) {
@@ -161,7 +170,7 @@ void LockSpec::Tick() {
   keys_.SweepContainers();
   EndBrokenLeases();
   Serve();
-  claims_.Settle();
+  Settle();
 }
 
 }  // namespace paxos::sim

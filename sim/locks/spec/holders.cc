@@ -220,6 +220,8 @@ HolderSpec::Reply HolderSpec::Act(SessionId caller, const Tenant& tenant,
     if (spec_.StandingOf(expected.name) != expected)
       return spec_.Deny(Denial::kVersionDiffers, expected.name);
   }
+  if (spec_.KnowsContenders() && !HasRoomFor(tenant, together))
+    return LockSpec::LockError::kTooManyLocks;
   Leased all;
   std::size_t opened = 0;
   std::set<std::chrono::milliseconds> ttls;
@@ -238,6 +240,27 @@ HolderSpec::Reply HolderSpec::Act(SessionId caller, const Tenant& tenant,
   }
   if (!ttls.empty()) all.ttl = *ttls.begin();
   return all;
+}
+
+bool HolderSpec::HasRoomFor(const lockservice::Tenant& tenant,
+                            const lockservice::ActTogether& together) const {
+  const LockLimits& limits = spec_.limits_;
+  std::size_t leases = spec_.leases().size();
+  std::size_t holds = spec_.HoldsToCome();
+  std::size_t bytes = spec_.NoteBytes();
+  std::string texts;
+  for (const lockservice::ActTogether::Step& step : together.steps) {
+    const auto* open = std::get_if<lockservice::OpenLease>(&step);
+    if (open == nullptr || !open->take) continue;
+    texts += tenant.user + open->label;
+    holds += open->take->claims.size();
+    for (const auto& claim : open->take->claims) bytes += (claim.name + open->take->note).size();
+    if (++leases > limits.leases_max || !spec_.HasRoomForLease({}, texts) ||
+        holds > limits.locks_max || bytes > limits.note_bytes_max ||
+        open->take->claims.size() > limits.locks_per_session_max)
+      return false;
+  }
+  return true;
 }
 
 }  // namespace paxos::sim

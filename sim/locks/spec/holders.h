@@ -39,6 +39,8 @@ class HolderSpec {
   [[nodiscard]] const std::list<Named>& all() const { return named_; }
 
  private:
+  [[nodiscard]] bool HasRoomFor(const lockservice::Tenant& tenant,
+                                const lockservice::ActTogether& together) const;
   Named* Find(const Tenant& tenant, const std::string& lock, const std::string& note,
               lockservice::OwnerId owner);
   Reply EnterAgain(Named& named, const lockservice::EnterHold& enter);

@@ -144,6 +144,7 @@ bool KeySpec::IsWithinBounds(const Keys& before, const Keys& keys, SessionId wri
 // ---- revisions ------------------------------------------------------------------------------
 
 void KeySpec::Begin() {
+  latest_.clear();
   drawn_ = {};
   ReviseOlderValues();
 }
@@ -218,6 +219,7 @@ void KeySpec::Tell(const KeyEvent& event) {
   }
   if (!HasRevisions()) return;
   history_.push_back(event);
+  latest_.push_back(event);
   std::size_t weight = 0;
   for (const KeyEvent& each : history_)
     weight += WeightOfKey(each.before) + WeightOfKey(each.after);

@@ -69,6 +69,8 @@ class KeySpec {
   // The events that the servers keep, and the revision of the newest one that they do not.
   [[nodiscard]] const std::deque<KeyEvent>& history() const { return history_; }
   [[nodiscard]] Revision forgotten() const { return forgotten_; }
+  // All events since Begin, also those that the history has no room for.
+  [[nodiscard]] const std::vector<KeyEvent>& latest() const { return latest_; }
 
   // ---- one command, from Begin on. Its changes share a revision unless a grant comes between.
   void Begin();
@@ -102,6 +104,7 @@ class KeySpec {
   Keys keys_;
   std::map<Revision, Keys> keys_before_;  // each revision that the servers have not forgotten
   std::deque<KeyEvent> history_;
+  std::vector<KeyEvent> latest_;
   Revision forgotten_{};
   Revision drawn_{};  // by this command
 };

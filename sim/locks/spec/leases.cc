@@ -1,6 +1,7 @@
 // LockSpec: leases (S32). In the lists of holds and waits, a lease stands where a session would.
 #include <algorithm>
 
+#include "lockservice/objects/leases/upkeep.h"
 #include "sim/locks/spec/edits.h"
 #include "sim/locks/spec/locks.h"
 
@@ -69,7 +70,7 @@ lockservice::LockStanding LockSpec::StandingOf(const std::string& name) const {
           .renewed = is_lease ? leases_.at(oldest.session).renewed : CommandIndex{},
           .is_broken = is_lease && IsRevoked(oldest.session),
           .is_free = HoldsOn(name).empty() && QueueOf(name).empty(),
-          .is_awaited = !QueueOf(name).empty()};
+          .is_awaited = CountWaiters(name) > 0};
 }
 
 std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& tenant,
@@ -113,6 +114,25 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
   if (const auto error = WhyNotFor(tenant, resume.lease)) return *error;
   if (IsRevoked(resume.lease)) return LockError::kNotHeld;
   return Leased{{}, resume.lease, {}, {}, ++resumes_[resume.lease]};
+}
+
+std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant& /*tenant*/,
+                                             const lockservice::detail::OpaqueAction& opaque) {
+  const auto action = Decode<lockservice::detail::UpkeepAction>(opaque.bytes);
+  if (!action) return LockError::kBadOperation;
+  Leased done;
+  if (const auto* master = std::get_if<lockservice::detail::RedisMaster>(&*action)) {
+    done.count = master->epoch == master_epoch_ + 1 ? 1 : 0;
+    master_epoch_ += done.count;
+    return done;
+  }
+  const SessionId id = std::get<lockservice::detail::RevokeIfIdle>(*action).session;
+  if (WeightOf(id) > 0 || lockservice::FirstOfItsCommand(id) >= IdOfLease(0)) return done;
+  revoked_.insert(id);
+  EndBrokenLeases();
+  done.lease = id;
+  done.count = 1;
+  return done;
 }
 
 // A session that has begun as many waits for leases as it may gets only what is free.
@@ -362,23 +382,24 @@ void LockSpec::EndBrokenLeases() {
 }
 
 void LockSpec::MarkNamesOf(LeaseId id) {
-  if (leases_.at(id).tenant.door != lockservice::Door::kRedis || !KnowsRenewals()) return;
+  using lockservice::Door;
+  const Door door = leases_.at(id).tenant.door;
+  const bool has_keys = (door == Door::kEtcd || door == Door::kConsul) && KnowsContenders();
+  if (!has_keys && (door != Door::kRedis || !KnowsRenewals())) return;
+  std::vector<std::string>& marks = has_keys ? expired_keys_ : expired_at_redis_;
   if (contested_.contains(id) && contested_.at(id) == leases_.at(id).renewed) return;
   for (const Hold* hold : HoldsOf(id)) {
-    std::erase(expired_at_redis_, hold->claim.name);
-    expired_at_redis_.push_back(hold->claim.name);
-    if (expired_at_redis_.size() > limits_.expiry_marks_max)
-      expired_at_redis_.erase(expired_at_redis_.begin());
+    std::erase(marks, hold->claim.name);
+    marks.push_back(hold->claim.name);
+    if (marks.size() > limits_.expiry_marks_max) marks.erase(marks.begin());
   }
 }
 
 void LockSpec::MarkIfBrokenAtOnce(const lockservice::Break& breaking) {
   for (const auto& [id, lease] : leases_) {
     bool is_hit = false;
-    for (const Hold* hold : HoldsOf(id)) {
-      is_hit |= hold->IsGranted() && hold->claim.name == breaking.name &&
-                (breaking.token == Token{} || breaking.token == hold->holder.token);
-    }
+    for (const Hold* hold : HitBy(breaking))
+      is_hit |= hold->IsGranted() && hold->holder.session == id;
     if (is_hit && breaking.at_once) MarkNamesOf(id);
   }
 }

@@ -35,7 +35,8 @@ std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
   const auto* of_lease = lockservice::detail::Find<lockservice::LeaseCall>(operation);
   const bool is_too_new =
       of_lease != nullptr &&
-      ((now_.levels.machine < 6 && of_lease->action.index() > 10) ||
+      ((!KnowsContenders() && of_lease->action.index() > 14) ||
+       (now_.levels.machine < 6 && of_lease->action.index() > 10) ||
        (!keys_.HasRevisions() && (of_lease->tenant.door > lockservice::Door::kConsul ||
                                   of_lease->action.index() > 8)));  // U1
   const auto* traced = std::get_if<lockservice::Traced>(&operation);
@@ -72,7 +73,7 @@ std::optional<LockSpec::Reply> LockSpec::Apply(const Call& call,
     reply = Do(call, std::get<lockservice::Transact>(operation));
   }
   if (reply) Serve();
-  claims_.Settle();
+  Settle();
   return reply;
 }
 
@@ -269,6 +270,7 @@ lockservice::Taken LockSpec::Grant(const Wait& wait, const std::vector<const Hol
     hold.state = taken.taken_over ? HoldState::kConfirmed : HoldState::kHeld;
     hold.terms = wait.take.terms;
     hold.reserved_for = {};
+    hold.waits = KnowsContenders() && IsOfRecipe(hold.mode);
     newest_[hold.claim.name] = last_token_;
     if (!hold.places.empty()) taken.places[hold.claim.name] = hold.places;
     CheckExclusion(hold);
@@ -291,6 +293,7 @@ void LockSpec::CheckExclusion(const Hold& hold) const {
 }
 
 void LockSpec::Record(const Hold& hold, Change change, const std::string& data) {
+  if (hold.waits && change != Change::kBroken) return;
   events_.Record({.name = hold.claim.name,
                   .change = change,
                   .session = hold.holder.session,
@@ -314,7 +317,7 @@ void LockSpec::Cancel(const Call& call) {
   if (for_lease != waits_.end()) WithdrawForLease(for_lease->call);
   Withdraw(call);
   Serve();
-  claims_.Settle();
+  Settle();
 }
 
 const LockSpec::Wait* LockSpec::NextToServe(std::size_t served) const {

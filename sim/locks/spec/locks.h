@@ -81,6 +81,7 @@ class LockSpec {
   struct Hold : lockservice::HoldView {
     Claim claim{};
     Call reserved_for{};
+    bool waits = false;  // for its turn in a recipe
     [[nodiscard]] bool IsGranted() const;
     // None: it is left behind, or lingers.
     [[nodiscard]] std::optional<Owner> owner() const;
@@ -107,6 +108,15 @@ class LockSpec {
   // By name, token and mode.
   [[nodiscard]] std::vector<const Hold*> HoldsOf(SessionId session) const;
   [[nodiscard]] std::vector<const Wait*> QueueOf(const std::string& name) const;
+  // The holds that wait for their turn in a recipe, and how many wait in either way.
+  [[nodiscard]] std::vector<const Hold*> ContendersOf(const std::string& name) const;
+  [[nodiscard]] std::size_t CountWaiters(const std::string& name) const {
+    return ContendersOf(name).size() + QueueOf(name).size();
+  }
+  [[nodiscard]] bool IsValid(const std::string& name, Token token) const {
+    return Find(name, token) != nullptr && !Find(name, token)->waits;
+  }
+  [[nodiscard]] bool KnowsContenders() const { return now_.levels.machine >= 7; }  // U1
   [[nodiscard]] std::optional<lockservice::Holder> OldestOn(const std::string& name) const;
   [[nodiscard]] const Hold* Find(const std::string& name, Token token,
                                  std::optional<Mode> mode = {}) const;
@@ -162,6 +172,8 @@ class LockSpec {
   // The hold keeps its token.
   void Move(const Hold* hold, LeaseId to);
   void Free(const Hold* hold);
+  // The names whose last grant at the door of etcd or Consul has expired, the oldest first.
+  std::vector<std::string>& expired_keys() { return expired_keys_; }
   // The hold keeps its old note if there is no room for the new one.
   void SetNote(const Hold* hold, const std::string& note);
 
@@ -203,11 +215,18 @@ class LockSpec {
   void Record(const Hold& hold, Change change, const std::string& data = "");
   static Hold& Edit(const Hold* hold) { return const_cast<Hold&>(*hold); }
 
+  // ---- recipes.cc
+  enum class Turn : std::uint8_t { kWaits, kUnknown, kWorks };
+  [[nodiscard]] Turn TurnOf(const Hold& hold) const;
+  // The last step of a command.
+  void Settle();
+
   // ---- ends.cc
   [[nodiscard]] std::optional<LockError> WhyNotHeld(SessionId session,
                                                     const lockservice::Give& give) const;
   Reply Do(SessionId session, const lockservice::Give& give);
   Reply Do(SessionId session, const lockservice::Confirm& confirm);
+  [[nodiscard]] std::vector<const Hold*> HitBy(const lockservice::Break& breaking) const;
   Reply Do(const lockservice::Break& breaking);
   void Finish(const Hold* hold, Change how);
   void EndKeysOf(SessionId session);
@@ -252,6 +271,8 @@ class LockSpec {
                            const lockservice::ResumeLease& resume);
   std::optional<Reply> Act(const Call& call, const Tenant& tenant,
                            const lockservice::EditKeys& edit);
+  std::optional<Reply> Act(const Call& call, const Tenant& tenant,
+                           const lockservice::detail::OpaqueAction& opaque);
   template <lockservice::detail::OneOf<lockservice::EnterHold, lockservice::LeaveHold,
                                        lockservice::DrawPermits, lockservice::ActTogether>
                 OfHolders>
@@ -298,6 +319,8 @@ class LockSpec {
   std::vector<std::string> expired_at_redis_;  // the oldest first
   std::set<std::pair<std::string, Token>> freed_;
   std::set<Token> rewritten_;
+  std::vector<std::string> expired_keys_;
+  std::uint64_t master_epoch_ = 0;
   std::map<SessionId, lockservice::Origin> origins_;  // also some that nothing needs any more
   std::set<SessionId> traced_sessions_;               // that live
   std::map<LeaseId, std::uint32_t> resumes_;

@@ -39,7 +39,7 @@ struct Answers {
   const LockSpec& locks = spec.locks();
 
   [[nodiscard]] LockView View(const std::string& name) const {
-    return {name, locks.OldestOn(name), locks.QueueOf(name).size()};
+    return {name, locks.OldestOn(name), locks.CountWaiters(name)};
   }
   [[nodiscard]] std::set<std::string> HeldNames() const {
     std::set<std::string> names;
@@ -57,7 +57,7 @@ struct Answers {
     return lockservice::ValueView{};
   }
   lockservice::QueryReply operator()(const lockservice::Check& check) const {
-    if (locks.Find(check.name, check.token) != nullptr) return TokenStanding::kValid;
+    if (locks.IsValid(check.name, check.token)) return TokenStanding::kValid;
     if (check.token == Token{} || !locks.OldestOn(check.name))
       return StandingOf(check.token, locks.last_token(), std::nullopt);
     return check.token <= locks.NewestOn(check.name) ? TokenStanding::kStale
@@ -94,7 +94,7 @@ struct Answers {
       std::map<std::pair<Token, Mode>, lockservice::HoldState> by_age;
       for (const LockSpec::Hold* hold : holds) {
         if (hold->IsGranted()) by_age[{hold->holder.token, hold->mode}] = hold->state;
-        if (hold->IsGranted()) granted.push_back(hold->claim);
+        if (hold->IsGranted() && !hold->waits) granted.push_back(hold->claim);
         places.insert(hold->places.begin(), hold->places.end());
       }
       if (!by_age.empty()) state = by_age.begin()->second;
@@ -108,6 +108,10 @@ struct Answers {
   }
   lockservice::QueryReply operator()(const lockservice::GetQueue& get) const {
     lockservice::QueueView view{locks.OldestOn(get.name)};
+    for (const LockSpec::Hold* hold : locks.ContendersOf(get.name)) {
+      const lockservice::Holder& each = hold->holder;
+      view.waiters.push_back({each.session, each.owner.value(), each.owner, each.since, each.note});
+    }
     for (const LockSpec::Wait* wait : locks.QueueOf(get.name))
       view.waiters.push_back({wait->call.session, wait->call.seq, wait->take.owner,
                               wait->came.log_time, wait->take.note});
@@ -118,7 +122,8 @@ struct Answers {
     lockservice::SessionView view;
     view.alive = spec.IsAlive(get.session) || locks.leases().contains(get.session);
     for (const LockSpec::Hold* hold : locks.HoldsOf(get.session)) {
-      if (hold->IsGranted()) view.holds.emplace_back(View(hold->claim.name)).holder = hold->holder;
+      if (hold->IsGranted() && !hold->waits)
+        view.holds.emplace_back(View(hold->claim.name)).holder = hold->holder;
     }
     view.origin = locks.OriginOf(get.session);
     std::map<std::uint64_t, lockservice::AwaitedLock> by_seq;
@@ -127,16 +132,26 @@ struct Answers {
         by_seq[wait.call.seq] = {wait.claim().name, wait.claim().mode, wait.came.log_time};
     }
     for (const auto& [seq, wait] : by_seq) view.waits.push_back(wait);
+    for (const LockSpec::Hold* hold : locks.HoldsOf(get.session)) {
+      if (hold->waits) view.waits.push_back({hold->claim.name, hold->mode, hold->holder.since});
+    }
     return view;
   }
   lockservice::QueryReply operator()(const lockservice::GetTotals& /*get*/) const {
-    return lockservice::Totals{spec.size(), HeldNames().size(), locks.waits().size(),
-                               locks.last_token()};
+    std::size_t waiting = locks.waits().size();
+    for (const LockSpec::Hold& hold : locks.holds()) waiting += hold.waits ? 1U : 0U;
+    return lockservice::Totals{spec.size(), HeldNames().size(), waiting, locks.last_token()};
   }
   lockservice::QueryReply operator()(const lockservice::DescribeLock& describe) const {
     lockservice::LockDetail detail{.limit = locks.LimitOf(describe.name)};
-    for (const LockSpec::Hold* hold : locks.HoldsOn(describe.name))
-      detail.holds.emplace_back(*hold).origin = locks.OriginOf(hold->holder.session);
+    for (const LockSpec::Hold* hold : locks.HoldsOn(describe.name)) {
+      const lockservice::Holder& each = hold->holder;
+      if (hold->waits)
+        detail.waiters.push_back({each.session, each.owner, hold->mode, 0, false, each.since,
+                                  each.note, locks.OriginOf(each.session)});
+      else
+        detail.holds.emplace_back(*hold).origin = locks.OriginOf(hold->holder.session);
+    }
     for (const LockSpec::Wait* wait : locks.QueueOf(describe.name)) {
       detail.waiters.push_back({wait->call.session, wait->take.owner, wait->claim().mode,
                                 wait->claim().permits, wait->upgrades, wait->came.log_time,
@@ -144,6 +159,7 @@ struct Answers {
       if (++detail.waiting <= 8 && detail.cycle.empty()) detail.cycle = locks.CycleThrough(*wait);
     }
     detail.holding = detail.holds.size();
+    detail.waiting = detail.waiters.size();
     return detail;
   }
   lockservice::QueryReply operator()(const lockservice::DescribeLease& describe) const {

@@ -24,7 +24,7 @@ std::optional<std::int64_t> Plus(const std::string& digits, std::int64_t amount)
 
 std::optional<LockSpec::Reply> LockSpec::Failure(const lockservice::Condition& check) const {
   if (const auto* held = std::get_if<lockservice::HeldWith>(&check)) {
-    if (Find(held->name, held->token) != nullptr) return std::nullopt;
+    if (IsValid(held->name, held->token)) return std::nullopt;
     return Deny(Denial::kNotHolder, held->name);
   }
   const auto& [name, version] = std::get<lockservice::VersionIs>(check);

@@ -82,6 +82,7 @@ TEST(DemandsTest, OfActionsOnLeases) {
       {CloseLease{}, kWithSessions},
       {ContestLease{}, kWithSessions},
       {ResumeLease{}, kWithSessions},
+      {detail::OpaqueAction{}, "admin"},
       {EditKeys{.steps = {ListKeys{KeySpan::OfPrefix("a/")}}}, kReaders},
       {EditKeys{.steps = {ListKeys{{"a/", "b"}}}}, "admin"},
       {EditKeys{.steps = {Branch{{CompareKeys{{"b/x"}}}}, PutKey{"a/x"}}}, "admin"},

@@ -24,7 +24,7 @@ class NativeCallerTest : public ServerFixture {
     if (user == "member")
       credentials = {.certificate = {{TestUsers::kCluster, paxos::net::Certified::Role::kServer,
                                       paxos::NodeId(1)}}};
-    NativeCaller& caller = callers.emplace_back(users.access, credentials);
+    NativeCaller& caller = callers.emplace_back(users.access, credentials, *server);
     Request request{++last_request, std::move(body)};
     const Clearance clearance = caller.Clear(request, NativeCaller::Role::kLeader);
     server->OnRequest(now, ConnectionId(callers.size() + 10), request, clearance);
@@ -41,6 +41,11 @@ class NativeCallerTest : public ServerFixture {
   }
   std::string WhyRefused(const std::string& user, RequestBody body) {
     return ResponseTo<Refused>(AskAs(user, std::move(body))).why;
+  }
+  void TakeThePrefixAway() {
+    Rules rules = TestUsers::UsualRules();
+    rules.users["taker"].rights = rules.users["other"].rights;
+    users.access.SetRules(rules);
   }
 
   TestUsers users;
@@ -101,13 +106,27 @@ TEST_F(NativeCallerTest, ASessionThatHasEndedIsSaidToHaveExpired) {
 
 TEST_F(NativeCallerTest, X1_ACallThatWasLetInIsAnsweredAlsoAfterItsRightIsGone) {
   const SessionId session = OpenAs("taker");
-  const OperationReply granted = ReplyOf(AskAs("taker", AcquireCall(session, 1, "a/x")));
-  Rules rules = TestUsers::UsualRules();
-  rules.users["taker"].rights = rules.users["other"].rights;
-  users.access.SetRules(rules);
-  EXPECT_EQ(ReplyOf(AskAs("taker", AcquireCall(session, 1, "a/x"))), granted);
+  const CallRequest write{.session = session,
+                          .seq = 1,
+                          .answered_below = 1,
+                          .operation = Transact{.writes = {PutValue{"a/x"}}}};
+  const OperationReply written = ReplyOf(AskAs("taker", write));
+  TakeThePrefixAway();
+  EXPECT_EQ(ReplyOf(AskAs("taker", write)), written);
   EXPECT_EQ(WhyRefused("taker", AcquireCall(session, 2, "a/y")),
             "not permitted: user taker may not take \"a/y\"");
+}
+
+TEST_F(NativeCallerTest, ASessionThatHoldsOrAwaitsAForbiddenNameCanOnlyBeClosed) {
+  const SessionId holder = OpenAs("taker", 1);
+  const SessionId waiter = OpenAs("taker", 2);
+  for (const SessionId session : {holder, waiter}) AskAs("taker", AcquireCall(session, 1, "a/x"));
+  TakeThePrefixAway();
+  for (const SessionId session : {waiter, holder}) {
+    EXPECT_TRUE(WhyRefused("taker", KeepAliveRequest{session}).starts_with(kSessionForbidden));
+    EXPECT_TRUE(WhyRefused("taker", AcquireCall(session, 2, "b/x")).starts_with(kSessionForbidden));
+    ResultOf<paxos::SessionClosed>(AskAs("taker", CloseRequest{session}));
+  }
 }
 
 TEST_F(NativeCallerTest, AWrongTokenIsRefusedEverything) {

@@ -125,7 +125,9 @@ class TableGateway final : public Gateway, public Overview {
             table.oldest_revision(),
             table.key_store(),
             levels.machine >= kKeysLevel,
-            levels.machine >= kHoldersLevel};
+            levels.machine >= kHoldersLevel,
+            levels.machine >= kContendersLevel,
+            table.redis_master()};
   }
   Pending WhenApplied(paxos::CommandIndex index, OnApplied on_applied) override {
     asked_[++last_id_] = {.awaited = index, .on_applied = std::move(on_applied)};

@@ -218,7 +218,7 @@ TEST_F(SmallKeysTest, U1_FromItsLevelOnAFullStoreHasAReserveForTheSmallKeysOfLoc
   };
   for (const char* name : {"a", "b", "c", "d"}) Edit({Put(name, "")});
   EXPECT_EQ(lock("x"), kFull);
-  log.RaiseLevel(kReserveLevel);
+  log.RaiseLevel(kContendersLevel);
   EXPECT_EQ(Edit({Put("e", "", lease)}), kFull);
   EXPECT_EQ(lock("x", std::string(1025, 'v')), kFull);
   for (const char* name : {"w", "x", "y"}) EXPECT_EQ(lock(name), EditFault::kNone);

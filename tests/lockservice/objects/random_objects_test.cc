@@ -53,7 +53,7 @@ class BothVersions {
     if (context_.index.value() > 80) context_.levels.machine = kLeasesLevel;
     if (context_.index.value() > 160) context_.levels.machine = kRenewalsLevel;
     if (context_.index.value() > 300) context_.levels.machine = kKeysLevel;
-    if (context_.index.value() > 360) context_.levels.machine = kReserveLevel;
+    if (context_.index.value() > 360) context_.levels.machine = kContendersLevel;
     const std::string command = paxos::EncodeCommand(NextCommand());
     const paxos::Applied expected = AppliedOf(spec_.Apply(context_, command));
     const paxos::Applied applied = sessions_.Apply(context_, command);

@@ -53,7 +53,8 @@ paxos::service::detail::NodeFacts NodeFactsOf(const ServerFacts& facts, const Ov
 
 void AddStateMetrics(MetricsText& out, const ServerFacts& facts) {
   out.Gauge("locks_held", facts.totals.locks_held, "Locks that are held.");
-  out.Gauge("waiters", facts.totals.waiting, "Requests that wait for a lock.");
+  out.Gauge("waiters", facts.totals.waiting,
+            "Requests and contenders of known recipes that wait for a lock.");
   out.Gauge("sessions", facts.totals.sessions, "Open sessions, with those of the servers' doors.");
   out.Gauge("leases", facts.leases, "Leases, which hold the locks that were taken at a door.");
   out.Gauge("values", facts.values, "Stored values.");
@@ -73,7 +74,8 @@ void AddDoorMetrics(MetricsText& out, const Overview& overview) {
   };
   add("calls_total", &DoorCounts::calls, "Requests at this server that may change something.");
   add("reads_total", &DoorCounts::reads, "Linearizable reads at this server.");
-  add("grants_total", &DoorCounts::grants, "Locks granted at this server.");
+  add("grants_total", &DoorCounts::grants,
+      "Locks granted at this server, and places taken in a recipe.");
   add("busy_total", &DoorCounts::busy, "Requests for a lock that were denied or waited in vain.");
   add("forbidden_total", &DoorCounts::forbidden, "Wrong credentials, and refusals by the rules.");
   add("failures_total", &DoorCounts::failures,
@@ -101,7 +103,8 @@ void AddBudgetMetrics(MetricsText& out, Gateway& gateway) {
 }
 
 void AddWaitMetrics(MetricsText& out, const Overview& overview) {
-  out.Family("wait_seconds", "histogram", "Time from the request for a lock to its grant.");
+  out.Family("wait_seconds", "histogram",
+             "Time from the request for a lock to its grant, or to its place in a recipe.");
   for (const Door door : kCountedDoors) {
     const DoorCounts& counts = overview.counts(door);
     out.Histogram(Label("door", Name(door)), kWaitBucketSeconds, counts.waits, counts.wait_seconds);

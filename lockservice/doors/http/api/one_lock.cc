@@ -4,6 +4,7 @@
 #include "lockservice/doors/http/api/calls.h"
 #include "lockservice/doors/http/api/reading.h"
 #include "lockservice/doors/http/api/views.h"
+#include "lockservice/objects/keys/recipes.h"
 
 namespace lockservice::doors::http {
 namespace {
@@ -53,11 +54,20 @@ void AddQueue(const LookedAt& lock, JsonObject& json) {
   json.Number("waiting", lock.detail.waiting).List("waiters", WaitersOf(lock));
 }
 
+// Whether some of the holders may only be waiting for their turn (S34).
+bool HasUnknownTurns(const LookedAt& lock) {
+  if (lock.detail.holds.empty() || !IsOfRecipe(lock.detail.holds.front().mode)) return false;
+  const KeyFeed feed = lock.exchange.context().gateway.feed();
+  return !feed.has_contenders ||
+         !lockservice::detail::TurnsAt(feed.store, lock.name).unknown.empty();
+}
+
 void AddLock(const LookedAt& lock, JsonObject& json) {
   const LockDetail& detail = lock.detail;
   json.Flag("free", detail.holding == 0 && detail.waiting == 0);
   if (detail.limit > 0) json.Number("limit", detail.limit);
   json.Number("holding", detail.holding).List("holders", HoldersOf(lock));
+  if (HasUnknownTurns(lock)) json.Flag("unknown_recipe", true);
   AddQueue(lock, json);
   std::vector<std::string> cycle;
   for (const CycleLink& link : detail.cycle)

@@ -57,7 +57,13 @@ JsonObject ValueFields(const ValueView& value) {
   return json;
 }
 
-JsonObject KeyFields(const KeyRecord& key, const Rights& rights) {
+// A recipe's waiter has its token before its turn comes (S34).
+bool ClaimWaits(const Exchange& exchange, const std::string& lock, Token token) {
+  const paxos::Result<StaleResult> read = exchange.Peek(Check{lock, token});
+  return read.has_value() && std::get<TokenStanding>(read->reply) != TokenStanding::kValid;
+}
+
+JsonObject KeyFields(const Exchange& exchange, const KeyRecord& key, const Rights& rights) {
   JsonObject json;
   json.Bytes("name", key.name).Text("kind", kKindWords.at(static_cast<std::size_t>(key.kind)));
   AddCutBytes(json, "value", key.bytes, kListedBytesMax);
@@ -69,7 +75,10 @@ JsonObject KeyFields(const KeyRecord& key, const Rights& rights) {
   // The lock may have a name that the caller cannot read.
   if (!key.tie || !IsMet({Right::kRead, Reach::kRoot, key.tie->lock}, rights)) return json;
   json.Bytes("lock", key.tie->lock).Text("mode", WordFor(key.tie->mode));
-  if (key.HasClaim()) json.Number("token", key.token.value());
+  if (!key.HasClaim()) return json;
+  json.Number("token", key.token.value());
+  if (IsOfRecipe(key.tie->mode) && (key.Waits() || ClaimWaits(exchange, key.tie->lock, key.token)))
+    json.Flag("waits", true);
   return json;
 }
 
@@ -108,7 +117,7 @@ void AnswerKeys(Exchange& exchange, Reading& reading, KeySpace space, const List
   const Rights rights = gateway.RightsOf(exchange.caller());
   exchange.Reply(ListingResponse<KeyRecord>(
       "keys", {page->keys, page->more || is_shortened}, reading,
-      [&rights](const KeyRecord& key) { return KeyFields(key, rights); }));
+      [&](const KeyRecord& key) { return KeyFields(exchange, key, rights); }));
 }
 
 }  // namespace

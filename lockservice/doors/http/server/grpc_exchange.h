@@ -32,7 +32,6 @@ class GrpcExchange final : public ServedExchange {
   // ---- for the session
   // A message behind the first; none: there are no more.
   void Receive(std::optional<std::string_view> message);
-  void Abandon() { SetStage(Stage::kEnded); }
   [[nodiscard]] bool is_stream() const { return on_piece_ || stage() == Stage::kStreaming; }
 
   // ---- Exchange

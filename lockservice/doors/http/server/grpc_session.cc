@@ -8,8 +8,9 @@
 #include <string>
 #include <utility>
 
-#include "lockservice/doors/http/server/grpc_exchange.h"
+#include "lockservice/doors/http/server/http2_exchange.h"
 #include "lockservice/doors/http/server/http_server.h"
+#include "lockservice/doors/http/server/request_reader.h"
 #include "paxos/check.h"
 
 namespace lockservice::doors::http {
@@ -46,7 +47,7 @@ std::vector<nghttp2_nv> PairsOf(Fields& fields) {
 
 // ---- one call -------------------------------------------------------------------------------
 
-class GrpcSession::GrpcCall final : public GrpcExchange::Outlet {
+class GrpcSession::GrpcCall final : public Http2Exchange::Outlet {
  public:
   GrpcCall(GrpcSession& session, std::int32_t stream_id) : id(stream_id), owner_(session) {
     Count();
@@ -70,11 +71,16 @@ class GrpcSession::GrpcCall final : public GrpcExchange::Outlet {
     if (exchange) exchange->Abandon();
     Send("", GrpcError(code, why).headers);
   }
-  void RefuseOtherContent() {
-    Fields head{{":status", "415"}};
-    has_status_ = true;
-    nghttp2_submit_response(owner_.session_, id, PairsOf(head).data(), head.size(), nullptr);
+  [[nodiscard]] bool IsGrpc() const {
+    return exchange || (!plain && http::Find(request.headers, "content-type")
+                                      .value_or("")
+                                      .starts_with("application/grpc"));
   }
+  void Abandon() {
+    if (exchange) exchange->Abandon();
+    if (plain) plain->Abandon();
+  }
+  void OnDrained() { exchange ? exchange->OnDrained() : plain->OnDrained(); }
 
   // ---- Outlet
   // What is small always fits, so that renewals are answered whatever the others do.
@@ -84,6 +90,11 @@ class GrpcSession::GrpcCall final : public GrpcExchange::Outlet {
   void AskForALook() override {
     owner_.draining_.insert(id);
     owner_.LookSoon();
+  }
+  void SetHead(Fields head) override { head_ = std::move(head); }
+  void BreakOff() override {
+    nghttp2_submit_rst_stream(owner_.session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_INTERNAL_ERROR);
+    if (!owner_.is_serving_) owner_.Flush();
   }
   void Send(std::string bytes, std::optional<Fields> status) override {
     if (has_status_) return;
@@ -103,7 +114,9 @@ class GrpcSession::GrpcCall final : public GrpcExchange::Outlet {
   bool has_all_input = false;
   Schedule::Ticket deadline;  // of a message that has begun
   Schedule::Ticket unread_deadline;
+  // At most one of these two is there.
   std::optional<GrpcExchange> exchange;
+  std::optional<Http2Exchange> plain;
 
  private:
   // A client holds a response back by flow control, so the socket's time-out does not see it.
@@ -115,14 +128,14 @@ class GrpcSession::GrpcCall final : public GrpcExchange::Outlet {
     unread_deadline = server.schedule().After(server.limits().unread_time_max, [this, due] {
       if (read_ >= due || !owner_.server_.buffers().AreShort()) return ExpectReading();
       owner_.account_.CountRefusal();
-      nghttp2_submit_rst_stream(owner_.session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_INTERNAL_ERROR);
-      owner_.Flush();
+      BreakOff();
     });
   }
 
   // An error that comes first stands in the head, which is then all of the response.
   int SendHead() {
-    Fields head{{":status", "200"}, {"content-type", "application/grpc"}};
+    Fields head =
+        plain ? std::move(head_) : Fields{{":status", "200"}, {"content-type", "application/grpc"}};
     const bool is_all = has_status_ && output_.empty();
     if (is_all) head.insert(head.end(), status_.begin(), status_.end());
     nghttp2_data_provider body{};
@@ -144,8 +157,9 @@ class GrpcSession::GrpcCall final : public GrpcExchange::Outlet {
     if (2 * provided_ >= output_.size()) output_ = output_.substr(std::exchange(provided_, 0));
     if (output_.empty()) output_.shrink_to_fit();
     Count();
-    if (output_.empty() && has_status_) {
-      flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
+    if (output_.empty() && has_status_) flags |= NGHTTP2_DATA_FLAG_EOF;
+    if (output_.empty() && !status_.empty()) {
+      flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
       nghttp2_submit_trailer(owner_.session_, id, PairsOf(status_).data(), status_.size());
     }
     return static_cast<ssize_t>(size);
@@ -155,6 +169,7 @@ class GrpcSession::GrpcCall final : public GrpcExchange::Outlet {
   std::string output_;
   std::size_t provided_ = 0;  // of `output_`
   std::size_t read_ = 0;      // of all that it has sent
+  Fields head_;
   Fields status_;
   bool has_head_ = false;
   bool has_status_ = false;
@@ -193,6 +208,7 @@ struct GrpcSession::Callbacks {
     const std::string_view value = TextOfBytes(value_bytes, value_size);
     if (name == ":method") call->request.method = value;
     if (name == ":path") call->request.path = value;
+    if (name == ":authority") call->request.headers.push_back({"host", std::string(value)});
     if (!name.starts_with(':'))
       call->request.headers.push_back({std::string(name), std::string(value)});
     return 0;
@@ -218,7 +234,7 @@ struct GrpcSession::Callbacks {
   // A client that goes on sending after the status is told to stop.
   static int OnSent(nghttp2_session* session, const nghttp2_frame* frame, void* /*user*/) {
     const std::int32_t id = frame->hd.stream_id;
-    if (frame->hd.type == NGHTTP2_HEADERS && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0 &&
+    if (frame->hd.type <= NGHTTP2_HEADERS && (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0 &&
         nghttp2_session_get_stream_remote_close(session, id) == 0)
       nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, id, NGHTTP2_NO_ERROR);
     return 0;
@@ -229,7 +245,7 @@ struct GrpcSession::Callbacks {
                      void* user) {
     auto call = Of(user).calls_.extract(id);
     if (!call) return 0;
-    if (call.mapped()->exchange) call.mapped()->exchange->Abandon();
+    call.mapped()->Abandon();
     call.mapped()->deadline = {};
     call.mapped()->unread_deadline = {};
     Of(user).closed_.push_back(std::move(call.mapped()));
@@ -291,9 +307,7 @@ void GrpcSession::OnBytes(std::string_view bytes) {
 }
 
 void GrpcSession::Serve(GrpcCall& call) {
-  const std::string_view content = http::Find(call.request.headers, "content-type").value_or("");
-  if (!call.exchange && !call.has_ended() && !content.starts_with("application/grpc"))
-    call.RefuseOtherContent();
+  if (!call.IsGrpc()) return ServePlain(call);
   std::string_view rest = call.input;
   while (!call.has_ended() && rest.size() >= kGrpcPrefixBytes) {
     std::size_t size = 0;
@@ -323,6 +337,48 @@ void GrpcSession::Serve(GrpcCall& call) {
   }
 }
 
+void GrpcSession::ServePlain(GrpcCall& call) {
+  if (call.plain) return;
+  call.Count();
+  if (call.input.size() > server_.limits().body_bytes_max)
+    return BeginPlain(call, BodyIsTooLarge(server_.limits()));
+  if (!HasRoomFor(0) && !TakeReserve(call)) {
+    account_.CountRefusal();
+    return BeginPlain(call, BuffersAreFull());
+  }
+  if (call.has_all_input)
+    return BeginPlain(call, ReadTarget(std::exchange(call.request.path, {}), call.request));
+  if (call.deadline.is_set()) return;
+  call.deadline = server_.schedule().After(server_.limits().request_time_max, [this, &call] {
+    BeginPlain(call, ErrorResponse(408, "request_timeout",
+                                   "the rest of the request did not come in time"));
+  });
+}
+
+// A client's blocking queries share its connection with its renewals, and must not crowd them out.
+bool GrpcSession::TakeReserve(const GrpcCall& call) {
+  constexpr std::size_t kReservedCallsMax = 4;
+  if (call.request.method == "GET" || call.request_bytes + call.input.size() > kBytesOfACall)
+    return false;
+  std::erase_if(reserved_, [this](std::int32_t id) { return Find(id) == nullptr; });
+  if (reserved_.size() < kReservedCallsMax) reserved_.insert(call.id);
+  return reserved_.contains(call.id);
+}
+
+void GrpcSession::BeginPlain(GrpcCall& call, std::optional<HttpResponse> refusal) {
+  using Wanted = Http2Exchange::Wanted;
+  const Wanted wanted = call.request.method == "HEAD" ? Wanted::kOnlyHead : Wanted::kAll;
+  if (wanted == Wanted::kOnlyHead) call.request.method = "GET";
+  std::string body = std::exchange(call.input, {});
+  if (!refusal) call.request.body = std::move(body);
+  call.request_bytes += call.request.body.size();
+  call.deadline = {};
+  call.plain.emplace(server_.context(), server_.schedule(), account_, call, std::move(call.request),
+                     wanted);
+  if (server_.context().gateway.is_cut_off()) GoAway();
+  refusal ? call.plain->Reply(*std::move(refusal)) : server_.Dispatch(*call.plain, stream_, false);
+}
+
 // The first calls of a connection always have room, as a small request of HTTP/1.1 has.
 void GrpcSession::Deliver(GrpcCall& call, std::string_view message) {
   if (call.exchange) return call.exchange->Receive(message);
@@ -340,8 +396,8 @@ void GrpcSession::SendAway() {
   GoAway();
   is_serving_ = true;
   for (const auto& [id, call] : calls_) {
-    if (!call->exchange || call->exchange->is_stream())
-      call->Refuse(kGrpcUnavailable, "this server is cut off from the majority");
+    if (call->IsGrpc() && (!call->exchange || call->exchange->is_stream()))
+      call->Refuse(kGrpcUnavailable, "this server is cut off from the majority, or stops");
   }
   is_serving_ = false;
   Flush();
@@ -380,7 +436,7 @@ void GrpcSession::Look() {
   for (const std::int32_t id : std::exchange(draining_, {})) {
     GrpcCall* call = Find(id);
     if (call == nullptr) continue;
-    call->is_drained() ? call->exchange->OnDrained() : static_cast<void>(draining_.insert(id));
+    call->is_drained() ? call->OnDrained() : static_cast<void>(draining_.insert(id));
   }
   Book();
   if (!calls_.empty() || is_closing_) return;
@@ -394,9 +450,7 @@ void GrpcSession::Look() {
 
 void GrpcSession::Close() {
   if (std::exchange(is_closing_, true)) return;
-  for (const auto& [id, call] : calls_) {
-    if (call->exchange) call->exchange->Abandon();
-  }
+  for (const auto& [id, call] : calls_) call->Abandon();
   stream_.CloseAfterFlush({paxos::ErrorCode::kUnavailable, "the server closes the connection"});
 }
 

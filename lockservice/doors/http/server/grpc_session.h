@@ -1,4 +1,4 @@
-// HTTP/2 on one connection, for gRPC and nothing else. nghttp2 turns bytes into frames and back,
+// HTTP/2 on one connection, for gRPC and plain HTTP. nghttp2 turns bytes into frames and back,
 // and does no I/O. Each of its streams is one call, whose exchange begins with its first message.
 //
 // nghttp2's callbacks only take notes. Handlers run after it has returned, so they may answer.
@@ -8,10 +8,12 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <vector>
 
+#include "lockservice/doors/http/message.h"
 #include "lockservice/doors/http/server/buffers.h"
 #include "net/stream.h"
 
@@ -39,6 +41,9 @@ class GrpcSession {
 
   [[nodiscard]] GrpcCall* Find(std::int32_t id) const;
   void Serve(GrpcCall& call);
+  void ServePlain(GrpcCall& call);
+  bool TakeReserve(const GrpcCall& call);
+  void BeginPlain(GrpcCall& call, std::optional<HttpResponse> refusal);
   void Deliver(GrpcCall& call, std::string_view message);
   void GoAway();
 
@@ -57,6 +62,7 @@ class GrpcSession {
   nghttp2_session* session_ = nullptr;
   std::map<std::int32_t, std::unique_ptr<GrpcCall>> calls_;
   std::set<std::int32_t> heard_;     // they have input to be served
+  std::set<std::int32_t> reserved_;  // calls that were let in without room
   std::set<std::int32_t> draining_;  // their handlers wait until all is sent
   std::vector<std::unique_ptr<GrpcCall>> closed_;
   std::size_t bytes_of_calls_ = 0;

@@ -13,18 +13,13 @@ OpenExchange::OpenExchange(const DoorContext& context, Schedule& schedule,
       outlet_(outlet),
       framing_(framing) {}
 
-// A response can be refused this late only if its request has changed nothing. No answer to a write
-// is large.
 void OpenExchange::Reply(HttpResponse response) {
-  constexpr std::size_t kAnswerToAWriteMax = std::size_t{1} << 20;
   if (stage() == Stage::kStreaming) {
     framing_.keeps_alive = false;  // the client sees that the stream broke off
     End("");
   }
   if (has_ended()) return;
-  const bool may_refuse = request().method == "GET" || response.body.size() > kAnswerToAWriteMax;
-  if (may_refuse && !has_room_for_long_answer() && !outlet_.HasRoomFor(response.body.size()))
-    response = NoRoom();
+  if (MayRefuseLate(response) && !outlet_.HasRoomFor(response.body.size())) response = NoRoom();
   const std::time_t date = context().platform.Date();
   if (!has_room_for_long_answer() || framing_.is_head)
     return End(WholeResponse(response, framing_, date));

@@ -32,6 +32,23 @@ std::optional<std::string> TakeAuthority(std::string& target) {
 
 }  // namespace
 
+std::optional<HttpResponse> ReadTarget(std::string_view target, HttpRequest& request) {
+  const std::size_t mark = std::min(target.find('?'), target.size());
+  std::optional<std::string> path = PercentDecode(target.substr(0, mark));
+  if (!path || !target.starts_with('/'))
+    return Malformed("a path begins with '/', and a '%' in it needs two hexadecimal digits");
+  paxos::Result<Fields> query = ParseForm(target.substr(std::min(mark + 1, target.size())));
+  if (!query.has_value()) return Malformed("in the query, " + query.error().message());
+  request.path = *std::move(path);
+  request.query = *std::move(query);
+  return std::nullopt;
+}
+
+HttpResponse BodyIsTooLarge(const HttpLimits& limits) {
+  return ErrorResponse(413, "too_large",
+                       "a body has at most " + std::to_string(limits.body_bytes_max) + " bytes");
+}
+
 class RequestReader::Parser final : public beast::http::basic_parser<true> {
  public:
   explicit Parser(const HttpLimits& limits) : limits_(limits) {
@@ -78,9 +95,7 @@ class RequestReader::Parser final : public beast::http::basic_parser<true> {
                                   " headers, and with its first line at most " +
                                   std::to_string(limits_.head_bytes_max) + " bytes of them");
     } else if (error == beast::http::error::body_limit) {
-      refusal =
-          ErrorResponse(413, "too_large",
-                        "a body has at most " + std::to_string(limits_.body_bytes_max) + " bytes");
+      refusal = BodyIsTooLarge(limits_);
     } else {
       refusal =
           Malformed("this port speaks HTTP/1.1, and this request does not: " + error.message());
@@ -110,16 +125,7 @@ class RequestReader::Parser final : public beast::http::basic_parser<true> {
       request.headers.push_back({"host", *std::move(host)});
     }
     if (target_ == "*" && request.method == "OPTIONS") target_ = "/";  // a health check
-    const std::string_view target = target_;
-    const std::size_t mark = std::min(target.find('?'), target.size());
-    std::optional<std::string> path = PercentDecode(target.substr(0, mark));
-    if (!path || !target.starts_with('/'))
-      return Malformed("a path begins with '/', and a '%' in it needs two hexadecimal digits");
-    paxos::Result<Fields> query = ParseForm(target.substr(std::min(mark + 1, target.size())));
-    if (!query.has_value()) return Malformed("in the query, " + query.error().message());
-    request.path = *std::move(path);
-    request.query = *std::move(query);
-    return std::nullopt;
+    return ReadTarget(target_, request);
   }
 
   void on_request_impl(beast::http::verb /*verb*/, beast::string_view method,

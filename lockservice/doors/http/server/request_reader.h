@@ -42,4 +42,8 @@ class RequestReader {
   std::unique_ptr<Parser> parser_;
 };
 
+// Sets the request's path and query from "/path?query", or returns the refusal.
+std::optional<HttpResponse> ReadTarget(std::string_view target, HttpRequest& request);
+HttpResponse BodyIsTooLarge(const HttpLimits& limits);
+
 }  // namespace lockservice::doors::http

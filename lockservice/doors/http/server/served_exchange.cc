@@ -61,6 +61,13 @@ void ServedExchange::WhenRoomForLongAnswer(Callback then) {
   });
 }
 
+// A response can be refused this late only if its request has changed nothing. No answer to a write
+// is large.
+bool ServedExchange::MayRefuseLate(const HttpResponse& response) const {
+  constexpr std::size_t kAnswerToAWriteMax = std::size_t{1} << 20;
+  return !has_room_ && (request_.method == "GET" || response.body.size() > kAnswerToAWriteMax);
+}
+
 HttpResponse ServedExchange::NoRoom() const {
   account_.CountRefusal();
   return BuffersAreFull();

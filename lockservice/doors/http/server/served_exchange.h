@@ -19,6 +19,7 @@ class ServedExchange : public Exchange {
   // ---- for the server
   void Admit(Credentials credentials, Caller caller);
   void OnDrained();
+  void Abandon() { SetStage(Stage::kEnded); }
   [[nodiscard]] bool has_ended() const { return stage_ == Stage::kEnded; }
 
   // ---- Exchange
@@ -42,6 +43,8 @@ class ServedExchange : public Exchange {
   [[nodiscard]] Stage stage() const { return stage_; }
   void SetStage(Stage stage);
   [[nodiscard]] bool has_room_for_long_answer() const { return has_room_; }
+  // Whether NoRoom may take the place of this response of plain HTTP.
+  [[nodiscard]] bool MayRefuseLate(const HttpResponse& response) const;
   // BuffersAreFull, which it counts.
   [[nodiscard]] HttpResponse NoRoom() const;
   // Makes the connection look at the exchange again soon.

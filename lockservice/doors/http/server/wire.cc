@@ -66,8 +66,6 @@ std::string DateHeader(std::time_t date) {
           std::strftime(text.data(), text.size(), "Date: %a, %d %b %Y %H:%M:%S GMT\r\n", &parts)};
 }
 
-bool HasBody(int status) { return status != 204 && status != 304; }
-
 std::string CommonHead(const HttpResponse& response, Framing framing) {
   std::string head = "HTTP/1.1 " + std::to_string(response.status) + " ";
   head.append(ReasonPhrase(response.status)).append("\r\n");
@@ -97,6 +95,22 @@ std::string HeadOfStream(const HttpResponse& head, Framing framing, std::time_t 
   return CommonHead(head, framing) + DateHeader(date) +
          (framing.knows_chunks ? "Transfer-Encoding: chunked\r\n\r\n" : "\r\n");
 }
+
+// It is read from the head of HTTP/1.1, so that both versions have the same headers.
+Fields Http2HeadOf(const HttpResponse& response, std::time_t date) {
+  Framing framing;
+  framing.keeps_alive = framing.knows_chunks = true;
+  const std::string head = CommonHead(response, framing) + DateHeader(date);
+  Fields fields{{":status", std::to_string(response.status)}};
+  for (std::size_t at = head.find('\n') + 1; at < head.size(); at = head.find('\n', at) + 1) {
+    const std::string line = head.substr(at, head.find('\r', at) - at);
+    const std::size_t colon = line.find(':');
+    fields.push_back({LowerCase(line.substr(0, colon)), line.substr(colon + 2)});
+  }
+  return fields;
+}
+
+bool HasBody(int status) { return status != 204 && status != 304; }
 
 std::string ChunkOf(std::string_view bytes) {
   std::array<char, 16> size{};

@@ -46,7 +46,7 @@ exports.cases = {
 
   async 'a placeholder is marked, and a claim links to its lock and its lease'({tab, page}) {
     const claim = {lock: 'jobs', mode: 'etcd_recipe'};
-    await fakeKeys(page, () => [{name: 'jobs/a', session: 13, token: 0, ...claim},
+    await fakeKeys(page, () => [{name: 'jobs/a', session: 13, token: 7, waits: true, ...claim},
       {name: `jobs/${'w'.repeat(300)}`, kind: 'placeholder', ...claim}]);
     await tab.go('#/keys');
     await tab.sees('#keys tr', /jobs\/a.*etcd recipe · waits/);
@@ -76,15 +76,34 @@ exports.cases = {
     await tab.lists('#session .terms', ['lock-delay 5 s · max-hold 2 h']);
   },
 
+  async 'a known recipe has a holder and a queue'({tab, api}) {
+    const etcd = async (path, body) =>
+      (await fetch(`${api.address}v3/${path}`, {method: 'POST', body: JSON.stringify(body)})).json();
+    for (const note of ['ann', 'bob']) {
+      const {ID: lease} = await etcd('lease/grant', {TTL: 3600});
+      const key = btoa(`mutex/${BigInt(lease).toString(16)}`);
+      await etcd('kv/txn', {compare: [{key, target: 'CREATE', create_revision: 0}],
+        success: [{request_put: {key, lease, value: btoa(note)}}]});
+    }
+    await tab.go('#/lock?name=mutex');
+    await tab.sees('#lock-summary', /Held for .* 1 client is waiting/);
+    await tab.lists('.holds .note', ['ann']);
+    await tab.lists('.queue .note', ['bob']);
+    await tab.go('#/keys?prefix=mutex/');
+    await tab.sees('#keys tr', /ann.*etcd recipe · token/);
+    await tab.sees('#keys tr', /bob.*etcd recipe · waits/);
+  },
+
   // Shared holds stand in for the contenders, so that the break is a real one.
   async 'contenders stand in line, and a break hits one of them'({tab, page, api}) {
     const tokens = [];
     for (const note of ['ann', 'bob', 'eve']) tokens.push(await api.take('line', {note, mode: 'shared'}));
     const json = await api.lock('line');
-    for (const hold of json.holders) hold.mode = 'etcd_recipe';
+    for (const hold of json.holders) hold.mode = 'zookeeper_recipe';
+    json.unknown_recipe = true;
     await page.route(/v1\/lock\?/, (route) => route.fulfill({json}));
     await tab.go('#/lock?name=line');
-    await tab.sees('#lock-summary', /3 contenders of a recipe are in line, the first for/);
+    await tab.sees('#lock-summary', /An unknown recipe has 3 contenders in line, the first for/);
     await tab.lists('.holds .line', ['first in line', 'behind 1 other', 'behind 2 others']);
     await tab.inspect('contenders');
     await page.getByRole('button', {name: `Break grant ${tokens[1]}`}).click();

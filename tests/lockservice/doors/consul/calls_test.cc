@@ -273,7 +273,7 @@ TEST_F(ConsulDoorTest, ADeleteFreesALockOnlyIfItHasSeenThatHolder) {
   EXPECT_EQ(Delete("?recurse").status, 501);
   EXPECT_EQ(Delete("a?cas=x").status, 400);
   EXPECT_EQ(
-      Ask("PUT", "/v1/txn", R"([{"KV":{"Verb":"delete-cas","Key":"a","Index":)" + index + "}}]")
+      Ask("PUT", "/v1/txn", R"([{"KV":{"Verb":"delete-cas","Key":"a","Index":)" + before + "}}]")
           .status,
       409);
   EXPECT_FALSE(ViewOf("a").is_free);
@@ -406,7 +406,7 @@ TEST_F(ConsulDoorTest, DoesNotSayThatNothingWasDoneAfterItsFirstStep) {
 
 TEST_F(ConsulDoorTest, SaysWhatItDoesWhenAskedForMore) {
   for (const HttpResponse& response :
-       {Ask("PUT", "/v1/txn", R"([{"KV":{"Verb":"lock"}}])"), Ask("GET", "/v1/health/service/web"),
+       {Ask("PUT", "/v1/txn", R"([{"Node":{"Verb":"get"}}])"), Ask("GET", "/v1/health/service/web"),
         Ask("PUT", "/v1/catalog/register", R"({"Service":{}})")}) {
     EXPECT_EQ(response.status, 501);
     EXPECT_NE(response.body.find("a lock service"), std::string::npos);
@@ -433,6 +433,76 @@ TEST(GoDurationTest, ReadsWhatGoWrites) {
   EXPECT_EQ(ParseGoDuration("1h1m30.25s"), milliseconds{3'690'250});
   for (const char* text : {"", "15", "s", "-1s", "1.2.3s", "1d", "99999999999999999999h"})
     EXPECT_EQ(ParseGoDuration(text), std::nullopt) << text;
+}
+
+TEST_F(ConsulDoorTest, ARefusedDeleteDoesNotMakeTheNextGrantDisputed) {
+  const auto hold = [&] {
+    Put("a?acquire=" + Create(R"({"TTL":"10s","LockDelay":"0s","Behavior":"delete"})"));
+  };
+  hold();
+  Pass(seconds{20});
+  hold();
+  EXPECT_EQ(Delete("a").status, 501);
+  Pass(seconds{20});
+  hold();
+  EXPECT_EQ(Delete("a").body, "true");
+  EXPECT_TRUE(ViewOf("a").is_free);
+}
+
+TEST_F(ConsulDoorTest, AnIndexMovesOnlyWithAChange) {
+  Put("k/a", "v");
+  Put("k/b", "v");
+  const auto indexes = [&] {
+    return IndexOf(Get("k/a")) + IndexOf(Get("k/?keys")) + IndexOf(Get("none"));
+  };
+  const std::string before = indexes();
+  Put("other", "v");
+  Put("k/a", "v");
+  EXPECT_EQ(indexes(), before);
+  Delete("k/b");
+  EXPECT_NE(indexes(), before);
+}
+
+TEST_F(ConsulDoorTest, ATransactionLocksChecksAndUnlocksOnlyForItsSession) {
+  const auto txn = [&](const std::string& verb, const std::string& session) {
+    return Ask("PUT", "/v1/txn",
+               R"([{"KV":{"Key":"a","Verb":")" + verb + R"(","Session":")" + session + R"("}}])")
+        .status;
+  };
+  const std::string own = Create();
+  const std::string other = Create();
+  EXPECT_EQ(txn("lock", own), 200);
+  for (const char* verb : {"lock", "check-session", "unlock"}) {
+    EXPECT_EQ(txn(verb, other), 409) << verb;
+    EXPECT_EQ(txn(verb, own), 200) << verb;
+  }
+  EXPECT_EQ(txn("lock", other), 200);
+  gateway_.Native(Break{"a", "why"});
+  EXPECT_EQ(txn("check-session", other), 409);
+}
+
+TEST_F(ConsulDoorTest, ListsSessionsAndKnowsNoOthers) {
+  const std::string session = Create();
+  EXPECT_EQ(ValueOf(Ask("GET", "/v1/session/list"), "ID"), session);
+  EXPECT_EQ(Ask("GET", "/v1/session/node/another").body, "[]");
+  EXPECT_EQ(Renew("no-uuid").status, 404);
+}
+
+TEST_F(ConsulDoorTest, NoTransactionFreesALockThatIsBroken) {
+  Holder();
+  gateway_.Native(Break{"a", "why"});
+  Ask("PUT", "/v1/txn",
+      R"([{"KV":{"Verb":"delete-cas","Key":"a","Index":)" + ValueOf(Get(), "ModifyIndex") + "}}]");
+  EXPECT_FALSE(ViewOf("a").is_free);
+}
+
+TEST_F(ConsulDoorTest, AWatchersIndexGrowsWhenAnotherDoorReleases) {
+  gateway_.Native(Acquire{"a"});
+  const auto held = std::stoull(IndexOf(Get()));
+  const auto& watch = Watch();
+  gateway_.Native(Release{.name = "a", .token = Token{1}});
+  Pass(seconds{1});
+  EXPECT_GT(std::stoull(IndexOf(watch.response.value_or(Get()))), held);
 }
 
 }  // namespace lockservice::doors::consul::calls_test

@@ -61,7 +61,12 @@ class EtcdDoorTest : public leasing::MountFixture {
   std::string TokenOf(const std::string& name) {
     return ShortText(ViewOf(name).holder.value_or(Holder{}).token);
   }
-  // The oldest key below "a/".
+  // The next grant of "a" follows one that has expired.
+  void Dispute() {
+    ASSERT_TRUE(Succeeds(TakeTxn(Lease(1), "late")));
+    Pass(seconds{5});
+  }
+  // The leader of the election "a".
   std::string Oldest() {
     const HttpResponse response = Post("election/leader", R"({"name":)" + Bytes("a") + "}");
     return DecodeBase64(ValueOf(response, "key")).value_or("");
@@ -131,7 +136,8 @@ TEST_F(EtcdDoorTest, ShowsANativeLockAsHeldAndDoesNotFreeItForItsNote) {
   EXPECT_FALSE(ViewOf("a").is_free);
 }
 
-TEST_F(EtcdDoorTest, FreesByRevisionOrLeaseButNotByVersion) {
+TEST_F(EtcdDoorTest, FreesADisputedKeyByRevisionOrLeaseButNotByVersion) {
+  Dispute();
   const std::string lease = Lease();
   ASSERT_TRUE(Succeeds(TakeTxn(lease, "v")));
   EXPECT_EQ(Post("kv/txn", FreeTxn(R"("target":"VERSION","version":1)")).status, 501);
@@ -311,8 +317,12 @@ TEST_F(EtcdDoorTest, S34_ARecipeWaitsBehindAPlaceholderWhileAnotherDoorHasItsLoc
   const std::string lease = Lease();
   const std::string key = "a/" + lease;
   ASSERT_TRUE(Succeeds(TakeTxn(lease, "", key)));
-  EXPECT_TRUE(Oldest().starts_with("a/waits-")) << Oldest();
-  EXPECT_EQ(Unlock(Oldest()).status, 400);
+  const HttpResponse all =
+      Post("kv/range", R"({"key":"YQ==","range_end":"Yg==","sort_target":"CREATE"})");
+  const std::string first = DecodeBase64(ValueOf(all, "key")).value_or("");
+  EXPECT_TRUE(first.starts_with("a/waits-")) << first;
+  EXPECT_EQ(Unlock(first).status, 400);
+  EXPECT_EQ(Oldest(), "");
   gateway_.Native(Release{.name = "a", .token = token});
   EXPECT_EQ(Oldest(), key);
   EXPECT_FALSE(Succeeds(TakeTxn(Lease(), "v")));
@@ -320,7 +330,8 @@ TEST_F(EtcdDoorTest, S34_ARecipeWaitsBehindAPlaceholderWhileAnotherDoorHasItsLoc
   EXPECT_TRUE(ViewOf("a").is_free);
 }
 
-TEST_F(EtcdDoorTest, S34_AHeldKeyGetsAnotherLeaseOnlyAfterAComparison) {
+TEST_F(EtcdDoorTest, S34_ADisputedKeyGetsAnotherLeaseOnlyAfterAComparison) {
+  Dispute();
   ASSERT_TRUE(Succeeds(TakeTxn(Lease(10), "v")));
   const std::string token = TokenOf("a");
   const std::string next = Lease(100);
@@ -358,6 +369,7 @@ TEST_F(EtcdDoorTest, ALeaseThatHasALockByATxnDoesNotWaitForIt) {
   const auto& again = Wait(lease);
   Pass(seconds{1});
   Unlock(*DecodeBase64(ValueOf(again.response.value(), "key")));
+  EXPECT_TRUE(Succeeds(FreeTxn(ValueIs("v"))));
   EXPECT_TRUE(ViewOf("a").is_free);
 }
 
@@ -461,6 +473,33 @@ TEST_F(EtcdDoorTest, UnlocksTheLongestName) {
   Unlock(key);
   EXPECT_TRUE(ViewOf(name).is_free);
   EXPECT_EQ(Unlock(key).status, 200);
+}
+
+TEST_F(EtcdDoorTest, AServiceMovesAndDeletesItsOwnKey) {
+  ASSERT_TRUE(Succeeds(TakeTxn(Lease(), "v")));
+  EXPECT_EQ(Put("a", "v", Lease()).status, 200);
+  EXPECT_EQ(ValueOf(Post("kv/deleterange", "{" + KeyField("a") + "}"), "deleted"), "1");
+  EXPECT_TRUE(ViewOf("a").is_free);
+}
+
+TEST_F(EtcdDoorTest, LockMakesNoKeyOfItsName) {
+  LockKey(Lease());
+  EXPECT_EQ(ValueOf(Get("a"), "key"), "");
+  EXPECT_FALSE(Succeeds(FreeTxn(R"("target":"MOD","mod_revision":)" + TokenOf("a"))));
+  EXPECT_EQ(ValueOf(Post("kv/txn", TakeTxn(Lease(), "v")), "code"), "9");
+  EXPECT_FALSE(ViewOf("a").is_free);
+}
+
+TEST_F(EtcdDoorTest, LockWaitsForARivalThatCameBeforeItOrWhileItWaited) {
+  const std::string key = LockKey(Lease());
+  const auto& earlier = Wait(Lease());
+  Put("a/rival", "", Lease());
+  auto& later = Wait(Lease());
+  Unlock(key);
+  EXPECT_FALSE(earlier.response || later.response);
+  later.HangUp();
+  Unlock("a/rival");
+  EXPECT_EQ(earlier.response.value_or(HttpResponse{0}).status, 200);
 }
 
 }  // namespace lockservice::doors::etcd::calls_test

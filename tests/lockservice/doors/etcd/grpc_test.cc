@@ -59,6 +59,7 @@ class Peer {
       Heard& heard = heard_[NumberIn(bytes.substr(5, 4))];
       if (FrameType{bytes[3]} == FrameType::kData) heard.data += payload;
       if (FrameType{bytes[3]} == FrameType::kHeaders) Inflate(payload, heard);
+      if (FrameType{bytes[3]} == FrameType::kGoAway) heard.fields["goaway"] = payload;
       bytes.erase(0, 9 + payload.size());
     }
     return heard_[stream];
@@ -128,6 +129,56 @@ TEST_F(GrpcTest, AWaiterThatCancelsItsCallOrHangsUpLeavesTheQueue) {
   EXPECT_EQ(Waiting(), 1U);
   peer_.client.HangUp();
   EXPECT_EQ(Waiting(), 0U);
+  EXPECT_EQ(rig_.server.shared_bytes(), 0U);
+}
+
+TEST_F(GrpcTest, AWaiterLeavesTheQueueAtItsDeadline) {
+  peer_.Begin(kLock, LockRequest{"a"});
+  std::size_t stream = 5;
+  for (const std::string timeout : {"2000m", "99999999H", "-1S", "S", "1"}) {
+    std::string block = GrpcHead(stream, kLock).substr(9);
+    block.append(1, '\0').append("\x0cgrpc-timeout").append(1, static_cast<char>(timeout.size()));
+    peer_.client.Send(GrpcFrame(FrameType::kHeaders, 4, stream, block + timeout) +
+                      GrpcData(stream, LockRequest{"a"}));
+    EXPECT_EQ(peer_.StatusOf(stream), stream <= 7 ? "" : "3");
+    stream += 2;
+  }
+  rig_.Advance(seconds{1});
+  EXPECT_EQ(Waiting(), 2U);
+  rig_.Advance(seconds{1});
+  EXPECT_EQ(peer_.StatusOf(5), "4");
+  EXPECT_EQ(Waiting(), 1U);
+}
+
+TEST_F(GrpcTest, TheHealthServiceKnowsOnlyTheWholeServer) {
+  const auto ask = [&](const std::string& method, const std::string& service) {
+    return peer_.Begin("/grpc.health.v1.Health/" + method, HealthRequest{{service}});
+  };
+  EXPECT_EQ(peer_.Take<HealthResponse>(ask("Check", "")).at(0).status, 1U);
+  EXPECT_EQ(peer_.StatusOf(ask("Check", "x")), "5");
+  EXPECT_EQ(peer_.Take<HealthResponse>(ask("Watch", "x")).at(0).status, 3U);
+  const std::size_t watch = ask("Watch", "");
+  EXPECT_EQ(peer_.Take<HealthResponse>(watch).at(0).status, 1U);
+  EXPECT_EQ(peer_.StatusOf(watch), "");
+}
+
+TEST_F(GrpcTest, PlainRequestsHaveTheGuardsAndBoundsOfHttp1) {
+  std::size_t stream = 1;
+  for (const auto& [path, status] :
+       {std::pair{"/version?a=b", "200"}, {"/%", "400"}, {"/v3/kv/range", "403"}}) {
+    peer_.client.Send(GrpcHead(stream, path, "text/plain") +
+                      GrpcFrame(FrameType::kData, 1, stream, ""));
+    EXPECT_EQ(peer_.On(stream).fields[":status"], status);
+    EXPECT_EQ(peer_.On(stream).fields["x-frame-options"], "DENY");
+    stream += 2;
+  }
+  peer_.client.Send(GrpcFrame(FrameType::kSettings, 1, 0, "") +
+                    GrpcHead(7, "/version", "text/plain") + GrpcHead(9, "/version", "text/plain"));
+  for (int i = 0; i < 33; ++i)
+    peer_.client.Send(GrpcFrame(FrameType::kData, 0, 7, std::string(16'384, 'x')));
+  EXPECT_EQ(peer_.On(7).fields[":status"], "413");
+  rig_.Advance(seconds{11});
+  EXPECT_EQ(peer_.On(9).fields[":status"], "408");
   EXPECT_EQ(rig_.server.shared_bytes(), 0U);
 }
 
@@ -266,6 +317,7 @@ TEST_F(GrpcTest, AServerThatIsCutOffEndsItsStreamsAndCloses) {
   const std::size_t stream = Watch({"a"});
   rig_.server.SendClientsAway();
   rig_.Settle();
+  EXPECT_EQ(peer_.On(0).fields["goaway"], FourBytes(stream) + FourBytes(0));
   EXPECT_EQ(peer_.StatusOf(stream), "14");
   EXPECT_EQ(rig_.server.connections(), 0U);
 }
@@ -276,6 +328,7 @@ TEST_F(GrpcTest, ClosesAConnectionOnlyWhileItHasNoCall) {
   EXPECT_EQ(rig_.server.connections(), 1U);
   peer_.client.Send(GrpcReset(stream));
   rig_.Advance(seconds{121});
+  EXPECT_EQ(peer_.On(0).fields["goaway"], FourBytes(stream) + FourBytes(0));
   EXPECT_EQ(rig_.server.connections(), 0U);
 }
 
@@ -292,8 +345,6 @@ TEST_F(GrpcTest, RefusesWhatItCannotReadAndGoesOn) {
     EXPECT_EQ(peer_.StatusOf(stream), status) << stream;
     stream += 2;
   }
-  peer_.client.Send(GrpcHead(21, "/livez", "text/plain"));
-  EXPECT_EQ(peer_.On(21).fields[":status"], "415");
   peer_.client.Send(GrpcHead(23, kLock) + GrpcFrame(FrameType::kData, 0, 23, "\0\0"s));
   rig_.Advance(seconds{11});
   EXPECT_EQ(peer_.StatusOf(23), "14");

@@ -131,7 +131,8 @@ TEST_F(RedisConnectionTest, LearnsAndForgetsTheHashOfAScript) {
       "+OK\r\n*2\r\n:1\r\n:0\r\n");
 }
 
-TEST_F(RedisConnectionTest, RefusesAScriptThatOnlyLooksKnown) {
+TEST_F(RedisConnectionTest, WithoutLuaRefusesAScriptThatOnlyLooksKnown) {
+  commons_.options.runs_lua = false;
   for (const std::string& script :
        {kDelete + " + 1", "--[[ ]] return 1\n" + kDelete, "--\rreturn 1\n" + kDelete,
         "re turn" + kDelete, kDelete + "'", std::string()})

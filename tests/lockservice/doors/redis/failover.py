@@ -1,4 +1,4 @@
-"""Runs clients under load while the leader, or Redis' master, is killed or cut off, and judges their lines.
+"""Runs clients under load while the master, ours or Redis', is killed or cut off, and judges their lines.
 
     verdicts = failover.at_the_door({"ioredis": ["node", "worker.js"]}, failover.CUT_OFF)
     assert verdicts["ioredis"].is_clean(), verdicts["ioredis"]
@@ -28,7 +28,7 @@ import tempfile
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-from cluster import Cluster, spawn, wait_until
+from cluster import Cluster, Server, spawn, wait_until
 from nemesis import faults
 from real_redis import Replicated
 from resp import Client, ask_anew
@@ -119,34 +119,50 @@ def _run(programs: Programs, sentinels: str, fail_over: Callable[[], contextlib.
             go_on("early")
             with fail_over() as port:
                 go_on("late")
-                wait_until(has_settled, "the former leader to notice the fault")
+                wait_until(has_settled, "the former master to notice the fault")
                 go_on()
             go_on()
         with Client(port) as master:
             return {workers.name: workers.judge(master) for workers in everybody}
 
 
+def master_at(server: Server) -> object:
+    """HOST:PORT, or the error."""
+    answer = ask_anew(server.ports["redis"], "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
+    return ":".join(answer) if isinstance(answer, list) else answer
+
+
+def master_among(servers: Sequence[Server]) -> Server:
+    """Waits until these servers all name the same one of them."""
+    def agreed() -> Server | None:
+        named = {master_at(each) for each in servers}
+        return next((each for each in servers if named == {each.address("redis")}), None)
+    return wait_until(agreed, "one master")
+
+
+def hand_over(cluster: Cluster, successor: Server) -> None:
+    wait_until(lambda: cluster.lockctl("leader", successor.name).returncode == 0, "a handover")
+
+
 def at_the_door(programs: Programs, fault: str) -> dict[str, Verdict]:
     """The sentinels are the three servers. The first in the list is the one that fails."""
     @contextlib.contextmanager
     def fail_over() -> Iterator[int]:
-        others = [each for each in cluster.servers if each is not leader]
-        with {KILL: faults.killed, CUT_OFF: faults.cut_off}[fault](cluster, leader):
-            successor = wait_until(lambda: [each for each in others if faults.answers(each, "/leaderz")],
-                                   "another leader")[0]
-            yield successor.ports["redis"]
-        wait_until(lambda: faults.answers(leader, "/readyz"), "the former leader")
+        others = [each for each in cluster.servers if each is not master]
+        with {KILL: faults.killed, CUT_OFF: faults.cut_off}[fault](cluster, master):
+            yield master_among(others).ports["redis"]
+        wait_until(lambda: faults.answers(master, "/readyz"), "the former master")
 
     def has_settled() -> bool:
         """Until it notices, a server that is cut off still serves, through the new leader's client port."""
-        return fault == KILL or str(ask_anew(leader.ports["redis"], "PING")).startswith("-LOADING")
+        return fault == KILL or str(ask_anew(master.ports["redis"], "PING")).startswith("-LOADING")
 
     cluster = Cluster()
     if fault == CUT_OFF:
         cluster.relay_peers()
     with cluster:
-        leader = cluster.leader()
-        servers = sorted(cluster.servers, key=lambda each: each is not leader)
+        master = master_among(cluster.servers)
+        servers = sorted(cluster.servers, key=lambda each: each is not master)
         return _run(programs, ",".join(each.address("redis") for each in servers), fail_over, has_settled)
 
 

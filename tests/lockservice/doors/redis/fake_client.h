@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "lockservice/doors/redis/client_connection.h"
+#include "lockservice/doors/redis/wire/client_connection.h"
 #include "tests/lockservice/doors/manual_platform.h"
 #include "tests/lockservice/doors/memory_stream.h"
 #include "tests/lockservice/doors/table_gateway.h"

@@ -1,10 +1,10 @@
 // The scripts of Redisson, Symfony and redis-semaphore, and how their waiters are woken.
 #include <gtest/gtest.h>
 
-#include "lockservice/doors/redis/redisson.h"
-#include "lockservice/doors/redis/semaphores.h"
-#include "lockservice/doors/redis/subscriptions.h"
-#include "lockservice/doors/redis/symfony.h"
+#include "lockservice/doors/redis/locks/subscriptions.h"
+#include "lockservice/doors/redis/scripts/redisson.h"
+#include "lockservice/doors/redis/scripts/semaphores.h"
+#include "lockservice/doors/redis/scripts/symfony.h"
 #include "tests/lockservice/doors/redis/door_fixture.h"
 
 namespace lockservice::doors::redis {
@@ -173,8 +173,9 @@ TEST_F(RedisHoldersTest, AClientWithoutRightsHasFewAndShortSubscriptions) {
     return ann_.Receive().front();
   };
   EXPECT_EQ(subscribe(std::string(65, '*')), '-');
-  for (int i = 0; i < 64; ++i) EXPECT_EQ(subscribe(std::to_string(i)), '*');
-  EXPECT_EQ(subscribe("more"), '-');
+  for (int i = 0; i < 64; ++i)
+    EXPECT_EQ(subscribe(std::string(static_cast<std::size_t>(i) + 1, '*')), '*');
+  EXPECT_EQ(subscribe("+*"), '-');
 }
 
 TEST_F(RedisHoldersTest, ASemaphoreIsACounterThatPlainCommandsSee) {
@@ -255,6 +256,17 @@ TEST_F(RedisHoldersTest, AMultiLockLengthensItsPartsAndShortensNone) {
 TEST_F(RedisHoldersTest, HoldersWaitUntilAllServersAreUpgraded) {
   table_.levels.machine = kKeysLevel;
   EXPECT_EQ(CodeOf(Lock("c:1")), "-LOADING");
+}
+
+TEST_F(RedisHoldersTest, AHoldersCommandsKeepTheirOrderAcrossConnections) {
+  ann_.Ask(CallOf(redisson::Lock, "1 k 9000 a-client:1"));
+  ann_.connection.OnBytes(CallOf(redisson::Renew, "1 k 9000 a-client:1\r\n"));
+  EXPECT_EQ(bob_.Ask(CallOf(redisson::Unlock, "2 k c 0 9000 a-client:1")), kOne);
+  EXPECT_EQ(ann_.Receive(), kOne);
+}
+
+TEST_F(RedisHoldersTest, APatternThatCannotFireIsRefused) {
+  EXPECT_EQ(CodeOf(ann_.Ask("PSUBSCRIBE __keyevent@*")), "-ERR");
 }
 
 }  // namespace

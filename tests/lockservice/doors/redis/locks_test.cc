@@ -51,7 +51,7 @@ TEST_F(RedisLocksTest, ExpireGivesATtlToALockOfThisConnection) {
 
 TEST_F(RedisLocksTest, OnlyTheValueExtendsAndFrees) {
   ann_.Ask("SET k a NX PX 1000");
-  EXPECT_EQ(bob_.Ask("SET k b XX PX 9000\r\nDELEX k IFEQ b"), std::string(kNil) + kZero);
+  EXPECT_EQ(bob_.Ask("SET k b IFEQ b PX 9000\r\nDELEX k IFEQ b"), std::string(kNil) + kZero);
   EXPECT_EQ(bob_.Ask("SET k a XX PX 9000\r\nSET k a IFEQ a EX 9"), std::string(kOk) + kOk);
   table_.Advance(seconds{8});
   EXPECT_EQ(bob_.Ask("DELIFEQ k a"), kOne);
@@ -71,7 +71,7 @@ TEST_F(RedisLocksTest, ALateClientCannotTouchItsSuccessorsLock) {
   bob_.Ask("SET k b NX PX 1000");
   for (const char* late : {"DEL k", "UNLINK k", "PEXPIRE k 1", "EXPIRE k 0", "DELEX k"})
     EXPECT_EQ(CodeOf(ann_.Ask(late)), "-ERR") << late;
-  EXPECT_EQ(ann_.Ask("SET k a XX PX 1"), kNil);
+  EXPECT_EQ(CodeOf(ann_.Ask("SET k a XX PX 1")), "-ERR");
   EXPECT_EQ(bob_.Ask("PTTL k\r\nDEL k\r\nDEL k"), ":989\r\n:1\r\n:0\r\n");
 }
 
@@ -215,8 +215,9 @@ TEST_F(RedisLocksTest, TheNoteOfANativeHolderIsNoProof) {
   table_.Native(Acquire{.name = "k", .note = "a"});
   EXPECT_EQ(ann_.Ask("DELIFEQ k a\r\nPTTL k"), ":0\r\n:-1\r\n");
   for (const std::string& asked :
-       std::vector<std::string>{"SET k a XX PX 9", "FENCE k a", kSpringObtain + "k a 9"})
+       std::vector<std::string>{"SET k a IFEQ a PX 9", "FENCE k a", kSpringObtain + "k a 9"})
     EXPECT_EQ(ann_.Ask(asked), kNil) << asked;
+  EXPECT_EQ(CodeOf(ann_.Ask("SET k a XX PX 9")), "-ERR");
 }
 
 TEST_F(RedisLocksTest, TheValueOfAnotherUserIsNoProof) {
@@ -414,6 +415,22 @@ TEST_F(RedisLocksTest, ADelayedReleaseCannotFreeALaterGrantWithTheSameValue) {
   ann_.Ask("SETNX k a");
   const Pending pending = table_.Call({Door::kRedis}, delayed, std::nullopt, [](const auto&) {});
   table_.Deliver();
+  EXPECT_FALSE(IsFree("k"));
+}
+
+TEST_F(RedisLocksTest, ANewTimeStampExtendsAnUndisputedLockFromAnyConnection) {
+  ann_.Ask("SET k 10:00 NX PX 1000");
+  EXPECT_EQ(bob_.Ask("SET k 10:01 XX PX 9000"), kOk);
+  table_.Advance(seconds{8});
+  EXPECT_FALSE(IsFree("k"));
+}
+
+TEST_F(RedisLocksTest, ANewTimeStampOfAnEarlierHolderShortensNothing) {
+  ann_.Ask("SET k a NX PX 1000");
+  table_.Advance(seconds{2});
+  bob_.Ask("SET k b NX EX 9\r\nDEL k\r\nSET k c NX EX 9");
+  ann_.Ask("SET k a2 XX PX 10");
+  table_.Advance(seconds{8});
   EXPECT_FALSE(IsFree("k"));
 }
 

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "lockservice/doors/redis/resp_parser.h"
-#include "lockservice/doors/redis/resp_writer.h"
+#include "lockservice/doors/redis/wire/resp_parser.h"
+#include "lockservice/doors/redis/wire/resp_writer.h"
 
 namespace lockservice::doors::redis::resp_test {
 

@@ -13,11 +13,18 @@ class RedisServersTest : public DoorFixture {
   RedisServersTest() {
     for (const std::uint64_t id : {1U, 2U, 3U}) {
       const StatusResult status{.node = paxos::NodeId{id},
+                                .leader = paxos::NodeId{2},
                                 .redis_address = "10.0.0." + std::to_string(id) + ":6379"};
       table_.members.push_back({.node = status.node, .status = status});
       if (id == 1) table_.shown.status = status;
     }
     table_.shown.status.leader = paxos::NodeId{2};
+  }
+  void Pass(paxos::Duration time) {
+    for (; time > 0s; time -= 20ms) {
+      Advance(20ms);
+      table_.Deliver();
+    }
   }
   std::string Master() { return ann_.Ask("SENTINEL GET-MASTER-ADDR-BY-NAME mymaster"); }
   static std::string Address(const std::string& host) {
@@ -29,15 +36,17 @@ TEST_F(RedisServersTest, TheLeaderIsTheMasterOnceItsAddressIsKnown) {
   const auto status = std::exchange(table_.members[1].status, std::nullopt);
   EXPECT_EQ(Master(), "");
   table_.members[1].status = status;
-  Advance(20ms);
+  Pass(100ms);
   EXPECT_EQ(ann_.Receive(), Address("10.0.0.2"));
-  EXPECT_NE(ann_.Ask("CLUSTER NODES").find("10.0.0.2:6379@0 master - 0 0 0 connected 0-16383"),
+  EXPECT_NE(ann_.Ask("CLUSTER NODES").find("10.0.0.2:6379@0 master - 0 0 1 connected 0-16383"),
             std::string::npos);
 }
 
 TEST_F(RedisServersTest, AServerNamesItselfIfTheLeaderHasNoRedisPort) {
   table_.members[1].status = StatusResult{};
-  EXPECT_EQ(Master(), Address("10.0.0.1"));
+  Master();
+  Pass(100ms);
+  EXPECT_EQ(ann_.Receive(), Address("10.0.0.1"));
 }
 
 TEST_F(RedisServersTest, AServerThatCannotServeNamesNoMaster) {
@@ -50,14 +59,17 @@ TEST_F(RedisServersTest, AnotherMastersNameIsUnknownAndLogged) {
   EXPECT_NE(warnings_.at(0).find("--redis-master"), std::string::npos);
 }
 
-TEST_F(RedisServersTest, ASubscriberHearsOfANewLeaderButNotOfAnElection) {
+TEST_F(RedisServersTest, ASubscriberHearsOfALostMasterButNotOfAnElection) {
   bob_.Ask("SUBSCRIBE +switch-master");
-  Advance(100ms);
+  Pass(1s);
   table_.shown.status.leader.reset();
-  Advance(100ms);
-  EXPECT_EQ(bob_.Receive(), "");
+  Pass(3s);
   table_.shown.status.leader = paxos::NodeId{3};
-  Advance(100ms);
+  Pass(3s);
+  EXPECT_EQ(bob_.Receive(), "");
+  table_.members[1].status.reset();
+  table_.members[1].trouble = "no answer";
+  Pass(3s);
   EXPECT_TRUE(bob_.Receive().ends_with("mymaster 10.0.0.2 6379 10.0.0.3 6379\r\n"));
 }
 

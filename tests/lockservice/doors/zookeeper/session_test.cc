@@ -153,5 +153,16 @@ TEST_F(ZooKeeperSessionTest, AnotherProtocolIsClosedAndFourLetterWordsAreAnswere
   EXPECT_NE(answer_to("srvr").find("not currently serving"), std::string::npos);
 }
 
+TEST_F(ZooKeeperSessionTest, LastsForItsWholeTimeoutAfterEachAnswer) {
+  for (auto pause = 0ms; pause < kAskedTimeout / 2; pause += 300ms) {
+    DoorRig::Client& client = rig.Connect();
+    rig.Advance(pause);
+    client.Ask(RequestOf(Op::kPing));
+    client.HangUp();
+    rig.Advance(kAskedTimeout);
+    EXPECT_EQ(rig.Connect(client.greeting).greeting.timeout, kAskedTimeout) << pause.count();
+  }
+}
+
 }  // namespace
 }  // namespace lockservice::doors::zookeeper

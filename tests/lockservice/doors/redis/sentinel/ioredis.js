@@ -49,7 +49,7 @@ async function follow() {
   const first = await redis.cluster("MYID");
   say("ready");
   await once(process.stdin, "data");
-  while ((await redis.cluster("MYID")) === first) await sleep(20);
+  while ((await redis.cluster("MYID").catch(() => first)) === first) await sleep(20);
   assert.equal(await redis.release(prefix + "held", "a"), 1);
   say("done");
 }

@@ -4,7 +4,7 @@ import {call} from '../api.js';
 import {byId, h, update} from '../dom.js';
 import {nameOf} from '../route.js';
 import {duration, plainText, sentence} from '../text.js';
-import {isContender, lockName, who} from './parts.js';
+import {lockName, who} from './parts.js';
 
 const REASON_BYTES_MAX = 1024;
 
@@ -12,9 +12,9 @@ const REASON_BYTES_MAX = 1024;
 const hasNoSession = (hold) => ['left', 'lingering'].includes(hold.state);
 const isEndless = (hold) => Boolean(hold.door) && hold.door !== 'native' && hold.ttl_seconds === undefined;
 
-function effectOf({waiters}, hold, {isAtOnce}) {
+function effectOf({waiters, unknown_recipe: isUnknown}, hold, {isAtOnce}) {
   const queue = waiters.length > 0 ? ' Then the queue moves on.' : '';
-  const next = isContender(hold) ? ' Other contenders keep their places in line.' : queue;
+  const next = isUnknown ? ' Other contenders keep their places in line.' : queue;
   if (isAtOnce || hasNoSession(hold)) return `The grant ends at once, on all of its names.${next}`;
   const left = hold.ttl_seconds === undefined ? 'one TTL of its session' : duration(hold.ttl_seconds * 1000);
   return `The holder can renew no more, and the grant ends within about ${left}, on all of its names.${next} ` +
@@ -63,8 +63,8 @@ function fill(lock, hold) {
   update(byId('break-title'), `Break grant ${hold.token}?`);
   update(byId('break-grant'),
     h('dt', 'Lock'), h('dd.name', lockName(lock)),
-    h('dt', 'Held by'), h('dd.who', who(hold, 200)),
-    h('dt', 'Held for'), h('dd', duration(hold.age_seconds * 1000)),
+    h('dt', lock.unknown_recipe ? 'Contender' : 'Held by'), h('dd.who', who(hold, 200)),
+    h('dt', lock.unknown_recipe ? 'In line for' : 'Held for'), h('dd', duration(hold.age_seconds * 1000)),
     h('dt', 'Token'), h('dd', String(hold.token)));
   update(byId('break-error'));
   describe(lock, hold);

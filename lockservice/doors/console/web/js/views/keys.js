@@ -22,8 +22,8 @@ function valueOf({kind, value, value_hex: hex, value_is_cut: isCut}) {
   return value ? h('span.note', textOrHex(value + end, hex && hex + end, VALUE_LENGTH)) : h('span.muted', 'empty');
 }
 
-function claimOf({lock, lock_hex: hex, mode, token}) {
-  const standing = token === undefined ? '' : ` · ${token === 0 ? 'waits' : `token ${token}`}`;
+function claimOf({lock, lock_hex: hex, mode, token, waits}) {
+  const standing = token === undefined ? '' : ` · ${waits ? 'waits' : `token ${token}`}`;
   return lock && [lockLink({name: lock, name_hex: hex}), h('small.muted', modeName(mode) + standing)];
 }
 

@@ -7,7 +7,7 @@ import {count, duration, number, userText} from '../text.js';
 import {askToBreak} from './break.js';
 import {showEvents} from './events.js';
 import {
-  ageShower, badge, cell, empty, isContender, lockName, modeName, reader, stateBadge, table, termsOf, timeLeft, who,
+  ageShower, badge, cell, empty, lockName, modeName, reader, stateBadge, table, termsOf, timeLeft, who,
 } from './parts.js';
 
 const ROWS_MAX = 100;
@@ -21,20 +21,20 @@ const STATE_HINTS = {
   lingering: 'It is over, but a lock-delay or a min-hold keeps others out.',
 };
 
-function howHeld({holders, holding}) {
+function howHeld({holders, holding, unknown_recipe: isUnknown}) {
   const oldest = holders.find((hold) => !['reserved', 'lingering'].includes(hold.state));
   if (!oldest) return 'Not held, but not free.';
   const age = duration(oldest.age_seconds * 1000);
-  if (!isContender(oldest)) return `Held${holding > 1 ? ` by ${number(holding)}, the oldest` : ''} for ${age}.`;
+  if (!isUnknown) return `Held${holding > 1 ? ` by ${number(holding)}, the oldest` : ''} for ${age}.`;
   const first = holding > 1 ? ', the first' : '';
-  return `${count(holding, 'contender of a recipe is', 'contenders of a recipe are')} in line${first} for ${age}.`;
+  return `An unknown recipe has ${count(holding, 'contender')} in line${first} for ${age}.`;
 }
 
 function summaryOf(lock) {
-  const {free, holders, waiting, waiters} = lock;
+  const {free, waiting, waiters} = lock;
   if (free) return 'Free: nobody holds it, and nobody waits.';
   const held = howHeld(lock);
-  if (waiters.length === 0) return `${held} Nobody ${holders.some(isContender) ? 'else ' : ''}waits.`;
+  if (waiters.length === 0) return `${held} Nobody ${lock.unknown_recipe ? 'else ' : ''}waits.`;
   const first = `${waiting > 1 ? ', the first' : ''} for ${duration(waiters[0].age_seconds * 1000)}`;
   return [`${held} `, h('strong', `${count(waiting, 'client is', 'clients are')} waiting${first}.`)];
 }
@@ -42,7 +42,7 @@ function summaryOf(lock) {
 const keyOf = (hold) => `${hold.token} ${hold.session} ${hold.mode}`;
 
 function placeInLine(hold, {holders}) {
-  const ahead = holders.filter((other) => isContender(other) && other.token < hold.token).length;
+  const ahead = holders.filter((other) => other.token < hold.token).length;
   const place = ahead === 0 ? badge('good', 'first in line') : badge('unknown', `behind ${count(ahead, 'other')}`);
   return h('small.hint.line', place);
 }
@@ -51,7 +51,7 @@ function holdRow(hold, {lock, age}) {
   // A break without a token would hit all grants.
   const mayBreak = caller.mayBreak(lock.name) && hold.token !== 0;
   return h('tr', {'data-key': keyOf(hold)},
-    cell('who', null, who(hold, NOTE_LENGTH), isContender(hold) && placeInLine(hold, lock), termsOf(hold),
+    cell('who', null, who(hold, NOTE_LENGTH), lock.unknown_recipe && placeInLine(hold, lock), termsOf(hold),
       hold.durable_owner && h('small.muted', 'durable owner ', userText(hold.durable_owner)),
       STATE_HINTS[hold.state] && h('small.hint', stateBadge(hold.state), ' ', STATE_HINTS[hold.state])),
     cell('mode', null, hold.places?.length ? count(hold.places.length, 'permit') : modeName(hold.mode),
@@ -89,16 +89,18 @@ function section(title, {all, shown, aside}, content) {
 
 function draw(lock, age) {
   const {holders, waiters} = lock;
-  const holdColumns = {who: 'Held by', mode: 'Mode', age: 'Held for', left: 'Time left', token: 'Token',
+  const [title, whose, since] = lock.unknown_recipe ? ['Contenders', 'Who', 'In line for'] :
+    ['Holders', 'Held by', 'Held for'];
+  const holdColumns = {who: whose, mode: 'Mode', age: since, left: 'Time left', token: 'Token',
     act: h('span.unseen', 'Action')};
   const waitColumns = {place: 'Place', who: 'Who', mode: 'Wants', age: 'Waiting for'};
   update(byId('lock-name'), lockName(lock));
   update(byId('lock-summary'), summaryOf(lock));
   update(byId('lock'), deadlockOf(lock),
-    !lock.free && section('Holders',
+    !lock.free && section(title,
       {all: lock.holding, shown: holders.length, aside: lock.limit ? `${count(lock.limit, 'permit')} in all` : ''},
       holders.length === 0 ? empty('Nobody holds it.') :
-        table('holds', 'Holders', holdColumns, holders.map((hold) => holdRow(hold, {lock, age})))),
+        table('holds', title, holdColumns, holders.map((hold) => holdRow(hold, {lock, age})))),
     waiters.length > 0 && section('Queue', {all: lock.waiting, shown: waiters.length},
       table('queue', 'Queue', waitColumns, waiters.map((waiter, at) => waiterRow(waiter, at, age)))));
 }

@@ -26,8 +26,6 @@ const DOORS = {
 };
 const TERMS = {lock_delay_seconds: 'lock-delay', min_hold_seconds: 'min-hold', max_hold_seconds: 'max-hold'};
 
-// All contenders of a recipe hold its lock together, and the order of their keys decides who works.
-export const isContender = (hold) => hold.mode.endsWith('_recipe');
 export const modeName = (mode) => MODES[mode] ?? mode;
 export const badge = (level, text) => h('span.badge', {'data-level': level}, text);
 

@@ -86,11 +86,11 @@ func follow(prefix string) {
 	client := connect()
 	held := mutex(client, prefix+"held", "a")
 	must(0, held.Lock())
-	server := func() string { return must(client.Do(ctx, "CLUSTER", "MYID").Text()) }
-	first := server()
+	server := func() (string, error) { return client.Do(ctx, "CLUSTER", "MYID").Text() }
+	first := must(server())
 	fmt.Println("ready")
 	must(bufio.NewReader(os.Stdin).ReadString('\n'))
-	for server() == first {
+	for id, err := server(); err != nil || id == first; id, err = server() {
 		time.Sleep(20 * time.Millisecond)
 	}
 	must(held.Unlock())

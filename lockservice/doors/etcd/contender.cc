@@ -1,0 +1,123 @@
+#include "lockservice/doors/etcd/contender.h"
+
+#include <utility>
+
+namespace lockservice::doors::etcd {
+
+Contender::Contender(const Call& call, LockRequest request, std::string note, Then<Outcome> then)
+    : call_(call), request_(std::move(request)), note_(std::move(note)), then_(std::move(then)) {}
+
+// The put of the owner key finds the rivals that this server has not seen yet.
+void Contender::Begin() {
+  paxos::Status fit = Validate(TakeOfName(request_.name, note_));
+  if (fit.ok()) fit = call_.Permit(Right::kTake, request_.name);
+  if (!fit.ok()) return call_.Fail(fit);
+  if (!call_.feed().has_keys) return Take();
+  const KeyRecord* own = OwnKey();
+  const bool is_plain = request_.lease != 0 && FindRival() == nullptr &&
+                        (own == nullptr || leasing::HoldsAlone(*own));
+  is_plain ? Take() : call_.CatchUp([this] { LookForRivals(); });
+}
+
+const KeyRecord* Contender::OwnKey() const {
+  return call_.feed().store.Find(KeySpace::kFlat, key_);
+}
+
+// A lease that has its place by a Mutex keeps that place, and waits for all keys before it.
+const KeyRecord* Contender::FindRival() const {
+  const KeyRecord* own = OwnKey();
+  const bool is_of_mutex = own != nullptr && own->tie && IsOfRecipe(own->tie->mode);
+  const KeyRecord* rival = nullptr;
+  call_.feed().store.ForFlatFrom(below_.first, [&](const KeyRecord& key) {
+    if (!below_.Contains(key.name)) return false;
+    const bool is_in_queue = !is_of_mutex && key.tie && key.tie->lock == request_.name;
+    if (&key != own && !is_in_queue && (own == nullptr || key.first_version <= own->first_version))
+      rival = &key;
+    return rival == nullptr;
+  });
+  return rival;
+}
+
+void Contender::LookForRivals() {
+  if (const KeyRecord* rival = FindRival()) {
+    ticket_ = call_.follower().When(call_.gateway(), {rival->name}, [this](const auto& woken) {
+      if (!woken.has_value()) return call_.Fail(woken.error());
+      call_.exchange().Yield(Work::kShort, [this] { LookForRivals(); });
+    });
+    if (request_.lease != 0 && !std::exchange(watches_lease_, true)) WatchLease();
+    return;
+  }
+  const KeyRecord* own = OwnKey();
+  if (own == nullptr || !own->tie || !IsOfRecipe(own->tie->mode) || own->Waits()) return Take();
+  PutOwnerKey({{own->token, 2}});
+}
+
+void Contender::WatchLease() {
+  call_.LookAt(lease_, [this](const leasing::Sight& sight) {
+    if (!sight.IsLive(lease_)) return then_({lease_});
+    call_.exchange().After(std::chrono::seconds{1}, [this] { WatchLease(); });
+  });
+}
+
+void Contender::Take() {
+  const lockservice::Take take = TakeOfName(request_.name, note_);
+  LeaseAction action = TakeInLease{lease_, take};
+  if (request_.lease == 0) action = OpenLease{leasing::Padded(kTtlWithoutLease), "", take};
+  // A lease that has the lock by a kv/txn would wait for itself. Few do, so this looks only later.
+  call_.exchange().After(std::chrono::milliseconds{200}, [this] {
+    const KeyRecord* key = call_.feed().store.Find(KeySpace::kFlat, request_.name);
+    if (key != nullptr && key->tie && key->tie->lock == key->name && key->lease == lease_)
+      PutOwnerKey({{key->token, 2}});
+  });
+  call_.Act(std::move(action), [this](const OperationReply& reply) {
+    const auto* leased = std::get_if<Leased>(&reply);
+    if (leased == nullptr || !leased->taken) return then_({lease_});
+    if (request_.lease == 0 || !call_.feed().has_keys || !IsName(key_))
+      return then_({leased->lease});
+    PutOwnerKey(*leased->taken);
+  });
+}
+
+// A broken lease keeps its places in queues (S19), so only this shows that the grant is alive.
+void Contender::PutOwnerKey(const Taken& taken) {
+  const PutKey put{.name = key_,
+                   .bytes = request_.value,
+                   .lease = lease_,
+                   .claim = KeyClaim{.lock = request_.name, .token = taken.token}};
+  Branch is_there{{{{key_}, KeyField::kToken, Relation::kEqual, taken.token.value()}}, 0, 1};
+  if (note_ != kLockNote)
+    is_there.comparisons.push_back({{key_}, KeyField::kBytes, Relation::kEqual, 0, request_.value});
+  const ListKeys own{.span = {key_}, .detail = KeyDetail::kWithoutBytes};
+  const ListKeys all{.span = below_, .detail = KeyDetail::kOnlyCount};
+  call_.Edit(
+      {.steps = {is_there, put, own, all}, .writer = lease_}, lease_,
+      [this, taken](const Edited& edited) {
+        if (edited.fault != EditFault::kNone) return then_({lease_, taken, edited.fault});
+        const Outcome outcome{lease_, taken, {}, edited.results.at(2).page.keys.at(0).created};
+        if (edited.results.back().page.count == 1) return then_(outcome);
+        call_.CatchUp([this, outcome] { YieldToRivals(outcome); });
+      });
+}
+
+// Another call with this lease is answered once the rival has gone, and must then keep the lock.
+void Contender::YieldToRivals(const Outcome& outcome) {
+  const KeyRecord* own = OwnKey();
+  if (own == nullptr || own->created != outcome.created) return LookForRivals();
+  const KeyRecord* rival = FindRival();
+  if (rival == nullptr) {
+    return call_.LookAt(lease_, [this, outcome](const leasing::Sight& sight) {
+      then_(sight.IsLive(lease_) ? outcome : Outcome{lease_});
+    });
+  }
+  const auto is_there = [](const KeyRecord& key) {
+    return CompareKeys{{key.name}, KeyField::kCreated, Relation::kEqual, key.created.value()};
+  };
+  call_.Edit({.steps = {is_there(*rival), is_there(*own), DeleteKeys{{key_}}}}, {},
+             [this, outcome](const Edited& edited) {
+               if (edited.fault != EditFault::kNone && edited.fault != EditFault::kUnmet)
+                 return call_.Refuse(Code::kUnknown, Name(edited.fault));
+               call_.CatchUp([this, outcome] { YieldToRivals(outcome); });
+             });
+}
+
+}  // namespace lockservice::doors::etcd

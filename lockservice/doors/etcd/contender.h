@@ -1,0 +1,55 @@
+// One call of Lock or Campaign, until it holds its name. In etcd it puts a key below the name, and
+// waits for all older keys there. Here it waits for X without a key, so that the revision of its
+// key is its token. The lock's queue orders it with other such calls and with clientv3's recipes.
+// Any other key below the name is a *rival*, whose client may believe that it is first:
+//
+//   wait until there is no rival --> wait for X --> put the owner key --> no older rival: it holds
+//        ^                                                    | one has come meanwhile
+//        '------------- delete the owner key, if that rival is still there
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "lockservice/doors/etcd/call.h"
+
+namespace lockservice::doors::etcd {
+
+class Contender {
+ public:
+  // It has the lock with its key if there is a token and no fault.
+  struct Outcome {
+    LeaseId lease{};
+    std::optional<Taken> taken{};
+    EditFault fault = EditFault::kNone;
+    Revision created{};  // of its key
+  };
+
+  // The exchange must keep it.
+  Contender(const Call& call, LockRequest request, std::string note, Then<Outcome> then);
+  void Begin();
+
+ private:
+  [[nodiscard]] const KeyRecord* OwnKey() const;
+  [[nodiscard]] const KeyRecord* FindRival() const;
+  void LookForRivals();
+  void WatchLease();
+  void Take();
+  void PutOwnerKey(const Taken& taken);
+  void YieldToRivals(const Outcome& outcome);
+
+  const Call call_;
+  const LockRequest request_;
+  const std::string note_;
+  const Then<Outcome> then_;
+  const LeaseId lease_ = call_.LeaseOf(request_.lease);
+  const std::string key_ = OwnerKey{request_.name, request_.lease}.Text();
+  const KeySpan below_ = KeySpan::OfPrefix(request_.name + '/');
+  leasing::KeyFollower::Ticket ticket_;
+  bool watches_lease_ = false;
+};
+
+// Of a request that names no lease.
+inline constexpr std::chrono::seconds kTtlWithoutLease{60};
+
+}  // namespace lockservice::doors::etcd

@@ -1,0 +1,38 @@
+// How a LockRequest has ended, and how that is said to its client.
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+#include "lockservice/access/caller.h"
+#include "lockservice/doors/redis/locks/lock_request.h"
+#include "lockservice/doors/redis/wire/resp_writer.h"
+#include "lockservice/objects/lease.h"
+
+namespace lockservice::doors::redis {
+
+struct LockOutcome {
+  paxos::Status failure{};
+  bool is_done = false;  // taken, kept or freed
+  std::size_t freed = 0;
+  // One for each name. If the request is not done and no try, they are from linearizable reads.
+  std::vector<LeaseView> views{};
+  paxos::LogTime log_time{};  // these two are of the latest of these reads
+  paxos::CommandIndex index{};
+};
+
+// As PTTL says it.
+inline constexpr std::int64_t kHasNoTtl = -1;
+inline constexpr std::int64_t kHasNoKey = -2;
+std::int64_t MillisecondsLeft(const LeaseView& view, paxos::LogTime now);
+
+// Values are public, so a hold of another door or user never counts.
+bool IsOfTenant(const LeaseView& view, const Caller& caller);
+bool IsHeldWithValue(const LeaseView& view, const Caller& caller, const std::string& value);
+
+void WriteOutcome(RespWriter out, const Caller& caller, const LockRequest& request,
+                  const LockOutcome& outcome);
+// Without `caller`, the client was not admitted.
+void WriteFailure(RespWriter out, const Caller* caller, const paxos::Status& failure);
+
+}  // namespace lockservice::doors::redis

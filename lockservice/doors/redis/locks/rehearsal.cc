@@ -1,0 +1,166 @@
+#include "lockservice/doors/redis/locks/rehearsal.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace lockservice::doors::redis {
+namespace {
+
+// Stands for the command that is to come. A lease that a step opens has it as its id, less the
+// step's place.
+constexpr std::uint64_t kComing = UINT64_MAX;
+
+}  // namespace
+
+void Rehearsal::Add(const std::string& name, Lock lock) {
+  if (const OwnGrants::Grant* own = own_.Find(name)) grants_.Add(name, "", own->lease);
+  locks_.emplace(name, std::move(lock));
+}
+
+std::optional<LockOutcome> Rehearsal::Play(const LockRequest& request, std::size_t bytes_max) {
+  std::size_t bytes = 0;
+  for (const std::string& name : request.names) {
+    const std::optional<Holder>& holder = locks_.at(name).view.holder;
+    bytes += holder ? holder->note.size() : 0;
+  }
+  if (bytes > bytes_max) return std::nullopt;
+  const Lock& first = locks_.at(request.names.front());
+  if (request.wording == Wording::kTokenOrNil && first.view.lease &&
+      OpeningOf(first.view.lease->id) != nullptr)
+    return LockOutcome{
+        Wrong("the token of a new lock is known only after EXEC, or after the script")};
+
+  if (request.verb == Verb::kReplace || (request.is_plain_set() && first.is_watched))
+    return Replace(request);
+  return Decide(request);
+}
+
+LockOutcome Rehearsal::Look(const LockRequest& request) {
+  LockOutcome outcome{.log_time = now_};
+  for (const std::string& name : request.names) outcome.views.push_back(locks_.at(name).view);
+  return outcome;
+}
+
+LockOutcome Rehearsal::Decide(const LockRequest& request) {
+  LockOutcome outcome = Look(request);
+  const bool is_compared = std::ranges::all_of(request.names, [this](const std::string& name) {
+    return locks_.at(name).is_compared || locks_.at(name).view.is_free;
+  });
+  const Planner planner{request, outcome, caller_, grants_, is_compared ? DelRule::kAny : del_rule_,
+                        true};
+  if (const std::optional<std::string> why = planner.WhyRefused()) return {Wrong(*why)};
+  if (paxos::Status possible = planner.CheckLevel(); !possible.ok()) return {std::move(possible)};
+  std::vector<LeaseAction> calls;
+  planner.Plan(calls);
+  if (!calls.empty() && std::holds_alternative<RewriteHeld>(calls.back()))
+    return {Wrong("the value of a lock cannot change in a transaction")};
+  outcome.is_done = !calls.empty();
+  for (auto call = calls.rbegin(); call != calls.rend(); ++call) {
+    if (const auto* open = std::get_if<OpenLease>(&*call)) Apply(*open);
+    if (const auto* free = std::get_if<FreeHeld>(&*call)) outcome.freed += Apply(*free);
+    if (const auto* keep = std::get_if<KeepHeld>(&*call)) outcome.is_done &= Apply(*keep);
+    if (const auto* retime = std::get_if<RetimeHeld>(&*call)) outcome.is_done &= Apply(*retime);
+  }
+  if (request.frees()) outcome.is_done = outcome.freed == request.names.size();
+  return outcome;
+}
+
+// A lock with a TTL (time to live) is promised to its holder until then, whatever a client's clock
+// says. And if a waiter came between the two grants, the client would not have the lock.
+LockOutcome Rehearsal::Replace(const LockRequest& request) {
+  LockOutcome outcome = Look(request);
+  const Lock& lock = locks_.at(request.names.front());
+  LockRequest part = request;
+  part.verb = lock.view.is_free || !IsHeldWithValue(lock.view, caller_, request.value)
+                  ? Verb::kTry
+                  : Verb::kKeep;
+  if (!lock.view.is_free && part.verb == Verb::kTry) {
+    if (lock.is_awaited || !IsOfTenant(lock.view, caller_) ||
+        (lock.view.lease->deadline && !request.replaces_any))
+      return outcome;
+    const LockOutcome freed =
+        Decide({Verb::kFree, Wording::kFreedCount, Evidence::kConnection, request.names});
+    if (!freed.failure.ok()) return freed;
+  }
+  outcome.is_done = Decide(part).is_done;
+  return outcome;
+}
+
+OpenLease* Rehearsal::OpeningOf(LeaseId lease) {
+  const std::uint64_t place = kComing - lease.value();
+  return place < steps_.size() ? std::get_if<OpenLease>(&steps_[place]) : nullptr;
+}
+
+void Rehearsal::Apply(const OpenLease& open) {
+  LeaseFacts lease{LeaseId{kComing - steps_.size()}, caller_.tenant(), open.ttl};
+  if (open.ttl != kEndless) lease.deadline = now_ + paxos::ClockDrift{}.Lengthen(open.ttl);
+  lease.renewed = paxos::CommandIndex{kComing};
+  for (const Claim& claim : open.take->claims) {
+    Lock& lock = locks_.at(claim.name);
+    lock.view = {.lease = lease,
+                 .holder = Holder{.session = lease.id, .note = open.take->note},
+                 .is_free = false};
+    lock.occupancy = {.holds = 1};
+    grants_.Add(claim.name, "", lease.id);
+  }
+  steps_.emplace_back(open);
+}
+
+// Returns how many it frees. Without a token it reaches only holds in X.
+std::size_t Rehearsal::Apply(const FreeHeld& free) {
+  std::size_t freed = 0;
+  for (const std::string& name : free.names) {
+    Lock& lock = locks_.at(name);
+    if (lock.occupancy.mode != Mode::kExclusive) continue;
+    ++freed;
+    if (OpenLease* open = OpeningOf(lock.view.lease->id)) {
+      std::erase(open->take->claims, Claim{name});
+    } else {
+      steps_.emplace_back(FreeHeld{{name}, {.lease = lock.view.lease->id}});
+    }
+    lock.view = {.is_free = !lock.is_awaited && lock.occupancy.holds == 1};
+  }
+  return freed;
+}
+
+// The expected standing shows that no renewal has come between, so a step may always shorten.
+bool Rehearsal::Apply(const KeepHeld& keep) {
+  const auto is_alone = [this](const std::string& name) {
+    return locks_.at(name).occupancy.mode == Mode::kExclusive;
+  };
+  if (!std::ranges::all_of(keep.names, is_alone)) return false;
+  for (const std::string& name : keep.names) {
+    LeaseFacts& lease = *locks_.at(name).view.lease;
+    const std::chrono::milliseconds ttl = keep.ttl.value_or(lease.ttl);
+    if (OpenLease* open = OpeningOf(lease.id)) {
+      const bool has_others = open->take->claims.size() > keep.names.size();
+      if (keep.adds) open->ttl = std::min<std::chrono::milliseconds>(open->ttl + ttl, kLeaseTtlMax);
+      if (!keep.adds &&
+          (!has_others || ttl == kEndless || (open->ttl != kEndless && ttl > open->ttl)))
+        open->ttl = ttl;
+    } else if (name == keep.names.front() ||
+               lease.id != locks_.at(keep.names.front()).view.lease->id) {
+      KeepHeld step = keep;
+      std::erase_if(step.names, [&](const std::string& each) {
+        return locks_.at(each).view.lease->id != lease.id;
+      });
+      step.proof = {.lease = lease.id};
+      steps_.emplace_back(RetimeHeld{std::move(step), paxos::CommandIndex{kComing}});
+    }
+    const paxos::LogTime from = keep.adds ? std::max(lease.deadline.value_or(now_), now_) : now_;
+    lease.ttl = ttl;
+    lease.deadline = from + paxos::ClockDrift{}.Lengthen(ttl);
+    if (ttl == kEndless) lease.deadline.reset();
+  }
+  return true;
+}
+
+std::vector<ActTogether::Step> Rehearsal::TakeSteps() {
+  std::erase_if(steps_, [](const ActTogether::Step& step) {
+    const auto* open = std::get_if<OpenLease>(&step);
+    return open != nullptr && open->take->claims.empty();
+  });
+  return std::move(steps_);
+}
+
+}  // namespace lockservice::doors::redis

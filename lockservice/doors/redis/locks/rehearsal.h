@@ -1,0 +1,61 @@
+// Plays requests on a copy of their locks, one after the other. That gives their outcomes, and the
+// steps of an ActTogether that makes them true. It decides by the same Planner as a RequestRunner.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "lockservice/doors/redis/locks/planner.h"
+
+namespace lockservice::doors::redis {
+
+class Rehearsal {
+ public:
+  struct Lock {
+    LeaseView view{};
+    Occupancy occupancy{};
+    bool is_awaited = false;
+    bool is_watched = false;  // so a plain SET may take it
+    // Its client is taken to have compared the value, so DEL and EXPIRE need no other evidence.
+    bool is_compared = is_watched;
+  };
+
+  // `caller` and `own` must outlive it.
+  Rehearsal(const Caller& caller, DelRule del_rule, const OwnGrants& own, paxos::LogTime now)
+      : caller_(caller), del_rule_(del_rule), own_(own), now_(now) {
+    grants_.OnHangUp(own.horizon());
+  }
+
+  void Add(const std::string& name, Lock lock);
+  [[nodiscard]] bool Knows(const std::string& name) const { return locks_.contains(name); }
+  [[nodiscard]] const LeaseView& ViewOf(const std::string& name) const {
+    return locks_.at(name).view;
+  }
+  void NoteCompared(const std::string& name) { locks_.at(name).is_compared = true; }
+  // All its locks must have been added. None: their values have more than `bytes_max`.
+  std::optional<LockOutcome> Play(const LockRequest& request, std::size_t bytes_max);
+  std::vector<ActTogether::Step> TakeSteps();
+
+ private:
+  LockOutcome Look(const LockRequest& request);
+  LockOutcome Decide(const LockRequest& request);
+  LockOutcome Replace(const LockRequest& request);
+  void Apply(const OpenLease& open);
+  std::size_t Apply(const FreeHeld& free);
+  bool Apply(const KeepHeld& keep);
+  // Null: the lease was there before.
+  OpenLease* OpeningOf(LeaseId lease);
+
+  const Caller& caller_;
+  const DelRule del_rule_;
+  const OwnGrants& own_;
+  const paxos::LogTime now_;
+  OwnGrants grants_;  // those of `own_` on its locks, and the new ones
+  std::map<std::string, Lock> locks_;
+  std::vector<ActTogether::Step> steps_;
+};
+
+}  // namespace lockservice::doors::redis

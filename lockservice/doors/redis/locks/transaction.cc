@@ -1,0 +1,220 @@
+#include "lockservice/doors/redis/locks/transaction.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "lockservice/doors/redis/scripts/holding.h"
+#include "lockservice/doors/redis/scripts/script_run.h"
+
+namespace lockservice::doors::redis {
+namespace {
+
+constexpr int kAttemptsMax = 16;
+constexpr std::size_t kAnswersBytesMax = std::size_t{4} << 20;
+
+// Who waits is nothing that a Redis client can see.
+LockStanding AsWatched(const std::string& name, const LeaseView& view) {
+  return StandingOf(name, view, 0);
+}
+
+paxos::Status TooLarge() { return Wrong("the values of these keys are too large for one answer"); }
+
+}  // namespace
+
+struct Transaction::Run {
+  std::vector<LockRequest> requests{};
+  Standings watched{};
+  bool is_alone = false;
+  // ---- in place of requests
+  std::shared_ptr<const std::string> script{};
+  ScriptCall call{};
+  std::vector<std::string> declared{};
+
+  int attempts = 0;
+  // ---- of the last attempt
+  std::string answers{};
+  std::vector<ActTogether::Step> steps{};
+};
+
+void Transaction::Watch(Words words) {
+  if (is_open_) return client_.Refuse(Wrong("WATCH inside MULTI is not allowed"));
+  if (watched_.size() + words.size() - 1 > kNamesMax)
+    return client_.Refuse(Wrong("a connection watches at most 1024 keys"));
+  std::vector<std::string> names;
+  for (const std::string_view key : words.subspan(1)) {
+    std::optional<std::string> name = client_.NameOf(key);
+    if (!name) return;
+    names.push_back(*std::move(name));
+  }
+  client_.steps.CatchUpWith(names.front(), [this, names](const ReadResult& /*read*/) {
+    for (const std::string& name : names) {
+      const std::optional<LeaseView> view = client_.steps.Peek<LeaseView>(DescribeLease{name});
+      if (!view) return;
+      watched_.try_emplace(name, AsWatched(name, *view));
+    }
+    client_.Out().Ok();
+  });
+}
+
+void Transaction::Unwatch() {
+  watched_.clear();
+  client_.Out().Ok();
+}
+
+void Transaction::Multi() {
+  if (std::exchange(is_open_, true)) return client_.Refuse(Wrong("MULTI calls can not be nested"));
+  client_.Out().Ok();
+}
+
+void Transaction::Queue(LockRequest request) {
+  queued_names_ += request.names.size();
+  queued_bytes_ += request.value.size();
+  for (const std::string& value : request.values) queued_bytes_ += value.size();
+  if (watched_.size() + queued_names_ > kNamesMax || queued_bytes_ > kQueuedBytesMax) {
+    Doom();
+    return client_.Refuse(
+        Wrong("a transaction names keys at most 1024 times, with 256 KiB of values"));
+  }
+  queued_.push_back(std::move(request));
+  client_.Out().Simple("QUEUED");
+}
+
+void Transaction::Forget() {
+  watched_.clear();
+  queued_ = {};
+  queued_names_ = 0;
+  queued_bytes_ = 0;
+  is_open_ = false;
+  is_doomed_ = false;
+}
+
+void Transaction::Discard() {
+  if (!is_open_) return client_.Refuse(Wrong("DISCARD without MULTI"));
+  Forget();
+  client_.Out().Ok();
+}
+
+void Transaction::Exec() {
+  if (!is_open_) return client_.Refuse(Wrong("EXEC without MULTI"));
+  const bool was_doomed = is_doomed_;
+  const auto run = std::make_shared<Run>(Run{std::move(queued_), std::move(watched_)});
+  Forget();
+  if (was_doomed)
+    return client_.Out().Error("EXECABORT Transaction discarded because of previous errors.");
+  if (run->requests.empty() && run->watched.empty()) return client_.Out().Array(0);
+  Attempt(run);
+}
+
+void Transaction::RunAlone(LockRequest request) {
+  const auto run = std::make_shared<Run>(Run{.is_alone = true});
+  run->requests.push_back(std::move(request));
+  Attempt(run);
+}
+
+void Transaction::RunScript(std::shared_ptr<const std::string> text, const ScriptCall& call) {
+  if (!client_.HasRights()) return client_.Refuse({paxos::ErrorCode::kNotPermitted, ""});
+  if (call.keys.size() > kClaimsMax) return client_.Refuse(Wrong("a script has at most 64 keys"));
+  if (!client_.IsServed()) return;
+  if (!client_.gateway().feed().has_contenders)  // [U1] its steps could stop halfway
+    return client_.Refuse({paxos::ErrorCode::kUnavailable, std::string(kNotUpgraded)});
+  const auto run = std::make_shared<Run>(Run{.script = std::move(text), .call = call});
+  for (const std::string_view key : call.keys) {
+    std::optional<std::string> name = client_.NameOf(key);
+    if (!name) return;
+    run->declared.push_back(*std::move(name));
+  }
+  Attempt(run);
+}
+
+void Transaction::Attempt(const std::shared_ptr<Run>& run) {
+  if (++run->attempts > kAttemptsMax)
+    return client_.Refuse(
+        {paxos::ErrorCode::kOverloaded, "its keys change too fast; nothing was done"});
+  if (run->script) {
+    return client_.steps.CatchUp(GetTotals{}, [this, run](const ReadResult& read) {
+      client_.steps.Yield(Work::kLong, [this, run, read] { Rehearse(run, read); });
+    });
+  }
+  const std::string& name =
+      run->requests.empty() ? run->watched.begin()->first : run->requests.front().names.front();
+  client_.steps.CatchUpWith(name, [this, run](const ReadResult& read) { Rehearse(run, read); });
+}
+
+void Transaction::Rehearse(const std::shared_ptr<Run>& run, const ReadResult& read) {
+  Rehearsal rehearsal(*client_.caller, client_.commons.options.del_rule, client_.grants,
+                      read.log_time);
+  ActTogether together;
+  std::size_t bytes = 0;
+  const auto look_at = [&](const std::string& name) {
+    if (rehearsal.Knows(name)) return true;
+    const std::optional<LeaseView> view = client_.steps.Peek<LeaseView>(DescribeLease{name});
+    const std::optional<Occupied> lock = view ? PeekAtLock(client_, name) : std::nullopt;
+    if (!lock) return false;
+    bytes += view->holder ? view->holder->note.size() : 0;
+    const auto watched = run->watched.find(name);
+    const bool is_watched = watched != run->watched.end();
+    if (bytes > kAnswersBytesMax || (is_watched && watched->second != AsWatched(name, *view))) {
+      bytes > kAnswersBytesMax ? client_.Refuse(TooLarge()) : client_.Out().NilArray();
+      return false;
+    }
+    together.expected.push_back(StandingOf(name, *view, lock->waiting));
+    rehearsal.Add(name, {*view, lock->occupancy, lock->waiting > 0, is_watched});
+    return true;
+  };
+  for (const auto& [name, standing] : run->watched) {
+    if (!look_at(name)) return;
+  }
+  for (const LockRequest& request : run->requests) {
+    if (!std::ranges::all_of(request.names, look_at)) return;
+  }
+
+  if (!std::ranges::all_of(run->declared, look_at)) return;
+  paxos::Result<std::string> answers = Play(*run, rehearsal);
+  if (!client_.Has(answers)) return;
+  run->answers = *std::move(answers);
+  run->steps = together.steps = rehearsal.TakeSteps();
+  if (run->steps.empty()) return client_.Out().Raw(run->answers);
+  client_.steps.Act(std::move(together),
+                    [this, run](const OperationReply& reply) { OnActed(run, reply); });
+}
+
+paxos::Result<std::string> Transaction::Play(const Run& run, Rehearsal& rehearsal) {
+  if (run.script) return PlayScript(client_, rehearsal, *run.script, run.call);
+  const Caller& caller = client_.steps.caller();
+  std::string answers;
+  RespWriter out(answers, client_.version);
+  if (!run.is_alone) out.Array(run.requests.size());
+  for (const LockRequest& request : run.requests) {
+    for (const std::string& name : request.names) {
+      if (request.verb == Verb::kLook) break;
+      const paxos::Status may = client_.gateway().Permit(caller, Right::kTake, name);
+      if (!may.ok()) return may;
+    }
+    const std::optional<LockOutcome> outcome = rehearsal.Play(request, kAnswersBytesMax);
+    if (!outcome || answers.size() > kAnswersBytesMax) return TooLarge();
+    WriteOutcome(out, caller, request, *outcome);
+  }
+  return answers;
+}
+
+void Transaction::OnActed(const std::shared_ptr<Run>& run, const OperationReply& reply) {
+  if (std::holds_alternative<Denied>(reply)) return Attempt(run);
+  const auto* leased = std::get_if<Leased>(&reply);
+  if (leased == nullptr || leased->count == 0)
+    return client_.Refuse({paxos::ErrorCode::kOverloaded, "there is no room for more locks"});
+  if (leased->count < run->steps.size())
+    return client_.Refuse(
+        Wrong("there was no room for more locks, so only a part was carried out"));
+  std::size_t opened = 0;
+  for (const ActTogether::Step& step : run->steps) {
+    if (const auto* free = std::get_if<FreeHeld>(&step)) client_.grants.Remove(free->names.front());
+    const auto* open = std::get_if<OpenLease>(&step);
+    if (open == nullptr) continue;
+    const LeaseId lease = NthLease(leased->lease, opened++);
+    for (const Claim& claim : open->take->claims)
+      client_.grants.Add(claim.name, open->take->note, lease);
+  }
+  client_.Out().Raw(run->answers);
+}
+
+}  // namespace lockservice::doors::redis

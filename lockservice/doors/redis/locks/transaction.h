@@ -1,0 +1,67 @@
+// WATCH, MULTI and EXEC over the requests about plain locks (S37).
+//
+//   EXEC --> catch up --> look at all the locks --> rehearse the requests --> ActTogether -->
+//   answers
+//                ^              | a watched one has changed: nil                  | one has changed
+//                '----------------------------------------------------------------'
+//
+// So a transaction is one command of the log, or none if it changes nothing.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "lockservice/doors/redis/client.h"
+#include "lockservice/doors/redis/locks/rehearsal.h"
+
+namespace lockservice::doors::redis {
+
+class Rehearsal;
+
+class Transaction {
+ public:
+  // Of its names, the watched ones included, and likewise of its requests.
+  static constexpr std::size_t kNamesMax = 1024;
+  static constexpr std::size_t kQueuedBytesMax = std::size_t{256} * 1024;
+
+  explicit Transaction(Client& client) : client_(client) {}
+
+  void Watch(Words words);
+  void Unwatch();
+  void Multi();
+  void Discard();
+  void Exec();
+
+  [[nodiscard]] bool is_open() const { return is_open_; }
+  void Queue(LockRequest request);
+  // A command was refused. If the transaction is open, EXEC then carries out nothing.
+  void Doom() { is_doomed_ = is_open_; }
+
+  // Outside of MULTI, for a request that needs_one_state. What is watched stays so.
+  void RunAlone(LockRequest request);
+  // Outside of MULTI, for an unknown script. It runs again if one of its keys has changed.
+  void RunScript(std::shared_ptr<const std::string> text, const ScriptCall& call);
+
+ private:
+  using Standings = std::map<std::string, LockStanding>;
+  struct Run;
+
+  void Attempt(const std::shared_ptr<Run>& run);
+  void Rehearse(const std::shared_ptr<Run>& run, const ReadResult& read);
+  // Gives the answers.
+  paxos::Result<std::string> Play(const Run& run, Rehearsal& rehearsal);
+  void OnActed(const std::shared_ptr<Run>& run, const OperationReply& reply);
+  void Forget();
+
+  Client& client_;
+  Standings watched_;
+  std::vector<LockRequest> queued_;
+  std::size_t queued_names_ = 0;
+  std::size_t queued_bytes_ = 0;
+  bool is_open_ = false;
+  bool is_doomed_ = false;
+};
+
+}  // namespace lockservice::doors::redis

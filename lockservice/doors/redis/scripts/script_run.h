@@ -1,0 +1,19 @@
+// An unknown script, played on a rehearsal of its declared keys. Its commands are those of plain
+// locks. Where the door would not do what Redis does, the whole script is refused: scripts seldom
+// look at the answer of a write, and would tell their client that it holds a lock.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "lockservice/doors/redis/client.h"
+#include "lockservice/doors/redis/locks/rehearsal.h"
+
+namespace lockservice::doors::redis {
+
+// The script's answer, which is true once the rehearsal's steps are carried out. After an error
+// they must be dropped.
+paxos::Result<std::string> PlayScript(Client& client, Rehearsal& rehearsal, std::string_view text,
+                                      const ScriptCall& call);
+
+}  // namespace lockservice::doors::redis

@@ -1,0 +1,110 @@
+#include "lockservice/doors/zookeeper/recipes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+
+#include "lockservice/doors/zookeeper/tree.h"
+#include "lockservice/objects/keys/recipes.h"
+
+namespace lockservice::doors::zookeeper {
+namespace {
+
+// Recipes pass over the nodes of other recipes, and readers over those of readers. So a placeholder
+// ends as a writer's node of the same recipe does.
+struct Recipe {
+  std::string_view ending;
+  std::string_view of_writers;
+};
+constexpr auto kRecipes = std::to_array<Recipe>({
+    {"lock-", "lock-"},    // Curator's mutex and selector, and go-zookeeper
+    {"latch-", "latch-"},  // Curator's LeaderLatch
+    {kCuratorReader, kCuratorWriter},
+    {kCuratorWriter, kCuratorWriter},
+    {"__lock__", "__lock__"},  // kazoo
+    {"__rlock__", "__lock__"},
+});
+
+// "block-" and "dataBlock-" are no locks, but "dblock-" and "writelock-" are.
+bool EndsInAnotherWord(std::string_view stem) {
+  stem.remove_suffix(1);
+  const std::size_t before = stem.find_last_not_of("abcdefghijklmnopqrstuvwxyz");
+  std::string word(stem.substr(before + 1));
+  // "3fa9b" before "lock-" is an id, and "DB" an abbreviation.
+  const auto is = [stem](int (*kind)(int), std::size_t at) {
+    return at < stem.size() && kind(static_cast<unsigned char>(stem[at])) != 0;
+  };
+  if (is(std::isdigit, before)) return false;
+  if (is(std::isupper, before) && !is(std::isupper, before - 1))
+    word.insert(0, 1, static_cast<char>(std::tolower(stem[before])));
+  return word == "block" || word == "clock" || word == "unlock" || word == "deadlock";
+}
+
+// A hand-written recipe may filter by its own stem, so the placeholder copies that. But a client
+// looks for its node by an id after a lost connection, and must not find the placeholder.
+std::string StemOfPlaceholder(std::string stem) {
+  constexpr std::string_view kOfAnId = "0123456789abcdefABCDEF-";
+  constexpr std::size_t kIdBytesMin = 12;
+  for (std::size_t at = 0; at < stem.size(); ++at) {
+    const std::size_t end = std::min(stem.find_first_not_of(kOfAnId, at), stem.size());
+    // "node-ID" keeps the last letters of its word.
+    if (at > 0 && std::isalpha(static_cast<unsigned char>(stem[at - 1])) != 0 &&
+        stem.find('-', at) < at + 5)
+      at = stem.find('-', at);
+    const bool is_id = end >= at + kIdBytesMin;
+    for (; at < end; ++at) {
+      if (is_id && stem[at] != '-') stem[at] = '0';
+    }
+  }
+  for (const std::string_view ending : {"read-lock-", "read_lock-", "readlock-"}) {
+    if (!stem.ends_with(ending)) continue;
+    const std::size_t at = stem.size() - ending.size();
+    if (at == 0 || std::isalpha(static_cast<unsigned char>(stem[at - 1])) == 0)
+      return stem.replace(at, 4, "write");
+  }
+  return stem;
+}
+
+// Some recipes know their node by the id of its session, which is much shorter than in ZooKeeper.
+std::string WithoutSessionId(std::string stem, LeaseId session) {
+  const auto blank = [&stem](const std::string& id, int (*continues_id)(int)) {
+    const auto is_border = [&](std::size_t at) {
+      return at >= stem.size() || stem[at] == 'x' ||
+             continues_id(static_cast<unsigned char>(stem[at])) == 0;
+    };
+    for (std::size_t at = stem.find(id); at != std::string::npos; at = stem.find(id, at + 1)) {
+      if (is_border(at - 1) && is_border(at + id.size()))
+        stem.replace(at, id.size(), id.size(), '0');
+    }
+  };
+  blank(std::to_string(session.value()), std::isdigit);
+  blank(fmt::format("{:x}", session.value()), std::isalnum);
+  return stem;
+}
+
+}  // namespace
+
+std::string LockOf(std::string_view name) { return std::string(PathOf(ParentOf(name))); }
+
+std::optional<KeyClaim> ClaimOfContender(std::string_view beginning, LeaseId session) {
+  const std::string_view stem = beginning.substr(beginning.rfind('/') + 1);
+  for (const Recipe& recipe : kRecipes) {
+    if (!stem.ends_with(recipe.ending) || EndsInAnotherWord(stem)) continue;
+    std::string own(stem.substr(0, stem.size() - recipe.ending.size()));
+    own += recipe.of_writers;
+    std::string placeholder = WithoutSessionId(StemOfPlaceholder(own), session);
+    if (lockservice::detail::IsNamedByALibrary(stem) && stem != recipe.ending)
+      placeholder = "held-at-another-door-" + std::string(recipe.of_writers);
+    return KeyClaim{LockOf(beginning), std::string(ParentOf(beginning)) + '/' + placeholder};
+  }
+  return std::nullopt;
+}
+
+bool MayBeContender(std::string_view name) {
+  return name.size() > kSequenceDigits &&
+         ClaimOfContender(name.substr(0, name.size() - kSequenceDigits)).has_value();
+}
+
+}  // namespace lockservice::doors::zookeeper

@@ -1,0 +1,22 @@
+// Which nodes contend for a lock [S34], by their names, and how their placeholders are named.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "lockservice/objects/edit.h"
+
+namespace lockservice::doors::zookeeper {
+
+inline constexpr std::size_t kSequenceDigits = 10;
+inline constexpr std::string_view kCuratorReader = "__READ__";
+inline constexpr std::string_view kCuratorWriter = "__WRIT__";
+
+// The lock that a node would contend for.
+std::string LockOf(std::string_view name);
+// The claim of an ephemeral sequential node whose name begins so, and which `session` creates.
+std::optional<KeyClaim> ClaimOfContender(std::string_view beginning, LeaseId session = {});
+bool MayBeContender(std::string_view name);
+
+}  // namespace lockservice::doors::zookeeper

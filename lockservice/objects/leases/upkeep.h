@@ -1,0 +1,36 @@
+// What only servers and administrators ask of the table. These actions travel in an OpaqueAction,
+// whatever its tenant is, and need kContendersLevel. Each gets Leased, whose `count` is 1 if it
+// was done and 0 otherwise.
+#pragma once
+
+#include <cstdint>
+#include <variant>
+
+#include "lockservice/objects/lease.h"
+#include "paxos/codec/archive.h"
+
+namespace lockservice::detail {
+
+// Revokes a session or a lease, unless it has a hold, a wait or a key. It can then take nothing
+// (S19), so closing it costs nobody a lock. The table cannot tell that a session has ended
+// already, and then keeps its id for good.
+struct RevokeIfIdle {
+  paxos::SessionId session{};
+  friend PAXOS_SERIALIZE(RevokeIfIdle, session);
+};
+
+// The server that Redis clients are told is their master. As an action, it replaces the master of
+// the epoch before.
+struct RedisMaster {
+  std::uint64_t epoch = 0;  // 0: none is named yet
+  paxos::NodeId node{};
+  friend PAXOS_SERIALIZE(RedisMaster, epoch, node);
+};
+
+using UpkeepAction = std::variant<RevokeIfIdle, RedisMaster>;
+
+inline LeaseCall CallFor(const UpkeepAction& action) {
+  return {{}, OpaqueAction{{}, paxos::Encode(action)}};
+}
+
+}  // namespace lockservice::detail

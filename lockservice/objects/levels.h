@@ -1,0 +1,56 @@
+// The levels of the lock service. The machine level [U1] says what all servers can apply, and an
+// operation above it gets LockError::kBadOperation. The client level says what one connection can
+// carry (protocol.h). detail::LevelOf in operation.h gives the level of an operation.
+//
+//   machine  client  what came with it
+//      1       0     exclusive locks
+//              1     the sizes of the log and the snapshot in a status
+//      2       2     modes, permits, durable locks, values, events and stale reads
+//      3       3     leases and logins
+//              4     the requests about members
+//              5     local reads, and ages that allow for a slow clock
+//      4       6     a lease's last renewal, expiry marks, RewriteHeld, ContestLease and origins
+//      5       7     keys, ZooKeeper's door, and a server's HTTP address. The values that are
+//                    there already get one revision together
+//      6       8     named holders, ActTogether, and a server's Redis address
+//      7       9     contenders that wait, expiry marks for keys, a reserve for the keys of locks,
+//                    and the opaque actions and queries
+//
+// A release adds at most one level of each kind.
+#pragma once
+
+#include <cstdint>
+
+namespace lockservice {
+
+inline constexpr std::uint32_t kObjectsLevel = 2;
+inline constexpr std::uint32_t kLeasesLevel = 3;
+inline constexpr std::uint32_t kRenewalsLevel = 4;
+inline constexpr std::uint32_t kOriginsLevel = 4;
+inline constexpr std::uint32_t kKeysLevel = 5;
+inline constexpr std::uint32_t kHoldersLevel = 6;
+inline constexpr std::uint32_t kContendersLevel = 7;
+// The highest machine level that this version understands.
+inline constexpr std::uint32_t kLockTableLevel = kContendersLevel;
+
+namespace detail {
+// The client level that can carry the operations of a machine level.
+constexpr std::uint32_t ClientLevelFor(std::uint32_t machine) {
+  if (machine < kObjectsLevel) return 0;
+  return machine < kRenewalsLevel ? machine : machine + 2;
+}
+}  // namespace detail
+
+inline constexpr std::uint32_t kObjectsClientLevel = detail::ClientLevelFor(kObjectsLevel);
+inline constexpr std::uint32_t kLeasesClientLevel = detail::ClientLevelFor(kLeasesLevel);
+inline constexpr std::uint32_t kMembersClientLevel = 4;
+inline constexpr std::uint32_t kLocalReadsClientLevel = 5;
+inline constexpr std::uint32_t kRenewalsClientLevel = detail::ClientLevelFor(kRenewalsLevel);
+inline constexpr std::uint32_t kOriginsClientLevel = detail::ClientLevelFor(kOriginsLevel);
+inline constexpr std::uint32_t kKeysClientLevel = detail::ClientLevelFor(kKeysLevel);
+inline constexpr std::uint32_t kHoldersClientLevel = detail::ClientLevelFor(kHoldersLevel);
+inline constexpr std::uint32_t kContendersClientLevel = detail::ClientLevelFor(kContendersLevel);
+// The highest client level that this version understands.
+inline constexpr std::uint32_t kClientLevel = kContendersClientLevel;
+
+}  // namespace lockservice

@@ -1,0 +1,123 @@
+// Scripts that the door does not know.
+#include "lockservice/doors/redis/scripts/lua.h"
+
+#include "tests/lockservice/doors/redis/door_fixture.h"
+
+namespace lockservice::doors::redis::lua_test {
+namespace {
+
+using namespace std::chrono_literals;
+
+const std::string kTake = "redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', 1000) ";
+const std::string kIfMine = "local value = redis.call('get', KEYS[1]) if value == ARGV[1] then ";
+
+class RedisLuaTest : public DoorFixture {
+ protected:
+  std::string Eval(const std::string& script) {
+    return ann_.AskWords({"EVAL", script, "1", "k", "mine"});
+  }
+  void ExpectRefused(const std::string& script, std::string_view reason) {
+    const std::string answer = Eval(script);
+    EXPECT_TRUE(answer.starts_with('-') && answer.find(reason) != std::string::npos)
+        << script << ": " << answer;
+    EXPECT_TRUE(IsFree("k")) << script;
+  }
+};
+
+TEST_F(RedisLuaTest, TakesALockThatHasATokenAndATtl) {
+  EXPECT_EQ(Eval("if redis.call('exists', KEYS[1]) == 0 then redis.call('set', KEYS[1], ARGV[1]) "
+                 "return redis.call('pexpire', KEYS[1], 1000) end"),
+            kOne);
+  EXPECT_EQ(bob_.Ask("FENCE k mine"), kOne);
+  Advance(2s);
+  EXPECT_TRUE(IsFree("k"));
+}
+
+TEST_F(RedisLuaTest, ConvertsValuesAsRedisDoes) {
+  EXPECT_EQ(Eval("return {true, false, 2.9, ARGV[1]:match('^(.-)n'), {ok = 'A\\nB'}, {err = 'E'}, "
+                 "redis.call('mget', 'k'), nil, 1}"),
+            "*7\r\n:1\r\n$-1\r\n:2\r\n$2\r\nmi\r\n+A B\r\n-E\r\n*1\r\n$-1\r\n");
+}
+
+TEST_F(RedisLuaTest, AScriptThatStoresOtherDataOrFailsDoesNothing) {
+  ExpectRefused(kTake + "redis.pcall('hset', KEYS[1], 'a', 1)",
+                "'hset', but Quorate keeps only locks");
+  ExpectRefused(kTake + "pcall(redis.call, 'get', 'other')", "not among its KEYS");
+  ExpectRefused(kTake + "error('oops')", "oops");
+  ExpectRefused("redis.call('set', KEYS[1], 'v', 'EX', 9)", "without looking");
+  ExpectRefused("redis.call('get', KEYS[1]) redis.call('set', KEYS[1], 'v')", "without a TTL");
+}
+
+TEST_F(RedisLuaTest, NoPcallCatchesABound) {
+  for (const auto& [work, reason] : std::vector<std::pair<std::string, std::string>>{
+           {"while true do end", "instructions"},
+           {"local s = 'a' while true do s = s .. s end", "memory"},
+           {"(''):rep(2^31 - 1)", "instructions"},
+           {"('a'):rep(99):find(('a*'):rep(9) .. 'b')", "pattern"},
+           {"table.insert({}, -9999, 1)", "index"},
+           {"math.abs = function() return 0 end unpack({}, 0, 2^31 - 1)", "index"},
+           {"unpack({}, -2^31, 2^31 - 1)", "index"}})
+    ExpectRefused(std::string(kTake)
+                      .append("while true do pcall(function() ")
+                      .append(work)
+                      .append(" end) end"),
+                  reason);
+  ExpectRefused(kTake + "local t = {} t[1] = t return t", "too large");
+}
+
+TEST_F(RedisLuaTest, LoadsNoCodeAndOpensNoFile) {
+  for (const std::string name : {"load", "loadstring", "dofile", "require", "io", "os", "debug",
+                                 "getfenv", "setmetatable", "coroutine", "_G"})
+    ExpectRefused("return " + name, "nonexistent global");
+  EXPECT_EQ(Eval("return type(('').dump)"), "$3\r\nnil\r\n");
+  ExpectRefused("\033Lua", "bytecode");
+}
+
+TEST_F(RedisLuaTest, EndsWhenItsTimeIsOver) {
+  paxos::Instant now{};
+  const auto answer =
+      RunLua("for i = 1, 1e4 do end", {}, Resp::k2, {.now = [&now] { return now += 1ms; }});
+  ASSERT_FALSE(answer.has_value());
+  EXPECT_EQ(answer.error().code(), paxos::ErrorCode::kOverloaded);
+}
+
+TEST_F(RedisLuaTest, FreesADisputedLockOnlyAfterReadingTheValueThatItWasGiven) {
+  bob_.Ask("SET k late NX PX 10");
+  Advance(1s);
+  bob_.Ask("SET k mine NX PX 9000");
+  EXPECT_EQ(CodeOf(Eval("local n = redis.call('del', KEYS[1])")), "-ERR");
+  EXPECT_EQ(Eval(kIfMine + "return redis.call('del', KEYS[1]) end"), kOne);
+}
+
+TEST_F(RedisLuaTest, DoesNotSayThatABrokenLockWasExtended) {
+  Eval(kTake);
+  table_.Native(Break{"k", "why"});
+  EXPECT_EQ(CodeOf(Eval(kIfMine + "redis.call('expire', KEYS[1], 99) return 1 end")), "-ERR");
+}
+
+TEST_F(RedisLuaTest, RunsAgainIfAnotherClientComesBetween) {
+  gateway_.before_call = [&] { table_.Native(Acquire{"k"}); };
+  EXPECT_EQ(Eval("local ok = " + kTake + "return ok"), kNil);
+}
+
+TEST_F(RedisLuaTest, RunsUnderTheRightsOfItsCaller) {
+  gateway_.has_rules = true;
+  ann_.Ask("AUTH of-reader");
+  ExpectRefused(kTake, "NOPERM");
+}
+
+TEST_F(RedisLuaTest, SearchesForAUuidAsAPattern) {
+  EXPECT_EQ(Eval("local id = '3fa85f64-5717-4562-b3fc-2c963f66afa6' return (id .. "
+                 "':1700000000000'):find(id)"),
+            kNil);
+}
+
+TEST_F(RedisLuaTest, DoesNotSayThatItHasRetakenALockThatAWaiterGets) {
+  Eval(kTake);
+  table_.Native(Take{{Claim{"k"}}});
+  EXPECT_EQ(CodeOf(Eval("redis.call('del', KEYS[1]) " + kTake + "return 1")), "-ERR");
+  EXPECT_EQ(ann_.Ask("FENCE k mine"), kOne);
+}
+
+}  // namespace
+}  // namespace lockservice::doors::redis::lua_test

@@ -1,0 +1,31 @@
+#include "lockservice/doors/zookeeper/recipes.h"
+
+#include <gtest/gtest.h>
+
+namespace lockservice::doors::zookeeper::recipes_test {
+namespace {
+
+std::string PlaceholderOf(const std::string& stem) {
+  return ClaimOfContender("/" + stem).value_or(KeyClaim{"", "/none"}).placeholder.substr(1);
+}
+
+TEST(ZooKeeperRecipesTest, APlaceholderCopiesAHandWrittenStemButNoId) {
+  for (const char* stem : {"lock-", "dblock-", "DBlock-", "thread-lock-", "job1-latch-"})
+    EXPECT_EQ(PlaceholderOf(stem), stem);
+  EXPECT_EQ(PlaceholderOf("node-3fa85f64-5717-lock-"), "node-00000000-0000-lock-");
+  EXPECT_EQ(PlaceholderOf("read-lock-"), "write-lock-");
+  EXPECT_EQ(PlaceholderOf("3fa8__rlock__"), "held-at-another-door-__lock__");
+}
+
+TEST(ZooKeeperRecipesTest, APlaceholderLacksTheIdOfItsSession) {
+  EXPECT_EQ(ClaimOfContender("/a/s12-123-lock-", LeaseId{12})->placeholder, "/a/s00-123-lock-");
+  EXPECT_EQ(ClaimOfContender("/a/0xc-lock-", LeaseId{12})->placeholder, "/a/0x0-lock-");
+}
+
+TEST(ZooKeeperRecipesTest, AWordThatOnlyEndsInLockIsNoContender) {
+  for (const char* stem : {"block-", "tmp_block-", "dataBlock-", "clock-"})
+    EXPECT_EQ(PlaceholderOf(stem), "none") << stem;
+}
+
+}  // namespace
+}  // namespace lockservice::doors::zookeeper::recipes_test
