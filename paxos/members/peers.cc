@@ -29,9 +29,9 @@ bool Peers::Admit(const ReplicaView& view, Outbox& outbox, const Envelope& envel
     DismissIfRemoved(view, outbox, envelope.from);
     return false;
   }
-  if (!view.upgrade.MayTalkTo(envelope.from)) return false;  // [U1]
   if (!IsWellFormed(envelope.from, envelope.message)) return false;
   NoteDurable(view, envelope.from, envelope.durable);
+  if (!view.upgrade.MayTalkTo(envelope.from)) return false;               // [U1]
   if (!AreMet(view.now) && !NeedsNoVote(envelope.message)) return false;  // [N1]
   return view.upgrade.MayTakeIn(envelope.message);                        // [U1]
 }

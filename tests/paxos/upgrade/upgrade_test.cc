@@ -141,6 +141,15 @@ TEST_F(RaisingTest, OnePeerThatSaysNothingOfLevelsIsEnoughToWait) {
   EXPECT_EQ(Raises(LeadForAWhile()), 0U);
 }
 
+// It may still vote for the others, which have no raise.
+TEST_F(RaisingTest, N1_TheDiskOfAnOlderProgramIsStillRemembered) {
+  replica_.OnPeerLevels(n1, kNew);
+  replica_.OnPeerLevels(n2, kOld);
+  replica_.Receive(now_, {n1, n3, {}, Accept{B(1, 1), S(1), {}, E(B(1, 1), {RaiseCommand(kNew)})}});
+  replica_.Receive(now_, {n2, n3, PersistSeq{9}, Prepare{B(2, 2)}});
+  EXPECT_EQ(replica_.RememberedDurable(n2), PersistSeq{9});
+}
+
 TEST_F(RaisingTest, AnOlderProgramGetsNoVoteAnyMore) {
   replica_.OnPeerLevels(n1, kNew);
   replica_.OnPeerLevels(n2, kOld);
