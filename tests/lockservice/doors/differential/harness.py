@@ -87,6 +87,8 @@ class Http(http.client.HTTPConnection):
 class Play(contextlib.ExitStack):
     """One seed."""
 
+    http_port: int  # of a server, whichever door is compared
+
     def __init__(self, seed: int, ports: Pair, rows: collections.Counter[str]) -> None:
         super().__init__()
         self.seed, self.ports, self.rows = seed, ports, rows
@@ -144,8 +146,9 @@ def rows_of(page: str) -> Sequence[str]:
 def main(kind: type[Play], page: str, door: str, real: contextlib.AbstractContextManager[int]) -> None:
     rows = collections.Counter(dict.fromkeys(rows_of(page), 0))
     failed = []
-    with real as port, Cluster(doors=(door,)) as cluster:
+    with real as port, Cluster(doors=tuple({door, "http"})) as cluster:
         ports = Pair(port, [server.ports[door] for server in cluster.servers])
+        kind.http_port = cluster.servers[0].ports["http"]
         kind.prepare(ports)
         for seed in SEEDS:
             with kind(seed, ports, rows) as play:

@@ -191,6 +191,16 @@ TEST_F(RedisHoldersTest, ASemaphoreIsACounterThatPlainCommandsSee) {
   EXPECT_EQ(ann_.Ask("DEL k\r\nEXISTS k"), ":1\r\n:0\r\n");
 }
 
+TEST_F(RedisHoldersTest, PermitsThatEndTogetherBringAMessageEach) {
+  Script(semaphores::SetIfAbsent, "1 k 2");
+  Script(semaphores::AcquireOne, "1 k 1 6000 a 5000");
+  Script(semaphores::AcquireOne, "1 k 1 6000 b 5000");
+  bob_.Ask("SUBSCRIBE redisson_sc:{k}");
+  table_.Advance(2s);
+  const std::string message = Message("redisson_sc:{k}", "65536");
+  EXPECT_EQ(bob_.Receive(), message + message);
+}
+
 TEST_F(RedisHoldersTest, APermitLastsAsLongAsItsClientsDatesAreApart) {
   Script(semaphores::SetIfAbsent, "1 k 2");
   EXPECT_EQ(Script(semaphores::AcquireMany, "1 k 2 6000 5000 0 publish a b"), "$2\r\nOK\r\n");
