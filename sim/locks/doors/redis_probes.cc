@@ -15,7 +15,8 @@ constexpr std::string_view kRespZero = ":0\r\n";
 constexpr std::string_view kRespOne = ":1\r\n";
 
 // [INV-33] A message follows each release. In a quiet world each release has its own, since a
-// message wakes only one of Redisson's waiters.
+// message wakes only one of Redisson's waiters. The message that wakes them all stands for any
+// number.
 class ChannelProbe final : public DoorProbe {
  public:
   explicit ChannelProbe(const Setting& setting) : DoorProbe(setting, DoorPort::kRedis) {}
@@ -40,9 +41,10 @@ class ChannelProbe final : public DoorProbe {
       return bytes.find(kRespOne) + kRespOne.size();
     }
     const std::string message = RespOf({"message", Channel(), "0"});
-    PAXOS_CHECK("INV-33", bytes.starts_with(message), bytes);
+    const bool wakes_all = bytes.starts_with(RespOf({"message", Channel(), "1"}));
+    PAXOS_CHECK("INV-33", wakes_all || bytes.starts_with(message), bytes);
     if (owed_.empty()) return message.size();
-    judge().IsCalmSince(*confirmed_) ? owed_.pop_front() : owed_.clear();
+    !wakes_all&& judge().IsCalmSince(*confirmed_) ? owed_.pop_front() : owed_.clear();
     CountJudged();
     return message.size();
   }

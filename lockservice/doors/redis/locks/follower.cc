@@ -6,7 +6,7 @@
 namespace lockservice::doors::redis {
 
 Follower::Follower(Client& client, std::string name, Interest interest,
-                   std::function<void(std::size_t)> on_news)
+                   std::function<void(News)> on_news)
     : client_(client),
       name_(std::move(name)),
       interest_(std::move(interest)),
@@ -40,8 +40,9 @@ void Follower::OnRead(const paxos::Result<ReadResult>& read) {
   const std::ptrdiff_t news =
       page != nullptr ? std::ranges::count_if(page->events, interest_.in_event)
                       : std::ptrdiff_t{interest_.in_state(std::get<LeaseView>(read->reply))};
+  const bool has_gap = page == nullptr && std::exchange(has_begun_, true);
   const auto on_news = on_news_;
-  if (news > 0) on_news(static_cast<std::size_t>(news));
+  if (news > 0 || has_gap) on_news({static_cast<std::size_t>(news), has_gap});
 }
 
 }  // namespace lockservice::doors::redis

@@ -19,10 +19,13 @@ class Follower {
     std::function<bool(const Event&)> in_event{};
   };
 
-  // `on_news` hears how often these two have said yes, and may destroy the follower. The client
-  // must be admitted.
-  Follower(Client& client, std::string name, Interest interest,
-           std::function<void(std::size_t)> on_news);
+  struct News {
+    std::size_t count = 0;  // how often the interest has said yes
+    bool has_gap = false;   // any number of events may have been missed
+  };
+
+  // `on_news` may destroy the follower. The client must be admitted.
+  Follower(Client& client, std::string name, Interest interest, std::function<void(News)> on_news);
   Follower(const Follower&) = delete;
   Follower& operator=(const Follower&) = delete;
 
@@ -34,7 +37,8 @@ class Follower {
   Client& client_;
   const std::string name_;
   const Interest interest_;
-  const std::function<void(std::size_t)> on_news_;
+  const std::function<void(News)> on_news_;
+  bool has_begun_ = false;
   Pending pending_;
   std::unique_ptr<Alarm> retry_;
 };

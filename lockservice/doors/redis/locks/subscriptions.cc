@@ -20,6 +20,8 @@ constexpr std::string_view kLockChannel = "redisson_lock__channel:";
 constexpr std::string_view kReadWriteChannel = "redisson_rwlock:";
 constexpr std::string_view kSemaphoreChannel = "redisson_sc:";
 constexpr std::string_view kSwitchChannel = "+switch-master";
+constexpr std::string_view kWakeOne = "0";
+constexpr std::string_view kWakeAll = "1";
 
 bool IsOfSentinel(std::string_view channel) {
   return channel.starts_with('+') || channel.starts_with('-') || channel.starts_with("failover-") ||
@@ -58,7 +60,7 @@ std::vector<Topic> Likelier(const Client& client, std::vector<Topic> topics) {
   return topics;
 }
 
-// Redisson wakes one waiter at a lock's 0, all at a 1, and as many as a semaphore's number says.
+// Redisson wakes as many of a semaphore's waiters as the message says.
 std::vector<Topic> TopicsOf(const Client& client, std::string_view channel) {
   using redisson::LocksBehind;
   std::vector<Topic> topics;
@@ -71,7 +73,7 @@ std::vector<Topic> TopicsOf(const Client& client, std::string_view channel) {
   }
   if (!topics.empty()) return topics;  // a semaphore's waiter does not ask again by itself
   for (const std::string& name : LocksBehind(client, channel, kReadWriteChannel))
-    topics.push_back({name, {Always, MakesRoom}, "1"});
+    topics.push_back({name, {Always, MakesRoom}, kWakeAll});
   if (const std::string waiter(WaiterOf(channel)); !waiter.empty()) {
     const Follower::Interest own_grant{
         [waiter](const LeaseView& view) { return !view.holder || view.holder->note == waiter; },
@@ -80,11 +82,11 @@ std::vector<Topic> TopicsOf(const Client& client, std::string_view channel) {
         }};
     const std::string_view of_lock = channel.substr(0, channel.size() - waiter.size() - 1);
     for (const std::string& name : LocksBehind(client, of_lock, kLockChannel))
-      topics.push_back({name, own_grant, "0"});
+      topics.push_back({name, own_grant, kWakeOne});
   }
   // What looks like a waiter may also be the end of a lock's name.
   for (const std::string& name : LocksBehind(client, channel, kLockChannel))
-    topics.push_back({name, {IsFree, MakesRoom}, "0"});
+    topics.push_back({name, {IsFree, MakesRoom}, kWakeOne});
   return Likelier(client, std::move(topics));
 }
 
@@ -151,9 +153,10 @@ void Subscriptions::Subscribe(Words words) {
 void Subscriptions::Follow(const std::string& channel, std::list<Follower>& followers) {
   for (const Topic& topic : TopicsOf(client_, channel)) {
     followers.emplace_back(client_, topic.name, topic.interest,
-                           [this, &channel, message = topic.message](std::size_t count) {
+                           [this, &channel, message = topic.message](Follower::News news) {
                              // A message wakes only one of the waiters that do not block.
-                             for (; count > 0; --count) Publish(channel, message);
+                             for (; news.count > 0; --news.count) Publish(channel, message);
+                             if (news.has_gap && message == kWakeOne) Publish(channel, kWakeAll);
                            });
   }
 }
@@ -225,8 +228,9 @@ void Subscriptions::Track(const LockRequest& request, const LockOutcome& outcome
         return StandingOf("", view, 0) != seen;
       };
     }
-    tracked_.try_emplace(name, client_, name, interest,
-                         [this, name](std::size_t /*count*/) { Invalidate(name); });
+    tracked_.try_emplace(name, client_, name, interest, [this, name](Follower::News news) {
+      if (news.count > 0) Invalidate(name);
+    });
   }
 }
 

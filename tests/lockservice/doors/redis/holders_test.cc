@@ -147,6 +147,21 @@ TEST_F(RedisHoldersTest, ASubscriberIsWokenWhenAHoldEndsOrHasEnded) {
   EXPECT_EQ(ann_.Ask("PING"), "*2\r\n$4\r\npong\r\n$0\r\n\r\n");
 }
 
+TEST_F(RedisHoldersTest, AllWaitersAreWokenIfReleasesMayHaveBeenMissed) {
+  const std::string channel = "redisson_lock__channel:{k}";
+  Lock("c:1");
+  bob_.Ask("SUBSCRIBE " + channel);
+  table_.failure = {paxos::ErrorCode::kUnavailable, "there is no leader"};
+  table_.Advance(kWatchWaitMax);
+  table_.failure = {};
+  Unlock("c:1", "a");
+  Lock("c:2");
+  EXPECT_EQ(bob_.Receive(), "");
+  platform_.Advance(1s);
+  table_.Deliver();
+  EXPECT_EQ(bob_.Receive(), Message(channel, "1"));
+}
+
 TEST_F(RedisHoldersTest, AFairWaiterIsWokenByItsOwnGrant) {
   const std::string channel = std::string("redisson_lock__channel:{k}:") + kWaiter;
   Lock("c:1");
