@@ -74,7 +74,11 @@ bool UnfitDisks::CanAllHeal() const {
            !disk->damaged_slots().contains(reach.next());
   };
   while (std::ranges::any_of(disks, has_next)) ++reach;
-  return has_state && reach >= end;
+  // A damaged node may need a snapshot from the very node that waits for the slot.
+  const auto can_vote = [this](NodeId node) {
+    return IsFit(node) && cluster_.host(node).disk().IsSound();
+  };
+  return has_state && (reach >= end || (!IsAnyInDoubt() && KeepsQuorums(can_vote)));
 }
 
 void UnfitDisks::Calm() {

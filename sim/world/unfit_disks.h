@@ -52,7 +52,7 @@ class UnfitDisks {
   [[nodiscard]] bool IsAnyDamaged() const;
   [[nodiscard]] bool IsAnyInDoubt() const { return last_records_.IsAnyInDoubt(); }
   // One snapshot of a fit member is whole, and each later slot that any of them knows to be chosen
-  // is whole on one of them.
+  // is whole on one of them, or survives as a vote in a quorum of sound disks.
   [[nodiscard]] bool CanAllHeal() const;
 
  private:
