@@ -16,15 +16,42 @@ std::string OwnerKeyOf(const Call& call, const std::string& name, LeaseId lease)
   return OwnerKey{name, call.IdOf(lease)}.Text();
 }
 
-void AnswerIfHeld(const Call& call, const std::string& name, LeaseId lease) {
-  call.LookAt(name, [call, name, lease](const Sight& sight) {
+enum class Renewer : std::uint8_t { kClient, kDoor };
+
+void AnswerIfHeld(const Call& call, const std::string& name, LeaseId lease, Renewer renewer) {
+  call.LookAt(name, [call, name, lease, renewer](const Sight& sight) {
     if (!sight.IsLive(lease)) return AnswerLeaseEnded(call);
     const LockResponse response{call.Head(sight.holder->token), OwnerKeyOf(call, name, lease)};
-    if (!sight.lease->is_for_one_grant) return call.Answer(response);
+    if (renewer == Renewer::kClient) return call.Answer(response);
     // Its client counts from the answer and never renews, and the look may have taken long.
     call.Renew(lease, [call, response](const std::optional<std::chrono::milliseconds>& ttl) {
       ttl ? call.Answer(response) : AnswerLeaseEnded(call);
     });
+  });
+}
+
+void RenewWhileWaiting(const Call& call, LeaseId lease) {
+  call.exchange().After(kTtlWithoutLease / 3, [call, lease] {
+    call.Renew(lease, [call, lease](const std::optional<std::chrono::milliseconds>& ttl) {
+      ttl ? RenewWhileWaiting(call, lease) : AnswerLeaseEnded(call);
+    });
+  });
+}
+
+// Its key needs a lease, or a rival would not see that the lock is held.
+void LockInNewLease(const Call& call, const std::string& name) {
+  paxos::Status fit = ValidateName(name);
+  if (fit.ok()) fit = call.Permit(Right::kTake, name);
+  if (!fit.ok()) return call.Fail(fit);
+  call.Open(kTtlWithoutLease, "", [call, name](LeaseId lease) {
+    RenewWhileWaiting(call, lease);
+    const auto then = [call, name, lease](const Contender::Outcome& /*outcome*/) {
+      AnswerIfHeld(call, name, lease, Renewer::kDoor);
+    };
+    call.exchange()
+        .Keep<Contender>(call, LockRequest{name, call.IdOf(lease), ""}, std::string(kLockNote),
+                         then)
+        .Begin();
   });
 }
 
@@ -130,9 +157,11 @@ class Observer {
 // without its key too.
 void Lock(const Call& call, LockRequest request) {
   request.value.clear();
-  const auto then = [call, name = request.name](const Contender::Outcome& outcome) {
+  if (request.lease == 0 && call.feed().has_keys) return LockInNewLease(call, request.name);
+  const Renewer renewer = request.lease == 0 ? Renewer::kDoor : Renewer::kClient;
+  const auto then = [call, name = request.name, renewer](const Contender::Outcome& outcome) {
     if (!outcome.taken || outcome.fault != EditFault::kNone)
-      return AnswerIfHeld(call, name, outcome.lease);
+      return AnswerIfHeld(call, name, outcome.lease, renewer);
     call.Answer(
         LockResponse{call.Head(outcome.taken->token), OwnerKeyOf(call, name, outcome.lease)});
   };

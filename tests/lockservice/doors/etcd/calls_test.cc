@@ -190,7 +190,7 @@ TEST_F(EtcdDoorTest, LetsTheThreadsOfTwoLeasesWaitForEachOther) {
 TEST_F(EtcdDoorTest, ALockWithoutALeaseLastsAMinuteFromItsGrant) {
   const std::string key = LockKey(Lease(1000));
   const auto& waiter = Wait("0");
-  Pass(seconds{500});
+  for (int i = 0; i < 50; ++i) Pass(seconds{10});
   Unlock(key);
   ASSERT_EQ(waiter.response.value().status, 200);
   Pass(seconds{61});
@@ -500,6 +500,17 @@ TEST_F(EtcdDoorTest, LockWaitsForARivalThatCameBeforeItOrWhileItWaited) {
   later.HangUp();
   Unlock("a/rival");
   EXPECT_EQ(earlier.response.value_or(HttpResponse{0}).status, 200);
+}
+
+TEST_F(EtcdDoorTest, ALockWithoutALeaseHasAKeyAndWaitsForARival) {
+  const std::string key = LockKey("0");
+  EXPECT_NE(gateway_.feed().store.Find(KeySpace::kFlat, key), nullptr);
+  const auto& waiter = Wait("0");
+  Put("a/rival", "", Lease());
+  Unlock(key);
+  EXPECT_FALSE(waiter.response);
+  Unlock("a/rival");
+  EXPECT_EQ(waiter.response.value_or(HttpResponse{0}).status, 200);
 }
 
 }  // namespace lockservice::doors::etcd::calls_test
