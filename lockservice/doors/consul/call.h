@@ -88,4 +88,8 @@ void WriteKey(const Call& call, const std::string& key);
 void RemoveKey(const Call& call, const std::string& key);
 void ServeTxn(const Call& call, const std::string& rest);
 
+// The keys of a destroyed session are guarded until its lease expires, a moment later. So an edit
+// that meets a guard is tried once more.
+void EditAfterExpiry(const Call& call, const EditKeys& edit, const Call::Then<Edited>& then);
+
 }  // namespace lockservice::doors::consul

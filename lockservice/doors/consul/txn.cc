@@ -216,19 +216,21 @@ void RunTxn(const Call& call, const std::vector<TxnOperation>& operations) {
     edit.steps.insert(edit.steps.end(), steps.begin(), steps.end());
     operation_of.resize(edit.steps.size(), at);
   }
-  call.Edit(edit, {}, [call, operations, edit, operation_of, believed](const Edited& edited) {
-    if (edited.fault == EditFault::kNone && believed != LeaseId{})
-      return AnswerIfAlive(call, edited, believed);
-    // The sessions of keys are looked up in this server's own state.
-    if (edited.fault == EditFault::kNone)
-      return call.WaitFor(edited.version, [call, edited] { AnswerResults(call, edited); });
-    const std::size_t at = operation_of.at(edited.failed_step);
-    http::JsonObject error;
-    error.Number("OpIndex", at);
-    error.Text("What", WhyFailed(operations[at], edit.steps[edited.failed_step], edited.fault));
-    call.Reply(
-        {409, http::JsonObject().Json("Results", "null").List("Errors", {error.Close()}).Close()});
-  });
+  EditAfterExpiry(
+      call, edit, [call, operations, edit, operation_of, believed](const Edited& edited) {
+        if (edited.fault == EditFault::kNone && believed != LeaseId{})
+          return AnswerIfAlive(call, edited, believed);
+        // The sessions of keys are looked up in this server's own state.
+        if (edited.fault == EditFault::kNone)
+          return call.WaitFor(edited.version, [call, edited] { AnswerResults(call, edited); });
+        const std::size_t at = operation_of.at(edited.failed_step);
+        http::JsonObject error;
+        error.Number("OpIndex", at);
+        error.Text("What", WhyFailed(operations[at], edit.steps[edited.failed_step], edited.fault));
+        call.Reply(
+            {409,
+             http::JsonObject().Json("Results", "null").List("Errors", {error.Close()}).Close()});
+      });
 }
 
 }  // namespace

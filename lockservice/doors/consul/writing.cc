@@ -22,14 +22,17 @@ CompareKeys Has(const std::string& key, KeyField field, std::uint64_t number) {
   return {{key}, field, Relation::kEqual, number};
 }
 
-// An edit that is true if it is done, and false if its comparisons are not met.
+// An edit is true if it is done, and false if its comparisons are not met.
+void ReplyVerdict(const Call& call, const Edited& edited) {
+  if (edited.fault == EditFault::kGuarded) return call.RefuseUnoffered(kHeldKeyIsKept);
+  const bool is_unmet = edited.fault == EditFault::kUnmet || edited.fault == EditFault::kNoLease;
+  const bool is_done = edited.fault == EditFault::kNone;
+  call.Reply(is_done || is_unmet ? Verdict(is_done) : ErrorOf(edited.fault));
+}
+
 void EditForVerdict(const Call& call, std::vector<EditStep> steps, LeaseId writer = {}) {
-  call.Edit({.steps = std::move(steps), .writer = writer}, {}, [call](const Edited& edited) {
-    if (edited.fault == EditFault::kGuarded) return call.RefuseUnoffered(kHeldKeyIsKept);
-    const bool is_unmet = edited.fault == EditFault::kUnmet || edited.fault == EditFault::kNoLease;
-    const bool is_done = edited.fault == EditFault::kNone;
-    call.Reply(is_done || is_unmet ? Verdict(is_done) : ErrorOf(edited.fault));
-  });
+  call.Edit({.steps = std::move(steps), .writer = writer}, {},
+            [call](const Edited& edited) { ReplyVerdict(call, edited); });
 }
 
 // After a restore, an index that is not older may be that of a write which was lost.
@@ -182,6 +185,13 @@ PutKey ClaimedBy(const FoundSession& found, PutKey put) {
   return put;
 }
 
+void EditAfterExpiry(const Call& call, const EditKeys& edit, const Call::Then<Edited>& then) {
+  call.Edit(edit, {}, [call, edit, then](const Edited& edited) {
+    if (edited.fault != EditFault::kGuarded) return then(edited);
+    call.exchange().After(kWaitForExpiry, [call, edit, then] { call.Edit(edit, {}, then); });
+  });
+}
+
 void WriteKey(const Call& call, const std::string& key) {
   const std::optional<std::uint64_t> flags =
       call.CheckKey(key) ? call.Number("flags") : std::nullopt;
@@ -211,8 +221,9 @@ void RemoveKey(const Call& call, const std::string& key) {
   if (call.Parameter("recurse")) {
     if (has_cas) return call.Reply(Error(400, "Conflicting flags: give one of recurse and cas"));
     return call.WithKeys([call, key](bool has_keys) {
-      has_keys ? EditForVerdict(call, {DeleteKeys{KeySpan::OfPrefix(key)}})
-               : call.RefuseBeforeUpgrade();
+      if (!has_keys) return call.RefuseBeforeUpgrade();
+      EditAfterExpiry(call, {.steps = {DeleteKeys{KeySpan::OfPrefix(key)}}},
+                      [call](const Edited& edited) { ReplyVerdict(call, edited); });
     });
   }
   const std::optional<std::uint64_t> cas = call.CheckKey(key) ? call.Number("cas") : std::nullopt;

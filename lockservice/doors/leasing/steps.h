@@ -10,11 +10,11 @@
 
 #include "lockservice/doors/http/exchange.h"
 #include "lockservice/doors/leasing/padding.h"
+#include "lockservice/objects/keys/editor.h"
 
 namespace lockservice::doors::leasing {
 
-// A lease that is given this TTL expires at once, so that its locks get their lock-delay.
-inline constexpr std::chrono::milliseconds kTtlOfEnded{1};
+using lockservice::detail::kTtlOfEnded;
 
 // Of the keys in one answer, by their weight.
 inline constexpr std::size_t kListingBytesMax = std::size_t{16} << 20;

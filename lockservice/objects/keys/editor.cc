@@ -201,6 +201,10 @@ class Editor {
     const bool is_broken =
         has_contenders_ && key.tie->lock == key.name && locks_.IsRevoked(key.lease);
     if (is_broken && tenant_.door == Door::kConsul) return false;  // its index stays visible
+    // A destroyed session's locks get their lock-delay only when its lease expires.
+    if (has_contenders_ && tenant_.door == Door::kConsul && key.tie->lock == key.name &&
+        IsOwn(key.lease) && leases_.find(key.lease)->second.ttl == kTtlOfEnded)
+      return false;
     return recognised_.contains(key.name) || (!key.tie->is_guarded && !is_broken);
   }
 

@@ -11,6 +11,9 @@
 
 namespace lockservice::detail {
 
+// A lease that is given this TTL expires at once, so that its locks get their lock-delay.
+inline constexpr std::chrono::milliseconds kTtlOfEnded{1};
+
 // The edit must be valid. The caller serves the queues.
 Edited ApplyEdit(KeyStore& keys, LockSet& locks, const std::map<LeaseId, LeaseFacts>& leases,
                  ExpiryMarks& marks, const Tenant& tenant, const EditKeys& edit,

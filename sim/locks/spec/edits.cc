@@ -120,7 +120,7 @@ class EditSpec {
     for (const Key& key : Cover(deletion.span)) {
       if (key.kind == KeyKind::kPlaceholder && deletion.span.end) continue;
       if (const EditFault fault = FaultOfChange(key); fault != EditFault::kNone) return fault;
-      if (IsKeptAsBroken(key) || (IsGuarded(key) && !known_.contains(key.name)))
+      if (IsKeptAsLost(key) || (IsGuarded(key) && !known_.contains(key.name)))
         return EditFault::kGuarded;
       if (IsLockedByAnother(key.name)) return EditFault::kWriteLocked;
       if (key.tree.children != 0) return EditFault::kHasChildren;
@@ -175,8 +175,11 @@ class EditSpec {
     return locks_.KnowsContenders() && tenant_.door == lockservice::Door::kConsul;
   }
 
-  [[nodiscard]] bool IsKeptAsBroken(const Key& key) const {
-    return IsAsInConsul() && key.tie && key.tie->lock == key.name && locks_.IsRevoked(key.lease);
+  [[nodiscard]] bool IsKeptAsLost(const Key& key) const {
+    if (!IsAsInConsul() || !key.tie || key.tie->lock != key.name) return false;
+    const bool is_destroyed =
+        IsOfTenant(key.lease) && locks_.leases().at(key.lease).ttl.count() == 1;
+    return is_destroyed || locks_.IsRevoked(key.lease);
   }
 
   [[nodiscard]] bool IsGuarded(const Key& key) const {
@@ -209,7 +212,7 @@ class EditSpec {
     if (key.tie->mode != Mode::kExclusive) return EditFault::kBusy;
     const bool moves = lease != LeaseId{};
     if (put.claim && IsAsInConsul()) return EditFault::kBusy;
-    if (!moves && IsKeptAsBroken(key)) return EditFault::kGuarded;
+    if (!moves && IsKeptAsLost(key)) return EditFault::kGuarded;
     const bool may_move = locks_.KnowsContenders() && !put.claim && key.tie->lock == key.name;
     if (((moves && !may_move) || IsGuarded(key)) && !known_.contains(key.name))
       return EditFault::kGuarded;

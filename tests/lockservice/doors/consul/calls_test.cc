@@ -89,6 +89,15 @@ TEST_F(ConsulDoorTest, ADestroyedSessionLooksEndedAtOnceAndItsLocksGetTheLockDel
   EXPECT_TRUE(ViewOf("a").is_free && ViewOf("b").is_free);
 }
 
+TEST_F(ConsulDoorTest, ARecursiveDeleteRightAfterADestroyKeepsTheLockDelay) {
+  Destroy(Holder());
+  const auto& deletion = Send("DELETE", "/v1/kv/a?recurse");
+  Pass(milliseconds{20});
+  EXPECT_EQ(deletion.response.value_or(HttpResponse{0}).body, "true");
+  EXPECT_EQ(Get().status, 404);
+  EXPECT_FALSE(ViewOf("a").is_free);
+}
+
 TEST_F(ConsulDoorTest, ASessionWithoutATtlLastsUntilItIsDestroyed) {
   const std::string session = Create("");
   Put("a?acquire=" + session);
@@ -270,7 +279,9 @@ TEST_F(ConsulDoorTest, ADeleteFreesALockOnlyIfItHasSeenThatHolder) {
   const std::string index = ValueOf(Get(), "ModifyIndex");
   EXPECT_EQ(Delete("a?cas=" + before).body, "false");
   EXPECT_EQ(Delete("a").status, 501);
-  EXPECT_EQ(Delete("?recurse").status, 501);
+  const auto& of_all = Send("DELETE", "/v1/kv/?recurse");
+  Pass(milliseconds{20});
+  EXPECT_EQ(of_all.response.value_or(HttpResponse{0}).status, 501);
   EXPECT_EQ(Delete("a?cas=x").status, 400);
   EXPECT_EQ(
       Ask("PUT", "/v1/txn", R"([{"KV":{"Verb":"delete-cas","Key":"a","Index":)" + before + "}}]")
@@ -491,8 +502,11 @@ TEST_F(ConsulDoorTest, ListsSessionsAndKnowsNoOthers) {
 TEST_F(ConsulDoorTest, NoTransactionFreesALockThatIsBroken) {
   Holder();
   gateway_.Native(Break{"a", "why"});
-  Ask("PUT", "/v1/txn",
+  const auto& txn = Send(
+      "PUT", "/v1/txn",
       R"([{"KV":{"Verb":"delete-cas","Key":"a","Index":)" + ValueOf(Get(), "ModifyIndex") + "}}]");
+  Pass(milliseconds{20});
+  EXPECT_EQ(txn.response.value_or(HttpResponse{0}).status, 409);
   EXPECT_FALSE(ViewOf("a").is_free);
 }
 
