@@ -134,8 +134,8 @@ class GrpcSession::GrpcCall final : public Http2Exchange::Outlet {
 
   // An error that comes first stands in the head, which is then all of the response.
   int SendHead() {
-    Fields head =
-        plain ? std::move(head_) : Fields{{":status", "200"}, {"content-type", "application/grpc"}};
+    Fields head{{":status", "200"}, {"content-type", "application/grpc"}};
+    if (plain) head = std::move(head_);
     const bool is_all = has_status_ && output_.empty();
     if (is_all) head.insert(head.end(), status_.begin(), status_.end());
     nghttp2_data_provider body{};
