@@ -173,7 +173,10 @@ Verdict WithPath(Op op, Reader& in, const Answer& answer) {
 // Each read has its own result, and all are of one state. As in ZooKeeper, none sets a watch.
 Verdict AnswerMultiRead(const Reading& r) {
   constexpr std::size_t kBytesMax = std::size_t{4} << 20;
-  for (std::size_t count = 0, bytes = 0; count <= kEditPartsMax && bytes <= kBytesMax; ++count) {
+  constexpr std::size_t kChildrenMax = 100'000;  // listing them takes a turn
+  std::size_t children = 0;
+  for (std::size_t count = 0, bytes = 0;
+       count <= kEditPartsMax && bytes <= kBytesMax && children <= kChildrenMax; ++count) {
     const auto op = static_cast<Op>(r.in.Int());
     const bool is_last = r.in.Bool();
     r.in.Int();
@@ -196,8 +199,11 @@ Verdict AnswerMultiRead(const Reading& r) {
     else
       WriteMultiHeader(r.out, Op::kError, verdict.code).Int(verdict.code);
     bytes += fields.size();
+    if (verdict.ok() && op == Op::kGetChildren)
+      children += static_cast<std::size_t>(Reader(fields).Int());
   }
-  return {Code::kBadArguments, "a multi has at most 1024 reads, and 4 MiB of results"};
+  return {Code::kBadArguments,
+          "a multi has at most 1024 reads, 100000 children and 4 MiB of results"};
 }
 
 }  // namespace

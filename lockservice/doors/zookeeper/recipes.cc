@@ -32,11 +32,12 @@ bool EndsInAnotherWord(std::string_view stem) {
   stem.remove_suffix(1);
   const std::size_t before = stem.find_last_not_of("abcdefghijklmnopqrstuvwxyz");
   std::string word(stem.substr(before + 1));
-  // "3fa9b" before "lock-" is an id, and "DB" an abbreviation.
+  // "3fa9b" and "3FA9B" before "lock-" are ids, and "DB" an abbreviation.
   const auto is = [stem](int (*kind)(int), std::size_t at) {
     return at < stem.size() && kind(static_cast<unsigned char>(stem[at])) != 0;
   };
-  if (is(std::isdigit, before)) return false;
+  if (is(std::isdigit, before) || (is(std::isupper, before) && is(std::isdigit, before - 1)))
+    return false;
   if (is(std::isupper, before) && !is(std::isupper, before - 1))
     word.insert(0, 1, static_cast<char>(std::tolower(stem[before])));
   return word == "block" || word == "clock" || word == "unlock" || word == "deadlock";
@@ -58,11 +59,34 @@ std::string StemOfPlaceholder(std::string stem) {
       if (is_id && stem[at] != '-') stem[at] = '0';
     }
   }
-  for (const std::string_view ending : {"read-lock-", "read_lock-", "readlock-"}) {
-    if (!stem.ends_with(ending)) continue;
-    const std::size_t at = stem.size() - ending.size();
-    if (at == 0 || std::isalpha(static_cast<unsigned char>(stem[at - 1])) == 0)
-      return stem.replace(at, 4, "write");
+  return stem;
+}
+
+// A process id, a short hash or a ULID has several digits, unlike the name of a lock such as
+// "job1".
+std::string WithoutNumberedWords(std::string stem) {
+  constexpr std::ptrdiff_t kDigitsOfAnId = 3;
+  const auto is_in_word = [](unsigned char c) { return std::isalnum(c) != 0; };
+  const auto is_digit = [](unsigned char c) { return std::isdigit(c) != 0; };
+  for (auto word = stem.begin(); word != stem.end();) {
+    const auto end = std::find_if_not(word, stem.end(), is_in_word);
+    if (std::count_if(word, end, is_digit) >= kDigitsOfAnId)
+      std::replace_if(word, end, is_digit, '0');
+    word = std::find_if(end, stem.end(), is_in_word);
+  }
+  return stem;
+}
+
+// Readers pass over readers. Only a blanked id may stand between "read" and "lock-".
+std::string AsOfAWriter(std::string stem) {
+  for (const auto& [read, write] : {std::pair{"read", "write"}, std::pair{"READ", "WRITE"}}) {
+    const std::size_t at = stem.rfind(read);
+    if (at == std::string::npos ||
+        (at > 0 && std::isalpha(static_cast<unsigned char>(stem[at - 1])) != 0))
+      continue;
+    const std::size_t rest = stem.find_first_not_of("0abcdefABCDEF-_", at + 4);
+    if (rest != std::string::npos && stem.substr(rest) == "lock-")
+      return stem.replace(at, 4, write);
   }
   return stem;
 }
@@ -94,7 +118,8 @@ std::optional<KeyClaim> ClaimOfContender(std::string_view beginning, LeaseId ses
     if (!stem.ends_with(recipe.ending) || EndsInAnotherWord(stem)) continue;
     std::string own(stem.substr(0, stem.size() - recipe.ending.size()));
     own += recipe.of_writers;
-    std::string placeholder = WithoutSessionId(StemOfPlaceholder(own), session);
+    std::string placeholder =
+        AsOfAWriter(WithoutNumberedWords(WithoutSessionId(StemOfPlaceholder(own), session)));
     if (lockservice::detail::IsNamedByALibrary(stem) && stem != recipe.ending)
       placeholder = "held-at-another-door-" + std::string(recipe.of_writers);
     return KeyClaim{LockOf(beginning), std::string(ParentOf(beginning)) + '/' + placeholder};

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lockservice/objects/keys/recipes.h"
 #include "paxos/check.h"
 
 namespace lockservice::detail {
@@ -199,6 +200,7 @@ void KeyStore::Index(const KeyRecord& key) {
     waiting_[key.tie->asked] = &key;
   } else {
     granted_.insert({{key.tie->lock, key.token}, &key});
+    if (key.space == KeySpace::kTree) ++nodes_by_recipe_[key.tie->lock][RecipeOfNode(key.name)];
   }
 }
 
@@ -221,7 +223,16 @@ void KeyStore::Unindex(const KeyRecord& key) {
     auto own = granted_.lower_bound({key.tie->lock, key.token});
     while (own->second != &key) ++own;
     granted_.erase(own);
+    if (key.space != KeySpace::kTree) return;
+    auto& counts = nodes_by_recipe_.at(key.tie->lock);
+    if (--counts.at(RecipeOfNode(key.name)) == 0) counts.erase(RecipeOfNode(key.name));
+    if (counts.empty()) nodes_by_recipe_.erase(key.tie->lock);
   }
+}
+
+std::size_t KeyStore::CountRecipesAt(const std::string& lock) const {
+  const auto counts = nodes_by_recipe_.find(lock);
+  return counts == nodes_by_recipe_.end() ? 0 : counts->second.size();
 }
 
 // ---- reading --------------------------------------------------------------------------------

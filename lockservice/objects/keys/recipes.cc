@@ -38,17 +38,25 @@ bool IsNamedByALibrary(std::string_view stem) {
   return stem == "lock-" || stem == "latch-";
 }
 
+std::string_view RecipeOfNode(std::string_view name) {
+  const RecipeRole* role = RoleOfNode(name);
+  return role == nullptr ? std::string_view{} : role->recipe;
+}
+
 // A writer that has also become a reader has two keys with one token.
 RecipeTurns TurnsAt(const KeyStore& keys, const std::string& lock) {
   RecipeTurns turns;
   std::map<std::string_view, Token> oldest;  // by recipe
   std::map<std::string_view, Token> oldest_writer;
   const auto& all = keys.granted();
+  const bool has_one_recipe = keys.CountRecipesAt(lock) == 1;
   for (auto at = all.lower_bound({lock, Token{}}); at != all.end() && at->first.first == lock;
        ++at) {
     const KeyRecord& key = *at->second;
     if (!key.tie || !IsOfRecipe(key.tie->mode)) break;
     if (key.space == KeySpace::kFlat) return {{key.token}};
+    if (has_one_recipe && !oldest_writer.empty() && key.token > oldest_writer.begin()->second)
+      break;
     const RecipeRole* role = RoleOfNode(key.name);
     if (role == nullptr) {
       turns.unknown.insert(key.token);

@@ -17,6 +17,9 @@ namespace lockservice::detail {
 // go-zookeeper gives a contender.
 bool IsNamedByALibrary(std::string_view stem);
 
+// A name for the recipe of a contender's node. Empty: it is unknown.
+std::string_view RecipeOfNode(std::string_view name);
+
 // The tokens of a lock's contenders that do not wait.
 struct RecipeTurns {
   std::set<Token> working{};

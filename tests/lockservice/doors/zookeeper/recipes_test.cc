@@ -13,12 +13,17 @@ TEST(ZooKeeperRecipesTest, APlaceholderCopiesAHandWrittenStemButNoId) {
   for (const char* stem : {"lock-", "dblock-", "DBlock-", "thread-lock-", "job1-latch-"})
     EXPECT_EQ(PlaceholderOf(stem), stem);
   EXPECT_EQ(PlaceholderOf("node-3fa85f64-5717-lock-"), "node-00000000-0000-lock-");
+  EXPECT_EQ(PlaceholderOf("web1-4711-lock-"), "web1-0000-lock-");
+  EXPECT_EQ(PlaceholderOf("a1b2c3d4-lock-"), "a0b0c0d0-lock-");
+  EXPECT_EQ(PlaceholderOf("0305E82C330Block-"), "000000000000lock-");
+  EXPECT_EQ(PlaceholderOf("read-550e8400e29b-lock-"), "write-000000000000-lock-");
+  EXPECT_EQ(PlaceholderOf("READ-lock-"), "WRITE-lock-");
   EXPECT_EQ(PlaceholderOf("read-lock-"), "write-lock-");
   EXPECT_EQ(PlaceholderOf("3fa8__rlock__"), "held-at-another-door-__lock__");
 }
 
 TEST(ZooKeeperRecipesTest, APlaceholderLacksTheIdOfItsSession) {
-  EXPECT_EQ(ClaimOfContender("/a/s12-123-lock-", LeaseId{12})->placeholder, "/a/s00-123-lock-");
+  EXPECT_EQ(ClaimOfContender("/a/s2-12-lock-", LeaseId{2})->placeholder, "/a/s0-12-lock-");
   EXPECT_EQ(ClaimOfContender("/a/0xc-lock-", LeaseId{12})->placeholder, "/a/0x0-lock-");
 }
 
