@@ -227,6 +227,10 @@ class Cluster:
         """The port of a load balancer, which gives each connection to the next server that takes it."""
         return self._listen([each.ports[kind] for each in self.servers])
 
+    def forward_slowly(self, kind: str, port: int) -> None:
+        """Opens a load balancer at `port`, which is as slow as a distant network."""
+        self._listen([each.ports[kind] for each in self.servers], lambda: time.sleep(0.06), port)
+
     def relay_peers(self) -> None:
         """Makes the servers reach each other through this process, for `cut_off`. Call it before `with`."""
         with open(self.file, encoding="utf-8") as file:
@@ -234,7 +238,7 @@ class Cluster:
         for dialer, peer in itertools.permutations(self.servers, 2):
             link = self._links[dialer, peer] = threading.Event()
             link.set()
-            port = self._listen([peer.ports["peer"]], link)
+            port = self._listen([peer.ports["peer"]], link.wait)
             dialer.options += ["--moved", f"{ids[peer.name]}=127.0.0.1:{port},{peer.address('client')}"]
 
     @contextlib.contextmanager
@@ -251,36 +255,36 @@ class Cluster:
             for link in links:
                 link.set()
 
-    def _listen(self, ports: list[int], link: threading.Event | None = None) -> int:
-        listener = socket.create_server(("127.0.0.1", 0), backlog=256)
+    def _listen(self, ports: list[int], hold: Callable[[], object] | None = None, port: int = 0) -> int:
+        listener = socket.create_server(("127.0.0.1", port), backlog=256)
         self._listeners.append(listener)
-        threading.Thread(target=_balance, args=(listener, ports, link), daemon=True).start()
+        threading.Thread(target=_balance, args=(listener, ports, hold), daemon=True).start()
         return int(listener.getsockname()[1])
 
 
-def _balance(listener: socket.socket, ports: list[int], link: threading.Event | None) -> None:
+def _balance(listener: socket.socket, ports: list[int], hold: Callable[[], object] | None) -> None:
     with contextlib.suppress(OSError):
         while True:
             client, _ = listener.accept()
             ports = ports[1:] + ports[:1]
-            threading.Thread(target=_relay, args=(client, ports, link), daemon=True).start()
+            threading.Thread(target=_relay, args=(client, ports, hold), daemon=True).start()
 
 
-def _relay(client: socket.socket, ports: list[int], link: threading.Event | None = None) -> None:
+def _relay(client: socket.socket, ports: list[int], hold: Callable[[], object] | None = None) -> None:
     with client, contextlib.suppress(OSError):
         for port in ports:
             with socket.socket() as server:
                 if server.connect_ex(("127.0.0.1", port)) == 0:
-                    return _copy_both_ways(client, server, link)
+                    return _copy_both_ways(client, server, hold)
 
 
-def _copy_both_ways(one: socket.socket, other: socket.socket, link: threading.Event | None) -> None:
+def _copy_both_ways(one: socket.socket, other: socket.socket, hold: Callable[[], object] | None) -> None:
     for side in (one, other):
         side.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     while True:
         for source in select.select([one, other], [], [])[0]:
-            if link is not None:
-                link.wait()
+            if hold is not None:
+                hold()
             data = source.recv(65536)
             if not data:
                 return
