@@ -58,6 +58,8 @@ void DoorJudge::Follow(CommandIndex index, const std::string& name, Lock& lock) 
   state.is_held_below = (oldest != nullptr && IsOfRecipe(oldest->mode)) ||
                         holder.note == "lock/lock" || campaigns_.contains(holder.note);
   state.lease = holder.session;
+  const LockSpec::Key* key = spec.keys().Find(lockservice::KeySpace::kFlat, name);
+  state.has_key = key != nullptr && key->tie && key->tie->lock == name;
   const State& was = lock.states.back();
   if (state.token != was.token) {
     OnHoldOver(name, lock);
@@ -65,7 +67,6 @@ void DoorJudge::Follow(CommandIndex index, const std::string& name, Lock& lock) 
   }
   const auto facts = [](const State& s) { return std::tie(s.token, s.note, s.is_free, s.is_lost); };
   if (facts(state) != facts(was)) lock.states.push_back(std::move(state));
-  const LockSpec::Key* key = spec.keys().Find(lockservice::KeySpace::kFlat, name);
   lock.has_unguarded_key =
       key != nullptr && key->tie && !key->tie->is_guarded && !spec.IsRevoked(key->lease);
   for (const LockSpec::Wait* wait : spec.QueueOf(name)) queued_.insert(wait->take.note);
@@ -339,9 +340,15 @@ void DoorJudge::CheckPromptness(const Exchange& exchange, const DoorAnswer& answ
     PAXOS_CHECK("INV-22", took + clock_slack_ >= attempt.wait * 49 / 50, attempt.name(), took);
   if (exchange.step != DoorStep::kLook || attempt.wait == Duration{}) return;
   const std::vector<State>& states = names_.at(attempt.name()).states;
-  const auto change = std::ranges::adjacent_find(states, [&](const State& a, const State& b) {
-    return b.from > attempt.looked_at && a.token != b.token;
-  });
+  // A free key's index is that of its last write. Holds without a key that were over when the door
+  // looked have left the key as the client saw it.
+  auto seen = std::prev(std::ranges::upper_bound(states, attempt.looked_at, {}, &State::from));
+  for (auto at = seen; seen->token == Token{} && at != states.end(); ++at) {
+    if (at->has_key || at->chosen > exchange.sent + prompt_) break;
+    if (at->token == Token{}) seen = at;
+  }
+  const auto change = std::adjacent_find(
+      seen, states.end(), [](const State& a, const State& b) { return a.token != b.token; });
   if (change == states.end()) return;
   const Duration late = exchange.written - std::max(exchange.sent, std::next(change)->chosen);
   PAXOS_CHECK("INV-22", late <= prompt_, attempt.name(), late);

@@ -94,6 +94,7 @@ class DoorJudge final : public LockSpectator {
     bool is_free = true;
     bool is_lost = false;        // broken, or made to expire by a TTL of 1 ms
     bool is_held_below = false;  // by a recipe, or by etcd's Lock or campaign
+    bool has_key = false;        // the hold has a stored key with the lock's name
     lockservice::LeaseId lease{};
   };
   struct Lock {
