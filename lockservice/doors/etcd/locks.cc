@@ -1,4 +1,5 @@
 // The calls under lock/ and election/. contender.h says how they wait.
+#include <functional>
 #include <utility>
 
 #include "lockservice/doors/etcd/contender.h"
@@ -18,23 +19,25 @@ std::string OwnerKeyOf(const Call& call, const std::string& name, LeaseId lease)
 
 enum class Renewer : std::uint8_t { kClient, kDoor };
 
+void RenewThen(const Call& call, LeaseId lease, const std::function<void()>& then) {
+  call.Renew(lease, [call, then](const std::optional<std::chrono::milliseconds>& ttl) {
+    ttl ? then() : AnswerLeaseEnded(call);
+  });
+}
+
 void AnswerIfHeld(const Call& call, const std::string& name, LeaseId lease, Renewer renewer) {
   call.LookAt(name, [call, name, lease, renewer](const Sight& sight) {
     if (!sight.IsLive(lease)) return AnswerLeaseEnded(call);
     const LockResponse response{call.Head(sight.holder->token), OwnerKeyOf(call, name, lease)};
     if (renewer == Renewer::kClient) return call.Answer(response);
     // Its client counts from the answer and never renews, and the look may have taken long.
-    call.Renew(lease, [call, response](const std::optional<std::chrono::milliseconds>& ttl) {
-      ttl ? call.Answer(response) : AnswerLeaseEnded(call);
-    });
+    RenewThen(call, lease, [call, response] { call.Answer(response); });
   });
 }
 
 void RenewWhileWaiting(const Call& call, LeaseId lease) {
   call.exchange().After(kTtlWithoutLease / 3, [call, lease] {
-    call.Renew(lease, [call, lease](const std::optional<std::chrono::milliseconds>& ttl) {
-      ttl ? RenewWhileWaiting(call, lease) : AnswerLeaseEnded(call);
-    });
+    RenewThen(call, lease, [call, lease] { RenewWhileWaiting(call, lease); });
   });
 }
 
@@ -71,9 +74,12 @@ void TakeOffice(const Call& call, const LockRequest& request, const Contender::O
   outcome.taken->count == 1 ? call.Act(FreeHeld{{request.name}, {token}}, refuse) : refuse({});
 }
 
-void WaitForOffice(const Call& call, const LockRequest& request) {
-  const auto then = [call, request](const Contender::Outcome& outcome) {
-    TakeOffice(call, request, outcome);
+void WaitForOffice(const Call& call, const LockRequest& request, Renewer renewer) {
+  if (renewer == Renewer::kDoor) RenewWhileWaiting(call, call.LeaseOf(request.lease));
+  const auto then = [call, request, renewer](const Contender::Outcome& outcome) {
+    if (renewer == Renewer::kClient || !outcome.taken) return TakeOffice(call, request, outcome);
+    RenewThen(call, outcome.lease,
+              [call, request, outcome] { TakeOffice(call, request, outcome); });
   };
   call.exchange().Keep<Contender>(call, request, request.value, then).Begin();
 }
@@ -178,9 +184,9 @@ void Campaign(const Call& call, LockRequest request) {
   if (!valid.ok()) return call.Fail(valid);
   call.WithKeys([call, request = std::move(request)](bool has_keys) {
     if (!has_keys) return call.RefuseBeforeUpgrade();
-    if (request.lease != 0) return WaitForOffice(call, request);
+    if (request.lease != 0) return WaitForOffice(call, request, Renewer::kClient);
     call.Open(kTtlWithoutLease, "", [call, request](LeaseId lease) {
-      WaitForOffice(call, {request.name, call.IdOf(lease), request.value});
+      WaitForOffice(call, {request.name, call.IdOf(lease), request.value}, Renewer::kDoor);
     });
   });
 }

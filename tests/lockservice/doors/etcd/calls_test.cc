@@ -199,6 +199,18 @@ TEST_F(EtcdDoorTest, ALockWithoutALeaseLastsAMinuteFromItsGrant) {
   EXPECT_TRUE(ViewOf("a").is_free);
 }
 
+TEST_F(EtcdDoorTest, ACampaignWithoutALeaseLeadsForAMinuteFromItsAnswer) {
+  const std::string key = LockKey(Lease(1000));
+  const auto& candidate = Send("POST", "/v3/election/campaign", R"({"name":"YQ=="})");
+  for (int i = 0; i < 11; ++i) Pass(seconds{10});
+  Unlock(key);
+  ASSERT_EQ(candidate.response.value_or(HttpResponse{0}).status, 200);
+  Pass(seconds{61});
+  EXPECT_FALSE(ViewOf("a").is_free);
+  Pass(seconds{7});
+  EXPECT_TRUE(ViewOf("a").is_free);
+}
+
 TEST_F(EtcdDoorTest, ABrokenLeaseLooksLostButKeepsOthersOut) {
   const std::string lease = Lease();
   ASSERT_TRUE(Succeeds(TakeTxn(lease, "v")));
