@@ -61,7 +61,7 @@ struct Execute {
     }
     std::set<Token> readers;
     if (names_none && call.levels.machine >= kContendersLevel)  // [U1]
-      readers = detail::TurnsAt(table.values.keys(), breaking.name).working;
+      readers = detail::WorkersAt(table.values.keys(), breaking.name);
     readers.erase(breaking.token);
     table.leases.BeforeBreak(breaking);
     OperationReply reply = table.locks.Apply(breaking);

@@ -112,9 +112,8 @@ void Claims::Settle() {
   while (!needless.empty())
     keys_.Erase(*needless.extract(needless.begin()).mapped(), keys_.DrawRevision(), {});
   for (const std::string& lock : locks_.contenders().TakeChanged()) {
-    RecipeTurns turns = TurnsAt(keys_, lock);
-    turns.working.merge(turns.unknown);
-    for (const Token token : turns.working) locks_.BeginTurn(lock, token);
+    for (const Token token : TurnsAmong(keys_, lock, locks_.contenders().Of(lock)))
+      locks_.BeginTurn(lock, token);
   }
 }
 

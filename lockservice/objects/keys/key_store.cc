@@ -200,7 +200,10 @@ void KeyStore::Index(const KeyRecord& key) {
     waiting_[key.tie->asked] = &key;
   } else {
     granted_.insert({{key.tie->lock, key.token}, &key});
-    if (key.space == KeySpace::kTree) ++nodes_by_recipe_[key.tie->lock][RecipeOfNode(key.name)];
+    if (key.space != KeySpace::kTree || !IsOfRecipe(key.tie->mode)) return;
+    const RecipeRole role = RoleOfNode(key.name);
+    RecipeNodes& nodes = nodes_by_recipe_[key.tie->lock][role.recipe];
+    (role.writes() ? nodes.writers : nodes.readers).insert(key.token);
   }
 }
 
@@ -223,16 +226,20 @@ void KeyStore::Unindex(const KeyRecord& key) {
     auto own = granted_.lower_bound({key.tie->lock, key.token});
     while (own->second != &key) ++own;
     granted_.erase(own);
-    if (key.space != KeySpace::kTree) return;
-    auto& counts = nodes_by_recipe_.at(key.tie->lock);
-    if (--counts.at(RecipeOfNode(key.name)) == 0) counts.erase(RecipeOfNode(key.name));
-    if (counts.empty()) nodes_by_recipe_.erase(key.tie->lock);
+    if (key.space != KeySpace::kTree || !IsOfRecipe(key.tie->mode)) return;
+    const RecipeRole role = RoleOfNode(key.name);
+    NodesByRecipe& recipes = nodes_by_recipe_.at(key.tie->lock);
+    RecipeNodes& nodes = recipes.at(role.recipe);
+    (role.writes() ? nodes.writers : nodes.readers).extract(key.token);
+    if (nodes.writers.empty() && nodes.readers.empty()) recipes.erase(role.recipe);
+    if (recipes.empty()) nodes_by_recipe_.erase(key.tie->lock);
   }
 }
 
-std::size_t KeyStore::CountRecipesAt(const std::string& lock) const {
-  const auto counts = nodes_by_recipe_.find(lock);
-  return counts == nodes_by_recipe_.end() ? 0 : counts->second.size();
+const NodesByRecipe& KeyStore::RecipesAt(const std::string& lock) const {
+  static const NodesByRecipe kNone;
+  const auto recipes = nodes_by_recipe_.find(lock);
+  return recipes == nodes_by_recipe_.end() ? kNone : recipes->second;
 }
 
 // ---- reading --------------------------------------------------------------------------------

@@ -21,6 +21,13 @@
 
 namespace lockservice::detail {
 
+// The tokens of one recipe's nodes at a lock. All nodes of unknown recipes count as readers.
+struct RecipeNodes {
+  std::multiset<Token> readers{};
+  std::multiset<Token> writers{};
+};
+using NodesByRecipe = std::map<std::string_view, RecipeNodes>;
+
 class KeyStore {
  public:
   // `now` is the command that is being applied, and `counter` the newest token. Without a counter
@@ -81,8 +88,8 @@ class KeyStore {
   [[nodiscard]] std::size_t CountKeysOf(const std::string& lock, Token token) const {
     return granted_.count({lock, token});
   }
-  // All unknown recipes count as one.
-  [[nodiscard]] std::size_t CountRecipesAt(const std::string& lock) const;
+  // The granted claims of the tree, by RoleOfNode.
+  [[nodiscard]] const NodesByRecipe& RecipesAt(const std::string& lock) const;
   // By lock and token. The order of keys with one token must not show.
   [[nodiscard]] const auto& granted() const { return granted_; }
   // By lock and mode, and then the oldest first.
@@ -160,7 +167,7 @@ class KeyStore {
   std::map<paxos::SessionId, std::map<Place, const KeyRecord*>> of_lease_;
   std::map<paxos::CommandIndex, const KeyRecord*> waiting_;
   std::multimap<std::pair<std::string_view, Token>, const KeyRecord*> granted_;
-  std::map<std::string, std::map<std::string_view, std::size_t>> nodes_by_recipe_;  // by lock
+  std::map<std::string, NodesByRecipe> nodes_by_recipe_;  // by lock
   std::map<TiePlace, const KeyRecord*> placeholders_;
   std::set<std::pair<paxos::LogTime, std::string_view>> empty_containers_;  // by when they emptied
   Amount all_;

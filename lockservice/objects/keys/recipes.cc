@@ -2,15 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <map>
+#include <optional>
 
 namespace lockservice::detail {
 namespace {
 
-struct RecipeRole {
-  std::string_view ending;
-  std::string_view recipe;  // the ending of its writers
-};
 constexpr auto kRecipeRoles = std::to_array<RecipeRole>({{"lock-", "lock-"},
                                                          {"latch-", "latch-"},
                                                          {"__READ__", "__WRIT__"},
@@ -18,15 +14,25 @@ constexpr auto kRecipeRoles = std::to_array<RecipeRole>({{"lock-", "lock-"},
                                                          {"__rlock__", "__lock__"},
                                                          {"__lock__", "__lock__"}});
 
-// Null: the recipe is unknown. A bare "lock-" is that of ZooKeeper's own manual.
-const RecipeRole* RoleOfNode(std::string_view name) {
-  constexpr std::size_t kDigits = 10;
-  std::string_view stem = name.substr(name.rfind('/') + 1);
-  stem.remove_suffix(std::min(stem.size(), kDigits));
-  if (stem != "lock-" && !IsNamedByALibrary(stem)) return nullptr;
-  const auto* role = std::ranges::find_if(
-      kRecipeRoles, [stem](const RecipeRole& each) { return stem.ends_with(each.ending); });
-  return role == kRecipeRoles.end() ? nullptr : role;
+// etcd's recipe has only writers, and shares no lock with ZooKeeper's.
+std::optional<Token> OldestFlatContender(const KeyStore& keys, const std::string& lock) {
+  const auto first = keys.granted().lower_bound({lock, Token{}});
+  if (first == keys.granted().end() || first->first.first != lock) return std::nullopt;
+  const KeyRecord& key = *first->second;
+  if (key.space != KeySpace::kFlat || !key.tie || !IsOfRecipe(key.tie->mode)) return std::nullopt;
+  return key.token;
+}
+
+std::optional<Token> WorkingWriter(const RecipeNodes& nodes) {
+  if (nodes.writers.empty()) return std::nullopt;
+  const Token oldest = *nodes.writers.begin();
+  if (!nodes.readers.empty() && *nodes.readers.begin() < oldest) return std::nullopt;
+  return oldest;
+}
+
+// A writer that has also become a reader has two keys with one token.
+bool MayRead(const RecipeNodes& nodes, Token reader) {
+  return nodes.writers.empty() || reader <= *nodes.writers.begin();
 }
 
 }  // namespace
@@ -38,38 +44,53 @@ bool IsNamedByALibrary(std::string_view stem) {
   return stem == "lock-" || stem == "latch-";
 }
 
-std::string_view RecipeOfNode(std::string_view name) {
-  const RecipeRole* role = RoleOfNode(name);
-  return role == nullptr ? std::string_view{} : role->recipe;
+// A bare "lock-" is that of ZooKeeper's own manual.
+RecipeRole RoleOfNode(std::string_view name) {
+  constexpr std::size_t kDigits = 10;
+  std::string_view stem = name.substr(name.rfind('/') + 1);
+  stem.remove_suffix(std::min(stem.size(), kDigits));
+  if (stem != "lock-" && !IsNamedByALibrary(stem)) return {};
+  const auto* role = std::ranges::find_if(
+      kRecipeRoles, [stem](const RecipeRole& each) { return stem.ends_with(each.ending); });
+  return role == kRecipeRoles.end() ? RecipeRole{} : *role;
 }
 
-// A writer that has also become a reader has two keys with one token.
-RecipeTurns TurnsAt(const KeyStore& keys, const std::string& lock) {
-  RecipeTurns turns;
-  std::map<std::string_view, Token> oldest;  // by recipe
-  std::map<std::string_view, Token> oldest_writer;
-  const auto& all = keys.granted();
-  const bool has_one_recipe = keys.CountRecipesAt(lock) == 1;
-  for (auto at = all.lower_bound({lock, Token{}}); at != all.end() && at->first.first == lock;
-       ++at) {
-    const KeyRecord& key = *at->second;
-    if (!key.tie || !IsOfRecipe(key.tie->mode)) break;
-    if (key.space == KeySpace::kFlat) return {{key.token}};
-    if (has_one_recipe && !oldest_writer.empty() && key.token > oldest_writer.begin()->second)
-      break;
-    const RecipeRole* role = RoleOfNode(key.name);
-    if (role == nullptr) {
-      turns.unknown.insert(key.token);
-      continue;
+// The readers and the waiting contenders each skip ahead to the other's next token.
+std::set<Token> TurnsAmong(const KeyStore& keys, const std::string& lock,
+                           const std::set<Token>& waiting) {
+  std::set<Token> turns;
+  const auto add_if_waiting = [&](std::optional<Token> token) {
+    if (token && waiting.contains(*token)) turns.insert(*token);
+  };
+  add_if_waiting(OldestFlatContender(keys, lock));
+  for (const auto& [recipe, nodes] : keys.RecipesAt(lock)) {
+    add_if_waiting(WorkingWriter(nodes));
+    for (auto waiter = waiting.begin(); waiter != waiting.end();) {
+      const auto reader = nodes.readers.lower_bound(*waiter);
+      if (reader == nodes.readers.end() || !MayRead(nodes, *reader)) break;
+      add_if_waiting(*reader);
+      waiter = waiting.upper_bound(*reader);
     }
-    const bool writes = role->ending == role->recipe;
-    oldest.emplace(role->recipe, key.token);
-    if (writes) oldest_writer.emplace(role->recipe, key.token);
-    const auto& rivals = writes ? oldest : oldest_writer;
-    if (!rivals.contains(role->recipe) || rivals.at(role->recipe) == key.token)
-      turns.working.insert(key.token);
   }
   return turns;
+}
+
+std::set<Token> WorkersAt(const KeyStore& keys, const std::string& lock) {
+  if (const auto oldest = OldestFlatContender(keys, lock)) return {*oldest};
+  std::set<Token> workers;
+  for (const auto& [recipe, nodes] : keys.RecipesAt(lock)) {
+    if (recipe.empty()) continue;
+    if (const auto writer = WorkingWriter(nodes)) workers.insert(*writer);
+    for (const Token reader : nodes.readers) {
+      if (!MayRead(nodes, reader)) break;
+      workers.insert(reader);
+    }
+  }
+  return workers;
+}
+
+bool HasUnknownRecipe(const KeyStore& keys, const std::string& lock) {
+  return keys.RecipesAt(lock).contains({});
 }
 
 }  // namespace lockservice::detail

@@ -17,14 +17,20 @@ namespace lockservice::detail {
 // go-zookeeper gives a contender.
 bool IsNamedByALibrary(std::string_view stem);
 
-// A name for the recipe of a contender's node. Empty: it is unknown.
-std::string_view RecipeOfNode(std::string_view name);
-
-// The tokens of a lock's contenders that do not wait.
-struct RecipeTurns {
-  std::set<Token> working{};
-  std::set<Token> unknown{};
+// What a contender's node is, by its name. Both fields are empty if its recipe is unknown.
+struct RecipeRole {
+  std::string_view ending{};
+  std::string_view recipe{};  // the ending of its writers
+  [[nodiscard]] bool writes() const { return !recipe.empty() && ending == recipe; }
 };
-RecipeTurns TurnsAt(const KeyStore& keys, const std::string& lock);
+RecipeRole RoleOfNode(std::string_view name);
+
+// Those of the `waiting` contenders of a lock whose turn has come. Its cost does not grow with the
+// length of a queue, or with the number of readers that work.
+std::set<Token> TurnsAmong(const KeyStore& keys, const std::string& lock,
+                           const std::set<Token>& waiting);
+// All contenders of known recipes that do not wait.
+std::set<Token> WorkersAt(const KeyStore& keys, const std::string& lock);
+bool HasUnknownRecipe(const KeyStore& keys, const std::string& lock);
 
 }  // namespace lockservice::detail

@@ -58,8 +58,7 @@ void AddQueue(const LookedAt& lock, JsonObject& json) {
 bool HasUnknownTurns(const LookedAt& lock) {
   if (lock.detail.holds.empty() || !IsOfRecipe(lock.detail.holds.front().mode)) return false;
   const KeyFeed feed = lock.exchange.context().gateway.feed();
-  return !feed.has_contenders ||
-         !lockservice::detail::TurnsAt(feed.store, lock.name).unknown.empty();
+  return !feed.has_contenders || lockservice::detail::HasUnknownRecipe(feed.store, lock.name);
 }
 
 void AddLock(const LookedAt& lock, JsonObject& json) {
