@@ -58,6 +58,11 @@ bool Worker::Lend(Instant now) {
   foreseen_ = node_.applied();
   loan_.since = now;
   loan_.is_out = true;
+  // No turn runs during a short slice, but a renewal may wait for thousands of them.
+  if (calls_.IsLeading() && now >= next_foresight_ && node_.backlog().wait >= kBetweenNotices) {
+    next_foresight_ = now + kBetweenNotices;
+    ConfirmRenewals();
+  }
   return true;
 }
 

@@ -77,6 +77,7 @@ class Worker {
   std::optional<Duration> last_slice_ = Duration{};  // none: it is not measured yet
   Instant switch_at_{};
   Instant next_notice_{};
+  Instant next_foresight_{};
   std::set<ConnectionId> pushed_back_;  // since the last notice
   LivingSessions living_;
   Slot foreseen_;

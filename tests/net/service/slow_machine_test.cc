@@ -96,6 +96,28 @@ TEST_F(SlowServiceTest, T1_ACallThatOutlastsASessionsTtlPutsItInNoJeopardy) {
   EXPECT_EQ(client->AskForStatus().get()->promised, ballot);
 }
 
+TEST_F(SlowServiceTest, T1_ALongBacklogOfShortCallsPutsNoSessionInJeopardy) {
+  options_.has_standby_thread = false;
+  other_ = [](std::string_view /*bytes*/) {
+    std::this_thread::sleep_for(std::chrono::milliseconds{5});  // the call's work
+    return "done";
+  };
+  Found("a");
+  std::atomic<int> scares = 0;
+  const auto count = [&](const StateChange& change) {
+    if (change.to == SessionState::kJeopardy || change.to == SessionState::kLost) ++scares;
+  };
+  const auto bystander = *Client::Make({.servers = ClientAddress('a'),
+                                        .timeout = kPatience,
+                                        .session_ttl = seconds{4},
+                                        .on_session = count});
+  ASSERT_EQ(*bystander->Call("add").get(), "1");
+  std::vector<Future<std::string>> burst;
+  while (burst.size() < 1000) burst.push_back(services_['a']->Call("work", kPatience));
+  for (const Future<std::string>& reply : burst) ASSERT_TRUE(reply.get());
+  EXPECT_EQ(scares, 0);
+}
+
 TEST_F(SlowServiceTest, ALeaderWhoseMachineHangsHandsOver) {
   options_.tuning.machine_stall_max = seconds{1};
   const char leader = FoundThree();
