@@ -132,9 +132,9 @@ struct DemandTable {
     return {"close", Audited::kWithAll, {kMayTakeSome}};
   }
   Demand operator()(const detail::OpaqueAction& opaque) const {
-    const bool revokes = paxos::BeginsAs<detail::RevokeIfIdle, detail::UpkeepAction>(opaque.bytes);
-    return {revokes ? "remove session" : "name master",
-            revokes ? Audited::kAlways : Audited::kNever,
+    const bool removes = !paxos::BeginsAs<detail::RedisMaster, detail::UpkeepAction>(opaque.bytes);
+    return {removes ? "remove session" : "name master",
+            removes ? Audited::kAlways : Audited::kNever,
             {{Right::kAdminister, Reach::kSome, {}}}};
   }
   Demand operator()(const ContestLease&) const {

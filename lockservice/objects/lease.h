@@ -53,6 +53,7 @@ struct Tenant {
   Door door = Door::kNative;
   std::string user{};  // empty: anonymous
   friend bool operator==(const Tenant&, const Tenant&) = default;
+  friend auto operator<=>(const Tenant&, const Tenant&) = default;
   friend PAXOS_SERIALIZE(Tenant, door, user);
 };
 

@@ -18,6 +18,7 @@ struct LockTableOptions {
   std::size_t waits_per_session_max = 1024;    // more: kTooManyWaiters
   std::size_t waiters_max = 1'000'000;         // of all locks; more: kTooManyWaiters
   // Of all holders and waiters, with their durable owners and places; more: kTooManyLocks.
+  // Requests with less than a 65,536th of it still get a further quarter.
   std::size_t note_bytes_max = 256 * 1024 * 1024;
 
   // Waiters that one command serves, and timers that it fires. Ticks do the rest, but an Acquire
@@ -34,7 +35,8 @@ struct LockTableOptions {
   std::size_t events_max = 1'000'000;
   std::size_t event_bytes_max = 64 * 1024 * 1024;  // as they are encoded
 
-  // More: kTooManyLocks. Their users and labels may take `note_bytes_max` of their own.
+  // More: kTooManyLocks, but tenants with less than an eighth of it still get a further quarter.
+  // Their users and labels may take `note_bytes_max` of their own.
   std::size_t leases_max = 750'000;
   // As SessionTableOptions::drift, for the deadlines of leases.
   paxos::ClockDrift drift{};

@@ -23,7 +23,7 @@ LockJudgeOptions JudgeOptionsOf(const Swarm& swarm, const LockSwarm& world) {
   // All may be due at once, and a Tick ends only so many.
   auto ticks = static_cast<int>(1 + world.clients / server.sessions.ends_per_tick_max);
   if (world.HasLeases() && swarm.classes.Has(FaultClass::kTinyKnobs))
-    ticks += static_cast<int>(server.locks.leases_max);
+    ticks += static_cast<int>(server.locks.leases_max * 5 / 4);  // with the reserve
   options.tick_max = ticks * (server.keeper.tick_interval + world.command_time) +
                      swarm.timer_late_max + 20 * world.command_time;
   // A follower takes no Accept while its queue for the disk is full.

@@ -21,9 +21,10 @@ constexpr CommandHelp kSessionHelp = {
         R"(For administrators. ID is the number that lockctl shows, and not the one of etcd or Consul. A native
 session shows its user once it has asked for a lock, and one of ZooKeeper only with a certificate. The
 servers have a few native sessions of their own. LOCKS counts holds and waits.
-end frees a session's locks at once and deletes its keys, and its client is not asked. So stop that
-client first; `lockctl break` is the safe way to take a lock from one that runs. Without --force, end
-keeps the sessions that have locks or keys, and needs all servers to be upgraded.)",
+end frees a session's locks and deletes its keys, and its client is not asked. So stop that client
+first; `lockctl break` is the safe way to take a lock from one that runs. A lease ends as if it had
+expired. Without --force, end keeps the sessions that have locks or keys, and needs all servers to be
+upgraded.)",
     .examples = R"(lockctl session ls --door etcd
 lockctl session end 4711
 lockctl session end --door etcd --user ci      all that this user has leaked)",
@@ -119,6 +120,7 @@ class SessionEnder {
     std::erase_if(page, [&](const auto& each) { return !flags_.Selects(each) || each.id == own_; });
     if (const int exit_code = flags_.is_forced ? 0 : RevokeIdle(page); exit_code != 0)
       return exit_code;
+    if (const int exit_code = flags_.is_forced ? Expire(page) : 0; exit_code != 0) return exit_code;
     const std::chrono::milliseconds patience = cluster_.settings().patience;
     std::vector<std::pair<Cluster*, CallId>> calls;
     for (const ListedSession& each : page) {
@@ -148,16 +150,37 @@ class SessionEnder {
   }
 
  private:
+  template <class Action>
+  std::vector<std::pair<ListedSession, CallId>> CallForEach(const std::vector<ListedSession>& all) {
+    std::vector<std::pair<ListedSession, CallId>> calls;
+    calls.reserve(all.size());
+    for (const ListedSession& each : all)
+      calls.emplace_back(each,
+                         cluster_.client().Call(paxos::net::Now(), detail::CallFor(Action{each.id}),
+                                                cluster_.settings().patience));
+    return calls;
+  }
+
+  // Leaves in `page` what has to be closed: native sessions, and leases before the upgrade.
+  int Expire(std::vector<ListedSession>& page) {
+    std::vector<ListedSession> leases;
+    for (const ListedSession& each : std::exchange(page, {}))
+      (each.tenant ? leases : page).push_back(each);
+    for (const auto& [lease, call] : CallForEach<detail::ExpireLease>(leases)) {
+      const CallResult result = cluster_.Wait(call).value_or(CallError{CallFailure::kCancelled});
+      if (const auto* error = std::get_if<CallError>(&result)) return cluster_.Explain(*error);
+      if (const auto* expired = std::get_if<Leased>(&result))
+        ended_ += expired->count;
+      else
+        page.push_back(lease);
+    }
+    return 0;
+  }
+
   // Leaves in `page` the sessions that have nothing, and can take nothing any more.
   int RevokeIdle(std::vector<ListedSession>& page) {
     kept_ += std::erase_if(page, [](const auto& each) { return each.locks + each.keys > 0; });
-    std::vector<std::pair<ListedSession, CallId>> calls;
-    for (const ListedSession& each : std::exchange(page, {}))
-      calls.emplace_back(
-          each,
-          cluster_.client().Call(paxos::net::Now(), detail::CallFor(detail::RevokeIfIdle{each.id}),
-                                 cluster_.settings().patience));
-    for (const auto& [session, call] : calls) {
+    for (const auto& [session, call] : CallForEach<detail::RevokeIfIdle>(std::exchange(page, {}))) {
       const CallResult result = cluster_.Wait(call).value_or(CallError{CallFailure::kCancelled});
       if (const auto* error = std::get_if<CallError>(&result)) return cluster_.Explain(*error);
       const auto* revoked = std::get_if<Leased>(&result);

@@ -227,6 +227,9 @@ std::optional<OperationReply> LeaseActions::Do(OpaqueAction& opaque) {
   if (const auto* master = std::get_if<RedisMaster>(&*action)) {
     if (master->epoch != set_.redis_master_.epoch + 1) return Leased{};
     set_.redis_master_ = *master;
+  } else if (const auto* expire = std::get_if<ExpireLease>(&*action)) {
+    if (!set_.IsAlive(expire->lease)) return Leased{};
+    set_.End({expire->lease}, Change::kExpired);
   } else {
     const paxos::SessionId id = std::get<RevokeIfIdle>(*action).session;
     const bool is_future = FirstOfItsCommand(id).value() >= now_.index.value();
@@ -254,7 +257,7 @@ bool LeaseActions::HasRoomFor(const ActTogether& together) const {
       room.bytes += claim.name.size() + open->take->note.size();
   }
   return leases == 0 ||
-         (leases_.size() + leases <= options_.leases_max &&
+         (set_.HasRoomForLeases(tenant_, leases) &&
           set_.text_bytes_ + text_bytes <= options_.note_bytes_max && locks_.Has(room));
 }
 

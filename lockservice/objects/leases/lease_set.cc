@@ -26,8 +26,18 @@ std::optional<OperationReply> LeaseSet::Apply(const paxos::CallContext& call,
 // ---- beginnings and deadlines ---------------------------------------------------------------
 
 bool LeaseSet::HasRoomFor(const Tenant& tenant, const std::string& label) const {
-  return leases_.size() < options_.leases_max &&
+  return HasRoomForLeases(tenant, 1) &&
          text_bytes_ + tenant.user.size() + label.size() <= options_.note_bytes_max;
+}
+
+// Without the reserve, one client that leaks leases would stop new locks at all doors.
+bool LeaseSet::HasRoomForLeases(const Tenant& tenant, std::size_t more) const {
+  const std::size_t limit = options_.leases_max;
+  if (leases_.size() + more <= limit) return true;
+  if (now_.levels.machine < kContendersLevel) return false;  // [U1]
+  const auto own = count_of_tenant_.find(tenant);
+  const std::size_t held = own == count_of_tenant_.end() ? 0 : own->second;
+  return held + more <= limit / 8 && leases_.size() + more <= limit + limit / 4;
 }
 
 // Adds a lease whose TTL begins with this command.
@@ -49,6 +59,7 @@ void LeaseSet::TakeOverMarks(LeaseFacts& lease) {
 
 LeaseFacts& LeaseSet::Add(LeaseFacts lease) {
   text_bytes_ += TextBytesOf(lease);
+  ++count_of_tenant_[lease.tenant];
   if (lease.deadline) by_deadline_.emplace(*lease.deadline, lease.id);
   const LeaseId id = lease.id;
   return leases_.emplace_hint(leases_.end(), id, std::move(lease))->second;
@@ -232,6 +243,8 @@ void LeaseSet::Remove(LeaseId id, Change how) {
   locks_.EndSession(id, how);
   if (lease->second.deadline) by_deadline_.erase({*lease->second.deadline, id});
   text_bytes_ -= TextBytesOf(lease->second);
+  if (const auto own = count_of_tenant_.find(lease->second.tenant); --own->second == 0)
+    count_of_tenant_.erase(own);
   leases_.erase(lease);
 }
 

@@ -111,6 +111,7 @@ class LeaseSet {
     return NthLease(LeaseId{now_.index.value()}, nth);
   }
   [[nodiscard]] bool HasRoomFor(const Tenant& tenant, const std::string& label) const;
+  [[nodiscard]] bool HasRoomForLeases(const Tenant& tenant, std::size_t more) const;
   void Begin(LeaseFacts facts);
   void TakeOverMarks(LeaseFacts& lease);
   void Prolong(LeaseFacts& lease, std::chrono::milliseconds ttl);
@@ -148,6 +149,7 @@ class LeaseSet {
   std::map<paxos::SessionId, std::map<std::uint64_t, WaitKey>> waits_of_session_;  // by seq
   std::set<std::pair<paxos::LogTime, LeaseId>> by_deadline_;
   std::size_t text_bytes_ = 0;  // of users and labels
+  std::map<Tenant, std::size_t> count_of_tenant_;
 
   // ---- within one command
   std::vector<paxos::LateReply> late_;

@@ -27,7 +27,14 @@ struct RedisMaster {
   friend PAXOS_SERIALIZE(RedisMaster, epoch, node);
 };
 
-using UpkeepAction = std::variant<RevokeIfIdle, RedisMaster>;
+// Ends a lease as its deadline would, also one that still waits for its grant. Unlike a CloseLease
+// it leaves expiry marks, since its client has not been told, and may come to free the next holder.
+struct ExpireLease {
+  LeaseId lease{};
+  friend PAXOS_SERIALIZE(ExpireLease, lease);
+};
+
+using UpkeepAction = std::variant<RevokeIfIdle, RedisMaster, ExpireLease>;
 
 inline LeaseCall CallFor(const UpkeepAction& action) {
   return {{}, OpaqueAction{{}, paxos::Encode(action)}};

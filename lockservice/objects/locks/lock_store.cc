@@ -317,18 +317,26 @@ bool LockStore::MayWait(paxos::SessionId session, const LockState& lock) const {
          WaitsOfSession(session).size() < options_.waits_per_session_max;
 }
 
+// Without the reserve, a few thousand long notes would stop all new locks.
+std::size_t LockStore::NoteBytesMaxFor(std::size_t bytes) const {
+  const std::size_t limit = options_.note_bytes_max;
+  const bool has_reserve = now_.levels.machine >= kContendersLevel && bytes < limit >> 16;  // [U1]
+  return limit + (has_reserve ? limit / 4 : 0);
+}
+
 bool LockStore::HasBytesFor(const LockRequest& request) const {
-  return note_bytes_ + NoteBytesOf(request) <= options_.note_bytes_max;
+  const std::size_t bytes = NoteBytesOf(request);
+  return note_bytes_ + bytes <= NoteBytesMaxFor(bytes);
 }
 
 bool LockStore::HasBytesFor(LockState::HoldAt hold, const std::string& note) const {
-  return note_bytes_ - hold->holder.note.size() + note.size() <= options_.note_bytes_max;
+  return note_bytes_ - hold->holder.note.size() + note.size() <= NoteBytesMaxFor(note.size());
 }
 
 bool LockStore::HasRoomForOne(paxos::SessionId session, std::size_t note_bytes) const {
   return hold_count_ + holds_promised_ < options_.locks_max &&
          HoldsOf(session).size() < options_.locks_per_session_max &&
-         note_bytes_ + note_bytes <= options_.note_bytes_max;
+         note_bytes_ + note_bytes <= NoteBytesMaxFor(note_bytes);
 }
 
 // No session's bound counts such holds for long, so one client could fill the table with them.

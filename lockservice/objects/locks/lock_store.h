@@ -125,6 +125,7 @@ class LockStore {
   [[nodiscard]] std::size_t locks_held() const { return locks_held_; }
   [[nodiscard]] std::size_t waiters() const { return waiters_; }
   [[nodiscard]] bool MayWait(paxos::SessionId session, const LockState& lock) const;
+  [[nodiscard]] std::size_t NoteBytesMaxFor(std::size_t bytes) const;
   [[nodiscard]] bool HasBytesFor(const LockRequest& request) const;
   [[nodiscard]] bool HasBytesFor(LockState::HoldAt hold, const std::string& note) const;
   [[nodiscard]] bool HasRoomForOne(paxos::SessionId session, std::size_t note_bytes) const;
@@ -134,7 +135,7 @@ class LockStore {
   };
   [[nodiscard]] bool Has(const Room& room) const {
     return hold_count_ + holds_promised_ + room.holds <= options_.locks_max &&
-           note_bytes_ + room.bytes <= options_.note_bytes_max;
+           note_bytes_ + room.bytes <= NoteBytesMaxFor(room.bytes);
   }
   [[nodiscard]] bool MayOutliveSession(const LockRequest& request) const;
   [[nodiscard]] bool SessionHasRoomFor(const LockRequest& request) const;

@@ -110,7 +110,7 @@ std::optional<std::uint32_t> HolderSpec::LimitFor(const Tenant& tenant,
 
 HolderSpec::Reply HolderSpec::EnterAnew(Named named, const lockservice::EnterHold& enter,
                                         const lockservice::Claim& claim) {
-  if (!spec_.HasRoomForLease(named.tenant, "")) return LockError::kTooManyLocks;
+  if (!spec_.HasRoomForLeases(named.tenant, {std::string()})) return LockError::kTooManyLocks;
   const auto queueing = enter.queues ? lockservice::Queueing::kWait : lockservice::Queueing::kTry;
   LockSpec::Wait wait = spec_.WaitFor({named.lease, spec_.index().value()},
                                       {{claim}, named.owner, queueing, named.note});
@@ -245,18 +245,17 @@ HolderSpec::Reply HolderSpec::Act(SessionId caller, const Tenant& tenant,
 bool HolderSpec::HasRoomFor(const lockservice::Tenant& tenant,
                             const lockservice::ActTogether& together) const {
   const LockLimits& limits = spec_.limits_;
-  std::size_t leases = spec_.leases().size();
   std::size_t holds = spec_.HoldsToCome();
   std::size_t bytes = spec_.NoteBytes();
-  std::string texts;
+  std::vector<std::string> labels;
   for (const lockservice::ActTogether::Step& step : together.steps) {
     const auto* open = std::get_if<lockservice::OpenLease>(&step);
     if (open == nullptr || !open->take) continue;
-    texts += tenant.user + open->label;
+    labels.push_back(open->label);
     holds += open->take->claims.size();
     for (const auto& claim : open->take->claims) bytes += (claim.name + open->take->note).size();
-    if (++leases > limits.leases_max || !spec_.HasRoomForLease({}, texts) ||
-        holds > limits.locks_max || bytes > limits.note_bytes_max ||
+    if (!spec_.HasRoomForLeases(tenant, labels) || holds > limits.locks_max ||
+        bytes > spec_.NoteBytesMaxFor(bytes - spec_.NoteBytes()) ||
         open->take->claims.size() > limits.locks_per_session_max)
       return false;
   }

@@ -23,15 +23,23 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
   return Open(IdOfLease(0), call, tenant, open);
 }
 
-bool LockSpec::HasRoomForLease(const Tenant& tenant, const std::string& label) const {
-  std::size_t bytes = tenant.user.size() + label.size();
-  for (const auto& [id, lease] : leases_) bytes += lease.tenant.user.size() + lease.label.size();
-  return leases_.size() < limits_.leases_max && bytes <= limits_.note_bytes_max;
+bool LockSpec::HasRoomForLeases(const Tenant& tenant,
+                                const std::vector<std::string>& labels) const {
+  std::size_t bytes = 0;
+  std::size_t own = labels.size();
+  for (const std::string& label : labels) bytes += tenant.user.size() + label.size();
+  for (const auto& [id, lease] : leases_) {
+    bytes += lease.tenant.user.size() + lease.label.size();
+    own += lease.tenant == tenant ? 1U : 0U;
+  }
+  const bool has_reserve = KnowsContenders() && 8 * own <= limits_.leases_max;
+  const std::size_t most = limits_.leases_max + (has_reserve ? limits_.leases_max / 4 : 0);
+  return leases_.size() + labels.size() <= most && bytes <= limits_.note_bytes_max;
 }
 
 std::optional<LockSpec::Reply> LockSpec::Open(LeaseId id, const Call& call, const Tenant& tenant,
                                               const lockservice::OpenLease& open) {
-  if (!HasRoomForLease(tenant, open.label)) return LockError::kTooManyLocks;
+  if (!HasRoomForLeases(tenant, {open.label})) return LockError::kTooManyLocks;
   std::optional<Reply> reply = open.take ? TakeFor(id, call, *open.take) : Leased{{}, id};
   if (reply && !std::holds_alternative<Leased>(*reply)) return reply;
   const Lease lease{id, tenant, open.ttl, open.label, {}, open.take.has_value()};
@@ -124,6 +132,11 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
   if (const auto* master = std::get_if<lockservice::detail::RedisMaster>(&*action)) {
     done.count = master->epoch == master_epoch_ + 1 ? 1 : 0;
     master_epoch_ += done.count;
+    return done;
+  }
+  if (const auto* expire = std::get_if<lockservice::detail::ExpireLease>(&*action)) {
+    done.count = leases_.contains(expire->lease) ? 1 : 0;
+    if (done.count == 1) EndLeases({expire->lease}, LeaseChange::kBroken);
     return done;
   }
   const SessionId id = std::get<lockservice::detail::RevokeIfIdle>(*action).session;
@@ -297,7 +310,8 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& call, const Tenant& ten
   KeySpec::Keys after = keys_.all();
   after[{KeySpace::kFlat, name}] = note;
   if (!keys_.IsWithinBounds(keys_.all(), after, id) ||
-      NoteBytes() + rewrite.note.size() > limits_.note_bytes_max + hold->holder.note.size())
+      NoteBytes() + rewrite.note.size() >
+          NoteBytesMaxFor(rewrite.note.size()) + hold->holder.note.size())
     return Deny(Denial::kFull, name);
 
   Edit(hold).holder.owner = rewrite.owner;
@@ -329,7 +343,7 @@ void LockSpec::Free(const Hold* hold) {
 }
 
 void LockSpec::SetNote(const Hold* hold, const std::string& note) {
-  if (NoteBytes() + note.size() <= limits_.note_bytes_max + hold->holder.note.size())
+  if (NoteBytes() + note.size() <= NoteBytesMaxFor(note.size()) + hold->holder.note.size())
     Edit(hold).holder.note = note;
 }
 

@@ -209,6 +209,7 @@ class LockSpec {
   [[nodiscard]] lockservice::Denied Deny(Denial why, const std::string& name) const;
   // Those there are, and those that waiters will add.
   [[nodiscard]] std::size_t HoldsToCome() const;
+  [[nodiscard]] std::size_t NoteBytesMaxFor(std::size_t bytes) const;
   [[nodiscard]] bool HasBytesFor(const Wait& wait) const;
   // Of all holds and waits, and of one more take.
   [[nodiscard]] std::size_t NoteBytes(const lockservice::Take& more = {}) const;
@@ -282,7 +283,8 @@ class LockSpec {
   [[nodiscard]] LeaseId IdOfLease(std::size_t nth) const {
     return LeaseId{now_.index.value() + (nth << 47)};
   }
-  [[nodiscard]] bool HasRoomForLease(const Tenant& tenant, const std::string& label) const;
+  [[nodiscard]] bool HasRoomForLeases(const Tenant& tenant,
+                                      const std::vector<std::string>& labels) const;
   std::optional<Reply> Open(LeaseId id, const Call& call, const Tenant& tenant,
                             const lockservice::OpenLease& open);
   void BeginLease(const Lease& facts);

@@ -152,8 +152,14 @@ std::size_t LockSpec::HoldsToCome() const {
   return count;
 }
 
+std::size_t LockSpec::NoteBytesMaxFor(std::size_t bytes) const {
+  const bool is_short = KnowsContenders() && bytes < limits_.note_bytes_max / 65'536;
+  return limits_.note_bytes_max + (is_short ? limits_.note_bytes_max / 4 : 0);
+}
+
 bool LockSpec::HasBytesFor(const Wait& wait) const {
-  return NoteBytes(wait.take) <= limits_.note_bytes_max;
+  const std::size_t all = NoteBytes(wait.take);
+  return all <= limits_.note_bytes_max || all <= NoteBytesMaxFor(all - NoteBytes());
 }
 
 std::size_t LockSpec::NoteBytes(const lockservice::Take& more) const {

@@ -44,6 +44,69 @@ TEST_F(ContendersTest, S34_ReadersAndUnknownRecipesDoNotWaitForEachOther) {
   for (const char* stem : {"c__lock__", "d__rlock__"}) EXPECT_FALSE(IsValid(Contend(stem))) << stem;
 }
 
+TEST_F(ContendersTest, S34_AllReadersUpToTheNextWriterGetTheirTurnTogether) {
+  const KeyRecord writer = Contend("a__lock__");
+  const KeyRecord one = Contend("b__rlock__");
+  const KeyRecord other = Contend("c__rlock__");
+  const KeyRecord next_writer = Contend("d__lock__");
+  const KeyRecord late = Contend("e__rlock__");
+  Act(CloseLease{writer.lease});
+  EXPECT_TRUE(IsValid(one) && IsValid(other));
+  EXPECT_FALSE(IsValid(next_writer) || IsValid(late));
+}
+
+TEST_F(ContendersTest, ALeaseThatIsMadeToExpireLeavesItsLockDisputed) {
+  tenant.door = Door::kRedis;
+  const OpenLease take{1h, "", Take{.claims = {X("k")}, .queueing = Queueing::kTry}};
+  Act(take);
+  const LeaseId first = leased().lease;
+  EXPECT_TRUE(Does(detail::ExpireLease{first}));
+  EXPECT_FALSE(Does(detail::ExpireLease{first}));
+  Act(take);
+  EXPECT_FALSE(log.Ask<LeaseView>(DescribeLease{"k"})
+                   .lease.value_or(LeaseFacts{.is_undisputed = true})
+                   .is_undisputed);
+}
+
+class LeaseReserveTest : public KeysFixture {
+ protected:
+  LeaseReserveTest()
+      : KeysFixture({.note_bytes_max = 1 << 20, .leases_max = 16}, kContendersLevel) {}
+
+  bool Takes(const std::string& name, std::size_t note_bytes) {
+    Act(OpenLease{1h, "", Take{.claims = {X(name)}, .note = std::string(note_bytes, 'n')}});
+    return std::holds_alternative<Leased>(reply);
+  }
+
+  int OpenAllAs(const std::string& user) {
+    tenant.user = user;
+    for (int opened = 0;; ++opened) {
+      Act(OpenLease{1h});
+      if (!std::holds_alternative<Leased>(reply)) return opened;
+    }
+  }
+};
+
+TEST_F(LeaseReserveTest, AUserWhoLeaksLeasesLeavesSomeForOthers) {
+  EXPECT_EQ(OpenAllAs("leaker"), 16);
+  EXPECT_EQ(OpenAllAs("ann"), 2);
+  EXPECT_EQ(OpenAllAs("bob"), 2);
+  EXPECT_EQ(OpenAllAs("eve"), 0);
+}
+
+TEST_F(LeaseReserveTest, LongNotesLeaveRoomForShortOnes) {
+  for (char name = 'a'; name < 'a' + 16; ++name) ASSERT_TRUE(Takes({name}, 1 << 16));
+  tenant.user = "another";
+  EXPECT_FALSE(Takes("x", 100));
+  EXPECT_TRUE(Takes("x", 10));
+}
+
+TEST_F(LeaseReserveTest, U1_BelowItsLevelThereIsNoReserve) {
+  log.RaiseLevel(kHoldersLevel);
+  EXPECT_EQ(OpenAllAs("leaker"), 16);
+  EXPECT_EQ(OpenAllAs("ann"), 0);
+}
+
 TEST_F(ContendersTest, U1_BelowItsLevelEveryTokenIsValid) {
   log.RaiseLevel(kHoldersLevel);
   Contend("lock-");

@@ -33,7 +33,7 @@ LockTableOptions BoundsFor(std::uint64_t seed) {
           .values_per_session_max = 1 + seed % 2,
           .value_bytes_max = 40 + 15 * (seed % 7),
           .event_bytes_max = 900,
-          .leases_max = 4,
+          .leases_max = seed % 3 == 0 ? 8U : 4U,
           .expiry_marks_max = 2,
           .origin_bytes_max = 15,
           .key_event_bytes_max = 900,
