@@ -67,6 +67,18 @@ class StreamDoor final : public OpenDoor {
 
 }  // namespace
 
+void StreamBytes::Count(const Caller& caller, std::size_t more) {
+  const std::size_t held = stream_.queued_bytes() + more;
+  const std::size_t amount = stream_.is_open() && held > kFreeBytes ? held - kFreeBytes : 0;
+  if (amount == share_.amount()) return;
+  if (share_.amount() == 0) share_ = {budget_, PayerOf(caller)};
+  if (amount < share_.amount() || share_.HasRoomFor(amount - share_.amount()))
+    return share_.Resize(amount);
+  share_.CountRefusal();
+  share_.Resize(0);
+  stream_.Close({paxos::ErrorCode::kOverloaded, "the budget stream_bytes has no room"});
+}
+
 paxos::Result<std::unique_ptr<OpenDoor>> OpenStreamDoor(Platform& platform,
                                                         const paxos::net::StreamPortOptions& port,
                                                         paxos::Duration login_time_max,

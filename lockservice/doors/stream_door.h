@@ -18,6 +18,25 @@ class DoorConnection : public paxos::net::StreamHandler {
   virtual void SendAway() = 0;
 };
 
+// Counts the bytes that one connection keeps in memory, in Budgets::stream_bytes. A connection with
+// short requests and answers counts nothing, so it is never closed for what others hold.
+class StreamBytes {
+ public:
+  static constexpr std::size_t kFreeBytes = std::size_t{256} << 10;
+
+  // Both must outlive it.
+  StreamBytes(Budget& budget, paxos::net::Stream& stream) : budget_(budget), stream_(stream) {}
+
+  // Counts the stream's queue and `more`. If these have grown beyond the caller's room, it closes
+  // the stream: an answer cannot be refused once its command has taken effect.
+  void Count(const Caller& caller, std::size_t more);
+
+ private:
+  Budget& budget_;
+  paxos::net::Stream& stream_;
+  Budget::Share share_;
+};
+
 // Makes the connections of one door, and has what they share. It outlives them.
 class Reception {
  public:

@@ -89,6 +89,7 @@ struct Budgets {
   Budget waits{"waits", warn};
   Budget http_bytes{"http_bytes", warn};
 
+  Budget stream_bytes{"stream_bytes", warn, std::size_t{256} << 20};
   Budget etcd_watchers{"etcd_watchers", warn, 200'000};
   Budget zookeeper_watches{"zookeeper_watches", warn, 500'000};
   // ---- These are in the lock table, which has their limits and gauges.
@@ -97,9 +98,9 @@ struct Budgets {
   Budget locks{"locks", warn};
 
   [[nodiscard]] auto all() const {
-    return std::array{&call_bytes, &wait_bytes,  &read_bytes,    &watch_bytes,
-                      &waits,      &http_bytes,  &etcd_watchers, &zookeeper_watches,
-                      &keys,       &key_history, &locks};
+    return std::array{&call_bytes,  &wait_bytes,   &read_bytes,    &watch_bytes,       &waits,
+                      &http_bytes,  &stream_bytes, &etcd_watchers, &zookeeper_watches, &keys,
+                      &key_history, &locks};
   }
 };
 

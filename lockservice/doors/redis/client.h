@@ -11,6 +11,7 @@
 #include "lockservice/doors/redis/locks/own_grants.h"
 #include "lockservice/doors/redis/steps.h"
 #include "lockservice/doors/redis/wire/resp_writer.h"
+#include "lockservice/doors/stream_door.h"
 
 namespace lockservice::doors::redis {
 
@@ -33,6 +34,10 @@ class Client {
 
   // Answers to a stream that is closed go nowhere.
   RespWriter Out();
+  // After answers were written or have left. It may close the stream.
+  void CountUnread() {
+    if (caller) unread_.Count(*caller, 0);
+  }
   void Refuse(const paxos::Status& why);
   void RefuseSubcommand(Words words);
   // These four have refused the command if they give false or none.
@@ -78,6 +83,7 @@ class Client {
 
  private:
   std::string unsendable_;
+  StreamBytes unread_{gateway().budgets().stream_bytes, stream};
 };
 
 }  // namespace lockservice::doors::redis

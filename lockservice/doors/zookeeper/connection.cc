@@ -109,6 +109,7 @@ void Connection::ServeWaiting() {
     Empty(waiting_);
     served_ = 0;
   }
+  CountBytes();
   const bool is_behind = !can_serve() && waiting_.size() - served_ > kWaitingBytesMax;
   if (!stream_.is_open() || std::exchange(is_paused_, is_behind) == is_behind) return;
   is_behind ? stream_.PauseReading() : stream_.ResumeReading();
@@ -335,9 +336,11 @@ void Connection::Refuse(const paxos::Status& why) {
 }
 
 void Connection::Flush() {
-  if (held_.empty() || !session_->IsVouchedFor() || !session_->OutlastsRequest()) return;
-  stream_.Send(held_);
-  Empty(held_);
+  if (!held_.empty() && session_->IsVouchedFor() && session_->OutlastsRequest()) {
+    stream_.Send(held_);
+    Empty(held_);
+  }
+  CountBytes();
 }
 
 // What is still queued must not leave later, when the session may be over.

@@ -94,6 +94,7 @@ class Connection final : public DoorConnection,
   // ---- replies
   void Reply(const Verdict& verdict);
   void Flush();
+  void CountBytes() { bytes_.Count(caller_, waiting_.size() + held_.size()); }
   void Close(const std::string& why);
   void CloseAfter(std::string_view last_bytes, const std::string& why);
   void Warn(const std::string& what) const;
@@ -122,6 +123,7 @@ class Connection final : public DoorConnection,
   std::size_t served_ = 0;  // of `waiting_`
   bool is_paused_ = false;
   std::string held_;  // frames that leave once the session is vouched for
+  StreamBytes bytes_{gateway_.budgets().stream_bytes, stream_};
 
   Caller caller_;
   std::optional<Session> session_;

@@ -176,6 +176,7 @@ void Subscriptions::ListenToTopology() {
 
 void Subscriptions::Publish(std::string_view channel, std::string_view message) {
   client_.Out().Push({"message", channel, message});
+  client_.CountUnread();
 }
 
 void Subscriptions::Unsubscribe(Words words) {

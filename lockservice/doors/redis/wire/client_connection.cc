@@ -106,6 +106,7 @@ void ClientConnection::Serve(std::string_view& input) {
 }
 
 void ClientConnection::PauseOrResume() {
+  client_.CountUnread();
   const bool is_behind = is_resting_ || waiting_.size() - served_ > kWaitingBytesMax;
   if (!client_.stream.is_open() || std::exchange(is_paused_, is_behind) == is_behind) return;
   is_behind ? client_.stream.PauseReading() : client_.stream.ResumeReading();

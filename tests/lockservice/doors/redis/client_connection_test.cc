@@ -32,6 +32,22 @@ TEST_F(RedisConnectionTest, HoldsBackAClientThatDoesNotRead) {
   EXPECT_FALSE(ann_.stream.is_paused);
 }
 
+TEST_F(RedisConnectionTest, UnreadAnswersCountInTheBudgetOfTheStreams) {
+  Budget& budget = gateway_.budgets().stream_bytes;
+  budget.SetLimit(400'000);
+  ann_.Ask("SET k " + std::string(60'000, 'v') + " NX PX 9000");
+  const std::string long_read = "MGET" + Times(10, " k") + "\r\n";
+  for (FakeClient* client : {&ann_, &bob_}) {
+    client->connection.OnBytes(long_read);
+    table_.Deliver();
+  }
+  EXPECT_GT(budget.used(), 0U);
+  EXPECT_TRUE(bob_.stream.is_closed);
+  EXPECT_EQ(budget.refusals(), 1U);
+  EXPECT_GT(ann_.Receive().size(), 600'000U);
+  EXPECT_EQ(budget.used(), 0U);
+}
+
 TEST_F(RedisConnectionTest, MayGoWhileACommandIsUnderWay) {
   FakeClient(commons_, table_).connection.OnBytes("SETNX k a\r\nSETNX l a\r\n");
   EXPECT_EQ(bob_.Ask("EXISTS k\r\nEXISTS l"), ":1\r\n:0\r\n");

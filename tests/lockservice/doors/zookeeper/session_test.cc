@@ -139,6 +139,22 @@ TEST_F(ZooKeeperSessionTest, AClientThatDoesNotReadIsHeldBack) {
   EXPECT_FALSE(one.stream.is_paused);
 }
 
+TEST_F(ZooKeeperSessionTest, HalfSentRequestsCountInTheBudgetOfTheStreams) {
+  Budget& budget = rig.gateway.budgets().stream_bytes;
+  budget.SetLimit(StreamBytes::kFreeBytes);
+  const std::string beginning =
+      WithInt("", Connection::kRequestBytesMax) + std::string(2 * StreamBytes::kFreeBytes - 4, 'x');
+  one.SendBytes(beginning);
+  EXPECT_EQ(budget.used(), budget.limit());
+  DoorRig::Client& other = rig.Accept();
+  ASSERT_TRUE(other.Greet({kAskedTimeout}));
+  EXPECT_EQ(other.Ask(Create("/a")).code, Code::kOk);
+  other.SendBytes(beginning);
+  EXPECT_TRUE(other.stream.is_closed);
+  EXPECT_FALSE(one.stream.is_closed);
+  EXPECT_EQ(budget.refusals(), 1U);
+}
+
 TEST_F(ZooKeeperSessionTest, AnotherProtocolIsClosedAndFourLetterWordsAreAnswered) {
   const auto answer_to = [this](std::string_view bytes) {
     DoorRig::Client& client = rig.Accept();
