@@ -26,6 +26,9 @@ jobs:
         with:
           fetch-depth: 0  # the linters compare with an earlier commit
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2  # for a real Consul
+        with:
+          init-shell: none
       - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4
