@@ -232,8 +232,9 @@ std::optional<OperationReply> LeaseActions::Do(OpaqueAction& opaque) {
     set_.End({expire->lease}, Change::kExpired);
   } else {
     const paxos::SessionId id = std::get<RevokeIfIdle>(*action).session;
-    const bool is_future = FirstOfItsCommand(id).value() >= now_.index.value();
-    if (is_future || locks_.WeightOf(id) + set_.WeightOf(id) + values_->CountOf(id) > 0)
+    const bool is_nobody =
+        id == paxos::SessionId{} || FirstOfItsCommand(id).value() >= now_.index.value();
+    if (is_nobody || locks_.WeightOf(id) + set_.WeightOf(id) + values_->CountOf(id) > 0)
       return Leased{};
     locks_.Revoke(id);
     return Leased{{}, id, {}, {}, 1};

@@ -140,7 +140,8 @@ std::optional<LockSpec::Reply> LockSpec::Act(const Call& /*call*/, const Tenant&
     return done;
   }
   const SessionId id = std::get<lockservice::detail::RevokeIfIdle>(*action).session;
-  if (WeightOf(id) > 0 || lockservice::FirstOfItsCommand(id) >= IdOfLease(0)) return done;
+  const bool was_given_out = id != SessionId{} && lockservice::FirstOfItsCommand(id) < IdOfLease(0);
+  if (WeightOf(id) > 0 || !was_given_out) return done;
   revoked_.insert(id);
   EndBrokenLeases();
   done.lease = id;

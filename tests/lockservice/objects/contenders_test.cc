@@ -121,6 +121,7 @@ TEST_F(ContendersTest, SequenceNumbersStepOverNodesThatWereCopiedIn) {
 TEST_F(ContendersTest, OnlyAnIdleSessionIsRevokedAndThenTakesNothing) {
   Try(a, {X("k")});
   EXPECT_FALSE(Does(detail::RevokeIfIdle{a}));
+  EXPECT_FALSE(Does(detail::RevokeIfIdle{})) << "keys without a lease have the id 0";
   EXPECT_FALSE(Does(detail::RevokeIfIdle{Contend("lock-").lease}));
   const LeaseId idle = Open(1h);
   EXPECT_TRUE(Does(detail::RevokeIfIdle{idle}));
