@@ -201,10 +201,10 @@ Exit codes: those of lockd (lockd --help); 75 if it is too early.
       ->required()
       ->transform(InMilliseconds);
   restore
-      ->add_option(
-          "--longest-ttl", flags.longest_ttl_ms,
-          "The longest TTL of its sessions. Until it has passed since the stop, clients may "
-          "believe that they hold locks, and nothing is restored")
+      ->add_option("--longest-ttl", flags.longest_ttl_ms,
+                   "The longest TTL of its sessions and leases. Until it has passed since the "
+                   "stop, clients may "
+                   "believe that they hold locks, and nothing is restored")
       ->transform(InMilliseconds)
       ->check(WhyNoTtl)
       ->default_str("24h");

@@ -136,10 +136,15 @@ ExitCode Restore(const RestoreFlags& flags) {
       backup->id() == 0 ? "no lock is held" : "it begins with " + backup->DurableInWords();
   std::printf(
       "%s is the disk of %s, in a cluster of epoch %s: tokens continue above those of all lower "
-      "epochs, and %s\nDurable locks and values are as the backup has them: those taken or written "
-      "since are lost\nMin-holds and lock-delays have ended, so a job that runs once per period "
-      "can run once more; only a durable lock keeps its own min-hold\n",
+      "epochs, and %s\n",
       flags.directory.c_str(), flags.name.c_str(), std::to_string(epoch).c_str(), kept.c_str());
+  if (backup->id() != 0)
+    std::puts(
+        "Durable locks and values are as the backup has them: those taken or written since are "
+        "lost");
+  std::puts(
+      "Min-holds and lock-delays have ended, so a job that runs once per period can run once more; "
+      "only a durable lock keeps its own min-hold");
   return ExitCode::kOk;
 }
 

@@ -24,7 +24,7 @@ a tree: see `lockctl session end`. The counter of a semaphore is an ordinary key
     .examples = R"(lockctl keys du
 lockctl keys du cache/                 what the next line deletes
 lockctl keys delete cache/
-lockctl keys delete --tree /kafka      this node and all below it)",
+lockctl keys delete --tree /kafka      this node, and all below it that du counts)",
     .exit_codes =
         R"(0 done; 1 some are kept; 64 usage; 69 no server answers; 75 try later; 77 no permission)",
 };

@@ -23,8 +23,8 @@ session shows its user once it has asked for a lock, and one of ZooKeeper only w
 servers have a few native sessions of their own. LOCKS counts holds and waits.
 end frees a session's locks and deletes its keys, and its client is not asked. So stop that client
 first; `lockctl break` is the safe way to take a lock from one that runs. A lease ends as if it had
-expired. Without --force, end keeps the sessions that have locks or keys, and needs all servers to be
-upgraded.)",
+expired, with its lock-delay, and durable locks stay. Without --force, end keeps the sessions that have
+locks or keys, and needs all servers to be upgraded.)",
     .examples = R"(lockctl session ls --door etcd
 lockctl session end 4711
 lockctl session end --door etcd --user ci      all that this user has leaked)",

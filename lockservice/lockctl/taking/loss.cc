@@ -15,6 +15,14 @@ int FailAsLost(const RunFlags& flags, const std::string& cause, const std::strin
                                        flags.command.front() + ' ' + fate);
 }
 
+constexpr const char* kEndedByServers = "the servers have ended its session";
+
+// Only a break or `lockctl session end` ends a session that is still valid.
+bool WasEndedEarly(Cluster& cluster) {
+  const paxos::Instant now = paxos::net::Now();
+  return cluster.client().state(now) == SessionState::kLost && now < cluster.client().valid_until();
+}
+
 }  // namespace
 
 // A session that was broken, or confirmed again too late, would keep the lock for nobody. A break
@@ -23,11 +31,15 @@ int ExplainLoss(Cluster& cluster, const RunFlags& flags, const Ending& ending,
                 const std::optional<Breakage>& known) {
   const paxos::Instant now = paxos::net::Now();
   const paxos::SessionId session = *cluster.client().session();
+  const bool is_early = WasEndedEarly(cluster);
   const bool is_told = known || cluster.client().state(now) == SessionState::kLost;
   if (is_told || cluster.client().valid_until() > ending.lost_at()) CloseSession(cluster);
   std::optional<Breakage> breakage;
   if (is_told) breakage = AskForBreakage(cluster, session, NamesOf(flags.acquire)).found;
   if (!breakage) breakage = known;
+  if (is_early && !breakage)
+    return FailAsLost(flags, kEndedByServers,
+                      "may have RUN ON when it could be granted to somebody else");
   const bool may_have_passed_on = now >= ending.lost_at() || (breakage && breakage->is_at_once);
   const std::string in_time = breakage ? "had ended before" : "was ended before";
   return FailAsLost(
@@ -35,16 +47,15 @@ int ExplainLoss(Cluster& cluster, const RunFlags& flags, const Ending& ending,
       (may_have_passed_on ? "RAN ON when" : in_time) + " it could be granted to somebody else");
 }
 
-// Only a break at once takes a lock from a session that is still valid.
 std::optional<int> ExplainLateLoss(Cluster& cluster, const RunFlags& flags, int status) {
   if (cluster.client().state(paxos::net::Now()) != SessionState::kLost) return std::nullopt;
   const paxos::SessionId session = *cluster.client().session();
+  const bool is_early = WasEndedEarly(cluster);
   CloseSession(cluster);
   const auto [breakage, is_unsure] = AskForBreakage(cluster, session, NamesOf(flags.acquire));
   const std::string ended = "ended with " + std::to_string(status);
-  if (is_unsure || (breakage && breakage->is_at_once))
-    return FailAsLost(flags,
-                      breakage ? BrokenPhrase(*breakage) : "the servers have ended its session",
+  if (is_unsure || (breakage ? breakage->is_at_once : is_early))
+    return FailAsLost(flags, breakage ? BrokenPhrase(*breakage) : kEndedByServers,
                       ended + ", but may have RUN ON when it could be granted to somebody else");
   if (!breakage) return std::nullopt;
   Say(Printable(flags.acquire.name) + ' ' + WasBroken(*breakage) + ", but was held until " +

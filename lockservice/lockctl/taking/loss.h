@@ -15,7 +15,7 @@ int ExplainLoss(Cluster& cluster, const RunFlags& flags, const Ending& ending,
                 const std::optional<Breakage>& known);
 
 // The command has ended by itself with `status`, and a call has been made since. Nothing, and no
-// word, unless that was refused because of a break.
+// word, unless that was refused because of a break, or because the session was ended.
 std::optional<int> ExplainLateLoss(Cluster& cluster, const RunFlags& flags, int status);
 
 }  // namespace lockservice

@@ -63,7 +63,7 @@ void AddStateMetrics(MetricsText& out, const ServerFacts& facts) {
   out.Gauge("values_limit", limits.values_max, "Values and keys that can be stored.");
   out.Gauge("value_limit_bytes", limits.value_bytes_max, "Room for all values and keys.");
   out.Counter("tokens_total", facts.totals.last_token.value() % kTokensPerEpoch,
-              "Grants of the whole cluster, native ones included.");
+              "Tokens and revisions of the whole cluster: its grants, and its writes of keys.");
 }
 
 void AddDoorMetrics(MetricsText& out, const Overview& overview) {
