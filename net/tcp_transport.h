@@ -130,8 +130,9 @@ struct TcpTransportOptions {
 
   // Under load, a leader's Accepts for the voters that its quorum does not need wait for up to this
   // time, and leave together (peers/spare_peers.h). It saves those voters most of their syncs. When
-  // a disk or a link of the quorum stalls, the others step in up to this time later. 0: nothing
-  // waits. Keep it far below the heartbeat interval.
+  // a disk or a link of the quorum stalls, the others step in up to this time later. Checksums
+  // of replies wait for the next message, for up to four times as long. 0: nothing waits. Keep it
+  // far below the heartbeat interval.
   Duration spare_delay{};
 
   // What the disks of other nodes were seen to hold before this process began, if its owner keeps

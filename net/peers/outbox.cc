@@ -11,6 +11,8 @@ namespace {
 
 // To bundle more would save next to nothing, and could overflow the link's queue.
 constexpr std::size_t kHeldBytesMax = 256 * 1024;
+// Their timer also releases Accepts, which it should seldom do before their own timer.
+constexpr int kSpareDelaysOfACheck = 4;
 
 }  // namespace
 
@@ -20,7 +22,8 @@ Outbox::Outbox(Runtime& runtime, const TcpTransportOptions& options, const PeerT
       table_(table),
       stats_(stats),
       spares_(options.spare_delay),
-      hold_end_(runtime) {}
+      hold_end_(runtime),
+      checks_end_(runtime) {}
 
 // Whatever does not wait takes along what does, so a link keeps the order.
 void Outbox::Send(const Envelope& envelope) {
@@ -30,7 +33,7 @@ void Outbox::Send(const Envelope& envelope) {
     return;
   }
   PeerLink& link = *peer->second.link;
-  if (Hold(link, envelope)) return;
+  if (HoldAccept(link, envelope) || HoldReplyCheck(link, envelope)) return;
   SendHeld(link);
   const auto payload = [&](std::string* out) { encoder_.Append(envelope, out); };
   Count(link.connection().Send(FrameType::kPeerMessage, options_.group.value(), payload));
@@ -46,23 +49,40 @@ void Outbox::OnReceived(const Envelope& envelope) {
     spares_.OnVote(Now(), envelope.from, vote->slot);
 }
 
-// ---- Accepts for spare peers ------------------------------------------------------------------
+// ---- what waits -------------------------------------------------------------------------------
 
-bool Outbox::Hold(PeerLink& link, const Envelope& envelope) {
+bool Outbox::HoldAccept(PeerLink& link, const Envelope& envelope) {
   const auto* const accept = std::get_if<Accept>(&envelope.message);
   if (accept == nullptr || options_.spare_delay <= Duration{0}) return false;
   const Instant now = Now();
   spares_.OnProposal(*accept, envelope.durable);
   if (!spares_.OnAccept(now, envelope.to)) return false;
   if (link.held_bytes() + EncodedSizeBound(*accept->entry) > kHeldBytesMax) return false;
-  std::string payload;
-  encoder_.Append(envelope, &payload);
-  link.Hold(std::move(payload));
+  Hold(link, envelope);
   ++stats_.frames_held;
   if (!hold_end_.is_set())
     hold_end_.Set(now + options_.spare_delay,
                   [this, slot = accept->slot] { OnHeldForTooLong(slot); });
   return true;
+}
+
+// No command waits for a checksum of replies. Each would cost a packet and wake a peer, at every
+// node, since it is made after the turn's votes have left.
+bool Outbox::HoldReplyCheck(PeerLink& link, const Envelope& envelope) {
+  const auto* const check = std::get_if<ReplyCheck>(&envelope.message);
+  const bool is_of_replies = check != nullptr && check->index != CommandIndex{};
+  if (!is_of_replies || options_.spare_delay <= Duration{0} || link.held_bytes() > kHeldBytesMax)
+    return false;
+  Hold(link, envelope);
+  if (!checks_end_.is_set())
+    checks_end_.SetAfter(kSpareDelaysOfACheck * options_.spare_delay, [this] { SendAllHeld(); });
+  return true;
+}
+
+void Outbox::Hold(PeerLink& link, const Envelope& envelope) {
+  std::string payload;
+  encoder_.Append(envelope, &payload);
+  link.Hold(std::move(payload));
 }
 
 void Outbox::SendHeld(PeerLink& link) {
@@ -74,6 +94,10 @@ void Outbox::SendHeld(PeerLink& link) {
 
 void Outbox::OnHeldForTooLong(Slot oldest) {
   if (table_.events->ChosenPrefix() < oldest) spares_.Reconsider();
+  SendAllHeld();
+}
+
+void Outbox::SendAllHeld() {
   for (auto& [id, peer] : table_.peers)
     if (peer.link != nullptr) SendHeld(*peer.link);
 }

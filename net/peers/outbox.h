@@ -1,4 +1,5 @@
-// When the messages of a TcpTransport leave: at once, or for spare voters together (spare_peers.h).
+// When the messages of a TcpTransport leave: at once, or with a later one. Accepts for spare voters
+// may wait (spare_peers.h), and so may the checksums of replies.
 #pragma once
 
 #include "net/envelope_encoder.h"
@@ -21,8 +22,11 @@ class Outbox {
 
  private:
   void Count(bool is_queued);
-  bool Hold(PeerLink& link, const Envelope& envelope);
+  bool HoldAccept(PeerLink& link, const Envelope& envelope);
+  bool HoldReplyCheck(PeerLink& link, const Envelope& envelope);
+  void Hold(PeerLink& link, const Envelope& envelope);
   void SendHeld(PeerLink& link);
+  void SendAllHeld();
   void OnHeldForTooLong(Slot oldest);
 
   const TcpTransportOptions& options_;
@@ -31,6 +35,7 @@ class Outbox {
   EnvelopeEncoder encoder_;
   SparePeers spares_;
   Timer hold_end_;
+  Timer checks_end_;
 };
 
 }  // namespace paxos::net::detail

@@ -589,6 +589,22 @@ TEST_F(SparePeerTransportTest, AnotherMessageTakesTheAcceptsThatWaitAlongInTheir
   EXPECT_FALSE(Waits(prompt()));
 }
 
+TEST_F(SparePeerTransportTest, AChecksumOfRepliesLeavesWithTheNextMessage) {
+  Begin(std::chrono::hours{1});
+  const std::uint64_t sent = prompt().transport->stats().frames_sent;
+  prompt().transport->Send({prompt().self, leader().self, {}, ReplyCheck{CommandIndex{64}, 7}});
+  EXPECT_EQ(prompt().transport->stats().frames_sent, sent);
+  prompt().Tell(leader().self, 7);
+  ASSERT_TRUE(Run([&] { return leader().envelopes.size() == 2; }));
+  EXPECT_TRUE(std::holds_alternative<ReplyCheck>(leader().envelopes.front().message));
+}
+
+TEST_F(SparePeerTransportTest, AChecksumOfRepliesLeavesAloneAfterAWhile) {
+  Begin(milliseconds{5});
+  prompt().transport->Send({prompt().self, leader().self, {}, ReplyCheck{CommandIndex{64}, 7}});
+  EXPECT_TRUE(Run([&] { return leader().envelopes.size() == 1; }));
+}
+
 TEST_F(SparePeerTransportTest, ManyBytesDoNotWait) {
   Begin(std::chrono::hours{1});
   HoldATrial();
