@@ -91,10 +91,11 @@ LevelDbStorage::LevelDbStorage(Parts parts, const StorageOptions& options, Post 
                  events.OnSnapshotDamaged(snapshot, why);
                });
              }),
+      worker_(options.background_pool),
       persister_({.commit = [this](const auto& group) { return Commit(group); },
                   .tidy = [this] { return Tidy(); },
                   .fail = [this](Status why) { announcer_.Failed(std::move(why)); }},
-                 options.anchor_interval) {
+                 options.anchor_interval, options.log_pool) {
   recovered_->read_lease = read_lease_;
   parts_.env->HideFailedLogSyncs();
   worker_.Do([this, snapshot = recovered_->snapshot] {

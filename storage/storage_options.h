@@ -9,6 +9,10 @@
 
 namespace paxos::storage {
 
+namespace detail {
+class ThreadPool;
+}
+
 // The log has been checked up to slot `at`, and its chosen slots end with `of`.
 using CheckProgress = std::function<void(Slot at, Slot of)>;
 
@@ -43,6 +47,11 @@ struct StorageOptions {
   // With `heals`, all that is stored is read again in the background, at 4 MiB a second, with this
   // pause before each pass. 0: never.
   std::chrono::milliseconds check_interval = std::chrono::minutes{10};
+
+  // Internal. A service::Host gives these to all its groups: for writes to the log, and for
+  // snapshots and checks. Null: the storage has a thread of its own for that.
+  detail::ThreadPool* log_pool = nullptr;
+  detail::ThreadPool* background_pool = nullptr;
 };
 
 }  // namespace paxos::storage

@@ -2,8 +2,6 @@
 
 #include <bit>
 #include <chrono>
-#include <system_error>
-#include <thread>
 #include <utility>
 
 #include "paxos/node.h"
@@ -29,8 +27,11 @@ Witnessed ReadWitnessed(const std::string& directory) {
   return Unseal<Witnessed>(kWitnessedName, sealed).value_or(Witnessed{});
 }
 
-Witness::Witness(const std::string& directory, Warn warn)
-    : directory_(directory), warn_(std::move(warn)), seen_(ReadWitnessed(directory)) {}
+Witness::Witness(const std::string& directory, Warn warn, Worker* writer)
+    : directory_(directory),
+      warn_(std::move(warn)),
+      writer_(writer),
+      seen_(ReadWitnessed(directory)) {}
 
 Witness::~Witness() {
   if (write_.valid() && write_.wait_for(kLastWitnessWriteMax) != std::future_status::ready) return;
@@ -73,15 +74,7 @@ void Witness::CompareDurable(Node& node, NodeId peer) {
 void Witness::BeginWrite() {
   std::string sealed;
   SealTo(kWitnessedName, seen_, &sealed);
-  std::packaged_task<Status()> write(
-      [path = WitnessedPath(directory_), sealed] { return ReplaceFile(path, sealed); });
-  std::future<Status> written = write.get_future();
-  try {
-    std::thread(std::move(write)).detach();
-  } catch (const std::system_error&) {
-    return;  // the next turn tries again
-  }
-  write_ = std::move(written);
+  write_ = detail::BeginToReplaceFile(WitnessedPath(directory_), std::move(sealed), writer_);
   has_news_ = is_urgent_ = false;
 }
 

@@ -26,6 +26,8 @@ class Node;
 
 namespace paxos::storage {
 
+class Worker;
+
 struct Witnessed {
   static constexpr const char* kName = "Witnessed";
   std::map<NodeId, PersistSeq> durable{};
@@ -41,14 +43,15 @@ class Witness {
  public:
   using Warn = std::function<void(const std::string& line)>;
 
-  Witness(const std::string& directory, Warn warn);
+  // `writer`, if any, must outlive it.
+  Witness(const std::string& directory, Warn warn, Worker* writer = nullptr);
   // Writes what is new, and waits for that unless the disk hangs.
   ~Witness();
   Witness(const Witness&) = delete;
   Witness& operator=(const Witness&) = delete;
 
   // In each turn. It tells `node` what earlier processes have seen, and notes what is new. It
-  // writes on a thread of its own, so that a slow disk does not stop the loop. `serials` are those
+  // writes on another thread, so that a slow disk does not stop the loop. `serials` are those
   // that the transport has seen.
   void Follow(Node& node, const std::map<NodeId, std::uint32_t>& serials, Instant now);
 
@@ -59,6 +62,7 @@ class Witness {
 
   const std::string directory_;
   const Warn warn_;
+  Worker* const writer_;
   Witnessed seen_;
   bool has_news_ = false;  // that no write has taken yet
   bool is_urgent_ = false;

@@ -1,41 +1,91 @@
+// Work that may take long, done in the order in which it comes and one piece at a time: on a thread
+// of its own, or on a pool that many workers share.
+//
+// Asio's thread_pool and strand would do the same, but a strand cannot drop what waits, or be
+// waited for while its pool goes on.
 #pragma once
 
 #include <chrono>
 #include <condition_variable>
+#include <cstddef>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <mutex>
+#include <set>
 #include <thread>
+#include <utility>
+#include <vector>
 
 namespace paxos::storage {
 
-// A thread for work that may take long, done in the order in which it comes.
+class Worker;
+
+namespace detail {
+
+// Workers take turns piece by piece, so a slow one holds one thread and no more.
+class ThreadPool {
+ public:
+  // Throws std::system_error if it cannot have so many threads.
+  explicit ThreadPool(std::size_t threads);
+  // After its workers.
+  ~ThreadPool() { End(); }
+  ThreadPool(const ThreadPool&) = delete;
+  ThreadPool& operator=(const ThreadPool&) = delete;
+
+ private:
+  friend Worker;
+  using Clock = std::chrono::steady_clock;
+
+  void Run();
+  void QueueWhatIsDue();
+  void RunNext(std::unique_lock<std::mutex>& lock);
+  void End();
+
+  std::mutex mutex_;  // also for the workers
+  std::condition_variable more_;
+  std::condition_variable done_;  // a stopped worker's last piece
+  std::deque<Worker*> ready_;
+  std::set<std::pair<Clock::time_point, Worker*>> alarms_;
+  bool is_ending_ = false;
+  std::vector<std::thread> threads_;
+};
+
+}  // namespace detail
+
 class Worker {
  public:
-  Worker() : thread_([this] { Run(); }) {}
-  // Waits for the work that is being done; what waits is dropped.
-  ~Worker();
+  Worker() : Worker(nullptr) {}
+  // `pool` must outlive it. Null: it has a thread of its own.
+  explicit Worker(detail::ThreadPool* pool);
+  ~Worker() { Join(); }
 
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
 
   // From any thread.
   void Do(std::function<void()> work);
-  // The same after a pause, in which other work is done. It replaces what waits in this way.
+  // Other work is done meanwhile. Each of these two replaces what waits in this way.
   void DoAfter(std::chrono::milliseconds pause, std::function<void()> work);
-  // Nothing more is begun.
+  void DoAt(std::chrono::steady_clock::time_point when, std::function<void()> work);
+  // Nothing more is begun: what waits is dropped with the worker.
   void Stop();
+  // Stops it, and waits for the work that is being done. Not from that work.
+  void Join();
 
  private:
-  void Run();
+  friend detail::ThreadPool;
 
-  std::mutex mutex_;  // guards this group
+  // With the pool's mutex. Says whether the worker has become ready.
+  bool Queue(std::function<void()> work);
+
+  const std::unique_ptr<detail::ThreadPool> own_pool_;
+  detail::ThreadPool& pool_;
   std::deque<std::function<void()>> waiting_;
   std::function<void()> later_;
   std::chrono::steady_clock::time_point later_at_;
+  bool is_working_ = false;
   bool is_stopping_ = false;
-  std::condition_variable more_;
-  std::thread thread_;  // last: it uses the rest
 };
 
 }  // namespace paxos::storage

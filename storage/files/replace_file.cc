@@ -3,9 +3,14 @@
 #include <sys/stat.h>
 
 #include <cerrno>
+#include <memory>
 #include <optional>
+#include <system_error>
+#include <thread>
+#include <utility>
 
 #include "storage/files/file_system.h"
+#include "storage/worker.h"
 
 namespace paxos::storage {
 namespace {
@@ -31,6 +36,24 @@ Status ReplaceFile(const std::string& path, std::string_view bytes) {
 
 Status ReplaceFile(const std::string& path, std::string_view bytes, mode_t mode) {
   return ReplaceByDraft(path, bytes, mode);
+}
+
+std::future<Status> detail::BeginToReplaceFile(std::string path, std::string bytes,
+                                               Worker* worker) {
+  const auto done = std::make_shared<std::promise<Status>>();
+  std::future<Status> outcome = done->get_future();
+  auto write = [done, path = std::move(path), bytes = std::move(bytes)] {
+    done->set_value(ReplaceFile(path, bytes));
+  };
+  try {
+    if (worker != nullptr)
+      worker->Do(std::move(write));
+    else
+      std::thread(std::move(write)).detach();
+  } catch (const std::system_error& error) {
+    done->set_value({ErrorCode::kIo, std::string("start a thread: ") + error.what()});
+  }
+  return outcome;
 }
 
 }  // namespace paxos::storage

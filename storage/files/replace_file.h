@@ -3,6 +3,7 @@
 
 #include <sys/types.h>
 
+#include <future>
 #include <string>
 #include <string_view>
 
@@ -14,5 +15,13 @@ namespace paxos::storage {
 Status ReplaceFile(const std::string& path, std::string_view bytes);
 // The same with these permissions, which the file has before it has any bytes.
 Status ReplaceFile(const std::string& path, std::string_view bytes, mode_t mode);
+
+class Worker;
+
+namespace detail {
+// ReplaceFile without waiting: on `worker`, or if that is null on a thread that nobody joins. So a
+// disk that hangs holds up only who waits for the result.
+std::future<Status> BeginToReplaceFile(std::string path, std::string bytes, Worker* worker);
+}  // namespace detail
 
 }  // namespace paxos::storage

@@ -27,8 +27,9 @@ leveldb::Options DatabaseOptions(leveldb::Env& env, std::size_t write_buffer_byt
   options.write_buffer_size = write_buffer_bytes;
   // Each merge rewrites the one file of the next level that holds the meta record.
   options.max_file_size = TableBytes(write_buffer_bytes);
-  // Each table that is kept open is a file of the process, and clients want some too.
-  options.max_open_files = 128;
+  // Each table that is kept open is a file of the process, and clients and other groups want some
+  // too. This is the least that LevelDB takes: 64 tables.
+  options.max_open_files = 74;
   return options;
 }
 

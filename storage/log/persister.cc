@@ -4,16 +4,15 @@
 
 namespace paxos::storage {
 
-Persister::Persister(Work work, std::chrono::milliseconds tidy_interval)
-    : work_(std::move(work)), tidy_interval_(tidy_interval), thread_([this] { Run(); }) {}
+Persister::Persister(Work work, std::chrono::milliseconds tidy_interval, detail::ThreadPool* pool)
+    : work_(std::move(work)), tidy_interval_(tidy_interval), worker_(pool) {}
 
 Persister::~Persister() {
-  {
-    const std::lock_guard lock(mutex_);
-    is_stopping_ = true;
-  }
-  more_.notify_one();
-  thread_.join();
+  worker_.Join();
+  std::unique_lock lock(mutex_);
+  while (!waiting_.empty()) WorkOnWaiting(lock, &Persister::Commit);
+  if (is_tidying_asked_for_) is_tidy_ = false;
+  if (!is_closed_) WorkOnWaiting(lock, &Persister::Tidy);
 }
 
 void Persister::Borrow(Lend lend, std::chrono::microseconds quick) {
@@ -25,12 +24,10 @@ void Persister::Add(NumberedBatch batch) {
   std::unique_lock lock(mutex_);
   if (is_closed_) return;
   waiting_.push_back(std::move(batch));
-  if (!is_asleep_ || is_borrowing_) return;
-  is_borrowing_ = lend_ && last_commit_took_ < quick_;
-  is_asleep_ = is_borrowing_;
-  const bool borrows = is_borrowing_;
+  if (std::exchange(is_busy_, true)) return;
+  const bool borrows = lend_ && last_commit_took_ < quick_;
   lock.unlock();
-  if (!borrows) return more_.notify_one();
+  if (!borrows) return WakeWorker();
   lend_([weak = std::weak_ptr(self_)] {
     if (const auto self = weak.lock()) (*self)->WorkOnLentThread();
   });
@@ -39,57 +36,49 @@ void Persister::Add(NumberedBatch batch) {
 void Persister::AskForTidying() {
   const std::lock_guard lock(mutex_);
   is_tidying_asked_for_ = true;
-  more_.notify_one();
+  if (!std::exchange(is_busy_, true)) WakeWorker();
+}
+
+void Persister::WakeWorker() {
+  worker_.Do([this] { WorkOnOwnThread(); });
 }
 
 // ---- the two threads that work ------------------------------------------------------------------
 
-// The persister's thread gets what has come meanwhile, and does all tidying up.
 void Persister::WorkOnLentThread() {
   std::unique_lock lock(mutex_);
   WorkOnWaiting(lock, &Persister::Commit);
-  is_borrowing_ = false;
-  const bool tidies_in_time = is_tidy_ || wakes_at_ != Clock::time_point::max();
-  if (waiting_.empty() && tidies_in_time && !is_tidying_asked_for_ && !is_closed_) return;
-  is_asleep_ = false;
-  more_.notify_one();
+  GoOn();
 }
 
-void Persister::Run() {
+void Persister::WorkOnOwnThread() {
   std::unique_lock lock(mutex_);
-  while (!is_closed_ && !(is_stopping_ && waiting_.empty())) {
-    WaitForWork(lock);
-    if (!is_closed_) WorkOnWaiting(lock, &Persister::CommitAndTidy);
+  if (std::exchange(is_tidying_asked_for_, false)) {
+    is_tidy_ = false;
+    tidied_at_.reset();
   }
-  if (is_closed_) return;
-  if (is_tidying_asked_for_) is_tidy_ = false;
-  lock.unlock();
-  Status tidied = Tidy();
-  lock.lock();
-  if (!tidied.ok()) Close(lock, std::move(tidied));
+  WorkOnWaiting(lock, &Persister::CommitAndTidy);
+  GoOn();
 }
 
-// For batches, for the time to tidy up, or for the end. What is left to the lent thread is no work:
-// that thread wakes this one if there is more to do after it.
-void Persister::WaitForWork(std::unique_lock<std::mutex>& lock) {
-  while (!is_stopping_ && !is_closed_) {
-    wakes_at_ = Clock::time_point::max();
-    if (!is_borrowing_) {
-      if (std::exchange(is_tidying_asked_for_, false)) {
-        is_tidy_ = false;
-        tidied_at_.reset();
-        break;
-      }
-      if (!is_tidy_) wakes_at_ = *tidied_at_ + tidy_interval_;
-      if (!waiting_.empty() || Clock::now() >= wakes_at_) break;
-    }
-    is_asleep_ = true;
-    if (wakes_at_ == Clock::time_point::max())
-      more_.wait(lock);
-    else
-      more_.wait_until(lock, wakes_at_);
-  }
-  is_asleep_ = false;
+// With the mutex. The worker gets what has come meanwhile, and does all tidying up. [D2] A closed
+// persister stays busy, so nothing wakes it.
+void Persister::GoOn() {
+  if (is_closed_) return;
+  if (!waiting_.empty() || is_tidying_asked_for_ || IsTidyingDue()) return WakeWorker();
+  is_busy_ = false;
+  if (!is_tidy_ && !std::exchange(has_alarm_, true))
+    worker_.DoAt(*tidied_at_ + tidy_interval_, [this] { OnAlarm(); });
+}
+
+void Persister::OnAlarm() {
+  const std::lock_guard lock(mutex_);
+  has_alarm_ = false;
+  if (!std::exchange(is_busy_, true)) WakeWorker();
+}
+
+bool Persister::IsTidyingDue() const {
+  return !is_tidy_ && (!tidied_at_ || Clock::now() >= *tidied_at_ + tidy_interval_);
 }
 
 void Persister::WorkOnWaiting(std::unique_lock<std::mutex>& lock, Status (Persister::*work)()) {
@@ -112,8 +101,7 @@ Status Persister::Commit() {
 
 Status Persister::CommitAndTidy() {
   if (Status committed = Commit(); !committed.ok()) return committed;
-  const bool is_due = !tidied_at_ || Clock::now() >= *tidied_at_ + tidy_interval_;
-  return is_due ? Tidy() : Status::Ok();
+  return IsTidyingDue() ? Tidy() : Status::Ok();
 }
 
 Status Persister::Tidy() {

@@ -1,21 +1,20 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <thread>
 #include <vector>
 
 #include "paxos/result.h"
 #include "storage/log/leveldb_log.h"
 #include "storage/post.h"
+#include "storage/worker.h"
 
 namespace paxos::storage {
 
-// The thread that writes. While one group of batches is on its way to the disk the next one
+// The worker that writes. While one group of batches is on its way to the disk the next one
 // gathers, and goes as a whole: one sync for as many batches as came in during the one before
 // (group commit). No timer, nothing to tune.
 //
@@ -25,7 +24,7 @@ namespace paxos::storage {
 // The first failure ends its work (D2): batches that wait, and those still to come, are dropped.
 class Persister {
  public:
-  // Called by one thread at a time: the persister's, or the one that is lent.
+  // Called by one thread at a time: the persister's, the one that is lent, or the destructor's.
   struct Work {
     std::function<Status(const std::vector<NumberedBatch>& group)> commit{};
     // At most `tidy_interval` after a commit, but not more often; and at the end.
@@ -34,8 +33,9 @@ class Persister {
     std::function<void(Status why)> fail{};
   };
 
-  Persister(Work work, std::chrono::milliseconds tidy_interval);
-  // Commits what waits, tidies up, and waits for the thread. Not while the lent thread works.
+  // `pool` is as for a Worker.
+  Persister(Work work, std::chrono::milliseconds tidy_interval, detail::ThreadPool* pool = nullptr);
+  // Commits what waits, and tidies up. Not while the lent thread works.
   ~Persister();
 
   Persister(const Persister&) = delete;
@@ -54,8 +54,11 @@ class Persister {
   using Clock = std::chrono::steady_clock;
 
   void WorkOnLentThread();
-  void Run();
-  void WaitForWork(std::unique_lock<std::mutex>& lock);
+  void WakeWorker();
+  void OnAlarm();
+  void WorkOnOwnThread();
+  void GoOn();
+  [[nodiscard]] bool IsTidyingDue() const;
   void WorkOnWaiting(std::unique_lock<std::mutex>& lock, Status (Persister::*work)());
   Status Commit();
   Status CommitAndTidy();
@@ -70,14 +73,11 @@ class Persister {
   const std::shared_ptr<Persister*> self_ = std::make_shared<Persister*>(this);
 
   std::mutex mutex_;  // guards this group
-  std::condition_variable more_;
   std::vector<NumberedBatch> waiting_;
-  bool is_asleep_ = false;     // only then is waking it worth a system call
-  bool is_borrowing_ = false;  // the lent thread is to work, or works
+  bool is_busy_ = false;  // one of the two threads is to work, or works
   bool is_closed_ = false;
-  bool is_stopping_ = false;
   bool is_tidying_asked_for_ = false;
-  Clock::time_point wakes_at_ = Clock::time_point::max();
+  bool has_alarm_ = false;  // for the next tidying
 
   // Of the thread that works; others read them under the mutex while none does.
   std::vector<NumberedBatch> group_;
@@ -85,7 +85,7 @@ class Persister {
   std::optional<Clock::time_point> tidied_at_;
   bool is_tidy_ = true;
 
-  std::thread thread_;
+  Worker worker_;
 };
 
 }  // namespace paxos::storage
