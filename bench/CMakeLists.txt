@@ -12,10 +12,11 @@ foreach(name IN ITEMS core_bench floor lockbench net_bench path_bench queue_benc
   endif()
 endforeach()
 
-# Of the product, it links only what a program that embeds the library does.
+# Of the product, these link only what a program that embeds the library does.
 quorate_program(embedded_bench LINK quorate::service quorate_rig)
+quorate_program(groups_bench LINK quorate::service)
 if(NOT QUORATE_TESTS)
-  set_target_properties(embedded_bench PROPERTIES EXCLUDE_FROM_ALL ON)
+  set_target_properties(embedded_bench groups_bench PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
 
 # The servers and clients of bench/disk and bench/neighbours.
@@ -32,4 +33,4 @@ target_link_libraries(lockbench PRIVATE quorate_nemesis)
 add_dependencies(lockbench disk_faults)
 
 # What `./dev bench` needs.
-add_custom_target(quorate_bench DEPENDS embedded_bench floor lockbench lockcheck lockctl lockd)
+add_custom_target(quorate_bench DEPENDS embedded_bench floor groups_bench lockbench lockcheck lockctl lockd)

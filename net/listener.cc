@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "net/peers/greeter.h"
+#include "net/shared_port.h"
 #include "net/streams/listening_socket.h"
 #include "net/streams/socket_stream.h"
 #include "net/tls/tls.h"
@@ -27,6 +28,7 @@ class Listener::Port final : public GreeterEvents {
   Port(Runtime& runtime, const ListenerOptions& options, Greeting greeting, ListenerEvents& events)
       : runtime_(runtime), options_(options), greeting_(std::move(greeting)), events_(events) {}
   ~Port() override {
+    if (routed_) options_.shared_port->Remove(*routed_);
     if (socket_ != nullptr) socket_->Close();
   }
   Port(const Port&) = delete;
@@ -47,18 +49,27 @@ class Listener::Port final : public GreeterEvents {
   const Greeting greeting_;
   ListenerEvents& events_;
   std::shared_ptr<ListeningSocket> socket_;
+  std::optional<ClusterId> routed_;  // by the shared port
   std::map<Greeter*, std::unique_ptr<Greeter>> greeters_;
 };
 
 Status Listener::Port::Open() {
   if (Status usable = CheckCanListen(options_.tls.get()); !usable.ok()) return usable;
-  auto opened = ListeningSocket::Open(
-      runtime_, {.address = options_.address,
-                 .connections_max = options_.connections_max,
-                 .connections_per_address_max = options_.connections_per_address_max,
-                 .accept_pause = options_.accept_pause,
-                 .when_full = [this] { return OverloadedFrame(greeting_.ours()); },
-                 .on_socket = [this](AcceptedSocket accepted) { Greet(std::move(accepted)); }});
+  const ListeningOptions listening{
+      .address = options_.address,
+      .connections_max = options_.connections_max,
+      .connections_per_address_max = options_.connections_per_address_max,
+      .accept_pause = options_.accept_pause,
+      .when_full = [this] { return OverloadedFrame(greeting_.ours()); },
+      .on_socket = [this](AcceptedSocket accepted) { Greet(std::move(accepted)); }};
+  if (options_.shared_port != nullptr) {
+    socket_ = std::make_shared<ListeningSocket>(runtime_, listening);
+    const ClusterId cluster = greeting_.ours().cluster;
+    Status added = options_.shared_port->Add(cluster, runtime_, socket_);
+    if (added.ok()) routed_ = cluster;
+    return added;
+  }
+  auto opened = ListeningSocket::Open(runtime_, listening);
   if (!opened.has_value()) return opened.error();
   socket_ = *std::move(opened);
   return Status::Ok();

@@ -17,6 +17,9 @@
 namespace paxos::net {
 
 class Runtime;
+namespace detail {
+class SharedPort;
+}
 
 class ListenerEvents {
  public:
@@ -49,6 +52,10 @@ struct ListenerOptions {
   // With `tls`: who may go without. The hello of anybody else is refused with kNotPermitted.
   bool admits_plain_from_afar = false;
   bool admits_plain_from_loopback = true;
+
+  // Internal. If set, it has bound `address`, passes on the connections for the cluster of our
+  // hello, and must outlive the listener.
+  detail::SharedPort* shared_port = nullptr;
 };
 
 class Listener {

@@ -158,7 +158,8 @@ struct Runtime::State {
   };
 
   const RuntimeOptions options;
-  std::vector<char> read_buffer = std::vector<char>(options.read_bytes_max);
+  // Not filled, so an idle loop has little of it in memory.
+  const std::unique_ptr<char[]> read_buffer{new char[options.read_bytes_max]};
   std::vector<TurnHandler*> handlers;
   std::vector<std::shared_ptr<Flushable>> to_flush;
   std::map<std::pair<Instant, std::uint64_t>, Alarm> timers;
@@ -527,7 +528,9 @@ void Runtime::FlushAtTurnEnd(std::shared_ptr<Flushable> flushable) {
   state_->WantTurn();
 }
 
-std::span<char> Runtime::read_buffer() { return state_->read_buffer; }
+std::span<char> Runtime::read_buffer() {
+  return {state_->read_buffer.get(), state_->options.read_bytes_max};
+}
 
 void Runtime::WhenSlow(std::function<void(const SlowTurn&)> function) {
   state_->when_slow = std::move(function);

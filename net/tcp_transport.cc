@@ -69,6 +69,7 @@ Status TcpTransport::Start(PeerEvents& events) {
   listen.connections_max = options_.connections_max;
   listen.connections_per_address_max = options_.connections_max;
   listen.connection = MakeConnectionOptions();
+  listen.shared_port = options_.shared_port;
   listen.tls = options_.tls;
   listen.admits_plain_from_afar = options_.admits_plain;
   listen.admits_plain_from_loopback = options_.admits_plain;

@@ -147,6 +147,8 @@ struct TcpTransportOptions {
   std::uint32_t serial = 0;  // of this node's disk; 0: not known
   // What witnessed_serials() gave before this process began. A hello with another one is refused.
   std::map<NodeId, std::uint32_t> witnessed_serials{};
+  // As in ListenerOptions.
+  detail::SharedPort* shared_port = nullptr;
 };
 
 struct TcpTransportStats {

@@ -189,6 +189,11 @@ if(QUORATE_PROGRAMS)
   set_tests_properties(BenchTest.EmbeddedNodesApplyTheSameCommands PROPERTIES
     LABELS process PASS_REGULAR_EXPRESSION
       "embedded.,[^}]*ops.:[1-9][^}]*same_commands.:true.*embedded-service.,[^}]*ops.:[1-9][^}]*ratio_to_node[^}]*same_commands.:true")
+  add_dependencies(process_test groups_bench)
+  add_test(NAME BenchTest.X1_EachCallCountsOnceWhenAHostIsKilled COMMAND ${PROJECT_SOURCE_DIR}/bench/groups
+    --alone --groups 6 --c 12 --rounds 1 --secs 0.3 --dir ${CMAKE_CURRENT_BINARY_DIR})
+  set_tests_properties(BenchTest.X1_EachCallCountsOnceWhenAHostIsKilled PROPERTIES
+    LABELS process ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONDONTWRITEBYTECODE=1")
   add_test(NAME BenchTest.AServerOnDiskIsRestartedAndReplacedUnderLoad
     COMMAND ${PROJECT_SOURCE_DIR}/bench/disk --mib 4 --rate 200 --secs 0.5 --starts 1 --dir ${CMAKE_CURRENT_BINARY_DIR})
   set(on_disk BenchTest.AServerOnDiskIsRestartedAndReplacedUnderLoad)
@@ -294,6 +299,13 @@ set_tests_properties(EmbedTest.TheStoreSurvivesItsLeaderAndTheTourRuns PROPERTIE
 add_test(NAME EmbedTest.TheStoreLosesNothingUnderFaults
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/service_test $<TARGET_FILE:store> --faults 3)
 set_tests_properties(EmbedTest.TheStoreLosesNothingUnderFaults PROPERTIES LABELS strikes TIMEOUT 900)
+
+add_executable(shards ${examples}/shards/shards.cc)
+target_link_libraries(shards PRIVATE quorate::service)
+add_dependencies(quorate_tests shards)
+add_test(NAME EmbedTest.AShardMovesToAFourthHostUnderLoad
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/shards_test $<TARGET_FILE:shards>)
+set_tests_properties(EmbedTest.AShardMovesToAFourthHostUnderLoad PROPERTIES LABELS process)
 
 # A node without sessions, in the tree and, as a project of its own, against an installation.
 add_executable(embed embed/embed.cc)

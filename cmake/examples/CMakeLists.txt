@@ -9,6 +9,9 @@ find_package(quorate REQUIRED COMPONENTS service OPTIONAL_COMPONENTS sim)
 # A replicated store, as a project to copy.
 add_subdirectory(store)
 
+# Many groups in one process.
+add_subdirectory(shards)
+
 # A job queue on SQLite, with coroutines.
 find_package(SQLite3 3.37)
 if(SQLite3_FOUND)

@@ -112,7 +112,8 @@ void Dial::Attempt::OnConnected() {
   descriptor_.Forget();
   auto connection =
       std::make_unique<Connection>(runtime_, std::exchange(fd_, -1), options_.connection);
-  if (tls_ != nullptr) connection->socket().BeginTls(*tls_, address_.host);
+  if (tls_ != nullptr)
+    connection->socket().BeginTls(*tls_, address_.host, greeting_.ours().cluster);
   greeter_ = std::make_unique<Greeter>(std::move(connection), Side::kDialer, greeting_, *this);
 }
 

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,6 +19,10 @@ class io_context;
 }
 
 namespace paxos::service {
+
+namespace detail {
+class HostedGroup;
+}
 
 // For a call that may wait for ever.
 inline constexpr Duration kNoTimeLimit = Duration::max();
@@ -103,6 +108,9 @@ struct ServiceOptions {
   // voting and leading. The machine, `on_lead` and `on_members` stay on one thread. If this is
   // false, and with `io`, the other servers take this one for dead during a long call.
   bool has_standby_thread = true;
+
+  // Internal: set by a Host.
+  std::shared_ptr<detail::HostedGroup> hosted{};
 };
 
 // For Service::Init. Each founder is given the same `cluster` and `servers`.
@@ -124,6 +132,8 @@ struct Joining {
   // The name of the server whose place it takes, dead or alive; empty: the cluster grows. The new
   // server may have the same name and addresses.
   std::string replaces{};
+  // As in ClientOptions.
+  std::string cluster{};
 };
 
 struct ClientOptions {
@@ -132,7 +142,8 @@ struct ClientOptions {
 
   // A folder that IssueCertificate made for a user.
   std::string tls{};
-  // The name that the cluster must have. Empty: it keeps to the first one that answers.
+  // The name that the cluster must have. Empty: it keeps to the first one that answers. The
+  // servers of a Host need the name of the group here, unless the certificate says it.
   std::string cluster{};
 
   // A call or a question fails if it has no answer after so long.

@@ -3,23 +3,18 @@
 #include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
-#include <condition_variable>
-#include <csignal>
 #include <future>
-#include <mutex>
 #include <utility>
 
 #include "net/service/admin.h"
 #include "net/service/parts/admission.h"
-#include "net/service/parts/loop.h"
-#include "net/service/parts/server.h"
-#include "net/service/parts/watched_machine.h"
+#include "net/service/parts/running_server.h"
 #include "net/tls/early_certificate.h"
 
 namespace paxos::service {
 namespace {
 
-constexpr Duration kBetweenStatuses = std::chrono::milliseconds{100};
+constexpr Duration kBetweenLooksAtJoiner = std::chrono::milliseconds{100};
 
 ServiceOptions WithLog(ServiceOptions options) {
   if (!options.log) options.log = [](Severity /*severity*/, const std::string& /*line*/) {};
@@ -47,147 +42,6 @@ Status CheckRunsElsewhere(const ServiceOptions& options) {
 }
 
 }  // namespace
-
-// A Server and the loop that it runs on.
-class Service::Running {
- public:
-  Running(std::unique_ptr<ServiceMachine> machine, const ServiceOptions& options)
-      : log_(options.log),
-        history_(options.directory, options.log),
-        machine_(std::move(machine), options.log),
-        loop_(options.io) {}
-  ~Running() {
-    Stop();
-    loop_.Join();
-  }
-  Running(const Running&) = delete;
-  Running& operator=(const Running&) = delete;
-
-  Status Open(const ServiceOptions& options, const Setup& setup) {
-    const LoopThread mark;  // for the replay
-    if (Status same = machine_.Follow(history_); !same.ok()) return same;
-    try {
-      auto server = Server::Start(loop_.runtime(), options, setup, machine_,
-                                  [this](const Status& why) { End(why); });
-      if (!server) return server.error();
-      server_ = *std::move(server);
-    } catch (const MachineThrew& threw) {
-      return {threw.code, threw.what()};
-    }
-    const CommandIndex applied = server_->node().replica().learner().position().last_index;
-    if (Status whole = history_.CheckNothingIsMissing(applied); !whole.ok()) return whole;
-    history_.EndReplay();
-    server_->Keep(history_);
-    if (options.has_standby_thread && options.io == nullptr) {
-      loop_.runtime().PrepareForErrands({});
-      server_->UseStandbyThread();
-      machine_.OnStandbyThread();
-    }
-    machine_.OnStarted();
-    server_->shell().LogSlowTurns();
-    if (options.stops_at_signals)
-      loop_.runtime().OnSignals({SIGINT, SIGTERM}, [this](int /*signal*/) { MakeWay(); });
-    Publish();
-    return Status::Ok();
-  }
-
-  void Start(const Server::OnEnd& on_end) {
-    loop_.Start([this](const std::exception_ptr& thrown) { TearDown(thrown); },
-                [this, on_end] { Conclude(on_end); });
-  }
-
-  void Stop() {
-    loop_.Post([this] { MakeWay(); });
-  }
-
-  // None: it still runs after that time.
-  std::optional<Status> WaitFor(Duration time) {
-    std::unique_lock lock(mutex_);
-    has_ended_.wait_for(lock, time, [this] { return outcome_.has_value(); });
-    return outcome_;
-  }
-
-  NodeStatus status() const {
-    const std::lock_guard lock(mutex_);
-    NodeStatus status = status_;
-    if (std::string blocked = machine_.Complaint(); !blocked.empty())
-      status.health.no_progress = std::move(blocked);
-    return status;
-  }
-
-  std::string metrics() const {
-    std::unique_lock lock(mutex_);
-    detail::ServerMetrics metrics = metrics_;
-    lock.unlock();
-    const NodeStatus current = status();
-    metrics.facts.is_ready &= current.health.no_progress.empty();
-    metrics.facts.is_leader = current.role == NodeRole::kLeader;
-    metrics.facts.has_leader = current.leader.has_value();
-    return metrics.Text();
-  }
-
- private:
-  void TearDown(const std::exception_ptr& thrown) {
-    try {
-      if (thrown) std::rethrow_exception(thrown);
-    } catch (const MachineThrew& threw) {
-      End({threw.code, threw.what()});
-    }
-    history_.Save();
-    server_.reset();
-    publisher_.reset();
-  }
-
-  void Conclude(const Server::OnEnd& on_end) {
-    std::unique_lock lock(mutex_);
-    status_.leader.reset();
-    status_.health.no_progress = why_.ok() ? "it was stopped" : why_.message();
-    status_.role = NodeRole::kFailed;
-    status_.failure = status_.health.no_progress;
-    lock.unlock();
-    on_end(why_);
-    lock.lock();
-    outcome_ = why_;
-    has_ended_.notify_all();
-  }
-
-  void Publish() {
-    NodeStatus status = server_->status();
-    detail::ServerMetrics metrics = server_->shell().Measure();
-    publisher_->SetAfter(kBetweenStatuses, [this] { Publish(); });
-    const std::lock_guard lock(mutex_);
-    status_ = std::move(status);
-    metrics_ = std::move(metrics);
-  }
-
-  void MakeWay() {
-    if (!std::exchange(is_making_way_, true)) server_->MakeWay([this] { loop_.runtime().Stop(); });
-  }
-
-  // The reason is logged, since the program may never call Wait.
-  void End(const Status& why) {
-    loop_.runtime().Stop();
-    if (!why_.ok()) return;
-    why_ = why;
-    log_(why.code() == ErrorCode::kNotFound ? Severity::kInfo : Severity::kError,
-         "the service ends: " + why.message());
-  }
-
-  const Log log_;
-  detail::History history_;
-  WatchedMachine machine_;
-  detail::Loop loop_;
-  std::optional<net::Timer> publisher_{std::in_place, loop_.runtime()};
-  std::unique_ptr<Server> server_;
-  bool is_making_way_ = false;
-  Status why_;
-
-  mutable std::mutex mutex_;  // for all below
-  std::condition_variable has_ended_;
-  NodeStatus status_;
-  detail::ServerMetrics metrics_;
-  std::optional<Status> outcome_;
-};
 
 Status Service::Init(const ServiceOptions& options, const Founding& founding) {
   if (Status given = detail::CheckGiven(options); !given.ok()) return given;
@@ -239,7 +93,7 @@ Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options, c
                                                 std::unique_ptr<ServiceMachine> machine) {
   if (machine == nullptr) return Status(ErrorCode::kInvalidArgument, "the state machine is null");
   std::unique_ptr<Service> service(new Service);
-  service->server_ = std::make_unique<Running>(std::move(machine), options);
+  service->server_ = std::make_unique<detail::RunningServer>(std::move(machine), options);
   if (Status opened = service->server_->Open(options, setup); !opened.ok()) return opened;
   std::string servers = setup.self.client_address;
   for (const std::string& more : {options.client_listen, setup.ClientAddressesOfOthers()})
@@ -261,7 +115,7 @@ Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options, c
 
 Status Service::BecomeMember(const Setup& setup, const Log& log) {
   const Future<std::string> added = ChangeMembers(AddMember{setup.self});
-  while (!added.wait_for(kBetweenStatuses)) {
+  while (!added.wait_for(kBetweenLooksAtJoiner)) {
     const std::optional<Status> end = server_->WaitFor(Duration{});
     if (!end) continue;
     Close();
@@ -282,7 +136,7 @@ Service::~Service() { Close(); }
 
 NodeStatus Service::status() const { return server_->status(); }
 
-std::string Service::metrics() const { return server_->metrics(); }
+std::string Service::metrics() const { return server_->metrics().Text(); }
 
 void Service::Stop() { server_->Stop(); }
 

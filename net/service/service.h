@@ -1,5 +1,6 @@
 // One server of a replicated service: your state machine, its sessions, the TCP ports and the disk,
 // on a thread of their own or on your io_context. docs/embed/guide.md begins with a whole program.
+// For many services in one process, see host.h.
 //
 //   Service::Init({.directory = "data"}, {"shop", "a", {"a=...", "b=...", "c=..."}});    once
 //   auto service = Service::Start({.directory = "data"}, std::make_unique<Shop>());
@@ -19,6 +20,9 @@
 namespace paxos::service {
 
 struct Setup;
+namespace detail {
+class RunningServer;
+}
 
 class Service final : public Client {
  public:
@@ -60,14 +64,12 @@ class Service final : public Client {
   Status Wait();
 
  private:
-  class Running;
-
   Service();
   static Result<std::unique_ptr<Service>> Start(const ServiceOptions& options, const Setup& setup,
                                                 std::unique_ptr<ServiceMachine> machine);
   Status BecomeMember(const Setup& setup, const Log& log);
 
-  std::unique_ptr<Running> server_;
+  std::unique_ptr<detail::RunningServer> server_;
 };
 
 }  // namespace paxos::service

@@ -74,10 +74,10 @@ Shell::Shell(net::Runtime& runtime, ShellOptions options, storage::LevelDbStorag
       options_(std::move(options)),
       disk_(disk),
       transport_(runtime, TransportOf(options_)),
-      witness_(options_.directory, LinesOf(Severity::kWarning, options_.log)),
+      witness_(options_.directory, LinesOf(Severity::kWarning, options_.log), options_.file_writer),
       clock_warnings_(runtime, LinesOf(Severity::kWarning, options_.log)),
       departure_(runtime),
-      hangs_("the loop", options_.log) {
+      hangs_("the loop", options_.log, options_.watchers) {
   PAXOS_CHECK("SHELL", options_.log && options_.on_end);
   if (options_.tls == nullptr) return;
   certificates_.emplace(runtime, options_.tls, options_.tls_folder, options_.log,

@@ -71,6 +71,10 @@ struct ShellOptions {
   Log log = LogToStderr;  // not null
   // Not null. It should stop the runtime, and must not destroy the shell.
   std::function<void(Ending ending, const Status& why)> on_end{};
+
+  // Internal. A Host's threads that write small files, and that look for hangs.
+  storage::Worker* file_writer = nullptr;
+  storage::detail::ThreadPool* watchers = nullptr;
 };
 
 class Shell final : private NodeEvents, private net::TurnHandler {

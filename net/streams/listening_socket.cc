@@ -63,12 +63,12 @@ void ListeningSocket::Accept() {
   }
 }
 
-void ListeningSocket::HandOver(int fd) {
+void ListeningSocket::HandOver(int fd, std::shared_ptr<void> place) {
   const Address remote = RemoteOf(fd);
   if (!HasRoomFor(remote.host)) return TurnAway(fd);
   ++connections_;
   ++connections_from_[remote.host];
-  const auto leave = [weak = weak_from_this(), host = remote.host] {
+  const auto leave = [weak = weak_from_this(), host = remote.host, place = std::move(place)] {
     if (const auto self = weak.lock()) self->Leave(host);
   };
   options_.on_socket({.fd = fd, .is_from_loopback = IsLoopback(remote), .on_closed = leave});

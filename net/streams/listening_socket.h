@@ -48,6 +48,9 @@ class ListeningSocket final : public std::enable_shared_from_this<ListeningSocke
   ListeningSocket& operator=(const ListeningSocket&) = delete;
 
   void Close();
+  // Takes over a socket as if it had accepted it, and keeps `place` for as long as that is open.
+  // One that gets all its sockets in this way is only constructed, and binds nothing.
+  void HandOver(int fd, std::shared_ptr<void> place = {});
 
   [[nodiscard]] const Address& address() const { return options_.address; }
   [[nodiscard]] std::size_t connections() const { return connections_; }
@@ -55,7 +58,6 @@ class ListeningSocket final : public std::enable_shared_from_this<ListeningSocke
  private:
   Status Bind();
   void Accept();
-  void HandOver(int fd);
   void TurnAway(int fd) const;
   [[nodiscard]] bool HasRoomFor(const std::string& host) const;
   void Leave(const std::string& host);

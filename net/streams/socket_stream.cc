@@ -225,9 +225,10 @@ void SocketStream::OnWriteStall() {
 //
 //   BeginSend -> queue_ -> Encrypt -> sealed_ -> send         recv -> Decrypt -> OnBytes
 
-void SocketStream::BeginTls(const Tls& tls, const std::string& dialed_host) {
+void SocketStream::BeginTls(const Tls& tls, const std::string& dialed_host, ClusterId cluster) {
   tls_ = std::make_unique<TlsSession>(tls, TlsSession::End::kDialer, &sealed_);
   tls_->AskFor(dialed_host);
+  tls_->AskForCluster(cluster);
   LimitHandshake();
   Decrypt({});
 }

@@ -38,7 +38,7 @@ class SocketStream final : public Flushable, public std::enable_shared_from_this
 
   // One of these may be called right after Open. The first is for a dialer. After the others, the
   // first byte that comes decides; with RequireTls, a plain stream is sent `when_plain` and closed.
-  void BeginTls(const Tls& tls, const std::string& dialed_host = {});
+  void BeginTls(const Tls& tls, const std::string& dialed_host = {}, ClusterId cluster = {});
   void OfferTls(std::shared_ptr<const Tls> tls);
   void RequireTls(std::shared_ptr<const Tls> tls, std::string when_plain);
 

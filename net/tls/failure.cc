@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "net/tls/wanted_cluster.h"
 #include "net/tls/x509.h"
 
 namespace paxos::net {
@@ -45,6 +46,8 @@ std::string AboutTheError() {
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
       return "the other side does not accept our certificate (" + words +
              "); check its clock, its ca.crt, and the host name that it asked for";
+    case SSL_AD_REASON_OFFSET + SSL_AD_NO_APPLICATION_PROTOCOL:
+      return detail::kNoSuchGroupWords;
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_VERSION_TOO_LOW:
     case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:

@@ -8,6 +8,7 @@
 #include "net/tls/context.h"
 #include "net/tls/failure.h"
 #include "net/tls/tls.h"
+#include "net/tls/wanted_cluster.h"
 #include "net/tls/x509.h"
 
 namespace paxos::net {
@@ -75,6 +76,13 @@ void TlsSession::AskFor(std::string host) {
   if (host.ends_with('.')) host.pop_back();
   if (ssl_ == nullptr || host.empty() || IsNumeric({.host = host})) return;
   if (SSL_set_tlsext_host_name(ssl_, host.c_str()) != 1) ERR_clear_error();
+}
+
+void TlsSession::AskForCluster(ClusterId cluster) {
+  if (ssl_ == nullptr || cluster == ClusterId{}) return;
+  const std::string protocols = detail::ProtocolsFor(cluster);
+  SSL_set_alpn_protos(ssl_, reinterpret_cast<const unsigned char*>(protocols.data()),
+                      static_cast<unsigned>(protocols.size()));
 }
 
 Status TlsSession::Decrypt(std::string_view bytes, std::string* plain) {

@@ -43,6 +43,8 @@ class TlsSession {
   // A dialer tells the other side which name it has dialed (SNI), so that a proxy can route by it.
   // Before the first Decrypt. An IP address is not told, as RFC 6066 has it.
   void AskFor(std::string host);
+  // Tells which cluster it wants (wanted_cluster.h), also before the first Decrypt. 0: any.
+  void AskForCluster(ClusterId cluster);
 
   // Appends to `plain`, also what came before an error. Errors are final. kUnavailable: the other
   // side said goodbye, or NoTlsAnswer; kNotPermitted: TLS failed, and `wire` tells the other side.

@@ -11,9 +11,10 @@ using paxos::detail::ComparisonAnswer;
 using paxos::detail::ComparisonRequest;
 
 BackupLink::BackupLink(const std::string& endpoint, const BackupSource& source) : source_(source) {
-  const net::Greeting greeting = net::detail::GreetingOfClient(
+  net::Greeting greeting = net::detail::GreetingOfClient(
       source.cluster, {{FrameType::kBackupPart, kFramePayloadBytesMax},
                        {FrameType::kClientResponse, kFramePayloadBytesMax}});
+  greeting.ours = [cluster = source.cluster] { return net::Hello{.cluster = cluster}; };
   connection_.Open(endpoint, {greeting, source.dial});
   Await([this] { return connection_.is_connected(); }, source_.patience);
 }

@@ -11,16 +11,9 @@ constexpr int kLooksBetweenWarnings = 100;
 
 }  // namespace
 
-HangWatch::HangWatch(std::string worker, Log log)
-    : worker_(std::move(worker)), log_(std::move(log)), watcher_([this] { Watch(); }) {}
-
-HangWatch::~HangWatch() {
-  {
-    const std::lock_guard lock(mutex_);
-    is_ending_ = true;
-  }
-  wake_.notify_one();
-  watcher_.join();
+HangWatch::HangWatch(std::string worker, Log log, storage::detail::ThreadPool* pool)
+    : worker_(std::move(worker)), log_(std::move(log)), watcher_(pool) {
+  LookLater();
 }
 
 std::string HangWatch::Complaint() const {
@@ -28,28 +21,31 @@ std::string HangWatch::Complaint() const {
   return complaint_;
 }
 
-void HangWatch::Watch() {
-  std::uint64_t begun = 0;
-  std::int64_t looks = 0;  // that found the same work again
-  int looks_until_warning = 0;
+// All watches look at the same times, so a thread that they share wakes once for all.
+void HangWatch::LookLater() {
+  const auto soon = std::chrono::steady_clock::now() + 3 * kBetweenLooksForHangs / 2;
+  watcher_.DoAt(soon - soon.time_since_epoch() % kBetweenLooksForHangs, [this] {
+    Look();
+    LookLater();
+  });
+}
+
+void HangWatch::Look() {
+  const Work* work = work_.load(std::memory_order_relaxed);
+  const std::uint64_t before = std::exchange(seen_, begun_.load(std::memory_order_relaxed));
+  looks_ = work != nullptr && seen_ == before ? looks_ + 1 : 0;
+  if (looks_until_warning_ > 0) --looks_until_warning_;
   std::unique_lock lock(mutex_);
-  while (!wake_.wait_for(lock, kBetweenLooksForHangs, [this] { return is_ending_; })) {
-    const Work* work = work_.load(std::memory_order_relaxed);
-    const std::uint64_t before = std::exchange(begun, begun_.load(std::memory_order_relaxed));
-    looks = work != nullptr && begun == before ? looks + 1 : 0;
-    if (looks_until_warning > 0) --looks_until_warning;
-    complaint_.clear();
-    const std::chrono::milliseconds lasted = looks * kBetweenLooksForHangs;
-    if (work == nullptr || work->advice == nullptr || lasted < work->patience) continue;
-    complaint_ = worker_ + "'s " + work->name + " has been running for " +
-                 std::to_string(lasted.count()) + " ms. " + effect_.load() + ". " + work->advice;
-    if (looks_until_warning > 0) continue;
-    looks_until_warning = kLooksBetweenWarnings;
-    const std::string line = complaint_;
-    lock.unlock();
-    log_(Severity::kWarning, line);
-    lock.lock();
-  }
+  complaint_.clear();
+  const std::chrono::milliseconds lasted = looks_ * kBetweenLooksForHangs;
+  if (work == nullptr || work->advice == nullptr || lasted < work->patience) return;
+  complaint_ = worker_ + "'s " + work->name + " has been running for " +
+               std::to_string(lasted.count()) + " ms. " + effect_.load() + ". " + work->advice;
+  if (looks_until_warning_ > 0) return;
+  looks_until_warning_ = kLooksBetweenWarnings;
+  const std::string line = complaint_;
+  lock.unlock();
+  log_(Severity::kWarning, line);
 }
 
 }  // namespace paxos::service::detail

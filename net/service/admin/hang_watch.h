@@ -1,16 +1,15 @@
-// Says so when a thread stays in one piece of work for too long. A thread of its own looks, since
+// Says so when a thread stays in one piece of work for too long. Another thread looks, since
 // work that never ends could not report itself.
 #pragma once
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
 #include <mutex>
 #include <string>
-#include <thread>
 
 #include "net/service/log.h"
+#include "storage/worker.h"
 
 namespace paxos::service::detail {
 
@@ -22,9 +21,9 @@ class HangWatch {
     std::chrono::milliseconds patience{200};
   };
 
-  // It logs "`worker`'s `name` has been running for 300 ms", and the advice.
-  HangWatch(std::string worker, Log log);
-  ~HangWatch();
+  // It logs "`worker`'s `name` has been running for 300 ms", and the advice. `pool` is as for a
+  // storage::Worker.
+  HangWatch(std::string worker, Log log, storage::detail::ThreadPool* pool = nullptr);
   HangWatch(const HangWatch&) = delete;
   HangWatch& operator=(const HangWatch&) = delete;
 
@@ -42,7 +41,8 @@ class HangWatch {
   [[nodiscard]] std::string Complaint() const;
 
  private:
-  void Watch();
+  void LookLater();
+  void Look();
 
   const std::string worker_;
   const Log log_;
@@ -50,11 +50,14 @@ class HangWatch {
       "This server does nothing else meanwhile, and the others take it for dead"};
   std::atomic<const Work*> work_{nullptr};
   std::atomic<std::uint64_t> begun_{0};
-  mutable std::mutex mutex_;  // guards the two below
-  bool is_ending_ = false;
+  mutable std::mutex mutex_;  // guards the complaint
   std::string complaint_;
-  std::condition_variable wake_;
-  std::thread watcher_;
+
+  // The watcher's own.
+  std::uint64_t seen_ = 0;  // of `begun_`
+  std::int64_t looks_ = 0;  // that found the same work again
+  int looks_until_warning_ = 0;
+  storage::Worker watcher_;
 };
 
 }  // namespace paxos::service::detail

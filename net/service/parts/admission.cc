@@ -41,7 +41,8 @@ Status CheckApart(const MemberInfo& self, const MemberInfo& other) {
 
 Result<Setup> SetupOfJoiner(const ServiceOptions& options, const Joining& joining,
                             const MemberInfo& self, std::uint32_t level) {
-  const auto report = FetchMembers({.servers = joining.servers, .tls = options.tls}, {});
+  const auto report = FetchMembers(
+      {.servers = joining.servers, .tls = options.tls, .cluster = joining.cluster}, {});
   if (!report) return report.error().Annotate("asking the cluster for its members");
   const MembersStatus& members = report->members;
   if (level < members.levels.machine) {
@@ -110,7 +111,8 @@ Result<Setup> detail::PrepareToJoinWith(const ServiceOptions& options, const Joi
   const std::uint32_t own = FirstStateOf(machine);
   const bool can_compare = own != 0 || machine.CanRead(1, {}).has_value();
   if (!can_compare || ReadSetup(options.directory)) return PrepareJoiner(options, joining, level);
-  const auto outline = FetchOutline({.servers = joining.servers, .tls = options.tls}, own);
+  const auto outline = FetchOutline(
+      {.servers = joining.servers, .tls = options.tls, .cluster = joining.cluster}, own);
   if (!outline) return outline.error().Annotate("asking the cluster for its history");
   Result<Setup> setup = PrepareJoiner(options, joining, level);
   if (!setup) return setup;

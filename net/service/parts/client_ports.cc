@@ -69,14 +69,16 @@ ClientPorts::ClientPorts(ClientPortEvents& events, Log log, paxos::detail::Backu
                backups) {}
 
 Status ClientPorts::Open(net::Runtime& runtime, const net::Address& address, ClusterId cluster,
-                         NodeId self, const std::shared_ptr<const net::Tls>& tls) {
+                         NodeId self, const std::shared_ptr<const net::Tls>& tls,
+                         net::detail::SharedPort* shared_port) {
   runtime_ = &runtime;
   cluster_ = cluster;
   has_tls_ = tls != nullptr;
   const net::ListenerOptions options{.address = address,
                                      .connection = ClientConnectionOptions(),
                                      .tls = tls,
-                                     .admits_plain_from_loopback = false};
+                                     .admits_plain_from_loopback = false,
+                                     .shared_port = shared_port};
   const net::Hello hello{.role = net::Role::kPeer, .cluster = cluster, .node = self};
   return clients_.Open(runtime, options, GreetingOf(hello)).Annotate("the address for clients");
 }

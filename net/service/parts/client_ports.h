@@ -30,7 +30,8 @@ class ClientPorts final {
 
   // With `tls`, only clients that show a certificate of `cluster` are served.
   Status Open(net::Runtime& runtime, const net::Address& address, ClusterId cluster, NodeId self,
-              const std::shared_ptr<const net::Tls>& tls);
+              const std::shared_ptr<const net::Tls>& tls,
+              net::detail::SharedPort* shared_port = nullptr);
   // `response` is an encoded SessionResponse. False: it is too large.
   bool Send(const Asker& to, const std::string& response);
   // Whether the connection is open, and has room for the largest reply.

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <system_error>
 
 #include "net/service/parts/setup.h"
 #include "paxos/check.h"
@@ -26,8 +25,8 @@ Status History::Inherit(const std::string& directory, const Outline& outline) {
   return ReplaceFile(directory, kHistoryFile, sealed);
 }
 
-History::History(std::string directory, Log log)
-    : directory_(std::move(directory)), log_(std::move(log)) {
+History::History(std::string directory, Log log, storage::Worker* writer)
+    : directory_(std::move(directory)), log_(std::move(log)), writer_(writer) {
   const Result<std::string> sealed = storage::ReadFile(directory_ + "/" + kHistoryFile);
   Result<Kept> kept = sealed ? storage::Unseal<Kept>(kHistoryFile, *sealed) : sealed.error();
   if (sealed && !kept) {
@@ -217,18 +216,16 @@ void History::SaveIfDue(Instant now) {
   const bool is_old = kept_.last != CommandIndex{} && now >= next_save_ + std::chrono::minutes{10};
   if ((!has_news_ && !is_old) || saving_.valid() || now < next_save_) return;
   next_save_ = now + std::chrono::seconds{1};
-  try {
-    saving_ = std::async(std::launch::async, [this, sealed = Sealed()] {
-      return ReplaceFile(directory_, kHistoryFile, sealed);
-    });
-  } catch (const std::system_error& error) {
-    OnSaved({ErrorCode::kIo, error.what()});
-  }
+  saving_ = storage::detail::BeginToReplaceFile(directory_ + "/" + kHistoryFile, Sealed(), writer_);
+}
+
+void History::AwaitSaving() const {
+  if (saving_.valid()) saving_.wait();
 }
 
 // Also without news, since the file may have been damaged.
 void History::Save() {
-  if (saving_.valid()) saving_.wait();
+  AwaitSaving();
   if (kept_.last != CommandIndex{}) OnSaved(ReplaceFile(directory_, kHistoryFile, Sealed()));
 }
 

@@ -15,6 +15,7 @@
 
 #include "net/service/log.h"
 #include "paxos/session/service_machine.h"
+#include "storage/files/replace_file.h"
 
 namespace paxos::service::detail {
 
@@ -40,8 +41,9 @@ class History {
   // A server that joins must understand what a member has understood.
   static Status Inherit(const std::string& directory, const Outline& outline);
 
-  // Reads the file. `log` gets the warnings.
-  History(std::string directory, Log log);
+  // Reads the file. `log` gets the warnings. `writer`, if any, must outlive it.
+  History(std::string directory, Log log, storage::Worker* writer = nullptr);
+  ~History() { AwaitSaving(); }
 
   [[nodiscard]] const Outline& outline() const { return kept_; }
 
@@ -58,7 +60,7 @@ class History {
   // Warns of the unreadable calls that the file knew nothing of. Later ones are told as they come.
   void EndReplay();
 
-  // Only while the directory is locked. The first writes on a thread of its own: once a second, or
+  // Only while the directory is locked. The first writes on another thread: once a second, or
   // without news every ten minutes.
   void SaveIfDue(Instant now);
   void Save();
@@ -100,10 +102,12 @@ class History {
   void WarnOfUnexplained();
   void Append(CommandIndex index, std::uint32_t reply);
   [[nodiscard]] std::string Sealed();
+  void AwaitSaving() const;
   void OnSaved(const Status& saved);
 
   const std::string directory_;
   const Log log_;
+  storage::Worker* const writer_;
   Kept kept_;
   CommandIndex seen_;  // `kept_` covers the commands up to here, of which the last are no calls
   std::uint64_t unexplained_ = 0;  // unreadable calls

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
-#include <set>
+#include <map>
 #include <utility>
 
 #include "net/service/future.h"
@@ -13,7 +13,7 @@ namespace {
 
 struct Hosts {
   std::mutex mutex;
-  std::multiset<boost::asio::io_context*> contexts;
+  std::map<boost::asio::io_context*, int> contexts;  // with the number of their loops
 };
 
 // Never destroyed, since a client may be a global.
@@ -30,19 +30,22 @@ Loop::Loop(boost::asio::io_context* io)
                              : std::make_shared<net::Runtime>(*io)) {
   if (io_ == nullptr) return;
   const std::lock_guard lock(AllHosts().mutex);
-  AllHosts().contexts.insert(io_);
+  ++AllHosts().contexts[io_];
 }
 
-Loop::~Loop() {
+Loop::~Loop() { ForgetContext(); }
+
+void Loop::ForgetContext() {
   if (io_ == nullptr) return;
   const std::lock_guard lock(AllHosts().mutex);
-  AllHosts().contexts.extract(io_);
+  if (--AllHosts().contexts[io_] == 0) AllHosts().contexts.erase(io_);
+  io_ = nullptr;
 }
 
 bool Loop::IsHostedByThisThread() {
   const std::lock_guard lock(AllHosts().mutex);
-  return std::ranges::any_of(AllHosts().contexts, [](boost::asio::io_context* io) {
-    return io->get_executor().running_in_this_thread();
+  return std::ranges::any_of(AllHosts().contexts, [](const auto& each) {
+    return each.first->get_executor().running_in_this_thread();
   });
 }
 
@@ -61,6 +64,11 @@ void Loop::Start(net::Runtime::AtStop tear_down, std::function<void()> when_gone
     must_not_join_ = std::thread::id{};
     gone->set_value();
   };
+  if (elsewhere_) {
+    return std::shared_ptr(runtime_)->Start([this, end](const std::exception_ptr& thrown) {
+      elsewhere_([end, thrown] { end(thrown); });
+    });
+  }
   if (io_ != nullptr) return std::shared_ptr(runtime_)->Start(std::move(end));
   thread_ = std::thread([this, end = std::move(end)] {
     const LoopThread mark;
@@ -86,11 +94,12 @@ void Loop::Join() {
     if (thread_.joinable()) return thread_.join();
     if (!gone_.valid()) return;
     std::unique_lock lock(mutex_);
-    const std::shared_ptr<net::Runtime> hosted = runtime_;
+    const std::shared_ptr<net::Runtime> hosted = elsewhere_ ? nullptr : runtime_;
     lock.unlock();
     const LoopThread mark;
     if (hosted != nullptr) hosted->Finish();
     gone_.wait();
+    ForgetContext();
   });
 }
 

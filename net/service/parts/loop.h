@@ -8,8 +8,10 @@
 #include <memory>
 #include <mutex>
 #include <thread>
+#include <utility>
 
 #include "net/runtime.h"
+#include "storage/post.h"
 
 namespace paxos::service::detail {
 
@@ -28,6 +30,10 @@ class Loop {
   // ends.
   void Start(net::Runtime::AtStop tear_down, std::function<void()> when_gone = {});
 
+  // Before Start, for an io_context that runs until Join has returned. `elsewhere` gets the end of
+  // the loop to run on a thread that may block, and Join waits as for a thread of its own.
+  void EndThrough(storage::Post elsewhere) { elsewhere_ = std::move(elsewhere); }
+
   // ---- from any thread
   // Does nothing once the runtime is gone.
   void Post(std::function<void()> function);
@@ -40,7 +46,10 @@ class Loop {
   static bool IsHostedByThisThread();
 
  private:
-  boost::asio::io_context* const io_;
+  void ForgetContext();
+
+  boost::asio::io_context* io_;  // until Join
+  storage::Post elsewhere_;
   std::mutex mutex_;  // for the end of `runtime_`
   std::shared_ptr<net::Runtime> runtime_;
   std::future<void> gone_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/service/host/hosted_group.h"
 #include "net/service/parts/watched_machine.h"
 #include "net/slices.h"
 #include "storage/files/file_system.h"
@@ -51,6 +52,9 @@ ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
           .age_check_interval = options.tuning.age_check_interval,
           .log = options.log,
           .on_end = [on_end](Ending ending, const Status& why) {
+            // A program may delete the directory at kNotFound, so a missing file must not say that.
+            if (ending == Ending::kFailed && why.code() == ErrorCode::kNotFound)
+              return on_end({ErrorCode::kIo, why.message()});
             if (ending != Ending::kCastOut) return on_end(why);
             const bool is_about_disk = why.code() == ErrorCode::kDamaged;
             on_end({why.code(),
@@ -114,7 +118,7 @@ Status CheckAddresses(const ServiceOptions& options, const MemberInfo& self) {
     if (IsLoopback(*address) || !options.tls.empty() || options.trusts_network) continue;
     return {ErrorCode::kNotPermitted,
             "whoever reaches " + ShortText(*address) +
-                " could read and change everything. Set ServiceOptions::tls, or set "
+                " could read and change everything. Set the option tls, or set "
                 "trusts_network if only your own programs reach it"};
   }
   return Status::Ok();
@@ -140,7 +144,8 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   if (Status s = sessions.Validate(); !s.ok()) return s.Annotate("ServiceOptions");
   const auto tls = LoadTlsOf(options, setup);
   if (!tls) return tls.error();
-  const ShellOptions shell = ShellOptionsOf(options, setup, *tls, on_end);
+  ShellOptions shell = ShellOptionsOf(options, setup, *tls, on_end);
+  if (options.hosted) options.hosted->Equip(shell);
   auto disk = Shell::OpenDisk(runtime, shell);
   if (!disk) return disk.error();
   (*disk)->KeepFile("service");
@@ -156,7 +161,8 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
                           std::bind_front(&Server::TellIfRoom, server.get()));
   if (Status s = server->TakePart(runtime, setup, options.tls); !s.ok()) return s;
   const net::Address clients = *ListenAddress(options.client_listen, setup.self.client_address);
-  if (Status s = server->ports_.Open(runtime, clients, setup.cluster, setup.self.node, *tls);
+  if (Status s = server->ports_.Open(runtime, clients, setup.cluster, setup.self.node, *tls,
+                                     options.hosted ? options.hosted->ports().clients : nullptr);
       !s.ok())
     return s;
   options.log(Severity::kInfo, TitleOf(setup.self) + " listens for servers at " +
@@ -224,11 +230,15 @@ PersistSeq Server::DurableAtFounding() const {
   return PersistSeq{is_restored ? 1U : 0U};
 }
 
+void Server::HandOver(NodeId to) {
+  if (sessions_.IsLeading()) static_cast<void>(sessions_.node().HandOver(net::Now(), to));
+}
+
 Instant Server::EndTurn(Instant now) {
   called_at_.reset();
   if (sessions_.next_wakeup() <= now) sessions_.OnTime(now);
   sessions_.Drain(now);
-  if (!has_standby_thread_ && worker_->Lend(now)) {
+  if (!aside_ && worker_->Lend(now)) {
     levels_when_lent_ = levels();
     WorkForASlice();
     worker_->TakeBack();
@@ -238,7 +248,7 @@ Instant Server::EndTurn(Instant now) {
   subscriptions_.EndTurn(now);
   ports_.SendBackups(now);
   worker_->Watch(now);
-  if (has_standby_thread_ && !node().IsMachineLent()) LendToErrand(now);
+  if (aside_ && !node().IsMachineLent()) LendMachine(now);
   if (node().failed()) return kNever;
   return std::min(
       {sessions_.next_wakeup(), subscriptions_.next_wakeup(), worker_->next_wakeup(), tending});
@@ -255,7 +265,21 @@ Instant Server::TendMachine(Instant now) {
 
 // The machine keeps the loop's thread, and it is the loop that moves if a slice takes long. So a
 // quick machine costs no switch between threads.
-void Server::LendToErrand(Instant now) {
+void Server::UseStandbyThread() {
+  aside_ = std::bind_front(&net::Runtime::RunErrandThen, &runtime_);
+}
+
+void Server::UseWorker(storage::Worker& worker) {
+  aside_ = [this, &worker](std::function<void()> work, std::function<void()> then) {
+    worker.Do([this, work = std::move(work), then = std::move(then)] {
+      const LoopThread mark;
+      work();
+      runtime_.Post(then);
+    });
+  };
+}
+
+void Server::LendMachine(Instant now) {
   if (!worker_->Lend(now)) return;
   levels_when_lent_ = levels();
   needs_users_when_lent_ = machine_.NeedsUsers(levels());
@@ -266,7 +290,7 @@ void Server::LendToErrand(Instant now) {
       thrown_ = std::current_exception();
     }
   };
-  runtime_.RunErrandThen(work, [this] {
+  aside_(work, [this] {
     if (thrown_) std::rethrow_exception(thrown_);
     worker_->TakeBack();
   });

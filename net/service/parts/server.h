@@ -38,12 +38,16 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   [[nodiscard]] NodeStatus status() const { return shell_.status(); }
   // If it leads, another server takes over. `then` is called in any case, within a few seconds.
   void MakeWay(const std::function<void()>& then) { shell_.MakeWay(then); }
+  // One attempt, whose outcome nobody is told.
+  void HandOver(NodeId to);
   [[nodiscard]] Shell& shell() { return shell_; }
 
   // Saves it, and shows it to founders and joiners that ask. It must outlive the server.
   void Keep(detail::History& history) { history_ = &history; }
   // The state machine works in errands of the runtime, which must not be hosted.
-  void UseStandbyThread() { has_standby_thread_ = true; }
+  void UseStandbyThread();
+  // The state machine works there. The server must not be destroyed while it does.
+  void UseWorker(storage::Worker& worker);
 
  private:
   class Loop final : public net::NodeLoop {
@@ -63,7 +67,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   [[nodiscard]] PersistSeq DurableAtFounding() const;
   Instant EndTurn(Instant now);
   Instant TendMachine(Instant now);
-  void LendToErrand(Instant now);
+  void LendMachine(Instant now);
   void WorkForASlice();
   [[nodiscard]] const Levels& levels() const {
     return node().replica().learner().position().levels;
@@ -116,8 +120,9 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   std::uint64_t members_version_ = 0;        // that the clients were told
   Instant next_level_tick_{};
   std::optional<paxos::detail::Worker> worker_;  // after the replay
-  bool has_standby_thread_ = false;
-  std::exception_ptr thrown_;  // by the machine, in an errand
+  // Runs `work` outside the turns, and `then` on the loop afterwards. Null: slices run in turns.
+  std::function<void(std::function<void()> work, std::function<void()> then)> aside_;
+  std::exception_ptr thrown_;  // by the machine, while it was lent
   Levels levels_when_lent_{};
   bool needs_users_when_lent_ = false;
   detail::History* history_ = nullptr;

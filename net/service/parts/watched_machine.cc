@@ -13,8 +13,11 @@ constexpr const char* kTakeAnyBytes =
 
 }  // namespace
 
-WatchedMachine::WatchedMachine(std::unique_ptr<ServiceMachine> machine, Log log)
-    : machine_(std::move(machine)), log_(std::move(log)), hangs_("the state machine", log_) {
+WatchedMachine::WatchedMachine(std::unique_ptr<ServiceMachine> machine, Log log,
+                               storage::detail::ThreadPool* watchers)
+    : machine_(std::move(machine)),
+      log_(std::move(log)),
+      hangs_("the state machine", log_, watchers) {
   const auto tell = [this](const std::string& line) { log_(Severity::kError, line); };
   machine_->TellMistakesTo(tell);
   if (DiskState* database = machine_->disk_state()) database->PointOutMistakesTo(tell);

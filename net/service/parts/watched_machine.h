@@ -22,7 +22,8 @@ struct MachineThrew : std::runtime_error {
 
 class WatchedMachine final : public ServiceMachine {
  public:
-  WatchedMachine(std::unique_ptr<ServiceMachine> machine, Log log);
+  WatchedMachine(std::unique_ptr<ServiceMachine> machine, Log log,
+                 storage::detail::ThreadPool* watchers = nullptr);
   ~WatchedMachine() override;
 
   // From any thread: which function has been running for too long, and what to do. Empty if none.

@@ -119,7 +119,7 @@ TEST_F(ServiceMistakesTest, AStartSaysWhatIsWrongWithItsDirectoryOrAddresses) {
   EXPECT_TRUE(Says(start(options), "in use"));
   services_.clear();
   options.client_listen = "0.0.0.0:7201";
-  EXPECT_TRUE(Says(start(options), "Set ServiceOptions::tls, or set trusts_network"));
+  EXPECT_TRUE(Says(start(options), "Set the option tls, or set trusts_network"));
   std::ofstream(options.directory + "/service", std::ios::app) << "x";
   EXPECT_TRUE(Says(start(options), "service cannot be read"));
 }

@@ -1,0 +1,294 @@
+#include "net/service/host.h"
+
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <bit>
+#include <csignal>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+#include "net/service/host/directory.h"
+#include "net/service/host/group_metrics.h"
+#include "net/service/host/groups.h"
+#include "net/service/host/spread.h"
+#include "net/service/parts/loop.h"
+#include "net/service/parts/names.h"
+#include "net/service/parts/server.h"
+#include "net/shared_port.h"
+
+namespace paxos::service {
+namespace {
+
+constexpr Duration kBetweenSpreads = std::chrono::seconds{1};
+constexpr std::size_t kGroupBufferBytesMin = std::size_t{256} << 10;
+// Of kDescriptorsPerGroup: the connections that come to each port for an average group, beyond
+// those of clients.
+constexpr std::size_t kPeersPerGroup = 8;
+constexpr std::size_t kOwnClientsPerGroup = 5;
+// The host's own, and some for the program.
+constexpr std::size_t kOtherDescriptors = 2 * net::detail::kNewcomersMax + 128;
+
+Status CheckHostOptions(const HostOptions& options) {
+  if (options.directory.empty())
+    return {ErrorCode::kInvalidArgument, "HostOptions::directory must name a directory"};
+  const auto [fewest, most] = std::minmax({options.loop_threads, options.machine_threads,
+                                           options.disk_threads, options.background_threads});
+  if (fewest == 0 || most > 1024)
+    return {ErrorCode::kInvalidArgument, "a host needs 1 to 1,024 threads of each kind"};
+  if (options.groups_max == 0 || std::max(options.groups_max, options.clients_max) > 1'000'000) {
+    return {ErrorCode::kInvalidArgument,
+            "groups_max must be above 0, and like clients_max at most a million"};
+  }
+  return Status::Ok();
+}
+
+Status CheckLeftToHost(const ServiceOptions& options) {
+  const std::string given =
+      options.directory + options.tls + options.peer_listen + options.client_listen;
+  if (given.empty() && options.io == nullptr && !options.stops_at_signals) return Status::Ok();
+  return {ErrorCode::kInvalidArgument,
+          "leave directory, tls, peer_listen, client_listen, stops_at_signals and io out of its "
+          "ServiceOptions, since the host has them for all groups"};
+}
+
+std::size_t DescriptorsFor(const HostOptions& options, std::size_t groups) {
+  return groups * kDescriptorsPerGroup + options.clients_max + kOtherDescriptors;
+}
+
+void RaiseDescriptorLimit(std::size_t wanted) {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= wanted) return;
+  limit.rlim_cur = std::min<rlim_t>(wanted, limit.rlim_max);
+  ::setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+// [D2] A group that cannot open a file has failed, so none is started that might take the last.
+Status CheckRoomForGroups(const HostOptions& options, std::size_t groups) {
+  if (groups > options.groups_max) {
+    return {ErrorCode::kOverloaded, "the host has its " + std::to_string(options.groups_max) +
+                                        " groups: raise HostOptions::groups_max"};
+  }
+  rlimit limit{};
+  const std::size_t needed = DescriptorsFor(options, groups);
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= needed) return Status::Ok();
+  return {ErrorCode::kOverloaded,
+          "with it the host may need " + std::to_string(needed) +
+              " file descriptors, and the process may have " + std::to_string(limit.rlim_cur) +
+              ": raise that limit (ulimit -n, or LimitNOFILE), or lower HostOptions::clients_max"};
+}
+
+Status CheckMayWait() {
+  if (!IsLoopThread()) return Status::Ok();
+  return {ErrorCode::kInvalidArgument,
+          "this call of the host waits, and was made in a callback or in a state machine"};
+}
+
+Status AboutGroup(const std::string& group, const Status& status) {
+  return status.Annotate("group " + net::detail::WithoutControls(group));
+}
+
+}  // namespace
+
+class Host::Running {
+ public:
+  enum class Use : std::uint8_t { kFiles, kServer };
+
+  Running(const HostOptions& options, MemberInfo self)
+      : options_(options),
+        self_(std::move(self)),
+        directory_(options.directory),
+        threads_(std::make_shared<detail::HostThreads>(options)),
+        loop_(&threads_->loops.io()) {}
+  ~Running() {
+    groups_->Stop();
+    groups_->Wait();
+    loop_.Join();
+  }
+  Running(const Running&) = delete;
+  Running& operator=(const Running&) = delete;
+
+  Status Open() {
+    Status status = CheckAddresses(OptionsOf("", {}), self_);
+    if (status.ok()) status = directory_.Open();
+    if (status.ok())
+      status = OpenPort(peers_, options_.peer_listen,
+                        options_.groups_max * kPeersPerGroup + net::detail::kNewcomersMax);
+    if (status.ok()) {
+      status = OpenPort(clients_, options_.client_listen,
+                        options_.clients_max + options_.groups_max * kOwnClientsPerGroup);
+    }
+    if (!status.ok()) return status;
+    if (options_.stops_at_signals)
+      loop_.runtime().OnSignals({SIGINT, SIGTERM}, [this](int /*signal*/) { groups_->Stop(); });
+    if (options_.spreads_leaders) SpreadLeaders();
+    loop_.Start([this](const std::exception_ptr& thrown) {
+      if (thrown) std::rethrow_exception(thrown);
+      next_spread_.reset();
+      peers_.reset();
+      clients_.reset();
+    });
+    return Status::Ok();
+  }
+
+  // The group is taken for as long as the result, or a service that was made of it, exists.
+  Result<ServiceOptions> Take(const std::string& group, const ServiceOptions& given, Use use) {
+    for (const Status& checked :
+         {CheckMayWait(), detail::CheckGroupName(group), CheckLeftToHost(given)})
+      if (!checked.ok()) return checked.WithoutEffect();
+    detail::HostGroups::CheckRoom check_room;
+    if (use == Use::kServer) check_room = std::bind_front(CheckRoomForGroups, std::cref(options_));
+    const detail::HostedGroup::Ports ports{.peers = &*peers_, .clients = &*clients_};
+    auto hosted =
+        groups_->Take(group, std::make_unique<detail::HostedGroup>(threads_, ports), check_room);
+    if (!hosted) return hosted.error().WithoutEffect();
+    ServiceOptions options = OptionsOf(group, given);
+    options.hosted = *std::move(hosted);
+    if (use == Use::kFiles) return options;
+    const Result<Setup> setup = ReadSetup(options.directory);
+    if (!setup || setup->cluster == ClusterIdOf(group)) return options;
+    return Status(ErrorCode::kForeign, options.directory + " belongs to a cluster of another name")
+        .WithoutEffect();
+  }
+
+  // Service::Init reports all other mistakes in `servers`.
+  [[nodiscard]] Status CheckOwnEntry(const std::vector<std::string>& servers) const {
+    for (const std::string& text : servers) {
+      const Result<MemberInfo> server = ParseServer(text);
+      if (server && server->name == self_.name && *server != self_)
+        return {ErrorCode::kInvalidArgument,
+                "it lists " + text + ", but this host is " + options_.self};
+    }
+    return Status::Ok();
+  }
+
+  [[nodiscard]] const HostOptions& options() const { return options_; }
+  [[nodiscard]] const std::string& name() const { return self_.name; }
+  [[nodiscard]] detail::HostDirectory& directory() { return directory_; }
+  [[nodiscard]] detail::HostGroups& groups() { return *groups_; }
+
+ private:
+  Status OpenPort(std::optional<net::detail::SharedPort>& port, const std::string& address,
+                  std::size_t connections_max) {
+    const net::detail::SharedPort::Options options{
+        *net::ParseAddress(address), connections_max,
+        std::bind_front(options_.log, Severity::kWarning)};
+    return port.emplace(loop_.runtime(), options).Open();
+  }
+
+  [[nodiscard]] ServiceOptions OptionsOf(const std::string& group, ServiceOptions options) const {
+    options.directory = directory_.PathOf(group);
+    if (!options_.tls.empty()) options.tls = options_.tls + "/" + group;
+    options.trusts_network = options_.trusts_network;
+    options.peer_listen = options_.peer_listen;
+    options.client_listen = options_.client_listen;
+    options.io = &threads_->loops.io();
+    options.log = [log = options_.log, group](Severity severity, const std::string& line) {
+      log(severity, group + ": " + line);
+    };
+    const std::size_t share =
+        std::max(options_.write_buffers_bytes / options_.groups_max, kGroupBufferBytesMin);
+    storage::StorageOptions& disk = options.storage;
+    disk.write_buffer_bytes = std::min(disk.write_buffer_bytes, share);
+    disk.log_step_bytes = std::min<std::uint64_t>(disk.log_step_bytes, std::bit_floor(share / 4));
+    disk.free_bytes_min = options_.free_bytes_min;
+    options.tuning.replica.tail_bytes_max = std::min(options.tuning.replica.tail_bytes_max, share);
+    return options;
+  }
+
+  void SpreadLeaders() {
+    next_spread_->SetAfter(kBetweenSpreads, [this] { SpreadLeaders(); });
+    std::map<std::string, MembersStatus> views;
+    for (auto& [group, metrics] : groups_->Measure())
+      if (metrics.facts.has_leader) views[group] = std::move(metrics.facts.members);
+    for (const auto& [group, to] : spread_.Plan(net::Now(), views)) groups_->HandOver(group, to);
+  }
+
+  const HostOptions options_;  // with a log and both addresses
+  const MemberInfo self_;
+  detail::HostDirectory directory_;
+  const std::shared_ptr<detail::HostThreads> threads_;
+  const std::shared_ptr<detail::HostGroups> groups_ = std::make_shared<detail::HostGroups>();
+  detail::Loop loop_;  // for all below
+  std::optional<net::detail::SharedPort> peers_;
+  std::optional<net::detail::SharedPort> clients_;
+  std::optional<net::Timer> next_spread_{std::in_place, loop_.runtime()};
+  detail::LeaderSpread spread_;
+};
+
+Result<std::unique_ptr<Host>> Host::Open(const HostOptions& options) {
+  if (Status checked = CheckHostOptions(options); !checked.ok()) return checked;
+  const Result<MemberInfo> self = ParseServer(options.self);
+  if (!self) return self.error().Annotate("HostOptions::self");
+  HostOptions whole = options;
+  if (whole.peer_listen.empty()) whole.peer_listen = self->peer_address;
+  if (whole.client_listen.empty()) whole.client_listen = self->client_address;
+  if (!whole.log) whole.log = [](Severity /*severity*/, const std::string& /*line*/) {};
+  RaiseDescriptorLimit(DescriptorsFor(options, options.groups_max));
+  try {
+    auto running = std::make_unique<Running>(whole, *self);
+    if (Status opened = running->Open(); !opened.ok()) return opened;
+    return std::unique_ptr<Host>(new Host(std::move(running)));
+  } catch (const std::system_error& error) {
+    return Status(ErrorCode::kOverloaded, std::string("start the host: ") + error.what());
+  }
+}
+
+Host::Host(std::unique_ptr<Running> running) : running_(std::move(running)) {}
+
+Host::~Host() = default;
+
+Status Host::Init(const std::string& group, const std::vector<std::string>& servers,
+                  const ServiceOptions& options) {
+  const Result<ServiceOptions> taken = running_->Take(group, options, Running::Use::kFiles);
+  Status status = taken ? running_->CheckOwnEntry(servers) : taken.error();
+  if (status.ok()) status = running_->directory().CheckNeverDeleted(group);  // [N1]
+  if (status.ok()) status = Service::Init(*taken, {group, running_->name(), servers});
+  return AboutGroup(group, status);
+}
+
+Result<std::unique_ptr<Service>> Host::Start(const std::string& group,
+                                             std::unique_ptr<ServiceMachine> machine,
+                                             const ServiceOptions& options) {
+  const Result<ServiceOptions> taken = running_->Take(group, options, Running::Use::kServer);
+  if (!taken) return AboutGroup(group, taken.error());
+  auto service = Service::Start(*taken, std::move(machine));
+  if (!service) return AboutGroup(group, service.error());
+  return service;
+}
+
+Result<std::unique_ptr<Service>> Host::Join(const std::string& group, Joining joining,
+                                            std::unique_ptr<ServiceMachine> machine,
+                                            const ServiceOptions& options) {
+  const Result<ServiceOptions> taken = running_->Take(group, options, Running::Use::kServer);
+  if (!taken) return AboutGroup(group, taken.error());
+  joining.self = running_->options().self;
+  joining.cluster = group;
+  auto service = Service::Join(*taken, joining, std::move(machine));
+  if (!service) return AboutGroup(group, service.error());
+  return service;
+}
+
+Status Host::Delete(const std::string& group) {
+  const Result<ServiceOptions> taken = running_->Take(group, {}, Running::Use::kFiles);
+  return AboutGroup(group, taken ? running_->directory().Delete(group) : taken.error());
+}
+
+Result<std::vector<std::string>> Host::ListGroups() const { return running_->directory().List(); }
+
+std::string Host::DirectoryOf(const std::string& group) const {
+  return running_->directory().PathOf(group);
+}
+
+std::string Host::metrics() const { return detail::MetricsOfGroups(running_->groups().Measure()); }
+
+void Host::Stop() { running_->groups().Stop(); }
+
+Status Host::Wait() {
+  Status may = CheckMayWait();
+  if (may.ok()) running_->groups().Wait();
+  return may;
+}
+
+}  // namespace paxos::service

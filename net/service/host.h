@@ -1,0 +1,127 @@
+// Many services in one process, on two ports and a fixed number of threads: the shards of a store,
+// for example. Each is a *group*: a cluster with its own name, state machine, members, directory
+// and certificates. docs/embed/groups.md begins with a whole program.
+//
+//   auto host = *Host::Open({.directory = "data", .self = "a=10.0.0.1:7101,10.0.0.1:7201"});
+//   host->Init("shard-1", {"a=...", "b=...", "c=..."});                       once
+//   auto shard = *host->Start("shard-1", std::make_unique<Shop>());           a Service
+//
+// A client names the group in ClientOptions::cluster. The other members of a group may be on hosts,
+// or be lone services.
+//
+// Any thread may call a host. Only Stop and metrics do not wait, so only these two may be called by
+// a callback or a state machine.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "net/service/service.h"
+
+namespace paxos::service {
+
+struct HostOptions {
+  // Holds the data directories of all groups. It is made if it is missing.
+  std::string directory{};
+  // This host, as "NAME=ADDRESS_FOR_SERVERS,ADDRESS_FOR_CLIENTS": its server in every group.
+  std::string self{};
+
+  // SIGINT and SIGTERM stop the host. No other host or service of the process may ask for this.
+  bool stops_at_signals = false;
+
+  // Has a folder for each group, with the group's name, as ServiceOptions::tls describes it.
+  std::string tls{};
+  // These three are as in ServiceOptions.
+  bool trusts_network = false;
+  std::string peer_listen{};
+  std::string client_listen{};
+
+  // A group's lines begin with its name. Several threads may call it at once. Null: nothing is
+  // logged.
+  Log log = LogToStderr;
+
+  // Groups that run at one time. Each may need kDescriptorsPerGroup. Open raises the soft limit of
+  // the process as far as that takes and the hard limit allows.
+  std::size_t groups_max = 128;
+  // Open connections of clients, to all groups together. More are refused.
+  std::size_t clients_max = 2048;
+
+  // Each group gets this divided by `groups_max` as its StorageOptions::write_buffer_bytes: at
+  // least 256 KiB, and at most what its own options say. The same bounds its log's tail in memory.
+  std::size_t write_buffers_bytes = std::size_t{256} << 20;
+  // StorageOptions::free_bytes_min of all groups, which share one disk. Keep it at half of
+  // `write_buffers_bytes` or more.
+  std::uint64_t free_bytes_min = std::uint64_t{256} << 20;
+
+  // A group uses one thread of a kind at a time. So the others go on for as long as fewer groups
+  // hang than there are threads of that kind.
+  std::size_t loop_threads = 3;        // the protocol, and callbacks
+  std::size_t machine_threads = 3;     // state machines
+  std::size_t disk_threads = 4;        // writes and syncs of logs
+  std::size_t background_threads = 2;  // snapshots, checks, and closing a group
+
+  // The host hands groups over until each host leads its share. Groups whose voters have different
+  // priorities are left alone, and so are those with a voter that is down.
+  bool spreads_leaders = true;
+};
+
+// The most file descriptors that a group needs, with its log's tables. An idle one has about 15.
+inline constexpr std::size_t kDescriptorsPerGroup = 96;
+
+class Host {
+ public:
+  // Locks the directory, starts the threads and opens the ports. No group runs yet.
+  static Result<std::unique_ptr<Host>> Open(const HostOptions& options);
+  // Stops it, and waits. Services that are left have ended, and may be destroyed later.
+  ~Host();
+  Host(const Host&) = delete;
+  Host& operator=(const Host&) = delete;
+
+  // These three are as in Service. The name of a group has up to 200 letters, digits and . _ - +
+  // and does not begin with a dot.
+  //
+  // A group is taken until its Service is destroyed (kConflict). kOverloaded: the host has
+  // `groups_max`, or the process may not open enough files for one more.
+  //
+  // The host sets the log, the write buffer, the disk's reserve, and in `joining` the fields `self`
+  // and `cluster`. It refuses `options` with a directory, certificates, addresses, signals or `io`.
+  // A state machine is called by one thread at a time, but not always by the same one.
+  Status Init(const std::string& group, const std::vector<std::string>& servers,
+              const ServiceOptions& options = {});
+  Result<std::unique_ptr<Service>> Start(const std::string& group,
+                                         std::unique_ptr<ServiceMachine> machine,
+                                         const ServiceOptions& options = {});
+  Result<std::unique_ptr<Service>> Join(const std::string& group, Joining joining,
+                                        std::unique_ptr<ServiceMachine> machine,
+                                        const ServiceOptions& options = {});
+
+  // Deletes this host's data of a group that does not run here. Do it when the group has removed
+  // this server: a member that is deleted has lost its disk. From then on Init refuses the name,
+  // since a second directory of a founder would have forgotten its votes [N1]. Join takes it.
+  Status Delete(const std::string& group);
+
+  // The groups that have a directory here, whether they run or not, sorted.
+  [[nodiscard]] Result<std::vector<std::string>> ListGroups() const;
+  // For Restore and Examine (admin.h).
+  [[nodiscard]] std::string DirectoryOf(const std::string& group) const;
+
+  // Service::metrics of all groups, each sample with the label `group`.
+  [[nodiscard]] std::string metrics() const;
+
+  // Asks all groups to end, and returns at once. No group starts afterwards.
+  void Stop();
+  // Waits for Stop or a signal, and then until all groups have ended.
+  Status Wait();
+
+ private:
+  class Running;
+
+  explicit Host(std::unique_ptr<Running> running);
+
+  std::unique_ptr<Running> running_;
+};
+
+}  // namespace paxos::service

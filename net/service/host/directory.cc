@@ -1,0 +1,106 @@
+#include "net/service/host/directory.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <string_view>
+
+#include "storage/files/file_system.h"
+
+namespace paxos::service::detail {
+namespace {
+
+constexpr std::size_t kGroupNameBytesMax = 200;
+
+Status MakeIfMissing(const std::string& folder) {
+  std::error_code error;
+  if (std::filesystem::create_directories(folder, error))
+    return storage::FileSystem::Posix().SyncDirectory(folder + "/..");
+  return error ? storage::SystemFailure("mkdir", folder, error.value()) : Status::Ok();
+}
+
+Status EmptyFolder(const std::filesystem::path& folder) {
+  const Result<std::vector<std::string>> names = storage::ListDirectory(folder);
+  if (!names) return names.error().code() == ErrorCode::kNotFound ? Status::Ok() : names.error();
+  for (const std::string& name : *names) {
+    std::error_code error;
+    std::filesystem::remove_all(folder / name, error);
+    if (error) return storage::SystemFailure("remove", folder / name, error.value());
+  }
+  return Status::Ok();
+}
+
+}  // namespace
+
+Status CheckGroupName(const std::string& group) {
+  constexpr std::string_view kAllowed =
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-+";
+  if (!group.empty() && group.size() <= kGroupNameBytesMax && !group.starts_with('.') &&
+      group.find_first_not_of(kAllowed) == std::string::npos)
+    return Status::Ok();
+  return {ErrorCode::kInvalidArgument,
+          "its name must have 1 to 200 letters, digits and . _ - +, and not begin with a dot"};
+}
+
+Status HostDirectory::Open() {
+  if (Status made = MakeIfMissing(path_); !made.ok()) return made;
+  auto lock = storage::DirectoryLock::Take(path_);
+  if (!lock) return lock.error();
+  lock_ = *std::move(lock);
+  if (storage::Exists(path_ + "/identity").value_or(false)) {
+    return {ErrorCode::kInvalidArgument,
+            path_ +
+                " is the directory of one server. To run it on a host, move it to "
+                "groups/CLUSTER_NAME in a new directory"};
+  }
+  // So that only a host's own files are ever removed.
+  if (!storage::Exists(PathOf("")).value_or(true) &&
+      storage::Exists(TombstoneOf("")).value_or(false))
+    return {ErrorCode::kInvalidArgument, path_ + " has `deleted` but no `groups`: it is no host's"};
+  for (const std::string& folder : {PathOf(""), TombstoneOf("")})
+    if (Status made = MakeIfMissing(folder); !made.ok()) return made;
+  const Result<std::vector<std::string>> deleted = storage::ListDirectory(TombstoneOf(""));
+  if (!deleted) return deleted.error();
+  for (const std::string& group : *deleted)
+    static_cast<void>(EmptyFolder(TombstoneOf(group)));  // what stays only takes room
+  return Status::Ok();
+}
+
+std::string HostDirectory::PathOf(const std::string& group) const {
+  return path_ + "/groups/" + group;
+}
+
+std::string HostDirectory::TombstoneOf(const std::string& group) const {
+  return path_ + "/deleted/" + group;
+}
+
+Result<std::vector<std::string>> HostDirectory::List() const {
+  Result<std::vector<std::string>> names = storage::ListDirectory(PathOf(""));
+  if (!names) return names;
+  std::erase_if(*names, [](const std::string& name) {
+    return !CheckGroupName(name).ok() || name == "lost+found";
+  });
+  std::ranges::sort(*names);
+  return names;
+}
+
+Status HostDirectory::CheckNeverDeleted(const std::string& group) const {
+  const Result<bool> was_deleted = storage::Exists(TombstoneOf(group));
+  if (!was_deleted) return was_deleted.error();
+  if (!*was_deleted) return Status::Ok();
+  return {ErrorCode::kConflict,
+          "it was deleted on this host, and a new directory of a founder would have forgotten its "
+          "votes. Join the group, or give a new group another name"};
+}
+
+Status HostDirectory::Delete(const std::string& group) {
+  storage::FileSystem& files = storage::FileSystem::Posix();
+  const auto lock = storage::DirectoryLock::Take(PathOf(group));
+  if (!lock) return lock.error();
+  Status status = EmptyFolder(TombstoneOf(group));
+  if (status.ok()) status = files.Rename(PathOf(group), TombstoneOf(group));
+  if (status.ok()) status = files.SyncDirectory(TombstoneOf(""));
+  if (status.ok()) status = files.SyncDirectory(PathOf(""));
+  return status.ok() ? EmptyFolder(TombstoneOf(group)) : status;
+}
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,61 @@
+#include "net/service/host/hosted_group.h"
+
+#include <utility>
+
+#include "net/service/parts/running_server.h"
+
+namespace paxos::service::detail {
+
+HostedGroup::HostedGroup(std::shared_ptr<HostThreads> threads, const Ports& ports)
+    : threads_(std::move(threads)), ports_(ports) {}
+
+void HostedGroup::Equip(ShellOptions& shell) {
+  shell.storage.log_pool = &threads_->disks;
+  shell.storage.background_pool = &threads_->background;
+  shell.transport.shared_port = ports_.peers;
+  shell.file_writer = &file_writer_;
+  shell.watchers = &watchers();
+}
+
+void HostedGroup::OnStarted(RunningServer& server) {
+  const std::lock_guard lock(mutex_);
+  server_ = &server;
+  if (must_stop_) server_->Stop();
+}
+
+void HostedGroup::RunEnd(std::function<void()> end) {
+  machine_.Do([this, end = std::move(end)] {
+    closer_.Do([end] {
+      const LoopThread mark;
+      end();
+    });
+  });
+}
+
+void HostedGroup::OnGone() {
+  const std::lock_guard lock(mutex_);
+  server_ = nullptr;
+}
+
+void HostedGroup::Stop() {
+  const std::lock_guard lock(mutex_);
+  must_stop_ = true;
+  if (server_ != nullptr) server_->Stop();
+}
+
+void HostedGroup::HandOver(NodeId to) {
+  const std::lock_guard lock(mutex_);
+  if (server_ != nullptr) server_->HandOver(to);
+}
+
+std::optional<ServerMetrics> HostedGroup::metrics() const {
+  const std::lock_guard lock(mutex_);
+  return server_ != nullptr ? std::optional(server_->metrics()) : std::nullopt;
+}
+
+bool HostedGroup::HasEnded() const {
+  const std::lock_guard lock(mutex_);
+  return server_ != nullptr && server_->WaitFor(Duration{}).has_value();
+}
+
+}  // namespace paxos::service::detail

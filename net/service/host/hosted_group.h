@@ -1,0 +1,58 @@
+// What joins one group to its Host: the group's share of the threads and ports, and the host's way
+// to the group's server. The Service owns it, so the threads last for as long as either needs them.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+
+#include "net/service/host/threads.h"
+#include "net/service/shell.h"
+
+namespace paxos::service::detail {
+
+class RunningServer;
+
+class HostedGroup {
+ public:
+  // They are there until the group has ended.
+  struct Ports {
+    net::detail::SharedPort* peers = nullptr;
+    net::detail::SharedPort* clients = nullptr;
+  };
+
+  HostedGroup(std::shared_ptr<HostThreads> threads, const Ports& ports);
+
+  // ---- for the server
+  [[nodiscard]] const Ports& ports() const { return ports_; }
+  [[nodiscard]] storage::Worker& machine_worker() { return machine_; }
+  [[nodiscard]] storage::Worker& file_writer() { return file_writer_; }
+  [[nodiscard]] storage::detail::ThreadPool& watchers() { return threads_->watchers; }
+  void Equip(ShellOptions& shell);
+  void OnStarted(RunningServer& server);
+  // Runs `end`, which waits for the disk, in the background once the machine's last slice is over.
+  void RunEnd(std::function<void()> end);
+  // The server is being destroyed.
+  void OnGone();
+
+  // ---- for the host, from any thread
+  // Also if it has not started yet.
+  void Stop();
+  void HandOver(NodeId to);
+  // None: it has no server.
+  [[nodiscard]] std::optional<ServerMetrics> metrics() const;
+  [[nodiscard]] bool HasEnded() const;
+
+ private:
+  const std::shared_ptr<HostThreads> threads_;
+  const Ports ports_;
+  storage::Worker file_writer_{&threads_->disks};
+  storage::Worker closer_{&threads_->background};
+  storage::Worker machine_{&threads_->machines};
+  mutable std::mutex mutex_;  // for these two
+  RunningServer* server_ = nullptr;
+  bool must_stop_ = false;
+};
+
+}  // namespace paxos::service::detail

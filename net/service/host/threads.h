@@ -1,0 +1,42 @@
+// The threads that the groups of a Host share.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+
+#include "net/service/host.h"
+#include "storage/worker.h"
+
+namespace paxos::service::detail {
+
+// Threads that run one io_context until they are destroyed.
+class LoopThreads {
+ public:
+  explicit LoopThreads(std::size_t count);
+  ~LoopThreads();
+  LoopThreads(const LoopThreads&) = delete;
+  LoopThreads& operator=(const LoopThreads&) = delete;
+
+  [[nodiscard]] boost::asio::io_context& io();
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+struct HostThreads {
+  // Throws std::system_error if the process cannot have them.
+  explicit HostThreads(const HostOptions& options)
+      : loops(options.loop_threads),
+        machines(options.machine_threads),
+        disks(options.disk_threads),
+        background(options.background_threads) {}
+
+  LoopThreads loops;
+  storage::detail::ThreadPool machines;
+  storage::detail::ThreadPool disks;
+  storage::detail::ThreadPool background;
+  storage::detail::ThreadPool watchers{1};
+};
+
+}  // namespace paxos::service::detail

@@ -1,0 +1,84 @@
+// One port for the Listeners of many clusters, each on a loop of its own.
+//
+// It peeks at the first bytes of a connection, a hello or a TLS handshake, to see which cluster is
+// wanted. That cluster's listener gets the socket with nothing read from it, and judges it as one
+// of its own. So no rule depends on this class.
+//
+// A server that asks for a cluster which is not here is disconnected without a refusal, as if the
+// process were down. The refusal kForeign could end it.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "net/peers/hello.h"
+#include "net/peers/news.h"
+#include "net/streams/listening_socket.h"
+
+namespace paxos::net::detail {
+
+// The cluster that a connection's first bytes ask for, and without TLS the rest of their hello.
+// None: more must come. An error: they are not of our protocol.
+Result<std::optional<Hello>> PeekAtGreeting(std::string_view bytes);
+
+class SharedPort {
+ public:
+  struct Options {
+    Address address{};
+    std::size_t connections_max = 0;  // of all clusters together
+    // Is told why it turns connections away: once for each reason, and again after an hour without.
+    std::function<void(const std::string& line)> warn{};
+  };
+
+  // It is opened and destroyed on the loop of `runtime`, or while that does not run.
+  SharedPort(Runtime& runtime, Options options);
+  ~SharedPort();
+  SharedPort(const SharedPort&) = delete;
+  SharedPort& operator=(const SharedPort&) = delete;
+  // kIo if the address cannot be bound.
+  Status Open();
+
+  // ---- from any thread
+  // Until Remove, `socket` gets the connections for `cluster` on the loop of `runtime`. kConflict:
+  // another one gets them.
+  Status Add(ClusterId cluster, Runtime& runtime, std::weak_ptr<ListeningSocket> socket);
+  void Remove(ClusterId cluster);
+
+ private:
+  struct Newcomer;
+  struct Socket;
+  struct Route {
+    Runtime* runtime = nullptr;
+    std::weak_ptr<ListeningSocket> socket{};
+  };
+
+  void OnSocket(AcceptedSocket accepted);
+  void Look(int fd);
+  bool Pass(const std::shared_ptr<Socket>& socket, ClusterId cluster);
+  void TurnAway(int fd, const Hello& theirs, ErrorCode code, const std::string& why);
+  void Warn(const std::string& line);
+
+  Runtime& runtime_;
+  const Options options_;
+  std::shared_ptr<ListeningSocket> listening_;
+  std::map<int, std::unique_ptr<Newcomer>> newcomers_;
+  // Sockets that were passed on and are open. They may outlive the port.
+  const std::shared_ptr<std::atomic<std::size_t>> passed_ =
+      std::make_shared<std::atomic<std::size_t>>(0);
+  News warnings_{std::chrono::hours{1}};
+  std::mutex mutex_;  // for the routes
+  std::map<ClusterId, Route> routes_;
+};
+
+// Beyond SharedPort::Options::connections_max, so many may be open that have not said what they
+// want.
+inline constexpr std::size_t kNewcomersMax = 256;
+
+}  // namespace paxos::net::detail

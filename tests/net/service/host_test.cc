@@ -1,0 +1,342 @@
+#include "net/service/host.h"
+
+#include <sys/resource.h>
+
+#include <atomic>
+#include <filesystem>
+#include <fstream>
+#include <future>
+
+#include "net/service/admin.h"
+#include "net/service/certificates.h"
+#include "tests/net/service/cluster.h"
+
+namespace paxos::service::host_test {
+namespace {
+
+template <class Condition>
+bool Eventually(const Condition& is_so) {
+  const auto end = std::chrono::steady_clock::now() + kPatience;
+  while (!is_so()) {
+    if (std::chrono::steady_clock::now() > end) return false;
+    std::this_thread::sleep_for(milliseconds{5});
+  }
+  return true;
+}
+
+long Threads() { return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {}); }
+
+class HostTest : public ServiceCluster {
+ protected:
+  ~HostTest() override {
+    for (const auto& [name, host] : hosts_) host->Stop();
+  }
+
+  Result<std::unique_ptr<Host>> Open(char name) {
+    HostOptions options = host_options_;
+    options.directory = folder_ / (std::string("host-") + name);
+    options.self = Server(name);
+    options.tls = OptionsOf(name).tls;
+    options.log = lines_.log();
+    return Host::Open(options);
+  }
+  Host& HostOf(char name) {
+    if (!hosts_.contains(name)) hosts_[name] = *Open(name);
+    return *hosts_[name];
+  }
+  std::string Certify(const std::string& group, Holder holder, const std::string& name) {
+    if (!has_tls_) return {};
+    std::string folder = folder_ / (name + "-tls/" + group);
+    EXPECT_EQ(IssueCertificate({folder_ / "authority", group, holder, name, folder}), Status::Ok());
+    return folder;
+  }
+  Status Init(char host, const std::string& group, const std::string& hosts) {
+    Certify(group, Holder::kFounder, {host});
+    return HostOf(host).Init(group, FoundingOf(host, hosts).servers);
+  }
+  Status Keep(char host, const std::string& group, Result<std::unique_ptr<Service>> service) {
+    if (!service) return service.error();
+    groups_[{host, group}] = *std::move(service);
+    return Status::Ok();
+  }
+  Status StartGroup(char host, const std::string& group) {
+    return Keep(host, group, HostOf(host).Start(group, std::make_unique<Tally>(other_), options_));
+  }
+  Status Join(char host, const std::string& group, const std::string& replaces) {
+    Certify(group, Holder::kJoiner, {host});
+    return Keep(host, group,
+                HostOf(host).Join(group, {.servers = ClientAddress('a'), .replaces = replaces},
+                                  std::make_unique<Tally>(), options_));
+  }
+  void FoundGroup(const std::string& group, const std::string& hosts) {
+    for (const char host : hosts) ASSERT_EQ(Init(host, group, hosts), Status::Ok());
+    for (const char host : hosts) ASSERT_EQ(StartGroup(host, group), Status::Ok());
+    for (const char host : hosts)
+      ASSERT_TRUE(Eventually([&] { return At(host, group).status().chosen > Slot{}; }));
+  }
+  Service& At(char host, const std::string& group) { return *groups_.at({host, group}); }
+  std::string Add(char host, const std::string& group) {
+    const Result<std::string> sum = At(host, group).Call("add").get();
+    return sum ? *sum : sum.error().message();
+  }
+  ClientOptions ClientFor(const std::string& group, Duration timeout = kPatience) {
+    return {.servers = ClientAddress('a'),
+            .tls = Certify(group, Holder::kUser, kAdminUser),
+            .cluster = has_tls_ ? "" : group,
+            .timeout = timeout};
+  }
+  bool IsRefusedWith(const std::string& group, const std::string& words) {
+    const auto client = *Client::Make(ClientFor(group, milliseconds{100}));
+    return Eventually([&] { return bool(Says(MessageOf(client->Ask("sum").get()), words)); });
+  }
+  long LedBy(char host) {
+    return std::ranges::count_if(groups_, [host](const auto& each) {
+      return each.first.first == host && each.second->status().role == NodeRole::kLeader;
+    });
+  }
+
+  HostOptions host_options_{.groups_max = 16, .clients_max = 64, .free_bytes_min = 0};
+  std::map<char, std::unique_ptr<Host>> hosts_;
+  std::map<std::pair<char, std::string>, std::unique_ptr<Service>> groups_;
+};
+
+class HostWireTest : public HostTest, public testing::WithParamInterface<bool> {
+ protected:
+  HostWireTest() { has_tls_ = GetParam(); }
+};
+INSTANTIATE_TEST_SUITE_P(Tls, HostWireTest, testing::Bool());
+
+TEST_P(HostWireTest, GroupsShareThePortsAndNothingElse) {
+  FoundGroup("one", "abc");
+  FoundGroup("two", "ab");
+  EXPECT_EQ(Add('c', "one"), "1");
+  EXPECT_EQ(Add('b', "one"), "2");
+  EXPECT_EQ(Add('b', "two"), "1");
+  EXPECT_EQ(*(*Client::Make(ClientFor("one")))->Ask("sum").get(), "2");
+  EXPECT_EQ(*(*Client::Make(ClientFor("two")))->Ask("sum").get(), "1");
+}
+
+TEST_P(HostWireTest, AClientIsToldThatItsGroupIsNotThere) {
+  FoundGroup("one", "a");
+  EXPECT_TRUE(IsRefusedWith("other", "runs no such group"));
+}
+
+TEST_P(HostWireTest, X1_AReplicaMovesToAFourthHostUnderLoad) {
+  FoundGroup("one", "abc");
+  FoundGroup("two", "abc");
+  auto moved = std::async(std::launch::async, [&, &one = At('a', "one"), &old = At('c', "one")] {
+    int sum = 0;
+    while (old.status().role != NodeRole::kFailed)
+      EXPECT_EQ(*one.Call("add").get(), std::to_string(++sum));
+    return sum;
+  });
+  const Status joined = Join('d', "one", "c");
+  if (!joined.ok()) At('c', "one").Stop();
+  ASSERT_EQ(joined, Status::Ok());
+  EXPECT_EQ(At('c', "one").Wait().code(), ErrorCode::kNotFound);
+  const int sum = moved.get();
+  groups_.erase({'b', "one"});
+  EXPECT_EQ(Add('d', "one"), std::to_string(sum + 1));
+  EXPECT_EQ(Add('c', "two"), "1");
+}
+
+TEST_P(HostWireTest, AGroupIsVerifiedBackedUpAndRestored) {
+  FoundGroup("one", "a");
+  EXPECT_EQ(Add('a', "one"), "1");
+  EXPECT_EQ(MessageOf(Verify(ClientFor("one"))), "no error");
+  const auto backup = Backup(ClientFor("one"), folder_ / "backup");
+  ASSERT_EQ(MessageOf(backup), "no error");
+  const std::string group = "one" + backup->tag;
+  ServiceOptions into = options_;
+  into.directory = HostOf('a').DirectoryOf(group);
+  into.tls = Certify(group, Holder::kFounder, "a");
+  ASSERT_EQ(
+      Restore(into, {group, "a", {Server('a')}}, folder_ / "backup", std::make_unique<Tally>()),
+      Status::Ok());
+  ASSERT_EQ(StartGroup('a', group), Status::Ok());
+  EXPECT_EQ(Add('a', group), "2");
+}
+
+TEST_P(HostWireTest, AGroupThatHasNotStartedIsNotForeignToItsPeers) {
+  FoundGroup("one", "ab");
+  FoundGroup("two", "b");
+  groups_.erase({'b', "one"});
+  EXPECT_TRUE(lines_.Await(has_tls_
+                               ? "runs no such group"
+                               : Server('b').substr(2, Server('b').find(',') - 2) + ": closed by"));
+  ASSERT_EQ(StartGroup('b', "one"), Status::Ok());
+  EXPECT_EQ(Add('a', "one"), "1");
+  EXPECT_FALSE(Says(lines_.text(), "foreign"));
+}
+
+TEST_F(HostTest, TheCertificateOfOneGroupOpensNoOther) {
+  has_tls_ = true;
+  FoundGroup("one", "a");
+  FoundGroup("two", "a");
+  ClientOptions options = ClientFor("one");
+  options.cluster = "two";
+  EXPECT_TRUE(
+      Says(MessageOf((*Client::Make(options))->Ask("sum").get()), "one of its certificates"));
+}
+
+TEST_F(HostTest, AClientMustNameItsGroup) {
+  FoundGroup("one", "a");
+  EXPECT_TRUE(IsRefusedWith("", "ClientOptions::cluster"));
+}
+
+TEST_F(HostTest, MoreGroupsTakeNoMoreThreads) {
+  FoundGroup("first", "a");
+  const long before = Threads();
+  for (int i = 0; i < 8; ++i) {
+    FoundGroup(std::to_string(i), "a");
+    EXPECT_EQ(Add('a', std::to_string(i)), "1");
+  }
+  EXPECT_LE(Threads(), before + 1) << "LevelDB starts one when it first needs it";
+}
+
+TEST_F(HostTest, AMachineThatHangsHoldsUpNoOtherGroup) {
+  std::promise<void> release;
+  other_ = [gate = release.get_future().share()](std::string_view) { return gate.wait(), "done"; };
+  host_options_.loop_threads = 1;
+  FoundGroup("slow", "a");
+  FoundGroup("quick", "a");
+  const Future<std::string> held = At('a', "slow").Call("wait");
+  EXPECT_TRUE(lines_.Await("slow: the state machine's Apply has been running"));
+  EXPECT_EQ(Add('a', "quick"), "1");
+  At('a', "slow").Stop();
+  EXPECT_EQ(Add('a', "quick"), "2");
+  release.set_value();
+  EXPECT_EQ(At('a', "slow").Wait(), Status::Ok());
+}
+
+TEST_F(HostTest, ACallbackThatHangsHoldsUpNoOtherGroup) {
+  FoundGroup("slow", "a");
+  FoundGroup("quick", "a");
+  std::promise<void> release;
+  std::atomic<bool> hangs = false;
+  At('a', "slow").Call("add", [&, gate = release.get_future().share()](const Result<std::string>&) {
+    hangs = true;
+    gate.wait();
+  });
+  EXPECT_TRUE(Eventually([&] { return hangs.load(); }));
+  EXPECT_EQ(*(*Client::Make(ClientFor("quick")))->Call("add").get(), "1");
+  release.set_value();
+}
+
+TEST_F(HostTest, AGroupFailsAloneAndIsNamedInLogAndMetrics) {
+  other_ = [](std::string_view) -> std::string { throw std::runtime_error("oops"); };
+  FoundGroup("bad", "a");
+  FoundGroup("good", "a");
+  EXPECT_FALSE(At('a', "bad").Call("throw").get());
+  EXPECT_TRUE(Says(At('a', "bad").Wait().message(), "oops"));
+  EXPECT_EQ(Add('a', "good"), "1");
+  EXPECT_TRUE(lines_.Await("bad: the service ends"));
+  EXPECT_TRUE(Eventually([&] {
+    return bool(Says(HostOf('a').metrics(),
+                     "# TYPE quorate_ready gauge\nquorate_ready{group=\"bad\"} 0\n"
+                     "quorate_ready{group=\"good\"} 1\n#"));
+  }));
+  EXPECT_TRUE(
+      Says(HostOf('a').metrics(), "quorate_sync_seconds_bucket{group=\"good\",le=\"+Inf\"} "));
+}
+
+TEST_F(HostTest, AHostThatComesBackGetsItsShareOfLeaders) {
+  for (const char* group : {"1", "2", "3", "4", "5", "6"}) FoundGroup(group, "abc");
+  hosts_.erase('c');
+  std::erase_if(groups_, [](const auto& each) { return each.first.first == 'c'; });
+  EXPECT_TRUE(Eventually([&] { return LedBy('a') + LedBy('b') == 6; }));
+  const auto names = HostOf('c').ListGroups();
+  for (const std::string& group : *names) ASSERT_EQ(StartGroup('c', group), Status::Ok());
+  EXPECT_TRUE(Eventually([&] { return LedBy('a') == 2 && LedBy('b') == 2 && LedBy('c') == 2; }));
+}
+
+TEST_F(HostTest, N1_ADeletedGroupComesBackOnlyByJoin) {
+  FoundGroup("one", "abc");
+  EXPECT_EQ(Add('c', "one"), "1");
+  EXPECT_EQ(HostOf('c').Delete("one").code(), ErrorCode::kConflict);
+  groups_.erase({'c', "one"});
+  EXPECT_EQ(HostOf('c').Delete("one"), Status::Ok());
+  hosts_.erase('c');
+  EXPECT_TRUE(HostOf('c').ListGroups()->empty());
+  EXPECT_TRUE(Says(Init('c', "one", "abc").message(), "forgotten its votes"));
+  EXPECT_EQ(StartGroup('c', "one").code(), ErrorCode::kNotFound);
+  ASSERT_EQ(Join('c', "one", "c"), Status::Ok());
+  EXPECT_EQ(Add('c', "one"), "2");
+  groups_.erase({'c', "one"});
+  EXPECT_EQ(HostOf('c').Delete("one"), Status::Ok());
+}
+
+// This pins the layout of a host's directory.
+TEST_F(HostTest, OpensTheDirectoryOfALoneServiceAndFinishesADeletion) {
+  Found("ab");
+  EXPECT_EQ(*services_['a']->Call("add").get(), "1");
+  services_.erase('a');
+  std::filesystem::create_directories(folder_ / "host-a/groups");
+  std::filesystem::create_directories(folder_ / "host-a/deleted/old/db");
+  std::filesystem::rename(OptionsOf('a').directory, folder_ / "host-a/groups/misnamed");
+  EXPECT_EQ(StartGroup('a', "misnamed").code(), ErrorCode::kForeign);
+  std::filesystem::rename(folder_ / "host-a/groups/misnamed", folder_ / "host-a/groups/tally");
+  ASSERT_EQ(StartGroup('a', "tally"), Status::Ok());
+  EXPECT_EQ(Add('a', "tally"), "2");
+  EXPECT_TRUE(std::filesystem::is_empty(folder_ / "host-a/deleted/old"));
+  EXPECT_EQ(Init('a', "old", "a").code(), ErrorCode::kConflict);
+}
+
+TEST_F(HostTest, RefusesGroupsBeyondItsLimits) {
+  host_options_.groups_max = 1;
+  FoundGroup("one", "a");
+  ASSERT_EQ(Init('a', "two", "a"), Status::Ok());
+  EXPECT_TRUE(Says(StartGroup('a', "two").message(), "group two: the host has its 1 groups"));
+  groups_.clear();
+  rlimit limit{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &limit), 0);
+  const rlimit low{256, limit.rlim_max};
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &low), 0);
+  EXPECT_TRUE(Says(StartGroup('a', "two").message(), "the process may have 256"));
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &limit), 0);
+  EXPECT_EQ(StartGroup('a', "two"), Status::Ok());
+}
+
+TEST_F(HostTest, RefusesClientsBeyondItsLimitUntilOneLeaves) {
+  host_options_.groups_max = 1;
+  host_options_.clients_max = 1;
+  FoundGroup("one", "a");
+  std::vector<std::unique_ptr<Client>> clients;
+  while (clients.size() < 6)
+    ASSERT_TRUE(clients.emplace_back(*Client::Make(ClientFor("one")))->Ask("sum").get());
+  EXPECT_TRUE(IsRefusedWith("one", "takes no more"));
+  clients.pop_back();
+  EXPECT_TRUE((*Client::Make(ClientFor("one")))->Ask("sum").get());
+}
+
+TEST_F(HostTest, SaysWhatIsWrongWithARequest) {
+  FoundGroup("one", "a");
+  for (const char* name : {"", "..", "../one", "a b"})
+    EXPECT_EQ(HostOf('a').Delete(name).code(), ErrorCode::kInvalidArgument) << name;
+  EXPECT_EQ(HostOf('a').Delete("none").code(), ErrorCode::kNotFound);
+  EXPECT_EQ(StartGroup('a', "one").code(), ErrorCode::kConflict);
+  EXPECT_TRUE(
+      Says(HostOf('a').Init("two", {"a" + Server('b').substr(1)}).message(), "this host is"));
+  EXPECT_TRUE(Says(HostOf('a').Init("two", {Server('a')}, {.directory = "x"}).message(), "leave"));
+  EXPECT_TRUE(Says(MessageOf(Open('a')), "in use"));
+  host_options_.disk_threads = 0;
+  EXPECT_TRUE(Says(MessageOf(Open('b')), "threads"));
+}
+
+TEST_F(HostTest, DoesNotWaitInAStateMachine) {
+  other_ = [&host = HostOf('a')](std::string_view) { return host.Delete("two").message(); };
+  FoundGroup("one", "a");
+  EXPECT_TRUE(Says(*At('a', "one").Ask("delete").get(), "in a state machine"));
+}
+
+TEST_F(HostTest, AServiceMayOutliveItsHost) {
+  FoundGroup("one", "a");
+  HostOf('a').Stop();
+  EXPECT_TRUE(Says(StartGroup('a', "two").message(), "the host was stopped"));
+  hosts_.clear();
+  EXPECT_EQ(At('a', "one").Wait(), Status::Ok());
+  EXPECT_EQ(At('a', "one").Call("add").get().error().code(), ErrorCode::kUnavailable);
+}
+
+}  // namespace
+}  // namespace paxos::service::host_test
