@@ -156,6 +156,8 @@ class Client {
   void OnResponse(paxos::Instant now, LinkId link, const Response& response);
   // The client addresses of the cluster's members, whenever they are known to have changed.
   void SetServers(const std::vector<std::string>& addresses) { calls_.SetServers(addresses); }
+  // As SessionClient::SetHome, for a client that only reads.
+  void SetHome(const std::string& address) { calls_.SetHome(address); }
   void OnTime(paxos::Instant now);
   // The machine was suspended since the last input. Renews before it trusts what it believed.
   void OnResume(paxos::Instant now);

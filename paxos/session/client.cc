@@ -309,7 +309,7 @@ Instant SessionClient::next_wakeup() const {
 }
 
 void SessionClient::Advance(Instant now) {
-  if (link_.HasTimedOut(now)) LeaveServer(now);
+  if (link_.HasTimedOut(now) || link_.IsDueHome(now)) LeaveServer(now);
   while (const std::optional<CallId> due = calls_.FirstDue(now)) OnAlarm(now, *due);
   ReportState(now);
   ensures_.EndHopeless(now, validity_, ended_);

@@ -213,6 +213,9 @@ class SessionClient {
   // The client addresses of all servers, however your service makes them known. Say them whenever
   // the members change, and the client finds its cluster also after all `endpoints` have gone.
   void SetServers(const std::vector<std::string>& addresses) { link_.SetServers(addresses); }
+  // For a client that only asks questions: the server to prefer, such as a read replica. Others
+  // answer while it cannot. Empty: none.
+  void SetHome(const std::string& address) { link_.SetHome(address); }
   // The machine was suspended since the last input. Renews before it trusts what it believed.
   void OnResume(Instant now) { validity_.OnResume(now); }
 

@@ -15,6 +15,10 @@ constexpr std::uint32_t kHintsFollowedMax = 2;
 // An election takes less. A longer search includes the addresses that were set aside.
 constexpr Duration kSearchPatience = std::chrono::seconds{2};
 
+// Doubled at each failure, since a visit to a home that hangs costs the calls a time-out.
+constexpr Duration kAwayFromHomeMin = std::chrono::seconds{1};
+constexpr std::uint32_t kAwayDoublingsMax = 5;
+
 std::vector<std::string> FromARandomOne(std::vector<std::string> endpoints, Random& random) {
   PAXOS_CHECK("CLIENT", !endpoints.empty());
   const auto first = static_cast<std::ptrdiff_t>(random.Below(endpoints.size()));
@@ -88,6 +92,7 @@ void ClientLink::SetServers(const std::vector<std::string>& addresses) {
 
 void ClientLink::OnProgress() {
   endpoints_.OnProgress();
+  if (endpoint_ == home_) home_failures_ = 0;
   failures_ = 0;
   hints_followed_ = 0;
 }
@@ -100,6 +105,7 @@ std::optional<Connect> ClientLink::Attempt(Instant now) {
   if (stage_ != Stage::kDown || now < alarm_) return std::nullopt;
   stage_ = Stage::kConnecting;
   alarm_ = now + options_.connect_timeout;
+  if (!home_.empty() && now >= home_again_) hint_ = home_;
   endpoint_ = hint_.empty() ? endpoints_.TakeNext(now) : hint_;
   if (!hint_.empty() && options_.learns_endpoints) endpoints_.TakeHint(hint_);
   return Connect{++link_, endpoint_};
@@ -116,6 +122,9 @@ Duration ClientLink::Backoff(std::uint32_t failures, Duration longest) {
 }
 
 void ClientLink::GoDown(Instant not_before) {
+  if (endpoint_ == home_ && not_before >= home_again_)
+    home_again_ =
+        not_before + kAwayFromHomeMin * (1 << std::min(home_failures_++, kAwayDoublingsMax));
   stage_ = Stage::kDown;
   alarm_ = not_before;
 }

@@ -64,6 +64,12 @@ class ClientLink {
   void Redirect(Instant now, const std::string& address);
   // The addresses of the cluster's servers, for the attempts to come.
   void SetServers(const std::vector<std::string>& addresses);
+  // The server to prefer; empty: none. After it has failed, others serve for a growing while.
+  void SetHome(const std::string& address) { home_ = address; }
+  // That while is over, and the present server has done some work; call Leave.
+  [[nodiscard]] bool IsDueHome(Instant now) const {
+    return !home_.empty() && IsUp() && failures_ == 0 && now >= home_again_ && endpoint_ != home_;
+  }
   // Whether the server may be sent a call now; say so with OnCall if one is.
   [[nodiscard]] bool TakesCall(Instant now);
   void OnCall(Instant now);
@@ -100,6 +106,9 @@ class ClientLink {
   Instant alarm_{};                   // down: not before; connecting: give up; sounded: open
   std::uint32_t failures_ = 0;        // since the last progress
   std::uint32_t hints_followed_ = 0;  // in a row: two servers may point at each other
+  std::string home_{};
+  Instant home_again_ = Instant::min();
+  std::uint32_t home_failures_ = 0;  // since the last progress there
 };
 
 }  // namespace paxos

@@ -60,6 +60,22 @@ class ClientEndpointsTest : public ::testing::TestWithParam<std::uint64_t> {
   Duration waited{};
 };
 
+TEST_P(ClientEndpointsTest, ReturnsHomeLaterAfterEachFailureThere) {
+  link.SetHome("b");
+  for (const seconds away : {seconds{1}, seconds{2}, seconds{4}}) {
+    ASSERT_EQ(Next(), "b");
+    Redirect("a");
+    ASSERT_EQ(Next(), "a");
+    Serve();
+    EXPECT_FALSE(link.IsDueHome(now + away / 2));
+    EXPECT_TRUE(link.IsDueHome(now += away));
+    link.Leave(now);
+  }
+  ASSERT_EQ(Next(), "b");
+  Serve();
+  EXPECT_FALSE(link.IsDueHome(now + seconds{60}));
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, ClientEndpointsTest, ::testing::Values(1, 2, 3));
 
 TEST_P(ClientEndpointsTest, RemembersALeaderThatWasNamedToIt) {
