@@ -17,6 +17,7 @@ std::string ListOf(const Configuration& configuration) {
     if (!member.peer_address.empty()) list += " at " + member.peer_address;
     if (member.priority != 0) list += " with priority " + std::to_string(member.priority);
     if (member.role == MemberRole::kLearner) list += " as learner";
+    if (member.role == MemberRole::kReadReplica) list += " as read replica";
     if (member.role == MemberRole::kLeaving) list += " is leaving";
   }
   return list;

@@ -63,6 +63,8 @@ std::string WhyNoProgress(const ReplicaView& view, const Condition& condition) {
            ", which no peer has sent yet. Start the other servers, and see whether one of them "
            "waits for this one. If none has a copy, restore a backup";
   }
+  if (condition.is_in_doubt && view.IsReadReplica())
+    return "its log ended in a bad record, so it waits for a leader to confirm that it has no vote";
   if (condition.is_in_doubt) {
     const std::string missing = VotersFailing(view.KnownMembers(), view.self(), [&](NodeId node) {
       return view.upgrade.ToldBy(node).has_value();

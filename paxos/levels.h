@@ -40,6 +40,8 @@ inline constexpr std::uint32_t kMembersLevel = 3;
 inline constexpr std::uint32_t kReadLeaseLevel = 4;
 // 5: nodes compare their logs and their states [C3] [C4].
 inline constexpr std::uint32_t kComparingLevel = 5;
+// Also 5: a member may be a read replica [M2].
+inline constexpr std::uint32_t kReadReplicaLevel = 5;
 inline constexpr std::uint32_t kCoreLevel = kComparingLevel;
 
 namespace detail {

@@ -108,7 +108,14 @@ std::string Describe(const NodeStatus& status);
 // The cause of NodeHealth::replies_differ_at, and what to do.
 std::string ExplainDifferingReplies(CommandIndex at);
 
-PAXOS_SERIALIZE(PeerStatus, node, name, role, is_connected, lag, silent_for);
+// A read replica is decoded as a learner. service::Client corrects that by the list of members.
+template <class Archive>
+void serialize(Archive& ar, PeerStatus& p, unsigned /*version*/) {
+  ar& Named("node", p.node) & Named("name", p.name);
+  detail::SerializeRole(ar, p.role);
+  ar& Named("is_connected", p.is_connected) & Named("lag", p.lag) &
+      Named("silent_for", p.silent_for);
+}
 PAXOS_SERIALIZE(NodeHealth, name, peers, log_bytes_max, disk_batches, disk_bytes, disk_wait,
                 replies_differ_at, no_progress);
 PAXOS_SERIALIZE(NodeStatus, node, role, leader, promised, chosen, applied, durable, log_bytes,

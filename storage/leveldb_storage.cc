@@ -42,7 +42,8 @@ std::uint32_t FormatAt(const Levels& levels) {
 std::uint32_t FormatFor(const Entry& entry) {
   if (const auto levels = RaiseOf(entry)) return FormatAt(*levels);
   if (paxos::detail::IsComparison(entry)) return kComparingFormat;
-  return ConfigurationOf(entry) ? kMembersFormat : 1;
+  const std::optional<Configuration> members = ConfigurationOf(entry);
+  return members ? FormatAt({.core = paxos::detail::LevelFor(*members)}) : 1;
 }
 
 std::uint32_t FormatFor(const std::vector<NumberedBatch>& group) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "paxos/members/plan.h"
+#include "paxos/members/read_replicas.h"
 #include "paxos/node.h"
 
 namespace paxos::net {
@@ -29,6 +30,7 @@ ChangeAnswer AnswerOfRemoved(const Replica& replica, const MemberChange& change)
 // What a leader with this log would say, unless it would have to decide something.
 ChangeAnswer AnswerOfLog(const Replica& replica, const MemberChange& change) {
   if (replica.is_removed()) return AnswerOfRemoved(replica, change);
+  if (paxos::detail::AddsReadReplica(change)) return AskTheLeader();  // who knows if it keeps up
   const Configurations& configurations = replica.configurations();
   const Plan plan = PlanChange(
       change,

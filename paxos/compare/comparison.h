@@ -37,7 +37,7 @@ struct ComparedMember {
 
 struct StateComparison {
   Slot slot{};  // at which states were compared last; 0: no running member remembers that
-  std::vector<ComparedMember> members{};
+  std::vector<ComparedMember> members{};  // without the read replicas that are down [M2]
 
   [[nodiscard]] bool AreAllSame() const;
   [[nodiscard]] bool Has(Likeness likeness) const;

@@ -10,8 +10,9 @@ namespace {
 // A newer program may write the same state in other bytes.
 bool IsBeingUpgraded(const Replica& replica) {
   const std::uint32_t own = replica.options().levels.machine;
+  const Membership awaited = replica.AwaitedMembers();  // [M2]
   return replica.learner().position().levels.core < kComparingLevel ||
-         std::ranges::any_of(replica.configurations().everyone().voters(), [&](NodeId node) {
+         std::ranges::any_of(awaited.voters(), [&](NodeId node) {
            const std::optional<Levels> told = replica.upgrade().ToldBy(node);
            return told && told->machine != own;
          });

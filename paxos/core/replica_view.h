@@ -35,6 +35,9 @@ struct ReplicaView {
   // Who votes on the next slot, and who gets the log [M1].
   [[nodiscard]] const Membership& voters() const { return configurations().voters(); }
   [[nodiscard]] const Membership& everyone() const { return configurations().everyone(); }
+  [[nodiscard]] bool IsReadReplica() const {
+    return configurations().newest().IsReadReplica(self());
+  }
   [[nodiscard]] Configuration KnownMembers() const {
     return AsGiven(configurations().newest(), options.known_members);
   }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "paxos/reads/read_index.h"
+
 namespace paxos::detail {
 
 bool Doubt::Forbids(const Message& message) {
@@ -25,6 +27,7 @@ std::set<NodeId> Doubt::Witnesses(const ReplicaView& view) const {
 }
 
 void Doubt::Ask(const ReplicaView& view, Outbox& outbox, const PreVote& question) {
+  if (view.IsReadReplica()) return;  // [M2]
   question_ = question.ballot;
   answered_.clear();
   const std::set<NodeId> nodes = Witnesses(view);
@@ -56,6 +59,20 @@ bool Doubt::HasAllPromises(const ReplicaView& view) {
   }
   return std::ranges::all_of(Witnesses(view),
                              [&](NodeId node) { return campaign.promises.Has(node); });
+}
+
+void Doubt::AskIfStillReadReplica(const ReplicaView& view, Outbox& outbox, NodeId leader) {
+  if (!view.IsReadReplica() || read_at_ || view.now < next_read_) return;
+  next_read_ = view.now + view.options.election_timeout_max;
+  outbox.Send(leader, AskReadIndex{UnleasedReadOf(view.options)});
+}
+
+void Doubt::On(const ReplicaView& view, const ReadIndex& answer) {
+  if (!read_at_ && answer.read == UnleasedReadOf(view.options)) read_at_ = answer.slot;
+}
+
+bool Doubt::HasNeverVoted(const ReplicaView& view) const {
+  return read_at_ && view.prefix() >= *read_at_ && view.IsReadReplica();
 }
 
 }  // namespace paxos::detail

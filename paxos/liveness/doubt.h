@@ -19,11 +19,17 @@
 // The lost record may be a recovery ballot, which is then prepared a second time. Step 1 has shown
 // that nobody had promised it, so a promise for the first Prepare is as fresh as one for the
 // second. sim/models/doubt.pml checks these rules.
+//
+// [M2] A read replica must depose no leader, and has nothing to recover unless it was promoted. Its
+// own log may lack that entry, so it makes a linearizable read. Nobody counts on a node before its
+// promotion is chosen, and no voter becomes a read replica. So if it is still a read replica behind
+// the slot of that read, nobody counts on the lost record.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 
 #include "paxos/core/outbox.h"
@@ -60,11 +66,17 @@ class Doubt {
   void AskForPromises(const ReplicaView& view, Outbox& outbox);
   bool HasAllPromises(const ReplicaView& view);
 
+  // What a read replica does in place of these steps.
+  void AskIfStillReadReplica(const ReplicaView& view, Outbox& outbox, NodeId leader);
+  void On(const ReplicaView& view, const ReadIndex& answer);
+  [[nodiscard]] bool HasNeverVoted(const ReplicaView& view) const;
+
   friend bool operator==(const Doubt&, const Doubt&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, Doubt& d, unsigned /*version*/) {
     ar& Named("question", d.question_) & Named("answered", d.answered_) &
-        Named("promoted", d.promoted_) & Named("to_learn", d.to_learn_);
+        Named("promoted", d.promoted_) & Named("to_learn", d.to_learn_) &
+        Named("next_read", d.next_read_) & Named("read_at", d.read_at_);
   }
 
  private:
@@ -76,6 +88,8 @@ class Doubt {
   std::set<NodeId> answered_;
   // Voters of a configuration that was accepted in this slot, and may be in force already [M1].
   std::map<NodeId, Slot> promoted_;
+  Instant next_read_ = Instant::min();
+  std::optional<Slot> read_at_;
 };
 
 }  // namespace paxos::detail

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "paxos/members/read_replicas.h"
+
 namespace paxos::detail {
 namespace {
 
@@ -18,7 +20,9 @@ void Fetcher::Stop() {
 
 void Fetcher::WantWhatIsLost(const ReplicaView& view) {
   const std::vector<NodeId>& nodes = view.everyone().voters();
-  const auto other = std::ranges::find_if(nodes, [&](NodeId node) { return node != view.self(); });
+  const auto other = std::ranges::find_if(nodes, [&](NodeId node) {
+    return node != view.self() && !IsAbsentReadReplica(view, nullptr, node);
+  });
   catch_up_.Want(view.prefix(), other == nodes.end() ? NodeId{} : *other);
 }
 
@@ -62,7 +66,7 @@ void Fetcher::OnRefused(const ReplicaView& view, NodeId peer) {
 }
 
 NodeId Fetcher::WhomToFetchFrom(const ReplicaView& view) const {
-  std::vector<NodeId> nodes = view.everyone().voters();
+  std::vector<NodeId> nodes = AwaitedMembers(view, nullptr).voters();  // [M2]
   for (const NodeId peer : heard_)
     if (view.learner.IsHealing() && !view.everyone().Lists(peer)) nodes.push_back(peer);
   return catch_up_.Whom(nodes, view.self());

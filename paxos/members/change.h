@@ -19,8 +19,12 @@
 namespace paxos {
 
 // Done when the node votes, and the one that `member.replaces` names, if any, is gone. The node
-// needs a new disk, and is started with ReplicaOptions::has_joined. `role` and `has_moved` are not
-// read. It may have the name and the addresses of the member that it replaces.
+// needs a new disk, and is started with ReplicaOptions::has_joined. `has_moved` is not read. It may
+// have the name and the addresses of the member that it replaces.
+//
+// With the `role` kReadReplica it replaces nobody, gets no vote, and is done when the node has
+// caught up [M2]. Any other `role` asks for a voter. If the node is a read replica already, that
+// promotes it, and only `node` and `replaces` are read.
 struct AddMember {
   static constexpr const char* kName = "AddMember";
   MemberInfo member{};

@@ -15,7 +15,7 @@ constexpr char kConfigurationTag = '\0';
 
 }  // namespace
 
-bool IsKnown(MemberRole role) { return role <= MemberRole::kLeaving; }
+bool IsKnown(MemberRole role) { return role <= MemberRole::kReadReplica; }
 
 std::string ShortText(MemberRole role) {
   switch (role) {
@@ -25,6 +25,8 @@ std::string ShortText(MemberRole role) {
       return "learner";
     case MemberRole::kLeaving:
       return "leaving";
+    case MemberRole::kReadReplica:
+      return "replica";
   }
   return "unknown";
 }
@@ -54,6 +56,11 @@ bool Configuration::IsVoter(NodeId node) const {
   return member != nullptr && member->role == MemberRole::kVoter;
 }
 
+bool Configuration::IsReadReplica(NodeId node) const {
+  const MemberInfo* member = Find(node);
+  return member != nullptr && member->role == MemberRole::kReadReplica;
+}
+
 bool Configuration::IsWellFormed() const {
   NodeId last{};
   for (const MemberInfo& member : members)
@@ -77,6 +84,11 @@ std::optional<Configuration> ConfigurationOf(const Entry& entry) {
   if (!body || !body->starts_with(kConfigurationTag)) return std::nullopt;
   auto configuration = Decode<Configuration>(body->substr(1));
   return configuration ? std::optional(*std::move(configuration)) : std::nullopt;
+}
+
+std::uint32_t detail::LevelFor(const Configuration& configuration) {
+  const bool has_replica = configuration.FindAny(MemberRole::kReadReplica) != nullptr;
+  return has_replica ? kReadReplicaLevel : kMembersLevel;
 }
 
 bool SavedMembers::IsWellFormed() const {

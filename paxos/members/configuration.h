@@ -3,11 +3,14 @@
 //
 //   added ─> learner ── has caught up ──> voter ── removed or replaced ──> leaving ──> gone
 //               └──────────────────────────── removed ───────────────────────────────────┘
+//
+// A read replica [M2] keeps its role until it is promoted or removed, which takes one entry.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "paxos/codec/named.h"
@@ -16,13 +19,16 @@
 
 namespace paxos {
 
+class BinaryWriter;
+
 enum class MemberRole : std::uint8_t {
   kVoter,
-  kLearner,  // gets the log, and becomes a voter when it has caught up
-  kLeaving,  // was a voter, and stays until the voters can do without what it knows
+  kLearner,      // gets the log, and becomes a voter when it has caught up
+  kLeaving,      // was a voter, and stays until the voters can do without what it knows
+  kReadReplica,  // gets the log and serves reads; the voters never wait for it
 };
 bool IsKnown(MemberRole role);
-// "voter", "learner", "leaving"
+// "voter", "learner", "leaving", "replica"
 std::string ShortText(MemberRole role);
 
 inline constexpr std::size_t kMemberNameBytesMax = 255;
@@ -56,6 +62,7 @@ struct Configuration {
   // The first member in that role, if any.
   [[nodiscard]] const MemberInfo* FindAny(MemberRole role) const;
   [[nodiscard]] bool IsVoter(NodeId node) const;
+  [[nodiscard]] bool IsReadReplica(NodeId node) const;
   // It has a voter, and at most kVotersMax members, in ascending order and none of them node 0.
   [[nodiscard]] bool IsWellFormed() const;
   // Only if it is well formed.
@@ -79,8 +86,37 @@ struct SavedMembers {
   friend bool operator==(const SavedMembers&, const SavedMembers&) = default;
 };
 
-PAXOS_SERIALIZE(MemberInfo, node, name, peer_address, client_address, priority, role, replaces,
-                has_moved);
+namespace detail {
+
+// The core level that a program needs for an entry with this configuration [U1].
+std::uint32_t LevelFor(const Configuration& configuration);
+
+// Clients up to 0.3 decode no answer with a role that they do not know, so in bytes a read replica
+// is a learner. Text and JSON have the true role.
+template <class Archive>
+void SerializeRole(Archive& ar, MemberRole& role) {
+  MemberRole learner = MemberRole::kLearner;
+  const bool is_hidden = std::is_same_v<Archive, BinaryWriter> && role == MemberRole::kReadReplica;
+  ar& Named("role", is_hidden ? learner : role);
+}
+
+}  // namespace detail
+
+// In bytes, a read replica is a learner that replaces itself. Leaders up to 0.3 refuse to add that.
+template <class Archive>
+void serialize(Archive& ar, MemberInfo& m, unsigned /*version*/) {
+  ar& Named("node", m.node) & Named("name", m.name) & Named("peer_address", m.peer_address) &
+      Named("client_address", m.client_address) & Named("priority", m.priority);
+  detail::SerializeRole(ar, m.role);
+  const bool is_marked =
+      std::is_same_v<Archive, BinaryWriter> && m.role == MemberRole::kReadReplica;
+  ar& Named("replaces", is_marked ? m.node : m.replaces) & Named("has_moved", m.has_moved);
+  if constexpr (requires { requires Archive::is_loading::value; }) {
+    if (m.role != MemberRole::kLearner || m.replaces != m.node || m.node == NodeId{}) return;
+    m.role = MemberRole::kReadReplica;
+    m.replaces = NodeId{};
+  }
+}
 PAXOS_SERIALIZE(Configuration, version, from, members);
 PAXOS_SERIALIZE(SavedMembers, configurations, removed);
 

@@ -6,11 +6,16 @@
 namespace paxos::detail {
 namespace {
 
+bool HasVoted(const MemberInfo& member) {
+  return member.role == MemberRole::kVoter || member.role == MemberRole::kLeaving;
+}
+
 // [N1] A learner may never have started. Without it, a disk is as well watched as before it came.
+// [M2] The same holds for a read replica.
 std::vector<NodeId> WhomToMeet(const Configuration& configuration) {
   std::vector<NodeId> nodes;
   for (const MemberInfo& member : configuration.members)
-    if (member.role != MemberRole::kLearner) nodes.push_back(member.node);
+    if (HasVoted(member)) nodes.push_back(member.node);
   return nodes;
 }
 
@@ -74,7 +79,7 @@ void Peers::DismissIfRemoved(const ReplicaView& view, Outbox& outbox, NodeId nod
 // The only node that knows of the new voters may be one that is leaving.
 bool Peers::MayCampaign(const ReplicaView& view) const {
   const MemberInfo* self = view.configurations().current().Find(view.self());
-  return self != nullptr && self->role != MemberRole::kLearner && !is_removed_;
+  return self != nullptr && HasVoted(*self) && !is_removed_;
 }
 
 }  // namespace paxos::detail

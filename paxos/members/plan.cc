@@ -73,10 +73,50 @@ std::string NotReady(const Configuration& configuration, const Situation& now) {
   return titles;
 }
 
+// One entry swaps the two, so that a replacement never has a voter more or less.
+std::optional<Configuration> Promote(const MemberInfo& learner, const Situation& now) {
+  Configuration next = now.latest;
+  if (MemberInfo* old = next.Find(learner.replaces)) old->role = MemberRole::kLeaving;
+  MemberInfo& promoted = *next.Find(learner.node);
+  promoted.role = MemberRole::kVoter;
+  promoted.replaces = NodeId{};
+  if (!now.is_ready(learner.node) || !next.voters().HasQuorum(now.is_ready)) return std::nullopt;
+  return ProposeNext(std::move(next), {}).next;
+}
+
+std::optional<Plan> RefuseToReplace(NodeId old, const Situation& now) {
+  if (old == NodeId{} || now.latest.IsVoter(old)) return std::nullopt;
+  if (!now.latest.IsReadReplica(old)) return NoMember(old);
+  return Decline(TitleOf(*now.latest.Find(old)) +
+                 " is a read replica, and has no vote to pass on: remove it, and add another");
+}
+
+// [M2] It does not become a learner first, which would hold up other changes if it died.
+Plan PlanPromotion(MemberInfo replica, NodeId replaces, const Situation& now) {
+  if (WaitsFor(now)) return RefuseAsBusy(now);
+  if (const auto refusal = RefuseToReplace(replaces, now)) return *refusal;
+  replica.replaces = replaces;
+  const std::string title = TitleOf(replica);
+  if (auto next = Promote(replica, now))
+    return {{ChangeState::kUnderWay, title + " is being promoted"}, std::move(next)};
+  if (!now.has_heard_all) return UnderWay("the leader waits to hear from the other members");
+  if (!now.is_ready(replica.node)) return Decline(title + " " + detail::kMemberDownWords);
+  return Decline("with " + title + " as a voter the cluster " + detail::kQuorumLostWords +
+                 ". Down or behind: " + NotReady(now.latest, now));
+}
+
+Plan FollowReadReplica(const MemberInfo& wanted, const MemberInfo& listed, const Situation& now) {
+  if (wanted.role != MemberRole::kReadReplica) return PlanPromotion(listed, wanted.replaces, now);
+  if (now.configurations.current().IsReadReplica(listed.node) && now.is_ready(listed.node))
+    return Achieved(TitleOf(listed) + " is a read replica");
+  return UnderWay(TitleOf(listed) + " has not caught up yet");
+}
+
 // It was asked for before, or the node is a member for another reason.
 Plan FollowAdding(const MemberInfo& wanted, const MemberInfo& listed, const Situation& now) {
   const Configuration& current = now.configurations.current();
   if (listed.role == MemberRole::kLeaving) return Decline(TitleOf(listed) + " is being removed");
+  if (listed.role == MemberRole::kReadReplica) return FollowReadReplica(wanted, listed, now);
   const bool differs =
       wanted.peer_address != listed.peer_address || wanted.client_address != listed.client_address;
   if (listed.role == MemberRole::kLearner && differs && !listed.has_moved)
@@ -95,23 +135,25 @@ Plan FollowAdding(const MemberInfo& wanted, const MemberInfo& listed, const Situ
 
 Plan PlanFor(const AddMember& add, const Situation& now) {
   MemberInfo member = add.member;
+  const bool is_replica = member.role == MemberRole::kReadReplica;
+  if (is_replica) member.replaces = NodeId{};
   if (member.node == NodeId{}) return Decline("a member needs a node id (not 0)");
   if (now.configurations.WasRemoved(member.node))  // [N1]
     return Decline(TitleOf(member) + " was removed, and an id never comes back: make a new disk");
   if (const MemberInfo* listed = now.latest.Find(member.node))
     return FollowAdding(member, *listed, now);
   if (WaitsFor(now)) return RefuseAsBusy(now);
-  if (member.replaces != NodeId{} && !now.latest.IsVoter(member.replaces))
-    return NoMember(member.replaces);
+  if (const auto refusal = RefuseToReplace(member.replaces, now)) return *refusal;
   if (now.latest.members.size() == kVotersMax)
     return Decline("a cluster has at most " + std::to_string(kVotersMax) + " members");
   if (const auto objection = Objection(member, now)) return Decline(*objection);
-  member.role = MemberRole::kLearner;
+  if (!is_replica) member.role = MemberRole::kLearner;
   member.has_moved = false;
   Configuration next = now.latest;
   next.members.insert(std::ranges::upper_bound(next.members, member.node, {}, &MemberInfo::node),
                       member);
-  return ProposeNext(std::move(next), TitleOf(member) + " is being added as a learner");
+  return ProposeNext(std::move(next), TitleOf(member) + " is being added as a " +
+                                          (is_replica ? "read replica" : "learner"));
 }
 
 Configuration Without(Configuration configuration, NodeId node) {
@@ -164,17 +206,6 @@ Plan PlanFor(const UpdateMember& update, const Situation& now) {
   if (const auto objection = moves ? Objection(*member, now) : std::nullopt)
     return Decline(*objection);
   return ProposeNext(std::move(next), title + " is being updated");
-}
-
-// One entry swaps the two, so that a replacement never has a voter more or less.
-std::optional<Configuration> Promote(const MemberInfo& learner, const Situation& now) {
-  Configuration next = now.latest;
-  if (MemberInfo* old = next.Find(learner.replaces)) old->role = MemberRole::kLeaving;
-  MemberInfo& promoted = *next.Find(learner.node);
-  promoted.role = MemberRole::kVoter;
-  promoted.replaces = NodeId{};
-  if (!now.is_ready(learner.node) || !next.voters().HasQuorum(now.is_ready)) return std::nullopt;
-  return ProposeNext(std::move(next), {}).next;
 }
 
 }  // namespace

@@ -4,6 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/members/read_replicas.h"
+
 namespace paxos::detail {
 namespace {
 
@@ -60,11 +62,26 @@ Reconfiguration::Progress RaiseForChange(const ReplicaView& view, Situation situ
           Membership(std::move(upgraded))};
 }
 
+// [U1] A leader raises the log by itself, as soon as it can.
+ChangeAnswer AwaitReadReplicaLevel(const ReplicaView& view) {
+  for (const MemberInfo& member : view.KnownMembers().members) {
+    if (view.upgrade.LevelsOf(member.node).core >= kReadReplicaLevel) continue;
+    return {
+        ChangeState::kRefused,
+        TitleOf(member) +
+            " is down or runs an older version: a read replica can join once all members have " +
+            kOldMembersWords};
+  }
+  return {ChangeState::kUnderWay, "the log is being raised to the level of read replicas"};
+}
+
 }  // namespace
 
 Reconfiguration::Progress Reconfiguration::Ask(const ReplicaView& view, const Followers& followers,
                                                const MemberChange& change) {
   if (!KnowsNewestMembers(view)) return {{ChangeState::kUnderWay, "a new leader is taking over"}};
+  if (AddsReadReplica(change) && view.level() < kReadReplicaLevel)
+    return {AwaitReadReplicaLevel(view)};
   if (view.level() < kMembersLevel) return RaiseForChange(view, Survey(view, followers), change);
   Plan plan = PlanChange(WithBothAddresses(change, view.KnownMembers()), Survey(view, followers));
   if (plan.next) Want(*std::move(plan.next));

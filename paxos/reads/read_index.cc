@@ -34,12 +34,15 @@ void RefuseRead(const ReplicaView& view, Outbox& outbox, const ReadAsked& read, 
 }
 
 void LeaderReads::Ask(const ReplicaView& view, Outbox& outbox, const ReadAsked& read) {
-  if (const auto refusal = rounds_.Ask(read)) RefuseRead(view, outbox, read, *refusal);
+  if (const auto refusal = rounds_.Ask(read)) return RefuseRead(view, outbox, read, *refusal);
+  if (read.tag.id == kUnleasedRead) ++unleased_;
 }
 
 void LeaderReads::AnswerConfirmed(const ReplicaView& view, Outbox& outbox) {
-  for (const ReadAsked& read : rounds_.TakeConfirmed(view.voters(), MayServeReads(view)))
+  for (const ReadAsked& read : rounds_.TakeConfirmed(view.voters(), MayServeReads(view))) {
+    if (read.tag.id == kUnleasedRead) --unleased_;
     AnswerRead(view, outbox, read);
+  }
 }
 
 bool LeaderReads::HoldsLease(const ReplicaView& view) const {
@@ -47,7 +50,7 @@ bool LeaderReads::HoldsLease(const ReplicaView& view) const {
 }
 
 std::size_t LeaderReads::AnswerByLease(const ReplicaView& view, Outbox& outbox) {
-  if (!HoldsLease(view)) return 0;
+  if (unleased_ > 0 || !HoldsLease(view)) return 0;
   const std::vector<ReadAsked> reads = rounds_.TakeAll();
   for (const ReadAsked& read : reads) AnswerRead(view, outbox, read);
   return reads.size();

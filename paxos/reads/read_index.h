@@ -14,6 +14,14 @@
 
 namespace paxos::detail {
 
+// A read with this id is confirmed by a quorum also under a read lease. The log's safety depends on
+// it [N2], and must not depend on clocks [L1].
+inline constexpr ReadId kUnleasedRead{UINT64_MAX};
+// Its `life` sets it apart from the reads of the node's owner.
+inline ReadTag UnleasedReadOf(const ReplicaOptions& options) {
+  return {~options.life, kUnleasedRead};
+}
+
 void RefuseRead(const ReplicaView& view, Outbox& outbox, const ReadAsked& read, Refusal why);
 
 // The leader's end. It lives for one ballot.
@@ -43,12 +51,13 @@ class LeaderReads {
   friend bool operator==(const LeaderReads&, const LeaderReads&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, LeaderReads& l, unsigned /*version*/) {
-    ar& Named("reads", l.rounds_) & Named("read_lease", l.lease_);
+    ar& Named("reads", l.rounds_) & Named("read_lease", l.lease_) & Named("unleased", l.unleased_);
   }
 
  private:
   ReadRounds rounds_;
   ReadLease lease_;
+  std::size_t unleased_ = 0;  // of the reads that wait
 };
 
 // The end of a node that does not lead.

@@ -28,7 +28,7 @@ void Leadership::OnAck(const ReplicaView& view, Outbox& outbox, NodeId from,
   const bool can_vote = message.chosen_prefix != Slot{} || then == Slot{};
   const bool keeps_up = then && can_vote && message.chosen_prefix + view.options.alpha >= *then;
   followers.OnAck(view.now, from, message.chosen_prefix, keeps_up);
-  if (can_vote)
+  if (can_vote || view.configurations().newest().IsReadReplica(from))  // [M2]
     overworked.erase(from);
   else if (then && from != view.self() && view.level() >= kMembersLevel)
     overworked.insert(from);

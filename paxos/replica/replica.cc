@@ -7,6 +7,7 @@
 
 #include "paxos/check.h"
 #include "paxos/health.h"
+#include "paxos/members/read_replicas.h"
 
 namespace paxos {
 namespace {
@@ -381,8 +382,11 @@ bool Replica::TakeInDoubt(NodeId from, const Message& message) {
     doubt_->OnHeartbeat(beat->chosen_prefix);
     if (!doubt_->HasCaughtUp(learner_.prefix())) election_.Rearm(now_);
     OnMark(beat->ballot, beat->chosen_prefix, from);
+    doubt_->AskIfStillReadReplica(view(), outbox_, from);
+    if (doubt_->HasNeverVoted(view())) EndDoubt();  // [M2]
     return true;
   }
+  if (const auto* index = std::get_if<ReadIndex>(&message)) doubt_->On(view(), *index);
   if (const auto* reply = std::get_if<PreVoteReply>(&message)) {
     highest_seen_ = std::max(highest_seen_, reply->promised);
     if (!proposer_.IsIdle() || !doubt_->OnReply(view(), from, *reply)) return true;
@@ -410,7 +414,11 @@ void Replica::RecoverIfReady() {
     upgrade_.Note(*reported.entry);
     outbox_.Persist(*std::move(vote));
   }
-  outbox_.PersistMark(prefix);
+  EndDoubt();
+}
+
+void Replica::EndDoubt() {
+  outbox_.PersistMark(learner_.prefix());
   recovered_in_ = outbox_.disk().issued() + (outbox_.output().persist.empty() ? 0U : 1U);
   doubt_.reset();
   fetcher_.Stop();
@@ -423,7 +431,7 @@ void Replica::OnHeartbeatDue() {
   detail::Leadership& leader = *leadership_;
   leader.Beat(view(), outbox_, peers_.heard_durable());
   proposer_.BeginIfIdle(now_, learner_.prefix());
-  RaiseIfUnderstoodBy(everyone());
+  RaiseIfUnderstoodBy(AwaitedMembers());  // [M2]
   proposer_.Retransmit(configurations(), now_, leader.TimeForVotes(view()));
   handover_.TellAgain();
   if (view().level() < kMembersLevel) return;
@@ -732,7 +740,8 @@ void Replica::OnMembersChanged() {
   if (configurations().WasRemoved(options_.self)) return Leave();
   peers_.OnMembersChanged(view(), outbox_);
   if (IsLeading()) election_.Expect(everyone(), now_);
-  if (IsLeading() && leadership_->waiting_raise) leadership_->waiting_raise = everyone();  // [U1]
+  if (IsLeading() && leadership_->waiting_raise)
+    leadership_->waiting_raise = AwaitedMembers();  // [U1]
   if (!proposer_.IsIdle()) AskForPromises();
 }
 
@@ -854,6 +863,14 @@ bool Replica::HoldsReadLease(Instant now) const {
 PersistSeq Replica::RememberedDurable(NodeId node) const {
   const auto found = peers_.heard_durable().find(node);
   return found == peers_.heard_durable().end() ? PersistSeq{} : found->second;
+}
+
+Membership Replica::AwaitedMembers() const {
+  return detail::AwaitedMembers(view(), IsLeading() ? &leadership_->followers : nullptr);
+}
+
+StateComparison Replica::comparison() const {
+  return detail::AmongAwaited(log_checks_.Compare(view(), log_.compared()), AwaitedMembers());
 }
 
 MembersStatus Replica::members(Instant now) const {

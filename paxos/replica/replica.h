@@ -137,9 +137,9 @@ class Replica {
   [[nodiscard]] PersistSeq recovered_in() const { return recovered_in_; }
   // [C3] A member has another log, and this node has no leader: its state must not be served.
   [[nodiscard]] bool IsCutOffByFork() const { return log_checks_.IsCutOff(view()); }
-  [[nodiscard]] StateComparison comparison() const {
-    return log_checks_.Compare(view(), log_.compared());
-  }
+  [[nodiscard]] StateComparison comparison() const;
+  // [M2] The members that upgrades and comparisons wait for: all but absent read replicas.
+  [[nodiscard]] Membership AwaitedMembers() const;
   // A peer's snapshot may be about to replace the stored one of this slot.
   [[nodiscard]] bool MayReplaceSnapshot(Slot mark) const { return fetcher_.MayCompleteUpTo(mark); }
   // The cluster has removed this node and needs it no more. It takes no part from then on.
@@ -231,6 +231,7 @@ class Replica {
   // True: the message needs no other handler.
   bool TakeInDoubt(NodeId from, const Message& message);
   void RecoverIfReady();
+  void EndDoubt();
 
   // ---- leading and following
   void OnHeartbeatDue();

@@ -17,7 +17,7 @@ Upgrade::Upgrade(const ReplicaOptions& options, const DurableState& durable)
 void Upgrade::Note(const Entry& entry) {
   if (const auto to = RaiseOf(entry)) Require(*to);
   // It may have missed the raise, and accepted only what came behind it.
-  if (ConfigurationOf(entry)) Require({.core = kMembersLevel});
+  if (const auto members = ConfigurationOf(entry)) Require({.core = detail::LevelFor(*members)});
   if (detail::IsComparison(entry)) Require({.core = kComparingLevel});
 }
 

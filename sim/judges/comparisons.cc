@@ -30,6 +30,9 @@ void ComparisonJudge::Judge(NodeId node, const StateComparison& comparison) cons
   PAXOS_CHECK("C4", !workload_.HasEqualSnapshots() || !comparison.Has(Likeness::kDiffers), node,
               comparison);
   for (const ComparedMember& member : comparison.members) {
+    const Configuration& known = cluster_.host(node).replica()->configurations().newest();
+    PAXOS_CHECK("M2", member.likeness != Likeness::kAbsent || !known.IsReadReplica(member.node),
+                node, comparison);
     const bool was_saved =
         saved_.contains({member.node, comparison.slot, member.bytes, member.checksum});
     PAXOS_CHECK("C4", member.likeness != Likeness::kSame || was_saved, node, comparison);

@@ -183,6 +183,10 @@ constexpr auto kTable = std::to_array<NamedMark<PaxosMark>>({
      {"snapshot-below-prefix", "a node that heals takes a snapshot from before its prefix"}},
     {M::kDamageCut, {"damage-cut", "a running node cuts its log behind damage"}},
     {M::kLogIsFull, {"log-is-full", "a log is cut after it has reached log_bytes_max"}},
+
+    {M::kReadAtReplica, {"read-at-replica", "a leader confirms a read of a read replica (M2)"}},
+    {M::kReplicaPromoted, {"replica-promoted", "a read replica becomes a voter"}},
+    {M::kReplicaInDoubt, {"replica-in-doubt", "a leader answers a read replica that is in doubt"}},
 });
 static_assert(IsInOrder(kTable));
 

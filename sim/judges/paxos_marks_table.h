@@ -134,6 +134,10 @@ enum class PaxosMark : std::uint8_t {
   kSnapshotBelowPrefix,
   kDamageCut,
   kLogIsFull,
+  // ---- read replicas
+  kReadAtReplica,
+  kReplicaPromoted,
+  kReplicaInDoubt,
 };
 
 // In the order of the enum.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "paxos/check.h"
 #include "sim/judges/violation.h"
@@ -10,9 +11,22 @@ namespace paxos::sim {
 namespace {
 
 Levels LevelsOf(const SharedEntry& entry) {
-  if (ConfigurationOf(*entry)) return {.core = kMembersLevel};
+  if (const auto members = ConfigurationOf(*entry)) {
+    const bool has_replica = members->FindAny(MemberRole::kReadReplica) != nullptr;
+    return {.core = has_replica ? kReadReplicaLevel : kMembersLevel};
+  }
   if (paxos::detail::IsComparison(*entry)) return {.core = kComparingLevel};
   return RaiseOf(*entry).value_or(Levels{});
+}
+
+// [M2] No raise waits for a read replica that is not connected.
+Membership WhoMustUnderstand(const Replica& replica) {
+  std::vector<NodeId> nodes;
+  for (const MemberInfo& member : replica.configurations().newest().members) {
+    if (member.role != MemberRole::kReadReplica || replica.upgrade().ToldBy(member.node))
+      nodes.push_back(member.node);
+  }
+  return Membership(std::move(nodes));
 }
 
 }  // namespace
@@ -86,9 +100,9 @@ void RaiseJudge::OnSend(const Envelope& envelope) {
 void RaiseDelayJudge::OnTurnEnd(NodeId id, const Node& node) {
   const Replica& replica = node.replica();
   const Leading* leading = replica.proposer().leading();
-  if (leading == nullptr ||
-      !replica.upgrade().Next(replica.configurations().everyone(),
-                              replica.learner().position().levels, leading->ballot)) {
+  if (leading == nullptr || replica.learner().position().levels.Cover(replica.options().levels) ||
+      !replica.upgrade().Next(WhoMustUnderstand(replica), replica.learner().position().levels,
+                              leading->ballot)) {
     due_.erase(id);
     return;
   }

@@ -20,6 +20,7 @@ void MembersJudge::OnArrive(const Envelope& envelope) {
 }
 
 void MembersJudge::OnSend(const Envelope& envelope) {
+  CheckReadReplicas(envelope);
   if (const auto* accept = std::get_if<Accept>(&envelope.message))
     CheckPrepared(accept->ballot, accept->slot);
   const auto* read = std::get_if<ReadIndex>(&envelope.message);
@@ -67,6 +68,7 @@ void MembersJudge::OnTurnEnd(NodeId id, const Node& node) {
   const bool has_changed = members_.newest().number() > 0;
   if (node.failed() || (!has_changed && replica.configurations().newest().version == 0)) return;
   CheckKnowledge(id, replica);
+  CheckEndOfDoubt(id, replica);
   const Leading* leading = replica.proposer().leading();
   if (leading != nullptr && !leading->window.empty())
     CheckPrepared(leading->ballot, leading->window.rbegin()->first);
@@ -89,6 +91,35 @@ void MembersJudge::OnSnapshotTaken(NodeId node, const SnapshotInfo& snapshot,
                                    const std::string& /*state*/) {
   const SavedMembers members = members_.SavedAt(snapshot.mark);
   PAXOS_CHECK("INV-27", snapshot.members == members, node, snapshot, members);
+}
+
+// ---- read replicas --------------------------------------------------------------------------
+
+void MembersJudge::CheckReadReplicas(const Envelope& envelope) const {
+  const MemberLog::Version& newest = members_.newest();
+  if (newest.read_replicas.empty()) return;
+  const Message& message = envelope.message;
+  if (std::holds_alternative<PreVote>(message) || std::holds_alternative<Prepare>(message))
+    PAXOS_CHECK("M2", !newest.IsReadReplica(envelope.from), envelope);
+  if (std::holds_alternative<TakeOver>(message))
+    PAXOS_CHECK("M2", !newest.IsReadReplica(envelope.to), envelope);
+  if (const auto* list = std::get_if<MemberList>(&message)) {
+    for (const NodeId node : list->members)
+      PAXOS_CHECK("M2", !newest.IsReadReplica(node), envelope);
+  }
+}
+
+void MembersJudge::OnStart(NodeId node, const DiskImage& /*image*/) {
+  SeenOf(node).was_promoted = members_.versions()[known_].voters.contains(node);
+  SeenOf(node).was_in_doubt = false;
+}
+
+void MembersJudge::CheckEndOfDoubt(NodeId node, const Replica& replica) {
+  const Configuration& known = replica.configurations().newest();
+  known_ = std::max(known_, known.version);
+  Seen& seen = SeenOf(node);
+  if (std::exchange(seen.was_in_doubt, replica.IsInDoubt()) && !replica.IsInDoubt())
+    PAXOS_CHECK("M2", !seen.was_promoted || !known.IsReadReplica(node), node, known);
 }
 
 // ---- who is removed -------------------------------------------------------------------------

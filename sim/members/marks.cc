@@ -25,6 +25,8 @@ void MemberMarks::OnChange(const MemberLog::Version& before, const MemberLog::Ve
   const MemberInfo* learner = before.InRole(MemberRole::kLearner);
   HitIf(learner != nullptr && !after.Lists(learner->node), PaxosMark::kLearnerRemoved);
   if (after.voters == before.voters) return;
+  for (const NodeId voter : after.voters)
+    HitIf(before.IsReadReplica(voter), PaxosMark::kReplicaPromoted);
   HitIf(after.voters.size() == 1 && before.voters.size() > 1, PaxosMark::kDownToOne);
   HitIf(after.voters.size() > 1 && before.voters.size() == 1, PaxosMark::kUpFromOne);
   const std::size_t founders = cluster().swarm().nodes;
@@ -85,6 +87,10 @@ void MemberMarks::OnArrive(const Envelope& envelope) {
   const Configurations& known = replica.configurations();
   if (std::holds_alternative<Heartbeat>(message) && known.voters().Lists(envelope.to))
     HitIf(!known.everyone().Lists(envelope.from), PaxosMark::kLeaderIsUnknown);
+  if (const auto* read = std::get_if<ReadIndex>(&message); read != nullptr && read->slot) {
+    HitIf(known.newest().IsReadReplica(envelope.to),
+          replica.IsInDoubt() ? PaxosMark::kReplicaInDoubt : PaxosMark::kReadAtReplica);
+  }
   const auto* promise = std::get_if<Promise>(&message);
   const Leading* leading = replica.proposer().leading();
   if (promise == nullptr || leading == nullptr || !leading->unprepared) return;

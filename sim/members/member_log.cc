@@ -43,7 +43,14 @@ void MemberLog::Adopt(Configuration configuration) {
   configuration.from = prefix_ + alpha_;
   Version next{std::move(configuration), prefix_, {}, before.removed};
   for (const MemberInfo& member : next.configuration.members) {
-    const bool may_be_here = before.Lists(member.node) || member.role == MemberRole::kLearner;
+    const bool is_replica = member.role == MemberRole::kReadReplica;
+    if (is_replica) next.read_replicas.insert(member.node);
+    if (before.IsReadReplica(member.node))
+      PAXOS_CHECK("M2", is_replica || member.role == MemberRole::kVoter, prefix_, member);
+    else
+      PAXOS_CHECK("M2", !is_replica || !before.Lists(member.node), prefix_, member);
+    const bool may_be_here =
+        before.Lists(member.node) || member.role == MemberRole::kLearner || is_replica;
     PAXOS_CHECK("INV-27", may_be_here && !WasRemoved(member.node), prefix_, member);
     if (member.role == MemberRole::kVoter) next.voters.insert(member.node);
   }
@@ -53,7 +60,8 @@ void MemberLog::Adopt(Configuration configuration) {
     next.removed.push_back(member.node);
   }
   PAXOS_CHECK("INV-27", !next.voters.empty(), prefix_, next.configuration);
-  if (next.voters.size() == next.configuration.members.size()) ++completed_;
+  if (next.voters.size() + next.read_replicas.size() == next.configuration.members.size())
+    ++completed_;
   versions_.push_back(std::move(next));
 }
 

@@ -31,9 +31,11 @@ class MemberLog {
     Slot chosen_in{};  // 0: the genesis
     NodeSet voters{};
     std::vector<NodeId> removed{};  // by it and those before, the oldest first
+    NodeSet read_replicas{};
 
     [[nodiscard]] std::uint64_t number() const { return configuration.version; }
     [[nodiscard]] bool Lists(NodeId node) const { return Find(node) != nullptr; }
+    [[nodiscard]] bool IsReadReplica(NodeId node) const { return read_replicas.contains(node); }
     // Null if there is none.
     [[nodiscard]] const MemberInfo* Find(NodeId node) const;
     [[nodiscard]] const MemberInfo* InRole(MemberRole role) const;

@@ -18,6 +18,7 @@ std::string WordsOf(const MemberChange& change) {
     return "give n" + ShortText(update->node) + " priority " +
            std::to_string(update->priority.value_or(0));
   const MemberInfo& member = std::get<AddMember>(change).member;
+  if (member.role == MemberRole::kReadReplica) return "add " + member.name + " as a read replica";
   if (member.replaces == NodeId{}) return "add " + member.name;
   return "replace n" + ShortText(member.replaces) + " by " + member.name;
 }
@@ -111,6 +112,9 @@ void Operator::NoteTaken(const MemberChange& change) {
   std::erase_if(taken_,
                 [&](const Taken& each) { return each.version < version || each.change == change; });
   taken_.push_back({change, version});
+  const auto* add = std::get_if<AddMember>(&change);
+  if (add != nullptr && add->member.role != MemberRole::kReadReplica)
+    meant_to_vote_.insert(add->member.node);
 }
 
 void Operator::OnEnd(const Errand& errand, const ChangeAnswer& answer) {
@@ -128,6 +132,11 @@ void Operator::OnEnd(const Errand& errand, const ChangeAnswer& answer) {
 void Operator::CheckDone(const AddMember& add) {
   const MemberLog& members = cluster_.members();
   const MemberInfo& member = add.member;
+  if (member.role == MemberRole::kReadReplica) {
+    const bool is_listed = members.Deciding(members.prefix().next()).Lists(member.node);
+    PAXOS_CHECK("M2", is_listed || members.WasRemoved(member.node), member);
+    return;
+  }
   const auto first = std::ranges::find_if(members.versions(), [&](const MemberLog::Version& each) {
     return each.voters.contains(member.node);
   });
@@ -147,6 +156,15 @@ void Operator::CheckDone(const UpdateMember& update) const {
     return member != nullptr && member->priority == update.priority;
   };
   PAXOS_CHECK("INV-27", std::ranges::any_of(cluster_.members().versions(), shows_it), update);
+}
+
+void Operator::CheckPromotions() const {
+  for (const MemberLog::Version& version : cluster_.members().versions()) {
+    for (const NodeId voter : version.voters) {
+      const bool is_founder = voter.value() <= cluster_.swarm().nodes;
+      PAXOS_CHECK("M2", is_founder || meant_to_vote_.contains(voter), voter, version.configuration);
+    }
+  }
 }
 
 // ---- whom the cluster needs -----------------------------------------------------------------
@@ -182,6 +200,7 @@ bool Operator::IsRuinous(const MemberChange& change) const {
 // (INV-22), although no more than a quorum may be alive.
 
 void Operator::Repair(NodeSet alive) {
+  CheckPromotions();
   alive_ = std::move(alive);
   repairs_ = {Step::kDropLearner, Step::kRemoveAnybody, Step::kReplace, Step::kHandOver};
   RepairNext();

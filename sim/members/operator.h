@@ -11,6 +11,9 @@
 // removed node is sometimes started again. The lock service's clients have one address, which leads
 // to each node in turn.
 //
+// In half of these seeds it also adds, promotes and removes read replicas. None may get a vote that
+// was not asked for, and those that are dead stay members during the repairs (M2).
+//
 // At the healing, as few nodes survive as leave a quorum of each set of voters that may still be
 // needed; the voters before an addition that was reported done are not. The cluster must end what
 // it has begun, and gets 40 election time-outs more for that, and the time to fetch the whole log.
@@ -89,6 +92,7 @@ class Operator {
   void CheckDone(const AddMember& add);
   void CheckDone(const RemoveMember& remove) const;
   void CheckDone(const UpdateMember& update) const;
+  void CheckPromotions() const;
   void AddOutcome(const MemberChange& change, std::vector<NodeSet>& outlook) const;
   // ---- repairs
   void RepairNext();
@@ -103,6 +107,7 @@ class Operator {
   std::deque<Step> repairs_;     // that have not begun
   ErrandPtr repair_;             // that is open
   NodeSet alive_;
+  NodeSet meant_to_vote_;
 };
 
 }  // namespace paxos::sim

@@ -51,6 +51,27 @@ bool MayShrink(const Cluster& cluster) {
   return NextJoiner(cluster) ? voters > least || least == 1 : voters > 3;
 }
 
+// A read replica with a priority tempts the leader to hand over to it.
+std::optional<MemberChange> DrawWishOfReadReplica(Cluster& cluster, Random& random) {
+  const bool has_replicas = cluster.chance().KeyOf(Subject::kMembers, 5) % 2 == 0;
+  if (!has_replicas || random.Chance(1, 2)) return std::nullopt;
+  const MemberLog::Version& newest = cluster.members().newest();
+  if (random.Below(3) >= newest.read_replicas.size()) {
+    const std::optional<NodeId> joiner = NextJoiner(cluster);
+    if (!joiner) return std::nullopt;
+    AddMember add{SimulatedMember(*joiner)};
+    add.member.role = MemberRole::kReadReplica;
+    add.member.priority = static_cast<std::uint32_t>(random.Below(4));
+    return add;
+  }
+  const NodeId replica = DrawFrom(newest.read_replicas, random);
+  if (random.Chance(1, 4)) return RemoveMember{replica};
+  AddMember promotion{SimulatedMember(replica)};
+  if (random.Chance(1, 2) || newest.voters.size() >= kSimulatedVotersMax)
+    promotion.member.replaces = DrawWhoGoes(cluster, random);
+  return promotion;
+}
+
 }  // namespace
 
 MemberInfo SimulatedMember(NodeId node) {
@@ -64,6 +85,7 @@ MemberChange DrawWish(Cluster& cluster, Random& random) {
     const bool is_lost = cluster.host(learner->node).IsAbsent() || !cluster.IsFit(learner->node);
     if (random.Chance(is_lost ? 3 : 1, 4)) return RemoveMember{learner->node};
   }
+  if (const auto wish = DrawWishOfReadReplica(cluster, random)) return *wish;
   const std::uint64_t percent = random.Below(100);
   if (percent < 6 && !newest.removed.empty()) {
     const NodeId gone = newest.removed[random.Below(newest.removed.size())];
@@ -89,6 +111,7 @@ std::optional<NodeId> UnusedMachine(const Cluster& cluster) {
 
 NodeSet VotersAfter(const MemberChange& change, NodeSet voters) {
   if (const auto* add = std::get_if<AddMember>(&change)) {
+    if (add->member.role == MemberRole::kReadReplica) return voters;
     voters.erase(add->member.replaces);
     voters.insert(add->member.node);
   }

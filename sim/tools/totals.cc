@@ -70,7 +70,8 @@ std::size_t FuzzTotals::MissingMarks() const {
                           0;
   for (std::size_t place = 0; place < PaxosMarkTable().size(); ++place) {
     const auto mark = static_cast<PaxosMark>(place);
-    const bool is_too_rare = mark == PaxosMark::kCandidateBelowLog;  // for 1,500 mixed seeds
+    const bool is_too_rare =  // for 1,500 mixed seeds
+        mark == PaxosMark::kCandidateBelowLog || mark == PaxosMark::kReplicaInDoubt;
     if (mark >= PaxosMark::kReadByLease && !has_leases) continue;
     if (mark < PaxosMark::kLearnerRemoved || (has_changes && !is_too_rare)) wanted.Hit(place);
   }

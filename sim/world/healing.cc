@@ -56,7 +56,8 @@ NodeId Healing::WhoIsDamaged() const {
 // A random quorum of those that can be one; if there is none, everybody. So too if any of them may
 // have the only copy of something, or is in doubt.
 std::vector<NodeId> Healing::PickSurvivors() const {
-  if (disks_.IsAnyDamaged() || disks_.IsAnyInDoubt()) return disks_.Fit();
+  if (disks_.IsAnyDamaged()) return disks_.Fit();
+  if (disks_.IsAnyInDoubt()) return PickSurvivorsOfDoubt();
   if (cluster_.HasChanges()) return PickSurvivorsOfChanges();
   std::vector<NodeId> nodes = disks_.Fit();
   const std::size_t quorum = cluster_.size() / 2 + 1;
@@ -65,6 +66,19 @@ std::vector<NodeId> Healing::PickSurvivors() const {
   for (std::size_t i = nodes.size(); i > 1; --i) std::swap(nodes[i - 1], nodes[random.Below(i)]);
   nodes.resize(quorum);
   std::sort(nodes.begin(), nodes.end());
+  return nodes;
+}
+
+// [M2] No recovery needs a read replica, unless that may have been promoted.
+std::vector<NodeId> Healing::PickSurvivorsOfDoubt() const {
+  std::vector<NodeId> nodes = disks_.Fit();
+  const std::vector<NodeSet> outlook = operator_.Outlook();
+  std::erase_if(nodes, [&](NodeId node) {
+    return cluster_.members().newest().IsReadReplica(node) &&
+           !cluster_.host(node).disk().IsInDoubt() &&
+           std::ranges::none_of(outlook,
+                                [&](const NodeSet& voters) { return voters.contains(node); });
+  });
   return nodes;
 }
 
@@ -206,7 +220,8 @@ std::string Healing::WhyMembersAreNotSettled(NodeId leader) const {
     if (member.role == MemberRole::kLeaving) return name + " is still leaving";
     if (!Survives(member.node)) continue;
     if (member.role == MemberRole::kLearner) return name + " is not promoted";
-    if (member.priority > newest.Find(leader)->priority) return name + " is not handed over to";
+    if (member.role == MemberRole::kVoter && member.priority > newest.Find(leader)->priority)
+      return name + " is not handed over to";
     const Replica* known = cluster_.host(member.node).replica();
     if (known != nullptr && known->configurations().current().version != newest.number())
       return name + " does not know the members";

@@ -47,6 +47,7 @@ class Healing {
 
   [[nodiscard]] std::vector<NodeId> PickSurvivors() const;
   [[nodiscard]] std::vector<NodeId> PickSurvivorsOfChanges() const;
+  [[nodiscard]] std::vector<NodeId> PickSurvivorsOfDoubt() const;
   [[nodiscard]] bool Survives(NodeId node) const;
   void PickStraggler();
   void LetRest(Host& host);

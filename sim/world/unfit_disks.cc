@@ -182,13 +182,14 @@ PersistSeq UnfitDisks::RememberedBy(NodeId peer, NodeId node) const {
 }
 
 // A node waits for the members that its old disk names, or for those of a newer configuration that
-// a peer lists, but for no learner. In each of these, one must remember more or know of a still
-// newer one. Nobody remembers a node that was removed.
+// a peer lists, but for no learner or read replica. In each of these, one must remember more or
+// know of a still newer one. Nobody remembers a node that was removed.
 bool UnfitDisks::CanBeFoundOut(NodeId node, const DiskImage& old) const {
   if (Remembered(node) <= old.persisted() || cluster_.members().WasRemoved(node)) return false;
   const std::uint64_t known = cluster_.members().KnownAt(old.chosen_prefix()).number();
   return std::ranges::all_of(cluster_.members().versions(), [&](const MemberLog::Version& version) {
     const auto stops_it = [&](const MemberInfo& peer) {
+      if (version.IsReadReplica(peer.node)) return false;
       if (peer.role == MemberRole::kLearner || !IsReachable(node, peer.node)) return false;
       return RememberedBy(peer.node, node) > old.persisted() ||
              cluster_.host(peer.node).replica()->configurations().newest().version >

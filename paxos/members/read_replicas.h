@@ -1,0 +1,23 @@
+// [M2] What the other members do about read replicas, so that one that is dead holds nothing up.
+// Quorums need none of this, since they count only voters.
+#pragma once
+
+#include "paxos/compare/comparison.h"
+#include "paxos/core/replica_view.h"
+#include "paxos/members/followers.h"
+
+namespace paxos::detail {
+
+bool AddsReadReplica(const MemberChange& change);
+
+// Whether `node` is a read replica that is not connected, or has long been silent to this leader.
+// `followers` is null unless this node leads.
+bool IsAbsentReadReplica(const ReplicaView& view, const Followers* followers, NodeId node);
+
+// All members but the absent read replicas.
+Membership AwaitedMembers(const ReplicaView& view, const Followers* followers);
+
+// Drops the members that were not compared, unless they are `awaited` [C4].
+StateComparison AmongAwaited(StateComparison comparison, const Membership& awaited);
+
+}  // namespace paxos::detail
