@@ -26,6 +26,7 @@ struct ChangeWords {
     const paxos::MemberInfo& member = add.member;
     Words words{TitleOf(member), "peer " + member.peer_address, "client " + member.client_address,
                 "priority " + std::to_string(member.priority)};
+    if (member.role == paxos::MemberRole::kReadReplica) words.emplace_back("read replica");
     if (member.replaces != paxos::NodeId{}) words.push_back("replaces " + Title(member.replaces));
     return words;
   }

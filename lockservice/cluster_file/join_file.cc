@@ -65,6 +65,7 @@ std::string ToJson(const JoinFile& file) {
          founders + "],\n  \"self\": " + ToJson(file.self) +
          ",\n  \"priority\": " + std::to_string(file.priority) +
          ",\n  \"replaces\": " + std::to_string(file.replaces.value()) +
+         (file.is_read_replica ? ",\n  \"is_read_replica\": true" : "") +
          ",\n  \"is_added\": " + (file.is_added ? "true" : "false") + ",\n  \"others\": [" +
          others + "\n  ]\n}\n";
 }
@@ -74,7 +75,7 @@ paxos::Result<JoinFile> ParseJoinFile(std::string_view text) {
   if (!value.has_value()) return value.error();
   ObjectReader reader(*value, "",
                       {"format", "cluster", "alpha", "founders", "self", "priority", "replaces",
-                       "is_added", "others"});
+                       "is_added", "others", "is_read_replica"});
   if (reader.Number("format") != 1) reader.Fail("format", "this program knows 1");
   JoinFile file;
   file.cluster = paxos::ClusterId(reader.Number("cluster"));
@@ -83,6 +84,7 @@ paxos::Result<JoinFile> ParseJoinFile(std::string_view text) {
   file.priority = SmallNumber(reader, "priority");
   file.replaces = NodeId(reader.Number("replaces"));
   file.is_added = reader.Flag("is_added");
+  file.is_read_replica = reader.Has("is_read_replica") && reader.Flag("is_read_replica");
   if (Status parsed = ParseNodes(reader, file); !parsed.ok()) return parsed;
   if (Status valid = file.genesis.ValidateForJoiner(file.self.id); !valid.ok()) return valid;
   return file;

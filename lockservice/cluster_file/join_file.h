@@ -37,6 +37,8 @@ struct JoinFile {
   bool is_added = false;
   // The members at the time of joining. The log tells of later ones.
   std::vector<ClusterNode> others{};
+  // It has joined as one, and may have been promoted since. The field is written only if true.
+  bool is_read_replica = false;
   friend bool operator==(const JoinFile&, const JoinFile&) = default;
 };
 

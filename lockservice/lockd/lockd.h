@@ -114,6 +114,7 @@ struct JoinFlags {
   std::uint64_t abandon = 0;  // the node whose disk may be moved aside although it looks healthy
   bool no_add = false;
   bool no_run = false;
+  bool read_replica = false;
 
   [[nodiscard]] bool serves() const { return !no_add && !no_run; }
 };

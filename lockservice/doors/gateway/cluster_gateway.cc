@@ -72,6 +72,10 @@ ClusterGateway::ClusterGateway(Platform& platform, const Server& server, Access&
       OnResult(id, result);
     });
   }
+  if (server.node().replica().options().has_joined) {
+    cluster.seed = platform.Draw();
+    home_lane_.emplace(platform, cluster, std::bind_front(&ClusterGateway::OnResult, this));
+  }
   FollowMembers();
   platform_.AddTurnHandler(*this);
 }
@@ -160,7 +164,7 @@ Pending ClusterGateway::Read(const Caller& caller, Query query, OnRead on_read) 
   if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
   asked.connection = paxos::Crc32c(caller.remote);
   if (!access_.ReadsAll(caller)) asked.restricted = std::make_unique<Caller>(caller);
-  asked.lane = &lanes_.at(1);
+  asked.lane = is_read_replica_ ? &*home_lane_ : &lanes_.at(1);
   asked.call = asked.lane->Read(now, last_id_ + 1, std::move(query),
                                 kPatience + (may_wait ? kWatchWaitMax : paxos::Duration{}));
   return Keep(std::move(asked));
@@ -285,8 +289,14 @@ void ClusterGateway::FollowMembers() {
   const paxos::Configuration known = replica.KnownMembers();
   std::vector<std::string> addresses;
   addresses.reserve(known.members.size());
-  for (const paxos::MemberInfo& member : known.members) addresses.push_back(member.client_address);
+  for (const paxos::MemberInfo& member : known.members)
+    if (member.role != paxos::MemberRole::kReadReplica) addresses.push_back(member.client_address);
   for (Lane& lane : lanes_) lane.SetServers(addresses);
+  if (!home_lane_) return;
+  const paxos::NodeId self = replica.options().self;
+  is_read_replica_ = known.IsReadReplica(self);
+  home_lane_->SetServers(addresses);
+  home_lane_->client().SetHome(is_read_replica_ ? known.Find(self)->client_address : "");
 }
 
 void ClusterGateway::FollowQuorum() {

@@ -143,6 +143,9 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   Access& access_;
   const GatewayLimits limits_;
   std::deque<Lane> lanes_;  // for calls, for reads and edits, and then those for waits
+  // [M2] A read replica's reads have a lane of their own, since edits take theirs to the leader.
+  std::optional<Lane> home_lane_;
+  bool is_read_replica_ = false;
   std::map<std::uint64_t, Asked> asked_;
   std::vector<std::pair<std::uint64_t, paxos::Result<OperationReply>>> refusals_;  // of this turn
   PermittedWaits permitted_waits_{access_};

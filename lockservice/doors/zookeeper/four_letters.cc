@@ -24,11 +24,11 @@ std::string AnswerFourLetters(std::string_view word, const DoorContext& context)
     return std::string(word) + " is not executed, since Quorate does not offer it.\n";
   }
   if (!is_ready) return "This ZooKeeper instance is not currently serving requests\n";
-  const bool leads = context.overview.facts().status.role == "leader";
-  if (word == "mntr")
-    return fmt::format("zk_version\t{}\nzk_server_state\t{}\n", version,
-                       leads ? "leader" : "follower");
-  return "Zookeeper version: " + version + "\nMode: " + (leads ? "leader" : "follower") + "\n";
+  const ServerFacts facts = context.overview.facts();
+  std::string mode = facts.status.role == "leader" ? "leader" : "follower";
+  if (facts.member_role == paxos::MemberRole::kReadReplica) mode = "observer";
+  if (word == "mntr") return fmt::format("zk_version\t{}\nzk_server_state\t{}\n", version, mode);
+  return "Zookeeper version: " + version + "\nMode: " + mode + "\n";
 }
 
 }  // namespace lockservice::doors::zookeeper

@@ -29,6 +29,7 @@ std::string HowToMakeADisk(const Changing& changing, const MemberFlags& flags) {
          " --peer " + member.peer_address + " --client " + member.client_address + " --endpoints " +
          Joined(changing.settings.endpoints, ",") +
          (flags.action == "replace" ? " --replace " + flags.name : "") +
+         (flags.read_replica ? " --read-replica" : "") +
          "`, which prints this command with its --node";
 }
 
@@ -58,6 +59,11 @@ Status CheckIsRepetition(const MemberInfo& wanted, const MembersStatus& listing)
   const paxos::MemberStatus* found = FindMember(listing, wanted.node);
   if (found == nullptr) return Status::Ok();
   const MemberInfo& listed = found->member;
+  if (listed.role == paxos::MemberRole::kReadReplica && wanted.role != listed.role) {
+    return {ErrorCode::kConflict,
+            "refused: " + TitleOf(listed) +
+                " is a read replica; `lockctl member promote` gives it a vote"};
+  }
   if (listed.name == wanted.name && listed.peer_address == wanted.peer_address &&
       listed.client_address == wanted.client_address)
     return Status::Ok();
@@ -106,6 +112,21 @@ int ReplaceServer(const Changing& changing, const MemberFlags& flags) {
   member->replaces = old->node;
   member->priority = flags.priority.value_or(old->priority);
   return CarryOutAdding(changing, *member, TitleOf(*member) + " has replaced " + TitleOf(*old));
+}
+
+// The same command may be given again, also when the old voter is gone.
+int PromoteServer(const Changing& changing, const MemberFlags& flags) {
+  const MembersStatus& listing = changing.before.members;
+  paxos::Result<MemberInfo> member = MemberCalled(listing, flags.name);
+  if (!member.has_value()) return FailToAsk(member.error());
+  if (!flags.new_name.empty()) {
+    const paxos::Result<MemberInfo> old = MemberCalled(listing, flags.new_name);
+    if (!old.has_value() && member->role != paxos::MemberRole::kVoter)
+      return FailToAsk(old.error());
+    if (old.has_value()) member->replaces = old->node;
+  }
+  member->role = paxos::MemberRole::kVoter;
+  return CarryOutChange(changing, paxos::AddMember{*member}, member->name + " votes");
 }
 
 // Of an id that is not listed, the leader knows whether it was removed.

@@ -34,7 +34,9 @@ struct ShowsChange {
   const MembersStatus& listing;
 
   bool operator()(const paxos::AddMember& add) const {
-    return FindMember(listing, add.member.node) != nullptr;
+    const MemberStatus* found = FindMember(listing, add.member.node);
+    return found != nullptr && (found->member.role != MemberRole::kReadReplica ||
+                                add.member.role == MemberRole::kReadReplica);
   }
   bool operator()(const paxos::RemoveMember& remove) const {
     const MemberStatus* found = FindMember(listing, remove.node);
@@ -162,6 +164,10 @@ class ChangeWait {
     const std::string goes_on =
         "the change goes on in the cluster; watch it with `lockctl member ls`";
     if (const auto* add = std::get_if<paxos::AddMember>(change_)) {
+      const MemberStatus* before = FindMember(changing_.before.members, add->member.node);
+      if (add->member.role == MemberRole::kReadReplica ||
+          (before != nullptr && before->member.role == MemberRole::kReadReplica))
+        return goes_on + ". `lockctl member remove` removes that server";
       return goes_on + ". Until the new server votes, `lockctl member remove " +
              ShortText(add->member.node) + "` takes the change back";
     }

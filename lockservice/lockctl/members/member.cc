@@ -18,12 +18,14 @@ using paxos::Status;
 constexpr CommandHelp kMemberHelp = {
     .name = "member",
     .summary = "List, add, replace or remove the servers of the cluster",
-    .usage = "ls|add|replace|remove|set [OPTION...] [NAME [NEW]]",
+    .usage = "ls|add|replace|promote|remove|set [OPTION...] [NAME [NEW]]",
     .text = R"(Changes the servers of a running cluster, one change at a time.
   ls                shows each member, and how many may fail
-  add NAME          adds a server. It needs --peer and --client, and votes once it has caught up
+  add NAME          adds a server. It needs --peer and --client, and votes once it has caught up.
+                    With --read-replica it serves clients, and gets no vote
   replace NAME NEW  adds NEW, which takes the vote of NAME once it has caught up. NAME may be
                     down, and NEW may have its name and its addresses
+  promote NAME      makes a read replica a voter. With a second name, it takes that voter's place
   remove NAME       removes a server for good. Its process ends by itself
   set NAME          changes its --priority, --peer or --client
 A new server needs a new disk. `lockd join` makes one and asks for the change itself; with
@@ -71,15 +73,17 @@ Status CheckNewcomer(const MemberFlags& flags) {
 Status CheckMemberWords(const MemberFlags& flags) {
   const std::string& action = flags.action;
   const bool describes = flags.peer || flags.client || flags.priority;
+  if (flags.read_replica && action != "add") return BadWord("--read-replica is for add");
   if (action == "ls") {
     const bool has_more = !flags.name.empty() || describes || flags.node || flags.wait;
     return has_more ? BadWord("takes no NAME and no options of its own") : Status::Ok();
   }
   if (flags.name.empty()) return BadWord("NAME is missing");
-  if (action != "replace" && !flags.new_name.empty()) return BadWord("takes only one NAME");
+  if (action != "replace" && action != "promote" && !flags.new_name.empty())
+    return BadWord("takes only one NAME");
   if (action == "add" || action == "replace") return CheckNewcomer(flags);
   if (flags.node) return BadWord("--node is for add and replace; NAME may be a node id");
-  if (action == "remove")
+  if (action == "remove" || action == "promote")
     return describes ? BadWord("takes neither --peer, --client nor --priority") : Status::Ok();
   if (!describes) return BadWord("say what changes: --priority, --peer or --client");
   return ValidateChange(paxos::UpdateMember{{}, flags.peer, flags.client});
@@ -94,6 +98,7 @@ int UseMembers(const Settings& settings, const MemberFlags& flags) {
   const Changing changing{settings, *before, flags.wait};
   if (flags.action == "add") return AddServer(changing, flags);
   if (flags.action == "replace") return ReplaceServer(changing, flags);
+  if (flags.action == "promote") return PromoteServer(changing, flags);
   if (flags.action == "remove") return RemoveServer(changing, flags);
   return UpdateServer(changing, flags);
 }
@@ -122,11 +127,13 @@ Reader OptionalNumberInto(std::optional<Number>& value, std::uint64_t max) {
 Command MemberCommand() {
   Command command(kMemberHelp);
   const auto flags = std::make_shared<MemberFlags>();
-  command.AddOperand("ACTION", "ls, add, replace, remove or set",
-                     ChoiceInto(flags->action, {"ls", "add", "replace", "remove", "set"}));
+  command.AddOperand(
+      "ACTION", "ls, add, replace, promote, remove or set",
+      ChoiceInto(flags->action, {"ls", "add", "replace", "promote", "remove", "set"}));
   command.AddOptionalOperand("NAME", "The member, by name or node id", TextInto(flags->name));
-  command.AddOptionalOperand("NEW", "For replace: the name of the new server",
-                             TextInto(flags->new_name));
+  command.AddOptionalOperand(
+      "NEW", "For replace: the name of the new server. For promote: the voter that leaves",
+      TextInto(flags->new_name));
   Options& options = command.options();
   options.Add("--node", "The new server's id (default: ask the server at --client)",
               OptionalNumberInto(flags->node, UINT64_MAX));
@@ -136,6 +143,8 @@ Command MemberCommand() {
   options.Add("--priority",
               "Of the healthy voters, the highest leads (default 0, or that of the replaced)",
               OptionalNumberInto(flags->priority, UINT32_MAX));
+  options.AddFlag("--read-replica", "For add: the server gets no vote",
+                  [flags] { flags->read_replica = true; });
   options.Add("-w,--wait", "Stop waiting after so long; 0: once the change has begun",
               DurationInto(flags->wait));
   command.Does([flags](const Settings& settings) { return UseMembers(settings, *flags); });

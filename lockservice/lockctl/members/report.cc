@@ -72,6 +72,7 @@ std::string CellOf(const std::string& text) { return text.empty() ? "-" : Printa
 // What a member that does not vote is doing.
 std::string ChangeOf(const MembersStatus& listing, const paxos::MemberInfo& member) {
   if (member.role == MemberRole::kLeaving) return MemberName(member) + " is leaving";
+  if (member.role == MemberRole::kReadReplica) return MemberName(member) + " is a read replica";
   const MemberStatus* old = FindMember(listing, member.replaces);
   if (old == nullptr) return MemberName(member) + " is joining";
   return Printable(TitleOf(member) + " is replacing " + TitleOf(old->member));
@@ -177,7 +178,10 @@ json::object MembersToJson(const MembersResult& result) {
 
 void WarnOfEvenVoters(const MembersStatus& listing) {
   const std::size_t voters = VoterCount(listing).names.size();
-  if (voters % 2 != 0 || voters == 0 || voters != listing.members.size()) return;
+  const bool is_changing = std::ranges::any_of(listing.members, [](const MemberStatus& each) {
+    return each.member.role == MemberRole::kLearner || each.member.role == MemberRole::kLeaving;
+  });
+  if (voters % 2 != 0 || voters == 0 || is_changing) return;
   Say("warning: " + Counted(voters, "voter") + " survive no more failures than " +
       std::to_string(voters - 1) + "; add or remove one");
 }

@@ -67,6 +67,7 @@ class Adviser {
     const JoinFile& pending = *found_.pending;
     std::string command = JoinCommand(pending.self);
     if (pending.replaces != NodeId{}) command += " --replace " + ShortText(pending.replaces);
+    if (pending.is_read_replica) command += " --read-replica";
     Say("Run the `lockd join` again that did not finish, with the options that it had:");
     Command(command + (pending.is_added ? "" : " --no-add") + ContactOptions());
     return ExitCode::kNoInput;
@@ -170,7 +171,8 @@ class Adviser {
             ? JoinCommand(WithNotedAddresses(diagnosis_.flags.directory, *self))
             : JoinCommand(is_taken ? "NAME" : found_.name(),
                           " --peer HOST:PORT --client HOST:PORT");
-    Command(command + " --abandon " + ShortText(found_.node()) + ContactOptions());
+    const char* role = found_.joined && found_.joined->is_read_replica ? " --read-replica" : "";
+    Command(command + role + " --abandon " + ShortText(found_.node()) + ContactOptions());
     SayWhatItNeeds();
     return ExitCode::kRemoved;
   }

@@ -56,11 +56,20 @@ paxos::Result<ChangeResult> AskToAdd(MembersCall call, const JoinFile& joiner) {
   constexpr std::chrono::seconds kAddingMax{30};
   paxos::MemberInfo member = MemberOf(joiner.self);
   member.priority = joiner.priority;
-  member.replaces = joiner.replaces;
+  if (joiner.is_read_replica)
+    member.role = paxos::MemberRole::kReadReplica;
+  else
+    member.replaces = joiner.replaces;
   std::optional<ChangeResult> listed;
   std::string said;
   call.identity.cluster = joiner.cluster;
   call.timeout = call.patience + kAddingMax;
+  // [M2] No vote passes from one read replica to the next, so the old one simply goes first.
+  if (joiner.is_read_replica && joiner.replaces != NodeId{}) {
+    paxos::Result<ChangeResult> gone = ChangeMembers(call, paxos::RemoveMember{joiner.replaces});
+    if (!gone.has_value()) return WithCredentialsHint(gone.error());
+    if (gone->answer.state == ChangeState::kRefused) return gone;
+  }
   call.is_interrupted = [&] { return listed.has_value(); };
   call.progress = [&](const ChangeResult& result) {
     if (FindMember(result.members, member.node) != nullptr)
@@ -83,7 +92,7 @@ paxos::Result<ChangeResult> AskToAdd(MembersCall call, const JoinFile& joiner) {
 // [N1] A node becomes a voter by running, so one that votes has a disk somewhere else.
 Status CheckHasNeverVoted(const paxos::MembersStatus& members, const JoinFile& joiner) {
   const paxos::MemberStatus* listed = FindMember(members, joiner.self.id);
-  if (listed == nullptr || listed->member.role == paxos::MemberRole::kLearner) return Status::Ok();
+  if (listed == nullptr || !MayHaveVoted(listed->member)) return Status::Ok();
   return {ErrorCode::kConflict, TitleOf(joiner) +
                                     " has voted with another disk, and cannot get a second one. "
                                     "If that disk is lost, say --replace " +
@@ -205,6 +214,11 @@ class Joining {
       const Status is_new = CheckHasNeverVoted(cluster->members, *found.pending);
       return is_new.ok() ? Resume(*found.pending) : GiveUp(is_new);
     }
+    // The read replica that it replaces may be removed already.
+    if (found.pending && found.pending->is_read_replica && found.pending->is_added &&
+        !flags_.no_add && IsMadeBy(flags_, *found.pending) && !flags_.replace.empty() &&
+        FindMember(cluster->members, found.pending->replaces) == nullptr)
+      return AddAndMakeDisk(*found.pending);
     paxos::Result<JoinFile> joiner = PlanNewMember(flags_, *cluster, begun);
     if (!joiner.has_value()) return joiner;
     if (Status fine = Check(found, *cluster, *joiner); !fine.ok()) return fine;
@@ -239,7 +253,8 @@ class Joining {
       return GiveUp({ErrorCode::kConflict, "the cluster refuses: " + result->answer.text});
     if (Status is_new = CheckHasNeverVoted(result->members, joiner); !is_new.ok())
       return GiveUp(is_new);
-    SayOfJoining("the cluster has added " + TitleOf(joiner) + " as a learner");
+    SayOfJoining("the cluster has added " + TitleOf(joiner) +
+                 (joiner.is_read_replica ? " as a read replica" : " as a learner"));
     return MakeDisk(joiner);
   }
 
@@ -292,9 +307,9 @@ ExitCode Join(const JoinFlags& flags) {
   const paxos::Result<JoinFile> joiner = ProvideDisk(flags);
   if (!joiner.has_value()) return Complain(joiner.error());
   if (flags.serves()) return Run(flags.serve);
-  SayOfJoining(
-      "start it with `lockd run --dir " + ShellWord(flags.serve.directory) + "`" +
-      (flags.no_add ? ", and add it with this command" : ". It votes once it has caught up"));
+  const char* then = joiner->is_read_replica ? "" : ". It votes once it has caught up";
+  SayOfJoining("start it with `lockd run --dir " + ShellWord(flags.serve.directory) + "`" +
+               (flags.no_add ? ", and add it with this command" : then));
   if (flags.no_add) std::puts(AddCommand(*joiner).c_str());
   return ExitCode::kOk;
 }

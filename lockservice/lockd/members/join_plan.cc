@@ -111,6 +111,7 @@ Status CheckCanBind(const Address& address) {
 
 bool IsMadeBy(const JoinFlags& flags, const JoinFile& file) {
   if (WithFlags(flags, file.self) != file.self) return false;
+  if (flags.read_replica && !file.is_read_replica) return false;
   if (flags.replace.empty()) return true;
   const ClusterNode* old = ReplacedBy(file);
   return old != nullptr && (flags.replace == old->name || flags.replace == ShortText(old->id));
@@ -123,13 +124,23 @@ paxos::Result<JoinFile> PlanNewMember(const JoinFlags& flags, const MembersResul
   JoinFile joiner{.cluster = cluster.cluster,
                   .genesis = *genesis,
                   .is_added = !flags.no_add,
-                  .others = NodesOf(cluster.members)};
+                  .others = NodesOf(cluster.members),
+                  .is_read_replica = flags.read_replica};
+  // [U1] An older leader would refuse it with words that make no sense.
+  const MemberStatus* leader = FindMember(cluster.members, cluster.members.node);
+  if (flags.read_replica && leader != nullptr && leader->levels &&
+      leader->levels->core < paxos::kReadReplicaLevel)
+    return Conflict("--read-replica: the leader is too old for that. Upgrade all servers first");
   if (!flags.replace.empty()) {
     const MemberStatus* old = FindMember(cluster.members, flags.replace);
     if (old == nullptr) {
       return Conflict("--replace: " + flags.replace + " is no member; there are " +
                       NamesOf(cluster.members));
     }
+    joiner.is_read_replica = old->member.role == paxos::MemberRole::kReadReplica;
+    if (flags.read_replica && !joiner.is_read_replica)
+      return Conflict("--read-replica: " + flags.replace +
+                      " is none, so only a voter can replace it");
     joiner.self = NodeOf(old->member);
     joiner.priority = old->member.priority;
     joiner.replaces = old->member.node;
@@ -196,10 +207,13 @@ bool HasEmptyJoinedLog(const Examination& found) {
          found.stored->log_bytes == 0;
 }
 
+bool MayHaveVoted(const paxos::MemberInfo& member) {
+  return member.role == paxos::MemberRole::kVoter || member.role == paxos::MemberRole::kLeaving;
+}
+
 bool IsSecondDisk(const Examination& found, const paxos::MembersStatus& members) {
   const MemberStatus* listed = FindMember(members, found.node());
-  return HasEmptyJoinedLog(found) && listed != nullptr &&
-         listed->member.role != paxos::MemberRole::kLearner;
+  return HasEmptyJoinedLog(found) && listed != nullptr && MayHaveVoted(listed->member);
 }
 
 Status CheckCouldServe(const ServeFlags& flags, const JoinFile& joiner) {
@@ -227,7 +241,12 @@ std::string AddCommand(const JoinFile& joiner) {
   const ClusterNode& self = joiner.self;
   const ClusterNode* old = ReplacedBy(joiner);
   std::string command = "lockctl member ";
-  command += old == nullptr ? "add " : "replace " + ShellWord(old->name) + " ";
+  if (joiner.is_read_replica) {
+    if (old != nullptr) command += "remove " + ShortText(old->id) + " && lockctl member ";
+    command += "add --read-replica ";
+  } else {
+    command += old == nullptr ? "add " : "replace " + ShellWord(old->name) + " ";
+  }
   command += self.name + " --node " + ShortText(self.id) + " --peer " +
              ShellWord(ShortText(self.peer)) + " --client " + ShellWord(ShortText(self.client));
   return joiner.priority == 0 ? command

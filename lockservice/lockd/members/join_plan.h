@@ -37,4 +37,7 @@ paxos::Status CheckCouldServe(const ServeFlags& flags, const JoinFile& joiner);
 // The lockctl command that adds it.
 std::string AddCommand(const JoinFile& joiner);
 
+// False for a learner and a read replica.
+bool MayHaveVoted(const paxos::MemberInfo& member);
+
 }  // namespace lockservice

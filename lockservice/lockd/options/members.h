@@ -38,6 +38,9 @@ inline void AddNewMember(CLI::App& join, JoinFlags& flags) {
                   "Name or node id of the member that leaves when this one votes. Its name, "
                   "addresses and priority are the defaults")
       ->check(WhyNoFile);
+  join.add_flag("--read-replica", flags.read_replica,
+                "Serve clients, but get no vote until `lockctl member promote`. A server that "
+                "replaces a read replica is one too");
   join.add_option("--priority", flags.priority,
                   "A leader hands over to a healthy voter with a higher one (default 0)")
       ->transform(WithoutLeadingZeros);

@@ -26,11 +26,12 @@ void AddMemberMetrics(MetricsText& out, const NodeFacts& facts) {
   out.Gauge("members", all.members.size(), "Members of the cluster, in any role.");
   out.Gauge("voters", count(kVoter), "Members that vote.");
   out.Gauge("learners", count(kLearner), "Members that are catching up, and do not vote yet.");
+  out.Gauge("read_replicas", count(kReadReplica), "Members that serve reads, and do not vote.");
   out.Gauge("configuration_version", all.version, "Grows with each step of a change of members.");
   out.Gauge("members_changing", IsChanging(all) ? 1 : 0,
             "1 while a change of members is under way.");
   out.Family("member_role", "gauge", "1 for the role of this server, if it is a member.");
-  for (const MemberRole role : {kVoter, kLearner, kLeaving})
+  for (const MemberRole role : {kVoter, kLearner, kLeaving, kReadReplica})
     out.Sample("{" + Label("role", ShortText(role)) + "}", facts.member_role == role ? 1 : 0);
 }
 
@@ -94,7 +95,7 @@ std::string Label(std::string_view name, std::string_view value) {
 
 bool IsChanging(const MembersStatus& all) {
   return !all.is_in_force || std::ranges::any_of(all.members, [](const MemberStatus& one) {
-    return one.member.role != MemberRole::kVoter;
+    return one.member.role == MemberRole::kLearner || one.member.role == MemberRole::kLeaving;
   });
 }
 

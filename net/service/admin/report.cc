@@ -1,5 +1,6 @@
 #include "net/service/admin/report.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -128,7 +129,17 @@ void OperatorReport::TellOfRepair() {
 void OperatorReport::TellOfDoubt() {
   const bool is_in_doubt = replica().IsInDoubt();
   if (std::exchange(told_doubt_, is_in_doubt) == is_in_doubt) return;
-  const bool is_alone = replica().configurations().everyone().voters().size() == 1;
+  const Configuration& members = replica().configurations().newest();
+  if (members.IsReadReplica(replica().options().self)) {
+    if (is_in_doubt)
+      log_(Severity::kWarning,
+           "the log ended in a bad record, after a loss of power or by damage. The leader will "
+           "send what is missing");
+    return;
+  }
+  const bool is_alone =
+      std::ranges::count(members.members, MemberRole::kReadReplica, &MemberInfo::role) + 1 ==
+      std::ssize(members.members);
   if (is_in_doubt) {
     log_(Severity::kWarning,
          std::string("the log ended in a bad record, after a loss of power or by damage. ") +
@@ -166,6 +177,13 @@ Instant OperatorReport::TellCatchingUp(Instant now) {
   if (replica().configurations().current().IsVoter(replica().options().self)) {
     log_(Severity::kInfo, "this server votes; its log is at slot " + ShortText(slot));
     has_voted_ = true;
+    return kNever;
+  }
+  if (replica().configurations().current().IsReadReplica(replica().options().self)) {
+    constexpr const char* kLine = "this server is a read replica";
+    if (progress_ == kLine) return kNever;
+    progress_ = kLine;
+    log_(Severity::kInfo, progress_);
     return kNever;
   }
   if (now < next_progress_) return next_progress_;

@@ -38,6 +38,8 @@ exports.cases = {
     const add = (all, more) => all.servers.push({...all.servers[1], id: 4, name: 'n4', member_role: 'learner', ...more});
     await says((all) => add(all, {lags: true}), /^warn: n4 is joining the cluster[^\n]*$/);
     await says((all) => add(all, {health: 'down'}), /^warn: n4 is to join .* cannot be reached[^\n]*$/);
+    await says((all) => add(all, {member_role: 'replica'}), /^good: .* all 4 servers are up/);
+    await says((all) => add(all, {member_role: 'replica', health: 'down'}), /^warn: n4 is down; .* read replica[^\n]*$/);
     await says((all) => add(all, {member_role: 'leaving', health: 'down'}), /^warn: n4 is leaving[^\n]*$/);
     await says((all, n1, n2) => ([n2.health] = ['down', add(all)]), /^warn: n2 is down; .* one more failure would stop/);
     await says((all, n1) => ([all.ready, n1.member_role] = [false, 'learner']), /^bad: The server of this page is joining/);

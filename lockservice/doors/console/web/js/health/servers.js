@@ -2,7 +2,7 @@
 import {h} from '../dom.js';
 import {sinceShower} from '../since.js';
 import {count, size, userText} from '../text.js';
-import {LOG_PERCENT_WARNED, isDown, logPercent, votes} from './verdict.js';
+import {LOG_PERCENT_WARNED, isDown, isReplica, logPercent, votes} from './verdict.js';
 
 function standingOf(server) {
   if (server.role === 'failed') return ['bad', 'Failed'];
@@ -11,6 +11,7 @@ function standingOf(server) {
   if (server.member_role === 'learner') return ['warn', 'Joining'];
   if (server.member_role === 'leaving') return ['warn', 'Leaving'];
   if (server.lags) return ['warn', 'Behind'];
+  if (isReplica(server) && server.leader !== undefined) return ['good', 'Read replica'];
   if (server.role === 'leader') return ['good', 'Leader'];
   return server.leader === undefined || server.role === 'candidate' ? ['warn', 'No leader'] : ['good', 'Follower'];
 }

@@ -16,12 +16,13 @@ const are = (servers) => `${namesOf(servers)} ${servers.length === 1 ? 'is' : 'a
 
 export const isDown = (server) => server.health === 'down' || server.role === 'failed';
 export const votes = (server) => server.member_role === 'voter';
+export const isReplica = (server) => server.member_role === 'replica';
 export const logPercent = (server) =>
   (server.log_bytes_max ? Math.floor((100 * server.log_bytes) / server.log_bytes_max) : 0);
 
 // `cluster` is the answer of /api/v1/cluster, whose servers have `lags` (lag.js).
 export function judgeCluster(cluster) {
-  const findings = [service, fullLog, serversDown, serversBehind, joining, leaving, certificate]
+  const findings = [service, fullLog, serversDown, replicasDown, serversBehind, joining, leaving, certificate]
     .map((judge) => judge(cluster)).filter(Boolean);
   if (findings.length === 0) return [well(cluster)];
   return ['bad', 'warn'].flatMap((level) => findings.filter((one) => one.level === level));
@@ -63,7 +64,7 @@ function service({ready, reason, servers}) {
   if (ready) return null;
   const own = servers.find((server) => server.self);
   // Until it has caught up, such a server may know only members that have long gone.
-  if (!own || !votes(own)) {
+  if (!own || !(votes(own) || isReplica(own))) {
     return bad('The server of this page is joining or leaving the cluster.',
       'What it shows may be out of date. Use the console of another server.');
   }
@@ -108,8 +109,15 @@ function serversDown({ready, servers}) {
     `${advice} Restart no other server until then.`);
 }
 
+function replicasDown({servers}) {
+  const down = servers.filter(isReplica).filter(isDown);
+  if (down.length === 0) return null;
+  return warn(`${are(down)} down; the other servers need no read replica.`,
+    `Start lockd on ${namesOf(down)}, or use lockctl member remove.`);
+}
+
 function serversBehind({ready, servers}) {
-  const behind = servers.filter((server) => server.lags && votes(server));
+  const behind = servers.filter((server) => server.lags && (votes(server) || isReplica(server)));
   if (behind.length === 0 || !ready) return null;
   return warn(`${are(behind)} behind the other servers; locks still work.`,
     'After a restart this passes by itself. If it lasts, check the disk there, and the link to the leader.');
