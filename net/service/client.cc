@@ -6,21 +6,26 @@
 
 #include "net/service/parts/inquiries.h"
 #include "net/service/parts/loop.h"
+#include "net/service/parts/read_route.h"
 
 namespace paxos::service {
 
 // A Caller and the loop that it runs on.
 class Client::Running : public std::enable_shared_from_this<Running> {
  public:
+  enum class Use : std::uint8_t { kCall, kRead };
+
   Status Open(const ClientOptions& options, ClusterId cluster) {
     auto caller = Caller::Make(loop_.emplace(options.io).runtime(), options, cluster);
     if (!caller) return caller.error();
     log_ = options.log;
     timeout_ = options.timeout;
     caller_ = *std::move(caller);
+    reads_.emplace(loop_->runtime(), options, *caller_);
     is_open_ = true;
     loop_->Start([this](const std::exception_ptr& thrown) {
       if (thrown) std::rethrow_exception(thrown);
+      reads_.reset();
       caller_.reset();
     });
     return Status::Ok();
@@ -30,7 +35,10 @@ class Client::Running : public std::enable_shared_from_this<Running> {
   void BeginToClose() {
     const std::lock_guard lock(mutex_);
     if (!std::exchange(is_open_, false)) return;
-    loop_->Post([this] { caller_->Close([this] { loop_->runtime().Stop(); }); });
+    loop_->Post([this] {
+      reads_->Close();
+      caller_->Close([this] { loop_->runtime().Stop(); });
+    });
   }
 
   void Close() {
@@ -40,19 +48,24 @@ class Client::Running : public std::enable_shared_from_this<Running> {
 
   // Runs `begin(caller, on_end)` on the loop.
   template <class T, class Begin>
-  void Post(Callback<T> on_end, Begin begin) {
+  void Post(Callback<T> on_end, Begin begin, Use use = Use::kCall) {
     if (!on_end) on_end = Future<T>(log_).setter();
     std::unique_lock lock(mutex_);
     if (!is_open_) {
       lock.unlock();
       return on_end(ClientIsClosed());
     }
-    loop_->Post([this, on_end = std::move(on_end), begin = std::move(begin)]() mutable {
-      begin(*caller_, std::move(on_end));
+    loop_->Post([this, use, on_end = std::move(on_end), begin = std::move(begin)]() mutable {
+      begin(CallerFor(use), std::move(on_end));
     });
   }
 
-  net::Cancel Begin(std::function<net::Cancel(Caller* caller)> begin) {
+  template <class T, class Begin>
+  void PostRead(Callback<T> on_end, Begin begin) {
+    Post(std::move(on_end), std::move(begin), Use::kRead);
+  }
+
+  net::Cancel Begin(Use use, std::function<net::Cancel(Caller* caller)> begin) {
     const auto cancel = std::make_shared<net::Cancel>();
     std::unique_lock lock(mutex_);
     if (!is_open_) {
@@ -60,7 +73,8 @@ class Client::Running : public std::enable_shared_from_this<Running> {
       begin(nullptr);
       return [] {};
     }
-    loop_->Post([this, cancel, begin = std::move(begin)] { *cancel = begin(caller_.get()); });
+    loop_->Post(
+        [this, use, cancel, begin = std::move(begin)] { *cancel = begin(&CallerFor(use)); });
     return [client = weak_from_this(), cancel] {
       if (const std::shared_ptr<Running> running = client.lock()) running->PostCancel(cancel);
     };
@@ -68,20 +82,26 @@ class Client::Running : public std::enable_shared_from_this<Running> {
 
   // `start(caller, limit, on_end)` returns the id of a call or question.
   template <class Start>
-  net::Cancel BeginLimited(TimeLimit limit, Callback<std::string> on_end, Start start) {
+  net::Cancel BeginLimited(Use use, TimeLimit limit, Callback<std::string> on_end, Start start) {
     if (!on_end) on_end = Future<std::string>(log_).setter();
-    return Begin([limit = limit.value_or(timeout_), on_end = std::move(on_end),
+    return Begin(use,
+                 [limit = limit.value_or(timeout_), on_end = std::move(on_end),
                   start = std::move(start)](Caller* caller) mutable -> net::Cancel {
-      if (caller != nullptr)
-        return [caller, id = start(*caller, limit, std::move(on_end))] { caller->Cancel(id); };
-      on_end(ClientIsClosed());
-      return {};
-    });
+                   if (caller != nullptr)
+                     return [caller, id = start(*caller, limit, std::move(on_end))] {
+                       caller->Cancel(id);
+                     };
+                   on_end(ClientIsClosed());
+                   return {};
+                 });
   }
 
   [[nodiscard]] const Log& log() const { return log_; }
+  [[nodiscard]] const detail::ReadRoute& reads() const { return *reads_; }
 
  private:
+  Caller& CallerFor(Use use) { return use == Use::kRead ? reads_->Choose() : *caller_; }
+
   // Closing ends every operation anyway.
   void PostCancel(const std::shared_ptr<net::Cancel>& cancel) {
     const std::lock_guard lock(mutex_);
@@ -95,6 +115,7 @@ class Client::Running : public std::enable_shared_from_this<Running> {
   Log log_;
   Duration timeout_{};
   std::unique_ptr<Caller> caller_;
+  std::optional<detail::ReadRoute> reads_;
   std::mutex mutex_;
   bool is_open_ = false;
 };
@@ -120,7 +141,7 @@ void Client::BeginToClose() { running_->BeginToClose(); }
 const Log& Client::log() const { return running_->log(); }
 
 net::Cancel Client::Begin(std::function<net::Cancel(Caller* caller)> begin) {
-  return running_->Begin(std::move(begin));
+  return running_->Begin(Running::Use::kRead, std::move(begin));
 }
 
 Status Client::Abandoned(Effect effect) {
@@ -137,13 +158,15 @@ void Client::Call(std::string call, Callback<std::string> on_end) {
 }
 
 void Client::Ask(std::string question, Callback<std::string> on_end) {
-  running_->Post(std::move(on_end), [asked = Question{std::move(question)}](
-                                        Caller& caller, auto then) { caller.Ask(asked, then); });
+  running_->PostRead(std::move(on_end),
+                     [asked = Question{std::move(question)}](Caller& caller, auto then) {
+                       caller.Ask(asked, then);
+                     });
 }
 
 net::Cancel Client::Call(std::string call, TimeLimit limit, Callback<std::string> on_end) {
   return running_->BeginLimited(
-      limit, std::move(on_end),
+      Running::Use::kCall, limit, std::move(on_end),
       [call = std::move(call)](Caller& caller, Duration time, auto then) mutable {
         return caller.Call(std::move(call), time, std::move(then));
       });
@@ -151,14 +174,14 @@ net::Cancel Client::Call(std::string call, TimeLimit limit, Callback<std::string
 
 net::Cancel Client::Ask(std::string question, TimeLimit limit, Callback<std::string> on_end) {
   return running_->BeginLimited(
-      limit, std::move(on_end),
+      Running::Use::kRead, limit, std::move(on_end),
       [asked = Question{std::move(question)}](Caller& caller, Duration time, auto then) {
         return caller.Ask(asked, time, std::move(then));
       });
 }
 
 void Client::AskForEventPosition(Callback<EventPosition> on_end) {
-  running_->Post(std::move(on_end), [](Caller& caller, auto then) {
+  running_->PostRead(std::move(on_end), [](Caller& caller, auto then) {
     caller.Ask(
         ReadEmitted{.is_from_now = true}, std::nullopt, [then](const Result<std::string>& bytes) {
           const Result<EmittedPage> page = bytes ? Decode<EmittedPage>(*bytes) : bytes.error();
@@ -169,14 +192,18 @@ void Client::AskForEventPosition(Callback<EventPosition> on_end) {
 
 void Client::AskLocal(std::string question, std::optional<Duration> max_age,
                       Callback<LocalAnswer> on_end) {
-  running_->Post(std::move(on_end),
-                 [asked = LocalInquiry{std::move(question), max_age}](Caller& caller, auto then) {
-                   service::AskLocal(caller, asked, then);
-                 });
+  running_->PostRead(std::move(on_end),
+                     [asked = LocalInquiry{std::move(question), max_age}](
+                         Caller& caller, auto then) { service::AskLocal(caller, asked, then); });
 }
 
 void Client::AskForStatus(Callback<NodeStatus> on_end) {
-  running_->Post(std::move(on_end), service::AskForStatus);
+  running_->PostRead(std::move(on_end), [this](Caller& caller, auto then) {
+    service::AskForStatus(caller, [this, then](Result<NodeStatus> status) {
+      if (status) running_->reads().CorrectRoles(*status);
+      then(std::move(status));
+    });
+  });
 }
 
 void Client::AskForMembers(Callback<MembersStatus> on_end) {
@@ -191,6 +218,13 @@ void Client::Remove(std::string name, Callback<std::string> on_end) {
   running_->Post(std::move(on_end), [this, name = std::move(name)](Caller& caller, auto then) {
     const auto goal = [](NodeId node) { return Inquiry{MemberChange{RemoveMember{node}}}; };
     AchieveFor(caller, name, MemberRole::kLearner, goal, running_->log(), then);
+  });
+}
+
+void Client::Promote(std::string name, Callback<std::string> on_end) {
+  running_->Post(std::move(on_end), [this, name = std::move(name)](Caller& caller, auto then) {
+    const auto goal = [](NodeId node) { return Inquiry{MemberChange{AddMember{{.node = node}}}}; };
+    AchieveFor(caller, name, MemberRole::kReadReplica, goal, running_->log(), then);
   });
 }
 
@@ -248,6 +282,12 @@ Future<MembersStatus> Client::AskForMembers() {
 Future<std::string> Client::Remove(std::string name) {
   Future<std::string> future(running_->log());
   Remove(std::move(name), future.setter());
+  return future;
+}
+
+Future<std::string> Client::Promote(std::string name) {
+  Future<std::string> future(running_->log());
+  Promote(std::move(name), future.setter());
   return future;
 }
 

@@ -18,6 +18,9 @@
 //
 // Calls that are under way together may take effect in any order. One that waits in the state
 // machine holds up no other.
+//
+// If the first of ClientOptions::servers is a read replica, that answers questions and
+// subscriptions, on a connection of their own. The voters do while it cannot.
 #pragma once
 
 #include <atomic>
@@ -107,6 +110,9 @@ class Client {
   // If a server of that name is still joining, Remove takes that back.
   Future<std::string> Remove(std::string name);
   void Remove(std::string name, Callback<std::string> on_end);
+  // Makes that read replica a voter [M2]. It must be up, and have caught up.
+  Future<std::string> Promote(std::string name);
+  void Promote(std::string name, Callback<std::string> on_end);
   // Makes that server the leader.
   Future<std::string> HandOver(std::string name);
   void HandOver(std::string name, Callback<std::string> on_end);
@@ -169,6 +175,12 @@ class Client {
         [this, name = std::move(name)](auto then) { this->Remove(name, then); });
   }
   template <class Token>
+  auto AsyncPromote(std::string name, Token&& token) {
+    return Awaiting<std::string>(
+        std::forward<Token>(token), Effect::kMayGoOn,
+        [this, name = std::move(name)](auto then) { this->Promote(name, then); });
+  }
+  template <class Token>
   auto AsyncHandOver(std::string name, Token&& token) {
     return Awaiting<std::string>(
         std::forward<Token>(token), Effect::kMayGoOn,
@@ -203,7 +215,7 @@ class Client {
 
   [[nodiscard]] const Log& log() const;
   // Runs `begin` on the loop, and there too the Cancel that it returns, if any. If the client is
-  // closed, it gets null at once.
+  // closed, it gets null at once, and otherwise the Caller for reads.
   net::Cancel Begin(std::function<net::Cancel(Caller* caller)> begin);
   static Status Abandoned(Effect effect);
 

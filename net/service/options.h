@@ -134,10 +134,13 @@ struct Joining {
   std::string replaces{};
   // As in ClientOptions.
   std::string cluster{};
+  // It serves reads and subscriptions, and gets no vote until Client::Promote. It replaces nobody.
+  bool is_read_replica = false;
 };
 
 struct ClientOptions {
   // The addresses for clients of some servers, with commas. It learns those of the others.
+  // If the first is a read replica, reads stay there.
   std::string servers{};
 
   // A folder that IssueCertificate made for a user.

@@ -233,8 +233,9 @@ detail::ServerMetrics Shell::Measure() const {
   const std::optional<Duration> interval = options_.age_check_interval;
   const bool is_confirmed =
       !interval || (facts.age && *facts.age / kAgeChecksMissedMax <= *interval);
-  facts.is_ready =
-      is_confirmed && facts.member_role == MemberRole::kVoter && current.health.no_progress.empty();
+  const bool serves =
+      facts.member_role == MemberRole::kVoter || facts.member_role == MemberRole::kReadReplica;
+  facts.is_ready = is_confirmed && serves && current.health.no_progress.empty();
   return {std::move(facts), measures()};
 }
 

@@ -33,10 +33,27 @@ Status CheckApart(const MemberInfo& self, const MemberInfo& other) {
   if (other.client_address == self.client_address) shared = "the address " + self.client_address;
   if (other.name == self.name) shared = "that name";
   if (shared.empty()) return Status::Ok();
+  if (other.role == MemberRole::kReadReplica) {
+    return {ErrorCode::kInvalidArgument, TitleOf(other) + " has " + shared +
+                                             ": choose another, or Remove that read replica first"};
+  }
   const char* remedy = other.role == MemberRole::kLearner
                            ? "it is still joining, so let it finish or Remove it"
                            : "choose another, unless it is the server that you mean to replace";
   return {ErrorCode::kInvalidArgument, TitleOf(other) + " has " + shared + ": " + remedy};
+}
+
+// [U1] An older leader would refuse it with words that make no sense.
+Status CheckTakesReadReplicas(const MembersStatus& members) {
+  for (const MemberStatus& each : members.members) {
+    if (members.levels.core >= kReadReplicaLevel || !each.levels ||
+        each.levels->core >= kReadReplicaLevel)
+      continue;
+    return Status(ErrorCode::kInvalidArgument,
+                  TitleOf(each.member) + " is too old for read replicas: upgrade all servers first")
+        .WithReason(ErrorReason::kOldServers);
+  }
+  return Status::Ok();
 }
 
 Result<Setup> SetupOfJoiner(const ServiceOptions& options, const Joining& joining,
@@ -54,6 +71,10 @@ Result<Setup> SetupOfJoiner(const ServiceOptions& options, const Joining& joinin
   const Result<NodeId> node = IdOfJoiner(options, members);
   if (!node) return node.error();
   setup.self.node = *node;
+  if (joining.is_read_replica) {
+    if (Status takes = CheckTakesReadReplicas(members); !takes.ok()) return takes;
+    setup.self.role = MemberRole::kReadReplica;
+  }
   if (!joining.replaces.empty()) {
     const Result<NodeId> replaced = FindMember(members, joining.replaces, MemberRole::kVoter);
     if (!replaced) return replaced.error();
@@ -61,6 +82,10 @@ Result<Setup> SetupOfJoiner(const ServiceOptions& options, const Joining& joinin
   }
   for (const MemberStatus& each : members.members) {
     const MemberInfo& other = each.member;
+    if (other.node == setup.self.replaces && other.role == MemberRole::kReadReplica) {
+      return Status(ErrorCode::kInvalidArgument,
+                    TitleOf(other) + " is a read replica: Remove it, and Join without `replaces`");
+    }
     if (other.node != setup.self.replaces) {
       if (Status apart = CheckApart(self, other); !apart.ok()) return apart;
     }
@@ -74,6 +99,7 @@ bool IsSetupFor(const Setup& setup, const Joining& joining, const MemberInfo& se
   return setup.has_joined() && setup.self.name == self.name &&
          setup.self.peer_address == self.peer_address &&
          setup.self.client_address == self.client_address &&
+         joining.is_read_replica == (setup.self.role == MemberRole::kReadReplica) &&
          joining.replaces == (replaced == setup.others.end() ? "" : replaced->name);
 }
 
@@ -81,6 +107,9 @@ Result<Setup> PrepareJoiner(const ServiceOptions& options, const Joining& joinin
                             std::uint32_t level) {
   const Result<MemberInfo> self = ParseServer(joining.self);
   if (!self) return self.error();
+  if (joining.is_read_replica && !joining.replaces.empty())
+    return Status(ErrorCode::kInvalidArgument,
+                  "a read replica replaces nobody: Remove the old server first");
   if (Status s = CheckAddresses(options, *self); !s.ok()) return s;
   Result<Setup> setup = ReadSetup(options.directory);
   if (setup && IsSetupFor(*setup, joining, *self)) return setup;

@@ -222,9 +222,12 @@ void Caller::LearnServers(const std::string& report) {
   if (!learns_servers_ || !known || known->members.version < members_version_) return;
   members_version_ = known->members.version;
   std::vector<std::string> addresses;
-  for (const MemberStatus& each : known->members.members)
+  for (const MemberStatus& each : known->members.members) {
+    if (each.member.role == MemberRole::kReadReplica) continue;  // [M2] it may be far, or dead
     if (!each.member.client_address.empty()) addresses.push_back(each.member.client_address);
+  }
   calls_.SetServers(addresses);
+  if (on_members_) on_members_(*known, endpoint_);
 }
 
 void Caller::Deliver(EndedCall ended) {

@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "net/runtime.h"
 #include "net/server_connection.h"
@@ -42,6 +43,10 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   void Close(std::function<void()> then);
   // It takes up no other addresses from the servers' lists of members.
   void KeepToGivenServers() { learns_servers_ = false; }
+  // For ReadRoute. `tell` gets each list of members, and the address at which it was heard.
+  using OnMembers = std::function<void(const MembersReport& report, const std::string& endpoint)>;
+  void WhenMembersAreTold(OnMembers tell) { on_members_ = std::move(tell); }
+  void SetHome(const std::string& address) { calls_.SetHome(address); }
   // Why the last server was of no use; may be empty.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
   [[nodiscard]] bool is_closed() const { return is_closed_; }
@@ -113,6 +118,7 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   std::string slow_;  // the last notice of a busy server
   Instant slow_until_ = Instant::min();
   std::uint64_t members_version_ = 0;
+  OnMembers on_members_;
   net::detail::ServerConnection connection_{runtime_, *this};
 };
 
