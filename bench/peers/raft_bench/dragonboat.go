@@ -47,9 +47,21 @@ func startDragonboat(m *member, withSessions bool) func() lane {
 		members[uint64(i+1)] = address
 	}
 	create := func(_, _ uint64) statemachine.IStateMachine { return machine }
-	check(host.StartReplica(members, false, create, config.Config{
+	check(host.StartReplica(members, false, create, replicaConfig(shard, m.number, tick)))
+
+	return func() lane {
+		if withSessions {
+			return sessionLane(host, shard, callTimeout)
+		}
+		session := host.GetNoOPSession(shard)
+		return func(command []byte) error { return propose(host, session, command, callTimeout) }
+	}
+}
+
+func replicaConfig(shard uint64, number int, tick time.Duration) config.Config {
+	return config.Config{
 		ShardID:      shard,
-		ReplicaID:    uint64(m.number),
+		ReplicaID:    uint64(number),
 		HeartbeatRTT: uint64(heartbeat / tick),
 		ElectionRTT:  uint64(electionTimeout / tick),
 		// As in hashicorp/raft, a leader without a majority steps down, and a laggard deposes none.
@@ -59,18 +71,11 @@ func startDragonboat(m *member, withSessions bool) func() lane {
 		SnapshotEntries: 100_000,
 		// So that a follower a little behind gets entries, not a snapshot.
 		CompactionOverhead: 50_000,
-	}))
-
-	return func() lane {
-		if withSessions {
-			return sessionLane(host)
-		}
-		session := host.GetNoOPSession(shard)
-		return func(command []byte) error { return propose(host, session, command) }
 	}
 }
 
-func sessionLane(host *dragonboat.NodeHost) lane {
+// A command that has no answer after the patience is proposed again.
+func sessionLane(host *dragonboat.NodeHost, shard uint64, patience time.Duration) lane {
 	var session *client.Session
 	check(retry(func() (err error) {
 		ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
@@ -80,7 +85,7 @@ func sessionLane(host *dragonboat.NodeHost) lane {
 	}))
 	return func(command []byte) error {
 		// Exactly-once needs the same command repeated until it is answered.
-		check(retry(func() error { return propose(host, session, command) }))
+		check(retry(func() error { return propose(host, session, command, patience) }))
 		session.ProposalCompleted()
 		return nil
 	}
@@ -96,8 +101,9 @@ func retry(try func() error) error {
 }
 
 // Not SyncPropose, which costs a context and a timer for each command.
-func propose(host *dragonboat.NodeHost, session *client.Session, command []byte) error {
-	request, err := host.Propose(session, command, callTimeout)
+func propose(
+	host *dragonboat.NodeHost, session *client.Session, command []byte, patience time.Duration) error {
+	request, err := host.Propose(session, command, patience)
 	if err != nil {
 		return err
 	}

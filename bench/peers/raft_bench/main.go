@@ -225,6 +225,10 @@ func parseSeconds(text string) time.Duration {
 
 func main() {
 	args := os.Args[1:]
+	if len(args) == 10 && args[0] == "dragonboat-groups" {
+		serveGroups(args[1:])
+		return
+	}
 	if len(args) != 10 || libraries[args[0]] == nil {
 		usage()
 	}
