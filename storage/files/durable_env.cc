@@ -17,6 +17,8 @@
 namespace paxos::storage {
 namespace {
 
+constexpr FileGrowth kTableGrowth{.synced_step = std::uint64_t{1} << 20};
+
 std::string_view NameOf(std::string_view path) { return path.substr(path.rfind('/') + 1); }
 
 bool IsLog(std::string_view path) { return path.ends_with(".log"); }
@@ -170,7 +172,7 @@ leveldb::Status DurableEnv::NewWritableFile(const std::string& path,
   else if (IsManifest(path))
     *result = new ManifestFile(*std::move(file), path, *this);
   else
-    *result = new DurableFile(*std::move(file), FileGrowth{}, written_);
+    *result = new DurableFile(*std::move(file), kTableGrowth, written_);
   return leveldb::Status::OK();
 }
 

@@ -36,7 +36,10 @@ Status DurableFiles::Watch(Status status) {
 // ---- one file -----------------------------------------------------------------------------------
 
 DurableFile::DurableFile(std::unique_ptr<File> file, const FileGrowth& growth, DurableFiles& all)
-    : file_(std::move(file)), zeroed_step_(growth.zeroed_step), all_(all) {}
+    : file_(std::move(file)),
+      zeroed_step_(growth.zeroed_step),
+      synced_step_(growth.synced_step),
+      all_(all) {}
 
 // Whoever cares about what is still in the buffer has called Close and looked at its result.
 DurableFile::~DurableFile() = default;
@@ -46,7 +49,7 @@ leveldb::Status DurableFile::Append(const leveldb::Slice& data) {
   // Not between a record's header and its bytes: a kill there would leave a bad record [N2].
   constexpr std::size_t kRecordHeaderBytes = 7;
   if (buffer_.size() >= kBufferBytes && data.size() != kRecordHeaderBytes) WriteOut();
-  return Outcome();
+  return synced_step_ > 0 && end_ - synced_ >= synced_step_ ? Sync() : Outcome();
 }
 
 leveldb::Status DurableFile::Flush() { return Outcome(); }
@@ -54,6 +57,7 @@ leveldb::Status DurableFile::Flush() { return Outcome(); }
 leveldb::Status DurableFile::Sync() {
   WriteOut();
   if (all_.failed()) return Outcome();
+  synced_ = end_;
   all_.CountSync();
   return ToLevelDb(all_.Watch(file_->Sync()));
 }

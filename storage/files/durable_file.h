@@ -19,6 +19,9 @@ namespace paxos::storage {
 struct FileGrowth {
   // Filled with zeros in steps of so many bytes; 0: grows with each write.
   std::uint64_t zeroed_step = 0;
+  // Synced after every so many bytes; 0: only on request. The log's syncs wait behind that of a
+  // table, which takes tens of milliseconds if it is written in one piece.
+  std::uint64_t synced_step = 0;
 };
 
 // What the files of one database have in common. The first failure of any of them is the failure of
@@ -63,10 +66,12 @@ class DurableFile final : public leveldb::WritableFile {
 
   std::unique_ptr<File> file_;  // null once closed
   std::uint64_t zeroed_step_;
+  std::uint64_t synced_step_;
   DurableFiles& all_;
   std::string buffer_;
-  std::string last_block_;    // what is written out of the block that `end_` lies in
-  std::uint64_t end_ = 0;     // of what is written out; the buffer comes next
+  std::string last_block_;  // what is written out of the block that `end_` lies in
+  std::uint64_t end_ = 0;   // of what is written out; the buffer comes next
+  std::uint64_t synced_ = 0;
   std::uint64_t zeroed_ = 0;  // the file's size, if it is filled with zeros
 };
 
