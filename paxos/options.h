@@ -168,6 +168,10 @@ struct ReplicaOptions {
   // From half of this on, users' commands and reads are refused. A full node does not vote.
   std::uint64_t backlog_bytes_max = std::uint64_t{64} << 20;
 
+  // Heartbeats leave at multiples of their interval, so a process with many leaders wakes once for
+  // all of them.
+  bool aligns_heartbeats = false;
+
   // What a transport tells the node's peers as it connects (Node::OnPeerLevels) [U1].
   [[nodiscard]] Levels announced_levels() const;
 

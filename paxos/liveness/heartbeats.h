@@ -17,7 +17,9 @@ namespace paxos {
 class Heartbeats {
  public:
   explicit Heartbeats(const ReplicaOptions& options)
-      : interval_(options.heartbeat_interval), memory_(2 * options.election_timeout_max) {}
+      : interval_(options.heartbeat_interval),
+        memory_(2 * options.election_timeout_max),
+        is_aligned_(options.aligns_heartbeats) {}
 
   // When the next one has to leave; kNever before the first.
   [[nodiscard]] Instant next() const { return next_; }
@@ -25,6 +27,7 @@ class Heartbeats {
   // The one that `next` asked for leaves as `round`, which is higher than those before.
   void OnSent(Instant now, std::uint64_t round, Slot prefix = Slot{}) {
     next_ = now + interval_;
+    if (is_aligned_) next_ -= next_.time_since_epoch() % interval_;
     sent_.push_back(Sent{round, now, prefix});
     while (now - sent_.front().when > memory_) sent_.pop_front();
   }
@@ -69,6 +72,7 @@ class Heartbeats {
 
   Duration interval_;
   Duration memory_;  // for how long an ack may still count
+  bool is_aligned_;
   Instant next_ = kNever;
   std::deque<Sent> sent_;
 };

@@ -123,6 +123,7 @@ void DrawTinyKnobs(Random& random, ReplicaOptions& options) {
   options.vote_first_commands_min = 1;
   options.gather_max = LogUniform(random, microseconds{100}, options.heartbeat_interval);
   options.gather_commands_min = 2;
+  options.aligns_heartbeats = options.batch_bytes_max % 2 == 0;
 }
 
 // Every few slots to every few hundred. What nodes keep in memory would help whoever lags.

@@ -23,6 +23,16 @@ TEST_F(HeartbeatsTest, NoneIsDueUntilTheFirstHasLeft) {
   EXPECT_EQ(heartbeats_.next(), kStart + options_.heartbeat_interval);
 }
 
+TEST_F(HeartbeatsTest, AlignedOnesAreNeverLaterThanOthers) {
+  options_.aligns_heartbeats = true;
+  Heartbeats aligned(options_);
+  aligned.OnSent(kStart + 7ms, 1);
+  EXPECT_EQ(aligned.next(), kStart + options_.heartbeat_interval);
+  EXPECT_EQ(aligned.WhenSent(1), kStart + 7ms);
+  aligned.OnSent(aligned.next(), 2);
+  EXPECT_EQ(aligned.next(), kStart + 2 * options_.heartbeat_interval);
+}
+
 TEST_F(HeartbeatsTest, KnowsWhenEachRoundLeft) {
   heartbeats_.OnSent(kStart, 1);
   heartbeats_.OnSent(kStart + 50ms, 2);
