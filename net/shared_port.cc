@@ -17,11 +17,14 @@ constexpr Duration kNewcomersPatience = std::chrono::seconds{5};
 // Bytes that were only peeked at keep a socket ready, so the rest cannot be waited for.
 constexpr Duration kBetweenPeeks = std::chrono::milliseconds{20};
 
+// For the loop of one cluster. If that hangs, redials would else fill the port.
+constexpr std::size_t kWaitingSocketsMax = 64;
+
 // A client believes a refusal only from a server of the cluster that it has asked for.
-std::string RefusalOfClient(const Hello& theirs, ErrorCode code, const std::string& why) {
+std::string RefusalOfClient(const Hello& theirs, const Status& why) {
   const Hello by{.role = Role::kPeer, .cluster = theirs.cluster, .node = NodeId{1}};
   std::string bytes;
-  AppendFrame(FrameType::kHelloRefused, 0, HelloRefused{code, why, by}, &bytes);
+  AppendFrame(FrameType::kHelloRefused, 0, HelloRefused{why.code(), why.message(), by}, &bytes);
   return bytes;
 }
 
@@ -48,13 +51,13 @@ struct SharedPort::Socket {
   explicit Socket(int taken) : fd(taken) {}
   ~Socket() {
     if (fd >= 0) ::close(fd);
-    if (count != nullptr) --*count;
+    for (const Count& count : counts) --*count;
   }
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
 
   int fd;
-  std::shared_ptr<std::atomic<std::size_t>> count;
+  std::vector<Count> counts;  // that it is in
 };
 
 struct SharedPort::Newcomer {
@@ -132,37 +135,42 @@ void SharedPort::Look(int fd) {
   newcomers_.erase(fd);  // first, since Asio watches a descriptor for one loop at a time
   if (!hello) return Warn(RemoteOf(fd).host + " speaks another protocol");
   if (!*hello) return;  // it has only checked that the port is open
-  if (*passed_ >= options_.connections_max) {
-    const std::string why = "this host has its " + std::to_string(options_.connections_max) +
-                            " connections, and takes no more";
-    Warn(why);
-    return TurnAway(fd, **hello, ErrorCode::kOverloaded, why);
-  }
-  if (!Pass(socket, (*hello)->cluster))
-    TurnAway(fd, **hello, ErrorCode::kUnavailable, kNoSuchGroupWords);
+  const Status passed = Pass(socket, (*hello)->cluster);
+  if (passed.code() == ErrorCode::kOverloaded) Warn(passed.message());
+  if (!passed.ok()) TurnAway(fd, **hello, passed);
 }
 
 // Under the lock, so that the runtime is there until the function is posted.
-bool SharedPort::Pass(const std::shared_ptr<Socket>& socket, ClusterId cluster) {
+Status SharedPort::Pass(const std::shared_ptr<Socket>& socket, ClusterId cluster) {
   const std::lock_guard lock(mutex_);
-  const auto route = routes_.find(cluster);
-  if (route == routes_.end()) return false;
-  ++*(socket->count = passed_);
-  route->second.runtime->Post([socket, weak = route->second.socket] {
-    if (const auto to = weak.lock()) to->HandOver(std::exchange(socket->fd, -1), socket);
+  const auto found = routes_.find(cluster);
+  if (found == routes_.end()) return {ErrorCode::kUnavailable, kNoSuchGroupWords};
+  const Route& route = found->second;
+  if (*open_ >= options_.connections_max && *route.open >= options_.reserved) {
+    return {ErrorCode::kOverloaded, "this host has its " +
+                                        std::to_string(options_.connections_max) +
+                                        " connections, and takes no more"};
+  }
+  if (*route.waiting >= kWaitingSocketsMax)
+    return {ErrorCode::kOverloaded, "too many connections wait for cluster " + ShortText(cluster)};
+  socket->counts = {open_, route.open};
+  for (const Count& count : {open_, route.open, route.waiting}) ++*count;
+  route.runtime->Post([socket, route] {
+    --*route.waiting;
+    if (const auto to = route.socket.lock()) to->HandOver(std::exchange(socket->fd, -1), socket);
   });
-  return true;
+  return Status::Ok();
 }
 
 // It reads first, since closing a socket with unread bytes would discard the answer.
-void SharedPort::TurnAway(int fd, const Hello& theirs, ErrorCode code, const std::string& why) {
+void SharedPort::TurnAway(int fd, const Hello& theirs, const Status& why) {
   const std::span<char> buffer = runtime_.read_buffer();
   if (Uninterrupted(::recv, fd, buffer.data(), buffer.size(), 0) <= 0) return;
   std::string answer;
   if (BeginsTls({buffer.data(), 1})) {
-    if (code == ErrorCode::kUnavailable) answer = kNoSuchClusterAlert;
+    if (why.code() == ErrorCode::kUnavailable) answer = kNoSuchClusterAlert;
   } else if (theirs.role == Role::kClient) {
-    answer = RefusalOfClient(theirs, code, why);
+    answer = RefusalOfClient(theirs, why);
   }
   static_cast<void>(::send(fd, answer.data(), answer.size(), MSG_NOSIGNAL));
 }

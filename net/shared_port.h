@@ -33,6 +33,7 @@ class SharedPort {
   struct Options {
     Address address{};
     std::size_t connections_max = 0;  // of all clusters together
+    std::size_t reserved = 0;         // a cluster may have so many, however many the others have
     // Is told why it turns connections away: once for each reason, and again after an hour without.
     std::function<void(const std::string& line)> warn{};
   };
@@ -54,30 +55,33 @@ class SharedPort {
  private:
   struct Newcomer;
   struct Socket;
+  // Of sockets, which may outlive the port.
+  using Count = std::shared_ptr<std::atomic<std::size_t>>;
+  static Count NewCount() { return std::make_shared<Count::element_type>(0); }
   struct Route {
     Runtime* runtime = nullptr;
     std::weak_ptr<ListeningSocket> socket{};
+    Count open = NewCount();
+    Count waiting = NewCount();  // for its loop
   };
 
   void OnSocket(AcceptedSocket accepted);
   void Look(int fd);
-  bool Pass(const std::shared_ptr<Socket>& socket, ClusterId cluster);
-  void TurnAway(int fd, const Hello& theirs, ErrorCode code, const std::string& why);
+  Status Pass(const std::shared_ptr<Socket>& socket, ClusterId cluster);
+  void TurnAway(int fd, const Hello& theirs, const Status& why);
   void Warn(const std::string& line);
 
   Runtime& runtime_;
   const Options options_;
   std::shared_ptr<ListeningSocket> listening_;
   std::map<int, std::unique_ptr<Newcomer>> newcomers_;
-  // Sockets that were passed on and are open. They may outlive the port.
-  const std::shared_ptr<std::atomic<std::size_t>> passed_ =
-      std::make_shared<std::atomic<std::size_t>>(0);
+  const Count open_ = NewCount();
   News warnings_{std::chrono::hours{1}};
   std::mutex mutex_;  // for the routes
   std::map<ClusterId, Route> routes_;
 };
 
-// Beyond SharedPort::Options::connections_max, so many may be open that have not said what they
+// Beyond the bounds of a SharedPort's options, so many may be open that have not said what they
 // want.
 inline constexpr std::size_t kNewcomersMax = 256;
 

@@ -23,12 +23,13 @@ namespace {
 
 constexpr Duration kBetweenSpreads = std::chrono::seconds{1};
 constexpr std::size_t kGroupBufferBytesMin = std::size_t{256} << 10;
-// Of kDescriptorsPerGroup: the connections that come to each port for an average group, beyond
-// those of clients.
-constexpr std::size_t kPeersPerGroup = 8;
-constexpr std::size_t kOwnClientsPerGroup = 5;
+// Of kDescriptorsPerGroup: what a group may have at each port, however full that is. Its own
+// servers come to both.
+constexpr std::size_t kConnectionsPerGroup = 5;
+// At the port for servers, beyond those.
+constexpr std::size_t kFurtherPeers = 128;
 // The host's own, and some for the program.
-constexpr std::size_t kOtherDescriptors = 2 * net::detail::kNewcomersMax + 128;
+constexpr std::size_t kOtherDescriptors = 2 * net::detail::kNewcomersMax + kFurtherPeers + 128;
 
 Status CheckHostOptions(const HostOptions& options) {
   if (options.directory.empty())
@@ -112,13 +113,9 @@ class Host::Running {
   Status Open() {
     Status status = CheckAddresses(OptionsOf("", {}), self_);
     if (status.ok()) status = directory_.Open();
-    if (status.ok())
-      status = OpenPort(peers_, options_.peer_listen,
-                        options_.groups_max * kPeersPerGroup + net::detail::kNewcomersMax);
-    if (status.ok()) {
-      status = OpenPort(clients_, options_.client_listen,
-                        options_.clients_max + options_.groups_max * kOwnClientsPerGroup);
-    }
+    const std::size_t peers_max = options_.groups_max * kConnectionsPerGroup + kFurtherPeers;
+    if (status.ok()) status = OpenPort(peers_, options_.peer_listen, peers_max);
+    if (status.ok()) status = OpenPort(clients_, options_.client_listen, options_.clients_max);
     if (!status.ok()) return status;
     if (options_.stops_at_signals)
       loop_.runtime().OnSignals({SIGINT, SIGTERM}, [this](int /*signal*/) { groups_->Stop(); });
@@ -139,7 +136,8 @@ class Host::Running {
       if (!checked.ok()) return checked.WithoutEffect();
     detail::HostGroups::CheckRoom check_room;
     if (use == Use::kServer) check_room = std::bind_front(CheckRoomForGroups, std::cref(options_));
-    const detail::HostedGroup::Ports ports{.peers = &*peers_, .clients = &*clients_};
+    const detail::HostedGroup::Ports ports{
+        .peers = &*peers_, .clients = &*clients_, .known_as = self_};
     auto hosted =
         groups_->Take(group, std::make_unique<detail::HostedGroup>(threads_, ports), check_room);
     if (!hosted) return hosted.error().WithoutEffect();
@@ -172,7 +170,7 @@ class Host::Running {
   Status OpenPort(std::optional<net::detail::SharedPort>& port, const std::string& address,
                   std::size_t connections_max) {
     const net::detail::SharedPort::Options options{
-        *net::ParseAddress(address), connections_max,
+        *net::ParseAddress(address), connections_max, kConnectionsPerGroup,
         std::bind_front(options_.log, Severity::kWarning)};
     return port.emplace(loop_.runtime(), options).Open();
   }
@@ -194,6 +192,7 @@ class Host::Running {
     disk.log_step_bytes = std::min<std::uint64_t>(disk.log_step_bytes, std::bit_floor(share / 4));
     disk.free_bytes_min = options_.free_bytes_min;
     options.tuning.replica.tail_bytes_max = std::min(options.tuning.replica.tail_bytes_max, share);
+    options.tuning.replica.aligns_heartbeats = true;
     return options;
   }
 

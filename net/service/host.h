@@ -46,7 +46,8 @@ struct HostOptions {
   // Groups that run at one time. Each may need kDescriptorsPerGroup. Open raises the soft limit of
   // the process as far as that takes and the hard limit allows.
   std::size_t groups_max = 128;
-  // Open connections of clients, to all groups together. More are refused.
+  // Open connections of clients, to all groups together. More are refused, unless their group has
+  // fewer than five.
   std::size_t clients_max = 2048;
 
   // Each group gets this divided by `groups_max` as its StorageOptions::write_buffer_bytes: at
@@ -56,19 +57,19 @@ struct HostOptions {
   // `write_buffers_bytes` or more.
   std::uint64_t free_bytes_min = std::uint64_t{256} << 20;
 
-  // A group uses one thread of a kind at a time. So the others go on for as long as fewer groups
-  // hang than there are threads of that kind.
+  // A group uses one thread of a kind at a time, or two loop threads. So it takes several groups that
+  // hang to hold up the others. But one thread writes all of LevelDB's tables, and one all small files.
   std::size_t loop_threads = 3;        // the protocol, and callbacks
   std::size_t machine_threads = 3;     // state machines
   std::size_t disk_threads = 4;        // writes and syncs of logs
-  std::size_t background_threads = 2;  // snapshots, checks, and closing a group
+  std::size_t background_threads = 2;  // snapshots and checks
 
   // The host hands groups over until each host leads its share. Groups whose voters have different
   // priorities are left alone, and so are those with a voter that is down.
   bool spreads_leaders = true;
 };
 
-// The most file descriptors that a group needs, with its log's tables. An idle one has about 15.
+// The most file descriptors that a group needs, with its log's tables. An idle one has about 12.
 inline constexpr std::size_t kDescriptorsPerGroup = 96;
 
 class Host {
@@ -88,7 +89,9 @@ class Host {
   //
   // The host sets the log, the write buffer, the disk's reserve, and in `joining` the fields `self`
   // and `cluster`. It refuses `options` with a directory, certificates, addresses, signals or `io`.
-  // A state machine is called by one thread at a time, but not always by the same one.
+  // A state machine is called by one thread at a time, but not always by the same one, and
+  // so are the functions in `options`. A certificate that is not valid yet is an error, since
+  // waiting for it would hold up the start of other groups.
   Status Init(const std::string& group, const std::vector<std::string>& servers,
               const ServiceOptions& options = {});
   Result<std::unique_ptr<Service>> Start(const std::string& group,
@@ -111,7 +114,8 @@ class Host {
   // Service::metrics of all groups, each sample with the label `group`.
   [[nodiscard]] std::string metrics() const;
 
-  // Asks all groups to end, and returns at once. No group starts afterwards.
+  // Asks all groups to end, and returns at once. A group that is starting ends when it has
+  // started, and later ones are refused.
   void Stop();
   // Waits for Stop or a signal, and then until all groups have ended.
   Status Wait();

@@ -22,7 +22,8 @@ namespace paxos::service {
 
 namespace detail {
 class HostedGroup;
-}
+class NearPort;
+}  // namespace detail
 
 // For a call that may wait for ever.
 inline constexpr Duration kNoTimeLimit = Duration::max();
@@ -106,7 +107,8 @@ struct ServiceOptions {
 
   // While the state machine is busy for more than about 10 ms, a standby thread keeps the server
   // voting and leading. The machine, `on_lead` and `on_members` stay on one thread. If this is
-  // false, and with `io`, the other servers take this one for dead during a long call.
+  // false, and with `io`, the other servers take this one for dead during a long call. On a
+  // Host, it makes the machine run on the threads for machines.
   bool has_standby_thread = true;
 
   // Internal: set by a Host.
@@ -165,6 +167,9 @@ struct ClientOptions {
   // kJeopardy on, the state machine may have been told that it has ended (OnSessionsEnd), so stop
   // using what you hold in it. kSafe or kLost follows. After kLost, the next call opens another.
   std::function<void(const StateChange& change)> on_session{};
+
+  // Internal: set by a Service for its own calls.
+  std::shared_ptr<detail::NearPort> near_port{};
 };
 
 }  // namespace paxos::service

@@ -22,6 +22,7 @@ ServiceOptions WithLog(ServiceOptions options) {
 }
 
 void AwaitCertificateOf(const ServiceOptions& options) {
+  if (options.hosted) return;
   net::AwaitCertificate(options.tls, [log = WithLog(options).log](const std::string& line) {
     log(Severity::kWarning, line);
   });
@@ -103,7 +104,8 @@ Result<std::unique_ptr<Service>> Service::Start(const ServiceOptions& options, c
                           .timeout = options.call_timeout,
                           .log = options.log,
                           .io = options.io,
-                          .on_session = options.on_session};
+                          .on_session = options.on_session,
+                          .near_port = service->server_->near_port()};
   if (Status opened = service->Open(own, setup.cluster); !opened.ok()) return opened;
   service->server_->Start(
       [self = service.get(), io = options.io, tell = options.on_end](const Status& why) {

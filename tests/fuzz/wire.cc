@@ -4,6 +4,8 @@
 #include "lockservice/server/checks.h"
 #include "net/frame_input.h"
 #include "net/peers/hello.h"
+#include "net/shared_port.h"
+#include "net/tls/wanted_cluster.h"
 #include "paxos/core/message.h"
 #include "tests/fuzz/target.h"
 
@@ -94,10 +96,35 @@ Seeds GoldenMessages() {
   return messages;
 }
 
+// Where a connection goes does not depend on what follows its greeting.
+void RunGreeting(std::string_view bytes) {
+  const auto half = paxos::net::detail::PeekAtGreeting(bytes.substr(0, bytes.size() / 2));
+  const auto whole = paxos::net::detail::PeekAtGreeting(bytes);
+  if (half && *half) PAXOS_CHECK("FUZZ", whole && *whole == *half);
+}
+
+// With the smallest TLS ClientHello that names a cluster.
+Seeds Greetings() {
+  using std::string_literals::operator""s;
+  const auto sized = [](const std::string& part) {
+    return "\0"s + static_cast<char>(part.size()) + part;
+  };
+  const std::string alpn =
+      "\0\x10"s + sized(sized(paxos::net::detail::ProtocolsFor(paxos::ClusterId{7})));
+  const std::string hello =
+      "\3\3" + std::string(33, '\0') + sized("\x13\1") + "\1\0"s + sized(alpn);
+  Seeds seeds = GoldenBytes("tests/net/golden");
+  seeds.push_back("\x16\3\1" + sized("\1\0"s + sized(hello)));
+  PAXOS_CHECK("FUZZ", paxos::net::detail::ClusterInHandshake(seeds.back()) == paxos::ClusterId{7});
+  return seeds;
+}
+
 }  // namespace
 
 std::vector<Target> WireTargets() {
-  return {{"frames", RunFrames, GoldenFrames}, {"messages", RunMessage, GoldenMessages}};
+  return {{"frames", RunFrames, GoldenFrames},
+          {"messages", RunMessage, GoldenMessages},
+          {"greetings", RunGreeting, Greetings}};
 }
 
 }  // namespace fuzz

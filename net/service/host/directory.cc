@@ -18,7 +18,14 @@ Status MakeIfMissing(const std::string& folder) {
   return error ? storage::SystemFailure("mkdir", folder, error.value()) : Status::Ok();
 }
 
+bool IsLink(const std::filesystem::path& path) {
+  std::error_code is_missing;
+  return std::filesystem::is_symlink(path, is_missing);
+}
+
+// What a link leads to may be in use.
 Status EmptyFolder(const std::filesystem::path& folder) {
+  if (IsLink(folder)) return Status::Ok();
   const Result<std::vector<std::string>> names = storage::ListDirectory(folder);
   if (!names) return names.error().code() == ErrorCode::kNotFound ? Status::Ok() : names.error();
   for (const std::string& name : *names) {
@@ -96,6 +103,12 @@ Status HostDirectory::Delete(const std::string& group) {
   storage::FileSystem& files = storage::FileSystem::Posix();
   const auto lock = storage::DirectoryLock::Take(PathOf(group));
   if (!lock) return lock.error();
+  if (IsLink(PathOf(group))) {
+    return {ErrorCode::kInvalidArgument,
+            PathOf(group) +
+                " is a symbolic link: put an empty directory in its place, call Delete "
+                "again, and remove the data yourself"};
+  }
   Status status = EmptyFolder(TombstoneOf(group));
   if (status.ok()) status = files.Rename(PathOf(group), TombstoneOf(group));
   if (status.ok()) status = files.SyncDirectory(TombstoneOf(""));

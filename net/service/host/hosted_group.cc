@@ -1,5 +1,6 @@
 #include "net/service/host/hosted_group.h"
 
+#include <system_error>
 #include <utility>
 
 #include "net/service/parts/running_server.h"
@@ -24,11 +25,16 @@ void HostedGroup::OnStarted(RunningServer& server) {
 }
 
 void HostedGroup::RunEnd(std::function<void()> end) {
-  machine_.Do([this, end = std::move(end)] {
-    closer_.Do([end] {
-      const LoopThread mark;
-      end();
-    });
+  const auto run = [end = std::move(end)] {
+    const LoopThread mark;
+    end();
+  };
+  machine_.Do([this, run] {
+    try {
+      closer_ = std::jthread(run);
+    } catch (const std::system_error&) {
+      run();
+    }
   });
 }
 

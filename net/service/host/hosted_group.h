@@ -6,6 +6,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <thread>
 
 #include "net/service/host/threads.h"
 #include "net/service/shell.h"
@@ -20,6 +21,7 @@ class HostedGroup {
   struct Ports {
     net::detail::SharedPort* peers = nullptr;
     net::detail::SharedPort* clients = nullptr;
+    MemberInfo known_as{};  // HostOptions::self
   };
 
   HostedGroup(std::shared_ptr<HostThreads> threads, const Ports& ports);
@@ -31,7 +33,8 @@ class HostedGroup {
   [[nodiscard]] storage::detail::ThreadPool& watchers() { return threads_->watchers; }
   void Equip(ShellOptions& shell);
   void OnStarted(RunningServer& server);
-  // Runs `end`, which waits for the disk, in the background once the machine's last slice is over.
+  // Runs `end` once the machine's last slice is over. It gets a thread for itself, since it waits
+  // for whatever of the group hangs, and must not wait behind other groups' snapshots.
   void RunEnd(std::function<void()> end);
   // The server is being destroyed.
   void OnGone();
@@ -47,8 +50,8 @@ class HostedGroup {
  private:
   const std::shared_ptr<HostThreads> threads_;
   const Ports ports_;
-  storage::Worker file_writer_{&threads_->disks};
-  storage::Worker closer_{&threads_->background};
+  storage::Worker file_writer_{&threads_->small_files};
+  std::jthread closer_;
   storage::Worker machine_{&threads_->machines};
   mutable std::mutex mutex_;  // for these two
   RunningServer* server_ = nullptr;

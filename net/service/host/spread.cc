@@ -10,7 +10,7 @@
 namespace paxos::service::detail {
 namespace {
 
-constexpr Duration kBetweenTriesOfAGroup = std::chrono::seconds{30};
+constexpr Duration kBetweenTriesOfAGroup = std::chrono::seconds{10};
 constexpr std::size_t kHandOversAtOnce = 16;
 
 // A host is known by its address for servers.

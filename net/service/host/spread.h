@@ -16,7 +16,7 @@ namespace paxos::service::detail {
 class LeaderSpread {
  public:
   // Takes this host's view of each group that runs, and returns the successor for some of them. A
-  // group is tried at most twice a minute, since its calls wait during an attempt that fails.
+  // group is tried at most once in 10 s, since its calls wait during an attempt that fails.
   std::map<std::string, NodeId> Plan(Instant now,
                                      const std::map<std::string, MembersStatus>& groups);
 

@@ -6,15 +6,9 @@
 #include <vector>
 
 namespace paxos::service::detail {
-namespace {
 
-constexpr std::chrono::milliseconds kBetweenLooksForWork{20};
-
-}  // namespace
-
-// Without the hint, Asio wakes a second thread for each event. With it, the context is as safe for
-// threads, but only work from outside wakes one. So each thread also looks by itself now and then,
-// in case the others are held up.
+// Asio's hint for one thread would save wake-ups. But with it, what a handler posts waits until
+// that handler returns, so a slow callback would stop each loop that it has woken.
 struct LoopThreads::State {
   ~State() {
     io.stop();
@@ -23,10 +17,10 @@ struct LoopThreads::State {
 
   void Run() {
     const LoopThread mark;
-    while (!io.stopped()) io.run_for(kBetweenLooksForWork);
+    io.run();
   }
 
-  boost::asio::io_context io{BOOST_ASIO_CONCURRENCY_HINT_1};
+  boost::asio::io_context io;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work{io.get_executor()};
   std::vector<std::thread> threads;
 };

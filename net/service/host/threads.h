@@ -36,6 +36,8 @@ struct HostThreads {
   storage::detail::ThreadPool machines;
   storage::detail::ThreadPool disks;
   storage::detail::ThreadPool background;
+  // For `witnessed` and `history`. Among the logs, those of 100 busy groups would take most syncs.
+  storage::detail::ThreadPool small_files{1};
   storage::detail::ThreadPool watchers{1};
 };
 

@@ -130,7 +130,7 @@ CallId Caller::Send(std::string inquiry, Kind kind, Duration limit, Callback<std
 }
 
 void Caller::Cancel(CallId call) {
-  const auto found = awaited_.find(call);
+  const auto found = awaited_.find(call.value());
   if (found == awaited_.end()) return;
   found->second.is_cancelled = true;
   if (found->second.kind != Kind::kCall) return calls_.StopAsking(call);
@@ -172,7 +172,7 @@ Status Caller::WithEffectOf(Kind kind, const Status& failure) {
 
 Caller::Awaited& Caller::Await(CallId call, Callback<std::string> on_end, Kind kind,
                                Duration limit) {
-  return awaited_[call] = {.on_end = std::move(on_end), .kind = kind, .limit = limit};
+  return awaited_[call.value()] = {.on_end = std::move(on_end), .kind = kind, .limit = limit};
 }
 
 void Caller::Close(std::function<void()> then) {
@@ -181,11 +181,13 @@ void Caller::Close(std::function<void()> then) {
       Status(ErrorCode::kTimeout,
              "the client was closed before the answer came. A call may still take effect")
           .WithReason(ErrorReason::kClientClosed);
-  for (auto& [id, awaited] : std::exchange(awaited_, {}))
-    awaited.on_end(WithEffectOf(awaited.kind, closed));
+  const std::map<std::uint64_t, Awaited> in_order(std::make_move_iterator(awaited_.begin()),
+                                                  std::make_move_iterator(awaited_.end()));
+  awaited_.clear();
+  for (const auto& [id, awaited] : in_order) awaited.on_end(WithEffectOf(awaited.kind, closed));
   for (auto& [when, delayed] : std::exchange(delayed_, {}))
     delayed.on_end(WithEffectOf(KindOf(delayed.inquiry), closed));
-  if (!calls_.validity().IsOpen() || !connection_.is_connected()) return then();
+  if (!calls_.validity().IsOpen() || !IsConnected()) return then();
   const auto on_end = [then = std::move(then)](const Result<std::string>& /*closed*/) { then(); };
   Await(calls_.Close(net::Now(), kClosingPatience), on_end, Kind::kCall, kClosingPatience);
 }
@@ -196,9 +198,10 @@ Instant Caller::OnTurn(Instant now) {
   answered_at_.reset();
   AskWhatIsDue(now);
   calls_.Advance(now);
-  const SessionClientOutput todo = calls_.TakeOutput();
-  if (todo.disconnect) connection_.Close();
+  SessionClientOutput todo = calls_.TakeOutput();
+  if (todo.disconnect) Disconnect();
   if (todo.connect) Connect(*todo.connect);
+  if (near_) near_->Send(std::exchange(todo.send, {}));
   for (const SessionRequest& request : todo.send)
     connection_.Send(FrameType::kClientRequest, 0, request);
   if (options_.on_session) std::ranges::for_each(todo.states, options_.on_session);
@@ -231,7 +234,7 @@ void Caller::LearnServers(const std::string& report) {
 }
 
 void Caller::Deliver(EndedCall ended) {
-  auto awaited = awaited_.extract(ended.call);
+  auto awaited = awaited_.extract(ended.call.value());
   if (awaited.empty()) return;
   give_ups_.erase({awaited.mapped().give_up_at, ended.call});
   const Callback<std::string>& on_end = awaited.mapped().on_end;
@@ -244,7 +247,7 @@ void Caller::Deliver(EndedCall ended) {
 }
 
 void Caller::NoteDelay(const SessionResponse& response) {
-  const auto found = awaited_.find(CallId(response.id.value()));
+  const auto found = awaited_.find(response.id.value());
   if (found == awaited_.end()) return;
   Awaited& awaited = found->second;
   const auto* retry = std::get_if<RetryReason>(&response.answer);
@@ -289,7 +292,7 @@ Status Caller::ExplainWithdrawal(const Awaited& awaited) const {
 
 // What a server has said counts only while the client is still connected to that server.
 std::string Caller::WhyUnanswered(const Awaited& awaited) const {
-  const bool is_current = connection_.is_connected() && awaited.delay_told_on == link_;
+  const bool is_current = IsConnected() && awaited.delay_told_on == link_;
   const bool goes_on = awaited.kind == Kind::kCall && !awaited.is_withdrawn_when_late;
   if (is_current && goes_on && awaited.delay == Delay::kWaits) {
     return ". The call was applied, and waits in the state machine for a late reply. It goes on "
@@ -314,6 +317,14 @@ std::string Caller::WhatIsSlow() const { return net::Now() < slow_until_ ? slow_
 void Caller::Connect(const paxos::Connect& wish) {
   link_ = wish.link;
   endpoint_ = wish.endpoint;
+  Disconnect();
+  if (options_.near_port != nullptr && options_.near_port->IsOpenAt(endpoint_)) {
+    near_.emplace(runtime_, options_.near_port,
+                  detail::NearConnection::Events{std::bind_front(&Caller::OnAccepted, this),
+                                                 std::bind_front(&Caller::OnResponse, this),
+                                                 std::bind_front(&Caller::Lose, this)});
+    return;
+  }
   // Files that cannot be used leave the old certificates in use.
   if (tls_ != nullptr && tls_->HaveFilesChanged()) static_cast<void>(tls_->Reload());
   net::DialOptions options{.connection = ClientConnectionOptions(), .tls = tls_};
@@ -323,15 +334,28 @@ void Caller::Connect(const paxos::Connect& wish) {
                    {GreetingOf({.role = net::Role::kClient, .cluster = cluster_}), options});
 }
 
+void Caller::Disconnect() {
+  connection_.Close();
+  near_.reset();
+}
+
+bool Caller::IsConnected() const {
+  return near_ ? near_->is_connected() : connection_.is_connected();
+}
+
 Status Caller::OnConnected(net::Connection& /*connection*/, const net::Hello& theirs) {
   cluster_ = theirs.cluster;
-  has_connected_ = true;
-  calls_.OnConnected(link_);
+  OnAccepted();
   return Status::Ok();
 }
 
-Status Caller::OnFrame(const Frame& frame) {
-  const auto response = Decode<SessionResponse>(frame.payload);
+void Caller::OnAccepted() {
+  has_connected_ = true;
+  calls_.OnConnected(link_);
+}
+
+Status Caller::OnResponse(std::string_view payload) {
+  const auto response = Decode<SessionResponse>(payload);
   if (!response) return response.error();
   if (response->id == RequestId{}) {
     if (const auto* news = std::get_if<QuestionAnswered>(&response->answer))
@@ -357,6 +381,7 @@ Status Caller::OnFrame(const Frame& frame) {
 void Caller::Lose(const Status& why) {
   const bool names_server = why.message().find(endpoint_) != std::string::npos;
   trouble_ = names_server ? why.message() : endpoint_ + ": " + why.message();
+  near_.reset();
   calls_.OnDisconnected(net::Now(), link_);
 }
 

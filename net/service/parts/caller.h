@@ -10,12 +10,14 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <unordered_map>
 #include <utility>
 
 #include "net/runtime.h"
 #include "net/server_connection.h"
 #include "net/service/future.h"
 #include "net/service/options.h"
+#include "net/service/parts/near_port.h"
 #include "net/service/parts/protocol.h"
 #include "net/tls/tls.h"
 #include "paxos/session/client.h"
@@ -90,13 +92,17 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   // Empty unless the server has just said that it is busy.
   [[nodiscard]] std::string WhatIsSlow() const;
   void Connect(const paxos::Connect& wish);
+  void Disconnect();
+  [[nodiscard]] bool IsConnected() const;
+  void OnAccepted();
+  Status OnResponse(std::string_view payload);
   void Lose(const Status& why);
 
   Instant OnTurn(Instant now) override;
   void OnResume(Instant now) override { calls_.OnResume(now); }
   Status OnConnected(net::Connection& connection, const net::Hello& theirs) override;
   void OnNotConnected(const Status& why) override { Lose(why); }
-  Status OnFrame(const Frame& frame) override;
+  Status OnFrame(const Frame& frame) override { return OnResponse(frame.payload); }
   void OnClosed(const Status& why) override { Lose(why); }
 
   net::Runtime& runtime_;
@@ -104,7 +110,7 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   std::shared_ptr<net::Tls> tls_;
   ClusterId cluster_{};
   SessionClient calls_;
-  std::map<CallId, Awaited> awaited_;
+  std::unordered_map<std::uint64_t, Awaited> awaited_;  // by CallId
   std::multimap<Instant, Delayed> delayed_;
   std::set<std::pair<Instant, CallId>> give_ups_;
   CallId opening_{};
@@ -120,6 +126,7 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   std::uint64_t members_version_ = 0;
   OnMembers on_members_;
   net::detail::ServerConnection connection_{runtime_, *this};
+  std::optional<detail::NearConnection> near_;  // in its place
 };
 
 // What a call comes to that is made after Close.

@@ -13,6 +13,8 @@ namespace {
 // A client without a certificate stays long enough to be told so.
 constexpr Duration kStrangersPatience = std::chrono::seconds{5};
 
+std::string UserOfServer(NodeId node) { return "server:" + ShortText(node); }
+
 }  // namespace
 
 class ClientPorts::Port final : public net::detail::ClientListener::Client {
@@ -28,7 +30,7 @@ class ClientPorts::Port final : public net::detail::ClientListener::Client {
     is_known_ = !owner_.has_tls_ || (who && who->cluster == owner_.cluster_);
     is_admin_ = !owner_.has_tls_ ||
                 (who && (who->role == net::Certified::Role::kServer || who->user == kAdminUser));
-    if (who) user_ = who->user.empty() ? "server:" + ShortText(who->node) : who->user;
+    if (who) user_ = who->user.empty() ? UserOfServer(who->node) : who->user;
     if (is_known_) return owner_.events_.OnClient(id());
     patience_.SetAfter(kStrangersPatience, [this] {
       connection().Close({ErrorCode::kNotPermitted, "it has no certificate of this cluster"});
@@ -74,6 +76,8 @@ Status ClientPorts::Open(net::Runtime& runtime, const net::Address& address, Clu
   runtime_ = &runtime;
   cluster_ = cluster;
   has_tls_ = tls != nullptr;
+  if (has_tls_) own_user_ = UserOfServer(self);
+  near_->Open(runtime, events_);
   const net::ListenerOptions options{.address = address,
                                      .connection = ClientConnectionOptions(),
                                      .tls = tls,
@@ -85,7 +89,9 @@ Status ClientPorts::Open(net::Runtime& runtime, const net::Address& address, Clu
 
 bool ClientPorts::Send(const Asker& to, const std::string& response) {
   if (response.size() > ClientConnectionOptions().payload_bytes_max) return false;
-  if (const auto* port = clients_.Find<Port>(to.connection)) {
+  if (detail::NearPort::IsNear(to.connection)) {
+    near_->Send(to.connection, response);
+  } else if (const auto* port = clients_.Find<Port>(to.connection)) {
     port->connection().Send(FrameType::kClientResponse, 0,
                             [&](std::string* out) { out->append(response); });
   }
@@ -93,17 +99,20 @@ bool ClientPorts::Send(const Asker& to, const std::string& response) {
 }
 
 bool ClientPorts::HasRoom(ConnectionId connection) const {
+  if (detail::NearPort::IsNear(connection)) return near_->HasRoom(connection);
   const auto* port = clients_.Find<Port>(connection);
   return port != nullptr && port->connection().is_open() &&
          port->connection().queued_bytes() < ClientConnectionOptions().write_bytes_max / 2;
 }
 
 std::string_view ClientPorts::UserOf(ConnectionId connection) const {
+  if (detail::NearPort::IsNear(connection)) return own_user_;
   const auto* port = clients_.Find<Port>(connection);
   return port == nullptr ? std::string_view() : port->user();
 }
 
 void ClientPorts::SendToAll(const std::string& response) {
+  near_->SendToAll(response);
   clients_.ForEach<Port>([&](const Port& port) {
     if (port.is_known()) Send({port.id()}, response);
   });

@@ -9,6 +9,7 @@
 #include "net/client_listener.h"
 #include "net/listener.h"
 #include "net/service/log.h"
+#include "net/service/parts/near_port.h"
 #include "paxos/session/requests.h"
 
 namespace paxos::service {
@@ -27,6 +28,7 @@ class ClientPorts final {
   // `events` must outlive it, and so must `backups`, which only clients get that may change the
   // members.
   ClientPorts(ClientPortEvents& events, Log log, paxos::detail::Backups* backups = nullptr);
+  ~ClientPorts() { near_->Close(); }
 
   // With `tls`, only clients that show a certificate of `cluster` are served.
   Status Open(net::Runtime& runtime, const net::Address& address, ClusterId cluster, NodeId self,
@@ -40,6 +42,8 @@ class ClientPorts final {
   [[nodiscard]] std::string_view UserOf(ConnectionId connection) const;
   void SendToAll(const std::string& response);
   void SendBackups(Instant now) { clients_.SendBackups(now); }
+  // For clients in this process, which have the rights of this server.
+  [[nodiscard]] const std::shared_ptr<detail::NearPort>& near() const { return near_; }
 
  private:
   class Port;
@@ -48,7 +52,9 @@ class ClientPorts final {
   net::Runtime* runtime_ = nullptr;
   ClusterId cluster_{};
   bool has_tls_ = false;
+  std::string own_user_;
   net::detail::ClientListener clients_;
+  const std::shared_ptr<detail::NearPort> near_ = std::make_shared<detail::NearPort>();
 };
 
 }  // namespace paxos::service

@@ -127,7 +127,8 @@ void RunningServer::Conclude(const Server::OnEnd& on_end) {
 void RunningServer::Publish() {
   NodeStatus status = server_->status();
   ServerMetrics metrics = server_->shell().Measure();
-  publisher_->SetAfter(kBetweenStatuses, [this] { Publish(); });
+  const Instant soon = net::Now() + kBetweenStatuses;  // the groups of a host wake together
+  publisher_->Set(soon - soon.time_since_epoch() % kBetweenStatuses, [this] { Publish(); });
   const std::lock_guard lock(mutex_);
   status_ = std::move(status);
   metrics_ = std::move(metrics);

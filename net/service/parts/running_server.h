@@ -22,6 +22,8 @@ class RunningServer {
 
   // Replays the log on the calling thread, and opens the ports.
   Status Open(const ServiceOptions& options, const Setup& setup);
+  // After Open, and before Start.
+  [[nodiscard]] std::shared_ptr<NearPort> near_port() const { return server_->near_port(); }
   void Start(const Server::OnEnd& on_end);
 
   // ---- from any thread

@@ -63,10 +63,20 @@ ShellOptions ShellOptionsOf(const ServiceOptions& options, const Setup& setup,
           }};
 }
 
+void WarnIfNotAtHost(const Log& log, const MemberInfo& known, const MemberInfo& host) {
+  if (known.peer_address == host.peer_address && known.client_address == host.client_address)
+    return;
+  log(Severity::kWarning,
+      "the others look for this server at " + known.peer_address + " and " + known.client_address +
+          ", and not at its host. Tell them by UpdateMember, or by ServiceOptions::moved");
+}
+
 // It does not listen there by itself: an address that others dial may be that of a NAT.
 void WarnIfLeftBehind(const ServiceOptions& options, const MemberInfo& self,
                       const Configuration& members) {
   const MemberInfo* logged = members.Find(self.node);
+  if (logged != nullptr && options.hosted)
+    return WarnIfNotAtHost(options.log, *logged, options.hosted->ports().known_as);
   if (logged == nullptr || !logged->has_moved || self.has_moved) return;
   if ((logged->peer_address == self.peer_address || !options.peer_listen.empty()) &&
       (logged->client_address == self.client_address || !options.client_listen.empty()))
@@ -173,6 +183,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
       machine.disk_state() != nullptr && pause > Duration{})
     server->database_watch_.emplace(net::Now(), *machine.disk_state(), server->sessions_.node(),
                                     *server->disk_, pause, options.log);
+  server->FollowOwnAddress();
   server->on_lead_ = options.on_lead;
   server->on_members_ = options.on_members;
   return server;
@@ -318,9 +329,19 @@ void Server::TickAtNewLevel(Instant now) {
 void Server::TellOfMembers() {
   const std::uint64_t version = node().replica().configurations().newest().version;
   const bool has_changed = std::exchange(members_version_, version) != version;
-  if (has_changed) ports_.SendToAll(MembersNews());
+  if (has_changed) {
+    FollowOwnAddress();
+    ports_.SendToAll(MembersNews());
+  }
   const bool is_first = !std::exchange(has_told_members_, true);
   if (on_members_ && (has_changed || is_first)) on_members_(node().members(net::Now()));
+}
+
+// An address that this server has had before may be another server's.
+void Server::FollowOwnAddress() {
+  const Configuration members = node().replica().KnownMembers();
+  const MemberInfo* const self = members.Find(node().replica().options().self);
+  ports_.near()->SetAddress(self != nullptr ? self->client_address : "");
 }
 
 // The fence is the chosen prefix, which has an entry of this leader. Each later leader finds all of

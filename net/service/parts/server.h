@@ -41,6 +41,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   // One attempt, whose outcome nobody is told.
   void HandOver(NodeId to);
   [[nodiscard]] Shell& shell() { return shell_; }
+  [[nodiscard]] std::shared_ptr<detail::NearPort> near_port() const { return ports_.near(); }
 
   // Saves it, and shows it to founders and joiners that ask. It must outlive the server.
   void Keep(detail::History& history) { history_ = &history; }
@@ -76,6 +77,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   void TickAtNewLevel(Instant now);
   void TellOfLead();
   void TellOfMembers();
+  void FollowOwnAddress();
 
   // ---- what clients ask
   Status OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) override;

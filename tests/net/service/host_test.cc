@@ -215,11 +215,11 @@ TEST_F(HostTest, ACallbackThatHangsHoldsUpNoOtherGroup) {
   std::promise<void> release;
   std::atomic<bool> hangs = false;
   At('a', "slow").Call("add", [&, gate = release.get_future().share()](const Result<std::string>&) {
-    hangs = true;
+    At('a', "quick").Call("add", [&hangs](const Result<std::string>&) { hangs = true; });
     gate.wait();
   });
   EXPECT_TRUE(Eventually([&] { return hangs.load(); }));
-  EXPECT_EQ(*(*Client::Make(ClientFor("quick")))->Call("add").get(), "1");
+  EXPECT_EQ(*(*Client::Make(ClientFor("quick")))->Call("add").get(), "2");
   release.set_value();
 }
 
@@ -282,6 +282,30 @@ TEST_F(HostTest, OpensTheDirectoryOfALoneServiceAndFinishesADeletion) {
   EXPECT_EQ(Init('a', "old", "a").code(), ErrorCode::kConflict);
 }
 
+TEST_F(HostTest, WarnsOfAGroupThatIsKnownAtOtherAddressesAndDeletesNothingBehindALink) {
+  Found("b");
+  services_.clear();
+  const std::string elsewhere = OptionsOf('b').directory;
+  std::filesystem::create_directory_symlink(elsewhere, HostOf('a').DirectoryOf("tally"));
+  std::filesystem::create_directory_symlink(elsewhere, folder_ / "host-a/deleted/old");
+  EXPECT_TRUE(Says(HostOf('a').Delete("tally").message(), "symbolic link"));
+  hosts_.clear();
+  ASSERT_EQ(StartGroup('a', "tally"), Status::Ok());
+  EXPECT_TRUE(lines_.Await("and not at its host"));
+}
+
+TEST_F(HostTest, M2_AGroupHasAReadReplicaOnAnotherHost) {
+  FoundGroup("one", "a");
+  const auto replica =
+      HostOf('b').Join("one", {.servers = ClientAddress('a'), .is_read_replica = true},
+                       std::make_unique<Tally>(), options_);
+  ASSERT_EQ(MessageOf(replica), "no error");
+  EXPECT_EQ(*(*replica)->Call("add").get(), "1");
+  EXPECT_EQ(*(*replica)->Ask("sum").get(), "1");
+  hosts_.erase('b');
+  EXPECT_EQ(Add('a', "one"), "2");
+}
+
 TEST_F(HostTest, RefusesGroupsBeyondItsLimits) {
   host_options_.groups_max = 1;
   FoundGroup("one", "a");
@@ -298,13 +322,14 @@ TEST_F(HostTest, RefusesGroupsBeyondItsLimits) {
 }
 
 TEST_F(HostTest, RefusesClientsBeyondItsLimitUntilOneLeaves) {
-  host_options_.groups_max = 1;
-  host_options_.clients_max = 1;
+  host_options_.clients_max = 6;
   FoundGroup("one", "a");
+  FoundGroup("two", "a");
   std::vector<std::unique_ptr<Client>> clients;
   while (clients.size() < 6)
     ASSERT_TRUE(clients.emplace_back(*Client::Make(ClientFor("one")))->Ask("sum").get());
   EXPECT_TRUE(IsRefusedWith("one", "takes no more"));
+  EXPECT_TRUE((*Client::Make(ClientFor("two")))->Ask("sum").get()) << "each group has a reserve";
   clients.pop_back();
   EXPECT_TRUE((*Client::Make(ClientFor("one")))->Ask("sum").get());
 }

@@ -15,7 +15,6 @@ struct Counters {
   using Question = std::string;
   long Apply(const std::string& key) { return ++values[key]; }
   long Answer(const std::string& key) const { return values.contains(key) ? values.at(key) : 0; }
-
   std::map<std::string, long> values;
   void serialize(auto& archive, unsigned /*version*/) { archive& values; }
 };
@@ -26,8 +25,7 @@ std::string Shard(unsigned number) { return "shard-" + std::to_string(number % k
 void Must(const Status& status) {
   if (!status.ok()) throw std::runtime_error(status.message());
 }
-template <class T>
-T Must(Result<T> result) {
+auto Must(auto result) {
   if (!result) Must(result.error());
   return *std::move(result);
 }
@@ -42,10 +40,14 @@ void Run(const Words& w) {
   const auto machine = [] { return std::make_unique<Typed<Counters>>(); };
   const std::string joined = w.size() > 3 ? w[3] : "";
   std::map<std::string, std::unique_ptr<Service>> shards;
+  const auto keep = [&](const std::string& name, Result<std::unique_ptr<Service>> shard) {
+    if (!shard) return LogToStderr(Severity::kError, shard.error().message());  // the others go on
+    shards[name] = *std::move(shard);
+  };
   for (const std::string& name : Must(host->ListGroups()))
-    if (name != joined) shards[name] = Must(host->Start(name, machine()));
+    if (name != joined) keep(name, host->Start(name, machine()));
   if (!joined.empty())
-    shards[joined] = Must(host->Join(joined, {.servers = w[4], .replaces = w[5]}, machine()));
+    keep(joined, host->Join(joined, {.servers = w[4], .replaces = w[5]}, machine()));
   Must(host->Wait());
   for (auto& [name, shard] : shards) {
     const bool was_removed = shard->Wait().code() == ErrorCode::kNotFound;

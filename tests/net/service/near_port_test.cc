@@ -1,0 +1,106 @@
+#include "net/service/parts/near_port.h"
+
+#include "net/service/parts/client_ports.h"
+#include "net/service/parts/protocol.h"
+#include "tests/net/service/cluster.h"
+
+namespace paxos::service::near_port_test {
+namespace {
+
+// The server answers each request with its id.
+class NearPortTest : public testing::Test, ClientPortEvents {
+ protected:
+  NearPortTest() {
+    port_->Open(server_, *this);
+    const auto on_response = [this](std::string_view response) {
+      heard_ += response.substr(0, 9);
+      return Status::Ok();
+    };
+    connection_.emplace(client_, port_,
+                        detail::NearConnection::Events{[] {}, on_response,
+                                                       [this](const Status& why) { end_ = why; }});
+    Settle();
+  }
+
+  static void RunPosted(net::Runtime& runtime) {
+    runtime.Post([&runtime] { runtime.Stop(); });
+    runtime.Run();
+  }
+  void Settle() {
+    RunPosted(server_);
+    RunPosted(client_);
+  }
+
+  Status OnRequest(const Asker& asker, const SessionRequestBody& /*body*/,
+                   bool /*is_admin*/) override {
+    port_->Send(asker.connection, ShortText(asker.request));
+    return Status::Ok();
+  }
+  void OnClient(ConnectionId connection) override { id_ = connection; }
+  void OnClientGone(ConnectionId /*connection*/) override { id_ = {}; }
+
+  net::Runtime server_;
+  net::Runtime client_;
+  std::shared_ptr<detail::NearPort> port_ = std::make_shared<detail::NearPort>();
+  std::optional<detail::NearConnection> connection_;
+  ConnectionId id_;
+  std::string heard_;
+  Status end_;
+};
+
+TEST_F(NearPortTest, KeepsTheOrder) {
+  connection_->Send({{RequestId{1}}, {RequestId{2}}});
+  connection_->Send({{RequestId{3}}});
+  Settle();
+  EXPECT_EQ(heard_, "123");
+}
+
+TEST_F(NearPortTest, AClientThatHasLeftHearsNothingMore) {
+  connection_->Send({{RequestId{1}}});
+  RunPosted(server_);
+  connection_.reset();
+  Settle();
+  EXPECT_EQ(heard_, "");
+  EXPECT_EQ(id_, ConnectionId{});
+}
+
+TEST_F(NearPortTest, AServerThatEndsLeavesItsAddressToTheNetwork) {
+  port_->SetAddress("a:1");
+  EXPECT_TRUE(port_->IsOpenAt("a:1"));
+  EXPECT_FALSE(port_->IsOpenAt("a:2"));
+  port_->Close();
+  RunPosted(client_);
+  EXPECT_EQ(end_.code(), ErrorCode::kUnavailable);
+  EXPECT_FALSE(port_->IsOpenAt("a:1"));
+}
+
+TEST_F(NearPortTest, BoundsWhatAClientHasNotRead) {
+  const std::string half(ClientConnectionOptions().write_bytes_max / 2, 'x');
+  port_->Send(id_, half);
+  RunPosted(server_);
+  EXPECT_FALSE(port_->HasRoom(id_));
+  RunPosted(client_);
+  EXPECT_TRUE(port_->HasRoom(id_));
+  for (int i = 0; i < 3; ++i) port_->Send(id_, half);
+  Settle();
+  EXPECT_EQ(end_.code(), ErrorCode::kOverloaded);
+}
+
+using OwnCallsTest = ServiceCluster;
+
+TEST_F(OwnCallsTest, TakeNoSocket) {
+  const auto sockets = [] {
+    return std::ranges::count_if(std::filesystem::directory_iterator("/proc/self/fd"),
+                                 [](const auto& fd) {
+                                   std::error_code is_closed;
+                                   return fd.is_socket(is_closed);
+                                 });
+  };
+  Found("a");
+  const auto before = sockets();
+  EXPECT_EQ(*services_['a']->Call("add").get(), "1");
+  EXPECT_EQ(sockets(), before);
+}
+
+}  // namespace
+}  // namespace paxos::service::near_port_test
