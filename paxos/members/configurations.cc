@@ -31,6 +31,8 @@ void Configurations::Pass(Slot slot, std::optional<Configuration> change) {
 // dropped at once: it leaves first.
 bool Configurations::MayFollow(const Configuration& change) const {
   if (next_ || change.version != current_.version + 1 || !change.IsWellFormed()) return false;
+  for (const MemberInfo& member : current_.members)  // [M2] doubt.h relies on this
+    if (member.role != MemberRole::kReadReplica && change.IsReadReplica(member.node)) return false;
   const auto is_kept = [&](NodeId voter) { return change.Find(voter) != nullptr; };
   const auto is_back = [&](const MemberInfo& member) { return WasRemoved(member.node); };  // [N1]
   return std::ranges::all_of(voters_.voters(), is_kept) &&

@@ -278,6 +278,8 @@ void Replica::Campaign(Instant now) {
 }
 
 void Replica::TakeBallot() {
+  const Configuration& current = configurations().current();
+  PAXOS_CHECK("M2", !current.IsReadReplica(options_.self) || !view().IsReadReplica(), current);
   PAXOS_CHECK("A1", acceptor_.promised() <= highest_seen_, acceptor_.promised(), highest_seen_);
   outbox_.Persist(proposer_.StartCampaign(highest_seen_));
   outbox_.OnVote();

@@ -21,6 +21,12 @@ TEST(ReadReplicaGoldenTest, U1_IsStoredAndSentAsALearnerThatReplacesItself) {
             Encode(PeerStatus{.role = MemberRole::kLearner}));
 }
 
+TEST(ReadReplicaLogTest, M2_AnEntryThatMakesAVoterAReplicaIsIgnored) {
+  Configurations known(1, kMembers);
+  known.Pass(S(1), Version(1, {Voter(n1), Voter(n2), ReadsOnly(n3)}));
+  EXPECT_EQ(known.newest().version, 0U);
+}
+
 class ReadReplicaTest : public ClusterTest {
  protected:
   void StartNew(NodeId node, std::uint32_t machine = 1) {
