@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "lockservice/cluster_file/cluster_file.h"
+#include "paxos/members/read_replicas.h"
 
 namespace lockservice {
 namespace {
@@ -75,6 +76,7 @@ Status CheckOthersReach(const paxos::MemberInfo& member, const paxos::Configurat
 struct ChangeRules {
   Status operator()(const paxos::AddMember& add) const {
     const paxos::MemberInfo& member = add.member;
+    if (paxos::detail::IsPromotion(member)) return Status::Ok();  // ValidateBeside looks it up
     const paxos::Result<Address> peer = MemberAddress("peer", member.peer_address);
     if (!peer.has_value()) return peer.error();
     const paxos::Result<Address> client = MemberAddress("client", member.client_address);
@@ -104,8 +106,11 @@ Status ValidateChange(const paxos::MemberChange& change) {
 }
 
 Status ValidateBeside(const paxos::MemberChange& change, const paxos::Configuration& members) {
-  if (const auto* add = std::get_if<paxos::AddMember>(&change))
+  if (const auto* add = std::get_if<paxos::AddMember>(&change)) {
+    if (paxos::detail::IsPromotion(add->member) && members.Find(add->member.node) == nullptr)
+      return BadField("name", "a new member needs a name and two addresses");
     return CheckOthersReach(add->member, members);
+  }
   const auto* update = std::get_if<paxos::UpdateMember>(&change);
   const paxos::MemberInfo* listed = update != nullptr ? members.Find(update->node) : nullptr;
   if (listed == nullptr || (!update->peer_address && !update->client_address)) return Status::Ok();

@@ -5,6 +5,8 @@
 #include <variant>
 #include <vector>
 
+#include "paxos/members/read_replicas.h"
+
 namespace lockservice {
 namespace {
 
@@ -26,6 +28,7 @@ struct ChangeWords {
     const paxos::MemberInfo& member = add.member;
     Words words{TitleOf(member), "peer " + member.peer_address, "client " + member.client_address,
                 "priority " + std::to_string(member.priority)};
+    if (paxos::detail::IsPromotion(member)) words = {Title(member.node), "promoted"};
     if (member.role == paxos::MemberRole::kReadReplica) words.emplace_back("read replica");
     if (member.replaces != paxos::NodeId{}) words.push_back("replaces " + Title(member.replaces));
     return words;

@@ -36,11 +36,16 @@ bool ShowsFork(const ReplicaView& view, const LogCheck& theirs) {
   return !MayPrecede(own, theirs.position) || HasForeignCommands(view, theirs.position);
 }
 
-void MarkMinorities(std::vector<ComparedMember>& members) {
+// [M2] Many read replicas may have the state of one voter, so they count only if it has no peer.
+void MarkMinorities(std::vector<ComparedMember>& members, const Configuration& roles) {
+  const auto voters = std::ranges::count_if(members, [&](const ComparedMember& member) {
+    return member.likeness == Likeness::kSame && !roles.IsReadReplica(member.node);
+  });
   std::map<std::pair<std::uint64_t, std::uint32_t>, int> alike;
   int saved = 0;
   for (const ComparedMember& member : members) {
     if (member.likeness != Likeness::kSame) continue;
+    if (voters > 1 && roles.IsReadReplica(member.node)) continue;
     ++alike[{member.bytes, member.checksum}];
     ++saved;
   }
@@ -120,7 +125,7 @@ StateComparison LogChecks::Compare(const ReplicaView& view, const ComparedState&
     const ComparedState saved = likeness == Likeness::kSame ? heard.state : ComparedState{};
     result.members.push_back({member.node, member.name, likeness, saved.bytes, saved.checksum});
   }
-  MarkMinorities(result.members);
+  MarkMinorities(result.members, view.configurations().newest());
   return result;
 }
 

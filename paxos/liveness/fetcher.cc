@@ -66,7 +66,10 @@ void Fetcher::OnRefused(const ReplicaView& view, NodeId peer) {
 }
 
 NodeId Fetcher::WhomToFetchFrom(const ReplicaView& view) const {
-  std::vector<NodeId> nodes = AwaitedMembers(view, nullptr).voters();  // [M2]
+  std::vector<NodeId> nodes = AwaitedMembers(view, nullptr).voters();
+  std::ranges::stable_partition(nodes, [&](NodeId node) {
+    return !view.configurations().newest().IsReadReplica(node);  // [M2] it may be far away
+  });
   for (const NodeId peer : heard_)
     if (view.learner.IsHealing() && !view.everyone().Lists(peer)) nodes.push_back(peer);
   return catch_up_.Whom(nodes, view.self());

@@ -23,8 +23,8 @@ namespace paxos {
 // have the name and the addresses of the member that it replaces.
 //
 // With the `role` kReadReplica it replaces nobody, gets no vote, and is done when the node has
-// caught up [M2]. Any other `role` asks for a voter. If the node is a read replica already, that
-// promotes it, and only `node` and `replaces` are read.
+// caught up [M2]. Any other `role` asks for a voter. To promote a read replica, give only `node`,
+// and perhaps `replaces`.
 struct AddMember {
   static constexpr const char* kName = "AddMember";
   MemberInfo member{};

@@ -11,11 +11,13 @@ bool HasVoted(const MemberInfo& member) {
 }
 
 // [N1] A learner may never have started. Without it, a disk is as well watched as before it came.
-// [M2] The same holds for a read replica.
+// [M2] The same holds for a read replica, unless no other voter watches the disk.
 std::vector<NodeId> WhomToMeet(const Configuration& configuration) {
+  const bool is_alone = std::ranges::count_if(configuration.members, HasVoted) == 1;
   std::vector<NodeId> nodes;
   for (const MemberInfo& member : configuration.members)
-    if (HasVoted(member)) nodes.push_back(member.node);
+    if (HasVoted(member) || (is_alone && member.role == MemberRole::kReadReplica))
+      nodes.push_back(member.node);
   return nodes;
 }
 

@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "paxos/members/read_replicas.h"
+
 namespace paxos {
 namespace {
 
@@ -106,7 +108,9 @@ Plan PlanPromotion(MemberInfo replica, NodeId replaces, const Situation& now) {
 }
 
 Plan FollowReadReplica(const MemberInfo& wanted, const MemberInfo& listed, const Situation& now) {
-  if (wanted.role != MemberRole::kReadReplica) return PlanPromotion(listed, wanted.replaces, now);
+  if (detail::IsPromotion(wanted)) return PlanPromotion(listed, wanted.replaces, now);
+  if (wanted.role != MemberRole::kReadReplica)
+    return Decline(TitleOf(listed) + " is a read replica: promote it to give it a vote");
   if (now.configurations.current().IsReadReplica(listed.node) && now.is_ready(listed.node))
     return Achieved(TitleOf(listed) + " is a read replica");
   return UnderWay(TitleOf(listed) + " has not caught up yet");

@@ -11,6 +11,11 @@ bool AddsReadReplica(const MemberChange& change) {
   return add != nullptr && add->member.role == MemberRole::kReadReplica;
 }
 
+bool IsPromotion(const MemberInfo& wanted) {
+  return wanted.role != MemberRole::kReadReplica && wanted.name.empty() &&
+         wanted.peer_address.empty() && wanted.client_address.empty();
+}
+
 // A process that hangs keeps its connection, and so may one that is too old to be talked to [U1].
 bool IsAbsentReadReplica(const ReplicaView& view, const Followers* followers, NodeId node) {
   if (!view.configurations().newest().IsReadReplica(node)) return false;

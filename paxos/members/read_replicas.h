@@ -9,6 +9,9 @@
 namespace paxos::detail {
 
 bool AddsReadReplica(const MemberChange& change);
+// It has no name and no addresses. To clients up to 0.3 a read replica looks like a learner, and
+// repeating its AddMember must not give it a vote.
+bool IsPromotion(const MemberInfo& wanted);
 
 // Whether `node` is a read replica that is not connected, or has long been silent to this leader.
 // `followers` is null unless this node leads.

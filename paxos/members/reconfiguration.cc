@@ -96,6 +96,13 @@ bool Reconfiguration::Settle(const ReplicaView& view, const Followers& followers
   return !next_;
 }
 
+bool Reconfiguration::MayPromoteReadReplica(const ReplicaView& view) const {
+  return std::ranges::any_of(view.configurations().newest().members, [&](const MemberInfo& member) {
+    return member.role == MemberRole::kReadReplica &&
+           (!KnowsNewestMembers(view) || (next_ && next_->IsVoter(member.node)));
+  });
+}
+
 void Reconfiguration::Want(Configuration next) {
   next_ = std::move(next);
   slot_.reset();
@@ -111,6 +118,7 @@ Slot Reconfiguration::EndOfSlotsNeeded(const Configurations& configurations) {
 Situation Reconfiguration::Survey(const ReplicaView& view, const Followers& followers) const {
   const Configuration& latest = next_ ? *next_ : view.configurations().newest();
   const auto is_ready = [view, &followers](NodeId node) {
+    if (IsAbsentReadReplica(view, &followers, node)) return false;  // [U1] a raise may pass it by
     return node == view.self() || followers.IsReady(view.now, node);
   };
   return {.configurations = view.configurations(),

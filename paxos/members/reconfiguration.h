@@ -26,6 +26,9 @@ class Reconfiguration {
   // and there is nothing to propose for them.
   bool Settle(const ReplicaView& view, const Followers& followers);
 
+  // [M2] Whether an entry that is not chosen yet may give a read replica a vote.
+  [[nodiscard]] bool MayPromoteReadReplica(const ReplicaView& view) const;
+
   // A configuration goes ahead of the commands that wait.
   [[nodiscard]] bool WantsSlot() const { return next_ && !slot_; }
   [[nodiscard]] Command NextCommand() const { return ConfigurationCommand(*next_); }

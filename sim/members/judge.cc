@@ -104,8 +104,9 @@ void MembersJudge::CheckReadReplicas(const Envelope& envelope) const {
   if (std::holds_alternative<TakeOver>(message))
     PAXOS_CHECK("M2", !newest.IsReadReplica(envelope.to), envelope);
   if (const auto* list = std::get_if<MemberList>(&message)) {
+    const bool is_alone = members_.versions().at(list->version).voters.size() == 1;
     for (const NodeId node : list->members)
-      PAXOS_CHECK("M2", !newest.IsReadReplica(node), envelope);
+      PAXOS_CHECK("M2", is_alone || !newest.IsReadReplica(node), envelope);
   }
 }
 

@@ -19,6 +19,7 @@ std::string WordsOf(const MemberChange& change) {
            std::to_string(update->priority.value_or(0));
   const MemberInfo& member = std::get<AddMember>(change).member;
   if (member.role == MemberRole::kReadReplica) return "add " + member.name + " as a read replica";
+  if (member.name.empty()) return "promote n" + ShortText(member.node);
   if (member.replaces == NodeId{}) return "add " + member.name;
   return "replace n" + ShortText(member.replaces) + " by " + member.name;
 }

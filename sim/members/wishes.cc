@@ -66,7 +66,7 @@ std::optional<MemberChange> DrawWishOfReadReplica(Cluster& cluster, Random& rand
   }
   const NodeId replica = DrawFrom(newest.read_replicas, random);
   if (random.Chance(1, 4)) return RemoveMember{replica};
-  AddMember promotion{SimulatedMember(replica)};
+  AddMember promotion{{.node = replica}};
   if (random.Chance(1, 2) || newest.voters.size() >= kSimulatedVotersMax)
     promotion.member.replaces = DrawWhoGoes(cluster, random);
   return promotion;

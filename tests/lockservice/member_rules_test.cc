@@ -36,6 +36,13 @@ TEST(MemberRulesTest, RefusesBadAddressesWhereverTheyCome) {
   }
 }
 
+TEST(MemberRulesTest, M2_OnlyAPromotionNeedsNoAddresses) {
+  const paxos::AddMember bare{{.node = NodeId(4)}};
+  EXPECT_TRUE(ValidateChange(bare).ok());
+  EXPECT_TRUE(ValidateBeside(bare, {.members = {bare.member}}).ok());
+  EXPECT_FALSE(ValidateBeside(bare, {}).ok());
+}
+
 TEST(MemberRulesTest, AMemberHasTwoAddressesAndDoesNotReplaceItself) {
   EXPECT_EQ(WhyNot({NodeId(4), "n4", "h:1", "h:1"}), "client: must differ from the peer address");
   paxos::MemberInfo member{NodeId(4), "n4", "h:1", "h:2"};

@@ -125,8 +125,8 @@ int PromoteServer(const Changing& changing, const MemberFlags& flags) {
       return FailToAsk(old.error());
     if (old.has_value()) member->replaces = old->node;
   }
-  member->role = paxos::MemberRole::kVoter;
-  return CarryOutChange(changing, paxos::AddMember{*member}, member->name + " votes");
+  const paxos::AddMember promotion{{.node = member->node, .replaces = member->replaces}};
+  return CarryOutChange(changing, promotion, member->name + " votes");
 }
 
 // Of an id that is not listed, the leader knows whether it was removed.

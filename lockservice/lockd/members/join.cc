@@ -51,6 +51,25 @@ bool WaitsForLastStep(const ChangeResult& result) {
          std::ranges::none_of(result.members.members, is_learner);
 }
 
+// [M2] No vote passes from one read replica to the next, so the old one simply goes first. The disk
+// of the new one may have been made long ago, and a learner would keep it from being added.
+Status RemoveOldReplica(const MembersCall& call, NodeId old) {
+  const paxos::Result<MembersResult> listing = AskLeaderForMembers(call);
+  if (!listing.has_value()) return listing.error();
+  if (FindMember(listing->members, old) == nullptr) return Status::Ok();
+  for (const paxos::MemberStatus& each : listing->members.members) {
+    const std::string title = paxos::TitleOf(each.member);
+    if (each.member.node == old && each.member.role != paxos::MemberRole::kReadReplica)
+      return {ErrorCode::kConflict, title + " has been promoted, so only a voter can replace it"};
+    if (each.member.role == paxos::MemberRole::kLearner)
+      return {ErrorCode::kUnavailable, title + " is still joining: repeat this afterwards"};
+  }
+  const paxos::Result<ChangeResult> gone = ChangeMembers(call, paxos::RemoveMember{old});
+  if (!gone.has_value()) return gone.error();
+  if (gone->answer.state == ChangeState::kRefused) return {ErrorCode::kConflict, gone->answer.text};
+  return Status::Ok();
+}
+
 // Until the leader lists it, or refuses. Of a refusal, `answer.text` says why.
 paxos::Result<ChangeResult> AskToAdd(MembersCall call, const JoinFile& joiner) {
   constexpr std::chrono::seconds kAddingMax{30};
@@ -64,11 +83,9 @@ paxos::Result<ChangeResult> AskToAdd(MembersCall call, const JoinFile& joiner) {
   std::string said;
   call.identity.cluster = joiner.cluster;
   call.timeout = call.patience + kAddingMax;
-  // [M2] No vote passes from one read replica to the next, so the old one simply goes first.
   if (joiner.is_read_replica && joiner.replaces != NodeId{}) {
-    paxos::Result<ChangeResult> gone = ChangeMembers(call, paxos::RemoveMember{joiner.replaces});
-    if (!gone.has_value()) return WithCredentialsHint(gone.error());
-    if (gone->answer.state == ChangeState::kRefused) return gone;
+    if (Status gone = RemoveOldReplica(call, joiner.replaces); !gone.ok())
+      return WithCredentialsHint(gone);
   }
   call.is_interrupted = [&] { return listed.has_value(); };
   call.progress = [&](const ChangeResult& result) {

@@ -143,7 +143,7 @@ void OperatorReport::TellOfDoubt() {
   if (is_in_doubt) {
     log_(Severity::kWarning,
          std::string("the log ended in a bad record, after a loss of power or by damage. ") +
-             (is_alone ? "If it was damage, the last commands are lost: no other server has a copy"
+             (is_alone ? "If it was damage, the last commands are lost: no other voter has a copy"
                        : "This server does not vote until all others have answered it"));
   } else if (!is_alone) {
     log_(Severity::kInfo, "all other servers have answered, and this server votes again");

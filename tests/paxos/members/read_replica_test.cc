@@ -100,6 +100,42 @@ TEST_F(ReadReplicaTest, M2_TakesThePlaceOfADeadVoterAndNeverGoesBack) {
   EXPECT_EQ(Voters(), (std::vector{n1, n2, n4}));
 }
 
+TEST_F(ReadReplicaTest, M2_AnOldClientThatAddsItAgainDoesNotPromoteIt) {
+  FoundWithReplica();
+  EXPECT_TRUE(Change(AddMember{{.node = n4, .name = "r"}}).starts_with("refused"));
+  EXPECT_EQ(Voters(), (std::vector{n1, n2, n3}));
+}
+
+TEST_F(ReadReplicaTest, U1_NoRaiseShutsOutOneThatIsBeingPromoted) {
+  FoundWithReplica();
+  UpgradeVoters();
+  Pass(10s);
+  is_lost_ = [](const Envelope& envelope) {
+    return std::holds_alternative<Accepted>(envelope.message);
+  };
+  ASSERT_EQ(NodeAt(Leader()).ChangeMembers(now_, Adding(n4)).state, ChangeState::kUnderWay);
+  Stop(n4);
+  Pass(150ms);
+  HangReplica();
+  Pass(10s);
+  EXPECT_EQ(Voters(), (std::vector{n1, n2, n3, n4}));
+  EXPECT_FALSE(IsRaised());
+}
+
+TEST_F(ReadReplicaTest, N1_ALoneVoterWaitsForItAtItsStart) {
+  FoundWithReplica();
+  for (const NodeId node : {n2, n3}) ASSERT_TRUE(Change(RemoveMember{node}).starts_with("done"));
+  Pass(2s);
+  for (const NodeId node : {n1, n2, n3, n4}) Stop(node);
+  SessionServerOptions options = OptionsOf(n1, kCoreLevel);
+  options.replica.introductions_max = 1min;
+  Start(options);
+  Pass(5s);
+  EXPECT_EQ(Leader(), NodeId{});
+  StartNew(n4);
+  EXPECT_TRUE(PassUntil([this] { return Leader() == n1; }));
+}
+
 TEST_F(ReadReplicaTest, U1_NoneJoinsBeforeAllUnderstandIt) {
   StartNew(n1);
   Found();
