@@ -78,6 +78,36 @@ jobs:
           ./dev fuzz --first "$((GITHUB_RUN_NUMBER * 1000000))" --seeds 1000000 --time-limit 3600
           --jobs "$(nproc)"
 
+  # It fails if this build takes clearly more CPU for an operation than the last release does.
+  speed:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    env:
+      LAST_RELEASE: 4077156eaaa7c04b582307ca056dca01de161215  # 0.3
+    defaults:
+      run:
+        shell: bash  # with pipefail
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Build the last release
+        run: |
+          sudo apt-get update
+          cmake/packages dev | xargs sudo apt-get install -y --no-install-recommends
+          git worktree add --detach "$RUNNER_TEMP/released" "$LAST_RELEASE"
+          cd "$RUNNER_TEMP/released"
+          cmake --preset release -DQUORATE_WERROR=OFF
+          cmake --build --preset release -t lockd lockbench
+      - run: ./dev bench --against "$RUNNER_TEMP/released"
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v4
+        with:
+          name: speed
+          path: build/bench/against.jsonl
+
   parsers:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
