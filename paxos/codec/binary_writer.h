@@ -73,7 +73,7 @@ class BinaryWriter {
   template <shape::Bytes T>
   void Put(const T& value) {
     WriteVarint(value.size());
-    WriteBytes(value);
+    if (!value.empty()) WriteBytes(value);
   }
 
   template <shape::ByteArray T>

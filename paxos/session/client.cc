@@ -7,6 +7,7 @@
 
 #include "paxos/check.h"
 #include "paxos/codec/archive.h"
+#include "paxos/session/in_order.h"
 
 namespace paxos {
 namespace {
@@ -177,7 +178,7 @@ void SessionClient::Cancel(Instant now, CallId call) {
   Withdraw(now, call, Withdrawal::kCancelled);
 }
 
-CallId SessionClient::Submit(Instant now, ClientCall call, std::optional<Duration> timeout) {
+CallId SessionClient::Submit(Instant now, ClientCall&& call, std::optional<Duration> timeout) {
   if (const std::size_t bytes = PayloadBytes(call.body); bytes > service_.payload_bytes_max) {
     return Fail(CallFailure::kRefused, "the call is larger than any server reads: it has " +
                                            std::to_string(bytes) + " bytes, and the limit is " +
@@ -188,7 +189,7 @@ CallId SessionClient::Submit(Instant now, ClientCall call, std::optional<Duratio
   return Enqueue(now, std::move(call), timeout);
 }
 
-CallId SessionClient::Enqueue(Instant now, ClientCall call, std::optional<Duration> timeout) {
+CallId SessionClient::Enqueue(Instant now, ClientCall&& call, std::optional<Duration> timeout) {
   const CallId id = calls_.NextId();
   call.stage = IsOfSession(call.body) ? CallStage::kHeld : CallStage::kReady;
   call.deadline = DeadlineAfter(now, timeout);
@@ -233,7 +234,7 @@ void SessionClient::Withdraw(Instant now, CallId id, Withdrawal why) {
 
 // ---- completing -----------------------------------------------------------------------------
 
-std::vector<EndedCall> SessionClient::TakeEnded() { return std::exchange(ended_, {}); }
+std::vector<EndedCall> SessionClient::TakeEnded() { return detail::TakeLeavingRoom(ended_); }
 
 void SessionClient::Tell(CallId id, CallEnd end) {
   if (calls_.Find(id)->audience == Audience::kUser) ended_.push_back({id, std::move(end)});
@@ -299,7 +300,14 @@ void SessionClient::OnDisconnected(Instant now, LinkId link) {
   ForgetConnection();
 }
 
-SessionClientOutput SessionClient::TakeOutput() { return std::exchange(output_, {}); }
+SessionClientOutput SessionClient::TakeOutput() {
+  return {std::exchange(output_.disconnect, {}), std::exchange(output_.connect, {}), TakeRequests(),
+          std::exchange(output_.states, {})};
+}
+
+std::vector<SessionRequest> SessionClient::TakeRequests() {
+  return detail::TakeLeavingRoom(output_.send);
+}
 
 Instant SessionClient::next_wakeup() const {
   Instant next = std::min({calls_.next_alarm(), validity_.next_change(), ensures_.next_deadline()});
@@ -312,13 +320,13 @@ void SessionClient::Advance(Instant now) {
   if (link_.HasTimedOut(now) || link_.IsDueHome(now)) LeaveServer(now);
   while (const std::optional<CallId> due = calls_.FirstDue(now)) OnAlarm(now, *due);
   ReportState(now);
-  ensures_.EndHopeless(now, validity_, ended_);
+  if (!ensures_.empty()) ensures_.EndHopeless(now, validity_, ended_);
   RenewIfDue(now);
   if (WantsServer()) {
     if (std::optional<Connect> connect = link_.Attempt(now)) output_.connect = *std::move(connect);
   }
   if (link_.IsUp()) SendReady(now);
-  ensures_.EndDue(now, validity_, ended_);
+  if (!ensures_.empty()) ensures_.EndDue(now, validity_, ended_);
 }
 
 bool SessionClient::WantsServer() const {
@@ -368,7 +376,7 @@ Instant SessionClient::NextKeepAlive() const {
 // serve where another process makes the calls.
 void SessionClient::RenewIfDue(Instant now) {
   if (!validity_.IsOpen()) return;
-  const bool lacks = ensures_.NeedRenewal(now, validity_);
+  const bool lacks = !ensures_.empty() && ensures_.NeedRenewal(now, validity_);
   const bool asks_early = lacks && !may_call_ && now >= keep_alives_.earliest();
   if (link_.IsUp() && (asks_early || now >= NextKeepAlive()))
     keep_alives_.OnMade(SubmitQuietly(KeepAlive{*validity_.id()}, CallStage::kReady));

@@ -228,6 +228,9 @@ class SessionClient {
     return output_.disconnect || output_.connect || !output_.send.empty() ||
            !output_.states.empty();
   }
+  // Only the `send` of the output. While there is some, no `disconnect` or `connect` is due before.
+  [[nodiscard]] std::vector<SessionRequest> TakeRequests();
+  [[nodiscard]] bool has_requests() const { return !output_.send.empty(); }
   // When Advance wants to be called; earlier calls do no harm.
   [[nodiscard]] Instant next_wakeup() const;
 
@@ -253,8 +256,8 @@ class SessionClient {
   [[nodiscard]] Duration PatienceFor(const ClientCall& call) const;
 
   // ---- calls
-  CallId Submit(Instant now, ClientCall call, std::optional<Duration> timeout);
-  CallId Enqueue(Instant now, ClientCall call, std::optional<Duration> timeout);
+  CallId Submit(Instant now, ClientCall&& call, std::optional<Duration> timeout);
+  CallId Enqueue(Instant now, ClientCall&& call, std::optional<Duration> timeout);
   CallId SubmitQuietly(SessionRequestBody body, CallStage stage);
   CallId FailForLackOfSession(Instant now);
   void Withdraw(Instant now, CallId call, Withdrawal why);

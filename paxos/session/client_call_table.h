@@ -17,6 +17,7 @@
 #include "paxos/check.h"
 #include "paxos/session/client/small_set.h"
 #include "paxos/session/client_calls.h"
+#include "paxos/session/in_order.h"
 #include "paxos/time.h"
 
 namespace paxos {
@@ -26,7 +27,8 @@ template <class Call>
 class BasicCallTable {
  public:
   CallId NextId() { return ++last_id_; }
-  void Add(CallId id, Call call);
+  void Add(CallId id, Call&& call);
+  void Add(CallId id, const Call& call) { Add(id, Call(call)); }
   [[nodiscard]] Call* Find(CallId id);
   [[nodiscard]] bool Contains(CallId id) const { return calls_.contains(id); }
   void Remove(CallId id);
@@ -71,15 +73,20 @@ class BasicCallTable {
   [[nodiscard]] Instant next_alarm() const;
 
  private:
+  using Alarm = std::pair<Instant, CallId>;
+
+  Call& At(CallId id);
   void Index(CallId id, const Call& call);
   void Unindex(CallId id, const Call& call);
-  static Instant AlarmOf(const Call& call);
+  [[nodiscard]] Alarm FirstAlarm() const;
 
   CallId last_id_{};
   std::map<CallId, Call> calls_;
   SmallSet<CallId> ready_;
   SmallSet<CallId> held_;
-  SmallSet<std::pair<Instant, CallId>> alarms_;
+  // Apart, since each kind comes in ascending order.
+  SmallSet<Alarm> stage_alarms_;
+  SmallSet<Alarm> deadlines_;
   std::uint64_t next_seq_ = 1;
   SmallSet<std::uint64_t> pending_;  // without a final answer, and not known to wait
   std::set<std::uint64_t> waiting_;
@@ -92,23 +99,33 @@ using CallTable = BasicCallTable<ClientCall>;
 // ---- how it is kept -------------------------------------------------------------------------
 
 template <class Call>
-void BasicCallTable<Call>::Add(CallId id, Call call) {
-  const auto [added, is_new] = calls_.emplace(id, std::move(call));
-  PAXOS_CHECK("CLIENT", is_new, id);
-  Index(id, added->second);
+void BasicCallTable<Call>::Add(CallId id, Call&& call) {
+  const std::size_t before = size();
+  const Call& added = calls_.emplace_hint(calls_.end(), id, std::move(call))->second;
+  PAXOS_CHECK("CLIENT", size() > before, id);
+  Index(id, added);
+  if (added.deadline != kNever) deadlines_.Insert({added.deadline, id});
+}
+
+template <class Call>
+Call& BasicCallTable<Call>::At(CallId id) {
+  Call* const call = Find(id);
+  PAXOS_CHECK("CLIENT", call != nullptr, id);
+  return *call;
 }
 
 template <class Call>
 Call* BasicCallTable<Call>::Find(CallId id) {
-  const auto found = calls_.find(id);
+  const auto found = detail::FindFromEnds(calls_, id);
   return found == calls_.end() ? nullptr : &found->second;
 }
 
 template <class Call>
 void BasicCallTable<Call>::Remove(CallId id) {
-  const auto found = calls_.find(id);
+  const auto found = detail::FindFromEnds(calls_, id);
   if (found == calls_.end()) return;
   Unindex(id, found->second);
+  if (found->second.deadline != kNever) deadlines_.Erase({found->second.deadline, id});
   pending_.Erase(found->second.seq());
   if (!waiting_.empty()) waiting_.erase(found->second.seq());
   calls_.erase(found);
@@ -116,7 +133,7 @@ void BasicCallTable<Call>::Remove(CallId id) {
 
 template <class Call>
 void BasicCallTable<Call>::SetStage(CallId id, CallStage stage, Instant act_at) {
-  Call& call = calls_.at(id);
+  Call& call = At(id);
   Unindex(id, call);
   call.stage = stage;
   call.act_at = act_at;
@@ -125,10 +142,10 @@ void BasicCallTable<Call>::SetStage(CallId id, CallStage stage, Instant act_at) 
 
 template <class Call>
 void BasicCallTable<Call>::SetDeadline(CallId id, Instant deadline) {
-  Call& call = calls_.at(id);
-  Unindex(id, call);
+  Call& call = At(id);
+  if (call.deadline != kNever) deadlines_.Erase({call.deadline, id});
   call.deadline = deadline;
-  Index(id, call);
+  if (deadline != kNever) deadlines_.Insert({deadline, id});
 }
 
 template <class Call>
@@ -195,32 +212,33 @@ std::uint64_t BasicCallTable<Call>::answered_below() const {
 
 template <class Call>
 std::optional<CallId> BasicCallTable<Call>::FirstDue(Instant now) const {
-  if (alarms_.empty() || alarms_.least()->first > now) return std::nullopt;
-  return alarms_.least()->second;
+  const auto [at, id] = FirstAlarm();
+  return at == kNever || at > now ? std::nullopt : std::optional(id);
 }
 
 template <class Call>
 Instant BasicCallTable<Call>::next_alarm() const {
-  return alarms_.empty() ? kNever : alarms_.least()->first;
+  return FirstAlarm().first;
 }
 
 template <class Call>
 void BasicCallTable<Call>::Index(CallId id, const Call& call) {
   if (call.stage == CallStage::kReady) ready_.Insert(id);
   if (call.stage == CallStage::kHeld) held_.Insert(id);
-  if (AlarmOf(call) != kNever) alarms_.Insert({AlarmOf(call), id});
+  if (call.act_at != kNever) stage_alarms_.Insert({call.act_at, id});
 }
 
 template <class Call>
 void BasicCallTable<Call>::Unindex(CallId id, const Call& call) {
   if (call.stage == CallStage::kReady) ready_.Erase(id);
   if (call.stage == CallStage::kHeld) held_.Erase(id);
-  if (AlarmOf(call) != kNever) alarms_.Erase({AlarmOf(call), id});
+  if (call.act_at != kNever) stage_alarms_.Erase({call.act_at, id});
 }
 
 template <class Call>
-Instant BasicCallTable<Call>::AlarmOf(const Call& call) {
-  return std::min(call.act_at, call.deadline);
+typename BasicCallTable<Call>::Alarm BasicCallTable<Call>::FirstAlarm() const {
+  const Alarm none{kNever, CallId{}};
+  return std::min(stage_alarms_.least().value_or(none), deadlines_.least().value_or(none));
 }
 
 }  // namespace paxos

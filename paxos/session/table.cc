@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/session/in_order.h"
 #include "paxos/session/table_on_disk.h"
 
 namespace paxos {
@@ -204,7 +205,7 @@ void SessionTable::DropAnswered(Session& session, const Command& command) {
 // The answer to a call that must not be executed [X1]; none if it must.
 std::optional<Applied> SessionTable::WithoutExecuting(const Session& session, std::uint64_t seq,
                                                       std::uint64_t window) const {
-  const auto call = session.calls.find(seq);
+  const auto call = detail::FindFromEnds(session.calls, seq);
   if (call != session.calls.end()) return Applied{call->second, {}};
   if (seq < session.answered_below) return AppliedWith(SessionError::kAnswered);
   // A seq below one that was executed always has room: its answer is what lets the rest be dropped.
@@ -224,7 +225,7 @@ bool SessionTable::MayKeepMore(const Session& session) const {
 
 // A call that was not seen before waits, until its reply is kept.
 SessionTable::SeenCall& SessionTable::See(Session& session, std::uint64_t seq) {
-  if (spare_call_.empty()) return session.calls[seq];
+  if (spare_call_.empty()) return session.calls.try_emplace(session.calls.end(), seq)->second;
   spare_call_.key() = seq;
   spare_call_.mapped().reset();
   return session.calls.insert(session.calls.end(), std::move(spare_call_))->second;

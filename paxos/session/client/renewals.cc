@@ -24,7 +24,6 @@ Instant Ensures::next_deadline() const {
 void Ensures::EndHopeless(Instant now, const ClientValidity& validity,
                           std::vector<EndedCall>& ended) {
   constexpr std::uint32_t kRenewalsMax = 3;
-  if (ensures_.empty()) return;
   std::vector<CallId> hopeless;
   for (auto& [id, ensure] : ensures_) {
     const bool is_valid = validity.valid_until() >= now + ensure.min_remaining;

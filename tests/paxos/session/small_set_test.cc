@@ -26,5 +26,22 @@ TEST(SmallSetTest, BehavesAsAStandardSet) {
   }
 }
 
+TEST(SmallSetTest, KeepsItsOrderWhenSomeOfAnAscendingRunLeaveEarly) {
+  Random random(2);
+  SmallSet<std::uint64_t> small;
+  std::set<std::uint64_t> standard;
+  for (std::uint64_t next = 100; next < 20'000; ++next) {
+    const std::uint64_t comes = random.Chance(1, 50) ? next - random.Below(100) : next;
+    small.Insert(comes);
+    standard.insert(comes);
+    while (!standard.empty() && random.Chance(1, 2)) {
+      const std::uint64_t goes =
+          random.Chance(1, 50) ? next - random.Below(100) : *standard.begin();
+      ASSERT_EQ(small.Erase(goes), standard.erase(goes) == 1) << next;
+    }
+    ASSERT_EQ(small.least().value_or(0), standard.empty() ? 0 : *standard.begin()) << next;
+  }
+}
+
 }  // namespace
 }  // namespace paxos::session_small_set_test
