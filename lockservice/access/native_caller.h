@@ -37,6 +37,9 @@ class NativeCaller {
   // Empty: it is anonymous, or not admitted yet.
   [[nodiscard]] std::string user() const { return caller_ ? caller_->user : ""; }
 
+  // It was admitted as a server and is still a member, so Clear would let any call pass unrecorded.
+  [[nodiscard]] bool IsMember() const { return server_ && access_.IsMember(*server_); }
+
   // Takes out what the caller may not see, and tells the audit log the outcome.
   void Review(OutgoingResponse& response);
 

@@ -4,6 +4,7 @@
 
 #include "lockservice/reason.h"
 #include "paxos/codec/archive.h"
+#include "paxos/session/in_order.h"
 
 namespace lockservice {
 
@@ -156,14 +157,21 @@ CallId Client::Call(Instant now, Operation operation, std::optional<Duration> ti
   if (const auto* release = std::get_if<lockservice::Release>(&operation))
     return Release(now, {release->name, release->owner, release->token, timeout});
   const paxos::Status valid = ValidateNewOperation(operation);
+  if (valid.ok()) return CallValid(now, operation, timeout);
+  const CallId id = calls_.Fail(CallFailure::kRefused, valid.message());
+  Advance(now);
+  return id;
+}
+
+CallId Client::CallValid(Instant now, const Operation& operation, std::optional<Duration> timeout) {
   const auto* lease = detail::Find<LeaseCall>(operation);
   const bool takes = lease != nullptr
                          ? TakesSomething(*lease)
                          : detail::Find<Take>(operation) != nullptr ||
                                detail::Find<lockservice::Acquire>(operation) != nullptr;
   const auto when_late = takes ? WhenLate::kWithdraw : WhenLate::kGoOn;
-  const CallId id = valid.ok() ? Submit(now, operation, when_late, timeout)
-                               : calls_.Fail(CallFailure::kRefused, valid.message());
+  const CallId id = Submit(now, operation, when_late, timeout);
+  valid_calls_.emplace_back(id, detail::BurdenOf(operation));
   Advance(now);
   return id;
 }
@@ -256,9 +264,25 @@ void Client::OnResume(Instant now) {
 
 Instant Client::next_wakeup() const { return calls_.next_wakeup(); }
 
+void Client::SendNear(Instant now, detail::NearServer::Port& port) {
+  auto valid = valid_calls_.begin();
+  for (paxos::SessionRequest& request : calls_.TakeRequests()) {
+    const CallId id(request.id.value());
+    while (valid != valid_calls_.end() && valid->first < id) ++valid;
+    if (valid != valid_calls_.end() && valid->first == id &&
+        port.SendValid(now, request.id, std::get<paxos::SessionCall>(request.body), valid->second))
+      continue;
+    Request own{request.id};
+    std::visit(InOwnWords{own.body}, request.body);
+    port.Send(now, std::move(own));
+  }
+  valid_calls_.clear();
+}
+
 ClientOutput Client::TakeOutput() {
   ClientOutput output;
-  output.done.swap(done_);
+  valid_calls_.clear();
+  output.done = paxos::detail::TakeLeavingRoom(done_);
   if (!calls_.has_output()) return output;
   paxos::SessionClientOutput wanted = calls_.TakeOutput();
   output.disconnect = wanted.disconnect;
@@ -361,8 +385,9 @@ void Client::OnRead(const paxos::EndedCall& call, const ResponseBody& answer) {
 }
 
 // An older server is asked a linearizable read in place of one with a greatest age (level_gate.h).
-void Client::Complete(const paxos::EndedCall& call, CallResult result) {
-  if (bounded_reads_.erase(call.call) > 0 && std::holds_alternative<ReadResult>(result))
+void Client::Complete(const paxos::EndedCall& call, CallResult&& result) {
+  if (!bounded_reads_.empty() && bounded_reads_.erase(call.call) > 0 &&
+      std::holds_alternative<ReadResult>(result))
     result = StaleResult{std::get<ReadResult>(std::move(result)), Duration{0}};
   if (call.audience == paxos::Audience::kUser) done_.push_back({call.call, std::move(result)});
 }

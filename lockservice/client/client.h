@@ -22,6 +22,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -29,6 +30,7 @@
 #include "lockservice/client/client_session.h"
 #include "lockservice/client/holdings.h"
 #include "lockservice/client/link.h"
+#include "lockservice/client/near_server.h"
 #include "lockservice/protocol.h"
 #include "paxos/session/client.h"
 
@@ -163,6 +165,7 @@ class Client {
   void OnResume(paxos::Instant now);
 
   [[nodiscard]] ClientOutput TakeOutput();
+  [[nodiscard]] bool has_output() const { return !done_.empty() || calls_.has_output(); }
   // When OnTime wants to be called; earlier calls do no harm.
   [[nodiscard]] paxos::Instant next_wakeup() const;
 
@@ -180,6 +183,19 @@ class Client {
   [[nodiscard]] const std::map<HoldingKey, Holding>& holdings() const { return holdings_.all(); }
   [[nodiscard]] std::size_t pending() const { return calls_.pending(); }
 
+  // ---- for lockd's doors
+  // Makes a Call of an operation that passes ValidateNewOperation, and is no Acquire or Release.
+  CallId CallValid(paxos::Instant now, const Operation& operation,
+                   std::optional<paxos::Duration> timeout);
+  // Before TakeOutput: gives the requests to the connected server, which is in this process.
+  void SendNear(paxos::Instant now, detail::NearServer::Port& port);
+  [[nodiscard]] bool has_requests() const { return calls_.has_requests(); }
+  // Only notes a CommandResult. One OnTime must follow the results of a turn, and completes them.
+  void NoteResult(paxos::Instant now, LinkId link, RequestId id,
+                  const paxos::SessionAnswer& result) {
+    calls_.OnAnswer(now, link, id, result);
+  }
+
  private:
   // The end of every input: what came of it, and what follows. `answer`: to a read.
   void Advance(paxos::Instant now, const ResponseBody* answer = nullptr);
@@ -191,11 +207,14 @@ class Client {
   void GiveBackTaken(const Operation& asked, const OperationReply& reply);
   void OnReleased(const lockservice::Release& release, const OperationReply& reply);
   void OnRead(const paxos::EndedCall& call, const ResponseBody& answer);
-  void Complete(const paxos::EndedCall& call, CallResult result);
+  void Complete(const paxos::EndedCall& call, CallResult&& result);
 
   paxos::SessionClient calls_;
   Holdings holdings_;
   std::vector<Completion> done_;
+  // The calls of CallValid since the last output, ascending. A call that leaves later, or again, is
+  // decoded and checked as any other.
+  std::vector<std::pair<CallId, detail::Burden>> valid_calls_;
   std::set<CallId> bounded_reads_;        // the pending local reads that have a greatest age
   std::string why_session_is_forbidden_;  // empty: it is not
 };

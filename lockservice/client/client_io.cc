@@ -59,6 +59,7 @@ ClientLoop::ClientLoop(paxos::net::Runtime& runtime, const ClientOptions& option
 ClientLoop::~ClientLoop() { runtime_.RemoveTurnHandler(*this); }
 
 Instant ClientLoop::OnTurn(Instant now) {
+  if (std::exchange(has_noted_results_, false)) client_.OnTime(Now());
   if (client_.next_wakeup() <= now) client_.OnTime(now);
   CarryOutAll();
   if (std::exchange(refusal_, std::nullopt)) client_.OnDisconnected(now, link_.link);
@@ -68,8 +69,13 @@ Instant ClientLoop::OnTurn(Instant now) {
 }
 
 void ClientLoop::CarryOutAll() {
-  for (ClientOutput output = client_.TakeOutput(); !output.empty(); output = client_.TakeOutput())
-    CarryOut(std::move(output));
+  while (client_.has_output()) {
+    if (near_port_ && client_.has_requests()) {
+      client_.SendNear(Now(), *near_port_);
+      has_sent_near_ = true;
+    }
+    CarryOut(client_.TakeOutput());
+  }
 }
 
 void ClientLoop::CarryOut(ClientOutput output) {
@@ -78,11 +84,7 @@ void ClientLoop::CarryOut(ClientOutput output) {
     near_port_.reset();
   }
   if (output.connect) StartDial(*output.connect);
-  if (near_port_ && !output.send.empty()) {
-    const Instant now = Now();
-    for (Request& request : output.send) near_port_->Send(now, std::move(request));
-    has_sent_near_ = true;
-  } else if (connection_.is_connected()) {
+  if (connection_.is_connected()) {
     Send(gate_.Admit(std::move(output.send)));
   } else if (refusal_) {
     for (const Request& request : output.send)
@@ -210,6 +212,11 @@ Status ClientLoop::OnFrame(const Frame& frame) {
 
 void ClientLoop::OnResponse(Instant now, const Response& response) {
   client_.OnResponse(now, link_.link, response);
+}
+
+void ClientLoop::OnResult(Instant now, RequestId id, const paxos::SessionAnswer& result) {
+  client_.NoteResult(now, link_.link, id, result);
+  has_noted_results_ = true;
 }
 
 void ClientLoop::OnSentAway() {

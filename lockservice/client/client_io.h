@@ -72,6 +72,7 @@ class ClientLoop final : private paxos::net::TurnHandler,
   paxos::Status OnFrame(const paxos::Frame& frame) override;
   void OnClosed(const paxos::Status& why) override { GiveUpLink(why); }
   void OnResponse(paxos::Instant now, const Response& response) override;
+  void OnResult(paxos::Instant now, RequestId id, const paxos::SessionAnswer& result) override;
   void OnSentAway() override;
   void GiveUpLink(const paxos::Status& why);
   void OnNotPermitted(const paxos::Status& why);
@@ -87,6 +88,7 @@ class ClientLoop final : private paxos::net::TurnHandler,
   detail::NearServer* near_server_ = nullptr;
   std::unique_ptr<detail::NearServer::Port> near_port_;  // in place of that connection
   bool has_sent_near_ = false;                           // in this turn
+  bool has_noted_results_ = false;
   std::string last_trouble_;
   paxos::Status last_failure_;
   std::set<std::string> forbidding_;    // endpoints that refused, since the last one that did not

@@ -16,6 +16,8 @@ class NearServer {
    public:
     virtual ~Events() = default;
     virtual void OnResponse(paxos::Instant now, const Response& response) = 0;
+    // In place of OnResponse, for a CommandResult.
+    virtual void OnResult(paxos::Instant now, RequestId id, const paxos::SessionAnswer& result) = 0;
     // As if the server had closed the connection. It may destroy the port.
     virtual void OnSentAway() = 0;
   };
@@ -26,6 +28,10 @@ class NearServer {
     virtual ~Port() = default;
     // The server acts on it in its next turn, which the sender must ask for.
     virtual void Send(paxos::Instant now, Request&& request) = 0;
+    // Sends a call of Client::CallValid, whose payload goes into the log as it is. False: the
+    // server must see the operation, so use Send. Only then `call` keeps its contents.
+    virtual bool SendValid(paxos::Instant now, RequestId id, paxos::SessionCall& call,
+                           Burden burden) = 0;
   };
 
   virtual ~NearServer() = default;

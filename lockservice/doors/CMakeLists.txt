@@ -16,6 +16,9 @@ elseif(QUORATE_PROGRAMS OR QUORATE_TESTS)
   message(FATAL_ERROR
     "lockd needs nghttp2, protozero and Lua 5.1: on Debian, libnghttp2-dev, libprotozero-dev and liblua5.1-0-dev")
 endif()
+# By default g++ stops inlining in so large a piece before it comes to the moves of strings.
+target_compile_options(quorate_doors PRIVATE
+  $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:--param=inline-unit-growth=200>)
 quorate_in_pieces(quorate_doors)
 quorate_precompile(quorate_doors lockservice)
 include(http/openapi.cmake)

@@ -22,7 +22,8 @@ namespace {
 // vector leaves behind. Whatever else is freed stays where it is, the server's blocks too.
 class ForkedHeap {
  public:
-  void* Allocate(std::size_t bytes) {
+  // Inlined, it would make each allocation of the server save registers.
+  [[gnu::noinline]] void* Allocate(std::size_t bytes) {
     if (bytes < kLargeBytes) return AllocateSmall(bytes);
     const Block block{Map(bytes), bytes};
     if (Block* const unused = Find(nullptr)) *unused = block;

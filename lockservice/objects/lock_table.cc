@@ -5,6 +5,7 @@
 
 #include "lockservice/objects/keys/listing.h"
 #include "lockservice/objects/keys/recipes.h"
+#include "lockservice/objects/leases/lease_actions.h"
 #include "lockservice/objects/lock_table_parts.h"
 
 namespace lockservice {
@@ -77,7 +78,7 @@ struct Execute {
     return ApplyTransaction(table, call, std::move(transact));
   }
   std::optional<OperationReply> operator()(LeaseCall& lease_call) const {
-    return table.leases.Apply(call, std::move(lease_call));
+    return detail::LeaseActions(table.leases, call, lease_call.tenant).Apply(lease_call.action);
   }
   std::optional<OperationReply> operator()(Traced& traced) const {
     const bool is_of_lease = std::holds_alternative<LeaseCall>(traced.operation);

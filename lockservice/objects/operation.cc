@@ -23,7 +23,61 @@ struct ValidateEachOperation {
   }
 };
 
+struct AddsSomething {
+  template <class Other>
+  bool operator()(const Other&) const = delete;
+
+  template <detail::OneOf<Acquire, Take, OpenLease, TakeInLease, EnterHold, DrawPermits> Adding>
+  bool operator()(const Adding& /*operation*/) const {
+    return true;
+  }
+  template <detail::OneOf<Release, Touch, Give, Confirm, Break, RenewLease, CloseLease, KeepHeld,
+                          FreeHeld, RetimeHeld, ContestLease, ResumeLease, LeaveHold,
+                          detail::OpaqueAction>
+                NotAdding>
+  bool operator()(const NotAdding& /*operation*/) const {
+    return false;
+  }
+  bool operator()(const Transact& transact) const {
+    return transact.take || !transact.writes.empty() || transact.gives.empty();
+  }
+  bool operator()(const RewriteHeld& rewrite) const {
+    return rewrite.sequel != Sequel::kHoldIsReleased;
+  }
+  // A release deletes keys. Or it makes sure that a key has some lease, and then takes that away.
+  bool operator()(const EditKeys& edit) const {
+    const auto* put = edit.steps.empty() ? nullptr : std::get_if<PutKey>(&edit.steps.back());
+    bool is_leased = false;
+    for (std::size_t i = 0; put != nullptr && put->lease == LeaseId{} && i + 1 < edit.steps.size();
+         ++i) {
+      const auto* compare = std::get_if<CompareKeys>(&edit.steps[i]);
+      if (compare == nullptr) return true;
+      is_leased = is_leased || (compare->number != 0 && *compare == CompareKeys{{put->name},
+                                                                                KeyField::kLease,
+                                                                                Relation::kEqual,
+                                                                                compare->number});
+    }
+    if (is_leased) return false;
+    const auto has = [&edit]<class Step>(const Step& /*kind*/) {
+      return std::ranges::any_of(
+          edit.steps, [](const EditStep& step) { return std::holds_alternative<Step>(step); });
+    };
+    return has(PutKey{}) || !has(DeleteKeys{});
+  }
+  bool operator()(const ActTogether& together) const {
+    return std::ranges::any_of(together.steps,
+                               [this](const auto& step) { return std::visit(*this, step); });
+  }
+  bool operator()(const LeaseCall& call) const { return std::visit(*this, call.action); }
+  bool operator()(const Traced& traced) const { return std::visit(*this, traced.operation); }
+};
+
 }  // namespace
+
+detail::Burden detail::BurdenOf(const Operation& operation) {
+  if (std::holds_alternative<Touch>(operation)) return Burden::kTouches;
+  return std::visit(AddsSomething{}, operation) ? Burden::kAdds : Burden::kGivesBack;
+}
 
 std::uint32_t detail::LevelOf(const Operation& operation) {
   std::uint32_t level = NeedsObjectsLevel(operation) ? kObjectsLevel : 1;
@@ -42,6 +96,10 @@ paxos::Status ValidateOperation(const Operation& operation) {
 
 paxos::Status ValidateNewOperation(const Operation& operation) {
   if (paxos::Status valid = ValidateOperation(operation); !valid.ok()) return valid;
+  return detail::ValidateTreeNamesOf(operation);
+}
+
+paxos::Status detail::ValidateTreeNamesOf(const Operation& operation) {
   const Take* take = detail::Find<Take>(operation);
   if (const auto* lease = detail::Find<LeaseCall>(operation)) take = TakeOf(*lease);
   const auto* transact = detail::Find<Transact>(operation);

@@ -44,6 +44,17 @@ const T* Find(const Operation& operation) {
 // The machine level that it needs (levels.h).
 std::uint32_t LevelOf(const Operation& operation);
 
+// Decides whether a server with a full log or a backlog still takes an operation.
+enum class Burden : std::uint8_t {
+  kAdds,
+  kTouches,
+  kGivesBack,  // or keeps what is held
+};
+Burden BurdenOf(const Operation& operation);
+
+// What ValidateNewOperation checks beyond ValidateOperation.
+paxos::Status ValidateTreeNamesOf(const Operation& operation);
+
 // An operation that a Traced cannot hold stays as it is.
 inline Operation WithOrigin(Operation operation, Origin origin) {
   const auto wrap = [&origin]<class T>(T& each) -> Operation {

@@ -30,18 +30,36 @@ class NearPorts::OpenPort final : public Port {
     server.OnRequest(now, id_, std::move(request), std::move(clearance));
   }
 
+  bool SendValid(paxos::Instant now, RequestId id, paxos::SessionCall& call,
+                 Burden burden) override {
+    if (caller_ && !caller_->IsMember()) return false;
+    ports_.server_.OnValidCall(now, {id_, id}, std::move(call), burden);
+    return true;
+  }
+
   void Deliver(paxos::Instant now, OutgoingResponse& response) {
     if (caller_) caller_->Review(response);
     if (auto* body = std::get_if<ResponseBody>(&response.body))
       return events_.OnResponse(now, {response.id, std::move(*body)});
-    ports_.bytes_.clear();
-    response.AppendTo(&ports_.bytes_);
-    events_.OnResponse(now, *paxos::Decode<Response>(ports_.bytes_));
+    std::visit([&](const auto& answer) { Tell(now, response.id, answer); },
+               std::get<paxos::ServerAnswer>(response.body));
   }
 
   void SendAway() { events_.OnSentAway(); }
 
  private:
+  void Tell(paxos::Instant now, RequestId id, const paxos::EncodedResult& encoded) {
+    paxos::SessionAnswer answer = CommandResult{.index = encoded.index};
+    paxos::BinaryReader reader(encoded.result);
+    reader.Read(std::get<CommandResult>(answer).result);
+    PAXOS_CHECK("X1", reader.ok(), encoded.index);
+    events_.OnResult(now, id, answer);
+  }
+  template <class Answer>
+  void Tell(paxos::Instant now, RequestId id, const Answer& answer) {
+    events_.OnResponse(now, {id, answer});
+  }
+
   NearPorts& ports_;
   const ConnectionId id_;
   Events& events_;

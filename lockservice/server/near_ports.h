@@ -35,7 +35,6 @@ class NearPorts final : public NearServer {
   Credentials credentials_;
   std::map<ConnectionId, OpenPort*> ports_;
   ConnectionId last_id_{std::uint64_t{1} << 63};  // far above those of sockets
-  std::string bytes_;                             // of an answer
 };
 
 }  // namespace detail

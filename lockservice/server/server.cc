@@ -13,6 +13,7 @@
 #include "lockservice/server/log_share.h"
 #include "lockservice/server/older_clients.h"
 #include "paxos/codec/archive.h"
+#include "paxos/session/in_order.h"
 
 namespace lockservice {
 
@@ -30,56 +31,6 @@ constexpr bool BeginsAsSessionAnswer(std::index_sequence<kIndex...> /*those of S
 }
 static_assert(
     BeginsAsSessionAnswer(std::make_index_sequence<std::variant_size_v<paxos::ServerAnswer>>()));
-
-// A full log takes no such operation.
-struct AddsSomething {
-  template <class Other>
-  bool operator()(const Other&) const = delete;
-
-  template <detail::OneOf<Acquire, Take, OpenLease, TakeInLease, EnterHold, DrawPermits> Adding>
-  bool operator()(const Adding& /*operation*/) const {
-    return true;
-  }
-  template <detail::OneOf<Release, Touch, Give, Confirm, Break, RenewLease, CloseLease, KeepHeld,
-                          FreeHeld, RetimeHeld, ContestLease, ResumeLease, LeaveHold,
-                          detail::OpaqueAction>
-                NotAdding>
-  bool operator()(const NotAdding& /*operation*/) const {
-    return false;
-  }
-  bool operator()(const Transact& transact) const {
-    return transact.take || !transact.writes.empty() || transact.gives.empty();
-  }
-  bool operator()(const RewriteHeld& rewrite) const {
-    return rewrite.sequel != Sequel::kHoldIsReleased;
-  }
-  // A release deletes keys. Or it makes sure that a key has some lease, and then takes that away.
-  bool operator()(const EditKeys& edit) const {
-    const auto* put = edit.steps.empty() ? nullptr : std::get_if<PutKey>(&edit.steps.back());
-    bool is_leased = false;
-    for (std::size_t i = 0; put != nullptr && put->lease == LeaseId{} && i + 1 < edit.steps.size();
-         ++i) {
-      const auto* compare = std::get_if<CompareKeys>(&edit.steps[i]);
-      if (compare == nullptr) return true;
-      is_leased = is_leased || (compare->number != 0 && *compare == CompareKeys{{put->name},
-                                                                                KeyField::kLease,
-                                                                                Relation::kEqual,
-                                                                                compare->number});
-    }
-    if (is_leased) return false;
-    const auto has = [&edit]<class Step>(const Step& /*kind*/) {
-      return std::ranges::any_of(
-          edit.steps, [](const EditStep& step) { return std::holds_alternative<Step>(step); });
-    };
-    return has(PutKey{}) || !has(DeleteKeys{});
-  }
-  bool operator()(const ActTogether& together) const {
-    return std::ranges::any_of(together.steps,
-                               [this](const auto& step) { return std::visit(*this, step); });
-  }
-  bool operator()(const LeaseCall& call) const { return std::visit(*this, call.action); }
-  bool operator()(const Traced& traced) const { return std::visit(*this, traced.operation); }
-};
 
 bool TakesForItsSession(const Operation& operation) {
   if (const auto* transact = std::get_if<Transact>(&operation)) return transact->take.has_value();
@@ -166,9 +117,7 @@ Instant Server::next_wakeup() const {
 std::vector<OutgoingResponse> Server::TakeOutgoing() {
   read_bytes_.clear();
   searched_bytes_ = 0;
-  std::vector<OutgoingResponse> taken = std::exchange(responses_, {});
-  responses_.reserve(taken.size());
-  return taken;
+  return paxos::detail::TakeLeavingRoom(responses_);
 }
 
 std::vector<AddressedResponse> Server::TakeResponses() {
@@ -229,20 +178,25 @@ void Server::AddOrigin(ConnectionId connection, CallRequest& call) const {
 
 void Server::On(const Asker& asker, CallRequest&& call) {
   AddOrigin(asker.connection, call);
-  const bool adds = std::visit(AddsSomething{}, call.operation);
-  paxos::SessionCommand command =
-      paxos::SessionCall{call.session, call.seq, call.answered_below, paxos::Encode(call.operation),
-                         std::move(call.unanswered)};
-  const auto refuse = [&](Refused why) {
-    calls_.Refuse(now_, asker, std::get<paxos::SessionCall>(std::move(command)), std::move(why));
-  };
+  paxos::SessionCall encoded{call.session, call.seq, call.answered_below,
+                             paxos::Encode(call.operation), std::move(call.unanswered)};
   // [X1] A leader of an older version may have taken an earlier sending.
-  if (const paxos::Status valid = ValidateNewOperation(call.operation); !valid.ok())
-    return refuse({valid.message()});
-  if (adds && !HasRoomFor(command)) return refuse(LogIsFull());
+  if (const paxos::Status valid = detail::ValidateTreeNamesOf(call.operation); !valid.ok())
+    return calls_.Refuse(now_, asker, std::move(encoded), {valid.message()});
+  OnValidCall(now_, asker, std::move(encoded), detail::BurdenOf(call.operation));
+}
+
+void Server::OnValidCall(Instant now, const Asker& asker, paxos::SessionCall&& call,
+                         detail::Burden burden) {
+  using detail::Burden;
+  now_ = now;
+  paxos::SessionCommand command = std::move(call);
+  if (burden == Burden::kAdds && !HasRoomFor(command))
+    return calls_.Refuse(now_, asker, std::get<paxos::SessionCall>(std::move(command)),
+                         LogIsFull());
   // A Touch renews, so it passes a backlog. But it must not use up the reserve of a full log.
   const bool gives_back =
-      !adds && (!std::holds_alternative<Touch>(call.operation) || HasRoomFor(command));
+      burden == Burden::kGivesBack || (burden == Burden::kTouches && HasRoomFor(command));
   calls_.Submit(now_, asker, command, gives_back ? Urgency::kGivesBack : Urgency::kUser);
 }
 

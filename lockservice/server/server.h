@@ -89,6 +89,10 @@ class Server final : private paxos::SessionServerEvents {
   void OnRequest(paxos::Instant now, ConnectionId from, Request request);
   // The same from a client that may not do everything.
   void OnRequest(paxos::Instant now, ConnectionId from, Request request, Clearance clearance);
+  // For lockd's doors: a permitted call whose operation is encoded, has its origin, and passes
+  // ValidateNewOperation.
+  void OnValidCall(paxos::Instant now, const Asker& asker, paxos::SessionCall&& call,
+                   detail::Burden burden);
   // Where the client on this connection comes from. The log gets it with the first call of each
   // session that takes a lock, so an origin costs no command of its own.
   void SetOrigin(ConnectionId connection, Origin origin);

@@ -7,6 +7,7 @@
 #include "lockservice/doors/gateway/outcomes.h"
 #include "lockservice/doors/leasing/new_ttl.h"
 #include "paxos/codec/crc32c.h"
+#include "paxos/session/in_order.h"
 
 namespace lockservice::doors {
 namespace {
@@ -29,10 +30,17 @@ std::size_t BytesOf(const Operation& operation) {
   return kBytesOfARequest + paxos::Encode(operation).size();
 }
 
-Origin OriginOfCaller(const Caller& caller) {
-  Origin origin{caller.remote, caller.user, caller.name, caller.program};
+// Built in place, since moving an operation costs as much as encoding it.
+Operation TracedTo(const Caller& caller, LeaseCall&& call) {
+  Operation operation(std::in_place_type<Traced>);
+  auto& [origin, inner] = std::get<Traced>(operation);
+  origin.address = caller.remote;
+  origin.user = caller.user;
+  origin.name = caller.name;
+  origin.program = caller.program;
   origin.Shorten();
-  return origin;
+  inner.emplace<LeaseCall>(std::move(call));
+  return operation;
 }
 
 // As Node::status() has it, which is too much work for each turn.
@@ -95,16 +103,17 @@ paxos::Status ClusterGateway::Permit(const Caller& caller, Right right, std::str
 Pending ClusterGateway::Call(const Caller& caller, Operation operation,
                              std::optional<paxos::Duration> wait_max, OnReply on_reply) {
   ++CountsOf(caller.door).calls;
-  const paxos::Instant now = platform_.Now();
-  Asked asked{.tenant = caller.tenant(), .on_reply = std::move(on_reply), .came = now, .sent = now};
+  Asked& asked = Begin(caller);
+  asked.on_reply = std::move(on_reply);
+  asked.came = asked.sent = platform_.Now();
   auto* call = std::get_if<LeaseCall>(&operation);
   if (call != nullptr) call->tenant = TenantOf(caller, *call);
   const std::size_t bytes = BytesOf(operation);
   paxos::Status fit = CheckOperation(operation);
   if (fit.ok()) fit = access_.Permit(caller, operation);
-  if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
+  if (!fit.ok()) return Refuse(std::move(fit));
   fit = lockservice::detail::PermitRenewals(access_, caller, server_, operation);
-  if (!fit.ok()) return Refuse(std::move(asked), RefusedRenewal(operation, std::move(fit)));
+  if (!fit.ok()) return Refuse(RefusedRenewal(operation, std::move(fit)));
 
   if (call != nullptr) asked.taking = TakingOf(*call);
   if (asked.taking && asked.taking->waits) asked.kind = Kind::kWait;
@@ -112,24 +121,24 @@ Pending ClusterGateway::Call(const Caller& caller, Operation operation,
       (call != nullptr && std::holds_alternative<EditKeys>(call->action)))
     asked.kind = Kind::kRead;
   fit = TakeRoom(caller, asked, bytes);
-  if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
+  if (!fit.ok()) return Refuse(std::move(fit));
   asked.lane = asked.kind == Kind::kWait ? LaneForAWait(asked)
                                          : &lanes_.at(asked.kind == Kind::kRead ? 1 : 0);
   if (asked.lane == nullptr) {
-    return Refuse(std::move(asked),
-                  paxos::Status{paxos::ErrorCode::kOverloaded,
+    return Refuse(paxos::Status{paxos::ErrorCode::kOverloaded,
                                 "too many clients wait at this server (at most " +
                                     std::to_string(budgets().waits.limit()) + "); try later"});
   }
   if (call != nullptr && asked.kind == Kind::kWait)
-    permitted_waits_.Add(last_id_ + 1, caller, *TakeOf(*call));
+    permitted_waits_.Add(last_id_, caller, *TakeOf(*call));
   asked.audited = access_.Follow(caller, operation);
   if (!access_.ReadsAll(caller)) asked.restricted = std::make_unique<Caller>(caller);
   if (call != nullptr && LeasesOpenedBy(call->action) > 0 &&
       server_.node().replica().learner().position().levels.machine >= kOriginsLevel)  // [U1]
-    operation = Traced{OriginOfCaller(caller), std::move(*call)};
-  Send(last_id_ + 1, asked, std::move(operation), wait_max);
-  return Keep(std::move(asked));
+    Send(last_id_, asked, TracedTo(caller, std::move(*call)), wait_max);
+  else
+    Send(last_id_, asked, std::move(operation), wait_max);
+  return {*this, last_id_};
 }
 
 // A new TTL may shorten a lease, and so the lease is read first (leasing/new_ttl.h).
@@ -148,26 +157,26 @@ void ClusterGateway::Send(std::uint64_t id, Asked& asked, Operation&& operation,
   } else if (wait_max && !asked.lane->is_open()) {
     wait_max = std::max<paxos::Duration>(*wait_max, kFirstWaitMin);
   }
-  asked.call = asked.lane->Call(asked.sent, id, std::move(operation), wait_max);
+  asked.call = asked.lane->Call(asked.sent, id, operation, wait_max);
 }
 
 Pending ClusterGateway::Read(const Caller& caller, Query query, OnRead on_read) {
   ++CountsOf(caller.door).reads;
   const paxos::Instant now = platform_.Now();
   const bool may_wait = std::holds_alternative<ReadEvents>(query);
-  Asked asked{.kind = may_wait ? Kind::kWatch : Kind::kRead,
-              .tenant = caller.tenant(),
-              .on_read = std::move(on_read)};
+  Asked& asked = Begin(caller);
+  asked.kind = may_wait ? Kind::kWatch : Kind::kRead;
+  asked.on_read = std::move(on_read);
   paxos::Status fit = CheckQuery(query);
   if (fit.ok()) fit = access_.Permit(caller, query);
   if (fit.ok()) fit = TakeRoom(caller, asked, kBytesOfARequest);
-  if (!fit.ok()) return Refuse(std::move(asked), std::move(fit));
+  if (!fit.ok()) return Refuse(std::move(fit));
   asked.connection = paxos::Crc32c(caller.remote);
   if (!access_.ReadsAll(caller)) asked.restricted = std::make_unique<Caller>(caller);
   asked.lane = is_read_replica_ ? &*home_lane_ : &lanes_.at(1);
-  asked.call = asked.lane->Read(now, last_id_ + 1, std::move(query),
+  asked.call = asked.lane->Read(now, last_id_, std::move(query),
                                 kPatience + (may_wait ? kWatchWaitMax : paxos::Duration{}));
-  return Keep(std::move(asked));
+  return {*this, last_id_};
 }
 
 paxos::Result<StaleResult> ClusterGateway::Peek(const Caller& caller, const Query& query) {
@@ -210,7 +219,7 @@ Pending ClusterGateway::Yield(const Caller& caller, Work work, std::function<voi
 // A call stays until it is answered: it counts towards the bounds, and its grant may have to go.
 void ClusterGateway::Forget(std::uint64_t id) {
   if (awaiting_.Remove(id) || short_work_.Remove(id) || long_work_.Remove(id)) return;
-  const auto found = asked_.find(id);
+  const auto found = paxos::detail::FindFromEnds(asked_, id);
   if (found == asked_.end()) return;
   Asked& asked = found->second;
   if (!asked.on_read && !asked.on_reply) return;
@@ -222,14 +231,15 @@ void ClusterGateway::Forget(std::uint64_t id) {
   wants_turn_ = true;
 }
 
-Pending ClusterGateway::Refuse(Asked&& asked, paxos::Result<OperationReply> why) {
-  refusals_.emplace_back(last_id_ + 1, std::move(why));
-  return Keep(std::move(asked));
+ClusterGateway::Asked& ClusterGateway::Begin(const Caller& caller) {
+  wants_turn_ = wants_turn_ || is_calling_back_;
+  Asked& asked = asked_.try_emplace(asked_.end(), ++last_id_)->second;
+  asked.tenant = caller.tenant();
+  return asked;
 }
 
-Pending ClusterGateway::Keep(Asked&& asked) {
-  wants_turn_ = wants_turn_ || is_calling_back_;
-  asked_.emplace_hint(asked_.end(), ++last_id_, std::move(asked));
+Pending ClusterGateway::Refuse(paxos::Result<OperationReply> why) {
+  refusals_.emplace_back(last_id_, std::move(why));
   return {*this, last_id_};
 }
 
@@ -369,7 +379,7 @@ paxos::Instant ClusterGateway::OnTurn(paxos::Instant now) {
 void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
   if (id == spreading_) spreading_ = 0;
   FollowRules();
-  const auto found = asked_.find(id);
+  const auto found = paxos::detail::FindFromEnds(asked_, id);
   if (found == asked_.end()) return;
   Asked& asked = found->second;
   if (asked.keeping) return OnDeadline(id, asked, result);
@@ -385,7 +395,7 @@ void ClusterGateway::OnResult(std::uint64_t id, const CallResult& result) {
   }
   CountIfFull(asked, result);
   const auto* error = std::get_if<CallError>(&result);
-  const std::string trouble = error != nullptr ? asked.lane->trouble() : "";
+  const std::string trouble = error != nullptr ? asked.lane->trouble() : std::string();
   if (!asked.taking) return Finish(id, ReplyOf(result, trouble));
   const bool has_waited = asked.taking->waits && !asked.taking->granted && asked.lane->is_open();
   if (error != nullptr && error->why == CallFailure::kTimedOut && has_waited)
@@ -468,7 +478,7 @@ Denied ClusterGateway::BusyAt(const std::string& name) const {
 
 // A read comes here only with an error.
 void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply>&& reply) {
-  const auto removed = asked_.extract(id);
+  const auto removed = asked_.extract(paxos::detail::FindFromEnds(asked_, id));
   Asked& asked = removed.mapped();
   asked.bytes = {};  // the callback may ask again
   asked.wait = {};
@@ -500,7 +510,7 @@ void ClusterGateway::Finish(std::uint64_t id, paxos::Result<OperationReply>&& re
 // The client is told at once, while its lock may still be renewed at another server. For the lane
 // it is as if the client had gone.
 void ClusterGateway::GiveUp(std::uint64_t id, const paxos::Status& why) {
-  const auto found = asked_.find(id);
+  const auto found = paxos::detail::FindFromEnds(asked_, id);
   if (found == asked_.end()) return;
   const Asked& asked = found->second;
   const OnReply on_reply = asked.on_reply;

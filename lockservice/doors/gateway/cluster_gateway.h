@@ -118,8 +118,9 @@ class ClusterGateway final : public Gateway, private paxos::net::TurnHandler {
   void FollowApplied();
   void SpreadChanges();
 
-  Pending Refuse(Asked&& asked, paxos::Result<OperationReply> why);
-  Pending Keep(Asked&& asked);
+  // Begins a request, which gets `last_id_`.
+  Asked& Begin(const Caller& caller);
+  Pending Refuse(paxos::Result<OperationReply> why);
   paxos::Status TakeRoom(const Caller& caller, Asked& asked, std::size_t bytes);
   Budget& BudgetOf(Kind kind);
   void Send(std::uint64_t id, Asked& asked, Operation&& operation,

@@ -20,21 +20,21 @@ Lane::Lane(Platform& platform, const ClientOptions& options, OnResult on_result)
       link_(platform.Connect(options, *this)),
       idle_(platform.MakeAlarm()) {}
 
-CallId Lane::Call(paxos::Instant now, std::uint64_t number, Operation&& operation,
+CallId Lane::Call(paxos::Instant now, std::uint64_t number, const Operation& operation,
                   std::optional<paxos::Duration> timeout) {
   if (!std::exchange(has_session_, true)) {
     opening_ = client().Open(now, kLaneTtl, kOpeningMax);
     idle_->Set(platform_.Now() + kLaneIdleMax, [this] { CloseIfIdle(); });
   }
   was_used_ = true;
-  const CallId call = client().Call(now, std::move(operation), timeout);
-  numbers_.emplace_hint(numbers_.end(), call, number);
+  const CallId call = client().CallValid(now, operation, timeout);
+  numbers_[call] = number;
   return call;
 }
 
 CallId Lane::Read(paxos::Instant now, std::uint64_t number, Query query, paxos::Duration timeout) {
   const CallId call = client().Read(now, std::move(query), timeout);
-  numbers_.emplace_hint(numbers_.end(), call, number);
+  numbers_[call] = number;
   return call;
 }
 
@@ -50,8 +50,11 @@ void Lane::OnCompletion(const Completion& completion) {
     opening_.reset();
     return;
   }
-  const auto number = numbers_.extract(completion.call);
-  if (number) on_result_(number.mapped(), completion.result);
+  const std::uint64_t* const found = numbers_.Find(completion.call);
+  if (found == nullptr) return;
+  const std::uint64_t number = *found;
+  numbers_.Erase(completion.call);
+  on_result_(number, completion.result);
 }
 
 void Lane::OnStateChange(const StateChange& change) {

@@ -6,13 +6,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "lockservice/doors/platform.h"
+#include "paxos/hash_index.h"
 
 namespace lockservice::doors {
 
@@ -23,7 +23,8 @@ class Lane final : private ClientEvents {
 
   Lane(Platform& platform, const ClientOptions& options, OnResult on_result);
 
-  CallId Call(paxos::Instant now, std::uint64_t number, Operation&& operation,
+  // `operation` must be fit for Client::CallValid.
+  CallId Call(paxos::Instant now, std::uint64_t number, const Operation& operation,
               std::optional<paxos::Duration> timeout);
   CallId Read(paxos::Instant now, std::uint64_t number, Query query, paxos::Duration timeout);
   void SetServers(const std::vector<std::string>& addresses) { link_->SetServers(addresses); }
@@ -43,7 +44,7 @@ class Lane final : private ClientEvents {
   Platform& platform_;
   const std::unique_ptr<ClusterLink> link_;
   const std::unique_ptr<Alarm> idle_;
-  std::map<CallId, std::uint64_t> numbers_;
+  paxos::HashIndex<CallId, std::uint64_t> numbers_;
   std::optional<CallId> opening_;
   std::string why_no_session_;
   bool has_session_ = false;  // or opens one

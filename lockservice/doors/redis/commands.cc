@@ -145,7 +145,7 @@ void Commands::Describe(Words words) {
 
 // ---- requests about plain locks -------------------------------------------------------------
 
-void Commands::Start(paxos::Result<LockRequest> request) {
+void Commands::Start(paxos::Result<LockRequest>&& request) {
   if (!client_.Has(request) || !client_.IsAdmitted()) return transaction_.Doom();
   // The suites of lock libraries steal locks so.
   if (client_.commons.options.allows_flush && request->is_plain_set()) {
@@ -158,11 +158,12 @@ void Commands::Start(paxos::Result<LockRequest> request) {
     if (!request->value.empty())
       client_.place.Enter(HolderOrder::HolderOf(KeyOfName(name), request->value), kind);
   }
+  if (!client_.place.waits()) return StartInOrder(*std::move(request));
   client_.InOrder(
       [this, asked = *std::move(request)]() mutable { StartInOrder(std::move(asked)); });
 }
 
-void Commands::StartInOrder(LockRequest request) {
+void Commands::StartInOrder(LockRequest&& request) {
   if (request.needs_one_state()) return transaction_.RunAlone(std::move(request));
   names_no_value_ = request.evidence == Evidence::kConnection;
   const paxos::Status started = runner_.Start(client_.steps.caller(), std::move(request));

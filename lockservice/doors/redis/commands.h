@@ -51,8 +51,8 @@ class Commands {
   };
   static std::span<const Other> Others();
 
-  void Start(paxos::Result<LockRequest> request);
-  void StartInOrder(LockRequest request);
+  void Start(paxos::Result<LockRequest>&& request);
+  void StartInOrder(LockRequest&& request);
   void EnterAsHolders(const ScriptCall& call);
   void LookAtField(Words words);
   void OnOutcome(const LockRequest& request, const LockOutcome& outcome);

@@ -41,11 +41,11 @@ bool LeaseSet::HasRoomForLeases(const Tenant& tenant, std::size_t more) const {
 }
 
 // Adds a lease whose TTL begins with this command.
-void LeaseSet::Begin(LeaseFacts facts) {
+void LeaseSet::Begin(LeaseFacts&& facts) {
   LeaseFacts& lease = Add(std::move(facts));
   Prolong(lease, lease.ttl);
   if (lease.is_for_one_grant && UsesMarks(lease)) TakeOverMarks(lease);
-  if (lease.id != NewId(0)) locks_.origins().Add(lease.id, locks_.origins().Of(NewId(0)));
+  if (lease.id != NewId(0)) locks_.origins().Add(lease.id, Origin(locks_.origins().Of(NewId(0))));
 }
 
 // [S32] The mark of a name passes to its next grant, and ends with that.
@@ -57,7 +57,7 @@ void LeaseSet::TakeOverMarks(LeaseFacts& lease) {
   }
 }
 
-LeaseFacts& LeaseSet::Add(LeaseFacts lease) {
+LeaseFacts& LeaseSet::Add(LeaseFacts&& lease) {
   text_bytes_ += TextBytesOf(lease);
   ++count_of_tenant_[lease.tenant];
   if (lease.deadline) by_deadline_.emplace(*lease.deadline, lease.id);

@@ -112,12 +112,12 @@ class LeaseSet {
   }
   [[nodiscard]] bool HasRoomFor(const Tenant& tenant, const std::string& label) const;
   [[nodiscard]] bool HasRoomForLeases(const Tenant& tenant, std::size_t more) const;
-  void Begin(LeaseFacts facts);
+  void Begin(LeaseFacts&& facts);
   void TakeOverMarks(LeaseFacts& lease);
   void Prolong(LeaseFacts& lease, std::chrono::milliseconds ttl);
 
   // ---- how leases and their waits end
-  LeaseFacts& Add(LeaseFacts lease);
+  LeaseFacts& Add(LeaseFacts&& lease);
   [[nodiscard]] bool UsesMarks(const LeaseFacts& lease) const;
   void LeaveMarks(const LeaseFacts& lease);
   void NoteRenewal(LeaseFacts& lease);

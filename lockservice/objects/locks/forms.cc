@@ -5,7 +5,8 @@
 namespace lockservice {
 
 LockRequest RequestFor(const paxos::CallContext& call, Take take) {
-  take.claims = *Flatten(std::move(take.claims));
+  if (take.claims.size() != 1 || take.claims.front().tree)
+    take.claims = *Flatten(std::move(take.claims));
   return {.session = call.session,
           .seq = call.seq,
           .take = std::move(take),
@@ -23,7 +24,7 @@ LockRequest RequestForAcquire(const paxos::CallContext& call, Acquire acquire) {
   return request;
 }
 
-LockRequest RequestForLease(LeaseId lease, const paxos::ApplyContext& now, Take take) {
+LockRequest RequestForLease(LeaseId lease, const paxos::ApplyContext& now, Take&& take) {
   return RequestFor(
       {.index = now.index, .log_time = now.log_time, .session = lease, .seq = now.index.value()},
       std::move(take));
@@ -41,7 +42,7 @@ OperationReply ReplyToAcquire(TakeOutcome outcome) {
   return std::get<LockError>(outcome);
 }
 
-OperationReply ReplyToLease(LeaseId lease, TakeOutcome outcome) {
+OperationReply ReplyToLease(LeaseId lease, TakeOutcome&& outcome) {
   if (auto* taken = std::get_if<Taken>(&outcome))
     return Leased{{}, lease, kEndless, std::move(*taken)};
   return ReplyToTake(std::move(outcome));

@@ -26,14 +26,14 @@ namespace detail {
 
 LockRequest RequestForAcquire(const paxos::CallContext& call, Acquire acquire);
 // A lease has no calls, so the index of the command `now` stands for the sequence number.
-LockRequest RequestForLease(LeaseId lease, const paxos::ApplyContext& now, Take take);
+LockRequest RequestForLease(LeaseId lease, const paxos::ApplyContext& now, Take&& take);
 
 using TakeOutcome = std::variant<LockError, Taken, Denied>;
 
 OperationReply ReplyToTake(TakeOutcome outcome);
 OperationReply ReplyToAcquire(TakeOutcome outcome);
 // Leased::ttl is the caller's to fill in.
-OperationReply ReplyToLease(LeaseId lease, TakeOutcome outcome);
+OperationReply ReplyToLease(LeaseId lease, TakeOutcome&& outcome);
 
 // What has become of a request that waited.
 struct LateOutcome {

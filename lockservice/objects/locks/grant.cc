@@ -125,7 +125,13 @@ std::optional<Granted> Grants::GrantIfFree(paxos::SessionId session, Acquire& ac
   return Granted{store_.last_token(), 1};
 }
 
-std::optional<TakeOutcome> Grants::Admit(LockRequest request) {
+std::optional<TakeOutcome> Grants::Admit(LockRequest&& request) {
+  // One free name, the usual case, needs one search in place of three.
+  if (request.take.claims.size() == 1 && store_.SessionHasRoomFor(request) &&
+      store_.TableHasRoomFor(request) && store_.MayOutliveSession(request)) {
+    const auto lock = store_.FindOrMake(request.claim().name);
+    if (lock->second.hold_count() == 0 && lock->second.queue().empty()) return Grant(lock, request);
+  }
   if (const std::optional<Token> own = ReentryOf(request)) return Reenter(request, *own);
   if (const std::optional<Token> left = InheritanceOf(store_, request))
     return TakeOver(request, *left);
@@ -213,7 +219,7 @@ HoldRef Grants::AddWeaker(HoldRef cover, Mode mode) {
 
 // ---- from name to name ----------------------------------------------------------------------
 
-std::optional<TakeOutcome> Grants::Step(LockRequest request) {
+std::optional<TakeOutcome> Grants::Step(LockRequest&& request) {
   const auto lock = store_.FindOrMake(request.claim().name);
   const WayOrDenial way = WayAt(lock->second, request, request.claim());
   if (const auto* denial = std::get_if<Denial>(&way)) {
@@ -228,7 +234,7 @@ std::optional<TakeOutcome> Grants::Step(LockRequest request) {
   return Wait(lock, std::move(request));
 }
 
-std::optional<TakeOutcome> Grants::Pass(LockAt lock, LockRequest request) {
+std::optional<TakeOutcome> Grants::Pass(LockAt lock, LockRequest&& request) {
   if (request.at + 1 == request.take.claims.size()) return Grant(lock, request);
   LockHold hold{{request.session, request.take.owner, Token{}, 1, store_.now().log_time},
                 request.claim().mode,

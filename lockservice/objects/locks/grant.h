@@ -25,7 +25,7 @@ class Grants {
   explicit Grants(LockStore& store) : store_(store) {}
 
   std::optional<Granted> GrantIfFree(paxos::SessionId session, Acquire& acquire);
-  std::optional<TakeOutcome> Admit(LockRequest request);
+  std::optional<TakeOutcome> Admit(LockRequest&& request);
   [[nodiscard]] std::optional<TakeOutcome> Refusal(const LockRequest& request) const;
 
   void Serve();
@@ -41,8 +41,8 @@ class Grants {
   TakeOutcome Reenter(const LockRequest& request, Token token);
   HoldRef AddWeaker(HoldRef cover, Mode mode);
 
-  std::optional<TakeOutcome> Step(LockRequest request);
-  std::optional<TakeOutcome> Pass(LockAt lock, LockRequest request);
+  std::optional<TakeOutcome> Step(LockRequest&& request);
+  std::optional<TakeOutcome> Pass(LockAt lock, LockRequest&& request);
   std::optional<TakeOutcome> Wait(LockAt lock, LockRequest request);
   Taken Grant(LockAt last, const LockRequest& request);
   void NoteGranted(HoldRef ref, Taken& taken);

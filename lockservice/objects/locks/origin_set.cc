@@ -4,12 +4,14 @@
 
 namespace lockservice::detail {
 
-void OriginSet::Add(paxos::SessionId session, Origin origin) {
+void OriginSet::Add(paxos::SessionId session, Origin&& origin) {
   const std::size_t bytes = bytes_ + origin.text_bytes();
   if (origin.empty() || bytes > bytes_max_) return;
   const std::size_t before = kept_.size();
-  kept_.emplace_hint(kept_.end(), session, Kept{std::move(origin)});
-  if (kept_.size() > before) bytes_ = bytes;
+  Kept& kept = kept_.try_emplace(kept_.end(), session)->second;
+  if (kept_.size() == before) return;
+  kept.origin = std::move(origin);
+  bytes_ = bytes;
 }
 
 void OriginSet::OnSessionEnd(paxos::SessionId session) {

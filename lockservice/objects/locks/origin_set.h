@@ -16,7 +16,7 @@ class OriginSet {
   explicit OriginSet(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
   // Does nothing if the session has an origin, or if there is no room: no lock is refused for that.
-  void Add(paxos::SessionId session, Origin origin);
+  void Add(paxos::SessionId session, Origin&& origin);
   void OnSessionEnd(paxos::SessionId session);
 
   // Count the holds that have no session. A change of a hold's state counts it out and in again, so

@@ -5,6 +5,7 @@
 // Other commands run side by side, and so do tries: many pollers may use one value.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -53,9 +54,10 @@ class HolderOrder {
     bool waits = false;
   };
   using Lines = std::map<std::pair<Holder, std::uint64_t>, Entry>;
-  [[nodiscard]] bool MayRun(Lines::const_iterator entry) const;
+  static bool MayRun(const Lines& lines, Lines::const_iterator entry);
+  Lines& LinesOf(Holder holder) { return lines_.at(holder % lines_.size()); }
 
-  Lines lines_;
+  std::array<Lines, 512> lines_;  // by hash, so that most are empty and need no search
   std::uint64_t arrivals_ = 0;
 };
 

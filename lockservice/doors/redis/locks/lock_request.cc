@@ -24,7 +24,9 @@ std::chrono::milliseconds UnitOf(std::string_view word) {
   return word.starts_with('p') || word.starts_with('P') ? kMillisecond : kSecond;
 }
 
-bool NamesADate(std::string_view word) { return LowerCase(word).ends_with("at"); }
+bool NamesADate(std::string_view word) {
+  return word.size() >= 2 && IsWord(word.substr(word.size() - 2), "at");
+}
 
 // `option` is such as PX, EXAT or PEXPIRE.
 paxos::Result<std::chrono::milliseconds> ParseTime(std::string_view option, std::string_view word,
@@ -226,7 +228,7 @@ std::optional<paxos::Result<LockRequest>> ParseLockCommand(Words words, const Sc
 paxos::Result<std::string> NameOfKey(std::string_view key, std::int64_t database) {
   if (database == 0 && IsOfAnotherDatabase(key))
     return Wrong("keys that begin with redis-dbN/ belong to database N; use SELECT N");
-  std::string name = PrefixOfDatabase(database).append(key);
+  std::string name = database == 0 ? std::string(key) : PrefixOfDatabase(database).append(key);
   if (paxos::Status valid = ValidateName(name); !valid.ok()) return valid;
   return name;
 }
@@ -269,7 +271,7 @@ paxos::Result<std::chrono::milliseconds> ParseTtl(std::string_view word,
   return *count * unit;
 }
 
-paxos::Result<LockRequest> WithKeys(LockRequest request, Words keys, std::int64_t database) {
+paxos::Result<LockRequest> WithKeys(LockRequest&& request, Words keys, std::int64_t database) {
   const bool may_have_many = request.wording == Wording::kValues;
   if (keys.empty() || (keys.size() > kClaimsMax && !may_have_many))
     return Wrong("a command has 1 to 64 keys");
@@ -287,11 +289,11 @@ paxos::Result<LockRequest> WithKeys(LockRequest request, Words keys, std::int64_
       return Wrong("this script needs different keys");
     names.push_back(*std::move(name));
   }
-  if (request.verb != Verb::kLook && request.verb != Verb::kTryEach) {
+  if (names.size() > 1 && request.verb != Verb::kLook && request.verb != Verb::kTryEach) {
     std::sort(names.begin(), names.end());
     names.erase(std::unique(names.begin(), names.end()), names.end());
   }
-  return request;
+  return std::move(request);
 }
 
 std::string_view KeyOfName(std::string_view name) {

@@ -139,7 +139,7 @@ paxos::Result<std::chrono::milliseconds> ParseEnd(std::string_view word,
                                                   std::chrono::milliseconds unit,
                                                   std::chrono::milliseconds now);
 // `request` with the names of `keys`: sorted and each once, but as given with kLook and kTryEach.
-paxos::Result<LockRequest> WithKeys(LockRequest request, Words keys, std::int64_t database);
+paxos::Result<LockRequest> WithKeys(LockRequest&& request, Words keys, std::int64_t database);
 // No two keys get the same name: a client could otherwise free a lock of another database.
 paxos::Result<std::string> NameOfKey(std::string_view key, std::int64_t database);
 // How the names of a database's locks begin.

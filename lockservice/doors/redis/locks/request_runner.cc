@@ -6,12 +6,13 @@
 
 namespace lockservice::doors::redis {
 
-paxos::Status RequestRunner::Start(const Caller& caller, LockRequest request) {
+paxos::Status RequestRunner::Start(const Caller& caller, LockRequest&& request) {
   caller_ = &caller;
   request_ = std::move(request);
   outcome_.is_done = false;
   outcome_.freed = 0;
-  outcome_.views.assign(request_.names.size(), {});
+  outcome_.views.clear();
+  outcome_.views.resize(request_.names.size());
   has_read_ = false;
   has_tried_ = false;
   calls_.clear();
@@ -120,19 +121,25 @@ void RequestRunner::Plan() {
 
 // ---- calling --------------------------------------------------------------------------------
 
-void RequestRunner::CallNext() {
-  LeaseCall call{.action = std::move(calls_.back())};
+Operation RequestRunner::TakeNextCall() {
+  Operation operation(std::in_place_type<LeaseCall>);
+  auto& call = std::get<LeaseCall>(operation);
+  call.action = std::move(calls_.back());
   calls_.pop_back();
   shortening_.reset();
   if (leasing::NeedsReadFirst(call)) shortening_ = std::get<KeepHeld>(call.action);
   const auto* freeing = std::get_if<FreeHeld>(&call.action);
   called_on_ = freeing != nullptr ? freeing->proof.lease : LeaseId{};
-  pending_.push_back(
-      gateway_.Call(*caller_, std::move(call), std::nullopt,
-                    [this](paxos::Result<OperationReply> reply) { OnReply(std::move(reply)); }));
+  return operation;
 }
 
-void RequestRunner::OnReply(paxos::Result<OperationReply> reply) {
+void RequestRunner::CallNext() {
+  pending_.push_back(
+      gateway_.Call(*caller_, TakeNextCall(), std::nullopt,
+                    [this](const paxos::Result<OperationReply>& reply) { OnReply(reply); }));
+}
+
+void RequestRunner::OnReply(const paxos::Result<OperationReply>& reply) {
   shortening_.reset();
   if (verdict_) {
     if (reply.has_value()) return FinishAfterCalls(*verdict_);

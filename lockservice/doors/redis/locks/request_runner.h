@@ -39,7 +39,7 @@ class RequestRunner {
 
   // `caller` must stay as it is until the outcome. After an error there is no outcome. The request
   // must not need one state.
-  paxos::Status Start(const Caller& caller, LockRequest request);
+  paxos::Status Start(const Caller& caller, LockRequest&& request);
   // While it is not busy.
   void DropRequest() { static_cast<void>(std::exchange(request_, {})); }
   // After OwnGrants::OnHangUp.
@@ -55,8 +55,9 @@ class RequestRunner {
   [[nodiscard]] Planner planner() const;
   void Plan();
 
+  Operation TakeNextCall();
   void CallNext();
-  void OnReply(paxos::Result<OperationReply> reply);
+  void OnReply(const paxos::Result<OperationReply>& reply);
   void OnReplyForOneKey(const paxos::Result<OperationReply>& reply);
   void GiveBack(paxos::Status failure);
   void FinishAfterCalls(paxos::Status failure);

@@ -39,7 +39,7 @@ std::string DigestOfIdiom(std::string_view condition, std::string_view body) {
 }
 
 // The usual ways to write "if the key has this value, delete it" and "..., extend it".
-void AddIdioms(std::map<std::string, Script, std::less<>>& by_digest) {
+void AddIdioms(auto& by_digest) {
   const std::array<std::pair<std::string, Script>, 4> actions{{
       {"redis.call('del', KEYS[1])", {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},
       {"redis.call('unlink', KEYS[1])", {Verb::kFree, Wording::kOneOrZero, Argv::kValue}},

@@ -12,6 +12,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 
 #include "lockservice/doors/redis/locks/lock_request.h"
 
@@ -104,7 +105,10 @@ class Scripts {
   std::string WarningAbout(const std::string& sha1, std::string_view text);
 
  private:
-  using Table = std::map<std::string, Script, std::less<>>;
+  struct Hash : std::hash<std::string_view> {
+    using is_transparent = void;
+  };
+  using Table = std::unordered_map<std::string, Script, Hash, std::equal_to<>>;
 
   Table by_digest_;
   Table released_;

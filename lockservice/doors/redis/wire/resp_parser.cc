@@ -111,6 +111,31 @@ void RespParser::ReadCount(std::string_view& input) {
   words_left_ = static_cast<std::size_t>(*count);
   if (words_left_ > kWordsMax) error_ = "a command has at most 4096 words";
   part_ = Part::kLength;
+  while (error_.empty() && ReadWholeWord(input)) {
+    if (--words_left_ == 0) return End();
+  }
+}
+
+// Most commands come in one piece. False: the word is not whole or is unusual, and nothing was
+// read.
+bool RespParser::ReadWholeWord(std::string_view& input) {
+  constexpr std::size_t kDigitsMax = 6;
+  if (!input.starts_with('$')) return false;
+  std::size_t at = 1;
+  std::size_t length = 0;
+  for (; at < input.size() && at <= kDigitsMax && input[at] >= '0' && input[at] <= '9'; ++at)
+    length = 10 * length + static_cast<std::size_t>(input[at] - '0');
+  const std::size_t end = at + kLineEnd.size() + length;
+  const auto ends_line = [input](std::size_t i) {
+    return input[i] == '\r' && input[i + 1] == '\n';
+  };
+  if (at == 1 || end + kLineEnd.size() > input.size() || !ends_line(at) || !ends_line(end) ||
+      length > kCommandBytesMax - bytes_.size())
+    return false;
+  bytes_.append(&input[end - length], length);
+  ends_.push_back(bytes_.size());
+  input.remove_prefix(end + kLineEnd.size());
+  return true;
 }
 
 void RespParser::ReadLength(std::string_view& input) {
@@ -179,7 +204,7 @@ void RespParser::End() {
   line_.clear();
   std::size_t begin = 0;
   for (const std::size_t end : ends_) {
-    words_.push_back(std::string_view(bytes_).substr(begin, end - begin));
+    words_.emplace_back(&bytes_[begin], end - begin);
     begin = end;
   }
 }

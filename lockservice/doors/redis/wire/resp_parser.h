@@ -3,8 +3,8 @@
 //   *2\r\n$3\r\nGET\r\n$1\r\nk\r\n     an array of strings with their lengths, as libraries send it
 //   GET "k"\r\n                        an inline command, as people type it
 //
-// The bytes may come in any pieces, and each is looked at once. Memory grows only with the bytes
-// that have come, never with a length that was announced.
+// The bytes may come in any pieces, and each is looked at twice at most. Memory grows only with the
+// bytes that have come, never with a length that was announced.
 #pragma once
 
 #include <cstddef>
@@ -46,6 +46,7 @@ class RespParser {
   void Begin();
   void ReadInline(std::string_view& input);
   void ReadCount(std::string_view& input);
+  bool ReadWholeWord(std::string_view& input);
   void ReadLength(std::string_view& input);
   void ReadWord(std::string_view& input);
   void ReadWordEnd(std::string_view& input);

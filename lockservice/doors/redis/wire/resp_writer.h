@@ -18,7 +18,7 @@ class RespWriter {
 
   // `text` is ours, and one line.
   void Simple(std::string_view text) { out_.append("+").append(text).append("\r\n"); }
-  void Ok() { Simple("OK"); }
+  void Ok() { out_ += "+OK\r\n"; }
   // `text` begins with a code such as ERR. It may quote the client: it is cut, and stays one line.
   void Error(std::string_view text) {
     constexpr std::size_t kErrorBytesMax = 1024;

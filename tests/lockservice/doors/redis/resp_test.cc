@@ -34,6 +34,19 @@ TEST(RespParserTest, ReadsTheSameCommandsFromAnyPieces) {
     EXPECT_EQ(Parse(bytes, size), "SET||a\r\nb;PING|x;q;") << size;
 }
 
+TEST(RespParserTest, JudgesAWholeCommandAsItJudgesSingleBytes) {
+  const std::string good = "*2\r\n$03\r\nGET\r\n$1\r\nk\r\n*1\r\n$0\r\n\r\n";
+  for (std::size_t at = 0; at < good.size(); ++at) {
+    for (const char other : std::string_view("09-$*\r\nx")) {
+      std::string bytes = good;
+      bytes[at] = other;
+      EXPECT_EQ(Parse(bytes), Parse(bytes, 1)) << bytes;
+    }
+  }
+  EXPECT_EQ(Parse("*1\r\n$131073\r\n" + std::string(131073, 'a') + "\r\n"),
+            "!a command has at most 128 KiB");
+}
+
 TEST(RespParserTest, SkipsEmptyCommands) {
   EXPECT_EQ(Parse("\r\n*0\r\n*-1\r\n \nPING\n"), "PING;");
 }
