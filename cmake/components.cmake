@@ -4,7 +4,7 @@
 #   storage      its disk                               paxos, LevelDB
 #   net          its network                            paxos, Boost, OpenSSL
 #   service      all of these as one server and client  storage, net, Boost.Serialization
-#   lockservice  the lock service and its client        storage, net, Boost.JSON
+#   lockservice  the lock service and its client        service, Boost.JSON
 #   sim          the simulator                          paxos, Boost.Serialization, Boost.JSON, CLI11
 #
 # Sets `components`, in the order in which they are built.

@@ -1,5 +1,5 @@
 quorate_library(lockservice WITHOUT doors lockd lockctl text
-  LINK quorate::net quorate::storage quorate::paxos Boost::json OpenSSL::Crypto)
+  LINK quorate::service quorate::net quorate::storage quorate::paxos Boost::json OpenSSL::Crypto)
 
 if(QUORATE_PROGRAMS OR QUORATE_TESTS)
   add_subdirectory(text)

@@ -10,6 +10,7 @@
 
 #include "lockservice/client/deadline_io.h"
 #include "lockservice/reason.h"
+#include "net/service/future.h"
 #include "paxos/check.h"
 
 namespace lockservice {
@@ -100,8 +101,14 @@ SessionThread::SessionThread(SessionOptions options)
     : options_(Seeded(std::move(options))),
       forks_(CountForks()),
       valid_until_(Instant::min().time_since_epoch().count()),
-      loop_(runtime_, WithoutCallsMax(options_.client), *this, options_.identity),
-      thread_([this] { Run(); }) {}
+      link_(std::in_place, loop_.runtime(), WithoutCallsMax(options_.client),
+            static_cast<ClientEvents&>(*this), options_.identity) {
+  loop_.Post([this] { SetUpThread(); });
+  loop_.Start([this](const std::exception_ptr& thrown) {
+    if (thrown) std::rethrow_exception(thrown);  // from a callback; it ends the process
+    TearDown();
+  });
+}
 
 std::shared_ptr<SessionThread> SessionThread::Make(SessionOptions options) {
   return {new SessionThread(std::move(options)), [](SessionThread* thread) {
@@ -109,7 +116,7 @@ std::shared_ptr<SessionThread> SessionThread::Make(SessionOptions options) {
           }};
 }
 
-SessionThread::~SessionThread() { PAXOS_CHECK("CLIENT", !thread_.joinable()); }
+SessionThread::~SessionThread() { PAXOS_CHECK("CLIENT", !link_.has_value()); }
 
 void SessionThread::Start(std::function<CallId(Client&, Instant)> begin, std::stop_token cancel,
                           CallTerms terms, detail::OnEnd<CallResult> on_end) {
@@ -124,7 +131,7 @@ void SessionThread::Start(std::function<CallId(Client&, Instant)> begin, std::st
                                                   std::move(terms), std::move(on_end),
                                                   WaitDeadline({options_.patience})});
   const bool is_posted = Post([this, caller] {
-    caller->timer.emplace(runtime_);
+    caller->timer.emplace(loop_.runtime());
     caller->on_cancel.emplace(caller->cancel, [this, weak = std::weak_ptr(caller)] {
       Post([this, weak] {
         if (const auto cancelled = weak.lock()) Withdraw(*cancelled);
@@ -179,13 +186,20 @@ CallResult SessionThread::Perform(Operation operation, const WaitOptions& wait,
 
 // Signals are for the program's own threads, whichever of them waits for one; faults are whose they
 // are.
-void SessionThread::Run() {
+void SessionThread::SetUpThread() {
   sigset_t signals;
   sigfillset(&signals);
   for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL}) sigdelset(&signals, fault);
   pthread_sigmask(SIG_SETMASK, &signals, nullptr);
   running = this;
-  runtime_.Run();
+  paxos::service::detail::LetThisThreadWait();  // a callback may call a Service, and wait
+}
+
+// The runtime ends next, with its thread.
+void SessionThread::TearDown() {
+  for (const auto& [id, caller] : callers_) caller->timer.reset();
+  last_trouble_ = link_->last_trouble();
+  link_.reset();
 }
 
 bool SessionThread::IsCurrent() const { return running == this; }
@@ -193,7 +207,7 @@ bool SessionThread::IsCurrent() const { return running == this; }
 bool SessionThread::IsInherited() const { return forks != forks_; }
 
 void SessionThread::Begin(std::function<CallId(Client&, Instant)> begin) {
-  Post([this, begin = std::move(begin)] { begin(loop_.client(), Now()); });
+  Post([this, begin = std::move(begin)] { begin(link_->client(), Now()); });
 }
 
 void SessionThread::Close() {
@@ -216,9 +230,9 @@ void SessionThread::Stop() {
     const std::lock_guard lock(mutex_);
     if (std::exchange(is_stopped_, true)) return;
     // Behind everything that was posted, so that whoever waits is among the callers.
-    runtime_.Post([this] { runtime_.Stop(); });
+    loop_.Post([this] { loop_.runtime().Stop(); });
   }
-  thread_.join();
+  loop_.Join();
   valid_until_ = Instant::min().time_since_epoch().count();
   StopLocks();
   for (const auto& [id, caller] : std::exchange(callers_, {}))
@@ -258,7 +272,7 @@ void SessionThread::RenewStopSource() {
 bool SessionThread::Post(std::function<void()> function) {
   if (IsInherited()) return false;  // a thread that the child lacks may hold the mutex
   const std::lock_guard lock(mutex_);
-  if (!is_stopped_) runtime_.Post(std::move(function));
+  if (!is_stopped_) loop_.Post(std::move(function));
   return !is_stopped_;
 }
 
@@ -266,11 +280,11 @@ bool SessionThread::Post(std::function<void()> function) {
 
 // The caller is entered before the turn ends, and completions come at its end.
 void SessionThread::Attempt(const std::shared_ptr<Caller>& caller) {
-  if (!caller->terms.is_always_made && loop_.client().pending() >= options_.client.calls_max)
+  if (!caller->terms.is_always_made && link_->client().pending() >= options_.client.calls_max)
     return Finish(*caller,
                   CallError{CallFailure::kOverloaded, "this client has too many calls pending"});
   caller->is_pausing = false;
-  caller->call = caller->begin(loop_.client(), Now());
+  caller->call = caller->begin(link_->client(), Now());
   callers_.emplace(caller->call, caller);
   if (caller->terms.undo)
     caller->timer->SetAfter(BoundedWait(options_.patience), [this, caller] { GiveUp(*caller); });
@@ -281,8 +295,8 @@ void SessionThread::Withdraw(Caller& caller) {
   if (caller.is_pausing) return Finish(caller, CallError{CallFailure::kCancelled, "withdrawn"});
   if (caller.terms.is_abandoned_at_cancel)
     return Finish(caller, CallError{CallFailure::kUnreachable, std::string(detail::kAbandoned)});
-  loop_.client().Cancel(Now(), caller.call);
-  loop_.client().StopReading(Now(), caller.call);
+  link_->client().Cancel(Now(), caller.call);
+  link_->client().StopReading(Now(), caller.call);
 }
 
 void SessionThread::GiveUp(Caller& caller) {
@@ -293,7 +307,7 @@ void SessionThread::GiveUp(Caller& caller) {
 
 void SessionThread::OnCompletion(const Completion& completion) {
   if (auto undo = undos_.extract(completion.call))
-    loop_.client().Call(Now(), std::move(undo.mapped()));
+    link_->client().Call(Now(), std::move(undo.mapped()));
   const auto waiting = callers_.find(completion.call);
   if (waiting == callers_.end()) return;
   const std::shared_ptr<Caller> caller = waiting->second;
@@ -345,12 +359,12 @@ void SessionThread::OnStateChange(const StateChange& change) {
 }
 
 void SessionThread::OnTurnEnd() {
-  const SessionState state = loop_.client().state(Now());
+  const SessionState state = link_->client().state(Now());
   const bool is_over =
       is_closed_by_callback_ || state == SessionState::kLost || state == SessionState::kClosed;
-  const Instant until = is_over ? Instant::min() : loop_.client().valid_until();
+  const Instant until = is_over ? Instant::min() : link_->client().valid_until();
   valid_until_ = until.time_since_epoch().count();
-  in_suspend_ = runtime_.time_in_suspend().count();
+  in_suspend_ = loop_.runtime().time_in_suspend().count();
 }
 
 }  // namespace lockservice

@@ -15,6 +15,7 @@
 #include "lockservice/client/client_io.h"
 #include "lockservice/client/delivery.h"
 #include "lockservice/client/session_io.h"
+#include "net/service/parts/loop.h"
 
 namespace lockservice {
 
@@ -97,7 +98,7 @@ class SessionThread final : public std::enable_shared_from_this<SessionThread>,
   [[nodiscard]] paxos::Instant valid_until(const paxos::KernelClocks& clocks) const;
   [[nodiscard]] paxos::Instant valid_until() const;  // by a reading of its own
   // Why no server was reached the last time, or "". After Stop.
-  [[nodiscard]] const std::string& last_trouble() const { return loop_.last_trouble(); }
+  [[nodiscard]] const std::string& last_trouble() const { return last_trouble_; }
   // Of locks that are granted now.
   [[nodiscard]] std::stop_token stop_token();
   // Stops the tokens that have been given out. From any thread.
@@ -106,7 +107,8 @@ class SessionThread final : public std::enable_shared_from_this<SessionThread>,
  private:
   struct Caller;
 
-  void Run();
+  void SetUpThread();
+  void TearDown();
   void StopLocks();
   void StopPresentLocks();
   void RenewStopSource();
@@ -136,9 +138,9 @@ class SessionThread final : public std::enable_shared_from_this<SessionThread>,
   bool is_told_safe_ = true;           // by the last change of state
   bool is_closed_by_callback_ = false;
   bool is_awaited_by_callback_ = false;
-  paxos::net::Runtime runtime_;
-  ClientLoop loop_;
-  std::thread thread_;
+  std::string last_trouble_;
+  paxos::service::detail::Loop loop_{nullptr};
+  std::optional<ClientLoop> link_;  // until the loop ends
 };
 
 }  // namespace lockservice

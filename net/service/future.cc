@@ -12,6 +12,8 @@ thread_local bool is_loop_thread = false;
 LoopThread::LoopThread() : was_one_(std::exchange(is_loop_thread, true)) {}
 LoopThread::~LoopThread() { is_loop_thread = was_one_; }
 
+void detail::LetThisThreadWait() { is_loop_thread = false; }
+
 bool IsLoopThread() { return is_loop_thread || detail::Loop::IsHostedByThisThread(); }
 
 Status WouldWaitForItself() {

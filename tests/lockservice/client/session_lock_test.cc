@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "lockservice/client/session_io.h"
+#include "net/service/future.h"
 #include "tests/lockservice/server/own_server.h"
 
 namespace lockservice::client_session_lock_test {
@@ -48,6 +49,16 @@ class SessionLockTest : public ::testing::Test {
 
   OwnServer server_;
 };
+
+TEST_F(SessionLockTest, ACallbackMayWaitForTheFutureOfAService) {
+  std::optional<bool> may_wait;
+  SessionOptions options{.client = {.endpoints = {server_.endpoint()}}};
+  options.when_state_changes = [&](const StateChange& /*change*/) {
+    may_wait = !paxos::service::IsLoopThread();
+  };
+  EXPECT_TRUE(Session::Open(options).has_value());
+  EXPECT_EQ(may_wait, true);
+}
 
 TEST_F(SessionLockTest, ALockThatIsAssignedOverIsReleasedOnce) {
   const auto session = Open();
