@@ -7,6 +7,7 @@
 
 #include "lockservice/client/members/link_io.h"
 #include "lockservice/member_rules.h"
+#include "net/server_walk.h"
 
 namespace lockservice {
 namespace {
@@ -18,8 +19,6 @@ using paxos::Status;
 using paxos::net::Now;
 
 constexpr paxos::Duration kAskingPause = std::chrono::milliseconds{50};
-// Servers name further servers, and that must end.
-constexpr std::size_t kLearnedEndpointsMax = 64;
 
 bool IsOfALeader(const MembersResult* result) {
   return result != nullptr && result->members.leader == result->members.node;
@@ -31,7 +30,7 @@ class LeaderSearch {
   explicit LeaderSearch(const MembersCall& call)
       : call_(call),
         identity_(call.identity),
-        endpoints_(call.endpoints),
+        walk_(call.endpoints),
         end_(call.timeout ? Now() + *call.timeout : paxos::kNever) {}
 
   enum class Whom : std::uint8_t { kFirstToAnswer, kLeaderIfAny, kLeader };
@@ -70,7 +69,7 @@ class LeaderSearch {
     while (!IsOver()) {
       leader.Ask(request);
       RunUntil([&] { return leader.is_done(); });
-      if (const auto* hint = leader.answer<NotLeader>()) Learn(hint->address);
+      if (const auto* hint = leader.answer<NotLeader>()) walk_.Learn(hint->address);
       const auto* result = leader.answer<ChangeResult>();
       if (result == nullptr || result->answer.state == paxos::ChangeState::kNotLeader) break;
       if (result->answer.state != paxos::ChangeState::kUnderWay) return *result;
@@ -84,9 +83,10 @@ class LeaderSearch {
   // Null: all have answered or failed, and none is wanted.
   MembersLink* AskAll(Whom whom) {
     links_.clear();
+    walk_.BeginRound();
     while (!IsOver()) {
-      while (links_.size() < endpoints_.size())
-        links_.emplace_back(runtime_, endpoints_[links_.size()], identity_);
+      while (const std::optional<std::string> endpoint = walk_.Next())
+        links_.emplace_back(runtime_, *endpoint, identity_);
       const std::ptrdiff_t done = CountDone();
       for (MembersLink& link : links_) {
         const MembersResult* result = ListingOf(link);
@@ -95,7 +95,7 @@ class LeaderSearch {
         Learn(result->members);
         if (IsOfALeader(result)) return &link;
       }
-      if (links_.size() < endpoints_.size()) continue;
+      if (walk_.has_next()) continue;
       if (done == std::ssize(links_)) break;
       RunUntil([&] { return CountDone() > done; });
     }
@@ -128,16 +128,14 @@ class LeaderSearch {
     const MembersLink* const newest = Newest();
     const std::optional<paxos::NodeId> leader =
         newest != nullptr ? newest->answer<MembersResult>()->members.leader : std::nullopt;
-    std::string troubles;
     ErrorCode code = ErrorCode::kUnavailable;
     for (const MembersLink& link : links_) {
       const Status& failure = link.failure();
-      const std::string why = failure.ok() ? "it does not lead" : failure.message();
-      troubles += (troubles.empty() ? "" : "; ") +
-                  (why.starts_with(link.endpoint()) ? why : link.endpoint() + ": " + why);
+      walk_.NoteTrouble(link.endpoint(), failure.ok() ? "it does not lead" : failure.message());
       const bool decides = newest == nullptr || link.node() == leader;
       if (decides && !failure.ok() && code == ErrorCode::kUnavailable) code = failure.code();
     }
+    const std::string& troubles = walk_.troubles();
     if (code == ErrorCode::kForeign)
       return Status(code, "upgrade lockd on all servers first (" + troubles + ")")
           .WithReason(ErrorReason::kOldServers);
@@ -148,12 +146,7 @@ class LeaderSearch {
   }
 
   void Learn(const paxos::MembersStatus& members) {
-    for (const paxos::MemberStatus& each : members.members) Learn(each.member.client_address);
-  }
-  void Learn(const std::string& endpoint) {
-    const bool is_new = std::ranges::find(endpoints_, endpoint) == endpoints_.end();
-    const bool has_room = endpoints_.size() < call_.endpoints.size() + kLearnedEndpointsMax;
-    if (is_new && has_room && !endpoint.empty()) endpoints_.push_back(endpoint);
+    for (const paxos::MemberStatus& each : members.members) walk_.Learn(each.member.client_address);
   }
 
   [[nodiscard]] std::ptrdiff_t CountDone() const {
@@ -175,10 +168,10 @@ class LeaderSearch {
 
   const MembersCall& call_;
   ClientIdentity identity_;
-  std::vector<std::string> endpoints_;  // those of the call, then those that servers have named
+  paxos::net::detail::ServerWalk walk_;
   const Instant end_;
   paxos::net::Runtime runtime_;
-  std::list<MembersLink> links_;  // in the order of endpoints_
+  std::list<MembersLink> links_;  // in the order of the walk
 };
 
 paxos::Result<MembersResult> ListingBy(const MembersCall& call, LeaderSearch::Whom whom) {

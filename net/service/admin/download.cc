@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "net/address.h"
+#include "net/server_walk.h"
 #include "net/service/admin/backup_link.h"
 #include "paxos/session/backups.h"
 #include "storage/files/file_system.h"
@@ -48,22 +49,20 @@ Result<SnapshotInfo> Download(BackupLink& link, SnapshotWriter& file, const Back
 
 // From the first server that gives it.
 Result<SnapshotInfo> DownloadFromAny(const BackupSource& source, const BackupTarget& target) {
-  std::string troubles;
+  net::detail::ServerWalk walk(source.endpoints);
   bool is_refused = false;
-  for (const std::string& endpoint : source.endpoints) {
-    if (const auto address = net::ParseAddress(endpoint); !address) return address.error();
+  while (const std::optional<std::string> endpoint = walk.Next()) {
+    if (const auto address = net::ParseAddress(*endpoint); !address) return address.error();
     auto file = SnapshotWriter::Create(target.files, target.path);
     if (!file.has_value()) return file.error();
-    BackupLink link(endpoint, source);
+    BackupLink link(*endpoint, source);
     Result<SnapshotInfo> snapshot = Download(link, **file, source);
     if (snapshot.has_value() || snapshot.error().code() == ErrorCode::kIo) return snapshot;
     is_refused |= snapshot.error().code() == ErrorCode::kNotPermitted;
-    const std::string& why = snapshot.error().message();
-    troubles +=
-        (troubles.empty() ? "" : "; ") + (why.starts_with(endpoint) ? "" : endpoint + ": ") + why;
+    walk.NoteTrouble(*endpoint, snapshot.error().message());
     if (!target.can_begin_anew()) break;
   }
-  return Status(is_refused ? ErrorCode::kNotPermitted : ErrorCode::kUnavailable, troubles);
+  return Status(is_refused ? ErrorCode::kNotPermitted : ErrorCode::kUnavailable, walk.troubles());
 }
 
 // Two backups to the same name take turns, or they would write into each other. With a file for

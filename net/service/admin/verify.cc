@@ -1,12 +1,11 @@
 #include "net/service/admin/verify.h"
 
-#include <algorithm>
 #include <thread>
 #include <utility>
-#include <vector>
 
 #include "net/address.h"
 #include "net/clock.h"
+#include "net/server_walk.h"
 #include "net/service/admin/backup_link.h"
 
 namespace paxos::service::detail {
@@ -43,24 +42,18 @@ Result<ComparisonAnswer> AwaitComparison(const std::string& endpoint, const Back
 
 // Asks each server once, and the leaders that they name.
 Result<StateComparison> CompareAtAny(const BackupSource& source, StateComparison& fork) {
-  std::vector<std::string> endpoints = source.endpoints;
-  std::string troubles;
-  for (std::size_t i = 0; i < endpoints.size(); ++i) {
-    const std::string endpoint = endpoints[i];
-    const Result<ComparisonAnswer> answer = AwaitComparison(endpoint, source);
+  net::detail::ServerWalk walk(source.endpoints);
+  while (const std::optional<std::string> endpoint = walk.Next()) {
+    const Result<ComparisonAnswer> answer = AwaitComparison(*endpoint, source);
     if (!answer && answer.error().code() == ErrorCode::kNotPermitted) return answer.error();
     if (answer && answer->is_final) return Status(ErrorCode::kInvalidArgument, answer->obstacle);
     if (answer && answer->since != Slot{}) return answer->comparison;
     if (answer && answer->comparison.Has(Likeness::kForked)) fork = answer->comparison;
-    if (answer && net::ParseAddress(answer->leader) &&
-        std::ranges::count(endpoints, answer->leader) == 0)
-      endpoints.push_back(answer->leader);
-    std::string why = answer ? answer->obstacle : answer.error().message();
-    if (why.empty()) why = "it does not lead";
-    troubles +=
-        (troubles.empty() ? "" : "; ") + (why.starts_with(endpoint) ? "" : endpoint + ": ") + why;
+    if (answer && net::ParseAddress(answer->leader)) walk.Learn(answer->leader);
+    const std::string why = answer ? answer->obstacle : answer.error().message();
+    walk.NoteTrouble(*endpoint, why.empty() ? "it does not lead" : why);
   }
-  return Status(ErrorCode::kUnavailable, troubles);
+  return Status(ErrorCode::kUnavailable, walk.troubles());
 }
 
 // Nobody may lead for a moment, and a new cluster has yet to raise its level.
