@@ -57,8 +57,9 @@ struct HostOptions {
   // `write_buffers_bytes` or more.
   std::uint64_t free_bytes_min = std::uint64_t{256} << 20;
 
-  // A group uses one thread of a kind at a time, or two loop threads. So it takes several groups that
-  // hang to hold up the others. But one thread writes all of LevelDB's tables, and one all small files.
+  // A group uses one thread of a kind at a time, or two loop threads. So it takes several groups
+  // that hang to hold up the others. But one thread writes all of LevelDB's tables, and one all
+  // small files.
   std::size_t loop_threads = 3;        // the protocol, and callbacks
   std::size_t machine_threads = 3;     // state machines
   std::size_t disk_threads = 4;        // writes and syncs of logs
