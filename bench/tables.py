@@ -1,7 +1,9 @@
 """What ./dev bench prints: medians with their range over the rounds, and ratios taken within a round."""
 
+import json
 import statistics
 from collections.abc import Iterable, Iterator
+from typing import TextIO
 
 from peerlib import Result
 
@@ -44,6 +46,11 @@ def row(cells: Iterable[str]) -> str:
 
 def print_head(*cells: str) -> None:
     print("\n" + row(cells) + "\n" + "|---" * len(cells) + "|")
+
+
+def write_line(out: TextIO | None, **result: object) -> None:
+    if out:
+        print(json.dumps(result), file=out, flush=True)
 
 
 def with_costs(result: Result) -> Result:
