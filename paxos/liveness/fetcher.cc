@@ -67,7 +67,7 @@ void Fetcher::OnRefused(const ReplicaView& view, NodeId peer) {
 
 NodeId Fetcher::WhomToFetchFrom(const ReplicaView& view) const {
   std::vector<NodeId> nodes = AwaitedMembers(view, nullptr).voters();
-  std::ranges::stable_partition(nodes, [&](NodeId node) {
+  std::stable_partition(nodes.begin(), nodes.end(), [&](NodeId node) {
     return !view.configurations().newest().IsReadReplica(node);  // [M2] it may be far away
   });
   for (const NodeId peer : heard_)
