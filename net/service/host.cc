@@ -77,7 +77,8 @@ Status CheckRoomForGroups(const HostOptions& options, std::size_t groups) {
   return {ErrorCode::kOverloaded,
           "with it the host may need " + std::to_string(needed) +
               " file descriptors, and the process may have " + std::to_string(limit.rlim_cur) +
-              ": raise that limit (ulimit -n, or LimitNOFILE), or lower HostOptions::clients_max"};
+              ". Each further group needs " + std::to_string(kDescriptorsPerGroup) +
+              ". Raise that limit (ulimit -n, or LimitNOFILE), or lower HostOptions::clients_max"};
 }
 
 Status CheckMayWait() {

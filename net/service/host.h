@@ -73,6 +73,7 @@ struct HostOptions {
 // The most file descriptors that a group needs, with its log's tables. An idle one has about 12.
 inline constexpr std::size_t kDescriptorsPerGroup = 96;
 
+// The threads, ports and directory that many groups share.
 class Host {
  public:
   // Locks the directory, starts the threads and opens the ports. No group runs yet.
@@ -82,22 +83,26 @@ class Host {
   Host(const Host&) = delete;
   Host& operator=(const Host&) = delete;
 
-  // These three are as in Service. The name of a group has up to 200 letters, digits and . _ - +
-  // and does not begin with a dot.
+  // Makes a founder's directory for a group, once, as Service::Init does. The name of a group has
+  // up to 200 letters, digits and . _ - + and does not begin with a dot.
+  Status Init(const std::string& group, const std::vector<std::string>& servers,
+              const ServiceOptions& options = {});
+
+  // Starts this host's server of a group, as Service::Start does.
   //
   // A group is taken until its Service is destroyed (kConflict). kOverloaded: the host has
   // `groups_max`, or the process may not open enough files for one more.
   //
-  // The host sets the log, the write buffer, the disk's reserve, and in `joining` the fields `self`
-  // and `cluster`. It refuses `options` with a directory, certificates, addresses, signals or `io`.
-  // A state machine is called by one thread at a time, but not always by the same one, and
-  // so are the functions in `options`. A certificate that is not valid yet is an error, since
-  // waiting for it would hold up the start of other groups.
-  Status Init(const std::string& group, const std::vector<std::string>& servers,
-              const ServiceOptions& options = {});
+  // The host sets the log, the write buffer and the disk's reserve. It refuses `options` with a
+  // directory, certificates, addresses, signals or `io`. A state machine is called by one thread at
+  // a time, but not always by the same one, and so are the functions in `options`. A certificate
+  // that is not valid yet is an error, since waiting for it would hold up the start of other
+  // groups.
   Result<std::unique_ptr<Service>> Start(const std::string& group,
                                          std::unique_ptr<ServiceMachine> machine,
                                          const ServiceOptions& options = {});
+  // Adds this host to a group, as Service::Join does, and on the terms of Start. The host sets
+  // `joining.self` and `joining.cluster`.
   Result<std::unique_ptr<Service>> Join(const std::string& group, Joining joining,
                                         std::unique_ptr<ServiceMachine> machine,
                                         const ServiceOptions& options = {});

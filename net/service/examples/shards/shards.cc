@@ -21,7 +21,6 @@ struct Counters {
 
 constexpr unsigned kShards = 12;
 std::string Shard(unsigned number) { return "shard-" + std::to_string(number % kShards); }
-
 void Must(const Status& status) {
   if (!status.ok()) throw std::runtime_error(status.message());
 }
@@ -48,6 +47,7 @@ void Run(const Words& w) {
     if (name != joined) keep(name, host->Start(name, machine()));
   if (!joined.empty())
     keep(joined, host->Join(joined, {.servers = w[4], .replaces = w[5]}, machine()));
+  if (shards.empty()) throw std::runtime_error("no shard runs in " + w[1]);
   Must(host->Wait());
   for (auto& [name, shard] : shards) {
     const bool was_removed = shard->Wait().code() == ErrorCode::kNotFound;
