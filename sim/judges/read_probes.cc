@@ -57,15 +57,23 @@ void ReadProbes::OnSend(const Envelope& envelope) {
     confirmed_[envelope.from] = queue_.now();
 }
 
+// A lone voter need not send anything.
+bool ReadProbes::IsConfirmed(const Probe& probe, Slot slot) const {
+  const NodeSet* voters = members_ != nullptr ? &members_->Deciding(slot.next()).voters : nullptr;
+  const std::size_t majority = voters != nullptr ? voters->size() / 2 + 1 : majority_;
+  const auto confirmers = std::ranges::count_if(confirmed_, [&](const auto& each) {
+    return each.second >= probe.asked && (voters == nullptr || voters->contains(each.first));
+  });
+  return majority <= 1 || std::cmp_greater_equal(confirmers, majority);
+}
+
 void ReadProbes::OnRead(NodeId node, const Done& outcome) {
   const auto* ready = std::get_if<ReadReady>(&outcome);
   const auto* refused = std::get_if<ReadRefused>(&outcome);
   const auto found = probes_.extract(ready != nullptr ? ready->id : refused->id);
   if (!found || ready == nullptr) return;
   const Probe& probe = found.mapped();
-  const auto confirmers = std::ranges::count_if(
-      confirmed_, [&](const auto& each) { return each.second >= probe.asked; });
-  PAXOS_CHECK("R1", majority_ <= 1 || std::cmp_greater_equal(confirmers, majority_), node, outcome);
+  PAXOS_CHECK("R1", IsConfirmed(probe, ready->slot), node, outcome);
   if (stale_reads_ != nullptr)
     *stale_reads_ += log_.applied(node) < probe.must_see ? 1 : 0;
   else

@@ -11,6 +11,7 @@
 #include "paxos/core/message.h"
 #include "paxos/output.h"
 #include "sim/judges/global_log.h"
+#include "sim/members/member_log.h"
 #include "sim/world/chance.h"
 #include "sim/world/event_queue.h"
 
@@ -38,7 +39,9 @@ class ReadProbes {
   void OnRead(NodeId node, const Done& outcome);
   // A stale read is no violation, but adds to `count`, which must outlive the run.
   void CountStaleReadsIn(std::uint64_t& count) { stale_reads_ = &count; }
-  // For runs in which the voters stay the same, and no lease stands for their answers.
+  // For runs in which no lease stands for the voters' answers: by most voters of the slot after
+  // the read's [M1] [M2], or by so many nodes. `members` must outlive the run.
+  void ExpectConfirmationByVoters(const MemberLog& members) { members_ = &members; }
   void ExpectConfirmationBy(std::size_t majority) { majority_ = majority; }
   void OnSend(const Envelope& envelope);
 
@@ -50,6 +53,7 @@ class ReadProbes {
 
   void AskSoon();
   void Ask(NodeId node);
+  [[nodiscard]] bool IsConfirmed(const Probe& probe, Slot slot) const;
 
   EventQueue& queue_;
   Random random_;
@@ -58,6 +62,7 @@ class ReadProbes {
   ReadTargets& targets_;
   ReadId last_id_;
   std::map<ReadId, Probe> probes_;
+  const MemberLog* members_ = nullptr;
   std::size_t majority_ = 0;
   std::map<NodeId, Time> confirmed_;  // when each last sent a heartbeat, or answered one
   std::uint64_t* stale_reads_ = nullptr;

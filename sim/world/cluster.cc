@@ -81,8 +81,7 @@ void Cluster::Begin() {
     queue_.At(Time{}, [&each] { each.Start(); });
   }
   CarryFrom(swarm_.faults.begin());
-  if (!HasChanges() && !swarm_.classes.Has(FaultClass::kReadLeases))
-    probes_.ExpectConfirmationBy(swarm_.nodes / 2 + 1);
+  if (!swarm_.classes.Has(FaultClass::kReadLeases)) probes_.ExpectConfirmationByVoters(members());
   probes_.Begin();
   proposals_.Begin();
   workload_.Begin(*this);

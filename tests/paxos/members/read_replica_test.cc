@@ -48,8 +48,15 @@ class ReadReplicaTest : public ClusterTest {
       StartNew(node, 2);
     }
   }
+  void AskToRead() {
+    LifeOf(n1).server.Read(now_, {ConnectionId{1}, RequestId{1}},
+                           [this](const Asker& /*asker*/) { has_read_ = true; });
+    Settle();
+  }
   bool IsRaised() { return NodeAt(n1).members(now_).levels.machine == 2; }
   std::vector<NodeId> Voters() { return NodeAt(n1).replica().configurations().voters().voters(); }
+
+  bool has_read_ = false;
 };
 
 TEST_F(ReadReplicaTest, M2_FollowsTheLogButNeitherVotesNorLeads) {
@@ -80,6 +87,25 @@ TEST_F(ReadReplicaTest, M2_CommitsTakeNoTimeWhileItHangsAndAVoterIsDown) {
     ASSERT_EQ(LifeOf(n1).results, commits);
     Pass(50ms);
   }
+}
+
+TEST_F(ReadReplicaTest, R1_NoReadWaitsForIt) {
+  FoundWithReplica();
+  HangReplica();
+  Stop(n3);
+  AskToRead();
+  EXPECT_TRUE(has_read_);
+}
+
+TEST_F(ReadReplicaTest, R1_ReplicasConfirmNoRead) {
+  FoundWithReplica();
+  StartNew(n5);
+  ASSERT_EQ(Change(AddMember{ReadsOnly(n5)}), "done: node 5 is a read replica");
+  is_lost_ = [](const Envelope& envelope) { return envelope.to == n2 || envelope.to == n3; };
+  AskToRead();
+  EXPECT_FALSE(has_read_);
+  is_lost_ = nullptr;
+  EXPECT_TRUE(PassUntil([this] { return has_read_; }));
 }
 
 TEST_F(ReadReplicaTest, M2_OneThatIsDeadIsNotPromotedAndBlocksNoChange) {
