@@ -173,7 +173,9 @@ Pending ClusterGateway::Read(const Caller& caller, Query query, OnRead on_read) 
   if (!fit.ok()) return Refuse(std::move(fit));
   asked.connection = paxos::Crc32c(caller.remote);
   if (!access_.ReadsAll(caller)) asked.restricted = std::make_unique<Caller>(caller);
-  asked.lane = is_read_replica_ ? &*home_lane_ : &lanes_.at(1);
+  // Only the leader describes a lease, and a lane that went there would take its watches along.
+  const bool stays_here = is_read_replica_ && !std::holds_alternative<DescribeLease>(query);
+  asked.lane = stays_here ? &*home_lane_ : &lanes_.at(1);
   asked.call = asked.lane->Read(now, last_id_, std::move(query),
                                 kPatience + (may_wait ? kWatchWaitMax : paxos::Duration{}));
   return {*this, last_id_};
