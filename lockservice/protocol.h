@@ -94,7 +94,8 @@ inline constexpr std::size_t kTokenBytesMax = 1024;
 struct MembersRequest : StatusRequest {
   static constexpr const char* kName = "Members";
 };
-// A MembersRequest with this id is answered again whenever the members change.
+// A MembersRequest with this id is answered again whenever the members change. Clients look for the
+// leader among those, so it leaves out read replicas, which may be far away or dead [M2].
 inline constexpr RequestId kStandingRequest{~std::uint64_t{0}};
 // The leader answers these two at once with a ChangeResult, and others with NotLeader. Send the
 // same request again while the answer is "under way" (paxos/members/change.h).

@@ -122,7 +122,6 @@ void ClientLoop::OnMembers(const paxos::MembersStatus& members) {
   members_version_ = members.version;
   std::vector<std::string> addresses;
   for (const paxos::MemberStatus& each : members.members) {
-    if (each.member.role == paxos::MemberRole::kReadReplica) continue;  // [M2] it never leads
     const std::string& address = each.member.client_address;
     const bool has_alias = each.member.node == members.node && address != link_.endpoint;
     if (!has_alias || !IsGiven(link_.endpoint)) addresses.push_back(address);

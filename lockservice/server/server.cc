@@ -360,7 +360,13 @@ MembersResult Server::DescribeMembers(paxos::Instant now) const {
 }
 
 void Server::On(const Asker& asker, MembersRequest /*members*/) {
-  Reply(asker, DescribeMembers(now_));
+  MembersResult result = DescribeMembers(now_);
+  if (asker.request == kStandingRequest) {
+    std::erase_if(result.members.members, [](const paxos::MemberStatus& each) {
+      return each.member.role == paxos::MemberRole::kReadReplica;
+    });
+  }
+  Reply(asker, std::move(result));
 }
 
 void Server::On(const Asker& asker, const ChangeMembersRequest& request) {

@@ -62,6 +62,17 @@ TEST_F(ServerMembersTest, M1_ARepeatedChangeAddsOneLearner) {
   EXPECT_EQ(result.members.members.at(1).member.role, paxos::MemberRole::kLearner);
 }
 
+TEST_F(ServerMembersTest, M2_ClientsDoNotLookForTheLeaderAtAReadReplica) {
+  LeadRaised();
+  auto add = std::get<paxos::AddMember>(kAddN4.change);
+  add.member.role = paxos::MemberRole::kReadReplica;
+  AnswerTo(ChangeMembersRequest{{}, add});
+  Pass(seconds{1});
+  server->OnRequest(now, kAnn, {kStandingRequest, MembersRequest{}});
+  EXPECT_EQ(ResponseTo<MembersResult>(Ask(kAnn, MembersRequest{})).members.members.size(), 2U);
+  EXPECT_EQ(ResponseTo<MembersResult>(kStandingRequest).members.members.size(), 1U);
+}
+
 TEST_F(ServerMembersTest, BadNamesAndAddressesStayOutOfTheLog) {
   LeadRaised();
   for (const paxos::MemberChange& change : std::vector<paxos::MemberChange>{
