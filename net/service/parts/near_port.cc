@@ -1,6 +1,7 @@
 #include "net/service/parts/near_port.h"
 
 #include <atomic>
+#include <deque>
 #include <utility>
 
 #include "net/service/parts/client_ports.h"
@@ -10,6 +11,15 @@ namespace paxos::service::detail {
 namespace {
 
 Status ServerHasEnded() { return {ErrorCode::kUnavailable, "the server has ended"}; }
+
+// About what it would take in a socket.
+std::size_t WireBytesOf(const SessionRequest& request) {
+  constexpr std::size_t kFramed = 32;
+  if (const auto* call = std::get_if<SessionCall>(&request.body))
+    return kFramed + call->payload.size();
+  const auto* question = std::get_if<Question>(&request.body);
+  return kFramed + (question != nullptr ? question->payload.size() : 0);
+}
 
 }  // namespace
 
@@ -34,6 +44,21 @@ struct NearPort::Link final : net::Flushable, std::enable_shared_from_this<Link>
   }
 
   // ---- on the server's loop
+  // Null if there is none. The client then tells of its next request.
+  const SessionRequest* NextRequest() {
+    if (served == serving.size()) {
+      served = 0;
+      serving.clear();
+      const std::lock_guard lock(mutex);
+      if (batches.empty()) {
+        is_being_served = false;
+        return nullptr;
+      }
+      serving = std::move(batches.front());
+      batches.pop_front();
+    }
+    return &serving[served++];
+  }
   void Flush() override {
     unread_bytes += queued.bytes.size();
     Tell([this, responses = std::exchange(queued, {})] { Deliver(responses); });
@@ -41,6 +66,12 @@ struct NearPort::Link final : net::Flushable, std::enable_shared_from_this<Link>
   [[nodiscard]] std::size_t queued_bytes() const { return unread_bytes + queued.bytes.size(); }
 
   // ---- on the client's loop
+  // True: the server has to be told.
+  bool AddRequests(std::vector<SessionRequest> more) {
+    const std::lock_guard lock(mutex);
+    batches.push_back(std::move(more));
+    return !std::exchange(is_being_served, true);
+  }
   void Deliver(const Responses& responses) {
     unread_bytes -= responses.bytes.size();
     std::string_view rest = responses.bytes;
@@ -60,14 +91,18 @@ struct NearPort::Link final : net::Flushable, std::enable_shared_from_this<Link>
     is_connected = false;
   }
 
-  std::mutex mutex;  // for `client`, which only the client's loop changes
-  net::Runtime* client;
+  std::mutex mutex;      // for the next three
+  net::Runtime* client;  // only the client's loop changes it
+  std::deque<std::vector<SessionRequest>> batches;
+  bool is_being_served = false;
   const NearConnection::Events events;
   bool is_connected = false;
   std::atomic<std::size_t> unread_bytes = 0;
   std::atomic<bool> is_cut_off = false;
-  ConnectionId id;   // the server's
-  Responses queued;  // in this turn of the server
+  ConnectionId id;  // the server's
+  std::vector<SessionRequest> serving;
+  std::size_t served = 0;  // of those
+  Responses queued;        // in this turn of the server
 };
 
 // ---- the server's end -----------------------------------------------------------------------
@@ -109,15 +144,22 @@ void NearPort::OnConnection(const std::shared_ptr<Link>& link) {
   events_->OnClient(link->id);
 }
 
-void NearPort::OnRequests(Link& link, const std::vector<SessionRequest>& requests) {
-  for (const SessionRequest& request : requests) {
-    if (link.is_cut_off) return;
-    const Status taken = events_->OnRequest({link.id, request.id}, request.body, /*is_admin=*/true);
-    if (!taken.ok()) link.CutOff(taken);
+// A turn takes as much as one read of a socket, so that a burst of calls holds up no heartbeat.
+void NearPort::Serve(const std::shared_ptr<Link>& link) {
+  const std::size_t bytes_max = net::RuntimeOptions{}.read_bytes_max;
+  for (std::size_t bytes = 0; bytes < bytes_max;) {
+    const SessionRequest* request = link->is_cut_off ? nullptr : link->NextRequest();
+    if (request == nullptr) return;
+    bytes += WireBytesOf(*request);
+    const Status taken =
+        events_->OnRequest({link->id, request->id}, request->body, /*is_admin=*/true);
+    if (!taken.ok()) link->CutOff(taken);
   }
+  Post([this, link] { Serve(link); });
 }
 
-void NearPort::OnGone(const Link& link) {
+void NearPort::OnGone(Link& link) {
+  link.is_cut_off = true;
   links_.erase(link.id);
   events_->OnClientGone(link.id);
 }
@@ -159,9 +201,8 @@ NearConnection::~NearConnection() {
 
 void NearConnection::Send(std::vector<SessionRequest> requests) {
   if (requests.empty() || !is_connected()) return;
-  port_->Post([to = port_, link = link_, requests = std::move(requests)] {
-    to->OnRequests(*link, requests);
-  });
+  if (link_->AddRequests(std::move(requests)))
+    port_->Post([to = port_, link = link_] { to->Serve(link); });
 }
 
 bool NearConnection::is_connected() const { return link_->is_connected; }

@@ -49,8 +49,8 @@ class NearPort {
   // From any thread. Does nothing once it is closed.
   void Post(std::function<void()> function);
   void OnConnection(const std::shared_ptr<Link>& link);
-  void OnRequests(Link& link, const std::vector<SessionRequest>& requests);
-  void OnGone(const Link& link);
+  void Serve(const std::shared_ptr<Link>& link);
+  void OnGone(Link& link);
 
   mutable std::mutex mutex_;  // for changes of these two, and for other threads
   net::Runtime* runtime_ = nullptr;

@@ -55,6 +55,20 @@ TEST_F(NearPortTest, KeepsTheOrder) {
   EXPECT_EQ(heard_, "123");
 }
 
+TEST_F(NearPortTest, ATurnServesAsMuchAsOneReadOfASocket) {
+  const Question half{std::string(net::RuntimeOptions{}.read_bytes_max / 2, 'x')};
+  connection_->Send({{RequestId{1}, half}, {RequestId{2}, half}, {RequestId{3}, half}});
+  connection_->Send({{RequestId{4}}});
+  Settle();
+  EXPECT_EQ(heard_, "12");
+  connection_->Send({{RequestId{5}}});
+  Settle();
+  EXPECT_EQ(heard_, "12345");
+  connection_->Send({{RequestId{6}}});
+  Settle();
+  EXPECT_EQ(heard_, "123456");
+}
+
 TEST_F(NearPortTest, AClientThatHasLeftHearsNothingMore) {
   connection_->Send({{RequestId{1}}});
   RunPosted(server_);
