@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <exception>
 #include <utility>
 
 #include "paxos/check.h"
@@ -167,7 +168,7 @@ void LevelDbStorage::HandOver(NumberedBatch batch) {
 
 void LevelDbStorage::SaveSnapshot(const SnapshotInfo& snapshot,
                                   std::unique_ptr<FrozenState> state) {
-  worker_.Do([this, snapshot, state = std::shared_ptr<FrozenState>(std::move(state))] {
+  DoForOwner([this, snapshot, state = std::shared_ptr<FrozenState>(std::move(state))] {
     const Status marked = MarkFor(snapshot);
     const Result<SnapshotInfo> saved =
         marked.ok() ? parts_.snapshots->Save(snapshot, *state) : Result<SnapshotInfo>(marked);
@@ -208,9 +209,21 @@ Result<std::string> LevelDbStorage::ReadSnapshot(const SnapshotInfo& snapshot, s
 }
 
 void LevelDbStorage::DoInBackground(std::function<void()> work) {
-  worker_.Do([this, work = std::move(work)] {
+  DoForOwner([this, work = std::move(work)] {
     work();
     announcer_.Tell([](StorageEvents& events) { events.OnWorkDone(); });
+  });
+}
+
+void LevelDbStorage::DoForOwner(std::function<void()> work) {
+  worker_.Do([this, work = std::move(work)] {
+    try {
+      work();
+    } catch (...) {
+      announcer_.Tell([thrown = std::current_exception()](StorageEvents& /*events*/) {
+        std::rethrow_exception(thrown);
+      });
+    }
   });
 }
 

@@ -100,6 +100,9 @@ class LevelDbStorage final : public Storage {
 
  private:
   void HandOver(NumberedBatch batch);
+  // For work with the owner's code in it. What that throws is thrown again on the owner's thread,
+  // since the worker's thread may serve other storages too.
+  void DoForOwner(std::function<void()> work);
   // The worker's thread: removes what the snapshot stands for.
   void RemoveCovered(const SnapshotInfo& snapshot);
   void RemoveForgotten();

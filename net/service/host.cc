@@ -46,6 +46,11 @@ Status CheckHostOptions(const HostOptions& options) {
 }
 
 Status CheckLeftToHost(const ServiceOptions& options) {
+  if (options.forks_for_snapshots) {
+    return {ErrorCode::kInvalidArgument,
+            "a group cannot have forks_for_snapshots, since each fork would pause and copy all "
+            "groups. Make the groups smaller, or keep their state on disk"};
+  }
   const std::string given =
       options.directory + options.tls + options.peer_listen + options.client_listen;
   if (given.empty() && options.io == nullptr && !options.stops_at_signals) return Status::Ok();

@@ -44,7 +44,8 @@ struct HostOptions {
   Log log = LogToStderr;
 
   // Groups that run at one time. Each may need kDescriptorsPerGroup. Open raises the soft limit of
-  // the process as far as that takes and the hard limit allows.
+  // the process as far as that takes and the hard limit allows. The port for servers takes five
+  // connections for each, and 128 more, so raise it if many groups have over six members.
   std::size_t groups_max = 128;
   // Open connections of clients, to all groups together. More are refused, unless their group has
   // fewer than five.
@@ -94,10 +95,10 @@ class Host {
   // `groups_max`, or the process may not open enough files for one more.
   //
   // The host sets the log, the write buffer and the disk's reserve. It refuses `options` with a
-  // directory, certificates, addresses, signals or `io`. A state machine is called by one thread at
-  // a time, but not always by the same one, and so are the functions in `options`. A certificate
-  // that is not valid yet is an error, since waiting for it would hold up the start of other
-  // groups.
+  // directory, certificates, addresses, signals, `io` or forks. A state machine is called by one
+  // thread at a time, but not always by the same one, and so are the functions in `options`. A
+  // certificate that is not valid yet is an error, since waiting for it would hold up the start of
+  // other groups.
   Result<std::unique_ptr<Service>> Start(const std::string& group,
                                          std::unique_ptr<ServiceMachine> machine,
                                          const ServiceOptions& options = {});

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "net/service/parts/names.h"
+#include "net/tls/wanted_cluster.h"
 
 namespace paxos::service {
 namespace {
@@ -303,6 +304,8 @@ std::string Caller::WhyUnanswered(const Awaited& awaited) const {
   if (const std::string slow = WhatIsSlow(); !slow.empty()) return ". " + slow + unsure;
   if (is_current && awaited.delay == Delay::kOverloaded)
     return ". " + endpoint_ + " is overloaded, or its log is full: see its status" + unsure;
+  if (!has_connected_ && trouble_.find(net::detail::kNoSuchGroupWords) != std::string::npos)
+    return " (" + trouble_ + ")" + unsure;
   return (trouble_.empty() ? "" : " (" + trouble_ + ")") +
          (has_connected_ ? ". A majority of the servers must be up"
                          : ". No server was reached: check that they run, and that these are their "

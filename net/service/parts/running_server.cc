@@ -105,6 +105,9 @@ void RunningServer::TearDown(const std::exception_ptr& thrown) {
     if (thrown) std::rethrow_exception(thrown);
   } catch (const MachineThrew& threw) {
     End({threw.code, threw.what()});
+  } catch (...) {
+    if (!hosted_) throw;
+    End({ErrorCode::kInternal, "its state machine or a callback threw " + DescribeException()});
   }
   history_.Save();
   server_.reset();

@@ -13,6 +13,16 @@ constexpr const char* kTakeAnyBytes =
 
 }  // namespace
 
+std::string detail::DescribeException() {
+  try {
+    throw;
+  } catch (const std::exception& error) {
+    return std::string("\"") + error.what() + "\"";
+  } catch (...) {
+    return "an exception";
+  }
+}
+
 WatchedMachine::WatchedMachine(std::unique_ptr<ServiceMachine> machine, Log log,
                                storage::detail::ThreadPool* watchers)
     : machine_(std::move(machine)),
@@ -41,10 +51,8 @@ auto WatchedMachine::Run(const Function& function, const Body& body) const {
     auto result = body();
     hangs_.End();
     return result;
-  } catch (const std::exception& error) {
-    throw threw(std::string("\"") + error.what() + "\"");
   } catch (...) {
-    throw threw("an exception");
+    throw threw(detail::DescribeException());
   }
 }
 

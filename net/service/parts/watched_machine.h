@@ -20,6 +20,11 @@ struct MachineThrew : std::runtime_error {
   ErrorCode code = ErrorCode::kInternal;
 };
 
+namespace detail {
+// Of the exception that is being handled: its text in quotes, or "an exception".
+std::string DescribeException();
+}  // namespace detail
+
 class WatchedMachine final : public ServiceMachine {
  public:
   WatchedMachine(std::unique_ptr<ServiceMachine> machine, Log log,

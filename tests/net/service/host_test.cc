@@ -26,6 +26,14 @@ bool Eventually(const Condition& is_so) {
 
 long Threads() { return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {}); }
 
+// It restores a peer's snapshot on a background thread.
+struct ThrowsAtRestore final : Tally {
+  [[nodiscard]] std::unique_ptr<SessionStateMachine> MakeEmpty() const override {
+    return std::make_unique<ThrowsAtRestore>();
+  }
+  Status Restore(std::string_view /*snapshot*/) override { throw std::runtime_error("oops"); }
+};
+
 class HostTest : public ServiceCluster {
  protected:
   ~HostTest() override {
@@ -240,6 +248,24 @@ TEST_F(HostTest, AGroupFailsAloneAndIsNamedInLogAndMetrics) {
       Says(HostOf('a').metrics(), "quorate_sync_seconds_bucket{group=\"good\",le=\"+Inf\"} "));
 }
 
+TEST_F(HostTest, AGroupFailsAloneIfItThrowsInTheBackground) {
+  options_.tuning.replica.snapshot_log_bytes = 1024;
+  options_.tuning.replica.covered_log_bytes = options_.tuning.replica.tail_bytes_max = 100;
+  FoundGroup("bad", "a");
+  FoundGroup("good", "b");
+  std::uint64_t before = 0;
+  const auto is_log_truncated = [&] {
+    Add('a', "bad");
+    const std::uint64_t bytes = At('a', "bad").status().log_bytes;
+    return std::exchange(before, bytes) > bytes + 256;
+  };
+  ASSERT_TRUE(Eventually(is_log_truncated));
+  const auto bad = HostOf('b').Join("bad", {.servers = ClientAddress('a')},
+                                    std::make_unique<ThrowsAtRestore>(), options_);
+  EXPECT_TRUE(lines_.Await("bad: the service ends: its state machine or a callback threw \"oops"));
+  EXPECT_EQ(Add('b', "good"), "1");
+}
+
 TEST_F(HostTest, AHostThatComesBackGetsItsShareOfLeaders) {
   for (const char* group : {"1", "2", "3", "4", "5", "6"}) FoundGroup(group, "abc");
   hosts_.erase('c');
@@ -343,6 +369,8 @@ TEST_F(HostTest, SaysWhatIsWrongWithARequest) {
   EXPECT_TRUE(
       Says(HostOf('a').Init("two", {"a" + Server('b').substr(1)}).message(), "this host is"));
   EXPECT_TRUE(Says(HostOf('a').Init("two", {Server('a')}, {.directory = "x"}).message(), "leave"));
+  options_.forks_for_snapshots = true;
+  EXPECT_TRUE(Says(StartGroup('a', "two").message(), "pause and copy all groups"));
   EXPECT_TRUE(Says(MessageOf(Open('a')), "in use"));
   host_options_.disk_threads = 0;
   EXPECT_TRUE(Says(MessageOf(Open('b')), "threads"));
