@@ -229,17 +229,22 @@ class Cluster:
 
     def forward_slowly(self, kind: str, port: int) -> None:
         """Opens a load balancer at `port`, which is as slow as a distant network."""
-        self._listen([each.ports[kind] for each in self.servers], lambda: time.sleep(0.06), port)
+        self.forward_slowly_to([each.ports[kind] for each in self.servers], port)
+
+    def forward_slowly_to(self, ports: list[int], port: int = 0) -> int:
+        return self._listen(ports, lambda: time.sleep(0.06), port)
+
+    def id_of(self, founder: Server) -> str:
+        with open(self.file, encoding="utf-8") as file:
+            return next(str(node["id"]) for node in json.load(file)["nodes"] if node["name"] == founder.name)
 
     def relay_peers(self) -> None:
         """Makes the servers reach each other through this process, for `cut_off`. Call it before `with`."""
-        with open(self.file, encoding="utf-8") as file:
-            ids = {node["name"]: node["id"] for node in json.load(file)["nodes"]}
         for dialer, peer in itertools.permutations(self.servers, 2):
             link = self._links[dialer, peer] = threading.Event()
             link.set()
             port = self._listen([peer.ports["peer"]], link.wait)
-            dialer.options += ["--moved", f"{ids[peer.name]}=127.0.0.1:{port},{peer.address('client')}"]
+            dialer.options += ["--moved", f"{self.id_of(peer)}=127.0.0.1:{port},{peer.address('client')}"]
 
     @contextlib.contextmanager
     def cut_off(self, server: Server) -> Iterator[None]:
