@@ -25,7 +25,7 @@ class ListenerEvents {
  public:
   virtual ~ListenerEvents() = default;
   // A connection whose hello was accepted and whose own was sent. Take it and set its handler
-  // before returning: the next frame may be right behind. `theirs` is what it said.
+  // before returning: the next frame may follow at once. `theirs` is what it said.
   virtual void OnConnection(std::unique_ptr<Connection> connection, const Hello& theirs) = 0;
   // For logs: a connection failed before that, and why.
   virtual void OnGreetingFailed(const std::string& remote, const Status& why) = 0;

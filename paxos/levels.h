@@ -74,7 +74,7 @@ Command ReservedCommand(std::string_view body);
 std::optional<std::string_view> ReservedBodyOf(const Entry& entry);
 
 namespace detail {
-// Behind this entry all nodes save their state, to compare it [C4].
+// After this entry all nodes save their state, to compare it [C4].
 inline Command ComparisonCommand() { return ReservedCommand(""); }
 inline bool IsComparison(const Entry& entry) { return ReservedBodyOf(entry) == ""; }
 }  // namespace detail

@@ -37,9 +37,9 @@ class NodeEvents {
   virtual ~NodeEvents() = default;
   // A command was applied: in log order, on every node, and again during a replay.
   virtual void OnApplied(const ApplyContext& /*context*/, const Applied& /*applied*/) {}
-  // The state machine was given a snapshot, and goes on behind it: at a start, or when its peers
+  // The state machine was given a snapshot, and goes on after it: at a start, or when its peers
   // had forgotten the commands that it lacked. Those are never told by OnApplied [F1]. A machine on
-  // disk starts behind its checkpoint, which is told as a snapshot without bytes.
+  // disk starts after its checkpoint, which is told as a snapshot without bytes.
   virtual void OnRestored(const SnapshotInfo& /*snapshot*/) {}
   // The state could not be saved, what came from a peer was of no use, or the newest snapshot
   // cannot be read. The log grows until it can be cut; the node tries again by itself [F1].

@@ -148,7 +148,7 @@ struct ReplicaOptions {
   std::size_t vote_first_commands_min = 0;
 
   // NodeEvents::OnProposal is called right after its command is applied, so the owner can answer
-  // while the rest of the slot is applied. Outcomes keep their order: behind a read, a refusal or a
+  // while the rest of the slot is applied. Outcomes keep their order: after a read, a refusal or a
   // command without a reply, they wait until all is applied. False: they always wait, and the
   // callback never sees a slot half applied.
   bool reports_while_applying = false;

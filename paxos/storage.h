@@ -41,7 +41,7 @@ class StorageEvents {
   // So many bytes of a snapshot that comes from a peer are there, fewer than it has. The next part
   // may follow.
   virtual void OnSnapshotReceived(const SnapshotInfo& /*snapshot*/, std::uint64_t /*bytes*/) {}
-  // The state behind `mark` was not saved, or what was received of that snapshot is of no use. The
+  // The state after `mark` was not saved, or what was received of that snapshot is of no use. The
   // disk works: there was too little room for it, or its bytes were not what its checksum says.
   virtual void OnSnapshotLost(Slot /*mark*/, const Status& /*why*/) {}
   // What DoInBackground was given is done.

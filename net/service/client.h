@@ -92,7 +92,7 @@ class Client {
   void AskLocal(std::string question, std::optional<Duration> max_age,
                 Callback<LocalAnswer> on_end);
 
-  // Behind the events of all calls that were answered before: where a Subscription may begin.
+  // After the events of all calls that were answered before: where a Subscription may begin.
   Future<EventPosition> AskForEventPosition();
   void AskForEventPosition(Callback<EventPosition> on_end);
 

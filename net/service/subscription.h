@@ -28,8 +28,8 @@ class EventReader;
 
 class Subscription {
  public:
-  // The events behind `after` whose names begin with `prefix`. `client` must outlive its calls.
-  // A copy is the same subscription.
+  // The events that follow `after`, if their names begin with `prefix`. `client` must outlive its
+  // calls. A copy is the same subscription.
   Subscription(Client& client, std::string prefix, EventPosition after);
 
   // The next event, however long that takes. Only one may be asked for at a time. A limit of 0

@@ -22,7 +22,7 @@
 //
 // [M2] A read replica must depose no leader, and has nothing to recover unless it was promoted. Its
 // own log may lack that entry, so it makes a linearizable read. Nobody counts on a node before its
-// promotion is chosen, and no voter becomes a read replica. So if it is still a read replica behind
+// promotion is chosen, and no voter becomes a read replica. So if it is still a read replica after
 // the slot of that read, nobody counts on the lost record.
 #pragma once
 

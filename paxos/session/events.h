@@ -22,7 +22,7 @@ struct EventPosition {
   friend PAXOS_SERIALIZE(EventPosition, index, number);
 };
 
-// Behind all events of the command.
+// After all events of the command.
 constexpr EventPosition EndOf(CommandIndex index) {
   return {index, std::numeric_limits<std::uint32_t>::max()};
 }
@@ -49,7 +49,7 @@ struct EmittedPage {
   std::vector<EmittedEvent> events{};
   EventPosition through{};  // the next page begins after it
   bool more = false;        // the page, which may be empty, ends before the newest event
-  bool compacted = false;   // events behind `after` are forgotten
+  bool compacted = false;   // events that follow `after` are forgotten
   friend PAXOS_SERIALIZE(EmittedPage, events, through, more, compacted);
 };
 
