@@ -10,6 +10,7 @@ namespace {
 
 // Above every id that a workload uses.
 constexpr ReadId kFirstReadId{std::uint64_t{1} << 63};
+constexpr Duration kSecondReadMin = std::chrono::microseconds{20};
 constexpr Duration kReadEvery = std::chrono::seconds{1};
 
 }  // namespace
@@ -30,7 +31,7 @@ void ReadProbes::AskSoon() {
     const NodeId node{random_.Between(1, targets_.size())};
     Ask(node);
     // The second one may meet the first one's round.
-    queue_.After(LogUniform(random_, microseconds{20}, span_ / 10), [this, node] { Ask(node); });
+    queue_.After(LogUniform(random_, kSecondReadMin, span_ / 10), [this, node] { Ask(node); });
     AskSoon();
   });
 }
