@@ -51,8 +51,8 @@ auto InSessions(const ServiceOptions& options, std::unique_ptr<ServiceMachine> m
   SessionTable sessions(options.tuning.sessions, watched);
   try {
     return use(sessions, watched);
-  } catch (const MachineThrew& threw) {
-    return Status(threw.code, threw.what());
+  } catch (...) {
+    return detail::StatusOfException();
   }
 }
 

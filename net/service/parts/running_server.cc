@@ -35,8 +35,8 @@ Status RunningServer::Open(const ServiceOptions& options, const Setup& setup) {
                                 [this](const Status& why) { End(why); });
     if (!server) return server.error();
     server_ = *std::move(server);
-  } catch (const MachineThrew& threw) {
-    return {threw.code, threw.what()};
+  } catch (...) {
+    return StatusOfException();
   }
   const CommandIndex applied = server_->node().replica().learner().position().last_index;
   if (Status whole = history_.CheckNothingIsMissing(applied); !whole.ok()) return whole;
@@ -103,11 +103,8 @@ ServerMetrics RunningServer::metrics() const {
 void RunningServer::TearDown(const std::exception_ptr& thrown) {
   try {
     if (thrown) std::rethrow_exception(thrown);
-  } catch (const MachineThrew& threw) {
-    End({threw.code, threw.what()});
   } catch (...) {
-    if (!hosted_) throw;
-    End({ErrorCode::kInternal, "its state machine or a callback threw " + DescribeException()});
+    End(StatusOfException());
   }
   history_.Save();
   server_.reset();

@@ -11,15 +11,26 @@ constexpr const char* kTakeAnyBytes =
     "The command is in the log, and is applied again at each start. Mend the function so that it "
     "replies with an error instead, and start the servers again; nothing is lost";
 
-}  // namespace
-
-std::string detail::DescribeException() {
+std::string DescribeException() {
   try {
     throw;
   } catch (const std::exception& error) {
     return std::string("\"") + error.what() + "\"";
   } catch (...) {
     return "an exception";
+  }
+}
+
+}  // namespace
+
+Status detail::StatusOfException() {
+  try {
+    throw;
+  } catch (const MachineThrew& threw) {
+    return {threw.code, threw.what()};
+  } catch (...) {
+    return {ErrorCode::kInternal,
+            "its state machine, a callback or the system threw " + DescribeException()};
   }
 }
 
@@ -52,7 +63,7 @@ auto WatchedMachine::Run(const Function& function, const Body& body) const {
     hangs_.End();
     return result;
   } catch (...) {
-    throw threw(detail::DescribeException());
+    throw threw(DescribeException());
   }
 }
 
@@ -106,7 +117,7 @@ std::string WatchedMachine::Answer(std::string_view question) const {
 
 const WatchedMachine::Function& WatchedMachine::Saving() {
   static constexpr Function kSnapshot{
-      {"Snapshot", "Keep the state smaller, or set forks_for_snapshots"},
+      {"Snapshot", "Keep the state smaller, or outside a Host set forks_for_snapshots"},
       "Mend it, and start the server again"};
   return kSnapshot;
 }

@@ -21,8 +21,9 @@ struct MachineThrew : std::runtime_error {
 };
 
 namespace detail {
-// Of the exception that is being handled: its text in quotes, or "an exception".
-std::string DescribeException();
+// Of the exception that is being handled. It need not be a MachineThrew, since the machine's small
+// functions and its work in the background are not watched.
+Status StatusOfException();
 }  // namespace detail
 
 class WatchedMachine final : public ServiceMachine {

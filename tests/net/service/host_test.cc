@@ -262,8 +262,24 @@ TEST_F(HostTest, AGroupFailsAloneIfItThrowsInTheBackground) {
   ASSERT_TRUE(Eventually(is_log_truncated));
   const auto bad = HostOf('b').Join("bad", {.servers = ClientAddress('a')},
                                     std::make_unique<ThrowsAtRestore>(), options_);
-  EXPECT_TRUE(lines_.Await("bad: the service ends: its state machine or a callback threw \"oops"));
+  EXPECT_TRUE(lines_.Await("bad: the service ends"));
+  EXPECT_TRUE(Says(lines_.text(), "oops"));
   EXPECT_EQ(Add('b', "good"), "1");
+}
+
+TEST_F(HostTest, AGroupThatThrowsInItsReplayIsAnErrorOfStart) {
+  struct ThrowsEarly final : Tally {
+    void BeforeCommand(const ApplyContext& /*context*/) override {
+      throw std::runtime_error("oops");
+    }
+  };
+  FoundGroup("bad", "a");
+  for (const char* sum : {"1", "2", "3"}) EXPECT_EQ(Add('a', "bad"), sum);
+  groups_.clear();
+  EXPECT_TRUE(
+      Says(MessageOf(HostOf('a').Start("bad", std::make_unique<ThrowsEarly>(), options_)), "oops"));
+  ASSERT_EQ(StartGroup('a', "bad"), Status::Ok());
+  EXPECT_EQ(Add('a', "bad"), "4");
 }
 
 TEST_F(HostTest, AHostThatComesBackGetsItsShareOfLeaders) {
