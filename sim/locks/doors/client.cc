@@ -359,7 +359,10 @@ void DoorClient::OnReleased() {
 }
 
 void DoorClient::OnYes(Instant now, const Request& request, const DoorAnswer& answer) {
-  if (answer.index != CommandIndex{}) attempt_->looked_at = answer.index;
+  if (answer.index != CommandIndex{}) {
+    attempt_->looked_at = answer.index;
+    attempt_->saw_no_holder = answer.sight && !answer.sight->is_held;
+  }
   if (request.step == DoorStep::kTryMore) attempt_->names.push_back(attempt_->next_name);
   if (!answer.lease.empty()) attempt_->lease = answer.lease;
   if (answer.token != lockservice::Token{}) attempt_->token = answer.token;

@@ -341,9 +341,11 @@ void DoorJudge::CheckPromptness(const Exchange& exchange, const DoorAnswer& answ
   if (exchange.step != DoorStep::kLook || attempt.wait == Duration{}) return;
   const std::vector<State>& states = names_.at(attempt.name()).states;
   // A free key's index is that of its last write. Holds without a key that were over when the door
-  // looked have left the key as the client saw it.
+  // looked have left the key as the client saw it. The first may have begun with that very write.
   auto seen = std::prev(std::ranges::upper_bound(states, attempt.looked_at, {}, &State::from));
-  for (auto at = seen; seen->token == Token{} && at != states.end(); ++at) {
+  const bool saw_it_free =
+      seen->token == Token{} || (attempt.saw_no_holder && seen->from == attempt.looked_at);
+  for (auto at = seen; saw_it_free && at != states.end(); ++at) {
     if (at->has_key || at->chosen > exchange.sent + prompt_) break;
     if (at->token == Token{}) seen = at;
   }
