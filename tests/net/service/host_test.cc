@@ -253,11 +253,10 @@ TEST_F(HostTest, AGroupFailsAloneIfItThrowsInTheBackground) {
   options_.tuning.replica.covered_log_bytes = options_.tuning.replica.tail_bytes_max = 100;
   FoundGroup("bad", "a");
   FoundGroup("good", "b");
-  std::uint64_t before = 0;
   const auto is_log_truncated = [&] {
     Add('a', "bad");
-    const std::uint64_t bytes = At('a', "bad").status().log_bytes;
-    return std::exchange(before, bytes) > bytes + 256;
+    const NodeStatus status = At('a', "bad").status();
+    return status.log_bytes < 8 * status.chosen.value();  // each entry counts more than that
   };
   ASSERT_TRUE(Eventually(is_log_truncated));
   const auto bad = HostOf('b').Join("bad", {.servers = ClientAddress('a')},
