@@ -354,6 +354,9 @@ endforeach()
 add_test(NAME StoreSimTest.TwoHundredSeedsPass COMMAND store_sim)
 set_tests_properties(StoreSimTest.TwoHundredSeedsPass PROPERTIES
   LABELS install PASS_REGULAR_EXPRESSION "200 seeds, 0 violations")
+add_test(NAME DiskSimTest.E1_ANodeThatFailsDuringASliceSendsNoEvents
+  COMMAND disk_sim replay --seed 31051735 --workload disk --noise 30)
+set_tests_properties(DiskSimTest.E1_ANodeThatFailsDuringASliceSendsNoEvents PROPERTIES LABELS process)
 
 # The job queue on SQLite: as real processes that are killed, and in the simulator.
 add_executable(jobs ${examples}/jobs/main.cc)

@@ -33,6 +33,9 @@ void Subscriptions::OnRequest(Instant now, const Asker& asker, ReadEmitted read)
 
 void Subscriptions::Answer(const Asker& asker, ReadEmitted read) {
   if (calls_.HasDatabaseFailed()) return tell_(asker, NotLeader{});  // [K3]
+  // [E1] A node that fails while its machine is lent has events beyond applied(). A page with those
+  // would end before them, and the subscriber would get them again.
+  if (calls_.node().failed()) return tell_(asker, NotLeader{});
   const KeptEvents& events = calls_.sessions().events();
   if (searched_bytes_ >= kEventSearchBytesPerTurn || !has_room_(asker.connection))
     return tell_(asker, RetryReason::kOverloaded);
