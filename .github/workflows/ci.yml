@@ -84,7 +84,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     env:
-      LAST_RELEASE: 4077156eaaa7c04b582307ca056dca01de161215  # 0.3
+      LAST_RELEASE: 9cb2be6241b099ec97ec6f38bb7453290c926651  # 0.4
     defaults:
       run:
         shell: bash  # with pipefail
