@@ -1,0 +1,184 @@
+// The functions of admin.h that read what the directory of a stopped server says about itself.
+#include <algorithm>
+#include <mutex>
+#include <utility>
+
+#include "net/service/admin.h"
+#include "net/service/admin/in_sessions.h"
+#include "net/service/admin/stored_state.h"
+#include "net/service/parts/names.h"
+#include "net/service/parts/setup.h"
+#include "storage/files/directory_lock.h"
+
+namespace paxos::service {
+namespace {
+
+// After the replay, which has ended at `end`.
+Status TryDatabase(ServiceMachine& machine, const LogPosition& end, std::uint32_t level) {
+  DiskState& database = *machine.disk_state();
+  const std::function<Result<bool>()> step = database.BeginDatabaseCheck();
+  Result<bool> goes_on = step != nullptr;
+  while (goes_on.value_or(false)) goes_on = step();
+  if (!goes_on) return goes_on.error();
+  machine.BeforeCommand({end.last_index.next(), end.log_time, {end.levels.core, level}});
+  return database.failure().Annotate("at machine level " + std::to_string(level));
+}
+
+Result<DirectoryInfo> ReadDirectory(const ServiceOptions& options, const Setup& setup,
+                                    StateMachine& machine, ServiceMachine* inside = nullptr,
+                                    const detail::History* history = nullptr) {
+  const auto lock = storage::DirectoryLock::Take(options.directory);
+  if (!lock) return lock.error();
+  if (inside != nullptr) {
+    if (Status s = detail::OpenDatabase(*inside, options.directory); !s.ok()) return s;
+  }
+  std::vector<MemberInfo> known = setup.others;
+  known.push_back(setup.self);
+  const detail::StoredDisk disk{.directory = options.directory,
+                                .identity = {setup.cluster, setup.self.node, setup.self.name},
+                                .genesis = setup.genesis(),
+                                .members = known,
+                                .machine_level = options.machine_level};
+  const auto stored = ReadStoredState(disk, detail::Reading::kCheck, machine);
+  if (!stored) return stored.error();
+  if (history != nullptr) {
+    const Status whole = history->CheckNothingIsMissing(stored->end.position.last_index);
+    if (!whole.ok()) return whole;
+  }
+  const DiskState* const database = inside != nullptr ? inside->disk_state() : nullptr;
+  const bool migrates = database != nullptr && database->MigratedLevel() < options.machine_level;
+  if (database != nullptr) {
+    const Status tried = TryDatabase(*inside, stored->end.position, options.machine_level);
+    if (!tried.ok()) return tried;
+  }
+  DirectoryInfo info{.self = setup.self,
+                     .members = stored->members->members,
+                     .snapshot = stored->snapshot.mark,
+                     .chosen = stored->chosen,
+                     .log_bytes = stored->log_bytes,
+                     .is_removed = stored->is_removed,
+                     .tried_level = migrates ? options.machine_level : 0};
+  if (stored->is_in_doubt) {
+    info.warnings.emplace_back(
+        "the log ended in a bad record, so the server needs all others once before it votes");
+  }
+  return info;
+}
+
+// For reading a log without its state.
+struct NoMachine final : StateMachine {
+  Applied Apply(const ApplyContext& /*context*/, std::string_view /*command*/) override {
+    return {};
+  }
+  [[nodiscard]] std::string Snapshot() const override { return {}; }
+  Status Restore(std::string_view /*snapshot*/) override { return Status::Ok(); }
+  // Reading it checks it.
+  Status RestoreFrom(StateSource& snapshot) override {
+    constexpr std::size_t kPartBytes = 1024 * 1024;
+    while (snapshot.remaining() > 0) {
+      if (const auto part = snapshot.Read(kPartBytes); !part) return part.error();
+    }
+    return Status::Ok();
+  }
+};
+
+// A server that replaces another may have its name.
+Result<MemberInfo> MovedMember(const std::vector<MemberInfo>& members, const std::string& text) {
+  const Result<MemberInfo> given = ParseServer(text);
+  if (!given) return given.error();
+  const auto is_meant = [&](const MemberInfo& member) {
+    return member.name == given->name || std::to_string(member.node.value()) == given->name;
+  };
+  if (const auto meant = std::ranges::count_if(members, is_meant); meant != 1) {
+    std::string titles;
+    for (const MemberInfo& member : members)
+      titles += (titles.empty() ? "" : ", ") + TitleOf(member);
+    return Status(meant == 0 ? ErrorCode::kNotFound : ErrorCode::kInvalidArgument,
+                  "\"" + given->name + "\" must be the name or the id of exactly one of " + titles);
+  }
+  const MemberInfo& member = *std::ranges::find_if(members, is_meant);
+  return MemberInfo{.node = member.node,
+                    .name = member.name,
+                    .peer_address = given->peer_address,
+                    .client_address = given->client_address,
+                    .has_moved = true};
+}
+
+}  // namespace
+
+Result<DirectoryInfo> Examine(const ServiceOptions& given,
+                              std::unique_ptr<ServiceMachine> machine) {
+  const ServiceOptions options = detail::WithLevelOf(given, machine.get());
+  const bool is_on_disk = machine != nullptr && machine->disk_state() != nullptr;
+  const Result<Setup> setup = ReadSetup(options.directory);
+  if (!setup) return setup.error();
+  std::vector<std::string> warnings;
+  std::mutex logging;  // the watch for hangs has a thread
+  const Log log = [&](Severity severity, const std::string& line) {
+    const std::lock_guard lock(logging);
+    if (severity != Severity::kInfo) warnings.push_back(line);
+  };
+  detail::History history(options.directory, log);
+  const auto read = [&](SessionTable& table, WatchedMachine& inside) {
+    const Status same = inside.Follow(history);
+    return same.ok() ? ReadDirectory(options, *setup, table, &inside, &history) : same;
+  };
+  auto info = detail::InSessions(options, std::move(machine), read, log);
+  history.EndReplay();
+  if (info) info->warnings.insert(info->warnings.end(), warnings.begin(), warnings.end());
+  if (info || info.error().code() != ErrorCode::kDamaged) return info;
+  if (NoMachine none; ReadDirectory(options, *setup, none)) {
+    if (is_on_disk) {
+      return Status(ErrorCode::kDamaged, "the database cannot be used, though the log is whole: " +
+                                             info.error().message() +
+                                             ". A start replaces a damaged SQLite database");
+    }
+    return Status(ErrorCode::kForeign,
+                  "the directory is whole, so keep it, but this program cannot read its state: " +
+                      info.error().message());
+  }
+  return Status(ErrorCode::kDamaged, info.error().message() +
+                                         ". If a majority of the servers is well, replace this one "
+                                         "by Join. Otherwise Restore a backup");
+}
+
+std::string Describe(const DirectoryInfo& info) {
+  std::string text = "the directory of " + TitleOf(info.self) + " is whole" +
+                     (info.is_removed ? ", but the cluster has removed this server" : "") +
+                     "\nchosen up to slot " + ShortText(info.chosen) + ", snapshot at slot " +
+                     ShortText(info.snapshot) + ", " + std::to_string(info.log_bytes) +
+                     " bytes of log\n";
+  for (const MemberInfo& member : info.members)
+    text += TitleOf(member) + ": " + member.peer_address + "," + member.client_address + "\n";
+  if (info.tried_level > 0) {
+    text += "the migration to machine level " + std::to_string(info.tried_level) +
+            " works on this data, and was not committed\n";
+  }
+  for (const std::string& warning : info.warnings) text += "warning: " + warning + "\n";
+  return text;
+}
+
+// Only the log knows the servers that have joined after this one.
+Result<Setup> detail::WithMoves(const ServiceOptions& options, Setup setup) {
+  if (options.moved.empty()) return setup;
+  NoMachine none;
+  Result<DirectoryInfo> info = ReadDirectory(options, setup, none);
+  if (!info) return info.error();
+  if (std::ranges::count(info->members, setup.self.node, &MemberInfo::node) == 0)
+    info->members.push_back(setup.self);
+  for (const std::string& text : options.moved) {
+    const Result<MemberInfo> moved = MovedMember(info->members, text);
+    if (!moved && moved.error().code() == ErrorCode::kNotFound) {  // the members may have changed
+      if (options.log)
+        options.log(Severity::kWarning,
+                    "an entry of ServiceOptions::moved is left out: " + moved.error().message());
+      continue;
+    }
+    if (!moved) return moved.error().Annotate("ServiceOptions::moved");
+    std::erase_if(setup.others, [&](const MemberInfo& other) { return other.node == moved->node; });
+    (moved->node == setup.self.node ? setup.self : setup.others.emplace_back()) = *moved;
+  }
+  return setup;
+}
+
+}  // namespace paxos::service
