@@ -8,7 +8,6 @@
 #include <string>
 #include <string_view>
 #include <tuple>
-#include <unordered_map>
 #include <vector>
 
 #include "lockservice/objects/locks/lock_set.h"
@@ -70,7 +69,7 @@ class HolderSet {
   Holders holders_;
   std::deque<std::uint64_t> leaves_;  // LeaveHold::request, the oldest first
   // ---- only looked up
-  std::unordered_map<std::uint64_t, bool> had_more_;  // after each of those
+  std::map<std::uint64_t, bool> had_more_;  // after each of those
   std::map<LeaseId, Holders::iterator> by_lease_;
 };
 
