@@ -33,6 +33,7 @@
 #include "paxos/members/change.h"
 #include "paxos/session/protocol.h"
 #include "paxos/types.h"
+#include "paxos/verdict.h"
 
 namespace lockservice {
 
@@ -210,6 +211,8 @@ struct StatusResult {
       true;  // false: the client may not administer, so `promised` and all behind it are 0
   std::string http_url{};  // "http://10.0.0.1:7280"; empty: it has no such door. It is no detail
   std::string redis_address{};  // "10.0.0.1:6379"; likewise
+  // None from a server of release 0.4 or earlier. Its reason and next step are details.
+  std::optional<paxos::ServerVerdict> verdict{};
   friend bool operator==(const StatusResult&, const StatusResult&) = default;
 };
 
@@ -273,6 +276,7 @@ void serialize(Archive& ar, StatusResult& r, unsigned version) {
   if (version >= VersionFor(kKeysClientLevel)) ar& paxos::Named("http_url", r.http_url);
   if (version >= VersionFor(kHoldersClientLevel))
     ar& paxos::Named("redis_address", r.redis_address);
+  if (version >= VersionFor(kVerdictClientLevel)) ar& paxos::Named("verdict", r.verdict);
 }
 PAXOS_SERIALIZE(MembersResult, cluster, members, has_details);
 PAXOS_SERIALIZE(ChangeResult, answer, members);

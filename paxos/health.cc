@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 namespace paxos::detail {
 namespace {
@@ -21,84 +22,201 @@ std::optional<MemberHealth> HeardOf(const Followers* followers, Instant now, Nod
   return followers != nullptr ? followers->HealthOf(now, node) : std::nullopt;
 }
 
-std::string WhyLeaderIsStuck(const ReplicaView& view, const Condition& condition) {
+std::string TitlesOfNodes(const ReplicaView& view, const std::vector<NodeId>& nodes) {
+  const Configuration members = view.KnownMembers();
+  std::string titles;
+  for (const NodeId node : nodes) {
+    const MemberInfo* member = members.Find(node);
+    titles +=
+        (titles.empty() ? "" : ", ") + TitleOf(member != nullptr ? *member : MemberInfo{node});
+  }
+  return titles;
+}
+
+// A second trouble leaves the state and the readiness as they are.
+void AddTrouble(ServerVerdict& verdict, const std::string& reason, const std::string& next_step) {
+  if (!reason.empty()) verdict.reason += (verdict.reason.empty() ? "" : ". Also, ") + reason;
+  if (!next_step.empty()) verdict.next_step += (verdict.next_step.empty() ? "" : ". ") + next_step;
+}
+
+// ---- what a running server and a stopped one have in common
+
+ServerVerdict ForkVerdict() {
+  return {ServerState::kForked,
+          "the log has forked, and no majority with the log of this server has a leader",
+          kRepairOfFork};
+}
+
+// `awaited` may be empty, if it is not known.
+ServerVerdict DoubtVerdict(const std::string& awaited) {
+  return {ServerState::kInDoubt,
+          "its log ended in a bad record, so it votes only once all other servers have answered it",
+          (awaited.empty() ? "Have all servers run" : "Start or remove these: " + awaited) +
+              ". A server that runs cannot answer while its disk hangs or has lost a slot. If "
+              "nothing else can be done, stop this server, delete the file `doubt` in its "
+              "directory and start it, which may lose the last commands"};
+}
+
+constexpr const char* kLiftingOfMark =
+    "stop this server, delete the file `differs` in its directory and start it";
+
+ServerVerdict DifferenceVerdict() {
+  return {ServerState::kDiffering,
+          "its state differed from that of a majority in a comparison, so it gives no snapshot or "
+          "backup, and leads only if nobody else can",
+          std::string("Keep its directory, and replace this server. If you know that only the "
+                      "bytes of equal states differ, ") +
+              kLiftingOfMark};
+}
+
+// ---- a running server
+
+ServerVerdict LeaderVerdict(const ReplicaView& view, const Condition& condition) {
   const auto is_ready = [&](NodeId node) {
     return node == view.self() || condition.followers->IsReady(view.now, node);
   };
   if (!view.voters().HasQuorum(is_ready)) {
-    return "it leads, but no majority keeps up. Silent or behind: " +
-           VotersFailing(view.KnownMembers(), view.self(), is_ready);
+    return {ServerState::kWaiting, "it leads, but no majority keeps up. Silent or behind: " +
+                                       VotersFailing(view.KnownMembers(), view.self(), is_ready)};
   }
-  if (condition.hands_over) return "it hands the lead over";
-  if (view.learner.log_bytes() < view.options.log_bytes_max) return "";
-  if (view.level() >= kSnapshotLevel)
-    return "the log is full: see why no snapshot is saved, or raise log_bytes_max";
-  return "the log is full, and is cut only once all nodes have run together with levels.core = "
-         "kCoreLevel";
+  if (condition.hands_over) return {ServerState::kWaiting, "it hands the lead over"};
+  if (view.learner.log_bytes() < view.options.log_bytes_max) return {ServerState::kServing};
+  return {ServerState::kOutOfSpace, "the log is full",
+          view.level() >= kSnapshotLevel
+              ? "See why no snapshot is saved, or raise log_bytes_max"
+              : "It is cut only once all nodes have run together with levels.core = kCoreLevel"};
 }
 
-std::string WhyNoLeader(const ReplicaView& view, const Condition& condition) {
-  if (view.leader_hint()) return "";
+ServerVerdict FollowerVerdict(const ReplicaView& view, const Condition& condition) {
+  if (view.leader_hint()) return {ServerState::kServing};
   if (condition.waits_for_read_lease)
-    return "there is no leader: an election waits for a read lease to end";
+    return {ServerState::kWaiting, "there is no leader: an election waits for a read lease to end"};
   const auto is_linked = [&](NodeId node) {
     return node == view.self() || view.upgrade.ToldBy(node).has_value();
   };
-  if (view.voters().HasQuorum(is_linked)) return "there is no leader: an election is under way";
-  return "there is no leader, and it reaches no majority. Start these, or check their addresses: " +
-         VotersFailing(view.KnownMembers(), view.self(), is_linked);
+  if (view.voters().HasQuorum(is_linked))
+    return {ServerState::kWaiting, "there is no leader: an election is under way"};
+  return {ServerState::kWaiting, "there is no leader, and it reaches no majority",
+          "Start these, or check their addresses: " +
+              VotersFailing(view.KnownMembers(), view.self(), is_linked)};
 }
 
-std::string WhyNoProgress(const ReplicaView& view, const Condition& condition) {
-  if (condition.is_removed) return "the cluster has removed this node: end it";
-  if (condition.is_cut_off_by_fork)
-    return "the log has forked, and no majority with the log of this server has a leader";
-  if (condition.disk.IsStuck(view.now))
-    return "its disk finishes no write: check the disk, or that the storage calls OnDurable";
-  if (condition.disk.IsFarBehind()) return "its disk is too slow for the load, and has to catch up";
-  if (view.machine.Lags(view.options, view.now))
-    return "its state machine is too slow for the load, and has a backlog to apply";
-  if (view.learner.IsHealing() && !condition.fetches_snapshot) {
-    return "its disk has lost " + detail::WhatIsLost(view.learner) +
-           ", which no peer has sent yet. Start the other servers, and see whether one of them "
-           "waits for this one. If none has a copy, restore a backup";
+// The troubles of this server alone, which its clients escape by going to another.
+std::optional<ServerVerdict> OwnTrouble(const ReplicaView& view, const Condition& condition) {
+  using enum ServerState;
+  if (condition.is_cut_off_by_fork) return ForkVerdict();
+  if (condition.disk.IsStuck(view.now)) {
+    return ServerVerdict{kWaiting, "its disk finishes no write",
+                         "Check the disk, or that the storage calls OnDurable"};
   }
-  if (condition.is_in_doubt && view.IsReadReplica())
-    return "its log ended in a bad record, so it waits for a leader to confirm that it has no vote";
-  if (condition.is_in_doubt) {
-    const std::string missing = VotersFailing(view.KnownMembers(), view.self(), [&](NodeId node) {
-      return view.upgrade.ToldBy(node).has_value();
-    });
-    return "its log ended in a bad record, so it votes only once all other servers have answered "
-           "it. " +
-           (missing.empty() ? "If one of them cannot, since its disk has lost a slot"
-                            : "Start or remove these: " + missing + ". If neither can be done") +
-           ", delete the file `doubt` in this server's directory and restart it, which may lose "
-           "the last commands";
+  if (view.learner.IsHealing()) {
+    const std::string loss = "its disk has lost " + detail::WhatIsLost(view.learner);
+    if (condition.fetches_snapshot)
+      return ServerVerdict{kHealing, loss + ", so it fetches a snapshot from a peer"};
+    return ServerVerdict{kHealing, loss + ", which no peer has sent yet",
+                         "Start the other servers, and see whether one of them waits for this "
+                         "one. If none has a copy, restore a backup"};
   }
-  if (!view.everyone().Lists(view.self()) && !view.leader_hint())
-    return "it is no member yet, or is still to hear so: ask the leader to add it";
-  if (!condition.has_met_peers) return "it has just started, and waits to meet its peers";
-  if (condition.fetches_snapshot) return "it is far behind, and fetches a snapshot from a peer";
+  if (condition.is_in_doubt && view.IsReadReplica()) {
+    return ServerVerdict{
+        kInDoubt,
+        "its log ended in a bad record, so it waits for a leader to confirm that it has no vote"};
+  }
+  if (condition.is_in_doubt) return DoubtVerdict(TitlesOfNodes(view, condition.doubt_awaits));
+  const MemberInfo* self = view.configurations().newest().Find(view.self());
+  const bool is_listed = view.everyone().Lists(view.self());
+  if (self == nullptr && !is_listed && !view.leader_hint()) {
+    return ServerVerdict{kWaiting, "it is no member yet, or is still to hear so",
+                         "Ask the leader to add it"};
+  }
+  if (condition.fetches_snapshot)
+    return ServerVerdict{kCatchingUp, "it is far behind, and fetches a snapshot from a peer"};
   if (!view.IsLeading() && condition.fetches_log)
-    return "it is behind, and fetches the log from a peer";
-  return view.IsLeading() ? WhyLeaderIsStuck(view, condition) : WhyNoLeader(view, condition);
+    return ServerVerdict{kCatchingUp, "it is behind, and fetches the log from a peer"};
+  if (!view.IsLeading() && !view.leader_hint()) return std::nullopt;  // that matters more
+  if (self == nullptr ? is_listed : self->role == MemberRole::kLeaving)
+    return ServerVerdict{kWaiting, "it is leaving the cluster"};
+  if (self == nullptr || self->role == MemberRole::kLearner)
+    return ServerVerdict{kCatchingUp, "it is joining the cluster, and has not caught up yet"};
+  return std::nullopt;
 }
 
-}  // namespace
-
-std::string WhatIsLost(const Learner& learner) {
-  const bool is_state = learner.loss() == Learner::Loss::kState;
-  return (is_state ? "the snapshot of slot " : "slot ") + ShortText(learner.reached().next());
+// These can meet all servers at once. If they ended readiness, overload would become an outage, and
+// renewals would not reach a full log.
+ServerVerdict SharedTrouble(const ReplicaView& view, const Condition& condition) {
+  using enum ServerState;
+  if (condition.disk.IsFarBehind())
+    return {kCatchingUp, "its disk is too slow for the load, and has to catch up"};
+  if (view.machine.Lags(view.options, view.now))
+    return {kCatchingUp, "its state machine is too slow for the load, and has a backlog to apply"};
+  if (!condition.has_met_peers)
+    return {kWaiting, "it has just started, and waits to meet its peers"};
+  return view.IsLeading() ? LeaderVerdict(view, condition) : FollowerVerdict(view, condition);
 }
 
-NodeHealth HealthOf(const ReplicaView& view, const Condition& condition) {
+bool IsPassing(ServerState state) {
+  return state == ServerState::kServing || state == ServerState::kWaiting ||
+         state == ServerState::kCatchingUp;
+}
+
+// [C4] A marked server leads only if nobody else can, and then the cluster must go on serving.
+void AddDifference(ServerVerdict& verdict, const ReplicaView& view, const Condition& condition) {
+  ServerVerdict other = DifferenceVerdict();
+  if (condition.is_last_source) {
+    other.reason += ". It is the last source: a peer needs a snapshot that no other server gives";
+    other.next_step = std::string(
+                          "Start a server that has the majority's state. If none is left, "
+                          "accept this state: ") +
+                      kLiftingOfMark;
+  }
+  const bool is_ready = verdict.is_ready && view.IsLeading();
+  if (IsPassing(verdict.state)) std::swap(verdict, other);
+  AddTrouble(verdict, other.reason, other.next_step);
+  verdict.is_ready = is_ready;
+}
+
+// What needs an operator, though it keeps this server from nothing.
+void AddWarnings(ServerVerdict& verdict, const ReplicaView& view, const Condition& condition) {
+  const StateComparison& comparison = condition.comparison;
+  if (comparison.Has(Likeness::kForked) && !condition.is_cut_off_by_fork)
+    AddTrouble(verdict, WhoHasForked(comparison), kRepairOfFork);
+  const auto own = std::ranges::find(comparison.members, view.self(), &ComparedMember::node);
+  if (own != comparison.members.end() && own->likeness == Likeness::kDiffers &&
+      !condition.differs) {
+    AddTrouble(verdict, "its state differed in a comparison that no majority of all voters decided",
+               "Verify again with all servers up");
+  }
+  if (condition.replies_differ_at)
+    AddTrouble(verdict, ExplainDifferingReplies(*condition.replies_differ_at), "");
+  if (condition.strangers.empty()) return;
+  AddTrouble(
+      verdict,
+      "it ignores servers of another cluster of the same name, which speak as: " +
+          TitlesOfNodes(view, condition.strangers),
+      "Stop those servers, or correct the addresses that either cluster has for its members");
+}
+
+ServerVerdict VerdictOfReplica(const ReplicaView& view, const Condition& condition) {
+  if (condition.is_removed) return VerdictOfRemoval();
+  const std::optional<ServerVerdict> own = OwnTrouble(view, condition);
+  ServerVerdict verdict = own ? *own : SharedTrouble(view, condition);
+  verdict.is_ready = !own && (view.IsLeading() || view.leader_hint());
+  if (condition.differs) AddDifference(verdict, view, condition);
+  if (condition.damage.is_open && !view.learner.IsHealing()) {
+    if (verdict.state == ServerState::kServing) verdict.state = ServerState::kHealing;
+    AddTrouble(verdict, "its disk is damaged, and is written anew from memory",
+               "Let it run until that is done, and then check the disk");
+  }
+  AddWarnings(verdict, view, condition);
+  return verdict;
+}
+
+NodeHealth HealthOfParts(const ReplicaView& view, const Condition& condition) {
   NodeHealth health{.log_bytes_max = view.options.log_bytes_max,
                     .disk_batches = condition.disk.unfinished_batches(),
                     .disk_bytes = condition.disk.unfinished_bytes(),
                     .disk_wait = condition.disk.WaitedFor(view.now),
-                    .replies_differ_at = condition.replies_differ_at,
-                    .no_progress = WhyNoProgress(view, condition)};
+                    .replies_differ_at = condition.replies_differ_at};
   for (const MemberInfo& member : view.KnownMembers().members) {
     if (member.node == view.self()) {
       health.name = member.name;
@@ -112,6 +230,21 @@ NodeHealth HealthOf(const ReplicaView& view, const Condition& condition) {
     peer.silent_for = heard->silent_for;
   }
   return health;
+}
+
+}  // namespace
+
+std::string WhatIsLost(const Learner& learner) {
+  const bool is_state = learner.loss() == Learner::Loss::kState;
+  return (is_state ? "the snapshot of slot " : "slot ") + ShortText(learner.reached().next());
+}
+
+NodeStatus Diagnose(const ReplicaView& view, Condition condition) {
+  NodeStatus status{.health = HealthOfParts(view, condition)};
+  SetVerdict(status, VerdictOfReplica(view, condition));
+  status.damage = std::move(condition.damage);
+  status.comparison = std::move(condition.comparison);
+  return status;
 }
 
 MembersStatus MembersOf(const ReplicaView& view, const Followers* followers) {
@@ -128,6 +261,36 @@ MembersStatus MembersOf(const ReplicaView& view, const Followers* followers) {
         {member, HeardOf(followers, view.now, member.node), view.upgrade.ToldBy(member.node)});
   }
   return status;
+}
+
+void SetVerdict(NodeStatus& status, ServerVerdict verdict) {
+  using enum ServerState;
+  const bool goes_on =
+      verdict.is_ready &&
+      (verdict.state == kServing || verdict.state == kHealing || verdict.state == kDiffering);
+  status.health.no_progress = goes_on ? "" : ReasonAndStep(verdict);
+  status.verdict = std::move(verdict);
+}
+
+ServerVerdict VerdictOfEnd(const Status& why) {
+  if (why.ok()) return {ServerState::kStopped, "it was stopped"};
+  if (why.reason() == ErrorReason::kDiskFull) {
+    return {ServerState::kOutOfSpace, why.message(),
+            "Make room on its disk, but delete nothing in its directory. Then start the server"};
+  }
+  return {ServerState::kFailed, why.message(),
+          why.code() == ErrorCode::kDamaged
+              ? "Examine its directory, and replace this server unless it can heal"
+              : "Remove the cause, and start the server"};
+}
+
+ServerVerdict VerdictOfRemoval() {
+  return {ServerState::kRemoved, "the cluster has removed this server",
+          "End it for good. Its machine can join again as a new member"};
+}
+
+ServerVerdict VerdictOfReplay() {
+  return {ServerState::kCatchingUp, "it has not replayed its log yet"};
 }
 
 }  // namespace paxos::detail

@@ -1,14 +1,17 @@
-// What a replica tells its operator beyond its role: how its peers and its disk keep up, and what
-// keeps it from serving. Nothing here changes anything.
+// The one place where a server's verdict is worked out: from a replica, from the end of a server,
+// or from a stopped server's directory. Also how a replica's peers and its disk keep up.
 #pragma once
 
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "paxos/core/replica_view.h"
 #include "paxos/liveness/own_disk.h"
 #include "paxos/members/change.h"
 #include "paxos/members/followers.h"
 #include "paxos/node_status.h"
+#include "paxos/result.h"
 
 namespace paxos::detail {
 
@@ -25,11 +28,25 @@ struct Condition {
   bool waits_for_read_lease = false;
   bool is_in_doubt = false;
   bool is_cut_off_by_fork = false;
+  bool differs = false;         // [C4] equal states at a majority of all voters have outvoted it
+  bool is_last_source = false;  // it differs, and a peer needs a snapshot that nobody else gives
+  std::vector<NodeId> doubt_awaits{};  // [N2] the voters whose answer it lacks
+  std::vector<NodeId> strangers{};     // members in whose name another cluster's server speaks
+  StateComparison comparison{};
+  DamageStatus damage{};
 };
 
 // Of a node that heals: "slot 7", or "the snapshot of slot 7".
 std::string WhatIsLost(const Learner& learner);
-NodeHealth HealthOf(const ReplicaView& view, const Condition& condition);
+// A status with only `health`, `damage`, `comparison` and `verdict`.
+NodeStatus Diagnose(const ReplicaView& view, Condition condition);
 MembersStatus MembersOf(const ReplicaView& view, const Followers* followers);
+
+// Sets the verdict, and the `no_progress` that follows from it.
+void SetVerdict(NodeStatus& status, ServerVerdict verdict);
+// The verdict of a server that has ended for this reason; Ok if it was stopped.
+ServerVerdict VerdictOfEnd(const Status& why);
+ServerVerdict VerdictOfRemoval();
+ServerVerdict VerdictOfReplay();
 
 }  // namespace paxos::detail

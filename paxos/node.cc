@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "paxos/check.h"
+#include "paxos/health.h"
 
 namespace paxos {
 namespace {
@@ -451,20 +452,23 @@ NodeRole Node::role() const {
 }
 
 NodeStatus Node::status() const {
-  NodeStatus status{
-      .node = options().self, .role = role(), .applied = applier_.applied(), .durable = durable_};
-  if (replica_) status.health = replica_->health(now_);
-  if (!applier_.has_replayed()) status.health.no_progress = "it has not replayed its log yet";
-  if (failed()) status.health.no_progress = status.failure = failure_->ToString();
+  NodeStatus status = replica_ ? replica_->Diagnose(now_, damage()) : NodeStatus{};
+  status.node = options().self;
+  status.role = role();
+  status.applied = applier_.applied();
+  status.durable = durable_;
+  if (!applier_.has_replayed()) detail::SetVerdict(status, detail::VerdictOfReplay());
+  if (failed()) {
+    status.failure = failure_->ToString();
+    detail::SetVerdict(status, detail::VerdictOfEnd(*failure_));
+  }
   if (!replica_) return status;
   // A failed node takes no input, so it would name the same leader for ever.
   if (!failed()) status.leader = replica_->IsLeading() ? options().self : replica_->leader_hint();
   status.promised = replica_->acceptor().promised();
   status.chosen = replica_->learner().prefix();
   status.log_bytes = replica_->learner().log_bytes();
-  status.damage = damage();
   status.backlog = backlog();
-  status.comparison = replica_->comparison();
   status.read_lease = {options().read_lease, !failed() && replica_->HoldsReadLease(now_),
                        replica_->reads_by_lease()};
   return status;

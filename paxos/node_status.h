@@ -12,6 +12,7 @@
 #include "paxos/members/configuration.h"
 #include "paxos/time.h"
 #include "paxos/types.h"
+#include "paxos/verdict.h"
 
 namespace paxos {
 
@@ -50,6 +51,7 @@ struct NodeHealth {
   // Up to this command, some node's state machine has replied something else than this one's.
   std::optional<CommandIndex> replies_differ_at{};
   // For people: what keeps this node from serving, and what to do. Empty if nothing does.
+  // These are the words of NodeStatus::verdict.
   std::string no_progress{};
   friend bool operator==(const NodeHealth&, const NodeHealth&) = default;
 };
@@ -97,6 +99,7 @@ struct NodeStatus {
   DamageStatus damage{};         // nor these
   StateComparison comparison{};
   BacklogStatus backlog{};
+  ServerVerdict verdict{};
 
   // How full the log is, in percent. At 100, commands are refused.
   [[nodiscard]] std::uint64_t log_percent() const;

@@ -15,6 +15,7 @@
 //      6       8     named holders, ActTogether, and a server's Redis address
 //      7       9     contenders that wait, expiry marks for keys, a reserve for the keys of locks,
 //                    and the opaque actions and queries
+//             10     the verdict in a status
 //
 // A release adds at most one level of each kind.
 #pragma once
@@ -50,7 +51,8 @@ inline constexpr std::uint32_t kOriginsClientLevel = detail::ClientLevelFor(kOri
 inline constexpr std::uint32_t kKeysClientLevel = detail::ClientLevelFor(kKeysLevel);
 inline constexpr std::uint32_t kHoldersClientLevel = detail::ClientLevelFor(kHoldersLevel);
 inline constexpr std::uint32_t kContendersClientLevel = detail::ClientLevelFor(kContendersLevel);
+inline constexpr std::uint32_t kVerdictClientLevel = 10;
 // The highest client level that this version understands.
-inline constexpr std::uint32_t kClientLevel = kContendersClientLevel;
+inline constexpr std::uint32_t kClientLevel = kVerdictClientLevel;
 
 }  // namespace lockservice

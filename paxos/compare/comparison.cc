@@ -58,13 +58,20 @@ bool StateComparison::Has(Likeness likeness) const {
   return std::ranges::find(members, likeness, &ComparedMember::likeness) != members.end();
 }
 
+std::string detail::WhoHasForked(const StateComparison& comparison) {
+  return "the log has forked, and these have other entries: " +
+         TitlesWith(Likeness::kForked, comparison.members) +
+         ". Some disk has forgotten its votes, so acknowledged commands may be lost";
+}
+
+// The side that is given up may have counted further than the side that is kept.
+const char* const detail::kRepairOfFork =
+    "Stop the servers of both sides, keep all directories, and restore one side's state as a new "
+    "cluster, with a higher epoch for its fencing tokens. If you only replace servers, tokens can "
+    "go back";
+
 std::string StateComparison::Complaint() const {
-  if (Has(Likeness::kForked)) {
-    return "the log has forked, and these have other entries: " +
-           TitlesWith(Likeness::kForked, members) +
-           ". Some disk has forgotten its votes, so acknowledged commands may be lost. Keep all "
-           "directories. Replace the servers that are not ready, or if none is, restore a backup";
-  }
+  if (Has(Likeness::kForked)) return detail::WhoHasForked(*this) + ". " + detail::kRepairOfFork;
   if (!Has(Likeness::kDiffers)) return "";
   const std::string who = TitlesWith(Likeness::kDiffers, members);
   return "at slot " + ShortText(slot) +

@@ -50,4 +50,10 @@ struct StateComparison {
 // A line for each member, and the verdict.
 std::string Describe(const StateComparison& comparison);
 
+namespace detail {
+// The two halves of the complaint about a fork.
+std::string WhoHasForked(const StateComparison& comparison);
+extern const char* const kRepairOfFork;
+}  // namespace detail
+
 }  // namespace paxos

@@ -880,8 +880,10 @@ MembersStatus Replica::members(Instant now) const {
   return detail::MembersOf(view(now), IsLeading() ? &leadership_->followers : nullptr);
 }
 
-NodeHealth Replica::health(Instant now) const {
-  const detail::Condition condition{
+NodeHealth Replica::health(Instant now) const { return Diagnose(now, {}).health; }
+
+NodeStatus Replica::Diagnose(Instant now, const DamageStatus& damage) const {
+  detail::Condition condition{
       .disk = outbox_.disk(),
       .followers = IsLeading() ? &leadership_->followers : nullptr,
       .replies_differ_at = reply_checks_.WhereAnyDiffers(),
@@ -892,8 +894,10 @@ NodeHealth Replica::health(Instant now) const {
       .hands_over = IsHandingOver(),
       .waits_for_read_lease = grants_.held_back().has_value(),
       .is_in_doubt = IsInDoubt(),
-      .is_cut_off_by_fork = IsCutOffByFork()};
-  return detail::HealthOf(view(now), condition);
+      .is_cut_off_by_fork = IsCutOffByFork(),
+      .comparison = comparison(),
+      .damage = damage};
+  return detail::Diagnose(view(now), std::move(condition));
 }
 
 }  // namespace paxos

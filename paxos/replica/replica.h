@@ -149,6 +149,8 @@ class Replica {
   [[nodiscard]] Configuration KnownMembers() const { return view().KnownMembers(); }
   [[nodiscard]] MembersStatus members(Instant now) const;
   [[nodiscard]] NodeHealth health(Instant now) const;
+  // Internal. The parts of a status that detail::Diagnose fills.
+  [[nodiscard]] NodeStatus Diagnose(Instant now, const DamageStatus& damage) const;
   [[nodiscard]] const Acceptor& acceptor() const { return acceptor_; }
   [[nodiscard]] const Proposer& proposer() const { return proposer_; }
   [[nodiscard]] const Learner& learner() const { return learner_; }
