@@ -1,73 +1,15 @@
 #include "sim/world/forked_run.h"
 
 #include <algorithm>
-#include <deque>
-#include <functional>
 #include <map>
 #include <set>
 #include <utility>
 
 #include "paxos/check.h"
-#include "sim/world/host.h"
+#include "sim/world/small_world.h"
 
 namespace paxos::sim::detail {
 namespace {
-
-// Its state is all commands so far.
-class MuteProgram final : public Program, private StateMachine {
- public:
-  explicit MuteProgram(const Seams& seams)
-      : node_(seams.options, seams.storage, seams.transport, *this, seams.observer) {}
-
-  Node& node() override { return node_; }
-  [[nodiscard]] const Node& node() const override { return node_; }
-  Status Start(Instant now) override { return node_.Start(now); }
-  void OnTime(Instant now) override { node_.OnTime(now); }
-  void Drain(Instant now) override { node_.Drain(now); }
-  [[nodiscard]] Instant next_wakeup() const override { return node_.next_wakeup(); }
-  [[nodiscard]] std::string Snapshot() const override { return commands_; }
-
- private:
-  Applied Apply(const ApplyContext& /*context*/, std::string_view command) override {
-    commands_ += command;
-    return {};
-  }
-  Status Restore(std::string_view snapshot) override {
-    commands_ = snapshot;
-    return Status::Ok();
-  }
-
-  std::string commands_;
-  Node node_;
-};
-
-class MuteWorkload final : public Workload {
- public:
-  explicit MuteWorkload(LogComparing comparing) : comparing_(comparing) {}
-
-  std::unique_ptr<Program> Start(const Seams& seams) override {
-    return std::make_unique<MuteProgram>(seams);
-  }
-  [[nodiscard]] bool KeepsSnapshots() const override { return true; }
-  // Without that, hosts run programs of kSnapshotLevel.
-  [[nodiscard]] bool ChangesMembers() const override { return comparing_ == LogComparing::kOn; }
-  void Begin(Cluster& /*cluster*/) override {}
-  [[nodiscard]] std::string WhyNotSettled() const override { return {}; }
-
- private:
-  LogComparing comparing_;
-};
-
-Swarm WithoutOtherFaults(const Swarm& given) {
-  Swarm swarm{.seed = given.seed, .nodes = given.nodes > 3 ? 5U : 3U};
-  swarm.clocks.resize(swarm.nodes);
-  swarm.network.style = given.network.style;
-  swarm.network.give_up_max = swarm.network.give_up_min;
-  swarm.replica.alpha = given.replica.alpha;
-  swarm.replica.snapshot_log_bytes = given.replica.snapshot_log_bytes;
-  swarm.replica.covered_log_bytes = given.replica.covered_log_bytes;
-  return swarm;
-}
 
 // The node that has applied less must have a beginning of the other's commands.
 bool HistoriesConflict(const Host& one, const Host& other) {
@@ -75,29 +17,23 @@ bool HistoriesConflict(const Host& one, const Host& other) {
          !other.program()->Snapshot().starts_with(one.program()->Snapshot());
 }
 
-class ForkedRun final : private NetworkEvents,
-                        private ServerSockets,
-                        private Greeter,
-                        private Observer {
+class ForkedRun final : private SmallWorld {
  public:
   ForkedRun(const Swarm& swarm, LogComparing comparing)
-      : swarm_(WithoutOtherFaults(swarm)), workload_(comparing) {
-    const HostWorld world{queue_,   chance_, swarm_,    trace_, network_,
-                          sockets_, *this,   workload_, *this};
-    for (std::uint64_t i = 1; i <= swarm_.nodes; ++i) hosts_.emplace_back(world, NodeId{i});
-  }
+      : SmallWorld(WithoutOtherFaults(swarm),
+                   comparing == LogComparing::kOn ? Version::kNewest : Version::kOld) {}
 
   ForkEnding Run() {
-    for (Host& each : hosts_) each.Start();
-    Host& forgetful = hosts_[random_.Below(hosts_.size())];
-    Choose(forgetful, LogUniform(random_, 1, 100));
+    for (Host& each : hosts()) each.Start();
+    Host& forgetful = hosts()[random().Below(hosts().size())];
+    Choose(forgetful, LogUniform(random(), 1, 100));
     Pass(seconds{1});
     Fork(forgetful);
-    if (random_.Chance(1, 3)) forgetful.Retire();  // as a peer that remembers would have it [N1]
+    if (random().Chance(1, 3)) forgetful.Retire();  // as a peer that remembers would have it [N1]
     RestartSome();
-    network_.Calm();
-    const bool is_busy = random_.Chance(1, 2);
-    if (random_.Chance(1, 2)) {
+    network().Calm();
+    const bool is_busy = random().Chance(1, 2);
+    if (random().Chance(1, 2)) {
       Judge(is_busy);
       RestartSome();
     }
@@ -108,14 +44,14 @@ class ForkedRun final : private NetworkEvents,
   void Fork(Host& forgetful) {
     std::set<NodeId> first;
     std::set<NodeId> second;
-    for (const Host& each : hosts_)
+    for (const Host& each : hosts())
       if (&each != &forgetful)
-        (first.size() < hosts_.size() / 2 ? first : second).insert(each.id());
-    if (random_.Chance(1, 2)) std::swap(first, second);
+        (first.size() < hosts().size() / 2 ? first : second).insert(each.id());
+    if (random().Chance(1, 2)) std::swap(first, second);
     Between(first, second, &Network::Cut);
     Between({forgetful.id()}, second, &Network::Cut);
     forgetful.disk().Copy();
-    Choose(forgetful, LogUniform(random_, 1, 200));
+    Choose(forgetful, LogUniform(random(), 1, 200));
     Pass(milliseconds{200});
 
     Between({forgetful.id()}, first, &Network::Cut);
@@ -125,7 +61,7 @@ class ForkedRun final : private NetworkEvents,
     Between({forgetful.id()}, second, &Network::Mend);
     forgetful.Start();
     Pass(seconds{3});
-    Choose(forgetful, random_.Chance(1, 4) ? 0 : LogUniform(random_, 1, 200));
+    Choose(forgetful, random().Chance(1, 4) ? 0 : LogUniform(random(), 1, 200));
   }
 
   ForkEnding Judge(bool is_busy) {
@@ -135,7 +71,7 @@ class ForkedRun final : private NetworkEvents,
     for (int step = 0; step < kStepsToNotice + 10; ++step) {
       if (is_busy) ProposeAtAll();
       have_answered_.clear();
-      for (Host& each : hosts_)
+      for (Host& each : hosts())
         each.Do([this](Program& program, Instant now) { program.node().Read(now, ++last_read_); });
       Pass(kStep);
       if (step >= kStepsToNotice) ending = JudgePairs();
@@ -151,73 +87,30 @@ class ForkedRun final : private NetworkEvents,
       return host.IsUp() && host.program()->node().status().comparison.Has(Likeness::kForked);
     };
     ForkEnding ending = ForkEnding::kNoConflict;
-    for (const Host& one : hosts_) {
-      for (const Host& other : hosts_) {
+    for (const Host& one : hosts()) {
+      for (const Host& other : hosts()) {
         if (!one.IsUp() || !other.IsUp() || !HistoriesConflict(one, other)) continue;
         PAXOS_CHECK("C3", !serves(one) || !serves(other), one.id(),
                     one.replica()->learner().prefix(), one.replica()->learner().position(),
                     other.id(), other.replica()->learner().prefix(),
                     other.replica()->learner().position());
-        PAXOS_CHECK("C3", std::ranges::any_of(hosts_, reports), one.id(), other.id());
+        PAXOS_CHECK("C3", std::ranges::any_of(hosts(), reports), one.id(), other.id());
         ending = have_answered_.empty() ? ForkEnding::kNobodyServes : ForkEnding::kOneSideServes;
       }
     }
     return ending;
   }
 
-  void Pass(Duration time) {
-    const Time end = queue_.now() + time;
-    while (queue_.RunNext(end)) {
-    }
-  }
-
-  void ProposeAtAll() {
-    for (Host& each : hosts_) {
-      each.Do([this](Program& program, Instant now) {
-        ++last_proposal_;
-        program.node().Propose(now, last_proposal_, ShortText(last_proposal_) + " ");
-      });
-    }
-  }
-
-  void Choose(const Host& at, std::uint64_t commands) {
-    const LogPosition& position = at.replica()->learner().position();
-    const Time end = queue_.now() + seconds{60};
-    for (const CommandIndex last = position.last_index + commands; position.last_index < last;) {
-      PAXOS_CHECK("INV-22", queue_.now() < end, at.id(), position);
-      ProposeAtAll();
-      Pass(milliseconds{20});
-    }
-  }
-
-  void RestartSome() {
-    for (Host& each : hosts_)
-      if (random_.Chance(1, 2)) each.Crash(Death::kSocketsClosed);
-    for (Host& each : hosts_) each.Start();
-  }
-
   void Between(const std::set<NodeId>& these, const std::set<NodeId>& those,
                void (Network::*change)(NodeId, NodeId)) {
     for (const NodeId one : these) {
       for (const NodeId other : those) {
-        (network_.*change)(one, other);
-        (network_.*change)(other, one);
+        (network().*change)(one, other);
+        (network().*change)(other, one);
       }
     }
   }
 
-  Host& host(NodeId node) { return hosts_[node.value() - 1]; }
-  [[nodiscard]] bool IsUp(NodeId node) const override { return hosts_[node.value() - 1].IsUp(); }
-  void OnMessage(const Envelope& envelope) override { host(envelope.to).OnMessage(envelope); }
-  void OnLinkUp(NodeId node, NodeId peer) override {
-    host(node).OnLinkUp(peer, host(peer).announced_levels());
-  }
-  void OnLinkDown(NodeId node, NodeId peer) override { host(node).OnLinkDown(peer); }
-  void OnBytes(NodeId /*node*/, SocketId /*socket*/, std::string_view /*bytes*/) override {}
-  void OnClosed(NodeId /*node*/, SocketId /*socket*/) override {}
-  Status Greet(NodeId /*node*/, std::uint64_t /*life*/, PersistSeq /*durable*/) override {
-    return Status::Ok();
-  }
   void OnStop(NodeId node) override {
     std::erase_if(told_of_fork_, [node](const auto& each) { return each.first.first == node; });
   }
@@ -225,25 +118,15 @@ class ForkedRun final : private NetworkEvents,
   void OnSend(const Envelope& envelope) override {
     const std::pair link(envelope.from, envelope.to);
     const auto* check = std::get_if<ReplyCheck>(&envelope.message);
-    if (check != nullptr && check->log.has_forked) told_of_fork_.emplace(link, queue_.now());
+    if (check != nullptr && check->log.has_forked) told_of_fork_.emplace(link, now());
     const auto told = told_of_fork_.find(link);
-    if (told != told_of_fork_.end() && told->second < queue_.now())
+    if (told != told_of_fork_.end() && told->second < now())
       PAXOS_CHECK("C3", !std::holds_alternative<ChosenRange>(envelope.message), envelope);
   }
   void OnRead(NodeId node, const Done& outcome) override {
     if (std::holds_alternative<ReadReady>(outcome)) have_answered_.insert(node);
   }
 
-  const Swarm swarm_;
-  MuteWorkload workload_;
-  Chance chance_{swarm_.seed};
-  Random random_ = chance_.Of(Subject::kWorkload);
-  Trace trace_;
-  EventQueue queue_{chance_.KeyOf(Subject::kTies)};
-  Network network_{queue_, chance_, swarm_.network, swarm_.nodes, *this};
-  Sockets sockets_{queue_, chance_, swarm_.sockets, *this};
-  std::deque<Host> hosts_;
-  ProposalId last_proposal_;
   ReadId last_read_;
   std::set<NodeId> have_answered_;  // a read, in this step
   std::map<std::pair<NodeId, NodeId>, Time>
