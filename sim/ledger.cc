@@ -5,6 +5,7 @@
 #include "paxos/check.h"
 #include "paxos/codec/archive.h"
 #include "sim/faults/read_leases.h"
+#include "sim/world/doubt_run.h"
 #include "sim/world/forked_run.h"
 #include "sim/world/hash.h"
 
@@ -212,6 +213,7 @@ void LedgerWorkload::Conclude() {
   }
   PAXOS_CHECK("INV-7", places.empty(), places);
   if (cluster_->swarm().classes.Has(FaultClass::kRollback)) detail::RunFork(cluster_->swarm());
+  if (cluster_->swarm().classes.Has(FaultClass::kStall)) detail::RunBesideDoubt(cluster_->swarm());
 }
 
 }  // namespace paxos::sim

@@ -69,7 +69,11 @@ Duration TimeToHeal(const Cluster& cluster) {
   std::size_t refused = 0;
   for (const NodeId node : nodes)
     refused += nodes.size() * cluster.host(node).disk().damaged_slots().size();
-  return swarm.healing_max + 4 * unanswered * swarm.replica.retransmit_interval +
+  // [N2] The longest pause between two attempts to recover.
+  const bool is_any_in_doubt = std::ranges::any_of(
+      nodes, [&](NodeId node) { return cluster.host(node).disk().IsInDoubt(); });
+  const Duration pause = (is_any_in_doubt ? 128 : 0) * swarm.replica.election_timeout_max;
+  return pause + swarm.healing_max + 4 * unanswered * swarm.replica.retransmit_interval +
          TimeToFetch(cluster, refused) + TimeToFetchTheLog(cluster);
 }
 

@@ -26,6 +26,29 @@ std::set<NodeId> Doubt::Witnesses(const ReplicaView& view) const {
   return nodes;
 }
 
+// It bridges the election that an attempt causes.
+bool Doubt::SeesLeader(const ReplicaView& view) const {
+  return view.now < leader_heard_ + 8 * view.options.election_timeout_max;
+}
+
+bool Doubt::MustWait(const ReplicaView& view) const {
+  const auto time_outs = (view.now - attempted_) / view.options.election_timeout_max;
+  if (deposed_ > 0 && SeesLeader(view)) return time_outs < 8 << std::min(deposed_, 4U);
+  return !view.proposer.IsIdle() && time_outs + 1 < 1 << std::min(timed_out_, 5U);
+}
+
+std::vector<NodeId> Doubt::Awaited(const ReplicaView& view) const {
+  if (view.IsReadReplica()) return {};
+  const Preparing* campaign = view.proposer.preparing();
+  std::vector<NodeId> nodes;
+  for (const NodeId node : Witnesses(view)) {
+    const bool has_answered =
+        campaign != nullptr ? campaign->promises.Has(node) : answered_.contains(node);
+    if (!has_answered && node != view.self()) nodes.push_back(node);
+  }
+  return nodes;
+}
+
 void Doubt::Ask(const ReplicaView& view, Outbox& outbox, const PreVote& question) {
   if (view.IsReadReplica()) return;  // [M2]
   question_ = question.ballot;
@@ -41,6 +64,8 @@ bool Doubt::OnReply(const ReplicaView& view, NodeId from, const PreVoteReply& re
   answered_.insert(from);
   if (!std::ranges::includes(answered_, Witnesses(view))) return false;
   question_ = {};
+  attempted_ = view.now;
+  if (SeesLeader(view)) ++deposed_;
   return true;
 }
 

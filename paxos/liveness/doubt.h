@@ -9,6 +9,10 @@
 //  3. It learns what any of them knows to be chosen. In each later slot it accepts, in that ballot,
 //     what a leader would have to propose [P1]. So it has again every vote that helped to choose.
 //
+// Step 2 deposes the leader, and fails if one voter is slow or goes away. So an attempt stays open
+// for late promises while the others elect a leader and go on, and each further attempt waits twice
+// as long: from 16 to 128 election time-outs. Without a leader the waits are much shorter.
+//
 // Nobody leads in a recovery ballot, so nodes in doubt may promise one, and recover one after the
 // other. Releases up to 0.3 answer it like any other ballot.
 //
@@ -31,6 +35,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <vector>
 
 #include "paxos/core/outbox.h"
 #include "paxos/core/replica_view.h"
@@ -58,6 +63,13 @@ class Doubt {
   void OnLacking(Slot slot) { to_learn_ = std::max(to_learn_, slot); }
   [[nodiscard]] bool HasCaughtUp(Slot prefix) const { return prefix >= to_learn_; }
 
+  // True: the last attempt is neither given up nor repeated yet.
+  [[nodiscard]] bool MustWait(const ReplicaView& view) const;
+  void OnLeaderHeard(Instant now) { leader_heard_ = now; }
+  void OnTimedOut() { ++timed_out_; }
+  // The other voters whose answer it lacks.
+  [[nodiscard]] std::vector<NodeId> Awaited(const ReplicaView& view) const;
+
   // Step 1. True once, when all have answered.
   void Ask(const ReplicaView& view, Outbox& outbox, const PreVote& question);
   bool OnReply(const ReplicaView& view, NodeId from, const PreVoteReply& reply);
@@ -76,12 +88,15 @@ class Doubt {
   friend void serialize(Archive& ar, Doubt& d, unsigned /*version*/) {
     ar& Named("question", d.question_) & Named("answered", d.answered_) &
         Named("promoted", d.promoted_) & Named("to_learn", d.to_learn_) &
-        Named("next_read", d.next_read_) & Named("read_at", d.read_at_);
+        Named("next_read", d.next_read_) & Named("read_at", d.read_at_) &
+        Named("leader_heard", d.leader_heard_) & Named("attempted", d.attempted_) &
+        Named("deposed", d.deposed_) & Named("timed_out", d.timed_out_);
   }
 
  private:
   // Who may have campaigned, or voted beside this node. It includes this node.
   [[nodiscard]] std::set<NodeId> Witnesses(const ReplicaView& view) const;
+  [[nodiscard]] bool SeesLeader(const ReplicaView& view) const;
 
   Slot to_learn_;
   Ballot question_;
@@ -90,6 +105,10 @@ class Doubt {
   std::map<NodeId, Slot> promoted_;
   Instant next_read_ = Instant::min();
   std::optional<Slot> read_at_;
+  Instant leader_heard_ = Instant::min();
+  Instant attempted_;            // when step 2 began last
+  std::uint32_t deposed_ = 0;    // attempts that began under a leader
+  std::uint32_t timed_out_ = 0;  // attempts that were given up for lack of a promise
 };
 
 }  // namespace paxos::detail

@@ -380,6 +380,7 @@ bool Replica::NeedsSnapshotToLead() const {
 // go on.
 bool Replica::TakeInDoubt(NodeId from, const Message& message) {
   if (const auto* beat = std::get_if<Heartbeat>(&message)) {
+    doubt_->OnLeaderHeard(now_);
     if (!proposer_.IsIdle() || from == options_.self) return true;
     doubt_->OnHeartbeat(beat->chosen_prefix);
     if (!doubt_->HasCaughtUp(learner_.prefix())) election_.Rearm(now_);
@@ -579,7 +580,9 @@ void Replica::OnDurable(Instant now, PersistSeq seq) {
 }
 
 void Replica::AskForVotes() {
+  if (doubt_ && doubt_->MustWait(view())) return election_.Rearm(now_);  // [N2]
   if (!proposer_.IsIdle()) {
+    if (doubt_) doubt_->OnTimedOut();
     const bool needs_snapshot = NeedsSnapshotToLead();  // [F1] others can lead meanwhile
     if (NeedsEntriesToLead()) fetcher_.Want(proposer_.PrefixToLearn(), proposer_.WhoKnowsMost());
     StepDown();

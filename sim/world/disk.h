@@ -120,6 +120,7 @@ class Disk final : public Storage {
   // [N2] The log ends in a bad record. With the second, the batches since Copy are empty too,
   // unless one has named a snapshot.
   void TearLastRecord() { is_in_doubt_ = true; }
+  void SlowDown(Duration sync) { options_.sync_min = sync; }
   void ForgetSinceCopy();
   [[nodiscard]] const DiskImage& copy() const { return copy_; }
 

@@ -1,5 +1,6 @@
 #include "sim/world/small_world.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "paxos/check.h"
@@ -86,6 +87,11 @@ void SmallWorld::RestartSome() {
   for (Host& each : hosts_)
     if (random_.Chance(1, 2)) each.Crash(Death::kSocketsClosed);
   for (Host& each : hosts_) each.Start();
+}
+
+Host* SmallWorld::Leader() {
+  const auto found = std::ranges::find_if(hosts_, &Host::IsLeading);
+  return found == hosts_.end() ? nullptr : &*found;
 }
 
 }  // namespace paxos::sim::detail

@@ -39,6 +39,8 @@ class SmallWorld : private NetworkEvents,
   Host& host(NodeId node) { return hosts_[node.value() - 1]; }
   std::deque<Host>& hosts() { return hosts_; }
   [[nodiscard]] const std::deque<Host>& hosts() const { return hosts_; }
+  // Null if nobody leads.
+  Host* Leader();
   Network& network() { return network_; }
   Random& random() { return random_; }
 

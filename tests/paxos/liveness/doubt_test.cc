@@ -142,4 +142,17 @@ TEST_F(DoubtTest, N2_NeedsALeavingMemberOnlyWhileThatVotes) {
   }
 }
 
+TEST_F(DoubtTest, N2_WaitsForALatePromiseWhileTheOthersHaveALeaderAgain) {
+  Hear(n1, Heartbeat{B(1, 1), 1});
+  const Ballot ballot = PrepareToRecover();
+  Hear(n1, Promise{ballot});
+  for (int beat = 0; beat < 15; ++beat) {
+    Hear(n1, Heartbeat{B(1'000'001, 1), 1});
+    Wait(options_.election_timeout_max);
+    EXPECT_FALSE(Sent<PreVote>(n1));
+  }
+  Hear(n3, Promise{ballot});
+  EXPECT_FALSE(replica_->IsInDoubt());
+}
+
 }  // namespace paxos::values::doubt_test
