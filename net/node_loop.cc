@@ -178,6 +178,12 @@ GenesisDigest NodeLoop::Genesis() const {
   return GenesisOf(options.alpha, options.membership);
 }
 
+paxos::detail::Instance NodeLoop::OwnInstance() const {
+  return paxos::detail::InstanceToTell(node_.replica().options(), node_.replica().learner());
+}
+
+void NodeLoop::OnOtherInstance(NodeId peer) { node_.OnStranger(Now(), peer); }
+
 Levels NodeLoop::Understood() const { return node_.replica().options().announced_levels(); }
 
 Levels NodeLoop::Required() const { return node_.replica().upgrade().required(); }

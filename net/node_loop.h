@@ -72,6 +72,8 @@ class NodeLoop : public TurnHandler, public PeerEvents {
   void OnLinkUp(NodeId peer) override;
   void OnLinkDown(NodeId peer) override;
   [[nodiscard]] GenesisDigest Genesis() const override;
+  [[nodiscard]] paxos::detail::Instance OwnInstance() const override;
+  void OnOtherInstance(NodeId peer) override;
   [[nodiscard]] Levels Understood() const override;
   [[nodiscard]] Levels Required() const override;
   void OnPeerLevels(NodeId peer, const Levels& levels) override;

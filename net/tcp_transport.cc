@@ -90,6 +90,7 @@ void TcpTransport::Send(Envelope envelope) {
 void TcpTransport::OnEnvelope(const Envelope& envelope) {
   ++stats_.frames_received;
   hellos_.NoteSerial(envelope.from, envelope.durable);
+  if (hellos_.AdoptsInstanceOf(envelope)) CloseLinksToStrangers();
   outbox_.OnReceived(envelope);
   table_.events->OnEnvelope(envelope);
 }
@@ -181,6 +182,7 @@ void TcpTransport::OnConnection(std::unique_ptr<Connection> connection, const He
 }
 
 void TcpTransport::OnArrived(std::unique_ptr<Connection> connection, const Hello& theirs) {
+  if (!hellos_.NoteIfStranger(theirs, std::nullopt).ok()) return;
   if (HasCrossedOurDial(theirs) || !hellos_.CheckRoomFor(theirs.node).ok()) return;
   Link(theirs.node, std::move(connection));
   if (const auto& dialer = table_.peers.at(theirs.node).dialer) dialer->Stop();
@@ -230,6 +232,15 @@ void TcpTransport::Link(NodeId id, std::unique_ptr<Connection> connection) {
   LinkDown(id);
 }
 
+// [N3] A node without an id links to any installation, and could fetch the wrong log.
+void TcpTransport::CloseLinksToStrangers() {
+  for (const auto& [id, peer] : table_.peers) {
+    if (peer.link == nullptr) continue;
+    const Status same = hellos_.NoteIfStranger(peer.greeted.value_or(Hello{}), std::nullopt);
+    if (!same.ok()) peer.link->connection().Close(same);
+  }
+}
+
 void TcpTransport::LinkDown(NodeId id) {
   if (std::exchange(table_.peers.at(id).is_up, false)) table_.events->OnLinkDown(id);
 }
@@ -261,7 +272,10 @@ void TcpTransport::OnDialRefused(NodeId id, DialFailure how, const Status& why) 
 void TcpTransport::OnDialUnanswered(NodeId id, const Status& why) {
   refusals_.NoteTrouble(id, why);
 }
-void TcpTransport::OnTurnedDown(const HelloRefused& refused) { refusals_.OnTurnedDown(refused); }
+void TcpTransport::OnTurnedDown(const HelloRefused& refused) {
+  static_cast<void>(hellos_.NoteIfStranger(refused.by, std::nullopt));
+  refusals_.OnTurnedDown(hellos_.Ours(), refused);
+}
 void TcpTransport::OnRefusedBy(NodeId id, const Status& why) { refusals_.OnRefusedBy(id, why); }
 
 TcpTransportStats TcpTransport::stats() const {

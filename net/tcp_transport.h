@@ -75,6 +75,10 @@ class PeerEvents {
   virtual void OnCastOut(const Status& why) = 0;
   // Up to which slot this node knows the log to be chosen; for TcpTransportOptions::spare_delay.
   [[nodiscard]] virtual Slot ChosenPrefix() const { return {}; }
+  // [N3] Which installation this node belongs to: goes into hellos.
+  [[nodiscard]] virtual paxos::detail::Instance OwnInstance() const { return {}; }
+  // A server of another installation has spoken as `peer`, or at its address. Told at each try.
+  virtual void OnOtherInstance(NodeId /*peer*/) {}
 };
 
 struct TcpTransportOptions {
@@ -194,6 +198,10 @@ class TcpTransport final : public Transport,
   // The nodes that have a link and are not listed.
   [[nodiscard]] std::vector<NodeId> Guests() const;
 
+  // Internal. All founders have said that this node has never run before. So a cluster that was
+  // founded at other addresses knows nothing about its disk [N3].
+  void OnFounding() { hellos_.OnFounding(); }
+
   // For each peer, the serial of the first disk that has said that it holds anything.
   [[nodiscard]] const std::map<NodeId, std::uint32_t>& witnessed_serials() const {
     return hellos_.witnessed_serials();
@@ -225,6 +233,7 @@ class TcpTransport final : public Transport,
   [[nodiscard]] ConnectionOptions MakeConnectionOptions() const;
   void Link(NodeId id, std::unique_ptr<Connection> connection);
   void LinkDown(NodeId id);
+  void CloseLinksToStrangers();
   [[nodiscard]] bool HasCrossedOurDial(const Hello& theirs) const;
 
   // ---- who is dialed

@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "paxos/members/instance.h"
 #include "paxos/types.h"
 
 namespace paxos {
@@ -42,7 +43,9 @@ inline constexpr std::uint32_t kReadLeaseLevel = 4;
 inline constexpr std::uint32_t kComparingLevel = 5;
 // Also 5: a member may be a read replica [M2].
 inline constexpr std::uint32_t kReadReplicaLevel = 5;
-inline constexpr std::uint32_t kCoreLevel = kComparingLevel;
+// 7: the log has an instance id [N3], and a node tells its peers that its state differs [C4].
+inline constexpr std::uint32_t kInstanceLevel = 7;
+inline constexpr std::uint32_t kCoreLevel = kInstanceLevel;
 
 namespace detail {
 // Like 4, each later even level is the level before it with read leases on.
@@ -74,6 +77,10 @@ Command ReservedCommand(std::string_view body);
 std::optional<std::string_view> ReservedBodyOf(const Entry& entry);
 
 namespace detail {
+// [N3] A raise to kInstanceLevel or above that also gives the log its id, if it has none yet.
+Command RaiseWithInstance(const Levels& to, const Instance& instance);
+std::optional<Instance> InstanceOf(const Entry& entry);
+
 // After this entry all nodes save their state, to compare it [C4].
 inline Command ComparisonCommand() { return ReservedCommand(""); }
 inline bool IsComparison(const Entry& entry) { return ReservedBodyOf(entry) == ""; }

@@ -164,6 +164,10 @@ void Node::OnWitnessed(NodeId node, PersistSeq seq) {
   if (TakesInput()) replica_->OnWitnessed(node, seq);
 }
 
+void Node::OnStranger(Instant now, NodeId node) {
+  if (TakesInput()) replica_->OnStranger(now, node);
+}
+
 void Node::OnLinkUp(Instant now, NodeId peer) {
   now_ = now;
   if (TakesInput()) replica_->OnLinkUp(now, peer);

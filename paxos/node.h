@@ -94,6 +94,8 @@ class Node final : public StorageEvents {
   void OnPeerVersion(std::uint64_t version);
   // An earlier process has seen so much on the disk of a member: see Replica.
   void OnWitnessed(NodeId node, PersistSeq seq);
+  // A server of another installation has spoken in the name of a member, or at its address [N3].
+  void OnStranger(Instant now, NodeId node);
   void OnDurable(PersistSeq seq) override;
   void OnWriteFailed(const Status& why) override;
   void OnSnapshotSaved(const SnapshotInfo& snapshot) override;

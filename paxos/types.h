@@ -33,6 +33,9 @@ using GroupId = StrongId<struct GroupTag, std::uint32_t>;
 // Names one cluster, drawn at genesis; frames and disks of another cluster are refused.
 using ClusterId = StrongId<struct ClusterTag>;
 
+// Tells clusters with the same ClusterId apart [N3]; see members/instance.h. 0: none yet.
+using InstanceId = StrongId<struct InstanceTag>;
+
 // Names a proposal or a read among those of one process; chosen by the caller, echoed in `done`.
 using ProposalId = StrongId<struct ProposalTag>;
 using ReadId = StrongId<struct ReadIdTag>;

@@ -35,6 +35,8 @@ inline constexpr std::uint32_t kMembersFormat = 3;
 inline constexpr std::uint32_t kReadLeaseFormat = 4;
 // It has an entry or a snapshot of kComparingLevel.
 inline constexpr std::uint32_t kComparingFormat = 5;
+// It has an entry or a snapshot of kInstanceLevel.
+inline constexpr std::uint32_t kInstanceFormat = 6;
 
 struct Identity {
   ClusterId cluster{};

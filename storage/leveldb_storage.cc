@@ -35,6 +35,7 @@ std::uint64_t BytesOf(const std::vector<NumberedBatch>& group) {
 }
 
 std::uint32_t FormatAt(const Levels& levels) {
+  if (levels.core >= kInstanceLevel) return kInstanceFormat;
   if (levels.core >= kComparingLevel) return kComparingFormat;
   return levels.core >= kMembersLevel ? kMembersFormat : kRaisedFormat;
 }

@@ -37,6 +37,11 @@ Greeter::Greeter(std::unique_ptr<Connection> connection, Side side, const Greeti
   if (side_ == Side::kDialer) SayHello();
 }
 
+Levels Greeter::TheirLevels() const {
+  if (theirs_) return theirs_->levels;
+  return greeting_.known_levels ? greeting_.known_levels() : Levels{};
+}
+
 void Greeter::SayHello() {
   const Hello ours = greeting_.ours();
   connection_->Send(FrameType::kHello, ToGroup(ours.levels),
@@ -99,7 +104,7 @@ Status Greeter::OnRefused(const HelloRefused& refused) {
     events_.OnGreetingFailed(*this, GreetingFailure::kWeRefused, judged);
   } else {
     events_.OnGreetingFailed(*this, GreetingFailure::kTheyRefused,
-                             JudgeRefusal(refused, greeting_.ours().durable));
+                             detail::JudgeRefusalOf(greeting_.ours(), refused));
   }
   return Status::Ok();
 }

@@ -44,7 +44,7 @@ class Greeter final : public ConnectionHandler {
   void OnClosed(Connection& connection, const Status& why) override;
 
  private:
-  [[nodiscard]] Levels TheirLevels() const { return theirs_ ? theirs_->levels : Levels{}; }
+  [[nodiscard]] Levels TheirLevels() const;
   void SayHello();
   Status OnHello(const Hello& hello);
   Status OnRefused(const HelloRefused& refused);

@@ -24,6 +24,8 @@ struct Greeting {
   std::function<Status(const Certified& theirs)> check_certificate{};
   // If set, it is asked instead of `check` about whoever refuses our hello (peers only).
   std::function<Status(const Hello& theirs)> check_refuser{};
+  // If set, what the dialed side is known to understand before it has spoken (peers only).
+  std::function<Levels()> known_levels{};
 };
 
 }  // namespace paxos::net

@@ -21,6 +21,14 @@ template <class Said>
 Result<Said> ReadWithVersion(const Frame& frame) {
   const Levels levels = FromGroup(frame.group);
   Result<Said> said = Decode<Said>(frame.payload);
+  if (!said && levels.core >= kInstanceLevel) {
+    if (auto longest = Decode<std::pair<Said, std::pair<std::uint64_t, paxos::detail::Instance>>>(
+            frame.payload)) {
+      HelloIn(longest->first).version = longest->second.first;
+      HelloIn(longest->first).instance = longest->second.second;
+      said = std::move(longest->first);
+    }
+  }
   if (!said && levels.core >= kMembersLevel) {
     auto longer = Decode<std::pair<Said, std::uint64_t>>(frame.payload);
     if (!longer) return said;
@@ -31,10 +39,14 @@ Result<Said> ReadWithVersion(const Frame& frame) {
   return said;
 }
 
-std::string VersionFor(const Hello& hello, const Levels& reader) {
-  const bool is_understood = Lower(hello.levels, reader).core >= kMembersLevel;
-  return hello.version && is_understood ? Encode(*hello.version) : std::string();
+std::string LaterFieldsFor(const Hello& hello, const Levels& reader) {
+  const std::uint32_t understood = Lower(hello.levels, reader).core;
+  if (!hello.version || understood < kMembersLevel) return {};
+  if (!hello.instance || understood < kInstanceLevel) return Encode(*hello.version);
+  return Encode(*hello.version) + Encode(*hello.instance);
 }
+
+bool HasInstanceId(const Hello& hello) { return hello.instance && hello.instance->HasId(); }
 
 Status CheckRole(const Hello& hello, const HelloExpectations& expected) {
   if (hello.role == Role::kPeer && hello.node == NodeId{}) {
@@ -73,15 +85,20 @@ Status CheckMember(const Hello& hello, const KnownNode& known) {
 
 Status CheckNode(const Hello& hello, const HelloExpectations& expected) {
   if (hello.role != Role::kPeer) return Status::Ok();
+  if (HasInstanceId(hello) && expected.instance.HasId()) {
+    if (Status same = detail::CheckInstance(hello, expected.instance); !same.ok()) return same;
+  }
   if (hello.node == expected.self) {
     return {ErrorCode::kNotFound, NodeText(hello.node) + " is this node itself"};
   }
   if (!expected.members.has_value()) return Status::Ok();
   const bool is_known = hello.genesis != GenesisDigest{} && expected.genesis != GenesisDigest{};
   if (is_known && hello.genesis != expected.genesis) {
-    return Foreign(NodeText(hello.node) +
-                   " goes by other members or another alpha than this node: start both with the "
-                   "same founders and alpha [M1]");
+    // [N3] A node with an id has agreed with its members, so it is not the one that should end.
+    return {expected.instance.HasId() ? ErrorCode::kNotPermitted : ErrorCode::kForeign,
+            NodeText(hello.node) +
+                " goes by other members or another alpha than this node: start both with the "
+                "same founders and alpha [M1]"};
   }
   const auto known = expected.members->find(hello.node);
   const bool is_listed = known != expected.members->end();
@@ -116,11 +133,11 @@ Result<HelloRefused> ReadRefusal(const Frame& frame) {
 }
 
 std::string PayloadOf(const Hello& hello, const Levels& reader) {
-  return Encode(hello) + VersionFor(hello, reader);
+  return Encode(hello) + LaterFieldsFor(hello, reader);
 }
 
 std::string PayloadOf(const HelloRefused& refused, const Levels& reader) {
-  return Encode(refused) + VersionFor(refused.by, reader);
+  return Encode(refused) + LaterFieldsFor(refused.by, reader);
 }
 
 bool IsKnown(Role role) { return role == Role::kPeer || role == Role::kClient; }
@@ -157,6 +174,29 @@ Status JudgeRefusal(const HelloRefused& refused, PersistSeq durable) {
   if (refused.code == ErrorCode::kDamaged && refused.remembered <= durable)
     return {ErrorCode::kUnavailable, by + "our hello was older than what it had heard of us"};
   return {refused.code, by + refused.text};
+}
+
+Status detail::CheckInstance(const Hello& hello, const paxos::detail::Instance& ours) {
+  if (!hello.instance || !AreStrangers(*hello.instance, ours)) return Status::Ok();
+  return {ErrorCode::kNotPermitted,
+          "the two servers belong to different clusters with the same name: check the addresses "
+          "of the members [N3]"};
+}
+
+Status detail::JudgeRefusalOf(const Hello& ours, const HelloRefused& refused) {
+  Status why = JudgeRefusal(refused, ours.durable);
+  const bool is_grave = why.code() == ErrorCode::kDamaged || why.code() == ErrorCode::kConflict ||
+                        why.code() == ErrorCode::kForeign;
+  if (!is_grave || !ours.instance) return why;
+  const auto theirs = refused.by.instance.value_or(paxos::detail::Instance{});
+  const bool may_be_stranger =
+      ours.instance->HasId()
+          ? !theirs.HasId() || AreStrangers(*ours.instance, theirs)
+          : ours.is_founding && theirs.HasId() && theirs.addresses != ours.instance->addresses;
+  if (!may_be_stranger) return why;
+  return {
+      ErrorCode::kNotPermitted,
+      "ignored, since it may come from another cluster with the same name [N3]: " + why.message()};
 }
 
 }  // namespace paxos::net

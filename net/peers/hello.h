@@ -11,6 +11,9 @@
 //
 // This is where rule N1 is enforced between processes: a NodeId names a disk, and a disk that comes
 // back with less than its peers have seen it remember is not that disk any more.
+//
+// [N3] A dialer's first hello lacks its instance, so a listener may take a stranger for an old
+// disk. But the refusal has the listener's instance, and only the refused node acts on a refusal.
 #pragma once
 
 #include <cstdint>
@@ -49,6 +52,10 @@ struct Hello {
   // Of the newest configuration that a peer knows [N1]. It follows the fields, and only for a
   // reader that is known to understand kMembersLevel. So a dialer's first hello never has it.
   std::optional<std::uint64_t> version{};
+  // [N3] It follows the version in the same way, from kInstanceLevel on.
+  std::optional<paxos::detail::Instance> instance{};
+  // Not sent. All founders have told this process that its node has never run before.
+  bool is_founding = false;
   friend bool operator==(const Hello&, const Hello&) = default;
 };
 
@@ -104,6 +111,8 @@ struct HelloExpectations {
   std::optional<std::map<NodeId, KnownNode>> members{};
   // Other nodes of this cluster and genesis are accepted too, from kMembersLevel on [M1].
   bool admits_guests = false;
+  // That of the side which judges [N3].
+  paxos::detail::Instance instance{};
 };
 
 // What a refusal means to the node refused, whose disk holds `durable` by now. Only that node can
@@ -114,6 +123,16 @@ Status JudgeRefusal(const HelloRefused& refused, PersistSeq durable);
 
 // Whether to talk to whoever says `hello`. Pure. The Status's code is what HelloRefused carries.
 Status CheckHello(const Hello& hello, const HelloExpectations& expectations);
+
+namespace detail {
+// [N3] kNotPermitted if `hello` comes from another installation. CheckHello asks this only where
+// both sides have an id, since a node without an id is first judged by its disk. Ask it afterwards,
+// before making a link.
+Status CheckInstance(const Hello& hello, const paxos::detail::Instance& ours);
+// As JudgeRefusal, for the node that says `ours` by now. A refusal that would end the node is
+// kNotPermitted if it may come from another installation.
+Status JudgeRefusalOf(const Hello& ours, const HelloRefused& refused);
+}  // namespace detail
 
 PAXOS_SERIALIZE(Hello, role, protocol, cluster, node, genesis, start_nonce, durable);
 PAXOS_SERIALIZE(HelloRefused, code, text, by, remembered);

@@ -19,7 +19,9 @@ Hello HelloChecks::Ours() const {
           .start_nonce = options_.start_nonce,
           .durable = table_.events->Durable(),
           .levels = table_.events->Understood(),
-          .version = table_.version};
+          .version = table_.version,
+          .instance = table_.events->OwnInstance(),
+          .is_founding = is_founding_};
 }
 
 void HelloChecks::SendOurs(Connection& connection, const Levels& reader) const {
@@ -102,7 +104,8 @@ Status HelloChecks::Check(const Hello& theirs, std::optional<NodeId> dialed) con
                                       .genesis = table_.events->Genesis(),
                                       .levels = table_.events->Required(),
                                       .members = std::move(members),
-                                      .admits_guests = table_.MembersMayChange()});
+                                      .admits_guests = table_.MembersMayChange(),
+                                      .instance = table_.events->OwnInstance()});
   const bool is_another = options_.tls != nullptr && dialed && theirs.node != *dialed;
   if (is_another && status.code() == ErrorCode::kForeign && table_.MembersMayChange())
     return {ErrorCode::kNotPermitted, status.message()};
@@ -142,14 +145,48 @@ Status HelloChecks::CheckCertified(const Certified& theirs, std::optional<NodeId
                                         " was dialed; check the addresses of the peers"};
 }
 
-Greeting HelloChecks::MakeGreeting(std::optional<NodeId> dialed) const {
+Status HelloChecks::NoteIfStranger(const Hello& theirs, std::optional<NodeId> dialed) {
+  if (theirs.cluster != options_.cluster) return Status::Ok();
+  const paxos::detail::Instance own = table_.events->OwnInstance();
+  Status same = CheckInstance(theirs, own.HasId() || !of_leader_.HasId() ? own : of_leader_);
+  if (same.ok()) return same;
+  if (dialed) dialed_strangers_.insert(*dialed);
+  table_.events->OnOtherInstance(dialed.value_or(theirs.node));
+  return same;
+}
+
+bool HelloChecks::AdoptsInstanceOf(const Envelope& envelope) {
+  if (of_leader_.HasId() || !std::holds_alternative<Heartbeat>(envelope.message)) return false;
+  of_leader_ = table_.events->OwnInstance();
+  const auto peer = table_.peers.find(envelope.from);
+  if (!of_leader_.HasId() && peer != table_.peers.end())
+    of_leader_ = peer->second.greeted.value_or(Hello{}).instance.value_or(of_leader_);
+  return of_leader_.HasId();
+}
+
+// A stranger gets the instance with the next first hello, so that it can tell its operator too.
+Greeting HelloChecks::MakeGreeting(std::optional<NodeId> dialed) {
+  const auto check = [this, dialed](const Hello& theirs) {
+    const Status same = NoteIfStranger(theirs, dialed);
+    const Status fit = CheckForLink(theirs, dialed);
+    return fit.ok() ? same : fit;
+  };
+  const auto check_refuser = [this, dialed](const Hello& theirs) {
+    static_cast<void>(NoteIfStranger(theirs, dialed));
+    return Check(theirs, dialed);
+  };
+  const auto known_levels = [this, dialed] {
+    return dialed && dialed_strangers_.erase(*dialed) != 0 ? Levels{.core = kInstanceLevel}
+                                                           : Levels{};
+  };
   return {.ours = [this] { return Ours(); },
-          .check = [this, dialed](const Hello& theirs) { return CheckForLink(theirs, dialed); },
+          .check = check,
           .limits = PeerLimits(options_.message_bytes_max),
           .remembered = [this](NodeId id) { return Remembered(id); },
           .check_certificate =
               [this, dialed](const Certified& theirs) { return CheckCertified(theirs, dialed); },
-          .check_refuser = [this, dialed](const Hello& theirs) { return Check(theirs, dialed); }};
+          .check_refuser = check_refuser,
+          .known_levels = known_levels};
 }
 
 }  // namespace paxos::net::detail

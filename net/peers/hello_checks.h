@@ -17,9 +17,16 @@ class HelloChecks {
   HelloChecks(const TcpTransportOptions& options, const PeerTable& table);
 
   // For the listener, or for the dialer of a peer.
-  [[nodiscard]] Greeting MakeGreeting(std::optional<NodeId> dialed) const;
+  [[nodiscard]] Greeting MakeGreeting(std::optional<NodeId> dialed);
+  [[nodiscard]] Hello Ours() const;
   [[nodiscard]] Status CheckRoomFor(NodeId id) const;
   void SendOurs(Connection& connection, const Levels& reader) const;
+
+  // [N3] kNotPermitted for a server of another installation, of which the owner is then told.
+  Status NoteIfStranger(const Hello& theirs, std::optional<NodeId> dialed);
+  // A node without an id goes by that of the first leader that it hears. True at that message.
+  bool AdoptsInstanceOf(const Envelope& envelope);
+  void OnFounding() { is_founding_ = true; }
 
   // Both sides have accepted each other, and the table has `theirs`. Before the peer is up.
   void OnConfirmed(NodeId id, const Hello& theirs);
@@ -34,7 +41,6 @@ class HelloChecks {
   }
 
  private:
-  [[nodiscard]] Hello Ours() const;
   [[nodiscard]] PersistSeq Witnessed(NodeId id) const;
   [[nodiscard]] PersistSeq Remembered(NodeId id) const;
   [[nodiscard]] std::uint32_t SerialIn(const Hello& theirs) const;
@@ -47,6 +53,9 @@ class HelloChecks {
   const TcpTransportOptions& options_;
   const PeerTable& table_;
   std::map<NodeId, std::uint32_t> witnessed_serials_;
+  paxos::detail::Instance of_leader_;
+  std::set<NodeId> dialed_strangers_;  // the members at whose address a stranger has answered last
+  bool is_founding_ = false;
   std::set<NodeId> to_greet_again_;  // linked peers that may have seen this disk only empty
 };
 

@@ -57,9 +57,9 @@ void Refusals::OnDialRefused(NodeId id, DialFailure how, const Status& why) {
 // [N1] A node that is not listed has a say only if it knows of newer members: this disk may have
 // been rolled back to before it joined. One that was removed has none, whatever it claims to know.
 // A peer that has a link has merely dialed for somebody else.
-void Refusals::OnTurnedDown(const HelloRefused& refused) {
+void Refusals::OnTurnedDown(const Hello& ours, const HelloRefused& refused) {
   const NodeId id = refused.by.node;
-  const Status why = JudgeRefusal(refused, table_.events->Durable());
+  const Status why = JudgeRefusalOf(ours, refused);
   if (why.ok() || table_.removed.contains(id)) return;
   if (!table_.IsListed(id)) {
     if (IsAboutOurDisk(why) && refused.by.version.value_or(0) > table_.version) CastOut(why);

@@ -31,8 +31,14 @@ struct LogCheck {
   LogPosition position{};   // there
   bool has_forked = false;  // the sender knows that the receiver has another log [C3]
   ComparedState state{};
+  bool differs = false;  // the sender was outvoted in a comparison [C4]
   friend bool operator==(const LogCheck&, const LogCheck&) = default;
-  friend PAXOS_SERIALIZE(LogCheck, prefix, position, has_forked, state);
+  template <class Archive>
+  friend void serialize(Archive& ar, LogCheck& c, unsigned /*version*/) {
+    ar& Named("prefix", c.prefix) & Named("position", c.position) &
+        Named("has_forked", c.has_forked) & Named("state", c.state);
+    if (c.position.levels.core >= kInstanceLevel) ar& Named("differs", c.differs);  // [U1]
+  }
 };
 
 }  // namespace paxos::detail

@@ -32,6 +32,8 @@ bool HasForeignCommands(const ReplicaView& view, const LogPosition& ahead) {
 bool ShowsFork(const ReplicaView& view, const LogCheck& theirs) {
   if (const auto own = view.learner.DigestAt(theirs.prefix)) return *own != theirs.position.digest;
   const LogPosition& own = view.learner.position();
+  const Instance& other = theirs.position.instance;
+  if (own.instance.HasId() && other.HasId() && own.instance != other) return true;  // [N3]
   if (theirs.prefix < view.prefix()) return !MayPrecede(theirs.position, own);
   return !MayPrecede(own, theirs.position) || HasForeignCommands(view, theirs.position);
 }

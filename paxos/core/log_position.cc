@@ -40,8 +40,11 @@ bool IsForStateMachine(const Entry& entry) {
 EntryStanding LogPosition::Pass(const Entry& entry) {
   if (entry.first_ballot < last_first_ballot) return EntryStanding::kVoid;  // [V1]
   last_first_ballot = entry.first_ballot;
-  log_time = std::max(log_time, entry.log_time);                     // [T1] the running maximum
-  if (const auto to = RaiseOf(entry)) levels = Higher(levels, *to);  // [U1]
+  log_time = std::max(log_time, entry.log_time);  // [T1] the running maximum
+  if (const auto to = RaiseOf(entry)) {
+    levels = Higher(levels, *to);                                                    // [U1]
+    if (!instance.HasId()) instance = detail::InstanceOf(entry).value_or(instance);  // [N3]
+  }
   if (IsForStateMachine(entry)) last_index = last_index + entry.commands.size();
   if (levels.core >= kComparingLevel) digest = DigestBehind(*this, entry);
   return EntryStanding::kInForce;

@@ -25,6 +25,7 @@ struct LogPosition {
   CommandIndex last_index{};
   Levels levels{};           // in force [U1]
   std::uint32_t digest = 0;  // of the entries in force, from the raise to kComparingLevel on [C3]
+  detail::Instance instance{};  // from the raise to kInstanceLevel on [N3]
 
   // Moves over `entry` and says whether it is in force. [V1] [T1]
   EntryStanding Pass(const Entry& entry);
@@ -35,6 +36,7 @@ struct LogPosition {
     ar& Named("last_first", p.last_first_ballot) & Named("log_time", p.log_time) &
         Named("last_index", p.last_index) & Named("levels", p.levels);
     if (p.levels.core >= kComparingLevel) ar& Named("digest", p.digest);  // [U1]
+    if (p.levels.core >= kInstanceLevel) ar& Named("instance", p.instance);
   }
 };
 

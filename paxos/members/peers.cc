@@ -58,6 +58,19 @@ void Peers::NoteDurable(const ReplicaView& view, NodeId node, PersistSeq seq) {
   heard = std::max(heard, seq);
 }
 
+void Peers::OnStranger(const ReplicaView& view, NodeId node) {
+  if (view.everyone().Lists(node)) strangers_[node] = view.now;
+}
+
+// A transport dials again much sooner.
+std::vector<NodeId> Peers::Strangers(const ReplicaView& view) const {
+  constexpr Duration kMemory = std::chrono::seconds{10};
+  std::vector<NodeId> nodes;
+  for (const auto& [node, when] : strangers_)
+    if (view.everyone().Lists(node) && view.now < when + kMemory) nodes.push_back(node);
+  return nodes;
+}
+
 void Peers::OnMembersReplayed(const ReplicaView& view) {
   const Configuration& newest = view.configurations().newest();
   introductions_.OnReplayed(newest.version, WhomToMeet(newest));

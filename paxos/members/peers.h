@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <vector>
 
 #include "paxos/core/outbox.h"
 #include "paxos/core/replica_view.h"
@@ -29,6 +30,10 @@ class Peers {
   void NoteDurable(const ReplicaView& view, NodeId node, PersistSeq seq);
   [[nodiscard]] const std::map<NodeId, PersistSeq>& heard_durable() const { return heard_durable_; }
 
+  // [N3] The members in whose place a server of another installation has spoken of late.
+  void OnStranger(const ReplicaView& view, NodeId node);
+  [[nodiscard]] std::vector<NodeId> Strangers(const ReplicaView& view) const;
+
   // The prefix has moved over a configuration: at a start, or later and with this node still in it.
   void OnMembersReplayed(const ReplicaView& view);
   void OnMembersChanged(const ReplicaView& view, Outbox& outbox);
@@ -40,7 +45,7 @@ class Peers {
   template <class Archive>
   friend void serialize(Archive& ar, Peers& p, unsigned /*version*/) {
     ar& Named("introductions", p.introductions_) & Named("heard_durable", p.heard_durable_) &
-        Named("is_removed", p.is_removed_);
+        Named("is_removed", p.is_removed_) & Named("strangers", p.strangers_);
   }
 
  private:
@@ -49,6 +54,7 @@ class Peers {
   Introductions introductions_;
   std::map<NodeId, PersistSeq> heard_durable_;
   bool is_removed_ = false;
+  std::map<NodeId, Instant> strangers_;  // when last
 };
 
 }  // namespace paxos::detail

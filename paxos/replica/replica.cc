@@ -694,7 +694,11 @@ void Replica::RaiseIfUnderstoodBy(const Membership& nodes) {
   const bool needs_all = leadership_->reconfiguration.MayPromoteReadReplica(view());
   const auto to = upgrade_.Next(needs_all ? everyone() : nodes, learner_.position().levels, ballot);
   if (!to) return;
-  if (proposer_.ProposeAlone(now_, learner_.prefix(), RaiseCommand(*to)))
+  const bool draws_id = to->core >= kInstanceLevel && instance() == InstanceId{};  // [N3]
+  const Slot slot = proposer_.leading()->next_slot;
+  Command raise = draws_id ? detail::RaiseWithInstance(*to, detail::DrawInstance(options_, slot))
+                           : RaiseCommand(*to);
+  if (proposer_.ProposeAlone(now_, learner_.prefix(), std::move(raise)))
     upgrade_.OnRaised(*to, ballot);
   else
     leadership_->waiting_raise = nodes;

@@ -77,6 +77,8 @@ class Replica {
   void OnPeerVersion(std::uint64_t version) { peers_.OnVersion(version); }
   // An earlier process has seen so much on the disk of a member. A leader passes it on. [N1]
   void OnWitnessed(NodeId node, PersistSeq seq) { peers_.NoteDurable(view(), node, seq); }
+  // A server of another installation has spoken in the name of a member, or at its address. [N3]
+  void OnStranger(Instant now, NodeId node) { peers_.OnStranger(view(now), node); }
   // What the storage tells of snapshots [F1]. OnSnapshotSaved only right after TakeOutput gave
   // nothing, and where the state jumps, nothing of before may wait to be applied.
   void OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot);
@@ -117,6 +119,8 @@ class Replica {
   // ---- what it is like
   [[nodiscard]] bool IsLeading() const { return leadership_.has_value(); }
   [[nodiscard]] std::optional<NodeId> leader_hint() const { return election_.leader(); }
+  // [N3] 0 until this node has learned the entry that raises the log to kInstanceLevel.
+  [[nodiscard]] InstanceId instance() const { return learner_.position().instance.id; }
   // The log's time as this leader would stamp it now (T1); nothing unless leading.
   [[nodiscard]] std::optional<LogTime> LeaderLogTime(Instant now) const;
   // It leads, and would answer a read at `now` without a round of heartbeats [L1].

@@ -20,6 +20,7 @@ SnapshotInfo WithoutMembers(SnapshotInfo snapshot) {
   core = std::min(core, kSnapshotLevel);
   snapshot.members = {};
   snapshot.position.digest = 0;
+  snapshot.position.instance = {};  // [N3] a restored cluster draws its own
   return snapshot;
 }
 

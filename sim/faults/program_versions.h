@@ -31,7 +31,8 @@ inline Levels DrawProgram(const Chance& chance, NodeId node, std::uint64_t life,
   const std::uint64_t quarters = life == 1 ? 1 : 3;
   std::uint32_t core = newest.core;
   if (!random.Chance(quarters, 4))
-    core = core > 2 ? static_cast<std::uint32_t>(random.Between(1, kMembersLevel)) : 1;
+    core = core > 2 ? static_cast<std::uint32_t>(random.Between(1, kReadLeaseLevel)) : 1;
+  if (core == kReadLeaseLevel) core = kComparingLevel;  // no release has level 4 as its own
   if (newest.machine == 1 || random.Chance(quarters, 4))
     return {.core = core, .machine = newest.machine};
   return {.core = core,

@@ -33,7 +33,15 @@ void GlobalLog::Grow() {
     Append(prefix_, *chosen);
     LogPosition passed = positions_.empty() ? LogPosition{} : positions_.back();
     passed.Pass(*chosen->entry);
-    positions_.push_back({last_first_ballot_, log_time_, last_index(), levels_, passed.digest});
+    // The log gets its id with the level, and keeps it.
+    const bool had_id = !positions_.empty() && positions_.back().instance.HasId();
+    PAXOS_CHECK("N3", passed.instance.HasId() == (levels_.core >= kInstanceLevel), prefix_, passed);
+    PAXOS_CHECK("N3",
+                had_id ? passed.instance == positions_.back().instance
+                       : !passed.instance.HasId() || passed.instance.slot == prefix_,
+                prefix_, passed);
+    positions_.push_back(
+        {last_first_ballot_, log_time_, last_index(), levels_, passed.digest, passed.instance});
   }
 }
 

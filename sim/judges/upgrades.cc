@@ -37,7 +37,8 @@ Levels LevelsIn(const Message& message) {
       IsAboutReadLeases(message))
     needed.core = kMembersLevel;
   const auto* check = std::get_if<ReplyCheck>(&message);
-  if (check != nullptr && check->index == CommandIndex{}) needed.core = kComparingLevel;
+  if (check != nullptr && check->index == CommandIndex{})
+    needed.core = std::max(kComparingLevel, check->log.position.levels.core);
   if (const auto* accept = std::get_if<Accept>(&message)) needed = LevelsOf(accept->entry);
   if (const auto* promise = std::get_if<Promise>(&message)) {
     for (const AcceptedEntry& told : promise->accepted)

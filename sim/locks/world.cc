@@ -12,6 +12,7 @@
 #include "sim/locks/objects/user.h"
 #include "sim/locks/spec/limits.h"
 #include "sim/locks/transcript.h"
+#include "sim/locks/two_clusters.h"
 #include "sim/locks/words.h"
 
 namespace paxos::sim {
@@ -193,6 +194,8 @@ void LockWorld::Conclude() {
                 hold.claim);
   for (Seat& seat : seats_) seat.writer.OnDied();
   JudgeTheHistory();
+  if (cluster_->swarm().classes.Has(FaultClass::kStrangers))
+    detail::RunTwoClusters(cluster_->swarm());
 }
 
 void LockWorld::JudgeTheHistory() {

@@ -22,6 +22,7 @@ inline SnapshotInfo SnapshotWithMembers(std::uint64_t mark, std::size_t count = 
   SnapshotInfo snapshot{Slot{mark}};
   snapshot.position.levels.core = kCoreLevel;
   snapshot.position.digest = ~std::uint32_t{0};
+  snapshot.position.instance = {InstanceId{~std::uint64_t{0}}, ~std::uint32_t{0}, Slot{1}};
   snapshot.members = {{configuration, configuration}, std::vector(1024, NodeId{kLarge})};
   return snapshot;
 }

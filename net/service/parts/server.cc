@@ -223,6 +223,7 @@ Status Server::TakePart(net::Runtime& runtime, const Setup& setup, const std::st
     return open();
   auto begun = FirstStart::Begin(runtime, setup, tls, [this, open](const Status& verdict) {
     first_start_.reset();
+    if (verdict.ok()) shell_.transport().OnFounding();
     if (const Status opened = verdict.ok() ? open() : verdict; !opened.ok()) on_end_(opened);
   });
   if (!begun) return begun.error();
