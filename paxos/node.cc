@@ -34,6 +34,7 @@ Status Node::Start(Instant now, const std::function<void(Slot at, Slot of)>& rep
   if (Status found = snapshots_.FindCheckpoint(options, *durable); !found.ok()) return found;
   const bool skips_snapshot = snapshots_.SkipIfDamaged(*durable);
   is_doubt_stored_ = durable->is_in_doubt = storage_.IsInDoubt();
+  is_difference_stored_ = durable->differs = storage_.IsMarkedAsDiffering();
   now_ = now;
   durable_ = durable->persisted;
   replica_.emplace(options, *durable, now);
@@ -293,6 +294,7 @@ Output Node::TakeOutput() {
   if (replica_->IsHealing()) ReplayWhileHealing();
   Output output = replica_->TakeOutput();
   StopIfAstray(output);
+  StoreDifference();
   StopIfDatabaseFailed();
   if (failed() || !snapshots_.AwaitsDecision()) return output;
   if (Status taken = snapshots_.OnDecision(applier_, output.snapshots); !taken.ok()) Fail(taken);
@@ -329,6 +331,14 @@ void Node::EndDoubtIfRecovered() {
   if (!is_doubt_stored_ || failed() || replica_->IsInDoubt()) return;
   is_doubt_stored_ = durable_ < replica_->recovered_in();
   if (!is_doubt_stored_) storage_.EndDoubt();
+}
+
+void Node::StoreDifference() {
+  if (is_difference_stored_ == replica_->Differs() || failed()) return;
+  is_difference_stored_ = replica_->Differs();
+  if (!is_difference_stored_) return storage_.UnmarkAsDiffering();
+  const Status stored = storage_.MarkAsDiffering();
+  if (!stored.ok()) Fail(stored.Annotate("note that the state differs"));  // [D2]
 }
 
 void Node::StopIfDatabaseFailed() {

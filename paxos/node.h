@@ -175,6 +175,7 @@ class Node final : public StorageEvents {
   void LowerStoredLeaseIfDue();
 
   void EndDoubtIfRecovered();
+  void StoreDifference();
   void StopIfAstray(const Output& output);
   void StopIfDatabaseFailed();
   Output TakeOutput();
@@ -220,6 +221,7 @@ class Node final : public StorageEvents {
   bool is_removal_reported_ = false;
   Slot unreadable_;  // the entry that a node which heals has not found on its own disk
   bool is_stored_lease_too_long_ = false;  // longer than the options ask for [L1]
+  bool is_difference_stored_ = false;      // [C4]
   bool is_doubt_stored_ = false;           // [N2]
 };
 

@@ -139,6 +139,13 @@ class Storage {
   [[nodiscard]] virtual bool IsInDoubt() const { return false; }
   // The node has recovered, durably. If this is forgotten, the next start recovers again.
   virtual void EndDoubt() {}
+
+  // ---- [C4] The node's state was outvoted in a comparison, so the node gives it to nobody. With
+  // these defaults, a restart lifts the mark.
+  [[nodiscard]] virtual bool IsMarkedAsDiffering() const { return false; }
+  // Returns once the mark is durable. A failure ends the node [D2].
+  virtual Status MarkAsDiffering() { return Status::Ok(); }
+  virtual void UnmarkAsDiffering() {}
 };
 
 }  // namespace paxos

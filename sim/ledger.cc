@@ -8,6 +8,7 @@
 #include "sim/world/doubt_run.h"
 #include "sim/world/forked_run.h"
 #include "sim/world/hash.h"
+#include "sim/world/outvoted_run.h"
 
 namespace paxos::sim {
 namespace {
@@ -213,6 +214,7 @@ void LedgerWorkload::Conclude() {
   }
   PAXOS_CHECK("INV-7", places.empty(), places);
   if (cluster_->swarm().classes.Has(FaultClass::kRollback)) detail::RunFork(cluster_->swarm());
+  if (cluster_->swarm().classes.Has(FaultClass::kSnapshots)) detail::RunOutvoted(cluster_->swarm());
   if (cluster_->swarm().classes.Has(FaultClass::kStall)) detail::RunBesideDoubt(cluster_->swarm());
 }
 

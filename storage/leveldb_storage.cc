@@ -233,6 +233,23 @@ void LevelDbStorage::Condemn(const Status& why) {
   static_cast<void>(WriteVerdict(*parts_.files, parts_.directory, why));
 }
 
+bool LevelDbStorage::IsMarkedAsDiffering() const {
+  return Exists(detail::DiffersPath(parts_.directory)).value_or(true);
+}
+
+Status LevelDbStorage::MarkAsDiffering() {
+  const Result<std::unique_ptr<File>> file =
+      parts_.files->Create(detail::DiffersPath(parts_.directory));
+  const Status synced = file ? (*file)->Sync() : file.error();
+  return synced.ok() ? parts_.files->SyncDirectory(parts_.directory) : synced;
+}
+
+// If the file survives, the next comparison after a restart removes it.
+void LevelDbStorage::UnmarkAsDiffering() {
+  if (parts_.files->Remove(detail::DiffersPath(parts_.directory)).ok())
+    static_cast<void>(parts_.files->SyncDirectory(parts_.directory));
+}
+
 void LevelDbStorage::EndDoubt() {
   parts_.is_in_doubt = false;
   static_cast<void>(parts_.files->Remove(detail::DoubtPath(parts_.directory)));

@@ -30,6 +30,7 @@ namespace paxos::storage {
 
 namespace detail {
 inline std::string DoubtPath(const std::string& directory) { return directory + "/doubt"; }
+inline std::string DiffersPath(const std::string& directory) { return directory + "/differs"; }
 }  // namespace detail
 
 // The disk of a node in production: a LevelDB database, and one thread that writes to it. Made by
@@ -92,6 +93,9 @@ class LevelDbStorage final : public Storage {
   [[nodiscard]] bool Heals() const override { return options_.heals; }
   [[nodiscard]] bool IsInDoubt() const override { return parts_.is_in_doubt; }
   void EndDoubt() override;
+  [[nodiscard]] bool IsMarkedAsDiffering() const override;
+  Status MarkAsDiffering() override;
+  void UnmarkAsDiffering() override;
 
   // As it was opened, with the members that it has adopted.
   const Identity& identity() const { return parts_.identity; }

@@ -68,6 +68,7 @@ void LogChecks::SendIfDue(const ReplicaView& view, Outbox& outbox, const Compare
   if (view.now < next_ && !has_news) return;
   next_ = view.now + kBetweenLogChecks;
   sent_ = {.prefix = view.prefix(), .position = position, .state = own};
+  sent_.differs = view.Differs() && view.level() >= kInstanceLevel;
   std::erase_if(heard_, [&](const auto& each) { return !view.everyone().Lists(each.first); });
   for (const NodeId node : view.everyone().voters()) {
     ReplyCheck message{.log = sent_};
@@ -79,6 +80,8 @@ void LogChecks::SendIfDue(const ReplicaView& view, Outbox& outbox, const Compare
 void LogChecks::On(const ReplicaView& view, NodeId from, const LogCheck& check) {
   if (from == view.self()) return;
   if ((check.has_forked || ShowsFork(view, check)) && forked_.insert(from).second) SendSoon();
+  differing_.erase(from);
+  if (check.differs) differing_.insert(from);
   Heard& heard = heard_[from];
   heard.prefix = std::max(heard.prefix, check.prefix);
   ComparedState& state = heard.state;
@@ -86,6 +89,23 @@ void LogChecks::On(const ReplicaView& view, NodeId from, const LogCheck& check) 
   if (has_restarted) state.step = std::max(state.step, ComparedState::Step::kSkipped);
   if (std::tie(check.state.slot, check.state.step) > std::tie(state.slot, state.step))
     state = check.state;
+}
+
+void LogChecks::JudgeOwnState(const ReplicaView& view, const ComparedState& own) {
+  const auto state_of = [&](NodeId node) {
+    if (node == view.self()) return own;
+    const auto heard = heard_.find(node);
+    return heard == heard_.end() || HasForkedFrom(node) ? ComparedState{} : heard->second.state;
+  };
+  for (const NodeId voter : view.voters().voters()) {
+    const ComparedState state = state_of(voter);
+    if (state.slot != own.slot || state.step != own.step) continue;
+    if (!view.voters().HasQuorum([&](NodeId node) { return state_of(node) == state; })) continue;
+    const bool is_news =
+        state == own ? differing_.erase(view.self()) != 0 : differing_.insert(view.self()).second;
+    if (is_news) SendSoon();
+    return;
+  }
 }
 
 bool LogChecks::IsCutOff(const ReplicaView& view) const {

@@ -6,7 +6,11 @@
 // Nothing is written: which side to keep is for the operator to say. A node that restarts hears of
 // the fork from the other side, or finds it again.
 //
-// The same messages carry the checksums of the states [C4].
+// The same messages carry the checksums of the states [C4]. If a majority of all voters has saved
+// the same state, each node that has saved another marks itself as *differing*, and each that has
+// saved the same one clears that mark. A marked node gives its state to nobody, and avoids the
+// lead. It still votes: equal states can have unequal bytes, and a false alarm must not cost the
+// quorum.
 #pragma once
 
 #include <map>
@@ -21,10 +25,18 @@ namespace paxos::detail {
 
 class LogChecks {
  public:
+  LogChecks(const ReplicaOptions& options, const DurableState& durable) {
+    if (durable.differs) differing_.insert(options.self);
+  }
+
   // At the end of a turn. It needs no timer, since heartbeats or election time-outs make turns.
   void SendIfDue(const ReplicaView& view, Outbox& outbox, const ComparedState& own);
   void SendSoon() { next_ = Instant::min(); }
   void On(const ReplicaView& view, NodeId from, const LogCheck& check);
+  // Sets or clears this node's mark, if a majority has saved one state at the slot of `own`.
+  void JudgeOwnState(const ReplicaView& view, const ComparedState& own);
+  // The members with that mark, perhaps this node too.
+  [[nodiscard]] const std::set<NodeId>& differing() const { return differing_; }
 
   [[nodiscard]] bool HasForkedFrom(NodeId peer) const { return forked_.contains(peer); }
   // A member has another log, and no leader vouches for this one.
@@ -36,7 +48,7 @@ class LogChecks {
   template <class Archive>
   friend void serialize(Archive& ar, LogChecks& c, unsigned /*version*/) {
     ar& Named("next", c.next_) & Named("sent", c.sent_) & Named("heard", c.heard_) &
-        Named("forked", c.forked_);
+        Named("forked", c.forked_) & Named("differing", c.differing_);
   }
 
  private:
@@ -55,6 +67,7 @@ class LogChecks {
   LogCheck sent_;
   std::map<NodeId, Heard> heard_;
   std::set<NodeId> forked_;
+  std::set<NodeId> differing_;
 };
 
 }  // namespace paxos::detail

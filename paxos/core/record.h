@@ -85,6 +85,8 @@ struct DurableState {
   std::optional<SnapshotInfo> checkpoint{};
   // [N2] The node puts Storage::IsInDoubt here.
   bool is_in_doubt = false;
+  // [C4] The node puts Storage::IsMarkedAsDiffering here.
+  bool differs = false;
 
   [[nodiscard]] const SnapshotInfo& start() const { return checkpoint ? *checkpoint : snapshot; }
   friend bool operator==(const DurableState&, const DurableState&) = default;

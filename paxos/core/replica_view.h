@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 
 #include "paxos/core/learner.h"
 #include "paxos/core/proposer.h"
@@ -24,6 +25,7 @@ struct ReplicaView {
   const Upgrade& upgrade;
   const OwnMachine& machine;
   Instant now;
+  const std::set<NodeId>& differing;  // the members that were outvoted in a comparison [C4]
 
   [[nodiscard]] NodeId self() const { return options.self; }
   [[nodiscard]] Slot prefix() const { return learner.prefix(); }
@@ -49,6 +51,7 @@ struct ReplicaView {
             .members = configurations().Save()};
   }
 
+  [[nodiscard]] bool Differs() const { return differing.contains(self()); }
   [[nodiscard]] bool IsLeading() const { return proposer.leading() != nullptr; }
   [[nodiscard]] std::optional<NodeId> leader_hint() const { return election.leader(); }
   // Every member has had the time to answer this leader. Only while leading.

@@ -1,5 +1,5 @@
-// A leader makes way for another voter: when asked to, when it is leaving, and for one of a higher
-// priority. Liveness only: the successor wins an ordinary campaign.
+// A leader makes way for another voter: when asked to, when it is leaving, when its state differs
+// [C4], and for one of a higher priority. Liveness only: the successor wins an ordinary campaign.
 //
 //   leader:    opens no slot ─> all are chosen ─> TakeOver ─────> promises ─> hears the successor
 //   successor:                                       └─> Prepare ──┘    └─> leads ──┘

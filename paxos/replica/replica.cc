@@ -35,7 +35,8 @@ Replica::Replica(const ReplicaOptions& options, const DurableState& durable, Ins
       forwarded_reads_(options),
       grants_(options, durable, now),
       upgrade_(options, durable),
-      reply_checks_(options) {
+      reply_checks_(options),
+      log_checks_(options, durable) {
   if (durable.is_in_doubt) doubt_.emplace();
   peers_.OnMembersReplayed(view());
 }
@@ -596,7 +597,8 @@ void Replica::AskForVotes() {
   // A pull that waits for its sender must not hold it back: that may be the leader who is gone.
   if (!peers_.MayCampaign(view()) || !MayVote() || fetcher_.IsStoringAPart(view()))
     return election_.Rearm(now_);
-  if (machine_.Lags(options_, now_) && !election_.IsOverdue(now_)) return election_.Rearm(now_);
+  const bool lets_others_first = machine_.Lags(options_, now_) || Differs();  // [C4]
+  if (lets_others_first && !election_.IsOverdue(now_)) return election_.Rearm(now_);
   outbox_.SendToAll(voters(), election_.Ask(now_, proposer_.NextBallot(highest_seen_)));
 }
 
@@ -617,6 +619,7 @@ void Replica::On(NodeId from, const PreVoteReply& message) {
 
 void Replica::On(NodeId from, const TakeOver& message) {
   if (!proposer_.IsIdle() || acceptor_.HasPromisedAbove(message.ballot) || !MayVote()) return;
+  if (Differs() && view().level() < kInstanceLevel) return;  // [C4] the leader cannot know
   YieldTo(message.ballot);
   OnMark(message.ballot, message.chosen_prefix, from);
   if (peers_.MayCampaign(view())) Campaign(now_);
@@ -777,6 +780,7 @@ void Replica::OnSnapshotSaved(Instant now, const SnapshotInfo& snapshot) {
   fetcher_.OnSaved(snapshot);
   if (snapshot.mark > learner_.reached()) return Install(snapshot);
   OnForgotten(log_.OnSaved(view(), outbox_, snapshot).value_or(0));
+  if (const auto own = log_.SavedAt(log_.compared().slot)) log_checks_.JudgeOwnState(view(), *own);
 }
 
 void Replica::OnForgotten(std::uint64_t bytes) {
@@ -851,6 +855,8 @@ void Replica::On(NodeId from, const ReplyCheck& message) {
   if (from != options_.self && !everyone().Lists(from)) return;
   if (message.index == CommandIndex{}) {
     log_checks_.On(view(), from, message.log);
+    if (const auto own = log_.SavedAt(message.log.state.slot))
+      log_checks_.JudgeOwnState(view(), *own);
     if (log_checks_.HasForkedFrom(from)) election_.OnLinkDown(now_, from);
     return;
   }

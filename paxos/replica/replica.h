@@ -142,6 +142,8 @@ class Replica {
   // [C3] A member has another log, and this node has no leader: its state must not be served.
   [[nodiscard]] bool IsCutOffByFork() const { return log_checks_.IsCutOff(view()); }
   [[nodiscard]] StateComparison comparison() const;
+  // [C4] Its state was outvoted in a comparison, so it gives no snapshot and no backup.
+  [[nodiscard]] bool Differs() const { return view().Differs(); }
   // [M2] The members that upgrades and comparisons wait for: all but absent read replicas.
   [[nodiscard]] Membership AwaitedMembers() const;
   // A peer's snapshot may be about to replace the stored one of this slot.
@@ -191,7 +193,14 @@ class Replica {
  private:
   // A later `now` than that of the last input is for questions that change nothing.
   [[nodiscard]] detail::ReplicaView view(Instant now = Instant::min()) const {
-    return {options_, proposer_, learner_, election_, upgrade_, machine_, std::max(now, now_)};
+    return {options_,
+            proposer_,
+            learner_,
+            election_,
+            upgrade_,
+            machine_,
+            std::max(now, now_),
+            log_checks_.differing()};
   }
   [[nodiscard]] const Membership& voters() const { return configurations().voters(); }
   [[nodiscard]] const Membership& everyone() const { return configurations().everyone(); }

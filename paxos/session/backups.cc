@@ -12,6 +12,8 @@ constexpr std::size_t kBackupPartBytes = 512 * 1024;
 // Parts are read on the node's thread, and a client that follows the protocol wants one at a time.
 constexpr std::size_t kBackupsMax = 16;
 constexpr const char* kTooMany = "too many backups are being made at once: try again later";
+constexpr const char* kOutvoted =
+    "its state differs from that of a majority: take the backup from another server";
 constexpr Duration kUpgradeTime = std::chrono::seconds{5};
 
 // [U1] See backups.h.
@@ -28,6 +30,7 @@ SnapshotInfo WithoutMembers(SnapshotInfo snapshot) {
 
 void Backups::OnRequest(Instant now, ConnectionId from, const BackupRequest& request) {
   now_ = now;
+  if (calls_.node().replica().Differs()) return Refuse(from, kOutvoted);  // [C4]
   if (request.snapshot.mark == Slot{}) {
     // [R1] What was acknowledged before now is to be in it.
     return calls_.Read(now, Asker{from, RequestId{}},

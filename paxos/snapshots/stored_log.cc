@@ -29,6 +29,11 @@ bool HasStepAhead(const ReplicaView& view, const Outbox& outbox) {
   return view.machine.is_pausing || work.checkpoint || work.restore;
 }
 
+// In this time, a node that gets no snapshot has asked each member.
+Duration TimeToAskAround(const ReplicaView& view) {
+  return 8 * (std::ssize(view.everyone().voters()) + 2) * view.options.retransmit_interval;
+}
+
 }  // namespace
 
 StoredLog::StoredLog(const ReplicaOptions& options, const DurableState& durable,
@@ -101,6 +106,23 @@ ComparedState StoredLog::compared() const {
   return is_given_up ? ComparedState{compared_.slot, ComparedState::Step::kSkipped} : compared_;
 }
 
+std::optional<ComparedState> StoredLog::SavedAt(Slot slot) const {
+  if (compared_.slot == slot && compared_.step == ComparedState::Step::kSaved) return compared_;
+  const SnapshotInfo& newest = compaction_.newest();
+  if (newest.mark != slot || !compaction_.HasState()) return std::nullopt;
+  return ComparedState{slot, ComparedState::Step::kSaved, newest.bytes, newest.checksum};
+}
+
+void StoredLog::Withhold(const ReplicaView& view) {
+  if (view.now > withheld_last_ + TimeToAskAround(view)) withheld_since_ = view.now;
+  withheld_last_ = view.now;
+}
+
+bool StoredLog::IsLastSource(const ReplicaView& view) const {
+  return view.Differs() && view.now <= withheld_last_ + TimeToAskAround(view) &&
+         withheld_last_ >= withheld_since_ + TimeToAskAround(view);
+}
+
 std::optional<std::uint64_t> StoredLog::OnSaved(const ReplicaView& view, Outbox& outbox,
                                                 const SnapshotInfo& snapshot) {
   if (!compaction_.IsTaking(snapshot.mark)) return std::nullopt;  // a peer's; the log was faster
@@ -143,6 +165,7 @@ void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
   const bool is_surely_gone = message.first <= compaction_.forgotten();                // [F1]
   const bool may_be_gone = view.learner.IsHealing() && MayOffer(view, message.first);  // [H1]
   if (is_surely_gone || may_be_gone) {
+    if (view.Differs()) Withhold(view);
     if (!MayOffer(view, Slot{}) && !MayWrite(view, Slot{})) return outbox.Send(from, ChosenRange{});
     return OfferSnapshot(view, outbox, from, Slot{});
   }
@@ -154,6 +177,7 @@ void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
 
 void StoredLog::On(const ReplicaView& view, Outbox& outbox, NodeId from,
                    const FetchSnapshot& message) {
+  if (view.Differs()) return Withhold(view);  // [C4]
   if (IsWish(message)) return OfferSnapshot(view, outbox, from, message.snapshot.mark);
   const bool is_reminder = checkpoints_ && message.offset == message.snapshot.bytes;
   if (is_reminder) return compaction_.OnFetched(view.now);
@@ -179,12 +203,13 @@ std::optional<FetchSnapshot> StoredLog::WishInPlaceOf(const ReplicaView& view,
 
 // A node that heals cannot replace a damaged one.
 bool StoredLog::MayOffer(const ReplicaView& view, Slot at_least) const {
+  if (view.Differs()) return false;  // [C4]
   if (view.learner.IsHealing() && compaction_.is_newest_damaged()) return false;
   return compaction_.HasState() && compaction_.newest().mark >= at_least;
 }
 
 bool StoredLog::MayWrite(const ReplicaView& view, Slot at_least) const {
-  if (view.learner.IsHealing() || view.prefix() < at_least) return false;
+  if (view.learner.IsHealing() || view.Differs() || view.prefix() < at_least) return false;
   return std::max(compaction_.newest().mark, at_least) != Slot{} &&
          !compaction_.IsPausing(view.now);
 }

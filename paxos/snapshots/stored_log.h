@@ -33,6 +33,10 @@ class StoredLog {
   // would disturb another snapshot. With `may_save` false, it only notes the comparison.
   void OnComparison(const ReplicaView& view, Outbox& outbox, bool may_save);
   [[nodiscard]] ComparedState compared() const;
+  // What it has saved for the comparison in `slot`, also before a restart.
+  [[nodiscard]] std::optional<ComparedState> SavedAt(Slot slot) const;
+  // Its state differs, and peers keep asking for it: so nobody else gives them a snapshot.
+  [[nodiscard]] bool IsLastSource(const ReplicaView& view) const;
 
   // [H1] What to ask for instead of a snapshot that must not be pulled.
   [[nodiscard]] std::optional<FetchSnapshot> WishInPlaceOf(const ReplicaView& view,
@@ -53,7 +57,8 @@ class StoredLog {
   friend bool operator==(const StoredLog&, const StoredLog&) = default;
   template <class Archive>
   friend void serialize(Archive& ar, StoredLog& s, unsigned /*version*/) {
-    ar& Named("compaction", s.compaction_) & Named("compared", s.compared_);
+    ar& Named("compaction", s.compaction_) & Named("compared", s.compared_) &
+        Named("withheld_since", s.withheld_since_) & Named("withheld_last", s.withheld_last_);
     if (s.checkpoints_) ar& Named("checkpoints", *s.checkpoints_);
   }
 
@@ -61,11 +66,15 @@ class StoredLog {
   void CheckpointIfDue(const ReplicaView& view, Outbox& outbox);
   [[nodiscard]] bool MayOffer(const ReplicaView& view, Slot at_least) const;
   [[nodiscard]] bool MayWrite(const ReplicaView& view, Slot at_least) const;
+  void Withhold(const ReplicaView& view);
   void OfferSnapshot(const ReplicaView& view, Outbox& outbox, NodeId to, Slot at_least);
 
   Compaction compaction_;
   std::optional<Checkpoints> checkpoints_;  // if the machine is on disk
   ComparedState compared_;
+  // The first and the last of a series of requests for a state that differs.
+  Instant withheld_since_ = Instant::min();
+  Instant withheld_last_ = Instant::min();
 };
 
 }  // namespace paxos::detail

@@ -8,6 +8,7 @@ ComparisonJudge::ComparisonJudge(Cluster& cluster, const Workload& workload)
     : cluster_(cluster), workload_(workload), random_(cluster.chance().Of(Subject::kAim, 2)) {}
 
 void ComparisonJudge::Begin() {
+  if (!workload_.HasEqualSnapshots()) return;  // a server refuses to compare such machines
   if (cluster_.swarm().classes.Has(FaultClass::kSnapshots) && random_.Chance(1, 2)) AskSoon();
 }
 
@@ -27,8 +28,7 @@ void ComparisonJudge::AskSoon() {
 }
 
 void ComparisonJudge::Judge(NodeId node, const StateComparison& comparison) const {
-  PAXOS_CHECK("C4", !workload_.HasEqualSnapshots() || !comparison.Has(Likeness::kDiffers), node,
-              comparison);
+  PAXOS_CHECK("C4", !comparison.Has(Likeness::kDiffers), node, comparison);
   for (const ComparedMember& member : comparison.members) {
     const Configuration& known = cluster_.host(node).replica()->configurations().newest();
     PAXOS_CHECK("M2", member.likeness != Likeness::kAbsent || !known.IsReadReplica(member.node),
@@ -42,6 +42,7 @@ void ComparisonJudge::Judge(NodeId node, const StateComparison& comparison) cons
 void ComparisonJudge::OnSend(const Envelope& envelope) {
   const auto* check = std::get_if<ReplyCheck>(&envelope.message);
   PAXOS_CHECK("C3", check == nullptr || !check->log.has_forked, envelope);
+  PAXOS_CHECK("C4", check == nullptr || !check->log.differs, envelope);
 }
 
 void ComparisonJudge::OnSnapshotTaken(NodeId node, const SnapshotInfo& snapshot,

@@ -90,6 +90,12 @@ class Disk final : public Storage {
   [[nodiscard]] bool Heals() const override { return options_.heals; }
   [[nodiscard]] bool IsInDoubt() const override { return is_in_doubt_; }
   void EndDoubt() override;
+  [[nodiscard]] bool IsMarkedAsDiffering() const override { return differs_; }
+  Status MarkAsDiffering() override {
+    differs_ = true;
+    return Status::Ok();
+  }
+  void UnmarkAsDiffering() override { differs_ = false; }
 
   // Recover finds all damage, as the real one does. Otherwise a replay finds that in its own slots.
   void CheckAllAtStart() { checks_all_ = true; }
@@ -192,6 +198,7 @@ class Disk final : public Storage {
   bool is_lost_ = false;
   bool is_rolled_back_ = false;
   bool is_in_doubt_ = false;
+  bool differs_ = false;
   std::deque<Batch> waiting_;
   std::uint64_t life_ = 0;  // of the process; what an earlier one asked for is not reported
   std::deque<std::function<void()>> work_;

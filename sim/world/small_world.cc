@@ -21,6 +21,7 @@ class MuteProgram final : public Program, private StateMachine {
   void Drain(Instant now) override { node_.Drain(now); }
   [[nodiscard]] Instant next_wakeup() const override { return node_.next_wakeup(); }
   [[nodiscard]] std::string Snapshot() const override { return commands_; }
+  void Corrupt() { commands_.insert(0, "wrong "); }
 
  private:
   Applied Apply(const ApplyContext& /*context*/, std::string_view command) override {
@@ -88,6 +89,8 @@ void SmallWorld::RestartSome() {
     if (random_.Chance(1, 2)) each.Crash(Death::kSocketsClosed);
   for (Host& each : hosts_) each.Start();
 }
+
+void SmallWorld::Corrupt(Host& victim) { static_cast<MuteProgram*>(victim.program())->Corrupt(); }
 
 Host* SmallWorld::Leader() {
   const auto found = std::ranges::find_if(hosts_, &Host::IsLeading);

@@ -34,6 +34,8 @@ class SmallWorld : private NetworkEvents,
   void Choose(const Host& at, std::uint64_t commands);
   // It also starts the hosts that are down.
   void RestartSome();
+  // Changes the state of a running host, as broken memory would.
+  static void Corrupt(Host& victim);
 
   [[nodiscard]] Time now() const { return queue_.now(); }
   Host& host(NodeId node) { return hosts_[node.value() - 1]; }

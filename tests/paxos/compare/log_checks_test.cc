@@ -180,6 +180,51 @@ TEST_F(LogChecksTest, C4_TheMinorityDiffersAndOfTwoBothDoUntilTheNextComparison)
   EXPECT_FALSE(replica_->comparison().AreAllSame());
 }
 
+TEST_F(LogChecksTest, C4_OnlyEqualStatesAtAMajorityOfAllVotersSetOrClearTheMark) {
+  const auto differs_after = [this](const std::map<NodeId, std::uint32_t>& checksums) {
+    Learn(detail::ComparisonCommand());
+    Save(7);
+    for (const auto& [peer, checksum] : checksums)
+      Tell(peer, {Own().prefix, Step::kSaved, 9, checksum});
+    return replica_->Differs();
+  };
+  EXPECT_FALSE(differs_after({{kLeader, 8}}));
+  EXPECT_FALSE(differs_after({{kOther, 8}}));
+  EXPECT_FALSE(differs_after({{kLeader, 8}, {kOther, 9}}));
+  EXPECT_TRUE(differs_after({{kLeader, 8}, {kOther, 8}}));
+  EXPECT_TRUE(differs_after({}));
+  EXPECT_TRUE(differs_after({{kLeader, 8}, {kOther, 9}}));
+  EXPECT_FALSE(differs_after({{kLeader, 7}}));
+}
+
+TEST_F(LogChecksTest, C4_AMarkedNodeWithholdsItsSnapshotButVotesAndLeadsIfNobodyElseDoes) {
+  Learn(detail::ComparisonCommand());
+  for (const NodeId peer : {kLeader, kOther}) Tell(peer, {Slot{2}, Step::kSaved, 9, 8});
+  Save(7);
+  Hear(kOther, WishFor(replica_->compaction().newest()));
+  EXPECT_FALSE(Sent<SnapshotOffer>(kOther));
+  Hear(kLeader, Accept{kBallot, Slot{3}, Slot{2}, SharedEntry(EntryOf("a"))});
+  EXPECT_TRUE(Sent<Accepted>(kLeader));
+  for (const bool is_overdue : {false, true}) {
+    Wait(replica_->options().election_timeout_max);
+    EXPECT_EQ(Sent<PreVote>(kOther), is_overdue);
+  }
+}
+
+TEST_F(LogChecksTest, C4_ANodeThatRestartsBeforeTheOthersHaveSavedIsJudgedByItsSnapshot) {
+  Learn(detail::ComparisonCommand());
+  Save(7);
+  const ReplicaOptions options = replica_->options();
+  const DurableState disk{.chosen_prefix = Slot{2}, .snapshot = replica_->compaction().newest()};
+  replica_.emplace(options, disk, now_);
+  for (const NodeId peer : {kLeader, kOther}) {
+    replica_->OnPeerLevels(peer, options.levels);
+    replica_->OnLinkUp(now_, peer);
+  }
+  for (const NodeId peer : {kLeader, kOther}) Tell(peer, {Slot{2}, Step::kSaved, 9, 8});
+  EXPECT_TRUE(replica_->Differs());
+}
+
 TEST_F(LogChecksTest, C4_NobodyIsAwaitedWhoHasFailedToSaveRestartedOrGone) {
   Learn(detail::ComparisonCommand());
   for (const NodeId peer : {kLeader, kOther}) Tell(peer, {Slot{2}, Step::kSaving});
