@@ -215,7 +215,8 @@ void LedgerWorkload::Conclude() {
   PAXOS_CHECK("INV-7", places.empty(), places);
   if (cluster_->swarm().classes.Has(FaultClass::kRollback)) detail::RunFork(cluster_->swarm());
   if (cluster_->swarm().classes.Has(FaultClass::kSnapshots)) detail::RunOutvoted(cluster_->swarm());
-  if (cluster_->swarm().classes.Has(FaultClass::kStall)) detail::RunBesideDoubt(cluster_->swarm());
+  if (cluster_->swarm().classes.Has(FaultClass::kDiskStall))
+    detail::RunBesideDoubt(cluster_->swarm());
 }
 
 }  // namespace paxos::sim

@@ -908,6 +908,10 @@ NodeStatus Replica::Diagnose(Instant now, const DamageStatus& damage) const {
       .waits_for_read_lease = grants_.held_back().has_value(),
       .is_in_doubt = IsInDoubt(),
       .is_cut_off_by_fork = IsCutOffByFork(),
+      .differs = Differs(),
+      .is_last_source = log_.IsLastSource(view(now)),
+      .doubt_awaits = doubt_ ? doubt_->Awaited(view()) : std::vector<NodeId>{},
+      .strangers = peers_.Strangers(view(now)),
       .comparison = comparison(),
       .damage = damage};
   return detail::Diagnose(view(now), std::move(condition));
