@@ -41,17 +41,12 @@ void AddTrouble(ServerVerdict& verdict, const std::string& reason, const std::st
 
 // ---- what a running server and a stopped one have in common
 
-ServerVerdict ForkVerdict() {
-  return {ServerState::kForked,
-          "the log has forked, and no majority with the log of this server has a leader",
-          kRepairOfFork};
-}
-
 // `awaited` may be empty, if it is not known.
 ServerVerdict DoubtVerdict(const std::string& awaited) {
   return {ServerState::kInDoubt,
           "its log ended in a bad record, so it votes only once all other servers have answered it",
-          (awaited.empty() ? "Have all servers run" : "Start or remove these: " + awaited) +
+          (awaited.empty() ? "Start all servers that are down, and give it a minute"
+                           : "Start or remove these: " + awaited) +
               ". A server that runs cannot answer while its disk hangs or has lost a slot. If "
               "nothing else can be done, stop this server, delete the file `doubt` in its "
               "directory and start it, which may lose the last commands"};
@@ -104,7 +99,11 @@ ServerVerdict FollowerVerdict(const ReplicaView& view, const Condition& conditio
 // The troubles of this server alone, which its clients escape by going to another.
 std::optional<ServerVerdict> OwnTrouble(const ReplicaView& view, const Condition& condition) {
   using enum ServerState;
-  if (condition.is_cut_off_by_fork) return ForkVerdict();
+  if (condition.is_cut_off_by_fork) {
+    return ServerVerdict{
+        kForked, "the log has forked, and no majority with the log of this server has a leader",
+        kRepairOfFork};
+  }
   if (condition.disk.IsStuck(view.now)) {
     return ServerVerdict{kWaiting, "its disk finishes no write",
                          "Check the disk, or that the storage calls OnDurable"};
@@ -280,7 +279,7 @@ ServerVerdict VerdictOfEnd(const Status& why) {
   }
   return {ServerState::kFailed, why.message(),
           why.code() == ErrorCode::kDamaged
-              ? "Examine its directory, and replace this server unless it can heal"
+              ? "Replace this server, or restore a backup if no majority is well"
               : "Remove the cause, and start the server"};
 }
 
@@ -291,6 +290,57 @@ ServerVerdict VerdictOfRemoval() {
 
 ServerVerdict VerdictOfReplay() {
   return {ServerState::kCatchingUp, "it has not replayed its log yet"};
+}
+
+void AddWait(NodeStatus& status, const std::string& reason) {
+  if (reason.empty()) return;
+  ServerVerdict verdict = status.verdict;
+  if (IsPassing(verdict.state)) {
+    // The wait is the cause of the node's passing troubles, but not of a warning.
+    if (verdict.state != ServerState::kServing) verdict = {};
+    verdict.state = ServerState::kWaiting;
+  }
+  AddTrouble(verdict, reason, "");
+  verdict.is_ready = false;
+  SetVerdict(status, std::move(verdict));
+}
+
+void AddAge(NodeStatus& status, std::optional<Duration> age,
+            std::optional<Duration> check_interval) {
+  constexpr int kChecksMissedMax = 3;
+  if (!check_interval || (age && *age / kChecksMissedMax <= *check_interval)) return;
+  if (status.verdict.is_ready && status.health.no_progress.empty())
+    AddWait(status, "no quorum has confirmed its state lately");
+  status.verdict.is_ready = false;
+}
+
+ServerVerdict VerdictOfOlderServer(const NodeStatus& status) {
+  if (status.health.no_progress.empty()) return {.state = ServerState::kServing, .is_ready = true};
+  return {status.role == NodeRole::kFailed ? ServerState::kFailed : ServerState::kWaiting,
+          status.health.no_progress};
+}
+
+// A fork comes first, since it forbids the replacement that other troubles ask for.
+ServerVerdict VerdictOfDirectory(const DirectoryFacts& facts) {
+  using enum ServerState;
+  if (facts.is_removed) return VerdictOfRemoval();
+  if (facts.has_forked)
+    return {kForked, "the log has forked: this server has met a member with other entries",
+            kRepairOfFork};
+  std::vector<ServerVerdict> troubles;
+  if (!facts.failure.ok() && !facts.can_heal) troubles.push_back(VerdictOfEnd(facts.failure));
+  if (!facts.room.ok()) troubles.push_back(VerdictOfEnd(facts.room));
+  if (facts.differs) troubles.push_back(DifferenceVerdict());
+  if (facts.can_heal) {
+    troubles.push_back(
+        {kHealing, facts.failure.message(),
+         "Start it: its votes are whole, so it heals by itself, from what the other servers send"});
+  }
+  if (facts.is_in_doubt) troubles.push_back(DoubtVerdict(""));
+  if (troubles.empty()) return {kStopped, "it does not run", "Start it"};
+  ServerVerdict verdict{troubles.front().state};
+  for (const ServerVerdict& each : troubles) AddTrouble(verdict, each.reason, each.next_step);
+  return verdict;
 }
 
 }  // namespace paxos::detail

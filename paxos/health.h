@@ -49,4 +49,24 @@ ServerVerdict VerdictOfEnd(const Status& why);
 ServerVerdict VerdictOfRemoval();
 ServerVerdict VerdictOfReplay();
 
+// The program around the node waits for something, and so is not ready. Empty: it does not wait.
+void AddWait(NodeStatus& status, const std::string& reason);
+// [R2] A server that misses three checks of its state's age in a row is not ready.
+void AddAge(NodeStatus& status, std::optional<Duration> age,
+            std::optional<Duration> check_interval);
+// For the status of a server of release 0.4 or earlier, which sends no verdict.
+ServerVerdict VerdictOfOlderServer(const NodeStatus& status);
+
+// What is known of a server from its directory alone.
+struct DirectoryFacts {
+  Status room{};  // why a start would not find enough free space
+  bool has_forked = false;
+  bool differs = false;
+  bool is_in_doubt = false;
+  bool is_removed = false;
+  Status failure{};       // why the directory cannot be used as it is
+  bool can_heal = false;  // from that failure [H1]
+};
+ServerVerdict VerdictOfDirectory(const DirectoryFacts& facts);
+
 }  // namespace paxos::detail

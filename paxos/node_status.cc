@@ -69,8 +69,9 @@ std::string Describe(const NodeStatus& status) {
   for (const PeerStatus& peer : health.peers) text += LineOf(peer);
   if (health.replies_differ_at) text += ExplainDifferingReplies(*health.replies_differ_at) + "\n";
   if (const std::string line = status.comparison.Complaint(); !line.empty()) text += line + "\n";
-  if (!health.no_progress.empty()) text += "no progress: " + health.no_progress + "\n";
-  return text;
+  if (health.no_progress.empty()) return text + "verdict: " + Describe(status.verdict) + "\n";
+  return text + "verdict: " + ShortText(status.verdict.state) +
+         "\nno progress: " + health.no_progress + "\n";
 }
 
 std::string ExplainDifferingReplies(CommandIndex at) {

@@ -23,8 +23,18 @@ std::string detail::ReasonAndStep(const ServerVerdict& verdict) {
 }
 
 ServerVerdict detail::WithoutDetails(const ServerVerdict& verdict) {
-  const bool is_quiet = verdict.state == ServerState::kServing;
-  return {verdict.state, is_quiet ? "" : "the server tells the reason to an administrator", "",
+  constexpr std::array kReasons{"",
+                                "this server waits for a leader, its peers, an upgrade or its disk",
+                                "this server has not caught up yet",
+                                "this server's log ended in a bad record",
+                                "this server's disk is damaged",
+                                "the log has forked",
+                                "this server's state differs from that of a majority",
+                                "this server's log or disk is full",
+                                "the cluster has removed this server",
+                                "this server has failed",
+                                "this server was stopped"};
+  return {verdict.state, kReasons.at(static_cast<std::size_t>(verdict.state)), "",
           verdict.is_ready};
 }
 

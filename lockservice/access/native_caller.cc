@@ -22,7 +22,9 @@ StatusResult WithoutDetails(const StatusResult& status) {
           .leader_address = status.leader_address,
           .has_details = false,
           .http_url = status.http_url,
-          .redis_address = status.redis_address};
+          .redis_address = status.redis_address,
+          .verdict = status.verdict ? std::optional(paxos::detail::WithoutDetails(*status.verdict))
+                                    : std::nullopt};
 }
 
 void RemoveDetails(MembersResult& result) {

@@ -123,6 +123,7 @@ class Lockd final {
   Status Recover() {
     Status recovered = shell_.Start(server_.session_server(), loop_);
     shell_.LogSlowTurns();
+    shell_.WaitFor([this] { return server_.WhyItWaits(); });
     if (!recovered.ok()) return WithAdvice(recovered, plan_.patient());
     const bool is_begun = server_.node().replica().compaction().newest().mark != paxos::Slot{};
     if (!plan_.begins_with_snapshot || is_begun) return recovered;

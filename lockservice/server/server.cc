@@ -13,6 +13,7 @@
 #include "lockservice/server/log_share.h"
 #include "lockservice/server/older_clients.h"
 #include "paxos/codec/archive.h"
+#include "paxos/health.h"
 #include "paxos/session/in_order.h"
 
 namespace lockservice {
@@ -229,12 +230,23 @@ void Server::Reply(const Asker& asker, ResponseBody body) {
 
 // ---- what it is like ------------------------------------------------------------------------
 
-StatusResult Server::DescribeNode() const {
+std::string Server::WhyItWaits() const {
+  if (node().failed() || node().replica().learner().position().levels.machine >= kLeasesLevel)
+    return "";
+  return node().status().verdict.is_ready
+             ? "its doors grant nothing, since " + std::string(kNotUpgraded)
+             : "";
+}
+
+StatusResult Server::DescribeNodeAt(paxos::Instant now) const {
   const paxos::Replica& replica = node().replica();
   StatusResult status;
   status.node = options_.replica.self;
   status.name = options_.nodes.at(status.node).name;
-  const paxos::NodeStatus state = node().status();
+  paxos::NodeStatus state = node().status();
+  paxos::detail::AddWait(state, WhyItWaits());
+  paxos::detail::AddAge(state, AgeAt(now), options_.age_check_interval);
+  status.verdict = state.verdict;
   status.role = ShortText(state.role);
   status.leader = state.leader;
   if (status.leader) {

@@ -134,7 +134,10 @@ class Server final : private paxos::SessionServerEvents {
   [[nodiscard]] const paxos::SessionTable& sessions() const { return calls_.sessions(); }
   [[nodiscard]] paxos::CommandIndex applied() const { return calls_.applied(); }
   [[nodiscard]] paxos::LogTime log_time() const { return calls_.log_time(); }
-  [[nodiscard]] StatusResult DescribeNode() const;
+  [[nodiscard]] StatusResult DescribeNode() const { return DescribeNodeAt(now_); }
+  [[nodiscard]] StatusResult DescribeNodeAt(paxos::Instant now) const;
+  // What keeps this server from being ready although its node is, for Shell::WaitFor. May be empty.
+  [[nodiscard]] std::string WhyItWaits() const;
   [[nodiscard]] MembersResult DescribeMembers(paxos::Instant now) const;
   // As a StaleReadRequest would be answered, for code in the same process. `query` must be valid.
   [[nodiscard]] StaleResult Peek(paxos::Instant now, const Query& query) const;

@@ -15,6 +15,7 @@
 #include "net/service/options.h"
 #include "paxos/compare/comparison.h"
 #include "paxos/session/service_machine.h"
+#include "paxos/verdict.h"
 
 namespace paxos::service {
 
@@ -56,6 +57,7 @@ struct DirectoryInfo {
   bool is_removed = false;              // from the cluster
   std::vector<std::string> warnings{};  // that a start would log
   std::uint32_t tried_level = 0;        // up to which OnNewLevel was tried; 0: no migration is due
+  ServerVerdict verdict{};              // kStopped if nothing is wrong
 };
 
 // Checks all data and replays the log as a start does, without changing the directory. Errors have

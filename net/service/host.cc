@@ -288,6 +288,13 @@ std::string Host::DirectoryOf(const std::string& group) const {
 
 std::string Host::metrics() const { return detail::MetricsOfGroups(running_->groups().Measure()); }
 
+std::map<std::string, ServerVerdict> Host::verdicts() const {
+  std::map<std::string, ServerVerdict> all;
+  for (const auto& [group, measured] : running_->groups().Measure())
+    all[group] = measured.facts.verdict;
+  return all;
+}
+
 void Host::Stop() { running_->groups().Stop(); }
 
 Status Host::Wait() {

@@ -15,6 +15,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -120,6 +121,8 @@ class Host {
 
   // Service::metrics of all groups, each sample with the label `group`.
   [[nodiscard]] std::string metrics() const;
+  // The verdict of each group that has a Service here, also if that has ended.
+  [[nodiscard]] std::map<std::string, ServerVerdict> verdicts() const;
 
   // Asks all groups to end, and returns at once. A group that is starting ends when it has
   // started, and later ones are refused.

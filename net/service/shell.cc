@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/service/admin/forked_state.h"
+#include "paxos/health.h"
 #include "storage/data_directory.h"
 
 namespace paxos::service {
@@ -14,8 +15,8 @@ constexpr Duration kBetweenProgressLines = std::chrono::seconds{1};
 constexpr Duration kHandOverTime = std::chrono::seconds{2};
 // Whoever passes calls on, as a proxy does, needs a few round trips to find the successor.
 constexpr Duration kLastAnswersTime = std::chrono::milliseconds{100};
-// So many checks of its age in a row may fail before a server is not ready.
-constexpr int kAgeChecksMissedMax = 3;
+// An operator may stop a forked server before the report has looked at it.
+constexpr Duration kBetweenLooksForFork = std::chrono::milliseconds{100};
 
 // Turns come at least this often, so that a loop that hangs differs from one that is idle.
 constexpr Duration kBetweenTurnsMax = std::chrono::seconds{1};
@@ -75,6 +76,7 @@ Shell::Shell(net::Runtime& runtime, ShellOptions options, storage::LevelDbStorag
       disk_(disk),
       transport_(runtime, TransportOf(options_)),
       witness_(options_.directory, LinesOf(Severity::kWarning, options_.log), options_.file_writer),
+      fork_note_(options_.directory, options_.file_writer),
       clock_warnings_(runtime, LinesOf(Severity::kWarning, options_.log)),
       departure_(runtime),
       hangs_("the loop", options_.log, options_.watchers) {
@@ -96,7 +98,7 @@ Status Shell::Start(SessionServer& sessions, net::NodeLoop& loop) {
   FollowLoop();
   meters_.emplace(runtime_, sessions.node(), disk_, options_.directory);
   report_.emplace(runtime_, sessions, OneLineEach(options_.log), options_.log_limit_name,
-                  [this] { return status().health; });
+                  [this] { return NotedStatus(); });
   if (options_.forks_for_snapshots) {
     const detail::ForkOptions forking{.is_first_to_go = !detail::IsKilledAsAGroup(),
                                       .prepare_copy = options_.prepare_fork};
@@ -130,18 +132,37 @@ void Shell::FollowLoop() {
   loop_->WhenCastOut([this](const Status& why) {
     // [N1] The peers that know better may be down at the next start, so the disk must keep it.
     if (why.code() == ErrorCode::kDamaged) disk_.Condemn(why);
-    options_.on_end(Ending::kCastOut, why);
+    End(Ending::kCastOut, why);
   });
   loop_->WhenRemoved([this] {
-    options_.on_end(Ending::kRemoved,
-                    {ErrorCode::kNotFound,
-                     "the cluster has removed this server. Its directory can be deleted"});
+    End(Ending::kRemoved, {ErrorCode::kNotFound,
+                           "the cluster has removed this server. Its directory can be deleted"});
   });
+}
+
+// The program says the reason.
+void Shell::End(Ending ending, const Status& why) {
+  const ServerVerdict verdict = ending == Ending::kRemoved ? paxos::detail::VerdictOfRemoval()
+                                                           : paxos::detail::VerdictOfEnd(why);
+  options_.log(Severity::kInfo,
+               "this server cannot go on. " + verdict.next_step + detail::LogTagOf(verdict));
+  options_.on_end(ending, why);
+}
+
+NodeStatus Shell::NotedStatus() {
+  NodeStatus current = status();
+  fork_note_.Follow(current);
+  return current;
 }
 
 Instant Shell::OnTurn(Instant now) {
   hangs_.Begin(kNextTurn);
   FollowWitness(now);
+  const Node& node = sessions_->node();
+  if (!node.failed() && node.replica().IsCutOffByFork() && now >= next_look_for_fork_) {
+    next_look_for_fork_ = now + kBetweenLooksForFork;
+    fork_note_.Follow(status());
+  }
   return now + kBetweenTurnsMax;
 }
 
@@ -208,8 +229,8 @@ void Shell::AfterLastAnswers(std::function<void()> then) {
 
 NodeStatus Shell::status() const {
   NodeStatus status = sessions_->node().status();
-  if (!why_it_waits_) return status;
-  if (std::string why = why_it_waits_(); !why.empty()) status.health.no_progress = std::move(why);
+  if (why_it_waits_) paxos::detail::AddWait(status, why_it_waits_());
+  paxos::detail::AddAge(status, sessions_->AgeAt(net::Now()), options_.age_check_interval);
   return status;
 }
 
@@ -218,6 +239,7 @@ detail::ServerMetrics Shell::Measure() const {
   const NodeStatus current = status();
   detail::NodeFacts facts{.cluster = options_.transport.cluster,
                           .name = current.health.name,
+                          .verdict = current.verdict,
                           .is_leader = sessions_->IsLeading(),
                           .has_leader = current.leader.has_value(),
                           .read_lease = current.read_lease,
@@ -230,12 +252,6 @@ detail::ServerMetrics Shell::Measure() const {
                           .members = sessions_->node().members(now)};
   for (const MemberStatus& each : facts.members.members)
     if (each.member.node == current.node) facts.member_role = each.member.role;
-  const std::optional<Duration> interval = options_.age_check_interval;
-  const bool is_confirmed =
-      !interval || (facts.age && *facts.age / kAgeChecksMissedMax <= *interval);
-  const bool serves =
-      facts.member_role == MemberRole::kVoter || facts.member_role == MemberRole::kReadReplica;
-  facts.is_ready = is_confirmed && serves && current.health.no_progress.empty();
   return {std::move(facts), measures()};
 }
 

@@ -23,6 +23,7 @@
 #include "net/clock_watch.h"
 #include "net/node_loop.h"
 #include "net/service/admin/certificate_watch.h"
+#include "net/service/admin/fork_note.h"
 #include "net/service/admin/hang_watch.h"
 #include "net/service/admin/metrics.h"
 #include "net/service/admin/report.h"
@@ -128,19 +129,23 @@ class Shell final : private NodeEvents, private net::TurnHandler {
   void FollowLoop();
   [[nodiscard]] Status CheckCanHeal() const;
   void FollowWitness(Instant now);
+  void End(Ending ending, const Status& why);
+  [[nodiscard]] NodeStatus NotedStatus();
   void EndHandOver(const ChangeAnswer& answer);
 
   Instant OnTurn(Instant now) override;
   void OnProposal(const Done& /*outcome*/, const std::optional<std::string>& /*reply*/) override {}
   void OnRestored(const SnapshotInfo& snapshot) override;
   void OnSnapshotLost(const Status& why) override;
-  void OnFailed(const Status& why) override { options_.on_end(Ending::kFailed, why); }
+  void OnFailed(const Status& why) override { End(Ending::kFailed, why); }
 
   net::Runtime& runtime_;
   const ShellOptions options_;
   storage::LevelDbStorage& disk_;
   net::TcpTransport transport_;
   storage::Witness witness_;
+  detail::ForkNote fork_note_;
+  Instant next_look_for_fork_{};
   net::ClockWarnings clock_warnings_;
   std::optional<detail::CertificateWatch> certificates_;
   std::function<std::string()> why_it_waits_;

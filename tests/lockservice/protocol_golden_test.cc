@@ -147,6 +147,14 @@ TEST(ProtocolGoldenTest, StatusForClientsOfLevel1) {
   golden::ExpectBytesPinned("lockservice", "Status.level1", "log_bytes_max=300 snapshot=20", bytes);
 }
 
+TEST(ProtocolGoldenTest, StatusWithAVerdict) {
+  const paxos::ServerVerdict verdict{paxos::ServerState::kDiffering, "why", "step", true};
+  std::string bytes;
+  paxos::BinaryWriter(&bytes, VersionFor(kVerdictClientLevel))
+      .Write(StatusResult{.name = "n1", .verdict = verdict});
+  golden::ExpectBytesPinned("lockservice", "Status.level10", Describe(verdict), bytes);
+}
+
 TEST(ProtocolGoldenTest, Backups) {
   const paxos::LogPosition position{paxos::Ballot{5, paxos::NodeId(1)},
                                     paxos::LogTime(milliseconds(1500)),

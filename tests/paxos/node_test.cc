@@ -243,6 +243,7 @@ TEST_F(BacklogTest, ALongBacklogRefusesOnlyUsersUntilItIsApplied) {
   EXPECT_FALSE(Takes(Urgency::kUser));
   EXPECT_TRUE(Takes(Urgency::kGivesBack));
   EXPECT_NE(Describe(node_->status()).find("has a backlog"), std::string::npos);
+  EXPECT_EQ(node_->status().verdict.state, ServerState::kCatchingUp);
   DrainWith(1);
   EXPECT_TRUE(Takes(Urgency::kUser));
 }

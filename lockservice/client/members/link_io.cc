@@ -22,9 +22,10 @@ constexpr std::uint32_t kListingBytesMax = 256 * 1024;
 }  // namespace
 
 MembersLink::MembersLink(paxos::net::Runtime& runtime, std::string endpoint,
-                         ClientIdentity identity)
+                         ClientIdentity identity, RequestBody first)
     : endpoint_(std::move(endpoint)),
       identity_(std::move(identity)),
+      first_(std::move(first)),
       silence_(runtime),
       connection_(runtime, *this) {
   auto protocol = detail::ProtocolFor(identity_, identity_.cluster, kListingBytesMax);
@@ -47,7 +48,7 @@ Status MembersLink::OnConnected(Connection& connection, const Hello& theirs) {
       theirs.levels.machine < kMembersClientLevel
           ? Status(ErrorCode::kForeign, "it runs an older version, whose members cannot change")
           : ShowToken(identity_, connection, theirs);
-  Ask(MembersRequest{});
+  Ask(first_);
   return failure_;
 }
 

@@ -14,8 +14,9 @@ namespace lockservice {
 
 class MembersLink final : private paxos::net::detail::ServerConnectionEvents {
  public:
-  // Connects, and asks a MembersRequest. `runtime` must outlive it.
-  MembersLink(paxos::net::Runtime& runtime, std::string endpoint, ClientIdentity identity);
+  // Connects, and asks `first`. `runtime` must outlive it.
+  MembersLink(paxos::net::Runtime& runtime, std::string endpoint, ClientIdentity identity,
+              RequestBody first = MembersRequest{});
 
   // Only after an answer.
   void Ask(RequestBody request);
@@ -42,6 +43,7 @@ class MembersLink final : private paxos::net::detail::ServerConnectionEvents {
 
   const std::string endpoint_;
   const ClientIdentity identity_;
+  const RequestBody first_;
   paxos::net::Timer silence_;
   paxos::net::detail::ServerConnection connection_;
   paxos::NodeId node_{};

@@ -26,7 +26,7 @@ void ShowLeader(const Call& call, const std::string& /*rest*/) {
   const ServerFacts facts = call.exchange().context().overview.facts();
   const std::string_view host =
       http::Find(call.exchange().request().headers, "host").value_or(kNodeName);
-  call.Reply({.body = http::JsonString(http::WhyNotReady(facts) ? "" : host)});
+  call.Reply({.body = http::JsonString(facts.verdict().is_ready ? host : "")});
 }
 
 // tooz registers the node that it was told of. Sessions need no node here, so nothing is kept.

@@ -45,7 +45,10 @@ void ShowStatus(const Call& call, NoFields /*request*/) {
                           .leader = facts.status.leader.value_or(paxos::NodeId{}).value(),
                           .is_learner = facts.member_role != paxos::MemberRole::kVoter};
   response.raft_term = response.header.raft_term;
-  if (http::WhyNotReady(facts)) response.errors.push_back({"etcdserver: no leader"});
+  if (const paxos::ServerVerdict verdict = facts.verdict(); !verdict.is_ready) {
+    if (!facts.status.leader) response.errors.push_back({"etcdserver: no leader"});
+    response.errors.push_back({Describe(paxos::detail::WithoutDetails(verdict))});
+  }
   if (call.gateway().RightsOf(call.exchange().caller()).administers) {
     response.db_size = facts.status.log_bytes;
     response.raft_index = response.raft_applied_index = facts.status.chosen_prefix.value();

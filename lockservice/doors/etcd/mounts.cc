@@ -131,7 +131,7 @@ void ServePublic(http::Exchange& exchange) {
     version.Text("etcdserver", kEtcdVersion).Text("etcdcluster", kEtcdVersion);
     return exchange.Reply({.body = version.Close()});
   }
-  const bool is_healthy = !http::WhyNotReady(exchange.context().overview.facts());
+  const bool is_healthy = exchange.context().overview.facts().verdict().is_ready;
   exchange.Reply({is_healthy ? 200 : 503,
                   http::JsonObject().Text("health", is_healthy ? "true" : "false").Close(),
                   "text/plain; charset=utf-8"});

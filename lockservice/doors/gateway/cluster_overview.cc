@@ -29,13 +29,12 @@ ServerFacts ClusterOverview::facts() const {
   const paxos::MemberInfo* self = replica.configurations().newest().Find(replica.options().self);
   ServerFacts facts{.cluster = options_.cluster,
                     .version = options_.version,
-                    .status = server_.DescribeNode(),
+                    .status = server_.DescribeNodeAt(platform_.Now()),
                     .totals = std::get<Totals>(totals.reply),
                     .leases = server_.locks().lease_count(),
                     .values = server_.locks().value_count(),
                     .value_bytes = server_.locks().value_bytes(),
                     .age = totals.age,
-                    .has_leases = gateway_.has_leases(),
                     .has_rewrites = replica.learner().position().levels.machine >= kRenewalsLevel,
                     .member_role = self != nullptr ? std::optional(self->role) : std::nullopt,
                     .leader_changes = gateway_.leader_changes()};
@@ -61,7 +60,7 @@ std::vector<Member> ClusterOverview::Members() {
   const paxos::Instant now = platform_.Now();
   const paxos::Configuration known = server_.node().replica().KnownMembers();
   if (known.version != members_version_) follow_->Set(now, [this] { FollowMembers(); });
-  const StatusResult own = server_.DescribeNode();
+  const StatusResult own = server_.DescribeNodeAt(now);
   std::vector<Member> members;
   for (const paxos::MemberInfo& info : known.members) {
     Member& member = members.emplace_back(

@@ -14,7 +14,9 @@ bool IsFourLetterWord(std::string_view bytes) {
 // Clients choose their requests by the version.
 std::string AnswerFourLetters(std::string_view word, const DoorContext& context) {
   const std::string version = "3.8.0-quorate";
-  const bool is_ready = context.gateway.CheckReady().ok() && context.gateway.feed().has_keys;
+  const ServerFacts facts = context.overview.facts();
+  const bool is_ready = facts.verdict().is_ready && context.gateway.CheckReady().ok() &&
+                        context.gateway.feed().has_keys;
   if (word == "ruok") return "imok";
   if (word == "isro") return is_ready ? "rw" : "null";
   if (word == "envi") return "Environment:\nzookeeper.version=" + version + "\n";
@@ -24,7 +26,6 @@ std::string AnswerFourLetters(std::string_view word, const DoorContext& context)
     return std::string(word) + " is not executed, since Quorate does not offer it.\n";
   }
   if (!is_ready) return "This ZooKeeper instance is not currently serving requests\n";
-  const ServerFacts facts = context.overview.facts();
   std::string mode = facts.status.role == "leader" ? "leader" : "follower";
   if (facts.member_role == paxos::MemberRole::kReadReplica) mode = "observer";
   if (word == "mntr") return fmt::format("zk_version\t{}\nzk_server_state\t{}\n", version, mode);

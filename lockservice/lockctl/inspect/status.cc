@@ -8,6 +8,7 @@
 #include "lockservice/lockctl/cluster.h"
 #include "lockservice/lockctl/command.h"
 #include "lockservice/lockctl/format.h"
+#include "lockservice/lockctl/members/report.h"
 #include "lockservice/lockctl/members/roster.h"
 #include "lockservice/server/log_share.h"
 
@@ -27,7 +28,8 @@ server can be checked with its own address alone. Once the members of the cluste
 those that the endpoints lack are shown too, below them. They do not count for the exit code.
 CHOSEN is how far the server knows the log, and APPLIED the number of the last command that it has
 carried out. After a restore, these numbers begin high. LOG is the log's size, and its share of
---log-max. Servers with an access file tell these numbers only to administrators.)",
+--log-max. Servers with an access file tell these numbers only to administrators. VERDICT is the
+state of its health. The reason and the next step follow on stderr.)",
     .examples = R"(lockctl status
 lockctl --endpoints 127.0.0.1:7201 status >/dev/null || echo "this server is not well")",
     .exit_codes =
@@ -83,11 +85,13 @@ class Probe final : private ClientEvents {
     const bool is_plain = membership_.empty() || membership_ == "voter" || s->role != "follower";
     const std::string role = is_plain ? Printable(s->role) : membership_;
     const std::string leader = s->leader_address.empty() ? "none" : Printable(s->leader_address);
+    const std::string verdict = s->verdict ? ShortText(s->verdict->state) : "-";
     if (!s->has_details)
-      return {endpoint_, Printable(s->name), role, leader, "-", "-", "-", "-", "-"};
+      return {endpoint_, Printable(s->name), role, leader, "-", "-", "-", "-", "-", verdict};
     return {endpoint_, Printable(s->name),          role,
             leader,    ShortText(s->chosen_prefix), ShortText(s->applied),
-            LogOf(*s), std::to_string(s->sessions), std::to_string(s->connections)};
+            LogOf(*s), std::to_string(s->sessions), std::to_string(s->connections),
+            verdict};
   }
 
   [[nodiscard]] json::value ToJson() const {
@@ -103,6 +107,7 @@ class Probe final : private ClientEvents {
     AddText(object, "name", s->name);
     AddText(object, "role", s->role);
     AddText(object, "leader_address", s->leader_address);
+    if (s->verdict) object["verdict"] = VerdictToJson(*s->verdict);
     if (!s->has_details) return object;
     object["promised_round"] = s->promised.round;
     object["chosen_prefix"] = s->chosen_prefix.value();
@@ -149,9 +154,14 @@ void Print(const Settings& settings, const Probes& probes) {
     return PrintJson(servers);
   }
   std::vector<std::vector<std::string>> rows = {{"ENDPOINT", "NAME", "ROLE", "LEADER", "CHOSEN",
-                                                 "APPLIED", "LOG", "SESSIONS", "CONNECTIONS"}};
+                                                 "APPLIED", "LOG", "SESSIONS", "CONNECTIONS",
+                                                 "VERDICT"}};
   for (const auto& probe : probes) rows.push_back(probe->Row());
   std::fputs(Table(rows).c_str(), stdout);
+  for (const auto& probe : probes) {
+    const StatusResult* status = probe->status();
+    if (status != nullptr && status->verdict) SayVerdict(status->name, *status->verdict);
+  }
   if (std::none_of(probes.begin(), probes.end(), [](const auto& p) { return p->lacks_details(); }))
     return;
   std::fflush(stdout);

@@ -20,7 +20,7 @@ constexpr CommandHelp kMemberHelp = {
     .summary = "List, add, replace or remove the servers of the cluster",
     .usage = "ls|add|replace|promote|remove|set [OPTION...] [NAME [NEW]]",
     .text = R"(Changes the servers of a running cluster, one change at a time.
-  ls                shows each member, and how many may fail
+  ls                shows each member with its verdict, and how many may fail
   add NAME          adds a server. It needs --peer and --client, and votes once it has caught up.
                     With --read-replica it serves clients, and gets no vote
   replace NAME NEW  adds NEW, which takes the vote of NAME once it has caught up. NAME may be
@@ -50,7 +50,14 @@ int ListMembers(const Settings& settings) {
   result->members = Settled(MembersCallFor(settings, result->cluster), result->members);
   const paxos::MembersStatus& listing = result->members;
   WarnOfEvenVoters(listing);
-  PrintOutcome(settings, MembersToJson(*result), MembersTable(*result) + MembersSummary(listing));
+  const detail::MemberVerdicts verdicts = detail::AskVerdicts(MembersCallFor(settings), *result);
+  PrintOutcome(settings, MembersToJson(*result, verdicts),
+               MembersTable(*result, verdicts) + MembersSummary(listing));
+  for (const auto& [node, verdict] : verdicts) {
+    const paxos::MemberStatus* listed = FindMember(listing, node);
+    if (listed != nullptr && settings.format != OutputFormat::kJson)
+      SayVerdict(listed->member.name, verdict);
+  }
   if (listing.leader == listing.node) return 0;
   std::fflush(stdout);
   const paxos::MemberStatus* leader = FindMember(listing, listing.leader.value_or(paxos::NodeId{}));

@@ -1,6 +1,7 @@
 #include "lockservice/lockctl/members/report.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -89,7 +90,8 @@ std::string UntilPreferredTakesOver(const MembersStatus& listing, const MemberSt
   return best == leader ? "" : ", until " + MemberName(best->member) + " takes over";
 }
 
-json::object MemberToJson(const MembersResult& result, const MemberStatus& each) {
+json::object MemberToJson(const MembersResult& result, const MemberStatus& each,
+                          const detail::MemberVerdicts& verdicts) {
   const paxos::MemberInfo& member = each.member;
   json::object object;
   AddText(object, "name", member.name);
@@ -104,6 +106,7 @@ json::object MemberToJson(const MembersResult& result, const MemberStatus& each)
   if (each.health && member.node != result.members.node)
     object["silent_ms"] = WholeMs(each.health->silent_for);
   if (each.levels) object["levels"] = ShortText(*each.levels);
+  if (verdicts.contains(member.node)) object["verdict"] = VerdictToJson(verdicts.at(member.node));
   return object;
 }
 
@@ -113,16 +116,31 @@ std::string MemberName(const paxos::MemberInfo& member) {
   return member.name.empty() ? TitleOf(member) : Printable(member.name);
 }
 
-std::string MembersTable(const MembersResult& result) {
+json::object VerdictToJson(const paxos::ServerVerdict& verdict) {
+  json::object object = {{"state", ShortText(verdict.state)}, {"ready", verdict.is_ready}};
+  AddText(object, "reason", verdict.reason);
+  AddText(object, "next_step", verdict.next_step);
+  return object;
+}
+
+void SayVerdict(const std::string& server, const paxos::ServerVerdict& verdict) {
+  if (verdict.reason.empty()) return;
+  std::fflush(stdout);
+  Say(Printable(server) + " is " + Printable(Describe(verdict)));
+}
+
+std::string MembersTable(const MembersResult& result, const detail::MemberVerdicts& verdicts) {
   std::vector<std::vector<std::string>> rows = {
-      {"NAME", "NODE", "ROLE", "STATE", "CHOSEN", "PRIORITY", "PEER", "CLIENT"}};
+      {"NAME", "NODE", "ROLE", "STATE", "CHOSEN", "PRIORITY", "PEER", "CLIENT", "VERDICT"}};
   for (const MemberStatus& each : SortedByName(result.members)) {
     const paxos::MemberInfo& member = each.member;
     const std::optional<paxos::Slot> chosen = ChosenOfMember(result, each);
-    rows.push_back({CellOf(member.name), ShortText(member.node), ShortText(member.role),
-                    StateOfMember(result.members, each), chosen ? ShortText(*chosen) : "-",
-                    std::to_string(member.priority), CellOf(member.peer_address),
-                    CellOf(member.client_address)});
+    rows.push_back(
+        {CellOf(member.name), ShortText(member.node), ShortText(member.role),
+         StateOfMember(result.members, each), chosen ? ShortText(*chosen) : "-",
+         std::to_string(member.priority), CellOf(member.peer_address),
+         CellOf(member.client_address),
+         verdicts.contains(member.node) ? ShortText(verdicts.at(member.node).state) : "-"});
   }
   return Table(rows);
 }
@@ -153,7 +171,7 @@ std::string MembersSummary(const MembersStatus& listing) {
   return Joined(parts, "; ");
 }
 
-json::object MembersToJson(const MembersResult& result) {
+json::object MembersToJson(const MembersResult& result, const detail::MemberVerdicts& verdicts) {
   const MembersStatus& listing = result.members;
   const VoterCount voters(listing);
   json::object object;
@@ -166,12 +184,12 @@ json::object MembersToJson(const MembersResult& result) {
   object["may_fail"] = nullptr;
   if (IsByLeader(listing)) {
     if (const MemberStatus* leader = FindMember(listing, listing.node))
-      object["leader"] = MemberToJson(result, *leader);
+      object["leader"] = MemberToJson(result, *leader, verdicts);
     object["may_fail"] = voters.spare();
   }
   json::array members;
   for (const MemberStatus& each : SortedByName(listing))
-    members.push_back(MemberToJson(result, each));
+    members.push_back(MemberToJson(result, each, verdicts));
   object["members"] = std::move(members);
   return object;
 }

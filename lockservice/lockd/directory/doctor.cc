@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "lockservice/client/members/verdicts_io.h"
 #include "lockservice/lockd/directory/advice.h"
 #include "lockservice/lockd/directory/next_step.h"
 #include "lockservice/lockd/members/contact.h"
@@ -30,7 +31,8 @@ void PrintFact(std::string label, const std::string& text) {
   PrintLine("  " + label + text);
 }
 
-std::string InWords(const Examination& found) {
+std::string InWords(const Diagnosis& diagnosis) {
+  const Examination& found = diagnosis.found;
   const std::string& why = found.why.message();
   switch (found.condition) {
     case DiskState::kMissing:
@@ -46,7 +48,9 @@ std::string InWords(const Examination& found) {
     case DiskState::kInUse:
       return "is in use by another process, so its log was not read";
     case DiskState::kHealthy:
-      return "is healthy";
+      return diagnosis.verdict && diagnosis.verdict->state != paxos::ServerState::kStopped
+                 ? "can be read, but its server is " + ShortText(diagnosis.verdict->state)
+                 : "is healthy";
     case DiskState::kDamaged:
       return "is damaged: " + why;
     case DiskState::kCondemned:
@@ -89,8 +93,9 @@ std::string FormatOf(const paxos::storage::Identity& identity) {
          std::to_string(identity.format) + " again once it has run without --read-lease";
 }
 
-void PrintDirectory(const std::string& directory, const Examination& found) {
-  PrintLine(directory + " " + InWords(found));
+void PrintDirectory(const Diagnosis& diagnosis) {
+  const Examination& found = diagnosis.found;
+  PrintLine(diagnosis.flags.directory + " " + InWords(diagnosis));
   if (found.node() == NodeId{}) return;
   PrintFact("cluster", ShortText(found.cluster()));
   PrintFact("node", found.name() + " (node " + ShortText(found.node()) + ")" +
@@ -120,6 +125,20 @@ void PrintCluster(const Examination& found, const MembersResult& cluster) {
                                                             : "is of another cluster");
 }
 
+// Another server's trouble may be why this one waits.
+void AskServers(const MembersCall& call, const MembersResult& cluster, Diagnosis& diagnosis) {
+  const Examination& found = diagnosis.found;
+  const bool runs = found.condition == DiskState::kInUse && found.cluster() == cluster.cluster;
+  for (const auto& [node, verdict] : detail::AskVerdicts(call, cluster)) {
+    const paxos::MemberStatus* listed = FindMember(cluster.members, node);
+    if (runs && node == found.node()) {
+      diagnosis.verdict = verdict;
+    } else if (listed != nullptr && !verdict.reason.empty()) {
+      PrintFact("also", listed->member.name + " is " + Describe(verdict));
+    }
+  }
+}
+
 }  // namespace
 
 ExitCode Doctor(const DoctorFlags& flags) {
@@ -129,13 +148,15 @@ ExitCode Doctor(const DoctorFlags& flags) {
   const paxos::Result<MembersCall> call = CallOf(flags.contact, std::nullopt);
   if (!call.has_value()) return Complain(call.error());
   Diagnosis diagnosis{.flags = flags, .file = *file, .found = Examine(flags.directory, *file)};
-  PrintDirectory(flags.directory, diagnosis.found);
+  diagnosis.verdict = VerdictOn(flags.directory, diagnosis.found);
+  PrintDirectory(diagnosis);
   std::fflush(stdout);
   if (!call->endpoints.empty()) {
     paxos::Result<MembersResult> cluster = AskPreferablyLeader(*call);
     diagnosis.uses_tls = call->identity.tls != nullptr;
     if (cluster.has_value()) {
       PrintCluster(diagnosis.found, *cluster);
+      AskServers(*call, *cluster, diagnosis);
       diagnosis.cluster = *std::move(cluster);
     } else {
       PrintLine("The cluster cannot be asked: " + cluster.error().message());

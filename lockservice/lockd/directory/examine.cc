@@ -8,6 +8,7 @@
 #include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/members/listing.h"
 #include "lockservice/objects/lock_table.h"
+#include "net/service/admin/directory_facts.h"
 #include "net/service/admin/scratch_copy.h"
 #include "paxos/session/table.h"
 #include "storage/anchor.h"
@@ -177,6 +178,22 @@ Examination ExamineLocked(const std::string& directory, const std::optional<Clus
     return Conclude(std::move(found), DiskState::kRemoved);
   if (LacksRestoredState(found, file)) return Conclude(std::move(found), DiskState::kHalfMade);
   return Conclude(std::move(found), DiskState::kHealthy);
+}
+
+std::optional<paxos::ServerVerdict> VerdictOn(const std::string& directory,
+                                              const Examination& found) {
+  using enum DiskState;
+  if (found.node() == NodeId{} || found.condition == kHalfMade) return std::nullopt;
+  const bool is_read = found.condition != kInUse && found.condition != kUnchecked;
+  auto facts = paxos::service::detail::ReadDirectoryFacts(directory, {});
+  if (found.condition == kInUse) facts.room = Status::Ok();  // a start needs more than a run
+  if (found.stored) facts.is_in_doubt = found.stored->is_in_doubt;
+  if (is_read) facts.failure = found.why;
+  facts.can_heal = found.can_heal;
+  facts.is_removed = found.condition == kRemoved || IsNotedAsRemoved(directory);
+  paxos::ServerVerdict verdict = VerdictOfDirectory(facts);
+  if (!is_read && verdict.state == paxos::ServerState::kStopped) return std::nullopt;
+  return verdict;
 }
 
 }  // namespace lockservice

@@ -8,6 +8,7 @@
 #include "lockservice/cluster_file/cluster_file.h"
 #include "lockservice/cluster_file/join_file.h"
 #include "net/service/admin/stored_state.h"
+#include "paxos/verdict.h"
 
 namespace lockservice {
 
@@ -55,5 +56,10 @@ Examination Examine(const std::string& directory, const std::optional<ClusterFil
 // The same for a caller that has locked the directory.
 Examination ExamineLocked(const std::string& directory, const std::optional<ClusterFile>& file,
                           Reading reading = Reading::kCheck);
+
+// The verdict on the server whose disk was examined. None: the directory is no server's disk, or
+// its log was not read and its small files show no trouble.
+std::optional<paxos::ServerVerdict> VerdictOn(const std::string& directory,
+                                              const Examination& found);
 
 }  // namespace lockservice

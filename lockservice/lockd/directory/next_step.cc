@@ -8,20 +8,26 @@
 #include "lockservice/lockd/members/contact.h"
 #include "lockservice/lockd/members/join_plan.h"
 #include "lockservice/lockd/members/listing.h"
+#include "paxos/health.h"
 
 namespace lockservice {
 
 using paxos::NodeId;
+using paxos::ServerState;
 
 namespace {
 
 class Adviser {
  public:
   explicit Adviser(const Diagnosis& diagnosis)
-      : diagnosis_(diagnosis), found_(diagnosis.found), nodes_(KnownNodes()) {}
+      : diagnosis_(diagnosis),
+        found_(diagnosis.found),
+        nodes_(KnownNodes()),
+        verdict_(diagnosis.verdict) {}
 
   NextStep Advise() {
     const ExitCode code = AdviseOnCondition();
+    if (verdict_) lines_.insert(lines_.begin(), "Verdict: " + Describe(*verdict_) + ".");
     return {code, std::move(lines_)};
   }
 
@@ -29,11 +35,15 @@ class Adviser {
   ExitCode AdviseOnCondition() {
     const auto& cluster = diagnosis_.cluster;
     if (cluster && found_.node() != NodeId{} && cluster->cluster != found_.cluster()) {
+      verdict_.reset();
       Say("Ask the servers of the directory's own cluster. If a restored cluster has taken its "
           "place, never start this directory again.");
       return ExitCode::kForeign;
     }
     if (found_.pending && found_.condition != DiskState::kInUse) return FinishJoining();
+    if (Is(ServerState::kForked) && !IsGone()) return Forked();
+    if (Is(ServerState::kDiffering) && !IsGone()) return Differing();
+    if (Is(ServerState::kOutOfSpace) && !IsGone() && !runs()) return OutOfSpace();
     switch (found_.condition) {
       case DiskState::kMissing:
       case DiskState::kEmpty:
@@ -63,7 +73,31 @@ class Adviser {
 
   // ---- one for each condition
 
+  ExitCode Forked() {
+    Say("When all servers are stopped, run this on the side whose values and durable locks are to "
+        "be kept. It prints the next commands:");
+    Command("lockd salvage --dir " + directory() + " --out BACKUP");
+    Say("Only if nothing relies on fencing tokens, and the other side has a leader, you can stop "
+        "and replace this server instead:");
+    Replace(found_.name(), " --abandon " + ShortText(found_.node()));
+    return ExitCode::kDamaged;
+  }
+
+  ExitCode Differing() {
+    Say(std::string(runs() ? "Stop it. " : "") +
+        "This moves its disk aside, and brings the server back as a new member:");
+    Replace(found_.name());
+    SayWhatItNeeds();
+    return ExitCode::kDamaged;
+  }
+
+  ExitCode OutOfSpace() {
+    Say("Ask again when there is room.");
+    return ExitCodeOf({paxos::ErrorCode::kIo, ""});
+  }
+
   ExitCode FinishJoining() {
+    verdict_.reset();
     const JoinFile& pending = *found_.pending;
     std::string command = JoinCommand(pending.self);
     if (pending.replaces != NodeId{}) command += " --replace " + ShortText(pending.replaces);
@@ -104,13 +138,20 @@ class Adviser {
     }
     if (may_be_new && IsGone() && !found_.pending) {
       SayHowToAdd();
-    } else {
+    } else if (!verdict_) {
+      Say("Only the server knows its verdict. Name it in --endpoints, or see `lockctl status`. To "
+          "have its log checked, stop the server and ask again.");
+    } else if (verdict_->reason.empty()) {
       Say("Nothing is to be done. To have its log checked, stop the server and ask again.");
     }
-    return ExitCode::kOk;
+    const bool is_held_up =
+        Is(ServerState::kInDoubt) || Is(ServerState::kHealing) || Is(ServerState::kOutOfSpace);
+    return is_held_up ? ExitCode::kTryLater : ExitCode::kOk;
   }
 
   ExitCode SecondDisk() {
+    verdict_ = paxos::detail::VerdictOfEnd(
+        {paxos::ErrorCode::kDamaged, "this disk lacks its node's votes"});
     Say("Never start it. Its node has voted and its log is empty, so it is a second disk of that "
         "node, or an older copy. If the disk that has voted still exists, remove this directory. "
         "If that disk is lost:");
@@ -144,10 +185,7 @@ class Adviser {
   }
 
   ExitCode Broken() {
-    if (found_.can_heal) {
-      Say("Its votes are whole, so it heals by itself: the other servers send what it has lost.");
-      SayHowToStart();
-    }
+    if (found_.can_heal) SayHowToStart();
     if (found_.condition == DiskState::kCondemned) {
       Say("Check the path, and that its volume is mounted: if the server's real directory is "
           "elsewhere, start that directory, and do nothing with this one.");
@@ -160,6 +198,7 @@ class Adviser {
   }
 
   ExitCode JoinAnew() {
+    verdict_ = paxos::detail::VerdictOfRemoval();
     Say("The cluster has no use for it: disable its service. If the machine is to be a member "
         "again, this moves the disk aside and makes a new one:");
     const auto self = std::ranges::find(found_.nodes, found_.node(), &ClusterNode::id);
@@ -188,6 +227,9 @@ class Adviser {
   }
 
   // ---- what they share
+
+  [[nodiscard]] bool Is(ServerState state) const { return verdict_ && verdict_->state == state; }
+  [[nodiscard]] bool runs() const { return found_.condition == DiskState::kInUse; }
 
   [[nodiscard]] std::vector<ClusterNode> KnownNodes() const {
     if (diagnosis_.cluster) return NodesOf(diagnosis_.cluster->members);
@@ -275,6 +317,7 @@ class Adviser {
   const Diagnosis& diagnosis_;
   const Examination& found_;
   const std::vector<ClusterNode> nodes_;
+  std::optional<paxos::ServerVerdict> verdict_;  // the cluster may know better than the directory
   std::vector<std::string> lines_;
 };
 

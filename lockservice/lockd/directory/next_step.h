@@ -18,11 +18,13 @@ struct Diagnosis {
   std::optional<MembersResult> cluster{};  // none: it was not asked, or did not say
   bool is_silent = false;                  // it was asked, and no server answers
   bool uses_tls = false;
+  // From the server if it runs and answers, and otherwise from its directory.
+  std::optional<paxos::ServerVerdict> verdict{};
 };
 
 struct NextStep {
   ExitCode code = ExitCode::kOk;     // with which a server would end on the directory
-  std::vector<std::string> lines{};  // sentences, and commands behind two spaces
+  std::vector<std::string> lines{};  // the verdict, sentences, and commands behind two spaces
 };
 
 NextStep NextStepOf(const Diagnosis& diagnosis);

@@ -88,7 +88,13 @@ Status CheckMemberMayMakeWay(const JoinFlags& flags, const Examination& found,
   const std::string& directory = flags.serve.directory;
   const std::string whose = directory + " is the disk of " + found.name() + " (node " +
                             ShortText(found.node()) + "), which is a member";
-  const bool is_healthy = found.condition == DiskState::kHealthy;
+  const paxos::ServerVerdict verdict = VerdictOn(directory, found).value_or(paxos::ServerVerdict{});
+  if (verdict.state == paxos::ServerState::kForked && NodeId(flags.abandon) != found.node()) {
+    return Conflict(whose + ", and " + paxos::detail::ReasonAndStep(verdict) +
+                    ". If nothing relies on tokens, add --abandon " + ShortText(found.node()));
+  }
+  const bool is_healthy =
+      found.condition == DiskState::kHealthy && verdict.state != paxos::ServerState::kDiffering;
   const std::string start = "Start it with `lockd run`";
   if (joiner.replaces != found.node()) {
     return Conflict(whose + ". " + (is_healthy ? start : "Say --replace " + found.name()) +

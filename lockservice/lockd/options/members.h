@@ -89,11 +89,12 @@ inline CLI::App* AddDoctor(CLI::App& app, DoctorFlags& flags) {
       "doctor", "Explain a data directory without changing it, and say what to run next");
   doctor->footer(R"(
 It makes all the checks of a start, in a folder of TMPDIR. With endpoints it also asks the cluster
-whether the server is still a member, and who leads.
+whether the server is still a member and who leads, and a running server for its verdict.
 
-Exit codes: 0 healthy, or in use; 64 usage; 65 damaged, condemned or half made; 66 missing or empty;
-68 removed; 74 the disk failed; 75 no leader, or TMPDIR cannot be used; 76 too new, or of another
-cluster; 77 no permission.
+Exit codes: 0 it can start, or is in use; 64 usage; 65 damaged, condemned, forked, differing or half
+made; 66 missing or empty; 68 removed; 74 the disk failed or is full; 75 no leader, a running server
+is in doubt, heals or has a full log, or TMPDIR cannot be used; 76 too new, or of another cluster;
+77 no permission.
 )");
   doctor->add_option("DIR", flags.directory, "The directory")->required()->check(WhyNoFile);
   doctor->add_option("--cluster", flags.cluster_file,

@@ -4,11 +4,13 @@
 #include <utility>
 
 #include "net/service/admin.h"
+#include "net/service/admin/directory_facts.h"
 #include "net/service/admin/in_sessions.h"
 #include "net/service/admin/stored_state.h"
 #include "net/service/parts/names.h"
 #include "net/service/parts/setup.h"
 #include "storage/files/directory_lock.h"
+#include "storage/witness.h"
 
 namespace paxos::service {
 namespace {
@@ -24,6 +26,16 @@ Status TryDatabase(ServiceMachine& machine, const LogPosition& end, std::uint32_
   return database.failure().Annotate("at machine level " + std::to_string(level));
 }
 
+detail::StoredDisk DiskToExamine(const ServiceOptions& options, const Setup& setup) {
+  std::vector<MemberInfo> known = setup.others;
+  known.push_back(setup.self);
+  return {.directory = options.directory,
+          .identity = {setup.cluster, setup.self.node, setup.self.name},
+          .genesis = setup.genesis(),
+          .members = known,
+          .machine_level = options.machine_level};
+}
+
 Result<DirectoryInfo> ReadDirectory(const ServiceOptions& options, const Setup& setup,
                                     StateMachine& machine, ServiceMachine* inside = nullptr,
                                     const detail::History* history = nullptr) {
@@ -32,14 +44,8 @@ Result<DirectoryInfo> ReadDirectory(const ServiceOptions& options, const Setup& 
   if (inside != nullptr) {
     if (Status s = detail::OpenDatabase(*inside, options.directory); !s.ok()) return s;
   }
-  std::vector<MemberInfo> known = setup.others;
-  known.push_back(setup.self);
-  const detail::StoredDisk disk{.directory = options.directory,
-                                .identity = {setup.cluster, setup.self.node, setup.self.name},
-                                .genesis = setup.genesis(),
-                                .members = known,
-                                .machine_level = options.machine_level};
-  const auto stored = ReadStoredState(disk, detail::Reading::kCheck, machine);
+  const auto stored =
+      ReadStoredState(DiskToExamine(options, setup), detail::Reading::kCheck, machine);
   if (!stored) return stored.error();
   if (history != nullptr) {
     const Status whole = history->CheckNothingIsMissing(stored->end.position.last_index);
@@ -58,6 +64,10 @@ Result<DirectoryInfo> ReadDirectory(const ServiceOptions& options, const Setup& 
                      .log_bytes = stored->log_bytes,
                      .is_removed = stored->is_removed,
                      .tried_level = migrates ? options.machine_level : 0};
+  auto facts = detail::ReadDirectoryFacts(options.directory, options.storage);
+  facts.is_in_doubt = stored->is_in_doubt;
+  facts.is_removed = stored->is_removed;
+  info.verdict = VerdictOfDirectory(facts);
   if (stored->is_in_doubt) {
     info.warnings.emplace_back(
         "the log ended in a bad record, so the server needs all others once before it votes");
@@ -81,6 +91,20 @@ struct NoMachine final : StateMachine {
     return Status::Ok();
   }
 };
+
+ServerVerdict VerdictOfDamage(const ServiceOptions& options, const Setup& setup,
+                              const Status& damage) {
+  auto facts = detail::ReadDirectoryFacts(options.directory, options.storage);
+  facts.failure = damage;
+  const bool is_alone =
+      setup.others.empty() && storage::ReadWitnessed(options.directory).durable.empty();
+  const auto lock = storage::DirectoryLock::Take(options.directory);
+  NoMachine none;
+  facts.can_heal =
+      lock && !is_alone &&
+      ReadStoredState(DiskToExamine(options, setup), detail::Reading::kAsHealing, none);
+  return VerdictOfDirectory(facts);
+}
 
 // A server that replaces another may have its name.
 Result<MemberInfo> MovedMember(const std::vector<MemberInfo>& members, const std::string& text) {
@@ -137,9 +161,9 @@ Result<DirectoryInfo> Examine(const ServiceOptions& given,
                   "the directory is whole, so keep it, but this program cannot read its state: " +
                       info.error().message());
   }
-  return Status(ErrorCode::kDamaged, info.error().message() +
-                                         ". If a majority of the servers is well, replace this one "
-                                         "by Join. Otherwise Restore a backup");
+  return Status(ErrorCode::kDamaged,
+                Describe(VerdictOfDamage(options, *setup, info.error())) +
+                    ". A server is replaced by Join, and a backup restored by Restore");
 }
 
 std::string Describe(const DirectoryInfo& info) {
@@ -155,7 +179,7 @@ std::string Describe(const DirectoryInfo& info) {
             " works on this data, and was not committed\n";
   }
   for (const std::string& warning : info.warnings) text += "warning: " + warning + "\n";
-  return text;
+  return text + "verdict: " + Describe(info.verdict) + "\n";
 }
 
 // Only the log knows the servers that have joined after this one.

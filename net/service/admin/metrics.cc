@@ -61,6 +61,18 @@ void AddLeaderMetrics(MetricsText& out, const MembersStatus& all) {
             "Voters that keep up, beyond the majority that is needed.");
 }
 
+void AddVerdictMetrics(MetricsText& out, const ServerVerdict& verdict) {
+  out.Gauge("ready", verdict.is_ready ? 1 : 0, "1 if this server can serve.");
+  out.Family("verdict", "gauge", "1 for the state that this server is in.");
+  for (std::uint8_t number = 0; IsKnown(ServerState{number}); ++number) {
+    const ServerState state{number};
+    out.Sample("{" + Label("state", ShortText(state)) + "}", state == verdict.state ? 1 : 0);
+  }
+  const bool warns = verdict.state == ServerState::kServing && !verdict.reason.empty();
+  out.Gauge("verdict_warns", warns ? 1 : 0,
+            "1 if this server serves, but its verdict has a reason.");
+}
+
 void AddComparison(MetricsText& out, const StateComparison& comparison) {
   const auto add = [&](std::string_view name, Likeness likeness, std::string_view help) {
     out.Family(name, "gauge", help);
@@ -112,7 +124,7 @@ void AddNodeFacts(MetricsText& out, const NodeFacts& facts) {
   out.Sample("{" + Label("cluster_id", std::to_string(facts.cluster.value())) + "," +
                  Label("server", facts.name) + "}",
              1);
-  out.Gauge("ready", facts.is_ready ? 1 : 0, "1 if this server can serve.");
+  AddVerdictMetrics(out, facts.verdict);
   out.Gauge("is_leader", facts.is_leader ? 1 : 0, "1 if this server leads.");
   out.Gauge("has_leader", facts.has_leader ? 1 : 0, "1 if this server knows a leader.");
   out.Gauge("read_lease_held", facts.read_lease.is_held ? 1 : 0,

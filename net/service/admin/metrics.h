@@ -93,7 +93,7 @@ std::optional<Following> FollowingOf(const MembersStatus& all, const MemberStatu
 struct NodeFacts {
   ClusterId cluster{};
   std::string name{};
-  bool is_ready = false;
+  ServerVerdict verdict{};
   bool is_leader = false;
   bool has_leader = false;
   ReadLeaseStatus read_lease{};

@@ -47,12 +47,16 @@ std::string InMilliseconds(Duration time) {
 
 }  // namespace
 
+std::string LogTagOf(const ServerVerdict& verdict) {
+  return " [verdict: " + ShortText(verdict.state) + "]";
+}
+
 OperatorReport::OperatorReport(net::Runtime& runtime, const SessionServer& sessions, Log log,
-                               std::string log_limit_name, std::function<NodeHealth()> health)
+                               std::string log_limit_name, std::function<NodeStatus()> status)
     : runtime_(runtime),
       sessions_(sessions),
       log_(std::move(log)),
-      health_(std::move(health)),
+      status_(std::move(status)),
       log_limit_name_(std::move(log_limit_name)),
       look_(runtime) {
   runtime_.AddTurnHandler(*this);
@@ -88,7 +92,7 @@ void OperatorReport::TellLeader() {
   const std::optional<NodeId> leader = is_leading ? std::optional(self) : replica().leader_hint();
   if (leader == told_leader_ && is_leading == told_leading_) return;
   if (told_leading_ && !is_leading) {
-    const Duration wait = health_().disk_wait;
+    const Duration wait = status_().health.disk_wait;
     if (wait >= replica().options().own_disk_stall_max) {
       log_(Severity::kWarning,
            "stepping down, since the disk has finished no write for " + InMilliseconds(wait));
@@ -195,20 +199,24 @@ Instant OperatorReport::TellCatchingUp(Instant now) {
   return next_progress_;
 }
 
-// Trouble is logged once it has lasted from one look to the next.
+// A verdict is logged once it has lasted from one look to the next.
 void OperatorReport::TellTrouble() {
   look_.SetAfter(kBetweenLooks, [this] { TellTrouble(); });
-  const NodeHealth health = health_();
+  const NodeStatus status = status_();
+  const NodeHealth& health = status.health;
   if (health.replies_differ_at && !std::exchange(is_difference_told_, true))
     log_(Severity::kError, ExplainDifferingReplies(*health.replies_differ_at));
-  const std::string complaint = replica().comparison().Complaint();
+  const std::string complaint = status.comparison.Complaint();
   if (std::exchange(told_complaint_, complaint) != complaint && !complaint.empty())
     log_(Severity::kError, complaint);
-  if (std::exchange(trouble_, health.no_progress) != health.no_progress) {
-    is_trouble_told_ = false;
-  } else if (!trouble_.empty() && !std::exchange(is_trouble_told_, true)) {
-    log_(Severity::kWarning, "this server makes no progress: " + trouble_);
-  }
+  const ServerVerdict& verdict = status.verdict;
+  if (std::exchange(last_verdict_, verdict) != verdict) return;
+  if (std::exchange(told_verdict_, verdict) == verdict) return;
+  if (verdict.reason.empty())
+    return log_(Severity::kInfo, "this server is well again" + LogTagOf(verdict));
+  log_(Severity::kWarning, (health.no_progress.empty() ? "this server needs attention: "
+                                                       : "this server makes no progress: ") +
+                               paxos::detail::ReasonAndStep(verdict) + LogTagOf(verdict));
 }
 
 void OperatorReport::TellSlowTurn(const net::SlowTurn& turn) {

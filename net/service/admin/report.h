@@ -15,11 +15,14 @@
 
 namespace paxos::service::detail {
 
+// How a log line about a verdict ends: " [verdict: in_doubt]".
+std::string LogTagOf(const ServerVerdict& verdict);
+
 class OperatorReport final : private net::TurnHandler {
  public:
   // `sessions` is started before the first turn.
   OperatorReport(net::Runtime& runtime, const SessionServer& sessions, Log log,
-                 std::string log_limit_name, std::function<NodeHealth()> health);
+                 std::string log_limit_name, std::function<NodeStatus()> status);
   ~OperatorReport() override;
   OperatorReport(const OperatorReport&) = delete;
   OperatorReport& operator=(const OperatorReport&) = delete;
@@ -42,7 +45,7 @@ class OperatorReport final : private net::TurnHandler {
   net::Runtime& runtime_;
   const SessionServer& sessions_;
   const Log log_;
-  const std::function<NodeHealth()> health_;
+  const std::function<NodeStatus()> status_;
   const std::string log_limit_name_;
   std::optional<paxos::detail::LogFill> log_fill_;  // from the first turn on
 
@@ -58,8 +61,8 @@ class OperatorReport final : private net::TurnHandler {
   Instant next_progress_{};
 
   net::Timer look_;
-  std::string trouble_;  // as of the last look
-  bool is_trouble_told_ = false;
+  ServerVerdict last_verdict_;  // as of the last look
+  ServerVerdict told_verdict_{.state = ServerState::kServing, .is_ready = true};
   bool is_difference_told_ = false;
   std::string told_complaint_;  // about logs or states
 

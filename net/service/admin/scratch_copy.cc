@@ -38,7 +38,7 @@ Status ScratchCopy::Make(const std::string& directory) {
   if (mkdtemp(path.data()) == nullptr)
     return AsOwnFailure(SystemFailure("make a folder in", parent, errno));
   path_ = path;
-  for (const char* name : {"identity", "members", "anchor", "condemned", "doubt"}) {
+  for (const char* name : {"identity", "members", "anchor", "condemned", "doubt", "differs"}) {
     if (Status copied = Copy(name); !copied.ok()) return copied;
   }
   const std::string database = storage::detail::WhereDatabaseIs(directory + "/db");

@@ -115,6 +115,11 @@ CallId Caller::Ask(const ReadEmitted& read, std::optional<Duration> limit,
               std::move(on_end));
 }
 
+CallId Caller::AskForVerdict(Callback<std::string> on_end) {
+  return Send(Encode(AnyInquiry{detail::VerdictInquiry{}}), KindOf(StatusInquiry{}),
+              options_.timeout, std::move(on_end));
+}
+
 CallId Caller::AskForOutline(Callback<std::string> on_end) {
   return Send(Encode(AnyInquiry{OutlineInquiry{}}), Kind::kQuestion, options_.timeout,
               std::move(on_end));

@@ -38,6 +38,7 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   CallId Call(std::string call, Duration limit, Callback<std::string> on_end);
   CallId Ask(const Inquiry& inquiry, Duration limit, Callback<std::string> on_end);
   CallId Ask(const ReadEmitted& read, std::optional<Duration> limit, Callback<std::string> on_end);
+  CallId AskForVerdict(Callback<std::string> on_end);
   CallId AskForOutline(Callback<std::string> on_end);
   void Cancel(CallId call);
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/node_loop.h"
+#include "paxos/health.h"
 
 namespace paxos::service {
 namespace {
@@ -31,6 +32,15 @@ Outcome AskAndWait(const ClientOptions& options, const Ask& ask) {
   return outcome;
 }
 
+void AskOlderServerForStatus(Caller& caller, Callback<NodeStatus> on_end) {
+  caller.Ask(StatusInquiry{}, [on_end = std::move(on_end)](const Result<std::string>& answer) {
+    Result<StatusReport> report = Decoded<StatusReport>(answer);
+    if (!report) return on_end(report.error());
+    report->status.verdict = paxos::detail::VerdictOfOlderServer(report->status);
+    on_end(report->status);
+  });
+}
+
 }  // namespace
 
 void AskLocal(Caller& caller, const LocalInquiry& inquiry, Callback<LocalAnswer> on_end) {
@@ -43,9 +53,13 @@ void AskLocal(Caller& caller, const LocalInquiry& inquiry, Callback<LocalAnswer>
 }
 
 void AskForStatus(Caller& caller, Callback<NodeStatus> on_end) {
-  caller.Ask(StatusInquiry{}, [on_end = std::move(on_end)](const Result<std::string>& answer) {
-    const Result<StatusReport> report = Decoded<StatusReport>(answer);
-    on_end(report ? Result<NodeStatus>(report->status) : report.error());
+  caller.AskForVerdict([&caller, on_end = std::move(on_end)](const Result<std::string>& answer) {
+    if (!answer && answer.error().reason() == ErrorReason::kOldServers)
+      return AskOlderServerForStatus(caller, on_end);
+    Result<detail::VerdictReport> told = Decoded<detail::VerdictReport>(answer);
+    if (!told) return on_end(told.error());
+    told->report.status.verdict = told->verdict;
+    on_end(told->report.status);
   });
 }
 

@@ -76,12 +76,26 @@ struct OutlineInquiry {
   friend PAXOS_SERIALIZE(OutlineInquiry);
 };
 
+namespace detail {
+// Answered by a VerdictReport. Servers of release 0.4 and earlier refuse it.
+struct VerdictInquiry {
+  friend PAXOS_SERIALIZE(VerdictInquiry);
+};
+
+struct VerdictReport {
+  StatusReport report{};
+  ServerVerdict verdict{};
+  friend PAXOS_SERIALIZE(VerdictReport, report, verdict);
+};
+}  // namespace detail
+
 // A Question is for ServiceMachine::Answer.
 using Inquiry = std::variant<Question, StatusInquiry, MembersInquiry, MemberChange, HandOverInquiry,
                              LocalInquiry>;
 // What a server takes. Inquiry stays as it was released, and has the same bytes.
-using AnyInquiry = std::variant<Question, StatusInquiry, MembersInquiry, MemberChange,
-                                HandOverInquiry, LocalInquiry, ReadEmitted, OutlineInquiry>;
+using AnyInquiry =
+    std::variant<Question, StatusInquiry, MembersInquiry, MemberChange, HandOverInquiry,
+                 LocalInquiry, ReadEmitted, OutlineInquiry, detail::VerdictInquiry>;
 
 // How a connection begins, for the side that says `ours`. A client with cluster 0 takes any.
 net::Greeting GreetingOf(const net::Hello& ours);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "net/service/host/hosted_group.h"
+#include "paxos/health.h"
 
 namespace paxos::service::detail {
 namespace {
@@ -42,6 +43,7 @@ Status RunningServer::Open(const ServiceOptions& options, const Setup& setup) {
   if (Status whole = history_.CheckNothingIsMissing(applied); !whole.ok()) return whole;
   history_.EndReplay();
   server_->Keep(history_);
+  server_->WatchMachineBy([this] { return machine_.Complaint(); });
   ChooseThreadOfMachine(options);
   machine_.OnStarted();
   server_->shell().LogSlowTurns();
@@ -84,8 +86,7 @@ std::optional<Status> RunningServer::WaitFor(Duration time) {
 NodeStatus RunningServer::status() const {
   const std::lock_guard lock(mutex_);
   NodeStatus status = status_;
-  if (std::string blocked = machine_.Complaint(); !blocked.empty())
-    status.health.no_progress = std::move(blocked);
+  paxos::detail::AddWait(status, machine_.Complaint());
   return status;
 }
 
@@ -94,7 +95,7 @@ ServerMetrics RunningServer::metrics() const {
   ServerMetrics metrics = metrics_;
   lock.unlock();
   const NodeStatus current = status();
-  metrics.facts.is_ready &= current.health.no_progress.empty();
+  metrics.facts.verdict = current.verdict;
   metrics.facts.is_leader = current.role == NodeRole::kLeader;
   metrics.facts.has_leader = current.leader.has_value();
   return metrics;
@@ -114,9 +115,11 @@ void RunningServer::TearDown(const std::exception_ptr& thrown) {
 void RunningServer::Conclude(const Server::OnEnd& on_end) {
   std::unique_lock lock(mutex_);
   status_.leader.reset();
-  status_.health.no_progress = why_.ok() ? "it was stopped" : why_.message();
+  const bool is_removed = why_.code() == ErrorCode::kNotFound;
+  paxos::detail::SetVerdict(
+      status_, is_removed ? paxos::detail::VerdictOfRemoval() : paxos::detail::VerdictOfEnd(why_));
   status_.role = NodeRole::kFailed;
-  status_.failure = status_.health.no_progress;
+  status_.failure = why_.ok() ? status_.verdict.reason : why_.message();
   lock.unlock();
   on_end(why_);
   lock.lock();

@@ -6,6 +6,7 @@
 #include "net/service/host/hosted_group.h"
 #include "net/service/parts/watched_machine.h"
 #include "net/slices.h"
+#include "paxos/health.h"
 #include "storage/files/file_system.h"
 
 namespace paxos::service {
@@ -478,6 +479,12 @@ void Server::TellIfRoom(const Asker& asker, SessionAnswer answer) {
 
 void Server::On(const Asker& asker, const StatusInquiry& /*inquiry*/) {
   Tell(asker, Encode(StatusReport{status()}));
+}
+
+void Server::On(const Asker& asker, const detail::VerdictInquiry& /*inquiry*/) {
+  NodeStatus current = status();
+  if (machine_complaint_) paxos::detail::AddWait(current, machine_complaint_());
+  Tell(asker, Encode(detail::VerdictReport{{current}, current.verdict}));
 }
 
 void Server::On(const Asker& asker, const OutlineInquiry& /*inquiry*/) {

@@ -36,6 +36,10 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
 
   [[nodiscard]] const Node& node() const { return sessions_.node(); }
   [[nodiscard]] NodeStatus status() const { return shell_.status(); }
+  // `complaint` says whether the machine hangs, which clients can ask while it has its own thread.
+  void WatchMachineBy(std::function<std::string()> complaint) {
+    machine_complaint_ = std::move(complaint);
+  }
   // If it leads, another server takes over. `then` is called in any case, within a few seconds.
   void MakeWay(const std::function<void()>& then) { shell_.MakeWay(then); }
   // One attempt, whose outcome nobody is told.
@@ -95,6 +99,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   void On(const Asker& asker, const MemberChange& change);
   void On(const Asker& asker, const HandOverInquiry& inquiry);
   void On(const Asker& asker, const OutlineInquiry& inquiry);
+  void On(const Asker& asker, const detail::VerdictInquiry& inquiry);
   void AskMachine(const Asker& asker, std::string question, std::optional<LocalAnswer> local);
   // On the worker.
   [[nodiscard]] Result<std::string> AnswerAt(const Levels& levels, const std::string& question);
@@ -105,6 +110,7 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   net::Runtime& runtime_;
   const ClusterId cluster_;
   const OnEnd on_end_;
+  std::function<std::string()> machine_complaint_;
   ServiceMachine& machine_;
   const std::unique_ptr<storage::LevelDbStorage> disk_;
   Shell shell_;

@@ -50,7 +50,10 @@ class TableGateway final : public Gateway, public Overview {
   std::optional<paxos::Duration> age = paxos::Duration{};  // of the state that Peek reads
   paxos::Status failure{};  // of every call and read, while it is not ok
   paxos::Levels levels{paxos::kCoreLevel, kLockTableLevel};
-  ServerFacts shown{.has_leases = true, .has_rewrites = true};
+  ServerFacts shown{
+      .status = {.verdict =
+                     paxos::ServerVerdict{.state = paxos::ServerState::kServing, .is_ready = true}},
+      .has_rewrites = true};
   std::vector<Member> members{};
   paxos::MembersStatus listed{};
   paxos::Instant judged = paxos::kNever;

@@ -166,7 +166,7 @@ TEST_F(ServiceAdminTest, ExamineReadsAStoppedServersDirectoryAndChangesNothing) 
   EXPECT_TRUE(Says(Describe(*info), ClientAddress('a')));
   EXPECT_TRUE(FilesOfA() == before);
   fs::remove(OptionsOf('a').directory + "/db/CURRENT");
-  EXPECT_TRUE(Says(MessageOf(ExamineA()), "replace this one by Join"));
+  EXPECT_TRUE(Says(MessageOf(ExamineA()), "Replace this server"));
 }
 
 TEST_F(ServiceAdminTest, ExamineDoesNotBlameTheDirectoryForAWrongProgram) {

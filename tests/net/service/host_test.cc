@@ -244,6 +244,9 @@ TEST_F(HostTest, AGroupFailsAloneAndIsNamedInLogAndMetrics) {
                      "# TYPE quorate_ready gauge\nquorate_ready{group=\"bad\"} 0\n"
                      "quorate_ready{group=\"good\"} 1\n#"));
   }));
+  EXPECT_EQ(HostOf('a').verdicts().at("bad").state, ServerState::kFailed);
+  EXPECT_TRUE(Says(HostOf('a').verdicts().at("bad").reason, "oops"));
+  EXPECT_TRUE(Eventually([&] { return HostOf('a').verdicts().at("good").is_ready; }));
   EXPECT_TRUE(
       Says(HostOf('a').metrics(), "quorate_sync_seconds_bucket{group=\"good\",le=\"+Inf\"} "));
 }

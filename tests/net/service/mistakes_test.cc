@@ -22,6 +22,7 @@ TEST_F(ServiceMistakesTest, AnApplyThatBlocksIsNamedWhileItBlocks) {
   const Future<std::string> reply = services_['a']->Call("block");
   EXPECT_TRUE(lines_.Await("Apply has been running for"));
   EXPECT_TRUE(Says(services_['a']->status().health.no_progress, "It must not sleep"));
+  EXPECT_TRUE(Says(ClientOf('a')->AskForStatus().get()->verdict.reason, "It must not sleep"));
   release.set_value();
   EXPECT_EQ(*reply.get(), "late");
 }

@@ -52,8 +52,6 @@ void ServeLeader(Exchange& exchange, Parameters& given);
 // given a path. True: it has replied as /readyz does.
 bool AnswerCheckOfRoot(Exchange& exchange);
 
-// Why this server cannot serve locks. None: it can.
-std::optional<std::string> WhyNotReady(const ServerFacts& facts);
 // Whether the caller may see the servers and the totals.
 paxos::Status PermitOverview(const Exchange& exchange);
 

@@ -8,9 +8,6 @@
 namespace lockservice::doors::http {
 namespace {
 
-// A server has its state confirmed once a second, and may miss a turn or two in an election.
-constexpr std::chrono::seconds kUnconfirmedMax{3};
-
 // Another server has a second to answer.
 constexpr std::chrono::milliseconds kAskingMax{1500};
 constexpr std::chrono::milliseconds kLookForAnswersEvery{10};
@@ -22,6 +19,12 @@ std::vector<std::string> JsonStrings(std::vector<std::string> texts) {
 
 void ReplyHealthy(Exchange& exchange) {
   exchange.Reply({200, JsonObject().Text("status", "ok").Line()});
+}
+
+std::string VerdictJson(const paxos::ServerVerdict& verdict) {
+  JsonObject json;
+  json.Text("state", ShortText(verdict.state)).Text("reason", verdict.reason);
+  return json.Text("next_step", verdict.next_step).Flag("ready", verdict.is_ready).Close();
 }
 
 std::string MemberJson(const Member& member, paxos::NodeId self, paxos::CommandIndex furthest) {
@@ -37,6 +40,7 @@ std::string MemberJson(const Member& member, paxos::NodeId self, paxos::CommandI
   }
   const StatusResult& status = *member.status;
   json.Text("health", "up").Text("role", status.role);
+  if (status.verdict) json.Json("verdict", VerdictJson(*status.verdict));
   if (status.leader) json.Number("leader", status.leader->value());
   json.Number("applied", status.applied.value());
   json.Number("behind", furthest.value() - status.applied.value());
@@ -75,11 +79,11 @@ void ShowClusterOnceKnown(Exchange& exchange, paxos::Instant until) {
                           [&exchange, until] { ShowClusterOnceKnown(exchange, until); });
   }
   const ServerFacts facts = overview.facts();
-  const std::optional<std::string> why = WhyNotReady(facts);
+  const paxos::ServerVerdict verdict = facts.verdict();
   JsonObject json;
   json.Text("cluster", std::to_string(facts.cluster.value())).Text("version", facts.version);
-  json.Flag("ready", !why);
-  if (why) json.Text("reason", *why);
+  json.Flag("ready", verdict.is_ready);
+  if (!verdict.is_ready) json.Text("reason", paxos::detail::ReasonAndStep(verdict));
   if (facts.status.leader) json.Number("leader", facts.status.leader->value());
   json.Number("leader_changes", facts.leader_changes);
   if (facts.certificate_left)
@@ -91,23 +95,6 @@ void ShowClusterOnceKnown(Exchange& exchange, paxos::Instant until) {
 
 }  // namespace
 
-// A full log is no reason: renewals and releases must still reach the servers.
-std::optional<std::string> WhyNotReady(const ServerFacts& facts) {
-  const StatusResult& status = facts.status;
-  if (status.role == "failed") return "this server has failed; its log says why";
-  if (!facts.member_role) return "this server is not a member yet, or not any more";
-  if (facts.member_role == paxos::MemberRole::kLearner)
-    return "this server is joining the cluster, and has not caught up yet";
-  if (facts.member_role == paxos::MemberRole::kLeaving) return "this server is leaving the cluster";
-  if (!status.leader && facts.comparison.Has(paxos::Likeness::kForked))
-    return "the log has forked, and this server knows no leader; its log says what to do";
-  if (!status.leader) return "this server knows no leader";
-  if (!facts.age || *facts.age > kUnconfirmedMax)
-    return "no quorum has confirmed this server's state in the last 3 seconds";
-  if (!facts.has_leases) return std::string(kNotUpgraded);
-  return std::nullopt;
-}
-
 // An administrator may read all names.
 paxos::Status PermitOverview(const Exchange& exchange) {
   return exchange.context().gateway.Permit(exchange.caller(), Right::kRead, "");
@@ -116,8 +103,13 @@ paxos::Status PermitOverview(const Exchange& exchange) {
 void ServeLive(Exchange& exchange, Parameters& /*given*/) { ReplyHealthy(exchange); }
 
 void ServeReady(Exchange& exchange, Parameters& /*given*/) {
-  const std::optional<std::string> why = WhyNotReady(exchange.context().overview.facts());
-  why ? exchange.Reply(ErrorResponse(503, "unavailable", *why)) : ReplyHealthy(exchange);
+  const paxos::ServerVerdict verdict = exchange.context().overview.facts().verdict();
+  if (verdict.is_ready) return ReplyHealthy(exchange);
+  // Not by Permit, which would count each health check as a refusal.
+  const Rights has = exchange.context().gateway.RightsOf(exchange.caller());
+  const bool sees_all = has.administers || std::ranges::count(has.read, std::string()) > 0;
+  exchange.Reply(ErrorResponse(
+      503, "unavailable", Describe(sees_all ? verdict : paxos::detail::WithoutDetails(verdict))));
 }
 
 void ServeLeader(Exchange& exchange, Parameters& given) {
@@ -131,8 +123,8 @@ bool AnswerCheckOfRoot(Exchange& exchange) {
   const HttpRequest& request = exchange.request();
   const bool is_browser =
       Find(request.headers, "accept").value_or("").find("text/html") != std::string_view::npos;
-  const bool fails =
-      request.method == "GET" && !is_browser && WhyNotReady(exchange.context().overview.facts());
+  const bool fails = request.method == "GET" && !is_browser &&
+                     !exchange.context().overview.facts().verdict().is_ready;
   if (request.method != "OPTIONS" && !fails) return false;
   Parameters none;
   ServeReady(exchange, none);

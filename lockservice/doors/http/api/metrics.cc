@@ -37,7 +37,7 @@ paxos::service::detail::NodeFacts NodeFactsOf(const ServerFacts& facts, const Ov
   const StatusResult& status = facts.status;
   return {.cluster = facts.cluster,
           .name = status.name,
-          .is_ready = !WhyNotReady(facts),
+          .verdict = facts.verdict(),
           .is_leader = status.role == "leader",
           .has_leader = status.leader.has_value(),
           .read_lease = facts.read_lease,

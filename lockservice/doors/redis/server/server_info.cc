@@ -32,15 +32,18 @@ std::string KeyspaceLines(Client& client) {
 // for "role:master", and redis-py's client of a cluster for "cluster_enabled:1".
 void WriteInfo(Client& client, const std::string& role) {
   const bool is_ready = client.gateway().CheckReady().ok();
+  // Clients give up a master that is loading, so the verdict has lines of its own.
+  const paxos::ServerVerdict verdict = client.commons.context.overview.facts().verdict();
   client.Out().Text(fmt::format(
       "# Server\r\nredis_version:7.0.0\r\nredis_mode:standalone\r\nserver_name:quorate\r\n"
-      "arch_bits:{}\r\n\r\n"
+      "arch_bits:{}\r\nquorate_verdict:{}\r\nquorate_ready:{}\r\n\r\n"
       "# Clients\r\nconnected_clients:{}\r\n\r\n"
       "# Persistence\r\nloading:{}\r\n\r\n"
       "# Replication\r\n{}\r\nconnected_slaves:0\r\n\r\n"
       "# Cluster\r\ncluster_enabled:1\r\n\r\n"
       "# Keyspace\r\n{}",
-      8 * sizeof(void*), client.commons.clients.size(), is_ready ? 0 : 1,
+      8 * sizeof(void*), ShortText(verdict.state), verdict.is_ready ? 1 : 0,
+      client.commons.clients.size(), is_ready ? 0 : 1,
       is_ready ? role : "role:slave\r\nmaster_link_status:down", KeyspaceLines(client)));
   client.CloseIfCutOff();
 }

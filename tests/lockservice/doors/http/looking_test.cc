@@ -261,23 +261,12 @@ TEST_F(HttpLookingTest, ASlowWatcherCostsOnePageAndMissesNothing) {
 }
 
 TEST_F(HttpLookingTest, SaysWhyAServerIsNotReady) {
-  const ServerFacts ready{
-      .status = {.role = "follower", .leader = paxos::NodeId{1}}, .age = 1s, .has_leases = true};
-  const auto says = [&](const char* words, const auto& change) {
-    change(rig.gateway.shown = ready);
-    const Received response = rig.Ask("GET", "/readyz?verbose");
-    return response.status == 503 && response.Has(words) && rig.Ask("GET", "/livez").status == 200;
-  };
-  EXPECT_TRUE(says("no leader", [](ServerFacts& facts) { facts.status.leader.reset(); }));
-  EXPECT_TRUE(says("has failed", [](ServerFacts& facts) { facts.status.role = "failed"; }));
-  EXPECT_TRUE(says("no quorum", [](ServerFacts& facts) { facts.age = 4s; }));
-  EXPECT_TRUE(says("upgraded", [](ServerFacts& facts) { facts.has_leases = false; }));
-  using enum paxos::MemberRole;
-  EXPECT_TRUE(says("joining", [](ServerFacts& facts) { facts.member_role = kLearner; }));
-  EXPECT_TRUE(says("leaving", [](ServerFacts& facts) { facts.member_role = kLeaving; }));
-  EXPECT_TRUE(says("not a member", [](ServerFacts& facts) { facts.member_role.reset(); }));
-  rig.gateway.shown = ready;
-  rig.gateway.shown.status.log_bytes = rig.gateway.shown.status.log_bytes_max = 1 << 20;
+  rig.gateway.shown.status.verdict = {paxos::ServerState::kInDoubt, "the cause", "Do this"};
+  const Received response = rig.Ask("GET", "/readyz?verbose");
+  EXPECT_EQ(response.status, 503);
+  EXPECT_TRUE(response.Has("in_doubt: the cause. Do this"));
+  EXPECT_EQ(rig.Ask("GET", "/livez").status, 200);
+  rig.gateway.shown.status.verdict = {paxos::ServerState::kOutOfSpace, "the log is full", "", true};
   EXPECT_EQ(rig.Ask("GET", "/healthz").status, 200);
   EXPECT_EQ(rig.Ask("GET", "/leaderz").status, 503);
 }

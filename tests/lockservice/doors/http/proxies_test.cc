@@ -12,7 +12,7 @@ int StatusOf(HttpRig& rig, const std::string& head) {
 }
 
 ServerFacts Ready() {
-  return {.status = {.role = "leader", .leader = paxos::NodeId{1}}, .age = 0s, .has_leases = true};
+  return {.status = {.role = "leader", .verdict = paxos::ServerVerdict{.is_ready = true}}};
 }
 
 TEST(HttpProxiesTest, AHealthCheckTellsReadinessWithAnyMethodAndWithoutAPath) {
@@ -22,7 +22,7 @@ TEST(HttpProxiesTest, AHealthCheckTellsReadinessWithAnyMethodAndWithoutAPath) {
         "POST /healthz", "TRACE /leaderz", "OPTIONS /health"}) {
     rig.gateway.shown = Ready();
     EXPECT_EQ(StatusOf(rig, check + " HTTP/1.0"), 200) << check;
-    rig.gateway.shown.status.leader.reset();
+    rig.gateway.shown.status.verdict->is_ready = false;
     EXPECT_EQ(StatusOf(rig, check + " HTTP/1.0"), 503) << check;
   }
   EXPECT_EQ(StatusOf(rig, "OPTIONS /livez HTTP/1.0"), 200);

@@ -1,0 +1,16 @@
+// Asks the members of a cluster for their verdicts, which only each of them knows.
+#pragma once
+
+#include <map>
+
+#include "lockservice/client/members_io.h"
+
+namespace lockservice::detail {
+
+using MemberVerdicts = std::map<paxos::NodeId, paxos::ServerVerdict>;
+
+// Asks the members and the call's endpoints, all at once and once each, for a few seconds at most.
+// A server that does not answer is left out, and so is one of release 0.4 or earlier.
+MemberVerdicts AskVerdicts(const MembersCall& call, const MembersResult& cluster);
+
+}  // namespace lockservice::detail
