@@ -27,6 +27,22 @@ groups:
           summary: "{{ $labels.instance }} runs, but cannot serve locks while others can."
           description: Its /readyz gives the reason. Most often it cannot reach the other servers.
 
+      - alert: QuorateServerNeedsRepair
+        expr: quorate_verdict{state!~"serving|waiting|catching_up"} == 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The verdict of {{ $labels.instance }} is {{ $labels.state }}."
+          description: "`lockctl status` gives the reason and the next step."
+
+      - alert: QuorateServerWarns
+        expr: quorate_verdict_warns == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} serves, but has found something that needs an operator."
+          description: "`lockctl status` gives the reason and the next step."
+
       - alert: QuorateHasNoRedundancy
         # Only the leader has the first metric, so the labels of its instance must go.
         expr: min by (job) (quorate_spare_voters) <= 0 and max by (job) (quorate_voters) > 1
@@ -116,7 +132,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has another log than some member."
-          description: Acknowledged commands may be lost. Keep all directories, and replace the servers that are not ready.
+          description: Acknowledged commands may be lost. Restore one side with a higher epoch, or fencing tokens can go back.
 
       - alert: QuorateStateDiffers
         expr: max by (job, member) (quorate_member_state_differs) > 0

@@ -3,6 +3,8 @@
 const assert = require('node:assert/strict');
 const {takeUsualLocks} = require('./api.js');
 
+const BEHIND = {state: 'catching_up', reason: 'it is behind', next_step: '', ready: false};
+
 // What the page would say of a healthy cluster of three after `change`.
 async function findingsAfter(page, change) {
   const server = (id) => ({id, name: `n${id}`, self: id === 1, health: 'up', role: id === 1 ? 'leader' : 'follower',
@@ -23,7 +25,7 @@ exports.cases = {
     const says = async (change, pattern) => assert.match(await findingsAfter(page, change), pattern);
     await says((_, n1) => (n1.log_bytes = 799), /^good: The cluster is well/);
     await says((_, n1) => (n1.log_bytes = 850), /^warn: The log is 85 % full on n1.*--log-max/);
-    await says((_, n1, n2) => (n2.lags = true), /^warn: n2 is behind/);
+    await says((_, n1, n2) => (n2.verdict = BEHIND), /^warn: n2 is catching up. It is behind\./);
     await says((_, n1, n2) => (n2.health = 'unknown'), /^unknown: /);
     await says((all) => (all.certificate_expires_in_seconds = 2 * 86400), /^warn: .* n1 expires within 2 days/);
     await says((all, n1) => ([all.ready, n1.role] = [false, 'candidate']), /^bad: .* has no leader.*peer ports/);
@@ -36,7 +38,7 @@ exports.cases = {
     await tab.go();
     const says = async (change, pattern) => assert.match(await findingsAfter(page, change), pattern);
     const add = (all, more) => all.servers.push({...all.servers[1], id: 4, name: 'n4', member_role: 'learner', ...more});
-    await says((all) => add(all, {lags: true}), /^warn: n4 is joining the cluster[^\n]*$/);
+    await says((all) => add(all, {verdict: BEHIND}), /^warn: n4 is joining the cluster[^\n]*$/);
     await says((all) => add(all, {health: 'down'}), /^warn: n4 is to join .* cannot be reached[^\n]*$/);
     await says((all) => add(all, {member_role: 'replica'}), /^good: .* all 4 servers are up/);
     await says((all) => add(all, {member_role: 'replica', health: 'down'}), /^warn: n4 is down; .* read replica[^\n]*$/);
@@ -48,19 +50,18 @@ exports.cases = {
     assert.match(card, /^n4Joining.*no vote.*priority 2/);
   },
 
-  async 'a server is behind only if it does not reach where the others were'({tab, page}) {
+  async "a server's verdict is shown in its own words"({tab, page}) {
     await tab.go();
-    const lags = await page.evaluate(async () => {
-      const judge = (await import('./console/js/health/lag.js')).lagJudge();
-      const look = (second) => judge([
-        {id: 1, health: 'up', role: 'leader', leader: 1, applied: 50_000 * second},
-        {id: 2, health: 'up', role: 'follower', leader: 1, applied: 50_000 * (second - 2)},
-        {id: 3, health: 'up', role: 'follower', leader: 1, applied: 7},
-        {id: 4, health: 'up', role: 'candidate', applied: 50_000 * second},
-        {id: 5, health: 'down'}]);
-      return [3, 4, 5, 6, 7, 8].map(look).at(-1).map((server) => server.lags);
-    });
-    assert.deepEqual(lags, [false, false, true, true, false]);
+    const says = async (change, pattern) => assert.match(await findingsAfter(page, change), pattern);
+    const verdict = (state) => ({state, reason: 'the cause', next_step: 'Do this', ready: state === 'serving'});
+    await says((_, n1, n2) => (n2.verdict = verdict('forked')), /^bad: n2 is forked. The cause. Do this.$/);
+    await says((_, n1, n2) => (n2.verdict = verdict('serving')), /^warn: n2 is serving with a warning. The cause/);
+    await says((all, n1, n2) => ([all.ready, n1.role, n2.verdict] = [false, 'candidate', verdict('in_doubt')]),
+      /^bad: .* no leader. Begin with n2.\nwarn: n2 is in doubt. The cause. Do this.$/);
+    const card = await page.evaluate(async (given) => (await import('./console/js/health/servers.js')).serverCard(
+      {id: 2, name: 'n2', address: 'a:1', health: 'up', member_role: 'voter', verdict: given}, {}).textContent,
+    verdict('differing'));
+    assert.match(card, /^n2Differing.*the cause/);
   },
 
   async 'servers die one by one, and come back'({tab, page, servers, consoles}) {

@@ -82,6 +82,10 @@ tests:
       - {series: 'quorate_refused_connections_total{job="quorate", instance="a"}', values: 0+1x30}
       - {series: 'quorate_budget_refusals_total{job="quorate", instance="a", budget="keys"}', values: 0+1x30}
       - {series: 'quorate_disk_damage_total{job="quorate", instance="a"}', values: 0x9 1x20}
+      - {series: 'quorate_verdict{job="quorate", instance="a", state="serving"}', values: 1x30}
+      - {series: 'quorate_verdict{job="quorate", instance="a", state="in_doubt"}', values: 0x30}
+      - {series: 'quorate_verdict{job="quorate", instance="b", state="in_doubt"}', values: 1x30}
+      - {series: 'quorate_verdict_warns{job="quorate", instance="a"}', values: 1x30}
       - {series: 'quorate_member_forked{job="quorate", instance="a", member="b"}', values: 0x9 1x20}
       - {series: 'quorate_member_state_differs{job="quorate", instance="a", member="b"}', values: 0x9 1x20}
       - {series: 'quorate_member_state_differs{job="quorate", instance="a", member="c"}', values: 0x30}
@@ -90,6 +94,8 @@ tests:
         eval_time: 30m
         exp_samples:
           - {labels: '{alertname="QuorateDiskIsDamaged", job="quorate", instance="a"}', value: 1}
+          - {labels: '{alertname="QuorateServerNeedsRepair", job="quorate", instance="b"}', value: 1}
+          - {labels: '{alertname="QuorateServerWarns", job="quorate", instance="a"}', value: 1}
           - {labels: '{alertname="QuorateLogHasForked", job="quorate", instance="a"}', value: 1}
           - {labels: '{alertname="QuorateBudgetIsUsedUp", job="quorate", instance="a"}', value: 1}
           - {labels: '{alertname="QuorateSyncsAreSlow", job="quorate", instance="a"}', value: 1}

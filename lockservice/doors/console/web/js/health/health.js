@@ -4,7 +4,6 @@ import {askWhoami, caller} from '../caller.js';
 import {byId, h, update} from '../dom.js';
 import {poll} from '../poll.js';
 import {clock, duration, number, plainText} from '../text.js';
-import {lagJudge} from './lag.js';
 import {serverCard} from './servers.js';
 import {judgeCluster, judgeReadiness, judgeSilence} from './verdict.js';
 
@@ -13,7 +12,6 @@ const PATIENCE_MS = 5000;
 const WHOAMI_EVERY_MS = 10_000;
 const MARKS = {warn: '⚠ ', bad: '⛔ '};
 
-const withLags = lagJudge();
 const known = {cluster: null, heardAt: 0, whoamiAt: 0, said: '', level: 'unknown', pageTitle: ''};
 
 // Of the native port of this page's server. It is undefined unless the reader may see the servers.
@@ -47,8 +45,7 @@ async function ask() {
   }
   if (caller.maySeeCluster()) {
     try {
-      const cluster = await call('api/v1/cluster', options);
-      known.cluster = {...cluster, servers: withLags(cluster.servers)};
+      known.cluster = await call('api/v1/cluster', options);
       return judgeCluster(known.cluster);
     } catch (failure) {
       if (!failure.isRefusal) throw failure;

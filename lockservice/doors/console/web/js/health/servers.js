@@ -1,16 +1,18 @@
 // The servers' cards.
 import {h} from '../dom.js';
 import {sinceShower} from '../since.js';
-import {count, size, userText} from '../text.js';
-import {LOG_PERCENT_WARNED, isDown, isReplica, logPercent, votes} from './verdict.js';
+import {size, userText} from '../text.js';
+import {LOG_PERCENT_WARNED, isDown, isReplica, logPercent, stateOf, votes} from './verdict.js';
 
 function standingOf(server) {
   if (server.role === 'failed') return ['bad', 'Failed'];
   if (isDown(server)) return ['bad', 'Down'];
   if (server.health === 'unknown') return ['unknown', 'Asking…'];
+  const state = stateOf(server);
+  if (state && !state.passes) return [state.level, state.word];
   if (server.member_role === 'learner') return ['warn', 'Joining'];
   if (server.member_role === 'leaving') return ['warn', 'Leaving'];
-  if (server.lags) return ['warn', 'Behind'];
+  if (state) return [state.level, state.word];
   if (isReplica(server) && server.leader !== undefined) return ['good', 'Read replica'];
   if (server.role === 'leader') return ['good', 'Leader'];
   return server.leader === undefined || server.role === 'candidate' ? ['warn', 'No leader'] : ['good', 'Follower'];
@@ -28,7 +30,7 @@ function detailOf(server) {
       h('span.trouble', userText(troubleOf(server), 200))];
   }
   if (server.health === 'unknown') return null;
-  if (server.lags) return h('span.trouble', `${count(server.behind, 'command')} behind`);
+  if (server.verdict?.reason) return h('span.trouble', userText(server.verdict.reason, 200));
   const share = server.log_bytes_max ? ` (${logPercent(server)} %)` : '';
   return h(logPercent(server) >= LOG_PERCENT_WARNED ? 'span.trouble' : 'span.routine',
     `log ${size(server.log_bytes)}${share}`);

@@ -20,10 +20,28 @@ export const isReplica = (server) => server.member_role === 'replica';
 export const logPercent = (server) =>
   (server.log_bytes_max ? Math.floor((100 * server.log_bytes) / server.log_bytes_max) : 0);
 
-// `cluster` is the answer of /api/v1/cluster, whose servers have `lags` (lag.js).
+// How the states of a verdict are shown. One that `passes` mostly ends by itself.
+const STATES = {
+  serving: {level: 'warn', word: 'Serving with a warning'},
+  waiting: {level: 'warn', word: 'Waiting', passes: true},
+  catching_up: {level: 'warn', word: 'Catching up', passes: true},
+  in_doubt: {level: 'warn', word: 'In doubt'},
+  healing: {level: 'warn', word: 'Healing'},
+  forked: {level: 'bad', word: 'Forked'},
+  differing: {level: 'bad', word: 'Differing'},
+  out_of_space: {level: 'bad', word: 'Out of space'},
+  removed: {level: 'bad', word: 'Removed'},
+  failed: {level: 'bad', word: 'Failed'},
+  stopped: {level: 'bad', word: 'Stopped'},
+};
+
+// It is undefined for a server that is well, does not answer, or is too old to have a verdict.
+export const stateOf = ({verdict}) => (verdict?.reason ? STATES[verdict.state] : undefined);
+
+// `cluster` is the answer of /api/v1/cluster.
 export function judgeCluster(cluster) {
-  const findings = [service, fullLog, serversDown, replicasDown, serversBehind, joining, leaving, certificate]
-    .map((judge) => judge(cluster)).filter(Boolean);
+  const findings = [service, verdicts, fullLog, serversDown, replicasDown, joining, leaving, certificate]
+    .flatMap((judge) => judge(cluster)).filter(Boolean);
   if (findings.length === 0) return [well(cluster)];
   return ['bad', 'warn'].flatMap((level) => findings.filter((one) => one.level === level));
 }
@@ -76,6 +94,10 @@ function service({ready, reason, servers}) {
       `Start lockd on ${needed}. If it runs there, ${self} is cut off: check the network, and try their consoles.`);
   }
   if (!servers.some((server) => server.role === 'leader')) {
+    const causes = servers.filter((server) => stateOf(server) && !stateOf(server).passes);
+    if (causes.length > 0) {
+      return bad('No locks can be taken or renewed: the cluster has no leader.', `Begin with ${namesOf(causes)}.`);
+    }
     return bad('No locks can be taken or renewed: the cluster has no leader.',
       'An election takes a few seconds. If this lasts, look for "no link to" in the servers\' logs, and check ' +
       'that they reach each other\'s peer ports.');
@@ -100,7 +122,8 @@ function serversDown({ready, servers}) {
   if (down.length === 0 || (!ready && spare < 0)) return null;
   const advice = `Start lockd on ${namesOf(down)}. If it runs there, read its log and check the network. ` +
     'If a disk or a machine is lost, use lockctl member replace.';
-  if (!ready) return warn(`${are(down)} down.`, advice);
+  const isAnyUnready = !ready || servers.some((server) => votes(server) && server.verdict?.ready === false);
+  if (isAnyUnready) return warn(`${are(down)} down.`, advice);
   if (spare < 0) return warn(`${are(down)} not answering, though locks worked a moment ago.`, advice);
   if (spare > 0) {
     return warn(`${are(down)} down; locks still work, and would survive ${count(spare, 'more failure')}.`, advice);
@@ -116,11 +139,15 @@ function replicasDown({servers}) {
     `Start lockd on ${namesOf(down)}, or use lockctl member remove.`);
 }
 
-function serversBehind({ready, servers}) {
-  const behind = servers.filter((server) => server.lags && (votes(server) || isReplica(server)));
-  if (behind.length === 0 || !ready) return null;
-  return warn(`${are(behind)} behind the other servers; locks still work.`,
-    'After a restart this passes by itself. If it lasts, check the disk there, and the link to the leader.');
+// Each server's own words. Other findings speak for servers that wait for a leader, join or leave.
+function verdicts({ready, servers}) {
+  return servers.map((server) => {
+    const state = stateOf(server);
+    if (!state || (state.passes && !(ready && (votes(server) || isReplica(server))))) return null;
+    const words = [server.verdict.reason, server.verdict.next_step].filter(Boolean);
+    return finding(state.level)(`${are([server])} ${state.word.toLowerCase()}.`,
+      words.map((text) => sentence(plainText(text))).join(' '));
+  });
 }
 
 function joining({servers}) {
