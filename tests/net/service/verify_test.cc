@@ -61,6 +61,23 @@ TEST_F(VerifyTest, C4_AStateThatNoReplyShowsIsNamedInTheResultTheLogAndTheMetric
   while (!Says(services_['a']->metrics(), sample)) ASSERT_LT(std::chrono::steady_clock::now(), end);
 }
 
+TEST_F(VerifyTest, C4_AnOutvotedServerGivesNoBackupAlsoAfterARestartWithoutItsPeers) {
+  FoundWith("abc", [](char name) {
+    auto machine = std::make_unique<Tally>();
+    machine->sum = name == 'b' ? 1 : 0;
+    return machine;
+  });
+  EXPECT_EQ(VerdictsAt('a'), "same differs same");
+  const auto end = std::chrono::steady_clock::now() + kPatience;
+  while (services_['b']->status().verdict.state != ServerState::kDiffering)
+    ASSERT_LT(std::chrono::steady_clock::now(), end);
+  services_.clear();
+  Start('b');
+  const ClientOptions only_b{.servers = ClientAddress('b'), .timeout = std::chrono::seconds{1}};
+  while (!Says(MessageOf(Backup(only_b, folder_ / "backup")), "its state differs"))
+    ASSERT_LT(std::chrono::steady_clock::now(), end);
+}
+
 TEST_F(VerifyTest, C4_AMachineWithoutEqualSnapshotsSaysSo) {
   struct Unordered : Tally {
     [[nodiscard]] bool HasEqualSnapshots() const override { return false; }

@@ -211,6 +211,21 @@ TEST_F(LogChecksTest, C4_AMarkedNodeWithholdsItsSnapshotButVotesAndLeadsIfNobody
   }
 }
 
+TEST_F(LogChecksTest, C4_AMarkedNodeIsTheLastSourceOnlyWhileAPeerKeepsAsking) {
+  Learn(detail::ComparisonCommand());
+  for (const NodeId peer : {kLeader, kOther}) Tell(peer, {Slot{2}, Step::kSaved, 9, 8});
+  Save(7);
+  const auto says_so = [this] {
+    return replica_->health(now_).no_progress.find("last source") != std::string::npos;
+  };
+  for (int second = 0; second < 6; ++second, now_ += 1s) {
+    Hear(kOther, WishFor(replica_->compaction().newest()));
+    EXPECT_EQ(says_so(), second >= 4);
+  }
+  now_ += 5s;
+  EXPECT_FALSE(says_so());
+}
+
 TEST_F(LogChecksTest, C4_ANodeThatRestartsBeforeTheOthersHaveSavedIsJudgedByItsSnapshot) {
   Learn(detail::ComparisonCommand());
   Save(7);
