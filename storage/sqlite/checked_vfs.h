@@ -4,18 +4,25 @@
 // hold the CRC-32C of the rest, seeded with the page's number, little endian. So a blank or
 // misplaced page fails too. A page in the WAL has the checksum of its frame, which SQLite itself
 // looks at only in a recovery.
+//
+// From 3.45 on, SQLite reads long values past its cache, in parts of pages. So the length of a read
+// says nothing about the size of a page. The whole page is read and verified for each part.
 #pragma once
 
 #include <sqlite3.h>
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <chrono>
 #include <cstdint>
 #include <cstring>
 #include <functional>
+#include <memory>
+#include <new>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "paxos/codec/crc32c.h"
 #include "paxos/time.h"
@@ -77,6 +84,8 @@ struct PageReads {
   bool has_checksums = false;
   // A transaction may read pages after these before it has written them.
   std::int64_t committed_pages = INT64_MAX;
+  std::vector<bool> written_since{};  // to the file, for each page after the committed pages
+  int page_bytes = 0;                 // 0 until the first page is read or written
   bool has_met_damage = false;
   bool has_read_wal = false;
 };
@@ -139,7 +148,7 @@ class CheckedVfs {
     using Io = sqlite3_io_methods;
     // Version 2 maps no file, so each page passes through Read.
     static const Io methods{2,
-                            Pass<&Io::xClose>,
+                            Close,
                             Read,
                             Write,
                             Pass<&Io::xTruncate>,
@@ -163,41 +172,85 @@ class CheckedVfs {
     const int code = System()->xOpen(System(), name, Inner(file), flags, opened_as);
     sqlite3_file* const database =
         (flags & SQLITE_OPEN_WAL) != 0 ? sqlite3_database_file_object(name) : nullptr;
-    *static_cast<File*>(file) = {{Inner(file)->pMethods != nullptr ? &methods : nullptr},
-                                 static_cast<File*>(database),
-                                 {},
-                                 is_temporary};
+    new (file) File{{Inner(file)->pMethods != nullptr ? &methods : nullptr},
+                    static_cast<File*>(database),
+                    {},
+                    is_temporary};
     return is_temporary && code != SQLITE_OK ? kTemporaryFileFails : code;
   }
 
-  // Headers are shorter, and a recovery reads each frame together with its header.
-  static bool IsPage(int size) {
+  static int Close(sqlite3_file* file) {
+    const int code = Inner(file)->pMethods->xClose(Inner(file));
+    std::destroy_at(&static_cast<File*>(file)->reads);
+    return code;
+  }
+
+  static bool IsPageSize(int size) {
     return size >= 512 && std::has_single_bit(static_cast<unsigned>(size));
   }
 
-  static int Read(sqlite3_file* opened, void* bytes, int size, sqlite3_int64 offset) {
+  static int Read(sqlite3_file* opened, void* into, int size, sqlite3_int64 offset) {
     auto* const file = static_cast<File*>(opened);
+    auto* const bytes = static_cast<char*>(into);
     PageReads& reads = file->database != nullptr ? file->database->reads : file->reads;
-    const bool is_frame = file->database != nullptr && IsPage(size);
-    reads.has_read_wal |= is_frame;
-    int code = is_frame ? ReadFrame(Inner(file), bytes, size, offset)
-                        : Inner(file)->pMethods->xRead(Inner(file), bytes, size, offset);
-    const std::string_view page(static_cast<char*>(bytes), static_cast<std::size_t>(size));
-    if (!is_frame && IsPage(size) && (code == SQLITE_OK || code == SQLITE_IOERR_SHORT_READ) &&
-        reads.has_checksums && offset / size < reads.committed_pages &&
-        !page.ends_with(PageChecksum(page, static_cast<std::uint64_t>(offset))))
-      code = SQLITE_IOERR_DATA;
+    // A connection begins with page 1, from either file, and reads that page only whole.
+    if (IsPageSize(size) && (reads.page_bytes == 0 || offset == 0)) reads.page_bytes = size;
+    const int code = file->database != nullptr
+                         ? ReadWal(Inner(file), reads, bytes, size, offset)
+                         : ReadDatabase(Inner(file), reads, bytes, size, offset);
     if (file->is_temporary && code != SQLITE_OK && code != SQLITE_IOERR_SHORT_READ)
       return kTemporaryFileFails;
     reads.has_met_damage |= code == SQLITE_IOERR_DATA || code == SQLITE_IOERR_CORRUPTFS;
     return code;
   }
 
+  static int ReadDatabase(sqlite3_file* file, const PageReads& reads, char* bytes, int size,
+                          sqlite3_int64 offset) {
+    // SQLite looks at the header before it has a lock, and reads it again as a part of page 1.
+    constexpr int kHeaderBytes = 100;
+    if (!reads.has_checksums || offset + size <= kHeaderBytes)
+      return file->pMethods->xRead(file, bytes, size, offset);
+    if (reads.page_bytes == 0) return SQLITE_IOERR_READ;
+    if (size == reads.page_bytes && offset % size == 0) return ReadPage(file, reads, bytes, offset);
+    std::string page(static_cast<std::size_t>(reads.page_bytes), '\0');
+    for (sqlite3_int64 done = 0; done < size;) {
+      const sqlite3_int64 skipped = (offset + done) % reads.page_bytes;
+      const int code = ReadPage(file, reads, page.data(), offset + done - skipped);
+      if (code != SQLITE_OK) return code;
+      const sqlite3_int64 count = std::min(size - done, reads.page_bytes - skipped);
+      std::copy_n(page.data() + skipped, count, bytes + done);
+      done += count;
+    }
+    return SQLITE_OK;
+  }
+
+  // A page that nobody has written yet reads as zeros.
+  static int ReadPage(sqlite3_file* file, const PageReads& reads, char* bytes,
+                      sqlite3_int64 offset) {
+    const int code = file->pMethods->xRead(file, bytes, reads.page_bytes, offset);
+    if (code != SQLITE_OK && code != SQLITE_IOERR_SHORT_READ) return code;
+    const std::string_view page(bytes, static_cast<std::size_t>(reads.page_bytes));
+    if (page.ends_with(PageChecksum(page, static_cast<std::uint64_t>(offset)))) return SQLITE_OK;
+    const std::int64_t after = offset / reads.page_bytes - reads.committed_pages;
+    if (after < 0 || (after < std::ssize(reads.written_since) &&
+                      reads.written_since[static_cast<std::size_t>(after)]))
+      return SQLITE_IOERR_DATA;
+    std::fill_n(bytes, reads.page_bytes, '\0');
+    return SQLITE_OK;
+  }
+
   static int Write(sqlite3_file* file, const void* bytes, int size, sqlite3_int64 offset) {
-    if (!static_cast<File*>(file)->reads.has_checksums || !IsPage(size)) {
+    PageReads& reads = static_cast<File*>(file)->reads;
+    if (!reads.has_checksums || !IsPageSize(size)) {
       const int code = Inner(file)->pMethods->xWrite(Inner(file), bytes, size, offset);
       return static_cast<File*>(file)->is_temporary && code != SQLITE_OK ? kTemporaryFileFails
                                                                          : code;
+    }
+    reads.page_bytes = size;
+    if (offset / size >= reads.committed_pages) {
+      const auto after = static_cast<std::size_t>(offset / size - reads.committed_pages);
+      if (after >= reads.written_since.size()) reads.written_since.resize(after + 1);
+      reads.written_since[after] = true;
     }
     constexpr std::size_t kReservedBytesAt = 20;
     std::string page(static_cast<const char*>(bytes), static_cast<std::size_t>(size));
@@ -205,6 +258,23 @@ class CheckedVfs {
     PageChecksum(page, static_cast<std::uint64_t>(offset))
         .copy(&page[page.size() - kPageChecksumBytes], kPageChecksumBytes);
     return Inner(file)->pMethods->xWrite(Inner(file), page.data(), size, offset);
+  }
+
+  static int ReadWal(sqlite3_file* wal, PageReads& reads, char* bytes, int size,
+                     sqlite3_int64 offset) {
+    constexpr int kHeader = WalChecksum::kFrameHeaderBytes;
+    const sqlite3_int64 skipped =
+        (offset - WalChecksum::kWalHeaderBytes) % (kHeader + reads.page_bytes) - kHeader;
+    // A recovery reads each frame together with its header, and verifies it.
+    if (size != reads.page_bytes && skipped < 0)
+      return wal->pMethods->xRead(wal, bytes, size, offset);
+    reads.has_read_wal = true;
+    if (size == reads.page_bytes) return ReadFrame(wal, bytes, size, offset);
+    if (skipped + size > reads.page_bytes) return SQLITE_IOERR_READ;
+    std::string page(static_cast<std::size_t>(reads.page_bytes), '\0');
+    const int code = ReadFrame(wal, page.data(), reads.page_bytes, offset - skipped);
+    std::copy_n(page.data() + skipped, size, bytes);
+    return code;
   }
 
   // With the checksum before it, since copying one page more is cheaper than a second system call.

@@ -243,8 +243,10 @@ class SqliteConnection : private SqliteValues {
   }
 
   void CountCommittedPages() {
-    for (const auto pages : Select<std::int64_t>("PRAGMA page_count"))
+    for (const auto pages : Select<std::int64_t>("PRAGMA page_count")) {
       reads_->committed_pages = pages;
+      reads_->written_since.clear();
+    }
   }
 
   int NextRow(sqlite3_stmt* statement) {

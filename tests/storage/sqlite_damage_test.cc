@@ -116,6 +116,62 @@ TEST_F(SqliteDamageTest, K4_ABlankOrMisplacedOrMissingPageIsFound) {
   }
 }
 
+// Only some versions of SQLite read parts of pages, so this test asks the VFS directly.
+TEST_F(SqliteDamageTest, K4_APartOfAPageIsReadOnlyIfTheWholePageIsRight) {
+  Pay();
+  detail::SqliteConnection reader(
+      std::make_shared<detail::DatabaseFile>(file_, detail::DatabaseFile::Pages::kChecked));
+  reader.RunScript("PRAGMA user_version");
+  for (const auto& [which, path, page] : {std::tuple(SQLITE_FCNTL_FILE_POINTER, file_, 5 * kPage),
+                                          {SQLITE_FCNTL_JOURNAL_POINTER, file_ + "-wal", 56}}) {
+    sqlite3_file* file = nullptr;
+    sqlite3_file_control(reader.handle(), "main", which, &file);
+    for (const int size : {1, 512, 1024, 2048, 4090}) {
+      for (const std::size_t at : {page, page + 4}) {
+        std::string part(static_cast<std::size_t>(size), '?');
+        const auto offset = static_cast<sqlite3_int64>(at);
+        EXPECT_EQ(file->pMethods->xRead(file, part.data(), size, offset), SQLITE_OK);
+        EXPECT_TRUE(part == spoiling::BytesOf(path).substr(at, part.size()));
+        FlipBit(path, page + 3000);
+        EXPECT_EQ(file->pMethods->xRead(file, part.data(), size, offset), SQLITE_IOERR_DATA);
+        FlipBit(path, page + 3000);
+      }
+    }
+  }
+}
+
+TEST_F(SqliteDamageTest, K4_AFlippedBitInALongValueGetsIntoNoSnapshot) {
+  state_->Run("INSERT INTO rows VALUES (0, ?)",
+              std::string(9000, 'x') + "middle" + std::string(9000, 'x'));
+  Pay();
+  ASSERT_EQ(Open(live_), Status::Ok());
+  FlipBit(file_, spoiling::BytesOf(file_).find("middle"));
+  EXPECT_FALSE(ReadAll(*state_->FreezeCommitted()));
+  EXPECT_EQ(state_->failure().code(), ErrorCode::kDamaged);
+}
+
+TEST_F(SqliteDamageTest, K4_ALoadVerifiesThePagesThatItReadsBackBeforeItsCommit) {
+  const std::string path = folder_ / "loading.db";
+  detail::SqliteConnection load(
+      std::make_shared<detail::DatabaseFile>(path, detail::DatabaseFile::Pages::kChecked),
+      "PRAGMA cache_size = 10");
+  load.RunScript("PRAGMA journal_mode = OFF; BEGIN; CREATE TABLE t(a)");
+  for (int i = 0; i < 99; ++i) load.Run("INSERT INTO t VALUES (?)", std::string(3000, 'x'));
+  FlipBit(path, 20 * kPage - 1000);
+  load.RunScript("CREATE INDEX i ON t(a)");
+  EXPECT_EQ(load.failure().code(), ErrorCode::kDamaged);
+}
+
+TEST_F(SqliteDamageTest, NoLengthOfAValueLooksLikeDamage) {
+  state_->Run("CREATE TABLE texts(length PRIMARY KEY, text) WITHOUT ROWID");
+  for (std::size_t length = 900; length < 2700; ++length)
+    state_->Run("INSERT INTO texts VALUES (?, ?)", length, std::string(length, 'x'));
+  Pay();
+  ASSERT_EQ(Open(live_), Status::Ok());
+  EXPECT_TRUE(ReadAll(*state_->FreezeCommitted()));
+  EXPECT_EQ(Verdict(live_), "whole");
+}
+
 TEST_F(SqliteDamageTest, K4_ACrashAtAnyWriteIsNoDamageAndWithABadWalNothingCountsTwice) {
   std::vector<std::string> crashes;
   {
