@@ -135,7 +135,7 @@ class SqliteState : public DiskState {
   void OnNextCommand(LogTime log_time, std::uint32_t level) override {
     log_time_ = log_time;
     while (level_ < level && failure().ok()) {
-      database_->connection().Migrate([this] { OnNewLevel(level_ + 1); });
+      database_->Migrate([this] { OnNewLevel(level_ + 1); });
       WriteOwnRow(database_->connection(), detail::OwnRow::kLevel, ++level_);
     }
   }

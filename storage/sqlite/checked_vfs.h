@@ -20,6 +20,7 @@
 #include <functional>
 #include <memory>
 #include <new>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -79,13 +80,60 @@ struct WalChecksum {
   std::uint32_t second = 0;
 };
 
+// The frames that an open transaction has written because its pages outgrew the cache. SQLite
+// overwrites them, and computes their checksums only at the commit, from what it reads back. Until
+// then their checksums are kept here, in 8 bytes for each frame.
+class SpilledFrames {
+ public:
+  explicit SpilledFrames(int page_bytes) : frame_bytes_(kHeader + page_bytes) {}
+
+  // SQLite writes a frame's header and its page separately.
+  void OnWrite(std::string_view bytes, std::int64_t offset) {
+    if (offset < WalChecksum::kWalHeaderBytes) return;
+    if (sums_.empty()) first_ = offset;
+    if (offset == first_ + std::ssize(sums_) * frame_bytes_) sums_.emplace_back();
+    if (!Has(offset)) return;
+    Sums& sums = sums_[IndexOf(offset)];
+    if (std::ssize(bytes) == kHeader) sums.header = Crc32c(bytes.substr(0, kPageNumbersBytes));
+    if (std::ssize(bytes) == frame_bytes_ - kHeader) sums.page = Crc32c(bytes);
+  }
+
+  [[nodiscard]] bool Has(std::int64_t offset) const {
+    return offset >= first_ && IndexOf(offset) < sums_.size();
+  }
+  // `frame` is a header and a page, read at an offset for which Has is true.
+  [[nodiscard]] bool IsWhole(std::string_view frame, std::int64_t offset) const {
+    const Sums& sums = sums_[IndexOf(offset)];
+    return sums.header == Crc32c(frame.substr(0, kPageNumbersBytes)) &&
+           sums.page == Crc32c(frame.substr(kHeader));
+  }
+
+ private:
+  static constexpr int kHeader = WalChecksum::kFrameHeaderBytes;
+  static constexpr std::size_t kPageNumbersBytes = 8;  // the commit replaces the header's rest
+
+  struct Sums {
+    std::uint32_t header = 0;
+    std::uint32_t page = 0;
+  };
+
+  [[nodiscard]] std::size_t IndexOf(std::int64_t offset) const {
+    return static_cast<std::size_t>((offset - first_) / frame_bytes_);
+  }
+
+  std::int64_t frame_bytes_;
+  std::int64_t first_ = 0;  // the offset of the first frame
+  std::vector<Sums> sums_;
+};
+
 // What a connection and the VFS tell each other.
 struct PageReads {
   bool has_checksums = false;
   // A transaction may read pages after these before it has written them.
   std::int64_t committed_pages = INT64_MAX;
-  std::vector<bool> written_since{};  // to the file, for each page after the committed pages
-  int page_bytes = 0;                 // 0 until the first page is read or written
+  std::vector<bool> written_since{};       // to the file, for each page after the committed pages
+  int page_bytes = 0;                      // 0 until the first page is read or written
+  std::optional<SpilledFrames> spilled{};  // from a migration until its commit
   bool has_met_damage = false;
   bool has_read_wal = false;
 };
@@ -240,6 +288,10 @@ class CheckedVfs {
   }
 
   static int Write(sqlite3_file* file, const void* bytes, int size, sqlite3_int64 offset) {
+    if (File* database = static_cast<File*>(file)->database; database && database->reads.spilled) {
+      database->reads.spilled->OnWrite(
+          {static_cast<const char*>(bytes), static_cast<std::size_t>(size)}, offset);
+    }
     PageReads& reads = static_cast<File*>(file)->reads;
     if (!reads.has_checksums || !IsPageSize(size)) {
       const int code = Inner(file)->pMethods->xWrite(Inner(file), bytes, size, offset);
@@ -265,6 +317,16 @@ class CheckedVfs {
     constexpr int kHeader = WalChecksum::kFrameHeaderBytes;
     const sqlite3_int64 skipped =
         (offset - WalChecksum::kWalHeaderBytes) % (kHeader + reads.page_bytes) - kHeader;
+    if (reads.spilled && reads.spilled->Has(offset)) {
+      if (skipped + size > reads.page_bytes) return SQLITE_IOERR_READ;
+      const int frame_bytes = kHeader + reads.page_bytes;
+      std::string frame(static_cast<std::size_t>(frame_bytes), '\0');
+      const int code =
+          wal->pMethods->xRead(wal, frame.data(), frame_bytes, offset - skipped - kHeader);
+      if (code != SQLITE_OK && code != SQLITE_IOERR_SHORT_READ) return code;
+      std::copy_n(frame.data() + kHeader + skipped, size, bytes);
+      return reads.spilled->IsWhole(frame, offset) ? SQLITE_OK : SQLITE_IOERR_DATA;
+    }
     // A recovery reads each frame together with its header, and verifies it.
     if (size != reads.page_bytes && skipped < 0)
       return wal->pMethods->xRead(wal, bytes, size, offset);

@@ -141,10 +141,26 @@ class SqliteConnection : private SqliteValues {
   }
   Status CommitAndBegin() {
     const bool was_guarded = std::exchange(is_guarded_, false);
-    RunScript("COMMIT; BEGIN IMMEDIATE");
+    RunScript("COMMIT");
+    if (ok()) reads_->spilled.reset();
+    RunScript("BEGIN IMMEDIATE");
     CountCommittedPages();
     is_guarded_ = was_guarded;
     return failure_;
+  }
+
+  // Changed pages stay in memory until the commit. This is a limit that is never reached, since
+  // `cache_spill = OFF` could not be lifted inside a transaction.
+  void KeepPagesInMemory() { RunUnguarded("PRAGMA cache_spill = 2147483647"); }
+  // Writes the changed pages to the WAL without a commit, and later ones when the cache is full.
+  void SpillPages() {
+    RunUnguarded("PRAGMA cache_spill = 1");
+    if (!ok()) return;
+    if (!reads_->spilled) reads_->spilled.emplace(reads_->page_bytes);
+    // This function leaves no message with the connection.
+    const int code = sqlite3_db_cacheflush(handle_);
+    if (code != SQLITE_OK) Fail(ErrorCode::kIo, "write to the WAL", sqlite3_errstr(code));
+    if (code == SQLITE_FULL) failure_ = failure_.WithReason(ErrorReason::kDiskFull);
   }
 
   // `bind` and `on_row` get the statement, and `on_row` returns whether to go on. False: it has
@@ -242,6 +258,12 @@ class SqliteConnection : private SqliteValues {
     sqlite3_db_config(handle_, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
   }
 
+  void RunUnguarded(const std::string& sql) {
+    const bool was_guarded = std::exchange(is_guarded_, false);
+    RunScript(sql);
+    is_guarded_ = was_guarded;
+  }
+
   void CountCommittedPages() {
     for (const auto pages : Select<std::int64_t>("PRAGMA page_count")) {
       reads_->committed_pages = pages;
@@ -310,6 +332,7 @@ class SqliteConnection : private SqliteValues {
   static int Authorize(void* self, int action, const char* name, const char* argument,
                        const char* database, const char* /*trigger*/) {
     const auto& connection = *static_cast<SqliteConnection*>(self);
+    if (!connection.is_guarded_) return SQLITE_OK;
     const bool is_question = connection.work_ == Work::kQuestion;
     if (is_question && WritesUnseen(action, name, argument)) return SQLITE_DENY;
     // Logs of release 0.3 may have these, so they are no failure.

@@ -93,6 +93,20 @@ class SqliteDatabase {
     return connection_->CommitAndBegin().ok() ? Status::Ok() : failure();
   }
 
+  // A migration may rewrite more than fits into memory, so its pages spill into the WAL.
+  //
+  // At the commit, SQLite computes checksums from the first frame that was overwritten. If a
+  // savepoint has undone that frame, versions before 3.50.2 leave some out, and a crash loses this
+  // commit and all later ones. So a frame is overwritten first, which no savepoint can undo.
+  void Migrate(const std::function<void()>& change) {
+    for (const std::uint64_t commits : {commits_ + 1, commits_}) {
+      WriteOwnRow(*connection_, OwnRow::kCommits, commits);
+      connection_->SpillPages();
+    }
+    connection_->Migrate(change);
+    connection_->KeepPagesInMemory();
+  }
+
   void Shrink(std::uint32_t pages_max) {
     if (pages_max == 0 || connection_->Select<int>("PRAGMA freelist_count") == std::vector{0})
       return;
@@ -109,10 +123,9 @@ class SqliteDatabase {
   void Connect(const std::string& path, const std::string& settings, DatabaseFile::Pages pages) {
     connection_.emplace(std::make_shared<DatabaseFile>(path, pages),
                         "PRAGMA cache_size = -16384;" + settings);
-    // Changed pages stay in memory until the commit. If a statement is undone over pages that were
-    // spilled, SQLite before 3.50.2 writes wrong checksums, and a crash loses the later commits.
+    connection_->KeepPagesInMemory();  // Migrate says why
     connection_->RunScript(
-        "PRAGMA cache_spill = OFF; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;"
+        "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL;"
         "PRAGMA journal_size_limit = 67108864; BEGIN IMMEDIATE");
   }
 
