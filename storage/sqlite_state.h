@@ -7,9 +7,9 @@
 // not at a conflict; savepoints work. Keep nothing in other members that the database does not
 // have, since it is replaced under you when the server loads a snapshot.
 //
-// Its directory holds `state-N.db` in WAL mode, where the highest N counts. Each page
-// has a checksum [K4]. The table quorate_note is the library's own. Other programs may open the
-// database read-only, and see its last checkpoint.
+// Its directory holds `state-N.db` in WAL mode, where the highest N that has a checkpoint counts.
+// Each page has a checksum [K4]. The table quorate_note is the library's own. Other programs may
+// open the database read-only, and see its last checkpoint.
 #pragma once
 
 #include <algorithm>
@@ -85,7 +85,8 @@ class SqliteState : public DiskState {
     Result<detail::FoundDatabases> found = detail::FindDatabases(directory_);
     if (!found) return found.error();
     former_ = std::move(found->former);
-    return OpenGeneration(found->newest);
+    Status opened = OpenGeneration(found->newest);
+    return opened.ok() && database_->IsUnused() ? TakeBackWholeDatabase() : opened;
   }
 
   // A damaged database stays until its successor has a checkpoint.
@@ -93,6 +94,10 @@ class SqliteState : public DiskState {
                      const std::function<void(const std::string&)>& warn) override {
     Status opened = Open(directory);
     if (opened.ok() && !database_->file()->has_checksums()) opened = AddChecksums(warn);
+    if (opened.ok() && std::ranges::count(former_, generation_) > 0) {
+      warn(database_->file()->path() +
+           " was set aside as damaged, but all its pages are right, so it is used again");
+    }
     if (opened.code() != ErrorCode::kDamaged) return opened;
     warn("the database is damaged: " + opened.message() +
          ". A new one takes its place, and is filled from the log or by the other servers");
@@ -107,7 +112,9 @@ class SqliteState : public DiskState {
   // A node commits only a database that it has accepted.
   Status Commit() override {
     Status committed = database_->Commit();
-    if (committed.ok()) std::ranges::for_each(std::exchange(former_, {}), detail::RemoveDatabase);
+    if (!committed.ok()) return committed;
+    for (const std::uint64_t generation : std::exchange(former_, {}))
+      detail::RemoveDatabase(detail::DatabasePath(directory_, generation));
     return committed;
   }
   [[nodiscard]] Status failure() const override { return database_->failure(); }
@@ -123,7 +130,7 @@ class SqliteState : public DiskState {
   // No name is used twice, so a dump of the former database may go on undisturbed.
   Status SwitchTo(LoadedState& state) override {
     auto& loaded = dynamic_cast<Loaded&>(state);
-    const std::string former = detail::DatabasePath(directory_, generation_);
+    const std::string former = database_->file()->path();
     Status renamed = detail::RenameDurably(loaded.path, directory_, generation_ + 1);
     if (!renamed.ok()) return renamed;
     loaded.path = former;
@@ -206,7 +213,29 @@ class SqliteState : public DiskState {
     generation_ = generation;
     database_ = std::make_unique<detail::SqliteDatabase>();
     Status opened = database_->Open(detail::DatabasePath(directory_, generation), setup_);
-    if (!opened.ok()) return opened;
+    return opened.ok() ? BeginToUse() : opened;
+  }
+
+  // Release 0.4 took whole databases for damaged, with SQLite 3.45 or newer, and a disk may fail a
+  // read only once. Such a database is as of a checkpoint, which the node compares with its log as
+  // at any start [K1, K2]. Nothing is removed before the node has accepted it.
+  Status TakeBackWholeDatabase() {
+    for (std::uint64_t& generation : former_) {
+      const std::string path = detail::DatabasePath(directory_, generation);
+      auto former = std::make_unique<detail::SqliteDatabase>();
+      // With the mark, Open reads all pages.
+      if (!detail::MakeEmptyFile(path + "-suspect").ok() || !former->Open(path, setup_).ok() ||
+          !former->file()->has_checksums() ||
+          detail::ReadNoteOf(former->connection()).value_or("").empty())
+        continue;
+      generation = generation_;  // the unused database is removed in its place
+      database_ = std::move(former);
+      return BeginToUse();
+    }
+    return Status::Ok();
+  }
+
+  Status BeginToUse() {
     detail::SqliteConnection& connection = database_->connection();
     level_ = detail::ReadOwnRow<std::uint32_t>(connection, detail::OwnRow::kLevel).value_or(1);
     connection.SetClock([this] {
@@ -251,8 +280,8 @@ class SqliteState : public DiskState {
   std::function<void(const std::string&)> tell_;
   std::set<std::string_view> told_;
   std::string directory_;
-  std::vector<std::string> former_;  // databases that a crash has left, or that are damaged
-  std::uint64_t generation_ = 0;
+  std::vector<std::uint64_t> former_;  // databases that a crash has left, or that are damaged
+  std::uint64_t generation_ = 0;       // the highest in the directory
   std::uint64_t loads_ = 0;
   std::uint32_t level_ = 1;
   LogTime log_time_{};

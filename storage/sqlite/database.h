@@ -114,6 +114,11 @@ class SqliteDatabase {
       mover_->MoveAtNextCommit();
   }
 
+  // Its only commit is the one that made it.
+  [[nodiscard]] bool IsUnused() {
+    return commits_ == 1 && ReadNoteOf(*connection_).value_or("unreadable").empty();
+  }
+
   [[nodiscard]] bool HasBadWal() const { return mover_ && mover_->IsBad(); }
 
   // Its files are about to be removed.

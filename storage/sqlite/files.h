@@ -1,7 +1,7 @@
 // The files in the directory of an SqliteState. It uses nothing of the library `storage`, so that a
 // simulation need not link that.
 //
-//   state-N.db, with -wal and -shm    SQLite's own; the highest N counts
+//   state-N.db, with -wal and -shm    SQLite's own; the highest N counts, unless it was never used
 //   state-N.db-moved                  a WalMove
 //   state-N.db-suspect                empty: damage was met, so the next start reads all pages
 #pragma once
@@ -168,7 +168,7 @@ inline bool WriteWalMove(const std::string& database, const WalMove& move) {
 
 struct FoundDatabases {
   std::uint64_t newest = 1;
-  std::vector<std::string> former{};  // paths
+  std::vector<std::uint64_t> former{};  // generations, the highest first
 };
 
 // Removes what a crash has left of loads, but no database: the newest may not be this server's.
@@ -186,7 +186,7 @@ inline Result<FoundDatabases> FindDatabases(const std::string& directory) {
     const std::string_view suffix =
         std::from_chars(name.data() + kState.size(), name.data() + name.size(), generation).ptr;
     if (suffix == ".db") found.newest = std::max(found.newest, generation);
-    if (suffix == ".db") found.former.push_back(DatabasePath(directory, generation));
+    if (suffix == ".db") found.former.push_back(generation);
     if (suffix == ".db-wal" || suffix == ".db-shm" || suffix == ".db-moved" ||
         suffix == ".db-suspect")
       ours.push_back(name);
@@ -197,10 +197,13 @@ inline Result<FoundDatabases> FindDatabases(const std::string& directory) {
   const std::string folder = directory + "/";
   for (const std::string& name : ours) {
     const std::string path = folder + name;
-    const auto has_it = [&](const std::string& database) { return path.starts_with(database); };
+    const auto has_it = [&](std::uint64_t each) {
+      return path.starts_with(DatabasePath(directory, each));
+    };
     if (std::ranges::none_of(found.former, has_it)) unlink(path.c_str());
   }
-  std::erase(found.former, DatabasePath(directory, found.newest));
+  std::erase(found.former, found.newest);
+  std::sort(found.former.rbegin(), found.former.rend());
   return found;
 }
 

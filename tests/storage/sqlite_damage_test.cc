@@ -335,6 +335,62 @@ TEST_F(SqliteDamageTest, K4_WhatTheCheckFindsIsReplacedAtTheNextStartAndKeptUnti
   EXPECT_FALSE(fs::exists(file_));
 }
 
+// The files as a false alarm leaves them: a whole database with its mark, and an unused successor.
+class SqliteSetAsideTest : public SqliteDamageTest {
+ protected:
+  SqliteSetAsideTest() {
+    Pay();
+    FlipBit(file_, fs::file_size(file_) - 1000);
+    EXPECT_EQ(Check().code(), ErrorCode::kDamaged);
+    EXPECT_EQ(OpenToServe(), Status::Ok());
+    EXPECT_EQ(*state_->ReadNote(), "");
+    FlipBit(file_, fs::file_size(file_) - 1000);
+  }
+};
+
+TEST_F(SqliteSetAsideTest, K1_AWholeDatabaseIsTakenBackWithItsLastCommit) {
+  for (int start = 0; start < 2; ++start) {
+    ASSERT_EQ(OpenToServe(), Status::Ok());
+    EXPECT_EQ(*state_->ReadNote(), "2");
+  }
+  EXPECT_NE(warnings_.find("is used again"), std::string::npos);
+  Pay();
+  EXPECT_FALSE(fs::exists(live_ + "/state-2.db"));
+  ASSERT_EQ(Open(live_), Status::Ok());
+  EXPECT_EQ(state_->SelectOne<int>("SELECT sum(paid) FROM rows"), 3);
+}
+
+TEST_F(SqliteSetAsideTest, K4_ADamagedDatabaseStaysAsideAlsoWithoutItsMark) {
+  const std::array copies{CopyOf(live_), CopyOf(live_)};
+  FlipBit(copies[0] + "/state-1.db", fs::file_size(file_) - 1000);
+  ASSERT_TRUE(detail::WriteWalMove(copies[1] + "/state-1.db", {.commits = 99}));
+  for (const std::string& copy : copies) {
+    fs::remove(copy + "/state-1.db-suspect");
+    ASSERT_EQ(Open(copy), Status::Ok());
+    EXPECT_EQ(*state_->ReadNote(), "");
+  }
+}
+
+TEST_F(SqliteSetAsideTest, K1_ASuccessorWithACheckpointCounts) {
+  const std::string before = CopyOf(live_);
+  Pay();
+  state_.reset();
+  fs::copy(before + "/state-1.db", file_);
+  ASSERT_EQ(OpenToServe(), Status::Ok());
+  EXPECT_EQ(*state_->ReadNote(), "3");
+}
+
+TEST_F(SqliteSetAsideTest, ASnapshotReplacesBothDatabases) {
+  ASSERT_EQ(OpenToServe(), Status::Ok());
+  const std::string snapshot = *ReadAll(*state_->FreezeCommitted());
+  StateSource source(snapshot);
+  ASSERT_EQ(RestoreInto(*state_, source), Status::Ok());
+  Pay();
+  EXPECT_FALSE(fs::exists(file_) || fs::exists(live_ + "/state-2.db"));
+  ASSERT_EQ(Open(live_), Status::Ok());
+  EXPECT_EQ(state_->SelectOne<int>("SELECT sum(paid) FROM rows"), 3);
+}
+
 // A false alarm would end all servers at one command.
 TEST_F(SqliteDamageTest, NoMixOfGrowingShrinkingUndoingAndLoadingLooksLikeDamage) {
   Random random(static_cast<std::uint64_t>(GTEST_FLAG_GET(random_seed)));

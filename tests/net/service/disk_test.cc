@@ -151,6 +151,8 @@ TEST_F(ServiceOnDiskTest, K2_ADatabaseThatIsAheadOfItsLogIsRefused) {
   Replace(folder_ / "old/machine", database_);
   Replace(folder_ / "a", folder_ / "old");
   EXPECT_TRUE(Says(WhyItDoesNotStart('a'), "an old copy of the log was put back"));
+  ASSERT_EQ(storage::detail::MakeEmptyFile(database_ + "/state-2.db"), Status::Ok());  // set aside
+  EXPECT_TRUE(Says(WhyItDoesNotStart('a'), "an old copy of the log was put back"));
 }
 
 TEST_F(ServiceOnDiskTest, TheDatabaseOfAnotherClusterIsRefused) {
@@ -227,6 +229,21 @@ TEST_F(ServiceOnDiskTest, K4_ADamagedDatabaseEndsItsServerAndIsReplacedByAPeerAt
   }
   Restart('a');
   EXPECT_TRUE(lines_.Await("the peers have sent what was lost"));
+  EXPECT_EQ(RowsOf('a'), rows);
+}
+
+TEST_F(ServiceOnDiskTest, K1_ALoneServerTakesBackAWholeDatabaseThatWasSetAside) {
+  FoundOnDisk("a");
+  AddUntilTheLogIsCut(Slot{100});
+  Restart('a');
+  const std::string rows = RowsOf('a');
+  services_.clear();
+  storage::spoiling::FlipBit(database_ + "/state-1.db", 1000);
+  EXPECT_TRUE(Says(WhyItDoesNotStart('a'), "No other server"));
+  storage::spoiling::FlipBit(database_ + "/state-1.db", 1000);
+  EXPECT_TRUE(Examine(OptionsOf('a'), Machine()));
+  Restart('a');
+  EXPECT_TRUE(lines_.Await("is used again"));
   EXPECT_EQ(RowsOf('a'), rows);
 }
 
