@@ -182,7 +182,8 @@ class SqliteDump final : public FrozenState {
 
 // Takes the first row off `rows`.
 inline int BindDumpedRow(sqlite3_stmt* statement, std::string_view& rows) {
-  int code = SQLITE_OK;
+  // A row without values would take nothing off, and the load would never end.
+  int code = sqlite3_bind_parameter_count(statement) > 0 ? SQLITE_OK : SQLITE_CORRUPT;
   for (int place = 1; place <= sqlite3_bind_parameter_count(statement) && code == SQLITE_OK;
        ++place) {
     BinaryReader reader(rows);
@@ -205,7 +206,7 @@ inline int BindDumpedRow(sqlite3_stmt* statement, std::string_view& rows) {
     } else if (type == SQLITE_BLOB) {
       code = sqlite3_bind_blob64(statement, place, bytes.data(), size, SQLITE_STATIC);
     } else {
-      code = sqlite3_bind_null(statement, place);
+      code = type == SQLITE_NULL ? sqlite3_bind_null(statement, place) : SQLITE_CORRUPT;
     }
   }
   return code;
@@ -234,7 +235,10 @@ class DumpLoader {
     constexpr std::size_t kBytesPerSync = 8 * 1024 * 1024;
     if (part.sql.starts_with(kDumpedLevel))
       WriteOwnRow(database_, OwnRow::kLevel, part.sql.substr(kDumpedLevel.size()));
-    if (part.rows.empty()) database_.RunScript(part.sql);
+    if (part.rows.empty() && TokensOfSql(part.sql).empty()) return database_.failure();
+    if (!IsOfADump(part.sql))
+      return {ErrorCode::kDamaged, "it has a statement that no snapshot of SQLite contains"};
+    if (part.rows.empty()) database_.Run(part.sql);
     for (std::string_view rows = part.rows; !rows.empty() && database_.ok();) {
       database_.Step(
           part.sql, [&](sqlite3_stmt* statement) { return BindDumpedRow(statement, rows); },
@@ -247,6 +251,15 @@ class DumpLoader {
   }
 
  private:
+  // Others could reach beyond the database, as ATTACH and VACUUM INTO do.
+  static bool IsOfADump(const std::string& sql) {
+    const auto begins = {"CREATE ",  "INSERT INTO ",           "DELETE FROM ",
+                         "ANALYZE ", "PRAGMA user_version = ", "PRAGMA application_id = "};
+    return std::ranges::any_of(begins, [&](std::string_view begin) {
+      return sqlite3_strnicmp(sql.c_str(), begin.data(), static_cast<int>(begin.size())) == 0;
+    });
+  }
+
   SqliteConnection& database_;
   std::size_t unsynced_bytes_ = 0;
 };

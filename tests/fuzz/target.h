@@ -24,6 +24,7 @@ std::vector<Target> TextTargets();     // texts.cc
 std::vector<Target> MachineTargets();  // machine.cc
 std::vector<Target> CoreTargets();     // core.cc
 std::vector<Target> DoorTargets();     // doors.cc
+std::vector<Target> SqliteTargets();   // sqlite.cc
 
 // Takes an input apart from its front. Behind its end come zeros and empty pieces.
 class Input {

@@ -150,6 +150,25 @@ TEST_F(SqliteStateTest, ALoadThatFailsChangesNothing) {
   EXPECT_EQ(Databases("a"), std::vector<std::string>{"state-1.db"});
 }
 
+TEST_F(SqliteStateTest, ALoadRefusesWhatNoSnapshotContains) {
+  const auto state = Open("a");
+  const std::string attach = "ATTACH '" + folder_ / "other" + "' AS other";
+  for (const detail::DumpPart& part : {detail::DumpPart{attach},
+                                       {"DELETE FROM audit; " + attach},
+                                       {"DELETE FROM audit", "rows without a place"},
+                                       {"INSERT INTO audit VALUES (?)", "\x09"}}) {
+    std::string snapshot = SnapshotOf(*state);
+    const auto append = [&](std::string_view bytes) {
+      snapshot += bytes;
+      return Status::Ok();
+    };
+    ASSERT_EQ(WriteRecord(append, Encode(part)), Status::Ok());
+    StateSource source(snapshot);
+    EXPECT_FALSE(RestoreInto(*state, source).ok()) << part.sql;
+  }
+  EXPECT_FALSE(std::filesystem::exists(folder_ / "other"));
+}
+
 TEST_F(SqliteStateTest, TheFirstCommitRemovesWhatACrashHasLeft) {
   Open("a");
   std::filesystem::rename(folder_ / "a/state-1.db", folder_ / "a/state-10.db");
