@@ -41,6 +41,9 @@ void AddTrouble(ServerVerdict& verdict, const std::string& reason, const std::st
 
 // ---- what a running server and a stopped one have in common
 
+constexpr const char* kNotedFork =
+    "the log has forked: this server has met a member with other entries";
+
 // `awaited` may be empty, if it is not known.
 ServerVerdict DoubtVerdict(const std::string& awaited) {
   return {ServerState::kInDoubt,
@@ -314,6 +317,14 @@ void AddAge(NodeStatus& status, std::optional<Duration> age,
   status.verdict.is_ready = false;
 }
 
+void AddNotedFork(NodeStatus& status) {
+  if (status.comparison.Has(Likeness::kForked)) return;
+  ServerVerdict verdict = status.verdict;
+  if (IsPassing(verdict.state) && !status.leader) verdict = {ServerState::kForked};
+  AddTrouble(verdict, kNotedFork, kRepairOfFork);
+  SetVerdict(status, std::move(verdict));
+}
+
 ServerVerdict VerdictOfOlderServer(const NodeStatus& status) {
   if (status.health.no_progress.empty()) return {.state = ServerState::kServing, .is_ready = true};
   return {status.role == NodeRole::kFailed ? ServerState::kFailed : ServerState::kWaiting,
@@ -324,9 +335,7 @@ ServerVerdict VerdictOfOlderServer(const NodeStatus& status) {
 ServerVerdict VerdictOfDirectory(const DirectoryFacts& facts) {
   using enum ServerState;
   if (facts.is_removed) return VerdictOfRemoval();
-  if (facts.has_forked)
-    return {kForked, "the log has forked: this server has met a member with other entries",
-            kRepairOfFork};
+  if (facts.has_forked) return {kForked, kNotedFork, kRepairOfFork};
   std::vector<ServerVerdict> troubles;
   if (!facts.failure.ok() && !facts.can_heal) troubles.push_back(VerdictOfEnd(facts.failure));
   if (!facts.room.ok()) troubles.push_back(VerdictOfEnd(facts.room));

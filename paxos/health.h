@@ -54,6 +54,8 @@ void AddWait(NodeStatus& status, const std::string& reason);
 // [R2] A server that misses three checks of its state's age in a row is not ready.
 void AddAge(NodeStatus& status, std::optional<Duration> age,
             std::optional<Duration> check_interval);
+// [C3] An earlier process has met a fork, which the node forgets until it meets the other side.
+void AddNotedFork(NodeStatus& status);
 // For the status of a server of release 0.4 or earlier, which sends no verdict.
 ServerVerdict VerdictOfOlderServer(const NodeStatus& status);
 

@@ -124,6 +124,7 @@ class Lockd final {
     Status recovered = shell_.Start(server_.session_server(), loop_);
     shell_.LogSlowTurns();
     shell_.WaitFor([this] { return server_.WhyItWaits(); });
+    server_.TakeVerdictFrom([this] { return shell_.status().verdict; });
     if (!recovered.ok()) return WithAdvice(recovered, plan_.patient());
     const bool is_begun = server_.node().replica().compaction().newest().mark != paxos::Slot{};
     if (!plan_.begins_with_snapshot || is_begun) return recovered;

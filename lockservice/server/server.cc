@@ -246,7 +246,7 @@ StatusResult Server::DescribeNodeAt(paxos::Instant now) const {
   paxos::NodeStatus state = node().status();
   paxos::detail::AddWait(state, WhyItWaits());
   paxos::detail::AddAge(state, AgeAt(now), options_.age_check_interval);
-  status.verdict = state.verdict;
+  status.verdict = shells_verdict_ ? shells_verdict_() : state.verdict;
   status.role = ShortText(state.role);
   status.leader = state.leader;
   if (status.leader) {

@@ -153,6 +153,10 @@ class Server final : private paxos::SessionServerEvents {
   [[nodiscard]] std::size_t pending() const { return calls_.pending(); }
   // For StatusResult: the shell's count of client connections.
   void set_connections(std::size_t connections) { connections_ = connections; }
+  // A shell's verdict also has what the directory remembers.
+  void TakeVerdictFrom(std::function<paxos::ServerVerdict()> shell) {
+    shells_verdict_ = std::move(shell);
+  }
   void set_http_url(std::string url) { http_url_ = std::move(url); }
   void set_redis_address(std::string address) { redis_address_ = std::move(address); }
   // For MembersResult.
@@ -206,6 +210,7 @@ class Server final : private paxos::SessionServerEvents {
   detail::QuorumWatch quorum_watch_{options_.age_check_interval,
                                     options_.replica.election_timeout_max};
   paxos::Instant now_{};
+  std::function<paxos::ServerVerdict()> shells_verdict_;
   std::size_t connections_ = 0;
   std::string http_url_;
   std::string redis_address_;

@@ -231,6 +231,7 @@ NodeStatus Shell::status() const {
   NodeStatus status = sessions_->node().status();
   if (why_it_waits_) paxos::detail::AddWait(status, why_it_waits_());
   paxos::detail::AddAge(status, sessions_->AgeAt(net::Now()), options_.age_check_interval);
+  if (!fork_note_.empty()) paxos::detail::AddNotedFork(status);
   return status;
 }
 

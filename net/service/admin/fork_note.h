@@ -1,6 +1,6 @@
 // The file `forked` of a data directory: the ids of the members that had another log [C3], one in
-// each line. The core keeps a fork only in memory, and an operator looks at a stopped server too.
-// The file decides nothing about what a server does.
+// each line. The core keeps a fork only in memory, but the verdict must tell of it after a stop
+// or a restart too. The file decides nothing about what a server does.
 #pragma once
 
 #include <future>
@@ -27,6 +27,7 @@ class ForkNote {
   // A member stays noted until it is removed, or is met again without a fork. A write that has
   // failed is repeated by the next call.
   void Follow(const NodeStatus& status);
+  [[nodiscard]] bool empty() const { return noted_.empty(); }
 
  private:
   const std::string directory_;
