@@ -15,7 +15,7 @@ class HealthTest : public LoneReplicaTest {
   }
   [[nodiscard]] NodeStatus Diagnosed() const {
     return detail::Diagnose({replica_->options(), replica_->proposer(), replica_->learner(),
-                             replica_->election(), replica_->upgrade(), machine_, now_},
+                             replica_->election(), replica_->upgrade(), machine_, now_, differing_},
                             condition_);
   }
   [[nodiscard]] bool Tells(const std::string& words) const {
@@ -24,6 +24,7 @@ class HealthTest : public LoneReplicaTest {
 
   const ReplicaOptions options_ = NodeOf(n2);
   const detail::OwnMachine machine_{};
+  const std::set<NodeId> differing_{};
   const OwnDisk disk_{options_, {}};
   detail::Condition condition_{.disk = disk_, .has_met_peers = true};
 };
