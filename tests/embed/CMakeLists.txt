@@ -3,7 +3,7 @@ cmake_minimum_required(VERSION 3.25)
 project(embed LANGUAGES CXX)
 enable_testing()
 # A program that asks for a release gets any later one.
-foreach(release IN ITEMS 0.1 0.2 0.3)
+foreach(release IN ITEMS 0.1 0.2 0.3 0.4)
   find_package(quorate ${release} REQUIRED)
 endforeach()
 

@@ -308,3 +308,30 @@ void UseTheSimulator(int argc, char** argv) {
 }
 
 }  // namespace release_0_3
+
+namespace release_0_4 {
+
+using namespace release_0_3;
+
+struct UnorderedCounter : Counter {
+  static constexpr bool kHasEqualSnapshots = false;
+};
+
+struct MigratingQueue : Queue {
+  MigratingQueue() : Queue("schema") {}
+  void OnNewLevel(std::uint32_t level) override;
+};
+
+void UseNewMembers(paxos::service::Client& client, std::string_view bytes) {
+  const paxos::Typed<UnorderedCounter> counter;
+  Gives<bool>(counter.HasEqualSnapshots() && counter.MayRevoke() && counter.MeansUnreadable(bytes));
+  Gives<std::optional<bool>>(counter.CanRead(1, bytes));
+  Gives<string>(counter.AnswerAtLevels(paxos::Levels{}, bytes));
+  paxos::Typed<MigratingQueue> queue;
+  queue.BeforeCommand(A<paxos::ApplyContext>());
+  queue.TellMistakesTo(Takes<const string&>{});
+  BytesOnDisk().BeforeCommand(A<paxos::ApplyContext>());
+  client.AsyncPromote("name", Takes<Result<string>>{});
+}
+
+}  // namespace release_0_4
