@@ -429,28 +429,29 @@ endif()
 
 # The servers of each release beside this build's.
 if(QUORATE_PROGRAMS)
-  add_test(NAME ReleasedServersTest.AClusterIsUpgradedNodeByNode
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/released_servers_test
-      b7fad76822e1d18905187600786f3d34a5019d29 $<TARGET_FILE_DIR:lockd> ${CMAKE_CURRENT_BINARY_DIR}/released)
-  add_test(NAME ReleasedServersTest.AClusterOfTheSecondReleaseIsUpgradedNodeByNode
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/released_servers_test
-      51a09808393d1495a7668f75aef2ed38ca34ad63 $<TARGET_FILE_DIR:lockd> ${CMAKE_CURRENT_BINARY_DIR}/released-0.2)
-  add_test(NAME ReleasedServersTest.AClusterOfTheThirdReleaseIsUpgradedNodeByNode
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/released_servers_test
-      4077156eaaa7c04b582307ca056dca01de161215 $<TARGET_FILE_DIR:lockd> ${CMAKE_CURRENT_BINARY_DIR}/released-0.3)
-  set_tests_properties(ReleasedServersTest.AClusterIsUpgradedNodeByNode
-    ReleasedServersTest.AClusterOfTheSecondReleaseIsUpgradedNodeByNode
-    ReleasedServersTest.AClusterOfTheThirdReleaseIsUpgradedNodeByNode PROPERTIES
-    LABELS install SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+  set(releases 0.1 0.2 0.3 0.4)
+  set(commits b7fad76822e1d18905187600786f3d34a5019d29 51a09808393d1495a7668f75aef2ed38ca34ad63
+    4077156eaaa7c04b582307ca056dca01de161215 9cb2be6241b099ec97ec6f38bb7453290c926651)
+  foreach(release commit IN ZIP_LISTS releases commits)
+    set(name ReleasedServersTest.AClusterIsUpgradedNodeByNode/${release})
+    add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/released_servers_test
+      ${commit} $<TARGET_FILE_DIR:lockd> ${CMAKE_CURRENT_BINARY_DIR}/released-${release})
+    set_tests_properties(${name} PROPERTIES LABELS install SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+  endforeach()
 
-  add_test(NAME ThirdReleaseTest.ItsLockServerOpensWholeAndGoesOn
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/fixture_test 0.3)
-  set_tests_properties(ThirdReleaseTest.ItsLockServerOpensWholeAndGoesOn PROPERTIES
-    LABELS "process;promises" ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONDONTWRITEBYTECODE=1")
-  add_test(NAME ThirdReleaseTest.ItsHistoryIsReadWhole
-    COMMAND paxsim check ${CMAKE_CURRENT_SOURCE_DIR}/storage/released/0.3/history.jsonl)
-  set_tests_properties(ThirdReleaseTest.ItsHistoryIsReadWhole PROPERTIES
-    LABELS "process;promises" PASS_REGULAR_EXPRESSION "^17 calls, 4 beliefs.*nothing found")
+  # release_fixtures(<release> <what its history has>): what write_fixtures has written.
+  function(release_fixtures release history)
+    set(name ReleaseTest.ItsLockServerOpensWholeAndGoesOn/${release})
+    add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lockservice/released/fixture_test ${release})
+    set_tests_properties(${name} PROPERTIES
+      LABELS "process;promises" ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONDONTWRITEBYTECODE=1")
+    set(name ReleaseTest.ItsHistoryIsReadWhole/${release})
+    add_test(NAME ${name} COMMAND paxsim check ${CMAKE_CURRENT_SOURCE_DIR}/storage/released/${release}/history.jsonl)
+    set_tests_properties(${name} PROPERTIES
+      LABELS "process;promises" PASS_REGULAR_EXPRESSION "^${history}.*nothing found")
+  endfunction()
+  release_fixtures(0.3 "17 calls, 4 beliefs")
+  release_fixtures(0.4 "9 calls, 1 beliefs")
 endif()
 
 # Of the last commit, as a user would get it.

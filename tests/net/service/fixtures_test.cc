@@ -1,7 +1,8 @@
-// What the two examples wrote when their formats were new, and in release 0.3.
+// What the examples wrote when their formats were new, and in each release from 0.3 on.
 #include "net/service/admin.h"
 #include "net/service/examples/jobs/jobs.h"
 #include "net/service/examples/store/store.h"
+#include "net/service/host.h"
 #include "net/service/subscription.h"
 #include "net/service/typed_client.h"
 #include "test_paths.h"
@@ -72,7 +73,7 @@ TEST_F(ServiceFixturesTest, ADirectoryOfFormat5Opens) {
   EXPECT_EQ(*store.Ask("shape").get(), "round");
 }
 
-class ThirdReleaseTest : public ServiceFixturesTest {
+class ReleaseTest : public ServiceFixturesTest, public testing::WithParamInterface<std::string> {
  protected:
   using Texts = std::vector<std::string>;
 
@@ -92,8 +93,8 @@ class ThirdReleaseTest : public ServiceFixturesTest {
 };
 
 // The snapshot has "red" and "round". The log swaps the colour, puts a size, and refuses a swap.
-TEST_F(ThirdReleaseTest, ItsTypedMachineOpensWholeAndGoesOn) {
-  const ServiceOptions options = CopyOf("0.3/store");
+TEST_P(ReleaseTest, ItsTypedMachineOpensWholeAndGoesOn) {
+  const ServiceOptions options = CopyOf(GetParam() + "/store");
   const TypedClient<::Store> store = Started<::Store>(options);
   EXPECT_TRUE(lines_.Await("went on with the snapshot"));
   EXPECT_EQ(ValuesOf(store), (Texts{"green", "round", "large"}));
@@ -101,13 +102,13 @@ TEST_F(ThirdReleaseTest, ItsTypedMachineOpensWholeAndGoesOn) {
   EXPECT_EQ(ValuesOf(Started<::Store>(options)), (Texts{"blue", "round", "large"}));
 }
 
-TEST_F(ThirdReleaseTest, TheBackupOfItsTypedMachineOpensWhole) {
-  EXPECT_EQ(ValuesOf(Restored<::Store>("0.3/store.backup")), (Texts{"red", "round", ""}));
+TEST_P(ReleaseTest, TheBackupOfItsTypedMachineOpensWhole) {
+  EXPECT_EQ(ValuesOf(Restored<::Store>(GetParam() + "/store.backup")), (Texts{"red", "round", ""}));
 }
 
 // Two jobs are in the checkpoint, and two only in the log.
-TEST_F(ThirdReleaseTest, ItsMachineOnSqliteOpensWholeAndGoesOn) {
-  const ServiceOptions options = CopyOf("0.3/jobs");
+TEST_P(ReleaseTest, ItsMachineOnSqliteOpensWholeAndGoesOn) {
+  const ServiceOptions options = CopyOf(GetParam() + "/jobs");
   const TypedClient<::Jobs> jobs = Started<::Jobs>(options);
   EXPECT_TRUE(lines_.Await("went on with the checkpoint"));
   EXPECT_EQ(TakeAll(jobs), (Texts{"mail 1 one", "mail 2 two", "mail 3 three", "print 4 four"}));
@@ -115,8 +116,8 @@ TEST_F(ThirdReleaseTest, ItsMachineOnSqliteOpensWholeAndGoesOn) {
   EXPECT_EQ(TakeAll(Started<::Jobs>(options)), Texts{"mail 5 five"});
 }
 
-TEST_F(ThirdReleaseTest, ItsMachineOnSqliteHasItsEvents) {
-  Subscription changes(Started<::Jobs>(CopyOf("0.3/jobs")).client(), "", {});
+TEST_P(ReleaseTest, ItsMachineOnSqliteHasItsEvents) {
+  Subscription changes(Started<::Jobs>(CopyOf(GetParam() + "/jobs")).client(), "", {});
   for (std::int64_t id = 1; id <= 4; ++id) {
     const auto change = *DecodeValue<::Change>(changes.Next(kPatience).get()->data);
     EXPECT_EQ(change.id, id);
@@ -124,8 +125,40 @@ TEST_F(ThirdReleaseTest, ItsMachineOnSqliteHasItsEvents) {
   }
 }
 
-TEST_F(ThirdReleaseTest, TheBackupOfItsMachineOnSqliteOpensWhole) {
-  EXPECT_EQ(TakeAll(Restored<::Jobs>("0.3/jobs.backup")), (Texts{"mail 1 one", "mail 2 two"}));
+TEST_P(ReleaseTest, TheBackupOfItsMachineOnSqliteOpensWhole) {
+  EXPECT_EQ(TakeAll(Restored<::Jobs>(GetParam() + "/jobs.backup")),
+            (Texts{"mail 1 one", "mail 2 two"}));
+}
+
+INSTANTIATE_TEST_SUITE_P(Releases, ReleaseTest, testing::Values("0.3", "0.4"));
+
+// The machine of the example shards.
+struct Counters {
+  using Call = std::string;
+  using Question = std::string;
+  long Apply(const std::string& key) { return ++values[key]; }
+  long Answer(const std::string& key) const { return values.contains(key) ? values.at(key) : 0; }
+  std::map<std::string, long> values;
+  void serialize(auto& archive, unsigned /*version*/) { archive& values; }
+};
+
+// In shard-0 x is 3, and in shard-1 y is 5. The host has deleted shard-2.
+TEST_F(ServiceFixturesTest, TheDirectoryOfAHostOpensWholeAndGoesOn) {
+  const HostOptions options{.directory = CopyOf("0.4/host").directory,
+                            .self = Server('a'),
+                            .log = lines_.log(),
+                            .free_bytes_min = 0};
+  ASSERT_TRUE(std::filesystem::remove(options.directory + "/deleted/shard-2/.gitkeep"));
+  for (long starts = 1; starts <= 2; ++starts) {
+    const auto host = *Host::Open(options);
+    EXPECT_EQ(*host->ListGroups(), (std::vector<std::string>{"shard-0", "shard-1"}));
+    EXPECT_TRUE(Says(host->Init("shard-2", {Server('a')}, options_).message(), "deleted"));
+    const auto first = *host->Start("shard-0", std::make_unique<Typed<Counters>>(), options_);
+    const auto second = *host->Start("shard-1", std::make_unique<Typed<Counters>>(), options_);
+    EXPECT_EQ(*TypedClient<Counters>(*first).Call("x").get(), 3 + starts);
+    EXPECT_EQ(*TypedClient<Counters>(*second).Call("y").get(), 5 + starts);
+    EXPECT_EQ(*TypedClient<Counters>(*second).Ask("x").get(), 0);
+  }
 }
 
 }  // namespace paxos::service::service_fixtures_test
