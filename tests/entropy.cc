@@ -37,17 +37,26 @@ const std::vector<Leak>& AllLeaks() {
   return leaks;
 }
 
+// The archives of typed machines name the types that users may have, and compute with none. Where
+// the simulator's folders are does not reach a run.
+const layering::Files& SimulatedFiles() {
+  static const layering::Files files =
+      layering::PureLockService()
+          .And({"paxos/.*", "sim/.*"})
+          .Except({"paxos/typed/call_archive\\..*", "paxos/typed/state_archive\\..*",
+                   "paxos/typed/standard_types\\.h", "sim/paxsim/.*", "sim/tools/.*",
+                   "sim/machine/folders\\..*"});
+  return files;
+}
+
 }  // namespace
 
 bool MustBeDeterministic(std::string_view path) {
-  // The archives of typed machines name the types that users may have, and compute with none. Where
-  // the simulator's folders are does not reach a run.
-  static const std::regex files(
-      "(paxos/(?!typed/(call_archive|state_archive|standard_types)).*|"
-      "sim/(?!paxsim/|tools/|machine/folders).*|"
-      "lockservice/(protocol|(objects|client|server)/(?![a-z_]*_io\\.)[a-z_]*))"
-      "\\.(h|cc)");
-  return std::regex_match(path.begin(), path.end(), files);
+  return (path.ends_with(".h") || path.ends_with(".cc")) && SimulatedFiles().Has(path);
+}
+
+std::vector<std::string> UnmatchedPatterns(const std::vector<std::string>& paths) {
+  return SimulatedFiles().Unmatched(paths);
 }
 
 std::vector<std::string> Leaks(std::string_view text) {

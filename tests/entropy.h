@@ -10,6 +10,9 @@ namespace entropy {
 // machine? The core, the pure part of the lock service, the simulator without its program.
 bool MustBeDeterministic(std::string_view path);
 
+// The patterns behind MustBeDeterministic that match none of `paths`.
+std::vector<std::string> UnmatchedPatterns(const std::vector<std::string>& paths);
+
 // What in its code could make two runs differ, a sentence each: a clock of the machine's, chance
 // that is not the seed's or that libraries draw in their own ways, floating point, the order of
 // unordered containers, addresses in the place of keys or numbers.

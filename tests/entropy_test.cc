@@ -52,12 +52,13 @@ TEST(EntropyLintTest, LeavesWhatIsHarmlessAlone) {
 
 TEST(EntropyLintTest, KnowsWhatRunsInsideSimulations) {
   for (const char* path : {"paxos/node.cc", "sim/world/network.h", "sim/locks/user.cc",
-                           "lockservice/objects/lock_table.cc", "lockservice/client/calls.h"}) {
+                           "lockservice/objects/lock_table.cc", "lockservice/client/calls.h",
+                           "lockservice/objects/locks/grant.cc", "lockservice/server/a/b/utf8.h"}) {
     EXPECT_TRUE(MustBeDeterministic(path)) << path;
   }
-  for (const char* path :
-       {"sim/paxsim/exhaust.cc", "sim/tools/fuzz.cc", "net/runtime.cc",
-        "lockservice/client/client_io.cc", "lockservice/lockd/lockd.cc", "sim/README.md"}) {
+  for (const char* path : {"sim/paxsim/exhaust.cc", "sim/tools/fuzz.cc", "net/runtime.cc",
+                           "lockservice/client/client_io.cc", "lockservice/lockd/lockd.cc",
+                           "sim/README.md", "lockservice/client/recipes/latch_io.h"}) {
     EXPECT_FALSE(MustBeDeterministic(path)) << path;
   }
 }
@@ -65,16 +66,23 @@ TEST(EntropyLintTest, KnowsWhatRunsInsideSimulations) {
 TEST(EntropyLintTest, TheTreeHasNoLeak) {
   const fs::path root = QUORATE_SOURCE_DIR;
   int files = 0;
+  std::vector<std::string> paths;
   for (const char* folder : {"paxos", "lockservice", "sim"}) {
     for (const auto& entry : fs::recursive_directory_iterator(root / folder)) {
       const std::string path = fs::relative(entry.path(), root).generic_string();
-      if (!entry.is_regular_file() || !MustBeDeterministic(path)) continue;
+      if (!path.ends_with(".h") && !path.ends_with(".cc")) continue;
+      paths.push_back(path);
+      if (!MustBeDeterministic(path)) {
+        EXPECT_FALSE(path.starts_with("lockservice/objects/")) << path << " is replicated";
+        continue;
+      }
       ++files;
       std::ifstream in(entry.path(), std::ios::binary);
       const std::string text{std::istreambuf_iterator<char>(in), {}};
       for (const std::string& leak : Leaks(text)) ADD_FAILURE() << path << ": " << leak;
     }
   }
+  EXPECT_EQ(UnmatchedPatterns(paths), std::vector<std::string>{});
   EXPECT_GT(files, 100) << "the walk did not find the tree";
 }
 

@@ -13,7 +13,7 @@ using Strings = std::vector<std::string>;
 // pattern matches a path is the file's part; a path in none may include anything.
 struct Part {
   std::string name;
-  std::regex files;
+  Files files;
   std::regex includes;
 };
 
@@ -23,53 +23,52 @@ const std::string kStd = "<[a-z_0-9]+>";
 const std::string kIntrinsics = "<([a-z]+intrin|arm_acle)\\.h>";
 const std::string kPosix = "<([a-z_0-9]+|sys/[a-z_0-9]+|arpa/inet|netinet/[a-z_0-9]+)\\.h>";
 
-// What runs in the simulator too; the Asio shells around it are named server_io and client_io.
-const std::string kPureLockService =
-    "lockservice/(protocol|(objects|client|server)/(?![a-z_]*_io\\.)[a-z_]*)\\.(h|cc)";
-
 const std::vector<Part>& Parts() {
   static const std::vector<Part> parts = {
-      {"paxos/codec/format", std::regex("paxos/codec/format\\.(h|cc)"),
+      {"paxos/codec/format", Files({"paxos/codec/format\\..*"}),
        std::regex("\"paxos/.*|<fmt/.*|" + kStd)},
-      {"paxos/typed", std::regex("paxos/typed/.*"),
+      {"paxos/typed", Files({"paxos/typed/.*"}),
        std::regex("\"paxos/.*|<boost/(serialization|archive|core)/.*|" + kStd)},
-      {"paxos", std::regex("paxos/.*"), std::regex("\"paxos/.*|" + kIntrinsics + "|" + kStd)},
-      {"the contract suite", std::regex("storage/contract/.*"),
+      {"paxos", Files({"paxos/.*"}), std::regex("\"paxos/.*|" + kIntrinsics + "|" + kStd)},
+      {"the contract suite", Files({"storage/contract/.*"}),
        std::regex("\"(paxos/.*|storage/contract/.*|storage/post\\.h\")|<gtest/.*|" + kPosix + "|" +
                   kStd)},
-      {"the example store", std::regex("storage/examples/.*"),
+      {"the example store", Files({"storage/examples/.*"}),
        std::regex("\"(paxos/.*|storage/contract/.*|[a-z_]+\\.h\")|" + kPosix + "|" + kStd)},
-      {"storage", std::regex("storage/.*"),
+      {"storage", Files({"storage/.*"}),
        std::regex("\"(paxos/|storage/(?!contract/)).*|<(leveldb|fmt)/.*|" + kPosix + "|" + kStd)},
-      {"net/tls", std::regex("net/tls/.*"),
+      {"net/tls", Files({"net/tls/.*"}),
        std::regex("\"(paxos|net)/.*|<openssl/.*|" + kPosix + "|" + kStd)},
-      {"the examples of a service", std::regex("net/service/examples/.*"),
+      {"the examples of a service", Files({"net/service/examples/.*"}),
        std::regex("\"(paxos|net/service|sim/machine)/.*|\"(store|jobs|storage/"
                   "sqlite_state)\\.h\"|<boost/asio/.*|" +
                   kStd)},
-      {"net/service", std::regex("net/service/.*"),
+      {"net/service", Files({"net/service/.*"}),
        std::regex("\"(paxos|storage|net)/.*|<boost/asio/.*|" + kPosix + "|" + kStd)},
-      {"net", std::regex("net/.*"),
+      {"net", Files({"net/.*"}),
        std::regex("\"(paxos|net(?!/service))/.*|<(boost|fmt)/.*|" + kPosix + "|" + kStd)},
-      {"the pure part of lockservice", std::regex(kPureLockService),
+      {"the pure part of lockservice", PureLockService(),
        std::regex("\"(paxos|lockservice)/.*|<fmt/.*|" + kStd)},
       {"the scripts of the Redis door",
-       std::regex("lockservice/doors/redis/scripts/(scripts|lua)\\.cc"),
+       Files({"lockservice/doors/redis/scripts/scripts\\.cc",
+              "lockservice/doors/redis/scripts/lua\\.cc"}),
        std::regex("\"lockservice/.*|<(openssl|fmt)/.*|<lua\\.hpp>|" + kStd)},
-      {"gRPC", std::regex("lockservice/doors/(http/server/grpc_session\\.cc|etcd/proto_form\\.h)"),
+      {"gRPC",
+       Files({"lockservice/doors/http/server/grpc_session\\.cc",
+              "lockservice/doors/etcd/proto_form\\.h"}),
        std::regex("\"(paxos|net|lockservice)/.*|<(nghttp2|protozero)/.*|" + kStd)},
-      {"lockservice", std::regex("lockservice/.*"),
+      {"lockservice", Files({"lockservice/.*"}),
        std::regex("\"(paxos|storage|net|lockservice)/.*|<(boost|fmt|spdlog|CLI|openssl)/.*|" +
                   kPosix + "|" + kStd)},
-      {"the doors in paxsim", std::regex("sim/locks/doors/.*"),
+      {"the doors in paxsim", Files({"sim/locks/doors/.*"}),
        std::regex("\"(paxos|sim|lockservice)/.*|<(boost/json|fmt|nghttp2)/.*|" + kStd)},
-      {"the program paxsim", std::regex("sim/(locks|paxsim)/.*"),
+      {"the program paxsim", Files({"sim/locks/.*", "sim/paxsim/.*"}),
        std::regex("\"(paxos|sim|lockservice)/.*|\"net/peers/hello\\.h\"|"
                   "<(boost/(serialization|archive|mpl|json)|fmt|CLI)/.*|" +
                   kPosix + "|" + kStd)},
-      {"the commands of the simulator", std::regex("sim/(tools|history)/.*"),
+      {"the commands of the simulator", Files({"sim/tools/.*", "sim/history/.*"}),
        std::regex("\"(paxos|sim)/.*|<(boost/json|fmt|CLI)/.*|" + kPosix + "|" + kStd)},
-      {"the library sim", std::regex("sim/.*"),
+      {"the library sim", Files({"sim/.*"}),
        std::regex("\"(paxos|sim)/.*|<(boost/(serialization|archive|mpl)|fmt)/.*|" + kStd)},
   };
   return parts;
@@ -88,18 +87,19 @@ const std::regex kSystemHeader(
     "net/(ethernet|if|if_arp|if_packet|if_ppp|if_shaper|if_slip|ppp-comp|ppp_defs|route)\\.h");
 
 struct Ban {
-  std::regex files;
+  Files files;
   std::vector<std::string> words;
 };
 
 // A word that ends in '_' or '(' is a beginning: "unordered_" bans every unordered container.
 const std::vector<Ban>& Bans() {
   static const std::vector<Ban> bans = {
-      {std::regex("paxos/(?!typed/standard_types\\.h).*|sim/(?!locks/|paxsim/).*"),
+      {Files({"paxos/.*", "sim/.*"})
+           .Except({"paxos/typed/standard_types\\.h", "sim/locks/.*", "sim/paxsim/.*"}),
        {"system_clock", "rand(", "srand(", "random_device", "sleep_for", "sleep_until",
         "unordered_", "mutex", "shared_mutex", "thread", "jthread"}},
-      {std::regex("paxos/.*"), {"steady_clock", "clock_gettime", "getenv("}},
-      {std::regex(kPureLockService + "|sim/locks/.*"),
+      {Files({"paxos/.*"}), {"steady_clock", "clock_gettime", "getenv("}},
+      {PureLockService().And({"sim/locks/.*"}),
        {"system_clock", "steady_clock", "rand(", "sleep_for", "unordered_", "mutex"}},
   };
   return bans;
@@ -148,21 +148,27 @@ bool MayIncludeCompat(std::string_view path) {
 
 // Within paxos/: core/, the parts, replica/, apply/. docs/internals/decisions.md explains the
 // exceptions.
+const Files kCore({"paxos/core/.*"});
+const Files kProtocolParts({"paxos/liveness/.*", "paxos/members/.*", "paxos/reads/.*",
+                            "paxos/snapshots/.*", "paxos/compare/.*", "paxos/upgrade/.*"});
+const Files kReplica({"paxos/replica/.*"});
+const Files kApply({"paxos/apply/.*"});
+
 bool PointsUpward(std::string_view path, std::string_view name) {
-  static const std::regex kPart("\"?paxos/(liveness|members|reads|snapshots|compare|upgrade)/.*");
+  const std::string_view included = name.substr(1, name.size() - 2);
   static const std::regex kValueOfAPart(
       ".*/(configurations?|plan|snapshot|log_check|own_disk|own_machine|orphans|gathering|election|"
       "upgrade)[.]h\"");
-  const bool is_of_core = path.starts_with("paxos/core/");
-  const bool is_low = is_of_core || Matches(path, kPart);
-  if (name.starts_with("\"paxos/apply/")) return is_low || path.starts_with("paxos/replica/");
-  if (name.starts_with("\"paxos/replica/")) return is_low;
-  return is_of_core && Matches(name, kPart) && !Matches(name, kValueOfAPart);
+  const bool is_of_core = kCore.Has(path);
+  const bool is_low = is_of_core || kProtocolParts.Has(path);
+  if (kApply.Has(included)) return is_low || kReplica.Has(path);
+  if (kReplica.Has(included)) return is_low;
+  return is_of_core && kProtocolParts.Has(included) && !Matches(name, kValueOfAPart);
 }
 
 void CheckIncludes(std::string_view path, const Strings& includes, Strings& out) {
   const auto part = std::ranges::find_if(
-      Parts(), [path](const Part& candidate) { return Matches(path, candidate.files); });
+      Parts(), [path](const Part& candidate) { return candidate.files.Has(path); });
   for (const std::string& name : includes) {
     if (part != Parts().end() && !Matches(name, part->includes)) {
       out.push_back(part->name + " may not include " + name);
@@ -192,7 +198,7 @@ void CheckOwnHeader(std::string_view path, const Strings& includes, Strings& out
 
 void CheckWords(std::string_view path, std::string_view code, Strings& out) {
   for (const Ban& ban : Bans()) {
-    if (!Matches(path, ban.files)) continue;
+    if (!ban.files.Has(path)) continue;
     for (const std::string& word : ban.words) {
       if (HasWord(code, word)) out.push_back("the word " + word + " is banned here");
     }
@@ -275,6 +281,60 @@ class Scanner {
 };
 
 }  // namespace
+
+Files::Files(Patterns patterns) {
+  for (const char* text : patterns) patterns_.push_back({text, std::regex(text)});
+}
+
+Files Files::And(Patterns patterns) const {
+  Files more = *this;
+  for (const char* text : patterns) more.patterns_.push_back({text, std::regex(text)});
+  return more;
+}
+
+Files Files::Except(Patterns patterns) const {
+  Files fewer = *this;
+  for (const char* text : patterns)
+    fewer.patterns_.push_back({.text = text, .regex = std::regex(text), .is_exception = true});
+  return fewer;
+}
+
+bool Files::Has(std::string_view path) const {
+  bool has = false;
+  for (const Pattern& pattern : patterns_) {
+    if (!Matches(path, pattern.regex)) continue;
+    if (pattern.is_exception) return false;
+    has = true;
+  }
+  return has;
+}
+
+Strings Files::Unmatched(const Strings& paths) const {
+  Strings unmatched;
+  for (const Pattern& pattern : patterns_) {
+    const auto matches = [&](const std::string& path) { return Matches(path, pattern.regex); };
+    if (std::ranges::none_of(paths, matches)) unmatched.push_back(pattern.text);
+  }
+  return unmatched;
+}
+
+const Files& PureLockService() {
+  static const Files files =
+      Files({"lockservice/protocol\\..*", "lockservice/objects/.*", "lockservice/client/.*",
+             "lockservice/server/.*"})
+          .Except({"lockservice/client/.*_io\\..*", "lockservice/server/.*_io\\..*"});
+  return files;
+}
+
+Strings UnmatchedPatterns(const Strings& paths) {
+  std::vector<const Files*> all = {&kCore, &kProtocolParts, &kReplica, &kApply};
+  for (const Part& part : Parts()) all.push_back(&part.files);
+  for (const Ban& ban : Bans()) all.push_back(&ban.files);
+  Strings unmatched;
+  for (const Files* files : all)
+    for (const std::string& pattern : files->Unmatched(paths)) unmatched.push_back(pattern);
+  return unmatched;
+}
 
 std::string WithoutComments(std::string_view text) { return Scanner(text).Run(); }
 

@@ -48,6 +48,18 @@ TEST(LayeringTest, RefusesIncludesThatPointOutward) {
   EXPECT_FALSE(Passes("sim/world/cluster.h", "#include \"tests/layering.h\""));
 }
 
+TEST(LayeringTest, KeepsTheSubfoldersOfTheLockTablePure) {
+  EXPECT_FALSE(Passes("lockservice/objects/locks/grant.cc", "#include \"net/wire.h\""));
+  EXPECT_FALSE(Passes("lockservice/objects/keys/editor.h", "std::unordered_map<int, int> m;"));
+  EXPECT_TRUE(Passes("lockservice/client/members/link_io.h", "#include \"net/wire.h\""));
+}
+
+TEST(LayeringTest, NamesEachPatternAndExceptionThatMatchesNothing) {
+  const Files files = Files({"a/.*", "moved/.*"}).Except({"a/x", "a/gone"});
+  EXPECT_EQ(files.Unmatched({"a/x", "a/y", "b/z"}),
+            (std::vector<std::string>{"moved/.*", "a/gone"}));
+}
+
 TEST(LayeringTest, KeepsTheFoldersOfPaxosInTheirOrder) {
   EXPECT_TRUE(Passes("paxos/core/message.h", "#include \"paxos/snapshots/snapshot.h\""));
   EXPECT_FALSE(Passes("paxos/core/learner.h", "#include \"paxos/liveness/fetcher.h\""));
@@ -204,20 +216,21 @@ void ExpectOwnHeaderIncluded(const fs::path& root, const fs::path& file) {
 
 TEST(LayeringTest, EveryFileOfTheTreeKeepsTheRules) {
   const fs::path root = QUORATE_SOURCE_DIR;
-  int files = 0;
+  std::vector<std::string> paths;
   for (const char* folder :
        {"paxos", "storage", "net", "lockservice", "sim", "tests", "bench", ".ci"}) {
     for (const auto& entry : fs::recursive_directory_iterator(root / folder)) {
       if (!entry.is_regular_file() || !IsText(entry.path())) continue;
       CountViolations(root, entry.path());
       ExpectOwnHeaderIncluded(root, entry.path());
-      ++files;
+      paths.push_back(entry.path().lexically_relative(root).generic_string());
     }
   }
   for (const char* name : {"CMakeLists.txt", "CMakePresets.json", "dev", "README.md"}) {
-    if (fs::exists(root / name)) CountViolations(root, root / name);
+    EXPECT_TRUE(fs::exists(root / name)) << name;
+    CountViolations(root, root / name);
   }
-  EXPECT_GT(files, 20) << "the walk did not find the tree";
+  EXPECT_EQ(UnmatchedPatterns(paths), std::vector<std::string>{});
 }
 
 }  // namespace
