@@ -258,6 +258,7 @@ if(CMAKE_CXX_FLAGS MATCHES "-fsanitize-coverage")
   target_link_libraries(fuzz PRIVATE SQLite::SQLite3)
   target_link_options(fuzz PRIVATE -fsanitize=fuzzer)
   quorate_in_pieces(fuzz)
+  quorate_precompile(fuzz lockservice)
 endif()
 
 # The leader cannot read its old entries, and two peers are silent. The case does not shrink to a small file.
