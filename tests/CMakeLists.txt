@@ -34,6 +34,13 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS slow_tests.txt)
 file(STRINGS slow_tests.txt slow_tests REGEX "^[^#]")
 list(JOIN slow_tests ":" slow_tests)
 
+# Under ThreadSanitizer, the labels of these programs' tests begin with threads-. CI builds and runs only those.
+set(threaded_binaries "")
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize=thread")
+  set(threaded_binaries storage_test net_test lock_threads_test)
+  list(APPEND quick_binaries lock_threads_test)
+endif()
+
 # quorate_test(<binary> LABEL <label> SOURCES <file>... LINK <target>...): one gtest binary, each
 # of its tests known to ctest.
 function(quorate_test binary)
@@ -43,6 +50,9 @@ function(quorate_test binary)
   target_link_libraries(${binary} PRIVATE ${arg_LINK} GTest::gtest_main)
   quorate_in_pieces(${binary})
   add_dependencies(quorate_tests ${binary})
+  if(binary IN_LIST threaded_binaries)
+    string(PREPEND arg_LABEL threads-)
+  endif()
   # A busy machine may need more than the usual 5 s to list the tests.
   set(discovery DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 300)
   if(binary IN_LIST quick_binaries)
@@ -69,13 +79,17 @@ endif()
 
 file(GLOB_RECURSE door_tests CONFIGURE_DEPENDS lockservice/doors/*.cc)
 list(REMOVE_ITEM door_tests ${process_tests})
+set(thread_tests "")
+if(threaded_binaries)
+  include(tsan/programs.cmake)
+endif()
 quorate_test(doors_test LABEL unit SOURCES ${door_tests} LINK quorate_doors)
 
 file(GLOB machine_tests CONFIGURE_DEPENDS sim/machine/*.cc)
 
 foreach(folder IN ITEMS paxos storage net lockservice sim)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cc)
-  list(REMOVE_ITEM sources ${process_tests} ${scenario_sources} ${door_tests} ${machine_tests})
+  list(REMOVE_ITEM sources ${process_tests} ${scenario_sources} ${door_tests} ${machine_tests} ${thread_tests})
   quorate_test(${folder}_test LABEL unit SOURCES ${sources}
     LINK quorate::${folder} quorate::paxos)
 endforeach()
