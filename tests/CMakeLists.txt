@@ -241,6 +241,7 @@ if(QUORATE_PROGRAMS)
   endforeach()
   # Three releases. Dozens of threads in a cold JVM must keep leases of a few seconds.
   set_tests_properties(Doors.redis/redisson_test PROPERTIES TIMEOUT 2700 RUN_SERIAL ON)
+  set_tests_properties(Doors.differential/consul_test PROPERTIES SKIP_REGULAR_EXPRESSION "^skipped: ")
 
   # The long checks install groff.
   add_test(NAME LockctlHelpTest.ManualAndCompletionAgreeWithTheHelp
@@ -290,9 +291,14 @@ set_tests_properties(LinksTest.FindsNoDeadLink PROPERTIES LABELS unit)
 add_test(NAME PackageListTest.AgreesWithCMakeAndTheManual COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/package_list_test)
 set_tests_properties(PackageListTest.AgreesWithCMakeAndTheManual PROPERTIES LABELS unit)
 
-# The progress line of `./dev test`.
-add_test(NAME ProgressTest.SaysWhatIsLeft COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/progress_test)
-set_tests_properties(ProgressTest.SaysWhatIsLeft PROPERTIES LABELS unit)
+# What builds and runs the tests.
+add_test(NAME ProgressTest.SaysWhatIsLeft COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/runner/progress_test)
+add_test(NAME ToolsTest.ARunGoesOnAndResumes COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/runner/run_test)
+add_test(NAME ToolsTest.EachPatternMatches COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/patterns_test)
+add_test(NAME ToolsTest.AStalePrecompiledHeaderIsRenewed COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/precompiled_test)
+set_tests_properties(ProgressTest.SaysWhatIsLeft ToolsTest.ARunGoesOnAndResumes ToolsTest.EachPatternMatches
+  ToolsTest.AStalePrecompiledHeaderIsRenewed PROPERTIES
+  LABELS unit SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 
 # The long checks install the linters.
 add_test(NAME LintTest.FindsWhatIsWrongOnNewLines COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/lint_test)

@@ -36,11 +36,38 @@ jobs:
           name: logs
           path: build/log
 
-  # It runs as root, which the bare Debian roots and the tests with other users and networks need.
-  full:
+  parts:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
-    timeout-minutes: 360
+    timeout-minutes: 10
+    outputs:
+      parts: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - id: list
+        shell: bash  # with pipefail
+        run: |
+          parts=$(for suite in all full; do
+            ./dev test "--$suite" --list | jq -R --arg suite "$suite" '{suite: $suite, part: split(" ")[0]}' || exit
+          done | jq -sc .)
+          echo "parts=$parts" >>"$GITHUB_OUTPUT"
+
+  # A job for each part of --all and --full. It runs as root, which the bare Debian roots and the tests with other
+  # users and networks need.
+  part:
+    needs: parts
+    name: ${{ matrix.suite }} ${{ matrix.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        include: ${{ fromJSON(needs.parts.outputs.parts) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 150
+    env:
+      SUITE: ${{ matrix.suite }}
+      PART: ${{ matrix.part }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -56,14 +83,36 @@ jobs:
           sudo git config --system --add safe.directory "$PWD"
           sudo git config --system --add safe.directory "$PWD/.git"
           chmod o+x "$HOME"
-      - run: sudo --preserve-env=QUORATE_FIRST_SEED env "PATH=$PATH" ./dev test --all
-      - if: ${{ !cancelled() }}
-        run: sudo --preserve-env=QUORATE_FIRST_SEED env "PATH=$PATH" ./dev test --full
+      - run: sudo --preserve-env=QUORATE_FIRST_SEED env "PATH=$PATH" ./dev test "--$SUITE" "$PART"
+      - name: Fail if the part was skipped
+        run: sudo --preserve-env=QUORATE_FIRST_SEED env "PATH=$PATH" ./dev test "--$SUITE" "$PART" --results
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: logs-full
+          name: logs-${{ matrix.part }}
           path: build/log
+
+  # Each job takes the planted bugs whose number ends in one digit.
+  mutants:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        digit: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    env:
+      ONLY: ^[0-9]*${{ matrix.digit }}-
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: ./dev mutants --only "$ONLY" --seeds 10000
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v4
+        with:
+          name: mutants-${{ matrix.digit }}
+          path: build/mutants.jsonl
 
   simulator:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
