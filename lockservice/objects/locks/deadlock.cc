@@ -9,11 +9,14 @@ namespace {
 constexpr std::size_t kSearchStepsMax = 10'000;
 constexpr std::size_t kCycleLinksMax = 400;  // with the longest names, they fit half an answer
 
-using ReachedFrom = std::map<const LockRequest*, const LockRequest*>;  // only looked up
+using WaiterKey = std::pair<paxos::SessionId, std::uint64_t>;
+using ReachedFrom = std::map<WaiterKey, const LockRequest*>;
+
+WaiterKey KeyOfWaiter(const LockRequest& request) { return {request.session, request.seq}; }
 
 std::vector<CycleLink> PathTo(const LockRequest* last, const ReachedFrom& from) {
   std::vector<CycleLink> path;
-  for (const LockRequest* at = last; at != nullptr; at = from.at(at))
+  for (const LockRequest* at = last; at != nullptr; at = from.at(KeyOfWaiter(*at)))
     path.push_back({at->session, at->take.owner, at->claim().name});
   std::reverse(path.begin(), path.end());
   path.resize(std::min(path.size(), kCycleLinksMax));
@@ -47,12 +50,12 @@ std::vector<const LockRequest*> WaitedForBy(const LockStore& store, const LockRe
 
 std::vector<CycleLink> FindCycle(const LockStore& store, const LockRequest& start,
                                  std::size_t& steps) {
-  ReachedFrom from{{&start, nullptr}};
+  ReachedFrom from{{KeyOfWaiter(start), nullptr}};
   steps = 0;
   for (std::deque open{&start}; !open.empty() && steps < kSearchStepsMax; open.pop_front()) {
     for (const LockRequest* next : WaitedForBy(store, *open.front(), steps)) {
       if (next == &start) return PathTo(open.front(), from);
-      if (from.emplace(next, open.front()).second) open.push_back(next);
+      if (from.emplace(KeyOfWaiter(*next), open.front()).second) open.push_back(next);
     }
   }
   return {};
