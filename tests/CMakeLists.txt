@@ -252,6 +252,22 @@ if(QUORATE_PROGRAMS)
   set_tests_properties(DamageTest.NoServerIsSilentlyWrong PROPERTIES LABELS strikes TIMEOUT 5400 RUN_SERIAL ON
     ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONDONTWRITEBYTECODE=1")
 
+  # SQLite of Debian 12, of Ubuntu 24.04, and the newest.
+  set(with_sqlite ${CMAKE_CURRENT_SOURCE_DIR}/storage/with_sqlite)
+  set(newest_sqlite 3.54.1)
+  foreach(version IN ITEMS 3.40.0 3.45.1 ${newest_sqlite})
+    add_test(NAME Sqlite-${version}.State
+      COMMAND ${with_sqlite} ${version} $<TARGET_FILE:storage_test> --gtest_filter=Sqlite*)
+    add_test(NAME Sqlite-${version}.Service
+      COMMAND ${with_sqlite} ${version} $<TARGET_FILE:net_test> --gtest_filter=ServiceOnDiskTest.*)
+    set_tests_properties(Sqlite-${version}.State Sqlite-${version}.Service
+      PROPERTIES LABELS sqlite TIMEOUT 1800 ENVIRONMENT QUORATE_SEEDS=200)
+  endforeach()
+  add_test(NAME Sqlite-${newest_sqlite}.Damage COMMAND ${with_sqlite} ${newest_sqlite}
+    ${CMAKE_CURRENT_SOURCE_DIR}/storage/damage_campaign --only-sqlite --trials 100)
+  set_tests_properties(Sqlite-${newest_sqlite}.Damage PROPERTIES LABELS sqlite TIMEOUT 5400 RUN_SERIAL ON
+    ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>;PYTHONDONTWRITEBYTECODE=1")
+
   # Everything that lockbench can do to servers, once.
   add_test(NAME LockbenchTest.NothingIsLostWhateverServersSuffer
     COMMAND lockbench --spawn 3 --nemesis all --strikes 15 --dir ${CMAKE_CURRENT_BINARY_DIR})

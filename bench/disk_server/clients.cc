@@ -14,6 +14,7 @@
 #include <random>
 #include <thread>
 
+#include "net/service/admin.h"
 #include "net/service/client.h"
 #include "tests/rig/load/latency.h"
 
@@ -148,6 +149,21 @@ Status FillRows(const std::string& servers, std::uint64_t rows) {
       servers, (rows + kRowsPerCall - 1) / kRowsPerCall, [&](std::uint64_t call) {
         return Keys{call * kRowsPerCall, std::min(kRowsPerCall, rows - call * kRowsPerCall)};
       });
+}
+
+Status LabelRows(const std::string& servers, std::uint64_t rows) {
+  const auto client = Client::Make({.servers = servers});
+  if (!client) return client.error();
+  const Result<std::string> reply =
+      (*client)->Call(paxos::Encode(RowsCall{.to_label = {0, rows}}), kNoTimeLimit).get();
+  return reply ? Status::Ok() : reply.error();
+}
+
+Status VerifyRows(const std::string& servers) {
+  const auto compared = paxos::service::Verify({.servers = servers});
+  if (!compared) return compared.error();
+  return compared->AreAllSame() ? Status::Ok()
+                                : Status(paxos::ErrorCode::kDamaged, Describe(*compared));
 }
 
 Status PadLog(const std::string& servers, std::uint64_t bytes) {

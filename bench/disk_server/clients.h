@@ -14,6 +14,12 @@ namespace bench {
 // the log would never be cut, and one checkpoint would commit hundreds of megabytes.
 paxos::Status FillRows(const std::string& servers, std::uint64_t rows);
 
+// Gives labels to the rows from key 0 on, in one call.
+paxos::Status LabelRows(const std::string& servers, std::uint64_t rows);
+
+// Fails unless all servers have the same state.
+paxos::Status VerifyRows(const std::string& servers);
+
 // Makes the log grow by so many bytes, and changes no row.
 paxos::Status PadLog(const std::string& servers, std::uint64_t bytes);
 

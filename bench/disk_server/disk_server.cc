@@ -28,6 +28,8 @@ constexpr const char* kDiskHelp = R"(Usage: disk_server COMMAND ...
   run DIR SERVER                runs that server, and prints its events as lines of JSON
   join DIR SERVER TO            the same for a new server, which replaces the one of its name
   fill TO ROWS                  makes rows of 4,000 bytes
+  label TO ROWS                 gives rows labels of different lengths, from 1,000 bytes on
+  verify TO                     fails unless all servers have the same state
   pad TO BYTES                  makes the log grow
   load TO ROWS RATE             counts and reads random rows, RATE a second in all; prints
                                 latencies for each line of its input, and ends with the input
@@ -118,6 +120,7 @@ Status PrintSums(const NamedServer& server, std::uint64_t rows) {
 // None: the words are no command.
 std::optional<Status> RunCommand(const DiskArguments& arguments) {
   const std::vector<std::string>& words = arguments.words;
+  if (words.size() == 2 && words[0] == "verify") return VerifyRows(words[1]);
   if (words.size() < 3) return std::nullopt;
   const auto is = [&](const char* command, std::size_t size) {
     return words[0] == command && words.size() == size;
@@ -129,6 +132,7 @@ std::optional<Status> RunCommand(const DiskArguments& arguments) {
   const std::uint64_t amount = NumberIn(words[2]);
   if (amount == 0) return std::nullopt;
   if (is("fill", 3)) return FillRows(words[1], amount);
+  if (is("label", 3)) return LabelRows(words[1], amount);
   if (is("pad", 3)) return PadLog(words[1], amount);
   if (is("sum", 3)) return PrintSums(NamedServerOf(words[1]), amount);
   if (is("load", 4) && NumberIn(words[3]) > 0)

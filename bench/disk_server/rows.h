@@ -1,4 +1,5 @@
-// The machine of disk_server: a table of large rows on SQLite, each with a counter.
+// The machine of disk_server: a table of large rows on SQLite, each with a counter. A row can have
+// a label, whose length grows with its key, so that labels end at any place of an overflow page.
 #pragma once
 
 #include <cstddef>
@@ -28,7 +29,8 @@ struct RowsCall {
   Keys to_make{};
   Keys to_count{};        // their counters grow by one
   std::string padding{};  // only makes the log grow
-  friend PAXOS_SERIALIZE(RowsCall, to_make, to_count, padding);
+  Keys to_label{};
+  friend PAXOS_SERIALIZE(RowsCall, to_make, to_count, padding, to_label);
 };
 
 // The answer to Keys. The numbers are sums over those rows, so answers can be added.
@@ -56,7 +58,9 @@ inline std::string NoiseOf(std::uint64_t seed, std::size_t bytes) {
 class Rows : public paxos::DiskMachine<paxos::storage::SqliteState> {
  public:
   explicit Rows(std::string server)
-      : DiskMachine("CREATE TABLE rows(key INTEGER PRIMARY KEY, counter, body)"),
+      : DiskMachine(
+            "CREATE TABLE rows(key INTEGER PRIMARY KEY, counter, body);"
+            "CREATE TABLE labels(key INTEGER PRIMARY KEY, label) WITHOUT ROWID"),
         server_(std::move(server)) {}
 
   paxos::CallOutcome Apply(const paxos::CallContext& /*context*/, std::string_view bytes) override {
@@ -67,6 +71,10 @@ class Rows : public paxos::DiskMachine<paxos::storage::SqliteState> {
     }
     for (std::uint64_t i = 0; i < call.to_count.count; ++i)
       Run("UPDATE rows SET counter = counter + 1 WHERE key = ?", call.to_count.first + i);
+    for (std::uint64_t i = 0; i < call.to_label.count; ++i) {
+      const std::uint64_t key = call.to_label.first + i;
+      Run("INSERT INTO labels VALUES (?, CAST(? AS BLOB))", key, NoiseOf(~key, 1000 + key % 4096));
+    }
     OnApplied(call);
     return {.reply = "ok"};
   }
@@ -82,6 +90,10 @@ class Rows : public paxos::DiskMachine<paxos::storage::SqliteState> {
       sums.counted_digest += counter * HashOfKey(key);
       sums.body_digest += paxos::Mix(key, std::hash<std::string>{}(body));
     }
+    for (const std::string& label :
+         Select<std::string>("SELECT label FROM labels WHERE key >= ? AND key < ?", keys.first,
+                             keys.first + keys.count))
+      sums.body_digest += std::hash<std::string>{}(label);
     return paxos::Encode(sums);
   }
 

@@ -86,7 +86,7 @@ class DiskCluster:
         return self.wait_until(leading, "a leader")[0]
 
     def call(self, command: str, amount: int) -> None:
-        """`fill` or `pad`."""
+        """`fill`, `label` or `pad`."""
         with spawn([PROGRAM, command, self.to, str(amount)]) as client:
             try:
                 self.wait_until(lambda: client.poll() is not None, f"the end of {command}")
