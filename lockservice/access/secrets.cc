@@ -33,12 +33,6 @@ std::string InHexadecimal(const Sha256& bytes) {
   return text;
 }
 
-std::uint64_t FirstWordOf(const Sha256& digest) {
-  std::uint64_t word = 0;
-  for (std::size_t i = 0; i < sizeof word; ++i) word = word << 8 | digest.at(i);
-  return word;
-}
-
 }  // namespace
 
 paxos::Result<std::string> DrawToken() {
@@ -65,15 +59,6 @@ std::optional<std::string> ParseDigest(std::string_view text) {
 
 bool AreEqualDigests(std::string_view a, std::string_view b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
-}
-
-SessionOwner OwnerFor(std::string_view user) {
-  return SessionOwner(kOwnerMark << kOwnerDigestBits |
-                      FirstWordOf(Sha256Of(user)) >> (64 - kOwnerDigestBits));
-}
-
-paxos::Nonce OwnedNonce(SessionOwner owner, const paxos::Nonce& drawn) {
-  return {owner.value(), FirstWordOf(Sha256Of(paxos::Encode(drawn)))};
 }
 
 }  // namespace lockservice

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "lockservice/server/clearance.h"
+#include "net/tls/owned_nonce.h"
 #include "paxos/result.h"
 
 namespace lockservice {
@@ -20,9 +21,7 @@ std::optional<std::string> ParseDigest(std::string_view text);
 // The time that it takes does not depend on where they differ.
 bool AreEqualDigests(std::string_view a, std::string_view b);
 
-SessionOwner OwnerFor(std::string_view user);
-// The nonce that a session of `owner` gets in place of the one that its client drew. A repeated
-// Open gets the same one.
-paxos::Nonce OwnedNonce(SessionOwner owner, const paxos::Nonce& drawn);
+using paxos::net::detail::OwnedNonce;
+using paxos::net::detail::OwnerFor;
 
 }  // namespace lockservice

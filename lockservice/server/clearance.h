@@ -1,14 +1,6 @@
 // What the owner of a Server has found out about the sender of a request. The Server knows no users
 // and no rules. It only adds what needs its state: whose the session is, and whether an earlier
 // sending of a call was let in.
-//
-// Session ids can be guessed, so a session belongs to the user who opened it. Its nonce says who:
-//
-//   high:  | 0x5e5510 (24 bits) | digest of the user (40 bits) |      low: digest of the client's
-//   nonce
-//
-// A nonce never changes and an id is never used again. So to check the owner before a command is
-// proposed is the same as to check it when the command is applied.
 #pragma once
 
 #include <cstdint>
@@ -17,20 +9,14 @@
 #include <string_view>
 
 #include "lockservice/protocol.h"
+#include "paxos/session/owner.h"
 
 namespace lockservice {
 
-// The high word of the nonces of one user's sessions.
-using SessionOwner = paxos::StrongId<struct SessionOwnerTag>;
-
-inline constexpr std::uint64_t kOwnerMark = 0x5e5510;
-inline constexpr int kOwnerDigestBits = 40;
-
-// None: it was opened while there were no rules.
-constexpr std::optional<SessionOwner> OwnerIn(const paxos::Nonce& nonce) {
-  if (nonce.high >> kOwnerDigestBits != kOwnerMark) return std::nullopt;
-  return SessionOwner(nonce.high);
-}
+using paxos::detail::kOwnerDigestBits;
+using paxos::detail::kOwnerMark;
+using paxos::detail::OwnerIn;
+using paxos::detail::SessionOwner;
 
 inline constexpr std::string_view kOfAnotherUser = "it belongs to another user";
 
