@@ -85,6 +85,9 @@ paxos::Status NativeCaller::Admit() {
 }
 
 Clearance NativeCaller::Clear(Request& request, Role role) {
+  // The server reads nothing but ties under this id. They only restrict their sender, and must hold
+  // also if new rules admit the sender later.
+  if (request.id == paxos::detail::kTieRequest) return {};
   if (const paxos::Status admitted = Admit(); !admitted.ok())
     return {.refusal = Forbid(request.body, admitted.message())};
   Clearance clearance =
@@ -174,6 +177,7 @@ paxos::Status NativeCaller::Permit(const BackupRequest& request) {
 
 void NativeCaller::Review(OutgoingResponse& response) {
   if (!caller_ || (audited_.empty() && !access_.Restricts(*caller_))) return;
+  if (response.id == paxos::detail::kTieRequest) return;
   ReviewGrant(response);
   if (auto* body = std::get_if<ResponseBody>(&response.body)) return ReviewOwn(response.id, *body);
   ReviewOfSessions(response.id, std::get<paxos::ServerAnswer>(response.body));

@@ -27,6 +27,7 @@ paxos::CalledService LockService() {
 // they decode. They are read in place, since moving a variant is slow.
 struct InOwnWords {
   RequestBody& own;
+  RequestId id;
 
   void operator()(paxos::SessionCall& call) const {
     auto& request = own.emplace<CallRequest>();
@@ -37,7 +38,9 @@ struct InOwnWords {
     paxos::BinaryReader(call.payload).Read(request.operation);
   }
   void operator()(paxos::Question& question) const {
-    if (question.payload.empty()) {
+    if (id == paxos::detail::kTieRequest) {
+      own = ReadRequest{detail::OpaqueQuery{{}, std::move(question.payload)}};
+    } else if (question.payload.empty()) {
       own = StatusRequest{};
     } else {
       paxos::BinaryReader(question.payload).Read(own);
@@ -235,6 +238,13 @@ void Client::OnConnected(Instant now, LinkId link) {
   Advance(now);
 }
 
+void Client::OnConnected(Instant now, LinkId link, std::uint32_t server_level) {
+  using paxos::detail::ServerKind;
+  calls_.OnConnected(
+      link, server_level < kTiesClientLevel ? ServerKind::kOlder : ServerKind::kChecksTies);
+  Advance(now);
+}
+
 void Client::OnDisconnected(Instant now, LinkId link) {
   calls_.OnDisconnected(now, link);
   Advance(now);
@@ -268,12 +278,13 @@ void Client::SendNear(Instant now, detail::NearServer::Port& port) {
   auto valid = valid_calls_.begin();
   for (paxos::SessionRequest& request : calls_.TakeRequests()) {
     const CallId id(request.id.value());
-    while (valid != valid_calls_.end() && valid->first < id) ++valid;
+    const bool is_call = request.id != paxos::detail::kTieRequest;
+    while (is_call && valid != valid_calls_.end() && valid->first < id) ++valid;
     if (valid != valid_calls_.end() && valid->first == id &&
         port.SendValid(now, request.id, std::get<paxos::SessionCall>(request.body), valid->second))
       continue;
     Request own{request.id};
-    std::visit(InOwnWords{own.body}, request.body);
+    std::visit(InOwnWords{own.body, own.id}, request.body);
     port.Send(now, std::move(own));
   }
   valid_calls_.clear();
@@ -291,7 +302,7 @@ ClientOutput Client::TakeOutput() {
   for (paxos::SessionRequest& request : wanted.send) {
     Request& own = output.send.emplace_back();
     own.id = request.id;
-    std::visit(InOwnWords{own.body}, request.body);
+    std::visit(InOwnWords{own.body, own.id}, request.body);
   }
   output.states = std::move(wanted.states);
   return output;
@@ -315,6 +326,7 @@ void Client::Hear(const ResponseBody* answer) {
     } else if (const auto* error = std::get_if<CallError>(&call.end)) {
       Complete(call, AsUsersHearIt(*error, why_session_is_forbidden_));
     } else if (const auto* opened = std::get_if<paxos::SessionOpened>(&call.end)) {
+      if (instance() != paxos::InstanceId{}) NoteAnsweringCluster();
       holdings_.Begin(Holdings::Session::kOpenedHere);
       why_session_is_forbidden_.clear();
       Complete(call, *opened);
@@ -374,6 +386,7 @@ void Client::OnReleased(const lockservice::Release& release, const OperationRepl
 }
 
 void Client::OnRead(const paxos::EndedCall& call, const ResponseBody& answer) {
+  if (std::holds_alternative<ReadResult>(answer)) NoteAnsweringCluster();
   const bool asked_status = call.asked.empty();
   if (const auto* read = std::get_if<ReadResult>(&answer); read != nullptr && !asked_status)
     return Complete(call, *read);
@@ -382,6 +395,12 @@ void Client::OnRead(const paxos::EndedCall& call, const ResponseBody& answer) {
   if (const auto* status = std::get_if<StatusResult>(&answer); status != nullptr && asked_status)
     return Complete(call, *status);
   Complete(call, Unreadable());
+}
+
+// A server tells its id before it answers a linearizable read, so one without an id is not lagging.
+void Client::NoteAnsweringCluster() {
+  if (answered_by_ != paxos::InstanceId{} && answered_by_ != instance()) ++cluster_changes_;
+  answered_by_ = instance();
 }
 
 // An older server is asked a linearizable read in place of one with a greatest age (level_gate.h).

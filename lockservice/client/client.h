@@ -153,6 +153,9 @@ class Client {
 
   // ---- from the network
   void OnConnected(paxos::Instant now, LinkId link);
+  // With the client level that the server's hello says. Only then is the session tied to its
+  // cluster (paxos/session/tie.h).
+  void OnConnected(paxos::Instant now, LinkId link, std::uint32_t server_level);
   // Or could not be connected.
   void OnDisconnected(paxos::Instant now, LinkId link);
   void OnResponse(paxos::Instant now, LinkId link, const Response& response);
@@ -182,6 +185,11 @@ class Client {
                                            paxos::Instant now) const;
   [[nodiscard]] const std::map<HoldingKey, Holding>& holdings() const { return holdings_.all(); }
   [[nodiscard]] std::size_t pending() const { return calls_.pending(); }
+  // The instance id that the last connection's server has told; 0: none.
+  [[nodiscard]] paxos::InstanceId instance() const { return calls_.instance(); }
+  // How often a linearizable read or an Open was answered by another cluster than the one before.
+  // Indexes, versions and positions from before such a change mean nothing after it.
+  [[nodiscard]] std::uint64_t cluster_changes() const { return cluster_changes_; }
 
   // ---- for lockd's doors
   // Makes a Call of an operation that passes ValidateNewOperation, and is no Acquire or Release.
@@ -207,6 +215,7 @@ class Client {
   void GiveBackTaken(const Operation& asked, const OperationReply& reply);
   void OnReleased(const lockservice::Release& release, const OperationReply& reply);
   void OnRead(const paxos::EndedCall& call, const ResponseBody& answer);
+  void NoteAnsweringCluster();
   void Complete(const paxos::EndedCall& call, CallResult&& result);
 
   paxos::SessionClient calls_;
@@ -217,6 +226,8 @@ class Client {
   std::vector<std::pair<CallId, detail::Burden>> valid_calls_;
   std::set<CallId> bounded_reads_;        // the pending local reads that have a greatest age
   std::string why_session_is_forbidden_;  // empty: it is not
+  paxos::InstanceId answered_by_{};
+  std::uint64_t cluster_changes_ = 0;
 };
 
 // ---- descriptions ---------------------------------------------------------------------------

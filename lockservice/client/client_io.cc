@@ -107,7 +107,8 @@ void ClientLoop::Send(const std::vector<Request>& requests) {
 // A client that only asks for the status means the servers that it was given, and learns no others.
 void ClientLoop::AskForMembers(const std::vector<Request>& sent) {
   const auto is_status = [](const Request& request) {
-    return std::holds_alternative<StatusRequest>(request.body);
+    return std::holds_alternative<StatusRequest>(request.body) ||
+           request.id == paxos::detail::kTieRequest;
   };
   if (std::ranges::all_of(sent, is_status)) return;
   may_ask_for_members_ = false;
@@ -118,6 +119,9 @@ void ClientLoop::AskForMembers(const std::vector<Request>& sent) {
 // A follower's log may be behind what the client has heard elsewhere. The server that answers is
 // left out if the user knows it by another address, or else its death would cost two attempts.
 void ClientLoop::OnMembers(const paxos::MembersStatus& members) {
+  const paxos::InstanceId instance = client_.instance();
+  if (paxos::detail::AreOtherInstances(members_instance_, instance)) members_version_ = 0;
+  if (instance != paxos::InstanceId{}) members_instance_ = instance;
   if (!wants_members_ || members.version < members_version_) return;
   members_version_ = members.version;
   std::vector<std::string> addresses;
@@ -144,7 +148,7 @@ void ClientLoop::StartDial(const Connect& connect) {
   if (near_port_) {
     connection_.Close();
     was_connected_ = true;
-    return client_.OnConnected(Now(), link_.link);
+    return client_.OnConnected(Now(), link_.link, kClientLevel);
   }
   // A learned address may have gone to a server of another cluster since.
   const bool is_free = identity_.cluster == paxos::ClusterId{};
@@ -170,7 +174,7 @@ Status ClientLoop::OnConnected(Connection& connection, const Hello& theirs) {
   may_introduce_ = theirs.levels.machine >= kOriginsClientLevel;
   may_ask_for_members_ = theirs.levels.machine >= kMembersClientLevel;
   if (std::exchange(cluster_, theirs.cluster) != theirs.cluster) members_version_ = 0;
-  client_.OnConnected(Now(), link_.link);
+  client_.OnConnected(Now(), link_.link, theirs.levels.machine);
   return Status::Ok();
 }
 

@@ -98,6 +98,7 @@ class ClientLoop final : private paxos::net::TurnHandler,
   bool wants_members_ = options_.learns_endpoints;
   bool may_ask_for_members_ = false;  // this connection's server, which was not asked yet
   paxos::ClusterId cluster_{};        // of the given endpoint that was reached last
+  paxos::InstanceId members_instance_{};
   std::uint64_t members_version_ = 0;
 };
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "paxos/session/state_age.h"
+#include "paxos/session/tie.h"
 
 namespace lockservice {
 namespace {
@@ -30,7 +31,9 @@ std::vector<Request> LevelGate::Admit(std::vector<Request> requests) {
   if (level_ >= kClientLevel && held_.empty()) return requests;
   std::vector<Request> send;
   for (Request& request : requests) {
-    const bool is_held = !held_.empty() || LevelOf(request.body) > level_;
+    // Ties are sent only to a server whose hello has shown the level.
+    const bool is_tie = request.id == paxos::detail::kTieRequest;
+    const bool is_held = !held_.empty() || (!is_tie && LevelOf(request.body) > level_);
     if (is_held && held_.empty()) send.push_back({kGatesRequest, StatusRequest{}});
     (is_held ? held_ : send).push_back(std::move(request));
   }

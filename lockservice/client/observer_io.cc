@@ -122,6 +122,8 @@ paxos::Result<StaleResult> Observer::ReadStale(Query query) {
   }));
 }
 
+std::uint64_t Observer::cluster_changes() const { return thread_->cluster_changes(); }
+
 bool Observer::IsInherited() const { return thread_->IsInherited(); }
 
 }  // namespace lockservice

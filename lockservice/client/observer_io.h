@@ -59,6 +59,10 @@ class Observer {
   auto AsyncReadLocal(Query query, LocalReadOptions options, WaitOptions wait,
                       CompletionToken&& token);
 
+  // It grows when a read is answered by another cluster than the read before, such as one that was
+  // made anew. Indexes, versions and positions from before mean nothing there.
+  [[nodiscard]] std::uint64_t cluster_changes() const;
+
   // Whether this process is a forked child of the one that opened it.
   [[nodiscard]] bool IsInherited() const;
 

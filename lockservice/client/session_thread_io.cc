@@ -365,6 +365,7 @@ void SessionThread::OnTurnEnd() {
   const Instant until = is_over ? Instant::min() : link_->client().valid_until();
   valid_until_ = until.time_since_epoch().count();
   in_suspend_ = loop_.runtime().time_in_suspend().count();
+  cluster_changes_.store(link_->client().cluster_changes(), std::memory_order_release);
 }
 
 }  // namespace lockservice

@@ -97,6 +97,8 @@ class SessionThread final : public std::enable_shared_from_this<SessionThread>,
   // and the thread has not noticed yet, this has (paxos::ClientValidity::OnResume).
   [[nodiscard]] paxos::Instant valid_until(const paxos::KernelClocks& clocks) const;
   [[nodiscard]] paxos::Instant valid_until() const;  // by a reading of its own
+  // As Client::cluster_changes, up to date before a call completes.
+  [[nodiscard]] std::uint64_t cluster_changes() const { return cluster_changes_; }
   // Why no server was reached the last time, or "". After Stop.
   [[nodiscard]] const std::string& last_trouble() const { return last_trouble_; }
   // Of locks that are granted now.
@@ -127,6 +129,7 @@ class SessionThread final : public std::enable_shared_from_this<SessionThread>,
   std::atomic<std::uint64_t> last_owner_ = kCommandLineOwner.value();
   std::atomic<std::int64_t> valid_until_;
   std::atomic<std::int64_t> in_suspend_ = 0;  // what it counts with; written after it
+  std::atomic<std::uint64_t> cluster_changes_ = 0;
 
   std::mutex mutex_;  // guards what is below
   std::stop_source stop_source_;

@@ -15,7 +15,7 @@
 //      6       8     named holders, ActTogether, and a server's Redis address
 //      7       9     contenders that wait, expiry marks for keys, a reserve for the keys of locks,
 //                    and the opaque actions and queries
-//             10     the verdict in a status
+//             10     the verdict in a status, and ties (paxos/session/tie.h)
 //
 // A release adds at most one level of each kind.
 #pragma once
@@ -52,6 +52,7 @@ inline constexpr std::uint32_t kKeysClientLevel = detail::ClientLevelFor(kKeysLe
 inline constexpr std::uint32_t kHoldersClientLevel = detail::ClientLevelFor(kHoldersLevel);
 inline constexpr std::uint32_t kContendersClientLevel = detail::ClientLevelFor(kContendersLevel);
 inline constexpr std::uint32_t kVerdictClientLevel = 10;
+inline constexpr std::uint32_t kTiesClientLevel = 10;
 // The highest client level that this version understands.
 inline constexpr std::uint32_t kClientLevel = kVerdictClientLevel;
 

@@ -33,6 +33,7 @@ class NearPorts::OpenPort final : public Port {
   bool SendValid(paxos::Instant now, RequestId id, paxos::SessionCall& call,
                  Burden burden) override {
     if (caller_ && !caller_->IsMember()) return false;
+    if (ports_.server_.gate().HasUncheckedTies(id_)) return false;
     ports_.server_.OnValidCall(now, {id_, id}, std::move(call), burden);
     return true;
   }

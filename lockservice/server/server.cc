@@ -102,6 +102,7 @@ paxos::Status Server::Start(
 void Server::Drain(Instant now) {
   now_ = now;
   calls_.Drain(now);
+  gate_.TellOfNewInstance();
   for (const auto& due : watchers_.TakeDue(now, locks_.events())) AnswerRead(due.asker, due.read);
 }
 
@@ -155,6 +156,9 @@ void Server::SetOrigin(ConnectionId connection, Origin origin) {
 
 void Server::Serve(Instant now, ConnectionId from, Request&& request) {
   now_ = now;
+  if (request.id == paxos::detail::kTieRequest) return OnTies(from, request.body);
+  if (gate_.HasUncheckedTies(from) && SessionUsedBy(request.body))
+    return ServeIfCleared(from, std::move(request), {});
   const Asker asker{from, request.id};
   if (std::optional<Refused> refused = RefuseMalformed(request.body))
     return Reply(asker, *std::move(refused));
@@ -332,6 +336,7 @@ void Server::AnswerWatch(const Asker& asker, ReadEvents read) {
 }
 
 std::optional<ReadResult> Server::ResultFor(const Asker& asker, const Query& query) {
+  gate_.TellOfNewInstance();
   std::size_t& bytes = read_bytes_[asker.connection];
   const std::size_t cost = locks_.SearchCostOf(query);
   if (bytes >= kReadBytesPerTurnMax || (cost > 0 && searched_bytes_ >= kSearchBytesPerTurnMax)) {
@@ -404,8 +409,13 @@ void Server::AnswerChange(const Asker& asker, paxos::ChangeAnswer answer) {
 
 // ---- permissions ----------------------------------------------------------------------------
 
-// A client gives up a session that it may not use. So only the leader says so, and a follower whose
-// rules are behind does no harm.
+// Ties travel in the bytes of an OpaqueQuery.
+void Server::OnTies(ConnectionId from, const RequestBody& body) {
+  const auto* read = std::get_if<ReadRequest>(&body);
+  const auto* ties = read != nullptr ? std::get_if<detail::OpaqueQuery>(&read->query) : nullptr;
+  gate_.OnTies(from, ties != nullptr ? std::string_view(ties->bytes) : std::string_view());
+}
+
 void Server::OnRequest(paxos::Instant now, ConnectionId from, Request request,
                        Clearance clearance) {
   if (!clearance.refusal && clearance.on_change) {
@@ -420,29 +430,29 @@ void Server::OnRequest(paxos::Instant now, ConnectionId from, Request request,
   if (!clearance.refusal && !clearance.owner && !clearance.call_refusal)
     return Serve(now, from, std::move(request));
   now_ = now;
+  ServeIfCleared(from, std::move(request), std::move(clearance));
+}
+
+// A client gives up a session that it may not use. So only the leader says so, and a follower whose
+// rules are behind does no harm.
+void Server::ServeIfCleared(ConnectionId from, Request&& request, Clearance clearance) {
+  using Finding = paxos::detail::SessionGate::Finding;
   const Asker asker{from, request.id};
   const std::optional<paxos::SessionId> session = SessionUsedBy(request.body);
   if (session && !calls_.IsLeading()) return calls_.AnswerWhereToAsk(asker);
   if (!clearance.refusal) clearance.refusal = RefuseMalformed(request.body);
   if (clearance.refusal) return Reply(asker, *std::move(clearance.refusal));
-  if (!session) return Serve(now, from, std::move(request));
-  if (sessions().IsAlive(*session))
-    return OnSessionKnown(asker, std::move(request.body), std::move(clearance));
-  // A new leader may not have applied its Open yet.
-  calls_.Read(now, asker, [this, body = std::move(request.body), clearance](const Asker& to) {
-    OnSessionKnown(to, body, clearance);
-  });
-}
-
-// Nothing is proposed for a session that does not live: the id may be that of somebody's Open which
-// is on its way through the log.
-void Server::OnSessionKnown(const Asker& asker, RequestBody body, Clearance clearance) {
-  const std::optional<paxos::Nonce> nonce = sessions().nonce(*SessionUsedBy(body));
-  if (!nonce) return Reply(asker, CommandResult{paxos::SessionError::kExpired, applied()});
-  const std::optional<SessionOwner> owner = OwnerIn(*nonce);
-  if (owner && clearance.owner && owner != clearance.owner)
-    return Reply(asker, Forbid(body, kOfAnotherUser));
-  OnCleared(asker, std::move(body), std::move(clearance.call_refusal));
+  if (!session) return Serve(now_, from, std::move(request));
+  const paxos::detail::SessionGate::Use use{*session, clearance.owner};
+  if (!clearance.call_refusal && gate_.Admits(from, use))
+    return OnCleared(asker, std::move(request.body), std::nullopt);
+  auto then = [this, body = std::move(request.body), refusal = std::move(clearance.call_refusal)](
+                  const Asker& to, Finding finding) {
+    if (finding == Finding::kOwn) return OnCleared(to, body, refusal);
+    if (finding == Finding::kOfAnotherUser) return Reply(to, Forbid(body, kOfAnotherUser));
+    Reply(to, CommandResult{paxos::SessionError::kExpired, applied()});
+  };
+  gate_.Examine(now_, asker, use, std::move(then));
 }
 
 // [X1] The rules may have changed since an earlier sending of the call.

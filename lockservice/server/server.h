@@ -31,6 +31,7 @@
 #include "lockservice/server/quorum_watch.h"
 #include "lockservice/server/requests.h"
 #include "lockservice/server/watchers.h"
+#include "paxos/session/gate.h"
 #include "paxos/session/server.h"
 
 namespace lockservice {
@@ -90,7 +91,7 @@ class Server final : private paxos::SessionServerEvents {
   // The same from a client that may not do everything.
   void OnRequest(paxos::Instant now, ConnectionId from, Request request, Clearance clearance);
   // For lockd's doors: a permitted call whose operation is encoded, has its origin, and passes
-  // ValidateNewOperation.
+  // ValidateNewOperation. Its connection has no unchecked ties.
   void OnValidCall(paxos::Instant now, const Asker& asker, paxos::SessionCall&& call,
                    detail::Burden burden);
   // Where the client on this connection comes from. The log gets it with the first call of each
@@ -99,6 +100,7 @@ class Server final : private paxos::SessionServerEvents {
   void OnDisconnect(ConnectionId connection) {
     origins_.erase(connection);
     calls_.OnDisconnect(connection);
+    gate_.OnDisconnect(connection);
     backups_.OnDisconnect(connection);
     watchers_.OnDisconnect(connection);
   }
@@ -121,6 +123,9 @@ class Server final : private paxos::SessionServerEvents {
 
   // For whoever makes a backup; its requests and answers have frames of their own.
   [[nodiscard]] Backups& backups() { return backups_; }
+
+  // For ServerLoop and its ports.
+  [[nodiscard]] paxos::detail::SessionGate& gate() { return gate_; }
 
   // For a paxos::service::Shell.
   [[nodiscard]] paxos::SessionServer& session_server() { return calls_; }
@@ -164,7 +169,8 @@ class Server final : private paxos::SessionServerEvents {
 
  private:
   // ---- permissions
-  void OnSessionKnown(const Asker& asker, RequestBody body, Clearance clearance);
+  void OnTies(ConnectionId from, const RequestBody& body);
+  void ServeIfCleared(ConnectionId from, Request&& request, Clearance clearance);
   void OnCleared(const Asker& asker, RequestBody body, std::optional<Refused> call_refusal);
 
   // ---- one per request type
@@ -205,6 +211,7 @@ class Server final : private paxos::SessionServerEvents {
   const ServerOptions options_;
   LockTable locks_;
   paxos::SessionServer calls_;
+  paxos::detail::SessionGate gate_{calls_, *this};
   Backups backups_{calls_};
   Watchers watchers_{options_.requests};
   detail::QuorumWatch quorum_watch_{options_.age_check_interval,

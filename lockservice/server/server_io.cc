@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "lockservice/access/native_caller.h"
+#include "net/tls/owned_nonce.h"
 #include "paxos/codec/archive.h"
 
 namespace lockservice {
@@ -120,6 +121,7 @@ ServerLoop::ServerLoop(paxos::net::Runtime& runtime, paxos::net::TcpTransport& t
                &server.backups()),
       near_ports_(server, options.access, OwnCredentials(options)) {
   server_.set_cluster(options.cluster);
+  server_.gate().OwnNoncesBy(paxos::net::detail::OwnedNonce);
 }
 
 ServerLoop::~ServerLoop() = default;

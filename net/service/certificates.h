@@ -9,7 +9,8 @@
 
 namespace paxos::service {
 
-// This user may change the members, as servers may. Other users may only call and ask.
+// This user may change the members, as servers may. Other users may only ask, and call in sessions
+// of their own.
 inline constexpr const char* kAdminUser = "admin";
 
 enum class Holder : std::uint8_t {

@@ -14,6 +14,9 @@ class EventReader : public std::enable_shared_from_this<EventReader> {
   EventReader(std::string prefix, EventPosition after)
       : read_{.name = std::move(prefix), .after = after} {}
 
+  // A position does not say its cluster. It is taken for one of the cluster that the client knows.
+  void TieTo(const Caller& caller) { instance_ = caller.instance(); }
+
   net::Cancel Next(Caller& caller, Duration limit, Callback<EmittedEvent> on_end) {
     if (on_end_) {
       on_end(Status(ErrorCode::kInvalidArgument, "the subscription's last Next has not ended yet")
@@ -52,7 +55,7 @@ class EventReader : public std::enable_shared_from_this<EventReader> {
     asking_ = caller.Ask(read_, std::min(left, kPatience),
                          [self = shared_from_this(), &caller,
                           after = read_.after](const Result<std::string>& bytes) {
-                           self->OnAnswer(caller, self->TakePage(after, bytes));
+                           self->OnAnswer(caller, self->TakePage(caller, after, bytes));
                          });
   }
 
@@ -61,27 +64,42 @@ class EventReader : public std::enable_shared_from_this<EventReader> {
     if (std::exchange(is_reading_ahead_, true)) return;
     read_.wait = {};
     caller.Ask(read_, kPatience,
-               [self = shared_from_this(), after = read_.after](const Result<std::string>& bytes) {
+               [self = shared_from_this(), &caller,
+                after = read_.after](const Result<std::string>& bytes) {
                  self->is_reading_ahead_ = false;
-                 static_cast<void>(self->TakePage(after, bytes));
+                 static_cast<void>(self->TakePage(caller, after, bytes));
                });
   }
 
-  Status TakePage(EventPosition after, const Result<std::string>& bytes) {
+  Status TakePage(const Caller& caller, EventPosition after, const Result<std::string>& bytes) {
     Result<EmittedPage> page = bytes ? Decode<EmittedPage>(*bytes) : bytes.error();
+    // [E1] A page follows a linearizable read, after which a server knows its cluster's id. A
+    // refusal may say that the other cluster's log is too short for the position.
+    const bool is_of_another_cluster =
+        page ? instance_ != InstanceId{} && instance_ != caller.instance()
+             : page.error().code() == ErrorCode::kInvalidArgument &&
+                   paxos::detail::AreOtherInstances(instance_, caller.instance());
+    if (is_of_another_cluster)
+      return BreakOff("the subscription's position is of another cluster of the same name");
     if (!page) return page.error();
+    TieTo(caller);
     if (after != read_.after) return Status::Ok();  // the other question was faster
     is_page_owed_ = false;
     if (page->compacted) {
-      final_ = Status(ErrorCode::kNotFound,
-                      "the subscription has fallen behind: the servers have forgotten events that "
-                      "it has not read. Read the state again, and subscribe anew")
-                   .WithReason(ErrorReason::kFellBehind)
-                   .WithoutEffect();
-    } else {
-      std::ranges::move(page->events, std::back_inserter(events_));
-      read_.after = page->through;
+      return BreakOff(
+          "the subscription has fallen behind: the servers have forgotten events that it has not "
+          "read");
     }
+    std::ranges::move(page->events, std::back_inserter(events_));
+    read_.after = page->through;
+    return Status::Ok();
+  }
+
+  // The events that were read before are still given out.
+  Status BreakOff(const std::string& why) {
+    final_ = Status(ErrorCode::kNotFound, why + ". Read the state again, and subscribe anew")
+                 .WithReason(ErrorReason::kFellBehind)
+                 .WithoutEffect();
     return Status::Ok();
   }
 
@@ -96,6 +114,7 @@ class EventReader : public std::enable_shared_from_this<EventReader> {
   void End(Result<EmittedEvent> result) { std::exchange(on_end_, nullptr)(std::move(result)); }
 
   ReadEmitted read_;
+  InstanceId instance_{};            // of its position; 0: not known
   std::deque<EmittedEvent> events_;  // the rest of the last page
   Status final_;
   bool is_page_owed_ = false;  // the last question has not brought one
@@ -111,7 +130,12 @@ class EventReader : public std::enable_shared_from_this<EventReader> {
 }  // namespace detail
 
 Subscription::Subscription(Client& client, std::string prefix, EventPosition after)
-    : client_(&client), reader_(std::make_shared<detail::EventReader>(std::move(prefix), after)) {}
+    : client_(&client), reader_(std::make_shared<detail::EventReader>(std::move(prefix), after)) {
+  client.Begin([reader = reader_](const Caller* caller) {
+    if (caller != nullptr) reader->TieTo(*caller);
+    return net::Cancel();
+  });
+}
 
 net::Cancel Subscription::Next(Duration limit, Callback<EmittedEvent> on_end) {
   if (!on_end) on_end = client_->MakeFuture<EmittedEvent>().setter();

@@ -9,8 +9,8 @@
 // keep the `position` of the last event that you have handled.
 //
 // An error with ErrorReason::kFellBehind is final: the servers have forgotten events that were not
-// read (SessionTableOptions::event_bytes_max), so begin anew with the state. After a time limit or
-// a cancellation the subscription goes on where it was.
+// read (SessionTableOptions::event_bytes_max), or the cluster was made anew. So begin anew with the
+// state. After a time limit or a cancellation the subscription goes on where it was.
 #pragma once
 
 #include <memory>

@@ -67,6 +67,14 @@ const Delivery* Backlog::Find(Slot slot) const {
   return place < deliveries_.size() ? &deliveries_[place].delivery : nullptr;
 }
 
+const Command* Backlog::FindCommand(CommandIndex index) const {
+  const auto holder = std::ranges::partition_point(deliveries_, [index](const Waiting& each) {
+    return each.delivery.first_index + CommandsOf(each.delivery).size() <= index;
+  });
+  if (holder == deliveries_.end() || index < holder->delivery.first_index) return nullptr;
+  return &CommandsOf(holder->delivery)[index - holder->delivery.first_index];
+}
+
 std::optional<ProposalId> Backlog::ProposalOf(CommandIndex index) const {
   const auto found = std::find_if(outcomes_.rbegin(), outcomes_.rend(), [index](const Done& each) {
     const auto* chosen = std::get_if<ProposalChosen>(&each);

@@ -45,6 +45,7 @@ class Backlog {
   void CopyNextDeliveries(std::vector<Delivery>& to) const;
   // Null if the slot is applied, or not delivered yet.
   [[nodiscard]] const Delivery* Find(Slot slot) const;
+  [[nodiscard]] const Command* FindCommand(CommandIndex index) const;
   // None unless this node has proposed the command, and its outcome waits here.
   [[nodiscard]] std::optional<ProposalId> ProposalOf(CommandIndex index) const;
 

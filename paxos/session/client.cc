@@ -127,6 +127,7 @@ CallId SessionClient::Open(Instant now, std::chrono::milliseconds ttl,
 void SessionClient::Adopt(SessionId session, std::chrono::milliseconds ttl,
                           std::optional<std::uint64_t> first_seq) {
   PAXOS_CHECK("CLIENT", !opening_ && !validity_.IsOpen() && ttl.count() > 0, ttl);
+  TieSession({session});
   validity_.Begin(session, ttl);
   calls_.Restart(first_seq.value_or(1));
   may_call_ = first_seq.has_value();
@@ -289,8 +290,18 @@ void SessionClient::EndSessionCalls(CallFailure why, const std::string& message)
 
 // ---- time and connections -------------------------------------------------------------------
 
-void SessionClient::OnConnected(LinkId link) {
-  if (link_.IsCurrent(link) && !link_.IsUp()) link_.OnConnected();
+void SessionClient::OnConnected(LinkId link) { BeginConnection(link, std::nullopt); }
+
+void SessionClient::OnConnected(LinkId link, detail::ServerKind server) {
+  BeginConnection(link, server);
+}
+
+void SessionClient::BeginConnection(LinkId link, std::optional<detail::ServerKind> server) {
+  if (!link_.IsCurrent(link) || link_.IsUp()) return;
+  link_.OnConnected();
+  TieIfConfirmed();
+  ties_.OnConnected(server);
+  ties_.SendIfDue(output_.send);
 }
 
 void SessionClient::OnDisconnected(Instant now, LinkId link) {
@@ -318,6 +329,7 @@ Instant SessionClient::next_wakeup() const {
 
 void SessionClient::Advance(Instant now) {
   if (link_.HasTimedOut(now) || link_.IsDueHome(now)) LeaveServer(now);
+  if (ties_.is_at_older_server() && link_.IsUp()) AvoidOlderServer(now);
   while (const std::optional<CallId> due = calls_.FirstDue(now)) OnAlarm(now, *due);
   ReportState(now);
   if (!ensures_.empty()) ensures_.EndHopeless(now, validity_, ended_);
@@ -443,6 +455,47 @@ Duration SessionClient::PatienceFor(const ClientCall& call) const {
   return may_call_ ? std::min<Duration>(validity_.ttl() / 3, patience) : patience;
 }
 
+// ---- ties -----------------------------------------------------------------------------------
+
+// Before the validity of the new session begins.
+void SessionClient::TieSession(const detail::Tie& tie) {
+  TieIfConfirmed();
+  acknowledged_elsewhere_ = Instant::min();
+  std::set<SessionId> closing;
+  for (const auto& [id, call] : calls_.all())
+    if (const auto* close = std::get_if<CloseSession>(&call.body)) closing.insert(close->session);
+  GiveUpClosing(ties_.Begin(tie, std::move(closing)));
+  if (link_.IsUp()) ties_.SendIfDue(output_.send);
+}
+
+// To meet a server is not enough, since it may be of another cluster.
+void SessionClient::TieIfConfirmed() {
+  if (std::exchange(acknowledged_elsewhere_, validity_.acknowledged()) < validity_.acknowledged())
+    ties_.OnConfirmed();
+}
+
+// [X1] It would check no tie. It may be a leftover beside the session's own cluster, so the client
+// looks for that one while the session is surely alive.
+void SessionClient::AvoidOlderServer(Instant now) {
+  const std::set<SessionId> beyond = ties_.BeyondOlderServer();
+  if (beyond.empty()) return;
+  if (validity_.IsOpen() && beyond.contains(*validity_.id())) {
+    if (validity_.state(now) == SessionState::kSafe) return LeaveServer(now);
+    LoseSession();
+  }
+  GiveUpClosing(beyond);
+}
+
+void SessionClient::GiveUpClosing(const std::set<SessionId>& sessions) {
+  std::vector<CallId> closes;
+  for (const auto& [id, call] : calls_.all()) {
+    const auto* close = std::get_if<CloseSession>(&call.body);
+    if (close != nullptr && sessions.contains(close->session)) closes.push_back(id);
+  }
+  for (const CallId id : closes)
+    Complete(id, CallError{CallFailure::kUnreachable, "the session is left to expire"});
+}
+
 // ---- alarms ---------------------------------------------------------------------------------
 
 void SessionClient::OnAlarm(Instant now, CallId id) {
@@ -486,6 +539,7 @@ void SessionClient::OnDeadline(Instant now, CallId id) {
 void SessionClient::OnAnswer(Instant now, LinkId link, RequestId request,
                              const SessionAnswer& answer) {
   if (!link_.IsUp() || !link_.IsCurrent(link)) return;
+  if (request == detail::kTieRequest) return ties_.OnInstance(detail::InstanceIn(answer));
   if (!std::holds_alternative<NotLeader>(answer)) link_.OnAnswer();
   const CallId id(request.value());
   const ClientCall* asked = calls_.Find(id);
@@ -612,6 +666,7 @@ void SessionClient::On(Instant now, CallId id, const QuestionAnswered& answered)
 void SessionClient::OnOpened(CallId id, const SessionResult& result) {
   opening_.reset();
   if (const auto* opened = std::get_if<SessionOpened>(&result)) {
+    TieSession({opened->session, std::get<OpenSession>(calls_.Find(id)->body).nonce});
     validity_.Begin(opened->session, opened->ttl);
     validity_.Acknowledge(*calls_.Find(id)->first_sent);
     return Complete(id, *opened);

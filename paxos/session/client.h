@@ -30,12 +30,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "paxos/random.h"
 #include "paxos/session/client/renewals.h"
+#include "paxos/session/client/ties.h"
 #include "paxos/session/client_call_table.h"
 #include "paxos/session/client_link.h"
 #include "paxos/session/client_validity.h"
@@ -179,7 +181,8 @@ class SessionClient {
   // What the session holds is not believed held from here on.
   CallId Close(Instant now, std::optional<Duration> timeout = {});
   // A command of the state machine, once. Made while the session opens, it is sent once it is open.
-  // Calls leave in their order, but one that is sent again may take effect after a later one.
+  // Calls leave in their order, but one that is sent again, or to a leader that is catching up, may
+  // take effect after a later one.
   CallId Call(Instant now, std::string payload, WhenLate when_late,
               std::optional<Duration> timeout = {});
   // The same for a call that nobody waits for, such as one that undoes another. It is made however
@@ -203,6 +206,8 @@ class SessionClient {
 
   // ---- from the network
   void OnConnected(LinkId link);
+  // For the library's own protocols, which tie a session to its cluster (tie.h).
+  void OnConnected(LinkId link, detail::ServerKind server);
   // Or could not be connected.
   void OnDisconnected(Instant now, LinkId link);
   void OnAnswer(Instant now, LinkId link, RequestId id, const SessionAnswer& answer);
@@ -241,6 +246,8 @@ class SessionClient {
     return calls_.Contains(call) || ensures_.contains(call);
   }
   [[nodiscard]] std::size_t pending() const { return calls_.size(); }
+  // The instance id that the last connection's server has told; 0: none.
+  [[nodiscard]] InstanceId instance() const { return ties_.instance(); }
 
  private:
   // ---- what follows from an input
@@ -254,6 +261,13 @@ class SessionClient {
   [[nodiscard]] bool WantsServer() const;
   [[nodiscard]] Instant NextKeepAlive() const;
   [[nodiscard]] Duration PatienceFor(const ClientCall& call) const;
+
+  // ---- ties
+  void BeginConnection(LinkId link, std::optional<detail::ServerKind> server);
+  void TieSession(const detail::Tie& tie);
+  void TieIfConfirmed();
+  void AvoidOlderServer(Instant now);
+  void GiveUpClosing(const std::set<SessionId>& sessions);
 
   // ---- calls
   CallId Submit(Instant now, ClientCall&& call, std::optional<Duration> timeout);
@@ -301,6 +315,8 @@ class SessionClient {
   CallTable calls_;
   detail::KeepAlives keep_alives_;
   detail::Ensures ensures_;
+  detail::ClientTies ties_;
+  Instant acknowledged_elsewhere_ = Instant::min();  // on earlier connections
   std::optional<CallId> opening_;
   std::optional<CallId> renewal_;  // a call without effect, on behalf of ensures_
   bool may_call_ = true;           // no other process has adopted the session

@@ -3,18 +3,19 @@
 namespace paxos::detail {
 
 void LivingSessions::Follow(const SessionTable& table) {
-  if (table.inner_.MayRevoke()) return living_.clear();  // any call may then stop a renewal
+  may_revoke_ = table.inner_.MayRevoke();
   until_.clear();
   last_tick_ = {};
   if (!table.changed_) {
     living_.clear();
     for (const auto& [id, session] : table.sessions_)
-      living_.emplace_hint(living_.end(), id, Living{session.ttl, session.indexed_at});
+      living_.emplace_hint(living_.end(), id,
+                           Living{session.ttl, session.indexed_at, session.nonce});
     table.changed_.emplace();
   }
   for (const SessionId id : *table.changed_) {
     if (const auto* session = table.Find(id))
-      living_[id] = {session->ttl, session->indexed_at};
+      living_[id] = {session->ttl, session->indexed_at, session->nonce};
     else
       living_.erase(id);
   }
@@ -23,7 +24,7 @@ void LivingSessions::Follow(const SessionTable& table) {
 
 std::vector<SessionId> LivingSessions::Foresee(LogTime log_time, std::string_view command) {
   std::vector<SessionId> renewed;
-  if (living_.empty() || command.starts_with(kCallOfUser)) return renewed;
+  if (may_revoke_ || living_.empty() || command.starts_with(kCallOfUser)) return renewed;
   if (BeginsAs<SessionCall, SessionCommand>(command)) return renewed;
   const Result<SessionCommand> decoded = Decode<SessionCommand>(command);
   if (!decoded) return renewed;
@@ -41,6 +42,11 @@ std::vector<SessionId> LivingSessions::Foresee(LogTime log_time, std::string_vie
     renewed.push_back(id);
   }
   return renewed;
+}
+
+std::optional<Nonce> LivingSessions::nonce(SessionId session) const {
+  const auto found = living_.find(session);
+  return found == living_.end() ? std::nullopt : std::optional(found->second.nonce);
 }
 
 }  // namespace paxos::detail

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <map>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -20,14 +21,18 @@ class LivingSessions {
   // For each command that the table has not applied yet, in order. For a Renew, it returns the
   // sessions that will surely be renewed.
   std::vector<SessionId> Foresee(LogTime log_time, std::string_view command);
+  // As of the last Follow. None: the session did not live.
+  [[nodiscard]] std::optional<Nonce> nonce(SessionId session) const;
 
  private:
   struct Living {
     std::chrono::milliseconds ttl{};
     LogTime until{};
+    Nonce nonce{};
   };
 
   std::map<SessionId, Living> living_;
+  bool may_revoke_ = false;  // then any call may stop a renewal, and nothing is foreseen
   // ---- what the foreseen commands change
   std::map<SessionId, LogTime> until_;
   LogTime last_tick_{};

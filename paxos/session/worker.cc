@@ -21,6 +21,17 @@ void Worker::Ask(const Asker& asker, std::size_t bytes, std::function<SessionAns
     tell_(asker, RetryReason::kOverloaded);
 }
 
+std::optional<Nonce> Worker::NonceOf(SessionId session) const {
+  const auto known = loan_.is_out ? living_.nonce(session) : calls_.sessions().nonce(session);
+  const CommandIndex index(session.value());
+  if (known || index <= calls_.applied()) return known;
+  const Command* const command = node_.backlog_.FindCommand(index);
+  if (command == nullptr) return std::nullopt;
+  const Result<SessionCommand> decoded = Decode<SessionCommand>(*command);
+  const auto* open = decoded ? std::get_if<OpenSession>(&*decoded) : nullptr;
+  return open != nullptr ? std::optional(open->nonce) : std::nullopt;
+}
+
 // ---- a slice --------------------------------------------------------------------------------
 
 // [H1] Until a restore is done, the machine may have no state at all.

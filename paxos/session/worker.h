@@ -46,6 +46,10 @@ class Worker {
   // Its call was refused for overload. It is told what is slow, as if the call waited here.
   void OnPushedBack(ConnectionId connection) { pushed_back_.insert(connection); }
 
+  // As SessionTable::nonce, but also while the table is lent, and while the Open is in the backlog.
+  // A keep-alive must not wait for the machine [T1]. The session may have ended meanwhile.
+  [[nodiscard]] std::optional<Nonce> NonceOf(SessionId session) const;
+
   // Right after a Drain. False: there is nothing to do, or the machine is lent already.
   bool Lend(Instant now);
   // `is_over` is asked before each command and question. What the machine throws comes out.

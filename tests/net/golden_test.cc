@@ -9,6 +9,7 @@
 #include "net/hello.h"
 #include "paxos/core/message.h"
 #include "paxos/session/backups.h"
+#include "paxos/session/tie.h"
 #include "test_paths.h"
 
 namespace paxos::net::golden_test {
@@ -126,6 +127,16 @@ TEST(GoldenTest, MessagesThatCompare) {
       Slot{2}, "a:1", "why", true, {Slot{3}, {{kTo, "b", Likeness::kDiffers, 9, 7}}}};
   golden::ExpectPinned("net", "Comparison.Answer", FrameType::kBackupPart,
                        paxos::detail::BackupPart{.bytes = Encode(answer)});
+}
+
+TEST(TiesGoldenTest, TheRequestAndTheNoticeKeepTheirBytes) {
+  using paxos::detail::kTieRequest;
+  const paxos::detail::Ties ties{{SessionId(5), Nonce{1, 2}, InstanceId(77)}, {SessionId(9)}};
+  golden::ExpectPinned("net", "Ties.Request", FrameType::kClientRequest,
+                       SessionRequest{kTieRequest, Question{Encode(ties)}});
+  golden::ExpectPinned(
+      "net", "Ties.Notice", FrameType::kClientResponse,
+      SessionResponse{kTieRequest, CommandResult{paxos::detail::InstanceNotice(InstanceId(77))}});
 }
 
 TEST(GoldenTest, MessagesAboutMembers) {

@@ -164,10 +164,12 @@ Status DoubleBarrier::Leave(const WaitOptions& wait) {
   const WaitDeadline deadline(wait);
   if (const Status removed = RemoveOwn(); !removed.ok()) return removed.Annotate(name_);
   Watch watch(session_, {.name = prefix_, .is_prefix = true});
+  const std::uint64_t cluster_changes = session_.cluster_changes();
   std::set<std::string> inside;
   do {
     const paxos::Result<WatchUpdate> update = watch.Next(deadline.Rest());
     if (!update.has_value()) return update.error().Annotate(name_).WithUnknownEffect();
+    if (session_.cluster_changes() != cluster_changes) return PartyIsGone();
     FollowRound(round_, *update, inside);
   } while (!inside.empty() && !deadline.HasPassed());
   return inside.empty() ? Status::Ok() : WaitTimedOut().Annotate(name_);

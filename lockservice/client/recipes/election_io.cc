@@ -17,8 +17,13 @@ paxos::Result<std::optional<Elected>> LeaderWatch::Next(const WaitOptions& wait)
   for (const WaitDeadline deadline(wait); untold_.empty() || MayHaveSuccessor();) {
     // The rest of a command is there already, so it needs no wait.
     const bool reads_rest = !untold_.empty();
+    const std::uint64_t cluster_changes = watch_.cluster_changes_;
     const paxos::Result<WatchUpdate> update = watch_.Next(
         reads_rest ? WaitOptions{std::chrono::milliseconds{0}, wait.cancel} : deadline.Rest());
+    if (cluster_changes != watch_.cluster_changes_) {  // tokens and indexes repeat there
+      if (noted_ != Token{}) noted_.reset();
+      vacated_.reset();
+    }
     if (update.has_value()) {
       Hear(*update);
     } else if (!reads_rest || update.error().code() != paxos::ErrorCode::kTimeout) {

@@ -55,7 +55,8 @@ paxos::Result<WatchUpdate> Watch::Next(const WaitOptions& wait) {
                           std::min(deadline.left(), kWatchWaitMax)};
     auto page = observer_.ReadAs<EventPage>(read, wait.cancel);
     if (!page.has_value()) return page.error();
-    if (page->compacted) return StartOver(wait.cancel);
+    if (page->compacted || cluster_changes_ != observer_.cluster_changes())
+      return StartOver(wait.cancel);
     options_.after = page->through;
     if (!page->events.empty()) return WatchUpdate{.events = std::move(page->events)};
     if (!page->more && deadline.HasPassed()) return WaitTimedOut().WithoutEffect();
@@ -64,9 +65,12 @@ paxos::Result<WatchUpdate> Watch::Next(const WaitOptions& wait) {
 }
 
 paxos::Result<WatchUpdate> Watch::StartOver(const std::stop_token& cancel) {
+  const std::uint64_t changes = observer_.cluster_changes();
   auto state = options_.is_prefix ? StateOfPrefix(observer_, options_.name, cancel)
                                   : StateOfName(observer_, options_.name, cancel);
   if (!state.has_value()) return state.error();
+  if (changes != observer_.cluster_changes()) return StartOver(cancel);  // its pages may be mixed
+  cluster_changes_ = changes;
   const bool compacted = options_.after.has_value();
   options_.after = EndOf(state->index);
   return WatchUpdate{std::move(*state), compacted};

@@ -36,7 +36,8 @@ struct WatchedState {
 // A state, which replaces all that the watcher knew, or at least one event.
 struct WatchUpdate {
   std::optional<WatchedState> state{};
-  bool compacted = false;  // the state stands for events that the servers have forgotten
+  // The state stands for events that the servers have forgotten, or is that of another cluster.
+  bool compacted = false;
   std::vector<Event> events{};
 };
 
@@ -60,6 +61,7 @@ class Watch {
 
   Observer& observer_;
   WatchOptions options_;
+  std::uint64_t cluster_changes_ = observer_.cluster_changes();  // as of the position
 };
 
 // All pages of the values whose names start with `prefix`, in order of their names.

@@ -58,7 +58,8 @@ void PrintWatchedState(const Settings& settings, const WatchedState& state, cons
 // A compaction counts as an event, since it may stand for the one that a script waits for.
 std::uint64_t PrintUpdate(const Settings& settings, WatchUpdate update, std::uint64_t at_most) {
   if (update.compacted)
-    Say("the servers have forgotten events that were not shown; the present state follows");
+    Say("the servers have forgotten events that were not shown, or are of a new cluster; the "
+        "present state follows");
   if (update.state)
     PrintWatchedState(settings, *update.state, update.compacted ? "compacted" : "state");
   if (update.events.size() > at_most) update.events.resize(at_most);

@@ -10,6 +10,9 @@
 namespace paxos::service {
 namespace {
 
+using paxos::detail::kTieRequest;
+using paxos::detail::ServerKind;
+
 constexpr Duration kClosingPatience = std::chrono::seconds{1};
 // The cluster has so long to say what became of a call that is withdrawn.
 constexpr Duration kWithdrawalPatience = std::chrono::seconds{1};
@@ -207,9 +210,7 @@ Instant Caller::OnTurn(Instant now) {
   SessionClientOutput todo = calls_.TakeOutput();
   if (todo.disconnect) Disconnect();
   if (todo.connect) Connect(*todo.connect);
-  if (near_) near_->Send(std::exchange(todo.send, {}));
-  for (const SessionRequest& request : todo.send)
-    connection_.Send(FrameType::kClientRequest, 0, request);
+  SendRequests(std::move(todo.send));
   if (options_.on_session) std::ranges::for_each(todo.states, options_.on_session);
   std::vector<EndedCall> ended = calls_.TakeEnded();
   GiveUpWhatIsDue(now, ended);
@@ -226,8 +227,12 @@ void Caller::AskWhatIsDue(Instant now) {
   }
 }
 
-void Caller::LearnServers(const std::string& report) {
-  const auto known = Decode<MembersReport>(report);
+// Versions of the members count anew in each cluster.
+void Caller::LearnServers() {
+  if (is_instance_owed_) return;
+  if (paxos::detail::AreOtherInstances(members_instance_, instance())) members_version_ = 0;
+  if (instance() != InstanceId{}) members_instance_ = instance();
+  const auto known = Decode<MembersReport>(members_report_);
   if (!learns_servers_ || !known || known->members.version < members_version_) return;
   members_version_ = known->members.version;
   std::vector<std::string> addresses;
@@ -287,6 +292,11 @@ Status Caller::Explain(const CallError& error, const Awaited& awaited) const {
 }
 
 Status Caller::ExplainWithdrawal(const Awaited& awaited) const {
+  if (awaited.is_of_another_cluster) {
+    return {ErrorCode::kForeign,
+            "the client has met another cluster of the same name, and does not ask that one for "
+            "the change. It may go on in the first cluster"};
+  }
   if (awaited.is_cancelled) return detail::Cancelled("it was cancelled in time").WithoutEffect();
   const std::string cause = WhatIsSlow().empty() ? trouble_ : WhatIsSlow();
   const std::string why = cause.empty() ? "" : " (" + cause + ")";
@@ -328,7 +338,7 @@ void Caller::Connect(const paxos::Connect& wish) {
   Disconnect();
   if (options_.near_port != nullptr && options_.near_port->IsOpenAt(endpoint_)) {
     near_.emplace(runtime_, options_.near_port,
-                  detail::NearConnection::Events{std::bind_front(&Caller::OnAccepted, this),
+                  detail::NearConnection::Events{[this] { OnAccepted(ServerKind::kChecksTies); },
                                                  std::bind_front(&Caller::OnResponse, this),
                                                  std::bind_front(&Caller::Lose, this)});
     return;
@@ -343,6 +353,7 @@ void Caller::Connect(const paxos::Connect& wish) {
 }
 
 void Caller::Disconnect() {
+  TieChanges();
   connection_.Close();
   near_.reset();
 }
@@ -353,21 +364,71 @@ bool Caller::IsConnected() const {
 
 Status Caller::OnConnected(net::Connection& /*connection*/, const net::Hello& theirs) {
   cluster_ = theirs.cluster;
-  OnAccepted();
+  const bool is_older = theirs.levels.machine < detail::kTiesServiceLevel;
+  OnAccepted(is_older ? ServerKind::kOlder : ServerKind::kChecksTies);
   return Status::Ok();
 }
 
-void Caller::OnAccepted() {
+void Caller::OnAccepted(ServerKind server) {
   has_connected_ = true;
-  calls_.OnConnected(link_);
+  members_report_.clear();
+  is_instance_owed_ = server == ServerKind::kChecksTies;
+  if (changes_instance_ != InstanceId{}) {
+    if (is_instance_owed_)
+      return SendRequests({{kTieRequest, Question{Encode(paxos::detail::Ties{})}}});
+    EndChanges();  // [U1] no older server takes part in a cluster that has an id
+  }
+  is_link_up_ = true;
+  calls_.OnConnected(link_, server);
+}
+
+void Caller::SendRequests(std::vector<SessionRequest> requests) {
+  if (near_) return near_->Send(std::move(requests));
+  for (const SessionRequest& request : requests)
+    connection_.Send(FrameType::kClientRequest, 0, request);
+}
+
+void Caller::OnInstance(const SessionAnswer& notice) {
+  is_instance_owed_ = false;
+  if (paxos::detail::AreOtherInstances(changes_instance_, paxos::detail::InstanceIn(notice)))
+    EndChanges();
+  if (!std::exchange(is_link_up_, true)) calls_.OnConnected(link_, ServerKind::kChecksTies);
+  calls_.OnAnswer(net::Now(), link_, kTieRequest, notice);
+  LearnServers();
+}
+
+// A change is asked for outside any session, and node ids repeat in a cluster of the same name.
+void Caller::TieChanges() {
+  const bool was_up = std::exchange(is_link_up_, false);
+  const auto is_change = [](const auto& each) { return each.second.kind == Kind::kChange; };
+  if (delayed_.empty() && std::ranges::none_of(awaited_, is_change))
+    changes_instance_ = {};
+  else if (was_up && instance() != InstanceId{})
+    changes_instance_ = instance();
+}
+
+void Caller::EndChanges() {
+  changes_instance_ = {};
+  AskWhatIsDue(kNever);
+  for (auto& [id, awaited] : awaited_) {
+    if (awaited.kind != Kind::kChange) continue;
+    awaited.is_of_another_cluster = true;
+    calls_.StopAsking(CallId(id));
+  }
 }
 
 Status Caller::OnResponse(std::string_view payload) {
   const auto response = Decode<SessionResponse>(payload);
   if (!response) return response.error();
+  if (response->id == kTieRequest) {
+    OnInstance(response->answer);
+    return Status::Ok();
+  }
   if (response->id == RequestId{}) {
-    if (const auto* news = std::get_if<QuestionAnswered>(&response->answer))
-      LearnServers(news->payload);
+    if (const auto* news = std::get_if<QuestionAnswered>(&response->answer)) {
+      members_report_ = news->payload;
+      LearnServers();
+    }
     if (const std::string* notice = paxos::detail::BusyNoticeIn(*response)) {
       slow_ = endpoint_ + " says that " + *notice;
       slow_until_ = net::Now() + kNoticeHolds;
@@ -375,6 +436,9 @@ Status Caller::OnResponse(std::string_view payload) {
     }
     return Status::Ok();
   }
+  if (guide_ != nullptr && paxos::detail::AreOtherInstances(instance(), guide_->instance()) &&
+      guide_->IsConnected() && endpoint_ == home_)
+    return {ErrorCode::kForeign, "this read replica belongs to another cluster of the same name"};
   const auto* not_leader = std::get_if<NotLeader>(&response->answer);
   if (not_leader != nullptr && !not_leader->leader) trouble_ = endpoint_ + " knows no leader";
   if (std::holds_alternative<CommandResult>(response->answer) ||
@@ -389,6 +453,7 @@ Status Caller::OnResponse(std::string_view payload) {
 void Caller::Lose(const Status& why) {
   const bool names_server = why.message().find(endpoint_) != std::string::npos;
   trouble_ = names_server ? why.message() : endpoint_ + ": " + why.message();
+  TieChanges();
   near_.reset();
   calls_.OnDisconnected(net::Now(), link_);
 }

@@ -49,7 +49,12 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   // For ReadRoute. `tell` gets each list of members, and the address at which it was heard.
   using OnMembers = std::function<void(const MembersReport& report, const std::string& endpoint)>;
   void WhenMembersAreTold(OnMembers tell) { on_members_ = std::move(tell); }
-  void SetHome(const std::string& address) { calls_.SetHome(address); }
+  void SetHome(const std::string& address) { calls_.SetHome(home_ = address); }
+  // It avoids its home while that is of another cluster than the server to which `other` is
+  // connected. `other` must outlive it.
+  void KeepToClusterOf(const Caller& other) { guide_ = &other; }
+  // In the callback of a page of events: the cluster whose positions it has; 0: one without an id.
+  [[nodiscard]] InstanceId instance() const { return calls_.instance(); }
   // Why the last server was of no use; may be empty.
   [[nodiscard]] const std::string& trouble() const { return trouble_; }
   [[nodiscard]] bool is_closed() const { return is_closed_; }
@@ -68,6 +73,7 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
     Duration limit{};
     bool is_withdrawn_when_late = false;
     bool is_cancelled = false;
+    bool is_of_another_cluster = false;
     Instant give_up_at = kNever;  // if its withdrawal is not confirmed by then
   };
   struct Delayed {
@@ -84,7 +90,7 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   void GiveUpBy(CallId call, Awaited& awaited, Instant when);
   void GiveUpWhatIsDue(Instant now, std::vector<EndedCall>& ended);
   void AskWhatIsDue(Instant now);
-  void LearnServers(const std::string& report);
+  void LearnServers();
   void Deliver(EndedCall ended);
   void NoteDelay(const SessionResponse& response);
   [[nodiscard]] Status Explain(const CallError& error, const Awaited& awaited) const;
@@ -95,7 +101,11 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   void Connect(const paxos::Connect& wish);
   void Disconnect();
   [[nodiscard]] bool IsConnected() const;
-  void OnAccepted();
+  void OnAccepted(paxos::detail::ServerKind server);
+  void SendRequests(std::vector<SessionRequest> requests);
+  void OnInstance(const SessionAnswer& notice);
+  void TieChanges();
+  void EndChanges();
   Status OnResponse(std::string_view payload);
   void Lose(const Status& why);
 
@@ -124,6 +134,15 @@ class Caller final : private net::TurnHandler, private net::detail::ServerConnec
   std::string trouble_;
   std::string slow_;  // the last notice of a busy server
   Instant slow_until_ = Instant::min();
+  std::string home_;
+  const Caller* guide_ = nullptr;
+  bool is_instance_owed_ = false;  // by this connection's server
+  // The cluster that was asked for the changes which were under way when a connection ended. While
+  // this is not 0, a server is sent nothing before it has told its own instance.
+  InstanceId changes_instance_{};
+  bool is_link_up_ = false;
+  std::string members_report_;  // the newest on this connection
+  InstanceId members_instance_{};
   std::uint64_t members_version_ = 0;
   OnMembers on_members_;
   net::detail::ServerConnection connection_{runtime_, *this};

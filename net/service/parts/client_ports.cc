@@ -83,7 +83,10 @@ Status ClientPorts::Open(net::Runtime& runtime, const net::Address& address, Clu
                                      .tls = tls,
                                      .admits_plain_from_loopback = false,
                                      .shared_port = shared_port};
-  const net::Hello hello{.role = net::Role::kPeer, .cluster = cluster, .node = self};
+  const net::Hello hello{.role = net::Role::kPeer,
+                         .cluster = cluster,
+                         .node = self,
+                         .levels = {.machine = detail::kTiesServiceLevel}};
   return clients_.Open(runtime, options, GreetingOf(hello)).Annotate("the address for clients");
 }
 

@@ -2,7 +2,8 @@
 // (paxos/session/protocol.h), one in each frame. The payload of a call is the user's own. That of a
 // question is an encoded AnyInquiry. A server also sends a MembersReport unasked, as the answer to
 // request 0: to each new client, and to all when the members change. See also BusyNoticeIn. A
-// backup has frames of its own (paxos/session/backups.h).
+// backup has frames of its own (paxos/session/backups.h), and ties have a request id of their own
+// (paxos/session/tie.h).
 #pragma once
 
 #include <cstddef>
@@ -25,6 +26,11 @@ namespace paxos::service {
 // Of a call or a question, and of what answers it.
 inline constexpr std::size_t kRequestBytesMax = std::size_t{128} << 10;
 inline constexpr std::size_t kReplyBytesMax = std::size_t{4} << 20;
+
+namespace detail {
+// What a server says as Levels::machine in its hello to a client. 2: it checks ties.
+inline constexpr std::uint32_t kTiesServiceLevel = 2;
+}  // namespace detail
 
 // How a server refuses an Inquiry that is newer than its program.
 inline constexpr const char* kUnknownQuestion = "this server does not know that question";

@@ -11,7 +11,7 @@ ReadRoute::ReadRoute(net::Runtime& runtime, ClientOptions options, Caller& calls
     : runtime_(runtime), options_(std::move(options)), calls_(calls) {
   if (const auto given = ParseAddresses(options_.servers); given && !given->empty())
     first_ = given->front();
-  calls_.WhenMembersAreTold(std::bind_front(&ReadRoute::OnMembers, this));
+  calls_.WhenMembersAreTold(std::bind_front(&ReadRoute::OnMembers, this, &calls_));
 }
 
 // The second Caller is given the voters too, since the replica may be down before it has met it.
@@ -27,7 +27,8 @@ Caller& ReadRoute::Choose() {
   auto made = Caller::Make(runtime_, options, cluster_);
   if (!made) return calls_;  // its certificates may be being renewed
   reads_ = *std::move(made);
-  reads_->WhenMembersAreTold(std::bind_front(&ReadRoute::OnMembers, this));
+  reads_->WhenMembersAreTold(std::bind_front(&ReadRoute::OnMembers, this, reads_.get()));
+  reads_->KeepToClusterOf(calls_);
   reads_->SetHome(first_);
   return *reads_;
 }
@@ -41,7 +42,14 @@ void ReadRoute::CorrectRoles(NodeStatus& status) const {
     if (members_.IsReadReplica(peer.node)) peer.role = MemberRole::kReadReplica;
 }
 
-void ReadRoute::OnMembers(const MembersReport& report, const std::string& endpoint) {
+void ReadRoute::OnMembers(const Caller* from, const MembersReport& report,
+                          const std::string& endpoint) {
+  if (paxos::detail::AreOtherInstances(instance_, from->instance())) {
+    if (from != &calls_) return;
+    members_ = {};
+    first_node_ = {};
+  }
+  if (from->instance() != InstanceId{}) instance_ = from->instance();
   if (endpoint == first_) first_node_ = report.members.node;
   if (report.members.version < members_.version) return;
   cluster_ = report.cluster;

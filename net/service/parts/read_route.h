@@ -26,7 +26,7 @@ class ReadRoute {
   void CorrectRoles(NodeStatus& status) const;
 
  private:
-  void OnMembers(const MembersReport& report, const std::string& endpoint);
+  void OnMembers(const Caller* from, const MembersReport& report, const std::string& endpoint);
 
   net::Runtime& runtime_;
   const ClientOptions options_;
@@ -36,6 +36,7 @@ class ReadRoute {
   NodeId first_node_{};  // that has answered there, and may be listed with another address
   bool is_first_a_replica_ = false;
   ClusterId cluster_{};
+  InstanceId instance_{};  // whose members these are
   Configuration members_;
 };
 

@@ -6,6 +6,7 @@
 #include "net/service/host/hosted_group.h"
 #include "net/service/parts/watched_machine.h"
 #include "net/slices.h"
+#include "net/tls/owned_nonce.h"
 #include "paxos/health.h"
 #include "storage/files/file_system.h"
 
@@ -170,6 +171,7 @@ Result<std::unique_ptr<Server>> Server::Start(net::Runtime& runtime, const Servi
   if (Status s = server->shell_.Start(server->sessions_, server->loop_); !s.ok()) return s;
   server->worker_.emplace(server->sessions_, sessions.machine_stall_max,
                           std::bind_front(&Server::TellIfRoom, server.get()));
+  server->gate_.LookUpBy(*server->worker_);
   if (Status s = server->TakePart(runtime, setup, options.tls); !s.ok()) return s;
   const net::Address clients = *ListenAddress(options.client_listen, setup.self.client_address);
   if (Status s = server->ports_.Open(runtime, clients, setup.cluster, setup.self.node, *tls,
@@ -209,11 +211,13 @@ Server::Server(net::Runtime& runtime, const ShellOptions& shell,
       subscriptions_(
           sessions_, sessions.requests,
           [this](const Asker& to, SessionAnswer answer) {
+            gate_.TellOfNewInstance();
             if (!ports_.Send(to, Encode(SessionResponse{to.request, std::move(answer)})))
               OnAnswer(to, Refused{TooLarge("an event")});
           },
           [this](ConnectionId connection) { return ports_.HasRoom(connection); }) {
   sessions_.node().SliceBy(net::Slices{});  // for the reads that the loop answers itself
+  gate_.OwnNoncesBy(net::detail::OwnedNonce);
   if (!machine.HasEqualSnapshots()) backups_.RefuseComparisons();
 }
 
@@ -258,6 +262,7 @@ Instant Server::EndTurn(Instant now) {
     sessions_.Drain(now);
   }
   const Instant tending = node().IsMachineLent() ? kNever : TendMachine(now);
+  gate_.TellOfNewInstance();
   subscriptions_.EndTurn(now);
   ports_.SendBackups(now);
   worker_->Watch(now);
@@ -365,6 +370,10 @@ void Server::TellOfLead() {
 
 Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, bool is_admin) {
   const auto inquire = [&](const Question& question) {
+    if (asker.request == paxos::detail::kTieRequest) {
+      admitted_.Erase(asker.connection);
+      return gate_.OnTies(asker.connection, question.payload);
+    }
     if (!worker_->Admit(asker.connection, question.payload.size()))
       return OnAnswer(asker, RetryReason::kOverloaded);
     const Result<AnyInquiry> inquiry = Decode<AnyInquiry>(question.payload);
@@ -375,13 +384,54 @@ Status Server::OnRequest(const Asker& asker, const SessionRequestBody& body, boo
       return OnAnswer(asker, Refused{"this takes the certificate of a server, or of user admin"});
     std::visit([&](const auto& asked) { On(asker, asked); }, *inquiry);
   };
-  const auto keep_alive = [&](const KeepAlive& alive) {
-    sessions_.OnKeepAlive(net::Now(), asker, alive.session);
+  const auto open = [&](OpenSession opening) {
+    if (!ports_.UserOf(asker.connection).empty())
+      opening.nonce = net::detail::OwnedNonce(OwnerOf(asker.connection), opening.nonce);
+    sessions_.Submit(net::Now(), asker, opening);
   };
-  const auto submit = [&](const auto& command) { sessions_.Submit(net::Now(), asker, command); };
-  const auto call = [&](const SessionCall& made) { Submit(asker, made); };
-  std::visit(Each{inquire, keep_alive, call, submit}, body);
+  const auto use = [&](const auto& request) {
+    if (is_admin) return ActIfAdmitted(asker, body, {request.session});
+    const SessionId* const admitted = admitted_.Find(asker.connection);
+    if (admitted != nullptr && *admitted == request.session) return Act(asker, body);
+    ActIfAdmitted(asker, body, {request.session, OwnerOf(asker.connection)});
+  };
+  std::visit(Each{inquire, open, use}, body);
   return Status::Ok();
+}
+
+paxos::detail::SessionOwner Server::OwnerOf(ConnectionId connection) const {
+  return net::detail::OwnerFor(ports_.UserOf(connection));
+}
+
+// Another user's session is called expired too. Clients of all releases then open their own, where
+// a refusal would leave them without a session for ever.
+void Server::ActIfAdmitted(const Asker& asker, const SessionRequestBody& body,
+                           const paxos::detail::SessionGate::Use& use) {
+  using Finding = paxos::detail::SessionGate::Finding;
+  if (!use.owner && !gate_.HasUncheckedTies(asker.connection)) return Act(asker, body);
+  if (gate_.Admits(asker.connection, use)) {
+    if (use.owner) admitted_[asker.connection] = use.session;
+    return Act(asker, body);
+  }
+  const auto* call = std::get_if<SessionCall>(&body);
+  if (sessions_.IsLeading() &&
+      !worker_->Admit(asker.connection, call != nullptr ? call->payload.size() : 0))
+    return OnAnswer(asker, RetryReason::kOverloaded);
+  gate_.Examine(net::Now(), asker, use, [this, body](const Asker& to, Finding finding) {
+    if (finding != Finding::kOwn)
+      return OnAnswer(to, EncodedResult{EncodeResult(SessionError::kExpired), sessions_.applied()});
+    Act(to, body);
+    called_at_.reset();  // the turn may be ending
+  });
+}
+
+void Server::Act(const Asker& asker, const SessionRequestBody& body) {
+  if (const auto* call = std::get_if<SessionCall>(&body)) return Submit(asker, *call);
+  if (const auto* alive = std::get_if<KeepAlive>(&body))
+    return sessions_.OnKeepAlive(net::Now(), asker, alive->session);
+  if (const auto* cancel = std::get_if<CancelCall>(&body))
+    return sessions_.Submit(net::Now(), asker, *cancel);
+  sessions_.Submit(net::Now(), asker, std::get<CloseSession>(body));
 }
 
 // The calls of a turn share one reading of the clocks. Entries get their time when the turn ends.
@@ -402,6 +452,8 @@ void Server::On(const Asker& asker, const ReadEmitted& read) {
 void Server::OnClientGone(ConnectionId connection) {
   sessions_.OnDisconnect(connection);
   backups_.OnDisconnect(connection);
+  gate_.OnDisconnect(connection);
+  admitted_.Erase(connection);
   subscriptions_.OnDisconnect(connection);
   worker_->OnDisconnect(connection);
 }

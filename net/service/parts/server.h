@@ -15,6 +15,7 @@
 #include "net/service/parts/setup.h"
 #include "net/service/shell.h"
 #include "net/tls/tls.h"
+#include "paxos/session/gate.h"
 #include "paxos/session/service_machine.h"
 #include "paxos/session/subscriptions.h"
 #include "paxos/session/worker.h"
@@ -90,6 +91,10 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   [[nodiscard]] std::string MembersNews() const;
   void OnClientGone(ConnectionId connection) override;
   void OnAnswer(const Asker& asker, ServerAnswer answer) override;
+  [[nodiscard]] paxos::detail::SessionOwner OwnerOf(ConnectionId connection) const;
+  void ActIfAdmitted(const Asker& asker, const SessionRequestBody& body,
+                     const paxos::detail::SessionGate::Use& use);
+  void Act(const Asker& asker, const SessionRequestBody& body);
   void Submit(const Asker& asker, const SessionCall& call);
   void On(const Asker& asker, const ReadEmitted& read);
   void On(const Asker& asker, const Question& question);
@@ -116,6 +121,9 @@ class Server final : private ClientPortEvents, private SessionServerEvents {
   Shell shell_;
   SessionServer sessions_;
   Loop loop_;
+  paxos::detail::SessionGate gate_{sessions_, *this};
+  // By the connection of an ordinary user: the last session to which the gate has admitted it.
+  HashIndex<ConnectionId, SessionId> admitted_;
   paxos::detail::Backups backups_{sessions_};
   ClientPorts ports_;
   paxos::detail::Subscriptions subscriptions_;

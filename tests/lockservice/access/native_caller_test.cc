@@ -79,6 +79,14 @@ TEST_F(NativeCallerTest, NobodyUsesTheSessionOfAnotherUserOrOfAServer) {
   }
 }
 
+// The answers under that id are not reviewed.
+TEST_F(NativeCallerTest, TheIdOfTiesCarriesNoOtherRequestPastTheRules) {
+  const SessionId session = OpenAs("taker");
+  last_request = RequestId(paxos::detail::kTieRequest.value() - 1);
+  EXPECT_EQ(WhyRefused("rival", CloseRequest{session}), "the ties cannot be read");
+  EXPECT_TRUE(server->sessions().IsAlive(session));
+}
+
 TEST_F(NativeCallerTest, ItsOwnerAndAdministratorsMayCloseASession) {
   ResultOf<paxos::SessionClosed>(AskAs("taker", CloseRequest{OpenAs("taker", 1)}));
   ResultOf<paxos::SessionClosed>(AskAs("admin", CloseRequest{OpenAs("taker", 2)}));

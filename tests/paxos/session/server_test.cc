@@ -12,6 +12,8 @@
 #include <vector>
 
 #include "paxos/codec/archive.h"
+#include "paxos/session/gate.h"
+#include "paxos/session/worker.h"
 #include "tests/paxos/parking.h"
 
 namespace paxos::session_server_test {
@@ -28,6 +30,8 @@ class OwnDisk final : public Storage {
     return Status(ErrorCode::kIo, "nobody lags");
   }
   void Write(std::vector<Record> /*batch*/, PersistSeq seq) override { written = seq; }
+  // So that the level can rise. No test writes enough for a snapshot.
+  [[nodiscard]] bool KeepsSnapshots() const override { return true; }
 
   PersistSeq written;
 };
@@ -37,7 +41,7 @@ class NoPeers final : public Transport {
   void Send(Envelope /*envelope*/) override {}
 };
 
-class SessionServerTest : public testing::Test, private SessionServerEvents {
+class SessionServerTest : public testing::Test, public SessionServerEvents {
  protected:
   static constexpr ConnectionId kAnn{1};
   static constexpr ConnectionId kBob{2};
@@ -555,6 +559,106 @@ TEST_F(CrampedSessionServerTest, AWaitMovesToNoConnectionThatIsFull) {
   EXPECT_EQ(answers[moved], Texts{"overloaded"});
   Ask(kAnn, Call(ann, 1, "wake"));
   EXPECT_EQ(answers[waiting], (Texts{kWaiting, kWoken}));
+}
+
+// ---- the gate before it. This cluster has no instance id, unless a test raises its level.
+
+class SessionGateTest : public SessionServerTest {
+ protected:
+  using Finding = detail::SessionGate::Finding;
+
+  void SetUp() override {
+    SessionServerTest::SetUp();
+    gate.emplace(*server, *this);
+  }
+  void Tie(const detail::Tie& tie) { gate->OnTies(kBob, Encode(detail::Ties{tie})); }
+  std::optional<Finding> Judge(const detail::SessionGate::Use& use) {
+    if (gate->Admits(kBob, use)) return Finding::kOwn;
+    std::optional<Finding> found;
+    gate->Examine(now, {kBob, ++last_request}, use,
+                  [&](const Asker& /*to*/, Finding finding) { found = finding; });
+    Pass(200ms);
+    return found;
+  }
+
+  std::optional<detail::SessionGate> gate;
+};
+
+TEST_F(SessionGateTest, X1_TheNonceTellsSessionsApartInAClusterWithoutAnId) {
+  const SessionId session = Open(kAnn);
+  Tie({session, Nonce{8, 1}});
+  EXPECT_EQ(Judge({session}), Finding::kNotHere);
+  EXPECT_EQ(Judge({session}), Finding::kNotHere);
+  Tie({session, Nonce{7, 1}});
+  EXPECT_EQ(Judge({session}), Finding::kOwn);
+  EXPECT_FALSE(gate->HasUncheckedTies(kBob));
+}
+
+TEST_F(SessionGateTest, X1_AnOpenThatIsUnderWayDoesNotTakeInTheStranger) {
+  const SessionId next = Open(kAnn).next();
+  Tie({next, Nonce{8, 1}});
+  Send(kAnn, OpenSession{{7, 2}, 10s});
+  EXPECT_EQ(Judge({next}), Finding::kNotHere);
+  EXPECT_TRUE(server->sessions().IsAlive(next));
+}
+
+TEST_F(SessionGateTest, ASessionOfAClusterWithAnIdIsNotInAClusterWithout) {
+  const SessionId session = Open(kAnn);
+  Tie({session, std::nullopt, InstanceId(3)});
+  EXPECT_EQ(Judge({session}), Finding::kNotHere);
+}
+
+TEST_F(SessionGateTest, TellsTheIdWhenTheClusterGetsOneAndThenGoesByIt) {
+  SessionServerOptions options = Options();
+  options.replica.levels.core = kCoreLevel;
+  disk = OwnDisk{};
+  server = std::make_unique<SessionServer>(options, *machine, disk, peers, *this);
+  ASSERT_TRUE(server->Start(now).ok());
+  gate.emplace(*server, *this);
+  Tie({});
+  EXPECT_EQ(last_result, detail::InstanceNotice({}));
+  Pass(5s);
+  gate->TellOfNewInstance();
+  const InstanceId ours = server->node().replica().instance();
+  ASSERT_NE(ours, InstanceId{});
+  EXPECT_EQ(last_result, detail::InstanceNotice(ours));
+  const SessionId session = Open(kAnn);
+  Tie({session, std::nullopt, ours.next()});
+  EXPECT_EQ(Judge({session}), Finding::kNotHere);
+  Tie({session, std::nullopt, ours});
+  EXPECT_EQ(Judge({session}), Finding::kOwn);
+}
+
+TEST_F(SessionGateTest, AnyUserMayGoOnInASessionWithoutAnOwner) {
+  EXPECT_EQ(Judge({Open(kAnn), detail::SessionOwner(4)}), Finding::kOwn);
+}
+
+TEST_F(SessionGateTest, T1_DoesNotWaitForAMachineThatIsLentOrLags) {
+  const SessionId applied = Open(kAnn);
+  detail::Worker worker(*server, 10s, {});
+  gate->LookUpBy(worker);
+  Ask(kAnn, Tick{});
+  Send(kAnn, Tick{});
+  Ask(kAnn, OpenSession{{7, 2}, 10s});
+  const SessionId chosen(applied.value() + 3);
+  ASSERT_TRUE(worker.Lend(now));
+  for (const detail::Tie& tie : detail::Ties{{applied, Nonce{7, 1}}, {chosen, Nonce{7, 2}}}) {
+    Tie(tie);
+    EXPECT_TRUE(gate->Admits(kBob, {tie.session}));
+    Tie({tie.session, Nonce{8, 1}});
+    EXPECT_FALSE(gate->Admits(kBob, {tie.session}));
+  }
+}
+
+TEST_F(SessionGateTest, KeepsNoTiesBeyondTheBoundOrTheConnection) {
+  gate->OnTies(kBob, Encode(detail::Ties(detail::kTiesMax + 1)));
+  EXPECT_FALSE(gate->HasUncheckedTies(kBob));
+  constexpr std::uint64_t kMost = ~std::uint64_t{0};
+  const detail::Tie longest{SessionId(kMost), Nonce{kMost, kMost}, InstanceId(kMost)};
+  gate->OnTies(kBob, Encode(detail::Ties(detail::kTiesMax, longest)));
+  EXPECT_TRUE(gate->HasUncheckedTies(kBob));
+  gate->OnDisconnect(kBob);
+  EXPECT_FALSE(gate->HasUncheckedTies(kBob));
 }
 
 }  // namespace

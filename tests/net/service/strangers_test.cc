@@ -1,0 +1,221 @@
+// Clients meet sessions and positions that are not theirs: those of another user, or of another
+// cluster with the same name.
+#include "net/runtime.h"
+#include "net/server_connection.h"
+#include "net/service/certificates.h"
+#include "net/service/parts/protocol.h"
+#include "net/service/subscription.h"
+#include "net/tls/tls.h"
+#include "tests/net/service/desk.h"
+
+namespace paxos::service::strangers_test {
+namespace {
+
+// Sends what the test says, and no ties, like a client of release 0.4.
+class BareClient final : private net::detail::ServerConnectionEvents {
+ public:
+  BareClient(const std::string& address, const std::string& tls) {
+    connection_.Open(address, {GreetingOf({}), {.tls = *net::Tls::Load(tls)}});
+    runtime_.Run();
+  }
+  SessionResult Do(const SessionRequestBody& body) {
+    connection_.Send(FrameType::kClientRequest, 0, SessionRequest{++asked_, body});
+    runtime_.Run();
+    return std::get<CommandResult>(answer_).result;
+  }
+  SessionId Open(std::uint64_t nonce) {
+    return std::get<SessionOpened>(Do(OpenSession{{7, nonce}, std::chrono::hours{1}})).session;
+  }
+
+ private:
+  Status OnConnected(net::Connection& /*connection*/, const net::Hello& /*theirs*/) override {
+    runtime_.Stop();
+    return Status::Ok();
+  }
+  Status OnFrame(const Frame& frame) override {
+    const SessionResponse response = *Decode<SessionResponse>(frame.payload);
+    if (response.id == RequestId{}) return Status::Ok();
+    EXPECT_EQ(response.id, asked_);
+    answer_ = response.answer;
+    runtime_.Stop();
+    return Status::Ok();
+  }
+  void OnNotConnected(const Status& why) override { OnClosed(why); }
+  void OnClosed(const Status& why) override {
+    ADD_FAILURE() << why.message();
+    runtime_.Stop();
+  }
+
+  net::Runtime runtime_;
+  net::detail::ServerConnection connection_{runtime_, *this};
+  RequestId asked_;
+  SessionAnswer answer_;
+};
+
+class StrangersTest : public DeskCluster {
+ protected:
+  void AwaitInstance(char name) {
+    while (services_.at(name)->AskForMembers().get()->levels.core < kInstanceLevel) {
+    }
+  }
+  void FoundAlone(char name) {
+    FoundDesks({name});
+    AwaitInstance(name);
+  }
+  void Destroy(char name) {
+    services_.erase(name);
+    std::filesystem::remove_all(OptionsOf(name).directory);
+  }
+  // Its long TTL keeps it from sending keep-alives.
+  std::unique_ptr<Client> QuietClient(const std::string& servers) {
+    return *Client::Make(
+        {.servers = servers, .timeout = kPatience, .session_ttl = std::chrono::hours{1}});
+  }
+  static Result<int> Ring(Client& client) {
+    return TypedClient<Desk>(client).Call(Desk::Ring{"bell"}).get();
+  }
+  std::string Issue(Holder holder, const std::string& name) {
+    std::string tls = folder_ / (name + "-tls");
+    EXPECT_EQ(IssueCertificate({folder_ / "ca", "tally", holder, name, tls}), Status::Ok());
+    return tls;
+  }
+  void FoundWithTls() {
+    has_tls_ = true;
+    Issue(Holder::kFounder, "a");
+    Found("a");
+    AwaitInstance('a');
+  }
+};
+
+TEST_F(StrangersTest, X1_ClientsOfADeletedClusterLeaveTheNewSessionsAlone) {
+  FoundAlone('a');
+  const std::string both = ClientAddress('a') + "," + ClientAddress('b');
+  auto calling = QuietClient(both);
+  auto closing = QuietClient(both);
+  ASSERT_TRUE(Ring(*calling) && Ring(*closing));
+  Destroy('a');
+  FoundAlone('b');
+  const auto first = QuietClient(both);
+  const auto second = QuietClient(both);
+  ASSERT_TRUE(Ring(*first) && Ring(*second) && Ring(*first));
+
+  const Result<int> lost = Ring(*calling);
+  ASSERT_FALSE(lost);
+  EXPECT_TRUE(lost.error().MayHaveTakenEffect());
+  ASSERT_TRUE(closing->AskForMembers().get());
+  closing.reset();
+  EXPECT_EQ(Ring(*first).value_or(0), 4);
+  EXPECT_EQ(Ring(*second).value_or(0), 5);
+  EXPECT_EQ(Ring(*calling).value_or(0), 6);
+}
+
+TEST_F(StrangersTest, X1_AWaitingCallIsNotAppliedInTheNewCluster) {
+  FoundAlone('a');
+  const auto client = QuietClient(ClientAddress('a'));
+  const auto wait = TypedClient<Desk>(*client).Call(Desk::Wait{});
+  AwaitWaiting(1);
+  Destroy('a');
+  FoundAlone('a');
+  ASSERT_TRUE(Ring(*services_.at('a')));
+  EXPECT_TRUE(Says(MessageOf(wait.get()), "may have taken effect"));
+  EXPECT_EQ(*DeskAt('a').Ask(std::monostate{}).get(), 0U);
+}
+
+TEST_F(StrangersTest, E1_ASubscriptionDoesNotReadOnInTheNewCluster) {
+  FoundAlone('a');
+  const auto client = QuietClient(ClientAddress('a'));
+  Subscription begun(*client, "", {});
+  ASSERT_TRUE(Ring(*services_.at('a')) && begun.Next().get());
+  Subscription unread(*client, "", *client->AskForEventPosition().get());
+  Subscription ahead(*client, "", EndOf(CommandIndex(1'000'000)));
+  Destroy('a');
+  FoundAlone('a');
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(Ring(*services_.at('a')));
+
+  for (Subscription* each : {&begun, &unread, &ahead}) {
+    const Result<EmittedEvent> event = each->Next().get();
+    ASSERT_TRUE(Says(MessageOf(event), "another cluster of the same name"));
+    EXPECT_EQ(event.error().reason(), ErrorReason::kFellBehind);
+  }
+  EXPECT_TRUE(Subscription(*client, "", {}).Next().get());
+}
+
+TEST_F(StrangersTest, M1_AChangeThatIsUnderWayIsNotAskedOfTheNewCluster) {
+  FoundAlone('a');
+  Lines steps;
+  const auto client =
+      *Client::Make({.servers = ClientAddress('a'), .timeout = kPatience, .log = steps.log()});
+  const MemberInfo absent{.node = NodeId(9),
+                          .name = "b",
+                          .peer_address = ClientAddress('c'),
+                          .client_address = ClientAddress('b')};
+  const Future<std::string> change = client->ChangeMembers(AddMember{absent});
+  ASSERT_TRUE(steps.Await("\n"));
+  // The new cluster gets its id where the client cannot see it.
+  Destroy('a');
+  options_.client_listen = ClientAddress('d');
+  FoundAlone('a');
+  ASSERT_TRUE(Ring(*services_.at('a')));
+  services_.erase('a');
+  options_.client_listen = "";
+  StartDesk('a');
+  EXPECT_TRUE(Says(MessageOf(change.get()), "another cluster of the same name"));
+  EXPECT_EQ(client->AskForMembers().get()->members.size(), 1U);
+}
+
+TEST_F(StrangersTest, M2_ReadsLeaveTheReplicaOfADeletedCluster) {
+  Found("a");
+  AwaitInstance('a');
+  services_['d'] = *Service::Join(
+      OptionsOf('d'), {.self = Server('d'), .servers = ClientAddress('a'), .is_read_replica = true},
+      std::make_unique<Tally>());
+  const auto client = QuietClient(ClientAddress('d') + "," + ClientAddress('b'));
+  ASSERT_TRUE(client->Call("add").get() && client->Call("add").get());
+  ASSERT_EQ(*client->Ask("sum").get(), "2");
+  Destroy('a');
+  Found("b");
+  AwaitInstance('b');
+  static_cast<void>(client->Call("add").get());  // it ends the old session
+  ASSERT_TRUE(client->Call("add").get());
+  EXPECT_EQ(client->AskForStatus().get()->health.name, "b");
+  EXPECT_EQ(client->AskLocal("sum").get()->answer, "1");
+}
+
+TEST_F(StrangersTest, AnOrdinaryUserCannotUseTheSessionOfAnotherUserOrOfAServer) {
+  FoundWithTls();
+  ASSERT_EQ(*services_.at('a')->Call("add").get(), "1");  // in session 1
+  BareClient ann(ClientAddress('a'), Issue(Holder::kUser, "ann"));
+  BareClient bob(ClientAddress('a'), Issue(Holder::kUser, "bob"));
+  const SessionId anns = ann.Open(1);
+  EXPECT_EQ(ann.Open(1), anns);
+  const SessionId bobs = bob.Open(1);
+  ASSERT_NE(bobs, anns);
+  ASSERT_EQ(bob.Do(SessionCall{bobs, 1, 1, "add"}), SessionResult(CallAnswered{"2"}));
+  for (const SessionId session : {SessionId(1), anns}) {
+    for (const SessionRequestBody& body : std::vector<SessionRequestBody>{
+             SessionCall{session, 1, 1, "add"}, CancelCall{session, 3, 1, 2}, KeepAlive{session},
+             CloseSession{session}})
+      EXPECT_EQ(bob.Do(body), SessionResult(SessionError::kExpired)) << ToText(body);
+  }
+  EXPECT_EQ(ann.Do(SessionCall{anns, 1, 1, "add"}), SessionResult(CallAnswered{"3"}));
+  EXPECT_EQ(*services_.at('a')->Call("add").get(), "4");
+  BareClient admin(ClientAddress('a'), Issue(Holder::kUser, kAdminUser));
+  BareClient server(ClientAddress('a'), OptionsOf('a').tls);
+  EXPECT_EQ(admin.Do(CloseSession{SessionId(1)}), SessionResult(SessionClosed{}));
+  EXPECT_EQ(server.Do(CloseSession{anns}), SessionResult(SessionClosed{}));
+}
+
+TEST_F(StrangersTest, AUserGoesOnInItsSessionOnANewConnection) {
+  FoundWithTls();
+  const auto ann = *Client::Make({.servers = ClientAddress('a'),
+                                  .tls = Issue(Holder::kUser, "ann"),
+                                  .timeout = kPatience,
+                                  .session_ttl = std::chrono::hours{1}});
+  ASSERT_TRUE(ann->Call("add").get());
+  services_.erase('a');
+  Start('a');
+  EXPECT_EQ(ann->Call("add").get().value_or("lost"), "2");
+}
+
+}  // namespace
+}  // namespace paxos::service::strangers_test
