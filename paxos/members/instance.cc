@@ -16,6 +16,10 @@ Instance InstanceWithoutId(const ReplicaOptions& options, Slot slot) {
   std::map<NodeId, std::string> addresses;
   for (const MemberInfo& member : options.known_members)
     if (options.membership.Lists(member.node)) addresses.emplace(member.node, member.peer_address);
+  if (addresses.empty()) {  // it has joined after all founders had left
+    for (const MemberInfo& member : options.known_members)
+      addresses.emplace(member.node, member.peer_address);
+  }
   return {.addresses = Crc32c(Encode(addresses)), .slot = slot};
 }
 

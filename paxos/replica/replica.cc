@@ -19,6 +19,18 @@ struct MessageHandlers : Handlers... {
 template <class... Handlers>
 MessageHandlers(Handlers...) -> MessageHandlers<Handlers...>;
 
+// [N3] The entry with which a leader gives the log its id, unless one is on its way. It follows the
+// raise, since only a plain raise tells earlier releases that they must not read on [U1].
+std::optional<Command> DueInstanceEntry(const detail::ReplicaView& view) {
+  const LogPosition& position = view.learner.position();
+  if (position.instance.HasId() || view.level() < kInstanceLevel) return std::nullopt;
+  const Leading& leading = *view.proposer.leading();
+  for (const auto& [slot, flight] : leading.window)
+    if (detail::InstanceOf(*flight.entry)) return std::nullopt;
+  return detail::RaiseWithInstance(position.levels,
+                                   detail::DrawInstance(view.options, leading.next_slot));
+}
+
 }  // namespace
 
 Replica::Replica(const ReplicaOptions& options, const DurableState& durable, Instant now)
@@ -134,6 +146,8 @@ void Replica::RefuseProposal(ProposalId id, Refusal why) {
 void Replica::OpenSlots() {
   if (const auto nodes = std::exchange(leadership_->waiting_raise, std::nullopt))
     RaiseIfUnderstoodBy(*nodes);
+  if (auto id = DueInstanceEntry(view()); id && !handover_.IsUnderWay())
+    proposer_.ProposeAlone(now_, learner_.prefix(), *std::move(id));
   if (leadership_->wants_comparison && !handover_.IsUnderWay()) ProposeComparison();
   if (IsChangingLeaderOrMembers()) return OpenSlotsDuringChange();
   proposer_.OpenSlots(now_, learner_.prefix());
@@ -697,11 +711,7 @@ void Replica::RaiseIfUnderstoodBy(const Membership& nodes) {
   const bool needs_all = leadership_->reconfiguration.MayPromoteReadReplica(view());
   const auto to = upgrade_.Next(needs_all ? everyone() : nodes, learner_.position().levels, ballot);
   if (!to) return;
-  const bool draws_id = to->core >= kInstanceLevel && instance() == InstanceId{};  // [N3]
-  const Slot slot = proposer_.leading()->next_slot;
-  Command raise = draws_id ? detail::RaiseWithInstance(*to, detail::DrawInstance(options_, slot))
-                           : RaiseCommand(*to);
-  if (proposer_.ProposeAlone(now_, learner_.prefix(), std::move(raise)))
+  if (proposer_.ProposeAlone(now_, learner_.prefix(), RaiseCommand(*to)))
     upgrade_.OnRaised(*to, ballot);
   else
     leadership_->waiting_raise = nodes;

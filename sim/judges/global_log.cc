@@ -33,9 +33,12 @@ void GlobalLog::Grow() {
     Append(prefix_, *chosen);
     LogPosition passed = positions_.empty() ? LogPosition{} : positions_.back();
     passed.Pass(*chosen->entry);
-    // The log gets its id with the level, and keeps it.
+    // The log gets its id after the level, and keeps it.
     const bool had_id = !positions_.empty() && positions_.back().instance.HasId();
-    PAXOS_CHECK("N3", passed.instance.HasId() == (levels_.core >= kInstanceLevel), prefix_, passed);
+    PAXOS_CHECK("N3",
+                !passed.instance.HasId() ||
+                    (!positions_.empty() && positions_.back().levels.core >= kInstanceLevel),
+                prefix_, passed);
     PAXOS_CHECK("N3",
                 had_id ? passed.instance == positions_.back().instance
                        : !passed.instance.HasId() || passed.instance.slot == prefix_,

@@ -87,6 +87,7 @@ void RaiseJudge::OnTurnEnd(NodeId id, const Node& node) {
 void RaiseJudge::OnSend(const Envelope& envelope) {
   const auto* accept = std::get_if<Accept>(&envelope.message);
   if (accept == nullptr || accept->entry->first_ballot != accept->ballot) return;
+  if (paxos::detail::InstanceOf(*accept->entry)) return;  // it repeats the levels in force
   const std::optional<Levels> to = RaiseOf(*accept->entry);
   if (!to) return;
   const auto& voters = views_.replica(envelope.from)->configurations().voters().voters();

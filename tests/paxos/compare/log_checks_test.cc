@@ -24,7 +24,7 @@ class LogChecksTest : public LoneReplicaTest {
       replica_->OnPeerLevels(peer, options.levels);
       replica_->OnLinkUp(now_, peer);
     }
-    Learn(RaiseCommand(options.levels));
+    Learn(detail::RaiseWithInstance(options.levels, {InstanceId{1}}));
     Beat();
   }
 

@@ -209,7 +209,7 @@ class ReadReplicaDoubtTest : public LoneReplicaTest {
   // The leader has answered that there is a third slot.
   void StartInDoubtAndAsk() {
     StartAs(n4, {.is_in_doubt = true});
-    Learn(RaiseCommand({.core = kCoreLevel}));
+    Learn(detail::RaiseWithInstance({.core = kCoreLevel}, {InstanceId{1}}));
     Learn(ConfigurationCommand(Version(1, {Voter(n1), Voter(n2), Voter(n3), ReadsOnly(n4)})));
     Wait(10s);
     EXPECT_FALSE(Sent<PreVote>(n1));
