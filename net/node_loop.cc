@@ -65,6 +65,7 @@ Status NodeLoop::OpenNetwork() {
   FollowMembers();
   Status started = transport_.Start(*this);
   is_started_ = started.ok();
+  if (is_started_) FollowInstance();
   return started;
 }
 
@@ -120,9 +121,16 @@ Instant NodeLoop::TendMembers(Instant now) {
     Log("members, version " + std::to_string(members_.version) + ": " + ListOf(members_));
     dismissal_.SetAfter(kDismissAgainAfter, [this] { DismissGuests(); });
   }
+  FollowInstance();
   const Instant next = requests_.Ask(now);
   if (node_.replica().is_removed() && !std::exchange(has_left_, true)) Leave();
   return next;
+}
+
+void NodeLoop::FollowInstance() {
+  if (has_instance_ || node_.replica().instance() == InstanceId{}) return;
+  has_instance_ = true;
+  transport_.OnOwnInstance();
 }
 
 void NodeLoop::FollowMembers() {

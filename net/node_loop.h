@@ -96,6 +96,7 @@ class NodeLoop : public TurnHandler, public PeerEvents {
 
   Instant TendMembers(Instant now);
   void FollowMembers();
+  void FollowInstance();
   void DismissGuests();
   void Leave();
   void Log(const std::string& line);
@@ -105,6 +106,7 @@ class NodeLoop : public TurnHandler, public PeerEvents {
   Runtime& runtime_;
   TcpTransport& transport_;
   Node& node_;
+  bool has_instance_ = false;  // and the transport knows
   bool is_started_ = false;
   bool has_left_ = false;
   Configuration members_{};  // that the transport was told of

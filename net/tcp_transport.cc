@@ -28,7 +28,8 @@ Status CheckOwnCertificate(const TcpTransportOptions& options) {
 TcpTransport::TcpTransport(Runtime& runtime, const TcpTransportOptions& options)
     : runtime_(runtime),
       options_(options),
-      hellos_(options_, table_),
+      installation_(options.cluster, table_),
+      hellos_(options_, table_, installation_),
       refusals_(runtime, table_, stats_),
       outbox_(runtime, options_, table_, stats_),
       arrivals_(runtime, options.greeting_time_max, *this) {
@@ -89,10 +90,11 @@ void TcpTransport::Send(Envelope envelope) {
 
 void TcpTransport::OnEnvelope(const Envelope& envelope) {
   ++stats_.frames_received;
+  if (!installation_.Admits(envelope)) return;  // [N3]
   hellos_.NoteSerial(envelope.from, envelope.durable);
-  if (hellos_.AdoptsInstanceOf(envelope)) CloseLinksToStrangers();
   outbox_.OnReceived(envelope);
-  table_.events->OnEnvelope(envelope);
+  if (installation_.MayWitness(envelope.from)) return table_.events->OnEnvelope(envelope);
+  table_.events->OnEnvelope({envelope.from, envelope.to, PersistSeq{}, envelope.message});
 }
 
 PersistSeq TcpTransport::Durable() const { return table_.events->Durable(); }
@@ -182,10 +184,13 @@ void TcpTransport::OnConnection(std::unique_ptr<Connection> connection, const He
 }
 
 void TcpTransport::OnArrived(std::unique_ptr<Connection> connection, const Hello& theirs) {
-  if (!hellos_.NoteIfStranger(theirs, std::nullopt).ok()) return;
+  if (!installation_.NoteIfStranger(theirs).ok()) return;
   if (HasCrossedOurDial(theirs) || !hellos_.CheckRoomFor(theirs.node).ok()) return;
   Link(theirs.node, std::move(connection));
   if (const auto& dialer = table_.peers.at(theirs.node).dialer) dialer->Stop();
+  // [N3] This node may have learned its id since it answered the first hello.
+  if (theirs.instance && table_.events->OwnInstance().HasId())
+    hellos_.SendOurs(table_.peers.at(theirs.node).link->connection(), theirs.levels);
   OnConfirmed(theirs.node, theirs);
 }
 
@@ -195,8 +200,8 @@ bool TcpTransport::HasCrossedOurDial(const Hello& theirs) const {
   const auto found = table_.peers.find(theirs.node);
   if (found == table_.peers.end() || theirs.node < options_.self) return false;
   const Peer& peer = found->second;
-  return peer.dialed_at && Now() - *peer.dialed_at < options_.dial_lower_after &&
-         peer.known.start_nonce == theirs.start_nonce;
+  return peer.dialed_at && Now() - *peer.dialed_at < options_.dial_lower_after && peer.greeted &&
+         peer.greeted->start_nonce == theirs.start_nonce;
 }
 
 // It answered a hello that it has accepted; now it hears that we accept its own. If it is another
@@ -212,8 +217,10 @@ void TcpTransport::OnDialed(NodeId id, std::unique_ptr<Connection> connection,
 
 void TcpTransport::OnConfirmed(NodeId id, const Hello& theirs) {
   Peer& peer = table_.peers.at(id);
-  peer.known.Note(theirs);
+  if (const Status same = installation_.NoteIfStranger(theirs); !same.ok())
+    return peer.link->connection().Close(same);
   peer.greeted = theirs;
+  if (installation_.MayWitness(id)) peer.known.Note(theirs);
   hellos_.OnConfirmed(id, theirs);
   peer.refusal = Status::Ok();
   peer.troubles.Forget();
@@ -232,13 +239,9 @@ void TcpTransport::Link(NodeId id, std::unique_ptr<Connection> connection) {
   LinkDown(id);
 }
 
-// [N3] A node without an id links to any installation, and could fetch the wrong log.
-void TcpTransport::CloseLinksToStrangers() {
-  for (const auto& [id, peer] : table_.peers) {
-    if (peer.link == nullptr) continue;
-    const Status same = hellos_.NoteIfStranger(peer.greeted.value_or(Hello{}), std::nullopt);
-    if (!same.ok()) peer.link->connection().Close(same);
-  }
+void TcpTransport::OnOwnInstance() {
+  installation_.OnOwnId();
+  hellos_.GreetAllAgain();
 }
 
 void TcpTransport::LinkDown(NodeId id) {
@@ -273,7 +276,7 @@ void TcpTransport::OnDialUnanswered(NodeId id, const Status& why) {
   refusals_.NoteTrouble(id, why);
 }
 void TcpTransport::OnTurnedDown(const HelloRefused& refused) {
-  static_cast<void>(hellos_.NoteIfStranger(refused.by, std::nullopt));
+  static_cast<void>(installation_.NoteIfStranger(refused.by));
   refusals_.OnTurnedDown(hellos_.Ours(), refused);
 }
 void TcpTransport::OnRefusedBy(NodeId id, const Status& why) { refusals_.OnRefusedBy(id, why); }

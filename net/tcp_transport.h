@@ -201,6 +201,8 @@ class TcpTransport final : public Transport,
   // Internal. All founders have said that this node has never run before. So a cluster that was
   // founded at other addresses knows nothing about its disk [N3].
   void OnFounding() { hellos_.OnFounding(); }
+  // Internal, after Start: PeerEvents::OwnInstance has an id. NodeLoop calls it.
+  void OnOwnInstance();
 
   // For each peer, the serial of the first disk that has said that it holds anything.
   [[nodiscard]] const std::map<NodeId, std::uint32_t>& witnessed_serials() const {
@@ -233,7 +235,6 @@ class TcpTransport final : public Transport,
   [[nodiscard]] ConnectionOptions MakeConnectionOptions() const;
   void Link(NodeId id, std::unique_ptr<Connection> connection);
   void LinkDown(NodeId id);
-  void CloseLinksToStrangers();
   [[nodiscard]] bool HasCrossedOurDial(const Hello& theirs) const;
 
   // ---- who is dialed
@@ -248,6 +249,7 @@ class TcpTransport final : public Transport,
   TcpTransportOptions options_;
   TcpTransportStats stats_{};
   detail::PeerTable table_;
+  detail::Installation installation_;
   detail::HelloChecks hellos_;
   detail::Refusals refusals_;
   detail::Outbox outbox_;

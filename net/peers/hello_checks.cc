@@ -7,8 +7,12 @@
 
 namespace paxos::net::detail {
 
-HelloChecks::HelloChecks(const TcpTransportOptions& options, const PeerTable& table)
-    : options_(options), table_(table), witnessed_serials_(options.witnessed_serials) {}
+HelloChecks::HelloChecks(const TcpTransportOptions& options, const PeerTable& table,
+                         Installation& installation)
+    : options_(options),
+      table_(table),
+      installation_(installation),
+      witnessed_serials_(options.witnessed_serials) {}
 
 Hello HelloChecks::Ours() const {
   return {.role = Role::kPeer,
@@ -60,7 +64,7 @@ std::uint32_t HelloChecks::SerialIn(const Hello& theirs) const {
 void HelloChecks::NoteSerial(NodeId id, PersistSeq durable) {
   if (!options_.serials_from || durable == PersistSeq{} || witnessed_serials().contains(id)) return;
   const auto peer = table_.peers.find(id);
-  if (peer == table_.peers.end()) return;
+  if (peer == table_.peers.end() || !installation_.MayWitness(id)) return;
   const std::uint32_t serial = SerialIn(peer->second.greeted.value_or(Hello{}));
   if (serial != 0) witnessed_serials_.emplace(id, serial);
 }
@@ -74,6 +78,12 @@ void HelloChecks::GreetAgain() {
     const Levels reader = peer->second.greeted.value_or(Hello{}).levels;
     SendOurs(peer->second.link->connection(), reader);
   }
+}
+
+void HelloChecks::GreetAllAgain() {
+  for (const auto& [id, peer] : table_.peers)
+    if (peer.link != nullptr && peer.is_up)
+      SendOurs(peer.link->connection(), peer.greeted.value_or(Hello{}).levels);
 }
 
 // [N1] Not kDamaged, which condemns the disk: only an operator can tell which one is to be kept.
@@ -145,39 +155,18 @@ Status HelloChecks::CheckCertified(const Certified& theirs, std::optional<NodeId
                                         " was dialed; check the addresses of the peers"};
 }
 
-Status HelloChecks::NoteIfStranger(const Hello& theirs, std::optional<NodeId> dialed) {
-  if (theirs.cluster != options_.cluster) return Status::Ok();
-  const paxos::detail::Instance own = table_.events->OwnInstance();
-  Status same = CheckInstance(theirs, own.HasId() || !of_leader_.HasId() ? own : of_leader_);
-  if (same.ok()) return same;
-  if (dialed) dialed_strangers_.insert(*dialed);
-  table_.events->OnOtherInstance(dialed.value_or(theirs.node));
-  return same;
-}
-
-bool HelloChecks::AdoptsInstanceOf(const Envelope& envelope) {
-  if (of_leader_.HasId() || !std::holds_alternative<Heartbeat>(envelope.message)) return false;
-  of_leader_ = table_.events->OwnInstance();
-  const auto peer = table_.peers.find(envelope.from);
-  if (!of_leader_.HasId() && peer != table_.peers.end())
-    of_leader_ = peer->second.greeted.value_or(Hello{}).instance.value_or(of_leader_);
-  return of_leader_.HasId();
-}
-
-// A stranger gets the instance with the next first hello, so that it can tell its operator too.
-Greeting HelloChecks::MakeGreeting(std::optional<NodeId> dialed) {
+Greeting HelloChecks::MakeGreeting(std::optional<NodeId> dialed) const {
   const auto check = [this, dialed](const Hello& theirs) {
-    const Status same = NoteIfStranger(theirs, dialed);
+    const Status same = installation_.NoteIfStranger(theirs, dialed);
     const Status fit = CheckForLink(theirs, dialed);
     return fit.ok() ? same : fit;
   };
   const auto check_refuser = [this, dialed](const Hello& theirs) {
-    static_cast<void>(NoteIfStranger(theirs, dialed));
+    static_cast<void>(installation_.NoteIfStranger(theirs, dialed));
     return Check(theirs, dialed);
   };
   const auto known_levels = [this, dialed] {
-    return dialed && dialed_strangers_.erase(*dialed) != 0 ? Levels{.core = kInstanceLevel}
-                                                           : Levels{};
+    return dialed ? installation_.TakeLevelsKnownAt(*dialed) : Levels{};
   };
   return {.ours = [this] { return Ours(); },
           .check = check,

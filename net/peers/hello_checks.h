@@ -7,25 +7,25 @@
 #include <set>
 
 #include "net/peers/greeting.h"
+#include "net/peers/installation.h"
 #include "net/peers/peer_table.h"
 
 namespace paxos::net::detail {
 
 class HelloChecks {
  public:
-  // Both must outlive it.
-  HelloChecks(const TcpTransportOptions& options, const PeerTable& table);
+  // All must outlive it.
+  HelloChecks(const TcpTransportOptions& options, const PeerTable& table,
+              Installation& installation);
 
   // For the listener, or for the dialer of a peer.
-  [[nodiscard]] Greeting MakeGreeting(std::optional<NodeId> dialed);
+  [[nodiscard]] Greeting MakeGreeting(std::optional<NodeId> dialed) const;
   [[nodiscard]] Hello Ours() const;
   [[nodiscard]] Status CheckRoomFor(NodeId id) const;
   void SendOurs(Connection& connection, const Levels& reader) const;
 
-  // [N3] kNotPermitted for a server of another installation, of which the owner is then told.
-  Status NoteIfStranger(const Hello& theirs, std::optional<NodeId> dialed);
-  // A node without an id goes by that of the first leader that it hears. True at that message.
-  bool AdoptsInstanceOf(const Envelope& envelope);
+  // [N3] Tells the linked peers the id that this node has learned.
+  void GreetAllAgain();
   void OnFounding() { is_founding_ = true; }
 
   // Both sides have accepted each other, and the table has `theirs`. Before the peer is up.
@@ -52,9 +52,8 @@ class HelloChecks {
 
   const TcpTransportOptions& options_;
   const PeerTable& table_;
+  Installation& installation_;
   std::map<NodeId, std::uint32_t> witnessed_serials_;
-  paxos::detail::Instance of_leader_;
-  std::set<NodeId> dialed_strangers_;  // the members at whose address a stranger has answered last
   bool is_founding_ = false;
   std::set<NodeId> to_greet_again_;  // linked peers that may have seen this disk only empty
 };

@@ -1,7 +1,7 @@
 // N3: what hellos and refusals say about installations, and what follows from that.
 #include <gtest/gtest.h>
 
-#include "net/peers/hello.h"
+#include "net/tcp_transport.h"
 
 namespace paxos::net::peers_instance_test {
 
@@ -66,6 +66,49 @@ TEST(InstanceHelloTest, N3_OtherFoundersUnderTheSameNameCannotEndANodeWithAnId) 
   EXPECT_EQ(CheckHello(theirs, ours).code(), ErrorCode::kForeign);
   ours.instance = kLive;
   EXPECT_EQ(CheckHello(theirs, ours).code(), ErrorCode::kNotPermitted);
+}
+
+// Node 1 is listed and node 2 is a guest. The test stands for their links.
+class InstallationTest : public testing::Test, private PeerEvents {
+ protected:
+  InstallationTest() { table_.peers[NodeId{1}].listed.emplace(); }
+  bool Admits(std::uint64_t from, const Instance& greeted, const Message& message) {
+    table_.peers[NodeId{from}].greeted = HelloWith(greeted);
+    return installation_.Admits({.from = NodeId{from}, .message = message});
+  }
+
+  Instance own_{};
+  detail::PeerTable table_{.events = this};
+  detail::Installation installation_{ClusterId{}, table_};
+
+ private:
+  [[nodiscard]] Instance OwnInstance() const override { return own_; }
+  void OnEnvelope(const Envelope& /*envelope*/) override {}
+  void OnLinkUp(NodeId /*peer*/) override {}
+  void OnLinkDown(NodeId /*peer*/) override {}
+  [[nodiscard]] GenesisDigest Genesis() const override { return {}; }
+  [[nodiscard]] PersistSeq Durable() const override { return {}; }
+  [[nodiscard]] PersistSeq Remembered(NodeId /*peer*/) const override { return {}; }
+  void OnHelloRefused(NodeId /*peer*/, const Status& /*why*/) override {}
+  void OnCastOut(const Status& /*why*/) override {}
+};
+
+TEST_F(InstallationTest, N3_AJoinerRemembersNoDiskUntilItsLeaderShowsWhoIsAStranger) {
+  EXPECT_TRUE(Admits(1, kElsewhere, MemberList{}));
+  EXPECT_FALSE(installation_.MayWitness(NodeId{1}));
+  EXPECT_TRUE(Admits(2, kLive, Heartbeat{}));
+  EXPECT_TRUE(installation_.MayWitness(NodeId{2}));
+  EXPECT_FALSE(installation_.NoteIfStranger(HelloWith(kElsewhere)).ok());
+}
+
+TEST_F(InstallationTest, N3_APeerWithoutAnIdDismissesNobodyAndSuchAGuestOnlyCatchesUp) {
+  own_ = kLive;
+  installation_.OnOwnId();
+  EXPECT_FALSE(Admits(1, kLagging, Dismissed{}));
+  EXPECT_TRUE(Admits(1, kLagging, Prepare{}));
+  EXPECT_FALSE(Admits(2, kLagging, Prepare{}));
+  EXPECT_TRUE(Admits(2, kLagging, FetchChosen{}));
+  EXPECT_TRUE(Admits(2, kLive, Dismissed{}));
 }
 
 }  // namespace paxos::net::peers_instance_test
