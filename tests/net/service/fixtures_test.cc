@@ -73,6 +73,11 @@ TEST_F(ServiceFixturesTest, ADirectoryOfFormat5Opens) {
   EXPECT_EQ(*store.Ask("shape").get(), "round");
 }
 
+TEST_F(ServiceFixturesTest, ADirectoryOfFormat6Opens) {
+  const TypedClient<::Store> store = Started<::Store>(CopyOf("format6"));
+  EXPECT_EQ(*store.Ask("colour").get() + " " + *store.Ask("shape").get(), "red round");
+}
+
 class ReleaseTest : public ServiceFixturesTest, public testing::WithParamInterface<std::string> {
  protected:
   using Texts = std::vector<std::string>;
