@@ -41,7 +41,8 @@ class Ledger:
 
     def __init__(self) -> None:
         self.title, self.is_kept = describe_tree()
-        self._file = Path("build/results", hashlib.sha256(self.title.encode()).hexdigest()[:16] + ".json")
+        key = f"{self.title} {os.geteuid()}"  # root runs tests that other users skip
+        self._file = Path("build/results", hashlib.sha256(key.encode()).hexdigest()[:16] + ".json")
         self._outcomes: dict[str, Outcome] = {}
         self._inherited: set[str] = set()
         if self.is_kept and self._file.exists():
@@ -80,6 +81,8 @@ class Ledger:
             earlier = outcome.failures - (outcome.verdict == FAILED)
             notes = filter(None, [outcome.note, f"earlier failures: {earlier}" if earlier else ""])
             lines.append(f"{part:{max(map(len, parts))}}  {outcome.verdict:11} {took:>9}  {'; '.join(notes)}")
-        passed = sum(self.outcome(part).verdict == PASSED for part in parts)
-        lines.append(f"{passed} of {len(parts)} parts have passed")
+        passed = [each for each in map(self.outcome, parts) if each.verdict == PASSED]
+        lines.append(f"{len(passed)} of {len(parts)} parts have passed")
+        if repeated := sum(each.failures > 0 for each in passed):
+            lines[-1] += f", {repeated} of them only after a failure"
         return "\n".join(map(str.rstrip, lines))
