@@ -261,7 +261,7 @@ if(QUORATE_PROGRAMS)
     add_test(NAME Sqlite-${version}.Service
       COMMAND ${with_sqlite} ${version} $<TARGET_FILE:net_test> --gtest_filter=ServiceOnDiskTest.*)
     set_tests_properties(Sqlite-${version}.State Sqlite-${version}.Service
-      PROPERTIES LABELS sqlite TIMEOUT 1800 ENVIRONMENT QUORATE_SEEDS=200)
+      PROPERTIES LABELS sqlite TIMEOUT 1800 ENVIRONMENT QUORATE_SEEDS=200 FAIL_REGULAR_EXPRESSION "Running 0 tests")
   endforeach()
   add_test(NAME Sqlite-${newest_sqlite}.Damage COMMAND ${with_sqlite} ${newest_sqlite}
     ${CMAKE_CURRENT_SOURCE_DIR}/storage/damage_campaign --only-sqlite --trials 100)
