@@ -1,9 +1,6 @@
 #include "storage/data_directory.h"
 
-#include <sys/stat.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <functional>
 #include <utility>
 #include <vector>
@@ -14,6 +11,7 @@
 #include "storage/files/disk_space.h"
 #include "storage/log/leveldb_log.h"
 #include "storage/log/log_end.h"
+#include "storage/making.h"
 #include "storage/verdict.h"
 
 namespace paxos::storage {
@@ -29,81 +27,25 @@ Result<bool> IsEmpty(const std::string& directory) {
                      [](const std::string& name) { return name == "lost+found"; });
 }
 
-// ---- making one ---------------------------------------------------------------------------------
-
-Status Validate(const Identity& identity) {
-  const bool is_complete = identity.cluster != ClusterId{} && identity.node != NodeId{};
-  const bool is_one_line = identity.name.find('\n') == std::string::npos;
-  if (is_complete && is_one_line && identity.name.size() <= 255) return Status::Ok();
-  return {ErrorCode::kInvalidArgument, "no identity: " + ShortText(identity)};
-}
-
-Status PrepareEmptyDirectory(const std::string& directory, FileSystem& files) {
-  const Result<bool> is_there = Exists(directory);
-  if (!is_there) return is_there.error();
-  if (!*is_there) {
-    if (Status s = files.CreateDirectory(directory); !s.ok()) return s;
-    return files.SyncDirectory(DirectoryOf(directory));
-  }
-  const Result<bool> is_empty = IsEmpty(directory);
-  if (!is_empty) return is_empty.error();
-  if (!*is_empty) {
-    return Status(ErrorCode::kConflict,
-                  "data directory " + directory +
-                      " is not empty: name a new or empty one. Remove it only if it was left by "
-                      "an interrupted attempt to make it, and has no identity file")
-        .WithReason(ErrorReason::kExists)
-        .WithoutEffect();
-  }
-  if (::chmod(directory.c_str(), 0700) != 0)
-    return SystemFailure("set mode 0700 of", directory, errno);
-  return Status::Ok();
-}
-
-// All but the identity: the directory counts as initialised once that is there.
-Status MakeParts(const std::string& directory, const Identity& identity, GroupId group,
-                 FileSystem& files) {
-  if (Status s = files.CreateDirectory(DatabasePath(directory)); !s.ok()) return s;
-  DurableEnv env(files, FileGrowth{});
-  if (Status s = LevelDbLog::Create(DatabasePath(directory), env, group); !s.ok()) return s;
-  const Anchor start{.cluster = identity.cluster, .node = identity.node};
-  return AnchorFile::Create(files, AnchorPath(directory), start);
-}
-
-// `genesis`: null if the members are not known yet.
-Status Init(const std::string& directory, Identity identity, const Genesis* genesis, GroupId group,
-            FileSystem& files) {
-  if (Status s = Validate(identity); !s.ok()) return s;
-  if (Status s = PrepareEmptyDirectory(directory, files); !s.ok()) return s;
-  const auto lock = DirectoryLock::Take(directory);
-  if (!lock) return lock.error();
-  if (Status s = MakeParts(directory, identity, group, files); !s.ok()) return s;
-  if (genesis != nullptr) {
-    identity.genesis = genesis->digest();
-    if (Status s = WriteMembers(files, directory, *genesis); !s.ok()) return s;
-  }
-  return WriteIdentity(files, directory, identity);
-}
-
 }  // namespace
+
+// ---- making one ---------------------------------------------------------------------------------
 
 Status InitDirectory(const std::string& directory, const Identity& identity, const Genesis& genesis,
                      GroupId group, FileSystem& files) {
   if (Status s = genesis.Validate(identity.node); !s.ok()) return s;
-  return Init(directory, identity, &genesis, group, files);
+  return detail::MakeDataDirectory(directory, {identity, genesis, group}, files);
 }
 
 Status InitJoinerDirectory(const std::string& directory, const Identity& identity,
                            const Genesis& genesis, GroupId group, FileSystem& files) {
   if (Status s = genesis.ValidateForJoiner(identity.node); !s.ok()) return s;
-  Identity marked = identity;
-  marked.format = kMembersFormat;
-  return Init(directory, marked, &genesis, group, files);
+  return detail::MakeDataDirectory(directory, {identity, genesis, group}, files);
 }
 
 Status InitDirectory(const std::string& directory, const Identity& identity, GroupId group,
                      FileSystem& files) {
-  return Init(directory, identity, nullptr, group, files);
+  return detail::MakeDataDirectory(directory, {identity, std::nullopt, group}, files);
 }
 
 // ---- opening one --------------------------------------------------------------------------------
@@ -139,6 +81,8 @@ Status ExplainMissingIdentity(const std::string& directory, const Status& status
             "it is empty. If this node ever ran, its disk is missing (not mounted?) or lost: do "
             "not initialise it again, it would forget its votes [N1]. A first disk is made when "
             "the node is initialised"};
+  if (detail::IsHalfMade(directory))
+    return {ErrorCode::kNotFound, "it is half made: repeat the command that was interrupted"};
   return {ErrorCode::kDamaged, "it holds files, but no identity"};
 }
 

@@ -33,6 +33,7 @@ namespace paxos::storage {
 // members and alpha of `genesis` alone. A directory that is there must be empty; a "lost+found"
 // does not count, so a file system's root will do. kConflict: it is not empty. kInvalidArgument:
 // the identity makes no sense, or the members do not list it. kNotPermitted. kIo.
+// After a failure or a crash, the same call can be repeated (making.h).
 Status InitDirectory(const std::string& directory, const Identity& identity, const Genesis& genesis,
                      GroupId group, FileSystem& files = FileSystem::Posix());
 // The same for a node that joins a running cluster (ReplicaOptions::has_joined). `genesis` is that

@@ -1,13 +1,8 @@
 #include "lockservice/cluster_file/cluster_file.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
-#include <cerrno>
-#include <cstring>
 #include <iterator>
 #include <map>
 #include <optional>
@@ -16,7 +11,7 @@
 #include "lockservice/cluster_file/json_file.h"
 #include "lockservice/cluster_file/json_text.h"
 #include "lockservice/cluster_file/node_json.h"
-#include "storage/files/error_code_of.h"
+#include "storage/files/new_file.h"
 
 namespace lockservice {
 
@@ -76,10 +71,6 @@ Status ValidateDistinct(const std::vector<ClusterNode>& nodes) {
     }
   }
   return Status::Ok();
-}
-
-Status SystemError(const std::string& what) {
-  return {paxos::storage::ErrorCodeOf(errno), what + ": " + std::strerror(errno)};
 }
 
 }  // namespace
@@ -215,17 +206,9 @@ paxos::Result<ClusterFile> ReadClusterFile(const std::string& path) {
 }
 
 Status WriteNewClusterFile(const std::string& path, const ClusterFile& file) {
-  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
-  if (fd < 0 && errno == EEXIST)
-    return {ErrorCode::kConflict, "cluster file " + path + " exists: a cluster is made once"};
-  if (fd < 0) return SystemError("create cluster file " + path);
-  const std::string text = ToJson(file);
-  const bool is_written = write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size());
-  const bool is_synced = is_written && fsync(fd) == 0;
-  const Status status = is_synced ? Status::Ok() : SystemError("write cluster file " + path);
-  close(fd);
-  if (!status.ok()) unlink(path.c_str());  // or it would stand in the way of the next attempt
-  return status;
+  const Status written = paxos::storage::detail::WriteNewFile(path, 0644, ToJson(file));
+  if (written.code() != ErrorCode::kConflict) return written.Annotate("cluster file");
+  return {ErrorCode::kConflict, "cluster file " + path + " exists: a cluster is made once"};
 }
 
 }  // namespace lockservice

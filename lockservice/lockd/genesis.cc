@@ -10,7 +10,6 @@
 #include "lockservice/program.h"
 #include "lockservice/saved_state.h"
 #include "net/service/parts/names.h"
-#include "storage/data_directory.h"
 
 namespace lockservice {
 
@@ -96,10 +95,8 @@ ExitCode Init(const InitFlags& flags) {
   }
   const Status is_first = CheckIsFirstDisk(flags.cluster_file, *disk, flags.directory);
   if (!is_first.ok() && !flags.again) return Complain(is_first);
-  const Status made = paxos::storage::InitDirectory(flags.directory, disk->identity, disk->genesis,
-                                                    paxos::GroupId{});
+  const Status made = MakeNotedDisk(flags.cluster_file, *disk, flags.directory);
   if (!made.ok()) return Complain(made);
-  NoteNewDisk(flags.cluster_file, *disk, flags.directory);
   std::printf("%s is the disk of %s\n", flags.directory.c_str(), ShortText(disk->identity).c_str());
   return ExitCode::kOk;
 }

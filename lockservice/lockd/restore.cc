@@ -13,7 +13,6 @@
 #include "lockservice/saved_state.h"
 #include "net/service/admin/stored_state.h"
 #include "paxos/session/table.h"
-#include "storage/data_directory.h"
 
 namespace lockservice {
 
@@ -93,15 +92,14 @@ std::string FirstState(const ClusterFile& file, const SavedState& backup) {
   return detail::RenumberedStateFrom(token, index, backup);
 }
 
-Status MakeDirectory(const std::string& directory, const NewDisk& plan, const SavedState& backup) {
+Status MakeDirectory(const RestoreFlags& flags, const NewDisk& plan, const SavedState& backup) {
   const std::uint32_t epoch = plan.file.epoch;
   const std::string state = FirstState(plan.file, backup);
   const SnapshotInfo first = Describe(FirstSnapshot(epoch, backup), state);
-  const paxos::storage::Identity& identity = plan.identity;
-  Status made = paxos::storage::InitDirectory(directory, identity, plan.genesis, paxos::GroupId{});
-  if (!made.ok()) return made;
-  return paxos::service::detail::StoreFirstState(directory, identity, first,
-                                                 paxos::StateSource(state));
+  return MakeNotedDisk(flags.cluster_file, plan, flags.directory, [&](const std::string& draft) {
+    return paxos::service::detail::StoreFirstState(draft, plan.identity, first,
+                                                   paxos::StateSource(state));
+  });
 }
 
 }  // namespace
@@ -125,9 +123,7 @@ ExitCode Restore(const RestoreFlags& flags) {
   if (Status late = CheckNobodyBelieves(flags); !late.ok()) return Complain(late);
   const Status is_first = CheckIsFirstDisk(flags.cluster_file, *plan, flags.directory);
   if (!is_first.ok() && !flags.again) return Complain(is_first);
-  if (Status made = MakeDirectory(flags.directory, *plan, *backup); !made.ok())
-    return Complain(made);
-  NoteNewDisk(flags.cluster_file, *plan, flags.directory);
+  if (Status made = MakeDirectory(flags, *plan, *backup); !made.ok()) return Complain(made);
   if (backup->longest_ttl > milliseconds{flags.longest_ttl_ms}) {
     ErrorLines().Write(
         "lockd: warning: clients with a TTL above --longest-ttl may still believe in their locks");

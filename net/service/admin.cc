@@ -39,7 +39,7 @@ bool IsNewsOfMembers(std::string_view bytes) {
 
 // The first start would load it too, but a backup that cannot be read is to show here.
 Status LoadDatabase(const std::string& directory, const Setup& setup, const SnapshotInfo& first,
-                    StateSource state, SessionTable& sessions, ServiceMachine& inside) {
+                    StateSource& state, SessionTable& sessions, ServiceMachine& inside) {
   if (Status opened = detail::OpenDatabase(inside, directory); !opened.ok()) return opened;
   DiskState& database = *sessions.disk_state();
   const std::unique_ptr<LoadedState> loaded = database.PrepareLoad();
@@ -121,25 +121,26 @@ Status Restore(const ServiceOptions& options, const Founding& founding, const st
   }
   const auto state = [&] { return storage::detail::SourceOf(*backup); };
   const std::string unreadable = "the state machine cannot read " + path;
-  return detail::InSessions(
-      options, std::move(machine), [&](SessionTable& table, ServiceMachine& inside) {
-        const bool is_on_disk = table.disk_state() != nullptr;
-        if (StateSource source = state(); !is_on_disk) {
-          if (Status s = table.RestoreFrom(source); !s.ok()) return s.Annotate(unreadable);
-        }
-        const Result<Setup> setup = detail::PrepareToFound(options, founding);
-        if (!setup) return setup.error();
-        const std::string& directory = options.directory;
-        return detail::MakeDirectory(directory, *setup, [&](const storage::Identity& identity) {
-          if (is_on_disk) {
-            const Status loaded = LoadDatabase(directory, *setup, first, state(), table, inside);
-            if (!loaded.ok())
-              return loaded.Annotate(unreadable + ". Remove " + directory +
-                                     " before you try again");
-          }
-          return detail::StoreFirstState(directory, identity, first, state(), options.storage);
+  const bool is_on_disk = machine != nullptr && machine->disk_state() != nullptr;
+  // The machine ends with this, so its database is closed before the files move.
+  const auto load = [&](const std::string& draft, const Setup& setup) {
+    return detail::InSessions(
+        options, std::move(machine), [&](SessionTable& table, ServiceMachine& inside) {
+          StateSource source = state();
+          const Status loaded = is_on_disk
+                                    ? LoadDatabase(draft, setup, first, source, table, inside)
+                                    : table.RestoreFrom(source);
+          return loaded.Annotate(unreadable);
         });
-      });
+  };
+  const Result<Setup> setup = detail::PrepareToFound(options, founding);
+  if (!setup) return setup.error();
+  if (Status s = is_on_disk ? Status::Ok() : load({}, *setup); !s.ok()) return s;
+  return detail::MakeDirectory(options.directory, *setup, [&](const std::string& draft) {
+    if (Status s = is_on_disk ? load(draft, *setup) : Status::Ok(); !s.ok()) return s;
+    return detail::StoreFirstState(draft, {setup->cluster, setup->self.node}, first, state(),
+                                   options.storage);
+  });
 }
 
 bool detail::EndsInBackupTag(const std::string& cluster) {

@@ -44,7 +44,8 @@ Result<BackupInfo> CheckBackup(const std::string& path);
 // backups refuse each other, as do the servers and clients of the old cluster [N1].
 //
 // The backup's sessions expire after their TTLs. Log time and command indexes go on from the
-// backup's, so the new cluster repeats those that the old one has reached since.
+// backup's, so the new cluster repeats those that the old one has reached since. After a failure
+// or a crash it can be repeated, like Service::Init.
 Status Restore(const ServiceOptions& options, const Founding& founding, const std::string& path,
                std::unique_ptr<ServiceMachine> machine);
 

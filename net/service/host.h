@@ -112,9 +112,11 @@ class Host {
   // Deletes this host's data of a group that does not run here. Do it when the group has removed
   // this server: a member that is deleted has lost its disk. From then on Init refuses the name,
   // since a second directory of a founder would have forgotten its votes [N1]. Join takes it.
+  // It can be repeated, and is ok for a group that is deleted already.
   Status Delete(const std::string& group);
 
-  // The groups that have a directory here, whether they run or not, sorted.
+  // The groups that have a directory here, whether they run or not, sorted. Start gives kNotFound
+  // for one that an interrupted call has left half made.
   [[nodiscard]] Result<std::vector<std::string>> ListGroups() const;
   // For Restore and Examine (admin.h).
   [[nodiscard]] std::string DirectoryOf(const std::string& group) const;

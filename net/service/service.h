@@ -30,7 +30,8 @@ class Service final : public Client {
   // yet, and log why.
 
   // Makes the data directory of a founder, once. A server that has lost its disk must come back by
-  // Join instead [N1].
+  // Join instead [N1]. If it fails or is interrupted, call it again. ErrorReason::kExists: the
+  // directory is not empty, for example because the interrupted call had finished it.
   static Status Init(const ServiceOptions& options, const Founding& founding);
 
   // Returns once the log is replayed and the ports are open. `machine` is in its first state.

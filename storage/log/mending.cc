@@ -3,11 +3,11 @@
 #include <leveldb/write_batch.h>
 
 #include <cerrno>
-#include <filesystem>
 #include <memory>
 #include <system_error>
 #include <utility>
 
+#include "storage/files/folders.h"
 #include "storage/log/leveldb_terms.h"
 #include "storage/log/remains.h"
 #include "storage/seal.h"
@@ -16,12 +16,6 @@ namespace paxos::storage::detail {
 namespace {
 
 std::string WorkFolderOf(const std::string& database) { return database + ".new"; }
-
-Status RemoveFolder(const std::string& path) {
-  std::error_code error;
-  std::filesystem::remove_all(path, error);  // it follows no link
-  return error ? SystemFailure("remove", path, error.value()) : Status::Ok();
-}
 
 Status MoveFolder(const std::string& from, const std::string& to, FileSystem& files) {
   Status moved = files.Rename(from, to);

@@ -80,6 +80,31 @@ TEST_F(DataDirectoryTest, IsNeverInitialisedTwice) {
   EXPECT_TRUE(Open().ok());
 }
 
+TEST_F(DataDirectoryTest, N1_LeftoversOfAnInitDoNotLetARepeatReplaceALog) {
+  ASSERT_TRUE(Init().ok());
+  fs::copy(directory_, temp_ / "new", fs::copy_options::recursive);
+  fs::remove(directory_ + "/identity");
+  std::ofstream(directory_ + "/db/vote") << "yes";
+  EXPECT_EQ(Init().code(), ErrorCode::kConflict);
+  for (const char* leftover : {"/making.new", "/making"}) {
+    fs::copy(temp_ / "new", directory_ + leftover, fs::copy_options::recursive);
+    EXPECT_EQ(Init().code(), ErrorCode::kConflict) << leftover;
+    EXPECT_TRUE(fs::exists(directory_ + "/db/vote"));
+    EXPECT_FALSE(Open().ok());
+  }
+}
+
+TEST_F(DataDirectoryTest, ANearlyMadeOneIsFinishedOnlyForItsNode) {
+  ASSERT_TRUE(Init().ok());
+  fs::create_directory(directory_ + "/making");
+  fs::rename(directory_ + "/identity", directory_ + "/making/identity");
+  EXPECT_EQ(InitDirectory(directory_, {kIdentity.cluster, NodeId{2}}, kGroup).code(),
+            ErrorCode::kConflict);
+  EXPECT_EQ(Open().code(), ErrorCode::kNotFound);
+  EXPECT_EQ(Init(), Status::Ok());
+  EXPECT_EQ(Open(), Status::Ok());
+}
+
 TEST_F(DataDirectoryTest, LeavesOtherPeoplesFilesAlone) {
   fs::create_directory(directory_);
   std::ofstream(directory_ + "/thesis.txt") << "mine";

@@ -42,8 +42,9 @@ void SimulatedDisk::Apply(const RecordedCall& call) {
       break;
     }
     case Call::kRename:
-      names_.inodes[call.to] = names_.inodes.at(call.path);
-      names_.inodes.erase(call.path);
+      if (names_.directories.contains(call.path) || DirectoryOf(call.path) != DirectoryOf(call.to))
+        unsynced_moves_.emplace_back(call.path, call.to);
+      names_ = Renamed(names_, call.path, call.to);
       break;
     case Call::kRemove:
       names_.inodes.erase(call.path);
@@ -57,8 +58,25 @@ void SimulatedDisk::Apply(const RecordedCall& call) {
   }
 }
 
+SimulatedDisk::Names SimulatedDisk::Renamed(const Names& names, const std::string& from,
+                                            const std::string& to) {
+  const auto renamed = [&](const std::string& name) {
+    return name == from || name.starts_with(from + "/") ? to + name.substr(from.size()) : name;
+  };
+  Names after;
+  for (const std::string& name : names.directories) after.directories.insert(renamed(name));
+  for (const auto& [name, inode] : names.inodes) {
+    if (name != to) after.inodes[renamed(name)] = inode;
+  }
+  return after;
+}
+
 void SimulatedDisk::SyncDirectory(const std::string& path) {
   const auto is_in = [&](const std::string& name) { return DirectoryOf(name) == path; };
+  for (const auto& [from, to] : unsynced_moves_) {
+    if (is_in(to)) synced_names_ = Renamed(synced_names_, from, to);
+  }
+  std::erase_if(unsynced_moves_, [&](const auto& move) { return is_in(move.second); });
   std::erase_if(synced_names_.inodes, [&](const auto& name) { return is_in(name.first); });
   for (const auto& [name, inode] : names_.inodes) {
     if (is_in(name)) synced_names_.inodes[name] = inode;
@@ -71,6 +89,7 @@ void SimulatedDisk::SyncDirectory(const std::string& path) {
 void SimulatedDisk::LosePower(Unsynced unsynced) {
   names_ = NamesAfter(unsynced);
   synced_names_ = names_;
+  unsynced_moves_.clear();
   for (auto& [number, inode] : inodes_) inode = Inode{ContentOf(inode, unsynced), {}};
 }
 

@@ -90,10 +90,13 @@ class SimulatedDisk {
 
   static std::string ContentOf(const Inode& inode, Unsynced unsynced);
   Names NamesAfter(Unsynced unsynced) const;
+  static Names Renamed(const Names& names, const std::string& from, const std::string& to);
   void SyncDirectory(const std::string& path);
 
   std::map<int, Inode> inodes_;
   std::map<int, int> inode_of_file_;
+  // Renames of folders and between folders, which are atomic. A sync of the target makes them last.
+  std::vector<std::pair<std::string, std::string>> unsynced_moves_;
   Names names_;
   Names synced_names_;
 };

@@ -294,18 +294,23 @@ int Lives() {
 INSTANTIATE_TEST_SUITE_P(Seeds, DrawnPowerLossTest, testing::Range(1, 1 + Lives()));
 
 // Half-made is not made: such a directory never opens as an empty log.
-TEST_F(PowerLossTest, AnInterruptedInitialisationIsNoDisk) {
+TEST_F(PowerLossTest, AnInterruptedInitialisationIsNoDiskAndCanBeRepeated) {
+  bool is_renamed = false;
+  bool is_synced = false;
   const std::vector<RecordedCall> calls = files_.TakeCalls();
   SimulatedDisk disk;
   for (std::size_t k = 0; k + 1 < calls_of_init_; ++k) {
     disk.Apply(calls[k]);
+    is_synced = is_renamed;
+    is_renamed = is_renamed || calls[k].to == directory_ + "/identity";
     for (const Unsynced unsynced : {Unsynced::kLost, Unsynced::kNamesOnly, Unsynced::kGarbage}) {
       const std::string copy = temp_ / "copy";
       std::filesystem::remove_all(copy);
       disk.WriteImage(unsynced, directory_, copy);
-      const auto storage = OpenNode(copy, loop_.post());
-      const bool is_renamed = calls[k].call == Call::kRename && calls[k].to.ends_with("identity");
-      EXPECT_EQ(storage.has_value(), is_renamed && unsynced != Unsynced::kLost) << k;
+      const bool is_made = unsynced == Unsynced::kLost ? is_synced : is_renamed;
+      EXPECT_EQ(OpenNode(copy, loop_.post()).has_value(), is_made) << k;
+      EXPECT_EQ(InitDirectory(copy, kIdentity, kGroup, QuickFileSystem::Get()).ok(), !is_made) << k;
+      EXPECT_TRUE(OpenNode(copy, loop_.post()).has_value()) << k;
     }
   }
 }

@@ -26,6 +26,8 @@ using paxos::Status;
 namespace {
 
 constexpr const char* kPidFile = "dev.pid";
+// The cluster file until all disks are made. No server has run while it has this name.
+constexpr const char* kPlannedFile = "planned.json";
 constexpr std::uint32_t kServersByDefault = 3;
 
 Status Refusal(const std::string& attempt, int error) {
@@ -88,6 +90,8 @@ Status Folder::Lock() {
 
 Status Folder::ReadOrDraw(std::uint32_t servers) {
   paxos::Result<ClusterFile> file = ReadClusterFile(cluster_file());
+  is_new_ = !file.has_value() && file.error().code() == ErrorCode::kNotFound;
+  if (is_new_) file = ReadClusterFile(path_ / kPlannedFile);
   if (file.has_value()) {
     file_ = *std::move(file);
     if (servers == 0 || servers == file_.nodes.size()) return Status::Ok();
@@ -97,7 +101,6 @@ Status Folder::ReadOrDraw(std::uint32_t servers) {
                                       "name another folder with --dir"};
   }
   if (file.error().code() != ErrorCode::kNotFound) return file.error();
-  is_new_ = true;
   file_.cluster = paxos::ClusterId(DrawId());
   for (std::uint32_t i = 1; i <= (servers == 0 ? kServersByDefault : servers); ++i)
     file_.nodes.push_back({"n" + std::to_string(i), paxos::NodeId(DrawId())});
@@ -123,9 +126,14 @@ Status Folder::Prepare(const std::vector<Place>& places) {
   return Status::Ok();
 }
 
-// Only for ids that were just drawn: a disk that is missing later is never made again [N1].
+// Only for ids that have never run: a disk that is missing later is never made again [N1].
 Status Folder::MakeDisks() const {
+  const std::string planned = path_ / kPlannedFile;
+  Status noted = WriteNewClusterFile(planned, file_);
+  if (!noted.ok() && noted.code() != ErrorCode::kConflict) return noted;
   for (const ClusterNode& node : file_.nodes) {
+    const auto owner = paxos::storage::ReadIdentity(DirectoryOf(node.name));
+    if (owner.has_value() && owner->node == node.id) continue;
     const Status made = paxos::storage::InitDirectory(
         DirectoryOf(node.name), {file_.cluster, node.id, node.name, file_.genesis()},
         paxos::Genesis{file_.alpha, file_.membership()}, paxos::GroupId{});
@@ -136,7 +144,9 @@ Status Folder::MakeDisks() const {
     }
     if (!made.ok()) return made;
   }
-  return Status::Ok();
+  paxos::storage::FileSystem& files = paxos::storage::FileSystem::Posix();
+  const Status renamed = files.Rename(planned, cluster_file());
+  return renamed.ok() ? files.SyncDirectory(path_) : renamed;
 }
 
 }  // namespace lockservice::dev

@@ -14,6 +14,7 @@
 #include "storage/anchor.h"
 #include "storage/data_directory.h"
 #include "storage/files/directory_lock.h"
+#include "storage/making.h"
 #include "storage/verdict.h"
 #include "storage/witness.h"
 
@@ -83,6 +84,8 @@ Examination WithoutIdentity(const std::string& directory, Examination found) {
   if (!names) return ConcludeFrom(std::move(found), names.error());
   if (std::ranges::all_of(*names, IsBesideDisk))
     return Conclude(std::move(found), DiskState::kEmpty);
+  if (paxos::storage::detail::IsHalfMade(directory))
+    return Conclude(std::move(found), DiskState::kHalfMade);
   const auto is_ours = [](const std::string& name) {
     return IsPartOfDisk(name) || IsBesideDisk(name);
   };

@@ -109,7 +109,8 @@ class Adviser {
 
   ExitCode WithoutDisk() {
     const bool is_half_made = found_.condition == DiskState::kHalfMade;
-    Say(is_half_made ? "If this server has never run, remove the directory and make it again."
+    Say(is_half_made ? "Repeat that command. If it refuses, and this server has never run, remove "
+                       "the directory and make it again."
                      : "Check the path, and that its volume is mounted. The first disks of a new "
                        "cluster are made by `lockd init`.");
     Say("If the server has run and its disk is lost, never use `lockd init`. This brings it back "

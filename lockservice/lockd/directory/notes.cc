@@ -18,7 +18,7 @@ bool IsPartOfDisk(const std::string& name) {
       "removed",  "condemned", "witnessed", "serial", "doubt", "differs",   "forked"};
   std::string_view whole = name;
   if (whole.ends_with(".new")) whole.remove_suffix(4);
-  return std::ranges::find(kParts, whole) != kParts.end();
+  return whole == "making" || std::ranges::find(kParts, whole) != kParts.end();
 }
 
 bool IsBesideDisk(const std::string& name) {

@@ -12,6 +12,7 @@
 #include "storage/anchor.h"
 #include "storage/files/file_system.h"
 #include "storage/files/replace_file.h"
+#include "storage/making.h"
 #include "storage/seal.h"
 
 namespace lockservice {
@@ -61,13 +62,19 @@ Status WriteDiskNote(const std::string& cluster_file, paxos::NodeId node, std::u
                      const std::string& directory) {
   const std::string path = DiskNotePath(cluster_file, node);
   if (path.empty()) return {ErrorCode::kInvalidArgument, cluster_file + " is no regular file"};
-  Status written = paxos::storage::ReplaceFile(path, LineOfDiskNote(serial, directory) + "\n");
-  std::error_code error;
   // The server often runs as another user than `lockd init`.
-  using std::filesystem::perms;
-  std::filesystem::permissions(path, perms::group_read | perms::others_read,
-                               std::filesystem::perm_options::add, error);
-  return written;
+  return paxos::storage::ReplaceFile(path, LineOfDiskNote(serial, directory) + "\n", 0644);
+}
+
+void NoteNewDisk(const std::string& cluster_file, const NewDisk& disk,
+                 const std::string& directory) {
+  const Status noted =
+      WriteDiskNote(cluster_file, disk.identity.node, ProvideSerial(directory), directory);
+  if (noted.ok()) return;
+  ErrorLines().Write("lockd: warning: never make a second disk for " + disk.identity.name +
+                     ". It would not be refused, since this one cannot be noted beside the "
+                     "cluster file: " +
+                     noted.message());
 }
 
 // `lockd restore` writes the first batch itself.
@@ -98,6 +105,10 @@ Status CheckIsFirstDisk(const std::string& cluster_file, const NewDisk& disk,
                         const std::string& directory) {
   const std::optional<DiskNote> note = ReadDiskNote(cluster_file, disk.identity.node);
   if (!note || paxos::storage::Exists(directory + "/identity").value_or(false)) return Status::Ok();
+  // The note is that of an attempt at this very disk, which ended before its last step.
+  if (note->serial != 0 && paxos::storage::detail::IsNearlyMade(directory) &&
+      note->serial == ProvideSerial(directory))
+    return Status::Ok();
   return {ErrorCode::kConflict,
           disk.identity.name + " has got a disk before, in " + note->directory + " (says " +
               note->path +
@@ -107,15 +118,14 @@ Status CheckIsFirstDisk(const std::string& cluster_file, const NewDisk& disk,
               "server has ever run on that disk, say --again"};
 }
 
-void NoteNewDisk(const std::string& cluster_file, const NewDisk& disk,
-                 const std::string& directory) {
-  const Status noted =
-      WriteDiskNote(cluster_file, disk.identity.node, ProvideSerial(directory), directory);
-  if (noted.ok()) return;
-  ErrorLines().Write("lockd: warning: never make a second disk for " + disk.identity.name +
-                     ". It would not be refused, since this one cannot be noted beside the "
-                     "cluster file: " +
-                     noted.message());
+Status MakeNotedDisk(const std::string& cluster_file, const NewDisk& disk,
+                     const std::string& directory,
+                     const std::function<Status(const std::string& draft)>& fill) {
+  return paxos::storage::detail::MakeDataDirectory(
+      directory,
+      {.identity = disk.identity, .genesis = disk.genesis, .fill = fill, .before_last_step = [&] {
+         NoteNewDisk(cluster_file, disk, directory);
+       }});
 }
 
 Status ClaimDiskNote(const std::string& cluster_file, const RunPlan& plan, std::uint32_t serial) {

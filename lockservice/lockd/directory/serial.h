@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "lockservice/lockd/new_disk.h"
@@ -25,9 +26,11 @@ std::uint32_t ProvideSerial(const std::string& directory);
 // Before `init` and `restore`. kConflict: a disk was made for the node already.
 paxos::Status CheckIsFirstDisk(const std::string& cluster_file, const NewDisk& disk,
                                const std::string& directory);
-// After them. The cluster file may be in a read-only place, so a failure is only a warning.
-void NoteNewDisk(const std::string& cluster_file, const NewDisk& disk,
-                 const std::string& directory);
+// Makes the directory with what `fill` adds (storage/making.h), and notes it before a server can
+// start on it. The cluster file may be in a read-only place, so a missing note is only a warning.
+paxos::Status MakeNotedDisk(
+    const std::string& cluster_file, const NewDisk& disk, const std::string& directory,
+    const std::function<paxos::Status(const std::string& draft)>& fill = {});
 
 // At a start. kConflict: the disk has never run, and another one is noted. Otherwise the note names
 // this disk from here on, if it can be written. If there is none, a warning says how to make it.

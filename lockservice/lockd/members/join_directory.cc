@@ -6,32 +6,27 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
-#include <system_error>
 #include <vector>
 
 #include "lockservice/lockd/directory/notes.h"
 #include "storage/data_directory.h"
+#include "storage/files/folders.h"
+#include "storage/making.h"
 
 namespace lockservice {
 
 using paxos::Status;
 using paxos::storage::DirectoryOf;
 using paxos::storage::FileSystem;
+using paxos::storage::detail::MoveDiskUp;
+using paxos::storage::detail::ProvideFolder;
 
 namespace {
 
 bool IsPresent(const std::string& path) { return paxos::storage::Exists(path).value_or(true); }
 
-Status ProvideFolder(const std::string& path) {
-  if (IsPresent(path)) return Status::Ok();
-  if (Status made = FileSystem::Posix().CreateDirectory(path); !made.ok()) return made;
-  return FileSystem::Posix().SyncDirectory(DirectoryOf(path));
-}
-
 Status RemoveFolder(const std::string& path) {
-  std::error_code error;
-  std::filesystem::remove_all(path, error);
-  if (error) return paxos::storage::SystemFailure("remove", path, error.value());
+  if (Status removed = paxos::storage::detail::RemoveFolder(path); !removed.ok()) return removed;
   return FileSystem::Posix().SyncDirectory(DirectoryOf(path));
 }
 
@@ -82,11 +77,7 @@ Status JoinDirectory::Finish(const JoinFile& file) {
     if (Status moved = MoveOldDiskAside(file); !moved.ok()) return moved;
     if (Status made = MakeDisk(file); !made.ok()) return made;
   }
-  auto names = paxos::storage::ListDirectory(DiskPath());
-  if (!names) return names.error();
-  std::partition(names->begin(), names->end(),
-                 [](const std::string& name) { return name != "identity"; });
-  if (Status moved = MoveEntries(*names, DiskPath(), path_); !moved.ok()) return moved;
+  if (Status moved = MoveDiskUp(DiskPath(), path_, FileSystem::Posix()); !moved.ok()) return moved;
   if (Status moved = MoveEntry(PendingPath(path_), JoinedPath(path_)); !moved.ok()) return moved;
   return RemoveFolder(JoiningPath(path_));
 }

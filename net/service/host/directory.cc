@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "storage/files/file_system.h"
+#include "storage/files/folders.h"
 
 namespace paxos::service::detail {
 namespace {
@@ -15,7 +16,8 @@ Status MakeIfMissing(const std::string& folder) {
   std::error_code error;
   if (std::filesystem::create_directories(folder, error))
     return storage::FileSystem::Posix().SyncDirectory(folder + "/..");
-  return error ? storage::SystemFailure("mkdir", folder, error.value()) : Status::Ok();
+  return error ? storage::SystemFailure("mkdir", folder, error.value())
+               : storage::detail::ProvideFolder(folder);
 }
 
 bool IsLink(const std::filesystem::path& path) {
@@ -29,9 +31,8 @@ Status EmptyFolder(const std::filesystem::path& folder) {
   const Result<std::vector<std::string>> names = storage::ListDirectory(folder);
   if (!names) return names.error().code() == ErrorCode::kNotFound ? Status::Ok() : names.error();
   for (const std::string& name : *names) {
-    std::error_code error;
-    std::filesystem::remove_all(folder / name, error);
-    if (error) return storage::SystemFailure("remove", folder / name, error.value());
+    if (Status removed = storage::detail::RemoveFolder(folder / name); !removed.ok())
+      return removed;
   }
   return Status::Ok();
 }
@@ -67,8 +68,10 @@ Status HostDirectory::Open() {
     if (Status made = MakeIfMissing(folder); !made.ok()) return made;
   const Result<std::vector<std::string>> deleted = storage::ListDirectory(TombstoneOf(""));
   if (!deleted) return deleted.error();
-  for (const std::string& group : *deleted)
-    static_cast<void>(EmptyFolder(TombstoneOf(group)));  // what stays only takes room
+  for (const std::string& group : *deleted) {
+    if (std::error_code error; std::filesystem::is_empty(TombstoneOf(group), error)) continue;
+    static_cast<void>(FinishDeleting(group));  // what stays only takes room
+  }
   return Status::Ok();
 }
 
@@ -102,6 +105,9 @@ Status HostDirectory::CheckNeverDeleted(const std::string& group) const {
 Status HostDirectory::Delete(const std::string& group) {
   storage::FileSystem& files = storage::FileSystem::Posix();
   const auto lock = storage::DirectoryLock::Take(PathOf(group));
+  const bool is_gone =
+      !lock && lock.error().code() == ErrorCode::kNotFound && !IsLink(PathOf(group));
+  if (is_gone && storage::Exists(TombstoneOf(group)).value_or(false)) return FinishDeleting(group);
   if (!lock) return lock.error();
   if (IsLink(PathOf(group))) {
     return {ErrorCode::kInvalidArgument,
@@ -111,7 +117,13 @@ Status HostDirectory::Delete(const std::string& group) {
   }
   Status status = EmptyFolder(TombstoneOf(group));
   if (status.ok()) status = files.Rename(PathOf(group), TombstoneOf(group));
-  if (status.ok()) status = files.SyncDirectory(TombstoneOf(""));
+  return status.ok() ? FinishDeleting(group) : status;
+}
+
+// [N1] Without the syncs, a loss of power could bring the group back as an empty directory.
+Status HostDirectory::FinishDeleting(const std::string& group) const {
+  storage::FileSystem& files = storage::FileSystem::Posix();
+  Status status = files.SyncDirectory(TombstoneOf(""));
   if (status.ok()) status = files.SyncDirectory(PathOf(""));
   return status.ok() ? EmptyFolder(TombstoneOf(group)) : status;
 }

@@ -32,6 +32,7 @@ class HostDirectory {
 
  private:
   [[nodiscard]] std::string TombstoneOf(const std::string& group) const;
+  [[nodiscard]] Status FinishDeleting(const std::string& group) const;
 
   const std::string path_;
   std::unique_ptr<storage::DirectoryLock> lock_;

@@ -7,6 +7,7 @@
 #include "net/service/parts/inquiries.h"
 #include "net/service/parts/names.h"
 #include "net/service/parts/server.h"
+#include "storage/making.h"
 
 namespace paxos::service {
 namespace {
@@ -104,15 +105,19 @@ bool IsSetupFor(const Setup& setup, const Joining& joining, const MemberInfo& se
 }
 
 Result<Setup> PrepareJoiner(const ServiceOptions& options, const Joining& joining,
-                            std::uint32_t level) {
+                            std::uint32_t level, const detail::Outline* inherited = nullptr) {
   const Result<MemberInfo> self = ParseServer(joining.self);
   if (!self) return self.error();
   if (joining.is_read_replica && !joining.replaces.empty())
     return Status(ErrorCode::kInvalidArgument,
                   "a read replica replaces nobody: Remove the old server first");
   if (Status s = CheckAddresses(options, *self); !s.ok()) return s;
-  Result<Setup> setup = ReadSetup(options.directory);
-  if (setup && IsSetupFor(*setup, joining, *self)) return setup;
+  Result<Setup> setup = detail::ReadSetupEvenIfNearlyMade(options.directory);
+  if (setup && IsSetupFor(*setup, joining, *self)) {
+    if (!storage::detail::IsNearlyMade(options.directory)) return setup;
+    const Status finished = MakeDirectory(options.directory, *setup);
+    return finished.ok() ? setup : finished;
+  }
   if (setup) {
     return Status(ErrorCode::kConflict,
                   options.directory + " is the directory of " + TitleOf(setup->self) +
@@ -122,8 +127,11 @@ Result<Setup> PrepareJoiner(const ServiceOptions& options, const Joining& joinin
   setup = SetupOfJoiner(options, joining, *self, level);
   if (!setup) return setup;
   if (const auto tls = LoadTlsOf(options, *setup); !tls) return tls.error();
-  if (Status made = MakeDirectory(options.directory, *setup); !made.ok()) return made;
-  return setup;
+  const Status made =
+      detail::MakeDirectory(options.directory, *setup, [&](const std::string& draft) {
+        return inherited != nullptr ? detail::History::Inherit(draft, *inherited) : Status::Ok();
+      });
+  return made.ok() ? setup : made;
 }
 
 }  // namespace
@@ -139,14 +147,12 @@ Result<Setup> detail::PrepareToJoinWith(const ServiceOptions& options, const Joi
   const std::uint32_t level = LevelOf(options, machine);
   const std::uint32_t own = FirstStateOf(machine);
   const bool can_compare = own != 0 || machine.CanRead(1, {}).has_value();
-  if (!can_compare || ReadSetup(options.directory)) return PrepareJoiner(options, joining, level);
+  if (!can_compare || ReadSetupEvenIfNearlyMade(options.directory))
+    return PrepareJoiner(options, joining, level);
   const auto outline = FetchOutline(
       {.servers = joining.servers, .tls = options.tls, .cluster = joining.cluster}, own);
   if (!outline) return outline.error().Annotate("asking the cluster for its history");
-  Result<Setup> setup = PrepareJoiner(options, joining, level);
-  if (!setup) return setup;
-  if (Status kept = History::Inherit(options.directory, *outline); !kept.ok()) return kept;
-  return setup;
+  return PrepareJoiner(options, joining, level, &*outline);
 }
 
 Result<Setup> detail::PrepareToFound(const ServiceOptions& options, const Founding& founding) {
@@ -154,11 +160,15 @@ Result<Setup> detail::PrepareToFound(const ServiceOptions& options, const Foundi
   Result<Setup> setup = SetupOfFounder(founding.cluster, founding.self, founding.servers,
                                        options.tuning.replica.alpha);
   if (!setup) return setup.error();
-  if (ReadSetup(options.directory)) {
-    const bool is_restore = EndsInBackupTag(founding.cluster);
+  const Result<Setup> found = ReadSetupEvenIfNearlyMade(options.directory);
+  const bool is_same = found && Encode(*found) == Encode(*setup);
+  const bool is_nearly_made = storage::detail::IsNearlyMade(options.directory);
+  if (found && !(is_same && is_nearly_made)) {
+    const char* advice = "start it";
+    if (!is_same && EndsInBackupTag(founding.cluster)) advice = "restore into a new directory";
+    if (is_nearly_made) advice = "repeat the call that was interrupted, with the same arguments";
     return Status(ErrorCode::kConflict,
-                  options.directory + " is a data directory already: " +
-                      (is_restore ? "restore into a new directory" : "start it"))
+                  options.directory + " is a data directory already: " + advice)
         .WithReason(ErrorReason::kExists)
         .WithoutEffect();
   }

@@ -6,6 +6,7 @@
 #include "net/service/parts/names.h"
 #include "storage/data_directory.h"
 #include "storage/files/replace_file.h"
+#include "storage/making.h"
 #include "storage/seal.h"
 
 namespace paxos::service {
@@ -19,15 +20,24 @@ Status ExplainMissing(const std::string& directory) {
   if (storage::ReadIdentity(directory)) {
     return {ErrorCode::kDamaged,
             directory +
-                " has no file `service`. If Init, Restore or Join was interrupted before the "
-                "server first ran, remove the directory and repeat that. Otherwise replace this "
-                "server by Join"};
+                " has no file `service`. If the server has never run, remove the directory and "
+                "make it again. Otherwise replace this server by Join"};
   }
   return {ErrorCode::kNotFound,
           directory +
               " is no data directory. A founder's first one is made by Init. If this server has "
               "run before, see whether its disk is mounted; if the disk is lost, replace the "
               "server by Join"};
+}
+
+Result<Setup> ReadSetupFile(const std::string& directory) {
+  const std::string path = directory + "/" + kSetupFile;
+  const Result<std::string> sealed = storage::ReadFile(path);
+  if (!sealed && sealed.error().code() == ErrorCode::kNotFound) return ExplainMissing(directory);
+  if (!sealed) return sealed.error();
+  Result<Setup> setup = storage::Unseal<Setup>(kSetupFile, *sealed);
+  if (setup) return setup;
+  return setup.error().Annotate(path + " cannot be read, so replace this server by Join");
 }
 
 }  // namespace
@@ -72,34 +82,37 @@ Result<Setup> SetupOfFounder(const std::string& cluster, const std::string& self
 
 Status MakeDirectory(const std::string& directory, const Setup& setup) {
   return detail::MakeDirectory(directory, setup,
-                               [](const auto& /*identity*/) { return Status::Ok(); });
+                               [](const std::string& /*draft*/) { return Status::Ok(); });
 }
 
 Status detail::MakeDirectory(const std::string& directory, const Setup& setup,
-                             const std::function<Status(const storage::Identity&)>& fill) {
+                             const std::function<Status(const std::string& draft)>& fill) {
   std::error_code left_to_init;  // which says why it cannot make the directory
   std::filesystem::path path = std::filesystem::absolute(directory, left_to_init);
   if (!path.has_filename()) path = path.parent_path();
   std::filesystem::create_directories(path.parent_path(), left_to_init);
   const storage::Identity identity{setup.cluster, setup.self.node, setup.self.name};
-  Status made = setup.has_joined()
-                    ? storage::InitJoinerDirectory(directory, identity, setup.genesis(), GroupId{})
-                    : storage::InitDirectory(directory, identity, setup.genesis(), GroupId{});
-  if (made.ok()) made = fill(identity);
-  if (!made.ok()) return made;
-  std::string sealed;
-  storage::SealTo(kSetupFile, setup, &sealed);
-  return ReplaceFile(directory, kSetupFile, sealed);
+  const auto fill_all = [&](const std::string& draft) {
+    if (Status filled = fill(draft); !filled.ok()) return filled;
+    std::string sealed;
+    storage::SealTo(kSetupFile, setup, &sealed);
+    return ReplaceFile(draft, kSetupFile, sealed);
+  };
+  return storage::detail::MakeDataDirectory(
+      directory, {.identity = identity, .genesis = setup.genesis(), .fill = fill_all});
 }
 
 Result<Setup> ReadSetup(const std::string& directory) {
-  const std::string path = directory + "/" + kSetupFile;
-  const Result<std::string> sealed = storage::ReadFile(path);
-  if (!sealed && sealed.error().code() == ErrorCode::kNotFound) return ExplainMissing(directory);
-  if (!sealed) return sealed.error();
-  Result<Setup> setup = storage::Unseal<Setup>(kSetupFile, *sealed);
-  if (setup) return setup;
-  return setup.error().Annotate(path + " cannot be read, so replace this server by Join");
+  if (!storage::detail::IsHalfMade(directory)) return ReadSetupFile(directory);
+  return Status(ErrorCode::kNotFound,
+                directory + " is half made: repeat the Init, Join or Restore that was interrupted");
+}
+
+Result<Setup> detail::ReadSetupEvenIfNearlyMade(const std::string& directory) {
+  if (!storage::detail::IsNearlyMade(directory)) return ReadSetup(directory);
+  const std::string below = storage::detail::MakingPath(directory);
+  return ReadSetupFile(storage::Exists(below + "/" + kSetupFile).value_or(true) ? below
+                                                                                : directory);
 }
 
 Status ReplaceFile(const std::string& directory, const std::string& name, std::string_view bytes) {

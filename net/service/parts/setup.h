@@ -43,9 +43,11 @@ Result<Setup> ReadSetup(const std::string& directory);
 Status ReplaceFile(const std::string& directory, const std::string& name, std::string_view bytes);
 
 namespace detail {
-// As above. No server starts on the directory unless `fill` has succeeded.
+// MakeDirectory with more files, as storage::detail::DiskToMake::fill adds them.
 Status MakeDirectory(const std::string& directory, const Setup& setup,
-                     const std::function<Status(const storage::Identity&)>& fill);
+                     const std::function<Status(const std::string& draft)>& fill);
+// ReadSetup, also of a directory that only MakeDirectory with this setup can finish.
+Result<Setup> ReadSetupEvenIfNearlyMade(const std::string& directory);
 }  // namespace detail
 
 }  // namespace paxos::service

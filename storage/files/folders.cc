@@ -1,0 +1,25 @@
+#include "storage/files/folders.h"
+
+#include <filesystem>
+#include <system_error>
+
+namespace paxos::storage::detail {
+
+Status ProvideFolder(const std::string& path, FileSystem& files) {
+  const Result<bool> was_there = Exists(path);
+  if (!was_there) return was_there.error();
+  if (Status made = *was_there ? Status::Ok() : files.CreateDirectory(path); !made.ok())
+    return made;
+  // An earlier attempt may have ended before this sync. But the parent of a folder that somebody
+  // else has made may be unreadable or read-only.
+  const Status synced = files.SyncDirectory(DirectoryOf(path));
+  return *was_there ? Status::Ok() : synced;
+}
+
+Status RemoveFolder(const std::string& path) {
+  std::error_code error;
+  std::filesystem::remove_all(path, error);
+  return error ? SystemFailure("remove", path, error.value()) : Status::Ok();
+}
+
+}  // namespace paxos::storage::detail

@@ -1,0 +1,18 @@
+// Making and removing a folder, in steps that can be repeated after a crash.
+#pragma once
+
+#include <string>
+
+#include "paxos/result.h"
+#include "storage/files/file_system.h"
+
+namespace paxos::storage::detail {
+
+// Makes the folder if it is missing, durably and for its owner alone. Its parent must exist.
+Status ProvideFolder(const std::string& path, FileSystem& files = FileSystem::Posix());
+
+// Removes the folder, if there is one, with all that it holds. It follows no link and syncs
+// nothing.
+Status RemoveFolder(const std::string& path);
+
+}  // namespace paxos::storage::detail
