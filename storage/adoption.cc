@@ -1,6 +1,8 @@
 #include "storage/adoption.h"
 
 #include <algorithm>
+#include <set>
+#include <sstream>
 
 namespace paxos::storage {
 namespace {
@@ -44,6 +46,22 @@ Status WriteMembers(FileSystem& files, const std::string& directory, const Genes
                  TitleOf(genesis.digest()) + ShortText(genesis) +
                      "\nThe cluster began with these. Its members are in the log: ask the running "
                      "cluster to list or change them.\n");
+}
+
+// The file begins like this: "genesis 6464849094\nmembers 1, 2, 3 with alpha 64\n".
+std::optional<Genesis> detail::ReadMembers(const std::string& directory) {
+  std::istringstream words(ReadFile(MembersPath(directory)).value_or(""));
+  std::string word;
+  std::string digest;
+  words >> word >> digest >> word;
+  std::set<NodeId> founders;
+  for (std::uint64_t id = 0; words >> id && id != 0; words.ignore()) founders.insert(NodeId(id));
+  words.clear();
+  std::uint32_t alpha = 0;
+  words >> word >> word >> alpha;
+  if (founders.empty() || founders.size() > kVotersMax) return std::nullopt;
+  const Genesis genesis{alpha, Membership(std::vector<NodeId>(founders.begin(), founders.end()))};
+  return ShortText(genesis.digest()) == digest ? std::optional(genesis) : std::nullopt;
 }
 
 Status CheckGenesis(const std::string& directory, const Identity& identity, const Genesis& given) {

@@ -12,6 +12,7 @@
 // started on it was started with.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "paxos/members/genesis.h"
@@ -33,5 +34,10 @@ std::string IdentityPath(const std::string& directory);
 // Each replaces its file durably, and whole or not at all.
 Status WriteMembers(FileSystem& files, const std::string& directory, const Genesis& genesis);
 Status WriteIdentity(FileSystem& files, const std::string& directory, const Identity& identity);
+
+namespace detail {
+// What WriteMembers wrote; none if the file is missing or damaged.
+std::optional<Genesis> ReadMembers(const std::string& directory);
+}  // namespace detail
 
 }  // namespace paxos::storage

@@ -51,11 +51,16 @@ Status AnchorFile::Create(FileSystem& files, const std::string& path, const Anch
   return AnchorFile(*std::move(file), Anchor{}).Remember(first);
 }
 
-Result<std::unique_ptr<AnchorFile>> AnchorFile::Open(FileSystem& files, const std::string& path) {
+Result<Anchor> detail::ReadAnchor(const std::string& path) {
   const Result<std::string> content = ReadFile(path);
   if (!content) return content.error();
   const Result<Anchor> newest = Newest(*content);
-  if (!newest) return newest.error().Annotate(path);
+  return newest ? newest : newest.error().Annotate(path);
+}
+
+Result<std::unique_ptr<AnchorFile>> AnchorFile::Open(FileSystem& files, const std::string& path) {
+  const Result<Anchor> newest = detail::ReadAnchor(path);
+  if (!newest) return newest.error();
   Result<std::unique_ptr<File>> file = files.OpenExisting(path);
   if (!file) return file.error();
   return std::unique_ptr<AnchorFile>(new AnchorFile(*std::move(file), *newest));

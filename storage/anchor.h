@@ -61,4 +61,9 @@ Status CheckAgainstAnchor(const Anchor& anchor, const LogSummary& summary, Seal 
 // The same, and then the anchor forgets its last batch: a mended log has another seal for that one.
 Status PrepareForMending(AnchorFile& anchor, const LogSummary& summary, Seal meta);
 
+namespace detail {
+// The newest anchor in the file, which need not be writable.
+Result<Anchor> ReadAnchor(const std::string& path);
+}  // namespace detail
+
 }  // namespace paxos::storage

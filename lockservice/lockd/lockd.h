@@ -132,6 +132,7 @@ ExitCode Doctor(const DoctorFlags& flags);
 struct SalvageFlags {
   std::string directory{};
   std::string out{};
+  bool accepts_loss = false;
 };
 // Writes the state in the directory of a stopped server as a backup.
 ExitCode Salvage(const SalvageFlags& flags);

@@ -5,6 +5,7 @@
 
 #include "net/service/admin/download.h"
 #include "net/service/admin/in_sessions.h"
+#include "net/service/admin/salvage.h"
 #include "net/service/admin/stored_state.h"
 #include "net/service/admin/verify.h"
 #include "net/service/future.h"
@@ -17,20 +18,13 @@
 #include "net/tls/tls.h"
 #include "paxos/codec/crc32c.h"
 #include "paxos/snapshots/notes.h"
+#include "storage/data_directory.h"
 #include "storage/snapshots/snapshot_file.h"
 
 namespace paxos::service {
 namespace {
 
 constexpr std::string_view kTagBegin = "+backup-";
-
-BackupInfo InfoOf(const SnapshotInfo& snapshot) {
-  const CommandIndex last = snapshot.position.last_index;
-  return {.last_index = last,
-          .bytes = snapshot.bytes,
-          .tag = std::string(kTagBegin) + std::to_string(last.value()) + "-" +
-                 std::to_string(Crc32c(Encode(snapshot)))};
-}
 
 bool IsNewsOfMembers(std::string_view bytes) {
   const Result<SessionResponse> response = Decode<SessionResponse>(bytes);
@@ -56,6 +50,7 @@ SnapshotInfo FirstSnapshotOf(const SnapshotInfo& backup) {
                      .bytes = backup.bytes,
                      .checksum = backup.checksum};
   first.position.last_first_ballot = {};
+  first.position.instance = {};
   first.position.levels.core = kSnapshotLevel;
   return first;
 }
@@ -95,20 +90,20 @@ Result<BackupInfo> Backup(const ClientOptions& options, const std::string& path)
   if (!source) return source.error();
   const Result<SnapshotInfo> saved = SaveBackup(*source, path);
   if (!saved) return saved.error();
-  return InfoOf(*saved);
+  return detail::BackupInfoOf(*saved);
 }
 
 Result<BackupInfo> CheckBackup(const std::string& path) {
   const auto backup = storage::detail::OpenBackupFile(path);
   if (!backup) return backup.error();
-  return InfoOf(backup->snapshot());
+  return detail::BackupInfoOf(backup->snapshot());
 }
 
 Status Restore(const ServiceOptions& options, const Founding& founding, const std::string& path,
                std::unique_ptr<ServiceMachine> machine) {
   auto backup = storage::detail::OpenBackupFile(path);
   if (!backup) return backup.error();
-  const std::string tag = InfoOf(backup->snapshot()).tag;
+  const std::string tag = detail::BackupInfoOf(backup->snapshot()).tag;
   if (!founding.cluster.ends_with(tag)) {
     return {ErrorCode::kInvalidArgument, "the name of a cluster that begins with " + path +
                                              " must end in " + tag +
@@ -141,6 +136,50 @@ Status Restore(const ServiceOptions& options, const Founding& founding, const st
     return detail::StoreFirstState(draft, {setup->cluster, setup->self.node}, first, state(),
                                    options.storage);
   });
+}
+
+Result<SalvageInfo> Salvage(const ServiceOptions& options, const std::string& path,
+                            const std::function<std::unique_ptr<ServiceMachine>()>& make_machine,
+                            const SalvageOptions& salvage) {
+  if (Status given = detail::CheckGiven(options); !given.ok()) return given;
+  if (path.empty()) return Status(ErrorCode::kInvalidArgument, "the backup needs a file name");
+  if (!make_machine) return Status(ErrorCode::kInvalidArgument, "the state machine is null");
+  const std::string& directory = options.directory;
+  if (storage::ReadIdentity(directory) && !detail::IsDirectoryOfService(directory))
+    return Status(
+        ErrorCode::kForeign,
+        directory + " is no Service's directory. For that of a lock server, use `lockd salvage`");
+  const auto with_machine = [&](const detail::MachineUse& use) {
+    detail::History history(directory, detail::LogNothing);
+    return detail::InSessions(options, make_machine(),
+                              [&](SessionTable& table, WatchedMachine& inside) {
+                                const Status same = inside.Follow(history);  // [U2]
+                                return same.ok() ? use(table) : same;
+                              });
+  };
+  const Result<Setup> setup = ReadSetup(directory);
+  return detail::SalvageInto(
+      path, {.directory = directory,
+             .genesis = setup ? std::optional(setup->genesis()) : std::nullopt,
+             .machine_level = detail::WithLevelOf(options, make_machine().get()).machine_level,
+             .with_machine = with_machine,
+             .options = salvage,
+             .loss_option = "SalvageOptions::accepts_loss"});
+}
+
+std::string Describe(const SalvageInfo& info) {
+  std::string text = "The backup has the state after command " + ShortText(info.backup.last_index) +
+                     ".\n" + detail::DescribeRank(info);
+  for (const std::string& warning : info.warnings) text += "warning: " + warning + "\n";
+  return text;
+}
+
+BackupInfo detail::BackupInfoOf(const SnapshotInfo& snapshot) {
+  const CommandIndex last = snapshot.position.last_index;
+  return {.last_index = last,
+          .bytes = snapshot.bytes,
+          .tag = std::string(kTagBegin) + std::to_string(last.value()) + "-" +
+                 std::to_string(Crc32c(Encode(snapshot)))};
 }
 
 bool detail::EndsInBackupTag(const std::string& cluster) {

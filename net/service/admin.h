@@ -1,5 +1,6 @@
 // What an operator does beside a running service: verifying it, backing it up, restoring it, and
-// examining the directory of a stopped server. Each function waits on the calling thread.
+// examining or salvaging the directory of a stopped server. Each function waits on the calling
+// thread.
 //
 //   Result<BackupInfo> backup = Backup({.servers = "10.0.0.1:7201"}, "shop.backup");
 //   Restore({.directory = "new"}, {"shop" + backup->tag, "a", servers}, "shop.backup", machine);
@@ -8,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -15,6 +17,7 @@
 #include "net/service/options.h"
 #include "paxos/compare/comparison.h"
 #include "paxos/session/service_machine.h"
+#include "paxos/snapshots/snapshot.h"
 #include "paxos/verdict.h"
 
 namespace paxos::service {
@@ -49,6 +52,36 @@ Result<BackupInfo> CheckBackup(const std::string& path);
 Status Restore(const ServiceOptions& options, const Founding& founding, const std::string& path,
                std::unique_ptr<ServiceMachine> machine);
 
+struct SalvageOptions {
+  // Also takes a state that damage has cut short, or that of a server that was stopped for a wrong
+  // state. Try the other directories without it first.
+  bool accepts_loss = false;
+};
+
+// Of several, use the one with the highest ballot, and then the highest BackupInfo::last_index.
+// Pass over one that ends before a slot that another knows to be chosen.
+struct SalvageInfo {
+  BackupInfo backup{};
+  Ballot ballot{};  // the highest in which the server has accepted or learned an entry
+  Slot end{};       // the state's last slot
+  Slot chosen{};    // how far the server knew the log to be chosen
+  std::vector<std::string> warnings{};  // what else may be missing or wrong
+};
+
+// Makes a backup for Restore of the directory of one stopped server, when a majority is gone for
+// good. The directory is not changed. The server may have lagged, and its last calls may never have
+// been answered, so salvage each directory that is left, and print Describe of the result.
+//
+// It works around damage with the parts that are whole, and makes a machine for each try. The
+// database of a machine on disk is copied to TMPDIR. The file is whole and durable, or not there.
+// kDamaged: no state is left, or it takes `accepts_loss`, as the message says. kConflict: `path`
+// exists. kNotFound: the directory has no state. The other errors are those of Examine.
+Result<SalvageInfo> Salvage(const ServiceOptions& options, const std::string& path,
+                            const std::function<std::unique_ptr<ServiceMachine>()>& make_machine,
+                            const SalvageOptions& salvage = {});
+// What the backup has and what may be missing, in a few lines for people.
+std::string Describe(const SalvageInfo& info);
+
 struct DirectoryInfo {
   MemberInfo self{};
   std::vector<MemberInfo> members{};  // as far as its log knows
@@ -76,6 +109,7 @@ std::string Describe(const DirectoryInfo& info);
 struct Setup;
 
 namespace detail {
+BackupInfo BackupInfoOf(const SnapshotInfo& snapshot);
 bool EndsInBackupTag(const std::string& cluster);
 // With the addresses of ServiceOptions::moved.
 Result<Setup> WithMoves(const ServiceOptions& options, Setup setup);

@@ -1,6 +1,7 @@
 #include "paxos/snapshots/notes.h"
 
 #include "paxos/codec/archive.h"
+#include "paxos/snapshots/checkpoint_note.h"
 
 namespace paxos::detail {
 namespace {
@@ -20,26 +21,6 @@ Status OfAnotherCluster() {
           std::string("the state machine's database belongs to another cluster. Put this "
                       "server's own database back, or ") +
               kReplaceServer};
-}
-
-Result<SnapshotInfo> CheckpointIn(std::string_view note, const NoteOwner& owner) {
-  if (note.empty()) return SnapshotInfo{};
-  if (note == kNoteBetweenCheckpoints) {
-    return Status(ErrorCode::kDamaged,
-                  std::string("the state machine came back ahead of its checkpoint: its database "
-                              "has kept writes that no Commit covers, so a replay would apply "
-                              "commands twice. Keep one transaction open from each Commit to the "
-                              "next, and commit nowhere else, also not when closing. Then ") +
-                      kReplaceServer);
-  }
-  if (static_cast<std::uint8_t>(note.front()) != kNoteVersion) {
-    return Status(ErrorCode::kForeign,
-                  "the state machine's database has a note of a later release: start that release");
-  }
-  const Result<CheckpointNote> read = Decode<CheckpointNote>(note);
-  if (!read) return read.error().Annotate("the note in the state machine's database");
-  if (read->owner == owner) return read->at;
-  return OfAnotherCluster();
 }
 
 // Clusters with the same name and founders have the same owner, but not the same log.
@@ -69,6 +50,26 @@ std::string NoteOf(const NoteOwner& owner, SnapshotInfo at) {
   at.bytes = 0;
   at.checksum = 0;
   return Encode(CheckpointNote{.owner = owner, .at = std::move(at)});
+}
+
+Result<SnapshotInfo> CheckpointIn(std::string_view note, const NoteOwner& owner) {
+  if (note.empty()) return SnapshotInfo{};
+  if (note == kNoteBetweenCheckpoints) {
+    return Status(ErrorCode::kDamaged,
+                  std::string("the state machine came back ahead of its checkpoint: its database "
+                              "has kept writes that no Commit covers, so a replay would apply "
+                              "commands twice. Keep one transaction open from each Commit to the "
+                              "next, and commit nowhere else, also not when closing. Then ") +
+                      kReplaceServer);
+  }
+  if (static_cast<std::uint8_t>(note.front()) != kNoteVersion) {
+    return Status(ErrorCode::kForeign,
+                  "the state machine's database has a note of a later release: start that release");
+  }
+  const Result<CheckpointNote> read = Decode<CheckpointNote>(note);
+  if (!read) return read.error().Annotate("the note in the state machine's database");
+  if (read->owner == owner) return read->at;
+  return OfAnotherCluster();
 }
 
 Result<ReplayStart> WhereToGoOn(std::string_view note, const NoteOwner& owner,

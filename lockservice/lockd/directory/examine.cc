@@ -1,8 +1,6 @@
 #include "lockservice/lockd/directory/examine.h"
 
 #include <algorithm>
-#include <set>
-#include <sstream>
 #include <utility>
 
 #include "lockservice/lockd/directory/notes.h"
@@ -11,6 +9,7 @@
 #include "net/service/admin/directory_facts.h"
 #include "net/service/admin/scratch_copy.h"
 #include "paxos/session/table.h"
+#include "storage/adoption.h"
 #include "storage/anchor.h"
 #include "storage/data_directory.h"
 #include "storage/files/directory_lock.h"
@@ -55,24 +54,9 @@ Examination Identify(const std::string& directory, const std::optional<ClusterFi
   return found;
 }
 
-// From the file `members`: "genesis 6464849094\nmembers 1, 2, 3 with alpha 64\n".
-std::optional<paxos::Genesis> NotedGenesis(const std::string& directory) {
-  std::istringstream words(paxos::storage::ReadFile(directory + "/members").value_or(""));
-  std::string word;
-  words >> word >> word >> word;
-  std::set<NodeId> founders;
-  for (std::uint64_t id = 0; words >> id && id != 0; words.ignore()) founders.insert(NodeId(id));
-  words.clear();
-  std::uint32_t alpha = 0;
-  words >> word >> word >> alpha;
-  if (founders.empty() || founders.size() > paxos::kVotersMax) return std::nullopt;
-  return paxos::Genesis{alpha,
-                        paxos::Membership(std::vector<NodeId>(founders.begin(), founders.end()))};
-}
-
 std::optional<paxos::Genesis> FindGenesis(const std::string& directory, const Examination& found,
                                           const std::optional<ClusterFile>& file) {
-  std::optional<paxos::Genesis> genesis = NotedGenesis(directory);
+  std::optional<paxos::Genesis> genesis = paxos::storage::detail::ReadMembers(directory);
   if (file && file->genesis() == found.identity->genesis)
     genesis = paxos::Genesis{file->alpha, file->membership()};
   if (found.joined) genesis = found.joined->genesis;
@@ -134,10 +118,9 @@ bool HasEverRun(const std::string& directory) {
   return anchor.has_value() && (*anchor)->newest().persisted != paxos::PersistSeq{};
 }
 
-Examination Examine(const std::string& directory, const std::optional<ClusterFile>& file,
-                    Reading reading) {
+Examination Examine(const std::string& directory, const std::optional<ClusterFile>& file) {
   const auto lock = paxos::storage::DirectoryLock::Take(directory);
-  if (lock.has_value()) return ExamineLocked(directory, file, reading);
+  if (lock.has_value()) return ExamineLocked(directory, file);
   const ErrorCode code = lock.error().code();
   const DiskState condition = code == ErrorCode::kNotFound      ? DiskState::kMissing
                               : code == ErrorCode::kUnavailable ? DiskState::kInUse
@@ -145,8 +128,7 @@ Examination Examine(const std::string& directory, const std::optional<ClusterFil
   return Conclude(Identify(directory, file), condition, lock.error());
 }
 
-Examination ExamineLocked(const std::string& directory, const std::optional<ClusterFile>& file,
-                          Reading reading) {
+Examination ExamineLocked(const std::string& directory, const std::optional<ClusterFile>& file) {
   Examination found = Identify(directory, file);
   if (!paxos::storage::Exists(directory + "/identity").value_or(true))
     return WithoutIdentity(directory, std::move(found));
@@ -166,11 +148,11 @@ Examination ExamineLocked(const std::string& directory, const std::optional<Clus
     return ReadStoredState({directory, *identity, genesis, MembersOf(found.nodes), kLockTableLevel},
                            how, sessions);
   };
-  auto stored = read(reading);
+  auto stored = read(Reading::kCheck);
   if (!stored && is_removed) return Conclude(std::move(found), DiskState::kRemoved, stored.error());
   if (!stored && stored.error().code() == ScratchCopy::kOwnFailure)
     return Conclude(std::move(found), DiskState::kUnchecked, stored.error());
-  if (!stored && stored.error().code() == ErrorCode::kDamaged && reading == Reading::kCheck) {
+  if (!stored && stored.error().code() == ErrorCode::kDamaged) {
     const bool is_alone = genesis && genesis->membership.voters() == std::vector{identity->node} &&
                           paxos::storage::ReadWitnessed(directory).durable.empty();
     found.can_heal = !is_alone && read(Reading::kAsHealing).has_value();

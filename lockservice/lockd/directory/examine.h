@@ -1,4 +1,4 @@
-// What a data directory is, found without changing it. `doctor`, `join` and `salvage` go by this.
+// What a data directory is, found without changing it. `doctor` and `join` go by this.
 #pragma once
 
 #include <cstdint>
@@ -51,11 +51,9 @@ bool HasEverRun(const std::string& directory);
 
 // `file` gives names and addresses, if it is that of the directory's cluster. A server cannot start
 // on the directory meanwhile.
-Examination Examine(const std::string& directory, const std::optional<ClusterFile>& file,
-                    Reading reading = Reading::kCheck);
+Examination Examine(const std::string& directory, const std::optional<ClusterFile>& file);
 // The same for a caller that has locked the directory.
-Examination ExamineLocked(const std::string& directory, const std::optional<ClusterFile>& file,
-                          Reading reading = Reading::kCheck);
+Examination ExamineLocked(const std::string& directory, const std::optional<ClusterFile>& file);
 
 // The verdict on the server whose disk was examined. None: the directory is no server's disk, or
 // its log was not read and its small files show no trouble.

@@ -13,12 +13,12 @@ namespace lockservice {
 using paxos::Status;
 
 bool IsPartOfDisk(const std::string& name) {
-  constexpr std::array<std::string_view, 14> kParts{
-      "identity", "members",   "anchor",    "db",     "moved", "snapshots", "joined.json",
-      "removed",  "condemned", "witnessed", "serial", "doubt", "differs",   "forked"};
+  constexpr std::array<std::string_view, 15> kParts{
+      "identity",  "members",   "anchor", "db",    "moved",   "snapshots", "joined.json", "removed",
+      "condemned", "witnessed", "serial", "doubt", "differs", "forked",    "making"};
   std::string_view whole = name;
   if (whole.ends_with(".new")) whole.remove_suffix(4);
-  return whole == "making" || std::ranges::find(kParts, whole) != kParts.end();
+  return std::ranges::find(kParts, whole) != kParts.end();
 }
 
 bool IsBesideDisk(const std::string& name) {

@@ -1,17 +1,17 @@
 // salvage: a backup from the directory of a stopped server, for a cluster that has lost its
 // majority. `lockd restore` takes it like any other, and so protects the tokens in the same way.
-#include <fcntl.h>
-#include <unistd.h>
+#include "net/service/admin/salvage.h"
 
-#include <cerrno>
 #include <cstdio>
 
+#include "lockservice/cluster_file/join_file.h"
 #include "lockservice/lockd/directory/advice.h"
-#include "lockservice/lockd/directory/examine.h"
+#include "lockservice/lockd/directory/notes.h"
 #include "lockservice/lockd/lockd.h"
+#include "lockservice/objects/lock_table.h"
 #include "lockservice/program.h"
 #include "lockservice/saved_state.h"
-#include "storage/snapshots/snapshot_file.h"
+#include "paxos/session/table.h"
 
 namespace lockservice {
 
@@ -20,49 +20,24 @@ using paxos::Status;
 
 namespace {
 
-Status WhyNoState(const std::string& directory, const Examination& found) {
-  const std::string doctor = ". `lockd doctor " + ShellWord(directory) + "` says more";
-  if (found.condition == DiskState::kInUse)
-    return {ErrorCode::kUnavailable, found.why.message() + ": stop that server first"};
-  if (!found.why.ok()) return {found.why.code(), found.why.message() + doctor};
-  return {ErrorCode::kNotFound, directory + " holds no state" + doctor};
+Status WithLockTable(const paxos::service::detail::MachineUse& use) {
+  LockTable locks(LockTableOptions{});
+  paxos::SessionTable sessions(paxos::SessionTableOptions{}, locks);
+  return use(sessions);
 }
 
-Status WriteState(const std::string& path, const StoredState& state) {
-  const auto file =
-      paxos::storage::SnapshotWriter::Create(paxos::storage::FileSystem::Posix(), path);
-  if (!file) return file.error();
-  if (Status written = (*file)->Append(state.bytes); !written.ok()) return written;
-  if (Status written = (*file)->WriteHeader(state.end); !written.ok()) return written;
-  if (Status synced = (*file)->Finish(); !synced.ok()) return synced;
-  return paxos::storage::FileSystem::Posix().SyncDirectory(paxos::storage::DirectoryOf(path));
+Status WithDoctor(const Status& why, const std::string& directory) {
+  if (why.code() != ErrorCode::kDamaged && why.code() != ErrorCode::kNotFound) return why;
+  return why.WithMessage(why.message() + ". `lockd doctor " + ShellWord(directory) + "` says more");
 }
 
-// A file that a crash leaves has no header, and is taken for a backup by nobody.
-Status WriteNewBackup(const std::string& path, const StoredState& state) {
-  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (fd < 0 && errno == EEXIST)
-    return {ErrorCode::kConflict, path + " exists: give --out another name"};
-  if (fd < 0) return paxos::storage::SystemFailure("create", path, errno);
-  close(fd);
-  Status written = WriteState(path, state);
-  if (!written.ok()) unlink(path.c_str());
-  return written;
-}
-
-// The command alone would favor a deposed leader's long tail, which was never chosen.
-void SayWhatComesNext(const SalvageFlags& flags, const StoredState& state,
+void SayWhatComesNext(const SalvageFlags& flags, const paxos::service::SalvageInfo& info,
                       const SavedState& backup) {
-  const paxos::CommandIndex last = backup.snapshot.position.last_index;
+  const paxos::CommandIndex last = info.backup.last_index;
   const std::string text =
       flags.out + ": the state after command " + ShortText(last) + ", with " +
-      backup.DurableInWords() + "\nIts ballot is " + ShortText(state.ballot) +
-      ". It ends at slot " + ShortText(state.end.mark) + ", and is known to be chosen up to slot " +
-      ShortText(state.chosen) +
-      ".\nThis server may have been behind. Salvage every directory that is left. Use the file "
-      "with the highest ballot, and of those the one with the highest command. Pass over a file "
-      "that ends before a slot that another knows to be chosen.\nMake sure that no server of the "
-      "old cluster ever starts again. "
+      backup.DurableInWords() + "\n" + paxos::service::detail::DescribeRank(info) +
+      "Make sure that no server of the old cluster ever starts again. "
       "Then, with an epoch above that of every cluster before:\n  lockd genesis --epoch " +
       std::to_string(EpochOf(last.value()) + 1) + " --from " + ShellWord(flags.out) +
       " --out NEW.json --node NAME=PEER,CLIENT ...\n  lockd restore --cluster NEW.json --name NAME "
@@ -74,17 +49,26 @@ void SayWhatComesNext(const SalvageFlags& flags, const StoredState& state,
 }  // namespace
 
 ExitCode Salvage(const SalvageFlags& flags) {
-  const Examination found = Examine(flags.directory, std::nullopt, Reading::kSalvage);
-  if (!found.stored) return Complain(WhyNoState(flags.directory, found));
-  if (found.stored->end.mark == paxos::Slot{})
-    return Complain({ErrorCode::kNotFound, "the log in " + flags.directory + " is empty"});
-  if (found.condition == DiskState::kRemoved)
-    ErrorLines().Write("lockd: warning: this server was removed, and lacks all that came later");
-  if (Status written = WriteNewBackup(flags.out, *found.stored); !written.ok())
-    return Complain(written);
+  if (paxos::service::detail::IsDirectoryOfService(flags.directory)) {
+    return Complain({ErrorCode::kForeign,
+                     flags.directory +
+                         " belongs to a program that embeds the library, and only that program "
+                         "can read its state: let it call Salvage (net/service/admin.h)"});
+  }
+  const paxos::Result<JoinFile> joined = ReadJoinFile(JoinedPath(flags.directory));
+  const auto info = paxos::service::detail::SalvageInto(
+      flags.out, {.directory = flags.directory,
+                  .genesis = joined ? std::optional(joined->genesis) : std::nullopt,
+                  .machine_level = kLockTableLevel,
+                  .with_machine = WithLockTable,
+                  .options = {.accepts_loss = flags.accepts_loss},
+                  .loss_option = "--accept-loss"});
+  if (!info.has_value()) return Complain(WithDoctor(info.error(), flags.directory));
+  for (const std::string& warning : info->warnings)
+    ErrorLines().Write("lockd: warning: " + warning);
   const paxos::Result<SavedState> backup = ReadBackup(flags.out);
   if (!backup.has_value()) return Complain(backup.error());
-  SayWhatComesNext(flags, *found.stored, *backup);
+  SayWhatComesNext(flags, *info, *backup);
   return ExitCode::kOk;
 }
 

@@ -114,7 +114,8 @@ left. Rank the files by the ballot that is printed, and then by the command. Giv
 `lockd genesis --epoch` and `lockd restore`.
 
 Exit codes: those of lockd (lockd --help); 1 if the file exists; 75 if the server still runs, or
-TMPDIR cannot be used.
+TMPDIR cannot be used; 65 if no state is left, or it takes --accept-loss; 76 if the directory is
+another program's.
 )");
   salvage->add_option("--dir,--data", flags.directory, "The directory")
       ->required()
@@ -122,6 +123,9 @@ TMPDIR cannot be used.
   salvage->add_option("--out", flags.out, "Backup to write; must not exist")
       ->required()
       ->check(WhyNoFile);
+  salvage->add_flag("--accept-loss", flags.accepts_loss,
+                    "Also take a state that damage has cut short, or that of a server that was "
+                    "stopped for a wrong state");
   return salvage;
 }
 

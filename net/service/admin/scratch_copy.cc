@@ -7,6 +7,8 @@
 #include <filesystem>
 #include <system_error>
 
+#include "storage/adoption.h"
+#include "storage/anchor.h"
 #include "storage/files/replace_file.h"
 #include "storage/log/mending.h"
 
@@ -44,6 +46,22 @@ Status ScratchCopy::Make(const std::string& directory) {
   const std::string database = storage::detail::WhereDatabaseIs(directory + "/db");
   if (Status linked = LinkAllIn(database, "db"); !linked.ok()) return linked;
   return LinkAllIn(directory + "/snapshots", "snapshots");
+}
+
+Status ScratchCopy::MakeOpenable(const storage::Identity& identity) {
+  unlink((path_ + "/condemned").c_str());
+  const storage::Anchor start{.cluster = identity.cluster, .node = identity.node};
+  const Status made = storage::AnchorFile::Create(*this, path_ + "/anchor", start);
+  return AsOwnFailure(made.ok() ? storage::WriteIdentity(*this, path_, identity) : made);
+}
+
+Status ScratchCopy::CopyFolder(const std::string& name) {
+  const std::string folder = original_ + "/" + name;
+  if (!storage::Exists(folder).value_or(true)) return Status::Ok();
+  std::error_code error;
+  std::filesystem::copy(folder, path_ + "/" + name, std::filesystem::copy_options::recursive,
+                        error);
+  return error ? SystemFailure("copy", folder, error.value()) : Status::Ok();
 }
 
 // What is missing stays so: the opening says what that means.

@@ -9,6 +9,7 @@
 
 #include "paxos/result.h"
 #include "storage/files/file_system.h"
+#include "storage/identity.h"
 
 namespace paxos::service::detail {
 
@@ -24,6 +25,11 @@ class ScratchCopy final : public storage::FileSystem {
 
   // Once. No process may write to `directory` while the copy is in use.
   Status Make(const std::string& directory);
+  // After Make. Drops what keeps a node from starting on a log that can be read: a verdict, the
+  // anchor's memory of a longer log, and damage to the identity.
+  Status MakeOpenable(const storage::Identity& identity);
+  // Copies all bytes of a folder of the original, if it has one, for who writes to its files.
+  Status CopyFolder(const std::string& name);
   // Open it with this object as the file system.
   [[nodiscard]] const std::string& path() const { return path_; }
   // `status` with the paths of the original, unless the failure is the scratch folder's.

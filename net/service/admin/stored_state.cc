@@ -21,14 +21,12 @@ class Replayer final : private Storage, private Transport, private NodeEvents {
     Node node(options, *this, *this, machine, *this);
     if (Status started = node.Start(Instant{}); !started.ok()) return started;
     const Replica& replica = node.replica();
-    found_.end = {.mark = replica.learner().prefix(), .position = replica.learner().position()};
+    found_.end = {.mark = replica.learner().delivered(), .position = replica.learner().position()};
     found_.ballot = std::max(found_.ballot, found_.end.position.last_first_ballot);
     found_.members = replica.KnownMembers();
     found_.is_removed = replica.is_removed();
-    if (reading_ == Reading::kSalvage) {
-      found_.bytes = machine.Snapshot();
-      found_.end = Describe(found_.end, found_.bytes);
-    }
+    if (reading_ == Reading::kSalvage && replica.learner().loss() == Learner::Loss::kState)
+      return Status(ErrorCode::kDamaged, node.damage().last);
     return std::move(found_);
   }
 
@@ -40,11 +38,23 @@ class Replayer final : private Storage, private Transport, private NodeEvents {
     found_.snapshot = durable->snapshot;
     found_.forgotten = durable->forgotten;
     found_.log_bytes = durable->log_bytes;
+    found_.persisted = durable->persisted;
     found_.chosen = durable->chosen_prefix;
     for (const AcceptedEntry& accepted : durable->accepted)
       found_.ballot = std::max({found_.ballot, accepted.ballot, accepted.entry->first_ballot});
-    if (reading_ == Reading::kSalvage) TakeAcceptedAsChosen(*durable);
+    if (reading_ != Reading::kSalvage) return durable;
+    ChooseBeginning(*durable);
+    TakeAcceptedAsChosen(*durable);
     return durable;
+  }
+
+  // A whole snapshot spares the entries that it covers, which may have a gap.
+  void ChooseBeginning(DurableState& durable) {
+    if (durable.snapshot.bytes == 0) return;
+    if (SnapshotLoader::Check(durable.snapshot, disk_).ok())
+      durable.forgotten = durable.snapshot.mark;
+    else if (durable.forgotten == Slot{})
+      durable.snapshot = {};
   }
 
   // Up to the first gap, and as one leader proposed them.
@@ -62,8 +72,11 @@ class Replayer final : private Storage, private Transport, private NodeEvents {
 
   Result<std::vector<ChosenEntry>> ReadChosen(Slot first, Slot last,
                                               std::size_t bytes_max) override {
-    if (first > found_.chosen) return tail_;
-    return disk_.ReadChosen(first, std::min(last, found_.chosen), bytes_max);
+    if (first <= found_.chosen)
+      return disk_.ReadChosen(first, std::min(last, found_.chosen), bytes_max);
+    std::vector<ChosenEntry> wanted = tail_;
+    std::erase_if(wanted, [&](const auto& each) { return each.slot < first || each.slot > last; });
+    return wanted;
   }
   Result<std::string> ReadSnapshot(const SnapshotInfo& snapshot, std::uint64_t offset,
                                    std::size_t bytes_max) override {
@@ -96,17 +109,6 @@ ReplicaOptions ReplayOptionsOf(const StoredDisk& disk) {
   options.has_joined = !options.membership.Lists(options.self);
   options.known_members = disk.members;
   return options;
-}
-
-Result<StoredState> ReadCopy(ScratchCopy& copy, const StoredDisk& disk, Reading reading,
-                             StateMachine& machine) {
-  if (Status made = copy.Make(disk.directory); !made.ok()) return made;
-  const auto storage = storage::OpenStorage(
-      copy.path(), disk.identity.cluster, disk.identity.node, GroupId{},
-      {.free_bytes_min = 0, .heals = reading == Reading::kAsHealing},
-      [](const std::function<void()>& /*news*/) {}, copy);
-  if (!storage.has_value()) return storage.error();
-  return Replayer(**storage, reading).Replay(ReplayOptionsOf(disk), machine);
 }
 
 // Puts a snapshot into a new directory, as if a peer had sent it.
@@ -153,10 +155,21 @@ class Installer final : private StorageEvents {
 
 }  // namespace
 
+Result<StoredState> ReadScratchCopy(ScratchCopy& copy, const StoredDisk& disk, Reading reading,
+                                    StateMachine& machine) {
+  const auto storage = storage::OpenStorage(
+      copy.path(), disk.identity.cluster, disk.identity.node, GroupId{},
+      {.free_bytes_min = 0, .heals = reading != Reading::kCheck},
+      [](const std::function<void()>& /*news*/) {}, copy);
+  if (!storage.has_value()) return storage.error();
+  return Replayer(**storage, reading).Replay(ReplayOptionsOf(disk), machine);
+}
+
 Result<StoredState> ReadStoredState(const StoredDisk& disk, Reading reading,
                                     StateMachine& machine) {
   ScratchCopy copy;
-  Result<StoredState> state = ReadCopy(copy, disk, reading, machine);
+  if (Status made = copy.Make(disk.directory); !made.ok()) return copy.OfOriginal(made);
+  Result<StoredState> state = ReadScratchCopy(copy, disk, reading, machine);
   if (!state.has_value()) return copy.OfOriginal(state.error());
   if (!disk.genesis) state->members.reset();
   return state;

@@ -14,6 +14,8 @@
 
 namespace paxos::service::detail {
 
+class ScratchCopy;
+
 struct StoredDisk {
   std::string directory{};
   storage::Identity identity{};
@@ -24,8 +26,8 @@ struct StoredDisk {
 
 enum class Reading : std::uint8_t {
   kCheck,  // replays the slots that are known to be chosen
-  // Also those that it accepted last, since it may not have heard that they were acknowledged. The
-  // result has the bytes of the state.
+  // Also those that it accepted last, since it may not have heard that they were acknowledged.
+  // It passes over damage that the state does not need, and ends before a gap in the log.
   kSalvage,
   // Like a server, it goes on without what its peers could send [H1], and ends where that is
   // needed.
@@ -41,7 +43,7 @@ struct StoredState {
   SnapshotInfo end{};  // where the replay ended
   std::optional<Configuration> members{};  // there; none without the genesis
   bool is_removed = false;
-  std::string bytes{};
+  PersistSeq persisted{};    // the last batch in the log
   bool is_in_doubt = false;  // [N2]
 };
 
@@ -49,6 +51,9 @@ struct StoredState {
 // No process may use the directory. kDamaged says where; kForeign: a later version wrote it;
 // ScratchCopy::kOwnFailure: nothing is known.
 Result<StoredState> ReadStoredState(const StoredDisk& disk, Reading reading, StateMachine& machine);
+// ReadStoredState with a copy that the caller has made. Errors have the copy's paths.
+Result<StoredState> ReadScratchCopy(ScratchCopy& copy, const StoredDisk& disk, Reading reading,
+                                    StateMachine& machine);
 
 // Puts `state` into a directory that has just been made, as its first batch.
 Status StoreFirstState(const std::string& directory, const storage::Identity& identity,

@@ -26,6 +26,7 @@ constexpr const char* kUsage = R"(usage: store COMMAND ...
   backup TO FILE
   restore DIR FILE NAME SERVER...  as init, for a new cluster that begins with the backup
   doctor DIR                     checks the directory of a stopped server
+  salvage DIR FILE               makes a backup of that directory, if a majority is lost
 A SERVER is NAME=ADDRESS_FOR_SERVERS,ADDRESS_FOR_CLIENTS, as in a=127.0.0.1:7101,127.0.0.1:7201.
 TO lists addresses for clients, with commas.
 )";
@@ -70,6 +71,12 @@ int Doctor(const Words& w) {
   return found ? Print(Describe(*found)) : Report(found.error());
 }
 
+int Salvage(const Words& w) {
+  const auto machine = [] { return std::make_unique<Typed<Store>>(); };
+  const auto saved = paxos::service::Salvage({.directory = w[0]}, w[1], machine);
+  return saved ? Print(Describe(*saved)) : Report(saved.error());
+}
+
 int RunServer(const std::string& command, const Words& w) {
   paxos::service::ServiceOptions options{.directory = w[0], .stops_at_signals = true};
   options.forks_for_snapshots = true;
@@ -110,6 +117,7 @@ int main(int argc, char** argv) {
   if (is("backup", 2, 2)) return Backup(words);
   if (is("restore", 4, 66)) return Restore(words);
   if (is("doctor", 1, 1)) return Doctor(words);
+  if (is("salvage", 2, 2)) return Salvage(words);
   (command == "--help" ? std::cout : std::cerr) << kUsage;
   return command == "--help" ? 0 : 64;
 }

@@ -1,0 +1,267 @@
+#include "net/service/admin/salvage.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <utility>
+#include <vector>
+
+#include "net/service/admin/fork_note.h"
+#include "net/service/admin/scratch_copy.h"
+#include "net/service/admin/stored_state.h"
+#include "paxos/snapshots/checkpoint_note.h"
+#include "storage/adoption.h"
+#include "storage/anchor.h"
+#include "storage/data_directory.h"
+#include "storage/files/directory_lock.h"
+#include "storage/files/new_file.h"
+#include "storage/log/mending.h"
+#include "storage/snapshots/snapshot_file.h"
+#include "storage/verdict.h"
+
+namespace paxos::service::detail {
+namespace {
+
+// What a state is made from.
+struct SalvagedParts {
+  bool has_log = false;
+  bool has_database = false;  // without it, a machine on disk begins with an empty one
+};
+
+// In the order in which they are tried. The last one takes the newest whole snapshot.
+constexpr std::array<SalvagedParts, 4> kPartsToSalvage{
+    {{true, true}, {false, true}, {true, false}, {false, false}}};
+
+bool HasEntry(const std::string& directory, const char* name) {
+  return storage::Exists(directory + "/" + name).value_or(false);
+}
+
+Result<SnapshotInfo> RestoreNewestSnapshot(const std::filesystem::path& folder, std::uint32_t level,
+                                           StateMachine& machine) {
+  std::optional<storage::SnapshotReader> newest;
+  for (const std::string& name :
+       storage::ListDirectory(folder).value_or(std::vector<std::string>{})) {
+    auto file = storage::detail::OpenBackupFile(folder / name);
+    if (file && file->snapshot().bytes > 0 &&
+        (!newest || file->snapshot().mark > newest->snapshot().mark))
+      newest.emplace(*std::move(file));
+  }
+  if (!newest) return Status(ErrorCode::kDamaged, "no snapshot is whole");
+  if (!Levels{kCoreLevel, level}.Cover(newest->snapshot().position.levels))  // [U1]
+    return Status(ErrorCode::kForeign, "its snapshot needs a newer version of this program");
+  StateSource state = storage::detail::SourceOf(*newest);
+  DiskState* const database = machine.disk_state();
+  const Status restored =
+      database != nullptr ? RestoreInto(*database, state) : machine.RestoreFrom(state);
+  if (!restored.ok()) return restored;
+  return newest->snapshot();
+}
+
+// Puts the size and the checksum into `at`.
+Status WriteStateOf(StateMachine& machine, SnapshotInfo& at, const std::string& path) {
+  const auto created = storage::SnapshotWriter::Create(storage::FileSystem::Posix(), path);
+  if (!created) return created.error();
+  storage::SnapshotWriter& file = **created;
+  file.LeaveRoomFor(at);
+  const auto append = [&file](std::string_view piece) { return file.Append(piece); };
+  DiskState* const database = machine.disk_state();
+  Status status = database != nullptr ? database->Commit() : machine.SaveTo(append);
+  if (status.ok() && database != nullptr) status = database->FreezeCommitted()->WriteTo(append);
+  at.bytes = file.bytes();
+  at.checksum = file.checksum();
+  if (status.ok()) status = file.WriteHeader(at);
+  return status.ok() ? file.Finish() : status;
+}
+
+class Salvager {
+ public:
+  explicit Salvager(const SalvageSource& source)
+      : source_(source),
+        disk_{.directory = source.directory, .machine_level = source.machine_level} {}
+
+  // The anchor and the identity both name the node, so one of them will do.
+  Status Identify() {
+    const Result<storage::Anchor> anchor = storage::detail::ReadAnchor(disk_.directory + "/anchor");
+    const Result<storage::Identity> identity = storage::ReadIdentity(disk_.directory);
+    if (!identity && !HasEntry(disk_.directory, "db") && !HasEntry(disk_.directory, "snapshots"))
+      return {ErrorCode::kNotFound, disk_.directory + " holds no state"};
+    if (!identity && (!anchor || !storage::detail::IsDamage(identity.error())))
+      return identity.error().Annotate("data directory " + disk_.directory);
+    disk_.identity = identity ? *identity : storage::Identity{anchor->cluster, anchor->node};
+    disk_.genesis =
+        source_.genesis ? source_.genesis : storage::detail::ReadMembers(disk_.directory);
+    if (!identity) Warn("the identity cannot be read: " + identity.error().message());
+    if (anchor)
+      anchored_ = anchor->persisted;
+    else
+      Warn("nothing tells whether the end of the log is lost: " + anchor.error().message());
+    return Status::Ok();
+  }
+
+  Status WriteTo(const std::string& path) {
+    const Result<StoredState> state = WriteLatestState(path);
+    if (!state) return state.error();
+    const std::string loss = DescribeLoss(*state);
+    if (!loss.empty() && !source_.options.accepts_loss) {
+      return {ErrorCode::kDamaged, disk_.directory + ": " + loss +
+                                       ". If no other directory or backup is better, " +
+                                       source_.loss_option + " takes the state after command " +
+                                       ShortText(state->end.position.last_index)};
+    }
+    if (!loss.empty()) Warn(loss);
+    WarnOf(*state);
+    info_.backup = BackupInfoOf(state->end);
+    // A later ballot says nothing about a state that ends before its entries.
+    info_.ballot =
+        state->end.mark < info_.chosen ? state->end.position.last_first_ballot : state->ballot;
+    info_.end = state->end.mark;
+    return Status::Ok();
+  }
+
+  [[nodiscard]] const SalvageInfo& info() const { return info_; }
+
+ private:
+  void Warn(std::string warning) { info_.warnings.push_back(std::move(warning)); }
+
+  Result<StoredState> WriteLatestState(const std::string& path) {
+    Slot latest;
+    for (const SalvagedParts parts : kPartsToSalvage) {
+      if (!is_on_disk_ && parts.has_log != parts.has_database) continue;
+      Result<StoredState> state = WriteState(parts, path);
+      if (!state && !storage::detail::IsLoss(state.error())) return state;
+      if (!state && damage_.ok()) damage_ = state.error();
+      if (!state) continue;
+      info_.chosen = std::max(info_.chosen, state->chosen);
+      const bool is_all =
+          parts.has_log && state->end.mark >= info_.chosen && state->persisted >= anchored_;
+      if (is_all || state->end.mark > latest) taken_ = parts;
+      latest = std::max(latest, state->end.mark);
+      if (is_all && latest != Slot{}) return state;
+    }
+    if (latest != Slot{}) return WriteState(taken_, path);
+    if (is_log_read_ && info_.chosen == Slot{})
+      return Status(ErrorCode::kNotFound, "the log in " + disk_.directory + " is empty");
+    return damage_.Annotate("no state can be made of " + disk_.directory);
+  }
+
+  Result<StoredState> WriteState(SalvagedParts parts, const std::string& path) {
+    ScratchCopy copy;
+    StoredState state;
+    Status status = copy.Make(disk_.directory);
+    if (status.ok()) status = copy.MakeOpenable(disk_.identity);
+    if (!status.ok()) return status;
+    status = source_.with_machine([&](StateMachine& machine) {
+      const Result<StoredState> read = ReadState(parts, copy, machine);
+      if (!read) return copy.OfOriginal(read.error());
+      state = *read;
+      is_log_read_ = is_log_read_ || parts.has_log;
+      return WriteStateOf(machine, state.end, path);
+    });
+    if (!status.ok()) return status;
+    return state;
+  }
+
+  Result<StoredState> ReadState(SalvagedParts parts, ScratchCopy& copy, StateMachine& machine) {
+    DiskState* const database = machine.disk_state();
+    is_on_disk_ = database != nullptr;
+    if (database != nullptr) {
+      Status opened = copy.CreateDirectory(copy.path() + "/machine");
+      if (opened.ok() && parts.has_database) opened = copy.CopyFolder("machine");
+      if (opened.ok()) opened = database->Open(copy.path() + "/machine");
+      if (!opened.ok()) return opened.Annotate("open the state machine's database");
+    }
+    if (parts.has_log) return ReadScratchCopy(copy, disk_, Reading::kSalvage, machine);
+    const Result<SnapshotInfo> at =
+        database != nullptr && parts.has_database
+            ? CheckpointOf(*database)
+            : RestoreNewestSnapshot(disk_.directory + "/snapshots", disk_.machine_level, machine);
+    if (!at) return at.error();
+    return StoredState{.chosen = at->mark, .ballot = at->position.last_first_ballot, .end = *at};
+  }
+
+  Result<SnapshotInfo> CheckpointOf(DiskState& database) const {
+    const Result<std::string> note = database.ReadNote();
+    if (!note) return note.error();
+    const GenesisDigest genesis = disk_.genesis ? disk_.genesis->digest() : disk_.identity.genesis;
+    return paxos::detail::CheckpointIn(*note, {disk_.identity.cluster, genesis});
+  }
+
+  // Empty unless the state is known to be less than the server had, or to be wrong.
+  [[nodiscard]] std::string DescribeLoss(const StoredState& state) const {
+    std::string loss;
+    if (!taken_.has_log) {
+      loss = "the log cannot be replayed, so all after slot " + ShortText(state.end.mark) +
+             " is missing";
+    } else if (state.end.mark < info_.chosen) {
+      loss = "the log has a gap, so the chosen slots " + ShortText(state.end.mark.next()) + " to " +
+             ShortText(info_.chosen) + " are missing";
+    } else if (state.persisted < anchored_) {
+      loss = "the log has lost its last writes, so acknowledged commands may be missing";
+    }
+    const Status verdict = storage::CheckVerdict(disk_.directory);
+    if (verdict.ok()) return loss;
+    return loss + (loss.empty() ? "" : ", and ") +
+           "the server was stopped for a state that may be wrong or old (" + verdict.message() +
+           ")";
+  }
+
+  void WarnOf(const StoredState& state) {
+    const std::string& directory = disk_.directory;
+    if (!damage_.ok() && !(taken_.has_log && taken_.has_database))
+      Warn("a damaged part was left out: " + damage_.message());
+    if (state.is_in_doubt)
+      Warn(
+          "the server is in doubt: its log ended in a bad record, whose commands are missing, and "
+          "may have been acknowledged");
+    if (HasEntry(directory, "differs"))
+      Warn(
+          "the state differed from that of a majority when they were compared, so it may be wrong");
+    if (!ReadForkNote(directory).empty())
+      Warn("the server's log has forked from that of another server, whose commands are missing");
+    if (state.is_removed || HasEntry(directory, "removed"))
+      Warn("this server was removed, and lacks all that came later");
+  }
+
+  const SalvageSource& source_;
+  StoredDisk disk_;
+  PersistSeq anchored_;
+  bool is_on_disk_ = false;  // known after the first try
+  bool is_log_read_ = false;
+  SalvagedParts taken_;
+  Status damage_;  // why the first try that failed did so
+  SalvageInfo info_;
+};
+
+}  // namespace
+
+Result<SalvageInfo> SalvageInto(const std::string& path, const SalvageSource& source) {
+  const auto lock = storage::DirectoryLock::Take(source.directory);
+  if (!lock && lock.error().code() == ErrorCode::kUnavailable)
+    return lock.error().WithMessage(lock.error().message() + ": stop that server first");
+  if (!lock) return lock.error();
+  Salvager salvager(source);
+  Status status = salvager.Identify();
+  if (status.ok())
+    status =
+        storage::detail::MakeNewFile(path, 0600, std::bind_front(&Salvager::WriteTo, &salvager));
+  if (!status.ok()) return status;
+  return salvager.info();
+}
+
+// The command alone would favor a deposed leader's long tail, which was never chosen.
+std::string DescribeRank(const SalvageInfo& info) {
+  return "Its ballot is " + ShortText(info.ballot) + ". It ends at slot " + ShortText(info.end) +
+         ", and is known to be chosen up to slot " + ShortText(info.chosen) +
+         ".\nThis server may have been behind, so later commands may be missing. Salvage every "
+         "directory that is left. Use the file with the highest ballot, and of those the one with "
+         "the highest command. Pass over a file that ends before a slot that another knows to be "
+         "chosen.\n";
+}
+
+bool IsDirectoryOfService(const std::string& directory) {
+  if (HasEntry(directory, "serial")) return false;  // only lockd writes it
+  return std::ranges::any_of(std::array{"service", "history", "machine", "groups"},
+                             [&](const char* name) { return HasEntry(directory, name); });
+}
+
+}  // namespace paxos::service::detail
