@@ -217,6 +217,17 @@ if(QUORATE_PROGRAMS)
     list(APPEND on_disk DiskKillTest.K1_EachCallCountsOnceAfterAKillInA${steps})
   endforeach()
   set_tests_properties(${on_disk} PROPERTIES LABELS process ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>")
+  add_executable(kill_at rig/kill_at.cc)
+  add_executable(one_step embed/one_step.cc)
+  target_include_directories(one_step PRIVATE ${PROJECT_SOURCE_DIR})
+  target_link_libraries(one_step PRIVATE quorate::service SQLite::SQLite3)
+  add_dependencies(process_test kill_at one_step)
+  foreach(owner IN ITEMS Service Host Lockd)
+    set(name RepeatTest.N1_WhatIsKilledCanBeRepeatedBy${owner})
+    add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/embed/repeat_test ${owner}Test)
+    set_tests_properties(${name} PROPERTIES
+      LABELS members TIMEOUT 1800 SKIP_RETURN_CODE 77 ENVIRONMENT "QUORATE_BIN=$<TARGET_FILE_DIR:lockd>")
+  endforeach()
   add_test(NAME BenchTest.BadNeighboursAreAnswered
     COMMAND ${PROJECT_SOURCE_DIR}/bench/neighbours --scale 0.02 --dir ${CMAKE_CURRENT_BINARY_DIR})
   set_tests_properties(BenchTest.BadNeighboursAreAnswered PROPERTIES LABELS strikes RUN_SERIAL ON
