@@ -30,7 +30,8 @@ paxos::Result<bool> CertsFolder::Prepare() const {
   if (authority().Exists()) return false;
   const bool has_users = std::ranges::any_of(
       ListUsers(), [this](const std::string& name) { return IsThere(user(name) + "/tls.crt"); });
-  if (IsThere(authority().path() + "/ca.key") || IsThere(path_ + "/servers") || has_users) {
+  const bool has_key = IsThere(authority().path() + "/ca.key") && !authority().IsHalfMade();
+  if (has_key || IsThere(path_ + "/servers") || has_users) {
     return Status(ErrorCode::kNotFound, authority().path() +
                                             "/ca.crt is missing; put it back, or use an "
                                             "empty folder to begin with a new authority");

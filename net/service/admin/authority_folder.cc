@@ -55,7 +55,12 @@ Result<std::string> AuthorityFolder::ReadCertificate() const {
 
 Status AuthorityFolder::Make() const {
   const auto made = net::MakeAuthority({.end = kAuthorityLife});
-  return made ? PutPair(path_ + "/ca", *made) : made.error();
+  if (!made) return made.error();
+  storage::FileSystem& files = storage::FileSystem::Posix();
+  Status status = PutFile(path_ + "/ca.crt.unused", made->certificate, modes_);
+  if (status.ok()) status = PutFile(path_ + "/ca.key", made->key, {modes_.folder, kKeyMode});
+  if (status.ok()) status = files.Rename(path_ + "/ca.crt.unused", path_ + "/ca.crt");
+  return status.ok() ? files.SyncDirectory(path_) : status;
 }
 
 Status AuthorityFolder::Issue(const std::string& holder, const net::CertificateOrder& order) const {

@@ -35,9 +35,11 @@ class AuthorityFolder {
 
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] bool Exists() const { return IsThere(path_ + "/ca.crt"); }
+  // Make was interrupted, so the key, if there is one, has signed nothing.
+  [[nodiscard]] bool IsHalfMade() const { return !Exists() && IsThere(path_ + "/ca.crt.unused"); }
   [[nodiscard]] Result<std::string> ReadCertificate() const;
 
-  // For twenty years. The key is written first, so an authority that Exists was made whole.
+  // For twenty years. The file ca.crt comes last, so an authority that Exists was made whole.
   [[nodiscard]] Status Make() const;
   // Writes the three files of the folder `holder`, and checks them.
   [[nodiscard]] Status Issue(const std::string& holder, const net::CertificateOrder& order) const;
