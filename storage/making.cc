@@ -52,7 +52,9 @@ Status CheckIsVacantFor(const Identity& identity, const std::string& directory) 
   const bool is_same = owner && IsSameNode(*owner, identity);
   if (is_nearly_made && is_same) return Status::Ok();
   std::string advice = "name a new or empty one";
-  if (is_same) advice = "it is the disk of " + ShortText(*owner) + " already, so start it";
+  if (is_same)
+    advice = "it is the disk of " + ShortText(*owner) +
+             " already, so start it. Remove it only if it does not start and has never run";
   if (is_nearly_made && owner)
     advice = "repeat the command that began to make it for " + ShortText(*owner) + ", or " + advice;
   return Status(ErrorCode::kConflict, "data directory " + directory + " is not empty: " + advice)
@@ -72,12 +74,21 @@ Status WriteDraft(const std::string& draft, const DiskToMake& disk, FileSystem& 
   return status.ok() && disk.fill ? disk.fill(draft) : status;
 }
 
+// [N1] Somebody may have started a node on it. A first state is one batch, and has no promise.
+Status RemoveUnusedDraft(const std::string& draft) {
+  const auto lock = DirectoryLock::Take(draft);
+  if (!lock) return lock.error().code() == ErrorCode::kNotFound ? Status::Ok() : lock.error();
+  const Anchor anchor = ReadAnchor(draft + "/anchor").value_or(Anchor{});
+  if (anchor.persisted <= PersistSeq{1} && anchor.promised == Ballot{}) return RemoveFolder(draft);
+  return {ErrorCode::kConflict, "a node has run on " + draft + ": name a new or empty directory"};
+}
+
 Status MakeInSubfolder(const std::string& directory, const DiskToMake& disk, FileSystem& files) {
   if (::chmod(directory.c_str(), 0700) != 0)
     return SystemFailure("set mode 0700 of", directory, errno);
   const std::string draft = directory + "/" + kDraftFolder;
-  Status status = RemoveFolder(draft);
-  if (status.ok()) status = WriteDraft(draft, disk, files);
+  if (Status removed = RemoveUnusedDraft(draft); !removed.ok()) return removed;
+  Status status = WriteDraft(draft, disk, files);
   if (status.ok()) return files.Rename(draft, MakingPath(directory));
   static_cast<void>(RemoveFolder(draft));  // it may have filled the disk
   return status;

@@ -59,7 +59,8 @@ struct SalvageOptions {
 };
 
 // Of several, use the one with the highest ballot, and then the highest BackupInfo::last_index.
-// Pass over one that ends before a slot that another knows to be chosen.
+// Pass over one that ends before a slot that another knows to be chosen. If that leaves none, use
+// the one that ends last.
 struct SalvageInfo {
   BackupInfo backup{};
   Ballot ballot{};  // the highest in which the server has accepted or learned an entry

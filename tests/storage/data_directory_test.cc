@@ -94,6 +94,15 @@ TEST_F(DataDirectoryTest, N1_LeftoversOfAnInitDoNotLetARepeatReplaceALog) {
   }
 }
 
+TEST_F(DataDirectoryTest, N1_ADraftOnWhichANodeHasRunIsKept) {
+  const std::string anchor = directory_ + "/making.new/anchor";
+  fs::create_directories(DirectoryOf(anchor));
+  ASSERT_TRUE(
+      AnchorFile::Create(QuickFileSystem::Get(), anchor, {.persisted = PersistSeq{2}}).ok());
+  EXPECT_EQ(Init().code(), ErrorCode::kConflict);
+  EXPECT_TRUE(fs::exists(anchor));
+}
+
 TEST_F(DataDirectoryTest, ANearlyMadeOneIsFinishedOnlyForItsNode) {
   ASSERT_TRUE(Init().ok());
   fs::create_directory(directory_ + "/making");

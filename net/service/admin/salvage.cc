@@ -92,7 +92,7 @@ class Salvager {
         source_.genesis ? source_.genesis : storage::detail::ReadMembers(disk_.directory);
     if (!identity) Warn("the identity cannot be read: " + identity.error().message());
     if (anchor)
-      anchored_ = anchor->persisted;
+      anchor_ = *anchor;
     else
       Warn("nothing tells whether the end of the log is lost: " + anchor.error().message());
     return Status::Ok();
@@ -128,12 +128,11 @@ class Salvager {
     for (const SalvagedParts parts : kPartsToSalvage) {
       if (!is_on_disk_ && parts.has_log != parts.has_database) continue;
       Result<StoredState> state = WriteState(parts, path);
-      if (!state && !storage::detail::IsLoss(state.error())) return state;
+      if (!state && !IsDamageOfSource(state.error())) return state;
       if (!state && damage_.ok()) damage_ = state.error();
       if (!state) continue;
       info_.chosen = std::max(info_.chosen, state->chosen);
-      const bool is_all =
-          parts.has_log && state->end.mark >= info_.chosen && state->persisted >= anchored_;
+      const bool is_all = parts.has_log && state->end.mark >= info_.chosen && !contradicts_anchor_;
       if (is_all || state->end.mark > latest) taken_ = parts;
       latest = std::max(latest, state->end.mark);
       if (is_all && latest != Slot{}) return state;
@@ -144,18 +143,35 @@ class Salvager {
     return damage_.Annotate("no state can be made of " + disk_.directory);
   }
 
+  // A failure of the backup's own disk says nothing about the directory.
+  [[nodiscard]] bool IsDamageOfSource(const Status& why) const {
+    return !has_output_failed_ && storage::detail::IsLoss(why);
+  }
+
+  // A log that its anchor refuses may still hold a state.
   Result<StoredState> WriteState(SalvagedParts parts, const std::string& path) {
+    const storage::Anchor blank{.cluster = disk_.identity.cluster, .node = disk_.identity.node};
+    Result<StoredState> state = WriteStateWith(anchor_.value_or(blank), parts, path);
+    if (state || !anchor_ || !parts.has_log || !IsDamageOfSource(state.error())) return state;
+    state = WriteStateWith(blank, parts, path);
+    if (state) contradicts_anchor_ = true;
+    return state;
+  }
+
+  Result<StoredState> WriteStateWith(const storage::Anchor& anchor, SalvagedParts parts,
+                                     const std::string& path) {
     ScratchCopy copy;
     StoredState state;
-    Status status = copy.Make(disk_.directory);
-    if (status.ok()) status = copy.MakeOpenable(disk_.identity);
+    Status status = copy.MakeOpenable(disk_.directory, disk_.identity, anchor);
     if (!status.ok()) return status;
     status = source_.with_machine([&](StateMachine& machine) {
       const Result<StoredState> read = ReadState(parts, copy, machine);
       if (!read) return copy.OfOriginal(read.error());
       state = *read;
       is_log_read_ = is_log_read_ || parts.has_log;
-      return WriteStateOf(machine, state.end, path);
+      Status written = WriteStateOf(machine, state.end, path);
+      has_output_failed_ = written.message().find(path) != std::string::npos;
+      return written;
     });
     if (!status.ok()) return status;
     return state;
@@ -195,8 +211,10 @@ class Salvager {
     } else if (state.end.mark < info_.chosen) {
       loss = "the log has a gap, so the chosen slots " + ShortText(state.end.mark.next()) + " to " +
              ShortText(info_.chosen) + " are missing";
-    } else if (state.persisted < anchored_) {
-      loss = "the log has lost its last writes, so acknowledged commands may be missing";
+    } else if (contradicts_anchor_) {
+      loss =
+          "the log has lost its last writes or does not fit the anchor, so acknowledged commands "
+          "may be missing";
     }
     const Status verdict = storage::CheckVerdict(disk_.directory);
     if (verdict.ok()) return loss;
@@ -215,7 +233,8 @@ class Salvager {
           "may have been acknowledged");
     if (HasEntry(directory, "differs"))
       Warn(
-          "the state differed from that of a majority when they were compared, so it may be wrong");
+          "the state differed from that of a majority when they were compared, so it may be wrong: "
+          "prefer the directory of any server that agreed");
     if (!ReadForkNote(directory).empty())
       Warn("the server's log has forked from that of another server, whose commands are missing");
     if (state.is_removed || HasEntry(directory, "removed"))
@@ -224,7 +243,9 @@ class Salvager {
 
   const SalvageSource& source_;
   StoredDisk disk_;
-  PersistSeq anchored_;
+  std::optional<storage::Anchor> anchor_;
+  bool contradicts_anchor_ = false;
+  bool has_output_failed_ = false;
   bool is_on_disk_ = false;  // known after the first try
   bool is_log_read_ = false;
   SalvagedParts taken_;
@@ -255,7 +276,7 @@ std::string DescribeRank(const SalvageInfo& info) {
          ".\nThis server may have been behind, so later commands may be missing. Salvage every "
          "directory that is left. Use the file with the highest ballot, and of those the one with "
          "the highest command. Pass over a file that ends before a slot that another knows to be "
-         "chosen.\n";
+         "chosen. If that leaves none, use the one that ends last.\n";
 }
 
 bool IsDirectoryOfService(const std::string& directory) {

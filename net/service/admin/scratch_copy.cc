@@ -8,7 +8,6 @@
 #include <system_error>
 
 #include "storage/adoption.h"
-#include "storage/anchor.h"
 #include "storage/files/replace_file.h"
 #include "storage/log/mending.h"
 
@@ -48,10 +47,12 @@ Status ScratchCopy::Make(const std::string& directory) {
   return LinkAllIn(directory + "/snapshots", "snapshots");
 }
 
-Status ScratchCopy::MakeOpenable(const storage::Identity& identity) {
+Status ScratchCopy::MakeOpenable(const std::string& directory, const storage::Identity& identity,
+                                 const storage::Anchor& anchor) {
+  skips_damaged_files_ = true;
+  if (Status copied = Make(directory); !copied.ok()) return copied;
   unlink((path_ + "/condemned").c_str());
-  const storage::Anchor start{.cluster = identity.cluster, .node = identity.node};
-  const Status made = storage::AnchorFile::Create(*this, path_ + "/anchor", start);
+  const Status made = storage::AnchorFile::Create(*this, path_ + "/anchor", anchor);
   return AsOwnFailure(made.ok() ? storage::WriteIdentity(*this, path_, identity) : made);
 }
 
@@ -68,6 +69,7 @@ Status ScratchCopy::CopyFolder(const std::string& name) {
 Status ScratchCopy::Copy(const std::string& name) {
   const auto bytes = storage::ReadFile(original_ + "/" + name);
   if (bytes.has_value()) return AsOwnFailure(storage::ReplaceFile(path_ + "/" + name, *bytes));
+  if (skips_damaged_files_ && storage::detail::IsDamage(bytes.error())) return Status::Ok();
   return bytes.error().code() == ErrorCode::kNotFound ? Status::Ok() : bytes.error();
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "paxos/result.h"
+#include "storage/anchor.h"
 #include "storage/files/file_system.h"
 #include "storage/identity.h"
 
@@ -25,9 +26,10 @@ class ScratchCopy final : public storage::FileSystem {
 
   // Once. No process may write to `directory` while the copy is in use.
   Status Make(const std::string& directory);
-  // After Make. Drops what keeps a node from starting on a log that can be read: a verdict, the
-  // anchor's memory of a longer log, and damage to the identity.
-  Status MakeOpenable(const storage::Identity& identity);
+  // In place of Make, for a log that is to be read whatever its small files are like. The copy has
+  // this identity and anchor, no verdict, and no file with an unreadable sector.
+  Status MakeOpenable(const std::string& directory, const storage::Identity& identity,
+                      const storage::Anchor& anchor);
   // Copies all bytes of a folder of the original, if it has one, for who writes to its files.
   Status CopyFolder(const std::string& name);
   // Open it with this object as the file system.
@@ -50,6 +52,7 @@ class ScratchCopy final : public storage::FileSystem {
 
   std::string original_;
   std::string path_;
+  bool skips_damaged_files_ = false;
 };
 
 }  // namespace paxos::service::detail

@@ -38,7 +38,6 @@ class Replayer final : private Storage, private Transport, private NodeEvents {
     found_.snapshot = durable->snapshot;
     found_.forgotten = durable->forgotten;
     found_.log_bytes = durable->log_bytes;
-    found_.persisted = durable->persisted;
     found_.chosen = durable->chosen_prefix;
     for (const AcceptedEntry& accepted : durable->accepted)
       found_.ballot = std::max({found_.ballot, accepted.ballot, accepted.entry->first_ballot});

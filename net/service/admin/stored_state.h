@@ -43,7 +43,6 @@ struct StoredState {
   SnapshotInfo end{};  // where the replay ended
   std::optional<Configuration> members{};  // there; none without the genesis
   bool is_removed = false;
-  PersistSeq persisted{};    // the last batch in the log
   bool is_in_doubt = false;  // [N2]
 };
 
