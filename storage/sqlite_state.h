@@ -224,10 +224,14 @@ class SqliteState : public DiskState {
       const std::string path = detail::DatabasePath(directory_, generation);
       auto former = std::make_unique<detail::SqliteDatabase>();
       // With the mark, Open reads all pages.
-      if (!detail::MakeEmptyFile(path + "-suspect").ok() || !former->Open(path, setup_).ok() ||
-          !former->file()->has_checksums() ||
-          detail::ReadNoteOf(former->connection()).value_or("").empty())
-        continue;
+      Status opened = detail::MakeEmptyFile(path + "-suspect");
+      if (opened.ok()) opened = former->Open(path, setup_);
+      const Result<std::string> note =
+          opened.ok() ? detail::ReadNoteOf(former->connection()) : opened;
+      // A full disk says nothing about the database, which may be the last copy.
+      if (!note && note.error().code() != ErrorCode::kDamaged)
+        return note.error().Annotate("check the database that was set aside");
+      if (!note || note->empty() || !former->file()->has_checksums()) continue;
       generation = generation_;  // the unused database is removed in its place
       database_ = std::move(former);
       return BeginToUse();

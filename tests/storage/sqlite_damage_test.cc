@@ -371,6 +371,15 @@ TEST_F(SqliteSetAsideTest, K4_ADamagedDatabaseStaysAsideAlsoWithoutItsMark) {
   }
 }
 
+TEST_F(SqliteSetAsideTest, AStartFailsWhileTheDatabaseCannotBeChecked) {
+  fs::remove(file_ + "-suspect");
+  fs::create_directory(file_ + "-suspect");
+  EXPECT_EQ(OpenToServe().code(), ErrorCode::kIo);
+  fs::remove(file_ + "-suspect");
+  ASSERT_EQ(OpenToServe(), Status::Ok());
+  EXPECT_EQ(*state_->ReadNote(), "2");
+}
+
 TEST_F(SqliteSetAsideTest, K1_ASuccessorWithACheckpointCounts) {
   const std::string before = CopyOf(live_);
   Pay();
